@@ -13,8 +13,7 @@ struct ledger_fold {
     struct fold_txn *txn;
     const struct fold_record *record;
     struct ledger_outcome *outcome;
-    struct ledger_entry refunded; /* what a refund cancels, and its record */
-    const Weir__LedgerRecord *booked;
+    struct ledger_target refunded;
     enum verdict verdict;
 };
 
@@ -106,6 +105,10 @@ static enum verdict record_judge(const Weir__LedgerRecord *m)
     case WEIR__LEDGER_RECORD__BODY_REFUND:
         valid = valid && refund_valid(m->refund);
         break;
+    case WEIR__LEDGER_RECORD__BODY_PARTIAL_REFUND:
+    case WEIR__LEDGER_RECORD__BODY_REVERSAL:
+        valid = valid && key_valid(ledger_refund_of(m));
+        break;
     case WEIR__LEDGER_RECORD__BODY_PAYMENT:
         valid = valid && payment_valid(m->payment);
         break;
@@ -151,39 +154,11 @@ static enum verdict postings_judge(const Weir__LedgerRecord *m)
     return sum == 0 ? VERDICT_OK : VERDICT_UNBALANCED;
 }
 
-/* Offset of the entry that booked ('k') or refunded ('r') this key. WEIR_ENOTFOUND. */
-static int key_offset(struct ledger_fold *f, char kind, const char *key, int64_t *ret_offset)
-{
-    struct ledger_key k;
-    const uint8_t *value = NULL;
-    size_t len = 0;
-    ledger_key_begin(&k, kind);
-    ledger_key_text(&k, key);
-    int rc = fold_read(f->txn, k.data, k.len, &value, &len);
-    if (rc == 0 && len != 8) {
-        rc = WEIR_ECORRUPT;
-    }
-    if (rc == 0) {
-        *ret_offset = (int64_t)load_be64(value);
-    }
-    return rc;
-}
-
-static int key_put(struct ledger_fold *f, char kind, const char *key)
-{
-    struct ledger_key k;
-    uint8_t offset[8];
-    ledger_key_begin(&k, kind);
-    ledger_key_text(&k, key);
-    store_be64(offset, (uint64_t)f->record->offset);
-    return fold_put(f->txn, k.data, k.len, offset, sizeof(offset));
-}
-
 /* VERDICT_DUPLICATE with the first entry in the outcome, or VERDICT_OK. */
 static int key_judge(struct ledger_fold *f, const char *key, enum verdict *ret)
 {
     int64_t offset = 0;
-    int rc = key_offset(f, 'k', key, &offset);
+    int rc = ledger_number_get(f->txn, 'k', key, &offset);
     *ret = rc == 0 ? VERDICT_DUPLICATE : VERDICT_OK;
     if (rc != 0) {
         return rc == WEIR_ENOTFOUND ? 0 : rc;
@@ -191,54 +166,9 @@ static int key_judge(struct ledger_fold *f, const char *key, enum verdict *ret)
     return ledger_entry_get(f->txn, f->record->partition, offset, &f->outcome->entry);
 }
 
-/* --- Refunds --- */
-
-static bool postings_negate(const Weir__LedgerRecord *a, const Weir__LedgerRecord *b)
-{
-    bool equal = a->n_postings == b->n_postings && strcmp(a->currency, b->currency) == 0;
-    for (size_t i = 0; equal && i < a->n_postings; i++) {
-        equal = strcmp(a->postings[i]->account, b->postings[i]->account) == 0 &&
-                a->postings[i]->amount_minor == -b->postings[i]->amount_minor;
-    }
-    return equal;
-}
-
-bool ledger_is_refundable(enum ledger_kind kind)
-{
-    return kind == LEDGER_GRANT || kind == LEDGER_PAYMENT || kind == LEDGER_TIP;
-}
-
 bool ledger_is_anonymous(const struct ledger_entry *e)
 {
     return e->after.tier == 0 && e->after.by[0] == '\0';
-}
-
-/* Reads what is refunded into f->refunded. */
-static int refund_judge(struct ledger_fold *f, const Weir__LedgerRecord *m, enum verdict *ret)
-{
-    int64_t offset = 0, refunded = 0;
-    const uint8_t *raw = NULL;
-    size_t n = 0;
-    int rc = key_offset(f, 'k', m->refund->of, &offset);
-    if (rc == 0) {
-        rc = ledger_entry_raw(f->txn, f->record->partition, offset, &f->refunded, &raw, &n);
-    }
-    if (rc != 0 || !ledger_is_refundable(f->refunded.kind) ||
-        strcmp(f->refunded.after.channel, m->channel) != 0) {
-        *ret = VERDICT_NOT_FOUND;
-        return rc == WEIR_ENOTFOUND ? 0 : rc;
-    }
-    rc = key_offset(f, 'r', m->refund->of, &refunded);
-    if (rc != WEIR_ENOTFOUND) {
-        *ret = VERDICT_EXISTS;
-        return rc;
-    }
-    f->booked = weir__ledger_record__unpack(fold_allocator(f->txn), n, raw);
-    if (f->booked == NULL) {
-        return fold_unpack_failed(f->txn) != 0 ? WEIR_ENOMEM : WEIR_ECORRUPT;
-    }
-    *ret = postings_negate(m, f->booked) ? VERDICT_OK : VERDICT_UNBALANCED;
-    return 0;
 }
 
 /* Rejects an entry whose balances would overflow int64, before anything is written. */
@@ -283,11 +213,9 @@ static int entry_fill(struct ledger_fold *f, const Weir__LedgerRecord *m, struct
 {
     switch (m->body_case) {
     case WEIR__LEDGER_RECORD__BODY_REFUND:
-        e->kind = LEDGER_REFUND;
-        e->tier = f->refunded.tier;
-        e->months = f->refunded.months;
-        text_copy(e->of, sizeof(e->of), m->refund->of);
-        return ledger_sub_refund(f->txn, f->record, &f->refunded, f->booked, &e->after);
+    case WEIR__LEDGER_RECORD__BODY_PARTIAL_REFUND:
+    case WEIR__LEDGER_RECORD__BODY_REVERSAL:
+        return ledger_refund_book(f->txn, f->record, &f->refunded, e);
     case WEIR__LEDGER_RECORD__BODY_PAYMENT:
         e->kind = LEDGER_PAYMENT;
         e->tier = m->payment->tier;
@@ -339,10 +267,7 @@ static int entry_book(struct ledger_fold *f, const Weir__LedgerRecord *m)
     if (rc == 0) {
         rc = ledger_entry_put(f->txn, e, f->record->value, f->record->len);
     }
-    if (rc == 0 && e->kind == LEDGER_REFUND) {
-        rc = key_put(f, 'r', e->of);
-    }
-    return rc == 0 ? key_put(f, 'k', e->key) : rc;
+    return rc == 0 ? ledger_number_put(f->txn, 'k', e->key, e->offset) : rc;
 }
 
 /* Validates the record itself first: only a valid one can be a duplicate. */
@@ -359,8 +284,8 @@ static int fold_entry(struct ledger_fold *f, const Weir__LedgerRecord *m, enum v
         fault_on("ledger_repeats") ||
         (m->body_case == WEIR__LEDGER_RECORD__BODY_PAYMENT && fault_on("report_repeats"));
     int rc = repeats ? 0 : key_judge(f, m->idempotency_key, ret);
-    if (rc == 0 && *ret == VERDICT_OK && m->body_case == WEIR__LEDGER_RECORD__BODY_REFUND) {
-        rc = refund_judge(f, m, ret);
+    if (rc == 0 && *ret == VERDICT_OK && ledger_refund_of(m) != NULL) {
+        rc = ledger_refund_judge(f->txn, f->record, &f->refunded, ret);
     }
     if (rc == 0 && *ret == VERDICT_OK) {
         rc = postings_fit(f, m, ret);
@@ -391,6 +316,8 @@ static const struct record_type types[] = {
     {WEIR__LEDGER_RECORD__BODY_PAYOUT, VIEW_RULES_4, fold_row},
     {WEIR__LEDGER_RECORD__BODY_TIP, VIEW_RULES_4, fold_row},
     {WEIR__LEDGER_RECORD__BODY_GOAL, VIEW_RULES_4, fold_row},
+    {WEIR__LEDGER_RECORD__BODY_PARTIAL_REFUND, VIEW_RULES_5, fold_row},
+    {WEIR__LEDGER_RECORD__BODY_REVERSAL, VIEW_RULES_5, fold_row},
 };
 
 static int ledger_fold(void *state, struct fold_txn *txn, const struct fold_record *record,
@@ -410,7 +337,7 @@ static int ledger_fold(void *state, struct fold_txn *txn, const struct fold_reco
 
 const struct view_ops ledger_view = {
     .topic = VIEW_LEDGER,
-    .version = 4,
+    .version = 5,
     .message = &weir__ledger_record__descriptor,
     .bytes_max = 8192,
     .outcome_size = sizeof(struct ledger_outcome),

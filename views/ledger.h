@@ -3,7 +3,7 @@
  * new in the partition. A repeated key is VERDICT_DUPLICATE, and the answer is the first entry's. A
  * refund cancels one grant, payment or tip, once: VERDICT_NOT_FOUND when there is none,
  * VERDICT_EXISTS when it was refunded before, VERDICT_UNBALANCED when its postings are not those
- * with the opposite sign. Entries are kept permanently, and every balance can be recomputed from
+ * of ledger_refund_amounts. Entries are kept permanently, and every balance can be recomputed from
  * them.
  * Answers are copies. Loop thread of the views.
  *
@@ -49,8 +49,11 @@ struct ledger_plan {
     uint64_t version;
     uint32_t tier;
     bool renews;
-    int64_t until_ms; /* what is paid, and the time to pay */
-    int64_t ended_ms; /* 0: it goes on */
+    int64_t until_ms;   /* what is paid, and the time to pay */
+    int64_t ended_ms;   /* 0: it goes on */
+    uint32_t paid_tier; /* of the newest paid month; 0: none */
+    int64_t paid_minor;
+    char currency[4]; /* "": LEDGER_CURRENCY */
 };
 
 /* Stored: never renumber. */
@@ -62,6 +65,8 @@ enum ledger_kind {
     LEDGER_PAYOUT,
     LEDGER_TIP,
     LEDGER_GOAL,
+    LEDGER_PARTIAL_REFUND,
+    LEDGER_REVERSAL,
     LEDGER_KINDS
 };
 
@@ -83,7 +88,13 @@ struct ledger_outcome {
 
 int ledger_sub_of(struct views *views, const char *channel, const char *user,
                   struct ledger_sub *ret_sub);
-/* The newest plan of the user for this channel. WEIR_ENOTFOUND. */
+/* It is paid, and will be charged again. */
+bool ledger_plan_runs(const struct ledger_plan *plan, int64_t now_ms);
+/* WEIR_ENOTFOUND. */
+int ledger_plan_by_id(struct views *views, const char *channel, const char *id,
+                      struct ledger_plan *ret_plan);
+/* The plan that the user manages in this channel: the first that runs, else the newest.
+ * WEIR_ENOTFOUND. */
 int ledger_plan_of(struct views *views, const char *channel, const char *user,
                    struct ledger_plan *ret_plan);
 /* A non-zero result ends the walk and is returned. By user (or channel) name within a partition;
@@ -106,6 +117,14 @@ int ledger_entry_by_key(struct views *views, const char *channel, const char *ke
 int ledger_entry_from(struct views *views, uint32_t partition, int64_t from,
                       struct ledger_entry *ret_entry);
 bool ledger_is_refundable(enum ledger_kind kind);
+/* The sum of the positive postings. */
+int64_t ledger_record_minor(const Weir__LedgerRecord *record);
+/* What partial refunds have returned of the entry with this key; 0 without any. */
+int ledger_returned(struct views *views, const char *channel, const char *key, int64_t *ret_minor);
+/* The amount for each posting of `booked` that raises what was returned from `from_minor` to
+ * `to_minor`; it may be 0. They sum to zero, and all steps together cancel `booked` exactly. */
+void ledger_refund_amounts(const Weir__LedgerRecord *booked, int64_t from_minor, int64_t to_minor,
+                           int64_t ret_minor[LEDGER_POSTINGS_MAX]);
 /* An anonymous tip, or its refund: nobody is told the user. */
 bool ledger_is_anonymous(const struct ledger_entry *entry);
 /* The booked record; free it with weir__ledger_record__free_unpacked. */

@@ -45,6 +45,30 @@ int ledger_plan_of(struct views *views, const char *channel, const char *user,
     return rc;
 }
 
+int ledger_plan_by_id(struct views *views, const char *channel, const char *id,
+                      struct ledger_plan *ret_plan)
+{
+    struct fold_txn *txn = NULL;
+    int rc = strlen(id) > LEDGER_PLAN_MAX ? WEIR_ENOTFOUND : read_channel(views, channel, &txn);
+    if (rc == 0) {
+        rc = ledger_plan_get(txn, id, ret_plan);
+        views_read_end(txn);
+    }
+    return rc;
+}
+
+int ledger_returned(struct views *views, const char *channel, const char *key, int64_t *ret_minor)
+{
+    struct fold_txn *txn = NULL;
+    int rc = strlen(key) > LEDGER_KEY_MAX ? WEIR_ENOTFOUND : read_channel(views, channel, &txn);
+    *ret_minor = 0;
+    if (rc == 0) {
+        rc = ledger_number_get(txn, 'b', key, ret_minor);
+        views_read_end(txn);
+    }
+    return rc == WEIR_ENOTFOUND ? 0 : rc;
+}
+
 struct sub_walk {
     struct fold_txn *txn;
     const char *first; /* the name that all results share */

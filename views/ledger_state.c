@@ -120,6 +120,35 @@ int ledger_sub_put(struct fold_txn *txn, const struct ledger_sub *sub)
     return put_bytes(txn, &k, &b);
 }
 
+/* --- Numbers by idempotency key --- */
+
+int ledger_number_get(struct fold_txn *txn, char kind, const char *key, int64_t *ret_number)
+{
+    struct ledger_key k;
+    const uint8_t *value = NULL;
+    size_t len = 0;
+    ledger_key_begin(&k, kind);
+    ledger_key_text(&k, key);
+    int rc = fold_read(txn, k.data, k.len, &value, &len);
+    if (rc == 0 && len != 8) {
+        rc = WEIR_ECORRUPT;
+    }
+    if (rc == 0) {
+        *ret_number = (int64_t)load_be64(value);
+    }
+    return rc;
+}
+
+int ledger_number_put(struct fold_txn *txn, char kind, const char *key, int64_t number)
+{
+    struct ledger_key k;
+    uint8_t value[8];
+    ledger_key_begin(&k, kind);
+    ledger_key_text(&k, key);
+    store_be64(value, (uint64_t)number);
+    return fold_put(txn, k.data, k.len, value, sizeof(value));
+}
+
 /* --- Plans --- */
 
 int ledger_plan_get(struct fold_txn *txn, const char *id, struct ledger_plan *ret_plan)
@@ -141,6 +170,9 @@ int ledger_plan_get(struct fold_txn *txn, const char *id, struct ledger_plan *re
     ret_plan->renews = cursor_u8(&c) != 0;
     ret_plan->until_ms = (int64_t)cursor_be64(&c);
     ret_plan->ended_ms = (int64_t)cursor_be64(&c);
+    ret_plan->paid_tier = cursor_be32(&c);
+    ret_plan->paid_minor = (int64_t)cursor_be64(&c);
+    text_take(&c, ret_plan->currency, sizeof(ret_plan->currency));
     return cursor_ok(&c) ? 0 : WEIR_ECORRUPT;
 }
 
@@ -169,9 +201,25 @@ int ledger_plan_get_of(struct fold_txn *txn, const char *channel, const char *us
     return cursor_ok(&c) ? ledger_plan_get(txn, id, ret_plan) : WEIR_ECORRUPT;
 }
 
-/* A user who subscribes again has several plans: a late report about an old one does not bring it back. */
+bool ledger_plan_runs(const struct ledger_plan *plan, int64_t now_ms)
+{
+    return plan->ended_ms == 0 && plan->renews && plan->until_ms > now_ms;
+}
+
+/* A user who subscribes again has several plans. A report about an old one must not hide the one
+ * that is charged. */
+static bool plan_replaces(const struct ledger_plan *plan, const struct ledger_plan *present,
+                          uint32_t rules, int64_t now_ms)
+{
+    if (rules >= VIEW_RULES_5 && (ledger_plan_runs(present, now_ms) || plan->ended_ms != 0)) {
+        return false;
+    }
+    return (rules >= VIEW_RULES_5 && ledger_plan_runs(plan, now_ms)) || present->ended_ms != 0 ||
+           present->version <= plan->version;
+}
+
 int ledger_plan_put(struct fold_txn *txn, const char *channel, const char *user,
-                    const struct ledger_plan *plan)
+                    const struct ledger_plan *plan, int64_t now_ms)
 {
     struct ledger_key k;
     struct ledger_plan newest = {0};
@@ -184,12 +232,15 @@ int ledger_plan_put(struct fold_txn *txn, const char *channel, const char *user,
     bytes_put_u8(&b, plan->renews);
     bytes_put_be64(&b, (uint64_t)plan->until_ms);
     bytes_put_be64(&b, (uint64_t)plan->ended_ms);
+    bytes_put_be32(&b, plan->paid_tier);
+    bytes_put_be64(&b, (uint64_t)plan->paid_minor);
+    text_put(&b, plan->currency);
     int rc = put_bytes(txn, &k, &b);
     if (rc == 0) {
         rc = ledger_plan_get_of(txn, channel, user, &newest);
     }
     if (rc == 0 && (strcmp(newest.id, plan->id) == 0 ||
-                    (newest.ended_ms == 0 && newest.version > plan->version))) {
+                    !plan_replaces(plan, &newest, fold_rules(txn), now_ms))) {
         return 0;
     }
     if (rc != 0 && rc != WEIR_ENOTFOUND) {

@@ -3,11 +3,13 @@
  *
  *   'k' idempotency key     u64 offset of the entry that counted
  *   'r' idempotency key     u64 offset of the entry that refunded it
+ *   'b' idempotency key     u64 amount that partial refunds have returned
  *   'e' u64 offset          entry: see ledger_entry_put; the packed record is its end
  *   's' channel user        subscription: see sub_encode
  *   'x' user channel        (empty) index of a user's subscriptions
- *   'p' plan                u64 version, u32 tier, u8 renews, u64 until ms, u64 ended ms
- *   'q' channel user        the user's newest plan for the channel
+ *   'p' plan                u64 version, u32 tier, u8 renews, u64 until ms, u64 ended ms,
+ *                           u32 paid tier, u64 paid amount, currency
+ *   'q' channel user        the plan that the user manages: see ledger_plan_of
  *   'n' channel u8 u64      u64 subscriptions that expire in a span of time: see ledger_count.c
  *   'm' channel u32 month currency u8 line u8 tier
  *                           u64 count, u64 amount: what the channel earned in a month
@@ -38,7 +40,23 @@ int ledger_plan_get(struct fold_txn *txn, const char *id, struct ledger_plan *re
 int ledger_plan_get_of(struct fold_txn *txn, const char *channel, const char *user,
                        struct ledger_plan *ret_plan);
 int ledger_plan_put(struct fold_txn *txn, const char *channel, const char *user,
-                    const struct ledger_plan *plan);
+                    const struct ledger_plan *plan, int64_t now_ms);
+/* The number under 'k', 'r' or 'b' and an idempotency key. WEIR_ENOTFOUND. */
+int ledger_number_get(struct fold_txn *txn, char kind, const char *key, int64_t *ret_number);
+int ledger_number_put(struct fold_txn *txn, char kind, const char *key, int64_t number);
+
+/* Refunds, partial refunds and reversals (ledger_refund.c). */
+struct ledger_target {
+    struct ledger_entry entry;
+    const Weir__LedgerRecord *booked; /* lives as long as the fold of the record */
+};
+/* The key of the entry that the record takes back; NULL: it is of another type. */
+const char *ledger_refund_of(const Weir__LedgerRecord *m);
+int ledger_refund_judge(struct fold_txn *txn, const struct fold_record *record,
+                        struct ledger_target *ret_target, enum verdict *ret_verdict);
+/* Notes an accepted record, and fills in its entry. */
+int ledger_refund_book(struct fold_txn *txn, const struct fold_record *record,
+                       const struct ledger_target *target, struct ledger_entry *entry);
 
 /* Adds an entry to the channel's statement (ledger_statement.c). */
 int ledger_statement_add(struct fold_txn *txn, const struct fold_record *record,

@@ -120,6 +120,11 @@ int ledger_sub_pay(struct fold_txn *txn, const struct fold_record *record,
     int64_t until = plan.ended_ms == 0 ? p->until_ms : earlier(p->until_ms, plan.ended_ms);
     bool is_later = until >= plan.until_ms;
     plan.until_ms = is_later ? until : plan.until_ms;
+    if (p->months > 0 && (is_later || plan.paid_tier == 0)) {
+        plan.paid_tier = p->tier;
+        plan.paid_minor = ledger_record_minor(m);
+        text_copy(plan.currency, sizeof(plan.currency), m->currency);
+    }
     if (ret_sub->expires_ms <= now || ret_sub->months_total == 0) {
         ret_sub->started_ms = now;
     }
@@ -131,7 +136,7 @@ int ledger_sub_pay(struct fold_txn *txn, const struct fold_record *record,
     }
     ret_sub->months_total += p->months;
     ret_sub->last_offset = record->offset;
-    rc = ledger_plan_put(txn, m->channel, p->user, &plan);
+    rc = ledger_plan_put(txn, m->channel, p->user, &plan, now);
     return rc == 0 ? ledger_sub_put(txn, ret_sub) : rc;
 }
 
@@ -158,7 +163,7 @@ int ledger_sub_plan(struct fold_txn *txn, const struct fold_record *record,
     } else if (newest && p->until_ms > plan.until_ms) {
         plan.until_ms = p->until_ms;
     }
-    rc = ledger_plan_put(txn, m->channel, p->user, &plan);
+    rc = ledger_plan_put(txn, m->channel, p->user, &plan, now);
     if (rc != 0 || ret_sub->months_total == 0) {
         return rc;
     }
@@ -183,7 +188,7 @@ static int plan_refund(struct fold_txn *txn, const Weir__LedgerRecord *booked, i
     int64_t unused = plan.until_ms > now ? plan.until_ms - now : 0;
     sub->expires_ms -= sub->expires_ms > now ? unused : 0;
     plan.until_ms -= unused;
-    return ledger_plan_put(txn, booked->channel, p->user, &plan);
+    return ledger_plan_put(txn, booked->channel, p->user, &plan, now);
 }
 
 /* Removes the refunded months from the remaining time; past months stay. */

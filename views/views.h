@@ -133,7 +133,8 @@ int views_catch_up(struct views *views, enum view_topic topic, const char *key,
 #define VIEW_RULES_2      2u
 #define VIEW_RULES_3      3u
 #define VIEW_RULES_4      4u
-#define VIEW_RULES_NEWEST VIEW_RULES_4
+#define VIEW_RULES_5      5u
+#define VIEW_RULES_NEWEST VIEW_RULES_5
 #define VIEW_RULES_KEY    "weir.rules"
 /* The level after the last record folded here; 0: the partition is still unknown. */
 uint32_t views_rules(const struct views *views, enum view_topic topic, uint32_t partition);

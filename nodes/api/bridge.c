@@ -206,7 +206,9 @@ static bool lane_step(struct bridge_lane *lane)
     struct ledger_entry e;
     bool seen = false;
     int rc = ledger_entry_from(b->node->views, lane->partition, lane->next, &e);
-    if (rc == 0 && (e.kind == LEDGER_PAYOUT || e.kind == LEDGER_GOAL)) { /* not for the room */
+    if (rc == 0 &&
+        (e.kind == LEDGER_PAYOUT || e.kind == LEDGER_GOAL || e.kind == LEDGER_PARTIAL_REFUND ||
+         e.kind == LEDGER_REVERSAL)) { /* not for the room */
         lane->next = e.offset + 1;
         return true;
     }

@@ -35,9 +35,11 @@ static json_t *sub_json(const struct ledger_sub *s)
 const char *ledger_kind_name(enum ledger_kind kind)
 {
     static const char *const names[LEDGER_KINDS] = {
-        [LEDGER_GRANT] = "sub", [LEDGER_REFUND] = "refund", [LEDGER_PAYMENT] = "payment",
-        [LEDGER_PLAN] = "plan", [LEDGER_PAYOUT] = "payout", [LEDGER_TIP] = "tip",
-        [LEDGER_GOAL] = "goal"};
+        [LEDGER_GRANT] = "sub",        [LEDGER_REFUND] = "refund",
+        [LEDGER_PAYMENT] = "payment",  [LEDGER_PLAN] = "plan",
+        [LEDGER_PAYOUT] = "payout",    [LEDGER_TIP] = "tip",
+        [LEDGER_GOAL] = "goal",        [LEDGER_PARTIAL_REFUND] = "partial_refund",
+        [LEDGER_REVERSAL] = "reversal"};
     return names[kind];
 }
 
@@ -47,7 +49,7 @@ static json_t *entry_json(const struct ledger_entry *e, bool duplicate)
     if (json != NULL) {
         json_object_set_new(json, "key", json_string(e->key));
         json_object_set_new(json, "kind", json_string(ledger_kind_name(e->kind)));
-        if (e->kind == LEDGER_REFUND) {
+        if (e->of[0] != '\0') {
             json_object_set_new(json, "of", json_string(e->of));
         }
         json_object_set_new(json, "months", json_integer(e->months));
@@ -216,7 +218,7 @@ static void post_refund(const struct api_call *call)
             (void)snprintf(req->channel, sizeof(req->channel), "%s", channel);
             (void)snprintf(req->key, sizeof(req->key), "%s", key);
             (void)snprintf(req->of, sizeof(req->of), "%s", of);
-            payments_refund(req, by, reason, granted);
+            payments_refund(req, &(struct refund){.by = by, .reason = reason}, granted);
         }
     }
     json_decref(body);

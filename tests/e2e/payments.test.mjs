@@ -48,6 +48,8 @@ after(async () => {
 });
 
 const subs = async (user, node) => (await cluster.admin('GET', `/api/admin/subs?user=${user}`, undefined, node)).subs;
+const invoice = (id) => Object.values(stripe.invoices).findLast((i) => (i.subscription ?? i.parent?.subscription_details.subscription) === id);
+const plans = (user) => Object.values(stripe.subscriptions).filter((s) => s.metadata.weir_user === user);
 const balances = (node) => cluster.admin('GET', '/api/admin/ledger/balances', undefined, node);
 
 async function signUp(name) {
@@ -102,8 +104,10 @@ test('a viewer buys a subscription on the page; each report comes three times, t
 
   await page.goto(`${cluster.nodes[0].https}/-/account/subscriptions`);
   await page.getByText('renews by').waitFor();
+  await page.getByText('€9.99 a month').waitFor();
   await page.getByLabel('Tier of mara').selectOption('3');
   await page.getByText('Tier 3, 1 month').waitFor();
+  await page.getByText('€24.99 a month').waitFor();
   await stripe.deliver(cluster.nodes);
   await chat.wait((m) => m.type === 'notice' && m.text === 'vera subscribes at tier 3 now');
   await page.getByRole('button', { name: 'Card and invoices' }).click();
@@ -118,8 +122,7 @@ test('a viewer buys a subscription on the page; each report comes three times, t
 test('renewals, a refund, a chargeback, a failed payment and an end arrive in any order', async () => {
   const buyers = await Promise.all(['ann', 'ben', 'cleo', 'dan', 'eve'].map(signUp));
   for (const person of buyers) await buy(person, { tier: 1, currency: 'jpy' });
-  const [ann, ben, cleo, dan, eve] = buyers.map(({ name }) => Object.values(stripe.subscriptions).find((s) => s.metadata.weir_user === name).id);
-  const invoice = (id) => Object.values(stripe.invoices).findLast((i) => (i.subscription ?? i.parent?.subscription_details.subscription) === id);
+  const [ann, ben, cleo, dan, eve] = buyers.map(({ name }) => plans(name)[0].id);
   stripe.renew(ann);
   stripe.refund(invoice(ben));
   stripe.dispute(invoice(cleo));
@@ -134,6 +137,38 @@ test('renewals, a refund, a chargeback, a failed payment and an end arrive in an
   assert.deepEqual(await Promise.all(buyers.map(({ name }) => left(name))), [61, 0, 0, 0, 37]);
   assert.equal((await of('ann')).months_total, 2);
   assert.equal((await cluster.admin('GET', '/api/admin/ledger/check')).balanced, true);
+});
+
+test('partial refunds, inquiries and disputes that are won leave the books equal to the money at Stripe', async () => {
+  const before = (await balances()).other_currencies.eur;
+  const buyers = await Promise.all(['olga', 'paul', 'quin', 'rosa'].map(signUp));
+  for (const person of buyers) await buy(person);
+  const [part, all, won, asked] = buyers.map(({ name }) => invoice(plans(name)[0].id));
+  for (const amount of [1, 100, 33]) for (const one of [part, all]) stripe.refund(one, amount);
+  stripe.refund(all);
+  stripe.win(stripe.dispute(won));
+  stripe.dispute(asked, 'warning_needs_response');
+  stripe.refund({ charge: stripe.charge(100, { invoice: null }).id }); // of another shop
+  await stripe.deliver(cluster.nodes);
+  const want = { 'provider:stripe': 3 * 499 - 134, 'channel:mara': -(3 * 349 - 93), platform: -(3 * 150 - 41) };
+  await until('the balances', async () => {
+    const { eur } = (await balances()).other_currencies;
+    return Object.entries(want).every(([account, minor]) => eur[account] - before[account] === minor);
+  });
+  assert.deepEqual(await Promise.all(buyers.map(async ({ name }) => (await subs(name))[0].expires_ms > Date.now())), [true, false, false, true]);
+});
+
+test('of two purchases that were open together, one renews; it can be stopped after the other has ended', async () => {
+  const sam = await signUp('sam');
+  for (const page of ['a', 'b']) await buy(sam, { key: page.repeat(16) });
+  await stripe.deliver(cluster.nodes);
+  const stopped = plans('sam').filter((s) => s.cancel_at_period_end);
+  assert.equal(stopped.length, 1);
+  await until('both months', async () => (await subs('sam'))[0].expires_ms > Date.now() + 60 * 86_400_000);
+  stripe.end(stopped[0].id);
+  await stripe.deliver(cluster.nodes);
+  await sam.must('PUT', '/api/me/subscriptions/mara', { renews: false });
+  assert.deepEqual(plans('sam').map((s) => s.cancel_at_period_end), [true, true]);
 });
 
 test('a gift is paid once and ends by itself', async () => {
@@ -181,6 +216,9 @@ test('gifts to the room reach those who chat; tips show their text, which the st
 
   const { length: before } = Object.values(stripe.charges);
   const charges = Object.values(stripe.charges).slice(before - 2);
+  stripe.refund({ charge: charges[0].id }, 499 + 10);
+  await stripe.deliver(cluster.nodes);
+  await until('the end of one gift', async () => (await Promise.all(guests.map(({ name }) => subs(name)))).filter(([s]) => s.expires_ms > Date.now()).length === 1);
   for (const charge of charges) stripe.refund({ charge: charge.id });
   await stripe.deliver(cluster.nodes);
   for (const { name } of guests) await until('the end', async () => (await subs(name))[0].expires_ms <= Date.now());

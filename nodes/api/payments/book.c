@@ -4,12 +4,15 @@
 
 #include "nodes/api/payments/payments.h"
 
+static bool has_rules(struct views *views, const char *channel, uint32_t level)
+{
+    return views_partitions(views, VIEW_LEDGER) > 0 &&
+           views_rules(views, VIEW_LEDGER, views_partition(views, VIEW_LEDGER, channel)) >= level;
+}
+
 bool payments_may_book(struct api_request *req, const char *channel)
 {
-    struct views *views = req->api->node->views;
-    if (views_partitions(views, VIEW_LEDGER) > 0 &&
-        views_rules(views, VIEW_LEDGER, views_partition(views, VIEW_LEDGER, channel)) >=
-            VIEW_RULES_4) {
+    if (has_rules(req->api->node->views, channel, VIEW_RULES_4)) {
         return true;
     }
     api_failed(req->ex, WEIR_EUNAVAILABLE, "payments");
@@ -20,6 +23,16 @@ bool payments_may_book(struct api_request *req, const char *channel)
 static char *currency_name(const char *currency)
 {
     return message_text(strcmp(currency, LEDGER_CURRENCY) == 0 ? "" : currency);
+}
+
+static void posting_add(struct payment_record *x, char *account, int64_t minor)
+{
+    Weir__Posting *p = &x->postings[x->r.n_postings];
+    weir__posting__init(p);
+    p->account = account;
+    p->amount_minor = minor;
+    x->list[x->r.n_postings] = p;
+    x->r.n_postings += minor != 0;
 }
 
 /* The head of the record, and who gets what; what is free has no postings. */
@@ -37,12 +50,7 @@ static void money_put(struct payment_record *x, const struct payments *all, cons
     x->r.currency = currency_name(currency);
     x->r.postings = x->list;
     for (size_t i = 0; i < sizeof(amounts) / sizeof(amounts[0]); i++) {
-        Weir__Posting *p = &x->postings[x->r.n_postings];
-        weir__posting__init(p);
-        p->account = x->accounts[i];
-        p->amount_minor = amounts[i];
-        x->list[x->r.n_postings] = p;
-        x->r.n_postings += amounts[i] != 0;
+        posting_add(x, x->accounts[i], amounts[i]);
     }
 }
 
@@ -133,54 +141,87 @@ void payments_payout(struct api_request *req, const char *currency, int64_t mino
 
 /* --- Refunds --- */
 
-static int negate_posting(void *data, const char *account, int64_t amount_minor)
+static void refund_postings(struct payment_record *x, const Weir__LedgerRecord *booked,
+                            int64_t from_minor, int64_t to_minor)
 {
-    struct payment_record *x = data;
-    size_t n = x->r.n_postings;
-    if (n == LEDGER_POSTINGS_MAX) {
-        return WEIR_ECORRUPT;
+    int64_t amounts[LEDGER_POSTINGS_MAX];
+    ledger_refund_amounts(booked, from_minor, to_minor, amounts);
+    (void)snprintf(x->currency, sizeof(x->currency), "%s", booked->currency);
+    x->r.currency = x->currency;
+    x->r.postings = x->list;
+    for (size_t i = 0; i < booked->n_postings; i++) {
+        (void)snprintf(x->accounts[i], sizeof(x->accounts[i]), "%s", booked->postings[i]->account);
+        posting_add(x, x->accounts[i], amounts[i]);
     }
-    weir__posting__init(&x->postings[n]);
-    (void)snprintf(x->accounts[n], sizeof(x->accounts[n]), "%s", account);
-    x->postings[n].account = x->accounts[n];
-    x->postings[n].amount_minor = -amount_minor;
-    x->list[n] = &x->postings[n];
-    x->r.n_postings++;
-    return 0;
+}
+
+static void refund_body(struct payment_record *x, const char *of, const struct refund *r,
+                        bool is_part)
+{
+    if (r->reverses) {
+        weir__reversal__init(&x->reversal);
+        x->reversal.of = message_text(of);
+        x->r.body_case = WEIR__LEDGER_RECORD__BODY_REVERSAL;
+        x->r.reversal = &x->reversal;
+    } else if (is_part) {
+        weir__partial_refund__init(&x->partial_refund);
+        x->partial_refund.of = message_text(of);
+        x->partial_refund.total_minor = r->total_minor;
+        x->r.body_case = WEIR__LEDGER_RECORD__BODY_PARTIAL_REFUND;
+        x->r.partial_refund = &x->partial_refund;
+    } else {
+        weir__subscription_refund__init(&x->refund);
+        x->refund.of = message_text(of);
+        x->refund.by = message_text(r->by);
+        x->refund.reason = message_text(r->reason);
+        x->r.body_case = WEIR__LEDGER_RECORD__BODY_REFUND;
+        x->r.refund = &x->refund;
+    }
 }
 
 /* The fold decides whether the entry may be refunded. */
 int refund_make(struct payment_record *x, struct views *views, const char *channel, const char *of,
-                const char *key, const char *by, const char *reason)
+                const char *key, const struct refund *r)
 {
     struct ledger_entry e;
+    Weir__LedgerRecord *booked = NULL;
+    int64_t returned = 0;
     int rc = ledger_entry_by_key(views, channel, of, &e);
-    if (rc != 0 || !ledger_is_refundable(e.kind)) {
+    if (rc != 0 || !(r->reverses || ledger_is_refundable(e.kind))) {
         return rc != 0 ? rc : WEIR_ENOTFOUND;
     }
+    rc = ledger_returned(views, channel, of, &returned);
+    rc = rc == 0 ? ledger_entry_record(views, e.partition, e.offset, &booked) : rc;
+    if (rc != 0) {
+        return rc;
+    }
+    int64_t whole = ledger_record_minor(booked);
+    bool is_part = r->total_minor > 0 && r->total_minor < whole;
     weir__ledger_record__init(&x->r);
-    weir__subscription_refund__init(&x->refund);
-    x->refund.of = message_text(of);
-    x->refund.by = message_text(by);
-    x->refund.reason = message_text(reason);
     x->r.channel = message_text(channel);
     x->r.idempotency_key = message_text(key);
-    x->r.currency = x->currency;
-    x->r.body_case = WEIR__LEDGER_RECORD__BODY_REFUND;
-    x->r.refund = &x->refund;
-    x->r.postings = x->list;
-    return ledger_entry_postings(views, e.partition, e.offset, negate_posting, x, x->currency);
+    refund_body(x, of, r, is_part);
+    refund_postings(x, booked, returned, is_part ? r->total_minor : whole);
+    weir__ledger_record__free_unpacked(booked, NULL);
+    if ((is_part || r->reverses) && !has_rules(views, channel, VIEW_RULES_5)) {
+        return WEIR_EUNAVAILABLE;
+    }
+    return is_part && r->total_minor <= returned ? WEIR_EEXISTS : 0;
 }
 
-void payments_refund(struct api_request *req, const char *by, const char *reason,
+void payments_refund(struct api_request *req, const struct refund *refund,
                      void (*done)(struct api_request *req, enum verdict verdict))
 {
     struct payment_record x;
-    int rc = refund_make(&x, req->api->node->views, req->channel, req->of, req->key, by, reason);
-    if (rc != 0) {
-        api_failed(req->ex, rc, "payment to refund");
-        api_request_free(req);
+    int rc = refund_make(&x, req->api->node->views, req->channel, req->of, req->key, refund);
+    if (rc == 0) {
+        api_submit(req, VIEW_LEDGER, req->channel, &x.r.base, done);
         return;
     }
-    api_submit(req, VIEW_LEDGER, req->channel, &x.r.base, done);
+    if (rc == WEIR_EEXISTS) {
+        done(req, VERDICT_EXISTS);
+    } else {
+        api_failed(req->ex, rc, "payment to refund");
+    }
+    api_request_free(req);
 }

@@ -53,7 +53,7 @@ bool order_take(const json_t *json, struct payment_order *o)
 struct gifts {
     struct api_request *req;
     struct payment_order order;
-    const char *reason; /* of a refund; NULL: they are booked */
+    struct refund refund; /* without a reason: they are booked */
     void (*done)(struct api_request *req, enum verdict verdict);
     char people[PAYMENTS_GIFTS_MAX][NAME_LEN_MAX + 1];
     uint32_t n, i;
@@ -166,10 +166,15 @@ static void next_gift(struct gifts *g)
     struct payment_record x;
     int rc = 0;
     (void)snprintf(g->key, sizeof(g->key), "%.*s#%u", LEDGER_KEY_MAX - 8,
-                   g->reason != NULL ? g->req->key : o->key, g->i);
-    if (g->reason != NULL) {
+                   g->refund.reason != NULL ? g->req->key : o->key, g->i);
+    if (g->refund.reason != NULL) {
         (void)snprintf(g->of, sizeof(g->of), "%.*s#%u", LEDGER_KEY_MAX - 8, o->key, g->i);
-        rc = refund_make(&x, api->node->views, o->channel, g->of, g->key, "", g->reason);
+        /* A part of the money takes back the first gifts. */
+        struct refund one = g->refund;
+        one.total_minor -= one.total_minor > 0 ? (int64_t)g->i * o->minor : 0;
+        rc = g->refund.total_minor > 0 && one.total_minor <= 0
+                 ? WEIR_EEXISTS
+                 : refund_make(&x, api->node->views, o->channel, g->of, g->key, &one);
     } else {
         const struct payment p = {.channel = o->channel,
                                   .user = g->people[g->i],
@@ -184,12 +189,15 @@ static void next_gift(struct gifts *g)
         payment_make(&x, api->payments, &p);
     }
     rc = rc == 0 ? api_record(api, VIEW_LEDGER, o->channel, &x.r.base, on_gift, g) : rc;
-    if (rc != 0) {
+    if (rc == WEIR_EEXISTS) {
+        on_gift(g, 0, VERDICT_EXISTS);
+    } else if (rc != 0) {
         end_gifts(g, rc, VERDICT_OK);
     }
 }
 
-static void begin_gifts(struct api_request *req, const struct payment_order *o, const char *reason,
+static void begin_gifts(struct api_request *req, const struct payment_order *o,
+                        const struct refund *refund,
                         void (*done)(struct api_request *req, enum verdict verdict))
 {
     struct gifts *g = calloc(1, sizeof(*g));
@@ -200,11 +208,12 @@ static void begin_gifts(struct api_request *req, const struct payment_order *o, 
     }
     g->req = req;
     g->order = *o;
-    g->reason = reason;
     g->done = done;
     api_request_watch(req);
-    if (reason == NULL) {
+    if (refund == NULL) {
         choose_people(g);
+    } else {
+        g->refund = *refund;
     }
     next_gift(g);
 }
@@ -237,13 +246,13 @@ void payments_once(struct api_request *req, const struct payment_order *o,
 }
 
 void payments_once_refund(struct api_request *req, const struct payment_order *o,
-                          const char *reason,
+                          const struct refund *refund,
                           void (*done)(struct api_request *req, enum verdict verdict))
 {
     if (o->kind == PAYMENT_GIFT && o->to[0] == '\0') {
-        begin_gifts(req, o, reason, done);
+        begin_gifts(req, o, refund, done);
     } else {
         (void)snprintf(req->of, sizeof(req->of), "%s", o->key);
-        payments_refund(req, "", reason, done);
+        payments_refund(req, refund, done);
     }
 }

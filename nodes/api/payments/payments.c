@@ -226,7 +226,7 @@ static bool is_subscribed(const struct api_call *call)
     struct ledger_plan plan;
     struct api *api = call->api;
     return ledger_plan_of(api->node->views, call->name, call->who.user, &plan) == 0 &&
-           plan.ended_ms == 0 && plan.renews && plan.until_ms > env_wall_ms(api->node->env);
+           ledger_plan_runs(&plan, env_wall_ms(api->node->env));
 }
 
 /* False: it was answered. */
@@ -328,8 +328,21 @@ static void post_tip(const struct api_call *call)
 struct own_subs {
     struct views *views;
     json_t *list;
-    bool has_card; /* the provider has a page for it */
+    const struct payments *payments; /* may be NULL */
 };
+
+/* A plan keeps its price until its tier is changed. NULL: it is unknown. */
+static json_t *price_json(const struct payments *p, const struct ledger_plan *plan)
+{
+    const char *currency = plan->currency[0] == '\0' ? LEDGER_CURRENCY : plan->currency;
+    int64_t minor = plan->paid_minor;
+    if (plan->tier != plan->paid_tier) {
+        minor = p == NULL || plan->paid_tier == 0 ? 0 : payments_price(p, plan->tier, currency);
+    }
+    return minor == 0 ? NULL
+                      : json_pack("{s:I, s:s, s:i}", "minor", (json_int_t)minor, "currency",
+                                  currency, "digits", payments_digits(currency));
+}
 
 static int add_sub(void *data, const struct ledger_sub *s)
 {
@@ -340,18 +353,17 @@ static int add_sub(void *data, const struct ledger_sub *s)
     bool is_plan = rc == 0 && plan.ended_ms == 0;
     return json_array_append_new(
         own->list,
-        json_pack("{s:s, s:i, s:s, s:i, s:I, s:I, s:I, s:b, s:b, s:b}", "channel", s->channel,
+        json_pack("{s:s, s:i, s:s, s:i, s:I, s:I, s:I, s:b, s:b, s:b, s:o*}", "channel", s->channel,
                   "tier", (int)s->tier, "by", s->by, "months_total", (int)s->months_total,
                   "started_ms", (json_int_t)s->started_ms, "expires_ms", (json_int_t)s->expires_ms,
                   "paid_until_ms", (json_int_t)plan.until_ms, "plan", is_plan, "renews", renews,
-                  "card", own->has_card));
+                  "card", own->payments != NULL && own->payments->provider->manage != NULL, "price",
+                  price_json(own->payments, &plan)));
 }
 
 static void get_subs(const struct api_call *call)
 {
-    const struct payments *p = call->api->payments;
-    struct own_subs own = {call->api->node->views, json_array(),
-                           p != NULL && p->provider->manage != NULL};
+    struct own_subs own = {call->api->node->views, json_array(), call->api->payments};
     int rc = ledger_subs_by_user(own.views, call->who.user, add_sub, &own);
     if (rc != 0) {
         json_decref(own.list);

@@ -87,6 +87,11 @@ struct payment {
     int64_t minor, until_ms;
     uint64_t version;
 };
+struct refund {
+    const char *by, *reason;
+    int64_t total_minor; /* returned by this refund and earlier ones together; 0: everything */
+    bool reverses;       /* what it takes back is itself a refund */
+};
 /* Gifts and tips, once they are paid. `order->key` books once. */
 void payments_once(struct api_request *req, const struct payment_order *order,
                    void (*done)(struct api_request *req, enum verdict verdict));
@@ -95,22 +100,25 @@ void payments_once(struct api_request *req, const struct payment_order *order,
 uint32_t payments_room(struct views *views, const char *channel, const char *user);
 /* Takes them back. */
 void payments_once_refund(struct api_request *req, const struct payment_order *order,
-                          const char *reason,
+                          const struct refund *refund,
                           void (*done)(struct api_request *req, enum verdict verdict));
 /* A record of its own memory. */
 struct payment_record {
     Weir__LedgerRecord r;
     Weir__SubscriptionPayment payment;
     Weir__SubscriptionRefund refund;
+    Weir__PartialRefund partial_refund;
+    Weir__Reversal reversal;
     Weir__Tip tip;
     Weir__Posting postings[LEDGER_POSTINGS_MAX], *list[LEDGER_POSTINGS_MAX];
     char accounts[LEDGER_POSTINGS_MAX][LEDGER_ACCOUNT_MAX + 1], currency[4];
 };
 void payment_make(struct payment_record *out, const struct payments *payments,
                   const struct payment *payment);
-/* Fails when this node's view has no such entry. */
+/* WEIR_ENOTFOUND: this node's view has no such entry. WEIR_EEXISTS: that part has been returned.
+ * WEIR_EUNAVAILABLE: a node does not know the record yet. */
 int refund_make(struct payment_record *out, struct views *views, const char *channel,
-                const char *of, const char *key, const char *by, const char *reason);
+                const char *of, const char *key, const struct refund *refund);
 /* False: it was answered, and the request is freed. While nodes are upgraded one by one, the older
  * ones do not know these records. */
 bool payments_may_book(struct api_request *req, const char *channel);
@@ -133,7 +141,7 @@ void payments_key(struct api *api, const char *prefix, char ret_key[LEDGER_KEY_M
 /* Digits after the point, as card networks count them. */
 int payments_digits(const char *currency);
 /* Takes back what was booked in req->channel under req->of. */
-void payments_refund(struct api_request *req, const char *by, const char *reason,
+void payments_refund(struct api_request *req, const struct refund *refund,
                      void (*done)(struct api_request *req, enum verdict verdict));
 
 /* True when one of the header's signatures is that of the body (docs.stripe.com/webhooks), and not

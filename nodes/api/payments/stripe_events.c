@@ -16,6 +16,7 @@
 #define TIME_TO_PAY (7 * 86400000LL) /* after the invoice; Stripe tries again meanwhile */
 #define INVOICE_MS  (86400000LL) /* a renewal is charged an hour or more after the period's end */
 #define ID_MAX      100
+#define PREFIX      "stripe:" /* of keys and plans */
 
 /* --- Signatures --- */
 
@@ -127,7 +128,7 @@ static struct api_request *begin(const struct event *e, const char *key, const c
 {
     struct api_request *req = api_request_new(e->call->api, e->call->ex);
     if (req != NULL) {
-        (void)snprintf(req->key, sizeof(req->key), "stripe:%.*s", ID_MAX, key);
+        (void)snprintf(req->key, sizeof(req->key), PREFIX "%.*s", ID_MAX, key);
         api_name_take(channel, req->channel);
     }
     return req;
@@ -146,6 +147,44 @@ static json_int_t period_end(const json_t *invoice)
     return end;
 }
 
+static void on_stopped(void *data, int status, const char *place)
+{
+    struct api_request *req = data;
+    (void)place;
+    if (status == 0) {
+        booked(req, VERDICT_OK);
+    } else {
+        api_error(req->ex, 503, "provider", "the user's second subscription was not stopped");
+    }
+    api_request_free(req);
+}
+
+/* A user who paid on two open pages has two plans. The second one, req->of, ends with its paid month,
+ * which is added to the time of the first. */
+static void invoice_booked(struct api_request *req, enum verdict verdict)
+{
+    struct api *api = req->api;
+    struct ledger_plan first, own;
+    int64_t now = env_wall_ms(api->node->env);
+    if ((verdict != VERDICT_OK && verdict != VERDICT_DUPLICATE) ||
+        ledger_plan_of(api->node->views, req->channel, req->user, &first) != 0 ||
+        strcmp(first.id, req->of) == 0 || !ledger_plan_runs(&first, now) ||
+        strncmp(first.id, PREFIX, strlen(PREFIX)) != 0 ||
+        ledger_plan_by_id(api->node->views, req->channel, req->of, &own) != 0 ||
+        !ledger_plan_runs(&own, now)) {
+        booked(req, verdict);
+        return;
+    }
+    struct api_request *next = api_request_new(api, req->ex);
+    if (next != NULL) {
+        api_request_watch(next);
+        int rc = payments_stripe.renew(api, own.id + strlen(PREFIX), false, on_stopped, next);
+        if (rc != 0) {
+            on_stopped(next, rc, NULL);
+        }
+    }
+}
+
 static void on_invoice_paid(const struct event *e)
 {
     struct words w;
@@ -155,7 +194,7 @@ static void on_invoice_paid(const struct event *e)
     if (!invoice_words(e->object, &w, &plan)) {
         ignored(e);
     } else if ((req = begin(e, stripe_text(e->object, "id"), w.channel)) != NULL) {
-        (void)snprintf(id, sizeof(id), "stripe:%s", plan);
+        (void)snprintf(id, sizeof(id), PREFIX "%s", plan);
         bool is_month =
             strcmp(reason, "subscription_create") == 0 || strcmp(reason, "subscription_cycle") == 0;
         const struct payment p = {.channel = req->channel,
@@ -169,7 +208,9 @@ static void on_invoice_paid(const struct event *e)
                                   .minor = number_of(e->object, "amount_paid"),
                                   .until_ms = period_end(e->object) * 1000 + INVOICE_MS,
                                   .version = e->created_s};
-        payments_book(req, &p, booked);
+        (void)snprintf(req->of, sizeof(req->of), "%s", id);
+        api_name_take(w.user, req->user);
+        payments_book(req, &p, invoice_booked);
     }
 }
 
@@ -192,7 +233,7 @@ static bool take_once(const json_t *metadata, const char *currency, json_int_t t
     (void)snprintf(o->channel, sizeof(o->channel), "%s", w.channel);
     (void)snprintf(o->user, sizeof(o->user), "%s", w.user);
     (void)snprintf(o->to, sizeof(o->to), "%s", w.to);
-    (void)snprintf(o->key, sizeof(o->key), "stripe:%.*s", ID_MAX, payment);
+    (void)snprintf(o->key, sizeof(o->key), PREFIX "%.*s", ID_MAX, payment);
     (void)snprintf(o->currency, sizeof(o->currency), "%s", currency);
     (void)snprintf(o->text, sizeof(o->text), "%s", stripe_text(metadata, "weir_text"));
     return true;
@@ -221,7 +262,7 @@ static void book_plan(const struct event *e, const struct words *w, const char *
     char id[LEDGER_PLAN_MAX + 1];
     struct api_request *req = begin(e, e->id, w->channel);
     if (req != NULL) {
-        (void)snprintf(id, sizeof(id), "stripe:%s", plan);
+        (void)snprintf(id, sizeof(id), PREFIX "%s", plan);
         m->id = id;
         m->user = message_text(w->user);
         m->tier = w->tier;
@@ -259,118 +300,127 @@ static void on_subscription(const struct event *e)
 
 /* --- Refunds and disputes: the invoice says what the charge was for --- */
 
-struct refund {
-    struct api_request *req;
-    const char *reason;
+struct lookup {
+    struct api_request *req; /* of a reversal: `of` is the key of its chargeback */
+    struct refund refund;
 };
 
-static void refund_failed(struct refund *r, int status)
+/* 200: the charge is for something else that this Stripe account sells. */
+static void lookup_end(struct lookup *l, int status)
 {
-    log_warn("payment_refused", "provider=stripe request=refund status=%d", status);
-    api_error(r->req->ex, 503, "provider", "what was refunded is unknown");
-    api_request_free(r->req);
-    free(r);
+    if (status == 200) {
+        booked(l->req, VERDICT_OK);
+    } else {
+        log_warn("payment_refused", "provider=stripe request=refund status=%d", status);
+        api_error(l->req->ex, 503, "provider", "what was refunded is unknown");
+    }
+    api_request_free(l->req);
+    free(l);
 }
 
-static void refund_book(struct refund *r, const char *channel, const char *of)
+static void lookup_ask(struct lookup *l, const char *kind, const char *id, fetch_cb cb)
 {
-    struct api_request *req = r->req;
-    const char *reason = r->reason;
-    free(r);
-    api_name_take(channel, req->channel);
-    (void)snprintf(req->of, sizeof(req->of), "stripe:%.*s", ID_MAX, of);
-    payments_refund(req, "", reason, booked);
+    char path[ID_MAX + 32];
+    (void)snprintf(path, sizeof(path), "/v1/%s/%.*s", kind, ID_MAX, id);
+    int rc = stripe_ask(l->req->api, path, NULL, NULL, cb, l);
+    if (rc != 0) {
+        lookup_end(l, rc);
+    }
 }
 
 static void on_invoice(void *data, int status, const json_t *invoice)
 {
-    struct refund *r = data;
+    struct lookup *l = data;
     struct words w;
     const char *plan = "";
-    if (status != 200) {
-        refund_failed(r, status);
-    } else if (invoice_words(invoice, &w, &plan)) {
-        refund_book(r, w.channel, stripe_text(invoice, "id"));
-    } else { /* of something else that this Stripe account sells */
-        api_reply(r->req->ex, 200, json_pack("{s:b}", "received", 1));
-        api_request_free(r->req);
-        free(r);
-    }
-}
-
-static void refund_charge(struct refund *r, const json_t *charge)
-{
-    struct payment_order o;
-    char path[ID_MAX + 32];
-    const char *invoice = stripe_text(charge, "invoice");
-    if (take_once(json_object_get(charge, "metadata"), "", 0, stripe_text(charge, "payment_intent"),
-                  &o)) {
-        struct api_request *req = r->req;
-        const char *reason = r->reason;
-        free(r);
-        memcpy(req->channel, o.channel, sizeof(req->channel));
-        payments_once_refund(req, &o, reason, booked);
+    if (status != 200 || !invoice_words(invoice, &w, &plan)) {
+        lookup_end(l, status);
         return;
     }
-    (void)snprintf(path, sizeof(path), "/v1/invoices/%.*s", ID_MAX, invoice);
-    int rc = invoice[0] == '\0' ? WEIR_ENOTFOUND
-                                : stripe_ask(r->req->api, path, NULL, NULL, on_invoice, r);
-    if (rc != 0) {
-        refund_failed(r, rc);
+    api_name_take(w.channel, l->req->channel);
+    if (!l->refund.reverses) {
+        (void)snprintf(l->req->of, sizeof(l->req->of), PREFIX "%.*s", ID_MAX,
+                       stripe_text(invoice, "id"));
     }
+    payments_refund(l->req, &l->refund, booked);
+    free(l);
 }
 
 static void on_charge(void *data, int status, const json_t *charge)
 {
-    if (status == 200) {
-        refund_charge(data, charge);
+    struct lookup *l = data;
+    struct payment_order o;
+    const char *invoice = stripe_text(charge, "invoice");
+    if (status == 200 &&
+        take_once(json_object_get(charge, "metadata"), "", number_of(charge, "amount"),
+                  stripe_text(charge, "payment_intent"), &o)) {
+        memcpy(l->req->channel, o.channel, sizeof(l->req->channel));
+        if (l->refund.reverses) {
+            memcpy(o.key, l->req->of, sizeof(o.key));
+        }
+        payments_once_refund(l->req, &o, &l->refund, booked);
+        free(l);
+    } else if (status == 200 && invoice[0] != '\0') {
+        lookup_ask(l, "invoices", invoice, on_invoice);
     } else {
-        refund_failed(data, status);
+        lookup_end(l, status);
     }
 }
 
-static struct refund *refund_new(const struct event *e, const char *key, const char *reason)
+/* The charge is requested in STRIPE_VERSION: in reports of later versions it names no invoice. */
+static void lookup_begin(const struct event *e, const char *key, const char *charge,
+                         struct refund refund)
 {
-    struct refund *r = malloc(sizeof(*r));
-    struct api_request *req = r == NULL ? NULL : begin(e, key, "");
-    if (req == NULL) {
-        free(r);
-        return NULL;
+    struct lookup *l = malloc(sizeof(*l));
+    if (l == NULL) {
+        api_failed(e->call->ex, WEIR_ENOMEM, "refund");
+        return;
     }
-    api_request_watch(req);
-    *r = (struct refund){req, reason};
-    return r;
+    *l = (struct lookup){begin(e, key, ""), refund};
+    if (l->req == NULL) {
+        free(l);
+        return;
+    }
+    (void)snprintf(l->req->of, sizeof(l->req->of), PREFIX "%.*s", ID_MAX,
+                   stripe_text(e->object, "id"));
+    api_request_watch(l->req);
+    lookup_ask(l, "charges", charge, on_charge);
 }
 
-/* Part of a payment leaves the subscription as it is. */
 static void on_refund(const struct event *e)
 {
     char key[ID_MAX + 16];
+    const char *charge = stripe_text(e->object, "id");
+    struct refund r = {.by = "", .reason = "refund"};
+    int n = snprintf(key, sizeof(key), "refund-%.*s", ID_MAX - 32, charge);
     if (!json_is_true(json_object_get(e->object, "refunded"))) {
-        log_warn("refund_in_part", "provider=stripe charge=%.100s", stripe_text(e->object, "id"));
+        r.total_minor = number_of(e->object, "amount_refunded");
+        if (r.total_minor <= 0) {
+            ignored(e);
+            return;
+        }
+        (void)snprintf(key + n, sizeof(key) - (size_t)n, "-%lld", (long long)r.total_minor);
+    }
+    lookup_begin(e, key, charge, r);
+}
+
+/* An inquiry of the bank moves no money. If it becomes a chargeback, the withdrawal is reported. */
+static void on_dispute(const struct event *e)
+{
+    if (strncmp(stripe_text(e->object, "status"), "warning_", strlen("warning_")) == 0) {
         ignored(e);
         return;
     }
-    (void)snprintf(key, sizeof(key), "refund-%.*s", ID_MAX - 16, stripe_text(e->object, "id"));
-    struct refund *r = refund_new(e, key, "refund");
-    if (r != NULL) {
-        refund_charge(r, e->object);
-    }
+    lookup_begin(e, stripe_text(e->object, "id"), stripe_text(e->object, "charge"),
+                 (struct refund){.by = "", .reason = "chargeback"});
 }
 
-static void on_dispute(const struct event *e)
+static void on_dispute_won(const struct event *e)
 {
-    char path[ID_MAX + 32];
-    struct refund *r = refund_new(e, stripe_text(e->object, "id"), "chargeback");
-    if (r == NULL) {
-        return;
-    }
-    (void)snprintf(path, sizeof(path), "/v1/charges/%.*s", ID_MAX,
-                   stripe_text(e->object, "charge"));
-    int rc = stripe_ask(r->req->api, path, NULL, NULL, on_charge, r);
-    if (rc != 0) {
-        refund_failed(r, rc);
-    }
+    char key[ID_MAX];
+    (void)snprintf(key, sizeof(key), "won-%.*s", ID_MAX - 8, stripe_text(e->object, "id"));
+    lookup_begin(e, key, stripe_text(e->object, "charge"),
+                 (struct refund){.by = "", .reason = "", .reverses = true});
 }
 
 /* --- The address for reports --- */
@@ -387,6 +437,8 @@ static const struct {
     {"checkout.session.async_payment_succeeded", on_session},
     {"charge.refunded", on_refund},
     {"charge.dispute.created", on_dispute},
+    {"charge.dispute.funds_withdrawn", on_dispute},
+    {"charge.dispute.funds_reinstated", on_dispute_won},
 };
 
 static void post_event(const struct api_call *call)

@@ -161,14 +161,23 @@ export class FakeStripe {
     this.report('invoice.payment_failed', { id: this.id('in'), created: until, subscription: id, subscription_details: { metadata } });
   }
 
-  refund(invoice) {
+  /** Without an amount: the rest. As in versions from 2025 on, the report does not name the invoice. */
+  refund(invoice, amount) {
     const charge = this.charges[invoice.charge];
-    Object.assign(charge, { refunded: true, amount_refunded: charge.amount });
-    this.report('charge.refunded', charge);
+    charge.amount_refunded = amount ? charge.amount_refunded + amount : charge.amount;
+    charge.refunded = charge.amount_refunded === charge.amount;
+    this.report('charge.refunded', { ...charge, invoice: undefined });
   }
 
-  dispute(invoice) {
-    this.report('charge.dispute.created', { id: this.id('dp'), object: 'dispute', charge: invoice.charge, amount: invoice.amount_paid });
+  dispute(invoice, status = 'needs_response') {
+    const dispute = { id: this.id('dp'), object: 'dispute', charge: invoice.charge, amount: invoice.amount_paid, status };
+    this.report('charge.dispute.created', dispute);
+    if (status === 'needs_response') this.report('charge.dispute.funds_withdrawn', dispute);
+    return dispute;
+  }
+
+  win(dispute) {
+    this.report('charge.dispute.funds_reinstated', { ...dispute, status: 'won' });
   }
 
   end(id) {

@@ -188,25 +188,84 @@ static void end__closes_a_subscription_also_when_it_comes_first(void **state)
     }
 }
 
-static enum verdict refund(struct feed *f, const char *key, const char *of, const char *currency)
+/* `r` has its body; `minor` goes back to the provider. */
+static enum verdict give_back(struct feed *f, Weir__LedgerRecord r, const char *key,
+                              const char *currency, int64_t minor)
 {
-    Weir__SubscriptionRefund m = WEIR__SUBSCRIPTION_REFUND__INIT;
     Weir__Posting postings[2] = {WEIR__POSTING__INIT, WEIR__POSTING__INIT};
     Weir__Posting *list[2] = {&postings[0], &postings[1]};
-    Weir__LedgerRecord r = WEIR__LEDGER_RECORD__INIT;
     postings[0].account = TEXT("provider:stripe");
-    postings[0].amount_minor = -499;
+    postings[0].amount_minor = -minor;
     postings[1].account = TEXT("channel:demo");
-    postings[1].amount_minor = 499;
-    m.of = TEXT(of);
+    postings[1].amount_minor = minor;
     r.channel = TEXT("demo");
     r.idempotency_key = TEXT(key);
     r.currency = TEXT(currency);
-    r.body_case = WEIR__LEDGER_RECORD__BODY_REFUND;
-    r.refund = &m;
     r.postings = list;
     r.n_postings = 2;
     return feed_ledger(f, &r);
+}
+
+static enum verdict refund_rest(struct feed *f, const char *key, const char *of,
+                                const char *currency, int64_t minor)
+{
+    Weir__SubscriptionRefund m = WEIR__SUBSCRIPTION_REFUND__INIT;
+    Weir__LedgerRecord r = WEIR__LEDGER_RECORD__INIT;
+    m.of = TEXT(of);
+    r.body_case = WEIR__LEDGER_RECORD__BODY_REFUND;
+    r.refund = &m;
+    return give_back(f, r, key, currency, minor);
+}
+
+static enum verdict refund(struct feed *f, const char *key, const char *of, const char *currency)
+{
+    return refund_rest(f, key, of, currency, 499);
+}
+
+static enum verdict refund_part(struct feed *f, const char *key, int64_t total, int64_t minor)
+{
+    Weir__PartialRefund m = WEIR__PARTIAL_REFUND__INIT;
+    Weir__LedgerRecord r = WEIR__LEDGER_RECORD__INIT;
+    m.of = TEXT("in_1");
+    m.total_minor = total;
+    r.body_case = WEIR__LEDGER_RECORD__BODY_PARTIAL_REFUND;
+    r.partial_refund = &m;
+    return give_back(f, r, key, "eur", minor);
+}
+
+static enum verdict reverse(struct feed *f, const char *key, const char *of, int64_t minor)
+{
+    Weir__Reversal m = WEIR__REVERSAL__INIT;
+    Weir__LedgerRecord r = WEIR__LEDGER_RECORD__INIT;
+    m.of = TEXT(of);
+    r.body_case = WEIR__LEDGER_RECORD__BODY_REVERSAL;
+    r.reversal = &m;
+    return give_back(f, r, key, "eur", -minor);
+}
+
+static void refunds__never_return_more_than_was_paid(void **state)
+{
+    struct feed f;
+    char text[256] = "";
+    (void)state;
+    open_at_level_4(&f);
+    assert_int_equal(tell(&f, &first), VERDICT_OK);
+    assert_int_equal(refund_part(&f, "a", 100, 100), VERDICT_MALFORMED);
+    feed_rules(&f, VIEW_LEDGER, VIEW_RULES_5);
+    assert_int_equal(refund_part(&f, "a", 100, 100), VERDICT_OK);
+    assert_int_equal(refund_part(&f, "b", 50, 50), VERDICT_EXISTS);
+    assert_int_equal(refund_part(&f, "b", 150, 150), VERDICT_UNBALANCED); /* of a late view */
+    assert_int_equal(refund_part(&f, "b", 500, 400), VERDICT_LIMIT);
+    assert_int_equal(refund(&f, "c", "in_1", "eur"), VERDICT_UNBALANCED);
+    assert_int_equal(refund_rest(&f, "c", "in_1", "eur", 399), VERDICT_OK);
+    assert_int_equal(refund_part(&f, "d", 200, 100), VERDICT_EXISTS);
+    assert_int_equal(reverse(&f, "e", "in_1", -399), VERDICT_NOT_FOUND);
+    assert_int_equal(reverse(&f, "e", "c", 399), VERDICT_OK);
+    assert_int_equal(reverse(&f, "f", "c", 399), VERDICT_EXISTS);
+    assert_int_equal(refund_rest(&f, "g", "in_1", "eur", 399), VERDICT_OK);
+    assert_int_equal(ledger_balances(f.views, add_balance, text), 0);
+    assert_string_equal(text, "eur channel:demo=0;eur provider:stripe=0;");
+    feed_close(&f);
 }
 
 static void refund__ends_the_month_unless_a_later_one_is_paid(void **state)
@@ -422,6 +481,7 @@ int main(void)
         cmocka_unit_test(reports__mean_the_same_in_any_order),
         cmocka_unit_test(end__closes_a_subscription_also_when_it_comes_first),
         cmocka_unit_test(refund__ends_the_month_unless_a_later_one_is_paid),
+        cmocka_unit_test(refunds__never_return_more_than_was_paid),
         cmocka_unit_test(gift__is_added_to_what_is_paid),
         cmocka_unit_test(statement__has_a_line_for_each_kind_and_month),
         cmocka_unit_test(month__renews_or_ends_every_subscription_once),

@@ -1,5 +1,5 @@
 // What the user pays for, and gets from others.
-import { day } from '../app/format';
+import { day, money } from '../app/format';
 import { useLoaded } from '../app/hooks';
 import { toast } from '../app/toast';
 import { ask } from '../net/api';
@@ -8,7 +8,8 @@ import { Pebble } from '../parts/pebble';
 import { explain } from '../parts/problem';
 import { t } from '../text';
 
-interface Subscription { channel: string; tier: number; by: string; months_total: number; expires_ms: number; paid_until_ms: number; plan: boolean; renews: boolean; card: boolean }
+interface Subscription { channel: string; tier: number; by: string; months_total: number; expires_ms: number; paid_until_ms: number; plan: boolean; renews: boolean; card: boolean;
+  price?: { minor: number; currency: string; digits: number } }
 
 async function subscriptions(): Promise<Subscription[]> {
   const answer = await ask<{ subscriptions: Subscription[] }>('GET', '/api/me/subscriptions');
@@ -45,6 +46,7 @@ export function Subscriptions({ user }: { user: string }) {
             <div class="grow">
               <strong><a href={`/${s.channel}`}>{s.channel}</a></strong>
               <p class="muted small">{t.tierOf(s.tier)}, {t.monthsLong(s.months_total)}{s.by !== user && ` · ${s.by === '' ? t.giftBySomebody : t.giftFrom(s.by)}`} · {s.renews ? t.renewsAt(day(s.paid_until_ms)) : t.endsAt(day(s.expires_ms))}</p>
+              {s.renews && s.price && <p class="small">{t.perMonth(money(s.price.minor, s.price))}</p>}
             </div>
             {s.renews && (
               <select class="round" aria-label={t.tierFor(s.channel)} value={s.tier} onChange={(e) => void change(s, Number(e.currentTarget.value))}>

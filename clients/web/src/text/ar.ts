@@ -53,6 +53,7 @@ export const ar: Texts = {
   forRoom: (x) => n(x, { one: 'شخص يدردش هنا', two: 'شخصان يدردشان هنا', few: '# أشخاص يدردشون هنا', other: '# شخصًا يدردشون هنا' }), giftBySomebody: 'هدية',
   earnings: 'الأرباح', noEarnings: 'لا أرباح بعد', noEarningsText: 'حين يشترك أحد، يظهر الكشف هنا.', owed: 'المستحق لك', month: 'الشهر', asTable: 'تنزيل القيود',
   what: 'البند', howMany: 'العدد', yours: 'نصيبك', sum: 'مجموع الأرباح',
+  perMonth: (x) => `${x} شهريًا`,
   lines: { subscriptions: 'الاشتراكات', gifts: 'الهدايا', refunds: 'مبالغ مُعادة', payouts: 'ما دُفع لك', tips: 'الإكراميات' },
   payouts: 'المدفوعات', owedToChannels: 'المستحق للقنوات', nothingOwed: 'لا شيء مستحق.', wasPaid: 'سجّل دفعة',
   paidTo: (who, what) => `${what} إلى ${who}`, reference: 'المرجع', referenceHint: 'مثل رقم الحوالة المصرفية',

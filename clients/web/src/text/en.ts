@@ -54,6 +54,7 @@ export const en = {
   forRoom: (x: number) => n(x, 'Somebody who chats here', '# people who chat here'), giftBySomebody: 'a gift',
   earnings: 'Earnings', noEarnings: 'No earnings yet', noEarningsText: 'When somebody subscribes, the statement is here.', owed: 'You are owed', month: 'Month', asTable: 'Download the entries',
   what: 'What', howMany: 'How many', yours: 'Your part', sum: 'Earned',
+  perMonth: (x: string) => `${x} a month`,
   lines: { subscriptions: 'Subscriptions', gifts: 'Gifts', refunds: 'Paid back', payouts: 'Paid to you', tips: 'Tips' } as Record<string, string>,
   payouts: 'Payouts', owedToChannels: 'What channels are owed', nothingOwed: 'Nothing is owed.', wasPaid: 'Note a payment',
   paidTo: (who: string, what: string) => `${what} to ${who}`, reference: 'Reference', referenceHint: 'Such as the number of the bank transfer',
