@@ -88,7 +88,7 @@ struct ledger_outcome {
 
 int ledger_sub_of(struct views *views, const char *channel, const char *user,
                   struct ledger_sub *ret_sub);
-/* It is paid, and will be charged again. */
+/* It will be charged again, also after a refund. Two months without a payment count as its end. */
 bool ledger_plan_runs(const struct ledger_plan *plan, int64_t now_ms);
 /* WEIR_ENOTFOUND. */
 int ledger_plan_by_id(struct views *views, const char *channel, const char *id,
@@ -142,6 +142,7 @@ enum ledger_line {
     LEDGER_LINE_REFUNDS,
     LEDGER_LINE_PAYOUTS,
     LEDGER_LINE_TIPS,
+    LEDGER_LINE_REVERSALS,
     LEDGER_LINES
 };
 struct ledger_earning {

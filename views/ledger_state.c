@@ -203,7 +203,8 @@ int ledger_plan_get_of(struct fold_txn *txn, const char *channel, const char *us
 
 bool ledger_plan_runs(const struct ledger_plan *plan, int64_t now_ms)
 {
-    return plan->ended_ms == 0 && plan->renews && plan->until_ms > now_ms;
+    return plan->ended_ms == 0 && plan->renews && plan->paid_tier != 0 &&
+           plan->until_ms + 2 * LEDGER_MONTH_MS > now_ms;
 }
 
 /* A user who subscribes again has several plans. A report about an old one must not hide the one
@@ -211,7 +212,9 @@ bool ledger_plan_runs(const struct ledger_plan *plan, int64_t now_ms)
 static bool plan_replaces(const struct ledger_plan *plan, const struct ledger_plan *present,
                           uint32_t rules, int64_t now_ms)
 {
-    if (rules >= VIEW_RULES_5 && (ledger_plan_runs(present, now_ms) || plan->ended_ms != 0)) {
+    bool same_provider = strncmp(plan->id, present->id, strcspn(plan->id, ":") + 1) == 0;
+    if (rules >= VIEW_RULES_5 &&
+        ((same_provider && ledger_plan_runs(present, now_ms)) || plan->ended_ms != 0)) {
         return false;
     }
     return (rules >= VIEW_RULES_5 && ledger_plan_runs(plan, now_ms)) || present->ended_ms != 0 ||

@@ -21,8 +21,9 @@ enum ledger_line ledger_line_of(const Weir__LedgerRecord *m)
     switch (m->body_case) {
     case WEIR__LEDGER_RECORD__BODY_REFUND:
     case WEIR__LEDGER_RECORD__BODY_PARTIAL_REFUND:
-    case WEIR__LEDGER_RECORD__BODY_REVERSAL:
         return LEDGER_LINE_REFUNDS;
+    case WEIR__LEDGER_RECORD__BODY_REVERSAL:
+        return LEDGER_LINE_REVERSALS;
     case WEIR__LEDGER_RECORD__BODY_PAYOUT:
         return LEDGER_LINE_PAYOUTS;
     case WEIR__LEDGER_RECORD__BODY_TIP:

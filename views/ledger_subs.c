@@ -99,6 +99,19 @@ static int64_t end_of(const struct ledger_plan *plan, int64_t given, int64_t now
     return given > 0 && plan->until_ms < now ? now + given : plan->until_ms + given;
 }
 
+/* Of two plans, the one that the user manages decides the tier. */
+static int sub_put_with_plan(struct fold_txn *txn, const char *id, int64_t now,
+                             struct ledger_sub *sub)
+{
+    struct ledger_plan managed;
+    int rc = ledger_plan_get_of(txn, sub->channel, sub->user, &managed);
+    if (rc == 0 && fold_rules(txn) >= VIEW_RULES_5 && strcmp(managed.id, id) != 0 &&
+        managed.until_ms > now) {
+        sub->tier = managed.tier;
+    }
+    return rc == 0 ? ledger_sub_put(txn, sub) : rc;
+}
+
 int ledger_sub_pay(struct fold_txn *txn, const struct fold_record *record,
                    struct ledger_sub *ret_sub)
 {
@@ -137,7 +150,7 @@ int ledger_sub_pay(struct fold_txn *txn, const struct fold_record *record,
     ret_sub->months_total += p->months;
     ret_sub->last_offset = record->offset;
     rc = ledger_plan_put(txn, m->channel, p->user, &plan, now);
-    return rc == 0 ? ledger_sub_put(txn, ret_sub) : rc;
+    return rc == 0 ? sub_put_with_plan(txn, plan.id, now, ret_sub) : rc;
 }
 
 /* Before the first payment there is only the plan. */
@@ -170,7 +183,7 @@ int ledger_sub_plan(struct fold_txn *txn, const struct fold_record *record,
     ret_sub->expires_ms = end_of(&plan, given, now);
     ret_sub->tier = plan.until_ms > now ? plan.tier : ret_sub->tier;
     ret_sub->last_offset = record->offset;
-    return ledger_sub_put(txn, ret_sub);
+    return sub_put_with_plan(txn, plan.id, now, ret_sub);
 }
 
 /* --- Refunds --- */

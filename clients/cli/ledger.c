@@ -50,6 +50,15 @@ static int ledger_balances(int argc, char **argv)
     return rv;
 }
 
+/* Stripe's name of the invoice, refund or dispute. Other keys may contain any text. */
+static const char *reference_of(const json_t *e)
+{
+    const char *key = admin_text(e, "key");
+    bool plain =
+        strncmp(key, "stripe:", strlen("stripe:")) == 0 && key[strcspn(key, ",;\"\t\r\n")] == '\0';
+    return plain ? key : "";
+}
+
 /* A line for each posting. Spreadsheets show all cells as they are: names have only letters, digits, "_" and ":". */
 static void print_entry(const json_t *e)
 {
@@ -59,10 +68,11 @@ static void print_entry(const json_t *e)
     admin_day(admin_number(e, "time_ms"), day);
     json_array_foreach(postings, i, p)
     {
-        printf("%s,%lld,%lld,%s,%s,%s,%s,%s,%lld\n", day, (long long)admin_number(e, "partition"),
-               (long long)admin_number(e, "offset"), admin_text(e, "kind"),
-               admin_text(e, "channel"), admin_text(e, "user"), admin_text(p, "account"),
-               admin_text(e, "currency"), (long long)admin_number(p, "amount_minor"));
+        printf("%s,%lld,%lld,%s,%s,%s,%s,%s,%lld,%s\n", day,
+               (long long)admin_number(e, "partition"), (long long)admin_number(e, "offset"),
+               admin_text(e, "kind"), admin_text(e, "channel"), admin_text(e, "user"),
+               admin_text(p, "account"), admin_text(e, "currency"),
+               (long long)admin_number(p, "amount_minor"), reference_of(e));
     }
 }
 
@@ -75,7 +85,7 @@ static int ledger_export(int argc, char **argv)
                                    "posting, with amounts in the smallest unit of the currency.",
                                    argc, argv);
     if (rv == CLI_OK) {
-        printf("day,partition,offset,kind,channel,user,account,currency,amount_minor\n");
+        printf("day,partition,offset,kind,channel,user,account,currency,amount_minor,reference\n");
     }
     while (rv == CLI_OK && partition < partitions) {
         char path[128];

@@ -144,29 +144,34 @@ test('partial refunds, inquiries and disputes that are won leave the books equal
   const buyers = await Promise.all(['olga', 'paul', 'quin', 'rosa'].map(signUp));
   for (const person of buyers) await buy(person);
   const [part, all, won, asked] = buyers.map(({ name }) => invoice(plans(name)[0].id));
-  for (const amount of [1, 100, 33]) for (const one of [part, all]) stripe.refund(one, amount);
+  for (const amount of [1, 133]) {
+    for (const one of [part, all]) stripe.refund(one, amount);
+    await stripe.deliver(cluster.nodes, 1);
+  }
   stripe.refund(all);
   stripe.win(stripe.dispute(won));
   stripe.dispute(asked, 'warning_needs_response');
   stripe.refund({ charge: stripe.charge(100, { invoice: null }).id }); // of another shop
-  await stripe.deliver(cluster.nodes);
+  await stripe.deliver(cluster.nodes, 1);
   const want = { 'provider:stripe': 3 * 499 - 134, 'channel:mara': -(3 * 349 - 93), platform: -(3 * 150 - 41) };
   await until('the balances', async () => {
     const { eur } = (await balances()).other_currencies;
     return Object.entries(want).every(([account, minor]) => eur[account] - before[account] === minor);
   });
   assert.deepEqual(await Promise.all(buyers.map(async ({ name }) => (await subs(name))[0].expires_ms > Date.now())), [true, false, false, true]);
+  assert.equal((await people.paul.ask('POST', '/api/channels/mara/subscribe', { key: '0123456789abcdef' })).error, 'subscribed');
 });
 
 test('of two purchases that were open together, one renews; it can be stopped after the other has ended', async () => {
   const sam = await signUp('sam');
-  for (const page of ['a', 'b']) await buy(sam, { key: page.repeat(16) });
+  for (const tier of [3, 1]) await buy(sam, { tier, key: String(tier).repeat(16) });
   await stripe.deliver(cluster.nodes);
   const stopped = plans('sam').filter((s) => s.cancel_at_period_end);
   assert.equal(stopped.length, 1);
   await until('both months', async () => (await subs('sam'))[0].expires_ms > Date.now() + 60 * 86_400_000);
   stripe.end(stopped[0].id);
   await stripe.deliver(cluster.nodes);
+  assert.equal((await subs('sam'))[0].tier, 4 - Number(stopped[0].metadata.weir_tier));
   await sam.must('PUT', '/api/me/subscriptions/mara', { renews: false });
   assert.deepEqual(plans('sam').map((s) => s.cancel_at_period_end), [true, true]);
 });
@@ -219,8 +224,15 @@ test('gifts to the room reach those who chat; tips show their text, which the st
   stripe.refund({ charge: charges[0].id }, 499 + 10);
   await stripe.deliver(cluster.nodes);
   await until('the end of one gift', async () => (await Promise.all(guests.map(({ name }) => subs(name)))).filter(([s]) => s.expires_ms > Date.now()).length === 1);
-  for (const charge of charges) stripe.refund({ charge: charge.id });
-  await stripe.deliver(cluster.nodes);
+  const atStripe = async () => (await balances()).other_currencies.eur['provider:stripe'];
+  const dispute = stripe.dispute({ charge: charges[0].id });
+  await stripe.deliver(cluster.nodes, 1);
+  for (const charge of charges) stripe.refund({ charge: charge.id }); // reported before the win
+  await stripe.deliver([node], 1);
+  const refunded = await atStripe();
+  stripe.win(dispute);
+  await stripe.deliver([node], 1);
+  assert.equal(await atStripe(), refunded);
   for (const { name } of guests) await until('the end', async () => (await subs(name))[0].expires_ms <= Date.now());
   assert.equal((await cluster.admin('GET', '/api/admin/ledger/check')).balanced, true);
 });
@@ -270,6 +282,7 @@ test('the streamer sees a statement that matches the ledger, and the operator no
   await line.waitFor({ state: 'detached' });
   assert.equal((await balances()).other_currencies.jpy['channel:mara'], 0);
   assert.match(await cluster.cli('ledger', 'verify'), /^balanced: \d+ entries/);
-  assert.match(await cluster.cli('ledger', 'export'), /^[-0-9]+,\d+,\d+,payout,mara,,paid_out,jpy,-\d+$/m);
+  assert.match(await cluster.cli('ledger', 'export'), /^[-0-9]+,\d+,\d+,payout,mara,,paid_out,jpy,-\d+,$/m);
+  assert.match(await cluster.cli('ledger', 'export'), /,refund,mara,cleo,platform,jpy,210,stripe:dp_\d+$/m);
   assert.match(await cluster.cli('ledger', 'balances'), /^paid_out +-\d+ jpy$/m);
 });

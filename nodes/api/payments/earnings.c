@@ -10,11 +10,10 @@
 
 #define ENTRY_WORK 7 /* work of an entry, beyond other items */
 
-static const char *const lines[LEDGER_LINES] = {[LEDGER_LINE_SUBS] = "subscriptions",
-                                                [LEDGER_LINE_GIFTS] = "gifts",
-                                                [LEDGER_LINE_REFUNDS] = "refunds",
-                                                [LEDGER_LINE_PAYOUTS] = "payouts",
-                                                [LEDGER_LINE_TIPS] = "tips"};
+static const char *const lines[LEDGER_LINES] = {
+    [LEDGER_LINE_SUBS] = "subscriptions", [LEDGER_LINE_GIFTS] = "gifts",
+    [LEDGER_LINE_REFUNDS] = "refunds",    [LEDGER_LINE_PAYOUTS] = "payouts",
+    [LEDGER_LINE_TIPS] = "tips",          [LEDGER_LINE_REVERSALS] = "reversals"};
 
 static const char *shown(const char *currency)
 {
@@ -66,7 +65,7 @@ static void get_earnings(const struct api_call *call)
 struct wanted {
     int64_t until_ms;
     char line[16], currency[4]; /* "": all */
-    uint32_t tier;              /* 0: all */
+    uint32_t tier;              /* UINT32_MAX: all */
 };
 
 static bool is_wanted(const struct wanted *w, const struct ledger_entry *e,
@@ -74,7 +73,7 @@ static bool is_wanted(const struct wanted *w, const struct ledger_entry *e,
 {
     return (w->line[0] == '\0' || strcmp(lines[ledger_line_of(m)], w->line) == 0) &&
            (w->currency[0] == '\0' || strcmp(shown(m->currency), w->currency) == 0) &&
-           (w->tier == 0 || w->tier == e->tier);
+           (w->tier == UINT32_MAX || w->tier == e->tier);
 }
 
 static int add_entry(void *data, const struct ledger_entry *e, const Weir__LedgerRecord *m)
@@ -156,7 +155,7 @@ static void get_entries(const struct api_call *call)
     }
     (void)snprintf(w.line, sizeof(w.line), "%s", line != NULL ? line : "");
     (void)snprintf(w.currency, sizeof(w.currency), "%s", currency != NULL ? currency : "");
-    w.tier = tier != NULL ? (uint32_t)strtoul(tier, NULL, 10) : 0;
+    w.tier = tier != NULL ? (uint32_t)strtoul(tier, NULL, 10) : UINT32_MAX;
     struct wanted *state = malloc(sizeof(*state));
     if (state == NULL) {
         api_failed(call->ex, WEIR_ENOMEM, "entries");

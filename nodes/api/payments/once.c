@@ -175,6 +175,9 @@ static void next_gift(struct gifts *g)
         rc = g->refund.total_minor > 0 && one.total_minor <= 0
                  ? WEIR_EEXISTS
                  : refund_make(&x, api->node->views, o->channel, g->of, g->key, &one);
+        if (rc == WEIR_ENOTFOUND && one.reverses && g->i + 1 < o->count) {
+            rc = WEIR_EEXISTS; /* it was refunded before the chargeback */
+        }
     } else {
         const struct payment p = {.channel = o->channel,
                                   .user = g->people[g->i],

@@ -220,13 +220,19 @@ static bool take_head(const struct api_call *call, json_t *body, struct payment_
     return rc == 0;
 }
 
+static bool is_of_provider(const struct api *api, const struct ledger_plan *plan)
+{
+    size_t n = strlen(api->payments->provider->name);
+    return strncmp(plan->id, api->payments->provider->name, n) == 0 && plan->id[n] == ':';
+}
+
 /* A second plan would be charged besides the first one. */
 static bool is_subscribed(const struct api_call *call)
 {
     struct ledger_plan plan;
     struct api *api = call->api;
     return ledger_plan_of(api->node->views, call->name, call->who.user, &plan) == 0 &&
-           ledger_plan_runs(&plan, env_wall_ms(api->node->env));
+           is_of_provider(api, &plan) && ledger_plan_runs(&plan, env_wall_ms(api->node->env));
 }
 
 /* False: it was answered. */
@@ -413,10 +419,8 @@ static struct api_request *begin(const struct api_call *call, struct ledger_plan
                                  const char **ret_id)
 {
     struct api *api = call->api;
-    const char *name = api->payments->provider->name;
-    size_t n = strlen(name);
     int rc = ledger_plan_of(api->node->views, call->name, call->who.user, plan);
-    if (rc != 0 || plan->ended_ms != 0 || strncmp(plan->id, name, n) != 0 || plan->id[n] != ':') {
+    if (rc != 0 || plan->ended_ms != 0 || !is_of_provider(api, plan)) {
         api_failed(call->ex, rc != 0 ? rc : WEIR_ENOTFOUND, "subscription that renews itself");
         return NULL;
     }
@@ -425,7 +429,7 @@ static struct api_request *begin(const struct api_call *call, struct ledger_plan
         api_request_watch(req);
         memcpy(req->channel, call->name, sizeof(req->channel));
         memcpy(req->user, call->who.user, sizeof(req->user));
-        *ret_id = plan->id + n + 1;
+        *ret_id = strchr(plan->id, ':') + 1;
     }
     return req;
 }

@@ -169,7 +169,6 @@ static void invoice_booked(struct api_request *req, enum verdict verdict)
     if ((verdict != VERDICT_OK && verdict != VERDICT_DUPLICATE) ||
         ledger_plan_of(api->node->views, req->channel, req->user, &first) != 0 ||
         strcmp(first.id, req->of) == 0 || !ledger_plan_runs(&first, now) ||
-        strncmp(first.id, PREFIX, strlen(PREFIX)) != 0 ||
         ledger_plan_by_id(api->node->views, req->channel, req->of, &own) != 0 ||
         !ledger_plan_runs(&own, now)) {
         booked(req, verdict);
@@ -303,9 +302,11 @@ static void on_subscription(const struct event *e)
 struct lookup {
     struct api_request *req; /* of a reversal: `of` is the key of its chargeback */
     struct refund refund;
+    bool is_dispute;
+    void (*done)(struct api_request *req, enum verdict verdict);
 };
 
-/* 200: the charge is for something else that this Stripe account sells. */
+/* 200: nothing was refunded, or the charge is for something else that this Stripe account sells. */
 static void lookup_end(struct lookup *l, int status)
 {
     if (status == 200) {
@@ -342,8 +343,22 @@ static void on_invoice(void *data, int status, const json_t *invoice)
         (void)snprintf(l->req->of, sizeof(l->req->of), PREFIX "%.*s", ID_MAX,
                        stripe_text(invoice, "id"));
     }
-    payments_refund(l->req, &l->refund, booked);
+    payments_refund(l->req, &l->refund, l->done);
     free(l);
+}
+
+/* All that was refunded of the charge so far. False: nothing. */
+static bool take_refunded(struct lookup *l, const json_t *charge)
+{
+    char *key = l->req->key;
+    json_int_t minor = number_of(charge, "amount_refunded");
+    int n = snprintf(key, sizeof(l->req->key), PREFIX "refund-%.*s", ID_MAX - 32,
+                     stripe_text(charge, "id"));
+    if (!json_is_true(json_object_get(charge, "refunded"))) {
+        l->refund.total_minor = minor;
+        (void)snprintf(key + n, sizeof(l->req->key) - (size_t)n, "-%lld", (long long)minor);
+    }
+    return minor > 0;
 }
 
 static void on_charge(void *data, int status, const json_t *charge)
@@ -351,16 +366,17 @@ static void on_charge(void *data, int status, const json_t *charge)
     struct lookup *l = data;
     struct payment_order o;
     const char *invoice = stripe_text(charge, "invoice");
-    if (status == 200 &&
-        take_once(json_object_get(charge, "metadata"), "", number_of(charge, "amount"),
-                  stripe_text(charge, "payment_intent"), &o)) {
+    if (status != 200 || (!l->is_dispute && !take_refunded(l, charge))) {
+        lookup_end(l, status);
+    } else if (take_once(json_object_get(charge, "metadata"), "", number_of(charge, "amount"),
+                         stripe_text(charge, "payment_intent"), &o)) {
         memcpy(l->req->channel, o.channel, sizeof(l->req->channel));
         if (l->refund.reverses) {
             memcpy(o.key, l->req->of, sizeof(o.key));
         }
-        payments_once_refund(l->req, &o, &l->refund, booked);
+        payments_once_refund(l->req, &o, &l->refund, l->done);
         free(l);
-    } else if (status == 200 && invoice[0] != '\0') {
+    } else if (invoice[0] != '\0') {
         lookup_ask(l, "invoices", invoice, on_invoice);
     } else {
         lookup_end(l, status);
@@ -368,40 +384,28 @@ static void on_charge(void *data, int status, const json_t *charge)
 }
 
 /* The charge is requested in STRIPE_VERSION: in reports of later versions it names no invoice. */
-static void lookup_begin(const struct event *e, const char *key, const char *charge,
-                         struct refund refund)
+static void lookup_begin(struct lookup lookup, const char *charge)
 {
-    struct lookup *l = malloc(sizeof(*l));
-    if (l == NULL) {
-        api_failed(e->call->ex, WEIR_ENOMEM, "refund");
-        return;
+    struct lookup *l = lookup.req != NULL ? malloc(sizeof(*l)) : NULL;
+    if (l != NULL) {
+        *l = lookup;
+        api_request_watch(l->req);
+        lookup_ask(l, "charges", charge, on_charge);
+    } else if (lookup.req != NULL) {
+        api_failed(lookup.req->ex, WEIR_ENOMEM, "refund");
+        api_request_free(lookup.req);
     }
-    *l = (struct lookup){begin(e, key, ""), refund};
-    if (l->req == NULL) {
-        free(l);
-        return;
-    }
-    (void)snprintf(l->req->of, sizeof(l->req->of), PREFIX "%.*s", ID_MAX,
-                   stripe_text(e->object, "id"));
-    api_request_watch(l->req);
-    lookup_ask(l, "charges", charge, on_charge);
+}
+
+static void book_refunds(struct api *api, struct http_exchange *ex, const char *charge)
+{
+    const struct refund refund = {.by = "", .reason = "refund"};
+    lookup_begin((struct lookup){api_request_new(api, ex), refund, false, booked}, charge);
 }
 
 static void on_refund(const struct event *e)
 {
-    char key[ID_MAX + 16];
-    const char *charge = stripe_text(e->object, "id");
-    struct refund r = {.by = "", .reason = "refund"};
-    int n = snprintf(key, sizeof(key), "refund-%.*s", ID_MAX - 32, charge);
-    if (!json_is_true(json_object_get(e->object, "refunded"))) {
-        r.total_minor = number_of(e->object, "amount_refunded");
-        if (r.total_minor <= 0) {
-            ignored(e);
-            return;
-        }
-        (void)snprintf(key + n, sizeof(key) - (size_t)n, "-%lld", (long long)r.total_minor);
-    }
-    lookup_begin(e, key, charge, r);
+    book_refunds(e->call->api, e->call->ex, stripe_text(e->object, "id"));
 }
 
 /* An inquiry of the bank moves no money. If it becomes a chargeback, the withdrawal is reported. */
@@ -411,16 +415,33 @@ static void on_dispute(const struct event *e)
         ignored(e);
         return;
     }
-    lookup_begin(e, stripe_text(e->object, "id"), stripe_text(e->object, "charge"),
-                 (struct refund){.by = "", .reason = "chargeback"});
+    const struct refund refund = {.by = "", .reason = "chargeback"};
+    lookup_begin((struct lookup){begin(e, stripe_text(e->object, "id"), ""), refund, true, booked},
+                 stripe_text(e->object, "charge"));
+}
+
+/* Refunds that were reported during the dispute found nothing left to return. */
+static void reversal_booked(struct api_request *req, enum verdict verdict)
+{
+    if (verdict == VERDICT_OK || verdict == VERDICT_DUPLICATE) {
+        book_refunds(req->api, req->ex, stripe_text(req->answer, "charge"));
+    } else {
+        booked(req, verdict);
+    }
 }
 
 static void on_dispute_won(const struct event *e)
 {
     char key[ID_MAX];
-    (void)snprintf(key, sizeof(key), "won-%.*s", ID_MAX - 8, stripe_text(e->object, "id"));
-    lookup_begin(e, key, stripe_text(e->object, "charge"),
-                 (struct refund){.by = "", .reason = "", .reverses = true});
+    const char *id = stripe_text(e->object, "id"), *charge = stripe_text(e->object, "charge");
+    const struct refund refund = {.by = "", .reason = "", .reverses = true};
+    (void)snprintf(key, sizeof(key), "won-%.*s", ID_MAX - 8, id);
+    struct api_request *req = begin(e, key, "");
+    if (req != NULL) {
+        (void)snprintf(req->of, sizeof(req->of), PREFIX "%.*s", ID_MAX, id);
+        req->answer = json_pack("{s:s}", "charge", charge);
+        lookup_begin((struct lookup){req, refund, true, reversal_booked}, charge);
+    }
 }
 
 /* --- The address for reports --- */

@@ -14,7 +14,7 @@ interface Subscription { channel: string; tier: number; by: string; months_total
 async function subscriptions(): Promise<Subscription[]> {
   const answer = await ask<{ subscriptions: Subscription[] }>('GET', '/api/me/subscriptions');
   if (!answer.ok) throw new Error(answer.message);
-  return answer.value.subscriptions.filter((s) => s.expires_ms > Date.now());
+  return answer.value.subscriptions.filter((s) => s.renews || s.expires_ms > Date.now());
 }
 
 export function Subscriptions({ user }: { user: string }) {
@@ -45,7 +45,7 @@ export function Subscriptions({ user }: { user: string }) {
             <Pebble user={s.channel} text={s.channel} size="s" />
             <div class="grow">
               <strong><a href={`/${s.channel}`}>{s.channel}</a></strong>
-              <p class="muted small">{t.tierOf(s.tier)}, {t.monthsLong(s.months_total)}{s.by !== user && ` · ${s.by === '' ? t.giftBySomebody : t.giftFrom(s.by)}`} · {s.renews ? t.renewsAt(day(s.paid_until_ms)) : t.endsAt(day(s.expires_ms))}</p>
+              <p class="muted small">{t.tierOf(s.tier)}, {t.monthsLong(s.months_total)}{s.by !== user && ` · ${s.by === '' ? t.giftBySomebody : t.giftFrom(s.by)}`} · {s.expires_ms <= Date.now() ? t.unpaidRenews : s.renews ? t.renewsAt(day(s.paid_until_ms)) : t.endsAt(day(s.expires_ms))}</p>
               {s.renews && s.price && <p class="small">{t.perMonth(money(s.price.minor, s.price))}</p>}
             </div>
             {s.renews && (

@@ -61,7 +61,7 @@ function Statement({ channel, currency, digits, lines }: { channel: string; curr
       </table>
       {open && (
         <EntryList channel={channel} title={name(open)} digits={digits} close={() => show(undefined)}
-          query={{ month: open.month, line: open.line, currency, ...(open.tier > 0 && { tier: String(open.tier) }) }} />
+          query={{ month: open.month, line: open.line, currency, tier: String(open.tier) }} />
       )}
     </div>
   );

@@ -53,8 +53,8 @@ export const ar: Texts = {
   forRoom: (x) => n(x, { one: 'شخص يدردش هنا', two: 'شخصان يدردشان هنا', few: '# أشخاص يدردشون هنا', other: '# شخصًا يدردشون هنا' }), giftBySomebody: 'هدية',
   earnings: 'الأرباح', noEarnings: 'لا أرباح بعد', noEarningsText: 'حين يشترك أحد، يظهر الكشف هنا.', owed: 'المستحق لك', month: 'الشهر', asTable: 'تنزيل القيود',
   what: 'البند', howMany: 'العدد', yours: 'نصيبك', sum: 'مجموع الأرباح',
-  perMonth: (x) => `${x} شهريًا`,
-  lines: { subscriptions: 'الاشتراكات', gifts: 'الهدايا', refunds: 'مبالغ مُعادة', payouts: 'ما دُفع لك', tips: 'الإكراميات' },
+  unpaidRenews: 'غير مدفوع الآن، ويتجدد ما لم توقفه', perMonth: (x) => `${x} شهريًا`,
+  lines: { subscriptions: 'الاشتراكات', gifts: 'الهدايا', refunds: 'مبالغ مُعادة', payouts: 'ما دُفع لك', tips: 'الإكراميات', reversals: 'نزاعات رابحة' },
   payouts: 'المدفوعات', owedToChannels: 'المستحق للقنوات', nothingOwed: 'لا شيء مستحق.', wasPaid: 'سجّل دفعة',
   paidTo: (who, what) => `${what} إلى ${who}`, reference: 'المرجع', referenceHint: 'مثل رقم الحوالة المصرفية',
 
@@ -63,6 +63,7 @@ export const ar: Texts = {
 
   player: 'المشغّل', playOrPause: 'تشغيل أو إيقاف مؤقت (k)', back: (s) => `رجوع ${number('ar', s)} ثوانٍ (j)`, mute: 'كتم الصوت (m)', volume: 'مستوى الصوت', position: 'الموضع',
   fullScreen: 'ملء الشاشة (f)', theatre: 'وضع المسرح (t)', pictureInPicture: 'صورة داخل صورة (i)', captions: 'الترجمة النصية (c)', quality: 'الجودة', auto: 'تلقائي',
+  soundOnly: 'صوت فقط', lowDelay: 'أقل تأخير', soundTrack: (x) => `المسار الصوتي ${number('ar', x)}`,
   autoNow: (x) => `تلقائي (${x})`, toLive: 'إلى المباشر', behind: (x) => `متأخر ${x}`, latency: 'من جهاز البث إلى شاشتك',
   soundOn: 'شغّل الصوت', stopped: 'توقفت الصورة', stoppedText: 'ستستمر من تلقاء نفسها.',
 

@@ -54,8 +54,8 @@ export const en = {
   forRoom: (x: number) => n(x, 'Somebody who chats here', '# people who chat here'), giftBySomebody: 'a gift',
   earnings: 'Earnings', noEarnings: 'No earnings yet', noEarningsText: 'When somebody subscribes, the statement is here.', owed: 'You are owed', month: 'Month', asTable: 'Download the entries',
   what: 'What', howMany: 'How many', yours: 'Your part', sum: 'Earned',
-  perMonth: (x: string) => `${x} a month`,
-  lines: { subscriptions: 'Subscriptions', gifts: 'Gifts', refunds: 'Paid back', payouts: 'Paid to you', tips: 'Tips' } as Record<string, string>,
+  unpaidRenews: 'not paid now, and renews unless you stop it', perMonth: (x: string) => `${x} a month`,
+  lines: { subscriptions: 'Subscriptions', gifts: 'Gifts', refunds: 'Paid back', payouts: 'Paid to you', tips: 'Tips', reversals: 'Disputes won' } as Record<string, string>,
   payouts: 'Payouts', owedToChannels: 'What channels are owed', nothingOwed: 'Nothing is owed.', wasPaid: 'Note a payment',
   paidTo: (who: string, what: string) => `${what} to ${who}`, reference: 'Reference', referenceHint: 'Such as the number of the bank transfer',
 
@@ -66,6 +66,7 @@ export const en = {
   // The player
   player: 'Player', playOrPause: 'Play or pause (k)', back: (s: number) => `Back ${s} seconds (j)`, mute: 'Mute (m)', volume: 'Volume', position: 'Position',
   fullScreen: 'Full screen (f)', theatre: 'Theatre (t)', pictureInPicture: 'Picture in picture (i)', captions: 'Captions (c)', quality: 'Quality', auto: 'Auto',
+  soundOnly: 'Sound only', lowDelay: 'Lowest delay', soundTrack: (x: number) => `Sound track ${x}`,
   autoNow: (x: string) => `Auto (${x})`, toLive: 'Go to live', behind: (x: string) => `${x} behind`, latency: 'From the encoder to your screen',
   soundOn: 'Turn the sound on', stopped: 'The picture has stopped', stoppedText: 'It continues by itself.',
 
