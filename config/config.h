@@ -14,6 +14,7 @@
 #include <stdio.h>
 
 #include "base/error.h"
+#include "config/ladder.h"
 
 #define CONFIG_NODES_MAX  16
 #define CONFIG_LINES_MAX  32 /* log.topic */
@@ -153,13 +154,16 @@ struct config {
     uint32_t raft_heartbeat_ms, raft_election_ms;
     /* media */
     uint32_t media_part_ms, media_segment_ms, media_window_segments, media_grace_ms, media_replicas;
-    uint32_t media_low_rendition_height; /* of the transcoded lower rendition */
-    uint32_t media_repair_mib_s;         /* re-replication to this node; 0: unlimited */
-    uint32_t media_scrub_mib_s;          /* 0: no scrubbing */
-    uint32_t media_free_mib_min;         /* 0: see config_media_free_bytes */
-    uint32_t media_retain_days;          /* 0: recordings are kept */
-    uint32_t media_retain_gib;           /* 0: no limit */
-    uint32_t media_lost_ms;              /* silence of a node until its media is re-replicated */
+    uint32_t media_low_rendition_height;  /* of the transcoded lower rendition */
+    char media_ladder[CONFIG_LADDER_MAX]; /* "": only that one */
+    char media_encoder[24];
+    uint32_t media_instant_max;
+    uint32_t media_repair_mib_s; /* re-replication to this node; 0: unlimited */
+    uint32_t media_scrub_mib_s;  /* 0: no scrubbing */
+    uint32_t media_free_mib_min; /* 0: see config_media_free_bytes */
+    uint32_t media_retain_days;  /* 0: recordings are kept */
+    uint32_t media_retain_gib;   /* 0: no limit */
+    uint32_t media_lost_ms;      /* silence of a node until its media is re-replicated */
     /* chat */
     uint32_t limits_request_ms_per_address;
     uint32_t chat_rate_ms, chat_ring_messages, chat_ring_kib, chat_connections_max;

@@ -102,7 +102,14 @@ const struct option_spec option_table[] = {
     {"media.replicas", OPTION_U32, AT(media_replicas), 1, CONFIG_NODES_MAX, "2",
      "Nodes that store each part before viewers see it."},
     {"media.rung_height", OPTION_U32, AT(media_low_rendition_height), 0, 2160, "360",
-     "Lines of the lower rendition, on its shorter side. 0: none."},
+     "Without media.ladder: lines of the one lower rendition, on its shorter side. 0: none."},
+    {"media.ladder", OPTION_LADDER, AT(media_ladder), 0, 0, "",
+     "Qualities beside the source, for channels without a list of their own."},
+    {"media.encoder", OPTION_TEXT, AT(media_encoder), 1, 23, "auto",
+     "H.264 encoder: libx264, h264_vaapi, h264_nvenc or h264_qsv. auto: hardware if this machine "
+     "has it."},
+    {"media.instant_max", OPTION_U32, AT(media_instant_max), 0, 1000000, "10000",
+     "Viewers of this node in instant mode; others get LL-HLS. 0: no instant mode."},
     {"media.repair_mib_s", OPTION_U32, AT(media_repair_mib_s), 0, 65536, "64",
      "Bandwidth for re-replicating media to this node, MiB/s. 0: unlimited."},
     {"media.scrub_mib_s", OPTION_U32, AT(media_scrub_mib_s), 0, 4096, "8",
@@ -616,6 +623,8 @@ int option_set(const struct option_spec *spec, char *value, struct config *confi
         return set_yes(value, at, err);
     case OPTION_LEVEL:
         return set_level(value, at, err);
+    case OPTION_LADDER:
+        return config_ladder_parse(value, at, err);
     case OPTION_SIGNUP:
         return set_signup(value, at, err);
     case OPTION_NODE:
@@ -648,6 +657,9 @@ void option_expects(const struct option_spec *spec, char *out, size_t out_size)
         break;
     case OPTION_LEVEL:
         (void)snprintf(out, out_size, "error, warn, info or debug");
+        break;
+    case OPTION_LADDER:
+        (void)snprintf(out, out_size, "all, none, or a list such as 720p60 480p30 audio");
         break;
     case OPTION_SIGNUP:
         (void)snprintf(out, out_size, "closed, invitation, provider or open");

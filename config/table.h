@@ -16,6 +16,7 @@ enum option_type {
     OPTION_YES,     /* yes or no: 1 or 0 */
     OPTION_LEVEL,   /* error, warn, info, debug */
     OPTION_SIGNUP,  /* closed, invitation, provider, open */
+    OPTION_LADDER,  /* config/ladder.h */
     OPTION_NODE,    /* repeated */
     OPTION_TOPIC,   /* repeated */
 };

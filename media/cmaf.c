@@ -61,8 +61,8 @@ static void put_unity_matrix(struct bytes *b)
 
 struct track {
     uint32_t id, timescale;
-    const struct codec_avc *video; /* for video, or */
-    const struct codec_aac *audio;
+    const struct codec_video *video; /* for video, or */
+    const struct codec_audio *audio;
 };
 
 static void put_ftyp(struct bytes *b)
@@ -142,7 +142,7 @@ static void put_media_header(struct bytes *b, const struct track *t)
     box_end(b, at);
 }
 
-static void put_avc1(struct bytes *b, const struct codec_avc *v)
+static void put_avc1(struct bytes *b, const struct codec_video *v)
 {
     size_t at = box(b, "avc1");
     put_zeros(b, 6);
@@ -176,9 +176,9 @@ static void put_descriptor(struct bytes *b, uint8_t tag, size_t len)
     bytes_put_u8(b, (uint8_t)len);
 }
 
-static void put_esds(struct bytes *b, const struct codec_aac *a)
+static void put_esds(struct bytes *b, const struct codec_audio *a)
 {
-    static_assert(CODEC_AAC_CONFIG_MAX + 32 < 128, "lengths fit one byte");
+    static_assert(CODEC_AUDIO_CONFIG_MAX + 32 < 128, "lengths fit one byte");
     size_t at = full_box(b, "esds", 0, 0);
     put_descriptor(b, 3, 3 + 2 + 13 + 2 + a->config_len + 3);
     bytes_put_be16(b, TRACK_AUDIO);
@@ -196,7 +196,7 @@ static void put_esds(struct bytes *b, const struct codec_aac *a)
     box_end(b, at);
 }
 
-static void put_mp4a(struct bytes *b, const struct codec_aac *a)
+static void put_mp4a(struct bytes *b, const struct codec_audio *a)
 {
     size_t at = box(b, "mp4a");
     put_zeros(b, 6);
@@ -258,7 +258,8 @@ static void put_trex(struct bytes *b, uint32_t id)
     box_end(b, at);
 }
 
-void cmaf_put_init(struct bytes *out, const struct codec_avc *video, const struct codec_aac *audio)
+void cmaf_put_init(struct bytes *out, const struct codec_video *video,
+                   const struct codec_audio *audio)
 {
     put_ftyp(out);
     size_t moov = box(out, "moov");

@@ -30,7 +30,8 @@ struct cmaf_run {
 };
 
 /* `audio` may be NULL. Errors: see bytes_error(out). */
-void cmaf_put_init(struct bytes *out, const struct codec_avc *video, const struct codec_aac *audio);
+void cmaf_put_init(struct bytes *out, const struct codec_video *video,
+                   const struct codec_audio *audio);
 void cmaf_put_fragment(struct bytes *out, uint32_t sequence, const struct cmaf_run *video,
                        const struct cmaf_run *audio);
 

@@ -84,7 +84,7 @@ static void skip_picture_order(struct bits *b)
 }
 
 /* Reads the start of the usability information, clause E.1.1: the sample aspect ratio. */
-static void read_aspect(struct bits *b, struct codec_avc *avc)
+static void read_aspect(struct bits *b, struct codec_video *avc)
 {
     static const uint8_t ratios[][2] = {{1, 1},   {1, 1},    {12, 11}, {10, 11}, {16, 11}, {40, 33},
                                         {24, 11}, {20, 11},  {32, 11}, {80, 33}, {18, 11}, {15, 11},
@@ -111,7 +111,7 @@ static void read_aspect(struct bits *b, struct codec_avc *avc)
 
 /* Reads picture size and shape from a sequence parameter set; false when malformed or out of
  * bounds. */
-static bool sps_size(const uint8_t *sps, size_t len, struct codec_avc *avc)
+static bool sps_size(const uint8_t *sps, size_t len, struct codec_video *avc)
 {
     uint8_t raw[SPS_MAX];
     size_t n = unescape(sps, len, raw);
@@ -151,12 +151,13 @@ static bool sps_size(const uint8_t *sps, size_t len, struct codec_avc *avc)
     return true;
 }
 
-int codec_avc_parse(const uint8_t *data, size_t len, struct codec_avc *ret_avc, struct error *err)
+int codec_video_parse(const uint8_t *data, size_t len, struct codec_video *ret_avc,
+                      struct error *err)
 {
-    struct codec_avc avc = {.config_len = len};
+    struct codec_video avc = {.config_len = len};
     struct cursor c;
     cursor_init(&c, data, len);
-    if (len > CODEC_AVC_CONFIG_MAX) {
+    if (len > CODEC_VIDEO_CONFIG_MAX) {
         return error_set(err, WEIR_ETOOBIG, "H.264 configuration of %zu bytes", len);
     }
     uint8_t version = cursor_u8(&c);
@@ -212,11 +213,12 @@ static uint32_t read_sample_rate(struct bits *b)
     return index < sizeof(rates) / sizeof(rates[0]) ? rates[index] : 0;
 }
 
-int codec_aac_parse(const uint8_t *data, size_t len, struct codec_aac *ret_aac, struct error *err)
+int codec_audio_parse(const uint8_t *data, size_t len, struct codec_audio *ret_aac,
+                      struct error *err)
 {
     static const uint8_t channels_of[16] = {2, 1, 2, 3, 4, 5, 6, 8, 0, 0, 0, 7, 8, 0, 8, 0};
-    struct codec_aac aac = {.config_len = len};
-    if (len > CODEC_AAC_CONFIG_MAX) {
+    struct codec_audio aac = {.config_len = len};
+    if (len > CODEC_AUDIO_CONFIG_MAX) {
         return error_set(err, WEIR_ETOOBIG, "AAC configuration of %zu bytes", len);
     }
     struct bits b = {.data = data, .n_bits = len * 8};

@@ -10,13 +10,13 @@
 
 #include "base/error.h"
 
-#define CODEC_AVC_CONFIG_MAX 1024
-#define CODEC_AAC_CONFIG_MAX 64
-#define CODEC_DIMENSION_MAX  8192
-#define CODEC_NAME_MAX       32
+#define CODEC_VIDEO_CONFIG_MAX 1024
+#define CODEC_AUDIO_CONFIG_MAX 64
+#define CODEC_DIMENSION_MAX    8192
+#define CODEC_NAME_MAX         32
 
-struct codec_avc {
-    uint8_t config[CODEC_AVC_CONFIG_MAX]; /* the record itself */
+struct codec_video {
+    uint8_t config[CODEC_VIDEO_CONFIG_MAX]; /* the record itself */
     size_t config_len;
     uint32_t width, height;         /* after cropping */
     uint32_t sar_width, sar_height; /* shape of a pixel; 1:1 when the stream omits it */
@@ -24,8 +24,8 @@ struct codec_avc {
     char name[CODEC_NAME_MAX];      /* RFC 6381: avc1.64001f */
 };
 
-struct codec_aac {
-    uint8_t config[CODEC_AAC_CONFIG_MAX];
+struct codec_audio {
+    uint8_t config[CODEC_AUDIO_CONFIG_MAX];
     size_t config_len;
     uint32_t sample_rate; /* of the core: SBR doubles it on output, timestamps count core samples */
     uint32_t channels, frame_samples;
@@ -33,8 +33,10 @@ struct codec_aac {
 };
 
 /* WEIR_EPROTO: malformed; WEIR_ETOOBIG; WEIR_EVERSION: not supported. */
-int codec_avc_parse(const uint8_t *data, size_t len, struct codec_avc *ret_avc, struct error *err);
-int codec_aac_parse(const uint8_t *data, size_t len, struct codec_aac *ret_aac, struct error *err);
+int codec_video_parse(const uint8_t *data, size_t len, struct codec_video *ret_avc,
+                      struct error *err);
+int codec_audio_parse(const uint8_t *data, size_t len, struct codec_audio *ret_aac,
+                      struct error *err);
 /* True when every browser decodes it. `codecs` starts with the name of the video codec. False for
  * H.264 profiles with more than 8 bits or with 4:2:2 or 4:4:4 chroma, which few decode. */
 bool codec_is_common(const char *codecs);

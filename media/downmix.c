@@ -84,9 +84,9 @@ static int open_frames(struct downmix *d)
 
 int downmix_new(const uint8_t *config, size_t len, struct downmix **ret_downmix, struct error *err)
 {
-    struct codec_aac aac;
+    struct codec_audio aac;
     struct downmix *d = calloc(1, sizeof(*d));
-    int rc = d == NULL ? WEIR_ENOMEM : codec_aac_parse(config, len, &aac, NULL);
+    int rc = d == NULL ? WEIR_ENOMEM : codec_audio_parse(config, len, &aac, NULL);
     rc = rc == 0 ? open_decoder(d, config, len) : rc;
     /* With SBR one frame in would not give one frame out. */
     if (rc == 0 && (aac.frame_samples != FRAME_SAMPLES || strcmp(aac.name, "mp4a.40.2") != 0)) {

@@ -31,7 +31,7 @@ struct video {
     enum source source;
     bool known; /* there is a configuration */
     bool due;   /* send it before the encoder's next key frame: repeated ones use the old one */
-    struct codec_avc avc;
+    struct codec_video avc;
     struct bytes unit;       /* NAL units since the last picture */
     struct bytes key;        /* the last key frame */
     int32_t key_composition; /* ticks */
@@ -49,7 +49,7 @@ struct audio {
     bool known;     /* a configuration is in force */
     bool announced; /* and it came from the encoder */
     bool muted;     /* silence replaces it */
-    uint8_t config[CODEC_AAC_CONFIG_MAX];
+    uint8_t config[CODEC_AUDIO_CONFIG_MAX];
     size_t config_len;
     uint8_t silence[AAC_SILENCE_MAX];
     size_t silence_len;
@@ -216,12 +216,12 @@ static void fill_pictures(struct intake *in)
 static bool take_video_config(struct intake *in)
 {
     struct video *v = &in->video;
-    struct codec_avc avc;
+    struct codec_video avc;
     if (bytes_error(&in->config) != 0 || in->config.len < 5) {
         return false;
     }
     in->config.data[4] |= 3; /* h264_put_unit writes lengths of 4 bytes */
-    if (codec_avc_parse(in->config.data, in->config.len, &avc, NULL) < 0) {
+    if (codec_video_parse(in->config.data, in->config.len, &avc, NULL) < 0) {
         return false;
     }
     bool same = v->known && avc.config_len == v->avc.config_len &&
@@ -237,10 +237,10 @@ static bool take_video_config(struct intake *in)
 static void take_parameters(struct intake *in, const struct h264_unit *u)
 {
     const struct video *v = &in->video;
-    struct codec_avc avc;
+    struct codec_video avc;
     bytes_reset(&in->config);
     if (h264_put_config(&in->config, u) && bytes_error(&in->config) == 0 &&
-        codec_avc_parse(in->config.data, in->config.len, &avc, NULL) == 0 &&
+        codec_video_parse(in->config.data, in->config.len, &avc, NULL) == 0 &&
         (!v->known || avc.width != v->avc.width || avc.height != v->avc.height)) {
         (void)take_video_config(in);
     }
@@ -394,7 +394,7 @@ static int on_picture(struct intake *in, uint32_t timestamp_ms, const struct flv
 /* --- Sound --- */
 
 /* Encoders may add three bytes to declare that there is no SBR. */
-static bool is_same_sound(const struct audio *a, const struct codec_aac *aac)
+static bool is_same_sound(const struct audio *a, const struct codec_audio *aac)
 {
     static const uint8_t no_sbr[] = {0x56, 0xe5, 0x00};
     size_t common = a->config_len < aac->config_len ? a->config_len : aac->config_len;
@@ -408,13 +408,13 @@ static bool is_same_sound(const struct audio *a, const struct codec_aac *aac)
 static int take_audio_config(struct intake *in, const uint8_t *data, size_t len, struct error *err)
 {
     struct audio *a = &in->audio;
-    struct codec_aac aac;
+    struct codec_audio aac;
     bytes_reset(&in->config);
     int rc = aac_put_config(&in->config, data, len, err);
     if (rc < 0) {
         return rc;
     }
-    rc = codec_aac_parse(in->config.data, in->config.len, &aac, err);
+    rc = codec_audio_parse(in->config.data, in->config.len, &aac, err);
     if (rc < 0) {
         return rc == WEIR_EVERSION ? rc
                                    : error_set(err, rc,

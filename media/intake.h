@@ -39,6 +39,8 @@ struct intake_events {
     void (*audio)(void *data, const struct wire_audio *frame);
     /* A packet was skipped; `what` names its kind, a constant. */
     void (*skipped)(void *data, const char *what);
+    /* Further tracks of Enhanced RTMP. NULL: they are skipped. */
+    void (*track)(void *data, const struct wire_track *input);
 };
 
 /* `start_ms`: see timeline_init. WEIR_ENOMEM. */

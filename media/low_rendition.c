@@ -17,11 +17,11 @@ struct item {
     enum item_type type;
     int64_t queued_us;
     size_t bytes;
-    struct codec_avc *avc;   /* CONFIG */
+    struct codec_video *avc; /* CONFIG */
     struct wire_video video; /* VIDEO, its data behind the item */
     bool transcode, thumbnail;
-    uint64_t msn;         /* VIDEO, ANNOUNCE */
-    struct codec_aac aac; /* ANNOUNCE */
+    uint64_t msn;           /* VIDEO, ANNOUNCE */
+    struct codec_audio aac; /* ANNOUNCE */
     bool has_audio, again;
     struct packager_part part; /* PART; the audio run's samples and data behind the item */
 };
@@ -42,7 +42,7 @@ struct low_rendition {
     int64_t thumbnail_due;
     bool joined;
     /* The low rendition's thread. */
-    struct codec_avc source;
+    struct codec_video source;
     struct transcoder *transcoder;
     struct list parts;     /* ITEM_PARTs with missing frames, and ITEM_ANNOUNCEs between */
     struct item *announce; /* not sent yet: no part of it has closed */
@@ -104,7 +104,7 @@ static bool before_next(const struct low_rendition *r, uint64_t msn, uint32_t pa
 static int announce(struct low_rendition *r, uint64_t msn)
 {
     struct item *a = r->announce;
-    const struct codec_avc *config = transcoder_config(r->transcoder);
+    const struct codec_video *config = transcoder_config(r->transcoder);
     if (a == NULL || config == NULL) {
         return 0;
     }
@@ -544,7 +544,7 @@ static bool push(struct low_rendition *r, struct item *item)
     return !full;
 }
 
-void low_rendition_config(struct low_rendition *r, const struct codec_avc *video)
+void low_rendition_config(struct low_rendition *r, const struct codec_video *video)
 {
     struct item *item = item_new(ITEM_CONFIG, 0);
     if (item != NULL) {
@@ -586,7 +586,7 @@ void low_rendition_video(struct low_rendition *r, const struct wire_video *frame
     r->skip = !push(r, item);
 }
 
-void low_rendition_announce(struct low_rendition *r, const struct codec_aac *audio,
+void low_rendition_announce(struct low_rendition *r, const struct codec_audio *audio,
                             uint64_t first_msn, bool again)
 {
     if (!r->transcode || is_dropped(r)) {

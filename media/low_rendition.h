@@ -32,7 +32,7 @@ struct low_rendition;
 struct low_rendition_events {
     void *data;
     /* As the packager's, for this rendition. A negative result drops the low rendition. */
-    int (*config)(void *data, const struct codec_avc *video, const struct codec_aac *audio,
+    int (*config)(void *data, const struct codec_video *video, const struct codec_audio *audio,
                   uint64_t first_msn, bool again);
     int (*part)(void *data, const struct packager_part *part);
     void (*thumbnail)(void *data, uint64_t msn, uint32_t width, uint32_t height,
@@ -56,11 +56,11 @@ int low_rendition_new(const struct low_rendition_options *options,
 void low_rendition_free(struct low_rendition *r);
 
 /* The source's configuration; call it before the first key frame that uses it. */
-void low_rendition_config(struct low_rendition *r, const struct codec_avc *video);
+void low_rendition_config(struct low_rendition *r, const struct codec_video *video);
 /* Call it after the packager has handled the frame, so that part boundaries come first. */
 void low_rendition_video(struct low_rendition *r, const struct wire_video *frame, uint64_t msn);
 /* From the packager's events. */
-void low_rendition_announce(struct low_rendition *r, const struct codec_aac *audio,
+void low_rendition_announce(struct low_rendition *r, const struct codec_audio *audio,
                             uint64_t first_msn, bool again);
 void low_rendition_part(struct low_rendition *r, const struct packager_part *part);
 /* Blocks until everything has been sent. */

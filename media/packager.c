@@ -19,8 +19,8 @@ struct packager {
     struct packager_events events;
     bool started, announced, again;
     bool has_video, has_audio, video_changed, audio_changed;
-    struct codec_avc avc, next_avc;
-    struct codec_aac aac, next_aac;
+    struct codec_video avc, next_avc;
+    struct codec_audio aac, next_aac;
     uint32_t target_ms; /* 0: undecided */
     uint64_t msn;
     uint32_t part;
@@ -283,8 +283,8 @@ static int close_at_frame(struct packager *p, int64_t now)
 
 int packager_video_config(struct packager *p, const uint8_t *config, size_t len, struct error *err)
 {
-    struct codec_avc avc;
-    int rc = codec_avc_parse(config, len, &avc, err);
+    struct codec_video avc;
+    int rc = codec_video_parse(config, len, &avc, err);
     if (rc < 0) {
         return rc;
     }
@@ -296,8 +296,8 @@ int packager_video_config(struct packager *p, const uint8_t *config, size_t len,
 
 int packager_audio_config(struct packager *p, const uint8_t *config, size_t len, struct error *err)
 {
-    struct codec_aac aac;
-    int rc = codec_aac_parse(config, len, &aac, err);
+    struct codec_audio aac;
+    int rc = codec_audio_parse(config, len, &aac, err);
     if (rc < 0) {
         return rc;
     }

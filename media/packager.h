@@ -46,7 +46,7 @@ struct packager_events {
     void *data;
     /* Describes the parts that follow; `audio` may be NULL. `again`: replaces an earlier
      * configuration (a discontinuity). */
-    int (*config)(void *data, const struct codec_avc *video, const struct codec_aac *audio,
+    int (*config)(void *data, const struct codec_video *video, const struct codec_audio *audio,
                   uint64_t first_msn, bool again);
     int (*part)(void *data, const struct packager_part *part);
 };

@@ -25,12 +25,12 @@
 struct transcoder {
     struct transcoder_options options;
     struct transcoder_events events;
-    struct codec_avc source;
+    struct codec_video source;
     AVCodecContext *decoder, *encoder;
     struct SwsContext *scaler, *thumbnail_scaler;
     AVPacket *packet;
     AVFrame *decoded, *scaled;
-    struct codec_avc config;
+    struct codec_video config;
     bool has_config;
     int64_t last_pts, force_key_pts, thumbnail_pts;
     unsigned unseen_frames; /* pushed since the last picture came out */
@@ -43,7 +43,7 @@ static int av_failed(struct error *err, int av, const char *what)
     return error_set(err, av == AVERROR(ENOMEM) ? WEIR_ENOMEM : WEIR_EPROTO, "%s: %s", what, text);
 }
 
-static int open_decoder(struct transcoder *t, const struct codec_avc *source, struct error *err)
+static int open_decoder(struct transcoder *t, const struct codec_video *source, struct error *err)
 {
     const AVCodec *codec = avcodec_find_decoder(AV_CODEC_ID_H264);
     t->decoder = codec != NULL ? avcodec_alloc_context3(codec) : NULL;
@@ -64,7 +64,7 @@ static int open_decoder(struct transcoder *t, const struct codec_avc *source, st
     return av < 0 ? av_failed(err, av, "H.264 decoder") : 0;
 }
 
-int transcoder_new(const struct codec_avc *source, const struct transcoder_options *options,
+int transcoder_new(const struct codec_video *source, const struct transcoder_options *options,
                    const struct transcoder_events *events, struct transcoder **ret_transcoder,
                    struct error *err)
 {
@@ -111,7 +111,7 @@ void transcoder_force_key(struct transcoder *t, int64_t pts)
     t->force_key_pts = pts;
 }
 
-const struct codec_avc *transcoder_config(const struct transcoder *t)
+const struct codec_video *transcoder_config(const struct transcoder *t)
 {
     return t->has_config ? &t->config : NULL;
 }
@@ -144,7 +144,7 @@ static int take_config(struct transcoder *t, struct error *err)
         return error_set(err, WEIR_EPROTO, "x264 gave no parameter sets");
     }
     struct bytes record;
-    bytes_init(&record, CODEC_AVC_CONFIG_MAX);
+    bytes_init(&record, CODEC_VIDEO_CONFIG_MAX);
     bytes_put_u8(&record, 1);
     bytes_put(&record, sps + 1, 3);
     bytes_put_u8(&record, 0xff); /* lengths of 4 bytes */
@@ -158,8 +158,9 @@ static int take_config(struct transcoder *t, struct error *err)
         static const uint8_t high[] = {0xfd, 0xf8, 0xf8, 0};
         bytes_put(&record, high, sizeof(high));
     }
-    int rc = bytes_error(&record) != 0 ? error_set(err, bytes_error(&record), "x264 parameter sets")
-                                       : codec_avc_parse(record.data, record.len, &t->config, err);
+    int rc = bytes_error(&record) != 0
+                 ? error_set(err, bytes_error(&record), "x264 parameter sets")
+                 : codec_video_parse(record.data, record.len, &t->config, err);
     bytes_close(&record);
     t->has_config = rc == 0;
     return rc;
@@ -170,7 +171,7 @@ static uint32_t even(uint64_t n)
     return n < 2 ? 2 : (uint32_t)(n + 1) & ~1u;
 }
 
-void transcoder_size(const struct codec_avc *source, uint32_t lines, uint32_t *ret_width,
+void transcoder_size(const struct codec_video *source, uint32_t lines, uint32_t *ret_width,
                      uint32_t *ret_height)
 {
     uint64_t width = source->display_width, height = source->height;

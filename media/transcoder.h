@@ -28,7 +28,7 @@ struct transcoder_options {
     uint32_t thumbnail_height;
 };
 
-int transcoder_new(const struct codec_avc *source, const struct transcoder_options *options,
+int transcoder_new(const struct codec_video *source, const struct transcoder_options *options,
                    const struct transcoder_events *events, struct transcoder **ret_transcoder,
                    struct error *err);
 void transcoder_free(struct transcoder *t);
@@ -47,9 +47,9 @@ int transcoder_flush(struct transcoder *t, struct error *err);
 /* The first frame at or after pts becomes a key frame. */
 void transcoder_force_key(struct transcoder *t, int64_t pts);
 /* The encoder's configuration; NULL before the first picture. */
-const struct codec_avc *transcoder_config(const struct transcoder *t);
+const struct codec_video *transcoder_config(const struct transcoder *t);
 /* Size of the result for a source: `lines` on its shorter side, even numbers, never larger. */
-void transcoder_size(const struct codec_avc *source, uint32_t lines, uint32_t *ret_width,
+void transcoder_size(const struct codec_video *source, uint32_t lines, uint32_t *ret_width,
                      uint32_t *ret_height);
 
 #endif

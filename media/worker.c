@@ -54,10 +54,10 @@ struct worker {
     struct low_rendition *low_rendition;
     struct sink sinks[WIRE_RENDITIONS];
     /* The last configuration sent to the low rendition, and one waiting for its key frame. */
-    struct codec_avc video_config;
+    struct codec_video video_config;
     bool video_config_new, has_video;
     int64_t first_audio;
-    struct codec_aac audio_config;
+    struct codec_audio audio_config;
     bool has_audio;
     struct downmix *downmix; /* for a channel layout that browsers do not play; else NULL */
 };
@@ -122,7 +122,7 @@ static void free_large(struct bytes *b)
 
 /* --- Renditions --- */
 
-static int sink_config(void *data, const struct codec_avc *video, const struct codec_aac *audio,
+static int sink_config(void *data, const struct codec_video *video, const struct codec_audio *audio,
                        uint64_t first_msn, bool again)
 {
     struct sink *s = data;
@@ -279,8 +279,8 @@ static int send_stats(struct worker *w, uint64_t msn)
 
 /* --- The source rendition, on the main thread --- */
 
-static int source_config(void *data, const struct codec_avc *video, const struct codec_aac *audio,
-                         uint64_t first_msn, bool again)
+static int source_config(void *data, const struct codec_video *video,
+                         const struct codec_audio *audio, uint64_t first_msn, bool again)
 {
     struct worker *w = data;
     if (audio == NULL) {
@@ -388,9 +388,9 @@ static int on_start(struct worker *w, const struct wire_frame *f, struct error *
 
 static int on_video_config(struct worker *w, const struct wire_frame *f, struct error *err)
 {
-    struct codec_avc avc;
+    struct codec_video avc;
     int rc = packager_video_config(w->packager, f->payload, f->len, err);
-    if (rc < 0 || codec_avc_parse(f->payload, f->len, &avc, err) < 0) {
+    if (rc < 0 || codec_video_parse(f->payload, f->len, &avc, err) < 0) {
         return rc;
     }
     if (!w->has_video || avc.config_len != w->video_config.config_len ||
@@ -421,7 +421,7 @@ static int on_audio_config(struct worker *w, const struct wire_frame *f, struct 
     }
     int rc = packager_audio_config(w->packager, config, len, err);
     if (rc == 0) {
-        rc = codec_aac_parse(config, len, &w->audio_config, err);
+        rc = codec_audio_parse(config, len, &w->audio_config, err);
         w->has_audio = rc == 0;
     }
     return rc;

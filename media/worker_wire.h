@@ -107,6 +107,16 @@ struct wire_audio {
     size_t len;
 };
 
+/* Input of a further track of the encoder. */
+struct wire_track {
+    uint8_t track;       /* 1 to WIRE_TRACKS - 1 */
+    enum wire_type type; /* VIDEO_CONFIG, AUDIO_CONFIG, VIDEO or AUDIO */
+    const uint8_t *config;
+    size_t config_len;
+    struct wire_video video;
+    struct wire_audio audio;
+};
+
 struct wire_rendition {
     uint8_t rendition;
     bool discontinuity;

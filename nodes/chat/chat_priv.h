@@ -12,8 +12,8 @@
 
 #include "base/metrics.h"
 #include "net/http_budget.h"
+#include "net/ring.h"
 #include "net/ws.h"
-#include "nodes/chat/ring.h"
 #include "nodes/role.h"
 #include "views/accounts.h"
 #include "views/chat_settings.h"

@@ -41,16 +41,24 @@ void backlog_close(struct backlog *b)
     backlog_init(b);
 }
 
+struct backlog_frame *backlog_frame_new(const struct bytes *frame)
+{
+    struct backlog_frame *f = bytes_error(frame) == 0 ? malloc(sizeof(*f) + frame->len) : NULL;
+    if (f != NULL) {
+        *f = (struct backlog_frame){.refs = 1, .key_us = BACKLOG_NONE, .len = frame->len};
+        list_init(&f->link);
+        memcpy(f->data, frame->data, frame->len);
+    }
+    return f;
+}
+
 /* Makes a frame with one reference from scratch. */
 static struct backlog_frame *take_scratch(struct backlog *b, enum wire_type type, int64_t key_us)
 {
-    struct backlog_frame *f =
-        bytes_error(&b->scratch) == 0 ? malloc(sizeof(*f) + b->scratch.len) : NULL;
+    struct backlog_frame *f = backlog_frame_new(&b->scratch);
     if (f != NULL) {
-        *f = (struct backlog_frame){
-            .refs = 1, .type = (uint8_t)type, .key_us = key_us, .len = b->scratch.len};
-        list_init(&f->link);
-        memcpy(f->data, b->scratch.data, b->scratch.len);
+        f->type = (uint8_t)type;
+        f->key_us = key_us;
     }
     if (b->scratch.cap > SCRATCH_KEEP_MAX) {
         bytes_close(&b->scratch);

@@ -49,6 +49,8 @@ struct backlog_frame *backlog_find(const struct backlog *b, int64_t key_us);
 /* The first key frame at or after key_us (BACKLOG_NONE: the first of all). */
 struct backlog_frame *backlog_find_after(const struct backlog *b, int64_t key_us);
 
+/* A copy with one reference, outside of any backlog. NULL: out of memory. */
+struct backlog_frame *backlog_frame_new(const struct bytes *frame);
 struct backlog_frame *backlog_ref(struct backlog_frame *f);
 void backlog_unref(struct backlog_frame *f); /* may be NULL */
 

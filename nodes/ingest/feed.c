@@ -28,6 +28,7 @@
 /* Declared part targets exceed the real ones by this much: frame times are rounded to ms. */
 #define PART_SLACK_TICKS (2 * TICKS_PER_MS)
 #define PATH_SIZE        512
+#define SENDING_MAX      64
 
 /* States:
  *   EMPTY      the first key frame has come          -> CHOOSING
@@ -59,7 +60,7 @@ struct feed {
     struct feed_events events;
     enum feed_state state;
     struct backlog backlog;
-    bool finishing, low_rendition, freed;
+    bool finishing, low_rendition, freed, watched;
     struct env_timer timer;
     struct load_query queries[CONFIG_NODES_MAX];
     uint64_t avoid_until_ns[CONFIG_NODES_MAX];
@@ -70,18 +71,28 @@ struct feed {
     struct position position;
     struct http_call *dial;
     struct env_stream *link;
+    struct sending *sending; /* NULL: nothing waits */
+    struct env_defer flush;
     unsigned beats_missed; /* since the last byte from the link */
     struct bytes in;
     char headers[300];
     struct metric *assigned;
 };
 
-/* A frame that is being sent. */
+/* The frames of one turn of the loop, which are sent in one write. */
 struct sending {
     struct env_send send;
-    struct backlog_frame *frame; /* or a copy */
-    uint8_t own[];
+    unsigned n;
+    struct backlog_frame *frames[SENDING_MAX];
 };
+
+static void sending_free(struct sending *s)
+{
+    for (unsigned i = 0; s != NULL && i < s->n; i++) {
+        backlog_unref(s->frames[i]);
+    }
+    free(s);
+}
 
 static void choose(struct feed *f);
 static void on_link_read(struct env_stream *link, const uint8_t *data, size_t n, int status);
@@ -100,7 +111,7 @@ int feed_new(struct node *node, const struct feed_options *options,
     f->options = *options;
     f->events = *events;
     f->low_rendition = node->config->media_low_rendition_height > 0;
-    f->timer.data = f;
+    f->timer.data = f->flush.data = f;
     backlog_init(&f->backlog);
     bytes_init(&f->in, FROM_WORKER_MAX);
     (void)snprintf(f->headers, sizeof(f->headers), "X-Weir-Secret: %s\r\n", node->config->secret);
@@ -133,6 +144,9 @@ static void detach(struct feed *f)
         env_stream_close(f->link, NULL, NULL);
         f->link = NULL;
     }
+    env_defer_cancel(&f->flush);
+    sending_free(f->sending);
+    f->sending = NULL;
     bytes_reset(&f->in);
 }
 
@@ -187,44 +201,47 @@ static const struct lifecycle_channel *own_channel(const struct feed *f)
 
 static void on_sent(struct env_send *send, int status)
 {
-    struct sending *s = send->data;
     (void)status; /* the reader detects a broken link */
-    backlog_unref(s->frame);
-    free(s);
+    sending_free(send->data);
 }
 
-static struct sending *sending_new(size_t own)
+static void on_flush(struct env_defer *defer)
 {
-    struct sending *s = calloc(1, sizeof(*s) + own);
-    if (s != NULL) {
-        s->send.data = s;
+    struct feed *f = defer->data;
+    struct sending *s = f->sending;
+    struct iovec iov[SENDING_MAX];
+    if (s == NULL) {
+        return;
     }
-    return s;
+    for (unsigned i = 0; i < s->n; i++) {
+        iov[i] = (struct iovec){s->frames[i]->data, s->frames[i]->len};
+    }
+    f->sending = NULL;
+    s->send.data = s;
+    env_stream_send(f->link, &s->send, iov, s->n, on_sent);
 }
 
 /* On false the caller replaces the worker: its input must not have gaps. */
 static bool send_frame(struct feed *f, struct backlog_frame *frame)
 {
-    struct sending *s = sending_new(0);
-    if (s == NULL) {
+    if (f->sending == NULL && (f->sending = calloc(1, sizeof(*f->sending))) == NULL) {
         return false;
     }
-    s->frame = backlog_ref(frame);
-    struct iovec iov = {frame->data, frame->len};
-    env_stream_send(f->link, &s->send, &iov, 1, on_sent);
+    f->sending->frames[f->sending->n++] = backlog_ref(frame);
+    if (f->sending->n == SENDING_MAX) {
+        on_flush(&f->flush);
+    } else {
+        env_defer(f->node->env, &f->flush, on_flush);
+    }
     return true;
 }
 
 static bool send_bytes(struct feed *f, const struct bytes *b)
 {
-    struct sending *s = bytes_error(b) == 0 ? sending_new(b->len) : NULL;
-    if (s == NULL) {
-        return false;
-    }
-    memcpy(s->own, b->data, b->len);
-    struct iovec iov = {s->own, b->len};
-    env_stream_send(f->link, &s->send, &iov, 1, on_sent);
-    return true;
+    struct backlog_frame *frame = backlog_frame_new(b);
+    bool ok = frame != NULL && send_frame(f, frame);
+    backlog_unref(frame);
+    return ok;
 }
 
 static bool send_start(struct feed *f)
@@ -492,6 +509,7 @@ static void on_dialled(void *data, int status, struct env_stream *stream, const 
         retry(f);
         return;
     }
+    on_flush(&f->flush);
     restart_beats(f);
     env_stream_read_start(stream, on_link_read);
     if (n_early > 0) {
@@ -638,4 +656,15 @@ void feed_set_epoch(struct feed *f, int64_t session_epoch)
     if (f->state != FEED_OVER && f->state != FEED_EMPTY) {
         retry(f);
     }
+}
+
+void feed_track(struct feed *f, const struct wire_track *input)
+{
+    (void)f;
+    (void)input;
+}
+
+bool feed_is_watched(const struct feed *f)
+{
+    return f->watched;
 }

@@ -16,6 +16,8 @@ struct feed_options {
     char channel[NAME_LEN_MAX + 1];
     int64_t session_epoch;
     int64_t wall_ms; /* start of the timeline */
+    char
+        ladder[CONFIG_LADDER_MAX]; /* of the channel, from config_ladder_parse; "": the cluster's */
 };
 
 struct feed_events {
@@ -38,6 +40,9 @@ void feed_set_epoch(struct feed *f, int64_t session_epoch);
 void feed_config(struct feed *f, enum wire_type type, const uint8_t *config, size_t len);
 void feed_video(struct feed *f, const struct wire_video *frame);
 void feed_audio(struct feed *f, const struct wire_audio *frame);
+void feed_track(struct feed *f, const struct wire_track *input);
+/* True while viewers in instant mode wait for each frame. */
+bool feed_is_watched(const struct feed *f);
 /* No more frames follow: the worker sends the rest of its output. */
 void feed_finish(struct feed *f);
 

@@ -61,15 +61,15 @@ void health_packet(struct health *h, bool sound)
 
 void health_config(struct health *h, enum wire_type type, const uint8_t *config, size_t len)
 {
-    struct codec_avc avc;
-    struct codec_aac aac;
+    struct codec_video avc;
+    struct codec_audio aac;
     if (type == WIRE_VIDEO_CONFIG && !h->sound_packet &&
-        codec_avc_parse(config, len, &avc, NULL) == 0) {
+        codec_video_parse(config, len, &avc, NULL) == 0) {
         (void)snprintf(h->video, sizeof(h->video), "%s", avc.name);
         h->width = avc.width;
         h->height = avc.height;
     } else if (type == WIRE_AUDIO_CONFIG && h->sound_packet &&
-               codec_aac_parse(config, len, &aac, NULL) == 0) {
+               codec_audio_parse(config, len, &aac, NULL) == 0) {
         (void)snprintf(h->audio, sizeof(h->audio), "%s", aac.name);
         h->sample_rate = aac.sample_rate;
         h->channels = aac.channels;

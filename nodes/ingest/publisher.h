@@ -44,6 +44,8 @@ void session_publish(struct session *s, const char *key, bool named);
 bool session_received(struct session *s, size_t n);
 /* True while the session accepts frames. */
 bool session_takes_media(const struct session *s);
+/* True while input may wait a moment, so that several frames travel together (pace.h). */
+bool session_is_patient(const struct session *s);
 /* Frames of one packet follow, of sound or else of video. */
 void session_packet(struct session *s, bool sound);
 /* The bit rate that is set in the encoder for video; 0: unknown. */

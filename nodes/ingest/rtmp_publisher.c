@@ -6,6 +6,7 @@
 #include "base/list.h"
 #include "base/logging.h"
 #include "media/rtmp.h"
+#include "nodes/ingest/pace.h"
 #include "nodes/ingest/publisher.h"
 #include "nodes/ingest/stream_key.h"
 
@@ -16,6 +17,7 @@ struct rtmp_publisher {
     struct publisher base;
     struct env_stream *stream; /* NULL: hung up */
     struct rtmp *rtmp;
+    struct pace pace;
     struct intake *intake; /* NULL: not prepared */
 };
 
@@ -95,6 +97,7 @@ static void hang_up(struct publisher *base)
 {
     struct rtmp_publisher *p = of(base);
     if (p->stream != NULL) {
+        pace_close(&p->pace);
         env_stream_close(p->stream, NULL, NULL);
         p->stream = NULL;
     }
@@ -177,6 +180,7 @@ static void on_read(struct env_stream *stream, const uint8_t *data, size_t n, in
     if (!session_received(s, n)) {
         return;
     }
+    pace_received(&p->pace, n, session_is_patient(s));
     p->base.parsing = true;
     int rc = rtmp_receive(p->rtmp, data, n, &err);
     p->base.parsing = false;
@@ -202,6 +206,10 @@ int rtmp_session_new(struct node *node, const struct session_owner *owner,
     p->base.ops = &ops;
     p->stream = stream;
     env_stream_set_data(stream, p);
+    if (pace_init(&p->pace, node->env, stream, on_read) < 0) {
+        publisher_free(&p->base);
+        return WEIR_ENOMEM;
+    }
     int rc = session_new(node, owner, &p->base, ret_session);
     if (rc == 0) {
         env_stream_read_start(stream, on_read);

@@ -258,6 +258,12 @@ static void on_audio(void *data, const struct wire_audio *frame)
     feed_audio(s->feed, frame);
 }
 
+static void on_track(void *data, const struct wire_track *input)
+{
+    const struct session *s = data;
+    feed_track(s->feed, input);
+}
+
 /* Logs each kind once, as encoders repeat themselves. `what` is a constant. */
 void session_skipped(struct session *s, const char *what)
 {
@@ -290,7 +296,7 @@ static void go_live(struct session *s, int64_t epoch)
                                    .wall_ms = env_wall_ms(s->node->env) - start_ms};
     (void)snprintf(options.channel, sizeof(options.channel), "%s", s->channel);
     struct feed_events events = {s, on_feed_failed, on_feed_finished, on_feed_warning};
-    struct intake_events media = {s, on_config, on_video, on_audio, on_skipped};
+    struct intake_events media = {s, on_config, on_video, on_audio, on_skipped, on_track};
     struct publisher *p = s->publisher;
     if (p->ops->prepare(p, start_ms, &media) < 0 ||
         feed_new(s->node, &options, &events, &s->feed) < 0) {
@@ -424,6 +430,11 @@ bool session_received(struct session *s, size_t n)
 bool session_takes_media(const struct session *s)
 {
     return s->state == SESSION_LIVE;
+}
+
+bool session_is_patient(const struct session *s)
+{
+    return s->state == SESSION_LIVE && !feed_is_watched(s->feed);
 }
 
 void session_packet(struct session *s, bool sound)

@@ -23,12 +23,12 @@ static void require(bool holds)
 static void on_config(void *data, enum wire_type type, const uint8_t *config, size_t len)
 {
     struct seen *s = data;
-    struct codec_avc avc;
-    struct codec_aac aac;
+    struct codec_video avc;
+    struct codec_audio aac;
     if (type == WIRE_VIDEO_CONFIG) {
-        require(codec_avc_parse(config, len, &avc, NULL) == 0);
+        require(codec_video_parse(config, len, &avc, NULL) == 0);
     } else {
-        require(codec_aac_parse(config, len, &aac, NULL) == 0);
+        require(codec_audio_parse(config, len, &aac, NULL) == 0);
         s->frame_samples = aac.frame_samples;
         s->samples = INT64_MIN; /* counts restart at another rate */
     }
@@ -57,7 +57,7 @@ static void on_skipped(void *data, const char *what)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct seen seen = {.dts = -1, .samples = INT64_MIN};
-    struct intake_events events = {&seen, on_config, on_video, on_audio, on_skipped};
+    struct intake_events events = {&seen, on_config, on_video, on_audio, on_skipped, NULL};
     struct intake *in;
     struct cursor c;
     int rc = 0;

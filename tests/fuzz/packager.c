@@ -20,7 +20,7 @@ struct last {
     struct bytes out;
 };
 
-static int on_config(void *data, const struct codec_avc *video, const struct codec_aac *audio,
+static int on_config(void *data, const struct codec_video *video, const struct codec_audio *audio,
                      uint64_t first_msn, bool again)
 {
     struct last *l = data;

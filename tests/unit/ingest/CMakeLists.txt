@@ -15,7 +15,7 @@ weir_test(ingest_feed SOURCES test_feed.c
   DEPS nodes/ingest nodes views store media net clients/log log config base)
 set(session_wraps)
 foreach(f rtmp_new rtmp_free rtmp_receive rtmp_output rtmp_encoder rtmp_publish_accept rtmp_publish_reject
-        rtmp_publish_abort feed_new feed_free feed_config feed_video feed_audio feed_finish
+        rtmp_publish_abort feed_new feed_free feed_config feed_video feed_audio feed_finish feed_is_watched
         views_submit views_ready lifecycle_live
         accounts_by_stream_key lifecycle_broadcasts env_dir_free_bytes)
   list(APPEND session_wraps -Wl,--wrap=${f})

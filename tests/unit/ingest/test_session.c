@@ -147,6 +147,13 @@ void __wrap_feed_free(struct feed *f)
     (void)f;
 }
 
+bool __wrap_feed_is_watched(const struct feed *f);
+bool __wrap_feed_is_watched(const struct feed *f)
+{
+    (void)f;
+    return true;
+}
+
 void __wrap_feed_config(struct feed *f, enum wire_type type, const uint8_t *config, size_t len)
 {
     (void)f;

@@ -119,7 +119,13 @@ static void stream_close(struct env_stream *stream, env_close_cb cb, void *data)
     s->close_data = data;
 }
 
+static struct list *deferred(struct env *env)
+{
+    return &container_of(env, struct virtual_env, base)->deferred;
+}
+
 static const struct env_ops OPS = {
+    .deferred = deferred,
     .now_ns = now_ns,
     .wall_ms = wall_ms,
     .random = no_random,
@@ -169,6 +175,7 @@ static struct virtual_timer *first_due(struct list *timers, uint64_t until_us)
 
 static void complete_all(struct virtual_env *e)
 {
+    env_run_deferred(&e->deferred);
     LIST_FOREACH(it, &e->streams)
     {
         complete(list_entry(it, struct virtual_stream, link));
@@ -180,6 +187,7 @@ void virtual_env_init(struct virtual_env *e)
     *e = (struct virtual_env){.base.ops = &OPS, .now_us = 1000000};
     list_init(&e->timers);
     list_init(&e->streams);
+    list_init(&e->deferred);
 }
 
 void virtual_env_close(struct virtual_env *e)
@@ -198,6 +206,7 @@ void virtual_env_run(struct virtual_env *e, uint64_t us)
 {
     uint64_t until_us = e->now_us + us;
     struct virtual_timer *t;
+    env_run_deferred(&e->deferred);
     while ((t = first_due(&e->timers, until_us)) != NULL) {
         e->now_us = t->due_us;
         t->timer->cb(t->timer);

@@ -9,7 +9,7 @@
 struct virtual_env {
     struct env base;
     uint64_t now_us;
-    struct list timers, streams;
+    struct list timers, streams, deferred;
 };
 
 struct virtual_stream {

@@ -101,9 +101,9 @@ static void on_media(void *data, enum rtmp_media type, uint32_t ms, const uint8_
         on_frame(r, type, ms, &p);
     } else if (p.kind == FLV_CONFIG) {
         uint8_t config = type == RTMP_VIDEO ? WIRE_VIDEO_CONFIG : WIRE_AUDIO_CONFIG;
-        struct codec_aac aac;
+        struct codec_audio aac;
         if (type == RTMP_AUDIO) {
-            assert_int_equal(codec_aac_parse(p.data, p.len, &aac, NULL), 0);
+            assert_int_equal(codec_audio_parse(p.data, p.len, &aac, NULL), 0);
             timeline_set_audio(&r->timeline, aac.sample_rate, aac.frame_samples);
         }
         wire_put_config(&r->frame, config, p.data, p.len);

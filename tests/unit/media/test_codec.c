@@ -17,8 +17,8 @@ static const uint8_t HD[] = {
 static void avc__returns_size_and_codec_name(void **state)
 {
     (void)state;
-    struct codec_avc avc;
-    assert_int_equal(codec_avc_parse(HD, sizeof(HD), &avc, NULL), 0);
+    struct codec_video avc;
+    assert_int_equal(codec_video_parse(HD, sizeof(HD), &avc, NULL), 0);
     assert_int_equal(avc.width, 1920);
     assert_int_equal(avc.height, 1080);
     assert_string_equal(avc.name, "avc1.640028");
@@ -34,12 +34,12 @@ static const uint8_t WIDE[] = {0x01, 0x42, 0xc0, 0x1e, 0xff, 0xe1, 0x00, 0x1c, 0
 static void avc__returns_the_pixel_aspect_ratio(void **state)
 {
     (void)state;
-    struct codec_avc avc;
-    assert_int_equal(codec_avc_parse(WIDE, sizeof(WIDE), &avc, NULL), 0);
+    struct codec_video avc;
+    assert_int_equal(codec_video_parse(WIDE, sizeof(WIDE), &avc, NULL), 0);
     assert_int_equal(avc.width, 720);
     assert_int_equal(avc.display_width, 1024);
     assert_true(avc.sar_width == 64 && avc.sar_height == 45);
-    assert_int_equal(codec_avc_parse(HD, sizeof(HD), &avc, NULL), 0);
+    assert_int_equal(codec_video_parse(HD, sizeof(HD), &avc, NULL), 0);
     assert_int_equal(avc.display_width, 1920);
     assert_true(avc.sar_width == 1 && avc.sar_height == 1);
 }
@@ -47,9 +47,9 @@ static void avc__returns_the_pixel_aspect_ratio(void **state)
 static void avc__refuses_every_prefix_that_cuts_the_sequence_parameters(void **state)
 {
     (void)state;
-    struct codec_avc avc = {.width = 7};
+    struct codec_video avc = {.width = 7};
     for (size_t n = 0; n < 24; n++) {
-        assert_int_equal(codec_avc_parse(HD, n, &avc, NULL), WEIR_EPROTO);
+        assert_int_equal(codec_video_parse(HD, n, &avc, NULL), WEIR_EPROTO);
     }
     assert_int_equal(avc.width, 7);
 }
@@ -57,17 +57,17 @@ static void avc__refuses_every_prefix_that_cuts_the_sequence_parameters(void **s
 static void avc__refuses_oversized_pictures(void **state)
 {
     (void)state;
-    uint8_t big[CODEC_AVC_CONFIG_MAX + 1] = {1};
-    struct codec_avc avc;
-    assert_int_equal(codec_avc_parse(big, sizeof(big), &avc, NULL), WEIR_ETOOBIG);
+    uint8_t big[CODEC_VIDEO_CONFIG_MAX + 1] = {1};
+    struct codec_video avc;
+    assert_int_equal(codec_video_parse(big, sizeof(big), &avc, NULL), WEIR_ETOOBIG);
 }
 
 static void aac__returns_rate_channels_and_codec_name(void **state)
 {
     (void)state;
     static const uint8_t lc[] = {0x11, 0x90};
-    struct codec_aac aac;
-    assert_int_equal(codec_aac_parse(lc, sizeof(lc), &aac, NULL), 0);
+    struct codec_audio aac;
+    assert_int_equal(codec_audio_parse(lc, sizeof(lc), &aac, NULL), 0);
     assert_int_equal(aac.sample_rate, 48000);
     assert_int_equal(aac.channels, 2);
     assert_int_equal(aac.frame_samples, 1024);
@@ -79,8 +79,8 @@ static void aac__counts_the_core_rate_of_sbr(void **state)
     (void)state;
     /* object type 5, 24 kHz, stereo, 48 kHz with SBR, core object type 2 */
     static const uint8_t sbr[] = {0x2b, 0x11, 0x88, 0x00};
-    struct codec_aac aac;
-    assert_int_equal(codec_aac_parse(sbr, sizeof(sbr), &aac, NULL), 0);
+    struct codec_audio aac;
+    assert_int_equal(codec_audio_parse(sbr, sizeof(sbr), &aac, NULL), 0);
     assert_int_equal(aac.sample_rate, 24000);
     assert_string_equal(aac.name, "mp4a.40.5");
 }
@@ -89,10 +89,10 @@ static void aac__refuses_malformed_and_other_object_types(void **state)
 {
     (void)state;
     static const uint8_t reserved_rate[] = {0x16, 0x90}, xhe[] = {0xf9, 0x46, 0x40};
-    struct codec_aac aac;
-    assert_int_equal(codec_aac_parse(NULL, 0, &aac, NULL), WEIR_EPROTO);
-    assert_int_equal(codec_aac_parse(reserved_rate, 2, &aac, NULL), WEIR_EPROTO);
-    assert_int_equal(codec_aac_parse(xhe, 3, &aac, NULL), WEIR_EVERSION);
+    struct codec_audio aac;
+    assert_int_equal(codec_audio_parse(NULL, 0, &aac, NULL), WEIR_EPROTO);
+    assert_int_equal(codec_audio_parse(reserved_rate, 2, &aac, NULL), WEIR_EPROTO);
+    assert_int_equal(codec_audio_parse(xhe, 3, &aac, NULL), WEIR_EVERSION);
 }
 
 int main(void)

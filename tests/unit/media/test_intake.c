@@ -32,7 +32,7 @@ struct run {
     int64_t last_dts, last_samples; /* -1: none */
     int64_t first_samples;
     int64_t widest_ms; /* longest interval between two pictures */
-    uint8_t audio_config[CODEC_AAC_CONFIG_MAX];
+    uint8_t audio_config[CODEC_AUDIO_CONFIG_MAX];
     size_t last_len;
     uint8_t last[64]; /* start of the last picture */
     const char *what;
@@ -45,12 +45,12 @@ static void on_config(void *data, enum wire_type type, const uint8_t *config, si
     struct run *r = data;
     r->configs++;
     if (type == WIRE_AUDIO_CONFIG) {
-        struct codec_aac aac;
-        assert_int_equal(codec_aac_parse(config, len, &aac, NULL), 0);
+        struct codec_audio aac;
+        assert_int_equal(codec_audio_parse(config, len, &aac, NULL), 0);
         memcpy(r->audio_config, config, len);
     } else {
-        struct codec_avc avc;
-        assert_int_equal(codec_avc_parse(config, len, &avc, NULL), 0);
+        struct codec_video avc;
+        assert_int_equal(codec_video_parse(config, len, &avc, NULL), 0);
         assert_int_equal(config[4] & 3, 3);
     }
 }
@@ -94,7 +94,7 @@ static void on_skipped(void *data, const char *what)
 static void begin(struct run *r)
 {
     *r = (struct run){.last_dts = -1, .last_samples = -1, .sound = 0x21};
-    struct intake_events events = {r, on_config, on_video, on_audio, on_skipped};
+    struct intake_events events = {r, on_config, on_video, on_audio, on_skipped, NULL};
     assert_int_equal(intake_new(START_MS, &events, &r->in), 0);
 }
 
@@ -431,8 +431,8 @@ static void units_without_a_picture__are_added_to_the_next_one(void **state)
 /* The parameter sets of the still picture, with start codes. */
 static size_t put_parameters(uint8_t *to)
 {
-    struct codec_avc avc;
-    assert_int_equal(codec_avc_parse(still_config, still_config_len, &avc, NULL), 0);
+    struct codec_video avc;
+    assert_int_equal(codec_video_parse(still_config, still_config_len, &avc, NULL), 0);
     size_t sps = (size_t)still_config[6] << 8 | still_config[7], n = 0;
     memcpy(to, "\0\0\0\1", 4);
     memcpy(to + 4, still_config + 8, sps);
@@ -552,8 +552,8 @@ static void channel_layouts__become_numbers_where_possible(void **state)
         put(&r, RTMP_AUDIO, 0, "\xaf\0", 2, cases[i].config, cases[i].len);
         assert_int_equal(r.rc, 0);
         if (cases[i].channels > 0) {
-            struct codec_aac aac;
-            assert_int_equal(codec_aac_parse(r.audio_config, 2, &aac, NULL), 0);
+            struct codec_audio aac;
+            assert_int_equal(codec_audio_parse(r.audio_config, 2, &aac, NULL), 0);
             assert_int_equal(aac.channels, cases[i].channels);
         } else {
             assert_memory_equal(r.audio_config, cases[i].config, cases[i].len);

@@ -45,12 +45,12 @@ struct run {
         made[PARTS_MAX]; /* the source's parts; the low rendition's parts */
     unsigned n_source, n_made, n_thin, n_full, n_dropped;
     uint64_t first_msn;
-    struct codec_avc avc;
+    struct codec_video avc;
     int64_t shift; /* of the recording */
 };
 
-static int source_config(void *data, const struct codec_avc *video, const struct codec_aac *audio,
-                         uint64_t first_msn, bool again)
+static int source_config(void *data, const struct codec_video *video,
+                         const struct codec_audio *audio, uint64_t first_msn, bool again)
 {
     struct run *r = data;
     (void)video;
@@ -68,8 +68,9 @@ static int source_part(void *data, const struct packager_part *part)
     return 0;
 }
 
-static int low_rendition_config_made(void *data, const struct codec_avc *video,
-                                     const struct codec_aac *audio, uint64_t first_msn, bool again)
+static int low_rendition_config_made(void *data, const struct codec_video *video,
+                                     const struct codec_audio *audio, uint64_t first_msn,
+                                     bool again)
 {
     struct run *r = data;
     (void)video;
@@ -120,7 +121,7 @@ static void on_input(void *data, uint8_t type, const struct bytes *frame)
     struct wire_video v;
     assert_int_equal(wire_next(frame->data, frame->len, &f, NULL), 1);
     if (type == WIRE_VIDEO_CONFIG && r->avc.config_len == 0) {
-        assert_int_equal(codec_avc_parse(f.payload, f.len, &r->avc, NULL), 0);
+        assert_int_equal(codec_video_parse(f.payload, f.len, &r->avc, NULL), 0);
         assert_int_equal(packager_video_config(r->packager, f.payload, f.len, NULL), 0);
         low_rendition_config(r->low_rendition, &r->avc);
     } else if (type == WIRE_VIDEO) {

@@ -35,7 +35,7 @@ struct run {
     int64_t audio_at;
 };
 
-static int on_config(void *data, const struct codec_avc *video, const struct codec_aac *audio,
+static int on_config(void *data, const struct codec_video *video, const struct codec_audio *audio,
                      uint64_t first_msn, bool again)
 {
     struct run *r = data;

@@ -52,11 +52,11 @@ static void on_input(void *data, uint8_t type, const struct bytes *frame)
     struct run *r = data;
     struct wire_frame f;
     struct wire_video v;
-    struct codec_avc avc;
+    struct codec_video avc;
     struct transcoder_events events = {r, before, on_frame, on_thumbnail};
     assert_int_equal(wire_next(frame->data, frame->len, &f, NULL), 1);
     if (type == WIRE_VIDEO_CONFIG && r->transcoder == NULL) {
-        assert_int_equal(codec_avc_parse(f.payload, f.len, &avc, NULL), 0);
+        assert_int_equal(codec_video_parse(f.payload, f.len, &avc, NULL), 0);
         assert_int_equal(transcoder_new(&avc, &r->options, &events, &r->transcoder, NULL), 0);
     } else if (type == WIRE_VIDEO) {
         assert_int_equal(wire_get_video(&f, &v), 0);
@@ -84,7 +84,7 @@ static void transcoder__gives_15_fps_the_full_bit_rate(void **state)
 static void assert_size(uint32_t width, uint32_t height, uint32_t lines, uint32_t to_width,
                         uint32_t to_height)
 {
-    struct codec_avc source = {.width = width, .height = height, .display_width = width};
+    struct codec_video source = {.width = width, .height = height, .display_width = width};
     uint32_t w, h;
     transcoder_size(&source, lines, &w, &h);
     assert_int_equal(w, to_width);
@@ -107,7 +107,7 @@ static void rendition_height__applies_to_the_shorter_side(void **state)
 static void pixels__become_square(void **state)
 {
     (void)state;
-    struct codec_avc pal = {.width = 720, .height = 576, .display_width = 1024};
+    struct codec_video pal = {.width = 720, .height = 576, .display_width = 1024};
     uint32_t w, h;
     transcoder_size(&pal, 360, &w, &h);
     assert_true(w == 640 && h == 360);

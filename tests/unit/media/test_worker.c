@@ -262,7 +262,7 @@ static void worker__transcodes_a_small_source_that_few_browsers_decode(void **st
     for (; f.type != WIRE_VIDEO_CONFIG; at += f.size) {
         assert_int_equal(wire_next(in.all.data + at, in.all.len - at, &f, NULL), 1);
     }
-    uint8_t config[CODEC_AVC_CONFIG_MAX];
+    uint8_t config[CODEC_VIDEO_CONFIG_MAX];
     struct bytes changed;
     memcpy(config, f.payload, f.len);
     config[1] = 0xf4; /* High 4:4:4 Predictive */
@@ -416,7 +416,7 @@ static int clip_frame(void *data, int64_t pts, bool key, const uint8_t *bytes, s
 {
     struct clip *c = data;
     if (c->all.len == 0) {
-        const struct codec_avc *avc = transcoder_config(c->transcoder);
+        const struct codec_video *avc = transcoder_config(c->transcoder);
         wire_put_config(&c->all, WIRE_VIDEO_CONFIG, avc->config, avc->config_len);
     }
     wire_put_video(&c->all, &(struct wire_video){pts - CMAF_VIDEO_HZ + c->at, 0, key, bytes, len});
@@ -433,10 +433,10 @@ static void clip_add(struct clip *c, const struct input *in, uint32_t lines, int
     events.data = &part;
     for (size_t i = 0; i < in->all.len; i += f.size) {
         struct wire_video v;
-        struct codec_avc avc;
+        struct codec_video avc;
         assert_int_equal(wire_next(in->all.data + i, in->all.len - i, &f, NULL), 1);
         if (f.type == WIRE_VIDEO_CONFIG && part.transcoder == NULL) {
-            assert_int_equal(codec_avc_parse(f.payload, f.len, &avc, NULL), 0);
+            assert_int_equal(codec_video_parse(f.payload, f.len, &avc, NULL), 0);
             assert_int_equal(transcoder_new(&avc, &options, &events, &part.transcoder, NULL), 0);
         } else if (f.type == WIRE_VIDEO) {
             assert_int_equal(wire_get_video(&f, &v), 0);

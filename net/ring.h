@@ -1,10 +1,10 @@
-/* The newest events of a room as complete WebSocket frames, contiguous in memory, so that one write
+/* The newest events of a room or a stream as complete WebSocket frames, contiguous, so that one write
  * sends everything a connection has not seen. Frames are numbered from 0; a reader is a number. New
  * frames evict the oldest: a reader whose number is below `tail` has missed some.
  *
  * Grows from small to its limits. A frame never wraps around the end. One thread. */
-#ifndef NODES_CHAT_RING_H
-#define NODES_CHAT_RING_H
+#ifndef NET_RING_H
+#define NET_RING_H
 
 #include <stddef.h>
 #include <stdint.h>

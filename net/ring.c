@@ -1,4 +1,4 @@
-#include "nodes/chat/ring.h"
+#include "net/ring.h"
 
 #include <stdlib.h>
 #include <string.h>

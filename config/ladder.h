@@ -1,0 +1,16 @@
+/* A list of qualities as people write it: "1080p60, 720P30 480p audio", "all" or "none". Pure. */
+#ifndef CONFIG_LADDER_H
+#define CONFIG_LADDER_H
+
+#include "base/error.h"
+
+#define CONFIG_LADDER_MAX   128
+#define CONFIG_LADDER_RUNGS 8
+#define CONFIG_LADDER_ALL   "1080p60 720p60 720p 480p 360p 160p audio"
+#define CONFIG_LADDER_NONE  "none"
+
+/* The names of its renditions (media/rendition.h), separated by one space: "1080p60 720p 480p
+ * audio". "none" and "" stay as they are. `ret_names` may be `text`. WEIR_ECONFIG names the word. */
+int config_ladder_parse(const char *text, char ret_names[CONFIG_LADDER_MAX], struct error *err);
+
+#endif

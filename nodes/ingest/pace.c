@@ -1,0 +1,43 @@
+#include "nodes/ingest/pace.h"
+
+/* With this much input the socket's buffer may have been full: a rest would slow the encoder. */
+#define BUSY_BYTES (96u << 10)
+
+int pace_init(struct pace *p, struct env *env, struct env_stream *stream, env_read_cb read)
+{
+    *p = (struct pace){.env = env, .stream = stream, .read = read};
+    int rc = env_timer_init(env, &p->timer);
+    p->timer.data = p->rest.data = p;
+    return rc;
+}
+
+void pace_close(struct pace *p)
+{
+    env_timer_close(&p->timer);
+    env_defer_cancel(&p->rest);
+    *p = (struct pace){0};
+}
+
+static void on_rested(struct env_timer *timer)
+{
+    const struct pace *p = timer->data;
+    env_stream_read_start(p->stream, p->read);
+}
+
+static void on_turn_end(struct env_defer *defer)
+{
+    struct pace *p = defer->data;
+    if (p->bytes < BUSY_BYTES) {
+        env_stream_read_stop(p->stream);
+        env_timer_start(&p->timer, PACE_US - env_now_ns(p->env) / 1000 % PACE_US, on_rested);
+    }
+    p->bytes = 0;
+}
+
+void pace_received(struct pace *p, size_t n, bool patient)
+{
+    if (patient && p->stream != NULL) {
+        p->bytes += n;
+        env_defer(p->env, &p->rest, on_turn_end);
+    }
+}
