@@ -15,6 +15,15 @@ void bytes_init(struct bytes *b, size_t max)
     *b = (struct bytes){.max = max};
 }
 
+void bytes_expect(struct bytes *b, size_t n)
+{
+    uint8_t *data = n > b->cap && n <= b->max ? realloc(b->data, n) : NULL;
+    if (data != NULL) {
+        b->data = data;
+        b->cap = n;
+    }
+}
+
 void bytes_close(struct bytes *b)
 {
     free(b->data);

@@ -19,6 +19,8 @@ struct bytes {
 
 /* `max` is the limit in bytes. Nothing is allocated yet. */
 void bytes_init(struct bytes *b, size_t max);
+/* Makes room for exactly n bytes in all, so that filling it moves nothing. Best effort. */
+void bytes_expect(struct bytes *b, size_t n);
 void bytes_close(struct bytes *b);
 /* Empty, error cleared, memory kept. */
 void bytes_reset(struct bytes *b);

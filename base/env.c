@@ -47,6 +47,11 @@ void env_timer_start(struct env_timer *timer, uint64_t delay_us, env_timer_cb cb
     timer->env->ops->timer_start(timer, delay_us);
 }
 
+void env_timer_start_aligned(struct env_timer *timer, uint64_t period_us, env_timer_cb cb)
+{
+    env_timer_start(timer, period_us - env_now_ns(timer->env) / 1000 % period_us, cb);
+}
+
 void env_timer_stop(struct env_timer *timer)
 {
     if (timer->env != NULL) {

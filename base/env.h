@@ -49,6 +49,9 @@ struct env_timer {
 int env_timer_init(struct env *env, struct env_timer *timer);
 /* One shot, at or after delay_us from now; starting again moves it. */
 void env_timer_start(struct env_timer *timer, uint64_t delay_us, env_timer_cb cb);
+/* One shot, at the clock's next multiple of period_us. For periodic work: all timers with the same
+ * period, or a multiple of it, share one wake-up. */
+void env_timer_start_aligned(struct env_timer *timer, uint64_t period_us, env_timer_cb cb);
 void env_timer_stop(struct env_timer *timer);
 /* Stops and releases; the memory of `timer` may be freed at once. Safe on a zeroed timer. */
 void env_timer_close(struct env_timer *timer);
@@ -137,6 +140,7 @@ struct env_io {
     unsigned n_iov;
     uint64_t offset;
     bool sync;      /* fdatasync after the write (n_iov = 0: only sync) */
+    bool uncache;   /* with sync: the kernel need not keep the file up to here in memory */
     size_t n_bytes; /* out, reads: bytes read */
     int status;
     struct list link; /* the implementation's */

@@ -145,19 +145,24 @@ static void on_idle(uv_idle_t *idle)
     (void)idle; /* it only has to be active */
 }
 
+void env_uv_stay_awake(struct env_uv *e)
+{
+    (void)uv_idle_start(&e->idle, on_idle); /* no effect while it is active */
+}
+
 static struct list *uv_env_deferred(struct env *env)
 {
     struct env_uv *e = env_uv_of(env);
-    if (!uv_is_active((uv_handle_t *)&e->idle)) {
-        (void)uv_idle_start(&e->idle, on_idle);
-    }
+    env_uv_stay_awake(e);
     return &e->deferred;
 }
 
+/* Most sends are made by deferred calls. They complete here, without another turn. */
 static void run_deferred(struct env_uv *e)
 {
     env_run_deferred(&e->deferred);
-    if (list_empty(&e->deferred)) {
+    env_run_deferred(&e->ended_sends);
+    if (list_empty(&e->deferred) && list_empty(&e->ended_sends)) {
         (void)uv_idle_stop(&e->idle);
     }
 }
@@ -278,6 +283,7 @@ int env_uv_new(struct uv_loop_s *loop, struct env **ret_env, struct error *err)
     (void)uv_prepare_start(&e->prepare, on_prepare);
     (void)uv_check_start(&e->check, on_check);
     list_init(&e->deferred);
+    list_init(&e->ended_sends);
     list_init(&e->posts);
     pthread_mutex_init(&e->post_lock, NULL);
     io_pool_init(&e->pool);

@@ -375,6 +375,15 @@ static int dir_empty(const char *path, uint64_t files_max)
     return rc;
 }
 
+/* An incomplete last page stays: the next append would have to read it from the disk. */
+static void uncache(int fd, uint64_t end)
+{
+    uint64_t whole = end - end % (uint64_t)getpagesize();
+    if (whole > 0) {
+        (void)posix_fadvise(fd, 0, (off_t)whole, POSIX_FADV_DONTNEED);
+    }
+}
+
 int disk_perform(struct env_uv_file *file, struct env_io *io)
 {
     size_t n = 0;
@@ -399,5 +408,9 @@ int disk_perform(struct env_uv_file *file, struct env_io *io)
     case ENV_IO_DIR_EMPTY:
         return dir_empty(io->impl[1], io->offset);
     }
-    return rc == 0 && io->sync ? disk_sync(&file->base, NULL) : rc;
+    rc = rc == 0 && io->sync ? disk_sync(&file->base, NULL) : rc;
+    if (rc == 0 && io->uncache) {
+        uncache(file->fd, io->offset + n);
+    }
+    return rc;
 }

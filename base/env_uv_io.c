@@ -1,6 +1,9 @@
 /* The io threads. Files with requests are in the ready list. A thread removes the first file,
  * executes one request and puts the file back at the end. That keeps order within a file and
- * fairness between files. Completions gather in one list and wake the loop once. */
+ * fairness between files. Completions gather in one list and wake the loop once.
+ *
+ * Threads are woken after the lock is released, or they would block on it at once. The thread that
+ * worked last is woken first, because its memory is still in the processor's cache. */
 #include <assert.h>
 
 #include "base/env_uv_priv.h"
@@ -21,7 +24,6 @@ static void queue_init(struct io_pool *pool, struct env_uv_file *queue)
 void io_pool_init(struct io_pool *pool)
 {
     pthread_mutex_init(&pool->lock, NULL);
-    pthread_cond_init(&pool->work, NULL);
     pthread_cond_init(&pool->idle, NULL);
     list_init(&pool->ready);
     list_init(&pool->done);
@@ -29,18 +31,9 @@ void io_pool_init(struct io_pool *pool)
     queue_init(pool, &pool->names);
 }
 
-static void complete(struct io_pool *pool, struct env_io *io, int status)
-{
-    io->status = status;
-    bool wake = list_empty(&pool->done);
-    list_push_back(&pool->done, &io->link);
-    if (wake) {
-        (void)uv_async_send(&env_of_pool(pool)->async);
-    }
-}
-
-/* Executes the first request of the first ready file. The lock is held, but released during it. */
-static void work_once(struct io_pool *pool)
+/* Executes the first request of the first ready file. The lock is held, but released during it.
+ * True: the caller must wake the loop. */
+static bool work_once(struct io_pool *pool)
 {
     struct env_uv_file *file = list_entry(list_pop(&pool->ready), struct env_uv_file, ready);
     struct env_io *io = list_entry(list_pop(&file->queue), struct env_io, link);
@@ -50,29 +43,40 @@ static void work_once(struct io_pool *pool)
     pthread_mutex_lock(&pool->lock);
     file->running = false;
     if (!list_empty(&file->queue)) {
-        list_push_back(&pool->ready, &file->ready);
-        pthread_cond_signal(&pool->work);
+        list_push_back(&pool->ready, &file->ready); /* this thread stays awake for it */
     } else {
         pthread_cond_broadcast(&pool->idle);
     }
-    complete(pool, io, status);
+    bool first = list_empty(&pool->done);
+    io->status = status;
+    list_push_back(&pool->done, &io->link);
+    return first;
+}
+
+static void wake_loop(struct io_pool *pool)
+{
+    (void)uv_async_send(&env_of_pool(pool)->async);
 }
 
 static void *io_thread(void *arg)
 {
-    struct io_pool *pool = arg;
+    struct io_thread *self = arg;
+    struct io_pool *pool = self->pool;
     (void)pthread_setname_np(pthread_self(), "weir-io");
-    pthread_mutex_lock(&pool->lock);
-    for (;;) {
-        while (list_empty(&pool->ready) && !pool->stopping) {
-            pthread_cond_wait(&pool->work, &pool->lock);
+    for (bool ends = false; !ends;) {
+        pthread_mutex_lock(&pool->lock);
+        bool completed = !list_empty(&pool->ready) && work_once(pool);
+        bool sleeps = list_empty(&pool->ready) && !pool->stopping;
+        ends = list_empty(&pool->ready) && pool->stopping;
+        if (sleeps) {
+            pool->sleeping[pool->n_sleeping++] = self;
         }
-        if (list_empty(&pool->ready)) {
-            break;
+        pthread_mutex_unlock(&pool->lock);
+        if (completed) {
+            wake_loop(pool);
         }
-        work_once(pool);
+        while (sleeps && sem_wait(&self->wake) != 0) {} /* interrupted by a signal */
     }
-    pthread_mutex_unlock(&pool->lock);
     direct_thread_end();
     return NULL;
 }
@@ -81,8 +85,13 @@ static void *io_thread(void *arg)
  * loop. */
 static void start_threads(struct io_pool *pool)
 {
-    while (pool->n_threads < IO_THREADS &&
-           pthread_create(&pool->threads[pool->n_threads], NULL, io_thread, pool) == 0) {
+    while (pool->n_threads < IO_THREADS) {
+        struct io_thread *thread = &pool->threads[pool->n_threads];
+        thread->pool = pool;
+        (void)sem_init(&thread->wake, 0, 0);
+        if (pthread_create(&thread->id, NULL, io_thread, thread) != 0) {
+            return;
+        }
         pool->n_threads++;
     }
 }
@@ -100,16 +109,20 @@ void io_pool_start(struct env *env, struct env_file *file, const char *path, str
         start_threads(pool);
     }
     pthread_mutex_lock(&pool->lock);
+    struct io_thread *woken = NULL;
     bool waiting = f->running || !list_empty(&f->queue);
     list_push_back(&f->queue, &io->link);
     if (!waiting) {
         list_push_back(&pool->ready, &f->ready);
-        pthread_cond_signal(&pool->work);
+        woken = pool->n_sleeping > 0 ? pool->sleeping[--pool->n_sleeping] : NULL;
     }
-    if (pool->n_threads == 0) {
-        work_once(pool);
+    if (pool->n_threads == 0 && work_once(pool)) {
+        wake_loop(pool);
     }
     pthread_mutex_unlock(&pool->lock);
+    if (woken != NULL) {
+        (void)sem_post(&woken->wake);
+    }
 }
 
 void io_pool_wait(struct env_file *file)
@@ -140,16 +153,18 @@ void io_pool_close(struct io_pool *pool)
 {
     pthread_mutex_lock(&pool->lock);
     pool->stopping = true;
-    pthread_cond_broadcast(&pool->work);
+    while (pool->n_sleeping > 0) {
+        (void)sem_post(&pool->sleeping[--pool->n_sleeping]->wake);
+    }
     pthread_mutex_unlock(&pool->lock);
     for (unsigned i = 0; i < pool->n_threads; i++) {
-        pthread_join(pool->threads[i], NULL);
+        pthread_join(pool->threads[i].id, NULL);
+        (void)sem_destroy(&pool->threads[i].wake);
     }
     assert(list_empty(&pool->ready));
     if (pool->n_threads == 0) {
         direct_thread_end(); /* the loop's own thread did the work */
     }
     pthread_cond_destroy(&pool->idle);
-    pthread_cond_destroy(&pool->work);
     /* The last reap still uses the lock; a pthread mutex needs no destruction on Linux. */
 }

@@ -30,6 +30,7 @@ struct stream {
     uv_getaddrinfo_t resolve_req;
     uint16_t port; /* to connect to once the name is resolved */
     bool closing, closed, resolving;
+    unsigned n_writes; /* sends that libuv holds */
     env_connect_cb connect_cb;
     env_read_cb read_cb;
     env_close_cb close_cb;
@@ -290,6 +291,7 @@ static void release(struct stream *s)
 static void on_stream_closed(uv_handle_t *handle)
 {
     struct stream *s = handle->data;
+    env_run_deferred(&env_uv_of(s->base.env)->ended_sends); /* before the close callback */
     s->closed = true;
     release(s);
 }
@@ -441,46 +443,78 @@ void net_read_stop(struct env_stream *stream)
 
 /* --- Writing --- */
 
+/* A send that libuv does not hold: it was written at once, or refused. It is kept in the request's
+ * own memory until its callback. */
+struct ended_send {
+    struct env_defer defer;
+    int status;
+};
+static_assert(sizeof(((struct env_send *)0)->impl) >= sizeof(struct ended_send), "see above");
+
+static void report_send(struct env_defer *defer)
+{
+    struct env_send *send = defer->data;
+    send->cb(send, container_of(defer, struct ended_send, defer)->status);
+}
+
+static void end_send(struct stream *s, struct env_send *send, int uv_status)
+{
+    struct env_uv *e = env_uv_of(s->base.env);
+    struct ended_send *ended = (struct ended_send *)(void *)send->impl;
+    *ended = (struct ended_send){.defer = {.data = send, .cb = report_send},
+                                 .status = env_uv_status(uv_status)};
+    list_push_back(&e->ended_sends, &ended->defer.link);
+    env_uv_stay_awake(e);
+}
+
 static void on_write(uv_write_t *req, int status)
 {
     struct env_send *send = req->data;
+    struct stream *s = req->handle->data;
+    env_run_deferred(&env_uv_of(s->base.env)->ended_sends); /* earlier sends complete first */
+    s->n_writes--;
     send->cb(send, env_uv_status(status));
 }
 
-/* A send that libuv refused: out of memory, or the stream is closing. */
-struct failed_send {
-    struct env_defer defer;
-    struct env_send *send;
-    int status;
-};
-static_assert(sizeof(((struct env_send *)0)->impl) >= sizeof(struct failed_send), "see above");
-
-static void fail_send(struct env_defer *defer)
+/* Moves past n bytes. Returns the first buffer with bytes left, or n_bufs. */
+static unsigned skip_written(uv_buf_t *bufs, unsigned n_bufs, size_t n)
 {
-    struct failed_send *failed = container_of(defer, struct failed_send, defer);
-    failed->send->cb(failed->send, failed->status);
+    unsigned i = 0;
+    while (i < n_bufs && n >= bufs[i].len) {
+        n -= bufs[i++].len;
+    }
+    if (i < n_bufs && n > 0) {
+        bufs[i].base += n;
+        bufs[i].len -= n;
+    }
+    return i;
 }
 
-/* uv_write copies the array (not the bytes) and writes at once what it can when nothing is queued;
- * its callback always comes from the loop. */
+/* Each uv_write costs an epoll_ctl and a turn of the loop, even if the socket takes all bytes. So
+ * it only gets what is left. It copies the array, not the bytes. */
 void net_send(struct env_stream *stream, struct env_send *send, const struct iovec *iov,
               unsigned n_iov)
 {
     struct stream *s = stream_of(stream);
+    uv_stream_t *tcp = (uv_stream_t *)&s->tcp;
     uv_write_t *req = (uv_write_t *)(void *)send->impl;
     uv_buf_t bufs[1024];
     for (unsigned i = 0; i < n_iov; i++) {
         bufs[i] = uv_buf_init(iov[i].iov_base, (unsigned)iov[i].iov_len);
     }
-    req->data = send;
-    int rc =
-        s->closing ? UV_ECANCELED : uv_write(req, (uv_stream_t *)&s->tcp, bufs, n_iov, on_write);
-    if (rc != 0) {
-        /* The request's own memory holds the deferred failure. */
-        struct failed_send *failed = (struct failed_send *)(void *)send->impl;
-        *failed = (struct failed_send){.send = send, .status = env_uv_status(rc)};
-        env_defer(s->base.env, &failed->defer, fail_send);
+    int rc = s->closing        ? UV_ECANCELED
+             : s->n_writes > 0 ? UV_EAGAIN
+                               : uv_try_write(tcp, bufs, n_iov);
+    unsigned first = rc >= 0 ? skip_written(bufs, n_iov, (size_t)rc) : 0;
+    if (rc == UV_EAGAIN || (rc >= 0 && first < n_iov)) {
+        req->data = send;
+        rc = uv_write(req, tcp, bufs + first, n_iov - first, on_write);
+        if (rc == 0) {
+            s->n_writes++;
+            return;
+        }
     }
+    end_send(s, send, rc);
 }
 
 ssize_t net_try_send(struct env_stream *stream, const struct iovec *iov, unsigned n_iov)

@@ -4,6 +4,7 @@
 #define BASE_ENV_UV_PRIV_H
 
 #include <pthread.h>
+#include <semaphore.h>
 #include <uv.h>
 
 #include "base/env_ops.h"
@@ -24,15 +25,22 @@ struct env_uv_file {
     bool running;
 };
 
+struct io_thread {
+    struct io_pool *pool;
+    pthread_t id;
+    sem_t wake;
+};
+
 struct io_pool {
     pthread_mutex_t lock;
-    pthread_cond_t work;      /* ready is not empty, or stopping */
     pthread_cond_t idle;      /* a file has nothing left to do */
     struct list ready;        /* env_uv_file */
     struct list done;         /* env_io */
     struct env_uv_file dirs;  /* queue of all directory syncs */
     struct env_uv_file names; /* queue of requests by name, which must not delay those */
-    pthread_t threads[IO_THREADS];
+    struct io_thread *sleeping[IO_THREADS]; /* a stack */
+    unsigned n_sleeping;
+    struct io_thread threads[IO_THREADS];
     unsigned n_threads; /* started with the first request */
     bool stopping;
 };
@@ -49,6 +57,7 @@ struct env_uv {
     unsigned n_handles; /* open, of all kinds */
     bool in_timer;      /* a timer's callback runs */
     struct list deferred;
+    struct list ended_sends; /* env_defer; see env_uv_net.c */
     pthread_mutex_t post_lock;
     struct list posts;
     struct io_pool pool;
@@ -60,6 +69,8 @@ static inline struct env_uv *env_uv_of(struct env *env)
     return container_of(env, struct env_uv, base);
 }
 
+/* The loop does not block before `deferred` and `ended_sends` are empty. */
+void env_uv_stay_awake(struct env_uv *e);
 /* Converts a libuv status to an error code. */
 int env_uv_status(int uv_status);
 

@@ -1,4 +1,6 @@
 weir_test(bytes SOURCES test_bytes.c DEPS base)
+weir_test(env_cost SOURCES test_env_cost.c
+  LIBS -Wl,--wrap=uv_write,--wrap=fdatasync,--wrap=posix_fadvise DEPS base PKGS libuv)
 weir_test(shard SOURCES test_shard.c DEPS config base)
 weir_test(config SOURCES test_config.c DEPS config base)
 weir_test(metrics SOURCES test_metrics.c DEPS base)
