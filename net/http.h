@@ -131,6 +131,9 @@ int http_query_number(struct http_exchange *ex, const char *name, int base, uint
 /* Case-insensitive; NULL when absent. */
 const char *http_header(const struct http_exchange *ex, const char *name);
 const uint8_t *http_request_body(const struct http_exchange *ex, size_t *ret_len);
+/* The same for the caller to keep, without a copy where possible. The request's body must not be
+ * used afterwards. NULL: out of memory. */
+struct http_body *http_request_take_body(struct http_exchange *ex);
 /* The client's address, behind trusted proxies too. */
 const char *http_peer(const struct http_exchange *ex);
 /* True when the client uses https. */

@@ -137,6 +137,9 @@ static void conn_admit(struct http_conn *c)
         return;
     }
     bytes_init(&ex->body, ex->route->body_max);
+    if (ex->route->admit != NULL && !c->server->draining && head->framing == HTTP_BODY_LENGTH) {
+        bytes_expect(&ex->body, head->content_length); /* the route trusts this client */
+    }
     c->body_left = head->content_length;
     c->chunks = (struct http_chunks){0};
     c->state = CONN_BODY;
@@ -384,6 +387,14 @@ void conn_on_read(struct env_stream *stream, const uint8_t *data, size_t n, int 
         http2_read(c->h2, data, n);
         conn_settle(c);
         return;
+    }
+    if (c->state == CONN_BODY && c->ex->head.framing == HTTP_BODY_LENGTH && c->in.len == 0) {
+        /* Saves a copy. The last byte goes through step_body, which dispatches the request. */
+        size_t direct = n < c->body_left ? n : (size_t)c->body_left - 1;
+        c->body_left -= direct;
+        (void)body_put(c, data, direct);
+        data += direct;
+        n -= direct;
     }
     bytes_put(&c->in, data, n);
     if (bytes_error(&c->in) != 0) {

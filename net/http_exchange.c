@@ -85,6 +85,17 @@ const uint8_t *http_request_body(const struct http_exchange *ex, size_t *ret_len
     return ex->body.data;
 }
 
+struct http_body *http_request_take_body(struct http_exchange *ex)
+{
+    struct bytes taken = ex->body;
+    /* HTTP/2 accounts for the buffer until the response, and nobody would for spare room. */
+    if (ex->stream != NULL || taken.len == 0 || taken.len < taken.cap) {
+        return http_body_copy(taken.data, taken.len);
+    }
+    bytes_init(&ex->body, taken.max);
+    return http_body_new(taken.data, taken.len);
+}
+
 const char *http_peer(const struct http_exchange *ex)
 {
     return ex->client != NULL ? ex->client

@@ -61,7 +61,6 @@ static void put(void *data, struct http_exchange *ex)
     const struct node *node = data;
     const char *object = get_object(node, ex);
     uint64_t position = 0;
-    size_t n = 0;
     struct error err = {0};
     if (object == NULL) {
         return;
@@ -70,8 +69,7 @@ static void put(void *data, struct http_exchange *ex)
         http_respond_text(ex, 400, "position: not a number\n");
         return;
     }
-    const uint8_t *bytes = http_request_body(ex, &n);
-    struct http_body *body = http_body_copy(bytes, n);
+    struct http_body *body = http_request_take_body(ex);
     int rc = body == NULL ? WEIR_ENOMEM
                           : store_put(node->store, object, position, body, put_done, ex, &err);
     http_body_unref(body);

@@ -18,8 +18,10 @@ struct object {
 };
 
 struct chunk {
-    struct list link; /* in the object */
-    struct list used; /* in the cache, oldest use first */
+    struct list link;   /* in the object */
+    struct list used;   /* in the cache, oldest use first */
+    struct list unread; /* in the cache, from its offer until it is read */
+    uint64_t offered_ns;
     struct object *object;
     uint64_t position;
     struct http_body *body;
@@ -27,7 +29,7 @@ struct chunk {
 
 struct store_cache {
     struct list buckets[BUCKETS];
-    struct list used;
+    struct list used, unread;
     uint64_t bytes, bytes_max;
 };
 
@@ -51,6 +53,7 @@ int store_cache_new(uint64_t bytes_max, struct store_cache **ret_cache)
         list_init(&c->buckets[i]);
     }
     list_init(&c->used);
+    list_init(&c->unread);
     c->bytes = 0;
     c->bytes_max = bytes_max;
     *ret_cache = c;
@@ -68,6 +71,7 @@ static void chunk_free(struct store_cache *c, struct chunk *k)
     c->bytes -= k->body->len + CHUNK_OVERHEAD;
     list_remove(&k->link);
     list_remove(&k->used);
+    list_remove(&k->unread);
     http_body_unref(k->body);
     free(k);
     if (list_empty(&o->chunks)) {
@@ -141,23 +145,50 @@ static void insert(struct store_cache *c, struct object *o, struct chunk *k)
     drop_overlapped(c, o, k);
 }
 
-void store_cache_put(struct store_cache *c, const char *name, uint64_t position,
-                     struct http_body *body)
+/* NULL: not kept. */
+static struct chunk *chunk_add(struct store_cache *c, const char *name, uint64_t position,
+                               struct http_body *body)
 {
     if (body->len == 0 || body->len + CHUNK_OVERHEAD > c->bytes_max) {
-        return;
+        return NULL;
     }
     struct chunk *k = malloc(sizeof(*k));
     struct object *o = object_find(c, name);
     o = o != NULL || k == NULL ? o : object_make(c, name);
     if (k == NULL || o == NULL) {
         free(k);
-        return;
+        return NULL;
     }
     *k = (struct chunk){.object = o, .position = position, .body = http_body_ref(body)};
+    list_init(&k->unread);
     insert(c, o, k);
     while (c->bytes > c->bytes_max) {
         chunk_free(c, list_entry(c->used.next, struct chunk, used));
+    }
+    return k;
+}
+
+void store_cache_put(struct store_cache *c, const char *name, uint64_t position,
+                     struct http_body *body)
+{
+    (void)chunk_add(c, name, position, body);
+}
+
+void store_cache_offer(struct store_cache *c, const char *name, uint64_t position,
+                       struct http_body *body, uint64_t now_ns)
+{
+    LIST_FOREACH_SAFE(it, next, &c->unread)
+    {
+        struct chunk *old = list_entry(it, struct chunk, unread);
+        if (now_ns - old->offered_ns < STORE_CACHE_UNREAD_NS) {
+            break;
+        }
+        chunk_free(c, old);
+    }
+    struct chunk *k = chunk_add(c, name, position, body);
+    if (k != NULL) {
+        k->offered_ns = now_ns;
+        list_push_back(&c->unread, &k->unread);
     }
 }
 
@@ -230,6 +261,7 @@ struct http_body *store_cache_get(struct store_cache *c, const char *name, uint6
         last = list_entry(next, struct chunk, link);
     }
     if (first == last) {
+        list_remove(&first->unread);
         list_remove(&first->used);
         list_push_back(&c->used, &first->used);
         return slice_of(first->body, position - first->position, size);

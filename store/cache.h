@@ -14,6 +14,11 @@ void store_cache_free(struct store_cache *cache);
 /* Keeps a reference. Replaces overlapping chunks. Out of memory: nothing is kept. */
 void store_cache_put(struct store_cache *cache, const char *object, uint64_t position,
                      struct http_body *body);
+/* The same for bytes that no reader has asked for. If none does for STORE_CACHE_UNREAD_NS, a later
+ * offer drops them. So streams without viewers reuse their memory, and do not displace others. */
+#define STORE_CACHE_UNREAD_NS 8000000000ull /* players start up to three segments before the end */
+void store_cache_offer(struct store_cache *cache, const char *object, uint64_t position,
+                       struct http_body *body, uint64_t now_ns);
 /* Gives the caller a reference to exactly [position, position + size), size > 0; NULL when any of
  * it is missing. */
 struct http_body *store_cache_get(struct store_cache *cache, const char *object, uint64_t position,

@@ -345,7 +345,7 @@ static void put_finish(struct put *p, int status)
         metric_add(s->put_bytes, (int64_t)p->bytes->len);
         metric_observe_us(s->put_us, (env_now_ns(s->env) - p->started_ns) / 1000);
         if (!p->quiet) {
-            store_cache_put(s->cache, f->name, p->position, p->bytes);
+            store_cache_offer(s->cache, f->name, p->position, p->bytes, env_now_ns(s->env));
         }
     } else {
         metric_add(s->put_errors, 1);
@@ -463,6 +463,7 @@ static int put_start(struct store *s, const char *object, uint64_t position,
     p->iov = (struct iovec){.iov_base = bytes->data, .iov_len = bytes->len};
     p->io =
         (struct env_io){.data = p, .iov = &p->iov, .n_iov = 1, .offset = position, .sync = true};
+    p->io.uncache = true; /* live viewers are served from our own cache */
     list_push_back(&p->file->puts, &p->link);
     env_file_write(p->file->file, &p->io, put_written);
     return 0;

@@ -131,8 +131,12 @@ static void on_echo(void *data, struct http_exchange *ex)
 {
     (void)data;
     size_t n;
-    const uint8_t *body = http_request_body(ex, &n);
-    http_respond(ex, 200, "application/octet-stream", "X-Echo: 1\r\n", http_body_copy(body, n));
+    const uint8_t *received = http_request_body(ex, &n);
+    struct http_body *body = http_request_take_body(ex);
+    if (http_header(ex, "X-Friend") != NULL) {
+        assert_ptr_equal(body->data, received); /* an admitted body is not copied */
+    }
+    http_respond(ex, 200, "application/octet-stream", "X-Echo: 1\r\n", body);
 }
 
 static bool admit_with_header(void *data, struct http_exchange *ex)

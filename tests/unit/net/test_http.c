@@ -187,7 +187,12 @@ static void server__checks_the_route_before_it_reads_a_body(void **state)
     raw_expect(&friend,
                "PUT /friends HTTP/1.1\r\nHost: h\r\nX-Friend: 1\r\nContent-Length: 2\r\n\r\nhi",
                "\r\n\r\nhi");
-    raw_expect(&friend, "GET /hello HTTP/1.1\r\nHost: h\r\n\r\n", "hello nobody");
+    raw_expect(&friend,
+               "PUT /friends HTTP/1.1\r\nHost: h\r\nX-Friend: 1\r\nContent-Length: 5\r\n"
+               "Expect: 100-continue\r\n\r\n",
+               "100 Continue");
+    raw_expect(&friend, "laterGET /hello HTTP/1.1\r\nHost: h\r\n\r\n", "hello nobody");
+    assert_int_equal(count(&friend, "\r\n\r\nlaterHTTP/1.1 200"), 1);
     raw_close(&friend);
 }
 

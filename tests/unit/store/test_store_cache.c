@@ -123,6 +123,33 @@ static void put__evicts_the_least_recently_used(void **state)
     assert_get(A, 0, kilobyte);
 }
 
+static void offer(uint64_t position, const char *text, uint64_t now_ns)
+{
+    struct http_body *body = http_body_copy(text, strlen(text));
+    assert_non_null(body);
+    store_cache_offer(cache, A, position, body, now_ns);
+    http_body_unref(body);
+}
+
+static void offer__drops_old_offers_that_nobody_read(void **state)
+{
+    (void)state;
+    put(B, 0, "asked for");
+    offer(0, "unread", 0);
+    offer(10, "read", 0);
+    offer(20, "joi", 0);
+    offer(23, "ned", 0);
+    offer(30, "recent", 1);
+    assert_get(A, 10, "read");
+    assert_get(A, 20, "joined");
+    offer(40, "new", STORE_CACHE_UNREAD_NS);
+    assert_absent(A, 0, 6);
+    assert_get(A, 10, "read");
+    assert_get(A, 20, "joined");
+    assert_get(A, 30, "recent");
+    assert_get(B, 0, "asked for");
+}
+
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 int main(void)
 {
@@ -132,6 +159,7 @@ int main(void)
         TEST(get__slice_outlives_the_cache),
         TEST(put__replaces_what_overlaps),
         TEST(put__evicts_the_least_recently_used),
+        TEST(offer__drops_old_offers_that_nobody_read),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
