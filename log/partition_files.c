@@ -460,6 +460,7 @@ static void on_mark_timer(struct env_timer *timer)
         .synced = LOG_INDEX(p->durable),
         .meta_counter = p->meta.counter,
     };
+    p->mark_next_us = env_now_ns(p->env) / 1000 + MARK_INTERVAL_US;
     mark_encode(&p->mark, op->buf);
     op->iov = (struct iovec){op->buf, MARK_SIZE};
     /* Under load, later frames carry the same synced index. At rest none follow, so the mark itself
@@ -472,8 +473,11 @@ static void on_mark_timer(struct env_timer *timer)
 void mark_touch(struct partition *p)
 {
     if (!p->mark_timer_on && !p->mark_op->busy && !p->failed) {
+        uint64_t now_us = env_now_ns(p->env) / 1000;
+        bool rests = p->mark_next_us > now_us + MARK_DELAY_US;
         p->mark_timer_on = true;
-        env_timer_start(&p->mark_timer, MARK_INTERVAL_US, on_mark_timer);
+        env_timer_start(&p->mark_timer, rests ? p->mark_next_us - now_us : MARK_DELAY_US,
+                        on_mark_timer);
     }
 }
 

@@ -28,10 +28,13 @@
 
 #define PARTITION_PATH_MAX 1024
 /* Most bytes per write: enough to be limited by the disk's bandwidth, not its latency. */
-#define GROUP_BYTES_MAX  (4U << 20)
-#define GROUP_IOV_MAX    64
-#define OPEN_CLOSED_MAX  8 /* closed segments whose file and index are kept open */
-#define MARK_INTERVAL_US 50000
+#define GROUP_BYTES_MAX (4U << 20)
+#define GROUP_IOV_MAX   64
+#define OPEN_CLOSED_MAX 8 /* closed segments whose file and index are kept open */
+#define MARK_DELAY_US   50000
+/* Between two marks. Else each append of a slow producer would cost a second sync. The mark must
+ * lag by less than a second (docs/storage.md). */
+#define MARK_INTERVAL_US 750000
 #define NEXT_NAME        "next.tmp"
 #define REPAIR_NAME      "mend.tmp"
 #define COMPACT_NAME     "compact.tmp"
@@ -169,6 +172,7 @@ struct partition {
     struct mark mark;        /* last one written */
     struct background *mark_op;
     struct env_timer mark_timer;
+    uint64_t mark_next_us; /* no background write before this time */
     bool mark_timer_on;
 
     struct partition_state state;

@@ -7,6 +7,7 @@
 #include <cmocka.h>
 
 #include "harness.h"
+#include "log/meta.h"
 
 static struct harness h;
 static struct error err;
@@ -356,6 +357,31 @@ static void hash__depends_on_the_entries_and_not_on_how_they_were_written(void *
     harness_close(&other);
 }
 
+static uint64_t marked_index(void)
+{
+    size_t size = 0;
+    struct mark mark;
+    assert_true(mark_decode(fault_env_data(h.env, HARNESS_DIR "/mark", &size), &mark));
+    return mark.synced.v;
+}
+
+static void mark__is_written_rarely_and_lags_less_than_a_second(void **state)
+{
+    (void)state;
+    unsigned n_marks = 0;
+    for (unsigned i = 0; i < 30; i++) {
+        uint64_t before = marked_index();
+        harness_append(&h, 1, 10);
+        harness_run(&h);
+        fault_env_advance(h.env, 100000);
+        n_marks += marked_index() != before;
+        assert_in_range(h.last - marked_index(), 0, i == 0 ? 0 : 8);
+    }
+    assert_in_range(n_marks, 3, 5);
+    fault_env_advance(h.env, 800000);
+    assert_int_equal(marked_index(), h.last);
+}
+
 #define T(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 
 int main(void)
@@ -376,6 +402,7 @@ int main(void)
         T(meta__survives_reopening),
         T(meta__keeps_the_recovering_mark_until_it_is_cleared),
         T(hash__depends_on_the_entries_and_not_on_how_they_were_written),
+        T(mark__is_written_rarely_and_lags_less_than_a_second),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
