@@ -17,6 +17,7 @@ void flow_reset(struct flow *flow)
 {
     flow->sent_end = 0;
     flow->sent_term = 0;
+    flow->result_sent.term = 0;
     flow->bytes = 0;
     flow->head = flow->count = 0;
 }
@@ -51,7 +52,8 @@ static void flow_sent(struct flow *flow, raft_index end, raft_term term, uint32_
 
 /* --- Frames --- */
 
-int flow_send_body(struct group *g, uint32_t peer_id, uint16_t type, const struct bytes *body)
+static int send_body(struct group *g, uint32_t peer_id, uint16_t type, const struct bytes *body,
+                     bool patient)
 {
     if (bytes_error(body) != 0) {
         return bytes_error(body);
@@ -62,8 +64,14 @@ int flow_send_body(struct group *g, uint32_t peer_id, uint16_t type, const struc
         .type = type,
         .body = body->data,
         .len = body->len,
+        .patient = patient,
     };
     return gate_send(g, &tm);
+}
+
+int flow_send_body(struct group *g, uint32_t peer_id, uint16_t type, const struct bytes *body)
+{
+    return send_body(g, peer_id, type, body, false);
 }
 
 struct pins {
@@ -304,6 +312,15 @@ static bool clamp_result(struct group *g, struct raft_append_entries_result *res
     return most > 0;
 }
 
+/* Replies to heartbeats and to news of a commit mostly repeat the last acknowledgement. They only
+ * show that this server runs, so they need no write of their own. */
+static bool is_repeated(const struct flow *flow, const struct raft_append_entries_result *result)
+{
+    const struct raft_append_entries_result *last = &flow->result_sent;
+    return result->rejected == 0 && last->rejected == 0 && result->term == last->term &&
+           result->last_log_index == last->last_log_index;
+}
+
 static int send_other(struct group *g, struct group_peer *peer, const struct raft_message *m)
 {
     struct raft_message out = *m;
@@ -320,7 +337,12 @@ static int send_other(struct group *g, struct group_peer *peer, const struct raf
     struct bytes body;
     bytes_init(&body, BODY_BYTES_MAX);
     message_encode(&body, &out);
-    int rv = flow_send_body(g, peer->id, peer_type(m->type), &body);
+    bool is_result = m->type == RAFT_IO_APPEND_ENTRIES_RESULT;
+    int rv = send_body(g, peer->id, peer_type(m->type), &body,
+                       is_result && is_repeated(&peer->flow, &out.append_entries_result));
+    if (rv == 0 && is_result) {
+        peer->flow.result_sent = out.append_entries_result;
+    }
     bytes_close(&body);
     return rv;
 }

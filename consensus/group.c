@@ -22,6 +22,12 @@ raft_time group_now_ms(const struct group *g)
     return transport_clock_ns(g->transport) / 1000000;
 }
 
+static uint32_t tick_ms(const struct group *g)
+{
+    uint32_t half = g->options.heartbeat_ms / 2;
+    return half < TRANSPORT_TICK_MS_MAX ? half : TRANSPORT_TICK_MS_MAX;
+}
+
 /* --- The state machine: the log is the state, so applying only counts --- */
 
 static int fsm_apply(struct raft_fsm *fsm, const struct raft_buffer *buf, void **result)
@@ -104,7 +110,8 @@ int group_start_raft(struct group *g, struct error *err)
     if (raft_init(&g->raft, &g->io, &g->fsm, g->self_id, g->self_address) != 0) {
         return error_set(err, WEIR_ENOMEM, "group %u: no memory for raft", g->options.id);
     }
-    raft_set_heartbeat_timeout(&g->raft, g->options.heartbeat_ms);
+    /* A heartbeat that would be due between two beats is sent with the earlier one. */
+    raft_set_heartbeat_timeout(&g->raft, g->options.heartbeat_ms - tick_ms(g));
     raft_set_election_timeout(&g->raft, g->options.election_ms);
     raft_set_install_snapshot_timeout(&g->raft, INSTALL_RESEND_MS);
     raft_set_snapshot_threshold(&g->raft, GROUP_MEMORY_ENTRIES);
@@ -353,9 +360,24 @@ static void on_link(void *data, uint32_t peer_id, bool up)
     }
 }
 
+/* Elections need every tick: with coarser timeouts, more servers would campaign at once. */
+static bool needs_only_beats(const struct group *g)
+{
+    const struct raft *r = &g->raft;
+    if (g->phase != GROUP_UP) {
+        return false;
+    }
+    return r->state == RAFT_LEADER ||
+           (r->state == RAFT_FOLLOWER && r->follower_state.current_leader.id != 0 &&
+            group_now_ms(g) - r->election_timer_start < r->election_timeout);
+}
+
 static void on_tick(void *data)
 {
     struct group *g = data;
+    if (!transport_tick_is_beat(g->transport) && needs_only_beats(g)) {
+        return;
+    }
     repair_tick(g);
     guard_tick(g);
     bootstrap_tick(g);
@@ -426,7 +448,7 @@ static int group_begin(struct group *g, struct error *err)
     if (rv != 0) {
         return rv;
     }
-    rv = transport_attach(g->transport, g->options.id, g->options.heartbeat_ms / 2, &handler, err);
+    rv = transport_attach(g->transport, g->options.id, tick_ms(g), &handler, err);
     if (rv != 0) {
         return rv;
     }

@@ -108,6 +108,7 @@ struct flow {
     raft_term sent_term; /* term of that entry */
     uint64_t bytes;      /* in the ring */
     raft_index commit_sent;
+    struct raft_append_entries_result result_sent; /* the last one; term 0: none */
     unsigned head, count;
     struct flow_piece {
         raft_index end;

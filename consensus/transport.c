@@ -11,8 +11,7 @@
 #include "base/logging.h"
 #include "consensus/transport_impl.h"
 
-#define TICK_US_DEFAULT 50000
-#define TICK_US_MIN     1000
+#define TICK_US_MIN 1000
 /* Votes, heartbeats and results may exceed a queue full of entries by this much. */
 #define SMALL_BYTES       4096
 #define SMALL_EXTRA_BYTES (1u << 20)
@@ -205,7 +204,9 @@ int transport_send(struct transport *t, const struct transport_message *m)
     }
     peer->queued_bytes += f->bytes;
     list_push_back(&peer->queue, &f->link);
-    env_defer(t->env, &peer->flush, flush);
+    if (!m->patient) {
+        env_defer(t->env, &peer->flush, flush);
+    }
     return 0;
 }
 
@@ -226,6 +227,11 @@ static void dial_if_due(struct transport *t, struct peer *peer, uint64_t now_ns)
     }
 }
 
+bool transport_tick_is_beat(const struct transport *t)
+{
+    return t->beat;
+}
+
 static void tick(struct env_timer *timer)
 {
     struct transport *t = timer->data;
@@ -242,8 +248,14 @@ static void tick(struct env_timer *timer)
     }
     t->tick_due_ns = now_ns + t->tick_us * 1000;
     env_timer_start(&t->timer, t->tick_us, tick);
+    t->beat = now_ns - t->beat_ns >= 2 * t->tick_us * 1000;
+    t->beat_ns = t->beat ? now_ns : t->beat_ns;
     for (unsigned i = 0; i < t->n_peers; i++) {
-        dial_if_due(t, &t->peers[i], now_ns);
+        struct peer *peer = &t->peers[i];
+        dial_if_due(t, peer, now_ns);
+        if (t->beat && peer->link != NULL && !list_empty(&peer->queue)) {
+            env_defer(t->env, &peer->flush, flush);
+        }
     }
     LIST_FOREACH_SAFE(el, next, &t->links)
     {
@@ -473,7 +485,7 @@ int transport_new(struct env *env, const struct transport_options *options,
     t->shard = options->shard;
     t->n_shards = options->n_shards > 0 ? options->n_shards : 1;
     t->queue_bytes_max = options->queue_bytes_max;
-    t->tick_us = TICK_US_DEFAULT;
+    t->tick_us = TRANSPORT_TICK_MS_MAX * 1000ull;
     t->clock_ns = t->clock_at_ns = env_now_ns(env);
     t->incarnation = ((uint64_t)env_wall_ms(env) << 16) | (env_random_u64(env) & 0xffff);
     t->timer.data = t;

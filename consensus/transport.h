@@ -92,6 +92,10 @@ struct transport_handler {
 int transport_attach(struct transport *t, uint32_t group_id, uint32_t tick_ms,
                      const struct transport_handler *handler, struct error *err);
 /* No handler call after this. */
+#define TRANSPORT_TICK_MS_MAX 50
+/* True in every second tick, and in late ones. Groups send their heartbeats then, so that one write
+ * to a peer carries all of them. */
+bool transport_tick_is_beat(const struct transport *transport);
 void transport_detach(struct transport *t, uint32_t group_id);
 
 #define TRANSPORT_IOV_MAX 256
@@ -106,6 +110,7 @@ struct transport_message {
     unsigned n_attachment;          /* at most TRANSPORT_IOV_MAX */
     transport_release_cb release;   /* may be NULL when there is no attachment */
     void *arg;
+    bool patient; /* may wait for the next write to that peer, at most until the next beat */
 };
 /* Queues the message. WEIR_ECLOSED (no link to that peer), WEIR_EBUSY (its queue is full),
  * WEIR_ENOMEM: release is not called. */

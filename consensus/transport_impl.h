@@ -117,7 +117,8 @@ struct transport {
     struct env_timer timer;
     uint64_t tick_us, tick_due_ns;
     uint64_t clock_ns, clock_at_ns; /* transport_clock_ns as of a tick at this time */
-    bool tick_delayed;
+    uint64_t beat_ns;               /* time of the last tick that was a beat */
+    bool tick_delayed, beat;
     bool closing;
     struct env_defer closed;
     void (*close_cb)(void *data);

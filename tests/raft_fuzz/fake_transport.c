@@ -22,6 +22,13 @@ uint64_t transport_clock_ns(const struct transport *t)
     return sim.now_ns;
 }
 
+/* The fuzzer chooses by itself which nodes get a tick. */
+bool transport_tick_is_beat(const struct transport *t)
+{
+    (void)t;
+    return true;
+}
+
 bool transport_connected(const struct transport *t, uint32_t peer_id)
 {
     return sim.nodes[peer_id].up && sim.link[t->node->id][peer_id] != 0;

@@ -394,6 +394,49 @@ static void campaigns_after_a_lost_leader__have_growing_delays(void **state)
     cluster_await_equal(&c);
 }
 
+static unsigned writes_in_all, writes_between_beats;
+static struct cluster_node *writer;
+
+static void count_write(struct env_stream *stream, struct env_send *send, const struct iovec *iov,
+                        unsigned n_iov)
+{
+    const struct transport *t = writer->transport;
+    const struct peer_link *link = env_stream_data(stream);
+    bool ping = iov[0].iov_len == FRAME_HEADER_SIZE + MESSAGE_PREFIX_SIZE;
+    if (!ping && link->state == LINK_UP) {
+        writes_in_all++;
+        writes_between_beats += !t->beat;
+    }
+    writer->ops_below->stream_send(stream, send, iov, n_iov);
+}
+
+static bool wrote_enough(struct cluster *cl)
+{
+    (void)cl;
+    return writes_in_all >= 6;
+}
+
+/* Whatever the time of the last append, heartbeats and their replies leave with a beat. */
+static void idle_group__writes_only_at_beats(void **state)
+{
+    (void)state;
+    cluster_start_all(&c);
+    cluster_await_leader(&c);
+    for (unsigned round = 0; round < CLUSTER_NODES; round++) {
+        cluster_propose_many(&c, 1, 1, 10);
+        cluster_await_equal(&c);
+        writer = &c.nodes[1 + round];
+        writer->ops.stream_send = count_write;
+        for (unsigned pass = 0; pass < 2; pass++) { /* the first may see the end of the commit */
+            writes_in_all = writes_between_beats = 0;
+            writer->transport->beat_ns = 0; /* the next tick is a beat, also out of turn */
+            assert_true(cluster_run_until(&c, wrote_enough));
+        }
+        writer->ops.stream_send = writer->ops_below->stream_send;
+        assert_int_equal(writes_between_beats, 0);
+    }
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -412,6 +455,7 @@ int main(void)
         TEST(group__refuses_proposals_when_the_disk_is_full),
         TEST(group__repairs_a_corrupt_replica_while_the_others_continue),
         TEST(group_open__refuses_invalid_options),
+        TEST(idle_group__writes_only_at_beats),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
