@@ -362,7 +362,7 @@ int views_open_detached(struct env *env, const char *dir, const uint32_t partiti
 static void views_on_tick(struct env_timer *timer)
 {
     struct views *views = timer->data;
-    env_timer_start(timer, VIEW_TICK_US, views_on_tick);
+    env_timer_start_aligned(timer, VIEW_TICK_US, views_on_tick);
     submit_tick(views);
     consume_tick(views);
     if (++views->ticks % VIEW_FLUSH_TICKS == 0 && views->dirty && views->store != NULL) {

@@ -542,7 +542,8 @@ static void on_tick(struct env_timer *timer)
     }
     if (waiting || !list_empty(&c->busy) || !list_empty(&c->consumers) ||
         !list_empty(&c->offsets_reqs)) {
-        client_tick_within(c, CLIENT_SWEEP_US);
+        /* Shares the wake-ups of env_timer_start_aligned. */
+        client_tick_within(c, CLIENT_SWEEP_US - now / 1000 % CLIENT_SWEEP_US);
     }
 }
 

@@ -380,7 +380,7 @@ static void on_tick(struct env_timer *timer)
         l->pinged_ns = now;
         (void)put_frame(l, BROKER_PING, 0, &ping.base, NULL, 0); /* no memory: at the next tick */
     }
-    env_timer_start(&l->timer, TICK_US, on_tick);
+    env_timer_start_aligned(&l->timer, TICK_US, on_tick);
 }
 
 static void on_connected(struct env_stream *stream, int status)

@@ -29,7 +29,7 @@ static void on_turn_end(struct env_defer *defer)
     struct pace *p = defer->data;
     if (p->bytes < BUSY_BYTES) {
         env_stream_read_stop(p->stream);
-        env_timer_start(&p->timer, PACE_US - env_now_ns(p->env) / 1000 % PACE_US, on_rested);
+        env_timer_start_aligned(&p->timer, PACE_US, on_rested);
     }
     p->bytes = 0;
 }

@@ -2,6 +2,7 @@ weir_test(ingest_backlog SOURCES test_backlog.c DEPS nodes/ingest store media co
 weir_test(ingest_stream_key SOURCES test_stream_key.c DEPS nodes/ingest views clients/log log config base)
 weir_test(ingest_silence SOURCES test_silence.c DEPS nodes/ingest config base)
 weir_test(ingest_reach SOURCES test_reach.c DEPS nodes/ingest config base)
+weir_test(ingest_pace SOURCES test_pace.c LIBS virtual_env DEPS nodes/ingest base)
 weir_test(ingest_health SOURCES test_health.c DEPS nodes/ingest media base)
 weir_test(ingest_machine SOURCES test_machine.c DEPS nodes/ingest nodes views store media net clients/log log config base)
 weir_test(ingest_position SOURCES test_position.c DEPS nodes/ingest store media views clients/log log config base)
