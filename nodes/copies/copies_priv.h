@@ -91,6 +91,7 @@ struct round {
     unsigned n_running, n_running_max;
     bool running, more, no_space;
     uint64_t started_ns, page_ns, read_free_ns;
+    unsigned rest_doublings; /* one for each scan in a row that found nothing to do */
     /* Of the running round. */
     uint32_t members_hash;
     int64_t offset;

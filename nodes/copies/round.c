@@ -12,10 +12,11 @@
 #define SCRUB_REST  3600000000ull
 /* A scan takes at most a quarter of the time while it runs, and a twentieth including its rests.
  * Fetches have a limit of their own. */
-#define PAGE_REST    3
-#define SCAN_RESTS   20
-#define SCAN_REST_US 2000000u
-#define REST_US_MAX  3600000000ull
+#define PAGE_REST     3
+#define SCAN_RESTS    20
+#define SCAN_REST_US  2000000u
+#define DOUBLINGS_MAX 3
+#define REST_US_MAX   3600000000ull
 
 static void on_timer(struct env_timer *timer);
 
@@ -52,6 +53,8 @@ static void round_begin(struct round *r)
 static void scan_ended(struct round *r)
 {
     struct copies *c = r->copies;
+    bool calm = c->scanned && c->scanned_hash == r->members_hash && r->n_missing + r->n_made == 0;
+    r->rest_doublings = calm ? r->rest_doublings + (r->rest_doublings < DOUBLINGS_MAX) : 0;
     c->scanned = true;
     c->scanned_hash = r->members_hash;
     c->scanned_offset = r->offset;
@@ -72,7 +75,7 @@ static uint64_t rest_us(const struct round *r)
     }
     /* With much to repair the view may lag far behind the log, too. */
     uint64_t us = r->n_made > 0 ? 0 : SCAN_RESTS * since_us(r, r->started_ns);
-    us = us > SCAN_REST_US ? us : SCAN_REST_US;
+    us = (us > SCAN_REST_US ? us : SCAN_REST_US) << r->rest_doublings;
     return us < REST_US_MAX ? us : REST_US_MAX;
 }
 

@@ -48,6 +48,19 @@ static void scan__reads_nothing_of_complete_objects(void **state)
     assert_int_equal(metric_value(copies->scrubbed_bytes), read);
 }
 
+static void scan__rests_longer_until_it_finds_work(void **state)
+{
+    (void)state;
+    commit(0, "n1", "n2");
+    start();
+    run_scans(7);
+    assert_int_equal(copies->scan.rest_doublings, 3);
+    peers[1].mode = peers[2].mode = PEER_FAILS;
+    commit(1, "n1", "n2");
+    run_scans(2);
+    assert_int_equal(copies->scan.rest_doublings, 0);
+}
+
 static void scan__completes_a_replica_that_ends_early(void **state)
 {
     (void)state;
@@ -341,6 +354,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(scan__fetches_only_objects_assigned_to_this_node),
         TEST(scan__reads_nothing_of_complete_objects),
+        TEST(scan__rests_longer_until_it_finds_work),
         TEST(scan__completes_a_replica_that_ends_early),
         TEST(scan__fills_a_gap_inside_an_object_of_the_right_size),
         TEST(scan__rejects_bytes_that_fail_their_crc),
