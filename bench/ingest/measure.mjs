@@ -10,6 +10,7 @@ import { Cluster, freePorts, sleep, top, until } from '../../tests/e2e/lib/clust
 
 const FPS = 30;
 const SEGMENT_S = 2;
+const WARM_SEGMENTS = 5; // before the measurement, so that buffers and caches have their size
 const BYTES_PER_S = 2_500_000 / 8;
 const run = promisify(execFile);
 const sum = (all) => all.reduce((a, b) => a + b, 0);
@@ -96,7 +97,7 @@ async function whileLive(all, clip, dir, measure) {
       encoders.push(start('ffmpeg', ['-v', 'error', '-nostdin', '-re', '-stream_loop', '-1', '-i', clip, '-c', 'copy', '-f', 'flv', url]));
       await sleep(SEGMENT_S * 1000 / streams); // real streams do not finish their parts together
     }
-    for (const stream of all) await until(`segments of ${stream.name}`, async () => (await newestSegment(stream)).number >= 2);
+    for (const stream of all) await until(`segments of ${stream.name}`, async () => (await newestSegment(stream)).number >= WARM_SEGMENTS);
     const first = await Promise.all(all.map(newestSegment));
     const result = await measure();
     const last = await Promise.all(all.map(newestSegment));
@@ -153,7 +154,7 @@ async function measureNginx(clip, dir) {
     ${process.getuid() === 0 ? 'user root;' : ''} daemon off; worker_processes 1; pid ${dir}/pid; error_log ${dir}/error.log error;
     events { worker_connections 1024; }
     rtmp { server { listen 127.0.0.1:${port}; access_log off; application live {
-      live on; hls on; hls_path ${dir}/hls; hls_fragment ${SEGMENT_S}s; hls_playlist_length 60s; } } }`);
+      live on; hls on; hls_path ${dir}/hls; hls_fragment ${SEGMENT_S}s; hls_playlist_length 12s; } } }`);
   const nginx = start('nginx', ['-p', dir, '-c', join(dir, 'nginx.conf'), '-e', join(dir, 'error.log')]);
   try {
     await until('nginx', () => children(nginx.pid).length > 0);
