@@ -11,7 +11,8 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#define OPEN_FILES_MAX 16
+#define OPEN_FILES_MAX  16
+#define BACKGROUND_NICE 12
 
 #if defined(__SANITIZE_ADDRESS__)
 #define UNDER_ASAN 1
@@ -40,17 +41,17 @@ static int limit(int resource, rlim_t value, struct error *err)
     return setrlimit((__rlimit_resource_t)resource, &l) < 0 ? error_errno(err, "setrlimit") : 0;
 }
 
-static int set_limits(unsigned long memory_bytes, struct error *err)
+static int set_limits(const struct sandbox_options *o, struct error *err)
 {
     int rc = limit(RLIMIT_CORE, 0, err);
     if (rc == 0) {
         rc = limit(RLIMIT_FSIZE, 0, err);
     }
-    if (rc == 0) {
+    if (rc == 0 && !o->driver) {
         rc = limit(RLIMIT_NOFILE, OPEN_FILES_MAX, err);
     }
-    if (rc == 0 && !UNDER_ASAN) { /* its shadow is 20 TiB of address space */
-        rc = limit(RLIMIT_AS, memory_bytes, err);
+    if (rc == 0 && !o->driver && !UNDER_ASAN) { /* its shadow is 20 TiB of address space */
+        rc = limit(RLIMIT_AS, o->memory_bytes, err);
     }
     return rc;
 }
@@ -143,9 +144,28 @@ static const struct {
 #endif
 };
 
-static int add_rules(scmp_filter_ctx filter)
+/* The first rule for a call counts. */
+static int add_own_rules(scmp_filter_ctx filter, const struct sandbox_options *o)
 {
-    int rc = 0;
+    int rc = seccomp_rule_add(filter, SCMP_ACT_ALLOW, SCMP_SYS(setpriority), 3,
+                              SCMP_A0(SCMP_CMP_EQ, PRIO_PROCESS), SCMP_A1(SCMP_CMP_EQ, 0),
+                              SCMP_A2(SCMP_CMP_EQ, BACKGROUND_NICE));
+    if (rc == 0 && o->driver) {
+        rc = seccomp_attr_set(filter, SCMP_FLTATR_CTL_TSYNC, 1);
+        rc = rc == 0 ? seccomp_rule_add(filter, SCMP_ACT_ALLOW, SCMP_SYS(ioctl), 0) : rc;
+    }
+    for (size_t i = 0; rc == 0 && i < o->n_allowed; i++) {
+        rc = seccomp_rule_add(filter, SCMP_ACT_ALLOW, o->allowed[i], 0);
+    }
+    for (size_t i = 0; rc == 0 && i < o->n_refused; i++) {
+        rc = seccomp_rule_add(filter, SCMP_ACT_ERRNO(EPERM), o->refused[i], 0);
+    }
+    return rc;
+}
+
+static int add_rules(scmp_filter_ctx filter, const struct sandbox_options *o)
+{
+    int rc = add_own_rules(filter, o);
     for (size_t i = 0; rc == 0 && i < sizeof(allowed) / sizeof(allowed[0]); i++) {
         rc = seccomp_rule_add(filter, SCMP_ACT_ALLOW, allowed[i], 0);
     }
@@ -161,13 +181,14 @@ static int add_rules(scmp_filter_ctx filter)
     return rc;
 }
 
-static int enter_seccomp(struct error *err)
+static int enter_seccomp(const struct sandbox_options *o, struct error *err)
 {
-    scmp_filter_ctx filter = seccomp_init(SCMP_ACT_KILL_PROCESS);
+    scmp_filter_ctx filter =
+        seccomp_init(o->driver ? SCMP_ACT_ERRNO(ENOTSUP) : SCMP_ACT_KILL_PROCESS);
     if (filter == NULL) {
         return error_set(err, WEIR_ENOMEM, "seccomp");
     }
-    int rc = add_rules(filter);
+    int rc = add_rules(filter, o);
     if (rc == 0) {
         rc = seccomp_load(filter);
     }
@@ -177,10 +198,21 @@ static int enter_seccomp(struct error *err)
 
 int sandbox_enter(int keep_fd, unsigned long memory_bytes, struct error *err)
 {
-    if (close_range((unsigned)keep_fd + 1, ~0u, 0) < 0) {
+    const struct sandbox_options options = {.keep_fd = keep_fd, .memory_bytes = memory_bytes};
+    return sandbox_enter_with(&options, err);
+}
+
+void sandbox_yield(void)
+{
+    (void)setpriority(PRIO_PROCESS, 0, BACKGROUND_NICE); /* on Linux: of this thread */
+}
+
+int sandbox_enter_with(const struct sandbox_options *o, struct error *err)
+{
+    if (!o->driver && close_range((unsigned)o->keep_fd + 1, ~0u, 0) < 0) {
         return error_errno(err, "close_range");
     }
-    int rc = set_limits(memory_bytes, err);
+    int rc = set_limits(o, err);
     if (rc < 0) {
         return rc;
     }
@@ -188,5 +220,5 @@ int sandbox_enter(int keep_fd, unsigned long memory_bytes, struct error *err)
         return error_errno(err, "prctl");
     }
     rc = enter_landlock(err);
-    return rc < 0 ? rc : enter_seccomp(err);
+    return rc < 0 ? rc : enter_seccomp(o, err);
 }

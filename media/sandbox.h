@@ -7,10 +7,28 @@
 #ifndef MEDIA_SANDBOX_H
 #define MEDIA_SANDBOX_H
 
+#include <stdbool.h>
+#include <stddef.h>
+
 #include "base/error.h"
 
 /* Closes every descriptor above `keep_fd`. Limits address space to `memory_bytes`. Works without
  * Landlock in the kernel, but fails without seccomp. */
 int sandbox_enter(int keep_fd, unsigned long memory_bytes, struct error *err);
+
+struct sandbox_options {
+    int keep_fd;
+    unsigned long memory_bytes;
+    /* Further system calls (SYS_x) that work, and that fail with EPERM. */
+    const int *allowed, *refused;
+    size_t n_allowed, n_refused;
+    /* A driver for hardware is open. Its descriptors and threads stay, ioctl works, and other calls
+     * fail instead of ending the process. Address space is not limited: drivers reserve a lot. */
+    bool driver;
+};
+int sandbox_enter_with(const struct sandbox_options *options, struct error *err);
+
+/* Gives the calling thread, and those that it starts, the priority of background work. */
+void sandbox_yield(void);
 
 #endif
