@@ -29,3 +29,18 @@ int32_t bits_se(struct bits *b)
     uint32_t v = bits_ue(b);
     return (v & 1) != 0 ? (int32_t)((v + 1) / 2) : -(int32_t)(v / 2);
 }
+
+size_t bits_unescape(const uint8_t *in, size_t len, uint8_t *out, size_t size)
+{
+    size_t n = 0;
+    unsigned zeros = 0;
+    for (size_t i = 0; i < len && n < size; i++) {
+        if (zeros >= 2 && in[i] == 3) {
+            zeros = 0;
+            continue;
+        }
+        zeros = in[i] == 0 ? zeros + 1 : 0;
+        out[n++] = in[i];
+    }
+    return n;
+}

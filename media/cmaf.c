@@ -1,6 +1,7 @@
 #include "media/cmaf.h"
 
 #include <assert.h>
+#include <stdio.h>
 #include <string.h>
 
 enum track_id { TRACK_VIDEO = 1, TRACK_AUDIO = 2 };
@@ -142,9 +143,11 @@ static void put_media_header(struct bytes *b, const struct track *t)
     box_end(b, at);
 }
 
-static void put_avc1(struct bytes *b, const struct codec_video *v)
+static void put_video_entry(struct bytes *b, const struct codec_video *v)
 {
-    size_t at = box(b, "avc1");
+    static const char *const records[CODEC_VIDEO_IDS] = {"avcC", "hvcC", "av1C"};
+    size_t len = 0, at = box(b, codec_video_tags[v->id]);
+    const uint8_t *record = codec_video_record(v, &len);
     put_zeros(b, 6);
     bytes_put_be16(b, 1);
     put_zeros(b, 16);
@@ -157,9 +160,9 @@ static void put_avc1(struct bytes *b, const struct codec_video *v)
     put_zeros(b, 32);
     bytes_put_be16(b, 0x18);
     bytes_put_be16(b, 0xffff);
-    size_t avcc = box(b, "avcC");
-    bytes_put(b, v->config, v->config_len);
-    box_end(b, avcc);
+    size_t config = box(b, records[v->id]);
+    bytes_put(b, record, len);
+    box_end(b, config);
     if (v->sar_width != v->sar_height) {
         size_t pasp = box(b, "pasp");
         bytes_put_be32(b, v->sar_width);
@@ -196,9 +199,22 @@ static void put_esds(struct bytes *b, const struct codec_audio *a)
     box_end(b, at);
 }
 
-static void put_mp4a(struct bytes *b, const struct codec_audio *a)
+/* The fields of the identification header, big endian (Encapsulation of Opus in ISOBMFF, 4.3.2). */
+static void put_dops(struct bytes *b, const struct codec_audio *a)
 {
-    size_t at = box(b, "mp4a");
+    size_t at = box(b, "dOps");
+    bytes_put_u8(b, 0);
+    bytes_put_u8(b, (uint8_t)a->channels);
+    bytes_put_be16(b, load_le16(a->config + 10)); /* samples to skip */
+    bytes_put_be32(b, a->sample_rate);
+    bytes_put_be16(b, load_le16(a->config + 16)); /* gain */
+    bytes_put_u8(b, 0);
+    box_end(b, at);
+}
+
+static void put_audio_entry(struct bytes *b, const struct codec_audio *a)
+{
+    size_t at = box(b, codec_audio_tags[a->id]);
     put_zeros(b, 6);
     bytes_put_be16(b, 1);
     put_zeros(b, 8);
@@ -207,7 +223,7 @@ static void put_mp4a(struct bytes *b, const struct codec_audio *a)
     put_zeros(b, 4);
     /* 16.16: higher rates do not fit; players read them from the configuration */
     bytes_put_be32(b, a->sample_rate <= UINT16_MAX ? a->sample_rate << 16 : 0);
-    put_esds(b, a);
+    (a->id == CODEC_OPUS ? put_dops : put_esds)(b, a);
     box_end(b, at);
 }
 
@@ -218,10 +234,10 @@ static void put_sample_table(struct bytes *b, const struct track *t)
     size_t stsd = full_box(b, "stsd", 0, 0);
     bytes_put_be32(b, 1);
     if (t->video != NULL) {
-        put_avc1(b, t->video);
+        put_video_entry(b, t->video);
     } else {
         assert(t->audio != NULL);
-        put_mp4a(b, t->audio);
+        put_audio_entry(b, t->audio);
     }
     box_end(b, stsd);
     for (size_t i = 0; i < 3; i++) {
@@ -264,17 +280,28 @@ void cmaf_put_init(struct bytes *out, const struct codec_video *video,
     put_ftyp(out);
     size_t moov = box(out, "moov");
     put_mvhd(out);
-    put_trak(out, &(struct track){TRACK_VIDEO, CMAF_VIDEO_HZ, video, NULL});
+    if (video != NULL) {
+        put_trak(out, &(struct track){TRACK_VIDEO, CMAF_VIDEO_HZ, video, NULL});
+    }
     if (audio != NULL) {
         put_trak(out, &(struct track){TRACK_AUDIO, audio->sample_rate, NULL, audio});
     }
     size_t mvex = box(out, "mvex");
-    put_trex(out, TRACK_VIDEO);
+    if (video != NULL) {
+        put_trex(out, TRACK_VIDEO);
+    }
     if (audio != NULL) {
         put_trex(out, TRACK_AUDIO);
     }
     box_end(out, mvex);
     box_end(out, moov);
+}
+
+void cmaf_codecs(const struct codec_video *video, const struct codec_audio *audio,
+                 char ret_codecs[CMAF_CODECS_MAX])
+{
+    (void)snprintf(ret_codecs, CMAF_CODECS_MAX, "%s%s%s", video != NULL ? video->name : "",
+                   video != NULL && audio != NULL ? "," : "", audio != NULL ? audio->name : "");
 }
 
 /* --- Fragments --- */
@@ -341,4 +368,32 @@ void cmaf_put_fragment(struct bytes *out, uint32_t sequence, const struct cmaf_r
         bytes_put(out, audio->data, audio->len);
     }
     box_end(out, mdat);
+}
+
+/* --- Pictures alone --- */
+
+static void hide_sound(uint8_t *data, size_t len, unsigned depth)
+{
+    static const struct {
+        char type[5];
+        size_t id_at;
+    } tracks[] = {{"trak", 28}, {"trex", 12}, {"traf", 20}};
+    for (size_t size; len >= 8 && (size = load_be32(data)) >= 8 && size <= len; len -= size) {
+        uint8_t *type = data + 4;
+        if (depth > 0 && (memcmp(type, "moo", 3) == 0 || memcmp(type, "mvex", 4) == 0)) {
+            hide_sound(data + 8, size - 8, depth - 1);
+        }
+        for (size_t i = 0; i < sizeof(tracks) / sizeof(tracks[0]); i++) {
+            if (memcmp(type, tracks[i].type, 4) == 0 && size >= tracks[i].id_at + 4 &&
+                load_be32(data + tracks[i].id_at) == TRACK_AUDIO) {
+                memcpy(type, "free", 4);
+            }
+        }
+        data += size;
+    }
+}
+
+void cmaf_hide_sound(uint8_t *data, size_t len)
+{
+    hide_sound(data, len, 2);
 }

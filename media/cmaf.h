@@ -11,7 +11,8 @@
 #include "base/bytes.h"
 #include "media/codec.h"
 
-#define CMAF_VIDEO_HZ 90000
+#define CMAF_VIDEO_HZ   90000
+#define CMAF_CODECS_MAX 64
 
 struct cmaf_sample {
     uint32_t duration; /* in the track's time scale */
@@ -29,7 +30,12 @@ struct cmaf_run {
     size_t len;
 };
 
-/* `audio` may be NULL. Errors: see bytes_error(out). */
+/* The value of CODECS in playlists. Either may be NULL. */
+void cmaf_codecs(const struct codec_video *video, const struct codec_audio *audio,
+                 char ret_codecs[CMAF_CODECS_MAX]);
+/* Turns the audio track of these boxes into free space, so that all sizes and offsets stay. */
+void cmaf_hide_sound(uint8_t *data, size_t len);
+/* One of `video` and `audio` may be NULL. Errors: see bytes_error(out). */
 void cmaf_put_init(struct bytes *out, const struct codec_video *video,
                    const struct codec_audio *audio);
 void cmaf_put_fragment(struct bytes *out, uint32_t sequence, const struct cmaf_run *video,

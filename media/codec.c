@@ -5,29 +5,25 @@
 #include <string.h>
 
 #include "base/bytes.h"
+#include "media/aac.h"
+#include "media/av1.h"
 #include "media/bits.h"
+#include "media/hevc.h"
+#include "media/opus.h"
 
 #define SPS_MAX      512
 #define SAR_EXTENDED 255
 #define SAR_MAX      8 /* more extreme ratios are errors */
 
-/* --- H.264 --- */
+const char codec_video_tags[CODEC_VIDEO_IDS][CODEC_TAG_SIZE + 1] = {"avc1", "hvc1", "av01"};
+const char codec_audio_tags[CODEC_AUDIO_IDS][CODEC_TAG_SIZE + 1] = {"mp4a", "Opus"};
 
-/* Clause 7.3.1: 00 00 03 encodes 00 00. */
-static size_t unescape(const uint8_t *in, size_t len, uint8_t out[SPS_MAX])
+static bool has_tag(const uint8_t *data, size_t len, const char *tag)
 {
-    size_t n = 0;
-    unsigned zeros = 0;
-    for (size_t i = 0; i < len && n < SPS_MAX; i++) {
-        if (zeros >= 2 && in[i] == 3) {
-            zeros = 0;
-            continue;
-        }
-        zeros = in[i] == 0 ? zeros + 1 : 0;
-        out[n++] = in[i];
-    }
-    return n;
+    return len >= CODEC_TAG_SIZE && memcmp(data, tag, CODEC_TAG_SIZE) == 0;
 }
+
+/* --- H.264 --- */
 
 static void skip_scaling_list(struct bits *b, unsigned size)
 {
@@ -114,7 +110,7 @@ static void read_aspect(struct bits *b, struct codec_video *avc)
 static bool sps_size(const uint8_t *sps, size_t len, struct codec_video *avc)
 {
     uint8_t raw[SPS_MAX];
-    size_t n = unescape(sps, len, raw);
+    size_t n = bits_unescape(sps, len, raw, sizeof(raw));
     struct bits b = {.data = raw, .n_bits = n * 8};
     bits_read(&b, 8);
     uint32_t profile = bits_read(&b, 8);
@@ -151,15 +147,12 @@ static bool sps_size(const uint8_t *sps, size_t len, struct codec_video *avc)
     return true;
 }
 
-int codec_video_parse(const uint8_t *data, size_t len, struct codec_video *ret_avc,
+static int parse_h264(const uint8_t *data, size_t len, struct codec_video *ret_avc,
                       struct error *err)
 {
     struct codec_video avc = {.config_len = len};
     struct cursor c;
     cursor_init(&c, data, len);
-    if (len > CODEC_VIDEO_CONFIG_MAX) {
-        return error_set(err, WEIR_ETOOBIG, "H.264 configuration of %zu bytes", len);
-    }
     uint8_t version = cursor_u8(&c);
     uint8_t profile = cursor_u8(&c);
     uint8_t compatibility = cursor_u8(&c);
@@ -183,18 +176,60 @@ int codec_video_parse(const uint8_t *data, size_t len, struct codec_video *ret_a
     return 0;
 }
 
+/* --- Any video --- */
+
+int codec_video_parse(const uint8_t *data, size_t len, struct codec_video *ret_video,
+                      struct error *err)
+{
+    bool hevc = has_tag(data, len, codec_video_tags[CODEC_HEVC]);
+    if (len > CODEC_VIDEO_CONFIG_MAX) {
+        return error_set(err, WEIR_ETOOBIG, "video configuration of %zu bytes", len);
+    }
+    if (!hevc && !has_tag(data, len, codec_video_tags[CODEC_AV1])) {
+        return parse_h264(data, len, ret_video, err);
+    }
+    struct codec_video v = {
+        .id = hevc ? CODEC_HEVC : CODEC_AV1, .config_len = len, .sar_width = 1, .sar_height = 1};
+    bool ok =
+        (hevc ? hevc_describe : av1_describe)(data + CODEC_TAG_SIZE, len - CODEC_TAG_SIZE, &v);
+    if (!ok || v.width > CODEC_DIMENSION_MAX || v.height > CODEC_DIMENSION_MAX) {
+        return error_set(err, WEIR_EPROTO, "malformed %s configuration", hevc ? "HEVC" : "AV1");
+    }
+    v.display_width = v.width;
+    memcpy(v.config, data, len);
+    *ret_video = v;
+    return 0;
+}
+
+const uint8_t *codec_video_record(const struct codec_video *v, size_t *ret_len)
+{
+    size_t tag = v->id == CODEC_H264 ? 0 : CODEC_TAG_SIZE;
+    *ret_len = v->config_len - tag;
+    return v->config + tag;
+}
+
+bool codec_video_equal(const struct codec_video *a, const struct codec_video *b)
+{
+    return a->config_len == b->config_len && memcmp(a->config, b->config, a->config_len) == 0;
+}
+
+uint32_t codec_video_lines(const struct codec_video *v)
+{
+    return v->display_width < v->height ? v->display_width : v->height;
+}
+
 bool codec_is_common(const char *codecs)
 {
     static const char *const profiles[] = {"avc1.42", "avc1.4d", "avc1.64"};
     for (size_t i = 0; i < sizeof(profiles) / sizeof(profiles[0]); i++) {
         if (strncmp(codecs, profiles[i], strlen(profiles[i])) == 0) {
-            return true;
+            return strstr(codecs, OPUS_NAME) == NULL;
         }
     }
     return false;
 }
 
-/* --- AAC --- */
+/* --- Sound --- */
 
 static uint32_t read_object_type(struct bits *b)
 {
@@ -218,6 +253,9 @@ int codec_audio_parse(const uint8_t *data, size_t len, struct codec_audio *ret_a
 {
     static const uint8_t channels_of[16] = {2, 1, 2, 3, 4, 5, 6, 8, 0, 0, 0, 7, 8, 0, 8, 0};
     struct codec_audio aac = {.config_len = len};
+    if (has_tag(data, len, codec_audio_tags[CODEC_OPUS])) {
+        return opus_describe(data, len, ret_aac, err);
+    }
     if (len > CODEC_AUDIO_CONFIG_MAX) {
         return error_set(err, WEIR_ETOOBIG, "AAC configuration of %zu bytes", len);
     }
@@ -242,4 +280,15 @@ int codec_audio_parse(const uint8_t *data, size_t len, struct codec_audio *ret_a
     (void)snprintf(aac.name, sizeof(aac.name), "mp4a.40.%u", type);
     *ret_aac = aac;
     return 0;
+}
+
+uint32_t codec_audio_samples(const struct codec_audio *a, const uint8_t *frame, size_t len)
+{
+    return a->id == CODEC_OPUS ? opus_samples(frame, len) : a->frame_samples;
+}
+
+size_t codec_audio_silence(const struct codec_audio *a, uint8_t ret_frame[CODEC_SILENCE_MAX])
+{
+    return a->id == CODEC_OPUS ? opus_silence(a->frame_samples, ret_frame)
+                               : aac_silence_for(a->config, a->config_len, ret_frame);
 }

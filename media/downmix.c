@@ -1,20 +1,26 @@
 #include "media/downmix.h"
 
 #include <libavcodec/avcodec.h>
+#include <libavutil/audio_fifo.h>
 #include <libavutil/channel_layout.h>
+#include <libavutil/opt.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "media/codec.h"
 
-#define BITS_PER_SECOND 160000
-#define MINUS_3_DB      0.70710678f
-#define FRAME_SAMPLES   1024
+#define BITS_PER_SECOND   160000
+#define MINUS_3_DB        0.70710678f
+#define FRAME_SAMPLES     1024
+#define INPUT_SAMPLES_MAX 5760
 
 struct downmix {
     AVCodecContext *decoder, *encoder;
     AVPacket *packet;
     AVFrame *decoded, *mixed;
+    struct codec_audio input;
+    AVAudioFifo *fifo;
+    int64_t next; /* time of its first sample */
 };
 
 void downmix_free(struct downmix *d)
@@ -27,12 +33,14 @@ void downmix_free(struct downmix *d)
     av_packet_free(&d->packet);
     av_frame_free(&d->decoded);
     av_frame_free(&d->mixed);
+    av_audio_fifo_free(d->fifo);
     free(d);
 }
 
 static int open_decoder(struct downmix *d, const uint8_t *config, size_t len)
 {
-    const AVCodec *codec = avcodec_find_decoder(AV_CODEC_ID_AAC);
+    const AVCodec *codec =
+        avcodec_find_decoder(d->input.id == CODEC_OPUS ? AV_CODEC_ID_OPUS : AV_CODEC_ID_AAC);
     d->decoder = codec != NULL ? avcodec_alloc_context3(codec) : NULL;
     if (d->decoder == NULL) {
         return WEIR_ENOMEM;
@@ -44,6 +52,7 @@ static int open_decoder(struct downmix *d, const uint8_t *config, size_t len)
     memcpy(d->decoder->extradata, config, len);
     d->decoder->extradata_size = (int)len;
     d->decoder->thread_count = 1;
+    d->decoder->flags2 |= AV_CODEC_FLAG2_SKIP_MANUAL; /* each sample keeps its time */
     return avcodec_open2(d->decoder, codec, NULL) < 0 ? WEIR_EVERSION : 0;
 }
 
@@ -62,6 +71,7 @@ static int open_encoder(struct downmix *d, int sample_rate)
     e->thread_count = 1;
     e->flags = AV_CODEC_FLAG_GLOBAL_HEADER; /* its configuration is in extradata */
     av_channel_layout_default(&e->ch_layout, 2);
+    (void)av_opt_set(e->priv_data, "aac_coder", "fast", 0);
     return avcodec_open2(e, codec, NULL) < 0 ? WEIR_EVERSION : 0;
 }
 
@@ -70,10 +80,11 @@ static int open_frames(struct downmix *d)
     d->packet = av_packet_alloc();
     d->decoded = av_frame_alloc();
     d->mixed = av_frame_alloc();
-    if (d->packet == NULL || d->decoded == NULL || d->mixed == NULL) {
+    d->fifo = av_audio_fifo_alloc(AV_SAMPLE_FMT_FLTP, 2, INPUT_SAMPLES_MAX + FRAME_SAMPLES);
+    if (d->fifo == NULL || d->packet == NULL || d->decoded == NULL || d->mixed == NULL) {
         return WEIR_ENOMEM;
     }
-    d->mixed->nb_samples = FRAME_SAMPLES;
+    d->mixed->nb_samples = INPUT_SAMPLES_MAX;
     d->mixed->format = AV_SAMPLE_FMT_FLTP;
     d->mixed->sample_rate = d->encoder->sample_rate;
     return av_channel_layout_copy(&d->mixed->ch_layout, &d->encoder->ch_layout) < 0 ||
@@ -84,15 +95,14 @@ static int open_frames(struct downmix *d)
 
 int downmix_new(const uint8_t *config, size_t len, struct downmix **ret_downmix, struct error *err)
 {
-    struct codec_audio aac;
     struct downmix *d = calloc(1, sizeof(*d));
-    int rc = d == NULL ? WEIR_ENOMEM : codec_audio_parse(config, len, &aac, NULL);
+    int rc = d == NULL ? WEIR_ENOMEM : codec_audio_parse(config, len, &d->input, NULL);
     rc = rc == 0 ? open_decoder(d, config, len) : rc;
-    /* With SBR one frame in would not give one frame out. */
-    if (rc == 0 && (aac.frame_samples != FRAME_SAMPLES || strcmp(aac.name, "mp4a.40.2") != 0)) {
+    /* With SBR the decoder gives more samples than the times count. */
+    if (rc == 0 && d->input.id == CODEC_AAC && strcmp(d->input.name, "mp4a.40.2") != 0) {
         rc = WEIR_EVERSION;
     }
-    rc = rc == 0 ? open_encoder(d, (int)aac.sample_rate) : rc;
+    rc = rc == 0 ? open_encoder(d, (int)d->input.sample_rate) : rc;
     rc = rc == 0 ? open_frames(d) : rc;
     if (rc < 0) {
         downmix_free(d);
@@ -177,11 +187,12 @@ static void mix(const AVFrame *in, AVFrame *out)
     }
 }
 
-/* Into d->mixed; silence when the frame cannot be decoded. */
+/* Into d->fifo; silence when the frame cannot be decoded. */
 static int decode(struct downmix *d, const struct wire_audio *frame)
 {
     static const AVFrame nothing;
     av_packet_unref(d->packet);
+    d->mixed->nb_samples = INPUT_SAMPLES_MAX;
     if (av_new_packet(d->packet, (int)frame->len) < 0 || av_frame_make_writable(d->mixed) < 0) {
         return WEIR_ENOMEM;
     }
@@ -189,24 +200,35 @@ static int decode(struct downmix *d, const struct wire_audio *frame)
     bool good = avcodec_send_packet(d->decoder, d->packet) == 0 &&
                 avcodec_receive_frame(d->decoder, d->decoded) == 0 &&
                 d->decoded->format == AV_SAMPLE_FMT_FLTP;
+    int n = (int)codec_audio_samples(&d->input, frame->data, frame->len);
+    d->mixed->nb_samples = n;
     mix(good ? d->decoded : &nothing, d->mixed);
-    d->mixed->pts = frame->samples;
+    d->next = frame->samples - av_audio_fifo_size(d->fifo);
     av_frame_unref(d->decoded);
     av_packet_unref(d->packet);
-    return 0;
+    return av_audio_fifo_write(d->fifo, (void **)d->mixed->data, n) < 0 ? WEIR_ENOMEM : 0;
 }
 
-int downmix_frame(struct downmix *d, const struct wire_audio *frame, downmix_cb cb, void *data)
+static int encode(struct downmix *d, downmix_cb cb, void *data)
 {
-    int rc = decode(d, frame);
-    if (rc == 0 && avcodec_send_frame(d->encoder, d->mixed) < 0) {
-        rc = WEIR_ENOMEM;
-    }
+    d->mixed->nb_samples = av_audio_fifo_read(d->fifo, (void **)d->mixed->data, FRAME_SAMPLES);
+    d->mixed->pts = d->next;
+    d->next += FRAME_SAMPLES;
+    int rc = avcodec_send_frame(d->encoder, d->mixed) < 0 ? WEIR_ENOMEM : 0;
     while (rc == 0 && avcodec_receive_packet(d->encoder, d->packet) == 0) {
         struct wire_audio out = {
             .samples = d->packet->pts, .data = d->packet->data, .len = (size_t)d->packet->size};
         rc = cb(data, &out);
         av_packet_unref(d->packet);
+    }
+    return rc;
+}
+
+int downmix_frame(struct downmix *d, const struct wire_audio *frame, downmix_cb cb, void *data)
+{
+    int rc = decode(d, frame);
+    while (rc == 0 && av_audio_fifo_size(d->fifo) >= FRAME_SAMPLES) {
+        rc = encode(d, cb, data);
     }
     return rc;
 }

@@ -1,8 +1,7 @@
-/* Converts sound in a channel layout without a number (channel configuration 0, as ffmpeg writes
- * 5.1(side)) to stereo: decodes, mixes and encodes it. Browsers refuse the original.
+/* Converts sound to AAC in stereo: decodes, mixes and encodes it. Some players lack Opus, and
+ * browsers refuse AAC in a channel layout without a number, as ffmpeg writes 5.1(side).
  *
- * Runs in the worker's sandbox. After the first frame, each input frame gives one output frame. One
- * thread at a time. */
+ * Runs in the worker's sandbox. The output is up to two frames late. One thread at a time. */
 #ifndef MEDIA_DOWNMIX_H
 #define MEDIA_DOWNMIX_H
 
@@ -13,7 +12,7 @@ struct downmix;
 /* Arguments are valid during the call. The calling function returns a negative result. */
 typedef int (*downmix_cb)(void *data, const struct wire_audio *frame);
 
-/* `config` is an AudioSpecificConfig. WEIR_EVERSION: it can't be decoded, with a text for the
+/* `config` is as in codec.h. WEIR_EVERSION: it can't be decoded, with a text for the
  * streamer. WEIR_ENOMEM. */
 int downmix_new(const uint8_t *config, size_t len, struct downmix **ret_downmix, struct error *err);
 void downmix_free(struct downmix *d); /* may be NULL */

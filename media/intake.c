@@ -8,6 +8,7 @@
 #include "media/h264.h"
 #include "media/still.h"
 #include "media/timeline.h"
+#include "media/tracks.h"
 
 #define UNIT_MAX  (RTMP_MESSAGE_MAX + (64u << 10))
 #define HELD_MAX  (64u << 10) /* units waiting for their picture */
@@ -49,9 +50,8 @@ struct audio {
     bool known;     /* a configuration is in force */
     bool announced; /* and it came from the encoder */
     bool muted;     /* silence replaces it */
-    uint8_t config[CODEC_AUDIO_CONFIG_MAX];
-    size_t config_len;
-    uint8_t silence[AAC_SILENCE_MAX];
+    struct codec_audio codec;
+    uint8_t silence[CODEC_SILENCE_MAX];
     size_t silence_len;
     struct bytes last; /* the last frame */
     int64_t first_ms;  /* of the first frame; NONE */
@@ -64,7 +64,8 @@ struct intake {
     struct timeline timeline;
     struct video video;
     struct audio audio;
-    struct bytes config; /* scratch */
+    struct bytes config;   /* scratch */
+    struct tracks *tracks; /* NULL: the encoder has sent no others */
 };
 
 int intake_new(int64_t start_ms, const struct intake_events *events, struct intake **ret_intake)
@@ -96,6 +97,7 @@ void intake_free(struct intake *in)
     bytes_close(&in->video.key);
     bytes_close(&in->audio.last);
     bytes_close(&in->config);
+    tracks_free(in->tracks);
     free(in);
 }
 
@@ -212,6 +214,13 @@ static void fill_pictures(struct intake *in)
 
 /* --- Pictures --- */
 
+static void set_video_config(struct video *v, const struct codec_video *config)
+{
+    v->due = v->due || !v->known || !codec_video_equal(config, &v->avc);
+    v->avc = *config;
+    v->known = true;
+}
+
 /* Applies the configuration in `in->config`. False: it is invalid, and nothing has changed. */
 static bool take_video_config(struct intake *in)
 {
@@ -224,11 +233,7 @@ static bool take_video_config(struct intake *in)
     if (codec_video_parse(in->config.data, in->config.len, &avc, NULL) < 0) {
         return false;
     }
-    bool same = v->known && avc.config_len == v->avc.config_len &&
-                memcmp(avc.config, v->avc.config, avc.config_len) == 0;
-    v->avc = avc;
-    v->known = true;
-    v->due = v->due || !same;
+    set_video_config(v, &avc);
     return true;
 }
 
@@ -266,6 +271,27 @@ static void on_video_config(struct intake *in, const struct flv_packet *p)
     }
 }
 
+/* HEVC and AV1 pass as they are. */
+static void on_other_config(struct intake *in, const struct flv_packet *p)
+{
+    struct codec_video config;
+    if (flv_video_config(p, &config) == 0) {
+        set_video_config(&in->video, &config);
+    } else {
+        skip(in, "video configuration without a valid header");
+    }
+}
+
+static bool collect_other(struct video *v, const struct flv_packet *p)
+{
+    bool useful = v->known && v->avc.id == p->codec && (p->key || !v->due);
+    bytes_reset(&v->unit);
+    bytes_put(&v->unit, p->data, useful ? p->len : 0);
+    v->held_key = useful && p->key;
+    v->n_useless = useful ? 0 : v->n_useless + 1;
+    return useful && bytes_error(&v->unit) == 0;
+}
+
 /* Adds the packet's NAL units to those waiting for a picture. False: there is none yet. */
 static bool collect(struct intake *in, const struct flv_packet *p, struct h264_unit *ret_unit)
 {
@@ -292,10 +318,15 @@ static bool collect(struct intake *in, const struct flv_packet *p, struct h264_u
     return useful;
 }
 
-static int refuse_useless(const struct intake *in, struct error *err)
+static int refuse_useless(const struct intake *in, bool h264, struct error *err)
 {
     if (in->video.n_useless < INTAKE_USELESS_FRAMES) {
         return 0;
+    }
+    if (!h264) {
+        return error_set(err, WEIR_EPROTO,
+                         "The encoder sends no valid configuration for its video codec. Restart "
+                         "the stream, or set the codec to H.264.");
     }
     return error_set(err, WEIR_EPROTO,
                      in->video.known
@@ -352,17 +383,21 @@ static void emit_picture(struct intake *in, const struct wire_video *frame, int6
     v->source = SOURCE_CAMERA;
     v->last_ms = now;
     in->events.video(in->events.data, frame);
+    if (in->tracks != NULL) {
+        tracks_release(in->tracks, frame->dts + frame->composition);
+    }
 }
 
 static int on_picture(struct intake *in, uint32_t timestamp_ms, const struct flv_packet *p,
                       struct error *err)
 {
     struct video *v = &in->video;
-    struct h264_unit u;
-    if (!collect(in, p, &u)) {
+    struct h264_unit u = {0};
+    bool h264 = p->codec == CODEC_H264 && v->avc.id == CODEC_H264;
+    if (!(h264 ? collect(in, p, &u) : collect_other(v, p))) {
         int failed = bytes_error(&v->unit);
         return failed != 0 ? error_set(err, failed, "picture of %zu bytes", p->len)
-                           : refuse_useless(in, err);
+                           : refuse_useless(in, h264, err);
     }
     v->marked = v->marked || v->held_key;
     v->n_unmarked += !v->marked && u.idr;
@@ -393,8 +428,17 @@ static int on_picture(struct intake *in, uint32_t timestamp_ms, const struct flv
 
 /* --- Sound --- */
 
+static void set_frame_samples(struct intake *in, uint32_t samples)
+{
+    struct audio *a = &in->audio;
+    a->codec.frame_samples = samples;
+    a->silence_len = codec_audio_silence(&a->codec, a->silence);
+    bytes_reset(&a->last);
+    timeline_set_audio(&in->timeline, a->codec.sample_rate, samples);
+}
+
 /* Encoders may add three bytes to declare that there is no SBR. */
-static bool is_same_sound(const struct audio *a, const struct codec_audio *aac)
+static bool is_same_sound(const struct codec_audio *a, const struct codec_audio *aac)
 {
     static const uint8_t no_sbr[] = {0x56, 0xe5, 0x00};
     size_t common = a->config_len < aac->config_len ? a->config_len : aac->config_len;
@@ -410,7 +454,10 @@ static int take_audio_config(struct intake *in, const uint8_t *data, size_t len,
     struct audio *a = &in->audio;
     struct codec_audio aac;
     bytes_reset(&in->config);
-    int rc = aac_put_config(&in->config, data, len, err);
+    bool opus =
+        len >= CODEC_TAG_SIZE && memcmp(data, codec_audio_tags[CODEC_OPUS], CODEC_TAG_SIZE) == 0;
+    bytes_put(&in->config, data, opus ? len : 0);
+    int rc = opus ? 0 : aac_put_config(&in->config, data, len, err);
     if (rc < 0) {
         return rc;
     }
@@ -421,15 +468,12 @@ static int take_audio_config(struct intake *in, const uint8_t *data, size_t len,
                                                "The configuration of the sound is damaged. Set the "
                                                "encoder's audio codec to AAC-LC.");
     }
-    if (a->known && is_same_sound(a, &aac)) {
+    if (a->known && is_same_sound(&a->codec, &aac)) {
         return 0;
     }
-    memcpy(a->config, aac.config, aac.config_len);
-    a->config_len = aac.config_len;
+    a->codec = aac;
     a->known = true;
-    a->silence_len = aac_silence_for(aac.config, aac.config_len, a->silence);
-    bytes_reset(&a->last);
-    timeline_set_audio(&in->timeline, aac.sample_rate, aac.frame_samples);
+    set_frame_samples(in, aac.frame_samples);
     in->events.config(in->events.data, WIRE_AUDIO_CONFIG, aac.config, aac.config_len);
     return 0;
 }
@@ -477,7 +521,15 @@ static int on_audio_frames(struct intake *in, uint32_t timestamp_ms, const struc
     struct aac_frame frame;
     cursor_init(&c, p->data, p->len);
     uint32_t n = 0;
-    while (aac_next_adts(&c, &frame) > 0) {
+    uint32_t samples = codec_audio_samples(&in->audio.codec, p->data, p->len);
+    if (p->codec != in->audio.codec.id || (p->codec == CODEC_OPUS && samples == 0)) {
+        skip(in, "sound that does not match its configuration");
+        return 0;
+    }
+    if (samples != in->audio.codec.frame_samples) {
+        set_frame_samples(in, samples);
+    }
+    while (p->codec == CODEC_AAC && aac_next_adts(&c, &frame) > 0) {
         int rc = in->audio.announced
                      ? 0
                      : take_audio_config(in, frame.config, sizeof(frame.config), err);
@@ -501,6 +553,19 @@ static int on_audio_frames(struct intake *in, uint32_t timestamp_ms, const struc
 
 /* --- Packets --- */
 
+static int on_packet(struct intake *in, bool video, uint32_t timestamp_ms,
+                     const struct flv_packet *p, struct error *err)
+{
+    if (p->kind == FLV_FRAME) {
+        return video ? on_picture(in, timestamp_ms, p, err)
+                     : on_audio_frames(in, timestamp_ms, p, err);
+    }
+    if (p->kind == FLV_CONFIG && video) {
+        (p->codec == CODEC_H264 ? on_video_config : on_other_config)(in, p);
+    }
+    return p->kind == FLV_CONFIG && !video ? on_audio_config(in, p, err) : 0;
+}
+
 int intake_media(struct intake *in, enum rtmp_media type, uint32_t timestamp_ms,
                  const uint8_t *body, size_t len, struct error *err)
 {
@@ -515,20 +580,20 @@ int intake_media(struct intake *in, enum rtmp_media type, uint32_t timestamp_ms,
     if (rc < 0) {
         return rc;
     }
-    if (p.skipped != NULL) {
+    unsigned further = in->events.track != NULL ? p.tracks & ~1u : 0;
+    if (p.skipped != NULL && further == 0) {
         skip(in, p.skipped);
     }
-    switch (p.kind) {
-    case FLV_CONFIG:
-        if (!video) {
-            return on_audio_config(in, &p, err);
-        }
-        on_video_config(in, &p);
-        return 0;
-    case FLV_FRAME:
-        return video ? on_picture(in, timestamp_ms, &p, err)
-                     : on_audio_frames(in, timestamp_ms, &p, err);
-    default:
-        return 0;
+    if (further != 0 && in->tracks == NULL &&
+        tracks_new(&in->timeline, &in->events, &in->tracks) < 0) {
+        return error_set(err, WEIR_ENOMEM, "further tracks: out of memory");
     }
+    rc = on_packet(in, video, timestamp_ms, &p, err);
+    for (uint8_t i = 1; rc == 0 && further >> i != 0; i++) {
+        if ((further >> i & 1) != 0 && (flv_parse_track(body, len, video, i, &p, NULL) < 0 ||
+                                        !tracks_packet(in->tracks, i, video, timestamp_ms, &p))) {
+            skip(in, "further track that can't be played");
+        }
+    }
+    return rc;
 }

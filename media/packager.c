@@ -3,7 +3,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "media/aac.h"
 #include "media/pending.h"
 
 #define FRAME_TICKS_DEFAULT (CMAF_VIDEO_HZ / 30)
@@ -137,9 +136,9 @@ static int64_t to_samples(const struct packager *p, int64_t ticks)
 /* Fills gaps of the encoder's sound, up to `end` in samples. */
 static int add_silence(struct packager *p, int64_t end, struct error *err)
 {
-    uint8_t data[AAC_SILENCE_MAX];
+    uint8_t data[CODEC_SILENCE_MAX];
     int rc = 0;
-    size_t len = aac_silence(aac_channel_config(p->aac.config, p->aac.config_len), data);
+    size_t len = codec_audio_silence(&p->aac, data);
     if (p->next_sound < 0) {
         p->next_sound = to_samples(p, p->part_start);
     }
@@ -289,8 +288,7 @@ int packager_video_config(struct packager *p, const uint8_t *config, size_t len,
         return rc;
     }
     p->next_avc = avc;
-    p->video_changed = !p->has_video || avc.config_len != p->avc.config_len ||
-                       memcmp(avc.config, p->avc.config, avc.config_len) != 0;
+    p->video_changed = !p->has_video || !codec_video_equal(&avc, &p->avc);
     return 0;
 }
 
@@ -437,10 +435,11 @@ int packager_audio(struct packager *p, const struct wire_audio *frame, struct er
     if (rc < 0) {
         return rc;
     }
-    struct cmaf_sample sample = {
-        .duration = p->aac.frame_samples, .size = (uint32_t)frame->len, .sync = true};
+    struct cmaf_sample sample = {.duration = codec_audio_samples(&p->aac, frame->data, frame->len),
+                                 .size = (uint32_t)frame->len,
+                                 .sync = true};
     p->silenced = false;
-    p->next_sound = frame->samples + p->aac.frame_samples;
+    p->next_sound = frame->samples + sample.duration;
     return pending_add(&p->audio, frame->samples, sample, frame->data, err);
 }
 

@@ -26,6 +26,27 @@ static void put_seconds(struct bytes *out, uint64_t us)
     bytes_printf(out, "%" PRIu64 ".%06" PRIu64, us / US_PER_S, us % US_PER_S);
 }
 
+/* Returns the attribute with which variants name the group; "": it is empty. */
+static const char *put_group(const struct playlist_variant *variants, unsigned n,
+                             enum playlist_role role, struct bytes *out)
+{
+    const char *attribute = "";
+    for (const struct playlist_variant *v = variants; v < variants + n; v++) {
+        if (v->role == role && role == PLAYLIST_AUDIO) {
+            attribute = ",AUDIO=\"audio\"";
+            bytes_printf(
+                out, "#EXT-X-MEDIA:TYPE=AUDIO,GROUP-ID=\"audio\",NAME=\"Track %u\",%sURI=\"%s\"\n",
+                v->track + 1, v->track == 0 ? "DEFAULT=YES,AUTOSELECT=YES," : "", v->uri);
+        } else if (v->role == role) {
+            attribute = ",SUBTITLES=\"text\"";
+            bytes_printf(
+                out, "#EXT-X-MEDIA:TYPE=SUBTITLES,GROUP-ID=\"text\",NAME=\"Captions\",URI=\"%s\"\n",
+                v->uri);
+        }
+    }
+    return attribute;
+}
+
 int playlist_render_master(const struct playlist_variant *variants, unsigned n, struct bytes *out)
 {
     return playlist_render_variants(variants, n, true, out);
@@ -41,8 +62,13 @@ int playlist_render_variants(const struct playlist_variant *variants, unsigned n
     }
     bytes_printf(out, "#EXTM3U\n#EXT-X-VERSION:%d\n%s", VERSION,
                  independent ? "#EXT-X-INDEPENDENT-SEGMENTS\n" : "");
+    const char *audio = put_group(variants, n, PLAYLIST_AUDIO, out);
+    const char *subtitles = put_group(variants, n, PLAYLIST_SUBTITLES, out);
     for (unsigned i = 0; i < n; i++) {
         const struct playlist_variant *v = &variants[i];
+        if (v->role != PLAYLIST_VARIANT) {
+            continue;
+        }
         bytes_printf(out, "#EXT-X-STREAM-INF:BANDWIDTH=%" PRIu32, v->bandwidth);
         if (v->codecs[0] != 0) {
             bytes_printf(out, ",CODECS=\"%s\"", v->codecs);
@@ -54,7 +80,7 @@ int playlist_render_variants(const struct playlist_variant *variants, unsigned n
             bytes_printf(out, ",FRAME-RATE=%" PRIu32 ".%03" PRIu32, v->frame_rate_milli / 1000,
                          v->frame_rate_milli % 1000);
         }
-        bytes_printf(out, "\n%s\n", v->uri);
+        bytes_printf(out, "%s%s\n%s\n", audio, subtitles, v->uri);
     }
     return bytes_error(out);
 }
@@ -85,7 +111,7 @@ static bool is_open_ended(const struct playlist_media *p)
 /* Parts, hints and blocking reloads are only useful at the live edge. */
 static bool is_low_latency(const struct playlist_media *p)
 {
-    return p->kind == PLAYLIST_LIVE && !p->ended;
+    return p->kind == PLAYLIST_LIVE && !p->ended && !p->text;
 }
 
 /* Number of the last segments that end less than `us` before the playlist's end. */
@@ -201,7 +227,7 @@ static void put_segment(const struct playlist_media *p, const struct playlist_se
     if (s->discontinuity) {
         bytes_printf(out, "#EXT-X-DISCONTINUITY\n");
     }
-    if (first || s->init != s[-1].init || prefix_of(p, s) != prefix_of(p, &s[-1])) {
+    if (!p->text && (first || s->init != s[-1].init || prefix_of(p, s) != prefix_of(p, &s[-1]))) {
         bytes_printf(out, "#EXT-X-MAP:URI=\"%sinit-%" PRIu32 ".mp4\"\n", prefix_of(p, s), s->init);
     }
     if (first || s->discontinuity) {
@@ -211,9 +237,10 @@ static void put_segment(const struct playlist_media *p, const struct playlist_se
         put_parts(p, s, out);
     }
     if (s->complete) {
-        bytes_printf(out, "#EXTINF:");
+        bytes_printf(out, "%s#EXTINF:", s->gap ? "#EXT-X-GAP\n" : "");
         put_seconds(out, s->duration_us);
-        bytes_printf(out, ",\n%sseg-%" PRIu64 ".m4s\n", prefix_of(p, s), number_of(s));
+        bytes_printf(out, ",\n%sseg-%" PRIu64 ".%s\n", prefix_of(p, s), number_of(s),
+                     p->text ? "vtt" : "m4s");
     }
 }
 
@@ -291,6 +318,12 @@ int playlist_render_media(const struct playlist_media *p, struct bytes *out)
      * useful. */
     unsigned with_parts =
         edge ? segments_beginning_within(p, targets_us(p, PLAYLIST_PARTS_TARGETS)) : 0;
+    /* Validators count segments instead of time, and the hint's among them. Segments are short after
+     * an encoder has reconnected. */
+    unsigned most = with_parts > 0
+                        ? PLAYLIST_PARTS_TARGETS - (unsigned)p->segments[p->n_segments - 1].complete
+                        : 0;
+    with_parts = with_parts < most ? with_parts : most;
     put_head(p, out);
     if (skipped > 0) {
         bytes_printf(out, "#EXT-X-SKIP:SKIPPED-SEGMENTS=%u\n", skipped);

@@ -20,12 +20,17 @@
 /* PART-HOLD-BACK in part targets: players use it as their latency. */
 #define PLAYLIST_PART_HOLD_BACK 3
 
+/* The last two are alternatives within all variants (EXT-X-MEDIA). */
+enum playlist_role { PLAYLIST_VARIANT, PLAYLIST_AUDIO, PLAYLIST_SUBTITLES };
+
 struct playlist_variant {
     const char *uri; /* relative to the master */
     const char *codecs;
     uint32_t bandwidth; /* peak, bits per second */
     uint32_t width, height;
     uint32_t frame_rate_milli;
+    enum playlist_role role;
+    unsigned track; /* of PLAYLIST_AUDIO; 0 is the default */
 };
 
 /* Variants in the order given: players start with the first. `independent`: every segment of every
@@ -51,6 +56,7 @@ struct playlist_segment {
     const struct playlist_part *parts;
     const char *prefix; /* of its URIs; NULL: the playlist's */
     int64_t ahead;      /* number in its URIs less `msn` */
+    bool gap;           /* it has no bytes */
 };
 
 struct playlist_report {
@@ -68,6 +74,7 @@ enum playlist_kind {
 struct playlist_media {
     enum playlist_kind kind;
     bool ended;                  /* VOD always counts as ended */
+    bool text;                   /* WebVTT: seg-<msn>.vtt, without init segments and parts */
     bool skip;                   /* a delta update was requested; ignored for ended playlists */
     const char *media_prefix;    /* "" or ends with '/' */
     uint32_t target_duration_ms; /* constant for the whole stream */

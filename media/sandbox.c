@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 #define OPEN_FILES_MAX  16
-#define BACKGROUND_NICE 12
+#define BACKGROUND_NICE 5
 
 #if defined(__SANITIZE_ADDRESS__)
 #define UNDER_ASAN 1

@@ -9,7 +9,8 @@
 #define WORKER_FD           3
 #define WORKER_MEMORY_BYTES (2ul << 30)
 
-/* Does not return. `fd` is a connected stream socket or pipe, both ways. */
-int media_worker_main(int fd);
+/* Does not return. `fd` is a connected stream socket or pipe, both ways. `hardware` is FFmpeg's
+ * name of an encoder, as in `weir worker:h264_vaapi`; NULL: x264. */
+int media_worker_main(int fd, const char *hardware);
 
 #endif

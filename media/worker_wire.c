@@ -53,11 +53,18 @@ int wire_next(const uint8_t *data, size_t len, struct wire_frame *ret_frame, str
     if (load_le32(data) != crc32c(0, data + 4, size - 4)) {
         return error_set(err, WEIR_ECORRUPT, "worker frame failed its checksum");
     }
-    *ret_frame = (struct wire_frame){data[9], data + WIRE_HEADER_SIZE, payload, size};
+    *ret_frame = (struct wire_frame){data[9], data + WIRE_HEADER_SIZE, payload, size, data[10]};
     return 1;
 }
 
 /* --- Encoders --- */
+
+static void put_position(struct bytes *out, const struct wire_start *m, unsigned i)
+{
+    bytes_put_le64(out, m->first_msn[i]);
+    bytes_put_le64(out, m->next[i].msn);
+    bytes_put_le32(out, m->next[i].part);
+}
 
 void wire_put_start(struct bytes *out, const struct wire_start *m)
 {
@@ -67,39 +74,83 @@ void wire_put_start(struct bytes *out, const struct wire_start *m)
     bytes_put_le32(out, m->low_rendition_height);
     bytes_put_le32(out, m->low_rendition_bps);
     bytes_put_le32(out, m->target_duration_ms);
-    for (size_t i = 0; i < WIRE_RENDITIONS; i++) {
-        bytes_put_le64(out, m->first_msn[i]);
-        bytes_put_le64(out, m->next[i].msn);
-        bytes_put_le32(out, m->next[i].part);
+    put_position(out, m, 0);
+    put_position(out, m, 1);
+    if (m->low_rendition_started || m->planned) {
+        bytes_put_u8(out, m->low_rendition_started);
     }
-    if (m->low_rendition_started) {
-        bytes_put_u8(out, 1);
+    if (m->planned) {
+        bytes_put_le64(out, (uint64_t)m->wall_ms);
+        bytes_put_le32(out, m->first_target_ms);
+    }
+    for (uint8_t i = 1; m->planned && i < WIRE_RENDITIONS; i++) {
+        if (m->names[i][0] != '\0') {
+            bytes_put_u8(out, i);
+            bytes_put(out, m->names[i], WIRE_NAME_SIZE);
+            put_position(out, m, i);
+        }
+    }
+    frame_end(out, at);
+}
+
+void wire_put_track(struct bytes *out, const struct wire_track *m)
+{
+    size_t at = frame_begin(out, m->type);
+    if (m->type == WIRE_VIDEO) {
+        bytes_put_le64(out, (uint64_t)m->video.dts);
+        bytes_put_le32(out, (uint32_t)m->video.composition);
+        bytes_put_u8(out, m->video.key);
+        bytes_put(out, m->video.data, m->video.len);
+    } else if (m->type == WIRE_AUDIO) {
+        bytes_put_le64(out, (uint64_t)m->audio.samples);
+        bytes_put(out, m->audio.data, m->audio.len);
+    } else {
+        bytes_put(out, m->config, m->config_len);
+    }
+    if (bytes_error(out) == 0) {
+        out->data[at + 10] = m->track;
     }
     frame_end(out, at);
 }
 
 void wire_put_config(struct bytes *out, enum wire_type type, const uint8_t *config, size_t len)
 {
-    size_t at = frame_begin(out, type);
-    bytes_put(out, config, len);
-    frame_end(out, at);
+    wire_put_track(out, &(struct wire_track){.type = type, .config = config, .config_len = len});
 }
 
 void wire_put_video(struct bytes *out, const struct wire_video *m)
 {
-    size_t at = frame_begin(out, WIRE_VIDEO);
-    bytes_put_le64(out, (uint64_t)m->dts);
-    bytes_put_le32(out, (uint32_t)m->composition);
-    bytes_put_u8(out, m->key);
-    bytes_put(out, m->data, m->len);
-    frame_end(out, at);
+    wire_put_track(out, &(struct wire_track){.type = WIRE_VIDEO, .video = *m});
 }
 
 void wire_put_audio(struct bytes *out, const struct wire_audio *m)
 {
-    size_t at = frame_begin(out, WIRE_AUDIO);
-    bytes_put_le64(out, (uint64_t)m->samples);
-    bytes_put(out, m->data, m->len);
+    wire_put_track(out, &(struct wire_track){.type = WIRE_AUDIO, .audio = *m});
+}
+
+void wire_put_watch(struct bytes *out, const struct wire_watch *m)
+{
+    size_t at = frame_begin(out, WIRE_WATCH);
+    bytes_put_le32(out, m->wanted);
+    bytes_put_le32(out, m->repeated);
+    frame_end(out, at);
+}
+
+void wire_put_chunk(struct bytes *out, const struct wire_chunk *m)
+{
+    size_t at = frame_begin(out, WIRE_CHUNK);
+    bytes_put_u8(out, m->rendition);
+    bytes_put_u8(out, m->key);
+    bytes_put_le16(out, (uint16_t)m->codecs.len);
+    bytes_put_le16(out, (uint16_t)m->init.len);
+    bytes_put_le16(out, (uint16_t)m->caption.len);
+    bytes_put_le64(out, (uint64_t)m->dts);
+    bytes_put_le32(out, (uint32_t)m->composition);
+    bytes_put_le64(out, (uint64_t)m->wall_ms);
+    bytes_put(out, m->codecs.data, m->codecs.len);
+    bytes_put(out, m->init.data, m->init.len);
+    bytes_put(out, m->caption.data, m->caption.len);
+    bytes_put(out, m->fragment.data, m->fragment.len);
     frame_end(out, at);
 }
 
@@ -192,21 +243,46 @@ static void get_rest(struct cursor *c, const uint8_t **data, size_t *len)
     *data = cursor_take(c, *len);
 }
 
+static void get_position(struct cursor *c, struct wire_start *m, unsigned i)
+{
+    m->first_msn[i] = cursor_le64(c);
+    m->next[i].msn = cursor_le64(c);
+    m->next[i].part = cursor_le32(c);
+}
+
+static void get_plan(struct cursor *c, struct wire_start *m)
+{
+    m->planned = true;
+    m->wall_ms = (int64_t)cursor_le64(c);
+    m->first_target_ms = cursor_le32(c);
+    while (cursor_ok(c) && cursor_left(c) > 0) {
+        uint8_t i = cursor_u8(c);
+        const uint8_t *name = cursor_take(c, WIRE_NAME_SIZE);
+        if (name == NULL || i == 0 || i >= WIRE_RENDITIONS) {
+            c->failed = true;
+            return;
+        }
+        memcpy(m->names[i], name, WIRE_NAME_SIZE - 1);
+        get_position(c, m, i);
+    }
+}
+
 int wire_get_start(const struct wire_frame *f, struct wire_start *ret)
 {
     struct cursor c;
     cursor_init(&c, f->payload, f->len);
+    *ret = (struct wire_start){0};
     ret->part_ticks = cursor_le32(&c);
     ret->segment_ticks = cursor_le32(&c);
     ret->low_rendition_height = cursor_le32(&c);
     ret->low_rendition_bps = cursor_le32(&c);
     ret->target_duration_ms = cursor_le32(&c);
-    for (size_t i = 0; i < WIRE_RENDITIONS; i++) {
-        ret->first_msn[i] = cursor_le64(&c);
-        ret->next[i].msn = cursor_le64(&c);
-        ret->next[i].part = cursor_le32(&c);
-    }
+    get_position(&c, ret, 0);
+    get_position(&c, ret, 1);
     ret->low_rendition_started = cursor_ok(&c) && cursor_left(&c) > 0 && cursor_u8(&c) != 0;
+    if (cursor_ok(&c) && cursor_left(&c) > 0) {
+        get_plan(&c, ret);
+    }
     bool sane = ret->part_ticks > 0 && ret->segment_ticks >= ret->part_ticks &&
                 ret->segment_ticks <= INT32_MAX && ret->low_rendition_height <= 8192;
     return sane ? get_result(&c) : WEIR_EPROTO;
@@ -230,6 +306,35 @@ int wire_get_audio(const struct wire_frame *f, struct wire_audio *ret)
     ret->samples = (int64_t)cursor_le64(&c);
     get_rest(&c, &ret->data, &ret->len);
     return ret->samples < 0 || ret->samples > SAMPLES_MAX ? WEIR_EPROTO : get_result(&c);
+}
+
+int wire_get_watch(const struct wire_frame *f, struct wire_watch *ret)
+{
+    struct cursor c;
+    cursor_init(&c, f->payload, f->len);
+    ret->wanted = cursor_le32(&c);
+    ret->repeated = cursor_le32(&c);
+    return get_result(&c);
+}
+
+int wire_get_chunk(const struct wire_frame *f, struct wire_chunk *ret)
+{
+    struct cursor c;
+    cursor_init(&c, f->payload, f->len);
+    ret->rendition = cursor_u8(&c);
+    ret->key = cursor_u8(&c) != 0;
+    ret->codecs.len = cursor_le16(&c);
+    ret->init.len = cursor_le16(&c);
+    ret->caption.len = cursor_le16(&c);
+    ret->dts = (int64_t)cursor_le64(&c);
+    ret->composition = (int32_t)cursor_le32(&c);
+    ret->wall_ms = (int64_t)cursor_le64(&c);
+    ret->codecs.data = cursor_take(&c, ret->codecs.len);
+    ret->init.data = cursor_take(&c, ret->init.len);
+    ret->caption.data = cursor_take(&c, ret->caption.len);
+    ret->fragment.len = cursor_left(&c);
+    ret->fragment.data = cursor_take(&c, ret->fragment.len);
+    return ret->rendition >= WIRE_RENDITIONS ? WEIR_EPROTO : get_result(&c);
 }
 
 int wire_get_rendition(const struct wire_frame *f, struct wire_rendition *ret)

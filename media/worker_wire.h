@@ -10,20 +10,23 @@
  *     4    4 length of the payload, at most WIRE_PAYLOAD_MAX
  *     8    1 version, WIRE_VERSION
  *     9    1 type, enum wire_type
- *    10    2 zero
+ *    10    1 track of the encoder, in its configurations and frames; else zero
+ *    11    1 zero
  *    12      payload
  *
  * Payloads, little endian:
  *   START         0 4 part ticks    4 4 segment ticks    8 4 low rendition height (0: none)
  *                12 4 low rendition bits per second    16 4 target duration in ms (0: undecided)
- *                20   for each of WIRE_RENDITIONS: 8 number of the segment that the first key
+ *                20   for renditions 0 and 1: 8 number of the segment that the first key
  *                     frame begins, 8 msn and 4 part of the first part to be sent
  *                60 1 the broadcast has the lower rendition already; may be missing: no
- *   VIDEO_CONFIG  an AVCDecoderConfigurationRecord
- *   AUDIO_CONFIG  an AudioSpecificConfig
+ *                61   may be missing: 8 wall clock at time 0, in ms; 4 target duration of a new
+ *                     broadcast (0: its first segment decides); then for each other rendition
+ *                     1 number, 16 name, and 20 bytes as above
+ *   VIDEO_CONFIG, AUDIO_CONFIG   as in codec.h
  *   VIDEO         0 8 dts, ticks    8 4 composition, ticks    12 1 key frame
- *                13   NAL units, length-prefixed
- *   AUDIO         0 8 time, samples    8   one raw AAC frame
+ *                13   a sample as in MP4
+ *   AUDIO         0 8 time, samples    8   one frame
  *   FINISH, END, BEAT   nothing
  *   RENDITION     0 1 rendition    1 1 discontinuity    2 2 length of codecs
  *                 4 4 width    8 4 height    12 4 bits per second, peak
@@ -36,6 +39,16 @@
  *                16 4 frames per 1000 s
  *   WARNING       0 4 code, enum wire_warning    4   text
  *   ERROR         0 4 zero    4   text: the stream cannot go on
+ *   WATCH         0 4 bits of the renditions whose chunks are wanted
+ *                 4 4 those to repeat from their last key frame
+ *   CHUNK         0 1 rendition    1 1 key frame    2 2 length of codecs    4 2 of the init segment
+ *                 6 2 of the caption    8 8 dts, ticks    16 4 composition, ticks
+ *                20 8 wall clock at time 0, in ms    28   codecs and init segment (of key frames
+ *                     only), the caption in UTF-8, a fragment of one frame
+ *
+ * Tracks, codecs beside H.264 and AAC, and START's bytes from 61 on need fold rules of level 5:
+ * then every node knows them. The transcode role sends WATCH to ingest, which returns it among the
+ * frames.
  *
  * Ticks count TIMELINE_HZ (90000). A PART follows the RENDITION that describes it. BEAT comes from
  * the transcode role's loop, not from the worker. When a node halts or is cut off, the link stays
@@ -51,7 +64,9 @@
 #define WIRE_VERSION     1
 #define WIRE_HEADER_SIZE 12
 #define WIRE_PAYLOAD_MAX (48u << 20)
-#define WIRE_RENDITIONS  2
+#define WIRE_RENDITIONS  16
+#define WIRE_TRACKS      8
+#define WIRE_NAME_SIZE   16 /* with its NUL */
 /* Between beats: 48 bytes a second, and several fit into what a player's buffer hides. */
 #define WIRE_BEAT_MS 250
 
@@ -62,6 +77,7 @@ enum wire_type {
     WIRE_VIDEO = 4,
     WIRE_AUDIO = 5,
     WIRE_FINISH = 6, /* no more input: send the rest, then END */
+    WIRE_WATCH = 7,
     WIRE_RENDITION = 16,
     WIRE_PART = 17,
     WIRE_THUMBNAIL = 18,
@@ -70,14 +86,17 @@ enum wire_type {
     WIRE_ERROR = 21,
     WIRE_END = 22,
     WIRE_BEAT = 23, /* the node is alive */
+    WIRE_CHUNK = 24,
 };
 
 enum wire_warning {
     WIRE_WARN_LONG_GOP = 1,              /* key frames are too far apart for low latency */
-    WIRE_WARN_LOW_RENDITION_DROPPED = 2, /* ended: the machine can't keep up */
+    WIRE_WARN_LOW_RENDITION_DROPPED = 2, /* the encoded renditions have ended */
     WIRE_WARN_NO_AUDIO = 3,
     WIRE_WARN_LOW_RENDITION_THIN = 4, /* few pictures for a while, or all again */
     WIRE_WARN_PROFILE = 5,            /* few browsers decode the source */
+    WIRE_WARN_HARDWARE = 6,           /* its encoder failed: x264 continues */
+    WIRE_WARN_TRACK = 7,              /* a rendition of extras.h has ended */
 };
 
 struct wire_position {
@@ -91,6 +110,26 @@ struct wire_start {
     uint64_t first_msn[WIRE_RENDITIONS]; /* renditions may count differently */
     struct wire_position next[WIRE_RENDITIONS];
     bool low_rendition_started; /* it continues for any source */
+    /* With a plan, `names` replace the low rendition. */
+    bool planned;
+    int64_t wall_ms;
+    uint32_t first_target_ms;
+    char names[WIRE_RENDITIONS][WIRE_NAME_SIZE]; /* rendition.h; "": none; the source has none */
+};
+
+struct wire_watch {
+    uint32_t wanted, repeated;
+};
+
+struct wire_chunk {
+    uint8_t rendition;
+    bool key;
+    int64_t dts, wall_ms;
+    int32_t composition;
+    struct wire_span {
+        const void *data;
+        size_t len;
+    } codecs, init, caption, fragment;
 };
 
 struct wire_video {
@@ -107,9 +146,9 @@ struct wire_audio {
     size_t len;
 };
 
-/* Input of a further track of the encoder. */
+/* Input of one track of the encoder. */
 struct wire_track {
-    uint8_t track;       /* 1 to WIRE_TRACKS - 1 */
+    uint8_t track;       /* below WIRE_TRACKS */
     enum wire_type type; /* VIDEO_CONFIG, AUDIO_CONFIG, VIDEO or AUDIO */
     const uint8_t *config;
     size_t config_len;
@@ -161,6 +200,7 @@ struct wire_frame {
     const uint8_t *payload;
     size_t len;
     size_t size; /* with its header: bytes to consume */
+    uint8_t track;
 };
 
 /* 1: *ret_frame is the first frame of the buffer. 0: it is not complete yet. Negative:
@@ -172,6 +212,9 @@ void wire_put_start(struct bytes *out, const struct wire_start *m);
 void wire_put_config(struct bytes *out, enum wire_type type, const uint8_t *config, size_t len);
 void wire_put_video(struct bytes *out, const struct wire_video *m);
 void wire_put_audio(struct bytes *out, const struct wire_audio *m);
+void wire_put_track(struct bytes *out, const struct wire_track *m);
+void wire_put_watch(struct bytes *out, const struct wire_watch *m);
+void wire_put_chunk(struct bytes *out, const struct wire_chunk *m);
 void wire_put_empty(struct bytes *out, enum wire_type type); /* FINISH, END, BEAT */
 void wire_put_rendition(struct bytes *out, const struct wire_rendition *m);
 void wire_put_part(struct bytes *out, const struct wire_part *m);
@@ -184,6 +227,8 @@ void wire_put_error(struct bytes *out, const char *text);
 int wire_get_start(const struct wire_frame *f, struct wire_start *ret);
 int wire_get_video(const struct wire_frame *f, struct wire_video *ret);
 int wire_get_audio(const struct wire_frame *f, struct wire_audio *ret);
+int wire_get_watch(const struct wire_frame *f, struct wire_watch *ret);
+int wire_get_chunk(const struct wire_frame *f, struct wire_chunk *ret);
 int wire_get_rendition(const struct wire_frame *f, struct wire_rendition *ret);
 int wire_get_part(const struct wire_frame *f, struct wire_part *ret);
 int wire_get_thumbnail(const struct wire_frame *f, struct wire_thumbnail *ret);

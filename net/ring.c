@@ -44,6 +44,13 @@ static void drop_oldest(struct ring *r)
     r->tail++;
 }
 
+void ring_trim(struct ring *r, uint64_t number)
+{
+    while (r->tail < number && r->tail < r->head) {
+        drop_oldest(r);
+    }
+}
+
 static int grow_frames(struct ring *r)
 {
     uint32_t n = r->n_frames == 0 ? FRAMES_FIRST : 2 * r->n_frames;

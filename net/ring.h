@@ -31,6 +31,8 @@ void ring_close(struct ring *ring);
 /* Offsets ascend. WEIR_ENOMEM, WEIR_ETOOBIG (the frame is lost, and whole_from moves behind it). */
 int ring_append(struct ring *ring, int64_t offset, const void *header, size_t header_len,
                 const void *payload, size_t payload_len);
+/* Drops the frames below `number`, so that the ring need not grow. */
+void ring_trim(struct ring *ring, uint64_t number);
 /* Number of the first frame with an offset above `after`; head when there is none. */
 uint64_t ring_find(const struct ring *ring, int64_t after);
 /* Bytes of whole frames from `number` (tail <= number < head), contiguous, at most `cap` or one

@@ -2,6 +2,7 @@
 
 #include <arpa/inet.h>
 #include <libwebsockets.h>
+#include <netinet/tcp.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -69,6 +70,7 @@ struct ws_server {
     struct list unread; /* connections that do not read, longest first */
     uint64_t unread_bytes, unread_max;
     uint32_t patience_ticks;
+    int unsent_max;
     struct metric *slow_closed;
     struct list resting;
     struct origin *adopting; /* during lws_adopt_socket_vhost_readbuf */
@@ -133,7 +135,9 @@ bool ws_field(const struct ws_conn *c, enum ws_field field, char *ret_value, siz
 {
     static const enum lws_token_indexes tokens[] = {[WS_COOKIE] = WSI_TOKEN_HTTP_COOKIE,
                                                     [WS_ORIGIN] = WSI_TOKEN_ORIGIN,
-                                                    [WS_HOST] = WSI_TOKEN_HOST};
+                                                    [WS_HOST] = WSI_TOKEN_HOST,
+                                                    [WS_AGENT] = WSI_TOKEN_HTTP_USER_AGENT,
+                                                    [WS_PATH] = WSI_TOKEN_GET_URI};
     return lws_hdr_copy(c->wsi, ret_value, (int)size, tokens[field]) > 0;
 }
 
@@ -632,7 +636,7 @@ int ws_server_new(struct env *env, const struct ws_options *options, const struc
     s->env = env;
     s->events = *events;
     s->message_max = options->message_max;
-    const struct admission_options rules = {.port = "chat",
+    const struct admission_options rules = {.port = options->port != NULL ? options->port : "chat",
                                             .max = options->connections_max,
                                             .per_address_max = options->per_address_max,
                                             .descriptors_max = descriptors_share(DESCRIPTORS_HTTP),
@@ -642,6 +646,7 @@ int ws_server_new(struct env *env, const struct ws_options *options, const struc
     list_init(&s->resting);
     s->unread_max = options->unread_max > 0 ? options->unread_max : UINT64_MAX;
     s->patience_ticks = options->patience_s;
+    s->unsent_max = options->unsent_max;
     s->slow_closed = metric_counter("weir_chat_slow_closed_total", "",
                                     "Connections closed because of too many unread bytes.");
     s->ping_ticks = options->ping_interval_ms < 1000 ? 1 : options->ping_interval_ms / 1000;
@@ -711,6 +716,10 @@ int ws_server_adopt(struct ws_server *s, struct env_stream *stream, const char *
     if (!ws_server_has_room(s, peer)) {
         env_stream_close(stream, NULL, NULL);
         return error_set(err, WEIR_EBUSY, "%u connections", s->n_conns);
+    }
+    if (s->unsent_max > 0) {
+        (void)setsockopt((int)env_stream_descriptor(stream), IPPROTO_TCP, TCP_NOTSENT_LOWAT,
+                         &s->unsent_max, sizeof(s->unsent_max));
     }
     int fd = open_origin(s, stream, peer, &origin);
     if (fd < 0) {

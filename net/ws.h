@@ -32,6 +32,9 @@ struct ws_options {
      * for patience_s are closed, the longest first; above twice the limit, others too. */
     uint64_t unread_max;
     uint32_t patience_s;
+    /* Bytes that the kernel may hold unsent for a client, so that a slow one shows early; 0: any. */
+    int unsent_max;
+    const char *port; /* for log and metrics, static; NULL: "chat" */
 };
 int ws_server_new(struct env *env, const struct ws_options *options, const struct ws_events *events,
                   struct ws_server **ret_server, struct error *err);
@@ -53,7 +56,7 @@ const char *ws_handshake_error(const char *upgrade, const char *key, const char 
 bool ws_protocol_offered(const char *offer, const char *protocol);
 
 /* A field of the client's request, only during `opened`. False: absent or longer than `size`. */
-enum ws_field { WS_COOKIE, WS_ORIGIN, WS_HOST };
+enum ws_field { WS_COOKIE, WS_ORIGIN, WS_HOST, WS_AGENT, WS_PATH };
 bool ws_field(const struct ws_conn *c, enum ws_field field, char *ret_value, size_t size);
 void *ws_user(struct ws_conn *c);
 /* True while writing is not allowed: closing, or an earlier write is still partly buffered. */

@@ -51,7 +51,10 @@ int main(int argc, char **argv)
         return node_main(argc - 1, argv + 1);
     }
     if (argc == 2 && strcmp(argv[1], "worker") == 0) {
-        return media_worker_main(WORKER_FD);
+        return media_worker_main(WORKER_FD, NULL);
+    }
+    if (argc == 2 && strncmp(argv[1], "worker:", strlen("worker:")) == 0) {
+        return media_worker_main(WORKER_FD, argv[1] + strlen("worker:"));
     }
     if (argc == 2 && strcmp(argv[1], "hasher") == 0) {
         return hasher_main(HASHER_FD);

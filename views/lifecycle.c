@@ -11,11 +11,12 @@
 #include "views/lifecycle_priv.h"
 #include "views/text.h"
 
-#define PART_US_MAX     60000000u
-#define PART_BYTES_MAX  (64u << 20)
-#define TARGET_MS_MAX   60000u
-#define PIXELS_MAX      16384u
-#define TIMELINE_US_MAX (1ll << 53)
+#define FIRST_RENDITIONS_MAX 8
+#define PART_US_MAX          60000000u
+#define PART_BYTES_MAX       (64u << 20)
+#define TARGET_MS_MAX        60000u
+#define PIXELS_MAX           16384u
+#define TIMELINE_US_MAX      (1ll << 53)
 /* Last millisecond of the year 9999: later ones do not fit a playlist's date. */
 #define WALL_MS_MAX 253402300799999
 
@@ -250,14 +251,16 @@ static int check_restart(const struct lifecycle_rendition *r, const Weir__Rendit
     return next || close ? VERDICT_OK : VERDICT_ORDER;
 }
 
-static int check_begin(const struct lifecycle_channel *c, const Weir__RenditionStart *m)
+static int check_begin(const struct lifecycle_channel *c, uint32_t rules,
+                       const Weir__RenditionStart *m)
 {
     for (unsigned i = 0; i < c->n_renditions; i++) {
         if (strcmp(c->renditions[i]->name, m->name) == 0) {
             return VERDICT_EXISTS;
         }
     }
-    return c->n_renditions < LIFECYCLE_RENDITIONS_MAX ? VERDICT_OK : VERDICT_ORDER;
+    unsigned max = rules >= VIEW_RULES_5 ? LIFECYCLE_RENDITIONS_MAX : FIRST_RENDITIONS_MAX;
+    return c->n_renditions < max ? VERDICT_OK : VERDICT_ORDER;
 }
 
 static int start_init(struct lifecycle_fold *f, struct lifecycle_rendition *r, bool begins,
@@ -299,7 +302,7 @@ static int fold_start(struct lifecycle_fold *f, const Weir__RenditionStart *m)
     }
     struct lifecycle_rendition *r = by_id(c, m->rendition);
     bool begins = r == NULL;
-    int rc = begins ? check_begin(c, m) : check_restart(r, m);
+    int rc = begins ? check_begin(c, fold_rules(f->txn), m) : check_restart(r, m);
     if (rc != VERDICT_OK) {
         return rc;
     }

@@ -32,7 +32,7 @@
 #define LIFECYCLE_CODECS_MAX     64
 #define LIFECYCLE_OBJECT_MAX     81 /* "<16 hex>/<[a-z0-9_-][a-z0-9._-]{0,63}>" */
 #define LIFECYCLE_NODES_MAX      8
-#define LIFECYCLE_RENDITIONS_MAX 8
+#define LIFECYCLE_RENDITIONS_MAX 16  /* half as many below rules level 5 */
 #define LIFECYCLE_PARTS_MAX      256 /* of one segment; a worker must roll before */
 #define LIFECYCLE_RING_SEGMENTS  64
 #define LIFECYCLE_NO_EPOCH       (-1)

@@ -1,35 +1,26 @@
 // Streams a picture with a visible clock to Weir and nginx-rtmp at once, plays both in Chromium one
 // after the other, and reads the clock off the screen. hls.js reports too low a latency, so only
 // the picture counts.
-import { spawn } from 'node:child_process';
-import { createReadStream, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { createReadStream, existsSync, mkdirSync, openSync, statSync, writeFileSync, writeSync } from 'node:fs';
 import { createServer } from 'node:http';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { launch } from '../../tests/e2e/lib/browser.mjs';
-import { Cluster, freePorts, sleep, top, until } from '../../tests/e2e/lib/cluster.mjs';
+import { launch, withoutInstantMode } from '../../tests/e2e/lib/browser.mjs';
+import { freePorts, sleep, top, until } from '../../tests/e2e/lib/cluster.mjs';
 import { liveReady } from '../../tests/e2e/lib/hls.mjs';
+import { startObs } from '../lib/obs.mjs';
+import { start, stops, withCluster } from '../lib/run.mjs';
 
-const seconds = Number(process.argv[2] ?? 30);
+const withObs = process.argv.includes('--obs');
+const seconds = Number(process.argv.slice(2).find((word) => word !== '--obs') ?? 30);
 if (!(seconds >= 5 && seconds <= 3600)) {
-  console.error('usage: ./dev bench g2g [SECONDS], 5 to 3600 (30)');
+  console.error('usage: ./dev bench g2g [--obs] [SECONDS], 5 to 3600 (30)');
   process.exit(2);
 }
 const WIDTH = 640;
 const HEIGHT = 360;
 const FPS = 30;
 const WARM_S = 12; // players first approach their target latency
-
-const stops = [];
-function start(command, args, options = {}) {
-  const child = spawn(command, args, { stdio: ['ignore', 'ignore', 'inherit'], ...options });
-  const exited = new Promise((done) => child.once('exit', done));
-  stops.push(async () => {
-    child.kill('SIGTERM');
-    await exited;
-  });
-  return child;
-}
+const STALL_MS = 200;
 
 async function startNginx(dir) {
   const module = '/usr/lib/nginx/modules/ngx_rtmp_module.so';
@@ -63,6 +54,28 @@ function startEncoder(urls) {
   picture.stdout.on('error', () => undefined);
   ffmpeg.stdin.on('error', () => undefined);
   picture.stdout.pipe(ffmpeg.stdin);
+}
+
+/** OBS captures a display on which the cells of clock_picture.c are drawn. Returns what ends it. */
+async function startObsClock(dir, server, key) {
+  const mark = stops.length;
+  const file = await startObs(dir, server, key, { id: 'xshm_input', settings: { show_cursor: false } });
+  const screen = openSync(file, 'r+');
+  const pixelsAt = statSync(file).size - 4 * WIDTH * HEIGHT;
+  const row = Buffer.alloc(4 * WIDTH);
+  const cells = Buffer.alloc(WIDTH * HEIGHT);
+  const timer = setInterval(() => {
+    const time = Date.now().toString(2).padStart(48, '0');
+    const sum = time.match(/.{8}/g).reduce((all, byte) => all ^ parseInt(byte, 2), 0xa5);
+    [...`1010${time.slice(4)}${sum.toString(2).padStart(8, '0')}0101`].forEach((bit, i) => {
+      row.fill(bit * 255, (i % 20) * row.length / 20);
+      if (i % 20 === 19) cells.fill(row, Math.floor(i / 20) * cells.length / 3);
+    });
+    writeSync(screen, cells, 0, cells.length, pixelsAt);
+  }, 10);
+  stops.push(() => clearInterval(timer));
+  const own = stops.slice(mark).reverse();
+  return async () => { for (const stop of own) await stop(); };
 }
 
 /** A minimal page for the peer: hls.js with its defaults. */
@@ -117,8 +130,9 @@ function readClock() {
   video.requestVideoFrameCallback(onFrame);
 }
 
-async function measure(browser, url) {
+async function measure(browser, url, prepare = () => {}) {
   const page = await browser.newPage({ viewport: { width: 1100, height: 620 } });
+  await prepare(page);
   await page.goto(url);
   await page.waitForFunction(() => document.querySelector('video')?.videoWidth > 0, undefined, { timeout: 60_000 });
   await page.evaluate(readClock);
@@ -126,40 +140,42 @@ async function measure(browser, url) {
   await page.evaluate(() => { window.clock.samples.length = 0; });
   await sleep(seconds * 1000);
   const { samples, unreadable } = await page.evaluate(() => window.clock);
+  const mode = await page.locator('video').getAttribute('data-mode');
   await page.close();
   const ages = samples.map((s) => s.age).sort((a, b) => a - b);
   if (ages.length === 0) throw new Error(`${url}: no frame could be read (${unreadable} unreadable)`);
   const at = (p) => ages[Math.min(ages.length - 1, Math.floor(ages.length * p))];
-  let freeze = 0;
-  for (let i = 1; i < samples.length; i++) freeze = Math.max(freeze, samples[i].at - samples[i - 1].at);
-  return { p50: at(0.5), p95: at(0.95), freeze, frames: ages.length, unreadable };
+  const gaps = samples.slice(1).map((s, i) => s.at - samples[i].at);
+  return { p50: at(0.5), p95: at(0.95), freeze: gaps.reduce((a, b) => Math.max(a, b), 0), stalls: gaps.filter((ms) => ms > STALL_MS).length,
+    frames: ages.length, unreadable, mode };
 }
 
 function print(name, m) {
   console.log(`g2g.${name}.p50 ${m.p50.toFixed(0)} ms`);
   console.log(`g2g.${name}.p95 ${m.p95.toFixed(0)} ms`);
   console.log(`g2g.${name}.longest_freeze ${m.freeze.toFixed(0)} ms`);
-  console.log(`# ${name}: ${m.frames} frames read in ${seconds} s, ${m.unreadable} unreadable`);
+  console.log(`g2g.${name}.stalls ${m.stalls} times`);
+  console.log(`# ${name}: ${m.frames} frames read in ${seconds} s, ${m.unreadable} unreadable, in the end by ${m.mode ?? 'hls'}`);
 }
 
-const dir = mkdtempSync(join(tmpdir(), 'weir-g2g-'));
-try {
-  const cluster = await Cluster.start();
-  stops.push(() => cluster.stop());
+await withCluster('', async (cluster) => {
+  const { dir, nodes } = cluster;
   const { key } = await cluster.channel('clock');
   const nginx = await startNginx(dir);
-  startEncoder([`${cluster.nodes[0].rtmp}/${key}`, nginx.rtmp]);
+  const stopObs = withObs ? await startObsClock(dir, nodes[0].rtmp, key) : startEncoder([`${nodes[0].rtmp}/${key}`, nginx.rtmp]);
   const browser = await launch();
   stops.push(() => browser.close());
-  const viewed = cluster.nodes[1]; // not the one that the encoder uses
+  const viewed = nodes[1]; // not the one that the encoder uses
   await until('Weir is live', () => liveReady(viewed, 'clock'));
   const weir = await measure(browser, `${viewed.http}/clock`);
-  await until('nginx-rtmp is live', async () => (await fetch(nginx.hls)).ok);
-  const peer = await measure(browser, `${await peerPage()}?src=${encodeURIComponent(nginx.hls)}`);
   print('weir', weir);
+  print('weir_llhls', await measure(browser, `${viewed.http}/clock`, withoutInstantMode));
+  if (withObs) {
+    await stopObs();
+    await startObsClock(dir, nginx.rtmp.replace('/clock', ''), 'clock');
+  }
+  await until('nginx-rtmp is live', async () => (await (await fetch(nginx.hls)).text()).split('#EXTINF').length > 4);
+  const peer = await measure(browser, `${await peerPage()}?src=${encodeURIComponent(nginx.hls)}`);
   print('nginx_rtmp', peer);
   console.log(`g2g.ratio.p50 ${(weir.p50 / peer.p50).toFixed(3)} of nginx_rtmp`);
-} finally {
-  for (const stop of stops.reverse()) await stop();
-  rmSync(dir, { recursive: true, force: true });
-}
+});

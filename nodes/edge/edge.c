@@ -3,6 +3,7 @@
 #include "nodes/edge/edge_page.h"
 #include "nodes/edge/edge_profiles.h"
 #include "nodes/edge/edge_streams.h"
+#include "nodes/edge/instant.h"
 #include "nodes/edge/viewers.h"
 
 #include <inttypes.h>
@@ -74,7 +75,7 @@ static void serve_hls(void *data, struct http_exchange *ex)
         [EDGE_THUMB] = edge_media_thumb,         [EDGE_VOD_MASTER] = edge_vod_master,
         [EDGE_VOD_PLAYLIST] = edge_vod_playlist, [EDGE_VOD_THUMB] = edge_media_thumb,
         [EDGE_INIT] = edge_media_init,           [EDGE_SEGMENT] = edge_media_segment,
-        [EDGE_PART] = edge_media_part,
+        [EDGE_PART] = edge_media_part,           [EDGE_INSTANT] = instant_request,
     };
     struct edge *e = data;
     struct edge_path path;
@@ -248,8 +249,9 @@ static void edge_stop(void *state, void (*cb)(void *data), void *data)
     views_unlisten(&e->listener);
     edge_live_close(e);
     close_parts(e);
+    struct instant *instant = e->instant;
     free(e);
-    cb(data);
+    instant_free(instant, cb, data);
 }
 
 const struct role role_edge = {

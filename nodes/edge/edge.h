@@ -4,6 +4,8 @@
  *   edge_path.c        URLs and queries
  *   edge_live.c        live playlists: rendered once per state for all viewers, blocking requests
  *   edge_master.c      the live master playlist
+ *   edge_variants.c    order and groups of the renditions in any master playlist
+ *   instant.c          instant mode
  *   edge_aligned.c     lower renditions of whole broadcasts, beside the source
  *   edge_vod.c         master playlists of whole broadcasts, the last window of an ended one
  *   edge_timeline.c    media playlists of whole broadcasts
@@ -76,6 +78,7 @@ struct edge_vod; /* rendered playlists */
 struct edge_timelines;
 struct edge_files;
 struct viewers;
+struct instant;
 struct edge_streams;
 struct edge_kept;
 struct edge_pages;
@@ -91,6 +94,7 @@ struct edge {
     struct edge_timelines *timelines;
     struct edge_files *files;
     struct viewers *viewers;
+    struct instant *instant; /* NULL: nobody has asked for it */
     struct edge_streams *streams;
     struct edge_profiles *profiles;
     struct edge_kept *kept; /* rendered pages and answers */
@@ -144,6 +148,16 @@ uint64_t edge_window_us(const struct lifecycle_rendition *r);
 uint32_t edge_live_bandwidth(const struct edge *e, const struct lifecycle_rendition *r);
 /* True when the rendition has ended, though the broadcast continues. */
 bool edge_rendition_stale(const struct lifecycle_channel *c, const struct lifecycle_rendition *r);
+/* True for one that shows only key frames now, while a smaller one moves. */
+bool edge_rendition_replaced(const struct lifecycle_channel *c,
+                             const struct lifecycle_rendition *r);
+struct edge_variant {
+    const struct lifecycle_rendition *rendition;
+    uint32_t bandwidth;
+};
+/* Sorts the list. URIs begin with `prefix`; those of pictures without sound with `split_prefix`. */
+int edge_render_variants(struct edge_variant *list, unsigned n, const char *prefix,
+                         const char *split_prefix, struct bytes *out);
 int edge_render_master(const struct edge *e, const struct lifecycle_channel *c, struct bytes *out);
 
 int edge_vod_new(struct edge_vod **ret_vod);
@@ -169,7 +183,7 @@ struct edge_aligned {
     const char *channel;
     uint64_t broadcast;
     uint32_t rendition;
-    const char *source_prefix;    /* of URIs of the source's segments */
+    const char *source_prefix;    /* of URIs of the source's segments; NULL: gaps stay */
     bool final;                   /* the rendition gets no more segments */
     uint64_t source_msn, own_msn; /* position; zero at first */
 };

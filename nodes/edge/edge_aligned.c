@@ -1,7 +1,7 @@
 /* A lower rendition of a whole broadcast, aligned with the source. The same position shows the same
  * moment in both, and discontinuities are in the same places (section 6.2.4). Where the lower one
  * has nothing, or less than the source, because it started later or its worker died, the source's
- * segment replaces it. */
+ * segment replaces it. If that has other tracks or codecs, the playlist marks a gap. */
 #include <stdlib.h>
 
 #include "nodes/edge/edge.h"
@@ -58,6 +58,8 @@ static struct playlist_segment listed(const struct edge_aligned *a, const struct
     s.msn = source->listed.msn;
     s.discontinuity = source->listed.discontinuity;
     s.prefix = own != NULL ? NULL : a->source_prefix;
+    s.gap = own == NULL && a->source_prefix == NULL;
+    s.init = s.gap ? 0 : s.init;
     return s;
 }
 

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "media/rendition.h"
 #include "nodes/edge/edge_profiles.h"
 #include "nodes/edge/viewers.h"
 #include "views/ledger.h"
@@ -83,7 +84,7 @@ static void put_renditions(const struct edge *e, const struct lifecycle_channel 
     const char *separator = "";
     for (unsigned i = 0; i < c->n_renditions; i++) {
         const struct lifecycle_rendition *r = c->renditions[i];
-        if (lifecycle_rendition_current(c, r)) {
+        if (lifecycle_rendition_current(c, r) && rendition_of(r->name).kind != RENDITION_CAPTIONS) {
             bytes_printf(out,
                          "%s{\"name\":\"%s\",\"width\":%" PRIu32 ",\"height\":%" PRIu32
                          ",\"frame_rate\":%" PRIu32 ".%03" PRIu32 ",\"bandwidth\":%" PRIu32

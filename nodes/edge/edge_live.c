@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/fault.h"
+#include "media/rendition.h"
 #include "nodes/edge/edge.h"
 
 #define URI_BYTES    64
@@ -153,10 +154,26 @@ bool edge_live_ready(const struct lifecycle_channel *c)
     return all || enough;
 }
 
+/* Discontinuities up to that segment. A rendition that began late takes the source's count, as
+ * players match renditions by it (section 6.2.4). */
+static uint32_t discontinuities(const struct lifecycle_channel *c,
+                                const struct lifecycle_segment *s)
+{
+    const struct lifecycle_rendition *source = lifecycle_rendition_by_id(c, 0);
+    for (unsigned i = source != NULL ? source->n_segments : 0; i-- > 0;) {
+        const struct lifecycle_segment *same = source->segments[i];
+        if (same->start_us == s->start_us && same->wall_ms == s->wall_ms) {
+            return same->discontinuities > s->discontinuities ? same->discontinuities
+                                                              : s->discontinuities;
+        }
+    }
+    return s->discontinuities;
+}
+
 /* The newest segments within the window. Parts are listed from the live edge backwards until their
  * memory is full. */
-static void window_of(struct edge *e, const struct lifecycle_rendition *r,
-                      struct playlist_media *ret)
+static void window_of(struct edge *e, const struct lifecycle_channel *c,
+                      const struct lifecycle_rendition *r, struct playlist_media *ret)
 {
     unsigned n = edge_window(e, r) + (r->next_part > 0 ? 1 : 0);
     unsigned n_parts = 0;
@@ -185,7 +202,9 @@ static void window_of(struct edge *e, const struct lifecycle_rendition *r,
     ret->n_segments = n;
     if (n > 0) {
         const struct lifecycle_segment *first = r->segments[r->n_segments - n];
-        ret->discontinuity_sequence = first->discontinuities - (first->discontinuity ? 1 : 0);
+        ret->discontinuity_sequence =
+            (r->id == 0 ? first->discontinuities : discontinuities(c, first)) -
+            (first->discontinuity ? 1 : 0);
     }
 }
 
@@ -217,7 +236,8 @@ static unsigned reports_of(const struct lifecycle_channel *c, const struct lifec
     unsigned n = 0;
     for (unsigned i = 0; i < c->n_renditions; i++) {
         const struct lifecycle_rendition *o = c->renditions[i];
-        if (o == r || o->n_segments == 0 || !lifecycle_rendition_current(c, o)) {
+        if (o == r || o->n_segments == 0 || rendition_of(o->name).kind == RENDITION_CAPTIONS ||
+            !lifecycle_rendition_current(c, o)) {
             continue;
         }
         const struct lifecycle_segment *last = o->segments[o->n_segments - 1];
@@ -239,12 +259,13 @@ static int render_playlist(struct edge_channel *ch, const struct lifecycle_chann
     (void)snprintf(prefix, sizeof(prefix), "%016" PRIx64 "/%s/", c->broadcast.id, r->name);
     struct playlist_media p = {.kind = PLAYLIST_LIVE,
                                .skip = skip,
+                               .text = rendition_of(r->name).kind == RENDITION_CAPTIONS,
                                .media_prefix = prefix,
                                .target_duration_ms = r->target_duration_ms,
                                .part_target_ms = r->part_target_ms,
                                .reports = reports,
                                .n_reports = reports_of(c, r, reports, uris)};
-    window_of(e, r, &p);
+    window_of(e, c, r, &p);
 #ifdef WEIR_FAULTS
     if (fault_on("playlist_local")) {
         number_locally(ch, r, &p);
@@ -447,7 +468,7 @@ static void answer_or_wait(struct edge *e, struct http_exchange *ex,
 /* True when the rendition has ended. In a new session it returns soon, or never. */
 static bool has_ended(const struct lifecycle_channel *c, const struct lifecycle_rendition *r)
 {
-    return edge_rendition_stale(c, r) ||
+    return edge_rendition_stale(c, r) || edge_rendition_replaced(c, r) ||
            (!lifecycle_rendition_current(c, r) && c->end_us - r->end_us > NOT_BEGUN_US);
 }
 

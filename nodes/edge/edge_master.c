@@ -1,15 +1,15 @@
 /* The live master playlist, and the length of live playlists. Both follow from the newest segments
  * of the view. */
-#include <stdio.h>
-
 #include "media/codec.h"
+#include "media/rendition.h"
 #include "nodes/edge/edge.h"
 
-#define URI_BYTES 64
 /* A rendition further behind the source than this counts as ended. */
 #define STALE_US 10000000
-/* A thin rendition has one picture for each key frame of the source (media/low_rendition.h). */
-#define THIN_FRAMES 4
+/* A thin rendition has one picture for each key frame of the source (media/rung.h). */
+#define THIN_FRAMES     4
+#define RUNG_RATE_MILLI 30000u
+#define FULL_PIXELS     (1920 * 1080)
 /* Below this, segments contain no measurable media. */
 #define BANDWIDTH_MIN 1000
 /* For later peaks. */
@@ -74,12 +74,32 @@ static bool is_too_short(const struct lifecycle_rendition *r,
 
 bool edge_rendition_stale(const struct lifecycle_channel *c, const struct lifecycle_rendition *r)
 {
-    return c->end_us - r->end_us > STALE_US;
+    bool whole =
+        r->codecs[0] == 0 && rendition_of(r->name).kind == RENDITION_CAPTIONS; /* segments */
+    return c->end_us - r->end_us > STALE_US + (whole ? r->target_duration_ms * 1000ll : 0);
 }
 
-/* Offers the source, and lower renditions that are current, move, and are smaller than the source
- * or play where it does not. Viewers of an omitted rendition keep its playlist. */
-static bool is_offered(const struct lifecycle_channel *c, const struct lifecycle_rendition *r)
+static uint64_t pixels(const struct lifecycle_rendition *r)
+{
+    return (uint64_t)r->width * r->height;
+}
+
+static bool is_encoded(const struct lifecycle_rendition *r)
+{
+    return r->id != 0 && rendition_has_video(r->name) &&
+           rendition_of(r->name).kind != RENDITION_TRACK;
+}
+
+static bool is_thin(const struct lifecycle_rendition *r, const struct lifecycle_rendition *source)
+{
+    uint32_t rate = source->frame_rate_milli;
+    return r->frame_rate_milli < (rate < RUNG_RATE_MILLI ? rate : RUNG_RATE_MILLI) / THIN_FRAMES &&
+           is_encoded(r);
+}
+
+/* The source, and other renditions that are current and move. An encoded one must be less than the
+ * source, or play where that does not. */
+static bool is_usable(const struct lifecycle_channel *c, const struct lifecycle_rendition *r)
 {
     const struct lifecycle_rendition *source = lifecycle_rendition_by_id(c, 0);
     if (!lifecycle_rendition_current(c, r) || !edge_rendition_ready(r)) {
@@ -88,38 +108,53 @@ static bool is_offered(const struct lifecycle_channel *c, const struct lifecycle
     if (source == NULL || r == source || !edge_rendition_ready(source)) {
         return true;
     }
-    bool smaller = source->width == 0 ||
-                   (uint64_t)r->width * r->height < (uint64_t)source->width * source->height;
-    bool thin = r->frame_rate_milli < source->frame_rate_milli / THIN_FRAMES;
-    bool useful = smaller || !codec_is_common(source->codecs);
-    return useful && !thin && !edge_rendition_stale(c, r) && !is_too_short(r, source);
+    bool less = source->width == 0 || pixels(r) < pixels(source) ||
+                r->frame_rate_milli < source->frame_rate_milli / 3 * 2;
+    bool useful = less || !is_encoded(r) || source->dependent || !codec_is_common(source->codecs);
+    return useful && !is_thin(r, source) && !edge_rendition_stale(c, r) && !is_too_short(r, source);
+}
+
+/* True when an encoded rendition with that many pixels is usable. */
+static bool has_usable(const struct lifecycle_channel *c, uint64_t least, uint64_t most)
+{
+    for (unsigned i = 0; i < c->n_renditions; i++) {
+        const struct lifecycle_rendition *r = c->renditions[i];
+        if (is_encoded(r) && pixels(r) >= least && pixels(r) <= most && is_usable(c, r)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool edge_rendition_replaced(const struct lifecycle_channel *c, const struct lifecycle_rendition *r)
+{
+    const struct lifecycle_rendition *source = lifecycle_rendition_by_id(c, 0);
+    return source != NULL && is_thin(r, source) && has_usable(c, 0, pixels(r));
+}
+
+/* A source whose segments lack key frames gives way to its encoded copy. A thin rendition is better
+ * than nothing for players that can't decode the source. */
+static bool is_offered(const struct lifecycle_channel *c, const struct lifecycle_rendition *r)
+{
+    const struct lifecycle_rendition *source = lifecycle_rendition_by_id(c, 0);
+    if (r == source && r->dependent && r->width > 0 &&
+        has_usable(c, pixels(r) < FULL_PIXELS ? pixels(r) : FULL_PIXELS, UINT64_MAX)) {
+        return false;
+    }
+    return is_usable(c, r) || (source != NULL && !codec_is_common(source->codecs) &&
+                               is_thin(r, source) && edge_rendition_ready(r) &&
+                               !edge_rendition_stale(c, r) && !has_usable(c, 0, UINT64_MAX));
 }
 
 int edge_render_master(const struct edge *e, const struct lifecycle_channel *c, struct bytes *out)
 {
-    struct playlist_variant variants[LIFECYCLE_RENDITIONS_MAX];
-    char uris[LIFECYCLE_RENDITIONS_MAX][URI_BYTES];
+    struct edge_variant list[LIFECYCLE_RENDITIONS_MAX];
     unsigned n = 0;
-    bool independent = true;
-    uint32_t most = 0;
-    for (unsigned i = c->n_renditions; i-- > 0;) {
+    for (unsigned i = 0; i < c->n_renditions; i++) {
         const struct lifecycle_rendition *r = c->renditions[i];
-        if (!is_offered(c, r)) {
-            continue;
+        if (is_offered(c, r)) {
+            list[n++] = (struct edge_variant){r, edge_live_bandwidth(e, r)};
         }
-        /* A still picture can make the source the one with the fewest bits. It must not be listed
-         * as the cheapest: later pictures will need more. */
-        uint32_t bandwidth = edge_live_bandwidth(e, r);
-        most = bandwidth > most ? bandwidth : most;
-        independent = independent && !r->dependent;
-        unsigned at = LIFECYCLE_RENDITIONS_MAX - ++n;
-        (void)snprintf(uris[at], URI_BYTES, "%s.m3u8", r->name);
-        variants[at] = (struct playlist_variant){.uri = uris[at],
-                                                 .codecs = r->codecs,
-                                                 .bandwidth = most,
-                                                 .width = r->width,
-                                                 .height = r->height,
-                                                 .frame_rate_milli = r->frame_rate_milli};
     }
-    return playlist_render_variants(variants + LIFECYCLE_RENDITIONS_MAX - n, n, independent, out);
+    return edge_render_variants(list, n, "", "split/", out);
 }

@@ -6,9 +6,12 @@
 #include <string.h>
 
 #include "base/crc32c.h"
+#include "media/cmaf.h"
+#include "media/rendition.h"
 #include "nodes/edge/edge.h"
 
 #define MP4  "video/mp4"
+#define VTT  "text/vtt; charset=utf-8"
 #define JPEG "image/jpeg"
 /* Ranges of one segment: one per worker and set of nodes. */
 #define RANGES_MAX 64
@@ -59,6 +62,16 @@ static struct http_body *answer_join(const struct answer *a)
 static void send_body(struct http_exchange *ex, const char *type, const char *headers, uint64_t tag,
                       struct http_body *body)
 {
+    if (edge_path_is_split(http_path(ex))) {
+        struct http_body *shared = body;
+        body = http_body_copy(shared->data, shared->len);
+        http_body_unref(shared);
+        if (body == NULL) {
+            edge_fail(ex, WEIR_ENOMEM, "media");
+            return;
+        }
+        cmaf_hide_sound(body->data, body->len);
+    }
     const struct http_entity entity = {
         .body = body, .content_type = type, .headers = headers, .tag = tag};
     http_respond_entity(ex, &entity);
@@ -293,7 +306,8 @@ void edge_media_segment(struct edge *e, struct http_exchange *ex, const struct e
     } else if (!r->complete) {
         edge_error(ex, 404, "segment %" PRIu64 " is not complete yet\n", path->msn);
     } else {
-        send_objects(e, ex, r->list, r->n, MP4, EDGE_IMMUTABLE EDGE_CORS);
+        bool text = rendition_of(path->rendition).kind == RENDITION_CAPTIONS;
+        send_objects(e, ex, r->list, r->n, text ? VTT : MP4, EDGE_IMMUTABLE EDGE_CORS);
     }
     free(r);
 }

@@ -3,10 +3,14 @@
 #include <stddef.h>
 #include <string.h>
 
+#include "media/rendition.h"
+
 #define SEGMENTS_MAX 4
 #define TEXT_MAX     128
 #define MSN_MAX      ((1ull << 53) - 1)
 #define PART_MAX     9999
+#define ROOT         "/hls/"
+#define SPLIT        "/split/"
 
 static bool is_digit(char c)
 {
@@ -97,8 +101,8 @@ static bool parse_live(struct edge_path *p, char *name)
         p->target = EDGE_THUMB;
         return true;
     }
-    p->target = EDGE_PLAYLIST;
-    return strip_suffix(name, ".m3u8") && take_rendition(p, name);
+    p->target = strip_suffix(name, ".ws") ? EDGE_INSTANT : EDGE_PLAYLIST;
+    return (p->target == EDGE_INSTANT || strip_suffix(name, ".m3u8")) && take_rendition(p, name);
 }
 
 static bool parse_vod_master(struct edge_path *p, char *name)
@@ -142,7 +146,9 @@ static bool parse_media(struct edge_path *p, const char *broadcast, const char *
     }
     if (strip_prefix(&name, "seg-")) {
         p->target = EDGE_SEGMENT;
-        return strip_suffix(name, ".m4s") && edge_number_parse(name, MSN_MAX, &p->msn);
+        return strip_suffix(name,
+                            rendition_of(rendition).kind == RENDITION_CAPTIONS ? ".vtt" : ".m4s") &&
+               edge_number_parse(name, MSN_MAX, &p->msn);
     }
     p->target = EDGE_INIT;
     return strip_prefix(&name, "init-") && strip_suffix(name, ".mp4") &&
@@ -169,9 +175,15 @@ static unsigned split(char *text, char *pieces[SEGMENTS_MAX])
     return n;
 }
 
+bool edge_path_is_split(const char *path)
+{
+    const char *behind = strchr(path + strlen(ROOT), '/');
+    return behind != NULL && strncmp(behind, SPLIT, strlen(SPLIT)) == 0;
+}
+
 bool edge_path_parse(const char *path, struct edge_path *ret_path)
 {
-    static const char root[] = "/hls/";
+    static const char root[] = ROOT;
     char text[TEXT_MAX], *piece[SEGMENTS_MAX];
     struct edge_path *p = ret_path;
     *p = (struct edge_path){0};
@@ -180,6 +192,10 @@ bool edge_path_parse(const char *path, struct edge_path *ret_path)
         return false;
     }
     memcpy(text, path + strlen(root), n - strlen(root) + 1);
+    if (edge_path_is_split(path)) {
+        char *at = strchr(text, '/');
+        memmove(at + 1, at + strlen(SPLIT), strlen(at + strlen(SPLIT)) + 1);
+    }
     unsigned n_pieces = split(text, piece);
     if (n_pieces < 2 || !is_word(piece[0], 2, NAME_LEN_MAX, true)) {
         return false;

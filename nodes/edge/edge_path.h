@@ -2,13 +2,15 @@
  *
  *   /hls/<channel>/master.m3u8                                the live broadcast
  *   /hls/<channel>/<rendition>.m3u8
+ *   /hls/<channel>/<rendition>.ws                             instant mode
  *   /hls/<channel>/thumb.jpg
  *   /hls/<channel>/vod/<broadcast>.m3u8                       any broadcast from its start
  *   /hls/<channel>/vod/<broadcast>/<rendition>.m3u8
  *   /hls/<channel>/<broadcast>/thumb.jpg
  *   /hls/<channel>/<broadcast>/<rendition>/init-<n>.mp4
- *   /hls/<channel>/<broadcast>/<rendition>/seg-<msn>.m4s
+ *   /hls/<channel>/<broadcast>/<rendition>/seg-<msn>.m4s      of captions: .vtt
  *   /hls/<channel>/<broadcast>/<rendition>/part-<msn>.<part>.m4s
+ *   /hls/<channel>/split/...                                  any of these without sound
  *
  * <broadcast> is 16 hexadecimal digits in lower case; numbers are decimal without leading zeros, so
  * that an object has one URL. */
@@ -32,6 +34,7 @@ enum edge_target {
     EDGE_INIT,
     EDGE_SEGMENT,
     EDGE_PART,
+    EDGE_INSTANT,
     EDGE_TARGETS
 };
 
@@ -46,6 +49,9 @@ struct edge_path {
 
 /* False: the path has no such form, and *ret_path is undefined. */
 bool edge_path_parse(const char *path, struct edge_path *ret_path);
+
+/* Of a path that edge_path_parse accepts. */
+bool edge_path_is_split(const char *path);
 
 /* Delivery directives (draft-pantos-hls-rfc8216bis, section 6.2.5). */
 struct edge_reload {

@@ -7,6 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "media/codec.h"
+#include "media/rendition.h"
 #include "nodes/edge/edge.h"
 
 #define KEPT_MAX       128
@@ -216,6 +218,21 @@ static int timeline_step(struct edge *e, struct timeline *t)
         rc = piece_add(t);
     }
     return rc != 0 ? rc : more;
+}
+
+static int has_common_source(void *data, const struct lifecycle_rendition *r)
+{
+    (void)data;
+    return r->id == 0 && codec_is_common(r->codecs);
+}
+
+/* True when the source's segments can fill the gaps of that rendition. */
+static bool source_fits(const struct edge *e, const struct edge_path *path,
+                        const struct lifecycle_rendition *r)
+{
+    return rendition_has_video(r->name) &&
+           lifecycle_renditions(e->node->views, path->channel, path->broadcast, has_common_source,
+                                NULL) == 1;
 }
 
 /* --- Rendering --- */
@@ -456,12 +473,14 @@ static struct timeline *timeline_get(struct edge_timelines *all, const struct ed
                    r->name);
     (void)snprintf(t->source_prefix, sizeof(t->source_prefix), "../../%016" PRIx64 "/source/",
                    path->broadcast);
-    t->aligned = (struct edge_aligned){.views = all->edge->node->views,
-                                       .channel = t->channel,
-                                       .broadcast = t->broadcast,
-                                       .rendition = t->rendition,
-                                       .source_prefix = t->source_prefix};
+    t->aligned = (struct edge_aligned){
+        .views = all->edge->node->views,
+        .channel = t->channel,
+        .broadcast = t->broadcast,
+        .rendition = t->rendition,
+        .source_prefix = source_fits(all->edge, path, r) ? t->source_prefix : NULL};
     t->media = (struct playlist_media){.kind = PLAYLIST_EVENT,
+                                       .text = rendition_of(r->name).kind == RENDITION_CAPTIONS,
                                        .media_prefix = t->prefix,
                                        .target_duration_ms = r->target_duration_ms,
                                        .part_target_ms = r->part_target_ms};

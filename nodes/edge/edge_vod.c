@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "media/rendition.h"
 #include "nodes/edge/edge.h"
 
 #define KEPT_MAX       128
@@ -218,10 +219,8 @@ struct variants {
     struct edge *e;
     const struct edge_path *path;
     unsigned n;
-    struct playlist_variant list[LIFECYCLE_RENDITIONS_MAX];
-    char uris[LIFECYCLE_RENDITIONS_MAX][URI_BYTES];
-    char codecs[LIFECYCLE_RENDITIONS_MAX][LIFECYCLE_CODECS_MAX + 1];
-    bool dependent;
+    struct edge_variant list[LIFECYCLE_RENDITIONS_MAX];
+    struct lifecycle_rendition renditions[LIFECYCLE_RENDITIONS_MAX];
 };
 
 static int has_segment(void *data, const struct lifecycle_segment *s)
@@ -240,16 +239,9 @@ static int add_variant(void *data, const struct lifecycle_rendition *r)
     if (rc < 0 || !some || v->n == LIFECYCLE_RENDITIONS_MAX) {
         return rc < 0 ? rc : 0;
     }
-    (void)snprintf(v->uris[v->n], URI_BYTES, "%016" PRIx64 "/%s.m3u8", path->broadcast, r->name);
-    memcpy(v->codecs[v->n], r->codecs, sizeof(v->codecs[v->n]));
-    v->list[v->n] = (struct playlist_variant){.uri = v->uris[v->n],
-                                              .codecs = v->codecs[v->n],
-                                              .bandwidth = r->peak_bandwidth > 0 ? r->peak_bandwidth
-                                                                                 : r->bandwidth,
-                                              .width = r->width,
-                                              .height = r->height,
-                                              .frame_rate_milli = r->frame_rate_milli};
-    v->dependent = v->dependent || r->dependent;
+    v->renditions[v->n] = *r;
+    v->list[v->n] = (struct edge_variant){&v->renditions[v->n],
+                                          r->peak_bandwidth > 0 ? r->peak_bandwidth : r->bandwidth};
     v->n++;
     return 0;
 }
@@ -281,14 +273,12 @@ void edge_vod_master(struct edge *e, struct http_exchange *ex, const struct edge
         edge_error(ex, 404, "the broadcast has no complete segment\n");
         return;
     }
-    /* A larger picture must not be listed as the cheaper one. */
-    for (unsigned i = v.n; i-- > 1;) {
-        uint32_t least = v.list[i].bandwidth;
-        v.list[i - 1].bandwidth = v.list[i - 1].bandwidth < least ? least : v.list[i - 1].bandwidth;
-    }
+    char prefix[20], split_prefix[URI_BYTES];
+    (void)snprintf(prefix, sizeof(prefix), "%016" PRIx64 "/", path->broadcast);
+    (void)snprintf(split_prefix, sizeof(split_prefix), "../split/vod/%s", prefix);
     struct bytes out;
     bytes_init(&out, MASTER_BYTES);
-    rc = rc == 0 ? playlist_render_variants(v.list, v.n, !v.dependent, &out) : rc;
+    rc = rc == 0 ? edge_render_variants(v.list, v.n, prefix, split_prefix, &out) : rc;
     finish(e, ex, &key, rc, &out, b.ended_ms != 0);
 }
 
@@ -313,6 +303,7 @@ static int render(const struct lifecycle_rendition *r, const struct collected *c
 {
     struct playlist_media p = {.kind = PLAYLIST_LIVE,
                                .ended = true,
+                               .text = rendition_of(r->name).kind == RENDITION_CAPTIONS,
                                .media_prefix = prefix,
                                .target_duration_ms = r->target_duration_ms,
                                .part_target_ms = r->part_target_ms,

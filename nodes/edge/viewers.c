@@ -136,11 +136,11 @@ static void count(struct channel *ch)
 /* --- Requests --- */
 
 /* The account's name in a token. A false one counts like one more browser. */
-static uint64_t person_of(const struct viewers *v, const struct http_exchange *ex)
+uint64_t viewers_person(const struct viewers *v, const char *cookies, const char *agent,
+                        const char *peer)
 {
     char token[ACCOUNT_SECRET_MAX], address[80];
-    const char *agent = http_header(ex, "user-agent"), *peer = http_peer(ex);
-    if (node_cookie(http_header(ex, "cookie"), NODE_COOKIE, token, sizeof(token))) {
+    if (node_cookie(cookies, NODE_COOKIE, token, sizeof(token))) {
         char *end = strrchr(token, '_');
         size_t n = strlen(token);
         if (end != NULL && n > 44) { /* the random part may contain "_" */
@@ -154,13 +154,19 @@ static uint64_t person_of(const struct viewers *v, const struct http_exchange *e
     return mix(mix(v->seed, address), agent != NULL ? agent : "");
 }
 
-void viewers_see(struct viewers *v, const char *name, const struct http_exchange *ex)
+void viewers_see_person(struct viewers *v, const char *name, uint64_t person)
 {
     struct channel *ch = channel_get(v, name);
     if (ch != NULL) {
-        uint64_t person = person_of(v, ex) & ~1ull; /* JSON has integers of 63 bits */
-        sketch_add(&ch->recent[0], person);
+        sketch_add(&ch->recent[0], person & ~1ull); /* JSON has integers of 63 bits */
     }
+}
+
+void viewers_see(struct viewers *v, const char *name, const struct http_exchange *ex)
+{
+    viewers_see_person(
+        v, name,
+        viewers_person(v, http_header(ex, "cookie"), http_header(ex, "user-agent"), http_peer(ex)));
 }
 
 uint64_t viewers_count(const struct viewers *v, const char *name)

@@ -16,6 +16,10 @@ int viewers_new(struct node *node, struct viewers **ret_viewers, struct error *e
 void viewers_free(struct viewers *viewers); /* may be NULL */
 /* A request for a live playlist. */
 void viewers_see(struct viewers *viewers, const char *channel, const struct http_exchange *ex);
+/* The same for a connection that stays: see its person every few seconds. Fields may be NULL. */
+uint64_t viewers_person(const struct viewers *viewers, const char *cookies, const char *agent,
+                        const char *peer);
+void viewers_see_person(struct viewers *viewers, const char *channel, uint64_t person);
 uint64_t viewers_count(const struct viewers *viewers, const char *channel);
 
 #endif

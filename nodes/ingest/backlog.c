@@ -35,8 +35,9 @@ void backlog_close(struct backlog *b)
     while (!list_empty(&b->frames)) {
         backlog_unref(list_entry(list_pop(&b->frames), struct backlog_frame, link));
     }
-    backlog_unref(b->video_config);
-    backlog_unref(b->audio_config);
+    for (unsigned i = 0; i < BACKLOG_CONFIGS; i++) {
+        backlog_unref(b->configs[i]);
+    }
     bytes_close(&b->scratch);
     backlog_init(b);
 }
@@ -52,13 +53,21 @@ struct backlog_frame *backlog_frame_new(const struct bytes *frame)
     return f;
 }
 
-/* Makes a frame with one reference from scratch. */
-static struct backlog_frame *take_scratch(struct backlog *b, enum wire_type type, int64_t key_us)
+/* Sets the configuration for the frames that follow. Takes ownership of the reference. */
+static void set_config(struct backlog *b, struct backlog_frame *f)
 {
+    struct backlog_frame **slot = &b->configs[2 * f->track + (f->type == WIRE_AUDIO_CONFIG)];
+    backlog_unref(*slot);
+    *slot = f;
+}
+
+static struct backlog_frame *frame_of(struct backlog *b, const struct wire_track *input)
+{
+    wire_put_track(&b->scratch, input);
     struct backlog_frame *f = backlog_frame_new(&b->scratch);
     if (f != NULL) {
-        f->type = (uint8_t)type;
-        f->key_us = key_us;
+        f->type = (uint8_t)input->type;
+        f->track = input->track;
     }
     if (b->scratch.cap > SCRATCH_KEEP_MAX) {
         bytes_close(&b->scratch);
@@ -67,58 +76,25 @@ static struct backlog_frame *take_scratch(struct backlog *b, enum wire_type type
     return f;
 }
 
-static struct backlog_frame *append(struct backlog *b, struct backlog_frame *f)
+struct backlog_frame *backlog_add(struct backlog *b, const struct wire_track *input)
 {
-    if (f != NULL) {
+    bool config = input->type == WIRE_VIDEO_CONFIG || input->type == WIRE_AUDIO_CONFIG;
+    bool key = input->type == WIRE_VIDEO && input->track == 0 && input->video.key;
+    bool empty = list_empty(&b->frames);
+    /* Only key frames make room, and further tracks may go on without them. */
+    bool full = input->track != 0 && b->bytes > 2 * BACKLOG_BYTES_MAX;
+    struct backlog_frame *f = full || (empty && !config && !key) ? NULL : frame_of(b, input);
+    if (f != NULL && config && empty) {
+        set_config(b, f);
+    } else if (f != NULL) {
         list_push_back(&b->frames, &f->link);
         b->bytes += f->len;
     }
-    return f;
-}
-
-/* Sets the configuration for the frames that follow. Takes ownership of the reference. */
-static void set_config(struct backlog *b, struct backlog_frame *f)
-{
-    struct backlog_frame **slot =
-        f->type == WIRE_VIDEO_CONFIG ? &b->video_config : &b->audio_config;
-    backlog_unref(*slot);
-    *slot = f;
-}
-
-struct backlog_frame *backlog_config(struct backlog *b, enum wire_type type, const uint8_t *config,
-                                     size_t len)
-{
-    wire_put_config(&b->scratch, type, config, len);
-    struct backlog_frame *f = take_scratch(b, type, BACKLOG_NONE);
-    if (f != NULL && list_empty(&b->frames)) {
-        set_config(b, f);
-        return f;
-    }
-    return append(b, f);
-}
-
-struct backlog_frame *backlog_video(struct backlog *b, const struct wire_video *frame)
-{
-    if (list_empty(&b->frames) && !frame->key) {
-        return NULL;
-    }
-    int64_t key_us = frame->key ? backlog_us(frame->dts) : BACKLOG_NONE;
-    wire_put_video(&b->scratch, frame);
-    struct backlog_frame *f = append(b, take_scratch(b, WIRE_VIDEO, key_us));
-    if (f != NULL && frame->key) {
-        b->last_key_us = key_us;
-        b->first_key_us = b->first_key_us == BACKLOG_NONE ? key_us : b->first_key_us;
+    if (f != NULL && key) {
+        b->last_key_us = f->key_us = backlog_us(input->video.dts);
+        b->first_key_us = b->first_key_us == BACKLOG_NONE ? f->key_us : b->first_key_us;
     }
     return f;
-}
-
-struct backlog_frame *backlog_audio(struct backlog *b, const struct wire_audio *frame)
-{
-    if (list_empty(&b->frames)) {
-        return NULL;
-    }
-    wire_put_audio(&b->scratch, frame);
-    return append(b, take_scratch(b, WIRE_AUDIO, BACKLOG_NONE));
 }
 
 /* Drops the first frame and its successors up to the next key frame. */

@@ -13,21 +13,23 @@
 
 #define BACKLOG_BYTES_MAX (64u << 20)
 #define BACKLOG_US_MAX    (45 * 1000000ll)
+#define BACKLOG_CONFIGS   (2 * WIRE_TRACKS)
 #define BACKLOG_NONE      INT64_MIN
 
 struct backlog_frame {
     struct list link;
     unsigned refs;
-    uint8_t type;   /* enum wire_type */
-    int64_t key_us; /* decoding time of a key frame, rounded as in the log; else BACKLOG_NONE */
+    uint8_t type; /* enum wire_type */
+    uint8_t track;
+    int64_t key_us; /* decoding time of a key frame of track 0, as in the log; else BACKLOG_NONE */
     size_t len;
     uint8_t data[];
 };
 
 struct backlog {
     struct list frames;
-    /* In force before the first frame; NULL: none yet. */
-    struct backlog_frame *video_config, *audio_config;
+    /* In force before the first frame: video and audio of each track; NULL: none yet. */
+    struct backlog_frame *configs[BACKLOG_CONFIGS];
     size_t bytes;
     int64_t first_key_us, last_key_us; /* BACKLOG_NONE: no key frame has come */
     struct bytes scratch;
@@ -35,12 +37,9 @@ struct backlog {
 
 void backlog_init(struct backlog *b);
 void backlog_close(struct backlog *b);
-/* Each keeps a frame and lends it out until the next call. NULL: dropped, as no key frame has come
- * or memory is short. */
-struct backlog_frame *backlog_config(struct backlog *b, enum wire_type type, const uint8_t *config,
-                                     size_t len);
-struct backlog_frame *backlog_video(struct backlog *b, const struct wire_video *frame);
-struct backlog_frame *backlog_audio(struct backlog *b, const struct wire_audio *frame);
+/* Keeps a frame and lends it out until the next call. NULL: dropped, as no key frame has come or
+ * memory is short. */
+struct backlog_frame *backlog_add(struct backlog *b, const struct wire_track *input);
 /* Drops frames before the last key frame at or before `needed_us` (BACKLOG_NONE: keeps all). Over
  * the limits it drops further, key frame by key frame, except for the last one. */
 void backlog_trim(struct backlog *b, int64_t needed_us);

@@ -8,6 +8,7 @@
 
 #include "base/logging.h"
 #include "base/metrics.h"
+#include "media/rendition.h"
 #include "media/timeline.h"
 #include "nodes/ingest/position.h"
 #include "proto/lifecycle.pb-c.h"
@@ -27,8 +28,12 @@
 #define TICKS_PER_MS     (TIMELINE_HZ / 1000)
 /* Declared part targets exceed the real ones by this much: frame times are rounded to ms. */
 #define PART_SLACK_TICKS (2 * TICKS_PER_MS)
-#define PATH_SIZE        512
-#define SENDING_MAX      64
+#define PATH_SIZE        1024
+#define PLAN_FRAMES      8   /* between two checks of the plan */
+#define UPGRADE_FRAMES   300 /* that a new codec waits for all nodes to know it */
+/* A stream that is only packaged stays here unless this node has so much more load: that saves a hop. */
+#define OWN_NODE_BONUS 300
+#define SENDING_MAX    64
 
 /* States:
  *   EMPTY      the first key frame has come          -> CHOOSING
@@ -60,7 +65,12 @@ struct feed {
     struct feed_events events;
     enum feed_state state;
     struct backlog backlog;
-    bool finishing, low_rendition, freed, watched;
+    bool finishing, freed, watched;
+    struct plan_input input;
+    struct plan wanted, tried; /* now; by any worker of this feed */
+    bool replaces_source;      /* the wanted ones do */
+    struct wire_start start;   /* of the present worker */
+    unsigned n_frames;
     struct env_timer timer;
     struct load_query queries[CONFIG_NODES_MAX];
     uint64_t avoid_until_ns[CONFIG_NODES_MAX];
@@ -110,7 +120,13 @@ int feed_new(struct node *node, const struct feed_options *options,
     f->node = node;
     f->options = *options;
     f->events = *events;
-    f->low_rendition = node->config->media_low_rendition_height > 0;
+    char *ladder = f->options.ladder;
+    if (ladder[0] == '\0') {
+        memcpy(ladder, node->config->media_ladder, CONFIG_LADDER_MAX);
+    }
+    if (ladder[0] == '\0') {
+        (void)snprintf(ladder, CONFIG_LADDER_MAX, "%up", node->config->media_low_rendition_height);
+    }
     f->timer.data = f->flush.data = f;
     backlog_init(&f->backlog);
     bytes_init(&f->in, FROM_WORKER_MAX);
@@ -144,6 +160,7 @@ static void detach(struct feed *f)
         env_stream_close(f->link, NULL, NULL);
         f->link = NULL;
     }
+    f->watched = false;
     env_defer_cancel(&f->flush);
     sending_free(f->sending);
     f->sending = NULL;
@@ -197,6 +214,66 @@ static const struct lifecycle_channel *own_channel(const struct feed *f)
     return c != NULL && c->session_epoch == f->options.session_epoch ? c : NULL;
 }
 
+/* --- Renditions --- */
+
+/* Nodes of earlier versions know one lower rendition, one track, H.264 and AAC. */
+static bool all_know_plans(const struct feed *f, const struct lifecycle_channel *c)
+{
+    return views_rules(f->node->views, VIEW_LIFECYCLE, c->partition) >= VIEW_RULES_5;
+}
+
+/* Updates f->wanted. True: the present worker lacks something of it. */
+static bool plan(struct feed *f, const struct lifecycle_channel *c)
+{
+    const struct lifecycle_rendition *source = lifecycle_rendition_by_id(c, 0);
+    uint32_t ms = f->input.keyless_ms;
+    bool keyless = ms > PLAN_KEYLESS_MS && ms > 2 * f->node->config->media_segment_ms &&
+                   (source == NULL || ms > source->target_duration_ms + 500);
+    f->replaces_source = plan_make(&f->input, f->options.ladder, keyless, &f->wanted);
+    bool lacks = !f->start.planned || (f->replaces_source && f->start.first_target_ms == 0);
+    for (unsigned i = 1; i < WIRE_RENDITIONS && f->wanted.names[i][0] != '\0'; i++) {
+        const char *name = f->wanted.names[i];
+        lacks |= plan_find(&f->tried, name) == 0 && plan_add(&f->tried, name) != 0;
+    }
+    return lacks && all_know_plans(f, c);
+}
+
+static bool encodes(const struct plan *wanted)
+{
+    return rendition_of(wanted->names[1]).kind == RENDITION_ENCODED; /* those come first */
+}
+
+/* Sets f->position and f->start. */
+static void prepare_start(struct feed *f, const struct lifecycle_channel *c)
+{
+    const struct config *config = f->node->config;
+    struct position *p = &f->position;
+    struct plan numbered = {0};
+    bool planned = all_know_plans(f, c);
+    uint32_t height = planned ? 0 : config->media_low_rendition_height;
+    (void)plan(f, c);
+    position_find(c, &f->backlog, planned ? position_number(c, &f->wanted, &numbered) : 1u << 1, p);
+    height = p->renditions != 0 ? height : 0;
+    f->start = (struct wire_start){
+        .part_ticks = config->media_part_ms * TICKS_PER_MS - PART_SLACK_TICKS,
+        .segment_ticks = config->media_segment_ms * TICKS_PER_MS,
+        .low_rendition_height = height,
+        .low_rendition_bps = rendition_bps(height, 30),
+        .target_duration_ms = p->target_duration_ms,
+        .low_rendition_started = height > 0 && lifecycle_rendition_by_id(c, 1) != NULL,
+        .planned = planned,
+        .wall_ms = f->options.wall_ms,
+        .first_target_ms = f->replaces_source ? (config->media_segment_ms + 500) / 1000 * 1000 : 0,
+    };
+    for (unsigned i = 0; i < WIRE_RENDITIONS; i++) {
+        f->start.first_msn[i] = p->first_msn[i];
+        f->start.next[i] = p->next[i];
+        if ((p->renditions >> i & 1) != 0) {
+            memcpy(f->start.names[i], numbered.names[i], WIRE_NAME_SIZE);
+        }
+    }
+}
+
 /* --- Sending --- */
 
 static void on_sent(struct env_send *send, int status)
@@ -224,6 +301,9 @@ static void on_flush(struct env_defer *defer)
 /* On false the caller replaces the worker: its input must not have gaps. */
 static bool send_frame(struct feed *f, struct backlog_frame *frame)
 {
+    if (frame->track != 0 && !f->start.planned) {
+        return true;
+    }
     if (f->sending == NULL && (f->sending = calloc(1, sizeof(*f->sending))) == NULL) {
         return false;
     }
@@ -236,43 +316,21 @@ static bool send_frame(struct feed *f, struct backlog_frame *frame)
     return true;
 }
 
-static bool send_bytes(struct feed *f, const struct bytes *b)
+/* START, FINISH, or WATCH with `watch`. */
+static bool send_own(struct feed *f, enum wire_type type, const struct wire_watch *watch)
 {
-    struct backlog_frame *frame = backlog_frame_new(b);
-    bool ok = frame != NULL && send_frame(f, frame);
-    backlog_unref(frame);
-    return ok;
-}
-
-static bool send_start(struct feed *f)
-{
-    const struct config *config = f->node->config;
-    const struct position *p = &f->position;
-    uint32_t height = p->low_rendition ? config->media_low_rendition_height : 0;
-    struct wire_start start = {
-        .part_ticks = config->media_part_ms * TICKS_PER_MS - PART_SLACK_TICKS,
-        .segment_ticks = config->media_segment_ms * TICKS_PER_MS,
-        .low_rendition_height = height,
-        .low_rendition_bps = height * height * 6, /* 780 kbit/s at 360 lines */
-        .target_duration_ms = p->target_duration_ms,
-        .low_rendition_started = p->low_rendition_started,
-    };
-    memcpy(start.first_msn, p->first_msn, sizeof(start.first_msn));
-    memcpy(start.next, p->next, sizeof(start.next));
     struct bytes b;
     bytes_init(&b, 4096);
-    wire_put_start(&b, &start);
-    bool ok = send_bytes(f, &b);
-    bytes_close(&b);
-    return ok;
-}
-
-static bool send_finish(struct feed *f)
-{
-    struct bytes b;
-    bytes_init(&b, 64);
-    wire_put_empty(&b, WIRE_FINISH);
-    bool ok = send_bytes(f, &b);
+    if (type == WIRE_START) {
+        wire_put_start(&b, &f->start);
+    } else if (type == WIRE_WATCH) {
+        wire_put_watch(&b, watch);
+    } else {
+        wire_put_empty(&b, type);
+    }
+    struct backlog_frame *frame = backlog_frame_new(&b);
+    bool ok = frame != NULL && send_frame(f, frame);
+    backlog_unref(frame);
     bytes_close(&b);
     return ok;
 }
@@ -282,9 +340,10 @@ static bool replay(struct feed *f)
 {
     struct backlog *b = &f->backlog;
     const struct backlog_frame *first = backlog_find(b, f->position.from_us);
-    bool ok = first != NULL && send_start(f);
-    ok = ok && (b->video_config == NULL || send_frame(f, b->video_config));
-    ok = ok && (b->audio_config == NULL || send_frame(f, b->audio_config));
+    bool ok = first != NULL && send_own(f, WIRE_START, NULL);
+    for (unsigned i = 0; ok && i < BACKLOG_CONFIGS; i++) {
+        ok = b->configs[i] == NULL || send_frame(f, b->configs[i]);
+    }
     bool from = false;
     for (struct list *it = b->frames.next; ok && it != &b->frames; it = it->next) {
         struct backlog_frame *frame = list_entry(it, struct backlog_frame, link);
@@ -294,7 +353,7 @@ static bool replay(struct feed *f)
             ok = send_frame(f, frame);
         }
     }
-    return ok && (!f->finishing || send_finish(f));
+    return ok && (!f->finishing || send_own(f, WIRE_FINISH, NULL));
 }
 
 static void push(struct feed *f, struct backlog_frame *frame)
@@ -323,13 +382,16 @@ static void choose_best(struct feed *f)
 {
     const struct config *config = f->node->config;
     unsigned best = CONFIG_NODES_MAX;
+    int64_t least = INT64_MAX;
     env_timer_stop(&f->timer);
     cancel_queries(f);
     for (unsigned i = 0; i < config->n_nodes; i++) {
-        uint32_t load = f->queries[i].load;
         bool own = config->nodes[i].id == f->node->self->id;
-        if (load != LOAD_UNKNOWN && (best == CONFIG_NODES_MAX || load < f->queries[best].load ||
-                                     (load == f->queries[best].load && own))) {
+        int64_t load = (int64_t)f->queries[i].load - (!own                  ? 0
+                                                      : encodes(&f->wanted) ? 1
+                                                                            : OWN_NODE_BONUS);
+        if (f->queries[i].load != LOAD_UNKNOWN && load < least) {
+            least = load;
             best = i;
         }
     }
@@ -504,7 +566,7 @@ static void on_dialled(void *data, int status, struct env_stream *stream, const 
     log_info("transcode_assigned",
              "channel=%s node=%s epoch=%" PRId64 " msn=%" PRIu64 " part=%u rung=%d",
              f->options.channel, f->node->config->nodes[f->chosen].name, f->worker_epoch,
-             f->position.next[0].msn, f->position.next[0].part, f->position.low_rendition);
+             f->position.next[0].msn, f->position.next[0].part, encodes(&f->wanted));
     if (!replay(f)) {
         retry(f);
         return;
@@ -528,18 +590,28 @@ static void dial(struct feed *f)
         feed_end(f, WEIR_EFENCED, "another publisher took over");
         return;
     }
-    position_find(c, &f->backlog, f->low_rendition, p);
-    if (p->from_us == BACKLOG_NONE) { /* its key frame is still to come */
+    prepare_start(f, c);
+    bool too_new = !f->start.planned && (f->input.codec != CODEC_H264 || f->input.opus);
+    if (too_new && f->n_frames > UPGRADE_FRAMES) {
+        feed_end(
+            f, WEIR_EPROTO,
+            "This codec works once all servers are upgraded. Set the encoder to H.264 and AAC.");
+        return;
+    }
+    if (too_new || p->from_us == BACKLOG_NONE) { /* or its key frame is still to come */
         retry(f);
         return;
     }
-    f->low_rendition = p->low_rendition;
-    (void)snprintf(
+    int n = snprintf(
         path, sizeof(path),
         "/internal/transcode/stream/%s?epoch=%" PRId64 "&broadcast=%016" PRIx64 "&wall_ms=%" PRId64
         "&msn0=%" PRIu64 "&part0=%u&msn1=%" PRIu64 "&part1=%u&discontinuity=%d",
         f->options.channel, f->worker_epoch, c->broadcast.id, f->options.wall_ms, p->next[0].msn,
         p->next[0].part, p->next[1].msn, p->next[1].part, p->discontinuity);
+    for (unsigned i = 1; f->start.planned && i < WIRE_RENDITIONS; i++) {
+        n += snprintf(path + n, sizeof(path) - (size_t)n, "%s%s", i == 1 ? "&names=" : ",",
+                      f->start.names[i]);
+    }
     struct http_call_options options = {.method = "GET",
                                         .host = at->host,
                                         .port = at->port,
@@ -554,26 +626,21 @@ static void dial(struct feed *f)
     }
 }
 
-static void on_text(struct feed *f, const struct wire_frame *frame)
-{
-    struct wire_text m;
-    if (wire_get_text(frame, &m) < 0) {
-        return;
-    }
-    if (m.code == WIRE_WARN_LOW_RENDITION_DROPPED) {
-        f->low_rendition = false;
-    }
-    f->events.warning(f->events.data, m.text, m.len);
-}
-
 /* False: the feed is over, and may be freed. */
 static bool on_frame(struct feed *f, const struct wire_frame *frame)
 {
     struct wire_text m;
+    struct wire_watch watch;
     char text[ERROR_TEXT_MAX];
     switch (frame->type) {
     case WIRE_WARNING:
-        on_text(f, frame);
+        if (wire_get_text(frame, &m) == 0) {
+            f->events.warning(f->events.data, m.text, m.len);
+        }
+        return true;
+    case WIRE_WATCH:
+        f->watched = wire_get_watch(frame, &watch) == 0 && send_own(f, WIRE_WATCH, &watch) &&
+                     watch.wanted != 0;
         return true;
     case WIRE_ERROR:
         (void)wire_get_text(frame, &m);
@@ -622,30 +689,44 @@ static void on_link_read(struct env_stream *link, const uint8_t *data, size_t n,
 
 /* --- Input --- */
 
+void feed_track(struct feed *f, const struct wire_track *input)
+{
+    bool picture = input->type == WIRE_VIDEO && input->track == 0;
+    bool key = picture && input->video.key, check = picture && f->n_frames++ % PLAN_FRAMES == 0;
+    const struct lifecycle_channel *c = key || check ? own_channel(f) : NULL;
+    plan_see(&f->input, input);
+    if (key) {
+        backlog_trim(&f->backlog,
+                     c != NULL ? position_needed_us(c, f->position.renditions) : BACKLOG_NONE);
+    }
+    /* While dialling, the start is fixed and the check has to wait. */
+    if (c != NULL && f->state != FEED_DIALLING && plan(f, c) && f->state == FEED_RUNNING) {
+        log_info("renditions_changed", "channel=%s", f->options.channel);
+        detach(f);
+        choose(f);
+    }
+    push(f, backlog_add(&f->backlog, input));
+}
+
 void feed_config(struct feed *f, enum wire_type type, const uint8_t *config, size_t len)
 {
-    push(f, backlog_config(&f->backlog, type, config, len));
+    feed_track(f, &(struct wire_track){.type = type, .config = config, .config_len = len});
 }
 
 void feed_video(struct feed *f, const struct wire_video *frame)
 {
-    if (frame->key) {
-        const struct lifecycle_channel *c = own_channel(f);
-        backlog_trim(&f->backlog,
-                     c != NULL ? position_needed_us(c, f->low_rendition) : BACKLOG_NONE);
-    }
-    push(f, backlog_video(&f->backlog, frame));
+    feed_track(f, &(struct wire_track){.type = WIRE_VIDEO, .video = *frame});
 }
 
 void feed_audio(struct feed *f, const struct wire_audio *frame)
 {
-    push(f, backlog_audio(&f->backlog, frame));
+    feed_track(f, &(struct wire_track){.type = WIRE_AUDIO, .audio = *frame});
 }
 
 void feed_finish(struct feed *f)
 {
     f->finishing = true;
-    if (f->state == FEED_RUNNING && !send_finish(f)) {
+    if (f->state == FEED_RUNNING && !send_own(f, WIRE_FINISH, NULL)) {
         retry(f);
     }
 }
@@ -656,12 +737,6 @@ void feed_set_epoch(struct feed *f, int64_t session_epoch)
     if (f->state != FEED_OVER && f->state != FEED_EMPTY) {
         retry(f);
     }
-}
-
-void feed_track(struct feed *f, const struct wire_track *input)
-{
-    (void)f;
-    (void)input;
 }
 
 bool feed_is_watched(const struct feed *f)

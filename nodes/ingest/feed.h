@@ -2,8 +2,8 @@
  *
  * Picks the least loaded transcode node, commits a TranscodeAssign (its offset is the worker's
  * epoch), opens the link and replays the backlog from the log's position. Repeats this when the
- * link breaks or is silent for 1,500 ms, until feed_free. States: see the table in feed.c. Loop
- * thread. */
+ * link breaks or is silent for 1,500 ms, and when the stream needs more renditions (media/plan.h).
+ * States: see the table in feed.c. Loop thread. */
 #ifndef NODES_INGEST_FEED_H
 #define NODES_INGEST_FEED_H
 

@@ -1,12 +1,38 @@
 #include "nodes/ingest/position.h"
 
-#include <string.h>
+#include <stdio.h>
+
+#include "media/rendition.h"
+
+/* A rendition this far behind the source has ended: the others do not wait for its replay. */
+#define ENDED_US 25000000
+
+uint32_t position_number(const struct lifecycle_channel *c, const struct plan *wanted,
+                         struct plan *ret)
+{
+    uint32_t bits = 0;
+    *ret = (struct plan){0};
+    for (unsigned id = 1; id < WIRE_RENDITIONS; id++) {
+        const struct lifecycle_rendition *r = lifecycle_rendition_by_id(c, id);
+        if (r != NULL) {
+            struct rendition what = rendition_of(r->name);
+            (void)snprintf(ret->names[id], WIRE_NAME_SIZE, "%.*s", WIRE_NAME_SIZE - 1, r->name);
+            bits |= what.kind == RENDITION_TRACK && what.track != 0 ? 0 : 1u << id;
+        }
+    }
+    for (unsigned i = 1; i < WIRE_RENDITIONS && wanted->names[i][0] != '\0'; i++) {
+        bits |= 1u << plan_add(ret, wanted->names[i]);
+    }
+    return bits & ~1u;
+}
 
 /* The rendition if workers of this session have made it, else NULL. */
 static const struct lifecycle_rendition *current(const struct lifecycle_channel *c, uint32_t id)
 {
     const struct lifecycle_rendition *r = lifecycle_rendition_by_id(c, id);
-    return r != NULL && r->session_epoch == c->session_epoch ? r : NULL;
+    return r != NULL && r->session_epoch == c->session_epoch && (id == 0 || r->n_segments > 0)
+               ? r
+               : NULL;
 }
 
 static bool begins_with_key(const struct lifecycle_segment *s)
@@ -40,15 +66,20 @@ static int64_t key_before(const struct backlog *backlog, int64_t us)
     return key_us;
 }
 
-int64_t position_needed_us(const struct lifecycle_channel *channel, bool low_rendition)
+int64_t position_needed_us(const struct lifecycle_channel *c, uint32_t renditions)
 {
-    const struct lifecycle_rendition *source = current(channel, 0);
-    const struct lifecycle_rendition *lower = low_rendition ? current(channel, 1) : NULL;
+    const struct lifecycle_rendition *source = current(c, 0);
     if (source == NULL) {
         return BACKLOG_NONE;
     }
     int64_t us = resume_us(source);
-    return lower != NULL && resume_us(lower) < us ? resume_us(lower) : us;
+    for (unsigned id = 1; renditions >> id != 0; id++) {
+        const struct lifecycle_rendition *r = (renditions >> id & 1) != 0 ? current(c, id) : NULL;
+        if (r != NULL && source->end_us - r->end_us < ENDED_US && resume_us(r) < us) {
+            us = resume_us(r);
+        }
+    }
+    return us;
 }
 
 /* The number of the segment that starts at `us`; false when the rendition has none. */
@@ -70,62 +101,88 @@ static uint64_t number_after(const struct lifecycle_rendition *r)
     return r->next_msn + (r->next_part > 0 ? 1 : 0);
 }
 
-/* Resumes exactly where the log ends. False when the backlog or a segment number is missing. */
-static bool resume(const struct lifecycle_channel *c, const struct backlog *backlog,
-                   bool low_rendition, struct position *p)
+/* It starts a segment where the worker does. */
+static void begin_one(const struct lifecycle_channel *c, unsigned id, struct position *p)
 {
-    int64_t us = position_needed_us(c, low_rendition);
-    const struct lifecycle_rendition *source = current(c, 0);
-    us = us == BACKLOG_NONE ? us : key_before(backlog, us);
-    if (us == BACKLOG_NONE || !number_at(source, us, &p->first_msn[0])) {
+    const struct lifecycle_rendition *before = lifecycle_rendition_by_id(c, id);
+    p->first_msn[id] = before != NULL ? number_after(before) : p->first_msn[0];
+    p->next[id] = (struct wire_position){p->first_msn[id], 0};
+}
+
+/* False: its input is lost. */
+static bool resume_one(const struct lifecycle_channel *c, unsigned id, struct position *p)
+{
+    const struct lifecycle_rendition *r = current(c, id);
+    uint64_t msn = 0;
+    if (r == NULL) {
+        begin_one(c, id, p);
+        return true;
+    }
+    p->next[id] = (struct wire_position){r->next_msn, r->next_part};
+    if (number_at(r, p->from_us, &p->first_msn[id])) {
+        return true;
+    }
+    /* It began later than the replay does. */
+    const struct lifecycle_segment *newest = id != 0 ? r->segments[r->n_segments - 1] : NULL;
+    if (newest == NULL || newest->start_us < p->from_us ||
+        !number_at(current(c, 0), newest->start_us, &msn)) {
         return false;
     }
-    p->from_us = us;
-    p->next[0] = (struct wire_position){source->next_msn, source->next_part};
-    const struct lifecycle_rendition *lower = current(c, 1);
-    const struct lifecycle_rendition *before = lifecycle_rendition_by_id(c, 1);
-    p->low_rendition = low_rendition;
-    if (low_rendition && lower != NULL) {
-        p->next[1] = (struct wire_position){lower->next_msn, lower->next_part};
-        return number_at(lower, us, &p->first_msn[1]);
+    p->first_msn[id] = p->first_msn[0] + newest->msn - msn;
+    return true;
+}
+
+/* Resumes exactly where the log ends. Renditions with lost input end, so that the source stays
+ * continuous. False when the source's is lost. */
+static bool resume(const struct lifecycle_channel *c, const struct backlog *backlog,
+                   uint32_t renditions, struct position *p)
+{
+    uint64_t msn = 0;
+    p->from_us = key_before(backlog, position_needed_us(c, 0));
+    for (unsigned id = 1; p->from_us != BACKLOG_NONE && id < WIRE_RENDITIONS; id++) {
+        int64_t us = key_before(backlog, position_needed_us(c, renditions & 1u << id));
+        if (us != BACKLOG_NONE && us < p->from_us && number_at(current(c, 0), us, &msn)) {
+            p->from_us = us;
+        }
     }
-    p->first_msn[1] = before != NULL ? number_after(before) : p->first_msn[0];
-    p->next[1] = (struct wire_position){p->first_msn[1], 0};
+    if (p->from_us == BACKLOG_NONE || !resume_one(c, 0, p)) {
+        return false;
+    }
+    for (unsigned id = 1; id < WIRE_RENDITIONS; id++) {
+        p->renditions |= resume_one(c, id, p) ? renditions & 1u << id : 0;
+    }
     return true;
 }
 
 /* Starts new segments at a key frame. */
 static void begin(const struct lifecycle_channel *c, const struct backlog *backlog,
-                  bool low_rendition, struct position *p)
+                  uint32_t renditions, struct position *p)
 {
-    int64_t needed = position_needed_us(c, false);
-    const struct lifecycle_rendition *source = lifecycle_rendition_by_id(c, 0);
-    const struct lifecycle_rendition *lower = lifecycle_rendition_by_id(c, 1);
-    const struct backlog_frame *from = backlog_find_after(backlog, needed);
-    p->from_us = from != NULL ? from->key_us : BACKLOG_NONE;
-    p->low_rendition = low_rendition;
-    p->discontinuity = current(c, 0) != NULL;
-    p->first_msn[0] = source != NULL ? number_after(source) : 0;
-    p->first_msn[1] = lower != NULL ? number_after(lower) : p->first_msn[0];
-    for (unsigned i = 0; i < WIRE_RENDITIONS; i++) {
-        p->next[i] = (struct wire_position){p->first_msn[i], 0};
+    const struct backlog_frame *from = backlog_find_after(backlog, position_needed_us(c, 0));
+    *p = (struct position){.from_us = from != NULL ? from->key_us : BACKLOG_NONE,
+                           .renditions = renditions,
+                           .discontinuity = current(c, 0) != NULL};
+    for (unsigned id = 0; id < WIRE_RENDITIONS; id++) {
+        begin_one(c, id, p);
+    }
+    /* Others may be committed before the source's first record of this session. */
+    for (unsigned id = 1; !p->discontinuity && id < WIRE_RENDITIONS; id++) {
+        const struct lifecycle_rendition *r = current(c, id);
+        uint64_t msn = 0;
+        if (r != NULL && number_at(r, p->from_us, &msn)) {
+            (void)resume_one(c, id, p);
+        }
     }
 }
 
 void position_find(const struct lifecycle_channel *channel, const struct backlog *backlog,
-                   bool low_rendition, struct position *ret_position)
+                   uint32_t renditions, struct position *ret_position)
 {
     struct position p = {0};
-    if (!resume(channel, backlog, low_rendition, &p)) {
-        p = (struct position){0};
-        /* Drops a low rendition with lost input to keep the source continuous. */
-        if (!low_rendition || !resume(channel, backlog, false, &p)) {
-            p = (struct position){0};
-            begin(channel, backlog, low_rendition, &p);
-        }
+    if (!resume(channel, backlog, renditions, &p)) {
+        begin(channel, backlog, renditions, &p);
     }
     const struct lifecycle_rendition *source = lifecycle_rendition_by_id(channel, 0);
     p.target_duration_ms = source != NULL ? source->target_duration_ms : 0;
-    p.low_rendition_started = p.low_rendition && lifecycle_rendition_by_id(channel, 1) != NULL;
     *ret_position = p;
 }

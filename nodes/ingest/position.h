@@ -3,6 +3,7 @@
 #ifndef NODES_INGEST_POSITION_H
 #define NODES_INGEST_POSITION_H
 
+#include "media/plan.h"
 #include "nodes/ingest/backlog.h"
 #include "views/lifecycle.h"
 
@@ -11,15 +12,18 @@ struct position {
     uint64_t first_msn[WIRE_RENDITIONS]; /* number of the segment that starts there */
     struct wire_position next[WIRE_RENDITIONS];
     uint32_t target_duration_ms; /* 0: not yet decided */
-    bool low_rendition;          /* the lower rendition can be made */
-    bool low_rendition_started;  /* the broadcast has one already */
+    uint32_t renditions;         /* a bit for each number beside the source that can be made */
     bool discontinuity;          /* input before from_us is lost */
 };
 
+/* Gives the wanted renditions the numbers of the broadcast, and returns their bits. Those that
+ * viewers have already continue, too, unless they are of a track that is gone. */
+uint32_t position_number(const struct lifecycle_channel *channel, const struct plan *wanted,
+                         struct plan *ret_numbered);
 /* Time from which a new worker needs input, in microseconds of the timeline; BACKLOG_NONE: from the
  * session's start. */
-int64_t position_needed_us(const struct lifecycle_channel *channel, bool low_rendition);
+int64_t position_needed_us(const struct lifecycle_channel *channel, uint32_t renditions);
 void position_find(const struct lifecycle_channel *channel, const struct backlog *backlog,
-                   bool low_rendition, struct position *ret_position);
+                   uint32_t renditions, struct position *ret_position);
 
 #endif

@@ -1,11 +1,13 @@
 /* The transcode role: accepts streams from ingest nodes over upgraded HTTP connections.
  *
- *   GET /internal/transcode/load                {"load":N}: streams in thousandths per processor
+ *   GET /internal/transcode/load                {"load":N}: estimated, in thousandths of all
+ *                                               processors
  *   GET /internal/transcode/stream/<channel>    Upgrade: weir-flv; then frames of
  *                                               media/worker_wire.h both ways
+ *   GET /internal/transcode/chunks              Upgrade: weir-chunks; then CHUNK frames
  *
- * Query of the second: epoch, broadcast (hex), wall_ms, msn0, part0, msn1, part1 (struct
- * stream_options). */
+ * Query of the second: epoch, broadcast (hex), wall_ms, discontinuity, and `names` of the renditions
+ * from 1 on, between commas (struct stream_options). Of the third: channel, epoch, rendition. */
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -13,10 +15,12 @@
 #include "base/list.h"
 #include "base/logging.h"
 #include "base/metrics.h"
+#include "media/rendition.h"
 #include "nodes/role.h"
 #include "nodes/transcode/stream.h"
 
 #define STREAMS_MAX   256
+#define HARDWARE_GAIN 3 /* decoding and scaling remain */
 #define STREAM_PREFIX "/internal/transcode/stream/"
 
 struct transcode {
@@ -24,6 +28,7 @@ struct transcode {
     struct stream *streams[STREAMS_MAX];
     unsigned n_streams;
     long processors;
+    struct hardware hardware;
     struct metric *gauge;
 };
 
@@ -33,6 +38,20 @@ struct taking {
     struct stream_options options;
 };
 
+static long load_of(const struct transcode *t)
+{
+    long load = 0;
+    for (unsigned i = 0; i < t->n_streams; i++) {
+        const struct stream_options *o = stream_options(t->streams[i]);
+        for (unsigned id = 0; id < WIRE_RENDITIONS; id++) {
+            struct rendition r = rendition_of(o->plan.names[id]);
+            bool made = id == 0 || o->plan.names[id][0] != '\0';
+            load += made ? rendition_cost(&r) / (o->hardware != NULL ? HARDWARE_GAIN : 1) : 0;
+        }
+    }
+    return (load + t->processors - 1) / t->processors;
+}
+
 static void on_load(void *data, struct http_exchange *ex)
 {
     struct transcode *t = data;
@@ -40,7 +59,7 @@ static void on_load(void *data, struct http_exchange *ex)
         return;
     }
     char json[64];
-    (void)snprintf(json, sizeof(json), "{\"load\":%ld}", (long)t->n_streams * 1000 / t->processors);
+    (void)snprintf(json, sizeof(json), "{\"load\":%ld}", load_of(t));
     http_respond_json(ex, t->n_streams < STREAMS_MAX ? 200 : 503, json);
 }
 
@@ -82,25 +101,37 @@ static bool number(struct http_exchange *ex, const char *name, int base, uint64_
 static bool parse_options(struct http_exchange *ex, struct stream_options *o)
 {
     const char *channel = http_path(ex) + strlen(STREAM_PREFIX);
-    uint64_t epoch, wall, part[2], discontinuity;
+    uint64_t epoch, wall, discontinuity;
     bool ok = strlen(channel) > 0 && strlen(channel) <= NAME_LEN_MAX &&
               number(ex, "epoch", 10, INT64_MAX, &epoch) &&
               number(ex, "broadcast", 16, UINT64_MAX, &o->broadcast) &&
               number(ex, "wall_ms", 10, INT64_MAX >> 8, &wall) &&
-              number(ex, "msn0", 10, UINT64_MAX, &o->next[0].msn) &&
-              number(ex, "part0", 10, UINT32_MAX, &part[0]) &&
-              number(ex, "msn1", 10, UINT64_MAX, &o->next[1].msn) &&
-              number(ex, "part1", 10, UINT32_MAX, &part[1]) &&
               number(ex, "discontinuity", 10, 1, &discontinuity);
     if (ok) {
         (void)snprintf(o->channel, sizeof(o->channel), "%s", channel);
         o->worker_epoch = (int64_t)epoch;
         o->wall_ms = (int64_t)wall;
         o->discontinuity = discontinuity != 0;
-        o->next[0].part = (uint32_t)part[0];
-        o->next[1].part = (uint32_t)part[1];
     }
     return ok;
+}
+
+/* Ingest nodes of earlier versions send no names. */
+static void take_plan(struct transcode *t, const char *names, struct stream_options *o)
+{
+    if (names == NULL) {
+        (void)snprintf(o->plan.names[1], WIRE_NAME_SIZE, "%up",
+                       t->node->config->media_low_rendition_height);
+    }
+    for (unsigned id = 1; names != NULL && id < WIRE_RENDITIONS; id++) {
+        size_t n = strcspn(names, ",");
+        (void)snprintf(o->plan.names[id], WIRE_NAME_SIZE, "%.*s", (int)n, names);
+        names += n + (names[n] == ',');
+        if (rendition_of(o->plan.names[id]).kind == RENDITION_ENCODED &&
+            hardware_now(&t->hardware, env_now_ns(t->node->env)) != NULL) {
+            o->hardware = &t->hardware;
+        }
+    }
 }
 
 static void on_stream(void *data, struct http_exchange *ex)
@@ -118,8 +149,44 @@ static void on_stream(void *data, struct http_exchange *ex)
     } else if (t->n_streams == STREAMS_MAX) {
         http_respond_text(ex, 503, "too many streams");
     } else {
+        take_plan(t, http_query(ex, "names"), &taking.options);
         http_upgrade(ex, "Upgrade: weir-flv\r\nConnection: Upgrade\r\n", on_upgraded, &taking);
     }
+}
+
+struct relaying {
+    struct stream *stream;
+    uint64_t rendition;
+};
+
+static void on_edge(void *data, struct env_stream *link, const uint8_t *early, size_t n_early)
+{
+    const struct relaying *r = data;
+    (void)early;
+    (void)n_early;
+    stream_relay(r->stream, link, (uint8_t)r->rendition);
+}
+
+static void on_chunks(void *data, struct http_exchange *ex)
+{
+    const struct transcode *t = data;
+    struct relaying r;
+    uint64_t epoch = 0;
+    if (!node_authorised(t->node, ex)) {
+        return;
+    }
+    const char *channel = http_query(ex, "channel");
+    bool valid = channel != NULL && number(ex, "epoch", 10, INT64_MAX, &epoch) &&
+                 number(ex, "rendition", 10, WIRE_RENDITIONS - 1, &r.rendition);
+    for (unsigned i = 0; valid && i < t->n_streams; i++) {
+        const struct stream_options *o = stream_options(t->streams[i]);
+        if (o->worker_epoch == (int64_t)epoch && strcmp(o->channel, channel) == 0) {
+            r.stream = t->streams[i];
+            http_upgrade(ex, "Upgrade: weir-chunks\r\nConnection: Upgrade\r\n", on_edge, &r);
+            return;
+        }
+    }
+    http_respond_text(ex, 404, "no such worker here");
 }
 
 static int transcode_start(struct node *node, void **ret_state, struct error *err)
@@ -129,10 +196,12 @@ static int transcode_start(struct node *node, void **ret_state, struct error *er
         return error_set(err, WEIR_ENOMEM, "transcode: out of memory");
     }
     t->node = node;
+    hardware_init(&t->hardware, node->env, node->config->media_encoder, "/dev");
     t->processors = sysconf(_SC_NPROCESSORS_ONLN) > 0 ? sysconf(_SC_NPROCESSORS_ONLN) : 1;
     t->gauge = metric_gauge("weir_transcode_streams", "", "Streams transcoded on this node.");
     const struct http_route routes[] = {
         {.method = "GET", .path = "/internal/transcode/load", .handler = on_load, .data = t},
+        {.method = "GET", .path = "/internal/transcode/chunks", .handler = on_chunks, .data = t},
         {.method = "GET", .path = STREAM_PREFIX, .prefix = true, .handler = on_stream, .data = t},
     };
     int rc = node_routes(node, routes, sizeof(routes) / sizeof(routes[0]), err);

@@ -11,6 +11,7 @@
 #include "base/process.h"
 #include "media/timeline.h"
 #include "nodes/transcode/commit.h"
+#include "nodes/transcode/relay.h"
 #include "views/lifecycle.h"
 
 /* Above these the reading side waits. */
@@ -39,19 +40,13 @@ struct stream {
     struct env_timer beat;
     struct process *process;
     struct commits *commits;
+    struct relay relay;
     struct bytes in; /* from the worker */
     struct rendition renditions[WIRE_RENDITIONS];
     bool link_paused, worker_paused, ended;
     uint64_t written;    /* to the worker */
     int64_t read_max;    /* the most bytes that it has read so far */
     unsigned idle_beats; /* since it last read something */
-};
-
-/* A frame being sent to ingest. */
-struct reply {
-    struct env_send send;
-    size_t len;
-    uint8_t data[];
 };
 
 /* --- The end --- */
@@ -64,6 +59,7 @@ static void free_stream(void *data)
 static void release(struct stream *s)
 {
     env_timer_close(&s->beat);
+    relay_close(&s->relay);
     process_free(s->process);
     s->process = NULL;
     commits_free(s->commits);
@@ -87,25 +83,13 @@ static void stream_close(struct stream *s, enum log_level level, const char *why
 
 /* --- To ingest --- */
 
-static void on_replied(struct env_send *send, int status)
+/* Best effort: out of memory, ingest misses the frame. Releases its memory. */
+static void reply(struct stream *s, struct bytes *frame)
 {
-    (void)status;
-    free(send->data);
-}
-
-/* Best effort: out of memory, ingest misses the frame. */
-static void reply(struct stream *s, const uint8_t *frame, size_t len)
-{
-    struct reply *r = malloc(sizeof(*r) + len);
-    if (r == NULL) {
-        return;
+    if (bytes_error(frame) == 0) {
+        (void)relay_send(s->link, frame->data, frame->len);
     }
-    memset(&r->send, 0, sizeof(r->send));
-    r->send.data = r;
-    r->len = len;
-    memcpy(r->data, frame, len);
-    struct iovec iov = {r->data, len};
-    env_stream_send(s->link, &r->send, &iov, 1, on_replied);
+    bytes_close(frame);
 }
 
 static void reply_empty(struct stream *s, enum wire_type type)
@@ -113,10 +97,23 @@ static void reply_empty(struct stream *s, enum wire_type type)
     struct bytes b;
     bytes_init(&b, 64);
     wire_put_empty(&b, type);
-    if (bytes_error(&b) == 0) {
-        reply(s, b.data, b.len);
+    reply(s, &b);
+}
+
+static void on_watch(void *data, const struct wire_watch *watch)
+{
+    struct bytes b;
+    bytes_init(&b, 64);
+    wire_put_watch(&b, watch);
+    reply(data, &b);
+}
+
+/* A driver may also crash or hang its process. */
+static void blame_hardware(const struct stream *s)
+{
+    if (s->options.hardware != NULL) {
+        hardware_failed(s->options.hardware, env_now_ns(s->node->env));
     }
-    bytes_close(&b);
 }
 
 /* True for a worker with pending input that reads nothing: it was stopped, or is in an endless
@@ -138,6 +135,7 @@ static void on_beat(struct env_timer *timer)
 {
     struct stream *s = timer->data;
     if (worker_hangs(s)) {
+        blame_hardware(s);
         stream_close(s, LOG_WARN, "the worker hangs");
         return;
     }
@@ -162,8 +160,7 @@ static int64_t ticks_us(int64_t ticks)
     return ticks * 100 / 9;
 }
 
-/* A rendition keeps its name for the whole broadcast, whatever media.low_rendition_height is
- * now. */
+/* A rendition keeps its name for the whole broadcast, whatever media.rung_height is now. */
 static void name_rendition(const struct stream *s, uint32_t id, char *ret_name, size_t size)
 {
     const struct lifecycle_channel *c = lifecycle_live(s->node->views, s->options.channel);
@@ -175,7 +172,7 @@ static void name_rendition(const struct stream *s, uint32_t id, char *ret_name, 
     } else if (id == 0) {
         (void)snprintf(ret_name, size, "source");
     } else {
-        (void)snprintf(ret_name, size, "%up", s->node->config->media_low_rendition_height);
+        memcpy(ret_name, s->options.plan.names[id], WIRE_NAME_SIZE);
     }
 }
 
@@ -205,9 +202,7 @@ static int on_rendition(struct stream *s, const struct wire_frame *f, struct err
     start.init_object = object;
     start.init_size = (uint32_t)m.init_len;
     start.init_crc32c = crc32c(0, m.init, m.init_len);
-    /* The worker's number, but not one that the log has already. */
-    uint64_t next = r->started ? 0 : s->options.next[m.rendition].msn;
-    start.first_msn = m.first_msn > next ? m.first_msn : next;
+    start.first_msn = m.first_msn;
     start.discontinuity = m.discontinuity || (!r->started && s->options.discontinuity);
     start.part_target_ms = s->node->config->media_part_ms;
     start.target_duration_ms = m.target_duration_ms;
@@ -278,12 +273,15 @@ static int on_thumbnail(struct stream *s, const struct wire_frame *f, struct err
     return commits_add(s->commits, COMMIT_THUMBNAILS, object, 0, m.data, m.len, &record, err);
 }
 
-static void log_text(const struct stream *s, const struct wire_frame *f)
+static void on_text(const struct stream *s, const struct wire_frame *f)
 {
     struct wire_text m;
     if (wire_get_text(f, &m) == 0) {
         log_warn(f->type == WIRE_ERROR ? "worker_error" : "worker_warning",
                  "channel=%s text=\"%.*s\"", s->options.channel, (int)m.len, m.text);
+        if (m.code == WIRE_WARN_HARDWARE || m.code == WIRE_WARN_LOW_RENDITION_DROPPED) {
+            blame_hardware(s);
+        }
     }
 }
 
@@ -299,12 +297,11 @@ static int handle(struct stream *s, const uint8_t *data, const struct wire_frame
         return on_thumbnail(s, f, err);
     case WIRE_WARNING:
     case WIRE_ERROR:
-        log_text(s, f);
-        reply(s, data, f->size);
+        on_text(s, f);
+        (void)relay_send(s->link, data, f->size);
         return 0;
-    case WIRE_STATS:
-        reply(s, data, f->size);
-        return 0;
+    case WIRE_CHUNK:
+        return relay_chunk(&s->relay, f, data);
     case WIRE_END:
         s->ended = true;
         finish_if_done(s);
@@ -363,6 +360,7 @@ static void on_worker_exited(void *data, int status, int signal)
     }
     char why[64];
     (void)snprintf(why, sizeof(why), "worker ended with status %d, signal %d", status, signal);
+    blame_hardware(s);
     stream_close(s, LOG_WARN, why);
 }
 
@@ -422,6 +420,7 @@ int stream_new(struct node *node, const struct stream_options *options, struct e
     s->data = data;
     s->link = link;
     s->beat.data = s;
+    relay_init(&s->relay, on_watch, s);
     bytes_init(&s->in, FROM_WORKER_MAX);
     struct commits_events commits = {s, on_commit_failed, on_commit_done};
     struct process_events process = {s, on_worker_read, on_worker_drained, on_worker_exited};
@@ -430,7 +429,11 @@ int stream_new(struct node *node, const struct stream_options *options, struct e
         rc = env_timer_init(node->env, &s->beat);
     }
     if (rc == 0) {
-        rc = process_spawn(node->env, "worker", &process, &s->process, err);
+        char verb[32] = "worker";
+        if (options->hardware != NULL) {
+            (void)snprintf(verb, sizeof(verb), "worker:%s", options->hardware->name);
+        }
+        rc = process_spawn(node->env, verb, &process, &s->process, err);
     }
     if (rc == 0) {
         rc = forward(s, early, n_early);
@@ -448,4 +451,14 @@ int stream_new(struct node *node, const struct stream_options *options, struct e
              options->worker_epoch, process_pid(s->process));
     *ret_stream = s;
     return 0;
+}
+
+const struct stream_options *stream_options(const struct stream *s)
+{
+    return &s->options;
+}
+
+void stream_relay(struct stream *s, struct env_stream *link, uint8_t rendition)
+{
+    relay_add(&s->relay, link, rendition);
 }

@@ -3,14 +3,15 @@
  *
  * Each part is stored on enough nodes first, then its record goes to `lifecycle`. Stores run side
  * by side, records are sent in order. The link carries frames of media/worker_wire.h. Ingest's go
- * to the worker unread. Warnings, errors, statistics, a beat every WIRE_BEAT_MS, and END once all
+ * to the worker unread. Warnings, errors, WATCH, a beat every WIRE_BEAT_MS, and END once all
  * is committed go back. Any failure closes the link: ingest then assigns another worker. Loop
  * thread. */
 #ifndef NODES_TRANSCODE_STREAM_H
 #define NODES_TRANSCODE_STREAM_H
 
-#include "media/worker_wire.h"
+#include "media/plan.h"
 #include "nodes/role.h"
+#include "nodes/transcode/hardware.h"
 
 struct stream;
 
@@ -19,8 +20,9 @@ struct stream_options {
     uint64_t broadcast;
     int64_t worker_epoch;
     int64_t wall_ms; /* start of the timeline */
-    struct wire_position next[WIRE_RENDITIONS];
-    bool discontinuity; /* there is a gap between the log's end and the first segment */
+    struct plan plan;
+    struct hardware *hardware; /* of the node; NULL: the worker uses x264 */
+    bool discontinuity;        /* there is a gap between the log's end and the first segment */
 };
 
 /* `closed` runs once, when the stream has ended for any reason; the memory may live longer. Takes
@@ -28,6 +30,9 @@ struct stream_options {
 int stream_new(struct node *node, const struct stream_options *options, struct env_stream *link,
                const uint8_t *early, size_t n_early, void (*closed)(void *data, struct stream *s),
                void *data, struct stream **ret_stream, struct error *err);
+const struct stream_options *stream_options(const struct stream *s);
+/* Sends chunks of that rendition to an edge. Takes ownership of `link`. */
+void stream_relay(struct stream *s, struct env_stream *link, uint8_t rendition);
 /* Ends it now; `closed` does not run. */
 void stream_kill(struct stream *s);
 

@@ -5,7 +5,7 @@ import { mkdirSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { promisify } from 'node:util';
-import { enterToken, launch, playerState } from './lib/browser.mjs';
+import { enterToken, launch, playerState, withoutInstantMode } from './lib/browser.mjs';
 import { Chat } from './lib/chat.mjs';
 import { Cluster, until } from './lib/cluster.mjs';
 import { liveReady } from './lib/hls.mjs';
@@ -55,7 +55,7 @@ const countPauses = (page) => page.evaluate(() => {
 });
 
 test('mouse and keyboard', async (t) => {
-  const { page, asked } = await watch();
+  const { page, asked } = await watch({ prepare: withoutInstantMode });
   await countPauses(page);
   await t.test('playlists are reloaded when they have changed, not by the clock', () =>
     until('blocking reload', () => asked.some((u) => /\.m3u8\?.*_HLS_msn=\d+/.test(u))));
@@ -222,6 +222,11 @@ test('captions of the encoder can be switched on', async (t) => {
   const isShown = () => page.evaluate(() => [...document.querySelector('video').textTracks]
     .some((track) => track.mode === 'showing' && [...track.activeCues ?? []].some((cue) => cue.text.includes('good evening'))));
   await until('the captions', isShown);
+  await page.locator('.player').hover();
+  await page.getByLabel('Quality').click();
+  await page.getByRole('menuitemcheckbox', { name: 'Lowest delay' }).click();
+  await page.locator('video[data-mode=hls]').waitFor();
+  await until('the captions of LL-HLS', isShown);
   const { time } = await playerState(page);
   await until('later captions', async () => (await playerState(page)).time > time + 8 && isShown());
   await page.context().close();

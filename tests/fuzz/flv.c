@@ -1,6 +1,7 @@
-/* FLV tag bodies and the codec configurations in them. */
+/* FLV tag bodies and the codec configurations and captions in them; boxes of MP4. */
 #include "media/flv.h"
-#include "media/codec.h"
+#include "media/cmaf.h"
+#include "media/sei.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -11,12 +12,23 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct codec_video avc;
     struct codec_audio aac;
     if (flv_parse_video(data, size, &p, &err) == 0 && p.kind == FLV_CONFIG) {
-        (void)codec_video_parse(p.data, p.len, &avc, &err);
+        (void)flv_video_config(&p, &avc);
     }
     if (flv_parse_audio(data, size, &p, &err) == 0 && p.kind == FLV_CONFIG) {
         (void)codec_audio_parse(p.data, p.len, &aac, &err);
     }
     (void)codec_video_parse(data, size, &avc, &err);
     (void)codec_audio_parse(data, size, &aac, &err);
+    for (unsigned codec = 0; codec < CODEC_VIDEO_IDS; codec++) {
+        struct sei_captions captions;
+        (void)flv_video_config(&(struct flv_packet){.codec = codec, .data = data, .len = size},
+                               &avc);
+        (void)sei_captions(codec, data, size, &captions);
+    }
+    struct bytes copy;
+    bytes_init(&copy, size);
+    bytes_put(&copy, data, size);
+    cmaf_hide_sound(copy.data, copy.len);
+    bytes_close(&copy);
     return 0;
 }

@@ -10,7 +10,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 struct seen {
     int64_t dts, samples; /* lower bounds of the next times */
-    uint32_t frame_samples;
+    struct codec_audio audio;
+    struct codec_video video;
+    int64_t track_dts[WIRE_TRACKS];
 };
 
 static void require(bool holds)
@@ -23,13 +25,10 @@ static void require(bool holds)
 static void on_config(void *data, enum wire_type type, const uint8_t *config, size_t len)
 {
     struct seen *s = data;
-    struct codec_video avc;
-    struct codec_audio aac;
     if (type == WIRE_VIDEO_CONFIG) {
-        require(codec_video_parse(config, len, &avc, NULL) == 0);
+        require(codec_video_parse(config, len, &s->video, NULL) == 0);
     } else {
-        require(codec_audio_parse(config, len, &aac, NULL) == 0);
-        s->frame_samples = aac.frame_samples;
+        require(codec_audio_parse(config, len, &s->audio, NULL) == 0);
         s->samples = INT64_MIN; /* counts restart at another rate */
     }
 }
@@ -37,15 +36,26 @@ static void on_config(void *data, enum wire_type type, const uint8_t *config, si
 static void on_video(void *data, const struct wire_video *frame)
 {
     struct seen *s = data;
-    require(frame->dts > s->dts && frame->len > 4);
+    require(frame->dts > s->dts && frame->len > (s->video.id == CODEC_H264 ? 4 : 0));
     s->dts = frame->dts;
 }
 
 static void on_audio(void *data, const struct wire_audio *frame)
 {
     struct seen *s = data;
-    require(frame->samples >= s->samples && frame->len > 0 && s->frame_samples > 0);
-    s->samples = frame->samples + s->frame_samples;
+    uint32_t samples = codec_audio_samples(&s->audio, frame->data, frame->len);
+    require(frame->samples >= s->samples && frame->len > 0 && samples > 0);
+    s->samples = frame->samples + samples;
+}
+
+static void on_track(void *data, const struct wire_track *t)
+{
+    struct seen *s = data;
+    require(t->track > 0 && t->track < WIRE_TRACKS && t->audio.samples >= 0);
+    if (t->type == WIRE_VIDEO) {
+        require(t->video.dts > s->track_dts[t->track]);
+        s->track_dts[t->track] = t->video.dts;
+    }
 }
 
 static void on_skipped(void *data, const char *what)
@@ -57,7 +67,7 @@ static void on_skipped(void *data, const char *what)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct seen seen = {.dts = -1, .samples = INT64_MIN};
-    struct intake_events events = {&seen, on_config, on_video, on_audio, on_skipped, NULL};
+    struct intake_events events = {&seen, on_config, on_video, on_audio, on_skipped, on_track};
     struct intake *in;
     struct cursor c;
     int rc = 0;

@@ -18,6 +18,10 @@ static void read_all(const struct wire_frame *f)
     struct wire_thumbnail thumbnail;
     struct wire_stats stats;
     struct wire_text text;
+    struct wire_chunk chunk;
+    struct wire_watch watch;
+    (void)wire_get_chunk(f, &chunk);
+    (void)wire_get_watch(f, &watch);
     (void)wire_get_start(f, &start);
     (void)wire_get_video(f, &video);
     (void)wire_get_audio(f, &audio);

@@ -20,6 +20,11 @@ export async function enterToken(page, token) {
   await page.getByLabel('Message', { exact: true }).waitFor();
 }
 
+/** As a viewer who has switched it off; call it before the page is loaded. */
+export function withoutInstantMode(page) {
+  return page.addInitScript(() => localStorage.setItem('weir.instant', 'false'));
+}
+
 /** The present state of the page's player. */
 export function playerState(page) {
   return page.evaluate(() => {

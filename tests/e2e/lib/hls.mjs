@@ -1,8 +1,8 @@
 // Parses playlists.
 import HLS from 'hls-parser';
 
-// A takeover shortens segments, so the parser finds more of them near the edge than it expects.
-HLS.setOptions({ silent: true });
+HLS.setOptions({ strictMode: true });
+export const parseStrictly = HLS.parse;
 
 export async function liveReady(node, channel) {
   const { streams } = await node.json('/api/streams');

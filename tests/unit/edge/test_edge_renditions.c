@@ -196,6 +196,49 @@ static void vod__the_same_position_is_the_same_moment_in_every_rendition(void **
 }
 
 #define TEST(t) cmocka_unit_test_setup_teardown(t, edge_setup, edge_teardown)
+static void start_named(uint32_t id, uint64_t msn, const char *name, uint32_t lines, uint32_t rate)
+{
+    Weir__RenditionStart m = feed_start_of(&f, id, msn);
+    m.name = (char *)(uintptr_t)name;
+    m.width = lines * 16 / 9;
+    m.height = lines;
+    m.frame_rate_milli = rate * 1000;
+    assert_int_equal(feed_start_record(&f, &m), VERDICT_OK);
+}
+
+static void thin_rendition__sends_its_viewers_to_a_smaller_one_that_moves(void **state)
+{
+    (void)state;
+    feed_live(&f);
+    start_named(1, 0, "160p", 160, 30);
+    start_named(2, 0, "480p", 480, 30);
+    for (uint32_t id = 0; id < 3; id++) {
+        name_segments(id, 0, 1, 1000);
+    }
+    assert_has(strstr(get("master.m3u8", 200), "480p.m3u8"), "160p.m3u8");
+    start_named(2, 1, "480p", 480, 0);
+    get("480p.m3u8", 404);
+    start_named(1, 1, "160p", 160, 0);
+    get("160p.m3u8", 200);
+    start_named(2, 1, "480p", 480, 30);
+    assert_has(get("master.m3u8", 200), "480p.m3u8");
+}
+
+static void late_sound__has_gaps_and_the_discontinuities_of_the_source(void **state)
+{
+    (void)state;
+    feed_live(&f);
+    name_segments(0, 0, 1, 1000);
+    assert_int_equal(feed_start(&f, 0, 1, true), VERDICT_OK);
+    name_segments(0, 1, 2, 1000);
+    start_named(1, 2, "audio", 0, 0);
+    name_segments(1, 2, 1, 1000);
+    assert_has(get("audio.m3u8", 200), "#EXT-X-DISCONTINUITY-SEQUENCE:1\n");
+    const char *whole = get("vod/" BROADCAST "/audio.m3u8", 200);
+    assert_has(whole, "#EXT-X-GAP\n");
+    assert_false(has(whole, "/source/"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -207,6 +250,8 @@ int main(void)
         TEST(master__reports_dependent_segments),
         TEST(playlist__is_never_shorter_than_three_target_durations),
         TEST(vod__the_same_position_is_the_same_moment_in_every_rendition),
+        TEST(thin_rendition__sends_its_viewers_to_a_smaller_one_that_moves),
+        TEST(late_sound__has_gaps_and_the_discontinuities_of_the_source),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -11,7 +11,7 @@ target_include_directories(virtual_env PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
 target_link_libraries(virtual_env PUBLIC weir_base PRIVATE weir_flags PkgConfig::cmocka)
 weir_test(ingest_feed SOURCES test_feed.c
   LIBS virtual_env -Wl,--wrap=http_call,--wrap=http_call_cancel,--wrap=http_dial_upgrade
-    -Wl,--wrap=views_submit,--wrap=lifecycle_live
+    -Wl,--wrap=views_submit,--wrap=views_rules,--wrap=lifecycle_live
   DEPS nodes/ingest nodes views store media net clients/log log config base)
 set(session_wraps)
 foreach(f rtmp_new rtmp_free rtmp_receive rtmp_output rtmp_encoder rtmp_publish_accept rtmp_publish_reject

@@ -14,7 +14,19 @@ static const uint8_t DATA[8] = {0};
 
 static struct backlog_frame *video(struct backlog *b, int64_t dts, bool key)
 {
-    return backlog_video(b, &(struct wire_video){dts, 0, key, DATA, sizeof(DATA)});
+    return backlog_add(
+        b, &(struct wire_track){.type = WIRE_VIDEO, .video = {dts, 0, key, DATA, sizeof(DATA)}});
+}
+
+static struct backlog_frame *audio(struct backlog *b, int64_t samples)
+{
+    return backlog_add(b, &(struct wire_track){.type = WIRE_AUDIO, .audio = {samples, DATA, 4}});
+}
+
+static void config(struct backlog *b, enum wire_type type, uint8_t track, size_t len)
+{
+    assert_non_null(backlog_add(
+        b, &(struct wire_track){.track = track, .type = type, .config = DATA, .config_len = len}));
 }
 
 static unsigned count(const struct backlog *b)
@@ -32,7 +44,7 @@ static void fill(struct backlog *b, int64_t from_s, int64_t n)
 {
     for (int64_t s = from_s; s < from_s + n; s++) {
         assert_non_null(video(b, s * SECOND, true));
-        assert_non_null(backlog_audio(b, &(struct wire_audio){s * 48000, DATA, 4}));
+        assert_non_null(audio(b, s * 48000));
         assert_non_null(video(b, s * SECOND + 3000, false));
     }
 }
@@ -43,7 +55,7 @@ static void backlog__starts_with_a_key_frame(void **state)
     (void)state;
     backlog_init(&b);
     assert_null(video(&b, 0, false));
-    assert_null(backlog_audio(&b, &(struct wire_audio){0, DATA, 4}));
+    assert_null(audio(&b, 0));
     assert_non_null(video(&b, 3000, true));
     assert_int_equal(b.first_key_us, 33333);
     assert_int_equal(count(&b), 1);
@@ -86,15 +98,17 @@ static void configurations__are_kept_when_their_frames_are_dropped(void **state)
     struct backlog b;
     (void)state;
     backlog_init(&b);
-    backlog_config(&b, WIRE_VIDEO_CONFIG, (const uint8_t *)"one", 3);
-    backlog_config(&b, WIRE_AUDIO_CONFIG, (const uint8_t *)"two", 3);
+    config(&b, WIRE_VIDEO_CONFIG, 0, 3);
+    config(&b, WIRE_AUDIO_CONFIG, 0, 3);
+    config(&b, WIRE_VIDEO_CONFIG, 1, 2);
     fill(&b, 0, 1);
-    backlog_config(&b, WIRE_VIDEO_CONFIG, (const uint8_t *)"three", 5);
+    config(&b, WIRE_VIDEO_CONFIG, 0, 5);
     fill(&b, 1, 1);
-    assert_int_equal(b.video_config->len, WIRE_HEADER_SIZE + 3);
+    assert_int_equal(b.configs[0]->len, WIRE_HEADER_SIZE + 3);
     backlog_trim(&b, 1000000);
-    assert_int_equal(b.video_config->len, WIRE_HEADER_SIZE + 5);
-    assert_int_equal(b.audio_config->len, WIRE_HEADER_SIZE + 3);
+    assert_int_equal(b.configs[0]->len, WIRE_HEADER_SIZE + 5);
+    assert_int_equal(b.configs[1]->len, WIRE_HEADER_SIZE + 3);
+    assert_int_equal(b.configs[2]->len, WIRE_HEADER_SIZE + 2);
     assert_int_equal(count(&b), 3);
     backlog_close(&b);
 }

@@ -34,6 +34,7 @@ static struct world {
     http_dial_cb dial_cb;
     void *dial_data;
     unsigned failures;
+    unsigned own_load, rules;
 } w;
 
 static void *const CALL = &w; /* any but NULL */
@@ -106,13 +107,22 @@ const struct lifecycle_channel *__wrap_lifecycle_live(struct views *views, const
     return &w.channel;
 }
 
+uint32_t __wrap_views_rules(const struct views *views, enum view_topic topic, uint32_t partition);
+uint32_t __wrap_views_rules(const struct views *views, enum view_topic topic, uint32_t partition)
+{
+    (void)views;
+    (void)topic;
+    (void)partition;
+    return w.rules;
+}
+
 /* All asked nodes report their load and the assignment is stored: the feed dials. */
 static void nodes_answer(void)
 {
     for (unsigned i = 0; i < 2; i++) {
         if (asked[i].cb != NULL) {
             char text[32];
-            (void)snprintf(text, sizeof(text), "{\"load\":%u}", i);
+            (void)snprintf(text, sizeof(text), "{\"load\":%u}", i * w.own_load);
             struct http_body *body = http_body_copy(text, strlen(text));
             http_call_cb cb = asked[i].cb;
             asked[i].cb = NULL;
@@ -159,6 +169,8 @@ static int setup(void **state)
     memset(asked, 0, sizeof(asked));
     virtual_env_init(&w.env);
     w.config.n_nodes = 2;
+    w.own_load = 1000;
+    w.rules = VIEW_RULES_5;
     for (unsigned i = 0; i < 2; i++) {
         struct config_node *n = &w.config.nodes[i];
         (void)snprintf(n->name, sizeof(n->name), "n%u", i + 1);
@@ -252,6 +264,49 @@ static void feed__leaves_a_node_that_does_not_answer_the_dial(void **state)
     assert_int_equal(w.dialled, 2);
 }
 
+static void feed__keeps_a_stream_without_encoding_on_its_own_node(void **state)
+{
+    (void)state;
+    w.own_load = 200;
+    virtual_stream_read(link_opens(), NULL, 0, WEIR_ECLOSED);
+    nodes_answer();
+    assert_int_equal(w.dialled, 2);
+}
+
+/* Returns how many frames of further tracks follow the start. */
+static unsigned read_link(const struct virtual_stream *s, struct wire_start *ret_start)
+{
+    struct wire_frame f;
+    unsigned further = 0;
+    for (size_t at = 0; wire_next(s->sent.data + at, s->sent.len - at, &f, NULL) == 1;
+         at += f.size) {
+        assert_true(at > 0 || wire_get_start(&f, ret_start) == 0);
+        further += f.track != 0;
+    }
+    return further;
+}
+
+static void feed__sends_further_tracks_once_all_nodes_know_them(void **state)
+{
+    static const uint8_t aac[] = {0x11, 0x90};
+    struct wire_start start = {0};
+    (void)state;
+    w.rules = VIEW_RULES_4;
+    virtual_stream_read(link_opens(), NULL, 0, WEIR_ECLOSED);
+    feed_track(w.feed, &(struct wire_track){
+                           .track = 1, .type = WIRE_AUDIO_CONFIG, .config = aac, .config_len = 2});
+    nodes_answer();
+    struct virtual_stream *s = link_opens();
+    feed_video(w.feed, &(struct wire_video){180000, 0, true, aac, 2});
+    assert_int_equal(read_link(s, &start), 0);
+    assert_false(start.planned || s->closed);
+    w.rules = VIEW_RULES_5;
+    feed_video(w.feed, &(struct wire_video){270000, 0, true, aac, 2});
+    nodes_answer();
+    assert_int_equal(read_link(link_opens(), &start), 1);
+    assert_string_equal(start.names[2], "audio1");
+}
+
 int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
@@ -261,6 +316,8 @@ int main(void)
         TEST(feed__leaves_a_node_that_becomes_silent_later),
         TEST(feed__ignores_stalls_of_the_ingest_node_itself),
         TEST(feed__leaves_a_node_that_does_not_answer_the_dial),
+        TEST(feed__keeps_a_stream_without_encoding_on_its_own_node),
+        TEST(feed__sends_further_tracks_once_all_nodes_know_them),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

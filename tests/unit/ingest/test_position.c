@@ -9,13 +9,14 @@
 #include "nodes/ingest/position.h"
 
 #define SECOND 90000ll
+#define LOWER  (1u << 1)
 #define EPOCH  40
 
-/* A channel with up to two renditions, whose segments last 2 s and start at 1 s. */
+/* A channel with up to three renditions, whose segments last 2 s and start at 1 s. */
 struct world {
     struct lifecycle_channel channel;
-    struct lifecycle_rendition renditions[2];
-    struct lifecycle_segment segments[2][8];
+    struct lifecycle_rendition renditions[3];
+    struct lifecycle_segment segments[3][8];
     struct backlog backlog;
 };
 
@@ -27,7 +28,8 @@ static void world_init(struct world *w)
     backlog_init(&w->backlog);
     for (int64_t s = 1; s <= 15; s += 2) {
         struct wire_video v = {s * SECOND, 0, true, data, sizeof(data)};
-        assert_non_null(backlog_video(&w->backlog, &v));
+        assert_non_null(
+            backlog_add(&w->backlog, &(struct wire_track){.type = WIRE_VIDEO, .video = v}));
     }
 }
 
@@ -60,9 +62,9 @@ static void new_broadcast__starts_at_the_first_key_frame(void **state)
     struct position p;
     (void)state;
     world_init(&w);
-    position_find(&w.channel, &w.backlog, true, &p);
+    position_find(&w.channel, &w.backlog, LOWER, &p);
     assert_int_equal(p.from_us, 1000000);
-    assert_true(p.low_rendition && !p.discontinuity);
+    assert_true(p.renditions == LOWER && !p.discontinuity);
     assert_int_equal(p.first_msn[0], 0);
     assert_int_equal(p.target_duration_ms, 0);
     backlog_close(&w.backlog);
@@ -76,7 +78,7 @@ static void position__is_missing_without_a_key_frame(void **state)
     memset(&w, 0, sizeof(w));
     w.channel.session_epoch = EPOCH;
     backlog_init(&w.backlog);
-    position_find(&w.channel, &w.backlog, true, &p);
+    position_find(&w.channel, &w.backlog, LOWER, &p);
     assert_true(p.from_us == BACKLOG_NONE);
     backlog_close(&w.backlog);
 }
@@ -89,12 +91,12 @@ static void new_worker__continues_the_open_segment(void **state)
     world_init(&w);
     has(&w, 0, EPOCH, 0, 3, 2);
     has(&w, 1, EPOCH, 0, 3, 1);
-    position_find(&w.channel, &w.backlog, true, &p);
+    position_find(&w.channel, &w.backlog, LOWER, &p);
     assert_int_equal(p.from_us, 7000000);
     assert_true(p.first_msn[0] == 3 && p.first_msn[1] == 3);
     assert_true(p.next[0].msn == 3 && p.next[0].part == 2);
     assert_true(p.next[1].msn == 3 && p.next[1].part == 1);
-    assert_true(p.low_rendition && !p.discontinuity);
+    assert_true(p.renditions == LOWER && !p.discontinuity);
     assert_int_equal(p.target_duration_ms, 2000);
     backlog_close(&w.backlog);
 }
@@ -111,18 +113,18 @@ static void position__goes_back_to_the_last_segment_with_a_key_frame(void **stat
     for (unsigned i = 0; i < 4; i++) {
         w.segments[0][i].parts = i < 2 ? &key : &other;
     }
-    position_find(&w.channel, &w.backlog, false, &p);
+    position_find(&w.channel, &w.backlog, 0, &p);
     assert_int_equal(p.from_us, 3000000);
     assert_true(p.first_msn[0] == 1 && p.next[0].msn == 3 && p.next[0].part == 2);
     /* No segment is open, and the next one has no key frame at its start either. */
     backlog_close(&w.backlog);
     backlog_init(&w.backlog);
     struct wire_video v = {3 * SECOND, 0, true, data, sizeof(data)};
-    assert_non_null(backlog_video(&w.backlog, &v));
+    assert_non_null(backlog_add(&w.backlog, &(struct wire_track){.type = WIRE_VIDEO, .video = v}));
     w.renditions[0].next_part = 0;
     w.renditions[0].end_us = 7000000;
     w.renditions[0].n_segments = 3;
-    position_find(&w.channel, &w.backlog, false, &p);
+    position_find(&w.channel, &w.backlog, 0, &p);
     assert_int_equal(p.from_us, 3000000);
     assert_true(p.first_msn[0] == 1 && p.next[0].msn == 3 && p.next[0].part == 0);
     assert_false(p.discontinuity);
@@ -137,13 +139,13 @@ static void low_rendition__that_lags_is_fed_from_its_position(void **state)
     world_init(&w);
     has(&w, 0, EPOCH, 10, 4, 1);
     has(&w, 1, EPOCH, 7, 3, 0); /* has other numbers, and is a segment behind */
-    position_find(&w.channel, &w.backlog, true, &p);
+    position_find(&w.channel, &w.backlog, LOWER, &p);
     assert_int_equal(p.from_us, 7000000);
     assert_true(p.first_msn[0] == 13 && p.first_msn[1] == 10);
     assert_true(p.next[0].msn == 14 && p.next[0].part == 1);
     assert_true(p.next[1].msn == 10 && p.next[1].part == 0);
-    assert_int_equal(position_needed_us(&w.channel, true), 7000000);
-    assert_int_equal(position_needed_us(&w.channel, false), 9000000);
+    assert_int_equal(position_needed_us(&w.channel, LOWER), 7000000);
+    assert_int_equal(position_needed_us(&w.channel, 0), 9000000);
     backlog_close(&w.backlog);
 }
 
@@ -156,9 +158,9 @@ static void low_rendition__without_input_is_abandoned(void **state)
     has(&w, 0, EPOCH, 0, 4, 1);
     has(&w, 1, EPOCH, 0, 1, 0);
     backlog_trim(&w.backlog, 9000000);
-    position_find(&w.channel, &w.backlog, true, &p);
+    position_find(&w.channel, &w.backlog, LOWER, &p);
     assert_int_equal(p.from_us, 9000000);
-    assert_false(p.low_rendition);
+    assert_int_equal(p.renditions, 0);
     assert_true(p.next[0].msn == 4 && p.next[0].part == 1);
     backlog_close(&w.backlog);
 }
@@ -171,7 +173,7 @@ static void missing_input__is_a_discontinuity_after_the_open_segment(void **stat
     world_init(&w);
     has(&w, 0, EPOCH, 0, 2, 3);
     backlog_trim(&w.backlog, 11000000);
-    position_find(&w.channel, &w.backlog, false, &p);
+    position_find(&w.channel, &w.backlog, 0, &p);
     assert_int_equal(p.from_us, 11000000);
     assert_true(p.discontinuity);
     assert_true(p.first_msn[0] == 3 && p.next[0].msn == 3 && p.next[0].part == 0);
@@ -186,12 +188,47 @@ static void new_session__continues_the_numbers_of_each_rendition(void **state)
     world_init(&w);
     has(&w, 0, EPOCH - 1, 0, 5, 0);
     has(&w, 1, EPOCH - 1, 0, 4, 0);
-    position_find(&w.channel, &w.backlog, true, &p);
+    position_find(&w.channel, &w.backlog, LOWER, &p);
     assert_int_equal(p.from_us, 1000000);
     assert_true(p.first_msn[0] == 5 && p.first_msn[1] == 4);
     assert_true(p.next[0].msn == 5 && p.next[1].msn == 4);
     assert_int_equal(p.target_duration_ms, 2000);
-    assert_true(position_needed_us(&w.channel, true) == BACKLOG_NONE);
+    assert_true(position_needed_us(&w.channel, LOWER) == BACKLOG_NONE);
+    backlog_close(&w.backlog);
+}
+
+static void late_rendition__keeps_its_numbers_when_the_replay_begins_before_it(void **state)
+{
+    struct world w;
+    struct position p;
+    (void)state;
+    world_init(&w);
+    has(&w, 0, EPOCH, 0, 4, 1);
+    has(&w, 1, EPOCH, 0, 3, 2);
+    has(&w, 2, EPOCH, 4, 0, 1);
+    w.segments[2][0].start_us = 9000000;
+    w.renditions[2].end_us = 9500000;
+    position_find(&w.channel, &w.backlog, 0xe, &p);
+    assert_true(p.from_us == 7000000 && p.renditions == 0xe);
+    assert_true(p.first_msn[2] == 3 && p.next[2].msn == 4 && p.next[2].part == 1);
+    assert_true(p.first_msn[3] == 3 && p.next[3].msn == 3); /* a new one */
+    backlog_close(&w.backlog);
+}
+
+static void renditions__keep_their_numbers_and_continue_unless_their_track_is_gone(void **state)
+{
+    struct world w;
+    struct plan wanted = {{"", "720p", "audio"}}, numbered;
+    (void)state;
+    world_init(&w);
+    has(&w, 1, EPOCH, 0, 1, 0);
+    has(&w, 2, EPOCH, 0, 1, 0);
+    has(&w, 4, EPOCH, 0, 1, 0);
+    memcpy(w.renditions[0].name, "360p", 5);
+    memcpy(w.renditions[1].name, "track1", 7);
+    memcpy(w.renditions[2].name, "audio", 6);
+    assert_int_equal(position_number(&w.channel, &wanted, &numbered), 1 << 1 | 1 << 3 | 1 << 4);
+    assert_string_equal(numbered.names[3], "720p");
     backlog_close(&w.backlog);
 }
 
@@ -206,6 +243,8 @@ int main(void)
         cmocka_unit_test(low_rendition__without_input_is_abandoned),
         cmocka_unit_test(missing_input__is_a_discontinuity_after_the_open_segment),
         cmocka_unit_test(new_session__continues_the_numbers_of_each_rendition),
+        cmocka_unit_test(late_rendition__keeps_its_numbers_when_the_replay_begins_before_it),
+        cmocka_unit_test(renditions__keep_their_numbers_and_continue_unless_their_track_is_gone),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -304,6 +304,14 @@ static void start__names_and_counts_are_checked(void **state)
         m = feed_start_of(&f, i, 0);
         (void)snprintf(name, sizeof(name), "r%u", i);
         m.name = name;
+        assert_int_equal(feed_start_record(&f, &m), i < 8 ? VERDICT_OK : VERDICT_ORDER);
+    }
+    feed_rules(&f, VIEW_RULES_5);
+    for (unsigned i = 8; i <= LIFECYCLE_RENDITIONS_MAX; i++) {
+        char name[8];
+        m = feed_start_of(&f, i, 0);
+        (void)snprintf(name, sizeof(name), "r%u", i);
+        m.name = name;
         assert_int_equal(feed_start_record(&f, &m),
                          i < LIFECYCLE_RENDITIONS_MAX ? VERDICT_OK : VERDICT_ORDER);
     }

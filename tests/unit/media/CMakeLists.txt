@@ -1,7 +1,10 @@
-foreach(t amf0 rtmp flv codec timeline intake packager worker_wire worker transcoder)
+foreach(t amf0 rtmp flv codec timeline intake packager worker_wire overload plan)
   weir_test(${t} SOURCES test_${t}.c media_golden.c DEPS media base)
 endforeach()
-weir_test(low_rendition SOURCES test_low_rendition.c media_golden.c LIBS -Wl,--wrap=av_gettime_relative DEPS media base)
+weir_test(worker SOURCES test_worker.c media_golden.c media_encode.c DEPS media base)
+weir_test(encoder SOURCES test_encoder.c media_golden.c media_encode.c DEPS media base PKGS libavcodec libavutil
+  LIBS -Wl,--wrap=av_hwdevice_ctx_create,--wrap=avcodec_find_encoder_by_name,--wrap=avcodec_open2,--wrap=avcodec_send_frame)
+weir_test(media_ladder SOURCES test_ladder.c media_golden.c LIBS -Wl,--wrap=overload_frame DEPS media base)
 weir_test(downmix SOURCES test_downmix.c DEPS media base PKGS libavcodec libavutil)
 target_link_libraries(test_downmix PRIVATE m)
 foreach(f rtmp flv intake worker_wire packager)

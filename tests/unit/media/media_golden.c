@@ -56,6 +56,7 @@ struct reader {
     void *data;
     struct bytes frame;
     unsigned n;
+    golden_message_cb message; /* instead of cb */
 };
 
 static void tell(struct reader *r, uint8_t type)
@@ -94,6 +95,10 @@ static void on_media(void *data, enum rtmp_media type, uint32_t ms, const uint8_
 {
     struct reader *r = data;
     struct flv_packet p;
+    if (r->message != NULL) {
+        r->message(r->data, type == RTMP_VIDEO, ms, body, len);
+        return;
+    }
     int rc = type == RTMP_VIDEO ? flv_parse_video(body, len, &p, NULL)
                                 : flv_parse_audio(body, len, &p, NULL);
     assert_int_equal(rc, 0);
@@ -122,10 +127,8 @@ static void on_unpublish(void *data)
     (void)data;
 }
 
-unsigned golden_frames(const char *name, void (*cb)(void *data, uint8_t type, const struct bytes *),
-                       void *data)
+static unsigned read_all(const char *name, struct reader r)
 {
-    struct reader r = {.cb = cb, .data = data};
     struct rtmp_events events = {&r, on_publish, on_media, on_metadata, on_unpublish, NULL};
     struct bytes in = golden_read(name);
     bytes_init(&r.frame, 1u << 20);
@@ -136,4 +139,15 @@ unsigned golden_frames(const char *name, void (*cb)(void *data, uint8_t type, co
     bytes_close(&r.frame);
     bytes_close(&in);
     return r.n;
+}
+
+unsigned golden_frames(const char *name, void (*cb)(void *data, uint8_t type, const struct bytes *),
+                       void *data)
+{
+    return read_all(name, (struct reader){.cb = cb, .data = data});
+}
+
+void golden_messages(const char *name, golden_message_cb cb, void *data)
+{
+    (void)read_all(name, (struct reader){.message = cb, .data = data});
 }

@@ -17,4 +17,14 @@ void golden_write(const char *name, const struct bytes *data);
 unsigned golden_frames(const char *name, void (*cb)(void *data, uint8_t type, const struct bytes *),
                        void *data);
 
+/* The audio and video messages of a recording, as they are. */
+typedef void (*golden_message_cb)(void *data, bool video, uint32_t ms, const uint8_t *body,
+                                  size_t len);
+void golden_messages(const char *name, golden_message_cb cb, void *data);
+
+/* Decodes the 5 s of rtmp_ffmpeg.bin into an encoder, with its times later by `shift` ticks. */
+struct encoder;
+void golden_encode(struct encoder *encoder, int64_t shift);
+#define GOLDEN_PICTURE (&(const struct codec_video){.display_width = 160, .height = 120})
+
 #endif

@@ -44,11 +44,11 @@ static void video__names_the_codec_it_refuses(void **state)
     (void)state;
     struct flv_packet p;
     struct error err;
-    assert_int_equal(VIDEO(&p, &err, 0x90, 'h', 'v', 'c', '1', 0), WEIR_EVERSION);
-    assert_non_null(strstr(err.text, "hvc1"));
+    assert_int_equal(VIDEO(&p, &err, 0x90, 'v', 'p', '0', '9', 0), WEIR_EVERSION);
+    assert_non_null(strstr(err.text, "vp09"));
     assert_non_null(strstr(err.text, "H.264"));
-    assert_int_equal(VIDEO(&p, &err, 0x1c, 1, 0, 0, 0), WEIR_EVERSION);
-    assert_non_null(strstr(err.text, "HEVC"));
+    assert_int_equal(VIDEO(&p, &err, 0x12, 1, 0, 0, 0), WEIR_EVERSION);
+    assert_non_null(strstr(err.text, "codec 2"));
     assert_int_equal(VIDEO(&p, &err, 0x91, '\n', 0xff, 'x', 'y', 0), WEIR_EVERSION);
     assert_non_null(strstr(err.text, "??xy"));
 }
@@ -149,8 +149,8 @@ static void audio__names_the_codec_it_refuses(void **state)
     struct error err;
     assert_int_equal(AUDIO(&p, &err, 0x2f, 1), WEIR_EVERSION);
     assert_non_null(strstr(err.text, "AAC"));
-    assert_int_equal(AUDIO(&p, &err, 0x91, 'O', 'p', 'u', 's', 5), WEIR_EVERSION);
-    assert_non_null(strstr(err.text, "Opus"));
+    assert_int_equal(AUDIO(&p, &err, 0x91, 'f', 'L', 'a', 'C', 5), WEIR_EVERSION);
+    assert_non_null(strstr(err.text, "fLaC"));
 }
 
 int main(void)

@@ -567,14 +567,14 @@ static void unsupported_codec__is_rejected_at_the_start_and_skipped_later(void *
     (void)state;
     struct run r;
     begin(&r);
-    put(&r, RTMP_VIDEO, 0, "\x9c", 1, "hvc1\1", 5);
+    put(&r, RTMP_VIDEO, 0, "\x9c", 1, "vp09\1", 5);
     assert_int_equal(r.rc, WEIR_EVERSION);
     end(&r);
     begin(&r);
     camera(&r, 0);
     microphone(&r);
     stream(&r, 0, 2000, true, true);
-    put(&r, RTMP_VIDEO, 2000, "\x9c", 1, "hvc1\1", 5);
+    put(&r, RTMP_VIDEO, 2000, "\x9c", 1, "vp09\1", 5);
     put(&r, RTMP_VIDEO, 2000, "\x22", 1, "\1\2\3", 3);
     put(&r, RTMP_AUDIO, 2000, "\x2f", 1, "\1\2\3", 3);
     put(&r, RTMP_AUDIO, 2000, "\xaf", 1, "", 0);

@@ -12,7 +12,7 @@
 #include <cmocka.h>
 
 #include "media/cmaf.h"
-#include "media/transcoder.h"
+#include "media/encoder.h"
 #include "media/worker.h"
 #include "media/worker_wire.h"
 #include "media_golden.h"
@@ -57,7 +57,7 @@ static pid_t start_worker(int *ret_fd)
     if (pid == 0) {
         close(fds[0]);
         dup2(fds[1], WORKER_FD);
-        _exit(media_worker_main(WORKER_FD));
+        _exit(media_worker_main(WORKER_FD, NULL));
     }
     close(fds[1]);
     *ret_fd = fds[0];
@@ -126,7 +126,7 @@ struct summary {
     struct described described[2][8];
     unsigned n_described[2];
     struct cut cuts[2][512];
-    unsigned renditions, parts[2], thumbnails, ends, errors;
+    unsigned renditions, parts[2], thumbnails, chunks, ends, errors;
     struct wire_position next[2];
     struct bytes media[2]; /* the joined parts */
     char error[256];
@@ -170,6 +170,7 @@ static void summarise(const struct output *out, struct summary *s)
         s->renditions += f.type == WIRE_RENDITION;
         s->thumbnails += f.type == WIRE_THUMBNAIL;
         s->ends += f.type == WIRE_END;
+        s->chunks += f.type == WIRE_CHUNK;
         if (f.type == WIRE_PART) {
             take_part(s, &f);
         } else if (f.type == WIRE_RENDITION) {
@@ -398,77 +399,44 @@ static void worker__reports_audio_without_video(void **state)
 
 /* --- Sources that change --- */
 
-/* The recording's pictures, scaled to `lines` unless it is 0. */
-struct clip {
-    struct bytes all; /* VIDEO_CONFIG, then VIDEO frames that start at `at` */
-    int64_t at;
-    struct transcoder *transcoder;
-};
-
-static int ignore_picture(void *data, int64_t pts)
+static int clip_frame(void *data, const struct wire_video *frame, const struct codec_video *config)
 {
-    (void)data;
-    (void)pts;
+    if (config != NULL) {
+        wire_put_config(data, WIRE_VIDEO_CONFIG, config->config, config->config_len);
+    }
+    wire_put_video(data, frame);
     return 0;
 }
 
-static int clip_frame(void *data, int64_t pts, bool key, const uint8_t *bytes, size_t len)
+/* Appends the recording's pictures, scaled to `lines`, from the time `at` on. */
+static void clip_add(struct bytes *clip, uint32_t lines, int64_t at)
 {
-    struct clip *c = data;
-    if (c->all.len == 0) {
-        const struct codec_video *avc = transcoder_config(c->transcoder);
-        wire_put_config(&c->all, WIRE_VIDEO_CONFIG, avc->config, avc->config_len);
-    }
-    wire_put_video(&c->all, &(struct wire_video){pts - CMAF_VIDEO_HZ + c->at, 0, key, bytes, len});
-    return 0;
-}
-
-static void clip_add(struct clip *c, const struct input *in, uint32_t lines, int64_t at)
-{
-    struct transcoder_options options = {.lines = lines, .bps = 100000};
-    struct transcoder_events events = {.data = c, .before = ignore_picture, .frame = clip_frame};
-    struct clip part = {.at = at};
-    struct wire_frame f;
-    bytes_init(&part.all, 16u << 20);
-    events.data = &part;
-    for (size_t i = 0; i < in->all.len; i += f.size) {
-        struct wire_video v;
-        struct codec_video avc;
-        assert_int_equal(wire_next(in->all.data + i, in->all.len - i, &f, NULL), 1);
-        if (f.type == WIRE_VIDEO_CONFIG && part.transcoder == NULL) {
-            assert_int_equal(codec_video_parse(f.payload, f.len, &avc, NULL), 0);
-            assert_int_equal(transcoder_new(&avc, &options, &events, &part.transcoder, NULL), 0);
-        } else if (f.type == WIRE_VIDEO) {
-            assert_int_equal(wire_get_video(&f, &v), 0);
-            assert_int_equal(transcoder_push(part.transcoder, &v, false, NULL), 0);
-        }
-    }
-    assert_int_equal(transcoder_flush(part.transcoder, NULL), 0);
-    transcoder_free(part.transcoder);
-    bytes_put(&c->all, part.all.data, part.all.len);
-    bytes_close(&part.all);
+    struct encoder *encoder = NULL;
+    const struct encoder_events events = {.data = clip, .frame = clip_frame};
+    assert_int_equal(encoder_new(GOLDEN_PICTURE, lines, 30, &events, &encoder), 0);
+    golden_encode(encoder, at - CMAF_VIDEO_HZ);
+    assert_int_equal(encoder_flush(encoder, NULL), 0);
+    encoder_free(encoder);
 }
 
 /* Runs a worker on pictures of these heights, 5 s each. */
 static void run_sizes(const struct wire_start *start, const uint32_t *lines, unsigned n,
                       struct summary *s)
 {
-    struct input in = read_input();
-    struct clip c = {0};
-    bytes_init(&c.all, 16u << 20);
-    wire_put_start(&c.all, start);
+    struct bytes c;
+    bytes_init(&c, 16u << 20);
+    wire_put_start(&c, start);
     for (unsigned i = 0; i < n; i++) {
-        clip_add(&c, &in, lines[i], (1 + 5 * (int64_t)i) * CMAF_VIDEO_HZ);
+        clip_add(&c, lines[i], (1 + 5 * (int64_t)i) * CMAF_VIDEO_HZ);
     }
-    wire_put_empty(&c.all, WIRE_FINISH);
-    struct output out = run_worker(&c.all);
+    wire_put_empty(&c, WIRE_FINISH);
+    struct output out = run_worker(&c);
     assert_int_equal(out.status, 0);
     summarise(&out, s);
     assert_int_equal(s->errors, 0);
     assert_int_equal(s->ends, 1);
     bytes_close(&out.all);
-    bytes_close(&c.all);
-    bytes_close(&in.all);
+    bytes_close(&c);
 }
 
 /* Equal positions have equal times in both renditions, from segment `msn` on. */
@@ -521,30 +489,28 @@ static void low_rendition__starts_late_when_the_source_grows(void **state)
 static void low_rendition__repeats_its_picture_while_nothing_can_be_decoded(void **state)
 {
     (void)state;
-    struct input in = read_input();
-    struct clip c = {0};
+    struct bytes c;
     struct summary s;
     struct wire_start start = start_message(90);
     uint8_t noise[200];
     memset(noise, 0x5a, sizeof(noise));
-    bytes_init(&c.all, 16u << 20);
-    wire_put_start(&c.all, &start);
-    clip_add(&c, &in, 120, CMAF_VIDEO_HZ);
+    bytes_init(&c, 16u << 20);
+    wire_put_start(&c, &start);
+    clip_add(&c, 120, CMAF_VIDEO_HZ);
     for (int64_t i = 0; i < 225; i++) { /* 15 s */
-        wire_put_video(&c.all, &(struct wire_video){13 * CMAF_VIDEO_HZ / 2 + i * 6000, 0,
-                                                    i % 15 == 0, noise, sizeof(noise)});
+        wire_put_video(&c, &(struct wire_video){13 * CMAF_VIDEO_HZ / 2 + i * 6000, 0, i % 15 == 0,
+                                                noise, sizeof(noise)});
     }
-    clip_add(&c, &in, 120, 22 * CMAF_VIDEO_HZ);
-    wire_put_empty(&c.all, WIRE_FINISH);
-    struct output out = run_worker(&c.all);
+    clip_add(&c, 120, 22 * CMAF_VIDEO_HZ);
+    wire_put_empty(&c, WIRE_FINISH);
+    struct output out = run_worker(&c);
     summarise(&out, &s);
     assert_string_equal(s.error, "");
     assert_int_equal(s.ends, 1);
     check_aligned(&s, 0);
     summary_close(&s);
     bytes_close(&out.all);
-    bytes_close(&c.all);
-    bytes_close(&in.all);
+    bytes_close(&c);
 }
 
 static void low_rendition__continues_with_a_small_source_while_viewers_use_it(void **state)
@@ -558,6 +524,48 @@ static void low_rendition__continues_with_a_small_source_while_viewers_use_it(vo
     check_aligned(&s, 0);
     assert_int_equal(s.described[1][0].height, 60);
     summary_close(&s);
+}
+
+static void chunks__are_sent_from_the_last_key_frame_while_they_are_watched(void **state)
+{
+    (void)state;
+    struct input in = read_input();
+    struct summary s;
+    struct bytes b;
+    struct wire_start start = start_message(0);
+    bytes_init(&b, 16u << 20);
+    wire_put_start(&b, &start);
+    bytes_put(&b, in.all.data, in.key_at[2]);
+    wire_put_watch(&b, &(struct wire_watch){1, 1});
+    bytes_put(&b, in.all.data + in.key_at[2], in.key_at[3] - in.key_at[2]);
+    wire_put_watch(&b, &(struct wire_watch){0, 0});
+    bytes_put(&b, in.all.data + in.key_at[3], in.all.len - in.key_at[3]);
+    struct output out = run_worker(&b);
+    summarise(&out, &s);
+    assert_int_equal(s.chunks, 2 * 15);
+    summary_close(&s);
+    bytes_close(&out.all);
+    bytes_close(&b);
+    bytes_close(&in.all);
+}
+
+static void extras__follow_the_source_also_when_their_track_is_silent(void **state)
+{
+    static const char names[][WIRE_NAME_SIZE] = {"track0", "audio", "audio3"};
+    (void)state;
+    struct input in = read_input();
+    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+        struct summary s;
+        struct wire_start start = start_message(0);
+        start.planned = true;
+        memcpy(start.names[1], names[i], WIRE_NAME_SIZE);
+        run_and_summarise(&in, &start, 0, &s);
+        check_aligned(&s, 0);
+        assert_int_equal(s.described[1][0].height, i == 0 ? 120 : 0);
+        assert_true(i > 0 || s.media[1].len == s.media[0].len);
+        summary_close(&s);
+    }
+    bytes_close(&in.all);
 }
 
 int main(void)
@@ -575,6 +583,8 @@ int main(void)
         cmocka_unit_test(low_rendition__starts_late_when_the_source_grows),
         cmocka_unit_test(low_rendition__repeats_its_picture_while_nothing_can_be_decoded),
         cmocka_unit_test(low_rendition__continues_with_a_small_source_while_viewers_use_it),
+        cmocka_unit_test(chunks__are_sent_from_the_last_key_frame_while_they_are_watched),
+        cmocka_unit_test(extras__follow_the_source_also_when_their_track_is_silent),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

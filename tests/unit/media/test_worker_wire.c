@@ -168,6 +168,41 @@ static void golden_file__still_opens_and_matches_new_output(void **state)
     bytes_close(&now);
 }
 
+static void frames_of_plans__match_their_golden_file(void **state)
+{
+    struct wire_start start = start_message(), read;
+    const struct wire_chunk chunk = {
+        2, true, 90000, 1700000000000, 3000, {"avc1.64001e", 11}, {DATA, 2}, {"hi", 2}, {DATA, 5}};
+    struct wire_chunk other;
+    struct wire_frame f;
+    struct bytes now;
+    (void)state;
+    start.planned = true;
+    start.next[15].part = 4;
+    memcpy(start.names[15], "720p60", 7);
+    bytes_init(&now, 4096);
+    wire_put_chunk(&now, &chunk);
+    wire_put_start(&now, &start);
+    wire_put_watch(&now, &(struct wire_watch){5, 4});
+    wire_put_track(&now,
+                   &(struct wire_track){.track = 3, .type = WIRE_AUDIO, .audio = {48000, DATA, 4}});
+    if (getenv("WEIR_GOLDEN_WRITE") != NULL) {
+        golden_write("worker_wire_plans.bin", &now);
+    }
+    struct bytes golden = golden_read("worker_wire_plans.bin");
+    assert_int_equal(golden.len, now.len);
+    assert_memory_equal(golden.data, now.data, now.len);
+    assert_int_equal(wire_next(golden.data, golden.len, &f, NULL), 1);
+    assert_int_equal(wire_get_chunk(&f, &other), 0);
+    assert_true(other.dts == 90000 && other.caption.len == 2 && other.fragment.len == 5);
+    assert_int_equal(wire_next(golden.data + f.size, golden.len - f.size, &f, NULL), 1);
+    assert_int_equal(wire_get_start(&f, &read), 0);
+    assert_true(read.planned && read.next[15].part == 4);
+    assert_string_equal(read.names[15], "720p60");
+    bytes_close(&golden);
+    bytes_close(&now);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -177,6 +212,7 @@ int main(void)
         cmocka_unit_test(frames__wait_for_their_last_byte),
         cmocka_unit_test(frames__fail_on_every_flipped_bit),
         cmocka_unit_test(golden_file__still_opens_and_matches_new_output),
+        cmocka_unit_test(frames_of_plans__match_their_golden_file),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -6,3 +6,4 @@ weir_test(transcode_stream SOURCES test_stream.c
 weir_test(transcode_commit SOURCES test_commit.c
   LIBS virtual_env -Wl,--wrap=store_replicate,--wrap=views_submit
   DEPS nodes/transcode nodes views store media net clients/log proto log config base)
+weir_test(transcode_hardware SOURCES test_hardware.c LIBS -Wl,--wrap=env_dir_list DEPS nodes/transcode base)

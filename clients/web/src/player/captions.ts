@@ -29,22 +29,46 @@ function delay(cue: VTTCue, now: number): void {
   cue.endTime = now + length;
 }
 
+const FIRST = 'textTrack1'; // hls.js's name of the first caption channel
+const tracks = new WeakMap<HTMLVideoElement, Map<string, TextTrack>>();
+
+/** A video can't lose a track, so both modes use the same ones. */
+function trackOf(video: HTMLVideoElement, id: string): TextTrack {
+  const own = tracks.get(video) ?? new Map<string, TextTrack>();
+  tracks.set(video, own);
+  if (!own.has(id)) {
+    const track = video.addTextTrack('captions');
+    track.mode = recall('captions') === 'true' && own.size === 0 ? 'showing' : 'hidden';
+    own.set(id, track);
+  }
+  return own.get(id)!;
+}
+
+function forget(track: TextTrack, before: number): void {
+  while (track.cues?.length && track.cues[0]!.endTime < before) track.removeCue(track.cues[0]!);
+}
+
+export function clearCaptions(video: HTMLVideoElement): void {
+  tracks.get(video)?.forEach((track) => forget(track, Infinity));
+}
+
+/** In instant mode: `text` replaces the caption at that time. */
+export function showCaption(video: HTMLVideoElement, text: string, time: number): void {
+  const track = trackOf(video, FIRST);
+  for (const cue of [...track.cues ?? []]) cue.endTime = Math.min(cue.endTime, time);
+  if (text !== '') track.addCue(new VTTCue(time, time + KEPT_S, text));
+  forget(track, video.currentTime);
+}
+
 export function showCaptions(hls: Hls, video: HTMLVideoElement): void {
-  const tracks = new Map<string, TextTrack>();
-  hls.on(Events.NON_NATIVE_TEXT_TRACKS_FOUND, (_e, data) => data.tracks.forEach(({ _id: id, label }) => {
-    if (id === undefined || tracks.has(id)) return;
-    const track = video.addTextTrack('captions', label);
-    track.mode = recall('captions') === 'true' && tracks.size === 0 ? 'showing' : 'hidden';
-    tracks.set(id, track);
-  }));
   hls.on(Events.CUES_PARSED, (_e, data) => {
-    const track = tracks.get(data.track);
-    if (!track?.cues) return;
+    const track = trackOf(video, data.track);
+    if (!track.cues) return;
     for (const cue of data.cues as VTTCue[]) {
       if (track.cues.getCueById(cue.id)) continue;
       delay(cue, video.currentTime);
       track.addCue(cue);
     }
-    while (track.cues.length > 0 && track.cues[0]!.endTime < video.currentTime - KEPT_S) track.removeCue(track.cues[0]!);
+    forget(track, video.currentTime - KEPT_S);
   });
 }

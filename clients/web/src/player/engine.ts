@@ -1,132 +1,75 @@
-// A playlist in a <video>: hls.js with its settings, recovery, and what the controls want to know. hls.js goes first: Chromium
-// says "maybe" to native HLS and then does not play it.
-import Hls, { ErrorTypes, Events, type ErrorData } from 'hls.js';
-import { ClusterLoader } from '../net/loader';
+// Chooses how a stream is played. Live video uses instant mode. LL-HLS takes over on a bad line, after a pause, when the viewer goes
+// back, and for sound that is not in the picture's file. Instant mode returns when a second connection has been calm for a while.
+import { recall, remember } from '../app/store';
 import * as nodes from '../net/nodes';
-import { showCaptions, timelineController } from './captions';
+import { t } from '../text';
+import { clearCaptions } from './captions';
+import { HlsEngine, type EngineEvents } from './hls_engine';
+import { InstantEngine } from './instant/engine';
+import { Line } from './instant/line';
+import type { Choice } from './menu';
+import { mimeType, Source, type Playback } from './playback';
+import { label, parseMaster, type Offer, type Variant } from './variants';
 
-export interface Quality {
-  index: number;
-  name: string;
-}
-
-export interface EngineEvents {
-  /** The list of qualities or the one that plays has changed. */
-  qualities(): void;
-  /** Playing on needs a new start: the stream has ended or cannot be loaded. */
-  lost(why: string): void;
-}
-
-const STALL_MS = 3000;
-const WATCH_MS = 500;
-const LATE_S = 2;
-const JUMP_PAUSE_MS = 5000;
-const MEDIA_RECOVERIES = 3;
-const BEHIND_S = 4;
-// hls.js keeps this much more distance for each stall, for good. Its own choice, a whole second, would make one hiccup cost
-// more than the rest of the way from the camera.
-const STALL_PENALTY_S = 0.2;
+const AUTO = '';
+const SOUND = 'audio';
+const RATE_MIN = 8; // fewer pictures a second are too far apart for instant mode
+const REST_MS = 10_000;
+const REST_MAX_MS = 320_000;
+const PROBE_MS = 4000;
+const NEAR_S = 1;
 
 export class Engine {
-  private hls: Hls | undefined;
+  private now: HlsEngine | InstantEngine | undefined;
+  private offer: Offer = { videos: [], sounds: [] };
+  private chosen = AUTO;
+  private track = 0;
+  private heldAt: number | undefined; // date of the picture at which instant mode was paused
   private timer: number | undefined;
-  private recoveries = 0;
-  private lastTime = -1;
-  private stalledSince = 0;
-  private jumped = 0;
-  private follow = true; // until the viewer pauses: then being behind is what they want
+  private probe: Line | undefined;
+  private rest = REST_MS;
+  private isResting = false;
+  private readonly listeners = new AbortController();
 
-  constructor(
-    private readonly video: HTMLVideoElement,
-    private readonly url: string,
-    private readonly live: boolean,
-    private readonly events: EngineEvents,
-  ) {
-    video.addEventListener('pause', this.onPause);
-    video.addEventListener('play', this.onPlay);
-    if (Hls.isSupported()) this.startHls();
-    else if (video.canPlayType('application/vnd.apple.mpegurl')) this.startNative();
-    else queueMicrotask(() => events.lost('This browser cannot play HLS.'));
+  constructor(private readonly video: HTMLVideoElement, private readonly url: string, private readonly live: boolean, private readonly events: EngineEvents) {
+    const { signal } = this.listeners;
+    video.addEventListener('pause', () => this.onPause(), { signal });
+    video.addEventListener('play', () => { if (this.heldAt !== undefined) this.startHls(this.heldAt); }, { signal });
+    if (!this.wantsInstant) this.startHls();
+    void this.learn().then(() => { if (!this.now && !signal.aborted) this.start(); });
   }
-
-  /** A browser pauses videos out of sight, too: then nobody has chosen to be behind. */
-  private readonly onPause = () => { if (!document.hidden) this.follow = false; };
-  private readonly onPlay = () => { if (this.follow && this.behind) this.goLive(); };
 
   close(): void {
-    clearInterval(this.timer);
-    this.video.removeEventListener('pause', this.onPause);
-    this.video.removeEventListener('play', this.onPlay);
-    this.video.removeEventListener('error', this.onNative);
-    this.hls?.destroy();
-    this.hls = undefined;
-    this.video.removeAttribute('src');
-    this.video.load();
+    this.listeners.abort();
+    this.stop();
   }
 
-  qualities(): Quality[] {
-    const levels = this.hls?.levels ?? [];
-    return levels
-      .map((l, index) => ({ index, name: l.height ? `${l.height}p${fps(l.frameRate)}` : l.name }))
-      .reverse();
-  }
+  // --- For the controls ---
 
-  /** -1: chosen by the connection's speed. */
-  get chosen(): number {
-    return this.hls?.autoLevelEnabled === false ? this.hls.manualLevel : -1;
-  }
-
-  get playing(): number {
-    return this.hls?.currentLevel ?? -1;
-  }
-
-  choose(index: number): void {
-    if (this.hls) this.hls.nextLevel = index;
-    this.events.qualities();
-  }
-
-  /** Seconds from the encoder's wall clock to what is on screen, when the playlist tells. */
-  latency(): number | undefined {
-    const at = this.hls?.playingDate;
-    return at ? (Date.now() - at.getTime()) / 1000 : undefined;
-  }
-
-  /** More than a few seconds behind what could be played. */
   get behind(): boolean {
-    const edge = this.hls?.liveSyncPosition;
-    return this.live && edge != null && edge - this.video.currentTime > BEHIND_S;
+    return this.now?.behind ?? false;
   }
 
-  goLive(): void {
-    this.follow = true;
-    const edge = this.hls?.liveSyncPosition;
-    if (edge != null) this.video.currentTime = edge;
-    void this.video.play().catch(() => undefined);
+  /** Seconds from the encoder's wall clock to what is on screen. */
+  latency(): number | undefined {
+    const at = this.now?.date();
+    return at && (Date.now() - at) / 1000;
   }
 
-  /** Browsers without MediaSource, such as older iPhones, play HLS themselves. */
-  private startNative(): void {
-    this.video.src = nodes.onCurrent(this.url);
-    this.video.addEventListener('error', this.onNative);
-    void this.video.play().catch(() => this.playMuted());
-  }
-
-  private readonly onNative = () => void nodes.failed(this.video.src).then(() => this.events.lost('the browser cannot load the stream'));
-
-  /** What can be played now, in the video's time; of a live stream up to the place that `goLive` goes to. */
-  window(): { start: number; end: number } {
-    const { seekable, duration } = this.video;
-    if (!this.live) return { start: 0, end: Number.isFinite(duration) ? duration : 0 };
-    const end = this.hls?.liveSyncPosition ?? (seekable.length > 0 ? seekable.end(seekable.length - 1) : 0);
-    const details = this.hls?.levels[this.hls.currentLevel]?.details;
-    const start = details?.fragmentStart ?? (seekable.length > 0 ? seekable.start(0) : end);
-    return { start: Math.min(start, end), end };
+  window(): ReturnType<Playback['window']> {
+    return this.now?.window() ?? { start: 0, end: 0 };
   }
 
   seek(to: number): void {
-    const { start, end } = this.window();
-    this.follow = !this.live || end - to < BEHIND_S;
-    this.video.currentTime = Math.max(start, Math.min(to, end));
+    const back = this.video.currentTime - to;
+    const date = this.now?.date();
+    if (this.now instanceof HlsEngine) this.now.seek(to);
+    else if (back > NEAR_S && date) this.startHls(date - back * 1000);
+  }
+
+  goLive(): void {
+    if (this.now instanceof HlsEngine && (this.isResting || !this.instantVariant())) this.now.goLive();
+    else if (this.now instanceof HlsEngine || this.video.paused) this.start();
   }
 
   /** Captions in the stream, as encoders send them. */
@@ -134,73 +77,120 @@ export class Engine {
     return [...this.video.textTracks].filter((track) => track.kind === 'captions' || track.kind === 'subtitles');
   }
 
-  private startHls(): void {
-    const hls = new Hls({
-      loader: ClusterLoader,
-      lowLatencyMode: true,
-      maxLiveSyncPlaybackRate: 1.1,
-      liveSyncOnStallIncrease: STALL_PENALTY_S,
-      backBufferLength: 30,
-      maxBufferLength: this.live ? 20 : 40,
-      abrEwmaDefaultEstimate: 5_000_000,
-      capLevelToPlayerSize: false,
-      renderTextTracksNatively: false,
-      timelineController,
-      startPosition: this.live ? -1 : 0,
+  choices(): Choice[] {
+    const { videos, sounds } = this.offer;
+    const shown = videos.find((v) => v.name === this.now?.playing);
+    const quality = (id: string, name: string): Choice => ({ name, isChosen: id === this.chosen, choose: () => this.choose(id, this.track) });
+    return [
+      quality(AUTO, this.chosen === AUTO && shown ? t.autoNow(label(shown)) : t.auto),
+      ...videos.filter((v) => Source && videos.find((other) => label(other) === label(v)) === v).map((v) => quality(v.name, label(v))),
+      ...(sounds.length > 0 && videos.length > 0 ? [quality(SOUND, t.soundOnly)] : []),
+      ...(Source && sounds.length > 1 ? sounds : []).map((_, i) => ({ name: t.soundTrack(i + 1), isChosen: i === this.track, choose: () => this.choose(this.chosen, i) })),
+      ...(this.live && Source ? [{ name: t.lowDelay, isChosen: this.wantsInstant, isSwitch: true, choose: () => this.toggleInstant() }] : []),
+    ];
+  }
+
+  /** Renditions come and go during a broadcast. */
+  async learn(): Promise<void> {
+    const text = await nodes.get(this.url).then((answer) => (answer.ok ? answer.text() : '')).catch(() => '');
+    if (text === '') return;
+    const { videos, sounds } = parseMaster(text, new URL(this.url, location.origin).href);
+    this.offer = { videos: videos.filter((v) => Source?.isTypeSupported(mimeType(v.codecs)) ?? true), sounds };
+    this.events.qualities();
+  }
+
+  // --- Changing ---
+
+  private get wantsInstant(): boolean {
+    return this.live && Source !== undefined && recall('instant') !== 'false';
+  }
+
+  private instantVariant(): Variant | undefined {
+    if (!this.wantsInstant || this.chosen === SOUND || this.track > 0) return undefined;
+    const variant = this.offer.videos.find((v) => v.name === this.chosen) ?? this.offer.videos[0];
+    return variant && variant.rate >= RATE_MIN ? variant : undefined;
+  }
+
+  private choose(name: string, track: number): void {
+    const { now } = this;
+    const hasSamePlaylist = name !== SOUND && this.chosen !== SOUND;
+    this.chosen = name;
+    this.track = track;
+    if (!(now instanceof HlsEngine)) this.start();
+    else if (!hasSamePlaylist || !now.choose(name, track)) this.startHls(this.live && now.follows ? undefined : now.date());
+    this.events.qualities();
+  }
+
+  private toggleInstant(): void {
+    remember('instant', String(!this.wantsInstant));
+    this.start();
+  }
+
+  /** A browser pauses videos out of sight, too: then nobody has chosen to be behind. */
+  private onPause(): void {
+    if (!(this.now instanceof InstantEngine) || document.hidden || !this.video.paused) return;
+    this.heldAt = this.now.date() ?? Date.now();
+    this.now.hold();
+  }
+
+  private stop(): void {
+    clearTimeout(this.timer);
+    this.probe?.close();
+    this.now?.close();
+    this.now = this.probe = this.heldAt = undefined;
+    clearCaptions(this.video);
+  }
+
+  private start(): void {
+    const variant = this.instantVariant();
+    if (!variant) return this.startHls();
+    this.stop();
+    this.isResting = false;
+    this.now = new InstantEngine(this.video, variant, () => {
+      this.isResting = true;
+      this.startHls();
     });
-    hls.on(Events.MANIFEST_PARSED, () => {
-      this.events.qualities();
-      void this.video.play().catch(() => this.playMuted());
-    });
-    hls.on(Events.LEVEL_SWITCHED, () => this.events.qualities());
-    hls.on(Events.ERROR, (_e, data) => this.onError(data));
-    showCaptions(hls, this.video);
-    hls.attachMedia(this.video);
-    hls.loadSource(this.url);
-    this.hls = hls;
-    if (this.live) this.timer = window.setInterval(() => this.watch(), WATCH_MS);
+    this.timer = window.setTimeout(() => { this.rest = REST_MS; }, REST_MAX_MS);
+    this.video.dataset.mode = 'instant';
+    this.events.qualities();
   }
 
-  /** Browsers let a page begin with sound only after a click on it. */
-  private playMuted(): void {
-    this.video.muted = true;
-    void this.video.play().catch(() => undefined);
+  private startHls(date?: number): void {
+    const sound = this.chosen === SOUND ? this.offer.sounds[this.track] : undefined;
+    this.stop();
+    this.now = new HlsEngine(this.video, sound?.url ?? this.url, this.live, { rendition: this.chosen, track: this.track, date }, this.events);
+    this.video.dataset.mode = 'hls';
+    if (this.wantsInstant) this.tryLater();
   }
 
-  private onError(data: ErrorData): void {
-    if (!data.fatal || !this.hls) return;
-    if (data.type === ErrorTypes.MEDIA_ERROR && this.recoveries++ < MEDIA_RECOVERIES) {
-      this.hls.recoverMediaError();
-      return;
-    }
-    this.events.lost(data.details);
+  // --- Returning to instant mode ---
+
+  private tryLater(): void {
+    clearTimeout(this.timer);
+    this.probe?.close();
+    this.timer = window.setTimeout(() => void this.tryInstant(), this.rest);
   }
 
-  /** What playing a little faster does not cure: standing still before a hole, and being seconds late. */
-  private watch(): void {
-    const v = this.video;
-    const now = Date.now();
-    const edge = this.hls?.liveSyncPosition ?? v.currentTime;
-    if (v.paused || v.currentTime !== this.lastTime) this.stalledSince = now;
-    this.lastTime = v.currentTime;
-    const stalled = now - this.stalledSince > STALL_MS && edge > v.currentTime + 0.5;
-    const late = this.follow && edge - v.currentTime > LATE_S && now - this.jumped > JUMP_PAUSE_MS &&
-      isBuffered(v, edge);
-    if (!v.paused && (stalled || late)) {
-      this.stalledSince = now;
-      this.jumped = now;
-      v.currentTime = edge;
-    }
+  /** A line on which LL-HLS has chosen a lower quality has no room for a second connection. */
+  private mayReturn(): boolean {
+    const { now } = this;
+    const wanted = this.instantVariant();
+    const shown = this.offer.videos.find((v) => v.name === now?.playing);
+    return now instanceof HlsEngine && now.follows && !this.video.paused && wanted !== undefined && (shown?.lines ?? 0) >= wanted.lines;
   }
-}
 
-function isBuffered(v: HTMLVideoElement, at: number): boolean {
-  for (let i = 0; i < v.buffered.length; i++) {
-    if (v.buffered.start(i) <= at && at < v.buffered.end(i)) return true;
+  private async tryInstant(): Promise<void> {
+    const { now } = this;
+    await this.learn();
+    if (now !== this.now) return;
+    if (!this.mayReturn()) return this.tryLater();
+    let chunks = 0;
+    const probe = new Line(this.instantVariant()!.url, { chunk: () => { chunks++; }, closed: () => this.tryLater() });
+    this.probe = probe;
+    this.rest = Math.min(REST_MAX_MS, 2 * this.rest);
+    this.timer = window.setTimeout(() => {
+      if (chunks >= RATE_MIN * PROBE_MS / 1000 && probe.margin.isCalm && this.mayReturn()) this.start();
+      else this.tryLater();
+    }, PROBE_MS);
   }
-  return false;
-}
-
-function fps(rate: number): string {
-  return rate > 31 ? String(Math.round(rate)) : '';
 }

@@ -2,15 +2,17 @@
 import { h } from '../app/dom';
 
 export interface Choice {
-  id: number;
   name: string;
   isChosen: boolean;
+  /** On or off, whatever else is chosen. */
+  isSwitch?: boolean;
+  choose(): void;
 }
 
 export class Menu {
   readonly element = h('div', { class: 'menu', role: 'menu', hidden: true });
 
-  constructor(private readonly opener: HTMLElement, private readonly choose: (id: number) => void) {
+  constructor(private readonly opener: HTMLElement) {
     opener.setAttribute('aria-expanded', 'false');
     this.element.addEventListener('keydown', (e) => this.key(e));
     this.element.addEventListener('focusout', (e) => {
@@ -27,8 +29,9 @@ export class Menu {
   draw(choices: Choice[]): void {
     const buttons = [...this.element.children] as HTMLElement[];
     choices.forEach((c, i) => {
-      const button = buttons[i] ?? this.element.appendChild(h('button', { role: 'menuitemradio' }));
-      button.onclick = () => { this.close(); this.choose(c.id); };
+      const button = buttons[i] ?? this.element.appendChild(h('button', {}));
+      button.setAttribute('role', c.isSwitch ? 'menuitemcheckbox' : 'menuitemradio');
+      button.onclick = () => { this.close(); c.choose(); };
       button.setAttribute('aria-checked', String(c.isChosen));
       if (button.textContent !== c.name) button.textContent = c.name;
     });

@@ -53,8 +53,8 @@ export class Player {
   private readonly theatre = button('theatre', t.theatre, () => this.toggleTheatre(), 'wide');
   private readonly inset = button('pip', t.pictureInPicture, () => this.togglePicture(), 'wide');
   private readonly cc = button('cc', t.captions, () => this.toggleCaptions());
-  private readonly gear = button('gear', t.quality, () => this.menu.toggle());
-  private readonly menu = new Menu(this.gear, (index) => this.engine.choose(index));
+  private readonly gear = button('gear', t.quality, () => this.toggleMenu());
+  private readonly menu = new Menu(this.gear);
   private readonly liveButton = h('button', { type: 'button', class: 'btn live-button', onclick: () => this.engine.goLive() });
   private readonly liveText = h('span', { class: 'live flow' });
   private readonly latency = h('span', { class: 'small num latency', title: t.latency });
@@ -83,7 +83,7 @@ export class Player {
       h('div', { class: 'ctl', dir: 'ltr' }, h('div', { class: 'seek' }, this.seek), row), this.menu.element);
     beginsWith(this.video);
     this.engine = new Engine(this.video, options.url, options.live, {
-      qualities: () => this.drawMenu(),
+      qualities: () => this.menu.draw(this.engine.choices()),
       lost: options.lost,
     });
     this.listen();
@@ -192,6 +192,11 @@ export class Player {
     this.engine.seek(this.video.currentTime + seconds);
   }
 
+  private toggleMenu(): void {
+    this.menu.toggle();
+    if (this.menu.isOpen && this.options.live) void this.engine.learn();
+  }
+
   private toggleMute(): void {
     this.video.muted = !this.video.muted;
     if (!this.video.muted && this.video.volume === 0) this.video.volume = 0.5;
@@ -231,14 +236,6 @@ export class Player {
   }
 
   // --- What is shown ---
-
-  private drawMenu(): void {
-    const { chosen, playing } = this.engine;
-    const list = this.engine.qualities();
-    const now = list.find((q) => q.index === playing)?.name;
-    this.menu.draw([{ index: -1, name: chosen === -1 && now ? t.autoNow(now) : t.auto }, ...list]
-      .map((q) => ({ id: q.index, name: q.name, isChosen: q.index === chosen })));
-  }
 
   private tick(): void {
     const v = this.video;

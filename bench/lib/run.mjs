@@ -1,0 +1,54 @@
+// What the benchmarks of media share: programs that end with the run, and their CPU time and memory.
+import { execFileSync, spawn } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { Cluster } from '../../tests/e2e/lib/cluster.mjs';
+
+export const stops = [];
+export const words = (text) => text.trim().split(/\s+/);
+
+export function start(command, args, options = {}) {
+  const child = spawn(command, args, { stdio: ['ignore', 'ignore', 'inherit'], ...options });
+  child.exited = new Promise((done) => child.once('exit', done));
+  stops.push(() => {
+    child.kill(options.killSignal ?? 'SIGTERM');
+    return child.exited;
+  });
+  return child;
+}
+
+/** Runs `measure(cluster)` on three nodes, then ends all that was started. */
+export async function withCluster(config, measure) {
+  const cluster = await Cluster.start(config);
+  try {
+    await measure(cluster);
+  } finally {
+    for (const stop of stops.reverse()) await stop();
+    await cluster.stop();
+  }
+}
+
+/** A file of 8 s with a key frame every 2 s. In each second its corner is white, and it beeps, at the same time. */
+export function film(path, size, rate, bitrate) {
+  const pulse = 'between(mod(t,1),0.499,0.699)';
+  execFileSync('ffmpeg', [...words(`-v error -f lavfi -i testsrc2=size=${size}:rate=${rate} -f lavfi -i aevalsrc='0.5*sin(4000*t)*${pulse}':s=48000
+    -vf drawbox=w=iw/8:h=ih/8:c=black:t=fill,drawbox=w=iw/8:h=ih/8:c=white:t=fill:enable='${pulse}' -t 8 -c:v libx264 -preset veryfast -tune zerolatency
+    -g ${2 * rate} -sc_threshold 0 -b:v ${bitrate} -maxrate ${bitrate} -bufsize ${bitrate} -nal-hrd cbr -c:a aac`), path]);
+  return path;
+}
+
+export function sendFilm(path, url) {
+  return start('ffmpeg', [...words('-v quiet -re -stream_loop -1 -i'), path, ...words('-c copy -flush_packets 1 -f flv'), url]);
+}
+
+export function cpuSeconds(pid) {
+  const fields = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1].split(' ');
+  return (Number(fields[11]) + Number(fields[12])) / 100;
+}
+
+export function residentMb(pid) {
+  return Number(/VmRSS:\s*(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))[1]) * 1024 / 1e6;
+}
+
+export function print(name, value, unit, digits = 0) {
+  console.log(`${name} ${value.toFixed(digits)} ${unit}`);
+}

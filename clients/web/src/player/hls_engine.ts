@@ -1,0 +1,207 @@
+// A playlist in a <video>: hls.js with its settings, recovery, and what the controls want to know. hls.js goes first: Chromium
+// says "maybe" to native HLS and then does not play it.
+import Hls, { ErrorTypes, Events, type ErrorData } from 'hls.js';
+import { ClusterLoader } from '../net/loader';
+import * as nodes from '../net/nodes';
+import { showCaptions, timelineController } from './captions';
+import { empty, play, type Playback } from './playback';
+import { renditionOf } from './variants';
+
+export interface Beginning {
+  /** Its name; any other text: chosen by the connection's speed. */
+  rendition: string;
+  track: number;
+  /** As `date()`; without it the live edge, or the start. */
+  date?: number;
+}
+
+export interface EngineEvents {
+  /** The list of qualities or the one that plays has changed. */
+  qualities(): void;
+  /** Playing on needs a new start: the stream has ended or cannot be loaded. */
+  lost(why: string): void;
+}
+
+const STALL_MS = 3000;
+const WATCH_MS = 500;
+const LATE_S = 2;
+const JUMP_PAUSE_MS = 5000;
+const MEDIA_RECOVERIES = 3;
+const BEHIND_S = 4;
+// hls.js keeps this much more distance for each stall, for good. Its own choice, a whole second, would make one hiccup cost
+// more than the rest of the way from the camera.
+const STALL_PENALTY_S = 0.2;
+// Behind the newest part. The playlist asks for three parts; a line that needs them gets there by its stalls.
+const HOLD_BACK_PARTS = 2;
+
+export class HlsEngine implements Playback {
+  private hls: Hls | undefined;
+  private timer: number | undefined;
+  private recoveries = 0;
+  private lastTime = -1;
+  private stalledSince = 0;
+  private jumped = 0;
+  follows = true; // until the viewer pauses: then being behind is what they want
+
+  constructor(
+    private readonly video: HTMLVideoElement,
+    private readonly url: string,
+    private readonly live: boolean,
+    private readonly beginning: Beginning,
+    private readonly events: EngineEvents,
+  ) {
+    video.addEventListener('pause', this.onPause);
+    video.addEventListener('play', this.onPlay);
+    video.addEventListener('playing', this.onBegun, { once: true });
+    if (Hls.isSupported()) this.startHls();
+    else if (video.canPlayType('application/vnd.apple.mpegurl')) this.startNative();
+    else queueMicrotask(() => events.lost('This browser cannot play HLS.'));
+  }
+
+  /** A browser pauses videos out of sight, too: then nobody has chosen to be behind. */
+  private readonly onPause = () => { if (!document.hidden) this.follows = false; };
+  private readonly onPlay = () => { if (this.follows && this.behind) this.goLive(); };
+  private readonly onBegun = () => {
+    const { date } = this.beginning;
+    const fragments = this.hls?.latestLevelDetails?.fragments ?? [];
+    const at = fragments.filter((f) => (f.programDateTime ?? 0) <= (date ?? 0)).pop() ?? fragments[0];
+    if (date !== undefined && at?.programDateTime) this.seek(at.start + (date - at.programDateTime) / 1000);
+  };
+
+  close(): void {
+    clearInterval(this.timer);
+    this.video.removeEventListener('pause', this.onPause);
+    this.video.removeEventListener('play', this.onPlay);
+    this.video.removeEventListener('error', this.onNative);
+    this.video.removeEventListener('playing', this.onBegun);
+    this.hls?.destroy();
+    this.hls = undefined;
+    empty(this.video);
+  }
+
+  get playing(): string | undefined {
+    const level = this.hls?.levels[this.hls.currentLevel];
+    return level && renditionOf(level.uri);
+  }
+
+  /** False: the master playlist did not have that rendition yet. */
+  choose(rendition: string, track: number): boolean {
+    const { hls } = this;
+    const level = this.levelOf(rendition);
+    if (hls && level !== hls.manualLevel) hls.nextLevel = level;
+    if (hls && track < hls.audioTracks.length) hls.audioTrack = track;
+    return level >= 0 || rendition === '';
+  }
+
+  private levelOf(rendition: string): number {
+    return this.hls?.levels.findIndex((level) => renditionOf(level.uri) === rendition) ?? -1;
+  }
+
+  date(): number | undefined {
+    return this.hls?.playingDate?.getTime();
+  }
+
+  get behind(): boolean {
+    const edge = this.hls?.liveSyncPosition;
+    return this.live && edge != null && edge - this.video.currentTime > BEHIND_S;
+  }
+
+  goLive(): void {
+    this.follows = true;
+    const edge = this.hls?.liveSyncPosition;
+    if (edge != null) this.video.currentTime = edge;
+    void this.video.play().catch(() => undefined);
+  }
+
+  /** Browsers without MediaSource, such as older iPhones, play HLS themselves. */
+  private startNative(): void {
+    this.video.src = nodes.onCurrent(this.url);
+    this.video.addEventListener('error', this.onNative);
+    play(this.video);
+  }
+
+  private readonly onNative = () => void nodes.failed(this.video.src).then(() => this.events.lost('the browser cannot load the stream'));
+
+  /** Of a live stream up to the place that `goLive` goes to. */
+  window(): { start: number; end: number } {
+    const { seekable, duration } = this.video;
+    if (!this.live) return { start: 0, end: Number.isFinite(duration) ? duration : 0 };
+    const end = this.hls?.liveSyncPosition ?? (seekable.length > 0 ? seekable.end(seekable.length - 1) : 0);
+    const details = this.hls?.levels[this.hls.currentLevel]?.details;
+    const start = details?.fragmentStart ?? (seekable.length > 0 ? seekable.start(0) : end);
+    return { start: Math.min(start, end), end };
+  }
+
+  seek(to: number): void {
+    const { start, end } = this.window();
+    this.follows = !this.live || end - to < BEHIND_S;
+    this.video.currentTime = Math.max(start, Math.min(to, end));
+  }
+
+  private startHls(): void {
+    const hls = new Hls({
+      loader: ClusterLoader,
+      lowLatencyMode: true,
+      maxLiveSyncPlaybackRate: 1.1,
+      liveSyncOnStallIncrease: STALL_PENALTY_S,
+      backBufferLength: 30,
+      maxBufferLength: this.live ? 20 : 40,
+      abrEwmaDefaultEstimate: 5_000_000,
+      capLevelToPlayerSize: false,
+      renderTextTracksNatively: false,
+      timelineController,
+      // The captions within the video come a segment earlier than their WebVTT.
+      subtitleTrackController: undefined,
+      subtitleStreamController: undefined,
+      audioPreference: { name: `Track ${this.beginning.track + 1}` },
+      startPosition: this.live ? -1 : 0,
+    });
+    hls.on(Events.MANIFEST_PARSED, () => {
+      const level = this.levelOf(this.beginning.rendition);
+      if (level >= 0) hls.startLevel = hls.loadLevel = level;
+      this.events.qualities();
+      play(this.video);
+    });
+    hls.once(Events.LEVEL_UPDATED, (_e, { details }) => { if (details.partTarget) hls.targetLatency = HOLD_BACK_PARTS * details.partTarget; });
+    hls.on(Events.LEVEL_SWITCHED, () => this.events.qualities());
+    hls.on(Events.ERROR, (_e, data) => this.onError(data));
+    showCaptions(hls, this.video);
+    hls.attachMedia(this.video);
+    hls.loadSource(this.url);
+    this.hls = hls;
+    if (this.live) this.timer = window.setInterval(() => this.watch(), WATCH_MS);
+  }
+
+  private onError(data: ErrorData): void {
+    if (!data.fatal || !this.hls) return;
+    if (data.type === ErrorTypes.MEDIA_ERROR && this.recoveries++ < MEDIA_RECOVERIES) {
+      this.hls.recoverMediaError();
+      return;
+    }
+    this.events.lost(data.details);
+  }
+
+  /** What playing a little faster does not cure: standing still before a hole, and being seconds late. */
+  private watch(): void {
+    const v = this.video;
+    const now = Date.now();
+    const edge = this.hls?.liveSyncPosition ?? v.currentTime;
+    if (v.paused || v.currentTime !== this.lastTime) this.stalledSince = now;
+    this.lastTime = v.currentTime;
+    const stalled = now - this.stalledSince > STALL_MS && edge > v.currentTime + 0.5;
+    const late = this.follows && edge - v.currentTime > LATE_S && now - this.jumped > JUMP_PAUSE_MS &&
+      isBuffered(v, edge);
+    if (!v.paused && (stalled || late)) {
+      this.stalledSince = now;
+      this.jumped = now;
+      v.currentTime = edge;
+    }
+  }
+}
+
+function isBuffered(v: HTMLVideoElement, at: number): boolean {
+  for (let i = 0; i < v.buffered.length; i++) {
+    if (v.buffered.start(i) <= at && at < v.buffered.end(i)) return true;
+  }
+  return false;
+}

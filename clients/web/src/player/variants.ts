@@ -1,0 +1,39 @@
+// The renditions that a master playlist offers.
+
+export interface Variant {
+  /** Of the rendition: "source", "720p60", "audio". */
+  name: string;
+  url: string;
+  codecs: string;
+  /** Of the shorter side; 0: sound alone. */
+  lines: number;
+  rate: number;
+}
+
+export interface Offer {
+  /** The best first. */
+  videos: Variant[];
+  /** Sound alone: the encoder's first track, then its others. */
+  sounds: Variant[];
+}
+
+export function renditionOf(url: string): string {
+  return /([^/]*)\.m3u8/.exec(url)?.[1] ?? '';
+}
+
+export function parseMaster(text: string, base: string): Offer {
+  const rows = text.split(/\r?\n/);
+  const all = rows.flatMap((row, i): Variant[] => {
+    const value = (name: string) => new RegExp(`[:,]${name}=("[^"]*"|[^,]*)`).exec(row)?.[1]?.replaceAll('"', '');
+    const uri = row.startsWith('#EXT-X-STREAM-INF') ? rows[i + 1] : value('TYPE') === 'AUDIO' ? value('URI') : undefined;
+    if (!uri) return [];
+    return [{ name: renditionOf(uri), url: new URL(uri, base).href, codecs: value('CODECS') ?? '',
+      lines: Math.min(...(value('RESOLUTION') ?? '0').split('x').map(Number)), rate: Number(value('FRAME-RATE') ?? 0) }];
+  });
+  return { videos: all.filter((v) => v.lines > 0), sounds: all.filter((v) => v.lines === 0) };
+}
+
+/** "720p60" */
+export function label({ lines, rate }: Variant): string {
+  return `${lines}p${rate > 40 ? Math.round(rate) : ''}`;
+}

@@ -1,0 +1,21 @@
+/* Chooses the encoder of this node's workers. Hardware that has failed is left alone for a while.
+ * Loop thread. */
+#ifndef NODES_TRANSCODE_HARDWARE_H
+#define NODES_TRANSCODE_HARDWARE_H
+
+#include "base/env.h"
+
+#define HARDWARE_REST_NS (600 * 1000000000ull)
+
+struct hardware {
+    const char *name; /* FFmpeg's; NULL: x264 */
+    uint64_t rests_until_ns;
+};
+
+/* `option` is media.encoder, and borrowed. "auto" looks for devices in the folder `dev`. */
+void hardware_init(struct hardware *h, struct env *env, const char *option, const char *dev);
+/* NULL: x264. */
+const char *hardware_now(const struct hardware *h, uint64_t now_ns);
+void hardware_failed(struct hardware *h, uint64_t now_ns);
+
+#endif
