@@ -296,6 +296,13 @@ void env_stream_read_stop(struct env_stream *stream)
     stream->env->ops->stream_read_stop(stream);
 }
 
+void env_stream_read_now(struct env_stream *stream, env_read_cb cb)
+{
+    if (stream->env->ops->stream_read_now != NULL) {
+        stream->env->ops->stream_read_now(stream, cb);
+    }
+}
+
 void env_stream_send(struct env_stream *stream, struct env_send *send, const struct iovec *iov,
                      unsigned n_iov, env_send_cb cb)
 {

@@ -197,6 +197,10 @@ uint32_t env_stream_descriptor(const struct env_stream *stream);
 typedef void (*env_read_cb)(struct env_stream *stream, const uint8_t *data, size_t n, int status);
 void env_stream_read_start(struct env_stream *stream, env_read_cb cb);
 void env_stream_read_stop(struct env_stream *stream); /* back-pressure; start again later */
+/* For a stream that is not being read: passes bytes that have arrived to `cb`, from inside this
+ * call. Cheaper than a start and a stop. Some streams pass nothing. An end or error shows only
+ * after env_stream_read_start, possibly as WEIR_ECLOSED. Not from inside a read callback. */
+void env_stream_read_now(struct env_stream *stream, env_read_cb cb);
 
 struct env_send;
 typedef void (*env_send_cb)(struct env_send *send, int status);

@@ -84,6 +84,8 @@ struct env_ops {
                    struct env_stream **ret_stream, struct error *err);
     void (*stream_read_start)(struct env_stream *stream, env_read_cb cb);
     void (*stream_read_stop)(struct env_stream *stream);
+    /* May be NULL */
+    void (*stream_read_now)(struct env_stream *stream, env_read_cb cb);
     void (*stream_send)(struct env_stream *stream, struct env_send *send, const struct iovec *iov,
                         unsigned n_iov);
     ssize_t (*stream_try_send)(struct env_stream *stream, const struct iovec *iov, unsigned n_iov);

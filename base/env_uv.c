@@ -252,6 +252,7 @@ static const struct env_ops uv_ops = {
     .connect = net_connect,
     .stream_read_start = net_read_start,
     .stream_read_stop = net_read_stop,
+    .stream_read_now = net_read_now,
     .stream_send = net_send,
     .stream_try_send = net_try_send,
     .stream_try_send_file = net_try_send_file,

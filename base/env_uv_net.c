@@ -12,6 +12,7 @@
 #include "base/env_uv_priv.h"
 
 #define LISTEN_BACKLOG 1024
+#define READS_MAX      32 /* in a row, so that one sender can't occupy the loop */
 
 struct listener {
     struct env_listener base;
@@ -439,6 +440,21 @@ void net_read_start(struct env_stream *stream, env_read_cb cb)
 void net_read_stop(struct env_stream *stream)
 {
     (void)uv_read_stop((uv_stream_t *)&stream_of(stream)->tcp);
+}
+
+void net_read_now(struct env_stream *stream, env_read_cb cb)
+{
+    struct stream *s = stream_of(stream);
+    uint8_t *buffer = env_uv_of(stream->env)->read_buffer;
+    uv_os_fd_t fd = -1;
+    ssize_t n = READ_BUFFER_SIZE;
+    (void)uv_fileno((uv_handle_t *)&s->tcp, &fd);
+    for (unsigned i = 0; i < READS_MAX && n == READ_BUFFER_SIZE && !s->closing; i++) {
+        n = recv(fd, buffer, READ_BUFFER_SIZE, MSG_DONTWAIT);
+        if (n > 0) {
+            cb(stream, buffer, (size_t)n, 0);
+        }
+    }
 }
 
 /* --- Writing --- */

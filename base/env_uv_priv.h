@@ -114,6 +114,7 @@ int net_connect(struct env *env, const char *host, uint16_t port, env_connect_cb
                 struct env_stream **ret_stream, struct error *err);
 void net_read_start(struct env_stream *stream, env_read_cb cb);
 void net_read_stop(struct env_stream *stream);
+void net_read_now(struct env_stream *stream, env_read_cb cb);
 void net_send(struct env_stream *stream, struct env_send *send, const struct iovec *iov,
               unsigned n_iov);
 ssize_t net_try_send(struct env_stream *stream, const struct iovec *iov, unsigned n_iov);

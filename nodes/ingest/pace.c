@@ -18,18 +18,25 @@ void pace_close(struct pace *p)
     *p = (struct pace){0};
 }
 
+static void on_turn_end(struct env_defer *defer);
+
+/* A stream that keeps its pace is never polled: each start and stop would cost system calls, and a
+ * wake-up for the next frame. */
 static void on_rested(struct env_timer *timer)
 {
-    const struct pace *p = timer->data;
-    env_stream_read_start(p->stream, p->read);
+    struct pace *p = timer->data;
+    env_defer(p->env, &p->rest, on_turn_end);
+    env_stream_read_now(p->stream, p->read); /* may free p */
 }
 
 static void on_turn_end(struct env_defer *defer)
 {
     struct pace *p = defer->data;
-    if (p->bytes < BUSY_BYTES) {
+    if (p->bytes > 0 && p->bytes < BUSY_BYTES) {
         env_stream_read_stop(p->stream);
         env_timer_start_aligned(&p->timer, PACE_US, on_rested);
+    } else {
+        env_stream_read_start(p->stream, p->read);
     }
     p->bytes = 0;
 }

@@ -13,7 +13,7 @@ struct pace {
     env_read_cb read;
     struct env_timer timer;
     struct env_defer rest;
-    size_t bytes; /* of this turn of the loop */
+    size_t bytes; /* patient ones of this turn of the loop */
 };
 
 /* WEIR_ENOMEM. */

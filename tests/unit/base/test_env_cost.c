@@ -172,6 +172,19 @@ static void send__completes_before_the_close(void **state)
     assert_int_equal(t.n_completed, 3);
 }
 
+static void read_now__passes_what_has_arrived_and_does_not_wait(void **state)
+{
+    (void)state;
+    env_stream_read_stop(t.far);
+    env_stream_read_now(t.far, on_read);
+    assert_int_equal(t.received, 0);
+    send_next(300000, on_sent);
+    while (t.received < t.sent || t.n_completed == 0) {
+        (void)uv_run(&loop, UV_RUN_NOWAIT);
+        env_stream_read_now(t.far, on_read);
+    }
+}
+
 static void on_written(struct env_io *io, int status)
 {
     (void)io;
@@ -219,6 +232,7 @@ int main(void)
         TEST(send__that_fits_is_not_queued_and_completes_later),
         TEST(send__that_fits_in_part_keeps_the_order),
         TEST(send__completes_before_the_close),
+        TEST(read_now__passes_what_has_arrived_and_does_not_wait),
         TEST(writes_in_turn__stay_on_one_thread),
         TEST(uncache__spares_an_incomplete_last_page),
     };

@@ -77,6 +77,30 @@ static void pace__rests_only_when_the_encoder_has_caught_up(void **state)
     assert_null(streams[0]->read);
 }
 
+static unsigned n_reads;
+
+static void read_now(struct env_stream *stream, env_read_cb cb)
+{
+    (void)stream;
+    (void)cb;
+    pace_received(&paces[0], 1000, ++n_reads < 4);
+}
+
+static void pace__polls_a_steady_stream_only_once_it_is_impatient(void **state)
+{
+    (void)state;
+    static struct env_ops ops;
+    ops = *env.base.ops;
+    ops.stream_read_now = read_now;
+    env.base.ops = &ops;
+    pace_received(&paces[0], 1000, true);
+    virtual_env_run(&env, 3 * PACE_US);
+    assert_int_equal(n_reads, 3);
+    assert_null(streams[0]->read);
+    virtual_env_run(&env, PACE_US);
+    assert_non_null(streams[0]->read);
+}
+
 static void pace_close__leaves_the_stream_alone(void **state)
 {
     (void)state;
@@ -97,6 +121,7 @@ int main(void)
         TEST(pace__reads_all_connections_at_the_same_moment),
         TEST(pace__does_not_delay_an_impatient_stream),
         TEST(pace__rests_only_when_the_encoder_has_caught_up),
+        TEST(pace__polls_a_steady_stream_only_once_it_is_impatient),
         TEST(pace_close__leaves_the_stream_alone),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
