@@ -20,7 +20,7 @@ function readOptions() {
   try {
     const { values } = parseArgs({ options: { quick: { type: 'boolean' }, streams: { type: 'string' }, seconds: { type: 'string' } } });
     const streams = Number(values.streams ?? 20);
-    const seconds = Number(values.seconds ?? (values.quick ? 6 : 30));
+    const seconds = Number(values.seconds ?? (values.quick ? 10 : 30)); // whole intervals of thumbnails
     if (Number.isInteger(streams) && streams >= 1 && streams <= 200 && seconds >= 4 && seconds <= 600) return { streams, seconds };
   } catch (e) {
     console.error(e.message);
