@@ -35,7 +35,8 @@
  *   PART          0 1 rendition    1 1 flags (1 independent, 2 last of its segment)    2 2 zero
  *                 4 4 part    8 8 msn    16 8 start, ticks    24 4 duration, ticks    28   bytes
  *   THUMBNAIL     0 8 msn    8 4 width    12 4 height    16   JPEG
- *   STATS         0 8 msn    8 4 bits per second    12 4 segment duration in ms
+ *   STATS         only workers of earlier versions send it
+ *                 0 8 msn    8 4 bits per second    12 4 segment duration in ms
  *                16 4 frames per 1000 s
  *   WARNING       0 4 code, enum wire_warning    4   text
  *   ERROR         0 4 zero    4   text: the stream cannot go on

@@ -43,7 +43,10 @@ class Player {
 
   async hls(node, rendition) {
     for (let query = ''; !isOver;) {
-      const text = await (await node.get(`/hls/river/${rendition}.m3u8${query}`)).text();
+      const answer = await fetch(`${node.http}/hls/river/${rendition}.m3u8${query}`);
+      if (answer.status === 404 && rendition !== 'source') return this.hls(node, 'source'); // dropped under load
+      const text = await answer.text();
+      if (!answer.ok) throw new Error(text);
       playlists.add(text);
       const parts = [...text.matchAll(/PART:DURATION=([\d.]+),URI="(.*?part-(\d+)\.(\d+).m4s)"/g)];
       for (const [, seconds, uri, msn, part] of parts.slice(this.last === undefined ? -1 : 0)) {
@@ -77,7 +80,8 @@ await withCluster('media.ladder = 240p 160p audio', async (cluster) => {
       stalled[mode] += stalls.reduce((a, b) => a + b, 0);
       print(`failover.${name}.${mode}.longest_stall`, 1000 * Math.max(0, ...stalls), `ms (${stalls.length} stalls)`);
     }
-    if (players.some((p) => !(p.dry > performance.now() / 1000 - 2))) throw new Error('a player has not continued');
+    const stuck = players.find((p) => !(p.dry > performance.now() / 1000 - 2));
+    if (stuck) throw new Error(`a player has not continued: ${JSON.stringify(stuck)}`);
   };
   try {
     await until('the stream', () => liveReady(nodes[2], 'river'));

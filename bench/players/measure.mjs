@@ -21,7 +21,7 @@ const IN_BROWSER = {
 const PROGRAMS = {
   mpv: (url, file) => `mpv --no-config --ytdl=no --frames=${2 * FRAMES} --ovc=mpeg4 --oac=aac --o=${file} ${url}`,
   vlc: (url, file) => `cvlc --no-metadata-network-access --run-time=8 --sout=#transcode{vcodec=mp4v,fps=15,acodec=mp4a}:std{access=file,mux=ts,dst=${file}} ${url} vlc://quit`,
-  streamlink: (url, file) => `streamlink --hls-duration 6 --ffmpeg-fout matroska -o ${file} ${url} best`,
+  streamlink: (url, file) => `streamlink --hls-duration 20 --ffmpeg-fout matroska -o ${file} ${url} best`,
 };
 
 const dir = mkdtempSync(join(tmpdir(), 'weir-players-'));

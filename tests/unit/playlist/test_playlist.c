@@ -252,7 +252,7 @@ static void render__refuses_text_that_breaks_out_of_its_attribute(void **state)
     struct bytes out;
     bytes_init(&out, 4096);
     static const struct playlist_variant bad[] = {
-        {"a.m3u8", "x\"\n#EXT", 1, 0, 0, 0}, PLAYLIST_VARIANT, 0};
+        {"a.m3u8", "x\"\n#EXT", 1, 0, 0, 0, PLAYLIST_VARIANT, 0}};
     assert_int_equal(playlist_render_master(bad, 1, &out), WEIR_EINVAL);
     live.media_prefix = "a b/";
     assert_int_equal(playlist_render_media(&live, &out), WEIR_EINVAL);
