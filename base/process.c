@@ -1,15 +1,18 @@
 #include "base/process.h"
 
+#include <netdb.h>
 #include <signal.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
+#include <unistd.h>
 #include <uv.h>
 
 #include <linux/sockios.h>
 
+#include "base/address.h"
 #include "base/env_uv.h"
 
 #define READ_BYTES (64u << 10)
@@ -85,6 +88,36 @@ static void on_read(uv_stream_t *pipe, ssize_t n, const uv_buf_t *buf)
 int process_spawn(struct env *env, const char *verb, const struct process_events *events,
                   struct process **ret_process, struct error *err)
 {
+    return process_spawn_with(env, verb, -1, events, ret_process, err);
+}
+
+int process_udp_socket(const char *host, uint16_t port, int *ret_fd, struct error *err)
+{
+    const struct addrinfo hints = {.ai_socktype = SOCK_DGRAM, .ai_flags = AI_PASSIVE};
+    struct addrinfo *found = NULL;
+    char service[8];
+    (void)snprintf(service, sizeof(service), "%u", port);
+    int rc = getaddrinfo(host[0] != '\0' ? host : NULL, service, &hints, &found);
+    if (rc != 0) {
+        return error_set(err, WEIR_ECONFIG, "listen on %s: %s", host, gai_strerror(rc));
+    }
+    int fd = socket(found->ai_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    if (fd >= 0 && bind(fd, found->ai_addr, found->ai_addrlen) == 0) {
+        *ret_fd = fd;
+    } else {
+        rc = error_errno(err, "listen on %s (UDP)", ADDRESS_TEXT(host, port));
+        if (fd >= 0) {
+            close(fd);
+        }
+    }
+    freeaddrinfo(found);
+    return rc;
+}
+
+int process_spawn_with(struct env *env, const char *verb, int socket_fd,
+                       const struct process_events *events, struct process **ret_process,
+                       struct error *err)
+{
     char name[] = "weir", argument[32];
     char *args[] = {name, argument, NULL};
     (void)snprintf(argument, sizeof(argument), "%s", verb);
@@ -98,18 +131,20 @@ int process_spawn(struct env *env, const char *verb, const struct process_events
     uv_pipe_init(loop, &p->pipe, 0);
     p->pipe.data = p->handle.data = p;
     p->open_handles = 2;
-    uv_stdio_container_t stdio[PROCESS_FD + 1] = {
+    uv_stdio_container_t stdio[PROCESS_SOCKET_FD + 1] = {
         {.flags = UV_IGNORE},
         {.flags = UV_IGNORE},
         {.flags = UV_INHERIT_FD, .data.fd = 2},
         {.flags = (uv_stdio_flags)(UV_CREATE_PIPE | UV_READABLE_PIPE | UV_WRITABLE_PIPE),
          .data.stream = (uv_stream_t *)&p->pipe},
+        {.flags = UV_INHERIT_FD, .data.fd = socket_fd},
     };
     uv_process_options_t options = {.file = "/proc/self/exe",
                                     .args = args,
                                     .env = environment,
                                     .exit_cb = on_exit_status,
-                                    .stdio_count = PROCESS_FD + 1,
+                                    .stdio_count =
+                                        (socket_fd >= 0 ? PROCESS_SOCKET_FD : PROCESS_FD) + 1,
                                     .stdio = stdio};
     int rc = uv_spawn(loop, &p->handle, &options);
     if (rc == 0) {

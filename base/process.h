@@ -11,7 +11,8 @@
 
 #include "base/env.h"
 
-#define PROCESS_FD 3
+#define PROCESS_FD        3
+#define PROCESS_SOCKET_FD 4
 
 struct process;
 
@@ -28,6 +29,12 @@ struct process_events {
 /* Runs /proc/self/exe with `verb` as its only argument. Returns the errors of fork and exec. */
 int process_spawn(struct env *env, const char *verb, const struct process_events *events,
                   struct process **ret_process, struct error *err);
+/* The same; the process also inherits `socket_fd` as PROCESS_SOCKET_FD. */
+int process_spawn_with(struct env *env, const char *verb, int socket_fd,
+                       const struct process_events *events, struct process **ret_process,
+                       struct error *err);
+/* A bound UDP socket for that; the caller closes it. `host` as for env_listen. */
+int process_udp_socket(const char *host, uint16_t port, int *ret_fd, struct error *err);
 /* Copies. WEIR_ENOMEM. Has no effect after the worker's exit. */
 int process_write(struct process *p, const uint8_t *data, size_t n);
 size_t process_queued_bytes(const struct process *p);

@@ -168,7 +168,7 @@ static int parse_line(struct parse *p, char *line, struct error *err)
     }
     rc = set_option(p, spec, &value, &why);
     if (rc != 0) {
-        char expects[128];
+        char expects[160];
         option_expects(spec, expects, sizeof(expects));
         return error_set(err, rc, "%s:%u: %s: %s; expected %s", p->file, p->line, name, why.text,
                          expects);
@@ -199,13 +199,14 @@ static int parse_lines(struct parse *p, const char *text, struct error *err)
 
 #define AT(member) offsetof(struct config_node, member)
 const struct node_address node_addresses[NODE_ADDRESSES] = {
-    {"peer", AT(peer), ADDRESS_REQUIRED, true},
-    {"broker", AT(broker), ADDRESS_REQUIRED, true},
-    {"http", AT(http), ADDRESS_REQUIRED, false},
-    {"rtmp", AT(rtmp), ADDRESS_REQUIRED, false},
-    {"internal", AT(internal), ADDRESS_WITH_TLS, false},
-    {"https", AT(https), ADDRESS_OPTIONAL, false},
-    {"rtmps", AT(rtmps), ADDRESS_OPTIONAL, false},
+    {"peer", AT(peer), ADDRESS_REQUIRED, true, false},
+    {"broker", AT(broker), ADDRESS_REQUIRED, true, false},
+    {"http", AT(http), ADDRESS_REQUIRED, false, false},
+    {"rtmp", AT(rtmp), ADDRESS_REQUIRED, false, false},
+    {"internal", AT(internal), ADDRESS_WITH_TLS, false, false},
+    {"https", AT(https), ADDRESS_OPTIONAL, false, false},
+    {"rtmps", AT(rtmps), ADDRESS_OPTIONAL, false, false},
+    {"srt", AT(srt), ADDRESS_OPTIONAL, false, true},
 };
 #undef AT
 
@@ -240,7 +241,7 @@ static int check_given(const struct parse *p, struct error *err)
 {
     for (size_t i = 0; i < option_table_len; i++) {
         if (option_table[i].initial == NULL && p->given[i] == 0) {
-            char expects[128];
+            char expects[160];
             option_expects(&option_table[i], expects, sizeof(expects));
             return error_set(err, WEIR_ECONFIG, "%s: %s must be given; expected %s", p->file,
                              option_table[i].name, expects);
@@ -254,8 +255,9 @@ struct service {
     const char *node, *what, *host;
     uint32_t shard;
     uint16_t port; /* 0: there is no such port */
+    bool udp;
 };
-#define SERVICES_MAX (5 + 2 * SHARDS_MAX)
+#define SERVICES_MAX (NODE_ADDRESSES + 2 * SHARDS_MAX)
 
 static unsigned node_services(const struct config *c, const struct config_node *node,
                               struct service ret_services[SERVICES_MAX])
@@ -274,6 +276,7 @@ static unsigned node_services(const struct config *c, const struct config_node *
                                                  .what = node_addresses[i].name,
                                                  .host = at->host,
                                                  .shard = k,
+                                                 .udp = node_addresses[i].udp,
                                                  .port = shard_port(at->port, k)};
         }
     }
@@ -291,7 +294,8 @@ static int check_service(const struct parse *p, const struct service *s, const s
                          UINT16_MAX - SHARD_PORT_STEP * (p->config->log_shards - 1));
     }
     for (unsigned i = 0; i < n; i++) {
-        if (seen[i].port != s->port || strcmp(seen[i].host, s->host) != 0) {
+        if (seen[i].port != s->port || seen[i].udp != s->udp ||
+            strcmp(seen[i].host, s->host) != 0) {
             continue;
         }
         if (seen[i].shard == 0 && s->shard == 0) {
@@ -345,7 +349,8 @@ static int check_listen(const char *file, const struct config *c, struct error *
     unsigned n = c->log_shards > 1 ? node_services(c, &c->listen, own) : 0;
     for (unsigned i = 0; i < n; i++) {
         for (unsigned k = 0; k < i; k++) {
-            if (own[i].port == own[k].port && hosts_overlap(own[i].host, own[k].host)) {
+            if (own[i].port == own[k].port && own[i].udp == own[k].udp &&
+                hosts_overlap(own[i].host, own[k].host)) {
                 return error_set(err, WEIR_ECONFIG,
                                  "%s: log.shards: port %u would be listen.%s of shard %u and "
                                  "listen.%s of shard %u; expected ports that leave room for %u "
@@ -632,6 +637,27 @@ const struct config_node *config_self(const struct config *config)
     return NULL;
 }
 
+void config_cluster_ladder(const struct config *config, char ret_names[CONFIG_LADDER_MAX])
+{
+    if (config->media_ladder[0] != '\0') {
+        (void)snprintf(ret_names, CONFIG_LADDER_MAX, "%s", config->media_ladder);
+    } else if (config->media_low_rendition_height > 0) {
+        (void)snprintf(ret_names, CONFIG_LADDER_MAX, "%up", config->media_low_rendition_height);
+    } else {
+        (void)snprintf(ret_names, CONFIG_LADDER_MAX, CONFIG_LADDER_NONE);
+    }
+}
+
+const struct config_node *config_node_by_name(const struct config *config, const char *name)
+{
+    for (uint32_t i = 0; i < config->n_nodes; i++) {
+        if (strcmp(config->nodes[i].name, name) == 0) {
+            return &config->nodes[i];
+        }
+    }
+    return NULL;
+}
+
 const struct config_node *config_node_by_id(const struct config *config, uint32_t id)
 {
     for (uint32_t i = 0; i < config->n_nodes; i++) {
@@ -646,7 +672,7 @@ void config_print_help(FILE *out)
 {
     for (size_t i = 0; i < option_table_len; i++) {
         const struct option_spec *spec = &option_table[i];
-        char expects[128];
+        char expects[160];
         option_expects(spec, expects, sizeof(expects));
         (void)fprintf(out, "%s%s\n    %s\n    takes %s", spec->name,
                       is_list(spec) ? " (repeated)" : "", spec->help, expects);

@@ -23,6 +23,8 @@
 #define CONFIG_PATH_MAX   512
 #define CONFIG_URL_MAX    192
 
+#define CONFIG_TARGETS_MAX 8 /* restream.targets_max */
+
 #define CONFIG_WARNINGS_MAX     16
 #define CONFIG_WARNING_TEXT_MAX 320
 
@@ -40,16 +42,17 @@ struct config_address {
 /* A cluster.node line:
  *
  *   n1 id=1 peer=127.0.0.1:7101 broker=127.0.0.1:7201 http=127.0.0.1:8081 rtmp=127.0.0.1:1935
- *   [https=127.0.0.1:8443] [rtmps=127.0.0.1:1936] [internal=127.0.0.1:7301] [log=no]
+ *   [https=127.0.0.1:8443] [rtmps=127.0.0.1:1936] [srt=127.0.0.1:1935] [internal=127.0.0.1:7301]
+ *   [log=no]
  *
  * These are the addresses that others connect to. A node listens on the addresses of its own line
  * unless listen.* differs. `internal` is for HTTP over TLS from nodes and commands; unused without
- * tls.*. `https` and `rtmps` are for viewers and encoders, with https.cert. */
+ * tls.*. `https` and `rtmps` are for viewers and encoders, with https.cert. `srt` is UDP. */
 #define CONFIG_INTERNAL_ABOVE_BROKER 100
 struct config_node {
     char name[CONFIG_NAME_MAX];
     uint32_t id; /* 1..2^31; the Raft server id */
-    struct config_address peer, broker, http, rtmp, internal, https, rtmps;
+    struct config_address peer, broker, http, rtmp, internal, https, rtmps, srt;
     bool no_log; /* log=no: without the log role */
     /* public=https://n1.example.org: URL at which viewers reach this node's `http`, maybe through a
      * proxy. Scheme, host and port only; "": none given. */
@@ -60,12 +63,13 @@ struct config_node {
 
 /* The addresses of a node. Each is a word of its cluster.node line, the option listen.NAME, a word
  * of `weir cluster add`, and a text field of the messages MetaNode and ClusterChange. */
-#define NODE_ADDRESSES 7
+#define NODE_ADDRESSES 8
 struct node_address {
     const char *name;
     size_t at; /* of its config_address in struct config_node */
     enum { ADDRESS_REQUIRED, ADDRESS_OPTIONAL, ADDRESS_WITH_TLS } use; /* the last: with tls.* */
     bool sharded; /* takes a port for each shard (config/shard.h) */
+    bool udp;
 };
 extern const struct node_address node_addresses[NODE_ADDRESSES];
 const struct config_address *node_address(const struct config_node *node, unsigned i);
@@ -164,6 +168,11 @@ struct config {
     uint32_t media_retain_days;  /* 0: recordings are kept */
     uint32_t media_retain_gib;   /* 0: no limit */
     uint32_t media_lost_ms;      /* silence of a node until its media is re-replicated */
+    /* SRT input and restreaming */
+    char srt_passphrase[80]; /* "": none */
+    uint32_t srt_latency_ms;
+    uint32_t restream_targets_max;
+    char restream_hosts[CONFIG_PATH_MAX], restream_ca[CONFIG_PATH_MAX]; /* restream/target.h */
     /* chat */
     uint32_t limits_request_ms_per_address;
     uint32_t chat_rate_ms, chat_ring_messages, chat_ring_kib, chat_connections_max;
@@ -204,6 +213,9 @@ const struct config_node *config_self(const struct config *config);
 /* Free disk space below which no more video is stored. It is more than the log needs, so that video
  * leaves space for the records of accounts, chat and streams. */
 uint64_t config_media_free_bytes(const struct config *config);
+/* The qualities of a channel without a list of its own, as config_ladder_parse names them. */
+void config_cluster_ladder(const struct config *config, char ret_names[CONFIG_LADDER_MAX]);
+const struct config_node *config_node_by_name(const struct config *config, const char *name);
 const struct config_node *config_node_by_id(const struct config *config, uint32_t id);
 /* True when nodes and log clients use TLS. */
 bool config_has_tls(const struct config *config);

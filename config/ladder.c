@@ -64,3 +64,34 @@ int config_ladder_parse(const char *text, char ret_names[CONFIG_LADDER_MAX], str
     memcpy(ret_names, names + 1, strlen(names + 1) + 1);
     return 0;
 }
+
+static bool has(const char *names, const char *word, size_t len)
+{
+    for (size_t n = 0; *(names += strspn(names, " ")) != '\0'; names += n) {
+        n = strcspn(names, " ");
+        if (n == len && memcmp(names, word, n) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool config_ladder_limit(char names[CONFIG_LADDER_MAX], const char *allowed)
+{
+    char kept[CONFIG_LADDER_MAX + 1] = "";
+    const char *at = names;
+    bool all = true;
+    for (size_t n = 0, len = 0; *(at += strspn(at, " ")) != '\0'; at += n) {
+        n = strcspn(at, " ");
+        if (has(allowed, at, n) || is(at, n, CONFIG_LADDER_NONE)) {
+            len += (size_t)snprintf(kept + len, sizeof(kept) - len, " %.*s", (int)n, at);
+        } else {
+            all = false;
+        }
+    }
+    if (!all) {
+        (void)snprintf(names, CONFIG_LADDER_MAX, "%s",
+                       kept[0] != '\0' ? kept + 1 : CONFIG_LADDER_NONE);
+    }
+    return all;
+}

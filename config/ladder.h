@@ -2,6 +2,8 @@
 #ifndef CONFIG_LADDER_H
 #define CONFIG_LADDER_H
 
+#include <stdbool.h>
+
 #include "base/error.h"
 
 #define CONFIG_LADDER_MAX   128
@@ -12,5 +14,8 @@
 /* The names of its renditions (media/rendition.h), separated by one space: "1080p60 720p 480p
  * audio". "none" and "" stay as they are. `ret_names` may be `text`. WEIR_ECONFIG names the word. */
 int config_ladder_parse(const char *text, char ret_names[CONFIG_LADDER_MAX], struct error *err);
+/* Removes the names that `allowed` lacks; both lists are results of config_ladder_parse. A list that
+ * loses all its names becomes "none". False: a name was removed. */
+bool config_ladder_limit(char names[CONFIG_LADDER_MAX], const char *allowed);
 
 #endif

@@ -61,6 +61,8 @@ const struct option_spec option_table[] = {
      "Address to listen on for viewers with https, if it differs from cluster.node."},
     {"listen.rtmps", OPTION_ADDRESS, AT(listen.rtmps), 0, 0, "",
      "Address to listen on for encoders with rtmps, if it differs from cluster.node."},
+    {"listen.srt", OPTION_ADDRESS, AT(listen.srt), 0, 0, "",
+     "Address to listen on for encoders with SRT (UDP), if it differs from cluster.node."},
     {"log.topic", OPTION_TOPIC, AT(topics), 0, 0, "",
      "A topic in addition to Weir's own. The number of partitions is permanent."},
     {"log.own_topics", OPTION_YES, AT(log_own_topics), 0, 0, "yes",
@@ -105,9 +107,8 @@ const struct option_spec option_table[] = {
      "Without media.ladder: lines of the one lower rendition, on its shorter side. 0: none."},
     {"media.ladder", OPTION_LADDER, AT(media_ladder), 0, 0, "",
      "Qualities beside the source, for channels without a list of their own."},
-    {"media.encoder", OPTION_TEXT, AT(media_encoder), 1, 23, "auto",
-     "H.264 encoder: libx264, h264_vaapi, h264_nvenc or h264_qsv. auto: hardware if this machine "
-     "has it."},
+    {"media.encoder", OPTION_ENCODER, AT(media_encoder), 0, 0, "auto",
+     "H.264 encoder of the qualities. auto: hardware if this machine has it."},
     {"media.instant_max", OPTION_U32, AT(media_instant_max), 0, 1000000, "10000",
      "Viewers of this node in instant mode; others get LL-HLS. 0: no instant mode."},
     {"media.repair_mib_s", OPTION_U32, AT(media_repair_mib_s), 0, 65536, "64",
@@ -187,6 +188,17 @@ const struct option_spec option_table[] = {
      "address and port 443."},
     {"push.ca", OPTION_PATH, AT(push_ca), 0, CONFIG_PATH_MAX - 1, "",
      "CA certificates used to verify push services (PEM). Empty: those of the system."},
+    {"srt.passphrase", OPTION_TEXT, AT(srt_passphrase), 10, 79, "",
+     "Encoders must encrypt SRT with it. Owners of channels can read it. Not set: no encryption."},
+    {"srt.latency_ms", OPTION_U32, AT(srt_latency_ms), 20, 2000, "200",
+     "Time for sending lost SRT packets again, ms. An encoder may ask for more."},
+    {"restream.targets_max", OPTION_U32, AT(restream_targets_max), 0, CONFIG_TARGETS_MAX, "3",
+     "Other platforms that one channel may send its stream to. 0: no restreaming."},
+    {"restream.hosts", OPTION_TEXT, AT(restream_hosts), 0, CONFIG_PATH_MAX - 1, "",
+     "Restream targets in your own network, such as video.lan or 10.0.0.5:1936. Others need a "
+     "public address."},
+    {"restream.ca", OPTION_PATH, AT(restream_ca), 0, CONFIG_PATH_MAX - 1, "",
+     "CA certificates used to verify restream targets (PEM). Empty: those of the system."},
     {"logging.level", OPTION_LEVEL, AT(log_level), 0, 0, "info", "Least severe events to log."},
 };
 const size_t option_table_len = sizeof(option_table) / sizeof(option_table[0]);
@@ -234,7 +246,7 @@ static int parse_u32(const char *text, uint32_t min, uint32_t max, uint32_t *ret
 /* Copies host:port of "http://host:port/" to `out`. */
 static int strip_scheme(const char *text, char out[ADDRESS_TEXT_MAX], struct error *err)
 {
-    static const char *const schemes[] = {"http://", "rtmp://"};
+    static const char *const schemes[] = {"http://", "rtmp://", "srt://"};
     const char *p = text;
     for (size_t i = 0; i < sizeof(schemes) / sizeof(schemes[0]); i++) {
         size_t n = strlen(schemes[i]);
@@ -373,6 +385,18 @@ static int set_level(const char *value, uint32_t *ret_level, struct error *err)
         }
     }
     return error_set(err, WEIR_ECONFIG, "'%.40s' is not a level", value);
+}
+
+static int set_encoder(const char *value, char *ret_name, struct error *err)
+{
+    static const char *const names[] = {"auto", "libx264", "h264_vaapi", "h264_nvenc", "h264_qsv"};
+    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+        if (strcasecmp(names[i], value) == 0) {
+            memcpy(ret_name, names[i], strlen(names[i]) + 1);
+            return 0;
+        }
+    }
+    return error_set(err, WEIR_ECONFIG, "'%.40s' is not an encoder", value);
 }
 
 static int set_signup(const char *value, uint32_t *ret_signup, struct error *err)
@@ -625,6 +649,8 @@ int option_set(const struct option_spec *spec, char *value, struct config *confi
         return set_level(value, at, err);
     case OPTION_LADDER:
         return config_ladder_parse(value, at, err);
+    case OPTION_ENCODER:
+        return set_encoder(value, at, err);
     case OPTION_SIGNUP:
         return set_signup(value, at, err);
     case OPTION_NODE:
@@ -661,13 +687,16 @@ void option_expects(const struct option_spec *spec, char *out, size_t out_size)
     case OPTION_LADDER:
         (void)snprintf(out, out_size, "all, none, or a list such as 720p60 480p30 audio");
         break;
+    case OPTION_ENCODER:
+        (void)snprintf(out, out_size, "auto, libx264, h264_vaapi, h264_nvenc or h264_qsv");
+        break;
     case OPTION_SIGNUP:
         (void)snprintf(out, out_size, "closed, invitation, provider or open");
         break;
     case OPTION_NODE:
         (void)snprintf(out, out_size,
                        "NAME id=1..2147483648 peer=H:P broker=H:P http=H:P rtmp=H:P [https=H:P] "
-                       "[rtmps=H:P] [internal=H:P] [log=no] [public=URL]");
+                       "[rtmps=H:P] [srt=H:P] [internal=H:P] [log=no] [public=URL]");
         break;
     case OPTION_TOPIC:
         (void)snprintf(out, out_size,

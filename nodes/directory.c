@@ -32,6 +32,7 @@ static void take(struct config_node *place, const struct weir_node *n)
         (void)snprintf(next.public_url, sizeof(next.public_url), "%s", place->public_url);
         next.https = place->https;
         next.rtmps = place->rtmps;
+        next.srt = place->srt;
     }
     (void)snprintf(next.name, sizeof(next.name), "%s", n->name);
     (void)snprintf(next.broker.host, sizeof(next.broker.host), "%s", n->host);

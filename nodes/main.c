@@ -13,6 +13,7 @@
 #include "media/worker.h"
 #include "nodes/api/hasher.h"
 #include "nodes/node.h"
+#include "srt/receiver.h"
 
 #define WORKER_FD  3
 #define EXIT_USAGE 2
@@ -58,6 +59,9 @@ int main(int argc, char **argv)
     }
     if (argc == 2 && strcmp(argv[1], "picture") == 0) {
         return media_picture_main(PICTURE_FD);
+    }
+    if (argc == 2 && strcmp(argv[1], "srt") == 0) {
+        return srt_receiver_main();
     }
     (void)on_exit(cli_on_exit, NULL);
     return cli_main(argc, argv);

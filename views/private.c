@@ -19,6 +19,9 @@ static const char *const kinds[] = {
     [WEIR__PRIVATE_RECORD__BODY_DEVICE] = "device",
     [WEIR__PRIVATE_RECORD__BODY_LIVE] = "live",
     [WEIR__PRIVATE_RECORD__BODY_REPORT] = "report",
+    [WEIR__PRIVATE_RECORD__BODY_LADDER] = "ladder",
+    [WEIR__PRIVATE_RECORD__BODY_PLACEHOLDER] = "placeholder",
+    [WEIR__PRIVATE_RECORD__BODY_TARGET] = "target",
 };
 
 /* Letters, digits, _ and at most one dot: the name of a user and a credential. */
@@ -71,6 +74,12 @@ static bool is_erased(const Weir__PrivateRecord *r)
         return r->live->broadcast == 0;
     case WEIR__PRIVATE_RECORD__BODY_REPORT:
         return r->report->content.len == 0;
+    case WEIR__PRIVATE_RECORD__BODY_LADDER:
+        return r->ladder->names[0] == '\0';
+    case WEIR__PRIVATE_RECORD__BODY_PLACEHOLDER:
+        return !r->placeholder->enabled;
+    case WEIR__PRIVATE_RECORD__BODY_TARGET:
+        return r->target->server.len == 0;
     default:
         return true;
     }
@@ -115,6 +124,11 @@ static const struct record_type types[] = {
     {WEIR__PRIVATE_RECORD__BODY_DEVICE, VIEW_RULES_1, fold_any_row},
     {WEIR__PRIVATE_RECORD__BODY_LIVE, VIEW_RULES_1, fold_any_row},
     {WEIR__PRIVATE_RECORD__BODY_REPORT, VIEW_RULES_1, fold_any_row},
+    /* Written and read from level 5 on. The fold can't check that: compaction removes the record
+     * of a level when the next level is reached. */
+    {WEIR__PRIVATE_RECORD__BODY_LADDER, VIEW_RULES_1, fold_any_row},
+    {WEIR__PRIVATE_RECORD__BODY_PLACEHOLDER, VIEW_RULES_1, fold_any_row},
+    {WEIR__PRIVATE_RECORD__BODY_TARGET, VIEW_RULES_1, fold_any_row},
 };
 
 static int private_fold(void *state, struct fold_txn *txn, const struct fold_record *record,
@@ -134,7 +148,7 @@ static int private_fold(void *state, struct fold_txn *txn, const struct fold_rec
 
 const struct view_ops private_view = {
     .topic = VIEW_PRIVATE,
-    .version = 2, /* nodes that did not know the newer types fold again */
+    .version = 3, /* nodes that did not know the newer types fold again */
     .message = &weir__private_record__descriptor,
     .bytes_max = 65536,
     .types = types,

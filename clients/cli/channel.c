@@ -1,4 +1,4 @@
-/* weir channel create|key|title|list */
+/* weir channel create|key|title|list, and its stream settings */
 #include <string.h>
 
 #include "clients/cli/admin.h"
@@ -88,10 +88,152 @@ static int channel_list(int argc, char **argv)
     return rv;
 }
 
+/* --- Stream settings --- */
+
+/* Owns `body`. `print` gets the answer, unless --json has printed it. */
+static int channel_ask(const struct admin_args *a, const char *method, const char *rest,
+                       json_t *body, void (*print)(const json_t *answer))
+{
+    char path[256];
+    json_t *answer = NULL;
+    if (!channel_path(path, a->words[0], rest)) {
+        json_decref(body);
+        return cli_fail(CLI_USAGE, "NAME: too long");
+    }
+    enum cli_exit rv = admin_ask(a, method, path, body, true, &answer);
+    if (answer != NULL) {
+        print(answer);
+        json_decref(answer);
+    }
+    return rv;
+}
+
+static void print_ladder(const json_t *answer)
+{
+    const char *names = admin_text(answer, "ladder");
+    printf("ladder          %s\n", names[0] != '\0' ? names : "default");
+}
+
+static void print_placeholder(const json_t *answer)
+{
+    printf("placeholder     %s\n",
+           json_is_true(json_object_get(answer, "placeholder")) ? "on" : "off");
+}
+
+static void print_settings(const json_t *answer)
+{
+    const char *srt = admin_text(json_object_get(answer, "srt"), "server");
+    print_ladder(answer);
+    printf("default ladder  %s\n", admin_text(answer, "cluster_ladder"));
+    print_placeholder(answer);
+    printf("backup server   %s\n", admin_text(answer, "backup_server"));
+    printf("SRT server      %s\n", srt[0] != '\0' ? srt : "none");
+}
+
+static int channel_settings(int argc, char **argv)
+{
+    struct admin_args a = {.n_words_wanted = 1};
+    int rv = admin_parse(&a, "NAME", "Show the stream settings of a channel.", argc, argv);
+    return rv != CLI_OK ? rv : channel_ask(&a, "GET", "/stream-settings", NULL, print_settings);
+}
+
+static int channel_ladder(int argc, char **argv)
+{
+    struct admin_args a = {.n_words_wanted = 2};
+    int rv = admin_parse(&a, "NAME QUALITIES",
+                         "Set the qualities of a channel: a list such as 720p60,480p,audio, or "
+                         "all, none or default. They apply when an encoder connects.",
+                         argc, argv);
+    if (rv != CLI_OK) {
+        return rv;
+    }
+    const char *names = strcasecmp(a.words[1], "default") == 0 ? "" : a.words[1];
+    return channel_ask(&a, "PUT", "/ladder", json_pack("{s:s}", "ladder", names), print_ladder);
+}
+
+static int channel_placeholder(int argc, char **argv)
+{
+    struct admin_args a = {.n_words_wanted = 2};
+    int rv = admin_parse(&a, "NAME on|off", "Show a picture while the encoder is disconnected.",
+                         argc, argv);
+    if (rv != CLI_OK) {
+        return rv;
+    }
+    bool on = strcasecmp(a.words[1], "on") == 0 || strcasecmp(a.words[1], "yes") == 0;
+    if (!on && strcasecmp(a.words[1], "off") != 0 && strcasecmp(a.words[1], "no") != 0) {
+        return cli_fail(CLI_USAGE, "'%s': expected on or off", a.words[1]);
+    }
+    return channel_ask(&a, "PUT", "/placeholder", json_pack("{s:b}", "placeholder", on),
+                       print_placeholder);
+}
+
+static void print_targets(const json_t *answer)
+{
+    const json_t *t = NULL;
+    size_t i = 0;
+    json_array_foreach(json_object_get(answer, "targets"), i, t)
+    {
+        printf("%s  %-10s  %s  %s\n", admin_text(t, "id"), admin_text(t, "state"),
+               admin_text(t, "server"), admin_text(t, "problem"));
+    }
+}
+
+static void print_change(const json_t *answer)
+{
+    printf("target %s %s\n", admin_text(answer, "id"),
+           json_object_get(answer, "deleted") != NULL ? "removed" : "added");
+}
+
+static int channel_targets(int argc, char **argv)
+{
+    struct admin_args a = {.n_words_wanted = 1};
+    int rv = admin_parse(&a, "NAME", "List the restream targets of a channel.", argc, argv);
+    return rv != CLI_OK ? rv : channel_ask(&a, "GET", "/restream", NULL, print_targets);
+}
+
+static int channel_restream(int argc, char **argv)
+{
+    struct admin_args a = {.n_words_wanted = 2};
+    char url[4096];
+    int rv = admin_parse(
+        &a, "NAME URL",
+        "Also send the channel's stream to rtmp://HOST/APP/KEY or rtmps://HOST/APP/KEY. The URL - "
+        "is read from standard input, which keeps the key out of the process list.",
+        argc, argv);
+    if (rv != CLI_OK) {
+        return rv;
+    }
+    const char *server = strcmp(a.words[1], "-") == 0 ? fgets(url, sizeof(url), stdin) : a.words[1];
+    if (server == NULL) {
+        return cli_fail(CLI_USAGE, "standard input has no URL");
+    }
+    return channel_ask(&a, "POST", "/restream", json_pack("{s:s}", "server", server), print_change);
+}
+
+static int channel_unrestream(int argc, char **argv)
+{
+    struct admin_args a = {.n_words_wanted = 2};
+    char rest[48] = "/restream/";
+    int rv = admin_parse(&a, "NAME ID", "Remove a restream target.", argc, argv);
+    if (rv != CLI_OK) {
+        return rv;
+    }
+    if (!web_put_value(rest, sizeof(rest), a.words[1])) {
+        return cli_fail(CLI_USAGE, "ID: too long");
+    }
+    return channel_ask(&a, "DELETE", rest, NULL, print_change);
+}
+
 const struct cli_command cli_channel_commands[] = {
     {"create", "create a channel", channel_create},
     {"key", "create a stream key for a channel", channel_key},
     {"title", "change the title of a channel", channel_title},
     {"list", "list the channels", channel_list},
+    {"settings", "show the stream settings of a channel", channel_settings},
+    {"ladder", "set the qualities of a channel", channel_ladder},
+    {"placeholder", "show a picture while the encoder is disconnected", channel_placeholder},
+    {"restream", "add a restream target", channel_restream},
+    {"targets", "list the restream targets and their status", channel_targets},
+    {"unrestream", "remove a restream target", channel_unrestream},
     {0},
 };

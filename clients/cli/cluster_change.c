@@ -61,10 +61,10 @@ static error_t take_field(struct change_args *a, char *arg, struct argp_state *s
             return 0;
         }
     }
-    argp_error(
-        state,
-        "%s=%s: expected id=, peer=, broker=, http=, rtmp=, https=, rtmps=, internal= or log=no",
-        arg, value);
+    argp_error(state,
+               "%s=%s: expected id=, peer=, broker=, http=, rtmp=, https=, rtmps=, srt=, internal= "
+               "or log=no",
+               arg, value);
     return EINVAL;
 }
 

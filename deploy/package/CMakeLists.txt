@@ -36,8 +36,8 @@ set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
 set(CPACK_STRIP_FILES ON)
 set(CPACK_DEBIAN_WEIR_PACKAGE_NAME weir)
 set(CPACK_DEBIAN_WEIR_PACKAGE_SECTION video)
-# libwebsockets loads its libuv support at run time.
-set(CPACK_DEBIAN_WEIR_PACKAGE_DEPENDS "libwebsockets-evlib-uv, passwd, openssl")
+# libwebsockets loads its libuv support at run time, and `weir srt` its two libraries.
+set(CPACK_DEBIAN_WEIR_PACKAGE_DEPENDS "libwebsockets-evlib-uv, libsrt1.5-gnutls, libavformat59, passwd, openssl")
 set(CPACK_DEBIAN_WEIR_PACKAGE_RECOMMENDS "uacme")
 set(CPACK_DEBIAN_WEIR_PACKAGE_CONTROL_EXTRA "${CMAKE_CURRENT_SOURCE_DIR}/postinst;${CMAKE_CURRENT_SOURCE_DIR}/prerm")
 set(CPACK_COMPONENT_WEIR_DESCRIPTION "Live streaming platform\n Low-latency video, chat and subscriptions on your own machines.")

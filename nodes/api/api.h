@@ -10,8 +10,8 @@
 
 #include <jansson.h>
 
-#include "nodes/api/seal.h"
 #include "nodes/role.h"
+#include "nodes/seal.h"
 #include "proto/messages.h"
 
 #define API_BODY_MAX    16384

@@ -6,11 +6,16 @@
 #include <string.h>
 
 static const struct api_endpoint *const tables[] = {
-    api_accounts,      api_access,   api_session,    api_signup, api_me,       api_oidc,
-    api_picture,       api_removal,  api_password,   api_email,  api_factor,   api_roles,
-    api_follow,        api_bans,     api_broadcasts, api_ledger, api_views,    api_search,
-    api_notifications, api_reports,  api_health,     api_nodes,  api_payments, api_payments_stripe,
-    api_payments_test, api_earnings, api_goal,       api_openapi};
+    api_accounts,      api_access,   api_session,
+    api_signup,        api_me,       api_oidc,
+    api_picture,       api_removal,  api_password,
+    api_email,         api_factor,   api_roles,
+    api_follow,        api_bans,     api_broadcasts,
+    api_ledger,        api_views,    api_search,
+    api_notifications, api_reports,  api_health,
+    api_nodes,         api_payments, api_payments_stripe,
+    api_payments_test, api_earnings, api_goal,
+    api_settings,      api_restream, api_openapi};
 #define TABLES (sizeof(tables) / sizeof(tables[0]))
 
 const struct api_endpoint *api_endpoint_first(void)

@@ -63,16 +63,6 @@ static void on_answer(struct nodes_ask *ask, int status, struct http_body *body)
     free(req);
 }
 
-static const struct config_node *node_by_name(const struct config *config, const char *name)
-{
-    for (uint32_t i = 0; i < config->n_nodes; i++) {
-        if (strcmp(config->nodes[i].name, name) == 0) {
-            return &config->nodes[i];
-        }
-    }
-    return NULL;
-}
-
 static void get_health(const struct api_call *call)
 {
     const struct node *node = call->api->node;
@@ -87,7 +77,7 @@ static void get_health(const struct api_call *call)
         }
         return;
     }
-    const struct config_node *at = node_by_name(node->config, live->session_node);
+    const struct config_node *at = config_node_by_name(node->config, live->session_node);
     struct health_request *req = calloc(1, sizeof(*req));
     char path[64];
     if (at == NULL || req == NULL) {

@@ -3,7 +3,7 @@
 #define NODES_API_NOTIFY_TEXT_H
 
 #include "nodes/api/notifier.h"
-#include "nodes/api/seal.h"
+#include "nodes/seal.h"
 
 struct notify_text {
     char *push;                 /* JSON for the page's service worker */

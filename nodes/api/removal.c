@@ -10,6 +10,7 @@
 #include "nodes/api/notify_user.h"
 #include "nodes/api/record.h"
 #include "nodes/api/session.h"
+#include "nodes/api/settings.h"
 #include "proto/accounts.pb-c.h"
 #include "proto/lifecycle.pb-c.h"
 #include "views/lifecycle.h"
@@ -136,6 +137,10 @@ static int empty_channel(struct removal *r)
     int rc = lifecycle_broadcasts(views, channel, take_first, &id);
     if (rc != 0) {
         return rc < 0 ? rc : delete_broadcast(r, channel, id);
+    }
+    rc = restream_erase_one(r->api, channel, on_record, r);
+    if (rc != 1) {
+        return rc;
     }
     r->channel_step = 0;
     r->channel++;

@@ -53,7 +53,7 @@ static json_t *lost_json(const struct health_figures *f)
     return steady ? json_integer(f->lost) : json_null();
 }
 
-void health_respond(struct http_exchange *ex, const struct health *h, int64_t now_ms)
+void health_respond(struct http_exchange *ex, const struct health *h, int64_t now_ms, json_t *more)
 {
     struct health_figures f;
     health_read(h, now_ms, &f);
@@ -62,6 +62,7 @@ void health_respond(struct http_exchange *ex, const struct health *h, int64_t no
                   audio_json(h), "bitrate", (json_int_t)f.bps, "keyframe_interval_s",
                   f.key_ms > 0 ? json_real(f.key_ms / 1e3) : json_null(), "lost_frames",
                   lost_json(&f), "gaps", (int)f.gaps, "advice", advice_json(&f));
+    (void)json_object_update_new(o, more);
     char *text = o != NULL ? json_dumps(o, JSON_COMPACT | JSON_REAL_PRECISION(12)) : NULL;
     json_decref(o);
     http_respond_json(ex, text != NULL ? 200 : 503, text != NULL ? text : "{}");

@@ -3,11 +3,14 @@
 #ifndef NODES_INGEST_HEALTH_REPORT_H
 #define NODES_INGEST_HEALTH_REPORT_H
 
+#include <jansson.h>
+
 #include "net/http.h"
 #include "nodes/ingest/health.h"
 
 #define HEALTH_PATH "/internal/health"
 
-void health_respond(struct http_exchange *ex, const struct health *h, int64_t now_ms);
+/* Adds the members of `more`, and releases it. */
+void health_respond(struct http_exchange *ex, const struct health *h, int64_t now_ms, json_t *more);
 
 #endif

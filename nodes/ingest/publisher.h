@@ -13,8 +13,6 @@ struct publisher;
 
 struct publisher_ops {
     const char *protocol; /* "rtmp" */
-    /* After accept, frames go to `media`, with times from start_ms on. WEIR_ENOMEM. */
-    int (*prepare)(struct publisher *p, int64_t start_ms, const struct intake_events *media);
     /* Tells the encoder to start. Negative: the connection must close. */
     int (*accept)(struct publisher *p, struct error *err);
     /* Sends the encoder the reason why it may not start or must stop. The connection stays until
@@ -39,15 +37,16 @@ int session_new(struct node *node, const struct session_owner *owner, struct pub
                 struct session **ret_session);
 
 /* The encoder asks to publish. `key` "": no valid key was sent; `named`: some other text was. */
-void session_publish(struct session *s, const char *key, bool named);
+void session_publish(struct session *s, const char *key, bool named, enum rank rank);
+/* Instead, for the placeholder, which needs no key. */
+void session_stand_in(struct session *s, const struct lifecycle_channel *channel);
 /* n bytes were received. False: the session is over, and they are ignored. */
 bool session_received(struct session *s, size_t n);
-/* True while the session accepts frames. */
-bool session_takes_media(const struct session *s);
 /* True while input may wait a moment, so that several frames travel together (pace.h). */
 bool session_is_patient(const struct session *s);
-/* Frames of one packet follow, of sound or else of video. */
-void session_packet(struct session *s, bool sound);
+/* One FLV tag body of an accepted encoder. */
+void session_media(struct session *s, enum rtmp_media type, uint32_t timestamp_ms,
+                   const uint8_t *body, size_t len);
 /* The bit rate that is set in the encoder for video; 0: unknown. */
 void session_declared(struct session *s, uint64_t video_bps);
 /* The media is unusable: sends the encoder the text and disconnects it. */

@@ -14,12 +14,18 @@
 #include "base/metrics.h"
 #include "nodes/ingest/health_report.h"
 #include "nodes/ingest/machine.h"
+#include "nodes/ingest/placeholder.h"
 #include "nodes/ingest/reach.h"
 #include "nodes/ingest/rtmp_publisher.h"
 #include "nodes/ingest/session.h"
 #include "nodes/ingest/silence.h"
+#include "nodes/ingest/srt_publisher.h"
+#include "nodes/ingest/standby.h"
+#include "nodes/stream_settings.h"
 #include "proto/accounts.pb-c.h"
 #include "proto/lifecycle.pb-c.h"
+#include "proto/private.pb-c.h"
+#include "restream/sender.h"
 
 #define SESSIONS_MAX 1024
 #define WATCH_US     1000000
@@ -52,7 +58,8 @@ struct ingest {
     struct metric *cut_off;
     struct silence *silence;
     struct machine *machine;
-    struct view_listener views, accounts;
+    struct view_listener views, accounts, settings;
+    struct srt_input *srt; /* NULL: no srt= address */
     struct seat *seats[SESSIONS_MAX];
     unsigned n_seats;
     struct ending endings[ENDS_MAX];
@@ -127,6 +134,35 @@ static void on_accept(struct env_listener *listener, struct env_stream *stream)
     in->seats[in->n_seats++] = seat;
 }
 
+/* A seat outside admission, which counts descriptors. Its session must follow at once. */
+static struct seat *seat_add(struct ingest *in)
+{
+    struct seat *seat = in->n_seats < SESSIONS_MAX || admission_evict(&in->admission)
+                            ? calloc(1, sizeof(*seat))
+                            : NULL;
+    if (seat != NULL) {
+        seat->role = in;
+        in->seats[in->n_seats++] = seat;
+    }
+    return seat;
+}
+
+static int on_srt_caller(void *data, struct publisher *publisher)
+{
+    struct ingest *in = data;
+    struct seat *seat = seat_add(in);
+    if (seat == NULL) {
+        publisher->ops->free(publisher);
+        return WEIR_EBUSY;
+    }
+    const struct session_owner owner = {seat, on_session_closed, NULL};
+    int rc = session_new(in->node, &owner, publisher, &seat->session);
+    if (rc < 0) {
+        seat_free(seat);
+    }
+    return rc;
+}
+
 /* --- Events of the log --- */
 
 static void on_view_event(void *data, const struct view_event *event)
@@ -145,9 +181,10 @@ static void on_view_event(void *data, const struct view_event *event)
     for (unsigned i = in->n_seats; i-- > 0;) {
         struct session *s = in->seats[i]->session;
         if (claim) {
-            session_on_claim(s, m->channel, event->offset, m->session_claim->broadcast_id);
+            session_on_claim(s, m->channel, event->offset, m->session_claim->broadcast_id,
+                             rank_of_label(m->session_claim->encoder));
         } else {
-            session_on_end(s, m->channel);
+            session_on_end(s, m->channel, m->broadcast_end->reason);
         }
     }
 }
@@ -165,7 +202,34 @@ static void on_account_event(void *data, const struct view_event *event)
     }
 }
 
-/* --- Health of a stream --- */
+static void on_settings_event(void *data, const struct view_event *event)
+{
+    const struct ingest *in = data;
+    const Weir__PrivateRecord *m = event->record;
+    if (m == NULL || m->body_case != WEIR__PRIVATE_RECORD__BODY_TARGET) {
+        return;
+    }
+    for (unsigned i = 0; i < in->n_seats; i++) {
+        session_on_target(in->seats[i]->session, m->name);
+    }
+}
+
+/* --- Questions of other nodes --- */
+
+static void on_standby(void *data, struct http_exchange *ex)
+{
+    const struct ingest *in = data;
+    if (!node_authorised(in->node, ex)) {
+        return;
+    }
+    const char *rank = http_query(ex, "rank");
+    bool placeholder = rank != NULL && strcmp(rank, rank_name(RANK_PLACEHOLDER)) == 0, held = false;
+    const char *channel = http_query(ex, "channel");
+    for (unsigned i = 0; channel != NULL && i < in->n_seats; i++) {
+        held = session_on_standby(in->seats[i]->session, channel, placeholder) || held;
+    }
+    http_respond_text(ex, held ? 200 : STANDBY_GONE, "%s\n", held ? "held" : "gone");
+}
 
 static void on_health(void *data, struct http_exchange *ex)
 {
@@ -177,7 +241,7 @@ static void on_health(void *data, struct http_exchange *ex)
     for (unsigned i = 0; channel != NULL && i < in->n_seats; i++) {
         const struct session *s = in->seats[i]->session;
         if (session_is_live(s, channel)) {
-            health_respond(ex, session_health(s), (int64_t)(env_now_ns(in->node->env) / 1000000));
+            session_report(s, ex);
             return;
         }
     }
@@ -260,11 +324,39 @@ static uint64_t patience_ms(const struct ingest *in)
     return config->media_grace_ms + (uint64_t)(in->node->self - config->nodes) * STAGGER_MS;
 }
 
+/* Every node offers one, and the first claim wins. A placeholder is never replaced by another one:
+ * that would start the grace time again. */
+static void offer_placeholder(struct ingest *in, const struct lifecycle_channel *c,
+                              uint64_t silent_ms)
+{
+    const struct config *config = in->node->config;
+    struct stream_settings settings;
+    if (silent_ms <= config->media_part_ms || silent_ms >= config->media_grace_ms ||
+        c->end_us == 0 || in->reach.cut_off || rank_of_label(c->encoder) == RANK_PLACEHOLDER) {
+        return;
+    }
+    for (unsigned i = 0; i < in->n_seats; i++) {
+        if (session_is_placeholder(in->seats[i]->session, c->name)) {
+            return;
+        }
+    }
+    stream_settings_get(in->node, c->name, &settings);
+    struct seat *seat = settings.placeholder ? seat_add(in) : NULL;
+    const struct session_owner owner = {seat, on_session_closed, NULL};
+    if (seat != NULL &&
+        placeholder_session_new(in->node, &owner, c, config->media_grace_ms - silent_ms,
+                                &seat->session) < 0) {
+        seat_free(seat);
+    }
+}
+
 static int on_live(void *data, const struct lifecycle_channel *channel)
 {
     struct ingest *in = data;
-    if (silence_ms(in->silence, channel->name, channel->session_epoch, channel->end_us) <=
-        patience_ms(in)) {
+    uint64_t silent_ms =
+        silence_ms(in->silence, channel->name, channel->session_epoch, channel->end_us);
+    if (silent_ms <= patience_ms(in)) {
+        offer_placeholder(in, channel, silent_ms);
         return 0;
     }
     if (is_live_here(in, channel->name) || is_ending(in, channel->name)) {
@@ -314,6 +406,34 @@ static void on_reach_check(struct env_timer *timer)
 
 /* --- Start and stop --- */
 
+static void close_listeners(struct ingest *in)
+{
+    if (in->listener != NULL) {
+        env_listener_close(in->listener);
+    }
+    if (in->secure != NULL) {
+        env_listener_close(in->secure);
+    }
+}
+
+static int open_ports(struct ingest *in, struct error *err)
+{
+    struct node *node = in->node;
+    const struct config_node *at = &node->config->listen;
+    int rc = env_listen(node->env, at->rtmp.host, at->rtmp.port, on_accept, in, &in->listener, err);
+    if (rc == 0 && at->rtmps.port != 0) {
+        rc = env_listen(node->public_sockets, at->rtmps.host, at->rtmps.port, on_accept, in,
+                        &in->secure, err);
+    }
+    if (rc == 0 && at->srt.port != 0) {
+        rc = srt_input_new(node, on_srt_caller, in, &in->srt, err);
+    }
+    if (rc < 0) {
+        close_listeners(in);
+    }
+    return rc;
+}
+
 static int ingest_start(struct node *node, void **ret_state, struct error *err)
 {
     struct ingest *in = calloc(1, sizeof(*in));
@@ -335,15 +455,7 @@ static int ingest_start(struct node *node, void **ret_state, struct error *err)
     };
     in->node = node;
     admission_init(&in->admission, node->env, &rules);
-    rc = env_listen(node->env, at->host, at->port, on_accept, in, &in->listener, err);
-    const struct config_address *secure = &node->config->listen.rtmps;
-    if (rc == 0 && secure->port != 0) {
-        rc = env_listen(node->public_sockets, secure->host, secure->port, on_accept, in,
-                        &in->secure, err);
-        if (rc < 0) {
-            env_listener_close(in->listener);
-        }
-    }
+    rc = open_ports(in, err);
     if (rc < 0) {
         env_timer_close(&in->watch);
         env_timer_close(&in->reach_timer);
@@ -355,18 +467,22 @@ static int ingest_start(struct node *node, void **ret_state, struct error *err)
     views_listen(node->views, VIEW_LIFECYCLE, &in->views);
     in->accounts = (struct view_listener){.data = in, .event = on_account_event};
     views_listen(node->views, VIEW_ACCOUNTS, &in->accounts);
+    in->settings = (struct view_listener){.data = in, .event = on_settings_event};
+    views_listen(node->views, VIEW_PRIVATE, &in->settings);
     in->watch.data = in;
     env_timer_start(&in->watch, WATCH_US, on_watch);
     in->cut_off = metric_gauge("weir_ingest_cut_off", "",
                                "1 while this node is cut off from a majority of nodes.");
     in->reach_timer.data = in;
     env_timer_start(&in->reach_timer, REACH_CHECK_MS * 1000, on_reach_check);
-    const struct http_route health = {
-        .method = "GET", .path = HEALTH_PATH, .handler = on_health, .data = in};
+    const struct http_route routes[] = {
+        {.method = "GET", .path = HEALTH_PATH, .handler = on_health, .data = in},
+        {.method = "GET", .path = STANDBY_PATH, .handler = on_standby, .data = in},
+    };
     log_info("ingest_listening", "rtmp=%s", ADDRESS_TEXT(at->host, at->port));
     *ret_state = in;
     rc = machine_new(node, &in->machine);
-    return rc != 0 ? error_set(err, rc, "ingest role") : node_routes(node, &health, 1, err);
+    return rc != 0 ? error_set(err, rc, "ingest role") : node_routes(node, routes, 2, err);
 }
 
 static void ingest_stop(void *state, void (*cb)(void *data), void *data)
@@ -375,20 +491,20 @@ static void ingest_stop(void *state, void (*cb)(void *data), void *data)
     in->stopping = true;
     in->stopped = cb;
     in->stopped_data = data;
-    env_listener_close(in->listener);
-    if (in->secure != NULL) {
-        env_listener_close(in->secure);
-    }
+    close_listeners(in);
     env_timer_close(&in->watch);
     env_timer_close(&in->reach_timer);
     machine_free(in->machine);
     views_unlisten(&in->views);
     views_unlisten(&in->accounts);
+    views_unlisten(&in->settings);
     while (in->n_seats > 0) {
         struct seat *seat = in->seats[in->n_seats - 1];
         session_kill(seat->session);
         seat_free(seat);
     }
+    srt_input_free(in->srt);
+    senders_wait();
     stop_if_done(in);
 }
 

@@ -18,7 +18,6 @@ struct rtmp_publisher {
     struct env_stream *stream; /* NULL: hung up */
     struct rtmp *rtmp;
     struct pace pace;
-    struct intake *intake; /* NULL: not prepared */
 };
 
 struct output {
@@ -53,11 +52,6 @@ static void flush(struct rtmp_publisher *p)
         env_stream_send(p->stream, &o->send, &iov, 1, on_sent);
     }
     bytes_consume(out, out->len);
-}
-
-static int prepare(struct publisher *base, int64_t start_ms, const struct intake_events *media)
-{
-    return intake_new(start_ms, media, &of(base)->intake);
 }
 
 static int accept_publish(struct publisher *base, struct error *err)
@@ -108,13 +102,11 @@ static void publisher_free(struct publisher *base)
     struct rtmp_publisher *p = of(base);
     hang_up(base);
     rtmp_free(p->rtmp);
-    intake_free(p->intake);
     free(p);
 }
 
 static const struct publisher_ops ops = {
     .protocol = "rtmp",
-    .prepare = prepare,
     .accept = accept_publish,
     .refuse = refuse,
     .abort = abort_publish,
@@ -131,19 +123,15 @@ static void on_publish(void *data, const char *app, const char *name)
     const struct rtmp_publisher *p = data;
     char key[ACCOUNT_SECRET_MAX];
     bool found = stream_key_find(app, name, key);
-    session_publish(p->base.session, found ? key : "", name[strspn(name, " /")] != 0);
+    session_publish(p->base.session, found ? key : "", name[strspn(name, " /")] != 0,
+                    rank_asked(app, name));
 }
 
 static void on_media(void *data, enum rtmp_media type, uint32_t timestamp_ms, const uint8_t *body,
                      size_t len)
 {
     const struct rtmp_publisher *p = data;
-    struct error err = {0};
-    session_packet(p->base.session, type == RTMP_AUDIO);
-    if (session_takes_media(p->base.session) &&
-        intake_media(p->intake, type, timestamp_ms, body, len, &err) < 0) {
-        session_bad_media(p->base.session, err.text);
-    }
+    session_media(p->base.session, type, timestamp_ms, body, len);
 }
 
 static void on_metadata(void *data, const struct rtmp_metadata *m)

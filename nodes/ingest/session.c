@@ -6,14 +6,11 @@
 
 #include "base/logging.h"
 #include "base/metrics.h"
-#include "nodes/ingest/feed.h"
-#include "nodes/ingest/health.h"
-#include "nodes/ingest/publisher.h"
+#include "nodes/ingest/session_priv.h"
+#include "nodes/stream_settings.h"
 #include "proto/lifecycle.pb-c.h"
 #include "views/accounts.h"
 
-#define TICK_US         250000
-#define TICKS_PER_S     4
 #define HANDSHAKE_TICKS (15 * TICKS_PER_S) /* from the connection to `publish` */
 #define IDLE_TICKS      (15 * TICKS_PER_S) /* without a byte: the line is dead */
 #define KEY_TICKS       4 /* an unknown key is looked up again: this node's view may lag */
@@ -27,53 +24,8 @@
 #define START_MS        1000 /* of a new broadcast's timeline: times may step back a little */
 #define HOLD_OFF_MS     60000
 #define NAME_BYTES      128
-#define SKIPPED_MAX     16
 #define WRONG_KEY                                                                                  \
     "Wrong stream key. Copy the channel's current key into the encoder's stream key field."
-
-/* States:
- *   GREETING   `publish` comes                        -> CHECKING
- *   CHECKING   the key is good                        -> CLAIMING, it is not: LINGERING
- *   CLAIMING   the claim is folded                    -> LIVE, it can't be: LINGERING
- *   LIVE       the encoder ends, or its line does     -> FINISHING
- *              another claim, or nothing is stored    -> LINGERING
- *   FINISHING  all parts are committed                -> ENDING when it ended properly, else gone
- *   ENDING     the end is folded                      -> gone
- *   LINGERING  a moment has passed                    -> gone */
-enum session_state {
-    SESSION_GREETING,
-    SESSION_CHECKING,
-    SESSION_CLAIMING,
-    SESSION_LIVE,
-    SESSION_FINISHING,
-    SESSION_ENDING,
-    SESSION_LINGERING,
-};
-
-struct session {
-    struct node *node;
-    struct session_owner owner;
-    enum session_state state;
-    struct publisher *publisher;
-    struct env_timer timer;
-    unsigned ticks, idle_ticks;   /* in this state; since the last byte */
-    unsigned refuse_ticks;        /* when an unknown key is answered; 0: not decided */
-    char key[ACCOUNT_SECRET_MAX]; /* "": no text in the form of a key */
-    bool named;                   /* other text was sent instead */
-    char channel[NAME_LEN_MAX + 1];
-    uint64_t broadcast_id; /* proposed; distinguishes this session's claim from others */
-    int64_t epoch;
-    struct view_submit submit;
-    bool submitting, freed, proper_end;
-    bool shown;                       /* a key frame has come */
-    int64_t stored_us;                /* end of the stored timeline */
-    unsigned unstored_ticks;          /* since it grew, or since the key frame */
-    struct feed *feed;                /* from LIVE on */
-    const char *skipped[SKIPPED_MAX]; /* kinds of packets already logged */
-    unsigned n_skipped;
-    struct metric *bytes, *sessions;
-    struct health health; /* from LIVE on */
-};
 
 static void on_tick(struct env_timer *timer);
 
@@ -84,11 +36,21 @@ static int64_t now_ms(const struct session *s)
 
 /* --- The end --- */
 
+static void stop_delivery(struct session *s)
+{
+    feed_free(s->feed);
+    s->feed = NULL;
+    outputs_free(s->outputs, false);
+    s->outputs = NULL;
+    standby_reset(&s->standby);
+}
+
 static void release(struct session *s)
 {
     env_timer_close(&s->timer);
-    feed_free(s->feed);
-    s->feed = NULL;
+    stop_delivery(s);
+    intake_free(s->intake);
+    recent_close(&s->recent);
     s->publisher->ops->free(s->publisher);
     s->publisher = NULL;
     metric_add(s->sessions, -1);
@@ -103,7 +65,7 @@ void session_kill(struct session *s)
     release(s);
 }
 
-static void session_end(struct session *s)
+void session_end(struct session *s)
 {
     s->owner.closed(s->owner.data, s);
     release(s);
@@ -117,31 +79,41 @@ static void enter(struct session *s, enum session_state state)
 
 /* --- To the encoder --- */
 
-static void linger(struct session *s)
+void session_dismiss(struct session *s, const char *text)
 {
-    feed_free(s->feed);
-    s->feed = NULL;
+    if (s->accepted) {
+        log_info("publish_cut_off", "channel=%s epoch=%" PRId64 " reason=\"%s\"", s->channel,
+                 s->epoch, text);
+        s->publisher->ops->abort(s->publisher, text);
+    } else { /* base/auth_guard.h has logged a wrong key */
+        log_event(strcmp(text, WRONG_KEY) == 0 ? LOG_DEBUG : LOG_INFO, "publish_refused",
+                  "channel=%s reason=\"%s\"", s->channel, text);
+        s->publisher->ops->refuse(s->publisher, text);
+    }
+    stop_delivery(s);
     enter(s, SESSION_LINGERING);
 }
 
-static void refuse(struct session *s, const char *text)
+static int accept_once(struct session *s, struct error *err)
 {
-    /* base/auth_guard.h has logged a wrong key. */
-    log_event(strcmp(text, WRONG_KEY) == 0 ? LOG_DEBUG : LOG_INFO, "publish_refused",
-              "channel=%s reason=\"%s\"", s->channel, text);
-    s->publisher->ops->refuse(s->publisher, text);
-    linger(s);
+    if (s->accepted) {
+        return 0;
+    }
+    s->accepted = true;
+    s->idle_ticks = 0;
+    return s->publisher->ops->accept(s->publisher, err);
 }
 
-/* Disconnects a live session. */
-static void cut_off(struct session *s, const char *text)
+void session_stand_by(struct session *s)
 {
-    log_info("publish_cut_off", "channel=%s epoch=%" PRId64 " reason=\"%s\"", s->channel, s->epoch,
-             text);
-    if (s->state == SESSION_LIVE) {
-        s->publisher->ops->abort(s->publisher, text);
+    struct error err = {0};
+    log_event(s->rank == RANK_PLACEHOLDER ? LOG_DEBUG : LOG_INFO, "publish_standby",
+              "channel=%s rank=%s", s->channel, rank_name(s->rank));
+    stop_delivery(s);
+    enter(s, SESSION_STANDBY);
+    if (accept_once(s, &err) < 0) {
+        session_dismiss(s, err.text);
     }
-    linger(s);
 }
 
 /* --- Records --- */
@@ -173,26 +145,37 @@ static void claim(struct session *s)
     Weir__SessionClaim m = WEIR__SESSION_CLAIM__INIT;
     Weir__LifecycleRecord record = WEIR__LIFECYCLE_RECORD__INIT;
     (void)snprintf(node, sizeof(node), "%s", s->node->self->name);
-    (void)snprintf(encoder, sizeof(encoder), "%s", s->publisher->ops->encoder(s->publisher));
+    rank_label(s->rank, s->publisher->ops->encoder(s->publisher), encoder, sizeof(encoder));
     m.node = node;
     m.broadcast_id = s->broadcast_id;
     m.encoder = encoder;
-    m.follows = lifecycle_claim_follows(lifecycle_live(s->node->views, s->channel));
+    m.follows = s->accepted ? s->follows
+                            : lifecycle_claim_follows(lifecycle_live(s->node->views, s->channel));
     record.body_case = WEIR__LIFECYCLE_RECORD__BODY_SESSION_CLAIM;
     record.session_claim = &m;
     (void)submit_record(s, &record); /* the next tick tries again */
 }
 
+static void start_claim(struct session *s)
+{
+    s->broadcast_id = env_random_u64(s->node->env) | 1; /* never 0 */
+    enter(s, SESSION_CLAIMING);
+    claim(s);
+}
+
+/* Waits while another encoder is about to continue the broadcast. */
 static void end_broadcast(struct session *s)
 {
-    char reason[] = "unpublished";
+    char unpublished[] = "unpublished", timeout[] = "timeout";
     Weir__BroadcastEnd m = WEIR__BROADCAST_END__INIT;
     Weir__LifecycleRecord record = WEIR__LIFECYCLE_RECORD__INIT;
     m.session_epoch = s->epoch;
-    m.reason = reason;
+    m.reason = s->rank == RANK_PLACEHOLDER ? timeout : unpublished;
     record.body_case = WEIR__LIFECYCLE_RECORD__BODY_BROADCAST_END;
     record.broadcast_end = &m;
-    (void)submit_record(s, &record);
+    if (s->successor_ticks == 0) {
+        (void)submit_record(s, &record);
+    }
 }
 
 /* --- Live --- */
@@ -200,9 +183,10 @@ static void end_broadcast(struct session *s)
 static void on_feed_failed(void *data, int status, const char *text)
 {
     struct session *s = data;
-    (void)status;
-    if (s->state == SESSION_LIVE && !s->publisher->parsing) {
-        cut_off(s, text);
+    if (s->state == SESSION_LIVE && status == WEIR_EFENCED) {
+        session_stand_by(s); /* the record that fenced it decides, once it is folded here */
+    } else if (s->state == SESSION_LIVE && !s->publisher->parsing) {
+        session_dismiss(s, text);
     } else {
         session_end(s);
     }
@@ -283,33 +267,63 @@ static void on_skipped(void *data, const char *what)
     session_skipped(data, what);
 }
 
-static void go_live(struct session *s, int64_t epoch)
+static void take_in(void *data, const struct rtmp_message *m)
 {
-    const struct lifecycle_channel *c = lifecycle_live(s->node->views, s->channel);
+    struct session *s = data;
     struct error err = {0};
-    if (c == NULL || c->session_epoch != epoch) {
-        refuse(s, "Another encoder took over the channel. Stop one of the two.");
-        return;
+    health_packet(&s->health, m->type == RTMP_AUDIO);
+    if (s->state == SESSION_LIVE && intake_media(s->intake, (enum rtmp_media)m->type,
+                                                 m->timestamp_ms, m->body, m->len, &err) < 0) {
+        session_dismiss(s, err.text);
     }
+}
+
+static int start_delivery(struct session *s, const struct lifecycle_channel *c)
+{
+    struct stream_settings settings;
     int64_t start_ms = c->end_us > 0 ? (c->end_us + 999) / 1000 : START_MS;
-    struct feed_options options = {.session_epoch = epoch,
-                                   .wall_ms = env_wall_ms(s->node->env) - start_ms};
+    int64_t kept_ms = recent_span_ms(&s->recent) > 0 ? recent_span_ms(&s->recent) : 0;
+    struct feed_options options = {.session_epoch = c->session_epoch,
+                                   .wall_ms = env_wall_ms(s->node->env) - start_ms - kept_ms};
+    stream_settings_get(s->node, s->channel, &settings);
+    memcpy(options.ladder, settings.ladder, sizeof(options.ladder));
     (void)snprintf(options.channel, sizeof(options.channel), "%s", s->channel);
     struct feed_events events = {s, on_feed_failed, on_feed_finished, on_feed_warning};
     struct intake_events media = {s, on_config, on_video, on_audio, on_skipped, on_track};
+    intake_free(s->intake);
+    s->intake = NULL;
+    int rc = intake_new(start_ms, &media, &s->intake);
+    rc = rc == 0 ? outputs_new(s->node, s->channel, &s->recent, &s->health, &s->outputs) : rc;
+    return rc == 0 ? feed_new(s->node, &options, &events, &s->feed) : rc;
+}
+
+static void go_live(struct session *s, int64_t epoch)
+{
+    const struct lifecycle_channel *c = lifecycle_live(s->node->views, s->channel);
     struct publisher *p = s->publisher;
-    if (p->ops->prepare(p, start_ms, &media) < 0 ||
-        feed_new(s->node, &options, &events, &s->feed) < 0) {
-        refuse(s, "The server is out of memory. Try again, or use another server.");
+    struct error err = {0};
+    uint64_t declared_bps = s->health.declared_bps;
+    if (c == NULL || c->session_epoch != epoch) {
+        if (s->accepted) {
+            session_stand_by(s);
+        } else {
+            session_dismiss(s, TAKEN_OVER);
+        }
+        return;
+    }
+    if (start_delivery(s, c) < 0) {
+        session_dismiss(s, "The server is out of memory. Try again, or use another server.");
         return;
     }
     s->epoch = epoch;
+    s->unstored_ticks = s->successor_ticks = 0;
     health_init(&s->health, now_ms(s));
+    s->health.declared_bps = declared_bps;
     enter(s, SESSION_LIVE);
-    s->idle_ticks = 0;
-    log_info("publish_started", "channel=%s epoch=%" PRId64 " encoder=\"%s\" peer=%s", s->channel,
-             epoch, p->ops->encoder(p), p->ops->peer(p));
-    if (p->ops->accept(p, &err) < 0 && s->state == SESSION_LIVE) {
+    log_info("publish_started", "channel=%s epoch=%" PRId64 " encoder=\"%s\" peer=%s rank=%s",
+             s->channel, epoch, p->ops->encoder(p), p->ops->peer(p), rank_name(s->rank));
+    recent_replay(&s->recent, take_in, s);
+    if (accept_once(s, &err) < 0 && s->state == SESSION_LIVE) {
         finish(s, err.text);
     }
 }
@@ -318,10 +332,12 @@ static void on_claimed(struct session *s, int status, enum verdict verdict)
 {
     if (status == 0 && verdict == VERDICT_OK) {
         go_live(s, s->submit.offset);
+    } else if (status == 0 && verdict == VERDICT_FENCED && s->accepted) {
+        session_stand_by(s);
     } else if (status == 0 && verdict == VERDICT_FENCED) {
         log_info("claim_overtaken", "channel=%s", s->channel); /* the next tick retries */
     } else if (status == 0) {
-        refuse(s, verdict_name(verdict));
+        session_dismiss(s, verdict_name(verdict));
     } else {
         log_warn("claim_failed", "channel=%s error=\"%s\"", s->channel, error_name(status));
     }
@@ -371,7 +387,7 @@ static void refuse_key(struct session *s)
         s->refuse_ticks = s->ticks + 1 + (unsigned)(hold_us / TICK_US);
     }
     if (s->ticks + 1 >= s->refuse_ticks) {
-        refuse(s, WRONG_KEY);
+        session_dismiss(s, WRONG_KEY);
     }
 }
 
@@ -383,34 +399,45 @@ static void check_key(struct session *s)
         return;
     }
     if (s->key[0] == 0) {
-        refuse(
+        session_dismiss(
             s,
             "No stream key was sent. Enter the channel's key in the encoder's stream key field.");
         return;
     }
     int rc = accounts_by_stream_key(s->node->views, s->key, &channel);
     if (rc == 0 && is_held_off(s, channel.name)) {
-        refuse(s,
-               "An operator has ended this broadcast. Wait a minute, then start streaming again.");
+        session_dismiss(
+            s, "An operator has ended this broadcast. Wait a minute, then start streaming again.");
     } else if (rc == 0) {
         (void)snprintf(s->channel, sizeof(s->channel), "%s", channel.name);
-        s->broadcast_id = env_random_u64(s->node->env) | 1; /* never 0 */
         if (s->owner.authenticated != NULL) {
             s->owner.authenticated(s->owner.data);
         }
-        enter(s, SESSION_CLAIMING);
-        claim(s);
+        if (s->rank == RANK_PRIMARY) {
+            start_claim(s);
+        } else {
+            session_stand_by(s);
+        }
     } else if (rc == WEIR_EUNAVAILABLE || !views_ready(s->node->views)) {
         if (s->ticks > VIEW_TICKS) {
-            refuse(s, "This server is not ready yet, try again.");
+            session_dismiss(s, "This server is not ready yet, try again.");
         }
     } else if (s->ticks > KEY_TICKS) {
         refuse_key(s);
     }
 }
 
-void session_publish(struct session *s, const char *key, bool named)
+void session_stand_in(struct session *s, const struct lifecycle_channel *channel)
 {
+    (void)snprintf(s->channel, sizeof(s->channel), "%s", channel->name);
+    s->rank = RANK_PLACEHOLDER;
+    s->stored_us = channel->end_us;
+    session_stand_by(s);
+}
+
+void session_publish(struct session *s, const char *key, bool named, enum rank rank)
+{
+    s->rank = rank;
     (void)snprintf(s->key, sizeof(s->key), "%s", key);
     s->named = named;
     enter(s, SESSION_CHECKING);
@@ -427,19 +454,21 @@ bool session_received(struct session *s, size_t n)
     return s->state != SESSION_LINGERING;
 }
 
-bool session_takes_media(const struct session *s)
-{
-    return s->state == SESSION_LIVE;
-}
-
 bool session_is_patient(const struct session *s)
 {
-    return s->state == SESSION_LIVE && !feed_is_watched(s->feed);
+    return s->state == SESSION_STANDBY || (s->state == SESSION_LIVE && !feed_is_watched(s->feed));
 }
 
-void session_packet(struct session *s, bool sound)
+void session_media(struct session *s, enum rtmp_media type, uint32_t timestamp_ms,
+                   const uint8_t *body, size_t len)
 {
-    health_packet(&s->health, sound);
+    const struct rtmp_message m = {
+        .type = (uint8_t)type, .timestamp_ms = timestamp_ms, .body = body, .len = len};
+    enum packet_kind kind = recent_put(&s->recent, &m, s->state < SESSION_LIVE);
+    take_in(s, &m);
+    if (s->state == SESSION_LIVE) {
+        outputs_put(s->outputs, &m, kind);
+    }
 }
 
 void session_declared(struct session *s, uint64_t video_bps)
@@ -447,14 +476,11 @@ void session_declared(struct session *s, uint64_t video_bps)
     s->health.declared_bps = video_bps;
 }
 
-const struct health *session_health(const struct session *s)
-{
-    return &s->health;
-}
-
 void session_bad_media(struct session *s, const char *text)
 {
-    cut_off(s, text);
+    if (s->state <= SESSION_LIVE) {
+        session_dismiss(s, text);
+    }
 }
 
 void session_unpublish(struct session *s)
@@ -485,6 +511,8 @@ void session_handled(struct session *s, const char *wrong)
         check_key(s);
     } else if (s->proper_end && s->state == SESSION_LIVE) {
         finish(s, "unpublished");
+    } else if (s->proper_end && s->state == SESSION_STANDBY) {
+        session_end(s);
     } else if (wrong != NULL && s->state != SESSION_LINGERING) {
         log_info("publisher_closed", "protocol=%s peer=%s error=\"%s\"",
                  s->publisher->ops->protocol, s->publisher->ops->peer(s->publisher), wrong);
@@ -510,11 +538,27 @@ static void check_stored(struct session *s)
     }
     s->unstored_ticks += s->shown;
     if (s->unstored_ticks == FULL_TICKS && is_disk_full(s)) {
-        cut_off(s, "The server's disk is full: the stream can't be saved. Its operator has to "
-                   "delete recordings. Or use another server.");
+        session_dismiss(s,
+                        "The server's disk is full: the stream can't be saved. Its operator has to "
+                        "delete recordings. Or use another server.");
     } else if (s->unstored_ticks > STORED_TICKS) {
-        cut_off(s, "The server could not save the stream for 60 seconds: nothing was stored. "
-                   "Connect again, or use another server.");
+        session_dismiss(s,
+                        "The server could not save the stream for 60 seconds: nothing was stored. "
+                        "Connect again, or use another server.");
+    }
+}
+
+/* Only an encoder that sends, and that can start with a key frame, takes a channel. */
+static void check_turn(struct session *s)
+{
+    const struct lifecycle_channel *c = lifecycle_live(s->node->views, s->channel);
+    if (s->rank == RANK_PLACEHOLDER && (c == NULL || c->end_us != s->stored_us)) {
+        session_end(s);
+    } else if (s->idle_ticks > STALL_TICKS || !s->recent.usable) {
+        standby_reset(&s->standby);
+    } else if (standby_tick(&s->standby, s->node, c, s->rank) && recent_span_ms(&s->recent) >= 0) {
+        s->follows = lifecycle_claim_follows(c);
+        start_claim(s);
     }
 }
 
@@ -531,11 +575,12 @@ static void on_state_timeout(struct session *s)
         break;
     case SESSION_CLAIMING:
         if (s->ticks > CLAIM_TICKS) {
-            refuse(s, "This server can't take the stream now, try again.");
+            session_dismiss(s, "This server can't take the stream now, try again.");
         } else if (!s->submitting) {
             claim(s);
         }
         break;
+    case SESSION_STANDBY:
     case SESSION_LIVE:
         if (s->idle_ticks > IDLE_TICKS) {
             s->publisher->ops->abort(s->publisher,
@@ -543,7 +588,10 @@ static void on_state_timeout(struct session *s)
                                      "connection. Slide shows need sound, or a picture every "
                                      "2 seconds.");
             session_line_down(s, "silent");
+        } else if (s->state == SESSION_STANDBY) {
+            check_turn(s);
         } else {
+            outputs_tick(s->outputs);
             check_stored(s);
         }
         break;
@@ -568,6 +616,7 @@ static void on_tick(struct env_timer *timer)
     struct session *s = timer->data;
     s->ticks++;
     s->idle_ticks++;
+    s->successor_ticks -= s->successor_ticks > 0;
     env_timer_start(timer, TICK_US, on_tick);
     on_state_timeout(s); /* may end it */
 }
@@ -589,73 +638,12 @@ int session_new(struct node *node, const struct session_owner *owner, struct pub
     publisher->session = s;
     s->epoch = LIFECYCLE_NO_EPOCH;
     s->timer.data = s;
+    s->rank = RANK_PRIMARY;
+    recent_init(&s->recent);
     s->bytes = metric_counter("weir_ingest_received_bytes_total", "", "Received from encoders.");
     s->sessions = metric_gauge("weir_ingest_sessions", "", "Encoders connected or being finished.");
     metric_add(s->sessions, 1);
     env_timer_start(&s->timer, TICK_US, on_tick);
     *ret_session = s;
     return 0;
-}
-
-static bool owns(const struct session *s, const char *channel)
-{
-    bool claimed = s->state == SESSION_LIVE || s->state == SESSION_FINISHING;
-    return claimed && strcmp(s->channel, channel) == 0;
-}
-
-bool session_is_live(const struct session *s, const char *channel)
-{
-    return s->state == SESSION_LIVE && owns(s, channel);
-}
-
-void session_on_claim(struct session *s, const char *channel, int64_t offset, uint64_t broadcast_id)
-{
-    if (!owns(s, channel) || offset <= s->epoch) {
-        return;
-    }
-    if (broadcast_id == s->broadcast_id) {
-        s->epoch = offset; /* this session's claim, stored a second time */
-        feed_set_epoch(s->feed, offset);
-    } else if (s->state == SESSION_LIVE) {
-        cut_off(s, "Another encoder took over the channel. Stop one of the two.");
-    } else {
-        session_end(s);
-    }
-}
-
-void session_on_key(struct session *s, const char *channel)
-{
-    static const char text[] =
-        "The stream key was replaced. Copy the channel's new key into the encoder.";
-    struct account_channel ch;
-    if (strcmp(s->channel, channel) != 0 ||
-        accounts_by_stream_key(s->node->views, s->key, &ch) != WEIR_EAUTH) {
-        return;
-    }
-    if (s->state == SESSION_CLAIMING) {
-        refuse(s, text);
-    } else if (s->state == SESSION_LIVE) {
-        cut_off(s, text);
-    }
-}
-
-void session_on_cut_off(struct session *s)
-{
-    if (s->state == SESSION_CHECKING || s->state == SESSION_CLAIMING) {
-        refuse(s, "This server is cut off from the others, try another one.");
-    } else if (s->state == SESSION_LIVE) {
-        cut_off(s, "This server is cut off from the others, try another one.");
-    }
-}
-
-void session_on_end(struct session *s, const char *channel)
-{
-    if (!owns(s, channel)) {
-        return;
-    }
-    if (s->state == SESSION_LIVE) {
-        cut_off(s, "The broadcast was ended on the server. Start the stream again for a new one.");
-    } else {
-        session_end(s);
-    }
 }

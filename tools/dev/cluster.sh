@@ -132,7 +132,7 @@ write_configs() {
                 echo "cluster.node = $m id=${m#n} peer=127.0.0.1:$(port PEER "$m")" \
                     "broker=127.0.0.1:$(port BROKER "$m") http=127.0.0.1:$(port HTTP "$m")" \
                     "rtmp=127.0.0.1:$(port RTMP "$m") https=127.0.0.1:$(port HTTPS "$m")" \
-                    "rtmps=127.0.0.1:$(port RTMPS "$m")"
+                    "rtmps=127.0.0.1:$(port RTMPS "$m") srt=127.0.0.1:$(port RTMP "$m")"
             done
         } >"$UP/$n/weir.conf"
         chmod 600 "$UP/$n/weir.conf"
@@ -206,8 +206,8 @@ write_up_json() {
     . "$UP/demo$SET"
     local n nodes=()
     for n in $NODES; do
-        nodes+=("$(printf '{"name":"%s","pid":%s,"http":"http://127.0.0.1:%s","https":"https://127.0.0.1:%s","rtmp":"rtmp://127.0.0.1:%s/live","broker":"127.0.0.1:%s"}' \
-            "$n" "$(pid_of "$n")" "$(port HTTP "$n")" "$(port HTTPS "$n")" "$(port RTMP "$n")" "$(port BROKER "$n")")")
+        nodes+=("$(printf '{"name":"%s","pid":%s,"http":"http://127.0.0.1:%s","https":"https://127.0.0.1:%s","rtmp":"rtmp://127.0.0.1:%s/live","srt":"srt://127.0.0.1:%s","broker":"127.0.0.1:%s"}' \
+            "$n" "$(pid_of "$n")" "$(port HTTP "$n")" "$(port HTTPS "$n")" "$(port RTMP "$n")" "$(port RTMP "$n")" "$(port BROKER "$n")")")
     done
     (umask 077 && printf '{"nodes":[%s],"demo":{"channel":"%s","stream_key":"%s","user":"%s","token":"%s","password":"%s"}}\n' \
         "$(IFS=,; echo "${nodes[*]}")" $DEMO_CHANNEL "$KEY" $DEMO_USER "$TOKEN" "$PASSWORD" >$UP_JSON)
@@ -226,6 +226,7 @@ print_addresses() {
     echo
     echo "  OBS server    rtmp://127.0.0.1:$RTMP/live   ($((RTMP + 1)) and $((RTMP + 2)) too)"
     echo "  stream key    $KEY"
+    echo "  or with SRT   srt://127.0.0.1:$RTMP?streamid=$KEY"
     echo "  log-in        $DEMO_USER, password $PASSWORD   (chat token: $TOKEN)"
     echo "  HTTPS         https://127.0.0.1:$HTTPS/ and the next two, with a self-signed certificate"
     echo

@@ -11,7 +11,7 @@ declare -A PACKAGES=(
         libuv1-dev libraft-dev libprotobuf-c-dev protobuf-c-compiler librocksdb-dev libwebsockets-dev
         libssl-dev libnghttp2-dev libcurl4-openssl-dev zlib1g-dev libjansson-dev libsqlite3-dev libutf8proc-dev libsodium-dev libseccomp-dev libcmocka-dev
         libavformat-dev libavcodec-dev libavfilter-dev libavutil-dev libswscale-dev
-        libswresample-dev"
+        libswresample-dev libsrt-gnutls-dev"
     [run]="curl ffmpeg fonts-dejavu-core procps iproute2"
     [lint]="clang-format"
     [package]="dpkg-dev file"
@@ -137,7 +137,7 @@ build_page() {
 # Our C sources; a folder that does not exist yet has none.
 c_files() {
     local dirs=() d
-    for d in base net proto log consensus media views nodes clients jepsen tests bench; do
+    for d in base net proto log consensus media restream srt views nodes clients jepsen tests bench; do
         [ ! -d $d ] || dirs+=($d)
     done
     find "${dirs[@]}" -name node_modules -prune -o -name '*.[ch]' -print | sort

@@ -72,6 +72,7 @@ class Node {
     this.https = `https://127.0.0.1:${ports.https}`;
     this.wss = `wss://127.0.0.1:${ports.https}/chat`;
     this.rtmps = `rtmps://127.0.0.1:${ports.rtmps}/live`;
+    this.srt = `srt://127.0.0.1:${ports.rtmp}`;
   }
 
   start() {
@@ -119,7 +120,7 @@ export class Cluster {
    * they also serve viewers and encoders over TLS. `shards` as
    * in the configuration: leaves ports for them. `prepare(node)` runs before a node's first start,
    * when its folder exists. */
-  static async start(extraConfig = '', folder = process.env.WEIR_E2E_DIR ?? tmpdir(), nodes = 3, { tls = false, https = false, shards = 1, prepare = () => {} } = {}) {
+  static async start(extraConfig = '', folder = process.env.WEIR_E2E_DIR ?? tmpdir(), nodes = 3, { tls = false, https = false, srt = false, shards = 1, prepare = () => {} } = {}) {
     const c = new Cluster();
     c.shards = shards;
     c.tls = tls;
@@ -128,6 +129,7 @@ export class Cluster {
     const ports = await freePorts(PORTS.length * nodes, shards);
     c.nodes = ['n1', 'n2', 'n3'].slice(0, nodes).map((name, i) => new Node(c, name, byName(ports.slice(PORTS.length * i))));
     c.https = https;
+    c.srt = srt;
     for (const n of c.nodes) {
       mkdirSync(n.dir);
       writeFileSync(n.config, c.configOf(n, extraConfig));
@@ -147,7 +149,7 @@ export class Cluster {
   configOf(node, extra) {
     const lines = this.nodes.map((n, i) => `cluster.node = ${n.name} id=${i + 1} ` +
       ['peer', 'broker', 'http', 'rtmp', ...(this.tls ? ['internal'] : []), ...(this.https ? ['https', 'rtmps'] : [])]
-        .map((k) => `${k}=127.0.0.1:${n.ports[k]}`).join(' '));
+        .map((k) => `${k}=127.0.0.1:${n.ports[k]}`).join(' ') + (this.srt ? ` srt=${n.srt}` : ''));
     const tls = ['ca', 'cert', 'key'].map((k) => `tls.${k} = ${this.pem(k, node.name)}`);
     return [`node.name = ${node.name}`, `node.data = ${node.data ?? join(node.dir, 'data')}`,
       `node.web = ${join(top, 'clients/web/dist')}`, `cluster.secret = ${this.secret}`,

@@ -17,8 +17,11 @@ set(session_wraps)
 foreach(f rtmp_new rtmp_free rtmp_receive rtmp_output rtmp_encoder rtmp_publish_accept rtmp_publish_reject
         rtmp_publish_abort feed_new feed_free feed_config feed_video feed_audio feed_finish feed_is_watched
         views_submit views_ready lifecycle_live
-        accounts_by_stream_key lifecycle_broadcasts env_dir_free_bytes)
+        accounts_by_stream_key lifecycle_broadcasts env_dir_free_bytes
+        stream_settings_get outputs_tick standby_tick)
   list(APPEND session_wraps -Wl,--wrap=${f})
 endforeach()
 weir_test(ingest_session SOURCES test_session.c LIBS virtual_env ${session_wraps}
-  DEPS nodes/ingest nodes views store media net clients/log log proto config base PKGS libprotobuf-c)
+  DEPS nodes/ingest nodes views store media restream net clients/log log proto config base PKGS libprotobuf-c)
+weir_test(ingest_standby SOURCES test_standby.c LIBS -Wl,--wrap=http_call
+  DEPS nodes/ingest nodes views store media net clients/log log config base)

@@ -12,6 +12,8 @@
 #include "media/still.h"
 #include "nodes/ingest/feed.h"
 #include "nodes/ingest/rtmp_publisher.h"
+#include "nodes/ingest/standby.h"
+#include "nodes/stream_settings.h"
 #include "proto/lifecycle.pb-c.h"
 #include "views/accounts.h"
 #include "virtual_env.h"
@@ -37,6 +39,8 @@ static struct world {
     int key_status; /* result of the lookup of the stream key */
     unsigned accepted, rejected, aborted, frames, closed, authenticated;
     uint64_t free_bytes;
+    struct feed_options options;
+    bool turn;      /* a waiting session may claim */
     char text[256]; /* the reason sent to the encoder */
 } w;
 
@@ -136,7 +140,7 @@ int __wrap_feed_new(struct node *node, const struct feed_options *options,
                     const struct feed_events *events, struct feed **ret_feed)
 {
     (void)node;
-    (void)options;
+    w.options = *options;
     (void)events;
     *ret_feed = SOME;
     return 0;
@@ -238,6 +242,32 @@ int __wrap_lifecycle_broadcasts(struct views *views, const char *channel, lifecy
     (void)views;
     (void)channel;
     return w.last.id == 0 ? 0 : cb(data, &w.last);
+}
+
+__typeof__(stream_settings_get) __wrap_stream_settings_get;
+void __wrap_stream_settings_get(const struct node *node, const char *channel,
+                                struct stream_settings *ret_settings)
+{
+    (void)node;
+    (void)channel;
+    *ret_settings = (struct stream_settings){.ladder = "480p"};
+}
+
+void __wrap_outputs_tick(void *outputs);
+void __wrap_outputs_tick(void *outputs)
+{
+    (void)outputs;
+}
+
+__typeof__(standby_tick) __wrap_standby_tick;
+bool __wrap_standby_tick(struct standby *standby, const struct node *node,
+                         const struct lifecycle_channel *c, enum rank rank)
+{
+    (void)standby;
+    (void)node;
+    (void)c;
+    (void)rank;
+    return w.turn;
 }
 
 static void on_closed(void *data, struct session *s)
@@ -530,6 +560,66 @@ static void encoder__may_return_a_minute_after_an_operator_ended_its_broadcast(v
     goes_live();
 }
 
+static void session__passes_on_the_ladder_of_its_channel(void **state)
+{
+    (void)state;
+    goes_live();
+    assert_string_equal(w.options.ladder, "480p");
+}
+
+static void backup_waits(void)
+{
+    w.key = "live_alice_abcdefghijklmnopqrstuvwxyzabcdefghijklmnopq?backup";
+    encoder_sends("publish");
+    runs(3, true);
+    assert_true(w.accepted == 1 && w.claims == 0 && w.frames == 0);
+}
+
+static void backup__starts_with_its_kept_key_frame_and_yields_to_the_primary(void **state)
+{
+    (void)state;
+    backup_waits();
+    w.turn = true;
+    runs(1, false);
+    fold_claim();
+    assert_int_equal(w.frames, 1);
+    w.turn = false;
+    session_on_claim(w.session, "alice", EPOCH + 1, 2, RANK_PRIMARY);
+    runs(3, true);
+    assert_true(w.accepted == 1 && w.aborted == 0 && w.frames == 1);
+}
+
+static void backup__waits_again_when_its_claim_is_overtaken(void **state)
+{
+    (void)state;
+    backup_waits();
+    w.turn = true;
+    runs(1, false);
+    w.turn = false;
+    complete_claim(VERDICT_FENCED);
+    runs(3, true);
+    assert_true(w.claims == 1 && w.aborted == 0);
+}
+
+static void backup__is_disconnected_when_an_operator_ends_the_broadcast(void **state)
+{
+    (void)state;
+    backup_waits();
+    session_on_end(w.session, "alice", "timeout");
+    assert_int_equal(w.aborted, 0);
+    session_on_end(w.session, "alice", LIFECYCLE_REASON_OPERATOR);
+    expect_close();
+}
+
+static void backup__is_disconnected_when_its_key_is_replaced(void **state)
+{
+    (void)state;
+    backup_waits();
+    w.key_status = WEIR_EAUTH;
+    session_on_key(w.session, "alice");
+    expect_close();
+}
+
 int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
@@ -548,6 +638,11 @@ int main(void)
         TEST(encoder__may_return_a_minute_after_an_operator_ended_its_broadcast),
         TEST(session__continues_while_its_media_is_stored),
         TEST(encoder__that_reads_no_answers_is_disconnected),
+        TEST(session__passes_on_the_ladder_of_its_channel),
+        TEST(backup__starts_with_its_kept_key_frame_and_yields_to_the_primary),
+        TEST(backup__waits_again_when_its_claim_is_overtaken),
+        TEST(backup__is_disconnected_when_an_operator_ends_the_broadcast),
+        TEST(backup__is_disconnected_when_its_key_is_replaced),
         TEST(silent_encoder__is_notified),
         TEST(session__is_aborted_after_a_minute_without_stored_media),
         TEST(session__is_aborted_earlier_when_the_disk_is_full),

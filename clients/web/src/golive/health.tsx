@@ -10,6 +10,8 @@ interface Advice { code: string; level: 'good' | 'warn' | 'bad'; value?: number 
 interface Measured {
   live: boolean;
   encoder?: string;
+  source?: 'primary' | 'backup' | 'placeholder';
+  backup_ready?: boolean;
   video?: { codec: string; width: number; height: number; frame_rate: number } | null;
   bitrate?: number;
   advice?: Advice[];
@@ -18,14 +20,17 @@ interface Measured {
 export function Health({ channel }: { channel: string }) {
   const { value } = useLoaded(() => ask<Measured>('GET', `/api/channels/${channel}/health`), channel, REFRESH_MS);
   if (!value?.ok || !value.value.live) return null;
-  const { video, bitrate = 0, advice = [], encoder } = value.value;
+  const { video, bitrate = 0, advice = [], encoder, source, backup_ready: hasBackup } = value.value;
+  if (source === 'placeholder') return <p class="note warn"><Icon name="warn" /><span>{t.placeholderOnAir}</span></p>;
   const order = { bad: 0, warn: 1, good: 2 };
   const sorted = [...advice].sort((a, b) => order[a.level] - order[b.level]);
   const n = advice.filter((a) => a.level !== 'good').length;
   return (
     <div class="box stack">
       <h2>{n === 0 ? t.streamFine : t.streamAdvice(n)}</h2>
+      {source === 'backup' && <p class="note warn"><Icon name="warn" /><span>{t.backupOnAir}</span></p>}
       <ul class="list">
+        {hasBackup && <li><Icon name="check" class="good" /><strong class="grow">{t.backupReady}</strong></li>}
         {sorted.map((a) => {
           const text = t.advice[a.code]?.[a.level === 'good' ? 'good' : 'bad'](a.value ?? 0);
           return text && (

@@ -7,6 +7,7 @@ import { CopyField } from '../parts/field';
 import { Icon } from '../parts/icon';
 import { explain } from '../parts/problem';
 import { t } from '../text';
+import { useSettings } from './settings';
 
 /** New keys stay readable until the page is closed. */
 const keys = signal<Record<string, string>>({});
@@ -14,6 +15,8 @@ const keys = signal<Record<string, string>>({});
 export function Key({ channel, isLive }: { channel: string; isLive: boolean }) {
   const server = useLoaded(site, 'site').value?.servers?.[0];
   const key = keys.value[channel];
+  const settings = useSettings(channel);
+  const srt = settings?.ok ? settings.value.srt : null;
   const renew = async () => {
     if (!confirm(isLive ? t.newKeyLive : t.newKeySure)) return;
     const answer = await ask<{ stream_key: string }>('POST', `/api/channels/${channel}/key`);
@@ -36,6 +39,21 @@ export function Key({ channel, isLive }: { channel: string; isLive: boolean }) {
           <li><span class="grow">{t.rateControl}</span><strong>CBR</strong></li>
         </ul>
       </details>
+      <details>
+        <summary>{t.whatAddsDelay}</summary>
+        <ul class="list">
+          {t.delays.map(([setting, why]) => <li key={setting}><div class="grow"><strong>{setting}</strong><p class="muted small">{why}</p></div></li>)}
+        </ul>
+      </details>
+      {srt && (
+        <details>
+          <summary>{t.srtInstead}</summary>
+          <div class="stack">
+            <p class="muted small">{t.srtText}</p>
+            <CopyField label={t.srtAddress} isSecret={Boolean(srt.passphrase)} value={srt.passphrase ? `${srt.server}?passphrase=${srt.passphrase}` : srt.server} />
+          </div>
+        </details>
+      )}
       <p><a class="btn" href={`/dock/${channel}`} target="_blank" rel="noopener"><Icon name="out" />{t.chatDock}</a></p>
     </div>
   );

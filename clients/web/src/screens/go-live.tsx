@@ -12,6 +12,8 @@ import { Earnings } from '../golive/earnings';
 import { Health } from '../golive/health';
 import { Key } from '../golive/key';
 import { Moderators } from '../golive/moderators';
+import { Restream } from '../golive/restream';
+import { Settings } from '../golive/settings';
 import { ask, channel, stream } from '../net/api';
 import { CardsLoading } from '../parts/cards';
 import { Chart } from '../parts/chart';
@@ -78,6 +80,7 @@ function Studio({ name }: { name: string }) {
       </div>
       <div class="stack wide-gap">
         {live ? <Health channel={name} /> : null}
+        {live ? <Restream channel={name} /> : null}
         <Key channel={name} isLive={Boolean(live)} />
         <Activity channel={name} />
       </div>
@@ -99,9 +102,10 @@ export default function GoLive({ name, id }: Place) {
   const user = me.value;
   if (!user) return <main class="page" id="main" tabIndex={-1}><h1>{t.goLive}</h1><CardsLoading n={2} /></main>;
   const own = name || user.channels[0];
-  const tab = ['broadcasts', 'moderators', 'earnings'].includes(id) ? id : 'studio';
+  const tab = ['settings', 'broadcasts', 'moderators', 'earnings'].includes(id) ? id : 'studio';
   const tabs = own ? [
     { id: 'studio', title: t.goLive, content: <Studio key={own} name={own} /> },
+    { id: 'settings', title: t.streamSettings, content: <Settings key={own} channel={own} /> },
     { id: 'broadcasts', title: t.pastBroadcasts, content: <Broadcasts key={own} channel={own} /> },
     { id: 'moderators', title: t.team, content: <Moderators key={own} channel={own} /> },
     ...(user.channels.includes(own) ? [{ id: 'earnings', title: t.earnings, content: <Earnings key={own} channel={own} /> }] : []),

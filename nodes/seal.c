@@ -1,4 +1,4 @@
-#include "nodes/api/seal.h"
+#include "nodes/seal.h"
 
 #include <string.h>
 

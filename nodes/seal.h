@@ -1,7 +1,7 @@
 /* Encrypts personal data with a key that is not in the log: accounts.key, or one derived from
  * cluster.secret. Pure; any thread. */
-#ifndef NODES_API_SEAL_H
-#define NODES_API_SEAL_H
+#ifndef NODES_SEAL_H
+#define NODES_SEAL_H
 
 #include "base/bytes.h"
 #include "config/config.h"

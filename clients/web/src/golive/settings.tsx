@@ -1,0 +1,64 @@
+// The channel's qualities, and what happens when its encoder fails.
+import { useState } from 'preact/hooks';
+import { useLoaded } from '../app/hooks';
+import { toast } from '../app/toast';
+import { ask } from '../net/api';
+import { CardsLoading } from '../parts/cards';
+import { CopyField, Switch } from '../parts/field';
+import { explain, Problem } from '../parts/problem';
+import { t } from '../text';
+import { Restream } from './restream';
+
+interface StreamSettings {
+  ladder: string;
+  cluster_ladder: string;
+  placeholder: boolean;
+  grace_ms: number;
+  backup_server: string;
+  srt: { server: string; passphrase: string } | null;
+}
+
+export const useSettings = (channel: string) => useLoaded(() => ask<StreamSettings>('GET', `/api/channels/${channel}/stream-settings`), channel).value;
+
+const namesOf = (ladder: string) => ladder.split(' ').filter((name) => name && name !== 'none');
+
+function Switches({ channel, stored }: { channel: string; stored: StreamSettings }) {
+  const [now, set] = useState(stored);
+  const save = async (name: 'ladder' | 'placeholder', value: string | boolean) => {
+    set((old) => ({ ...old, [name]: value }));
+    const answer = await ask('PUT', `/api/channels/${channel}/${name}`, { [name]: value });
+    if (!answer.ok) set((old) => ({ ...old, [name]: now[name] }));
+    toast(answer.ok ? t.saved : explain(answer));
+  };
+  const offered = namesOf(now.cluster_ladder);
+  const chosen = namesOf(now.ladder || now.cluster_ladder);
+  const isFixed = chosen.some((name) => !offered.includes(name));
+  const choose = (name: string, isOn: boolean) => {
+    const next = offered.filter((n) => (n === name ? isOn : chosen.includes(n)));
+    void save('ladder', next.length === offered.length ? '' : next.join(' ') || 'none');
+  };
+  return (
+    <div class="stack wide-gap">
+      <div class="box stack">
+        <h2>{t.qualities}</h2>
+        <p class="muted">{isFixed ? t.qualitiesFixed : offered.length > 0 ? t.qualitiesText : t.qualitiesNone}</p>
+        {(isFixed ? chosen : offered).map((name) => (
+          <Switch key={name} isOn={chosen.includes(name)} disabled={isFixed} change={(isOn) => choose(name, isOn)}>{name === 'audio' ? t.qualitySound : name}</Switch>
+        ))}
+      </div>
+      <div class="box stack">
+        <h2>{t.ifEncoderFails}</h2>
+        <Switch isOn={now.placeholder} change={(isOn) => void save('placeholder', isOn)}>{t.showPlaceholder(Math.round(now.grace_ms / 1000))}</Switch>
+        <CopyField label={t.backupServer} value={now.backup_server} />
+        <p class="muted small">{t.backupText}</p>
+      </div>
+    </div>
+  );
+}
+
+export function Settings({ channel }: { channel: string }) {
+  const answer = useSettings(channel);
+  if (!answer) return <CardsLoading n={2} />;
+  if (!answer.ok) return <Problem why={answer} />;
+  return <div class="side"><div><Restream channel={channel} canEdit /></div><Switches channel={channel} stored={answer.value} /></div>;
+}

@@ -1,0 +1,14 @@
+/* A publisher inside the node: a still picture and silence while a channel's encoder is away. Its
+ * session has the lowest rank. Loop thread. */
+#ifndef NODES_INGEST_PLACEHOLDER_H
+#define NODES_INGEST_PLACEHOLDER_H
+
+#include "nodes/ingest/session.h"
+
+/* The session ends unused if the channel continues by itself. Otherwise it ends the broadcast
+ * `length_ms` from now. WEIR_ENOMEM. */
+int placeholder_session_new(struct node *node, const struct session_owner *owner,
+                            const struct lifecycle_channel *channel, uint64_t length_ms,
+                            struct session **ret_session);
+
+#endif

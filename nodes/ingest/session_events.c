@@ -1,0 +1,118 @@
+/* What a session does on records of the log and on questions of other nodes. */
+#include <string.h>
+
+#include "nodes/ingest/health_report.h"
+#include "nodes/ingest/session_priv.h"
+
+#define SUCCESSOR_TICKS (3 * TICKS_PER_S / 2) /* after its last question */
+
+static bool is_of(const struct session *s, const char *channel)
+{
+    return strcmp(s->channel, channel) == 0;
+}
+
+static bool is_waiting(const struct session *s)
+{
+    return s->state == SESSION_STANDBY || (s->state == SESSION_CLAIMING && s->accepted);
+}
+
+static bool is_over(const struct session *s)
+{
+    return s->state == SESSION_FINISHING || s->state == SESSION_ENDING;
+}
+
+bool session_is_live(const struct session *s, const char *channel)
+{
+    return s->state == SESSION_LIVE && is_of(s, channel);
+}
+
+bool session_is_placeholder(const struct session *s, const char *channel)
+{
+    return s->rank == RANK_PLACEHOLDER && is_of(s, channel);
+}
+
+void session_on_claim(struct session *s, const char *channel, int64_t offset, uint64_t broadcast_id,
+                      enum rank rank)
+{
+    bool live = s->state == SESSION_LIVE;
+    if (!is_of(s, channel) || offset <= s->epoch) {
+        return;
+    }
+    if (broadcast_id == s->broadcast_id) {
+        if (s->feed != NULL) {
+            s->epoch = offset; /* this session's claim, stored a second time */
+            feed_set_epoch(s->feed, offset);
+        }
+    } else if (is_over(s) || s->rank == RANK_PLACEHOLDER) {
+        session_end(s);
+    } else if ((live || is_waiting(s)) && rank == RANK_PRIMARY && s->rank == RANK_PRIMARY) {
+        session_dismiss(s, TAKEN_OVER);
+    } else if (live) {
+        session_stand_by(s);
+    }
+}
+
+void session_on_key(struct session *s, const char *channel)
+{
+    struct account_channel ch;
+    bool connected = s->state >= SESSION_STANDBY && s->state <= SESSION_LIVE;
+    if (connected && is_of(s, channel) && s->rank != RANK_PLACEHOLDER &&
+        accounts_by_stream_key(s->node->views, s->key, &ch) == WEIR_EAUTH) {
+        session_dismiss(
+            s, "The stream key was replaced. Copy the channel's new key into the encoder.");
+    }
+}
+
+void session_on_cut_off(struct session *s)
+{
+    if (s->state >= SESSION_CHECKING && s->state <= SESSION_LIVE) {
+        session_dismiss(s, "This server is cut off from the others, try another one.");
+    }
+}
+
+void session_on_end(struct session *s, const char *channel, const char *reason)
+{
+    bool may_restart = s->rank == RANK_BACKUP && strcmp(reason, LIFECYCLE_REASON_OPERATOR) != 0;
+    if (!is_of(s, channel)) {
+        return;
+    }
+    outputs_free(s->outputs, true);
+    s->outputs = NULL;
+    if (is_over(s)) {
+        session_end(s);
+    } else if (s->state == SESSION_LIVE || (is_waiting(s) && !may_restart)) {
+        session_dismiss(
+            s, "The broadcast was ended on the server. Start the stream again for a new one.");
+    }
+}
+
+void session_on_target(struct session *s, const char *name)
+{
+    size_t n = strlen(s->channel);
+    if (s->outputs != NULL && strncmp(name, s->channel, n) == 0 && name[n] == '.') {
+        outputs_reload(s->outputs);
+    }
+}
+
+bool session_on_standby(struct session *s, const char *channel, bool placeholder)
+{
+    if (!is_of(s, channel)) {
+        return false;
+    }
+    if (!placeholder && s->state >= SESSION_LIVE) {
+        s->successor_ticks = SUCCESSOR_TICKS;
+    }
+    if (is_over(s)) {
+        return placeholder && s->proper_end;
+    }
+    return s->state == SESSION_CLAIMING ||
+           (s->state == SESSION_LIVE && s->idle_ticks <= STALL_TICKS);
+}
+
+void session_report(const struct session *s, struct http_exchange *ex)
+{
+    json_t *more = json_pack("{s:s, s:s, s:b, s:o}", "source", rank_name(s->rank), "protocol",
+                             s->publisher->ops->protocol, "backup_ready", s->successor_ticks > 0,
+                             "restream", outputs_json(s->outputs));
+    health_respond(ex, &s->health, (int64_t)(env_now_ns(s->node->env) / 1000000), more);
+}

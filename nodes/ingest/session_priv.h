@@ -1,0 +1,80 @@
+/* Shared by session.c, which follows the encoder, and session_events.c, which follows the cluster. */
+#ifndef NODES_INGEST_SESSION_PRIV_H
+#define NODES_INGEST_SESSION_PRIV_H
+
+#include "nodes/ingest/feed.h"
+#include "nodes/ingest/outputs.h"
+#include "nodes/ingest/publisher.h"
+#include "nodes/ingest/standby.h"
+#include "views/accounts.h"
+
+#define TICK_US     (STANDBY_TICK_MS * UINT64_C(1000))
+#define TICKS_PER_S (1000 / STANDBY_TICK_MS)
+#define STALL_TICKS (5 * TICKS_PER_S / 2) /* without a byte: a waiting session may take over */
+#define SKIPPED_MAX 16
+#define TAKEN_OVER  "Another encoder took over the channel. Stop one of the two."
+
+/* States:
+ *   GREETING   `publish` comes                        -> CHECKING
+ *   CHECKING   the key is good                        -> CLAIMING, it is not: LINGERING
+ *              it is good, and of a backup encoder    -> STANDBY
+ *   STANDBY    it may take the channel (standby.h)    -> CLAIMING
+ *   CLAIMING   the claim is folded                    -> LIVE, it can't be: LINGERING
+ *   LIVE       the encoder ends, or its line does     -> FINISHING
+ *              another primary, or nothing is stored  -> LINGERING
+ *              any other claim                        -> STANDBY
+ *   FINISHING  all parts are committed                -> ENDING when it ended properly, else gone
+ *   ENDING     the end is folded                      -> gone
+ *   LINGERING  a moment has passed                    -> gone */
+enum session_state {
+    SESSION_GREETING,
+    SESSION_CHECKING,
+    SESSION_STANDBY,
+    SESSION_CLAIMING,
+    SESSION_LIVE,
+    SESSION_FINISHING,
+    SESSION_ENDING,
+    SESSION_LINGERING,
+};
+
+struct session {
+    struct node *node;
+    struct session_owner owner;
+    enum session_state state;
+    struct publisher *publisher;
+    struct env_timer timer;
+    unsigned ticks, idle_ticks;   /* in this state; since the last byte */
+    unsigned refuse_ticks;        /* when an unknown key is answered; 0: not decided */
+    char key[ACCOUNT_SECRET_MAX]; /* "": no text in the form of a key */
+    bool named;                   /* other text was sent instead */
+    char channel[NAME_LEN_MAX + 1];
+    uint64_t broadcast_id; /* proposed; distinguishes this session's claim from others */
+    int64_t epoch;
+    struct view_submit submit;
+    bool submitting, freed, proper_end;
+    bool shown;                       /* a key frame has come */
+    int64_t stored_us;                /* end of the stored timeline */
+    unsigned unstored_ticks;          /* since it grew, or since the key frame */
+    struct feed *feed;                /* from LIVE on */
+    const char *skipped[SKIPPED_MAX]; /* kinds of packets already logged */
+    unsigned n_skipped;
+    struct metric *bytes, *sessions;
+    struct health health;    /* from LIVE on */
+    struct intake *intake;   /* the same */
+    struct outputs *outputs; /* the same */
+    struct recent recent;
+    enum rank rank;
+    bool accepted; /* the encoder was told to start */
+    struct standby standby;
+    uint64_t follows;         /* the session that a claim from STANDBY replaces */
+    unsigned successor_ticks; /* above 0: another encoder waits for the channel */
+};
+
+/* Frees the session. */
+void session_end(struct session *s);
+/* Sends the encoder the reason, and disconnects it. */
+void session_dismiss(struct session *s, const char *text);
+/* Gives up the channel and keeps the encoder. */
+void session_stand_by(struct session *s);
+
+#endif

@@ -1,0 +1,42 @@
+// Small encoders that only copy a prepared file, and a line that loses packets.
+import { execFile } from 'node:child_process';
+import { createSocket } from 'node:dgram';
+import { promisify } from 'node:util';
+import { Child } from './child.mjs';
+
+const QUIET = ['-v', 'error', '-nostdin'];
+const H264_AAC = ['-c:v', 'libx264', '-preset', 'ultrafast', '-bf', '2', '-c:a', 'aac'];
+const ffmpeg = (...args) => promisify(execFile)('ffmpeg', [...QUIET, ...args]);
+
+/** Writes 4 s with a key frame every 0.5 s. */
+export async function makeClip(path, codecs = H264_AAC) {
+  await ffmpeg('-f', 'lavfi', '-i', 'testsrc2=size=320x180:rate=30', '-f', 'lavfi', '-i', 'sine=sample_rate=48000', '-t', '4', '-g', '15', ...codecs, path);
+  return path;
+}
+
+/** Sends the file again and again. */
+export function send(clip, url) {
+  return new Child('ffmpeg', [...QUIET, '-re', '-stream_loop', '-1', '-i', clip, '-c', 'copy', '-f', url.startsWith('srt') ? 'mpegts' : 'flv', url]);
+}
+
+/** A hash of each decoded picture. Fails without sound. */
+export async function pictures(input) {
+  const { stdout } = await ffmpeg('-i', input, '-map', '0:v:0', '-map', '0:a:0', '-vsync', 'passthrough', '-f', 'framemd5', '-');
+  return [...stdout.matchAll(/^0,.* (\w+)$/gm)].map((m) => m[1]);
+}
+
+/** Relays one caller's UDP packets to `port`, and loses `share` of them in both directions. */
+export async function lossyRelay(port, share) {
+  const socket = createSocket('udp4');
+  const relay = { share, lost: 0, close: () => socket.close() };
+  let caller, random = 14;
+  socket.on('message', (packet, from) => {
+    if (from.port !== port) caller = from.port;
+    random = (random * 48271) % 0x7fffffff;
+    if (random / 0x7fffffff < relay.share) relay.lost++;
+    else socket.send(packet, from.port === port ? caller : port, '127.0.0.1');
+  });
+  await new Promise((done) => socket.bind(0, '127.0.0.1', done));
+  relay.url = `srt://127.0.0.1:${socket.address().port}`;
+  return relay;
+}

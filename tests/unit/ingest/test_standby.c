@@ -1,0 +1,82 @@
+/* Ranks of sessions, and when a waiting one takes the channel. */
+#include <errno.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "nodes/ingest/standby.h"
+
+static http_call_cb answer;
+static struct config config = {.nodes = {{.name = "n1"}}, .n_nodes = 1, .media_part_ms = 500};
+
+__typeof__(http_call) __wrap_http_call;
+int __wrap_http_call(struct http_client *client, const struct http_call_options *options,
+                     http_call_cb cb, void *data, struct http_call **ret_call, struct error *err)
+{
+    (void)client;
+    (void)options;
+    (void)err;
+    *ret_call = data;
+    answer = cb;
+    return 0;
+}
+
+/* Ticks until a backup claims the channel; -1: never. */
+static int ticks_until_turn(enum rank holder, int status, bool parts)
+{
+    const struct node node = {.config = &config};
+    struct lifecycle_channel c = {
+        .name = "alice", .session_node = "n1", .session_epoch = 5, .end_us = 1};
+    struct standby w = {0};
+    rank_label(holder, "OBS", c.encoder, sizeof(c.encoder));
+    for (int i = 0; i < 100; i++) {
+        if (standby_tick(&w, &node, &c, RANK_BACKUP)) {
+            return i;
+        }
+        answer(&w, status, NULL);
+        c.end_us += parts && i % 2 == 0;
+    }
+    return -1;
+}
+
+static void backup__needs_both_signs_of_failure(void **state)
+{
+    (void)state;
+    assert_int_equal(ticks_until_turn(RANK_PRIMARY, 200, false), -1);
+    assert_int_equal(ticks_until_turn(RANK_PRIMARY, WEIR_ETIMEOUT, true), -1);
+    assert_int_equal(ticks_until_turn(RANK_PRIMARY, STANDBY_GONE, false), 2);
+    assert_int_equal(ticks_until_turn(RANK_PRIMARY, -ECONNREFUSED, false), 6);
+}
+
+static void backup__displaces_only_the_placeholder(void **state)
+{
+    (void)state;
+    assert_int_equal(ticks_until_turn(RANK_PLACEHOLDER, 200, true), 0);
+    assert_int_equal(ticks_until_turn(RANK_BACKUP, 200, true), -1);
+}
+
+static void rank__comes_from_a_whole_word_and_not_from_the_name_of_the_encoder(void **state)
+{
+    (void)state;
+    char label[32];
+    assert_int_equal(rank_asked("backup", "key"), RANK_BACKUP);
+    assert_int_equal(rank_asked("live", "key?a=b&Backup=1"), RANK_BACKUP);
+    assert_int_equal(rank_asked("live", "live_backup_abc?backup=0"), RANK_PRIMARY);
+    rank_label(RANK_PRIMARY, "[backup] x", label, sizeof(label));
+    assert_int_equal(rank_of_label(label), RANK_PRIMARY);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(backup__needs_both_signs_of_failure),
+        cmocka_unit_test(backup__displaces_only_the_placeholder),
+        cmocka_unit_test(rank__comes_from_a_whole_word_and_not_from_the_name_of_the_encoder),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
