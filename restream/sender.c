@@ -117,7 +117,9 @@ static const char *receive(struct sender *s)
             break;
         }
         if (code != CURLE_OK || n == 0) { /* many servers answer a wrong key this way */
-            return s->client.state == RTMP_CLIENT_ASKING ? "refused" : "closed";
+            bool asked =
+                s->client.state > RTMP_CLIENT_HANDSHAKE && s->client.state < RTMP_CLIENT_PUBLISHING;
+            return asked ? "refused" : "closed";
         }
         int rc = rtmp_client_receive(&s->client, data, n);
         if (rc < 0) {

@@ -157,7 +157,7 @@ export const en = {
     retrying: 'Trying again.', unknown: 'The status is not available now.',
   } as Record<string, string>,
   targetProblems: {
-    refused: 'The platform refused the stream. Check the key.', unknown_host: 'The server’s name was not found.', unreachable: 'The server can’t be reached.',
+    refused: 'The platform refused the stream. Check server and key.', unknown_host: 'The server’s name was not found.', unreachable: 'The server can’t be reached.',
     certificate: 'The server’s certificate is not valid.', protocol: 'The server does not speak this protocol. Check the address.', closed: 'The connection was lost.',
     timeout: 'The server does not respond.', private_address: 'The server is not on the public Internet.', busy: 'This site is too busy.',
     unreadable: 'The key can’t be read. Add the platform again.', limit: 'This site allows fewer platforms.',
