@@ -4,7 +4,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { Cluster, until } from './lib/cluster.mjs';
-import { liveReady, mediaPlaylist } from './lib/hls.mjs';
+import { liveReady, masterPlaylist, mediaPlaylist } from './lib/hls.mjs';
 import { lossyRelay, makeClip, pictures, send } from './lib/inputs.mjs';
 
 const PASSPHRASE = 'passphrase=0123456789abcdef';
@@ -103,6 +103,14 @@ describe('inputs', () => {
       }
       backup.kill('SIGTERM');
       await ends('pair');
+    });
+
+    it('a channel gets the qualities of its own ladder', async () => {
+      const key = await channel('small');
+      await cluster.cli('channel', 'ladder', 'small', '90p');
+      const encoder = send(clip, `${n1.rtmp}/${key}`);
+      await until('90p', async () => (await masterPlaylist(n1, '/hls/small/master.m3u8')).includes('90p.m3u8'));
+      encoder.kill('SIGTERM');
     });
 
     it('the placeholder ends the broadcast when no encoder returns', async () => {

@@ -148,7 +148,7 @@ test('an operator sees the nodes, handles a report and gives a role', async (t) 
 });
 
 const SCREENS = ['/', '/mara', '/guest0', '/category/Pottery', '/-/search?q=mara', '/-/login', '/-/signup', '/-/reset', '/-/account', '/-/account/security',
-  '/-/account/notifications', '/-/account/tokens', '/-/go-live', '/-/moderate/mara', '/-/admin', '/-/admin/users', '/embed/mara', '/dock/mara', '/a/b/c'];
+  '/-/account/notifications', '/-/account/tokens', '/-/go-live', '/-/go-live/mara/settings', '/-/moderate/mara', '/-/admin', '/-/admin/users', '/embed/mara', '/dock/mara', '/a/b/c'];
 
 /** What moved visibly without being asked to. */
 const watchShifts = () => {
