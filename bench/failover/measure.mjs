@@ -7,7 +7,7 @@ import { instantUrl, watchInstant } from '../../tests/e2e/lib/instant.mjs';
 import { workerOf } from '../../tests/e2e/lib/media.mjs';
 import { film, print, sendFilm, stops, withCluster } from '../lib/run.mjs';
 
-const rounds = Number(process.argv[2] ?? 1);
+const rounds = Number(process.argv[2] ?? 2);
 const PLAYERS = 50;
 const CALM_MS = 12_000;
 const CATCH_UP = 0.1; // faster than the clock, while more than the margin is buffered
@@ -71,7 +71,7 @@ await withCluster('media.ladder = 240p 160p audio', async (cluster) => {
   const file = film(join(cluster.dir, 'film.mp4'), '640x360', 30, '800k');
   let ingest;
   void roam(nodes, 0, (node) => sendFilm(file, `${(ingest = node).rtmp}/${key}`).exited);
-  const players = Array.from({ length: PLAYERS }, (_, i) => (i % 2 ? new Player('instant', 0.15) : new Player('hls', 1)));
+  const players = Array.from({ length: PLAYERS }, (_, i) => (i % 2 ? new Player('instant', 0.15) : new Player('hls', 0.85)));
   const stalled = { instant: 0, hls: 0 };
   const report = async (name) => {
     await sleep(CALM_MS);

@@ -19,6 +19,7 @@ test('margin: follows the line, and forgets after half a minute', () => {
   assert.equal(after(10, () => 0.4).target, 0.15);
   assert.equal(after(15, shaky).target.toFixed(2), '0.32');
   assert.equal(after(45, shaky).target, 0.15);
+  assert.equal(after(9, (time) => (time < 3 && time % 1 > 0.5 ? 0.2 : 0)).target, 0.15, 'a busy start is forgotten sooner');
 });
 
 test('margin: the backlog at the start, one outage and a drifting clock are no bad line', () => {
@@ -31,7 +32,7 @@ test('margin: a slow line, a slide show and many stalls need LL-HLS', () => {
   assert.ok(after(6, (time) => time / 4).isHopeless);
   assert.ok(after(3, () => 0, 1).isHopeless);
   const margin = after(1, () => 0);
-  for (let i = 0; i < 7; i++) margin.stalled(501 + i);
+  for (let i = 0; i < 7; i++) margin.stalled(505 + i);
   assert.ok(margin.isHopeless);
 });
 

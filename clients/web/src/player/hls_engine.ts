@@ -32,7 +32,9 @@ const BEHIND_S = 4;
 // more than the rest of the way from the camera.
 const STALL_PENALTY_S = 0.2;
 // Behind the newest part. The playlist asks for three parts; a line that needs them gets there by its stalls.
-const HOLD_BACK_PARTS = 2;
+const HOLD_BACK_PARTS = 1.7;
+const CATCH_UP_RATE = 1.1;
+const ON_TIME_S = 0.04;
 
 export class HlsEngine implements Playback {
   private hls: Hls | undefined;
@@ -142,7 +144,6 @@ export class HlsEngine implements Playback {
     const hls = new Hls({
       loader: ClusterLoader,
       lowLatencyMode: true,
-      maxLiveSyncPlaybackRate: 1.1,
       liveSyncOnStallIncrease: STALL_PENALTY_S,
       backBufferLength: 30,
       maxBufferLength: this.live ? 20 : 40,
@@ -169,7 +170,16 @@ export class HlsEngine implements Playback {
     hls.attachMedia(this.video);
     hls.loadSource(this.url);
     this.hls = hls;
-    if (this.live) this.timer = window.setInterval(() => this.watch(), WATCH_MS);
+    if (this.live) this.timer = window.setInterval(() => { this.catchUp(hls); this.watch(); }, WATCH_MS);
+  }
+
+  /** hls.js would only play faster with a whole second in the buffer, which is more than the target. */
+  private catchUp(hls: Hls): void {
+    const { video } = this;
+    const target = hls.targetLatency ?? Infinity;
+    const spare = target - (hls.latestLevelDetails?.partTarget ?? 0);
+    const isLate = this.follows && hls.latency - target > ON_TIME_S && isBuffered(video, video.currentTime + spare);
+    video.playbackRate = isLate ? CATCH_UP_RATE : 1;
   }
 
   private onError(data: ErrorData): void {

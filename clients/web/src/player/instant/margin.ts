@@ -5,12 +5,14 @@ const LEAST = 0.15;
 const MOST = 0.5;
 const PER_STALL = 0.06;
 const MEMORY = 30;
+const OPENING = 4; // the page is busy with itself at first, so those seconds are remembered only this long
 const BAD_SECONDS = 4; // fewer are an outage, which LL-HLS would not hide either
 
 interface Second { at: number; fastest: number; late: number; reorder: number; stalls: number }
 
 export class Margin {
   private seconds: Second[] = [];
+  private opened: number | undefined;
   private epoch = 0;
   private newest = -Infinity;
   private steps = [0, 0];
@@ -18,7 +20,9 @@ export class Margin {
   private second(now: number): Second {
     const at = Math.floor(now);
     if (this.seconds[this.seconds.length - 1]?.at !== at) {
-      this.seconds = [...this.seconds.filter((s) => s.at > at - MEMORY), { at, fastest: Infinity, late: 0, reorder: 0, stalls: 0 }];
+      const opened = (this.opened ??= at);
+      const kept = this.seconds.filter((s) => s.at > at - (s.at < opened + OPENING ? OPENING : MEMORY));
+      this.seconds = [...kept, { at, fastest: Infinity, late: 0, reorder: 0, stalls: 0 }];
     }
     return this.seconds[this.seconds.length - 1]!;
   }
