@@ -176,14 +176,22 @@ int process_write(struct process *p, const uint8_t *data, size_t n)
     if (p->ended || uv_is_closing((uv_handle_t *)&p->pipe)) {
         return 0;
     }
+    /* Allocated first: a failure must not leave half a message in the pipe. */
     struct write *w = malloc(sizeof(*w) + n);
     if (w == NULL) {
         return WEIR_ENOMEM;
     }
-    memcpy(w->data, data, n);
+    uv_buf_t buf = uv_buf_init((char *)(uintptr_t)data, (unsigned)n);
+    int rc = uv_try_write((uv_stream_t *)&p->pipe, &buf, 1); /* uv_write costs an epoll_ctl */
+    size_t sent = rc > 0 ? (size_t)rc : 0;
+    if (sent == n) {
+        free(w);
+        return 0;
+    }
+    memcpy(w->data, data + sent, n - sent);
     w->process = p;
     w->req.data = w;
-    uv_buf_t buf = uv_buf_init((char *)w->data, (unsigned)n);
+    buf = uv_buf_init((char *)w->data, (unsigned)(n - sent));
     if (uv_write(&w->req, (uv_stream_t *)&p->pipe, &buf, 1, on_written) < 0) {
         free(w); /* the worker is gone: its exit follows */
     }

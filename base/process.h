@@ -21,7 +21,7 @@ struct process_events {
     /* Data from the worker; valid during the call. */
     void (*read)(void *data, const uint8_t *bytes, size_t n);
     /* All that was queued has been written. */
-    void (*drained)(void *data);
+    void (*drained)(void *data); /* bytes that had to be queued are written */
     /* The worker has exited, and all its data has been read. The last callback. */
     void (*exited)(void *data, int status, int signal);
 };

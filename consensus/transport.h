@@ -91,11 +91,11 @@ struct transport_handler {
 /* `handler` is copied. WEIR_EEXISTS, WEIR_ENOMEM. */
 int transport_attach(struct transport *t, uint32_t group_id, uint32_t tick_ms,
                      const struct transport_handler *handler, struct error *err);
-/* No handler call after this. */
 #define TRANSPORT_TICK_MS_MAX 50
 /* True in every second tick, and in late ones. Groups send their heartbeats then, so that one write
  * to a peer carries all of them. */
 bool transport_tick_is_beat(const struct transport *transport);
+/* No handler call after this. */
 void transport_detach(struct transport *t, uint32_t group_id);
 
 #define TRANSPORT_IOV_MAX 256

@@ -173,7 +173,7 @@ static void on_timer(struct env_timer *timer)
 {
     struct rules *r = timer->data;
     const char *missing = NULL;
-    env_timer_start(timer, TICK_US, on_timer);
+    env_timer_start_aligned(timer, TICK_US, on_timer);
     if (!views_ready(r->node->views)) {
         return;
     }

@@ -247,7 +247,7 @@ static void on_tick(struct env_timer *timer)
 {
     struct mailer *m = timer->data;
     int64_t now = now_ms(m);
-    env_timer_start(timer, TICK_US, on_tick);
+    env_timer_start_aligned(timer, TICK_US, on_tick);
     if (m->writing || m->sending || !views_ready(m->api->node->views)) {
         return;
     }

@@ -172,7 +172,7 @@ static void on_tick(struct env_timer *timer)
 {
     struct notifier *n = timer->data;
     struct views *views = n->api->node->views;
-    env_timer_start(timer, TICK_US, on_tick);
+    env_timer_start_aligned(timer, TICK_US, on_tick);
     if (!views_current(views) || views_partitions(views, VIEW_PRIVATE) == 0) {
         return;
     }

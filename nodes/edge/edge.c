@@ -102,7 +102,7 @@ static void on_tick(struct env_timer *timer)
 {
     struct edge *e = timer->data;
     edge_live_tick(e);
-    env_timer_start(timer, EDGE_TICK_US, on_tick);
+    env_timer_start_aligned(timer, EDGE_TICK_US, on_tick);
 }
 
 /* The edge's part of the HTTP API, for anyone. */

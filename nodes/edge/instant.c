@@ -12,8 +12,8 @@
 #define POLL_US          50000
 #define LINGER_MS        3000 /* of a source without viewers */
 #define COUNT_MS         2000
-#define WRITES_PER_MS    10 /* of a node, until the pause reaches its limit */
-#define PAUSE_MS_MAX     100
+#define WRITES_PER_MS    8 /* of a node, until the pause reaches its limit */
+#define PAUSE_MS_MAX     125
 #define WRITE_BYTES      (128u << 10)
 #define UNSENT_BYTES     (64 << 10)
 #define UNREAD_MAX       (256u << 20)

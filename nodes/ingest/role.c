@@ -379,7 +379,7 @@ static int on_live(void *data, const struct lifecycle_channel *channel)
 static void on_watch(struct env_timer *timer)
 {
     struct ingest *in = timer->data;
-    env_timer_start(timer, WATCH_US, on_watch);
+    env_timer_start_aligned(timer, WATCH_US, on_watch);
     if (!views_ready(in->node->views)) {
         return;
     }
@@ -392,7 +392,7 @@ static void on_watch(struct env_timer *timer)
 static void on_reach_check(struct env_timer *timer)
 {
     struct ingest *in = timer->data;
-    env_timer_start(timer, REACH_CHECK_MS * 1000, on_reach_check);
+    env_timer_start_aligned(timer, REACH_CHECK_MS * 1000, on_reach_check);
     if (reach_check(&in->reach, weir_client_silent_ns(in->node->client))) {
         metric_set(in->cut_off, in->reach.cut_off);
         log_event(in->reach.cut_off ? LOG_WARN : LOG_INFO,

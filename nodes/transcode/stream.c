@@ -142,7 +142,7 @@ static void on_beat(struct env_timer *timer)
     if (env_stream_queued_bytes(s->link) == 0) { /* else the queued frames serve as a beat */
         reply_empty(s, WIRE_BEAT);
     }
-    env_timer_start(timer, WIRE_BEAT_MS * 1000, on_beat);
+    env_timer_start_aligned(timer, WIRE_BEAT_MS * 1000, on_beat);
 }
 
 /* The worker has sent everything, and it is committed. Ingest reads this and closes the link. */
