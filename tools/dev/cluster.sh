@@ -128,6 +128,7 @@ write_configs() {
             # One to try things on: build/weir log produce bench
             echo "log.topic = bench partitions=16"
             echo "accounts.signup = open"
+            echo "media.ladder = 360p30 160p30 audio"
             for m in $NODES; do
                 echo "cluster.node = $m id=${m#n} peer=127.0.0.1:$(port PEER "$m")" \
                     "broker=127.0.0.1:$(port BROKER "$m") http=127.0.0.1:$(port HTTP "$m")" \

@@ -19,6 +19,8 @@ declare -A PACKAGES=(
     [analyse]="clang-tidy cppcheck"
     [e2e]="firefox-esr openssl uacme pebble nginx-light caddy curl ffmpeg fonts-dejavu-core procps iproute2 chromium e2fsprogs mount faketime"
     [jepsen]="iptables e2fsprogs iproute2 mount util-linux ffmpeg strace faketime libnetfilter-queue-dev"
+    [obs]="obs-studio obs-plugins xvfb libgl1-mesa-dri"
+    [players]="mpv vlc-bin vlc-plugin-base streamlink"
     [bench]="iptables e2fsprogs iproute2 nginx libnginx-mod-rtmp libnginx-mod-nchan nats-server nghttp2-client wrk chromium"
 )
 
