@@ -1,4 +1,4 @@
-weir_test(chat_ring SOURCES test_ring.c DEPS net base)
+weir_test(chat_ring SOURCES test_ring.c DEPS nodes/chat config net base)
 weir_test(chat_text SOURCES test_text.c DEPS nodes/chat views clients/log log proto config base)
 weir_fuzz(chat_text SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/chat_text.c
   DEPS nodes/chat views clients/log log proto config base)
