@@ -26,6 +26,23 @@ static void put_seconds(struct bytes *out, uint64_t us)
     bytes_printf(out, "%" PRIu64 ".%06" PRIu64, us / US_PER_S, us % US_PER_S);
 }
 
+static void put_sound(const struct playlist_variant *first, const struct playlist_variant *v,
+                      struct bytes *out)
+{
+    /* Tracks that a player may choose by itself must differ in their language. */
+    bool distinct = v->language != NULL;
+    for (const struct playlist_variant *other = first; distinct && other < v; other++) {
+        distinct = other->language == NULL || strcmp(other->language, v->language) != 0;
+    }
+    bytes_printf(out, "#EXT-X-MEDIA:TYPE=AUDIO,GROUP-ID=\"audio\",NAME=\"Track %u\",",
+                 v->track + 1);
+    if (v->language != NULL && text_ok(v->language)) {
+        bytes_printf(out, "LANGUAGE=\"%s\",", v->language);
+    }
+    bytes_printf(out, "%s%sURI=\"%s\"\n", v->track == 0 ? "DEFAULT=YES," : "",
+                 v->track == 0 || distinct ? "AUTOSELECT=YES," : "", v->uri);
+}
+
 /* Returns the attribute with which variants name the group; "": it is empty. */
 static const char *put_group(const struct playlist_variant *variants, unsigned n,
                              enum playlist_role role, struct bytes *out)
@@ -34,9 +51,7 @@ static const char *put_group(const struct playlist_variant *variants, unsigned n
     for (const struct playlist_variant *v = variants; v < variants + n; v++) {
         if (v->role == role && role == PLAYLIST_AUDIO) {
             attribute = ",AUDIO=\"audio\"";
-            bytes_printf(
-                out, "#EXT-X-MEDIA:TYPE=AUDIO,GROUP-ID=\"audio\",NAME=\"Track %u\",%sURI=\"%s\"\n",
-                v->track + 1, v->track == 0 ? "DEFAULT=YES,AUTOSELECT=YES," : "", v->uri);
+            put_sound(variants, v, out);
         } else if (v->role == role) {
             attribute = ",SUBTITLES=\"text\"";
             bytes_printf(

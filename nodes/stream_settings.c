@@ -39,6 +39,18 @@ void stream_settings_get(const struct node *node, const char *channel,
     }
 }
 
+struct config_languages stream_languages(const struct node *node, const char *channel)
+{
+    Weir__PrivateRecord *r = NULL;
+    struct config_languages languages = {0};
+    if (stream_settings_ready(node) &&
+        private_get(node->views, WEIR__PRIVATE_RECORD__BODY_LANGUAGES, channel, &r) == 0) {
+        (void)config_languages_parse(r->languages->tags, &languages, NULL);
+        weir__private_record__free_unpacked(r, NULL);
+    }
+    return languages;
+}
+
 struct target_walk {
     struct seal seal;
     struct stream_target targets[CONFIG_TARGETS_MAX + 1];

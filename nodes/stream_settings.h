@@ -3,6 +3,7 @@
 #ifndef NODES_STREAM_SETTINGS_H
 #define NODES_STREAM_SETTINGS_H
 
+#include "config/languages.h"
 #include "nodes/role.h"
 #include "restream/target.h"
 
@@ -25,6 +26,7 @@ bool stream_settings_ready(const struct node *node);
 /* The defaults where nothing is stored or readable. */
 void stream_settings_get(const struct node *node, const char *channel,
                          struct stream_settings *ret_settings);
+struct config_languages stream_languages(const struct node *node, const char *channel);
 /* The oldest targets, oldest first. Returns their number, or an error of the view. */
 int stream_targets_get(const struct node *node, const char *channel,
                        struct stream_target ret_targets[CONFIG_TARGETS_MAX]);

@@ -22,6 +22,7 @@ static const char *const kinds[] = {
     [WEIR__PRIVATE_RECORD__BODY_LADDER] = "ladder",
     [WEIR__PRIVATE_RECORD__BODY_PLACEHOLDER] = "placeholder",
     [WEIR__PRIVATE_RECORD__BODY_TARGET] = "target",
+    [WEIR__PRIVATE_RECORD__BODY_LANGUAGES] = "languages",
 };
 
 /* Letters, digits, _ and at most one dot: the name of a user and a credential. */
@@ -80,6 +81,8 @@ static bool is_erased(const Weir__PrivateRecord *r)
         return !r->placeholder->enabled;
     case WEIR__PRIVATE_RECORD__BODY_TARGET:
         return r->target->server.len == 0;
+    case WEIR__PRIVATE_RECORD__BODY_LANGUAGES:
+        return r->languages->tags[0] == '\0';
     default:
         return true;
     }
@@ -129,6 +132,7 @@ static const struct record_type types[] = {
     {WEIR__PRIVATE_RECORD__BODY_LADDER, VIEW_RULES_1, fold_any_row},
     {WEIR__PRIVATE_RECORD__BODY_PLACEHOLDER, VIEW_RULES_1, fold_any_row},
     {WEIR__PRIVATE_RECORD__BODY_TARGET, VIEW_RULES_1, fold_any_row},
+    {WEIR__PRIVATE_RECORD__BODY_LANGUAGES, VIEW_RULES_1, fold_any_row},
 };
 
 static int private_fold(void *state, struct fold_txn *txn, const struct fold_record *record,

@@ -114,6 +114,12 @@ static void print_ladder(const json_t *answer)
     printf("ladder          %s\n", names[0] != '\0' ? names : "default");
 }
 
+static void print_languages(const json_t *answer)
+{
+    const char *tags = admin_text(answer, "languages");
+    printf("languages       %s\n", tags[0] != '\0' ? tags : "none");
+}
+
 static void print_placeholder(const json_t *answer)
 {
     printf("placeholder     %s\n",
@@ -126,6 +132,7 @@ static void print_settings(const json_t *answer)
     print_ladder(answer);
     printf("default ladder  %s\n", admin_text(answer, "cluster_ladder"));
     print_placeholder(answer);
+    print_languages(answer);
     printf("backup server   %s\n", admin_text(answer, "backup_server"));
     printf("SRT server      %s\n", srt[0] != '\0' ? srt : "none");
 }
@@ -149,6 +156,20 @@ static int channel_ladder(int argc, char **argv)
     }
     const char *names = strcasecmp(a.words[1], "default") == 0 ? "" : a.words[1];
     return channel_ask(&a, "PUT", "/ladder", json_pack("{s:s}", "ladder", names), print_ladder);
+}
+
+static int channel_languages(int argc, char **argv)
+{
+    struct admin_args a = {.n_words_wanted = 2};
+    int rv = admin_parse(
+        &a, "NAME CODES",
+        "Name the languages of the audio tracks: a list such as en,pt-BR, or none.", argc, argv);
+    if (rv != CLI_OK) {
+        return rv;
+    }
+    const char *tags = strcasecmp(a.words[1], "none") == 0 ? "" : a.words[1];
+    return channel_ask(&a, "PUT", "/languages", json_pack("{s:s}", "languages", tags),
+                       print_languages);
 }
 
 static int channel_placeholder(int argc, char **argv)
@@ -231,6 +252,7 @@ const struct cli_command cli_channel_commands[] = {
     {"list", "list the channels", channel_list},
     {"settings", "show the stream settings of a channel", channel_settings},
     {"ladder", "set the qualities of a channel", channel_ladder},
+    {"languages", "name the languages of the audio tracks", channel_languages},
     {"placeholder", "show a picture while the encoder is disconnected", channel_placeholder},
     {"restream", "add a restream target", channel_restream},
     {"targets", "list the restream targets and their status", channel_targets},

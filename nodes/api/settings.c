@@ -1,4 +1,4 @@
-/* A channel's qualities and placeholder, and the addresses for its encoders. */
+/* A channel's qualities, languages and placeholder, and the addresses for its encoders. */
 #include "nodes/api/settings.h"
 
 #include <string.h>
@@ -76,11 +76,12 @@ static void get_settings(const struct api_call *call)
     }
     stream_settings_get(node, call->name, &s);
     config_cluster_ladder(node->config, cluster);
+    struct config_languages languages = stream_languages(node, call->name);
     api_reply(call->ex, 200,
-              json_pack("{s:s, s:s, s:b, s:i, s:o, s:o}", "ladder", s.ladder, "cluster_ladder",
-                        cluster, "placeholder", s.placeholder, "grace_ms",
-                        (int)node->config->media_grace_ms, "backup_server", backup_url(node), "srt",
-                        srt_json(node)));
+              json_pack("{s:s, s:s, s:s, s:b, s:i, s:o, s:o}", "languages", languages.text,
+                        "ladder", s.ladder, "cluster_ladder", cluster, "placeholder", s.placeholder,
+                        "grace_ms", (int)node->config->media_grace_ms, "backup_server",
+                        backup_url(node), "srt", srt_json(node)));
 }
 
 static void set_ladder(const struct api_call *call, const char *text)
@@ -106,14 +107,42 @@ static void set_ladder(const struct api_call *call, const char *text)
     }
 }
 
-static void put_ladder(const struct api_call *call)
+static void set_languages(const struct api_call *call, const char *text)
+{
+    struct config_languages languages;
+    struct error err = {0};
+    Weir__PrivateLanguages m = WEIR__PRIVATE_LANGUAGES__INIT;
+    Weir__PrivateRecord r = WEIR__PRIVATE_RECORD__INIT;
+    if (config_languages_parse(text, &languages, &err) < 0) {
+        api_error(call->ex, 400, "malformed", "languages: %s", err.text);
+        return;
+    }
+    m.tags = languages.text;
+    r.name = message_text(call->name);
+    r.body_case = WEIR__PRIVATE_RECORD__BODY_LANGUAGES;
+    r.languages = &m;
+    settings_submit(call, &r, json_pack("{s:s}", "languages", m.tags));
+}
+
+static void put_text(const struct api_call *call, const char *member,
+                     void (*set)(const struct api_call *call, const char *text))
 {
     const char *text = NULL;
     json_t *body = api_body(call->ex);
-    if (body != NULL && api_string(call->ex, body, "ladder", NULL, &text)) {
-        set_ladder(call, text);
+    if (body != NULL && api_string(call->ex, body, member, NULL, &text)) {
+        set(call, text);
     }
     json_decref(body);
+}
+
+static void put_ladder(const struct api_call *call)
+{
+    put_text(call, "ladder", set_ladder);
+}
+
+static void put_languages(const struct api_call *call)
+{
+    put_text(call, "languages", set_languages);
 }
 
 static void put_placeholder(const struct api_call *call)
@@ -137,12 +166,16 @@ const struct api_endpoint api_settings[] = {
      "qualities, placeholder, and the addresses for SRT and a backup encoder"},
     {"PUT", "/api/channels/NAME/ladder", API_OWNER, put_ladder, "ladder",
      "chooses among the cluster's qualities; empty: all of them"},
+    {"PUT", "/api/channels/NAME/languages", API_OWNER, put_languages, "languages",
+     "names the languages of the audio tracks"},
     {"PUT", "/api/channels/NAME/placeholder", API_OWNER, put_placeholder, "placeholder?",
      "shows a picture while the encoder is disconnected"},
     {"GET", "/api/admin/channels/NAME/stream-settings", API_OPERATOR, get_settings, "",
      "the stream settings of any channel"},
     {"PUT", "/api/admin/channels/NAME/ladder", API_OPERATOR, put_ladder, "ladder",
      "sets any qualities; empty: the cluster's"},
+    {"PUT", "/api/admin/channels/NAME/languages", API_OPERATOR, put_languages, "languages",
+     "names the languages of any channel"},
     {"PUT", "/api/admin/channels/NAME/placeholder", API_OPERATOR, put_placeholder, "placeholder?",
      "switches the placeholder of any channel"},
     {0},

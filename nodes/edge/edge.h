@@ -33,6 +33,7 @@
 #include "media/playlist.h"
 #include "nodes/edge/edge_path.h"
 #include "nodes/role.h"
+#include "nodes/stream_settings.h"
 #include "views/lifecycle.h"
 
 #define EDGE_BUCKETS     1024
@@ -157,7 +158,8 @@ struct edge_variant {
 };
 /* Sorts the list. URIs begin with `prefix`; those of pictures without sound with `split_prefix`. */
 int edge_render_variants(struct edge_variant *list, unsigned n, const char *prefix,
-                         const char *split_prefix, struct bytes *out);
+                         const char *split_prefix, const struct config_languages *languages,
+                         struct bytes *out);
 int edge_render_master(const struct edge *e, const struct lifecycle_channel *c, struct bytes *out);
 
 int edge_vod_new(struct edge_vod **ret_vod);

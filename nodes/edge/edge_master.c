@@ -156,5 +156,6 @@ int edge_render_master(const struct edge *e, const struct lifecycle_channel *c, 
             list[n++] = (struct edge_variant){r, edge_live_bandwidth(e, r)};
         }
     }
-    return edge_render_variants(list, n, "", "split/", out);
+    struct config_languages languages = stream_languages(e->node, c->name);
+    return edge_render_variants(list, n, "", "split/", &languages, out);
 }

@@ -48,7 +48,8 @@ static enum playlist_role role_of(const struct rendition *what, bool split)
 }
 
 int edge_render_variants(struct edge_variant *list, unsigned n, const char *prefix,
-                         const char *split_prefix, struct bytes *out)
+                         const char *split_prefix, const struct config_languages *languages,
+                         struct bytes *out)
 {
     struct playlist_variant variants[LIFECYCLE_RENDITIONS_MAX];
     char uris[LIFECYCLE_RENDITIONS_MAX][URI_BYTES];
@@ -78,6 +79,10 @@ int edge_render_variants(struct edge_variant *list, unsigned n, const char *pref
                                                 .frame_rate_milli = r->frame_rate_milli,
                                                 .role = role_of(&what, sound != NULL),
                                                 .track = what.track};
+        if (what.kind == RENDITION_SOUND && what.track < CONFIG_LANGUAGES_MAX &&
+            languages->tags[what.track][0] != '\0') {
+            variants[i].language = languages->tags[what.track];
+        }
     }
     return playlist_render_variants(variants, n, independent, out);
 }

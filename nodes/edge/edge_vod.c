@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/crc32c.h"
 #include "media/rendition.h"
 #include "nodes/edge/edge.h"
 
@@ -261,7 +262,10 @@ void edge_vod_master(struct edge *e, struct http_exchange *ex, const struct edge
         edge_fail(ex, rc, "broadcast");
         return;
     }
-    struct kept_key key = key_of(KEPT_MASTER, path, path->broadcast, live_version(e, path));
+    struct config_languages languages = stream_languages(e->node, path->channel);
+    uint64_t named = crc32c(0, languages.text, strlen(languages.text));
+    struct kept_key key =
+        key_of(KEPT_MASTER, path, path->broadcast, live_version(e, path) ^ (named << 32));
     struct http_body *kept = kept_find(e->vod, &key);
     if (kept != NULL) {
         send_body(e, ex, kept, b.ended_ms != 0);
@@ -278,7 +282,7 @@ void edge_vod_master(struct edge *e, struct http_exchange *ex, const struct edge
     (void)snprintf(split_prefix, sizeof(split_prefix), "../split/vod/%s", prefix);
     struct bytes out;
     bytes_init(&out, MASTER_BYTES);
-    rc = rc == 0 ? edge_render_variants(v.list, v.n, prefix, split_prefix, &out) : rc;
+    rc = rc == 0 ? edge_render_variants(v.list, v.n, prefix, split_prefix, &languages, &out) : rc;
     finish(e, ex, &key, rc, &out, b.ended_ms != 0);
 }
 

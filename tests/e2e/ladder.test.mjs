@@ -112,14 +112,19 @@ test('Enhanced RTMP', { concurrency: true }, (t) => Promise.all([
 
   t.test('makes the encoder\'s tracks the qualities and the languages', async () => {
     const vod = await broadcast('tracks', (key) => replay('multitrack', cluster.nodes[1], key), ['split/source', 'split/track1'], async () => {
+      await cluster.cli('channel', 'languages', 'tracks', 'EN, de');
+      await until('the languages', async () => /"en",DEFAULT[^]*"de",AUTOSELECT/.test(await (await node.get('/hls/tracks/master.m3u8')).text()));
       const page = await browser.newPage();
       await page.goto(`${node.http}/tracks`);
-      await Promise.all([page.waitForResponse(/audio1\/(part|seg)/), choose(page, 'Sound track 2')]);
+      await Promise.all([page.waitForResponse(/audio1\/(part|seg)/), choose(page, 'Deutsch')]);
       await until('picture and sound', async () => (await playerState(page)).frames > 30 && page.evaluate(() => document.querySelector('video').webkitAudioDecodedByteCount));
       await page.close();
     });
     const [source, second] = await aligned(vod, ['track1', 'audio', 'audio1']);
     assert.deepEqual([second.video.height, second.video.keys.slice(0, 3)], [90, source.video.keys.slice(0, 3)]);
     assert.deepEqual(await Promise.all(['source', 'audio', 'audio1'].map((name) => pitch(node.http + vod.of(name)))), [330, 330, 880]);
+    assert.match(await (await node.get(vod.playlist)).text(), /LANGUAGE="de"/);
+    await cluster.cli('channel', 'languages', 'tracks', 'fr,fr');
+    await until('the correction', async () => /"Track 2",LANGUAGE="fr",URI/.test(await (await node.get(vod.playlist)).text()));
   }),
 ]));

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "config/config.h"
+#include "config/languages.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -22,6 +23,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         assert(config_self(&config) != NULL && config.n_topics > 0);
     } else {
         assert(rc == WEIR_ECONFIG && strncmp(err.text, "fuzz:", 5) == 0);
+    }
+    struct config_languages languages, again;
+    if (config_languages_parse(text, &languages, NULL) == 0) {
+        rc = config_languages_parse(languages.text, &again, NULL);
+        assert(rc == 0 && strcmp(languages.text, again.text) == 0);
     }
     free(text);
     return 0;

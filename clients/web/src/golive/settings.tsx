@@ -1,10 +1,11 @@
-// The channel's qualities, and what happens when its encoder fails.
+// The channel's qualities and languages, and what happens when its encoder fails.
 import { useState } from 'preact/hooks';
 import { useLoaded } from '../app/hooks';
 import { toast } from '../app/toast';
 import { ask } from '../net/api';
 import { CardsLoading } from '../parts/cards';
-import { CopyField, Switch } from '../parts/field';
+import { CopyField, Field, Switch } from '../parts/field';
+import { Form } from '../parts/form';
 import { explain, Problem } from '../parts/problem';
 import { t } from '../text';
 import { Restream } from './restream';
@@ -12,6 +13,7 @@ import { Restream } from './restream';
 interface StreamSettings {
   ladder: string;
   cluster_ladder: string;
+  languages: string;
   placeholder: boolean;
   grace_ms: number;
   backup_server: string;
@@ -51,6 +53,12 @@ function Switches({ channel, stored }: { channel: string; stored: StreamSettings
         <Switch isOn={now.placeholder} change={(isOn) => void save('placeholder', isOn)}>{t.showPlaceholder(Math.round(now.grace_ms / 1000))}</Switch>
         <CopyField label={t.backupServer} value={now.backup_server} />
         <p class="muted small">{t.backupText}</p>
+      </div>
+      <div class="box stack">
+        <h2>{t.soundTracks}</h2>
+        <Form method="PUT" path={`/api/channels/${channel}/languages`} fixed={{ languages: '' }} button={t.save} done={() => toast(t.saved)}>
+          <Field name="languages" label={t.trackLanguages} hint={t.trackLanguagesHint} defaultValue={stored.languages} />
+        </Form>
       </div>
     </div>
   );

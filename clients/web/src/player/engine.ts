@@ -1,5 +1,6 @@
 // Chooses how a stream is played. Live video uses instant mode. LL-HLS takes over on a bad line, after a pause, when the viewer goes
 // back, and for sound that is not in the picture's file. Instant mode returns when a second connection has been calm for a while.
+import { languageName } from '../app/format';
 import { recall, remember } from '../app/store';
 import * as nodes from '../net/nodes';
 import { t } from '../text';
@@ -18,6 +19,11 @@ const REST_MS = 10_000;
 const REST_MAX_MS = 320_000;
 const PROBE_MS = 4000;
 const NEAR_S = 1;
+
+function soundName(sounds: Variant[], i: number): string {
+  const { language } = sounds[i]!;
+  return language && language !== 'und' && sounds.findIndex((v) => v.language === language) === i ? languageName(language) : t.soundTrack(i + 1);
+}
 
 export class Engine {
   private now: HlsEngine | InstantEngine | undefined;
@@ -85,7 +91,7 @@ export class Engine {
       quality(AUTO, this.chosen === AUTO && shown ? t.autoNow(label(shown)) : t.auto),
       ...videos.filter((v) => Source && videos.find((other) => label(other) === label(v)) === v).map((v) => quality(v.name, label(v))),
       ...(sounds.length > 0 && videos.length > 0 ? [quality(SOUND, t.soundOnly)] : []),
-      ...(Source && sounds.length > 1 ? sounds : []).map((_, i) => ({ name: t.soundTrack(i + 1), isChosen: i === this.track, choose: () => this.choose(this.chosen, i) })),
+      ...(Source && sounds.length > 1 ? sounds : []).map((_, i) => ({ name: soundName(sounds, i), isChosen: i === this.track, choose: () => this.choose(this.chosen, i) })),
       ...(this.live && Source ? [{ name: t.lowDelay, isChosen: this.wantsInstant, isSwitch: true, choose: () => this.toggleInstant() }] : []),
     ];
   }

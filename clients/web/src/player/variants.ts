@@ -8,6 +8,7 @@ export interface Variant {
   /** Of the shorter side; 0: sound alone. */
   lines: number;
   rate: number;
+  language?: string;
 }
 
 export interface Offer {
@@ -27,7 +28,7 @@ export function parseMaster(text: string, base: string): Offer {
     const value = (name: string) => new RegExp(`[:,]${name}=("[^"]*"|[^,]*)`).exec(row)?.[1]?.replaceAll('"', '');
     const uri = row.startsWith('#EXT-X-STREAM-INF') ? rows[i + 1] : value('TYPE') === 'AUDIO' ? value('URI') : undefined;
     if (!uri) return [];
-    return [{ name: renditionOf(uri), url: new URL(uri, base).href, codecs: value('CODECS') ?? '',
+    return [{ name: renditionOf(uri), url: new URL(uri, base).href, codecs: value('CODECS') ?? '', language: value('LANGUAGE'),
       lines: Math.min(...(value('RESOLUTION') ?? '0').split('x').map(Number)), rate: Number(value('FRAME-RATE') ?? 0) }];
   });
   return { videos: all.filter((v) => v.lines > 0), sounds: all.filter((v) => v.lines === 0) };
