@@ -107,16 +107,18 @@ static json_t *report_of(const struct ledger *all, const struct booking *b)
 {
     const char *invoice = b->id + strlen("stripe:");
     json_int_t now_s = env_wall_ms(run_env(all->run)) / 1000;
-    char channel[16], user[16], tier[8];
+    char channel[16], user[16], tier[8], plan[32];
     (void)snprintf(channel, sizeof(channel), "c%u", b->channel);
     (void)snprintf(user, sizeof(user), "u%u", b->user);
     (void)snprintf(tier, sizeof(tier), "%d", b->tier);
+    /* A second plan of one subscriber would be stopped at the provider, and there is none here. */
+    (void)snprintf(plan, sizeof(plan), "sub_c%uu%u", b->channel, b->user);
     json_t *words =
         json_pack("{s:s, s:s, s:s}", "weir_channel", channel, "weir_user", user, "weir_tier", tier);
     json_t *object =
         json_pack("{s:s, s:i, s:s, s:s, s:s, s:{s:o}, s:{s:[{s:{s:I}}]}}", "id", invoice,
                   "amount_paid", prices[b->tier], "currency", "usd", "billing_reason",
-                  "subscription_cycle", "subscription", invoice, "subscription_details", "metadata",
+                  "subscription_cycle", "subscription", plan, "subscription_details", "metadata",
                   words, "lines", "data", "period", "end", now_s + PERIOD_S);
     return json_pack("{s:s, s:s, s:I, s:{s:o}}", "id", invoice, "type", "invoice.paid", "created",
                      now_s, "data", "object", object);
