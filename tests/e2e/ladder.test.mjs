@@ -68,7 +68,14 @@ test('a ladder', { concurrency: true }, (t) => Promise.all([
     const names = ['144p60', '144p', '90p', 'audio'];
     const vod = await broadcast('smooth', (key) => encode(key, 60, 120), ['source', ...names], async () => {
       const page = await browser.newPage();
+      let isAlien = true;
+      await page.route('**/master.m3u8', async (route) => route.fulfill({ body: (await (await route.fetch()).text()).replace(/avc1[^,]*/g, (own) => (isAlien ? 'mp4v.20.9' : own)) }));
       await page.goto(`${node.http}/smooth`);
+      await page.getByText('can’t show the video format').waitFor();
+      await until('the sound', async () => (await playerState(page)).time > 0);
+      isAlien = false;
+      await until('the picture', async () => (await playerState(page)).width > 0);
+      await page.unrouteAll({ behavior: 'wait' });
       for (const [name, width] of [['90p', 160], ['Sound only', 0]]) {
         await choose(page, name);
         await until(name, async () => { const s = await playerState(page); return s.width === width && s.time > 0; });

@@ -18,6 +18,7 @@ const RATE_MIN = 8; // fewer pictures a second are too far apart for instant mod
 const REST_MS = 10_000;
 const REST_MAX_MS = 320_000;
 const PROBE_MS = 4000;
+const REVIEW_MS = 3000;
 const NEAR_S = 1;
 
 function soundName(sounds: Variant[], i: number): string {
@@ -26,12 +27,15 @@ function soundName(sounds: Variant[], i: number): string {
 }
 
 export class Engine {
+  /** The stream has pictures, and this browser decodes none of them. */
+  lacksCodec = false;
   private now: HlsEngine | InstantEngine | undefined;
   private offer: Offer = { videos: [], sounds: [] };
   private chosen = AUTO;
   private track = 0;
   private heldAt: number | undefined; // date of the picture at which instant mode was paused
   private timer: number | undefined;
+  private readonly reviews = window.setInterval(() => void this.review(), REVIEW_MS);
   private probe: Line | undefined;
   private rest = REST_MS;
   private isResting = false;
@@ -46,6 +50,7 @@ export class Engine {
   }
 
   close(): void {
+    clearInterval(this.reviews);
     this.listeners.abort();
     this.stop();
   }
@@ -102,6 +107,7 @@ export class Engine {
     if (text === '') return;
     const { videos, sounds } = parseMaster(text, new URL(this.url, location.origin).href);
     this.offer = { videos: videos.filter((v) => Source?.isTypeSupported(mimeType(v.codecs)) ?? true), sounds };
+    this.lacksCodec = videos.length > 0 && this.offer.videos.length === 0;
     this.events.qualities();
   }
 
@@ -125,6 +131,19 @@ export class Engine {
     if (!(now instanceof HlsEngine)) this.start();
     else if (!hasSamePlaylist || !now.choose(name, track)) this.startHls(this.live && now.follows ? undefined : now.date());
     this.events.qualities();
+  }
+
+  /** The chosen quality, or every picture that this browser decodes, may be missing for a while. */
+  private async review(): Promise<void> {
+    const { now, chosen } = this;
+    const playing = now?.playing;
+    if (!this.live || this.video.paused || chosen === SOUND || playing === undefined) return;
+    const isBlind = playing.startsWith(SOUND);
+    if (!isBlind && (chosen === AUTO || chosen === playing)) return;
+    await this.learn();
+    if (now !== this.now || chosen !== this.chosen) return;
+    if (isBlind && this.offer.videos.length > 0) this.start();
+    else if (this.offer.videos.some((v) => v.name === chosen)) this.choose(chosen, this.track);
   }
 
   private toggleInstant(): void {

@@ -60,6 +60,7 @@ export class Player {
   private readonly latency = h('span', { class: 'small num latency', title: t.latency });
   private readonly time = h('span', { class: 'small num time' });
   private readonly unmute = h('button', { type: 'button', class: 'btn main unmute', hidden: true, onclick: () => this.toggleMute() }, icon('vol'), t.soundOn);
+  private readonly noCodec = h('p', { class: 'no-codec', role: 'alert' }, t.noCodec);
   private readonly volume = h('input', { type: 'range', min: 0, max: 1, step: 0.05, 'aria-label': t.volume,
     oninput: () => this.setVolume(Number(this.volume.value)) });
   private readonly seek = h('input', { type: 'range', min: 0, max: 1, step: 'any', value: 0, 'aria-label': t.position,
@@ -79,7 +80,7 @@ export class Player {
       h('span', { class: 'grow' }), this.cc, this.gear, this.inset, this.theatre, this.full);
     options.picture.hidden = true;
     this.element = h('div', { class: 'player', tabindex: 0, role: 'region', 'aria-label': t.player }, this.video, options.picture,
-      h('div', { class: 'spinner' }), this.unmute,
+      h('div', { class: 'spinner' }), this.noCodec, this.unmute,
       h('div', { class: 'ctl', dir: 'ltr' }, h('div', { class: 'seek' }, this.seek), row), this.menu.element);
     beginsWith(this.video);
     this.engine = new Engine(this.video, options.url, options.live, {
@@ -245,6 +246,7 @@ export class Player {
     this.volume.value = String(v.muted ? 0 : v.volume);
     this.volume.style.setProperty('--v', `${Number(this.volume.value) * 100}%`);
     this.unmute.hidden = !(v.muted && !v.paused && recall('muted') !== 'true') || this.options.isMuted === true;
+    this.noCodec.hidden = !this.engine.lacksCodec || v.videoWidth > 0;
     const captions = this.engine.captions();
     this.cc.hidden = captions.length === 0;
     this.cc.setAttribute('aria-pressed', String(captions.some((track) => track.mode === 'showing')));

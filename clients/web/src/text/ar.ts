@@ -63,6 +63,7 @@ export const ar: Texts = {
 
   player: 'المشغّل', playOrPause: 'تشغيل أو إيقاف مؤقت (k)', back: (s) => `رجوع ${number('ar', s)} ثوانٍ (j)`, mute: 'كتم الصوت (m)', volume: 'مستوى الصوت', position: 'الموضع',
   fullScreen: 'ملء الشاشة (f)', theatre: 'وضع المسرح (t)', pictureInPicture: 'صورة داخل صورة (i)', captions: 'الترجمة النصية (c)', quality: 'الجودة', auto: 'تلقائي',
+  noCodec: 'لا يستطيع هذا المتصفح عرض صيغة الفيديو لهذا البث. جرّب متصفحًا آخر.',
   soundOnly: 'صوت فقط', lowDelay: 'أقل تأخير', soundTrack: (x) => `المسار الصوتي ${number('ar', x)}`,
   autoNow: (x) => `تلقائي (${x})`, toLive: 'إلى المباشر', behind: (x) => `متأخر ${x}`, latency: 'من جهاز البث إلى شاشتك',
   soundOn: 'شغّل الصوت', stopped: 'توقفت الصورة', stoppedText: 'ستستمر من تلقاء نفسها.',

@@ -66,6 +66,7 @@ export const en = {
   // The player
   player: 'Player', playOrPause: 'Play or pause (k)', back: (s: number) => `Back ${s} seconds (j)`, mute: 'Mute (m)', volume: 'Volume', position: 'Position',
   fullScreen: 'Full screen (f)', theatre: 'Theatre (t)', pictureInPicture: 'Picture in picture (i)', captions: 'Captions (c)', quality: 'Quality', auto: 'Auto',
+  noCodec: 'This browser can’t show the video format of this stream. Try another browser.',
   soundOnly: 'Sound only', lowDelay: 'Lowest delay', soundTrack: (x: number) => `Sound track ${x}`,
   autoNow: (x: string) => `Auto (${x})`, toLive: 'Go to live', behind: (x: string) => `${x} behind`, latency: 'From the encoder to your screen',
   soundOn: 'Turn the sound on', stopped: 'The picture has stopped', stoppedText: 'It continues by itself.',
