@@ -38,7 +38,10 @@ int config_ladder_parse(const char *text, char ret_names[CONFIG_LADDER_MAX], str
     for (size_t n = 0; *(text += strspn(text, SEPARATORS)) != '\0'; text += n) {
         n = strcspn(text, SEPARATORS);
         bool alone = n_rungs == 0 && text[n + strspn(text + n, SEPARATORS)] == '\0';
-        if (alone && (is(text, n, "all") || is(text, n, CONFIG_LADDER_NONE))) {
+        if (is(text, n, "all") || is(text, n, CONFIG_LADDER_NONE)) {
+            if (!alone) {
+                return error_set(err, WEIR_ECONFIG, "'%.*s' can't be part of a list", (int)n, text);
+            }
             (void)snprintf(ret_names, CONFIG_LADDER_MAX, "%s",
                            is(text, n, "all") ? CONFIG_LADDER_ALL : CONFIG_LADDER_NONE);
             return 0;

@@ -254,8 +254,9 @@ static void put_segment(const struct playlist_media *p, const struct playlist_se
     if (s->complete) {
         bytes_printf(out, "%s#EXTINF:", s->gap ? "#EXT-X-GAP\n" : "");
         put_seconds(out, s->duration_us);
-        bytes_printf(out, ",\n%sseg-%" PRIu64 ".%s\n", prefix_of(p, s), number_of(s),
-                     p->text ? "vtt" : "m4s");
+        /* Some players load gaps too, and a real segment may have that number. */
+        bytes_printf(out, ",\n%s%s-%" PRIu64 ".%s\n", prefix_of(p, s), s->gap ? "gap" : "seg",
+                     number_of(s), p->text ? "vtt" : "m4s");
     }
 }
 

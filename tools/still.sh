@@ -10,7 +10,7 @@ wave() { echo "max(0,min(1,5-abs(Y-H*$1-8*sin((X-W*0.32)*2*PI/(W*0.12)))*0.9))";
 waves="if(between(X,W*0.32,W*0.68),$(wave 0.40)+$(wave 0.58),0)"
 ffmpeg -hide_banner -loglevel error -y \
     -f lavfi -i "color=c=0x0d1117:s=640x360:r=1,format=yuv420p,geq=lum='lum(X,Y)+(160-lum(X,Y))*($waves)':cb=128:cr=128" \
-    -frames:v 1 -c:v libx264 -profile:v baseline -preset veryslow -tune stillimage -qp 34 \
+    -frames:v 1 -c:v libx264 -profile:v baseline -preset veryslow -tune stillimage -qp 34 -x264-params sps-id=7 \
     -bsf:v 'filter_units=remove_types=6' -f h264 "$raw"
 
 node - "$raw" > media/still.c <<'EOJ'
@@ -27,7 +27,8 @@ const { 7: sps, 8: pps, 5: picture } = units;
 const be = (n, size) => { const b = Buffer.alloc(size); b.writeUIntBE(n, 0, size); return b; };
 const config = Buffer.concat([Buffer.from([1, sps[1], sps[2], sps[3], 0xff, 0xe1]), be(sps.length, 2), sps,
   Buffer.from([1]), be(pps.length, 2), pps]);
-const frame = Buffer.concat([be(picture.length, 4), picture]);
+// FFmpeg reads only a playlist's first init segment, so the frame repeats its parameter sets. Their id differs from an encoder's.
+const frame = Buffer.concat([sps, pps, picture].flatMap((unit) => [be(unit.length, 4), unit]));
 console.log('/* Made with tools/still.sh. */\n#include "media/still.h"\n\n/* clang-format off */');
 for (const [name, bytes] of [['still_config', config], ['still_frame', frame]]) {
   console.log(`const uint8_t ${name}[] = {`);

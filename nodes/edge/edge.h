@@ -30,10 +30,10 @@
 #define NODES_EDGE_H
 
 #include "base/metrics.h"
+#include "config/languages.h"
 #include "media/playlist.h"
 #include "nodes/edge/edge_path.h"
 #include "nodes/role.h"
-#include "nodes/stream_settings.h"
 #include "views/lifecycle.h"
 
 #define EDGE_BUCKETS     1024

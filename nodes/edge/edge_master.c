@@ -3,6 +3,7 @@
 #include "media/codec.h"
 #include "media/rendition.h"
 #include "nodes/edge/edge.h"
+#include "nodes/stream_settings.h"
 
 /* A rendition further behind the source than this counts as ended. */
 #define STALE_US 10000000
@@ -132,8 +133,8 @@ bool edge_rendition_replaced(const struct lifecycle_channel *c, const struct lif
     return source != NULL && is_thin(r, source) && has_usable(c, 0, pixels(r));
 }
 
-/* A source whose segments lack key frames gives way to its encoded copy. A thin rendition is better
- * than nothing for players that can't decode the source. */
+/* A source whose segments lack key frames gives way to its encoded copy. A rendition that is thin or
+ * just starts again is better than nothing for players that can't decode the source. */
 static bool is_offered(const struct lifecycle_channel *c, const struct lifecycle_rendition *r)
 {
     const struct lifecycle_rendition *source = lifecycle_rendition_by_id(c, 0);
@@ -142,7 +143,7 @@ static bool is_offered(const struct lifecycle_channel *c, const struct lifecycle
         return false;
     }
     return is_usable(c, r) || (source != NULL && !codec_is_common(source->codecs) &&
-                               is_thin(r, source) && edge_rendition_ready(r) &&
+                               is_encoded(r) && edge_rendition_ready(r) &&
                                !edge_rendition_stale(c, r) && !has_usable(c, 0, UINT64_MAX));
 }
 

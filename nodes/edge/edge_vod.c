@@ -8,6 +8,7 @@
 #include "base/crc32c.h"
 #include "media/rendition.h"
 #include "nodes/edge/edge.h"
+#include "nodes/stream_settings.h"
 
 #define KEPT_MAX       128
 #define KEPT_BYTES_MAX (64u << 20)

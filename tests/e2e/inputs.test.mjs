@@ -1,8 +1,10 @@
 // SRT, backup encoders and the placeholder, with real encoders. Each test has its own channel.
 import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
+import { promisify } from 'node:util';
 import { Cluster, until } from './lib/cluster.mjs';
 import { liveReady, masterPlaylist, mediaPlaylist } from './lib/hls.mjs';
 import { lossyRelay, makeClip, pictures, send } from './lib/inputs.mjs';
@@ -119,6 +121,8 @@ describe('inputs', () => {
       encoder.kill();
       assert.equal(await shows('gone', 'placeholder'), broadcast);
       await ends('gone');
+      const { stdout } = await promisify(execFile)('ffprobe', ['-select_streams', 'v', '-show_entries', 'frame=width', `${n1.http}/hls/gone/vod/${broadcast}/source.m3u8`]);
+      assert.match(stdout, /width=320[^]*width=640/, 'FFmpeg decodes both');
     });
   });
 

@@ -236,7 +236,24 @@ static void late_sound__has_gaps_and_the_discontinuities_of_the_source(void **st
     assert_has(get("audio.m3u8", 200), "#EXT-X-DISCONTINUITY-SEQUENCE:1\n");
     const char *whole = get("vod/" BROADCAST "/audio.m3u8", 200);
     assert_has(whole, "#EXT-X-GAP\n");
+    assert_false(has(whole, "/seg-1.m4s"));
     assert_false(has(whole, "/source/"));
+}
+
+static void master__keeps_a_picture_in_h264_while_hevc_takes_over(void **state)
+{
+    char hevc[] = "hvc1.1.6.L93.90,mp4a.40.2";
+    (void)state;
+    feed_live(&f);
+    start_named(1, 0, "160p", 160, 30);
+    name_segments(0, 0, 3, 1000);
+    name_segments(1, 0, 3, 1000);
+    assert_int_equal(feed_claim(&f, "n1", FEED_BROADCAST), VERDICT_OK);
+    assert_int_equal(feed_assign(&f, f.session, "n1"), VERDICT_OK);
+    Weir__RenditionStart m = feed_start_of(&f, 0, 3);
+    m.codecs = hevc;
+    assert_int_equal(feed_start_record(&f, &m), VERDICT_OK);
+    assert_has(get("master.m3u8", 200), "160p.m3u8");
 }
 
 int main(void)
@@ -251,6 +268,7 @@ int main(void)
         TEST(playlist__is_never_shorter_than_three_target_durations),
         TEST(vod__the_same_position_is_the_same_moment_in_every_rendition),
         TEST(thin_rendition__sends_its_viewers_to_a_smaller_one_that_moves),
+        TEST(master__keeps_a_picture_in_h264_while_hevc_takes_over),
         TEST(late_sound__has_gaps_and_the_discontinuities_of_the_source),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
