@@ -1,7 +1,7 @@
 // A browser watches the smallest rendition. Each minute, the newest segments of all are searched for the film's flashes and beeps.
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
-import { launch, longestStall, watchStalls } from '../../tests/e2e/lib/browser.mjs';
+import { launch } from '../../tests/e2e/lib/browser.mjs';
 import { sleep, until } from '../../tests/e2e/lib/cluster.mjs';
 import { liveReady, masterPlaylist, mediaPlaylist } from '../../tests/e2e/lib/hls.mjs';
 import { workerOf } from '../../tests/e2e/lib/media.mjs';
@@ -21,6 +21,23 @@ async function offset(node, playlist) {
   return 1000 * (apart - Math.round(apart));
 }
 
+/** Runs in the page. `takeFreeze()` is the longest time without a new picture on the screen since its last call. */
+function watchPictures() {
+  const video = document.querySelector('video');
+  let [last, longest] = [performance.now(), 0];
+  const freeze = () => Math.max(longest, performance.now() - last);
+  const shown = () => {
+    [longest, last] = [freeze(), performance.now()];
+    video.requestVideoFrameCallback(shown);
+  };
+  shown();
+  window.takeFreeze = () => {
+    const ms = freeze();
+    longest = 0;
+    return ms;
+  };
+}
+
 await withCluster(`media.ladder = ${ladder}`, async (cluster) => {
   const [origin, edge] = cluster.nodes;
   const { key } = await cluster.channel('river');
@@ -34,7 +51,7 @@ await withCluster(`media.ladder = ${ladder}`, async (cluster) => {
   await page.goto(`${edge.http}/river`);
   await page.locator('[role=menuitemradio]', { hasText: /^\d+p/ }).last().dispatchEvent('click');
   await sleep(10_000);
-  await watchStalls(page);
+  await page.evaluate(watchPictures);
   const { pid } = workerOf(cluster, 'river');
   for (let minute = 1; minute <= minutes; minute++) {
     const cpu = cpuSeconds(pid);
@@ -42,7 +59,7 @@ await withCluster(`media.ladder = ${ladder}`, async (cluster) => {
     print(`soak.${minute}.worker_cpu`, (cpuSeconds(pid) - cpu) / 60, 'cores', 2);
     print(`soak.${minute}.worker_memory`, residentMb(pid), 'MB');
     print(`soak.${minute}.node_memory`, Math.max(...cluster.nodes.map((n) => residentMb(n.process.pid))), 'MB');
-    print(`soak.${minute}.longest_freeze`, await longestStall(page), 'ms');
+    print(`soak.${minute}.longest_freeze`, await page.evaluate(() => window.takeFreeze()), 'ms');
     for (const playlist of (await masterPlaylist(edge, '/hls/river/master.m3u8')).filter((uri) => uri !== 'audio.m3u8')) {
       print(`soak.${minute}.${playlist.replace('.m3u8', '')}.sound_later`, await offset(edge, playlist), 'ms');
     }
