@@ -1,6 +1,9 @@
 // Loads a module of src/ that needs no browser: esbuild, which Vite brings along, turns it into JavaScript.
+import { webcrypto } from 'node:crypto';
 import { build } from 'esbuild';
 import { fileURLToPath } from 'node:url';
+
+globalThis.crypto ??= webcrypto; // Node 18 lacks it
 
 export async function load(name) {
   const { outputFiles: [js] } = await build({
