@@ -554,7 +554,7 @@ static int on_lws(struct lws *wsi, enum lws_callback_reasons reason, void *user,
  * connection. */
 static void conn_ping(struct ws_server *s, struct ws_conn *c)
 {
-    static const uint8_t ping[2] = {0x89, 0};
+    static const uint8_t ping[] = {0x89, 1, 0}; /* libwebsockets does not report an empty pong */
     list_remove(&c->ping);
     list_push_back(&s->conns, &c->ping);
     c->pinged = s->tick;

@@ -9,7 +9,7 @@ const viewers = Number(process.argv[2] ?? 1000);
 const SECONDS = 16;
 const REQUEST = 'GET /hls/river/source.ws HTTP/1.1\r\nHost: bench\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n' +
   `Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: ${Buffer.alloc(16).toString('base64')}\r\n\r\n`;
-const PONG = Buffer.from([0x8a, 0x80, 0, 0, 0, 0]);
+const PONG = Buffer.from([0x8a, 0x81, 0, 0, 0, 0, 0]);
 
 await withCluster('media.ladder = none\nlimits.chat_per_address = 0', async (cluster) => {
   const [origin, edge] = cluster.nodes;

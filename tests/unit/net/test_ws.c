@@ -619,6 +619,31 @@ static void server__disconnects_the_slowest_reader_when_too_much_is_unread(void 
     client_close(&c[1]);
 }
 
+static void server__keeps_only_clients_that_answer_its_pings(void **state)
+{
+    struct ws_options eager = options;
+    struct client answering, mute;
+    bool closed = false;
+    (void)state;
+    eager.ping_interval_ms = 1000;
+    ws_server_close(ws, on_done, &closed);
+    RUN_UNTIL(closed);
+    assert_int_equal(ws_server_new(env, &eager, &events, &ws, NULL), 0);
+    open_plain(&mute);
+    open_plain(&answering);
+    for (unsigned i = 0; i < 4; i++) {
+        uint8_t first = 0;
+        const uint8_t *payload = NULL;
+        size_t n = 0;
+        assert_true(client_next(&answering, &first, &payload, &n));
+        assert_int_equal(first, 0x89);
+        client_frame(&answering, 0x8a, payload, n);
+    }
+    RUN_UNTIL(mute.ended);
+    client_close(&mute);
+    client_close(&answering);
+}
+
 int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
@@ -633,6 +658,7 @@ int main(void)
         TEST(protocol_errors__close_the_connection),
         TEST(slow_reader__gets_every_frame_whole_and_in_order),
         TEST(server__refuses_more_than_connections_max),
+        TEST(server__keeps_only_clients_that_answer_its_pings),
         TEST(server__closes_with_connections_open),
         TEST(server__disconnects_the_slowest_reader_when_too_much_is_unread),
     };
