@@ -8,6 +8,8 @@
 #include "views/priv.h"
 #include "views/rules.h"
 
+#define PRIVATE_WAIT_US 10000000u
+
 const char *const view_topic_names[VIEW_TOPICS] = {
     [VIEW_ACCOUNTS] = "accounts", [VIEW_LIFECYCLE] = "lifecycle", [VIEW_CHAT] = "chat",
     [VIEW_LEDGER] = "ledger",     [VIEW_PRIVATE] = "private",
@@ -238,6 +240,15 @@ bool views_caught_up(const struct views *views, enum view_topic topic, const cha
            partition_caught_up(views, &v->partitions[views_partition(views, topic, key)]);
 }
 
+/* Nodes with the first rules lack the topic `private`, so it may have no majority during an upgrade.
+ * It is empty then. A new cluster has those rules for a moment too, and does wait for it. */
+static bool is_awaited(const struct views *views, unsigned topic)
+{
+    return topic != VIEW_PRIVATE || views->ticks < PRIVATE_WAIT_US / VIEW_TICK_US ||
+           views_partitions(views, VIEW_ACCOUNTS) == 0 ||
+           views_rules(views, VIEW_ACCOUNTS, 0) > VIEW_RULES_1;
+}
+
 bool views_ready(const struct views *views)
 {
     for (unsigned t = 0; t < VIEW_TOPICS; t++) {
@@ -246,7 +257,7 @@ bool views_ready(const struct views *views)
             return false;
         }
         for (uint32_t i = 0; i < v->n_partitions; i++) {
-            if (!partition_caught_up(views, &v->partitions[i])) {
+            if (!partition_caught_up(views, &v->partitions[i]) && is_awaited(views, t)) {
                 return false;
             }
         }
@@ -259,7 +270,8 @@ bool views_current(const struct views *views)
     const uint32_t ticks_max = (uint32_t)(VIEWS_BEHIND_MS * 1000ull / VIEW_TICK_US);
     for (unsigned t = 0; t < VIEW_TOPICS; t++) {
         for (uint32_t i = 0; i < views->view[t].n_partitions; i++) {
-            if (views->ticks - views->view[t].partitions[i].mark_ticks > ticks_max) {
+            if (views->ticks - views->view[t].partitions[i].mark_ticks > ticks_max &&
+                is_awaited(views, t)) {
                 return false;
             }
         }

@@ -332,6 +332,11 @@ static void describe(struct conn *c, uint64_t correlation, struct description_me
     }
     for (uint32_t i = 0; i < cluster->n_placements; i++) {
         bool meta = (int64_t)i == cluster_meta_index(cluster->config);
+        /* This topic begins when the last node is upgraded; the upgrade must not wait for it. */
+        if (controller_part(&b->controller, i)->term == 0 &&
+            strcmp(b->replicas[i].topic->name, CONFIG_TOPIC_PRIVATE) == 0) {
+            continue;
+        }
         m.misplaced += !meta && !controller_part_is_placed(&b->controller, i);
         m.leaderless += controller_part(&b->controller, i)->leader == 0;
     }
