@@ -12,9 +12,11 @@
 #define MARK_SIZE 16
 #define PATH_MAX_ 1024
 
+/* Stops at the largest time that the file can hold. */
 static uint64_t open_for(const struct ages *a, uint64_t now_ns)
 {
-    return a->open_ms + (now_ns - a->opened_ns) / 1000000u;
+    uint64_t ms = a->open_ms + (now_ns - a->opened_ns) / 1000000u;
+    return ms < INT64_MAX ? ms : INT64_MAX;
 }
 
 void ages_open(struct ages *a, uint64_t now_ns)

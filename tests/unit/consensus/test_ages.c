@@ -75,12 +75,27 @@ static void file__keeps_ages_across_a_restart_and_detects_damage(void **state)
     ages_close(&b);
 }
 
+static void file__stays_readable_at_the_largest_time(void **state)
+{
+    struct ages a = {.open_ms = INT64_MAX - 1};
+    struct bytes out;
+    (void)state;
+    ages_note(&a, 10, 0, SECOND_NS);
+    bytes_init(&out, AGES_SIZE_MAX);
+    ages_encode(&a, 2 * SECOND_NS, &out);
+    assert_int_equal(ages_decode(&a, out.data, out.len), 0);
+    assert_int_equal(a.n, 1);
+    bytes_close(&out);
+    ages_close(&a);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(older__never_overstates_the_age),
         cmocka_unit_test(marks__are_dropped_with_their_records),
         cmocka_unit_test(file__keeps_ages_across_a_restart_and_detects_damage),
+        cmocka_unit_test(file__stays_readable_at_the_largest_time),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
