@@ -2,7 +2,7 @@
  *
  * Threads: the log role (nodes/broker/broker.h) runs on a loop thread of its own. All others share
  * the front loop and its services below, and reach the log only through the client. Roles never
- * include each other: they communicate through the log, the views and HTTP. */
+ * include each other: they communicate through the log, the views, HTTP and the calls below. */
 #ifndef NODES_ROLE_H
 #define NODES_ROLE_H
 
@@ -17,6 +17,15 @@
 /* Gets the endpoints of a role, one after the other. */
 typedef void (*node_endpoint_cb)(void *data, const char *method, const char *path,
                                  const char *takes, const char *about);
+
+/* A stream that ingest hands to a transcode role (nodes/transcode/stream.h). */
+struct node_job {
+    const char *channel;
+    const char *names; /* of the renditions from 1 on, between commas; NULL: from an older node */
+    int64_t epoch, wall_ms;
+    uint64_t broadcast;
+    bool discontinuity;
+};
 
 /* The front loop's services; every pointer outlives the roles. */
 struct node {
@@ -35,6 +44,9 @@ struct node {
     struct http_server *internal;    /* for other nodes, over TLS; NULL without tls.* */
     struct http_client *http_client; /* to other nodes' `internal`, at config_internal */
     void (*public_endpoints)(node_endpoint_cb cb, void *data); /* of the edge; NULL: none */
+    /* Starts a job on this node without a socket; NULL: no such role. A refusal closes `link`. */
+    void (*transcode)(void *role, const struct node_job *job, struct env_stream *link);
+    void *transcode_role;
 };
 
 struct role {

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/env_pair.h"
 #include "base/logging.h"
 #include "base/metrics.h"
 #include "media/rendition.h"
@@ -579,6 +580,26 @@ static void on_dialled(void *data, int status, struct env_stream *stream, const 
     }
 }
 
+/* False: the chosen node is another one, or there is no memory. */
+static bool dial_here(struct feed *f, uint64_t broadcast, const char *names)
+{
+    const struct node *node = f->node;
+    const struct node_job job = {.channel = f->options.channel,
+                                 .names = names,
+                                 .epoch = f->worker_epoch,
+                                 .wall_ms = f->options.wall_ms,
+                                 .broadcast = broadcast,
+                                 .discontinuity = f->position.discontinuity};
+    struct env_stream *ends[2];
+    if (node->transcode == NULL || node->config->nodes[f->chosen].id != node->self->id ||
+        env_pair_new(node->env, ends) != 0) {
+        return false;
+    }
+    node->transcode(node->transcode_role, &job, ends[1]);
+    on_dialled(f, 0, ends[0], NULL, 0);
+    return true;
+}
+
 static void dial(struct feed *f)
 {
     const struct config *config = f->node->config;
@@ -608,9 +629,13 @@ static void dial(struct feed *f)
         "&msn0=%" PRIu64 "&part0=%u&msn1=%" PRIu64 "&part1=%u&discontinuity=%d",
         f->options.channel, f->worker_epoch, c->broadcast.id, f->options.wall_ms, p->next[0].msn,
         p->next[0].part, p->next[1].msn, p->next[1].part, p->discontinuity);
+    const char *names = f->start.planned ? path + n + strlen("&names=") : NULL;
     for (unsigned i = 1; f->start.planned && i < WIRE_RENDITIONS; i++) {
         n += snprintf(path + n, sizeof(path) - (size_t)n, "%s%s", i == 1 ? "&names=" : ",",
                       f->start.names[i]);
+    }
+    if (dial_here(f, c->broadcast.id, names)) {
+        return;
     }
     struct http_call_options options = {.method = "GET",
                                         .host = at->host,

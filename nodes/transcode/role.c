@@ -154,6 +154,22 @@ static void on_stream(void *data, struct http_exchange *ex)
     }
 }
 
+static void on_local_stream(void *role, const struct node_job *job, struct env_stream *link)
+{
+    struct taking taking = {.role = role,
+                            .options = {.worker_epoch = job->epoch,
+                                        .broadcast = job->broadcast,
+                                        .wall_ms = job->wall_ms,
+                                        .discontinuity = job->discontinuity}};
+    if (taking.role->n_streams == STREAMS_MAX) {
+        env_stream_close(link, NULL, NULL);
+        return;
+    }
+    (void)snprintf(taking.options.channel, sizeof(taking.options.channel), "%s", job->channel);
+    take_plan(role, job->names, &taking.options);
+    on_upgraded(&taking, link, NULL, 0);
+}
+
 struct relaying {
     struct stream *stream;
     uint64_t rendition;
@@ -209,6 +225,8 @@ static int transcode_start(struct node *node, void **ret_state, struct error *er
         free(t); /* the node ends before it serves a request */
         return rc;
     }
+    node->transcode = on_local_stream;
+    node->transcode_role = t;
     *ret_state = t;
     return 0;
 }
@@ -216,6 +234,7 @@ static int transcode_start(struct node *node, void **ret_state, struct error *er
 static void transcode_stop(void *state, void (*cb)(void *data), void *data)
 {
     struct transcode *t = state;
+    t->node->transcode = NULL;
     while (t->n_streams > 0) {
         stream_kill(t->streams[--t->n_streams]);
     }

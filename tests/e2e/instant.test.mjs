@@ -23,14 +23,14 @@ after(async () => {
   await cluster?.stop();
 });
 
-const gets = (viewer, n) => until(`${n} chunks`, () => viewer.chunks.length >= n);
+const receives = (viewer, n) => until(`${n} chunks`, () => viewer.chunks.length >= n);
 
 test('every node sends each picture once, from a key frame on, also over TLS; viewers are counted', async () => {
   const [n1, n2, n3] = cluster.nodes;
   const viewers = [];
   for (const url of [instantUrl(n1, 'river', 'source'), instantUrl({ http: n2.https }, 'river', 'source'), instantUrl(n3, 'river', '90p')]) {
     viewers.push(watchInstant(url));
-    await gets(viewers.at(-1), 40);
+    await receives(viewers.at(-1), 40);
   }
   for (const [i, viewer] of viewers.entries()) {
     const chunks = [...viewer.chunks];
@@ -95,7 +95,7 @@ test('the page uses LL-HLS without WebSockets and after a pause, returns, and ou
 
 test('the end of the broadcast closes the connection', async () => {
   const viewer = watchInstant(instantUrl(cluster.nodes[1], 'river', 'source'));
-  await gets(viewer, 1);
+  await receives(viewer, 1);
   await encoder.stop();
   assert.equal(await viewer.closed, 1000);
 });
