@@ -168,6 +168,8 @@ struct config {
     uint32_t media_retain_days;  /* 0: recordings are kept */
     uint32_t media_retain_gib;   /* 0: no limit */
     uint32_t media_lost_ms;      /* silence of a node until its media is re-replicated */
+    struct config_address listen_irc, listen_ircs;
+    uint32_t chat_sample_per_s, chat_address_s;
     /* SRT input and restreaming */
     char srt_passphrase[80]; /* "": none */
     uint32_t srt_latency_ms;

@@ -7,8 +7,8 @@
 
 #include <libavcodec/avcodec.h>
 #include <libavutil/display.h>
-#include <libswscale/swscale.h>
 
+#include "media/picture_frame.h"
 #include "media/sandbox.h"
 
 #define PIXELS_MAX 50000000
@@ -18,24 +18,10 @@
 
 /* --- Decoding --- */
 
-static enum AVCodecID kind_of(const uint8_t *d, size_t n)
-{
-    if (n > 12 && memcmp(d, "\xff\xd8\xff", 3) == 0) {
-        return AV_CODEC_ID_MJPEG;
-    }
-    if (n > 12 && memcmp(d, "\x89PNG\r\n\x1a\n", 8) == 0) {
-        return AV_CODEC_ID_PNG;
-    }
-    if (n > 12 && memcmp(d, "RIFF", 4) == 0 && memcmp(d + 8, "WEBP", 4) == 0) {
-        return AV_CODEC_ID_WEBP;
-    }
-    return n > 12 && memcmp(d, "GIF8", 4) == 0 ? AV_CODEC_ID_GIF : AV_CODEC_ID_NONE;
-}
-
 /* The first picture; NULL: there is none. */
 static AVFrame *decode(const uint8_t *data, size_t n, bool *ret_big)
 {
-    enum AVCodecID id = kind_of(data, n);
+    enum AVCodecID id = picture_kind(data, n);
     const AVCodec *codec = id != AV_CODEC_ID_NONE ? avcodec_find_decoder(id) : NULL;
     AVCodecContext *c = codec != NULL ? avcodec_alloc_context3(codec) : NULL;
     AVPacket *packet = av_packet_alloc();
@@ -59,31 +45,6 @@ static AVFrame *decode(const uint8_t *data, size_t n, bool *ret_big)
 }
 
 /* --- The square --- */
-
-static bool convert(const AVFrame *from, AVFrame *to)
-{
-    struct SwsContext *sws =
-        sws_getContext(from->width, from->height, (enum AVPixelFormat)from->format, to->width,
-                       to->height, (enum AVPixelFormat)to->format, SWS_AREA, NULL, NULL, NULL);
-    bool good = sws != NULL && sws_scale(sws, (const uint8_t *const *)from->data, from->linesize, 0,
-                                         from->height, to->data, to->linesize) == to->height;
-    sws_freeContext(sws);
-    return good;
-}
-
-static AVFrame *frame_new(int width, int height, enum AVPixelFormat format)
-{
-    AVFrame *f = av_frame_alloc();
-    if (f != NULL) {
-        f->width = width;
-        f->height = height;
-        f->format = format;
-        if (av_frame_get_buffer(f, 0) < 0) {
-            av_frame_free(&f);
-        }
-    }
-    return f;
-}
 
 /* Quarter turns clockwise that a camera asks for. */
 static int turns_of(const AVFrame *f)
@@ -149,13 +110,13 @@ int picture_convert(const uint8_t *data, size_t n, struct bytes *out)
         rc = most > RATIO_MAX * least ? WEIR_ETOOBIG : WEIR_ENOMEM;
         int width = (int)((int64_t)f->width * PICTURE_SIDE / least);
         int height = (int)((int64_t)f->height * PICTURE_SIDE / least);
-        scaled = rc == WEIR_ENOMEM ? frame_new(width, height, AV_PIX_FMT_RGBA) : NULL;
-        square = frame_new(PICTURE_SIDE, PICTURE_SIDE, AV_PIX_FMT_RGB24);
-        yuv = frame_new(PICTURE_SIDE, PICTURE_SIDE, AV_PIX_FMT_YUVJ420P);
+        scaled = rc == WEIR_ENOMEM ? picture_frame_new(width, height, AV_PIX_FMT_RGBA) : NULL;
+        square = picture_frame_new(PICTURE_SIDE, PICTURE_SIDE, AV_PIX_FMT_RGB24);
+        yuv = picture_frame_new(PICTURE_SIDE, PICTURE_SIDE, AV_PIX_FMT_YUVJ420P);
     }
-    if (scaled != NULL && square != NULL && yuv != NULL && convert(f, scaled)) {
+    if (scaled != NULL && square != NULL && yuv != NULL && picture_scale(f, scaled)) {
         cut(scaled, turns_of(f), square);
-        rc = convert(square, yuv) ? encode(yuv, QUALITY, out) : WEIR_ENOMEM;
+        rc = picture_scale(square, yuv) ? encode(yuv, QUALITY, out) : WEIR_ENOMEM;
         rc = rc == 0 && out->len > PICTURE_RESULT_MAX ? encode(yuv, COARSE, out) : rc;
     }
     av_frame_free(&f);
@@ -180,7 +141,7 @@ static bool move(int fd, uint8_t *data, size_t n, bool out)
     return true;
 }
 
-int media_picture_main(int fd)
+int media_picture_main(int fd, int (*convert)(const uint8_t *data, size_t n, struct bytes *out))
 {
     uint8_t size[4];
     struct bytes out;
@@ -195,7 +156,7 @@ int media_picture_main(int fd)
         _exit(3);
     }
     bytes_init(&out, 1u << 20);
-    int rc = picture_convert(data, n, &out);
+    int rc = convert(data, n, &out);
     if (rc == 0) {
         store_le32(size, (uint32_t)out.len);
         rc = move(fd, size, 4, true) && move(fd, out.data, out.len, true) ? 0 : WEIR_ECLOSED;

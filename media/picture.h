@@ -17,6 +17,6 @@ int picture_convert(const uint8_t *data, size_t n, struct bytes *out);
 
 /* Input and output: le32 length, then the bytes. Does not return; the exit status is 0, 1 for
  * WEIR_EINVAL, or 2 for WEIR_ETOOBIG. */
-int media_picture_main(int fd);
+int media_picture_main(int fd, int (*convert)(const uint8_t *data, size_t n, struct bytes *out));
 
 #endif

@@ -59,6 +59,8 @@ typedef void (*http_handler)(void *data, struct http_exchange *ex);
 
 struct http_route {
     const char *method; /* "GET" (also answers HEAD), "POST", "PUT", "DELETE" */
+    bool
+        websocket; /* matches only WebSocket requests, and wins against a path of the same length */
     /* Exact ('*' between slashes stands for any one name), or a prefix when it ends in '/' and
      * `prefix` is set; the longest match wins. */
     const char *path;

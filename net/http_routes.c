@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "net/http_internal.h"
 
@@ -9,7 +10,8 @@ int http_server_route(struct http_server *server, const struct http_route *route
 {
     for (unsigned i = 0; i < server->n_routes; i++) {
         const struct http_route *r = &server->routes[i].r;
-        if (strcmp(r->path, route->path) == 0 && strcmp(r->method, route->method) == 0) {
+        if (strcmp(r->path, route->path) == 0 && strcmp(r->method, route->method) == 0 &&
+            r->websocket == route->websocket) {
             return WEIR_EEXISTS;
         }
     }
@@ -55,6 +57,12 @@ static bool route_matches(const struct route *r, const char *path)
     return pattern_matches(r->r.path, path);
 }
 
+static bool is_websocket(const struct http_head *head)
+{
+    const char *upgrade = http_head_field(head, "upgrade");
+    return upgrade != NULL && strcasecmp(upgrade, "websocket") == 0;
+}
+
 /* The longest match for the method; NULL: `ret` is filled. */
 const struct http_route *route_find(const struct http_server *server, const struct http_head *head,
                                     struct route_answer *ret)
@@ -64,13 +72,14 @@ const struct http_route *route_find(const struct http_server *server, const stru
     const struct route *best = NULL, *any = NULL;
     for (unsigned i = 0; i < server->n_routes; i++) {
         const struct route *r = &server->routes[i];
-        if (!route_matches(r, path)) {
+        if (!route_matches(r, path) || (r->r.websocket && !is_websocket(head))) {
             continue;
         }
         if (any == NULL || r->path_len > any->path_len) {
             any = r;
         }
-        if (strcmp(r->r.method, want) == 0 && (best == NULL || r->path_len > best->path_len)) {
+        if (strcmp(r->r.method, want) == 0 &&
+            (best == NULL || r->path_len + r->r.websocket > best->path_len)) {
             best = r;
         }
     }
@@ -81,7 +90,7 @@ const struct http_route *route_find(const struct http_server *server, const stru
     size_t at = 0;
     for (unsigned i = 0; any != NULL && i < server->n_routes; i++) {
         const struct route *r = &server->routes[i];
-        if (strcmp(r->r.path, any->r.path) == 0 && at < sizeof(ret->allow)) {
+        if (strcmp(r->r.path, any->r.path) == 0 && !r->r.websocket && at < sizeof(ret->allow)) {
             int n = snprintf(ret->allow + at, sizeof(ret->allow) - at, "%s%s, ", r->r.method,
                              strcmp(r->r.method, "GET") == 0 ? ", HEAD" : "");
             at += (size_t)n;

@@ -52,7 +52,7 @@ struct ws_conn {
     uint32_t pinged; /* tick */
     uint16_t close_code;
     uint8_t quiet; /* pings since the last input */
-    bool open, closing, want_write, receiving, paused;
+    bool open, closing, want_write, receiving, paused, raw;
     const char *close_reason; /* static text */
     _Alignas(16) uint8_t user[];
 };
@@ -71,6 +71,7 @@ struct ws_server {
     uint64_t unread_bytes, unread_max;
     uint32_t patience_ticks;
     int unsent_max;
+    const char *raw_ping;
     struct metric *slow_closed;
     struct list resting;
     struct origin *adopting; /* during lws_adopt_socket_vhost_readbuf */
@@ -80,54 +81,6 @@ struct ws_server {
     void (*close_cb)(void *data);
     void *close_data;
 };
-
-size_t ws_frame_header(uint8_t out[10], uint64_t n, bool text)
-{
-    out[0] = text ? 0x81 : 0x82;
-    if (n < 126) {
-        out[1] = (uint8_t)n;
-        return 2;
-    }
-    if (n < 65536) {
-        out[1] = 126;
-        out[2] = (uint8_t)(n >> 8);
-        out[3] = (uint8_t)n;
-        return 4;
-    }
-    out[1] = 127;
-    for (unsigned i = 0; i < 8; i++) {
-        out[2 + i] = (uint8_t)(n >> (56 - 8 * i));
-    }
-    return 10;
-}
-
-const char *ws_handshake_error(const char *upgrade, const char *key, const char *version)
-{
-    if (upgrade == NULL || strcasecmp(upgrade, "websocket") != 0) {
-        return "this is a WebSocket: send Upgrade: websocket";
-    }
-    if (version == NULL || strcmp(version, "13") != 0) {
-        return "Sec-WebSocket-Version must be 13";
-    }
-    if (key == NULL || strlen(key) != 24) {
-        return "Sec-WebSocket-Key must be 24 characters";
-    }
-    return NULL;
-}
-
-bool ws_protocol_offered(const char *offer, const char *protocol)
-{
-    size_t want = strlen(protocol);
-    while (offer != NULL && *offer != '\0') {
-        offer += strspn(offer, " \t,");
-        size_t n = strcspn(offer, " \t,");
-        if (n == want && memcmp(offer, protocol, n) == 0) {
-            return true;
-        }
-        offer += n;
-    }
-    return false;
-}
 
 /* --- Connections --- */
 
@@ -259,6 +212,10 @@ void ws_close(struct ws_conn *c, uint16_t code, const char *reason)
     if (c->closing) {
         return;
     }
+    if (c->raw) {
+        conn_kill(c);
+        return;
+    }
     c->closing = true;
     c->close_code = code;
     c->close_reason = reason;
@@ -350,13 +307,15 @@ static void on_drained(void *data)
     }
 }
 
-static int on_established(struct ws_server *s, struct ws_conn *c, struct lws *wsi)
+static int on_established(struct ws_server *s, struct ws_conn *c, struct lws *wsi, bool raw)
 {
-    const char *protocol =
-        lws_hdr_total_length(wsi, WSI_TOKEN_PROTOCOL) > 0 ? lws_get_protocol(wsi)->name : "";
+    const char *protocol = raw ? NULL
+                           : lws_hdr_total_length(wsi, WSI_TOKEN_PROTOCOL) > 0
+                               ? lws_get_protocol(wsi)->name
+                               : "";
     struct origin *origin = lws_get_opaque_user_data(wsi);
     *c = (struct ws_conn){
-        .wsi = wsi, .origin = origin != NULL ? origin : s->adopting, .pinged = s->tick};
+        .wsi = wsi, .origin = origin != NULL ? origin : s->adopting, .pinged = s->tick, .raw = raw};
     list_init(&c->unread);
     list_init(&c->rest);
     if (s->close_cb != NULL || !admission_enter(&s->admission, &c->admission_entry, ws_peer(c),
@@ -383,7 +342,7 @@ static int on_established(struct ws_server *s, struct ws_conn *c, struct lws *ws
 
 static void on_closed(struct ws_server *s, struct ws_conn *c)
 {
-    if (!c->open) {
+    if (c == NULL || !c->open) {
         return;
     }
     c->open = false;
@@ -510,7 +469,15 @@ static int on_lws(struct lws *wsi, enum lws_callback_reasons reason, void *user,
     case LWS_CALLBACK_HTTP_CONFIRM_UPGRADE:
         return confirm_upgrade(wsi);
     case LWS_CALLBACK_ESTABLISHED:
-        return on_established(s, c, wsi);
+    case LWS_CALLBACK_RAW_ADOPT:
+        return on_established(s, c, wsi, reason == LWS_CALLBACK_RAW_ADOPT);
+    case LWS_CALLBACK_RAW_RX:
+        c->quiet = 0;
+        if (!c->closing) {
+            s->events.message(s->events.data, c, in, n, true);
+        }
+        return 0;
+    case LWS_CALLBACK_RAW_CLOSE:
     case LWS_CALLBACK_CLOSED:
         on_closed(s, c);
         return 0;
@@ -536,6 +503,7 @@ static int on_lws(struct lws *wsi, enum lws_callback_reasons reason, void *user,
         c->quiet = 0;
         return 0;
     case LWS_CALLBACK_SERVER_WRITEABLE:
+    case LWS_CALLBACK_RAW_WRITEABLE:
         return on_writable(s, c);
     case LWS_CALLBACK_HTTP:
         return -1; /* not an upgrade */
@@ -564,7 +532,8 @@ static void conn_ping(struct ws_server *s, struct ws_conn *c)
     }
     c->quiet++;
     if (!ws_blocked(c)) { /* behind a full socket a ping gives no information */
-        (void)ws_send_raw(c, ping, sizeof(ping));
+        (void)(c->raw ? ws_send_raw(c, s->raw_ping, strlen(s->raw_ping))
+                      : ws_send_raw(c, ping, sizeof(ping)));
     }
 }
 
@@ -647,6 +616,7 @@ int ws_server_new(struct env *env, const struct ws_options *options, const struc
     s->unread_max = options->unread_max > 0 ? options->unread_max : UINT64_MAX;
     s->patience_ticks = options->patience_s;
     s->unsent_max = options->unsent_max;
+    s->raw_ping = options->raw_ping;
     s->slow_closed = metric_counter("weir_chat_slow_closed_total", "",
                                     "Connections closed because of too many unread bytes.");
     s->ping_ticks = options->ping_interval_ms < 1000 ? 1 : options->ping_interval_ms / 1000;
@@ -727,7 +697,11 @@ int ws_server_adopt(struct ws_server *s, struct env_stream *stream, const char *
     }
     /* Closes fd when it fails. */
     s->adopting = origin;
-    struct lws *wsi = lws_adopt_socket_vhost_readbuf(s->vhost, fd, (const char *)head, n);
+    const lws_sock_file_fd_type raw = {.sockfd = fd};
+    struct lws *wsi = head != NULL
+                          ? lws_adopt_socket_vhost_readbuf(s->vhost, fd, (const char *)head, n)
+                          : lws_adopt_descriptor_vhost(s->vhost, LWS_ADOPT_SOCKET, raw,
+                                                       s->protocols[0].name, NULL);
     s->adopting = NULL;
     if (wsi == NULL) {
         origin_free(origin);

@@ -13,7 +13,7 @@ struct ws_conn;
 struct ws_events {
     void *data;
     size_t user_size; /* bytes of zeroed user memory per connection: ws_user */
-    /* After the handshake. `protocol` is the accepted subprotocol or "". Non-zero closes. */
+    /* After the handshake. `protocol` is the accepted subprotocol or ""; NULL: raw. Non-zero closes. */
     int (*opened)(void *data, struct ws_conn *c, const char *protocol);
     /* A complete text (or binary) message of at most message_max bytes. */
     void (*message)(void *data, struct ws_conn *c, const uint8_t *text, size_t n, bool binary);
@@ -34,13 +34,16 @@ struct ws_options {
     uint32_t patience_s;
     /* Bytes that the kernel may hold unsent for a client, so that a slow one shows early; 0: any. */
     int unsent_max;
-    const char *port; /* for log and metrics, static; NULL: "chat" */
+    const char *port;     /* for log and metrics, static; NULL: "chat" */
+    const char *raw_ping; /* static; any input counts as its answer */
 };
 int ws_server_new(struct env *env, const struct ws_options *options, const struct ws_events *events,
                   struct ws_server **ret_server, struct error *err);
 void ws_server_close(struct ws_server *server, void (*cb)(void *data), void *data);
 /* Takes ownership of the stream, with the bytes of the request read so far; on failure it is
- * closed. `peer` is the client's address (http_peer). WEIR_EBUSY: connections_max. */
+ * closed. `peer` is the client's address (http_peer). WEIR_EBUSY: connections_max.
+ *
+ * `head` NULL: a raw connection, without handshake and frames. `message` gets its bytes as they arrive. */
 int ws_server_adopt(struct ws_server *server, struct env_stream *stream, const char *peer,
                     const uint8_t *head, size_t n, struct error *err);
 

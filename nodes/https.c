@@ -70,7 +70,10 @@ static int choose(struct node *node, struct pair *ret, struct error *err)
     (void)snprintf(dir, sizeof(dir), "%s/https", config->data_dir);
     const struct config_node *self = node->self;
     const struct tls_cert_node subject = {
-        .name = "self-signed", .hosts = {self->https.host, self->name, "localhost"}, .n_hosts = 3};
+        .name = "self-signed",
+        .hosts = {self->https.port != 0 ? self->https.host : self->http.host, self->name,
+                  "localhost"},
+        .n_hosts = 3};
     int rv = env_dir_make(node->env, dir, err);
     return rv == 0 ? tls_certs_self(dir, &subject, SELF_DAYS, err) : rv;
 }
@@ -161,7 +164,7 @@ int https_start(struct node *node, struct https **ret_https, struct error *err)
     const struct config *config = node->config;
     const struct config_address *https = &config->listen.https;
     *ret_https = NULL;
-    if (https->port == 0 && config->listen.rtmps.port == 0) {
+    if (https->port == 0 && config->listen.rtmps.port == 0 && config->listen_ircs.port == 0) {
         return 0;
     }
     struct https *h = calloc(1, sizeof(*h));

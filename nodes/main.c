@@ -9,6 +9,7 @@
 
 #include "base/fault.h"
 #include "clients/cli/cli.h"
+#include "media/emote.h"
 #include "media/picture.h"
 #include "media/worker.h"
 #include "nodes/api/hasher.h"
@@ -61,7 +62,10 @@ int main(int argc, char **argv)
         return hasher_main(HASHER_FD);
     }
     if (argc == 2 && strcmp(argv[1], "picture") == 0) {
-        return media_picture_main(PICTURE_FD);
+        return media_picture_main(PICTURE_FD, picture_convert);
+    }
+    if (argc == 2 && strcmp(argv[1], "emote") == 0) {
+        return media_picture_main(PICTURE_FD, emote_convert);
     }
     if (argc == 2 && strcmp(argv[1], "srt") == 0) {
         return srt_receiver_main();

@@ -7,13 +7,7 @@
 
 bool stream_settings_ready(const struct node *node)
 {
-    uint32_t n = views_partitions(node->views, VIEW_PRIVATE);
-    for (uint32_t i = 0; i < n; i++) {
-        if (views_rules(node->views, VIEW_PRIVATE, i) < VIEW_RULES_5) {
-            return false;
-        }
-    }
-    return n > 0;
+    return private_at_level(node->views, VIEW_RULES_5);
 }
 
 void stream_settings_get(const struct node *node, const char *channel,

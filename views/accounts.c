@@ -25,6 +25,7 @@
 #include <sodium.h>
 
 #include "views/accounts_priv.h"
+#include "views/outbox.h"
 #include "views/text.h"
 
 #define RANDOM_CHARS      43
@@ -295,6 +296,12 @@ static int fold_channel_update(struct account_fold *f, const Weir__ChannelUpdate
     if (described) {
         text_copy(ch.description, sizeof(ch.description), m->description);
     }
+    if (strcmp(ch.title, m->title) != 0 || strcmp(ch.category, m->category) != 0) {
+        Weir__ChatCopy event = WEIR__CHAT_COPY__INIT;
+        event.title = m->title;
+        event.category = m->category;
+        rc = outbox_post(f->txn, m->name, "title", &event);
+    }
     /* The record replaces everything. */
     text_copy(ch.title, sizeof(ch.title), m->title);
     text_copy(ch.category, sizeof(ch.category), m->category);
@@ -304,7 +311,7 @@ static int fold_channel_update(struct account_fold *f, const Weir__ChannelUpdate
     for (uint32_t i = 0; i < ch.n_tags; i++) {
         text_copy(ch.tags[i], sizeof(ch.tags[i]), m->tags[i]);
     }
-    return channel_put(f->txn, &ch);
+    return rc == 0 ? channel_put(f->txn, &ch) : rc;
 }
 
 static int fold_stream_key(struct account_fold *f, const Weir__StreamKeySet *m)
@@ -578,6 +585,10 @@ void account_token_make(const char *user, const uint8_t random[ACCOUNT_RANDOM_SI
                         char ret_token[ACCOUNT_SECRET_MAX], uint8_t ret_hash[ACCOUNT_HASH_SIZE])
 {
     secret_make(ACCOUNT_TOKEN_PREFIX, user, random, ret_token, ret_hash);
+    for (char *p = ret_token; *p != '\0'; p++) {
+        *p = *p >= 'A' && *p <= 'Z' ? (char)(*p | 0x20) : *p;
+    }
+    account_secret_hash(ret_token, ret_hash);
 }
 
 void account_stream_key_make(const char *channel, const uint8_t random[ACCOUNT_RANDOM_SIZE],

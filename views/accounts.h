@@ -7,7 +7,7 @@
  *
  * Secrets are 32 random bytes in base64url (43 characters) behind a name, which locates the holder
  * without an index over all partitions. Tokens are `wt_<user>_<43>`, stream keys
- * `live_<channel>_<43>`. Only BLAKE2b-256 of the whole string is stored. */
+ * `live_<channel>_<43>`. Only BLAKE2b-256 of the whole string is stored. New tokens are in lower case, because tmi.js sends them so; over 200 random bits remain. */
 #ifndef VIEWS_ACCOUNTS_H
 #define VIEWS_ACCOUNTS_H
 

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "views/accounts_priv.h"
+#include "views/outbox.h"
 #include "views/text.h"
 
 /* Without a channel: the prefix of a user's entries. */
@@ -82,6 +83,9 @@ int account_fold_follow_set(struct account_fold *f, const Weir__FollowSet *m)
         f->verdict = VERDICT_LIMIT;
         return rc;
     }
+    Weir__ChatCopy event = WEIR__CHAT_COPY__INIT;
+    event.user = m->user;
+    rc = rc == 0 && m->follow ? outbox_post(f->txn, m->channel, "follow", &event) : rc;
     return rc == 0 ? set_follow(f, m->user, m->channel, m->follow != 0) : rc;
 }
 

@@ -19,6 +19,7 @@
  * An event's detail, for the submitter of the record:
  *
  *   VERDICT_DUPLICATE           the offset that counts; -1 when it is no longer kept
+ *   VERDICT_OK                  1: a message is held, or an undo must be repeated for its rest
  *   VERDICT_RATE, VERDICT_SLOW  ms to wait
  *   VERDICT_BANNED, and VERDICT_EXISTS of a ban   when the ban in force ends, ms; 0: permanent
  *
@@ -50,10 +51,22 @@ struct chat_badge {
     int64_t expires_ms;
 };
 
+/* Flags of items and members. They are stored; 1 marks a deleted item. */
+enum {
+    CHAT_FIRST = 2, /* the author's first message in the room */
+    CHAT_GIFTER = 4,
+    CHAT_DIGESTED = 8, /* written while messages had to be unique */
+    CHAT_FOLLOWED = 16,
+};
+
 /* Extra data for listeners of VIEW_CHAT. */
 struct chat_outcome {
     const char *room;
     struct chat_badge badge; /* message: the author's at this offset; notice: the new one */
+    uint8_t flags;
+    const void *shown;    /* the Weir__ChatRecord that the room sees and keeps; NULL: none */
+    bool for_moderators;  /* the moderation log or the held messages have changed */
+    const char *reviewed; /* of a review: the message's author */
 };
 
 /* A kept record. */
@@ -63,6 +76,7 @@ struct chat_item {
     const void *record; /* Weir__ChatRecord with any body; borrowed during the callback */
     struct chat_badge badge;
     const char *deleted_by; /* of a message; NULL: not deleted */
+    uint8_t flags;
 };
 /* A non-zero result ends the walk and is returned. */
 typedef int (*chat_item_cb)(void *data, const struct chat_item *item);
@@ -72,6 +86,8 @@ int chat_before(struct views *views, const char *room, int64_t before, unsigned 
 /* At most n items with offset >= from, oldest first. */
 int chat_from(struct views *views, const char *room, int64_t from, unsigned n, chat_item_cb cb,
               void *data);
+/* The item at this offset; cb does not run if it is not kept. */
+int chat_at(struct views *views, const char *room, int64_t offset, chat_item_cb cb, void *data);
 /* Items at or above *ret_offset are all kept; older ones are only in the log. 0 when nothing was
  * dropped. */
 int chat_kept_from(struct views *views, const char *room, int64_t *ret_offset);

@@ -13,8 +13,7 @@ uint32_t chat_partition(const struct views *views, const char *room)
     return views_partition(views, VIEW_CHAT, room);
 }
 
-/* An invalid room name has no data. */
-static int read_begin(struct views *views, const char *room, struct fold_txn **ret_txn)
+int chat_read_begin(struct views *views, const char *room, struct fold_txn **ret_txn)
 {
     if (!text_is_word(room, NAME_LEN_MIN, NAME_LEN_MAX)) {
         return WEIR_ENOTFOUND;
@@ -49,9 +48,9 @@ static int walk_item(void *data, const uint8_t *key, size_t key_len, const uint8
 static int walk_items(struct views *views, const char *room, int64_t at, bool reverse, unsigned n,
                       chat_item_cb cb, void *data)
 {
-    struct chat_key prefix, from;
+    struct view_key prefix, from;
     struct item_walk w = {.cb = cb, .data = data, .left = n};
-    int rc = read_begin(views, room, &w.txn);
+    int rc = chat_read_begin(views, room, &w.txn);
     if (rc != 0) {
         return rc == WEIR_ENOTFOUND ? 0 : rc;
     }
@@ -75,12 +74,25 @@ int chat_from(struct views *views, const char *room, int64_t from, unsigned n, c
     return walk_items(views, room, from < 0 ? 0 : from, false, n, cb, data);
 }
 
+int chat_at(struct views *views, const char *room, int64_t offset, chat_item_cb cb, void *data)
+{
+    struct fold_txn *txn = NULL;
+    struct chat_item item;
+    int rc = chat_read_begin(views, room, &txn);
+    if (rc == 0) {
+        rc = chat_item_get(txn, room, offset, &item);
+        rc = rc == 0 && item.record != NULL ? cb(data, &item) : rc;
+        views_read_end(txn);
+    }
+    return rc;
+}
+
 /* An unused room is all zeros. */
 static int read_room(struct views *views, const char *room, struct chat_room *ret_room)
 {
     struct fold_txn *txn = NULL;
     struct chat_room value = {0};
-    int rc = read_begin(views, room, &txn);
+    int rc = chat_read_begin(views, room, &txn);
     if (rc == 0) {
         rc = chat_room_get(txn, room, &value);
         views_read_end(txn);
@@ -120,7 +132,7 @@ int chat_ban_of(struct views *views, const char *room, const char *user, int64_t
     if (!text_is_word(user, NAME_LEN_MIN, NAME_LEN_MAX)) {
         return WEIR_ENOTFOUND;
     }
-    int rc = read_begin(views, room, &txn);
+    int rc = chat_read_begin(views, room, &txn);
     if (rc != 0) {
         return rc;
     }
@@ -141,32 +153,6 @@ int chat_settings(struct views *views, const char *room, uint32_t ret_settings[C
     int rc = read_room(views, room, &value);
     if (rc == 0) {
         memcpy(ret_settings, value.settings, sizeof(value.settings));
-    }
-    return rc;
-}
-
-int chat_settings_check(struct views *views, const char *room, const char *user, const char *text,
-                        int64_t now_ms, enum verdict *ret_verdict, int64_t *ret_wait_ms)
-{
-    struct fold_txn *txn = NULL;
-    struct chat_room value = {0};
-    struct chat_member m = {0};
-    const struct chat_attempt attempt = {.text = text, .member = &m, .now_ms = now_ms};
-    int rc = text_is_word(user, NAME_LEN_MIN, NAME_LEN_MAX) ? read_begin(views, room, &txn)
-                                                            : WEIR_ENOTFOUND;
-    if (rc == 0) {
-        rc = chat_room_get(txn, room, &value);
-        rc = rc == 0 ? chat_member_get(txn, room, user, &m) : rc;
-    }
-    if (rc == 0 || rc == WEIR_ENOTFOUND) {
-        *ret_wait_ms = 0;
-        *ret_verdict = now_ms < m.message_ms
-                           ? VERDICT_OK
-                           : chat_settings_judge(value.settings, &attempt, ret_wait_ms);
-        rc = 0;
-    }
-    if (txn != NULL) {
-        views_read_end(txn); /* the member's texts are borrowed from it */
     }
     return rc;
 }
@@ -216,8 +202,8 @@ static int walk_ban(void *data, const uint8_t *key, size_t key_len, const uint8_
 
 static int walk_bans(struct views *views, struct ban_walk *w, bool *ret_more)
 {
-    struct chat_key prefix, from;
-    int rc = read_begin(views, w->room, &w->txn);
+    struct view_key prefix, from;
+    int rc = chat_read_begin(views, w->room, &w->txn);
     *ret_more = false;
     if (rc != 0) {
         return rc == WEIR_ENOTFOUND ? 0 : rc;
@@ -277,7 +263,7 @@ int chat_badge_of(struct views *views, const char *room, const char *user, int64
         *ret_badge = m.badge;
         return 0;
     }
-    int rc = read_begin(views, room, &txn);
+    int rc = chat_read_begin(views, room, &txn);
     if (rc == 0) {
         rc = chat_member_get(txn, room, user, &m);
         views_read_end(txn);
@@ -296,7 +282,7 @@ int chat_notice_seen(struct views *views, const char *room, const char *source_t
     if (!text_is_word(source_topic, 1, CHAT_TOPIC_MAX)) {
         return WEIR_EINVAL;
     }
-    int rc = read_begin(views, room, &txn);
+    int rc = chat_read_begin(views, room, &txn);
     if (rc == 0) {
         rc = chat_notice_find(txn, room, source_topic, source_partition, source_offset, ret_seen);
         views_read_end(txn);

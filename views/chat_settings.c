@@ -2,7 +2,10 @@
 
 #include <string.h>
 
+#include "base/fault.h"
 #include "views/chat_state.h"
+
+#define UNIQUE_MS 600000
 
 #define X(id, number, name, max, level) [id] = {name, max, level},
 const struct chat_setting_info chat_setting_infos[CHAT_SETTINGS] = {CHAT_SETTING_MAP(X)};
@@ -32,13 +35,55 @@ static int64_t subscriber_wait_ms(const struct chat_attempt *a, uint32_t on)
     return a->member->badge.expires_ms > a->now_ms ? 0 : -1;
 }
 
+/* 1 admits every follower. */
+static int64_t follower_wait_ms(const struct chat_attempt *a, uint32_t seconds)
+{
+    int64_t since_ms = a->message->follows_ms,
+            needed_ms = seconds == 1 ? 0 : (int64_t)seconds * 1000;
+    if (since_ms <= 0) {
+        return -1;
+    }
+    int64_t age_ms = since_ms < a->now_ms ? a->now_ms - since_ms : 0;
+    return age_ms < needed_ms ? needed_ms - age_ms : 0;
+}
+
+static int64_t emotes_wait_ms(const struct chat_attempt *a, uint32_t on)
+{
+    (void)on;
+    return a->message->only_emotes ? 0 : -1;
+}
+
+static int64_t unique_wait_ms(const struct chat_attempt *a, uint32_t on)
+{
+    (void)on;
+    return a->said_ms >= 0 && a->now_ms - a->said_ms < UNIQUE_MS ? -1 : 0;
+}
+
+static int64_t link_wait_ms(const struct chat_attempt *a, uint32_t on)
+{
+    (void)on;
+    return a->message->has_link && !fault_on("mode_ignored") ? -1 : 0;
+}
+
+static int64_t paused_wait_ms(const struct chat_attempt *a, uint32_t on)
+{
+    (void)on;
+    (void)a;
+    return -1;
+}
+
 static const struct chat_rule {
     enum chat_setting setting;
     enum verdict verdict;
     int64_t (*wait_ms)(const struct chat_attempt *attempt, uint32_t value);
     const char *reason;
 } rules[] = {
+    {CHAT_PAUSED, VERDICT_PAUSED, paused_wait_ms, "the chat is paused"},
     {CHAT_SUBSCRIBERS, VERDICT_SUBSCRIBERS, subscriber_wait_ms, "only subscribers may write"},
+    {CHAT_FOLLOWERS, VERDICT_FOLLOWERS, follower_wait_ms, "followers-only mode is on"},
+    {CHAT_EMOTES, VERDICT_EMOTES, emotes_wait_ms, "only emotes and emoji are allowed"},
+    {CHAT_NO_LINKS, VERDICT_LINK, link_wait_ms, "links are not allowed"},
+    {CHAT_UNIQUE, VERDICT_REPEATED, unique_wait_ms, "this was already said"},
     {CHAT_SLOW, VERDICT_SLOW, slow_wait_ms, "slow mode is on"},
 };
 
@@ -57,18 +102,6 @@ enum verdict chat_settings_judge(const uint32_t settings[CHAT_SETTINGS],
         }
     }
     return VERDICT_OK;
-}
-
-int64_t chat_settings_wait_ms(const uint32_t settings[CHAT_SETTINGS],
-                              const struct chat_attempt *attempt)
-{
-    int64_t longest = 0;
-    for (size_t i = 0; i < RULES; i++) {
-        uint32_t value = settings[rules[i].setting];
-        int64_t wait_ms = value == 0 ? 0 : rules[i].wait_ms(attempt, value);
-        longest = wait_ms > longest ? wait_ms : longest;
-    }
-    return longest;
 }
 
 const char *chat_settings_reason(enum verdict verdict)

@@ -1,93 +1,84 @@
 #include "views/chat_state.h"
 
-#include <assert.h>
 #include <string.h>
 
 #include "proto/chat.pb-c.h"
 #include "views/text.h"
 
-#define ITEM_BYTES_MAX   16384
+#define ITEM_BYTES_MAX   65536
 #define MEMBER_BYTES_MAX 1024
 #define ITEM_DELETED     1
 
 /* --- Keys --- */
 
-static void key_put(struct chat_key *k, const void *data, size_t n)
+void chat_key_items(struct view_key *k, const char *room)
 {
-    assert(k->len + n <= sizeof(k->data));
-    memcpy(k->data + k->len, data, n);
-    k->len += n;
+    view_key_begin(k, 'm', room);
 }
 
-static void key_put_text(struct chat_key *k, const char *s)
+void chat_key_item(struct view_key *k, const char *room, int64_t offset)
 {
-    key_put(k, s, strlen(s) + 1);
+    view_key_begin(k, 'm', room);
+    view_key_number(k, offset);
 }
 
-static void key_put_u64(struct chat_key *k, uint64_t v)
+void chat_key_member(struct view_key *k, const char *room, const char *user)
 {
-    uint8_t b[8];
-    store_be64(b, v);
-    key_put(k, b, sizeof(b));
+    view_key_begin(k, 'u', room);
+    view_key_text(k, user);
 }
 
-static void key_begin(struct chat_key *k, char kind, const char *room)
+void chat_key_bans(struct view_key *k, const char *room)
 {
-    k->len = 0;
-    key_put(k, &kind, 1);
-    key_put_text(k, room);
+    view_key_begin(k, 'b', room);
 }
 
-void chat_key_items(struct chat_key *k, const char *room)
+void chat_key_ban(struct view_key *k, const char *room, const char *user)
 {
-    key_begin(k, 'm', room);
+    view_key_begin(k, 'b', room);
+    view_key_text(k, user);
 }
 
-void chat_key_item(struct chat_key *k, const char *room, int64_t offset)
+void chat_key_nonce(struct view_key *k, const char *room, const char *user, const char *nonce)
 {
-    key_begin(k, 'm', room);
-    key_put_u64(k, (uint64_t)offset);
+    view_key_begin(k, 'd', room);
+    view_key_text(k, user);
+    view_key_text(k, nonce);
 }
 
-void chat_key_member(struct chat_key *k, const char *room, const char *user)
+void chat_key_numbered(struct view_key *k, char kind, const char *room, int64_t number)
 {
-    key_begin(k, 'u', room);
-    key_put_text(k, user);
+    view_key_begin(k, kind, room);
+    view_key_number(k, number);
 }
 
-void chat_key_bans(struct chat_key *k, const char *room)
+void chat_key_named(struct view_key *k, char kind, const char *room, const char *name)
 {
-    key_begin(k, 'b', room);
+    view_key_begin(k, kind, room);
+    view_key_text(k, name);
 }
 
-void chat_key_ban(struct chat_key *k, const char *room, const char *user)
+void chat_key_copied(struct view_key *k, const char *room, const Weir__ChatCopy *copy)
 {
-    key_begin(k, 'b', room);
-    key_put_text(k, user);
+    chat_key_numbered(k, 'o', room, copy->source_topic);
+    view_key_number(k, copy->source_partition);
 }
 
-void chat_key_nonce(struct chat_key *k, const char *room, const char *user, const char *nonce)
-{
-    key_begin(k, 'd', room);
-    key_put_text(k, user);
-    key_put_text(k, nonce);
-}
-
-static void key_source(struct chat_key *k, char kind, const char *room, const char *topic,
+static void key_source(struct view_key *k, char kind, const char *room, const char *topic,
                        uint32_t partition)
 {
     uint8_t b[4];
-    key_begin(k, kind, room);
-    key_put_text(k, topic);
+    view_key_begin(k, kind, room);
+    view_key_text(k, topic);
     store_be32(b, partition);
-    key_put(k, b, sizeof(b));
+    view_key_bytes(k, b, sizeof(b));
 }
 
-void chat_key_notice(struct chat_key *k, const char *room, const char *topic, uint32_t partition,
+void chat_key_notice(struct view_key *k, const char *room, const char *topic, uint32_t partition,
                      int64_t offset)
 {
     key_source(k, 'n', room, topic, partition);
-    key_put_u64(k, (uint64_t)offset);
+    view_key_number(k, offset);
 }
 
 /* --- Rooms: u32 kept, u64 kept from, u32 each setting; trailing settings that are off are omitted,
@@ -97,11 +88,11 @@ void chat_key_notice(struct chat_key *k, const char *room, const char *topic, ui
 
 int chat_room_get(struct fold_txn *txn, const char *room, struct chat_room *ret_room)
 {
-    struct chat_key k;
+    struct view_key k;
     struct cursor c;
     const uint8_t *value = NULL;
     size_t len = 0;
-    key_begin(&k, 'k', room);
+    view_key_begin(&k, 'k', room);
     memset(ret_room, 0, sizeof(*ret_room));
     int rc = fold_read(txn, k.data, k.len, &value, &len);
     if (rc != 0) {
@@ -118,10 +109,10 @@ int chat_room_get(struct fold_txn *txn, const char *room, struct chat_room *ret_
 
 int chat_room_put(struct fold_txn *txn, const char *room, const struct chat_room *value)
 {
-    struct chat_key k;
+    struct view_key k;
     uint8_t b[ROOM_HEAD + 4 * CHAT_SETTINGS];
     unsigned n = CHAT_SETTINGS;
-    key_begin(&k, 'k', room);
+    view_key_begin(&k, 'k', room);
     store_be32(b, value->kept);
     store_be64(b + 4, (uint64_t)value->kept_from);
     while (n > 1 && value->settings[n - 1] == 0) {
@@ -134,12 +125,12 @@ int chat_room_put(struct fold_txn *txn, const char *room, const struct chat_room
 }
 
 /* --- Members: u64 tat ms, u64 message ms, u32 tier, u32 months, u64 expires ms, u8 banned, when
- * banned: u64 at ms, u64 until ms, by, reason --- */
+ * banned: u64 at ms, u64 until ms, by, reason; unless both are 0: u8 flags, u8 held --- */
 
 int chat_member_get(struct fold_txn *txn, const char *room, const char *user,
                     struct chat_member *ret_member)
 {
-    struct chat_key k;
+    struct view_key k;
     struct cursor c;
     const uint8_t *value = NULL;
     size_t len = 0;
@@ -162,13 +153,17 @@ int chat_member_get(struct fold_txn *txn, const char *room, const char *user,
         ret_member->by = text_borrow(&c);
         ret_member->reason = text_borrow(&c);
     }
+    if (cursor_left(&c) > 0) {
+        ret_member->flags = cursor_u8(&c);
+        ret_member->held = cursor_u8(&c);
+    }
     return cursor_ok(&c) ? 0 : WEIR_ECORRUPT;
 }
 
 int chat_member_put(struct fold_txn *txn, const char *room, const char *user,
                     const struct chat_member *member)
 {
-    struct chat_key k;
+    struct view_key k;
     struct bytes b;
     chat_key_member(&k, room, user);
     bytes_init(&b, MEMBER_BYTES_MAX);
@@ -183,6 +178,10 @@ int chat_member_put(struct fold_txn *txn, const char *room, const char *user,
         bytes_put_be64(&b, (uint64_t)member->until_ms);
         text_put(&b, member->by);
         text_put(&b, member->reason);
+    }
+    if (member->flags != 0 || member->held != 0) {
+        bytes_put_u8(&b, member->flags);
+        bytes_put_u8(&b, member->held);
     }
     int rc = bytes_error(&b);
     if (rc == 0) {
@@ -204,6 +203,7 @@ static void item_cursor(struct cursor *c, const uint8_t *value, size_t len, stru
 {
     cursor_init(c, value, len);
     uint8_t flags = cursor_u8(c);
+    item->flags = flags & (uint8_t)~ITEM_DELETED;
     item->append_ms = (int64_t)cursor_be64(c);
     item->badge.tier = cursor_be32(c);
     item->badge.months = cursor_be32(c);
@@ -244,12 +244,12 @@ int chat_item_decode(struct fold_txn *txn, const uint8_t *key, size_t key_len, c
     return 0;
 }
 
-int chat_item_put(struct fold_txn *txn, const struct chat_key *key, const struct chat_item *item,
+int chat_item_put(struct fold_txn *txn, const struct view_key *key, const struct chat_item *item,
                   const uint8_t *raw, size_t raw_len)
 {
     struct bytes b;
     bytes_init(&b, ITEM_BYTES_MAX);
-    bytes_put_u8(&b, item->deleted_by != NULL ? ITEM_DELETED : 0);
+    bytes_put_u8(&b, item->flags | (item->deleted_by != NULL ? ITEM_DELETED : 0));
     bytes_put_be64(&b, (uint64_t)item->append_ms);
     bytes_put_be32(&b, item->badge.tier);
     bytes_put_be32(&b, item->badge.months);
@@ -264,43 +264,82 @@ int chat_item_put(struct fold_txn *txn, const struct chat_key *key, const struct
     return rc;
 }
 
+int chat_item_get(struct fold_txn *txn, const char *room, int64_t offset,
+                  struct chat_item *ret_item)
+{
+    struct view_key k;
+    const uint8_t *value = NULL;
+    size_t len = 0;
+    *ret_item = (struct chat_item){0};
+    chat_key_item(&k, room, offset);
+    int rc = fold_read(txn, k.data, k.len, &value, &len);
+    return rc == 0                ? chat_item_decode(txn, k.data, k.len, value, len, ret_item)
+           : rc == WEIR_ENOTFOUND ? 0
+                                  : rc;
+}
+
+/* --- Protobuf values --- */
+
+int chat_extras_get(struct fold_txn *txn, const char *room, Weir__ChatExtras **ret_extras)
+{
+    struct view_key k;
+    view_key_begin(&k, 'x', room);
+    return value_get(txn, &k, &weir__chat_extras__descriptor, ret_extras);
+}
+
+int chat_extras_put(struct fold_txn *txn, const char *room, const Weir__ChatExtras *extras)
+{
+    struct view_key k;
+    view_key_begin(&k, 'x', room);
+    return value_put(txn, &k, &extras->base);
+}
+
+int chat_action_get(struct fold_txn *txn, const char *room, enum chat_list list, int64_t offset,
+                    Weir__ChatAction **ret_action)
+{
+    struct view_key k;
+    chat_key_numbered(&k, (char)list, room, offset);
+    return value_get(txn, &k, &weir__chat_action__descriptor, ret_action);
+}
+
+int chat_action_put(struct fold_txn *txn, enum chat_list list, int64_t offset,
+                    const Weir__ChatAction *action)
+{
+    struct view_key k;
+    chat_key_numbered(&k, (char)list, action->record->room, offset);
+    return value_put(txn, &k, &action->base);
+}
+
+int chat_contest_get(struct fold_txn *txn, const char *room, int64_t id,
+                     Weir__ChatContest **ret_contest)
+{
+    struct view_key k;
+    chat_key_numbered(&k, 'g', room, id);
+    return value_get(txn, &k, &weir__chat_contest__descriptor, ret_contest);
+}
+
 /* --- Notices --- */
 
 int chat_floor_get(struct fold_txn *txn, const char *room, const char *topic, uint32_t partition,
                    int64_t *ret_offset)
 {
-    struct chat_key k;
-    const uint8_t *value = NULL;
-    size_t len = 0;
+    struct view_key k;
     key_source(&k, 'f', room, topic, partition);
-    int rc = fold_read(txn, k.data, k.len, &value, &len);
-    if (rc == WEIR_ENOTFOUND) {
-        *ret_offset = -1;
-        return 0;
-    }
-    if (rc == 0 && len != 8) {
-        rc = WEIR_ECORRUPT;
-    }
-    if (rc == 0) {
-        *ret_offset = (int64_t)load_be64(value);
-    }
-    return rc;
+    return value_get_number(txn, &k, ret_offset);
 }
 
 int chat_floor_put(struct fold_txn *txn, const char *room, const char *topic, uint32_t partition,
                    int64_t offset)
 {
-    struct chat_key k;
-    uint8_t b[8];
+    struct view_key k;
     key_source(&k, 'f', room, topic, partition);
-    store_be64(b, (uint64_t)offset);
-    return fold_put(txn, k.data, k.len, b, sizeof(b));
+    return value_put_number(txn, &k, offset);
 }
 
 int chat_notice_find(struct fold_txn *txn, const char *room, const char *topic, uint32_t partition,
                      int64_t offset, bool *ret_seen)
 {
-    struct chat_key k;
+    struct view_key k;
     const uint8_t *value = NULL;
     size_t len = 0;
     int64_t floor = -1;

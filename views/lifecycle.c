@@ -3,12 +3,14 @@
  * Rules: lifecycle.h. */
 #include "views/lifecycle.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/fault.h"
 #include "proto/lifecycle.pb-c.h"
 #include "views/lifecycle_priv.h"
+#include "views/outbox.h"
 #include "views/text.h"
 
 #define FIRST_RENDITIONS_MAX 8
@@ -494,6 +496,15 @@ static const struct record_type types[] = {
     {WEIR__LIFECYCLE_RECORD__BODY_BROADCAST_INFO, VIEW_RULES_3, fold_info_row},
 };
 
+static int tell_room(struct lifecycle_fold *f, const char *kind)
+{
+    Weir__ChatCopy event = WEIR__CHAT_COPY__INIT;
+    char id[17];
+    (void)snprintf(id, sizeof(id), "%016llx", (unsigned long long)f->outcome->broadcast);
+    event.broadcast = id;
+    return outbox_post(f->txn, f->name, kind, &event);
+}
+
 static int fold_message(struct lifecycle_fold *f, const Weir__LifecycleRecord *m)
 {
     const struct record_type *type = f->record->type;
@@ -509,6 +520,7 @@ static int fold_message(struct lifecycle_fold *f, const Weir__LifecycleRecord *m
     if (f->channel == NULL && type->body != WEIR__LIFECYCLE_RECORD__BODY_SESSION_CLAIM) {
         return VERDICT_NOT_FOUND;
     }
+    bool begins = f->channel == NULL;
     int rc = type->fold(f, f->record->body);
     if (rc == VERDICT_OK) {
         f->channel->version++;
@@ -517,8 +529,9 @@ static int fold_message(struct lifecycle_fold *f, const Weir__LifecycleRecord *m
     }
     if (rc == VERDICT_OK && f->outcome->ended) {
         lifecycle_channel_free(f->channel);
+        return tell_room(f, "stream_end");
     }
-    return rc;
+    return rc == VERDICT_OK && begins ? tell_room(f, "stream_start") : rc;
 }
 
 static int lifecycle_fold(void *state, struct fold_txn *txn, const struct fold_record *record,

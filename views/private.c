@@ -23,6 +23,9 @@ static const char *const kinds[] = {
     [WEIR__PRIVATE_RECORD__BODY_PLACEHOLDER] = "placeholder",
     [WEIR__PRIVATE_RECORD__BODY_TARGET] = "target",
     [WEIR__PRIVATE_RECORD__BODY_LANGUAGES] = "languages",
+    [WEIR__PRIVATE_RECORD__BODY_CHATTER] = "chatter",
+    [WEIR__PRIVATE_RECORD__BODY_EMOTE] = "emote",
+    [WEIR__PRIVATE_RECORD__BODY_ADDRESS] = "address",
 };
 
 /* Letters, digits, _ and at most one dot: the name of a user and a credential. */
@@ -83,6 +86,12 @@ static bool is_erased(const Weir__PrivateRecord *r)
         return r->target->server.len == 0;
     case WEIR__PRIVATE_RECORD__BODY_LANGUAGES:
         return r->languages->tags[0] == '\0';
+    case WEIR__PRIVATE_RECORD__BODY_CHATTER:
+        return r->chatter->color[0] == '\0' && r->chatter->n_muted == 0;
+    case WEIR__PRIVATE_RECORD__BODY_EMOTE:
+        return r->emote->webp.len == 0;
+    case WEIR__PRIVATE_RECORD__BODY_ADDRESS:
+        return r->address->user[0] == '\0';
     default:
         return true;
     }
@@ -133,6 +142,10 @@ static const struct record_type types[] = {
     {WEIR__PRIVATE_RECORD__BODY_PLACEHOLDER, VIEW_RULES_1, fold_any_row},
     {WEIR__PRIVATE_RECORD__BODY_TARGET, VIEW_RULES_1, fold_any_row},
     {WEIR__PRIVATE_RECORD__BODY_LANGUAGES, VIEW_RULES_1, fold_any_row},
+    /* The same from level 6 on. */
+    {WEIR__PRIVATE_RECORD__BODY_CHATTER, VIEW_RULES_1, fold_any_row},
+    {WEIR__PRIVATE_RECORD__BODY_EMOTE, VIEW_RULES_1, fold_any_row},
+    {WEIR__PRIVATE_RECORD__BODY_ADDRESS, VIEW_RULES_1, fold_any_row},
 };
 
 static int private_fold(void *state, struct fold_txn *txn, const struct fold_record *record,
@@ -152,7 +165,7 @@ static int private_fold(void *state, struct fold_txn *txn, const struct fold_rec
 
 const struct view_ops private_view = {
     .topic = VIEW_PRIVATE,
-    .version = 3, /* nodes that did not know the newer types fold again */
+    .version = 4, /* nodes that did not know the newer types fold again */
     .message = &weir__private_record__descriptor,
     .bytes_max = 65536,
     .types = types,
@@ -161,6 +174,17 @@ const struct view_ops private_view = {
 };
 
 /* --- Queries --- */
+
+bool private_at_level(const struct views *views, uint32_t level)
+{
+    uint32_t n = views_partitions(views, VIEW_PRIVATE);
+    for (uint32_t i = 0; i < n; i++) {
+        if (views_rules(views, VIEW_PRIVATE, i) < level) {
+            return false;
+        }
+    }
+    return n > 0;
+}
 
 int private_get(struct views *views, Weir__PrivateRecord__BodyCase kind, const char *name,
                 Weir__PrivateRecord **ret_record)

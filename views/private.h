@@ -12,6 +12,8 @@
 #define PRIVATE_KEY_MAX  64
 #define PRIVATE_NAME_MAX 48 /* bytes: letters, digits, _ and at most one dot */
 
+/* True when all partitions have reached this level of fold rules. */
+bool private_at_level(const struct views *views, uint32_t level);
 /* The newest record; release it with weir__private_record__free_unpacked. WEIR_ENOTFOUND: none, or
  * erased. WEIR_EUNAVAILABLE: the cluster has no such topic yet. */
 int private_get(struct views *views, Weir__PrivateRecord__BodyCase kind, const char *name,

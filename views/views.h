@@ -44,7 +44,13 @@ extern const char *const view_topic_names[VIEW_TOPICS];
     X(VERDICT_RATE, 9, "rate_limited")                                                             \
     X(VERDICT_LIMIT, 10, "limit")                                                                  \
     X(VERDICT_SLOW, 11, "slow_mode")                                                               \
-    X(VERDICT_SUBSCRIBERS, 12, "subscribers_only")
+    X(VERDICT_SUBSCRIBERS, 12, "subscribers_only")                                                 \
+    X(VERDICT_FOLLOWERS, 13, "followers_only")                                                     \
+    X(VERDICT_EMOTES, 14, "emotes_only")                                                           \
+    X(VERDICT_REPEATED, 15, "not_unique")                                                          \
+    X(VERDICT_LINK, 16, "no_links")                                                                \
+    X(VERDICT_PAUSED, 17, "paused")                                                                \
+    X(VERDICT_HELD, 18, "held")
 #define X(name, value, text) name = value,
 enum verdict { VERDICT_MAP(X) };
 #undef X
@@ -134,7 +140,8 @@ int views_catch_up(struct views *views, enum view_topic topic, const char *key,
 #define VIEW_RULES_3      3u
 #define VIEW_RULES_4      4u
 #define VIEW_RULES_5      5u
-#define VIEW_RULES_NEWEST VIEW_RULES_5
+#define VIEW_RULES_6      6u
+#define VIEW_RULES_NEWEST VIEW_RULES_6
 #define VIEW_RULES_KEY    "weir.rules"
 /* The level after the last record folded here; 0: the partition is still unknown. */
 uint32_t views_rules(const struct views *views, enum view_topic topic, uint32_t partition);

@@ -5,6 +5,6 @@ weir_layer(nodes/api
     search.c search_index.c search_query.c search_text.c search_words.c search_worker.c notifications.c notifier.c reports.c health.c nodes.c
     notify_job.c notify_reports.c notify_send.c notify_text.c notify_user.c push_host.c nodes_ask.c nodes_state.c
     payments/payments.c payments/book.c payments/once.c payments/goal.c payments/earnings.c payments/stripe.c payments/stripe_events.c payments/test.c
-    nodes_quorum.c activity.c activity_request.c activity_views.c settings.c restream.c
+    nodes_quorum.c activity.c activity_request.c activity_views.c settings.c restream.c bridge_source.c conversion.c emotes.c
   DEPS base config proto log net store media restream clients/log views nodes
   PKGS jansson libsodium libcurl sqlite3 openssl)

@@ -1,37 +1,30 @@
-/* The bridge from the ledger to chat: every counted ledger entry becomes a notice in the channel's
- * room, which brings the badge.
+/* The bridge copies events of other partitions into chat rooms (bridge_source.h).
  *
- * It runs on every node and stores no position: the missing notices are the ledger view minus the
- * chat view. It walks the entries of each ledger partition in order. It skips an entry whose notice
- * the chat view has, else it produces the notice. The chat fold counts each (source topic,
- * partition, offset) once. To avoid a copy from every node, each waits by its rank for the
+ * It runs on every node and stores no position. It walks the events of each partition in order, and
+ * produces those that the chat view lacks. The chat fold counts each one once. To avoid a copy from every node, each waits by its rank for the
  * partition: the first not at all, the second half a second, ... Then it checks again before it
- * produces. When nodes die, the next in rank takes over.
+ * produces. A node whose last copy counted does not wait: the nodes before it may be dead.
  *
- * After a restart the walk starts at the beginning: two local reads for each entry, in slices. */
+ * After a restart the walk starts at the beginning: a few local reads for each event, in slices. */
 #include <assert.h>
-#include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/logging.h"
 #include "nodes/api/api.h"
-#include "nodes/api/payments/payments.h"
-#include "proto/chat.pb-c.h"
-#include "views/chat.h"
-#include "views/ledger.h"
+#include "nodes/api/bridge_source.h"
 
-#define RANK_DELAY_NS       500000000ull
-#define RETRY_US            1000000
-#define POLL_US             250000
-#define SLICE_ENTRIES       256
-#define NOTICE_KIND_SUB     "sub"
-#define NOTICE_KIND_SUB_END "sub_end" /* the badge changes or ends, without text in the room */
+#define TOPICS        VIEW_PRIVATE /* all before it */
+#define RANK_DELAY_NS 500000000ull
+#define RETRY_US      1000000
+#define POLL_US       250000
+#define SLICE_ENTRIES 256
 
-/* One ledger partition. */
+/* One partition. */
 struct bridge_lane {
     struct bridge *bridge;
+    enum view_topic topic;
     uint32_t partition, rank;
+    bool leading;
     int64_t next;    /* entries below are bridged */
     int64_t waiting; /* entry waiting for this node's turn; -1: none */
     uint64_t due_ns;
@@ -44,7 +37,8 @@ struct bridge_lane {
 struct bridge {
     struct node *node;
     struct env_timer timer;
-    struct view_listener listener;
+    struct view_listener listeners[TOPICS];
+    uint32_t first_lane[TOPICS];
     struct bridge_lane *lanes;
     uint32_t n_lanes, n_producing;
     bool closing;
@@ -60,10 +54,11 @@ static void on_timer(struct env_timer *timer)
 }
 
 /* A new entry may need a notice at once. The work happens outside the listener. */
-static void on_ledger(void *data, const struct view_event *event)
+static void on_record(void *data, const struct view_event *event)
 {
     struct bridge *b = data;
-    if (event->verdict == VERDICT_OK) {
+    if (b->n_lanes > 0 && bridge_source_changed(event)) {
+        b->lanes[b->first_lane[event->topic] + event->partition].idle = false;
         env_timer_start(&b->timer, 0, on_timer);
     }
 }
@@ -90,14 +85,15 @@ static void on_folded(struct view_submit *submit, int status, enum verdict verdi
         return;
     }
     if (status == 0 && (verdict == VERDICT_OK || verdict == VERDICT_DUPLICATE)) {
+        lane->leading = verdict == VERDICT_OK;
         lane->logged = false;
         env_timer_start(&b->timer, 0, on_timer); /* the walk then skips the entry */
         return;
     }
     if (!lane->logged) {
-        log_warn("bridge_retry", "partition=%u offset=%lld status=\"%s\" verdict=%s",
-                 lane->partition, (long long)lane->waiting, error_name(status),
-                 verdict_name(verdict));
+        log_warn("bridge_retry", "topic=%s partition=%u offset=%lld status=\"%s\" verdict=%s",
+                 view_topic_names[lane->topic], lane->partition, (long long)lane->waiting,
+                 error_name(status), verdict_name(verdict));
         lane->logged = true;
     }
     if (status == 0) { /* the notice stays rejected: the entry stays booked, without a notice */
@@ -110,130 +106,40 @@ static void on_folded(struct view_submit *submit, int status, enum verdict verdi
     env_timer_start(&b->timer, RETRY_US, on_timer);
 }
 
-static const char *who_gave(const struct ledger_sub *s)
-{
-    return s->by[0] == '\0' ? "Somebody" : s->by;
-}
-
-static void notice_text(const struct ledger_entry *e, char *out, size_t size)
-{
-    const struct ledger_sub *s = &e->after;
-    if (e->kind == LEDGER_REFUND || e->kind == LEDGER_PLAN) {
-        out[0] = '\0';
-    } else if (e->months == 0) {
-        (void)snprintf(out, size, "%s subscribes at tier %u now", s->user, e->tier);
-    } else if (s->gift && strcmp(s->by, s->user) != 0) {
-        (void)snprintf(out, size, "%s gifted a tier %u subscription to %s", who_gave(s), e->tier,
-                       s->user);
-    } else if (s->months_total > e->months) {
-        (void)snprintf(out, size, "%s subscribed at tier %u, %u months in all", s->user, e->tier,
-                       s->months_total);
-    } else {
-        (void)snprintf(out, size, "%s subscribed at tier %u", s->user, e->tier);
-    }
-}
-
-/* "vera tipped 5.00 EUR: thank you" */
-static int tip_text(struct views *views, const struct ledger_entry *e, char *out, size_t size)
-{
-    Weir__LedgerRecord *m = NULL;
-    int rc = ledger_entry_record(views, e->partition, e->offset, &m);
-    if (rc != 0) {
-        return rc;
-    }
-    const char *currency = m->currency[0] == '\0' ? LEDGER_CURRENCY : m->currency;
-    int digits = payments_digits(currency);
-    int64_t minor = m->n_postings > 0 ? m->postings[0]->amount_minor : 0;
-    double amount = (double)minor;
-    for (int i = 0; i < digits; i++) {
-        amount /= 10;
-    }
-    int n = snprintf(out, size, "%s tipped %.*f %c%c%c%s%s", who_gave(&e->after), digits, amount,
-                     currency[0] - 'a' + 'A', currency[1] - 'a' + 'A', currency[2] - 'a' + 'A',
-                     m->tip->text[0] == '\0' ? "" : ": ", m->tip->text);
-    weir__ledger_record__free_unpacked(m, NULL);
-    return n < 0 || (size_t)n >= size ? WEIR_ETOOBIG : 0;
-}
-
-static void notice_produce(struct bridge_lane *lane, struct ledger_entry *e)
+static void produce_in_turn(struct bridge_lane *lane, const struct bridge_event *e)
 {
     struct bridge *b = lane->bridge;
-    char line[CHAT_NOTICE_TEXT_MAX];
-    Weir__ChatNotice m = WEIR__CHAT_NOTICE__INIT;
-    Weir__ChatRecord r = WEIR__CHAT_RECORD__INIT;
-    char topic[] = "ledger", sub[] = NOTICE_KIND_SUB, sub_end[] = NOTICE_KIND_SUB_END;
-    char tip[] = CHAT_NOTICE_TIP;
-    struct bytes packed;
-    int rc = 0;
-    if (e->kind == LEDGER_TIP) {
-        rc = tip_text(b->node->views, e, line, sizeof(line));
-    } else {
-        notice_text(e, line, sizeof(line));
+    uint64_t now = env_now_ns(b->node->env);
+    if (lane->waiting != e->number) {
+        lane->waiting = e->number;
+        lane->due_ns = lane->leading ? now : now + lane->rank * RANK_DELAY_NS;
     }
-    m.source_topic = topic;
-    m.source_partition = lane->partition;
-    m.source_offset = e->offset;
-    m.kind = e->kind == LEDGER_TIP ? tip : line[0] == '\0' ? sub_end : sub;
-    m.user = ledger_is_anonymous(e) ? e->after.channel : e->after.user;
-    m.tier = e->after.tier;
-    m.months = e->after.months_total;
-    m.expires_ms = e->after.expires_ms;
-    m.text = line;
-    r.room = e->after.channel;
-    r.body_case = WEIR__CHAT_RECORD__BODY_NOTICE;
-    r.notice = &m;
-    bytes_init(&packed, API_RECORD_MAX);
-    message_pack(&packed, &r.base);
+    if (now < lane->due_ns) {
+        return;
+    }
     lane->submit.data = lane;
-    rc = rc == 0 ? bytes_error(&packed) : rc;
-    if (rc == 0) {
-        rc = views_submit(b->node->views, VIEW_CHAT, r.room, packed.data, packed.len, &lane->submit,
-                          on_folded);
-    }
-    bytes_close(&packed);
-    if (rc == 0) {
-        lane->producing = true;
-        b->n_producing++;
-    } else {
-        lane->due_ns = env_now_ns(b->node->env) + RETRY_US * 1000ull;
-    }
+    lane->producing = views_submit(b->node->views, VIEW_CHAT, e->room, e->record.data,
+                                   e->record.len, &lane->submit, on_folded) == 0;
+    b->n_producing += lane->producing;
+    lane->due_ns = now + RETRY_US * 1000ull;
 }
 
-/* True: continue with the lane's next entry. */
+/* True: continue with the lane's next event. A failure of the store is reported elsewhere. */
 static bool lane_step(struct bridge_lane *lane)
 {
-    struct bridge *b = lane->bridge;
-    struct ledger_entry e;
-    bool seen = false;
-    int rc = ledger_entry_from(b->node->views, lane->partition, lane->next, &e);
-    if (rc == 0 &&
-        (e.kind == LEDGER_PAYOUT || e.kind == LEDGER_GOAL || e.kind == LEDGER_PARTIAL_REFUND ||
-         e.kind == LEDGER_REVERSAL)) { /* not for the room */
-        lane->next = e.offset + 1;
-        return true;
-    }
-    if (rc == 0) {
-        rc = chat_notice_seen(b->node->views, e.after.channel, "ledger", lane->partition, e.offset,
-                              &seen);
-    }
+    struct bridge_event e = {.number = lane->next};
+    bytes_init(&e.record, API_RECORD_MAX);
+    int rc = bridge_source_next(lane->bridge->node->views, lane->topic, lane->partition, &e);
+    bool done = rc == 0 && e.record.len == 0;
     lane->idle = rc == WEIR_ENOTFOUND;
-    if (rc != 0) {
-        return false; /* no entry yet, or a store failure, which is reported elsewhere */
-    }
-    if (seen) {
-        lane->next = e.offset + 1;
+    if (done) {
+        lane->next = e.number + 1;
         lane->waiting = -1;
-        return true;
+    } else if (rc == 0) {
+        produce_in_turn(lane, &e);
     }
-    uint64_t now = env_now_ns(b->node->env);
-    if (lane->waiting != e.offset) {
-        lane->waiting = e.offset;
-        lane->due_ns = now + lane->rank * RANK_DELAY_NS;
-    }
-    if (now >= lane->due_ns) {
-        notice_produce(lane, &e);
-    }
-    return false;
+    bytes_close(&e.record);
+    return done;
 }
 
 /* Ranks rotate: each partition starts with another node. */
@@ -253,22 +159,29 @@ static uint32_t rank_of(const struct node *node, uint32_t partition)
 /* The partitions are unknown for some time after the start. */
 static bool lanes_open(struct bridge *b)
 {
-    uint32_t n = views_partitions(b->node->views, VIEW_LEDGER);
-    if (b->n_lanes != 0 || n == 0) {
-        return b->n_lanes != 0;
+    uint32_t n = 0;
+    if (b->n_lanes != 0) {
+        return true;
+    }
+    for (enum view_topic t = 0; t < TOPICS; t++) {
+        uint32_t partitions = views_partitions(b->node->views, t);
+        if (partitions == 0) {
+            return false;
+        }
+        b->first_lane[t] = n;
+        n += partitions;
     }
     b->lanes = calloc(n, sizeof(*b->lanes));
-    if (b->lanes == NULL) {
-        return false;
+    for (enum view_topic t = 0; t < TOPICS && b->lanes != NULL; t++) {
+        for (uint32_t i = 0; i < views_partitions(b->node->views, t); i++) {
+            b->lanes[b->n_lanes++] = (struct bridge_lane){.bridge = b,
+                                                          .topic = t,
+                                                          .partition = i,
+                                                          .rank = rank_of(b->node, i),
+                                                          .waiting = -1};
+        }
     }
-    b->n_lanes = n;
-    for (uint32_t i = 0; i < n; i++) {
-        b->lanes[i].bridge = b;
-        b->lanes[i].partition = i;
-        b->lanes[i].rank = rank_of(b->node, i);
-        b->lanes[i].waiting = -1;
-    }
-    return true;
+    return b->lanes != NULL;
 }
 
 static bool lanes_idle(const struct bridge *b)
@@ -281,7 +194,7 @@ static bool lanes_idle(const struct bridge *b)
     return true;
 }
 
-/* Before both views have caught up, a notice may only seem to be missing. */
+/* Before the views have caught up, a notice may only seem to be missing. */
 static void bridge_poll(struct bridge *b)
 {
     unsigned left = SLICE_ENTRIES;
@@ -291,7 +204,7 @@ static void bridge_poll(struct bridge *b)
     }
     for (uint32_t i = 0; i < b->n_lanes && left > 0; i++) {
         struct bridge_lane *lane = &b->lanes[i];
-        while (left > 0 && !lane->producing && lane_step(lane)) {
+        while (left > 0 && !lane->idle && !lane->producing && lane_step(lane)) {
             left--;
         }
     }
@@ -309,9 +222,10 @@ int bridge_new(struct node *node, struct bridge **ret_bridge, struct error *err)
     }
     b->node = node;
     b->timer.data = b;
-    b->listener.data = b;
-    b->listener.event = on_ledger;
-    views_listen(node->views, VIEW_LEDGER, &b->listener);
+    for (enum view_topic t = 0; t < TOPICS; t++) {
+        b->listeners[t] = (struct view_listener){.data = b, .event = on_record};
+        views_listen(node->views, t, &b->listeners[t]);
+    }
     env_timer_start(&b->timer, POLL_US, on_timer);
     *ret_bridge = b;
     return 0;
@@ -322,7 +236,9 @@ void bridge_free(struct bridge *b, void (*cb)(void *data), void *data)
     b->closing = true;
     b->cb = cb;
     b->data = data;
-    views_unlisten(&b->listener);
+    for (unsigned t = 0; t < TOPICS; t++) {
+        views_unlisten(&b->listeners[t]);
+    }
     env_timer_close(&b->timer);
     if (b->n_producing == 0) {
         bridge_finish(b);

@@ -15,7 +15,8 @@ static const struct api_endpoint *const tables[] = {
     api_notifications, api_reports,  api_health,
     api_nodes,         api_payments, api_payments_stripe,
     api_payments_test, api_earnings, api_goal,
-    api_settings,      api_restream, api_openapi};
+    api_settings,      api_restream, api_emotes,
+    api_openapi};
 #define TABLES (sizeof(tables) / sizeof(tables[0]))
 
 const struct api_endpoint *api_endpoint_first(void)

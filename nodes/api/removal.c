@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "nodes/api/email.h"
+#include "nodes/api/emotes.h"
 #include "nodes/api/identity.h"
 #include "nodes/api/notify_reports.h"
 #include "nodes/api/notify_user.h"
@@ -139,6 +140,7 @@ static int empty_channel(struct removal *r)
         return rc < 0 ? rc : delete_broadcast(r, channel, id);
     }
     rc = restream_erase_one(r->api, channel, on_record, r);
+    rc = rc == 1 ? emotes_erase_one(r->api, channel, on_record, r) : rc;
     if (rc != 1) {
         return rc;
     }
@@ -155,6 +157,7 @@ static int erase(struct removal *r, Weir__PrivateRecord__BodyCase kind)
     Weir__PrivatePassword password = WEIR__PRIVATE_PASSWORD__INIT;
     Weir__PrivateFactor factor = WEIR__PRIVATE_FACTOR__INIT;
     Weir__PrivatePicture picture = WEIR__PRIVATE_PICTURE__INIT;
+    Weir__PrivateChatter chatter = WEIR__PRIVATE_CHATTER__INIT;
     Weir__PrivateRecord m = WEIR__PRIVATE_RECORD__INIT;
     account_private_name(r->user.name, r->user.credential, name);
     m.name = name;
@@ -163,6 +166,8 @@ static int erase(struct removal *r, Weir__PrivateRecord__BodyCase kind)
         m.password = &password;
     } else if (kind == WEIR__PRIVATE_RECORD__BODY_PICTURE) {
         m.picture = &picture;
+    } else if (kind == WEIR__PRIVATE_RECORD__BODY_CHATTER) {
+        m.chatter = &chatter;
     } else {
         m.factor = &factor;
     }
@@ -213,15 +218,22 @@ static void removal_next(void *data, int status)
             rc = erase(r, WEIR__PRIVATE_RECORD__BODY_PICTURE);
             break;
         case 5:
-            rc = erase(r, WEIR__PRIVATE_RECORD__BODY_FACTOR);
+            if (!private_at_level(r->api->node->views, VIEW_RULES_6)) {
+                removal_next(r, 0);
+                return;
+            }
+            rc = erase(r, WEIR__PRIVATE_RECORD__BODY_CHATTER);
             break;
         case 6:
-            rc = erase(r, WEIR__PRIVATE_RECORD__BODY_PASSWORD);
+            rc = erase(r, WEIR__PRIVATE_RECORD__BODY_FACTOR);
             break;
         case 7:
-            rc = end_role(r);
+            rc = erase(r, WEIR__PRIVATE_RECORD__BODY_PASSWORD);
             break;
         case 8:
+            rc = end_role(r);
+            break;
+        case 9:
             rc = delete_user(r);
             break;
         default:

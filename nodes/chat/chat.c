@@ -1,11 +1,14 @@
-/* The chat gateway (docs/chat.md): WebSocket connections on /chat. */
+/* The chat gateway (docs/chat.md): JSON on the WebSocket /chat, and IRC on other paths and ports. */
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/logging.h"
-#include "nodes/chat/chat_priv.h"
-#include "proto/chat.pb-c.h"
+#include "nodes/chat/evasion.h"
+#include "nodes/chat/irc/irc.h"
+#include "nodes/chat/policy.h"
 
+#define TICK_US          500000
+#define SWEEP_TICKS      120
 #define PING_INTERVAL_MS 30000
 #define PATIENCE_S       10 /* a client that reads nothing for this long is slow */
 
@@ -18,31 +21,28 @@ uint64_t chat_hash(const struct chat *chat, const char *text)
     return h ^ h >> 32;
 }
 
-/* Every record of the topic, after this node's view has folded it. */
-static void on_event(void *data, const struct view_event *event)
+struct rate_slot *chat_rate_slot(struct chat *chat, uint64_t hash)
 {
-    struct chat *chat = data;
-    const struct chat_outcome *outcome = event->outcome;
-    chat->log_ms = event->append_ms > chat->log_ms ? event->append_ms : chat->log_ms;
-    if (event->record == NULL) {
-        return;
+    return &chat->rates[hash % CHAT_RATE_SLOTS];
+}
+
+static void on_tick(struct env_timer *timer)
+{
+    struct chat *chat = timer->data;
+    const struct config_node *self = chat->node->self;
+    bool draining = self != NULL && self->standing != CONFIG_NODE_IN;
+    if (draining && !chat->draining) {
+        irc_reconnect_all(chat);
     }
-    struct room *room = event->verdict == VERDICT_OK ? room_find(chat, outcome->room) : NULL;
-    if (room == NULL) {
-        return;
+    chat->draining = draining;
+    if (views_ready(chat->views)) {
+        policies_tally(chat);
+        if (++chat->ticks % SWEEP_TICKS == 0) {
+            policies_sweep(chat, false);
+            evasion_sweep(chat);
+        }
     }
-    bytes_reset(&chat->scratch);
-    chat_event_put(&chat->scratch, &(struct chat_event){.record = event->record,
-                                                        .offset = event->offset,
-                                                        .append_ms = event->append_ms,
-                                                        .badge = outcome->badge,
-                                                        .owner = room->owner});
-    if (bytes_error(&chat->scratch) != 0) {
-        log_error("chat_event_lost", "room=%s offset=%lld error=\"%s\"", room->name,
-                  (long long)event->offset, error_name(bytes_error(&chat->scratch)));
-        return;
-    }
-    room_append(room, event->offset, &chat->scratch);
+    env_timer_start_aligned(timer, TICK_US, on_tick);
 }
 
 static void on_stream(void *data, struct env_stream *stream, const uint8_t *head, size_t n)
@@ -57,6 +57,7 @@ static void on_stream(void *data, struct env_stream *stream, const uint8_t *head
 static void on_request(void *data, struct http_exchange *ex)
 {
     struct chat *chat = data;
+    bool json = strcmp(http_path(ex), CHAT_PATH) == 0;
     const char *offer = http_header(ex, "sec-websocket-protocol");
     const char *wrong =
         ws_handshake_error(http_header(ex, "upgrade"), http_header(ex, "sec-websocket-key"),
@@ -71,8 +72,10 @@ static void on_request(void *data, struct http_exchange *ex)
                          wrong);
         http_respond(ex, 426, "text/plain; charset=utf-8", "Upgrade: websocket\r\n",
                      http_body_copy(text, (size_t)n));
-    } else if (offer != NULL && !ws_protocol_offered(offer, CHAT_PROTOCOL)) {
-        http_respond_text(ex, 400, "the subprotocol here is " CHAT_PROTOCOL);
+    } else if (offer != NULL && !ws_protocol_offered(offer, json ? CHAT_PROTOCOL : IRC_PROTOCOL)) {
+        http_respond_text(ex, 400,
+                          json ? "the subprotocol here is " CHAT_PROTOCOL
+                               : "the subprotocol here is " IRC_PROTOCOL);
     } else if (chat->stopping || !ws_server_has_room(chat->ws, http_peer(ex))) {
         http_respond_text(ex, 503, "this node has no free chat connections; use another node");
     } else {
@@ -83,10 +86,11 @@ static void on_request(void *data, struct http_exchange *ex)
 
 static int start_ws(struct chat *chat, struct error *err)
 {
-    static const char *const protocols[] = {CHAT_PROTOCOL};
+    static const char *const protocols[] = {CHAT_PROTOCOL, IRC_PROTOCOL};
     const struct ws_options options = {
         .protocols = protocols,
-        .n_protocols = 1,
+        .n_protocols = 2,
+        .raw_ping = "PING :" IRC_SERVER "\r\n",
         .message_max = CHAT_COMMAND_MAX,
         .ping_interval_ms = PING_INTERVAL_MS,
         .connections_max = chat->node->config->chat_connections_max,
@@ -123,7 +127,8 @@ static void chat_metrics(struct chat *chat)
 static int chat_start(struct node *node, void **ret_state, struct error *err)
 {
     struct chat *chat = calloc(1, sizeof(*chat));
-    if (chat == NULL) {
+    if (chat == NULL || env_timer_init(node->env, &chat->tick) != 0) {
+        free(chat);
         return error_set(err, WEIR_ENOMEM, "chat: out of memory");
     }
     chat->node = node;
@@ -132,25 +137,40 @@ static int chat_start(struct node *node, void **ret_state, struct error *err)
     chat->hash_seed = env_random_u64(node->env);
     bytes_init(&chat->scratch, CHAT_EVENT_MAX);
     list_init(&chat->submissions);
+    bytes_init(&chat->frame, CHAT_OUT_MAX);
+    list_init(&chat->contested);
+    list_init(&chat->trials);
+    list_init(&chat->ircs);
     for (unsigned i = 0; i < CHAT_BUCKETS; i++) {
         list_init(&chat->rooms[i]);
+        list_init(&chat->policies[i]);
     }
     chat_metrics(chat);
-    const struct http_route route = {
-        .method = "GET", .path = "/chat", .handler = on_request, .data = chat};
+    const struct http_route routes[] = {
+        {.method = "GET", .path = CHAT_PATH, .handler = on_request, .data = chat},
+        {.method = "GET",
+         .websocket = true,
+         .path = "/",
+         .prefix = true,
+         .handler = on_request,
+         .data = chat},
+    };
     int rv = start_ws(chat, err);
+    rv = rv == 0 ? node_routes(node, routes, 2, err) : rv;
+    rv = rv == 0 ? irc_start(chat, err) : rv;
     if (rv < 0) {
+        if (chat->ws != NULL) {
+            ws_server_close(chat->ws, NULL, NULL);
+        }
+        irc_stop(chat);
+        env_timer_close(&chat->tick);
         free(chat);
         return rv;
     }
-    rv = node_routes(node, &route, 1, err);
-    if (rv < 0) {
-        ws_server_close(chat->ws, NULL, NULL);
-        free(chat);
-        return rv;
-    }
+    chat->tick.data = chat;
+    env_timer_start_aligned(&chat->tick, TICK_US, on_tick);
     chat->listener.data = chat;
-    chat->listener.event = on_event;
+    chat->listener.event = chat_on_event;
     views_listen(node->views, VIEW_CHAT, &chat->listener);
     chat->accounts.data = chat;
     chat->accounts.event = chat_on_account;
@@ -165,6 +185,8 @@ static void on_ws_closed(void *data)
     void (*cb)(void *data) = chat->stop_cb;
     void *cb_data = chat->stop_data;
     bytes_close(&chat->scratch);
+    bytes_close(&chat->frame);
+    policies_sweep(chat, true);
     free(chat);
     cb(cb_data);
 }
@@ -177,6 +199,8 @@ static void chat_stop(void *state, void (*cb)(void *data), void *data)
     chat->stop_data = data;
     views_unlisten(&chat->listener);
     views_unlisten(&chat->accounts);
+    env_timer_close(&chat->tick);
+    irc_stop(chat);
     chat_forget_submissions(chat);
     ws_server_close(chat->ws, on_ws_closed, chat);
 }

@@ -1,7 +1,7 @@
 /* Internals of the chat gateway.
  *
  * A connection (struct conn, the WebSocket's user memory) is in some rooms; each is a `struct sub`:
- * a cursor into the room's ring. A room exists here while a connection of this node is in it. All
+ * a cursor into the room's ring. A room exists here once for each format in which connections of this node read it. All
  * events of a room come from the chat view's listener, in partition order: nothing is echoed.
  * Answers and resumed events for one connection wait in its `out` while the socket is full. Ring
  * frames are pushed only when `out` is empty, which keeps the order. One thread: the front loop. */
@@ -14,10 +14,13 @@
 #include "net/http_budget.h"
 #include "net/ring.h"
 #include "net/ws.h"
+#include "nodes/chat/sample.h"
 #include "nodes/role.h"
 #include "views/accounts.h"
+#include "views/chat_room.h"
 #include "views/chat_settings.h"
 
+#define CHAT_PATH               "/chat"
 #define CHAT_PROTOCOL           "weir.chat.v1"
 #define CHAT_COMMAND_MAX        16384      /* bytes of one client message */
 #define CHAT_OUT_MAX            (1u << 20) /* unread bytes of a connection, rings aside */
@@ -28,11 +31,20 @@
 #define CHAT_HISTORY_MAX        100         /* events of one answer */
 #define CHAT_EVENT_MAX          (32u << 10) /* bytes of one event as JSON */
 #define CHAT_BUCKETS            1024
-#define CHAT_RATE_SLOTS         8192
+#define CHAT_RATE_SLOTS         32768
 #define CHAT_CLOCK_BEHIND_MS    1000 /* with more lag, only the fold decides */
 
 struct conn;
 struct room;
+
+/* Bits of a format; 0: every event as JSON in WebSocket frames. */
+enum {
+    FORMAT_SAMPLED = 1,
+    FORMAT_IRC = 2,
+    FORMAT_RAW = 4,  /* without frames */
+    FORMAT_TAGS = 8, /* capabilities of IRC */
+    FORMAT_COMMANDS = 16,
+};
 
 struct sub {
     struct conn *conn;
@@ -41,6 +53,8 @@ struct sub {
     int64_t after;   /* events at or below this offset are skipped */
     uint32_t index;  /* in room->subs */
     bool catching;   /* reading the view's history; not in the ring yet */
+    bool moderating; /* wants to know when the log or the held messages change */
+    bool promoted;   /* must join again, without sampling */
     struct sub *next;
 };
 
@@ -49,6 +63,8 @@ struct room {
     char name[NAME_LEN_MAX + 1];
     char owner[NAME_LEN_MAX + 1];
     uint32_t partition;
+    uint8_t format;
+    struct sample sample;
     struct ring ring;
     struct sub **subs;
     uint32_t n_subs, cap_subs;
@@ -70,30 +86,20 @@ struct conn {
     struct bytes out;
     struct list sends;           /* struct submission */
     struct login *login;         /* a token that is being checked */
+    struct irc *irc;             /* NULL: the client speaks JSON */
+    uint64_t address;            /* evasion_address, once logged in */
     char user[NAME_LEN_MAX + 1]; /* "": not authenticated */
     char display_name[NAME_LEN_MAX + 1];
     char token[ACCOUNT_SECRET_MAX]; /* checked at each use: it may be revoked */
-    uint8_t n_subs, n_sends;
+    uint8_t n_subs, n_sends, format;
     uint32_t window_s; /* second that n_commands counts */
     uint32_t n_commands;
-};
-
-/* A record that is being written to the log. */
-struct submission {
-    struct view_submit submit;
-    struct chat *chat; /* NULL once the role has stopped */
-    struct conn *conn; /* NULL once it has closed */
-    struct list link, by_conn;
-    const char *exists_code, *exists_text; /* the answer to VERDICT_EXISTS */
-    const char *missing_text;              /* to VERDICT_NOT_FOUND */
-    char room[NAME_LEN_MAX + 1];
-    char user[NAME_LEN_MAX + 1];
-    char nonce[CHAT_NONCE_MAX + 1];
 };
 
 struct rate_slot {
     uint64_t user; /* hash */
     uint64_t next_ns;
+    uint64_t room, address; /* of the last message: a hash, and as in the connection */
 };
 
 struct chat {
@@ -104,11 +110,18 @@ struct chat {
     struct view_listener listener, accounts;
     struct list rooms[CHAT_BUCKETS];
     struct list submissions;
+    struct list policies[CHAT_BUCKETS], contested; /* policy.h */
+    struct list trials, ircs;
+    struct env_listener *irc_ports[2];
+    struct env_timer tick;
+    uint32_t ticks;
+    bool draining;
     struct rate_slot rates[CHAT_RATE_SLOTS];
     struct http_budget history; /* loop time spent on pages of history */
     uint64_t hash_seed;
     int64_t log_ms;       /* newest append time seen */
     struct bytes scratch; /* one event, as JSON */
+    struct bytes frame;   /* the same in a room's format */
     char peer[64];        /* of the connection that is handed over */
     bool stopping;
     void (*stop_cb)(void *data);
@@ -119,15 +132,13 @@ struct chat {
 /* --- chat.c */
 uint64_t chat_hash(const struct chat *chat, const char *text);
 
-/* --- event.c: events as JSON */
-struct chat_event {
-    const void *record; /* Weir__ChatRecord */
-    int64_t offset, append_ms;
-    struct chat_badge badge;
-    const char *deleted_by; /* NULL: not deleted */
-    const char *owner;      /* of the room */
-};
-void chat_event_put(struct bytes *out, const struct chat_event *event);
+/* The slot of a user, who may share it: the fold decides anyway. */
+struct rate_slot *chat_rate_slot(struct chat *chat, uint64_t hash);
+
+/* --- event.c */
+/* An event as JSON. `owner` is the room's. With offset -1: a state, without room, offset and time. */
+void chat_event_put(struct bytes *out, struct views *views, const struct chat_item *item,
+                    const char *owner);
 
 /* --- conn.c */
 int conn_opened(void *data, struct ws_conn *ws, const char *protocol);
@@ -135,20 +146,33 @@ void conn_closed(void *data, struct ws_conn *ws);
 void conn_writable(void *data, struct ws_conn *ws);
 /* Queues whole frames; too many unread ones end the connection. */
 void conn_send_frames(struct conn *conn, const void *frames, size_t n);
-/* One text frame of this JSON. */
+/* Appends the text, in a frame unless the format is raw. Errors of both stick in `out`. */
+void chat_frame_put(struct bytes *out, uint8_t format, const struct bytes *text);
+void conn_send_text(struct conn *conn, const struct bytes *text);
+/* An answer; it is translated for IRC clients. */
 void conn_send_json(struct conn *conn, const struct bytes *json);
 void conn_error(struct conn *conn, const char *code, const char *nonce, const char *fmt, ...)
     __attribute__((format(printf, 4, 5)));
 /* The same with a waiting time; 0: without. */
 void conn_error_wait(struct conn *conn, const char *code, const char *nonce, int64_t wait_ms,
                      const char *fmt, ...) __attribute__((format(printf, 5, 6)));
+/* Starts an answer; `room` and `nonce` may be NULL. conn_answer completes, sends and releases it. */
+struct bytes answer_begin(const char *type, const char *room, const char *nonce);
+void conn_answer(struct conn *conn, struct bytes *json);
+/* Charges the loop's time since began_ns to the client's address, which may have to wait then. */
+void conn_charge(struct conn *conn, uint64_t began_ns);
 /* Writes what waits in `out`. True when nothing is left and more may be written. */
 bool conn_flush(struct conn *conn);
 
 /* --- command.c: client commands */
 void conn_message(void *data, struct ws_conn *ws, const uint8_t *text, size_t n, bool binary);
+/* Runs a request. One answer follows, at once or later. */
+void conn_request(struct conn *conn, const json_t *json);
+/* Counts a request; returns the number in this second. */
+uint32_t conn_count(struct conn *conn);
 
 /* --- login.c */
+bool chat_token_allowed(const struct account_identity *id);
 /* "authed" or an error follows; until then nothing more is read from the connection. */
 void conn_log_in(struct conn *conn, const char *token, const char *nonce);
 /* Looks up the token's user. False: it is invalid or revoked, and the client got an error. */
@@ -161,10 +185,16 @@ void conn_forget_login(struct conn *conn);
 void chat_on_account(void *data, const struct view_event *event);
 
 /* --- room.c */
-struct room *room_find(struct chat *chat, const char *name);
+/* The next format of this room after `previous`, which is NULL at first. */
+struct room *room_next(struct chat *chat, const char *name, struct room *previous);
 /* WEIR_ENOTFOUND: no such channel. */
-int room_get(struct chat *chat, const char *name, struct room **ret_room);
+int room_get(struct chat *chat, const char *name, uint8_t format, struct room **ret_room);
 void room_append(struct room *room, int64_t offset, const struct bytes *json);
+/* Also moves the connection to this format of its rooms. */
+int conn_set_format(struct conn *conn, uint8_t format);
+bool conn_moderates(const struct conn *conn, const char *room);
+/* Ends sampling in the rooms that the user moderates. */
+void conn_check_sampling(struct conn *conn);
 /* Sends waiting frames until the socket is full. */
 void sub_push(struct sub *sub);
 struct sub *conn_sub(struct conn *conn, const char *room);
@@ -182,27 +212,18 @@ void sub_catch_up(struct sub *sub);
 void conn_send_history(struct conn *conn, const char *room, const char *owner, int64_t before,
                        unsigned limit);
 
-/* --- bans.c */
-/* {"type":"bans",...}: banned users by name, after `after`. */
-void conn_send_bans(struct conn *conn, const char *room, const char *after, unsigned limit,
-                    const char *nonce);
-/* True when the current ban ends later than one of so many seconds (0: permanent) would. The client
- * then got an error. */
-bool conn_refuse_shorter_ban(struct conn *conn, const char *room, const char *user,
-                             uint32_t seconds, const char *nonce);
+/* --- fan_out.c: the listener of the chat view */
+void chat_on_event(void *data, const struct view_event *event);
+
+/* --- trial.c */
+void conn_forget_trials(struct conn *conn);
 
 /* --- submit.c */
-/* `exempt`: the room's settings do not apply. */
-void conn_submit_message(struct conn *conn, const char *room, const char *text, bool exempt,
-                         const char *nonce);
-void conn_submit_ban(struct conn *conn, const char *room, const char *user, uint32_t seconds,
-                     const char *reason, const char *nonce);
-void conn_submit_unban(struct conn *conn, const char *room, const char *user, const char *nonce);
-void conn_submit_setting(struct conn *conn, const char *room, enum chat_setting setting,
-                         uint32_t value, const char *nonce);
-void conn_submit_delete(struct conn *conn, const char *room, int64_t offset, const char *nonce);
-/* Restores a deleted message. */
-void conn_submit_restore(struct conn *conn, const char *room, int64_t offset, const char *nonce);
+/* For records of the gateway itself. A failure is not reported. */
+void chat_submit(struct chat *chat, enum view_topic topic, const char *key,
+                 const ProtobufCMessage *record);
+/* The connection that waits for the answer with this nonce, or NULL. */
+struct conn *chat_submitter(struct chat *chat, const char *user, const char *nonce);
 /* The connection closes: its submissions get no answer. */
 void conn_forget_submissions(struct conn *conn);
 void chat_forget_submissions(struct chat *chat);

@@ -3,8 +3,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "nodes/chat/chat_priv.h"
+#include "nodes/chat/irc/irc.h"
 #include "nodes/chat/json_out.h"
+
+#define REST_US 1000000
 
 _Static_assert(sizeof(struct conn) <= 256, "what an idle connection may cost us");
 
@@ -24,11 +26,17 @@ int conn_opened(void *data, struct ws_conn *ws, const char *protocol)
 {
     struct chat *chat = data;
     struct conn *c = ws_user(ws);
-    (void)protocol;
+    char path[sizeof(CHAT_PATH) + 1];
     c->chat = chat;
     c->ws = ws;
     bytes_init(&c->out, CHAT_OUT_MAX);
     list_init(&c->sends);
+    if (protocol == NULL || !ws_field(ws, WS_PATH, path, sizeof(path)) ||
+        strcmp(path, CHAT_PATH) != 0) {
+        int rc = irc_open(c, protocol == NULL);
+        metric_add(chat->connections, rc == 0);
+        return rc;
+    }
     metric_add(chat->connections, 1);
     struct bytes *json = &chat->scratch;
     bytes_reset(json);
@@ -49,6 +57,8 @@ void conn_closed(void *data, struct ws_conn *ws)
     }
     conn_forget_submissions(c);
     conn_forget_login(c);
+    conn_forget_trials(c);
+    irc_close(c);
     bytes_close(&c->out);
     metric_add(chat->connections, -1);
 }
@@ -107,23 +117,22 @@ void conn_send_frames(struct conn *c, const void *frames, size_t n)
     ws_want_write(c->ws);
 }
 
-void conn_send_json(struct conn *c, const struct bytes *json)
+void chat_frame_put(struct bytes *out, uint8_t format, const struct bytes *text)
 {
     uint8_t header[10];
-    if (json->error != 0) {
-        ws_close(c->ws, 1011, "out of memory");
-        return;
+    out->error = out->error != 0 ? out->error : text->error;
+    if (text->len > 0) {
+        bytes_put(out, header,
+                  (format & FORMAT_RAW) != 0 ? 0 : ws_frame_header(header, text->len, true));
+        bytes_put(out, text->data, text->len);
     }
-    size_t n = ws_frame_header(header, json->len, true);
-    if (c->out.len > 0 || ws_blocked(c->ws)) {
-        conn_send_frames(c, header, n);
-        conn_send_frames(c, json->data, json->len);
-        return;
-    }
+}
+
+void conn_send_text(struct conn *c, const struct bytes *text)
+{
     struct bytes frame;
     bytes_init(&frame, CHAT_OUT_MAX);
-    bytes_put(&frame, header, n);
-    bytes_put(&frame, json->data, json->len);
+    chat_frame_put(&frame, c->format, text);
     if (frame.error == 0) {
         conn_send_frames(c, frame.data, frame.len);
     } else {
@@ -132,10 +141,36 @@ void conn_send_json(struct conn *c, const struct bytes *json)
     bytes_close(&frame);
 }
 
+void conn_send_json(struct conn *c, const struct bytes *json)
+{
+    (c->irc != NULL ? irc_answer : conn_send_text)(c, json);
+}
+
+struct bytes answer_begin(const char *type, const char *room, const char *nonce)
+{
+    struct bytes json;
+    bytes_init(&json, CHAT_OUT_MAX);
+    bytes_printf(&json, "{\"type\":\"%s\"", type);
+    if (room != NULL) {
+        json_put_member(&json, "room", room);
+    }
+    if (nonce != NULL) {
+        json_put_member(&json, "nonce", nonce);
+    }
+    return json;
+}
+
+void conn_answer(struct conn *c, struct bytes *json)
+{
+    bytes_put_u8(json, '}');
+    conn_send_json(c, json);
+    bytes_close(json);
+}
+
 static void send_error(struct conn *c, const char *code, const char *nonce, int64_t wait_ms,
                        const char *fmt, va_list args)
 {
-    char text[512];
+    char text[1024]; /* more than the longest reason of a ban */
     struct bytes json;
     (void)vsnprintf(text, sizeof(text), fmt, args);
     bytes_init(&json, 4096);
@@ -170,4 +205,16 @@ void conn_error_wait(struct conn *c, const char *code, const char *nonce, int64_
     va_start(args, fmt);
     send_error(c, code, nonce, wait_ms, fmt, args);
     va_end(args);
+}
+
+void conn_charge(struct conn *c, uint64_t began_ns)
+{
+    struct http_budget *budget = &c->chat->history;
+    uint64_t address = http_budget_address(ws_peer(c->ws)), now_ns = env_now_ns(c->chat->env);
+    budget->ms_per_s = c->chat->node->config->limits_request_ms_per_address;
+    http_budget_charge(budget, address, now_ns - began_ns, now_ns);
+    if (!http_budget_left(budget, address, now_ns)) {
+        metric_add(c->chat->rested, 1);
+        ws_rest(c->ws, REST_US);
+    }
 }

@@ -3,109 +3,210 @@
 
 #include "nodes/chat/chat_priv.h"
 #include "nodes/chat/json_out.h"
-#include "proto/chat.pb-c.h"
+#include "nodes/chat/members.h"
 
-static void put_head(struct bytes *out, const char *type, const Weir__ChatRecord *r,
-                     const struct chat_event *e)
+struct event {
+    struct bytes *out;
+    struct views *views;
+    const struct chat_item *item;
+    const char *owner;
+};
+
+/* --- Other messages that an event refers to. The text of a deleted one is left out. --- */
+
+static int put_quote(void *out, const struct chat_item *item)
 {
-    bytes_printf(out, "{\"type\":\"%s\"", type);
-    json_put_member(out, "room", r->room);
-    json_put_number(out, "offset", e->offset);
-    json_put_number(out, "time", e->append_ms);
+    json_put_member(out, "text", item->deleted_by == NULL ? chat_field(item->record, "text") : "");
+    return 1;
 }
 
-static void put_badges(struct bytes *out, const struct chat_event *e, const char *user)
+static void quote(const struct event *e, const char *room, int64_t offset, const char *otherwise)
 {
-    bool owner = e->owner != NULL && strcmp(e->owner, user) == 0;
-    bytes_printf(out, ",\"badges\":[%s", owner ? "{\"kind\":\"owner\"}" : "");
-    if (e->badge.tier > 0) {
-        bytes_printf(out, "%s{\"kind\":\"sub\",\"tier\":%u,\"months\":%u}", owner ? "," : "",
-                     e->badge.tier, e->badge.months);
+    if (chat_at(e->views, room, offset, put_quote, e->out) != 1) {
+        json_put_member(e->out, "text", otherwise);
     }
-    bytes_put_u8(out, ']');
 }
 
-static void put_message(struct bytes *out, const Weir__ChatRecord *r, const struct chat_event *e)
+static int put_author(void *out, const struct chat_item *item)
+{
+    json_put_member(out, "user", chat_field(item->record, "user"));
+    return 0;
+}
+
+/* --- Members that are not fields of the record --- */
+
+static void put_badge(struct bytes *out, const char *kind)
+{
+    json_put_comma(out);
+    bytes_printf(out, "{\"kind\":");
+    json_put_string(out, kind);
+    bytes_put_u8(out, '}');
+}
+
+static void put_badges(const struct event *e, const Weir__ChatMessage *m)
+{
+    const struct chat_badge *sub = &e->item->badge;
+    const char *role = strcmp(e->owner, m->user) == 0 ? "owner" : m->role;
+    bytes_printf(e->out, ",\"badges\":[");
+    if (role[0] != '\0') {
+        put_badge(e->out, role);
+    }
+    if (sub->tier > 0) {
+        json_put_comma(e->out);
+        bytes_printf(e->out, "{\"kind\":\"sub\",\"tier\":%u,\"months\":%u}", sub->tier,
+                     sub->months);
+    }
+    if ((e->item->flags & CHAT_GIFTER) != 0) {
+        put_badge(e->out, "gifter");
+    }
+    bytes_put_u8(e->out, ']');
+}
+
+static void put_unless_empty(struct bytes *out, const char *name, const char *text)
+{
+    if (text != NULL && text[0] != '\0') {
+        json_put_member(out, name, text);
+    }
+}
+
+static void put_text(const struct event *e, const char *text)
+{
+    json_put_member(e->out, "text", e->item->deleted_by == NULL ? text : "");
+    put_unless_empty(e->out, "deleted_by", e->item->deleted_by);
+}
+
+static void put_message(const struct event *e, const Weir__ChatRecord *r)
 {
     const Weir__ChatMessage *m = r->message;
-    put_head(out, "message", r, e);
-    json_put_member(out, "user", m->user);
-    json_put_member(out, "display_name", m->display_name[0] != '\0' ? m->display_name : m->user);
-    json_put_member(out, "text", e->deleted_by == NULL ? m->text : "");
-    json_put_member(out, "nonce", m->nonce);
-    if (e->deleted_by != NULL) {
-        json_put_member(out, "deleted_by", e->deleted_by);
+    json_put_member(e->out, "user", m->user);
+    json_put_member(e->out, "display_name", m->display_name[0] != '\0' ? m->display_name : m->user);
+    put_text(e, m->text);
+    json_put_member(e->out, "nonce", m->nonce);
+    put_badges(e, m);
+    put_unless_empty(e->out, "color", m->color);
+    put_unless_empty(e->out, "style", m->style);
+    if ((e->item->flags & CHAT_FIRST) != 0) {
+        bytes_printf(e->out, ",\"first\":true");
     }
-    put_badges(out, e, m->user);
-}
-
-static void put_ban(struct bytes *out, const Weir__ChatRecord *r, const struct chat_event *e)
-{
-    put_head(out, "ban", r, e);
-    json_put_member(out, "user", r->ban->user);
-    json_put_member(out, "by", r->ban->by);
-    json_put_member(out, "reason", r->ban->reason);
-    json_put_number(out, "seconds", r->ban->seconds);
-    json_put_number(out, "until",
-                    r->ban->seconds == 0 ? 0 : e->append_ms + (int64_t)r->ban->seconds * 1000);
-}
-
-static void put_notice(struct bytes *out, const Weir__ChatRecord *r, const struct chat_event *e)
-{
-    put_head(out, "notice", r, e);
-    json_put_member(out, "kind", r->notice->kind);
-    json_put_member(out, "user", r->notice->user);
-    json_put_number(out, "tier", r->notice->tier);
-    json_put_number(out, "months", r->notice->months);
-    json_put_member(out, "text", e->deleted_by == NULL ? r->notice->text : "");
-    if (e->deleted_by != NULL) {
-        json_put_member(out, "deleted_by", e->deleted_by);
+    if (m->n_emotes > 0) {
+        members_put(e->out, "emotes", &m->base);
+    }
+    if (m->reply_user[0] != '\0') {
+        bytes_printf(e->out, ",\"reply\":{\"target\":%lld", (long long)m->reply_to);
+        json_put_member(e->out, "user", m->reply_user);
+        quote(e, r->room, m->reply_to, "");
+        bytes_put_u8(e->out, '}');
     }
 }
 
-void chat_event_put(struct bytes *out, const struct chat_event *e)
+static void put_ban(const struct event *e, const Weir__ChatRecord *r)
 {
-    const Weir__ChatRecord *r = e->record;
-    switch (r->body_case) {
-    case WEIR__CHAT_RECORD__BODY_MESSAGE:
-        put_message(out, r, e);
-        break;
-    case WEIR__CHAT_RECORD__BODY_BAN:
-        put_ban(out, r, e);
-        break;
-    case WEIR__CHAT_RECORD__BODY_UNBAN:
-        put_head(out, "unban", r, e);
-        json_put_member(out, "user", r->unban->user);
-        json_put_member(out, "by", r->unban->by);
-        break;
-    case WEIR__CHAT_RECORD__BODY_DELETE:
-        put_head(out, "deleted", r, e);
-        json_put_number(out, "target", r->delete_->offset);
-        json_put_member(out, "by", r->delete_->by);
-        break;
-    case WEIR__CHAT_RECORD__BODY_RESTORE:
-        put_head(out, "restored", r, e);
-        json_put_number(out, "target", r->restore->offset);
-        json_put_member(out, "text", r->restore->text);
-        json_put_member(out, "by", r->restore->by);
-        break;
-    case WEIR__CHAT_RECORD__BODY_SLOW:
-        put_head(out, "slow", r, e);
-        json_put_number(out, "seconds", r->slow->seconds);
-        json_put_member(out, "by", r->slow->by);
-        break;
-    case WEIR__CHAT_RECORD__BODY_SET:
-        put_head(out, "setting", r, e);
-        json_put_member(out, "setting", chat_setting_infos[r->set->setting].name);
-        json_put_number(out, "value", r->set->value);
-        json_put_member(out, "by", r->set->by);
-        break;
-    case WEIR__CHAT_RECORD__BODY_NOTICE:
-        put_notice(out, r, e);
-        break;
-    default:
-        put_head(out, "unknown", r, e);
-        break;
+    json_put_number(e->out, "until",
+                    r->ban->seconds == 0 ? 0
+                                         : e->item->append_ms + (int64_t)r->ban->seconds * 1000);
+}
+
+static void put_deleted(const struct event *e, const Weir__ChatRecord *r)
+{
+    json_put_number(e->out, "target", r->delete_->offset);
+    (void)chat_at(e->views, r->room, r->delete_->offset, put_author, e->out);
+}
+
+static void put_restored(const struct event *e, const Weir__ChatRecord *r)
+{
+    json_put_number(e->out, "target", r->restore->offset);
+    quote(e, r->room, r->restore->offset, "");
+}
+
+static void put_pin(const struct event *e, const Weir__ChatRecord *r)
+{
+    quote(e, r->room, r->pin->target, r->pin->text);
+}
+
+static void put_notice(const struct event *e, const Weir__ChatRecord *r)
+{
+    put_text(e, r->notice->text);
+    members_put(e->out, r->notice->gift ? "gift by" : "", &r->notice->base);
+}
+
+static void put_setting(const struct event *e, const Weir__ChatRecord *r)
+{
+    json_put_member(e->out, "setting", chat_setting_infos[r->set->setting].name);
+}
+
+static void put_changes(const struct event *e, const Weir__ChatRecord *r)
+{
+    struct chat_item item = *e->item;
+    bytes_printf(e->out, ",\"changes\":[");
+    for (size_t i = 0; i < r->undo->n_changes; i++) {
+        Weir__ChatRecord *change =
+            weir__chat_record__unpack(NULL, r->undo->changes[i].len, r->undo->changes[i].data);
+        if (change == NULL) {
+            e->out->error = WEIR_ENOMEM;
+            return;
+        }
+        item.record = change;
+        json_put_comma(e->out);
+        chat_event_put(e->out, e->views, &item, e->owner);
+        weir__chat_record__free_unpacked(change, NULL);
+    }
+    bytes_put_u8(e->out, ']');
+}
+
+static void put_copy(const struct event *e, const Weir__ChatRecord *r)
+{
+    static const char *const members[][2] = {
+        {"follow", "user again"},    {"title", "title category"},   {"stream_start", "broadcast"},
+        {"stream_end", "broadcast"}, {"raided", "channel viewers"},
+    };
+    for (size_t i = 0; i < sizeof(members) / sizeof(members[0]); i++) {
+        if (strcmp(members[i][0], r->copy->kind) == 0) {
+            members_put(e->out, members[i][1], &r->copy->base);
+        }
+    }
+}
+
+/* Records that the room keeps, or that moderators list. */
+static const struct {
+    const char *type; /* NULL: the record's `kind` */
+    const char *members;
+    void (*more)(const struct event *e, const Weir__ChatRecord *r);
+} events[] = {
+    [CHAT_BODY(MESSAGE)] = {"message", "", put_message},
+    [CHAT_BODY(BAN)] = {"ban", "user by reason seconds", put_ban},
+    [CHAT_BODY(UNBAN)] = {"unban", "user by", NULL},
+    [CHAT_BODY(DELETE)] = {"deleted", "by", put_deleted},
+    [CHAT_BODY(NOTICE)] = {"notice", "kind user tier months", put_notice},
+    [CHAT_BODY(SLOW)] = {"slow", "seconds by", NULL},
+    [CHAT_BODY(RESTORE)] = {"restored", "by", put_restored},
+    [CHAT_BODY(SET)] = {"setting", "value by", put_setting},
+    [CHAT_BODY(PIN)] = {"pin", "target by user", put_pin},
+    [CHAT_BODY(PURGE)] = {"purged", "user by", NULL},
+    [CHAT_BODY(REVIEW)] = {"review", "target allow by user text", NULL},
+    [CHAT_BODY(FILTER)] = {"filter", "pattern regex exceptions action by", NULL},
+    [CHAT_BODY(BAN_LIST)] = {"ban_list", "channel on by", NULL},
+    [CHAT_BODY(EMOTE)] = {"emote", "name tier removed version", NULL},
+    [CHAT_BODY(UNDO)] = {"undone", "moderator target by", put_changes},
+    [CHAT_BODY(CONTEST)] = {NULL, "id title options by ends status votes points winner", NULL},
+    [CHAT_BODY(DECIDE)] = {"decide", "id status winner by", NULL},
+    [CHAT_BODY(RAID)] = {"raid", "channel viewers by", NULL},
+    [CHAT_BODY(COPY)] = {NULL, "", put_copy},
+};
+
+void chat_event_put(struct bytes *out, struct views *views, const struct chat_item *item,
+                    const char *owner)
+{
+    const Weir__ChatRecord *r = item->record;
+    const char *type = events[r->body_case].type;
+    bytes_printf(out, "{\"type\":\"%s\"", type != NULL ? type : chat_field(r, "kind"));
+    if (item->offset >= 0) {
+        json_put_member(out, "room", r->room);
+        json_put_number(out, "offset", item->offset);
+        json_put_number(out, "time", item->append_ms);
+    }
+    members_put(out, events[r->body_case].members, chat_body(r));
+    if (events[r->body_case].more != NULL) {
+        events[r->body_case].more(&(struct event){out, views, item, owner}, r);
     }
     bytes_put_u8(out, '}');
 }

@@ -48,3 +48,10 @@ void json_put_number(struct bytes *out, const char *name, int64_t value)
 {
     bytes_printf(out, ",\"%s\":%lld", name, (long long)value);
 }
+
+void json_put_comma(struct bytes *out)
+{
+    if (out->len > 0 && out->data[out->len - 1] != '[') {
+        bytes_put_u8(out, ',');
+    }
+}

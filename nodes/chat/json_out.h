@@ -8,6 +8,8 @@
 void json_put_string(struct bytes *out, const char *text);
 /* ,"name":"text" */
 void json_put_member(struct bytes *out, const char *name, const char *text);
+/* Before an element of a list: a comma, unless it is the first. */
+void json_put_comma(struct bytes *out);
 /* ,"name":value */
 void json_put_number(struct bytes *out, const char *name, int64_t value);
 

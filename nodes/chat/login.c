@@ -2,7 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "nodes/chat/chat_priv.h"
+#include "nodes/chat/evasion.h"
 #include "nodes/chat/json_out.h"
 
 /* A token unknown to this node may have been created on another node a moment ago. The connection
@@ -31,28 +31,31 @@ bool conn_check_token(struct conn *c, const char *token, const char *nonce,
     return rv == 0;
 }
 
+bool chat_token_allowed(const struct account_identity *id)
+{
+    return id->n_scopes == 0 || account_has_scope(id, "chat") ||
+           account_has_scope(id, ACCOUNT_SESSION);
+}
+
 static void log_in(struct conn *c, const char *token, const char *nonce)
 {
     struct account_identity id;
     if (!conn_check_token(c, token, nonce, &id)) {
         return;
     }
-    if (id.n_scopes > 0 && !account_has_scope(&id, "chat") &&
-        !account_has_scope(&id, ACCOUNT_SESSION)) {
+    if (!chat_token_allowed(&id)) {
         conn_error(c, "forbidden", nonce, "this token is not for chat");
         return;
     }
     memcpy(c->token, token, strlen(token) + 1);
     memcpy(c->user, id.user.name, sizeof(c->user));
     memcpy(c->display_name, id.user.display_name, sizeof(c->display_name));
-    struct bytes json;
-    bytes_init(&json, 1024);
-    bytes_printf(&json, "{\"type\":\"authed\"");
+    c->address = evasion_address(c);
+    conn_check_sampling(c);
+    struct bytes json = answer_begin("authed", NULL, NULL);
     json_put_member(&json, "user", c->user);
     json_put_member(&json, "display_name", c->display_name);
-    bytes_put_u8(&json, '}');
-    conn_send_json(c, &json);
-    bytes_close(&json);
+    conn_answer(c, &json);
 }
 
 static void on_caught_up(struct view_catch_up *req, int status)

@@ -13,11 +13,13 @@ static void check_conn(struct conn *c, const char *user)
         accounts_by_token(c->chat->views, c->token, &id) == WEIR_EAUTH) {
         c->user[0] = '\0';
         conn_error(c, "bad_token", NULL, "this token has been revoked");
+    } else if (strcmp(c->user, user) == 0) {
+        conn_check_sampling(c);
     }
 }
 
-/* NULL: the record ends no token. */
-static const char *whose_tokens_end(const Weir__AccountsRecord *m)
+/* NULL: the record ends no token and changes no role. */
+static const char *whose_rights_change(const Weir__AccountsRecord *m)
 {
     switch (m->body_case) {
     case WEIR__ACCOUNTS_RECORD__BODY_TOKEN_REVOKE:
@@ -26,6 +28,8 @@ static const char *whose_tokens_end(const Weir__AccountsRecord *m)
         return m->sessions_end->user;
     case WEIR__ACCOUNTS_RECORD__BODY_USER_DELETE:
         return m->user_delete->user;
+    case WEIR__ACCOUNTS_RECORD__BODY_ROLE_SET:
+        return m->role_set->user;
     default:
         return NULL;
     }
@@ -35,7 +39,7 @@ void chat_on_account(void *data, const struct view_event *event)
 {
     struct chat *chat = data;
     const Weir__AccountsRecord *m = event->record;
-    const char *user = event->verdict == VERDICT_OK && m != NULL ? whose_tokens_end(m) : NULL;
+    const char *user = event->verdict == VERDICT_OK && m != NULL ? whose_rights_change(m) : NULL;
     if (user == NULL) {
         return;
     }

@@ -3,26 +3,26 @@
 #include <string.h>
 
 #include "base/logging.h"
-#include "nodes/chat/chat_priv.h"
+#include "nodes/chat/irc/events.h"
 #include "nodes/chat/json_out.h"
+#include "nodes/chat/policy.h"
 
 #define PUSH_CAP      (256u << 10) /* bytes for one connection in one pass */
 #define PASS_STEP     256          /* connections served before the loop continues */
 #define TICK_US_EACH  50    /* a pass waits this long per connection after the last one ... */
 #define TICK_US_MAX   50000 /* ... at most this: then one write carries many messages */
 #define HISTORY_BYTES (CHAT_OUT_MAX / 2)
-#define REST_US       1000000
 
 static struct list *bucket(struct chat *chat, const char *name)
 {
     return &chat->rooms[chat_hash(chat, name) % CHAT_BUCKETS];
 }
 
-struct room *room_find(struct chat *chat, const char *name)
+struct room *room_next(struct chat *chat, const char *name, struct room *previous)
 {
     struct list *head = bucket(chat, name);
-    LIST_FOREACH(it, head)
-    {
+    for (struct list *it = previous != NULL ? previous->link.next : head->next; it != head;
+         it = it->next) {
         struct room *room = list_entry(it, struct room, link);
         if (strcmp(room->name, name) == 0) {
             return room;
@@ -31,10 +31,13 @@ struct room *room_find(struct chat *chat, const char *name)
     return NULL;
 }
 
-int room_get(struct chat *chat, const char *name, struct room **ret_room)
+int room_get(struct chat *chat, const char *name, uint8_t format, struct room **ret_room)
 {
     struct account_channel channel;
-    struct room *room = room_find(chat, name);
+    struct room *room = room_next(chat, name, NULL);
+    while (room != NULL && room->format != format) {
+        room = room_next(chat, name, room);
+    }
     if (room != NULL) {
         *ret_room = room;
         return 0;
@@ -49,6 +52,8 @@ int room_get(struct chat *chat, const char *name, struct room **ret_room)
         return WEIR_ENOMEM;
     }
     room->chat = chat;
+    room->format = format;
+    policy_contested(chat, name); /* it may have begun before this node started */
     memcpy(room->name, channel.name, sizeof(room->name));
     memcpy(room->owner, channel.owner, sizeof(room->owner));
     room->partition = chat_partition(chat->views, name);
@@ -78,16 +83,16 @@ static void room_free(struct room *room)
 static void sub_lag(struct sub *sub)
 {
     struct conn *c = sub->conn;
-    struct bytes json;
-    bytes_init(&json, 1024);
-    bytes_printf(&json, "{\"type\":\"lagged\"");
-    json_put_member(&json, "room", sub->room->name);
+    if (c->irc != NULL) { /* it can't resume by itself */
+        sub->catching = true;
+        ws_want_write(c->ws);
+        return;
+    }
+    struct bytes json = answer_begin("lagged", sub->room->name, NULL);
     json_put_number(&json, "offset", sub->after);
-    bytes_put_u8(&json, '}');
     metric_add(c->chat->lagged, 1);
     sub_free(sub);
-    conn_send_json(c, &json);
-    bytes_close(&json);
+    conn_answer(c, &json);
 }
 
 void sub_push(struct sub *sub)
@@ -97,7 +102,7 @@ void sub_push(struct sub *sub)
     if (sub->catching || sub->cursor == ring->head) {
         return;
     }
-    if (sub->cursor < ring->tail) {
+    if (sub->cursor < ring->tail || sub->promoted) {
         sub_lag(sub);
         return;
     }
@@ -178,11 +183,28 @@ static void on_pass(struct env_defer *defer)
     }
 }
 
+/* Appends an event in the room's format. IRC has no lines for some events. */
+static void frame_put(struct bytes *out, const struct room *room, const struct bytes *json)
+{
+    struct bytes lines;
+    bytes_init(&lines, CHAT_OUT_MAX);
+    if ((room->format & FORMAT_IRC) != 0 && bytes_error(json) == 0) {
+        irc_event_put(&lines, json, room->format);
+        json = &lines;
+    }
+    chat_frame_put(out, room->format, json);
+    bytes_close(&lines);
+}
+
 void room_append(struct room *room, int64_t offset, const struct bytes *json)
 {
-    uint8_t header[10];
-    size_t n = ws_frame_header(header, json->len, true);
-    int rv = ring_append(&room->ring, offset, header, n, json->data, json->len);
+    struct bytes *frame = &room->chat->frame;
+    bytes_reset(frame);
+    frame_put(frame, room, json);
+    int rv = bytes_error(frame);
+    if (rv == 0 && frame->len > 0) {
+        rv = ring_append(&room->ring, offset, "", 0, frame->data, frame->len);
+    }
     if (rv < 0) {
         log_error("chat_ring_append_failed", "room=%s offset=%lld error=\"%s\"", room->name,
                   (long long)offset, error_name(rv));
@@ -200,6 +222,19 @@ struct sub *conn_sub(struct conn *c, const char *room)
         }
     }
     return NULL;
+}
+
+bool conn_moderates(const struct conn *c, const char *room)
+{
+    enum account_role role = ACCOUNT_NONE;
+    return accounts_role(c->chat->views, room, c->user, &role) == 0 && role >= ACCOUNT_MODERATOR;
+}
+
+void conn_check_sampling(struct conn *c)
+{
+    for (struct sub *sub = c->subs; sub != NULL; sub = sub->next) {
+        sub->promoted = sub->room->format == FORMAT_SAMPLED && conn_moderates(c, sub->room->name);
+    }
 }
 
 int sub_new(struct conn *c, struct room *room, struct sub **ret_sub)
@@ -281,36 +316,44 @@ int sub_resume(struct sub *sub, int64_t after, int64_t *ret_after)
     return 0;
 }
 
+int conn_set_format(struct conn *c, uint8_t format)
+{
+    int rv = 0;
+    c->format = format;
+    for (struct sub *old = c->subs, *next; old != NULL && rv == 0; old = next) {
+        struct room *room = NULL;
+        struct sub *sub = NULL;
+        next = old->next;
+        rv = room_get(c->chat, old->room->name, format, &room);
+        if (rv == 0 && room != old->room && (rv = sub_new(c, room, &sub)) == 0) {
+            sub->after = old->after;
+            sub->catching = true;
+            sub_free(old);
+            ws_want_write(c->ws);
+        }
+    }
+    return rv;
+}
+
 /* --- History --- */
 
 struct page {
     struct bytes frames; /* or, of an answer, the items, newest first */
     struct bytes json;
+    struct views *views;
+    const struct room *room;
     const char *owner;
     int64_t last;
     unsigned n;
     size_t at[CHAT_HISTORY_MAX]; /* start of each item */
 };
 
-static void item_put(struct bytes *out, const struct chat_item *item, const char *owner)
-{
-    chat_event_put(out, &(struct chat_event){.record = item->record,
-                                             .offset = item->offset,
-                                             .append_ms = item->append_ms,
-                                             .badge = item->badge,
-                                             .deleted_by = item->deleted_by,
-                                             .owner = owner});
-}
-
 static int on_page_item(void *data, const struct chat_item *item)
 {
     struct page *page = data;
-    uint8_t header[10];
     bytes_reset(&page->json);
-    item_put(&page->json, item, page->owner);
-    size_t n = ws_frame_header(header, page->json.len, true);
-    bytes_put(&page->frames, header, n);
-    bytes_put(&page->frames, page->json.data, page->json.len);
+    chat_event_put(&page->json, page->views, item, page->owner);
+    frame_put(&page->frames, page->room, &page->json);
     page->last = item->offset;
     page->n++;
     return bytes_error(&page->frames) != 0 || bytes_error(&page->json) != 0;
@@ -323,7 +366,8 @@ void sub_catch_up(struct sub *sub)
     if (!conn_flush(c)) {
         return;
     }
-    struct page page = {.owner = room->owner, .last = sub->after};
+    struct page page = {
+        .views = room->chat->views, .room = room, .owner = room->owner, .last = sub->after};
     bytes_init(&page.frames, CHAT_OUT_MAX);
     bytes_init(&page.json, CHAT_EVENT_MAX);
     int rv = chat_from(room->chat->views, room->name, sub->after + 1, CHAT_HISTORY_MAX,
@@ -352,7 +396,7 @@ static int on_answer_item(void *data, const struct chat_item *item)
     struct page *page = data;
     size_t before = page->json.len;
     page->at[page->n] = before;
-    item_put(&page->json, item, page->owner);
+    chat_event_put(&page->json, page->views, item, page->owner);
     if (bytes_error(&page->json) != 0) {
         return 1; /* as many as fit */
     }
@@ -360,24 +404,11 @@ static int on_answer_item(void *data, const struct chat_item *item)
     return 0;
 }
 
-/* An address over its share of the loop's time must wait; others do not. */
-static void charge(struct conn *c, uint64_t began_ns)
-{
-    struct http_budget *budget = &c->chat->history;
-    uint64_t address = http_budget_address(ws_peer(c->ws)), now_ns = env_now_ns(c->chat->env);
-    budget->ms_per_s = c->chat->node->config->limits_request_ms_per_address;
-    http_budget_charge(budget, address, now_ns - began_ns, now_ns);
-    if (!http_budget_left(budget, address, now_ns)) {
-        metric_add(c->chat->rested, 1);
-        ws_rest(c->ws, REST_US);
-    }
-}
-
 void conn_send_history(struct conn *c, const char *room, const char *owner, int64_t before,
                        unsigned limit)
 {
     uint64_t began_ns = env_now_ns(c->chat->env);
-    struct page page = {.owner = owner};
+    struct page page = {.views = c->chat->views, .owner = owner};
     bytes_init(&page.json, HISTORY_BYTES);
     bytes_init(&page.frames, CHAT_OUT_MAX);
     int rv = chat_before(c->chat->views, room, before, limit, on_answer_item, &page);
@@ -401,5 +432,5 @@ void conn_send_history(struct conn *c, const char *room, const char *owner, int6
     }
     bytes_close(&page.json);
     bytes_close(&page.frames);
-    charge(c, began_ns);
+    conn_charge(c, began_ns);
 }

@@ -1,80 +1,92 @@
 /* Records that clients submit. They are checked here to answer fast, decided by the fold in log
  * order, and acknowledged when this node's view has folded them. */
 #include <stdlib.h>
-#include <string.h>
 
-#include "nodes/chat/chat_priv.h"
-#include "nodes/chat/json_out.h"
-#include "proto/chat.pb-c.h"
+#include "nodes/chat/command.h"
+#include "views/private.h"
 
-static char *text_of(const char *text)
-{
-    return (char *)(uintptr_t)text; /* protobuf-c's structs are not const; packing only reads */
-}
+struct submission {
+    struct view_submit submit;
+    struct chat *chat; /* NULL once the role has stopped */
+    struct conn *conn; /* NULL once it has closed */
+    struct list link, by_conn;
+    const struct command *command; /* NULL: the gateway's own */
+    enum view_topic topic;
+    char key[PRIVATE_KEY_MAX];
+    char nonce[CHAT_NONCE_MAX + 1];
+    size_t len;
+    uint8_t record[];
+};
 
 /* --- Answers --- */
 
-static void send_ack(struct conn *c, const struct submission *s, int64_t offset)
+static void refuse(struct conn *c, const struct command *command, const char *room,
+                   const char *nonce, enum verdict verdict, int64_t detail)
 {
-    struct bytes json;
-    bytes_init(&json, 1024);
-    bytes_printf(&json, "{\"type\":\"ack\"");
-    json_put_member(&json, "room", s->room);
-    json_put_member(&json, "nonce", s->nonce);
-    json_put_number(&json, "offset", offset);
-    bytes_put_u8(&json, '}');
-    conn_send_json(c, &json);
-    bytes_close(&json);
-}
-
-static void send_settings_refusal(struct conn *c, const char *nonce, const char *room,
-                                  enum verdict verdict, int64_t wait_ms)
-{
-    const char *reason = chat_settings_reason(verdict);
-    if (wait_ms > 0) {
-        conn_error_wait(c, verdict_name(verdict), nonce, wait_ms, "%s in %s: wait %lld s", reason,
-                        room, (long long)(wait_ms + 999) / 1000);
+    const char *code = verdict_name(verdict), *reason = chat_settings_reason(verdict);
+    const struct {
+        const char *code, *text;
+    } texts[VERDICT_HELD + 1] = {
+        [VERDICT_MALFORMED] = {"bad_request", command->usage},
+        [VERDICT_EXISTS] = {command->body == CHAT_BODY(BAN) ? "already_banned" : code,
+                            command->exists},
+        [VERDICT_NOT_FOUND] = {code, command->not_found},
+        [VERDICT_LIMIT] = {code, command->limit},
+        [VERDICT_FENCED] = {"forbidden", command->fenced},
+        [VERDICT_HELD] = {code, "your message waits for a moderator"},
+    };
+    if (reason != NULL && detail > 0) {
+        conn_error_wait(c, code, nonce, detail, "%s in %s: wait %lld s", reason, room,
+                        (long long)(detail + 999) / 1000);
+    } else if (reason != NULL) {
+        conn_error(c, code, nonce, "%s in %s", reason, room);
+    } else if (verdict == VERDICT_BANNED) {
+        conn_error(c, code, nonce, "you are banned from %s", room);
+    } else if (verdict == VERDICT_RATE) {
+        conn_error_wait(c, code, nonce, detail, "too soon after the last one");
+    } else if (verdict <= VERDICT_HELD && texts[verdict].text != NULL) {
+        conn_error(c, texts[verdict].code, nonce, "%s", texts[verdict].text);
     } else {
-        conn_error(c, verdict_name(verdict), nonce, "%s in %s", reason, room);
+        conn_error(c, code, nonce, "refused: %s", code);
     }
 }
 
-static void answer_verdict(struct conn *c, const struct submission *s, enum verdict verdict)
+void request_refuse(struct conn *c, const struct request *r, enum verdict verdict, int64_t detail)
+{
+    refuse(c, r->command, r->room, r->nonce, verdict, detail);
+}
+
+static void answer(struct conn *c, const struct submission *s, enum verdict verdict)
 {
     int64_t detail = s->submit.detail;
-    if (chat_settings_reason(verdict) != NULL) {
-        send_settings_refusal(c, s->nonce, s->room, verdict, detail);
+    if (verdict == VERDICT_OK && detail != 0 && s->command->body == CHAT_BODY(MESSAGE)) {
+        verdict = VERDICT_HELD;
+    }
+    if (verdict != VERDICT_OK && verdict != VERDICT_DUPLICATE) { /* a duplicate was stored before */
+        refuse(c, s->command, s->key, s->nonce, verdict, detail);
         return;
     }
-    switch (verdict) {
-    case VERDICT_OK:
-        send_ack(c, s, s->submit.offset);
-        break;
-    case VERDICT_DUPLICATE: /* stored before: under this nonce it counts once */
-        send_ack(c, s, detail >= 0 ? detail : s->submit.offset);
-        break;
-    case VERDICT_BANNED:
-        conn_error(c, "banned", s->nonce, "you are banned from %s", s->room);
-        break;
-    case VERDICT_RATE:
-        conn_error_wait(c, "rate_limited", s->nonce, detail, "one message a second");
-        break;
-    case VERDICT_EXISTS:
-        conn_error(c, s->exists_code, s->nonce, "%s", s->exists_text);
-        break;
-    case VERDICT_NOT_FOUND:
-        conn_error(c, "not_found", s->nonce, "%s", s->missing_text);
-        break;
-    default:
-        conn_error(c, verdict_name(verdict), s->nonce, "refused: %s", verdict_name(verdict));
-        break;
+    struct bytes json = answer_begin("ack", s->topic == VIEW_PRIVATE ? NULL : s->key, s->nonce);
+    if (s->topic == VIEW_CHAT) {
+        json_put_number(&json, "offset",
+                        verdict == VERDICT_DUPLICATE && detail >= 0 ? detail : s->submit.offset);
     }
+    conn_answer(c, &json);
 }
+
+static int produce(struct submission *s);
 
 static void on_submitted(struct view_submit *req, int status, enum verdict verdict)
 {
     struct submission *s = req->data;
     struct conn *c = s->conn;
+    bool undoes = s->command != NULL && s->command->body == CHAT_BODY(UNDO);
+    if (undoes && status == 0 && verdict == VERDICT_OK && req->detail != 0) {
+        status = s->chat != NULL ? produce(s) : WEIR_ECLOSED;
+        if (status == 0) {
+            return;
+        }
+    }
     if (c != NULL) {
         list_remove(&s->by_conn);
         c->n_sends--;
@@ -83,7 +95,7 @@ static void on_submitted(struct view_submit *req, int status, enum verdict verdi
         list_remove(&s->link);
     }
     if (c != NULL && status == 0) {
-        answer_verdict(c, s, verdict);
+        answer(c, s, verdict);
     } else if (c != NULL) {
         conn_error(c, status == WEIR_EUNKNOWN ? "unknown_outcome" : "unavailable", s->nonce,
                    "%s; sending it again with this nonce is safe", error_name(status));
@@ -93,274 +105,78 @@ static void on_submitted(struct view_submit *req, int status, enum verdict verdi
 
 /* --- Sending --- */
 
-static void copy_text(char *out, size_t size, const char *text)
+static int produce(struct submission *s)
 {
-    size_t n = strnlen(text, size - 1);
-    memcpy(out, text, n);
-    out[n] = '\0';
+    s->submit = (struct view_submit){.data = s};
+    return views_submit(s->chat->views, s->topic, s->key, s->record, s->len, &s->submit,
+                        on_submitted);
 }
 
-static void make_nonce(struct conn *c, char *out)
+static int start(struct chat *chat, enum view_topic topic, const char *key,
+                 const ProtobufCMessage *record, struct submission **ret_submission)
 {
-    static const char hex[] = "0123456789abcdef";
-    uint8_t random[16];
-    env_random(c->chat->env, random, sizeof(random));
-    for (size_t i = 0; i < sizeof(random); i++) {
-        out[2 * i] = hex[random[i] >> 4];
-        out[2 * i + 1] = hex[random[i] & 15];
-    }
-    out[2 * sizeof(random)] = '\0';
-}
-
-static struct submission *submission_new(struct conn *c, const char *room, const char *nonce)
-{
-    if (c->n_sends >= CHAT_SENDS_PER_CONN_MAX) {
-        conn_error(c, "busy", nonce, "too many messages in flight (limit %d); wait for an ack",
-                   CHAT_SENDS_PER_CONN_MAX);
-        return NULL;
-    }
-    struct submission *s = calloc(1, sizeof(*s));
+    struct submission *s = malloc(sizeof(*s) + protobuf_c_message_get_packed_size(record));
     if (s == NULL) {
-        conn_error(c, "unavailable", nonce, "out of memory");
-        return NULL;
+        return WEIR_ENOMEM;
     }
-    s->chat = c->chat;
-    s->conn = c;
-    s->exists_code = s->exists_text = verdict_name(VERDICT_EXISTS);
-    s->missing_text = verdict_name(VERDICT_NOT_FOUND);
-    s->submit.data = s;
-    copy_text(s->room, sizeof(s->room), room);
-    copy_text(s->user, sizeof(s->user), c->user);
-    copy_text(s->nonce, sizeof(s->nonce), nonce);
-    return s;
-}
-
-static Weir__ChatRecord record_of(struct submission *s, Weir__ChatRecord__BodyCase body)
-{
-    Weir__ChatRecord record = WEIR__CHAT_RECORD__INIT;
-    record.room = s->room;
-    record.body_case = body;
-    return record;
-}
-
-/* Packs and submits the record; the answer comes later. */
-static bool submission_start(struct submission *s, const Weir__ChatRecord *record)
-{
-    struct conn *c = s->conn;
-    uint8_t packed[CHAT_COMMAND_MAX];
-    size_t n = weir__chat_record__get_packed_size(record);
-    int rv = WEIR_ETOOBIG;
-    if (n <= sizeof(packed)) {
-        (void)weir__chat_record__pack(record, packed);
-        rv = views_submit(s->chat->views, VIEW_CHAT, s->room, packed, n, &s->submit, on_submitted);
-    }
+    *s = (struct submission){.chat = chat, .topic = topic};
+    s->len = protobuf_c_message_pack(record, s->record);
+    memcpy(s->key, key, strnlen(key, sizeof(s->key) - 1));
+    int rv = produce(s);
     if (rv < 0) {
-        conn_error(c, rv == WEIR_EBUSY ? "busy" : "unavailable", s->nonce, "not sent: %s",
-                   error_name(rv));
         free(s);
+        return rv;
+    }
+    list_push_back(&chat->submissions, &s->link);
+    *ret_submission = s;
+    return 0;
+}
+
+void chat_submit(struct chat *chat, enum view_topic topic, const char *key,
+                 const ProtobufCMessage *record)
+{
+    struct submission *s = NULL;
+    (void)start(chat, topic, key, record, &s);
+}
+
+bool request_submit_to(struct conn *c, const struct request *r, enum view_topic topic,
+                       const char *key, const ProtobufCMessage *record)
+{
+    struct submission *s = NULL;
+    if (c->n_sends >= CHAT_SENDS_PER_CONN_MAX) {
+        conn_error(c, "busy", r->nonce, "too many messages in flight (limit %d); wait for an ack",
+                   CHAT_SENDS_PER_CONN_MAX);
         return false;
     }
-    list_push_back(&s->chat->submissions, &s->link);
+    int rv = start(c->chat, topic, key, record, &s);
+    if (rv < 0) {
+        conn_error(c, rv == WEIR_EBUSY ? "busy" : "unavailable", r->nonce, "not sent: %s",
+                   error_name(rv));
+        return false;
+    }
+    s->conn = c;
+    s->command = r->command;
+    memcpy(s->nonce, r->nonce, strnlen(r->nonce, CHAT_NONCE_MAX));
     list_push_back(&c->sends, &s->by_conn);
     c->n_sends++;
     return true;
 }
 
-/* One message per chat.rate_ms and user. Users who share a slot overwrite each other: the fold
- * decides anyway. */
-static struct rate_slot *rate_slot(struct chat *chat, const char *user, uint64_t *ret_hash)
+void request_submit(struct conn *c, struct request *r)
 {
-    *ret_hash = chat_hash(chat, user);
-    return &chat->rates[*ret_hash % CHAT_RATE_SLOTS];
+    (void)request_submit_to(c, r, VIEW_CHAT, r->room, &r->draft.record.base);
 }
 
-/* True when the view already rules the message out; the client then got an error. Bans and slow
- * mode end by the log's time: a clock behind it would prolong them. */
-static bool refused_now(struct conn *c, const char *room, const char *text, bool exempt,
-                        const char *nonce)
+struct conn *chat_submitter(struct chat *chat, const char *user, const char *nonce)
 {
-    struct views *views = c->chat->views;
-    struct chat_ban ban;
-    enum verdict verdict = VERDICT_OK;
-    int64_t wait_ms = 0, now_ms = env_wall_ms(c->chat->env);
-    if (now_ms + CHAT_CLOCK_BEHIND_MS < c->chat->log_ms) {
-        return false;
+    LIST_FOREACH(it, &chat->submissions)
+    {
+        const struct submission *s = list_entry(it, struct submission, link);
+        if (s->conn != NULL && strcmp(s->nonce, nonce) == 0 && strcmp(s->conn->user, user) == 0) {
+            return s->conn;
+        }
     }
-    if (chat_ban_of(views, room, c->user, now_ms, &ban) == 0) {
-        conn_error_wait(c, "banned", nonce, ban.until_ms == 0 ? 0 : ban.until_ms - now_ms,
-                        "you are banned from %s%s%s", room, ban.reason[0] != '\0' ? ": " : "",
-                        ban.reason);
-        return true;
-    }
-    if (!exempt &&
-        chat_settings_check(views, room, c->user, text, now_ms, &verdict, &wait_ms) == 0 &&
-        verdict != VERDICT_OK) {
-        send_settings_refusal(c, nonce, room, verdict, wait_ms);
-        return true;
-    }
-    return false;
-}
-
-void conn_submit_message(struct conn *c, const char *room, const char *text, bool exempt,
-                         const char *nonce)
-{
-    struct chat *chat = c->chat;
-    uint64_t hash, now = env_now_ns(chat->env);
-    struct rate_slot *slot = rate_slot(chat, c->user, &hash);
-    if (slot->user == hash && now < slot->next_ns) {
-        conn_error_wait(c, "rate_limited", nonce, (int64_t)(slot->next_ns - now) / 1000000 + 1,
-                        "one message every %u ms", chat->node->config->chat_rate_ms);
-        return;
-    }
-    if (refused_now(c, room, text, exempt, nonce)) {
-        return;
-    }
-    struct submission *s = submission_new(c, room, nonce);
-    if (s == NULL) {
-        return;
-    }
-    if (nonce[0] == '\0') {
-        make_nonce(c, s->nonce);
-    }
-    Weir__ChatMessage message = WEIR__CHAT_MESSAGE__INIT;
-    Weir__ChatRecord record = record_of(s, WEIR__CHAT_RECORD__BODY_MESSAGE);
-    message.user = c->user;
-    message.display_name = c->display_name;
-    message.text = text_of(text);
-    message.nonce = s->nonce;
-    message.exempt = exempt;
-    record.message = &message;
-    if (submission_start(s, &record)) {
-        *slot = (struct rate_slot){
-            .user = hash, .next_ns = now + (uint64_t)chat->node->config->chat_rate_ms * 1000000};
-        metric_add(chat->messages, 1);
-    }
-}
-
-void conn_submit_ban(struct conn *c, const char *room, const char *user, uint32_t seconds,
-                     const char *reason, const char *nonce)
-{
-    struct submission *s = conn_refuse_shorter_ban(c, room, user, seconds, nonce)
-                               ? NULL
-                               : submission_new(c, room, nonce);
-    if (s == NULL) {
-        return;
-    }
-    s->exists_code = "already_banned";
-    s->exists_text = "this user is banned for longer already; to shorten it, unban first";
-    Weir__ChatBan ban = WEIR__CHAT_BAN__INIT;
-    Weir__ChatRecord record = record_of(s, WEIR__CHAT_RECORD__BODY_BAN);
-    ban.user = text_of(user);
-    ban.by = c->user;
-    ban.reason = text_of(reason);
-    ban.seconds = seconds;
-    record.ban = &ban;
-    (void)submission_start(s, &record);
-}
-
-void conn_submit_unban(struct conn *c, const char *room, const char *user, const char *nonce)
-{
-    struct submission *s = submission_new(c, room, nonce);
-    if (s == NULL) {
-        return;
-    }
-    s->missing_text = "this user is not banned";
-    Weir__ChatUnban unban = WEIR__CHAT_UNBAN__INIT;
-    Weir__ChatRecord record = record_of(s, WEIR__CHAT_RECORD__BODY_UNBAN);
-    unban.user = text_of(user);
-    unban.by = c->user;
-    record.unban = &unban;
-    (void)submission_start(s, &record);
-}
-
-void conn_submit_setting(struct conn *c, const char *room, enum chat_setting setting,
-                         uint32_t value, const char *nonce)
-{
-    struct views *views = c->chat->views;
-    if (views_rules(views, VIEW_CHAT, chat_partition(views, room)) <
-        chat_setting_infos[setting].level) {
-        conn_error(c, "unavailable", nonce, "some nodes still run an older version");
-        return;
-    }
-    struct submission *s = submission_new(c, room, nonce);
-    if (s == NULL) {
-        return;
-    }
-    Weir__ChatSlow slow = WEIR__CHAT_SLOW__INIT;
-    Weir__ChatSet set = WEIR__CHAT_SET__INIT;
-    Weir__ChatRecord record = record_of(s, setting == CHAT_SLOW ? WEIR__CHAT_RECORD__BODY_SLOW
-                                                                : WEIR__CHAT_RECORD__BODY_SET);
-    slow.seconds = set.value = value;
-    slow.by = set.by = c->user;
-    set.setting = setting;
-    if (setting == CHAT_SLOW) {
-        record.slow = &slow;
-    } else {
-        record.set = &set;
-    }
-    (void)submission_start(s, &record);
-}
-
-void conn_submit_delete(struct conn *c, const char *room, int64_t offset, const char *nonce)
-{
-    struct submission *s = submission_new(c, room, nonce);
-    if (s == NULL) {
-        return;
-    }
-    s->missing_text = "there is no such message in this room, or it is too old";
-    s->exists_code = "exists";
-    s->exists_text = "this message has been deleted already";
-    Weir__ChatDelete del = WEIR__CHAT_DELETE__INIT;
-    Weir__ChatRecord record = record_of(s, WEIR__CHAT_RECORD__BODY_DELETE);
-    del.offset = offset;
-    del.by = c->user;
-    record.delete_ = &del;
-    (void)submission_start(s, &record);
-}
-
-struct deleted {
-    int64_t offset;
-    char text[CHAT_TEXT_MAX + 1]; /* "": there is no such deleted message */
-};
-
-static int find_deleted(void *data, const struct chat_item *item)
-{
-    struct deleted *d = data;
-    const Weir__ChatRecord *record = item->record;
-    if (item->offset == d->offset && item->deleted_by != NULL) {
-        copy_text(d->text, sizeof(d->text), record->message->text);
-    }
-    return 0;
-}
-
-void conn_submit_restore(struct conn *c, const char *room, int64_t offset, const char *nonce)
-{
-    struct views *views = c->chat->views;
-    struct deleted deleted = {.offset = offset};
-    if (views_rules(views, VIEW_CHAT, chat_partition(views, room)) < VIEW_RULES_2) {
-        conn_error(c, "unavailable", nonce, "some nodes still run an older version");
-        return;
-    }
-    int rv = chat_from(views, room, offset, 1, find_deleted, &deleted);
-    if (rv < 0 || deleted.text[0] == '\0') {
-        conn_error(c, rv < 0 ? "unavailable" : "not_found", nonce, "%s",
-                   rv < 0 ? error_name(rv) : "there is no deleted message at this offset");
-        return;
-    }
-    struct submission *s = submission_new(c, room, nonce);
-    if (s == NULL) {
-        return;
-    }
-    s->missing_text = "there is no such message in this room, or it is too old";
-    s->exists_code = "exists";
-    s->exists_text = "this message is not deleted";
-    Weir__ChatRestore restore = WEIR__CHAT_RESTORE__INIT;
-    Weir__ChatRecord record = record_of(s, WEIR__CHAT_RECORD__BODY_RESTORE);
-    restore.offset = offset;
-    restore.by = c->user;
-    restore.text = deleted.text;
-    record.restore = &restore;
-    (void)submission_start(s, &record);
+    return NULL;
 }
 
 void conn_forget_submissions(struct conn *c)

@@ -45,6 +45,17 @@ static void start(void)
         views_open_detached(NULL, dirs[1], partitions, &all, &err) != 0) {
         abort();
     }
+#ifdef FUZZ_LEVEL
+    const uint8_t level[] = {8, FUZZ_LEVEL};
+    const struct batch_record rules = {.key = (const uint8_t *)VIEW_RULES_KEY,
+                                       .key_len = sizeof(VIEW_RULES_KEY) - 1,
+                                       .value = level,
+                                       .value_len = sizeof(level)};
+    if (views_feed(one, FUZZ_TOPIC, 0, &rules, 1, &err) != 0 ||
+        views_feed(all, FUZZ_TOPIC, 0, &rules, 1, &err) != 0) {
+        abort();
+    }
+#endif
     (void)atexit(finish);
 }
 
@@ -107,8 +118,9 @@ static void read_back(void)
 {
     uint64_t entries = 0;
     uint32_t settings[CHAT_SETTINGS] = {0};
-    enum verdict verdict;
-    int64_t wait_ms = 0;
+    Weir__ChatMessage message = WEIR__CHAT_MESSAGE__INIT;
+    struct chat_forecast forecast;
+    char user[] = "alice";
     struct error err;
     if (FUZZ_TOPIC == VIEW_ACCOUNTS) {
         must(accounts_users(one, see_user, NULL));
@@ -116,9 +128,11 @@ static void read_back(void)
     } else if (FUZZ_TOPIC == VIEW_CHAT) {
         must(chat_before(one, "demo", INT64_MAX, 50, see_item, NULL));
         must(chat_settings(one, "demo", settings));
-        must(chat_settings_check(one, "demo", "alice", "hi", now_ms, &verdict, &wait_ms));
+        message.user = user;
+        must(chat_forecast(one, "demo", &message, now_ms, &forecast));
         must(settings[CHAT_SLOW] > CHAT_SLOW_SECONDS_MAX ||
-             wait_ms > (int64_t)settings[CHAT_SLOW] * 1000);
+             (forecast.verdict == VERDICT_SLOW &&
+              forecast.detail > (int64_t)settings[CHAT_SLOW] * 1000));
     } else if (FUZZ_TOPIC == VIEW_PRIVATE) {
         must(private_each(one, WEIR__PRIVATE_RECORD__BODY_PASSWORD, see_private, NULL));
         must(private_each(one, WEIR__PRIVATE_RECORD__BODY_MAIL, see_private, NULL));

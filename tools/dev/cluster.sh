@@ -77,13 +77,14 @@ free_base() {
 # A cluster remembers its members' addresses. It is told new ports for pages and encoders (move_members), but nodes that don't
 # find one another can't be told anything: each set of ports between nodes has a cluster of its own, in folders that end in SET.
 choose_ports() {
-    local HTTP='' HTTPS='' RTMP='' RTMPS='' BROKER='' PEER='' SET=''
+    local HTTP='' HTTPS='' RTMP='' RTMPS='' IRC='' BROKER='' PEER='' SET=''
     [ ! -f "$UP/ports" ] || . "$UP/ports"
     [ -f "$UP/first" ] || [ -z "$PEER" ] || echo "$PEER-$BROKER" >"$UP/first"
     free_base HTTP "${WEIR_UP_HTTP:-${HTTP:-8081}}" 100
     free_base HTTPS "${WEIR_UP_HTTPS:-${HTTPS:-8441}}" 100
     free_base RTMP "${WEIR_UP_RTMP:-${RTMP:-1935}}" 100
     free_base RTMPS "${WEIR_UP_RTMPS:-${RTMPS:-1945}}" 100
+    free_base IRC "${WEIR_UP_IRC:-${IRC:-6667}}" 100
     free_base BROKER "${WEIR_UP_BROKER:-${BROKER:-7201}}" 1000
     free_base PEER "${WEIR_UP_PEER:-${PEER:-7101}}" 1000
     [ -f "$UP/first" ] || echo "$PEER-$BROKER" >"$UP/first"
@@ -92,7 +93,7 @@ choose_ports() {
         SET=-$PEER-$BROKER
         echo "up: a cluster of its own for the ports $PEER and $BROKER; the first one is at ${UP}/n1/data" >&2
     fi
-    printf '%s\n' "HTTP=$HTTP" "HTTPS=$HTTPS" "RTMP=$RTMP" "RTMPS=$RTMPS" "BROKER=$BROKER" "PEER=$PEER" "SET=$SET" >"$UP/ports"
+    printf '%s\n' "HTTP=$HTTP" "HTTPS=$HTTPS" "RTMP=$RTMP" "RTMPS=$RTMPS" "IRC=$IRC" "BROKER=$BROKER" "PEER=$PEER" "SET=$SET" >"$UP/ports"
 }
 
 # Tells the cluster where pages and encoders are served now.
@@ -128,6 +129,7 @@ write_configs() {
             # One to try things on: build/weir log produce bench
             echo "log.topic = bench partitions=16"
             echo "accounts.signup = open"
+            echo "listen.irc = 127.0.0.1:$(port IRC "$n")"
             echo "media.ladder = 360p30 160p30 audio"
             for m in $NODES; do
                 echo "cluster.node = $m id=${m#n} peer=127.0.0.1:$(port PEER "$m")" \
@@ -229,6 +231,7 @@ print_addresses() {
     echo "  stream key    $KEY"
     echo "  or with SRT   srt://127.0.0.1:$RTMP?streamid=$KEY"
     echo "  log-in        $DEMO_USER, password $PASSWORD   (chat token: $TOKEN)"
+    echo "  IRC           127.0.0.1:$IRC, with the chat token as password"
     echo "  HTTPS         https://127.0.0.1:$HTTPS/ and the next two, with a self-signed certificate"
     echo
     echo "  the log       $WEIR log consume lifecycle --follow --config $UP/n1/weir.conf"

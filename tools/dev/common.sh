@@ -9,7 +9,7 @@ die() {
 declare -A PACKAGES=(
     [build]="ca-certificates gcc libc6-dev cmake ninja-build pkg-config nodejs npm
         libuv1-dev libraft-dev libprotobuf-c-dev protobuf-c-compiler librocksdb-dev libwebsockets-dev
-        libssl-dev libnghttp2-dev libcurl4-openssl-dev zlib1g-dev libjansson-dev libsqlite3-dev libutf8proc-dev libsodium-dev libseccomp-dev libcmocka-dev
+        libssl-dev libnghttp2-dev libcurl4-openssl-dev zlib1g-dev libjansson-dev libsqlite3-dev libutf8proc-dev libpcre2-dev libsodium-dev libseccomp-dev libcmocka-dev
         libavformat-dev libavcodec-dev libavfilter-dev libavutil-dev libswscale-dev
         libswresample-dev libsrt-gnutls-dev"
     [run]="curl ffmpeg fonts-dejavu-core procps iproute2"
@@ -17,7 +17,7 @@ declare -A PACKAGES=(
     [package]="dpkg-dev file"
     [fuzz]="clang libclang-rt-14-dev"
     [analyse]="clang-tidy cppcheck"
-    [e2e]="firefox-esr openssl uacme pebble nginx-light caddy curl ffmpeg fonts-dejavu-core procps iproute2 chromium e2fsprogs mount faketime xz-utils git"
+    [e2e]="firefox-esr openssl uacme pebble nginx-light caddy curl ffmpeg fonts-dejavu-core procps iproute2 chromium e2fsprogs mount faketime xz-utils git irssi"
     [jepsen]="iptables e2fsprogs iproute2 mount util-linux ffmpeg strace faketime libnetfilter-queue-dev"
     [obs]="obs-studio obs-plugins xvfb libgl1-mesa-dri"
     [players]="mpv vlc-bin vlc-plugin-base streamlink"

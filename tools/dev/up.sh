@@ -2,7 +2,7 @@
 # up.sh [--no-demo-stream]: build, three nodes on this machine, a demo channel and its picture. Safe to run again: what
 # runs is kept, what died is started. Everything it makes is in build/up.
 #
-# Ports: WEIR_UP_HTTP, WEIR_UP_HTTPS, WEIR_UP_RTMP, WEIR_UP_RTMPS, WEIR_UP_BROKER, WEIR_UP_PEER are the first node's; the others count up from there.
+# Ports: WEIR_UP_HTTP, WEIR_UP_HTTPS, WEIR_UP_RTMP, WEIR_UP_RTMPS, WEIR_UP_IRC, WEIR_UP_BROKER, WEIR_UP_PEER are the first node's; the others count up from there.
 set -euo pipefail
 cd "$(dirname "$(readlink -f "$0")")/../.."
 . tools/dev/common.sh

@@ -1,13 +1,15 @@
 // A minimal chat client (docs/chat.md): sends what tests request, and records all messages.
 import { randomBytes } from 'node:crypto';
+import { isDeepStrictEqual } from 'node:util';
 import { WebSocket } from 'ws';
+import { sleep } from './cluster.mjs';
 
 export const nonce = () => randomBytes(8).toString('hex');
 const EVENTS = new Set(['message', 'notice', 'ban', 'unban', 'slow', 'deleted']);
 
 export class Chat {
   /** Resolves once connected, logged in (with a token) and joined (with a room). */
-  static async open(url, { token, room, after, history, tls } = {}) {
+  static async open(url, { token, room, after, history, sample, tls } = {}) {
     const c = new Chat();
     c.received = [];
     c.waiters = [];
@@ -29,7 +31,7 @@ export class Chat {
     }
     if (room) {
       c.room = room;
-      c.say({ type: 'join', room, after, history });
+      c.say({ type: 'join', room, after, history, sample });
       c.joined = await c.answer((m) => m.type === 'joined');
     }
     return c;
@@ -70,6 +72,31 @@ export class Chat {
   send(text, id = nonce(), limitMs = 60_000) {
     this.say({ type: 'send', room: this.room, text, nonce: id });
     return this.wait((m) => (m.type === 'ack' || m.type === 'error') && m.nonce === id, limitMs);
+  }
+
+  /** Any request about the room; resolves with its answer. It waits while it comes too soon, or the cluster is not ready. */
+  async ask(type, members = {}) {
+    const request = { type, room: this.room, nonce: nonce(), ...members };
+    for (let tries = 0; ; tries++) {
+      const seen = this.received.length;
+      this.say(request);
+      const answer = await this.wait((m, i) => i >= seen && m.nonce === request.nonce && m.type !== 'message');
+      const isPassing = ['unavailable', 'unknown_outcome'].includes(answer.code) || (answer.code === 'rate_limited' && answer.retry_ms < 2000);
+      await sleep(isPassing ? answer.retry_ms ?? 200 : 21); // 50 requests a second
+      if (!isPassing || tries === 100) return answer;
+    }
+  }
+
+  /** The same, and expects success. */
+  async must(type, members) {
+    const answer = await this.ask(type, members);
+    if (answer.type === 'error') throw new Error(`${type}: ${answer.code}: ${answer.message}`);
+    return answer;
+  }
+
+  /** The first message, past or future, that has these members. */
+  sees(type, members = {}) {
+    return this.wait((m) => m.type === type && Object.entries(members).every(([name, value]) => isDeepStrictEqual(m[name], value)), 30_000);
   }
 
   /** The room's events in order of arrival. */

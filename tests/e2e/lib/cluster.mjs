@@ -153,7 +153,7 @@ export class Cluster {
     const tls = ['ca', 'cert', 'key'].map((k) => `tls.${k} = ${this.pem(k, node.name)}`);
     return [`node.name = ${node.name}`, `node.data = ${node.data ?? join(node.dir, 'data')}`,
       `node.web = ${join(top, 'clients/web/dist')}`, `cluster.secret = ${this.secret}`,
-      'log.segment_mib = 4', ...lines, ...(this.tls ? tls : []), extra, ''].join('\n');
+      extra.includes('log.segment_mib') ? '' : 'log.segment_mib = 4', ...lines, ...(this.tls ? tls : []), extra, ''].join('\n');
   }
 
   /** Path of a node's file, or of `client`'s: `what` is ca, cert or key. */

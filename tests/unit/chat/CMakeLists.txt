@@ -8,3 +8,6 @@ foreach(name chat chat_rules)
     PKGS libuv jansson libprotobuf-c
     LIBS -Wl,--wrap=views_submit,--wrap=accounts_catch_up)
 endforeach()
+set(chat_deps nodes/chat nodes views net store clients/log proto log config base)
+weir_test(chat_words SOURCES test_words.c DEPS ${chat_deps})
+weir_fuzz(irc SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/irc.c DEPS ${chat_deps})

@@ -416,11 +416,12 @@ static uint32_t slow_of(struct feed *f, const char *room)
 
 static int64_t wait_of(struct feed *f, const char *room, const char *user, int64_t at_ms)
 {
-    enum verdict verdict = VERDICT_MALFORMED;
-    int64_t wait_ms = -1;
-    assert_int_equal(chat_settings_check(f->views, room, user, "hi", at_ms, &verdict, &wait_ms), 0);
-    assert_int_equal(verdict, wait_ms > 0 ? VERDICT_SLOW : VERDICT_OK);
-    return wait_ms;
+    Weir__ChatMessage m = WEIR__CHAT_MESSAGE__INIT;
+    struct chat_forecast forecast;
+    m.user = (char *)(uintptr_t)user;
+    assert_int_equal(chat_forecast(f->views, room, &m, at_ms, &forecast), 0);
+    assert_int_equal(forecast.verdict, forecast.detail > 0 ? VERDICT_SLOW : VERDICT_OK);
+    return forecast.detail;
 }
 
 static void slow_mode__does_not_apply_to_the_owner_or_other_rooms(void **state)

@@ -1,0 +1,152 @@
+/* Requests for polls, predictions, points and raids, and for a room's present state. */
+#include "nodes/chat/person.h"
+#include "nodes/chat/policy.h"
+#include "views/lifecycle.h"
+
+#define CONTEST_USAGE                                                                              \
+    "expected a title (400 bytes), 2 to 10 options (160 bytes each) and 1 to 1800 seconds"
+
+struct state_out {
+    struct chat *chat;
+    const char *room;
+    struct bytes json;
+};
+
+static void put_item(struct state_out *o, const Weir__ChatRecord *r)
+{
+    json_put_comma(&o->json);
+    chat_event_put(&o->json, o->chat->views, &(struct chat_item){.offset = -1, .record = r}, "");
+}
+
+static void put_state(void *data, const struct chat_state *state)
+{
+    struct state_out *o = data;
+    const Weir__ChatVote *votes[] = {state->standing->vote, state->standing->stake};
+    struct chat_draft d;
+    json_put_number(&o->json, "points", state->standing->points);
+    bytes_printf(&o->json, ",\"votes\":[");
+    for (unsigned i = 0; i < 2; i++) {
+        if (votes[i] != NULL) {
+            json_put_comma(&o->json);
+            bytes_printf(&o->json, "{\"id\":%lld,\"option\":%u,\"points\":%u}",
+                         (long long)votes[i]->id, votes[i]->option, votes[i]->points);
+        }
+    }
+    bytes_printf(&o->json, "],\"items\":[");
+    if (state->pin != NULL) {
+        chat_draft(&d, o->room, CHAT_BODY(PIN));
+        d.pin = *state->pin;
+        put_item(o, &d.record);
+    }
+    for (unsigned i = 0; i < 2; i++) {
+        if (state->contests[i]->id != 0) {
+            chat_draft(&d, o->room, CHAT_BODY(CONTEST));
+            d.contest = *state->contests[i];
+            put_item(o, &d.record);
+        }
+    }
+}
+
+static void do_state(struct conn *c, struct request *r)
+{
+    struct state_out o = {c->chat, r->room, answer_begin("state", r->room, r->nonce)};
+    const struct policy *policy = NULL;
+    json_put_number(&o.json, "now", env_wall_ms(c->chat->env));
+    person_put(&o.json, c, r->room);
+    int rc = chat_state(c->chat->views, r->room, c->user, put_state, &o);
+    rc = rc == 0 ? policy_get(c->chat, r->room, &policy) : rc;
+    for (size_t i = 0; rc == 0 && i < policy->stored->n_entries; i++) {
+        if (policy->stored->entries[i]->body_case == CHAT_BODY(EMOTE)) {
+            put_item(&o, policy->stored->entries[i]);
+        }
+    }
+    bytes_put_u8(&o.json, ']');
+    request_answer(c, r, &o.json, rc);
+}
+
+static void do_contest(struct conn *c, struct request *r)
+{
+    r->draft.contest.kind = message_text(r->command->name);
+    policy_contested(c->chat, r->room);
+    request_submit(c, r);
+}
+
+static void do_decide(struct conn *c, struct request *r)
+{
+    if (strcmp(r->draft.decide.status, "resolved") == 0 &&
+        !json_is_integer(json_object_get(r->json, "winner"))) {
+        request_wrong(c, r);
+    } else {
+        request_submit(c, r);
+    }
+}
+
+static void take_earned(void *ms, const struct chat_state *state)
+{
+    *(int64_t *)ms = state->standing->earned_ms;
+}
+
+static void do_watch(struct conn *c, struct request *r)
+{
+    int64_t earned_ms = 0;
+    bool watching = conn_sub(c, r->room) != NULL && lifecycle_live(c->chat->views, r->room) != NULL;
+    if (!request_read(c, r,
+                      watching
+                          ? chat_state(c->chat->views, r->room, c->user, take_earned, &earned_ms)
+                          : WEIR_ENOTFOUND)) {
+        return;
+    }
+    int64_t wait_ms = earned_ms + CHAT_WATCH_MS - env_wall_ms(c->chat->env);
+    if (wait_ms > 0) {
+        request_refuse(c, r, VERDICT_RATE, wait_ms);
+    } else {
+        request_submit(c, r);
+    }
+}
+
+static void do_raid(struct conn *c, struct request *r)
+{
+    struct views *views = c->chat->views;
+    const struct lifecycle_channel *live = lifecycle_live(views, r->room);
+    struct lifecycle_viewers viewers;
+    struct account_channel target;
+    struct chat_ban ban;
+    uint32_t settings[CHAT_SETTINGS];
+    if (!request_read(c, r, accounts_channel(views, r->draft.raid.channel, &target)) ||
+        !request_read(c, r, chat_settings(views, target.name, settings))) {
+        return;
+    }
+    if (settings[CHAT_NO_RAIDS] != 0 ||
+        chat_ban_of(views, target.name, r->channel.owner, env_wall_ms(c->chat->env), &ban) == 0) {
+        request_refuse(c, r, VERDICT_FENCED, 0);
+        return;
+    }
+    if (live != NULL && lifecycle_viewers(views, r->room, live->broadcast.id, &viewers) == 0) {
+        r->draft.raid.viewers = viewers.now;
+    }
+    request_submit(c, r);
+}
+
+const struct command commands_community[] = {
+    {"state", NEEDS_ROOM | NEEDS_TIME, .run = do_state},
+    {"poll", NEEDS_MODERATOR, do_contest, VIEW_RULES_6, CHAT_BODY(CONTEST), "title options seconds",
+     .usage = CONTEST_USAGE, .exists = "another poll is open"},
+    {"prediction", NEEDS_MODERATOR, do_contest, VIEW_RULES_6, CHAT_BODY(CONTEST),
+     "title options seconds", .usage = CONTEST_USAGE,
+     .exists = "resolve or cancel the last prediction first"},
+    {"vote", NEEDS_MEMBER | NEEDS_PACE, NULL, VIEW_RULES_6, CHAT_BODY(VOTE), "id option points?",
+     .usage = "expected id, option (from 0), and in a prediction 1 to 250000 points",
+     .exists = "you have already chosen", .not_found = "this poll or prediction is not open",
+     .limit = "you do not have so many points"},
+    {"decide", NEEDS_MODERATOR, do_decide, VIEW_RULES_6, CHAT_BODY(DECIDE), "id status winner?",
+     .usage = "expected id and status: closed, cancelled, or for a prediction resolved with winner "
+              "(from 0)",
+     .exists = "this is already decided", .not_found = "there is no such poll or prediction",
+     .fenced = "you have staked points: another moderator must choose the winner"},
+    {"watch", NEEDS_MEMBER | NEEDS_PACE, do_watch, VIEW_RULES_6, CHAT_BODY(WATCH), "",
+     .not_found = "points are earned in the room of a live channel"},
+    {"raid", NEEDS_OWNER, do_raid, VIEW_RULES_6, CHAT_BODY(RAID), "channel",
+     .usage = "channel must be another channel", .exists = "wait a minute between raids",
+     .not_found = "there is no such channel", .fenced = "this channel does not accept your raid"},
+    {0},
+};

@@ -1,0 +1,127 @@
+#include "nodes/chat/evasion.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "base/admission.h"
+#include "nodes/chat/words.h"
+#include "nodes/seal.h"
+#include "proto/messages.h"
+#include "views/look_alike.h"
+#include "views/private.h"
+
+#define ERASED_MAX 1000 /* in one sweep */
+
+uint64_t evasion_address(const struct conn *c)
+{
+    bool loopback = false;
+    uint64_t address = address_key(ws_peer(c->ws), &loopback);
+    return loopback ? 0 : address;
+}
+
+static void mark_name(const struct chat *chat, const char *room, uint64_t address,
+                      char out[PRIVATE_NAME_MAX + 1])
+{
+    struct seal seal;
+    char code[SEAL_CODE_SIZE];
+    seal_init(&seal, chat->node->config);
+    (void)snprintf(out, PRIVATE_NAME_MAX + 1, "%.25s.%llx", room, (unsigned long long)address);
+    seal_code(&seal, "address", out, code);
+    (void)snprintf(out, PRIVATE_NAME_MAX + 1, "%.25s.%llx", room,
+                   (unsigned long long)words_digest(code));
+}
+
+static void store(struct chat *chat, char *name, const char *user, int64_t expires_ms)
+{
+    Weir__PrivateAddress mark = WEIR__PRIVATE_ADDRESS__INIT;
+    Weir__PrivateRecord r = WEIR__PRIVATE_RECORD__INIT;
+    char key[PRIVATE_KEY_MAX];
+    mark.user = message_text(user);
+    mark.expires_ms = expires_ms;
+    r.name = name;
+    r.body_case = WEIR__PRIVATE_RECORD__BODY_ADDRESS;
+    r.address = &mark;
+    private_key(&r, key);
+    chat_submit(chat, VIEW_PRIVATE, key, &r.base);
+}
+
+void evasion_on_ban(struct chat *chat, const char *room, const char *user)
+{
+    uint64_t hash = chat_hash(chat, user),
+             life_ms = (uint64_t)chat->node->config->chat_address_s * 1000;
+    const struct rate_slot *slot = chat_rate_slot(chat, hash);
+    char name[PRIVATE_NAME_MAX + 1];
+    if (life_ms > 0 && slot->user == hash && slot->address != 0 &&
+        slot->room == chat_hash(chat, room) &&
+        env_now_ns(chat->env) < slot->next_ns + life_ms * 1000000 &&
+        private_at_level(chat->views, VIEW_RULES_6)) {
+        mark_name(chat, room, slot->address, name);
+        store(chat, name, user, env_wall_ms(chat->env) + (int64_t)life_ms);
+    }
+}
+
+static bool shares_address(struct conn *c, const char *room, char *ret_other)
+{
+    Weir__PrivateRecord *r = NULL;
+    struct chat_ban ban;
+    char name[PRIVATE_NAME_MAX + 1];
+    int64_t now_ms = env_wall_ms(c->chat->env);
+    mark_name(c->chat, room, c->address, name);
+    bool shared = private_get(c->chat->views, WEIR__PRIVATE_RECORD__BODY_ADDRESS, name, &r) == 0 &&
+                  r->address->expires_ms > now_ms &&
+                  chat_ban_of(c->chat->views, room, r->address->user, now_ms, &ban) == 0;
+    if (shared) {
+        memcpy(ret_other, ban.user, sizeof(ban.user));
+    }
+    weir__private_record__free_unpacked(r, NULL);
+    return shared;
+}
+
+/* `name` is replaced by the one that it resembles. */
+static int resembles_holder(void *name, const struct account_role_entry *entry)
+{
+    bool alike = names_look_alike(name, entry->user);
+    if (alike) {
+        memcpy(name, entry->user, sizeof(entry->user));
+    }
+    return alike;
+}
+
+const char *evasion_suspect(struct conn *c, const struct account_channel *channel,
+                            char ret_other[NAME_LEN_MAX + 1])
+{
+    struct account_role_entry owner = {0};
+    struct views *views = c->chat->views;
+    if (shares_address(c, channel->name, ret_other)) {
+        return "address";
+    }
+    memcpy(owner.user, channel->owner, sizeof(owner.user));
+    memcpy(ret_other, c->user, sizeof(c->user));
+    if (!resembles_holder(ret_other, &owner) &&
+        accounts_roles(views, channel->name, resembles_holder, ret_other) != 1) {
+        (void)chat_banned_look_alike(views, channel->name, c->user, env_wall_ms(c->chat->env),
+                                     ret_other);
+    }
+    return ret_other[0] != '\0' ? "look_alike" : NULL;
+}
+
+struct sweep {
+    struct chat *chat;
+    unsigned erased;
+};
+
+static int erase_expired(void *data, const Weir__PrivateRecord *r)
+{
+    struct sweep *s = data;
+    if (r->address->expires_ms <= env_wall_ms(s->chat->env)) {
+        store(s->chat, r->name, "", 0);
+        s->erased++;
+    }
+    return s->erased == ERASED_MAX;
+}
+
+void evasion_sweep(struct chat *chat)
+{
+    (void)private_each(chat->views, WEIR__PRIVATE_RECORD__BODY_ADDRESS, erase_expired,
+                       &(struct sweep){chat, 0});
+}

@@ -1,0 +1,19 @@
+/* A word or pattern filter. Patterns are PCRE2, with a limit on the steps and memory of each search. One thread. */
+#ifndef NODES_CHAT_FILTER_H
+#define NODES_CHAT_FILTER_H
+
+#include "base/error.h"
+#include "proto/chat.pb-c.h"
+
+#define FILTER_STEPS_MAX 20000
+
+struct filter;
+/* `m` is valid (chat_filter_valid). WEIR_EINVAL with a text for the moderator; WEIR_ENOMEM. */
+int filter_new(const Weir__ChatFilter *m, struct filter **ret_filter, struct error *err);
+void filter_free(struct filter *filter);
+
+enum filter_result { FILTER_PASSES, FILTER_MATCHES, FILTER_UNDECIDED /* a limit was reached */ };
+/* `normal`: see words_normal. */
+enum filter_result filter_apply(struct filter *filter, const char *normal);
+
+#endif

@@ -1,0 +1,238 @@
+/* The commands of IRC. */
+#include <string.h>
+#include <strings.h>
+
+#include "nodes/chat/irc/irc.h"
+#include "nodes/chat/person.h"
+
+#define CAPABILITIES      "twitch.tv/tags twitch.tv/commands twitch.tv/membership"
+#define ANONYMOUS         "justinfan"
+#define HOLDERS_BYTES_MAX 4000
+
+/* --- Log-in. Its commands come in any order. --- */
+
+static void try_login(struct irc *irc, bool complete)
+{
+    if (irc->registered || irc->nick[0] == '\0') {
+        return;
+    }
+    if (strncmp(irc->nick, ANONYMOUS, strlen(ANONYMOUS)) == 0) {
+        irc_welcome(irc);
+    } else if (irc->password[0] != '\0' || complete) {
+        irc_request(irc, json_pack("{s:s, s:s}", "type", "auth", "token", irc->password), NULL, "");
+    }
+}
+
+static void on_pass(struct irc *irc, struct irc_line *line)
+{
+    const char *token = line->params[0] + (strncasecmp(line->params[0], "oauth:", 6) == 0 ? 6 : 0);
+    (void)snprintf(irc->password, sizeof(irc->password), "%s",
+                   strlen(token) < sizeof(irc->password) ? token : "?");
+    try_login(irc, false);
+}
+
+static void on_nick(struct irc *irc, struct irc_line *line)
+{
+    const char *nick = irc_name(line->params[0]);
+    if (!irc->registered) { /* a token's user replaces it */
+        (void)snprintf(irc->nick, sizeof(irc->nick), "%s", name_valid(nick) ? nick : "*");
+        try_login(irc, false);
+    }
+}
+
+static void on_user(struct irc *irc, struct irc_line *line)
+{
+    (void)line;
+    try_login(irc, true);
+}
+
+static void request_capabilities(struct irc *irc, const char *list)
+{
+    static const struct {
+        const char *name;
+        uint8_t bit;
+    } known[] = {{"twitch.tv/tags", FORMAT_TAGS},
+                 {"twitch.tv/commands", FORMAT_COMMANDS},
+                 {"twitch.tv/membership", 0},
+                 {0}};
+    char copy[256], *rest = copy;
+    uint8_t format = irc->conn->format;
+    bool good = (size_t)snprintf(copy, sizeof(copy), "%s", list) < sizeof(copy);
+    while (good && rest[0] != '\0') {
+        const char *name = irc_word(&rest);
+        size_t i = 0;
+        while (known[i].name != NULL && strcmp(known[i].name, name) != 0) {
+            i++;
+        }
+        good = known[i].name != NULL;
+        format |= known[i].bit;
+    }
+    good = good && conn_set_format(irc->conn, format) == 0;
+    irc_say(irc, ":" IRC_SERVER " CAP * %s :%s", good ? "ACK" : "NAK", list);
+}
+
+static void on_cap(struct irc *irc, struct irc_line *line)
+{
+    if (strcasecmp(line->params[0], "LS") == 0) {
+        irc_say(irc, ":" IRC_SERVER " CAP * LS :" CAPABILITIES);
+    } else if (strcasecmp(line->params[0], "REQ") == 0) {
+        request_capabilities(irc, line->params[1]);
+    }
+}
+
+/* --- Rooms --- */
+
+/* Joining and leaving are answered at once. */
+static void on_membership(struct irc *irc, struct irc_line *line)
+{
+    bool joins = strcasecmp(line->command, "JOIN") == 0;
+    char *rest = line->params[0];
+    for (unsigned n = 0; rest != NULL && n <= IRC_ROOMS_MAX; n++) {
+        const char *room = irc_name(strsep(&rest, ","));
+        if (joins == (conn_sub(irc->conn, room) == NULL)) {
+            irc_request(irc,
+                        json_pack("{s:s, s:s}", "type", joins ? "join" : "leave", "room", room),
+                        NULL, "");
+        }
+    }
+}
+
+struct holders {
+    const char *badge;
+    struct bytes names;
+};
+
+static int add_holder(void *data, const struct account_role_entry *entry)
+{
+    struct holders *h = data;
+    if (strcmp(person_badge(entry->role), h->badge) == 0) {
+        bytes_printf(&h->names, "%s%s", h->names.len > 0 ? ", " : "", entry->user);
+    }
+    return bytes_error(&h->names);
+}
+
+/* Clients expect a full stop only after the VIPs. */
+static void list_holders(struct irc *irc, const char *room, const struct slash *slash,
+                         const char *badge)
+{
+    struct holders h = {.badge = badge};
+    char text[HOLDERS_BYTES_MAX + 64] = "Nobody has this role.";
+    bytes_init(&h.names, HOLDERS_BYTES_MAX);
+    if (name_valid(room)) {
+        (void)accounts_roles(irc->conn->chat->views, room, add_holder, &h);
+    }
+    if (h.names.len > 0) {
+        (void)snprintf(text, sizeof(text), "Users with this role: %.*s%s", (int)h.names.len,
+                       h.names.data, strcmp(badge, "vip") == 0 ? "." : "");
+    }
+    irc_notice(irc, room, h.names.len > 0 ? slash->done : slash->failed, text);
+    bytes_close(&h.names);
+}
+
+static void on_privmsg(struct irc *irc, struct irc_line *line)
+{
+    const char *room = irc_name(line->params[0]);
+    int64_t parent = irc_offset_of(room, line->reply_to);
+    json_t *request = NULL;
+    char usage[96];
+    const struct slash *slash = slash_parse(line->params[1], room, &request);
+    if (line->params[0][0] != '#') { /* it must not appear in the channel of that name */
+        irc_notice(irc, "", "whisper_restricted", "There are no private messages here.");
+    } else if (slash == NULL || slash->request == NULL) {
+        irc_notice(irc, room, slash == NULL ? "unrecognized_cmd" : slash->failed,
+                   "There is no such command here.");
+    } else if (request == NULL) {
+        (void)snprintf(usage, sizeof(usage), "Usage: /%s %s", slash->name, slash->usage);
+        irc_notice(irc, room, slash->failed, usage);
+    } else if (json_object_get(request, "holders") != NULL) {
+        list_holders(irc, room, slash, member_text(request, "holders"));
+    } else {
+        (void)json_object_set_new(request, "room", json_string(room));
+        (void)json_object_set_new(request, "reply_to",
+                                  parent >= 0 ? json_integer(parent) : json_null());
+        irc_request(irc, json_incref(request), slash, line->client_nonce);
+    }
+    json_decref(request);
+}
+
+/* --- What general IRC programs ask --- */
+
+static void on_ping(struct irc *irc, struct irc_line *line)
+{
+    irc_say(irc, "%s%s",
+            line->params[0][0] == '\0' ? "PONG" : ":" IRC_SERVER " PONG " IRC_SERVER " :",
+            line->params[0]);
+}
+
+static void on_quit(struct irc *irc, struct irc_line *line)
+{
+    (void)line;
+    ws_close(irc->conn->ws, 1000, "");
+}
+
+static void on_mode(struct irc *irc, struct irc_line *line)
+{
+    const char *change = line->params[1];
+    if (line->params[0][0] != '#') {
+        irc_say(irc, ":" IRC_SERVER " 221 %s +", irc->nick);
+    } else if (change[0] == '\0') {
+        irc_say(irc, ":" IRC_SERVER " 324 %s %s +", irc->nick, line->params[0]);
+    } else if (strcmp(change + (change[0] == '+'), "b") == 0 && line->params[2][0] == '\0') {
+        irc_say(irc, ":" IRC_SERVER " 368 %s %s :End of list", irc->nick, line->params[0]);
+    } else {
+        irc_notice(irc, irc_name(line->params[0]), "unrecognized_cmd",
+                   "Moderate with messages such as .ban USER or .slow 10");
+    }
+}
+
+static void on_who(struct irc *irc, struct irc_line *line)
+{
+    irc_say(irc, ":" IRC_SERVER " 315 %s %s :End of list", irc->nick, line->params[0]);
+}
+
+static void on_names(struct irc *irc, struct irc_line *line)
+{
+    const char *room = irc_name(line->params[0]);
+    if (conn_sub(irc->conn, room) != NULL) {
+        irc_names(irc, room);
+    }
+}
+
+void irc_run_line(struct irc *irc, char *text)
+{
+    static const struct {
+        const char *name;
+        bool needs_login;
+        void (*run)(struct irc *irc, struct irc_line *line);
+    } commands[] = {
+        {"PRIVMSG", true, on_privmsg},
+        {"PING", false, on_ping},
+        {"PONG", false, NULL},
+        {"", false, NULL},
+        {"PASS", false, on_pass},
+        {"NICK", false, on_nick},
+        {"USER", false, on_user},
+        {"CAP", false, on_cap},
+        {"JOIN", true, on_membership},
+        {"PART", true, on_membership},
+        {"QUIT", false, on_quit},
+        {"MODE", true, on_mode},
+        {"WHO", true, on_who},
+        {"NAMES", true, on_names},
+        {0},
+    };
+    struct irc_line line;
+    size_t i = 0;
+    irc_parse(text, &line);
+    while (commands[i].name != NULL && strcasecmp(commands[i].name, line.command) != 0) {
+        i++;
+    }
+    if (commands[i].name == NULL) {
+        irc_say(irc, ":" IRC_SERVER " 421 %s %s :Unknown command",
+                irc->registered ? irc->nick : "*", line.command);
+    } else if (commands[i].needs_login && !irc->registered) {
+        irc_say(irc, ":" IRC_SERVER " 451 * :Send PASS and NICK first");
+    } else if (commands[i].run != NULL) {
+        commands[i].run(irc, &line);
+    }
+}

@@ -1,0 +1,202 @@
+/* Input and output of an IRC connection. */
+#include <stdarg.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "nodes/chat/irc/irc.h"
+#include "views/text.h"
+
+#define LINE_BYTES_MAX 4096
+#define IN_MAX         (4 * CHAT_COMMAND_MAX)
+#define LOGIN_US       30000000
+#define TOO_FAST_US    250000
+
+static void on_timer(struct env_timer *timer);
+
+int irc_open(struct conn *c, bool raw)
+{
+    struct irc *irc = calloc(1, sizeof(*irc));
+    if (irc == NULL || env_timer_init(c->chat->env, &irc->timer) != 0) {
+        free(irc);
+        return WEIR_ENOMEM;
+    }
+    c->irc = irc->timer.data = irc;
+    c->format = raw ? FORMAT_IRC | FORMAT_RAW : FORMAT_IRC;
+    irc->conn = c;
+    irc->opened_ns = env_now_ns(c->chat->env);
+    bytes_init(&irc->in, IN_MAX);
+    list_push_back(&c->chat->ircs, &irc->link);
+    env_timer_start(&irc->timer, LOGIN_US, on_timer);
+    return 0;
+}
+
+void irc_close(struct conn *c)
+{
+    if (c->irc != NULL) {
+        list_remove(&c->irc->link);
+        env_timer_close(&c->irc->timer);
+        bytes_close(&c->irc->in);
+        json_decref(c->irc->request);
+        free(c->irc);
+    }
+}
+
+/* --- Output --- */
+
+void irc_say(struct irc *irc, const char *fmt, ...)
+{
+    char text[2 * LINE_BYTES_MAX];
+    va_list args;
+    va_start(args, fmt);
+    (void)vsnprintf(text, sizeof(text) - 2, fmt, args);
+    va_end(args);
+    size_t n = strlen(text);
+    memcpy(text + n, "\r\n", 3);
+    conn_send_text(irc->conn, &(struct bytes){.data = (uint8_t *)text, .len = n + 2});
+}
+
+void irc_notice(struct irc *irc, const char *room, const char *id, const char *text)
+{
+    struct bytes line;
+    bytes_init(&line, CHAT_EVENT_MAX);
+    irc_notice_put(&line, irc->conn->format, text_is_word(room, 1, 64) ? room : "", id, text);
+    conn_send_text(irc->conn, &line);
+    bytes_close(&line);
+}
+
+/* A client that is not reading gets its message after all. */
+void irc_skip_echo(struct chat *chat, const Weir__ChatRecord *r, int64_t offset)
+{
+    const Weir__ChatMessage *m = r->message;
+    bool local_echo = strncmp(m->nonce, IRC_NONCE, strlen(IRC_NONCE)) == 0 &&
+                      strcmp(m->style, "announcement") != 0;
+    struct conn *c = local_echo ? chat_submitter(chat, m->user, m->nonce) : NULL;
+    struct sub *sub = c != NULL && c->irc != NULL ? conn_sub(c, r->room) : NULL;
+    if (sub != NULL) {
+        sub_push(sub);
+        sub_push(sub); /* the frames may wrap around the ring's end */
+        sub->after = !sub->catching && sub->cursor == sub->room->ring.head ? offset : sub->after;
+    }
+}
+
+/* --- Requests --- */
+
+static void attempt(struct irc *irc)
+{
+    json_t *request = json_incref(irc->request); /* its answer may come at once */
+    irc->waiting = true;
+    irc->attempts++;
+    conn_request(irc->conn, request);
+    json_decref(request);
+}
+
+void irc_request(struct irc *irc, json_t *request, const struct slash *slash, const char *nonce)
+{
+    bool usable = nonce[0] != '\0' && text_valid_within(nonce, CHAT_NONCE_MAX - strlen(IRC_NONCE));
+    json_t *value = usable ? json_sprintf(IRC_NONCE "%s", nonce)
+                           : json_sprintf(IRC_NONCE "%016llx",
+                                          (unsigned long long)env_random_u64(irc->conn->chat->env));
+    if (json_object_set_new(request, "nonce", value) != 0) {
+        json_decref(request);
+        ws_close(irc->conn->ws, 1011, "out of memory");
+        return;
+    }
+    irc->request = request;
+    irc->slash = slash;
+    irc->attempts = 0;
+    attempt(irc);
+}
+
+void irc_continue(struct irc *irc, int64_t repeat_ms)
+{
+    irc->waiting = false;
+    if (repeat_ms == 0) {
+        json_decref(irc->request);
+        irc->request = NULL;
+    }
+    env_timer_start(&irc->timer, (uint64_t)repeat_ms * 1000, on_timer);
+}
+
+/* --- Input --- */
+
+static void fail(struct irc *irc, const char *reason)
+{
+    irc_say(irc, "ERROR :%s", reason);
+    bytes_close(&irc->in);
+    ws_close(irc->conn->ws, 1008, reason);
+}
+
+static void run_text(struct irc *irc, char *text, size_t n)
+{
+    n -= n > 0 && text[n - 1] == '\r';
+    text[n] = '\0';
+    json_t *valid = strcspn(text, "\r") == n ? json_string(text) : NULL;
+    if (valid != NULL) {
+        irc_run_line(irc, text);
+    } else {
+        irc_notice(irc, "", "msg_rejected", "lines must be UTF-8 without NUL and CR");
+    }
+    json_decref(valid);
+}
+
+static void run_lines(struct irc *irc)
+{
+    bool too_fast = false;
+    while (irc->request == NULL && irc->in.len > 0 && !too_fast) {
+        char text[LINE_BYTES_MAX];
+        const uint8_t *end = memchr(irc->in.data, '\n', irc->in.len);
+        size_t n = end != NULL ? (size_t)(end - irc->in.data) : irc->in.len;
+        if (n >= sizeof(text)) {
+            fail(irc, "a line has more than 4096 bytes");
+        }
+        if (end == NULL || n >= sizeof(text)) {
+            break;
+        }
+        too_fast = conn_count(irc->conn) > CHAT_COMMANDS_PER_S_MAX;
+        if (!too_fast) {
+            memcpy(text, irc->in.data, n);
+            bytes_consume(&irc->in, n + 1);
+            run_text(irc, text, n);
+        }
+    }
+    if (irc->in.len == 0) {
+        bytes_close(&irc->in);
+    }
+    if (too_fast) {
+        env_timer_start(&irc->timer, TOO_FAST_US, on_timer);
+    }
+    ws_pause(irc->conn->ws, too_fast || irc->request != NULL);
+}
+
+static void on_timer(struct env_timer *timer)
+{
+    struct irc *irc = timer->data;
+    uint64_t age_us = (env_now_ns(timer->env) - irc->opened_ns) / 1000;
+    if (irc->conn->chat->stopping) {
+        return;
+    }
+    if (!irc->registered && age_us >= LOGIN_US) {
+        fail(irc, "no log-in within 30 seconds");
+        return;
+    }
+    if (!irc->registered) {
+        env_timer_start(timer, LOGIN_US - age_us, on_timer);
+    }
+    if (irc->request != NULL && !irc->waiting) {
+        attempt(irc);
+    }
+    run_lines(irc);
+}
+
+void irc_receive(struct conn *c, const uint8_t *data, size_t n)
+{
+    struct irc *irc = c->irc;
+    bytes_put(&irc->in, data, n);
+    if ((c->format & FORMAT_RAW) == 0 && (n == 0 || data[n - 1] != '\n')) {
+        bytes_put_u8(&irc->in, '\n');
+    }
+    if (bytes_error(&irc->in) != 0) {
+        fail(irc, "too many lines at once");
+    }
+    run_lines(irc);
+}

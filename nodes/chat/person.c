@@ -1,0 +1,164 @@
+#include "nodes/chat/person.h"
+
+#include <stdio.h>
+
+#include "proto/accounts.pb-c.h"
+#include "views/private.h"
+
+#define MUTED_MAX 500
+
+struct preferences {
+    char name[ACCOUNT_PRIVATE_NAME];
+    Weir__PrivateRecord *stored; /* to be freed */
+    Weir__PrivateChatter values;
+};
+
+static int preferences_get(struct views *views, const struct account_user *user,
+                           struct preferences *p)
+{
+    *p = (struct preferences){.values = WEIR__PRIVATE_CHATTER__INIT};
+    account_private_name(user->name, user->credential, p->name);
+    int rc = private_at_level(views, VIEW_RULES_6)
+                 ? private_get(views, WEIR__PRIVATE_RECORD__BODY_CHATTER, p->name, &p->stored)
+                 : WEIR_EUNAVAILABLE;
+    if (rc == 0) {
+        p->values = *p->stored->chatter;
+    }
+    return rc == WEIR_ENOTFOUND ? 0 : rc;
+}
+
+static void preferences_submit(struct conn *c, const struct request *r, struct preferences *p)
+{
+    Weir__PrivateRecord record = WEIR__PRIVATE_RECORD__INIT;
+    char key[PRIVATE_KEY_MAX];
+    record.name = p->name;
+    record.body_case = WEIR__PRIVATE_RECORD__BODY_CHATTER;
+    record.chatter = &p->values;
+    private_key(&record, key);
+    (void)request_submit_to(c, r, VIEW_PRIVATE, key, &record.base);
+}
+
+void person_color(struct views *views, const struct account_user *user,
+                  char ret_color[PERSON_COLOR_SIZE])
+{
+    struct preferences p;
+    (void)preferences_get(views, user, &p);
+    (void)snprintf(ret_color, PERSON_COLOR_SIZE, "%s", p.values.color);
+    weir__private_record__free_unpacked(p.stored, NULL);
+}
+
+const char *person_badge(enum account_role role)
+{
+    return account_role_name(role == ACCOUNT_EDITOR     ? ACCOUNT_MODERATOR
+                             : role == ACCOUNT_OPERATOR ? ACCOUNT_STAFF
+                                                        : role);
+}
+
+void person_put(struct bytes *out, struct conn *c, const char *room)
+{
+    struct views *views = c->chat->views;
+    struct preferences p = {.values = WEIR__PRIVATE_CHATTER__INIT};
+    struct account_user user;
+    struct account_channel channel;
+    struct chat_badge badge = {0};
+    enum account_role role = ACCOUNT_NONE;
+    if (accounts_user(views, c->user, &user) == 0) {
+        (void)preferences_get(views, &user, &p);
+        (void)accounts_role(views, room, c->user, &role);
+        (void)chat_badge_of(views, room, c->user, env_wall_ms(c->chat->env), &badge);
+    }
+    if (role > ACCOUNT_OWNER && accounts_channel(views, room, &channel) == 0 &&
+        strcmp(channel.owner, c->user) == 0) {
+        role = ACCOUNT_OWNER;
+    }
+    json_put_member(out, "user", c->user);
+    json_put_member(out, "display_name", c->display_name);
+    json_put_member(out, "role", person_badge(role));
+    json_put_number(out, "tier", badge.tier);
+    json_put_number(out, "months", badge.months);
+    members_put(out, "color muted", &p.values.base);
+    weir__private_record__free_unpacked(p.stored, NULL);
+}
+
+static void do_color(struct conn *c, struct request *r)
+{
+    struct preferences p;
+    const char *color = member_text(r->json, "color");
+    if (color == NULL ||
+        (color[0] != '\0' && (color[0] != '#' || strspn(color + 1, "0123456789abcdefABCDEF") != 6 ||
+                              color[7] != '\0'))) {
+        request_wrong(c, r);
+    } else if (request_read(c, r, preferences_get(c->chat->views, &r->identity.user, &p))) {
+        p.values.color = message_text(color);
+        preferences_submit(c, r, &p);
+        weir__private_record__free_unpacked(p.stored, NULL);
+    }
+}
+
+static void do_mute(struct conn *c, struct request *r)
+{
+    struct preferences p;
+    char *muted[MUTED_MAX + 1];
+    const char *user = member_text(r->json, "user");
+    size_t n = 0;
+    if (user == NULL || !name_valid(user) || strcmp(user, c->user) == 0) {
+        request_wrong(c, r);
+        return;
+    }
+    if (!request_read(c, r, preferences_get(c->chat->views, &r->identity.user, &p))) {
+        return;
+    }
+    for (size_t i = 0; i < p.values.n_muted && i < MUTED_MAX; i++) {
+        muted[n] = p.values.muted[i];
+        n += strcmp(muted[n], user) != 0;
+    }
+    muted[n] = message_text(user);
+    p.values.muted = muted;
+    p.values.n_muted = n + !json_is_false(json_object_get(r->json, "on"));
+    if (p.values.n_muted > MUTED_MAX) {
+        request_refuse(c, r, VERDICT_LIMIT, 0);
+    } else {
+        preferences_submit(c, r, &p);
+    }
+    weir__private_record__free_unpacked(p.stored, NULL);
+}
+
+static void do_role(struct conn *c, struct request *r)
+{
+    Weir__RoleSet m = WEIR__ROLE_SET__INIT;
+    Weir__AccountsRecord record = WEIR__ACCOUNTS_RECORD__INIT;
+    struct account_user user;
+    enum account_role role = ACCOUNT_NONE, present = ACCOUNT_NONE;
+    bool gives = !json_is_false(json_object_get(r->json, "on"));
+    if (!account_has_scope(&r->identity, "channel") &&
+        !account_has_scope(&r->identity, ACCOUNT_SESSION)) {
+        conn_error(c, "forbidden", r->nonce, "this token lacks the scope 'channel'");
+    } else if (!members_take(r->json, "user role", &m.base, r->list) ||
+               !account_role_parse(m.role, false, &role) || role == ACCOUNT_NONE) {
+        request_wrong(c, r);
+    } else if (request_read(c, r, accounts_user(c->chat->views, m.user, &user)) &&
+               request_read(c, r, accounts_role(c->chat->views, r->room, m.user, &present)) &&
+               request_outranks(c, r, m.user)) {
+        m.channel = r->channel.name;
+        m.by = c->user;
+        m.role = gives ? m.role : message_text("");
+        record.body_case = WEIR__ACCOUNTS_RECORD__BODY_ROLE_SET;
+        record.role_set = &m;
+        if (gives || present == role) {
+            (void)request_submit_to(c, r, VIEW_ACCOUNTS, account_role_key(r->room), &record.base);
+        } else {
+            conn_error(c, "not_found", r->nonce, "%s does not have this role", m.user);
+        }
+    }
+}
+
+const struct command commands_person[] = {
+    {"color", NEEDS_USER | NEEDS_PACE, do_color,
+     .usage = "color must look like #1e90ff, or be empty"},
+    {"mute", NEEDS_USER | NEEDS_PACE, do_mute, .usage = "user must be the name of another user",
+     .limit = "you can mute at most 500 users"},
+    {"role", NEEDS_OWNER, do_role, VIEW_RULES_6,
+     .usage = "expected user, and role: vip, moderator or editor",
+     .not_found = "there is no such user"},
+    {0},
+};

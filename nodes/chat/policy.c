@@ -1,0 +1,129 @@
+#include "nodes/chat/policy.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+static struct policy *find(struct chat *chat, const char *room, bool create)
+{
+    struct list *head = &chat->policies[chat_hash(chat, room) % CHAT_BUCKETS];
+    LIST_FOREACH(it, head)
+    {
+        struct policy *p = list_entry(it, struct policy, link);
+        if (strcmp(p->room, room) == 0) {
+            return p;
+        }
+    }
+    struct policy *p = create ? calloc(1, sizeof(*p)) : NULL;
+    if (p != NULL) {
+        memcpy(p->room, room, strnlen(room, NAME_LEN_MAX));
+        list_init(&p->contested);
+        list_push_back(head, &p->link);
+    }
+    return p;
+}
+
+static void unload(struct policy *p)
+{
+    for (size_t i = 0; p->filters != NULL && i < p->stored->n_entries; i++) {
+        filter_free(p->filters[i]);
+    }
+    free(p->filters);
+    weir__chat_policy__free_unpacked(p->stored, NULL);
+    p->filters = NULL;
+    p->stored = NULL;
+}
+
+static int load(struct chat *chat, struct policy *p)
+{
+    int rc = chat_policy(chat->views, p->room, &p->stored);
+    if (rc == 0 && (p->filters = calloc(p->stored->n_entries + 1, sizeof(void *))) == NULL) {
+        rc = WEIR_ENOMEM;
+    }
+    for (size_t i = 0; rc == 0 && i < p->stored->n_entries; i++) {
+        const Weir__ChatRecord *r = p->stored->entries[i];
+        rc = r->body_case == CHAT_BODY(FILTER) ? filter_new(r->filter, &p->filters[i], NULL) : 0;
+        rc = rc == WEIR_EINVAL ? 0 : rc; /* another version of PCRE2 may have accepted it */
+    }
+    if (rc != 0) {
+        unload(p);
+    }
+    return rc;
+}
+
+int policy_get(struct chat *chat, const char *room, const struct policy **ret_policy)
+{
+    struct policy *p = find(chat, room, true);
+    if (p == NULL) {
+        return WEIR_ENOMEM;
+    }
+    *ret_policy = p;
+    return p->stored != NULL ? 0 : load(chat, p);
+}
+
+void policy_changed(struct chat *chat, const char *room)
+{
+    struct policy *p = find(chat, room, false);
+    if (p != NULL) {
+        unload(p);
+    }
+}
+
+void policies_sweep(struct chat *chat, bool all)
+{
+    for (unsigned i = 0; i < CHAT_BUCKETS; i++) {
+        LIST_FOREACH_SAFE(it, next, &chat->policies[i])
+        {
+            struct policy *p = list_entry(it, struct policy, link);
+            unload(p);
+            if (all || list_empty(&p->contested)) {
+                list_remove(&p->link);
+                list_remove(&p->contested);
+                free(p);
+            }
+        }
+    }
+}
+
+/* --- Tallies --- */
+
+void policy_contested(struct chat *chat, const char *room)
+{
+    struct policy *p = find(chat, room, true);
+    if (p != NULL && list_empty(&p->contested)) {
+        list_push_back(&chat->contested, &p->contested);
+    }
+}
+
+struct tallying {
+    struct chat *chat;
+    struct policy *policy;
+};
+
+static void tally(void *data, const struct chat_state *state)
+{
+    const struct tallying *t = data;
+    bool any = false;
+    for (unsigned i = 0; i < 2; i++) {
+        const Weir__ChatContest *c = state->contests[i];
+        bool open = strcmp(c->status, "open") == 0;
+        any |= open;
+        if (open && (c->changed || env_wall_ms(t->chat->env) >= c->ends)) {
+            struct chat_draft d;
+            chat_draft(&d, t->policy->room, CHAT_BODY(TALLY));
+            d.tally.id = c->id;
+            chat_submit(t->chat, VIEW_CHAT, d.record.room, &d.record.base);
+        }
+    }
+    if (!any) {
+        list_remove(&t->policy->contested);
+    }
+}
+
+void policies_tally(struct chat *chat)
+{
+    LIST_FOREACH_SAFE(it, next, &chat->contested)
+    {
+        struct tallying t = {chat, list_entry(it, struct policy, contested)};
+        (void)chat_state(chat->views, t.policy->room, "", tally, &t);
+    }
+}

@@ -1,0 +1,26 @@
+/* What the gateway keeps of rooms that are in use: their filters, ban lists and emotes, and whether
+ * a poll or prediction needs tallies. */
+#ifndef NODES_CHAT_POLICY_H
+#define NODES_CHAT_POLICY_H
+
+#include "nodes/chat/chat_priv.h"
+#include "nodes/chat/filter.h"
+
+struct policy {
+    struct list link, contested;
+    char room[NAME_LEN_MAX + 1];
+    Weir__ChatPolicy *stored; /* NULL: not loaded */
+    struct filter **filters;  /* for each entry; NULL: it is none */
+};
+/* Valid until the loop runs again. */
+int policy_get(struct chat *chat, const char *room, const struct policy **ret_policy);
+void policy_changed(struct chat *chat, const char *room);
+/* Drops what was loaded, because a view that is rebuilt changes without events. `all`: also stops the tallies. */
+void policies_sweep(struct chat *chat, bool all);
+
+/* The room may have an open poll or prediction. */
+void policy_contested(struct chat *chat, const char *room);
+/* Submits a ChatTally for each one that has new votes or whose time is up. */
+void policies_tally(struct chat *chat);
+
+#endif

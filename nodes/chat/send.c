@@ -1,0 +1,234 @@
+/* The request `send`. The gateway adds what the fold can't know, and refuses early what the fold would. */
+#include <sodium.h>
+#include <stdlib.h>
+
+#include "nodes/chat/evasion.h"
+#include "nodes/chat/person.h"
+#include "nodes/chat/policy.h"
+#include "nodes/chat/text.h"
+#include "nodes/chat/words.h"
+
+#define FILTERS_NS_MAX 20000000 /* for one message; it is held after that */
+
+/* A message in preparation, with the memory of its fields. */
+struct sending {
+    struct conn *c;
+    struct request *r;
+    Weir__ChatMessage *m;
+    const struct policy *policy;
+    int64_t now_ms;
+    char *normal;
+    char *emotes[CHAT_EMOTES_MAX];
+    char nonce[33], color[PERSON_COLOR_SIZE], reply_user[NAME_LEN_MAX + 1], other[NAME_LEN_MAX + 1];
+};
+
+/* --- Facts --- */
+
+/* False: the channel has no such emote for this author. */
+static bool use_emote(struct sending *s, const char *name, size_t len, uint32_t tier)
+{
+    for (size_t i = 0; i < s->policy->stored->n_entries; i++) {
+        const Weir__ChatRecord *e = s->policy->stored->entries[i];
+        size_t at = 0;
+        if (e->body_case != CHAT_BODY(EMOTE) || e->emote->tier > tier ||
+            strncmp(e->emote->name, name, len) != 0 || e->emote->name[len] != '\0') {
+            continue;
+        }
+        while (at < s->m->n_emotes && s->emotes[at] != e->emote->name) {
+            at++;
+        }
+        s->emotes[at] = e->emote->name;
+        s->m->n_emotes += at == s->m->n_emotes;
+        return true;
+    }
+    return false;
+}
+
+static void find_emotes(struct sending *s)
+{
+    struct chat_badge badge = {.tier = UINT32_MAX};
+    if (strchr(s->m->text, ':') != NULL && strcmp(s->c->user, s->r->channel.owner) != 0 &&
+        chat_badge_of(s->c->chat->views, s->r->room, s->c->user, s->now_ms, &badge) != 0) {
+        badge.tier = 0;
+    }
+    s->m->emotes = s->emotes;
+    s->m->only_emotes = true;
+    for (const char *p = s->m->text; *p != '\0';) {
+        size_t n = words_emote_len(p);
+        if (n == 0 || !use_emote(s, p + 1, n - 2, badge.tier)) {
+            n = s->m->only_emotes ? words_emoji_len(p) : 0;
+        }
+        s->m->only_emotes &= n > 0;
+        p += n > 0 ? n : 1;
+    }
+}
+
+static int take_parent(void *data, const struct chat_item *item)
+{
+    struct sending *s = data;
+    const Weir__ChatRecord *r = item->record;
+    if (r->body_case == CHAT_BODY(MESSAGE)) {
+        memcpy(s->reply_user, r->message->user, strnlen(r->message->user, NAME_LEN_MAX));
+        s->m->reply_user = s->reply_user;
+    }
+    return 0;
+}
+
+static void add_facts(struct sending *s)
+{
+    struct views *views = s->c->chat->views;
+    Weir__ChatMessage *m = s->m;
+    m->display_name = s->c->display_name;
+    m->nonce = message_text(s->r->nonce);
+    m->exempt = s->r->role >= ACCOUNT_VIP;
+    m->role = message_text(person_badge(s->r->role));
+    person_color(views, &s->r->identity.user, s->color);
+    m->color = s->color;
+    m->has_link = words_have_link(s->normal);
+    m->digest = words_digest(s->normal);
+    find_emotes(s);
+    if (accounts_follow(views, m->user, s->r->room, &m->follows_ms) != 0) {
+        m->follows_ms = 0;
+    }
+    if (json_is_integer(json_object_get(s->r->json, "reply_to"))) {
+        (void)chat_at(views, s->r->room, m->reply_to, take_parent, s);
+    }
+}
+
+/* --- Checks. False: the client got an error. --- */
+
+static bool not_banned_in(struct sending *s, const char *channel)
+{
+    struct chat_ban ban;
+    uint32_t settings[CHAT_SETTINGS];
+    if (chat_ban_of(s->c->chat->views, channel, s->c->user, s->now_ms, &ban) == 0 &&
+        ban.until_ms == 0 && chat_settings(s->c->chat->views, channel, settings) == 0 &&
+        settings[CHAT_SHARE_BANS] != 0) {
+        conn_error(s->c, "banned", s->r->nonce, "you are banned from %s, and %s applies its bans",
+                   channel, s->r->room);
+        return false;
+    }
+    return true;
+}
+
+static bool passes_policy(struct sending *s)
+{
+    struct env *env = s->c->chat->env;
+    uint64_t began_ns = env_now_ns(env);
+    bool passes = true, patterns = false;
+    for (size_t i = 0; passes && i < s->policy->stored->n_entries; i++) {
+        const Weir__ChatRecord *e = s->policy->stored->entries[i];
+        if (s->policy->filters[i] == NULL) {
+            passes = e->body_case != CHAT_BODY(BAN_LIST) || s->m->exempt ||
+                     not_banned_in(s, e->ban_list->channel);
+            continue;
+        }
+        bool late = e->filter->regex && patterns && env_now_ns(env) - began_ns > FILTERS_NS_MAX;
+        enum filter_result result =
+            late ? FILTER_UNDECIDED : filter_apply(s->policy->filters[i], s->normal);
+        patterns |= e->filter->regex != 0;
+        if (result == FILTER_MATCHES && strcmp(e->filter->action, "block") == 0) {
+            conn_error(s->c, "filtered", s->r->nonce, "a filter of %s does not allow this text",
+                       s->r->room);
+            passes = false;
+        } else if (result != FILTER_PASSES) {
+            s->m->hold = message_text("filter");
+            s->m->hold_detail = e->filter->pattern;
+        }
+    }
+    if (patterns) {
+        conn_charge(s->c, began_ns);
+    }
+    return passes;
+}
+
+static bool passes(struct sending *s)
+{
+    struct chat *chat = s->c->chat;
+    struct chat_forecast forecast;
+    struct chat_ban ban;
+    if (!request_read(s->c, s->r,
+                      chat_forecast(chat->views, s->r->room, s->m, s->now_ms, &forecast))) {
+        return false;
+    }
+    if (forecast.verdict == VERDICT_DUPLICATE) {
+        return true;
+    }
+    /* Bans and slow mode end by the log's time: a clock behind it would prolong them. */
+    if (forecast.verdict != VERDICT_OK && s->now_ms + CHAT_CLOCK_BEHIND_MS >= chat->log_ms) {
+        if (chat_ban_of(chat->views, s->r->room, s->c->user, s->now_ms, &ban) == 0) {
+            conn_error_wait(s->c, "banned", s->r->nonce,
+                            ban.until_ms == 0 ? 0 : ban.until_ms - s->now_ms,
+                            "you are banned from %s%s%s", s->r->room,
+                            ban.reason[0] != '\0' ? ": " : "", ban.reason);
+        } else {
+            request_refuse(s->c, s->r, forecast.verdict, forecast.detail);
+        }
+        return false;
+    }
+    const char *suspicion =
+        forecast.screened ? evasion_suspect(s->c, &s->r->channel, s->other) : NULL;
+    if (suspicion != NULL) {
+        s->m->hold = message_text(suspicion);
+        s->m->hold_detail = s->other;
+    }
+    return s->r->role >= ACCOUNT_MODERATOR || passes_policy(s);
+}
+
+static bool send_message(struct sending *s)
+{
+    uint8_t random[16];
+    if (!request_read(s->c, s->r,
+                      s->normal == NULL ? WEIR_ENOMEM
+                                        : policy_get(s->c->chat, s->r->room, &s->policy))) {
+        return false;
+    }
+    add_facts(s);
+    if (!passes(s)) {
+        return false;
+    }
+    if (s->r->nonce[0] == '\0') {
+        env_random(s->c->chat->env, random, sizeof(random));
+        s->r->nonce = s->m->nonce =
+            sodium_bin2hex(s->nonce, sizeof(s->nonce), random, sizeof(random));
+    }
+    return request_submit_to(s->c, s->r, VIEW_CHAT, s->r->room, &s->r->draft.record.base);
+}
+
+static void do_send(struct conn *c, struct request *r)
+{
+    struct chat *chat = c->chat;
+    struct sending s = {.c = c, .r = r, .m = &r->draft.message, .now_ms = env_wall_ms(chat->env)};
+    const char *text = member_text(r->json, "text"), *wrong = text_fault(text == NULL ? "" : text);
+    uint64_t hash = chat_hash(chat, c->user), now_ns = env_now_ns(chat->env);
+    uint32_t rate_ms = chat->node->config->chat_rate_ms;
+    struct rate_slot *slot = chat_rate_slot(chat, hash);
+    bool announces = strcmp(s.m->style, "announcement") == 0;
+    if (wrong != NULL) {
+        conn_error(c, "bad_text", r->nonce, "%s", wrong);
+    } else if (!announces && s.m->style[0] != '\0' && strcmp(s.m->style, "action") != 0) {
+        request_wrong(c, r);
+    } else if (announces && r->role < ACCOUNT_MODERATOR) {
+        conn_error(c, "forbidden", r->nonce, "only moderators of %s may announce", r->room);
+    } else if (slot->user == hash && now_ns < slot->next_ns) {
+        conn_error_wait(c, "rate_limited", r->nonce,
+                        (int64_t)(slot->next_ns - now_ns) / 1000000 + 1, "one message every %u ms",
+                        rate_ms);
+    } else {
+        s.m->text = message_text(text);
+        s.normal = words_normal(text);
+        if (send_message(&s)) {
+            *slot = (struct rate_slot){hash, now_ns + (uint64_t)rate_ms * 1000000,
+                                       chat_hash(chat, r->room), c->address};
+            metric_add(chat->messages, 1);
+        }
+        free(s.normal);
+    }
+}
+
+const struct command commands_send[] = {
+    {"send", NEEDS_MEMBER, do_send, .body = CHAT_BODY(MESSAGE), .members = "style? reply_to?",
+     .usage = "style must be action or announcement, reply_to an offset",
+     .limit = "too many messages wait for a moderator; try again later"},
+    {0},
+};

@@ -1,0 +1,106 @@
+#include "nodes/chat/words.h"
+
+#include <sodium.h>
+#include <stdio.h>
+#include <string.h>
+#include <utf8proc.h>
+
+#include "base/bytes.h"
+
+#define LETTERS "abcdefghijklmnopqrstuvwxyz"
+
+static int32_t code_at(const char *text)
+{
+    utf8proc_int32_t c = 0;
+    (void)utf8proc_iterate((const uint8_t *)text, -1, &c);
+    return c;
+}
+
+char *words_normal(const char *text)
+{
+    const uint8_t *end = (const uint8_t *)text;
+    size_t n = 0;
+    while (*end != '\0' && *end < 0x80) {
+        end++;
+    }
+    char *out = *end == '\0' ? strdup(text) : (char *)utf8proc_NFKC_Casefold((const uint8_t *)text);
+    if (out == NULL) {
+        return NULL;
+    }
+    for (const char *p = out; *p != '\0'; p++) {
+        if (*p != ' ' || (n > 0 && p[1] != ' ' && p[1] != '\0')) {
+            out[n++] = *p >= 'A' && *p <= 'Z' ? (char)(*p | 0x20) : *p;
+        }
+    }
+    out[n] = '\0';
+    return out;
+}
+
+uint64_t words_digest(const char *normal)
+{
+    static const uint8_t key[crypto_shorthash_KEYBYTES] = {0};
+    uint8_t hash[crypto_shorthash_BYTES];
+    (void)crypto_shorthash(hash, (const uint8_t *)normal, strlen(normal), key);
+    return load_le64(hash);
+}
+
+/* Without a scheme or a path, only common endings count: people omit the space after a full stop. */
+bool words_have_link(const char *normal)
+{
+    static const char endings[] =
+        " com net org edu gov info biz io co gg tv ly me app dev xyz top site online shop store "
+        "club link click live pro ru su cn de uk fr nl pl br jp kr eu ca au ch cc tk ai ";
+    for (const char *dot = strchr(normal, '.'); dot != NULL; dot = strchr(dot + 1, '.')) {
+        char ending[16];
+        size_t n = strspn(dot + 1, LETTERS);
+        if (dot == normal || dot[-1] == ' ' || dot[-1] == '.' || n < 2) {
+            continue;
+        }
+        (void)snprintf(ending, sizeof(ending), " %.*s ", (int)(n < 12 ? n : 12), dot + 1);
+        if (dot[1 + n] == '/' || strstr(endings, ending) != NULL ||
+            (dot - normal >= 3 && memcmp(dot - 3, "www", 3) == 0 &&
+             words_boundary(normal, (size_t)(dot - normal) - 3))) {
+            return true;
+        }
+    }
+    return strstr(normal, "://") != NULL;
+}
+
+static bool is_in_spaced_word(int32_t c)
+{
+    utf8proc_category_t category = utf8proc_category(c);
+    bool unspaced = (c >= 0xe00 && c < 0x10a0) || (c >= 0x1780 && c < 0x1800) ||
+                    (c >= 0x2e80 && c < 0xa000) || (c >= 0xac00 && c < 0xd800) || c >= 0x20000;
+    return category >= UTF8PROC_CATEGORY_LU && category <= UTF8PROC_CATEGORY_NO && !unspaced;
+}
+
+bool words_boundary(const char *normal, size_t at)
+{
+    size_t before = at;
+    while (before > 0 && (normal[--before] & 0xc0) == 0x80) {}
+    return at == 0 || !is_in_spaced_word(code_at(normal + before)) ||
+           !is_in_spaced_word(code_at(normal + at));
+}
+
+size_t words_emote_len(const char *text)
+{
+    size_t n = text[0] == ':' ? strspn(text + 1, LETTERS "0123456789_") : 0;
+    return n > 0 && text[1 + n] == ':' ? n + 2 : 0;
+}
+
+size_t words_emoji_len(const char *text)
+{
+    static const char keycap[] = "\xef\xb8\x8f\xe2\x83\xa3";
+    utf8proc_int32_t c = 0;
+    utf8proc_ssize_t n = utf8proc_iterate((const uint8_t *)text, -1, &c);
+    if (n == 1) {
+        return c > ' ' && c <= '9' && strncmp(text + 1, keycap, strlen(keycap)) == 0
+                   ? sizeof(keycap)
+                   : c == ' ';
+    }
+    const utf8proc_property_t *p = utf8proc_get_property(c);
+    bool part = p->ignorable || p->boundclass == UTF8PROC_BOUNDCLASS_EXTENDED_PICTOGRAPHIC ||
+                p->boundclass == UTF8PROC_BOUNDCLASS_REGIONAL_INDICATOR ||
+                (c >= 0x1f3fb && c <= 0x1f3ff);
+    return n > 0 && part ? (size_t)n : 0;
+}

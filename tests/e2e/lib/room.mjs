@@ -1,0 +1,41 @@
+// A channel with its owner in the chat. Each further person connects to the next node.
+import { execFileSync } from 'node:child_process';
+import { Chat } from './chat.mjs';
+import { until } from './cluster.mjs';
+
+export async function account(cluster, name) {
+  await cluster.admin('POST', '/api/admin/users', { name });
+  const { token } = await cluster.admin('POST', `/api/admin/users/${name}/tokens`, { scopes: ['chat', 'account', 'channel'] });
+  const api = (method, path, body) => fetch(cluster.nodes[0].http + path, {
+    method, headers: { Authorization: `Bearer ${token}` }, body: Buffer.isBuffer(body) ? body : JSON.stringify(body) });
+  return { name, token, api };
+}
+
+export async function openRoom(t, cluster, name) {
+  let turn = 0;
+  const enter = async (person = {}, options = {}, node = cluster.nodes[turn++ % cluster.nodes.length]) => {
+    const chat = await until('the room', () => Chat.open(node.ws, { room: name, token: person.token, ...options }));
+    t.after(() => chat.close());
+    return Object.assign(chat, { name: person.name, token: person.token, api: person.api });
+  };
+  const first = await account(cluster, name);
+  await cluster.admin('POST', '/api/admin/channels', { name, owner: name });
+  const owner = await enter(first);
+  await owner.must('log');
+  await owner.must('color', { color: '' }); // both wait for the newest rules
+  const guest = async (user, role, options) => {
+    const chat = await enter(await account(cluster, user), options);
+    if (role) {
+      await owner.must('role', { user, role });
+      await until('the role', async () => (await chat.must('state')).role === role);
+    }
+    return chat;
+  };
+  return { owner, guest, enter };
+}
+
+/** A GIF of so many frames, or a PNG. */
+export function picture(frames, size = '112x112') {
+  return execFileSync('ffmpeg', ['-v', 'error', '-f', 'lavfi', '-i', `testsrc2=size=${size}:rate=10`, '-frames', String(frames),
+    ...frames > 1 ? ['-f', 'gif'] : ['-c', 'png', '-f', 'image2pipe'], '-'], { maxBuffer: 1 << 24 });
+}

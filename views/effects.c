@@ -1,0 +1,96 @@
+#include "views/effects.h"
+
+#include "views/text.h"
+
+static void target_key(struct view_key *k, const struct effect *e)
+{
+    view_key_begin(k, '\xff', "effect");
+    view_key_text(k, e->scope);
+    view_key_text(k, e->target);
+}
+
+static void actor_key(struct view_key *k, const char *scope, const char *actor)
+{
+    view_key_begin(k, '\xff', "actor");
+    view_key_text(k, scope);
+    view_key_text(k, actor);
+}
+
+int effects_note(struct fold_txn *txn, const struct effect *e, const ProtobufCMessage *before,
+                 const ProtobufCMessage *value)
+{
+    struct view_key k;
+    const uint8_t *data = NULL;
+    size_t len = 0;
+    target_key(&k, e);
+    view_key_number(&k, 0);
+    int rc = fold_read(txn, k.data, k.len, &data, &len);
+    rc = rc == WEIR_ENOTFOUND ? value_put(txn, &k, before) : rc;
+    target_key(&k, e);
+    view_key_number(&k, e->offset);
+    rc = rc == 0 ? value_put(txn, &k, value) : rc;
+    actor_key(&k, e->scope, e->actor);
+    view_key_number(&k, e->ms);
+    view_key_number(&k, e->offset);
+    view_key_text(&k, e->target);
+    return rc == 0 ? fold_put(txn, k.data, k.len, "", 0) : rc;
+}
+
+int effects_of(struct fold_txn *txn, const struct effect *e, fold_iter_cb cb, void *data)
+{
+    struct view_key k;
+    target_key(&k, e);
+    return fold_scan(txn, k.data, k.len, true, cb, data);
+}
+
+struct walk {
+    struct fold_txn *txn;
+    const struct effect_range *range;
+    size_t prefix_len;
+    effect_cb cb;
+    void *data;
+    bool enough, more;
+};
+
+static int invalidate_one(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
+                          size_t value_len)
+{
+    struct walk *w = data;
+    char target[EFFECT_TARGET_SIZE];
+    struct effect e = {.scope = w->range->scope, .actor = w->range->actor, .target = target};
+    struct view_key k;
+    struct cursor c;
+    (void)value;
+    (void)value_len;
+    cursor_init(&c, key + w->prefix_len, key_len - w->prefix_len);
+    e.ms = (int64_t)cursor_be64(&c);
+    e.offset = (int64_t)cursor_be64(&c);
+    text_take(&c, target, sizeof(target));
+    if (!cursor_ok(&c)) {
+        return WEIR_ECORRUPT;
+    }
+    bool inside = e.ms >= w->range->from_ms && e.offset >= w->range->offset;
+    if (!inside || w->enough) {
+        w->more = inside;
+        return 1;
+    }
+    target_key(&k, &e);
+    view_key_number(&k, e.offset);
+    int rc = fold_delete(w->txn, key, key_len);
+    rc = rc == 0 ? fold_delete(w->txn, k.data, k.len) : rc;
+    rc = rc == 0 ? w->cb(w->data, &e) : rc;
+    w->enough = rc > 0;
+    return rc < 0 ? rc : 0;
+}
+
+int effects_invalidate(struct fold_txn *txn, const struct effect_range *range, effect_cb cb,
+                       void *data)
+{
+    struct view_key k;
+    actor_key(&k, range->scope, range->actor);
+    struct walk w = {.txn = txn, .range = range, .prefix_len = k.len, .cb = cb, .data = data};
+    view_key_number(&k, range->to_ms);
+    view_key_number(&k, range->offset == 0 ? INT64_MAX : range->offset + 1);
+    int rc = fold_scan_from(txn, k.data, w.prefix_len, k.data, k.len, true, invalidate_one, &w);
+    return rc < 0 ? rc : w.more;
+}

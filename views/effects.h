@@ -1,0 +1,38 @@
+/* Records that invalidate earlier records. Only for views/.
+ *
+ * A fold notes each effect of a record: the value that it gives to a target, such as one user's ban.
+ * A target's state follows from its valid effects. Invalidation removes the effects of one actor in a
+ * range and names their targets, which the fold then computes again. It reads only that range.
+ * Verdicts of earlier records never change.
+ *
+ *   FF "effect" scope target u64 offset           the value; at offset 0 the initial one
+ *   FF "actor" scope actor u64 ms u64 offset target   (empty) */
+#ifndef VIEWS_EFFECTS_H
+#define VIEWS_EFFECTS_H
+
+#include "views/values.h"
+
+#define EFFECT_TARGET_SIZE 256
+
+struct effect {
+    const char *scope, *actor, *target;
+    int64_t ms, offset; /* of the record; the offset is above 0 */
+};
+/* `before` is stored as the initial value with the target's first effect. */
+int effects_note(struct fold_txn *txn, const struct effect *e, const ProtobufCMessage *before,
+                 const ProtobufCMessage *value);
+/* The valid values of a target, newest first, as fold_scan. */
+int effects_of(struct fold_txn *txn, const struct effect *e, fold_iter_cb cb, void *data);
+
+struct effect_range {
+    const char *scope, *actor;
+    int64_t from_ms, to_ms; /* inclusive, not negative */
+    int64_t offset;         /* only this record, which is at to_ms; 0: all */
+};
+/* Runs after the effect's removal. 0: go on; 1: enough for one record; or an error. */
+typedef int (*effect_cb)(void *data, const struct effect *e);
+/* Newest first. 0: the range is empty now; 1: effects are left; or an error. */
+int effects_invalidate(struct fold_txn *txn, const struct effect_range *range, effect_cb cb,
+                       void *data);
+
+#endif

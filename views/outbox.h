@@ -1,0 +1,21 @@
+/* Events that a fold has for a chat room. They are stored with the change that causes them, so a crash
+ * loses none. The bridge (nodes/api/bridge.c) copies them in order; the room accepts each number once.
+ *
+ *   FF "posted"             u64 number of the newest event
+ *   FF "outbox" u64 number  a ChatRecord; the newest OUTBOX_KEPT */
+#ifndef VIEWS_OUTBOX_H
+#define VIEWS_OUTBOX_H
+
+#include "proto/chat.pb-c.h"
+#include "views/views.h"
+
+#define OUTBOX_KEPT 65536
+
+struct fold_txn;
+/* For folds. Does nothing below rules level 6. */
+int outbox_post(struct fold_txn *txn, const char *room, const char *kind, Weir__ChatCopy *event);
+/* The first event at or above `number`; the caller frees it. WEIR_ENOTFOUND: none. */
+int outbox_from(struct views *views, enum view_topic topic, uint32_t partition, int64_t number,
+                Weir__ChatRecord **ret_record);
+
+#endif

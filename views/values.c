@@ -1,0 +1,83 @@
+#include "views/values.h"
+
+#include <assert.h>
+#include <string.h>
+
+void view_key_bytes(struct view_key *k, const void *data, size_t n)
+{
+    assert(k->len + n <= sizeof(k->data));
+    memcpy(k->data + k->len, data, n);
+    k->len += n;
+}
+
+void view_key_text(struct view_key *k, const char *text)
+{
+    view_key_bytes(k, text, strlen(text) + 1);
+}
+
+void view_key_number(struct view_key *k, int64_t number)
+{
+    uint8_t b[8];
+    store_be64(b, (uint64_t)number);
+    view_key_bytes(k, b, sizeof(b));
+}
+
+void view_key_begin(struct view_key *k, char kind, const char *text)
+{
+    k->len = 0;
+    view_key_bytes(k, &kind, 1);
+    view_key_text(k, text);
+}
+
+int value_pack(struct fold_txn *txn, const ProtobufCMessage *message,
+               ProtobufCBinaryData *ret_bytes)
+{
+    uint8_t *data = fold_alloc(txn, protobuf_c_message_get_packed_size(message) + 1);
+    if (data == NULL) {
+        return WEIR_ENOMEM;
+    }
+    *ret_bytes = (ProtobufCBinaryData){protobuf_c_message_pack(message, data), data};
+    return 0;
+}
+
+int value_unpack(struct fold_txn *txn, const uint8_t *data, size_t len,
+                 const ProtobufCMessageDescriptor *type, void *ret_message)
+{
+    void *m = protobuf_c_message_unpack(type, fold_allocator(txn), len, data);
+    memcpy(ret_message, &m, sizeof(m));
+    return m != NULL ? 0 : fold_unpack_failed(txn) != 0 ? WEIR_ENOMEM : WEIR_ECORRUPT;
+}
+
+int value_get(struct fold_txn *txn, const struct view_key *k,
+              const ProtobufCMessageDescriptor *type, void *ret_message)
+{
+    const uint8_t *data = NULL;
+    size_t len = 0;
+    int rc = fold_read(txn, k->data, k->len, &data, &len);
+    return rc == 0 || rc == WEIR_ENOTFOUND
+               ? value_unpack(txn, data, rc == 0 ? len : 0, type, ret_message)
+               : rc;
+}
+
+int value_put(struct fold_txn *txn, const struct view_key *k, const ProtobufCMessage *message)
+{
+    ProtobufCBinaryData packed;
+    int rc = value_pack(txn, message, &packed);
+    return rc == 0 ? fold_put(txn, k->data, k->len, packed.data, packed.len) : rc;
+}
+
+int value_get_number(struct fold_txn *txn, const struct view_key *k, int64_t *ret_number)
+{
+    const uint8_t *data = NULL;
+    size_t len = 0;
+    int rc = fold_read(txn, k->data, k->len, &data, &len);
+    *ret_number = rc == 0 && len == 8 ? (int64_t)load_be64(data) : -1;
+    return rc == WEIR_ENOTFOUND ? 0 : rc == 0 && len != 8 ? WEIR_ECORRUPT : rc;
+}
+
+int value_put_number(struct fold_txn *txn, const struct view_key *k, int64_t number)
+{
+    uint8_t b[8];
+    store_be64(b, (uint64_t)number);
+    return fold_put(txn, k->data, k->len, b, sizeof(b));
+}
