@@ -92,14 +92,15 @@ bool descriptors_ran_out(int status)
 
 uint32_t descriptors_share(enum descriptor_use use)
 {
-    static const unsigned sixteenths[] = {
-        [DESCRIPTORS_HTTP] = 12,
-        [DESCRIPTORS_RTMP] = 13,
-        [DESCRIPTORS_LOG] = 14,
+    static const unsigned reserves[] = {
+        [DESCRIPTORS_HTTP] = 4,
+        [DESCRIPTORS_RTMP] = 3,
+        [DESCRIPTORS_LOG] = 2,
     };
     struct rlimit limit;
     if (getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_cur > UINT32_MAX) {
         return UINT32_MAX;
     }
-    return (uint32_t)(limit.rlim_cur * sixteenths[use] / 16);
+    rlim_t n = limit.rlim_cur, step = n <= 4096 ? n / 16 : 256 + (n - 4096) / 128;
+    return (uint32_t)(n - reserves[use] * step);
 }

@@ -1,0 +1,97 @@
+// Real nodes, and clients on the same machine. A message's latency ends when the last client has read it.
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { createInterface } from 'node:readline';
+import { sleep, top } from '../../tests/e2e/lib/cluster.mjs';
+import { cpuSeconds, print, residentMb, start, withCluster } from '../lib/run.mjs';
+
+const PER_GATEWAY = 18_000;
+const SECONDS = Number(process.env.BENCH_SECONDS ?? 15);
+const CONFIG = 'chat.rate_ms = 0\nlog.segment_mib = 64';
+const sum = (all, of) => all.reduce((n, x) => n + of(x), 0);
+const range = (n) => [...Array(n).keys()];
+
+async function crowd(connections, rooms, node, spare = node, tokens = []) {
+  const child = start(join(top, 'build/bench/crowd/crowd'), [connections, rooms, node.ports.http, spare.ports.http, ...tokens], { stdio: ['pipe', 'pipe', 'inherit'] });
+  const lines = createInterface(child.stdout)[Symbol.asyncIterator]();
+  const answer = async () => JSON.parse((await lines.next()).value);
+  await answer();
+  return { pid: child.pid, ask: (rate = 0) => child.stdin.write(`${rate}\n`) && answer() };
+}
+
+async function writers(cluster, node, users, rooms) {
+  const tokens = [];
+  for (const i of range(users)) tokens.push((await cluster.user(`${node.name}_${i}`)).token);
+  return crowd(users, rooms, node, node, tokens);
+}
+
+/** Adds nodes that only serve chat, until there are so many. */
+async function grow(cluster, n) {
+  while (cluster.nodes.length < n) {
+    const node = await cluster.newNode(`n${cluster.nodes.length + 1}`);
+    writeFileSync(node.config, cluster.configOf(node, `${CONFIG}\ncluster.join = yes\nnode.roles = chat`).replace(/ id=(?![123] )/g, ' log=no id='));
+    await cluster.cli('cluster', 'add', node.name, `id=${node.id}`, 'log=no', ...['peer', 'broker', 'http', 'rtmp'].map((k) => `${k}=127.0.0.1:${node.ports[k]}`));
+    node.start();
+  }
+  await cluster.ready();
+}
+
+async function printReaders(name, readers) {
+  const reports = await Promise.all(readers.map((r) => r.ask()));
+  const longest = new Map();
+  for (const [message, ns] of reports.flatMap((r) => r.longest)) longest.set(message, Math.max(ns, longest.get(message) ?? 0));
+  const sorted = Float64Array.from(longest.values()).sort();
+  for (const p of [50, 90, 99, 100]) print(`crowd.${name}.p${p}`, sorted[Math.ceil(sorted.length * p / 100) - 1] / 1e6, 'ms');
+  for (const what of ['messages', 'repeats', 'different', 'moved', 'errors']) print(`crowd.${name}.${what}`, sum(reports, (r) => r[what]), 'in all');
+}
+
+async function write(cluster, senders, rate, readers, meanwhile = () => {}) {
+  const groups = { nodes: cluster.nodes.map((n) => n.process), clients: [...senders, ...readers] };
+  const running = (all) => all.filter((p) => !p.killed);
+  for (const p of running(Object.values(groups).flat())) p.before = cpuSeconds(p.pid);
+  await Promise.all(senders.map((s) => s.ask(Math.ceil(rate / senders.length))));
+  await Promise.all([sleep(SECONDS * 1000), meanwhile()]);
+  await Promise.all(senders.map((s) => s.ask()));
+  for (const [name, all] of Object.entries(groups)) print(`crowd.${name}.cpu`, sum(running(all), (p) => cpuSeconds(p.pid) - p.before) / SECONDS, 'cores', 2);
+  print('crowd.nodes.memory', sum(running(groups.nodes), (p) => residentMb(p.pid)), 'MB');
+  await sleep(3000);
+  const reports = await Promise.all(senders.map((s) => s.ask()));
+  for (const what of ['sent', 'acked', 'errors']) print(`crowd.writers.${what}`, sum(reports, (r) => r[what]), 'in all');
+}
+
+const modes = {
+  async room(cluster, connections = 20_000, rate = 20) {
+    const gateways = Math.ceil(connections / PER_GATEWAY);
+    await grow(cluster, gateways);
+    const senders = [await writers(cluster, cluster.nodes[2], 2 * rate, 1)];
+    const readers = await Promise.all(range(gateways).map((i) => crowd(Math.ceil(connections / gateways), 1, cluster.nodes[i])));
+    await write(cluster, senders, rate, readers);
+    await printReaders('readers', readers);
+  },
+  async rate(cluster, rate = 17_000) {
+    const rooms = 200;
+    for (const i of range(rooms - 1)) await cluster.channel(`r${i + 1}`);
+    const senders = await Promise.all(cluster.nodes.map((node) => writers(cluster, node, 500, rooms)));
+    const readers = [await crowd(rooms, rooms, cluster.nodes[0])];
+    await write(cluster, senders, rate, readers);
+    await printReaders('readers', readers);
+  },
+  async failover(cluster, connections = PER_GATEWAY) {
+    const [a, b, victim] = cluster.nodes;
+    const senders = [await writers(cluster, a, 10, 1)];
+    const others = await Promise.all([a, b].map((node) => crowd(100, 1, node)));
+    const moved = await Promise.all([a, b].map((node) => crowd(connections / 2, 1, victim, node)));
+    for (const [name, meanwhile] of [['before'], ['after', () => victim.kill()]]) {
+      await write(cluster, senders, 5, [...others, ...moved], meanwhile);
+      await printReaders(`${name}.others`, others);
+      await printReaders(`${name}.affected`, moved);
+    }
+  },
+};
+
+const [mode = 'room', ...numbers] = process.argv.slice(2);
+if (!(mode in modes)) throw new Error('expected room, rate or failover');
+await withCluster(CONFIG, async (cluster) => {
+  await cluster.channel('r0');
+  await modes[mode](cluster, ...numbers.map(Number));
+});
