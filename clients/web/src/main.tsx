@@ -6,6 +6,7 @@ import './style/base.css';
 import './style/parts.css';
 import './style/player.css';
 import './style/chat.css';
+import './style/community.css';
 import './style/screens.css';
 import { Header } from './app/header';
 import { followNews } from './app/news';
@@ -15,7 +16,7 @@ import { message, toast } from './app/toast';
 import * as nodes from './net/nodes';
 import { loadTexts, t } from './text';
 
-const BARE = new Set(['embed', 'dock', 'login', 'signup', 'reset', 'verify']);
+const BARE = new Set(['embed', 'dock', 'alerts', 'login', 'signup', 'reset', 'verify']);
 
 const shown = signal<{ place: Place; View: Screen } | undefined>(undefined);
 

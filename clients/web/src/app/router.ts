@@ -62,7 +62,7 @@ export function placeOf(href: string): Place {
 
 /** The page of the site that has this short address, such as /login, unless a channel has the name. */
 export function pageNamed(name: string): string | undefined {
-  return fileOf(name) && !['home', 'channel', 'broadcast', 'category', 'embed', 'dock', 'lost'].includes(name) ? `/-/${name}` : undefined;
+  return fileOf(name) && !['home', 'channel', 'broadcast', 'category', 'embed', 'dock', 'alerts', 'lost'].includes(name) ? `/-/${name}` : undefined;
 }
 
 export async function screenOf(place: Place): Promise<Screen> {

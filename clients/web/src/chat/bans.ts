@@ -1,12 +1,13 @@
 // The ban list: who may not write in a room, since when, why and until when.
-import type { Banned } from './client';
+import type { Banned } from './events';
+import type { Outcome } from './questions';
 import { h, icon, replace } from '../app/dom';
 import { day } from '../app/format';
 import { t } from '../text';
 
 export interface BanListActions {
-  /** Asks for the page behind a user. False: there is no connection. */
-  load(after: string, show: (bans: Banned[], next: string) => void): boolean;
+  /** The page behind a user. */
+  load(after: string): Promise<Outcome<{ items: Banned[]; next: string }>>;
   unban(user: string): void;
 }
 
@@ -37,13 +38,18 @@ export class BanList {
   private load(after: string): void {
     this.more.hidden = true;
     this.state.textContent = t.loading;
-    const isAsked = this.actions.load(after, (bans, next) => {
-      this.list.append(...bans.map((b) => this.row(b)));
+    void this.actions.load(after).then((answer) => {
+      if (!answer.ok) {
+        this.state.textContent = t.listLater;
+        return;
+      }
+      const { items, next } = answer.value;
+      if (after === '') replace(this.list);
+      this.list.append(...items.map((b) => this.row(b)));
       this.state.textContent = this.list.childElementCount === 0 && next === '' ? t.nobodyBanned : '';
       this.more.hidden = next === '';
       this.more.onclick = () => this.load(next);
     });
-    if (!isAsked) this.state.textContent = t.listLater;
   }
 
   private row(b: Banned): HTMLElement {

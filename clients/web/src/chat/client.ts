@@ -3,75 +3,9 @@
 // which the room counts once.
 import { Heartbeat } from '../net/heartbeat';
 import * as nodes from '../net/nodes';
+import type { Hint, RoomEvent } from './events';
 import { Outbox, type Command, type Entry, type Refusal } from './outbox';
-
-export interface Badge {
-  kind: 'owner' | 'sub';
-  tier?: number;
-  months?: number;
-}
-
-interface Head {
-  room: string;
-  offset: number;
-  time: number;
-}
-export interface Message extends Head {
-  type: 'message';
-  user: string;
-  display_name: string;
-  text: string;
-  nonce: string;
-  badges: Badge[];
-  deleted_by?: string;
-}
-export interface Notice extends Head {
-  type: 'notice';
-  kind: string;
-  user: string;
-  text: string;
-  deleted_by?: string;
-}
-export interface Ban extends Head {
-  type: 'ban' | 'unban';
-  user: string;
-  by: string;
-  reason?: string;
-  seconds?: number;
-  /** When it ends, ms; 0: never. */
-  until?: number;
-}
-export interface Deleted extends Head {
-  type: 'deleted';
-  target: number;
-  by: string;
-}
-export interface Restored extends Head {
-  type: 'restored';
-  target: number;
-  text: string;
-  by: string;
-}
-export interface Slow extends Head {
-  type: 'slow';
-  seconds: number;
-  by: string;
-}
-export interface Setting extends Head {
-  type: 'setting';
-  setting: string;
-  value: number;
-  by: string;
-}
-/** A row of the ban list. */
-export interface Banned {
-  user: string;
-  by: string;
-  reason: string;
-  time: number;
-  until: number;
-}
-export type RoomEvent = Message | Notice | Ban | Deleted | Restored | Slow | Setting;
+import { Questions, type Outcome } from './questions';
 
 type Answer =
   | RoomEvent
@@ -81,7 +15,7 @@ type Answer =
       /** Not from nodes of the first version. */ settings?: Record<string, number> }
   | { type: 'history'; room: string; more: boolean; items: RoomEvent[] }
   | { type: 'lagged'; room: string; offset: number }
-  | { type: 'bans'; nonce: string; items: Banned[]; next: string }
+  | Hint
   | { type: 'ack'; room: string; nonce: string; offset: number }
   | ({ type: 'error'; nonce?: string } & Refusal);
 
@@ -94,13 +28,20 @@ export interface ChatEvents {
   /** An error that is about no command of the outbox. */
   error(why: Refusal): void;
   /** What became of a command, in the end. */
-  done(entry: Entry): void;
+  done(entry: Entry, offset?: number): void;
   refused(entry: Entry, why: Refusal): void;
   /** What waits to be sent has changed. */
   waiting(entries: Entry[]): void;
   /** Something between what was shown and what follows is no longer to be had. */
   gap(): void;
+  hint(hint: Hint): void;
+  /** All events after this offset will follow. */
+  begins(offset: number): void;
 }
+
+const silent = () => undefined;
+const SILENT: ChatEvents = { state: silent, event: silent, settings: silent, user: silent, error: silent, done: silent, refused: silent,
+  gap: silent, waiting: silent, hint: silent, begins: silent };
 
 const PROTOCOL = 'weir.chat.v1';
 const HISTORY = 50;
@@ -120,18 +61,22 @@ export class ChatClient {
   private closed = false;
   private node = '';
   private readonly outbox: Outbox;
-  private readonly lists = new Map<string, (bans: Banned[], next: string) => void>();
+  private readonly questions = new Questions((command) => this.tell({ ...command, room: this.room }));
+  private events: ChatEvents;
   private beat: Heartbeat | undefined;
   private retry: number | undefined;
 
   constructor(
     private readonly room: string,
     private token: string | null,
-    private events: ChatEvents,
+    events: Partial<ChatEvents>,
+    private readonly start: { history: number; after?: number } = { history: HISTORY },
   ) {
+    this.events = { ...SILENT, ...events };
+    this.begins = start.after;
     this.outbox = new Outbox(room, {
       tell: (command) => this.tell(command),
-      done: (entry) => this.events.done(entry),
+      done: (entry, offset) => this.events.done(entry, offset),
       refused: (entry, why) => this.events.refused(entry, why),
       changed: () => this.events.waiting(this.outbox.waiting()),
     });
@@ -143,10 +88,8 @@ export class ChatClient {
 
   /** Leaves the room, as soon as what was typed or decided has been sent. */
   close(): void {
-    const silent = () => undefined;
     const isEmpty = () => this.outbox.waiting().length === 0;
-    this.events = { state: silent, event: silent, settings: silent, user: silent, error: silent, done: silent, refused: silent,
-      gap: silent, waiting: () => { if (isEmpty()) this.end(); } };
+    this.events = { ...SILENT, waiting: () => { if (isEmpty()) this.end(); } };
     if (isEmpty()) this.end();
     else window.setTimeout(() => this.end(), LEAVING_MS);
   }
@@ -196,12 +139,11 @@ export class ChatClient {
     return this.outbox.cancel(entry);
   }
 
-  /** A page of the room's bans, behind the user `after`. False: there is no connection. */
-  bans(after: string, show: (bans: Banned[], next: string) => void): boolean {
-    const nonce = `bans${this.lists.size}${after}`;
-    this.lists.set(nonce, show);
-    if (this.joined) this.tell({ type: 'bans', room: this.room, after, nonce });
-    return this.joined;
+  /** A request that is not repeated. */
+  ask<T = object>(command: object): Promise<Outcome<T>> {
+    const outcome = this.questions.ask<T>(command);
+    if (this.socket?.readyState !== WebSocket.OPEN) this.questions.giveUp();
+    return outcome;
   }
 
   private tell(command: object): void {
@@ -237,6 +179,7 @@ export class ChatClient {
     socket.close();
     this.joined = false;
     this.outbox.pause();
+    this.questions.giveUp();
     this.events.state('connecting', this.node);
     // At once the first time, on another node; then more and more patiently, never all viewers at the same moment.
     const wait = this.tries === 0 ? 0 : Math.min(BACKOFF_MAX_MS, 250 * 2 ** this.tries);
@@ -252,11 +195,12 @@ export class ChatClient {
 
   private join(): void {
     const where =
-      this.begins === undefined ? { history: HISTORY } : { after: Math.max(this.last, this.begins) };
-    this.tell({ type: 'join', room: this.room, ...where });
+      this.begins === undefined ? { history: this.start.history } : { after: Math.max(this.last, this.begins) };
+    this.tell({ type: 'join', room: this.room, sample: true, ...where });
   }
 
   private answer(a: Answer): void {
+    if (this.questions.answer(a)) return;
     switch (a.type) {
       case 'welcome':
         this.node = a.node;
@@ -276,12 +220,12 @@ export class ChatClient {
         this.last = Math.max(this.last, a.offset);
         this.join();
         break;
-      case 'bans':
-        this.lists.get(a.nonce)?.(a.items, a.next);
-        this.lists.delete(a.nonce);
+      case 'moderation':
+      case 'reviewed':
+        this.events.hint(a);
         break;
       case 'ack':
-        this.outbox.acked(a.nonce);
+        this.outbox.acked(a.nonce, a.offset);
         break;
       case 'error':
         this.onError(a, a.nonce);
@@ -297,6 +241,7 @@ export class ChatClient {
     if (!this.isAuthed && this.token === null) this.events.user(undefined, ''); // the page's log-in does not count at this node
     if (this.begins !== undefined && !resumed) this.events.gap();
     this.begins = Math.max(offset, this.last);
+    this.events.begins(this.begins);
     this.events.state('joined', this.node);
     this.outbox.open();
   }

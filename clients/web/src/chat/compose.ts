@@ -1,4 +1,7 @@
 // Where one writes: the login, the message box with its slow mode, and what waits to be sent or was refused.
+import { Completion } from './complete';
+import type { Message } from './events';
+import type { RoomState } from './state';
 import { oneLine } from './text';
 import { h, icon, replace } from '../app/dom';
 import { clock, span } from '../app/format';
@@ -6,6 +9,8 @@ import { t } from '../text';
 import type { Entry, Refusal } from './outbox';
 
 const TEXT_MAX = 500;
+// Habits from other sites, which must not become public by accident.
+const COMMAND = /^\/(?:(?:un)?(?:ban|timeout|mod|vip)|w|raid|clear|slow|poll)(?: |$)/i;
 const TICK_MS = 200;
 const SHOW_WAITING_MS = 400; // a message that is answered sooner is not shown as waiting
 
@@ -14,7 +19,7 @@ export interface ComposeActions {
   logout(): void;
   /** Logged in with a token, not with the page's own log-in. */
   hasToken(): boolean;
-  send(text: string): void;
+  send(text: string, replyTo?: number): void;
   /** Takes back a message that waits. False: too late. */
   cancel(entry: Entry): boolean;
   trouble(why: Refusal): void;
@@ -28,7 +33,11 @@ export class Compose {
   private readonly slowText = h('span', { class: 'slow-text' });
   private readonly unsent = h('ul', { class: 'unsent', 'aria-label': t.notSentYet });
   private readonly foot = h('div', { class: 'chat-foot' });
-  readonly element = h('div', {}, this.unsent, this.foot);
+  private readonly replying = h('p', { class: 'done', hidden: true });
+  private readonly points = h('button', { type: 'button', class: 'quiet', title: t.chatSettings, onclick: () => { this.room.dialog.value = 'preferences'; } }, t.points(0));
+  private readonly completion: Completion;
+  private replyTo: number | undefined;
+  readonly element = h('div', { class: 'writing' }, this.unsent, this.replying, this.foot);
   private readonly timer = window.setInterval(() => this.tick(), TICK_MS);
   private waiting: Entry[] = [];
   private refused: { text: string; why: string }[] = [];
@@ -36,15 +45,19 @@ export class Compose {
   private isShift = false;
   private isConnected = false;
   private isLoggedIn = false;
-  private isOwner = false;
+  private isExempt = false;
   private slowS = 0;
   private bannedUntil = 0; // Infinity: until somebody unbans
   private saidAt = 0; // when the room took the user's last message, by this page's clock
 
   /** `expected`: who will probably be logged in, so that the box need not change its size. */
-  constructor(private readonly actions: ComposeActions, expected: string | undefined) {
+  constructor(private readonly room: RoomState, private readonly actions: ComposeActions, expected: string | undefined) {
+    this.completion = new Completion(this.input, room);
+    this.element.append(this.completion.element);
     this.input.addEventListener('input', () => this.resize());
     this.input.addEventListener('keydown', (e) => {
+      if (this.completion.key(e)) return;
+      if (e.key === 'Escape') this.reply(undefined);
       this.isShift = e.key === 'Enter' && e.shiftKey;
       // Safari reports the Enter that ends a composition after the composition, with key code 229.
       if (e.key !== 'Enter' || e.shiftKey || e.isComposing || e.keyCode === 229) return;
@@ -72,8 +85,10 @@ export class Compose {
     this.drawUnsent();
   }
 
-  setOwner(isOwner: boolean): void {
-    this.isOwner = isOwner;
+  /** `isExempt`: from slow mode. */
+  setStanding(isExempt: boolean, points: number): void {
+    this.points.textContent = t.points(points);
+    this.isExempt = isExempt;
     this.drawSlow();
   }
 
@@ -95,7 +110,7 @@ export class Compose {
   }
 
   private waitS(): number {
-    if (this.slowS === 0 || this.isOwner) return 0;
+    if (this.slowS === 0 || this.isExempt) return 0;
     return Math.max(0, Math.ceil((this.saidAt - Date.now()) / 1000) + this.slowS);
   }
 
@@ -176,6 +191,19 @@ export class Compose {
 
   // --- Writing ---
 
+  reply(to: Message | undefined): void {
+    this.replyTo = to?.offset;
+    this.replying.hidden = !to;
+    if (!to) return;
+    replace(this.replying, h('span', { class: 'grow one' }, t.replyTo(to.user)), h('button', { class: 'quiet', onclick: () => this.reply(undefined) }, t.cancel));
+    this.input.focus();
+  }
+
+  insert(text: string): void {
+    this.input.setRangeText(`${text} `, this.input.selectionStart, this.input.selectionEnd, 'end');
+    this.resize();
+  }
+
   private drawFoot(displayName: string | undefined): void {
     // Who logs in wants to write. After logging out only the keyboard's focus moves on: a finger would open the on-screen keyboard.
     const isUsed = this.foot.querySelector(displayName === undefined ? ':focus-visible' : ':focus') !== null;
@@ -199,8 +227,12 @@ export class Compose {
     replace(this.who, icon('user'), h('bdi', {}, displayName));
     const logout = this.actions.hasToken() && h('button', { type: 'button', class: 'quiet', onclick: () => this.actions.logout() }, t.logOut);
     const send = h('button', { type: 'button', class: 'ib send', 'aria-label': t.send, title: t.send, onclick: () => this.send() }, icon('send'));
-    replace(this.foot, h('div', { class: 'compose' }, this.input, send),
-      h('div', { class: 'me' }, this.who, this.slowText, this.count, h('span', { class: 'grow' }), logout));
+    const pick = h('button', { type: 'button', class: 'ib', 'aria-label': t.emotes, title: t.emotes, onclick: () => {
+      this.input.focus(); // the focus returns here
+      this.room.dialog.value = 'picker';
+    } }, icon('smile'));
+    replace(this.foot, h('div', { class: 'compose' }, this.input, pick, send),
+      h('div', { class: 'me' }, this.who, this.slowText, this.count, h('span', { class: 'grow' }), this.points, logout));
     this.resize();
     if (isUsed) this.input.focus();
   }
@@ -212,13 +244,19 @@ export class Compose {
       this.actions.trouble({ code: 'bad_text', message: t.tooLong(TEXT_MAX) });
       return;
     }
+    if (COMMAND.test(text)) {
+      this.actions.trouble({ code: 'bad_text', message: t.noCommands });
+      return;
+    }
     if (this.waitS() > 0) {
       this.actions.trouble({ code: 'slow_mode', message: t.slowWait(clock(this.waitS())) });
       return;
     }
     this.input.value = '';
     this.resize();
-    this.actions.send(text);
+    this.completion.close();
+    this.actions.send(text, this.replyTo);
+    this.reply(undefined);
   }
 
   private resize(): void {

@@ -1,10 +1,11 @@
-// The list of a room's events. It follows the newest one, except while somebody reads above, and stands still while a moderator has the
+// The list of a room's events. It follows the newest one, except while somebody reads above, and stands still while a user has the
 // pointer or the keyboard on it: a click must meet the line it was meant for.
-import type { Badge, Message, Notice, RoomEvent } from './client';
+import type { RoomEvent } from './events';
+import { messageLine, textNodes, tipLine, type LineActions } from './line';
 import { changedSetting, changedText } from './settings';
-import { pieces } from './text';
-import { add, h, icon, replace } from '../app/dom';
-import { dayName, hue, timeOfDay, span } from '../app/format';
+import type { RoomState } from './state';
+import { h, icon, replace } from '../app/dom';
+import { dayName, span } from '../app/format';
 import { t } from '../text';
 
 const LINES_MAX = 400;
@@ -12,30 +13,10 @@ const READING_MAX = 2000; // while older lines are read
 const PRUNE_STEP = 100; // removing lines above those that are read needs their height
 const NEAR_BOTTOM_PX = 60;
 const UNDO_MS = 60_000;
-const TIMEOUT_S = 600;
-
-export interface LineActions {
-  delete(message: Message | Notice): void;
-  ban(user: string, seconds: number): void;
-  /** Of somebody who may not moderate. */
-  report(message: Message): void;
-}
 
 interface Removed {
   time: number;
   texts: [HTMLElement, Node[]][];
-}
-
-function textNodes(text: string): Node[] {
-  return pieces(text).map((p) => (p.href === undefined ? document.createTextNode(p.text)
-    : h('a', { href: p.href, target: '_blank', rel: 'noopener noreferrer nofollow', dir: 'ltr' }, p.text)));
-}
-
-function badge(b: Badge): HTMLElement {
-  if (b.kind === 'owner') return h('span', { class: 'chat-badge owner', title: t.owner }, icon('crown'));
-  const months = b.months ?? 1;
-  const title = t.subscriberFor(b.tier ?? 1, months);
-  return h('span', { class: `chat-badge sub tier${b.tier ?? 1}`, title }, icon('star'));
 }
 
 function banText(user: string, seconds: number): string {
@@ -55,22 +36,30 @@ export class Lines {
   private top = 0;
   private frame = 0; // the next picture shows the newest line
   private unseen = 0;
+  private time = Date.now(); // of the newest event
   private day = dayName(Date.now());
-  private isModerated = false;
   private user: string | undefined;
   private hasTools = false; // lines can be chosen: somebody may moderate or report
   private isMouse = false; // what last pointed at the list; after a finger :hover stays
   private stop: HTMLElement | undefined; // the one line that Tab reaches; arrows move on from there
 
   /** `tools` stand over the oldest lines. */
-  constructor(private readonly actions: LineActions, tools: HTMLElement) {
+  constructor(private readonly room: RoomState, private readonly actions: LineActions, private readonly tools: HTMLElement) {
     this.element.append(tools, this.list, this.newer);
     this.sizes.observe(this.list);
+    this.sizes.observe(tools);
     this.list.addEventListener('scroll', () => this.scrolled());
     this.list.addEventListener('keydown', (e) => this.key(e));
     this.list.addEventListener('focusin', (e) => this.setStop((e.target as Element).closest<HTMLElement>('.message') ?? undefined));
+    this.list.addEventListener('click', (e) => {
+      if (e.detail !== 0 && (e.target as Element).closest('.tools') && matchMedia('(hover: none)').matches) this.release();
+    });
     this.list.addEventListener('focusout', () => window.setTimeout(() => this.settle()));
-    this.list.addEventListener('pointerover', (e) => { this.isMouse = e.pointerType === 'mouse'; });
+    this.list.addEventListener('pointerover', (e) => {
+      this.isMouse = e.pointerType === 'mouse';
+      this.hold();
+    });
+    this.list.addEventListener('focusin', () => this.hold());
     this.list.addEventListener('pointerleave', (e) => {
       // A click leaves the focus on its button; only the keyboard's counts when the pointer has gone.
       if (e.pointerType === 'mouse' && !this.list.querySelector(':focus-visible')) this.release();
@@ -83,35 +72,48 @@ export class Lines {
     this.sizes.disconnect();
   }
 
-  moderate(on: boolean, user: string | undefined): void {
-    this.isModerated = on;
+  setUser(user: string | undefined): void {
     this.user = user;
-    this.hasTools = on || user !== undefined;
+    this.hasTools = user !== undefined;
     this.list.tabIndex = this.hasTools ? -1 : 0;
-    const lines = this.list.querySelectorAll<HTMLElement>('.message');
-    lines.forEach((line) => line.classList.toggle('own', line.dataset.user === user));
+    const lines = [...this.list.querySelectorAll<HTMLElement>('.message')].filter((line) => !this.mark(line).hidden);
     this.setStop(lines[lines.length - 1]);
   }
 
+  has(offset: number): boolean {
+    return this.list.querySelector(`.message[data-offset="${offset}"]`) !== null;
+  }
+
   show(e: RoomEvent): void {
-    this.divide(e.time);
+    this.time = e.time;
     switch (e.type) {
       case 'message':
-        this.append(this.messageLine(e));
+        if (e.user !== this.user || !this.has(e.offset)) this.append(this.mark(messageLine(this.room, e, this.actions)));
         break;
       case 'notice':
         if (e.kind === 'tip') {
-          this.append(this.tipLine(e));
+          this.append(tipLine(e, this.actions));
           break;
         }
         if (e.text === '') break; // a badge that goes
         this.append(h('li', { class: 'notice', 'data-offset': e.offset }, icon('star'), h('bdi', {}, e.text)));
         break;
       case 'deleted':
-        this.erase(`[data-offset="${e.target}"]`, t.messageDeleted);
+        this.delete(`[data-offset="${e.target}"]`);
+        this.quote(`[data-target="${e.target}"]`, t.messageDeleted);
+        break;
+      case 'purged':
+        this.delete(e.user && `:not(.notice)[data-user="${e.user}"]`);
+        this.quote(e.user && `[data-to="${e.user}"]`, t.messageDeleted);
         break;
       case 'restored':
-        this.list.querySelectorAll(`[data-offset="${e.target}"] .text`).forEach((el) => replace(el, ...textNodes(e.text)));
+        if (e.text === '') break; // deleted again since
+        this.list.querySelectorAll<HTMLElement>(`[data-offset="${e.target}"] .text`).forEach((el) => replace(el, ...textNodes(this.room, e.text, el.dataset.emotes?.split(' '))));
+        this.quote(`[data-target="${e.target}"]`, e.text);
+        break;
+      case 'raid':
+      case 'raided':
+        this.append(h('li', { class: 'notice' }, icon('users'), h('a', { href: `/${e.channel}`, target: '_blank' }, e.type === 'raid' ? t.raiding(e.channel) : t.raided(e.channel, e.viewers))));
         break;
       case 'ban':
         this.removed.forEach((r, user) => { if (e.time - r.time > UNDO_MS) this.removed.delete(user); });
@@ -145,41 +147,16 @@ export class Lines {
 
   // --- Lines ---
 
-  private messageLine(m: Message): HTMLElement {
-    const at = new Date(m.time);
-    const text = h('bdi', { class: 'text', dir: 'auto' });
-    add(text, ...(m.deleted_by === undefined ? textNodes(m.text) : [h('em', {}, t.messageDeleted)]));
-    // The spaces and the colon are for copied lines, too: "14:58 Ann: hello".
-    const name = h('span', { class: 'name', title: m.user }, m.display_name);
-    name.style.setProperty('--hue', String(hue(m.user)));
-    const line = h('li', { class: m.user === this.user ? 'message own' : 'message', 'data-offset': m.offset, 'data-user': m.user, tabindex: -1 },
-      h('time', { datetime: at.toISOString(), title: at.toLocaleString() }, timeOfDay(m.time)), ' ',
-      ...m.badges.map(badge), name, ': ', text, this.tools(m), this.reader(m));
+  /** Marks what concerns the reader, and hides muted people. */
+  private mark(line: HTMLElement): HTMLElement {
+    line.classList.toggle('own', line.dataset.user === this.user);
+    line.classList.toggle('to-me', this.user !== undefined && line.querySelector(`[data-to="${this.user}"]`) !== null);
+    line.hidden = this.room.you.peek()?.muted.includes(line.dataset.user ?? '') ?? false;
     return line;
   }
 
-  /** It has a user's own words, so that it can be deleted like a message. */
-  private tipLine(e: Notice): HTMLElement {
-    const text = h('bdi', { class: 'text', dir: 'auto' }, e.deleted_by === undefined ? e.text : h('em', {}, t.messageDeleted));
-    const tools = h('span', { class: 'tools' }, h('button', { type: 'button', title: t.deleteOf(e.user), onclick: () => this.actions.delete(e) }, t.delete));
-    return h('li', { class: 'message notice', 'data-offset': e.offset, 'data-user': e.user, tabindex: -1 }, icon('star'), text, tools);
-  }
-
-  private reader(m: Message): HTMLElement {
-    return h('span', { class: 'tools reading' }, h('button', { type: 'button', title: t.reportOf(m.user), onclick: () => this.actions.report(m) }, t.report));
-  }
-
-  private tools(m: Message): HTMLElement {
-    const tool = (name: string, title: string, act: () => void, danger = false) =>
-      h('button', { type: 'button', class: danger ? 'danger' : undefined, title, onclick: (e: MouseEvent) => {
-        act();
-        if (e.detail !== 0 && matchMedia('(hover: none)').matches) this.release();
-      } }, name);
-    const isOwner = m.badges.some((b) => b.kind === 'owner');
-    return h('span', { class: 'tools' },
-      tool(t.delete, t.deleteOf(m.user), () => this.actions.delete(m)),
-      !isOwner && tool(span(TIMEOUT_S), t.timeOutOf(m.user, span(TIMEOUT_S)), () => this.actions.ban(m.user, TIMEOUT_S)),
-      !isOwner && tool(t.ban, t.banOf(m.user), () => this.actions.ban(m.user, 0), true));
+  private quote(selector: string, text: string): void {
+    this.list.querySelectorAll(`.quote${selector} bdi`).forEach((el) => replace(el, text));
   }
 
   /** A line that says the day, before the first event of another day than the one before it. */
@@ -201,6 +178,12 @@ export class Lines {
     return texts;
   }
 
+  /** Unlike what a ban has removed, it does not come back with an unban. */
+  private delete(selector: string): void {
+    this.erase(selector, t.messageDeleted);
+    this.removed.forEach((r) => { r.texts = r.texts.filter(([el]) => !el.matches(`.message${selector} .text`)); });
+  }
+
   /** A ban that is lifted at once was a mistake: the messages that it removed come back. */
   private restore(user: string, time: number): void {
     const removed = this.removed.get(user);
@@ -211,8 +194,9 @@ export class Lines {
   // --- Scrolling ---
 
   private append(line: HTMLElement): void {
+    this.divide(this.time);
     this.list.append(line);
-    if (line.matches('.message') && !this.list.contains(document.activeElement)) this.setStop(line);
+    if (line.matches('.message:not([hidden])') && !this.list.contains(document.activeElement)) this.setStop(line);
     const follows = this.follows && !this.isHeld();
     if (follows) {
       while (this.list.childElementCount > LINES_MAX) this.list.firstElementChild!.remove();
@@ -239,7 +223,12 @@ export class Lines {
   }
 
   private isHeld(): boolean {
-    return this.isModerated && ((this.isMouse && this.list.matches(':hover')) || this.list.contains(document.activeElement));
+    return this.hasTools && ((this.isMouse && this.list.matches(':hover')) || this.list.contains(document.activeElement));
+  }
+
+  /** A list that is not full would move up with each new line. */
+  private hold(): void {
+    if (this.isHeld()) this.list.style.setProperty('--held', `0 0 ${getComputedStyle(this.list, '::before').height}`);
   }
 
   /** Ends what the focus holds: a finger leaves it where it tapped. */
@@ -250,6 +239,8 @@ export class Lines {
   /** After a change of size, or when pointer and keyboard have left: back to the newest line. */
   private settle(): void {
     if (this.isHeld()) return;
+    this.list.style.removeProperty('--held');
+    this.list.style.setProperty('--above', `${this.tools.offsetHeight}px`);
     this.list.querySelectorAll<HTMLElement>('.message[style]').forEach((line) => { line.style.minHeight = ''; });
     if (this.follows) this.toBottom();
   }
@@ -280,7 +271,7 @@ export class Lines {
     const target = e.target as HTMLElement;
     const line = target.closest<HTMLElement>('.message');
     if (!line || !this.hasTools) return;
-    const lines = [...this.list.querySelectorAll<HTMLElement>('.message')];
+    const lines = [...this.list.querySelectorAll<HTMLElement>('.message:not([hidden])')];
     const to: Record<string, () => HTMLElement | null | undefined> = {
       ArrowUp: () => lines[lines.indexOf(line) - 1],
       ArrowDown: () => lines[lines.indexOf(line) + 1],

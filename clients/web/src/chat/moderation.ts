@@ -1,7 +1,7 @@
 // What the owner of a room does: each action is confirmed with a way to take it back, or said to wait for the connection, or to have
 // failed.
-import { BanList } from './bans';
-import type { Banned, RoomEvent } from './client';
+import { BanList, type BanListActions } from './bans';
+import type { RoomEvent } from './events';
 import { SettingMenus } from './settings';
 import { h, replace } from '../app/dom';
 import { span } from '../app/format';
@@ -13,7 +13,8 @@ const NOTICE_MS = 20_000;
 export interface ModerationActions {
   do(command: Command): Entry;
   cancel(entry: Entry): boolean;
-  bans(after: string, show: (bans: Banned[], next: string) => void): boolean;
+  bans: BanListActions['load'];
+  more(): void;
   trouble(why: Refusal): void;
 }
 
@@ -42,6 +43,7 @@ export class Moderation {
   private readonly settings = new SettingMenus((command) => this.actions.do(command));
   private readonly list: BanList;
   readonly tools = h('div', { class: 'moderating' }, ...this.settings.elements,
+    h('button', { type: 'button', class: 'quiet', onclick: () => this.actions.more() }, t.tools),
     h('button', { type: 'button', class: 'quiet', title: t.bansTitle, onclick: () => this.list.open() }, t.bans));
   readonly notice = h('p', { class: 'done', role: 'status', hidden: true });
   readonly dialog: HTMLElement;
@@ -51,7 +53,7 @@ export class Moderation {
   private timer: number | undefined;
 
   constructor(private readonly actions: ModerationActions) {
-    this.list = new BanList({ load: (after, show) => actions.bans(after, show), unban: (user) => this.unban(user) });
+    this.list = new BanList({ load: actions.bans, unban: (user) => this.unban(user) });
     this.dialog = this.list.element;
   }
 

@@ -5,6 +5,9 @@
 export interface Command {
   type: 'send' | 'ban' | 'unban' | 'delete' | 'restore' | 'slow' | 'set';
   text?: string;
+  style?: 'action' | 'announcement';
+  reply_to?: number;
+  reason?: string;
   user?: string;
   seconds?: number;
   offset?: number;
@@ -30,7 +33,7 @@ export interface Entry {
 export interface OutboxEvents {
   /** Sends a command over the connection. */
   tell(command: object): void;
-  done(entry: Entry): void;
+  done(entry: Entry, offset?: number): void;
   refused(entry: Entry, why: Refusal): void;
   /** An entry was added, sent or removed. */
   changed(): void;
@@ -103,9 +106,9 @@ export class Outbox {
     }
   }
 
-  acked(nonce: string): void {
+  acked(nonce: string, offset?: number): void {
     const entry = this.take(nonce);
-    if (entry) this.events.done(entry);
+    if (entry) this.events.done(entry, offset);
   }
 
   /** False: the error is about none of these commands. */

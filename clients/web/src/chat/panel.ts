@@ -1,4 +1,5 @@
 // The room beside the player: its lines, the message box, and the moderators' tools around one connection.
+import { createElement, render } from 'preact';
 import { h, icon, replace } from '../app/dom';
 import { clock } from '../app/format';
 import { userName } from '../app/session';
@@ -6,19 +7,25 @@ import { follow, recall, remember } from '../app/store';
 import { toast } from '../app/toast';
 import { ask } from '../net/api';
 import { t } from '../text';
-import { ChatClient, type Message, type RoomEvent } from './client';
+import { Board } from './board';
+import { ChatClient } from './client';
 import { Compose } from './compose';
+import { Dialogs } from './dialogs';
+import type { RoomEvent } from './events';
 import { Lines } from './lines';
 import { Moderation } from './moderation';
-import type { Command, Entry, Refusal } from './outbox';
-import { changedSetting } from './settings';
+import type { Entry, Refusal } from './outbox';
+import { earnPoints } from './points';
+import { refusalText, RoomState } from './state';
 
 const TROUBLE_MS = 6000;
+const ECHO_MS = 500;
 
 export interface PanelOptions {
   /** Links in the head: to the moderators' page and to a window with the chat alone. */
   links?: boolean;
-  event?: (event: RoomEvent) => void;
+  /** The screen shows users' cards itself. */
+  hasCards?: boolean;
 }
 
 export class ChatPanel {
@@ -28,59 +35,78 @@ export class ChatPanel {
   private readonly moderation = new Moderation({
     do: (command) => this.client.do(command),
     cancel: (entry) => this.client.cancel(entry),
-    bans: (after, show) => this.client.bans(after, show),
+    bans: (after) => this.client.ask({ type: 'bans', after }),
+    more: () => { this.state.dialog.value = 'tools'; },
     trouble: (why) => this.fail(why),
   });
-  private readonly lines = new Lines({
-    delete: (message) => this.moderation.delete(message),
-    ban: (user, seconds) => this.moderation.ban(user, seconds),
-    report: (message) => void this.report(message),
-  }, this.moderation.tools);
-  private readonly compose = new Compose({
-    login: (token) => {
-      remember('token', token);
-      this.client.login(token);
-    },
-    logout: () => this.client.login(null),
-    hasToken: () => recall('token') !== null,
-    send: (text) => {
-      this.client.do({ type: 'send', text });
-      this.lines.toBottom();
-    },
-    cancel: (entry) => this.client.cancel(entry),
-    trouble: (why) => this.fail(why),
-  }, recall('token') === null ? userName() : '');
+  readonly state: RoomState;
+  private readonly lines: Lines;
+  private readonly compose: Compose;
+  private readonly board = h('div', { class: 'board' });
+  private readonly dialogs = h('div');
   private readonly shield = h('a', { class: 'ib', hidden: true, 'aria-label': t.moderate, title: t.moderate }, icon('shield'));
   private owner = '';
-  private isAppointed = false;
+  private begins: number | undefined; // events up to here are history
   private user: string | undefined;
   private troubleTimer: number | undefined;
-  private readonly unfollow: () => void;
+  private readonly stops: (() => void)[];
 
   /** Fills `element`. */
-  constructor(private readonly room: string, private readonly element: HTMLElement, private readonly options: PanelOptions = {}) {
+  constructor(private readonly room: string, private readonly element: HTMLElement, options: PanelOptions = {}) {
+    const state = new RoomState(room, (command) => this.client.ask(command));
+    this.state = state;
+    this.lines = new Lines(state, {
+      delete: (m) => (this.shield.hidden ? this.client.do({ type: 'delete', offset: m.offset }) : this.moderation.delete(m)),
+      ban: (user, seconds) => this.moderation.ban(user, seconds),
+      report: (m) => this.report(m.user, m.offset),
+      reply: (m) => this.compose.reply(m),
+      card: (m) => { if (this.user !== undefined) state.card.value = { user: m.user, offset: m.offset }; },
+    }, h('div', { class: 'above' }, this.moderation.tools, this.board));
+    this.compose = new Compose(state, {
+      login: (token) => {
+        remember('token', token);
+        this.client.login(token);
+      },
+      logout: () => this.client.login(null),
+      hasToken: () => recall('token') !== null,
+      send: (text, replyTo) => this.send(text, replyTo),
+      cancel: (entry) => this.client.cancel(entry),
+      trouble: (why) => this.fail(why),
+    }, recall('token') === null ? userName() : '');
     this.shield.href = `/-/moderate/${room}`;
     const out = h('a', { class: 'ib', href: `/dock/${room}`, target: '_blank', 'aria-label': t.chatWindow, title: t.chatWindow }, icon('out'));
     replace(element,
       h('header', {}, h('h2', { class: 'grow' }, t.chat), this.status, options.links && this.shield, options.links && out),
-      this.lines.element, this.trouble, this.moderation.notice, this.compose.element, this.moderation.dialog);
+      this.lines.element, this.trouble, this.moderation.notice, this.compose.element, this.moderation.dialog, this.dialogs);
+    render(createElement(Board, { room: state, followsRaids: options.links === true }), this.board);
+    render(createElement(Dialogs, { room: state, hasCards: options.hasCards === true, report: this.report,
+      insert: (text) => this.compose.insert(text), announce: (text) => this.send(`/announce ${text}`) }), this.dialogs);
     this.client = new ChatClient(room, recall('token'), {
-      state: (state, node) => this.showState(state, node),
+      state: (now, node) => this.showState(now, node),
       event: (event) => this.show(event),
-      settings: (values) => Object.entries(values).forEach(([name, value]) => this.set(name, value)),
+      settings: (values) => { state.settings.value = values; },
+      begins: (offset) => { this.begins ??= offset; },
+      hint: (hint) => (hint.type === 'moderation' ? state.revise() : !hint.allow && this.lines.system(t.notLetThrough)),
       user: (name, displayName) => this.setUser(name, displayName),
       error: (why) => this.fail(why),
-      done: (entry) => { if (entry.command.type !== 'send') this.moderation.done(entry); },
+      done: (entry, offset) => (entry.command.type === 'send' ? window.setTimeout(() => this.echo(entry, offset), ECHO_MS) : this.moderation.done(entry)),
       refused: (entry, why) => this.refused(entry, why),
       waiting: (entries) => this.compose.setWaiting(entries),
       gap: () => this.lines.system(t.gap),
     });
-    this.unfollow = follow('token', (token) => this.client.login(token)); // another tab logged in or out
+    this.stops = [
+      follow('token', (token) => this.client.login(token)), // another tab logged in or out
+      earnPoints(state),
+      state.you.subscribe(() => this.setOwner(this.owner)),
+      state.settings.subscribe((values) => Object.entries(values).forEach(([name, value]) => this.set(name, value))),
+    ];
   }
 
   close(): void {
     clearTimeout(this.troubleTimer);
-    this.unfollow();
+    this.stops.forEach((stop) => stop());
+    render(null, this.board);
+    render(null, this.dialogs);
     this.lines.close();
     this.moderation.close();
     this.compose.close();
@@ -88,28 +114,40 @@ export class ChatPanel {
     replace(this.element);
   }
 
-  do(command: Command): Entry {
-    return this.client.do(command);
-  }
+  readonly report = (user: string, offset: number): void => {
+    void ask('POST', '/api/reports', { channel: this.room, user, offset, reason: 'chat' }).then((answer) => (answer.ok ? toast(t.reported) : this.fail(answer)));
+  };
 
-  /** `isAppointed`: the user who is logged in is a moderator here. */
-  setRights(owner: string, isAppointed: boolean): void {
+  setOwner(owner: string): void {
     this.owner = owner;
-    this.isAppointed = isAppointed;
-    const isOwner = this.user !== undefined && this.user === owner;
-    const isModerator = isOwner || (this.user !== undefined && isAppointed);
+    const you = this.state.you.peek();
+    const isModerator = this.user !== undefined && (this.user === owner || this.state.moderates.peek());
     this.element.classList.toggle('moderator', isModerator);
     this.element.classList.toggle('reader', !isModerator && this.user !== undefined);
     this.shield.hidden = !isModerator;
-    this.lines.moderate(isModerator, this.user);
-    this.compose.setOwner(isModerator);
+    this.lines.setUser(this.user);
+    this.compose.setStanding(isModerator || you?.role === 'vip', you?.points ?? 0);
+  }
+
+  private send(typed: string, replyTo?: number): void {
+    const [, word, text = typed] = /^\/(me|announce) +(.+)/i.exec(typed) ?? [];
+    this.client.do({ type: 'send', text, reply_to: replyTo, style: word === undefined ? undefined : word.length === 2 ? 'action' : 'announcement' });
+    this.lines.toBottom();
+  }
+
+  /** A sample may lack one's own message. */
+  private echo({ command, nonce }: Entry, offset: number | undefined): void {
+    const you = this.state.you.value;
+    if (!you || offset === undefined || this.state.sampledAt.value === 0) return;
+    const emotes = this.state.emotes.value.filter((e) => this.state.mayUse(e)).map((e) => e.name);
+    this.lines.show({ ...you, type: 'message', room: this.room, offset, time: this.state.now(), text: command.text ?? '', style: command.style, nonce, badges: [], emotes });
   }
 
   private setUser(name: string | undefined, displayName: string): void {
     const before = this.user;
     this.user = name;
     if (name === undefined && recall('token') !== null) remember('token', null);
-    this.setRights(this.owner, this.isAppointed);
+    this.setOwner(this.owner);
     if (before !== name) this.compose.setUser(name === undefined ? undefined : displayName);
   }
 
@@ -119,6 +157,7 @@ export class ChatPanel {
     if (state === 'joined' && this.user === undefined) this.compose.setUser(undefined); // the expected log-in has ended
     this.compose.setConnected(state === 'joined');
     this.moderation.setConnected(state === 'joined');
+    if (state === 'joined') void this.state.load().then(() => this.state.revise());
   }
 
   private set(setting: string, value: number): void {
@@ -127,31 +166,25 @@ export class ChatPanel {
   }
 
   private show(e: RoomEvent): void {
+    if (e.type === 'undone') e.changes.forEach((change) => this.show(change));
     this.lines.show(e);
     this.moderation.event(e);
-    const changed = changedSetting(e);
-    if (changed) this.set(...changed);
+    this.state.event(e, e.offset > (this.begins ?? -1));
     if (e.type === 'message' && e.user === this.user) this.compose.said(e.time);
     if (e.type === 'ban' && e.user === this.user) this.compose.ban(e.until || Infinity);
     if (e.type === 'unban' && e.user === this.user) this.compose.ban(0);
-    this.options.event?.(e);
-  }
-
-  private async report(m: Message): Promise<void> {
-    const answer = await ask('POST', '/api/reports', { channel: this.room, user: m.user, offset: m.offset, text: m.text, reason: 'chat' });
-    if (answer.ok) toast(t.reported);
-    else this.fail(answer);
   }
 
   private refused(entry: Entry, why: Refusal): void {
-    if (entry.command.type === 'send') {
+    if (why.code === 'held') this.lines.system(t.heldForReview);
+    else if (entry.command.type === 'send') {
       this.compose.refuse(entry.command.text ?? '', why);
       this.fail(why);
     } else this.moderation.refused(entry, why);
   }
 
   private fail(why: Refusal): void {
-    const text = t.refusals[why.code] ?? why.message.charAt(0).toUpperCase() + why.message.slice(1);
+    const text = refusalText(why);
     const wait = why.code === 'banned' && why.retry_ms ? t.writeAgainIn(clock(why.retry_ms / 1000)) : '';
     replace(this.trouble, h('bdi', {}, wait !== '' && /[\p{L}\p{N}]$/u.test(text) ? `${text}.` : text), ' ', wait);
     this.trouble.hidden = false;

@@ -1,5 +1,5 @@
 // What the owner of a room can set. A new chat mode is a row here.
-import type { RoomEvent } from './client';
+import type { RoomEvent } from './events';
 import { h, replace } from '../app/dom';
 import { span } from '../app/format';
 import { t } from '../text';
@@ -16,7 +16,7 @@ interface Setting {
 }
 
 /** Made when it is used: the texts are loaded after the page has started. */
-const settings = (): Setting[] => [
+export const settings = (): Setting[] => [
   {
     name: 'slow',
     label: t.slowMode,
@@ -30,6 +30,13 @@ const settings = (): Setting[] => [
     choices: [0, 1],
     text: (on) => (on === 0 ? t.everyoneMayWrite : t.subscribersOnly),
   },
+  {
+    name: 'followers_only',
+    label: t.followersOnly,
+    choices: [0, 1, 600, 3600, 86_400, 604_800, 2_592_000],
+    text: (seconds) => (seconds > 1 ? t.followersFor(span(seconds)) : t.switched(t.followersOnly, seconds)),
+  },
+  ...Object.entries(t.modes).map(([name, label]) => ({ name, label, choices: [0, 1], text: (on: number) => t.switched(label, on) })),
 ];
 
 /** The setting that an event changes, and its new value. */
@@ -48,10 +55,10 @@ function command(setting: string, value: number): Command {
   return setting === 'slow' ? { type: 'slow', seconds: value } : { type: 'set', setting, value };
 }
 
-/** One menu for each setting. */
+/** Menus for the two settings that are needed most. The moderators' page has all. */
 export class SettingMenus {
   private readonly values = new Map<string, number>();
-  private readonly menus = settings().map((setting) => ({
+  private readonly menus = settings().slice(0, 2).map((setting) => ({
     setting,
     menu: h('select', { class: 'setting', 'aria-label': setting.label, onchange: () => this.choose(setting) }),
   }));

@@ -8,6 +8,21 @@ export function oneLine(text: string): string {
     .trim();
 }
 
+/** The name of a user or channel as people type it. */
+export function nameOf(typed = ''): string {
+  return typed.trim().replace(/^[@#]/, '').toLowerCase();
+}
+
+/** The unfinished mention or emote code at the end of `text`. */
+export function unfinished(text: string): string | undefined {
+  return /(?:^|\s)(@\w*|:\w{2,})$/.exec(text)?.[1];
+}
+
+/** Plain text at the even places; mentions and the codes of these emotes at the odd ones. */
+export function marked(text: string, emotes: string[]): string[] {
+  return text.split(new RegExp(`(${['\\B@\\w{2,25}\\b', ...emotes.filter((name) => /^\w+$/.test(name)).map((name) => `:${name}:`)].join('|')})`));
+}
+
 export interface Piece {
   text: string;
   href?: string;

@@ -1,15 +1,12 @@
 // The chat beside a screen. Its lines are appended and never drawn again.
 import { useEffect, useRef } from 'preact/hooks';
-import { me } from '../app/session';
 import { ChatPanel, type PanelOptions } from '../chat/panel';
-import { ask } from '../net/api';
 import { useCalm } from '../player/calm';
 import { t } from '../text';
 
 export function Room({ channel, owner, options }: { channel: string; owner: string; options?: PanelOptions & { panel?: (panel: ChatPanel) => void } }) {
   const element = useRef<HTMLElement>(null);
   const panel = useRef<ChatPanel>(undefined);
-  const user = me.value?.user;
   const isCalm = useCalm();
   useEffect(() => {
     if (!isCalm) return undefined;
@@ -17,11 +14,6 @@ export function Room({ channel, owner, options }: { channel: string; owner: stri
     options?.panel?.(panel.current);
     return () => panel.current?.close();
   }, [channel, isCalm]);
-  useEffect(() => {
-    panel.current?.setRights(owner, false);
-    if (user === undefined || owner === '' || !isCalm) return;
-    // Only moderators may read the roles.
-    void ask('GET', `/api/channels/${channel}/roles`).then((a) => panel.current?.setRights(owner, a.ok));
-  }, [channel, owner, user, isCalm]);
+  useEffect(() => panel.current?.setOwner(owner), [channel, owner, isCalm]);
   return <aside ref={element} class="chat" aria-label={t.chat} />;
 }

@@ -9,6 +9,7 @@ import { Activity } from '../golive/activity';
 import { Broadcasts } from '../golive/broadcasts';
 import { About } from '../golive/about';
 import { Earnings } from '../golive/earnings';
+import { Emotes } from '../golive/emotes';
 import { Health } from '../golive/health';
 import { Key } from '../golive/key';
 import { Moderators } from '../golive/moderators';
@@ -102,12 +103,13 @@ export default function GoLive({ name, id }: Place) {
   const user = me.value;
   if (!user) return <main class="page" id="main" tabIndex={-1}><h1>{t.goLive}</h1><CardsLoading n={2} /></main>;
   const own = name || user.channels[0];
-  const tab = ['settings', 'broadcasts', 'moderators', 'earnings'].includes(id) ? id : 'studio';
+  const tab = ['settings', 'broadcasts', 'moderators', 'emotes', 'earnings'].includes(id) ? id : 'studio';
   const tabs = own ? [
     { id: 'studio', title: t.goLive, content: <Studio key={own} name={own} /> },
     { id: 'settings', title: t.streamSettings, content: <Settings key={own} channel={own} /> },
     { id: 'broadcasts', title: t.pastBroadcasts, content: <Broadcasts key={own} channel={own} /> },
     { id: 'moderators', title: t.team, content: <Moderators key={own} channel={own} /> },
+    { id: 'emotes', title: t.emotesAndAlerts, content: <Emotes key={own} channel={own} /> },
     ...(user.channels.includes(own) ? [{ id: 'earnings', title: t.earnings, content: <Earnings key={own} channel={own} /> }] : []),
   ] : [];
   return (

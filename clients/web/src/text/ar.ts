@@ -1,4 +1,5 @@
 // All texts of the interface in Arabic.
+import { chat } from './ar_chat';
 import { some, number } from './forms';
 import type { Texts } from './index';
 
@@ -216,7 +217,9 @@ export const ar: Texts = {
     goal: 'اكتب عنوانًا قصيرًا ومبلغًا.', provider: 'لا يستجيب مزود الدفع.', role: 'هذا الدور غير معروف.', limit: 'بلغت الحد الأقصى.', forbidden: 'لا يسمح لك دورك بذلك.', not_found: 'لم يُعثر عليه.', rate_limited: 'محاولات كثيرة. انتظر قليلًا.',
     too_big: 'هذا كبير جدًا.', malformed: 'أحد الحقول غير صالح أو طويل جدًا.', timeout: 'استغرق ذلك وقتًا طويلًا. حاول مجددًا.', last_operator: 'عيّن مديرًا آخر أولًا.', wrong_origin: 'أعد تحميل هذه الصفحة وحاول مجددًا.',
   },
+  ...chat,
   refusals: {
+    no_connection: 'لا اتصال بالدردشة. حاول بعد قليل.',
     bad_token: 'انتهت هذه الجلسة أو هذا الرمز. سجّل الدخول مجددًا.', logged_out: 'لم تُرسل: سجّلت الخروج.',
   },
 };

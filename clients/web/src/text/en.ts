@@ -1,4 +1,5 @@
 // All texts of the interface in English. Another language is a file like this one with the same members.
+import { chat } from './en_chat';
 import { some, number } from './forms';
 
 const n = (x: number, one: string, other: string): string => some('en', x, { one, other });
@@ -222,7 +223,9 @@ export const en = {
     unauthorized: 'You are logged out. Log in again.', wrong_password: 'Wrong name or password.', wrong_old: 'The present password is wrong.', wrong_origin: 'Reload this page and try again.',
   } as Record<string, string>,
   /** Refusals of the chat, by code. */
+  ...chat,
   refusals: {
+    no_connection: 'The chat has no connection. Try again in a moment.',
     bad_token: 'This log-in or token has ended. Log in again.', logged_out: 'Not sent: you logged out.',
   } as Record<string, string>,
 };

@@ -1,0 +1,98 @@
+// Stands over the oldest lines: the pinned message, polls, predictions and a raid.
+import { useEffect, useRef, useState } from 'preact/hooks';
+import { clock, number } from '../app/format';
+import { go } from '../app/router';
+import { Icon } from '../parts/icon';
+import { t } from '../text';
+import type { Contest, Pin } from './events';
+import { useAct, useSecondsUntil, type InRoom } from './hooks';
+import { pieces } from './text';
+
+const RESULT_S = 60;
+const RAID_MS = 10_000;
+const SAMPLED_MS = 10_000;
+
+function Pinned({ room, pin }: InRoom & { pin: Pin }) {
+  const [isHidden, hide] = useState(false);
+  const { act, problem } = useAct(room);
+  const moderates = room.moderates.value;
+  return isHidden ? null : (
+    <section class="pinned" aria-label={t.pinned}>
+      <div class="row">
+        <Icon name="pin" class="warm" />
+        <p class="grow"><strong>{pin.user}</strong>: <bdi>{pieces(pin.text).map((p) => (p.href ? <a href={p.href} target="_blank" rel="noopener noreferrer nofollow">{p.text}</a> : p.text))}</bdi></p>
+        <button type="button" class="quiet" onClick={() => (moderates ? void act({ type: 'pin', target: -1 }) : hide(true))}>{moderates ? t.unpin : t.close}</button>
+      </div>
+      {problem}
+    </section>
+  );
+}
+
+function Choosing({ room, contest: c }: InRoom & { contest: Contest }) {
+  const { act, problem } = useAct(room);
+  const stake = useRef<HTMLInputElement>(null);
+  const left = useSecondsUntil(room, c.ends + RESULT_S * 1000) - RESULT_S;
+  const [you, moderates, hasStakes] = [room.you.value, room.moderates.value, c.type === 'prediction'];
+  const own = you?.votes.find((v) => v.id === c.id);
+  const isUndecided = c.status === 'open' || (hasStakes && c.status === 'closed');
+  const mayVote = c.status === 'open' && Boolean(you?.user) && !own;
+  const counts = hasStakes ? c.points : c.votes;
+  const total = counts.reduce((a, b) => a + b, 0) || 1;
+  const vote = async (option: number) => {
+    if (!mayVote || stake.current?.reportValidity() === false) return;
+    if (await act({ type: 'vote', id: c.id, option, points: stake.current?.valueAsNumber })) await room.load();
+  };
+  const decide = (status: string, winner?: number) => void act({ type: 'decide', id: c.id, status, winner });
+  if (!isUndecided && left <= -RESULT_S) return null;
+  return (
+    <details class="contest" open>
+      <summary><bdi>{c.title}</bdi> <span class="muted small num">{c.status === 'open' ? clock(Math.max(0, left)) : t.contestStates[c.status]}</span></summary>
+      <div class="stack tight">
+        {hasStakes && mayVote && <label class="row small">{t.stake(you!.points)}<input ref={stake} type="number" min={1} required defaultValue="10" /></label>}
+        {c.options.map((option, i) => (
+          <div class="row" key={i}>
+            <button type="button" class="vote grow" aria-pressed={own?.option === i} aria-disabled={!mayVote} style={{ '--v': `${100 * counts[i]! / total}%` }} onClick={() => void vote(i)}>
+              <bdi class="grow">{option}</bdi>{c.status === 'resolved' && c.winner === i && <strong>{t.winner}</strong>} <span class="num">{number(counts[i]!)}</span>
+            </button>
+            {moderates && hasStakes && c.status === 'closed' && (
+              <button type="button" class="quiet" aria-label={`${t.winner}: ${option}`} onClick={() => { if (confirm(t.winnerSure(option))) decide('resolved', i); }}>{t.winner}</button>
+            )}
+          </div>
+        ))}
+        {hasStakes && own && <p class="muted small">{t.staked(own.points)}</p>}
+        {moderates && isUndecided && (
+          <div class="row">
+            {c.status === 'open' && <button type="button" class="quiet" onClick={() => decide('closed')}>{t.endNow}</button>}
+            <button type="button" class="quiet" onClick={() => decide('cancelled')}>{t.cancel}</button>
+          </div>
+        )}
+        {problem}
+      </div>
+    </details>
+  );
+}
+
+function Raid({ room, channel, time }: InRoom & { channel: string; time: number }) {
+  const left = useSecondsUntil(room, time + RAID_MS);
+  const [wasSeen] = useState(left > 0); // a page that was offline stays
+  useEffect(() => { if (wasSeen && left <= 0) go(`/${channel}`); }, [left <= 0]);
+  return left <= 0 ? null : (
+    <div class="row">
+      <a class="grow" href={`/${channel}`}>{t.raidIn(channel, Math.ceil(left))}</a>
+      <button type="button" class="quiet" onClick={() => { room.raid.value = undefined; }}>{t.stay}</button>
+    </div>
+  );
+}
+
+export function Board({ room, followsRaids }: InRoom & { followsRaids: boolean }) {
+  const [pin, raid] = [room.pin.value, room.raid.value];
+  const isSampled = useSecondsUntil(room, room.sampledAt.value + SAMPLED_MS) > 0;
+  return (
+    <>
+      {isSampled && <p class="muted small" role="status">{t.sampled}</p>}
+      {raid && followsRaids && <Raid key={raid.time} room={room} channel={raid.channel} time={raid.time} />}
+      {pin && <Pinned key={pin.target} room={room} pin={pin} />}
+      {Object.values(room.contests.value).map((c) => <Choosing key={c.id} room={room} contest={c} />)}
+    </>
+  );
+}

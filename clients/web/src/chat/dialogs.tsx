@@ -1,0 +1,86 @@
+// The windows that open from the chat.
+import { span } from '../app/format';
+import { Dialog } from '../parts/dialog';
+import { Field } from '../parts/field';
+import { t } from '../text';
+import { Card } from './card';
+import { submitted, useAct, type InRoom } from './hooks';
+import { Picker } from './picker';
+import { nameOf, oneLine } from './text';
+
+const CONTEST_S = [60, 120, 300, 600, 1800];
+
+interface Props extends InRoom {
+  insert(text: string): void;
+  announce(text: string): void;
+  report(user: string, offset: number): void;
+  /** The screen shows cards itself. */
+  hasCards: boolean;
+}
+
+function Preferences({ room, close }: InRoom & { close(): void }) {
+  const { act, problem } = useAct(room);
+  const you = room.you.value;
+  const change = (command: object) => void act(command).then(() => room.load());
+  return (
+    <>
+      <p>{t.pointsText}</p>
+      <label class="field">{t.nameColor}<input type="color" value={you?.color || '#0f766e'} onChange={(e) => change({ type: 'color', color: e.currentTarget.value })} /></label>
+      <ul class="list">
+        {you?.muted.map((user) => (
+          <li key={user}><bdi class="grow">{user}</bdi>
+            <button type="button" class="btn" aria-label={`${t.unmute}: ${user}`} onClick={() => change({ type: 'mute', user, on: false })}>{t.unmute}</button></li>
+        ))}
+      </ul>
+      <button type="button" class="btn danger" onClick={() => { if (confirm(t.purgeOwnSure)) void act({ type: 'purge', user: you?.user }).then((ok) => ok && close()); }}>{t.purgeOwn}</button>
+      {problem}
+    </>
+  );
+}
+
+function Tools({ room, announce, close }: Props & { close(): void }) {
+  const { act, problem } = useAct(room);
+  const run = (command: object) => act(command).then((ok) => ok && close());
+  const start = submitted(({ title = '', options = '', seconds }, _, type) =>
+    run({ type, title: oneLine(title), options: options.split('\n').map(oneLine).filter(Boolean), seconds: Number(seconds) }));
+  return (
+    <>
+      {problem}
+      <form class="stack" onSubmit={start}>
+        <Field label={t.question} name="title" required maxLength={100} dir="auto" />
+        <label class="field">{t.answers}<textarea name="options" rows={3} required dir="auto" /></label>
+        <div class="row wrap">
+          <select class="round" name="seconds" aria-label={t.duration}>{CONTEST_S.map((s) => <option key={s} value={s}>{span(s)}</option>)}</select>
+          <button class="btn main" name="poll">{t.startPoll}</button>
+          <button class="btn" name="prediction">{t.startPrediction}</button>
+        </div>
+      </form>
+      <form class="inline" onSubmit={submitted(({ text = '' }) => { announce(oneLine(text)); close(); })}>
+        <Field label={t.announcement} name="text" required maxLength={500} dir="auto" /><button class="btn">{t.announce}</button>
+      </form>
+      {room.you.value?.role === 'owner' && (
+        <form class="inline" onSubmit={submitted(({ channel }) => run({ type: 'raid', channel: nameOf(channel) }))}>
+          <Field label={t.raidWhom} name="channel" required autocapitalize="none" /><button class="btn">{t.raid}</button>
+        </form>
+      )}
+      <div class="row wrap">
+        <a class="btn" href={`/-/moderate/${room.name}`} onClick={close}>{t.moderate}</a>
+        <button type="button" class="btn danger" onClick={() => void run({ type: 'clear' })}>{t.clearChat}</button>
+      </div>
+    </>
+  );
+}
+
+export function Dialogs(props: Props) {
+  const { room } = props;
+  const [card, open] = [room.card.value, room.dialog.value];
+  const close = () => { room.dialog.value = undefined; };
+  const pick = (text: string) => {
+    close();
+    props.insert(text);
+  };
+  if (card && !props.hasCards) return <Dialog title={card.user} close={() => { room.card.value = undefined; }}><Card room={room} {...card} report={props.report} /></Dialog>;
+  if (open === 'picker') return <Dialog title={t.emotes} close={close}><Picker room={room} insert={pick} /></Dialog>;
+  if (open === 'preferences') return <Dialog title={t.chatSettings} close={close}><Preferences room={room} close={close} /></Dialog>;
+  return open === 'tools' ? <Dialog title={t.tools} close={close}><Tools {...props} close={close} /></Dialog> : null;
+}

@@ -1,0 +1,23 @@
+// What can be inserted into a message. Unicode's list is loaded at its first use.
+import { signal } from '@preact/signals';
+import type { RoomState } from './state';
+
+export interface Choice { name: string; text: string; picture?: string; lockedTier?: number }
+
+const VERSION_MAX = 15; // many systems have no pictures for newer ones
+
+const emoji = signal<Choice[]>([]);
+
+export async function loadEmoji(): Promise<void> {
+  if (emoji.value.length > 0) return;
+  const file = await import('unicode-emoji-json/data-by-emoji.json?raw').catch(() => ({ default: '{}' }));
+  emoji.value = Object.entries(JSON.parse(file.default) as Record<string, { slug: string; emoji_version: string }>)
+    .filter(([, e]) => Number(e.emoji_version) <= VERSION_MAX).map(([text, e]) => ({ name: e.slug, text }));
+}
+
+/** The channel's emotes, then emoji, that have a word which starts like this. */
+export function choices(room: RoomState, start: string): Choice[] {
+  const own = room.emotes.value.map((e) => ({ name: e.name, text: `:${e.name}:`, picture: room.emoteUrl(e.name), lockedTier: room.mayUse(e) ? undefined : e.tier }));
+  const word = `_${start.trim().toLowerCase().replace(/\s+/g, '_').replace(/:/g, '')}`;
+  return [...own, ...emoji.value].filter((c) => `_${c.name}`.includes(word));
+}

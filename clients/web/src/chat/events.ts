@@ -1,0 +1,118 @@
+// What a room sends (docs/chat.md).
+
+export interface Badge {
+  kind: 'owner' | 'staff' | 'moderator' | 'vip' | 'sub' | 'gifter';
+  tier?: number;
+  months?: number;
+}
+
+export interface Head {
+  room: string;
+  offset: number;
+  time: number;
+}
+export interface Message extends Head {
+  type: 'message';
+  user: string;
+  display_name: string;
+  text: string;
+  nonce: string;
+  badges: Badge[];
+  color?: string;
+  style?: 'action' | 'announcement';
+  first?: boolean;
+  emotes?: string[];
+  reply?: { target: number; user: string; text: string };
+  deleted_by?: string;
+}
+export interface Notice extends Head {
+  type: 'notice';
+  kind: string;
+  user: string;
+  text: string;
+  deleted_by?: string;
+}
+export interface Ban extends Head {
+  type: 'ban' | 'unban';
+  user: string;
+  by: string;
+  reason?: string;
+  seconds?: number;
+  /** When it ends, ms; 0: never. */
+  until?: number;
+}
+export interface Deleted extends Head {
+  type: 'deleted';
+  user?: string;
+  target: number;
+  by: string;
+}
+export interface Restored extends Head {
+  type: 'restored';
+  target: number;
+  text: string;
+  by: string;
+}
+export interface Slow extends Head {
+  type: 'slow';
+  seconds: number;
+  by: string;
+}
+export interface Setting extends Head {
+  type: 'setting';
+  setting: string;
+  value: number;
+  by: string;
+}
+/** A row of the ban list. */
+export interface Banned {
+  user: string;
+  by: string;
+  reason: string;
+  time: number;
+  until: number;
+}
+export interface Pin { type: 'pin'; target: number; user: string; text: string; by: string }
+export interface Emote { type: 'emote'; name: string; tier: number; removed: boolean; version: number }
+export interface Contest {
+  type: 'poll' | 'prediction';
+  id: number;
+  title: string;
+  options: string[];
+  ends: number;
+  status: 'open' | 'closed' | 'resolved' | 'cancelled';
+  votes: number[];
+  points: number[];
+  winner: number;
+}
+export interface Purged { type: 'purged'; user: string; by: string }
+export type RoomEvent = Message | Notice | Ban | Deleted | Restored | Slow | Setting | Head & (Pin | Emote | Contest | Purged
+  | { type: 'undone'; changes: RoomEvent[] }
+  | { type: 'raid' | 'raided'; channel: string; viewers: number }
+  | { type: 'follow'; user: string; again: boolean }
+  | { type: 'sampled'; skipped: number });
+
+/** The answer to `state`. */
+export interface State {
+  now: number;
+  user: string;
+  display_name: string;
+  role: '' | Badge['kind'];
+  tier: number;
+  points: number;
+  color: string;
+  muted: string[];
+  votes: { id: number; option: number; points: number }[];
+  items: (Pin | Emote | Contest)[];
+}
+
+export interface Filter { type: 'filter'; pattern: string; regex: boolean; exceptions: string[]; action: 'hold' | 'block' | 'off' }
+export interface SharedBans { type: 'ban_list'; channel: string; on: boolean }
+/** An entry of the moderation log. */
+export type Action = Head & { by: string; undone_by: string } & (Ban | Deleted | Restored | Slow | Setting | Pin | Purged | Filter | SharedBans
+  | { type: 'review'; allow: boolean; user: string; text: string }
+  | { type: 'decide'; status: Contest['status'] });
+export interface Page<T> { items: T[]; more: boolean }
+
+/** Not events of the room: the log or the held messages have changed; one's own held message was reviewed. */
+export type Hint = { type: 'moderation' } | { type: 'reviewed'; allow: boolean };

@@ -1,0 +1,38 @@
+// Requests whose answers somebody waits for, by nonce.
+import type { Refusal } from './outbox';
+
+export type Outcome<T> = { ok: true; value: T } | ({ ok: false } & Refusal);
+
+const PATIENCE_MS = 20_000;
+const LOST = { ok: false, code: 'no_connection', message: 'no connection' } as const;
+
+export class Questions {
+  private readonly open = new Map<string, (outcome: Outcome<unknown>) => void>();
+  private count = 0;
+
+  constructor(private readonly tell: (command: object) => void) {}
+
+  ask<T>(command: object): Promise<Outcome<T>> {
+    const nonce = `?${this.count++}`;
+    return new Promise((done) => {
+      const timer = setTimeout(() => this.open.get(nonce)?.(LOST), PATIENCE_MS);
+      this.open.set(nonce, (outcome) => {
+        clearTimeout(timer);
+        this.open.delete(nonce);
+        done(outcome as Outcome<T>);
+      });
+      this.tell({ ...command, nonce });
+    });
+  }
+
+  /** False: it answers no question. Messages carry the nonces of their authors. */
+  answer(a: { type: string; nonce?: string }): boolean {
+    const done = a.type === 'message' ? undefined : this.open.get(a.nonce ?? '');
+    done?.(a.type === 'error' ? { ...LOST, ...a } : { ok: true, value: a });
+    return done !== undefined;
+  }
+
+  giveUp(): void {
+    this.open.forEach((done) => done(LOST));
+  }
+}

@@ -1,0 +1,57 @@
+// The channel's emotes, and the address of its alerts.
+import { useEffect, useState } from 'preact/hooks';
+import { ChatClient } from '../chat/client';
+import { submitted } from '../chat/hooks';
+import { RoomState } from '../chat/state';
+import { ask, type Result } from '../net/api';
+import { CopyField, Field } from '../parts/field';
+import { Problem } from '../parts/problem';
+import { t } from '../text';
+
+const tierText = (tier: number) => (tier === 0 ? t.everyone : t.fromTier(tier));
+
+function useRoom(name: string): RoomState | undefined {
+  const [room, set] = useState<RoomState>();
+  useEffect(() => {
+    const state: RoomState = new RoomState(name, (command) => client.ask(command));
+    const client = new ChatClient(name, null, { begins: () => void state.load(), event: (e) => state.event(e, true) }, { history: 0 });
+    set(state);
+    return () => client.close();
+  }, [name]);
+  return room;
+}
+
+export function Emotes({ channel }: { channel: string }) {
+  const room = useRoom(channel);
+  const [answer, answered] = useState<Result<object>>();
+  const path = `/api/channels/${channel}/emotes`;
+  const upload = submitted(async ({ name = '', tier }, form) => {
+    const result = await ask('PUT', `${path}/${name.replace(/:/g, '').toLowerCase()}?tier=${tier}`, new FormData(form).get('file') as File);
+    answered(result);
+    if (result.ok) form.reset();
+  });
+  return (
+    <div class="cols">
+      <section class="box stack">
+        <h2>{t.emotes}</h2>
+        <ul class="list">
+          {room?.emotes.value.map((e) => (
+            <li key={e.name}><img class="emote" src={room.emoteUrl(e.name)} alt="" /><code class="grow">:{e.name}:</code><span class="muted small">{tierText(e.tier)}</span>
+              <button type="button" class="btn" aria-label={`${t.remove}: ${e.name}`} onClick={() => void ask('DELETE', `${path}/${e.name}`).then(answered)}>{t.remove}</button></li>
+          ))}
+        </ul>
+        <form class="stack" onSubmit={upload}>
+          <Field label={t.name} hint={t.emoteNameHint} name="name" required pattern="\s*:?\w{2,20}:?\s*" autocapitalize="none" />
+          <label class="field">{t.emoteFile}<input type="file" name="file" required accept="image/png,image/gif,image/jpeg,image/webp" /></label>
+          <select name="tier" aria-label={t.forWhom}>{[0, 1, 2, 3].map((tier) => <option key={tier} value={tier}>{tierText(tier)}</option>)}</select>
+          {answer && !answer.ok && <Problem why={answer} />}
+          <button class="btn main">{t.add}</button>
+        </form>
+      </section>
+      <section class="box stack">
+        <h2>{t.alerts}</h2><p>{t.alertsText}</p>
+        <CopyField label={t.link} value={`${location.origin}/-/alerts/${channel}`} />
+      </section>
+    </div>
+  );
+}

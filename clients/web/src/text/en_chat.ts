@@ -1,0 +1,53 @@
+// The texts of the chat's community features and moderation in English.
+
+export const chat = {
+  suggestions: 'Suggestions', emotes: 'Emotes', emotesAndAlerts: 'Emotes and alerts', everyone: 'Everyone',
+  fromTier: (tier: number) => `Subscribers from tier ${tier}`, emoteNameHint: '2 to 20 letters, digits or _. People type it between colons.',
+  emoteFile: 'Picture: PNG, JPEG, WebP or animated GIF', alerts: 'Alerts',
+  alertsText: 'Add this link to OBS as a browser source. It shows follows, subscriptions, tips and raids.',
+  newFollower: (user: string) => `${user} follows you`, replyTo: (user: string) => `Reply to ${user}`,
+  moreAbout: (user: string) => `More about ${user}`, pin: 'Pin this message', pinned: 'Pinned', unpin: 'Unpin', announcement: 'Announcement',
+  announce: 'Announce', tools: 'Tools', clearChat: 'Clear the chat',
+  noCommands: 'Only /me and /announce are commands here. Choose a name or Tools for the rest.', question: 'Question',
+  answers: '2 to 10 answers, one per line', duration: 'Duration', startPoll: 'Start a poll', startPrediction: 'Start a prediction',
+  pollOrPrediction: 'Poll or prediction', endNow: 'End now', winner: 'Winner',
+  winnerSure: (option: string) => `Pay out to "${option}"? This is final.`, points: (n: number) => `Points: ${n}`,
+  stake: (n: number) => `Stake (you have ${n})`, staked: (n: number) => `Your stake: ${n}`,
+  pointsText: 'You earn 10 points for each 5 minutes of watching. You can stake them on predictions.', raid: 'Raid',
+  raidWhom: 'Take your viewers to this channel', stay: 'Stay here',
+  raidIn: (channel: string, seconds: number) => `Going to ${channel} in ${seconds} s`,
+  raiding: (channel: string) => `This channel raids ${channel}`,
+  raided: (channel: string, n: number) => `Raid from ${channel}. Viewers: ${n}`,
+  sampled: 'This chat is very busy. You see a part of its messages.', chatSettings: 'Your chat settings', nameColor: 'Colour of your name',
+  muteUser: 'Mute for me', unmute: 'Unmute', purgeOwn: 'Delete my messages here', purgeOwnSure: 'Delete all your messages in this chat?',
+  heldForReview: 'Your message waits for a moderator.', notLetThrough: 'A moderator has removed your message.',
+  notModerator: 'Only moderators of this channel can use this page.', waitingForYou: 'Waiting for you', letThrough: 'Let through',
+  modesTitle: 'Modes', followersOnly: 'Followers only', followersFor: (time: string) => `Only followers of at least ${time}`,
+  switched: (mode: string, on: number) => `${mode}: ${on ? 'on' : 'off'}`, joinedOn: (day: string) => `Joined ${day}`,
+  followsSince: (day: string) => `follows since ${day}`, earlierMessages: 'Said before', reason: 'Reason', timeOut: 'Time out',
+  purge: 'Delete all messages', undoneBy: (user: string) => `undone by ${user}`, undoRange: 'Take back a period',
+  undoRangeText: 'This reverses one moderator’s bans, deletions, modes, pins and filters. It is final.', timeFrom: 'From',
+  timeTo: 'To (empty: now)', filters: 'Filters', wordOrPattern: 'Word or pattern',
+  wordHint: 'A star at the start or end also matches longer words.', isRegex: 'Regular expression', exceptions: 'Exceptions',
+  exceptionsHint: 'Separate them with commas.', filterAction: 'If it matches', tryFilter: 'Try on last week', addFilter: 'Add filter',
+  tried: (matched: number, all: number) => `It matches ${matched} of ${all} messages.`,
+  triedPartly: 'There was no time to read the whole week.', applyBans: 'Apply the bans of this channel',
+  bansOf: (channel: string) => `Bans of ${channel}`,
+  badges: {
+    staff: 'Staff', moderator: 'Moderator', vip: 'VIP', gifter: 'Has gifted subscriptions',
+  },
+  contestStates: {
+    open: 'open', closed: 'closed', resolved: 'paid out', cancelled: 'cancelled',
+  },
+  filterActions: {
+    hold: 'Hold for review', block: 'Refuse', off: 'Filter removed',
+  },
+  holds: {
+    first: 'First message here', link: 'Has a link', filter: 'Filter', look_alike: 'Name looks like', address: 'Same address as banned user',
+  },
+  modes: {
+    emotes_only: 'Emotes only', unique: 'No repeated messages', no_links: 'No links', paused: 'Chat paused',
+    hold_first: 'First messages wait', hold_links: 'Links wait', hold_suspects: 'Suspected ban evaders wait',
+    share_bans: 'Other channels may apply our bans', no_raids: 'Refuse raids',
+  },
+};
