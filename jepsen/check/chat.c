@@ -3,15 +3,19 @@
  *   :say {:room 1, :user 3, :id 17} -> and :offset
  *   :ban, :unban {:room 1, :user 3} -> and :offset
  *   :slow {:room 1, :seconds 2} -> and :offset
+ *   :mode {:room 1, :value 3} -> and :offset     twice the mode's number, plus 1 for on
+ *   :undo {:room 1, :value 40} -> and :offset    invalidates the command at offset 40
  *   :logout {:user 3, :token 0}      ends the token with which the user's :say says :token 0
  *                                    if a rule forbids it: :refused :banned (:slow_mode, ..)
  *   :join {:room 1, :gateway "n1"}   a listener starts again, anywhere
  *   :recv -> {:room 1, :gateway "n1", :events [[offset :msg id user ms] [offset :ban user ms until]
- *       [offset :unban user ms] [offset :slow seconds ms by] ..]}
+ *       [offset :unban user ms] [offset :slow seconds ms by] [offset :mode value ms by]
+ *       [offset :undo value ms by state] ..]}
  *                                    the events shown since the last :recv
  *
  * Ids of messages are unique in a room; ms is the log's time. A ban ends before `until` (ms; absent
- * or 0: never). The user who set slow mode (`by`) is exempt.
+ * or 0: never). The user who set slow mode or a mode (`by`) is exempt.
+ * Mode 0 forbids messages with even ids, the others all. `state` is 1 for a ban, or a setting's value.
  *
  *   inconsistent-offsets  two events at one offset
  *   duplicate             a message at two offsets
@@ -25,6 +29,8 @@
  *   banned-message        by a banned user, after the ban
  *   said-after-logout     acknowledged, although it was sent with a token that had ended LOGOUT_NS before
  *   too-fast              two messages of a user closer together than slow mode allows
+ *   mode-ignored          a message that a mode forbids
+ *   undo-lost             the state after an undo is not that of the remaining commands
  *   kept-silent           refused as too fast, by the rate or by slow mode, although nothing of the
  *                         user had been accepted for more than twice as long, by the clients' clock
  */
@@ -40,13 +46,14 @@
 /* Until a node that was cut off knows everything again. */
 #define LOGOUT_NS INT64_C(3000000000)
 
-enum kind { EVENT_MSG, EVENT_BAN, EVENT_UNBAN, EVENT_SLOW };
-static const char *const kinds[] = {"msg", "ban", "unban", "slow"};
+enum kind { EVENT_MSG, EVENT_BAN, EVENT_UNBAN, EVENT_SLOW, EVENT_MODE, EVENT_UNDO, KINDS };
+static const char *const kinds[] = {"msg", "ban", "unban", "slow", "mode", "undo"};
 
 struct event {
     /* what: id of a message, seconds of slow mode, end of a ban; user of slow mode: the one who set
      * it */
-    int64_t room, offset, what, user, ms;
+    int64_t room, offset, what, user, ms, state;
+    bool undone;
     enum kind kind;
     int64_t index;
 };
@@ -72,7 +79,7 @@ struct chat {
     struct table command;  /* room and kind, user or seconds -> invocation, may be in effect */
     struct table ended;    /* user, token -> when it ended */
     struct table silent;   /* room, user -> number of open sends; time of the last accepted one */
-    uint64_t shown[4];     /* events, by kind */
+    uint64_t shown[KINDS]; /* events, by kind */
     int64_t slow_most_s;
     struct event *events;
     size_t n, cap;
@@ -82,13 +89,14 @@ static bool take_event(const struct edn *e, int64_t room, int64_t index, struct 
 {
     const struct edn *kind = edn_at(e, 1);
     *out = (struct event){.room = room, .offset = edn_int(edn_at(e, 0), -1), .index = index};
-    for (unsigned i = 0; i < 4; i++) {
+    for (unsigned i = 0; i < KINDS; i++) {
         if (edn_is(kind, kinds[i])) {
             bool user_first = i == EVENT_BAN || i == EVENT_UNBAN;
             out->kind = (enum kind)i;
             out->what = edn_int(edn_at(e, user_first ? 4 : 2), 0);
             out->user = edn_int(edn_at(e, user_first ? 2 : i == EVENT_MSG ? 3 : 4), -1);
             out->ms = edn_int(edn_at(e, i == EVENT_MSG ? 4 : 3), -1);
+            out->state = edn_int(edn_at(e, 5), 0);
             return out->offset >= 0;
         }
     }
@@ -129,7 +137,7 @@ static void collect_sends(struct chat *c)
 /* Bans, unbans, slow mode. Two of a kind with the same target can't be distinguished. */
 static int64_t kind_of(const struct op *op)
 {
-    for (int64_t i = EVENT_BAN; i <= EVENT_SLOW; i++) {
+    for (int64_t i = EVENT_BAN; i < KINDS; i++) {
         if (edn_is(op->f, kinds[i])) {
             return i;
         }
@@ -139,7 +147,10 @@ static int64_t kind_of(const struct op *op)
 
 static int64_t subject_of(const struct op *op, int64_t kind)
 {
-    return edn_int(edn_get(op->value, kind == EVENT_SLOW ? "seconds" : "user"), -1);
+    return edn_int(edn_get(op->value, kind == EVENT_SLOW  ? "seconds"
+                                      : kind > EVENT_SLOW ? "value"
+                                                          : "user"),
+                   -1);
 }
 
 static void take_commands(struct chat *c)
@@ -160,7 +171,7 @@ static void take_commands(struct chat *c)
 
 static void judge_command(struct chat *c, const struct event *e, const struct op *recv)
 {
-    int64_t subject = e->kind == EVENT_SLOW ? e->what : e->user;
+    int64_t subject = e->kind >= EVENT_SLOW ? e->what : e->user;
     int64_t known = table_get(&c->command, table_key(e->room, 8, e->kind), subject, -1);
     if (known < 0 || known / 2 > recv->index || (known & 1) == 0) {
         report_anomaly(c->r, known < 0 || known / 2 > recv->index ? "phantom" : "G1a",
@@ -208,7 +219,7 @@ static void learn_event(struct chat *c, const struct event *e, const struct op *
     if (*at >= 0) {
         const struct event *known = &c->events[*at];
         if (known->kind != e->kind || known->what != e->what || known->user != e->user ||
-            known->ms != e->ms) {
+            known->ms != e->ms || known->state != e->state) {
             report_anomaly(c->r, "inconsistent-offsets",
                            "{:room %lld :offset %lld :indexes [%lld %lld]}", (long long)e->room,
                            (long long)e->offset, (long long)known->index, (long long)e->index);
@@ -258,6 +269,10 @@ static void judge_sends(struct chat *c)
                   (unsigned long long)c->shown[EVENT_BAN],
                   (unsigned long long)c->shown[EVENT_UNBAN],
                   (unsigned long long)c->shown[EVENT_SLOW]);
+    if (c->shown[EVENT_MODE] + c->shown[EVENT_UNDO] > 0) {
+        report_figure(c->r, ":modes %llu, :undos %llu", (unsigned long long)c->shown[EVENT_MODE],
+                      (unsigned long long)c->shown[EVENT_UNDO]);
+    }
 }
 
 static void judge_commands(struct chat *c)
@@ -276,7 +291,7 @@ static void judge_commands(struct chat *c)
         if (e == NULL) {
             wrong = offset <= table_get(&c->highest, room, 0, -1) ? "lost-command" : "unseen";
         } else if ((int64_t)e->kind != kind ||
-                   (kind == EVENT_SLOW ? e->what : e->user) != subject_of(op, kind)) {
+                   (kind >= EVENT_SLOW ? e->what : e->user) != subject_of(op, kind)) {
             wrong = "wrong-offset";
         }
         if (wrong != NULL) {
@@ -325,8 +340,14 @@ static int64_t *kept(struct chat *c, const struct event *e, int64_t what, int64_
                      0, otherwise);
 }
 
-static void judge_rule(struct chat *c, const struct event *e, int64_t slow_ms)
+struct settings {
+    int64_t slow_ms;
+    unsigned modes; /* a bit for each */
+};
+
+static void judge_rule(struct chat *c, const struct event *e, const struct settings *s)
 {
+    int64_t slow_ms = s->slow_ms;
     int64_t ban = *kept(c, e, BANNED, -1), until = *kept(c, e, UNTIL, 0);
     int64_t last = *kept(c, e, LAST, INT64_MIN / 2);
     if (ban >= 0 && (until == 0 || e->ms < until)) {
@@ -341,27 +362,83 @@ static void judge_rule(struct chat *c, const struct event *e, int64_t slow_ms)
                        (long long)e->room, (long long)e->user, (long long)e->offset,
                        (long long)(e->ms - last), (long long)slow_ms);
     }
+    if ((s->modes > 1 || (s->modes == 1 && e->what % 2 == 0)) && *kept(c, e, EXEMPT, 0) == 0) {
+        report_anomaly(c->r, "mode-ignored", "{:room %lld :offset %lld :modes %u}",
+                       (long long)e->room, (long long)e->offset, s->modes);
+    }
     *kept(c, e, LAST, 0) = e->ms;
+}
+
+static unsigned mode_bit(const struct event *e)
+{
+    return 1u << (e->what / 2 & 7);
+}
+
+static void apply(struct chat *c, const struct event *e, struct settings *s)
+{
+    if (e->kind == EVENT_SLOW) {
+        s->slow_ms = e->what * 1000;
+        c->slow_most_s = e->what > c->slow_most_s ? e->what : c->slow_most_s;
+        *kept(c, e, EXEMPT, 0) = 1;
+    } else if (e->kind == EVENT_MODE) {
+        s->modes = e->what % 2 != 0 ? s->modes | mode_bit(e) : s->modes & ~mode_bit(e);
+        *kept(c, e, EXEMPT, 0) = 1;
+    } else if (e->kind == EVENT_UNBAN) {
+        *kept(c, e, BANNED, 0) = -1;
+    } else if (e->kind == EVENT_BAN) { /* it never shortens another one */
+        int64_t until = *kept(c, e, BANNED, -1) >= 0 ? *kept(c, e, UNTIL, 0) : e->what;
+        *kept(c, e, BANNED, 0) = e->offset;
+        *kept(c, e, UNTIL, 0) = until == 0 || (e->what != 0 && until > e->what) ? until : e->what;
+    }
+}
+
+/* Applies the room's commands again, from `first` on, without those that are undone. */
+static void judge_undo(struct chat *c, struct event *first, const struct event *undo,
+                       struct settings *s)
+{
+    const struct event *target = NULL;
+    *s = (struct settings){0};
+    for (struct event *e = first; e < undo; e++) {
+        target = e->offset == undo->what ? e : target;
+        e->undone |= e == target;
+        *kept(c, e, BANNED, 0) = -1;
+    }
+    for (const struct event *e = first; e < undo; e++) {
+        if (!e->undone) {
+            apply(c, e, s);
+        }
+    }
+    if (target == NULL) {
+        return; /* reported as lost-command */
+    }
+    int64_t until = *kept(c, target, UNTIL, 0);
+    int64_t state = target->kind == EVENT_SLOW ? s->slow_ms / 1000
+                    : target->kind == EVENT_MODE
+                        ? (s->modes & mode_bit(target)) != 0
+                        : *kept(c, target, BANNED, -1) >= 0 && (until == 0 || until > undo->ms);
+    if (state != undo->state) {
+        report_anomaly(c->r, "undo-lost", "{:room %lld :offset %lld :expected %lld}",
+                       (long long)undo->room, (long long)undo->offset, (long long)state);
+    }
 }
 
 static void judge_rules(struct chat *c)
 {
-    int64_t rank = 0, slow_ms = 0;
+    struct settings settings = {0};
+    struct event *first = c->events;
     for (size_t i = 0; i < c->n; i++) {
-        const struct event *e = &c->events[i];
-        bool anew = i == 0 || e->room != c->events[i - 1].room;
-        rank = anew ? 0 : rank + 1;
-        slow_ms = anew ? 0 : slow_ms;
-        *table_put(&c->rank, e->room, e->offset, 0) = rank;
-        if (e->kind == EVENT_SLOW) {
-            slow_ms = e->what * 1000;
-            c->slow_most_s = e->what > c->slow_most_s ? e->what : c->slow_most_s;
-            *kept(c, e, EXEMPT, 0) = 1;
-        } else if (e->kind != EVENT_MSG) {
-            *kept(c, e, BANNED, 0) = e->kind == EVENT_BAN ? e->offset : -1;
-            *kept(c, e, UNTIL, 0) = e->what;
+        struct event *e = &c->events[i];
+        if (e->room != first->room) {
+            first = e;
+            settings = (struct settings){0};
+        }
+        *table_put(&c->rank, e->room, e->offset, 0) = e - first;
+        if (e->kind == EVENT_MSG) {
+            judge_rule(c, e, &settings);
+        } else if (e->kind == EVENT_UNDO) {
+            judge_undo(c, first, e, &settings);
         } else {
-            judge_rule(c, e, slow_ms);
+            apply(c, e, &settings);
         }
     }
 }

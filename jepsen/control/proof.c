@@ -41,6 +41,8 @@ static const struct line lines[] = {
      "phantom inconsistent-offsets unseen replicas-differ unreadable", false},
     {"ban_at_gateway", &workload_chat, "delay", 15, 500, 6000, 3, 0, "banned-message", false},
     {"slow_at_gateway", &workload_chat, "none", 15, 0, 0, 3, 0, "too-fast", false},
+    {"mode_ignored", &workload_chat, "none", 15, 0, 0, 3, 0, "mode-ignored", false},
+    {"undo_lost", &workload_chat, "none", 15, 0, 0, 3, 0, "undo-lost", false},
     {"epoch_ignored", &workload_lifecycle, "delay", 30, 1000, 6000, 3, 0,
      "old-epoch inconsistent-part playlist-gap wrong-segment views-differ", true},
     {"playlist_local", &workload_lifecycle, "kill-one", 25, 4000, 500, 3, 0,

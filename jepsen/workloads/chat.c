@@ -1,12 +1,12 @@
 /* Chat over WebSocket. Users send messages, each over two connections to two gateways. The owner
- * bans, unbans and slows rooms down; the affected users then send at the same moment. One listener
+ * bans, unbans, sets modes and undoes these; the affected users then send at the same moment. One listener
  * per gateway records the events that its gateway shows; another one moves from gateway to gateway.
  * Requests without an answer are repeated at another gateway with the same nonce.
  *
  * Sometimes a user logs out somewhere, and continues with a new token once the old one is refused.
  *
  *   :say {:room 1, :user 3, :id 17, :token 0}   :logout {:user 3, :token 0}   :ban {:room 1, :user 3, :for 2}   :unban {:room 1, :user 3}
- *   :slow {:room 1, :seconds 2}       each -> and :offset
+ *   :slow {:room 1, :seconds 2}   :mode, :undo {:room 1, :value 3}   each -> and :offset
  *   :recv -> {:room 1, :gateway "n1", :events [[offset :msg id user ms] ..]}
  *   :join {:room 1, :gateway "n1"}    started again */
 #include <assert.h>
@@ -15,7 +15,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/bytes.h"
+#include "jepsen/workloads/chat_wire.h"
 #include "jepsen/workloads/web.h"
 #include "net/ws_client.h"
 
@@ -32,13 +32,12 @@
 #define TALK_MS    1600         /* between two messages, at most */
 #define OWNER_MS   500
 #define EAGER_NS   UINT64_C(300000000) /* users silent for this long join the race with a command */
-#define OWNER_USER 9999
+#define UNDOABLE   4
 #define LOG_OUTS   5 /* one in so many of the owner's turns */
 #define NEVER      UINT64_MAX
 
 enum role { LISTENER, ROAMER, OWNER, TALKER };
-enum action { SAY, BAN, UNBAN, SLOW };
-static const char *const names[] = {"say", "ban", "unban", "slow"};
+static const char *const names[] = {"say", "ban", "unban", "slow", "mode", "undo"};
 
 struct worker {
     struct chat *chat;
@@ -52,11 +51,10 @@ struct worker {
     int64_t seen[ROOMS]; /* offset of the last event; -1: none */
     /* The open request */
     enum action action;
-    unsigned room, target, seconds,
-        number;       /* target: user of a ban; seconds: duration of a ban or of slow mode */
-    bool open, again; /* again: with the same nonce */
-    bool repeat;      /* repeat a command that was not executed */
-    bool aimed;       /* `room` is the one of the owner's last command */
+    unsigned room, target, value, number; /* target: user of a ban; value: see chat_wire_request */
+    bool open, again;                     /* again: with the same nonce */
+    bool repeat;                          /* repeat a command that was not executed */
+    bool aimed;                           /* `room` is the one of the owner's last command */
     uint64_t deadline_ns, said_ns;
     /* For listeners */
     struct bytes events[ROOMS];
@@ -74,6 +72,8 @@ struct chat {
     char fresh[128];     /* the next one of the user who logs out */
     unsigned *logouts;   /* by user */
     uint64_t *banned;    /* by user: bits of rooms, as known to the owner */
+    unsigned undoable[ROOMS][UNDOABLE], n_undoable[ROOMS]; /* offsets of the last commands */
+    unsigned mode[ROOMS];                                  /* the last value of MODE */
     struct env_timer timer;
     bool final, done;
     int64_t last[ROOMS]; /* at the end: offset that all listeners must see; -1: not yet */
@@ -103,9 +103,11 @@ static void put_request(const struct worker *w, char *out, size_t size)
         (void)snprintf(out + n, size - n, ", :user %u, :id %u, :token %u", w->user, id_of(w),
                        w->token);
     } else if (w->action == SLOW) {
-        (void)snprintf(out + n, size - n, ", :seconds %u", w->seconds);
+        (void)snprintf(out + n, size - n, ", :seconds %u", w->value);
+    } else if (w->action > SLOW) {
+        (void)snprintf(out + n, size - n, ", :value %u", w->value);
     } else if (w->action == BAN) {
-        (void)snprintf(out + n, size - n, ", :user %u, :for %u", w->target, w->seconds);
+        (void)snprintf(out + n, size - n, ", :user %u, :for %u", w->target, w->value);
     } else {
         (void)snprintf(out + n, size - n, ", :user %u", w->target);
     }
@@ -123,8 +125,9 @@ static bool is_one_of(const char *code, const char *const *codes)
 
 static void finish(struct worker *w, enum history_type type, const char *error, int64_t offset)
 {
-    static const char *const rules[] = {"banned",       "already_banned", "slow_mode",
-                                        "rate_limited", "not_found",      NULL};
+    static const char *const rules[] = {
+        "banned",   "already_banned", "slow_mode",   "rate_limited",   "not_found",
+        "no_links", "paused",         "emotes_only", "followers_only", NULL};
     struct chat *chat = w->chat;
     char text[128];
     put_request(w, text, sizeof(text));
@@ -135,6 +138,8 @@ static void finish(struct worker *w, enum history_type type, const char *error, 
         process_end(w->p, type, NULL, "%s, :offset %" PRId64 "}", text, offset);
         if (chat->final && w->action == SAY) {
             chat->last[w->room] = offset;
+        } else if (w->action != SAY && w->action != UNDO) {
+            chat->undoable[w->room][chat->n_undoable[w->room]++ % UNDOABLE] = (unsigned)offset;
         }
     } else if (type == HISTORY_FAIL && is_one_of(error, rules)) {
         process_end(w->p, type, NULL, "%s, :refused :%s}", text, error);
@@ -142,7 +147,7 @@ static void finish(struct worker *w, enum history_type type, const char *error, 
         process_end(w->p, type, error, "%s}", text);
     }
     if (w->action == BAN && type != HISTORY_FAIL) {
-        chat->banned[w->target] |= w->seconds == 0 ? UINT64_C(1) << w->room : 0;
+        chat->banned[w->target] |= w->value == 0 ? UINT64_C(1) << w->room : 0;
     } else if (w->action == UNBAN && type != HISTORY_INFO) {
         chat->banned[w->target] &= ~(UINT64_C(1) << w->room);
     }
@@ -187,13 +192,6 @@ static int64_t number(json_t *m, const char *name)
     return json_integer_value(json_object_get(m, name));
 }
 
-/* "u3" is 3, "owner" is OWNER_USER. */
-static unsigned user_of(json_t *m, const char *name)
-{
-    const char *user = json_string_value(json_object_get(m, name));
-    return user != NULL && user[0] == 'u' ? (unsigned)strtoul(user + 1, NULL, 10) : OWNER_USER;
-}
-
 static int room_of(json_t *m)
 {
     const char *room = json_string_value(json_object_get(m, "room"));
@@ -203,25 +201,13 @@ static int room_of(json_t *m)
 static void show(struct worker *w, unsigned room, const char *type, json_t *m)
 {
     struct bytes *out = &w->events[room];
-    int64_t offset = number(m, "offset"), ms = number(m, "time");
-    if (strcmp(type, "message") == 0) {
-        bytes_printf(out, " [%" PRId64 " :msg %s %u %" PRId64 "]", offset,
-                     json_string_value(json_object_get(m, "text")), user_of(m, "user"), ms);
-    } else if (strcmp(type, "slow") == 0) {
-        bytes_printf(out, " [%" PRId64 " :slow %" PRId64 " %" PRId64 " %u]", offset,
-                     number(m, "seconds"), ms, user_of(m, "by"));
-    } else if (strcmp(type, "ban") == 0) {
-        bytes_printf(out, " [%" PRId64 " :ban %u %" PRId64 " %" PRId64 "]", offset,
-                     user_of(m, "user"), ms, number(m, "until"));
-    } else if (strcmp(type, "unban") == 0) {
-        bytes_printf(out, " [%" PRId64 " :unban %u %" PRId64 "]", offset, user_of(m, "user"), ms);
-    } else {
+    if (!chat_wire_event(out, type, m)) {
         return;
     }
     if (bytes_error(out) != 0) {
         run_failed(w->chat->run, "too many events for a listener");
     }
-    w->seen[room] = offset;
+    w->seen[room] = number(m, "offset");
 }
 
 static const char *gateway_of(const struct worker *w)
@@ -397,26 +383,12 @@ static void dial(struct worker *w)
 
 static json_t *request_of(const struct worker *w)
 {
-    char nonce[48], room[16], user[16], said[16];
+    char nonce[48];
+    json_t *m = chat_wire_request(w->action, w->target, w->action == SAY ? id_of(w) : w->value);
     nonce_of(w, nonce, sizeof(nonce));
-    (void)snprintf(room, sizeof(room), "room%u", w->room);
-    (void)snprintf(user, sizeof(user), "u%u", w->target);
-    (void)snprintf(said, sizeof(said), "%u", id_of(w));
-    switch (w->action) {
-    case SAY:
-        return json_pack("{s:s, s:s, s:s, s:s}", "type", "send", "room", room, "text", said,
-                         "nonce", nonce);
-    case SLOW:
-        return json_pack("{s:s, s:s, s:i, s:s}", "type", "slow", "room", room, "seconds",
-                         (int)w->seconds, "nonce", nonce);
-    case BAN:
-        return json_pack("{s:s, s:s, s:s, s:i, s:s}", "type", "ban", "room", room, "user", user,
-                         "seconds", (int)w->seconds, "nonce", nonce);
-    case UNBAN:
-        return json_pack("{s:s, s:s, s:s, s:s}", "type", "unban", "room", room, "user", user,
-                         "nonce", nonce);
-    }
-    return NULL;
+    (void)json_object_set_new(m, "room", json_sprintf("room%u", w->room));
+    (void)json_object_set_new(m, "nonce", json_string(nonce));
+    return m;
 }
 
 static void ask(struct worker *w)
@@ -438,7 +410,7 @@ static void trigger_messages(struct chat *chat, const struct worker *owner)
     uint64_t now = now_of(chat);
     for (unsigned i = 0; i < chat->n_talkers; i++) {
         struct worker *w = &chat->talkers[i];
-        bool meant = owner->action == SLOW || w->user == owner->target;
+        bool meant = owner->action >= SLOW || w->user == owner->target;
         if (meant && !w->open && !w->again && now > w->said_ns + EAGER_NS) {
             w->aimed = true;
             w->room = owner->room;
@@ -450,14 +422,24 @@ static void trigger_messages(struct chat *chat, const struct worker *owner)
 static void draw_command(struct worker *w)
 {
     static const unsigned slow[] = {0, 0, 0, 1, 2, 3};
-    static const enum action actions[] = {BAN, BAN, BAN, BAN, UNBAN, UNBAN, UNBAN, SLOW, SLOW, SAY};
+    static const enum action actions[] = {BAN,  BAN, BAN,  BAN,  UNBAN, UNBAN, UNBAN, SLOW,
+                                          SLOW, SAY, MODE, MODE, MODE,  UNDO,  UNDO,  UNDO};
     struct run *run = w->chat->run;
     w->action = actions[run_random(run, sizeof(actions) / sizeof(actions[0]))];
     w->target = (unsigned)run_random(run, w->chat->n_users);
     if (w->action == SLOW) {
-        w->seconds = slow[run_random(run, sizeof(slow) / sizeof(slow[0]))];
+        w->value = slow[run_random(run, sizeof(slow) / sizeof(slow[0]))];
+    } else if (w->action == MODE) { /* mostly no_links: the others silence all users */
+        unsigned *last = &w->chat->mode[w->room];
+        w->value = *last =
+            *last % 2 == 1 ? *last - 1
+                           : (unsigned)(2 * run_random(run, 2) * run_random(run, CHAT_MODES) + 1);
+    } else if (w->action == UNDO) {
+        unsigned n = w->chat->n_undoable[w->room];
+        w->action = n == 0 ? SAY : UNDO;
+        w->value = n == 0 ? 0 : w->chat->undoable[w->room][run_random(run, n) % UNDOABLE];
     } else if (w->action == BAN) { /* permanently, or for one to three seconds */
-        w->seconds = (unsigned)(run_random(run, 2) * (1 + run_random(run, 3)));
+        w->value = (unsigned)(run_random(run, 2) * (1 + run_random(run, 3)));
     }
     for (unsigned i = 0; w->action == UNBAN && i < w->chat->n_users; i++) {
         unsigned user = (w->target + i) % w->chat->n_users;
@@ -542,7 +524,7 @@ static void next(void *state, struct process *p)
         draw_command(w);
     }
     ask(w);
-    if (w->role == OWNER && (w->action == BAN || w->action == SLOW)) {
+    if (w->role == OWNER && (w->action == BAN || w->action >= SLOW)) {
         trigger_messages(chat, w);
     }
 }
@@ -753,7 +735,7 @@ static void stop(void *state)
 
 const struct workload workload_chat = {
     .name = "chat",
-    .about = "rooms on every gateway: messages, bans, slow mode",
+    .about = "rooms on every gateway: messages, bans, modes, undo",
     .checker = "chat",
     /* Gateways allow a higher rate than the fold: the log decides. */
     .config = "log.segment_mib = 4\nlog.free_mib_min = 32\nchat.rate_ms = 0",
