@@ -11,14 +11,17 @@
 #include "base/descriptors.h"
 #include "base/env_uv_priv.h"
 
-#define LISTEN_BACKLOG 1024
+#define LISTEN_BACKLOG 4096
+#define ACCEPTS_MAX    16 /* in one turn of the loop: a rush must not delay open connections */
 #define READS_MAX      32 /* in a row, so that one sender can't occupy the loop */
 
 struct listener {
     struct env_listener base;
     uv_tcp_t tcp;
     env_accept_cb cb;
-    uv_tcp_t refused; /* a connection for which there was no memory, while it closes */
+    struct env_defer turn_end;
+    unsigned n_accepts; /* in this turn; the last possible one waits for its end */
+    uv_tcp_t refused;   /* a connection for which there was no memory, while it closes */
     bool refusing, another_waits;
     bool lent; /* the next connection may use a descriptor reserved for files */
     unsigned n_handles;
@@ -209,13 +212,26 @@ static void take_one(struct listener *l)
     accept_one(l);
 }
 
+static void on_turn_end(struct env_defer *defer)
+{
+    struct listener *l = container_of(defer, struct listener, turn_end);
+    bool waits = l->n_accepts == ACCEPTS_MAX;
+    l->n_accepts = 0;
+    if (waits) {
+        take_one(l);
+    }
+}
+
 /* Without a free descriptor accept(2) fails even when no connection waits, and libuv retries at
  * once. That would block the loop until a descriptor is free. */
 static void on_connection(uv_stream_t *server, int status)
 {
     struct listener *l = server->data;
     if (status == 0) {
-        take_one(l);
+        env_defer(l->base.env, &l->turn_end, on_turn_end);
+        if (++l->n_accepts < ACCEPTS_MAX) {
+            take_one(l);
+        }
     } else if (descriptors_ran_out(status)) {
         l->lent = descriptors_lend() || l->lent;
     }
@@ -269,6 +285,7 @@ int net_listen(struct env *env, const char *host, uint16_t port, env_accept_cb c
 void net_listener_close(struct env_listener *listener)
 {
     struct listener *l = container_of(listener, struct listener, base);
+    env_defer_cancel(&l->turn_end);
     uv_close((uv_handle_t *)&l->tcp, on_listener_closed);
 }
 

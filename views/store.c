@@ -9,6 +9,7 @@
 #include <rocksdb/c.h>
 
 #include "base/logging.h"
+#include "views/cache.h"
 
 /* Small on purpose: views have a few hundred MB at most, and the node shares its memory with the
  * log. */
@@ -37,6 +38,7 @@ struct view_store {
         size_t n, n_end;
         uint8_t prefix[VIEW_KEY_MAX], end[VIEW_KEY_MAX];
     } erase;
+    struct view_cache cache; /* includes the changes of `batch` */
 };
 
 struct view_cursor {
@@ -315,13 +317,25 @@ int view_store_get(struct view_store *s, const void *key, size_t key_len, struct
 int view_store_copy(struct view_store *s, const void *key, size_t key_len, struct arena *arena,
                     const uint8_t **ret_value, size_t *ret_len, struct error *err)
 {
+    bool settled = rocksdb_writebatch_count(s->batch) == 0;
+    const struct view_cached *known = settled ? view_cache_find(&s->cache, key, key_len) : NULL;
     rocksdb_pinnableslice_t *slice = NULL;
-    size_t n = 0;
-    int rc = store_pin(s, key, key_len, &slice, err);
-    if (rc != 0) {
-        return rc;
+    const void *data = known != NULL && !known->absent ? known->bytes + key_len : NULL;
+    size_t n = known != NULL ? known->value_len : 0;
+    if (known == NULL) {
+        int rc = store_pin(s, key, key_len, &slice, err);
+        if (rc != 0 && rc != WEIR_ENOTFOUND) {
+            return rc;
+        }
+        data = rc == 0 ? rocksdb_pinnableslice_value(slice, &n) : NULL;
+        data = rc == 0 && n == 0 ? "" : data;
+        if (settled) {
+            view_cache_add(&s->cache, key, key_len, data, n);
+        }
     }
-    const char *data = rocksdb_pinnableslice_value(slice, &n);
+    if (data == NULL) {
+        return WEIR_ENOTFOUND;
+    }
     uint8_t *copy = arena_copy(arena, data, n);
     rocksdb_pinnableslice_destroy(slice);
     if (copy == NULL) {
@@ -335,12 +349,14 @@ int view_store_copy(struct view_store *s, const void *key, size_t key_len, struc
 void view_store_put(struct view_store *s, const void *key, size_t key_len, const void *value,
                     size_t value_len)
 {
+    view_cache_update(&s->cache, key, key_len, value_len > 0 ? value : "", value_len);
     assert(key_len <= VIEW_KEY_MAX && value_len <= VIEW_VALUE_MAX);
     rocksdb_writebatch_put(s->batch, key, key_len, value_len == 0 ? "" : value, value_len);
 }
 
 void view_store_delete(struct view_store *s, const void *key, size_t key_len)
 {
+    view_cache_update(&s->cache, key, key_len, NULL, 0);
     assert(key_len <= VIEW_KEY_MAX);
     rocksdb_writebatch_delete(s->batch, key, key_len);
 }
@@ -362,6 +378,7 @@ static bool prefix_end(const uint8_t *prefix, size_t n, uint8_t end[VIEW_KEY_MAX
 
 void view_store_delete_prefix(struct view_store *s, const void *prefix, size_t prefix_len)
 {
+    view_cache_clear(&s->cache);
     uint8_t end[VIEW_KEY_MAX];
     size_t n = 0;
     assert(prefix_len <= VIEW_KEY_MAX);
@@ -375,6 +392,9 @@ int view_store_write(struct view_store *s, struct error *err)
     char *text = NULL;
     rocksdb_write(s->db, s->write, s->batch, &text);
     rocksdb_writebatch_clear(s->batch);
+    if (text != NULL) {
+        view_cache_clear(&s->cache);
+    }
     return text == NULL ? 0 : store_error(err, "write", text);
 }
 

@@ -18,6 +18,7 @@
 #include <unistd.h>
 
 #define OPENING_MAX 256
+#define ROOMS_EACH  16 /* of a writer: a room takes one message a second from a user */
 #define SLOTS       (1u << 20)
 #define FRAME_MAX   1024
 #define REST_US     2000 /* real clients don't interrupt the server's processor for each write */
@@ -251,7 +252,7 @@ int main(int argc, char **argv)
             say(&clients[sent % n_clients],
                 "{\"type\":\"send\",\"room\":\"r%lu\",\"text\":\"%lld what a lovely "
                 "evening\",\"nonce\":\"%lu\"}",
-                (sent % n_clients + sent / n_clients) % n_rooms, due_ns, sent);
+                (sent % n_clients + sent / n_clients % ROOMS_EACH) % n_rooms, due_ns, sent);
         }
         int n = epoll_wait(poller, events, 1024, rate > 0 ? 0 : -1);
         for (int i = 0; i < n; i++) {

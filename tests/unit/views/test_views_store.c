@@ -63,9 +63,48 @@ static void erase__removes_deleted_values_from_the_disk(void **state)
     assert_int_equal(system(command), 0);
 }
 
+/* Lengths go beyond what the cache keeps. */
+static void copy__agrees_with_the_database_after_any_change(void **state)
+{
+    char dir[] = "/tmp/weir-store-XXXXXX", command[64];
+    struct view_store *s = NULL;
+    struct error err;
+    struct arena arena;
+    struct bytes stored;
+    uint8_t value[160];
+    (void)state;
+    assert_int_equal(view_store_open(mkdtemp(dir), &s, NULL, &err), 0);
+    arena_init(&arena);
+    bytes_init(&stored, sizeof(value));
+    for (uint32_t i = 0, x = 1; i < 5000; i++, x = x * 1664525 + 1013904223) {
+        const uint8_t key[] = {1, x >> 8 & 7}, what = x >> 12 & 63, *copy = NULL;
+        size_t len = (x >> 20) % 5 * 40;
+        memset(value, (int)i, sizeof(value));
+        if (what == 0) {
+            view_store_delete_prefix(s, key, 1);
+        } else if (what < 8) {
+            view_store_delete(s, key, 2);
+        } else if (what < 24) {
+            view_store_put(s, key, 2, value, len);
+        } else {
+            assert_int_equal(view_store_write(s, &err), 0);
+        }
+        int rc = view_store_copy(s, key, 2, &arena, &copy, &len, &err);
+        assert_int_equal(rc, view_store_get(s, key, 2, &stored, &err));
+        assert_true(rc != 0 ||
+                    (len == stored.len && (len == 0 || memcmp(copy, stored.data, len) == 0)));
+    }
+    bytes_close(&stored);
+    arena_close(&arena);
+    view_store_close(s);
+    (void)snprintf(command, sizeof(command), "rm -r %s", dir);
+    assert_int_equal(system(command), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(copy__agrees_with_the_database_after_any_change),
         cmocka_unit_test(erase__removes_deleted_values_from_the_disk)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
