@@ -22,7 +22,7 @@ static int add_frame(struct film *film, AVCodecContext *c, const AVPacket *packe
     int rc = f == NULL ? AVERROR(ENOMEM) : avcodec_send_packet(c, packet);
     rc = rc == 0 ? avcodec_receive_frame(c, f) : rc;
     if (rc != 0) {
-        rc = film->n > 0 && packet->data[0] == ';' ? 0 : WEIR_EINVAL; /* the end of a GIF */
+        rc = WEIR_EINVAL;
     } else if (film->n == FRAMES_MAX || f->width > RATIO_MAX * f->height ||
                f->height > RATIO_MAX * f->width) {
         rc = WEIR_ETOOBIG;
@@ -40,22 +40,45 @@ static int add_frame(struct film *film, AVCodecContext *c, const AVPacket *packe
     return rc;
 }
 
-static int add_gif_frames(struct film *film, AVCodecContext *c, const AVPacket *file)
+static void skip_palette(struct cursor *in, uint8_t flags)
 {
-    AVCodecParserContext *parser = av_parser_init(AV_CODEC_ID_GIF);
-    AVPacket *packet = av_packet_alloc();
-    int rc = parser != NULL && packet != NULL ? 0 : WEIR_ENOMEM;
-    for (int at = 0, left = 1; rc == 0 && left > 0;) { /* an empty input flushes the parser */
-        left = file->size - at;
-        int used = av_parser_parse2(parser, c, &packet->data, &packet->size, file->data + at, left,
-                                    AV_NOPTS_VALUE, AV_NOPTS_VALUE, 0);
-        at += used;
-        rc = packet->size > 0        ? add_frame(film, c, packet, parser->duration)
-             : left > 0 && used <= 0 ? WEIR_EINVAL
-                                     : 0;
+    (void)cursor_take(in, (flags & 0x80) != 0 ? 6u << (flags & 7) : 0);
+}
+
+/* Moves behind the next image (GIF89a, sections 20 to 23). Returns its delay; -1: there is none. */
+static int skip_gif_frame(struct cursor *in)
+{
+    int delay = 0;
+    for (uint8_t block; (block = cursor_u8(in)) == '!' || block == ',';) {
+        if (block == ',') {
+            (void)cursor_take(in, 8);
+            skip_palette(in, cursor_u8(in));
+        }
+        bool control = cursor_u8(in) == 0xf9 && block == '!';
+        for (uint8_t n; (n = cursor_u8(in)) > 0;) {
+            const uint8_t *data = cursor_take(in, n);
+            delay = control && data != NULL && n == 4 ? load_le16(data + 1) : delay;
+        }
+        if (block == ',') {
+            return cursor_ok(in) ? delay : -1;
+        }
     }
-    av_packet_free(&packet);
-    av_parser_close(parser);
+    return -1;
+}
+
+/* The parser of libavcodec 59 does not find frames with a palette of their own. */
+static int add_gif_frames(struct film *film, AVCodecContext *c, AVPacket *file)
+{
+    struct cursor in;
+    uint8_t *start = file->data;
+    int rc = 0;
+    cursor_init(&in, start, (size_t)file->size);
+    (void)cursor_take(&in, 13);
+    skip_palette(&in, start[10]);
+    for (int delay; rc == 0 && (delay = skip_gif_frame(&in)) >= 0; file->data += file->size) {
+        file->size = (int)(start + in.pos - file->data);
+        rc = add_frame(film, c, file, delay);
+    }
     return rc;
 }
 

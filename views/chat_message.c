@@ -205,11 +205,23 @@ static int allow(struct chat_fold *f, const Weir__ChatMessage *m, char *by)
     return rc == 0 ? chat_effect(f, &d.record) : rc;
 }
 
+static int may_allow(struct chat_fold *f, int64_t offset)
+{
+    Weir__ChatAction *held = NULL;
+    struct chat_member member = {0};
+    int rc = chat_action_get(f->txn, f->room, CHAT_HELD, offset, &held);
+    if (rc == 0 && held->record != NULL) {
+        rc = chat_member_get(f->txn, f->room, held->record->message->user, &member);
+    }
+    return rc == 0 && chat_member_banned(&member, f->now_ms) ? VERDICT_FENCED : rc;
+}
+
 int chat_fold_review(struct chat_fold *f, const Weir__ChatReview *m)
 {
     Weir__ChatMessage *held = NULL;
     struct chat_draft d;
-    int rc = name_valid(m->by) ? chat_release(f, m->target, &held) : VERDICT_MALFORMED;
+    int rc = !name_valid(m->by) ? VERDICT_MALFORMED : m->allow ? may_allow(f, m->target) : 0;
+    rc = rc == 0 ? chat_release(f, m->target, &held) : rc;
     if (rc != 0) {
         return rc;
     }

@@ -133,12 +133,13 @@ static void finish(struct worker *w, enum history_type type, const char *error, 
     put_request(w, text, sizeof(text));
     w->open = false;
     w->again = type == HISTORY_INFO && w->action == SAY;
-    w->repeat = w->action != SAY && type != HISTORY_OK && !is_one_of(error, rules);
+    w->repeat =
+        w->action != SAY && w->action <= SLOW && type != HISTORY_OK && !is_one_of(error, rules);
     if (type == HISTORY_OK) {
         process_end(w->p, type, NULL, "%s, :offset %" PRId64 "}", text, offset);
         if (chat->final && w->action == SAY) {
             chat->last[w->room] = offset;
-        } else if (w->action != SAY && w->action != UNDO) {
+        } else if (w->action != SAY && w->action != UNDO && offset > 0) {
             chat->undoable[w->room][chat->n_undoable[w->room]++ % UNDOABLE] = (unsigned)offset;
         }
     } else if (type == HISTORY_FAIL && is_one_of(error, rules)) {

@@ -54,6 +54,7 @@ struct sub {
     uint32_t index;  /* in room->subs */
     bool catching;   /* reading the view's history; not in the ring yet */
     bool moderating; /* wants to know when the log or the held messages change */
+    bool has_state;  /* has asked for it, and wants to know when its role changes */
     bool promoted;   /* must join again, without sampling */
     struct sub *next;
 };

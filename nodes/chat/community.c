@@ -51,6 +51,10 @@ static void do_state(struct conn *c, struct request *r)
 {
     struct state_out o = {c->chat, r->room, answer_begin("state", r->room, r->nonce)};
     const struct policy *policy = NULL;
+    struct sub *sub = conn_sub(c, r->room);
+    if (sub != NULL) {
+        sub->has_state = true;
+    }
     json_put_number(&o.json, "now", env_wall_ms(c->chat->env));
     person_put(&o.json, c, r->room);
     int rc = chat_state(c->chat->views, r->room, c->user, put_state, &o);

@@ -42,7 +42,11 @@ static void do_ban(struct conn *c, struct request *r)
 
 static void do_unban(struct conn *c, struct request *r)
 {
-    if (name_valid(r->draft.unban.user)) {
+    struct chat_ban ban;
+    if (json_is_true(json_object_get(r->json, "timeout")) &&
+        chat_ban_of(c->chat->views, r->room, r->draft.unban.user, INT64_MAX, &ban) == 0) {
+        conn_error(c, "already_banned", r->nonce, "%s is banned permanently; use unban", ban.user);
+    } else if (name_valid(r->draft.unban.user)) {
         request_submit(c, r);
     } else {
         request_wrong(c, r);
@@ -201,7 +205,7 @@ const struct command commands_moderation[] = {
      .usage = "target must be the offset of a message, or -1", .not_found = NO_MESSAGE},
     {"review", NEEDS_MODERATOR, NULL, VIEW_RULES_6, CHAT_BODY(REVIEW), "target allow",
      .usage = "target must be the offset of a held message, allow true or false",
-     .not_found = "this message is no longer held"},
+     .not_found = "this message is no longer held", .fenced = "its author is banned; unban first"},
     {"filter", NEEDS_MODERATOR | NEEDS_TIME, do_filter, VIEW_RULES_6, CHAT_BODY(FILTER),
      "pattern regex? exceptions? action",
      .usage = "expected a pattern and up to 10 exceptions of at most 200 bytes, and action: hold, "

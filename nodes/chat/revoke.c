@@ -1,4 +1,4 @@
-/* Logs out the connections of a revoked token or an ended log-in at once. They may continue to read:
+/* Tells connections when their role changes. Logs out the connections of a revoked token or an ended log-in at once. They may continue to read:
  * that needs no login. A connection in no room is not found here: its token is checked at its next
  * command. */
 #include <string.h>
@@ -6,15 +6,20 @@
 #include "nodes/chat/chat_priv.h"
 #include "proto/accounts.pb-c.h"
 
-static void check_conn(struct conn *c, const char *user)
+static void check_sub(const struct sub *sub, const char *user, const Weir__AccountsRecord *m)
 {
+    struct conn *c = sub->conn;
     struct account_identity id;
     if (strcmp(c->user, user) == 0 &&
         accounts_by_token(c->chat->views, c->token, &id) == WEIR_EAUTH) {
         c->user[0] = '\0';
         conn_error(c, "bad_token", NULL, "this token has been revoked");
-    } else if (strcmp(c->user, user) == 0) {
+    } else if (strcmp(c->user, user) == 0 && m->body_case == WEIR__ACCOUNTS_RECORD__BODY_ROLE_SET) {
         conn_check_sampling(c);
+        if (sub->has_state || c->irc != NULL) {
+            struct bytes json = answer_begin("role_changed", sub->room->name, NULL);
+            conn_answer(c, &json);
+        }
     }
 }
 
@@ -48,7 +53,7 @@ void chat_on_account(void *data, const struct view_event *event)
         {
             struct room *room = list_entry(it, struct room, link);
             for (uint32_t k = 0; k < room->n_subs; k++) {
-                check_conn(room->subs[k]->conn, user);
+                check_sub(room->subs[k], user, m);
             }
         }
     }

@@ -16,6 +16,27 @@ static int32_t code_at(const char *text)
     return c;
 }
 
+/* Typographic quotes become plain. The optional marks of Hebrew and Arabic become a soft hyphen, which is dropped. */
+static utf8proc_int32_t plain_form(utf8proc_int32_t c, void *data)
+{
+    (void)data;
+    if (c == 0x640 || (c >= 0x591 && c < 0x700 && utf8proc_category(c) == UTF8PROC_CATEGORY_MN &&
+                       (c < 0x653 || c > 0x655))) {
+        return 0xad;
+    }
+    return c == 0x2018 || c == 0x2019 || c == 0x2bc ? '\'' : c >= 0x201c && c <= 0x201e ? '"' : c;
+}
+
+static char *fold_unicode(const char *text)
+{
+    utf8proc_uint8_t *out = NULL;
+    (void)utf8proc_map_custom((const uint8_t *)text, 0, &out,
+                              UTF8PROC_NULLTERM | UTF8PROC_STABLE | UTF8PROC_COMPOSE |
+                                  UTF8PROC_COMPAT | UTF8PROC_CASEFOLD | UTF8PROC_IGNORE,
+                              plain_form, NULL);
+    return (char *)out;
+}
+
 char *words_normal(const char *text)
 {
     const uint8_t *end = (const uint8_t *)text;
@@ -23,7 +44,7 @@ char *words_normal(const char *text)
     while (*end != '\0' && *end < 0x80) {
         end++;
     }
-    char *out = *end == '\0' ? strdup(text) : (char *)utf8proc_NFKC_Casefold((const uint8_t *)text);
+    char *out = *end == '\0' ? strdup(text) : fold_unicode(text);
     if (out == NULL) {
         return NULL;
     }

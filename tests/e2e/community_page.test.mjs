@@ -152,6 +152,26 @@ test('a moderator reviews, filters, times out and undoes by keyboard', async (t)
   await spam.must('send', { text: 'boats again' });
 });
 
+test('an open page follows roles and bans, and keeps commands of other sites private', async (t) => {
+  const { owner, guest } = await openRoom(t, cluster, 'quay');
+  const page = await open(t, await guest('uma'), '/dock/quay');
+  const { offset } = await (await guest('rude')).must('send', { text: 'rude words' });
+  await owner.must('send', { text: 'stop', reply_to: offset });
+  await page.line('stop').locator('.name').click();
+  await page.getByRole('dialog').press('Escape');
+  await page.getByRole('dialog').waitFor({ state: 'hidden' });
+  assert.equal(await page.locator('.lines :focus').count(), 0, 'a focus would hold the list');
+  await owner.must('ban', { user: 'rude' });
+  await page.locator('.quote', { hasText: 'message removed' }).waitFor();
+  for (const on of [true, false]) {
+    await owner.must('role', { user: 'uma', role: 'moderator', on });
+    await page.getByText('Tools', { exact: true }).waitFor({ state: on ? 'visible' : 'hidden' });
+  }
+  await page.box.fill('/whisper quay secret');
+  await page.box.press('Enter');
+  await page.getByText('Only /me and /announce').waitFor();
+});
+
 test('a viewer of a busy room is told so, and sees what they wrote', async (t) => {
   const { guest } = await openRoom(t, cluster, 'rush');
   const crowd = await Promise.all(Array.from({ length: 40 }, (_, i) => guest(`rusher${i}`)));

@@ -59,6 +59,7 @@ test('tmi.js performs all its actions', { timeout: 90_000 }, async (t) => {
   const pairs = [['deletemessage', 'messagedeleted', tags.id], ['timeout', 'timeout', 'ann', 60, 'loud'], ['ban', 'ban', 'ann', 'louder']];
   for (const [action, event, ...args] of pairs) assert.equal((await Promise.all([next(event), client[action]('river', ...args)]))[0][1], 'ann');
   await ann.sees('ban', { seconds: 60, reason: 'loud' });
+  assert.match((await Promise.all([next('notice'), client.say('river', '/untimeout ann')]))[0][2], /permanently/);
   await client.unban('river', 'ann');
   await assert.rejects(client.unban('river', 'ann'), /bad_unban_no_ban/);
   for (const mode of ['slow', 'followersonly', 'subscribers', 'emoteonly', 'r9kbeta']) {
@@ -138,7 +139,7 @@ test('a reading and a writing connection work as Chatterino uses them', async (t
   const login = ['CAP LS 302', `PASS oauth:${owner.token}`, 'NICK Bay', 'USER bay hostname servername :bay', 'JOIN #bay,#nowhere', 'CAP REQ :twitch.tv/tags twitch.tv/commands'];
   const [read, write] = [dial(t, true, ...login), dial(t, false, ...login)];
   await Promise.all([read.has(/ACK/), write.has(/no such room[^]*ACK/)]);
-  write.say('@client-nonce=abc PRIVMSG #bay :one', 'PRIVMSG bay :private', 'PRIVMSG #bay :two', 'PING :x');
+  write.say('@client-nonce=abc PRIVMSG #bay :one', 'PRIVMSG bay :private', 'PRIVMSG #bay :\x02t\x034,12w\x0fo', 'PING :x');
   await read.has(/badges=broadcaster\/1;.*client-nonce=abc.* :bay!bay@bay.tmi.twitch.tv PRIVMSG #bay :one\r\n.*:two\r\n/);
   await write.has(/USERSTATE #bay[^]*PONG tmi.twitch.tv :x\r\n/);
   const crowd = await Promise.all(Array.from({ length: 30 }, (_, i) => guest(`crowd${i}`)));

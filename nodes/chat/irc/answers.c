@@ -133,6 +133,8 @@ void irc_answer(struct conn *c, const struct bytes *json)
         ws_close(c->ws, 1011, "out of memory");
     } else if (strcmp(type, "error") == 0) {
         on_error(c->irc, e);
+    } else if (strcmp(type, "role_changed") == 0) {
+        send_userstate(c->irc, member_text(e, "room"), -1);
     } else if (strcmp(type, "reviewed") != 0) {
         on_success(c->irc, type, e, json);
     } else if (json_is_false(json_object_get(e, "allow"))) {

@@ -20,7 +20,8 @@ static const struct slash commands[] = {
     {"timeout", "{\"type\":\"ban\",\"seconds\":600}", "udr", "timeout_success", "usage_timeout",
      "USER [10m] [REASON]"},
     {"unban", "{\"type\":\"unban\"}", "u", "unban_success", "bad_unban_no_ban", "USER"},
-    {"untimeout", "{\"type\":\"unban\"}", "u", "untimeout_success", "bad_unban_no_ban", "USER"},
+    {"untimeout", "{\"type\":\"unban\",\"timeout\":true}", "u", "untimeout_success",
+     "bad_unban_no_ban", "USER"},
     {"delete", "{\"type\":\"delete\"}", "m", "delete_message_success", "bad_delete_message_error",
      "ID"},
     {"clear", "{\"type\":\"clear\"}", "", NULL, "usage_clear", ""},
@@ -135,6 +136,26 @@ static bool take(json_t *request, const struct slash *command, char letter, cons
     }
 }
 
+static size_t color_digits(const char *text)
+{
+    size_t n = strspn(text, "0123456789");
+    return n < 2 ? n : 2;
+}
+
+/* Removes IRC's codes for bold, colours and the like. Tabs become spaces. */
+static void strip_formatting(char *text)
+{
+    for (const char *p = text; *p != '\0'; p++) {
+        if (*p == '\003' && color_digits(p + 1) > 0) {
+            p += color_digits(p + 1);
+            p += p[1] == ',' && color_digits(p + 2) > 0 ? 1 + color_digits(p + 2) : 0;
+        } else if (strchr("\002\003\017\021\026\035\036\037", *p) == NULL) {
+            *text++ = *p == '\t' ? ' ' : *p;
+        }
+    }
+    *text = '\0';
+}
+
 /* Commands also start with a dot, because IRC programs keep those with a slash for themselves. */
 static const struct slash *find(char **text)
 {
@@ -158,6 +179,7 @@ static const struct slash *find(char **text)
 
 const struct slash *slash_parse(char *text, const char *room, json_t **ret_request)
 {
+    strip_formatting(text);
     const struct slash *command = find(&text);
     json_t *request =
         command != NULL && command->request != NULL ? json_loads(command->request, 0, NULL) : NULL;

@@ -34,8 +34,8 @@ export async function openRoom(t, cluster, name) {
   return { owner, guest, enter };
 }
 
-/** A GIF of so many frames, or a PNG. */
+/** A GIF of so many frames, or a PNG. With an odd number, each frame has its own palette. */
 export function picture(frames, size = '112x112') {
   return execFileSync('ffmpeg', ['-v', 'error', '-f', 'lavfi', '-i', `testsrc2=size=${size}:rate=10`, '-frames', String(frames),
-    ...frames > 1 ? ['-f', 'gif'] : ['-c', 'png', '-f', 'image2pipe'], '-'], { maxBuffer: 1 << 24 });
+    ...frames > 1 ? ['-global_palette', String(1 - frames % 2), '-f', 'gif'] : ['-c', 'png', '-f', 'image2pipe'], '-'], { maxBuffer: 1 << 24 });
 }

@@ -30,6 +30,8 @@ static void filters__match_what_people_type(void **state)
         {"boat", "", "ｂｏ\u200bａｔ", false, FILTER_MATCHES},
         {"ärger", "", "A\u0308RGER", false, FILTER_MATCHES},
         {"rger", "", "ärger", false, FILTER_PASSES},
+        {"كلب", "", "كَـلْب", false, FILTER_MATCHES},
+        {"don't", "", "don’t", false, FILTER_MATCHES},
         {"馬鹿", "", "この馬鹿が", false, FILTER_MATCHES},
         {"*ass*", "Class", "first class", false, FILTER_PASSES},
         {"*ass*", "class", "class ass", false, FILTER_MATCHES},

@@ -329,6 +329,8 @@ static void held_message__appears_once_when_allowed(void **state)
     assert_true(shown(f.offset));
     undo_all("mod", 0, 0);
     assert_false(shown(allowed));
+    OK(ban("mod", "alice", 60));
+    assert_int_equal(review("mod", held + 2, true), VERDICT_FENCED);
     OK(purge("mod", "alice"));
     assert_int_equal(review("mod", held + 2, true), VERDICT_NOT_FOUND);
 }

@@ -1,12 +1,13 @@
 // Stands over the oldest lines: the pinned message, polls, predictions and a raid.
 import { useEffect, useRef, useState } from 'preact/hooks';
+import { replace } from '../app/dom';
 import { clock, number } from '../app/format';
 import { go } from '../app/router';
 import { Icon } from '../parts/icon';
 import { t } from '../text';
 import type { Contest, Pin } from './events';
 import { useAct, useSecondsUntil, type InRoom } from './hooks';
-import { pieces } from './text';
+import { textNodes } from './line';
 
 const RESULT_S = 60;
 const RAID_MS = 10_000;
@@ -16,11 +17,12 @@ function Pinned({ room, pin }: InRoom & { pin: Pin }) {
   const [isHidden, hide] = useState(false);
   const { act, problem } = useAct(room);
   const moderates = room.moderates.value;
+  const emotes = room.emotes.value.map((e) => e.name);
   return isHidden ? null : (
     <section class="pinned" aria-label={t.pinned}>
       <div class="row">
         <Icon name="pin" class="warm" />
-        <p class="grow"><strong>{pin.user}</strong>: <bdi>{pieces(pin.text).map((p) => (p.href ? <a href={p.href} target="_blank" rel="noopener noreferrer nofollow">{p.text}</a> : p.text))}</bdi></p>
+        <p class="grow"><strong>{pin.user}</strong>: <bdi ref={(el) => { if (el) replace(el, ...textNodes(room, pin.text, emotes)); }} /></p>
         <button type="button" class="quiet" onClick={() => (moderates ? void act({ type: 'pin', target: -1 }) : hide(true))}>{moderates ? t.unpin : t.close}</button>
       </div>
       {problem}
@@ -31,6 +33,7 @@ function Pinned({ room, pin }: InRoom & { pin: Pin }) {
 function Choosing({ room, contest: c }: InRoom & { contest: Contest }) {
   const { act, problem } = useAct(room);
   const stake = useRef<HTMLInputElement>(null);
+  const [startsOpen] = useState(matchMedia('(min-width: 861px) and (min-height: 600px), (hover: hover) and (min-height: 600px)').matches); // it would cover a phone's chat
   const left = useSecondsUntil(room, c.ends + RESULT_S * 1000) - RESULT_S;
   const [you, moderates, hasStakes] = [room.you.value, room.moderates.value, c.type === 'prediction'];
   const own = you?.votes.find((v) => v.id === c.id);
@@ -45,7 +48,7 @@ function Choosing({ room, contest: c }: InRoom & { contest: Contest }) {
   const decide = (status: string, winner?: number) => void act({ type: 'decide', id: c.id, status, winner });
   if (!isUndecided && left <= -RESULT_S) return null;
   return (
-    <details class="contest" open>
+    <details class="contest" open={startsOpen}>
       <summary><bdi>{c.title}</bdi> <span class="muted small num">{c.status === 'open' ? clock(Math.max(0, left)) : t.contestStates[c.status]}</span></summary>
       <div class="stack tight">
         {hasStakes && mayVote && <label class="row small">{t.stake(you!.points)}<input ref={stake} type="number" min={1} required defaultValue="10" /></label>}

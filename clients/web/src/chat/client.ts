@@ -221,6 +221,7 @@ export class ChatClient {
         this.join();
         break;
       case 'moderation':
+      case 'role_changed':
       case 'reviewed':
         this.events.hint(a);
         break;

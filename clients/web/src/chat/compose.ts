@@ -10,7 +10,7 @@ import type { Entry, Refusal } from './outbox';
 
 const TEXT_MAX = 500;
 // Habits from other sites, which must not become public by accident.
-const COMMAND = /^\/(?:(?:un)?(?:ban|timeout|mod|vip)|w|raid|clear|slow|poll)(?: |$)/i;
+const COMMAND = /^\/(?!(?:me|announce) )[a-z9]+(?: |$)/i;
 const TICK_MS = 200;
 const SHOW_WAITING_MS = 400; // a message that is answered sooner is not shown as waiting
 

@@ -114,5 +114,5 @@ export type Action = Head & { by: string; undone_by: string } & (Ban | Deleted |
   | { type: 'decide'; status: Contest['status'] });
 export interface Page<T> { items: T[]; more: boolean }
 
-/** Not events of the room: the log or the held messages have changed; one's own held message was reviewed. */
-export type Hint = { type: 'moderation' } | { type: 'reviewed'; allow: boolean };
+/** Not events of the room: the log, the held messages or a role have changed; one's own held message was reviewed. */
+export type Hint = { type: 'moderation' } | { type: 'role_changed' } | { type: 'reviewed'; allow: boolean };

@@ -19,6 +19,16 @@ interface Removed {
   texts: [HTMLElement, Node[]][];
 }
 
+/** Selects the text of a message, and its quotes. */
+function textsAt(offset: number): string {
+  return `.message[data-offset="${offset}"] .text, .quote[data-target="${offset}"] bdi`;
+}
+
+/** The same for all messages of a user; with '', of everyone. */
+function textsOf(user: string): string {
+  return user === '' ? '.message .text, .quote bdi' : `.message[data-user="${user}"] .text, .quote[data-to="${user}"] bdi`;
+}
+
 function banText(user: string, seconds: number): string {
   return seconds === 0 ? t.wasBanned(user) : t.wasTimedOut(user, span(seconds));
 }
@@ -52,7 +62,7 @@ export class Lines {
     this.list.addEventListener('keydown', (e) => this.key(e));
     this.list.addEventListener('focusin', (e) => this.setStop((e.target as Element).closest<HTMLElement>('.message') ?? undefined));
     this.list.addEventListener('click', (e) => {
-      if (e.detail !== 0 && (e.target as Element).closest('.tools') && matchMedia('(hover: none)').matches) this.release();
+      if (e.detail !== 0 && (e.target as Element).closest('.tools, .name')) this.release(); // else a dialog would return the focus here
     });
     this.list.addEventListener('focusout', () => window.setTimeout(() => this.settle()));
     this.list.addEventListener('pointerover', (e) => {
@@ -84,7 +94,7 @@ export class Lines {
     return this.list.querySelector(`.message[data-offset="${offset}"]`) !== null;
   }
 
-  show(e: RoomEvent): void {
+  show(e: RoomEvent, isUndo = false): void {
     this.time = e.time;
     switch (e.type) {
       case 'message':
@@ -99,30 +109,27 @@ export class Lines {
         this.append(h('li', { class: 'notice', 'data-offset': e.offset }, icon('star'), h('bdi', {}, e.text)));
         break;
       case 'deleted':
-        this.delete(`[data-offset="${e.target}"]`);
-        this.quote(`[data-target="${e.target}"]`, t.messageDeleted);
+        this.delete(textsAt(e.target));
         break;
       case 'purged':
-        this.delete(e.user && `:not(.notice)[data-user="${e.user}"]`);
-        this.quote(e.user && `[data-to="${e.user}"]`, t.messageDeleted);
+        this.delete(textsOf(e.user));
         break;
       case 'restored':
         if (e.text === '') break; // deleted again since
-        this.list.querySelectorAll<HTMLElement>(`[data-offset="${e.target}"] .text`).forEach((el) => replace(el, ...textNodes(this.room, e.text, el.dataset.emotes?.split(' '))));
-        this.quote(`[data-target="${e.target}"]`, e.text);
+        this.list.querySelectorAll<HTMLElement>(textsAt(e.target)).forEach((el) => replace(el, ...textNodes(this.room, e.text, el.dataset.emotes?.split(' '))));
         break;
       case 'raid':
       case 'raided':
         this.append(h('li', { class: 'notice' }, icon('users'), h('a', { href: `/${e.channel}`, target: '_blank' }, e.type === 'raid' ? t.raiding(e.channel) : t.raided(e.channel, e.viewers))));
         break;
       case 'ban':
-        this.removed.forEach((r, user) => { if (e.time - r.time > UNDO_MS) this.removed.delete(user); });
+        this.removed.forEach((r, user) => { if (!r.texts.some(([el]) => el.isConnected)) this.removed.delete(user); });
         this.removed.set(e.user, { time: e.time, texts: [...(this.removed.get(e.user)?.texts ?? []),
-          ...this.erase(`[data-user="${e.user}"]`, t.messageRemoved)] });
+          ...this.erase(textsOf(e.user), t.messageRemoved)] });
         this.system(banText(e.user, e.seconds ?? 0), e.offset);
         break;
       case 'unban':
-        this.restore(e.user, e.time);
+        this.restore(e.user, isUndo ? 0 : e.time);
         this.system(t.mayWriteAgain(e.user), e.offset);
         break;
       case 'slow':
@@ -155,10 +162,6 @@ export class Lines {
     return line;
   }
 
-  private quote(selector: string, text: string): void {
-    this.list.querySelectorAll(`.quote${selector} bdi`).forEach((el) => replace(el, text));
-  }
-
   /** A line that says the day, before the first event of another day than the one before it. */
   private divide(time: number): void {
     const day = dayName(time);
@@ -169,8 +172,8 @@ export class Lines {
 
   private erase(selector: string, text: string): [HTMLElement, Node[]][] {
     const texts: [HTMLElement, Node[]][] = [];
-    this.list.querySelectorAll<HTMLElement>(`.message${selector} .text`).forEach((el) => {
-      const line = el.parentElement!;
+    this.list.querySelectorAll<HTMLElement>(selector).forEach((el) => {
+      const line = el.closest('li')!;
       if (this.isHeld()) line.style.minHeight = `${line.getBoundingClientRect().height}px`; // the lines below stay where they are
       if (el.querySelector('em') === null) texts.push([el, [...el.childNodes]]);
       replace(el, h('em', {}, text));
@@ -181,10 +184,10 @@ export class Lines {
   /** Unlike what a ban has removed, it does not come back with an unban. */
   private delete(selector: string): void {
     this.erase(selector, t.messageDeleted);
-    this.removed.forEach((r) => { r.texts = r.texts.filter(([el]) => !el.matches(`.message${selector} .text`)); });
+    this.removed.forEach((r) => { r.texts = r.texts.filter(([el]) => !el.matches(selector)); });
   }
 
-  /** A ban that is lifted at once was a mistake: the messages that it removed come back. */
+  /** A ban that is undone, or lifted at once, was a mistake: the messages that it removed come back. */
   private restore(user: string, time: number): void {
     const removed = this.removed.get(user);
     this.removed.delete(user);

@@ -86,7 +86,11 @@ export class ChatPanel {
       event: (event) => this.show(event),
       settings: (values) => { state.settings.value = values; },
       begins: (offset) => { this.begins ??= offset; },
-      hint: (hint) => (hint.type === 'moderation' ? state.revise() : !hint.allow && this.lines.system(t.notLetThrough)),
+      hint: (hint) => {
+        if (hint.type === 'moderation') state.revise();
+        else if (hint.type === 'role_changed') void state.load();
+        else if (!hint.allow) this.lines.system(t.notLetThrough);
+      },
       user: (name, displayName) => this.setUser(name, displayName),
       error: (why) => this.fail(why),
       done: (entry, offset) => (entry.command.type === 'send' ? window.setTimeout(() => this.echo(entry, offset), ECHO_MS) : this.moderation.done(entry)),
@@ -165,9 +169,9 @@ export class ChatPanel {
     this.moderation.set(setting, value);
   }
 
-  private show(e: RoomEvent): void {
-    if (e.type === 'undone') e.changes.forEach((change) => this.show(change));
-    this.lines.show(e);
+  private show(e: RoomEvent, isUndo = false): void {
+    if (e.type === 'undone') e.changes.forEach((change) => this.show(change, true));
+    this.lines.show(e, isUndo);
     this.moderation.event(e);
     this.state.event(e, e.offset > (this.begins ?? -1));
     if (e.type === 'message' && e.user === this.user) this.compose.said(e.time);

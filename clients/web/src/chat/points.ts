@@ -11,9 +11,14 @@ export function earnPoints(room: RoomState): () => void {
     if (!room.you.value?.user || Date.now() < due || document.querySelector('video')?.paused !== false) return;
     due = Date.now() + AGAIN_MS;
     const answer = await room.ask({ type: 'watch' });
-    if (answer.ok) await room.load();
-    else due = Date.now() + (answer.retry_ms ?? AGAIN_MS);
+    if (!answer.ok) due = Date.now() + (answer.retry_ms ?? AGAIN_MS);
+    await room.load();
   };
   const timer = setInterval(() => void claim(), LOOK_MS);
-  return () => clearInterval(timer);
+  const refresh = () => { if (room.you.value?.user) void room.load(); }; // another window may have claimed
+  window.addEventListener('focus', refresh);
+  return () => {
+    clearInterval(timer);
+    window.removeEventListener('focus', refresh);
+  };
 }

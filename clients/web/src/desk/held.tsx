@@ -10,6 +10,11 @@ export function Held({ room }: InRoom) {
   const page = useList<Page<Message & { hold: keyof typeof t.holds; hold_detail: string }>>(room, { type: 'held' });
   const { act, problem } = useAct(room);
   const { rows, isGone, listeners } = useStill([...page?.items ?? []].reverse());
+  const review = (button: HTMLElement, target: number, allow: boolean) => {
+    const row = button.closest('li')!;
+    (row.nextElementSibling ?? row.previousElementSibling)?.querySelector('button')?.focus({ preventScroll: true });
+    void act({ type: 'review', target, allow });
+  };
   return (
     <section class="box stack">
       <div class="row"><h2 class="grow">{t.waitingForYou}</h2><span class="mark" role="status">{number(page?.items.length ?? 0)}{page?.more && '+'}</span></div>
@@ -20,7 +25,7 @@ export function Held({ room }: InRoom) {
             <p class="muted small">{t.holds[m.hold]}{m.hold_detail && <>: <bdi>{m.hold_detail}</bdi></>}</p>
             <div class="row wrap">
               {[true, false].map((allow) => (
-                <button type="button" class={allow ? 'btn' : 'btn danger'} disabled={isGone(m)} onClick={() => void act({ type: 'review', target: m.offset, allow })}>
+                <button type="button" class={allow ? 'btn' : 'btn danger'} disabled={isGone(m)} onClick={(e) => review(e.currentTarget, m.offset, allow)}>
                   <Icon name={allow ? 'check' : 'x'} />{allow ? t.letThrough : t.remove}
                 </button>
               ))}
