@@ -4,73 +4,75 @@
 
 #include "base/murmur2.h"
 
-static struct view_cached *set_of(struct view_cache *c, const void *key, size_t key_len)
-{
-    return c->sets[murmur2(key, key_len) % VIEW_CACHE_SETS];
-}
+#define WAYS 8
+#define USED 0x80
 
-static struct view_cached *find(struct view_cache *c, const void *key, size_t key_len)
+struct place {
+    unsigned first; /* of WAYS entries */
+    uint8_t tag;
+};
+
+static struct place place_of(const void *key, size_t key_len)
 {
-    struct view_cached *set = set_of(c, key, key_len);
-    for (struct view_cached *e = set; e < set + 2; e++) {
-        if (e->generation == c->generation && e->key_len == key_len &&
-            memcmp(e->bytes, key, key_len) == 0) {
-            return e;
-        }
-    }
-    return NULL;
+    uint32_t hash = murmur2(key, key_len);
+    return (struct place){hash * WAYS % VIEW_CACHE_ENTRIES, (uint8_t)((hash >> 16) % 127 + 1)};
 }
 
 static void set_value(struct view_cached *e, const void *value, size_t len)
 {
     e->absent = value == NULL;
     e->value_len = (uint8_t)len;
-    if (e->key_len + len > sizeof(e->bytes)) {
-        e->key_len = 0;
-    } else if (value != NULL) {
+    if (value != NULL) {
         memcpy(e->bytes + e->key_len, value, len);
     }
 }
 
 const struct view_cached *view_cache_find(struct view_cache *c, const void *key, size_t key_len)
 {
-    struct view_cached *e = find(c, key, key_len);
-    if (e != NULL) {
-        e->used = true;
+    const struct place p = place_of(key, key_len);
+    for (unsigned i = p.first; i < p.first + WAYS; i++) {
+        const struct view_cached *e = &c->entries[i];
+        if ((c->tags[i] & ~USED) == p.tag && e->key_len == key_len &&
+            memcmp(e->bytes, key, key_len) == 0) {
+            c->tags[i] |= USED;
+            return e;
+        }
     }
-    return e;
+    return NULL;
 }
 
-/* Keys that are read once, such as nonces, replace each other. */
+/* Takes an empty entry, else one that was not found since its second chance. */
 void view_cache_add(struct view_cache *c, const void *key, size_t key_len, const void *value,
                     size_t len)
 {
-    struct view_cached *set = set_of(c, key, key_len);
-    if (key_len + len > sizeof(set->bytes)) {
+    const struct place p = place_of(key, key_len);
+    uint8_t *tags = c->tags + p.first, *empty = memchr(tags, 0, WAYS);
+    unsigned way = empty != NULL ? (unsigned)(empty - tags) : p.tag % WAYS;
+    if (key_len + len > sizeof(c->entries[0].bytes)) {
         return;
     }
-    if (set[1].used && set[0].used) {
-        set[1].used = false;
-        return;
+    for (; (tags[way] & USED) != 0; way = (way + 1) % WAYS) {
+        tags[way] ^= USED;
     }
-    if (!set[1].used) {
-        set[1] = set[0];
-    }
-    *set = (struct view_cached){.generation = c->generation, .key_len = (uint8_t)key_len};
-    memcpy(set->bytes, key, key_len);
-    set_value(set, value, len);
+    struct view_cached *e = &c->entries[p.first + way];
+    tags[way] = p.tag;
+    e->key_len = (uint8_t)key_len;
+    memcpy(e->bytes, key, key_len);
+    set_value(e, value, len);
 }
 
 void view_cache_update(struct view_cache *c, const void *key, size_t key_len, const void *value,
                        size_t len)
 {
-    struct view_cached *e = find(c, key, key_len);
-    if (e != NULL) {
-        set_value(e, value, len);
+    const struct view_cached *e = view_cache_find(c, key, key_len);
+    if (e != NULL && key_len + len > sizeof(e->bytes)) {
+        c->tags[e - c->entries] = 0;
+    } else if (e != NULL) {
+        set_value(&c->entries[e - c->entries], value, len);
     }
 }
 
 void view_cache_clear(struct view_cache *c)
 {
-    c->generation++;
+    memset(c->tags, 0, sizeof(c->tags));
 }

@@ -7,19 +7,18 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define VIEW_CACHE_SETS 16384
+#define VIEW_CACHE_ENTRIES 65536
 
 struct view_cached {
-    uint32_t generation;
     uint8_t key_len, value_len;
     bool absent;
-    bool used;          /* it was found since it was added or spared */
-    uint8_t bytes[120]; /* key, then value */
+    uint8_t bytes[125]; /* key, then value */
 };
-/* Zeroed at first. Keys are not empty. */
+/* Zeroed at first. */
 struct view_cache {
-    uint32_t generation;
-    struct view_cached sets[VIEW_CACHE_SETS][2];
+    /* 7 bits of the hash, and a mark for entries that were found; 0: empty. Most misses end here. */
+    uint8_t tags[VIEW_CACHE_ENTRIES];
+    struct view_cached entries[VIEW_CACHE_ENTRIES];
 };
 
 /* NULL: unknown. Valid until the next change. */

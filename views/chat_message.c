@@ -33,31 +33,33 @@ static int rate_judge(struct chat_fold *f, struct chat_member *member)
     return 0;
 }
 
+/* Its verdict comes first: a message sent again after a lost answer gets the first one's. */
 static int nonce_judge(struct chat_fold *f, const Weir__ChatMessage *m)
 {
     struct view_key k;
     Weir__ChatAction *held = NULL;
-    int64_t first = -1;
+    struct bytes value;
     chat_key_nonce(&k, f->room, m->user, m->nonce);
-    int rc = value_get_number(f->txn, &k, &first);
-    if (rc != 0 || first < 0) {
-        return rc;
+    bytes_init(&value, 8);
+    int rc = fold_get(f->txn, k.data, k.len, &value);
+    int64_t first = rc == 0 && value.len == 8 ? (int64_t)load_be64(value.data) : -1;
+    bytes_close(&value);
+    if (first < 0) {
+        return rc == WEIR_ENOTFOUND ? 0 : rc;
     }
     rc = chat_action_get(f->txn, f->room, CHAT_HELD, first, &held);
     return rc != 0 ? rc
                    : chat_refuse(f, held->record != NULL ? VERDICT_HELD : VERDICT_DUPLICATE, first);
 }
 
-/* Only reads. The nonce comes first: a message sent again after a lost answer gets the first one's
- * verdict. For exempt authors, all settings are off. */
+/* Only reads. For exempt authors, all settings are off. */
 static int judge(struct chat_fold *f, const Weir__ChatMessage *m, struct chat_member *member,
                  struct chat_room *room)
 {
     struct chat_attempt attempt = {
         .message = m, .member = member, .now_ms = f->now_ms, .said_ms = -1};
     struct view_key k;
-    int rc = nonce_judge(f, m);
-    rc = rc == 0 ? chat_member_get(f->txn, f->room, m->user, member) : rc;
+    int rc = chat_member_get(f->txn, f->room, m->user, member);
     if (rc == 0 && chat_member_banned(member, f->now_ms) &&
         !(f->record != NULL && fault_on("ban_at_gateway"))) {
         return chat_refuse(f, VERDICT_BANNED, member->until_ms);
@@ -74,7 +76,7 @@ static int judge(struct chat_fold *f, const Weir__ChatMessage *m, struct chat_me
 }
 
 int chat_forecast(struct views *views, const char *name, const Weir__ChatMessage *m, int64_t now_ms,
-                  struct chat_forecast *ret_forecast)
+                  bool find_repeats, struct chat_forecast *ret_forecast)
 {
     struct chat_fold f = {.room = name, .now_ms = now_ms};
     struct chat_member member = {0};
@@ -82,6 +84,8 @@ int chat_forecast(struct views *views, const char *name, const Weir__ChatMessage
     int rc = chat_read_begin(views, name, &f.txn);
     if (rc == 0) {
         rc = judge(&f, m, &member, &room);
+        int repeat = rc > 0 || find_repeats ? nonce_judge(&f, m) : 0;
+        rc = repeat != 0 ? repeat : rc;
         views_read_end(f.txn);
     }
     bool refused = rc == VERDICT_BANNED || (rc > 0 && now_ms >= member.message_ms);
@@ -238,7 +242,8 @@ int chat_fold_message(struct chat_fold *f, const Weir__ChatMessage *m)
     struct chat_member member = {0};
     struct chat_room room = {0};
     struct view_key k;
-    int rc = message_valid(m) ? judge(f, m, &member, &room) : VERDICT_MALFORMED;
+    int rc = message_valid(m) ? nonce_judge(f, m) : VERDICT_MALFORMED;
+    rc = rc == 0 ? judge(f, m, &member, &room) : rc;
     rc = rc == 0 ? rate_judge(f, &member) : rc;
     const char *reason =
         fold_rules(f->txn) >= VIEW_RULES_6 ? reason_to_hold(m, &member, &room) : NULL;

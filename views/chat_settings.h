@@ -62,7 +62,8 @@ struct chat_forecast {
     int64_t detail;
     bool screened; /* it is the author's first one, and the room holds those of suspects */
 };
+/* Without `find_repeats`, the nonce is looked up only for a message that would be refused. */
 int chat_forecast(struct views *views, const char *room, const Weir__ChatMessage *message,
-                  int64_t now_ms, struct chat_forecast *ret_forecast);
+                  int64_t now_ms, bool find_repeats, struct chat_forecast *ret_forecast);
 
 #endif

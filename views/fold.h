@@ -32,7 +32,7 @@ int fold_scan(struct fold_txn *txn, const void *prefix, size_t prefix_len, bool 
 /* The same, starting at the first key >= `from` (reverse: at the last key <= `from`). */
 int fold_scan_from(struct fold_txn *txn, const void *prefix, size_t prefix_len, const void *from,
                    size_t from_len, bool reverse, fold_iter_cb cb, void *data);
-/* As fold_get, into memory of fold_alloc. */
+/* As fold_get, into memory of fold_alloc. It uses the cache (views/cache.h). */
 int fold_read(struct fold_txn *txn, const void *key, size_t key_len, const uint8_t **ret_value,
               size_t *ret_len);
 /* Memory for decoded records and outcomes: zeroed, freed by the engine after the record's listeners

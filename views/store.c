@@ -15,6 +15,7 @@
  * log. */
 #define WRITE_BUFFER_BYTES   (8u << 20)
 #define WRITE_BUFFERS        3
+#define LEVEL_GROWTH         6
 #define BLOCK_CACHE_BYTES    (16u << 20)
 #define BLOOM_BITS_PER_KEY   10
 #define MEMTABLE_BLOOM_RATIO 0.05
@@ -98,6 +99,11 @@ static rocksdb_options_t *store_options(void)
     rocksdb_options_set_write_buffer_size(o, WRITE_BUFFER_BYTES);
     rocksdb_options_set_max_write_buffer_number(o, WRITE_BUFFERS);
     rocksdb_options_set_max_background_jobs(o, 2);
+    /* Each compaction of level 0 rewrites level 1, so their sizes must match. */
+    rocksdb_options_set_max_bytes_for_level_base(o, WRITE_BUFFER_BYTES);
+    rocksdb_options_set_max_bytes_for_level_multiplier(o, LEVEL_GROWTH);
+    rocksdb_options_set_target_file_size_base(o, WRITE_BUFFER_BYTES / 2);
+    rocksdb_options_set_target_file_size_multiplier(o, 2);
     /* Folds mostly look up missing keys (a nonce, a name): a filter over the memtable answers
      * these. */
     rocksdb_options_set_memtable_prefix_bloom_size_ratio(o, MEMTABLE_BLOOM_RATIO);
@@ -156,6 +162,7 @@ static struct view_store *store_new(void)
     if (s == NULL) {
         return NULL;
     }
+    rocksdb_set_perf_level(rocksdb_disable); /* of this thread: it would count every comparison */
     s->options = store_options();
     s->read = rocksdb_readoptions_create();
     s->write = rocksdb_writeoptions_create();

@@ -1,6 +1,6 @@
 /* Many chat clients in one process, for measure.mjs.
  *
- * usage: crowd CONNECTIONS ROOMS PORT SPARE_PORT [TOKEN...]
+ * usage: crowd CONNECTIONS ROOMS FIRST_ROOM PORT SPARE_PORT [TOKEN...]
  *
  * Without tokens they join the rooms r0, r1, ... and resume at the spare port. With tokens they write. It prints
  * "{}" when all are ready. Each input line sets the messages per second, and is answered with the totals, and the latencies since the last one.
@@ -19,6 +19,7 @@
 
 #define OPENING_MAX 256
 #define ROOMS_EACH  16 /* of a writer: a room takes one message a second from a user */
+#define TIMED_EACH  64 /* with many rooms */
 #define SLOTS       (1u << 20)
 #define FRAME_MAX   1024
 #define REST_US     2000 /* real clients don't interrupt the server's processor for each write */
@@ -35,7 +36,7 @@ struct client {
 
 static struct client *clients;
 static char **tokens;
-static unsigned n_clients, n_rooms, ports[2], n_closed, n_opening;
+static unsigned n_clients, n_rooms, first_room, ports[2], n_closed, n_opening;
 static unsigned long sent, acked, errors, repeats, rate;
 static int poller;
 static long long due_ns;
@@ -91,7 +92,7 @@ static void enter(const struct client *c)
         say(c, "{\"type\":\"auth\",\"token\":\"%s\"}", tokens[c - clients]);
     } else {
         say(c, "{\"type\":\"join\",\"room\":\"r%ld\",\"sample\":%s,\"%s\":%lld}",
-            (c - clients) % n_rooms, n_rooms == 1 ? "true" : "false",
+            (first_room + (c - clients)) % n_rooms, n_rooms == 1 ? "true" : "false",
             c->after < -1 ? "history" : "after", c->after < -1 ? 0 : c->after);
     }
 }
@@ -106,12 +107,14 @@ static void on_message(struct client *c, const char *json, long long now)
 {
     long long offset = number_behind(json, "\"offset\":"),
               planned = number_behind(json, "\"text\":\"");
-    size_t i = (size_t)planned * 0x9e3779b97f4a7c15u >> 44;
-    while (slots[i].planned_ns != 0 && slots[i].planned_ns != planned) {
-        i = (i + 1) % SLOTS;
+    if (n_rooms == 1 || offset % TIMED_EACH == 0) {
+        size_t i = (size_t)planned * 0x9e3779b97f4a7c15u >> 44;
+        while (slots[i].planned_ns != 0 && slots[i].planned_ns != planned) {
+            i = (i + 1) % SLOTS;
+        }
+        slots[i].planned_ns = planned;
+        slots[i].longest_ns = now - planned;
     }
-    slots[i].planned_ns = planned;
-    slots[i].longest_ns = now - planned;
     repeats += offset <= c->after;
     c->after = offset;
     c->messages++;
@@ -222,14 +225,14 @@ static void report(void)
 
 int main(int argc, char **argv)
 {
-    unsigned *numbers[] = {&n_clients, &n_rooms, &ports[0], &ports[1]};
-    if (argc < 5) {
+    unsigned *numbers[] = {&n_clients, &n_rooms, &first_room, &ports[0], &ports[1]};
+    if (argc < 6) {
         return 2;
     }
-    for (unsigned i = 0; i < 4; i++) {
+    for (unsigned i = 0; i < 5; i++) {
         *numbers[i] = (unsigned)strtoul(argv[i + 1], NULL, 10);
     }
-    tokens = argv + 5;
+    tokens = argv + 6;
     clients = calloc(n_closed = n_clients, sizeof(*clients));
     for (unsigned i = 0; i < n_clients; i++) {
         clients[i].after = -2;

@@ -1,18 +1,21 @@
 // Real nodes, and clients on the same machine. A message's latency ends when the last client has read it.
+import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
+import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { sleep, top } from '../../tests/e2e/lib/cluster.mjs';
 import { cpuSeconds, print, residentMb, start, withCluster } from '../lib/run.mjs';
 
 const PER_GATEWAY = 18_000;
+const RULES_MS = 4000; // a new cluster then has the newest fold rules
 const SECONDS = Number(process.env.BENCH_SECONDS ?? 15);
 const CONFIG = 'chat.rate_ms = 0\nlog.segment_mib = 64';
 const sum = (all, of) => all.reduce((n, x) => n + of(x), 0);
 const range = (n) => [...Array(n).keys()];
 
-async function crowd(connections, rooms, node, spare = node, tokens = []) {
-  const child = start(join(top, 'build/bench/crowd/crowd'), [connections, rooms, node.ports.http, spare.ports.http, ...tokens], { stdio: ['pipe', 'pipe', 'inherit'] });
+async function crowd(connections, rooms, node, { spare = node, tokens = [], firstRoom = 0 } = {}) {
+  const child = start(join(top, 'build/bench/crowd/crowd'), [connections, rooms, firstRoom, node.ports.http, spare.ports.http, ...tokens], { stdio: ['pipe', 'pipe', 'inherit'] });
   const lines = createInterface(child.stdout)[Symbol.asyncIterator]();
   const answer = async () => JSON.parse((await lines.next()).value);
   await answer();
@@ -22,7 +25,7 @@ async function crowd(connections, rooms, node, spare = node, tokens = []) {
 async function writers(cluster, node, users, rooms) {
   const tokens = [];
   for (const i of range(users)) tokens.push((await cluster.user(`${node.name}_${i}`)).token);
-  return crowd(users, rooms, node, node, tokens);
+  return crowd(users, rooms, node, { tokens });
 }
 
 /** Adds nodes that only serve chat, until there are so many. */
@@ -65,22 +68,34 @@ const modes = {
     await grow(cluster, gateways);
     const senders = [await writers(cluster, cluster.nodes[2], 2 * rate, 1)];
     const readers = await Promise.all(range(gateways).map((i) => crowd(Math.ceil(connections / gateways), 1, cluster.nodes[i])));
+    for (const i of range(gateways)) { // a gateway's main thread and its clients share a core
+      for (const { pid } of [readers[i], cluster.nodes[i].process]) execFileSync('taskset', ['-cp', i % availableParallelism(), pid]);
+    }
     await write(cluster, senders, rate, readers);
     await printReaders('readers', readers);
   },
-  async rate(cluster, rate = 17_000) {
+  async rate(cluster, rate = 17_000, gateways = 3) {
+    await sleep(RULES_MS);
+    for (const node of cluster.nodes.slice(gateways)) {
+      await node.kill('SIGTERM');
+      cluster.rewrite(node, `${CONFIG}\nnode.roles = log`);
+      node.start();
+      await cluster.ready();
+    }
     const rooms = 200;
     for (const i of range(rooms - 1)) await cluster.channel(`r${i + 1}`);
-    const senders = await Promise.all(cluster.nodes.map((node) => writers(cluster, node, 500, rooms)));
-    const readers = [await crowd(rooms, rooms, cluster.nodes[0])];
+    const senders = await Promise.all(cluster.nodes.slice(0, gateways).map((node) => writers(cluster, node, 1500 / gateways, rooms)));
+    const each = Math.ceil(rooms / gateways);
+    const readers = await Promise.all(range(gateways).map((i) => crowd(each, rooms, cluster.nodes[i], { firstRoom: i * each })));
     await write(cluster, senders, rate, readers);
     await printReaders('readers', readers);
   },
-  async failover(cluster, connections = PER_GATEWAY) {
-    const [a, b, victim] = cluster.nodes;
+  async failover(cluster, connections = PER_GATEWAY, number = 4) {
+    await grow(cluster, number);
+    const [[a, b], victim] = [cluster.nodes, cluster.nodes[number - 1]];
     const senders = [await writers(cluster, a, 10, 1)];
     const others = await Promise.all([a, b].map((node) => crowd(100, 1, node)));
-    const moved = await Promise.all([a, b].map((node) => crowd(connections / 2, 1, victim, node)));
+    const moved = await Promise.all([a, b].map((node) => crowd(connections / 2, 1, victim, { spare: node })));
     for (const [name, meanwhile] of [['before'], ['after', () => victim.kill()]]) {
       await write(cluster, senders, 5, [...others, ...moved], meanwhile);
       await printReaders(`${name}.others`, others);

@@ -2,7 +2,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/logging.h"
 #include "nodes/chat/evasion.h"
 #include "nodes/chat/irc/irc.h"
 #include "nodes/chat/policy.h"
@@ -48,10 +47,7 @@ static void on_tick(struct env_timer *timer)
 static void on_stream(void *data, struct env_stream *stream, const uint8_t *head, size_t n)
 {
     struct chat *chat = data;
-    struct error err;
-    if (ws_server_adopt(chat->ws, stream, chat->peer, head, n, &err) < 0) {
-        log_debug("chat_connection_refused", "reason=\"%s\"", err.text);
-    }
+    arrivals_add(&chat->arrivals, stream, chat->peer, head, n);
 }
 
 static void on_request(void *data, struct http_exchange *ex)
@@ -167,6 +163,7 @@ static int chat_start(struct node *node, void **ret_state, struct error *err)
         free(chat);
         return rv;
     }
+    arrivals_init(&chat->arrivals, chat->env, chat->ws);
     chat->tick.data = chat;
     env_timer_start_aligned(&chat->tick, TICK_US, on_tick);
     chat->listener.data = chat;
@@ -201,6 +198,7 @@ static void chat_stop(void *state, void (*cb)(void *data), void *data)
     views_unlisten(&chat->accounts);
     env_timer_close(&chat->tick);
     irc_stop(chat);
+    arrivals_close(&chat->arrivals);
     chat_forget_submissions(chat);
     ws_server_close(chat->ws, on_ws_closed, chat);
 }

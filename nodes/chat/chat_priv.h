@@ -14,6 +14,7 @@
 #include "net/http_budget.h"
 #include "net/ring.h"
 #include "net/ws.h"
+#include "nodes/chat/arrivals.h"
 #include "nodes/chat/sample.h"
 #include "nodes/role.h"
 #include "views/accounts.h"
@@ -108,6 +109,7 @@ struct chat {
     struct env *env;
     struct views *views;
     struct ws_server *ws;
+    struct arrivals arrivals;
     struct view_listener listener, accounts;
     struct list rooms[CHAT_BUCKETS];
     struct list submissions;

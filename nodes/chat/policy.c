@@ -24,7 +24,7 @@ static struct policy *find(struct chat *chat, const char *room, bool create)
 
 static void unload(struct policy *p)
 {
-    for (size_t i = 0; p->filters != NULL && i < p->stored->n_entries; i++) {
+    for (size_t i = 0; p->stored != NULL && p->filters != NULL && i < p->stored->n_entries; i++) {
         filter_free(p->filters[i]);
     }
     free(p->filters);

@@ -148,7 +148,8 @@ static bool passes(struct sending *s)
     struct chat_forecast forecast;
     struct chat_ban ban;
     if (!request_read(s->c, s->r,
-                      chat_forecast(chat->views, s->r->room, s->m, s->now_ms, &forecast))) {
+                      chat_forecast(chat->views, s->r->room, s->m, s->now_ms,
+                                    s->policy->stored->n_entries > 0, &forecast))) {
         return false;
     }
     if (forecast.verdict == VERDICT_DUPLICATE) {

@@ -129,7 +129,7 @@ static void read_back(void)
         must(chat_before(one, "demo", INT64_MAX, 50, see_item, NULL));
         must(chat_settings(one, "demo", settings));
         message.user = user;
-        must(chat_forecast(one, "demo", &message, now_ms, &forecast));
+        must(chat_forecast(one, "demo", &message, now_ms, true, &forecast));
         must(settings[CHAT_SLOW] > CHAT_SLOW_SECONDS_MAX ||
              (forecast.verdict == VERDICT_SLOW &&
               forecast.detail > (int64_t)settings[CHAT_SLOW] * 1000));

@@ -419,7 +419,7 @@ static int64_t wait_of(struct feed *f, const char *room, const char *user, int64
     Weir__ChatMessage m = WEIR__CHAT_MESSAGE__INIT;
     struct chat_forecast forecast;
     m.user = (char *)(uintptr_t)user;
-    assert_int_equal(chat_forecast(f->views, room, &m, at_ms, &forecast), 0);
+    assert_int_equal(chat_forecast(f->views, room, &m, at_ms, true, &forecast), 0);
     assert_int_equal(forecast.verdict, forecast.detail > 0 ? VERDICT_SLOW : VERDICT_OK);
     return forecast.detail;
 }
