@@ -3,7 +3,19 @@ import { defineConfig } from 'vite';
 // `npm run dev` shows the page against a running node: WEIR_NODE=http://127.0.0.1:8081.
 const node = process.env.WEIR_NODE ?? 'http://127.0.0.1:8081';
 
+// Keeps only each emoji and its name. Many systems have no pictures for versions above 15.
+const emoji = {
+  name: 'emoji',
+  enforce: 'pre' as const,
+  transform(json: string, id: string) {
+    if (!id.endsWith('/data-by-emoji.json')) return undefined;
+    const all = Object.entries<{ slug: string; emoji_version: string }>(JSON.parse(json)).filter(([, e]) => Number(e.emoji_version) <= 15);
+    return JSON.stringify([all.map(([text]) => text), all.map(([, e]) => e.slug)]);
+  },
+};
+
 export default defineConfig({
+  plugins: [emoji],
   build: { target: 'es2020', chunkSizeWarningLimit: 700 },
   esbuild: { jsx: 'automatic', jsxImportSource: 'preact' },
   server: {

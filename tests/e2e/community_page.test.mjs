@@ -88,6 +88,7 @@ test('a viewer replies, completes, picks emotes, stakes points, mutes and follow
   await studio.use('Tools');
   await studio.getByLabel('Question').fill('Will we reach the lighthouse?');
   await studio.getByLabel('answers').fill('Yes\n\nNo\n');
+  await studio.getByLabel('Duration').selectOption('600');
   await studio.use('Start a prediction');
   await page.getByText('Points: 10').waitFor();
   await page.use(/^Yes/);

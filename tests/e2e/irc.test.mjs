@@ -10,16 +10,17 @@ import tls from 'node:tls';
 import { StaticAuthProvider } from '@twurple/auth';
 import { ChatClient } from '@twurple/chat';
 import tmi from 'tmi.js';
-import { Cluster, freePorts, until } from './lib/cluster.mjs';
+import { Cluster, until } from './lib/cluster.mjs';
 import { openRoom, picture } from './lib/room.mjs';
 
 const HOST = '127.0.0.1';
 
 let cluster, node, plain, secure;
 before(async () => {
-  [plain, secure] = await freePorts(2);
   cluster = await Cluster.start('chat.rate_ms = 200\nchat.ring_messages = 16', undefined, 3, { prepare: (n) => {
-    if (n.name === 'n2') appendFileSync(n.config, `listen.irc = ${HOST}:${plain}\nlisten.ircs = ${HOST}:${secure}\n`);
+    if (n.name !== 'n2') return;
+    [plain, secure] = [n.ports.rtmps, n.ports.https]; // not in use here
+    appendFileSync(n.config, `listen.irc = ${HOST}:${plain}\nlisten.ircs = ${HOST}:${secure}\n`);
   } });
   [, node] = cluster.nodes;
 });

@@ -20,6 +20,7 @@ export async function openRoom(t, cluster, name) {
   };
   const first = await account(cluster, name);
   await cluster.admin('POST', '/api/admin/channels', { name, owner: name });
+  for (const node of cluster.nodes) await until('the channel', () => node.get(`/api/channels/${name}`));
   const owner = await enter(first);
   await owner.must('log');
   await owner.must('color', { color: '' }); // both wait for the newest rules

@@ -4,15 +4,13 @@ import type { RoomState } from './state';
 
 export interface Choice { name: string; text: string; picture?: string; lockedTier?: number }
 
-const VERSION_MAX = 15; // many systems have no pictures for newer ones
-
 const emoji = signal<Choice[]>([]);
 
 export async function loadEmoji(): Promise<void> {
   if (emoji.value.length > 0) return;
-  const file = await import('unicode-emoji-json/data-by-emoji.json?raw').catch(() => ({ default: '{}' }));
-  emoji.value = Object.entries(JSON.parse(file.default) as Record<string, { slug: string; emoji_version: string }>)
-    .filter(([, e]) => Number(e.emoji_version) <= VERSION_MAX).map(([text, e]) => ({ name: e.slug, text }));
+  const file = await import('unicode-emoji-json/data-by-emoji.json').catch(() => ({ default: [] }));
+  const [texts = [], names = []] = file.default as string[][]; // as vite.config.ts has shortened it
+  emoji.value = texts.map((text, i) => ({ name: names[i]!, text }));
 }
 
 /** The channel's emotes, then emoji, that have a word which starts like this. */
