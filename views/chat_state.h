@@ -1,5 +1,5 @@
-/* Stored state of the chat view: keys and values of the table in views/chat.c, for the fold
- * (chat.c) and the queries (chat_query.c). */
+/* Stored state of the chat view: keys and values of the table in views/chat.c, for the fold and
+ * the queries. */
 #ifndef VIEWS_CHAT_STATE_H
 #define VIEWS_CHAT_STATE_H
 

@@ -1,5 +1,5 @@
-/* The API role: JSON over the node's HTTP server (docs/api.md), and the bridge from the ledger to
- * chat. Internals of nodes/api.
+/* The API role: JSON over the node's HTTP server (docs/api.md), and the bridge that copies events
+ * into chat rooms. Internals of nodes/api.
  *
  * Every change is a record. The API produces it, waits until this node's view has folded it, and
  * answers with the fold's verdict. */
