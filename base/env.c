@@ -190,6 +190,13 @@ void env_dir_empty_start(struct env *env, const char *path, uint32_t files_max, 
     io_start(env, NULL, path, io, cb, ENV_IO_DIR_EMPTY);
 }
 
+void env_dir_list_start(struct env *env, const char *path, struct bytes *names, struct env_io *io,
+                        env_io_cb cb)
+{
+    io->impl[2] = names;
+    io_start(env, NULL, path, io, cb, ENV_IO_DIR_LIST);
+}
+
 void env_file_wait(struct env_file *file)
 {
     file->env->ops->file_wait(file);

@@ -20,6 +20,7 @@
 #include "base/error.h"
 #include "base/list.h"
 
+struct bytes;
 struct env;
 struct env_file;
 struct env_stream;
@@ -161,6 +162,9 @@ void env_path_size_start(struct env *env, const char *path, struct env_io *io, e
  * reappear after a power failure. `path` stays valid until the callback. */
 void env_dir_empty_start(struct env *env, const char *path, uint32_t files_max, struct env_io *io,
                          env_io_cb cb);
+/* Appends the names in a folder to `names`, each with its NUL, off the loop. */
+void env_dir_list_start(struct env *env, const char *path, struct bytes *names, struct env_io *io,
+                        env_io_cb cb);
 /* Blocks until all requests on `file` are done. Their callbacks still run later, but the file may
  * be closed before that. For rare cases where order matters more than the loop: close, truncate. */
 void env_file_wait(struct env_file *file);

@@ -32,6 +32,7 @@ enum env_io_kind {
     ENV_IO_DIR_SYNC,
     ENV_IO_PATH_SIZE,
     ENV_IO_DIR_EMPTY,
+    ENV_IO_DIR_LIST, /* into impl[2] */
 };
 
 struct env_ops {

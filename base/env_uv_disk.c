@@ -10,6 +10,7 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#include "base/bytes.h"
 #include "base/descriptors.h"
 #include "base/env_uv_priv.h"
 
@@ -375,6 +376,12 @@ static int dir_empty(const char *path, uint64_t files_max)
     return rc;
 }
 
+static int put_name(void *names, const char *name)
+{
+    bytes_put(names, name, strlen(name) + 1);
+    return bytes_error(names);
+}
+
 /* An incomplete last page stays: the next append would have to read it from the disk. */
 static void uncache(int fd, uint64_t end)
 {
@@ -405,6 +412,8 @@ int disk_perform(struct env_uv_file *file, struct env_io *io)
         return disk_dir_sync(file->base.env, io->impl[1], NULL);
     case ENV_IO_PATH_SIZE:
         return path_size(io->impl[1], &io->offset);
+    case ENV_IO_DIR_LIST:
+        return disk_dir_list(file->base.env, io->impl[1], put_name, io->impl[2], NULL);
     case ENV_IO_DIR_EMPTY:
         return dir_empty(io->impl[1], io->offset);
     }

@@ -21,7 +21,7 @@ struct parse {
     const char *file;
     unsigned line;
     struct config *config;
-    unsigned given[96]; /* line of each option of the table, 0: not set */
+    unsigned given[128]; /* line of each option of the table, 0: not set */
 };
 
 static const struct option_spec *option_find(const char *name)
@@ -426,6 +426,30 @@ static void warn_of_unreachable(const struct parse *p)
     }
 }
 
+#define S3_WORD "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_"
+
+static int check_s3(const struct parse *p, struct error *err)
+{
+    const struct config *c = p->config;
+    const char *url = c->s3_url, *wrong = NULL;
+    size_t scheme = strncasecmp(url, "https://", 8) == 0  ? 8
+                    : strncasecmp(url, "http://", 7) == 0 ? 7
+                                                          : 0;
+    if (scheme == 0 || strcspn(url + scheme, "/") == 0 ||
+        url[strspn(url, S3_WORD ".:/[]")] != '\0') {
+        wrong = "s3.url: expected https://HOST/BUCKET or https://BUCKET.HOST";
+    } else if (strchr(url + scheme, '/') != NULL &&
+               strlen(strchrnul(strchr(url + scheme, '/') + 1, '/')) > 1) {
+        wrong = "s3.url: expected nothing behind the bucket; a folder goes into s3.folder";
+    } else if (c->s3_key[0] == '\0' || c->s3_secret[0] == '\0') {
+        wrong = "s3.key and s3.secret: expected both with s3.url";
+    } else if (c->s3_folder[strspn(c->s3_folder, S3_WORD)] != '\0') {
+        wrong = "s3.folder: expected letters, digits, - and _";
+    }
+    return url[0] == '\0' || wrong == NULL ? 0
+                                           : error_set(err, WEIR_ECONFIG, "%s: %s", p->file, wrong);
+}
+
 /* Checks across options. */
 static int check_whole(const struct parse *p, struct error *err)
 {
@@ -450,6 +474,9 @@ static int check_whole(const struct parse *p, struct error *err)
                          "expected both to agree",
                          p->file, self->no_log ? "with" : "without",
                          self->no_log ? "has log=no" : "lacks log=no");
+    }
+    if (check_s3(p, err) != 0) {
+        return WEIR_ECONFIG;
     }
     if (c->raft_election_ms < 4 * c->raft_heartbeat_ms) {
         return error_set(err, WEIR_ECONFIG,

@@ -168,6 +168,9 @@ struct config {
     uint32_t media_retain_days;  /* 0: recordings are kept */
     uint32_t media_retain_gib;   /* 0: no limit */
     uint32_t media_lost_ms;      /* silence of a node until its media is re-replicated */
+    uint32_t media_quota_mib;    /* 0: no limit */
+    char s3_url[CONFIG_URL_MAX], s3_folder[64], s3_region[64], s3_key[129], s3_secret[256];
+    uint32_t s3_after_ms, s3_timeout_ms;
     struct config_address listen_irc, listen_ircs;
     uint32_t chat_sample_per_s, chat_address_s;
     /* SRT input and restreaming */

@@ -4,59 +4,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "media/box.h"
+
 enum track_id { TRACK_VIDEO = 1, TRACK_AUDIO = 2 };
-
-/* tfhd: the base of data offsets is the moof, sample flags have a default. trun: the fields of a
- * sample. */
-#define TFHD_DEFAULT_BASE_IS_MOOF 0x020000u
-#define TRUN_DATA_OFFSET          0x000001u
-#define TRUN_DURATION             0x000100u
-#define TRUN_SIZE                 0x000200u
-#define TRUN_FLAGS                0x000400u
-#define TRUN_COMPOSITION          0x000800u
-#define SAMPLE_SYNC               0x02000000u /* depends on no other */
-#define SAMPLE_NOT_SYNC           0x01010000u
-
-/* --- Boxes --- */
-
-/* Starts a box and returns its start; box_end fills in the size. */
-static size_t box(struct bytes *b, const char type[4])
-{
-    size_t at = b->len;
-    bytes_put_be32(b, 0);
-    bytes_put(b, type, 4);
-    return at;
-}
-
-static size_t full_box(struct bytes *b, const char type[4], uint8_t version, uint32_t flags)
-{
-    size_t at = box(b, type);
-    bytes_put_u8(b, version);
-    bytes_put_be24(b, flags);
-    return at;
-}
-
-static void box_end(struct bytes *b, size_t at)
-{
-    if (bytes_error(b) == 0) {
-        store_be32(b->data + at, (uint32_t)(b->len - at));
-    }
-}
-
-static void put_zeros(struct bytes *b, size_t n)
-{
-    for (size_t i = 0; i < n; i++) {
-        bytes_put_u8(b, 0);
-    }
-}
-
-static void put_unity_matrix(struct bytes *b)
-{
-    static const uint32_t matrix[9] = {0x10000, 0, 0, 0, 0x10000, 0, 0, 0, 0x40000000};
-    for (size_t i = 0; i < 9; i++) {
-        bytes_put_be32(b, matrix[i]);
-    }
-}
 
 /* --- Initialisation segment --- */
 
@@ -82,26 +32,21 @@ static void put_mvhd(struct bytes *b)
     bytes_put_be32(b, 0);
     bytes_put_be32(b, 1000);
     bytes_put_be32(b, 0); /* the duration is in the fragments */
-    bytes_put_be32(b, 0x10000);
-    bytes_put_be16(b, 0x100);
-    put_zeros(b, 10);
-    put_unity_matrix(b);
-    put_zeros(b, 24);
-    bytes_put_be32(b, TRACK_AUDIO + 1);
+    box_movie_defaults(b);
     box_end(b, at);
 }
 
 static void put_tkhd(struct bytes *b, const struct track *t)
 {
     size_t at = full_box(b, "tkhd", 0, 3 /* enabled, in movie */);
-    put_zeros(b, 8);
+    box_zeros(b, 8);
     bytes_put_be32(b, t->id);
-    put_zeros(b, 16);
+    box_zeros(b, 16);
     bytes_put_be16(b, 0);
     bytes_put_be16(b, 0);
     bytes_put_be16(b, t->audio != NULL ? 0x100 : 0);
     bytes_put_be16(b, 0);
-    put_unity_matrix(b);
+    box_unity_matrix(b);
     bytes_put_be32(b, t->video != NULL ? t->video->display_width << 16 : 0);
     bytes_put_be32(b, t->video != NULL ? t->video->height << 16 : 0);
     box_end(b, at);
@@ -110,7 +55,7 @@ static void put_tkhd(struct bytes *b, const struct track *t)
 static void put_mdhd_hdlr(struct bytes *b, const struct track *t)
 {
     size_t at = full_box(b, "mdhd", 0, 0);
-    put_zeros(b, 8);
+    box_zeros(b, 8);
     bytes_put_be32(b, t->timescale);
     bytes_put_be32(b, 0);
     bytes_put_be16(b, 0x55c4); /* "und" */
@@ -119,7 +64,7 @@ static void put_mdhd_hdlr(struct bytes *b, const struct track *t)
     at = full_box(b, "hdlr", 0, 0);
     bytes_put_be32(b, 0);
     bytes_put(b, t->video != NULL ? "vide" : "soun", 4);
-    put_zeros(b, 12);
+    box_zeros(b, 12);
     bytes_put(b, t->video != NULL ? "video" : "sound", 6);
     box_end(b, at);
 }
@@ -129,10 +74,10 @@ static void put_media_header(struct bytes *b, const struct track *t)
     size_t at;
     if (t->video != NULL) {
         at = full_box(b, "vmhd", 0, 1);
-        put_zeros(b, 8);
+        box_zeros(b, 8);
     } else {
         at = full_box(b, "smhd", 0, 0);
-        put_zeros(b, 4);
+        box_zeros(b, 4);
     }
     box_end(b, at);
     at = box(b, "dinf");
@@ -148,16 +93,16 @@ static void put_video_entry(struct bytes *b, const struct codec_video *v)
     static const char *const records[CODEC_VIDEO_IDS] = {"avcC", "hvcC", "av1C"};
     size_t len = 0, at = box(b, codec_video_tags[v->id]);
     const uint8_t *record = codec_video_record(v, &len);
-    put_zeros(b, 6);
+    box_zeros(b, 6);
     bytes_put_be16(b, 1);
-    put_zeros(b, 16);
+    box_zeros(b, 16);
     bytes_put_be16(b, (uint16_t)v->width);
     bytes_put_be16(b, (uint16_t)v->height);
     bytes_put_be32(b, 0x480000); /* 72 dpi */
     bytes_put_be32(b, 0x480000);
     bytes_put_be32(b, 0);
     bytes_put_be16(b, 1);
-    put_zeros(b, 32);
+    box_zeros(b, 32);
     bytes_put_be16(b, 0x18);
     bytes_put_be16(b, 0xffff);
     size_t config = box(b, records[v->id]);
@@ -189,7 +134,7 @@ static void put_esds(struct bytes *b, const struct codec_audio *a)
     put_descriptor(b, 4, 13 + 2 + a->config_len);
     bytes_put_u8(b, 0x40); /* MPEG-4 audio */
     bytes_put_u8(b, 0x15); /* audio stream */
-    put_zeros(b, 3);
+    box_zeros(b, 3);
     bytes_put_be32(b, 0);
     bytes_put_be32(b, 0);
     put_descriptor(b, 5, a->config_len);
@@ -215,12 +160,12 @@ static void put_dops(struct bytes *b, const struct codec_audio *a)
 static void put_audio_entry(struct bytes *b, const struct codec_audio *a)
 {
     size_t at = box(b, codec_audio_tags[a->id]);
-    put_zeros(b, 6);
+    box_zeros(b, 6);
     bytes_put_be16(b, 1);
-    put_zeros(b, 8);
+    box_zeros(b, 8);
     bytes_put_be16(b, (uint16_t)a->channels);
     bytes_put_be16(b, 16);
-    put_zeros(b, 4);
+    box_zeros(b, 4);
     /* 16.16: higher rates do not fit; players read them from the configuration */
     bytes_put_be32(b, a->sample_rate <= UINT16_MAX ? a->sample_rate << 16 : 0);
     (a->id == CODEC_OPUS ? put_dops : put_esds)(b, a);
@@ -246,7 +191,7 @@ static void put_sample_table(struct bytes *b, const struct track *t)
         box_end(b, e);
     }
     size_t stsz = full_box(b, "stsz", 0, 0);
-    put_zeros(b, 8);
+    box_zeros(b, 8);
     box_end(b, stsz);
     box_end(b, at);
 }
@@ -270,7 +215,7 @@ static void put_trex(struct bytes *b, uint32_t id)
     size_t at = full_box(b, "trex", 0, 0);
     bytes_put_be32(b, id);
     bytes_put_be32(b, 1);
-    put_zeros(b, 12);
+    box_zeros(b, 12);
     box_end(b, at);
 }
 

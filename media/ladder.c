@@ -169,7 +169,7 @@ static void handle(struct ladder *l, const struct item *item)
     int rc = 0;
     if (item->type == ITEM_THUMBNAIL && l->source.config_len > 0) {
         bytes_init(&out, WIRE_PAYLOAD_MAX);
-        thumbnail_put(&out, &l->source, &item->video, item->msn);
+        thumbnail_put(&out, &l->source, &item->video, item->msn, THUMBNAIL_HEIGHT);
         (void)outlet_send(l->outlet, &out);
     } else if (!l->ended && (rc = handle_for_rungs(l, item, &err)) < 0) {
         end_rungs(l, err.code != 0 ? err.text : error_name(rc));

@@ -128,38 +128,27 @@ int picture_convert(const uint8_t *data, size_t n, struct bytes *out)
 
 /* --- The process --- */
 
-static bool move(int fd, uint8_t *data, size_t n, bool out)
-{
-    while (n > 0) {
-        ssize_t done = out ? write(fd, data, n) : read(fd, data, n);
-        if (done <= 0) {
-            return false;
-        }
-        data += done;
-        n -= (size_t)done;
-    }
-    return true;
-}
-
 int media_picture_main(int fd, int (*convert)(const uint8_t *data, size_t n, struct bytes *out))
 {
     uint8_t size[4];
     struct bytes out;
     struct error err = {0};
     av_log_set_level(AV_LOG_QUIET);
-    if (sandbox_enter(fd, PICTURE_MEMORY_BYTES, &err) != 0 || !move(fd, size, 4, false)) {
+    if (sandbox_enter(fd, PICTURE_MEMORY_BYTES, &err) != 0 || !sandbox_move(fd, size, 4, false)) {
         _exit(3);
     }
     size_t n = load_le32(size);
     uint8_t *data = n <= PICTURE_BYTES_MAX ? malloc(n + AV_INPUT_BUFFER_PADDING_SIZE) : NULL;
-    if (data == NULL || !move(fd, data, n, false)) {
+    if (data == NULL || !sandbox_move(fd, data, n, false)) {
         _exit(3);
     }
     bytes_init(&out, 1u << 20);
     int rc = convert(data, n, &out);
     if (rc == 0) {
         store_le32(size, (uint32_t)out.len);
-        rc = move(fd, size, 4, true) && move(fd, out.data, out.len, true) ? 0 : WEIR_ECLOSED;
+        rc = sandbox_move(fd, size, 4, true) && sandbox_move(fd, out.data, out.len, true)
+                 ? 0
+                 : WEIR_ECLOSED;
     }
     _exit(rc == 0 ? 0 : rc == WEIR_EINVAL ? 1 : rc == WEIR_ETOOBIG ? 2 : 3);
 }

@@ -230,8 +230,9 @@ static void put_parts(const struct playlist_media *p, const struct playlist_segm
     for (unsigned i = 0; i < s->n_parts; i++) {
         bytes_printf(out, "#EXT-X-PART:DURATION=");
         put_seconds(out, s->parts[i].duration_us);
-        bytes_printf(out, ",URI=\"%spart-%" PRIu64 ".%u.m4s\"%s\n", prefix_of(p, s), number_of(s),
-                     i, s->parts[i].independent ? ",INDEPENDENT=YES" : "");
+        bytes_printf(out, ",URI=\"%spart-%" PRIu64 ".%u.m4s\"%s%s\n", prefix_of(p, s), number_of(s),
+                     i, s->parts[i].independent ? ",INDEPENDENT=YES" : "",
+                     s->removed ? ",GAP=YES" : "");
     }
 }
 
@@ -252,7 +253,7 @@ static void put_segment(const struct playlist_media *p, const struct playlist_se
         put_parts(p, s, out);
     }
     if (s->complete) {
-        bytes_printf(out, "%s#EXTINF:", s->gap ? "#EXT-X-GAP\n" : "");
+        bytes_printf(out, "%s#EXTINF:", s->gap || s->removed ? "#EXT-X-GAP\n" : "");
         put_seconds(out, s->duration_us);
         /* Some players load gaps too, and a real segment may have that number. */
         bytes_printf(out, ",\n%s%s-%" PRIu64 ".%s\n", prefix_of(p, s), s->gap ? "gap" : "seg",

@@ -58,6 +58,7 @@ struct playlist_segment {
     const char *prefix; /* of its URIs; NULL: the playlist's */
     int64_t ahead;      /* number in its URIs less `msn` */
     bool gap;           /* it has no bytes */
+    bool removed;       /* a gap that keeps its URIs, which players compare between reloads */
 };
 
 struct playlist_report {

@@ -222,3 +222,16 @@ int sandbox_enter_with(const struct sandbox_options *o, struct error *err)
     rc = enter_landlock(err);
     return rc < 0 ? rc : enter_seccomp(o, err);
 }
+
+bool sandbox_move(int fd, uint8_t *data, size_t n, bool out)
+{
+    while (n > 0) {
+        ssize_t done = out ? write(fd, data, n) : read(fd, data, n);
+        if (done <= 0) {
+            return false;
+        }
+        data += done;
+        n -= (size_t)done;
+    }
+    return true;
+}

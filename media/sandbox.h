@@ -9,6 +9,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
 #include "base/error.h"
 
@@ -27,6 +28,9 @@ struct sandbox_options {
     bool driver;
 };
 int sandbox_enter_with(const struct sandbox_options *options, struct error *err);
+
+/* Reads or writes exactly n bytes, and blocks. */
+bool sandbox_move(int fd, uint8_t *data, size_t n, bool out);
 
 /* Gives the calling thread, and those that it starts, the priority of background work. */
 void sandbox_yield(void);

@@ -44,9 +44,9 @@ static int on_picture(void *data, const AVFrame *decoded, struct error *err)
 }
 
 void thumbnail_put(struct bytes *out, const struct codec_video *source,
-                   const struct wire_video *frame, uint64_t msn)
+                   const struct wire_video *frame, uint64_t msn, uint32_t lines)
 {
-    uint32_t height = (source->height < THUMBNAIL_HEIGHT ? source->height : THUMBNAIL_HEIGHT) & ~1u;
+    uint32_t height = (source->height < lines ? source->height : lines) & ~1u;
     uint32_t width = (source->display_width * height / source->height + 1) & ~1u;
     struct job job = {out, {.msn = msn, .width = width, .height = height}};
     struct decoder *decoder = NULL;

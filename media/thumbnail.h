@@ -9,6 +9,6 @@
 
 /* Appends a THUMBNAIL frame, or nothing when the picture can't be decoded. */
 void thumbnail_put(struct bytes *out, const struct codec_video *source,
-                   const struct wire_video *frame, uint64_t msn);
+                   const struct wire_video *frame, uint64_t msn, uint32_t lines);
 
 #endif

@@ -164,6 +164,21 @@ struct http_entity {
     bool compress; /* text */
 };
 void http_respond_entity(struct http_exchange *ex, const struct http_entity *entity);
+/* The same for a resource that is too large for memory: `entity` has a tag, but no body.
+ *
+ * False: the request needs no bytes, and has been answered. True: `more` runs whenever the next
+ * piece is due, with its position in the resource. Answer each call with http_flow_write, or end the
+ * answer with http_flow_break. `done` runs last in any case; the exchange is gone then. */
+struct http_flow_events {
+    void *data;
+    void (*more)(void *data, uint64_t position);
+    void (*done)(void *data);
+};
+bool http_respond_flow(struct http_exchange *ex, const struct http_entity *entity, uint64_t size,
+                       const struct http_flow_events *events);
+/* Sends the body from `from` < len on, or as much of it as was requested. Takes a reference. */
+void http_flow_write(struct http_exchange *ex, struct http_body *body, size_t from);
+void http_flow_break(struct http_exchange *ex);
 /* text/plain from a format; for errors too. */
 void http_respond_text(struct http_exchange *ex, int status, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));

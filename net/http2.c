@@ -113,14 +113,21 @@ static void add_lines(struct field_list *f, const char *lines)
 static ssize_t read_body(nghttp2_session *session, int32_t id, uint8_t *buf, size_t size,
                          uint32_t *flags, nghttp2_data_source *source, void *data)
 {
-    const struct http2_stream *s = source->ptr;
-    size_t left = s->reply->len - s->n_sent;
+    struct http2_stream *s = source->ptr;
+    size_t left = s->reply != NULL ? s->reply->len - s->n_sent : 0;
     (void)session;
     (void)id;
     (void)buf;
     (void)data;
+    if (left == 0) { /* between the pieces of a flow */
+        reply_free(s);
+        if (s->ex != NULL) {
+            flow_resume(s->ex);
+        }
+        return NGHTTP2_ERR_DEFERRED;
+    }
     *flags |= NGHTTP2_DATA_FLAG_NO_COPY;
-    if (left <= size) {
+    if (left <= size && s->ex == NULL) {
         *flags |= NGHTTP2_DATA_FLAG_EOF;
     }
     return (ssize_t)(left < size ? left : size);
@@ -223,6 +230,40 @@ static void flush_later(struct http2 *h)
     env_defer(h->conn->server->env, &h->flush, on_flush);
 }
 
+static void reply_hold(struct http2_stream *s, struct http_reply *reply)
+{
+    struct http2 *h = s->h2;
+    s->n_sent = 0;
+    s->reply = reply;
+    h->n_replies++;
+    list_init(&reply->link);
+    memory_hold_reply(h->conn, reply);
+}
+
+static void answered(struct http2_stream *s, struct http_exchange *ex)
+{
+    struct http2 *h = s->h2;
+    h->n_input -= ex->body.cap;
+    h->n_handling--;
+    s->ex = NULL;
+    exchange_free(ex);
+}
+
+void http2_flow(struct http_exchange *ex, struct http_reply *reply)
+{
+    struct http2_stream *s = ex->stream;
+    if (reply != NULL) {
+        reply_hold(s, reply);
+        (void)nghttp2_session_resume_data(s->h2->session, s->id);
+    } else {
+        (void)nghttp2_submit_rst_stream(s->h2->session, 0, s->id, NGHTTP2_INTERNAL_ERROR);
+    }
+    if (reply == NULL || ex->flow->left == 0) {
+        answered(s, ex);
+    }
+    flush_later(s->h2);
+}
+
 void http2_answer(struct http_exchange *ex, const struct http_answer *a)
 {
     struct http2_stream *s = ex->stream;
@@ -246,7 +287,7 @@ void http2_answer(struct http_exchange *ex, const struct http_answer *a)
     add_lines(&f, a->headers);
     add_lines(&f, a->more);
     add_lines(&f, h->conn->secure ? server->secure_headers : "");
-    bool empty = bodiless || a->len == 0 || a->body == NULL;
+    bool empty = bodiless || a->len == 0 || (a->body == NULL && ex->flow == NULL);
     const nghttp2_data_provider body = {.source.ptr = s, .read_callback = read_body};
     if (reply == NULL ||
         nghttp2_submit_response(h->session, s->id, f.list, f.n, empty ? NULL : &body) != 0) {
@@ -254,26 +295,22 @@ void http2_answer(struct http_exchange *ex, const struct http_answer *a)
         reply = NULL;
         (void)nghttp2_submit_rst_stream(h->session, 0, s->id, NGHTTP2_INTERNAL_ERROR);
     }
-    if (reply == NULL || empty) {
+    if (reply == NULL || empty || ex->flow != NULL) {
         http_body_unref(a->body);
         free(reply);
     } else {
         reply->body = a->body;
         reply->from = a->from;
         reply->len = a->len;
-        s->reply = reply;
-        h->n_replies++;
-        list_init(&reply->link);
-        memory_hold_reply(h->conn, reply);
+        reply_hold(s, reply);
     }
     if ((server->draining || server->closing) && !h->leaving) {
         h->leaving = true;
         (void)nghttp2_submit_goaway(h->session, 0, s->id, NGHTTP2_NO_ERROR, NULL, 0);
     }
-    h->n_input -= ex->body.cap;
-    h->n_handling--;
-    s->ex = NULL;
-    exchange_free(ex);
+    if (ex->flow == NULL) {
+        answered(s, ex);
+    }
     flush_later(h);
 }
 

@@ -17,6 +17,8 @@ void http2_abort(struct http2 *h);
 void http2_free(struct http2 *h);
 /* Owns the exchange and the reference to the body. */
 void http2_answer(struct http_exchange *ex, const struct http_answer *a);
+/* The next piece of an answer; owns the reply. NULL resets the stream. */
+void http2_flow(struct http_exchange *ex, struct http_reply *reply);
 
 enum conn_wait http2_wait(const struct http2 *h);
 /* Bytes that the socket has accepted. */

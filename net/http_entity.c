@@ -10,9 +10,10 @@
 #include "net/http_internal.h"
 #include "net/http_select.h"
 
-#define TAG_BYTES       24
-#define MORE_BYTES      256
-#define PART_HEAD_BYTES 256
+#define TAG_BYTES           24
+#define MORE_BYTES          256
+#define PART_HEAD_BYTES     256
+#define PRECONDITION_FAILED "412 Precondition Failed: the resource has another state\n"
 
 /* The selecting fields of a request. For all other fields only the first letter is read. */
 struct selectors {
@@ -65,6 +66,7 @@ static bool field_has_tag(const struct http_head *head, const char *field, const
 struct form {
     struct http_body *body; /* borrowed */
     bool gzip;
+    uint64_t size;
     char tag[TAG_BYTES];
 };
 
@@ -80,6 +82,7 @@ static bool form_select(const struct http_entity *e, const struct selectors *w, 
     }
     ret->gzip = gzip != NULL;
     ret->body = ret->gzip ? gzip : e->body;
+    ret->size = ret->body->len;
     (void)snprintf(ret->tag, sizeof(ret->tag), "%016" PRIx64 "%s",
                    e->tag != 0 ? e->tag : http_body_tag(e->body), ret->gzip ? "-gz" : "");
     return identity || ret->gzip;
@@ -96,12 +99,11 @@ static void ranges_select(const struct http_exchange *ex, const struct selectors
                           const struct form *form, struct ranges *ret)
 {
     ret->n = -1;
-    if (w->range == NULL || form->gzip || form->body->len == 0 ||
-        strcmp(http_method(ex), "GET") != 0) {
+    if (w->range == NULL || form->gzip || form->size == 0 || strcmp(http_method(ex), "GET") != 0) {
         return;
     }
     if (w->if_range == NULL || http_tags_have(w->if_range, form->tag, true)) {
-        ret->n = http_ranges_parse(w->range, form->body->len, ret->list);
+        ret->n = http_ranges_parse(w->range, form->size, ret->list);
     }
 }
 
@@ -172,7 +174,7 @@ static void refuse(struct http_exchange *ex, const struct http_entity *e, int st
 static void answer_ranges(struct http_exchange *ex, const struct http_entity *e,
                           const struct ranges *r, struct http_answer *a, char more[MORE_BYTES])
 {
-    size_t at = strlen(more), size = e->body->len;
+    size_t at = strlen(more), size = a->len;
     if (r->n == 0) {
         (void)snprintf(more, MORE_BYTES, "Content-Range: bytes */%zu\r\n", size);
         refuse(ex, e, 416, more, "416 Range Not Satisfiable: the range begins behind the end\n");
@@ -214,7 +216,7 @@ void http_respond_entity(struct http_exchange *ex, const struct http_entity *e)
                             .body = e->body,
                             .len = form.body->len};
     if (w.if_match && !field_has_tag(&ex->head, "if-match", form.tag, true)) {
-        refuse(ex, e, 412, "", "412 Precondition Failed: the resource has another state\n");
+        refuse(ex, e, 412, "", PRECONDITION_FAILED);
         return;
     }
     if (has_it) {
@@ -232,4 +234,45 @@ void http_respond_entity(struct http_exchange *ex, const struct http_entity *e)
         http_body_unref(e->body);
     }
     exchange_answer(ex, &a);
+}
+
+bool http_respond_flow(struct http_exchange *ex, const struct http_entity *e, uint64_t size,
+                       const struct http_flow_events *events)
+{
+    struct selectors w;
+    struct form form = {.size = size};
+    struct ranges ranges;
+    char more[MORE_BYTES];
+    struct http_answer a = {.status = 200,
+                            .content_type = e->content_type,
+                            .headers = e->headers,
+                            .more = more,
+                            .len = size};
+    selectors_read(&ex->head, &w);
+    (void)snprintf(form.tag, sizeof(form.tag), "%016" PRIx64, e->tag);
+    (void)snprintf(more, sizeof(more), "ETag: \"%s\"\r\nAccept-Ranges: bytes\r\n", form.tag);
+    if (w.if_match && !field_has_tag(&ex->head, "if-match", form.tag, true)) {
+        refuse(ex, e, 412, "", PRECONDITION_FAILED);
+        return false;
+    }
+    a.status = field_has_tag(&ex->head, "if-none-match", form.tag, false) ? 304 : 200;
+    ranges_select(ex, &w, &form, &ranges);
+    bool flows = ex->conn != NULL && ranges.n != 0 && !exchange_is_bodiless(ex, a.status);
+    ex->abort_cb = NULL;
+    ex->flow = flows ? malloc(sizeof(*ex->flow)) : NULL;
+    if (ex->flow != NULL) {
+        const struct http_range range =
+            ranges.n == 1 ? ranges.list[0] : (struct http_range){0, size};
+        *ex->flow =
+            (struct http_flow){.events = *events, .position = range.from, .left = range.len};
+    } else if (flows) {
+        refuse(ex, e, 503, "", "503 Service Unavailable: out of memory\n");
+        return false;
+    }
+    if (a.status == 200 && (ranges.n == 0 || ranges.n == 1)) { /* for several, send everything */
+        answer_ranges(ex, e, &ranges, &a, more);
+    } else {
+        exchange_answer(ex, &a);
+    }
+    return flows;
 }

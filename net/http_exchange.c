@@ -35,12 +35,15 @@ void exchange_abort(struct http_exchange *ex)
     ex->conn = NULL;
     if (ex->abort_cb != NULL) {
         ex->abort_cb(ex->abort_data, ex);
+    }
+    if (ex->abort_cb != NULL || ex->flow != NULL) {
         exchange_free(ex);
     }
 }
 
 void exchange_free(struct http_exchange *ex)
 {
+    flow_free(ex->flow);
     free(ex->client);
     bytes_close(&ex->body);
     free(ex->query);
@@ -312,6 +315,9 @@ static void on_reply_sent(struct env_send *send, int status)
         conn_close(conn);
         return;
     }
+    if (conn->ex != NULL && conn->ex->flow != NULL && conn->n_replies == 0) {
+        flow_resume(conn->ex);
+    }
     conn_run(conn);
 }
 
@@ -380,8 +386,7 @@ void reply_send(struct http_reply *reply, struct env_stream *stream, struct http
     env_stream_send(stream, &reply->send, iov, n, on_reply_sent);
 }
 
-/* Frees the connection for the next request. */
-static void exchange_end(struct http_exchange *ex, struct http_conn *conn)
+void exchange_end(struct http_exchange *ex, struct http_conn *conn)
 {
     conn->ex = NULL;
     conn->state = ex->unread ? CONN_LINGER : CONN_HEAD;
@@ -426,7 +431,9 @@ void exchange_answer(struct http_exchange *ex, const struct http_answer *a)
     }
     conn->close_after |= close;
     reply_send(reply, conn->stream, conn);
-    exchange_end(ex, conn);
+    if (ex->flow == NULL) {
+        exchange_end(ex, conn);
+    }
 }
 
 void http_respond(struct http_exchange *ex, int status, const char *content_type,

@@ -102,11 +102,20 @@ struct http_server {
     struct http_budget budget;
 };
 
+/* An answer in pieces (http_flow.c). Its exchange lasts until the last one. */
+struct http_flow {
+    struct http_flow_events events;
+    struct env_defer defer;
+    uint64_t position, left;
+    bool asked;
+};
+
 struct http_exchange {
     struct http_conn *conn; /* NULL: the client disconnected, and no handler asked for a callback */
     struct env *env;
     struct http2_stream *stream; /* NULL: HTTP/1.1 */
     const struct http_route *route;
+    struct http_flow *flow; /* NULL: none */
     char *client; /* address behind a proxy, as in env_stream_peer; NULL: the connection's */
     void (*abort_cb)(void *data, struct http_exchange *ex);
     void *abort_data;
@@ -148,6 +157,11 @@ struct http_answer {
     size_t from, len;
 };
 void exchange_answer(struct http_exchange *ex, const struct http_answer *answer);
+/* Frees an HTTP/1.1 connection for the next request. */
+void exchange_end(struct http_exchange *ex, struct http_conn *conn);
+/* All pieces so far are sent. */
+void flow_resume(struct http_exchange *ex);
+void flow_free(struct http_flow *flow); /* may be NULL */
 /* Sends a reply with a complete head; takes ownership of it. `conn` may be NULL: the reply no
  * longer belongs to a connection. */
 void reply_send(struct http_reply *reply, struct env_stream *stream, struct http_conn *conn);

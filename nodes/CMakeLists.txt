@@ -7,13 +7,13 @@ if(NOT TARGET PkgConfig::libsodium)
   pkg_check_modules(libsodium REQUIRED IMPORTED_TARGET GLOBAL libsodium)
 endif()
 file(CREATE_LINK ${CMAKE_CURRENT_SOURCE_DIR}/store_routes.h ${root}/nodes/store_routes.h SYMBOLIC)
-foreach(h seal.h stream_settings.h)
+foreach(h movie.h reading.h recording_json.h seal.h stream_settings.h)
   file(CREATE_LINK ${CMAKE_CURRENT_SOURCE_DIR}/${h} ${root}/nodes/${h} SYMBOLIC)
 endforeach()
-add_library(weir_nodes STATIC authorised.c login.c routes.c seal.c store_routes.c stream_settings.c)
+add_library(weir_nodes STATIC authorised.c login.c movie.c reading.c recording_json.c routes.c seal.c store_routes.c stream_settings.c)
 target_include_directories(weir_nodes PUBLIC ${root})
 target_link_libraries(weir_nodes PRIVATE weir_flags weir_base weir_config weir_net weir_log weir_clients_log
-  weir_store weir_media weir_views weir_proto weir_restream PkgConfig::libsodium)
+  weir_store weir_media weir_views weir_proto weir_restream PkgConfig::libsodium PkgConfig::jansson)
 
 add_subdirectory(broker)
 

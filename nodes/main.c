@@ -10,6 +10,7 @@
 #include "base/fault.h"
 #include "clients/cli/cli.h"
 #include "media/emote.h"
+#include "media/mp4_worker.h"
 #include "media/picture.h"
 #include "media/worker.h"
 #include "nodes/api/hasher.h"
@@ -66,6 +67,9 @@ int main(int argc, char **argv)
     }
     if (argc == 2 && strcmp(argv[1], "emote") == 0) {
         return media_picture_main(PICTURE_FD, emote_convert);
+    }
+    if (argc == 2 && strcmp(argv[1], "mp4") == 0) {
+        return mp4_worker_main(WORKER_FD);
     }
     if (argc == 2 && strcmp(argv[1], "srt") == 0) {
         return srt_receiver_main();

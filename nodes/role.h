@@ -40,6 +40,7 @@ struct node {
     struct views *views;
     struct store *store;
     struct store_cluster *store_cluster;
+    struct bucket *bucket;           /* NULL: no s3.url */
     struct http_server *http;        /* public */
     struct http_server *internal;    /* for other nodes, over TLS; NULL without tls.* */
     struct http_client *http_client; /* to other nodes' `internal`, at config_internal */
@@ -73,6 +74,12 @@ int node_routes(const struct node *node, const struct http_route *routes, unsign
 void node_route_pattern(const char *path, char *out, size_t size);
 void node_print_endpoint(const char *method, const char *path, const char *takes,
                          const char *about);
+
+/* NAME and ID of "/api/channels/NAME/word[/ID...]"; ID is 16 hexadecimal digits. What is absent or
+ * malformed gives "" and 0. */
+void node_channel_path(const char *path, char ret_channel[NAME_LEN_MAX + 1], uint64_t *ret_id);
+/* Such an id, in either case; 0: it is none. */
+uint64_t node_id_parse(const char *text);
 
 /* A browser's log-in is a token in this cookie. Scripts of the page can't read it. */
 #define NODE_COOKIE "weir_session"

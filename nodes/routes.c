@@ -1,4 +1,6 @@
+#include <ctype.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "nodes/role.h"
@@ -68,4 +70,23 @@ void node_print_endpoint(const char *method, const char *path, const char *takes
 {
     const char *quote = takes[0] != '\0' ? "`" : "";
     printf("| `%s %s` | %s%s%s | %s |\n", method, path, quote, takes, quote, about);
+}
+
+uint64_t node_id_parse(const char *text)
+{
+    return strspn(text, "0123456789abcdefABCDEF") == 16 && strcspn(text, "/") == 16
+               ? strtoull(text, NULL, 16)
+               : 0;
+}
+
+void node_channel_path(const char *path, char ret_channel[NAME_LEN_MAX + 1], uint64_t *ret_id)
+{
+    const char *name = path + strlen("/api/channels/");
+    size_t n = strcspn(name, "/");
+    const char *id = name[n] == '/' ? strchr(name + n + 1, '/') : NULL;
+    memset(ret_channel, 0, NAME_LEN_MAX + 1);
+    for (size_t i = 0; n <= NAME_LEN_MAX && i < n; i++) {
+        ret_channel[i] = (char)tolower((unsigned char)name[i]);
+    }
+    *ret_id = id != NULL ? node_id_parse(id + 1) : 0;
 }

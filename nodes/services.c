@@ -4,12 +4,14 @@
 #include <stdlib.h>
 
 #include "base/address.h"
+#include "base/fault.h"
 #include "base/logging.h"
 #include "nodes/copies/copies.h"
 #include "nodes/directory.h"
 #include "nodes/recordings/recordings.h"
 #include "nodes/rules.h"
 #include "nodes/store_routes.h"
+#include "store/bucket.h"
 
 #define STORE_CACHE_BYTES (256u << 20)
 #define PATH_SIZE         (CONFIG_PATH_MAX + 16)
@@ -103,6 +105,18 @@ static void store_stop(struct services *s, const struct step *step)
 {
     (void)step;
     store_close(s->node->store, stopped, s);
+}
+
+static int bucket_start(struct services *s, const struct step *step, struct error *err)
+{
+    (void)step;
+    return bucket_open(s->node->env, s->node->config, &s->node->bucket, err);
+}
+
+static void bucket_stop(struct services *s, const struct step *step)
+{
+    (void)step;
+    bucket_close(s->node->bucket, stopped, s);
 }
 
 static int http_client_start(struct services *s, const struct step *step, struct error *err)
@@ -212,6 +226,7 @@ static void role_stop(struct services *s, const struct step *step)
 static const struct step steps[] = {
     {"client", FRONT, client_start, client_stop, NULL, 0},
     {"store", FRONT, store_start, store_stop, NULL, 0},
+    {"bucket", FRONT, bucket_start, bucket_stop, NULL, 0},
     {"http_client", FRONT, http_client_start, http_client_stop, NULL, 0},
     {"store_cluster", FRONT, store_cluster_start, store_cluster_stop, NULL, 0},
     {"views", FRONT, views_start, views_stop, NULL, 0},
@@ -235,6 +250,11 @@ int services_start(struct node *node, struct services **ret_services, struct err
     }
     s->node = node;
     *ret_services = s;
+#ifdef WEIR_FAULTS
+    if (fault_on("removal_ignored") && node->self->id == 2) {
+        fault_set("removal_ignored_here");
+    }
+#endif
     for (; s->n_started < N_STEPS; s->n_started++) {
         const struct step *step = &steps[s->n_started];
         if ((node->config->roles & step->roles) == 0) {

@@ -1,3 +1,4 @@
 weir_layer(store
-  SOURCES store.c cache.c cluster.c erase.c fetch.c place.c
-  DEPS base config net)
+  SOURCES store.c bucket.c cache.c cluster.c erase.c fetch.c place.c s3.c
+  DEPS base config net
+  PKGS libcurl libsodium)

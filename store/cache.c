@@ -277,6 +277,13 @@ struct http_body *store_cache_get(struct store_cache *c, const char *name, uint6
     return slice;
 }
 
+void store_cache_forget(struct store_cache *c, const char *name)
+{
+    for (struct object *o; (o = object_find(c, name)) != NULL;) {
+        chunk_free(c, list_entry(o->chunks.next, struct chunk, link));
+    }
+}
+
 void store_cache_drop(struct store_cache *c, const char *prefix)
 {
     size_t n = strlen(prefix);

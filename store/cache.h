@@ -23,6 +23,7 @@ void store_cache_offer(struct store_cache *cache, const char *object, uint64_t p
  * it is missing. */
 struct http_body *store_cache_get(struct store_cache *cache, const char *object, uint64_t position,
                                   uint64_t size);
+void store_cache_forget(struct store_cache *cache, const char *object);
 /* Drops all objects whose name starts with `prefix`. */
 void store_cache_drop(struct store_cache *cache, const char *prefix);
 uint64_t store_cache_bytes(const struct store_cache *cache);

@@ -6,6 +6,7 @@
 
 #include "base/crc32c.h"
 #include "base/logging.h"
+#include "store/bucket.h"
 #include "store/cluster_priv.h"
 
 struct waiter {
@@ -21,7 +22,8 @@ struct fetch {
     struct store_candidates candidates;
     struct env_defer defer;
     struct http_call *call;
-    bool local_running, finished;
+    bool local_running; /* or the bucket's: neither can be cancelled */
+    bool finished, once;
     unsigned peer; /* asked now */
     int status;
     struct http_body *body;
@@ -164,7 +166,7 @@ static void fetch_answered(struct fetch *f, int status, struct http_body *body)
         status = WEIR_ECORRUPT;
     }
     if (status == 0) {
-        if (!f->quiet) {
+        if (!f->quiet && !f->once) {
             store_cache_keep(f->cluster->local, f->object, f->position, body);
             fetch_repair(f, body);
         }
@@ -211,6 +213,14 @@ static int fetch_from_peer(struct fetch *f)
     metric_add(c->remote_gets, 1);
     return store_call_peer(c, f->peer, "GET", path, NULL, f->size + STORE_ERROR_BODY_MAX,
                            remote_get_done, f, &f->call);
+}
+
+static bool fetch_from_bucket(struct fetch *f, const struct store_range *range)
+{
+    const struct bucket_request get = {BUCKET_GET, f->object, f->position, f->size, NULL};
+    f->local_running = range->bucket != NULL && range->n_nodes == 0 &&
+                       bucket_ask(range->bucket, &get, local_get_done, f) == 0;
+    return f->local_running;
 }
 
 static void fetch_next(struct fetch *f)
@@ -293,6 +303,7 @@ static struct fetch *fetch_new(struct store_cluster *c, const struct store_range
     c->n_fetches++;
     f->own_named = listed(c, range, 0);
     f->quiet = range->quiet;
+    f->once = range->once;
     fetch_candidates(f, range);
     return f;
 }
@@ -342,7 +353,7 @@ int store_fetch(struct store_cluster *c, const struct store_range *range, store_
         f->quiet ? NULL : store_cached(c->local, f->object, f->position, f->size);
     if (fetch_good(f, cached)) {
         fetch_finish_later(f, 0, cached);
-    } else {
+    } else if (!fetch_from_bucket(f, range)) {
         fetch_next(f);
     }
     http_body_unref(cached);

@@ -7,6 +7,8 @@
 /* Closes the files of a broadcast, drops it from memory, and returns its folder. WEIR_EINVAL,
  * WEIR_ECLOSED, WEIR_EBUSY: requests for it are in flight. */
 int store_forget(struct store *store, const char *broadcast, char *ret_path, size_t size);
+#define STORE_PATH_MAX 1024
+void store_folder(const struct store *store, const char *broadcast, char ret_path[STORE_PATH_MAX]);
 /* Keeps the store open until store_release. */
 struct env *store_hold(struct store *store);
 void store_release(struct store *store);

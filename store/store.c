@@ -10,7 +10,6 @@
 #include "store/cache.h"
 #include "store/inner.h"
 
-#define PATH_MAX_BYTES 1024
 #define BROADCAST_HEX  16
 #define NAME_MAX_BYTES 64
 #define FILE_BUCKETS   256
@@ -45,7 +44,7 @@ struct put {
     bool quiet;
     store_put_cb cb;
     void *data;
-    char dir[PATH_MAX_BYTES];
+    char dir[STORE_PATH_MAX];
 };
 
 struct get {
@@ -73,6 +72,8 @@ struct store {
     struct env_defer close_defer;
     void (*close_cb)(void *data);
     void *close_data;
+    void (*watch)(void *data, const char *object);
+    void *watch_data;
     bool closing;
     struct metric *put_bytes, *put_errors, *cache_hits, *disk_reads;
     struct metric_histogram *put_us;
@@ -121,7 +122,7 @@ int store_open(struct env *env, const struct store_options *options, struct stor
                struct error *err)
 {
     size_t n = strlen(options->dir);
-    if (n == 0 || n + STORE_OBJECT_NAME_MAX + 8 > PATH_MAX_BYTES) {
+    if (n == 0 || n + STORE_OBJECT_NAME_MAX + 8 > STORE_PATH_MAX) {
         return error_set(err, WEIR_EINVAL, "store folder: name too long");
     }
     int rc = env_dir_make(env, options->dir, err);
@@ -209,9 +210,9 @@ static struct file *file_find(struct store *s, const char *name)
     return NULL;
 }
 
-static void object_dir(const struct store *s, const char *object, char path[PATH_MAX_BYTES])
+void store_folder(const struct store *s, const char *object, char path[STORE_PATH_MAX])
 {
-    (void)snprintf(path, PATH_MAX_BYTES, "%s/%.2s/%.16s", s->dir, object, object);
+    (void)snprintf(path, STORE_PATH_MAX, "%s/%.2s/%.16s", s->dir, object, object);
 }
 
 /* Uses the last digits: an id is random, except for its lowest bit. */
@@ -221,15 +222,24 @@ static char *prepared_slot(struct store *s, const char *object)
     return s->prepared[(id >> 1) % PREPARED];
 }
 
+void store_watch(struct store *s, void (*cb)(void *data, const char *object), void *data)
+{
+    s->watch = cb;
+    s->watch_data = data;
+}
+
 /* Creates the folders of a broadcast, durably. Blocks, but only once per broadcast. */
 static int prepare_dir(struct store *s, const char *object, struct error *err)
 {
     char *slot = prepared_slot(s, object);
+    if (s->watch != NULL) {
+        s->watch(s->watch_data, object);
+    }
     if (strncmp(slot, object, BROADCAST_HEX) == 0) {
         return 0;
     }
-    char path[PATH_MAX_BYTES];
-    object_dir(s, object, path);
+    char path[STORE_PATH_MAX];
+    store_folder(s, object, path);
     int rc = env_dir_make(s->env, path, err);
     (void)snprintf(path, sizeof(path), "%s/%.2s", s->dir, object);
     rc = rc == 0 ? env_dir_sync(s->env, path, err) : rc;
@@ -243,7 +253,7 @@ static int prepare_dir(struct store *s, const char *object, struct error *err)
 static int file_open(struct store *s, const char *object, bool create, struct env_file **ret_file,
                      struct error *err)
 {
-    char path[PATH_MAX_BYTES];
+    char path[STORE_PATH_MAX];
     int rc = create ? prepare_dir(s, object, err) : 0;
     if (rc != 0) {
         return rc;
@@ -379,7 +389,7 @@ static void put_written(struct env_io *io, int status)
         put_finish(p, status);
         return;
     }
-    object_dir(f->store, f->name, p->dir);
+    store_folder(f->store, f->name, p->dir);
     p->dir_io.data = p;
     env_dir_sync_start(f->store->env, p->dir, &p->dir_io, put_dir_synced);
 }
@@ -641,14 +651,14 @@ void store_cache_keep(struct store *s, const char *object, uint64_t position,
 
 /* --- Replicas that are repaired in the background --- */
 
-static void suspect_path(const struct store *s, const char *object, char path[PATH_MAX_BYTES])
+static void suspect_path(const struct store *s, const char *object, char path[STORE_PATH_MAX])
 {
-    (void)snprintf(path, PATH_MAX_BYTES, "%s/%.2s/%s~", s->dir, object, object);
+    (void)snprintf(path, STORE_PATH_MAX, "%s/%.2s/%s~", s->dir, object, object);
 }
 
 int store_suspect(struct store *s, const char *object, struct error *err)
 {
-    char path[PATH_MAX_BYTES];
+    char path[STORE_PATH_MAX];
     struct env_file *file = NULL;
     int rc = store_object_valid(object) ? prepare_dir(s, object, err)
                                         : error_set(err, WEIR_EINVAL, "store: bad object name");
@@ -666,7 +676,7 @@ int store_suspect(struct store *s, const char *object, struct error *err)
 
 int store_trust(struct store *s, const char *object, struct error *err)
 {
-    char path[PATH_MAX_BYTES];
+    char path[STORE_PATH_MAX];
     if (!store_object_valid(object)) {
         return error_set(err, WEIR_EINVAL, "store: bad object name");
     }
@@ -703,7 +713,7 @@ static void scanned_for_suspects(struct env_io *io, int status)
 int store_scan_start(struct store *s, const char *object, struct store_scan *scan,
                      void (*cb)(struct store_scan *scan, int status))
 {
-    static_assert(sizeof(scan->path) == PATH_MAX_BYTES, "store.h");
+    static_assert(sizeof(scan->path) == STORE_PATH_MAX, "store.h");
     if (s->closing || !store_object_valid(object)) {
         return s->closing ? WEIR_ECLOSED : WEIR_EINVAL;
     }
@@ -718,7 +728,7 @@ int store_scan_start(struct store *s, const char *object, struct store_scan *sca
 
 int store_remove(struct store *s, const char *object, struct error *err)
 {
-    char path[PATH_MAX_BYTES];
+    char path[STORE_PATH_MAX];
     if (!store_object_valid(object)) {
         return error_set(err, WEIR_EINVAL, "store: bad object name");
     }
@@ -733,6 +743,7 @@ int store_remove(struct store *s, const char *object, struct error *err)
     }
     (void)snprintf(path, sizeof(path), "%s/%.2s/%s", s->dir, object, object);
     int rc = env_unlink(s->env, path, err);
+    store_cache_forget(s->cache, object);
     return rc == 0 ? store_trust(s, object, err) : rc;
 }
 

@@ -81,7 +81,7 @@ int store_put_quiet(struct store *store, const char *object, uint64_t position,
                     struct http_body *bytes, store_put_cb cb, void *data, struct error *err);
 int store_get_quiet(struct store *store, const char *object, uint64_t position, uint64_t size,
                     store_get_cb cb, void *data, struct error *err);
-/* Removes the object from the disk. WEIR_EBUSY: requests for it are in flight. WEIR_ENOTFOUND. */
+/* Removes the object from memory and disk. WEIR_EBUSY: requests for it are in flight. WEIR_ENOTFOUND. */
 int store_remove(struct store *store, const char *object, struct error *err);
 
 /* Removes all objects of a broadcast (16 hex digits) from memory and disk, some files at a time.
@@ -97,6 +97,12 @@ struct store_erase {
 };
 int store_erase_start(struct store *store, const char *broadcast, struct store_erase *erase,
                       void (*cb)(struct store_erase *erase, int status));
+
+/* The names of a broadcast's files, as env_dir_list_start. `list` as above. */
+void store_list_start(struct store *store, const char *broadcast, struct bytes *names,
+                      struct store_erase *list, void (*cb)(struct store_erase *list, int status));
+/* cb runs before a file is created, and must not use the store; NULL: none. */
+void store_watch(struct store *store, void (*cb)(void *data, const char *object), void *data);
 
 /* Cluster-wide puts: on this node and on others, `media.replicas` in all, over PUT
  * /internal/store/<object>?position=N with the secret. When a node fails or is slow, the next one
@@ -115,6 +121,7 @@ typedef void (*store_replicate_cb)(void *data, int status, const char *const *no
 int store_replicate(struct store_cluster *cluster, const char *object, uint64_t position,
                     struct http_body *bytes, store_replicate_cb cb, void *data, struct error *err);
 
+struct bucket;
 struct store_range {
     const char *object;
     uint64_t position, size; /* size is never 0 here */
@@ -122,6 +129,8 @@ struct store_range {
     uint32_t crc32c;          /* of the whole range; bytes that fail it count as absent */
     const char *const *nodes; /* holders by the log; the others are asked last */
     unsigned n_nodes;
+    struct bucket *bucket; /* asked first if there are no holders; NULL: none */
+    bool once;             /* it is not kept in memory */
     /* To repair a replica on this node's disk: only other nodes are asked, no request joins, and
      * nothing is kept or written here. */
     bool quiet;

@@ -6,5 +6,7 @@ weir_layer(views
     chat_keep.c chat_message.c chat_moderation.c chat_target.c chat_undo.c chat_contest.c chat_notice.c
     ledger.c ledger_state.c ledger_count.c ledger_subs.c ledger_refund.c ledger_statement.c ledger_goal.c ledger_query.c
     lifecycle.c lifecycle_delete.c lifecycle_info.c lifecycle_viewers.c lifecycle_query.c lifecycle_state.c lifecycle_walk.c
+    recording.c recording_clip.c recording_cut.c recording_files.c recording_limits.c recording_marks.c recording_seek.c recording_task.c
+    chat_replay.c
   DEPS base proto log clients/log
   PKGS rocksdb libsodium)

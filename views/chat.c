@@ -23,7 +23,12 @@
  *   'p' room user                   ChatStanding
  *   'o' room u64 topic u64 partition   u64 number of the newest copy from that outbox
  *
- * The keys of a room grow with its users and its moderators' actions, but not with its messages. */
+ * From rules level 7 on (chat_replay.c):
+ *
+ *   'a' room u64 offset             an item for replays that is no longer among the newest
+ *   't' room u64 ms u64 offset      (empty) index of the items for replays
+ *   'y' room user u64 offset        u64 offset: the same by user
+ *   'v' room u64 step               u64: numbers of messages */
 #include "views/chat_fold.h"
 
 #define X(body, name, message, level) RECORD_ROW(chat_fold_##name)

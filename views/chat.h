@@ -58,6 +58,7 @@ enum {
     CHAT_GIFTER = 4,
     CHAT_DIGESTED = 8, /* written while messages had to be unique */
     CHAT_FOLLOWED = 16,
+    CHAT_REPLAYED = 32, /* kept permanently (chat_replay.h) */
 };
 
 /* Extra data for listeners of VIEW_CHAT. */

@@ -54,6 +54,10 @@ CHAT_RECORD_MAP(X)
 /* Makes `r` the room's event at this offset, with the outcome's badge and flags. */
 int chat_show(struct chat_fold *f, const Weir__ChatRecord *r);
 
+/* --- chat_replay.c */
+/* Counts a shown record, and adds CHAT_REPLAYED if it stays. */
+int chat_replay_add(struct chat_fold *f, const Weir__ChatRecord *r, uint8_t *flags);
+
 /* --- chat_message.c */
 /* Takes a held message out of the queue. VERDICT_NOT_FOUND. */
 int chat_release(struct chat_fold *f, int64_t offset, Weir__ChatMessage **ret_message);

@@ -79,6 +79,11 @@ static int trim_one(void *data, const uint8_t *key, size_t key_len, const uint8_
     } else if (m->body_case == WEIR__CHAT_RECORD__BODY_NOTICE) {
         rc = trim_notice(t->f, m->notice);
     }
+    if (rc == 0 && (item.flags & CHAT_REPLAYED) != 0) {
+        struct view_key k;
+        chat_key_numbered(&k, 'a', t->f->room, item.offset);
+        rc = fold_put(t->f->txn, k.data, k.len, value, value_len);
+    }
     return rc == 0 ? fold_delete(t->f->txn, key, key_len) : rc;
 }
 
@@ -103,7 +108,7 @@ int chat_show(struct chat_fold *f, const Weir__ChatRecord *r)
     struct chat_room room;
     struct view_key k;
     ProtobufCBinaryData packed = {f->record->len, (uint8_t *)(uintptr_t)f->record->value};
-    const struct chat_item item = {
+    struct chat_item item = {
         .append_ms = f->now_ms, .badge = f->outcome->badge, .flags = f->outcome->flags};
     int rc = chat_room_get(f->txn, f->room, &room);
     f->outcome->shown = r;
@@ -113,6 +118,7 @@ int chat_show(struct chat_fold *f, const Weir__ChatRecord *r)
                                     &f->outcome->shown)
                      : rc;
     }
+    rc = rc == 0 ? chat_replay_add(f, r, &item.flags) : rc;
     chat_key_item(&k, f->room, f->record->offset);
     rc = rc == 0 ? chat_item_put(f->txn, &k, &item, packed.data, packed.len) : rc;
     room.kept++;

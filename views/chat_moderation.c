@@ -56,6 +56,8 @@ int chat_fold_restore(struct chat_fold *f, const Weir__ChatRestore *m)
     return chat_text_valid(m->text) ? mark(f, m->offset, m->by, false) : VERDICT_MALFORMED;
 }
 
+#define PURGED_MAX 20000 /* by one record; more than a room's newest events */
+
 struct purging {
     struct chat_fold *f;
     const Weir__ChatPurge *m;
@@ -63,7 +65,7 @@ struct purging {
     unsigned n;
 };
 
-/* For the keys of a user's nonces, or of all items. */
+/* For the keys of a user's nonces or replayed items, or of all items. */
 static int purge_one(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
                      size_t value_len)
 {
@@ -73,8 +75,8 @@ static int purge_one(void *data, const uint8_t *key, size_t key_len, const uint8
     struct chat_draft d;
     Weir__ChatMessage *held = NULL;
     bool all = p->m->user[0] == '\0';
-    if (value_len < 8) {
-        return WEIR_ECORRUPT;
+    if (value_len < 8 || p->n >= PURGED_MAX) {
+        return value_len < 8 ? WEIR_ECORRUPT : 1;
     }
     chat_draft(&d, f->room, CHAT_BODY(DELETE));
     d.delete_.offset = (int64_t)load_be64(all ? key + key_len - 8 : value);
@@ -107,6 +109,11 @@ int chat_fold_purge(struct chat_fold *f, const Weir__ChatPurge *m)
         chat_key_named(&k, 'd', f->room, m->user);
     }
     int rc = fold_scan(f->txn, k.data, k.len, false, purge_one, &p);
+    if (rc == 0 && m->user[0] != '\0') {
+        chat_key_named(&k, 'y', f->room, m->user);
+        rc = fold_scan(f->txn, k.data, k.len, true, purge_one, &p);
+    }
+    rc = rc < 0 ? rc : 0;
     if (rc == 0 && p.n == 0 && m->user[0] != '\0') {
         return VERDICT_NOT_FOUND;
     }

@@ -264,6 +264,18 @@ int chat_item_put(struct fold_txn *txn, const struct view_key *key, const struct
     return rc;
 }
 
+int chat_item_read(struct fold_txn *txn, const char *room, int64_t offset, struct view_key *k,
+                   const uint8_t **ret_value, size_t *ret_len)
+{
+    chat_key_item(k, room, offset);
+    int rc = fold_read(txn, k->data, k->len, ret_value, ret_len);
+    if (rc == WEIR_ENOTFOUND) {
+        chat_key_numbered(k, 'a', room, offset);
+        rc = fold_read(txn, k->data, k->len, ret_value, ret_len);
+    }
+    return rc;
+}
+
 int chat_item_get(struct fold_txn *txn, const char *room, int64_t offset,
                   struct chat_item *ret_item)
 {
@@ -271,8 +283,7 @@ int chat_item_get(struct fold_txn *txn, const char *room, int64_t offset,
     const uint8_t *value = NULL;
     size_t len = 0;
     *ret_item = (struct chat_item){0};
-    chat_key_item(&k, room, offset);
-    int rc = fold_read(txn, k.data, k.len, &value, &len);
+    int rc = chat_item_read(txn, room, offset, &k, &value, &len);
     return rc == 0                ? chat_item_decode(txn, k.data, k.len, value, len, ret_item)
            : rc == WEIR_ENOTFOUND ? 0
                                   : rc;

@@ -52,6 +52,9 @@ bool chat_member_banned(const struct chat_member *member, int64_t now_ms);
 /* Unpacks the item's record into the txn's memory. */
 int chat_item_decode(struct fold_txn *txn, const uint8_t *key, size_t key_len, const uint8_t *value,
                      size_t value_len, struct chat_item *ret_item);
+/* The value and key of an item, among the newest or kept for replays. WEIR_ENOTFOUND. */
+int chat_item_read(struct fold_txn *txn, const char *room, int64_t offset, struct view_key *ret_key,
+                   const uint8_t **ret_value, size_t *ret_len);
 /* Ignores item->record: `raw` is the packed record. */
 int chat_item_put(struct fold_txn *txn, const struct view_key *key, const struct chat_item *item,
                   const uint8_t *raw, size_t raw_len);

@@ -129,8 +129,7 @@ static int deletion_set(struct chat_fold *f, const Weir__ChatRecord *r, int64_t 
     const uint8_t *value = NULL;
     size_t len = 0, packed = 0;
     (void)ms;
-    chat_key_item(&k, f->room, message_of(r));
-    int rc = fold_read(f->txn, k.data, k.len, &value, &len);
+    int rc = chat_item_read(f->txn, f->room, message_of(r), &k, &value, &len);
     rc = rc == 0 ? chat_item_decode(f->txn, k.data, k.len, value, len, &item) : rc;
     if (rc != 0) {
         return rc == WEIR_ENOTFOUND ? 0 : rc;

@@ -82,10 +82,29 @@ static void consume_partition(struct view_partition *p)
     }
 }
 
+static void on_end(struct weir_offsets_req *req, int status)
+{
+    struct view_partition *p = req->data;
+    p->end_asked = p->end_known = status == 0;
+    views_client_done(p->views);
+}
+
+/* The local replica may lack a cut that was made while this node was down. */
+static void ask_end(struct view_partition *p)
+{
+    if (p->topic == VIEW_LIFECYCLE && !p->end_asked) {
+        p->end_req.data = p;
+        p->end_asked = weir_offsets(p->views->client, view_topic_names[p->topic], p->partition,
+                                    true, &p->end_req, on_end) == 0;
+        p->views->in_client += p->end_asked;
+    }
+}
+
 static void consume_topic(struct views *views, enum view_topic topic)
 {
     for (uint32_t i = 0; i < views->view[topic].n_partitions; i++) {
         struct view_partition *p = &views->view[topic].partitions[i];
+        ask_end(p);
         if (p->consumer == NULL) {
             consume_partition(p);
         }

@@ -29,11 +29,17 @@ int effects_note(struct fold_txn *txn, const struct effect *e, const ProtobufCMe
     target_key(&k, e);
     view_key_number(&k, e->offset);
     rc = rc == 0 ? value_put(txn, &k, value) : rc;
+    return rc == 0 ? effects_create(txn, e) : rc;
+}
+
+int effects_create(struct fold_txn *txn, const struct effect *e)
+{
+    struct view_key k;
     actor_key(&k, e->scope, e->actor);
     view_key_number(&k, e->ms);
     view_key_number(&k, e->offset);
     view_key_text(&k, e->target);
-    return rc == 0 ? fold_put(txn, k.data, k.len, "", 0) : rc;
+    return fold_put(txn, k.data, k.len, "", 0);
 }
 
 int effects_of(struct fold_txn *txn, const struct effect *e, fold_iter_cb cb, void *data)
@@ -49,11 +55,12 @@ struct walk {
     size_t prefix_len;
     effect_cb cb;
     void *data;
-    bool enough, more;
+    bool reads, enough;
+    int result;
 };
 
-static int invalidate_one(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
-                          size_t value_len)
+static int visit(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
+                 size_t value_len)
 {
     struct walk *w = data;
     char target[EFFECT_TARGET_SIZE];
@@ -71,8 +78,11 @@ static int invalidate_one(void *data, const uint8_t *key, size_t key_len, const 
     }
     bool inside = e.ms >= w->range->from_ms && e.offset >= w->range->offset;
     if (!inside || w->enough) {
-        w->more = inside;
+        w->result = inside;
         return 1;
+    }
+    if (w->reads) {
+        return w->result = w->cb(w->data, &e);
     }
     target_key(&k, &e);
     view_key_number(&k, e.offset);
@@ -83,14 +93,24 @@ static int invalidate_one(void *data, const uint8_t *key, size_t key_len, const 
     return rc < 0 ? rc : 0;
 }
 
+static int walk(struct walk w)
+{
+    struct view_key k;
+    actor_key(&k, w.range->scope, w.range->actor);
+    w.prefix_len = k.len;
+    view_key_number(&k, w.range->to_ms);
+    view_key_number(&k, w.range->offset == 0 ? INT64_MAX : w.range->offset + 1);
+    int rc = fold_scan_from(w.txn, k.data, w.prefix_len, k.data, k.len, true, visit, &w);
+    return rc < 0 ? rc : w.result;
+}
+
 int effects_invalidate(struct fold_txn *txn, const struct effect_range *range, effect_cb cb,
                        void *data)
 {
-    struct view_key k;
-    actor_key(&k, range->scope, range->actor);
-    struct walk w = {.txn = txn, .range = range, .prefix_len = k.len, .cb = cb, .data = data};
-    view_key_number(&k, range->to_ms);
-    view_key_number(&k, range->offset == 0 ? INT64_MAX : range->offset + 1);
-    int rc = fold_scan_from(txn, k.data, w.prefix_len, k.data, k.len, true, invalidate_one, &w);
-    return rc < 0 ? rc : w.more;
+    return walk((struct walk){.txn = txn, .range = range, .cb = cb, .data = data});
+}
+
+int effects_each(struct fold_txn *txn, const struct effect_range *range, effect_cb cb, void *data)
+{
+    return walk((struct walk){.txn = txn, .range = range, .cb = cb, .data = data, .reads = true});
 }

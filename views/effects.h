@@ -16,11 +16,14 @@
 
 struct effect {
     const char *scope, *actor, *target;
-    int64_t ms, offset; /* of the record; the offset is above 0 */
+    int64_t ms;     /* the record's time, or another place in the actor's order */
+    int64_t offset; /* of the record; above 0 */
 };
 /* `before` is stored as the initial value with the target's first effect. */
 int effects_note(struct fold_txn *txn, const struct effect *e, const ProtobufCMessage *before,
                  const ProtobufCMessage *value);
+/* For a target that exists only by this record, and so needs no values. */
+int effects_create(struct fold_txn *txn, const struct effect *e);
 /* The valid values of a target, newest first, as fold_scan. */
 int effects_of(struct fold_txn *txn, const struct effect *e, fold_iter_cb cb, void *data);
 
@@ -34,5 +37,7 @@ typedef int (*effect_cb)(void *data, const struct effect *e);
 /* Newest first. 0: the range is empty now; 1: effects are left; or an error. */
 int effects_invalidate(struct fold_txn *txn, const struct effect_range *range, effect_cb cb,
                        void *data);
+/* Only reads. A non-zero result of cb ends the walk and is returned. */
+int effects_each(struct fold_txn *txn, const struct effect_range *range, effect_cb cb, void *data);
 
 #endif

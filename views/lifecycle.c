@@ -9,8 +9,8 @@
 
 #include "base/fault.h"
 #include "proto/lifecycle.pb-c.h"
-#include "views/lifecycle_priv.h"
 #include "views/outbox.h"
+#include "views/recording_priv.h"
 #include "views/text.h"
 
 #define FIRST_RENDITIONS_MAX 8
@@ -21,15 +21,6 @@
 #define TIMELINE_US_MAX      (1ll << 53)
 /* Last millisecond of the year 9999: later ones do not fit a playlist's date. */
 #define WALL_MS_MAX 253402300799999
-
-struct lifecycle_fold {
-    struct lifecycle_state *state;
-    struct fold_txn *txn;
-    const struct fold_record *record;
-    const char *name;
-    struct lifecycle_channel *channel; /* NULL: not live */
-    struct lifecycle_outcome *outcome;
-};
 
 /* --- Validation --- */
 
@@ -53,7 +44,7 @@ static bool node_valid(const char *s)
     return all_of(s, 1, LIFECYCLE_NODE_MAX, UPPER "._-");
 }
 
-static bool nodes_valid(size_t n, char *const *nodes)
+bool lifecycle_nodes_valid(size_t n, char *const *nodes)
 {
     bool ok = n >= 1 && n <= LIFECYCLE_NODES_MAX;
     for (size_t i = 0; ok && i < n; i++) {
@@ -83,7 +74,8 @@ static bool start_valid(const Weir__RenditionStart *m)
     return m->rendition <= LIFECYCLE_ID_MAX && rendition_name_valid(m->name) &&
            all_of(m->codecs, 0, LIFECYCLE_CODECS_MAX, UPPER ".,-") && m->width <= PIXELS_MAX &&
            m->height <= PIXELS_MAX && object_valid(m->init_object) && m->init_size > 0 &&
-           m->init_size <= PART_BYTES_MAX && nodes_valid(m->n_init_nodes, m->init_nodes) &&
+           m->init_size <= PART_BYTES_MAX &&
+           lifecycle_nodes_valid(m->n_init_nodes, m->init_nodes) &&
            m->first_msn < LIFECYCLE_MSN_MAX && m->part_target_ms > 0 &&
            m->part_target_ms <= TARGET_MS_MAX && m->target_duration_ms > 0 &&
            m->target_duration_ms <= TARGET_MS_MAX;
@@ -94,19 +86,19 @@ static bool part_valid(const Weir__PartCommitted *m)
     return m->duration_us > 0 && m->duration_us <= PART_US_MAX && m->size > 0 &&
            m->size <= PART_BYTES_MAX && m->start_us >= 0 && m->start_us < TIMELINE_US_MAX &&
            m->wall_ms >= 0 && m->wall_ms <= WALL_MS_MAX && m->position <= (1ull << 40) &&
-           object_valid(m->object) && nodes_valid(m->n_nodes, m->nodes);
+           object_valid(m->object) && lifecycle_nodes_valid(m->n_nodes, m->nodes);
 }
 
 static bool thumbnail_valid(const Weir__Thumbnail *m)
 {
     return object_valid(m->object) && m->size > 0 && m->size <= PART_BYTES_MAX &&
            m->width <= PIXELS_MAX && m->height <= PIXELS_MAX && m->msn < LIFECYCLE_MSN_MAX &&
-           nodes_valid(m->n_nodes, m->nodes);
+           lifecycle_nodes_valid(m->n_nodes, m->nodes);
 }
 
 /* Older records have no CRC: 0. One CRC in 2^32 is really 0. */
-static void object_set(struct lifecycle_object *o, const char *name, uint32_t size, uint32_t crc32c,
-                       size_t n_nodes, char *const *nodes)
+void lifecycle_object_set(struct lifecycle_object *o, const char *name, uint32_t size,
+                          uint32_t crc32c, size_t n_nodes, char *const *nodes)
 {
     memset(o, 0, sizeof(*o));
     text_copy(o->name, sizeof(o->name), name);
@@ -165,10 +157,8 @@ static int close_all(struct lifecycle_fold *f)
 
 static int begin_broadcast(struct lifecycle_fold *f, uint64_t id)
 {
-    struct lifecycle_key k = lifecycle_key_broadcast('b', f->name, id);
-    const uint8_t *value = NULL;
-    size_t len = 0;
-    int rc = fold_read(f->txn, k.data, k.len, &value, &len);
+    struct recording known;
+    int rc = recording_load(f->txn, f->name, id, &known);
     if (rc != WEIR_ENOTFOUND) {
         return rc == 0 ? VERDICT_DUPLICATE : rc;
     }
@@ -183,7 +173,7 @@ static int begin_broadcast(struct lifecycle_fold *f, uint64_t id)
     rc = lifecycle_put_broadcast(f->txn, f->name, b);
     uint8_t number[8];
     store_be64(number, id);
-    k = lifecycle_key_broadcast('n', f->name, (uint64_t)f->record->offset);
+    struct lifecycle_key k = lifecycle_key_broadcast('n', f->name, (uint64_t)f->record->offset);
     return rc == 0 ? fold_put(f->txn, k.data, k.len, number, sizeof(number)) : rc;
 }
 
@@ -203,6 +193,7 @@ static int fold_claim(struct lifecycle_fold *f, const Weir__SessionClaim *m)
         return VERDICT_FENCED;
     }
     int rc = f->channel == NULL ? begin_broadcast(f, m->broadcast_id) : close_all(f);
+    rc = rc == 0 ? recording_on_claim(f) : rc;
     if (rc != 0) {
         return rc;
     }
@@ -274,7 +265,8 @@ static int start_init(struct lifecycle_fold *f, struct lifecycle_rendition *r, b
     }
     r->init += begins ? 0 : 1;
     text_copy(r->init_object, sizeof(r->init_object), m->init_object);
-    object_set(&init, m->init_object, m->init_size, m->init_crc32c, m->n_init_nodes, m->init_nodes);
+    lifecycle_object_set(&init, m->init_object, m->init_size, m->init_crc32c, m->n_init_nodes,
+                         m->init_nodes);
     return lifecycle_put_init(f->txn, f->channel, r->id, r->init, &init);
 }
 
@@ -348,6 +340,10 @@ static struct lifecycle_segment *open_segment(struct lifecycle_rendition *r,
     s->discontinuity = r->start_discontinuity && r->start_msn == m->msn;
     s->discontinuities =
         (before != NULL ? before->discontinuities : 0) + (s->discontinuity ? 1 : 0);
+    if (before != NULL) {
+        s->us_before = before->us_before + (int64_t)before->duration_us;
+        s->bytes_before = before->bytes_before + (int64_t)before->size;
+    }
     lifecycle_ring_push(r, s);
     return s;
 }
@@ -387,6 +383,7 @@ static int fold_part(struct lifecycle_fold *f, const Weir__PartCommitted *m)
     f->outcome->has_rendition = true;
     f->outcome->rendition = r->id;
     int rc = m->last ? update_summary(f, r, s) : 0;
+    rc = rc == 0 ? recording_on_part(f, r, m->size) : rc;
     return rc == 0 ? lifecycle_put_segment(f->txn, c, r->id, s) : rc;
 }
 
@@ -456,22 +453,22 @@ static int fold_thumbnail(struct lifecycle_fold *f, const Weir__Thumbnail *m)
     if (!epoch_is_current(m->worker_epoch, c->worker_epoch)) {
         return VERDICT_FENCED;
     }
+    int rc = recording_cuts_msn(f, (int64_t)m->msn);
+    if (rc != 0) {
+        f->outcome->discards = true;
+        return rc < 0 ? rc : VERDICT_OK;
+    }
     struct lifecycle_thumbnail *t = &c->broadcast.thumbnail;
-    object_set(&t->object, m->object, m->size, m->crc32c, m->n_nodes, m->nodes);
+    lifecycle_object_set(&t->object, m->object, m->size, m->crc32c, m->n_nodes, m->nodes);
     t->width = m->width;
     t->height = m->height;
     t->msn = m->msn;
-    return lifecycle_put_broadcast(f->txn, c->name, &c->broadcast);
-}
-
-static int fold_delete_broadcast(struct lifecycle_fold *f, const Weir__BroadcastDelete *m)
-{
-    return lifecycle_fold_delete(f->txn, f->name, m, f->record->append_ms, f->outcome);
+    rc = recording_add_picture(f, t);
+    return rc == 0 ? lifecycle_put_broadcast(f->txn, c->name, &c->broadcast) : rc;
 }
 
 static int fold_info(struct lifecycle_fold *f, const Weir__BroadcastInfo *m)
 {
-    f->outcome->channel = f->name;
     f->outcome->broadcast = m->broadcast_id;
     return lifecycle_fold_info(f->txn, f->name, m, f->record->append_ms);
 }
@@ -482,8 +479,13 @@ RECORD_ROW(fold_start)
 RECORD_ROW(fold_part)
 RECORD_ROW(fold_end)
 RECORD_ROW(fold_thumbnail)
-RECORD_ROW(fold_delete_broadcast)
+RECORD_ROW(lifecycle_fold_delete)
 RECORD_ROW(fold_info)
+RECORD_ROW(recording_fold_cut)
+RECORD_ROW(recording_fold_clip)
+RECORD_ROW(recording_fold_clip_delete)
+RECORD_ROW(recording_fold_limits)
+RECORD_ROW(recording_fold_task)
 
 static const struct record_type types[] = {
     {WEIR__LIFECYCLE_RECORD__BODY_SESSION_CLAIM, VIEW_RULES_1, fold_claim_row},
@@ -492,8 +494,13 @@ static const struct record_type types[] = {
     {WEIR__LIFECYCLE_RECORD__BODY_PART_COMMITTED, VIEW_RULES_1, fold_part_row},
     {WEIR__LIFECYCLE_RECORD__BODY_BROADCAST_END, VIEW_RULES_1, fold_end_row},
     {WEIR__LIFECYCLE_RECORD__BODY_THUMBNAIL, VIEW_RULES_1, fold_thumbnail_row},
-    {WEIR__LIFECYCLE_RECORD__BODY_BROADCAST_DELETE, VIEW_RULES_2, fold_delete_broadcast_row},
+    {WEIR__LIFECYCLE_RECORD__BODY_BROADCAST_DELETE, VIEW_RULES_2, lifecycle_fold_delete_row},
     {WEIR__LIFECYCLE_RECORD__BODY_BROADCAST_INFO, VIEW_RULES_3, fold_info_row},
+    {WEIR__LIFECYCLE_RECORD__BODY_BROADCAST_CUT, VIEW_RULES_7, recording_fold_cut_row},
+    {WEIR__LIFECYCLE_RECORD__BODY_CLIP_CREATE, VIEW_RULES_7, recording_fold_clip_row},
+    {WEIR__LIFECYCLE_RECORD__BODY_CLIP_DELETE, VIEW_RULES_7, recording_fold_clip_delete_row},
+    {WEIR__LIFECYCLE_RECORD__BODY_CHANNEL_LIMITS, VIEW_RULES_7, recording_fold_limits_row},
+    {WEIR__LIFECYCLE_RECORD__BODY_TASK_STEP, VIEW_RULES_7, recording_fold_task_row},
 };
 
 static int tell_room(struct lifecycle_fold *f, const char *kind)
@@ -511,20 +518,22 @@ static int fold_message(struct lifecycle_fold *f, const Weir__LifecycleRecord *m
     if (type == NULL || !name_valid(m->channel)) {
         return VERDICT_MALFORMED;
     }
-    f->name = m->channel;
-    if (type->body == WEIR__LIFECYCLE_RECORD__BODY_BROADCAST_DELETE ||
-        type->body == WEIR__LIFECYCLE_RECORD__BODY_BROADCAST_INFO) { /* a past broadcast, too */
+    f->name = f->outcome->channel = m->channel;
+    f->channel = lifecycle_find(f->state, f->record->partition, m->channel);
+    if (type->body >= WEIR__LIFECYCLE_RECORD__BODY_BROADCAST_DELETE) { /* a past broadcast, too */
         return type->fold(f, f->record->body);
     }
-    f->channel = lifecycle_find(f->state, f->record->partition, m->channel);
     if (f->channel == NULL && type->body != WEIR__LIFECYCLE_RECORD__BODY_SESSION_CLAIM) {
         return VERDICT_NOT_FOUND;
     }
     bool begins = f->channel == NULL;
+    int64_t worker = begins ? LIFECYCLE_NO_EPOCH : f->channel->worker_epoch;
     int rc = type->fold(f, f->record->body);
     if (rc == VERDICT_OK) {
         f->channel->version++;
-        f->outcome->channel = m->channel;
+        /* A replaced worker may leave files of cut video. */
+        f->outcome->discards |=
+            f->channel->cut_us != 0 && (f->outcome->ended || f->channel->worker_epoch != worker);
         f->outcome->broadcast = f->channel->broadcast.id;
     }
     if (rc == VERDICT_OK && f->outcome->ended) {
@@ -577,7 +586,7 @@ static void lifecycle_close(void *data)
 
 const struct view_ops lifecycle_view = {
     .topic = VIEW_LIFECYCLE,
-    .version = 6,
+    .version = 7,
     .message = &weir__lifecycle_record__descriptor,
     .bytes_max = SIZE_MAX,
     .outcome_size = sizeof(struct lifecycle_outcome),

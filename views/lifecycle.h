@@ -41,7 +41,8 @@
  * reconnect by themselves. */
 #define LIFECYCLE_REASON_OPERATOR "operator"
 
-/* Bytes [position, position + size) of an object, and the nodes that hold them. */
+/* Bytes [position, position + size) of an object, and the nodes that hold them. Without nodes, it
+ * is in the bucket. */
 struct lifecycle_object {
     char name[LIFECYCLE_OBJECT_MAX + 1];
     uint64_t position, size;
@@ -72,7 +73,9 @@ struct lifecycle_segment {
     uint32_t init;            /* number of its init segment */
     uint32_t discontinuities; /* of the rendition so far, its own included */
     bool discontinuity, complete;
-    int64_t append_ms; /* of its last part */
+    bool removed;                    /* by a cut or a deletion: its bytes must not be used */
+    int64_t us_before, bytes_before; /* sums of the rendition's earlier segments */
+    int64_t append_ms;               /* of its last part */
     unsigned n_parts, n_extents;
     struct lifecycle_part *parts;
     struct lifecycle_extent *extents;
@@ -127,6 +130,7 @@ struct lifecycle_channel {
     char worker_node[LIFECYCLE_NODE_MAX + 1];
     int64_t part_ms;  /* append time of the newest part; 0: none yet */
     int64_t end_us;   /* end of the timeline: where a new session continues */
+    int64_t cut_us;   /* end of the last cut on the timeline; 0: none */
     uint64_t version; /* grows with every accepted record; differs between nodes */
     unsigned n_renditions;
     struct lifecycle_rendition *renditions[LIFECYCLE_RENDITIONS_MAX]; /* by id */
@@ -141,6 +145,8 @@ struct lifecycle_outcome {
     bool ended;         /* the broadcast ended with this record */
     bool deleted;       /* this record deleted it, perhaps not all keys ... */
     bool more;          /* ... then another one must follow */
+    bool removed;       /* a cut or a deletion: rendered answers are outdated */
+    bool discards;      /* files of the broadcast may no longer be needed */
     bool has_rendition; /* RenditionStart and PartCommitted */
     uint32_t rendition;
 };
@@ -242,26 +248,31 @@ struct lifecycle_place;
 int lifecycle_listed(struct views *views, struct lifecycle_place *place, unsigned max,
                      lifecycle_listed_cb cb, void *data);
 
-/* All stored objects of all channels, in pages, to repair replicas. A place is a plain value, and
+/* All objects that belong on the nodes' disks, in pages, to repair replicas. A place is a plain value, and
  * stays valid while the view changes; objects added before it are not visited. Zeroed: the
  * start. */
 struct lifecycle_place {
     uint32_t partition;
-    unsigned kind; /* thumbnails, init segments, segments */
+    unsigned kind; /* of keys */
     unsigned key_len;
     uint8_t key[64]; /* last visited key; key_len 0: none of this kind yet */
 };
 /* Segments of channels from that letter on. */
 struct lifecycle_place lifecycle_place_from(uint32_t partition, char letter);
-/* Exactly one is set: a segment, or an init segment or thumbnail. Borrowed. */
+/* Exactly one is set: a segment, or any other object. Borrowed. */
 struct lifecycle_stored {
     const struct lifecycle_segment *segment;
     const struct lifecycle_object *object;
+    bool optional; /* a picture that older versions did not repair, so it may be lost */
 };
 typedef int (*lifecycle_stored_cb)(void *data, const struct lifecycle_stored *stored);
 /* Visits at most `max` keys from `place` on, and advances it. 1: there is more; 0: that was the
  * end; negative: an error of the store, or the result of cb (place is then before that key). */
 int lifecycle_walk(struct views *views, struct lifecycle_place *place, unsigned max,
                    lifecycle_stored_cb cb, void *data);
+/* The same for those objects of one broadcast that belong in the bucket. */
+int lifecycle_walk_one(struct views *views, const char *channel, uint64_t broadcast,
+                       struct lifecycle_place *place, unsigned max, lifecycle_stored_cb cb,
+                       void *data);
 
 #endif

@@ -1,13 +1,15 @@
 /* Deletes a broadcast. The keys that list it are deleted first, so that it disappears at once. Its
  * segments follow, up to KEYS_MAX per record, because a record is folded in one loop iteration. The
- * sender repeats the record while the outcome reports more keys.
+ * sender repeats the record while the outcome reports more keys. Segments stay in the view until the
+ * broadcast's last clip is deleted.
  *
  *   'x' broadcast8    a deleted broadcast: u8 1, u8 more, channel
  */
 #include <string.h>
 
+#include "base/fault.h"
 #include "proto/lifecycle.pb-c.h"
-#include "views/lifecycle_priv.h"
+#include "views/recording_priv.h"
 #include "views/text.h"
 
 #define KEYS_MAX      8192
@@ -93,46 +95,63 @@ static int is_partly_deleted(struct fold_txn *txn, const char *channel, uint64_t
     return more && strcmp(name, channel) == 0 ? VERDICT_OK : VERDICT_NOT_FOUND;
 }
 
-/* Removes the broadcast from the lists; a verdict, or an error. */
-static int unlist(struct fold_txn *txn, const char *channel, const Weir__BroadcastDelete *m,
-                  int64_t append_ms)
+int lifecycle_drop_segments(struct lifecycle_fold *f, uint64_t id)
 {
-    struct lifecycle_broadcast b;
-    struct lifecycle_key k = lifecycle_key_broadcast('b', channel, m->broadcast_id);
-    const uint8_t *value = NULL;
-    size_t len = 0;
-    int rc = fold_read(txn, k.data, k.len, &value, &len);
-    if (rc == WEIR_ENOTFOUND) {
-        return is_partly_deleted(txn, channel, m->broadcast_id);
-    }
-    rc = rc == 0 ? lifecycle_decode_broadcast(value, len, &b) : rc;
-    if (rc != 0) {
-        return rc;
-    }
-    if (b.ended_ms == 0 || append_ms - b.ended_ms < m->min_age_ms) {
-        return VERDICT_ORDER;
-    }
-    rc = fold_delete(txn, k.data, k.len);
-    k = lifecycle_key_broadcast('n', channel, (uint64_t)b.start_offset);
-    return rc == 0 ? fold_delete(txn, k.data, k.len) : rc;
+    int rc = sweep(f->txn, f->name, id);
+    f->outcome->deleted = f->outcome->discards = true;
+    f->outcome->more = rc == 1;
+    return rc < 0 ? rc : put_deleted(f->txn, f->name, id, f->outcome->more);
 }
 
-int lifecycle_fold_delete(struct fold_txn *txn, const char *channel, const Weir__BroadcastDelete *m,
-                          int64_t append_ms, struct lifecycle_outcome *outcome)
+static int may_delete(struct lifecycle_fold *f, const struct lifecycle_broadcast *b,
+                      const Weir__BroadcastDelete *m)
 {
+    Weir__ChannelLimits limits;
+    if (b->ended_ms == 0 || f->record->append_ms - b->ended_ms < m->min_age_ms) {
+        return VERDICT_ORDER;
+    }
+    if (m->limits_version == 0 || fold_rules(f->txn) < VIEW_RULES_7) {
+        return VERDICT_OK;
+    }
+    int rc = recording_limits_get(f->txn, f->name, &limits);
+    return rc == 0 && m->limits_version != limits.version + 1 ? VERDICT_FENCED : rc;
+}
+
+/* Removes everything but the segments. */
+static int unlist(struct lifecycle_fold *f, struct recording *r)
+{
+    struct lifecycle_key k =
+        lifecycle_key_broadcast('n', f->name, (uint64_t)r->broadcast.start_offset);
+    r->deleted = f->outcome->deleted = true;
+    int rc = fold_delete(f->txn, k.data, k.len);
+    for (const char *kind = r->n_clips > 0 ? "bmi" : "bm"; rc == 0 && *kind != '\0'; kind++) {
+        rc = recording_drop_keys(r, *kind);
+    }
+    rc = rc == 0 ? recording_drop_pictures(r, 0, INT64_MAX) : rc;
+    if (rc != 0 || fold_rules(f->txn) < VIEW_RULES_7) {
+        return rc;
+    }
+    rc = recording_drop_export(r, f->record->offset);
+    return rc == 0 ? recording_removed(f, r) : rc;
+}
+
+int lifecycle_fold_delete(struct lifecycle_fold *f, const Weir__BroadcastDelete *m)
+{
+    struct recording r;
     if (m->min_age_ms < 0) {
         return VERDICT_MALFORMED;
     }
-    int rc = unlist(txn, channel, m, append_ms);
-    if (rc != VERDICT_OK) {
+    int rc = recording_of_record(f, m->broadcast_id, &r);
+    if (rc < 0 || fault_on("removal_ignored_here")) {
         return rc;
     }
-    rc = sweep(txn, channel, m->broadcast_id);
-    outcome->channel = channel;
-    outcome->broadcast = m->broadcast_id;
-    outcome->deleted = true;
-    outcome->more = rc == 1;
-    return rc < 0 ? rc : put_deleted(txn, channel, m->broadcast_id, outcome->more);
+    if (r.deleted) {
+        rc = is_partly_deleted(f->txn, f->name, r.id);
+    } else {
+        rc = may_delete(f, &r.broadcast, m);
+        rc = rc == 0 ? unlist(f, &r) : rc;
+    }
+    return rc == 0 && r.n_clips == 0 ? lifecycle_drop_segments(f, r.id) : rc;
 }
 
 /* --- Query --- */

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "proto/lifecycle.pb-c.h"
-#include "views/lifecycle_priv.h"
+#include "views/recording_priv.h"
 #include "views/text.h"
 
 #define VALUE_VERSION 2
@@ -77,6 +77,10 @@ int lifecycle_fold_info(struct fold_txn *txn, const char *channel, const Weir__B
     int64_t at_ms = b.ended_ms != 0 && b.ended_ms < append_ms ? b.ended_ms : append_ms;
     lifecycle_viewers_add(&viewers, at_ms - b.started_ms, m->viewers);
     rc = info_put(txn, channel, m, &info, &viewers);
+    if (rc == 0 && b.ended_ms == 0 &&
+        (strcmp(info.title, m->title) != 0 || strcmp(info.category, m->category) != 0)) {
+        rc = recording_add_chapter(txn, channel, m);
+    }
     return rc == 0 ? VERDICT_OK : rc;
 }
 

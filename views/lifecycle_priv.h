@@ -11,6 +11,8 @@
  *   's' channel broadcast8 rendition1 msn8    a segment with its parts
  *   'i' channel broadcast8                    title and viewers of a broadcast (lifecycle_info.c)
  *
+ * More keys are in recording_priv.h.
+ *
  * Values start with a version byte, strings end with NUL; each layout is beside its encoder in
  * lifecycle_state.c. */
 #ifndef VIEWS_LIFECYCLE_PRIV_H
@@ -29,6 +31,21 @@ struct lifecycle_state {
     struct list buckets[LIFECYCLE_BUCKETS]; /* live channels */
 };
 
+struct lifecycle_fold {
+    struct lifecycle_state *state;
+    struct fold_txn *txn;
+    const struct fold_record *record;
+    const char *name;
+    struct lifecycle_channel *channel; /* NULL: not live */
+    struct lifecycle_outcome *outcome;
+};
+
+bool lifecycle_nodes_valid(size_t n, char *const *nodes);
+void lifecycle_object_set(struct lifecycle_object *o, const char *name, uint32_t size,
+                          uint32_t crc32c, size_t n_nodes, char *const *nodes);
+/* WEIR_ENOTFOUND: an invalid name. */
+int lifecycle_read_begin(struct views *views, const char *channel, struct fold_txn **ret_txn);
+
 struct lifecycle_key {
     size_t len;
     uint8_t data[1 + NAME_LEN_MAX + 1 + 8 + 1 + 8];
@@ -43,9 +60,9 @@ void lifecycle_key_be64(struct lifecycle_key *k, uint64_t v);
 
 /* --- lifecycle_delete.c: a verdict, or (negative) an error --- */
 struct Weir__BroadcastDelete;
-int lifecycle_fold_delete(struct fold_txn *txn, const char *channel,
-                          const struct Weir__BroadcastDelete *m, int64_t append_ms,
-                          struct lifecycle_outcome *outcome);
+int lifecycle_fold_delete(struct lifecycle_fold *f, const struct Weir__BroadcastDelete *m);
+/* Of a deleted broadcast without clips. */
+int lifecycle_drop_segments(struct lifecycle_fold *f, uint64_t id);
 
 /* --- lifecycle_info.c: the same --- */
 struct Weir__BroadcastInfo;
@@ -95,6 +112,7 @@ int lifecycle_put_init(struct fold_txn *txn, const struct lifecycle_channel *c, 
                        uint32_t init, const struct lifecycle_object *object);
 int lifecycle_put_segment(struct fold_txn *txn, const struct lifecycle_channel *c,
                           uint32_t rendition, const struct lifecycle_segment *s);
+void lifecycle_encode_object(struct bytes *b, const struct lifecycle_object *object);
 /* WEIR_ECORRUPT when the encoders can't have written the bytes. */
 int lifecycle_decode_channel(const uint8_t *value, size_t len, struct lifecycle_channel *ret);
 int lifecycle_decode_broadcast(const uint8_t *value, size_t len, struct lifecycle_broadcast *ret);

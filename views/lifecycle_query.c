@@ -1,7 +1,7 @@
 #include <assert.h>
 #include <string.h>
 
-#include "views/lifecycle_priv.h"
+#include "views/recording_priv.h"
 #include "views/text.h"
 
 const struct lifecycle_channel *lifecycle_live(struct views *views, const char *channel)
@@ -120,7 +120,7 @@ void lifecycle_part_object(const struct lifecycle_segment *segment, unsigned par
 
 /* --- From the store --- */
 
-static int read_begin(struct views *views, const char *channel, struct fold_txn **ret_txn)
+int lifecycle_read_begin(struct views *views, const char *channel, struct fold_txn **ret_txn)
 {
     if (!name_valid(channel)) {
         return WEIR_ENOTFOUND;
@@ -143,7 +143,7 @@ int lifecycle_broadcast(struct views *views, const char *channel, uint64_t broad
                         struct lifecycle_broadcast *ret_broadcast)
 {
     struct fold_txn *txn = NULL;
-    int rc = read_begin(views, channel, &txn);
+    int rc = lifecycle_read_begin(views, channel, &txn);
     if (rc != 0) {
         return rc;
     }
@@ -163,6 +163,7 @@ struct walk {
     lifecycle_broadcast_cb broadcast;
     lifecycle_rendition_cb rendition;
     lifecycle_segment_cb segment;
+    const struct recording *recording;
 };
 
 static int walk_broadcast(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
@@ -183,7 +184,7 @@ int lifecycle_broadcasts_before(struct views *views, const char *channel, int64_
                                 lifecycle_broadcast_cb cb, void *data)
 {
     struct walk w = {.channel = channel, .cb_data = data, .broadcast = cb};
-    int rc = start_offset <= 0 ? 0 : read_begin(views, channel, &w.txn);
+    int rc = start_offset <= 0 ? 0 : lifecycle_read_begin(views, channel, &w.txn);
     if (rc != 0 || start_offset <= 0) {
         return rc;
     }
@@ -215,7 +216,7 @@ int lifecycle_renditions(struct views *views, const char *channel, uint64_t broa
                          lifecycle_rendition_cb cb, void *data)
 {
     struct walk w = {.cb_data = data, .rendition = cb};
-    int rc = read_begin(views, channel, &w.txn);
+    int rc = lifecycle_read_begin(views, channel, &w.txn);
     if (rc != 0) {
         return rc;
     }
@@ -234,41 +235,44 @@ static int walk_segment(void *data, const uint8_t *key, size_t key_len, const ui
     if (rc != 0) {
         return rc;
     }
-    rc = w->segment(w->cb_data, s);
+    rc = recording_apply(w->recording, key[key_len - 9], s);
+    rc = rc == 0 ? w->segment(w->cb_data, s) : rc;
     lifecycle_segment_free(s);
+    return rc;
+}
+
+static int walk_segments(struct views *views, struct walk w, uint64_t broadcast, uint32_t rendition,
+                         uint64_t msn, bool reverse)
+{
+    struct recording r;
+    if (rendition > LIFECYCLE_ID_MAX || !name_valid(w.channel)) {
+        return WEIR_ENOTFOUND;
+    }
+    int rc = recording_open(views, w.channel, broadcast, &r);
+    if (rc != 0) {
+        return rc == WEIR_ENOTFOUND ? 0 : rc;
+    }
+    struct lifecycle_key k = lifecycle_key_broadcast('s', w.channel, broadcast);
+    lifecycle_key_u8(&k, rendition);
+    lifecycle_key_be64(&k, msn);
+    w.recording = &r;
+    rc = fold_scan_from(r.txn, k.data, k.len - 8, k.data, k.len, reverse, walk_segment, &w);
+    recording_close(&r);
     return rc;
 }
 
 int lifecycle_segments(struct views *views, const char *channel, uint64_t broadcast,
                        uint32_t rendition, bool reverse, lifecycle_segment_cb cb, void *data)
 {
-    struct walk w = {.cb_data = data, .segment = cb};
-    int rc = rendition > LIFECYCLE_ID_MAX ? WEIR_ENOTFOUND : read_begin(views, channel, &w.txn);
-    if (rc != 0) {
-        return rc;
-    }
-    struct lifecycle_key k = lifecycle_key_broadcast('s', channel, broadcast);
-    lifecycle_key_u8(&k, rendition);
-    rc = fold_scan(w.txn, k.data, k.len, reverse, walk_segment, &w);
-    views_read_end(w.txn);
-    return rc;
+    const struct walk w = {.channel = channel, .cb_data = data, .segment = cb};
+    return walk_segments(views, w, broadcast, rendition, reverse ? UINT64_MAX : 0, reverse);
 }
 
 int lifecycle_segments_from(struct views *views, const char *channel, uint64_t broadcast,
                             uint32_t rendition, uint64_t msn, lifecycle_segment_cb cb, void *data)
 {
-    struct walk w = {.channel = channel, .cb_data = data, .segment = cb};
-    int rc = rendition > LIFECYCLE_ID_MAX ? WEIR_ENOTFOUND : read_begin(views, channel, &w.txn);
-    if (rc != 0) {
-        return rc;
-    }
-    struct lifecycle_key all = lifecycle_key_broadcast('s', channel, broadcast);
-    lifecycle_key_u8(&all, rendition);
-    struct lifecycle_key from = all;
-    lifecycle_key_be64(&from, msn);
-    rc = fold_scan_from(w.txn, all.data, all.len, from.data, from.len, false, walk_segment, &w);
-    views_read_end(w.txn);
-    return rc;
+    const struct walk w = {.channel = channel, .cb_data = data, .segment = cb};
+    return walk_segments(views, w, broadcast, rendition, msn, false);
 }
 
 static const struct lifecycle_segment *ring_find(struct views *views, const char *channel,
@@ -285,22 +289,6 @@ static const struct lifecycle_segment *ring_find(struct views *views, const char
     return r->segments[msn - r->segments[0]->msn]; /* numbers have no gaps */
 }
 
-static int segment_read(struct views *views, const char *channel, const struct lifecycle_key *k,
-                        uint64_t msn, struct lifecycle_segment **ret_segment)
-{
-    struct fold_txn *txn = NULL;
-    int rc = read_begin(views, channel, &txn);
-    if (rc != 0) {
-        return rc;
-    }
-    const uint8_t *value = NULL;
-    size_t len = 0;
-    rc = fold_read(txn, k->data, k->len, &value, &len);
-    rc = rc == 0 ? lifecycle_decode_segment(msn, value, len, ret_segment) : rc;
-    views_read_end(txn);
-    return rc;
-}
-
 int lifecycle_segment(struct views *views, const char *channel, uint64_t broadcast,
                       uint32_t rendition, uint64_t msn, lifecycle_segment_cb cb, void *data)
 {
@@ -311,23 +299,23 @@ int lifecycle_segment(struct views *views, const char *channel, uint64_t broadca
     if (!name_valid(channel) || rendition > LIFECYCLE_ID_MAX) {
         return WEIR_ENOTFOUND;
     }
-    struct lifecycle_key k = lifecycle_key_broadcast('s', channel, broadcast);
-    lifecycle_key_u8(&k, rendition);
-    lifecycle_key_be64(&k, msn);
+    struct recording r;
     struct lifecycle_segment *s = NULL;
-    int rc = segment_read(views, channel, &k, msn, &s);
-    if (rc == 0) {
-        rc = cb(data, s);
-        lifecycle_segment_free(s);
-    }
+    int rc = recording_open(views, channel, broadcast, &r);
+    rc = rc == 0 ? recording_read_segment(&r, rendition, (int64_t)msn, &s) : rc;
+    rc = rc == 0 ? recording_apply(&r, rendition, s) : rc;
+    recording_close(&r);
+    rc = rc == 0 ? cb(data, s) : rc;
+    lifecycle_segment_free(s);
     return rc;
 }
 
 int lifecycle_init(struct views *views, const char *channel, uint64_t broadcast, uint32_t rendition,
                    uint32_t init, struct lifecycle_object *ret_object)
 {
-    struct fold_txn *txn = NULL;
-    int rc = rendition > LIFECYCLE_ID_MAX ? WEIR_ENOTFOUND : read_begin(views, channel, &txn);
+    struct recording r;
+    int rc = rendition > LIFECYCLE_ID_MAX ? WEIR_ENOTFOUND
+                                          : recording_open(views, channel, broadcast, &r);
     if (rc != 0) {
         return rc;
     }
@@ -337,11 +325,12 @@ int lifecycle_init(struct views *views, const char *channel, uint64_t broadcast,
     const uint8_t *value = NULL;
     size_t len = 0;
     struct lifecycle_object object;
-    rc = fold_read(txn, k.data, k.len, &value, &len);
+    rc = fold_read(r.txn, k.data, k.len, &value, &len);
     rc = rc == 0 ? lifecycle_decode_object(value, len, &object) : rc;
-    views_read_end(txn);
+    recording_close(&r);
     if (rc == 0) {
         *ret_object = object;
+        ret_object->n_nodes = r.moved ? 0 : object.n_nodes;
     }
     return rc;
 }

@@ -2,7 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "views/lifecycle_priv.h"
+#include "views/recording_priv.h"
 #include "views/text.h"
 
 #define VERSION 1
@@ -439,6 +439,12 @@ int lifecycle_put_init(struct fold_txn *txn, const struct lifecycle_channel *c, 
     return put_value(txn, &k, &b);
 }
 
+void lifecycle_encode_object(struct bytes *b, const struct lifecycle_object *object)
+{
+    bytes_put_u8(b, VERSION);
+    put_object(b, object);
+}
+
 int lifecycle_decode_object(const uint8_t *value, size_t len, struct lifecycle_object *ret)
 {
     struct cursor c;
@@ -448,7 +454,8 @@ int lifecycle_decode_object(const uint8_t *value, size_t len, struct lifecycle_o
     return value_close(&c);
 }
 
-/* Segment: be64 start us, be64 wall ms, be64 append ms, be32 init, be32 discontinuities, u8 flags
+/* Segment: be64 start us, be64 wall ms, be64 append ms, be64 us before, be64 bytes before,
+ * be32 init, be32 discontinuities, u8 flags
  * (1 discontinuity, 2 complete), be16 extents (object, u8 nodes, node ...), be16 parts (be32
  * duration us, be32 size, be32 crc32c, be64 position, be16 extent, u8 independent). The msn is in
  * the key. */
@@ -465,6 +472,8 @@ int lifecycle_put_segment(struct fold_txn *txn, const struct lifecycle_channel *
     bytes_put_be64(&b, (uint64_t)s->start_us);
     bytes_put_be64(&b, (uint64_t)s->wall_ms);
     bytes_put_be64(&b, (uint64_t)s->append_ms);
+    bytes_put_be64(&b, (uint64_t)s->us_before);
+    bytes_put_be64(&b, (uint64_t)s->bytes_before);
     bytes_put_be32(&b, s->init);
     bytes_put_be32(&b, s->discontinuities);
     bytes_put_u8(&b, (uint8_t)((s->discontinuity ? SEGMENT_DISCONTINUITY : 0) |
@@ -543,6 +552,8 @@ static int decode_segment(struct lifecycle_segment *s, const uint8_t *value, siz
     s->start_us = (int64_t)cursor_be64(&c);
     s->wall_ms = (int64_t)cursor_be64(&c);
     s->append_ms = (int64_t)cursor_be64(&c);
+    s->us_before = (int64_t)cursor_be64(&c);
+    s->bytes_before = (int64_t)cursor_be64(&c);
     s->init = cursor_be32(&c);
     s->discontinuities = cursor_be32(&c);
     unsigned flags = cursor_u8(&c);
@@ -677,7 +688,7 @@ static int load_broadcast(struct load *l)
     k = lifecycle_key_broadcast('r', c->name, c->broadcast.id);
     rc = fold_scan(l->txn, k.data, k.len, false, load_rendition, l);
     lifecycle_timeline_update(c);
-    return rc;
+    return rc == 0 ? recording_apply_live(l->txn, c) : rc;
 }
 
 static int load_channel(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,

@@ -2,14 +2,16 @@
 #include <assert.h>
 #include <string.h>
 
-#include "views/lifecycle_priv.h"
+#include "views/recording_priv.h"
 
-static const char kinds[] = {'b', 'd', 's'};
+static const char kinds[] = {'b', 'd', 'h', 'p', 's'};
 
 struct page {
     struct fold_txn *txn;
-    struct lifecycle_key broadcast; /* the last one read */
-    bool listed;                    /* it was not deleted */
+    const char *only_channel; /* with only_broadcast: for the bucket; NULL: for the disks */
+    uint64_t only_broadcast;
+    char channel[NAME_LEN_MAX + 1]; /* of `recording`, the last one read; "": none */
+    struct recording recording;
     struct lifecycle_place *place;
     unsigned left;
     lifecycle_stored_cb cb;
@@ -21,55 +23,47 @@ static int visit_segment(const struct page *p, const uint8_t *key, size_t key_le
 {
     struct lifecycle_segment *s = NULL;
     int rc = lifecycle_decode_segment(load_be64(key + key_len - 8), value, len, &s);
-    if (rc == 0) {
+    rc = rc == 0 ? recording_apply(&p->recording, key[key_len - 9], s) : rc;
+    if (rc == 0 && !s->removed) {
         rc = p->cb(p->data, &(struct lifecycle_stored){.segment = s});
-        lifecycle_segment_free(s);
     }
+    lifecycle_segment_free(s);
     return rc;
 }
 
-static int visit_thumbnail(const struct page *p, const uint8_t *value, size_t len)
+static int visit_object(const struct page *p, char kind, const uint8_t *value, size_t len)
 {
-    struct lifecycle_broadcast b;
-    int rc = lifecycle_decode_broadcast(value, len, &b);
-    if (rc == 0 && b.thumbnail.object.size > 0) {
-        rc = p->cb(p->data, &(struct lifecycle_stored){.object = &b.thumbnail.object});
-    }
-    return rc;
+    const struct lifecycle_thumbnail *newest = &p->recording.broadcast.thumbnail;
+    struct lifecycle_thumbnail t = *newest;
+    struct lifecycle_stored stored = {.object = &t.object};
+    int rc = kind == 'b'   ? 0
+             : kind == 'p' ? recording_decode_picture(value, len, &t, &stored.optional)
+                           : lifecycle_decode_object(value, len, &t.object);
+    bool skipped = t.object.size == 0 || (kind == 'p' && t.msn == newest->msn) ||
+                   (stored.optional && p->only_channel == NULL);
+    return rc != 0 || skipped ? rc : p->cb(p->data, &stored);
 }
 
-static int visit_init(const struct page *p, const uint8_t *value, size_t len)
+/* 1: this key's objects count. While a long broadcast is deleted, some of its keys remain. */
+static int counts(struct page *p, const uint8_t *key, size_t key_len)
 {
-    struct lifecycle_object o;
-    int rc = lifecycle_decode_object(value, len, &o);
-    return rc == 0 ? p->cb(p->data, &(struct lifecycle_stored){.object = &o}) : rc;
-}
-
-/* While a long broadcast is deleted, some of its keys remain (lifecycle_delete.c): their objects
- * are deleted already. */
-static int is_listed(struct page *p, const uint8_t *key, size_t key_len, bool *ret_listed)
-{
-    const uint8_t *end = memchr(key, 0, key_len);
-    size_t n = end == NULL ? key_len : (size_t)(end - key) + 1 + 8;
-    if (n > key_len || n > sizeof(p->broadcast.data)) {
+    struct recording *r = &p->recording;
+    size_t n = strnlen((const char *)key + 1, key_len - 1);
+    if (n > NAME_LEN_MAX || n + 10 > key_len) {
         return WEIR_ECORRUPT;
     }
-    if (p->broadcast.len != n || memcmp(p->broadcast.data + 1, key + 1, n - 1) != 0) {
-        const uint8_t *value = NULL;
-        size_t len = 0;
-        memcpy(p->broadcast.data, key, n);
-        p->broadcast.data[0] = 'b';
-        p->broadcast.len = n;
-        int rc = fold_read(p->txn, p->broadcast.data, n, &value, &len);
+    uint64_t id = load_be64(key + n + 2);
+    if (memcmp(p->channel, key + 1, n + 1) != 0 || r->id != id) {
+        memcpy(p->channel, key + 1, n + 1);
+        int rc = recording_load(p->txn, p->channel, id, r);
         if (rc != 0 && rc != WEIR_ENOTFOUND) {
             return rc;
         }
-        p->listed = rc == 0;
     }
-    *ret_listed = p->listed;
-    return 0;
+    return key[0] == 'h' ? p->only_channel == NULL : !r->moved && (!r->deleted || r->n_clips > 0);
 }
 
+/* 1: the page is full; 2: go on behind this broadcast. */
 static int visit(void *data, const uint8_t *key, size_t key_len, const uint8_t *value, size_t len)
 {
     struct page *p = data;
@@ -81,39 +75,44 @@ static int visit(void *data, const uint8_t *key, size_t key_len, const uint8_t *
         return 1;
     }
     assert(key_len <= sizeof(place->key));
-    bool listed = true;
-    int rc = kinds[place->kind] == 'b' ? 0 : is_listed(p, key, key_len, &listed);
-    if (rc != 0 || !listed) {
-        return rc;
-    }
-    rc = kinds[place->kind] == 's'   ? visit_segment(p, key, key_len, value, len)
-         : kinds[place->kind] == 'd' ? visit_init(p, value, len)
-                                     : visit_thumbnail(p, value, len);
+    int counted = counts(p, key, key_len);
+    int rc = counted != 1    ? counted
+             : key[0] == 's' ? visit_segment(p, key, key_len, value, len)
+                             : visit_object(p, (char)key[0], value, len);
     if (rc != 0) {
         return rc;
     }
     p->left--;
-    place->key_len = (unsigned)key_len;
-    memcpy(place->key, key, key_len);
-    return 0;
+    memset(place->key, 0xff, sizeof(place->key));
+    memcpy(place->key, key, counted ? key_len : strlen(p->channel) + 10);
+    place->key_len = (unsigned)(counted ? key_len : sizeof(place->key));
+    return counted ? 0 : 2;
 }
 
-static int walk_kind(struct views *views, struct page *p)
+/* The rest of the place's partition. */
+static int walk_partition(struct views *views, struct page *p)
 {
-    const struct lifecycle_place *place = p->place;
-    struct fold_txn *txn = NULL;
-    int rc = views_read_begin(views, VIEW_LIFECYCLE, place->partition, &txn);
+    struct lifecycle_place *place = p->place;
+    int rc = views_read_begin(views, VIEW_LIFECYCLE, place->partition, &p->txn);
     if (rc != 0) {
         return rc;
     }
-    p->txn = txn;
-    p->broadcast.len = 0;
-    uint8_t from[sizeof(place->key)];
-    size_t from_len = place->key_len > 0 ? place->key_len : 1;
-    from[0] = (uint8_t)kinds[place->kind];
-    memcpy(from, place->key_len > 0 ? place->key : from, from_len);
-    rc = fold_scan_from(txn, &kinds[place->kind], 1, from, from_len, false, visit, p);
-    views_read_end(txn);
+    p->channel[0] = '\0';
+    while ((rc == 0 || rc == 2) && place->kind < sizeof(kinds)) {
+        const struct lifecycle_place from = *place;
+        struct lifecycle_key k = {.len = 1, .data = {(uint8_t)kinds[from.kind]}};
+        if (p->only_channel != NULL) {
+            k = lifecycle_key_broadcast(kinds[from.kind], p->only_channel, p->only_broadcast);
+        }
+        rc = from.key_len == 0
+                 ? fold_scan(p->txn, k.data, k.len, false, visit, p)
+                 : fold_scan_from(p->txn, k.data, k.len, from.key, from.key_len, false, visit, p);
+        if (rc == 0) {
+            place->key_len = 0;
+            place->kind++;
+        }
+    }
+    views_read_end(p->txn);
     return rc;
 }
 
@@ -131,15 +130,26 @@ int lifecycle_walk(struct views *views, struct lifecycle_place *place, unsigned 
     struct page p = {.place = place, .left = max, .cb = cb, .data = data};
     static_assert(sizeof(place->key) >= sizeof(((struct lifecycle_key *)0)->data), "a whole key");
     while (place->partition < views_partitions(views, VIEW_LIFECYCLE)) {
-        int rc = walk_kind(views, &p);
+        int rc = walk_partition(views, &p);
         if (rc != 0) {
             return rc;
         }
-        place->key_len = 0;
-        if (++place->kind == sizeof(kinds)) {
-            place->kind = 0;
-            place->partition++;
-        }
+        place->kind = 0;
+        place->partition++;
     }
     return 0;
+}
+
+int lifecycle_walk_one(struct views *views, const char *channel, uint64_t broadcast,
+                       struct lifecycle_place *place, unsigned max, lifecycle_stored_cb cb,
+                       void *data)
+{
+    struct page p = {.only_channel = channel,
+                     .only_broadcast = broadcast,
+                     .place = place,
+                     .left = max,
+                     .cb = cb,
+                     .data = data};
+    place->partition = views_partition(views, VIEW_LIFECYCLE, channel);
+    return walk_partition(views, &p);
 }

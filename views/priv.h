@@ -53,6 +53,8 @@ struct view_partition {
     int64_t target;         /* high watermark at the first contact: the view is ready there */
     int64_t mark;           /* high watermark when the view last caught up */
     uint32_t mark_ticks;    /* and the time of that */
+    struct weir_offsets_req end_req; /* lifecycle: the leader's end is a target, too */
+    bool end_asked, end_known;
     uint32_t range_retries;
     bool stalled; /* the next tick closes and reopens the consumer */
 };

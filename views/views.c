@@ -230,7 +230,9 @@ void *views_state(struct views *views, enum view_topic topic)
 
 static bool partition_caught_up(const struct views *views, const struct view_partition *p)
 {
-    return views->client == NULL || (p->target >= 0 && p->next >= p->target);
+    bool confirmed =
+        p->topic != VIEW_LIFECYCLE || (p->end_known && p->next >= p->end_req.high_watermark);
+    return views->client == NULL || (confirmed && p->target >= 0 && p->next >= p->target);
 }
 
 bool views_caught_up(const struct views *views, enum view_topic topic, const char *key)

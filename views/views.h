@@ -63,7 +63,8 @@ int views_open(struct env *env, struct weir_client *client, const char *dir,
                struct views **ret_views, struct error *err);
 /* Detached views call cb at once. */
 void views_close(struct views *views, void (*cb)(void *data), void *data);
-/* True once every partition has been folded up to its first high watermark. */
+/* True once every partition has been folded up to its first high watermark; in `lifecycle`, the
+ * leader's. */
 bool views_ready(const struct views *views);
 /* Ready, and no partition has been behind the log for more than VIEWS_BEHIND_MS. */
 #define VIEWS_BEHIND_MS 10000
@@ -141,7 +142,8 @@ int views_catch_up(struct views *views, enum view_topic topic, const char *key,
 #define VIEW_RULES_4      4u
 #define VIEW_RULES_5      5u
 #define VIEW_RULES_6      6u
-#define VIEW_RULES_NEWEST VIEW_RULES_6
+#define VIEW_RULES_7      7u
+#define VIEW_RULES_NEWEST VIEW_RULES_7
 #define VIEW_RULES_KEY    "weir.rules"
 /* The level after the last record folded here; 0: the partition is still unknown. */
 uint32_t views_rules(const struct views *views, enum view_topic topic, uint32_t partition);

@@ -19,7 +19,7 @@ enum admin_option {
 
 struct admin_args {
     struct cli_cluster cluster;
-    const char *words[2];
+    const char *words[3];
     unsigned n_words;
     const char *display_name, *owner, *title, *key, *channel, *user, *by;
     uint32_t tier, months, days;

@@ -1,7 +1,9 @@
-/* weir broadcast list|end|delete */
+/* weir broadcast list|end|delete|cut|quota */
+#include <stdlib.h>
 #include <string.h>
 
 #include "clients/cli/admin.h"
+#include "config/text.h"
 
 static bool path_of(char path[256], const char *before, const char *name, const char *rest)
 {
@@ -72,6 +74,16 @@ static int broadcast_end(int argc, char **argv)
     return rv;
 }
 
+static void print_purge(const json_t *answer)
+{
+    const json_t *paths = json_object_get(answer, "purge");
+    for (size_t i = 0; i < json_array_size(paths); i++) {
+        const char *path = json_string_value(json_array_get(paths, i));
+        (void)fprintf(stderr, "%s  %s\n", i == 0 ? "external caches must purge:\n" : "",
+                      path != NULL ? path : "");
+    }
+}
+
 static int broadcast_delete(int argc, char **argv)
 {
     struct admin_args a = {.n_words_wanted = 2};
@@ -95,6 +107,94 @@ static int broadcast_delete(int argc, char **argv)
     rv = admin_ask(&a, "DELETE", path, NULL, false, &answer);
     if (answer != NULL) {
         printf("broadcast %s of %s deleted\n", a.words[1], a.words[0]);
+        print_purge(answer);
+        json_decref(answer);
+    }
+    return rv;
+}
+
+/* Seconds, M:SS or H:MM:SS; advances `*text`. -1: it is none. */
+static json_int_t take_seconds(const char **text)
+{
+    json_int_t seconds = 0;
+    for (unsigned i = 0; i < 3; i++, ++*text) {
+        size_t n = strspn(*text, "0123456789");
+        if (n == 0 || n > 7) {
+            break;
+        }
+        seconds = 60 * seconds + strtoll(*text, NULL, 10);
+        *text += n;
+        if (**text != ':') {
+            return seconds;
+        }
+    }
+    return -1;
+}
+
+static int broadcast_cut(int argc, char **argv)
+{
+    struct admin_args a = {.n_words_wanted = 3};
+    char path[256];
+    json_t *answer = NULL;
+    enum cli_exit rv = admin_parse(
+        &a, "CHANNEL BROADCAST RANGE",
+        "Erase a part of a broadcast permanently, also from its clips. BROADCAST is an id, or "
+        "`live`. RANGE is the last seconds, such as 30, or two times, such as 1:02:00-1:02:45.",
+        argc, argv);
+    if (rv != CLI_OK) {
+        return rv;
+    }
+    const char *rest = a.words[2], *id = strcmp(a.words[1], "live") == 0 ? "" : a.words[1];
+    json_int_t from = take_seconds(&rest);
+    bool two = *rest == '-';
+    rest += two;
+    json_int_t to = two ? take_seconds(&rest) : 0;
+    if (from < 0 || *rest != '\0' || (two && to <= from)) {
+        return cli_fail(CLI_USAGE,
+                        "RANGE: expected seconds such as 30, or times such as 1:00-1:45");
+    }
+    if (!path_of(path, "/api/admin/channels/", a.words[0], "/cut")) {
+        return cli_fail(CLI_USAGE, "CHANNEL: too long");
+    }
+    json_t *body = two ? json_pack("{s:s, s:I, s:I}", "broadcast", id, "from_ms", 1000 * from,
+                                   "to_ms", 1000 * to)
+                       : json_pack("{s:s, s:I}", "broadcast", id, "seconds", from);
+    rv = admin_ask(&a, "POST", path, body, two, &answer);
+    if (answer != NULL) {
+        printf("broadcast %s of %s cut\n", admin_text(answer, "broadcast"), a.words[0]);
+        print_purge(answer);
+        json_decref(answer);
+    }
+    return rv;
+}
+
+static int broadcast_quota(int argc, char **argv)
+{
+    struct admin_args a = {.n_words_wanted = 2};
+    struct error err = {0};
+    char path[256];
+    uint64_t mib = 0;
+    json_t *answer = NULL;
+    enum cli_exit rv =
+        admin_parse(&a, "CHANNEL SIZE",
+                    "Limit a channel's storage. Its oldest recordings are deleted above SIZE, "
+                    "which is MiB or has a unit, such as 50G. 0: media.quota_mib applies.",
+                    argc, argv);
+    if (rv != CLI_OK) {
+        return rv;
+    }
+    if (config_text_number(a.words[1], CONFIG_UNIT_MIB, 0, UINT32_MAX, &mib, &err) != 0) {
+        return cli_fail(CLI_USAGE, "SIZE: %s", err.text);
+    }
+    if (!path_of(path, "/api/admin/channels/", a.words[0], "/storage")) {
+        return cli_fail(CLI_USAGE, "CHANNEL: too long");
+    }
+    rv =
+        admin_ask(&a, "PUT", path, json_pack("{s:I}", "quota_mib", (json_int_t)mib), true, &answer);
+    if (answer != NULL) {
+        json_int_t quota = admin_number(answer, "quota_mib");
+        printf("%s stores %lld MiB; ", a.words[0], admin_number(answer, "bytes") >> 20);
+        printf(quota > 0 ? "its quota is %lld MiB\n" : "it has no quota\n", quota);
         json_decref(answer);
     }
     return rv;
@@ -104,5 +204,7 @@ const struct cli_command cli_broadcast_commands[] = {
     {"list", "list a channel's broadcasts", broadcast_list},
     {"end", "end a running broadcast", broadcast_end},
     {"delete", "delete a past broadcast and its video", broadcast_delete},
+    {"cut", "erase a part of a broadcast", broadcast_cut},
+    {"quota", "limit the storage of a channel", broadcast_quota},
     {0},
 };

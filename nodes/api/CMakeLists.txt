@@ -6,5 +6,6 @@ weir_layer(nodes/api
     notify_job.c notify_reports.c notify_send.c notify_text.c notify_user.c push_host.c nodes_ask.c nodes_state.c
     payments/payments.c payments/book.c payments/once.c payments/goal.c payments/earnings.c payments/stripe.c payments/stripe_events.c payments/test.c
     nodes_quorum.c activity.c activity_request.c activity_views.c settings.c restream.c bridge_source.c conversion.c emotes.c
+    clips.c editing.c storage.c
   DEPS base config proto log net store media restream clients/log views nodes
   PKGS jansson libsodium libcurl sqlite3 openssl)

@@ -105,6 +105,7 @@ struct api_request {
     char user[NAME_LEN_MAX + 1], channel[NAME_LEN_MAX + 1];
     char key[129], of[129]; /* of: the grant that a refund cancels */
     uint32_t tier, months;
+    uint64_t id; /* of a broadcast or a clip */
 };
 /* NULL: it was answered with 503. */
 struct api_request *api_request_new(struct api *api, struct http_exchange *ex);

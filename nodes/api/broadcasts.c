@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "nodes/api/endpoint.h"
+#include "nodes/recording_json.h"
 #include "proto/lifecycle.pb-c.h"
 #include "views/lifecycle.h"
 
@@ -80,7 +81,8 @@ static void delete_submit(const struct api_call *call, uint64_t id)
     r.body_case = WEIR__LIFECYCLE_RECORD__BODY_BROADCAST_DELETE;
     r.broadcast_delete = &m;
     (void)snprintf(text, sizeof(text), "%016llx", (unsigned long long)id);
-    req->answer = json_pack("{s:s, s:s}", "channel", channel, "deleted", text);
+    req->answer = json_pack("{s:s, s:s, s:o}", "channel", channel, "deleted", text, "purge",
+                            recording_purge_json(channel, id));
     api_submit(req, VIEW_LIFECYCLE, channel, &r.base, broadcast_deleted);
 }
 

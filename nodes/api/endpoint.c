@@ -16,6 +16,7 @@ static const struct api_endpoint *const tables[] = {
     api_nodes,         api_payments, api_payments_stripe,
     api_payments_test, api_earnings, api_goal,
     api_settings,      api_restream, api_emotes,
+    api_clips,         api_editing,  api_storage,
     api_openapi};
 #define TABLES (sizeof(tables) / sizeof(tables[0]))
 

@@ -57,7 +57,7 @@ extern const struct api_endpoint api_accounts[], api_access[], api_broadcasts[],
     api_roles[], api_follow[], api_bans[], api_me[], api_oidc[], api_picture[], api_removal[],
     api_openapi[], api_search[], api_notifications[], api_reports[], api_health[], api_nodes[],
     api_payments[], api_payments_stripe[], api_earnings[], api_goal[], api_settings[],
-    api_restream[], api_emotes[], api_payments_test[];
+    api_restream[], api_emotes[], api_clips[], api_editing[], api_storage[], api_payments_test[];
 /* All rows, one after the other; NULL at the end. */
 const struct api_endpoint *api_endpoint_first(void);
 const struct api_endpoint *api_endpoint_next(const struct api_endpoint *e);

@@ -10,7 +10,8 @@ static const struct {
     const char *names, *type; /* names: separated by spaces */
 } types[] = {
     {" days seconds limit tier months partition ", "integer"},
-    {" everywhere gift force channels ", "boolean"},
+    {" from_ms to_ms since_ms retain_days retain_mib quota_mib ", "integer"},
+    {" everywhere gift force channels clips ", "boolean"},
     {" tags scopes ", "array"},
 };
 

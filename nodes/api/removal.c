@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "nodes/api/editing.h"
 #include "nodes/api/email.h"
 #include "nodes/api/emotes.h"
 #include "nodes/api/identity.h"
@@ -140,6 +141,7 @@ static int empty_channel(struct removal *r)
         return rc < 0 ? rc : delete_broadcast(r, channel, id);
     }
     rc = restream_erase_one(r->api, channel, on_record, r);
+    rc = rc == 1 ? clips_erase_one(r->api, channel, on_record, r) : rc;
     rc = rc == 1 ? emotes_erase_one(r->api, channel, on_record, r) : rc;
     if (rc != 1) {
         return rc;

@@ -313,7 +313,7 @@ static void on_lifecycle(void *data, const struct view_event *event)
     }
     if (info) {
         event_add(data, BROADCAST_CHANGED, record->channel, record->broadcast_info->broadcast_id);
-    } else if (outcome->ended || outcome->deleted) {
+    } else if (outcome->ended || outcome->deleted || outcome->removed) {
         event_add(data, BROADCAST_CHANGED, record->channel, outcome->broadcast);
     }
 }

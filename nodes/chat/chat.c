@@ -150,9 +150,15 @@ static int chat_start(struct node *node, void **ret_state, struct error *err)
          .prefix = true,
          .handler = on_request,
          .data = chat},
+        {.method = "GET",
+         .path = "/api/channels/*/broadcasts/*/chat",
+         .handler = chat_serve_replay,
+         .data = chat,
+         .metered = true,
+         .open = true},
     };
     int rv = start_ws(chat, err);
-    rv = rv == 0 ? node_routes(node, routes, 2, err) : rv;
+    rv = rv == 0 ? node_routes(node, routes, sizeof(routes) / sizeof(routes[0]), err) : rv;
     rv = rv == 0 ? irc_start(chat, err) : rv;
     if (rv < 0) {
         if (chat->ws != NULL) {

@@ -138,6 +138,9 @@ uint64_t chat_hash(const struct chat *chat, const char *text);
 /* The slot of a user, who may share it: the fold decides anyway. */
 struct rate_slot *chat_rate_slot(struct chat *chat, uint64_t hash);
 
+/* --- replay.c */
+void chat_serve_replay(void *data, struct http_exchange *ex);
+
 /* --- event.c */
 /* An event as JSON. `owner` is the room's. With offset -1: a state, without room, offset and time. */
 void chat_event_put(struct bytes *out, struct views *views, const struct chat_item *item,

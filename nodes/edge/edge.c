@@ -76,13 +76,22 @@ static void serve_hls(void *data, struct http_exchange *ex)
         [EDGE_VOD_PLAYLIST] = edge_vod_playlist, [EDGE_VOD_THUMB] = edge_media_thumb,
         [EDGE_INIT] = edge_media_init,           [EDGE_SEGMENT] = edge_media_segment,
         [EDGE_PART] = edge_media_part,           [EDGE_INSTANT] = instant_request,
+        [EDGE_PREVIEW] = edge_media_preview,     [EDGE_EXPORT] = edge_export,
+        [EDGE_CLIP_MASTER] = edge_clip_playlist, [EDGE_CLIP_PLAYLIST] = edge_clip_playlist,
+        [EDGE_CLIP_THUMB] = edge_movie,          [EDGE_CLIP_VIDEO] = edge_movie,
     };
     struct edge *e = data;
     struct edge_path path;
     if (!edge_path_parse(http_path(ex), &path)) {
         edge_error(ex, 404, "no such resource\n");
+    } else if (!views_caught_up(e->node->views, VIEW_LIFECYCLE,
+                                path.channel)) { /* it may lack a cut */
+        edge_error(ex, 503, "this node has not caught up with the log yet\n");
     } else {
-        if (path.target == EDGE_PLAYLIST) {
+        const struct lifecycle_channel *rewound =
+            path.target == EDGE_VOD_PLAYLIST ? lifecycle_live(e->node->views, path.channel) : NULL;
+        if (path.target == EDGE_PLAYLIST ||
+            (rewound != NULL && rewound->broadcast.id == path.broadcast)) {
             viewers_see(e->viewers, path.channel, ex);
         }
         handlers[path.target](e, ex, &path);
@@ -93,6 +102,12 @@ static void serve_hls(void *data, struct http_exchange *ex)
 
 static void on_event(void *data, const struct view_event *event)
 {
+    struct edge *e = data;
+    const struct lifecycle_outcome *o = event->outcome;
+    if (event->verdict == VERDICT_OK && o->removed) {
+        edge_vod_forget(e->vod);
+        edge_timelines_forget(e->timelines, o->broadcast);
+    }
     if (event->verdict == VERDICT_OK) {
         edge_live_event(data, event->outcome);
     }
@@ -117,8 +132,13 @@ static const struct {
      "categories of the live channels, most viewers first"},
     {"/api/channels/NAME/broadcasts", edge_api_channels, "limit?, after?",
      "broadcasts of a channel, newest first: 100, or pages with `limit`"},
+    {"/api/channels/NAME/broadcasts/ID/timeline", edge_api_timeline, "",
+     "length, chapters, cuts and chat activity of a broadcast"},
+    {"/api/channels/NAME/clips", edge_api_clips, "limit?, after?",
+     "clips of a channel, newest first"},
+    {"/api/channels/NAME/clips/ID", edge_api_clip, "", "one clip"},
     {"/api/oembed", edge_api_oembed, "url, maxwidth?, maxheight?, format?",
-     "how to embed the channel or broadcast at that address; format `json` or `xml`"},
+     "how to embed the channel, broadcast or clip at that address; format `json` or `xml`"},
     {"/NAME/feed.atom", edge_feed, "", "broadcasts of a channel as an Atom feed"},
 };
 #define ENDPOINTS (sizeof(endpoints) / sizeof(endpoints[0]))
@@ -183,6 +203,8 @@ static void add_metrics(struct edge *e)
 static void close_parts(struct edge *e)
 {
     env_timer_close(&e->timer);
+    edge_downloads_close(e);
+    edge_movies_free(e->movies);
     edge_timelines_free(e->timelines);
     edge_vod_free(e->vod);
     viewers_free(e->viewers);
@@ -206,6 +228,7 @@ static int edge_open(struct edge *e, struct error *err)
     rc = rc == 0 ? edge_vod_new(&e->vod) : rc;
     rc = rc == 0 ? viewers_new(e->node, &e->viewers, err) : rc;
     rc = rc == 0 ? edge_timelines_new(e, &e->timelines) : rc;
+    rc = rc == 0 ? edge_movies_new(e, &e->movies) : rc;
     rc = rc == 0 ? edge_kept_new(&e->kept) : rc;
     rc = rc == 0 ? edge_profiles_new(e->node->views, &e->profiles) : rc;
     rc = rc == 0 ? edge_streams_new(e, &e->streams) : rc;
@@ -227,6 +250,7 @@ static int edge_start(struct node *node, void **ret_state, struct error *err)
     for (unsigned i = 0; i < EDGE_BUCKETS; i++) {
         list_init(&e->channels[i]);
     }
+    list_init(&e->downloads);
     add_metrics(e);
     int rc = edge_open(e, err);
     if (rc != 0) {

@@ -10,6 +10,10 @@
  *   edge_vod.c         master playlists of whole broadcasts, the last window of an ended one
  *   edge_timeline.c    media playlists of whole broadcasts
  *   edge_media.c       init segments, segments, parts, thumbnails
+ *   edge_clip.c        playlists and lists of clips
+ *   edge_movies.c      posters and MP4 indexes of clips, made on demand
+ *   edge_download.c    MP4 files
+ *   edge_overview.c    chapters, cuts and chat activity of a broadcast
  *   edge_streams.c     /api/streams
  *   edge_categories.c  /api/categories
  *   edge_api.c         /api/channels/<channel>/broadcasts
@@ -34,7 +38,7 @@
 #include "media/playlist.h"
 #include "nodes/edge/edge_path.h"
 #include "nodes/role.h"
-#include "views/lifecycle.h"
+#include "views/recording.h"
 
 #define EDGE_BUCKETS     1024
 #define EDGE_WAITERS_MAX 262144
@@ -83,6 +87,7 @@ struct instant;
 struct edge_streams;
 struct edge_kept;
 struct edge_pages;
+struct edge_movies;
 struct edge_profiles;
 
 struct edge {
@@ -100,6 +105,8 @@ struct edge {
     struct edge_profiles *profiles;
     struct edge_kept *kept; /* rendered pages and answers */
     struct edge_pages *pages;
+    struct edge_movies *movies;
+    struct list downloads;
     /* Memory for rendering, used inside one call. */
     struct playlist_segment segments[LIFECYCLE_RING_SEGMENTS];
     struct playlist_part parts[LIFECYCLE_PARTS_MAX * 4];
@@ -109,11 +116,12 @@ struct edge {
 /* Cache-Control, PROTOCOLS: media never changes. A blocking playlist's URL names its state; a plain
  * one is stale after half a target duration; a 404 may be wrong in a second. */
 #define EDGE_IMMUTABLE    "Cache-Control: public, max-age=31536000, immutable\r\n"
+#define EDGE_REVOCABLE    "Cache-Control: no-cache\r\n" /* a cut may change it */
 #define EDGE_CORS         HTTP_OPEN
 #define EDGE_HTML         "text/html; charset=utf-8"
 #define EDGE_PAGE_HEADERS "X-Content-Type-Options: nosniff\r\nReferrer-Policy: same-origin\r\n"
 #define EDGE_M3U8         "application/vnd.apple.mpegurl"
-#define EDGE_VOD_AGE_S    3600 /* of final playlists */
+#define EDGE_VOD_AGE_S    1 /* also after the end, because a cut changes them */
 /* Caches must not serve a stale answer while they revalidate. Else each request gets the answer to
  * the one before (RFC 5861, section 3; Varnish does so by default). */
 #define EDGE_FRESH "stale-while-revalidate=0"
@@ -164,6 +172,11 @@ int edge_render_master(const struct edge *e, const struct lifecycle_channel *c, 
 
 int edge_vod_new(struct edge_vod **ret_vod);
 void edge_vod_free(struct edge_vod *vod);
+void edge_vod_forget(struct edge_vod *vod);
+/* Of a broadcast or a clip; initialises `out`. Returns the number of renditions, or an error. */
+int edge_vod_render_master(struct edge *e, const struct edge_path *path, struct bytes *out);
+int edge_vod_rendition(struct edge *e, const struct edge_path *path,
+                       struct lifecycle_rendition *ret);
 void edge_vod_master(struct edge *e, struct http_exchange *ex, const struct edge_path *path);
 void edge_vod_playlist(struct edge *e, struct http_exchange *ex, const struct edge_path *path);
 struct playlist_segment edge_playlist_segment(const struct lifecycle_segment *segment);
@@ -174,6 +187,10 @@ bool edge_vod_last_window(struct edge *e, struct http_exchange *ex, const struct
 int edge_timelines_new(struct edge *e, struct edge_timelines **ret_timelines);
 /* Answers the waiting requests. */
 void edge_timelines_free(struct edge_timelines *timelines);
+void edge_timelines_forget(struct edge_timelines *timelines, uint64_t broadcast);
+/* True when the source's segments can fill the gaps of that rendition. */
+bool edge_source_fits(const struct edge *e, const struct edge_path *path,
+                      const struct lifecycle_rendition *r);
 /* For the broadcast and rendition that `path` names. */
 void edge_timeline_playlist(struct edge *e, struct http_exchange *ex, const struct edge_path *path,
                             const struct lifecycle_rendition *rendition);
@@ -197,9 +214,30 @@ void edge_media_init(struct edge *e, struct http_exchange *ex, const struct edge
 void edge_media_segment(struct edge *e, struct http_exchange *ex, const struct edge_path *path);
 void edge_media_part(struct edge *e, struct http_exchange *ex, const struct edge_path *path);
 void edge_media_thumb(struct edge *e, struct http_exchange *ex, const struct edge_path *path);
+void edge_media_preview(struct edge *e, struct http_exchange *ex, const struct edge_path *path);
 void edge_media_send_part(struct edge *e, struct http_exchange *ex,
                           const struct lifecycle_segment *segment, unsigned part);
 
+/* The recording of a clip's or an export's path, and the span that it shows. */
+int edge_clip_open(struct edge *e, const struct edge_path *path, struct recording *ret_recording,
+                   struct recording_span *ret_span);
+void edge_clip_playlist(struct edge *e, struct http_exchange *ex, const struct edge_path *path);
+
+int edge_movies_new(struct edge *e, struct edge_movies **ret_movies);
+void edge_movies_free(struct edge_movies *movies); /* may be NULL */
+/* The poster or the MP4 file of a clip. */
+void edge_movie(struct edge *e, struct http_exchange *ex, const struct edge_path *path);
+/* `index`: of a clip, borrowed; NULL: that of the export. */
+void edge_download(struct edge *e, struct http_exchange *ex, const struct edge_path *path,
+                   struct http_body *index);
+void edge_export(struct edge *e, struct http_exchange *ex, const struct edge_path *path);
+void edge_downloads_close(struct edge *e);
+
+/* `limit` and `after` of a list, newest first. False: it was answered. */
+bool edge_api_page(struct http_exchange *ex, uint64_t *max, int64_t *ret_before);
+void edge_api_clips(void *data, struct http_exchange *ex);
+void edge_api_clip(void *data, struct http_exchange *ex);
+void edge_api_timeline(void *data, struct http_exchange *ex);
 void edge_api_streams(void *data, struct http_exchange *ex);
 void edge_api_channels(void *data, struct http_exchange *ex);
 void edge_api_categories(void *data, struct http_exchange *ex);

@@ -58,6 +58,11 @@ static bool parse_channel(const char *path, const char *end, struct edge_address
     a->has_broadcast = id[0] != '\0';
     (void)snprintf(a->channel, sizeof(a->channel), "%s", a->embed || a->dock ? name : first);
     lower(a->channel);
+    if (a->embed ? strncmp(id, "clip-", 5) == 0 : !a->dock && strcmp(name, "clip") == 0) {
+        a->has_broadcast = false;
+        a->clip = node_id_parse(a->embed ? id + 5 : id);
+        return a->clip != 0 && name_valid(a->channel);
+    }
     bool fits =
         a->embed || (a->dock ? id[0] == '\0' : strcmp(name, a->has_broadcast ? "vod" : "") == 0);
     return fits && name_valid(a->channel) &&
@@ -95,6 +100,11 @@ void edge_address_path(const struct edge_address *a, bool embed,
                        char ret_path[EDGE_ADDRESS_PATH_MAX])
 {
     char id[17] = "";
+    if (a->clip != 0) {
+        (void)snprintf(ret_path, EDGE_ADDRESS_PATH_MAX, "%s/%s/clip%c%016" PRIx64,
+                       embed ? "/embed" : "", a->channel, embed ? '-' : '/', a->clip);
+        return;
+    }
     if (a->has_broadcast) {
         (void)snprintf(id, sizeof(id), "%016" PRIx64, a->broadcast);
     }

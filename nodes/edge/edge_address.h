@@ -4,6 +4,7 @@
  *   /                                    the live channels
  *   /<channel>                           a channel
  *   /<channel>/vod/<broadcast>           a past broadcast
+ *   /<channel>/clip/<id>                 a clip; its player alone: /embed/<channel>/clip-<id>
  *   /embed/<channel>[/<broadcast>]       the player alone, for pages of other sites
  *   /dock/<channel>                      the chat alone
  *   /category/<text>                     the live channels of a category
@@ -21,6 +22,7 @@ struct edge_address {
     bool embed, dock;     /* of EDGE_CHANNEL */
     bool has_broadcast;   /* same */
     uint64_t broadcast;   /* same */
+    uint64_t clip;        /* same; 0: none */
     const char *category; /* of EDGE_CATEGORY; borrowed */
     char channel[NAME_LEN_MAX + 1];
 };

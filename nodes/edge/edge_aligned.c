@@ -59,6 +59,7 @@ static struct playlist_segment listed(const struct edge_aligned *a, const struct
     s.discontinuity = source->listed.discontinuity;
     s.prefix = own != NULL ? NULL : a->source_prefix;
     s.gap = own == NULL && a->source_prefix == NULL;
+    s.removed = s.removed || source->listed.removed;
     s.init = s.gap ? 0 : s.init;
     return s;
 }

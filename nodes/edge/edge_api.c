@@ -13,7 +13,7 @@ struct broadcasts {
     struct views *views;
     const char *channel;
     json_t *list;
-    size_t max;
+    uint64_t max;
     unsigned n_read;
     int64_t before, next; /* start offsets; next 0: there are no older ones */
 };
@@ -34,20 +34,17 @@ static int add_broadcast(void *data, const struct lifecycle_broadcast *b)
     return o == NULL || json_array_append_new(l->list, o) != 0 ? WEIR_ENOMEM : 0;
 }
 
-/* `limit` and `after`, as in nodes/api/list.h. False: it was answered. */
-static bool broadcasts_page(struct http_exchange *ex, struct broadcasts *l, bool *ret_page)
+bool edge_api_page(struct http_exchange *ex, uint64_t *max, int64_t *ret_before)
 {
     const char *limit = http_query(ex, "limit"), *after = http_query(ex, "after");
-    uint64_t max = BROADCASTS_MAX, before = INT64_MAX;
-    if ((limit != NULL && (!edge_number_parse(limit, BROADCASTS_MAX, &max) || max == 0)) ||
+    uint64_t before = INT64_MAX;
+    if ((limit != NULL && (!edge_number_parse(limit, BROADCASTS_MAX, max) || *max == 0)) ||
         (after != NULL && !edge_number_parse(after, INT64_MAX, &before))) {
         edge_error(ex, 400, "limit: 1 to %d, after: `next` of the page before were expected\n",
                    BROADCASTS_MAX);
         return false;
     }
-    l->max = max;
-    l->before = (int64_t)before;
-    *ret_page = limit != NULL || after != NULL;
+    *ret_before = (int64_t)before;
     return true;
 }
 
@@ -73,9 +70,9 @@ void edge_api_channels(void *data, struct http_exchange *ex)
         edge_error(ex, 404, "no such resource\n");
         return;
     }
-    struct broadcasts l = {.views = e->node->views, .channel = channel};
-    bool page = false;
-    if (!broadcasts_page(ex, &l, &page)) {
+    struct broadcasts l = {.views = e->node->views, .channel = channel, .max = BROADCASTS_MAX};
+    bool page = http_query(ex, "limit") != NULL || http_query(ex, "after") != NULL;
+    if (!edge_api_page(ex, &l.max, &l.before)) {
         return;
     }
     l.list = json_array();
@@ -95,10 +92,5 @@ void edge_api_channels(void *data, struct http_exchange *ex)
         (void)snprintf(next, sizeof(next), "%" PRId64, l.next);
         (void)json_object_set_new(answer, "next", l.next > 0 ? json_string(next) : json_null());
     }
-    struct http_body *body = edge_json_body(answer);
-    if (body == NULL) {
-        edge_fail(ex, WEIR_ENOMEM, "answer");
-        return;
-    }
-    edge_send_json(ex, body);
+    edge_answer_json(ex, answer);
 }

@@ -27,6 +27,16 @@ void edge_send_json(struct http_exchange *ex, struct http_body *body)
     http_respond_entity(ex, &entity);
 }
 
+void edge_answer_json(struct http_exchange *ex, json_t *answer)
+{
+    struct http_body *body = edge_json_body(answer);
+    if (body == NULL) {
+        edge_fail(ex, WEIR_ENOMEM, "answer");
+        return;
+    }
+    edge_send_json(ex, body);
+}
+
 static json_t *hex_json(uint64_t id)
 {
     char text[17];

@@ -24,5 +24,7 @@ void edge_display_name(struct views *views, const char *user, char ret_name[NAME
 struct http_body *edge_json_body(json_t *value);
 /* Takes the reference. */
 void edge_send_json(struct http_exchange *ex, struct http_body *body);
+/* Both of these. */
+void edge_answer_json(struct http_exchange *ex, json_t *answer);
 
 #endif

@@ -7,7 +7,7 @@
 #include "base/murmur2.h"
 
 #define SLOTS     512
-#define BYTES_MAX 131072 /* of one answer */
+#define BYTES_MAX 262144 /* of one answer */
 
 struct edge_kept {
     struct slot {

@@ -181,12 +181,7 @@ static void window_of(struct edge *e, const struct lifecycle_channel *c,
     for (unsigned i = n; i-- > 0;) {
         const struct lifecycle_segment *s = r->segments[r->n_segments - n + i];
         struct playlist_segment *p = &e->segments[i];
-        *p = (struct playlist_segment){.msn = s->msn,
-                                       .wall_ms = s->wall_ms,
-                                       .duration_us = s->duration_us,
-                                       .init = s->init,
-                                       .discontinuity = s->discontinuity,
-                                       .complete = s->complete};
+        *p = edge_playlist_segment(s);
         if (s->n_parts > parts_max - n_parts) {
             n_parts = parts_max; /* nor any older one */
             continue;
@@ -486,10 +481,6 @@ void edge_live_playlist(struct edge *e, struct http_exchange *ex, const struct e
                                           http_query(ex, "_HLS_skip"), &want);
     if (wrong != NULL) {
         edge_error(ex, 400, "%s\n", wrong);
-        return;
-    }
-    if (!views_caught_up(e->node->views, VIEW_LIFECYCLE, path->channel)) {
-        edge_error(ex, 503, "this node has not caught up with the log yet\n");
         return;
     }
     const struct lifecycle_channel *c = lifecycle_live(e->node->views, path->channel);

@@ -9,55 +9,17 @@
 #include "media/cmaf.h"
 #include "media/rendition.h"
 #include "nodes/edge/edge.h"
+#include "nodes/reading.h"
 
 #define MP4  "video/mp4"
 #define VTT  "text/vtt; charset=utf-8"
 #define JPEG "image/jpeg"
-/* Ranges of one segment: one per worker and set of nodes. */
-#define RANGES_MAX 64
 
 struct answer {
     struct http_exchange *ex;
     const char *type, *headers;
     uint64_t tag;
-    unsigned n_ranges, n_missing;
-    int status; /* the first failure */
-    struct http_body *bodies[RANGES_MAX];
 };
-
-struct piece {
-    struct answer *answer;
-    unsigned index;
-};
-
-static void answer_free(struct answer *a)
-{
-    for (unsigned i = 0; i < a->n_ranges; i++) {
-        http_body_unref(a->bodies[i]);
-    }
-    free(a);
-}
-
-/* One body of all pieces; NULL: out of memory. */
-static struct http_body *answer_join(const struct answer *a)
-{
-    if (a->n_ranges == 1) {
-        return http_body_ref(a->bodies[0]);
-    }
-    size_t len = 0, at = 0;
-    for (unsigned i = 0; i < a->n_ranges; i++) {
-        len += a->bodies[i]->len;
-    }
-    uint8_t *data = malloc(len + 1); /* not 0 */
-    if (data == NULL) {
-        return NULL;
-    }
-    for (unsigned i = 0; i < a->n_ranges; i++) {
-        memcpy(data + at, a->bodies[i]->data, a->bodies[i]->len);
-        at += a->bodies[i]->len;
-    }
-    return http_body_new(data, len);
-}
 
 static void send_body(struct http_exchange *ex, const char *type, const char *headers, uint64_t tag,
                       struct http_body *body)
@@ -83,106 +45,63 @@ static uint64_t tag_of(uint32_t crc32c, uint64_t size)
     return (uint64_t)crc32c << 32 | (uint32_t)size;
 }
 
-/* 0 when a range has no known CRC. */
-static uint64_t objects_tag(const struct lifecycle_object *objects, unsigned n)
+static void on_read(void *data, int status, struct http_body *body)
 {
-    uint32_t crc = 0;
-    uint64_t size = 0;
-    for (unsigned i = 0; i < n; i++) {
-        if (!objects[i].has_crc) {
-            return 0;
-        }
-        crc = i == 0 ? objects[0].crc32c : crc32c_combine(crc, objects[i].crc32c, objects[i].size);
-        size += objects[i].size;
-    }
-    return tag_of(crc, size);
-}
-
-static void answer_send(struct answer *a)
-{
-    struct http_body *body = a->status == 0 ? answer_join(a) : NULL;
-    if (body != NULL) {
-        send_body(a->ex, a->type, a->headers, a->tag, body);
-    } else {
-        edge_fail(a->ex, a->status != 0 ? a->status : WEIR_ENOMEM, "media");
-    }
-    answer_free(a);
-}
-
-static void piece_done(void *data, int status, struct http_body *body)
-{
-    struct piece *p = data;
-    struct answer *a = p->answer;
+    struct answer *a = data;
     if (status == 0) {
-        a->bodies[p->index] = http_body_ref(body);
-    } else if (a->status == 0) {
-        /* It was stored once: its nodes may be back soon. */
-        a->status = status == WEIR_ENOTFOUND ? WEIR_EUNAVAILABLE : status;
+        send_body(a->ex, a->type, a->headers, a->tag, http_body_ref(body));
+    } else {
+        edge_fail(a->ex, status, "media");
     }
-    free(p);
-    if (--a->n_missing == 0) {
-        answer_send(a);
-    }
+    free(a);
 }
 
-static int piece_fetch(struct edge *e, struct answer *a, unsigned index,
-                       const struct lifecycle_object *o)
+/* `segment`: NULL, or what to read unless `o` is all of it and in memory. */
+static void send_stored(struct edge *e, struct answer answer, const struct lifecycle_object *o,
+                        const struct lifecycle_segment *segment)
 {
-    a->bodies[index] = store_cached(e->node->store, o->name, o->position, o->size);
-    if (a->bodies[index] != NULL) {
-        return 0;
-    }
-    struct piece *p = malloc(sizeof(*p));
-    if (p == NULL) {
-        return WEIR_ENOMEM;
-    }
-    *p = (struct piece){.answer = a, .index = index};
-    const char *nodes[LIFECYCLE_NODES_MAX];
-    for (unsigned i = 0; i < o->n_nodes; i++) {
-        nodes[i] = o->nodes[i];
-    }
-    const struct store_range range = {.object = o->name,
-                                      .position = o->position,
-                                      .size = o->size,
-                                      .has_crc = o->has_crc,
-                                      .crc32c = o->crc32c,
-                                      .nodes = nodes,
-                                      .n_nodes = o->n_nodes};
-    int rc = store_fetch(e->node->store_cluster, &range, piece_done, p, NULL);
-    if (rc != 0) {
-        free(p);
-        return rc;
-    }
-    a->n_missing++;
-    return 0;
-}
-
-static void send_objects(struct edge *e, struct http_exchange *ex,
-                         const struct lifecycle_object *objects, unsigned n, const char *type,
-                         const char *headers)
-{
-    struct answer *a = calloc(1, sizeof(*a));
-    if (a == NULL) {
-        edge_fail(ex, WEIR_ENOMEM, "media");
+    bool whole = segment == NULL || segment->n_extents == 1;
+    struct http_body *body =
+        whole ? store_cached(e->node->store, o->name, o->position, o->size) : NULL;
+    answer.tag = o->has_crc ? tag_of(o->crc32c, o->size) : 0;
+    metric_add(e->media, 1);
+    if (body != NULL) {
+        send_body(answer.ex, answer.type, answer.headers, answer.tag, body);
         return;
     }
-    metric_add(e->media, 1);
-    a->ex = ex;
-    a->type = type;
-    a->headers = headers;
-    a->tag = objects_tag(objects, n);
-    a->n_ranges = n;
-    for (unsigned i = 0; i < n && a->status == 0; i++) {
-        a->status = piece_fetch(e, a, i, &objects[i]);
+    struct answer *a = malloc(sizeof(*a));
+    const struct reader reader = {e->node, false, on_read, a};
+    int rc = a == NULL         ? WEIR_ENOMEM
+             : segment != NULL ? reading_segment(&reader, segment, NULL)
+                               : reading_object(&reader, o);
+    if (rc != 0) {
+        free(a);
+        edge_fail(answer.ex, rc, "media");
+    } else {
+        *a = answer;
     }
-    if (a->n_missing == 0) {
-        answer_send(a);
+}
+
+static void send_object(struct edge *e, struct http_exchange *ex, const struct lifecycle_object *o,
+                        const char *type, const char *headers)
+{
+    send_stored(e, (struct answer){ex, type, headers, 0}, o, NULL);
+}
+
+static bool refuse_removed(struct http_exchange *ex, const struct lifecycle_segment *segment)
+{
+    if (segment->removed) {
+        edge_error(ex, 410, "this video has been removed\n");
     }
+    return segment->removed;
 }
 
 void edge_media_send_part(struct edge *e, struct http_exchange *ex,
                           const struct lifecycle_segment *segment, unsigned part)
 {
+    if (refuse_removed(ex, segment)) {
+        return;
+    }
     const struct lifecycle_part *p = &segment->parts[part];
     const struct lifecycle_extent *x = &segment->extents[p->extent];
     struct http_body *body = store_cached(e->node->store, x->object, p->position, p->size);
@@ -193,7 +112,7 @@ void edge_media_send_part(struct edge *e, struct http_exchange *ex,
     }
     struct lifecycle_object object;
     lifecycle_part_object(segment, part, &object);
-    send_objects(e, ex, &object, 1, MP4, EDGE_IMMUTABLE EDGE_CORS);
+    send_object(e, ex, &object, MP4, EDGE_IMMUTABLE EDGE_CORS);
 }
 
 /* --- Choosing the rendition --- */
@@ -253,36 +172,26 @@ void edge_media_init(struct edge *e, struct http_exchange *ex, const struct edge
         edge_fail(ex, rc, "init segment");
         return;
     }
-    send_objects(e, ex, &object, 1, MP4, EDGE_IMMUTABLE EDGE_CORS);
+    send_object(e, ex, &object, MP4, EDGE_IMMUTABLE EDGE_CORS);
 }
 
 /* --- Segments --- */
 
-struct ranges {
-    unsigned n;
-    bool complete;
-    struct lifecycle_object list[RANGES_MAX];
-};
-
-/* Adjacent parts in one extent become one range. */
-static int collect_ranges(void *data, const struct lifecycle_segment *s)
+static int send_segment(void *data, const struct lifecycle_segment *s)
 {
-    struct ranges *r = data;
-    r->complete = s->complete;
-    uint32_t extent = UINT32_MAX;
-    for (unsigned i = 0; i < s->n_parts; i++) {
-        const struct lifecycle_part *p = &s->parts[i];
-        struct lifecycle_object *last = r->n > 0 ? &r->list[r->n - 1] : NULL;
-        if (last != NULL && p->extent == extent && p->position == last->position + last->size) {
-            last->crc32c = crc32c_combine(last->crc32c, p->crc32c, p->size);
-            last->size += p->size;
-            continue;
+    const struct wanted *w = data;
+    struct lifecycle_object all;
+    bool text = rendition_of(w->path->rendition).kind == RENDITION_CAPTIONS;
+    if (!s->complete) {
+        edge_error(w->ex, 404, "segment %" PRIu64 " is not complete yet\n", s->msn);
+    } else if (!refuse_removed(w->ex, s)) {
+        lifecycle_part_object(s, 0, &all);
+        for (unsigned i = 1; i < s->n_parts; i++) {
+            all.crc32c = crc32c_combine(all.crc32c, s->parts[i].crc32c, s->parts[i].size);
         }
-        if (r->n == RANGES_MAX) {
-            return WEIR_ETOOBIG;
-        }
-        lifecycle_part_object(s, i, &r->list[r->n++]);
-        extent = p->extent;
+        all.size = s->size;
+        send_stored(w->e, (struct answer){w->ex, text ? VTT : MP4, EDGE_IMMUTABLE EDGE_CORS, 0},
+                    &all, s);
     }
     return 0;
 }
@@ -290,26 +199,12 @@ static int collect_ranges(void *data, const struct lifecycle_segment *s)
 void edge_media_segment(struct edge *e, struct http_exchange *ex, const struct edge_path *path)
 {
     struct wanted w = {.e = e, .ex = ex, .path = path};
-    if (!resolve(&w)) {
-        return;
-    }
-    struct ranges *r = malloc(sizeof(*r)); /* 40 KB: not cleared */
-    if (r != NULL) {
-        r->n = 0;
-        r->complete = false;
-    }
-    int rc = r == NULL ? WEIR_ENOMEM
-                       : lifecycle_segment(e->node->views, path->channel, path->broadcast, w.id,
-                                           path->msn, collect_ranges, r);
+    int rc = resolve(&w) ? lifecycle_segment(e->node->views, path->channel, path->broadcast, w.id,
+                                             path->msn, send_segment, &w)
+                         : 0;
     if (rc != 0) {
         edge_fail(ex, rc, "segment");
-    } else if (!r->complete) {
-        edge_error(ex, 404, "segment %" PRIu64 " is not complete yet\n", path->msn);
-    } else {
-        bool text = rendition_of(path->rendition).kind == RENDITION_CAPTIONS;
-        send_objects(e, ex, r->list, r->n, text ? VTT : MP4, EDGE_IMMUTABLE EDGE_CORS);
     }
-    free(r);
 }
 
 /* 1: sent; 0: the segment has no such part (yet). */
@@ -359,6 +254,19 @@ void edge_media_thumb(struct edge *e, struct http_exchange *ex, const struct edg
         edge_error(ex, 404, "no thumbnail yet\n");
         return;
     }
-    send_objects(e, ex, &b.thumbnail.object, 1, JPEG,
-                 "Cache-Control: public, max-age=5\r\n" EDGE_CORS);
+    send_object(e, ex, &b.thumbnail.object, JPEG, "Cache-Control: public, max-age=5\r\n" EDGE_CORS);
+}
+
+void edge_media_preview(struct edge *e, struct http_exchange *ex, const struct edge_path *path)
+{
+    struct recording r;
+    struct lifecycle_object picture;
+    int rc = recording_open_listed(e->node->views, path->channel, path->broadcast, &r);
+    rc = rc == 0 ? recording_picture(&r, (int64_t)path->msn * 1000, &picture) : rc;
+    recording_close(&r);
+    if (rc != 0) {
+        edge_fail(ex, rc, "preview");
+    } else {
+        send_object(e, ex, &picture, JPEG, EDGE_REVOCABLE EDGE_CORS);
+    }
 }

@@ -26,9 +26,10 @@ static int size_of_first(void *data, const struct lifecycle_rendition *r)
 static struct size player_size(const struct edge_subject *s, struct size box)
 {
     struct size video = {0};
-    uint64_t broadcast = s->address->has_broadcast ? s->address->broadcast
-                         : s->live != NULL         ? s->live->broadcast.id
-                                                   : 0;
+    uint64_t broadcast = s->address->clip != 0       ? s->clip.broadcast
+                         : s->address->has_broadcast ? s->address->broadcast
+                         : s->live != NULL           ? s->live->broadcast.id
+                                                     : 0;
     (void)lifecycle_renditions(s->edge->node->views, s->address->channel, broadcast, size_of_first,
                                &video);
     if (video.width == 0 || video.height == 0) {
@@ -63,7 +64,7 @@ static json_t *answer_json(const struct edge_subject *s, struct size box)
 {
     struct edge_picture picture;
     struct size size = player_size(s, box);
-    const char *title = s->address->has_broadcast ? s->info.title : s->channel.title;
+    const char *title = edge_subject_title(s);
     json_t *answer =
         json_pack("{s:s, s:s, s:s, s:s, s:s, s:s, s:o, s:i, s:i, s:o}", "type", "video", "version",
                   "1.0", "provider_name", EDGE_SITE_NAME, "provider_url", s->site, "title",

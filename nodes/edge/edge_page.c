@@ -43,7 +43,7 @@ static void on_lifecycle(void *data, const struct view_event *event)
 {
     struct edge_pages *p = data;
     const struct lifecycle_outcome *o = event->outcome;
-    p->changes += event->verdict == VERDICT_OK && (o->ended || o->deleted);
+    p->changes += event->verdict == VERDICT_OK && (o->ended || o->deleted || o->removed);
 }
 
 int edge_pages_new(struct edge *e, struct edge_pages **ret_pages)
@@ -163,7 +163,7 @@ static struct http_body *page_get(struct edge *e, struct http_exchange *ex,
     struct bytes out;
     edge_site_url(e->node, ex, site);
     (void)snprintf(name, sizeof(name), "page %d %d %d %016" PRIx64 " %s %s", (int)a->place,
-                   a->embed, a->has_broadcast, a->broadcast, a->channel, site);
+                   a->embed, a->has_broadcast, a->broadcast | a->clip, a->channel, site);
     state_of(e->pages, a, state);
     struct http_body *body =
         a->place != EDGE_CATEGORY ? edge_kept_find(e->kept, name, state) : NULL;

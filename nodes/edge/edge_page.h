@@ -38,10 +38,13 @@ struct edge_subject {
     const struct lifecycle_channel *live; /* NULL: it is not live */
     struct lifecycle_broadcast broadcast; /* of has_broadcast, with its title and category */
     struct lifecycle_info info;
+    struct clip clip; /* of a clip, with its folder below /hls/ */
+    char clip_folder[80];
 };
 /* Reads the views. `address` and `site` must outlive the subject. */
 void edge_subject_read(struct edge *e, const struct edge_address *address, const char *site,
                        struct edge_subject *ret_subject);
+const char *edge_subject_title(const struct edge_subject *s);
 /* "A title - Alice", as text. */
 void edge_subject_put_title(const struct edge_subject *s, struct bytes *out);
 /* The path of its newest picture, and its size if it is known; false: there is none. */

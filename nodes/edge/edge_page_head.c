@@ -66,6 +66,10 @@ static void put_channel_description(const struct edge_subject *s, struct bytes *
         bytes_printf(out, " streamed this on ");
         put_date(out, s->broadcast.started_ms);
         category = s->info.category;
+    } else if (s->address->clip != 0) {
+        bytes_printf(out, ", clipped on ");
+        put_date(out, s->clip.created_ms);
+        category = "";
     } else {
         bytes_printf(out, " is %s", s->live != NULL ? "live" : "offline");
     }
@@ -114,7 +118,14 @@ static void put_preview(const struct edge_subject *s, struct bytes *out)
     }
     put_meta(out, "twitter:card");
     bytes_printf(out, "%s\">\n",
-                 has_picture && picture.width > 0 ? "summary_large_image" : "summary");
+                 has_picture && (picture.width > 0 || s->address->clip != 0) ? "summary_large_image"
+                                                                             : "summary");
+    if (s->known && s->address->clip != 0) {
+        put_meta(out, "og:video");
+        put_url(s, out, s->clip_folder);
+        bytes_printf(out,
+                     "/video.mp4\">\n<meta property=\"og:video:type\" content=\"video/mp4\">\n");
+    }
     if (s->known) {
         edge_address_path(s->address, true, embed);
         put_meta(out, "og:video");
@@ -280,6 +291,9 @@ static void put_channel_body(const struct edge_subject *s, struct bytes *out)
                      "<p><a href=\"/hls/%s/vod/%016" PRIx64 ".m3u8\">Playlist for other players</a>"
                      "</p>\n",
                      a->channel, a->broadcast);
+    } else if (a->clip != 0) {
+        bytes_printf(out, "<p><a href=\"%s/video.mp4\">Download the clip</a></p>\n",
+                     s->clip_folder);
     } else if (s->live != NULL) {
         bytes_printf(out, "<p><a href=\"/hls/%s/master.m3u8\">Playlist for other players</a></p>\n",
                      a->channel);

@@ -155,6 +155,26 @@ static bool parse_media(struct edge_path *p, const char *broadcast, const char *
            edge_number_parse(name, UINT32_MAX, &p->msn);
 }
 
+static bool parse_of_broadcast(struct edge_path *p, char *name)
+{
+    if (strip_prefix(&name, "preview-")) {
+        p->target = EDGE_PREVIEW;
+        return strip_suffix(name, ".jpg") && edge_number_parse(name, UINT32_MAX, &p->msn);
+    }
+    p->target = strcmp(name, "video.mp4") == 0 ? EDGE_EXPORT : EDGE_VOD_THUMB;
+    return p->target == EDGE_EXPORT || strcmp(name, "thumb.jpg") == 0;
+}
+
+static bool parse_of_clip(struct edge_path *p, char *name)
+{
+    p->target = strcmp(name, "master.m3u8") == 0 ? EDGE_CLIP_MASTER
+                : strcmp(name, "thumb.jpg") == 0 ? EDGE_CLIP_THUMB
+                : strcmp(name, "video.mp4") == 0 ? EDGE_CLIP_VIDEO
+                                                 : EDGE_CLIP_PLAYLIST;
+    return p->target != EDGE_CLIP_PLAYLIST ||
+           (strip_suffix(name, ".m3u8") && take_rendition(p, name));
+}
+
 /* Splits at '/', in place; 0: too many pieces. */
 static unsigned split(char *text, char *pieces[SEGMENTS_MAX])
 {
@@ -209,11 +229,14 @@ bool edge_path_parse(const char *path, struct edge_path *ret_path)
         return parse_vod_master(p, piece[2]);
     }
     if (n_pieces == 3) {
-        p->target = EDGE_VOD_THUMB;
-        return strcmp(piece[2], "thumb.jpg") == 0 && edge_broadcast_parse(piece[1], &p->broadcast);
+        return parse_of_broadcast(p, piece[2]) && edge_broadcast_parse(piece[1], &p->broadcast);
     }
     if (vod) {
         return parse_vod_playlist(p, piece[2], piece[3]);
+    }
+    if (strip_prefix(&piece[2], "clip-")) {
+        return edge_broadcast_parse(piece[1], &p->broadcast) &&
+               edge_broadcast_parse(piece[2], &p->clip) && parse_of_clip(p, piece[3]);
     }
     return parse_media(p, piece[1], piece[2], piece[3]);
 }

@@ -10,6 +10,10 @@
  *   /hls/<channel>/<broadcast>/<rendition>/init-<n>.mp4
  *   /hls/<channel>/<broadcast>/<rendition>/seg-<msn>.m4s      of captions: .vtt
  *   /hls/<channel>/<broadcast>/<rendition>/part-<msn>.<part>.m4s
+ *   /hls/<channel>/<broadcast>/preview-<seconds>.jpg
+ *   /hls/<channel>/<broadcast>/video.mp4                      the export
+ *   /hls/<channel>/<broadcast>/clip-<id>/...                  master.m3u8, <rendition>.m3u8,
+ *                                                             thumb.jpg, video.mp4
  *   /hls/<channel>/split/...                                  any of these without sound
  *
  * <broadcast> is 16 hexadecimal digits in lower case; numbers are decimal without leading zeros, so
@@ -35,6 +39,12 @@ enum edge_target {
     EDGE_SEGMENT,
     EDGE_PART,
     EDGE_INSTANT,
+    EDGE_PREVIEW,
+    EDGE_EXPORT,
+    EDGE_CLIP_MASTER,
+    EDGE_CLIP_PLAYLIST,
+    EDGE_CLIP_THUMB,
+    EDGE_CLIP_VIDEO,
     EDGE_TARGETS
 };
 
@@ -42,8 +52,8 @@ struct edge_path {
     enum edge_target target;
     char channel[NAME_LEN_MAX + 1];
     char rendition[EDGE_RENDITION_MAX + 1];
-    uint64_t broadcast;
-    uint64_t msn; /* of a segment or part; number of an init */
+    uint64_t broadcast, clip;
+    uint64_t msn; /* of a segment or part; number of an init; second of a preview */
     uint32_t part;
 };
 

@@ -35,6 +35,24 @@ static void read_broadcast(struct edge_subject *s)
     }
 }
 
+static void read_clip(struct edge_subject *s)
+{
+    const struct edge_address *a = s->address;
+    int rc = clip_get(s->edge->node->views, a->channel, a->clip, &s->clip);
+    (void)snprintf(s->clip_folder, sizeof(s->clip_folder),
+                   "/hls/%s/%016" PRIx64 "/clip-%016" PRIx64, a->channel, s->clip.broadcast,
+                   a->clip);
+    not_found(s, rc);
+    s->known = rc == 0;
+}
+
+const char *edge_subject_title(const struct edge_subject *s)
+{
+    return s->address->clip != 0       ? s->clip.title
+           : s->address->has_broadcast ? s->info.title
+                                       : s->channel.title;
+}
+
 void edge_subject_read(struct edge *e, const struct edge_address *address, const char *site,
                        struct edge_subject *s)
 {
@@ -57,13 +75,15 @@ void edge_subject_read(struct edge *e, const struct edge_address *address, const
     s->live = lifecycle_live(views, address->channel);
     if (address->has_broadcast) {
         read_broadcast(s);
+    } else if (address->clip != 0) {
+        read_clip(s);
     }
 }
 
 void edge_subject_put_title(const struct edge_subject *s, struct bytes *out)
 {
     const struct edge_address *a = s->address;
-    const char *title = a->has_broadcast ? s->info.title : s->channel.title;
+    const char *title = edge_subject_title(s);
     if (s->known) {
         edge_text_put(out, title);
         bytes_printf(out, "%s", title[0] != '\0' ? " - " : "");
@@ -128,6 +148,10 @@ bool edge_subject_picture(const struct edge_subject *s, struct edge_picture *ret
     *ret = (struct edge_picture){.width = 0};
     if (!s->known) {
         return false;
+    }
+    if (s->address->clip != 0) {
+        (void)snprintf(ret->path, sizeof(ret->path), "%s/thumb.jpg", s->clip_folder);
+        return true;
     }
     return thumbnail(channel, &s->broadcast, ret) ||
            (!s->address->has_broadcast &&

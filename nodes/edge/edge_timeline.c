@@ -226,9 +226,8 @@ static int has_common_source(void *data, const struct lifecycle_rendition *r)
     return r->id == 0 && codec_is_common(r->codecs);
 }
 
-/* True when the source's segments can fill the gaps of that rendition. */
-static bool source_fits(const struct edge *e, const struct edge_path *path,
-                        const struct lifecycle_rendition *r)
+bool edge_source_fits(const struct edge *e, const struct edge_path *path,
+                      const struct lifecycle_rendition *r)
 {
     return rendition_has_video(r->name) &&
            lifecycle_renditions(e->node->views, path->channel, path->broadcast, has_common_source,
@@ -301,7 +300,11 @@ static int render_delta(struct timeline *t)
         return rc;
     }
     t->delta = http_body_new(out.data, out.len);
-    return t->delta == NULL ? WEIR_ENOMEM : 0;
+    if (t->delta == NULL) {
+        return WEIR_ENOMEM;
+    }
+    (void)http_body_gzip(t->delta, true); /* it is small, but requested every two seconds */
+    return 0;
 }
 
 /* Answers with all current segments. */
@@ -324,7 +327,7 @@ static void timeline_answer(struct edge *e, struct timeline *t, struct http_exch
         return;
     }
     metric_add(e->playlists, 1);
-    edge_send_playlist(ex, *body, t->media.ended ? EDGE_VOD_AGE_S : 1);
+    edge_send_playlist(ex, *body, EDGE_VOD_AGE_S);
     if (t->media.ended) {
         pieces_drop(t); /* it is final */
     }
@@ -478,7 +481,7 @@ static struct timeline *timeline_get(struct edge_timelines *all, const struct ed
         .channel = t->channel,
         .broadcast = t->broadcast,
         .rendition = t->rendition,
-        .source_prefix = source_fits(all->edge, path, r) ? t->source_prefix : NULL};
+        .source_prefix = edge_source_fits(all->edge, path, r) ? t->source_prefix : NULL};
     t->media = (struct playlist_media){.kind = PLAYLIST_EVENT,
                                        .text = rendition_of(r->name).kind == RENDITION_CAPTIONS,
                                        .media_prefix = t->prefix,
@@ -513,6 +516,20 @@ void edge_timeline_playlist(struct edge *e, struct http_exchange *ex, const stru
         timeline_wait(e, t, ex, want.skip);
     }
     timeline_release(e->timelines, t);
+}
+
+void edge_timelines_forget(struct edge_timelines *all, uint64_t broadcast)
+{
+    LIST_FOREACH(it, &all->kept)
+    {
+        struct timeline *t = list_entry(it, struct timeline, link);
+        if (t->broadcast == broadcast) {
+            bodies_drop(t);
+            pieces_drop(t);
+            t->n_segments = 0;
+            t->aligned.source_msn = t->aligned.own_msn = 0;
+        }
+    }
 }
 
 /* --- Start and stop --- */

@@ -57,11 +57,16 @@ static void kept_free(struct edge_vod *v, struct kept *k)
     free(k);
 }
 
-void edge_vod_free(struct edge_vod *v)
+void edge_vod_forget(struct edge_vod *v)
 {
     while (v != NULL && !list_empty(&v->kept)) {
         kept_free(v, list_entry(v->kept.next, struct kept, link));
     }
+}
+
+void edge_vod_free(struct edge_vod *v)
+{
+    edge_vod_forget(v);
     free(v);
 }
 
@@ -127,7 +132,8 @@ struct playlist_segment edge_playlist_segment(const struct lifecycle_segment *s)
                                      .duration_us = s->duration_us,
                                      .init = s->init,
                                      .discontinuity = s->discontinuity,
-                                     .complete = s->complete};
+                                     .complete = s->complete,
+                                     .removed = s->removed};
 }
 
 static int collect(void *data, const struct lifecycle_segment *s)
@@ -192,15 +198,24 @@ static int rendition_stored(struct edge *e, const struct edge_path *path, uint64
     return ret->found ? 0 : WEIR_ENOTFOUND;
 }
 
-static void send_body(struct edge *e, struct http_exchange *ex, struct http_body *body, bool ended)
+int edge_vod_rendition(struct edge *e, const struct edge_path *path,
+                       struct lifecycle_rendition *ret)
+{
+    struct named named;
+    int rc = rendition_stored(e, path, path->broadcast, &named);
+    *ret = named.rendition;
+    return rc;
+}
+
+static void send_body(struct edge *e, struct http_exchange *ex, struct http_body *body)
 {
     metric_add(e->playlists, 1);
-    edge_send_playlist(ex, body, ended ? EDGE_VOD_AGE_S : 1);
+    edge_send_playlist(ex, body, EDGE_VOD_AGE_S);
 }
 
 /* Sends the rendered playlist and keeps it. */
 static void finish(struct edge *e, struct http_exchange *ex, const struct kept_key *key, int rc,
-                   struct bytes *out, bool ended)
+                   struct bytes *out)
 {
     if (rc != 0) {
         bytes_close(out);
@@ -210,7 +225,7 @@ static void finish(struct edge *e, struct http_exchange *ex, const struct kept_k
     struct http_body *body = edge_body_of(ex, out);
     if (body != NULL) {
         kept_add(e->vod, key, body);
-        send_body(e, ex, body, ended);
+        send_body(e, ex, body);
         http_body_unref(body);
     }
 }
@@ -248,6 +263,27 @@ static int add_variant(void *data, const struct lifecycle_rendition *r)
     return 0;
 }
 
+int edge_vod_render_master(struct edge *e, const struct edge_path *path, struct bytes *out)
+{
+    const struct config_languages languages = stream_languages(e->node, path->channel);
+    struct variants v = {.e = e, .path = path};
+    char prefix[20] = "", split_prefix[URI_BYTES];
+    if (path->target == EDGE_CLIP_MASTER) {
+        (void)snprintf(split_prefix, sizeof(split_prefix),
+                       "../../split/%016" PRIx64 "/clip-%016" PRIx64 "/", path->broadcast,
+                       path->clip);
+    } else {
+        (void)snprintf(prefix, sizeof(prefix), "%016" PRIx64 "/", path->broadcast);
+        (void)snprintf(split_prefix, sizeof(split_prefix), "../split/vod/%s", prefix);
+    }
+    bytes_init(out, MASTER_BYTES);
+    int rc = lifecycle_renditions(e->node->views, path->channel, path->broadcast, add_variant, &v);
+    if (rc == 0 && v.n > 0) {
+        rc = edge_render_variants(v.list, v.n, prefix, split_prefix, &languages, out);
+    }
+    return rc != 0 ? rc : (int)v.n;
+}
+
 /* A running broadcast may get more renditions. */
 static uint64_t live_version(struct edge *e, const struct edge_path *path)
 {
@@ -269,22 +305,16 @@ void edge_vod_master(struct edge *e, struct http_exchange *ex, const struct edge
         key_of(KEPT_MASTER, path, path->broadcast, live_version(e, path) ^ (named << 32));
     struct http_body *kept = kept_find(e->vod, &key);
     if (kept != NULL) {
-        send_body(e, ex, kept, b.ended_ms != 0);
+        send_body(e, ex, kept);
         return;
     }
-    struct variants v = {.e = e, .path = path};
-    rc = lifecycle_renditions(e->node->views, path->channel, path->broadcast, add_variant, &v);
-    if (rc == 0 && v.n == 0) {
-        edge_error(ex, 404, "the broadcast has no complete segment\n");
-        return;
-    }
-    char prefix[20], split_prefix[URI_BYTES];
-    (void)snprintf(prefix, sizeof(prefix), "%016" PRIx64 "/", path->broadcast);
-    (void)snprintf(split_prefix, sizeof(split_prefix), "../split/vod/%s", prefix);
     struct bytes out;
-    bytes_init(&out, MASTER_BYTES);
-    rc = rc == 0 ? edge_render_variants(v.list, v.n, prefix, split_prefix, &languages, &out) : rc;
-    finish(e, ex, &key, rc, &out, b.ended_ms != 0);
+    int listed = edge_vod_render_master(e, path, &out);
+    if (listed == 0) {
+        edge_error(ex, 404, "the broadcast has no complete segment\n");
+    } else {
+        finish(e, ex, &key, listed < 0 ? listed : 0, &out);
+    }
 }
 
 /* --- Media playlists --- */
@@ -344,7 +374,7 @@ bool edge_vod_last_window(struct edge *e, struct http_exchange *ex, const struct
     struct kept_key key = key_of(KEPT_LAST_WINDOW, path, id, UINT64_MAX);
     struct http_body *kept = kept_find(e->vod, &key);
     if (kept != NULL) {
-        send_body(e, ex, kept, false);
+        send_body(e, ex, kept);
         return true;
     }
     if (rendition_stored(e, path, id, &named) != 0) {
@@ -366,6 +396,6 @@ bool edge_vod_last_window(struct edge *e, struct http_exchange *ex, const struct
     bytes_init(&out, EDGE_PLAYLIST_MAX);
     rc = render(&named.rendition, &c, prefix, &out);
     free(c.segments);
-    finish(e, ex, &key, rc, &out, false);
+    finish(e, ex, &key, rc, &out);
     return true;
 }

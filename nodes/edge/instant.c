@@ -53,6 +53,9 @@ struct viewer {
 static void viewer_write(struct viewer *v, int64_t now_ms)
 {
     const struct instant_source *s = &v->audience->source;
+    if (v->cursor == INSTANT_NO_KEY && instant_source_is_cut(s)) {
+        return;
+    }
     uint64_t next = instant_source_next(s, v->cursor, now_ms);
     if (next != v->cursor && v->cursor != INSTANT_NO_KEY) {
         metric_add(v->audience->instant->skips, 1);

@@ -138,6 +138,14 @@ bool instant_source_poll(struct instant_source *s)
     return true;
 }
 
+bool instant_source_is_cut(const struct instant_source *s)
+{
+    const struct lifecycle_channel *c = lifecycle_live(s->node->views, s->channel);
+    const struct lifecycle_rendition *r =
+        c != NULL ? lifecycle_rendition_by_id(c, s->rendition) : NULL;
+    return r != NULL && c->cut_us != 0 && r->end_us <= c->cut_us;
+}
+
 uint64_t instant_source_next(const struct instant_source *s, uint64_t cursor, int64_t now_ms)
 {
     uint64_t key = s->key < s->ring.tail ? INSTANT_NO_KEY : s->key;

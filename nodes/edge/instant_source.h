@@ -30,6 +30,8 @@ void instant_source_close(struct instant_source *s);
 /* Call it often: it dials, and replaces a link. False: the broadcast has ended. */
 bool instant_source_poll(struct instant_source *s);
 int64_t instant_source_now_ms(const struct instant_source *s);
+/* True while the newest key frame may be in a cut: new viewers must wait. */
+bool instant_source_is_cut(const struct instant_source *s);
 /* The frame for a viewer who has those before `cursor`: the newest key frame if that viewer is new
  * (INSTANT_NO_KEY) or late. INSTANT_NO_KEY: none yet. Pure. */
 uint64_t instant_source_next(const struct instant_source *s, uint64_t cursor, int64_t now_ms);

@@ -8,6 +8,7 @@
 
 #include "base/metrics.h"
 #include "nodes/edge/sketch.h"
+#include "proto/accounts.pb-c.h"
 #include "proto/lifecycle.pb-c.h"
 #include "proto/messages.h"
 #include "views/accounts.h"
@@ -30,7 +31,6 @@ struct channel {
     struct sketch others;    /* recent on other nodes, as they have answered */
     uint64_t now, peak;
     uint64_t written_now, written_peak, written_views;
-    char written_title[64]; /* enough to notice a change */
 };
 
 struct poll {
@@ -43,6 +43,7 @@ struct poll {
 struct viewers {
     struct node *node;
     struct env_timer timer;
+    struct view_listener accounts, lifecycle;
     struct list buckets[BUCKETS];
     struct poll polls[CONFIG_NODES_MAX];
     char headers[300];
@@ -89,7 +90,6 @@ static void channel_reset(struct channel *ch, uint64_t broadcast)
     ch->broadcast = broadcast;
     ch->now = ch->peak = 0;
     ch->written_now = ch->written_peak = ch->written_views = 0;
-    ch->written_title[0] = '\0';
 }
 
 static void channel_free(struct channel *ch)
@@ -315,6 +315,13 @@ static void on_written(struct weir_produce *produce, int status)
     free(produce);
 }
 
+static bool is_renamed(const struct viewers *v, const struct account_channel *a, uint64_t broadcast)
+{
+    struct lifecycle_info info;
+    (void)lifecycle_info(v->node->views, a->name, broadcast, &info);
+    return strcmp(a->title, info.title) != 0 || strcmp(a->category, info.category) != 0;
+}
+
 static void write_info(const struct viewers *v, struct channel *ch)
 {
     struct account_channel *a = calloc(1, sizeof(*a));
@@ -326,7 +333,7 @@ static void write_info(const struct viewers *v, struct channel *ch)
     if (a == NULL || produce == NULL || accounts_channel(v->node->views, ch->name, a) != 0 ||
         views_rules(v->node->views, VIEW_LIFECYCLE, partition) < VIEW_RULES_3 ||
         (ch->now == ch->written_now && ch->peak <= ch->written_peak && views <= ch->written_views &&
-         strncmp(a->title, ch->written_title, sizeof(ch->written_title) - 1) == 0)) {
+         !is_renamed(v, a, ch->broadcast))) {
         free(a);
         free(produce);
         return;
@@ -346,7 +353,6 @@ static void write_info(const struct viewers *v, struct channel *ch)
     ch->written_now = ch->now;
     ch->written_peak = ch->peak;
     ch->written_views = views;
-    (void)snprintf(ch->written_title, sizeof(ch->written_title), "%.63s", a->title);
     if (bytes_error(&value) != 0 ||
         weir_produce(v->node->client, view_topic_names[VIEW_LIFECYCLE], partition, ch->name,
                      strlen(ch->name), value.data, value.len, produce, on_written) != 0) {
@@ -354,6 +360,38 @@ static void write_info(const struct viewers *v, struct channel *ch)
     }
     bytes_close(&value);
     free(a);
+}
+
+/* A new title or category starts a chapter, also without viewers. */
+static int write_chapter(void *data, const struct lifecycle_channel *live)
+{
+    struct viewers *v = data;
+    struct account_channel a;
+    if (live != NULL && accounts_channel(v->node->views, live->name, &a) == 0 &&
+        is_renamed(v, &a, live->broadcast.id) && is_writer(v) && views_current(v->node->views)) {
+        struct channel *ch = channel_get(v, live->name);
+        if (ch != NULL) {
+            write_info(v, ch);
+        }
+    }
+    return 0;
+}
+
+static void on_event(void *data, const struct view_event *event)
+{
+    struct views *views = ((struct viewers *)data)->node->views;
+    const Weir__AccountsRecord *account = event->record;
+    const Weir__LifecycleRecord *stream = event->record;
+    if (event->verdict != VERDICT_OK) {
+        return;
+    }
+    if (event->topic == VIEW_ACCOUNTS &&
+        account->body_case == WEIR__ACCOUNTS_RECORD__BODY_CHANNEL_UPDATE) {
+        (void)write_chapter(data, lifecycle_live(views, account->channel_update->name));
+    } else if (event->topic == VIEW_LIFECYCLE &&
+               stream->body_case == WEIR__LIFECYCLE_RECORD__BODY_SESSION_CLAIM) {
+        (void)write_chapter(data, lifecycle_live(views, stream->channel));
+    }
 }
 
 static void on_timer(struct env_timer *timer)
@@ -383,6 +421,9 @@ static void on_timer(struct env_timer *timer)
             }
         }
     }
+    if (writer) { /* what a node that died has left out */
+        (void)lifecycle_live_each(v->node->views, write_chapter, v);
+    }
     count_own(v);
     ask_others(v);
     count_all(v); /* there may be no other node */
@@ -406,6 +447,9 @@ int viewers_new(struct node *node, struct viewers **ret_viewers, struct error *e
     (void)snprintf(v->headers, sizeof(v->headers), "X-Weir-Secret: %s\r\n", node->config->secret);
     const struct http_route route = {
         .method = "GET", .path = PATH, .handler = on_request, .data = v};
+    v->accounts = v->lifecycle = (struct view_listener){.data = v, .event = on_event};
+    views_listen(node->views, VIEW_ACCOUNTS, &v->accounts);
+    views_listen(node->views, VIEW_LIFECYCLE, &v->lifecycle);
     *ret_viewers = v;
     env_timer_start(&v->timer, VIEWERS_POLL_US, on_timer);
     return node_routes(node, &route, 1, err);
@@ -416,6 +460,8 @@ void viewers_free(struct viewers *v)
     if (v == NULL) {
         return;
     }
+    views_unlisten(&v->accounts);
+    views_unlisten(&v->lifecycle);
     env_timer_close(&v->timer);
     for (unsigned i = 0; i < CONFIG_NODES_MAX; i++) {
         if (v->polls[i].call != NULL) {

@@ -3,15 +3,47 @@
 #include <stdlib.h>
 
 #include "nodes/recordings/recordings_priv.h"
+#include "proto/messages.h"
+#include "store/bucket.h"
+
+int recordings_submit(const struct recordings *r, const Weir__LifecycleRecord *record,
+                      struct view_submit *submit, view_submit_cb cb)
+{
+    struct bytes packed;
+    bytes_init(&packed, 2048);
+    message_pack(&packed, &record->base);
+    int rc = bytes_error(&packed);
+    rc = rc == 0 ? views_submit(r->node->views, VIEW_LIFECYCLE, record->channel, packed.data,
+                                packed.len, submit, cb)
+                 : rc;
+    bytes_close(&packed);
+    return rc;
+}
+
+uint64_t recordings_rank(const struct recordings *r)
+{
+    return (uint64_t)(r->node->self - r->node->config->nodes);
+}
 
 static void on_event(void *data, const struct view_event *event)
 {
-    const struct lifecycle_outcome *outcome = event->outcome;
-    if (event->verdict == VERDICT_OK && outcome != NULL && outcome->deleted) {
-        erase_broadcast(data, outcome->broadcast);
-        if (outcome->more) {
-            retention_left(data);
-        }
+    const struct lifecycle_outcome *o = event->outcome;
+    const Weir__LifecycleRecord *record = event->record;
+    if (event->verdict != VERDICT_OK || o == NULL) {
+        return;
+    }
+    if (o->discards) {
+        erase_broadcast(data, o->channel, o->broadcast);
+    }
+    if (o->more) {
+        retention_left(data);
+    }
+    if (o->ended || record->body_case == WEIR__LIFECYCLE_RECORD__BODY_CHANNEL_LIMITS) {
+        retention_soon(data);
+    }
+    if (o->removed || (record->body_case == WEIR__LIFECYCLE_RECORD__BODY_TASK_STEP &&
+                       record->task_step->step == TASK_REQUEST)) {
+        tasks_wake(data);
     }
 }
 
@@ -20,6 +52,7 @@ static void close_timers(struct recordings *r)
     erase_close(r);
     retention_close(r);
     space_close(r);
+    tasks_close(r);
 }
 
 int recordings_start(struct node *node, struct recordings **ret_recordings, struct error *err)
@@ -33,6 +66,7 @@ int recordings_start(struct node *node, struct recordings **ret_recordings, stru
     int rc = erase_open(r, err);
     rc = rc == 0 ? retention_open(r, err) : rc;
     rc = rc == 0 ? space_open(r, err) : rc;
+    rc = rc == 0 ? tasks_open(r, err) : rc;
     if (rc != 0) {
         close_timers(r);
         free(r);
@@ -46,12 +80,12 @@ int recordings_start(struct node *node, struct recordings **ret_recordings, stru
 
 void recordings_maybe_stopped(struct recordings *r)
 {
-    if (r->erase.running || r->retention.submitting) {
+    if (r->stop_cb == NULL || r->erase.running || r->retention.submitting || tasks_busy(r)) {
         return;
     }
     void (*cb)(void *data) = r->stop_cb;
     void *data = r->stop_data;
-    sizes_free(&r->retention.sizes);
+    erase_free(r);
     free(r->retention.list);
     free(r);
     cb(data);
@@ -60,9 +94,10 @@ void recordings_maybe_stopped(struct recordings *r)
 void recordings_stop(struct recordings *r, void (*cb)(void *data), void *data)
 {
     r->stopping = true;
+    views_unlisten(&r->listener);
+    bucket_abort(r->node->bucket);
+    close_timers(r);
     r->stop_cb = cb;
     r->stop_data = data;
-    views_unlisten(&r->listener);
-    close_timers(r);
     recordings_maybe_stopped(r);
 }

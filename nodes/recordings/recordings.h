@@ -1,6 +1,5 @@
-/* Recordings that have to go: retention decides which (retention.c, when media.retain_days or
- * media.retain_gib is set), and every node removes the media of deleted broadcasts from its disk
- * (erase.c). */
+/* Background work on recordings: retention, erasure of removed video, exports, and moves to the
+ * bucket. Every node that stores media runs it. */
 #ifndef NODES_RECORDINGS_H
 #define NODES_RECORDINGS_H
 

@@ -5,42 +5,72 @@
 #include "base/metrics.h"
 #include "nodes/recordings/recordings.h"
 #include "store/store.h"
-#include "views/lifecycle.h"
+#include "views/recording.h"
 
-/* --- erase.c: removes the media of deleted broadcasts from this node --- */
+/* Produces the record with its channel as the key. */
+int recordings_submit(const struct recordings *r, const Weir__LifecycleRecord *record,
+                      struct view_submit *submit, view_submit_cb cb);
+/* This node's place in the cluster's list. Later ones wait longer, so that mostly one acts. */
+uint64_t recordings_rank(const struct recordings *r);
 
-#define ERASE_FRESH_MAX 64
+/* --- erase.c: removes cut, deleted and moved media from this node --- */
+
 struct erase {
     struct recordings *recordings;
     struct env_timer timer;
     struct store_erase store;
-    uint32_t partition; /* where the walk over all that was deleted stands */
-    uint64_t after;
-    uint64_t fresh[ERASE_FRESH_MAX]; /* deleted since; they go first */
-    unsigned n_fresh;
-    uint64_t now; /* the broadcast being removed */
-    bool running;
+    void *folders;      /* tree of all that have had such media */
+    struct list queue;  /* those to look at */
+    struct folder *now; /* NULL: none */
+    struct bytes names; /* its files */
+    size_t at;
+    bool loaded, running, failed, idle;
+    struct metric *pending;
 };
 int erase_open(struct recordings *r, struct error *err);
-/* It has been deleted now. */
-void erase_broadcast(struct recordings *r, uint64_t broadcast);
+void erase_broadcast(struct recordings *r, const char *channel, uint64_t broadcast);
 void erase_close(struct recordings *r);
+/* Once it does not run. */
+void erase_free(struct recordings *r);
 
-/* --- sizes.c: how much each broadcast takes --- */
+/* --- task.c: claims tasks of the view and reports on them --- */
 
-struct sizes {
-    struct lifecycle_place place;
-    struct size {
-        uint64_t broadcast, bytes;
-    } * list; /* in the order of the view: a broadcast may have several, which are neighbours */
-    size_t n, cap;
+struct task;
+struct task_work {
+    enum task_kind kind;
+    /* Sets `state`. Unless it fails, task_end follows later. */
+    int (*start)(struct task *t);
+    /* Makes task_end follow soon, or now. */
+    void (*abort)(struct task *t);
+    unsigned (*percent)(const struct task *t); /* may be NULL */
 };
-/* A page. 1: there is more; 0: that was the end; negative: an error, and the list is empty. */
-int sizes_step(struct sizes *s, struct views *views);
-uint64_t sizes_of(const struct sizes *s, uint64_t broadcast);
-/* By broadcast: before sizes_of. */
-void sizes_sort(struct sizes *s);
-void sizes_free(struct sizes *s);
+extern const struct task_work export_work, move_work;
+
+#define TASK_SLOTS 3 /* an export, a move, and an erasure in the bucket, which waits for no move */
+struct task {
+    struct recordings *recordings;
+    const struct task_work *work;
+    bool erases;
+    struct env_timer timer;
+    char channel[NAME_LEN_MAX + 1];
+    uint64_t broadcast;
+    int64_t epoch; /* 0: the slot is free */
+    void *state;   /* of the work; NULL: it has ended */
+    int status;
+    struct view_submit submit;
+    enum task_step step; /* the last one sent */
+    bool submitting, lost;
+    uint64_t reported_ns;
+};
+int tasks_open(struct recordings *r, struct error *err);
+/* The view's tasks may have changed. */
+void tasks_wake(struct recordings *r);
+void tasks_close(struct recordings *r);
+bool tasks_busy(const struct recordings *r);
+/* Fills in the task, and produces the step. */
+int task_submit(const struct task *t, Weir__TaskStep *step, struct view_submit *submit,
+                view_submit_cb cb);
+void task_end(struct task *t, int status);
 
 /* --- retention.c: deletes what is too old or too much --- */
 
@@ -49,26 +79,30 @@ struct old {
     char channel[NAME_LEN_MAX + 1];
     uint64_t broadcast, bytes;
     int64_t ended_ms;
+    int64_t min_age_ms, limits_version; /* for its BroadcastDelete */
+    bool deletes, moves;
 };
 /* How many of the oldest have to go; sorts the list, oldest first. Pure. */
 size_t retention_choose(struct old *list, size_t n, int64_t now_ms, int64_t keep_ms,
                         uint64_t bytes_max);
 
-enum retention_phase { RETENTION_RESTS, RETENTION_SIZES, RETENTION_LISTS, RETENTION_DELETES };
+enum retention_phase { RETENTION_RESTS, RETENTION_LISTS, RETENTION_DELETES };
 struct retention {
     struct recordings *recordings;
     struct env_timer timer;
     enum retention_phase phase;
-    struct sizes sizes;
     struct lifecycle_place place;
     struct old *list;
-    size_t n, cap, n_chosen, at;
+    size_t n, cap, at;
+    uint64_t began_ns, allowed_ns,
+        due_ns; /* of this round; of the next: the earliest, and planned */
     struct view_submit submit;
     bool submitting;
-    struct old left_over;
     bool left; /* a long broadcast may be deleted in part only */
 };
 int retention_open(struct recordings *r, struct error *err);
+/* Sizes or limits have changed. */
+void retention_soon(struct recordings *r);
 /* A record has left something of a deleted broadcast. */
 void retention_left(struct recordings *r);
 void retention_close(struct recordings *r);
@@ -93,6 +127,7 @@ struct recordings {
     struct view_listener listener;
     struct erase erase;
     struct retention retention;
+    struct task tasks[TASK_SLOTS];
     bool stopping;
     void (*stop_cb)(void *data);
     void *stop_data;

@@ -8,7 +8,7 @@
 
 #include "base/bytes.h"
 #include "proto/lifecycle.pb-c.h"
-#include "views/lifecycle.h"
+#include "views/recording.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -34,6 +34,14 @@ static void start(void)
     static const uint32_t partitions[VIEW_TOPICS] = {[VIEW_LIFECYCLE] = 1};
     struct error err;
     if (mkdtemp(dir) == NULL || views_open_detached(NULL, dir, partitions, &views, &err) != 0) {
+        abort();
+    }
+    const struct batch_record rules = {.key = (const uint8_t *)VIEW_RULES_KEY,
+                                       .key_len = sizeof(VIEW_RULES_KEY) - 1,
+                                       .value = (const uint8_t[]){8, VIEW_RULES_NEWEST},
+                                       .value_len = 2};
+    if (views_feed(views, VIEW_LIFECYCLE, 0, &rules, 1, &err) != 0 ||
+        !recording_supported(views, "demo")) {
         abort();
     }
     (void)atexit(finish);
@@ -157,13 +165,41 @@ static void feed_part(int64_t worker, uint32_t id, uint64_t msn, uint32_t part, 
     b.rendition = id;
     b.msn = msn;
     b.part = part;
-    b.duration_us = b.size = 1;
+    b.size = 1;
+    b.duration_us = (bits & 8) != 0 ? 1 : 3000000;
+    b.start_us = (bits & 16) != 0 ? 0 : (int64_t)(msn % 1000000) * 3000000;
+    b.independent = (bits & 32) == 0;
     b.object = (bits & 1) != 0 ? text_a : text_b;
     b.last = (bits & 2) != 0;
     b.n_nodes = 1 + (bits & 4) / 4;
     b.nodes = nodes;
     m.body_case = WEIR__LIFECYCLE_RECORD__BODY_PART_COMMITTED;
     m.part_committed = &b;
+    feed_message(&m);
+}
+
+static void feed_edit(uint64_t broadcast, unsigned op, unsigned bits)
+{
+    static int64_t claimed;
+    Weir__LifecycleRecord m = WEIR__LIFECYCLE_RECORD__INIT;
+    Weir__BroadcastCut cut = WEIR__BROADCAST_CUT__INIT;
+    Weir__ClipCreate clip = WEIR__CLIP_CREATE__INIT;
+    Weir__ClipDelete unclip = WEIR__CLIP_DELETE__INIT;
+    Weir__BroadcastDelete deletion = WEIR__BROADCAST_DELETE__INIT;
+    Weir__TaskStep step = WEIR__TASK_STEP__INIT;
+    void *const bodies[] = {&deletion, &cut, &clip, &unclip, &step};
+    static const unsigned cases[] = {20, 22, 23, 24, 26};
+    cut.broadcast_id = clip.broadcast_id = deletion.broadcast_id = step.broadcast_id = broadcast;
+    cut.from_ms = clip.from_ms = bits % 8 * 2000;
+    cut.to_ms = clip.to_ms = bits / 8 * 1000;
+    clip.id = unclip.id = 4 * broadcast + op % 4;
+    clip.title = text_demo;
+    step.kind = bits % TASK_KINDS;
+    step.step = bits / TASK_KINDS % TASK_STEPS;
+    step.epoch = claimed =
+        step.step == TASK_CLAIM ? views_offset(views, VIEW_LIFECYCLE, 0) : claimed;
+    m.body_case = cases[op % 5];
+    m.task_step = bodies[op % 5]; /* all bodies share this pointer */
     feed_message(&m);
 }
 
@@ -178,6 +214,12 @@ static void feed_step(unsigned op, unsigned bits)
     const struct lifecycle_rendition *r = c != NULL ? lifecycle_rendition_by_id(c, id) : NULL;
     uint64_t msn = (r != NULL ? r->next_msn : 5) + ((bits & 0xc0) == 0xc0 ? 1 : 0);
     uint32_t part = (r != NULL ? r->next_part : 0) + ((bits & 0xc0) == 0x80 ? 1 : 0);
+    static uint64_t newest;
+    newest = c != NULL ? c->broadcast.id : newest;
+    if (op >= 160) {
+        feed_edit(newest, op, bits);
+        return;
+    }
     switch (op % 8) {
     case 0:
         feed_claim((uint64_t)views_offset(views, VIEW_LIFECYCLE, 0) + 1,

@@ -369,6 +369,7 @@ static int perform(struct env *env, struct env_io *io)
         return do_dir_sync(env, io->impl[1]);
     case ENV_IO_PATH_SIZE:
         return path_size(env, io);
+    case ENV_IO_DIR_LIST:
     case ENV_IO_DIR_EMPTY:
         return WEIR_EINVAL; /* brokers do not use it */
     }

@@ -5,6 +5,7 @@ weir_test(lifecycle_delete SOURCES test_lifecycle_delete.c lifecycle_feed.c
   DEPS views clients/log log proto config base)
 weir_test(lifecycle_viewers SOURCES test_lifecycle_viewers.c lifecycle_feed.c
   DEPS views clients/log log proto config base)
+weir_test(recording SOURCES test_recording.c lifecycle_feed.c DEPS views clients/log log proto config base)
 weir_fuzz(lifecycle SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/lifecycle.c
   DEPS views clients/log log proto config base)
 weir_test(lifecycle_nomem SOURCES test_lifecycle_nomem.c lifecycle_feed.c

@@ -303,3 +303,54 @@ void feed_hash(struct lifecycle_feed *f, uint8_t ret_hash[32])
     struct error err;
     assert_int_equal(views_hash(f->views, VIEW_LIFECYCLE, 0, ret_hash, &err), 0);
 }
+
+enum verdict feed_cut(struct lifecycle_feed *f, int64_t from_ms, int64_t to_ms)
+{
+    Weir__BroadcastCut body = WEIR__BROADCAST_CUT__INIT;
+    body.broadcast_id = FEED_BROADCAST;
+    body.from_ms = from_ms;
+    body.to_ms = to_ms;
+    FEED(f, BROADCAST_CUT, broadcast_cut, &body);
+    return f->verdict;
+}
+
+enum verdict feed_clip(struct lifecycle_feed *f, uint64_t id, int64_t from_ms, int64_t to_ms)
+{
+    Weir__ClipCreate body = WEIR__CLIP_CREATE__INIT;
+    body.broadcast_id = FEED_BROADCAST;
+    body.id = id;
+    body.from_ms = from_ms;
+    body.to_ms = to_ms;
+    body.title = body.by = feed_nodes[0];
+    FEED(f, CLIP_CREATE, clip_create, &body);
+    return f->verdict;
+}
+
+enum verdict feed_clip_delete(struct lifecycle_feed *f, uint64_t id)
+{
+    Weir__ClipDelete body = WEIR__CLIP_DELETE__INIT;
+    body.id = id;
+    FEED(f, CLIP_DELETE, clip_delete, &body);
+    return f->verdict;
+}
+
+enum verdict feed_task(struct lifecycle_feed *f, enum task_kind kind, enum task_step step,
+                       int64_t epoch)
+{
+    Weir__TaskStep body = WEIR__TASK_STEP__INIT;
+    body.broadcast_id = FEED_BROADCAST;
+    body.kind = kind;
+    body.step = step;
+    body.epoch = epoch;
+    FEED(f, TASK_STEP, task_step, &body);
+    return f->verdict;
+}
+
+enum verdict feed_limits(struct lifecycle_feed *f, uint32_t retain_days)
+{
+    Weir__ChannelLimits body = WEIR__CHANNEL_LIMITS__INIT;
+    body.which = LIMIT_DAYS;
+    body.retain_days = retain_days;
+    FEED(f, CHANNEL_LIMITS, channel_limits, &body);
+    return f->verdict;
+}

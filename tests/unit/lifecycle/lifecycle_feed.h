@@ -4,7 +4,7 @@
 #define TESTS_LIFECYCLE_FEED_H
 
 #include "proto/lifecycle.pb-c.h"
-#include "views/lifecycle.h"
+#include "views/recording.h"
 
 #define FEED_CHANNEL   "demo"
 #define FEED_BROADCAST 0xabcull
@@ -55,6 +55,12 @@ enum verdict feed_end(struct lifecycle_feed *f, int64_t session);
 void feed_rules(struct lifecycle_feed *f, uint32_t level);
 enum verdict feed_delete(struct lifecycle_feed *f, uint64_t broadcast, int64_t min_age_ms);
 enum verdict feed_thumbnail(struct lifecycle_feed *f, const char *object);
+enum verdict feed_cut(struct lifecycle_feed *f, int64_t from_ms, int64_t to_ms);
+enum verdict feed_clip(struct lifecycle_feed *f, uint64_t id, int64_t from_ms, int64_t to_ms);
+enum verdict feed_clip_delete(struct lifecycle_feed *f, uint64_t id);
+enum verdict feed_task(struct lifecycle_feed *f, enum task_kind kind, enum task_step step,
+                       int64_t epoch);
+enum verdict feed_limits(struct lifecycle_feed *f, uint32_t retain_days);
 /* Claim, assignment and start of rendition 0 at msn 0. */
 void feed_live(struct lifecycle_feed *f);
 void feed_hash(struct lifecycle_feed *f, uint8_t ret_hash[32]);

@@ -13,7 +13,7 @@
 #include "lifecycle_feed.h"
 #include "views/priv.h"
 
-#define ALLOCATIONS_MAX 200
+#define ALLOCATIONS_MAX 400
 
 int __real_views_feed(struct views *views, enum view_topic topic, uint32_t partition,
                       const struct batch_record *records, unsigned n, struct error *err);
@@ -44,6 +44,7 @@ int __wrap_views_feed(struct views *views, enum view_topic topic, uint32_t parti
 
 static void broadcast(struct lifecycle_feed *f)
 {
+    feed_rules(f, VIEW_RULES_7);
     feed_live(f);
     feed_segments(f, 0, 0, 1);
     assert_int_equal(feed_part(f, 0, 1, 0, false), VERDICT_OK);
@@ -52,7 +53,14 @@ static void broadcast(struct lifecycle_feed *f)
     assert_int_equal(feed_assign(f, f->session, "n1"), VERDICT_OK);
     assert_int_equal(feed_start(f, 0, 2, false), VERDICT_OK);
     assert_int_equal(feed_part(f, 0, 2, 0, false), VERDICT_OK);
+    assert_int_equal(feed_part(f, 0, 2, 1, true), VERDICT_OK);
+    feed_segments(f, 0, 3, 1);
+    assert_int_equal(feed_clip(f, 1, 0, 6000), VERDICT_OK);
+    assert_int_equal(feed_cut(f, 0, 1000), VERDICT_OK);
     assert_int_equal(feed_end(f, f->session), VERDICT_OK);
+    assert_int_equal(feed_task(f, TASK_BUCKET, TASK_REQUEST, 0), VERDICT_OK);
+    assert_int_equal(feed_delete(f, FEED_BROADCAST, 0), VERDICT_OK);
+    assert_int_equal(feed_clip_delete(f, 1), VERDICT_OK);
 }
 
 static void fold__repeats_a_record_that_ran_out_of_memory(void **state)

@@ -314,6 +314,7 @@ static int perform(struct fault_env *e, struct env_io *io)
     case ENV_IO_DIR_SYNC:
         return do_names_sync(e, NULL);
     case ENV_IO_PATH_SIZE:
+    case ENV_IO_DIR_LIST:
     case ENV_IO_DIR_EMPTY:
         return WEIR_EINVAL; /* log/ does not use it */
     }

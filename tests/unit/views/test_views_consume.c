@@ -297,6 +297,7 @@ static void catch_up__ends_without_a_leader(void **state)
     (void)state;
     open_views();
     RUN_UNTIL(views_ready(views));
+    fake_log.n_offsets = 0;
     fake_log.offsets_status = WEIR_ETIMEOUT;
     catch_up(&refused, "alice");
     RUN_UNTIL(refused.done);
@@ -311,6 +312,18 @@ static void catch_up__ends_without_a_leader(void **state)
     assert_int_equal(closed.status, WEIR_ECLOSED);
     fake_log_release(); /* the client answers what it still held */
     RUN_UNTIL(fake_log.n_offsets == 3);
+}
+
+static void lifecycle__is_not_caught_up_before_its_leader_answers(void **state)
+{
+    (void)state;
+    fake_log.offsets_status = WEIR_ETIMEOUT;
+    open_views();
+    RUN_UNTIL(views_caught_up(views, VIEW_CHAT, "demo") && fake_log.n_offsets > 1);
+    assert_false(views_caught_up(views, VIEW_LIFECYCLE, "demo"));
+    fake_log.offsets_status = 0;
+    RUN_UNTIL(views_caught_up(views, VIEW_LIFECYCLE, "demo"));
+    close_views();
 }
 
 int main(void)
@@ -330,6 +343,8 @@ int main(void)
                                         teardown),
         cmocka_unit_test_setup_teardown(catch_up__waits_for_what_was_acknowledged, setup, teardown),
         cmocka_unit_test_setup_teardown(catch_up__ends_without_a_leader, setup, teardown),
+        cmocka_unit_test_setup_teardown(lifecycle__is_not_caught_up_before_its_leader_answers,
+                                        setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "views/chat_replay.h"
 #include "views/chat_room.h"
 #include "views/chat_settings.h"
 #include "views/fold.h"
@@ -507,6 +508,45 @@ static void look_alikes__are_found_while_the_ban_lasts(void **state)
     assert_false(names_look_alike("trollman", "tollman"));
 }
 
+static int count_shown(void *data, const struct chat_item *item)
+{
+    *(unsigned *)data += item->deleted_by == NULL;
+    return 0;
+}
+
+static unsigned replayed(int64_t from_ms, int64_t to_ms)
+{
+    unsigned n = 0;
+    assert_int_equal(chat_replay(f.views, "demo", from_ms, to_ms, false, count_shown, &n), 0);
+    return n;
+}
+
+static void replay__outlasts_the_history_and_follows_moderation(void **state)
+{
+    (void)state;
+    OK(say("before"));
+    feed_rules(&f, VIEW_CHAT, VIEW_RULES_7);
+    OK(say("alice"));
+    OK(say("alice"));
+    OK(say("bob"));
+    int64_t last = f.offset, end_ms = (f.now_ms / CHAT_STEP_MS + 1) * CHAT_STEP_MS;
+    with_failures = false;
+    for (unsigned i = 0; i < CHAT_KEPT_MAX; i++) {
+        char user[16];
+        (void)snprintf(user, sizeof(user), "u%u", i);
+        f.now_ms = end_ms - 1000;
+        OK(say(user));
+    }
+    assert_int_equal(replayed(end_ms, end_ms + 1000), CHAT_REPLAY_PER_S);
+    assert_int_equal(replayed(0, end_ms), 3);
+    OK(erase("mod", last));
+    assert_int_equal(replayed(0, end_ms), 2);
+    OK(purge("bad", "alice"));
+    assert_int_equal(replayed(0, end_ms), 0);
+    undo_all("bad", 0, 0);
+    assert_int_equal(replayed(0, end_ms), 2);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -517,6 +557,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(undo__costs_the_same_in_a_long_history, setup, teardown),
         cmocka_unit_test_setup_teardown(vote__counts_once_and_only_in_time, setup, teardown),
         cmocka_unit_test_setup_teardown(prediction__pays_once, setup, teardown),
+        cmocka_unit_test_setup_teardown(replay__outlasts_the_history_and_follows_moderation, setup,
+                                        teardown),
         cmocka_unit_test_setup_teardown(raid__reaches_the_other_room_once, setup, teardown),
         cmocka_unit_test_setup_teardown(look_alikes__are_found_while_the_ban_lasts, setup,
                                         teardown),

@@ -1,0 +1,31 @@
+/* The S3 bucket for older recordings. An object's key is "<s3.folder>/<object>". Requests run on one
+ * thread of their own; functions and callbacks are on the loop. */
+#ifndef STORE_BUCKET_H
+#define STORE_BUCKET_H
+
+#include "config/config.h"
+#include "store/store.h"
+
+#define BUCKET_PAGE 200 /* keys of a listing */
+
+struct bucket;
+/* *ret_bucket is NULL without s3.url. */
+int bucket_open(struct env *env, const struct config *config, struct bucket **ret_bucket,
+                struct error *err);
+/* Open requests end soon, and new ones are refused. NULL is allowed in both. */
+void bucket_abort(struct bucket *b);
+void bucket_close(struct bucket *b, void (*cb)(void *data), void *data);
+
+enum bucket_verb { BUCKET_GET, BUCKET_PUT, BUCKET_DELETE, BUCKET_LIST };
+struct bucket_request {
+    enum bucket_verb verb;
+    const char
+        *object; /* LIST: the objects of its broadcast that follow it; may be "<broadcast>/" */
+    uint64_t position, size; /* GET */
+    struct http_body *body;  /* PUT; takes a reference */
+};
+/* cb's status: 0, WEIR_ENOTFOUND, WEIR_ETIMEOUT or WEIR_EUNAVAILABLE; the cause is logged. Errors
+ * that may pass are retried. Refused now: WEIR_ECLOSED, WEIR_ENOMEM. */
+int bucket_ask(struct bucket *b, const struct bucket_request *request, store_get_cb cb, void *data);
+
+#endif
