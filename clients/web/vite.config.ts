@@ -16,7 +16,7 @@ const emoji = {
 
 export default defineConfig({
   plugins: [emoji],
-  build: { target: 'es2020', chunkSizeWarningLimit: 700 },
+  build: { target: 'es2020', chunkSizeWarningLimit: 700, modulePreload: { polyfill: false }, rollupOptions: { output: { experimentalMinChunkSize: 1200 } } },
   esbuild: { jsx: 'automatic', jsxImportSource: 'preact' },
   server: {
     proxy: { '/api': node, '/hls': node, '/chat': { target: node, ws: true } },

@@ -1,14 +1,10 @@
 // Community features and the moderators' page in a browser. WEIR_SHOTS names a folder for screenshots.
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
-import { createRequire } from 'node:module';
 import { after, before, test } from 'node:test';
-import { launch } from './lib/browser.mjs';
+import { inspect, launch, openAs } from './lib/browser.mjs';
 import { Cluster, until } from './lib/cluster.mjs';
 import { openRoom, picture } from './lib/room.mjs';
 import { publish } from './lib/stream.mjs';
-
-const axe = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
 
 let cluster, node, browser;
 before(async () => {
@@ -22,33 +18,14 @@ after(async () => {
 });
 
 async function open(t, person, path, options = {}) {
-  const context = await browser.newContext({ viewport: { width: 1440, height: 900 }, ...options });
-  const errors = [];
-  t.after(async () => {
-    await context.close();
-    assert.deepEqual(errors, []);
-  });
-  if (person) await context.addCookies([{ name: 'weir_session', value: person.token, url: node.http }, { name: 'weir_user', value: person.name, url: node.http }]);
-  const page = await context.newPage();
-  page.on('pageerror', (e) => errors.push(e.message)).on('dialog', (d) => d.accept());
+  const page = await openAs(t, browser, node, person, path, options);
   page.box = page.getByLabel('Message', { exact: true });
   page.line = (text) => page.locator('.message', { has: page.locator('.text', { hasText: text }) });
-  page.use = (name) => page.getByRole('button', { name }).press('Enter');
   page.tool = async (text, name) => {
     await page.line(text).focus();
     await page.line(text).getByRole('button', { name }).press('Enter');
   };
-  await page.goto(node.http + path);
   return page;
-}
-
-async function inspect(page, name) {
-  await page.evaluate(axe);
-  for (const colorScheme of ['dark', 'light']) {
-    await page.emulateMedia({ colorScheme });
-    if (process.env.WEIR_SHOTS) await page.screenshot({ path: `${process.env.WEIR_SHOTS}/${name}-${colorScheme}.png` });
-    assert.deepEqual(await page.evaluate(async () => (await globalThis.axe.run({ exclude: ['.player'] }, { resultTypes: ['violations'] })).violations.map((v) => `${v.id}: ${v.nodes[0].html}`)), []);
-  }
 }
 
 test('a viewer replies, completes, picks emotes, stakes points, mutes and follows a raid', async (t) => {

@@ -82,7 +82,7 @@ test('new fold rules hold as soon as the last node is upgraded, and all views ar
       assert.deepEqual(await levels(cluster, cluster.nodes[0]), [1], `before ${node.name} is upgraded`);
       await upgrade(cluster, node, weir);
     }
-    for (const node of cluster.nodes) await until(`the rules of ${node.name}`, async () => (await levels(cluster, node)).join() === '6');
+    for (const node of cluster.nodes) await until(`the rules of ${node.name}`, async () => (await levels(cluster, node)).join() === '7');
     await cluster.cli('replay', '--verify');
     assert.equal((await cluster.nodes[2].json('/api/channels/alice')).owner, 'alice');
   } finally {

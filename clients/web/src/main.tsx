@@ -22,7 +22,7 @@ const shown = signal<{ place: Place; View: Screen } | undefined>(undefined);
 
 /** Screens with the same key stay when the address changes: the tabs of an account, for example. */
 function keyOf(place: Place): string {
-  return ['account', 'admin', 'go-live'].includes(place.screen) ? place.screen : `${place.screen}/${place.name}`;
+  return ['account', 'admin', 'go-live'].includes(place.screen) ? place.screen : `${place.screen}/${place.name}/${['broadcast', 'clip'].includes(place.screen) ? place.id : ''}`;
 }
 
 /** The old screen stays until the new one has been loaded. */

@@ -1,5 +1,7 @@
 // Debian's Chromium, headless.
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import { chromium } from 'playwright-core';
 import { until } from './cluster.mjs';
 
@@ -86,4 +88,32 @@ export function longestStall(page) {
     s.longest = 0;
     return Math.round(longest);
   });
+}
+
+/** A page of a person who is logged in, or of a visitor. Errors of its scripts fail the test. */
+export async function openAs(t, browser, node, person, path, options = {}) {
+  const context = await browser.newContext({ viewport: { width: 1440, height: 900 }, ...options });
+  const errors = [];
+  t.after(async () => {
+    await context.close();
+    assert.deepEqual(errors, []);
+  });
+  if (person) await context.addCookies([{ name: 'weir_session', value: person.token, url: node.http }, { name: 'weir_user', value: person.name, url: node.http }]);
+  const page = await context.newPage();
+  page.on('pageerror', (e) => errors.push(e.message)).on('dialog', (d) => d.accept());
+  page.use = (name) => page.getByRole('button', { name }).press('Enter');
+  await page.goto(node.http + path);
+  return page;
+}
+
+const axe = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
+
+/** Runs axe in both themes. */
+export async function inspect(page, name) {
+  await page.evaluate(axe);
+  for (const colorScheme of ['dark', 'light']) {
+    await page.emulateMedia({ colorScheme });
+    if (process.env.WEIR_SHOTS) await page.screenshot({ path: `${process.env.WEIR_SHOTS}/${name}-${colorScheme}.png` });
+    assert.deepEqual(await page.evaluate(async () => (await globalThis.axe.run({ exclude: ['.player'] }, { resultTypes: ['violations'] })).violations.map((v) => `${v.id}: ${v.nodes[0].html}`)), []);
+  }
 }

@@ -21,9 +21,10 @@ const CHANNEL = '([a-z0-9_]{2,25})';
 const PAGES: [RegExp, string][] = [
   [/^\/$/, 'home'],
   [/^\/category\/(.+)$/, 'category'],
-  [new RegExp(`^/embed/${CHANNEL}(?:/([0-9a-f]{16}))?$`), 'embed'],
+  [new RegExp(`^/embed/${CHANNEL}(?:/((?:clip-)?[0-9a-f]{16}))?$`), 'embed'],
   [new RegExp(`^/dock/${CHANNEL}$`), 'dock'],
   [new RegExp(`^/${CHANNEL}/vod/([0-9a-f]{16})$`), 'broadcast'],
+  [new RegExp(`^/${CHANNEL}/clip/([0-9a-f]{16})$`), 'clip'],
   [new RegExp(`^/${CHANNEL}$`), 'channel'],
 ];
 
@@ -62,7 +63,7 @@ export function placeOf(href: string): Place {
 
 /** The page of the site that has this short address, such as /login, unless a channel has the name. */
 export function pageNamed(name: string): string | undefined {
-  return fileOf(name) && !['home', 'channel', 'broadcast', 'category', 'embed', 'dock', 'alerts', 'lost'].includes(name) ? `/-/${name}` : undefined;
+  return fileOf(name) && !['home', 'channel', 'broadcast', 'clip', 'category', 'embed', 'dock', 'alerts', 'lost'].includes(name) ? `/-/${name}` : undefined;
 }
 
 export async function screenOf(place: Place): Promise<Screen> {

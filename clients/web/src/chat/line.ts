@@ -18,7 +18,7 @@ export interface LineActions {
   card(message: Message): void;
 }
 
-export function textNodes(room: RoomState, text: string, emotes: string[] = []): Child[] {
+export function textNodes(room: Pick<RoomState, 'emoteUrl'>, text: string, emotes: string[] = []): Child[] {
   const mark = (word: string) => (word.startsWith('@') ? h('b', { class: 'mention', 'data-to': word.slice(1).toLowerCase(), dir: 'ltr' }, word)
     : h('img', { class: 'emote', src: room.emoteUrl(word.slice(1, -1)), alt: word, title: word }));
   return pieces(text).flatMap<Child>((p) => (p.href === undefined ? marked(p.text, emotes).map((part, i) => (i % 2 === 0 ? part : mark(part)))
@@ -46,11 +46,11 @@ function tools(m: Message, actions: LineActions): HTMLElement {
     tool('mods others', icon('more'), t.moreAbout(m.user), () => actions.card(m)));
 }
 
-export function messageLine(room: RoomState, m: Message, actions: LineActions): HTMLElement {
+export function messageLine(room: Pick<RoomState, 'emoteUrl'>, m: Message, actions?: LineActions): HTMLElement {
   const at = new Date(m.time);
   const text = h('bdi', { class: 'text', dir: 'auto', 'data-emotes': m.emotes?.join(' ') },
     ...(m.deleted_by === undefined ? textNodes(room, m.text, m.emotes) : [h('em', {}, t.messageDeleted)]));
-  const name = h('span', { class: m.color ? 'name chosen' : 'name', title: m.user, onclick: () => actions.card(m) }, m.display_name);
+  const name = h('span', { class: m.color ? 'name chosen' : 'name', title: m.user, onclick: () => actions?.card(m) }, m.display_name);
   name.style.setProperty('--hue', String(hue(m.user)));
   if (m.color) name.style.setProperty('--chosen', m.color);
   const quote = m.reply && h('p', { class: 'quote one', 'data-to': m.reply.user, 'data-target': m.reply.target },
@@ -59,7 +59,7 @@ export function messageLine(room: RoomState, m: Message, actions: LineActions): 
   return h('li', { class: ['message', m.style, m.first && 'first'].filter(Boolean).join(' '), 'data-offset': m.offset, 'data-user': m.user, tabindex: -1 },
     quote, m.style === 'announcement' && h('p', { class: 'quote' }, t.announcement),
     h('time', { datetime: at.toISOString(), title: at.toLocaleString() }, timeOfDay(m.time)), ' ',
-    ...m.badges.map(badge), name, m.style === 'action' ? ' ' : ': ', text, tools(m, actions));
+    ...m.badges.map(badge), name, m.style === 'action' ? ' ' : ': ', text, actions && tools(m, actions));
 }
 
 /** It has a user's own words, so that it can be deleted like a message. */

@@ -1,4 +1,4 @@
-// Past broadcasts of an own channel: what they were, and deleting them.
+// Past broadcasts of an own channel: what they were, exporting and deleting them.
 import { clock, day, number } from '../app/format';
 import { useLoaded } from '../app/hooks';
 import { toast } from '../app/toast';
@@ -7,9 +7,12 @@ import { Picture } from '../parts/cards';
 import { Icon } from '../parts/icon';
 import { explain } from '../parts/problem';
 import { t } from '../text';
+import { ExportButton, Storage } from './storage';
+
+const LIST_MS = 5000;
 
 export function Broadcasts({ channel }: { channel: string }) {
-  const { value, again } = useLoaded(() => broadcasts(channel), channel);
+  const { value, again } = useLoaded(() => broadcasts(channel), channel, LIST_MS);
   const list = value?.filter((b) => !b.live);
   const remove = async (b: Broadcast) => {
     if (!confirm(t.deleteBroadcastSure)) return;
@@ -17,21 +20,25 @@ export function Broadcasts({ channel }: { channel: string }) {
     toast(answer.ok ? t.deleted : explain(answer));
     again();
   };
-  if (list?.length === 0) return <div class="box"><p class="muted">{t.noBroadcastsText}</p></div>;
   return (
-    <div class="box">
-      <ul class="list">
-        {list?.map((b) => (
-          <li key={b.broadcast} class="wrap">
-            <div class="small-pic"><Picture url={b.thumbnail} /></div>
-            <div class="grow">
-              <strong><a class="plain" href={`/${channel}/vod/${b.broadcast}`}><bdi>{b.title || channel}</bdi></a></strong>
-              <p class="muted small num">{day(b.started_ms)} · {clock(b.duration_ms / 1000)}{b.views ? ` · ${t.watched(b.views)} · ${t.most(number(b.peak_viewers ?? 0))}` : ''}</p>
-            </div>
-            <button type="button" class="btn danger" onClick={() => void remove(b)}><Icon name="bin" />{t.delete}</button>
-          </li>
-        ))}
-      </ul>
+    <div class="side">
+      <div class="box">
+        {list?.length === 0 && <p class="muted">{t.noBroadcastsText}</p>}
+        <ul class="list">
+          {list?.map((b) => (
+            <li key={b.broadcast} class="wrap">
+              <div class="small-pic"><Picture url={b.thumbnail} /></div>
+              <div class="grow">
+                <strong><a class="plain" href={`/${channel}/vod/${b.broadcast}`}><bdi>{b.title || channel}</bdi></a></strong>
+                <p class="muted small num">{day(b.started_ms)} · {clock(b.duration_ms / 1000)}{b.views ? ` · ${t.watched(b.views)} · ${t.most(number(b.peak_viewers ?? 0))}` : ''}</p>
+              </div>
+              <ExportButton channel={channel} broadcast={b.broadcast} />
+              <button type="button" class="btn danger" onClick={() => void remove(b)}><Icon name="bin" />{t.delete}</button>
+            </li>
+          ))}
+        </ul>
+      </div>
+      {list && <Storage channel={channel} turn={list.length} />}
     </div>
   );
 }

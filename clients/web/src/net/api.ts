@@ -49,6 +49,21 @@ export interface Broadcast {
   thumbnail: string | null;
 }
 
+export interface Clip {
+  clip: string;
+  title: string;
+  by: string;
+  created_ms: number;
+  /** null: it was deleted. */
+  broadcast: string | null;
+  from_ms: number;
+  duration_ms: number;
+  page: string;
+  playlist: string;
+  thumbnail: string;
+  download: string;
+}
+
 export interface Category { name: string; channels: number; viewers: number; thumbnail?: string | null }
 
 export interface Found {
@@ -114,7 +129,7 @@ export async function ask<T = object>(method: string, path: string, body?: objec
 }
 
 /** undefined: there is no such thing. Other failures throw. */
-async function json<T>(path: string): Promise<T | undefined> {
+export async function json<T>(path: string): Promise<T | undefined> {
   const answer = await get(path);
   if (answer.status === 404) return undefined;
   if (!answer.ok) throw new Error(`${path}: HTTP ${answer.status}`);
@@ -161,6 +176,10 @@ export async function broadcast(name: string, id: string): Promise<Broadcast | u
     if (found || !page?.next) return found;
     after = page.next;
   }
+}
+
+export function clip(name: string, id: string): Promise<Clip | undefined> {
+  return json<Clip>(`/api/channels/${name}/clips/${id}`);
 }
 
 export async function categories(): Promise<Category[]> {

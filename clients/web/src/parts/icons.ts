@@ -12,6 +12,7 @@ export const ICONS = {
   code: '<path d="m8 7-5 5 5 5M16 7l5 5-5 5"/>',
   copy: '<rect x="8" y="8" width="12" height="12" rx="2.5"/><path d="M16 8V4H4v12h4"/>',
   crown: '<path d="m4 8 4 3.5L12 5l4 6.5L20 8l-1.5 10h-13z" fill="currentColor"/>',
+  cut: '<circle cx="6.5" cy="7" r="2.5"/><circle cx="6.5" cy="17" r="2.5"/><path d="M8.7 8.3 20 16M8.7 15.7 20 8"/>',
   dl: '<path d="M12 4v11m-4-4 4 4 4-4M5 15v4.5h14V15"/>',
   down: '<path d="m6 9.5 6 6 6-6"/>',
   eye: '<path d="M2.5 12Q7 5.5 12 5.5t9.5 6.5Q17 18.5 12 18.5T2.5 12z"/><circle cx="12" cy="12" r="2.8"/>',

@@ -39,13 +39,15 @@ export class Engine {
   private probe: Line | undefined;
   private rest = REST_MS;
   private isResting = false;
+  private readonly liveUrl: string;
   private readonly listeners = new AbortController();
 
-  constructor(private readonly video: HTMLVideoElement, private readonly url: string, private readonly live: boolean, private readonly events: EngineEvents) {
+  constructor(private readonly video: HTMLVideoElement, private url: string, public live: boolean, private readonly events: EngineEvents, start = 0) {
+    this.liveUrl = url;
     const { signal } = this.listeners;
     video.addEventListener('pause', () => this.onPause(), { signal });
     video.addEventListener('play', () => { if (this.heldAt !== undefined) this.startHls(this.heldAt); }, { signal });
-    if (!this.wantsInstant) this.startHls();
+    if (!this.wantsInstant) this.startHls(undefined, start);
     void this.learn().then(() => { if (!this.now && !signal.aborted) this.start(); });
   }
 
@@ -78,8 +80,21 @@ export class Engine {
     else if (back > NEAR_S && date) this.startHls(date - back * 1000);
   }
 
+  /** Changes to a recording. The chosen quality stays. */
+  playFrom(url: string, start: number): void {
+    this.url = url;
+    this.live = false;
+    this.startHls(undefined, start);
+    void this.learn();
+  }
+
   goLive(): void {
-    if (this.now instanceof HlsEngine && (this.isResting || !this.instantVariant())) this.now.goLive();
+    if (!this.live) {
+      this.url = this.liveUrl;
+      this.live = true;
+      this.stop();
+      void this.learn().then(() => { if (!this.now && !this.listeners.signal.aborted) this.start(); });
+    } else if (this.now instanceof HlsEngine && (this.isResting || !this.instantVariant())) this.now.goLive();
     else if (this.now instanceof HlsEngine || this.video.paused) this.start();
   }
 
@@ -103,8 +118,9 @@ export class Engine {
 
   /** Renditions come and go during a broadcast. */
   async learn(): Promise<void> {
-    const text = await nodes.get(this.url).then((answer) => (answer.ok ? answer.text() : '')).catch(() => '');
-    if (text === '') return;
+    const { url } = this;
+    const text = await nodes.get(url).then((answer) => (answer.ok ? answer.text() : '')).catch(() => '');
+    if (text === '' || url !== this.url) return;
     const { videos, sounds } = parseMaster(text, new URL(this.url, location.origin).href);
     this.offer = { videos: videos.filter((v) => Source?.isTypeSupported(mimeType(v.codecs)) ?? true), sounds };
     this.lacksCodec = videos.length > 0 && this.offer.videos.length === 0;
@@ -129,7 +145,7 @@ export class Engine {
     this.chosen = name;
     this.track = track;
     if (!(now instanceof HlsEngine)) this.start();
-    else if (!hasSamePlaylist || !now.choose(name, track)) this.startHls(this.live && now.follows ? undefined : now.date());
+    else if (!hasSamePlaylist || !now.choose(name, track)) this.startHls(!this.live || now.follows ? undefined : now.date(), this.video.currentTime);
     this.events.qualities();
   }
 
@@ -180,10 +196,11 @@ export class Engine {
     this.events.qualities();
   }
 
-  private startHls(date?: number): void {
+  private startHls(date?: number, start = 0): void {
     const sound = this.chosen === SOUND ? this.offer.sounds[this.track] : undefined;
     this.stop();
-    this.now = new HlsEngine(this.video, sound?.url ?? this.url, this.live, { rendition: this.chosen, track: this.track, date }, this.events);
+    const url = sound ? this.url.replace(/(\/master)?\.m3u8$/, `/${sound.name}.m3u8`) : this.url;
+    this.now = new HlsEngine(this.video, new URL(url, location.origin).href, this.live, { rendition: this.chosen, track: this.track, date, start }, this.events);
     this.video.dataset.mode = 'hls';
     if (this.wantsInstant) this.tryLater();
   }

@@ -13,6 +13,8 @@ export interface Beginning {
   track: number;
   /** As `date()`; without it the live edge, or the start. */
   date?: number;
+  /** Of a recording, in seconds. */
+  start: number;
 }
 
 export interface EngineEvents {
@@ -117,7 +119,7 @@ export class HlsEngine implements Playback {
 
   /** Browsers without MediaSource, such as older iPhones, play HLS themselves. */
   private startNative(): void {
-    this.video.src = nodes.onCurrent(this.url);
+    this.video.src = nodes.onCurrent(this.url) + (this.live ? '' : `#t=${this.beginning.start}`);
     this.video.addEventListener('error', this.onNative);
     play(this.video);
   }
@@ -127,7 +129,7 @@ export class HlsEngine implements Playback {
   /** Of a live stream up to the place that `goLive` goes to. */
   window(): { start: number; end: number } {
     const { seekable, duration } = this.video;
-    if (!this.live) return { start: 0, end: Number.isFinite(duration) ? duration : 0 };
+    if (!this.live) return { start: 0, end: Number.isFinite(duration) ? duration : seekable.length > 0 ? seekable.end(0) : 0 };
     const end = this.hls?.liveSyncPosition ?? (seekable.length > 0 ? seekable.end(seekable.length - 1) : 0);
     const details = this.hls?.levels[this.hls.currentLevel]?.details;
     const start = details?.fragmentStart ?? (seekable.length > 0 ? seekable.start(0) : end);
@@ -143,7 +145,7 @@ export class HlsEngine implements Playback {
   private startHls(): void {
     const hls = new Hls({
       loader: ClusterLoader,
-      lowLatencyMode: true,
+      lowLatencyMode: this.live,
       liveSyncOnStallIncrease: STALL_PENALTY_S,
       backBufferLength: 30,
       maxBufferLength: this.live ? 20 : 40,
@@ -155,7 +157,7 @@ export class HlsEngine implements Playback {
       subtitleTrackController: undefined,
       subtitleStreamController: undefined,
       audioPreference: { name: `Track ${this.beginning.track + 1}` },
-      startPosition: this.live ? -1 : 0,
+      startPosition: this.live ? -1 : this.beginning.start,
     });
     hls.on(Events.MANIFEST_PARSED, () => {
       const level = this.levelOf(this.beginning.rendition);

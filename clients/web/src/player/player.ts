@@ -1,5 +1,4 @@
-// The player: a video with controls of its own over it. The bar shows the part of a live stream that one can go back to, or a whole past
-// broadcast.
+// The player: a video with controls of its own over it.
 import { h, icon, setIcon } from '../app/dom';
 import { clock } from '../app/format';
 import { recall, remember } from '../app/store';
@@ -8,7 +7,10 @@ import { t } from '../text';
 import { beginsWith } from './calm';
 import { Engine } from './engine';
 import { Menu } from './menu';
+import { Rewind } from './rewind';
+import { SEEK_S, SeekBar } from './seek_bar';
 import { shortcut, type Action } from './shortcuts';
+import type { Timeline } from './timeline';
 
 export interface PlayerOptions {
   url: string;
@@ -18,6 +20,8 @@ export interface PlayerOptions {
   picture: HTMLElement;
   /** Where a past broadcast begins, in seconds. */
   start?: number;
+  /** Without it, the bar covers only what the playlist has. */
+  timeline?: Timeline;
   /** The page can give the picture all of its width. */
   hasTheatre?: boolean;
   /** Starts without sound, as the streamer's own preview: the encoder may record what is heard. */
@@ -27,7 +31,6 @@ export interface PlayerOptions {
 
 const TICK_MS = 250;
 const HIDE_MS = 2500;
-const SEEK_S = 10;
 const DOUBLE_MS = 220; // a second click within it makes a double click of both
 
 function button(name: IconName, label: string, onclick: () => void, extra = ''): HTMLButtonElement {
@@ -55,7 +58,7 @@ export class Player {
   private readonly cc = button('cc', t.captions, () => this.toggleCaptions());
   private readonly gear = button('gear', t.quality, () => this.toggleMenu());
   private readonly menu = new Menu(this.gear);
-  private readonly liveButton = h('button', { type: 'button', class: 'btn live-button', onclick: () => this.engine.goLive() });
+  private readonly liveButton = h('button', { type: 'button', class: 'btn live-button', onclick: () => (this.rewind ?? this.engine).goLive() });
   private readonly liveText = h('span', { class: 'live flow' });
   private readonly latency = h('span', { class: 'small num latency', title: t.latency });
   private readonly time = h('span', { class: 'small num time' });
@@ -63,8 +66,8 @@ export class Player {
   private readonly noCodec = h('p', { class: 'no-codec', role: 'alert' }, t.noCodec);
   private readonly volume = h('input', { type: 'range', min: 0, max: 1, step: 0.05, 'aria-label': t.volume,
     oninput: () => this.setVolume(Number(this.volume.value)) });
-  private readonly seek = h('input', { type: 'range', min: 0, max: 1, step: 'any', value: 0, 'aria-label': t.position,
-    oninput: () => this.engine.seek(Number(this.seek.value)) });
+  private readonly bar: SeekBar;
+  private readonly rewind: Rewind | undefined;
   private readonly onKey = (e: KeyboardEvent) => this.key(e);
   private readonly onFull = () => setIcon(this.full, document.fullscreenElement ? 'unfull' : 'full');
 
@@ -78,15 +81,18 @@ export class Player {
     const row = h('div', { class: 'row' }, this.play, this.back, this.mute, h('span', { class: 'vol wide' }, this.volume),
       ...(options.live ? [this.liveButton, this.latency] : [this.time]),
       h('span', { class: 'grow' }), this.cc, this.gear, this.inset, this.theatre, this.full);
+    this.bar = new SeekBar(options.timeline, (to) => (this.whole ? this.rewind! : this.engine).seek(to), (by) => this.move(by));
     options.picture.hidden = true;
     this.element = h('div', { class: 'player', tabindex: 0, role: 'region', 'aria-label': t.player }, this.video, options.picture,
       h('div', { class: 'spinner' }), this.noCodec, this.unmute,
-      h('div', { class: 'ctl', dir: 'ltr' }, h('div', { class: 'seek' }, this.seek), row), this.menu.element);
+      h('div', { class: 'ctl', dir: 'ltr' }, this.bar.element, row), this.menu.element);
     beginsWith(this.video);
     this.engine = new Engine(this.video, options.url, options.live, {
       qualities: () => this.menu.draw(this.engine.choices()),
       lost: options.lost,
-    });
+    }, options.start);
+    this.rewind = options.timeline && new Rewind(this.video, this.engine, options.timeline, options.live);
+    if (options.timeline && !options.live) options.timeline.position.value = options.start ?? 0;
     this.listen();
     this.timer = window.setInterval(() => this.tick(), TICK_MS);
     this.tick();
@@ -102,13 +108,17 @@ export class Player {
     this.engine.close();
   }
 
+  /** The timeline, once it is loaded. */
+  private get whole(): Timeline | undefined {
+    return this.options.timeline?.overview.peek() && this.options.timeline;
+  }
+
   private listen(): void {
     const v = this.video;
     for (const e of ['play', 'pause', 'volumechange', 'seeked']) v.addEventListener(e, () => this.tick());
     const busy = (on: boolean) => () => this.element.classList.toggle('busy', on);
     for (const e of ['waiting', 'loadstart', 'seeking']) v.addEventListener(e, busy(true));
     for (const e of ['playing', 'canplay', 'timeupdate']) v.addEventListener(e, busy(false));
-    v.addEventListener('loadedmetadata', () => { if (this.options.start) v.currentTime = this.options.start; }, { once: true });
     v.addEventListener('click', (e) => this.onClick(e));
     v.addEventListener('dblclick', () => this.onDoubleClick());
     this.element.addEventListener('pointerdown', (e) => this.onPress(e), { capture: true });
@@ -169,7 +179,7 @@ export class Player {
       play: () => this.togglePlay(),
       mute: () => this.toggleMute(),
       full: () => this.toggleFull(),
-      live: () => { if (this.options.live) this.engine.goLive(); },
+      live: () => { if (this.options.live) (this.rewind ?? this.engine).goLive(); },
       back: () => this.move(-SEEK_S),
       forward: () => this.move(SEEK_S),
       theatre: () => this.toggleTheatre(),
@@ -190,7 +200,11 @@ export class Player {
   }
 
   private move(seconds: number): void {
-    this.engine.seek(this.video.currentTime + seconds);
+    const { whole } = this;
+    if (!whole) return this.engine.seek(this.video.currentTime + seconds);
+    let to = whole.position.peek() + seconds;
+    while (seconds < 0 && to > 0 && whole.playable(to) !== to) to += seconds; // over a cut
+    this.rewind!.seek(to);
   }
 
   private toggleMenu(): void {
@@ -250,25 +264,22 @@ export class Player {
     const captions = this.engine.captions();
     this.cc.hidden = captions.length === 0;
     this.cc.setAttribute('aria-pressed', String(captions.some((track) => track.mode === 'showing')));
+    if (this.whole) this.rewind!.tick();
     this.tickSeek();
     if (this.options.live) this.tickLive();
-    else this.time.textContent = `${clock(v.currentTime)} / ${clock(this.engine.window().end)}`;
   }
 
   private tickSeek(): void {
-    const { start, end } = this.engine.window();
-    const at = Math.min(this.video.currentTime, end);
-    this.seek.min = String(start);
-    this.seek.max = String(Math.max(end, start + 1));
-    if (!this.video.seeking) this.seek.value = String(this.options.live && !this.engine.behind ? end : at);
-    const part = end > start ? (Number(this.seek.value) - start) / (end - start) : 1;
-    this.seek.style.setProperty('--v', `${Math.min(1, part) * 100}%`);
-    this.seek.setAttribute('aria-valuetext', this.options.live ? this.liveText.textContent ?? '' : clock(at));
+    const { whole, engine } = this;
+    const { start, end } = whole ? { start: 0, end: whole.duration } : engine.window();
+    const at = whole?.position.peek() ?? (engine.live && !engine.behind ? end : Math.min(this.video.currentTime, end));
+    this.bar.show(start, end, at, engine.live ? this.liveText.textContent ?? '' : clock(at));
+    this.time.textContent = `${clock(at)} / ${clock(end)}`;
   }
 
   private tickLive(): void {
-    const behind = this.engine.behind || (this.video.paused && this.video.currentTime > 0);
-    const seconds = this.engine.latency();
+    const behind = !this.engine.live || this.engine.behind || (this.video.paused && this.video.currentTime > 0);
+    const seconds = this.engine.live ? this.engine.latency() : this.rewind?.behind;
     this.element.classList.toggle('behind', behind);
     const text = behind ? t.toLive : t.live;
     if (this.liveText.textContent !== text) this.liveText.textContent = text;

@@ -3,6 +3,7 @@ import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { t } from '../text';
 import { picture } from './picture';
 import { Player } from './player';
+import type { Timeline } from './timeline';
 
 const RESTART_MS = 1000;
 
@@ -12,11 +13,12 @@ interface Props {
   channel: string;
   thumbnail: string | null;
   start?: number;
+  timeline?: Timeline;
   hasTheatre?: boolean;
   isMuted?: boolean;
 }
 
-export function Stage({ url, live, channel, thumbnail, start = 0, hasTheatre = false, isMuted = false }: Props) {
+export function Stage({ url, live, channel, thumbnail, start = 0, timeline, hasTheatre = false, isMuted = false }: Props) {
   const host = useRef<HTMLDivElement>(null);
   const at = useRef(start);
   const [isLost, lose] = useState(false);
@@ -24,7 +26,7 @@ export function Stage({ url, live, channel, thumbnail, start = 0, hasTheatre = f
   useLayoutEffect(() => {
     let timer: number | undefined;
     const player = new Player({
-      url, live, hasTheatre, isMuted, start: live ? undefined : at.current,
+      url, live, timeline, hasTheatre, isMuted, start: live ? undefined : at.current,
       picture: picture(channel, thumbnail),
       poster: thumbnail ?? undefined,
       lost: () => {

@@ -7,9 +7,18 @@ import { Empty, NoAnswer } from '../parts/empty';
 import { FollowButton } from '../parts/follow';
 import { Pebble } from '../parts/pebble';
 import { ShareButton } from '../parts/share';
+import { Tabs } from '../parts/tabs';
+import { Replay } from '../player/replay';
 import { Stage, StageMessage } from '../player/stage';
+import { useTimeline } from '../player/timeline';
+import { Chapters } from '../recording/chapters';
+import { ClipButton } from '../recording/clips';
+import { CutButton } from '../recording/cut';
 import { t } from '../text';
-import { Past } from './channel';
+import { secondsOf } from '../text/forms';
+import { Past, useEditor, useTab } from './channel';
+
+const NEARLY_OVER_S = 30; // a viewer who left there starts again
 
 export default function PastBroadcast({ name, id, query }: Place) {
   const { value, failed, again } = useLoaded(async () => {
@@ -20,6 +29,17 @@ export default function PastBroadcast({ name, id, query }: Place) {
   const who = value?.channel?.owner_display_name ?? name;
   const title = one?.title || value?.channel?.title || name;
   useTitle(title);
+  const timeline = useTimeline(name, id)!;
+  const isEditor = useEditor(name, value?.channel?.owner);
+  const [tab, choose] = useTab('chapters');
+  const asked = secondsOf(query.get('t')?.split('.')[0] ?? '');
+  const length = one?.live ? Infinity : (one?.duration_ms ?? 0) / 1000;
+  const start = asked < length ? asked : timeline.left < length - NEARLY_OVER_S ? timeline.left : 0;
+  const tabs = [
+    { id: 'chat', title: t.chat, class: 'phone', content: null },
+    { id: 'chapters', title: t.chapters, content: <><h2 class="sr">{t.chapters}</h2><Chapters timeline={timeline} /></> },
+    { id: 'past', title: `${t.moreOf} ${who}`, content: <><h2 class="sr">{t.pastBroadcasts}</h2><Past name={name} without={id} /></> },
+  ];
   if (value && !one) {
     return (
       <main class="page" id="main" tabIndex={-1}>
@@ -28,9 +48,9 @@ export default function PastBroadcast({ name, id, query }: Place) {
     );
   }
   return (
-    <div class="watch alone" style={{ '--hue': hue(name) }}>
+    <div class="watch" style={{ '--hue': hue(name) }} data-tab={tab}>
       <main id="main" tabIndex={-1}>
-        {one ? <Stage url={one.playlist} live={false} channel={name} thumbnail={one.thumbnail} start={Number(query.get('t')) || 0} hasTheatre />
+        {one ? <Stage url={one.playlist} live={false} channel={name} thumbnail={one.thumbnail} start={start} timeline={timeline} hasTheatre />
           : failed ? <NoAnswer again={again} /> : <StageMessage title={t.loading} isBusy />}
         <div class="info">
           <Pebble user={value?.channel?.owner ?? name} text={who} size="l" />
@@ -41,12 +61,14 @@ export default function PastBroadcast({ name, id, query }: Place) {
             {one && <p class="muted small num one">{day(one.started_ms)} · {clock(one.duration_ms / 1000)}{one.views ? ` · ${t.watched(one.views)}` : ''}</p>}
           </div>
           <div class="row acts">
-            <FollowButton channel={name} />
+            {isEditor ? <CutButton channel={name} broadcast={id} timeline={timeline} /> : <FollowButton channel={name} />}
+            <ClipButton timeline={timeline} />
             <ShareButton path={`/${name}/vod/${id}`} embed={`/embed/${name}/${id}`} title={title} />
           </div>
         </div>
-        <section class="panel stack"><Past name={name} without={id} title={<>{t.moreOf} <bdi>{who}</bdi></>} /></section>
+        <Tabs label={t.channel} tabs={tabs} chosen={tab} choose={choose} />
       </main>
+      <Replay timeline={timeline} />
     </div>
   );
 }

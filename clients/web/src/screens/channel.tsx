@@ -1,5 +1,4 @@
 // A channel: its player while it is live, what it has shown while it is not, and its chat.
-import type { ComponentChildren } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { useLoaded, useTitle } from '../app/hooks';
 import { ago, hue, languageName, since } from '../app/format';
@@ -21,7 +20,12 @@ import { ShareButton } from '../parts/share';
 import { SubscribeButton } from '../parts/subscribe';
 import { Tabs } from '../parts/tabs';
 import { useCalm } from '../player/calm';
+import { Replay } from '../player/replay';
 import { Stage, StageMessage } from '../player/stage';
+import { useTimeline, type Timeline } from '../player/timeline';
+import { Missed } from '../recording/chapters';
+import { ClipButton, Clips } from '../recording/clips';
+import { CutButton } from '../recording/cut';
 import { t } from '../text';
 
 const LIVE_MS = 3000;
@@ -31,13 +35,13 @@ const PHONE = '(max-width: 860px)';
 interface Roles { roles: { user: string; role: string }[] }
 
 /** Owners and editors manage the channel. Only its team may read the roles. */
-function useEditor(name: string, owner: string | undefined): boolean {
+export function useEditor(name: string, owner: string | undefined): boolean {
   const user = me.value?.user;
   const roles = useLoaded(async () => (user && user !== owner ? api.ask<Roles>('GET', `/api/channels/${name}/roles`) : null), `${name} ${user} ${owner}`).value;
   return user !== undefined && (user === owner || (roles?.ok === true && roles.value.roles.some((r) => r.user === user && r.role === 'editor')));
 }
 
-function Info({ name, channel, stream }: { name: string; channel: api.Channel | undefined; stream: api.Stream | undefined }) {
+function Info({ name, channel, stream, timeline }: { name: string; channel?: api.Channel; stream?: api.Stream; timeline?: Timeline }) {
   const isEditor = useEditor(name, channel?.owner);
   const who = channel?.owner_display_name ?? stream?.display_name ?? name;
   const category = stream?.category || channel?.category;
@@ -55,6 +59,8 @@ function Info({ name, channel, stream }: { name: string; channel: api.Channel | 
       <div class="row acts">
         {isEditor ? <a class="btn" href={`/-/go-live/${name}`}><Icon name="cam" />{t.manage}</a> : <FollowButton channel={name} />}
         {!isEditor && <SubscribeButton channel={name} title={who} />}
+        {isEditor && timeline && <CutButton channel={name} broadcast={timeline.broadcast} timeline={timeline.isRewound.value ? timeline : undefined} />}
+        {timeline && <ClipButton timeline={timeline} />}
         {me.value && me.value.user !== channel?.owner && <ReportButton channel={name} />}
         <ShareButton path={`/${name}`} embed={`/embed/${name}`} title={who} />
       </div>
@@ -76,18 +82,16 @@ function About({ channel }: { channel: api.Channel | undefined }) {
   );
 }
 
-/** With `title` the section is left out when there is nothing. */
-export function Past({ name, without = '', title }: { name: string; without?: string; title?: ComponentChildren }) {
+export function Past({ name, without = '' }: { name: string; without?: string }) {
   const { value } = useLoaded(() => api.broadcasts(name), name, CHANNEL_MS);
   const list = value?.filter((b) => !b.live && b.broadcast !== without);
   if (!list) return <CardsLoading n={4} />;
-  if (list.length === 0 && title) return null;
   if (list.length === 0) return <Empty title={t.noBroadcasts}><p>{t.noBroadcastsText}</p></Empty>;
-  return <>{title && <h2>{title}</h2>}<div class="cards">{list.map((b) => <BroadcastCard key={b.broadcast} channel={name} broadcast={b} />)}</div></>;
+  return <div class="cards">{list.map((b) => <BroadcastCard key={b.broadcast} channel={name} broadcast={b} />)}</div>;
 }
 
 /** The chat is a tab on phones only. */
-function usePhone(): boolean {
+export function useTab(first: string): [string, (tab: string) => void] {
   const [isPhone, turn] = useState(matchMedia(PHONE).matches);
   useEffect(() => {
     const query = matchMedia(PHONE);
@@ -95,7 +99,18 @@ function usePhone(): boolean {
     query.addEventListener('change', changed);
     return () => query.removeEventListener('change', changed);
   }, []);
-  return isPhone;
+  const [wanted, choose] = useState(isPhone ? 'chat' : first);
+  return [wanted === 'chat' && !isPhone ? first : wanted, choose];
+}
+
+/** A viewer who has gone back continues in the recording when the broadcast ends. */
+function useEnding(timeline: Timeline | undefined): void {
+  const last = useRef(timeline);
+  useEffect(() => {
+    const ended = last.current;
+    last.current = timeline;
+    if (ended !== timeline && ended?.isRewound.peek()) go(`/${ended.channel}/vod/${ended.broadcast}?t=${Math.floor(ended.position.peek())}`);
+  }, [timeline]);
 }
 
 /** The payment provider sends buyers back to /NAME?thanks. */
@@ -113,11 +128,14 @@ export default function Channel({ name, query }: Place) {
   const isFirst = first.channel?.name === name;
   const channel = useLoaded(async () => (await api.channel(name)) ?? null, name, CHANNEL_MS, isFirst ? first.channel : undefined);
   const live = useLoaded(async () => (await api.stream(name)) ?? null, name, LIVE_MS, isFirst ? first.stream : api.justListed(name));
-  const isPhone = usePhone();
   const isCalm = useCalm();
-  const [wanted, choose] = useState(isPhone ? 'chat' : 'about');
-  const tab = wanted === 'chat' && !isPhone ? 'about' : wanted;
+  const [tab, choose] = useTab('about');
   const stream = live.value ?? undefined;
+  const timeline = useTimeline(name, stream?.broadcast);
+  const isRewound = timeline?.isRewound.value === true;
+  const [hasLiveChat, showLiveChat] = useState(false);
+  useEffect(() => showLiveChat(false), [isRewound]);
+  useEnding(timeline);
   const wasLive = useRef(false); // the picture's place keeps its size when the stream ends
   if (stream) wasLive.current = true;
   const known = channel.value ?? undefined;
@@ -142,17 +160,20 @@ export default function Channel({ name, query }: Place) {
     { id: 'chat', title: t.chat, class: 'phone', content: null },
     { id: 'about', title: t.aboutTab, content: isCalm && <div class="stack wide-gap"><About channel={known} /><GoalBar channel={name} /></div> },
     { id: 'past', title: t.pastBroadcasts, content: <><h2 class="sr">{t.pastBroadcasts}</h2><Past name={name} /></> },
+    { id: 'clips', title: t.clips, content: <><h2 class="sr">{t.clips}</h2><Clips channel={name} /></> },
   ];
   return (
     <div class="watch" style={{ '--hue': hue(name) }} data-tab={tab}>
       <main id="main" tabIndex={-1}>
-        {stream?.ready ? <Stage key={stream.broadcast} url={stream.playlist} live channel={name} thumbnail={stream.thumbnail} hasTheatre />
+        {stream?.ready ? <Stage key={stream.broadcast} url={stream.playlist} live channel={name} thumbnail={stream.thumbnail} timeline={timeline} hasTheatre />
           : stream ? <StageMessage title={t.starting} isBusy />
             : live.failed ? <StageMessage title={t.noAnswerTrying} isBusy />
               : live.value === null ? <Offline who={who} name={name} isTall={wasLive.current} /> : <StageMessage title={t.loading} isBusy />}
-        <Info name={name} channel={known} stream={stream} />
+        <Info name={name} channel={known} stream={stream} timeline={timeline} />
+        {timeline?.overview.value && <Missed key={timeline.broadcast} timeline={timeline} />}
         <Tabs label={t.channel} tabs={tabs} chosen={tab} choose={choose} />
       </main>
+      {isRewound && !hasLiveChat && <Replay timeline={timeline} toLive={() => showLiveChat(true)} />}
       <Room channel={name} owner={known?.owner ?? ''} options={{ links: true }} />
     </div>
   );

@@ -4,24 +4,27 @@ import type { Place } from '../app/router';
 import * as api from '../net/api';
 import { Pebble } from '../parts/pebble';
 import { Stage, StageMessage } from '../player/stage';
+import { useTimeline } from '../player/timeline';
 import { t } from '../text';
 
 const LIVE_MS = 3000;
 
 export default function Embed({ name, id }: Place) {
   const isPast = id !== '';
+  const clip = id.split('-')[1];
   const { value, failed } = useLoaded(async () => {
-    const found = isPast ? await api.broadcast(name, id) : await api.stream(name);
+    const found = clip ? await api.clip(name, clip) : isPast ? await api.broadcast(name, id) : await api.stream(name);
     return found ?? ((await api.channel(name)) ? null : false); // false: there is no such channel
   }, `${name}/${id}`, isPast ? 0 : LIVE_MS);
   useTitle(name);
+  const timeline = useTimeline(name, (!clip && value && value.broadcast) || undefined);
   const isReady = value && (isPast || (value as api.Stream).ready);
   return (
     <main id="main" class="embed">
       <h1 class="sr">{t.onWeir(name)}</h1>
-      {isReady ? <Stage key={value.broadcast} url={value.playlist} live={!isPast} channel={name} thumbnail={value.thumbnail} />
-        : <StageMessage title={failed ? t.noAnswerTrying : value === false ? t.noChannel : value === null ? (isPast ? t.noBroadcast : t.isOffline(name)) : t.loading} isBusy={value === undefined} />}
-      <a class="btn from" href={isPast ? `/${name}/vod/${id}` : `/${name}`} target="_blank" rel="noopener"><Pebble user={name} size="s" /><span class="one">{t.onWeir(name)}</span></a>
+      {isReady ? <Stage key={value.broadcast} url={value.playlist} live={!isPast} channel={name} thumbnail={value.thumbnail} timeline={timeline} />
+        : <StageMessage title={failed ? t.noAnswerTrying : value === false ? t.noChannel : value === null ? (clip ? t.noClip : isPast ? t.noBroadcast : t.isOffline(name)) : t.loading} isBusy={value === undefined} />}
+      <a class="btn from" href={clip ? `/${name}/clip/${clip}` : isPast ? `/${name}/vod/${id}` : `/${name}`} target="_blank" rel="noopener"><Pebble user={name} size="s" /><span class="one">{t.onWeir(name)}</span></a>
     </main>
   );
 }

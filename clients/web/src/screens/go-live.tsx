@@ -23,6 +23,7 @@ import { Icon } from '../parts/icon';
 import { explain } from '../parts/problem';
 import { Tabs } from '../parts/tabs';
 import { Stage, StageMessage } from '../player/stage';
+import { CutButton } from '../recording/cut';
 import { t } from '../text';
 import { useUser } from './account';
 
@@ -65,6 +66,7 @@ function Studio({ name }: { name: string }) {
             <div><span class="big">{number(live.viewers ?? 0)}</span> <span class="muted">{t.watchingNow}</span></div>
             <div><span class="big">{clock((Date.now() - live.started_ms) / 1000)}</span></div>
             <span class="grow" />
+            <CutButton channel={name} broadcast={live.broadcast} />
             <button type="button" class="btn line danger" onClick={() => void end()}>{t.endBroadcast}</button>
           </div>
         )}
@@ -87,6 +89,11 @@ function Studio({ name }: { name: string }) {
       </div>
     </div>
   );
+}
+
+function LiveCut({ name }: { name: string }) {
+  const live = useLoaded(async () => (await stream(name)) ?? null, name, LIVE_MS).value;
+  return live ? <CutButton channel={name} broadcast={live.broadcast} /> : null;
 }
 
 /** Only for those who may change the channel. */
@@ -121,6 +128,7 @@ export default function GoLive({ name, id }: Place) {
             {user.channels.map((c) => <option key={c}>{c}</option>)}
           </select>
         )}
+        {own && tab !== 'studio' && <LiveCut name={own} />}
         {own && <a class="btn" href={`/${own}`}><Icon name="eye" />{t.toChannel}</a>}
         {own && <a class="btn" href={`/-/moderate/${own}`}><Icon name="shield" />{t.moderate}</a>}
       </div>

@@ -1,5 +1,6 @@
 // All texts of the interface in Arabic.
 import { chat } from './ar_chat';
+import { recordings } from './ar_recordings';
 import { some, number } from './forms';
 import type { Texts } from './index';
 
@@ -218,6 +219,7 @@ export const ar: Texts = {
     too_big: 'هذا كبير جدًا.', malformed: 'أحد الحقول غير صالح أو طويل جدًا.', timeout: 'استغرق ذلك وقتًا طويلًا. حاول مجددًا.', last_operator: 'عيّن مديرًا آخر أولًا.', wrong_origin: 'أعد تحميل هذه الصفحة وحاول مجددًا.',
   },
   ...chat,
+  ...recordings,
   refusals: {
     no_connection: 'لا اتصال بالدردشة. حاول بعد قليل.',
     bad_token: 'انتهت هذه الجلسة أو هذا الرمز. سجّل الدخول مجددًا.', logged_out: 'لم تُرسل: سجّلت الخروج.',

@@ -1,5 +1,6 @@
 // All texts of the interface in English. Another language is a file like this one with the same members.
 import { chat } from './en_chat';
+import { recordings } from './en_recordings';
 import { some, number } from './forms';
 
 const n = (x: number, one: string, other: string): string => some('en', x, { one, other });
@@ -224,6 +225,7 @@ export const en = {
   } as Record<string, string>,
   /** Refusals of the chat, by code. */
   ...chat,
+  ...recordings,
   refusals: {
     no_connection: 'The chat has no connection. Try again in a moment.',
     bad_token: 'This log-in or token has ended. Log in again.', logged_out: 'Not sent: you logged out.',

@@ -27,3 +27,9 @@ export function some(language: string, n: number, forms: Forms): string {
   if (!rule && language !== 'en') rules.set(language, rule = new Intl.PluralRules(language));
   return (forms[rule ? rule.select(n) : n === 1 ? 'one' : 'other'] ?? forms.other).replace('#', number(language, n));
 }
+
+/** Seconds of "95", "1:35" or "0:01:35"; NaN for other text. */
+export function secondsOf(text: string): number {
+  const parts = text.normalize('NFKC').replace(/[٠-٩۰-۹]/g, (digit) => String(digit.charCodeAt(0) % 16)).split(':');
+  return parts.length <= 3 && parts.every((part) => /^\s*\d+\s*$/.test(part)) ? parts.reduce((sum, part) => 60 * sum + Number(part), 0) : NaN;
+}

@@ -1,0 +1,94 @@
+// A whole broadcast, and where its viewer is. The player and the parts around it share it. Times are seconds.
+import { signal } from '@preact/signals';
+import { useEffect, useMemo } from 'preact/hooks';
+import { recall, remember } from '../app/store';
+import { json } from '../net/api';
+import { useCalm } from './calm';
+
+export interface Chapter { at_ms: number; title: string; category: string }
+
+export interface Overview {
+  live: boolean;
+  duration_ms: number;
+  chapters: Chapter[];
+  cuts: { from_ms: number; to_ms: number }[];
+  chat: { step_ms: number; messages: number[]; busy_ms: number[] };
+}
+
+const LOAD_MS = 5000;
+const PICTURE_S = 10;
+const BEFORE_CUT_S = 0.4; // playing stalls a little before a hole
+const AFTER_CUT_S = 0.1;
+
+export class Timeline {
+  readonly overview = signal<Overview | undefined>(undefined);
+  readonly position = signal(0);
+  /** The viewer of a live stream has gone back. */
+  readonly isRewound = signal(false);
+  /** Where this browser stopped watching the last time; 0: it never did. */
+  readonly left: number;
+  readonly playlist: string;
+  /** Set by the player. */
+  jump: (to: number, rate?: number) => void = () => undefined;
+  private loadedAt = 0;
+
+  constructor(readonly channel: string, readonly broadcast: string) {
+    const [seen, at] = (recall(`seen.${channel}`) ?? '').split(' ');
+    this.left = seen === broadcast ? Number(at) || 0 : 0;
+    this.playlist = `/hls/${channel}/vod/${broadcast}.m3u8`;
+  }
+
+  async load(): Promise<void> {
+    const found = await json<Overview>(`/api/channels/${this.channel}/broadcasts/${this.broadcast}/timeline`).catch(() => undefined);
+    if (!found) return;
+    this.loadedAt = Date.now();
+    this.overview.value = found;
+  }
+
+  save(): void {
+    if (this.position.peek() > 0) remember(`seen.${this.channel}`, `${this.broadcast} ${Math.floor(this.position.peek())}`);
+  }
+
+  get duration(): number {
+    const o = this.overview.peek();
+    return o ? (o.duration_ms + (o.live ? Math.min(Date.now() - this.loadedAt, LOAD_MS) : 0)) / 1000 : 0;
+  }
+
+  /** `at`, or the end of the cut that is there. */
+  playable(at: number): number {
+    const cut = this.overview.peek()?.cuts.find((c) => at > c.from_ms / 1000 - BEFORE_CUT_S && at < c.to_ms / 1000);
+    return cut ? cut.to_ms / 1000 + AFTER_CUT_S : at;
+  }
+
+  chapterAt(at: number): Chapter | undefined {
+    return this.overview.peek()?.chapters.filter((c) => c.at_ms <= at * 1000).pop();
+  }
+
+  /** Seconds that are cut; it changes with every cut. */
+  get cut(): number {
+    return Math.ceil((this.overview.peek()?.cuts ?? []).reduce((sum, c) => sum + c.to_ms - c.from_ms, 0) / 1000);
+  }
+
+  picture(at: number): string {
+    const second = Math.ceil(this.playable(Math.round(at / PICTURE_S) * PICTURE_S));
+    return `/hls/${this.channel}/${this.broadcast}/preview-${second}.jpg?${this.cut}`;
+  }
+}
+
+export function useTimeline(channel: string, broadcast: string | undefined): Timeline | undefined {
+  const timeline = useMemo(() => (broadcast ? new Timeline(channel, broadcast) : undefined), [channel, broadcast]);
+  const isCalm = useCalm();
+  useEffect(() => {
+    if (!timeline || !isCalm) return undefined;
+    void timeline.load();
+    const timer = setInterval(() => {
+      timeline.save();
+      void timeline.load();
+    }, LOAD_MS);
+    return () => {
+      timeline.save();
+      clearInterval(timer);
+    };
+  }, [timeline, isCalm]);
+  return timeline;
+}

@@ -1,0 +1,77 @@
+// Making a clip, and the clips of a channel.
+import { useState } from 'preact/hooks';
+import { ago, clock, hue } from '../app/format';
+import { useLoaded } from '../app/hooks';
+import { go } from '../app/router';
+import { me } from '../app/session';
+import { json, type Clip } from '../net/api';
+import { Picture } from '../parts/cards';
+import { Dialog } from '../parts/dialog';
+import { CopyField, Field } from '../parts/field';
+import { Form } from '../parts/form';
+import { Icon } from '../parts/icon';
+import type { Timeline } from '../player/timeline';
+import { t } from '../text';
+
+const SHORTEST_S = 5;
+const USUAL_S = 30;
+const LONGEST_S = 60;
+const REACH_S = 90;
+
+function Maker({ timeline }: { timeline: Timeline }) {
+  const [at] = useState(Math.floor(timeline.position.peek()));
+  const [from, start] = useState(Math.max(0, at - USUAL_S));
+  const [wanted, want] = useState(USUAL_S);
+  const [clip, made] = useState<Clip>();
+  const length = Math.max(SHORTEST_S, Math.min(wanted, Math.ceil(timeline.duration - from)));
+  const slider = (label: string, value: number, min: number, max: number, set: (n: number) => void) => (
+    <label class="field">{label} {clock(value)}
+      <input type="range" min={min} max={max} value={value} style={{ '--v': '0%' }} aria-valuetext={clock(value)} onInput={(e) => set(e.currentTarget.valueAsNumber)} />
+    </label>
+  );
+  if (clip) return <><CopyField label={t.link} value={location.origin + clip.page} /><a class="btn main" href={clip.page}>{t.watchClip}</a></>;
+  return (
+    <Form<Clip> path={`/api/channels/${timeline.channel}/clips`} button={t.save} done={made}
+      fixed={{ broadcast: timeline.broadcast, from_ms: from * 1000, to_ms: (from + length) * 1000 }}>
+      <Picture key={timeline.picture(from)} url={timeline.picture(from)} />
+      {slider(t.from, from, Math.max(0, at - REACH_S), Math.max(0, Math.min(at, Math.floor(timeline.duration - SHORTEST_S))), start)}
+      {slider(t.duration, length, SHORTEST_S, LONGEST_S, want)}
+      <Field label={t.title} name="title" required maxLength={100} dir="auto" autocomplete="off" autofocus />
+    </Form>
+  );
+}
+
+export function ClipButton({ timeline }: { timeline: Timeline }) {
+  const [isOpen, open] = useState(false);
+  return (
+    <>
+      <button type="button" class="btn" disabled={!timeline.overview.value}
+        onClick={() => (me.value ? open(true) : go(`/-/login?${new URLSearchParams({ to: location.pathname })}`))}><Icon name="cut" />{t.clip}</button>
+      {isOpen && <Dialog title={t.makeClip} close={() => open(false)}><Maker timeline={timeline} /></Dialog>}
+    </>
+  );
+}
+
+export function Clips({ channel, after = '', without }: { channel: string; after?: string; without?: string }) {
+  const page = useLoaded(() => json<{ clips: Clip[]; next: string | null }>(`/api/channels/${channel}/clips${after && `?after=${after}`}`), channel).value;
+  const [hasMore, more] = useState(false);
+  if (page?.clips.every((c) => c.clip === without)) return <p class="muted">{t.noClips}</p>;
+  return (
+    <div class="stack">
+      <div class="cards">
+        {page?.clips.filter((c) => c.clip !== without).map((c) => (
+          <article key={c.clip} class="card" style={{ '--hue': hue(channel) }}>
+            <Picture url={c.thumbnail}><span class="mark">{clock(c.duration_ms / 1000)}</span></Picture>
+            <div class="text">
+              <div class="grow">
+                <h3 class="two" dir="auto"><a href={c.page}>{c.title}</a></h3>
+                <p class="muted small">{t.clippedBy(c.by || channel)} · {ago(c.created_ms)}</p>
+              </div>
+            </div>
+          </article>
+        ))}
+      </div>
+      {page?.next && (hasMore ? <Clips channel={channel} after={page.next} without={without} /> : <button type="button" class="btn" onClick={() => more(true)}>{t.moreClips}</button>)}
+    </div>
+  );
+}

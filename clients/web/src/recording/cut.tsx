@@ -1,0 +1,46 @@
+// Cuts the last seconds of a live broadcast, or a range of any.
+import { useState } from 'preact/hooks';
+import { clock, span } from '../app/format';
+import { toast } from '../app/toast';
+import { Dialog } from '../parts/dialog';
+import { Field } from '../parts/field';
+import { Form } from '../parts/form';
+import { Icon } from '../parts/icon';
+import type { Timeline } from '../player/timeline';
+import { t } from '../text';
+import { secondsOf } from '../text/forms';
+
+const CHOICES_S = [10, 30, 60, 300];
+const USUAL_S = 30;
+
+/** With a timeline it asks for a range that starts where the player is. */
+export function CutButton({ channel, broadcast, timeline }: { channel: string; broadcast: string; timeline?: Timeline }) {
+  const [opened, open] = useState<{ ms: number; at: number }>();
+  const [seconds, choose] = useState(USUAL_S);
+  // The last seconds count from the first click, so time spent in the dialog leaves nothing behind.
+  const prepare = ({ from, to }: Record<string, unknown>) => (timeline
+    ? { broadcast, from_ms: secondsOf(String(from)) * 1000, to_ms: secondsOf(String(to)) * 1000 }
+    : { broadcast, seconds: seconds + Math.ceil((Date.now() - opened!.ms) / 1000) });
+  const done = () => {
+    open(undefined);
+    toast(t.cutDone);
+    void timeline?.load();
+  };
+  return (
+    <>
+      <button type="button" class="btn line danger" onClick={() => open({ ms: Date.now(), at: timeline?.position.peek() ?? 0 })}>
+        <Icon name="bin" />{timeline ? t.cutRange : t.cutLast(span(seconds))}
+      </button>
+      {opened && (
+        <Dialog title={t.cutAsk} close={() => open(undefined)}>
+          <Form path={`/api/channels/${channel}/cut`} button={t.cutNow} prepare={prepare} done={done}>
+            {timeline
+              ? <><Field label={t.from} name="from" defaultValue={clock(opened.at)} required /><Field label={t.upTo} name="to" defaultValue={clock(opened.at + CHOICES_S[0]!)} required /></>
+              : <div class="row wrap">{CHOICES_S.map((s) => <button type="button" class="chip" aria-pressed={s === seconds} onClick={() => choose(s)}>{span(s)}</button>)}</div>}
+            <p>{t.cutText}</p>
+          </Form>
+        </Dialog>
+      )}
+    </>
+  );
+}

@@ -1,0 +1,60 @@
+// A clip.
+import { ago } from '../app/format';
+import { useLoaded, useTitle } from '../app/hooks';
+import { go, type Place } from '../app/router';
+import { me } from '../app/session';
+import { toast } from '../app/toast';
+import * as api from '../net/api';
+import { Empty, NoAnswer } from '../parts/empty';
+import { Icon } from '../parts/icon';
+import { Pebble } from '../parts/pebble';
+import { explain } from '../parts/problem';
+import { ReportButton } from '../parts/report';
+import { ShareButton } from '../parts/share';
+import { Stage, StageMessage } from '../player/stage';
+import { Clips } from '../recording/clips';
+import { t } from '../text';
+import { useEditor } from './channel';
+
+export default function OneClip({ name, id }: Place) {
+  const { value, failed, again } = useLoaded(() => Promise.all([api.clip(name, id), api.channel(name)]), id);
+  const [clip, channel] = value ?? [];
+  const mayDelete = useEditor(name, channel?.owner) || me.value?.role === 'operator';
+  const who = channel?.owner_display_name ?? name;
+  const toChannel = <a class="btn" href={`/${name}`}>{t.toChannel}</a>;
+  useTitle(clip?.title);
+  const remove = async () => {
+    if (!confirm(t.deleteClipSure)) return;
+    const answer = await api.ask('DELETE', mayDelete ? `/api/channels/${name}/clips/${id}` : `/api/me/clips/${name}/${id}`);
+    toast(answer.ok ? t.deleted : explain(answer));
+    if (answer.ok) go(`/${name}`);
+  };
+  return (
+    <main class="page" id="main" tabIndex={-1}>
+      {clip ? (
+        <div class="side">
+          <div class="stack">
+            <div class="frame"><Stage url={clip.playlist} live={false} channel={name} thumbnail={clip.thumbnail} /></div>
+            <h1 dir="auto">{clip.title}</h1>
+            <div class="row wrap">
+              <p class="muted">{t.clippedBy(clip.by || name)} · {ago(clip.created_ms)}</p>
+              <span class="grow" />
+              <a class="btn main" href={clip.download} download><Icon name="dl" />{t.downloadMp4}</a>
+              <ShareButton path={clip.page} embed={`/embed/${name}/clip-${id}`} title={clip.title} />
+              {mayDelete || me.value?.user === clip.by ? <button type="button" class="btn danger" onClick={() => void remove()}><Icon name="bin" />{t.delete}</button>
+                : me.value && <ReportButton channel={name} about={`${clip.page}: `} />}
+            </div>
+            <div class="box row wrap">
+              <Pebble user={channel?.owner ?? name} text={who} size="l" />
+              <strong><bdi>{who}</bdi></strong>
+              <span class="grow" />
+              {toChannel}
+              {clip.broadcast && <a class="btn" href={`/${name}/vod/${clip.broadcast}?t=${Math.floor(clip.from_ms / 1000)}`}>{t.wholeBroadcast}</a>}
+            </div>
+          </div>
+          <section class="stack"><h2>{t.moreClips}</h2><Clips channel={name} without={id} /></section>
+        </div>
+      ) : value ? <Empty title={t.noClip} level={1}>{toChannel}</Empty> : failed ? <NoAnswer again={again} /> : <StageMessage title={t.loading} isBusy />}
+    </main>
+  );
+}
