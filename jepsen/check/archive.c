@@ -2,7 +2,7 @@
  *
  *   :broadcasts {:edge "n1", :channel 1} -> and :broadcasts [["63f5.." duration-ms] ..]
  *   :vod {:edge "n1", :channel 1, :broadcast "63f5..", :rendition "source"} -> and :hash of the
- *     playlist, :segments [[msn size crc [session ..]] ..] (size, crc nil: unreadable),
+ *     playlist, :segments [[msn size crc [session ..] place :discontinuity?] ..] (crc nil: unreadable),
  *     :stand-ins, how many of the source's segments are listed where a lower rendition has none, or
  *     :missing true; or :malformed "why"
  *
@@ -11,11 +11,15 @@
  *   inconsistent-vod          edges have different playlists of an ended broadcast
  *   malformed-vod             one that can't be read
  *   vod-gap                   its numbers have gaps (ignoring stand-ins)
- *   lost-part                 a part that was shown is missing (ignoring stand-ins)
+ *   lost-part                 a part of the source that was shown is missing
  *   unreadable                an edge can't serve a playlist or a segment
  *   wrong-segment             a segment is not its parts joined, or edges differ
- *   old-epoch                 see lifecycle.c */
+ *   old-epoch                 see lifecycle.c
+ *
+ * Renditions are committed independently, so a lower one may be ahead when a session ends. Recordings
+ * follow the source and omit that rest. */
 #include <stdlib.h>
+#include <string.h>
 
 #include "jepsen/check/lifecycle_priv.h"
 
@@ -94,6 +98,10 @@ static void judge_segment(struct lifecycle *l, const struct op *op, const struct
     const struct edn *size = edn_at(segment, 1), *crc = edn_at(segment, 2),
                      *marks = edn_at(segment, 3);
     l->segments++;
+    removals_segment(l, op, edn_int(edn_at(segment, 4), -1), edn_is(crc, "gone"));
+    if (edn_is(crc, "gone")) {
+        return;
+    }
     if (!edn_is_int(crc)) {
         const struct edn *edge = edn_get(op->value, "edge");
         report_anomaly(l->r, "unreadable", "{:edge %.*s :channel %lld :msn %lld :index %lld}",
@@ -127,6 +135,8 @@ static void judge_vod(struct lifecycle *l, const struct op *op)
     const struct edn *malformed = edn_get(op->value, "malformed"),
                      *segments = edn_get(op->value, "segments"), *hash = edn_get(op->value, "hash");
     bool whole = lifecycle_field(op, "stand-ins") <= 0;
+    const struct edn *name = edn_get(op->value, "rendition");
+    bool lower = name != NULL && memmem(name->text, name->len, "source", 6) == NULL;
     int64_t last = -1, session = -1;
     l->vods++;
     if (malformed != NULL) {
@@ -138,7 +148,8 @@ static void judge_vod(struct lifecycle *l, const struct op *op)
                    hash != NULL ? hash : edn_get(op->value, "missing"), "inconsistent-vod");
     for (const struct edn *s = segments != NULL ? segments->first : NULL; s != NULL; s = s->next) {
         int64_t msn = edn_int(edn_at(s, 0), -1);
-        if (whole && last >= 0 && msn != last + 1) {
+        bool was_ahead = lower && msn > last && edn_is(edn_at(s, 5), "discontinuity");
+        if (whole && last >= 0 && msn != last + 1 && !was_ahead) {
             report_anomaly(l->r, "vod-gap", "{:channel %lld :msns [%lld %lld] :index %lld}",
                            (long long)lifecycle_field(op, "channel"), (long long)last,
                            (long long)msn, (long long)op->index);
@@ -146,7 +157,7 @@ static void judge_vod(struct lifecycle *l, const struct op *op)
         judge_segment(l, op, s, &session);
         last = msn;
     }
-    if (whole) {
+    if (!lower) {
         judge_end(l, op, last);
     }
 }
@@ -164,6 +175,7 @@ static void judge_broadcasts(struct lifecycle *l, const struct op *op)
     lifecycle_hash(l, op, channel, 0, all, "inconsistent-broadcasts");
     for (const struct edn *b = all->first; b != NULL; b = b->next) {
         (void)table_put(&l->listed, channel, lifecycle_name(edn_at(b, 0), 0), 1);
+        removals_listed(l, op, lifecycle_name(edn_at(b, 0), 0));
     }
 }
 
@@ -172,7 +184,8 @@ static void find_lost(struct lifecycle *l)
     for (size_t i = 0; l->shown.n > 0 && i <= l->shown.mask; i++) {
         const struct table_entry *e = &l->shown.entries[i];
         int64_t n = e->used ? table_get(&l->listed, e->a, 0, LISTED_MAX) : LISTED_MAX;
-        if (n < LISTED_MAX && table_find(&l->listed, e->a, e->b) == NULL) {
+        if (n < LISTED_MAX && table_find(&l->listed, e->a, e->b) == NULL &&
+            !removals_may_lack(l, e->b)) {
             report_anomaly(l->r, "lost-broadcast", "{:channel %lld :index %lld}", (long long)e->a,
                            (long long)e->value);
         }

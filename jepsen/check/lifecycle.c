@@ -201,13 +201,15 @@ static void judge(struct lifecycle *l)
 void check_lifecycle(const struct ops *ops, struct report *r)
 {
     struct lifecycle l = {.ops = ops, .r = r};
-    struct table *tables[] = {&l.crc,  &l.size,      &l.last_of, &l.top,    &l.newest,   &l.first,
-                              &l.hash, &l.broadcast, &l.shown,   &l.listed, &l.sessions, &l.played};
+    struct table *tables[] = {&l.crc,      &l.size,   &l.last_of,   &l.top,   &l.newest,
+                              &l.first,    &l.hash,   &l.broadcast, &l.shown, &l.listed,
+                              &l.sessions, &l.played, &l.removed};
     for (size_t i = 0; i < sizeof(tables) / sizeof(tables[0]); i++) {
         table_open(tables[i]);
     }
     judge(&l);
     stalls_check(&l);
+    removals_check(&l);
     archive_check(&l);
     if (l.playlists + l.plays + l.segments == 0) {
         r->unknown = "no broadcast was read";

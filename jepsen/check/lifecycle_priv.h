@@ -24,6 +24,7 @@ struct lifecycle {
     struct table listed;    /* channel, broadcast -> 1; channel, 0 -> the list was read */
     struct table sessions;  /* index, session -> 1: it has parts in this list */
     struct table played;    /* process, broadcast -> part */
+    struct table removed;   /* broadcast, msn -> how certain */
     uint64_t playlists, parts, views, plays, vods, segments;
 };
 
@@ -50,6 +51,11 @@ void lifecycle_hash(struct lifecycle *l, const struct op *op, int64_t where, int
 
 /* archive.c */
 void archive_check(struct lifecycle *l);
+/* removals.c; the first runs before the others */
+void removals_check(struct lifecycle *l);
+void removals_segment(struct lifecycle *l, const struct op *op, int64_t place, bool gone);
+void removals_listed(struct lifecycle *l, const struct op *op, int64_t broadcast);
+bool removals_may_lack(struct lifecycle *l, int64_t broadcast);
 /* stalls.c */
 void stalls_check(struct lifecycle *l);
 

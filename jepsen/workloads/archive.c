@@ -6,12 +6,14 @@
 #include <string.h>
 
 #include "base/crc32c.h"
+#include "jepsen/workloads/editor.h"
 #include "jepsen/workloads/publisher.h"
 #include "jepsen/workloads/reader.h"
 #include "net/http.h"
 
 #define LAST_MS    4000  /* how long the last publisher of a channel stays */
 #define SETTLE_MS  30000 /* until every edge has folded every end */
+#define ERASE_MS   10000
 #define PAUSE_MS   300
 #define TRIES      10
 #define ASK_MS     5000
@@ -26,6 +28,7 @@ enum phase {
     LAST,     /* each channel is published once more */
     SETTLING, /* until no edge reports a live channel */
     READING,
+    SEARCHING, /* until no disk has removed video */
     DONE
 };
 
@@ -142,7 +145,7 @@ static void vod_end(struct chain *c, enum history_type type, const char *error, 
 
 static void next_segment(struct chain *c);
 
-static void put_segment(struct chain *c, const struct http_body *body)
+static void put_segment(struct chain *c, bool gone, const struct http_body *body)
 {
     uint64_t msn = c->playlist.segments[c->segment].msn;
     unsigned sessions[HLS_MARKS_MAX];
@@ -153,11 +156,15 @@ static void put_segment(struct chain *c, const struct http_body *body)
         at +=
             (size_t)snprintf(marks + at, sizeof(marks) - at, "%s%u", i > 0 ? " " : "", sessions[i]);
     }
-    int k = body != NULL ? snprintf(out, TEXT_MAX - c->len, "%s[%" PRIu64 " %zu %" PRIu32 " [%s]]",
-                                    c->len > 0 ? " " : "", msn, body->len,
-                                    crc32c(0, body->data, body->len), marks)
-                         : snprintf(out, TEXT_MAX - c->len, "%s[%" PRIu64 " nil nil []]",
-                                    c->len > 0 ? " " : "", msn);
+    char content[40] = "nil nil";
+    if (body != NULL) {
+        (void)snprintf(content, sizeof(content), "%zu %" PRIu32, body->len,
+                       crc32c(0, body->data, body->len));
+    }
+    int k = snprintf(out, TEXT_MAX - c->len, "%s[%" PRIu64 " %s [%s] %" PRIu64 "%s]",
+                     c->len > 0 ? " " : "", msn, gone ? "nil :gone" : content, marks,
+                     c->playlist.first + c->segment,
+                     c->playlist.segments[c->segment].discontinuity ? " :discontinuity" : "");
     if (k < 0 || (size_t)k >= TEXT_MAX - c->len) {
         run_failed(c->archive->stage->run, "too many segments for the reader");
         return;
@@ -169,11 +176,11 @@ static void on_segment(void *data, int status, struct http_body *body)
 {
     struct chain *c = data;
     bool good = status == 200 && body != NULL;
-    if (!good && try_again(c, next_segment)) {
+    if (!good && status != 410 && try_again(c, next_segment)) {
         return;
     }
     c->tries = 0;
-    put_segment(c, good ? body : NULL);
+    put_segment(c, status == 410, good ? body : NULL);
     c->segment++;
     next_segment(c);
 }
@@ -333,8 +340,7 @@ static void next_channel(struct chain *c)
         all = all && a->chains[i].over;
     }
     if (all) {
-        enter(a, DONE);
-        run_final_done(a->stage->run);
+        enter(a, SEARCHING);
     }
 }
 
@@ -447,6 +453,13 @@ void archive_sweep(struct archive *a)
         return;
     case READING:
         sweep_reading(a);
+        return;
+    case SEARCHING:
+        if (editor_search(a->stage->editor, a->chains[0].p,
+                          stage_now_ns(a->stage) - a->since_ns < ERASE_MS * MS_NS)) {
+            enter(a, DONE);
+            run_final_done(a->stage->run);
+        }
         return;
     case IDLE:
     case DONE:

@@ -58,16 +58,11 @@ static const char *take_part(const char *line, struct hls_playlist *p)
 static const char *take_segment(const char *line, struct hls_playlist *p)
 {
     struct hls_part segment;
-    if (p->n_segments == HLS_SEGMENTS_MAX) {
-        return "too many segments";
-    }
     if (!take_uri(line, "seg-", p, &segment)) {
         return "malformed segment";
     }
-    p->segments[p->n_segments++] = (struct hls_segment){
-        .msn = segment.msn,
-        .source = strstr(line, "/source/seg-") != NULL,
-    };
+    p->segments[p->n_segments].msn = segment.msn;
+    p->segments[p->n_segments++].source = strstr(line, "/source/seg-") != NULL;
     return NULL;
 }
 
@@ -91,7 +86,14 @@ static bool in_place(const struct hls_playlist *p)
 static const char *take_line(const char *line, struct hls_playlist *p)
 {
     const char *value;
-    if ((value = value_of(line, "#EXT-X-MEDIA-SEQUENCE:")) != NULL) {
+    if (p->n_segments == HLS_SEGMENTS_MAX) {
+        return "too many segments";
+    }
+    if (strcmp(line, "#EXT-X-DISCONTINUITY") == 0) {
+        p->segments[p->n_segments].discontinuity = true;
+    } else if ((value = value_of(line, "#EXTINF:")) != NULL) {
+        p->segments[p->n_segments].duration_us = (uint32_t)(strtod(value, NULL) * 1e6 + 0.5);
+    } else if ((value = value_of(line, "#EXT-X-MEDIA-SEQUENCE:")) != NULL) {
         p->first = strtoull(value, NULL, 10);
     } else if ((value = value_of(line, "#EXT-X-TARGETDURATION:")) != NULL) {
         p->target_ms = (uint32_t)strtoul(value, NULL, 10) * 1000;
@@ -143,8 +145,11 @@ uint32_t hls_hash(const void *text, size_t len)
     while (at < end) {
         const char *nl = memchr(at, '\n', (size_t)(end - at));
         size_t n = nl != NULL ? (size_t)(nl - at) + 1 : (size_t)(end - at);
-        if (n < strlen(REPORT) || memcmp(at, REPORT, strlen(REPORT)) != 0) {
-            crc = crc32c(crc, at, n);
+        const char *gap = memmem(at, n, ",GAP=YES", 8);
+        if (memmem(at, n, REPORT, strlen(REPORT)) == NULL &&
+            memmem(at, n, "#EXT-X-GAP", 10) == NULL) {
+            crc = gap != NULL ? crc32c(crc32c(crc, at, (size_t)(gap - at)), "\n", 1)
+                              : crc32c(crc, at, n);
         }
         at += n;
     }

@@ -112,6 +112,12 @@ static void on_part(void *data, int status, struct http_body *body)
     }
     if (status == 200 && body != NULL) {
         played(pl, body);
+    } else if (status == 410) { /* cut: its time passes without a stall */
+        pl->due_ns += pl->due_ns != 0 ? pl->next.duration_ms * MS_NS : 0;
+        pl->jump = true;
+        pl->next.part++;
+        find_next(pl);
+        ask_again(pl, 0);
     } else if (status == 404 && pl->guessed) {
         pl->next.msn++;
         pl->next.part = 0;

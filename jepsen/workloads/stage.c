@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "jepsen/workloads/archive.h"
+#include "jepsen/workloads/editor.h"
 #include "jepsen/workloads/publisher.h"
 #include "jepsen/workloads/reader.h"
 
@@ -76,7 +77,8 @@ static int make_people(struct stage *s, const struct stage_options *o, struct er
 {
     s->readers = calloc(s->n_readers, sizeof(*s->readers));
     s->publishers = calloc(s->n_publishers, sizeof(*s->publishers));
-    if (s->readers == NULL || s->publishers == NULL) {
+    s->editor = editor_new(s);
+    if (s->editor == NULL || s->readers == NULL || s->publishers == NULL) {
         return error_set(err, WEIR_ENOMEM, "no memory");
     }
     for (unsigned i = 0; i < s->n_readers; i++) {
@@ -131,13 +133,16 @@ void stage_close(struct stage *s)
     encoder_drop_picture(s->run);
     archive_free(s->archive);
     free(s->publishers);
+    free(s->editor);
     free(s->readers);
 }
 
 void stage_next(struct stage *s, struct process *p)
 {
     if (p->slot < s->n_readers) {
-        reader_next(&s->readers[p->slot]);
+        if (!editor_next(s->editor, p)) {
+            reader_next(&s->readers[p->slot]);
+        }
     } else if (p->slot < s->n_readers + s->n_publishers) {
         publisher_next(&s->publishers[p->slot - s->n_readers]);
     }

@@ -2,7 +2,7 @@
  * readers of every edge's playlists, and the final reads of all broadcasts from every edge. Loop
  * thread.
  *
- *   process 0 .. founders-1   readers, one per edge (reader.c; at the end: archive.c)
+ *   process 0 .. founders-1   readers, one per edge (reader.c, editor.c; at the end: archive.c)
  *   the next ones             publishers (publisher.c)
  *   the rest                  the workload's: players */
 #ifndef JEPSEN_WORKLOADS_STAGE_H
@@ -23,6 +23,7 @@
 struct reader;
 struct publisher;
 struct archive;
+struct editor;
 
 struct stage_channel {
     unsigned number;
@@ -44,6 +45,7 @@ struct stage {
     unsigned n_publishers;
     unsigned sessions; /* number of the last one */
     struct archive *archive;
+    struct editor *editor;
     struct env_timer timer;
     unsigned step; /* of creating users, channels, keys */
     bool ready;

@@ -1,0 +1,197 @@
+#include "jepsen/workloads/editor.h"
+
+#include <dirent.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "net/http.h"
+
+#define PAUSE_NS     2000000000ull
+#define ASK_MS       2000
+#define SAMPLES_MAX  4096
+#define SAMPLE_BYTES 256 /* a segment's start has its times and the sizes of its frames */
+#define FILE_MAX     (1u << 20)
+
+struct sample {
+    unsigned channel;
+    char broadcast[17];
+    uint64_t msn;
+    uint8_t bytes[SAMPLE_BYTES];
+};
+
+struct editor {
+    struct stage *stage;
+    struct process *p; /* NULL: no operation is open */
+    uint64_t due_ns;
+    bool deletes;
+    json_int_t from_ms, to_ms;
+    struct hls_playlist playlist;
+    struct sample now, samples[SAMPLES_MAX];
+    unsigned n;
+};
+
+struct editor *editor_new(struct stage *s)
+{
+    struct editor *e = calloc(1, sizeof(*e));
+    if (e != NULL) {
+        e->stage = s;
+    }
+    return e;
+}
+
+static const struct host *edge_of(const struct editor *e)
+{
+    return stage_host(e->stage, e->p->slot);
+}
+
+static const char *name_of(const struct editor *e)
+{
+    return e->stage->channels[e->now.channel].name;
+}
+
+static void end(struct editor *e, enum history_type type, const char *error)
+{
+    struct process *p = e->p;
+    const char *edge = edge_of(e)->name;
+    e->p = NULL;
+    e->due_ns = stage_now_ns(e->stage) + PAUSE_NS / (type == HISTORY_FAIL ? 4 : 1);
+    process_end(p, type, error,
+                "{:edge \"%s\", :channel %u, :broadcast \"%s\", :msn %" PRIu64 ", :%s true}", edge,
+                e->now.channel, e->now.broadcast, e->now.msn, e->deletes ? "delete" : "cut");
+}
+
+static void on_removed(void *data, int status, json_t *answer)
+{
+    struct editor *e = data;
+    const char *error = NULL;
+    enum history_type type = web_outcome(status, answer, &error);
+    if (type == HISTORY_OK) {
+        e->samples[e->n++] = e->now;
+    }
+    end(e, type, error);
+}
+
+static void on_segment(void *data, int status, struct http_body *body)
+{
+    struct editor *e = data;
+    char path[128];
+    if (status != 200 || body->len < SAMPLE_BYTES) {
+        end(e, HISTORY_FAIL, NULL);
+        return;
+    }
+    memcpy(e->now.bytes, body->data, SAMPLE_BYTES);
+    (void)snprintf(path, sizeof(path), "/api/admin/channels/%s/%s%s", name_of(e),
+                   e->deletes ? "broadcasts/" : "cut", e->deletes ? e->now.broadcast : "");
+    json_t *range = e->deletes ? NULL
+                               : json_pack("{s:s, s:I, s:I}", "broadcast", e->now.broadcast,
+                                           "from_ms", e->from_ms, "to_ms", e->to_ms);
+    web_ask(e->stage->web, edge_of(e), e->deletes ? "DELETE" : "POST", path, range, on_removed, e);
+}
+
+/* One segment; a cut of the newest one also touches the next, which may be growing. */
+static void on_playlist(void *data, int status, struct http_body *body)
+{
+    struct editor *e = data;
+    const struct hls_playlist *p = &e->playlist;
+    char path[128];
+    json_int_t us = 0;
+    if (status != 200 || hls_parse(body->data, body->len, &e->playlist) != NULL ||
+        p->n_segments < 2) {
+        end(e, HISTORY_FAIL, NULL);
+        return;
+    }
+    uint64_t at = run_random(e->stage->run, 4) == 0 ? p->n_segments - 1
+                                                    : run_random(e->stage->run, p->n_segments);
+    for (uint64_t i = 0; i < at; i++) {
+        us += p->segments[i].duration_us;
+    }
+    e->deletes = p->ended && run_random(e->stage->run, 3) == 0;
+    e->from_ms = us / 1000;
+    e->to_ms = (us + p->segments[at].duration_us) / 1000 + (at + 1 == p->n_segments);
+    e->now.msn = p->segments[at].msn;
+    (void)snprintf(path, sizeof(path), "/hls/%s/%s/source/seg-%" PRIu64 ".m4s", name_of(e),
+                   e->now.broadcast, e->now.msn);
+    web_get(e->stage->web, edge_of(e), path, ASK_MS, on_segment, e);
+}
+
+static void on_broadcasts(void *data, int status, json_t *answer)
+{
+    struct editor *e = data;
+    const json_t *list = json_object_get(answer, "broadcasts");
+    size_t n = status == 200 ? json_array_size(list) : 0;
+    const char *id = json_string_value(json_object_get(
+        json_array_get(list, n > 0 ? run_random(e->stage->run, n) : 0), "broadcast"));
+    char path[128];
+    if (id == NULL) {
+        end(e, HISTORY_FAIL, NULL);
+        return;
+    }
+    (void)snprintf(e->now.broadcast, sizeof(e->now.broadcast), "%s", id);
+    (void)snprintf(path, sizeof(path), "/hls/%s/vod/%s/source.m3u8", name_of(e), e->now.broadcast);
+    web_get(e->stage->web, edge_of(e), path, ASK_MS, on_playlist, e);
+}
+
+bool editor_next(struct editor *e, struct process *p)
+{
+    char path[64];
+    if (e->p != NULL || e->n == SAMPLES_MAX || stage_now_ns(e->stage) < e->due_ns) {
+        return false;
+    }
+    e->p = p;
+    e->now = (struct sample){.channel = (unsigned)run_random(e->stage->run, e->stage->n_channels)};
+    process_invoke(p, "remove", "{:edge \"%s\", :channel %u}", edge_of(e)->name, e->now.channel);
+    (void)snprintf(path, sizeof(path), "/api/channels/%s/broadcasts", name_of(e));
+    web_ask(e->stage->web, edge_of(e), "GET", path, NULL, on_broadcasts, e);
+    return true;
+}
+
+/* --- The disks --- */
+
+/* Only in its broadcast's folder: all broadcasts show the same picture. */
+static unsigned files_with(const struct host *host, const struct sample *s)
+{
+    static uint8_t content[FILE_MAX];
+    char folder[256], path[512];
+    unsigned found = 0;
+    (void)snprintf(folder, sizeof(folder), "%s/data/store/%.2s/%s", host->disk, s->broadcast,
+                   s->broadcast);
+    DIR *dir = opendir(folder);
+    for (const struct dirent *entry; dir != NULL && (entry = readdir(dir)) != NULL;) {
+        (void)snprintf(path, sizeof(path), "%s/%s", folder, entry->d_name);
+        FILE *f = fopen(path, "re");
+        if (f != NULL) {
+            found +=
+                memmem(content, fread(content, 1, FILE_MAX, f), s->bytes, SAMPLE_BYTES) != NULL;
+            (void)fclose(f);
+        }
+    }
+    if (dir != NULL) {
+        (void)closedir(dir);
+    }
+    return found;
+}
+
+bool editor_search(struct editor *e, struct process *p, bool patient)
+{
+    const struct hosts *hosts = run_hosts(e->stage->run);
+    for (unsigned pass = !patient; pass < 2; pass++) {
+        for (unsigned i = 0; i < e->n * HOSTS_MAX; i++) {
+            const struct host *host = &hosts->at[i % HOSTS_MAX];
+            const struct sample *s = &e->samples[i / HOSTS_MAX];
+            unsigned found = host->member ? files_with(host, s) : 0;
+            if (pass == 0 && found > 0) {
+                return false;
+            }
+            if (pass == 1 && host->member) {
+                process_invoke(p, "disk", "{:node \"%s\"}", host->name);
+                process_end(p, HISTORY_OK, NULL,
+                            "{:node \"%s\", :channel %u, :broadcast \"%s\", :msn %" PRIu64
+                            ", :found %u}",
+                            host->name, s->channel, s->broadcast, s->msn, found);
+            }
+        }
+    }
+    return true;
+}

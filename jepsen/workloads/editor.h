@@ -1,0 +1,18 @@
+/* Cuts and deletions, now and then instead of a reader's operation. Each first takes a sample of a
+ * source segment, which the final reads search on every disk.
+ *
+ *   :remove {:edge "n1", :channel 0} -> and :broadcast, :msn of the sample, and :cut or :delete true
+ *   :disk {:node "n1", :channel 0, :broadcast "63f5..", :msn 4} -> and :found, files with the sample */
+#ifndef JEPSEN_WORKLOADS_EDITOR_H
+#define JEPSEN_WORKLOADS_EDITOR_H
+
+#include "jepsen/workloads/stage.h"
+
+struct editor *editor_new(struct stage *s); /* for free(); NULL: no memory */
+/* False: it is not time, and the process is still free. */
+bool editor_next(struct editor *e, struct process *p);
+/* Records the samples of acknowledged removals. With `patient` it records nothing and returns false
+ * while one is found. */
+bool editor_search(struct editor *e, struct process *p, bool patient);
+
+#endif
