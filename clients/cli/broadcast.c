@@ -5,6 +5,8 @@
 #include "clients/cli/admin.h"
 #include "config/text.h"
 
+#define LAST_S_MAX 900 /* more is probably meant as milliseconds */
+
 static bool path_of(char path[256], const char *before, const char *name, const char *rest)
 {
     (void)snprintf(path, 256, "%s", before);
@@ -144,24 +146,27 @@ static int broadcast_cut(int argc, char **argv)
     if (rv != CLI_OK) {
         return rv;
     }
-    const char *rest = a.words[2], *id = strcmp(a.words[1], "live") == 0 ? "" : a.words[1];
+    const char *rest = a.words[2], *id = strcmp(a.words[1], "live") == 0 ? NULL : a.words[1];
     json_int_t from = take_seconds(&rest);
     bool two = *rest == '-';
     rest += two;
     json_int_t to = two ? take_seconds(&rest) : 0;
-    if (from < 0 || *rest != '\0' || (two && to <= from)) {
+    if (from < 0 || *rest != '\0' ||
+        (two ? to <= from : from > LAST_S_MAX || strchr(a.words[2], ':') != NULL)) {
         return cli_fail(CLI_USAGE,
-                        "RANGE: expected seconds such as 30, or times such as 1:00-1:45");
+                        "RANGE: expected up to %d last seconds, or two times such as 1:00-1:45",
+                        LAST_S_MAX);
     }
     if (!path_of(path, "/api/admin/channels/", a.words[0], "/cut")) {
         return cli_fail(CLI_USAGE, "CHANNEL: too long");
     }
-    json_t *body = two ? json_pack("{s:s, s:I, s:I}", "broadcast", id, "from_ms", 1000 * from,
+    json_t *body = two ? json_pack("{s:s*, s:I, s:I}", "broadcast", id, "from_ms", 1000 * from,
                                    "to_ms", 1000 * to)
-                       : json_pack("{s:s, s:I}", "broadcast", id, "seconds", from);
+                       : json_pack("{s:s*, s:I}", "broadcast", id, "seconds", from);
     rv = admin_ask(&a, "POST", path, body, two, &answer);
     if (answer != NULL) {
-        printf("broadcast %s of %s cut\n", admin_text(answer, "broadcast"), a.words[0]);
+        printf("broadcast %s of %s: cut %s%s%s\n", admin_text(answer, "broadcast"), a.words[0],
+               two ? "" : "the last ", a.words[2], two ? "" : " s");
         print_purge(answer);
         json_decref(answer);
     }
@@ -178,13 +183,16 @@ static int broadcast_quota(int argc, char **argv)
     enum cli_exit rv =
         admin_parse(&a, "CHANNEL SIZE",
                     "Limit a channel's storage. Its oldest recordings are deleted above SIZE, "
-                    "which is MiB or has a unit, such as 50G. 0: media.quota_mib applies.",
+                    "which has a unit, such as 50G. 0: media.quota_mib applies.",
                     argc, argv);
     if (rv != CLI_OK) {
         return rv;
     }
     if (config_text_number(a.words[1], CONFIG_UNIT_MIB, 0, UINT32_MAX, &mib, &err) != 0) {
         return cli_fail(CLI_USAGE, "SIZE: %s", err.text);
+    }
+    if (mib > 0 && strpbrk(a.words[1], "KMGTkmgt") == NULL) {
+        return cli_fail(CLI_USAGE, "SIZE: add a unit, as in 500M or 50G");
     }
     if (!path_of(path, "/api/admin/channels/", a.words[0], "/storage")) {
         return cli_fail(CLI_USAGE, "CHANNEL: too long");
@@ -193,8 +201,11 @@ static int broadcast_quota(int argc, char **argv)
         admin_ask(&a, "PUT", path, json_pack("{s:I}", "quota_mib", (json_int_t)mib), true, &answer);
     if (answer != NULL) {
         json_int_t quota = admin_number(answer, "quota_mib");
-        printf("%s stores %lld MiB; ", a.words[0], admin_number(answer, "bytes") >> 20);
-        printf(quota > 0 ? "its quota is %lld MiB\n" : "it has no quota\n", quota);
+        printf("%s stores %lld MiB; ", a.words[0],
+               (admin_number(answer, "bytes") + (1 << 20) - 1) >> 20);
+        printf(quota > 0 ? "its quota is %lld MiB, above which the oldest recordings are deleted\n"
+                         : "it has no quota\n",
+               quota);
         json_decref(answer);
     }
     return rv;

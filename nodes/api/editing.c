@@ -33,13 +33,34 @@ static bool find_length(const struct api_call *call, const char *id, struct api_
     if (rc == 0) {
         (void)recording_whole(&r, &whole);
     } else if (rc == WEIR_ENOTFOUND && id[0] == '\0') {
-        api_error(call->ex, 404, "not_found", "%s is not live; name a broadcast", call->name);
+        api_error(call->ex, 404, "not_found",
+                  "no channel %s is live; check its name, or name a broadcast", call->name);
     } else {
         api_failed(call->ex, rc, "broadcast");
     }
     recording_close(&r);
     *ret_ms = whole.to.position_us / 1000;
     return rc == 0;
+}
+
+/* A mistyped or empty "broadcast" must not select the live one. False: it was answered. */
+static bool members_known(struct http_exchange *ex, json_t *body)
+{
+    static const char *const known[] = {"broadcast", "seconds", "from_ms", "to_ms", "title"};
+    const json_t *id = json_object_get(body, "broadcast");
+    size_t n = 0;
+    for (size_t i = 0; i < sizeof(known) / sizeof(known[0]); i++) {
+        n += json_object_get(body, known[i]) != NULL;
+    }
+    if (n < json_object_size(body)) {
+        api_error(ex, 400, "malformed",
+                  "unknown member; a range has broadcast, seconds, from_ms and to_ms");
+    } else if (id != NULL && json_string_length(id) == 0) {
+        api_error(ex, 400, "malformed", "broadcast: expected an id; leave it out for the live one");
+    } else {
+        return true;
+    }
+    return false;
 }
 
 bool editing_range(const struct api_call *call, json_t *body, uint32_t seconds,
@@ -52,7 +73,7 @@ bool editing_range(const struct api_call *call, json_t *body, uint32_t seconds,
     *ret = (struct api_range){.from_ms = json_integer_value(from),
                               .to_ms = json_integer_value(to),
                               .last = from == NULL && to == NULL};
-    if (!api_string(ex, body, "broadcast", "", &id) ||
+    if (!members_known(ex, body) || !api_string(ex, body, "broadcast", "", &id) ||
         !api_uint(ex, body, "seconds", ret->last ? seconds : 0, &seconds)) {
         return false;
     }
@@ -73,7 +94,8 @@ bool editing_range(const struct api_call *call, json_t *body, uint32_t seconds,
     ret->from_ms =
         ret->last && length_ms > ret->asked_ms ? length_ms - ret->asked_ms : ret->from_ms;
     if (ret->from_ms >= length_ms) {
-        api_error(ex, 409, "range", "the broadcast has only %" PRId64 " ms of video", length_ms);
+        api_error(ex, 409, "range", "the broadcast ends at %" PRId64 ":%02d", length_ms / 60000,
+                  (int)(length_ms / 1000 % 60));
     }
     return ret->from_ms < length_ms;
 }

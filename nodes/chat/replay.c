@@ -1,4 +1,5 @@
 /* The chat of a recording by position (docs/recordings.md). */
+#include <stdio.h>
 #include <string.h>
 
 #include "nodes/chat/chat_priv.h"
@@ -118,10 +119,12 @@ static int render(struct replay *r, int64_t from, int64_t to)
     return rc < 0 ? rc : bytes_error(&r->out);
 }
 
-static void refuse(struct http_exchange *ex, int status, const char *text)
+/* The texts need no escaping. */
+static void refuse(struct http_exchange *ex, int status, const char *code, const char *text)
 {
-    http_respond(ex, status, "text/plain; charset=utf-8", HTTP_OPEN,
-                 http_body_copy(text, strlen(text)));
+    char json[160];
+    (void)snprintf(json, sizeof(json), "{\"error\":\"%s\",\"message\":\"%s\"}", code, text);
+    http_respond(ex, status, "application/json", HTTP_OPEN, http_body_copy(json, strlen(json)));
 }
 
 void chat_serve_replay(void *data, struct http_exchange *ex)
@@ -134,7 +137,8 @@ void chat_serve_replay(void *data, struct http_exchange *ex)
     if (!good || http_query_number(ex, "to_ms", 10, from + WINDOW_MS_MAX, &to) == WEIR_EINVAL ||
         to < from ||
         http_query_number(ex, "history", 10, CHAT_HISTORY_MAX, &r.history) == WEIR_EINVAL) {
-        refuse(ex, 400, "expected from_ms, to_ms up to 30000 after it, and history up to 100\n");
+        refuse(ex, 400, "malformed",
+               "expected from_ms, to_ms up to 30000 after it, and history up to 100");
         return;
     }
     node_channel_path(http_path(ex), name, &id);
@@ -151,7 +155,8 @@ void chat_serve_replay(void *data, struct http_exchange *ex)
     if (rc != 0 || entity.body == NULL) {
         http_body_unref(entity.body);
         refuse(ex, rc == WEIR_ENOTFOUND ? 404 : 503,
-               rc == WEIR_ENOTFOUND ? "no such broadcast\n" : "the chat can't be read now\n");
+               rc == WEIR_ENOTFOUND ? "not_found" : "unavailable",
+               rc == WEIR_ENOTFOUND ? "no such broadcast" : "the chat can't be read now");
     } else {
         http_respond_entity(ex, &entity);
     }

@@ -23,7 +23,7 @@ test('100 clips of live video are made at once; each has a page, a preview and a
   const [mara, teo, bea] = [await studio(cluster, 'mara', room.owner), await account(cluster, 'teo'), await account(cluster, 'bea')];
   const title = 'The "cat" <b>steers</b> 🐈';
   const clip = (more, person = teo) => mara.ask('POST', '/clips', { title, ...more }, person);
-  assert.match((await clip()).message, /not live/);
+  assert.match((await clip()).message, /no channel mara is live/);
   const encoder = stream(n1, mara.key, 130, { burst: 70, rate: 30 });
   t.after(encoder.kill);
   const { broadcast } = await mara.live(70);
@@ -69,6 +69,9 @@ test('an export spans a reconnect with another size, and is sent in ranges over 
   const yuki = await studio(cluster, 'yuki');
   const first = stream(n1, yuki.key, 60, { burst: 10 });
   await yuki.live(10);
+  for (const slip of [{ brodcast: 'a' }, { broadcast: '' }, { broadcast: null }]) assert.equal((await yuki.ask('POST', '/cut', { seconds: 4, ...slip })).status, 400);
+  for (const slip of ['1:30', '30000']) await assert.rejects(cluster.cli('broadcast', 'cut', 'yuki', 'live', slip), /RANGE/);
+  await assert.rejects(cluster.cli('broadcast', 'quota', 'yuki', '50'), /add a unit/);
   first.kill();
   const one = await yuki.record(20, { size: '256x144', rate: 30 });
   const path = await yuki.exported(one.broadcast);

@@ -153,12 +153,17 @@ test('a broadcast is rewound, clipped, cut, replayed, exported and deleted', asy
     assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), 360);
     await page.close();
 
+    await desk.setViewportSize({ width: 360, height: 740 });
     await desk.goto(`${node.http}/mara/vod/${broadcast}`);
     await desk.use('Cut a part');
+    await desk.getByLabel('From').fill('1.10');
+    await desk.use('Cut it everywhere, now');
+    await desk.getByText('such as 1:05').waitFor();
     await desk.getByLabel('From').fill('0:00');
     await desk.getByLabel('To', { exact: true }).fill('0:34');
     await desk.use('Cut it everywhere, now');
     await playsAt(desk, 34);
+    await desk.setViewportSize({ width: 1440, height: 900 });
     assert.ok(!(await chat('from_ms=34000&history=100')).items.some((i) => i.at_ms < 34_000));
     await desk.goto(`${node.http}/-/go-live/mara/broadcasts`);
     await desk.getByLabel('GiB to keep').fill('1,5');
@@ -168,6 +173,10 @@ test('a broadcast is rewound, clipped, cut, replayed, exported and deleted', asy
     const [download] = await Promise.all([desk.waitForEvent('download'), desk.getByRole('link', { name: 'Download MP4' }).click()]);
     assert.equal(await download.failure(), null);
     await inspect(desk, 'storage');
+    await mara.must('POST', '/cut', { broadcast, seconds: 9999 });
+    await desk.goto(`${node.http}/mara/vod/${broadcast}`);
+    await desk.getByRole('heading', { name: 'Removed' }).waitFor();
+    await desk.goBack();
     await desk.use('Delete');
     await until('the deletion', async () => (await mara.must('GET', '/storage')).bytes === 0);
   });

@@ -27,14 +27,14 @@ export function Storage({ channel, turn }: { channel: string; turn: number }) {
   const answer = useLoaded(() => ask<Limits>('GET', path), `${channel} ${turn}`, 0, undefined, true).value;
   if (!answer?.ok) return null;
   const l = answer.value;
-  // Text that is no number is sent as it is, so that the node names the mistake.
+  // Text that is no number is sent as it is, so that the node refuses it.
   const whole = (text: unknown, times: number) => (/^0*$/.test(String(text ?? '')) ? 0 : Math.ceil(amountOf(String(text), 2) * times / 100) || text);
   return (
     <div class="box stack">
       <h2>{t.storage}</h2>
       <p>{t.pastBroadcasts}: {size(l.bytes)} · {t.clips}: {size(l.clip_bytes)}
         {l.quota_mib > 0 && ` · ${t.siteLimit}: ${size(l.quota_mib * MIB)}`}{l.cluster_retain_days > 0 && ` · ${t.siteLimit}: ${l.cluster_retain_days} ${t.days}`}</p>
-      <Form method="PUT" path={path} button={t.save} done={() => toast(t.saved)}
+      <Form method="PUT" path={path} button={t.save} malformed={t.badLimit} done={() => toast(t.saved)}
         prepare={(v) => ({ retain_days: whole(v.days, 1), retain_mib: whole(v.gib, 1024), clips: 'clips' in v })}>
         <Field label={t.keepDays} name="days" defaultValue={String(l.retain_days || '')} inputMode="numeric" />
         <Field label={t.keepGib} name="gib" defaultValue={String(Math.ceil((l.retain_mib - 0.99) / 10.24) / 100 || '')} hint={t.keepHint} />

@@ -13,12 +13,14 @@ interface Props<T> {
   fixed?: Record<string, unknown>;
   /** Changes what is sent. */
   prepare?: (values: Record<string, unknown>) => Record<string, unknown>;
+  /** Replaces the node's text for values that it can't read. */
+  malformed?: string;
   done(value: T, form: HTMLFormElement): void;
   failed?: (why: Extract<Result<T>, { ok: false }>) => void;
   children: ComponentChildren;
 }
 
-export function Form<T>({ method = 'POST', path, button, fixed, prepare = (v) => v, done, failed, children }: Props<T>) {
+export function Form<T>({ method = 'POST', path, button, fixed, prepare = (v) => v, malformed, done, failed, children }: Props<T>) {
   const [isBusy, busy] = useState(false);
   const [problem, explain] = useState<Extract<Result<T>, { ok: false }>>();
   const submit = async (e: SubmitEvent) => {
@@ -36,7 +38,7 @@ export function Form<T>({ method = 'POST', path, button, fixed, prepare = (v) =>
   return (
     <form class="stack" onSubmit={(e) => void submit(e)}>
       {children}
-      {problem && <Problem why={problem} />}
+      {problem && <Problem why={malformed && problem.code === 'malformed' ? { ...problem, code: '', message: malformed } : problem} />}
       <button class="btn main full" disabled={isBusy} aria-busy={isBusy}>{isBusy ? t.wait : button}</button>
     </form>
   );

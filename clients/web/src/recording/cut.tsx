@@ -21,6 +21,7 @@ export function CutButton({ channel, broadcast, timeline }: { channel: string; b
   const prepare = ({ from, to }: Record<string, unknown>) => (timeline
     ? { broadcast, from_ms: secondsOf(String(from)) * 1000, to_ms: secondsOf(String(to)) * 1000 }
     : { broadcast, seconds: seconds + Math.ceil((Date.now() - opened!.ms) / 1000) });
+  const label = timeline ? t.cutRange : t.cutLast(span(seconds));
   const done = () => {
     open(undefined);
     toast(t.cutDone);
@@ -28,12 +29,12 @@ export function CutButton({ channel, broadcast, timeline }: { channel: string; b
   };
   return (
     <>
-      <button type="button" class="btn line danger" onClick={() => open({ ms: Date.now(), at: timeline?.position.peek() ?? 0 })}>
-        <Icon name="bin" />{timeline ? t.cutRange : t.cutLast(span(seconds))}
+      <button type="button" class="btn line danger" aria-label={label} onClick={() => open({ ms: Date.now(), at: timeline?.position.peek() ?? 0 })}>
+        <Icon name="bin" /><span>{label}</span>
       </button>
       {opened && (
         <Dialog title={t.cutAsk} close={() => open(undefined)}>
-          <Form path={`/api/channels/${channel}/cut`} button={t.cutNow} prepare={prepare} done={done}>
+          <Form path={`/api/channels/${channel}/cut`} button={t.cutNow} prepare={prepare} malformed={t.badRange} done={done}>
             {timeline
               ? <><Field label={t.from} name="from" defaultValue={clock(opened.at)} required /><Field label={t.upTo} name="to" defaultValue={clock(opened.at + CHOICES_S[0]!)} required /></>
               : <div class="row wrap">{CHOICES_S.map((s) => <button type="button" class="chip" aria-pressed={s === seconds} onClick={() => choose(s)}>{span(s)}</button>)}</div>}

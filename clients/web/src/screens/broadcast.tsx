@@ -35,6 +35,7 @@ export default function PastBroadcast({ name, id, query }: Place) {
   const asked = secondsOf(query.get('t')?.split('.')[0] ?? '');
   const length = one?.live ? Infinity : (one?.duration_ms ?? 0) / 1000;
   const start = asked < length ? asked : timeline.left < length - NEARLY_OVER_S ? timeline.left : 0;
+  const isAllCut = timeline.overview.value?.live === false && timeline.playable(0) > timeline.duration;
   const tabs = [
     { id: 'chat', title: t.chat, class: 'phone', content: null },
     { id: 'chapters', title: t.chapters, content: <><h2 class="sr">{t.chapters}</h2><Chapters timeline={timeline} /></> },
@@ -50,7 +51,7 @@ export default function PastBroadcast({ name, id, query }: Place) {
   return (
     <div class="watch" style={{ '--hue': hue(name) }} data-tab={tab}>
       <main id="main" tabIndex={-1}>
-        {one ? <Stage url={one.playlist} live={false} channel={name} thumbnail={one.thumbnail} start={start} timeline={timeline} hasTheatre />
+        {isAllCut ? <StageMessage title={t.wasCut} isTall /> : one ? <Stage url={one.playlist} live={false} channel={name} thumbnail={one.thumbnail} start={start} timeline={timeline} hasTheatre />
           : failed ? <NoAnswer again={again} /> : <StageMessage title={t.loading} isBusy />}
         <div class="info">
           <Pebble user={value?.channel?.owner ?? name} text={who} size="l" />

@@ -8,6 +8,7 @@ export const recordings: typeof english = {
   noClip: 'هذا المقطع غير موجود', clippedBy: (user) => `أنشأه ${user}`, wholeBroadcast: 'شاهد البث كاملًا',
   deleteClipSure: 'هل تحذف هذا المقطع نهائيًا؟', from: 'من', upTo: 'إلى', cutLast: (time) => `احذف آخر ${time}`, cutRange: 'احذف جزءًا',
   cutAsk: 'هل ظهر شيء خاص في الصورة؟', cutText: 'يُحذف نهائيًا من التسجيل والمقاطع والصور على كل الأجهزة. من تابع البث المباشر رآه بالفعل.',
+  badRange: 'أدخل بداية ونهاية بعدها، مثل 1:05 و1:30.', badLimit: 'أدخل أرقامًا بلا وحدات.',
   cutNow: 'احذفه من كل مكان الآن', cutDone: 'تم الحذف.', wasCut: 'محذوف', exportMp4: 'تصدير MP4', downloadMp4: 'تنزيل MP4',
   storage: 'التخزين', siteLimit: 'حد هذا الموقع', keepDays: 'أيام الاحتفاظ', keepGib: 'الحجم المحفوظ (GiB)',
   keepHint: 'تُحذف التسجيلات الزائدة فورًا بدءًا بالأقدم، وتبقى المقاطع. فارغ: بلا حد.', allowClips: 'السماح بمقاطع جديدة',

@@ -9,6 +9,7 @@ export const recordings = {
   cutLast: (time: string) => `Cut the last ${time}`, cutRange: 'Cut a part', cutAsk: 'Was something private in the picture?',
   cutText: 'It goes from rewind, recording, clips and thumbnails, on every machine, permanently. Live viewers have seen it already.',
   cutNow: 'Cut it everywhere, now', cutDone: 'It is cut.', wasCut: 'Removed', exportMp4: 'Export as MP4', downloadMp4: 'Download MP4',
+  badRange: 'Enter a start and a later end, such as 1:05 and 1:30.', badLimit: 'Enter numbers without units.',
   storage: 'Storage', siteLimit: 'Limit of this site', keepDays: 'Days to keep', keepGib: 'GiB to keep',
   keepHint: 'Recordings beyond a limit are deleted at once, oldest first. Clips stay. Empty: no limit.', allowClips: 'Allow new clips',
 };
