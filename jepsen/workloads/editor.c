@@ -10,6 +10,7 @@
 
 #define PAUSE_NS     2000000000ull
 #define ASK_MS       2000
+#define CLEARS       8 /* attempts to delete after the final reads */
 #define SAMPLES_MAX  4096
 #define SAMPLE_BYTES 256 /* a segment's start has its times and the sizes of its frames */
 #define FILE_MAX     (1u << 20)
@@ -26,6 +27,7 @@ struct editor {
     struct process *p; /* NULL: no operation is open */
     uint64_t due_ns;
     bool deletes;
+    unsigned clears;
     json_int_t from_ms, to_ms;
     struct hls_playlist playlist;
     struct sample now, samples[SAMPLES_MAX];
@@ -107,7 +109,7 @@ static void on_playlist(void *data, int status, struct http_body *body)
     for (uint64_t i = 0; i < at; i++) {
         us += p->segments[i].duration_us;
     }
-    e->deletes = p->ended && run_random(e->stage->run, 3) == 0;
+    e->deletes = e->clears > 0 || (p->ended && run_random(e->stage->run, 4) != 0);
     e->from_ms = us / 1000;
     e->to_ms = (us + p->segments[at].duration_us) / 1000 + (at + 1 == p->n_segments);
     e->now.msn = p->segments[at].msn;
@@ -141,7 +143,8 @@ bool editor_next(struct editor *e, struct process *p)
     }
     e->p = p;
     e->now = (struct sample){.channel = (unsigned)run_random(e->stage->run, e->stage->n_channels)};
-    process_invoke(p, "remove", "{:edge \"%s\", :channel %u}", edge_of(e)->name, e->now.channel);
+    process_invoke(p, e->clears > 0 ? "clear" : "remove", "{:edge \"%s\", :channel %u}",
+                   edge_of(e)->name, e->now.channel);
     (void)snprintf(path, sizeof(path), "/api/channels/%s/broadcasts", name_of(e));
     web_ask(e->stage->web, edge_of(e), "GET", path, NULL, on_broadcasts, e);
     return true;
@@ -176,6 +179,14 @@ static unsigned files_with(const struct host *host, const struct sample *s)
 bool editor_search(struct editor *e, struct process *p, bool patient)
 {
     const struct hosts *hosts = run_hosts(e->stage->run);
+    if (e->p == NULL && e->clears < CLEARS) {
+        e->clears++;
+        e->due_ns = 0;
+        (void)editor_next(e, p);
+    }
+    if (e->p != NULL) {
+        return false;
+    }
     for (unsigned pass = !patient; pass < 2; pass++) {
         for (unsigned i = 0; i < e->n * HOSTS_MAX; i++) {
             const struct host *host = &hosts->at[i % HOSTS_MAX];

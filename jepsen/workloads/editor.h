@@ -2,6 +2,7 @@
  * source segment, which the final reads search on every disk.
  *
  *   :remove {:edge "n1", :channel 0} -> and :broadcast, :msn of the sample, and :cut or :delete true
+ *   :clear, as :remove: a deletion after the final reads, so that every run has some
  *   :disk {:node "n1", :channel 0, :broadcast "63f5..", :msn 4} -> and :found, files with the sample */
 #ifndef JEPSEN_WORKLOADS_EDITOR_H
 #define JEPSEN_WORKLOADS_EDITOR_H
@@ -11,8 +12,8 @@
 struct editor *editor_new(struct stage *s); /* for free(); NULL: no memory */
 /* False: it is not time, and the process is still free. */
 bool editor_next(struct editor *e, struct process *p);
-/* Records the samples of acknowledged removals. With `patient` it records nothing and returns false
- * while one is found. */
+/* Deletes some broadcasts, then records the samples of acknowledged removals. False: call it again.
+ * With `patient` it waits while a sample is found. */
 bool editor_search(struct editor *e, struct process *p, bool patient);
 
 #endif
