@@ -10,6 +10,7 @@ import { promisify } from 'node:util';
 import { Chat } from './lib/chat.mjs';
 import { Child } from './lib/child.mjs';
 import { top, until, weir } from './lib/cluster.mjs';
+import { probe } from './lib/media.mjs';
 import { publish } from './lib/stream.mjs';
 
 const golden = join(top, 'tests/golden/released');
@@ -79,6 +80,16 @@ test('the meaning of the records is unchanged', async () => {
   }
   const [, key] = /^stream key of alice_live: (\S+)$/m.exec(secrets);
   assert.equal((await publish(`rtmp://127.0.0.1:24411/live/${key}`, 4).done).code, 0);
+});
+
+test('a recording of the release can be clipped, cut and exported', async () => {
+  const broadcast = '9e50453e871c98b5';
+  const headers = { 'X-Weir-Secret': /^cluster.secret = (\S+)/m.exec(readFileSync(join(folder, 'n1/weir.conf'), 'utf8'))[1], 'Content-Type': 'application/json' };
+  const post = async (path, body) => (await fetch(`${http(0)}/api/channels/alice_live${path}`, { method: 'POST', headers, body: JSON.stringify(body) })).json();
+  const clip = await until('a clip', async () => (await post('/clips', { title: 'old', broadcast, from_ms: 100, to_ms: 9900 })).download);
+  await post('/cut', { broadcast, from_ms: 2100, to_ms: 5900 });
+  const all = await until('the export', async () => (await post(`/broadcasts/${broadcast}/export`, {})).download);
+  for (const [path, seconds] of [[clip, 6], [all, 16]]) assert.equal(Math.round((await probe(http(0) + path)).audio.duration), seconds);
 });
 
 /** "{a, b:[{c}]}": the members that a value must have. */
