@@ -125,6 +125,24 @@ npm_ready() {
     fi
 }
 
+build_fuzzers() {
+    local targets
+    # Warnings are judged by GCC, in the other builds.
+    CC=clang configure_c build-fuzz -DWEIR_FUZZ=ON -DWEIR_ASAN=ON -DWEIR_WERROR=OFF
+    targets=$(ninja -C build-fuzz -t targets all | sed -n 's/^\(fuzz_[a-z0-9_]*\): phony$/\1/p')
+    [ -n "$targets" ] || die "no fuzz targets here"
+    # shellcheck disable=SC2086 # one word a target
+    if ! ninja -C build-fuzz -j "${WEIR_JOBS:-$(jobs_max)}" $targets >build-fuzz/build.log 2>&1; then
+        grep -A 20 '^FAILED' build-fuzz/build.log >&2 || tail -n 30 build-fuzz/build.log >&2
+        die "the fuzz targets do not build"
+    fi
+}
+
+build_faults() {
+    configure_c build-faults -DWEIR_ASAN=OFF -DWEIR_TESTS=OFF -DWEIR_FAULTS=ON
+    ninja -C build-faults --quiet -j "${WEIR_JOBS:-$(jobs_max)}" weir
+}
+
 # The page is rebuilt only when a source is newer than what was built.
 build_page() {
     local dist=clients/web/dist/index.html
