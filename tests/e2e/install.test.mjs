@@ -64,7 +64,7 @@ test('docs/configuration.md lists the same options as the program', () => {
   const help = execFileSync(weir, ['node', '--help-config'], { encoding: 'utf8' });
   const rows = [...help.matchAll(/^(\S+)( \(repeated\))?\n {4}(.*)\n {4}takes (.*)$/gm)]
     .map(([, name, repeated = '', meaning, takes]) => `| \`${name}\`${repeated} | ${[meaning, takes].map((c) => c.replaceAll('|', '\\|')).join(' | ')} |`);
-  const listed = readFileSync(join(top, 'docs/configuration.md'), 'utf8').split('\n').filter((l) => /^\| `[a-z]+\.[a-z_]+` ?[(|]/.test(l));
+  const listed = readFileSync(join(top, 'docs/configuration.md'), 'utf8').split('\n').filter((l) => /^\| `[a-z0-9]+\.[a-z_]+` ?[(|]/.test(l));
   assert.ok(rows.length > 0);
   assert.deepEqual(listed, rows);
 });

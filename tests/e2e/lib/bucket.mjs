@@ -46,7 +46,8 @@ export async function startBucket() {
     },
     close() {
       child?.kill('SIGKILL');
-      proxy.close().closeAllConnections();
+      proxy.close();
+      proxy.closeAllConnections();
     },
   });
 }
