@@ -49,8 +49,9 @@ test('the smallest configuration of the guide starts a node with its page', { ti
     const lines = guide.split('\n## ')[0].split('\n').filter((l) => l.startsWith('    '));
     assert.equal(lines.length, 4);
     writeFileSync(join(dir, 'weir.conf'), `${lines.join('\n')}\n`);
-    // Its ports are free in a network namespace of its own.
-    const child = new Child('unshare', ['--map-root-user', '--net', '--pid', '--fork', '--kill-child', 'bash', '-c',
+    // Its ports are free in a network namespace of its own. Root needs no user namespace for that.
+    const user = process.getuid() === 0 ? [] : ['--map-root-user'];
+    const child = new Child('unshare', [...user, '--net', '--pid', '--fork', '--kill-child', 'bash', '-c',
       `ip link set lo up; cd ${dir}; ${weir} node --config weir.conf & until curl -fs http://127.0.0.1:8080/; do sleep 0.2; done`]);
     const { code } = await child.ended;
     assert.equal(code, 0, child.out + child.err);

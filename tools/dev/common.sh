@@ -82,6 +82,17 @@ reported() {
     return $rc
 }
 
+# root_mounted ARG...: namespaces need / to be a mount point, and in a chroot it is a plain folder. The calling script then starts
+# again in a mount of that folder. The mount is below a private /proc: it ends with the script, and no other process sees it.
+root_mounted() {
+    local own=(unshare -m --propagation unchanged)
+    if ! mountpoint -q / && "${own[@]}" mount --make-rprivate /proc 2>/dev/null; then
+        # shellcheck disable=SC2016 # the inner shell expands it
+        exec "${own[@]}" sh -ec 'mount --make-rprivate /proc; mount --rbind --make-rprivate / /proc/fs; exec chroot /proc/fs "$@"' \
+            root "$(readlink -f "$0")" "$@"
+    fi
+}
+
 jobs_max() {
     local n
     n=$(nproc)

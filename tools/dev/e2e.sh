@@ -2,6 +2,8 @@
 # e2e.sh [NAME...]: the end-to-end tests, or those of the files tests/e2e/NAME.test.mjs. Two files run at once, as most tests wait for
 # disks and timers; each file has its own loopback and its own mounts. Prints the output of a file when it has ended.
 set -euo pipefail
+. "$(dirname "$(readlink -f "$0")")/common.sh"
+root_mounted "$@"
 cd "$(dirname "$(readlink -f "$0")")/../../tests/e2e"
 
 place=()
