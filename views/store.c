@@ -11,14 +11,19 @@
 #include "base/logging.h"
 #include "views/cache.h"
 
-/* Small on purpose: views have a few hundred MB at most, and the node shares its memory with the
- * log. */
-#define WRITE_BUFFER_BYTES   (8u << 20)
-#define WRITE_BUFFERS        3
+/* Inserts are fastest in a small memtable, and compactions are cheapest with large files. So several
+ * small ones are flushed into one file. */
+#define WRITE_BUFFER_BYTES   (4u << 20)
+#define WRITE_BUFFERS_MERGED 8
+#define WRITE_BUFFERS        12
+#define LEVEL_0_FILES        6
+#define LEVEL_1_BYTES        (64u << 20)
 #define LEVEL_GROWTH         6
+#define FILE_BYTES           (8u << 20)
+#define BLOCK_BYTES          8192
 #define BLOCK_CACHE_BYTES    (16u << 20)
 #define BLOOM_BITS_PER_KEY   10
-#define MEMTABLE_BLOOM_RATIO 0.05
+#define MEMTABLE_BLOOM_RATIO 0.02
 #define VERIFY_READAHEAD     (256u << 10)
 #define INFO_LOG_BYTES       (1u << 20)
 #define INFO_LOGS            2
@@ -84,6 +89,7 @@ static void store_set_table(rocksdb_options_t *o)
     rocksdb_block_based_table_options_t *t = rocksdb_block_based_options_create();
     rocksdb_cache_t *cache = rocksdb_cache_create_lru(BLOCK_CACHE_BYTES);
     rocksdb_block_based_options_set_block_cache(t, cache);
+    rocksdb_block_based_options_set_block_size(t, BLOCK_BYTES);
     rocksdb_block_based_options_set_filter_policy(
         t, rocksdb_filterpolicy_create_bloom_full(BLOOM_BITS_PER_KEY));
     rocksdb_options_set_block_based_table_factory(o, t);
@@ -98,11 +104,13 @@ static rocksdb_options_t *store_options(void)
     rocksdb_options_set_paranoid_checks(o, 1);
     rocksdb_options_set_write_buffer_size(o, WRITE_BUFFER_BYTES);
     rocksdb_options_set_max_write_buffer_number(o, WRITE_BUFFERS);
+    rocksdb_options_set_min_write_buffer_number_to_merge(o, WRITE_BUFFERS_MERGED);
     rocksdb_options_set_max_background_jobs(o, 2);
     /* Each compaction of level 0 rewrites level 1, so their sizes must match. */
-    rocksdb_options_set_max_bytes_for_level_base(o, WRITE_BUFFER_BYTES);
+    rocksdb_options_set_level0_file_num_compaction_trigger(o, LEVEL_0_FILES);
+    rocksdb_options_set_max_bytes_for_level_base(o, LEVEL_1_BYTES);
     rocksdb_options_set_max_bytes_for_level_multiplier(o, LEVEL_GROWTH);
-    rocksdb_options_set_target_file_size_base(o, WRITE_BUFFER_BYTES / 2);
+    rocksdb_options_set_target_file_size_base(o, FILE_BYTES);
     rocksdb_options_set_target_file_size_multiplier(o, 2);
     /* Folds mostly look up missing keys (a nonce, a name): a filter over the memtable answers
      * these. */
