@@ -39,9 +39,9 @@ static int open_players(struct broadcast *b, struct run *run, struct error *err)
     for (unsigned i = 0; i < b->n_players; i++) {
         b->players[i] = (struct player){.stage = &b->stage,
                                         .p = run_process(run, first + i),
-                                        .channel = &b->stage.channels[i % s->n_channels],
-                                        .large = i / s->n_channels % 2 == 0,
-                                        .rendition = i / s->n_channels / 2 % STAGE_RENDITIONS,
+                                        .channel = &b->stage.channels[i % STAGE_WATCHED],
+                                        .large = i / STAGE_WATCHED % 2 == 0,
+                                        .rendition = i / STAGE_WATCHED / 2 % STAGE_RENDITIONS,
                                         .edge = i};
     }
     return 0;
@@ -99,7 +99,7 @@ const struct workload workload_broadcast = {
     .config = STAGE_CONFIG,
     .views = true,
     .media = true,
-    .processes = 11,
+    .processes = 12,
     .pause_us = 100000,
     .start = start,
     .next = next,

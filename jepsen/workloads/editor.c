@@ -8,7 +8,7 @@
 
 #include "net/http.h"
 
-#define PAUSE_NS     2000000000ull
+#define PAUSE_NS     1000000000ull
 #define ASK_MS       2000
 #define CLEARS       8 /* attempts to delete after the final reads */
 #define SAMPLES_MAX  4096
@@ -100,7 +100,7 @@ static void on_playlist(void *data, int status, struct http_body *body)
     char path[128];
     json_int_t us = 0;
     if (status != 200 || hls_parse(body->data, body->len, &e->playlist) != NULL ||
-        p->n_segments < 2) {
+        p->n_segments < (p->ended ? 1 : 2)) {
         end(e, HISTORY_FAIL, NULL);
         return;
     }
@@ -110,6 +110,10 @@ static void on_playlist(void *data, int status, struct http_body *body)
         us += p->segments[i].duration_us;
     }
     e->deletes = e->clears > 0 || (p->ended && run_random(e->stage->run, 4) != 0);
+    if (e->now.channel == STAGE_BRIEF && !e->deletes) { /* a cut might leave nothing to sample */
+        end(e, HISTORY_FAIL, NULL);
+        return;
+    }
     e->from_ms = us / 1000;
     e->to_ms = (us + p->segments[at].duration_us) / 1000 + (at + 1 == p->n_segments);
     e->now.msn = p->segments[at].msn;
@@ -123,8 +127,8 @@ static void on_broadcasts(void *data, int status, json_t *answer)
     struct editor *e = data;
     const json_t *list = json_object_get(answer, "broadcasts");
     size_t n = status == 200 ? json_array_size(list) : 0;
-    const char *id = json_string_value(json_object_get(
-        json_array_get(list, n > 0 ? run_random(e->stage->run, n) : 0), "broadcast"));
+    size_t at = n == 0 ? 0 : e->now.channel == STAGE_BRIEF ? n - 1 : run_random(e->stage->run, n);
+    const char *id = json_string_value(json_object_get(json_array_get(list, at), "broadcast"));
     char path[128];
     if (id == NULL) {
         end(e, HISTORY_FAIL, NULL);
@@ -142,7 +146,8 @@ bool editor_next(struct editor *e, struct process *p)
         return false;
     }
     e->p = p;
-    e->now = (struct sample){.channel = (unsigned)run_random(e->stage->run, e->stage->n_channels)};
+    unsigned channel = (unsigned)run_random(e->stage->run, 2 * STAGE_WATCHED);
+    e->now = (struct sample){.channel = channel < STAGE_WATCHED ? channel : STAGE_BRIEF};
     process_invoke(p, e->clears > 0 ? "clear" : "remove", "{:edge \"%s\", :channel %u}",
                    edge_of(e)->name, e->now.channel);
     (void)snprintf(path, sizeof(path), "/api/channels/%s/broadcasts", name_of(e));

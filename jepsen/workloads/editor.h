@@ -2,7 +2,7 @@
  * source segment, which the final reads search on every disk.
  *
  *   :remove {:edge "n1", :channel 0} -> and :broadcast, :msn of the sample, and :cut or :delete true
- *   :clear, as :remove: a deletion after the final reads, so that every run has some
+ *   :clear, as :remove: a deletion after the final reads, also of long broadcasts
  *   :disk {:node "n1", :channel 0, :broadcast "63f5..", :msn 4} -> and :found, files with the sample */
 #ifndef JEPSEN_WORKLOADS_EDITOR_H
 #define JEPSEN_WORKLOADS_EDITOR_H

@@ -6,7 +6,7 @@
 
 #include "jepsen/workloads/stage.h"
 
-#define PUBLISHERS   4
+#define PUBLISHERS   5
 #define RECONNECT_MS 2000
 
 static int start(struct run *run, void **ret_state, struct error *err)
@@ -50,7 +50,7 @@ const struct workload workload_lifecycle = {
     .config = STAGE_CONFIG,
     .views = true,
     .media = true,
-    .processes = 9,
+    .processes = 10,
     .pause_us = 100000,
     .start = start,
     .next = next,

@@ -73,7 +73,7 @@ static void published(struct publisher *pub)
     } else {
         process_end(pub->p, HISTORY_OK, NULL, "%s}", text);
     }
-    enter(pub, PUBLISHER_LIVE, hold);
+    enter(pub, PUBLISHER_LIVE, pub->brief ? HOLD_MS : hold);
     pub->live_ns = stage_now_ns(pub->stage);
 }
 
@@ -165,10 +165,10 @@ void publisher_next(struct publisher *pub)
     } else if (pub->state == PUBLISHER_LIVE && !pub->hold &&
                stage_now_ns(pub->stage) > pub->deadline_ns) {
         uint64_t move = run_random(run, MOVES);
-        if (move == 0) {
+        if (move == 0 && !pub->brief) {
             stop(pub);
         } else {
-            publisher_leave(pub, move == 1);
+            publisher_leave(pub, move == 1 || pub->brief);
         }
     }
 }

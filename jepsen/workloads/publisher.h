@@ -29,6 +29,7 @@ struct publisher {
     struct encoder encoder;
     enum publisher_state state;
     bool hold;
+    bool brief; /* it ends each broadcast properly, and soon */
     uint32_t reconnect_ms;
     unsigned node, session, ends; /* ends: the channel's count when it connected */
     uint64_t deadline_ns;         /* of the present state; LIVE: when it leaves */

@@ -159,8 +159,8 @@ void reader_next(struct reader *r)
     struct stage *s = r->stage;
     char path[PATH_SIZE], reload[64] = "";
     unsigned turn = r->at++;
-    r->channel = turn % s->n_channels;
-    r->rendition = turn / s->n_channels % STAGE_RENDITIONS;
+    r->channel = turn % STAGE_WATCHED;
+    r->rendition = turn / STAGE_WATCHED % STAGE_RENDITIONS;
     const struct reader_view *v = view_of(r);
     if (v->known && run_random(s->run, 3) != 0) {
         (void)snprintf(reload, sizeof(reload), "?_HLS_msn=%" PRIu64 "&_HLS_part=%u", v->next.msn,

@@ -33,7 +33,7 @@ struct reader {
     struct stage *stage;
     struct process *p;
     unsigned edge, at;
-    struct reader_view views[STAGE_CHANNELS][STAGE_RENDITIONS];
+    struct reader_view views[STAGE_WATCHED][STAGE_RENDITIONS];
     unsigned channel, rendition; /* of the open operation */
     struct hls_playlist playlist;
     uint32_t hash;

@@ -9,6 +9,8 @@
 #include "jepsen/workloads/publisher.h"
 #include "jepsen/workloads/reader.h"
 
+#define BRIEF_PAUSE_MS 300
+
 const char *const stage_renditions[STAGE_RENDITIONS] = {"source", "72p"};
 
 uint64_t stage_now_ns(const struct stage *s)
@@ -87,12 +89,15 @@ static int make_people(struct stage *s, const struct stage_options *o, struct er
         s->readers[i].p = run_process(s->run, i);
     }
     for (unsigned i = 0; i < s->n_publishers; i++) {
-        s->publishers[i] = (struct publisher){.stage = s,
-                                              .p = run_process(s->run, s->n_readers + i),
-                                              .channel = &s->channels[i % s->n_channels],
-                                              .hold = o->hold,
-                                              .reconnect_ms = o->reconnect_ms,
-                                              .node = i};
+        bool brief = i % s->n_channels == STAGE_BRIEF;
+        s->publishers[i] =
+            (struct publisher){.stage = s,
+                               .p = run_process(s->run, s->n_readers + i),
+                               .channel = &s->channels[i % s->n_channels],
+                               .hold = o->hold && !brief,
+                               .brief = brief,
+                               .reconnect_ms = brief ? BRIEF_PAUSE_MS : o->reconnect_ms,
+                               .node = i};
     }
     return archive_new(s, &s->archive, err);
 }

@@ -12,7 +12,9 @@
 #include "jepsen/workloads/hls.h"
 #include "jepsen/workloads/web.h"
 
-#define STAGE_CHANNELS   2
+#define STAGE_WATCHED    2 /* channels with readers and players */
+#define STAGE_BRIEF      2 /* this channel has short broadcasts, so that there are some to delete */
+#define STAGE_CHANNELS   3
 #define STAGE_RENDITIONS 2
 #define STAGE_SWEEP_US   50000u
 #define STAGE_GRACE_MS   60000 /* media.grace_ms of these workloads */
