@@ -210,6 +210,13 @@ test('a bot gets each event of other partitions once, also when its node dies', 
   assert.deepEqual(all(), [...fans.map((f) => `follow ${f.name}`), 'raided pirate', 'stream_end ', 'stream_start ', 'title Late'].sort());
 });
 
+test('the expired hash of an address is erased', async () => {
+  const marks = async () => (await cluster.cli('log', 'consume', '--format=json', 'private')).split('\n').filter((line) => line.includes('address/fort.'));
+  const namesUser = (line) => line.includes(Buffer.from('troll').toString('hex'));
+  assert.ok(namesUser((await marks())[0]));
+  await until('the erasure', async () => !namesUser((await marks()).at(-1)), 120_000, 1000);
+});
+
 test('a replay of the log agrees with the views', async () => {
   assert.match(await cluster.cli('replay', '--verify'), /3 nodes compared, 0 different/);
 });
