@@ -1,4 +1,6 @@
 /* What a channel stores and may store, and what caches must drop. */
+#include <inttypes.h>
+
 #include "nodes/api/editing.h"
 #include "nodes/api/settings.h"
 
@@ -9,15 +11,21 @@ struct usage {
     struct views *views;
     const char *channel;
     json_int_t bytes, moved;
+    json_t *exports;
 };
 
 static int add_usage(void *data, const struct lifecycle_broadcast *b)
 {
     struct usage *u = data;
     struct recording r;
+    Weir__Task *task = NULL;
     int64_t bytes = 0;
     int rc = recording_open(u->views, u->channel, b->id, &r);
     rc = rc == 0 ? recording_bytes(&r, &bytes) : rc;
+    if (rc == 0 && (r.index_bytes > 0 || recording_task(&r, TASK_EXPORT, &task) == 0) &&
+        json_array_append_new(u->exports, json_sprintf("%016" PRIx64, b->id)) != 0) {
+        rc = WEIR_ENOMEM;
+    }
     recording_close(&r);
     u->bytes += bytes;
     u->moved += r.moved ? bytes : 0;
@@ -26,22 +34,23 @@ static int add_usage(void *data, const struct lifecycle_broadcast *b)
 
 static void answer_storage(const struct node *node, struct http_exchange *ex, const char *channel)
 {
-    struct usage u = {.views = node->views, .channel = channel};
+    struct usage u = {.views = node->views, .channel = channel, .exports = json_array()};
     Weir__ChannelLimits l;
     int rc = recording_limits(node->views, channel, &l);
     rc = rc == 0 ? lifecycle_broadcasts(node->views, channel, add_usage, &u) : rc;
     if (rc != 0) {
+        json_decref(u.exports);
         api_failed(ex, rc, "storage");
         return;
     }
     api_reply(
         ex, 200,
-        json_pack("{s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:b}", "bytes", u.bytes, "bucket_bytes",
+        json_pack("{s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:b, s:o}", "bytes", u.bytes, "bucket_bytes",
                   u.moved, "clip_bytes", (json_int_t)l.clip_bytes, "retain_days",
                   (json_int_t)l.retain_days, "retain_mib", (json_int_t)l.retain_mib, "quota_mib",
                   (json_int_t)(l.quota_mib != 0 ? l.quota_mib : node->config->media_quota_mib),
                   "cluster_retain_days", (json_int_t)node->config->media_retain_days, "clips",
-                  !l.no_clips));
+                  !l.no_clips, "exports", u.exports));
 }
 
 static void get_storage(const struct api_call *call)
@@ -67,11 +76,18 @@ static bool read_limits(struct http_exchange *ex, Weir__ChannelLimits *m)
     uint32_t *const numbers[] = {&m->retain_days, &m->retain_mib, &m->quota_mib};
     json_t *body = api_body(ex);
     bool good = body != NULL, clips = true;
+    size_t known = 0;
     for (unsigned i = 0; good && i < 4; i++) {
         const json_t *given = json_object_get(body, names[i]);
+        known += given != NULL;
         m->which |= given != NULL && !json_is_null(given) ? (uint32_t)LIMIT_DAYS << i : 0;
         good = i < 3 ? api_uint(ex, body, names[i], 0, numbers[i])
                      : api_bool(ex, body, names[i], &clips);
+    }
+    if (good && known < json_object_size(body)) {
+        api_error(ex, 400, "malformed",
+                  "unknown member; expected retain_days, retain_mib, quota_mib or clips");
+        good = false;
     }
     m->no_clips = !clips;
     json_decref(body);

@@ -94,9 +94,11 @@ static json_t *timeline_json(struct views *views, struct recording *r)
     json_t *chapters = json_array();
     json_int_t ms = recording_whole(r, &whole) == 0 ? whole.to.position_us / 1000 : 0;
     (void)recording_chapters(r, add_chapter, chapters);
-    return json_pack("{s:b, s:I, s:o, s:o, s:o}", "live", r->broadcast.ended_ms == 0, "duration_ms",
-                     ms, "chapters", chapters, "cuts", recording_cuts_json(r), "chat",
-                     chat_json(views, r, ms));
+    Weir__ChannelLimits limits;
+    bool clips = recording_limits(views, r->channel, &limits) == 0 && !limits.no_clips;
+    return json_pack("{s:b, s:b, s:I, s:o, s:o, s:o}", "live", r->broadcast.ended_ms == 0, "clips",
+                     clips, "duration_ms", ms, "chapters", chapters, "cuts", recording_cuts_json(r),
+                     "chat", chat_json(views, r, ms));
 }
 
 void edge_api_timeline(void *data, struct http_exchange *ex)

@@ -151,6 +151,18 @@ test('a broadcast is rewound, clipped, cut, replayed, exported and deleted', asy
     await page.setViewportSize({ width: 360, height: 740 });
     await inspect(page, 'recording-phone');
     assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), 360);
+    await page.route('**/*.m4s', (route) => route.fulfill({ status: 503 }));
+    await page.reload();
+    await page.locator('.stalled').waitFor();
+    await page.unroute('**/*.m4s');
+    await playsAt(page, 0, Infinity);
+    await page.locator('.stalled').waitFor({ state: 'hidden' });
+    const clip = page.locator('[data-tab=chat]').getByRole('button', { name: 'Clip', exact: true });
+    await clip.waitFor();
+    await inspect(page, 'recording-phone-chat');
+    assert.equal((await mara.ask('PUT', '/storage', { clips: false, retain_day: 3 })).error, 'malformed');
+    await mara.must('PUT', '/storage', { clips: false });
+    await clip.waitFor({ state: 'detached' });
     await page.close();
 
     await desk.setViewportSize({ width: 360, height: 740 });
@@ -170,6 +182,8 @@ test('a broadcast is rewound, clipped, cut, replayed, exported and deleted', asy
     await desk.use('Save');
     await until('the limit', async () => (await mara.must('GET', '/storage')).retain_mib === 1536);
     await desk.use('Export as MP4');
+    await desk.getByRole('link', { name: 'Download MP4' }).waitFor();
+    await desk.reload();
     const [download] = await Promise.all([desk.waitForEvent('download'), desk.getByRole('link', { name: 'Download MP4' }).click()]);
     assert.equal(await download.failure(), null);
     await inspect(desk, 'storage');

@@ -7,13 +7,14 @@ import { Picture } from '../parts/cards';
 import { Icon } from '../parts/icon';
 import { explain } from '../parts/problem';
 import { t } from '../text';
-import { ExportButton, Storage } from './storage';
+import { ExportButton, Storage, useLimits } from './storage';
 
 const LIST_MS = 5000;
 
 export function Broadcasts({ channel }: { channel: string }) {
   const { value, again } = useLoaded(() => broadcasts(channel), channel, LIST_MS);
   const list = value?.filter((b) => !b.live);
+  const limits = useLimits(channel, list?.length ?? 0);
   const remove = async (b: Broadcast) => {
     if (!confirm(t.deleteBroadcastSure)) return;
     const answer = await ask('DELETE', `/api/channels/${channel}/broadcasts/${b.broadcast}`);
@@ -32,13 +33,13 @@ export function Broadcasts({ channel }: { channel: string }) {
                 <strong><a class="plain" href={`/${channel}/vod/${b.broadcast}`}><bdi>{b.title || channel}</bdi></a></strong>
                 <p class="muted small num">{day(b.started_ms)} · {clock(b.duration_ms / 1000)}{b.views ? ` · ${t.watched(b.views)} · ${t.most(number(b.peak_viewers ?? 0))}` : ''}</p>
               </div>
-              <ExportButton channel={channel} broadcast={b.broadcast} />
+              <ExportButton channel={channel} broadcast={b.broadcast} exported={limits?.exports.includes(b.broadcast) === true} />
               <button type="button" class="btn danger" onClick={() => void remove(b)}><Icon name="bin" />{t.delete}</button>
             </li>
           ))}
         </ul>
       </div>
-      {list && <Storage channel={channel} turn={list.length} />}
+      {limits && <Storage channel={channel} limits={limits} />}
     </div>
   );
 }

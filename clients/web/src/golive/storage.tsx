@@ -11,7 +11,7 @@ import { explain } from '../parts/problem';
 import { t } from '../text';
 import { amountOf } from '../text/forms';
 
-interface Limits { bytes: number; clip_bytes: number; retain_days: number; retain_mib: number; quota_mib: number; cluster_retain_days: number; clips: boolean }
+interface Limits { bytes: number; clip_bytes: number; retain_days: number; retain_mib: number; quota_mib: number; cluster_retain_days: number; clips: boolean; exports: string[] }
 interface Job { state: 'none' | 'waiting' | 'running' | 'done' | 'failed'; percent: number; bytes: number; download: string; error: string }
 
 const MIB = 2 ** 20;
@@ -22,11 +22,13 @@ function size(bytes: number): string {
 }
 
 /** `turn` changes with the list of recordings. */
-export function Storage({ channel, turn }: { channel: string; turn: number }) {
+export function useLimits(channel: string, turn: number): Limits | undefined {
+  const found = useLoaded(async () => ({ channel, answer: await ask<Limits>('GET', `/api/channels/${channel}/storage`) }), `${channel} ${turn}`, 0, undefined, true).value;
+  return found?.channel === channel && found.answer.ok ? found.answer.value : undefined;
+}
+
+export function Storage({ channel, limits: l }: { channel: string; limits: Limits }) {
   const path = `/api/channels/${channel}/storage`;
-  const answer = useLoaded(() => ask<Limits>('GET', path), `${channel} ${turn}`, 0, undefined, true).value;
-  if (!answer?.ok) return null;
-  const l = answer.value;
   // Text that is no number is sent as it is, so that the node refuses it.
   const whole = (text: unknown, times: number) => (/^0*$/.test(String(text ?? '')) ? 0 : Math.ceil(amountOf(String(text), 2) * times / 100) || text);
   return (
@@ -44,15 +46,15 @@ export function Storage({ channel, turn }: { channel: string; turn: number }) {
   );
 }
 
-export function ExportButton({ channel, broadcast }: { channel: string; broadcast: string }) {
+export function ExportButton({ channel, broadcast, exported }: { channel: string; broadcast: string; exported: boolean }) {
   const [job, set] = useState<Job>();
   const isBusy = job?.state === 'waiting' || job?.state === 'running';
-  const update = async (method: string) => {
+  const update = async (method: string, tells = true) => {
     const answer = await ask<Job>(method, `/api/channels/${channel}/broadcasts/${broadcast}/export`);
     if (answer.ok) set(answer.value);
-    if (!answer.ok || answer.value.error) toast(answer.ok ? answer.value.error : explain(answer));
+    if (tells && (!answer.ok || answer.value.error)) toast(answer.ok ? answer.value.error : explain(answer));
   };
-  useLoaded(async () => { if (isBusy) await update('GET'); }, String(isBusy), isBusy ? PROGRESS_MS : 0);
+  useLoaded(async () => { if (isBusy || (!job && exported)) await update('GET', isBusy); }, `${isBusy} ${exported}`, isBusy ? PROGRESS_MS : 0);
   return job?.state === 'done' ? <a class="btn main" href={job.download} download><Icon name="dl" />{t.downloadMp4} · {size(job.bytes)}</a>
     : <button type="button" class="btn num" aria-live="polite" onClick={() => void update('POST')}><Icon name="dl" />{isBusy ? `${job.percent} %` : t.exportMp4}</button>;
 }

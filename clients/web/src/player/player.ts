@@ -31,6 +31,7 @@ export interface PlayerOptions {
 
 const TICK_MS = 250;
 const HIDE_MS = 2500;
+const STALLED_MS = 5000;
 const DOUBLE_MS = 220; // a second click within it makes a double click of both
 
 function button(name: IconName, label: string, onclick: () => void, extra = ''): HTMLButtonElement {
@@ -46,6 +47,7 @@ export class Player {
   private readonly timer: number;
   private hideTimer: number | undefined;
   private clickTimer: number | undefined;
+  private hadPicture = Date.now();
   private hasToggled = false; // the first click of what may become a double click has acted
   private isTouch = false; // the last press was a finger's or a pen's
   private isSpent = false; // the press under way has shown the controls or closed the menu, and does nothing else
@@ -64,6 +66,7 @@ export class Player {
   private readonly time = h('span', { class: 'small num time' });
   private readonly unmute = h('button', { type: 'button', class: 'btn main unmute', hidden: true, onclick: () => this.toggleMute() }, icon('vol'), t.soundOn);
   private readonly noCodec = h('p', { class: 'no-codec', role: 'alert' }, t.noCodec);
+  private readonly stalled = h('p', { class: 'stalled', role: 'status' }, `${t.stopped}. ${t.stoppedText}`);
   private readonly volume = h('input', { type: 'range', min: 0, max: 1, step: 0.05, 'aria-label': t.volume,
     oninput: () => this.setVolume(Number(this.volume.value)) });
   private readonly bar: SeekBar;
@@ -84,7 +87,7 @@ export class Player {
     this.bar = new SeekBar(options.timeline, (to) => (this.whole ? this.rewind! : this.engine).seek(to), (by) => this.move(by));
     options.picture.hidden = true;
     this.element = h('div', { class: 'player', tabindex: 0, role: 'region', 'aria-label': t.player }, this.video, options.picture,
-      h('div', { class: 'spinner' }), this.noCodec, this.unmute,
+      h('div', { class: 'spinner' }), this.noCodec, this.stalled, this.unmute,
       h('div', { class: 'ctl', dir: 'ltr' }, this.bar.element, row), this.menu.element);
     beginsWith(this.video);
     this.engine = new Engine(this.video, options.url, options.live, {
@@ -261,6 +264,8 @@ export class Player {
     this.volume.style.setProperty('--v', `${Number(this.volume.value) * 100}%`);
     this.unmute.hidden = !(v.muted && !v.paused && recall('muted') !== 'true') || this.options.isMuted === true;
     this.noCodec.hidden = !this.engine.lacksCodec || v.videoWidth > 0;
+    if (v.paused || v.readyState > HTMLMediaElement.HAVE_CURRENT_DATA || this.engine.lacksCodec) this.hadPicture = Date.now();
+    this.stalled.hidden = Date.now() - this.hadPicture < STALLED_MS;
     const captions = this.engine.captions();
     this.cc.hidden = captions.length === 0;
     this.cc.setAttribute('aria-pressed', String(captions.some((track) => track.mode === 'showing')));

@@ -9,6 +9,7 @@ export interface Chapter { at_ms: number; title: string; category: string }
 
 export interface Overview {
   live: boolean;
+  clips: boolean;
   duration_ms: number;
   chapters: Chapter[];
   cuts: { from_ms: number; to_ms: number }[];

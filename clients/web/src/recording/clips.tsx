@@ -43,10 +43,11 @@ function Maker({ timeline }: { timeline: Timeline }) {
 
 export function ClipButton({ timeline }: { timeline: Timeline }) {
   const [isOpen, open] = useState(false);
+  if (timeline.overview.value?.clips === false && !isOpen) return null;
   return (
     <>
-      <button type="button" class="btn" disabled={!timeline.overview.value}
-        onClick={() => (me.value ? open(true) : go(`/-/login?${new URLSearchParams({ to: location.pathname })}`))}><Icon name="cut" />{t.clip}</button>
+      <button type="button" class="btn clip" aria-label={t.clip} disabled={!timeline.overview.value}
+        onClick={() => (me.value ? open(true) : go(`/-/login?${new URLSearchParams({ to: location.pathname })}`))}><Icon name="cut" /><span>{t.clip}</span></button>
       {isOpen && <Dialog title={t.makeClip} close={() => open(false)}><Maker timeline={timeline} /></Dialog>}
     </>
   );
