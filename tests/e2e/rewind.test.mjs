@@ -159,7 +159,7 @@ test('a broadcast is rewound, clipped, cut, replayed, exported and deleted', asy
     await page.locator('.stalled').waitFor({ state: 'hidden' });
     const clip = page.locator('[data-tab=chat]').getByRole('button', { name: 'Clip', exact: true });
     await clip.waitFor();
-    await inspect(page, 'recording-phone-chat');
+    assert.ok((await page.locator('.info h1').boundingBox()).width > 200);
     assert.equal((await mara.ask('PUT', '/storage', { clips: false, retain_day: 3 })).error, 'malformed');
     await mara.must('PUT', '/storage', { clips: false });
     await clip.waitFor({ state: 'detached' });

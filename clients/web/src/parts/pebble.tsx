@@ -1,6 +1,6 @@
 // A face is a pebble: the user's picture, or the first letter on a colour of the name's own.
 import { signal } from '@preact/signals';
-import { useEffect, useState } from 'preact/hooks';
+import { useState } from 'preact/hooks';
 import { hue } from '../app/format';
 
 /** Grows when the user's own picture changes: browsers keep the old one for minutes. */
@@ -9,11 +9,11 @@ export const renewed = signal(0);
 const first = (text: string): string => [...text.replace(/^[\s@#]+/, '')][0]?.toUpperCase() ?? '?';
 
 export function Pebble({ user, text = user, size = '', picture = true }: { user: string; text?: string; size?: '' | 's' | 'l' | 'xl'; picture?: boolean }) {
-  const [isMissing, miss] = useState(!picture);
-  useEffect(() => miss(!picture), [renewed.value]);
+  const url = `/api/users/${user}/picture${renewed.value > 0 ? `?${renewed.value}` : ''}`;
+  const [missing, miss] = useState('');
   return (
     <span class={`peb ${size}`} style={{ '--hue': hue(user) }} aria-hidden="true">
-      {isMissing || user === '' ? first(text) : <img src={`/api/users/${user}/picture${renewed.value > 0 ? `?${renewed.value}` : ''}`} alt="" loading="lazy" onError={() => miss(true)} />}
+      {!picture || missing === url || user === '' ? first(text) : <img src={url} alt="" loading="lazy" onError={() => miss(url)} />}
     </span>
   );
 }

@@ -46,8 +46,8 @@ export function ClipButton({ timeline }: { timeline: Timeline }) {
   if (timeline.overview.value?.clips === false && !isOpen) return null;
   return (
     <>
-      <button type="button" class="btn clip" aria-label={t.clip} disabled={!timeline.overview.value}
-        onClick={() => (me.value ? open(true) : go(`/-/login?${new URLSearchParams({ to: location.pathname })}`))}><Icon name="cut" /><span>{t.clip}</span></button>
+      <button type="button" class="btn clip" disabled={!timeline.overview.value}
+        onClick={() => (me.value ? open(true) : go(`/-/login?${new URLSearchParams({ to: location.pathname })}`))}><Icon name="cut" />{t.clip}</button>
       {isOpen && <Dialog title={t.makeClip} close={() => open(false)}><Maker timeline={timeline} /></Dialog>}
     </>
   );
