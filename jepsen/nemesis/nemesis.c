@@ -262,12 +262,15 @@ static void end_faults(struct nemesis *n)
     bool settles = false;
     struct error why = {0};
     n->w->alone = n->n_active == 1;
-    while (n->n_active > 0) {
-        const struct fault *f = n->active[--n->n_active];
+    /* The newest ends first, except for a change of members: a drain waits for all nodes. */
+    bool oldest_first = n->n_active > 0 && (n->active[n->n_active - 1]->kinds & FAULT_MEMBERS) != 0;
+    for (unsigned ended = 0; n->n_active > 0; ended++, n->n_active--) {
+        unsigned i = oldest_first ? ended : n->n_active - 1;
+        const struct fault *f = n->active[i];
         char what[NEMESIS_WHAT_MAX] = "nil";
         struct error err = {0};
-        memcpy(n->w->hit, n->hit[n->n_active], sizeof(n->w->hit));
-        memcpy(n->w->missed, n->missed[n->n_active], sizeof(n->w->missed));
+        memcpy(n->w->hit, n->hit[i], sizeof(n->w->hit));
+        memcpy(n->w->missed, n->missed[i], sizeof(n->w->missed));
         int rv = f->end(n->w, what, &err);
         record(n, "stop", f, what);
         if (n->status == 0 && rv == 0) {
