@@ -1,7 +1,7 @@
 /* Two channels that are always live, and players that watch them. After a broken connection a
  * publisher dials the next node two seconds later, as OBS does. A player whose edge fails asks the
- * next one (player.h, which also defines stalls). Readers and the final reads are those of
- * lifecycle. */
+ * next one (player.h, which also defines stalls). Readers, the third channel with short broadcasts
+ * and the final reads are those of lifecycle. */
 #include <stdlib.h>
 
 #include "jepsen/workloads/player.h"
