@@ -68,13 +68,29 @@ endif()
 set(CMAKE_C_FLAGS_RELEASE "-O3")
 set(CMAKE_C_FLAGS_MINSIZEREL "-Os")
 
-# weir_layer(NAME SOURCES ... DEPS ... PKGS ...): one folder, one static library. It can include
-# "NAME/x.h" of its own folder and of the layers in DEPS (not of their dependencies), and the pkg-config packages in PKGS;
-# anything else does not compile: headers are reached only through an include root per layer.
+# The C files below the current folder, without those of subfolders that are layers themselves.
+function(weir_folder_sources ret_sources)
+  set(here ${CMAKE_CURRENT_SOURCE_DIR})
+  file(GLOB_RECURSE sources CONFIGURE_DEPENDS RELATIVE ${here} ${here}/*.c)
+  file(GLOB layers RELATIVE ${here} ${here}/*/CMakeLists.txt)
+  foreach(layer ${layers})
+    get_filename_component(folder ${layer} DIRECTORY)
+    list(FILTER sources EXCLUDE REGEX "^${folder}/")
+  endforeach()
+  set(${ret_sources} ${sources} PARENT_SCOPE)
+endfunction()
+
+# weir_layer(NAME [SOURCES ...] DEPS ... PKGS ...): one folder, one static library, by default of
+# all its C files. It can include "NAME/x.h" of its own folder, the headers of the layers in DEPS
+# (not of their dependencies) and the pkg-config packages in PKGS. Anything else does not compile,
+# because each layer has an include root of its own.
 function(weir_layer name)
   cmake_parse_arguments(L "" "DIR" "SOURCES;DEPS;PKGS;LIBS" ${ARGN})
   if(NOT L_DIR)
     set(L_DIR ${name})
+  endif()
+  if(NOT L_SOURCES)
+    weir_folder_sources(L_SOURCES)
   endif()
   string(REPLACE "/" "_" target ${name})
   # The include root holds one link, to this folder: that is what makes includes explicit.
