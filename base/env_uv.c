@@ -7,7 +7,7 @@
 #include <sys/random.h>
 #include <time.h>
 
-#include "base/env_uv_priv.h"
+#include "base/uv/priv.h"
 
 int env_uv_status(int uv_status)
 {

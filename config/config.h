@@ -78,7 +78,7 @@ struct config_address *node_address_at(struct config_node *node, unsigned i);
 /* Consumer groups' offsets and named producers; written by brokers only. Added with 4 partitions
  * when no log.topic line names it. */
 #define CONFIG_TOPIC_GROUPS "groups"
-/* Personal data of users (views/private.h). Added to every cluster that has the topic `accounts`,
+/* Personal data of users (views/accounts/private.h). Added to every cluster that has the topic `accounts`,
  * once all nodes know it. */
 #define CONFIG_TOPIC_PRIVATE "private"
 /* Nodes and placements of the cluster (nodes/broker/cluster/cluster.h). */
@@ -132,7 +132,7 @@ struct config {
     /* https.cert, https.key: both or none. None: see nodes/https.h. */
     char https_cert[CONFIG_PATH_MAX], https_key[CONFIG_PATH_MAX];
     uint32_t https_redirect, https_hsts_days;
-    char http_proxies[CONFIG_PATH_MAX]; /* http.trusted_proxies: net/http_networks.h */
+    char http_proxies[CONFIG_PATH_MAX]; /* http.trusted_proxies: net/http/networks.h */
     /* Addresses to listen on: those of this node's line, or listen.peer, .broker, .http, .rtmp,
      * .internal. Name and id as in its line. */
     struct config_node listen;
@@ -177,7 +177,7 @@ struct config {
     char srt_passphrase[80]; /* "": none */
     uint32_t srt_latency_ms;
     uint32_t restream_targets_max;
-    char restream_hosts[CONFIG_PATH_MAX], restream_ca[CONFIG_PATH_MAX]; /* restream/target.h */
+    char restream_hosts[CONFIG_PATH_MAX], restream_ca[CONFIG_PATH_MAX]; /* media/rtmp/target.h */
     /* chat */
     uint32_t limits_request_ms_per_address;
     uint32_t chat_rate_ms, chat_ring_messages, chat_ring_kib, chat_connections_max;
@@ -194,7 +194,7 @@ struct config {
     char payments_provider[16], payments_prices[1024], payments_url[CONFIG_URL_MAX];
     char payments_key[CONFIG_PATH_MAX], payments_signing[CONFIG_PATH_MAX];
     uint32_t payments_share;                                    /* per cent */
-    char push_hosts[CONFIG_PATH_MAX], push_ca[CONFIG_PATH_MAX]; /* nodes/api/push_host.h */
+    char push_hosts[CONFIG_PATH_MAX], push_ca[CONFIG_PATH_MAX]; /* nodes/api/notify/push_host.h */
     /* logging */
     uint32_t log_level; /* 0 error .. 3 debug */
     /* Accepted values that may be mistakes: "weir.conf:5: node.data: ...". */

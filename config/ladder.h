@@ -11,7 +11,7 @@
 #define CONFIG_LADDER_ALL   "1080p60 720p60 720p 480p 360p 160p audio"
 #define CONFIG_LADDER_NONE  "none"
 
-/* The names of its renditions (media/rendition.h), separated by one space: "1080p60 720p 480p
+/* The names of its renditions (media/package/rendition.h), separated by one space: "1080p60 720p 480p
  * audio". "none" and "" stay as they are. `ret_names` may be `text`. WEIR_ECONFIG names the word. */
 int config_ladder_parse(const char *text, char ret_names[CONFIG_LADDER_MAX], struct error *err);
 /* Removes the names that `allowed` lacks; both lists are results of config_ladder_parse. A list that

@@ -27,7 +27,7 @@ struct http_body {
     bool gzip_asked;
     struct http_body *whole; /* for a slice: the body that owns the bytes */
     unsigned n_sending;      /* the server's: number of responses that use it */
-    unsigned n_sent;         /* net/http_file.h */
+    unsigned n_sent;         /* net/http/file.h */
     struct http_file *file;  /* NULL: none */
 };
 /* Takes ownership of data; refs = 1. NULL: out of memory, and data is freed. */

@@ -6,7 +6,7 @@
 #ifndef NODES_HTTPS_H
 #define NODES_HTTPS_H
 
-#include "nodes/role.h"
+#include "nodes/common/role.h"
 
 #define HTTPS_CHECK_US 5000000u
 

@@ -9,13 +9,13 @@
 
 #include "base/fault.h"
 #include "clients/cli/cli.h"
-#include "media/emote.h"
-#include "media/mp4_worker.h"
-#include "media/picture.h"
-#include "media/worker.h"
-#include "nodes/api/hasher.h"
+#include "media/image/emote.h"
+#include "media/image/picture.h"
+#include "media/package/mp4_worker.h"
+#include "media/srt/receiver.h"
+#include "media/worker/worker.h"
+#include "nodes/api/accounts/hasher.h"
 #include "nodes/node.h"
-#include "srt/receiver.h"
 
 #define WORKER_FD  3
 #define EXIT_USAGE 2

@@ -10,7 +10,7 @@
 #ifndef NODES_READY_H
 #define NODES_READY_H
 
-#include "nodes/role.h"
+#include "nodes/common/role.h"
 
 #define READY_SILENT_NS 3000000000u
 

@@ -9,7 +9,7 @@
 #ifndef NODES_RULES_H
 #define NODES_RULES_H
 
-#include "nodes/role.h"
+#include "nodes/common/role.h"
 
 /* Serves /internal/version; on every node, whatever its roles. */
 int rules_route(struct node *node, struct error *err);

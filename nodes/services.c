@@ -6,11 +6,11 @@
 #include "base/address.h"
 #include "base/fault.h"
 #include "base/logging.h"
+#include "nodes/common/store_routes.h"
 #include "nodes/copies/copies.h"
 #include "nodes/directory.h"
 #include "nodes/recordings/recordings.h"
 #include "nodes/rules.h"
-#include "nodes/store_routes.h"
 #include "store/bucket.h"
 
 #define STORE_CACHE_BYTES (256u << 20)

@@ -1,9 +1,9 @@
 /* Services on the front loop, in order of start: the log's client, store, views, then the roles of
- * nodes/role.h that the configuration switches on. Stopped in reverse. */
+ * nodes/common/role.h that the configuration switches on. Stopped in reverse. */
 #ifndef NODES_SERVICES_H
 #define NODES_SERVICES_H
 
-#include "nodes/role.h"
+#include "nodes/common/role.h"
 
 struct services;
 

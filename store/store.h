@@ -7,7 +7,7 @@
  *
  * Object names: "<16 hex broadcast>/<name>", name [a-z0-9_-][a-z0-9._-]{0,63}. The newest bytes are
  * kept in memory (bounded) for readers. Readers see the bytes of a put only once they are durable.
- * Other nodes access the store at /internal/store/<object> (nodes/store_routes.h). Loop thread only; disk
+ * Other nodes access the store at /internal/store/<object> (nodes/common/store_routes.h). Loop thread only; disk
  * work happens on env's io threads. */
 #ifndef STORE_H
 #define STORE_H

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Draws the picture of streams that have none and writes it as media/still.c. Needs ffmpeg with x264, and Node.
+# Draws the picture of streams that have none and writes it as media/intake/still.c. Needs ffmpeg with x264, and Node.
 set -euo pipefail
 cd "$(dirname "$(readlink -f "$0")")/.."
 raw=$(mktemp)
@@ -13,7 +13,7 @@ ffmpeg -hide_banner -loglevel error -y \
     -frames:v 1 -c:v libx264 -profile:v baseline -preset veryslow -tune stillimage -qp 34 -x264-params sps-id=7 \
     -bsf:v 'filter_units=remove_types=6' -f h264 "$raw"
 
-node - "$raw" > media/still.c <<'EOJ'
+node - "$raw" > media/intake/still.c <<'EOJ'
 const data = require('node:fs').readFileSync(process.argv[2]);
 const units = {};
 for (let at = data.indexOf('000001', 0, 'hex'); at >= 0;) {
@@ -29,7 +29,7 @@ const config = Buffer.concat([Buffer.from([1, sps[1], sps[2], sps[3], 0xff, 0xe1
   Buffer.from([1]), be(pps.length, 2), pps]);
 // FFmpeg reads only a playlist's first init segment, so the frame repeats its parameter sets. Their id differs from an encoder's.
 const frame = Buffer.concat([sps, pps, picture].flatMap((unit) => [be(unit.length, 4), unit]));
-console.log('/* Made with tools/still.sh. */\n#include "media/still.h"\n\n/* clang-format off */');
+console.log('/* Made with tools/still.sh. */\n#include "media/intake/still.h"\n\n/* clang-format off */');
 for (const [name, bytes] of [['still_config', config], ['still_frame', frame]]) {
   console.log(`const uint8_t ${name}[] = {`);
   for (let i = 0; i < bytes.length; i += 16) {

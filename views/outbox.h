@@ -1,5 +1,5 @@
 /* Events that a fold has for a chat room. They are stored with the change that causes them, so a crash
- * loses none. The bridge (nodes/api/bridge.c) copies them in order; the room accepts each number once.
+ * loses none. The bridge (nodes/api/bridge/bridge.c) copies them in order; the room accepts each number once.
  *
  *   FF "posted"             u64 number of the newest event
  *   FF "outbox" u64 number  a ChatRecord; the newest OUTBOX_KEPT */

@@ -84,7 +84,7 @@ struct view_event {
     /* The decoded record: Weir__AccountsRecord, Weir__LifecycleRecord, Weir__ChatRecord or
      * Weir__LedgerRecord; NULL when malformed. Borrowed. */
     const void *record;
-    /* Extra data for listeners, by topic (views/chat.h: struct chat_outcome, ...); may be NULL.
+    /* Extra data for listeners, by topic (views/chat/chat.h: struct chat_outcome, ...); may be NULL.
      * Borrowed. */
     const void *outcome;
     bool rules; /* raises the level of fold rules; not passed to listeners */

@@ -10,7 +10,7 @@
 #include "log/batch.h"
 #include "proto/messages.h"
 #include "proto/rules.pb-c.h"
-#include "views/ledger.h"
+#include "views/ledger/ledger.h"
 
 #define BATCH    500
 #define CHANNELS 100

@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "clients/cli/cli.h"
-#include "clients/cli/histogram.h"
+#include "clients/cli/log/histogram.h"
 #include "clients/log/weir_log.h"
 
 #define SEEDS_MAX  8

@@ -20,7 +20,7 @@
 #include "base/bytes.h"
 #include "base/env_uv.h"
 #include "clients/cli/cli.h"
-#include "clients/cli/histogram.h"
+#include "clients/cli/log/histogram.h"
 
 #define SERVERS_MAX 3
 #define STREAMS_MAX 64

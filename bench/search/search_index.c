@@ -7,7 +7,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "nodes/api/search_index.h"
+#include "nodes/api/search/index.h"
 
 #define WORDS    30000
 #define QUERIES  300 /* of each kind */

@@ -6,7 +6,7 @@
 #include <time.h>
 
 #include "clients/cli/cli.h"
-#include "views/chat_settings.h"
+#include "views/chat/settings.h"
 
 bool chat_owner_parse_time(const char *text, uint32_t *ret_seconds)
 {

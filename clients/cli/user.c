@@ -3,7 +3,7 @@
 
 #include "clients/cli/account.h"
 #include "clients/cli/admin.h"
-#include "views/accounts.h"
+#include "views/accounts/accounts.h"
 
 static int user_create(int argc, char **argv)
 {

@@ -10,8 +10,8 @@
 
 #include <jansson.h>
 
-#include "nodes/role.h"
-#include "nodes/seal.h"
+#include "nodes/common/role.h"
+#include "nodes/common/seal.h"
 #include "proto/messages.h"
 
 #define API_BODY_MAX    16384
@@ -51,7 +51,7 @@ struct api {
     struct notifier *notifier;
     struct search *search;
     atomic_bool leaving;          /* ends transfers on other threads */
-    int64_t reset_ms[API_RESETS]; /* nodes/api/password.c */
+    int64_t reset_ms[API_RESETS]; /* nodes/api/accounts/password.c */
     bool stopping;
     void (*stop_cb)(void *data);
     void *stop_data;

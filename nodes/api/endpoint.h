@@ -6,7 +6,7 @@
 #define NODES_API_ENDPOINT_H
 
 #include "nodes/api/api.h"
-#include "views/accounts.h"
+#include "views/accounts/accounts.h"
 
 /* What a request needs. The roles in a channel are those of NAME in the path. The cluster secret in
  * X-Weir-Secret is enough for everything. */

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "views/accounts.h"
+#include "views/accounts/accounts.h"
 
 #define SLICE_ITEMS 64 /* half a millisecond */
 #define REST        2  /* pause before the next slice, in durations of the last one */

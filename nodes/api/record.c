@@ -2,7 +2,7 @@
 
 #include <stdlib.h>
 
-#include "views/private.h"
+#include "views/accounts/private.h"
 
 struct record {
     struct view_submit submit;

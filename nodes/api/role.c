@@ -1,13 +1,13 @@
 #include <stdlib.h>
 
+#include "nodes/api/accounts/hasher.h"
+#include "nodes/api/accounts/oidc.h"
 #include "nodes/api/endpoint.h"
-#include "nodes/api/hasher.h"
 #include "nodes/api/list.h"
-#include "nodes/api/mailer.h"
-#include "nodes/api/notifier.h"
-#include "nodes/api/oidc.h"
+#include "nodes/api/notify/mailer.h"
+#include "nodes/api/notify/notifier.h"
 #include "nodes/api/payments/payments.h"
-#include "nodes/api/search.h"
+#include "nodes/api/search/search.h"
 
 static void on_stopped(struct env_defer *defer)
 {

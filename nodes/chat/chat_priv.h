@@ -11,15 +11,15 @@
 #include <jansson.h>
 
 #include "base/metrics.h"
-#include "net/http_budget.h"
+#include "net/http/budget.h"
 #include "net/ring.h"
 #include "net/ws.h"
 #include "nodes/chat/arrivals.h"
 #include "nodes/chat/sample.h"
-#include "nodes/role.h"
-#include "views/accounts.h"
-#include "views/chat_room.h"
-#include "views/chat_settings.h"
+#include "nodes/common/role.h"
+#include "views/accounts/accounts.h"
+#include "views/chat/room.h"
+#include "views/chat/settings.h"
 
 #define CHAT_PATH               "/chat"
 #define CHAT_PROTOCOL           "weir.chat.v1"

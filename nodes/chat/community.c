@@ -1,7 +1,7 @@
 /* Requests for polls, predictions, points and raids, and for a room's present state. */
 #include "nodes/chat/person.h"
 #include "nodes/chat/policy.h"
-#include "views/lifecycle.h"
+#include "views/lifecycle/lifecycle.h"
 
 #define CONTEST_USAGE                                                                              \
     "expected a title (400 bytes), 2 to 10 options (160 bytes each) and 1 to 1800 seconds"

@@ -5,10 +5,10 @@
 
 #include "base/admission.h"
 #include "nodes/chat/words.h"
-#include "nodes/seal.h"
+#include "nodes/common/seal.h"
 #include "proto/messages.h"
+#include "views/accounts/private.h"
 #include "views/look_alike.h"
-#include "views/private.h"
 
 #define ERASED_MAX 1000 /* in one sweep */
 

@@ -7,7 +7,7 @@
 
 #include "base/bytes.h"
 #include "nodes/chat/words.h"
-#include "views/chat_room.h"
+#include "views/chat/room.h"
 
 #define HEAP_KIB_MAX 256
 #define SOURCE_MAX   8192

@@ -3,7 +3,7 @@
 #include <stdio.h>
 
 #include "proto/accounts.pb-c.h"
-#include "views/private.h"
+#include "views/accounts/private.h"
 
 #define MUTED_MAX 500
 

@@ -4,9 +4,9 @@
 
 #include "nodes/chat/chat_priv.h"
 #include "nodes/chat/json_out.h"
-#include "views/accounts.h"
-#include "views/chat_replay.h"
-#include "views/recording.h"
+#include "views/accounts/accounts.h"
+#include "views/chat/replay.h"
+#include "views/recording/recording.h"
 
 #define WINDOW_MS        10000
 #define WINDOW_MS_MAX    30000

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "nodes/chat/command.h"
-#include "views/private.h"
+#include "views/accounts/private.h"
 
 struct submission {
     struct view_submit submit;

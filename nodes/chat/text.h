@@ -8,7 +8,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "views/chat.h"
+#include "views/chat/chat.h"
 
 #define TEXT_MARKS_MAX   8  /* combining marks in a row, of any script */
 #define TEXT_ACCENTS_MAX 4  /* of these, marks that stack on letters of every script */

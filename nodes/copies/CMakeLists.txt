@@ -1,4 +1,3 @@
 weir_layer(nodes/copies
-  SOURCES copies.c job.c members.c round.c
-  DEPS base config net log clients/log store media views nodes
+  DEPS base config net log clients/log store media views nodes/common
   PKGS jansson)

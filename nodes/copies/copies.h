@@ -14,7 +14,7 @@
 #ifndef NODES_COPIES_H
 #define NODES_COPIES_H
 
-#include "nodes/role.h"
+#include "nodes/common/role.h"
 
 struct copies;
 

@@ -6,7 +6,7 @@
 #include "base/metrics.h"
 #include "nodes/copies/copies.h"
 #include "store/place.h"
-#include "views/lifecycle.h"
+#include "views/lifecycle/lifecycle.h"
 
 #define COPIES_BYTES_MAX (32u << 20) /* in memory at a time, or one part */
 

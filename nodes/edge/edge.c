@@ -1,9 +1,9 @@
 #include "nodes/edge/edge.h"
-#include "nodes/edge/edge_kept.h"
-#include "nodes/edge/edge_page.h"
-#include "nodes/edge/edge_profiles.h"
-#include "nodes/edge/edge_streams.h"
-#include "nodes/edge/instant.h"
+#include "nodes/edge/instant/instant.h"
+#include "nodes/edge/listings/kept.h"
+#include "nodes/edge/listings/profiles.h"
+#include "nodes/edge/listings/streams.h"
+#include "nodes/edge/site/page.h"
 #include "nodes/edge/viewers.h"
 
 #include <inttypes.h>

@@ -35,10 +35,10 @@
 
 #include "base/metrics.h"
 #include "config/languages.h"
-#include "media/playlist.h"
-#include "nodes/edge/edge_path.h"
-#include "nodes/role.h"
-#include "views/recording.h"
+#include "media/package/playlist.h"
+#include "nodes/common/role.h"
+#include "nodes/edge/hls/path.h"
+#include "views/recording/recording.h"
 
 #define EDGE_BUCKETS     1024
 #define EDGE_WAITERS_MAX 262144

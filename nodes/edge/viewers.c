@@ -11,8 +11,8 @@
 #include "proto/accounts.pb-c.h"
 #include "proto/lifecycle.pb-c.h"
 #include "proto/messages.h"
-#include "views/accounts.h"
-#include "views/lifecycle.h"
+#include "views/accounts/accounts.h"
+#include "views/lifecycle/lifecycle.h"
 
 #define BUCKETS    1024
 #define TURNS      3 /* polls after which a window of recent viewers ends */

@@ -7,7 +7,7 @@
 #ifndef NODES_EDGE_VIEWERS_H
 #define NODES_EDGE_VIEWERS_H
 
-#include "nodes/role.h"
+#include "nodes/common/role.h"
 
 #define VIEWERS_POLL_US 5000000u
 

@@ -9,8 +9,8 @@
 #include "base/env_pair.h"
 #include "base/logging.h"
 #include "base/metrics.h"
-#include "media/rendition.h"
-#include "media/timeline.h"
+#include "media/intake/timeline.h"
+#include "media/package/rendition.h"
 #include "nodes/ingest/position.h"
 #include "proto/lifecycle.pb-c.h"
 

@@ -2,13 +2,13 @@
  *
  * Picks the least loaded transcode node, commits a TranscodeAssign (its offset is the worker's
  * epoch), opens the link and replays the backlog from the log's position. Repeats this when the
- * link breaks or is silent for 1,500 ms, and when the stream needs more renditions (media/plan.h).
+ * link breaks or is silent for 1,500 ms, and when the stream needs more renditions (media/intake/plan.h).
  * States: see the table in feed.c. Loop thread. */
 #ifndef NODES_INGEST_FEED_H
 #define NODES_INGEST_FEED_H
 
+#include "nodes/common/role.h"
 #include "nodes/ingest/backlog.h"
-#include "nodes/role.h"
 
 struct feed;
 

@@ -3,14 +3,14 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "media/codec.h"
-#include "media/timeline.h"
+#include "media/codec/codec.h"
+#include "media/intake/timeline.h"
 
 #define TICKS_PER_MS (TIMELINE_HZ / 1000)
 /* Pictures before their usual distance is known: a second of most streams. */
 #define LEARN_PICTURES 32
 #define STEP_WEIGHT    64   /* pictures until a new frame rate is the usual one */
-#define PAUSE_MS       2000 /* a longer step is a pause, not lost frames (media/intake.h) */
+#define PAUSE_MS       2000 /* a longer step is a pause, not lost frames (media/intake/intake.h) */
 /* Caught up again; less than HEALTH_BEHIND_MS, so that a lag near it counts once. */
 #define CAUGHT_UP_MS 500
 /* After so long behind, the delay counts as usual. It is also the time in which the capacity of a

@@ -61,7 +61,7 @@ struct health {
 void health_init(struct health *h, int64_t now_ms);
 /* n bytes were received: first for each read of the connection. */
 void health_received(struct health *h, int64_t now_ms, size_t n);
-/* Frames of a packet of sound or video follow. What media/intake.h adds to fill the other track does
+/* Frames of a packet of sound or video follow. What media/intake/intake.h adds to fill the other track does
  * not count. */
 void health_packet(struct health *h, bool sound);
 void health_config(struct health *h, enum wire_type type, const uint8_t *config, size_t len);

@@ -1,5 +1,5 @@
 /* The figures and the advice of one encoder as JSON, for the other nodes: GET /internal/health with
- * ?channel=. nodes/api/health.c passes it on. */
+ * ?channel=. nodes/api/channels/health.c passes it on. */
 #ifndef NODES_INGEST_HEALTH_REPORT_H
 #define NODES_INGEST_HEALTH_REPORT_H
 

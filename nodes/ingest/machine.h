@@ -1,9 +1,9 @@
 /* Publishes the state of this machine as metrics: when weir started, how busy the processors are,
- * and when the disk will be full. /metrics and nodes/api/nodes_state.c read them. Loop thread. */
+ * and when the disk will be full. /metrics and nodes/api/cluster/state.c read them. Loop thread. */
 #ifndef NODES_INGEST_MACHINE_H
 #define NODES_INGEST_MACHINE_H
 
-#include "nodes/role.h"
+#include "nodes/common/role.h"
 
 struct machine;
 int machine_new(struct node *node, struct machine **ret_machine);

@@ -2,8 +2,8 @@
 
 #include <stdlib.h>
 
-#include "media/aac.h"
-#include "media/still.h"
+#include "media/codec/aac.h"
+#include "media/intake/still.h"
 #include "nodes/ingest/publisher.h"
 
 #define PICTURE_MS     100

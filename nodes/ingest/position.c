@@ -2,7 +2,7 @@
 
 #include <stdio.h>
 
-#include "media/rendition.h"
+#include "media/package/rendition.h"
 
 /* A rendition this far behind the source has ended: the others do not wait for its replay. */
 #define ENDED_US 25000000

@@ -3,9 +3,9 @@
 #ifndef NODES_INGEST_POSITION_H
 #define NODES_INGEST_POSITION_H
 
-#include "media/plan.h"
+#include "media/intake/plan.h"
 #include "nodes/ingest/backlog.h"
-#include "views/lifecycle.h"
+#include "views/lifecycle/lifecycle.h"
 
 struct position {
     int64_t from_us; /* key frame to start with; BACKLOG_NONE: there is none yet */

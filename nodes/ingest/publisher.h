@@ -6,7 +6,7 @@
 #ifndef NODES_INGEST_PUBLISHER_H
 #define NODES_INGEST_PUBLISHER_H
 
-#include "media/intake.h"
+#include "media/intake/intake.h"
 #include "nodes/ingest/session.h"
 
 struct publisher;

@@ -1,6 +1,6 @@
 #include "nodes/ingest/recent.h"
 
-#include "media/flv.h"
+#include "media/rtmp/flv.h"
 
 #define CONFIG_MAX (64u << 10)
 

@@ -3,7 +3,7 @@
 #ifndef NODES_INGEST_RECENT_H
 #define NODES_INGEST_RECENT_H
 
-#include "media/rtmp_chunk.h"
+#include "media/rtmp/chunk.h"
 
 #define RECENT_CONFIGS   18 /* sound and video: without a track number, and tracks 0 to 7 */
 #define RECENT_BYTES_MAX (16u << 20)

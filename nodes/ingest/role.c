@@ -12,20 +12,20 @@
 #include "base/list.h"
 #include "base/logging.h"
 #include "base/metrics.h"
+#include "nodes/common/stream_settings.h"
 #include "nodes/ingest/health_report.h"
 #include "nodes/ingest/machine.h"
 #include "nodes/ingest/placeholder.h"
 #include "nodes/ingest/reach.h"
+#include "nodes/ingest/restream/sender.h"
 #include "nodes/ingest/rtmp_publisher.h"
 #include "nodes/ingest/session.h"
 #include "nodes/ingest/silence.h"
 #include "nodes/ingest/srt_publisher.h"
 #include "nodes/ingest/standby.h"
-#include "nodes/stream_settings.h"
 #include "proto/accounts.pb-c.h"
 #include "proto/lifecycle.pb-c.h"
 #include "proto/private.pb-c.h"
-#include "restream/sender.h"
 
 #define SESSIONS_MAX 1024
 #define WATCH_US     1000000

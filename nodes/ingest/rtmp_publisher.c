@@ -5,7 +5,7 @@
 
 #include "base/list.h"
 #include "base/logging.h"
-#include "media/rtmp.h"
+#include "media/rtmp/rtmp.h"
 #include "nodes/ingest/pace.h"
 #include "nodes/ingest/publisher.h"
 #include "nodes/ingest/stream_key.h"

@@ -1,4 +1,4 @@
-/* Encoders that speak RTMP: media/rtmp.h on a TCP connection. */
+/* Encoders that speak RTMP: media/rtmp/rtmp.h on a TCP connection. */
 #ifndef NODES_INGEST_RTMP_PUBLISHER_H
 #define NODES_INGEST_RTMP_PUBLISHER_H
 

@@ -6,10 +6,10 @@
 
 #include "base/logging.h"
 #include "base/metrics.h"
+#include "nodes/common/stream_settings.h"
 #include "nodes/ingest/session_priv.h"
-#include "nodes/stream_settings.h"
 #include "proto/lifecycle.pb-c.h"
-#include "views/accounts.h"
+#include "views/accounts/accounts.h"
 
 #define HANDSHAKE_TICKS (15 * TICKS_PER_S) /* from the connection to `publish` */
 #define IDLE_TICKS      (15 * TICKS_PER_S) /* without a byte: the line is dead */

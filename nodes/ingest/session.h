@@ -8,9 +8,9 @@
 #ifndef NODES_INGEST_SESSION_H
 #define NODES_INGEST_SESSION_H
 
+#include "nodes/common/role.h"
 #include "nodes/ingest/rank.h"
-#include "nodes/role.h"
-#include "views/lifecycle.h"
+#include "views/lifecycle/lifecycle.h"
 
 struct session;
 

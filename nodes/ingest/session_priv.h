@@ -3,10 +3,10 @@
 #define NODES_INGEST_SESSION_PRIV_H
 
 #include "nodes/ingest/feed.h"
-#include "nodes/ingest/outputs.h"
 #include "nodes/ingest/publisher.h"
+#include "nodes/ingest/restream/outputs.h"
 #include "nodes/ingest/standby.h"
-#include "views/accounts.h"
+#include "views/accounts/accounts.h"
 
 #define TICK_US     (STANDBY_TICK_MS * UINT64_C(1000))
 #define TICKS_PER_S (1000 / STANDBY_TICK_MS)

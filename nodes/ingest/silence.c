@@ -6,7 +6,7 @@
 
 #include "base/error.h"
 #include "base/list.h"
-#include "views/lifecycle.h"
+#include "views/lifecycle/lifecycle.h"
 
 #define BUCKETS 256
 #define MS_NS   UINT64_C(1000000)

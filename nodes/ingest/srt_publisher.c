@@ -9,8 +9,8 @@
 #include "base/logging.h"
 #include "base/metrics.h"
 #include "base/process.h"
+#include "media/srt/wire.h"
 #include "nodes/ingest/stream_key.h"
-#include "srt/wire.h"
 
 #define PAUSE_US_MIN 100000u /* before a restart; doubles while the process keeps failing */
 #define PAUSE_US_MAX 6400000u

@@ -1,4 +1,4 @@
-/* Encoders that use SRT. The node binds the UDP port, and a sandboxed process (srt/receiver.h) reads
+/* Encoders that use SRT. The node binds the UDP port, and a sandboxed process (media/srt/receiver.h) reads
  * it. The process is not trusted, and is started again when it ends. Loop thread. */
 #ifndef NODES_INGEST_SRT_PUBLISHER_H
 #define NODES_INGEST_SRT_PUBLISHER_H

@@ -9,9 +9,9 @@
 #ifndef NODES_INGEST_STANDBY_H
 #define NODES_INGEST_STANDBY_H
 
+#include "nodes/common/role.h"
 #include "nodes/ingest/rank.h"
-#include "nodes/role.h"
-#include "views/lifecycle.h"
+#include "views/lifecycle/lifecycle.h"
 
 #define STANDBY_PATH    "/internal/standby"
 #define STANDBY_GONE    410

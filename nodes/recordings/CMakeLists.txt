@@ -1,4 +1,3 @@
 weir_layer(nodes/recordings
-  SOURCES erase.c export.c move.c recordings.c retention.c space.c task.c
-  DEPS base config proto log net store media clients/log views nodes
+  DEPS base config proto log net store media clients/log views nodes/common
   PKGS libprotobuf-c)

@@ -2,7 +2,7 @@
 #include <stdlib.h>
 
 #include "base/crc32c.h"
-#include "nodes/movie.h"
+#include "nodes/common/movie.h"
 #include "nodes/recordings/recordings_priv.h"
 
 struct exporting {

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "nodes/reading.h"
+#include "nodes/common/reading.h"
 #include "nodes/recordings/recordings_priv.h"
 #include "store/bucket.h"
 #include "store/s3.h"

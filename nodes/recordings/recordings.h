@@ -3,7 +3,7 @@
 #ifndef NODES_RECORDINGS_H
 #define NODES_RECORDINGS_H
 
-#include "nodes/role.h"
+#include "nodes/common/role.h"
 
 struct recordings;
 int recordings_start(struct node *node, struct recordings **ret_recordings, struct error *err);

@@ -5,7 +5,7 @@
 #include "base/metrics.h"
 #include "nodes/recordings/recordings.h"
 #include "store/store.h"
-#include "views/recording.h"
+#include "views/recording/recording.h"
 
 /* Produces the record with its channel as the key. */
 int recordings_submit(const struct recordings *r, const Weir__LifecycleRecord *record,

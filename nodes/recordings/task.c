@@ -1,9 +1,9 @@
-/* Claims tasks of the view (views/recording_task.c), renews their leases and reports their ends. */
+/* Claims tasks of the view (views/recording/task.c), renews their leases and reports their ends. */
 #include <inttypes.h>
 #include <stdio.h>
 
 #include "base/logging.h"
-#include "nodes/movie.h"
+#include "nodes/common/movie.h"
 #include "nodes/recordings/recordings_priv.h"
 #include "proto/messages.h"
 

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/metrics.h"
-#include "views/lifecycle.h"
+#include "views/lifecycle/lifecycle.h"
 
 /* A put that found too few nodes is retried: another worker would lose all progress, and meet the
  * same slow nodes. */

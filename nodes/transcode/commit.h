@@ -8,7 +8,7 @@
 #define NODES_TRANSCODE_COMMIT_H
 
 #include "media/worker_wire.h"
-#include "nodes/role.h"
+#include "nodes/common/role.h"
 #include "proto/lifecycle.pb-c.h"
 
 #define COMMIT_LANES      (WIRE_RENDITIONS + 1)

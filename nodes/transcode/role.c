@@ -15,8 +15,8 @@
 #include "base/list.h"
 #include "base/logging.h"
 #include "base/metrics.h"
-#include "media/rendition.h"
-#include "nodes/role.h"
+#include "media/package/rendition.h"
+#include "nodes/common/role.h"
 #include "nodes/transcode/stream.h"
 
 #define STREAMS_MAX   256

@@ -9,10 +9,10 @@
 #include "base/crc32c.h"
 #include "base/logging.h"
 #include "base/process.h"
-#include "media/timeline.h"
+#include "media/intake/timeline.h"
 #include "nodes/transcode/commit.h"
 #include "nodes/transcode/relay.h"
-#include "views/lifecycle.h"
+#include "views/lifecycle/lifecycle.h"
 
 /* Above these the reading side waits. */
 #define TO_WORKER_MAX   (8u << 20)

@@ -9,8 +9,8 @@
 #ifndef NODES_TRANSCODE_STREAM_H
 #define NODES_TRANSCODE_STREAM_H
 
-#include "media/plan.h"
-#include "nodes/role.h"
+#include "media/intake/plan.h"
+#include "nodes/common/role.h"
 #include "nodes/transcode/hardware.h"
 
 struct stream;

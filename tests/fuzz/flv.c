@@ -1,7 +1,7 @@
 /* FLV tag bodies and the codec configurations and captions in them; boxes of MP4. */
-#include "media/flv.h"
-#include "media/cmaf.h"
-#include "media/sei.h"
+#include "media/rtmp/flv.h"
+#include "media/codec/sei.h"
+#include "media/package/cmaf.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -3,8 +3,8 @@
  * gaps. */
 #include <stdlib.h>
 
-#include "media/codec.h"
-#include "media/intake.h"
+#include "media/codec/codec.h"
+#include "media/intake/intake.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -8,7 +8,7 @@
 
 #include "base/bytes.h"
 #include "proto/lifecycle.pb-c.h"
-#include "views/recording.h"
+#include "views/recording/recording.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

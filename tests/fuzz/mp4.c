@@ -1,10 +1,10 @@
 /* The MP4 index of valid segments with changed bytes: each change is a le16 place and a value. */
-#include "media/mp4.h"
+#include "media/package/mp4.h"
 
 #include <stdlib.h>
 
-#include "media/box.h"
-#include "media/cmaf.h"
+#include "media/package/box.h"
+#include "media/package/cmaf.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

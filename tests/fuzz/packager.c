@@ -3,7 +3,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
-#include "media/packager.h"
+#include "media/package/packager.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -1,7 +1,7 @@
 /* The address of a restream target, and its answers. */
 #include <string.h>
 
-#include "restream/rtmp_client.h"
+#include "media/rtmp/client.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

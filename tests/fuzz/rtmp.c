@@ -2,7 +2,7 @@
  * the bytes are cut into pieces. */
 #include <stdlib.h>
 
-#include "media/rtmp.h"
+#include "media/rtmp/rtmp.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -1,6 +1,6 @@
 /* Messages of the SRT process, and frames from MPEG-TS. */
-#include "srt/tags.h"
-#include "srt/wire.h"
+#include "media/srt/tags.h"
+#include "media/srt/wire.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -7,10 +7,10 @@
 #include <string.h>
 
 #include "base/bytes.h"
-#include "views/accounts.h"
-#include "views/chat_settings.h"
-#include "views/ledger.h"
-#include "views/private.h"
+#include "views/accounts/accounts.h"
+#include "views/accounts/private.h"
+#include "views/chat/settings.h"
+#include "views/ledger/ledger.h"
 
 #define RECORDS_MAX 256
 

@@ -1,4 +1,4 @@
-/* LD_PRELOAD for tests/e2e/power.test.mjs and jepsen's failures of power: writes down which names a
+/* LD_PRELOAD for tests/e2e/log/power.test.mjs and jepsen's failures of power: writes down which names a
  * program makes, changes and removes, and when it syncs their folders, so that the test can take
  * back at a power failure what was not synced. A journalling file system makes names durable along
  * with other things; POSIX promises them only after fsync of the folder.

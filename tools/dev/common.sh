@@ -168,7 +168,7 @@ build_page() {
 # Our C sources; a folder that does not exist yet has none.
 c_files() {
     local dirs=() d
-    for d in base net proto log consensus media restream srt views nodes clients jepsen tests bench; do
+    for d in base net proto log consensus media views nodes clients jepsen tests bench; do
         [ ! -d $d ] || dirs+=($d)
     done
     find "${dirs[@]}" -name node_modules -prune -o -name '*.[ch]' -print | sort

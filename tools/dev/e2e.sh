@@ -28,7 +28,8 @@ run_file() {
 }
 export -f run_file
 
-files=("${@/%/.test.mjs}")
-[ $# -gt 0 ] || mapfile -t files < <(ls -S -- *.test.mjs) # what is long begins first
+files=()
+for name in "$@"; do files+=(*/"$name".test.mjs); done
+[ $# -gt 0 ] || mapfile -t files < <(ls -S -- */*.test.mjs) # what is long begins first
 printf '%s\0' "${files[@]}" |
     xargs -0 -P $lanes -I{} bash -c 'run_file "$@"' run_file "${place[@]}" node --test --test-reporter=spec {}

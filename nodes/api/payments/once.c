@@ -7,8 +7,8 @@
 #include "nodes/api/payments/payments.h"
 #include "nodes/api/record.h"
 #include "proto/chat.pb-c.h"
-#include "views/accounts.h"
-#include "views/chat.h"
+#include "views/accounts/accounts.h"
+#include "views/chat/chat.h"
 
 #define SEARCHED 1000 /* newest events of the room */
 

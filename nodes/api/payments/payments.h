@@ -7,7 +7,7 @@
 
 #include "nodes/api/api.h"
 #include "proto/ledger.pb-c.h"
-#include "views/ledger.h"
+#include "views/ledger/ledger.h"
 
 #define PAYMENTS_CURRENCIES_MAX 16
 #define PAYMENTS_SECRET_MAX     256

@@ -6,7 +6,7 @@
 #include <curl/curl.h>
 
 #include "base/logging.h"
-#include "nodes/api/email.h"
+#include "nodes/api/accounts/email.h"
 #include "nodes/api/payments/stripe.h"
 
 #define FORM_MAX 8192

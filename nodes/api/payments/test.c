@@ -5,7 +5,7 @@
 
 #include <sodium.h>
 
-#include "nodes/api/email.h"
+#include "nodes/api/accounts/email.h"
 #include "nodes/api/endpoint.h"
 #include "nodes/api/payments/payments.h"
 

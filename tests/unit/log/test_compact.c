@@ -319,7 +319,7 @@ static void replicas__end_equal_with_other_timing_and_segments(void **state)
     assert_true(waited > 0);
 }
 
-/* The comparison of `weir log verify` (clients/cli/log_verify.c). */
+/* The comparison of `weir log verify` (clients/cli/log/verify.c). */
 static void ranges__may_be_compared_once_both_replicas_reach_equal_marks(void **state)
 {
     (void)state;

@@ -10,8 +10,8 @@
 
 #include <libavutil/frame.h>
 
-#include "media/decoder.h"
-#include "media/encoder.h"
+#include "media/worker/decoder.h"
+#include "media/worker/encoder.h"
 #include "media_golden.h"
 
 struct run {

@@ -10,10 +10,10 @@
 
 #include <cmocka.h>
 
-#include "media/codec.h"
-#include "media/flv.h"
-#include "media/rtmp.h"
-#include "media/timeline.h"
+#include "media/codec/codec.h"
+#include "media/intake/timeline.h"
+#include "media/rtmp/flv.h"
+#include "media/rtmp/rtmp.h"
 #include "media/worker_wire.h"
 
 #define DIR "tests/golden/media/"

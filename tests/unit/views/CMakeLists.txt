@@ -1,12 +1,17 @@
 set(views_deps views clients/log log proto base)
-foreach(t accounts people chat ledger plans engine golden records rules store)
-  weir_test(views_${t}
-    SOURCES ${CMAKE_CURRENT_SOURCE_DIR}/test_views_${t}.c ${CMAKE_CURRENT_SOURCE_DIR}/feed.c
-    DEPS ${views_deps})
-endforeach()
+weir_test(views_engine SOURCES test_engine.c feed.c DEPS ${views_deps})
+weir_test(views_golden SOURCES test_golden.c feed.c DEPS ${views_deps})
+weir_test(views_records SOURCES test_records.c feed.c DEPS ${views_deps})
+weir_test(views_rules SOURCES test_rules.c feed.c DEPS ${views_deps})
+weir_test(views_store SOURCES test_store.c feed.c DEPS ${views_deps})
+weir_test(views_accounts SOURCES accounts/test_accounts.c feed.c DEPS ${views_deps})
+weir_test(views_people SOURCES accounts/test_people.c feed.c DEPS ${views_deps})
+weir_test(views_chat SOURCES chat/test_chat.c feed.c DEPS ${views_deps})
+weir_test(views_ledger SOURCES ledger/test_ledger.c feed.c DEPS ${views_deps})
+weir_test(views_plans SOURCES ledger/test_plans.c feed.c DEPS ${views_deps})
 weir_test(views_consume
-  SOURCES ${CMAKE_CURRENT_SOURCE_DIR}/test_views_consume.c ${CMAKE_CURRENT_SOURCE_DIR}/feed.c
-    ${CMAKE_CURRENT_SOURCE_DIR}/fake_log.c
+  SOURCES test_consume.c feed.c
+    fake_log.c
   DEPS ${views_deps}
   PKGS libuv
   LIBS -Wl,--wrap=weir_topic,--wrap=weir_produce,--wrap=weir_offsets,--wrap=weir_consume
@@ -22,5 +27,5 @@ weir_fuzz(views_moderation SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/views_fold.c D
 if(TARGET fuzz_views_moderation)
   target_compile_definitions(fuzz_views_moderation PRIVATE FUZZ_TOPIC=VIEW_CHAT FUZZ_LEVEL=VIEW_RULES_NEWEST)
 endif()
-weir_test(views_moderation SOURCES test_views_moderation.c feed.c DEPS ${views_deps}
+weir_test(views_moderation SOURCES chat/test_moderation.c feed.c DEPS ${views_deps}
   LIBS -Wl,--wrap=fold_read,--wrap=fold_put,--wrap=fold_alloc)

@@ -1,0 +1,170 @@
+/* The io threads. Files with requests are in the ready list. A thread removes the first file,
+ * executes one request and puts the file back at the end. That keeps order within a file and
+ * fairness between files. Completions gather in one list and wake the loop once.
+ *
+ * Threads are woken after the lock is released, or they would block on it at once. The thread that
+ * worked last is woken first, because its memory is still in the processor's cache. */
+#include <assert.h>
+
+#include "base/uv/priv.h"
+
+static struct env_uv *env_of_pool(struct io_pool *pool)
+{
+    return container_of(pool, struct env_uv, pool);
+}
+
+static void queue_init(struct io_pool *pool, struct env_uv_file *queue)
+{
+    queue->base.env = &env_of_pool(pool)->base;
+    queue->fd = -1;
+    list_init(&queue->queue);
+    list_init(&queue->ready);
+}
+
+void io_pool_init(struct io_pool *pool)
+{
+    pthread_mutex_init(&pool->lock, NULL);
+    pthread_cond_init(&pool->idle, NULL);
+    list_init(&pool->ready);
+    list_init(&pool->done);
+    queue_init(pool, &pool->dirs);
+    queue_init(pool, &pool->names);
+}
+
+/* Executes the first request of the first ready file. The lock is held, but released during it.
+ * True: the caller must wake the loop. */
+static bool work_once(struct io_pool *pool)
+{
+    struct env_uv_file *file = list_entry(list_pop(&pool->ready), struct env_uv_file, ready);
+    struct env_io *io = list_entry(list_pop(&file->queue), struct env_io, link);
+    file->running = true;
+    pthread_mutex_unlock(&pool->lock);
+    int status = disk_perform(file, io);
+    pthread_mutex_lock(&pool->lock);
+    file->running = false;
+    if (!list_empty(&file->queue)) {
+        list_push_back(&pool->ready, &file->ready); /* this thread stays awake for it */
+    } else {
+        pthread_cond_broadcast(&pool->idle);
+    }
+    bool first = list_empty(&pool->done);
+    io->status = status;
+    list_push_back(&pool->done, &io->link);
+    return first;
+}
+
+static void wake_loop(struct io_pool *pool)
+{
+    (void)uv_async_send(&env_of_pool(pool)->async);
+}
+
+static void *io_thread(void *arg)
+{
+    struct io_thread *self = arg;
+    struct io_pool *pool = self->pool;
+    (void)pthread_setname_np(pthread_self(), "weir-io");
+    for (bool ends = false; !ends;) {
+        pthread_mutex_lock(&pool->lock);
+        bool completed = !list_empty(&pool->ready) && work_once(pool);
+        bool sleeps = list_empty(&pool->ready) && !pool->stopping;
+        ends = list_empty(&pool->ready) && pool->stopping;
+        if (sleeps) {
+            pool->sleeping[pool->n_sleeping++] = self;
+        }
+        pthread_mutex_unlock(&pool->lock);
+        if (completed) {
+            wake_loop(pool);
+        }
+        while (sleeps && sem_wait(&self->wake) != 0) {} /* interrupted by a signal */
+    }
+    direct_thread_end();
+    return NULL;
+}
+
+/* With fewer threads than IO_THREADS requests are only slower. Without any, they run at once on the
+ * loop. */
+static void start_threads(struct io_pool *pool)
+{
+    while (pool->n_threads < IO_THREADS) {
+        struct io_thread *thread = &pool->threads[pool->n_threads];
+        thread->pool = pool;
+        (void)sem_init(&thread->wake, 0, 0);
+        if (pthread_create(&thread->id, NULL, io_thread, thread) != 0) {
+            return;
+        }
+        pool->n_threads++;
+    }
+}
+
+void io_pool_start(struct env *env, struct env_file *file, const char *path, struct env_io *io,
+                   enum env_io_kind kind)
+{
+    struct io_pool *pool = &env_uv_of(env)->pool;
+    struct env_uv_file *f = file != NULL              ? container_of(file, struct env_uv_file, base)
+                            : kind == ENV_IO_DIR_SYNC ? &pool->dirs
+                                                      : &pool->names;
+    io->impl[0] = (void *)(uintptr_t)kind;
+    io->impl[1] = (void *)(uintptr_t)path;
+    if (pool->n_threads == 0) {
+        start_threads(pool);
+    }
+    pthread_mutex_lock(&pool->lock);
+    struct io_thread *woken = NULL;
+    bool waiting = f->running || !list_empty(&f->queue);
+    list_push_back(&f->queue, &io->link);
+    if (!waiting) {
+        list_push_back(&pool->ready, &f->ready);
+        woken = pool->n_sleeping > 0 ? pool->sleeping[--pool->n_sleeping] : NULL;
+    }
+    if (pool->n_threads == 0 && work_once(pool)) {
+        wake_loop(pool);
+    }
+    pthread_mutex_unlock(&pool->lock);
+    if (woken != NULL) {
+        (void)sem_post(&woken->wake);
+    }
+}
+
+void io_pool_wait(struct env_file *file)
+{
+    struct io_pool *pool = &env_uv_of(file->env)->pool;
+    struct env_uv_file *f = container_of(file, struct env_uv_file, base);
+    pthread_mutex_lock(&pool->lock);
+    while (f->running || !list_empty(&f->queue)) {
+        pthread_cond_wait(&pool->idle, &pool->lock);
+    }
+    pthread_mutex_unlock(&pool->lock);
+}
+
+void io_pool_reap(struct io_pool *pool)
+{
+    struct list done;
+    list_init(&done);
+    pthread_mutex_lock(&pool->lock);
+    list_move_all(&done, &pool->done);
+    pthread_mutex_unlock(&pool->lock);
+    for (struct list *it; (it = list_pop(&done)) != NULL;) {
+        struct env_io *io = list_entry(it, struct env_io, link);
+        io->cb(io, io->status);
+    }
+}
+
+void io_pool_close(struct io_pool *pool)
+{
+    pthread_mutex_lock(&pool->lock);
+    pool->stopping = true;
+    while (pool->n_sleeping > 0) {
+        (void)sem_post(&pool->sleeping[--pool->n_sleeping]->wake);
+    }
+    pthread_mutex_unlock(&pool->lock);
+    for (unsigned i = 0; i < pool->n_threads; i++) {
+        pthread_join(pool->threads[i].id, NULL);
+        (void)sem_destroy(&pool->threads[i].wake);
+    }
+    assert(list_empty(&pool->ready));
+    if (pool->n_threads == 0) {
+        direct_thread_end(); /* the loop's own thread did the work */
+    }
+    pthread_cond_destroy(&pool->idle);
+    /* The last reap still uses the lock; a pthread mutex needs no destruction on Linux. */
+}

@@ -1,0 +1,597 @@
+#include <arpa/inet.h>
+#include <assert.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/sendfile.h>
+
+#include "base/address.h"
+#include "base/descriptors.h"
+#include "base/uv/priv.h"
+
+#define LISTEN_BACKLOG 4096
+#define ACCEPTS_MAX    16 /* in one turn of the loop: a rush must not delay open connections */
+#define READS_MAX      32 /* in a row, so that one sender can't occupy the loop */
+
+struct listener {
+    struct env_listener base;
+    uv_tcp_t tcp;
+    env_accept_cb cb;
+    struct env_defer turn_end;
+    unsigned n_accepts; /* in this turn; the last possible one waits for its end */
+    uv_tcp_t refused;   /* a connection for which there was no memory, while it closes */
+    bool refusing, another_waits;
+    bool lent; /* the next connection may use a descriptor reserved for files */
+    unsigned n_handles;
+};
+
+struct stream {
+    struct env_stream base;
+    uv_tcp_t tcp;
+    uv_connect_t connect_req;
+    uv_getaddrinfo_t resolve_req;
+    uint16_t port; /* to connect to once the name is resolved */
+    bool closing, closed, resolving;
+    unsigned n_writes; /* sends that libuv holds */
+    env_connect_cb connect_cb;
+    env_read_cb read_cb;
+    env_close_cb close_cb;
+    void *close_data;
+};
+
+static_assert(sizeof(((struct env_send *)0)->impl) >= sizeof(uv_write_t),
+              "a send request holds a libuv write request");
+
+static struct stream *stream_of(struct env_stream *s)
+{
+    return container_of(s, struct stream, base);
+}
+
+static struct stream *stream_new(struct env *env)
+{
+    struct stream *s = calloc(1, sizeof(*s));
+    if (s == NULL) {
+        return NULL;
+    }
+    struct env_uv *e = env_uv_of(env);
+    s->base.env = env;
+    (void)uv_tcp_init(e->loop, &s->tcp); /* creates no socket yet, so it can't fail */
+    s->tcp.data = s;
+    e->n_handles++;
+    return s;
+}
+
+/* Numeric addresses only; "" is every address. */
+static int numeric_address(const char *host, uint16_t port, struct sockaddr_storage *ret_addr)
+{
+    *ret_addr = (struct sockaddr_storage){0};
+    if (uv_ip4_addr(host, port, (struct sockaddr_in *)ret_addr) == 0) {
+        return 0;
+    }
+    return uv_ip6_addr(host[0] == '\0' ? "::" : host, port, (struct sockaddr_in6 *)ret_addr);
+}
+
+/* Prefers the first IPv4 address: names of one machine often have an IPv6 address without a
+ * listener. */
+static const struct addrinfo *choose_address(const struct addrinfo *res)
+{
+    for (const struct addrinfo *a = res; a != NULL; a = a->ai_next) {
+        if (a->ai_family == AF_INET) {
+            return a;
+        }
+    }
+    return res;
+}
+
+static void resolve_hints(uint16_t port, char service[8], struct addrinfo *ret_hints)
+{
+    (void)snprintf(service, 8, "%u", port);
+    *ret_hints = (struct addrinfo){.ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICSERV};
+}
+
+/* A numeric address or, blocking, a name. */
+static int local_address(struct env_uv *e, const char *host, uint16_t port,
+                         struct sockaddr_storage *ret_addr)
+{
+    char service[8];
+    struct addrinfo hints;
+    uv_getaddrinfo_t req;
+    if (numeric_address(host, port, ret_addr) == 0) {
+        return 0;
+    }
+    resolve_hints(port, service, &hints);
+    int rc = uv_getaddrinfo(e->loop, &req, NULL, host, service, &hints);
+    if (rc == 0) {
+        const struct addrinfo *a = choose_address(req.addrinfo);
+        memcpy(ret_addr, a->ai_addr, a->ai_addrlen);
+        uv_freeaddrinfo(req.addrinfo);
+    }
+    return rc;
+}
+
+static uint16_t port_of(const struct sockaddr_storage *addr)
+{
+    return addr->ss_family == AF_INET6
+               ? ntohs(((const struct sockaddr_in6 *)(const void *)addr)->sin6_port)
+               : ntohs(((const struct sockaddr_in *)(const void *)addr)->sin_port);
+}
+
+/* --- Listening --- */
+
+static void listener_release(struct listener *l)
+{
+    env_uv_of(l->base.env)->n_handles--;
+    if (--l->n_handles == 0) {
+        free(l);
+    }
+}
+
+static void on_listener_closed(uv_handle_t *handle)
+{
+    listener_release(handle->data);
+}
+
+static void name_peer(struct stream *s)
+{
+    struct sockaddr_storage addr;
+    int len = sizeof(addr);
+    char host[INET6_ADDRSTRLEN] = "?";
+    if (uv_tcp_getpeername(&s->tcp, (struct sockaddr *)&addr, &len) != 0) {
+        (void)snprintf(s->base.peer, sizeof(s->base.peer), "?");
+        return;
+    }
+    if (addr.ss_family == AF_INET6) {
+        (void)uv_ip6_name((const struct sockaddr_in6 *)(const void *)&addr, host, sizeof(host));
+    } else {
+        (void)uv_ip4_name((const struct sockaddr_in *)(const void *)&addr, host, sizeof(host));
+    }
+    /* An IPv4 client on a dual-stack socket. */
+    const char *shown = strncmp(host, "::ffff:", 7) == 0 ? host + 7 : host;
+    (void)snprintf(s->base.peer, sizeof(s->base.peer), "%s", ADDRESS_TEXT(shown, port_of(&addr)));
+}
+
+static void take_one(struct listener *l);
+
+static void on_refused_closed(uv_handle_t *handle)
+{
+    struct listener *l = handle->data;
+    bool again = l->another_waits && !uv_is_closing((uv_handle_t *)&l->tcp);
+    l->refusing = l->another_waits = false;
+    if (again) {
+        take_one(l);
+    }
+    listener_release(l);
+}
+
+/* libuv stops listening until an accepted connection is taken. So this takes and closes it. */
+static void refuse(struct listener *l)
+{
+    if (l->refusing) {
+        l->another_waits = true;
+        return;
+    }
+    struct env_uv *e = env_uv_of(l->base.env);
+    (void)uv_tcp_init(e->loop, &l->refused);
+    l->refused.data = l;
+    l->refusing = true;
+    l->n_handles++;
+    e->n_handles++;
+    (void)uv_accept((uv_stream_t *)&l->tcp, (uv_stream_t *)&l->refused);
+    uv_close((uv_handle_t *)&l->refused, on_refused_closed);
+    l->lent = l->lent && !descriptors_take_back();
+}
+
+static void accept_one(struct listener *l)
+{
+    struct stream *s = stream_new(l->base.env);
+    if (s == NULL) {
+        refuse(l);
+        return;
+    }
+    if (uv_accept((uv_stream_t *)&l->tcp, (uv_stream_t *)&s->tcp) != 0) {
+        net_stream_close(&s->base, NULL, NULL);
+        return;
+    }
+    uv_os_fd_t fd = 0;
+    (void)uv_tcp_nodelay(&s->tcp, 1);
+    (void)uv_fileno((uv_handle_t *)&s->tcp, &fd);
+    s->base.descriptor = fd > 0 ? (uint32_t)fd : 0;
+    name_peer(s);
+    l->cb(&l->base, &s->base);
+}
+
+static void take_one(struct listener *l)
+{
+    if (l->lent && !descriptors_take_back()) {
+        refuse(l);
+        return;
+    }
+    l->lent = false;
+    accept_one(l);
+}
+
+static void on_turn_end(struct env_defer *defer)
+{
+    struct listener *l = container_of(defer, struct listener, turn_end);
+    bool waits = l->n_accepts == ACCEPTS_MAX;
+    l->n_accepts = 0;
+    if (waits) {
+        take_one(l);
+    }
+}
+
+/* Without a free descriptor accept(2) fails even when no connection waits, and libuv retries at
+ * once. That would block the loop until a descriptor is free. */
+static void on_connection(uv_stream_t *server, int status)
+{
+    struct listener *l = server->data;
+    if (status == 0) {
+        env_defer(l->base.env, &l->turn_end, on_turn_end);
+        if (++l->n_accepts < ACCEPTS_MAX) {
+            take_one(l);
+        }
+    } else if (descriptors_ran_out(status)) {
+        l->lent = descriptors_lend() || l->lent;
+    }
+}
+
+static int listener_bind(struct listener *l, const char *host, uint16_t port)
+{
+    struct sockaddr_storage addr;
+    int rc = local_address(env_uv_of(l->base.env), host, port, &addr);
+    if (rc == 0) {
+        rc = uv_tcp_bind(&l->tcp, (struct sockaddr *)&addr, 0);
+    }
+    if (rc == 0) {
+        rc = uv_listen((uv_stream_t *)&l->tcp, LISTEN_BACKLOG, on_connection);
+    }
+    if (rc == 0) {
+        int len = sizeof(addr);
+        rc = uv_tcp_getsockname(&l->tcp, (struct sockaddr *)&addr, &len);
+        l->base.port = port_of(&addr);
+    }
+    return rc;
+}
+
+int net_listen(struct env *env, const char *host, uint16_t port, env_accept_cb cb, void *data,
+               struct env_listener **ret_listener, struct error *err)
+{
+    struct env_uv *e = env_uv_of(env);
+    struct listener *l = calloc(1, sizeof(*l));
+    if (l == NULL) {
+        return error_set(err, WEIR_ENOMEM, "listen: out of memory");
+    }
+    l->base = (struct env_listener){.env = env, .data = data};
+    l->cb = cb;
+    (void)uv_tcp_init(e->loop, &l->tcp);
+    l->tcp.data = l;
+    l->n_handles = 1;
+    e->n_handles++;
+    int rc = listener_bind(l, host, port);
+    if (rc == UV_EAFNOSUPPORT && host[0] == '\0') {
+        rc = listener_bind(l, "0.0.0.0", port); /* a machine without IPv6 */
+    }
+    if (rc != 0) {
+        uv_close((uv_handle_t *)&l->tcp, on_listener_closed);
+        return error_set(err, env_uv_status(rc), "listen on %s: %s",
+                         ADDRESS_TEXT(host[0] == '\0' ? "*" : host, port), uv_strerror(rc));
+    }
+    *ret_listener = &l->base;
+    return 0;
+}
+
+void net_listener_close(struct env_listener *listener)
+{
+    struct listener *l = container_of(listener, struct listener, base);
+    env_defer_cancel(&l->turn_end);
+    uv_close((uv_handle_t *)&l->tcp, on_listener_closed);
+}
+
+/* --- Closing --- */
+
+/* Frees the stream when both libuv's handle and a name look-up are done with it. */
+static void release(struct stream *s)
+{
+    if (!s->closed || s->resolving) {
+        return;
+    }
+    env_uv_of(s->base.env)->n_handles--;
+    env_close_cb cb = s->close_cb;
+    void *data = s->close_data;
+    free(s);
+    if (cb != NULL) {
+        cb(data);
+    }
+}
+
+static void on_stream_closed(uv_handle_t *handle)
+{
+    struct stream *s = handle->data;
+    env_run_deferred(&env_uv_of(s->base.env)->ended_sends); /* before the close callback */
+    s->closed = true;
+    release(s);
+}
+
+void net_stream_close(struct env_stream *stream, env_close_cb cb, void *data)
+{
+    struct stream *s = stream_of(stream);
+    assert(!s->closing);
+    s->closing = true;
+    s->close_cb = cb;
+    s->close_data = data;
+    if (s->resolving) {
+        (void)uv_cancel((uv_req_t *)&s->resolve_req); /* too late: its callback comes anyway */
+    }
+    uv_close((uv_handle_t *)&s->tcp, on_stream_closed);
+}
+
+int net_detach_fd(struct env_stream *stream)
+{
+    struct stream *s = stream_of(stream);
+    uv_os_fd_t fd = -1;
+    assert(uv_stream_get_write_queue_size((uv_stream_t *)&s->tcp) == 0);
+    /* libuv can't release a descriptor. It closes its own, and the caller gets a duplicate. */
+    int rc = uv_fileno((uv_handle_t *)&s->tcp, &fd);
+    int copy = rc == 0 ? fcntl(fd, F_DUPFD_CLOEXEC, 0) : -1;
+    net_stream_close(stream, NULL, NULL);
+    return copy;
+}
+
+/* --- Connecting --- */
+
+static void connected(struct stream *s, int status)
+{
+    if (s->closing) {
+        return;
+    }
+    if (status == 0) {
+        (void)uv_tcp_nodelay(&s->tcp, 1);
+    }
+    env_connect_cb cb = s->connect_cb;
+    s->connect_cb = NULL;
+    cb(&s->base, env_uv_status(status));
+}
+
+static void on_connect(uv_connect_t *req, int status)
+{
+    connected(req->data, status);
+}
+
+static void on_resolved(uv_getaddrinfo_t *req, int status, struct addrinfo *res)
+{
+    struct stream *s = req->data;
+    s->resolving = false;
+    if (s->closing) {
+        uv_freeaddrinfo(res);
+        release(s);
+        return;
+    }
+    int rc = status;
+    if (rc == 0) {
+        rc = uv_tcp_connect(&s->connect_req, &s->tcp, choose_address(res)->ai_addr, on_connect);
+    }
+    uv_freeaddrinfo(res);
+    if (rc != 0) {
+        connected(s, rc);
+    }
+}
+
+static int resolve(struct stream *s, const char *host, uint16_t port)
+{
+    char service[8];
+    struct addrinfo hints;
+    resolve_hints(port, service, &hints);
+    int rc = uv_getaddrinfo(env_uv_of(s->base.env)->loop, &s->resolve_req, on_resolved, host,
+                            service, &hints);
+    s->resolving = rc == 0;
+    return rc;
+}
+
+int net_connect(struct env *env, const char *host, uint16_t port, env_connect_cb cb, void *data,
+                struct env_stream **ret_stream, struct error *err)
+{
+    struct stream *s = stream_new(env);
+    if (s == NULL) {
+        return error_set(err, WEIR_ENOMEM, "connect: out of memory");
+    }
+    s->base.data = data;
+    s->port = port;
+    s->connect_cb = cb;
+    s->connect_req.data = s->resolve_req.data = s;
+    (void)snprintf(s->base.peer, sizeof(s->base.peer), "%s", ADDRESS_TEXT(host, port));
+    struct sockaddr_storage addr;
+    int rc = numeric_address(host, port, &addr) == 0
+                 ? uv_tcp_connect(&s->connect_req, &s->tcp, (struct sockaddr *)&addr, on_connect)
+                 : resolve(s, host, port);
+    if (rc != 0) {
+        rc = error_set(err, env_uv_status(rc), "connect to %s: %s", ADDRESS_TEXT(host, port),
+                       uv_strerror(rc));
+        net_stream_close(&s->base, NULL, NULL);
+        return rc;
+    }
+    *ret_stream = &s->base;
+    return 0;
+}
+
+/* --- Reading --- */
+
+/* One buffer for all streams: libuv requests it right before it reads, and the callback uses it
+ * only until it returns. */
+static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *buf)
+{
+    (void)suggested;
+    struct stream *s = handle->data;
+    buf->base = (char *)env_uv_of(s->base.env)->read_buffer;
+    buf->len = READ_BUFFER_SIZE;
+}
+
+static void on_read(uv_stream_t *uv, ssize_t n, const uv_buf_t *buf)
+{
+    struct stream *s = uv->data;
+    if (n == 0 || s->closing) {
+        return;
+    }
+    if (n < 0) {
+        (void)uv_read_stop(uv);
+        s->read_cb(&s->base, NULL, 0, env_uv_status((int)n));
+        return;
+    }
+    s->read_cb(&s->base, (const uint8_t *)buf->base, (size_t)n, 0);
+}
+
+void net_read_start(struct env_stream *stream, env_read_cb cb)
+{
+    struct stream *s = stream_of(stream);
+    assert(cb != NULL);
+    if (s->closing) {
+        return;
+    }
+    s->read_cb = cb;
+    int rc = uv_read_start((uv_stream_t *)&s->tcp, on_alloc, on_read);
+    assert(rc == 0 || rc == UV_EALREADY);
+    (void)rc;
+}
+
+void net_read_stop(struct env_stream *stream)
+{
+    (void)uv_read_stop((uv_stream_t *)&stream_of(stream)->tcp);
+}
+
+void net_read_now(struct env_stream *stream, env_read_cb cb)
+{
+    struct stream *s = stream_of(stream);
+    uint8_t *buffer = env_uv_of(stream->env)->read_buffer;
+    uv_os_fd_t fd = -1;
+    ssize_t n = READ_BUFFER_SIZE;
+    (void)uv_fileno((uv_handle_t *)&s->tcp, &fd);
+    for (unsigned i = 0; i < READS_MAX && n == READ_BUFFER_SIZE && !s->closing; i++) {
+        n = recv(fd, buffer, READ_BUFFER_SIZE, MSG_DONTWAIT);
+        if (n > 0) {
+            cb(stream, buffer, (size_t)n, 0);
+        }
+    }
+}
+
+/* --- Writing --- */
+
+/* A send that libuv does not hold: it was written at once, or refused. It is kept in the request's
+ * own memory until its callback. */
+struct ended_send {
+    struct env_defer defer;
+    int status;
+};
+static_assert(sizeof(((struct env_send *)0)->impl) >= sizeof(struct ended_send), "see above");
+
+static void report_send(struct env_defer *defer)
+{
+    struct env_send *send = defer->data;
+    send->cb(send, container_of(defer, struct ended_send, defer)->status);
+}
+
+static void end_send(struct stream *s, struct env_send *send, int uv_status)
+{
+    struct env_uv *e = env_uv_of(s->base.env);
+    struct ended_send *ended = (struct ended_send *)(void *)send->impl;
+    *ended = (struct ended_send){.defer = {.data = send, .cb = report_send},
+                                 .status = env_uv_status(uv_status)};
+    list_push_back(&e->ended_sends, &ended->defer.link);
+    env_uv_stay_awake(e);
+}
+
+static void on_write(uv_write_t *req, int status)
+{
+    struct env_send *send = req->data;
+    struct stream *s = req->handle->data;
+    env_run_deferred(&env_uv_of(s->base.env)->ended_sends); /* earlier sends complete first */
+    s->n_writes--;
+    send->cb(send, env_uv_status(status));
+}
+
+/* Moves past n bytes. Returns the first buffer with bytes left, or n_bufs. */
+static unsigned skip_written(uv_buf_t *bufs, unsigned n_bufs, size_t n)
+{
+    unsigned i = 0;
+    while (i < n_bufs && n >= bufs[i].len) {
+        n -= bufs[i++].len;
+    }
+    if (i < n_bufs && n > 0) {
+        bufs[i].base += n;
+        bufs[i].len -= n;
+    }
+    return i;
+}
+
+/* Each uv_write costs an epoll_ctl and a turn of the loop, even if the socket takes all bytes. So
+ * it only gets what is left. It copies the array, not the bytes. */
+void net_send(struct env_stream *stream, struct env_send *send, const struct iovec *iov,
+              unsigned n_iov)
+{
+    struct stream *s = stream_of(stream);
+    uv_stream_t *tcp = (uv_stream_t *)&s->tcp;
+    uv_write_t *req = (uv_write_t *)(void *)send->impl;
+    uv_buf_t bufs[1024];
+    for (unsigned i = 0; i < n_iov; i++) {
+        bufs[i] = uv_buf_init(iov[i].iov_base, (unsigned)iov[i].iov_len);
+    }
+    int rc = s->closing        ? UV_ECANCELED
+             : s->n_writes > 0 ? UV_EAGAIN
+                               : uv_try_write(tcp, bufs, n_iov);
+    unsigned first = rc >= 0 ? skip_written(bufs, n_iov, (size_t)rc) : 0;
+    if (rc == UV_EAGAIN || (rc >= 0 && first < n_iov)) {
+        req->data = send;
+        rc = uv_write(req, tcp, bufs + first, n_iov - first, on_write);
+        if (rc == 0) {
+            s->n_writes++;
+            return;
+        }
+    }
+    end_send(s, send, rc);
+}
+
+ssize_t net_try_send(struct env_stream *stream, const struct iovec *iov, unsigned n_iov)
+{
+    struct stream *s = stream_of(stream);
+    uv_buf_t bufs[64];
+    unsigned n = n_iov < 64 ? n_iov : 64;
+    if (s->closing) {
+        return WEIR_ECLOSED;
+    }
+    for (unsigned i = 0; i < n; i++) {
+        bufs[i] = uv_buf_init(iov[i].iov_base, (unsigned)iov[i].iov_len);
+    }
+    int rc = uv_try_write((uv_stream_t *)&s->tcp, bufs, n);
+    if (rc == UV_EAGAIN) {
+        return 0;
+    }
+    return rc >= 0 ? rc : env_uv_status(rc);
+}
+
+/* An error is 0 here: the next ordinary send reports it. */
+size_t net_try_send_file(struct env_stream *stream, const struct iovec *head,
+                         const struct env_file_part *part)
+{
+    struct stream *s = stream_of(stream);
+    off_t at = (off_t)part->from;
+    uv_os_fd_t socket = -1;
+    ssize_t n = 0;
+    if (s->closing || uv_stream_get_write_queue_size((uv_stream_t *)&s->tcp) > 0 ||
+        uv_fileno((uv_handle_t *)&s->tcp, &socket) != 0) {
+        return 0;
+    }
+    if (head->iov_len > 0) {
+        n = send(socket, head->iov_base, head->iov_len, MSG_MORE | MSG_NOSIGNAL);
+        if (n < (ssize_t)head->iov_len) {
+            return n > 0 ? (size_t)n : 0;
+        }
+    }
+    ssize_t sent = sendfile(socket, part->fd, &at, part->len);
+    return (size_t)n + (sent > 0 ? (size_t)sent : 0);
+}
+
+size_t net_queued_bytes(const struct env_stream *stream)
+{
+    const struct stream *s = (const struct stream *)(const void *)stream; /* base is first */
+    return uv_stream_get_write_queue_size((const uv_stream_t *)&s->tcp);
+}

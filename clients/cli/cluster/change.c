@@ -1,0 +1,497 @@
+/* weir cluster add, drain, remove, balance: one request to the controller (the leader of `meta`).
+ * With --wait the controller is polled until the change is complete. */
+#include "clients/cli/cluster/cluster.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "clients/cli/ask.h"
+#include "clients/cli/json.h"
+
+#define POLL_MS 300
+#define WAIT_S  3600
+#define DOWN_S  60 /* fail when a member has been down this long */
+/* Polls in a row that must report completion: status reports are half a second old. Controllers of
+ * the first version don't report whether a node is linked to them, and consider it live for three
+ * seconds. */
+#define POLLS_DONE    2
+#define POLLS_DONE_V1 8
+
+enum { KEY_WAIT = 0x1000, KEY_DEAD };
+
+struct change_args {
+    struct cli_cluster cluster;
+    Weir__ClusterChange change;
+    bool wait, by_name;
+    struct cluster_media media;
+};
+
+/* --- Arguments --- */
+
+static const struct argp_option wait_options[] = {
+    {"wait", KEY_WAIT, 0, 0, "Wait until it is done, with progress on standard error", 0},
+    {0},
+};
+static const struct argp_option remove_options[] = {
+    {"wait", KEY_WAIT, 0, 0, "Wait until it is done, with progress on standard error", 0},
+    {"dead", KEY_DEAD, 0, 0, "The node is permanently gone: other nodes take over its replicas", 0},
+    {0},
+};
+
+static error_t take_field(struct change_args *a, char *arg, struct argp_state *state)
+{
+    char *value = strchr(arg, '=');
+    uint64_t id = 0;
+    if (value == NULL) {
+        argp_error(state, "unexpected argument '%s'", arg);
+        return EINVAL;
+    }
+    *value++ = '\0';
+    if (strcmp(arg, "id") == 0 && cli_parse_u64(value, 1, 0x80000000u, &id)) {
+        a->change.id = (uint32_t)id;
+        return 0;
+    }
+    if (strcmp(arg, "log") == 0 && (strcmp(value, "no") == 0 || strcmp(value, "yes") == 0)) {
+        a->change.no_log = value[0] == 'n';
+        return 0;
+    }
+    for (unsigned i = 0; i < NODE_ADDRESSES; i++) {
+        if (strcmp(arg, node_addresses[i].name) == 0) {
+            message_set_text(&a->change.base, arg, value);
+            return 0;
+        }
+    }
+    argp_error(state,
+               "%s=%s: expected id=, peer=, broker=, http=, rtmp=, https=, rtmps=, srt=, internal= "
+               "or log=no",
+               arg, value);
+    return EINVAL;
+}
+
+static error_t check_fields(const struct change_args *a, struct argp_state *state)
+{
+    const char *missing = a->change.id == 0 ? "id" : NULL;
+    for (unsigned i = 0; i < NODE_ADDRESSES && missing == NULL; i++) {
+        const char *name = node_addresses[i].name;
+        bool given = message_get_text(&a->change.base, name)[0] != '\0';
+        missing = given || node_addresses[i].use != ADDRESS_REQUIRED ? NULL : name;
+    }
+    if (missing != NULL) {
+        argp_error(state, "%s= is missing", missing);
+        return EINVAL;
+    }
+    return 0;
+}
+
+static error_t parse(int key, char *arg, struct argp_state *state)
+{
+    struct change_args *a = state->input;
+    switch (key) {
+    case ARGP_KEY_INIT:
+        state->child_inputs[0] = &a->cluster;
+        return 0;
+    case KEY_WAIT:
+        a->wait = true;
+        return 0;
+    case KEY_DEAD:
+        a->change.dead = true;
+        return 0;
+    case ARGP_KEY_ARG:
+        if (a->by_name && a->change.name[0] == '\0') {
+            a->change.name = arg;
+            return 0;
+        }
+        if (a->change.action == WEIR__CLUSTER_CHANGE__ACTION__ADD) {
+            return take_field(a, arg, state);
+        }
+        argp_error(state, "unexpected argument '%s'", arg);
+        return EINVAL;
+    case ARGP_KEY_END:
+        if (a->by_name && a->change.name[0] == '\0') {
+            argp_error(state, "which node?");
+            return EINVAL;
+        }
+        return a->change.action == WEIR__CLUSTER_CHANGE__ACTION__ADD ? check_fields(a, state) : 0;
+    default:
+        return ARGP_ERR_UNKNOWN;
+    }
+}
+
+/* --- The controller --- */
+
+/* Asks all nodes for the controller's description; NULL: there is no controller now. */
+static const Weir__ClusterDescription *describe(struct ask *a, struct ask_node **ret_node)
+{
+    Weir__ClusterDescribe m = WEIR__CLUSTER_DESCRIBE__INIT;
+    ask_all(a, BROKER_CLUSTER_DESCRIBE, &m.base, BROKER_CLUSTER);
+    for (unsigned i = 0; i < a->n_nodes; i++) {
+        if (a->nodes[i].status == 0) {
+            *ret_node = &a->nodes[i];
+            return (const Weir__ClusterDescription *)a->nodes[i].answer;
+        }
+    }
+    return NULL;
+}
+
+/* The present leader may have been unreachable when the links were opened. */
+static enum cli_exit ask_again(struct ask *a)
+{
+    const struct cli_cluster *cluster = a->cluster;
+    ask_close(a);
+    return ask_open(a, cluster);
+}
+
+static enum cli_exit find_controller(struct ask *a, struct ask_node **ret_node)
+{
+    const char *why = "";
+    enum cli_exit rv = CLI_OK;
+    for (uint32_t waited = 0; waited <= a->cluster->timeout_ms; waited += POLL_MS) {
+        if (describe(a, ret_node) != NULL) {
+            return CLI_OK;
+        }
+        for (unsigned i = 0; i < a->n_nodes; i++) {
+            const struct ask_node *n = &a->nodes[i];
+            if (n->status == WEIR_ENOTFOUND) {
+                return cli_fail(CLI_FAILED, "%s", n->text);
+            }
+            why = n->ready ? "topic meta has no leader now" : why;
+        }
+        ask_pause(a, POLL_MS);
+        rv = ask_again(a);
+        if (rv != CLI_OK) {
+            return rv;
+        }
+    }
+    return cli_fail(CLI_UNAVAILABLE, "%s", why[0] != '\0' ? why : "no node answered");
+}
+
+/* Rejects an unreachable or wrong node before it becomes a member. */
+static enum cli_exit check_new_node(struct ask *a, const Weir__ClusterChange *m)
+{
+    struct config_address at;
+    struct error err = {0};
+    if (config_address_parse(m->broker, &at, &err) != 0) {
+        return cli_fail(CLI_USAGE, "broker: %s", err.text);
+    }
+    const struct ask_node *n = m->no_log ? NULL : ask_add(a, &at);
+    if (n == NULL) {
+        return CLI_OK;
+    }
+    if (!n->ready) {
+        return cli_fail(CLI_UNAVAILABLE,
+                        "node %s can't be reached: %s (start it first, with cluster.join = yes)",
+                        m->name, n->trouble);
+    }
+    if (n->id != m->id || strcmp(n->name, m->name) != 0) {
+        return cli_fail(CLI_FAILED, "at %s is node %s with id %u, not %s with id %u", m->broker,
+                        n->name, n->id, m->name, m->id);
+    }
+    return CLI_OK;
+}
+
+/* --- Waiting --- */
+
+static const Weir__ClusterNode *node_named(const Weir__ClusterDescription *d, const char *name)
+{
+    const Weir__ClusterNode *removed = NULL;
+    for (size_t i = 0; i < d->n_nodes; i++) {
+        if (strcmp(d->nodes[i]->name, name) == 0) {
+            if (d->nodes[i]->state != CLI_NODE_REMOVED) {
+                return d->nodes[i];
+            }
+            removed = d->nodes[i];
+        }
+    }
+    return removed;
+}
+
+static bool balanced(const Weir__ClusterDescription *d)
+{
+    return d->moving == 0 && d->misplaced == 0 && d->leaderless == 0 && !d->replicas_uneven &&
+           !d->leaders_uneven;
+}
+
+static bool is_up(const Weir__ClusterDescription *d, const Weir__ClusterNode *n)
+{
+    return n->no_log || (n->live && (n->linked || !d->complete));
+}
+
+/* It could take over from any leader, so another node may be stopped. */
+static bool in_step(const Weir__ClusterDescription *d, const Weir__ClusterNode *n)
+{
+    return is_up(d, n) && n->n_behind == 0;
+}
+
+/* The first member for which `passes` is false; NULL: none. */
+static const Weir__ClusterNode *first_failing(const Weir__ClusterDescription *d,
+                                              bool (*passes)(const Weir__ClusterDescription *,
+                                                             const Weir__ClusterNode *))
+{
+    for (size_t i = 0; i < d->n_nodes; i++) {
+        if (d->nodes[i]->state != CLI_NODE_REMOVED && !passes(d, d->nodes[i])) {
+            return d->nodes[i];
+        }
+    }
+    return NULL;
+}
+
+static bool is_done(const struct change_args *a, const Weir__ClusterDescription *d)
+{
+    const Weir__ClusterNode *n = a->by_name ? node_named(d, a->change.name) : NULL;
+    /* A new controller doesn't know all leaders and group members yet. */
+    bool known = (d->settled || !d->complete) && d->leaderless == 0;
+    switch (a->change.action) {
+    case WEIR__CLUSTER_CHANGE__ACTION__ADD:
+        return known && n != NULL && in_step(d, n) && balanced(d);
+    case WEIR__CLUSTER_CHANGE__ACTION__DRAIN:
+        return known && n != NULL && n->placed + n->leaving + n->leading == 0 && !n->meta_voter;
+    case WEIR__CLUSTER_CHANGE__ACTION__REMOVE:
+        return known && n != NULL && n->placed + n->leaving + n->member == 0 && d->moving == 0 &&
+               d->misplaced == 0;
+    default:
+        return known && balanced(d) && first_failing(d, in_step) == NULL;
+    }
+}
+
+static void print_progress(const struct change_args *a, const Weir__ClusterDescription *d,
+                           char *last, size_t size)
+{
+    char line[256];
+    const Weir__ClusterNode *n = a->by_name ? node_named(d, a->change.name) : NULL;
+    const Weir__ClusterNode *down = first_failing(d, is_up), *behind = first_failing(d, in_step);
+    if (d->complete && !d->settled) {
+        return; /* a new controller lacks reports from some nodes */
+    }
+    int len = n != NULL
+                  ? snprintf(line, sizeof(line),
+                             "%s: %s, holds %u, gives up %u, leads %u; %u of %u partitions moving",
+                             n->name, n->live ? "up" : "unreachable", n->placed, n->leaving,
+                             n->leading, d->moving, d->partitions)
+                  : snprintf(line, sizeof(line), "%u of %u partitions moving, leaders %s",
+                             d->moving, d->partitions, d->leaders_uneven ? "uneven" : "even");
+    if (down != NULL && down != n) {
+        (void)snprintf(line + len, sizeof(line) - (size_t)len, ", %s is down", down->name);
+    } else if (n == NULL && behind != NULL) {
+        (void)snprintf(line + len, sizeof(line) - (size_t)len, ", %u replicas on %s are behind",
+                       behind->n_behind, behind->name);
+    }
+    if (strcmp(line, last) != 0) {
+        fprintf(stderr, "%s\n", line);
+        (void)snprintf(last, size, "%s", line);
+    }
+}
+
+/* Checked after the partitions, because media takes longest. */
+static bool media_is_done(struct change_args *a, char *last, size_t size)
+{
+    char text[200] = "", line[256];
+    if (a->change.action != WEIR__CLUSTER_CHANGE__ACTION__DRAIN ||
+        cluster_media_moved(&a->media, &a->cluster, a->change.name, text, sizeof(text))) {
+        return true;
+    }
+    (void)snprintf(line, sizeof(line), "media: %s", text);
+    if (strcmp(line, last) != 0) {
+        fprintf(stderr, "%s\n", line);
+        (void)snprintf(last, size, "%s", line);
+    }
+    return false;
+}
+
+/* A rolling restart must stop while a member is down. */
+static enum cli_exit check_members(const struct change_args *a, const Weir__ClusterDescription *d,
+                                   uint64_t now_ns, uint64_t *down_ns)
+{
+    bool matters =
+        a->change.action == WEIR__CLUSTER_CHANGE__ACTION__BALANCE && (d->settled || !d->complete);
+    const Weir__ClusterNode *down = matters ? first_failing(d, is_up) : NULL;
+    *down_ns = down == NULL ? 0 : *down_ns == 0 ? now_ns : *down_ns;
+    return down == NULL || now_ns - *down_ns < DOWN_S * UINT64_C(1000000000)
+               ? CLI_OK
+               : cli_fail(CLI_UNAVAILABLE,
+                          "node %s has been down for %d s: start it before any other node is "
+                          "stopped (or, if it is gone for good: weir cluster remove %s --dead)",
+                          down->name, DOWN_S, down->name);
+}
+
+static enum cli_exit wait_until_done(struct change_args *a, struct ask *ask)
+{
+    char last[256] = "";
+    unsigned done = 0;
+    uint64_t down_ns = 0;
+    for (uint64_t waited_ms = 0; waited_ms < WAIT_S * 1000u; waited_ms += POLL_MS) {
+        struct ask_node *node = NULL;
+        const Weir__ClusterDescription *d = describe(ask, &node);
+        if (d != NULL) {
+            print_progress(a, d, last, sizeof(last));
+            done = is_done(a, d) && media_is_done(a, last, sizeof(last)) ? done + 1 : 0;
+        }
+        if (d != NULL && done >= (d->complete ? POLLS_DONE : POLLS_DONE_V1)) {
+            return CLI_OK;
+        }
+        enum cli_exit rv =
+            d != NULL ? check_members(a, d, env_now_ns(ask->loop.env), &down_ns) : CLI_OK;
+        if (rv != CLI_OK) {
+            return rv;
+        }
+        ask_pause(ask, 2 * POLL_MS);
+        rv = d == NULL ? ask_again(ask) : CLI_OK;
+        if (rv != CLI_OK) {
+            return rv;
+        }
+    }
+    return cli_fail(CLI_UNAVAILABLE,
+                    "not finished within an hour; the change continues in the background");
+}
+
+/* --- The commands --- */
+
+static enum cli_exit print_done(const struct change_args *a, const char *verb)
+{
+    if (!a->cluster.json) {
+        printf("%s%s%s%s\n", verb, a->by_name ? " " : "", a->by_name ? a->change.name : "",
+               a->wait ? "" : " (continues in the background; --wait waits)");
+        return CLI_OK;
+    }
+    json_t *o = json_pack("{s:s, s:s?, s:b}", "done", verb, "node",
+                          a->by_name ? a->change.name : NULL, "waited", a->wait);
+    return cli_print_json(o);
+}
+
+/* A removed node no longer serves its media. The controller itself refuses a node that isn't
+ * drained. */
+static enum cli_exit check_media(struct change_args *a, struct ask *ask)
+{
+    char text[200] = "";
+    struct ask_node *node = NULL;
+    enum cli_exit rv = find_controller(ask, &node);
+    if (rv != CLI_OK) {
+        return rv;
+    }
+    const Weir__ClusterNode *n =
+        node_named((const Weir__ClusterDescription *)node->answer, a->change.name);
+    if (n == NULL || n->state != CLI_NODE_DRAINING) {
+        return CLI_OK;
+    }
+    /* A running broadcast always has new objects that no scan has seen yet. */
+    for (uint32_t waited = 0; waited <= a->cluster.timeout_ms; waited += POLL_MS) {
+        if (cluster_media_moved(&a->media, &a->cluster, a->change.name, text, sizeof(text))) {
+            return CLI_OK;
+        }
+        ask_pause(ask, POLL_MS);
+    }
+    return cli_fail(
+        CLI_FAILED,
+        "the other nodes do not have all media of %s yet: %s (weir cluster drain %s --wait "
+        "waits; use --dead if the node is gone)",
+        a->change.name, text, a->change.name);
+}
+
+static enum cli_exit request(struct change_args *a, struct ask *ask)
+{
+    struct ask_node *node = NULL;
+    const ProtobufCMessage *answer = NULL;
+    enum cli_exit rv = CLI_OK;
+    int status = WEIR_EBUSY;
+    if (a->change.action == WEIR__CLUSTER_CHANGE__ACTION__ADD) {
+        rv = check_new_node(ask, &a->change);
+    }
+    if (a->change.action == WEIR__CLUSTER_CHANGE__ACTION__REMOVE && !a->change.dead) {
+        rv = check_media(a, ask);
+    }
+    /* Retry: busy means another record is in flight; not leader means the leader just changed. */
+    for (unsigned i = 0; rv == CLI_OK && i < 20 && status != 0; i++) {
+        rv = find_controller(ask, &node);
+        if (rv != CLI_OK) {
+            return rv;
+        }
+        status = ask_node(ask, (unsigned)(node - ask->nodes), BROKER_CLUSTER_CHANGE,
+                          &a->change.base, BROKER_CLUSTER_CHANGED, &answer);
+        if (status != 0 && status != WEIR_ENOTLEADER && status != WEIR_EUNKNOWN &&
+            strcmp(node->text, error_name(WEIR_EBUSY)) != 0) {
+            return cli_fail(cli_exit_of(status), "%s", node->text);
+        }
+        if (status != 0) {
+            ask_pause(ask, POLL_MS);
+        }
+    }
+    return rv != CLI_OK || status == 0 ? rv : cli_fail(CLI_UNAVAILABLE, "%s", node->text);
+}
+
+static int run(struct change_args *a, const struct argp *argp, const char *verb, int argc,
+               char **argv)
+{
+    struct ask ask;
+    enum cli_exit rv = ask_start(&ask, argp, argc, argv, a, &a->cluster);
+    if (rv != CLI_OK) {
+        return rv;
+    }
+    rv = request(a, &ask);
+    if (rv == CLI_OK && a->wait) {
+        rv = wait_until_done(a, &ask);
+    }
+    ask_close(&ask);
+    return (int)(rv == CLI_OK ? print_done(a, verb) : rv);
+}
+
+int cluster_run_add(int argc, char **argv)
+{
+    static const struct argp argp = {
+        .options = wait_options,
+        .parser = parse,
+        .args_doc = "NAME id=N peer=H:P broker=H:P http=H:P rtmp=H:P [internal=H:P] [log=no]",
+        .children = cli_cluster_children,
+        .doc = "Make a node a member; it takes its share of the partitions. Start it first, with "
+               "cluster.join = yes and all nodes in its cluster.node lines. For a present "
+               "member: change its addresses and cancel its drain.\v" CLI_EXIT_HELP,
+    };
+    struct change_args a = {.change = WEIR__CLUSTER_CHANGE__INIT, .by_name = true};
+    a.change.action = WEIR__CLUSTER_CHANGE__ACTION__ADD;
+    return run(&a, &argp, "added", argc, argv);
+}
+
+int cluster_run_drain(int argc, char **argv)
+{
+    static const struct argp argp = {
+        .options = wait_options,
+        .parser = parse,
+        .args_doc = "NAME",
+        .children = cli_cluster_children,
+        .doc =
+            "Move everything off a node: leaders first, then replicas and media. --wait waits "
+            "for the media too. The node stays a member until it is removed. Refused when too few "
+            "nodes would be left.\v" CLI_EXIT_HELP,
+    };
+    struct change_args a = {.change = WEIR__CLUSTER_CHANGE__INIT, .by_name = true};
+    a.change.action = WEIR__CLUSTER_CHANGE__ACTION__DRAIN;
+    return run(&a, &argp, "drained", argc, argv);
+}
+
+int cluster_run_remove(int argc, char **argv)
+{
+    static const struct argp argp = {
+        .options = remove_options,
+        .parser = parse,
+        .args_doc = "NAME",
+        .children = cli_cluster_children,
+        .doc = "Remove a drained node permanently. With --dead: remove a node that will not come "
+               "back; other nodes take over its replicas.\v" CLI_EXIT_HELP,
+    };
+    struct change_args a = {.change = WEIR__CLUSTER_CHANGE__INIT, .by_name = true};
+    a.change.action = WEIR__CLUSTER_CHANGE__ACTION__REMOVE;
+    return run(&a, &argp, "removed", argc, argv);
+}
+
+int cluster_run_balance(int argc, char **argv)
+{
+    static const struct argp argp = {
+        .options = wait_options,
+        .parser = parse,
+        .children = cli_cluster_children,
+        .doc = "Even out replicas and leaders. The cluster does so by itself, slowly; this "
+               "starts at once. With --wait it succeeds when that is done, every member is up and "
+               "no replica is behind: then the next node may be restarted.\v" CLI_EXIT_HELP,
+    };
+    struct change_args a = {.change = WEIR__CLUSTER_CHANGE__INIT};
+    a.change.action = WEIR__CLUSTER_CHANGE__ACTION__BALANCE;
+    return run(&a, &argp, "balanced", argc, argv);
+}

@@ -1,0 +1,24 @@
+/* The commands of `weir cluster`, one file each. */
+#ifndef CLIENTS_CLI_CLUSTER_CLUSTER_H
+#define CLIENTS_CLI_CLUSTER_CLUSTER_H
+
+#include "clients/cli/cli.h"
+
+int cluster_certs(int argc, char **argv);
+
+/* cluster_change.c: add, drain, remove, balance. */
+int cluster_run_add(int argc, char **argv);
+int cluster_run_drain(int argc, char **argv);
+int cluster_run_remove(int argc, char **argv);
+int cluster_run_balance(int argc, char **argv);
+
+/* cluster_media.c: do the other nodes have replicas of a drained node's media? */
+struct cluster_media {
+    bool log_end_known;
+    int64_t log_end; /* end of the log at the first check */
+};
+/* False: `text` names the work that is left. A cluster whose nodes store no media has none. */
+bool cluster_media_moved(struct cluster_media *m, const struct cli_cluster *cluster,
+                         const char *name, char *text, size_t size);
+
+#endif

@@ -1,0 +1,154 @@
+#include "media/image/picture.h"
+
+#include <math.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include <libavcodec/avcodec.h>
+#include <libavutil/display.h>
+
+#include "media/image/picture_frame.h"
+#include "media/sandbox.h"
+
+#define PIXELS_MAX 50000000
+#define RATIO_MAX  4
+#define QUALITY    4  /* 2 (best) to 31 */
+#define COARSE     12 /* for what would be too large */
+
+/* --- Decoding --- */
+
+/* The first picture; NULL: there is none. */
+static AVFrame *decode(const uint8_t *data, size_t n, bool *ret_big)
+{
+    enum AVCodecID id = picture_kind(data, n);
+    const AVCodec *codec = id != AV_CODEC_ID_NONE ? avcodec_find_decoder(id) : NULL;
+    AVCodecContext *c = codec != NULL ? avcodec_alloc_context3(codec) : NULL;
+    AVPacket *packet = av_packet_alloc();
+    AVFrame *frame = av_frame_alloc();
+    bool good = false;
+    if (c != NULL && packet != NULL && frame != NULL && av_new_packet(packet, (int)n) == 0) {
+        memcpy(packet->data, data, n);
+        c->max_pixels = PIXELS_MAX;
+        c->thread_count = 1;
+        good = avcodec_open2(c, codec, NULL) == 0 && avcodec_send_packet(c, packet) == 0 &&
+               avcodec_send_packet(c, NULL) == 0 && avcodec_receive_frame(c, frame) == 0 &&
+               frame->width > 0 && frame->height > 0;
+        *ret_big = !good && (int64_t)c->width * c->height > PIXELS_MAX;
+    }
+    av_packet_free(&packet);
+    avcodec_free_context(&c);
+    if (!good) {
+        av_frame_free(&frame);
+    }
+    return frame;
+}
+
+/* --- The square --- */
+
+/* Quarter turns clockwise that a camera asks for. */
+static int turns_of(const AVFrame *f)
+{
+    const AVFrameSideData *side = av_frame_get_side_data(f, AV_FRAME_DATA_DISPLAYMATRIX);
+    double degrees = side != NULL ? av_display_rotation_get((const int32_t *)side->data) : 0;
+    return isnan(degrees) ? 0 : (int)((360 + 45 - degrees) / 90) % 4;
+}
+
+/* The middle of an RGBA picture, upright, on white. */
+static void cut(const AVFrame *from, int turns, AVFrame *to)
+{
+    const int side = PICTURE_SIDE, last = side - 1;
+    const int left = (from->width - side) / 2, top = (from->height - side) / 2;
+    for (int y = 0; y < side; y++) {
+        for (int x = 0; x < side; x++) {
+            const int at[4][2] = {{x, y}, {y, last - x}, {last - x, last - y}, {last - y, x}};
+            const uint8_t *p = from->data[0] + (top + at[turns][1]) * from->linesize[0] +
+                               (ptrdiff_t)4 * (left + at[turns][0]);
+            uint8_t *q = to->data[0] + y * to->linesize[0] + (ptrdiff_t)3 * x;
+            for (unsigned k = 0; k < 3; k++) {
+                q[k] = (uint8_t)((p[k] * p[3] + 255 * (255 - p[3])) / 255);
+            }
+        }
+    }
+}
+
+static int encode(AVFrame *f, int quality, struct bytes *out)
+{
+    const AVCodec *codec = avcodec_find_encoder(AV_CODEC_ID_MJPEG);
+    AVCodecContext *c = codec != NULL ? avcodec_alloc_context3(codec) : NULL;
+    AVPacket *packet = av_packet_alloc();
+    int rc = WEIR_ENOMEM;
+    if (c != NULL && packet != NULL) {
+        c->width = f->width;
+        c->height = f->height;
+        c->pix_fmt = AV_PIX_FMT_YUVJ420P;
+        c->time_base = (AVRational){1, 1};
+        c->flags |= AV_CODEC_FLAG_QSCALE;
+        c->global_quality = f->quality = quality * FF_QP2LAMBDA;
+        c->thread_count = 1;
+        f->pts = 0;
+        if (avcodec_open2(c, codec, NULL) == 0 && avcodec_send_frame(c, f) == 0 &&
+            avcodec_receive_packet(c, packet) == 0) {
+            bytes_reset(out);
+            bytes_put(out, packet->data, (size_t)packet->size);
+            rc = bytes_error(out);
+        }
+    }
+    av_packet_free(&packet);
+    avcodec_free_context(&c);
+    return rc;
+}
+
+int picture_convert(const uint8_t *data, size_t n, struct bytes *out)
+{
+    bool big = false;
+    AVFrame *f = decode(data, n, &big), *scaled = NULL, *square = NULL, *yuv = NULL;
+    int rc = big ? WEIR_ETOOBIG : WEIR_EINVAL;
+    if (f != NULL) {
+        int least = f->width < f->height ? f->width : f->height;
+        int most = f->width < f->height ? f->height : f->width;
+        rc = most > RATIO_MAX * least ? WEIR_ETOOBIG : WEIR_ENOMEM;
+        int width = (int)((int64_t)f->width * PICTURE_SIDE / least);
+        int height = (int)((int64_t)f->height * PICTURE_SIDE / least);
+        scaled = rc == WEIR_ENOMEM ? picture_frame_new(width, height, AV_PIX_FMT_RGBA) : NULL;
+        square = picture_frame_new(PICTURE_SIDE, PICTURE_SIDE, AV_PIX_FMT_RGB24);
+        yuv = picture_frame_new(PICTURE_SIDE, PICTURE_SIDE, AV_PIX_FMT_YUVJ420P);
+    }
+    if (scaled != NULL && square != NULL && yuv != NULL && picture_scale(f, scaled)) {
+        cut(scaled, turns_of(f), square);
+        rc = picture_scale(square, yuv) ? encode(yuv, QUALITY, out) : WEIR_ENOMEM;
+        rc = rc == 0 && out->len > PICTURE_RESULT_MAX ? encode(yuv, COARSE, out) : rc;
+    }
+    av_frame_free(&f);
+    av_frame_free(&scaled);
+    av_frame_free(&square);
+    av_frame_free(&yuv);
+    return rc;
+}
+
+/* --- The process --- */
+
+int media_picture_main(int fd, int (*convert)(const uint8_t *data, size_t n, struct bytes *out))
+{
+    uint8_t size[4];
+    struct bytes out;
+    struct error err = {0};
+    av_log_set_level(AV_LOG_QUIET);
+    if (sandbox_enter(fd, PICTURE_MEMORY_BYTES, &err) != 0 || !sandbox_move(fd, size, 4, false)) {
+        _exit(3);
+    }
+    size_t n = load_le32(size);
+    uint8_t *data = n <= PICTURE_BYTES_MAX ? malloc(n + AV_INPUT_BUFFER_PADDING_SIZE) : NULL;
+    if (data == NULL || !sandbox_move(fd, data, n, false)) {
+        _exit(3);
+    }
+    bytes_init(&out, 1u << 20);
+    int rc = convert(data, n, &out);
+    if (rc == 0) {
+        store_le32(size, (uint32_t)out.len);
+        rc = sandbox_move(fd, size, 4, true) && sandbox_move(fd, out.data, out.len, true)
+                 ? 0
+                 : WEIR_ECLOSED;
+    }
+    _exit(rc == 0 ? 0 : rc == WEIR_EINVAL ? 1 : rc == WEIR_ETOOBIG ? 2 : 3);
+}

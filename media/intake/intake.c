@@ -1,0 +1,599 @@
+#include "media/intake/intake.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "media/codec/aac.h"
+#include "media/codec/codec.h"
+#include "media/codec/h264.h"
+#include "media/intake/still.h"
+#include "media/intake/timeline.h"
+#include "media/intake/tracks.h"
+
+#define UNIT_MAX  (RTMP_MESSAGE_MAX + (64u << 10))
+#define HELD_MAX  (64u << 10) /* units waiting for their picture */
+#define LAG_MAX   5000        /* ms: limit for the usual delay between the tracks */
+#define LAG_DECAY 64          /* packets until a smaller lag applies */
+#define MARGIN_MS 100         /* filling ends this much before real packets are expected */
+#define NONE      INT64_MIN
+
+/* AAC-LC, 48 kHz, stereo: used by most encoders. */
+static const uint8_t usual_sound[] = {0x11, 0x90};
+
+/* Source of the pictures. */
+enum source {
+    SOURCE_NONE,   /* no picture yet */
+    SOURCE_CAMERA, /* the encoder */
+    SOURCE_REPEAT, /* the last key frame, until the next one */
+    SOURCE_STILL,  /* the still picture, until the first key frame */
+};
+
+struct video {
+    enum source source;
+    bool known; /* there is a configuration */
+    bool due;   /* send it before the encoder's next key frame: repeated ones use the old one */
+    struct codec_video avc;
+    struct bytes unit;       /* NAL units since the last picture */
+    struct bytes key;        /* the last key frame */
+    int32_t key_composition; /* ticks */
+    unsigned length_size;    /* of NAL units in packets */
+    bool held_key;           /* one of the packets in `unit` was marked as a key frame */
+    bool marked;             /* the encoder marks key frames */
+    unsigned n_unmarked;     /* key frames without a mark */
+    unsigned n_useless;      /* packets in a row without a usable picture */
+    int64_t waits_ms;        /* start of the pictures without a key frame; NONE */
+    int64_t last_ms;         /* time of the last picture sent */
+    int64_t step_ms, lag_ms; /* between pictures; behind sound */
+};
+
+struct audio {
+    bool known;     /* a configuration is in force */
+    bool announced; /* and it came from the encoder */
+    bool muted;     /* silence replaces it */
+    struct codec_audio codec;
+    uint8_t silence[CODEC_SILENCE_MAX];
+    size_t silence_len;
+    struct bytes last; /* the last frame */
+    int64_t first_ms;  /* of the first frame; NONE */
+    int64_t from_ms;   /* of the first picture: silence starts there without frames; NONE */
+    int64_t lag_ms;    /* behind pictures */
+};
+
+struct intake {
+    struct intake_events events;
+    struct timeline timeline;
+    struct video video;
+    struct audio audio;
+    struct bytes config;   /* scratch */
+    struct tracks *tracks; /* NULL: the encoder has sent no others */
+};
+
+int intake_new(int64_t start_ms, const struct intake_events *events, struct intake **ret_intake)
+{
+    struct intake *in = calloc(1, sizeof(*in));
+    if (in == NULL) {
+        return WEIR_ENOMEM;
+    }
+    in->events = *events;
+    timeline_init(&in->timeline, start_ms);
+    bytes_init(&in->video.unit, UNIT_MAX);
+    bytes_init(&in->video.key, UNIT_MAX);
+    bytes_init(&in->audio.last, RTMP_MESSAGE_MAX);
+    bytes_init(&in->config, 256u << 10);
+    in->video.waits_ms = NONE;
+    in->video.length_size = 4;
+    in->audio.first_ms = NONE;
+    in->audio.from_ms = NONE;
+    *ret_intake = in;
+    return 0;
+}
+
+void intake_free(struct intake *in)
+{
+    if (in == NULL) {
+        return;
+    }
+    bytes_close(&in->video.unit);
+    bytes_close(&in->video.key);
+    bytes_close(&in->audio.last);
+    bytes_close(&in->config);
+    tracks_free(in->tracks);
+    free(in);
+}
+
+static void skip(struct intake *in, const char *what)
+{
+    in->events.skipped(in->events.data, what);
+}
+
+/* The usual delay of a track's packets: rises at once, falls slowly. */
+static int64_t usual_lag(int64_t lag, int64_t now)
+{
+    now = now < 0 ? 0 : now > LAG_MAX ? LAG_MAX : now;
+    return now > lag ? now : lag - (lag - now) / LAG_DECAY;
+}
+
+/* --- Filling --- */
+
+static void emit_audio(struct intake *in, int64_t samples, const uint8_t *data, size_t len)
+{
+    struct wire_audio frame = {.samples = samples, .data = data, .len = len};
+    in->events.audio(in->events.data, &frame);
+}
+
+static void emit_silence(struct intake *in, int64_t samples, unsigned n)
+{
+    for (unsigned i = 0; i < n && in->audio.silence_len > 0; i++) {
+        emit_audio(in, samples + (int64_t)i * in->timeline.frame_samples, in->audio.silence,
+                   in->audio.silence_len);
+    }
+}
+
+static int take_audio_config(struct intake *in, const uint8_t *data, size_t len, struct error *err);
+
+/* Runs after each picture. */
+static void fill_sound(struct intake *in)
+{
+    struct audio *a = &in->audio;
+    int64_t now = in->video.last_ms, end = timeline_audio_end_ms(&in->timeline), samples = 0;
+    if (in->video.source == SOURCE_NONE) {
+        return;
+    }
+    a->from_ms = a->from_ms == NONE ? now : a->from_ms;
+    if (!a->known) { /* the encoder's own can replace it, without a trace in the first part */
+        (void)take_audio_config(in, usual_sound, sizeof(usual_sound), NULL);
+    }
+    if (!a->known || a->silence_len == 0) {
+        return;
+    }
+    end = end < 0 ? a->from_ms : end;
+    if (!a->muted && now - end <= a->lag_ms + INTAKE_MISSING_MS) {
+        return;
+    }
+    a->muted = true;
+    unsigned n =
+        timeline_fill_audio(&in->timeline, a->from_ms, now - a->lag_ms - MARGIN_MS, &samples);
+    emit_silence(in, samples, n);
+}
+
+static void emit_filling(struct intake *in, int64_t at_ms, const uint8_t *data, size_t len,
+                         int32_t composition)
+{
+    struct wire_video frame = {.dts = timeline_fill_video(&in->timeline, at_ms),
+                               .composition = composition,
+                               .key = true,
+                               .data = data,
+                               .len = len};
+    in->video.last_ms = at_ms;
+    in->events.video(in->events.data, &frame);
+}
+
+/* True when pictures are late enough to be filled in. */
+static bool is_paused(const struct intake *in, int64_t now)
+{
+    const struct video *v = &in->video;
+    if (v->source == SOURCE_CAMERA && v->key.len == 0) {
+        return false; /* there was no memory to keep the key frame */
+    }
+    if (v->source == SOURCE_NONE) {
+        return v->waits_ms == NONE &&
+               now - in->audio.first_ms > (v->known ? INTAKE_WARM_UP_MS : INTAKE_NO_PICTURE_MS);
+    }
+    int64_t patience = v->step_ms * 3 > INTAKE_PAUSE_MS ? v->step_ms * 3 : INTAKE_PAUSE_MS;
+    return now - v->last_ms > v->lag_ms + patience;
+}
+
+/* Runs after each sound packet. */
+static void fill_pictures(struct intake *in)
+{
+    struct video *v = &in->video;
+    int64_t now = in->timeline.audio.out_ms;
+    if (v->source <= SOURCE_CAMERA) {
+        if (!is_paused(in, now)) {
+            return;
+        }
+        if (v->source == SOURCE_NONE) {
+            in->events.config(in->events.data, WIRE_VIDEO_CONFIG, still_config, still_config_len);
+            v->source = SOURCE_STILL;
+            v->due = true;
+            v->last_ms = now - INTAKE_FILL_MS;
+        } else {
+            v->source = SOURCE_REPEAT;
+            v->waits_ms = NONE; /* the pause does not count */
+        }
+    }
+    while (v->last_ms + INTAKE_FILL_MS <= now - v->lag_ms) {
+        if (v->source == SOURCE_STILL) {
+            emit_filling(in, v->last_ms + INTAKE_FILL_MS, still_frame, still_frame_len, 0);
+        } else {
+            emit_filling(in, v->last_ms + INTAKE_FILL_MS, v->key.data, v->key.len,
+                         v->key_composition);
+        }
+    }
+}
+
+/* --- Pictures --- */
+
+static void set_video_config(struct video *v, const struct codec_video *config)
+{
+    v->due = v->due || !v->known || !codec_video_equal(config, &v->avc);
+    v->avc = *config;
+    v->known = true;
+}
+
+/* Applies the configuration in `in->config`. False: it is invalid, and nothing has changed. */
+static bool take_video_config(struct intake *in)
+{
+    struct video *v = &in->video;
+    struct codec_video avc;
+    if (bytes_error(&in->config) != 0 || in->config.len < 5) {
+        return false;
+    }
+    in->config.data[4] |= 3; /* h264_put_unit writes lengths of 4 bytes */
+    if (codec_video_parse(in->config.data, in->config.len, &avc, NULL) < 0) {
+        return false;
+    }
+    set_video_config(v, &avc);
+    return true;
+}
+
+/* Parameter sets in the stream apply when there is no other configuration, or when the picture's
+ * size differs. */
+static void take_parameters(struct intake *in, const struct h264_unit *u)
+{
+    const struct video *v = &in->video;
+    struct codec_video avc;
+    bytes_reset(&in->config);
+    if (h264_put_config(&in->config, u) && bytes_error(&in->config) == 0 &&
+        codec_video_parse(in->config.data, in->config.len, &avc, NULL) == 0 &&
+        (!v->known || avc.width != v->avc.width || avc.height != v->avc.height)) {
+        (void)take_video_config(in);
+    }
+}
+
+static void on_video_config(struct intake *in, const struct flv_packet *p)
+{
+    struct h264_unit u;
+    unsigned length_size = p->len > 4 ? (p->data[4] & 3u) + 1 : 4;
+    bytes_reset(&in->config);
+    bytes_put(&in->config, p->data, p->len);
+    if (p->data[0] == 1 && take_video_config(in)) {
+        in->video.length_size = length_size;
+        return;
+    }
+    /* It may be plain parameter sets; else they may come with the pictures. */
+    bytes_reset(&in->video.unit);
+    h264_put_unit(&in->video.unit, p->data, p->len, 4, &u);
+    take_parameters(in, &u);
+    bytes_reset(&in->video.unit);
+    if (!in->video.known) {
+        skip(in, "H.264 configuration without valid parameter sets");
+    }
+}
+
+/* HEVC and AV1 pass as they are. */
+static void on_other_config(struct intake *in, const struct flv_packet *p)
+{
+    struct codec_video config;
+    if (flv_video_config(p, &config) == 0) {
+        set_video_config(&in->video, &config);
+    } else {
+        skip(in, "video configuration without a valid header");
+    }
+}
+
+static bool collect_other(struct video *v, const struct flv_packet *p)
+{
+    bool useful = v->known && v->avc.id == p->codec && (p->key || !v->due);
+    bytes_reset(&v->unit);
+    bytes_put(&v->unit, p->data, useful ? p->len : 0);
+    v->held_key = useful && p->key;
+    v->n_useless = useful ? 0 : v->n_useless + 1;
+    return useful && bytes_error(&v->unit) == 0;
+}
+
+/* Adds the packet's NAL units to those waiting for a picture. False: there is none yet. */
+static bool collect(struct intake *in, const struct flv_packet *p, struct h264_unit *ret_unit)
+{
+    struct video *v = &in->video;
+    h264_put_unit(&v->unit, p->data, p->len, v->length_size, ret_unit);
+    take_parameters(in, ret_unit);
+    if (ret_unit->damaged) {
+        skip(in, "damaged NAL unit");
+    }
+    if (ret_unit->picture && !v->known) { /* the two parameter sets may have come separately */
+        struct h264_unit all;
+        struct bytes copy;
+        bytes_init(&copy, UNIT_MAX);
+        h264_put_unit(&copy, v->unit.data, v->unit.len, 4, &all);
+        take_parameters(in, &all);
+        bytes_close(&copy);
+    }
+    bool useful = ret_unit->picture && v->known && bytes_error(&v->unit) == 0;
+    v->held_key = v->held_key || p->key;
+    v->n_useless = useful ? 0 : v->n_useless + 1;
+    if (!useful && bytes_error(&v->unit) == 0 && (ret_unit->picture || v->unit.len > HELD_MAX)) {
+        bytes_reset(&v->unit);
+    }
+    return useful;
+}
+
+static int refuse_useless(const struct intake *in, bool h264, struct error *err)
+{
+    if (in->video.n_useless < INTAKE_USELESS_FRAMES) {
+        return 0;
+    }
+    if (!h264) {
+        return error_set(err, WEIR_EPROTO,
+                         "The encoder sends no valid configuration for its video codec. Restart "
+                         "the stream, or set the codec to H.264.");
+    }
+    return error_set(err, WEIR_EPROTO,
+                     in->video.known
+                         ? "The encoder's pictures are not valid H.264. Set its video codec to "
+                           "H.264 (AVC)."
+                         : "The encoder sends no H.264 parameter sets, so its pictures cannot be "
+                           "shown. Restart the stream, or use another encoder.");
+}
+
+/* Handles a picture that is not a key frame, while one is needed. */
+static int miss_key_frame(struct intake *in, int64_t now, struct error *err)
+{
+    struct video *v = &in->video;
+    bool started = v->source != SOURCE_NONE;
+    int64_t limit = started ? INTAKE_KEY_MS : INTAKE_FIRST_KEY_MS;
+    v->waits_ms = v->waits_ms == NONE ? now : v->waits_ms;
+    if (!v->marked && v->n_unmarked >= 2 && now - v->waits_ms >= INTAKE_UNMARKED_MS) {
+        return error_set(err, WEIR_EPROTO,
+                         "The encoder marks none of its pictures as a key frame, so viewers cannot "
+                         "begin to watch. Update the encoder, or use another one.");
+    }
+    if (now - v->waits_ms < limit) {
+        return 0;
+    }
+    return error_set(err, WEIR_EPROTO,
+                     "No key frame has come for %d seconds. Set the encoder's keyframe interval to "
+                     "2 seconds.",
+                     (int)(limit / 1000));
+}
+
+static void keep_key_frame(struct video *v, const struct wire_video *frame)
+{
+    bytes_reset(&v->key);
+    bytes_put(&v->key, frame->data, frame->len);
+    v->key_composition = frame->composition;
+    if (bytes_error(&v->key) != 0) {
+        bytes_reset(&v->key);
+    }
+}
+
+static void emit_picture(struct intake *in, const struct wire_video *frame, int64_t now)
+{
+    struct video *v = &in->video;
+    if (frame->key && v->due) {
+        in->events.config(in->events.data, WIRE_VIDEO_CONFIG, v->avc.config, v->avc.config_len);
+        v->due = false;
+    }
+    if (v->source == SOURCE_CAMERA && now > v->last_ms) {
+        v->step_ms = now - v->last_ms;
+    }
+    if (frame->key) {
+        keep_key_frame(v, frame);
+    }
+    v->source = SOURCE_CAMERA;
+    v->last_ms = now;
+    in->events.video(in->events.data, frame);
+    if (in->tracks != NULL) {
+        tracks_release(in->tracks, frame->dts + frame->composition);
+    }
+}
+
+static int on_picture(struct intake *in, uint32_t timestamp_ms, const struct flv_packet *p,
+                      struct error *err)
+{
+    struct video *v = &in->video;
+    struct h264_unit u = {0};
+    bool h264 = p->codec == CODEC_H264 && v->avc.id == CODEC_H264;
+    if (!(h264 ? collect(in, p, &u) : collect_other(v, p))) {
+        int failed = bytes_error(&v->unit);
+        return failed != 0 ? error_set(err, failed, "picture of %zu bytes", p->len)
+                           : refuse_useless(in, h264, err);
+    }
+    v->marked = v->marked || v->held_key;
+    v->n_unmarked += !v->marked && u.idr;
+    struct wire_video frame = {
+        .key = p->key || (v->marked && u.idr), .data = v->unit.data, .len = v->unit.len};
+    int64_t ticks = in->timeline.video_ticks;
+    timeline_video(&in->timeline, timestamp_ms, p->composition_ms, &frame.dts, &frame.composition);
+    int64_t now = in->timeline.video.out_ms;
+    int rc = 0;
+    if (frame.key) {
+        v->waits_ms = NONE;
+    } else {
+        rc = miss_key_frame(in, now, err);
+    }
+    if (in->audio.first_ms != NONE) {
+        v->lag_ms = usual_lag(v->lag_ms, in->timeline.audio.out_ms - now);
+    }
+    if (frame.key || v->source == SOURCE_CAMERA) {
+        emit_picture(in, &frame, now);
+    } else {
+        in->timeline.video_ticks = ticks; /* it cannot be decoded without a key frame */
+    }
+    v->held_key = false;
+    bytes_reset(&v->unit);
+    fill_sound(in);
+    return rc;
+}
+
+/* --- Sound --- */
+
+static void set_frame_samples(struct intake *in, uint32_t samples)
+{
+    struct audio *a = &in->audio;
+    a->codec.frame_samples = samples;
+    a->silence_len = codec_audio_silence(&a->codec, a->silence);
+    bytes_reset(&a->last);
+    timeline_set_audio(&in->timeline, a->codec.sample_rate, samples);
+}
+
+/* Encoders may add three bytes to declare that there is no SBR. */
+static bool is_same_sound(const struct codec_audio *a, const struct codec_audio *aac)
+{
+    static const uint8_t no_sbr[] = {0x56, 0xe5, 0x00};
+    size_t common = a->config_len < aac->config_len ? a->config_len : aac->config_len;
+    const uint8_t *more = a->config_len > common ? a->config : aac->config;
+    size_t n_more = a->config_len + aac->config_len - 2 * common;
+    return memcmp(a->config, aac->config, common) == 0 &&
+           (n_more == 0 || (n_more == sizeof(no_sbr) && common == sizeof(usual_sound) &&
+                            memcmp(more + common, no_sbr, n_more) == 0));
+}
+
+static int take_audio_config(struct intake *in, const uint8_t *data, size_t len, struct error *err)
+{
+    struct audio *a = &in->audio;
+    struct codec_audio aac;
+    bytes_reset(&in->config);
+    bool opus =
+        len >= CODEC_TAG_SIZE && memcmp(data, codec_audio_tags[CODEC_OPUS], CODEC_TAG_SIZE) == 0;
+    bytes_put(&in->config, data, opus ? len : 0);
+    int rc = opus ? 0 : aac_put_config(&in->config, data, len, err);
+    if (rc < 0) {
+        return rc;
+    }
+    rc = codec_audio_parse(in->config.data, in->config.len, &aac, err);
+    if (rc < 0) {
+        return rc == WEIR_EVERSION ? rc
+                                   : error_set(err, rc,
+                                               "The configuration of the sound is damaged. Set the "
+                                               "encoder's audio codec to AAC-LC.");
+    }
+    if (a->known && is_same_sound(&a->codec, &aac)) {
+        return 0;
+    }
+    a->codec = aac;
+    a->known = true;
+    set_frame_samples(in, aac.frame_samples);
+    in->events.config(in->events.data, WIRE_AUDIO_CONFIG, aac.config, aac.config_len);
+    return 0;
+}
+
+static int on_audio_config(struct intake *in, const struct flv_packet *p, struct error *err)
+{
+    struct cursor c;
+    struct aac_frame frame;
+    cursor_init(&c, p->data, p->len);
+    bool adts = aac_next_adts(&c, &frame) > 0;
+    int rc = adts ? take_audio_config(in, frame.config, sizeof(frame.config), err)
+                  : take_audio_config(in, p->data, p->len, err);
+    in->audio.announced = rc == 0;
+    return rc;
+}
+
+static void on_sound(struct intake *in, uint32_t timestamp_ms, const uint8_t *data, size_t len)
+{
+    struct audio *a = &in->audio;
+    int64_t samples = 0;
+    int missing = timeline_audio(&in->timeline, timestamp_ms, &samples);
+    int64_t now = in->timeline.audio.out_ms;
+    a->first_ms = a->first_ms == NONE ? now : a->first_ms;
+    if (in->video.source != SOURCE_NONE) {
+        a->lag_ms = usual_lag(a->lag_ms, in->timeline.video.out_ms - now);
+    }
+    if (missing < 0) {
+        return;
+    }
+    if (missing == 1 && a->last.len > 0) {
+        emit_audio(in, samples, a->last.data, a->last.len); /* less audible than a gap */
+    } else {
+        emit_silence(in, samples, (unsigned)missing);
+    }
+    emit_audio(in, samples + (int64_t)missing * in->timeline.frame_samples, data, len);
+    a->muted = false;
+    bytes_reset(&a->last);
+    bytes_put(&a->last, data, len);
+}
+
+static int on_audio_frames(struct intake *in, uint32_t timestamp_ms, const struct flv_packet *p,
+                           struct error *err)
+{
+    struct cursor c;
+    struct aac_frame frame;
+    cursor_init(&c, p->data, p->len);
+    uint32_t n = 0;
+    uint32_t samples = codec_audio_samples(&in->audio.codec, p->data, p->len);
+    if (p->codec != in->audio.codec.id || (p->codec == CODEC_OPUS && samples == 0)) {
+        skip(in, "sound that does not match its configuration");
+        return 0;
+    }
+    if (samples != in->audio.codec.frame_samples) {
+        set_frame_samples(in, samples);
+    }
+    while (p->codec == CODEC_AAC && aac_next_adts(&c, &frame) > 0) {
+        int rc = in->audio.announced
+                     ? 0
+                     : take_audio_config(in, frame.config, sizeof(frame.config), err);
+        if (rc < 0) {
+            return rc;
+        }
+        in->audio.announced = true;
+        uint32_t after = n++ * in->timeline.frame_samples * 1000 / in->timeline.sample_rate;
+        on_sound(in, timestamp_ms + after, frame.data, frame.len);
+    }
+    if (n == 0 && !in->audio.announced) {
+        skip(in, "sound without a configuration");
+        return 0;
+    }
+    if (n == 0) {
+        on_sound(in, timestamp_ms, p->data, p->len);
+    }
+    fill_pictures(in);
+    return 0;
+}
+
+/* --- Packets --- */
+
+static int on_packet(struct intake *in, bool video, uint32_t timestamp_ms,
+                     const struct flv_packet *p, struct error *err)
+{
+    if (p->kind == FLV_FRAME) {
+        return video ? on_picture(in, timestamp_ms, p, err)
+                     : on_audio_frames(in, timestamp_ms, p, err);
+    }
+    if (p->kind == FLV_CONFIG && video) {
+        (p->codec == CODEC_H264 ? on_video_config : on_other_config)(in, p);
+    }
+    return p->kind == FLV_CONFIG && !video ? on_audio_config(in, p, err) : 0;
+}
+
+int intake_media(struct intake *in, enum rtmp_media type, uint32_t timestamp_ms,
+                 const uint8_t *body, size_t len, struct error *err)
+{
+    struct flv_packet p;
+    bool video = type == RTMP_VIDEO;
+    bool started = video ? in->video.source == SOURCE_CAMERA : in->audio.first_ms != NONE;
+    int rc = video ? flv_parse_video(body, len, &p, err) : flv_parse_audio(body, len, &p, err);
+    if (rc < 0 && started) {
+        skip(in, video ? "video packet of another codec" : "audio packet of another codec");
+        return 0;
+    }
+    if (rc < 0) {
+        return rc;
+    }
+    unsigned further = in->events.track != NULL ? p.tracks & ~1u : 0;
+    if (p.skipped != NULL && further == 0) {
+        skip(in, p.skipped);
+    }
+    if (further != 0 && in->tracks == NULL &&
+        tracks_new(&in->timeline, &in->events, &in->tracks) < 0) {
+        return error_set(err, WEIR_ENOMEM, "further tracks: out of memory");
+    }
+    rc = on_packet(in, video, timestamp_ms, &p, err);
+    for (uint8_t i = 1; rc == 0 && further >> i != 0; i++) {
+        if ((further >> i & 1) != 0 && (flv_parse_track(body, len, video, i, &p, NULL) < 0 ||
+                                        !tracks_packet(in->tracks, i, video, timestamp_ms, &p))) {
+            skip(in, "further track that can't be played");
+        }
+    }
+    return rc;
+}

@@ -1,0 +1,55 @@
+/* Converts an encoder's input to a stream that browsers play: between RTMP and the transcode
+ * worker.
+ *
+ * Repaired on the way: times (timeline.h), NAL units (h264.h), sound (aac.h), parameter sets that
+ * are only in the stream. A missing track is filled, because players stop at the end of the shorter
+ * one:
+ * - no sound, or not yet: silence. Players would also stop at the start of a track that starts
+ *   later than the pictures;
+ * - the camera is paused while sound continues: its last key frame, repeated;
+ * - no picture at all: a still one (still.h), so that every player can play the sound.
+ *
+ * Input that can't be repaired is an error with a text for the streamer, within seconds. Pure:
+ * depends on the packets and their order, not on their arrival times. One thread at a time. */
+#ifndef MEDIA_INTAKE_INTAKE_H
+#define MEDIA_INTAKE_INTAKE_H
+
+#include "media/rtmp/flv.h"
+#include "media/rtmp/rtmp.h"
+#include "media/worker_wire.h"
+
+/* All in ms of the stream. */
+#define INTAKE_MISSING_MS     1000  /* sound this late counts as missing */
+#define INTAKE_PAUSE_MS       2000  /* pictures this late count as paused */
+#define INTAKE_NO_PICTURE_MS  3000  /* after so long with sound alone there is no camera */
+#define INTAKE_WARM_UP_MS     8000  /* the same if the encoder announced a camera */
+#define INTAKE_FILL_MS        1000  /* between repeated pictures */
+#define INTAKE_UNMARKED_MS    4000  /* without marked key frames */
+#define INTAKE_FIRST_KEY_MS   12000 /* without a first key frame */
+#define INTAKE_KEY_MS         20000 /* between key frames */
+#define INTAKE_USELESS_FRAMES 150   /* packets in a row without a decodable picture */
+
+struct intake;
+
+/* Called from intake_media; arguments are valid during the call. */
+struct intake_events {
+    void *data;
+    void (*config)(void *data, enum wire_type type, const uint8_t *config, size_t len);
+    void (*video)(void *data, const struct wire_video *frame);
+    void (*audio)(void *data, const struct wire_audio *frame);
+    /* A packet was skipped; `what` names its kind, a constant. */
+    void (*skipped)(void *data, const char *what);
+    /* Further tracks of Enhanced RTMP. NULL: they are skipped. */
+    void (*track)(void *data, const struct wire_track *input);
+};
+
+/* `start_ms`: see timeline_init. WEIR_ENOMEM. */
+int intake_new(int64_t start_ms, const struct intake_events *events, struct intake **ret_intake);
+void intake_free(struct intake *in); /* may be NULL */
+
+/* One RTMP audio or video message. WEIR_EVERSION, WEIR_EPROTO: the stream can't be played; the text
+ * names the setting to change. WEIR_ENOMEM, WEIR_ETOOBIG. */
+int intake_media(struct intake *in, enum rtmp_media type, uint32_t timestamp_ms,
+                 const uint8_t *body, size_t len, struct error *err);
+
+#endif

@@ -1,0 +1,137 @@
+#include "media/intake/plan.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "media/codec/sei.h"
+#include "media/package/cmaf.h"
+#include "media/package/rendition.h"
+
+#define FAST_TICKS  (CMAF_VIDEO_HZ / 40)
+#define FAST_FRAMES 8 /* enough to tell */
+
+static void see_video(struct plan_input *in, const struct wire_video *frame)
+{
+    struct sei_captions pairs;
+    int64_t step = frame->dts - in->last_dts;
+    in->last_dts = frame->dts;
+    in->open_ticks = frame->key ? 0 : in->open_ticks + (step <= CMAF_VIDEO_HZ ? step : 0);
+    in->ticks += step < CMAF_VIDEO_HZ ? step : 0;
+    in->frames += step < CMAF_VIDEO_HZ;
+    in->fast = in->frames >= FAST_FRAMES && in->ticks / in->frames < FAST_TICKS;
+    uint32_t ms = (uint32_t)(in->open_ticks / (CMAF_VIDEO_HZ / 1000));
+    in->keyless_ms = ms > in->keyless_ms ? ms : in->keyless_ms;
+    in->captions = in->captions || sei_captions(in->codec, frame->data, frame->len, &pairs);
+}
+
+static void see_video_config(struct plan_input *in, const struct wire_track *t)
+{
+    struct codec_video video;
+    if (codec_video_parse(t->config, t->config_len, &video, NULL) < 0) {
+        return;
+    }
+    if (t->track == 0) {
+        in->lines = codec_video_lines(&video);
+        in->codec = video.id;
+        in->common = codec_is_common(video.name);
+    } else {
+        in->video_tracks |= 1u << t->track;
+        in->common_track = in->common_track || codec_is_common(video.name);
+    }
+}
+
+void plan_see(struct plan_input *in, const struct wire_track *t)
+{
+    struct codec_audio audio;
+    if (t->type == WIRE_VIDEO && t->track == 0) {
+        see_video(in, &t->video);
+    } else if (t->type == WIRE_VIDEO_CONFIG) {
+        see_video_config(in, t);
+    } else if (t->type == WIRE_AUDIO_CONFIG && t->track > 0) {
+        in->audio_tracks |= 1u << t->track;
+    } else if (t->type == WIRE_AUDIO_CONFIG) {
+        in->opus = codec_audio_parse(t->config, t->config_len, &audio, NULL) == 0 &&
+                   audio.id == CODEC_OPUS;
+    }
+}
+
+unsigned plan_find(const struct plan *plan, const char *name)
+{
+    for (unsigned i = 1; i < WIRE_RENDITIONS; i++) {
+        if (strcmp(plan->names[i], name) == 0) {
+            return i;
+        }
+    }
+    return 0;
+}
+
+unsigned plan_add(struct plan *plan, const char *name)
+{
+    unsigned i = plan_find(plan, name);
+    if (i == 0 && (i = plan_find(plan, "")) != 0) {
+        (void)snprintf(plan->names[i], WIRE_NAME_SIZE, "%s", name);
+    }
+    return i;
+}
+
+static void add_tracks(struct plan *plan, const char *prefix, unsigned tracks)
+{
+    for (unsigned i = 0; i < WIRE_TRACKS; i++) {
+        char name[WIRE_NAME_SIZE];
+        if ((tracks >> i & 1) != 0) {
+            (void)snprintf(name, sizeof(name), "%s%u", prefix, i);
+            plan_add(plan, name);
+        }
+    }
+}
+
+static void add_encoded(struct plan *plan, uint32_t lines, bool fast)
+{
+    char name[WIRE_NAME_SIZE];
+    (void)snprintf(name, sizeof(name), "%up%s", lines, fast ? "60" : "");
+    plan_add(plan, name);
+}
+
+/* Those below the source; with `top` also one of its size. False: the ladder has no video. */
+static bool add_ladder(struct plan *plan, const struct plan_input *in, const char *ladder, bool top)
+{
+    char name[WIRE_NAME_SIZE];
+    uint32_t above = UINT32_MAX;
+    bool any = false;
+    for (int n = 0; sscanf(ladder, "%15s%n", name, &n) == 1; ladder += n) {
+        struct rendition r = rendition_of(name);
+        bool slower = in->fast && r.fps == 30;
+        if (r.kind != RENDITION_ENCODED) {
+            continue;
+        }
+        any = true;
+        if (r.lines < in->lines || (r.lines == in->lines && slower)) {
+            add_encoded(plan, r.lines, in->fast && !slower);
+        } else if (r.lines < above && !slower) {
+            above = r.lines;
+        }
+    }
+    if (top && above != UINT32_MAX) {
+        add_encoded(plan, above, in->fast);
+    } else if (top && any && plan_find(plan, in->fast ? "1080p60" : "1080p") == 0) {
+        plan_add(plan, "full");
+    }
+    return any;
+}
+
+bool plan_make(const struct plan_input *in, const char *ladder, bool keyless, struct plan *plan)
+{
+    bool own_ladder = in->common_track || (in->common && in->video_tracks != 0);
+    *plan = (struct plan){0};
+    bool encodes =
+        !own_ladder && in->lines > 0 && add_ladder(plan, in, ladder, keyless || !in->common);
+    add_tracks(plan, "track", in->video_tracks | (in->opus && in->common && !(encodes && keyless)));
+    if (in->audio_tracks != 0 || strstr(ladder, "audio") != NULL) {
+        plan_add(plan, "audio");
+    }
+    add_tracks(plan, "audio", in->audio_tracks);
+    if (in->captions) {
+        plan_add(plan, "captions");
+    }
+    return encodes && keyless;
+}

@@ -1,0 +1,89 @@
+/* The timeline of a broadcast, owned by ingest. It converts 32-bit milliseconds of encoders to one
+ * continuous 64-bit timeline. Encoders may wrap at 49 days, restart at 0, jump, step back, or round
+ * audio times to milliseconds.
+ *
+ * Video times count TIMELINE_HZ ticks and are strictly increasing.
+ *
+ * Audio times count samples without gaps or overlaps: players stumble over either. The encoder's
+ * times only decide which frames to drop, and how many are missing. Sound cards and the clocks that
+ * stamp packets run at different speeds, so the counter and the encoder's times drift apart. When
+ * the mean distance over TIMELINE_ALIGN_FRAMES frames exceeds about a frame's length, one frame is
+ * dropped or repeated. That keeps sound within 40 ms of the picture. It costs a frame every 3.5
+ * minutes at 100 ppm.
+ *
+ * A jump of a track (back by more than TIMELINE_BACK_MS, ahead by more than TIMELINE_AHEAD_MS)
+ * starts a new epoch right where the old one ended. The other track joins it when its own times
+ * jump near there, so that the offset between sound and picture is kept. A track that was only
+ * paused continues at its own times. After a clock was set back by less, both tracks repeat times:
+ * frames for times already covered are dropped. Pure. */
+#ifndef MEDIA_INTAKE_TIMELINE_H
+#define MEDIA_INTAKE_TIMELINE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#define TIMELINE_HZ           90000
+#define TIMELINE_BACK_MS      1000
+#define TIMELINE_AHEAD_MS     5000
+#define TIMELINE_STEP_MS      100 /* less is disorder: times of B-frames, or of threads */
+#define TIMELINE_STEP_PACKETS 4   /* late sound in a row: the clock was set back */
+#define TIMELINE_GAP_MS       100 /* longer gaps in the sound are filled at once */
+#define TIMELINE_ALIGN_FRAMES 48
+#define TIMELINE_MISSING_MAX  4096 /* frames: a minute and more */
+
+/* Maps a track's raw times: out_ms = raw_ms + offset_ms. */
+struct timeline_track {
+    bool started;
+    uint32_t wire_ms; /* last, as received */
+    int64_t raw_ms;   /* last, without wraps */
+    int64_t high_ms;  /* highest raw time in this epoch */
+    int64_t offset_ms;
+    uint32_t epoch;    /* counts jumps */
+    int64_t out_ms;    /* last */
+    int32_t step_ms;   /* between the last two packets, if it was forward */
+    unsigned n_behind; /* packets in a row far below high_ms */
+};
+
+/* Distance between the sample counter and the encoder's times. */
+struct timeline_align {
+    int64_t late_sum; /* samples */
+    int64_t begin_ms;
+    unsigned n;
+    int correct;      /* frames to drop; negative: to repeat */
+    unsigned n_since; /* frames since the last correction */
+};
+
+struct timeline {
+    int64_t start_ms;
+    uint32_t epoch;
+    struct timeline_track video, audio;
+    int64_t video_ticks; /* last result, -1 before the first */
+    uint32_t sample_rate, frame_samples;
+    int64_t audio_samples; /* due time of the next frame, -1 before the first */
+    struct timeline_align align;
+    unsigned n_overlap; /* frames that may still be dropped because of an overlap */
+};
+
+/* The first packet gets start_ms (>= 0): 1 s for a new broadcast, the committed end for a continued
+ * one. */
+void timeline_init(struct timeline *t, int64_t start_ms);
+/* Call it with each audio configuration. */
+void timeline_set_audio(struct timeline *t, uint32_t sample_rate, uint32_t frame_samples);
+/* *ret_dts is strictly above the last one's; pts = dts + *ret_composition is the encoder's time. */
+void timeline_video(struct timeline *t, uint32_t wire_ms, int32_t composition_ms, int64_t *ret_dts,
+                    int32_t *ret_composition);
+/* Requires timeline_set_audio. *ret_samples is the last frame's end. Returns the number of missing
+ * frames to add before this one, which follows them; negative: drop this frame. */
+int timeline_audio(struct timeline *t, uint32_t wire_ms, int64_t *ret_samples);
+
+/* To fill a silent track. */
+/* A picture at `at_ms` of the timeline, or just after the last one. */
+int64_t timeline_fill_video(struct timeline *t, int64_t at_ms);
+/* Silence from the last frame's end, at first from from_ms, up to until_ms: returns the number of
+ * frames. Real sound for that time is dropped if it comes later. */
+unsigned timeline_fill_audio(struct timeline *t, int64_t from_ms, int64_t until_ms,
+                             int64_t *ret_samples);
+/* The end of the sound so far; -1 before the first. */
+int64_t timeline_audio_end_ms(const struct timeline *t);
+
+#endif

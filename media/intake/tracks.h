@@ -1,0 +1,25 @@
+/* The further tracks of a multitrack encoder: other qualities and other languages.
+ *
+ * They get the timeline of track 0. A key frame waits for that of track 0, because a new worker is
+ * fed from there. Pure; one thread at a time. */
+#ifndef MEDIA_INTAKE_TRACKS_H
+#define MEDIA_INTAKE_TRACKS_H
+
+#include "media/intake/intake.h"
+#include "media/intake/timeline.h"
+
+#define TRACKS_HELD_MAX (8u << 20) /* bytes of one track; then they wait no longer */
+
+struct tracks;
+
+/* Both arguments are borrowed. Only events->track is called. WEIR_ENOMEM. */
+int tracks_new(const struct timeline *first, const struct intake_events *events,
+               struct tracks **ret_tracks);
+void tracks_free(struct tracks *t); /* may be NULL */
+/* False: the packet is useless, or memory is short. */
+bool tracks_packet(struct tracks *t, uint8_t track, bool video, uint32_t timestamp_ms,
+                   const struct flv_packet *packet);
+/* Track 0 has sent the picture of this time. */
+void tracks_release(struct tracks *t, int64_t pts);
+
+#endif

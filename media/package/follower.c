@@ -1,0 +1,130 @@
+#include "media/package/follower.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* Encoders round decoding and composition times to ms, each by itself. */
+#define ROUNDING_TICKS (3 * CMAF_VIDEO_HZ / 1000)
+
+struct follower_part *follower_part_copy(const struct follower_part *part)
+{
+    const struct cmaf_run *audio = &part->part.audio;
+    size_t samples = audio->n_samples * sizeof(struct cmaf_sample);
+    struct follower_part *copy = malloc(sizeof(*copy) + samples + audio->len);
+    if (copy == NULL) {
+        return NULL;
+    }
+    *copy = *part;
+    copy->part.video = (struct cmaf_run){0};
+    if (samples > 0) {
+        copy->part.audio.samples = memcpy(copy + 1, audio->samples, samples);
+        copy->part.audio.data = memcpy((uint8_t *)(copy + 1) + samples, audio->data, audio->len);
+    }
+    return copy;
+}
+
+int64_t follower_part_begin(const struct packager_part *part)
+{
+    return part->start + part->composition;
+}
+
+int64_t follower_part_end(const struct packager_part *part)
+{
+    return follower_part_begin(part) +
+           (part->duration > ROUNDING_TICKS ? part->duration - ROUNDING_TICKS : 1);
+}
+
+void follower_init(struct follower *f, const struct packager_events *events)
+{
+    *f = (struct follower){.events = *events};
+    list_init(&f->parts);
+    pending_init(&f->frames);
+}
+
+void follower_close(struct follower *f)
+{
+    while (!list_empty(&f->parts)) {
+        free(list_entry(list_pop(&f->parts), struct follower_part, link));
+    }
+    pending_close(&f->frames);
+}
+
+/* A segment has one init segment: a configuration of this video waits for the next one. */
+static int announce(struct follower *f, const struct follower_part *p)
+{
+    bool due = p->part.part == 0 && f->coming_pts < follower_part_end(&p->part);
+    if (f->coming.config_len > 0 && (due || f->config.config_len == 0)) {
+        f->config = f->coming;
+        f->coming.config_len = 0;
+    } else if (!p->announces) {
+        return 0;
+    }
+    return f->events.config(f->events.data, &f->config, p->audio.sample_rate > 0 ? &p->audio : NULL,
+                            p->part.msn, p->announces && p->again);
+}
+
+static bool has_begun(const struct follower *f)
+{
+    return f->config.config_len > 0 || f->coming.config_len > 0;
+}
+
+static int close_parts(struct follower *f, bool all)
+{
+    int rc = 0;
+    while (rc == 0 && has_begun(f) && !list_empty(&f->parts)) {
+        struct follower_part *p = list_entry(f->parts.next, struct follower_part, link);
+        struct packager_part *part = &p->part;
+        uint32_t n = pending_before(&f->frames, follower_part_end(part) - f->composition);
+        if (n == f->frames.n && !all) {
+            break;
+        }
+        if (n == f->frames.n) {
+            pending_extend(&f->frames, follower_part_begin(part) + part->duration - f->composition);
+        }
+        part->video = pending_run(&f->frames, n);
+        part->independent = n > 0 && part->video.samples[0].sync;
+        rc = announce(f, p);
+        rc = rc < 0 ? rc : f->events.part(f->events.data, part);
+        pending_drop(&f->frames, &part->video);
+        list_remove(&p->link);
+        f->n_parts--;
+        free(p);
+    }
+    return rc;
+}
+
+int follower_part(struct follower *f, const struct follower_part *part)
+{
+    struct follower_part *copy = f->n_parts < FOLLOWER_PARTS_MAX ? follower_part_copy(part) : NULL;
+    if (copy == NULL) {
+        return f->n_parts < FOLLOWER_PARTS_MAX ? WEIR_ENOMEM : WEIR_ETOOBIG;
+    }
+    list_push_back(&f->parts, &copy->link);
+    f->n_parts++;
+    return close_parts(f, false);
+}
+
+int follower_video(struct follower *f, const struct wire_video *frame,
+                   const struct codec_video *config)
+{
+    if (!frame->key && !has_begun(f)) {
+        return 0;
+    }
+    if (frame->key &&
+        !codec_video_equal(config, f->coming.config_len > 0 ? &f->coming : &f->config)) {
+        f->coming = *config;
+        f->coming_pts = frame->dts + frame->composition;
+    }
+    f->composition = frame->key ? frame->composition : f->composition;
+    const struct cmaf_sample sample = {CMAF_VIDEO_HZ / 30, (uint32_t)frame->len, frame->composition,
+                                       frame->key};
+    int rc = pending_add(&f->frames, frame->dts, sample, frame->data, NULL);
+    return rc < 0 ? rc : close_parts(f, false);
+}
+
+int follower_flush(struct follower *f)
+{
+    int rc = close_parts(f, true);
+    pending_close(&f->frames);
+    return rc;
+}

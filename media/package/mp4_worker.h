@@ -1,0 +1,22 @@
+/* `weir mp4`: makes the index of an MP4 file, or a poster, inside the sandbox.
+ *
+ * It reads messages of a letter, a le32 length and that many bytes. After MP4_INDEX or MP4_POSTER it
+ * writes the result and exits. */
+#ifndef MEDIA_PACKAGE_MP4_WORKER_H
+#define MEDIA_PACKAGE_MP4_WORKER_H
+
+#include "media/package/mp4.h"
+
+#define MP4_MESSAGE_HEAD 5
+enum mp4_message {
+    MP4_INIT = 'i',
+    MP4_SEGMENT = 's',
+    MP4_JUMP = 'j', /* a segment after a cut or a discontinuity */
+    MP4_INDEX = 'x',
+    MP4_POSTER = 'p', /* the only segment; the result is a JPEG */
+};
+enum mp4_exit { MP4_EXIT_OK, MP4_EXIT_FAILED, MP4_EXIT_CODEC, MP4_EXIT_LONG };
+
+int mp4_worker_main(int fd);
+
+#endif

@@ -1,0 +1,36 @@
+/* What a rendition contains, which its name says. Pure.
+ *
+ *   source           track 0 of the encoder, unchanged
+ *   720p, 720p60     H.264 and AAC with that many lines on the shorter side, at up to 30 or 60 fps
+ *   full             the same at the source's size, up to 1080p60
+ *   track1           that video track of the encoder, with AAC
+ *   audio, audio1    sound alone, of track 0 or that track
+ *   captions         WebVTT */
+#ifndef MEDIA_PACKAGE_RENDITION_H
+#define MEDIA_PACKAGE_RENDITION_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+enum rendition_kind {
+    RENDITION_SOURCE, /* also any unknown name */
+    RENDITION_ENCODED,
+    RENDITION_TRACK,
+    RENDITION_SOUND,
+    RENDITION_CAPTIONS,
+};
+
+struct rendition {
+    enum rendition_kind kind;
+    uint32_t lines, fps; /* ENCODED */
+    uint8_t track;       /* TRACK, SOUND */
+};
+
+struct rendition rendition_of(const char *name);
+bool rendition_has_video(const char *name);
+/* Bit rate of an encoded one, for a picture with this many lines. */
+uint32_t rendition_bps(uint32_t lines, uint32_t fps);
+/* An estimate of its CPU time, in thousandths of a processor. */
+uint32_t rendition_cost(const struct rendition *r);
+
+#endif

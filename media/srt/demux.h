@@ -1,0 +1,14 @@
+/* Reads MPEG-TS with libavformat, and reports its first usable video and sound tracks as FLV tag
+ * bodies. Blocks; only inside the sandbox. */
+#ifndef MEDIA_SRT_DEMUX_H
+#define MEDIA_SRT_DEMUX_H
+
+#include "media/srt/tags.h"
+
+/* Returns the number of bytes; 0 at the end. */
+typedef size_t (*demux_read_cb)(void *data, uint8_t *buffer, size_t size);
+
+/* 0 at the end of the input. WEIR_EPROTO and WEIR_EVERSION have a text for the streamer. */
+int demux_run(demux_read_cb read, tags_cb tag, void *data, struct error *err);
+
+#endif

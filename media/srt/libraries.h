@@ -1,0 +1,34 @@
+/* libsrt and libavformat, loaded by the SRT process alone. Linking them would add dozens of
+ * libraries to every node, worker and command. */
+#ifndef MEDIA_SRT_LIBRARIES_H
+#define MEDIA_SRT_LIBRARIES_H
+
+#include <libavformat/avformat.h>
+#include <srt/srt.h>
+
+#include "base/error.h"
+
+/* clang-format off */
+#define SRT_FUNCTIONS(X) \
+    X(srt_startup) X(srt_setloglevel) X(srt_create_socket) X(srt_setsockflag) X(srt_getsockflag) \
+    X(srt_bind_acquire) X(srt_listen) X(srt_listen_callback) X(srt_setrejectreason) X(srt_accept) \
+    X(srt_recvmsg) X(srt_close) X(srt_getlasterror) X(srt_getlasterror_str)
+#define AV_FUNCTIONS(X) \
+    X(av_log_set_level) X(av_malloc) X(av_free) X(av_packet_alloc) X(av_packet_unref) \
+    X(av_packet_free) X(avcodec_get_name) X(avio_alloc_context) X(avio_context_free) \
+    X(av_find_input_format) X(avformat_alloc_context) X(avformat_open_input) \
+    X(avformat_close_input) X(av_read_frame)
+/* clang-format on */
+
+struct srt_libraries {
+#define X(name) __typeof__(name) *name;
+    SRT_FUNCTIONS(X)
+    AV_FUNCTIONS(X)
+#undef X
+};
+extern struct srt_libraries loaded;
+
+/* Before the sandbox. WEIR_ENOTFOUND names what is missing. */
+int srt_libraries_load(struct error *err);
+
+#endif

@@ -1,0 +1,42 @@
+#include "media/srt/wire.h"
+
+void srt_wire_put(struct bytes *out, const struct srt_message *m)
+{
+    static const uint8_t header[FRAME_HEADER_SIZE];
+    size_t at = out->len;
+    bytes_put(out, header, sizeof(header));
+    bytes_put_le32(out, m->number);
+    bytes_put(out, m->data, m->len);
+    if (bytes_error(out) == 0) {
+        const struct frame f = {.type = (uint16_t)m->type,
+                                .correlation = m->caller,
+                                .head = out->data + at + sizeof(header),
+                                .head_len = (uint32_t)m->len + 4};
+        out->error = frame_encode_header(&f, out->data + at, NULL);
+    }
+}
+
+int srt_wire_next(struct frame_parser *p, struct srt_message *ret_message)
+{
+    struct frame f;
+    int rc = frame_parser_next(p, &f, NULL);
+    if (rc != 1) {
+        return rc;
+    }
+    if (f.head_len < 4 || f.attachment_len != 0 || f.correlation > UINT32_MAX) {
+        return WEIR_EPROTO;
+    }
+    *ret_message = (struct srt_message){(enum srt_wire_type)f.type, (uint32_t)f.correlation,
+                                        load_le32(f.head), f.head + 4, f.head_len - 4};
+    return 1;
+}
+
+void srt_wire_text(const struct srt_message *m, char ret_text[SRT_TEXT_MAX])
+{
+    const char *text = m->data;
+    size_t n = 0;
+    for (; n < m->len && n < SRT_TEXT_MAX - 1; n++) {
+        ret_text[n] = (char)(text[n] >= ' ' && text[n] <= '~' && text[n] != '"' ? text[n] : ' ');
+    }
+    ret_text[n] = '\0';
+}

@@ -1,0 +1,323 @@
+#include "media/worker/encoder.h"
+
+#include <libavutil/cpu.h>
+#include <libavutil/hwcontext.h>
+#include <libavutil/imgutils.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "media/av.h"
+#include "media/codec/h264.h"
+#include "media/package/cmaf.h"
+#include "media/package/rendition.h"
+
+#define GOP_FRAMES_NEVER  30000             /* only the caller sets key frames */
+#define THREAD_PIXELS     (1280 * 720 * 30) /* a second */
+#define SURFACES          8
+#define SILENT_FRAMES_MAX 30 /* hardware that returns nothing has failed */
+#define PROFILE_HIGH      100
+
+struct kind {
+    const char *name, *options;
+    enum AVHWDeviceType device;
+    enum AVPixelFormat surface; /* NONE: it takes pictures from main memory */
+};
+
+/* The tune "zerolatency" would make x264 ignore the times and assume one frame rate for every
+ * source: one of 15 frames a second would get half its bits. */
+static const struct kind x264 = {
+    "libx264",
+    "preset superfast,forced-idr 1,x264-params "
+    "scenecut=0:keyint=infinite:rc-lookahead=0:sync-lookahead=0:mbtree=0:force-cfr=0",
+    AV_HWDEVICE_TYPE_NONE, AV_PIX_FMT_NONE};
+static const struct kind hardware_kinds[] = {
+    {"h264_vaapi", "async_depth 1", AV_HWDEVICE_TYPE_VAAPI, AV_PIX_FMT_VAAPI},
+    {"h264_nvenc", "preset p3,tune ll,zerolatency 1,delay 0,forced-idr 1", AV_HWDEVICE_TYPE_CUDA,
+     AV_PIX_FMT_NONE},
+    {"h264_qsv", "preset veryfast,async_depth 1,forced_idr 1", AV_HWDEVICE_TYPE_QSV,
+     AV_PIX_FMT_NONE},
+};
+
+/* Of the process; constant once it has threads. */
+static const struct kind *chosen = &x264;
+static AVBufferRef *device;
+
+struct encoder {
+    struct encoder_events events;
+    const struct kind *kind;
+    uint32_t fps;
+    AVCodecContext *context; /* NULL: not open */
+    struct SwsContext *scaler;
+    AVFrame *scaled;
+    AVPacket *packet;
+    struct bytes sample;
+    unsigned silent_frames;
+    int refused; /* by events.frame */
+};
+
+static uint32_t even(uint64_t n)
+{
+    return n < 2 ? 2 : (uint32_t)(n + 1) & ~1u;
+}
+
+void encoder_size(const struct codec_video *source, uint32_t lines, uint32_t *ret_width,
+                  uint32_t *ret_height)
+{
+    uint64_t width = source->display_width, height = source->height;
+    uint64_t shorter = width < height ? width : height;
+    if (shorter > lines) {
+        width = (width * lines + shorter / 2) / shorter;
+        height = (height * lines + shorter / 2) / shorter;
+    }
+    *ret_width = even(width);
+    *ret_height = even(height);
+}
+
+static int fill_black(AVFrame *f)
+{
+    const ptrdiff_t strides[4] = {f->linesize[0], f->linesize[1], f->linesize[2], 0};
+    return av_image_fill_black(f->data, strides, (enum AVPixelFormat)f->format, AVCOL_RANGE_MPEG,
+                               f->width, f->height);
+}
+
+int encoder_new(const struct codec_video *source, uint32_t lines, uint32_t fps,
+                const struct encoder_events *events, struct encoder **ret_encoder)
+{
+    uint32_t width, height;
+    struct encoder *e = malloc(sizeof(*e));
+    if (e == NULL) {
+        return WEIR_ENOMEM;
+    }
+    av_log_set_level(AV_LOG_QUIET);
+    *e = (struct encoder){.events = *events,
+                          .kind = chosen,
+                          .fps = fps,
+                          .scaled = av_frame_alloc(),
+                          .packet = av_packet_alloc()};
+    bytes_init(&e->sample, WIRE_PAYLOAD_MAX);
+    encoder_size(source, lines, &width, &height);
+    if (e->scaled != NULL) {
+        e->scaled->format = chosen == &x264 ? AV_PIX_FMT_YUV420P : AV_PIX_FMT_NV12;
+        e->scaled->width = (int)width;
+        e->scaled->height = (int)height;
+    }
+    if (e->scaled == NULL || e->packet == NULL || av_frame_get_buffer(e->scaled, 0) < 0 ||
+        fill_black(e->scaled) < 0) {
+        encoder_free(e);
+        return WEIR_ENOMEM;
+    }
+    *ret_encoder = e;
+    return 0;
+}
+
+void encoder_free(struct encoder *e)
+{
+    if (e != NULL) {
+        avcodec_free_context(&e->context);
+        sws_freeContext(e->scaler);
+        av_frame_free(&e->scaled);
+        av_packet_free(&e->packet);
+        bytes_close(&e->sample);
+        free(e);
+    }
+}
+
+/* --- Opening; these return errors of FFmpeg --- */
+
+static void configure(AVCodecContext *c, const AVFrame *f, uint32_t fps)
+{
+    uint32_t bps = rendition_bps((uint32_t)(f->width < f->height ? f->width : f->height), fps);
+    int threads = (int)((int64_t)f->width * f->height * fps / THREAD_PIXELS);
+    c->width = f->width;
+    c->height = f->height;
+    c->sample_aspect_ratio = (AVRational){1, 1};
+    c->pix_fmt = (enum AVPixelFormat)f->format;
+    c->colorspace = f->colorspace;
+    c->color_primaries = f->color_primaries;
+    c->color_trc = f->color_trc;
+    c->time_base = (AVRational){1, CMAF_VIDEO_HZ};
+    c->framerate = (AVRational){(int)fps, 1}; /* a hint: x264 uses the times */
+    c->bit_rate = bps;
+    c->rc_max_rate = bps + bps / 5;
+    c->rc_buffer_size = (int)bps;
+    c->gop_size = GOP_FRAMES_NEVER;
+    c->max_b_frames = 0;
+    c->thread_type = FF_THREAD_SLICE; /* adds no delay */
+    c->thread_count = av_clip(threads, 1, av_cpu_count());
+}
+
+static int use_device(AVCodecContext *c, const struct kind *kind)
+{
+    if (kind->surface == AV_PIX_FMT_NONE) {
+        c->hw_device_ctx = av_buffer_ref(device);
+        return c->hw_device_ctx != NULL ? 0 : AVERROR(ENOMEM);
+    }
+    c->hw_frames_ctx = av_hwframe_ctx_alloc(device);
+    if (c->hw_frames_ctx == NULL) {
+        return AVERROR(ENOMEM);
+    }
+    AVHWFramesContext *frames = (void *)c->hw_frames_ctx->data;
+    frames->sw_format = c->pix_fmt;
+    frames->format = c->pix_fmt = kind->surface;
+    frames->width = c->width;
+    frames->height = c->height;
+    frames->initial_pool_size = SURFACES;
+    return av_hwframe_ctx_init(c->hw_frames_ctx);
+}
+
+static int open_codec(struct encoder *e)
+{
+    const AVCodec *codec = avcodec_find_encoder_by_name(e->kind->name);
+    AVDictionary *options = NULL;
+    e->context = codec != NULL ? avcodec_alloc_context3(codec) : NULL;
+    if (e->context == NULL) {
+        return codec == NULL ? AVERROR_ENCODER_NOT_FOUND : AVERROR(ENOMEM);
+    }
+    e->silent_frames = 0;
+    configure(e->context, e->scaled, e->fps);
+    int av = e->kind == &x264 ? 0 : use_device(e->context, e->kind);
+    av = av < 0 ? av : av_dict_parse_string(&options, e->kind->options, " ", ",", 0);
+    av = av < 0 ? av : avcodec_open2(e->context, codec, &options);
+    av_dict_free(&options);
+    return av;
+}
+
+int encoder_use_hardware(const char *name, struct error *err)
+{
+    static const struct codec_video small = {.display_width = 320, .height = 180};
+    static struct encoder
+        *probe; /* stays open: FFmpeg unloads some drivers with the last encoder */
+    int av = AVERROR_ENCODER_NOT_FOUND;
+    encoder_free(probe);
+    probe = NULL;
+    av_buffer_unref(&device);
+    av_log_set_level(AV_LOG_QUIET);
+    for (size_t i = 0; i < sizeof(hardware_kinds) / sizeof(hardware_kinds[0]); i++) {
+        if (strcmp(hardware_kinds[i].name, name) == 0) {
+            chosen = &hardware_kinds[i];
+            av = av_hwdevice_ctx_create(&device, chosen->device, NULL, NULL, 0);
+        }
+    }
+    if (av >= 0) {
+        int rc = encoder_new(&small, small.height, 30, &(struct encoder_events){0}, &probe);
+        av = rc < 0 ? AVERROR(ENOMEM) : open_codec(probe);
+    }
+    chosen = av < 0 ? &x264 : chosen;
+    return av < 0 ? ffmpeg_failed(err, av, name) : 0;
+}
+
+/* --- Frames --- */
+
+static bool read_config(const struct h264_unit *unit, struct codec_video *ret_config)
+{
+    static const uint8_t high[] = {0xfd, 0xf8, 0xf8, 0}; /* 4:2:0, 8 bits, no SPS extensions */
+    struct bytes record;
+    bytes_init(&record, CODEC_VIDEO_CONFIG_MAX);
+    bool ok = h264_put_config(&record, unit);
+    bytes_put(&record, high, ok && unit->sps[1] == PROFILE_HIGH ? sizeof(high) : 0);
+    ok = ok && bytes_error(&record) == 0 &&
+         codec_video_parse(record.data, record.len, ret_config, NULL) == 0;
+    bytes_close(&record);
+    return ok;
+}
+
+static int take_packet(struct encoder *e)
+{
+    struct h264_unit unit;
+    struct codec_video config;
+    bytes_reset(&e->sample);
+    h264_put_unit(&e->sample, e->packet->data, (size_t)e->packet->size, 4, &unit);
+    if (bytes_error(&e->sample) != 0 || !unit.picture ||
+        (unit.idr && !read_config(&unit, &config))) {
+        return AVERROR_INVALIDDATA;
+    }
+    const struct wire_video frame = {e->packet->pts, 0, unit.idr, e->sample.data, e->sample.len};
+    e->silent_frames = 0;
+    e->refused = e->events.frame(e->events.data, &frame, unit.idr ? &config : NULL);
+    return e->refused < 0 ? AVERROR_EXIT : 0;
+}
+
+static int send_picture(struct encoder *e, const AVFrame *picture)
+{
+    int av = avcodec_send_frame(e->context, picture);
+    if (av < 0) {
+        return av;
+    }
+    while (av == 0 && (av = avcodec_receive_packet(e->context, e->packet)) == 0) {
+        av = take_packet(e);
+        av_packet_unref(e->packet);
+    }
+    if (++e->silent_frames > SILENT_FRAMES_MAX) {
+        return AVERROR(ETIMEDOUT);
+    }
+    return av == AVERROR(EAGAIN) || av == AVERROR_EOF ? 0 : av;
+}
+
+static int encode(struct encoder *e)
+{
+    int av = e->context == NULL ? open_codec(e) : 0;
+    if (av < 0 || e->kind->surface == AV_PIX_FMT_NONE) {
+        return av < 0 ? av : send_picture(e, e->scaled);
+    }
+    AVFrame *surface = av_frame_alloc();
+    av = surface == NULL ? AVERROR(ENOMEM)
+                         : av_hwframe_get_buffer(e->context->hw_frames_ctx, surface, 0);
+    av = av < 0 ? av : av_hwframe_transfer_data(surface, e->scaled, 0);
+    av = av < 0 ? av : av_frame_copy_props(surface, e->scaled);
+    av = av < 0 ? av : send_picture(e, surface);
+    av_frame_free(&surface);
+    return av;
+}
+
+static int take_picture(struct encoder *e, const AVFrame *picture)
+{
+    /* The scaler converts RGB to BT.601. */
+    bool rgb = picture->colorspace == AVCOL_SPC_RGB;
+    e->scaled->colorspace = rgb ? AVCOL_SPC_SMPTE170M : picture->colorspace;
+    e->scaled->color_primaries = picture->color_primaries;
+    e->scaled->color_trc = picture->color_trc;
+    int av = av_frame_make_writable(e->scaled);
+    return av < 0 ? av : ffmpeg_scale(&e->scaler, picture, e->scaled);
+}
+
+static void take_captions(AVFrame *f, const struct sei_captions *captions)
+{
+    av_frame_remove_side_data(f, AV_FRAME_DATA_A53_CC);
+    const AVFrameSideData *side =
+        captions != NULL && captions->len > 0
+            ? av_frame_new_side_data(f, AV_FRAME_DATA_A53_CC, captions->len)
+            : NULL;
+    if (side != NULL) {
+        memcpy(side->data, captions->data, captions->len);
+    }
+}
+
+int encoder_push(struct encoder *e, const AVFrame *picture, int64_t pts, bool key,
+                 const struct sei_captions *captions, struct error *err)
+{
+    int av = picture != NULL ? take_picture(e, picture) : 0;
+    if (av < 0) {
+        return ffmpeg_failed(err, av, "scaling");
+    }
+    take_captions(e->scaled, captions);
+    e->scaled->pts = pts;
+    e->scaled->pict_type = key ? AV_PICTURE_TYPE_I : AV_PICTURE_TYPE_NONE;
+    av = encode(e);
+    if (av < 0 && e->refused == 0 && e->kind != &x264) {
+        struct error why;
+        (void)ffmpeg_failed(&why, av, e->kind->name);
+        e->events.hardware_failed(e->events.data, why.text);
+        avcodec_free_context(&e->context);
+        e->kind = &x264;
+        av = encode(e);
+    }
+    return av < 0 ? ffmpeg_failed(err, av, e->kind->name) : 0;
+}
+
+int encoder_flush(struct encoder *e, struct error *err)
+{
+    if (e->context != NULL) {
+        (void)send_picture(e, NULL); /* a failure costs only the last frames */
+    }
+    return e->refused < 0 ? error_set(err, e->refused, "encoded frame") : 0;
+}

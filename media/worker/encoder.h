@@ -1,0 +1,40 @@
+/* Scales pictures and encodes them as H.264, with x264 or with hardware.
+ *
+ * Frames come without reordering, in square pixels. x264 holds one back, because its duration
+ * decides its number of bits. When the hardware fails, x264 continues with a key frame. Key frames
+ * contain their parameter sets, so that one segment can have frames of two encoders. Runs inside
+ * the sandbox; one thread at a time. */
+#ifndef MEDIA_WORKER_ENCODER_H
+#define MEDIA_WORKER_ENCODER_H
+
+#include "media/codec/sei.h"
+#include "media/worker_wire.h"
+
+struct AVFrame;
+struct encoder;
+
+struct encoder_events {
+    void *data;
+    /* `config` comes with key frames; else NULL. A negative result ends the call with it. */
+    int (*frame)(void *data, const struct wire_video *frame, const struct codec_video *config);
+    void (*hardware_failed)(void *data, const char *why);
+};
+
+/* Chooses FFmpeg's encoder of that name for this process, and loads its driver. Call it before the
+ * sandbox. After an error, x264 is used. */
+int encoder_use_hardware(const char *name, struct error *err);
+
+/* A source with fewer lines keeps its size. WEIR_ENOMEM. */
+int encoder_new(const struct codec_video *source, uint32_t lines, uint32_t fps,
+                const struct encoder_events *events, struct encoder **ret_encoder);
+void encoder_free(struct encoder *e); /* may be NULL */
+/* `picture` NULL: the last one again, or a black one. Times ascend. `captions` may be NULL. */
+int encoder_push(struct encoder *e, const struct AVFrame *picture, int64_t pts, bool key,
+                 const struct sei_captions *captions, struct error *err);
+/* Outputs all remaining frames; afterwards only encoder_free may be called. */
+int encoder_flush(struct encoder *e, struct error *err);
+/* Size of the result for a source: `lines` on its shorter side, even numbers, never larger. */
+void encoder_size(const struct codec_video *source, uint32_t lines, uint32_t *ret_width,
+                  uint32_t *ret_height);
+
+#endif

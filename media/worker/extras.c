@@ -1,0 +1,216 @@
+#include "media/worker/extras.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "media/package/rendition.h"
+#include "media/worker/sound.h"
+
+struct extra {
+    struct list link;
+    struct rendition what;
+    struct sink *sink;
+    struct codec_video video;  /* TRACK, CAPTIONS; config_len 0: unknown */
+    struct follower follower;  /* TRACK */
+    struct sound sound;        /* SOUND */
+    struct codec_audio coming; /* its configuration from the next segment on; sample_rate 0: none */
+    bool announces;
+    struct captions *captions;
+    int64_t segment_start;
+};
+
+struct extras {
+    struct list all;
+};
+
+/* --- Video tracks and captions --- */
+
+static int video_input(struct extra *e, const struct wire_frame *f)
+{
+    struct wire_video frame;
+    if (f->type == WIRE_VIDEO_CONFIG) {
+        return codec_video_parse(f->payload, f->len, &e->video, NULL);
+    }
+    if (f->type != WIRE_VIDEO || e->video.config_len == 0 || wire_get_video(f, &frame) < 0) {
+        return 0;
+    }
+    if (e->captions != NULL) {
+        captions_video(e->captions, e->video.id, &frame);
+        outlet_set_caption(e->sink->outlet, captions_text(e->captions));
+        return 0;
+    }
+    chunker_video(&e->sink->chunker, &frame, &e->video);
+    return follower_video(&e->follower, &frame, &e->video);
+}
+
+static int track_part(struct extra *e, const struct follower_part *p)
+{
+    return follower_part(&e->follower, p);
+}
+
+static int captions_part(struct extra *e, const struct follower_part *p)
+{
+    int rc = p->announces ? sink_text_config(e->sink, p->again) : 0;
+    int64_t end = p->part.start + p->part.duration;
+    struct bytes text;
+    e->segment_start = p->part.part == 0 ? p->part.start : e->segment_start;
+    if (rc < 0 || !p->part.last) {
+        return rc;
+    }
+    const struct packager_part segment = {.msn = p->part.msn,
+                                          .start = e->segment_start,
+                                          .duration = (uint32_t)(end - e->segment_start),
+                                          .independent = true,
+                                          .last = true,
+                                          .target_ms = p->part.target_ms};
+    bytes_init(&text, WIRE_PAYLOAD_MAX);
+    captions_put_segment(e->captions, end, &text);
+    rc = sink_text(e->sink, &segment, &text);
+    bytes_close(&text);
+    return rc;
+}
+
+/* --- Sound alone: that of track 0 comes with the parts --- */
+
+static int take_coming(struct extra *e)
+{
+    int rc = sound_config(&e->sound, &e->coming, NULL);
+    e->coming.sample_rate = 0;
+    e->announces = true;
+    return rc;
+}
+
+static int sound_input(struct extra *e, const struct wire_frame *f)
+{
+    struct wire_audio frame;
+    if (f->track > 0 && f->type == WIRE_AUDIO_CONFIG) {
+        if (f->len == e->coming.config_len && memcmp(f->payload, e->coming.config, f->len) == 0) {
+            return 0; /* encoders repeat it */
+        }
+        int rc = codec_audio_parse(f->payload, f->len, &e->coming, NULL);
+        return rc == 0 && e->sound.codec.sample_rate == 0 ? take_coming(e) : rc;
+    }
+    bool own = f->track > 0 && f->type == WIRE_AUDIO && e->coming.sample_rate == 0;
+    return own && wire_get_audio(f, &frame) == 0 ? sound_frame(&e->sound, &frame) : 0;
+}
+
+static int sound_part(struct extra *e, const struct follower_part *p)
+{
+    struct packager_part part = p->part;
+    bool first = e->what.track == 0;
+    int rc = 0;
+    /* A track that begins late is silent until then. */
+    if (p->audio.sample_rate > 0 && (first ? p->announces : e->sound.codec.sample_rate == 0)) {
+        rc = sound_config(&e->sound, &p->audio, NULL);
+    }
+    if (rc < 0 || e->sound.codec.sample_rate == 0) {
+        return rc < 0 ? rc : WEIR_ENOTFOUND;
+    }
+    if (p->announces || e->announces) {
+        e->announces = false;
+        rc = sink_config(e->sink, NULL, &e->sound.codec, part.msn, p->announces && p->again);
+    }
+    rc = rc == 0 && first ? sound_run(&e->sound, &part.audio) : rc;
+    rc = rc < 0 ? rc : sound_take_alone(&e->sound, &part, &part.audio);
+    part.video = (struct cmaf_run){0};
+    part.independent = true;
+    rc = rc < 0 ? rc : sink_part(e->sink, &part);
+    return rc == 0 && part.last && e->coming.sample_rate > 0 ? take_coming(e) : rc;
+}
+
+/* --- All of them --- */
+
+static const struct {
+    int (*input)(struct extra *e, const struct wire_frame *f);
+    int (*part)(struct extra *e, const struct follower_part *p);
+} kinds[] = {
+    [RENDITION_TRACK] = {video_input, track_part},
+    [RENDITION_SOUND] = {sound_input, sound_part},
+    [RENDITION_CAPTIONS] = {video_input, captions_part},
+};
+
+static void extra_free(struct extra *e)
+{
+    list_remove(&e->link);
+    follower_close(&e->follower);
+    sound_close(&e->sound);
+    captions_free(e->captions);
+    free(e);
+}
+
+static int extra_add(struct extras *x, const struct rendition *what, struct sink *sink)
+{
+    struct extra *e = calloc(1, sizeof(*e));
+    if (e == NULL) {
+        return WEIR_ENOMEM;
+    }
+    e->what = *what;
+    e->sink = sink;
+    follower_init(&e->follower, &(struct packager_events){sink, sink_config, sink_part});
+    sound_init(&e->sound);
+    list_push_back(&x->all, &e->link);
+    return what->kind == RENDITION_CAPTIONS ? captions_new(&e->captions) : 0;
+}
+
+int extras_new(struct outlet *outlet, struct sink *sinks, struct extras **ret_extras)
+{
+    struct extras *x = malloc(sizeof(*x));
+    if (x == NULL) {
+        return WEIR_ENOMEM;
+    }
+    list_init(&x->all);
+    for (unsigned id = 1; id < WIRE_RENDITIONS; id++) {
+        struct rendition what = rendition_of(outlet->start.names[id]);
+        if (kinds[what.kind].part != NULL && extra_add(x, &what, &sinks[id]) < 0) {
+            extras_free(x);
+            return WEIR_ENOMEM;
+        }
+    }
+    *ret_extras = x;
+    return 0;
+}
+
+void extras_free(struct extras *x)
+{
+    while (x != NULL && !list_empty(&x->all)) {
+        extra_free(list_entry(x->all.next, struct extra, link));
+    }
+    free(x);
+}
+
+static void end_on_error(struct extra *e, int rc)
+{
+    if (rc < 0) {
+        struct outlet *o = e->sink->outlet;
+        outlet_warn(o, WIRE_WARN_TRACK, "rendition %s has ended: %s",
+                    o->start.names[e->sink->rendition.rendition], error_name(rc));
+        extra_free(e);
+    }
+}
+
+void extras_input(struct extras *x, const struct wire_frame *f)
+{
+    LIST_FOREACH_SAFE(it, next, &x->all)
+    {
+        struct extra *e = list_entry(it, struct extra, link);
+        end_on_error(e, e->what.track == f->track ? kinds[e->what.kind].input(e, f) : 0);
+    }
+}
+
+void extras_part(struct extras *x, const struct follower_part *part)
+{
+    LIST_FOREACH_SAFE(it, next, &x->all)
+    {
+        struct extra *e = list_entry(it, struct extra, link);
+        end_on_error(e, kinds[e->what.kind].part(e, part));
+    }
+}
+
+void extras_finish(struct extras *x)
+{
+    LIST_FOREACH_SAFE(it, next, &x->all)
+    {
+        struct extra *e = list_entry(it, struct extra, link);
+        end_on_error(e, follower_flush(&e->follower));
+    }
+}

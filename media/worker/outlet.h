@@ -1,0 +1,29 @@
+/* The worker's socket, which all its threads write whole frames to. */
+#ifndef MEDIA_WORKER_OUTLET_H
+#define MEDIA_WORKER_OUTLET_H
+
+#include <pthread.h>
+
+#include "media/worker/captions.h"
+#include "media/worker_wire.h"
+
+struct outlet {
+    int fd;
+    struct wire_start start; /* constant once there are threads */
+    pthread_mutex_t lock;
+    char caption[CAPTIONS_TEXT_MAX];
+};
+
+void outlet_init(struct outlet *o, int fd);
+void outlet_close(struct outlet *o);
+/* Blocks. WEIR_ECLOSED. */
+int outlet_write(struct outlet *o, const uint8_t *frames, size_t len);
+/* The same, or the error of `frames`. Releases their memory. */
+int outlet_send(struct outlet *o, struct bytes *frames);
+void outlet_warn(struct outlet *o, enum wire_warning code, const char *fmt, ...)
+    __attribute__((format(printf, 3, 4)));
+/* The caption that chunks carry. */
+void outlet_set_caption(struct outlet *o, const char *text);
+size_t outlet_caption(struct outlet *o, char ret_text[CAPTIONS_TEXT_MAX]);
+
+#endif

@@ -1,0 +1,62 @@
+#include "media/worker/overload.h"
+
+#define TRIAL_US 60000000ll
+
+void overload_init(struct overload *o, unsigned rungs)
+{
+    *o = (struct overload){.all = rungs, .active = rungs, .rest_us = OVERLOAD_REST_US};
+}
+
+static void rest(struct overload *o, int64_t now_us)
+{
+    o->changed_us = now_us;
+    o->idle_us = 0;
+    o->late = false;
+}
+
+void overload_drop(struct overload *o, unsigned active, int64_t now_us)
+{
+    if (now_us < o->trial_until_us && o->rest_us < OVERLOAD_REST_US_MAX) {
+        o->rest_us *= 2;
+    }
+    o->trial_until_us = 0;
+    o->active = active;
+    rest(o, now_us);
+}
+
+/* Frames also wait when a new worker gets seconds of them at once. Then the work is clearly faster
+ * than the clock. */
+static bool falls_behind(struct overload *o, const struct overload_frame *f)
+{
+    bool was_late = o->late;
+    int64_t took_us = f->now_us - o->late_us, done_us = f->media_us - o->late_media_us;
+    o->late = f->waited_us > (o->active > 1 ? OVERLOAD_WAIT_US : OVERLOAD_LAST_WAIT_US);
+    if (was_late && took_us < OVERLOAD_WINDOW_US) {
+        return false;
+    }
+    o->late_us = f->now_us;
+    o->late_media_us = f->media_us;
+    return was_late && o->late && done_us < took_us + took_us / 8;
+}
+
+void overload_frame(struct overload *o, const struct overload_frame *f)
+{
+    int64_t rested_us = f->now_us - o->changed_us;
+    o->idle_us += f->idle_us;
+    if (o->trial_until_us != 0 && f->now_us >= o->trial_until_us) {
+        o->trial_until_us = 0;
+        o->rest_us = OVERLOAD_REST_US;
+    }
+    if (o->active > 0 && f->waited_us > OVERLOAD_WAIT_US_MAX) {
+        overload_drop(o, 0, f->now_us);
+    } else if (o->active > 0 && falls_behind(o, f)) {
+        overload_drop(o, o->active - 1, f->now_us);
+    } else if (o->active < o->all && f->key && rested_us >= o->rest_us &&
+               f->waited_us <= OVERLOAD_WAIT_US) {
+        if (o->idle_us * 100 >= rested_us * OVERLOAD_IDLE_PERCENT) {
+            o->active++;
+            o->trial_until_us = f->now_us + TRIAL_US;
+        }
+        rest(o, f->now_us);
+    }
+}

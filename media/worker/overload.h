@@ -1,0 +1,41 @@
+/* Decides how many rungs a machine can encode.
+ *
+ * One is dropped when frames wait and the work does not catch up. One is restored after a rest, if
+ * time was left meanwhile. The rest doubles when a restored rung is dropped again soon. Pure. */
+#ifndef MEDIA_WORKER_OVERLOAD_H
+#define MEDIA_WORKER_OVERLOAD_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#define OVERLOAD_WAIT_US      250000ll  /* frames that wait longer are late */
+#define OVERLOAD_LAST_WAIT_US 1000000ll /* for the last rung: its viewers have no other */
+#define OVERLOAD_WAIT_US_MAX  3000000ll /* all rungs are dropped */
+#define OVERLOAD_WINDOW_US    500000ll
+#define OVERLOAD_REST_US      10000000ll
+#define OVERLOAD_REST_US_MAX  320000000ll
+#define OVERLOAD_IDLE_PERCENT 35
+
+struct overload {
+    unsigned all, active;
+    bool late;
+    int64_t late_us, late_media_us; /* start of the window in which frames were late */
+    int64_t changed_us, idle_us;    /* start of the rest; time without work since */
+    int64_t rest_us;
+    int64_t trial_until_us; /* a drop before it doubles the rest */
+};
+
+struct overload_frame {
+    int64_t now_us, media_us;
+    int64_t waited_us; /* in the queue */
+    int64_t idle_us;   /* of the thread, since the last frame */
+    bool key;
+};
+
+void overload_init(struct overload *o, unsigned rungs);
+/* Call it before each frame; updates `active`. Rungs are restored at key frames. */
+void overload_frame(struct overload *o, const struct overload_frame *frame);
+/* Leaves `active` rungs, and starts a rest. */
+void overload_drop(struct overload *o, unsigned active, int64_t now_us);
+
+#endif

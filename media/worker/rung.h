@@ -1,0 +1,38 @@
+/* One encoded rendition: takes the decoded pictures and the parts of the source.
+ *
+ * It has a key frame at the start of every segment, and wherever the source has one. A thin rung
+ * encodes only the source's key frames, and repeats them once a part. That costs next to nothing,
+ * and its playlist stays complete. One thread at a time. */
+#ifndef MEDIA_WORKER_RUNG_H
+#define MEDIA_WORKER_RUNG_H
+
+#include "media/package/follower.h"
+#include "media/package/rendition.h"
+#include "media/worker/encoder.h"
+#include "media/worker/sink.h"
+
+struct rung {
+    struct rendition what;
+    struct sink *sink;
+    const struct codec_video *source;
+    struct encoder *encoder; /* NULL: not open */
+    struct follower follower;
+    struct sei_captions captions; /* of pictures that were left out */
+    int64_t encoded;              /* time of the last encoded picture */
+    bool thin, key_due, skipping;
+};
+
+/* `source` is borrowed; it may change after rung_flush. */
+void rung_init(struct rung *r, const struct rendition *what, const struct codec_video *source,
+               struct sink *sink);
+void rung_close(struct rung *r);
+void rung_set_thin(struct rung *r, bool thin);
+/* A part comes before the pictures behind it. */
+int rung_part(struct rung *r, const struct follower_part *part);
+int rung_picture(struct rung *r, const struct AVFrame *picture, struct error *err);
+/* No more pictures come for the present parts. */
+int rung_fill(struct rung *r, struct error *err);
+/* The same, and completes them. */
+int rung_flush(struct rung *r, struct error *err);
+
+#endif

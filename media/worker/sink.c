@@ -1,0 +1,205 @@
+#include "media/worker/sink.h"
+
+#include <string.h>
+
+#define HELD_MAX        (256u << 20) /* a first segment of 20 s at 100 Mbit/s */
+#define BUFFER_KEEP_MAX (1u << 20)
+/* Shorter segments are too short to measure a rendition. */
+#define MEASURED_TICKS_MIN CMAF_VIDEO_HZ
+
+void sink_init(struct sink *s, struct outlet *outlet, uint8_t rendition)
+{
+    const uint64_t *first = outlet->start.first_msn;
+    *s = (struct sink){.outlet = outlet,
+                       .rendition.rendition = rendition,
+                       .msn_offset = first[rendition] - first[0]}; /* wraps when negative */
+    chunker_init(&s->chunker, outlet, rendition);
+    bytes_init(&s->init, 64u << 10);
+    bytes_init(&s->fragment, WIRE_PAYLOAD_MAX);
+    bytes_init(&s->held, HELD_MAX);
+}
+
+void sink_close(struct sink *s)
+{
+    chunker_close(&s->chunker);
+    bytes_close(&s->init);
+    bytes_close(&s->fragment);
+    bytes_close(&s->held);
+}
+
+static void free_large(struct bytes *b)
+{
+    if (b->cap > BUFFER_KEEP_MAX) {
+        bytes_close(b);
+    }
+    bytes_reset(b);
+}
+
+/* --- Descriptions --- */
+
+int sink_config(void *data, const struct codec_video *video, const struct codec_audio *audio,
+                uint64_t first_msn, bool again)
+{
+    struct sink *s = data;
+    struct wire_rendition *r = &s->rendition;
+    (void)first_msn; /* the next part has the number */
+    bytes_reset(&s->init);
+    cmaf_put_init(&s->init, video, audio);
+    cmaf_codecs(video, audio, r->codecs);
+    r->discontinuity = again;
+    r->width = video != NULL ? video->display_width : 0;
+    r->height = video != NULL ? video->height : 0;
+    s->described = false;
+    s->bps = s->frame_rate_milli = 0;
+    return bytes_error(&s->init);
+}
+
+int sink_text_config(struct sink *s, bool again)
+{
+    bytes_reset(&s->init);
+    bytes_printf(&s->init, CAPTIONS_HEADER);
+    s->rendition.discontinuity = again;
+    s->described = false;
+    return bytes_error(&s->init);
+}
+
+void sink_set_thin(struct sink *s, bool thin)
+{
+    s->thin = thin;
+    s->was_thin = true;
+    s->described = false;
+}
+
+static uint32_t bits_per_second(uint64_t n_bytes, int64_t ticks)
+{
+    uint64_t bps = ticks > 0 ? n_bytes * 8 * CMAF_VIDEO_HZ / (uint64_t)ticks : 0;
+    return bps < UINT32_MAX ? (uint32_t)bps : UINT32_MAX;
+}
+
+static uint32_t frames_per_1000_s(const struct sink *s)
+{
+    uint64_t frames = (uint64_t)s->segment_frames * 1000 * CMAF_VIDEO_HZ;
+    return s->segment_ticks > 0 ? (uint32_t)(frames / (uint64_t)s->segment_ticks) : 0;
+}
+
+/* Ignores small changes, as each one is a record. The rate measured from a few parts may be much
+ * too high, because they start with a key frame. */
+static bool sink_has_changed(const struct sink *s, uint32_t bps, uint32_t rate)
+{
+    const struct wire_rendition *r = &s->rendition;
+    /* Twice in a row: a pause of the encoder does not change the frame rate. */
+    bool steady =
+        rate > 0 && rate / 5 >= s->frame_rate_milli / 6 && s->frame_rate_milli / 5 >= rate / 6;
+    bool faster = rate / 3 > r->frame_rate_milli / 2, slower = r->frame_rate_milli / 3 > rate / 2;
+    return (steady && (faster || slower)) || bps > r->bandwidth ||
+           (s->bps == 0 && bps < r->bandwidth / 2);
+}
+
+/* Schedules a new description, with the next segment, when the last one is far from the measured
+ * values. */
+static void sink_end_segment(struct sink *s)
+{
+    uint32_t bps = bits_per_second(s->segment_bytes, s->segment_ticks);
+    uint32_t rate = frames_per_1000_s(s);
+    if (s->segment_ticks >= MEASURED_TICKS_MIN && !s->was_thin) {
+        bool again = s->described && sink_has_changed(s, bps, rate);
+        s->bps = bps;
+        s->frame_rate_milli = rate > 0 ? rate : s->frame_rate_milli;
+        s->described = s->described && !again;
+    }
+    s->was_thin = s->thin;
+    s->segment_bytes = 0;
+    s->segment_ticks = 0;
+    s->segment_frames = 0;
+}
+
+/* Sends the description, based on the last complete segment, else on the open one. */
+static int sink_describe(struct sink *s, const struct wire_part *next, uint32_t target_ms)
+{
+    struct wire_rendition *r = &s->rendition;
+    uint32_t bps = s->bps != 0 ? s->bps : bits_per_second(s->segment_bytes, s->segment_ticks);
+    r->bandwidth = bps / 4 < UINT32_MAX - bps ? bps + bps / 4 : bps; /* peaks come later */
+    r->target_duration_ms = target_ms;
+    r->frame_rate_milli = s->frame_rate_milli != 0 ? s->frame_rate_milli : frames_per_1000_s(s);
+    r->frame_rate_milli = s->thin ? 0 : r->frame_rate_milli;
+    r->first_msn = next->msn;
+    r->init = s->init.data;
+    r->init_len = s->init.len;
+    struct bytes b;
+    bytes_init(&b, WIRE_PAYLOAD_MAX);
+    wire_put_rendition(&b, r);
+    int rc = outlet_send(s->outlet, &b);
+    s->described = s->known = rc == 0;
+    r->discontinuity = false; /* only this segment starts with one */
+    return rc;
+}
+
+/* --- Parts --- */
+
+static int sink_send(struct sink *s, const struct wire_part *part, uint32_t target_ms)
+{
+    bool hold = !s->known && s->outlet->start.target_duration_ms == 0;
+    wire_put_part(&s->held, part);
+    if (hold && !part->last) {
+        return bytes_error(&s->held);
+    }
+    int rc = s->described ? 0 : sink_describe(s, part, target_ms);
+    if (rc == 0) {
+        rc = bytes_error(&s->held) != 0 ? bytes_error(&s->held)
+                                        : outlet_write(s->outlet, s->held.data, s->held.len);
+    }
+    free_large(&s->held);
+    return rc;
+}
+
+bool sink_skips(const struct sink *s, uint64_t msn, uint32_t part)
+{
+    const struct wire_position *next = &s->outlet->start.next[s->rendition.rendition];
+    int64_t ahead = (int64_t)(msn + s->msn_offset - next->msn);
+    return ahead < 0 || (ahead == 0 && part < next->part);
+}
+
+static int sink_bytes(struct sink *s, const struct packager_part *part, const struct bytes *bytes)
+{
+    const struct wire_part out = {.rendition = s->rendition.rendition,
+                                  .independent = part->independent,
+                                  .last = part->last,
+                                  .part = part->part,
+                                  .msn = part->msn + s->msn_offset,
+                                  .start = part->start,
+                                  .duration = part->duration,
+                                  .data = bytes->data,
+                                  .len = bytes->len};
+    int rc = bytes_error(bytes);
+    bool skips = sink_skips(s, part->msn, part->part);
+    if (!skips || part->video.n_samples > 0) { /* rungs encode nothing for skipped parts */
+        s->segment_bytes += bytes->len;
+        s->segment_ticks += part->duration;
+        s->segment_frames += part->video.n_samples;
+    }
+    if (skips) {
+        s->rendition.discontinuity = false; /* the log has it already */
+    } else if (rc == 0) {
+        rc = sink_send(s, &out, part->target_ms);
+    }
+    if (part->last) {
+        sink_end_segment(s);
+    }
+    return rc;
+}
+
+int sink_part(void *data, const struct packager_part *part)
+{
+    struct sink *s = data;
+    uint64_t msn = part->msn + s->msn_offset;
+    cmaf_put_fragment(&s->fragment, (uint32_t)(msn * 64 + part->part % 64 + 1), &part->video,
+                      &part->audio);
+    int rc = sink_bytes(s, part, &s->fragment);
+    free_large(&s->fragment);
+    return rc;
+}
+
+int sink_text(struct sink *s, const struct packager_part *segment, const struct bytes *text)
+{
+    return sink_bytes(s, segment, text);
+}

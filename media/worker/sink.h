@@ -1,0 +1,41 @@
+/* Output of one rendition: its descriptions and parts as frames for the transcode role.
+ *
+ * The first segment of a broadcast is held back until it is complete: its target duration and
+ * bandwidth are unknown before, and no player could start. Parts that another worker has committed
+ * are left out. One thread at a time. */
+#ifndef MEDIA_WORKER_SINK_H
+#define MEDIA_WORKER_SINK_H
+
+#include "media/package/packager.h"
+#include "media/worker/chunker.h"
+
+struct sink {
+    struct outlet *outlet;
+    struct chunker chunker;
+    bool thin, was_thin; /* now; in the open segment */
+    struct wire_rendition rendition;
+    struct bytes init, fragment, held;
+    bool described;         /* the last RENDITION sent is still correct */
+    bool known;             /* one was sent */
+    uint64_t segment_bytes; /* of the open segment */
+    int64_t segment_ticks;
+    uint32_t segment_frames;
+    uint32_t bps, frame_rate_milli; /* of the last complete segment; 0: none yet */
+    uint64_t msn_offset;            /* number of a segment in this rendition minus the source's */
+};
+
+void sink_init(struct sink *s, struct outlet *outlet, uint8_t rendition);
+void sink_close(struct sink *s);
+/* As the events of a packager, with the sink as `data`. Sound alone has no `video`. */
+int sink_config(void *data, const struct codec_video *video, const struct codec_audio *audio,
+                uint64_t first_msn, bool again);
+int sink_part(void *data, const struct packager_part *part);
+/* The same for WebVTT, whose segments are one part each. */
+int sink_text_config(struct sink *s, bool again);
+int sink_text(struct sink *s, const struct packager_part *segment, const struct bytes *text);
+/* A thin rendition is described with a frame rate of 0, from its next part on. */
+void sink_set_thin(struct sink *s, bool thin);
+/* True when that part, in the source's numbers, is committed already. */
+bool sink_skips(const struct sink *s, uint64_t msn, uint32_t part);
+
+#endif

@@ -1,0 +1,372 @@
+#include "media/worker/worker.h"
+
+#include <errno.h>
+#include <malloc.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/bytes.h"
+#include "media/codec/aac.h"
+#include "media/sandbox.h"
+#include "media/worker/extras.h"
+#include "media/worker/ladder.h"
+#include "media/worker/sound.h"
+
+#define READ_BYTES      (128u << 10)
+#define IN_MAX          (WIRE_PAYLOAD_MAX + WIRE_HEADER_SIZE + READ_BYTES)
+#define BUFFER_KEEP_MAX (512u << 10)
+#define LONG_GOP_TICKS  (4 * CMAF_VIDEO_HZ)
+#define NO_VIDEO_S      10
+#define ARENAS_MAX      2 /* each one takes 64 MiB of the address space */
+
+struct worker {
+    struct outlet outlet;
+    struct bytes in;
+    bool started, done, long_gop_reported;
+    int status;
+    struct packager *packager;
+    struct ladder *ladder;
+    struct extras *extras;
+    struct sink sinks[WIRE_RENDITIONS];
+    struct chunker *chunkers[WIRE_RENDITIONS]; /* of the renditions with video */
+    unsigned n_chunkers;
+    struct follower_part part; /* what the other renditions get with the next one */
+    struct sound converted;    /* their sound, if the source's is Opus */
+    /* The last configuration sent to the ladder, or one waiting for its key frame. */
+    struct codec_video video_config;
+    bool video_config_new, has_video;
+    int64_t first_audio;
+    struct codec_audio audio_config;
+    bool has_audio;
+    struct downmix *downmix; /* for a channel layout that browsers do not play; else NULL */
+};
+
+/* The stream must end; the peer sends the streamer the text. */
+static void send_error(struct worker *w, const char *text)
+{
+    struct bytes b;
+    bytes_init(&b, 1024);
+    wire_put_error(&b, text);
+    (void)outlet_send(&w->outlet, &b);
+    w->done = true;
+}
+
+/* --- The source's parts, which all renditions follow --- */
+
+static int source_config(void *data, const struct codec_video *video,
+                         const struct codec_audio *audio, uint64_t first_msn, bool again)
+{
+    struct worker *w = data;
+    int rc = 0;
+    w->part = (struct follower_part){.announces = true, .again = again};
+    sound_close(&w->converted);
+    if (audio == NULL) {
+        outlet_warn(&w->outlet, WIRE_WARN_NO_AUDIO, "the encoder sends no sound");
+    } else if (audio->id == CODEC_AAC) {
+        w->part.audio = *audio;
+    } else {
+        rc = sound_config(&w->converted, audio, NULL);
+        w->part.audio = w->converted.codec;
+    }
+    return rc < 0 ? rc : sink_config(&w->sinks[0], video, audio, first_msn, again);
+}
+
+static int source_part(void *data, const struct packager_part *part)
+{
+    struct worker *w = data;
+    int rc = sink_part(&w->sinks[0], part);
+    w->part.part = *part;
+    if (rc == 0 && w->converted.downmix != NULL) {
+        rc = sound_run(&w->converted, &part->audio);
+        w->part.part.audio = sound_take(&w->converted);
+    }
+    if (rc == 0) {
+        ladder_part(w->ladder, &w->part);
+        extras_part(w->extras, &w->part);
+    }
+    w->part.announces = false;
+    return rc;
+}
+
+static void warn_long_gop(struct worker *w)
+{
+    uint32_t gop = packager_gop_ticks(w->packager);
+    if (!w->long_gop_reported && gop > LONG_GOP_TICKS) {
+        w->long_gop_reported = true;
+        outlet_warn(&w->outlet, WIRE_WARN_LONG_GOP,
+                    "key frames are %u.%u s apart: set the encoder's keyframe interval to 2 s",
+                    gop / CMAF_VIDEO_HZ, gop % CMAF_VIDEO_HZ * 10 / CMAF_VIDEO_HZ);
+    }
+}
+
+/* --- Input --- */
+
+static int on_start(struct worker *w, const struct wire_frame *f, struct error *err)
+{
+    struct wire_start *start = &w->outlet.start;
+    if (w->started || wire_get_start(f, start) < 0) {
+        return error_set(err, WEIR_EPROTO, "malformed start");
+    }
+    w->started = true;
+    if (!start->planned && start->low_rendition_height > 0) {
+        (void)snprintf(start->names[1], WIRE_NAME_SIZE, "%up", start->low_rendition_height);
+    }
+    for (uint8_t i = 0; i < WIRE_RENDITIONS; i++) {
+        sink_init(&w->sinks[i], &w->outlet, i);
+        if (i == 0 || (start->names[i][0] != '\0' && rendition_has_video(start->names[i]))) {
+            w->chunkers[w->n_chunkers++] = &w->sinks[i].chunker;
+        }
+    }
+    struct packager_options options = {start->part_ticks, start->segment_ticks,
+                                       start->first_msn[0]};
+    struct packager_events events = {w, source_config, source_part};
+    int rc = packager_new(&options, &events, &w->packager);
+    rc = rc < 0 ? rc : extras_new(&w->outlet, w->sinks, &w->extras);
+    rc = rc < 0 ? rc : ladder_new(&w->outlet, w->sinks, &w->ladder);
+    if (rc < 0) {
+        return error_set(err, rc, "starting: %s", error_name(rc));
+    }
+    packager_set_target(w->packager, start->target_duration_ms != 0 ? start->target_duration_ms
+                                                                    : start->first_target_ms);
+    return 0;
+}
+
+static int on_watch(struct worker *w, const struct wire_frame *f, struct error *err)
+{
+    struct wire_watch watch;
+    if (wire_get_watch(f, &watch) < 0) {
+        return error_set(err, WEIR_EPROTO, "malformed watch");
+    }
+    for (unsigned i = 0; i < w->n_chunkers; i++) {
+        chunker_watch(w->chunkers[i], &watch);
+    }
+    return 0;
+}
+
+static int on_video_config(struct worker *w, const struct wire_frame *f, struct error *err)
+{
+    struct codec_video avc;
+    int rc = packager_video_config(w->packager, f->payload, f->len, err);
+    if (rc < 0 || codec_video_parse(f->payload, f->len, &avc, err) < 0) {
+        return rc;
+    }
+    if (!codec_video_equal(&avc, &w->video_config)) {
+        w->video_config = avc;
+        w->has_video = w->video_config_new = true;
+        if (avc.id == CODEC_H264 && !codec_is_common(avc.name)) {
+            outlet_warn(&w->outlet, WIRE_WARN_PROFILE,
+                        "few browsers play the source's colour format: set the encoder to 8 bits "
+                        "and 4:2:0 (yuv420p)");
+        }
+    }
+    return 0;
+}
+
+static int on_audio_config(struct worker *w, const struct wire_frame *f, struct error *err)
+{
+    const uint8_t *config = f->payload;
+    size_t len = f->len;
+    struct codec_audio input;
+    downmix_free(w->downmix);
+    w->downmix = NULL;
+    if (codec_audio_parse(config, len, &input, NULL) == 0 && input.id == CODEC_AAC &&
+        aac_channel_config(config, len) == 0) {
+        int mixed = downmix_new(config, len, &w->downmix, err);
+        if (mixed < 0) {
+            return mixed;
+        }
+        config = downmix_config(w->downmix, &len);
+    }
+    int rc = packager_audio_config(w->packager, config, len, err);
+    if (rc == 0) {
+        rc = codec_audio_parse(config, len, &w->audio_config, err);
+        w->has_audio = rc == 0;
+    }
+    for (unsigned i = 0; rc == 0 && i < w->n_chunkers; i++) {
+        chunker_audio_config(w->chunkers[i], &w->audio_config);
+    }
+    return rc;
+}
+
+static int on_video(struct worker *w, const struct wire_frame *f, struct error *err)
+{
+    struct wire_video frame;
+    if (wire_get_video(f, &frame) < 0) {
+        return error_set(err, WEIR_EPROTO, "malformed video frame");
+    }
+    if (w->has_video) {
+        chunker_video(w->chunkers[0], &frame, &w->video_config);
+    }
+    int rc = packager_video(w->packager, &frame, err);
+    if (rc < 0 || !w->has_video) {
+        return rc;
+    }
+    if (frame.key && w->video_config_new) {
+        w->video_config_new = false;
+        ladder_config(w->ladder, &w->video_config);
+    }
+    if (!w->video_config_new) {
+        ladder_video(w->ladder, &frame, packager_msn(w->packager));
+    }
+    warn_long_gop(w);
+    return 0;
+}
+
+static int take_audio(struct worker *w, const struct wire_audio *frame, struct error *err)
+{
+    for (unsigned i = 0; w->has_audio && i < w->n_chunkers; i++) {
+        chunker_audio(w->chunkers[i], frame);
+    }
+    return packager_audio(w->packager, frame, err);
+}
+
+static int audio_mixed(void *data, const struct wire_audio *frame)
+{
+    return take_audio(data, frame, NULL);
+}
+
+static int on_audio(struct worker *w, const struct wire_frame *f, struct error *err)
+{
+    struct wire_audio frame;
+    if (wire_get_audio(f, &frame) < 0) {
+        return error_set(err, WEIR_EPROTO, "malformed audio frame");
+    }
+    if (!w->has_video && w->has_audio) {
+        if (w->first_audio < 0) {
+            w->first_audio = frame.samples;
+        }
+        if ((frame.samples - w->first_audio) / w->audio_config.sample_rate >= NO_VIDEO_S) {
+            return error_set(err, WEIR_EPROTO, "the encoder sends no video");
+        }
+    }
+    if (w->downmix != NULL) {
+        int rc = downmix_frame(w->downmix, &frame, audio_mixed, w);
+        return rc < 0 ? error_set(err, rc, "mixing sound: %s", error_name(rc)) : 0;
+    }
+    return take_audio(w, &frame, err);
+}
+
+static int on_finish(struct worker *w, const struct wire_frame *f, struct error *err)
+{
+    (void)f;
+    int rc = packager_finish(w->packager, err);
+    extras_finish(w->extras);
+    ladder_finish(w->ladder);
+    if (rc == 0) {
+        struct bytes b;
+        bytes_init(&b, 64);
+        wire_put_empty(&b, WIRE_END);
+        rc = outlet_send(&w->outlet, &b);
+        w->done = true;
+    }
+    return rc;
+}
+
+static int handle(struct worker *w, const struct wire_frame *f, struct error *err)
+{
+    static int (*const handlers[])(struct worker *, const struct wire_frame *, struct error *) = {
+        [WIRE_START] = on_start,
+        [WIRE_VIDEO_CONFIG] = on_video_config,
+        [WIRE_AUDIO_CONFIG] = on_audio_config,
+        [WIRE_VIDEO] = on_video,
+        [WIRE_AUDIO] = on_audio,
+        [WIRE_FINISH] = on_finish,
+        [WIRE_WATCH] = on_watch,
+    };
+    size_t n = sizeof(handlers) / sizeof(handlers[0]);
+    if (f->type >= n || handlers[f->type] == NULL) {
+        return error_set(err, WEIR_EPROTO, "unknown frame type %u", f->type);
+    }
+    if (!w->started && (f->type != WIRE_START || f->track != 0)) {
+        return error_set(err, WEIR_EPROTO, "frame before the start");
+    }
+    int rc = f->track == 0 ? handlers[f->type](w, f, err) : 0;
+    if (rc == 0) {
+        extras_input(w->extras, f);
+    }
+    return rc;
+}
+
+static void parse(struct worker *w)
+{
+    size_t at = 0;
+    while (!w->done) {
+        struct wire_frame f;
+        struct error err = {0};
+        int rc = wire_next(w->in.data + at, w->in.len - at, &f, &err);
+        if (rc == 0) {
+            break;
+        }
+        if (rc > 0) {
+            rc = handle(w, &f, &err);
+            at += f.size;
+        }
+        if (rc < 0) {
+            send_error(w, err.code != 0 ? err.text : error_name(rc));
+        }
+    }
+    bytes_consume(&w->in, at);
+    if (w->in.len == 0 && w->in.cap > BUFFER_KEEP_MAX) {
+        bytes_close(&w->in);
+    }
+}
+
+static void read_loop(struct worker *w)
+{
+    while (!w->done) {
+        uint8_t *to = bytes_reserve(&w->in, READ_BYTES);
+        if (to == NULL) {
+            w->status = 1;
+            return;
+        }
+        ssize_t n = read(w->outlet.fd, to, READ_BYTES);
+        if (n < 0 && errno == EINTR) {
+            continue;
+        }
+        if (n <= 0) {
+            return; /* the peer is gone, and the rest of the work useless */
+        }
+        w->in.len += (size_t)n;
+        parse(w);
+    }
+}
+
+static void worker_close(struct worker *w)
+{
+    ladder_free(w->ladder);
+    extras_free(w->extras);
+    downmix_free(w->downmix);
+    packager_free(w->packager);
+    sound_close(&w->converted);
+    for (size_t i = 0; w->started && i < WIRE_RENDITIONS; i++) {
+        sink_close(&w->sinks[i]);
+    }
+    bytes_close(&w->in);
+    outlet_close(&w->outlet);
+}
+
+int media_worker_main(int fd, const char *hardware)
+{
+    struct worker w = {.first_audio = -1};
+    struct sandbox_options sandbox = {.keep_fd = fd, .memory_bytes = WORKER_MEMORY_BYTES};
+    struct error err = {0};
+    outlet_init(&w.outlet, fd);
+    bytes_init(&w.in, IN_MAX);
+    sound_init(&w.converted);
+    signal(SIGPIPE, SIG_IGN);
+    (void)mallopt(M_ARENA_MAX, ARENAS_MAX);
+    sandbox.driver = hardware != NULL && encoder_use_hardware(hardware, &err) == 0;
+    if (hardware != NULL && !sandbox.driver) {
+        outlet_warn(&w.outlet, WIRE_WARN_HARDWARE, "%s; x264 is used", err.text);
+    }
+    if (sandbox_enter_with(&sandbox, &err) < 0) {
+        send_error(&w, err.text);
+        w.status = 1;
+    }
+    read_loop(&w);
+    worker_close(&w);
+    _exit(w.status); /* exit handlers of libraries may violate the sandbox */
+}

@@ -1,0 +1,16 @@
+/* The worker process: `weir worker`. It reads one stream's frames from a socket, and writes its
+ * renditions there (worker_wire.h).
+ *
+ * The process enters its sandbox (sandbox.h) before it reads a byte. It ends with status 0 after
+ * END or when the peer closes. The role that started it treats any other status as a crash. */
+#ifndef MEDIA_WORKER_WORKER_H
+#define MEDIA_WORKER_WORKER_H
+
+#define WORKER_FD           3
+#define WORKER_MEMORY_BYTES (2ul << 30)
+
+/* Does not return. `fd` is a connected stream socket or pipe, both ways. `hardware` is FFmpeg's
+ * name of an encoder, as in `weir worker:h264_vaapi`; NULL: x264. */
+int media_worker_main(int fd, const char *hardware);
+
+#endif

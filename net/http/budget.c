@@ -1,0 +1,66 @@
+#include "net/http/budget.h"
+
+#include <arpa/inet.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/bytes.h"
+
+#define HOST_BYTES 64
+
+uint64_t http_budget_address(const char *peer)
+{
+    char host[HOST_BYTES];
+    uint8_t ip[16];
+    const char *colon = strrchr(peer, ':');
+    size_t n = colon != NULL ? (size_t)(colon - peer) : strlen(peer);
+    bool brackets = n >= 2 && peer[0] == '[' && peer[n - 1] == ']';
+    (void)snprintf(host, sizeof(host), "%.*s", (int)(brackets ? n - 2 : n), peer + brackets);
+    if (inet_pton(AF_INET, host, ip) == 1) {
+        return (uint64_t)1 << 32 | load_be32(ip);
+    }
+    if (inet_pton(AF_INET6, host, ip) != 1) {
+        return 1;
+    }
+    bool mapped = load_be64(ip) == 0 && load_be32(ip + 8) == 0xffff; /* ::ffff:1.2.3.4 */
+    uint64_t customer = load_be64(ip);
+    return mapped ? (uint64_t)1 << 32 | load_be32(ip + 12) : customer != 0 ? customer : 2;
+}
+
+static struct http_debt *set_of(const struct http_budget *b, uint64_t address)
+{
+    uint64_t h = address * 0x9e3779b97f4a7c15u;
+    return (struct http_debt *)(uintptr_t)b->debts[(h >> 32) % HTTP_BUDGET_SETS];
+}
+
+static uint64_t owed(const struct http_budget *b, const struct http_debt *d, uint64_t now_ns)
+{
+    uint64_t paid_ns = (now_ns - d->at_ns) / 1000 * b->ms_per_s;
+    return d->owed_ns > paid_ns ? d->owed_ns - paid_ns : 0;
+}
+
+bool http_budget_left(const struct http_budget *b, uint64_t address, uint64_t now_ns)
+{
+    const struct http_debt *set = set_of(b, address);
+    for (unsigned i = 0; i < HTTP_BUDGET_WAYS && b->ms_per_s > 0; i++) {
+        if (set[i].address == address) {
+            return owed(b, &set[i], now_ns) <= HTTP_BUDGET_BURST_S * 1000000ull * b->ms_per_s;
+        }
+    }
+    return true;
+}
+
+void http_budget_charge(struct http_budget *b, uint64_t address, uint64_t took_ns, uint64_t now_ns)
+{
+    struct http_debt *set = set_of(b, address), *d = &set[0];
+    if (b->ms_per_s == 0) {
+        return;
+    }
+    for (unsigned i = 0; i < HTTP_BUDGET_WAYS && d->address != address; i++) {
+        if (set[i].address == address || owed(b, &set[i], now_ns) < owed(b, d, now_ns)) {
+            d = &set[i];
+        }
+    }
+    uint64_t before_ns = d->address == address ? owed(b, d, now_ns) : 0;
+    *d = (struct http_debt){.address = address, .owed_ns = before_ns + took_ns, .at_ns = now_ns};
+}

@@ -1,0 +1,444 @@
+/* Connections of the HTTP server: reads requests of HTTP/1.1, and passes those of HTTP/2 on. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "net/http/http2.h"
+#include "net/http/internal.h"
+
+#define IN_PAUSE        (64u << 10) /* unconsumed input above which reading stops */
+#define IN_KEEP         4096        /* memory that an idle connection may keep */
+#define REPLIES_MAX     16          /* being sent, per connection */
+#define BODY_PER_WINDOW 4096        /* a body must deliver this much per window */
+
+static void conn_free(struct http_conn *c)
+{
+    struct http_server *server = c->server;
+    list_remove(&c->all);
+    list_remove(&c->due);
+    bytes_close(&c->in);
+    http2_free(c->h2);
+    free(c);
+    server->n_conns--;
+    server_maybe_finish(server);
+}
+
+static void on_conn_closed(void *data)
+{
+    conn_free(data);
+}
+
+void conn_close(struct http_conn *c)
+{
+    if (c->state == CONN_GONE) {
+        return;
+    }
+    struct http_exchange *ex = c->ex;
+    bool handling = c->state == CONN_HANDLER;
+    struct env_stream *stream = c->stream;
+    c->ex = NULL;
+    c->stream = NULL;
+    c->state = CONN_GONE;
+    list_remove(&c->due);
+    c->wait = WAIT_NONE;
+    admission_leave(&c->server->admission, &c->admission_entry);
+    memory_release_conn(c);
+    env_stream_close(stream, on_conn_closed, c);
+    if (c->h2 != NULL) {
+        http2_abort(c->h2);
+    }
+    if (ex != NULL && handling) {
+        exchange_abort(ex);
+    } else if (ex != NULL) {
+        exchange_free(ex);
+    }
+}
+
+void conn_hand_over(struct http_conn *c)
+{
+    c->state = CONN_GONE;
+    c->handed_over = true;
+    admission_leave(&c->server->admission, &c->admission_entry);
+    memory_release_conn(c);
+    if (!c->running) {
+        conn_free(c);
+    }
+}
+
+static void conn_dispatch(struct http_conn *c)
+{
+    c->state = CONN_HANDLER;
+    list_remove(&c->due);
+    c->wait = WAIT_NONE;
+    admission_set_busy(&c->server->admission, &c->admission_entry, true);
+    exchange_dispatch(c->ex);
+}
+
+/* Answers a request without a handler. */
+static void conn_answer_early(struct http_conn *c, const struct route_answer *a)
+{
+    bool unread = c->ex->head.framing != HTTP_BODY_NONE;
+    if (unread) {
+        c->ex->head.keep_alive = false;
+    }
+    exchange_answer_early(c->ex, a);
+    if (unread && c->state == CONN_HEAD) {
+        c->state = CONN_LINGER;
+    }
+}
+
+static void send_continue(struct http_conn *c)
+{
+    static const char text[] = "HTTP/1.1 100 Continue\r\n\r\n";
+    struct http_reply *reply = malloc(sizeof(*reply) + sizeof(text));
+    if (reply == NULL) {
+        return; /* the client continues by itself after a while */
+    }
+    *reply = (struct http_reply){.head_len = sizeof(text) - 1};
+    memcpy(reply->head, text, sizeof(text));
+    reply_send(reply, c->stream, c);
+}
+
+/* Asks the route whether to read the body. If not, it has answered or will, and the body is not
+ * read. */
+static bool conn_ask_route(struct http_conn *c)
+{
+    struct http_exchange *ex = c->ex;
+    bool keep_alive = ex->head.keep_alive;
+    ex->head.keep_alive = false;
+    if (ex->route->admit(ex->route->data, ex)) {
+        ex->head.keep_alive = keep_alive;
+        admission_trust(&c->server->admission, env_stream_peer(c->stream));
+        return true;
+    }
+    if (c->state == CONN_HEAD && c->ex != NULL) { /* the answer follows later */
+        ex->unread = true;
+        c->state = CONN_HANDLER;
+    } else if (c->state == CONN_HEAD) {
+        c->state = CONN_LINGER;
+    }
+    return false;
+}
+
+/* The head was parsed and routed: reads the body, or passes the request to its handler. */
+static void conn_admit(struct http_conn *c)
+{
+    struct http_exchange *ex = c->ex;
+    const struct http_head *head = &ex->head;
+    if (head->framing == HTTP_BODY_NONE) {
+        conn_dispatch(c);
+        return;
+    }
+    if (ex->route->admit != NULL && !c->server->draining && !conn_ask_route(c)) {
+        return;
+    }
+    if (head->framing == HTTP_BODY_LENGTH && head->content_length > ex->route->body_max) {
+        const struct route_answer big = {.status = 413};
+        conn_answer_early(c, &big);
+        return;
+    }
+    bytes_init(&ex->body, ex->route->body_max);
+    if (ex->route->admit != NULL && !c->server->draining && head->framing == HTTP_BODY_LENGTH) {
+        bytes_expect(&ex->body, head->content_length); /* the route trusts this client */
+    }
+    c->body_left = head->content_length;
+    c->chunks = (struct http_chunks){0};
+    c->state = CONN_BODY;
+    c->progress = 0;
+    if (head->expect_continue && c->in.len == c->taken) {
+        send_continue(c);
+    }
+}
+
+/* Creates an exchange from the head of n bytes. False: it must wait until earlier answers are
+ * sent. */
+static bool conn_begin(struct http_conn *c, size_t n)
+{
+    const uint8_t *raw = c->in.data + c->taken;
+    const char *why = "";
+    int status = 0;
+    struct http_exchange *ex = exchange_new(c, raw, n, &status, &why);
+    if (ex == NULL) {
+        conn_close(c);
+        return false;
+    }
+    if (status == 0 && ex->head.upgrade && ex->head.framing == HTTP_BODY_NONE) {
+        if (c->n_replies > 0) { /* a hand-over needs a stream without queued bytes */
+            exchange_free(ex);
+            return false;
+        }
+        ex->raw = malloc(n);
+        ex->raw_len = n;
+        if (ex->raw == NULL) {
+            status = 503;
+        } else {
+            memcpy(ex->raw, raw, n);
+        }
+    }
+    c->taken += n;
+    c->scan = 0;
+    c->used = true;
+    if (status != 0) {
+        exchange_free(ex);
+        conn_refuse(c, status, why);
+        return true;
+    }
+    struct route_answer otherwise = {0};
+    c->ex = ex;
+    ex->route = route_find(c->server, &ex->head, &otherwise);
+    if (ex->route == NULL) {
+        conn_answer_early(c, &otherwise);
+    } else {
+        conn_admit(c);
+    }
+    return true;
+}
+
+static bool step_head(struct http_conn *c)
+{
+    if (c->close_after || c->n_replies >= REPLIES_MAX || c->unsent > 0 ||
+        env_stream_queued_bytes(c->stream) > 0) {
+        return false;
+    }
+    while (c->scan == 0 && c->in.len - c->taken >= 2 &&
+           memcmp(c->in.data + c->taken, "\r\n", 2) == 0) {
+        c->taken += 2; /* RFC 9112 section 2.2 */
+    }
+    if (c->in.len == c->taken) {
+        return false;
+    }
+    enum http2_preface preface = c->used ? HTTP2_NO : http2_preface(c->in.data, c->in.len);
+    if (preface != HTTP2_NO) {
+        if (preface == HTTP2_YES) {
+            http2_begin(c);
+        }
+        return false;
+    }
+    const char *why = "";
+    int n = http_head_end(c->in.data + c->taken, c->in.len - c->taken, &c->scan, &why);
+    if (n < 0) {
+        conn_refuse(c, -n, why);
+        return true;
+    }
+    return n > 0 && conn_begin(c, (size_t)n);
+}
+
+/* Appends to the body; false: the request was refused. */
+static bool body_put(struct http_conn *c, const uint8_t *data, size_t n)
+{
+    bytes_put(&c->ex->body, data, n);
+    c->progress += n;
+    if (bytes_error(&c->ex->body) == 0) {
+        return true;
+    }
+    bool big = bytes_error(&c->ex->body) == WEIR_ETOOBIG;
+    conn_refuse(c, big ? 413 : 503, big ? "more than this path takes" : "out of memory");
+    return false;
+}
+
+static bool step_body(struct http_conn *c)
+{
+    const uint8_t *data = c->in.data + c->taken;
+    size_t n = c->in.len - c->taken;
+    if (n == 0) {
+        return false;
+    }
+    if (c->ex->head.framing == HTTP_BODY_LENGTH) {
+        size_t take = n < c->body_left ? n : (size_t)c->body_left;
+        c->taken += take;
+        c->body_left -= take;
+        if (body_put(c, data, take) && c->body_left == 0) {
+            conn_dispatch(c);
+        }
+        return true;
+    }
+    size_t used = 0, len = 0;
+    const uint8_t *part = NULL;
+    enum http_chunk_result r = http_chunks_next(&c->chunks, data, n, &used, &part, &len);
+    c->taken += used;
+    if (r == HTTP_CHUNK_BAD) {
+        conn_refuse(c, 400, "bad chunked body");
+    } else if (r == HTTP_CHUNK_END) {
+        conn_dispatch(c);
+    } else if (r == HTTP_CHUNK_DATA) {
+        (void)body_put(c, part, len);
+    }
+    return true;
+}
+
+/* Runs one step; false when it can't continue now. */
+static bool conn_step(struct http_conn *c)
+{
+    switch (c->state) {
+    case CONN_HEAD:
+        return step_head(c);
+    case CONN_BODY:
+        return step_body(c);
+    case CONN_LINGER:
+        c->taken = c->in.len;
+        return false;
+    default:
+        return false;
+    }
+}
+
+static enum conn_wait conn_wait_class(const struct http_conn *c)
+{
+    if (c->h2 != NULL) {
+        return http2_wait(c->h2);
+    }
+    if (c->n_replies > 0) {
+        return WAIT_SEND;
+    }
+    switch (c->state) {
+    case CONN_BODY:
+        return WAIT_BODY;
+    case CONN_LINGER:
+        return WAIT_LINGER;
+    case CONN_HEAD:
+        return c->in.len > 0 ? WAIT_HEAD : WAIT_IDLE;
+    default:
+        return WAIT_NONE;
+    }
+}
+
+void conn_queue(struct http_conn *c, enum conn_wait wait)
+{
+    struct http_server *server = c->server;
+    list_remove(&c->due);
+    c->wait = (uint8_t)wait;
+    c->since = server->tick;
+    admission_set_busy(&server->admission, &c->admission_entry,
+                       wait == WAIT_NONE || wait == WAIT_SEND);
+    if (wait == WAIT_NONE) {
+        return;
+    }
+    c->progress = wait != WAIT_SEND ? 0
+                  : c->h2 != NULL   ? http2_sent(c->h2)
+                                    : env_stream_queued_bytes(c->stream) + c->unsent;
+    list_push_back(&server->due[wait], &c->due);
+    server_tick(server);
+}
+
+/* After a run: updates memory, reading and timeouts, and closes the connection if it is due. */
+void conn_settle(struct http_conn *c)
+{
+    if (c->state == CONN_GONE) {
+        if (c->handed_over) {
+            conn_free(c);
+        }
+        return;
+    }
+    if (c->taken > 0) {
+        bytes_consume(&c->in, c->taken);
+        c->taken = 0;
+    }
+    if (c->in.len == 0 && (c->in.cap > IN_KEEP || c->state == CONN_HANDLER)) {
+        bytes_close(&c->in);
+    }
+    memory_hold_input(c);
+    if ((c->close_after || c->eof) && c->state == CONN_HEAD && c->n_replies == 0) {
+        conn_close(c);
+        return;
+    }
+    enum conn_wait wait = conn_wait_class(c);
+    if (wait != c->wait) {
+        conn_queue(c, wait);
+    }
+}
+
+static void conn_flow(struct http_conn *c)
+{
+    bool full = c->in.len > IN_PAUSE;
+    if (full && !c->paused) {
+        env_stream_read_stop(c->stream);
+    } else if (!full && c->paused) {
+        env_stream_read_start(c->stream, conn_on_read);
+    }
+    c->paused = full;
+}
+
+void conn_run(struct http_conn *c)
+{
+    if (c->running) {
+        return;
+    }
+    c->running = true;
+    while (conn_step(c)) {}
+    c->running = false;
+    if (c->state != CONN_GONE && !c->eof) {
+        conn_flow(c);
+    }
+    conn_settle(c);
+}
+
+void conn_on_read(struct env_stream *stream, const uint8_t *data, size_t n, int status)
+{
+    struct http_conn *c = env_stream_data(stream);
+    if (status < 0) {
+        /* A client that has closed its side still gets earlier answers. */
+        if (status == WEIR_ECLOSED && c->state == CONN_HEAD && c->n_replies > 0) {
+            c->eof = true;
+            return;
+        }
+        conn_close(c);
+        return;
+    }
+    if (c->h2 != NULL) {
+        http2_read(c->h2, data, n);
+        conn_settle(c);
+        return;
+    }
+    if (c->state == CONN_BODY && c->ex->head.framing == HTTP_BODY_LENGTH && c->in.len == 0) {
+        /* Saves a copy. The last byte goes through step_body, which dispatches the request. */
+        size_t direct = n < c->body_left ? n : (size_t)c->body_left - 1;
+        c->body_left -= direct;
+        (void)body_put(c, data, direct);
+        data += direct;
+        n -= direct;
+    }
+    bytes_put(&c->in, data, n);
+    if (bytes_error(&c->in) != 0) {
+        conn_close(c);
+        return;
+    }
+    conn_run(c);
+}
+
+/* The connection at the head of its queue has timed out. */
+void conn_late(struct http_conn *c)
+{
+    if (c->h2 != NULL && c->wait == WAIT_SEND && http2_sent(c->h2) != c->progress) {
+        conn_queue(c, WAIT_SEND);
+        return;
+    }
+    if (c->h2 != NULL && (c->wait != WAIT_BODY || c->progress < BODY_PER_WINDOW)) {
+        conn_close(c);
+        return;
+    }
+    switch (c->wait) {
+    case WAIT_BODY:
+        if (c->progress >= BODY_PER_WINDOW) {
+            conn_queue(c, WAIT_BODY);
+            return;
+        }
+        conn_refuse(c, 408, "the body arrives too slowly");
+        conn_settle(c);
+        return;
+    case WAIT_HEAD:
+        if (c->in.len > 0) {
+            conn_refuse(c, 408, "no complete request head within 10 s");
+            conn_settle(c);
+            return;
+        }
+        break;
+    case WAIT_SEND:
+        if (env_stream_queued_bytes(c->stream) + c->unsent < c->progress) {
+            conn_queue(c, WAIT_SEND);
+            return;
+        }
+        break;
+    default:
+        break;
+    }
+    conn_close(c);
+}

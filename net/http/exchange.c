@@ -1,0 +1,565 @@
+/* The handler's side of an exchange: the request, and the answer. */
+#include <ctype.h>
+#include <errno.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#include "net/http/http2.h"
+#include "net/http/internal.h"
+
+#define TEXT_ANSWER_MAX 2048
+#define PIECE           16384 /* of a reply with a file: sent by copying */
+
+struct http_exchange *exchange_new(struct http_conn *conn, const void *head, size_t n,
+                                   int *ret_status, const char **ret_why)
+{
+    struct http_exchange *ex = malloc(sizeof(*ex) + n + 1);
+    if (ex == NULL) {
+        return NULL;
+    }
+    *ex = (struct http_exchange){.conn = conn, .env = conn->server->env};
+    memcpy(ex->text, head, n);
+    ex->text[n] = '\0';
+    *ret_status = http_request_parse(ex->text, n, &ex->head, ret_why);
+    if (*ret_status == 0 && conn->proxy) {
+        ex->client = http_networks_client(&conn->server->proxies, &ex->head);
+    }
+    return ex;
+}
+
+void exchange_abort(struct http_exchange *ex)
+{
+    ex->conn = NULL;
+    if (ex->abort_cb != NULL) {
+        ex->abort_cb(ex->abort_data, ex);
+    }
+    if (ex->abort_cb != NULL || ex->flow != NULL) {
+        exchange_free(ex);
+    }
+}
+
+void exchange_free(struct http_exchange *ex)
+{
+    flow_free(ex->flow);
+    free(ex->client);
+    bytes_close(&ex->body);
+    free(ex->query);
+    free(ex->raw);
+    free(ex);
+}
+
+const char *http_method(const struct http_exchange *ex)
+{
+    return ex->head.text + ex->head.method;
+}
+
+const char *http_path(const struct http_exchange *ex)
+{
+    return ex->head.text + ex->head.path;
+}
+
+int http_target(const struct http_exchange *ex, char *out, size_t size)
+{
+    static const char plain[] = "/-_.~!$&'()*+,;=:@";
+    size_t n = 0;
+    for (const char *p = http_path(ex); *p != '\0' && n + 4 < size; p++) {
+        if (isalnum((unsigned char)*p) || strchr(plain, *p) != NULL) {
+            out[n++] = *p;
+        } else {
+            n += (size_t)snprintf(out + n, size - n, "%%%02X", (unsigned char)*p);
+        }
+    }
+    const char *query = ex->head.query != 0 ? ex->head.text + ex->head.query : "";
+    int rest = snprintf(out + n, size - n, "%s%s", query[0] != '\0' ? "?" : "", query);
+    return (int)n + (rest < (int)(size - n) ? rest : (int)(size - n) - 1);
+}
+
+const char *http_header(const struct http_exchange *ex, const char *name)
+{
+    return http_head_field(&ex->head, name);
+}
+
+const uint8_t *http_request_body(const struct http_exchange *ex, size_t *ret_len)
+{
+    *ret_len = ex->body.len;
+    return ex->body.data;
+}
+
+struct http_body *http_request_take_body(struct http_exchange *ex)
+{
+    struct bytes taken = ex->body;
+    /* HTTP/2 accounts for the buffer until the response, and nobody would for spare room. */
+    if (ex->stream != NULL || taken.len == 0 || taken.len < taken.cap) {
+        return http_body_copy(taken.data, taken.len);
+    }
+    bytes_init(&ex->body, taken.max);
+    return http_body_new(taken.data, taken.len);
+}
+
+const char *http_peer(const struct http_exchange *ex)
+{
+    return ex->client != NULL ? ex->client
+           : ex->conn != NULL ? env_stream_peer(ex->conn->stream)
+                              : "gone";
+}
+
+bool http_is_secure(const struct http_exchange *ex)
+{
+    const char *proto = ex->conn != NULL && ex->conn->proxy
+                            ? http_head_field(&ex->head, "x-forwarded-proto")
+                            : NULL;
+    return proto != NULL ? strcasecmp(proto, "https") == 0 : ex->conn != NULL && ex->conn->secure;
+}
+
+struct env *http_env(const struct http_exchange *ex)
+{
+    return ex->env;
+}
+
+uint64_t exchange_address(const struct http_exchange *ex)
+{
+    struct http_conn *conn = ex->conn;
+    if (ex->client != NULL) {
+        return http_budget_address(ex->client);
+    }
+    if (conn->address == 0) {
+        conn->address = http_budget_address(env_stream_peer(conn->stream));
+    }
+    return conn->address;
+}
+
+void http_charge(const struct http_exchange *ex, uint64_t took_ns)
+{
+    if (ex->conn != NULL && ex->conn->stream != NULL) {
+        struct http_server *server = ex->conn->server;
+        http_budget_charge(&server->budget, exchange_address(ex), took_ns, env_now_ns(server->env));
+    }
+}
+
+bool http_within_budget(struct http_exchange *ex)
+{
+    struct http_conn *conn = ex->conn;
+    if (conn == NULL || http_budget_left(&conn->server->budget, exchange_address(ex),
+                                         env_now_ns(conn->server->env))) {
+        return true;
+    }
+    static const char text[] = "429 Too Many Requests: requests of this address exceed "
+                               "their share of the server's time "
+                               "(limits.request_ms_per_address)\n";
+    metric_add(conn->server->over_budget, 1);
+    http_respond(ex, 429, "text/plain; charset=utf-8",
+                 "Retry-After: 1\r\nCache-Control: no-store\r\n" HTTP_OPEN,
+                 http_body_copy(text, sizeof(text) - 1));
+    return false;
+}
+
+/* Decodes the whole query into pairs of strings. */
+static void query_split(struct http_exchange *ex)
+{
+    const char *in = ex->head.text + ex->head.query;
+    char *out = malloc(2 * strlen(in) + 2);
+    if (out == NULL) {
+        return; /* as if it were absent */
+    }
+    size_t o = 0;
+    while (*in != '\0') {
+        size_t n = strcspn(in, "&");
+        const char *eq = memchr(in, '=', n);
+        size_t name = eq != NULL ? (size_t)(eq - in) : n;
+        size_t value = eq != NULL ? n - name - 1 : 0;
+        /* Well-formed: http_request_parse has checked it. */
+        o += (size_t)http_percent_decode(out + o, in, name, true) + 1;
+        o += (size_t)http_percent_decode(out + o, eq != NULL ? eq + 1 : in, value, true) + 1;
+        in += n + (in[n] == '&');
+    }
+    ex->query = out;
+    ex->query_len = o;
+}
+
+const char *http_query(struct http_exchange *ex, const char *name)
+{
+    if (ex->query == NULL && ex->head.query != 0) {
+        query_split(ex);
+    }
+    size_t at = 0;
+    while (ex->query != NULL && at < ex->query_len) {
+        const char *key = ex->query + at;
+        const char *value = key + strlen(key) + 1;
+        if (strcmp(key, name) == 0) {
+            return value;
+        }
+        at = (size_t)(value - ex->query) + strlen(value) + 1;
+    }
+    return NULL;
+}
+
+int http_query_number(struct http_exchange *ex, const char *name, int base, uint64_t max,
+                      uint64_t *ret_number)
+{
+    const char *text = http_query(ex, name);
+    char *end = NULL;
+    if (text == NULL) {
+        return WEIR_ENOTFOUND;
+    }
+    errno = 0;
+    unsigned long long number = strtoull(text, &end, base);
+    /* strtoull would accept blanks and signs. */
+    if (!isxdigit((unsigned char)text[0]) || *end != '\0' || errno != 0 || number > max) {
+        return WEIR_EINVAL;
+    }
+    *ret_number = number;
+    return 0;
+}
+
+void http_on_abort(struct http_exchange *ex, void (*cb)(void *data, struct http_exchange *ex),
+                   void *data)
+{
+    ex->abort_cb = cb;
+    ex->abort_data = data;
+}
+
+const char *http_reason(int status)
+{
+    static const struct {
+        int status;
+        const char *text;
+    } table[] = {
+        {101, "Switching Protocols"},
+        {200, "OK"},
+        {201, "Created"},
+        {202, "Accepted"},
+        {204, "No Content"},
+        {206, "Partial Content"},
+        {301, "Moved Permanently"},
+        {302, "Found"},
+        {304, "Not Modified"},
+        {308, "Permanent Redirect"},
+        {400, "Bad Request"},
+        {401, "Unauthorized"},
+        {403, "Forbidden"},
+        {404, "Not Found"},
+        {405, "Method Not Allowed"},
+        {406, "Not Acceptable"},
+        {408, "Request Timeout"},
+        {409, "Conflict"},
+        {410, "Gone"},
+        {412, "Precondition Failed"},
+        {413, "Content Too Large"},
+        {414, "URI Too Long"},
+        {416, "Range Not Satisfiable"},
+        {417, "Expectation Failed"},
+        {426, "Upgrade Required"},
+        {429, "Too Many Requests"},
+        {431, "Request Header Fields Too Large"},
+        {500, "Internal Server Error"},
+        {501, "Not Implemented"},
+        {502, "Bad Gateway"},
+        {503, "Service Unavailable"},
+        {504, "Gateway Timeout"},
+        {505, "HTTP Version Not Supported"},
+        {507, "Insufficient Storage"},
+    };
+    for (size_t i = 0; i < sizeof(table) / sizeof(table[0]); i++) {
+        if (table[i].status == status) {
+            return table[i].text;
+        }
+    }
+    return "Other";
+}
+
+static struct http_reply *reply_new(struct http_conn *conn, const struct http_answer *a, bool close)
+{
+    const char *secure = conn->secure ? conn->server->secure_headers : "";
+    int status = a->status;
+    size_t cap =
+        256 + strlen(a->headers) + strlen(a->more) + strlen(a->content_type) + strlen(secure);
+    struct http_reply *reply = malloc(sizeof(*reply) + cap);
+    if (reply == NULL) {
+        return NULL;
+    }
+    *reply = (struct http_reply){0};
+    int n = snprintf(reply->head, cap, "HTTP/1.1 %d %s\r\nDate: %s\r\n", status,
+                     http_reason(status), server_date(conn->server));
+    if (status != 204 && status != 304 && status >= 200) {
+        n += snprintf(reply->head + n, cap - (size_t)n, "Content-Length: %zu\r\n", a->len);
+    }
+    if (a->content_type[0] != '\0' && status != 304) {
+        n += snprintf(reply->head + n, cap - (size_t)n, "Content-Type: %s\r\n", a->content_type);
+    }
+    n += snprintf(reply->head + n, cap - (size_t)n, "%s%s%s%s\r\n", a->headers, a->more, secure,
+                  close ? "Connection: close\r\n" : "");
+    reply->head_len = (size_t)n;
+    return reply;
+}
+
+static void on_reply_sent(struct env_send *send, int status)
+{
+    struct http_reply *reply = send->data;
+    struct http_conn *conn = reply->conn;
+    if (conn != NULL) {
+        memory_release_reply(conn, reply);
+    }
+    http_body_unref(reply->body);
+    free(reply);
+    if (conn == NULL) {
+        return;
+    }
+    conn->n_replies--;
+    if (conn->state == CONN_GONE) {
+        return;
+    }
+    if (status < 0) {
+        conn_close(conn);
+        return;
+    }
+    if (conn->ex != NULL && conn->ex->flow != NULL && conn->n_replies == 0) {
+        flow_resume(conn->ex);
+    }
+    conn_run(conn);
+}
+
+/* Gives the socket as much as it takes of the head and of the body's file. False: the body has none. */
+static bool send_from_file(struct http_reply *reply, struct http_conn *conn, struct iovec *head)
+{
+    size_t at = 0;
+    struct env_file_part part = {.fd = http_file_take(&conn->server->files, reply->body, &at),
+                                 .len = reply->len};
+    if (part.fd < 0) {
+        return false;
+    }
+    part.from = at + reply->from;
+    size_t sent = env_stream_try_send_file(conn->stream, head, &part);
+    size_t of_head = sent < head->iov_len ? sent : head->iov_len;
+    head->iov_base = (char *)head->iov_base + of_head;
+    head->iov_len -= of_head;
+    reply->from += sent - of_head;
+    reply->len -= sent - of_head;
+    return true;
+}
+
+/* What does not fit the socket follows in the ordinary way, piece by piece: each waits until there is
+ * room again. The last one, which may be empty, ends the reply. */
+static void send_pieces(struct env_send *send, int status)
+{
+    struct http_reply *reply = send->data;
+    struct http_conn *conn = reply->conn;
+    struct iovec iov[2] = {{.iov_base = reply->head}};
+    if (status != 0 || conn->state == CONN_GONE) {
+        conn->unsent = 0;
+        on_reply_sent(send, status);
+        return;
+    }
+    iov[0].iov_len = reply->head_len;
+    reply->head_len = 0;
+    bool more = send_from_file(reply, conn, &iov[0]) && reply->len > PIECE;
+    iov[1] = (struct iovec){.iov_base = reply->body->data + reply->from,
+                            .iov_len = more ? PIECE : reply->len};
+    reply->from += iov[1].iov_len;
+    reply->len -= iov[1].iov_len;
+    conn->unsent = reply->len;
+    unsigned first = iov[0].iov_len == 0; /* libuv needs a turn for each empty one */
+    env_stream_send(conn->stream, send, iov + first, 2 - first, more ? send_pieces : on_reply_sent);
+}
+
+void reply_send(struct http_reply *reply, struct env_stream *stream, struct http_conn *conn)
+{
+    struct iovec iov[2] = {{.iov_base = reply->head, .iov_len = reply->head_len}};
+    unsigned n = 1;
+    reply->conn = conn;
+    reply->send.data = reply;
+    list_init(&reply->link);
+    if (conn != NULL) {
+        conn->n_replies++;
+        memory_hold_reply(conn, reply);
+    }
+    if (conn != NULL && !conn->secure && reply->body != NULL && reply->len >= HTTP_FILE_MIN) {
+        send_pieces(&reply->send, 0);
+        return;
+    }
+    if (reply->body != NULL && reply->len > 0) {
+        iov[n++] =
+            (struct iovec){.iov_base = reply->body->data + reply->from, .iov_len = reply->len};
+    }
+    env_stream_send(stream, &reply->send, iov, n, on_reply_sent);
+}
+
+void exchange_end(struct http_exchange *ex, struct http_conn *conn)
+{
+    conn->ex = NULL;
+    conn->state = ex->unread ? CONN_LINGER : CONN_HEAD;
+    exchange_free(ex);
+    if (!conn->running) {
+        conn_run(conn);
+    }
+}
+
+bool exchange_is_bodiless(const struct http_exchange *ex, int status)
+{
+    return status == 204 || status == 304 || strcmp(http_method(ex), "HEAD") == 0;
+}
+
+void exchange_answer(struct http_exchange *ex, const struct http_answer *a)
+{
+    struct http_conn *conn = ex->conn;
+    if (conn == NULL) {
+        http_body_unref(a->body);
+        exchange_free(ex);
+        return;
+    }
+    if (ex->stream != NULL) {
+        http2_answer(ex, a);
+        return;
+    }
+    bool close = !ex->head.keep_alive || conn->server->draining || conn->server->closing;
+    struct http_reply *reply = reply_new(conn, a, close);
+    if (reply == NULL) {
+        http_body_unref(a->body);
+        conn->ex = NULL;
+        exchange_free(ex);
+        conn_close(conn);
+        return;
+    }
+    if (exchange_is_bodiless(ex, a->status)) {
+        http_body_unref(a->body);
+    } else {
+        reply->body = a->body;
+        reply->from = a->from;
+        reply->len = a->len;
+    }
+    conn->close_after |= close;
+    reply_send(reply, conn->stream, conn);
+    if (ex->flow == NULL) {
+        exchange_end(ex, conn);
+    }
+}
+
+void http_respond(struct http_exchange *ex, int status, const char *content_type,
+                  const char *headers, struct http_body *body)
+{
+    const struct http_answer a = {.status = status,
+                                  .content_type = content_type != NULL ? content_type : "",
+                                  .headers = headers != NULL ? headers : "",
+                                  .more = "",
+                                  .body = body,
+                                  .len = body != NULL ? body->len : 0};
+    exchange_answer(ex, &a);
+}
+
+void http_respond_text(struct http_exchange *ex, int status, const char *fmt, ...)
+{
+    char text[TEXT_ANSWER_MAX];
+    va_list args;
+    va_start(args, fmt);
+    int n = vsnprintf(text, sizeof(text) - 1, fmt, args);
+    va_end(args);
+    size_t len = n < 0 ? 0 : (size_t)n < sizeof(text) - 1 ? (size_t)n : sizeof(text) - 2;
+    if (len == 0 || text[len - 1] != '\n') {
+        text[len++] = '\n';
+    }
+    struct http_body *body = http_body_copy(text, len);
+    http_respond(ex, body != NULL ? status : 503, "text/plain; charset=utf-8", "", body);
+}
+
+void http_respond_json(struct http_exchange *ex, int status, const char *json)
+{
+    struct http_body *body = http_body_copy(json, strlen(json));
+    http_respond(ex, body != NULL ? status : 503, "application/json", "", body);
+}
+
+void conn_refuse(struct http_conn *conn, int status, const char *text)
+{
+    struct http_body *body = NULL;
+    char line[256];
+    int n = snprintf(line, sizeof(line), "%d %s: %s\n", status, http_reason(status), text);
+    body = http_body_copy(line, (size_t)n < sizeof(line) ? (size_t)n : sizeof(line) - 1);
+    const struct http_answer a = {.status = status,
+                                  .content_type = "text/plain; charset=utf-8",
+                                  .headers = "",
+                                  .more = "",
+                                  .len = body != NULL ? body->len : 0};
+    struct http_reply *reply = body == NULL ? NULL : reply_new(conn, &a, true);
+    if (reply == NULL) {
+        http_body_unref(body);
+        conn_close(conn);
+        return;
+    }
+    reply->body = body;
+    reply->len = body->len;
+    if (conn->ex != NULL) {
+        exchange_free(conn->ex);
+        conn->ex = NULL;
+    }
+    conn->state = CONN_LINGER;
+    reply_send(reply, conn->stream, conn);
+}
+
+/* Takes the stream out of the exchange, and ends that. */
+static struct env_stream *take_stream(struct http_conn *conn)
+{
+    struct env_stream *stream = conn->stream;
+    env_stream_read_stop(stream);
+    env_stream_set_data(stream, NULL);
+    conn->stream = NULL;
+    return stream;
+}
+
+void http_upgrade(struct http_exchange *ex, const char *headers, http_upgrade_cb cb, void *data)
+{
+    struct http_conn *conn = ex->conn;
+    if (conn == NULL) {
+        exchange_free(ex);
+        return;
+    }
+    if (ex->raw == NULL) { /* replies may still be queued, or a body was read */
+        http_respond_text(ex, 400, "an upgrade needs Upgrade and Connection: Upgrade, and no body");
+        return;
+    }
+    const struct http_answer a = {
+        .status = 101, .content_type = "", .headers = headers != NULL ? headers : "", .more = ""};
+    struct http_reply *reply = reply_new(conn, &a, false);
+    conn->ex = NULL;
+    exchange_free(ex);
+    if (reply == NULL) {
+        conn_close(conn);
+        return;
+    }
+    struct env_stream *stream = take_stream(conn);
+    reply_send(reply, stream, NULL);
+    cb(data, stream, conn->in.data + conn->taken, conn->in.len - conn->taken);
+    conn_hand_over(conn);
+}
+
+void http_hand_over(struct http_exchange *ex, http_upgrade_cb cb, void *data)
+{
+    struct http_conn *conn = ex->conn;
+    if (conn == NULL) {
+        exchange_free(ex);
+        return;
+    }
+    if (ex->raw == NULL) {
+        http_respond_text(ex, 400, "an upgrade needs Upgrade and Connection: Upgrade, and no body");
+        return;
+    }
+    uint8_t *raw = ex->raw;
+    size_t len = ex->raw_len;
+    ex->raw = NULL;
+    conn->ex = NULL;
+    exchange_free(ex);
+    size_t behind = conn->in.len - conn->taken;
+    uint8_t *all = realloc(raw, len + behind);
+    if (all == NULL) {
+        free(raw);
+        conn_close(conn);
+        return;
+    }
+    if (behind > 0) {
+        memcpy(all + len, conn->in.data + conn->taken, behind);
+    }
+    struct env_stream *stream = take_stream(conn);
+    cb(data, stream, all, len + behind);
+    free(all);
+    conn_hand_over(conn);
+}

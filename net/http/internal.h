@@ -1,0 +1,214 @@
+/* Internals of the HTTP server, only for its own files.
+ *
+ * An HTTP/1.1 connection handles one request at a time: HEAD -> BODY -> HANDLER (the exchange is with
+ * its handler) -> HEAD. Requests behind it wait in `in`, so answers keep their order. The requests of
+ * an HTTP/2 connection are in net/http/http2.c. A response is one `struct http_reply`, alive until the
+ * socket has accepted it. */
+#ifndef NET_HTTP_INTERNAL_H
+#define NET_HTTP_INTERNAL_H
+
+#include "base/admission.h"
+#include "base/list.h"
+#include "base/metrics.h"
+#include "net/http.h"
+#include "net/http/budget.h"
+#include "net/http/file.h"
+#include "net/http/networks.h"
+#include "net/http/parse.h"
+
+enum conn_state {
+    CONN_HEAD,
+    CONN_BODY,
+    CONN_HANDLER,
+    CONN_HTTP2,
+    CONN_LINGER, /* answered early: reads on a little, so that a reset doesn't destroy the answer */
+    CONN_GONE,
+};
+
+/* Reasons to wait for a connection; each class is a queue in order of `since`. */
+enum conn_wait { WAIT_HEAD, WAIT_IDLE, WAIT_BODY, WAIT_SEND, WAIT_LINGER, WAIT_CLASSES, WAIT_NONE };
+
+struct route {
+    struct http_route r;
+    size_t path_len;
+};
+
+struct http2;
+struct http2_stream;
+
+struct http_conn {
+    struct http_server *server;
+    struct http2 *h2;          /* NULL: HTTP/1.1 */
+    struct env_stream *stream; /* NULL when closed or handed over */
+    struct http_exchange *ex;
+    struct bytes in; /* read; the first `taken` bytes are consumed */
+    size_t taken, scan;
+    uint64_t body_left;
+    struct http_chunks chunks;
+    uint8_t state, wait;
+    bool running, paused, eof, close_after, handed_over, used;
+    bool secure; /* over TLS */
+    bool proxy;  /* forwards requests of others */
+    unsigned n_replies;
+    size_t unsent;    /* bytes of a reply that were not given to the stream yet */
+    uint64_t address; /* of http_budget_address; 0: not computed yet */
+    uint32_t since;   /* tick */
+    size_t progress;  /* WAIT_BODY: bytes since then; WAIT_SEND: bytes queued then */
+    struct list all, due;
+    struct admission_entry admission_entry;
+    size_t held;            /* bytes of its requests */
+    struct list replies;    /* struct http_reply.link */
+    struct list sending;    /* in server->sending while it has replies */
+    uint32_t sending_since; /* tick */
+};
+
+#define HTTP_PORTS_MAX 2
+struct http_port {
+    struct http_server *server;
+    struct env_listener *listener;
+    bool secure;
+};
+
+struct http_server {
+    struct env *env;
+    struct http_port ports[HTTP_PORTS_MAX];
+    unsigned n_ports;
+    struct http_networks proxies;
+    struct http_files files;
+    bool (*filter)(void *data, struct http_exchange *ex);
+    void *filter_data;
+    const char *secure_headers;
+    struct bytes out; /* scratch memory of net/http/http2.c */
+    struct route *routes;
+    unsigned n_routes;
+    unsigned n_conns;
+    uint32_t tick; /* seconds of timer, not of clock */
+    struct list conns, due[WAIT_CLASSES];
+    struct admission admission;
+    uint64_t held_bytes, input_bytes, held_max; /* of responses, of requests; http_memory.c */
+    struct list sending;                        /* receiving connections, oldest first */
+    uint32_t patience_ticks;
+    struct env_defer relief;
+    uint64_t complain_ns;
+    struct metric *slow_closed;
+    struct env_timer timer;
+    bool ticking, draining, closing;
+    struct env_defer finish;
+    void (*close_cb)(void *data);
+    void *close_data;
+    int64_t date_s;
+    char date[32];
+    struct metric *over_budget;
+    struct http_budget budget;
+};
+
+/* An answer in pieces (http_flow.c). Its exchange lasts until the last one. */
+struct http_flow {
+    struct http_flow_events events;
+    struct env_defer defer;
+    uint64_t position, left;
+    bool asked;
+};
+
+struct http_exchange {
+    struct http_conn *conn; /* NULL: the client disconnected, and no handler asked for a callback */
+    struct env *env;
+    struct http2_stream *stream; /* NULL: HTTP/1.1 */
+    const struct http_route *route;
+    struct http_flow *flow; /* NULL: none */
+    char *client; /* address behind a proxy, as in env_stream_peer; NULL: the connection's */
+    void (*abort_cb)(void *data, struct http_exchange *ex);
+    void *abort_data;
+    struct bytes body;
+    char *query; /* name NUL value NUL ..., made on first use */
+    size_t query_len;
+    uint8_t *raw; /* of a request with Upgrade: its head as it came */
+    size_t raw_len;
+    bool unread; /* refused before its body was read: the answer ends the connection */
+    struct http_head head;
+    char text[];
+};
+
+/* One response being sent. */
+struct http_reply {
+    struct env_send send;
+    struct http_conn *conn; /* NULL after a hand-over */
+    struct http_body *body;
+    size_t from, len; /* the part of the body to send; with a file, what is left of it */
+    struct list link; /* in conn->replies */
+    size_t head_len;
+    char head[];
+};
+
+/* Parses a request's head of n bytes. NULL: out of memory. *ret_status: 0, or the refusal. */
+struct http_exchange *exchange_new(struct http_conn *conn, const void *head, size_t n,
+                                   int *ret_status, const char **ret_why);
+void exchange_free(struct http_exchange *ex);
+/* The client has disconnected: notifies the handler, or discards its later answer. */
+void exchange_abort(struct http_exchange *ex);
+/* The client's address, for http_budget_charge. */
+uint64_t exchange_address(const struct http_exchange *ex);
+/* One answer. Header lines are `headers` and `more`, each "" or complete lines; `len` bytes of the
+ * body (takes the reference, may be NULL) from `from` on. */
+struct http_answer {
+    int status;
+    const char *content_type, *headers, *more;
+    struct http_body *body;
+    size_t from, len;
+};
+void exchange_answer(struct http_exchange *ex, const struct http_answer *answer);
+/* Frees an HTTP/1.1 connection for the next request. */
+void exchange_end(struct http_exchange *ex, struct http_conn *conn);
+/* All pieces so far are sent. */
+void flow_resume(struct http_exchange *ex);
+void flow_free(struct http_flow *flow); /* may be NULL */
+/* Sends a reply with a complete head; takes ownership of it. `conn` may be NULL: the reply no
+ * longer belongs to a connection. */
+void reply_send(struct http_reply *reply, struct env_stream *stream, struct http_conn *conn);
+/* True when the answer to this request has no body. */
+bool exchange_is_bodiless(const struct http_exchange *ex, int status);
+const char *http_reason(int status);
+/* Answers a request without an exchange, and ends the connection. */
+void conn_refuse(struct http_conn *conn, int status, const char *text);
+/* Continues with the bytes already read. */
+void conn_run(struct http_conn *conn);
+void conn_close(struct http_conn *conn);
+void conn_on_read(struct env_stream *stream, const uint8_t *data, size_t n, int status);
+/* Puts the connection into the queue of a timeout. */
+void conn_queue(struct http_conn *conn, enum conn_wait wait);
+/* After a run: updates memory, reading and timeouts, and closes the connection if it is due. */
+void conn_settle(struct http_conn *conn);
+/* The connection at the head of its queue has timed out. */
+void conn_late(struct http_conn *conn);
+/* Releases the stream after a hand-over. */
+void conn_hand_over(struct http_conn *conn);
+const char *server_date(struct http_server *server);
+/* Keeps the timeouts running. */
+void server_tick(struct http_server *server);
+void server_maybe_finish(struct http_server *server);
+
+/* --- http_routes.c --- */
+
+struct route_answer {
+    int status; /* 404; 405; 413; 204: OPTIONS of a path that has routes */
+    bool open;
+    char allow[200];
+};
+/* The longest match for the method; NULL: `ret` is filled. */
+const struct http_route *route_find(const struct http_server *server, const struct http_head *head,
+                                    struct route_answer *ret);
+/* Answers a request without a handler. */
+void exchange_answer_early(struct http_exchange *ex, const struct route_answer *a);
+/* Passes a complete request to its handler. */
+void exchange_dispatch(struct http_exchange *ex);
+
+/* http_memory.c */
+void memory_hold_reply(struct http_conn *c, struct http_reply *reply);
+void memory_release_reply(struct http_conn *c, struct http_reply *reply);
+/* Recounts the memory of the connection's requests. */
+void memory_hold_input(struct http_conn *c);
+void memory_release_conn(struct http_conn *c);
+/* Closes slow connections if memory is short. */
+void memory_relieve_soon(struct http_server *server);
+
+#endif

@@ -1,0 +1,26 @@
+/* Networks of trusted proxies, and the client's address behind them. Pure; any thread. */
+#ifndef NET_HTTP_NETWORKS_H
+#define NET_HTTP_NETWORKS_H
+
+#include "base/error.h"
+#include "net/http/parse.h"
+
+#define HTTP_NETWORKS_MAX 32
+
+struct http_networks {
+    unsigned n;
+    struct {
+        uint8_t ip[16]; /* IPv4 as ::ffff:a.b.c.d */
+        unsigned bits;
+    } list[HTTP_NETWORKS_MAX];
+};
+
+/* "10.0.0.0/8, 192.168.1.1 fd00::/8"; "": none. WEIR_ECONFIG names the wrong word. */
+int http_networks_parse(const char *text, struct http_networks *ret, struct error *err);
+/* For an address with or without a port. */
+bool http_networks_have(const struct http_networks *networks, const char *peer);
+/* The last address of the request's X-Forwarded-For fields that is no trusted proxy, with port 0 as
+ * in env_stream_peer. The caller frees it. NULL: there is none. */
+char *http_networks_client(const struct http_networks *networks, const struct http_head *head);
+
+#endif

@@ -1,0 +1,26 @@
+/* Which account belongs to a person of the OpenID provider. Two records in the topic `private` link
+ * them, one under the name of each. Loop thread. */
+#ifndef NODES_API_ACCOUNTS_IDENTITY_H
+#define NODES_API_ACCOUNTS_IDENTITY_H
+
+#include "nodes/api/api.h"
+#include "views/accounts/accounts.h"
+
+#define IDENTITY_SIZE 42
+
+/* The name for a person: nobody can tell from it who it is. Pure. */
+void identity_make(const struct seal *seal, const char *issuer, const char *subject,
+                   char ret_identity[IDENTITY_SIZE]);
+/* WEIR_ENOTFOUND: no account, or a deleted one. */
+int identity_user(struct api *api, const char *identity, struct account_user *ret_user);
+/* False: the account has none. */
+bool identity_of(struct api *api, const struct account_user *user,
+                 char ret_identity[IDENTITY_SIZE]);
+/* Links them. Each has one partner. cb runs now or later. */
+typedef void (*identity_cb)(void *data, int status);
+void identity_link(struct api *api, const struct account_user *user, const char *identity,
+                   identity_cb cb, void *data);
+/* Erases the link, if there is one. */
+void identity_erase(struct api *api, const struct account_user *user, identity_cb cb, void *data);
+
+#endif

@@ -1,0 +1,32 @@
+/* Log-in with an OpenID provider: the authorization code flow with PKCE (OpenID Connect Core 1.0
+ * section 3.1, RFC 7636). What a visit needs is sealed in a cookie, so any node can finish it. Loop
+ * thread. */
+#ifndef NODES_API_ACCOUNTS_OIDC_H
+#define NODES_API_ACCOUNTS_OIDC_H
+
+#include "nodes/api/accounts/email.h"
+#include "nodes/api/accounts/identity.h"
+
+struct oidc;
+/* *ret_oidc is NULL without oidc.issuer. WEIR_ECONFIG. */
+int oidc_new(const struct config *config, struct oidc **ret_oidc, struct error *err);
+void oidc_free(struct oidc *oidc); /* may be NULL */
+
+/* A person with an account at the provider, but none here. */
+struct oidc_person {
+    char identity[IDENTITY_SIZE];
+    char email[EMAIL_MAX + 1]; /* confirmed by the provider; "": none */
+};
+/* False: the request is not from such a person. */
+bool oidc_person(struct api *api, const struct http_exchange *ex, struct oidc_person *ret_person);
+
+/* What an ID token must say. */
+struct oidc_expected {
+    const char *issuer, *client, *nonce;
+    int64_t now_s;
+};
+/* The claims of an ID token that came from the provider itself over TLS, so that its signature need
+ * not be checked (section 3.1.3.7). NULL: it is not for this log-in; `err` says why. */
+json_t *oidc_claims(const char *token, const struct oidc_expected *expected, struct error *err);
+
+#endif

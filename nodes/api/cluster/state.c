@@ -1,0 +1,107 @@
+#include "nodes/api/cluster/state.h"
+
+#include <argp.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/metrics.h"
+
+/* Three missed answers: /readyz uses the same limit. */
+#define SILENT_NS 3000000000u
+
+bool nodes_problem(const struct nodes_signs *s, char *ret_text, size_t size)
+{
+    if (s->silent_ns > SILENT_NS) {
+        (void)snprintf(ret_text, size,
+                       "cut off: no majority of the nodes has answered for %" PRIu64
+                       " s; check this node's network",
+                       s->silent_ns / 1000000000u);
+    } else if (s->replicas_failed > 0) {
+        (void)snprintf(ret_text, size,
+                       "replicas of the log failed: %" PRId64
+                       "; `weir cluster status` names them. Check the disk",
+                       s->replicas_failed);
+    } else if (s->log_full > 0) {
+        (void)snprintf(ret_text, size, "the disk is full: this node accepts no writes; free space");
+    } else if (s->free_bytes < s->limit_bytes) {
+        (void)snprintf(ret_text, size,
+                       "the disk is too full for video; delete recordings or add disk space");
+    } else if (!s->views_current) {
+        (void)snprintf(ret_text, size,
+                       "its answers are old: it has not caught up with the log yet");
+    } else if (s->free_bytes < 2 * s->limit_bytes) {
+        (void)snprintf(ret_text, size,
+                       "little disk space is left for video; delete recordings or add disk space");
+    } else {
+        return false;
+    }
+    return true;
+}
+
+/* Over all shards of the log. */
+static int64_t log_metric(const struct node *node, const char *name, const char *help)
+{
+    const struct config *config = node->config;
+    int64_t n = 0;
+    for (uint32_t i = 0; i < config->log_shards && (config->roles & CONFIG_ROLE_LOG) != 0; i++) {
+        char shard[32] = "";
+        if (config->log_shards > 1) {
+            (void)snprintf(shard, sizeof(shard), "shard=\"%u\"", i);
+        }
+        n += metric_value(metric_gauge(name, shard, help));
+    }
+    return n;
+}
+
+static json_t *problem_json(const struct node *node, uint64_t free_bytes)
+{
+    char text[200];
+    const struct nodes_signs signs = {
+        .silent_ns = weir_client_silent_ns(node->client),
+        .replicas_failed = log_metric(node, "weir_broker_replicas_failed",
+                                      "Replicas on this node that have failed."),
+        .log_full = log_metric(node, "weir_broker_disk_full",
+                               "1 while this node's disk has too little free space for writes."),
+        .views_current = views_current(node->views),
+        .free_bytes = free_bytes,
+        .limit_bytes = config_media_free_bytes(node->config),
+    };
+    return nodes_problem(&signs, text, sizeof(text)) ? json_string(text) : json_null();
+}
+
+/* Of nodes/ingest/machine.h; a node without the role ingest has none. */
+static json_t *full_in_days(bool measured)
+{
+    int64_t hours = metric_value(
+        metric_gauge("weir_disk_full_hours", "",
+                     "Hours until the disk is too full for video; -1: it does not fill."));
+    int64_t tenths = hours * 10 / 24;
+    return measured && hours >= 0 ? json_real((double)tenths / 10) : json_null();
+}
+
+json_t *nodes_state(const struct node *node)
+{
+    uint64_t total = 0, free_bytes = 0;
+    const char *version = argp_program_version; /* "weir 1.2 (commit)", of nodes/main.c */
+    const char *number = version != NULL ? strchr(version, ' ') : NULL;
+    (void)env_dir_total_bytes(node->env, node->config->data_dir, &total, NULL);
+    (void)env_dir_free_bytes(node->env, node->config->data_dir, &free_bytes, NULL);
+    int64_t started_ms =
+        metric_value(metric_gauge("weir_start_time_ms", "", "When this node started, Unix time."));
+    int64_t load = metric_value(
+        metric_gauge("weir_machine_load_permille", "",
+                     "Share of processor time in use on this machine, in thousandths."));
+    int64_t streams = metric_value(
+        metric_gauge("weir_ingest_sessions", "", "Encoders connected or being finished."));
+    int64_t viewers =
+        metric_value(metric_gauge("weir_edge_viewers", "", "People who watch over this node."));
+    bool measured = started_ms != 0;
+    return json_pack("{s:s, s:o, s:I, s:I, s:o, s:I, s:I, s:o, s:o}", "version",
+                     number != NULL ? number + 1 : "", "started_ms",
+                     measured ? json_integer((json_int_t)started_ms) : json_null(), "streams",
+                     (json_int_t)streams, "viewers", (json_int_t)viewers, "load",
+                     measured ? json_real((double)load / 1000) : json_null(), "disk_bytes",
+                     (json_int_t)total, "disk_free_bytes", (json_int_t)free_bytes, "full_in_days",
+                     full_in_days(measured), "problem", problem_json(node, free_bytes));
+}

@@ -1,0 +1,23 @@
+/* The state of this node, for the administration page of any node: GET /internal/node. Most of it
+ * is in metrics, as the log runs on threads of its own. Loop thread. */
+#ifndef NODES_API_CLUSTER_STATE_H
+#define NODES_API_CLUSTER_STATE_H
+
+#include "nodes/api/endpoint.h"
+
+#define NODES_STATE_PATH "/internal/node"
+
+/* NULL: out of memory. */
+json_t *nodes_state(const struct node *node);
+
+/* What is wrong with a node; the most serious cause counts. */
+struct nodes_signs {
+    uint64_t silent_ns; /* weir_client_silent_ns */
+    int64_t replicas_failed, log_full;
+    bool views_current;
+    uint64_t free_bytes, limit_bytes; /* of the disk; video is refused below the limit */
+};
+/* False: nothing. Pure. */
+bool nodes_problem(const struct nodes_signs *s, char *ret_text, size_t size);
+
+#endif

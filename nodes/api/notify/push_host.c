@@ -1,0 +1,95 @@
+#include "nodes/api/notify/push_host.h"
+
+#include <arpa/inet.h>
+#include <netinet/in.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "net/public_socket.h"
+
+/* --- Addresses --- */
+
+curl_socket_t push_connect(void *url, curlsocktype purpose, struct curl_sockaddr *address)
+{
+    struct push_url *u = url;
+    (void)purpose;
+    u->blocked = !u->named && !address_is_public(&address->addr);
+    return u->blocked ? CURL_SOCKET_BAD
+                      : plain_socket(address->family, address->socktype, address->protocol);
+}
+
+/* A host that is an address: *ret_public tells which kind. */
+static bool is_address(const char *host, bool *ret_public)
+{
+    char text[64];
+    struct sockaddr_in v4 = {.sin_family = AF_INET};
+    struct sockaddr_in6 v6 = {.sin6_family = AF_INET6};
+    size_t n = strlen(host);
+    if (inet_pton(AF_INET, host, &v4.sin_addr) == 1) {
+        *ret_public = address_is_public((const struct sockaddr *)&v4);
+        return true;
+    }
+    if (host[0] != '[') {
+        return false;
+    }
+    (void)snprintf(text, sizeof(text), "%.*s", (int)(n - 2), host + 1);
+    *ret_public = inet_pton(AF_INET6, text, &v6.sin6_addr) == 1 &&
+                  address_is_public((const struct sockaddr *)&v6);
+    return true;
+}
+
+/* --- URLs --- */
+
+/* `hosts` has words like "push.example.org" and "10.0.0.5:8443". */
+static bool is_named(const char *hosts, const char *host)
+{
+    size_t n = strlen(host);
+    for (const char *at = hosts; *at != '\0';) {
+        size_t len = strcspn(at, " ,");
+        if (len == n && strncasecmp(at, host, n) == 0) {
+            return true;
+        }
+        at += len;
+        at += strspn(at, " ,");
+    }
+    return false;
+}
+
+static const char *host_problem(const char *hosts, const char *host, struct push_url *ret_url)
+{
+    bool is_public = false;
+    const char *port = strrchr(host, ':'), *bracket = strrchr(host, ']');
+    (void)snprintf(ret_url->origin, sizeof(ret_url->origin), "https://%s", host);
+    ret_url->named = is_named(hosts, host);
+    ret_url->blocked = false;
+    if (ret_url->named) {
+        return NULL;
+    }
+    if (port != NULL && (bracket == NULL || port > bracket)) {
+        return "only port 443 is allowed";
+    }
+    if (is_address(host, &is_public) ? !is_public : strchr(host, '.') == NULL) {
+        return "this host is not on the public Internet";
+    }
+    return NULL;
+}
+
+const char *push_url_problem(const char *hosts, const char *url, struct push_url *ret_url)
+{
+    char *scheme = NULL, *host = NULL, *port = NULL, whole[PUSH_ORIGIN_MAX - 8];
+    const char *problem = "an https URL was expected";
+    CURLU *u = strlen(url) < PUSH_URL_MAX ? curl_url() : NULL;
+    if (u != NULL && curl_url_set(u, CURLUPART_URL, url, CURLU_DISALLOW_USER) == CURLUE_OK &&
+        curl_url_get(u, CURLUPART_SCHEME, &scheme, 0) == CURLUE_OK &&
+        strcmp(scheme, "https") == 0 && curl_url_get(u, CURLUPART_HOST, &host, 0) == CURLUE_OK) {
+        (void)curl_url_get(u, CURLUPART_PORT, &port, CURLU_NO_DEFAULT_PORT);
+        int n = snprintf(whole, sizeof(whole), "%s%s%s", host, port != NULL ? ":" : "",
+                         port != NULL ? port : "");
+        problem = n < (int)sizeof(whole) ? host_problem(hosts, whole, ret_url) : problem;
+    }
+    curl_free(port);
+    curl_free(host);
+    curl_free(scheme);
+    curl_url_cleanup(u);
+    return problem;
+}

@@ -1,0 +1,51 @@
+/* How users are notified: their settings, and the browsers that get web push. In the topic
+ * `private`, endpoints and keys encrypted. Loop thread. */
+#ifndef NODES_API_NOTIFY_USER_H
+#define NODES_API_NOTIFY_USER_H
+
+#include "net/push_crypto.h"
+#include "nodes/api/notify/push_host.h"
+#include "nodes/api/record.h"
+#include "views/accounts/private.h"
+
+#define NOTIFY_DEVICES_MAX 16 /* per user */
+#define NOTIFY_DEVICE_NAME 64 /* bytes */
+#define NOTIFY_ID_SIZE     17
+
+struct notify_settings {
+    bool push, mail;
+};
+/* Without a record: push, and no mails. */
+int notify_settings(struct views *views, const char *user, struct notify_settings *ret_settings);
+int notify_settings_put(struct api *api, const char *user, const struct notify_settings *settings,
+                        api_record_cb cb, void *data);
+
+struct notify_device {
+    char id[NOTIFY_ID_SIZE]; /* follows from the endpoint */
+    char name[NOTIFY_DEVICE_NAME + 1];
+    char endpoint[PUSH_URL_MAX];
+    struct push_keys keys;
+    int64_t created_ms;
+};
+void notify_device_id(const char *endpoint, char ret_id[NOTIFY_ID_SIZE]);
+/* False: the record was encrypted with another key. */
+bool notify_device_read(const struct api *api, const Weir__PrivateRecord *record,
+                        struct notify_device *ret_device);
+/* False: somebody else has used this browser since, and gets its notifications. */
+bool notify_device_belongs(struct api *api, const char *user, const char *id);
+/* WEIR_ENOTFOUND: the user has no such device. */
+int notify_device(struct api *api, const char *user, const char *id,
+                  struct notify_device *ret_device);
+/* The user becomes the only one with this browser. */
+int notify_device_put(struct api *api, const char *user, const struct notify_device *device,
+                      api_record_cb cb, void *data);
+int notify_device_erase(struct api *api, const char *user, const char *id, api_record_cb cb,
+                        void *data);
+/* Members id, name and created_ms of each device. NULL: out of memory, or the store failed. */
+json_t *notify_devices(struct api *api, const char *user);
+
+/* Erases the settings and devices of an account. */
+void notify_erase(struct api *api, const char *user, void (*cb)(void *data, int status),
+                  void *data);
+
+#endif

@@ -1,0 +1,451 @@
+#include "nodes/api/search/search.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/logging.h"
+#include "nodes/api/endpoint.h"
+#include "nodes/api/search/worker.h"
+#include "proto/accounts.pb-c.h"
+#include "proto/lifecycle.pb-c.h"
+
+#define SLICE_ITEMS   32 /* read from the views at once: about a third of a millisecond */
+#define REST          2  /* pause before the next slice, in durations of the last one */
+#define POLL_US       250000
+#define FULL_US       2000
+#define CHANGES_MAX   256   /* waiting for the worker */
+#define EVENTS_MAX    65536 /* waiting to be read; more fill the index again */
+#define RETRY_US      1000000
+#define RETRY_MAX_US  600000000
+#define LIMIT_DEFAULT 10
+
+/* What a record changed. Its state is read later, outside of the listener. */
+struct search_event {
+    struct list link;
+    enum { CHANNEL_CHANGED, USER_CHANGED, BROADCAST_CHANGED } kind;
+    char name[NAME_LEN_MAX + 1];
+    uint64_t broadcast;
+};
+
+struct search {
+    struct api *api;
+    struct views *views;
+    struct search_worker *worker;
+    struct env_timer timer;
+    struct view_listener accounts, lifecycle;
+    enum { WAITING, CHANNELS, BROADCASTS, FOLLOWING } stage;
+    unsigned left; /* of this slice */
+    char channel[NAME_LEN_MAX + 1];
+    struct lifecycle_place place;
+    struct list events;
+    unsigned n_events;
+    uint64_t retry_us;
+};
+
+static void on_timer(struct env_timer *timer);
+
+/* --- Starting again --- */
+
+static void events_clear(struct search *s)
+{
+    for (struct list *it = list_pop(&s->events); it != NULL; it = list_pop(&s->events)) {
+        free(list_entry(it, struct search_event, link));
+    }
+    s->n_events = 0;
+}
+
+static void restart(struct search *s, const char *why)
+{
+    log_warn("search_index_failed", "reason=\"%s\" retry_ms=%llu", why,
+             (unsigned long long)s->retry_us / 1000);
+    events_clear(s);
+    s->stage = WAITING;
+    env_timer_start(&s->timer, s->retry_us, on_timer);
+    s->retry_us = s->retry_us * 2 < RETRY_MAX_US ? s->retry_us * 2 : RETRY_MAX_US;
+}
+
+static void on_index_failed(void *data, const struct error *why)
+{
+    struct search *s = data;
+    if (s->stage != WAITING && !s->api->stopping) {
+        restart(s, why->text);
+    }
+}
+
+/* --- From the views to the worker --- */
+
+static struct search_change *change_new(int kind)
+{
+    struct search_change *c = calloc(1, sizeof(*c));
+    if (c != NULL) {
+        c->kind = kind;
+    }
+    return c;
+}
+
+static int send_mark(struct search *s, int kind)
+{
+    struct search_change *c = change_new(kind);
+    if (c == NULL) {
+        return WEIR_ENOMEM;
+    }
+    search_worker_change(s->worker, c);
+    return 0;
+}
+
+/* "": the user does not exist. */
+static int display_name_read(struct search *s, const char *user, char ret_name[NAME_LEN_MAX + 1])
+{
+    struct account_user u;
+    int rc = accounts_user(s->views, user, &u);
+    ret_name[0] = '\0';
+    if (rc == 0) {
+        memcpy(ret_name, u.display_name, sizeof(u.display_name));
+    }
+    return rc == WEIR_ENOTFOUND ? 0 : rc;
+}
+
+static int send_channel(struct search *s, const struct account_channel *channel)
+{
+    struct search_change *c = change_new(SEARCH_SET_CHANNEL);
+    int rc = c == NULL ? WEIR_ENOMEM : display_name_read(s, channel->owner, c->display_name);
+    if (rc != 0) {
+        free(c);
+        return rc;
+    }
+    c->channel = *channel;
+    c->live = lifecycle_live(s->views, channel->name) != NULL;
+    search_worker_change(s->worker, c);
+    return 0;
+}
+
+static int send_owner(struct search *s, const char *user)
+{
+    struct search_change *c = change_new(SEARCH_SET_OWNER);
+    int rc = c == NULL ? WEIR_ENOMEM : display_name_read(s, user, c->display_name);
+    if (rc != 0) {
+        free(c);
+        return rc;
+    }
+    memcpy(c->channel.owner, user, sizeof(c->channel.owner));
+    search_worker_change(s->worker, c);
+    return 0;
+}
+
+/* `b` NULL, or not a past broadcast with pictures: it leaves the index. */
+static int send_broadcast(struct search *s, const char *channel, uint64_t id,
+                          const struct lifecycle_broadcast *b)
+{
+    bool past = b != NULL && b->ended_ms != 0 && b->duration_us != 0;
+    struct search_change *c = change_new(past ? SEARCH_SET_BROADCAST : SEARCH_DELETE_BROADCAST);
+    struct lifecycle_info info = {.views = 0};
+    int rc = c == NULL ? WEIR_ENOMEM : past ? lifecycle_info(s->views, channel, id, &info) : 0;
+    if (rc != 0 && rc != WEIR_ENOTFOUND) {
+        free(c);
+        return rc;
+    }
+    (void)snprintf(c->broadcast.channel, sizeof(c->broadcast.channel), "%s", channel);
+    c->broadcast.id = id;
+    if (past) {
+        c->broadcast.started_ms = b->started_ms;
+        c->broadcast.duration_ms = b->duration_us / 1000;
+        c->broadcast.has_thumbnail = b->thumbnail.object.size > 0;
+        memcpy(c->broadcast.title, info.title, sizeof(info.title));
+        memcpy(c->broadcast.category, info.category, sizeof(info.category));
+    }
+    search_worker_change(s->worker, c);
+    return 0;
+}
+
+/* --- Reading the views in slices --- */
+
+static int on_channel(void *data, const struct account_channel *channel)
+{
+    struct search *s = data;
+    if (s->left == 0) {
+        return 1;
+    }
+    s->left--;
+    memcpy(s->channel, channel->name, sizeof(s->channel));
+    return send_channel(s, channel);
+}
+
+static int on_broadcast(void *data, const char *channel, const struct lifecycle_broadcast *b)
+{
+    struct search *s = data;
+    return b->ended_ms == 0 ? 0 : send_broadcast(s, channel, b->id, b);
+}
+
+static int event_read(struct search *s, const struct search_event *e)
+{
+    struct account_channel channel;
+    struct lifecycle_broadcast b;
+    int rc = 0;
+    switch (e->kind) {
+    case CHANNEL_CHANGED:
+        rc = accounts_channel(s->views, e->name, &channel);
+        return rc == 0 ? send_channel(s, &channel) : rc == WEIR_ENOTFOUND ? 0 : rc;
+    case USER_CHANGED:
+        return send_owner(s, e->name);
+    case BROADCAST_CHANGED:
+        rc = lifecycle_broadcast(s->views, e->name, e->broadcast, &b);
+        return rc == 0 || rc == WEIR_ENOTFOUND
+                   ? send_broadcast(s, e->name, e->broadcast, rc == 0 ? &b : NULL)
+                   : rc;
+    }
+    return rc;
+}
+
+static int events_read(struct search *s)
+{
+    int rc = 0;
+    for (; s->left > 0 && rc == 0 && s->n_events > 0; s->left--) {
+        struct search_event *e = list_entry(list_pop(&s->events), struct search_event, link);
+        s->n_events--;
+        rc = event_read(s, e);
+        free(e);
+    }
+    return rc != 0 ? rc : s->n_events > 0;
+}
+
+/* 1: there is more to read; 0: events will tell; negative: failed. */
+static int slice(struct search *s)
+{
+    int rc = 0;
+    s->left = SLICE_ITEMS;
+    switch (s->stage) {
+    case WAITING:
+        s->stage = CHANNELS;
+        s->channel[0] = '\0';
+        s->place = (struct lifecycle_place){.partition = 0};
+        rc = send_mark(s, SEARCH_RESET);
+        return rc == 0 ? 1 : rc;
+    case CHANNELS:
+        rc = accounts_channels_after(s->views, s->channel, on_channel, s);
+        s->stage = rc == 0 ? BROADCASTS : CHANNELS;
+        return rc == 0 ? 1 : rc;
+    case BROADCASTS:
+        rc = lifecycle_listed(s->views, &s->place, SLICE_ITEMS, on_broadcast, s);
+        if (rc == 0) {
+            s->stage = FOLLOWING;
+            rc = send_mark(s, SEARCH_COMPLETE);
+            rc = rc == 0 ? 1 : rc;
+        }
+        return rc;
+    case FOLLOWING:
+        s->retry_us = search_worker_ready(s->worker) ? RETRY_US : s->retry_us;
+        return events_read(s);
+    }
+    return rc;
+}
+
+static void on_timer(struct env_timer *timer)
+{
+    struct search *s = timer->data;
+    if (!views_ready(s->views)) {
+        env_timer_start(timer, POLL_US, on_timer);
+        return;
+    }
+    if (search_worker_changes(s->worker) >= CHANGES_MAX) {
+        env_timer_start(timer, FULL_US, on_timer);
+        return;
+    }
+    uint64_t begin_ns = env_now_ns(s->api->node->env);
+    int rc = slice(s);
+    if (rc < 0) {
+        restart(s, error_name(rc));
+    } else if (rc > 0) {
+        uint64_t took_ns = env_now_ns(s->api->node->env) - begin_ns;
+        env_timer_start(timer, took_ns * REST / 1000, on_timer);
+    }
+}
+
+/* --- Events --- */
+
+/* Before the first slice there is nothing to change: it reads the newest state. */
+static void event_add(struct search *s, int kind, const char *name, uint64_t broadcast)
+{
+    if (s->stage == WAITING) {
+        return;
+    }
+    struct search_event *e = s->n_events < EVENTS_MAX ? calloc(1, sizeof(*e)) : NULL;
+    if (e == NULL) {
+        restart(s, s->n_events < EVENTS_MAX ? "out of memory" : "too many changes at once");
+        return;
+    }
+    e->kind = kind;
+    e->broadcast = broadcast;
+    (void)snprintf(e->name, sizeof(e->name), "%s", name);
+    list_push_back(&s->events, &e->link);
+    if (s->n_events++ == 0 && s->stage == FOLLOWING) {
+        env_timer_start(&s->timer, 0, on_timer);
+    }
+}
+
+static void on_accounts(void *data, const struct view_event *event)
+{
+    const Weir__AccountsRecord *record = event->record;
+    if (event->verdict != VERDICT_OK || record == NULL) {
+        return;
+    }
+    if (record->body_case == WEIR__ACCOUNTS_RECORD__BODY_CHANNEL_CREATE) {
+        event_add(data, CHANNEL_CHANGED, record->channel_create->name, 0);
+    } else if (record->body_case == WEIR__ACCOUNTS_RECORD__BODY_CHANNEL_UPDATE) {
+        event_add(data, CHANNEL_CHANGED, record->channel_update->name, 0);
+    } else if (record->body_case == WEIR__ACCOUNTS_RECORD__BODY_USER_CREATE) {
+        event_add(data, USER_CHANGED, record->user_create->name, 0);
+    } else if (record->body_case == WEIR__ACCOUNTS_RECORD__BODY_USER_DELETE) {
+        event_add(data, USER_CHANGED, record->user_delete->user, 0);
+    }
+}
+
+static void on_lifecycle(void *data, const struct view_event *event)
+{
+    const Weir__LifecycleRecord *record = event->record;
+    const struct lifecycle_outcome *outcome = event->outcome;
+    if (event->verdict != VERDICT_OK || record == NULL || outcome == NULL) {
+        return;
+    }
+    bool claim = record->body_case == WEIR__LIFECYCLE_RECORD__BODY_SESSION_CLAIM;
+    bool info = record->body_case == WEIR__LIFECYCLE_RECORD__BODY_BROADCAST_INFO;
+    if (claim || outcome->ended) {
+        event_add(data, CHANNEL_CHANGED, record->channel, 0);
+    }
+    if (info) {
+        event_add(data, BROADCAST_CHANGED, record->channel, record->broadcast_info->broadcast_id);
+    } else if (outcome->ended || outcome->deleted || outcome->removed) {
+        event_add(data, BROADCAST_CHANGED, record->channel, outcome->broadcast);
+    }
+}
+
+/* --- The service --- */
+
+int search_new(struct api *api, struct search **ret_search, struct error *err)
+{
+    struct error why = {0};
+    struct search *s = calloc(1, sizeof(*s));
+    (void)err;
+    *ret_search = NULL;
+    if (s == NULL || env_timer_init(api->node->env, &s->timer) != 0 ||
+        search_worker_new(api->node->env, on_index_failed, s, &s->worker, &why) != 0) {
+        log_warn("search_unavailable", "reason=\"%s\"",
+                 why.text[0] != '\0' ? why.text : "out of memory");
+        if (s != NULL) {
+            env_timer_close(&s->timer);
+        }
+        free(s);
+        return 0;
+    }
+    s->api = api;
+    s->views = api->node->views;
+    s->retry_us = RETRY_US;
+    s->timer.data = s;
+    list_init(&s->events);
+    s->accounts = (struct view_listener){.data = s, .event = on_accounts};
+    s->lifecycle = (struct view_listener){.data = s, .event = on_lifecycle};
+    views_listen(s->views, VIEW_ACCOUNTS, &s->accounts);
+    views_listen(s->views, VIEW_LIFECYCLE, &s->lifecycle);
+    env_timer_start(&s->timer, 0, on_timer);
+    *ret_search = s;
+    return 0;
+}
+
+/* `api` NULL: it did not wait. */
+static void on_worker_closed(void *data)
+{
+    struct search *s = data;
+    struct api *api = s->api;
+    free(s);
+    if (api != NULL) {
+        api->n_pending--;
+        api_maybe_stopped(api);
+    }
+}
+
+void search_free(struct search *s)
+{
+    if (s == NULL) {
+        return;
+    }
+    views_unlisten(&s->accounts);
+    views_unlisten(&s->lifecycle);
+    env_timer_close(&s->timer);
+    events_clear(s);
+    if (s->api->stopping) {
+        s->api->n_pending++;
+    } else {
+        s->api = NULL; /* the start failed, and the API is freed at once */
+    }
+    search_worker_free(s->worker, on_worker_closed, s);
+}
+
+/* --- GET /api/search --- */
+
+static void on_gone(void *data, struct http_exchange *ex)
+{
+    struct search_job *job = data;
+    (void)ex;
+    job->data = NULL;
+}
+
+static void on_answer(struct search_job *job)
+{
+    struct http_exchange *ex = job->data;
+    if (job->status != 0 && job->err.text[0] != '\0' && job->status != WEIR_ECLOSED) {
+        log_warn("search_failed", "reason=\"%s\"", job->err.text);
+    }
+    if (ex == NULL) {
+        json_decref(job->answer);
+    } else {
+        http_on_abort(ex, NULL, NULL);
+        http_charge(ex, job->took_ns);
+        if (job->status == 0) {
+            api_reply(ex, 200, job->answer);
+        } else {
+            api_failed(ex, job->status == WEIR_ECLOSED ? WEIR_ECLOSED : WEIR_EUNAVAILABLE,
+                       "search");
+        }
+    }
+    free(job);
+}
+
+static void get_search(const struct api_call *call)
+{
+    struct http_exchange *ex = call->ex;
+    const struct search *s = call->api->search;
+    const char *query = http_query(ex, "q");
+    uint64_t limit = LIMIT_DEFAULT;
+    int rc = http_query_number(ex, "limit", 10, SEARCH_RESULTS_MAX, &limit);
+    if (query == NULL || strlen(query) > SEARCH_QUERY_MAX) {
+        api_error(ex, 400, "malformed", "q: text of at most %d bytes was expected",
+                  SEARCH_QUERY_MAX);
+        return;
+    }
+    if ((rc != 0 && rc != WEIR_ENOTFOUND) || limit == 0) {
+        api_error(ex, 400, "malformed", "limit: a whole number from 1 to %d was expected",
+                  SEARCH_RESULTS_MAX);
+        return;
+    }
+    struct search_job *job = s == NULL || call->api->stopping ? NULL : calloc(1, sizeof(*job));
+    if (job != NULL) {
+        job->data = ex;
+        job->cb = on_answer;
+        job->limit = (unsigned)limit;
+        memcpy(job->query, query, strlen(query) + 1);
+    }
+    rc = job == NULL ? WEIR_EUNAVAILABLE : search_worker_ask(s->worker, job);
+    if (rc != 0) {
+        free(job);
+        api_error(ex, 503, rc == WEIR_EBUSY ? "busy" : "unavailable",
+                  rc == WEIR_EBUSY ? "too many searches at once; try again"
+                                   : "this node cannot search yet; try again");
+        return;
+    }
+    http_on_abort(ex, on_gone, job);
+}
+
+const struct api_endpoint api_search[] = {
+    {"GET", "/api/search", API_ANYONE, get_search, "q, limit?",
+     "channels, categories and broadcasts that match"},
+    {0},
+};

@@ -1,0 +1,180 @@
+#include "nodes/common/movie.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "base/process.h"
+#include "media/package/mp4_worker.h"
+#include "nodes/common/reading.h"
+
+#define PATIENCE_US 60000000 /* for one step */
+
+struct movie {
+    const struct node *node;
+    struct movie_options options;
+    char channel[NAME_LEN_MAX + 1];
+    struct process *process; /* NULL: the movie has ended */
+    struct env_timer timer;
+    struct recording_span rest;
+    int64_t init;             /* the last one sent; -1: none */
+    enum mp4_message message; /* the last one; its bytes may still be read */
+    bool reading;
+    struct bytes result;
+};
+
+void movie_cancel(struct movie *m)
+{
+    if (m == NULL) {
+        return;
+    }
+    process_free(m->process);
+    m->process = NULL;
+    env_timer_close(&m->timer);
+    bytes_close(&m->result);
+    if (!m->reading) {
+        free(m);
+    }
+}
+
+static void finish(struct movie *m, int status)
+{
+    const struct movie_options o = m->options;
+    struct http_body *body = NULL;
+    if (status == 0) {
+        body = http_body_new(m->result.data, m->result.len);
+        bytes_init(&m->result, 0);
+    }
+    movie_cancel(m);
+    o.cb(o.data, status == 0 && body == NULL ? WEIR_ENOMEM : status, body);
+    http_body_unref(body);
+}
+
+static void on_late(struct env_timer *timer)
+{
+    finish(timer->data, WEIR_ETIMEOUT);
+}
+
+static int send_message(struct movie *m, const uint8_t *data, size_t len)
+{
+    uint8_t head[MP4_MESSAGE_HEAD] = {(uint8_t)m->message};
+    store_le32(head + 1, (uint32_t)len);
+    int rc = process_write(m->process, head, sizeof(head));
+    return rc == 0 && len > 0 ? process_write(m->process, data, len) : rc;
+}
+
+static void on_next(struct env_timer *timer);
+
+static void on_drained(void *data)
+{
+    struct movie *m = data;
+    if (!m->reading && m->message != MP4_INDEX && m->message != MP4_POSTER &&
+        process_queued_bytes(m->process) == 0) {
+        env_timer_start(&m->timer, 0, on_next);
+    }
+}
+
+static void on_read(void *data, int status, struct http_body *body)
+{
+    struct movie *m = data;
+    m->reading = false;
+    if (m->process == NULL) {
+        free(m);
+    } else if (status != 0 || (status = send_message(m, body->data, body->len)) != 0) {
+        finish(m, status);
+    } else {
+        on_drained(m);
+    }
+}
+
+static int read_segment(void *data, const struct lifecycle_segment *s)
+{
+    struct movie *m = data;
+    const struct reader reader = {m->node, true, on_read, m};
+    struct lifecycle_object init;
+    if (s->init != m->init) {
+        m->init = s->init;
+        m->message = MP4_INIT;
+        int rc =
+            lifecycle_init(m->node->views, m->channel, m->options.broadcast, 0, s->init, &init);
+        return rc == 0 ? reading_object(&reader, &init) : rc;
+    }
+    bool jumps = s->discontinuity || (int64_t)s->msn != m->rest.from.msn;
+    m->message = m->options.poster ? MP4_POSTER : jumps ? MP4_JUMP : MP4_SEGMENT;
+    m->rest.from.msn = (int64_t)s->msn + 1;
+    return reading_segment(&reader, s, NULL);
+}
+
+static void on_next(struct env_timer *timer)
+{
+    struct movie *m = timer->data;
+    struct recording r;
+    struct recording_span rest = m->rest, kept;
+    env_timer_start(timer, PATIENCE_US, on_late);
+    int rc = recording_open(m->node->views, m->channel, m->options.broadcast, &r);
+    if (rc == 0 && recording_next_kept(&r, &rest, &kept)) {
+        rc = lifecycle_segment(m->node->views, m->channel, r.id, 0, (uint64_t)kept.from.msn,
+                               read_segment, m);
+        m->reading = rc == 0;
+    } else if (rc == 0) {
+        m->message = MP4_INDEX;
+        rc = m->init >= 0 ? send_message(m, NULL, 0) : WEIR_ENOTFOUND;
+    }
+    recording_close(&r);
+    if (rc != 0) {
+        finish(m, rc);
+    }
+}
+
+static void on_output(void *data, const uint8_t *bytes, size_t n)
+{
+    bytes_put(&((struct movie *)data)->result, bytes, n);
+}
+
+static void on_exited(void *data, int status, int signal)
+{
+    struct movie *m = data;
+    bool good = status == MP4_EXIT_OK && signal == 0 && m->result.len > 0;
+    finish(m, good                       ? bytes_error(&m->result)
+              : status == MP4_EXIT_CODEC ? WEIR_EVERSION
+              : status == MP4_EXIT_LONG  ? WEIR_ETOOBIG
+                                         : WEIR_EPROTO);
+}
+
+int movie_start(const struct node *node, const struct movie_options *options,
+                struct movie **ret_movie)
+{
+    struct movie *m = malloc(sizeof(*m));
+    struct error err = {0};
+    if (m == NULL) {
+        return WEIR_ENOMEM;
+    }
+    const struct process_events events = {m, on_output, on_drained, on_exited};
+    *m = (struct movie){.node = node, .options = *options, .rest = options->span, .init = -1};
+    (void)snprintf(m->channel, sizeof(m->channel), "%s", options->channel);
+    bytes_init(&m->result, MP4_INDEX_MAX);
+    int rc = env_timer_init(node->env, &m->timer);
+    rc = rc == 0 ? process_spawn(node->env, "mp4", &events, &m->process, &err) : rc;
+    if (rc != 0) {
+        movie_cancel(m);
+        return rc;
+    }
+    m->timer.data = m;
+    env_timer_start(&m->timer, 0, on_next);
+    *ret_movie = m;
+    return 0;
+}
+
+unsigned movie_percent(const struct movie *m)
+{
+    const struct recording_span *all = &m->options.span;
+    return (unsigned)(100 * (m->rest.from.msn - all->from.msn) / (all->to.msn - all->from.msn + 1));
+}
+
+const char *movie_refusal(int status)
+{
+    return status == WEIR_EVERSION
+               ? "the codec changes within this video, which an MP4 file can't hold"
+           : status == WEIR_ETOOBIG   ? "this video is too long for one MP4 file"
+           : status == WEIR_ENOTFOUND ? "no video is left"
+                                      : NULL;
+}

@@ -1,0 +1,26 @@
+/* Feeds a span of a recording's source to `weir mp4` (media/package/mp4_worker.h). Loop thread. */
+#ifndef NODES_COMMON_MOVIE_H
+#define NODES_COMMON_MOVIE_H
+
+#include "nodes/common/role.h"
+#include "views/recording/recording.h"
+
+struct movie_options {
+    const char *channel;
+    uint64_t broadcast;
+    struct recording_span span; /* cuts in it are left out */
+    bool poster;                /* its first picture instead of the index */
+    /* Runs once, later; the movie is gone then. WEIR_EVERSION: the codec changes. WEIR_ETOOBIG. */
+    store_get_cb cb;
+    void *data;
+};
+struct movie;
+int movie_start(const struct node *node, const struct movie_options *options,
+                struct movie **ret_movie);
+/* cb does not run. NULL is allowed. */
+void movie_cancel(struct movie *m);
+unsigned movie_percent(const struct movie *m);
+/* Why no further try can succeed; NULL: one may. */
+const char *movie_refusal(int status);
+
+#endif

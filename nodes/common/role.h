@@ -1,0 +1,100 @@
+/* A role: one job of a node. `weir node` starts those that the configuration switches on.
+ *
+ * Threads: the log role (nodes/broker/broker.h) runs on a loop thread of its own. All others share
+ * the front loop and its services below, and reach the log only through the client. Roles never
+ * include each other: they communicate through the log, the views, HTTP and the calls below. */
+#ifndef NODES_COMMON_ROLE_H
+#define NODES_COMMON_ROLE_H
+
+#include "base/auth_guard.h"
+#include "base/env.h"
+#include "clients/log/weir_log.h"
+#include "config/config.h"
+#include "net/http.h"
+#include "store/store.h"
+#include "views/views.h"
+
+/* Gets the endpoints of a role, one after the other. */
+typedef void (*node_endpoint_cb)(void *data, const char *method, const char *path,
+                                 const char *takes, const char *about);
+
+/* A stream that ingest hands to a transcode role (nodes/transcode/stream.h). */
+struct node_job {
+    const char *channel;
+    const char *names; /* of the renditions from 1 on, between commas; NULL: from an older node */
+    int64_t epoch, wall_ms;
+    uint64_t broadcast;
+    bool discontinuity;
+};
+
+/* The front loop's services; every pointer outlives the roles. */
+struct node {
+    const struct config *config;
+    struct config *directory; /* the same: its nodes follow the cluster */
+    const struct config_node *self;
+    struct env *env;
+    struct auth_guard *auth;    /* NULL: failures are neither counted nor slowed */
+    struct env *sockets;        /* for connections to nodes and brokers; NULL: env's own */
+    struct env *public_sockets; /* TLS for viewers and encoders; NULL: not in use */
+    struct weir_client *client;
+    struct views *views;
+    struct store *store;
+    struct store_cluster *store_cluster;
+    struct bucket *bucket;           /* NULL: no s3.url */
+    struct http_server *http;        /* public */
+    struct http_server *internal;    /* for other nodes, over TLS; NULL without tls.* */
+    struct http_client *http_client; /* to other nodes' `internal`, at config_internal */
+    void (*public_endpoints)(node_endpoint_cb cb, void *data); /* of the edge; NULL: none */
+    /* Starts a job on this node without a socket; NULL: no such role. A refusal closes `link`. */
+    void (*transcode)(void *role, const struct node_job *job, struct env_stream *link);
+    void *transcode_role;
+};
+
+struct role {
+    const char *name;
+    uint32_t bit; /* CONFIG_ROLE_x */
+    /* Adds its routes, opens its listeners. */
+    int (*start)(struct node *node, void **ret_state, struct error *err);
+    /* Frees everything, then calls cb. The HTTP servers are drained already: no route runs. */
+    void (*stop)(void *state, void (*cb)(void *data), void *data);
+    /* Prints its HTTP API in Markdown; may be NULL. */
+    void (*describe)(void);
+    /* Its endpoints for anyone, for the description of the API; may be NULL. */
+    void (*endpoints)(node_endpoint_cb cb, void *data);
+};
+extern const struct role role_ingest, role_transcode, role_edge, role_chat, role_api;
+
+/* Adds routes. With TLS, only the internal server has /internal/, both servers have /api/admin/,
+ * and the public one has the rest. Without TLS, one server has them all. */
+int node_routes(const struct node *node, const struct http_route *routes, unsigned n,
+                struct error *err);
+
+/* Endpoints of the API name their paths with words, "/api/channels/NAME": as a pattern of net/http.h,
+ * and as a row of docs/api.md. */
+void node_route_pattern(const char *path, char *out, size_t size);
+void node_print_endpoint(const char *method, const char *path, const char *takes,
+                         const char *about);
+
+/* NAME and ID of "/api/channels/NAME/word[/ID...]"; ID is 16 hexadecimal digits. What is absent or
+ * malformed gives "" and 0. */
+void node_channel_path(const char *path, char ret_channel[NAME_LEN_MAX + 1], uint64_t *ret_id);
+/* Such an id, in either case; 0: it is none. */
+uint64_t node_id_parse(const char *text);
+
+/* A browser's log-in is a token in this cookie. Scripts of the page can't read it. */
+#define NODE_COOKIE "weir_session"
+/* The value of a cookie in a Cookie field, which may be NULL. False: there is none. */
+bool node_cookie(const char *cookies, const char *name, char *ret_value, size_t size);
+/* True when the Origin field names this host. Browsers attach cookies to requests of other sites,
+ * too, but no site can forge Origin. */
+bool node_same_origin(const char *origin, const char *host);
+
+/* The HTTP status for a WEIR_E code. */
+int node_http_status(int code);
+
+/* True when the request carries the cluster secret (header X-Weir-Secret), compared in constant
+ * time. Otherwise answers 401, now or later. Every /internal/ and /api/admin/ handler calls it
+ * first. */
+bool node_authorised(const struct node *node, struct http_exchange *ex);
+
+#endif

@@ -1,0 +1,92 @@
+#include <ctype.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "nodes/common/role.h"
+
+static bool below(const char *path, const char *folder)
+{
+    return strncmp(path, folder, strlen(folder)) == 0;
+}
+
+static int add(struct http_server *server, const struct http_route *route, struct error *err)
+{
+    int rv = http_server_route(server, route);
+    return rv == 0
+               ? 0
+               : error_set(err, rv, "route %s %s: %s", route->method, route->path, error_name(rv));
+}
+
+int node_routes(const struct node *node, const struct http_route *routes, unsigned n,
+                struct error *err)
+{
+    int rv = 0;
+    for (unsigned i = 0; i < n && rv == 0; i++) {
+        const struct http_route *route = &routes[i];
+        bool internal = node->internal != NULL && below(route->path, "/internal/");
+        bool both = node->internal != NULL && below(route->path, "/api/admin/");
+        rv = internal ? 0 : add(node->http, route, err);
+        if (rv == 0 && (internal || both)) {
+            rv = add(node->internal, route, err);
+        }
+    }
+    return rv;
+}
+
+int node_http_status(int code)
+{
+    switch (code) {
+    case WEIR_EINVAL:
+        return 400;
+    case WEIR_ENOTFOUND:
+        return 404;
+    case WEIR_ETOOBIG:
+        return 413;
+    case WEIR_EBUSY:
+    case WEIR_EUNAVAILABLE:
+    case WEIR_ECLOSED:
+    case WEIR_ETIMEOUT:
+        return 503;
+    case WEIR_ENOSPC:
+        return 507; /* store/store.h: the other nodes look for it */
+    default:
+        return 500;
+    }
+}
+
+void node_route_pattern(const char *path, char *out, size_t size)
+{
+    size_t n = 0;
+    while (*path != '\0' && n + 1 < size) {
+        bool name = strncmp(path, "NAME", 4) == 0, id = strncmp(path, "ID", 2) == 0;
+        out[n++] = name || id ? '*' : *path;
+        path += name ? 4 : id ? 2 : 1;
+    }
+    out[n] = '\0';
+}
+
+void node_print_endpoint(const char *method, const char *path, const char *takes, const char *about)
+{
+    const char *quote = takes[0] != '\0' ? "`" : "";
+    printf("| `%s %s` | %s%s%s | %s |\n", method, path, quote, takes, quote, about);
+}
+
+uint64_t node_id_parse(const char *text)
+{
+    return strspn(text, "0123456789abcdefABCDEF") == 16 && strcspn(text, "/") == 16
+               ? strtoull(text, NULL, 16)
+               : 0;
+}
+
+void node_channel_path(const char *path, char ret_channel[NAME_LEN_MAX + 1], uint64_t *ret_id)
+{
+    const char *name = path + strlen("/api/channels/");
+    size_t n = strcspn(name, "/");
+    const char *id = name[n] == '/' ? strchr(name + n + 1, '/') : NULL;
+    memset(ret_channel, 0, NAME_LEN_MAX + 1);
+    for (size_t i = 0; n <= NAME_LEN_MAX && i < n; i++) {
+        ret_channel[i] = (char)tolower((unsigned char)name[i]);
+    }
+    *ret_id = id != NULL ? node_id_parse(id + 1) : 0;
+}

@@ -1,0 +1,54 @@
+#include "nodes/common/seal.h"
+
+#include <string.h>
+
+#include <sodium.h>
+
+#define CODE_BYTES 24
+
+void seal_init(struct seal *seal, const struct config *config)
+{
+    static const char purpose[] = "weir personal data";
+    const char *from = config->accounts_key[0] != '\0' ? config->accounts_key : config->secret;
+    crypto_generichash(seal->key, sizeof(seal->key), (const uint8_t *)purpose, sizeof(purpose),
+                       (const uint8_t *)from, strlen(from) < 64 ? strlen(from) : 64);
+}
+
+void seal_put(const struct seal *seal, const void *text, size_t n, struct bytes *out)
+{
+    uint8_t nonce[crypto_secretbox_NONCEBYTES];
+    randombytes_buf(nonce, sizeof(nonce));
+    bytes_put(out, nonce, sizeof(nonce));
+    uint8_t *box = bytes_reserve(out, n + crypto_secretbox_MACBYTES);
+    if (box != NULL) {
+        (void)crypto_secretbox_easy(box, text, n, nonce, seal->key);
+        out->len += n + crypto_secretbox_MACBYTES;
+    }
+}
+
+bool seal_open(const struct seal *seal, const uint8_t *data, size_t n, struct bytes *out)
+{
+    const size_t overhead = crypto_secretbox_NONCEBYTES + crypto_secretbox_MACBYTES;
+    uint8_t *text = n >= overhead ? bytes_reserve(out, n - overhead + 1) : NULL;
+    if (text == NULL ||
+        crypto_secretbox_open_easy(text, data + crypto_secretbox_NONCEBYTES,
+                                   n - crypto_secretbox_NONCEBYTES, data, seal->key) != 0) {
+        return false;
+    }
+    text[n - overhead] = '\0';
+    out->len += n - overhead;
+    return true;
+}
+
+void seal_code(const struct seal *seal, const char *purpose, const char *text,
+               char ret_code[SEAL_CODE_SIZE])
+{
+    uint8_t code[CODE_BYTES];
+    crypto_generichash_state state;
+    crypto_generichash_init(&state, seal->key, sizeof(seal->key), sizeof(code));
+    crypto_generichash_update(&state, (const uint8_t *)purpose, strlen(purpose) + 1);
+    crypto_generichash_update(&state, (const uint8_t *)text, strlen(text));
+    crypto_generichash_final(&state, code, sizeof(code));
+    sodium_bin2base64(ret_code, SEAL_CODE_SIZE, code, sizeof(code),
+                      sodium_base64_VARIANT_URLSAFE_NO_PADDING);
+}

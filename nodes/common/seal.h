@@ -1,0 +1,25 @@
+/* Encrypts personal data with a key that is not in the log: accounts.key, or one derived from
+ * cluster.secret. Pure; any thread. */
+#ifndef NODES_COMMON_SEAL_H
+#define NODES_COMMON_SEAL_H
+
+#include "base/bytes.h"
+#include "config/config.h"
+
+#define SEAL_KEY_SIZE 32
+
+struct seal {
+    uint8_t key[SEAL_KEY_SIZE];
+};
+void seal_init(struct seal *seal, const struct config *config);
+/* Appends the sealed text; errors stick in `out`. */
+void seal_put(const struct seal *seal, const void *text, size_t n, struct bytes *out);
+/* Appends the text and a NUL that is not counted. False: it was sealed with another key, or
+ * damaged. */
+bool seal_open(const struct seal *seal, const uint8_t *data, size_t n, struct bytes *out);
+/* A code for `text` that only this cluster can make: 32 characters of base64url. */
+#define SEAL_CODE_SIZE 33
+void seal_code(const struct seal *seal, const char *purpose, const char *text,
+               char ret_code[SEAL_CODE_SIZE]);
+
+#endif

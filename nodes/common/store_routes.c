@@ -1,0 +1,112 @@
+#include "nodes/common/store_routes.h"
+
+#include <string.h>
+
+#define PREFIX "/internal/store/"
+
+static void fail(struct http_exchange *ex, int code, const char *what)
+{
+    http_respond_text(ex, node_http_status(code), "%s: %s\n", what, error_name(code));
+}
+
+static void put_done(void *data, int status)
+{
+    struct http_exchange *ex = data;
+    if (status == 0) {
+        http_respond(ex, 204, "", "", NULL);
+    } else {
+        fail(ex, status, "put");
+    }
+}
+
+static void get_done(void *data, int status, struct http_body *body)
+{
+    struct http_exchange *ex = data;
+    if (status == 0) {
+        http_respond(ex, 200, "application/octet-stream", "", http_body_ref(body));
+    } else {
+        fail(ex, status, "get");
+    }
+}
+
+/* An absent one is 0. */
+static bool get_number(struct http_exchange *ex, const char *name, uint64_t *ret_number)
+{
+    *ret_number = 0;
+    return http_query_number(ex, name, 10, INT64_MAX, ret_number) != WEIR_EINVAL;
+}
+
+/* NULL: the request has been answered. */
+static const char *get_object(const struct node *node, struct http_exchange *ex)
+{
+    const char *object = http_path(ex) + strlen(PREFIX);
+    if (!node_authorised(node, ex)) {
+        return NULL;
+    }
+    if (!store_object_valid(object)) {
+        http_respond_text(ex, 400, "bad object name\n");
+        return NULL;
+    }
+    return object;
+}
+
+/* The body of a request without the secret is not read. */
+static bool put_admit(void *data, struct http_exchange *ex)
+{
+    return node_authorised(data, ex);
+}
+
+static void put(void *data, struct http_exchange *ex)
+{
+    const struct node *node = data;
+    const char *object = get_object(node, ex);
+    uint64_t position = 0;
+    struct error err = {0};
+    if (object == NULL) {
+        return;
+    }
+    if (!get_number(ex, "position", &position)) {
+        http_respond_text(ex, 400, "position: not a number\n");
+        return;
+    }
+    struct http_body *body = http_request_take_body(ex);
+    int rc = body == NULL ? WEIR_ENOMEM
+                          : store_put(node->store, object, position, body, put_done, ex, &err);
+    http_body_unref(body);
+    if (rc != 0) {
+        fail(ex, rc, err.text[0] != '\0' ? err.text : "put");
+    }
+}
+
+static void get(void *data, struct http_exchange *ex)
+{
+    const struct node *node = data;
+    const char *object = get_object(node, ex);
+    uint64_t position = 0, size = 0;
+    if (object == NULL) {
+        return;
+    }
+    if (!get_number(ex, "position", &position) || !get_number(ex, "size", &size)) {
+        http_respond_text(ex, 400, "position and size: not a number\n");
+        return;
+    }
+    int rc = store_get(node->store, object, position, size, get_done, ex, NULL);
+    if (rc != 0) {
+        fail(ex, rc, "get");
+    }
+}
+
+int store_routes_add(struct node *node, struct error *err)
+{
+    const struct http_route routes[] = {
+        {.method = "GET", .path = PREFIX, .prefix = true, .handler = get, .data = node},
+        {.method = "PUT",
+         .path = PREFIX,
+         .prefix = true,
+         .body_max = STORE_PUT_MAX,
+         .handler = put,
+         .data = node,
+         .admit = put_admit},
+    };
+    return node_routes(node, routes, sizeof(routes) / sizeof(routes[0]), err);
+}

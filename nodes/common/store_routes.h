@@ -1,0 +1,12 @@
+/* The media store as other nodes use it, on every node that has one:
+ *   PUT /internal/store/OBJECT?position=N            stores the body there; 204, 507: disk full
+ *   GET /internal/store/OBJECT?position=N&size=N     200 with the bytes
+ * A GET without OBJECT is answered with 400, so nodes can tell that this one stores media. */
+#ifndef NODES_COMMON_STORE_ROUTES_H
+#define NODES_COMMON_STORE_ROUTES_H
+
+#include "nodes/common/role.h"
+
+int store_routes_add(struct node *node, struct error *err);
+
+#endif

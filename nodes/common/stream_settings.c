@@ -1,0 +1,93 @@
+#include "nodes/common/stream_settings.h"
+
+#include <string.h>
+
+#include "nodes/common/seal.h"
+#include "views/accounts/private.h"
+
+bool stream_settings_ready(const struct node *node)
+{
+    return private_at_level(node->views, VIEW_RULES_5);
+}
+
+void stream_settings_get(const struct node *node, const char *channel,
+                         struct stream_settings *ret_settings)
+{
+    Weir__PrivateRecord *r = NULL;
+    char allowed[CONFIG_LADDER_MAX];
+    *ret_settings = (struct stream_settings){0};
+    if (!stream_settings_ready(node)) {
+        return;
+    }
+    if (private_get(node->views, WEIR__PRIVATE_RECORD__BODY_LADDER, channel, &r) == 0) {
+        if (config_ladder_parse(r->ladder->names, ret_settings->ladder, NULL) == 0 &&
+            !r->ladder->by_operator) {
+            config_cluster_ladder(node->config, allowed);
+            (void)config_ladder_limit(ret_settings->ladder, allowed);
+        }
+        weir__private_record__free_unpacked(r, NULL);
+    }
+    if (private_get(node->views, WEIR__PRIVATE_RECORD__BODY_PLACEHOLDER, channel, &r) == 0) {
+        ret_settings->placeholder = r->placeholder->enabled;
+        weir__private_record__free_unpacked(r, NULL);
+    }
+}
+
+struct config_languages stream_languages(const struct node *node, const char *channel)
+{
+    Weir__PrivateRecord *r = NULL;
+    struct config_languages languages = {0};
+    if (stream_settings_ready(node) &&
+        private_get(node->views, WEIR__PRIVATE_RECORD__BODY_LANGUAGES, channel, &r) == 0) {
+        (void)config_languages_parse(r->languages->tags, &languages, NULL);
+        weir__private_record__free_unpacked(r, NULL);
+    }
+    return languages;
+}
+
+struct target_walk {
+    struct seal seal;
+    struct stream_target targets[CONFIG_TARGETS_MAX + 1];
+    unsigned n;
+};
+
+static int add_target(void *data, const Weir__PrivateRecord *r)
+{
+    struct target_walk *w = data;
+    const Weir__PrivateTarget *m = r->target;
+    struct bytes server, key;
+    struct stream_target *t = &w->targets[w->n];
+    for (; t > w->targets && t[-1].created_ms > m->created_ms; t--) {
+        *t = t[-1];
+    }
+    w->n += w->n < CONFIG_TARGETS_MAX;
+    *t = (struct stream_target){.paused = m->paused, .created_ms = m->created_ms};
+    (void)snprintf(t->id, sizeof(t->id), "%s", r->name + strcspn(r->name, ".") + 1);
+    bytes_init(&server, RESTREAM_TEXT_MAX);
+    bytes_init(&key, RESTREAM_TEXT_MAX);
+    if (seal_open(&w->seal, m->server.data, m->server.len, &server) &&
+        seal_open(&w->seal, m->key.data, m->key.len, &key)) {
+        (void)restream_target_parse((const char *)server.data, (const char *)key.data, &t->to,
+                                    NULL);
+    }
+    bytes_close(&server);
+    bytes_close(&key);
+    return 0;
+}
+
+int stream_targets_get(const struct node *node, const char *channel,
+                       struct stream_target ret_targets[CONFIG_TARGETS_MAX])
+{
+    struct target_walk w = {.n = 0};
+    if (channel[0] == '\0' || !stream_settings_ready(node)) {
+        return 0;
+    }
+    seal_init(&w.seal, node->config);
+    int rc =
+        private_each_of(node->views, WEIR__PRIVATE_RECORD__BODY_TARGET, channel, add_target, &w);
+    if (rc != 0) {
+        return rc;
+    }
+    memcpy(ret_targets, w.targets, w.n * sizeof(*ret_targets));
+    return (int)w.n;
+}

@@ -1,0 +1,34 @@
+/* A channel's stream settings, from the topic `private`. Each setting and each restream target is a
+ * record of its own, so changes on different nodes don't overwrite each other. Loop thread. */
+#ifndef NODES_COMMON_STREAM_SETTINGS_H
+#define NODES_COMMON_STREAM_SETTINGS_H
+
+#include "config/languages.h"
+#include "media/rtmp/target.h"
+#include "nodes/common/role.h"
+
+#define STREAM_TARGET_ID_SIZE 9
+
+struct stream_settings {
+    char ladder[CONFIG_LADDER_MAX]; /* within what the operator allows now; "": the cluster's */
+    bool placeholder;
+};
+
+struct stream_target {
+    char id[STREAM_TARGET_ID_SIZE];
+    bool paused;
+    int64_t created_ms;
+    struct restream_target to; /* zeroed if it was sealed with another key */
+};
+
+/* False until all nodes know these records: none may be written, and none counts. */
+bool stream_settings_ready(const struct node *node);
+/* The defaults where nothing is stored or readable. */
+void stream_settings_get(const struct node *node, const char *channel,
+                         struct stream_settings *ret_settings);
+struct config_languages stream_languages(const struct node *node, const char *channel);
+/* The oldest targets, oldest first. Returns their number, or an error of the view. */
+int stream_targets_get(const struct node *node, const char *channel,
+                       struct stream_target ret_targets[CONFIG_TARGETS_MAX]);
+
+#endif

@@ -1,0 +1,165 @@
+/* Playlists and lists of clips. A clip's playlist names segments of its broadcast. */
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "media/package/rendition.h"
+#include "nodes/common/recording_json.h"
+#include "nodes/edge/listings/json.h"
+
+#define LISTED 24
+
+int edge_clip_open(struct edge *e, const struct edge_path *path, struct recording *r,
+                   struct recording_span *ret_span)
+{
+    struct clip clip = {0};
+    int rc = recording_open(e->node->views, path->channel, path->broadcast, r);
+    if (rc == 0 && path->target == EDGE_EXPORT) {
+        return r->index_bytes > 0 ? recording_whole(r, ret_span) : WEIR_ENOTFOUND;
+    }
+    rc = rc == 0 ? clip_get(e->node->views, path->channel, path->clip, &clip) : rc;
+    *ret_span = clip.span;
+    return rc == 0 && clip.broadcast != path->broadcast ? WEIR_ENOTFOUND : rc;
+}
+
+/* Numbers the segments from 0, without the cut ones. Returns their count, or an error. */
+static int collect(const struct recording *r, struct edge_aligned *a, int64_t end_msn,
+                   struct playlist_segment ret[CLIP_SEGMENTS_MAX])
+{
+    struct playlist_segment found[EDGE_ALIGNED_MAX];
+    int rc = 1, n = 0;
+    bool after_cut = false;
+    while (rc == 1 && (int64_t)a->source_msn < end_msn) {
+        unsigned n_found = 0;
+        rc = edge_aligned_next(a, found, &n_found);
+        for (unsigned i = 0;
+             i < n_found && (int64_t)found[i].msn < end_msn && n < CLIP_SEGMENTS_MAX; i++) {
+            int64_t msn = (int64_t)found[i].msn;
+            ret[n] = found[i];
+            ret[n].msn = (uint64_t)n;
+            ret[n].ahead += msn - n;
+            ret[n].discontinuity = n > 0 && (after_cut || found[i].discontinuity);
+            after_cut =
+                recording_kept(r, (struct recording_span){.from.msn = msn, .to.msn = msn + 1})
+                    .msn == 0;
+            n += !after_cut;
+        }
+    }
+    return rc < 0 ? rc : n;
+}
+
+static int render_media(struct edge *e, const struct edge_path *path, struct recording *r,
+                        const struct recording_span *span, struct bytes *out)
+{
+    struct playlist_segment segments[CLIP_SEGMENTS_MAX];
+    struct lifecycle_rendition of;
+    struct recording_row first;
+    char prefix[32];
+    int rc = edge_vod_rendition(e, path, &of);
+    rc = rc == 0 ? recording_seek_in(r, of.id, span->from.us, &first) : rc;
+    if (rc != 0) {
+        return rc;
+    }
+    struct edge_aligned aligned = {.views = e->node->views,
+                                   .channel = path->channel,
+                                   .broadcast = r->id,
+                                   .rendition = of.id,
+                                   .source_prefix =
+                                       edge_source_fits(e, path, &of) ? "../source/" : NULL,
+                                   .final = true,
+                                   .source_msn = (uint64_t)span->from.msn,
+                                   .own_msn = (uint64_t)first.span.from.msn};
+    int n = collect(r, &aligned, span->to.msn, segments);
+    (void)snprintf(prefix, sizeof(prefix), "../%s/", of.name);
+    const struct playlist_media media = {.kind = PLAYLIST_VOD,
+                                         .text = rendition_of(of.name).kind == RENDITION_CAPTIONS,
+                                         .media_prefix = prefix,
+                                         .target_duration_ms = of.target_duration_ms,
+                                         .segments = segments,
+                                         .n_segments = (unsigned)n};
+    return n < 0 ? n : playlist_render_media(&media, out);
+}
+
+void edge_clip_playlist(struct edge *e, struct http_exchange *ex, const struct edge_path *path)
+{
+    struct recording r;
+    struct recording_span span;
+    struct bytes out;
+    uint64_t began_ns = env_now_ns(e->node->env);
+    if (!http_within_budget(ex)) {
+        return;
+    }
+    bytes_init(&out, EDGE_PLAYLIST_MAX);
+    int rc = edge_clip_open(e, path, &r, &span);
+    if (rc == 0) {
+        rc = path->target == EDGE_CLIP_MASTER ? edge_vod_render_master(e, path, &out)
+                                              : render_media(e, path, &r, &span, &out);
+    }
+    recording_close(&r);
+    http_charge(ex, env_now_ns(e->node->env) - began_ns);
+    if (rc < 0) {
+        bytes_close(&out);
+        edge_fail(ex, rc, "clip");
+        return;
+    }
+    struct http_body *body = edge_body_of(ex, &out);
+    if (body != NULL) {
+        edge_send_playlist(ex, body, EDGE_VOD_AGE_S);
+        http_body_unref(body);
+    }
+}
+
+/* --- Lists --- */
+
+struct listing {
+    struct views *views;
+    char channel[NAME_LEN_MAX + 1];
+    json_t *list;
+    uint64_t max;
+    int64_t before;
+};
+
+static int add_clip(void *data, const struct clip *clip)
+{
+    struct listing *l = data;
+    if (json_array_size(l->list) == l->max) {
+        return 1;
+    }
+    l->before = clip->offset;
+    return json_array_append_new(l->list, clip_json(l->views, l->channel, clip)) == 0 ? 0
+                                                                                      : WEIR_ENOMEM;
+}
+
+void edge_api_clips(void *data, struct http_exchange *ex)
+{
+    struct listing l = {.views = ((struct edge *)data)->node->views, .max = LISTED};
+    uint64_t none;
+    node_channel_path(http_path(ex), l.channel, &none);
+    if (!edge_api_page(ex, &l.max, &l.before)) {
+        return;
+    }
+    l.list = json_array();
+    int rc = clips_before(l.views, l.channel, l.before, add_clip, &l);
+    if (rc < 0) {
+        json_decref(l.list);
+        edge_fail(ex, rc, "clips");
+        return;
+    }
+    edge_answer_json(ex, json_pack("{s:o, s:o}", "clips", l.list, "next",
+                                   rc == 1 ? json_sprintf("%" PRId64, l.before) : json_null()));
+}
+
+void edge_api_clip(void *data, struct http_exchange *ex)
+{
+    struct views *views = ((struct edge *)data)->node->views;
+    char channel[NAME_LEN_MAX + 1];
+    struct clip clip;
+    node_channel_path(http_path(ex), channel, &clip.id);
+    int rc = views_caught_up(views, VIEW_LIFECYCLE, channel)
+                 ? clip_get(views, channel, clip.id, &clip)
+                 : WEIR_EUNAVAILABLE;
+    if (rc != 0) {
+        edge_fail(ex, rc, "clip");
+    } else {
+        edge_answer_json(ex, clip_json(views, channel, &clip));
+    }
+}

@@ -1,0 +1,135 @@
+/* MP4 files of clips and exports: an index, then the source's segments (media/package/mp4.h). A download holds
+ * one segment at a time. A cut or a deletion breaks it off. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "nodes/common/reading.h"
+#include "nodes/edge/edge.h"
+
+struct download {
+    struct list link;
+    struct edge *edge;
+    struct http_exchange *ex; /* NULL: it has ended */
+    struct edge_path path;
+    struct http_body *index; /* of a clip */
+    int64_t index_bytes, video_bytes;
+    size_t skipped; /* of the bytes that are being read */
+    bool reading;
+};
+
+static void on_done(void *data)
+{
+    struct download *d = data;
+    d->ex = NULL;
+    list_remove(&d->link);
+    if (!d->reading) {
+        http_body_unref(d->index);
+        free(d);
+    }
+}
+
+static void on_read(void *data, int status, struct http_body *body)
+{
+    struct download *d = data;
+    d->reading = false;
+    if (d->ex == NULL) {
+        on_done(d);
+    } else if (status != 0 || d->skipped >= body->len) {
+        http_flow_break(d->ex);
+    } else {
+        http_flow_write(d->ex, body, d->skipped);
+    }
+}
+
+static int read_segment(void *reader, const struct lifecycle_segment *s)
+{
+    return reading_segment(reader, s, NULL);
+}
+
+static int read_at(struct download *d, struct recording *r, struct recording_span span, int64_t at)
+{
+    struct reader reader = {d->edge->node, d->index == NULL, on_read, d};
+    struct lifecycle_object piece;
+    struct recording_span kept;
+    struct recording_row row;
+    if (at < d->index_bytes) {
+        d->skipped = (size_t)(at % EXPORT_PIECE_BYTES);
+        int rc = recording_index_piece(r, (uint32_t)(at / EXPORT_PIECE_BYTES), &piece);
+        return rc == 0 ? reading_object(&reader, &piece) : rc;
+    }
+    at -= d->index_bytes;
+    while (recording_next_kept(r, &span, &kept) && at >= kept.to.byte - kept.from.byte) {
+        at -= kept.to.byte - kept.from.byte;
+    }
+    int rc = recording_seek(r, RECORDING_BYTE, kept.from.byte + at, &row);
+    d->skipped = (size_t)(kept.from.byte + at - row.span.from.byte);
+    return rc == 0 ? lifecycle_segment(reader.node->views, r->channel, r->id, 0,
+                                       (uint64_t)row.span.from.msn, read_segment, &reader)
+                   : rc;
+}
+
+static void on_more(void *data, uint64_t position)
+{
+    struct download *d = data;
+    struct recording r;
+    struct recording_span span;
+    if (d->index != NULL && position < d->index->len) {
+        http_flow_write(d->ex, d->index, position);
+        return;
+    }
+    d->reading = edge_clip_open(d->edge, &d->path, &r, &span) == 0 &&
+                 recording_kept(&r, span).byte == d->video_bytes &&
+                 read_at(d, &r, span, (int64_t)position) == 0;
+    recording_close(&r);
+    if (!d->reading) {
+        http_flow_break(d->ex);
+    }
+}
+
+void edge_download(struct edge *e, struct http_exchange *ex, const struct edge_path *path,
+                   struct http_body *index)
+{
+    struct recording r;
+    struct recording_span span;
+    char headers[320];
+    int rc = edge_clip_open(e, path, &r, &span);
+    struct download *d = rc == 0 ? malloc(sizeof(*d)) : NULL;
+    if (d == NULL) {
+        recording_close(&r);
+        edge_fail(ex, rc != 0 ? rc : WEIR_ENOMEM, index != NULL ? "clip" : "export");
+        return;
+    }
+    *d = (struct download){.edge = e,
+                           .ex = ex,
+                           .path = *path,
+                           .index = index != NULL ? http_body_ref(index) : NULL,
+                           .index_bytes = index != NULL ? (int64_t)index->len : r.index_bytes,
+                           .video_bytes = recording_kept(&r, span).byte};
+    recording_close(&r);
+    list_push_back(&e->downloads, &d->link);
+    (void)snprintf(headers, sizeof(headers),
+                   EDGE_REVOCABLE EDGE_CORS
+                   "Content-Disposition: attachment; filename=\"%s-%016" PRIx64 ".mp4\"\r\n",
+                   path->channel, index != NULL ? path->clip : path->broadcast);
+    /* A file only changes by getting shorter, so its size is its tag. */
+    const struct http_entity entity = {.content_type = "video/mp4",
+                                       .headers = headers,
+                                       .tag = (uint64_t)(d->index_bytes + d->video_bytes)};
+    if (!http_respond_flow(ex, &entity, entity.tag,
+                           &(struct http_flow_events){d, on_more, on_done})) {
+        on_done(d);
+    }
+}
+
+void edge_export(struct edge *e, struct http_exchange *ex, const struct edge_path *path)
+{
+    edge_download(e, ex, path, NULL);
+}
+
+void edge_downloads_close(struct edge *e)
+{
+    while (!list_empty(&e->downloads)) {
+        http_flow_break(list_entry(e->downloads.next, struct download, link)->ex);
+    }
+}

@@ -1,0 +1,162 @@
+/* The live master playlist, and the length of live playlists. Both follow from the newest segments
+ * of the view. */
+#include "media/codec/codec.h"
+#include "media/package/rendition.h"
+#include "nodes/common/stream_settings.h"
+#include "nodes/edge/edge.h"
+
+/* A rendition further behind the source than this counts as ended. */
+#define STALE_US 10000000
+/* A thin rendition has one picture for each key frame of the source (media/worker/rung.h). */
+#define THIN_FRAMES     4
+#define RUNG_RATE_MILLI 30000u
+#define FULL_PIXELS     (1920 * 1080)
+/* Below this, segments contain no measurable media. */
+#define BANDWIDTH_MIN 1000
+/* For later peaks. */
+#define HEADROOM_PERCENT 30
+
+static unsigned complete_segments(const struct lifecycle_rendition *r)
+{
+    return r->n_segments - (r->next_part > 0 ? 1 : 0);
+}
+
+bool edge_rendition_ready(const struct lifecycle_rendition *r)
+{
+    return complete_segments(r) > 0;
+}
+
+uint64_t edge_window_us(const struct lifecycle_rendition *r)
+{
+    uint64_t target_s = (r->target_duration_ms + 500) / 1000;
+    return (target_s > 0 ? target_s : 1) * EDGE_WINDOW_TARGETS * 1000000;
+}
+
+unsigned edge_window(const struct edge *e, const struct lifecycle_rendition *r)
+{
+    unsigned complete = complete_segments(r), n = 0;
+    uint64_t us = 0;
+    while (n < complete && (n < e->node->config->media_window_segments || us < edge_window_us(r))) {
+        us += r->segments[complete - 1 - n]->duration_us;
+        n++;
+    }
+    return n;
+}
+
+uint32_t edge_live_bandwidth(const struct edge *e, const struct lifecycle_rendition *r)
+{
+    unsigned complete = complete_segments(r), window = edge_window(e, r);
+    uint64_t peak = 0;
+    for (unsigned i = complete - window; i < complete; i++) {
+        uint32_t bps = lifecycle_segment_bandwidth(r->segments[i]);
+        peak = bps > peak ? bps : peak;
+    }
+    if (peak < BANDWIDTH_MIN) {
+        return r->bandwidth;
+    }
+    peak += peak * HEADROOM_PERCENT / 100;
+    return peak < UINT32_MAX ? (uint32_t)peak : UINT32_MAX;
+}
+
+/* True for a rendition that started during the broadcast and is still shorter than a live
+ * playlist. */
+static bool is_too_short(const struct lifecycle_rendition *r,
+                         const struct lifecycle_rendition *source)
+{
+    uint64_t us = 0;
+    if (source->n_segments == 0 || r->segments[0]->start_us <= source->segments[0]->start_us) {
+        return false;
+    }
+    for (unsigned i = 0; i < complete_segments(r); i++) {
+        us += r->segments[i]->duration_us;
+    }
+    return us < edge_window_us(r);
+}
+
+bool edge_rendition_stale(const struct lifecycle_channel *c, const struct lifecycle_rendition *r)
+{
+    bool whole =
+        r->codecs[0] == 0 && rendition_of(r->name).kind == RENDITION_CAPTIONS; /* segments */
+    return c->end_us - r->end_us > STALE_US + (whole ? r->target_duration_ms * 1000ll : 0);
+}
+
+static uint64_t pixels(const struct lifecycle_rendition *r)
+{
+    return (uint64_t)r->width * r->height;
+}
+
+static bool is_encoded(const struct lifecycle_rendition *r)
+{
+    return r->id != 0 && rendition_has_video(r->name) &&
+           rendition_of(r->name).kind != RENDITION_TRACK;
+}
+
+static bool is_thin(const struct lifecycle_rendition *r, const struct lifecycle_rendition *source)
+{
+    uint32_t rate = source->frame_rate_milli;
+    return r->frame_rate_milli < (rate < RUNG_RATE_MILLI ? rate : RUNG_RATE_MILLI) / THIN_FRAMES &&
+           is_encoded(r);
+}
+
+/* The source, and other renditions that are current and move. An encoded one must be less than the
+ * source, or play where that does not. */
+static bool is_usable(const struct lifecycle_channel *c, const struct lifecycle_rendition *r)
+{
+    const struct lifecycle_rendition *source = lifecycle_rendition_by_id(c, 0);
+    if (!lifecycle_rendition_current(c, r) || !edge_rendition_ready(r)) {
+        return false;
+    }
+    if (source == NULL || r == source || !edge_rendition_ready(source)) {
+        return true;
+    }
+    bool less = source->width == 0 || pixels(r) < pixels(source) ||
+                r->frame_rate_milli < source->frame_rate_milli / 3 * 2;
+    bool useful = less || !is_encoded(r) || source->dependent || !codec_is_common(source->codecs);
+    return useful && !is_thin(r, source) && !edge_rendition_stale(c, r) && !is_too_short(r, source);
+}
+
+/* True when an encoded rendition with that many pixels is usable. */
+static bool has_usable(const struct lifecycle_channel *c, uint64_t least, uint64_t most)
+{
+    for (unsigned i = 0; i < c->n_renditions; i++) {
+        const struct lifecycle_rendition *r = c->renditions[i];
+        if (is_encoded(r) && pixels(r) >= least && pixels(r) <= most && is_usable(c, r)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool edge_rendition_replaced(const struct lifecycle_channel *c, const struct lifecycle_rendition *r)
+{
+    const struct lifecycle_rendition *source = lifecycle_rendition_by_id(c, 0);
+    return source != NULL && is_thin(r, source) && has_usable(c, 0, pixels(r));
+}
+
+/* A source whose segments lack key frames gives way to its encoded copy. A rendition that is thin or
+ * just starts again is better than nothing for players that can't decode the source. */
+static bool is_offered(const struct lifecycle_channel *c, const struct lifecycle_rendition *r)
+{
+    const struct lifecycle_rendition *source = lifecycle_rendition_by_id(c, 0);
+    if (r == source && r->dependent && r->width > 0 &&
+        has_usable(c, pixels(r) < FULL_PIXELS ? pixels(r) : FULL_PIXELS, UINT64_MAX)) {
+        return false;
+    }
+    return is_usable(c, r) || (source != NULL && !codec_is_common(source->codecs) &&
+                               is_encoded(r) && edge_rendition_ready(r) &&
+                               !edge_rendition_stale(c, r) && !has_usable(c, 0, UINT64_MAX));
+}
+
+int edge_render_master(const struct edge *e, const struct lifecycle_channel *c, struct bytes *out)
+{
+    struct edge_variant list[LIFECYCLE_RENDITIONS_MAX];
+    unsigned n = 0;
+    for (unsigned i = 0; i < c->n_renditions; i++) {
+        const struct lifecycle_rendition *r = c->renditions[i];
+        if (is_offered(c, r)) {
+            list[n++] = (struct edge_variant){r, edge_live_bandwidth(e, r)};
+        }
+    }
+    struct config_languages languages = stream_languages(e->node, c->name);
+    return edge_render_variants(list, n, "", "split/", &languages, out);
+}

@@ -1,0 +1,272 @@
+/* Init segments, segments, parts, thumbnails: from memory at once, else from the store or another
+ * node. An answer waiting for the store keeps no reference to the role, so it may complete after
+ * the role has stopped. */
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/crc32c.h"
+#include "media/package/cmaf.h"
+#include "media/package/rendition.h"
+#include "nodes/common/reading.h"
+#include "nodes/edge/edge.h"
+
+#define MP4  "video/mp4"
+#define VTT  "text/vtt; charset=utf-8"
+#define JPEG "image/jpeg"
+
+struct answer {
+    struct http_exchange *ex;
+    const char *type, *headers;
+    uint64_t tag;
+};
+
+static void send_body(struct http_exchange *ex, const char *type, const char *headers, uint64_t tag,
+                      struct http_body *body)
+{
+    if (edge_path_is_split(http_path(ex))) {
+        struct http_body *shared = body;
+        body = http_body_copy(shared->data, shared->len);
+        http_body_unref(shared);
+        if (body == NULL) {
+            edge_fail(ex, WEIR_ENOMEM, "media");
+            return;
+        }
+        cmaf_hide_sound(body->data, body->len);
+    }
+    const struct http_entity entity = {
+        .body = body, .content_type = type, .headers = headers, .tag = tag};
+    http_respond_entity(ex, &entity);
+}
+
+/* For bytes whose size and CRC are in the log: the tag needs no read. */
+static uint64_t tag_of(uint32_t crc32c, uint64_t size)
+{
+    return (uint64_t)crc32c << 32 | (uint32_t)size;
+}
+
+static void on_read(void *data, int status, struct http_body *body)
+{
+    struct answer *a = data;
+    if (status == 0) {
+        send_body(a->ex, a->type, a->headers, a->tag, http_body_ref(body));
+    } else {
+        edge_fail(a->ex, status, "media");
+    }
+    free(a);
+}
+
+/* `segment`: NULL, or what to read unless `o` is all of it and in memory. */
+static void send_stored(struct edge *e, struct answer answer, const struct lifecycle_object *o,
+                        const struct lifecycle_segment *segment)
+{
+    bool whole = segment == NULL || segment->n_extents == 1;
+    struct http_body *body =
+        whole ? store_cached(e->node->store, o->name, o->position, o->size) : NULL;
+    answer.tag = o->has_crc ? tag_of(o->crc32c, o->size) : 0;
+    metric_add(e->media, 1);
+    if (body != NULL) {
+        send_body(answer.ex, answer.type, answer.headers, answer.tag, body);
+        return;
+    }
+    struct answer *a = malloc(sizeof(*a));
+    const struct reader reader = {e->node, false, on_read, a};
+    int rc = a == NULL         ? WEIR_ENOMEM
+             : segment != NULL ? reading_segment(&reader, segment, NULL)
+                               : reading_object(&reader, o);
+    if (rc != 0) {
+        free(a);
+        edge_fail(answer.ex, rc, "media");
+    } else {
+        *a = answer;
+    }
+}
+
+static void send_object(struct edge *e, struct http_exchange *ex, const struct lifecycle_object *o,
+                        const char *type, const char *headers)
+{
+    send_stored(e, (struct answer){ex, type, headers, 0}, o, NULL);
+}
+
+static bool refuse_removed(struct http_exchange *ex, const struct lifecycle_segment *segment)
+{
+    if (segment->removed) {
+        edge_error(ex, 410, "this video has been removed\n");
+    }
+    return segment->removed;
+}
+
+void edge_media_send_part(struct edge *e, struct http_exchange *ex,
+                          const struct lifecycle_segment *segment, unsigned part)
+{
+    if (refuse_removed(ex, segment)) {
+        return;
+    }
+    const struct lifecycle_part *p = &segment->parts[part];
+    const struct lifecycle_extent *x = &segment->extents[p->extent];
+    struct http_body *body = store_cached(e->node->store, x->object, p->position, p->size);
+    if (body != NULL) {
+        metric_add(e->media, 1);
+        send_body(ex, MP4, EDGE_IMMUTABLE EDGE_CORS, tag_of(p->crc32c, p->size), body);
+        return;
+    }
+    struct lifecycle_object object;
+    lifecycle_part_object(segment, part, &object);
+    send_object(e, ex, &object, MP4, EDGE_IMMUTABLE EDGE_CORS);
+}
+
+/* --- Choosing the rendition --- */
+
+struct wanted {
+    struct edge *e;
+    struct http_exchange *ex;
+    const struct edge_path *path;
+    bool found;
+    uint32_t id;
+};
+
+static int match_rendition(void *data, const struct lifecycle_rendition *r)
+{
+    struct wanted *w = data;
+    if (strcmp(r->name, w->path->rendition) == 0) {
+        w->found = true;
+        w->id = r->id;
+        return 1;
+    }
+    return 0;
+}
+
+/* False: it was answered. */
+static bool resolve(struct wanted *w)
+{
+    struct views *views = w->e->node->views;
+    const struct edge_path *path = w->path;
+    const struct lifecycle_channel *c = lifecycle_live(views, path->channel);
+    if (c != NULL && c->broadcast.id == path->broadcast) {
+        const struct lifecycle_rendition *r = lifecycle_rendition_find(c, path->rendition);
+        w->found = r != NULL;
+        w->id = r != NULL ? r->id : 0;
+    } else {
+        int rc = lifecycle_renditions(views, path->channel, path->broadcast, match_rendition, w);
+        if (rc < 0) {
+            edge_fail(w->ex, rc, "rendition");
+            return false;
+        }
+    }
+    if (!w->found) {
+        edge_error(w->ex, 404, "no such rendition\n");
+    }
+    return w->found;
+}
+
+void edge_media_init(struct edge *e, struct http_exchange *ex, const struct edge_path *path)
+{
+    struct wanted w = {.e = e, .ex = ex, .path = path};
+    struct lifecycle_object object;
+    if (!resolve(&w)) {
+        return;
+    }
+    int rc = lifecycle_init(e->node->views, path->channel, path->broadcast, w.id,
+                            (uint32_t)path->msn, &object);
+    if (rc != 0) {
+        edge_fail(ex, rc, "init segment");
+        return;
+    }
+    send_object(e, ex, &object, MP4, EDGE_IMMUTABLE EDGE_CORS);
+}
+
+/* --- Segments --- */
+
+static int send_segment(void *data, const struct lifecycle_segment *s)
+{
+    const struct wanted *w = data;
+    struct lifecycle_object all;
+    bool text = rendition_of(w->path->rendition).kind == RENDITION_CAPTIONS;
+    if (!s->complete) {
+        edge_error(w->ex, 404, "segment %" PRIu64 " is not complete yet\n", s->msn);
+    } else if (!refuse_removed(w->ex, s)) {
+        lifecycle_part_object(s, 0, &all);
+        for (unsigned i = 1; i < s->n_parts; i++) {
+            all.crc32c = crc32c_combine(all.crc32c, s->parts[i].crc32c, s->parts[i].size);
+        }
+        all.size = s->size;
+        send_stored(w->e, (struct answer){w->ex, text ? VTT : MP4, EDGE_IMMUTABLE EDGE_CORS, 0},
+                    &all, s);
+    }
+    return 0;
+}
+
+void edge_media_segment(struct edge *e, struct http_exchange *ex, const struct edge_path *path)
+{
+    struct wanted w = {.e = e, .ex = ex, .path = path};
+    int rc = resolve(&w) ? lifecycle_segment(e->node->views, path->channel, path->broadcast, w.id,
+                                             path->msn, send_segment, &w)
+                         : 0;
+    if (rc != 0) {
+        edge_fail(ex, rc, "segment");
+    }
+}
+
+/* 1: sent; 0: the segment has no such part (yet). */
+static int send_if_there(void *data, const struct lifecycle_segment *s)
+{
+    struct wanted *w = data;
+    if (w->path->part >= s->n_parts) {
+        return 0;
+    }
+    edge_media_send_part(w->e, w->ex, s, w->path->part);
+    return 1;
+}
+
+void edge_media_part(struct edge *e, struct http_exchange *ex, const struct edge_path *path)
+{
+    struct wanted w = {.e = e, .ex = ex, .path = path};
+    if (!resolve(&w)) {
+        return;
+    }
+    int rc = lifecycle_segment(e->node->views, path->channel, path->broadcast, w.id, path->msn,
+                               send_if_there, &w);
+    if (rc == 0 || rc == WEIR_ENOTFOUND) {
+        edge_live_part(e, ex, path);
+    } else if (rc < 0) {
+        edge_fail(ex, rc, "part");
+    }
+}
+
+void edge_media_thumb(struct edge *e, struct http_exchange *ex, const struct edge_path *path)
+{
+    struct lifecycle_broadcast b;
+    const struct lifecycle_channel *c = lifecycle_live(e->node->views, path->channel);
+    if (path->target == EDGE_THUMB) {
+        if (c == NULL) {
+            edge_error(ex, 404, "%s is not live\n", path->channel);
+            return;
+        }
+        b = c->broadcast;
+    } else {
+        int rc = lifecycle_broadcast(e->node->views, path->channel, path->broadcast, &b);
+        if (rc != 0) {
+            edge_fail(ex, rc, "broadcast");
+            return;
+        }
+    }
+    if (b.thumbnail.object.size == 0) {
+        edge_error(ex, 404, "no thumbnail yet\n");
+        return;
+    }
+    send_object(e, ex, &b.thumbnail.object, JPEG, "Cache-Control: public, max-age=5\r\n" EDGE_CORS);
+}
+
+void edge_media_preview(struct edge *e, struct http_exchange *ex, const struct edge_path *path)
+{
+    struct recording r;
+    struct lifecycle_object picture;
+    int rc = recording_open_listed(e->node->views, path->channel, path->broadcast, &r);
+    rc = rc == 0 ? recording_picture(&r, (int64_t)path->msn * 1000, &picture) : rc;
+    recording_close(&r);
+    if (rc != 0) {
+        edge_fail(ex, rc, "preview");
+    } else {
+        send_object(e, ex, &picture, JPEG, EDGE_REVOCABLE EDGE_CORS);
+    }
+}

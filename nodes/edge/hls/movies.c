@@ -1,0 +1,191 @@
+/* Posters and MP4 indexes of clips. A worker makes one at its first request; it stays in memory only. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "nodes/common/movie.h"
+#include "nodes/edge/edge.h"
+#include "nodes/edge/listings/kept.h"
+
+#define WORKERS     2
+#define WAITERS_MAX 1024
+#define NAME_BYTES  96
+
+struct waiter {
+    struct list link;
+    struct edge_movies *all;
+    struct http_exchange *ex;
+    struct edge_path path;
+    char name[NAME_BYTES]; /* of what it waits for */
+};
+
+struct edge_movies {
+    struct edge *edge;
+    struct edge_kept *kept;
+    struct list waiters;
+    unsigned n_waiters;
+    struct env_defer defer;
+    struct job {
+        struct edge_movies *all;
+        struct movie *movie; /* NULL: free */
+        char name[NAME_BYTES];
+    } jobs[WORKERS];
+};
+
+/* The name describes the contents, so a cut changes it, and equal clips share it. */
+static int describe(struct waiter *w, struct movie_options *ret)
+{
+    struct recording r;
+    *ret = (struct movie_options){.channel = w->path.channel,
+                                  .broadcast = w->path.broadcast,
+                                  .poster = w->path.target == EDGE_CLIP_THUMB};
+    int rc = edge_clip_open(w->all->edge, &w->path, &r, &ret->span);
+    (void)snprintf(w->name, NAME_BYTES, "%" PRIx64 " %" PRId64 " %" PRId64 " %" PRId64, r.id,
+                   ret->span.from.msn, ret->poster ? 0 : ret->span.to.msn,
+                   ret->poster ? 0 : recording_kept(&r, ret->span).msn);
+    recording_close(&r);
+    return rc;
+}
+
+static void on_gone(void *data, struct http_exchange *ex)
+{
+    struct waiter *w = data;
+    (void)ex;
+    w->all->n_waiters--;
+    list_remove(&w->link);
+    free(w);
+}
+
+static void answer(struct waiter *waiter, int status, struct http_body *body)
+{
+    const struct waiter w = *waiter;
+    on_gone(waiter, NULL);
+    http_on_abort(w.ex, NULL, NULL);
+    if (status == WEIR_EVERSION) {
+        edge_error(w.ex, 409, "%s\n", movie_refusal(status));
+    } else if (status != 0) {
+        edge_fail(w.ex, status, "clip");
+    } else if (w.path.target == EDGE_CLIP_VIDEO) {
+        edge_download(w.all->edge, w.ex, &w.path, body);
+    } else {
+        const struct http_entity entity = {.body = http_body_ref(body),
+                                           .content_type = "image/jpeg",
+                                           .headers = EDGE_REVOCABLE EDGE_CORS};
+        http_respond_entity(w.ex, &entity);
+    }
+}
+
+static void on_made(void *data, int status, struct http_body *body);
+
+/* A free job, unless one makes this already. */
+static struct job *job_for(struct edge_movies *all, const char *name)
+{
+    struct job *free_job = NULL;
+    for (struct job *j = all->jobs; j < all->jobs + WORKERS; j++) {
+        if (j->movie != NULL && strcmp(j->name, name) == 0) {
+            return NULL;
+        }
+        free_job = j->movie == NULL ? j : free_job;
+    }
+    return free_job;
+}
+
+static void start_jobs(struct env_defer *defer)
+{
+    struct edge_movies *all = defer->data;
+    struct movie_options options;
+    LIST_FOREACH(it, &all->waiters)
+    {
+        struct waiter *w = list_entry(it, struct waiter, link);
+        struct job *j = job_for(all, w->name);
+        if (j == NULL) {
+            continue;
+        }
+        int rc = describe(w, &options);
+        options.cb = on_made;
+        options.data = j;
+        j->all = all;
+        memcpy(j->name, w->name, NAME_BYTES);
+        rc = rc == 0 ? movie_start(all->edge->node, &options, &j->movie) : rc;
+        if (rc != 0) {
+            answer(w, rc, NULL);
+            env_defer(all->edge->node->env, defer, start_jobs);
+            return;
+        }
+    }
+}
+
+static void on_made(void *data, int status, struct http_body *body)
+{
+    struct job *j = data;
+    struct edge_movies *all = j->all;
+    struct movie_options options;
+    struct list waiters;
+    j->movie = NULL;
+    if (status == 0) {
+        edge_kept_add(all->kept, j->name, "", body);
+    }
+    list_init(&waiters);
+    list_move_all(&waiters, &all->waiters);
+    for (struct list *it; (it = list_pop(&waiters)) != NULL;) {
+        struct waiter *w = list_entry(it, struct waiter, link);
+        list_push_back(&all->waiters, it);
+        if (strcmp(w->name, j->name) == 0 && describe(w, &options) == 0 &&
+            strcmp(w->name, j->name) == 0) {
+            answer(w, status, body); /* no cut came in between */
+        }
+    }
+    env_defer(all->edge->node->env, &all->defer, start_jobs);
+}
+
+void edge_movie(struct edge *e, struct http_exchange *ex, const struct edge_path *path)
+{
+    struct edge_movies *all = e->movies;
+    struct movie_options options;
+    struct waiter *w = malloc(sizeof(*w));
+    if (w == NULL) {
+        edge_fail(ex, WEIR_ENOMEM, "clip");
+        return;
+    }
+    *w = (struct waiter){.all = all, .ex = ex, .path = *path};
+    list_push_back(&all->waiters, &w->link);
+    all->n_waiters++;
+    int rc = describe(w, &options);
+    struct http_body *kept = rc == 0 ? edge_kept_find(all->kept, w->name, "") : NULL;
+    if (rc != 0 || kept != NULL || all->n_waiters > WAITERS_MAX) {
+        answer(w, rc == 0 && kept == NULL ? WEIR_EBUSY : rc, kept);
+        http_body_unref(kept);
+        return;
+    }
+    http_on_abort(ex, on_gone, w);
+    env_defer(e->node->env, &all->defer, start_jobs);
+}
+
+int edge_movies_new(struct edge *e, struct edge_movies **ret_movies)
+{
+    struct edge_movies *all = *ret_movies = calloc(1, sizeof(*all));
+    if (all == NULL) {
+        return WEIR_ENOMEM;
+    }
+    all->edge = e;
+    all->defer.data = all;
+    list_init(&all->waiters);
+    return edge_kept_new(&all->kept);
+}
+
+void edge_movies_free(struct edge_movies *all)
+{
+    if (all == NULL) {
+        return;
+    }
+    while (!list_empty(&all->waiters)) {
+        answer(list_entry(all->waiters.next, struct waiter, link), WEIR_ECLOSED, NULL);
+    }
+    for (unsigned i = 0; i < WORKERS; i++) {
+        movie_cancel(all->jobs[i].movie);
+    }
+    env_defer_cancel(&all->defer);
+    edge_kept_free(all->kept);
+    free(all);
+}

@@ -1,0 +1,564 @@
+/* Media playlists of whole broadcasts. Twelve hours have 21,600 segments, and a playlist of 1.3 MB.
+ * Its lines are rendered once, in pieces, one piece per loop iteration, while the requests wait. An
+ * update of a running broadcast costs as much as its new segments, and players that have the
+ * playlist fetch only its end (a delta update). The newest few are kept, for all viewers. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "media/codec/codec.h"
+#include "media/package/rendition.h"
+#include "nodes/edge/edge.h"
+
+#define KEPT_MAX       128
+#define KEPT_BYTES_MAX (64u << 20)
+#define SEGMENTS_MAX   400000 /* nine days of 2 s each */
+#define PIECE_SEGMENTS 128    /* about a millisecond */
+#define WAITERS_MAX    10000
+#define URI_BYTES      96
+
+/* The lines of PIECE_SEGMENTS segments, plain and compressed. */
+struct piece {
+    uint8_t *text;
+    struct http_gzip_piece gzip;
+};
+
+struct timeline {
+    struct list link; /* least recently used first */
+    struct list work; /* in struct edge_timelines, while segments are missing */
+    char channel[NAME_LEN_MAX + 1];
+    char name[LIFECYCLE_NAME_MAX + 1];
+    uint64_t broadcast;
+    uint32_t rendition;
+    struct playlist_media media;
+    char prefix[URI_BYTES], source_prefix[URI_BYTES];
+    struct edge_aligned aligned;       /* a lower rendition's */
+    struct playlist_segment *segments; /* NULL once it has ended and is rendered */
+    unsigned n_segments, cap;
+    struct piece *pieces;
+    unsigned n_pieces;
+    uint64_t state; /* state that the bodies were rendered from */
+    struct http_body *full, *delta;
+    size_t bytes;
+    uint64_t took_ns; /* duration of the last step */
+    unsigned busy;    /* in use: an answer may bring the next request of its connection */
+    struct list waiters;
+};
+
+struct waiter {
+    struct list link;
+    struct edge *edge;
+    struct http_exchange *ex;
+    bool skip;
+};
+
+struct edge_timelines {
+    struct edge *edge;
+    struct list kept, work;
+    unsigned n, n_waiters;
+    size_t bytes;
+    struct env_timer timer;
+};
+
+/* --- Memory --- */
+
+static void bodies_drop(struct timeline *t)
+{
+    http_body_unref(t->full);
+    http_body_unref(t->delta);
+    t->full = NULL;
+    t->delta = NULL;
+}
+
+static void pieces_drop(struct timeline *t)
+{
+    for (unsigned i = 0; i < t->n_pieces; i++) {
+        free(t->pieces[i].text);
+        free(t->pieces[i].gzip.data);
+    }
+    free(t->pieces);
+    free(t->segments);
+    t->pieces = NULL;
+    t->segments = NULL;
+    t->n_pieces = t->cap = 0;
+}
+
+static void timeline_free(struct edge_timelines *all, struct timeline *t)
+{
+    all->n--;
+    all->bytes -= t->bytes;
+    list_remove(&t->link);
+    list_remove(&t->work);
+    bodies_drop(t);
+    pieces_drop(t);
+    free(t);
+}
+
+static size_t body_bytes(const struct http_body *b)
+{
+    return b == NULL ? 0 : b->len + (b->gzip != NULL ? b->gzip->len : 0);
+}
+
+/* Ends a use: recounts the memory, and frees the oldest unused timelines over the limits. */
+static void timeline_release(struct edge_timelines *all, struct timeline *t)
+{
+    size_t bytes = sizeof(*t) + t->cap * sizeof(*t->segments) + body_bytes(t->full);
+    for (unsigned i = 0; i < t->n_pieces; i++) {
+        bytes += t->pieces[i].gzip.n + t->pieces[i].gzip.len;
+    }
+    all->bytes += bytes - t->bytes;
+    t->bytes = bytes;
+    t->busy--;
+    LIST_FOREACH_SAFE(it, next, &all->kept)
+    {
+        struct timeline *old = list_entry(it, struct timeline, link);
+        if (all->n <= KEPT_MAX && all->bytes <= KEPT_BYTES_MAX) {
+            break;
+        }
+        if (old->busy == 0 && list_empty(&old->waiters)) {
+            timeline_free(all, old);
+        }
+    }
+}
+
+/* --- Stored segments as playlist entries --- */
+
+struct collected {
+    struct timeline *t;
+    unsigned left;
+    int rc;
+};
+
+static int segment_add(struct timeline *t, const struct playlist_segment *s)
+{
+    if (t->n_segments == t->cap) {
+        unsigned cap = t->cap == 0 ? PIECE_SEGMENTS : 2 * t->cap;
+        struct playlist_segment *grown =
+            cap > 2 * SEGMENTS_MAX ? NULL : realloc(t->segments, cap * sizeof(*grown));
+        if (grown == NULL) {
+            return cap > 2 * SEGMENTS_MAX ? WEIR_ETOOBIG : WEIR_ENOMEM;
+        }
+        t->segments = grown;
+        t->cap = cap;
+    }
+    t->segments[t->n_segments++] = *s;
+    return 0;
+}
+
+static int collect(void *data, const struct lifecycle_segment *s)
+{
+    struct collected *c = data;
+    if (!s->complete || c->left == 0) {
+        return 1;
+    }
+    struct playlist_segment listed = edge_playlist_segment(s);
+    c->rc = segment_add(c->t, &listed);
+    c->left--;
+    return c->rc != 0;
+}
+
+static int piece_add(struct timeline *t)
+{
+    struct bytes out;
+    struct piece *pieces = realloc(t->pieces, (t->n_pieces + 1) * sizeof(*pieces));
+    if (pieces == NULL) {
+        return WEIR_ENOMEM;
+    }
+    t->pieces = pieces;
+    struct piece *p = &pieces[t->n_pieces];
+    bytes_init(&out, EDGE_PLAYLIST_MAX);
+    int rc = playlist_render_segments(&t->media, t->n_pieces * PIECE_SEGMENTS,
+                                      (t->n_pieces + 1) * PIECE_SEGMENTS, &out);
+    rc = rc == 0 ? http_gzip_piece(out.data, out.len, &p->gzip) : rc;
+    if (rc != 0) {
+        bytes_close(&out);
+        return rc;
+    }
+    p->text = out.data;
+    t->n_pieces++;
+    return 0;
+}
+
+/* 1: there may be more; 0: that was the end. */
+static int collect_source(struct edge *e, struct timeline *t)
+{
+    struct collected c = {.t = t, .left = PIECE_SEGMENTS};
+    uint64_t from = t->n_segments > 0 ? t->segments[t->n_segments - 1].msn + 1 : 0;
+    int rc = lifecycle_segments_from(e->node->views, t->channel, t->broadcast, t->rendition, from,
+                                     collect, &c);
+    rc = rc < 0 ? rc : c.rc;
+    return rc != 0 ? rc : c.left == 0;
+}
+
+static int collect_lower(struct edge *e, struct timeline *t)
+{
+    const struct lifecycle_channel *c = lifecycle_live(e->node->views, t->channel);
+    bool live = c != NULL && c->broadcast.id == t->broadcast;
+    const struct lifecycle_rendition *r = live ? lifecycle_rendition_find(c, t->name) : NULL;
+    struct playlist_segment found[EDGE_ALIGNED_MAX];
+    unsigned n = 0;
+    t->aligned.final = r == NULL || edge_rendition_stale(c, r);
+    int rc = edge_aligned_next(&t->aligned, found, &n);
+    for (unsigned i = 0; rc >= 0 && i < n; i++) {
+        int added = segment_add(t, &found[i]);
+        rc = added < 0 ? added : rc;
+    }
+    return rc;
+}
+
+/* Adds the next segments, a piece at most. 1: there may be more; 0: that was the end. */
+static int timeline_step(struct edge *e, struct timeline *t)
+{
+    int more = t->rendition == 0 ? collect_source(e, t) : collect_lower(e, t);
+    int rc = more < 0 ? more : 0;
+    t->media.segments = t->segments;
+    t->media.n_segments = t->n_segments;
+    while (rc == 0 && t->n_segments >= (t->n_pieces + 1) * PIECE_SEGMENTS) {
+        rc = piece_add(t);
+    }
+    return rc != 0 ? rc : more;
+}
+
+static int has_common_source(void *data, const struct lifecycle_rendition *r)
+{
+    (void)data;
+    return r->id == 0 && codec_is_common(r->codecs);
+}
+
+bool edge_source_fits(const struct edge *e, const struct edge_path *path,
+                      const struct lifecycle_rendition *r)
+{
+    return rendition_has_video(r->name) &&
+           lifecycle_renditions(e->node->views, path->channel, path->broadcast, has_common_source,
+                                NULL) == 1;
+}
+
+/* --- Rendering --- */
+
+/* Size of the pieces, with space for the newest segments. */
+static size_t text_bytes(const struct timeline *t)
+{
+    size_t n = PIECE_SEGMENTS * URI_BYTES;
+    for (unsigned i = 0; i < t->n_pieces; i++) {
+        n += t->pieces[i].gzip.n;
+    }
+    return n;
+}
+
+/* Head, pieces, and the newest segments; compressed in the same pieces. */
+static int render_full(struct timeline *t)
+{
+    struct bytes out, tail;
+    struct http_gzip_piece *gzip = calloc(t->n_pieces + 2, sizeof(*gzip));
+    bytes_init(&out, EDGE_PLAYLIST_MAX);
+    bytes_init(&tail, EDGE_PLAYLIST_MAX);
+    int rc = gzip == NULL ? WEIR_ENOMEM : playlist_render_head(&t->media, &out);
+    rc = rc == 0 ? http_gzip_piece(out.data, out.len, &gzip[0]) : rc;
+    (void)bytes_reserve(&out, text_bytes(t)); /* in one step, instead of growing by copying */
+    for (unsigned i = 0; rc == 0 && i < t->n_pieces; i++) {
+        gzip[i + 1] = t->pieces[i].gzip;
+        bytes_put(&out, t->pieces[i].text, t->pieces[i].gzip.n);
+    }
+    if (rc == 0) {
+        rc =
+            playlist_render_segments(&t->media, t->n_pieces * PIECE_SEGMENTS, t->n_segments, &tail);
+        bytes_printf(&tail, "%s", t->media.ended ? "#EXT-X-ENDLIST\n" : "");
+    }
+    if (rc == 0) {
+        bytes_put(&out, tail.data, tail.len);
+        rc = bytes_error(&tail) != 0 ? bytes_error(&tail) : bytes_error(&out);
+    }
+    rc = rc == 0 ? http_gzip_piece(tail.data, tail.len, &gzip[t->n_pieces + 1]) : rc;
+    if (rc == 0) {
+        t->full = http_body_new(out.data, out.len); /* owns the memory, also on failure */
+        rc = t->full == NULL ? WEIR_ENOMEM : 0;
+    } else {
+        bytes_close(&out);
+    }
+    if (rc == 0) {
+        http_body_set_gzip(t->full, http_gzip_join(gzip, t->n_pieces + 2));
+    }
+    if (gzip != NULL) {
+        free(gzip[0].data);
+        free(gzip[t->n_pieces + 1].data);
+    }
+    free(gzip);
+    bytes_close(&tail);
+    return rc;
+}
+
+static int render_delta(struct timeline *t)
+{
+    struct bytes out;
+    struct playlist_media media = t->media;
+    media.skip = true;
+    bytes_init(&out, EDGE_PLAYLIST_MAX);
+    int rc = playlist_render_media(&media, &out);
+    if (rc != 0) {
+        bytes_close(&out);
+        return rc;
+    }
+    t->delta = http_body_new(out.data, out.len);
+    if (t->delta == NULL) {
+        return WEIR_ENOMEM;
+    }
+    (void)http_body_gzip(t->delta, true); /* it is small, but requested every two seconds */
+    return 0;
+}
+
+/* Answers with all current segments. */
+static void timeline_answer(struct edge *e, struct timeline *t, struct http_exchange *ex, bool skip)
+{
+    struct playlist_media requested = t->media;
+    requested.skip = skip;
+    bool delta = t->segments != NULL && playlist_skipped(&requested) > 0;
+    struct http_body **body = delta ? &t->delta : &t->full;
+    int rc = 0;
+    if (t->n_segments == 0) {
+        edge_error(ex, 404, "the broadcast has no complete segment\n");
+        return;
+    }
+    if (*body == NULL) {
+        rc = delta ? render_delta(t) : render_full(t);
+    }
+    if (rc != 0) {
+        edge_fail(ex, rc, "playlist");
+        return;
+    }
+    metric_add(e->playlists, 1);
+    edge_send_playlist(ex, *body, EDGE_VOD_AGE_S);
+    if (t->media.ended) {
+        pieces_drop(t); /* it is final */
+    }
+}
+
+/* --- Requests --- */
+
+/* While it runs, the number of complete segments; else one that they never reach. */
+static uint64_t state_now(struct edge *e, const char *channel, uint64_t broadcast, const char *name)
+{
+    const struct lifecycle_channel *c = lifecycle_live(e->node->views, channel);
+    if (c == NULL || c->broadcast.id != broadcast) {
+        return UINT64_MAX;
+    }
+    const struct lifecycle_rendition *r = lifecycle_rendition_find(c, name);
+    const struct lifecycle_rendition *source = lifecycle_rendition_by_id(c, 0);
+    return r == NULL ? 0 : r->next_msn + (source != NULL && source != r ? source->next_msn : 0);
+}
+
+/* Runs one step. True: all current segments are in. After a failure the next request retries. */
+static bool timeline_advance(struct edge *e, struct timeline *t, int *ret_rc)
+{
+    uint64_t state = state_now(e, t->channel, t->broadcast, t->name);
+    if (t->state == state && (t->full != NULL || t->delta != NULL)) {
+        *ret_rc = 0;
+        return true;
+    }
+    int rc = timeline_step(e, t);
+    *ret_rc = rc < 0 ? rc : 0;
+    if (rc != 0) {
+        return false;
+    }
+    bodies_drop(t);
+    t->state = state;
+    t->media.ended = state == UINT64_MAX;
+    t->media.kind = t->media.ended ? PLAYLIST_VOD : PLAYLIST_EVENT;
+    return true;
+}
+
+static void waiter_free(struct waiter *w)
+{
+    w->edge->timelines->n_waiters--;
+    list_remove(&w->link);
+    free(w);
+}
+
+static void waiter_aborted(void *data, struct http_exchange *ex)
+{
+    (void)ex;
+    waiter_free(data);
+}
+
+/* rc < 0: the playlist failed. */
+static void answer_waiters(struct edge *e, struct timeline *t, int rc)
+{
+    while (!list_empty(&t->waiters)) {
+        struct waiter *w = list_entry(t->waiters.next, struct waiter, link);
+        struct http_exchange *ex = w->ex;
+        bool skip = w->skip;
+        waiter_free(w);
+        http_on_abort(ex, NULL, NULL);
+        if (rc < 0) {
+            edge_fail(ex, rc, "playlist");
+        } else {
+            timeline_answer(e, t, ex, skip);
+        }
+    }
+}
+
+/* Runs a step for the timeline that has waited longest. */
+static void on_work(struct env_timer *timer)
+{
+    struct edge_timelines *all = timer->data;
+    struct list *it = list_pop(&all->work);
+    if (it == NULL) {
+        return;
+    }
+    struct timeline *t = list_entry(it, struct timeline, work);
+    int rc = 0;
+    uint64_t begin_ns = env_now_ns(all->edge->node->env);
+    t->busy++;
+    if (!list_empty(&t->waiters)) {
+        http_charge(list_entry(t->waiters.next, struct waiter, link)->ex, t->took_ns);
+    }
+    bool whole = timeline_advance(all->edge, t, &rc);
+    t->took_ns = env_now_ns(all->edge->node->env) - begin_ns;
+    if (whole || rc < 0) {
+        answer_waiters(all->edge, t, rc);
+    } else if (!list_empty(&t->waiters)) {
+        list_push_back(&all->work, &t->work);
+    }
+    timeline_release(all, t);
+    if (!list_empty(&all->work)) {
+        env_timer_start(timer, 0, on_work);
+    }
+}
+
+static void timeline_wait(struct edge *e, struct timeline *t, struct http_exchange *ex, bool skip)
+{
+    struct edge_timelines *all = e->timelines;
+    if (!http_within_budget(ex)) {
+        return;
+    }
+    struct waiter *w = all->n_waiters < WAITERS_MAX ? malloc(sizeof(*w)) : NULL;
+    if (w == NULL) {
+        edge_error(ex, 503, "too many waiting requests\n");
+        return;
+    }
+    *w = (struct waiter){.edge = e, .ex = ex, .skip = skip};
+    all->n_waiters++;
+    list_push_back(&t->waiters, &w->link);
+    http_on_abort(ex, waiter_aborted, w);
+    if (list_empty(&t->work)) {
+        list_push_back(&all->work, &t->work);
+        env_timer_start(&all->timer, 0, on_work);
+    }
+}
+
+/* Finds or creates the timeline, and marks it as the newest. */
+static struct timeline *timeline_get(struct edge_timelines *all, const struct edge_path *path,
+                                     const struct lifecycle_rendition *r)
+{
+    LIST_FOREACH(it, &all->kept)
+    {
+        struct timeline *t = list_entry(it, struct timeline, link);
+        if (t->broadcast == path->broadcast && t->rendition == r->id &&
+            strcmp(t->channel, path->channel) == 0) {
+            list_remove(&t->link);
+            list_push_back(&all->kept, &t->link);
+            if (t->segments != NULL && t->media.target_duration_ms != r->target_duration_ms) {
+                t->media.target_duration_ms = r->target_duration_ms;
+                bodies_drop(t);
+            }
+            return t;
+        }
+    }
+    struct timeline *t = calloc(1, sizeof(*t));
+    if (t == NULL) {
+        return NULL;
+    }
+    t->broadcast = path->broadcast;
+    t->rendition = r->id;
+    memcpy(t->channel, path->channel, sizeof(t->channel));
+    memcpy(t->name, r->name, sizeof(t->name));
+    (void)snprintf(t->prefix, sizeof(t->prefix), "../../%016" PRIx64 "/%s/", path->broadcast,
+                   r->name);
+    (void)snprintf(t->source_prefix, sizeof(t->source_prefix), "../../%016" PRIx64 "/source/",
+                   path->broadcast);
+    t->aligned = (struct edge_aligned){
+        .views = all->edge->node->views,
+        .channel = t->channel,
+        .broadcast = t->broadcast,
+        .rendition = t->rendition,
+        .source_prefix = edge_source_fits(all->edge, path, r) ? t->source_prefix : NULL};
+    t->media = (struct playlist_media){.kind = PLAYLIST_EVENT,
+                                       .text = rendition_of(r->name).kind == RENDITION_CAPTIONS,
+                                       .media_prefix = t->prefix,
+                                       .target_duration_ms = r->target_duration_ms,
+                                       .part_target_ms = r->part_target_ms};
+    list_init(&t->waiters);
+    list_init(&t->work);
+    list_push_back(&all->kept, &t->link);
+    all->n++;
+    return t;
+}
+
+void edge_timeline_playlist(struct edge *e, struct http_exchange *ex, const struct edge_path *path,
+                            const struct lifecycle_rendition *r)
+{
+    struct edge_reload want = {0};
+    (void)edge_reload_parse(NULL, NULL, http_query(ex, "_HLS_skip"), &want);
+    struct timeline *t = timeline_get(e->timelines, path, r);
+    int rc = 0;
+    if (t == NULL) {
+        edge_fail(ex, WEIR_ENOMEM, "playlist");
+        return;
+    }
+    t->busy++;
+    if (!list_empty(&t->waiters)) {
+        timeline_wait(e, t, ex, want.skip);
+    } else if (timeline_advance(e, t, &rc)) {
+        timeline_answer(e, t, ex, want.skip);
+    } else if (rc < 0) {
+        edge_fail(ex, rc, "playlist");
+    } else {
+        timeline_wait(e, t, ex, want.skip);
+    }
+    timeline_release(e->timelines, t);
+}
+
+void edge_timelines_forget(struct edge_timelines *all, uint64_t broadcast)
+{
+    LIST_FOREACH(it, &all->kept)
+    {
+        struct timeline *t = list_entry(it, struct timeline, link);
+        if (t->broadcast == broadcast) {
+            bodies_drop(t);
+            pieces_drop(t);
+            t->n_segments = 0;
+            t->aligned.source_msn = t->aligned.own_msn = 0;
+        }
+    }
+}
+
+/* --- Start and stop --- */
+
+int edge_timelines_new(struct edge *e, struct edge_timelines **ret)
+{
+    struct edge_timelines *all = calloc(1, sizeof(*all));
+    int rc = all == NULL ? WEIR_ENOMEM : env_timer_init(e->node->env, &all->timer);
+    if (rc != 0) {
+        free(all);
+        return rc;
+    }
+    all->edge = e;
+    all->timer.data = all;
+    list_init(&all->kept);
+    list_init(&all->work);
+    *ret = all;
+    return 0;
+}
+
+void edge_timelines_free(struct edge_timelines *all)
+{
+    while (all != NULL && !list_empty(&all->kept)) {
+        struct timeline *t = list_entry(all->kept.next, struct timeline, link);
+        answer_waiters(all->edge, t, WEIR_ECLOSED);
+        timeline_free(all, t);
+    }
+    if (all != NULL) {
+        env_timer_close(&all->timer);
+    }
+    free(all);
+}

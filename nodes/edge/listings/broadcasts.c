@@ -1,0 +1,96 @@
+/* The page's API: the broadcasts of a channel. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "nodes/edge/listings/json.h"
+
+#define BROADCASTS_MAX  100
+#define READ_MAX        1000 /* per answer: many may have nothing to show */
+#define CHANNELS_PREFIX "/api/channels/"
+
+struct broadcasts {
+    struct views *views;
+    const char *channel;
+    json_t *list;
+    uint64_t max;
+    unsigned n_read;
+    int64_t before, next; /* start offsets; next 0: there are no older ones */
+};
+
+static int add_broadcast(void *data, const struct lifecycle_broadcast *b)
+{
+    struct broadcasts *l = data;
+    bool live = b->ended_ms == 0;
+    if (json_array_size(l->list) == l->max || l->n_read++ == READ_MAX) {
+        l->next = l->before;
+        return 1;
+    }
+    l->before = b->start_offset;
+    if (!live && b->duration_us == 0) {
+        return 0; /* nothing was committed */
+    }
+    json_t *o = edge_broadcast_json(l->views, l->channel, b);
+    return o == NULL || json_array_append_new(l->list, o) != 0 ? WEIR_ENOMEM : 0;
+}
+
+bool edge_api_page(struct http_exchange *ex, uint64_t *max, int64_t *ret_before)
+{
+    const char *limit = http_query(ex, "limit"), *after = http_query(ex, "after");
+    uint64_t before = INT64_MAX;
+    if ((limit != NULL && (!edge_number_parse(limit, BROADCASTS_MAX, max) || *max == 0)) ||
+        (after != NULL && !edge_number_parse(after, INT64_MAX, &before))) {
+        edge_error(ex, 400, "limit: 1 to %d, after: `next` of the page before were expected\n",
+                   BROADCASTS_MAX);
+        return false;
+    }
+    *ret_before = (int64_t)before;
+    return true;
+}
+
+/* /api/channels/<channel>/broadcasts */
+static bool broadcasts_channel(const char *path, char ret_channel[NAME_LEN_MAX + 1])
+{
+    const char *name = path + strlen(CHANNELS_PREFIX);
+    const char *slash = strchr(name, '/');
+    size_t n = slash != NULL ? (size_t)(slash - name) : 0;
+    if (n == 0 || n > NAME_LEN_MAX || strcmp(slash, "/broadcasts") != 0) {
+        return false;
+    }
+    memcpy(ret_channel, name, n);
+    ret_channel[n] = 0;
+    return true;
+}
+
+void edge_api_channels(void *data, struct http_exchange *ex)
+{
+    struct edge *e = data;
+    char channel[NAME_LEN_MAX + 1];
+    if (!broadcasts_channel(http_path(ex), channel)) {
+        edge_error(ex, 404, "no such resource\n");
+        return;
+    }
+    struct broadcasts l = {.views = e->node->views, .channel = channel, .max = BROADCASTS_MAX};
+    bool page = http_query(ex, "limit") != NULL || http_query(ex, "after") != NULL;
+    if (!edge_api_page(ex, &l.max, &l.before)) {
+        return;
+    }
+    l.list = json_array();
+    int rc = l.list == NULL ? WEIR_ENOMEM
+                            : lifecycle_broadcasts_before(e->node->views, channel, l.before,
+                                                          add_broadcast, &l);
+    if (rc < 0) {
+        json_decref(l.list);
+        edge_fail(ex, rc, "broadcasts");
+        return;
+    }
+    bool live = lifecycle_live(e->node->views, channel) != NULL;
+    json_t *answer =
+        json_pack("{s:s, s:b, s:o}", "channel", channel, "live", live, "broadcasts", l.list);
+    if (page && answer != NULL) {
+        char next[24];
+        (void)snprintf(next, sizeof(next), "%" PRId64, l.next);
+        (void)json_object_set_new(answer, "next", l.next > 0 ? json_string(next) : json_null());
+    }
+    edge_answer_json(ex, answer);
+}

@@ -1,0 +1,99 @@
+/* /api/categories: those of the live channels. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "nodes/edge/listings/json.h"
+#include "nodes/edge/listings/kept.h"
+#include "nodes/edge/listings/streams.h"
+
+/* Most viewers first, and equal ones by name. */
+static int by_popularity(const void *a, const void *b)
+{
+    const json_t *x = *(json_t *const *)a, *y = *(json_t *const *)b;
+    json_int_t more = json_integer_value(json_object_get(y, "viewers")) -
+                      json_integer_value(json_object_get(x, "viewers"));
+    return more != 0 ? (more > 0 ? 1 : -1)
+                     : strcmp(json_string_value(json_object_get(x, "name")),
+                              json_string_value(json_object_get(y, "name")));
+}
+
+static void add_to(json_t *category, const char *name, uint64_t n)
+{
+    json_int_t before = json_integer_value(json_object_get(category, name));
+    (void)json_object_set_new(category, name, json_integer(before + (json_int_t)n));
+}
+
+/* Streams come with the most watched first: a category's picture is that of its first stream with
+ * one. */
+static void category_add(json_t *by_name, const struct edge_stream *s)
+{
+    json_t *category = json_object_get(by_name, s->category);
+    if (category == NULL) {
+        category = json_pack("{s:s, s:i, s:i, s:n}", "name", s->category, "channels", 0, "viewers",
+                             0, "thumbnail");
+        (void)json_object_set_new(by_name, s->category, category);
+    }
+    add_to(category, "channels", 1);
+    add_to(category, "viewers", s->viewers);
+    if (s->has_thumbnail && json_is_null(json_object_get(category, "thumbnail"))) {
+        (void)json_object_set_new(category, "thumbnail", edge_thumb_json(s->channel, s->broadcast));
+    }
+}
+
+/* NULL: out of memory. */
+static json_t *categories_json(const struct edge_streams *streams)
+{
+    json_t *by_name = json_object(), *list = json_array(), *category;
+    const char *name;
+    size_t n = 0, n_streams = 0;
+    const struct edge_stream *const *all_streams =
+        edge_streams_by(streams, EDGE_VIEWERS, &n_streams);
+    for (size_t i = 0; i < n_streams; i++) {
+        if (all_streams[i]->category[0] != '\0') {
+            category_add(by_name, all_streams[i]);
+        }
+    }
+    json_t **all = malloc((json_object_size(by_name) + 1) * sizeof(json_t *));
+    json_object_foreach(by_name, name, category)
+    {
+        if (all != NULL) {
+            all[n++] = category;
+        }
+    }
+    if (all != NULL) {
+        qsort(all, n, sizeof(json_t *), by_popularity);
+    }
+    for (size_t i = 0; i < n; i++) {
+        (void)json_array_append(list, all[i]);
+    }
+    json_decref(by_name);
+    if (all == NULL) {
+        json_decref(list);
+        return NULL;
+    }
+    free(all);
+    return json_pack("{s:o}", "categories", list);
+}
+
+void edge_api_categories(void *data, struct http_exchange *ex)
+{
+    struct edge *e = data;
+    char state[EDGE_STATE_MAX];
+    uint64_t version = 0;
+    int rc = edge_streams_refresh(e->streams, &version);
+    (void)snprintf(state, sizeof(state), "%" PRIu64, version);
+    struct http_body *body = rc == 0 ? edge_kept_find(e->kept, "categories", state) : NULL;
+    if (rc == 0 && body == NULL) {
+        body = edge_json_body(categories_json(e->streams));
+        if (body != NULL) {
+            edge_kept_add(e->kept, "categories", state, body);
+        }
+    }
+    if (body == NULL) {
+        edge_fail(ex, rc != 0 ? rc : WEIR_ENOMEM, "categories");
+    } else {
+        edge_send_json(ex, body);
+    }
+}

@@ -1,0 +1,146 @@
+#include "nodes/edge/listings/json.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "media/package/rendition.h"
+#include "nodes/edge/listings/profiles.h"
+#include "nodes/edge/viewers.h"
+#include "views/ledger/ledger.h"
+
+#define URL_BYTES 128
+
+struct http_body *edge_json_body(json_t *value)
+{
+    char *text = value != NULL ? json_dumps(value, JSON_COMPACT) : NULL;
+    json_decref(value);
+    return text != NULL ? http_body_new((uint8_t *)text, strlen(text)) : NULL;
+}
+
+void edge_send_json(struct http_exchange *ex, struct http_body *body)
+{
+    const struct http_entity entity = {.body = body,
+                                       .content_type = "application/json",
+                                       .headers = "Cache-Control: no-cache\r\n" EDGE_CORS,
+                                       .compress = true};
+    http_respond_entity(ex, &entity);
+}
+
+void edge_answer_json(struct http_exchange *ex, json_t *answer)
+{
+    struct http_body *body = edge_json_body(answer);
+    if (body == NULL) {
+        edge_fail(ex, WEIR_ENOMEM, "answer");
+        return;
+    }
+    edge_send_json(ex, body);
+}
+
+static json_t *hex_json(uint64_t id)
+{
+    char text[17];
+    (void)snprintf(text, sizeof(text), "%016" PRIx64, id);
+    return json_string(text);
+}
+
+json_t *edge_thumb_json(const char *channel, uint64_t broadcast)
+{
+    return json_sprintf("/hls/%s/%016" PRIx64 "/thumb.jpg", channel, broadcast);
+}
+
+static json_t *thumb_json(const char *channel, const struct lifecycle_broadcast *b)
+{
+    return b->thumbnail.object.size == 0 ? json_null() : edge_thumb_json(channel, b->id);
+}
+
+json_t *edge_tags_json(const struct account_channel *a)
+{
+    json_t *tags = json_array();
+    for (uint32_t i = 0; i < a->n_tags; i++) {
+        (void)json_array_append_new(tags, json_string(a->tags[i]));
+    }
+    return tags;
+}
+
+void edge_display_name(struct views *views, const char *user, char ret_name[NAME_LEN_MAX + 1])
+{
+    struct account_user u;
+    bool found = user[0] != '\0' && accounts_user(views, user, &u) == 0;
+    (void)snprintf(ret_name, NAME_LEN_MAX + 1, "%s", found ? u.display_name : user);
+}
+
+json_t *edge_channel_json(const struct edge *e, const struct account_channel *a)
+{
+    struct views *views = e->node->views;
+    char owner[NAME_LEN_MAX + 1];
+    uint64_t subscribers = 0, followers = 0;
+    struct account_user u;
+    bool closed = accounts_user(views, a->owner, &u) == WEIR_ENOTFOUND;
+    edge_display_name(views, a->owner, owner);
+    (void)accounts_followers(views, a->name, &followers);
+    (void)ledger_subs_running(views, a->name, env_wall_ms(e->node->env), &subscribers);
+    return json_pack("{s:s, s:s, s:s, s:s, s:s, s:o, s:s, s:I, s:s, s:I, s:I, s:b}", "name",
+                     a->name, "owner", a->owner, "title", a->title, "category", a->category,
+                     "language", a->language, "tags", edge_tags_json(a), "description",
+                     a->description, "created_ms", (json_int_t)a->created_ms, "owner_display_name",
+                     owner, "subscribers", (json_int_t)subscribers, "followers",
+                     (json_int_t)followers, "closed", closed);
+}
+
+static void put_renditions(const struct edge *e, const struct lifecycle_channel *c,
+                           struct bytes *out)
+{
+    const char *separator = "";
+    for (unsigned i = 0; i < c->n_renditions; i++) {
+        const struct lifecycle_rendition *r = c->renditions[i];
+        if (lifecycle_rendition_current(c, r) && rendition_of(r->name).kind != RENDITION_CAPTIONS) {
+            bytes_printf(out,
+                         "%s{\"name\":\"%s\",\"width\":%" PRIu32 ",\"height\":%" PRIu32
+                         ",\"frame_rate\":%" PRIu32 ".%03" PRIu32 ",\"bandwidth\":%" PRIu32
+                         ",\"codecs\":\"%s\"}",
+                         separator, r->name, r->width, r->height, r->frame_rate_milli / 1000,
+                         r->frame_rate_milli % 1000, edge_live_bandwidth(e, r), r->codecs);
+            separator = ",";
+        }
+    }
+}
+
+void edge_stream_put(const struct edge *e, const struct lifecycle_channel *c, struct bytes *out)
+{
+    const struct edge_profile *profile = edge_profile(e->profiles, c->name);
+    const struct lifecycle_broadcast *b = &c->broadcast;
+    bytes_printf(out,
+                 "{\"channel\":\"%s\",\"broadcast\":\"%016" PRIx64 "\",\"started_ms\":%" PRId64
+                 ",\"ready\":%s,\"playlist\":\"/hls/%s/master.m3u8\",\"renditions\":[",
+                 c->name, b->id, b->started_ms, edge_live_ready(c) ? "true" : "false", c->name);
+    put_renditions(e, c, out);
+    bytes_printf(out, "],\"thumbnail\":");
+    if (b->thumbnail.object.size > 0) {
+        bytes_printf(out, "\"/hls/%s/%016" PRIx64 "/thumb.jpg\"", c->name, b->id);
+    } else {
+        bytes_printf(out, "null");
+    }
+    bytes_printf(out, ",\"viewers\":%" PRIu64 "%s", viewers_count(e->viewers, c->name),
+                 profile != NULL ? "," : "}");
+    if (profile != NULL) {
+        bytes_put(out, profile->json + 1, strlen(profile->json) - 1); /* goes on after its "{" */
+    }
+}
+
+json_t *edge_broadcast_json(struct views *views, const char *channel,
+                            const struct lifecycle_broadcast *b)
+{
+    bool live = b->ended_ms == 0;
+    char playlist[URL_BYTES];
+    struct lifecycle_info info;
+    (void)snprintf(playlist, sizeof(playlist), "/hls/%s/vod/%016" PRIx64 ".m3u8", channel, b->id);
+    (void)lifecycle_info(views, channel, b->id, &info);
+    return json_pack("{s:o, s:b, s:I, s:o, s:I, s:s, s:o, s:s, s:s, s:I, s:I}", "broadcast",
+                     hex_json(b->id), "live", live, "started_ms", (json_int_t)b->started_ms,
+                     "ended_ms", live ? json_null() : json_integer((json_int_t)b->ended_ms),
+                     "duration_ms", (json_int_t)(b->duration_us / 1000), "playlist", playlist,
+                     "thumbnail", thumb_json(channel, b), "title", info.title, "category",
+                     info.category, "peak_viewers", (json_int_t)info.peak_viewers, "views",
+                     (json_int_t)info.views);
+}

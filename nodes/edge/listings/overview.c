@@ -1,0 +1,131 @@
+/* What a seek bar shows of a broadcast: its length, chapters, cuts and chat activity. */
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "nodes/common/recording_json.h"
+#include "nodes/edge/listings/json.h"
+#include "nodes/edge/listings/kept.h"
+#include "views/chat/replay.h"
+
+#define BINS          120
+#define CHAPTERS_MAX  200 /* the newest */
+#define BUSY_MESSAGES 10  /* a busy moment has this many in a step of the chat ... */
+#define BUSY_TIMES    2   /* ... and that is so many times the mean */
+#define MOMENTS_MAX   12
+#define KEPT_NS       1000000000u
+
+struct activity {
+    struct recording *recording;
+    int64_t duration_ms, bin_ms, total;
+    int64_t until_ms; /* end of the present bin, by the log's clock */
+    unsigned n, at;
+    struct bin {
+        int64_t messages, peak, peak_ms;
+    } bins[BINS];
+};
+
+static int add_step(void *data, int64_t start_ms, uint32_t messages)
+{
+    struct activity *a = data;
+    int rc = 0;
+    while (rc == 0 && a->at + 1 < a->n && start_ms + CHAT_STEP_MS / 2 >= a->until_ms) {
+        rc = recording_time_of(a->recording, (++a->at + 1) * a->bin_ms, &a->until_ms);
+    }
+    if (rc != 0 || start_ms >= a->until_ms) {
+        return rc != 0 ? rc : 1;
+    }
+    struct bin *b = &a->bins[a->at];
+    a->total += messages;
+    b->messages += messages;
+    b->peak_ms = messages > b->peak ? start_ms : b->peak_ms;
+    b->peak = messages > b->peak ? messages : b->peak;
+    return 0;
+}
+
+static bool is_peak(const struct activity *a, unsigned i)
+{
+    int64_t peak = a->bins[i].peak;
+    return peak >= BUSY_MESSAGES &&
+           peak * (a->duration_ms / CHAT_STEP_MS + 1) >= BUSY_TIMES * a->total &&
+           (i == 0 || peak > a->bins[i - 1].peak) && (i + 1 == a->n || peak >= a->bins[i + 1].peak);
+}
+
+static bool is_moment(const struct activity *a, unsigned i)
+{
+    unsigned higher = 0;
+    for (unsigned k = 0; k < a->n; k++) {
+        higher += is_peak(a, k) && a->bins[k].peak + (k < i) > a->bins[i].peak;
+    }
+    return is_peak(a, i) && higher < MOMENTS_MAX;
+}
+
+static json_t *chat_json(struct views *views, struct recording *r, int64_t duration_ms)
+{
+    struct activity a = {.recording = r,
+                         .duration_ms = duration_ms,
+                         .bin_ms = (duration_ms / BINS / CHAT_STEP_MS + 1) * CHAT_STEP_MS};
+    json_t *messages = json_array(), *moments = json_array();
+    int64_t ms = 0;
+    a.n = (unsigned)((duration_ms + a.bin_ms - 1) / a.bin_ms);
+    if (recording_time_of(r, a.bin_ms, &a.until_ms) == 0) {
+        (void)chat_steps(views, r->channel, r->broadcast.started_ms, add_step, &a);
+    }
+    for (unsigned i = 0; i < a.n; i++) {
+        (void)json_array_append_new(messages, json_integer(a.bins[i].messages));
+        if (is_moment(&a, i) && recording_position_of(r, a.bins[i].peak_ms, &ms) == 0 &&
+            !recording_is_cut(r, ms)) {
+            (void)json_array_append_new(moments, json_integer(ms));
+        }
+    }
+    return json_pack("{s:I, s:o, s:o}", "step_ms", (json_int_t)a.bin_ms, "messages", messages,
+                     "busy_ms", moments);
+}
+
+static int add_chapter(void *list, int64_t position_ms, const char *title, const char *category)
+{
+    json_t *chapter = json_pack("{s:I, s:s, s:s}", "at_ms", (json_int_t)position_ms, "title", title,
+                                "category", category);
+    return json_array_insert_new(list, 0, chapter) != 0 || json_array_size(list) == CHAPTERS_MAX;
+}
+
+static json_t *timeline_json(struct views *views, struct recording *r)
+{
+    struct recording_span whole;
+    json_t *chapters = json_array();
+    json_int_t ms = recording_whole(r, &whole) == 0 ? whole.to.position_us / 1000 : 0;
+    (void)recording_chapters(r, add_chapter, chapters);
+    Weir__ChannelLimits limits;
+    bool clips = recording_limits(views, r->channel, &limits) == 0 && !limits.no_clips;
+    return json_pack("{s:b, s:b, s:I, s:o, s:o, s:o}", "live", r->broadcast.ended_ms == 0, "clips",
+                     clips, "duration_ms", ms, "chapters", chapters, "cuts", recording_cuts_json(r),
+                     "chat", chat_json(views, r, ms));
+}
+
+void edge_api_timeline(void *data, struct http_exchange *ex)
+{
+    struct edge *e = data;
+    char channel[NAME_LEN_MAX + 1], name[64], state[EDGE_STATE_MAX];
+    struct recording r;
+    uint64_t id;
+    node_channel_path(http_path(ex), channel, &id);
+    int rc = views_caught_up(e->node->views, VIEW_LIFECYCLE, channel)
+                 ? recording_open_listed(e->node->views, channel, id, &r)
+                 : WEIR_EUNAVAILABLE;
+    if (rc != 0) {
+        edge_fail(ex, rc, "broadcast");
+        return;
+    }
+    (void)snprintf(name, sizeof(name), "timeline %s %" PRIx64, channel, id);
+    (void)snprintf(state, sizeof(state), "%" PRId64 " %" PRId64 " %" PRIu64, r.version,
+                   r.broadcast.ended_ms, env_now_ns(e->node->env) / KEPT_NS);
+    struct http_body *body = edge_kept_find(e->kept, name, state);
+    if (body == NULL && (body = edge_json_body(timeline_json(e->node->views, &r))) != NULL) {
+        edge_kept_add(e->kept, name, state, body);
+    }
+    recording_close(&r);
+    if (body == NULL) {
+        edge_fail(ex, WEIR_ENOMEM, "timeline");
+    } else {
+        edge_send_json(ex, body);
+    }
+}

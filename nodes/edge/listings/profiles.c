@@ -1,0 +1,141 @@
+#include "nodes/edge/listings/profiles.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/murmur2.h"
+#include "nodes/edge/listings/json.h"
+#include "proto/accounts.pb-c.h"
+
+#define BUCKETS 4096
+#define SPARE   1000
+
+struct edge_profiles {
+    struct views *views;
+    struct view_listener listener;
+    struct list buckets[BUCKETS];
+    size_t n;
+};
+
+static struct list *bucket_of(struct edge_profiles *p, const char *channel)
+{
+    return &p->buckets[murmur2(channel, strlen(channel)) % BUCKETS];
+}
+
+static struct edge_profile *find(struct edge_profiles *p, const char *channel)
+{
+    LIST_FOREACH(it, bucket_of(p, channel))
+    {
+        struct edge_profile *profile = list_entry(it, struct edge_profile, link);
+        if (strcmp(profile->channel, channel) == 0) {
+            return profile;
+        }
+    }
+    return NULL;
+}
+
+static void forget(struct edge_profiles *p, struct edge_profile *profile)
+{
+    if (profile != NULL) {
+        list_remove(&profile->link);
+        free(profile->json);
+        free(profile);
+        p->n--;
+    }
+}
+
+/* Those of one owner, whose display name they show; NULL: all. */
+static void forget_all(struct edge_profiles *p, const char *owner)
+{
+    for (unsigned i = 0; i < BUCKETS; i++) {
+        LIST_FOREACH_SAFE(it, next, &p->buckets[i])
+        {
+            struct edge_profile *profile = list_entry(it, struct edge_profile, link);
+            if (owner == NULL || strcmp(profile->owner, owner) == 0) {
+                forget(p, profile);
+            }
+        }
+    }
+}
+
+static void on_event(void *data, const struct view_event *event)
+{
+    struct edge_profiles *p = data;
+    const Weir__AccountsRecord *r = event->record;
+    const struct account_outcome *o = event->outcome;
+    if (event->verdict != VERDICT_OK || r == NULL || o == NULL) {
+        return;
+    }
+    if (o->channel != NULL) {
+        forget(p, find(p, o->channel));
+    }
+    if (o->user != NULL && (r->body_case == WEIR__ACCOUNTS_RECORD__BODY_USER_CREATE ||
+                            r->body_case == WEIR__ACCOUNTS_RECORD__BODY_USER_DELETE)) {
+        forget_all(p, o->user);
+    }
+}
+
+int edge_profiles_new(struct views *views, struct edge_profiles **ret_profiles)
+{
+    struct edge_profiles *p = calloc(1, sizeof(*p));
+    if (p == NULL) {
+        return WEIR_ENOMEM;
+    }
+    for (unsigned i = 0; i < BUCKETS; i++) {
+        list_init(&p->buckets[i]);
+    }
+    p->views = views;
+    p->listener = (struct view_listener){.data = p, .event = on_event};
+    views_listen(views, VIEW_ACCOUNTS, &p->listener);
+    *ret_profiles = p;
+    return 0;
+}
+
+void edge_profiles_free(struct edge_profiles *p)
+{
+    if (p != NULL) {
+        views_unlisten(&p->listener);
+        forget_all(p, NULL);
+        free(p);
+    }
+}
+
+const struct edge_profile *edge_profile(struct edge_profiles *p, const char *channel)
+{
+    struct account_channel a;
+    char display_name[NAME_LEN_MAX + 1];
+    struct edge_profile *profile = find(p, channel);
+    if (profile != NULL) {
+        return profile;
+    }
+    if (accounts_channel(p->views, channel, &a) != 0) {
+        memset(&a, 0, sizeof(a));
+    }
+    edge_display_name(p->views, a.owner, display_name);
+    json_t *json = json_pack("{s:s, s:s, s:s, s:s, s:s, s:o}", "title", a.title, "category",
+                             a.category, "language", a.language, "owner", a.owner, "display_name",
+                             display_name, "tags", edge_tags_json(&a));
+    char *text = json != NULL ? json_dumps(json, JSON_COMPACT) : NULL;
+    profile = text != NULL ? calloc(1, sizeof(*profile)) : NULL;
+    json_decref(json);
+    if (profile == NULL) {
+        free(text);
+        return NULL;
+    }
+    profile->json = text;
+    (void)snprintf(profile->channel, sizeof(profile->channel), "%s", channel);
+    memcpy(profile->owner, a.owner, sizeof(profile->owner));
+    memcpy(profile->category, a.category, sizeof(profile->category));
+    memcpy(profile->language, a.language, sizeof(profile->language));
+    list_push_back(bucket_of(p, channel), &profile->link);
+    p->n++;
+    return profile;
+}
+
+void edge_profiles_trim(struct edge_profiles *p, size_t n_live)
+{
+    if (p->n > 2 * n_live + SPARE) {
+        forget_all(p, NULL);
+    }
+}

@@ -1,0 +1,341 @@
+#include "nodes/edge/listings/streams.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#include "nodes/edge/listings/json.h"
+#include "nodes/edge/listings/kept.h"
+#include "nodes/edge/listings/profiles.h"
+#include "nodes/edge/viewers.h"
+
+#define TEXT_MAX      (64u << 20)
+#define LIMIT_DEFAULT 100
+
+struct edge_streams {
+    struct edge *edge;
+    struct edge_stream *all;
+    size_t n, cap;
+    const struct edge_stream **by[2]; /* EDGE_NEWEST, EDGE_VIEWERS */
+    struct bytes text;
+    struct http_body *whole; /* of /api/streams without parameters; NULL: not rendered yet */
+    uint64_t version, until_ns;
+};
+
+int edge_streams_new(struct edge *e, struct edge_streams **ret_streams)
+{
+    struct edge_streams *s = calloc(1, sizeof(*s));
+    if (s == NULL) {
+        return WEIR_ENOMEM;
+    }
+    s->edge = e;
+    bytes_init(&s->text, TEXT_MAX);
+    *ret_streams = s;
+    return 0;
+}
+
+void edge_streams_free(struct edge_streams *s)
+{
+    if (s == NULL) {
+        return;
+    }
+    http_body_unref(s->whole);
+    bytes_close(&s->text);
+    free(s->by[EDGE_NEWEST]);
+    free(s->by[EDGE_VIEWERS]);
+    free(s->all);
+    free(s);
+}
+
+/* --- The list --- */
+
+static int add_stream(void *data, const struct lifecycle_channel *c)
+{
+    struct edge_streams *s = data;
+    if (s->n == s->cap) {
+        size_t cap = s->cap == 0 ? 64 : 2 * s->cap;
+        struct edge_stream *all = realloc(s->all, cap * sizeof(*all));
+        if (all == NULL) {
+            return WEIR_ENOMEM;
+        }
+        s->all = all;
+        s->cap = cap;
+    }
+    const struct edge_profile *profile = edge_profile(s->edge->profiles, c->name);
+    struct edge_stream *stream = &s->all[s->n];
+    if (profile == NULL) {
+        return WEIR_ENOMEM;
+    }
+    *stream = (struct edge_stream){.broadcast = c->broadcast.id,
+                                   .viewers = viewers_count(s->edge->viewers, c->name),
+                                   .started_ms = c->broadcast.started_ms,
+                                   .has_thumbnail = c->broadcast.thumbnail.object.size > 0,
+                                   .at = s->text.len};
+    memcpy(stream->channel, c->name, sizeof(stream->channel));
+    memcpy(stream->category, profile->category, sizeof(stream->category));
+    memcpy(stream->language, profile->language, sizeof(stream->language));
+    edge_stream_put(s->edge, c, &s->text);
+    stream->len = s->text.len - stream->at;
+    s->n++;
+    return bytes_error(&s->text);
+}
+
+/* A place in an order: the value that decides, and a name for equal ones. */
+static int place_compare(enum edge_order order, uint64_t value, const char *name,
+                         uint64_t other_value, const char *other_name)
+{
+    int result = value != other_value ? (value > other_value ? -1 : 1) : strcmp(name, other_name);
+    return order == EDGE_SMALL ? -result : result;
+}
+
+static uint64_t value_in(enum edge_order order, const struct edge_stream *s)
+{
+    return order == EDGE_NEWEST ? (uint64_t)s->started_ms : s->viewers;
+}
+
+static int compare(enum edge_order order, const void *a, const void *b)
+{
+    const struct edge_stream *x = *(const struct edge_stream *const *)a;
+    const struct edge_stream *y = *(const struct edge_stream *const *)b;
+    return place_compare(order, value_in(order, x), x->channel, value_in(order, y), y->channel);
+}
+
+static int by_start(const void *a, const void *b)
+{
+    return compare(EDGE_NEWEST, a, b);
+}
+
+static int by_viewers(const void *a, const void *b)
+{
+    return compare(EDGE_VIEWERS, a, b);
+}
+
+static int sort(struct edge_streams *s)
+{
+    static int (*const by[])(const void *, const void *) = {by_start, by_viewers};
+    for (unsigned order = 0; order < 2; order++) {
+        const struct edge_stream **list = realloc(s->by[order], (s->n + 1) * sizeof(*list));
+        if (list == NULL) {
+            return WEIR_ENOMEM;
+        }
+        s->by[order] = list;
+        for (size_t i = 0; i < s->n; i++) {
+            list[i] = &s->all[i];
+        }
+        qsort(list, s->n, sizeof(*list), by[order]);
+    }
+    return 0;
+}
+
+int edge_streams_refresh(struct edge_streams *s, uint64_t *ret_version)
+{
+    struct env *env = s->edge->node->env;
+    uint64_t now_ns = env_now_ns(env);
+    if (s->version == 0 || now_ns >= s->until_ns) {
+        s->n = 0;
+        bytes_reset(&s->text);
+        http_body_unref(s->whole);
+        s->whole = NULL;
+        int rc = lifecycle_live_each(s->edge->node->views, add_stream, s);
+        rc = rc == 0 ? sort(s) : rc;
+        if (rc != 0) {
+            s->n = 0;
+            s->until_ns = 0;
+            return rc;
+        }
+        s->version++;
+        edge_profiles_trim(s->edge->profiles, s->n);
+        /* Many channels take a while: rendering uses at most a twentieth of the time. */
+        s->until_ns = now_ns + EDGE_STREAMS_NS + 20 * (env_now_ns(env) - now_ns);
+    }
+    *ret_version = s->version;
+    return 0;
+}
+
+const struct edge_stream *const *edge_streams_by(const struct edge_streams *s,
+                                                 enum edge_order order, size_t *ret_n)
+{
+    *ret_n = s->n;
+    return s->by[order];
+}
+
+/* --- Pages --- */
+
+/* Basic filtering of RFC 4647, section 3.3.1. */
+static bool language_matches(const char *range, const char *language)
+{
+    size_t n = strlen(range);
+    return strncasecmp(range, language, n) == 0 && (language[n] == '\0' || language[n] == '-');
+}
+
+static bool matches(const struct edge_streams_query *q, const struct edge_stream *s)
+{
+    return (q->channel == NULL || strcmp(q->channel, s->channel) == 0) &&
+           (q->category == NULL || strcmp(q->category, s->category) == 0) &&
+           (q->language == NULL || language_matches(q->language, s->language));
+}
+
+/* "VALUE.NAME" of the last stream before. Text, because values may exceed the numbers of scripts. */
+static bool after_parse(const char *after, uint64_t *ret_value, const char **ret_name)
+{
+    char number[24];
+    size_t n = strcspn(after, ".");
+    if (n >= sizeof(number) || after[n] != '.' || !name_valid(after + n + 1)) {
+        return false;
+    }
+    memcpy(number, after, n);
+    number[n] = '\0';
+    *ret_name = after + n + 1;
+    return edge_number_parse(number, INT64_MAX, ret_value);
+}
+
+static void put_stream(const struct edge_streams *s, struct bytes *out,
+                       const struct edge_stream *stream, bool first)
+{
+    bytes_put(out, ",", first ? 0 : 1);
+    bytes_put(out, s->text.data + stream->at, stream->len);
+}
+
+static int render(const struct edge_streams *s, const struct edge_streams_query *q,
+                  struct bytes *out)
+{
+    const struct edge_stream *const *list =
+        s->by[q->order == EDGE_NEWEST ? EDGE_NEWEST : EDGE_VIEWERS];
+    const struct edge_stream *last = NULL;
+    const char *name = "";
+    uint64_t value = 0;
+    unsigned n = 0, total = 0;
+    bool more = false;
+    if (q->after != NULL && !after_parse(q->after, &value, &name)) {
+        return WEIR_EINVAL;
+    }
+    bytes_printf(out, "{\"streams\":[");
+    for (size_t i = 0; i < s->n; i++) {
+        const struct edge_stream *one = list[q->order == EDGE_SMALL ? s->n - 1 - i : i];
+        if (!matches(q, one)) {
+            continue;
+        }
+        total++;
+        more = more || n == q->limit;
+        if (n < q->limit && (q->after == NULL || place_compare(q->order, value_in(q->order, one),
+                                                               one->channel, value, name) > 0)) {
+            put_stream(s, out, one, n++ == 0);
+            last = one;
+        }
+    }
+    bytes_printf(out, "],\"total\":%u,\"next\":", total);
+    if (more) {
+        bytes_printf(out, "\"%" PRIu64 ".%s\"}", value_in(q->order, last), last->channel);
+    } else {
+        bytes_printf(out, "null}");
+    }
+    return bytes_error(out);
+}
+
+static int finish(struct bytes *out, int rc, struct http_body **ret_body)
+{
+    rc = rc == 0 ? bytes_error(out) : rc;
+    if (rc != 0) {
+        bytes_close(out);
+        return rc;
+    }
+    struct http_body *body = http_body_new(out->data, out->len);
+    *ret_body = body;
+    return body != NULL ? 0 : WEIR_ENOMEM;
+}
+
+int edge_streams_page(struct edge_streams *s, const struct edge_streams_query *q,
+                      struct http_body **ret_body)
+{
+    struct bytes out;
+    char name[512], state[EDGE_STATE_MAX];
+    /* Lengths separate the texts. */
+    int n = snprintf(name, sizeof(name), "streams %d %u %zu %zu %zu %s %s %s %s", (int)q->order,
+                     q->limit, q->channel != NULL ? strlen(q->channel) + 1 : 0,
+                     q->category != NULL ? strlen(q->category) + 1 : 0,
+                     q->language != NULL ? strlen(q->language) + 1 : 0,
+                     q->channel != NULL ? q->channel : "", q->category != NULL ? q->category : "",
+                     q->language != NULL ? q->language : "", q->after != NULL ? q->after : "");
+    bool kept = n < (int)sizeof(name);
+    (void)snprintf(state, sizeof(state), "%" PRIu64, s->version);
+    struct http_body *body = kept ? edge_kept_find(s->edge->kept, name, state) : NULL;
+    if (body == NULL) {
+        bytes_init(&out, TEXT_MAX);
+        int rc = finish(&out, render(s, q, &out), &body);
+        if (rc != 0) {
+            return rc;
+        }
+        if (kept) {
+            edge_kept_add(s->edge->kept, name, state, body);
+        }
+    }
+    *ret_body = body;
+    return 0;
+}
+
+static int render_whole(struct edge_streams *s)
+{
+    struct bytes out;
+    bytes_init(&out, TEXT_MAX);
+    bytes_printf(&out, "{\"streams\":[");
+    for (size_t i = 0; i < s->n; i++) {
+        put_stream(s, &out, s->by[EDGE_NEWEST][i], i == 0);
+    }
+    bytes_printf(&out, "]}");
+    return finish(&out, 0, &s->whole);
+}
+
+/* --- /api/streams --- */
+
+/* False: it was answered. */
+static bool query_read(struct http_exchange *ex, struct edge_streams_query *ret, bool *ret_given)
+{
+    static const char *const orders[] = {"newest", "viewers", "small"};
+    const char *limit = http_query(ex, "limit"), *order = http_query(ex, "order");
+    uint64_t max = LIMIT_DEFAULT;
+    *ret = (struct edge_streams_query){.channel = http_query(ex, "channel"),
+                                       .category = http_query(ex, "category"),
+                                       .language = http_query(ex, "language"),
+                                       .after = http_query(ex, "after")};
+    while (order != NULL && ret->order < EDGE_ORDERS && strcmp(orders[ret->order], order) != 0) {
+        ret->order++;
+    }
+    if (ret->order == EDGE_ORDERS ||
+        (limit != NULL && (!edge_number_parse(limit, EDGE_STREAMS_MAX, &max) || max == 0))) {
+        edge_error(ex, 400, "limit: 1 to %d, order: newest, viewers or small were expected\n",
+                   EDGE_STREAMS_MAX);
+        return false;
+    }
+    ret->limit = (unsigned)max;
+    *ret_given = limit != NULL || order != NULL || ret->category != NULL || ret->language != NULL ||
+                 ret->channel != NULL || ret->after != NULL;
+    return true;
+}
+
+void edge_api_streams(void *data, struct http_exchange *ex)
+{
+    struct edge_streams *s = ((struct edge *)data)->streams;
+    struct edge_streams_query query;
+    struct http_body *body = NULL;
+    uint64_t version = 0;
+    bool given = false;
+    if (!query_read(ex, &query, &given)) {
+        return;
+    }
+    int rc = edge_streams_refresh(s, &version);
+    if (rc == 0 && given) {
+        rc = edge_streams_page(s, &query, &body);
+    } else if (rc == 0) {
+        rc = s->whole == NULL ? render_whole(s) : 0;
+        body = rc == 0 ? http_body_ref(s->whole) : NULL;
+    }
+    if (rc == WEIR_EINVAL) {
+        edge_error(ex, 400, "after: `next` of the page before was expected\n");
+    } else if (rc != 0) {
+        edge_fail(ex, rc, "streams");
+    } else {
+        edge_send_json(ex, body);
+    }
+}

@@ -1,0 +1,43 @@
+/* The live channels: one list for /api/streams, /api/categories and the site's first page. It is
+ * rendered at most every EDGE_STREAMS_NS, for all requests. Loop thread. */
+#ifndef NODES_EDGE_LISTINGS_STREAMS_H
+#define NODES_EDGE_LISTINGS_STREAMS_H
+
+#include "nodes/edge/edge.h"
+#include "views/accounts/accounts.h"
+
+#define EDGE_STREAMS_NS  500000000u
+#define EDGE_STREAMS_MAX 1000 /* per page of the list */
+
+struct edge_stream {
+    char channel[NAME_LEN_MAX + 1];
+    char category[ACCOUNT_CATEGORY_MAX + 1], language[ACCOUNT_LANGUAGE_MAX + 1];
+    uint64_t broadcast, viewers;
+    int64_t started_ms;
+    bool has_thumbnail;
+    size_t at, len; /* its JSON in the list's text */
+};
+
+enum edge_order { EDGE_NEWEST, EDGE_VIEWERS, EDGE_SMALL, EDGE_ORDERS };
+struct edge_streams_query {
+    enum edge_order order;
+    unsigned limit;
+    const char *channel; /* NULL: all; the same for the next ones */
+    const char *category;
+    const char *language; /* "en" includes "en-GB"; NULL: all */
+    const char *after;    /* `next` of the page before; NULL: the first page */
+};
+
+int edge_streams_new(struct edge *e, struct edge_streams **ret_streams);
+void edge_streams_free(struct edge_streams *streams); /* may be NULL */
+/* Renders the list if it is too old; *ret_version changes with it. */
+int edge_streams_refresh(struct edge_streams *streams, uint64_t *ret_version);
+/* The present list. EDGE_NEWEST or EDGE_VIEWERS. Valid until the next refresh. */
+const struct edge_stream *const *edge_streams_by(const struct edge_streams *streams,
+                                                 enum edge_order order, size_t *ret_n);
+/* A page of the present list as {"streams", "total", "next"}; a new reference. WEIR_EINVAL: `after`
+ * is malformed. */
+int edge_streams_page(struct edge_streams *streams, const struct edge_streams_query *query,
+                      struct http_body **ret_body);
+
+#endif

@@ -1,0 +1,174 @@
+#include "nodes/edge/site/address.h"
+
+#include <ctype.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+
+#include "base/address.h"
+#include "nodes/edge/hls/path.h"
+
+#define CATEGORY "/category/"
+
+size_t edge_address_len(const char *path)
+{
+    size_t n = strlen(path), end = n;
+    while (end > 1 && strchr(".,:;!?)]'*", path[end - 1]) != NULL) {
+        end--;
+    }
+    return end > 1 && path[end - 1] != '/' ? end : n;
+}
+
+/* Takes the name up to the next slash; "" at the end. */
+static bool next_name(const char **path, const char *end, char *ret, size_t size)
+{
+    const char *from = *path;
+    size_t n = (size_t)(end - from), len = 0;
+    while (len < n && from[len] != '/') {
+        len++;
+    }
+    if (len >= size) {
+        return false;
+    }
+    memcpy(ret, from, len);
+    ret[len] = '\0';
+    *path = from + len + (len < n ? 1 : 0);
+    return true;
+}
+
+static void lower(char *name)
+{
+    for (; *name != '\0'; name++) {
+        *name = (char)tolower((unsigned char)*name);
+    }
+}
+
+/* Names are compared without regard to capitals: people type them. */
+static bool parse_channel(const char *path, const char *end, struct edge_address *a)
+{
+    char first[NAME_LEN_MAX + 1], name[NAME_LEN_MAX + 1], id[NAME_LEN_MAX + 1];
+    if (!next_name(&path, end, first, sizeof(first)) ||
+        !next_name(&path, end, name, sizeof(name)) || !next_name(&path, end, id, sizeof(id)) ||
+        path != end) {
+        return false;
+    }
+    a->embed = strcmp(first, "embed") == 0 && name[0] != '\0';
+    a->dock = strcmp(first, "dock") == 0 && name[0] != '\0';
+    a->has_broadcast = id[0] != '\0';
+    (void)snprintf(a->channel, sizeof(a->channel), "%s", a->embed || a->dock ? name : first);
+    lower(a->channel);
+    if (a->embed ? strncmp(id, "clip-", 5) == 0 : !a->dock && strcmp(name, "clip") == 0) {
+        a->has_broadcast = false;
+        a->clip = node_id_parse(a->embed ? id + 5 : id);
+        return a->clip != 0 && name_valid(a->channel);
+    }
+    bool fits =
+        a->embed || (a->dock ? id[0] == '\0' : strcmp(name, a->has_broadcast ? "vod" : "") == 0);
+    return fits && name_valid(a->channel) &&
+           (!a->has_broadcast || edge_broadcast_parse(id, &a->broadcast));
+}
+
+void edge_address_parse(const char *path, struct edge_address *ret)
+{
+    const char *end = path + edge_address_len(path);
+    *ret = (struct edge_address){.place = EDGE_NOWHERE};
+    if (end == path + 1) {
+        ret->place = EDGE_HOME;
+    } else if (strncmp(path, "/-/", 3) == 0) {
+        ret->place = EDGE_SITE;
+    } else if (strncmp(path, CATEGORY, strlen(CATEGORY)) == 0 && path[strlen(CATEGORY)] != '\0') {
+        ret->place = EDGE_CATEGORY;
+        ret->category = path + strlen(CATEGORY);
+    } else if (parse_channel(path + 1, end, ret)) {
+        ret->place = EDGE_CHANNEL;
+    }
+}
+
+bool edge_address_is_old(const char *name)
+{
+    static const char *const old[] = {"account", "login", "reset", "signup", "verify"};
+    for (unsigned i = 0; i < sizeof(old) / sizeof(old[0]); i++) {
+        if (strcmp(old[i], name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void edge_address_path(const struct edge_address *a, bool embed,
+                       char ret_path[EDGE_ADDRESS_PATH_MAX])
+{
+    char id[17] = "";
+    if (a->clip != 0) {
+        (void)snprintf(ret_path, EDGE_ADDRESS_PATH_MAX, "%s/%s/clip%c%016" PRIx64,
+                       embed ? "/embed" : "", a->channel, embed ? '-' : '/', a->clip);
+        return;
+    }
+    if (a->has_broadcast) {
+        (void)snprintf(id, sizeof(id), "%016" PRIx64, a->broadcast);
+    }
+    (void)snprintf(ret_path, EDGE_ADDRESS_PATH_MAX, "%s/%s%s%s", embed ? "/embed" : "", a->channel,
+                   !a->has_broadcast ? ""
+                   : embed           ? "/"
+                                     : "/vod/",
+                   id);
+}
+
+/* --- The site --- */
+
+static bool is_host(const char *host)
+{
+    size_t n = host != NULL ? strlen(host) : 0;
+    for (size_t i = 0; i < n; i++) {
+        if (!isalnum((unsigned char)host[i]) && strchr("-._:[]", host[i]) == NULL) {
+            return false;
+        }
+    }
+    return n > 0 && n < CONFIG_URL_MAX - strlen("https://");
+}
+
+void edge_site_url(const struct node *node, const struct http_exchange *ex,
+                   char ret_url[CONFIG_URL_MAX])
+{
+    const struct config_node *self = node->self;
+    const char *host = http_header(ex, "host");
+    if (self->public_url[0] != '\0') {
+        (void)snprintf(ret_url, CONFIG_URL_MAX, "%s", self->public_url);
+    } else {
+        (void)snprintf(ret_url, CONFIG_URL_MAX, "%s://%s", http_is_secure(ex) ? "https" : "http",
+                       is_host(host) ? host : ADDRESS_TEXT(self->http.host, self->http.port));
+    }
+}
+
+static const char *without_scheme(const char *url)
+{
+    return strncasecmp(url, "https://", 8) == 0  ? url + 8
+           : strncasecmp(url, "http://", 7) == 0 ? url + 7
+                                                 : NULL;
+}
+
+/* The site may have moved to https since the link was made, so only the host decides. */
+static bool is_at(const char *host, size_t n, const char *name)
+{
+    return strlen(name) == n && strncasecmp(host, name, n) == 0;
+}
+
+const char *edge_site_path(const struct node *node, const char *site, const char *url)
+{
+    const struct config *config = node->config;
+    const char *host = without_scheme(url);
+    if (host == NULL) {
+        return NULL;
+    }
+    size_t n = strcspn(host, "/?#");
+    bool found = is_at(host, n, without_scheme(site));
+    for (uint32_t i = 0; i < config->n_nodes && !found; i++) {
+        const struct config_node *other = &config->nodes[i];
+        found =
+            (other->public_url[0] != '\0' && is_at(host, n, without_scheme(other->public_url))) ||
+            is_at(host, n, ADDRESS_TEXT(other->http.host, other->http.port)) ||
+            is_at(host, n, ADDRESS_TEXT(other->https.host, other->https.port));
+    }
+    return found ? host + n : NULL;
+}

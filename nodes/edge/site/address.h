@@ -1,0 +1,51 @@
+/* Addresses of the page. The page's script renders them; the node adds what others need: titles,
+ * previews, the status.
+ *
+ *   /                                    the live channels
+ *   /<channel>                           a channel
+ *   /<channel>/vod/<broadcast>           a past broadcast
+ *   /<channel>/clip/<id>                 a clip; its player alone: /embed/<channel>/clip-<id>
+ *   /embed/<channel>[/<broadcast>]       the player alone, for pages of other sites
+ *   /dock/<channel>                      the chat alone
+ *   /category/<text>                     the live channels of a category
+ *   /-/...                               everything else: log-in, search, settings
+ *
+ * The site's URL comes from the configuration, else from the request. */
+#ifndef NODES_EDGE_SITE_ADDRESS_H
+#define NODES_EDGE_SITE_ADDRESS_H
+
+#include "nodes/common/role.h"
+
+enum edge_place { EDGE_HOME, EDGE_CHANNEL, EDGE_CATEGORY, EDGE_SITE, EDGE_NOWHERE };
+struct edge_address {
+    enum edge_place place;
+    bool embed, dock;     /* of EDGE_CHANNEL */
+    bool has_broadcast;   /* same */
+    uint64_t broadcast;   /* same */
+    uint64_t clip;        /* same; 0: none */
+    const char *category; /* of EDGE_CATEGORY; borrowed */
+    char channel[NAME_LEN_MAX + 1];
+};
+
+/* Length of the path without trailing punctuation: programs that turn text into links often include
+ * it ("watch at http://HOST/demo."). Pure. */
+size_t edge_address_len(const char *path);
+/* Of a decoded path. Pure. */
+void edge_address_parse(const char *path, struct edge_address *ret_address);
+/* True for pages that had an address without "/-/" before. Pure. */
+bool edge_address_is_old(const char *name);
+/* The path of a channel or broadcast on the page, or in the player alone; "/" for other places.
+ * Pure. */
+#define EDGE_ADDRESS_PATH_MAX 80
+void edge_address_path(const struct edge_address *address, bool embed,
+                       char ret_path[EDGE_ADDRESS_PATH_MAX]);
+
+/* Scheme, host and port of the site for this client, without a slash: cluster.node's `public`, else
+ * where the request was sent to. */
+void edge_site_url(const struct node *node, const struct http_exchange *ex,
+                   char ret_url[CONFIG_URL_MAX]);
+/* The path of a URL of this site, under the name of any of its nodes; NULL: it is of another site.
+ * Borrowed from `url`. `site` as above. */
+const char *edge_site_path(const struct node *node, const char *site, const char *url);
+
+#endif

@@ -1,0 +1,181 @@
+/* /NAME/feed.atom: the broadcasts of a channel (RFC 4287, with pictures as in Media RSS). */
+#include <inttypes.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "nodes/edge/listings/kept.h"
+#include "nodes/edge/site/page.h"
+#include "nodes/edge/site/text.h"
+
+#define ENTRIES_MAX 50
+#define READ_MAX    500
+#define XML_BEGIN                                                                                  \
+    "<?xml version=\"1.0\" encoding=\"utf-8\"?>\n"                                                 \
+    "<feed xmlns=\"http://www.w3.org/2005/Atom\" xmlns:media=\"http://search.yahoo.com/mrss/\">\n"
+
+struct feed {
+    const struct edge_subject *subject;
+    struct bytes entries;
+    unsigned n, n_read;
+    int64_t updated_ms;
+};
+
+/* The same on every node and under every name of the site: a UUID of version 8 (RFC 9562) from what
+ * never changes. */
+static void put_id(struct bytes *out, const char *kind, const char *name, uint64_t number)
+{
+    char text[NAME_LEN_MAX + 64];
+    uint8_t h[16];
+    (void)snprintf(text, sizeof(text), "%s %s %016" PRIx64, kind, name, number);
+    (void)crypto_generichash(h, sizeof(h), (const uint8_t *)text, strlen(text), NULL, 0);
+    h[6] = (uint8_t)((h[6] & 0x0f) | 0x80);
+    h[8] = (uint8_t)((h[8] & 0x3f) | 0x80);
+    bytes_printf(out, "<id>urn:uuid:");
+    for (unsigned i = 0; i < sizeof(h); i++) {
+        bytes_printf(out, "%s%02x", i == 4 || i == 6 || i == 8 || i == 10 ? "-" : "", h[i]);
+    }
+    bytes_printf(out, "</id>\n");
+}
+
+static void put_time(struct bytes *out, const char *name, int64_t ms)
+{
+    bytes_printf(out, "<%s>", name);
+    edge_text_put_time(out, ms);
+    bytes_printf(out, "</%s>\n", name);
+}
+
+static void put_title(struct bytes *out, const char *title, const char *other)
+{
+    bytes_printf(out, "<title>");
+    edge_text_put(out, title[0] != '\0' ? title : other);
+    bytes_printf(out, "</title>\n");
+}
+
+static void put_link(const struct edge_subject *s, struct bytes *out, const char *attributes,
+                     const char *path)
+{
+    bytes_printf(out, "<link %s href=\"", attributes);
+    edge_text_put(out, s->site);
+    bytes_printf(out, "%s\"/>\n", path);
+}
+
+static void put_thumbnail(const struct edge_subject *s, struct bytes *out,
+                          const struct lifecycle_broadcast *b)
+{
+    if (b->thumbnail.object.size > 0) {
+        bytes_printf(out, "<media:thumbnail url=\"");
+        edge_text_put(out, s->site);
+        bytes_printf(out,
+                     "/hls/%s/%016" PRIx64 "/thumb.jpg\" width=\"%" PRIu32 "\" height=\"%" PRIu32
+                     "\"/>\n",
+                     s->channel.name, b->id, b->thumbnail.width, b->thumbnail.height);
+    }
+}
+
+static int put_entry(void *data, const struct lifecycle_broadcast *b)
+{
+    struct feed *f = data;
+    const struct edge_subject *s = f->subject;
+    struct bytes *out = &f->entries;
+    struct lifecycle_info info;
+    char path[EDGE_ADDRESS_PATH_MAX];
+    bool live = b->ended_ms == 0;
+    if (++f->n_read > READ_MAX) {
+        return 1;
+    }
+    if (!live && b->duration_us == 0) {
+        return 0; /* nothing was committed */
+    }
+    struct edge_address at = *s->address;
+    at.has_broadcast = true;
+    at.broadcast = b->id;
+    edge_address_path(&at, false, path);
+    (void)lifecycle_info(s->edge->node->views, s->channel.name, b->id, &info);
+    int64_t updated_ms = live ? b->started_ms : b->ended_ms;
+    f->updated_ms = updated_ms > f->updated_ms ? updated_ms : f->updated_ms;
+    bytes_printf(out, "<entry>\n");
+    put_id(out, "broadcast", s->channel.name, b->id);
+    put_title(out, live && info.title[0] == '\0' ? s->channel.title : info.title, s->owner);
+    put_time(out, "published", b->started_ms);
+    put_time(out, "updated", updated_ms);
+    put_link(s, out, "rel=\"alternate\" type=\"text/html\"", path);
+    put_thumbnail(s, out, b);
+    if (info.category[0] != '\0') {
+        bytes_printf(out, "<category term=\"");
+        edge_text_put(out, info.category);
+        bytes_printf(out, "\"/>\n");
+    }
+    bytes_printf(out, "</entry>\n");
+    return ++f->n == ENTRIES_MAX ? 1 : 0;
+}
+
+static int render(const struct edge_subject *s, struct bytes *out)
+{
+    struct feed f = {.subject = s, .updated_ms = s->channel.created_ms};
+    char path[EDGE_ADDRESS_PATH_MAX], own[EDGE_ADDRESS_PATH_MAX + 16];
+    bytes_init(&f.entries, EDGE_PAGE_MAX);
+    int rc = lifecycle_broadcasts(s->edge->node->views, s->channel.name, put_entry, &f);
+    edge_address_path(s->address, false, path);
+    (void)snprintf(own, sizeof(own), "%s/feed.atom", path);
+    bytes_printf(out, XML_BEGIN);
+    put_id(out, "channel", s->channel.name, (uint64_t)s->channel.created_ms);
+    put_title(out, s->channel.title, s->owner);
+    put_time(out, "updated", f.updated_ms);
+    put_link(s, out, "rel=\"self\" type=\"application/atom+xml\"", own);
+    put_link(s, out, "rel=\"alternate\" type=\"text/html\"", path);
+    bytes_printf(out, "<author><name>");
+    edge_text_put(out, s->owner);
+    bytes_printf(out, "</name></author>\n");
+    rc = rc < 0 ? rc : bytes_error(&f.entries);
+    bytes_put(out, f.entries.data, f.entries.len);
+    bytes_close(&f.entries);
+    bytes_printf(out, "</feed>\n");
+    return rc;
+}
+
+/* The channel of "/NAME/feed.atom". */
+static void address_of(const char *path, struct edge_address *ret)
+{
+    char name[NAME_LEN_MAX + 3];
+    (void)snprintf(name, sizeof(name), "%.*s", (int)strcspn(path + 1, "/") + 1, path);
+    edge_address_parse(name, ret);
+}
+
+void edge_feed(void *data, struct http_exchange *ex)
+{
+    struct edge *e = data;
+    struct edge_address address;
+    struct edge_subject subject;
+    struct bytes out;
+    char site[CONFIG_URL_MAX], name[CONFIG_URL_MAX + 64], state[EDGE_STATE_MAX];
+    address_of(http_path(ex), &address);
+    edge_site_url(e->node, ex, site);
+    edge_subject_state(e, &address, state);
+    (void)snprintf(name, sizeof(name), "feed %s %s", address.channel, site);
+    struct http_body *body = edge_kept_find(e->kept, name, state);
+    if (body == NULL) {
+        edge_subject_read(e, &address, site, &subject);
+        if (!subject.known) {
+            edge_fail(ex, subject.status == 404 ? WEIR_ENOTFOUND : WEIR_EUNAVAILABLE, "channel");
+            return;
+        }
+        bytes_init(&out, 2 * EDGE_PAGE_MAX);
+        int rc = render(&subject, &out);
+        if (rc < 0) {
+            bytes_close(&out);
+            edge_fail(ex, rc, "feed");
+            return;
+        }
+        body = edge_body_of(ex, &out);
+        if (body == NULL) {
+            return;
+        }
+        edge_kept_add(e->kept, name, state, body);
+    }
+    const struct http_entity entity = {.body = body,
+                                       .content_type = "application/atom+xml; charset=utf-8",
+                                       .headers = "Cache-Control: no-cache\r\n" EDGE_CORS,
+                                       .compress = true};
+    http_respond_entity(ex, &entity);
+}

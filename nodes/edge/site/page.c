@@ -1,0 +1,206 @@
+#include "nodes/edge/site/page.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "nodes/edge/listings/kept.h"
+#include "nodes/edge/listings/streams.h"
+
+#define FILE_NS   1000000000u /* index.html is read again after this time */
+#define KEPT_NS   1000000000u /* numbers of viewers are at most this old */
+#define HEAD_MARK "<!--weir:head-->"
+#define BODY_MARK "<!--weir:body-->"
+/* Scripts are only allowed from this origin; the data in the head is not executed. hls.js runs a
+ * worker and feeds the video from blob: addresses. Video, pictures, requests and chat may use the
+ * other nodes, which are other origins. */
+#define HEADERS(frames)                                                                            \
+    "Cache-Control: no-cache\r\n" EDGE_PAGE_HEADERS "Content-Security-Policy: " frames             \
+    "default-src 'self'; script-src 'self'; worker-src 'self' blob:; "                             \
+    "media-src 'self' blob: http: https:; img-src 'self' data: blob: http: https:; "               \
+    "font-src 'self' data:; connect-src 'self' http: https: ws: wss:; object-src 'none'; "         \
+    "manifest-src 'self'; base-uri 'none'; form-action 'self'\r\n"
+
+struct edge_pages {
+    struct edge *edge;
+    struct view_listener accounts, lifecycle;
+    uint64_t changes; /* of accounts, and ends of broadcasts */
+    struct http_body *file;
+    uint64_t file_until_ns;
+};
+
+/* --- State --- */
+
+static void on_account(void *data, const struct view_event *event)
+{
+    struct edge_pages *p = data;
+    (void)event;
+    p->changes++;
+}
+
+static void on_lifecycle(void *data, const struct view_event *event)
+{
+    struct edge_pages *p = data;
+    const struct lifecycle_outcome *o = event->outcome;
+    p->changes += event->verdict == VERDICT_OK && (o->ended || o->deleted || o->removed);
+}
+
+int edge_pages_new(struct edge *e, struct edge_pages **ret_pages)
+{
+    struct edge_pages *p = calloc(1, sizeof(*p));
+    if (p == NULL) {
+        return WEIR_ENOMEM;
+    }
+    p->edge = e;
+    p->accounts = (struct view_listener){.data = p, .event = on_account};
+    p->lifecycle = (struct view_listener){.data = p, .event = on_lifecycle};
+    views_listen(e->node->views, VIEW_ACCOUNTS, &p->accounts);
+    views_listen(e->node->views, VIEW_LIFECYCLE, &p->lifecycle);
+    *ret_pages = p;
+    return 0;
+}
+
+void edge_pages_free(struct edge_pages *p)
+{
+    if (p != NULL) {
+        views_unlisten(&p->accounts);
+        views_unlisten(&p->lifecycle);
+        http_body_unref(p->file);
+        free(p);
+    }
+}
+
+void edge_subject_state(const struct edge *e, const struct edge_address *a,
+                        char ret_state[EDGE_STATE_MAX])
+{
+    const struct lifecycle_channel *live =
+        a->place == EDGE_CHANNEL ? lifecycle_live(e->node->views, a->channel) : NULL;
+    (void)snprintf(ret_state, EDGE_STATE_MAX, "%" PRIu64 " %" PRIu64 " %" PRIx64 " %d",
+                   e->pages->changes, env_now_ns(e->node->env) / KEPT_NS,
+                   live != NULL ? live->broadcast.id : 0, live != NULL && edge_live_ready(live));
+}
+
+/* --- Rendering --- */
+
+static char *find(const char *from, const char *end, const char *what)
+{
+    return from != NULL ? memmem(from, (size_t)(end - from), what, strlen(what)) : NULL;
+}
+
+/* Removes the first text from `begin` to `end`. */
+static void cut(struct http_body *file, const char *begin, const char *end)
+{
+    const char *limit = (const char *)file->data + file->len;
+    char *from = find((const char *)file->data, limit, begin), *to = find(from, limit, end);
+    if (to != NULL) {
+        to += strlen(end);
+        memmove(from, to, (size_t)(limit - to));
+        file->len -= (size_t)(to - from);
+    }
+}
+
+/* Reads index.html, if it was not read lately. Its own title and description give way to those of
+ * the address. */
+static int file_refresh(struct edge_pages *p)
+{
+    struct http_body *file = NULL;
+    uint64_t now_ns = env_now_ns(p->edge->node->env);
+    if (p->file != NULL && now_ns < p->file_until_ns) {
+        return 0;
+    }
+    int rc = edge_file_read(p->edge->files, "index.html", &file);
+    if (rc != 0) {
+        return rc;
+    }
+    if (find((const char *)file->data, (const char *)file->data + file->len, HEAD_MARK) != NULL) {
+        cut(file, "<title>", "</title>");
+        cut(file, "<meta name=\"description\"", ">");
+    }
+    http_body_unref(p->file);
+    p->file = file;
+    p->file_until_ns = now_ns + FILE_NS;
+    return 0;
+}
+
+static void render(const struct http_body *file, const struct edge_subject *s, struct bytes *out)
+{
+    const char *text = (const char *)file->data, *end = text + file->len;
+    const char *head = find(text, end, HEAD_MARK);
+    if (head != NULL) {
+        bytes_put(out, text, (size_t)(head - text));
+        edge_page_put_head(s, out);
+        text = head + strlen(HEAD_MARK);
+    }
+    const char *body = find(text, end, BODY_MARK);
+    if (body != NULL) {
+        bytes_put(out, text, (size_t)(body - text));
+        edge_page_put_body(s, out);
+        text = body + strlen(BODY_MARK);
+    }
+    bytes_put(out, text, (size_t)(end - text));
+}
+
+/* --- Answers --- */
+
+static void state_of(struct edge_pages *p, const struct edge_address *a, char ret[EDGE_STATE_MAX])
+{
+    uint64_t version = 0;
+    if (a->place == EDGE_HOME && edge_streams_refresh(p->edge->streams, &version) == 0) {
+        (void)snprintf(ret, EDGE_STATE_MAX, "%" PRIu64 " %016" PRIx64, version,
+                       http_body_tag(p->file));
+    } else {
+        edge_subject_state(p->edge, a, ret);
+    }
+}
+
+/* The page with status 200 from memory, or rendered. NULL: it was answered. */
+static struct http_body *page_get(struct edge *e, struct http_exchange *ex,
+                                  const struct edge_address *a, const char *headers)
+{
+    char site[CONFIG_URL_MAX], name[CONFIG_URL_MAX + 128], state[EDGE_STATE_MAX];
+    struct edge_subject subject;
+    struct bytes out;
+    edge_site_url(e->node, ex, site);
+    (void)snprintf(name, sizeof(name), "page %d %d %d %016" PRIx64 " %s %s", (int)a->place,
+                   a->embed, a->has_broadcast, a->broadcast | a->clip, a->channel, site);
+    state_of(e->pages, a, state);
+    struct http_body *body =
+        a->place != EDGE_CATEGORY ? edge_kept_find(e->kept, name, state) : NULL;
+    if (body != NULL) {
+        return body;
+    }
+    edge_subject_read(e, a, site, &subject);
+    bytes_init(&out, EDGE_PAGE_MAX);
+    render(e->pages->file, &subject, &out);
+    body = edge_body_of(ex, &out);
+    if (body != NULL && subject.status != 200) {
+        http_respond(ex, subject.status, EDGE_HTML, headers, body);
+        return NULL;
+    }
+    if (body != NULL && a->place != EDGE_CATEGORY) {
+        edge_kept_add(e->kept, name, state, body);
+    }
+    return body;
+}
+
+const char *edge_page_headers(bool embed)
+{
+    return embed ? HEADERS("") : HEADERS("frame-ancestors 'self'; ");
+}
+
+void edge_page_send(struct edge *e, struct http_exchange *ex, const struct edge_address *a)
+{
+    const char *headers = edge_page_headers(a->embed);
+    int rc = file_refresh(e->pages);
+    if (rc != 0) {
+        edge_error(ex, rc == WEIR_ENOMEM ? 500 : 404, "index.html: %s\n", error_name(rc));
+        return;
+    }
+    struct http_body *body = page_get(e, ex, a, headers);
+    if (body != NULL) {
+        const struct http_entity entity = {
+            .body = body, .content_type = EDGE_HTML, .headers = headers, .compress = true};
+        http_respond_entity(ex, &entity);
+    }
+}

@@ -1,0 +1,64 @@
+/* The page as the node answers it: index.html with two lines replaced.
+ *
+ *   <!--weir:head-->   title, description, link preview, links to the feed and to oEmbed, and the data
+ *                      for the first screen: <script type="application/json" id="weir-state">
+ *   <!--weir:body-->   text for browsers without scripts
+ *
+ * An index.html without them is sent unchanged. Rendered pages are kept for a second, or until an
+ * account or the broadcast changes. Loop thread. */
+#ifndef NODES_EDGE_SITE_PAGE_H
+#define NODES_EDGE_SITE_PAGE_H
+
+#include "nodes/edge/edge.h"
+#include "nodes/edge/listings/kept.h"
+#include "nodes/edge/site/address.h"
+#include "views/accounts/accounts.h"
+
+#define EDGE_SITE_NAME "Weir"
+#define EDGE_PAGE_MAX  (4u << 20)
+
+struct edge_pages;
+int edge_pages_new(struct edge *e, struct edge_pages **ret_pages);
+void edge_pages_free(struct edge_pages *pages); /* may be NULL */
+/* Answers with the page for this address. */
+void edge_page_send(struct edge *e, struct http_exchange *ex, const struct edge_address *address);
+
+/* Header lines of HTML. `embed`: pages of any site may frame it. */
+const char *edge_page_headers(bool embed);
+
+/* What a page is about. */
+struct edge_subject {
+    struct edge *edge;
+    const struct edge_address *address;
+    const char *site;                     /* URL */
+    int status;                           /* 200 or 404 */
+    bool known;                           /* the members below are filled */
+    struct account_channel channel;       /* of EDGE_CHANNEL, with the next three */
+    char owner[NAME_LEN_MAX + 1];         /* display name */
+    const struct lifecycle_channel *live; /* NULL: it is not live */
+    struct lifecycle_broadcast broadcast; /* of has_broadcast, with its title and category */
+    struct lifecycle_info info;
+    struct clip clip; /* of a clip, with its folder below /hls/ */
+    char clip_folder[80];
+};
+/* Reads the views. `address` and `site` must outlive the subject. */
+void edge_subject_read(struct edge *e, const struct edge_address *address, const char *site,
+                       struct edge_subject *ret_subject);
+const char *edge_subject_title(const struct edge_subject *s);
+/* "A title - Alice", as text. */
+void edge_subject_put_title(const struct edge_subject *s, struct bytes *out);
+/* The path of its newest picture, and its size if it is known; false: there is none. */
+#define EDGE_PICTURE_MAX 96
+struct edge_picture {
+    char path[EDGE_PICTURE_MAX];
+    uint32_t width, height;
+};
+bool edge_subject_picture(const struct edge_subject *s, struct edge_picture *ret_picture);
+/* Changes when the subject may have changed, apart from numbers of viewers. */
+void edge_subject_state(const struct edge *e, const struct edge_address *address,
+                        char ret_state[EDGE_STATE_MAX]);
+
+void edge_page_put_head(const struct edge_subject *s, struct bytes *out);
+void edge_page_put_body(const struct edge_subject *s, struct bytes *out);
+
+#endif

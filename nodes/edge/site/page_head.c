@@ -1,0 +1,338 @@
+/* What the node writes into the page: its head, and text for browsers without scripts. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "nodes/edge/listings/json.h"
+#include "nodes/edge/listings/streams.h"
+#include "nodes/edge/site/page.h"
+#include "nodes/edge/site/text.h"
+
+#define DESCRIPTION_MAX 200 /* code points */
+#define HOME_STREAMS    60  /* with their data */
+#define HOME_LINKS      100
+#define PAST_LINKS      20
+#define PAST_READ_MAX   100
+#define EMBED_WIDTH     1280
+#define EMBED_HEIGHT    720
+
+/* --- Pieces --- */
+
+/* A URL of the site. The path has no characters with a meaning in HTML. */
+static void put_url(const struct edge_subject *s, struct bytes *out, const char *path)
+{
+    edge_text_put(out, s->site);
+    bytes_printf(out, "%s", path);
+}
+
+/* The address of this page. */
+static void put_address(const struct edge_subject *s, struct bytes *out)
+{
+    char path[EDGE_ADDRESS_PATH_MAX];
+    if (s->address->place == EDGE_CATEGORY) {
+        put_url(s, out, "/category/");
+        edge_text_put_url(out, s->address->category, "/"); /* the server refuses %2F */
+    } else {
+        edge_address_path(s->address, false, path);
+        put_url(s, out, path);
+    }
+}
+
+static void put_meta(struct bytes *out, const char *name)
+{
+    bytes_printf(out, "<meta %s=\"%s\" content=\"",
+                 strncmp(name, "og:", 3) == 0 ? "property" : "name", name);
+}
+
+static void put_end(struct bytes *out)
+{
+    bytes_printf(out, "\">\n");
+}
+
+static void put_date(struct bytes *out, int64_t ms)
+{
+    struct bytes text;
+    bytes_init(&text, 64);
+    edge_text_put_time(&text, ms);
+    bytes_put(out, text.data, text.len < 10 ? text.len : 10);
+    bytes_close(&text);
+}
+
+static void put_channel_description(const struct edge_subject *s, struct bytes *out)
+{
+    const char *category = s->live != NULL ? s->channel.category : "";
+    edge_text_put(out, s->owner);
+    if (s->address->has_broadcast) {
+        bytes_printf(out, " streamed this on ");
+        put_date(out, s->broadcast.started_ms);
+        category = s->info.category;
+    } else if (s->address->clip != 0) {
+        bytes_printf(out, ", clipped on ");
+        put_date(out, s->clip.created_ms);
+        category = "";
+    } else {
+        bytes_printf(out, " is %s", s->live != NULL ? "live" : "offline");
+    }
+    bytes_printf(out, "%s", category[0] != '\0' ? ": " : "");
+    edge_text_put(out, category);
+    bytes_printf(out, ". ");
+    edge_text_put_short(out, s->channel.description, DESCRIPTION_MAX);
+}
+
+static void put_description(const struct edge_subject *s, struct bytes *out)
+{
+    if (s->known) {
+        put_channel_description(s, out);
+    } else if (s->address->place == EDGE_CATEGORY) {
+        bytes_printf(out, "Live streams: ");
+        edge_text_put(out, s->address->category);
+    } else {
+        bytes_printf(out, "%s",
+                     s->status == 404 ? "There is no page at this address."
+                                      : "Live streams and chat.");
+    }
+}
+
+/* --- Previews --- */
+
+static void put_preview(const struct edge_subject *s, struct bytes *out)
+{
+    struct edge_picture picture;
+    char embed[EDGE_ADDRESS_PATH_MAX];
+    bool has_picture = edge_subject_picture(s, &picture);
+    put_meta(out, "og:type");
+    bytes_printf(out, "%s\">\n", s->known ? "video.other" : "website");
+    put_meta(out, "og:url");
+    put_address(s, out);
+    put_end(out);
+    if (has_picture) {
+        put_meta(out, "og:image");
+        put_url(s, out, picture.path);
+        put_end(out);
+    }
+    if (has_picture && picture.width > 0) {
+        bytes_printf(out,
+                     "<meta property=\"og:image:width\" content=\"%" PRIu32 "\">\n"
+                     "<meta property=\"og:image:height\" content=\"%" PRIu32 "\">\n",
+                     picture.width, picture.height);
+    }
+    put_meta(out, "twitter:card");
+    bytes_printf(out, "%s\">\n",
+                 has_picture && (picture.width > 0 || s->address->clip != 0) ? "summary_large_image"
+                                                                             : "summary");
+    if (s->known && s->address->clip != 0) {
+        put_meta(out, "og:video");
+        put_url(s, out, s->clip_folder);
+        bytes_printf(out,
+                     "/video.mp4\">\n<meta property=\"og:video:type\" content=\"video/mp4\">\n");
+    }
+    if (s->known) {
+        edge_address_path(s->address, true, embed);
+        put_meta(out, "og:video");
+        put_url(s, out, embed);
+        bytes_printf(out,
+                     "\">\n<meta property=\"og:video:type\" content=\"text/html\">\n"
+                     "<meta property=\"og:video:width\" content=\"%d\">\n"
+                     "<meta property=\"og:video:height\" content=\"%d\">\n",
+                     EMBED_WIDTH, EMBED_HEIGHT);
+    }
+}
+
+static void put_discovery(const struct edge_subject *s, struct bytes *out)
+{
+    static const char *const formats[] = {"json", "xml"};
+    static const char *const types[] = {"application/json+oembed", "text/xml+oembed"};
+    char path[EDGE_ADDRESS_PATH_MAX], url[CONFIG_URL_MAX + EDGE_ADDRESS_PATH_MAX];
+    edge_address_path(s->address, false, path);
+    (void)snprintf(url, sizeof(url), "%s%s", s->site, path);
+    for (unsigned i = 0; i < 2; i++) {
+        bytes_printf(out, "<link rel=\"alternate\" type=\"%s\" href=\"", types[i]);
+        put_url(s, out, "/api/oembed?format=");
+        bytes_printf(out, "%s&amp;url=", formats[i]);
+        edge_text_put_url(out, url, "");
+        put_end(out);
+    }
+    bytes_printf(out, "<link rel=\"alternate\" type=\"application/atom+xml\" title=\"");
+    edge_text_put(out, s->owner);
+    bytes_printf(out, "\" href=\"");
+    put_url(s, out, "/");
+    bytes_printf(out, "%s/feed.atom\">\n", s->address->channel);
+}
+
+/* --- Data for the first screen --- */
+
+static void put_state(struct bytes *out, const struct bytes *json)
+{
+    if (bytes_error(json) == 0) {
+        bytes_printf(out, "<script type=\"application/json\" id=\"weir-state\">");
+        edge_text_put_json(out, (const char *)json->data, json->len);
+        bytes_printf(out, "</script>\n");
+    }
+}
+
+static void put_home_state(const struct edge_subject *s, struct bytes *out)
+{
+    const struct edge_streams_query query = {.order = EDGE_VIEWERS, .limit = HOME_STREAMS};
+    struct http_body *body = NULL;
+    uint64_t version = 0;
+    if (edge_streams_refresh(s->edge->streams, &version) == 0 &&
+        edge_streams_page(s->edge->streams, &query, &body) == 0) {
+        const struct bytes json = {.data = body->data, .len = body->len};
+        put_state(out, &json);
+        http_body_unref(body);
+    }
+}
+
+/* Owns the value. */
+static void put_value(struct bytes *out, const char *name, json_t *value)
+{
+    struct http_body *body = edge_json_body(value);
+    bytes_printf(out, "%s:", name);
+    if (body != NULL) {
+        bytes_put(out, body->data, body->len);
+    } else {
+        bytes_printf(out, "null");
+    }
+    http_body_unref(body);
+}
+
+static void put_channel_state(const struct edge_subject *s, struct bytes *out)
+{
+    struct bytes json;
+    bytes_init(&json, EDGE_PAGE_MAX);
+    put_value(&json, "{\"channel\"", edge_channel_json(s->edge, &s->channel));
+    bytes_printf(&json, ",\"stream\":%s", s->live == NULL ? "null" : "");
+    if (s->live != NULL) {
+        edge_stream_put(s->edge, s->live, &json);
+    }
+    if (s->address->has_broadcast) {
+        put_value(&json, ",\"broadcast\"",
+                  edge_broadcast_json(s->edge->node->views, s->address->channel, &s->broadcast));
+    }
+    bytes_printf(&json, "}");
+    put_state(out, &json);
+    bytes_close(&json);
+}
+
+void edge_page_put_head(const struct edge_subject *s, struct bytes *out)
+{
+    const enum edge_place place = s->address->place;
+    bool named = s->known || place == EDGE_CATEGORY || s->status == 404;
+    bytes_printf(out, "<title>");
+    edge_subject_put_title(s, out);
+    bytes_printf(out, "%s</title>\n", named ? " · " EDGE_SITE_NAME : "");
+    static const char *const descriptions[] = {"description", "og:description"};
+    for (unsigned i = 0; i < 2; i++) {
+        put_meta(out, descriptions[i]);
+        put_description(s, out);
+        put_end(out);
+    }
+    if (s->edge->node->config->payments_provider[0] != '\0') {
+        bytes_printf(out, "<meta name=\"weir-payments\" content=\"yes\">\n");
+    }
+    put_meta(out, "og:site_name");
+    bytes_printf(out, EDGE_SITE_NAME "\">\n");
+    put_meta(out, "og:title");
+    edge_subject_put_title(s, out);
+    put_end(out);
+    if (s->known || place == EDGE_HOME || place == EDGE_CATEGORY) {
+        bytes_printf(out, "<link rel=\"canonical\" href=\"");
+        put_address(s, out);
+        put_end(out);
+        put_preview(s, out);
+    }
+    if (s->known) {
+        put_discovery(s, out);
+        put_channel_state(s, out);
+    } else if (place == EDGE_HOME) {
+        put_home_state(s, out);
+    }
+}
+
+/* --- Without scripts --- */
+
+struct past {
+    const struct edge_subject *subject;
+    struct bytes *out;
+    unsigned n, n_read;
+};
+
+static int put_past(void *data, const struct lifecycle_broadcast *b)
+{
+    struct past *p = data;
+    const char *channel = p->subject->address->channel;
+    struct lifecycle_info info;
+    if (b->ended_ms != 0 && b->duration_us > 0) {
+        (void)lifecycle_info(p->subject->edge->node->views, channel, b->id, &info);
+        bytes_printf(p->out, "%s<li><a href=\"/%s/vod/%016" PRIx64 "\">",
+                     p->n == 0 ? "<h2>Past broadcasts</h2>\n<ul>\n" : "", channel, b->id);
+        put_date(p->out, b->started_ms);
+        bytes_printf(p->out, " <bdi>");
+        edge_text_put(p->out, info.title);
+        bytes_printf(p->out,
+                     "</bdi></a> (<a href=\"/hls/%s/vod/%016" PRIx64 ".m3u8\">playlist</a>)</li>\n",
+                     channel, b->id);
+        p->n++;
+    }
+    return p->n == PAST_LINKS || ++p->n_read == PAST_READ_MAX ? 1 : 0;
+}
+
+static void put_channel_body(const struct edge_subject *s, struct bytes *out)
+{
+    const struct edge_address *a = s->address;
+    struct past past = {.subject = s, .out = out};
+    bytes_printf(out, "<h1><bdi>");
+    edge_subject_put_title(s, out);
+    bytes_printf(out, "</bdi></h1>\n<p>");
+    put_channel_description(s, out);
+    bytes_printf(out, "</p>\n");
+    if (a->has_broadcast) {
+        bytes_printf(out,
+                     "<p><a href=\"/hls/%s/vod/%016" PRIx64 ".m3u8\">Playlist for other players</a>"
+                     "</p>\n",
+                     a->channel, a->broadcast);
+    } else if (a->clip != 0) {
+        bytes_printf(out, "<p><a href=\"%s/video.mp4\">Download the clip</a></p>\n",
+                     s->clip_folder);
+    } else if (s->live != NULL) {
+        bytes_printf(out, "<p><a href=\"/hls/%s/master.m3u8\">Playlist for other players</a></p>\n",
+                     a->channel);
+    }
+    (void)lifecycle_broadcasts(s->edge->node->views, a->channel, put_past, &past);
+    bytes_printf(out, "%s<p><a href=\"/\">All live channels</a></p>\n",
+                 past.n > 0 ? "</ul>\n" : "");
+}
+
+static void put_home_body(const struct edge_subject *s, struct bytes *out)
+{
+    struct account_channel a;
+    uint64_t version = 0;
+    size_t n = 0;
+    bytes_printf(out, "<h1>Live channels</h1>\n<ul>\n");
+    if (edge_streams_refresh(s->edge->streams, &version) == 0) {
+        const struct edge_stream *const *all = edge_streams_by(s->edge->streams, EDGE_VIEWERS, &n);
+        for (size_t i = 0; i < n && i < HOME_LINKS; i++) {
+            bytes_printf(out, "<li><a href=\"/%s\">%s</a>", all[i]->channel, all[i]->channel);
+            if (accounts_channel(s->edge->node->views, all[i]->channel, &a) == 0) {
+                bytes_printf(out, " <bdi>");
+                edge_text_put(out, a.title);
+                bytes_printf(out, "</bdi>");
+            }
+            bytes_printf(out, "</li>\n");
+        }
+    }
+    bytes_printf(out, "</ul>\n");
+}
+
+void edge_page_put_body(const struct edge_subject *s, struct bytes *out)
+{
+    if (s->known) {
+        put_channel_body(s, out);
+    } else if (s->address->place == EDGE_HOME) {
+        put_home_body(s, out);
+    } else {
+        bytes_printf(out, "<h1>");
+        edge_subject_put_title(s, out);
+        bytes_printf(out, "</h1>\n<p><a href=\"/\">All live channels</a></p>\n");
+    }
+}

@@ -1,0 +1,249 @@
+/* Files of the built page (node.web). Those with a hash in their name (below /assets/) are kept in
+ * memory, and permanently cached by browsers. The others are small and read for each request, so
+ * that a new build shows at once. index.html: edge_page.c. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "nodes/edge/site/page.h"
+
+#define PATH_BYTES (CONFIG_PATH_MAX + 256)
+#define NAME_BYTES 200
+#define FILE_MAX   (16u << 20)
+#define KEPT_MAX   256
+#define ASSETS     "assets/"
+#define PAGE       "index.html"
+
+struct kept_file {
+    struct list link;
+    struct http_body *body;
+    char name[NAME_BYTES];
+};
+
+struct edge_files {
+    struct env *env;
+    struct list kept;
+    unsigned n;
+    char dir[CONFIG_PATH_MAX];
+};
+
+int edge_files_new(struct env *env, const char *dir, struct edge_files **ret_files)
+{
+    struct edge_files *f = calloc(1, sizeof(*f));
+    if (f == NULL) {
+        return WEIR_ENOMEM;
+    }
+    f->env = env;
+    list_init(&f->kept);
+    (void)snprintf(f->dir, sizeof(f->dir), "%s", dir);
+    *ret_files = f;
+    return 0;
+}
+
+void edge_files_free(struct edge_files *f)
+{
+    while (f != NULL && !list_empty(&f->kept)) {
+        struct kept_file *k = list_entry(list_pop(&f->kept), struct kept_file, link);
+        http_body_unref(k->body);
+        free(k);
+    }
+    free(f);
+}
+
+static bool is_file_char(char c)
+{
+    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' ||
+           c == '_' || c == '.' || c == '/';
+}
+
+static bool starts_with(const char *s, const char *prefix)
+{
+    return strncmp(s, prefix, strlen(prefix)) == 0;
+}
+
+/* A path without a dot in its last name is an address of the page (edge_address.h), and any text is
+ * one below /category/. */
+bool edge_static_file(const char *path, char *ret_name, unsigned size)
+{
+    size_t n = edge_address_len(path);
+    if (starts_with(path, "/category/")) {
+        (void)snprintf(ret_name, size, "%s", PAGE);
+        return true;
+    }
+    if (path[0] != '/' || n >= size || starts_with(path, "/api/") || starts_with(path, "/hls/") ||
+        starts_with(path, "/internal/")) {
+        return false;
+    }
+    for (size_t i = 0; i < n; i++) {
+        /* No hidden files, and no way out of the folder. */
+        bool name_begins = i > 0 && path[i - 1] == '/';
+        if (!is_file_char(path[i]) || (name_begins && (path[i] == '.' || path[i] == '/'))) {
+            return false;
+        }
+    }
+    const char *last = strrchr(path, '/') + 1;
+    bool is_file = memchr(last, '.', (size_t)(path + n - last)) != NULL;
+    const char *file = is_file ? path + 1 : PAGE;
+    size_t len = is_file ? n - 1 : strlen(file);
+    if (len >= size) {
+        return false;
+    }
+    memcpy(ret_name, file, len);
+    ret_name[len] = '\0';
+    return true;
+}
+
+const char *edge_static_type(const char *name, bool *ret_compress)
+{
+    static const struct {
+        const char *end, *type;
+        bool compress;
+    } types[] = {
+        {".html", "text/html; charset=utf-8", true},
+        {".js", "text/javascript; charset=utf-8", true},
+        {".mjs", "text/javascript; charset=utf-8", true},
+        {".css", "text/css; charset=utf-8", true},
+        {".svg", "image/svg+xml", true},
+        {".png", "image/png", false},
+        {".jpg", "image/jpeg", false},
+        {".webp", "image/webp", false},
+        {".ico", "image/x-icon", true},
+        {".woff2", "font/woff2", false},
+        {".json", "application/json", true},
+        {".map", "application/json", true},
+        {".webmanifest", "application/manifest+json", true},
+        {".wasm", "application/wasm", true},
+        {".txt", "text/plain; charset=utf-8", true},
+    };
+    *ret_compress = false;
+    size_t n = strlen(name);
+    for (size_t i = 0; i < sizeof(types) / sizeof(types[0]); i++) {
+        size_t m = strlen(types[i].end);
+        if (n > m && strcmp(name + n - m, types[i].end) == 0) {
+            *ret_compress = types[i].compress;
+            return types[i].type;
+        }
+    }
+    return "application/octet-stream";
+}
+
+static struct http_body *kept_find(struct edge_files *f, const char *name)
+{
+    LIST_FOREACH(it, &f->kept)
+    {
+        struct kept_file *k = list_entry(it, struct kept_file, link);
+        if (strcmp(k->name, name) == 0) {
+            return http_body_ref(k->body);
+        }
+    }
+    return NULL;
+}
+
+/* Best effort. */
+static void keep(struct edge_files *f, const char *name, struct http_body *body)
+{
+    struct kept_file *k = f->n < KEPT_MAX ? calloc(1, sizeof(*k)) : NULL;
+    bool compress = false;
+    if (k != NULL) {
+        (void)edge_static_type(name, &compress);
+        if (compress) {
+            http_body_set_gzip(body, http_gzip(body->data, body->len));
+        }
+        (void)snprintf(k->name, sizeof(k->name), "%s", name);
+        k->body = http_body_ref(body);
+        list_push_back(&f->kept, &k->link);
+        f->n++;
+    }
+}
+
+static int read_whole(struct env_file *file, struct http_body **ret_body, struct error *err)
+{
+    uint64_t size = 0;
+    size_t n = 0;
+    int rc = env_file_size(file, &size, err);
+    if (rc != 0 || size > FILE_MAX) {
+        return rc != 0 ? rc : WEIR_ETOOBIG;
+    }
+    uint8_t *data = malloc(size + 1);
+    if (data == NULL) {
+        return WEIR_ENOMEM;
+    }
+    rc = env_file_pread(file, data, size, 0, &n, err);
+    if (rc != 0) {
+        free(data);
+        return rc;
+    }
+    *ret_body = http_body_new(data, n);
+    return *ret_body != NULL ? 0 : WEIR_ENOMEM;
+}
+
+int edge_file_read(struct edge_files *f, const char *name, struct http_body **ret_body)
+{
+    char path[PATH_BYTES];
+    struct env_file *file = NULL;
+    struct error err;
+    *ret_body = kept_find(f, name);
+    if (*ret_body != NULL) {
+        return 0;
+    }
+    (void)snprintf(path, sizeof(path), "%s/%s", f->dir, name);
+    int rc = env_file_open(f->env, path, ENV_OPEN_READ, &file, &err);
+    if (rc != 0) {
+        return rc;
+    }
+    rc = read_whole(file, ret_body, &err);
+    env_file_close(file);
+    if (rc == 0 && starts_with(name, ASSETS)) {
+        keep(f, name, *ret_body);
+    }
+    return rc;
+}
+
+static void not_found(struct edge *e, struct http_exchange *ex)
+{
+    static const struct edge_address nowhere = {.place = EDGE_NOWHERE};
+    const char *path = http_path(ex);
+    if (starts_with(path, "/api/")) {
+        http_respond_json(
+            ex, 404, "{\"error\":\"not_found\",\"message\":\"nothing is served at this path\"}");
+    } else if (e->files->dir[0] == '\0' || starts_with(path, "/hls/") ||
+               starts_with(path, "/internal/") || strchr(path, '.') != NULL) {
+        edge_error(ex, 404, "not found\n");
+    } else {
+        edge_page_send(e, ex, &nowhere); /* a person typed it */
+    }
+}
+
+void edge_static(void *data, struct http_exchange *ex)
+{
+    struct edge *e = data;
+    char name[NAME_BYTES];
+    struct http_body *body = NULL;
+    struct edge_address address;
+    if (e->files->dir[0] == 0 || !edge_static_file(http_path(ex), name, sizeof(name))) {
+        not_found(e, ex);
+        return;
+    }
+    if (strcmp(name, PAGE) == 0) {
+        edge_address_parse(strcmp(http_path(ex), "/" PAGE) == 0 ? "/" : http_path(ex), &address);
+        edge_page_send(e, ex, &address);
+        return;
+    }
+    int rc = edge_file_read(e->files, name, &body);
+    if (rc != 0) {
+        /* A folder, or a name below a file, is not found either. */
+        edge_error(ex, rc == WEIR_ENOMEM ? 500 : 404, "%s: %s\n", name, error_name(rc));
+        return;
+    }
+    bool compress = false;
+    struct http_entity entity = {.body = body,
+                                 .headers = "Cache-Control: no-cache\r\n" EDGE_PAGE_HEADERS};
+    entity.content_type = edge_static_type(name, &compress);
+    entity.compress = compress;
+    if (starts_with(name, ASSETS)) {
+        entity.headers = EDGE_IMMUTABLE EDGE_PAGE_HEADERS;
+    } else if (strcmp(entity.content_type, EDGE_HTML) == 0) {
+        entity.headers = edge_page_headers(false);
+    }
+    http_respond_entity(ex, &entity);
+}

@@ -1,0 +1,160 @@
+/* What a page, a preview or a feed is about, read from the views. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "nodes/edge/listings/json.h"
+#include "nodes/edge/site/page.h"
+#include "nodes/edge/site/text.h"
+#include "views/accounts/private.h"
+
+#define READ_MAX 20 /* broadcasts, to find a picture */
+
+/* 404 only if this node has read everything. */
+static void not_found(struct edge_subject *s, int rc)
+{
+    s->status = rc == WEIR_ENOTFOUND && views_ready(s->edge->node->views) ? 404 : 200;
+}
+
+static void read_broadcast(struct edge_subject *s)
+{
+    struct views *views = s->edge->node->views;
+    const char *channel = s->address->channel;
+    int rc = lifecycle_broadcast(views, channel, s->address->broadcast, &s->broadcast);
+    if (rc == 0 && s->broadcast.ended_ms != 0 && s->broadcast.duration_us == 0) {
+        rc = WEIR_ENOTFOUND; /* nothing was committed */
+    }
+    if (rc != 0) {
+        not_found(s, rc);
+        s->known = false;
+        return;
+    }
+    (void)lifecycle_info(views, channel, s->address->broadcast, &s->info);
+    if (s->info.title[0] == '\0' && s->broadcast.ended_ms == 0) {
+        (void)snprintf(s->info.title, sizeof(s->info.title), "%s", s->channel.title);
+    }
+}
+
+static void read_clip(struct edge_subject *s)
+{
+    const struct edge_address *a = s->address;
+    int rc = clip_get(s->edge->node->views, a->channel, a->clip, &s->clip);
+    (void)snprintf(s->clip_folder, sizeof(s->clip_folder),
+                   "/hls/%s/%016" PRIx64 "/clip-%016" PRIx64, a->channel, s->clip.broadcast,
+                   a->clip);
+    not_found(s, rc);
+    s->known = rc == 0;
+}
+
+const char *edge_subject_title(const struct edge_subject *s)
+{
+    return s->address->clip != 0       ? s->clip.title
+           : s->address->has_broadcast ? s->info.title
+                                       : s->channel.title;
+}
+
+void edge_subject_read(struct edge *e, const struct edge_address *address, const char *site,
+                       struct edge_subject *s)
+{
+    struct views *views = e->node->views;
+    *s = (struct edge_subject){.edge = e, .address = address, .site = site, .status = 200};
+    if (address->place != EDGE_CHANNEL) {
+        s->status = address->place == EDGE_NOWHERE ? 404 : 200;
+        return;
+    }
+    int rc = accounts_channel(views, address->channel, &s->channel);
+    if (rc != 0) {
+        bool plain = !address->embed && !address->dock && !address->has_broadcast;
+        if (!plain || !edge_address_is_old(address->channel)) {
+            not_found(s, rc);
+        }
+        return;
+    }
+    s->known = true;
+    edge_display_name(views, s->channel.owner, s->owner);
+    s->live = lifecycle_live(views, address->channel);
+    if (address->has_broadcast) {
+        read_broadcast(s);
+    } else if (address->clip != 0) {
+        read_clip(s);
+    }
+}
+
+void edge_subject_put_title(const struct edge_subject *s, struct bytes *out)
+{
+    const struct edge_address *a = s->address;
+    const char *title = edge_subject_title(s);
+    if (s->known) {
+        edge_text_put(out, title);
+        bytes_printf(out, "%s", title[0] != '\0' ? " - " : "");
+        edge_text_put(out, s->owner);
+    } else if (a->place == EDGE_CATEGORY) {
+        edge_text_put(out, a->category);
+    } else {
+        bytes_printf(out, "%s", s->status == 404 ? "Not found" : EDGE_SITE_NAME);
+    }
+}
+
+/* --- Pictures --- */
+
+static bool thumbnail(const char *channel, const struct lifecycle_broadcast *b,
+                      struct edge_picture *ret)
+{
+    if (b->thumbnail.object.size == 0) {
+        return false;
+    }
+    (void)snprintf(ret->path, sizeof(ret->path), "/hls/%s/%016" PRIx64 "/thumb.jpg", channel,
+                   b->id);
+    ret->width = b->thumbnail.width;
+    ret->height = b->thumbnail.height;
+    return true;
+}
+
+struct search {
+    const char *channel;
+    struct edge_picture *picture;
+    unsigned n_read;
+};
+
+/* 1: found; 2: none of the newest has one. */
+static int search_in(void *data, const struct lifecycle_broadcast *b)
+{
+    struct search *s = data;
+    return thumbnail(s->channel, b, s->picture) ? 1 : ++s->n_read == READ_MAX ? 2 : 0;
+}
+
+static bool owner_picture(const struct edge_subject *s, struct edge_picture *ret)
+{
+    struct account_user u;
+    char name[ACCOUNT_PRIVATE_NAME];
+    Weir__PrivateRecord *r = NULL;
+    struct views *views = s->edge->node->views;
+    if (accounts_user(views, s->channel.owner, &u) != 0) {
+        return false;
+    }
+    account_private_name(u.name, u.credential, name);
+    if (private_get(views, WEIR__PRIVATE_RECORD__BODY_PICTURE, name, &r) != 0) {
+        return false;
+    }
+    weir__private_record__free_unpacked(r, NULL);
+    (void)snprintf(ret->path, sizeof(ret->path), "/api/users/%s/picture", u.name);
+    return true;
+}
+
+bool edge_subject_picture(const struct edge_subject *s, struct edge_picture *ret)
+{
+    const char *channel = s->address->channel;
+    struct search search = {.channel = channel, .picture = ret};
+    *ret = (struct edge_picture){.width = 0};
+    if (!s->known) {
+        return false;
+    }
+    if (s->address->clip != 0) {
+        (void)snprintf(ret->path, sizeof(ret->path), "%s/thumb.jpg", s->clip_folder);
+        return true;
+    }
+    return thumbnail(channel, &s->broadcast, ret) ||
+           (!s->address->has_broadcast &&
+            lifecycle_broadcasts(s->edge->node->views, channel, search_in, &search) == 1) ||
+           owner_picture(s, ret);
+}

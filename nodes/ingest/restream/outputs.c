@@ -1,0 +1,268 @@
+#include "nodes/ingest/restream/outputs.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/logging.h"
+#include "base/metrics.h"
+#include "media/rtmp/amf0.h"
+#include "media/rtmp/client.h"
+#include "nodes/common/stream_settings.h"
+#include "nodes/ingest/restream/sender.h"
+
+#define PAUSE_MS_MIN 1000
+#define PAUSE_MS_MAX 30000
+#define STUCK_MS     15000 /* to start publishing, or to take a byte */
+#define STEADY_MS    10000 /* a connection this old resets the pause */
+#define SLOW_MS      10000 /* shown for this long after a loss */
+
+struct output {
+    struct stream_target target;
+    const struct recent *recent;
+    struct sender *sender; /* NULL: waits until retry_ms */
+    struct sender_status status;
+    bool started, flowing; /* the connection has had a key frame; nothing was lost since the last */
+    uint32_t zero_ms;      /* the encoder's time stamp at the start */
+    int64_t dialled_ms, progress_ms, retry_ms, pause_ms, slow_until_ms;
+    const char *problem; /* of the last connection, until one works */
+    uint64_t sent_bytes, dropped, failures;
+};
+
+struct outputs {
+    struct node *node;
+    const char *channel;
+    const struct recent *recent;
+    const struct health *health;
+    struct output *all;
+    unsigned n;
+    bool loaded;
+    struct metric *bytes, *failures;
+};
+
+static int64_t now_ms(const struct outputs *o)
+{
+    return (int64_t)(env_now_ns(o->node->env) / 1000000);
+}
+
+/* --- Targets --- */
+
+static void drop_all(struct outputs *o, bool unpublish)
+{
+    for (unsigned i = 0; i < o->n; i++) {
+        sender_free(o->all[i].sender, unpublish);
+    }
+    free(o->all);
+}
+
+/* The address and key of an id never change. */
+static void adopt(struct outputs *o, const struct stream_target *target, struct output *ret_output)
+{
+    *ret_output = (struct output){.target = *target, .recent = o->recent};
+    for (unsigned i = 0; i < o->n; i++) {
+        if (strcmp(o->all[i].target.id, target->id) == 0) {
+            *ret_output = o->all[i];
+            o->all[i].sender = NULL;
+        }
+    }
+}
+
+static void load(struct outputs *o)
+{
+    struct stream_target targets[CONFIG_TARGETS_MAX];
+    int n = stream_targets_get(o->node, o->channel, targets);
+    struct output *all = n > 0 ? calloc((size_t)n, sizeof(*all)) : NULL;
+    unsigned used = 0;
+    if (n != 0 && all == NULL) {
+        return; /* the next tick tries again */
+    }
+    for (int i = 0; i < n && i < (int)o->node->config->restream_targets_max; i++) {
+        if (!targets[i].paused && targets[i].to.port != 0) {
+            adopt(o, &targets[i], &all[used++]);
+        }
+    }
+    drop_all(o, true);
+    o->all = all;
+    o->n = used;
+    o->loaded = stream_settings_ready(o->node);
+}
+
+void outputs_reload(struct outputs *o)
+{
+    o->loaded = false;
+}
+
+int outputs_new(struct node *node, const char *channel, const struct recent *recent,
+                const struct health *health, struct outputs **ret_outputs)
+{
+    struct outputs *o = calloc(1, sizeof(*o));
+    if (o == NULL) {
+        return WEIR_ENOMEM;
+    }
+    *o = (struct outputs){.node = node, .channel = channel, .recent = recent, .health = health};
+    o->bytes = metric_counter("weir_restream_sent_bytes_total", "", "Sent to restream targets.");
+    o->failures = metric_counter("weir_restream_failures_total", "",
+                                 "Connections to restream targets that failed or broke.");
+    *ret_outputs = o;
+    return 0;
+}
+
+void outputs_free(struct outputs *o, bool unpublish)
+{
+    if (o != NULL) {
+        drop_all(o, unpublish);
+        free(o);
+    }
+}
+
+/* --- Connections --- */
+
+static void fail(struct outputs *o, struct output *t, const char *problem)
+{
+    bool steady = t->started && now_ms(o) - t->dialled_ms > STEADY_MS;
+    log_event(problem == t->problem ? LOG_DEBUG : LOG_INFO, "restream_failed",
+              "channel=%s target=%s host=%s problem=%s", o->channel, t->target.id,
+              t->target.to.host, problem);
+    sender_free(t->sender, false);
+    t->sender = NULL;
+    t->status = (struct sender_status){0};
+    t->started = t->flowing = false;
+    t->problem = problem;
+    t->failures++;
+    t->pause_ms = steady || t->pause_ms == 0 ? PAUSE_MS_MIN : 2 * t->pause_ms;
+    t->pause_ms = t->pause_ms < PAUSE_MS_MAX ? t->pause_ms : PAUSE_MS_MAX;
+    t->retry_ms = now_ms(o) + t->pause_ms;
+    metric_add(o->failures, 1);
+}
+
+static void watch(struct outputs *o, struct output *t)
+{
+    struct sender_status status = sender_status(t->sender);
+    uint64_t sent = status.sent_bytes - t->status.sent_bytes;
+    if (status.publishing && !t->status.publishing) {
+        log_info("restream_started", "channel=%s target=%s host=%s", o->channel, t->target.id,
+                 t->target.to.host);
+        t->problem = NULL;
+    }
+    t->status = status;
+    t->sent_bytes += sent;
+    metric_add(o->bytes, (int64_t)sent);
+    t->progress_ms = status.publishing && (sent > 0 || !t->started) ? now_ms(o) : t->progress_ms;
+    if (status.problem != NULL || now_ms(o) - t->progress_ms > STUCK_MS) {
+        fail(o, t, status.problem != NULL ? status.problem : "timeout");
+    }
+}
+
+void outputs_tick(struct outputs *o)
+{
+    const struct config *config = o->node->config;
+    if (!o->loaded) {
+        load(o);
+    }
+    for (unsigned i = 0; i < o->n; i++) {
+        struct output *t = &o->all[i];
+        if (t->sender != NULL) {
+            watch(o, t);
+        } else if (now_ms(o) >= t->retry_ms) {
+            t->dialled_ms = t->progress_ms = now_ms(o);
+            if (sender_new(&t->target.to, config->restream_hosts, config->restream_ca, &t->sender) <
+                0) {
+                fail(o, t, "busy");
+            }
+        }
+    }
+}
+
+/* --- Packets --- */
+
+static void forward(struct output *t, const struct rtmp_message *m)
+{
+    struct rtmp_message shifted = *m;
+    shifted.timestamp_ms -= t->zero_ms;
+    bool early = m->type == RTMP_AUDIO && shifted.timestamp_ms > UINT32_MAX - SENDER_QUEUE_MS;
+    t->flowing = t->flowing && (early || sender_put(t->sender, &shifted));
+}
+
+static void forward_config(void *data, const struct rtmp_message *m)
+{
+    struct output *t = data;
+    if (recent_kind(t->recent, m) == PACKET_CONFIG) {
+        forward(t, m);
+    }
+}
+
+static void send_metadata(const struct outputs *o, struct output *t)
+{
+    const struct health *h = o->health;
+    const struct {
+        const char *name;
+        double value;
+    } members[] = {
+        {"width", h->width},
+        {"height", h->height},
+        {"framerate", h->step_us > 0 ? (unsigned)(1e6 / h->step_us + 0.5) : 0},
+        {"videocodecid", strncmp(h->video, "avc1", 4) == 0 ? 7 : 0},
+        {"videodatarate", (double)h->declared_bps / 1000},
+        {"audiocodecid", strncmp(h->audio, "mp4a", 4) == 0 ? 10 : 0},
+        {"audiosamplerate", h->sample_rate},
+        {"audiochannels", h->channels},
+    };
+    struct bytes b;
+    bytes_init(&b, 1024);
+    amf0_put_string(&b, "@setDataFrame");
+    amf0_put_string(&b, "onMetaData");
+    amf0_put_object_begin(&b);
+    for (size_t i = 0; i < sizeof(members) / sizeof(members[0]); i++) {
+        if (members[i].value > 0) {
+            amf0_put_name(&b, members[i].name);
+            amf0_put_number(&b, members[i].value);
+        }
+    }
+    amf0_put_object_end(&b);
+    const struct rtmp_message m = {.type = RTMP_CLIENT_DATA, .body = b.data, .len = b.len};
+    if (bytes_error(&b) == 0) {
+        (void)sender_put(t->sender, &m);
+    }
+    bytes_close(&b);
+}
+
+void outputs_put(struct outputs *o, const struct rtmp_message *m, enum packet_kind kind)
+{
+    for (unsigned i = 0; i < o->n && kind != PACKET_OTHER; i++) {
+        struct output *t = &o->all[i];
+        if (t->status.publishing && !t->flowing && kind == PACKET_START) {
+            if (!t->started) {
+                t->zero_ms = m->timestamp_ms;
+                send_metadata(o, t);
+            }
+            t->started = t->flowing = true;
+            recent_configs(o->recent, m->timestamp_ms, forward_config, t);
+        }
+        forward(t, m);
+        if (t->started && !t->flowing && sender_status(t->sender).publishing) {
+            t->dropped++;
+            t->slow_until_ms = now_ms(o) + SLOW_MS;
+        }
+    }
+}
+
+static const char *state_of(const struct outputs *o, const struct output *t)
+{
+    if (t->started) {
+        return now_ms(o) < t->slow_until_ms ? "slow" : "live";
+    }
+    return t->problem != NULL ? "retrying" : "connecting";
+}
+
+json_t *outputs_json(const struct outputs *o)
+{
+    json_t *all = json_object();
+    for (unsigned i = 0; i < o->n; i++) {
+        const struct output *t = &o->all[i];
+        json_t *one =
+            json_pack("{s:s, s:s?, s:I, s:I, s:I}", "state", state_of(o, t), "problem", t->problem,
+                      "sent_bytes", (json_int_t)t->sent_bytes, "dropped_frames",
+                      (json_int_t)t->dropped, "failures", (json_int_t)t->failures);
+        (void)json_object_set_new(all, t->target.id, one);
+    }
+    return all;
+}

@@ -1,0 +1,30 @@
+/* Sends a live session's packets to the channel's restream targets.
+ *
+ * A connection starts at a key frame, with time stamps from 0. A target that is too slow loses the
+ * packets up to a later key frame. Failed connections are repeated after 1, 2, 4 ... 30 s. Loop
+ * thread. */
+#ifndef NODES_INGEST_RESTREAM_OUTPUTS_H
+#define NODES_INGEST_RESTREAM_OUTPUTS_H
+
+#include <jansson.h>
+
+#include "nodes/common/role.h"
+#include "nodes/ingest/health.h"
+#include "nodes/ingest/recent.h"
+
+struct outputs;
+
+/* All arguments are borrowed until outputs_free. WEIR_ENOMEM. */
+int outputs_new(struct node *node, const char *channel, const struct recent *recent,
+                const struct health *health, struct outputs **ret_outputs);
+/* `unpublish`: the broadcast has ended. May be NULL. */
+void outputs_free(struct outputs *o, bool unpublish);
+/* Reads the channel's targets again. */
+void outputs_reload(struct outputs *o);
+/* Call it several times a second. */
+void outputs_tick(struct outputs *o);
+void outputs_put(struct outputs *o, const struct rtmp_message *m, enum packet_kind kind);
+/* The status of each target, by id. */
+json_t *outputs_json(const struct outputs *o);
+
+#endif

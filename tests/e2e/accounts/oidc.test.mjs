@@ -1,0 +1,113 @@
+// Log-in with an OpenID provider, in a browser.
+import assert from 'node:assert/strict';
+import { after, before, test } from 'node:test';
+import { launch } from '../lib/browser.mjs';
+import { Cluster, freePorts, until } from '../lib/cluster.mjs';
+import { Person, signUpReady } from '../lib/people.mjs';
+import { openProvider } from '../lib/provider.mjs';
+
+let cluster, provider, browser, port;
+const client = { client_id: 'weir', client_secret: 'a secret: with / and +' };
+
+before(async () => {
+  [port] = await freePorts(1);
+  cluster = await Cluster.start(['accounts.signup = provider', `oidc.issuer = http://127.0.0.1:${port}`, 'oidc.client = weir',
+    `oidc.secret = ${client.client_secret}`, 'oidc.name = Example'].join('\n'), undefined, 3, { https: true });
+  provider = await openProvider(port, { ...client, redirect_uris: cluster.nodes.map((n) => `${n.https}/api/oidc/return`) });
+  browser = await launch();
+  await signUpReady(cluster);
+});
+after(async () => {
+  await browser?.close();
+  await provider?.close();
+  await cluster?.stop();
+});
+
+const open = async () => {
+  const context = await browser.newContext({ ignoreHTTPSErrors: true });
+  context.setDefaultTimeout(10_000);
+  return context;
+};
+
+/** At the provider: says who it is, and agrees. */
+async function logInAs(page, name) {
+  await page.getByRole('link', { name: 'Log in with Example' }).click();
+  await page.locator('[name=login]').fill(name);
+  await page.locator('[name=password]').fill('any');
+  await page.locator('[type=submit]').click();
+  await page.locator('button[type=submit]:has-text("Continue")').click();
+}
+
+test('a person of the provider signs up once, and logs in on any node', async () => {
+  const [first, second] = cluster.nodes;
+  let context = await open();
+  let page = await context.newPage();
+  await page.goto(`${first.https}/login`);
+  await logInAs(page, 'Ada');
+  await page.waitForURL('**/signup?*');
+  assert.equal(await page.getByLabel('Name').inputValue(), 'ada');
+  await page.getByRole('button', { name: 'Sign up' }).click();
+  await page.waitForURL('**/account');
+  await page.getByText('ada, ada@example.org').waitFor();
+  await context.close();
+  context = await open();
+  page = await context.newPage();
+  await page.goto(`${second.https}/login`);
+  await logInAs(page, 'Ada');
+  await page.waitForURL(`${second.https}/-/account`);
+  await page.getByText('ada, ada@example.org').waitFor();
+  await context.close();
+});
+
+test('an account with a password connects, and then logs in with the provider', async () => {
+  const [node] = cluster.nodes;
+  await cluster.user('bob');
+  await cluster.admin('POST', '/api/admin/users/bob/password', { password: 'correct horse' });
+  const context = await open();
+  const page = await context.newPage();
+  await page.goto(`${node.https}/login`);
+  await page.getByLabel('Name').fill('bob');
+  await page.getByLabel('Password').fill('correct horse');
+  await page.getByRole('button', { name: 'Log in' }).click();
+  await page.getByRole('tab', { name: 'Security' }).click();
+  await page.getByRole('button', { name: 'Connect with Example' }).click();
+  await page.locator('[name=login]').fill('robert');
+  await page.locator('[name=password]').fill('any');
+  await page.locator('[type=submit]').click();
+  await page.locator('button[type=submit]:has-text("Continue")').click();
+  await page.getByRole('button', { name: 'Disconnect from Example' }).waitFor();
+  await context.close();
+  const other = await open();
+  const again = await other.newPage();
+  await again.goto(`${node.https}/login`);
+  await logInAs(again, 'robert');
+  await again.locator('.panel').getByText('bob', { exact: true }).waitFor();
+  await again.getByRole('tab', { name: 'Security' }).click();
+  await again.getByRole('button', { name: 'Disconnect from Example' }).click();
+  await again.getByRole('button', { name: 'Connect with Example' }).waitFor();
+  await other.close();
+});
+
+test('without the provider nobody signs up; a forged return is refused', async () => {
+  const [node] = cluster.nodes;
+  const person = new Person(cluster);
+  assert.equal((await person.ask('POST', '/api/signup', { name: 'eve', password: 'long enough' })).error, 'closed');
+  person.cookie = 'weir_person=AAAA; weir_visit=AAAA';
+  assert.equal((await person.ask('POST', '/api/signup', { name: 'eve' })).error, 'malformed');
+  const answer = await person.askOf(node, 'GET', '/api/oidc/return?code=x&state=y');
+  assert.deepEqual([answer.status, answer.headers.location], [303, '/-/login?problem=expired']);
+});
+
+test('while the provider is down, the page says so', async () => {
+  await provider.close();
+  const [, , node] = cluster.nodes;
+  await node.kill();
+  node.start();
+  await until('the node', () => node.healthy());
+  const context = await open();
+  const page = await context.newPage();
+  await page.goto(`${node.https}/login`);
+  await page.getByRole('link', { name: 'Log in with Example' }).click();
+  await page.getByText('The log-in service does not work').waitFor();
+  await context.close();
+});

@@ -1,0 +1,193 @@
+// The page as each kind of user needs it, at one address for three nodes. A node is killed on the way.
+import assert from 'node:assert/strict';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { join } from 'node:path';
+import { after, before, test } from 'node:test';
+import { Child } from '../lib/child.mjs';
+import { launch, playerState } from '../lib/browser.mjs';
+import { Cluster, freePorts, top, until } from '../lib/cluster.mjs';
+import { startFirefox } from '../lib/firefox.mjs';
+import { CHANNELS, logInAs, populate } from '../lib/site.mjs';
+import { publish } from '../lib/stream.mjs';
+
+const PASSWORD = 'correct horse battery';
+const axe = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
+let cluster, site, browser, front, proxy;
+
+/** The example configuration of nginx, for these nodes. */
+async function startProxy() {
+  const [port] = await freePorts(1);
+  const dir = join(cluster.dir, 'nginx');
+  mkdirSync(dir);
+  const conf = readFileSync(join(top, 'deploy/nginx.conf'), 'utf8').replace('listen 80;', `listen 127.0.0.1:${port};`)
+    .replaceAll(/10\.0\.0\.(\d):8080/g, (_, i) => `127.0.0.1:${cluster.nodes[i - 1].ports.http}`);
+  const temporary = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map((p) => `${p}_temp_path ${dir}/${p};`).join(' ');
+  writeFileSync(join(dir, 'nginx.conf'), `daemon off; master_process off; pid ${dir}/pid; error_log stderr; events {}\nhttp { access_log off; ${temporary}\n${conf}}\n`);
+  proxy = new Child('nginx', ['-p', dir, '-e', 'stderr', '-c', join(dir, 'nginx.conf')], { stdio: ['ignore', 'ignore', 'pipe'] });
+  front = `http://127.0.0.1:${port}`;
+  await until('the proxy', async () => (await fetch(`${front}/healthz`)).ok);
+}
+
+before(async () => {
+  cluster = await Cluster.start(['accounts.signup = open', 'limits.request_ms_per_address = 0', 'media.rung_height = 0', 'http.trusted_proxies = 127.0.0.1'].join('\n'),
+    undefined, 3, { https: true });
+  [site, browser] = await Promise.all([populate(cluster), launch(), startProxy()]);
+});
+after(async () => {
+  await site?.stop();
+  await browser?.close();
+  proxy?.kill('SIGTERM');
+  await cluster?.stop();
+});
+
+/** A browser window. Errors of its scripts fail the test. */
+async function open(t, { person, ...options } = {}) {
+  const context = await browser.newContext({ viewport: { width: 1300, height: 850 }, locale: 'en-GB', ...options });
+  context.setDefaultTimeout(20_000);
+  if (person) await logInAs(context, person, { http: front });
+  const page = await context.newPage();
+  const errors = [];
+  page.on('pageerror', (e) => errors.push(e.message));
+  t.after(async () => {
+    await context.close();
+    assert.deepEqual(errors, []);
+  });
+  return page;
+}
+
+async function signUp(page, name) {
+  await page.getByLabel('Name').fill(name);
+  await page.getByLabel('Password').fill(PASSWORD);
+  await page.getByRole('button', { name: 'Sign up' }).click();
+}
+
+const frames = async (page) => (await playerState(page)).frames;
+
+test('a viewer finds a channel, watches, signs up, follows and chats while a node is killed', async (t) => {
+  const page = await open(t);
+  await page.goto(front);
+  await page.getByRole('searchbox').fill('lant');
+  await page.getByRole('link', { name: 'Lantern Tides category' }).click();
+  await page.getByRole('heading', { name: 'Lantern Tides' }).waitFor();
+  await page.getByRole('link', { name: CHANNELS[0].title }).click();
+  await until('the picture', () => frames(page));
+  await page.getByRole('button', { name: 'Follow' }).click(); // needs a log-in, which leads back
+  await page.getByRole('link', { name: 'Create an account' }).click();
+  await signUp(page, 'vera');
+  await page.waitForURL('**/mara');
+  await page.getByRole('button', { name: 'Follow' }).click();
+  await page.getByRole('button', { name: 'Following' }).waitFor();
+  const victim = cluster.nodes[2];
+  await victim.kill();
+  await page.getByLabel('Message', { exact: true }).fill('still here');
+  await page.keyboard.press('Enter');
+  await page.locator('.message', { hasText: 'still here' }).waitFor();
+  const seen = await frames(page);
+  await until('the picture goes on', async () => (await frames(page)) > seen + 20);
+  await page.reload();
+  await page.getByRole('button', { name: 'Following' }).waitFor();
+  victim.start();
+  await until('the node', () => victim.healthy());
+});
+
+test('a streamer signs up, goes live, changes the title and appoints a moderator, who bans somebody', async (t) => {
+  const page = await open(t);
+  await page.goto(`${front}/-/signup`);
+  await signUp(page, 'rita');
+  await page.getByRole('button', { name: 'Create your channel' }).click();
+  await page.getByText('Waiting for your picture').waitFor();
+  page.on('dialog', (d) => d.accept());
+  await page.getByRole('button', { name: 'New stream key' }).click();
+  const key = await page.getByLabel('Stream key', { exact: true }).inputValue();
+  const encoder = publish(`${cluster.nodes[1].rtmp}/${key}`);
+  t.after(() => encoder.stop());
+  await page.getByText('You are live').waitFor();
+  await page.getByLabel('Title').fill('Rivers <b>& boats</b>');
+  await page.getByLabel('Tags').fill('Calm, #rivers');
+  await page.getByRole('button', { name: 'Save' }).click();
+  await page.getByRole('tab', { name: 'Team' }).click();
+  await page.getByLabel('Name').fill('Guest0');
+  await page.getByRole('button', { name: 'Add' }).click();
+  await page.getByText('Moderator ·').waitFor();
+
+  const moderator = await open(t, { person: site.people.guest0 });
+  await moderator.goto(`${front}/-/moderate/rita`);
+  const viewer = await open(t, { person: site.people.guest1 });
+  await viewer.goto(`${front}/rita`);
+  await viewer.getByRole('heading', { name: 'Rivers <b>& boats</b>' }).waitFor();
+  await viewer.getByLabel('Message', { exact: true }).fill('buy boats');
+  await viewer.keyboard.press('Enter');
+  const line = moderator.locator('.message', { hasText: 'buy boats' });
+  await line.hover();
+  await line.getByText('Ban', { exact: true }).click();
+  await viewer.getByText('guest1 was banned').waitFor();
+  await moderator.getByRole('button', { name: 'Undo: guest1 was banned' }).click();
+  await viewer.getByText('guest1 may write again').waitFor();
+});
+
+test('an operator sees the nodes, handles a report and gives a role', async (t) => {
+  await cluster.admin('PUT', '/api/admin/users/layla/role', { role: 'operator' });
+  const reader = await open(t, { person: site.people.guest2 });
+  await reader.goto(`${front}/mara`);
+  const line = reader.locator('.message', { hasText: 'こんばんは' });
+  await line.hover();
+  await line.getByText('Report').click();
+  await reader.getByText('Reported to the staff').waitFor();
+  const page = await open(t, { person: site.owners.layla });
+  await page.goto(`${front}/-/admin`);
+  for (const { name } of cluster.nodes) await page.getByRole('heading', { name }).waitFor();
+  await page.getByRole('tab', { name: 'Reports' }).click();
+  await page.getByText('こんばんは').waitFor();
+  await page.getByRole('button', { name: 'Done' }).click();
+  await page.getByText('No open reports').waitFor();
+  await page.getByRole('tab', { name: 'Users' }).click();
+  await page.getByLabel('Find a user').fill('guest3');
+  await page.getByLabel('Role of guest3').selectOption('staff');
+  await until('the role', async () => (await cluster.admin('GET', '/api/admin/roles')).roles.some((r) => r.user === 'guest3' && r.role === 'staff'));
+});
+
+const SCREENS = ['/', '/mara', '/guest0', '/category/Pottery', '/-/search?q=mara', '/-/login', '/-/signup', '/-/reset', '/-/account', '/-/account/security',
+  '/-/account/notifications', '/-/account/tokens', '/-/go-live', '/-/go-live/mara/settings', '/-/moderate/mara', '/-/admin', '/-/admin/users', '/embed/mara', '/dock/mara', '/a/b/c'];
+
+/** What moved visibly without being asked to. */
+const watchShifts = () => {
+  window.moved = [];
+  const name = ({ node, previousRect: from, currentRect: to }) => `${node?.localName ?? node?.nodeName}.${node?.className ?? ''} ${from.x},${from.y} to ${to.x},${to.y}`;
+  new PerformanceObserver((list) => list.getEntries().filter((e) => e.value > 0.0005).forEach((e) => { window.moved.push(...e.sources.map(name)); })).observe({ type: 'layout-shift', buffered: true });
+};
+
+for (const [name, options] of Object.entries({
+  'on a desktop, dark': { colorScheme: 'dark' },
+  'on a phone, light, in Arabic': { colorScheme: 'light', locale: 'ar', viewport: { width: 390, height: 844 }, hasTouch: true, isMobile: true },
+})) {
+  test(`every screen is accessible and fits: ${name}`, async (t) => {
+    const page = await open(t, { person: site.owners.layla, ...options });
+    await page.addInitScript(watchShifts);
+    for (const path of SCREENS) {
+      await page.goto(front + path);
+      await page.locator('#main :is(h1, h2)').first().waitFor({ state: 'attached' });
+      await until(`${path} is complete`, () => page.evaluate(() => document.querySelector('[aria-busy=true]') === null));
+      await page.evaluate(axe);
+      const found = await page.evaluate(async () => ({
+        violations: (await globalThis.axe.run(document, { resultTypes: ['violations'] })).violations.map((v) => `${v.id}: ${v.nodes[0].html}`),
+        isWide: document.documentElement.scrollWidth > innerWidth + 1,
+        dir: getComputedStyle(document.body).direction,
+        moved: window.moved,
+      }));
+      assert.deepEqual({ path, ...found }, { path, violations: [], isWide: false, dir: options.locale === 'ar' ? 'rtl' : 'ltr',
+        moved: ['/', '/mara'].includes(path) ? [] : found.moved });
+    }
+  });
+}
+
+test('Firefox: home, a channel, its picture and its chat', async (t) => {
+  const firefox = await startFirefox();
+  t.after(() => firefox.close());
+  const page = await firefox.newPage();
+  await page.goto(front);
+  await page.waitForSelector('a[href="/layla"]');
+  await page.$eval('a[href="/layla"]', (link) => link.click());
+  await until('the picture', () => page.evaluate(() => document.querySelector('video')?.currentTime > 1));
+  await page.waitForSelector('.chat-status.joined');
+});

@@ -1,0 +1,5 @@
+weir_test(shard SOURCES test_shard.c DEPS config base)
+weir_test(config SOURCES test_config.c DEPS config base)
+weir_fuzz(config SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/config.c DEPS config base)
+weir_test(config_languages SOURCES test_languages.c DEPS config base)
+weir_test(config_ladder SOURCES test_ladder.c DEPS config base)

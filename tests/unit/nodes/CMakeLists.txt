@@ -1,0 +1,13 @@
+weir_test(data_dir SOURCES test_data_dir.c ${CMAKE_SOURCE_DIR}/nodes/data_dir.c DEPS config base PKGS libuv)
+weir_test(node_rules SOURCES test_node_rules.c ${CMAKE_SOURCE_DIR}/nodes/rules.c
+  DEPS nodes/common store media views proto net clients/log log config base PKGS libuv LIBS -Wl,--wrap=weir_produce)
+target_include_directories(test_node_rules PRIVATE ${CMAKE_BINARY_DIR}/include/nodes_main)
+weir_test(routes SOURCES common/test_routes.c DEPS nodes/common store media views net clients/log log config base)
+target_include_directories(test_data_dir PRIVATE ${CMAKE_BINARY_DIR}/include/nodes_main)
+weir_test(directory SOURCES test_directory.c ${CMAKE_SOURCE_DIR}/nodes/directory.c DEPS clients/log log config base)
+target_include_directories(test_directory PRIVATE ${CMAKE_BINARY_DIR}/include/nodes_main)
+weir_test(ready SOURCES test_ready.c ${CMAKE_SOURCE_DIR}/nodes/ready.c
+  DEPS nodes/common store media views net clients/log log config base)
+target_include_directories(test_ready PRIVATE ${CMAKE_BINARY_DIR}/include/nodes_main)
+weir_test(own_topics SOURCES test_topics.c ${CMAKE_SOURCE_DIR}/nodes/topics.c DEPS nodes/broker log config base PKGS libuv)
+target_include_directories(test_own_topics PRIVATE ${CMAKE_BINARY_DIR}/include/nodes_main)

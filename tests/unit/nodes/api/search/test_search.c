@@ -1,0 +1,402 @@
+/* GET /api/search over HTTP, with views that are fed record by record. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+#include <jansson.h>
+#include <pthread.h>
+#include <sqlite3.h>
+#include <uv.h>
+
+#include "../../../run_until.h"
+#include "../../../views/lifecycle/lifecycle_feed.h"
+#include "base/env_uv.h"
+#include "nodes/common/role.h"
+#include "proto/accounts.pb-c.h"
+#include "proto/messages.h"
+#include "views/accounts/accounts.h"
+
+static uv_loop_t loop;
+static struct node node;
+static struct config config;
+static struct lifecycle_feed f;
+static int64_t accounts_next;
+static void *role;
+static unsigned threads_max = UINT_MAX; /* that start; more fail */
+
+int __real_pthread_create(pthread_t *thread, const pthread_attr_t *attr, void *(*run)(void *data),
+                          void *data);
+int __wrap_pthread_create(pthread_t *thread, const pthread_attr_t *attr, void *(*run)(void *data),
+                          void *data);
+int __wrap_pthread_create(pthread_t *thread, const pthread_attr_t *attr, void *(*run)(void *data),
+                          void *data)
+{
+    if (threads_max == 0) {
+        return EAGAIN;
+    }
+    threads_max--;
+    return __real_pthread_create(thread, attr, run, data);
+}
+
+/* --- Requests --- */
+
+struct answer {
+    bool done;
+    int status;
+    json_t *json;
+};
+static struct answer answer;
+
+static void on_answer(void *data, int status, struct http_body *body)
+{
+    struct answer *a = data;
+    a->done = true;
+    a->status = status;
+    a->json = body == NULL ? NULL : json_loadb((const char *)body->data, body->len, 0, NULL);
+}
+
+static void get_start(const char *path)
+{
+    struct http_call *call = NULL;
+    const struct http_call_options options = {.method = "GET",
+                                              .host = "127.0.0.1",
+                                              .port = http_server_port(node.http),
+                                              .path = path,
+                                              .headers = "",
+                                              .timeout_ms = 60000,
+                                              .response_max = 1u << 20};
+    json_decref(answer.json);
+    answer = (struct answer){0};
+    assert_int_equal(http_call(node.http_client, &options, on_answer, &answer, &call, NULL), 0);
+}
+
+static int get(const char *path)
+{
+    get_start(path);
+    RUN_UNTIL(answer.done);
+    return answer.status;
+}
+
+/* The answer's list as JSON text. */
+static bool has(const char *path, const char *list, const char *expected)
+{
+    if (get(path) != 200) {
+        return false;
+    }
+    char *text = json_dumps(json_object_get(answer.json, list), JSON_COMPACT | JSON_ENCODE_ANY);
+    bool same = text != NULL && strcmp(text, expected) == 0;
+    free(text);
+    return same;
+}
+
+/* --- The node --- */
+
+static void set_flag(void *data)
+{
+    *(bool *)data = true;
+}
+
+static void start_node(void)
+{
+    assert_int_equal(http_server_new(node.env, "127.0.0.1", 0, &node.http, NULL), 0);
+    assert_int_equal(http_client_new(node.env, &node.http_client, NULL), 0);
+    assert_int_equal(role_api.start(&node, &role, NULL), 0);
+}
+
+static void stop_node(void)
+{
+    bool done = false;
+    role_api.stop(role, set_flag, &done);
+    RUN_UNTIL(done);
+    http_client_free(node.http_client);
+    done = false;
+    http_server_close(node.http, set_flag, &done);
+    RUN_UNTIL(done);
+}
+
+static int setup(void **state)
+{
+    static const uint32_t partitions[VIEW_TOPICS] = {1, 1, 1, 1, 1};
+    (void)state;
+    config = (struct config){.node_name = "n1", .secret = "s3cret", .n_nodes = 1};
+    config.nodes[0] = (struct config_node){.name = "n1", .id = 1};
+    assert_int_equal(uv_loop_init(&loop), 0);
+    node = (struct node){.config = &config, .self = &config.nodes[0]};
+    assert_int_equal(env_uv_new(&loop, &node.env, NULL), 0);
+    /* The feed has only one topic: its views are replaced by some with all. */
+    feed_open(&f);
+    views_close(f.views, NULL, NULL);
+    assert_int_equal(views_open_detached(node.env, f.dir, partitions, &f.views, NULL), 0);
+    views_listen(f.views, VIEW_LIFECYCLE, &f.listener);
+    accounts_next = 0;
+    node.views = f.views;
+    start_node();
+    return 0;
+}
+
+static int teardown(void **state)
+{
+    (void)state;
+    json_decref(answer.json);
+    answer.json = NULL;
+    stop_node();
+    feed_close(&f);
+    env_uv_free(node.env);
+    assert_int_equal(uv_loop_close(&loop), 0);
+    return 0;
+}
+
+/* --- Records --- */
+
+static void feed_account(const Weir__AccountsRecord *record)
+{
+    struct bytes b;
+    bytes_init(&b, 65536);
+    message_pack(&b, &record->base);
+    struct batch_record r = {.offset = LOG_OFFSET(accounts_next++),
+                             .timestamp_ms = FEED_START_MS,
+                             .key_len = -1,
+                             .value = b.data,
+                             .value_len = (int32_t)b.len};
+    assert_int_equal(views_feed(f.views, VIEW_ACCOUNTS, 0, &r, 1, NULL), 0);
+    bytes_close(&b);
+}
+
+static void create_user(const char *name, const char *display_name)
+{
+    Weir__UserCreate m = WEIR__USER_CREATE__INIT;
+    Weir__AccountsRecord r = WEIR__ACCOUNTS_RECORD__INIT;
+    m.name = message_text(name);
+    m.display_name = message_text(display_name);
+    r.body_case = WEIR__ACCOUNTS_RECORD__BODY_USER_CREATE;
+    r.user_create = &m;
+    feed_account(&r);
+}
+
+static void create_channel(const char *name, const char *owner)
+{
+    Weir__ChannelCreate m = WEIR__CHANNEL_CREATE__INIT;
+    Weir__AccountsRecord r = WEIR__ACCOUNTS_RECORD__INIT;
+    m.name = message_text(name);
+    m.owner = message_text(owner);
+    r.body_case = WEIR__ACCOUNTS_RECORD__BODY_CHANNEL_CREATE;
+    r.channel_create = &m;
+    feed_account(&r);
+}
+
+static void describe_channel(const char *name, const char *title, const char *category)
+{
+    Weir__ChannelUpdate m = WEIR__CHANNEL_UPDATE__INIT;
+    Weir__AccountsRecord r = WEIR__ACCOUNTS_RECORD__INIT;
+    m.name = message_text(name);
+    m.title = message_text(title);
+    m.category = message_text(category);
+    r.body_case = WEIR__ACCOUNTS_RECORD__BODY_CHANNEL_UPDATE;
+    r.channel_update = &m;
+    feed_account(&r);
+}
+
+static void describe_broadcast(const char *title)
+{
+    char channel[] = FEED_CHANNEL;
+    Weir__BroadcastInfo m = WEIR__BROADCAST_INFO__INIT;
+    Weir__LifecycleRecord r = WEIR__LIFECYCLE_RECORD__INIT;
+    m.broadcast_id = FEED_BROADCAST;
+    m.title = message_text(title);
+    m.category = message_text("Talk");
+    r.channel = channel;
+    r.body_case = WEIR__LIFECYCLE_RECORD__BODY_BROADCAST_INFO;
+    r.broadcast_info = &m;
+    assert_int_equal(feed_record(&f, &r), VERDICT_OK);
+}
+
+static void make_demo(void)
+{
+    create_user("alice", "Alice");
+    create_channel(FEED_CHANNEL, "alice");
+    describe_channel(FEED_CHANNEL, "Lantern Tides", "Games");
+}
+
+static void broadcast(void)
+{
+    feed_live(&f);
+    feed_segments(&f, 0, 0, 2);
+    assert_int_equal(feed_end(&f, f.session), VERDICT_OK);
+    feed_rules(&f, VIEW_RULES_3);
+    describe_broadcast("The old lighthouse");
+}
+
+/* --- Tests --- */
+
+#define DEMO(title, live)                                                                          \
+    "[{\"name\":\"demo\",\"display_name\":\"Alice\",\"title\":\"" title                            \
+    "\",\"category\":\"Games\",\"live\":" live "}]"
+#define LIGHTHOUSE                                                                                 \
+    "[{\"channel\":\"demo\",\"display_name\":\"Alice\",\"broadcast\":\"0000000000000abc\","        \
+    "\"title\":\"The old lighthouse\",\"category\":\"Talk\",\"started_ms\":1767323045678,"         \
+    "\"duration_ms\":4000,\"thumbnail\":null}]"
+
+static void channel__is_found_as_it_is_now(void **state)
+{
+    (void)state;
+    make_demo();
+    RUN_UNTIL(has("/api/search?q=lant", "channels", DEMO("Lantern Tides", "false")));
+    assert_true(has("/api/search?q=game", "categories", "[{\"name\":\"Games\",\"channels\":0}]"));
+    assert_true(has("/api/search?q=lantren", "meant", "\"Lantern Tides\""));
+    feed_live(&f);
+    RUN_UNTIL(has("/api/search?q=lant", "channels", DEMO("Lantern Tides", "true")));
+    assert_true(has("/api/search?q=game", "categories", "[{\"name\":\"Games\",\"channels\":1}]"));
+    describe_channel(FEED_CHANNEL, "Paper Boats", "Games");
+    RUN_UNTIL(has("/api/search?q=paper%20boats", "channels", DEMO("Paper Boats", "true")));
+    assert_true(has("/api/search?q=lantern", "channels", "[]"));
+    assert_int_equal(feed_end(&f, f.session), VERDICT_OK);
+    RUN_UNTIL(has("/api/search?q=paper", "channels", DEMO("Paper Boats", "false")));
+}
+
+static void broadcast__is_found_until_it_is_deleted(void **state)
+{
+    (void)state;
+    make_demo();
+    broadcast();
+    RUN_UNTIL(has("/api/search?q=lighthouse", "broadcasts", LIGHTHOUSE));
+    assert_int_equal(feed_delete(&f, FEED_BROADCAST, 0), VERDICT_OK);
+    RUN_UNTIL(has("/api/search?q=lighthouse", "broadcasts", "[]"));
+}
+
+static void restarted_node__gives_the_same_answers(void **state)
+{
+    (void)state;
+    make_demo();
+    broadcast();
+    RUN_UNTIL(has("/api/search?q=lighthouse", "broadcasts", LIGHTHOUSE));
+    stop_node();
+    start_node();
+    RUN_UNTIL(has("/api/search?q=lighthouse", "broadcasts", LIGHTHOUSE));
+    assert_true(has("/api/search?q=lant", "channels", DEMO("Lantern Tides", "false")));
+}
+
+static void channel__whose_owner_is_folded_later_is_found(void **state)
+{
+    (void)state;
+    create_channel(FEED_CHANNEL, "alice");
+    describe_channel(FEED_CHANNEL, "Lantern Tides", "Games");
+    RUN_UNTIL(has("/api/search?q=lantern", "channels", "[]"));
+    create_user("alice", "Alice");
+    RUN_UNTIL(has("/api/search?q=lantern", "channels", DEMO("Lantern Tides", "false")));
+}
+
+static void all_stored_channels__are_read_at_the_start(void **state)
+{
+    enum { MANY = 200 };
+    char name[8], path[64];
+    (void)state;
+    stop_node();
+    create_user("alice", "Alice");
+    for (unsigned i = 0; i < MANY; i++) {
+        (void)snprintf(name, sizeof(name), "ch%03u", i);
+        create_channel(name, "alice");
+    }
+    start_node();
+    RUN_UNTIL(get("/api/search?q=alice") == 200);
+    for (unsigned i = 0; i < MANY; i++) {
+        (void)snprintf(path, sizeof(path), "/api/search?q=ch%03u", i);
+        assert_int_equal(get(path), 200);
+        assert_int_equal(json_array_size(json_object_get(answer.json, "channels")), 1);
+    }
+    assert_int_equal(get("/api/search?q=alice&limit=50"), 200);
+    assert_int_equal(json_array_size(json_object_get(answer.json, "channels")), 50);
+}
+
+static void odd_parameters__are_400(void **state)
+{
+    static const char *const odd[] = {"",           "limit=5",     "q=a&limit=0",  "q=a&limit=51",
+                                      "q=a&limit=", "q=a&limit=x", "q=a&limit=-1", "q=a&limit=1.5"};
+    char path[1024] = "/api/search?q=";
+    size_t len = strlen(path);
+    (void)state;
+    memset(path + len, 'a', 560);
+    RUN_UNTIL(get(path) == 200);
+    path[len + 560] = 'a';
+    assert_int_equal(get(path), 400);
+    for (size_t i = 0; i < sizeof(odd) / sizeof(odd[0]); i++) {
+        (void)snprintf(path, sizeof(path), "/api/search?%s", odd[i]);
+        if (get(path) != 400) {
+            fail_msg("%s: %d", path, answer.status);
+        }
+        assert_non_null(json_object_get(answer.json, "message"));
+    }
+    assert_true(has("/api/search?q=", "channels", "[]"));
+    assert_true(has("/api/search?q=%20%22%20", "meant", "null"));
+    assert_true(has("/api/search?q=%FF%FE", "channels", "[]"));
+}
+
+static void index_without_memory__is_503_until_there_is_some(void **state)
+{
+    (void)state;
+    make_demo();
+    RUN_UNTIL(get("/api/search?q=lantern") == 200);
+    (void)sqlite3_hard_heap_limit64(1);
+    assert_int_equal(get("/api/search?q=lantern"), 503);
+    (void)sqlite3_hard_heap_limit64(0);
+    assert_true(has("/api/search?q=lantern", "channels", DEMO("Lantern Tides", "false")));
+    (void)sqlite3_hard_heap_limit64(1);
+    describe_channel(FEED_CHANNEL, "Paper Boats", "Games");
+    RUN_UNTIL(get("/api/search?q=lantern") == 503);
+    assert_string_equal(json_string_value(json_object_get(answer.json, "error")), "unavailable");
+    assert_int_equal(get("/api/channels/demo"), 200);
+    (void)sqlite3_hard_heap_limit64(0);
+    RUN_UNTIL(has("/api/search?q=paper", "channels", DEMO("Paper Boats", "false")));
+}
+
+static void node_without_the_thread__answers_all_but_searches(void **state)
+{
+    (void)state;
+    stop_node();
+    threads_max = 1; /* the one for notifications */
+    start_node();
+    threads_max = UINT_MAX;
+    make_demo();
+    assert_int_equal(get("/api/search?q=lantern"), 503);
+    assert_int_equal(get("/api/channels/demo"), 200);
+}
+
+static void client__may_leave_before_its_answer(void **state)
+{
+    (void)state;
+    make_demo();
+    RUN_UNTIL(get("/api/search?q=lantern") == 200);
+    for (unsigned turns = 0; turns < 20; turns++) {
+        get_start("/api/search?q=lantern");
+        for (unsigned i = 0; i < turns; i++) {
+            (void)uv_run(&loop, UV_RUN_NOWAIT);
+        }
+        http_client_free(node.http_client); /* closes its connections */
+        assert_int_equal(http_client_new(node.env, &node.http_client, NULL), 0);
+    }
+    assert_int_equal(get("/api/search?q=lantern"), 200);
+    get_start("/api/search?q=lantern"); /* the node stops meanwhile */
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(channel__is_found_as_it_is_now, setup, teardown),
+        cmocka_unit_test_setup_teardown(broadcast__is_found_until_it_is_deleted, setup, teardown),
+        cmocka_unit_test_setup_teardown(restarted_node__gives_the_same_answers, setup, teardown),
+        cmocka_unit_test_setup_teardown(channel__whose_owner_is_folded_later_is_found, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(all_stored_channels__are_read_at_the_start, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(odd_parameters__are_400, setup, teardown),
+        cmocka_unit_test_setup_teardown(index_without_memory__is_503_until_there_is_some, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(node_without_the_thread__answers_all_but_searches, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(client__may_leave_before_its_answer, setup, teardown),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,620 @@
+/* The API over HTTP on loopback, with real views and a log in memory. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <cmocka.h>
+#include <jansson.h>
+#include <uv.h>
+
+#include "../../run_until.h"
+#include "../../views/fake_log.h"
+#include "../../views/feed.h"
+#include "base/env_uv.h"
+#include "nodes/api/endpoint.h"
+#include "nodes/common/role.h"
+#include "views/accounts/accounts.h"
+#include "views/chat/chat.h"
+
+#define SECRET "X-Weir-Secret: s3cret\r\n"
+
+static uv_loop_t loop;
+static struct env *env;
+static struct node node;
+static struct config config;
+static void *role;
+static char dir[64];
+static bool done;
+
+struct answer {
+    bool done;
+    int status;
+    json_t *json; /* freed by the next ask */
+};
+static struct answer answer;
+
+static void on_answer(void *data, int status, struct http_body *body)
+{
+    struct answer *a = data;
+    a->done = true;
+    a->status = status;
+    a->json = body == NULL ? NULL : json_loadb((const char *)body->data, body->len, 0, NULL);
+}
+
+static void ask_start(const char *method, const char *path, const char *body, const char *headers)
+{
+    struct http_call *call = NULL;
+    json_decref(answer.json);
+    answer = (struct answer){0};
+    struct http_body *b = body == NULL ? NULL : http_body_copy(body, strlen(body));
+    const struct http_call_options options = {
+        .method = method,
+        .host = "127.0.0.1",
+        .port = http_server_port(node.http),
+        .path = path,
+        .headers = headers,
+        .body = b,
+        .timeout_ms = 15000,
+        .response_max = 1u << 20,
+    };
+    assert_int_equal(http_call(node.http_client, &options, on_answer, &answer, &call, NULL), 0);
+    http_body_unref(b);
+}
+
+static int ask(const char *method, const char *path, const char *body)
+{
+    ask_start(method, path, body, SECRET);
+    RUN_UNTIL(answer.done);
+    return answer.status;
+}
+
+static const char *text(const char *name)
+{
+    const char *s = json_string_value(json_object_get(answer.json, name));
+    return s == NULL ? "" : s;
+}
+
+static void on_done(void *data)
+{
+    *(bool *)data = true;
+}
+
+static int setup(void **state)
+{
+    (void)state;
+    config = (struct config){.node_name = "n1", .secret = "s3cret", .n_nodes = 1};
+    config.nodes[0] = (struct config_node){.name = "n1", .id = 1};
+    assert_int_equal(uv_loop_init(&loop), 0);
+    assert_int_equal(env_uv_new(&loop, &env, NULL), 0);
+    make_folder(dir);
+    fake_log_open(env);
+    node = (struct node){.config = &config, .self = &config.nodes[0], .env = env};
+    node.client = fake_log_client();
+    assert_int_equal(views_open(env, node.client, dir, &node.views, NULL), 0);
+    assert_int_equal(http_server_new(env, "127.0.0.1", 0, &node.http, NULL), 0);
+    assert_int_equal(http_client_new(env, &node.http_client, NULL), 0);
+    assert_int_equal(role_api.start(&node, &role, NULL), 0);
+    RUN_UNTIL(views_ready(node.views));
+    return 0;
+}
+
+static int teardown(void **state)
+{
+    (void)state;
+    json_decref(answer.json);
+    answer.json = NULL;
+    done = false;
+    role_api.stop(role, on_done, &done);
+    RUN_UNTIL(done);
+    done = false;
+    views_close(node.views, on_done, &done);
+    RUN_UNTIL(done);
+    http_client_free(node.http_client);
+    done = false;
+    http_server_close(node.http, on_done, &done);
+    RUN_UNTIL(done);
+    fake_log_close();
+    env_uv_free(env);
+    assert_int_equal(uv_loop_close(&loop), 0);
+    remove_folder(dir);
+    return 0;
+}
+
+static void make_demo(void)
+{
+    assert_int_equal(ask("POST", "/api/admin/users", "{\"name\":\"alice\"}"), 201);
+    assert_int_equal(ask("POST", "/api/admin/channels", "{\"name\":\"demo\",\"owner\":\"alice\"}"),
+                     201);
+}
+
+static void admin__without_the_secret_is_401(void **state)
+{
+    static const struct api_endpoint *const tables[] = {
+        api_accounts, api_access, api_session, api_signup, api_me,         api_password, api_email,
+        api_factor,   api_roles,  api_follow,  api_bans,   api_broadcasts, api_ledger,   api_views};
+    (void)state;
+    for (size_t i = 0; i < sizeof(tables) / sizeof(tables[0]); i++) {
+        for (const struct api_endpoint *e = tables[i]; e->path != NULL; e++) {
+            bool open = e->right == API_ANYONE;
+            assert_int_equal(e->right != API_OPERATOR, strncmp(e->path, "/api/admin/", 11) != 0 &&
+                                                           strncmp(e->path, "/internal/", 10) != 0);
+            for (unsigned body = 0; body < 2 && !open; body++) {
+                ask_start(e->method, e->path, body == 1 ? "{}" : NULL, "");
+                RUN_UNTIL(answer.done);
+                assert_int_equal(answer.status, 401);
+                ask_start(e->method, e->path, body == 1 ? "{}" : NULL, "X-Weir-Secret: s3cre\r\n");
+                RUN_UNTIL(answer.done);
+                assert_int_equal(answer.status, 401);
+            }
+        }
+    }
+    assert_int_equal(fake_log.n_produced, 0);
+}
+
+static void user__is_created_once_and_gets_a_token(void **state)
+{
+    struct account_identity id;
+    (void)state;
+    assert_int_equal(
+        ask("POST", "/api/admin/users", "{\"name\":\"alice\",\"display_name\":\"Alice\"}"), 201);
+    assert_string_equal(text("display_name"), "Alice");
+    assert_int_equal(ask("POST", "/api/admin/users", "{\"name\":\"alice\"}"), 409);
+    assert_string_equal(text("error"), "exists");
+    assert_int_equal(ask("POST", "/api/admin/users/alice/tokens", NULL), 201);
+    assert_int_equal(accounts_by_token(node.views, text("token"), &id), 0);
+    assert_true(account_has_scope(&id, "chat"));
+    assert_int_equal(ask("POST", "/api/admin/users/bob/tokens", NULL), 404);
+    assert_int_equal(ask("POST", "/api/admin/users/alice/other", NULL), 404);
+}
+
+static void token__is_listed_and_revoked(void **state)
+{
+    struct account_identity id;
+    char token[ACCOUNT_SECRET_MAX], path[128];
+    (void)state;
+    assert_int_equal(ask("POST", "/api/admin/users", "{\"name\":\"alice\"}"), 201);
+    assert_int_equal(ask("POST", "/api/admin/users/alice/tokens", NULL), 201);
+    (void)snprintf(token, sizeof(token), "%s", text("token"));
+    assert_int_equal(ask("GET", "/api/admin/users/alice/tokens", NULL), 200);
+    const json_t *list = json_object_get(answer.json, "tokens");
+    assert_int_equal(json_array_size(list), 1);
+    const json_t *first = json_array_get(list, 0);
+    assert_int_equal(json_integer_value(json_object_get(first, "expires_ms")), 0);
+    (void)snprintf(path, sizeof(path), "/api/admin/users/alice/tokens/%s",
+                   json_string_value(json_object_get(first, "id")));
+    assert_int_equal(ask("DELETE", path, NULL), 200);
+    assert_int_equal(accounts_by_token(node.views, token, &id), WEIR_EAUTH);
+    assert_int_equal(ask("DELETE", path, NULL), 404);
+    assert_int_equal(ask("GET", "/api/admin/users/bob/tokens", NULL), 404);
+}
+
+static void token__with_an_expiry_is_rejected_until_all_nodes_support_it(void **state)
+{
+    (void)state;
+    assert_int_equal(ask("POST", "/api/admin/users", "{\"name\":\"alice\"}"), 201);
+    assert_int_equal(ask("POST", "/api/admin/users/alice/tokens", "{\"days\":1}"), 503);
+}
+
+static void broadcast__that_is_not_live_cannot_be_ended(void **state)
+{
+    (void)state;
+    make_demo();
+    assert_int_equal(ask("POST", "/api/admin/channels/demo/end", NULL), 404);
+    assert_non_null(strstr(text("message"), "not live"));
+}
+
+static void record_stored_twice__is_answered_once(void **state)
+{
+    (void)state;
+    fake_log.twice = true;
+    make_demo();
+    assert_int_equal(ask("POST", "/api/admin/users/alice/tokens", NULL), 201);
+    assert_int_equal(ask("POST", "/api/admin/channels/demo/key", NULL), 201);
+    assert_int_equal(ask("POST", "/api/admin/subs",
+                         "{\"user\":\"alice\",\"channel\":\"demo\",\"tier\":1,\"key\":\"k\"}"),
+                     200);
+}
+
+static void bad_bodies__are_400_and_produce_nothing(void **state)
+{
+    static const char *const bodies[] = {
+        "{",
+        "[]",
+        "{}",
+        "{\"name\":5}",
+        "{\"name\":\"UPPER\"}",
+        "{\"name\":\"a\"}",
+        "{\"name\":\"alice\",\"name\":\"bob\"}",
+        "{\"name\":\"al\\u0000ice\"}",
+        "\xff\xfe",
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof(bodies) / sizeof(bodies[0]); i++) {
+        assert_int_equal(ask("POST", "/api/admin/users", bodies[i]), 400);
+        assert_true(text("message")[0] != '\0');
+    }
+    assert_int_equal(fake_log.n_produced, 0);
+}
+
+static void channel__does_not_take_the_name_of_a_page(void **state)
+{
+    static const char *const names[] = {"api", "about", "chat", "well_known", "ws"};
+    char body[64];
+    (void)state;
+    make_demo();
+    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+        snprintf(body, sizeof(body), "{\"name\":\"%s\",\"owner\":\"alice\"}", names[i]);
+        assert_int_equal(ask("POST", "/api/admin/channels", body), 400);
+        assert_string_equal(text("error"), "reserved");
+    }
+    assert_int_equal(ask("POST", "/api/admin/channels", "{\"name\":\"apis\",\"owner\":\"alice\"}"),
+                     201);
+    assert_int_equal(ask("POST", "/api/admin/users", "{\"name\":\"about\"}"), 201);
+}
+
+static void channel__is_created_keyed_described_and_shown(void **state)
+{
+    struct account_channel ch;
+    (void)state;
+    assert_int_equal(ask("POST", "/api/admin/channels", "{\"name\":\"demo\",\"owner\":\"alice\"}"),
+                     404);
+    make_demo();
+    assert_int_equal(ask("POST", "/api/admin/channels/demo/key", NULL), 201);
+    assert_int_equal(accounts_by_stream_key(node.views, text("stream_key"), &ch), 0);
+    assert_int_equal(
+        ask("POST", "/api/admin/channels/demo", "{\"title\":\"Hello\",\"tags\":[\"a\"]}"), 200);
+    assert_int_equal(ask("POST", "/api/admin/channels/demo", "{\"category\":\"Art\"}"), 200);
+    assert_string_equal(text("title"), "Hello");
+    assert_int_equal(ask("POST", "/api/admin/channels/demo", "{\"tags\":[1]}"), 400);
+    assert_int_equal(ask("GET", "/api/channels/demo", NULL), 200);
+    assert_string_equal(text("category"), "Art");
+    assert_int_equal(json_integer_value(json_object_get(answer.json, "subscribers")), 0);
+    assert_int_equal(ask("GET", "/api/channels/none", NULL), 404);
+    assert_int_equal(ask("GET", "/api/channels", NULL), 200);
+    assert_int_equal(json_array_size(json_object_get(answer.json, "channels")), 1);
+}
+
+static const char grant[] =
+    "{\"user\":\"alice\",\"channel\":\"demo\",\"tier\":2,\"key\":\"k1\",\"months\":1}";
+
+static void grant__repeated_returns_the_same_answer(void **state)
+{
+    (void)state;
+    make_demo();
+    assert_int_equal(ask("POST", "/api/admin/subs", grant), 201);
+    json_int_t offset = json_integer_value(json_object_get(answer.json, "offset"));
+    json_int_t expires = json_integer_value(json_object_get(answer.json, "expires_ms"));
+    assert_int_equal(ask("POST", "/api/admin/subs", grant), 200);
+    assert_true(json_is_true(json_object_get(answer.json, "duplicate")));
+    assert_int_equal(json_integer_value(json_object_get(answer.json, "offset")), offset);
+    assert_int_equal(json_integer_value(json_object_get(answer.json, "expires_ms")), expires);
+    assert_int_equal(
+        ask("POST", "/api/admin/subs",
+            "{\"user\":\"alice\",\"channel\":\"demo\",\"tier\":3,\"key\":\"k1\",\"months\":1}"),
+        409);
+    assert_string_equal(text("error"), "key_reused");
+    assert_int_equal(ask("GET", "/api/admin/subs?channel=demo", NULL), 200);
+    assert_int_equal(json_array_size(json_object_get(answer.json, "subs")), 1);
+    assert_int_equal(ask("GET", "/api/admin/ledger/check", NULL), 200);
+    assert_int_equal(ask("POST", "/api/admin/subs",
+                         "{\"user\":\"bob\",\"channel\":\"demo\",\"tier\":1,\"key\":\"k2\"}"),
+                     404);
+    assert_int_equal(ask("POST", "/api/admin/subs",
+                         "{\"user\":\"alice\",\"channel\":\"demo\",\"tier\":9,\"key\":\"k2\"}"),
+                     400);
+}
+
+static void refund__is_booked_once_and_listed(void **state)
+{
+    static const char refund[] = "{\"channel\":\"demo\",\"of\":\"k1\",\"key\":\"r1\"}";
+    (void)state;
+    make_demo();
+    assert_int_equal(ask("POST", "/api/admin/subs/refund", refund), 404);
+    assert_int_equal(ask("POST", "/api/admin/subs", grant), 201);
+    assert_int_equal(ask("POST", "/api/admin/subs/refund", refund), 201);
+    assert_string_equal(text("kind"), "refund");
+    assert_int_equal(ask("POST", "/api/admin/subs/refund", refund), 200);
+    assert_true(json_is_true(json_object_get(answer.json, "duplicate")));
+    assert_int_equal(ask("POST", "/api/admin/subs/refund",
+                         "{\"channel\":\"demo\",\"of\":\"k1\",\"key\":\"r2\"}"),
+                     409);
+    assert_string_equal(text("error"), "exists");
+    assert_int_equal(ask("POST", "/api/admin/subs/refund",
+                         "{\"channel\":\"demo\",\"of\":\"k1\",\"key\":\"k1\"}"),
+                     409);
+    assert_string_equal(text("error"), "key_reused");
+    assert_int_equal(ask("GET", "/api/admin/ledger/check", NULL), 200);
+    assert_int_equal(ask("GET", "/api/admin/ledger/entries?partition=0", NULL), 200);
+    json_t *entries = json_object_get(answer.json, "entries");
+    assert_int_equal(json_array_size(entries), 2);
+    assert_string_equal(json_string_value(json_object_get(json_array_get(entries, 1), "of")), "k1");
+    assert_int_equal(json_array_size(json_object_get(json_array_get(entries, 0), "postings")), 3);
+    assert_true(json_is_null(json_object_get(answer.json, "next")));
+    assert_int_equal(ask("GET", "/api/admin/ledger/entries?partition=0&limit=1", NULL), 200);
+    assert_int_equal(json_integer_value(json_object_get(answer.json, "next")), 1);
+    assert_int_equal(ask("GET", "/api/admin/ledger/entries?limit=x", NULL), 400);
+}
+
+/* --- Lists --- */
+
+enum { MANY = 200 };
+
+static void make_many_channels(void)
+{
+    char body[128];
+    assert_int_equal(ask("POST", "/api/admin/users", "{\"name\":\"alice\"}"), 201);
+    for (unsigned i = 0; i < MANY; i++) {
+        (void)snprintf(body, sizeof(body), "{\"name\":\"ch%03u\",\"owner\":\"alice\"}", i);
+        assert_int_equal(ask("POST", "/api/admin/channels", body), 201);
+    }
+}
+
+static size_t size_of(const char *name)
+{
+    return json_array_size(json_object_get(answer.json, name));
+}
+
+static const char *name_at(const char *list, size_t i)
+{
+    json_t *item = json_array_get(json_object_get(answer.json, list), i);
+    return json_string_value(json_object_get(item, "name"));
+}
+
+static void channels__are_listed_whole_or_in_pages(void **state)
+{
+    char path[64] = "/api/channels?limit=90";
+    size_t n = 0;
+    (void)state;
+    make_many_channels();
+    assert_int_equal(ask("GET", "/api/channels", NULL), 200);
+    assert_int_equal(size_of("channels"), MANY);
+    assert_null(json_object_get(answer.json, "next"));
+    for (unsigned pages = 0; path[0] != '\0'; pages++) {
+        assert_true(pages < 3);
+        assert_int_equal(ask("GET", path, NULL), 200);
+        for (size_t i = 0; i < size_of("channels"); i++, n++) {
+            char name[8];
+            (void)snprintf(name, sizeof(name), "ch%03zu", n);
+            assert_string_equal(name_at("channels", i), name);
+        }
+        const char *next = json_string_value(json_object_get(answer.json, "next"));
+        (void)snprintf(path, sizeof(path), next == NULL ? "%s" : "/api/channels?limit=90&after=%s",
+                       next == NULL ? "" : next);
+    }
+    assert_int_equal(n, MANY);
+    /* The page with the last channel says so; a name that doesn't exist works as a position too. */
+    assert_int_equal(ask("GET", "/api/channels?limit=1&after=ch198", NULL), 200);
+    assert_true(json_is_null(json_object_get(answer.json, "next")));
+    assert_int_equal(ask("GET", "/api/channels?limit=2&after=ch0985", NULL), 200);
+    assert_string_equal(name_at("channels", 0), "ch099");
+    assert_int_equal(ask("GET", "/api/channels?after=zz", NULL), 200);
+    assert_int_equal(size_of("channels"), 0);
+}
+
+static void pages__with_odd_parameters_are_400(void **state)
+{
+    static const char *const odd[] = {
+        "limit=0",
+        "limit=-1",
+        "limit=x",
+        "limit=",
+        "limit=1001",
+        "limit=1e2",
+        "after=%C3%A9t%C3%A9",
+        "after=UPPER",
+        "after=a%20b",
+        "limit=99999999999999999999999",
+        "after=%F0%9F%98%80",
+        "after=aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa",
+    };
+    char path[160];
+    (void)state;
+    make_demo();
+    for (size_t i = 0; i < sizeof(odd) / sizeof(odd[0]); i++) {
+        (void)snprintf(path, sizeof(path), "/api/channels?%s", odd[i]);
+        if (ask("GET", path, NULL) != 400) {
+            fail_msg("%s: %d", path, answer.status);
+        }
+        assert_string_equal(text("error"), "malformed");
+    }
+}
+
+static void channels__shows_each_change_although_it_is_shared(void **state)
+{
+    (void)state;
+    make_many_channels();
+    assert_int_equal(ask("GET", "/api/channels", NULL), 200);
+    assert_int_equal(ask("GET", "/api/channels", NULL), 200);
+    assert_int_equal(ask("POST", "/api/admin/channels/ch000", "{\"title\":\"New\"}"), 200);
+    assert_int_equal(ask("GET", "/api/channels", NULL), 200);
+    json_t *channel = json_array_get(json_object_get(answer.json, "channels"), 0);
+    assert_string_equal(json_string_value(json_object_get(channel, "title")), "New");
+    assert_int_equal(size_of("channels"), MANY);
+}
+
+static void subs__are_listed_by_channel_user_or_all_and_in_pages(void **state)
+{
+    static const char *const grants[] = {"alice\",\"channel\":\"demo", "bob\",\"channel\":\"demo",
+                                         "bob\",\"channel\":\"other"};
+    char body[160];
+    (void)state;
+    make_demo();
+    assert_int_equal(ask("POST", "/api/admin/users", "{\"name\":\"bob\"}"), 201);
+    assert_int_equal(ask("POST", "/api/admin/channels", "{\"name\":\"empty\",\"owner\":\"bob\"}"),
+                     201);
+    assert_int_equal(ask("POST", "/api/admin/channels", "{\"name\":\"other\",\"owner\":\"bob\"}"),
+                     201);
+    for (unsigned i = 0; i < 3; i++) {
+        (void)snprintf(body, sizeof(body), "{\"user\":\"%s\",\"key\":\"k%u\"}", grants[i], i);
+        assert_int_equal(ask("POST", "/api/admin/subs", body), 201);
+    }
+    assert_int_equal(ask("GET", "/api/admin/subs", NULL), 200);
+    assert_int_equal(size_of("subs"), 3);
+    assert_int_equal(ask("GET", "/api/admin/subs?limit=2", NULL), 200);
+    assert_string_equal(text("next"), "demo/bob");
+    assert_int_equal(ask("GET", "/api/admin/subs?limit=2&after=demo/bob", NULL), 200);
+    assert_int_equal(size_of("subs"), 1);
+    assert_true(json_is_null(json_object_get(answer.json, "next")));
+    assert_int_equal(ask("GET", "/api/admin/subs?user=bob&limit=1", NULL), 200);
+    assert_string_equal(text("next"), "demo");
+    assert_int_equal(ask("GET", "/api/admin/subs?channel=demo&after=alice", NULL), 200);
+    assert_int_equal(size_of("subs"), 1);
+    assert_int_equal(ask("GET", "/api/admin/subs?channel=NOSUCH", NULL), 200);
+    assert_int_equal(size_of("subs"), 0);
+    assert_int_equal(ask("GET", "/api/admin/ledger/balances", NULL), 200);
+    json_t *balances = json_object_get(answer.json, "balances_minor");
+    assert_int_equal(json_object_size(balances), 4);
+    assert_int_equal(json_integer_value(json_object_get(balances, "provider:manual")), 3 * 499);
+    assert_int_equal(ask("GET", "/api/admin/ledger/check", NULL), 200);
+    assert_int_equal(json_integer_value(json_object_get(answer.json, "entries")), 3);
+    assert_int_equal(ask("GET", "/api/admin/ledger/entries?limit=0", NULL), 200);
+    assert_int_equal(json_integer_value(json_object_get(answer.json, "next")), 0);
+}
+
+static bool badge_is_there(void)
+{
+    struct chat_badge badge = {0};
+    return chat_badge_of(node.views, "demo", "alice", 1700000000000, &badge) == 0 &&
+           badge.tier == 2;
+}
+
+static void bridge__grants_the_badge_once(void **state)
+{
+    (void)state;
+    make_demo();
+    assert_int_equal(ask("POST", "/api/admin/subs", grant), 201);
+    RUN_UNTIL(badge_is_there());
+    assert_int_equal(views_offset(node.views, VIEW_CHAT, 0), 1);
+    /* A restart of the node: it reads the ledger again and finds nothing missing. */
+    done = false;
+    role_api.stop(role, on_done, &done);
+    RUN_UNTIL(done);
+    http_client_free(node.http_client);
+    done = false;
+    http_server_close(node.http, on_done, &done);
+    RUN_UNTIL(done);
+    assert_int_equal(http_server_new(env, "127.0.0.1", 0, &node.http, NULL), 0);
+    assert_int_equal(http_client_new(env, &node.http_client, NULL), 0);
+    assert_int_equal(role_api.start(&node, &role, NULL), 0);
+    assert_int_equal(ask("POST", "/api/admin/subs",
+                         "{\"user\":\"alice\",\"channel\":\"demo\",\"tier\":2,\"key\":\"k2\"}"),
+                     201);
+    RUN_UNTIL(views_offset(node.views, VIEW_CHAT, 0) == 2);
+    assert_int_equal(views_offset(node.views, VIEW_LEDGER, 0), 2);
+}
+
+static void views__return_offset_and_hash(void **state)
+{
+    uint8_t hash[32];
+    char hex[65];
+    (void)state;
+    make_demo();
+    assert_int_equal(ask("GET", "/internal/views", NULL), 200);
+    assert_true(json_is_true(json_object_get(answer.json, "ready")));
+    assert_int_equal(ask("GET", "/internal/views?topic=accounts&partition=0", NULL), 200);
+    assert_int_equal(json_integer_value(json_object_get(answer.json, "offset")), 2);
+    assert_int_equal(views_hash(node.views, VIEW_ACCOUNTS, 0, hash, NULL), 0);
+    for (unsigned i = 0; i < 32; i++) {
+        (void)snprintf(hex + 2 * i, 3, "%02x", hash[i]);
+    }
+    assert_string_equal(text("hash"), hex);
+    assert_int_equal(ask("GET", "/internal/views?topic=accounts&partition=1", NULL), 404);
+    assert_int_equal(ask("GET", "/internal/views?topic=accounts&partition=-1", NULL), 404);
+    assert_int_equal(ask("GET", "/internal/views?topic=nope&partition=0", NULL), 404);
+    assert_int_equal(ask("GET", "/internal/views?topic=chat", NULL), 404);
+}
+
+static void nodes__are_listed_with_their_public_urls(void **state)
+{
+    (void)state;
+    config.n_nodes = 3;
+    config.nodes[0] = (struct config_node){
+        .name = "n1", .id = 1, .http = {"10.0.0.1", 80}, .public_url = "https://n1.example.org"};
+    config.nodes[1] = (struct config_node){
+        .name = "n2", .id = 2, .http = {"10.0.0.2", 80}, .https = {"10.0.0.2", 443}};
+    config.nodes[2] = (struct config_node){.name = "n3", .id = 3, .standing = CONFIG_NODE_GONE};
+    assert_int_equal(ask("GET", "/api/nodes", NULL), 200);
+    json_t *expected =
+        json_pack("{s:[{s:s, s:s, s:n, s:s}, {s:s, s:s, s:s, s:n}]}", "nodes", "name", "n1", "http",
+                  "10.0.0.1:80", "https", "public", "https://n1.example.org", "name", "n2", "http",
+                  "10.0.0.2:80", "https", "10.0.0.2:443", "public");
+    assert_true(json_equal(answer.json, expected));
+    json_decref(expected);
+    config.n_nodes = 1;
+}
+
+static void unknown_outcome__is_reported(void **state)
+{
+    (void)state;
+    fake_log.produce_status = WEIR_EUNKNOWN;
+    assert_int_equal(ask("POST", "/api/admin/users", "{\"name\":\"alice\"}"), 503);
+    assert_string_equal(text("error"), "unknown_outcome");
+}
+
+static void order_of_acknowledgement_and_fold__does_not_matter(void **state)
+{
+    (void)state;
+    fake_log.ack_first = true;
+    assert_int_equal(ask("POST", "/api/admin/users", "{\"name\":\"alice\"}"), 201);
+    fake_log.ack_first = false;
+    assert_int_equal(ask("POST", "/api/admin/users", "{\"name\":\"bob\"}"), 201);
+    fake_log.hold_records = true;
+    ask_start("POST", "/api/admin/users", "{\"name\":\"carol\"}", SECRET);
+    RUN_UNTIL(fake_log.n_produced == 3);
+    assert_false(answer.done);
+    fake_log_release();
+    RUN_UNTIL(answer.done);
+    assert_int_equal(answer.status, 201);
+}
+
+static void client__may_leave_before_its_answer(void **state)
+{
+    struct account_user u;
+    (void)state;
+    fake_log.hold_acks = true;
+    ask_start("POST", "/api/admin/users", "{\"name\":\"alice\"}", SECRET);
+    RUN_UNTIL(fake_log.n_produced == 1);
+    http_client_free(node.http_client); /* closes its connections */
+    assert_int_equal(http_client_new(env, &node.http_client, NULL), 0);
+    fake_log_release();
+    RUN_UNTIL(accounts_user(node.views, "alice", &u) == 0);
+    assert_int_equal(ask("GET", "/api/admin/users", NULL), 200);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(admin__without_the_secret_is_401, setup, teardown),
+        cmocka_unit_test_setup_teardown(user__is_created_once_and_gets_a_token, setup, teardown),
+        cmocka_unit_test_setup_teardown(token__is_listed_and_revoked, setup, teardown),
+        cmocka_unit_test_setup_teardown(
+            token__with_an_expiry_is_rejected_until_all_nodes_support_it, setup, teardown),
+        cmocka_unit_test_setup_teardown(broadcast__that_is_not_live_cannot_be_ended, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(record_stored_twice__is_answered_once, setup, teardown),
+        cmocka_unit_test_setup_teardown(channels__are_listed_whole_or_in_pages, setup, teardown),
+        cmocka_unit_test_setup_teardown(pages__with_odd_parameters_are_400, setup, teardown),
+        cmocka_unit_test_setup_teardown(channels__shows_each_change_although_it_is_shared, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(subs__are_listed_by_channel_user_or_all_and_in_pages, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(bad_bodies__are_400_and_produce_nothing, setup, teardown),
+        cmocka_unit_test_setup_teardown(channel__does_not_take_the_name_of_a_page, setup, teardown),
+        cmocka_unit_test_setup_teardown(channel__is_created_keyed_described_and_shown, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(grant__repeated_returns_the_same_answer, setup, teardown),
+        cmocka_unit_test_setup_teardown(refund__is_booked_once_and_listed, setup, teardown),
+        cmocka_unit_test_setup_teardown(bridge__grants_the_badge_once, setup, teardown),
+        cmocka_unit_test_setup_teardown(views__return_offset_and_hash, setup, teardown),
+        cmocka_unit_test_setup_teardown(nodes__are_listed_with_their_public_urls, setup, teardown),
+        cmocka_unit_test_setup_teardown(unknown_outcome__is_reported, setup, teardown),
+        cmocka_unit_test_setup_teardown(order_of_acknowledgement_and_fold__does_not_matter, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(client__may_leave_before_its_answer, setup, teardown),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,16 @@
+weir_test(sketch SOURCES test_sketch.c DEPS nodes/edge)
+weir_test(edge_path SOURCES hls/test_path.c
+  DEPS nodes/edge nodes/common store media views net clients/log log proto config base)
+weir_test(edge_text SOURCES site/test_text.c
+  DEPS nodes/edge nodes/common store media views net clients/log log proto config base PKGS jansson)
+function(edge_test name source)
+  weir_test(${name} SOURCES ${source} edge_node.c ../../views/lifecycle/lifecycle_feed.c
+    DEPS nodes/edge nodes/common store media views net clients/log log proto config base
+    PKGS libuv jansson)
+endfunction()
+edge_test(edge test_edge.c)
+edge_test(edge_page site/test_page.c)
+edge_test(edge_renditions hls/test_renditions.c)
+edge_test(edge_streams listings/test_streams.c)
+weir_fuzz(edge_path SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/edge_path.c DEPS nodes/edge config base views proto)
+weir_test(edge_instant SOURCES instant/test_instant.c DEPS nodes/edge nodes/common store media views net clients/log log proto config base)

@@ -1,0 +1,275 @@
+/* Which renditions playlists list, with which attributes, and that their positions correspond. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "../edge_node.h"
+
+/* Commits segments of four parts without their bytes: enough for playlists. */
+static void name_segments(uint32_t rendition, uint64_t msn, unsigned n, uint32_t part_bytes)
+{
+    for (unsigned i = 0; i < 4 * n; i++) {
+        Weir__PartCommitted m = feed_part_of(&f, rendition, msn + i / 4, i % 4);
+        m.last = i % 4 == 3;
+        m.size = part_bytes;
+        assert_int_equal(feed_part_record(&f, &m), VERDICT_OK);
+    }
+}
+
+static void master__has_the_bandwidth_of_the_listed_segments(void **state)
+{
+    (void)state;
+    feed_live(&f);
+    assert_int_equal(feed_start(&f, 1, 0, false), VERDICT_OK);
+    name_segments(0, 0, 3, 10000); /* a still picture, 160 kbit/s; the lower rendition needs more */
+    name_segments(1, 0, 3, 20000);
+    const char *text = get("master.m3u8", 200);
+    assert_has(text, "BANDWIDTH=416000,CODECS=\"avc1.64001f,mp4a.40.2\",RESOLUTION=640x360");
+    assert_has(text, "BANDWIDTH=416000,CODECS=\"avc1.64001f,mp4a.40.2\",RESOLUTION=1280x720");
+    name_segments(0, 3, 1, 200000);
+    assert_has(get("master.m3u8", 200), "BANDWIDTH=4160000,");
+    name_segments(0, 4, 8, 100000); /* the peak has left the window */
+    assert_has(get("master.m3u8", 200), "BANDWIDTH=2080000,");
+    assert_has(get("vod/" BROADCAST ".m3u8", 200), "BANDWIDTH=3200000,");
+}
+
+static void master__lists_only_continuing_renditions(void **state)
+{
+    (void)state;
+    feed_live(&f);
+    assert_int_equal(feed_start(&f, 1, 0, false), VERDICT_OK);
+    name_segments(0, 0, 5, 1000);
+    name_segments(1, 0, 1, 1000);
+    assert_has(get("master.m3u8", 200), "360p.m3u8");
+    name_segments(0, 5, 2, 1000);
+    assert_false(has(get("master.m3u8", 200), "360p.m3u8"));
+    assert_has(get("360p.m3u8", 404), "choose another one");
+    name_segments(1, 1, 6, 1000);
+    assert_has(get("master.m3u8", 200), "360p.m3u8");
+    get("360p.m3u8", 200);
+}
+
+static void playlist__of_an_ending_rendition_refers_viewers_to_another(void **state)
+{
+    (void)state;
+    static struct reply waits;
+    feed_live(&f);
+    assert_int_equal(feed_start(&f, 1, 0, false), VERDICT_OK);
+    name_segments(0, 0, 1, 1000);
+    name_segments(1, 0, 1, 1000);
+    start_blocked(&waits, "360p.m3u8?_HLS_msn=1");
+    name_segments(0, 1, 5, 1000); /* 10 s: it may return */
+    settle();
+    assert_false(waits.done);
+    name_segments(0, 6, 1, 1000);
+    run_until(&waits.done);
+    assert_int_equal(waits.status, 404);
+    name_segments(1, 1, 6, 1000);
+    get("360p.m3u8", 200);
+    assert_int_equal(feed_claim(&f, "n1", FEED_BROADCAST), VERDICT_OK); /* on a node that does not
+                                                                         * make one */
+    assert_int_equal(feed_assign(&f, f.session, "n1"), VERDICT_OK);
+    assert_int_equal(feed_start(&f, 0, 7, false), VERDICT_OK);
+    name_segments(0, 7, 2, 1000);
+    get("360p.m3u8", 200);
+    name_segments(0, 9, 1, 1000);
+    get("360p.m3u8", 404);
+}
+
+static void master__omits_renditions_as_large_as_the_source(void **state)
+{
+    (void)state;
+    feed_live(&f);
+    assert_int_equal(feed_start(&f, 1, 0, false), VERDICT_OK);
+    name_segments(0, 0, 1, 1000);
+    name_segments(1, 0, 1, 1000);
+    Weir__RenditionStart small = feed_start_of(&f, 0, 1);
+    small.width = 640;
+    small.height = 360;
+    assert_int_equal(feed_start_record(&f, &small), VERDICT_OK);
+    assert_false(has(get("master.m3u8", 200), "360p.m3u8"));
+    get("360p.m3u8", 200);                        /* its present viewers keep it */
+    char full_chroma[] = "avc1.f4001e,mp4a.40.2"; /* the other one plays where this one does not */
+    small.codecs = full_chroma;
+    small.first_msn = 1;
+    assert_int_equal(feed_start_record(&f, &small), VERDICT_OK);
+    assert_has(get("master.m3u8", 200), "360p.m3u8");
+    Weir__RenditionStart thin = feed_start_of(&f, 1, 1);
+    thin.frame_rate_milli = 2000;
+    assert_int_equal(feed_start(&f, 0, 1, false), VERDICT_OK);
+    assert_has(get("master.m3u8", 200), "360p.m3u8");
+    assert_int_equal(feed_start_record(&f, &thin), VERDICT_OK);
+    assert_false(has(get("master.m3u8", 200), "360p.m3u8"));
+}
+
+static void master__lists_a_late_rendition_once_its_window_is_full(void **state)
+{
+    (void)state;
+    feed_live(&f);
+    name_segments(0, 0, 5, 1000);
+    assert_int_equal(feed_start(&f, 1, 3, false), VERDICT_OK);
+    name_segments(1, 3, 2, 1000);
+    assert_false(has(get("master.m3u8", 200), "360p.m3u8"));
+    name_segments(0, 5, 1, 1000);
+    name_segments(1, 5, 1, 1000);
+    assert_has(get("master.m3u8", 200), "360p.m3u8");
+}
+
+static void master__reports_dependent_segments(void **state)
+{
+    (void)state;
+    feed_live(&f);
+    name_segments(0, 0, 1, 1000);
+    assert_has(get("master.m3u8", 200), "#EXT-X-INDEPENDENT-SEGMENTS");
+    Weir__PartCommitted m = feed_part_of(&f, 0, 1, 0);
+    m.independent = false;
+    m.last = true;
+    assert_int_equal(feed_part_record(&f, &m), VERDICT_OK);
+    assert_false(has(get("master.m3u8", 200), "#EXT-X-INDEPENDENT-SEGMENTS"));
+    assert_false(has(get("vod/" BROADCAST ".m3u8", 200), "#EXT-X-INDEPENDENT-SEGMENTS"));
+}
+
+static void playlist__is_never_shorter_than_three_target_durations(void **state)
+{
+    (void)state;
+    feed_live(&f);
+    Weir__RenditionStart m = feed_start_of(&f, 1, 0);
+    m.target_duration_ms = 8000;
+    assert_int_equal(feed_start_record(&f, &m), VERDICT_OK);
+    name_segments(1, 0, 20, 1000);
+    assert_has(get("360p.m3u8", 200), "#EXT-X-MEDIA-SEQUENCE:8\n"); /* 12 segments of 2 s */
+    assert_int_equal(feed_end(&f, f.session), VERDICT_OK);
+    assert_has(get("360p.m3u8", 200), "#EXT-X-MEDIA-SEQUENCE:8\n");
+}
+
+/* Commits segments of the lower rendition, numbered from `msn` on, at the time of the source's
+ * segment `at`. */
+static void name_lower(uint64_t msn, uint64_t at, unsigned n)
+{
+    for (unsigned i = 0; i < 4 * n; i++) {
+        Weir__PartCommitted m = feed_part_of(&f, 1, msn + i / 4, i % 4);
+        m.start_us += (int64_t)(at - msn) * 4 * FEED_PART_US;
+        m.last = i % 4 == 3;
+        assert_int_equal(feed_part_record(&f, &m), VERDICT_OK);
+    }
+}
+
+static void vod__the_same_position_is_the_same_moment_in_every_rendition(void **state)
+{
+    (void)state;
+    feed_live(&f);
+    name_segments(0, 0, 8, 1000);
+    assert_int_equal(feed_start(&f, 1, 3, false), VERDICT_OK); /* started later */
+    name_lower(3, 3, 3);
+    Weir__PartCommitted cut = feed_part_of(&f, 1, 6, 0); /* its worker and the session end here */
+    assert_int_equal(feed_part_record(&f, &cut), VERDICT_OK);
+    const char *text = get("vod/" BROADCAST "/360p.m3u8", 200);
+    assert_int_equal(count_of(text, "#EXTINF:2.000000"), 6); /* the seventh may still be finished */
+    assert_int_equal(feed_claim(&f, "n1", FEED_BROADCAST), VERDICT_OK);
+    assert_int_equal(feed_assign(&f, f.session, "n1"), VERDICT_OK);
+    assert_int_equal(feed_start(&f, 0, 8, false), VERDICT_OK);
+    assert_int_equal(feed_start(&f, 1, 7, false), VERDICT_OK);
+    name_segments(0, 8, 150, 1000);
+    name_lower(7, 8, 150);
+    text = get("vod/" BROADCAST "/360p.m3u8", 200);
+    assert_has(text, "#EXT-X-MEDIA-SEQUENCE:0\n");
+    assert_int_equal(count_of(text, "#EXTINF:2.000000"), 158);
+    assert_int_equal(count_of(text, "#EXT-X-DISCONTINUITY\n"), 1);
+    assert_has(text, "/source/seg-2.m4s\n#EXT-X-MAP:URI=\"../../" BROADCAST
+                     "/360p/init-0.mp4\"\n#EXTINF:2.000000,\n../../" BROADCAST "/360p/seg-3.m4s");
+    assert_has(text, "/360p/seg-5.m4s\n#EXT-X-MAP:URI=\"../../" BROADCAST "/source/init-0.mp4\"");
+    assert_has(text, "/source/seg-7.m4s\n#EXT-X-DISCONTINUITY\n");
+    assert_false(has(text, "/360p/seg-6.m4s"));
+    assert_has(text, "/360p/seg-7.m4s");
+    name_segments(0, 158, 2, 1000); /* never made */
+    assert_int_equal(feed_end(&f, f.session), VERDICT_OK);
+    text = get("vod/" BROADCAST "/360p.m3u8", 200);
+    assert_int_equal(count_of(text, "#EXTINF:2.000000"), 160);
+    assert_has(text, "/source/seg-159.m4s\n#EXT-X-ENDLIST");
+}
+
+#define TEST(t) cmocka_unit_test_setup_teardown(t, edge_setup, edge_teardown)
+static void start_named(uint32_t id, uint64_t msn, const char *name, uint32_t lines, uint32_t rate)
+{
+    Weir__RenditionStart m = feed_start_of(&f, id, msn);
+    m.name = (char *)(uintptr_t)name;
+    m.width = lines * 16 / 9;
+    m.height = lines;
+    m.frame_rate_milli = rate * 1000;
+    assert_int_equal(feed_start_record(&f, &m), VERDICT_OK);
+}
+
+static void thin_rendition__sends_its_viewers_to_a_smaller_one_that_moves(void **state)
+{
+    (void)state;
+    feed_live(&f);
+    start_named(1, 0, "160p", 160, 30);
+    start_named(2, 0, "480p", 480, 30);
+    for (uint32_t id = 0; id < 3; id++) {
+        name_segments(id, 0, 1, 1000);
+    }
+    assert_has(strstr(get("master.m3u8", 200), "480p.m3u8"), "160p.m3u8");
+    start_named(2, 1, "480p", 480, 0);
+    get("480p.m3u8", 404);
+    start_named(1, 1, "160p", 160, 0);
+    get("160p.m3u8", 200);
+    start_named(2, 1, "480p", 480, 30);
+    assert_has(get("master.m3u8", 200), "480p.m3u8");
+}
+
+static void late_sound__has_gaps_and_the_discontinuities_of_the_source(void **state)
+{
+    (void)state;
+    feed_live(&f);
+    name_segments(0, 0, 1, 1000);
+    assert_int_equal(feed_start(&f, 0, 1, true), VERDICT_OK);
+    name_segments(0, 1, 2, 1000);
+    start_named(1, 2, "audio", 0, 0);
+    name_segments(1, 2, 1, 1000);
+    assert_has(get("audio.m3u8", 200), "#EXT-X-DISCONTINUITY-SEQUENCE:1\n");
+    const char *whole = get("vod/" BROADCAST "/audio.m3u8", 200);
+    assert_has(whole, "#EXT-X-GAP\n");
+    assert_false(has(whole, "/seg-1.m4s"));
+    assert_false(has(whole, "/source/"));
+}
+
+static void master__keeps_a_picture_in_h264_while_hevc_takes_over(void **state)
+{
+    char hevc[] = "hvc1.1.6.L93.90,mp4a.40.2";
+    (void)state;
+    feed_live(&f);
+    start_named(1, 0, "160p", 160, 30);
+    name_segments(0, 0, 3, 1000);
+    name_segments(1, 0, 3, 1000);
+    assert_int_equal(feed_claim(&f, "n1", FEED_BROADCAST), VERDICT_OK);
+    assert_int_equal(feed_assign(&f, f.session, "n1"), VERDICT_OK);
+    Weir__RenditionStart m = feed_start_of(&f, 0, 3);
+    m.codecs = hevc;
+    assert_int_equal(feed_start_record(&f, &m), VERDICT_OK);
+    assert_has(get("master.m3u8", 200), "160p.m3u8");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(master__has_the_bandwidth_of_the_listed_segments),
+        TEST(master__lists_only_continuing_renditions),
+        TEST(playlist__of_an_ending_rendition_refers_viewers_to_another),
+        TEST(master__omits_renditions_as_large_as_the_source),
+        TEST(master__lists_a_late_rendition_once_its_window_is_full),
+        TEST(master__reports_dependent_segments),
+        TEST(playlist__is_never_shorter_than_three_target_durations),
+        TEST(vod__the_same_position_is_the_same_moment_in_every_rendition),
+        TEST(thin_rendition__sends_its_viewers_to_a_smaller_one_that_moves),
+        TEST(master__keeps_a_picture_in_h264_while_hevc_takes_over),
+        TEST(late_sound__has_gaps_and_the_discontinuities_of_the_source),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,28 @@
+weir_test(ingest_backlog SOURCES test_backlog.c DEPS nodes/ingest store media config base)
+weir_test(ingest_stream_key SOURCES test_stream_key.c DEPS nodes/ingest views clients/log log config base)
+weir_test(ingest_silence SOURCES test_silence.c DEPS nodes/ingest config base)
+weir_test(ingest_reach SOURCES test_reach.c DEPS nodes/ingest config base)
+weir_test(ingest_pace SOURCES test_pace.c LIBS virtual_env DEPS nodes/ingest base)
+weir_test(ingest_health SOURCES test_health.c DEPS nodes/ingest media base)
+weir_test(ingest_machine SOURCES test_machine.c DEPS nodes/ingest nodes/common views store media net clients/log log config base)
+weir_test(ingest_position SOURCES test_position.c DEPS nodes/ingest store media views clients/log log config base)
+
+add_library(virtual_env STATIC virtual_env.c)
+target_include_directories(virtual_env PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
+target_link_libraries(virtual_env PUBLIC weir_base PRIVATE weir_flags PkgConfig::cmocka)
+weir_test(ingest_feed SOURCES test_feed.c
+  LIBS virtual_env -Wl,--wrap=http_call,--wrap=http_call_cancel,--wrap=http_dial_upgrade
+    -Wl,--wrap=views_submit,--wrap=views_rules,--wrap=lifecycle_live
+  DEPS nodes/ingest nodes/common views store media net clients/log log config base)
+set(session_wraps)
+foreach(f rtmp_new rtmp_free rtmp_receive rtmp_output rtmp_encoder rtmp_publish_accept rtmp_publish_reject
+        rtmp_publish_abort feed_new feed_free feed_config feed_video feed_audio feed_finish feed_is_watched
+        views_submit views_ready lifecycle_live
+        accounts_by_stream_key lifecycle_broadcasts env_dir_free_bytes
+        stream_settings_get outputs_tick standby_tick)
+  list(APPEND session_wraps -Wl,--wrap=${f})
+endforeach()
+weir_test(ingest_session SOURCES test_session.c LIBS virtual_env ${session_wraps}
+  DEPS nodes/ingest nodes/common views store media net clients/log log proto config base PKGS libprotobuf-c)
+weir_test(ingest_standby SOURCES test_standby.c LIBS -Wl,--wrap=http_call
+  DEPS nodes/ingest nodes/common views store media net clients/log log config base)

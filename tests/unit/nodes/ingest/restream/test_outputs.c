@@ -1,0 +1,165 @@
+/* A session's restream targets, with a simulated connection and clock. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "nodes/common/stream_settings.h"
+#include "nodes/ingest/restream/outputs.h"
+#include "nodes/ingest/restream/sender.h"
+#include "virtual_env.h"
+
+static struct world {
+    struct virtual_env env;
+    struct config config;
+    struct node node;
+    struct recent recent;
+    struct health health;
+    struct outputs *outputs;
+    struct sender_status status;
+    bool full;
+    unsigned dials;
+    char sent[256]; /* first two bytes and time stamp of each picture */
+} w;
+
+__typeof__(stream_settings_ready) __wrap_stream_settings_ready;
+__typeof__(stream_targets_get) __wrap_stream_targets_get;
+__typeof__(sender_new) __wrap_sender_new;
+__typeof__(sender_free) __wrap_sender_free;
+__typeof__(sender_put) __wrap_sender_put;
+__typeof__(sender_status) __wrap_sender_status;
+
+bool __wrap_stream_settings_ready(const struct node *node)
+{
+    return node != NULL;
+}
+
+int __wrap_stream_targets_get(const struct node *node, const char *channel,
+                              struct stream_target ret_targets[CONFIG_TARGETS_MAX])
+{
+    (void)node;
+    (void)channel;
+    ret_targets[0] = (struct stream_target){.id = "a", .to.port = 1};
+    ret_targets[1] = (struct stream_target){.id = "surplus", .to.port = 1};
+    return 2;
+}
+
+int __wrap_sender_new(const struct restream_target *target, const char *hosts, const char *ca,
+                      struct sender **ret_sender)
+{
+    (void)target;
+    (void)hosts;
+    (void)ca;
+    w.dials++;
+    *ret_sender = (void *)&w;
+    return 0;
+}
+
+void __wrap_sender_free(struct sender *s, bool unpublish)
+{
+    (void)s;
+    (void)unpublish;
+}
+
+bool __wrap_sender_put(struct sender *s, const struct rtmp_message *m)
+{
+    (void)s;
+    if (!w.full && m->type == RTMP_VIDEO) {
+        (void)snprintf(w.sent + strlen(w.sent), 20, "%x@%u ", load_be16(m->body), m->timestamp_ms);
+    }
+    return !w.full;
+}
+
+struct sender_status __wrap_sender_status(struct sender *s)
+{
+    (void)s;
+    return w.status;
+}
+
+static void start(struct sender_status status)
+{
+    w = (struct world){.config.restream_targets_max = 1, .status = status};
+    virtual_env_init(&w.env);
+    recent_init(&w.recent);
+    w.node = (struct node){.config = &w.config, .env = &w.env.base};
+    assert_int_equal(outputs_new(&w.node, "alice", &w.recent, &w.health, &w.outputs), 0);
+}
+
+static void stop(void)
+{
+    outputs_free(w.outputs, false);
+    recent_close(&w.recent);
+    virtual_env_close(&w.env);
+}
+
+static void run(unsigned seconds)
+{
+    for (unsigned i = 0; i < 4 * seconds; i++) {
+        outputs_tick(w.outputs);
+        virtual_env_run(&w.env, 250000);
+    }
+}
+
+static void put(uint16_t head, uint32_t at_ms)
+{
+    uint8_t body[10] = {0};
+    store_be16(body, head);
+    const struct rtmp_message m = {RTMP_VIDEO, at_ms, 0, body, sizeof(body)};
+    outputs_put(w.outputs, &m, recent_put(&w.recent, &m, false));
+}
+
+static void expect(const char *member, const char *value)
+{
+    json_t *all = outputs_json(w.outputs);
+    assert_string_equal(json_string_value(json_object_get(json_object_get(all, "a"), member)),
+                        value);
+    json_decref(all);
+}
+
+static void slow_target__continues_at_a_key_frame_and_is_replaced_when_stuck(void **state)
+{
+    (void)state;
+    start((struct sender_status){.publishing = true});
+    put(0x1700, 0);
+    run(1);
+    put(0x2701, 999);
+    put(0x1701, 1000);
+    put(0x2701, 1001);
+    expect("state", "live");
+    w.full = true;
+    put(0x2701, 1002);
+    w.full = false;
+    put(0x2701, 1003);
+    put(0x1701, 1004);
+    assert_string_equal(w.sent, "1700@0 1701@0 2701@1 1700@4 1701@4 ");
+    expect("state", "slow");
+    outputs_reload(w.outputs);
+    run(16);
+    expect("problem", "timeout");
+    run(2);
+    assert_int_equal(w.dials, 2);
+    stop();
+}
+
+static void failing_target__is_tried_less_and_less_often(void **state)
+{
+    (void)state;
+    start((struct sender_status){.problem = "refused"});
+    run(100);
+    assert_int_equal(w.dials, 8); /* after pauses of 1, 2, 4, 8, 16, 30 and 30 s */
+    expect("state", "retrying");
+    stop();
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(slow_target__continues_at_a_key_frame_and_is_replaced_when_stuck),
+        cmocka_unit_test(failing_target__is_tried_less_and_less_often),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,323 @@
+/* A feed with two simulated transcode nodes: the test answers requests for their load, accepts
+ * connections, and holds the far ends of the links. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "nodes/ingest/feed.h"
+#include "views/lifecycle/lifecycle.h"
+#include "virtual_env.h"
+
+#define EPOCH   40
+#define BEAT_US (WIRE_BEAT_MS * 1000ull)
+/* From the header: a link without a byte for this long counts as dead. */
+#define SILENT_US 1500000ull
+
+static struct world {
+    struct virtual_env env;
+    struct config config;
+    struct node node;
+    struct lifecycle_channel channel;
+    struct feed *feed;
+    int64_t epochs;
+    struct view_submit *submit;
+    view_submit_cb submit_cb;
+    unsigned dials;
+    uint16_t dialled; /* the node of the last dial, by port */
+    uint32_t dial_timeout_ms;
+    http_dial_cb dial_cb;
+    void *dial_data;
+    unsigned failures;
+    unsigned own_load, rules;
+} w;
+
+static void *const CALL = &w; /* any but NULL */
+
+int __wrap_http_call(struct http_client *client, const struct http_call_options *options,
+                     http_call_cb cb, void *data, struct http_call **ret_call, struct error *err);
+void __wrap_http_call_cancel(struct http_call *call);
+int __wrap_http_dial_upgrade(struct http_client *client, const struct http_call_options *options,
+                             const char *protocol, http_dial_cb cb, void *data,
+                             struct http_call **ret_call, struct error *err);
+int __wrap_views_submit(struct views *views, enum view_topic topic, const char *key,
+                        const void *value, size_t len, struct view_submit *req, view_submit_cb cb);
+const struct lifecycle_channel *__wrap_lifecycle_live(struct views *views, const char *channel);
+
+/* Requests for the nodes' load, until the test answers. */
+static struct {
+    http_call_cb cb;
+    void *data;
+} asked[2];
+
+int __wrap_http_call(struct http_client *client, const struct http_call_options *options,
+                     http_call_cb cb, void *data, struct http_call **ret_call, struct error *err)
+{
+    (void)client;
+    (void)err;
+    asked[options->port - 1].cb = cb;
+    asked[options->port - 1].data = data;
+    *ret_call = CALL;
+    return 0;
+}
+
+void __wrap_http_call_cancel(struct http_call *call)
+{
+    (void)call;
+}
+
+int __wrap_http_dial_upgrade(struct http_client *client, const struct http_call_options *options,
+                             const char *protocol, http_dial_cb cb, void *data,
+                             struct http_call **ret_call, struct error *err)
+{
+    (void)client;
+    (void)protocol;
+    (void)err;
+    w.dials++;
+    w.dialled = options->port;
+    w.dial_timeout_ms = options->timeout_ms;
+    w.dial_cb = cb;
+    w.dial_data = data;
+    *ret_call = CALL;
+    return 0;
+}
+
+int __wrap_views_submit(struct views *views, enum view_topic topic, const char *key,
+                        const void *value, size_t len, struct view_submit *req, view_submit_cb cb)
+{
+    (void)views;
+    (void)topic;
+    (void)key;
+    (void)value;
+    (void)len;
+    w.submit = req;
+    w.submit_cb = cb;
+    return 0;
+}
+
+const struct lifecycle_channel *__wrap_lifecycle_live(struct views *views, const char *channel)
+{
+    (void)views;
+    (void)channel;
+    return &w.channel;
+}
+
+uint32_t __wrap_views_rules(const struct views *views, enum view_topic topic, uint32_t partition);
+uint32_t __wrap_views_rules(const struct views *views, enum view_topic topic, uint32_t partition)
+{
+    (void)views;
+    (void)topic;
+    (void)partition;
+    return w.rules;
+}
+
+/* All asked nodes report their load and the assignment is stored: the feed dials. */
+static void nodes_answer(void)
+{
+    for (unsigned i = 0; i < 2; i++) {
+        if (asked[i].cb != NULL) {
+            char text[32];
+            (void)snprintf(text, sizeof(text), "{\"load\":%u}", i * w.own_load);
+            struct http_body *body = http_body_copy(text, strlen(text));
+            http_call_cb cb = asked[i].cb;
+            asked[i].cb = NULL;
+            cb(asked[i].data, 200, body);
+            http_body_unref(body);
+        }
+    }
+    assert_non_null(w.submit_cb);
+    view_submit_cb cb = w.submit_cb;
+    w.submit_cb = NULL;
+    w.submit->offset = ++w.epochs;
+    cb(w.submit, 0, VERDICT_OK);
+}
+
+static struct virtual_stream *link_opens(void)
+{
+    struct virtual_stream *s = virtual_stream_new(&w.env);
+    w.dial_cb(w.dial_data, 101, &s->base, NULL, 0);
+    return s;
+}
+
+static void beat(struct virtual_stream *s)
+{
+    struct bytes b;
+    bytes_init(&b, 64);
+    wire_put_empty(&b, WIRE_BEAT);
+    virtual_stream_read(s, b.data, b.len, 0);
+    bytes_close(&b);
+}
+
+static void on_failed(void *data, int status, const char *text)
+{
+    (void)data;
+    (void)status;
+    (void)text;
+    w.failures++;
+}
+
+static int setup(void **state)
+{
+    (void)state;
+    static const uint8_t frame[8] = {0};
+    memset(&w, 0, sizeof(w));
+    memset(asked, 0, sizeof(asked));
+    virtual_env_init(&w.env);
+    w.config.n_nodes = 2;
+    w.own_load = 1000;
+    w.rules = VIEW_RULES_5;
+    for (unsigned i = 0; i < 2; i++) {
+        struct config_node *n = &w.config.nodes[i];
+        (void)snprintf(n->name, sizeof(n->name), "n%u", i + 1);
+        n->id = i + 1;
+        n->http.port = (uint16_t)(i + 1);
+    }
+    w.config.media_part_ms = 500;
+    w.config.media_segment_ms = 2000;
+    w.node = (struct node){.config = &w.config, .self = &w.config.nodes[1], .env = &w.env.base};
+    w.channel.session_epoch = EPOCH;
+    struct feed_options options = {.channel = "alice", .session_epoch = EPOCH};
+    struct feed_events events = {.failed = on_failed};
+    assert_int_equal(feed_new(&w.node, &options, &events, &w.feed), 0);
+    struct wire_video v = {90000, 0, true, frame, sizeof(frame)};
+    feed_video(w.feed, &v);
+    nodes_answer();
+    assert_int_equal(w.dialled, 1);
+    return 0;
+}
+
+static int teardown(void **state)
+{
+    (void)state;
+    feed_free(w.feed);
+    assert_int_equal(w.failures, 0);
+    virtual_env_close(&w.env);
+    return 0;
+}
+
+static void feed__leaves_a_node_that_accepts_but_stays_silent(void **state)
+{
+    (void)state;
+    struct virtual_stream *first = link_opens();
+    virtual_env_run(&w.env, SILENT_US);
+    assert_true(first->closed);
+    assert_null(asked[0].cb); /* not even asked */
+    nodes_answer();
+    assert_int_equal(w.dialled, 2);
+    struct virtual_stream *second = link_opens();
+    assert_int_equal(second->sent.len, first->sent.len); /* all of it is sent again */
+    assert_memory_equal(second->sent.data, first->sent.data, first->sent.len);
+}
+
+static void feed__keeps_a_node_that_sends_heartbeats(void **state)
+{
+    (void)state;
+    struct virtual_stream *s = link_opens();
+    for (unsigned i = 0; i < 100; i++) {
+        virtual_env_run(&w.env, BEAT_US);
+        beat(s);
+    }
+    virtual_env_run(&w.env, SILENT_US - BEAT_US); /* some are late */
+    beat(s);
+    virtual_env_run(&w.env, SILENT_US - BEAT_US);
+    assert_false(s->closed);
+    assert_int_equal(w.dials, 1);
+}
+
+static void feed__leaves_a_node_that_becomes_silent_later(void **state)
+{
+    (void)state;
+    struct virtual_stream *s = link_opens();
+    virtual_env_run(&w.env, BEAT_US);
+    beat(s);
+    virtual_env_run(&w.env, SILENT_US - 1);
+    assert_false(s->closed);
+    virtual_env_run(&w.env, 1);
+    assert_true(s->closed);
+}
+
+static void feed__ignores_stalls_of_the_ingest_node_itself(void **state)
+{
+    (void)state;
+    struct virtual_stream *s = link_opens();
+    for (unsigned i = 0; i < 10; i++) {
+        virtual_env_stall(&w.env, 10 * SILENT_US);
+        assert_false(s->closed);
+        beat(s); /* it had arrived in that time */
+    }
+    assert_int_equal(w.dials, 1);
+}
+
+static void feed__leaves_a_node_that_does_not_answer_the_dial(void **state)
+{
+    (void)state;
+    assert_true(w.dial_timeout_ms <= SILENT_US / 1000);
+    w.dial_cb(w.dial_data, WEIR_ETIMEOUT, NULL, NULL, 0);
+    virtual_env_run(&w.env, 250000); /* the retry */
+    assert_null(asked[0].cb);
+    nodes_answer();
+    assert_int_equal(w.dialled, 2);
+}
+
+static void feed__keeps_a_stream_without_encoding_on_its_own_node(void **state)
+{
+    (void)state;
+    w.own_load = 200;
+    virtual_stream_read(link_opens(), NULL, 0, WEIR_ECLOSED);
+    nodes_answer();
+    assert_int_equal(w.dialled, 2);
+}
+
+/* Returns how many frames of further tracks follow the start. */
+static unsigned read_link(const struct virtual_stream *s, struct wire_start *ret_start)
+{
+    struct wire_frame f;
+    unsigned further = 0;
+    for (size_t at = 0; wire_next(s->sent.data + at, s->sent.len - at, &f, NULL) == 1;
+         at += f.size) {
+        assert_true(at > 0 || wire_get_start(&f, ret_start) == 0);
+        further += f.track != 0;
+    }
+    return further;
+}
+
+static void feed__sends_further_tracks_once_all_nodes_know_them(void **state)
+{
+    static const uint8_t aac[] = {0x11, 0x90};
+    struct wire_start start = {0};
+    (void)state;
+    w.rules = VIEW_RULES_4;
+    virtual_stream_read(link_opens(), NULL, 0, WEIR_ECLOSED);
+    feed_track(w.feed, &(struct wire_track){
+                           .track = 1, .type = WIRE_AUDIO_CONFIG, .config = aac, .config_len = 2});
+    nodes_answer();
+    struct virtual_stream *s = link_opens();
+    feed_video(w.feed, &(struct wire_video){180000, 0, true, aac, 2});
+    assert_int_equal(read_link(s, &start), 0);
+    assert_false(start.planned || s->closed);
+    w.rules = VIEW_RULES_5;
+    feed_video(w.feed, &(struct wire_video){270000, 0, true, aac, 2});
+    nodes_answer();
+    assert_int_equal(read_link(link_opens(), &start), 1);
+    assert_string_equal(start.names[2], "audio1");
+}
+
+int main(void)
+{
+#define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
+    const struct CMUnitTest tests[] = {
+        TEST(feed__leaves_a_node_that_accepts_but_stays_silent),
+        TEST(feed__keeps_a_node_that_sends_heartbeats),
+        TEST(feed__leaves_a_node_that_becomes_silent_later),
+        TEST(feed__ignores_stalls_of_the_ingest_node_itself),
+        TEST(feed__leaves_a_node_that_does_not_answer_the_dial),
+        TEST(feed__keeps_a_stream_without_encoding_on_its_own_node),
+        TEST(feed__sends_further_tracks_once_all_nodes_know_them),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

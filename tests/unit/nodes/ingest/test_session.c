@@ -1,0 +1,651 @@
+/* A session with simulated RTMP, feed and views: when an encoder must use another server. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "media/intake/still.h"
+#include "media/rtmp/rtmp.h"
+#include "nodes/common/stream_settings.h"
+#include "nodes/ingest/feed.h"
+#include "nodes/ingest/rtmp_publisher.h"
+#include "nodes/ingest/standby.h"
+#include "proto/lifecycle.pb-c.h"
+#include "views/accounts/accounts.h"
+#include "virtual_env.h"
+
+#define SECOND_US 1000000ull
+#define EPOCH     40
+
+static struct world {
+    struct virtual_env env;
+    struct config config;
+    struct node node;
+    struct lifecycle_channel channel;
+    struct rtmp_events rtmp;
+    struct bytes output;
+    struct virtual_stream *stream;
+    struct session *session;
+    struct view_submit *submit; /* the session's start, until it is folded */
+    view_submit_cb submit_cb;
+    uint64_t follows; /* as in the session's start */
+    unsigned claims;
+    struct lifecycle_broadcast last; /* of the channel; id 0: none */
+    const char *key;
+    int key_status; /* result of the lookup of the stream key */
+    unsigned accepted, rejected, aborted, frames, closed, authenticated;
+    uint64_t free_bytes;
+    struct feed_options options;
+    bool turn;      /* a waiting session may claim */
+    char text[256]; /* the reason sent to the encoder */
+} w;
+
+static void *const SOME = &w; /* any but NULL */
+
+int __wrap_rtmp_new(const struct rtmp_events *events, struct rtmp **ret_rtmp);
+void __wrap_rtmp_free(struct rtmp *rtmp);
+int __wrap_rtmp_receive(struct rtmp *rtmp, const uint8_t *data, size_t n, struct error *err);
+struct bytes *__wrap_rtmp_output(struct rtmp *rtmp);
+const char *__wrap_rtmp_encoder(const struct rtmp *rtmp);
+int __wrap_rtmp_publish_accept(struct rtmp *rtmp, struct error *err);
+void __wrap_rtmp_publish_reject(struct rtmp *rtmp, const char *description);
+void __wrap_rtmp_publish_abort(struct rtmp *rtmp, const char *description);
+int __wrap_feed_new(struct node *node, const struct feed_options *options,
+                    const struct feed_events *events, struct feed **ret_feed);
+void __wrap_feed_free(struct feed *f);
+void __wrap_feed_config(struct feed *f, enum wire_type type, const uint8_t *config, size_t len);
+void __wrap_feed_video(struct feed *f, const struct wire_video *frame);
+void __wrap_feed_audio(struct feed *f, const struct wire_audio *frame);
+void __wrap_feed_finish(struct feed *f);
+int __wrap_views_submit(struct views *views, enum view_topic topic, const char *key,
+                        const void *value, size_t len, struct view_submit *req, view_submit_cb cb);
+bool __wrap_views_ready(const struct views *views);
+const struct lifecycle_channel *__wrap_lifecycle_live(struct views *views, const char *channel);
+int __wrap_accounts_by_stream_key(struct views *views, const char *key,
+                                  struct account_channel *ret_channel);
+
+int __wrap_rtmp_new(const struct rtmp_events *events, struct rtmp **ret_rtmp)
+{
+    w.rtmp = *events;
+    *ret_rtmp = SOME;
+    return 0;
+}
+
+void __wrap_rtmp_free(struct rtmp *rtmp)
+{
+    (void)rtmp;
+}
+
+/* The first byte requests to publish, each further one is a key frame. */
+int __wrap_rtmp_receive(struct rtmp *rtmp, const uint8_t *data, size_t n, struct error *err)
+{
+    static const uint8_t key_frame[] = {0x17, 1, 0, 0, 0, 0, 0, 0, 1, 0x65};
+    uint8_t config[128] = {0x17};
+    (void)rtmp;
+    (void)n;
+    (void)err;
+    if (data[0] == 'p') {
+        w.rtmp.publish(w.rtmp.data, "live", w.key);
+    } else {
+        memcpy(config + 5, still_config, still_config_len);
+        w.rtmp.media(w.rtmp.data, RTMP_VIDEO, 0, config, 5 + still_config_len);
+        w.rtmp.media(w.rtmp.data, RTMP_VIDEO, 0, key_frame, sizeof(key_frame));
+    }
+    return 0;
+}
+
+struct bytes *__wrap_rtmp_output(struct rtmp *rtmp)
+{
+    (void)rtmp;
+    return &w.output;
+}
+
+const char *__wrap_rtmp_encoder(const struct rtmp *rtmp)
+{
+    (void)rtmp;
+    return "test";
+}
+
+int __wrap_rtmp_publish_accept(struct rtmp *rtmp, struct error *err)
+{
+    (void)rtmp;
+    (void)err;
+    w.accepted++;
+    return 0;
+}
+
+static void tell(unsigned *count, const char *text)
+{
+    (*count)++;
+    (void)snprintf(w.text, sizeof(w.text), "%s", text);
+}
+
+void __wrap_rtmp_publish_reject(struct rtmp *rtmp, const char *description)
+{
+    (void)rtmp;
+    tell(&w.rejected, description);
+}
+
+void __wrap_rtmp_publish_abort(struct rtmp *rtmp, const char *description)
+{
+    (void)rtmp;
+    tell(&w.aborted, description);
+}
+
+int __wrap_feed_new(struct node *node, const struct feed_options *options,
+                    const struct feed_events *events, struct feed **ret_feed)
+{
+    (void)node;
+    w.options = *options;
+    (void)events;
+    *ret_feed = SOME;
+    return 0;
+}
+
+void __wrap_feed_free(struct feed *f)
+{
+    (void)f;
+}
+
+bool __wrap_feed_is_watched(const struct feed *f);
+bool __wrap_feed_is_watched(const struct feed *f)
+{
+    (void)f;
+    return true;
+}
+
+void __wrap_feed_config(struct feed *f, enum wire_type type, const uint8_t *config, size_t len)
+{
+    (void)f;
+    (void)type;
+    (void)config;
+    (void)len;
+}
+
+void __wrap_feed_audio(struct feed *f, const struct wire_audio *frame)
+{
+    (void)f;
+    (void)frame;
+}
+
+void __wrap_feed_finish(struct feed *f)
+{
+    (void)f;
+}
+
+void __wrap_feed_video(struct feed *f, const struct wire_video *frame)
+{
+    (void)f;
+    w.frames += frame->key;
+}
+
+int __wrap_views_submit(struct views *views, enum view_topic topic, const char *key,
+                        const void *value, size_t len, struct view_submit *req, view_submit_cb cb)
+{
+    (void)views;
+    (void)topic;
+    (void)key;
+    Weir__LifecycleRecord *m = weir__lifecycle_record__unpack(NULL, len, value);
+    assert_non_null(m);
+    assert_int_equal(m->body_case, WEIR__LIFECYCLE_RECORD__BODY_SESSION_CLAIM);
+    w.follows = m->session_claim->follows;
+    w.claims++;
+    weir__lifecycle_record__free_unpacked(m, NULL);
+    w.submit = req;
+    w.submit_cb = cb;
+    return 0;
+}
+
+bool __wrap_views_ready(const struct views *views)
+{
+    (void)views;
+    return true;
+}
+
+const struct lifecycle_channel *__wrap_lifecycle_live(struct views *views, const char *channel)
+{
+    (void)views;
+    (void)channel;
+    return &w.channel;
+}
+
+int __wrap_accounts_by_stream_key(struct views *views, const char *key,
+                                  struct account_channel *ret_channel)
+{
+    (void)views;
+    (void)key;
+    (void)snprintf(ret_channel->name, sizeof(ret_channel->name), "alice");
+    return w.key_status;
+}
+
+int __wrap_env_dir_free_bytes(struct env *env, const char *path, uint64_t *ret_bytes,
+                              struct error *err);
+int __wrap_env_dir_free_bytes(struct env *env, const char *path, uint64_t *ret_bytes,
+                              struct error *err)
+{
+    (void)env;
+    (void)path;
+    (void)err;
+    *ret_bytes = w.free_bytes;
+    return 0;
+}
+
+int __wrap_lifecycle_broadcasts(struct views *views, const char *channel, lifecycle_broadcast_cb cb,
+                                void *data);
+int __wrap_lifecycle_broadcasts(struct views *views, const char *channel, lifecycle_broadcast_cb cb,
+                                void *data)
+{
+    (void)views;
+    (void)channel;
+    return w.last.id == 0 ? 0 : cb(data, &w.last);
+}
+
+__typeof__(stream_settings_get) __wrap_stream_settings_get;
+void __wrap_stream_settings_get(const struct node *node, const char *channel,
+                                struct stream_settings *ret_settings)
+{
+    (void)node;
+    (void)channel;
+    *ret_settings = (struct stream_settings){.ladder = "480p"};
+}
+
+void __wrap_outputs_tick(void *outputs);
+void __wrap_outputs_tick(void *outputs)
+{
+    (void)outputs;
+}
+
+__typeof__(standby_tick) __wrap_standby_tick;
+bool __wrap_standby_tick(struct standby *standby, const struct node *node,
+                         const struct lifecycle_channel *c, enum rank rank)
+{
+    (void)standby;
+    (void)node;
+    (void)c;
+    (void)rank;
+    return w.turn;
+}
+
+static void on_closed(void *data, struct session *s)
+{
+    (void)data;
+    (void)s;
+    w.closed++;
+    w.session = NULL;
+}
+
+static void on_authenticated(void *data)
+{
+    (void)data;
+    w.authenticated++;
+}
+
+static int setup(void **state)
+{
+    static struct config_node self = {.name = "n1", .id = 1};
+    (void)state;
+    memset(&w, 0, sizeof(w));
+    virtual_env_init(&w.env);
+    bytes_init(&w.output, 64);
+    w.node = (struct node){.config = &w.config, .self = &self, .env = &w.env.base};
+    w.channel.session_epoch = EPOCH;
+    w.config.media_free_mib_min = 100;
+    w.free_bytes = 200u << 20;
+    w.key = "live_alice_abcdefghijklmnopqrstuvwxyzabcdefghijklmnopq";
+    w.stream = virtual_stream_new(&w.env);
+    struct session_owner owner = {NULL, on_closed, on_authenticated};
+    assert_int_equal(rtmp_session_new(&w.node, &owner, &w.stream->base, &w.session), 0);
+    return 0;
+}
+
+static void complete_claim(enum verdict verdict)
+{
+    assert_non_null(w.submit_cb);
+    view_submit_cb cb = w.submit_cb;
+    w.submit_cb = NULL;
+    w.submit->offset = EPOCH;
+    cb(w.submit, 0, verdict);
+}
+
+static void fold_claim(void)
+{
+    complete_claim(VERDICT_OK);
+}
+
+static int teardown(void **state)
+{
+    (void)state;
+    if (w.session != NULL) {
+        session_kill(w.session);
+    }
+    if (w.submit_cb != NULL) {
+        fold_claim();
+    }
+    bytes_close(&w.output);
+    virtual_env_close(&w.env);
+    return 0;
+}
+
+static void encoder_sends(const char *what)
+{
+    virtual_stream_read(w.stream, what, 1, 0);
+}
+
+static void goes_live(void)
+{
+    encoder_sends("publish");
+    assert_int_equal(w.authenticated, 1);
+    fold_claim();
+    assert_int_equal(w.accepted, 1);
+}
+
+/* Sends a key frame a second, and commits its parts if `parts`. */
+static void runs(unsigned seconds, bool parts)
+{
+    for (unsigned i = 0; i < seconds && w.session != NULL && !w.stream->closed; i++) {
+        encoder_sends("frame");
+        virtual_env_run(&w.env, SECOND_US);
+        w.channel.end_us += parts ? (int64_t)SECOND_US : 0;
+    }
+}
+
+static void expect_close(void)
+{
+    virtual_env_run(&w.env, SECOND_US);
+    assert_true(w.stream->closed);
+    assert_int_equal(w.closed, 1);
+}
+
+static void cut_off_node__notifies_its_encoders_and_closes(void **state)
+{
+    (void)state;
+    goes_live();
+    runs(5, true);
+    assert_int_equal(w.frames, 5);
+    session_on_cut_off(w.session);
+    session_on_cut_off(w.session);
+    assert_int_equal(w.aborted, 1);
+    assert_non_null(strstr(w.text, "cut off"));
+    expect_close();
+}
+
+static void cut_off_node__rejects_encoders_waiting_for_their_session(void **state)
+{
+    (void)state;
+    encoder_sends("publish");
+    assert_non_null(w.submit_cb);
+    session_on_cut_off(w.session);
+    session_on_cut_off(w.session);
+    assert_int_equal(w.rejected, 1);
+    assert_non_null(strstr(w.text, "cut off"));
+    expect_close();
+    assert_int_equal(w.accepted, 0);
+}
+
+static void cut_off_node__rejects_encoders_waiting_for_their_key(void **state)
+{
+    (void)state;
+    w.key_status = WEIR_EAUTH;
+    encoder_sends("publish");
+    assert_null(w.submit_cb);
+    assert_int_equal(w.authenticated, 0);
+    session_on_cut_off(w.session);
+    assert_int_equal(w.rejected, 1);
+    expect_close();
+}
+
+static void encoder__without_a_key_is_rejected_at_once(void **state)
+{
+    (void)state;
+    w.key = "";
+    encoder_sends("publish");
+    assert_int_equal(w.rejected, 1);
+    assert_non_null(strstr(w.text, "No stream key"));
+    expect_close();
+    assert_int_equal(w.claims, 0);
+}
+
+static void encoder__with_a_malformed_key_is_rejected_at_once(void **state)
+{
+    (void)state;
+    w.key = "alice";
+    encoder_sends("publish");
+    assert_int_equal(w.rejected, 1);
+    assert_non_null(strstr(w.text, "Wrong stream key"));
+    expect_close();
+}
+
+static void cut_off_node__sends_no_error_before_a_publish_request(void **state)
+{
+    (void)state;
+    session_on_cut_off(w.session);
+    virtual_env_run(&w.env, SECOND_US);
+    assert_int_equal(w.rejected + w.aborted, 0);
+    assert_false(w.stream->closed);
+}
+
+static void session__continues_while_its_media_is_stored(void **state)
+{
+    (void)state;
+    goes_live();
+    runs(50, false); /* the first segment is held back, and the machine is slow */
+    runs(1, true);
+    runs(55, false);
+    runs(100, true);
+    assert_int_equal(w.aborted, 0);
+    assert_false(w.stream->closed);
+}
+
+static void encoder__that_reads_no_answers_is_disconnected(void **state)
+{
+    (void)state;
+    goes_live();
+    runs(5, true);
+    assert_false(w.stream->closed);
+    w.stream->queued = 1 << 20;
+    encoder_sends("frame");
+    assert_true(w.stream->closed);
+}
+
+static void silent_encoder__is_notified(void **state)
+{
+    (void)state;
+    goes_live();
+    runs(5, true);
+    virtual_env_run(&w.env, 14 * SECOND_US);
+    assert_int_equal(w.aborted, 0);
+    virtual_env_run(&w.env, 2 * SECOND_US);
+    assert_int_equal(w.aborted, 1);
+    assert_non_null(strstr(w.text, "15 seconds"));
+    assert_true(w.stream->closed);
+}
+
+static void session__is_aborted_after_a_minute_without_stored_media(void **state)
+{
+    (void)state;
+    goes_live();
+    runs(10, true);
+    runs(59, false);
+    assert_int_equal(w.aborted, 0);
+    runs(3, false);
+    assert_int_equal(w.aborted, 1);
+    assert_non_null(strstr(w.text, "stored"));
+    expect_close();
+}
+
+static void session__is_aborted_earlier_when_the_disk_is_full(void **state)
+{
+    (void)state;
+    w.free_bytes = 101u << 20;
+    goes_live();
+    runs(10, true);
+    runs(24, false);
+    assert_int_equal(w.aborted, 0);
+    runs(2, false);
+    assert_int_equal(w.aborted, 1);
+    assert_non_null(strstr(w.text, "disk is full"));
+    expect_close();
+}
+
+static void
+a_claim__follows_the_session_that_is_known_and_is_made_again_behind_another(void **state)
+{
+    (void)state;
+    w.channel.session_epoch = EPOCH - 20;
+    encoder_sends("publish");
+    assert_int_equal(w.follows, lifecycle_claim_follows(&w.channel));
+    w.channel.session_epoch = EPOCH - 10; /* another session was faster */
+    complete_claim(VERDICT_FENCED);
+    virtual_env_run(&w.env, SECOND_US);
+    assert_int_equal(w.rejected, 0);
+    assert_int_equal(w.claims, 2);
+    assert_int_equal(w.follows, lifecycle_claim_follows(&w.channel));
+    w.channel.session_epoch = EPOCH;
+    fold_claim();
+    assert_int_equal(w.accepted, 1);
+}
+
+static void session_start__is_not_retried_for_a_rejected_encoder(void **state)
+{
+    (void)state;
+    encoder_sends("publish");
+    session_on_cut_off(w.session);
+    complete_claim(VERDICT_FENCED);
+    expect_close();
+    assert_int_equal(w.claims, 1);
+}
+
+static void encoder__is_disconnected_when_its_key_is_replaced(void **state)
+{
+    (void)state;
+    goes_live();
+    session_on_key(w.session, "bob");
+    session_on_key(w.session, "alice"); /* the record that assigned the key */
+    assert_int_equal(w.aborted, 0);
+    w.key_status = WEIR_EAUTH;
+    session_on_key(w.session, "alice");
+    assert_int_equal(w.aborted, 1);
+    assert_non_null(strstr(w.text, "key was replaced"));
+    expect_close();
+}
+
+static void encoder__is_rejected_for_a_minute_after_an_operator_ended_its_broadcast(void **state)
+{
+    (void)state;
+    w.last = (struct lifecycle_broadcast){
+        .id = 1, .reason = "operator", .ended_ms = env_wall_ms(&w.env.base) - 59000};
+    encoder_sends("publish");
+    assert_int_equal(w.rejected, 1);
+    assert_non_null(strstr(w.text, "operator"));
+    expect_close();
+}
+
+static void encoder__may_return_at_once_after_ending_its_broadcast(void **state)
+{
+    (void)state;
+    w.last = (struct lifecycle_broadcast){
+        .id = 1, .reason = "unpublished", .ended_ms = env_wall_ms(&w.env.base) - 1000};
+    goes_live();
+}
+
+static void encoder__may_return_a_minute_after_an_operator_ended_its_broadcast(void **state)
+{
+    (void)state;
+    w.last = (struct lifecycle_broadcast){
+        .id = 1, .reason = "operator", .ended_ms = env_wall_ms(&w.env.base) - 61000};
+    goes_live();
+}
+
+static void session__passes_on_the_ladder_of_its_channel(void **state)
+{
+    (void)state;
+    goes_live();
+    assert_string_equal(w.options.ladder, "480p");
+}
+
+static void backup_waits(void)
+{
+    w.key = "live_alice_abcdefghijklmnopqrstuvwxyzabcdefghijklmnopq?backup";
+    encoder_sends("publish");
+    runs(3, true);
+    assert_true(w.accepted == 1 && w.claims == 0 && w.frames == 0);
+}
+
+static void backup__starts_with_its_kept_key_frame_and_yields_to_the_primary(void **state)
+{
+    (void)state;
+    backup_waits();
+    w.turn = true;
+    runs(1, false);
+    fold_claim();
+    assert_int_equal(w.frames, 1);
+    w.turn = false;
+    session_on_claim(w.session, "alice", EPOCH + 1, 2, RANK_PRIMARY);
+    runs(3, true);
+    assert_true(w.accepted == 1 && w.aborted == 0 && w.frames == 1);
+}
+
+static void backup__waits_again_when_its_claim_is_overtaken(void **state)
+{
+    (void)state;
+    backup_waits();
+    w.turn = true;
+    runs(1, false);
+    w.turn = false;
+    complete_claim(VERDICT_FENCED);
+    runs(3, true);
+    assert_true(w.claims == 1 && w.aborted == 0);
+}
+
+static void backup__is_disconnected_when_an_operator_ends_the_broadcast(void **state)
+{
+    (void)state;
+    backup_waits();
+    session_on_end(w.session, "alice", "timeout");
+    assert_int_equal(w.aborted, 0);
+    session_on_end(w.session, "alice", LIFECYCLE_REASON_OPERATOR);
+    expect_close();
+}
+
+static void backup__is_disconnected_when_its_key_is_replaced(void **state)
+{
+    (void)state;
+    backup_waits();
+    w.key_status = WEIR_EAUTH;
+    session_on_key(w.session, "alice");
+    expect_close();
+}
+
+int main(void)
+{
+#define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
+    const struct CMUnitTest tests[] = {
+        TEST(cut_off_node__notifies_its_encoders_and_closes),
+        TEST(cut_off_node__rejects_encoders_waiting_for_their_session),
+        TEST(cut_off_node__rejects_encoders_waiting_for_their_key),
+        TEST(cut_off_node__sends_no_error_before_a_publish_request),
+        TEST(encoder__without_a_key_is_rejected_at_once),
+        TEST(encoder__with_a_malformed_key_is_rejected_at_once),
+        TEST(a_claim__follows_the_session_that_is_known_and_is_made_again_behind_another),
+        TEST(session_start__is_not_retried_for_a_rejected_encoder),
+        TEST(encoder__is_disconnected_when_its_key_is_replaced),
+        TEST(encoder__is_rejected_for_a_minute_after_an_operator_ended_its_broadcast),
+        TEST(encoder__may_return_at_once_after_ending_its_broadcast),
+        TEST(encoder__may_return_a_minute_after_an_operator_ended_its_broadcast),
+        TEST(session__continues_while_its_media_is_stored),
+        TEST(encoder__that_reads_no_answers_is_disconnected),
+        TEST(session__passes_on_the_ladder_of_its_channel),
+        TEST(backup__starts_with_its_kept_key_frame_and_yields_to_the_primary),
+        TEST(backup__waits_again_when_its_claim_is_overtaken),
+        TEST(backup__is_disconnected_when_an_operator_ends_the_broadcast),
+        TEST(backup__is_disconnected_when_its_key_is_replaced),
+        TEST(silent_encoder__is_notified),
+        TEST(session__is_aborted_after_a_minute_without_stored_media),
+        TEST(session__is_aborted_earlier_when_the_disk_is_full),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,1 +1,0 @@
-weir_test(playlist SOURCES test_playlist.c DEPS media base)

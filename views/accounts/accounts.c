@@ -1,0 +1,598 @@
+/* Keys of a partition, and their values (strings end with NUL):
+ *
+ *   'u' user      display name, be64 created ms, be32 tokens[, credential]
+ *   'c' channel   owner, be64 created ms, u8 has key, key hash[32], title, category, language,
+ *                 u8 tags, tag ...[, description]
+ *   't' hash[32]  user, u8 scopes, scope ..., be64 issued ms, be64 expires ms (0: never)[, name]
+ *   'i' user 00 hash[32]          the user's tokens
+ *   'd' user      (empty) the user was deleted; nobody else gets the name
+ *   'r' channel 00 user           u8 role, be64 since ms, by; channel "": in the cluster
+ *   'f' user 00 channel           be64 since ms: the user follows the channel
+ *   'F' channel, 'n' user         be64: followers in this partition; channels followed
+ *   'S'           (empty) there was an operator: the setup code has no effect any more
+ *   'v' hash[32]  be64 expires ms, by, user: an invitation and who has used it
+ *
+ * Users and channels are in the partition of their name, a token in its user's. The producer of a
+ * channel's record checks that the owner exists: the owner may be in another partition, in another
+ * order. */
+#include "views/accounts/accounts.h"
+
+#include <assert.h>
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+
+#include <sodium.h>
+
+#include "views/accounts/priv.h"
+#include "views/outbox.h"
+#include "views/text.h"
+
+#define RANDOM_CHARS      43
+#define CHANNEL_BYTES_MAX 4096
+
+static const char stream_key_prefix[] = "live_";
+
+/* --- Stored values --- */
+
+struct key account_key(char kind, const void *id, size_t len)
+{
+    struct key k = {.len = 1 + len};
+    assert(len <= sizeof(k.data) - 1);
+    k.data[0] = (uint8_t)kind;
+    memcpy(k.data + 1, id, len);
+    return k;
+}
+
+static struct key name_key(char kind, const char *name)
+{
+    return account_key(kind, name, strlen(name));
+}
+
+static void user_encode(struct bytes *b, const struct account_user *u)
+{
+    text_put(b, u->display_name);
+    bytes_put_be64(b, (uint64_t)u->created_ms);
+    bytes_put_be32(b, u->n_tokens);
+    if (u->credential[0] != '\0') {
+        text_put(b, u->credential);
+    }
+}
+
+static int user_decode(const char *name, const uint8_t *value, size_t len, struct account_user *u)
+{
+    struct cursor c;
+    memset(u, 0, sizeof(*u));
+    text_copy(u->name, sizeof(u->name), name);
+    cursor_init(&c, value, len);
+    text_take(&c, u->display_name, sizeof(u->display_name));
+    u->created_ms = (int64_t)cursor_be64(&c);
+    u->n_tokens = cursor_be32(&c);
+    if (cursor_left(&c) > 0) {
+        text_take(&c, u->credential, sizeof(u->credential));
+    }
+    return cursor_ok(&c) ? 0 : WEIR_ECORRUPT;
+}
+
+static void channel_encode(struct bytes *b, const struct account_channel *ch)
+{
+    text_put(b, ch->owner);
+    bytes_put_be64(b, (uint64_t)ch->created_ms);
+    bytes_put_u8(b, ch->has_key);
+    bytes_put(b, ch->key_hash, ACCOUNT_HASH_SIZE);
+    text_put(b, ch->title);
+    text_put(b, ch->category);
+    text_put(b, ch->language);
+    bytes_put_u8(b, (uint8_t)ch->n_tags);
+    for (uint32_t i = 0; i < ch->n_tags; i++) {
+        text_put(b, ch->tags[i]);
+    }
+    if (ch->description[0] != '\0') {
+        text_put(b, ch->description);
+    }
+}
+
+static int channel_decode(const char *name, const uint8_t *value, size_t len,
+                          struct account_channel *ch)
+{
+    struct cursor c;
+    memset(ch, 0, sizeof(*ch));
+    text_copy(ch->name, sizeof(ch->name), name);
+    cursor_init(&c, value, len);
+    text_take(&c, ch->owner, sizeof(ch->owner));
+    ch->created_ms = (int64_t)cursor_be64(&c);
+    ch->has_key = cursor_u8(&c) != 0;
+    const uint8_t *hash = cursor_take(&c, ACCOUNT_HASH_SIZE);
+    if (hash != NULL) {
+        memcpy(ch->key_hash, hash, ACCOUNT_HASH_SIZE);
+    }
+    text_take(&c, ch->title, sizeof(ch->title));
+    text_take(&c, ch->category, sizeof(ch->category));
+    text_take(&c, ch->language, sizeof(ch->language));
+    uint32_t n = cursor_u8(&c);
+    for (uint32_t i = 0; i < n && i < ACCOUNT_TAGS_MAX && cursor_ok(&c); i++) {
+        text_take(&c, ch->tags[i], sizeof(ch->tags[i]));
+        ch->n_tags = i + 1;
+    }
+    if (cursor_left(&c) > 0) {
+        text_take(&c, ch->description, sizeof(ch->description));
+    }
+    return cursor_ok(&c) && n <= ACCOUNT_TAGS_MAX ? 0 : WEIR_ECORRUPT;
+}
+
+int account_user_get(struct fold_txn *txn, const char *name, struct account_user *ret)
+{
+    const uint8_t *value = NULL;
+    size_t len = 0;
+    struct key k = name_key('u', name);
+    int rc = fold_read(txn, k.data, k.len, &value, &len);
+    return rc == 0 ? user_decode(name, value, len, ret) : rc;
+}
+
+static int channel_get(struct fold_txn *txn, const char *name, struct account_channel *ret)
+{
+    const uint8_t *value = NULL;
+    size_t len = 0;
+    struct key k = name_key('c', name);
+    int rc = fold_read(txn, k.data, k.len, &value, &len);
+    return rc == 0 ? channel_decode(name, value, len, ret) : rc;
+}
+
+int account_put(struct fold_txn *txn, const struct key *k, struct bytes *b)
+{
+    int rc = bytes_error(b);
+    if (rc == 0) {
+        rc = fold_put(txn, k->data, k->len, b->data, b->len);
+    }
+    bytes_close(b);
+    return rc;
+}
+
+int account_user_put(struct fold_txn *txn, const struct account_user *u)
+{
+    struct bytes b;
+    struct key k = name_key('u', u->name);
+    bytes_init(&b, 256);
+    user_encode(&b, u);
+    return account_put(txn, &k, &b);
+}
+
+static int channel_put(struct fold_txn *txn, const struct account_channel *ch)
+{
+    struct bytes b;
+    struct key k = name_key('c', ch->name);
+    bytes_init(&b, CHANNEL_BYTES_MAX);
+    channel_encode(&b, ch);
+    return account_put(txn, &k, &b);
+}
+
+/* --- The fold: each returns 0 and a verdict, or an error of the store --- */
+
+/* WEIR_ENOTFOUND: it was not. */
+static int was_deleted(struct fold_txn *txn, const char *name)
+{
+    const uint8_t *value = NULL;
+    size_t len = 0;
+    struct key k = name_key('d', name);
+    return fold_read(txn, k.data, k.len, &value, &len);
+}
+
+static int fold_user_create(struct account_fold *f, const Weir__UserCreate *m)
+{
+    struct account_user u;
+    if (!name_valid(m->name) || strcasecmp(m->name, m->display_name) != 0) {
+        f->verdict = VERDICT_MALFORMED;
+        return 0;
+    }
+    if (fold_rules(f->txn) >= VIEW_RULES_3 &&
+        !text_is_word(m->credential, 0, ACCOUNT_CREDENTIAL_MAX)) {
+        f->verdict = VERDICT_MALFORMED;
+        return 0;
+    }
+    int rc = account_user_get(f->txn, m->name, &u);
+    rc = rc == WEIR_ENOTFOUND ? was_deleted(f->txn, m->name) : rc;
+    if (rc != WEIR_ENOTFOUND) {
+        f->verdict = VERDICT_EXISTS;
+        return rc;
+    }
+    u = (struct account_user){.created_ms = f->record->append_ms};
+    text_copy(u.name, sizeof(u.name), m->name);
+    text_copy(u.display_name, sizeof(u.display_name), m->display_name);
+    if (fold_rules(f->txn) >= VIEW_RULES_3) {
+        text_copy(u.credential, sizeof(u.credential), m->credential);
+    }
+    f->outcome->user = m->name;
+    return account_user_put(f->txn, &u);
+}
+
+static bool title_valid(const char *title)
+{
+    size_t len = strlen(title), points = 0;
+    return len <= ACCOUNT_TITLE_MAX && text_valid(title, len, &points) &&
+           points <= ACCOUNT_TITLE_MAX / 4;
+}
+
+static int fold_channel_create(struct account_fold *f, const Weir__ChannelCreate *m)
+{
+    struct account_channel ch;
+    if (!name_valid(m->name) || !name_valid(m->owner) || !title_valid(m->title)) {
+        f->verdict = VERDICT_MALFORMED;
+        return 0;
+    }
+    int rc = channel_get(f->txn, m->name, &ch);
+    if (rc != WEIR_ENOTFOUND) {
+        f->verdict = VERDICT_EXISTS;
+        return rc;
+    }
+    memset(&ch, 0, sizeof(ch));
+    ch.created_ms = f->record->append_ms;
+    text_copy(ch.name, sizeof(ch.name), m->name);
+    text_copy(ch.owner, sizeof(ch.owner), m->owner);
+    text_copy(ch.title, sizeof(ch.title), m->title);
+    f->outcome->channel = m->name;
+    return channel_put(f->txn, &ch);
+}
+
+/* Sets *ret. On failure the verdict has the reason, or the return value. */
+static int channel_require(struct account_fold *f, const char *name, struct account_channel *ret)
+{
+    if (!name_valid(name)) {
+        f->verdict = VERDICT_MALFORMED;
+        return 0;
+    }
+    int rc = channel_get(f->txn, name, ret);
+    f->verdict = rc == 0 ? VERDICT_OK : VERDICT_NOT_FOUND;
+    f->outcome->channel = rc == 0 ? name : NULL;
+    return rc == WEIR_ENOTFOUND ? 0 : rc;
+}
+
+/* Lines of text. */
+static bool description_valid(const char *text)
+{
+    char line[ACCOUNT_DESCRIPTION_MAX + 1];
+    if (strlen(text) > ACCOUNT_DESCRIPTION_MAX) {
+        return false;
+    }
+    for (;; text++) {
+        size_t n = strcspn(text, "\n");
+        memcpy(line, text, n);
+        line[n] = '\0';
+        if (!text_valid_within(line, n)) {
+            return false;
+        }
+        text += n;
+        if (*text == '\0') {
+            return true;
+        }
+    }
+}
+
+static bool update_valid(const Weir__ChannelUpdate *m)
+{
+    if (!title_valid(m->title) || !text_valid_within(m->category, ACCOUNT_CATEGORY_MAX) ||
+        !text_valid_within(m->language, ACCOUNT_LANGUAGE_MAX) || m->n_tags > ACCOUNT_TAGS_MAX) {
+        return false;
+    }
+    for (size_t i = 0; i < m->n_tags; i++) {
+        if (m->tags[i][0] == '\0' || !text_valid_within(m->tags[i], ACCOUNT_TAG_MAX)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static int fold_channel_update(struct account_fold *f, const Weir__ChannelUpdate *m)
+{
+    struct account_channel ch;
+    bool described = fold_rules(f->txn) >= VIEW_RULES_3;
+    if (!update_valid(m) || (described && !description_valid(m->description))) {
+        f->verdict = VERDICT_MALFORMED;
+        return 0;
+    }
+    int rc = channel_require(f, m->name, &ch);
+    if (rc != 0 || f->verdict != VERDICT_OK) {
+        return rc;
+    }
+    if (described) {
+        text_copy(ch.description, sizeof(ch.description), m->description);
+    }
+    if (strcmp(ch.title, m->title) != 0 || strcmp(ch.category, m->category) != 0) {
+        Weir__ChatCopy event = WEIR__CHAT_COPY__INIT;
+        event.title = m->title;
+        event.category = m->category;
+        rc = outbox_post(f->txn, m->name, "title", &event);
+    }
+    /* The record replaces everything. */
+    text_copy(ch.title, sizeof(ch.title), m->title);
+    text_copy(ch.category, sizeof(ch.category), m->category);
+    text_copy(ch.language, sizeof(ch.language), m->language);
+    ch.n_tags = (uint32_t)m->n_tags;
+    memset(ch.tags, 0, sizeof(ch.tags));
+    for (uint32_t i = 0; i < ch.n_tags; i++) {
+        text_copy(ch.tags[i], sizeof(ch.tags[i]), m->tags[i]);
+    }
+    return rc == 0 ? channel_put(f->txn, &ch) : rc;
+}
+
+static int fold_stream_key(struct account_fold *f, const Weir__StreamKeySet *m)
+{
+    struct account_channel ch;
+    if (m->key_hash.len != ACCOUNT_HASH_SIZE) {
+        f->verdict = VERDICT_MALFORMED;
+        return 0;
+    }
+    int rc = channel_require(f, m->channel, &ch);
+    if (rc != 0 || f->verdict != VERDICT_OK) {
+        return rc;
+    }
+    ch.has_key = true;
+    memcpy(ch.key_hash, m->key_hash.data, ACCOUNT_HASH_SIZE);
+    return channel_put(f->txn, &ch);
+}
+
+int account_user_require(struct account_fold *f, const char *name, struct account_user *ret)
+{
+    if (!name_valid(name)) {
+        f->verdict = VERDICT_MALFORMED;
+        return 0;
+    }
+    int rc = account_user_get(f->txn, name, ret);
+    f->verdict = rc == 0 ? VERDICT_OK : VERDICT_NOT_FOUND;
+    f->outcome->user = rc == 0 ? name : NULL;
+    return rc == WEIR_ENOTFOUND ? 0 : rc;
+}
+
+static int fold_user_delete(struct account_fold *f, const Weir__UserDelete *m)
+{
+    struct account_user u;
+    int rc = account_user_require(f, m->user, &u);
+    if (rc != 0 || f->verdict != VERDICT_OK) {
+        return rc;
+    }
+    struct key k = name_key('u', u.name), gone = name_key('d', u.name);
+    rc = account_revoke_all(f, &u);
+    rc = rc == 0 ? account_unfollow_all(f, u.name) : rc;
+    rc = rc == 0 ? fold_delete(f->txn, k.data, k.len) : rc;
+    return rc == 0 ? fold_put(f->txn, gone.data, gone.len, NULL, 0) : rc;
+}
+
+RECORD_ROW(fold_user_create)
+RECORD_ROW(fold_user_delete)
+RECORD_ROW(account_fold_sessions_end)
+RECORD_ROW(account_fold_role_set)
+RECORD_ROW(account_fold_follow_set)
+RECORD_ROW(account_fold_invite_create)
+RECORD_ROW(account_fold_invite_use)
+RECORD_ROW(fold_channel_create)
+RECORD_ROW(fold_channel_update)
+RECORD_ROW(fold_stream_key)
+RECORD_ROW(account_fold_token_issue)
+RECORD_ROW(account_fold_token_revoke)
+
+static const struct record_type types[] = {
+    {WEIR__ACCOUNTS_RECORD__BODY_USER_CREATE, VIEW_RULES_1, fold_user_create_row},
+    {WEIR__ACCOUNTS_RECORD__BODY_CHANNEL_CREATE, VIEW_RULES_1, fold_channel_create_row},
+    {WEIR__ACCOUNTS_RECORD__BODY_CHANNEL_UPDATE, VIEW_RULES_1, fold_channel_update_row},
+    {WEIR__ACCOUNTS_RECORD__BODY_STREAM_KEY_SET, VIEW_RULES_1, fold_stream_key_row},
+    {WEIR__ACCOUNTS_RECORD__BODY_TOKEN_ISSUE, VIEW_RULES_1, account_fold_token_issue_row},
+    {WEIR__ACCOUNTS_RECORD__BODY_TOKEN_REVOKE, VIEW_RULES_1, account_fold_token_revoke_row},
+    {WEIR__ACCOUNTS_RECORD__BODY_SESSIONS_END, VIEW_RULES_3, account_fold_sessions_end_row},
+    {WEIR__ACCOUNTS_RECORD__BODY_ROLE_SET, VIEW_RULES_3, account_fold_role_set_row},
+    {WEIR__ACCOUNTS_RECORD__BODY_FOLLOW_SET, VIEW_RULES_3, account_fold_follow_set_row},
+    {WEIR__ACCOUNTS_RECORD__BODY_USER_DELETE, VIEW_RULES_3, fold_user_delete_row},
+    {WEIR__ACCOUNTS_RECORD__BODY_INVITE_CREATE, VIEW_RULES_3, account_fold_invite_create_row},
+    {WEIR__ACCOUNTS_RECORD__BODY_INVITE_USE, VIEW_RULES_3, account_fold_invite_use_row},
+};
+
+static int accounts_fold(void *state, struct fold_txn *txn, const struct fold_record *record,
+                         struct view_event *ret_event, struct error *err)
+{
+    struct account_fold f = {.txn = txn, .record = record, .outcome = record->outcome};
+    (void)state;
+    (void)err;
+    if (record->type == NULL) {
+        ret_event->verdict = VERDICT_MALFORMED;
+        return 0;
+    }
+    int rc = record->type->fold(&f, record->body);
+    ret_event->verdict = f.verdict;
+    return rc;
+}
+
+const struct view_ops accounts_view = {
+    .topic = VIEW_ACCOUNTS,
+    .version = 2,
+    .message = &weir__accounts_record__descriptor,
+    .bytes_max = SIZE_MAX,
+    .outcome_size = sizeof(struct account_outcome),
+    .types = types,
+    .n_types = sizeof(types) / sizeof(types[0]),
+    .fold = accounts_fold,
+};
+
+/* --- Queries --- */
+
+int accounts_user(struct views *views, const char *name, struct account_user *ret_user)
+{
+    struct fold_txn *txn = NULL;
+    if (!name_valid(name)) {
+        return WEIR_ENOTFOUND;
+    }
+    int rc =
+        views_read_begin(views, VIEW_ACCOUNTS, views_partition(views, VIEW_ACCOUNTS, name), &txn);
+    if (rc == 0) {
+        rc = account_user_get(txn, name, ret_user);
+        views_read_end(txn);
+    }
+    return rc;
+}
+
+int accounts_channel(struct views *views, const char *name, struct account_channel *ret_channel)
+{
+    struct fold_txn *txn = NULL;
+    if (!name_valid(name)) {
+        return WEIR_ENOTFOUND;
+    }
+    int rc =
+        views_read_begin(views, VIEW_ACCOUNTS, views_partition(views, VIEW_ACCOUNTS, name), &txn);
+    if (rc == 0) {
+        rc = channel_get(txn, name, ret_channel);
+        views_read_end(txn);
+    }
+    return rc;
+}
+
+void account_private_name(const char *user, const char *credential,
+                          char ret_name[ACCOUNT_PRIVATE_NAME])
+{
+    (void)snprintf(ret_name, ACCOUNT_PRIVATE_NAME, "%s%s%s", user, credential[0] != '\0' ? "." : "",
+                   credential);
+}
+
+void account_secret_hash(const char *secret, uint8_t ret_hash[ACCOUNT_HASH_SIZE])
+{
+    crypto_generichash(ret_hash, ACCOUNT_HASH_SIZE, (const uint8_t *)secret, strlen(secret), NULL,
+                       0);
+}
+
+/* Parses the name in a secret: `prefix` name `_` random. */
+bool account_secret_name(const char *secret, const char *prefix, char ret_name[NAME_LEN_MAX + 1])
+{
+    size_t len = strnlen(secret, ACCOUNT_SECRET_MAX), skip = strlen(prefix);
+    if (len >= ACCOUNT_SECRET_MAX || len < skip + NAME_LEN_MIN + 1 + RANDOM_CHARS ||
+        strncmp(secret, prefix, skip) != 0) {
+        return false;
+    }
+    size_t n = len - skip - 1 - RANDOM_CHARS;
+    if (n > NAME_LEN_MAX || secret[skip + n] != '_') {
+        return false;
+    }
+    memcpy(ret_name, secret + skip, n);
+    ret_name[n] = '\0';
+    return name_valid(ret_name);
+}
+
+int accounts_by_stream_key(struct views *views, const char *key,
+                           struct account_channel *ret_channel)
+{
+    char name[NAME_LEN_MAX + 1];
+    uint8_t hash[ACCOUNT_HASH_SIZE];
+    struct account_channel ch;
+    if (!account_secret_name(key, stream_key_prefix, name)) {
+        return WEIR_EAUTH;
+    }
+    int rc = accounts_channel(views, name, &ch);
+    if (rc != 0) {
+        return rc == WEIR_ENOTFOUND ? WEIR_EAUTH : rc;
+    }
+    account_secret_hash(key, hash);
+    if (!ch.has_key || sodium_memcmp(hash, ch.key_hash, sizeof(hash)) != 0) {
+        return WEIR_EAUTH;
+    }
+    *ret_channel = ch;
+    return 0;
+}
+
+struct account_walk {
+    accounts_user_cb user_cb;
+    accounts_channel_cb channel_cb;
+    void *data;
+};
+
+static int walk_one(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
+                    size_t value_len)
+{
+    const struct account_walk *w = data;
+    char name[NAME_LEN_MAX + 1];
+    if (key_len - 1 >= sizeof(name)) {
+        return WEIR_ECORRUPT;
+    }
+    memcpy(name, key + 1, key_len - 1);
+    name[key_len - 1] = '\0';
+    if (w->user_cb != NULL) {
+        struct account_user u;
+        int rc = user_decode(name, value, value_len, &u);
+        return rc == 0 ? w->user_cb(w->data, &u) : rc;
+    }
+    struct account_channel ch;
+    int rc = channel_decode(name, value, value_len, &ch);
+    return rc == 0 ? w->channel_cb(w->data, &ch) : rc;
+}
+
+static int walk_after(struct views *views, char kind, const char *after, struct account_walk *w)
+{
+    uint32_t n = views_partitions(views, VIEW_ACCOUNTS), i = 0;
+    struct key from = account_key(kind, "", 0);
+    int rc = n == 0 ? WEIR_EUNAVAILABLE : 0;
+    if (after[0] != '\0' && !name_valid(after)) {
+        return WEIR_EINVAL;
+    }
+    if (n > 0 && after[0] != '\0') {
+        i = views_partition(views, VIEW_ACCOUNTS, after);
+        from = account_key(kind, after, strlen(after) + 1); /* with its NUL: behind that key */
+    }
+    for (; i < n && rc == 0; i++) {
+        struct fold_txn *txn = NULL;
+        rc = views_read_begin(views, VIEW_ACCOUNTS, i, &txn);
+        if (rc == 0) {
+            rc = fold_scan_from(txn, &kind, 1, from.data, from.len, false, walk_one, w);
+            views_read_end(txn);
+            from.len = 1;
+        }
+    }
+    return rc;
+}
+
+int accounts_users_after(struct views *views, const char *after, accounts_user_cb cb, void *data)
+{
+    struct account_walk w = {.user_cb = cb, .data = data};
+    return walk_after(views, 'u', after, &w);
+}
+
+int accounts_users(struct views *views, accounts_user_cb cb, void *data)
+{
+    return accounts_users_after(views, "", cb, data);
+}
+
+int accounts_channels_after(struct views *views, const char *after, accounts_channel_cb cb,
+                            void *data)
+{
+    struct account_walk w = {.channel_cb = cb, .data = data};
+    return walk_after(views, 'c', after, &w);
+}
+
+int accounts_channels(struct views *views, accounts_channel_cb cb, void *data)
+{
+    return accounts_channels_after(views, "", cb, data);
+}
+
+/* --- Secrets --- */
+
+static void secret_make(const char *prefix, const char *name, const uint8_t *random,
+                        char ret_secret[ACCOUNT_SECRET_MAX], uint8_t ret_hash[ACCOUNT_HASH_SIZE])
+{
+    size_t p = strlen(prefix), n = strlen(name);
+    assert(name_valid(name));
+    memcpy(ret_secret, prefix, p);
+    memcpy(ret_secret + p, name, n);
+    ret_secret[p + n] = '_';
+    sodium_bin2base64(ret_secret + p + n + 1, RANDOM_CHARS + 1, random, ACCOUNT_RANDOM_SIZE,
+                      sodium_base64_VARIANT_URLSAFE_NO_PADDING);
+    account_secret_hash(ret_secret, ret_hash);
+}
+
+void account_token_make(const char *user, const uint8_t random[ACCOUNT_RANDOM_SIZE],
+                        char ret_token[ACCOUNT_SECRET_MAX], uint8_t ret_hash[ACCOUNT_HASH_SIZE])
+{
+    secret_make(ACCOUNT_TOKEN_PREFIX, user, random, ret_token, ret_hash);
+    for (char *p = ret_token; *p != '\0'; p++) {
+        *p = *p >= 'A' && *p <= 'Z' ? (char)(*p | 0x20) : *p;
+    }
+    account_secret_hash(ret_token, ret_hash);
+}
+
+void account_stream_key_make(const char *channel, const uint8_t random[ACCOUNT_RANDOM_SIZE],
+                             char ret_key[ACCOUNT_SECRET_MAX], uint8_t ret_hash[ACCOUNT_HASH_SIZE])
+{
+    secret_make(stream_key_prefix, channel, random, ret_key, ret_hash);
+}

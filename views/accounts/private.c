@@ -1,0 +1,304 @@
+/* Keys of a partition: 'k' u8 kind, name -> the record. The fold depends on nothing but the newest
+ * record of a key: compaction may have removed the others. */
+#include "views/accounts/private.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "views/fold.h"
+#include "views/text.h"
+
+static const char *const kinds[] = {
+    [WEIR__PRIVATE_RECORD__BODY_PASSWORD] = "password",
+    [WEIR__PRIVATE_RECORD__BODY_EMAIL] = "email",
+    [WEIR__PRIVATE_RECORD__BODY_FACTOR] = "factor",
+    [WEIR__PRIVATE_RECORD__BODY_MAIL] = "mail",
+    [WEIR__PRIVATE_RECORD__BODY_LINK] = "link",
+    [WEIR__PRIVATE_RECORD__BODY_PICTURE] = "picture",
+    [WEIR__PRIVATE_RECORD__BODY_NOTIFY] = "notify",
+    [WEIR__PRIVATE_RECORD__BODY_DEVICE] = "device",
+    [WEIR__PRIVATE_RECORD__BODY_LIVE] = "live",
+    [WEIR__PRIVATE_RECORD__BODY_REPORT] = "report",
+    [WEIR__PRIVATE_RECORD__BODY_LADDER] = "ladder",
+    [WEIR__PRIVATE_RECORD__BODY_PLACEHOLDER] = "placeholder",
+    [WEIR__PRIVATE_RECORD__BODY_TARGET] = "target",
+    [WEIR__PRIVATE_RECORD__BODY_LANGUAGES] = "languages",
+    [WEIR__PRIVATE_RECORD__BODY_CHATTER] = "chatter",
+    [WEIR__PRIVATE_RECORD__BODY_EMOTE] = "emote",
+    [WEIR__PRIVATE_RECORD__BODY_ADDRESS] = "address",
+};
+
+/* Letters, digits, _ and at most one dot: the name of a user and a credential. */
+static bool name_good(const char *name)
+{
+    char left[PRIVATE_NAME_MAX + 1];
+    const char *dot = strchr(name, '.');
+    size_t n = dot != NULL ? (size_t)(dot - name) : strlen(name);
+    if (n > PRIVATE_NAME_MAX ||
+        (dot != NULL && !text_is_word(dot + 1, 1, PRIVATE_NAME_MAX - n - 1))) {
+        return false;
+    }
+    memcpy(left, name, n);
+    left[n] = '\0';
+    return text_is_word(left, 1, PRIVATE_NAME_MAX);
+}
+
+struct private_state_key {
+    size_t len;
+    uint8_t data[2 + PRIVATE_NAME_MAX + 1]; /* ends with a NUL that is not counted */
+};
+
+static struct private_state_key state_key(Weir__PrivateRecord__BodyCase kind, const char *name)
+{
+    struct private_state_key k = {.len = 2 + strlen(name), .data = {'k', (uint8_t)kind}};
+    memcpy(k.data + 2, name, strlen(name));
+    return k;
+}
+
+static bool is_erased(const Weir__PrivateRecord *r)
+{
+    switch (r->body_case) {
+    case WEIR__PRIVATE_RECORD__BODY_PASSWORD:
+        return r->password->hash[0] == '\0';
+    case WEIR__PRIVATE_RECORD__BODY_EMAIL:
+        return r->email->address.len == 0;
+    case WEIR__PRIVATE_RECORD__BODY_FACTOR:
+        return r->factor->secret.len == 0;
+    case WEIR__PRIVATE_RECORD__BODY_MAIL:
+        return r->mail->content.len == 0;
+    case WEIR__PRIVATE_RECORD__BODY_LINK:
+        return r->link->to[0] == '\0';
+    case WEIR__PRIVATE_RECORD__BODY_PICTURE:
+        return r->picture->jpeg.len == 0;
+    case WEIR__PRIVATE_RECORD__BODY_NOTIFY:
+        return !r->notify->no_push && !r->notify->mail;
+    case WEIR__PRIVATE_RECORD__BODY_DEVICE:
+        return r->device->content.len == 0;
+    case WEIR__PRIVATE_RECORD__BODY_LIVE:
+        return r->live->broadcast == 0;
+    case WEIR__PRIVATE_RECORD__BODY_REPORT:
+        return r->report->content.len == 0;
+    case WEIR__PRIVATE_RECORD__BODY_LADDER:
+        return r->ladder->names[0] == '\0';
+    case WEIR__PRIVATE_RECORD__BODY_PLACEHOLDER:
+        return !r->placeholder->enabled;
+    case WEIR__PRIVATE_RECORD__BODY_TARGET:
+        return r->target->server.len == 0;
+    case WEIR__PRIVATE_RECORD__BODY_LANGUAGES:
+        return r->languages->tags[0] == '\0';
+    case WEIR__PRIVATE_RECORD__BODY_CHATTER:
+        return r->chatter->color[0] == '\0' && r->chatter->n_muted == 0;
+    case WEIR__PRIVATE_RECORD__BODY_EMOTE:
+        return r->emote->webp.len == 0;
+    case WEIR__PRIVATE_RECORD__BODY_ADDRESS:
+        return r->address->user[0] == '\0';
+    default:
+        return true;
+    }
+}
+
+void private_key(const Weir__PrivateRecord *r, char ret_key[PRIVATE_KEY_MAX])
+{
+    (void)snprintf(ret_key, PRIVATE_KEY_MAX, "%s/%s", kinds[r->body_case], r->name);
+}
+
+/* --- The fold --- */
+
+struct private_fold {
+    struct fold_txn *txn;
+    const struct fold_record *record;
+    enum verdict verdict;
+};
+
+static int fold_any(struct private_fold *f, const void *body)
+{
+    const Weir__PrivateRecord *r = f->record->message;
+    (void)body;
+    if (!name_good(r->name)) {
+        f->verdict = VERDICT_MALFORMED;
+        return 0;
+    }
+    struct private_state_key k = state_key(r->body_case, r->name);
+    return is_erased(r) ? fold_delete(f->txn, k.data, k.len)
+                        : fold_put(f->txn, k.data, k.len, f->record->value, f->record->len);
+}
+
+RECORD_ROW(fold_any)
+
+static const struct record_type types[] = {
+    {WEIR__PRIVATE_RECORD__BODY_PASSWORD, VIEW_RULES_1, fold_any_row},
+    {WEIR__PRIVATE_RECORD__BODY_EMAIL, VIEW_RULES_1, fold_any_row},
+    {WEIR__PRIVATE_RECORD__BODY_FACTOR, VIEW_RULES_1, fold_any_row},
+    {WEIR__PRIVATE_RECORD__BODY_MAIL, VIEW_RULES_1, fold_any_row},
+    {WEIR__PRIVATE_RECORD__BODY_LINK, VIEW_RULES_1, fold_any_row},
+    {WEIR__PRIVATE_RECORD__BODY_PICTURE, VIEW_RULES_1, fold_any_row},
+    {WEIR__PRIVATE_RECORD__BODY_NOTIFY, VIEW_RULES_1, fold_any_row},
+    {WEIR__PRIVATE_RECORD__BODY_DEVICE, VIEW_RULES_1, fold_any_row},
+    {WEIR__PRIVATE_RECORD__BODY_LIVE, VIEW_RULES_1, fold_any_row},
+    {WEIR__PRIVATE_RECORD__BODY_REPORT, VIEW_RULES_1, fold_any_row},
+    /* Written and read from level 5 on. The fold can't check that: compaction removes the record
+     * of a level when the next level is reached. */
+    {WEIR__PRIVATE_RECORD__BODY_LADDER, VIEW_RULES_1, fold_any_row},
+    {WEIR__PRIVATE_RECORD__BODY_PLACEHOLDER, VIEW_RULES_1, fold_any_row},
+    {WEIR__PRIVATE_RECORD__BODY_TARGET, VIEW_RULES_1, fold_any_row},
+    {WEIR__PRIVATE_RECORD__BODY_LANGUAGES, VIEW_RULES_1, fold_any_row},
+    /* The same from level 6 on. */
+    {WEIR__PRIVATE_RECORD__BODY_CHATTER, VIEW_RULES_1, fold_any_row},
+    {WEIR__PRIVATE_RECORD__BODY_EMOTE, VIEW_RULES_1, fold_any_row},
+    {WEIR__PRIVATE_RECORD__BODY_ADDRESS, VIEW_RULES_1, fold_any_row},
+};
+
+static int private_fold(void *state, struct fold_txn *txn, const struct fold_record *record,
+                        struct view_event *ret_event, struct error *err)
+{
+    struct private_fold f = {.txn = txn, .record = record};
+    (void)state;
+    (void)err;
+    if (record->type == NULL) {
+        ret_event->verdict = VERDICT_MALFORMED;
+        return 0;
+    }
+    int rc = record->type->fold(&f, record->body);
+    ret_event->verdict = f.verdict;
+    return rc;
+}
+
+const struct view_ops private_view = {
+    .topic = VIEW_PRIVATE,
+    .version = 4, /* nodes that did not know the newer types fold again */
+    .message = &weir__private_record__descriptor,
+    .bytes_max = 65536,
+    .types = types,
+    .n_types = sizeof(types) / sizeof(types[0]),
+    .fold = private_fold,
+};
+
+/* --- Queries --- */
+
+bool private_at_level(const struct views *views, uint32_t level)
+{
+    uint32_t n = views_partitions(views, VIEW_PRIVATE);
+    for (uint32_t i = 0; i < n; i++) {
+        if (views_rules(views, VIEW_PRIVATE, i) < level) {
+            return false;
+        }
+    }
+    return n > 0;
+}
+
+int private_get(struct views *views, Weir__PrivateRecord__BodyCase kind, const char *name,
+                Weir__PrivateRecord **ret_record)
+{
+    char key[PRIVATE_KEY_MAX];
+    const uint8_t *value = NULL;
+    size_t len = 0;
+    struct fold_txn *txn = NULL;
+    if (!name_good(name)) {
+        return WEIR_ENOTFOUND;
+    }
+    if (views_partitions(views, VIEW_PRIVATE) == 0) {
+        return WEIR_EUNAVAILABLE;
+    }
+    (void)snprintf(key, sizeof(key), "%s/%s", kinds[kind], name);
+    int rc = views_read_begin(views, VIEW_PRIVATE, views_partition(views, VIEW_PRIVATE, key), &txn);
+    if (rc != 0) {
+        return rc;
+    }
+    struct private_state_key k = state_key(kind, name);
+    rc = fold_read(txn, k.data, k.len, &value, &len);
+    if (rc == 0) {
+        *ret_record = weir__private_record__unpack(NULL, len, value);
+        rc = *ret_record != NULL ? 0 : WEIR_ENOMEM;
+    }
+    views_read_end(txn);
+    return rc;
+}
+
+struct private_walk {
+    private_cb cb;
+    void *data;
+};
+
+static int walk_one(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
+                    size_t value_len)
+{
+    const struct private_walk *w = data;
+    (void)key;
+    (void)key_len;
+    Weir__PrivateRecord *r = weir__private_record__unpack(NULL, value_len, value);
+    int rc = r != NULL ? w->cb(w->data, r) : WEIR_ENOMEM;
+    weir__private_record__free_unpacked(r, NULL);
+    return rc;
+}
+
+int private_each_of(struct views *views, Weir__PrivateRecord__BodyCase kind, const char *user,
+                    private_cb cb, void *data)
+{
+    struct private_walk w = {cb, data};
+    char prefix[PRIVATE_NAME_MAX + 1] = "";
+    int rc = 0;
+    if (user[0] != '\0' && snprintf(prefix, sizeof(prefix), "%s.", user) >= (int)sizeof(prefix)) {
+        return WEIR_EINVAL;
+    }
+    struct private_state_key k = state_key(kind, prefix);
+    for (uint32_t i = 0; i < views_partitions(views, VIEW_PRIVATE) && rc == 0; i++) {
+        struct fold_txn *txn = NULL;
+        rc = views_read_begin(views, VIEW_PRIVATE, i, &txn);
+        if (rc == 0) {
+            rc = fold_scan(txn, k.data, k.len, false, walk_one, &w);
+            views_read_end(txn);
+        }
+    }
+    return rc;
+}
+
+int private_each(struct views *views, Weir__PrivateRecord__BodyCase kind, private_cb cb, void *data)
+{
+    return private_each_of(views, kind, "", cb, data);
+}
+
+struct private_slice {
+    struct private_walk walk;
+    struct private_place *place;
+    unsigned left;
+};
+
+static int slice_one(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
+                     size_t value_len)
+{
+    struct private_slice *s = data;
+    if (s->left == 0) {
+        return 1;
+    }
+    int rc = walk_one(&s->walk, key, key_len, value, value_len);
+    if (rc == 0) {
+        s->left--;
+        memcpy(s->place->name, key + 2, key_len - 2); /* a name that the fold has accepted */
+        s->place->name[key_len - 2] = '\0';
+    }
+    return rc;
+}
+
+int private_slice(struct views *views, Weir__PrivateRecord__BodyCase kind,
+                  struct private_place *place, unsigned max, private_cb cb, void *data)
+{
+    struct private_slice s = {.walk = {cb, data}, .place = place, .left = max};
+    struct private_state_key all = state_key(kind, "");
+    while (place->partition < views_partitions(views, VIEW_PRIVATE)) {
+        struct fold_txn *txn = NULL;
+        struct private_state_key from = state_key(kind, place->name);
+        int rc = views_read_begin(views, VIEW_PRIVATE, place->partition, &txn);
+        if (rc != 0) {
+            return rc;
+        }
+        /* The NUL behind the name makes the lowest key above it. */
+        rc = fold_scan_from(txn, all.data, all.len, from.data, from.len + (place->name[0] != '\0'),
+                            false, slice_one, &s);
+        views_read_end(txn);
+        if (rc != 0) {
+            return rc;
+        }
+        *place = (struct private_place){.partition = place->partition + 1};
+    }
+    return 0;
+}

@@ -1,0 +1,210 @@
+/* Roles of users in channels and in the cluster. */
+#include <string.h>
+
+#include "views/accounts/priv.h"
+#include "views/text.h"
+
+/* The key under which roles in the cluster are produced. No channel has this name. */
+#define CLUSTER_KEY "*"
+
+static const uint8_t founded_key = 'S';
+
+static const char *const names[] = {
+    [ACCOUNT_NONE] = "",
+    [ACCOUNT_VIP] = "vip",
+    [ACCOUNT_MODERATOR] = "moderator",
+    [ACCOUNT_EDITOR] = "editor",
+    [ACCOUNT_OWNER] = "owner",
+    [ACCOUNT_STAFF] = "staff",
+    [ACCOUNT_OPERATOR] = "operator",
+};
+
+const char *account_role_name(enum account_role role)
+{
+    return names[role];
+}
+
+bool account_role_parse(const char *name, bool cluster, enum account_role *ret_role)
+{
+    for (unsigned i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+        bool fits = i == ACCOUNT_NONE ||
+                    (cluster ? i >= ACCOUNT_STAFF : i != ACCOUNT_OWNER && i < ACCOUNT_STAFF);
+        if (fits && strcmp(names[i], name) == 0) {
+            *ret_role = (enum account_role)i;
+            return true;
+        }
+    }
+    return false;
+}
+
+const char *account_role_key(const char *channel)
+{
+    return channel[0] != '\0' ? channel : CLUSTER_KEY;
+}
+
+/* Without a user: the prefix of a channel's roles. */
+static struct key role_key(const char *channel, const char *user)
+{
+    struct key k = account_key('r', channel, strlen(channel) + 1);
+    memcpy(k.data + k.len, user, strlen(user));
+    k.len += strlen(user);
+    return k;
+}
+
+static int role_decode(const uint8_t *value, size_t len, struct account_role_entry *ret)
+{
+    struct cursor c;
+    cursor_init(&c, value, len);
+    uint32_t role = cursor_u8(&c);
+    ret->since_ms = (int64_t)cursor_be64(&c);
+    text_take(&c, ret->by, sizeof(ret->by));
+    ret->role = (enum account_role)role;
+    return cursor_ok(&c) && role <= ACCOUNT_OPERATOR ? 0 : WEIR_ECORRUPT;
+}
+
+int account_fold_role_set(struct account_fold *f, const Weir__RoleSet *m)
+{
+    enum account_role role;
+    struct bytes b;
+    bool cluster = m->channel[0] == '\0', setup = cluster && strcmp(m->by, "setup") == 0;
+    if ((!cluster && !name_valid(m->channel)) || !name_valid(m->user) ||
+        !account_role_parse(m->role, cluster, &role) || strlen(m->by) > NAME_LEN_MAX) {
+        f->verdict = VERDICT_MALFORMED;
+        return 0;
+    }
+    struct key k = role_key(m->channel, m->user);
+    const uint8_t *value = NULL;
+    size_t len = 0;
+    int rc = setup ? fold_read(f->txn, &founded_key, 1, &value, &len) : WEIR_ENOTFOUND;
+    if (rc == WEIR_ENOTFOUND) {
+        rc = role == ACCOUNT_OPERATOR ? fold_put(f->txn, &founded_key, 1, NULL, 0) : 0;
+    } else if (rc == 0) {
+        f->verdict = VERDICT_EXISTS;
+        return 0;
+    }
+    if (rc != 0) {
+        return rc;
+    }
+    f->outcome->user = m->user;
+    f->outcome->channel = cluster ? NULL : m->channel;
+    if (role == ACCOUNT_NONE) {
+        return fold_delete(f->txn, k.data, k.len);
+    }
+    bytes_init(&b, 128);
+    bytes_put_u8(&b, (uint8_t)role);
+    bytes_put_be64(&b, (uint64_t)f->record->append_ms);
+    text_put(&b, m->by);
+    return account_put(f->txn, &k, &b);
+}
+
+/* --- Queries --- */
+
+static int read_role(struct views *views, const char *channel, const char *user,
+                     enum account_role *ret_role)
+{
+    struct fold_txn *txn = NULL;
+    const uint8_t *value = NULL;
+    size_t len = 0;
+    struct account_role_entry entry = {.role = ACCOUNT_NONE};
+    int rc =
+        views_read_begin(views, VIEW_ACCOUNTS,
+                         views_partition(views, VIEW_ACCOUNTS, account_role_key(channel)), &txn);
+    if (rc != 0) {
+        return rc;
+    }
+    struct key k = role_key(channel, user);
+    rc = fold_read(txn, k.data, k.len, &value, &len);
+    rc = rc == 0 ? role_decode(value, len, &entry) : rc == WEIR_ENOTFOUND ? 0 : rc;
+    views_read_end(txn);
+    *ret_role = entry.role;
+    return rc;
+}
+
+int accounts_role(struct views *views, const char *channel, const char *user,
+                  enum account_role *ret_role)
+{
+    struct account_channel ch;
+    *ret_role = ACCOUNT_NONE;
+    if (!name_valid(user) || (channel[0] != '\0' && !name_valid(channel))) {
+        return WEIR_ENOTFOUND;
+    }
+    int rc = read_role(views, "", user, ret_role);
+    if (rc != 0 || channel[0] == '\0' || *ret_role != ACCOUNT_NONE) {
+        return rc;
+    }
+    rc = accounts_channel(views, channel, &ch);
+    if (rc == 0 && strcmp(ch.owner, user) == 0) {
+        *ret_role = ACCOUNT_OWNER;
+        return 0;
+    }
+    return rc != 0 ? rc : read_role(views, channel, user, ret_role);
+}
+
+int accounts_founded(struct views *views)
+{
+    struct fold_txn *txn = NULL;
+    const uint8_t *value = NULL;
+    size_t len = 0;
+    int rc = views_read_begin(views, VIEW_ACCOUNTS,
+                              views_partition(views, VIEW_ACCOUNTS, CLUSTER_KEY), &txn);
+    if (rc == 0) {
+        rc = fold_read(txn, &founded_key, 1, &value, &len);
+        views_read_end(txn);
+    }
+    return rc;
+}
+
+struct operators {
+    const char *except;
+    bool others;
+};
+
+static int look_for_operator(void *data, const struct account_role_entry *e)
+{
+    struct operators *o = data;
+    o->others |= e->role == ACCOUNT_OPERATOR && strcmp(e->user, o->except) != 0;
+    return 0;
+}
+
+bool accounts_is_last_operator(struct views *views, const char *user)
+{
+    enum account_role role = ACCOUNT_NONE;
+    struct operators o = {.except = user};
+    return accounts_role(views, "", user, &role) == 0 && role == ACCOUNT_OPERATOR &&
+           accounts_roles(views, "", look_for_operator, &o) == 0 && !o.others;
+}
+
+struct role_walk {
+    size_t skip;
+    accounts_role_cb cb;
+    void *data;
+};
+
+static int walk_one(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
+                    size_t len)
+{
+    const struct role_walk *w = data;
+    struct account_role_entry entry = {.role = ACCOUNT_NONE};
+    size_t n = key_len - w->skip;
+    if (n > NAME_LEN_MAX) {
+        return WEIR_ECORRUPT;
+    }
+    memcpy(entry.user, key + w->skip, n);
+    int rc = role_decode(value, len, &entry);
+    return rc == 0 ? w->cb(w->data, &entry) : rc;
+}
+
+int accounts_roles(struct views *views, const char *channel, accounts_role_cb cb, void *data)
+{
+    struct fold_txn *txn = NULL;
+    struct key prefix = role_key(channel, "");
+    struct role_walk w = {prefix.len, cb, data};
+    int rc =
+        views_read_begin(views, VIEW_ACCOUNTS,
+                         views_partition(views, VIEW_ACCOUNTS, account_role_key(channel)), &txn);
+    if (rc == 0) {
+        rc = fold_scan(txn, prefix.data, prefix.len, false, walk_one, &w);
+        views_read_end(txn);
+    }
+    return rc;
+}

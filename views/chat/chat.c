@@ -1,0 +1,70 @@
+/* Keys of a partition (rooms, users and topics are words; strings end with NUL; integers big
+ * endian):
+ *
+ *   'k' room                        room (chat_room_put): what is kept, settings
+ *   'm' room u64 offset             item (chat_item_put): a kept record
+ *   'u' room user                   member (chat_member_put): rate, last message, badge and ban
+ *                                   of one user
+ *   'b' room user                   (empty) index of banned users
+ *   'd' room user nonce             u64 offset; as long as its message is kept
+ *   'n' room topic u32 partition u64 offset   (empty) notice made; as long as it is kept
+ *   'f' room topic u32 partition    u64 highest source offset dropped; at or below it: seen
+ *
+ * From rules level 6 on, beside those of views/effects.h and views/outbox.h:
+ *
+ *   'x' room                        ChatExtras
+ *   'w' room                        ChatPolicy
+ *   'q' room u64 offset             ChatAction: a held message
+ *   'l' room u64 offset             ChatAction: an entry of the moderation log
+ *   'c' room user u64 offset        (empty) index of the entries about a user
+ *   's' room skeleton user          (empty) index of banned users (views/look_alike.h)
+ *   'e' room u64 digest             u64 ms; as long as its message is kept
+ *   'g' room u64 id                 ChatContest
+ *   'p' room user                   ChatStanding
+ *   'o' room u64 topic u64 partition   u64 number of the newest copy from that outbox
+ *
+ * From rules level 7 on (chat_replay.c):
+ *
+ *   'a' room u64 offset             an item for replays that is no longer among the newest
+ *   't' room u64 ms u64 offset      (empty) index of the items for replays
+ *   'y' room user u64 offset        u64 offset: the same by user
+ *   'v' room u64 step               u64: numbers of messages */
+#include "views/chat/fold.h"
+
+#define X(body, name, message, level) RECORD_ROW(chat_fold_##name)
+CHAT_RECORD_MAP(X)
+#undef X
+
+#define X(body, name, message, level) {CHAT_BODY(body), level, chat_fold_##name##_row},
+static const struct record_type types[] = {CHAT_RECORD_MAP(X)};
+#undef X
+
+static int chat_fold(void *state, struct fold_txn *txn, const struct fold_record *record,
+                     struct view_event *ret_event, struct error *err)
+{
+    const Weir__ChatRecord *m = record->message;
+    struct chat_fold f = {.txn = txn,
+                          .record = record,
+                          .room = m->room,
+                          .now_ms = record->append_ms,
+                          .outcome = record->outcome};
+    (void)state;
+    (void)err;
+    f.outcome->room = m->room;
+    int rc = record->type == NULL || !name_valid(m->room) ? VERDICT_MALFORMED
+                                                          : record->type->fold(&f, record->body);
+    ret_event->verdict = rc > 0 ? (enum verdict)rc : VERDICT_OK;
+    ret_event->detail = f.detail;
+    return rc < 0 ? rc : 0;
+}
+
+const struct view_ops chat_view = {
+    .topic = VIEW_CHAT,
+    .version = 3,
+    .message = &weir__chat_record__descriptor,
+    .bytes_max = 8192,
+    .outcome_size = sizeof(struct chat_outcome),
+    .types = types,
+    .n_types = sizeof(types) / sizeof(types[0]),
+    .fold = chat_fold,
+};

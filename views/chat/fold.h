@@ -1,0 +1,82 @@
+/* Shared by the files of the chat fold. Functions return 0, a verdict, or a negative error of the store.
+ * They return a verdict before they change anything. */
+#ifndef VIEWS_CHAT_FOLD_H
+#define VIEWS_CHAT_FOLD_H
+
+#include "views/chat/state.h"
+#include "views/text.h"
+
+struct chat_fold {
+    struct fold_txn *txn;
+    const struct fold_record *record;
+    const char *room;
+    int64_t now_ms; /* the record's append time */
+    struct chat_outcome *outcome;
+    int64_t detail; /* view_event.detail */
+};
+
+static inline int chat_refuse(struct chat_fold *f, enum verdict verdict, int64_t detail)
+{
+    f->detail = detail;
+    return (int)verdict;
+}
+
+/* X(body, name, message, first level of fold rules) */
+#define CHAT_RECORD_MAP(X)                                                                         \
+    X(MESSAGE, message, Weir__ChatMessage, VIEW_RULES_1)                                           \
+    X(BAN, ban, Weir__ChatBan, VIEW_RULES_1)                                                       \
+    X(UNBAN, unban, Weir__ChatUnban, VIEW_RULES_1)                                                 \
+    X(DELETE, delete, Weir__ChatDelete, VIEW_RULES_1)                                              \
+    X(NOTICE, notice, Weir__ChatNotice, VIEW_RULES_1)                                              \
+    X(SLOW, slow, Weir__ChatSlow, VIEW_RULES_1)                                                    \
+    X(RESTORE, restore, Weir__ChatRestore, VIEW_RULES_2)                                           \
+    X(SET, set, Weir__ChatSet, VIEW_RULES_2)                                                       \
+    X(PIN, pin, Weir__ChatPin, VIEW_RULES_6)                                                       \
+    X(PURGE, purge, Weir__ChatPurge, VIEW_RULES_6)                                                 \
+    X(REVIEW, review, Weir__ChatReview, VIEW_RULES_6)                                              \
+    X(FILTER, filter, Weir__ChatFilter, VIEW_RULES_6)                                              \
+    X(BAN_LIST, ban_list, Weir__ChatBanList, VIEW_RULES_6)                                         \
+    X(EMOTE, emote, Weir__ChatEmote, VIEW_RULES_6)                                                 \
+    X(UNDO, undo, Weir__ChatUndo, VIEW_RULES_6)                                                    \
+    X(CONTEST, contest, Weir__ChatContest, VIEW_RULES_6)                                           \
+    X(VOTE, vote, Weir__ChatVote, VIEW_RULES_6)                                                    \
+    X(DECIDE, decide, Weir__ChatDecide, VIEW_RULES_6)                                              \
+    X(TALLY, tally, Weir__ChatTally, VIEW_RULES_6)                                                 \
+    X(WATCH, watch, Weir__ChatWatch, VIEW_RULES_6)                                                 \
+    X(RAID, raid, Weir__ChatRaid, VIEW_RULES_6)                                                    \
+    X(COPY, copy, Weir__ChatCopy, VIEW_RULES_6)
+
+#define X(body, name, message, level) int chat_fold_##name(struct chat_fold *f, const message *m);
+CHAT_RECORD_MAP(X)
+#undef X
+
+/* --- chat_keep.c */
+/* Makes `r` the room's event at this offset, with the outcome's badge and flags. */
+int chat_show(struct chat_fold *f, const Weir__ChatRecord *r);
+
+/* --- chat_replay.c */
+/* Counts a shown record, and adds CHAT_REPLAYED if it stays. */
+int chat_replay_add(struct chat_fold *f, const Weir__ChatRecord *r, uint8_t *flags);
+
+/* --- chat_message.c */
+/* Takes a held message out of the queue. VERDICT_NOT_FOUND. */
+int chat_release(struct chat_fold *f, int64_t offset, Weir__ChatMessage **ret_message);
+
+/* --- chat_target.c. A target is what a moderator's record sets: a user's ban, a message's deletion,
+ * a setting, the pin, or an entry of the policy. */
+void chat_target_name(const Weir__ChatRecord *r, char *out, size_t size);
+/* Describes the present state of r's target as a record of `by`, made at *ret_ms. */
+int chat_target_get(struct chat_fold *f, const Weir__ChatRecord *r, const char *by,
+                    struct chat_draft *ret_state, int64_t *ret_ms);
+/* Sets the target as if `r` was accepted at `ms`. VERDICT_LIMIT: the policy is full. */
+int chat_target_set(struct chat_fold *f, const Weir__ChatRecord *r, int64_t ms);
+int chat_ban_index(struct chat_fold *f, const char *user, bool banned);
+
+/* --- chat_undo.c */
+/* Sets r's target so that it can be undone. */
+int chat_effect(struct chat_fold *f, const Weir__ChatRecord *r);
+/* Adds an entry to the moderation log. `user`: whose card shows it, or "". */
+int chat_log(struct chat_fold *f, const Weir__ChatRecord *r, const char *user);
+Weir__ChatAction chat_action(const Weir__ChatRecord *r, int64_t ms);
+
+#endif

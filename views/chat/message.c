@@ -1,0 +1,259 @@
+/* Accepts, holds or rejects messages. */
+#include <string.h>
+#include <strings.h>
+
+#include "base/fault.h"
+#include "views/chat/fold.h"
+
+#define BURST_MS ((int64_t)CHAT_RATE_MS * CHAT_BURST)
+
+bool chat_text_valid(const char *text)
+{
+    size_t len = strnlen(text, CHAT_TEXT_MAX + 1), points = 0;
+    return len > 0 && len <= CHAT_TEXT_MAX && text_valid(text, len, &points) &&
+           points <= CHAT_TEXT_CODEPOINTS_MAX;
+}
+
+static bool message_valid(const Weir__ChatMessage *m)
+{
+    return name_valid(m->user) &&
+           (m->display_name[0] == '\0' || strcasecmp(m->user, m->display_name) == 0) &&
+           chat_text_valid(m->text) && text_valid_within(m->nonce, CHAT_NONCE_MAX);
+}
+
+/* Generic cell rate algorithm (ITU-T I.371 annex A), virtual scheduling: tat is the time when the
+ * next message is due. */
+static int rate_judge(struct chat_fold *f, struct chat_member *member)
+{
+    int64_t now = f->now_ms;
+    if (member->tat_ms - BURST_MS > now) {
+        return chat_refuse(f, VERDICT_RATE, member->tat_ms - BURST_MS - now);
+    }
+    member->tat_ms = (member->tat_ms > now ? member->tat_ms : now) + CHAT_RATE_MS;
+    return 0;
+}
+
+/* Its verdict comes first: a message sent again after a lost answer gets the first one's. */
+static int nonce_judge(struct chat_fold *f, const Weir__ChatMessage *m)
+{
+    struct view_key k;
+    Weir__ChatAction *held = NULL;
+    struct bytes value;
+    chat_key_nonce(&k, f->room, m->user, m->nonce);
+    bytes_init(&value, 8);
+    int rc = fold_get(f->txn, k.data, k.len, &value);
+    int64_t first = rc == 0 && value.len == 8 ? (int64_t)load_be64(value.data) : -1;
+    bytes_close(&value);
+    if (first < 0) {
+        return rc == WEIR_ENOTFOUND ? 0 : rc;
+    }
+    rc = chat_action_get(f->txn, f->room, CHAT_HELD, first, &held);
+    return rc != 0 ? rc
+                   : chat_refuse(f, held->record != NULL ? VERDICT_HELD : VERDICT_DUPLICATE, first);
+}
+
+/* Only reads. For exempt authors, all settings are off. */
+static int judge(struct chat_fold *f, const Weir__ChatMessage *m, struct chat_member *member,
+                 struct chat_room *room)
+{
+    struct chat_attempt attempt = {
+        .message = m, .member = member, .now_ms = f->now_ms, .said_ms = -1};
+    struct view_key k;
+    int rc = chat_member_get(f->txn, f->room, m->user, member);
+    if (rc == 0 && chat_member_banned(member, f->now_ms) &&
+        !(f->record != NULL && fault_on("ban_at_gateway"))) {
+        return chat_refuse(f, VERDICT_BANNED, member->until_ms);
+    }
+    rc = rc == 0 && !m->exempt ? chat_room_get(f->txn, f->room, room) : rc;
+    if (rc == 0 && room->settings[CHAT_UNIQUE] != 0) {
+        chat_key_numbered(&k, 'e', f->room, (int64_t)m->digest);
+        rc = value_get_number(f->txn, &k, &attempt.said_ms);
+    }
+    if (rc != 0 || (f->record != NULL && fault_on("slow_at_gateway"))) {
+        return rc;
+    }
+    return (int)chat_settings_judge(room->settings, &attempt, &f->detail);
+}
+
+int chat_forecast(struct views *views, const char *name, const Weir__ChatMessage *m, int64_t now_ms,
+                  bool find_repeats, struct chat_forecast *ret_forecast)
+{
+    struct chat_fold f = {.room = name, .now_ms = now_ms};
+    struct chat_member member = {0};
+    struct chat_room room = {0};
+    int rc = chat_read_begin(views, name, &f.txn);
+    if (rc == 0) {
+        rc = judge(&f, m, &member, &room);
+        int repeat = rc > 0 || find_repeats ? nonce_judge(&f, m) : 0;
+        rc = repeat != 0 ? repeat : rc;
+        views_read_end(f.txn);
+    }
+    bool refused = rc == VERDICT_BANNED || (rc > 0 && now_ms >= member.message_ms);
+    *ret_forecast = (struct chat_forecast){
+        .verdict = refused ? (enum verdict)rc : VERDICT_OK,
+        .detail = refused ? f.detail : 0,
+        .screened = member.message_ms == 0 && room.settings[CHAT_HOLD_SUSPECTS] != 0,
+    };
+    return rc < 0 ? rc : 0;
+}
+
+/* Stores the author and the nonce. */
+static int remember(struct chat_fold *f, const Weir__ChatMessage *m,
+                    const struct chat_member *member)
+{
+    struct view_key k;
+    chat_key_nonce(&k, f->room, m->user, m->nonce);
+    int rc = chat_member_put(f->txn, f->room, m->user, member);
+    return rc == 0 && m->nonce[0] != '\0' ? value_put_number(f->txn, &k, f->record->offset) : rc;
+}
+
+static int publish(struct chat_fold *f, const Weir__ChatRecord *r, struct chat_member *member)
+{
+    int rc = 0;
+    if (member->badge.expires_ms > f->now_ms) {
+        f->outcome->badge = member->badge;
+    }
+    if (fold_rules(f->txn) >= VIEW_RULES_6) {
+        f->outcome->flags |=
+            (uint8_t)((member->flags & CHAT_GIFTER) | (member->message_ms == 0 ? CHAT_FIRST : 0));
+        if (member->banned && !chat_member_banned(member, f->now_ms)) {
+            member->banned = false;
+            rc = chat_ban_index(f, r->message->user, false);
+        }
+    }
+    member->message_ms = f->now_ms;
+    rc = rc == 0 ? remember(f, r->message, member) : rc;
+    return rc == 0 ? chat_show(f, r) : rc;
+}
+
+/* --- Held messages --- */
+
+/* NULL: none. */
+static const char *reason_to_hold(const Weir__ChatMessage *m, const struct chat_member *member,
+                                  const struct chat_room *room)
+{
+    if (m->hold[0] != '\0') {
+        return m->hold;
+    }
+    if (m->has_link && room->settings[CHAT_HOLD_LINKS] != 0) {
+        return "link";
+    }
+    return member->message_ms == 0 && room->settings[CHAT_HOLD_FIRST] != 0 ? "first" : NULL;
+}
+
+static int hold(struct chat_fold *f, const Weir__ChatMessage *m, struct chat_member *member,
+                const char *reason)
+{
+    Weir__ChatExtras *x = NULL;
+    struct chat_draft d;
+    int rc = chat_extras_get(f->txn, f->room, &x);
+    if (rc != 0 || x->held >= CHAT_HELD_MAX || member->held >= CHAT_HELD_PER_USER_MAX) {
+        return rc != 0 ? rc : VERDICT_LIMIT;
+    }
+    chat_draft(&d, f->room, CHAT_BODY(MESSAGE));
+    d.message = *m;
+    d.message.hold = message_text(reason);
+    const Weir__ChatAction held = chat_action(&d.record, f->now_ms);
+    x->held++;
+    member->held++;
+    f->detail = 1;
+    f->outcome->for_moderators = true;
+    rc = chat_action_put(f->txn, CHAT_HELD, f->record->offset, &held);
+    rc = rc == 0 ? chat_extras_put(f->txn, f->room, x) : rc;
+    return rc == 0 ? remember(f, m, member) : rc;
+}
+
+int chat_release(struct chat_fold *f, int64_t offset, Weir__ChatMessage **ret_message)
+{
+    Weir__ChatAction *held = NULL;
+    Weir__ChatExtras *x = NULL;
+    struct chat_member member;
+    struct view_key k;
+    int rc = chat_action_get(f->txn, f->room, CHAT_HELD, offset, &held);
+    if (rc != 0 || held->record == NULL) {
+        return rc != 0 ? rc : VERDICT_NOT_FOUND;
+    }
+    const Weir__ChatMessage *m = *ret_message = held->record->message;
+    rc = chat_extras_get(f->txn, f->room, &x);
+    rc = rc == 0 ? chat_member_get(f->txn, f->room, m->user, &member) : rc;
+    if (rc != 0) {
+        return rc;
+    }
+    x->held--;
+    member.held--;
+    f->outcome->for_moderators = true;
+    chat_key_numbered(&k, CHAT_HELD, f->room, offset);
+    rc = fold_delete(f->txn, k.data, k.len);
+    chat_key_nonce(&k, f->room, m->user, m->nonce);
+    rc = rc == 0 ? fold_delete(f->txn, k.data, k.len) : rc;
+    rc = rc == 0 ? chat_extras_put(f->txn, f->room, x) : rc;
+    return rc == 0 ? chat_member_put(f->txn, f->room, m->user, &member) : rc;
+}
+
+/* The message starts as deleted and is restored by the moderator: an undo then hides it. */
+static int allow(struct chat_fold *f, const Weir__ChatMessage *m, char *by)
+{
+    struct chat_member member;
+    struct chat_draft d;
+    chat_draft(&d, f->room, CHAT_BODY(MESSAGE));
+    d.message = *m;
+    int rc = chat_member_get(f->txn, f->room, m->user, &member);
+    rc = rc == 0 ? publish(f, &d.record, &member) : rc;
+    chat_draft(&d, f->room, CHAT_BODY(DELETE));
+    d.delete_.offset = f->record->offset;
+    d.delete_.by = by;
+    rc = rc == 0 ? chat_target_set(f, &d.record, f->now_ms) : rc;
+    chat_draft(&d, f->room, CHAT_BODY(RESTORE));
+    d.restore.offset = f->record->offset;
+    d.restore.by = by;
+    return rc == 0 ? chat_effect(f, &d.record) : rc;
+}
+
+static int may_allow(struct chat_fold *f, int64_t offset)
+{
+    Weir__ChatAction *held = NULL;
+    struct chat_member member = {0};
+    int rc = chat_action_get(f->txn, f->room, CHAT_HELD, offset, &held);
+    if (rc == 0 && held->record != NULL) {
+        rc = chat_member_get(f->txn, f->room, held->record->message->user, &member);
+    }
+    return rc == 0 && chat_member_banned(&member, f->now_ms) ? VERDICT_FENCED : rc;
+}
+
+int chat_fold_review(struct chat_fold *f, const Weir__ChatReview *m)
+{
+    Weir__ChatMessage *held = NULL;
+    struct chat_draft d;
+    int rc = !name_valid(m->by) ? VERDICT_MALFORMED : m->allow ? may_allow(f, m->target) : 0;
+    rc = rc == 0 ? chat_release(f, m->target, &held) : rc;
+    if (rc != 0) {
+        return rc;
+    }
+    chat_draft(&d, f->room, CHAT_BODY(REVIEW));
+    d.review = *m;
+    f->outcome->reviewed = d.review.user = held->user;
+    d.review.text = held->text;
+    rc = chat_log(f, &d.record, held->user);
+    return rc == 0 && m->allow ? allow(f, held, m->by) : rc;
+}
+
+int chat_fold_message(struct chat_fold *f, const Weir__ChatMessage *m)
+{
+    struct chat_member member = {0};
+    struct chat_room room = {0};
+    struct view_key k;
+    int rc = message_valid(m) ? nonce_judge(f, m) : VERDICT_MALFORMED;
+    rc = rc == 0 ? judge(f, m, &member, &room) : rc;
+    rc = rc == 0 ? rate_judge(f, &member) : rc;
+    const char *reason =
+        fold_rules(f->txn) >= VIEW_RULES_6 ? reason_to_hold(m, &member, &room) : NULL;
+    if (rc == 0 && reason != NULL) {
+        return hold(f, m, &member, reason);
+    }
+    if (rc == 0 && room.settings[CHAT_UNIQUE] != 0) {
+        f->outcome->flags = CHAT_DIGESTED;
+        chat_key_numbered(&k, 'e', f->room, (int64_t)m->digest);
+        rc = value_put_number(f->txn, &k, f->now_ms);
+    }
+    return rc == 0 ? publish(f, f->record->message, &member) : rc;
+}

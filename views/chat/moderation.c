@@ -1,0 +1,243 @@
+/* Judges the records of moderators. */
+#include <string.h>
+
+#include "views/chat/fold.h"
+
+static int act_unseen(struct chat_fold *f, const Weir__ChatRecord *r, const char *user)
+{
+    int rc = chat_effect(f, r);
+    return rc == 0 ? chat_log(f, r, user) : rc;
+}
+
+static int act(struct chat_fold *f, const Weir__ChatRecord *r, const char *user)
+{
+    int rc = act_unseen(f, r, user);
+    return rc == 0 ? chat_show(f, r) : rc;
+}
+
+/* --- Messages --- */
+
+/* Of notices, those with a user's own words. */
+static bool may_delete(const struct chat_fold *f, const Weir__ChatRecord *r)
+{
+    return r->body_case == WEIR__CHAT_RECORD__BODY_MESSAGE ||
+           (r->body_case == WEIR__CHAT_RECORD__BODY_NOTICE && fold_rules(f->txn) >= VIEW_RULES_4 &&
+            strcmp(r->notice->kind, CHAT_NOTICE_TIP) == 0);
+}
+
+static int mark(struct chat_fold *f, int64_t offset, const char *by, bool deleted)
+{
+    const Weir__ChatRecord *r = f->record->message;
+    struct chat_item item;
+    int rc = name_valid(by) && offset >= 0 ? chat_item_get(f->txn, f->room, offset, &item)
+                                           : VERDICT_MALFORMED;
+    if (rc != 0 || item.record == NULL || !may_delete(f, item.record)) {
+        return rc != 0 ? rc : VERDICT_NOT_FOUND;
+    }
+    if ((item.deleted_by != NULL) == deleted) {
+        return VERDICT_EXISTS;
+    }
+    const char *author = chat_field(item.record, "user");
+    if (strcmp(author, by) == 0 && (deleted || chat_withdrawn(&item))) { /* no act of moderation */
+        rc = chat_target_set(f, r, f->now_ms);
+        return rc == 0 ? chat_show(f, r) : rc;
+    }
+    return fold_rules(f->txn) >= VIEW_RULES_6 && chat_withdrawn(&item) ? VERDICT_FENCED
+                                                                       : act(f, r, author);
+}
+
+int chat_fold_delete(struct chat_fold *f, const Weir__ChatDelete *m)
+{
+    return mark(f, m->offset, m->by, true);
+}
+
+int chat_fold_restore(struct chat_fold *f, const Weir__ChatRestore *m)
+{
+    return chat_text_valid(m->text) ? mark(f, m->offset, m->by, false) : VERDICT_MALFORMED;
+}
+
+#define PURGED_MAX 20000 /* by one record; more than a room's newest events */
+
+struct purging {
+    struct chat_fold *f;
+    const Weir__ChatPurge *m;
+    bool own;
+    unsigned n;
+};
+
+/* For the keys of a user's nonces or replayed items, or of all items. */
+static int purge_one(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
+                     size_t value_len)
+{
+    struct purging *p = data;
+    struct chat_fold *f = p->f;
+    struct chat_item item;
+    struct chat_draft d;
+    Weir__ChatMessage *held = NULL;
+    bool all = p->m->user[0] == '\0';
+    if (value_len < 8 || p->n >= PURGED_MAX) {
+        return value_len < 8 ? WEIR_ECORRUPT : 1;
+    }
+    chat_draft(&d, f->room, CHAT_BODY(DELETE));
+    d.delete_.offset = (int64_t)load_be64(all ? key + key_len - 8 : value);
+    d.delete_.by = p->m->by;
+    int rc = chat_item_get(f->txn, f->room, d.delete_.offset, &item);
+    if (rc == 0 && item.record == NULL) {
+        p->n++;
+        rc = chat_release(f, d.delete_.offset, &held);
+        return rc < 0 ? rc : 0;
+    }
+    /* What another moderator deleted is deleted again: it must stay hidden if that is undone. */
+    if (rc != 0 || !may_delete(f, item.record) || chat_withdrawn(&item) ||
+        (item.deleted_by != NULL && (all || p->own || strcmp(item.deleted_by, p->m->by) == 0))) {
+        return rc;
+    }
+    p->n++;
+    return p->own ? chat_target_set(f, &d.record, f->now_ms) : chat_effect(f, &d.record);
+}
+
+int chat_fold_purge(struct chat_fold *f, const Weir__ChatPurge *m)
+{
+    struct purging p = {.f = f, .m = m, .own = strcmp(m->user, m->by) == 0};
+    struct view_key k;
+    if (!name_valid(m->by) || (m->user[0] != '\0' && !name_valid(m->user))) {
+        return VERDICT_MALFORMED;
+    }
+    if (m->user[0] == '\0') {
+        chat_key_items(&k, f->room);
+    } else {
+        chat_key_named(&k, 'd', f->room, m->user);
+    }
+    int rc = fold_scan(f->txn, k.data, k.len, false, purge_one, &p);
+    if (rc == 0 && m->user[0] != '\0') {
+        chat_key_named(&k, 'y', f->room, m->user);
+        rc = fold_scan(f->txn, k.data, k.len, true, purge_one, &p);
+    }
+    rc = rc < 0 ? rc : 0;
+    if (rc == 0 && p.n == 0 && m->user[0] != '\0') {
+        return VERDICT_NOT_FOUND;
+    }
+    rc = rc == 0 && !p.own ? chat_log(f, f->record->message, m->user) : rc;
+    return rc == 0 ? chat_show(f, f->record->message) : rc;
+}
+
+int chat_fold_pin(struct chat_fold *f, const Weir__ChatPin *m)
+{
+    struct chat_item item;
+    struct chat_draft d;
+    int rc = name_valid(m->by) && m->target >= -1 ? chat_item_get(f->txn, f->room, m->target, &item)
+                                                  : VERDICT_MALFORMED;
+    if (rc != 0) {
+        return rc;
+    }
+    chat_draft(&d, f->room, CHAT_BODY(PIN));
+    d.pin.target = m->target;
+    d.pin.by = m->by;
+    if (m->target >= 0) {
+        if (item.record == NULL || !may_delete(f, item.record) || item.deleted_by != NULL) {
+            return VERDICT_NOT_FOUND;
+        }
+        d.pin.user = message_text(chat_field(item.record, "user"));
+        d.pin.text = message_text(chat_field(item.record, "text"));
+    }
+    return act(f, &d.record, "");
+}
+
+/* --- Bans --- */
+
+/* True when the current ban ends later than one until until_ms. */
+static bool ban_outlasts(const struct chat_member *member, int64_t now_ms, int64_t until_ms)
+{
+    return chat_member_banned(member, now_ms) && until_ms != 0 &&
+           (member->until_ms == 0 || member->until_ms > until_ms);
+}
+
+int chat_fold_ban(struct chat_fold *f, const Weir__ChatBan *m)
+{
+    struct chat_member member;
+    if (!name_valid(m->user) || !name_valid(m->by) || m->seconds > CHAT_BAN_SECONDS_MAX ||
+        !text_valid_within(m->reason, CHAT_REASON_MAX)) {
+        return VERDICT_MALFORMED;
+    }
+    int rc = chat_member_get(f->txn, f->room, m->user, &member);
+    if (rc != 0) {
+        return rc;
+    }
+    int64_t now = f->now_ms;
+    int64_t until_ms = m->seconds == 0 ? 0 : now + (int64_t)m->seconds * 1000;
+    if (fold_rules(f->txn) >= VIEW_RULES_2 && ban_outlasts(&member, now, until_ms)) {
+        return chat_refuse(f, VERDICT_EXISTS, member.until_ms);
+    }
+    return act(f, f->record->message, m->user);
+}
+
+int chat_fold_unban(struct chat_fold *f, const Weir__ChatUnban *m)
+{
+    struct chat_member member;
+    if (!name_valid(m->user) || !name_valid(m->by)) {
+        return VERDICT_MALFORMED;
+    }
+    int rc = chat_member_get(f->txn, f->room, m->user, &member);
+    if (rc != 0) {
+        return rc;
+    }
+    if (!chat_member_banned(&member, f->now_ms)) {
+        return VERDICT_NOT_FOUND;
+    }
+    return act(f, f->record->message, m->user);
+}
+
+/* --- Settings and the policy --- */
+
+static int set(struct chat_fold *f, uint32_t setting, uint32_t value, const char *by)
+{
+    bool valid = setting < CHAT_SETTINGS && value <= chat_setting_infos[setting].max &&
+                 name_valid(by) && fold_rules(f->txn) >= chat_setting_infos[setting].level;
+    return valid ? act(f, f->record->message, "") : VERDICT_MALFORMED;
+}
+
+int chat_fold_slow(struct chat_fold *f, const Weir__ChatSlow *m)
+{
+    return set(f, CHAT_SLOW, m->seconds, m->by);
+}
+
+int chat_fold_set(struct chat_fold *f, const Weir__ChatSet *m)
+{
+    return set(f, m->setting, m->value, m->by);
+}
+
+bool chat_filter_valid(const Weir__ChatFilter *m)
+{
+    bool valid = m->pattern[0] != '\0' && text_valid_within(m->pattern, CHAT_PATTERN_MAX) &&
+                 m->n_exceptions <= CHAT_EXCEPTIONS_MAX;
+    for (size_t i = 0; valid && i < m->n_exceptions; i++) {
+        valid = text_valid_within(m->exceptions[i], CHAT_PATTERN_MAX);
+    }
+    return valid && (strcmp(m->action, "hold") == 0 || strcmp(m->action, "block") == 0 ||
+                     strcmp(m->action, "off") == 0);
+}
+
+int chat_fold_filter(struct chat_fold *f, const Weir__ChatFilter *m)
+{
+    return name_valid(m->by) && chat_filter_valid(m) ? act_unseen(f, f->record->message, "")
+                                                     : VERDICT_MALFORMED;
+}
+
+int chat_fold_ban_list(struct chat_fold *f, const Weir__ChatBanList *m)
+{
+    bool valid = name_valid(m->by) && name_valid(m->channel) && strcmp(m->channel, f->room) != 0;
+    return valid ? act_unseen(f, f->record->message, "") : VERDICT_MALFORMED;
+}
+
+int chat_fold_emote(struct chat_fold *f, const Weir__ChatEmote *m)
+{
+    struct chat_draft d;
+    if (!text_is_word(m->name, 2, CHAT_EMOTE_NAME_MAX) || m->tier > CHAT_TIER_MAX) {
+        return VERDICT_MALFORMED;
+    }
+    chat_draft(&d, f->room, CHAT_BODY(EMOTE));
+    d.emote = *m;
+    d.emote.version = f->record->offset;
+    int rc = chat_target_set(f, &d.record, f->now_ms);
+    return rc == 0 ? chat_show(f, &d.record) : rc;
+}

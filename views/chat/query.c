@@ -1,0 +1,291 @@
+#include <limits.h>
+#include <string.h>
+
+#include "views/chat/chat.h"
+#include "views/chat/state.h"
+#include "views/fold.h"
+#include "views/text.h"
+
+#define BAN_READS_MAX 1000 /* entries read for one page, ended bans included */
+
+uint32_t chat_partition(const struct views *views, const char *room)
+{
+    return views_partition(views, VIEW_CHAT, room);
+}
+
+int chat_read_begin(struct views *views, const char *room, struct fold_txn **ret_txn)
+{
+    if (!text_is_word(room, NAME_LEN_MIN, NAME_LEN_MAX)) {
+        return WEIR_ENOTFOUND;
+    }
+    return views_read_begin(views, VIEW_CHAT, chat_partition(views, room), ret_txn);
+}
+
+struct item_walk {
+    struct fold_txn *txn;
+    chat_item_cb cb;
+    void *data;
+    unsigned left;
+    int rc;
+};
+
+static int walk_item(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
+                     size_t value_len)
+{
+    struct item_walk *w = data;
+    struct chat_item item;
+    if (w->left == 0) {
+        return 1;
+    }
+    w->left--;
+    w->rc = chat_item_decode(w->txn, key, key_len, value, value_len, &item);
+    if (w->rc == 0) {
+        w->rc = w->cb(w->data, &item);
+    }
+    return w->rc != 0;
+}
+
+static int walk_items(struct views *views, const char *room, int64_t at, bool reverse, unsigned n,
+                      chat_item_cb cb, void *data)
+{
+    struct view_key prefix, from;
+    struct item_walk w = {.cb = cb, .data = data, .left = n};
+    int rc = chat_read_begin(views, room, &w.txn);
+    if (rc != 0) {
+        return rc == WEIR_ENOTFOUND ? 0 : rc;
+    }
+    chat_key_items(&prefix, room);
+    chat_key_item(&from, room, at);
+    rc =
+        fold_scan_from(w.txn, prefix.data, prefix.len, from.data, from.len, reverse, walk_item, &w);
+    views_read_end(w.txn);
+    return rc < 0 ? rc : w.rc;
+}
+
+int chat_before(struct views *views, const char *room, int64_t before, unsigned n, chat_item_cb cb,
+                void *data)
+{
+    return before <= 0 ? 0 : walk_items(views, room, before - 1, true, n, cb, data);
+}
+
+int chat_from(struct views *views, const char *room, int64_t from, unsigned n, chat_item_cb cb,
+              void *data)
+{
+    return walk_items(views, room, from < 0 ? 0 : from, false, n, cb, data);
+}
+
+int chat_at(struct views *views, const char *room, int64_t offset, chat_item_cb cb, void *data)
+{
+    struct fold_txn *txn = NULL;
+    struct chat_item item;
+    int rc = chat_read_begin(views, room, &txn);
+    if (rc == 0) {
+        rc = chat_item_get(txn, room, offset, &item);
+        rc = rc == 0 && item.record != NULL ? cb(data, &item) : rc;
+        views_read_end(txn);
+    }
+    return rc;
+}
+
+/* An unused room is all zeros. */
+static int read_room(struct views *views, const char *room, struct chat_room *ret_room)
+{
+    struct fold_txn *txn = NULL;
+    struct chat_room value = {0};
+    int rc = chat_read_begin(views, room, &txn);
+    if (rc == 0) {
+        rc = chat_room_get(txn, room, &value);
+        views_read_end(txn);
+    }
+    if (rc == 0 || rc == WEIR_ENOTFOUND) {
+        *ret_room = value;
+        rc = 0;
+    }
+    return rc;
+}
+
+int chat_kept_from(struct views *views, const char *room, int64_t *ret_offset)
+{
+    struct chat_room value;
+    int rc = read_room(views, room, &value);
+    if (rc == 0) {
+        *ret_offset = value.kept_from;
+    }
+    return rc;
+}
+
+static void ban_copy(const char *user, const struct chat_member *m, struct chat_ban *ret)
+{
+    memset(ret, 0, sizeof(*ret));
+    text_copy(ret->user, sizeof(ret->user), user);
+    text_copy(ret->by, sizeof(ret->by), m->by);
+    text_copy(ret->reason, sizeof(ret->reason), m->reason);
+    ret->at_ms = m->at_ms;
+    ret->until_ms = m->until_ms;
+}
+
+int chat_ban_of(struct views *views, const char *room, const char *user, int64_t now_ms,
+                struct chat_ban *ret_ban)
+{
+    struct fold_txn *txn = NULL;
+    struct chat_member m;
+    if (!text_is_word(user, NAME_LEN_MIN, NAME_LEN_MAX)) {
+        return WEIR_ENOTFOUND;
+    }
+    int rc = chat_read_begin(views, room, &txn);
+    if (rc != 0) {
+        return rc;
+    }
+    rc = chat_member_get(txn, room, user, &m);
+    if (rc == 0 && !chat_member_banned(&m, now_ms)) {
+        rc = WEIR_ENOTFOUND;
+    }
+    if (rc == 0) {
+        ban_copy(user, &m, ret_ban);
+    }
+    views_read_end(txn);
+    return rc;
+}
+
+int chat_settings(struct views *views, const char *room, uint32_t ret_settings[CHAT_SETTINGS])
+{
+    struct chat_room value;
+    int rc = read_room(views, room, &value);
+    if (rc == 0) {
+        memcpy(ret_settings, value.settings, sizeof(value.settings));
+    }
+    return rc;
+}
+
+struct ban_walk {
+    struct fold_txn *txn;
+    const char *room;
+    size_t skip; /* bytes of the key before the user */
+    int64_t now_ms;
+    const char *after;
+    unsigned left, reads;
+    chat_ban_cb cb;
+    void *data;
+    int rc;
+    char user[NAME_LEN_MAX + 1]; /* the last one read */
+};
+
+static int walk_ban(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
+                    size_t value_len)
+{
+    struct ban_walk *w = data;
+    struct chat_member m;
+    struct chat_ban ban;
+    struct cursor c;
+    (void)value;
+    (void)value_len;
+    if (w->left == 0 || w->reads == 0) {
+        return 1;
+    }
+    cursor_init(&c, key + w->skip, key_len - w->skip);
+    text_take(&c, w->user, sizeof(w->user));
+    if (!cursor_ok(&c)) {
+        return w->rc = WEIR_ECORRUPT;
+    }
+    if (strcmp(w->user, w->after) == 0) {
+        return 0;
+    }
+    w->reads--;
+    w->rc = chat_member_get(w->txn, w->room, w->user, &m);
+    if (w->rc == 0 && chat_member_banned(&m, w->now_ms)) {
+        w->left--;
+        ban_copy(w->user, &m, &ban);
+        w->rc = w->cb(w->data, &ban);
+    }
+    return w->rc != 0;
+}
+
+static int walk_bans(struct views *views, struct ban_walk *w, bool *ret_more)
+{
+    struct view_key prefix, from;
+    int rc = chat_read_begin(views, w->room, &w->txn);
+    *ret_more = false;
+    if (rc != 0) {
+        return rc == WEIR_ENOTFOUND ? 0 : rc;
+    }
+    chat_key_bans(&prefix, w->room);
+    from = prefix;
+    if (w->after[0] != '\0') {
+        chat_key_ban(&from, w->room, w->after);
+    }
+    w->skip = prefix.len;
+    rc = fold_scan_from(w->txn, prefix.data, prefix.len, from.data, from.len, false, walk_ban, w);
+    views_read_end(w->txn);
+    *ret_more = rc > 0 && w->rc == 0;
+    return rc < 0 ? rc : w->rc;
+}
+
+int chat_bans(struct views *views, const char *room, int64_t now_ms, chat_ban_cb cb, void *data)
+{
+    bool more;
+    struct ban_walk w = {.room = room,
+                         .now_ms = now_ms,
+                         .after = "",
+                         .left = UINT_MAX,
+                         .reads = UINT_MAX,
+                         .cb = cb,
+                         .data = data};
+    return walk_bans(views, &w, &more);
+}
+
+int chat_bans_after(struct views *views, const char *room, int64_t now_ms, const char *after,
+                    unsigned n, chat_ban_cb cb, void *data, char ret_next[NAME_LEN_MAX + 1])
+{
+    bool more;
+    struct ban_walk w = {.room = room,
+                         .now_ms = now_ms,
+                         .after = after,
+                         .left = n,
+                         .reads = BAN_READS_MAX,
+                         .cb = cb,
+                         .data = data};
+    if (after[0] != '\0' && !text_is_word(after, NAME_LEN_MIN, NAME_LEN_MAX)) {
+        return WEIR_EINVAL;
+    }
+    int rc = walk_bans(views, &w, &more);
+    if (rc == 0) {
+        text_copy(ret_next, NAME_LEN_MAX + 1, more ? w.user : "");
+    }
+    return rc;
+}
+
+int chat_badge_of(struct views *views, const char *room, const char *user, int64_t now_ms,
+                  struct chat_badge *ret_badge)
+{
+    struct fold_txn *txn = NULL;
+    struct chat_member m = {0};
+    if (!text_is_word(user, NAME_LEN_MIN, NAME_LEN_MAX)) {
+        *ret_badge = m.badge;
+        return 0;
+    }
+    int rc = chat_read_begin(views, room, &txn);
+    if (rc == 0) {
+        rc = chat_member_get(txn, room, user, &m);
+        views_read_end(txn);
+    }
+    if (rc == 0 || rc == WEIR_ENOTFOUND) {
+        *ret_badge = m.badge.expires_ms > now_ms ? m.badge : (struct chat_badge){0};
+        rc = 0;
+    }
+    return rc;
+}
+
+int chat_notice_seen(struct views *views, const char *room, const char *source_topic,
+                     uint32_t source_partition, int64_t source_offset, bool *ret_seen)
+{
+    struct fold_txn *txn = NULL;
+    if (!text_is_word(source_topic, 1, CHAT_TOPIC_MAX)) {
+        return WEIR_EINVAL;
+    }
+    int rc = chat_read_begin(views, room, &txn);
+    if (rc == 0) {
+        rc = chat_notice_find(txn, room, source_topic, source_partition, source_offset, ret_seen);
+        views_read_end(txn);
+    }
+    return rc;
+}

@@ -1,0 +1,90 @@
+/* Stored state of the chat view: keys and values of the table in views/chat/chat.c, for the fold and
+ * the queries. */
+#ifndef VIEWS_CHAT_STATE_H
+#define VIEWS_CHAT_STATE_H
+
+#include "views/chat/room.h"
+#include "views/chat/settings.h"
+#include "views/values.h"
+
+#define CHAT_TOPIC_MAX 32
+#define CHAT_KIND_MAX  16
+#define CHAT_TIER_MAX  3
+
+void chat_key_numbered(struct view_key *k, char kind, const char *room, int64_t number);
+void chat_key_named(struct view_key *k, char kind, const char *room, const char *name);
+void chat_key_copied(struct view_key *k, const char *room, const Weir__ChatCopy *copy);
+void chat_key_items(struct view_key *k, const char *room); /* prefix of all items */
+void chat_key_item(struct view_key *k, const char *room, int64_t offset);
+void chat_key_member(struct view_key *k, const char *room, const char *user);
+void chat_key_bans(struct view_key *k, const char *room); /* prefix */
+void chat_key_ban(struct view_key *k, const char *room, const char *user);
+void chat_key_nonce(struct view_key *k, const char *room, const char *user, const char *nonce);
+void chat_key_notice(struct view_key *k, const char *room, const char *topic, uint32_t partition,
+                     int64_t offset);
+
+struct chat_room {
+    uint32_t kept;
+    int64_t kept_from; /* items from this offset on are kept */
+    uint32_t settings[CHAT_SETTINGS];
+};
+/* An unused room is all zeros. */
+int chat_room_get(struct fold_txn *txn, const char *room, struct chat_room *ret_room);
+int chat_room_put(struct fold_txn *txn, const char *room, const struct chat_room *value);
+
+struct chat_member {
+    int64_t tat_ms;
+    int64_t message_ms; /* append time of the last accepted message; 0: none */
+    struct chat_badge badge;
+    bool banned;
+    int64_t at_ms, until_ms;
+    const char *by, *reason; /* borrowed from the txn */
+    uint8_t flags;           /* CHAT_GIFTER, CHAT_FOLLOWED */
+    uint8_t held;            /* messages that wait for a moderator */
+};
+/* A user unknown to the room is all zeros. */
+int chat_member_get(struct fold_txn *txn, const char *room, const char *user,
+                    struct chat_member *ret_member);
+int chat_member_put(struct fold_txn *txn, const char *room, const char *user,
+                    const struct chat_member *member);
+bool chat_member_banned(const struct chat_member *member, int64_t now_ms);
+
+/* Unpacks the item's record into the txn's memory. */
+int chat_item_decode(struct fold_txn *txn, const uint8_t *key, size_t key_len, const uint8_t *value,
+                     size_t value_len, struct chat_item *ret_item);
+/* The value and key of an item, among the newest or kept for replays. WEIR_ENOTFOUND. */
+int chat_item_read(struct fold_txn *txn, const char *room, int64_t offset, struct view_key *ret_key,
+                   const uint8_t **ret_value, size_t *ret_len);
+/* Ignores item->record: `raw` is the packed record. */
+int chat_item_put(struct fold_txn *txn, const struct view_key *key, const struct chat_item *item,
+                  const uint8_t *raw, size_t raw_len);
+/* The packed record in an item's value. */
+const uint8_t *chat_item_raw(const uint8_t *value, size_t len, size_t *ret_len);
+
+/* In these, what is absent has default values: no record, id 0. */
+int chat_item_get(struct fold_txn *txn, const char *room, int64_t offset,
+                  struct chat_item *ret_item);
+int chat_extras_get(struct fold_txn *txn, const char *room, Weir__ChatExtras **ret_extras);
+int chat_extras_put(struct fold_txn *txn, const char *room, const Weir__ChatExtras *extras);
+int chat_action_get(struct fold_txn *txn, const char *room, enum chat_list list, int64_t offset,
+                    Weir__ChatAction **ret_action);
+int chat_action_put(struct fold_txn *txn, enum chat_list list, int64_t offset,
+                    const Weir__ChatAction *action);
+int chat_contest_get(struct fold_txn *txn, const char *room, int64_t id,
+                     Weir__ChatContest **ret_contest);
+/* Includes the payout of a prediction that has been decided (chat_contest.c). */
+int chat_standing_get(struct fold_txn *txn, const char *room, const char *user,
+                      Weir__ChatStanding **ret_standing);
+
+/* For queries. WEIR_ENOTFOUND: an invalid name, which has no data. */
+int chat_read_begin(struct views *views, const char *room, struct fold_txn **ret_txn);
+
+/* -1: nothing was dropped yet. */
+int chat_floor_get(struct fold_txn *txn, const char *room, const char *topic, uint32_t partition,
+                   int64_t *ret_offset);
+int chat_floor_put(struct fold_txn *txn, const char *room, const char *topic, uint32_t partition,
+                   int64_t offset);
+int chat_notice_find(struct fold_txn *txn, const char *room, const char *topic, uint32_t partition,
+                     int64_t offset, bool *ret_seen);
+
+#endif

@@ -1,0 +1,94 @@
+/* A channel's goal, and how much of it has been paid. */
+#include <string.h>
+
+#include "views/ledger/state.h"
+#include "views/text.h"
+
+#define GOAL_BYTES_MAX 256
+
+static void goal_key(struct ledger_key *k, const char *channel)
+{
+    ledger_key_begin(k, 'g');
+    ledger_key_text(k, channel);
+}
+
+static int goal_get(struct fold_txn *txn, const char *channel, struct ledger_goal *g)
+{
+    struct ledger_key k;
+    const uint8_t *value = NULL;
+    size_t len = 0;
+    struct cursor c;
+    goal_key(&k, channel);
+    int rc = fold_read(txn, k.data, k.len, &value, &len);
+    if (rc != 0) {
+        return rc;
+    }
+    cursor_init(&c, value, len);
+    text_take(&c, g->title, sizeof(g->title));
+    text_take(&c, g->currency, sizeof(g->currency));
+    g->minor = (int64_t)cursor_be64(&c);
+    g->paid_minor = (int64_t)cursor_be64(&c);
+    return cursor_ok(&c) ? 0 : WEIR_ECORRUPT;
+}
+
+static int goal_put(struct fold_txn *txn, const char *channel, const struct ledger_goal *g)
+{
+    struct ledger_key k;
+    struct bytes b;
+    goal_key(&k, channel);
+    bytes_init(&b, GOAL_BYTES_MAX);
+    text_put(&b, g->title);
+    text_put(&b, g->currency);
+    bytes_put_be64(&b, (uint64_t)g->minor);
+    bytes_put_be64(&b, (uint64_t)g->paid_minor);
+    int rc = bytes_error(&b);
+    rc = rc == 0 ? fold_put(txn, k.data, k.len, b.data, b.len) : rc;
+    bytes_close(&b);
+    return rc;
+}
+
+int ledger_goal_set(struct fold_txn *txn, const Weir__LedgerRecord *m)
+{
+    struct ledger_goal g = {.minor = m->goal->amount_minor};
+    struct ledger_key k;
+    if (m->goal->title[0] == '\0') {
+        goal_key(&k, m->channel);
+        return fold_delete(txn, k.data, k.len);
+    }
+    text_copy(g.title, sizeof(g.title), m->goal->title);
+    text_copy(g.currency, sizeof(g.currency), m->currency);
+    return goal_put(txn, m->channel, &g);
+}
+
+/* What was paid is what the provider got. */
+int ledger_goal_add(struct fold_txn *txn, const Weir__LedgerRecord *m)
+{
+    static const char provider[] = "provider:";
+    struct ledger_goal g = {0};
+    int64_t paid = 0;
+    for (size_t i = 0; i < m->n_postings; i++) {
+        bool counts = strncmp(m->postings[i]->account, provider, strlen(provider)) == 0;
+        paid += counts ? m->postings[i]->amount_minor : 0;
+    }
+    int rc = paid == 0 ? WEIR_ENOTFOUND : goal_get(txn, m->channel, &g);
+    if (rc != 0 || strcmp(g.currency, m->currency) != 0) {
+        return rc == WEIR_ENOTFOUND ? 0 : rc;
+    }
+    g.paid_minor += paid;
+    return goal_put(txn, m->channel, &g);
+}
+
+int ledger_goal_of(struct views *views, const char *channel, struct ledger_goal *ret_goal)
+{
+    struct fold_txn *txn = NULL;
+    if (!name_valid(channel)) {
+        return WEIR_ENOTFOUND;
+    }
+    int rc =
+        views_read_begin(views, VIEW_LEDGER, views_partition(views, VIEW_LEDGER, channel), &txn);
+    if (rc == 0) {
+        rc = goal_get(txn, channel, ret_goal);
+        views_read_end(txn);
+    }
+    return rc;
+}

@@ -1,0 +1,103 @@
+/* Stored state of the ledger view, for the fold (ledger.c) and the queries (ledger_query.c). Keys
+ * of a partition (strings end with NUL; integers big endian):
+ *
+ *   'k' idempotency key     u64 offset of the entry that counted
+ *   'r' idempotency key     u64 offset of the entry that refunded it
+ *   'b' idempotency key     u64 amount that partial refunds have returned
+ *   'e' u64 offset          entry: see ledger_entry_put; the packed record is its end
+ *   's' channel user        subscription: see sub_encode
+ *   'x' user channel        (empty) index of a user's subscriptions
+ *   'p' plan                u64 version, u32 tier, u8 renews, u64 until ms, u64 ended ms,
+ *                           u32 paid tier, u64 paid amount, currency
+ *   'q' channel user        the plan that the user manages: see ledger_plan_of
+ *   'n' channel u8 u64      u64 subscriptions that expire in a span of time: see ledger_count.c
+ *   'm' channel u32 month currency u8 line u8 tier
+ *                           u64 count, u64 amount: what the channel earned in a month
+ *   'c' channel u64 ms u64 offset   (empty) index of a channel's entries with money
+ *   'g' channel             goal: title, currency, u64 amount, u64 paid since
+ *   'a' balance             u64 amount, two's complement; see LEDGER_BALANCE_MAX
+ */
+#ifndef VIEWS_LEDGER_STATE_H
+#define VIEWS_LEDGER_STATE_H
+
+#include "proto/ledger.pb-c.h"
+#include "views/fold.h"
+#include "views/ledger/ledger.h"
+
+struct ledger_key {
+    size_t len;
+    uint8_t data[1 + LEDGER_KEY_MAX + 1 + 64];
+};
+void ledger_key_begin(struct ledger_key *k, char kind);
+void ledger_key_text(struct ledger_key *k, const char *s); /* and its NUL */
+void ledger_key_entry(struct ledger_key *k, int64_t offset);
+
+/* WEIR_ENOTFOUND when there is none. */
+int ledger_sub_get(struct fold_txn *txn, const char *channel, const char *user,
+                   struct ledger_sub *ret_sub);
+int ledger_sub_put(struct fold_txn *txn, const struct ledger_sub *sub);
+int ledger_plan_get(struct fold_txn *txn, const char *id, struct ledger_plan *ret_plan);
+int ledger_plan_get_of(struct fold_txn *txn, const char *channel, const char *user,
+                       struct ledger_plan *ret_plan);
+int ledger_plan_put(struct fold_txn *txn, const char *channel, const char *user,
+                    const struct ledger_plan *plan, int64_t now_ms);
+/* The number under 'k', 'r' or 'b' and an idempotency key. WEIR_ENOTFOUND. */
+int ledger_number_get(struct fold_txn *txn, char kind, const char *key, int64_t *ret_number);
+int ledger_number_put(struct fold_txn *txn, char kind, const char *key, int64_t number);
+
+/* Refunds, partial refunds and reversals (ledger_refund.c). */
+struct ledger_target {
+    struct ledger_entry entry;
+    const Weir__LedgerRecord *booked; /* lives as long as the fold of the record */
+};
+/* The key of the entry that the record takes back; NULL: it is of another type. */
+const char *ledger_refund_of(const Weir__LedgerRecord *m);
+int ledger_refund_judge(struct fold_txn *txn, const struct fold_record *record,
+                        struct ledger_target *ret_target, enum verdict *ret_verdict);
+/* Notes an accepted record, and fills in its entry. */
+int ledger_refund_book(struct fold_txn *txn, const struct fold_record *record,
+                       const struct ledger_target *target, struct ledger_entry *entry);
+
+/* Adds an entry to the channel's statement (ledger_statement.c). */
+int ledger_statement_add(struct fold_txn *txn, const struct fold_record *record,
+                         const struct ledger_entry *entry);
+/* The record of a goal (ledger_goal.c); and money, which may count for it. */
+int ledger_goal_set(struct fold_txn *txn, const Weir__LedgerRecord *m);
+int ledger_goal_add(struct fold_txn *txn, const Weir__LedgerRecord *m);
+
+/* What a record does to its subscription (ledger_subs.c); the result is in *ret_sub. */
+int ledger_sub_grant(struct fold_txn *txn, const struct fold_record *record,
+                     struct ledger_sub *ret_sub);
+int ledger_sub_pay(struct fold_txn *txn, const struct fold_record *record,
+                   struct ledger_sub *ret_sub);
+int ledger_sub_plan(struct fold_txn *txn, const struct fold_record *record,
+                    struct ledger_sub *ret_sub);
+/* `entry` is refunded; `booked` is its record. */
+int ledger_sub_refund(struct fold_txn *txn, const struct fold_record *record,
+                      const struct ledger_entry *entry, const Weir__LedgerRecord *booked,
+                      struct ledger_sub *ret_sub);
+/* A subscription's expiry changed from `old_ms` to `new_ms`; negative: there is none. */
+int ledger_count_move(struct fold_txn *txn, const char *channel, int64_t old_ms, int64_t new_ms);
+/* Subscriptions that expire after `after_ms`. */
+int ledger_count_after(struct fold_txn *txn, const char *channel, int64_t after_ms,
+                       uint64_t *ret_n);
+int ledger_sub_decode(const char *channel, const char *user, const uint8_t *value, size_t len,
+                      struct ledger_sub *ret_sub);
+int ledger_entry_get(struct fold_txn *txn, uint32_t partition, int64_t offset,
+                     struct ledger_entry *ret_entry);
+/* With its booked record: borrowed from `txn`. */
+int ledger_entry_raw(struct fold_txn *txn, uint32_t partition, int64_t offset,
+                     struct ledger_entry *ret_entry, const uint8_t **ret_raw, size_t *ret_raw_len);
+int ledger_entry_decode(uint32_t partition, const uint8_t *key, size_t key_len,
+                        const uint8_t *value, size_t len, struct ledger_entry *ret_entry,
+                        const uint8_t **ret_raw, size_t *ret_raw_len);
+int ledger_entry_put(struct fold_txn *txn, const struct ledger_entry *entry, const uint8_t *raw,
+                     size_t raw_len);
+/* The account's name among the balances. */
+void ledger_balance_name(const char *currency, const char *account,
+                         char ret_name[LEDGER_BALANCE_MAX + 1]);
+/* An account without postings has 0. */
+int ledger_balance_get(struct fold_txn *txn, const char *account, int64_t *ret_minor);
+int ledger_balance_put(struct fold_txn *txn, const char *account, int64_t minor);
+
+#endif

@@ -1,0 +1,188 @@
+/* What a channel earned, by month, and an index of the entries behind it. */
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+
+#include "views/ledger/state.h"
+#include "views/text.h"
+
+/* 202612, in UTC */
+static uint32_t month_of(int64_t ms)
+{
+    time_t s = (time_t)(ms / 1000);
+    struct tm tm;
+    return gmtime_r(&s, &tm) == NULL
+               ? 0
+               : (uint32_t)(tm.tm_year + 1900) * 100 + (uint32_t)tm.tm_mon + 1;
+}
+
+enum ledger_line ledger_line_of(const Weir__LedgerRecord *m)
+{
+    switch (m->body_case) {
+    case WEIR__LEDGER_RECORD__BODY_REFUND:
+    case WEIR__LEDGER_RECORD__BODY_PARTIAL_REFUND:
+        return LEDGER_LINE_REFUNDS;
+    case WEIR__LEDGER_RECORD__BODY_REVERSAL:
+        return LEDGER_LINE_REVERSALS;
+    case WEIR__LEDGER_RECORD__BODY_PAYOUT:
+        return LEDGER_LINE_PAYOUTS;
+    case WEIR__LEDGER_RECORD__BODY_TIP:
+        return LEDGER_LINE_TIPS;
+    case WEIR__LEDGER_RECORD__BODY_PAYMENT:
+        return m->payment->by[0] == '\0' ? LEDGER_LINE_SUBS : LEDGER_LINE_GIFTS;
+    default:
+        return m->grant->gift ? LEDGER_LINE_GIFTS : LEDGER_LINE_SUBS;
+    }
+}
+
+/* The channel's part of the postings. */
+static int64_t earned(const Weir__LedgerRecord *m)
+{
+    char account[LEDGER_ACCOUNT_MAX + 1];
+    int64_t minor = 0;
+    (void)snprintf(account, sizeof(account), "channel:%s", m->channel);
+    for (size_t i = 0; i < m->n_postings; i++) {
+        if (strcmp(m->postings[i]->account, account) == 0) {
+            minor -= m->postings[i]->amount_minor;
+        }
+    }
+    return minor;
+}
+
+int ledger_statement_add(struct fold_txn *txn, const struct fold_record *record,
+                         const struct ledger_entry *e)
+{
+    const Weir__LedgerRecord *m = record->message;
+    struct ledger_key k;
+    const uint8_t *value = NULL;
+    size_t len = 0;
+    uint8_t sum[16], place[16];
+    if (e->kind == LEDGER_PLAN || e->kind == LEDGER_GOAL) {
+        return 0; /* no money */
+    }
+    ledger_key_begin(&k, 'm');
+    ledger_key_text(&k, m->channel);
+    store_be32(k.data + k.len, month_of(e->append_ms));
+    k.len += 4;
+    ledger_key_text(&k, m->currency);
+    k.data[k.len++] = (uint8_t)ledger_line_of(m);
+    k.data[k.len++] = (uint8_t)e->tier;
+    int rc = fold_read(txn, k.data, k.len, &value, &len);
+    if ((rc != 0 && rc != WEIR_ENOTFOUND) || (rc == 0 && len != sizeof(sum))) {
+        return rc != 0 ? rc : WEIR_ECORRUPT;
+    }
+    uint64_t n = rc == 0 ? load_be64(value) : 0;
+    int64_t minor = rc == 0 ? (int64_t)load_be64(value + 8) : 0;
+    store_be64(sum, n + 1);
+    store_be64(sum + 8, (uint64_t)(minor + earned(m)));
+    rc = fold_put(txn, k.data, k.len, sum, sizeof(sum));
+    if (rc != 0) {
+        return rc;
+    }
+    ledger_key_begin(&k, 'c');
+    ledger_key_text(&k, m->channel);
+    store_be64(place, (uint64_t)e->append_ms);
+    store_be64(place + 8, (uint64_t)e->offset);
+    memcpy(k.data + k.len, place, sizeof(place));
+    k.len += sizeof(place);
+    return fold_put(txn, k.data, k.len, "", 0);
+}
+
+/* --- Queries --- */
+
+struct walk {
+    struct fold_txn *txn;
+    uint32_t partition;
+    size_t skip; /* of the keys */
+    int64_t until_ms;
+    ledger_earning_cb earning;
+    ledger_entry_cb entry;
+    void *data;
+    int rc;
+};
+
+static int walk_sum(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
+                    size_t value_len)
+{
+    struct walk *w = data;
+    struct ledger_earning e = {0};
+    struct cursor c;
+    cursor_init(&c, key + w->skip, key_len - w->skip);
+    e.month = cursor_be32(&c);
+    text_take(&c, e.currency, sizeof(e.currency));
+    e.line = (enum ledger_line)cursor_u8(&c);
+    e.tier = cursor_u8(&c);
+    if (!cursor_ok(&c) || value_len != 16) {
+        w->rc = WEIR_ECORRUPT;
+        return 1;
+    }
+    e.count = load_be64(value);
+    e.minor = (int64_t)load_be64(value + 8);
+    w->rc = w->earning(w->data, &e);
+    return w->rc != 0;
+}
+
+static int walk_entry(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
+                      size_t value_len)
+{
+    struct walk *w = data;
+    struct ledger_entry e;
+    const uint8_t *raw = NULL;
+    size_t n = 0;
+    (void)value;
+    (void)value_len;
+    if (key_len != w->skip + 16) {
+        w->rc = WEIR_ECORRUPT;
+        return 1;
+    }
+    if ((int64_t)load_be64(key + w->skip) >= w->until_ms) {
+        return 1;
+    }
+    w->rc =
+        ledger_entry_raw(w->txn, w->partition, (int64_t)load_be64(key + w->skip + 8), &e, &raw, &n);
+    Weir__LedgerRecord *m = w->rc == 0 ? weir__ledger_record__unpack(NULL, n, raw) : NULL;
+    if (w->rc == 0) {
+        w->rc = m == NULL ? WEIR_ECORRUPT : w->entry(w->data, &e, m);
+    }
+    weir__ledger_record__free_unpacked(m, NULL);
+    return w->rc != 0;
+}
+
+static int walk_channel(struct views *views, const char *channel, char kind, const uint8_t *from,
+                        size_t from_len, fold_iter_cb cb, struct walk *w)
+{
+    struct ledger_key prefix, first;
+    if (!name_valid(channel)) {
+        return WEIR_ENOTFOUND;
+    }
+    w->partition = views_partition(views, VIEW_LEDGER, channel);
+    int rc = views_read_begin(views, VIEW_LEDGER, w->partition, &w->txn);
+    if (rc != 0) {
+        return rc;
+    }
+    ledger_key_begin(&prefix, kind);
+    ledger_key_text(&prefix, channel);
+    first = prefix;
+    memcpy(first.data + first.len, from, from_len);
+    first.len += from_len;
+    w->skip = prefix.len;
+    rc = fold_scan_from(w->txn, prefix.data, prefix.len, first.data, first.len, false, cb, w);
+    views_read_end(w->txn);
+    return rc < 0 ? rc : w->rc;
+}
+
+int ledger_earnings(struct views *views, const char *channel, ledger_earning_cb cb, void *data)
+{
+    struct walk w = {.earning = cb, .data = data};
+    return walk_channel(views, channel, 'm', (const uint8_t *)"", 0, walk_sum, &w);
+}
+
+int ledger_entries_of(struct views *views, const char *channel, int64_t from_ms,
+                      int64_t from_offset, int64_t until_ms, ledger_entry_cb cb, void *data)
+{
+    struct walk w = {.until_ms = until_ms, .entry = cb, .data = data};
+    uint8_t from[16];
+    store_be64(from, (uint64_t)from_ms);
+    store_be64(from + 8, (uint64_t)from_offset);
+    return walk_channel(views, channel, 'c', from, sizeof(from), walk_entry, &w);
+}

@@ -1,0 +1,234 @@
+/* What a record does to a subscription: its tier, its time, and the plan that renews it. */
+#include <string.h>
+
+#include "views/ledger/state.h"
+#include "views/text.h"
+
+/* The subscription, or a new one that has not begun. */
+static int sub_open(struct fold_txn *txn, const char *channel, const char *user,
+                    struct ledger_sub *sub)
+{
+    int rc = ledger_sub_get(txn, channel, user, sub);
+    if (rc == WEIR_ENOTFOUND) {
+        memset(sub, 0, sizeof(*sub));
+        text_copy(sub->channel, sizeof(sub->channel), channel);
+        text_copy(sub->user, sizeof(sub->user), user);
+        return 0;
+    }
+    return rc;
+}
+
+struct purchase {
+    const char *user, *by; /* by: "": the user */
+    uint32_t tier, months;
+    bool gift;
+    bool keeps; /* the higher tier of a running subscription */
+    bool anonymous;
+};
+
+/* Extends a running subscription; an ended or new one starts now. */
+static int sub_extend(struct fold_txn *txn, const struct fold_record *record,
+                      const struct purchase *p, struct ledger_sub *sub)
+{
+    const Weir__LedgerRecord *m = record->message;
+    int64_t now = record->append_ms, added = (int64_t)p->months * LEDGER_MONTH_MS;
+    int rc = sub_open(txn, m->channel, p->user, sub);
+    if (rc != 0) {
+        return rc;
+    }
+    bool is_less = p->keeps && sub->expires_ms > now && sub->tier > p->tier;
+    if (sub->expires_ms > now) {
+        sub->expires_ms += added;
+    } else {
+        sub->started_ms = now;
+        sub->expires_ms = now + added;
+    }
+    if (!is_less) {
+        sub->tier = p->tier;
+        sub->gift = p->gift;
+        text_copy(sub->by, sizeof(sub->by), p->anonymous ? "" : p->by[0] == '\0' ? p->user : p->by);
+    }
+    sub->months_total += p->months;
+    sub->last_offset = record->offset;
+    return ledger_sub_put(txn, sub);
+}
+
+int ledger_sub_grant(struct fold_txn *txn, const struct fold_record *record,
+                     struct ledger_sub *ret_sub)
+{
+    const Weir__LedgerRecord *m = record->message;
+    const Weir__SubscriptionGrant *g = m->grant;
+    const struct purchase p = {g->user, g->by, g->tier, g->months, g->gift, false, false};
+    return sub_extend(txn, record, &p, ret_sub);
+}
+
+/* --- Plans --- */
+
+/* Reports about a plan arrive in any order: the newest version counts. */
+static int plan_open(struct fold_txn *txn, const char *id, uint32_t tier, uint64_t version,
+                     struct ledger_plan *plan, bool *ret_newest)
+{
+    int rc = ledger_plan_get(txn, id, plan);
+    if (rc == WEIR_ENOTFOUND) {
+        *plan = (struct ledger_plan){.renews = true};
+        text_copy(plan->id, sizeof(plan->id), id);
+        rc = 0;
+    }
+    *ret_newest = rc == 0 && version >= plan->version;
+    if (*ret_newest) {
+        plan->version = version;
+        plan->tier = tier;
+    }
+    return rc;
+}
+
+static int64_t earlier(int64_t a, int64_t b)
+{
+    return a < b ? a : b;
+}
+
+/* Time that others gave comes after the paid time. */
+static int64_t given_time(const struct ledger_sub *sub, const struct ledger_plan *plan, int64_t now)
+{
+    int64_t from = plan->until_ms > now ? plan->until_ms : now;
+    return sub->expires_ms > from ? sub->expires_ms - from : 0;
+}
+
+static int64_t end_of(const struct ledger_plan *plan, int64_t given, int64_t now)
+{
+    return given > 0 && plan->until_ms < now ? now + given : plan->until_ms + given;
+}
+
+/* Of two plans, the one that the user manages decides the tier. */
+static int sub_put_with_plan(struct fold_txn *txn, const char *id, int64_t now,
+                             struct ledger_sub *sub)
+{
+    struct ledger_plan managed;
+    int rc = ledger_plan_get_of(txn, sub->channel, sub->user, &managed);
+    if (rc == 0 && fold_rules(txn) >= VIEW_RULES_5 && strcmp(managed.id, id) != 0 &&
+        managed.until_ms > now) {
+        sub->tier = managed.tier;
+    }
+    return rc == 0 ? ledger_sub_put(txn, sub) : rc;
+}
+
+int ledger_sub_pay(struct fold_txn *txn, const struct fold_record *record,
+                   struct ledger_sub *ret_sub)
+{
+    const Weir__LedgerRecord *m = record->message;
+    const Weir__SubscriptionPayment *p = m->payment;
+    struct ledger_plan plan;
+    bool newest = false;
+    if (p->plan[0] == '\0') {
+        const struct purchase once = {p->user,          p->by, p->tier,     p->months,
+                                      p->by[0] != '\0', true,  p->anonymous};
+        return sub_extend(txn, record, &once, ret_sub);
+    }
+    int rc = plan_open(txn, p->plan, p->tier, p->version, &plan, &newest);
+    rc = rc == 0 ? sub_open(txn, m->channel, p->user, ret_sub) : rc;
+    if (rc != 0) {
+        return rc;
+    }
+    int64_t now = record->append_ms, given = given_time(ret_sub, &plan, now);
+    int64_t until = plan.ended_ms == 0 ? p->until_ms : earlier(p->until_ms, plan.ended_ms);
+    bool is_later = until >= plan.until_ms;
+    plan.until_ms = is_later ? until : plan.until_ms;
+    if (p->months > 0 && (is_later || plan.paid_tier == 0)) {
+        plan.paid_tier = p->tier;
+        plan.paid_minor = ledger_record_minor(m);
+        text_copy(plan.currency, sizeof(plan.currency), m->currency);
+    }
+    if (ret_sub->expires_ms <= now || ret_sub->months_total == 0) {
+        ret_sub->started_ms = now;
+    }
+    if (is_later || ret_sub->months_total == 0) {
+        ret_sub->expires_ms = end_of(&plan, given, now);
+        ret_sub->tier = plan.tier;
+        ret_sub->gift = false;
+        text_copy(ret_sub->by, sizeof(ret_sub->by), p->user);
+    }
+    ret_sub->months_total += p->months;
+    ret_sub->last_offset = record->offset;
+    rc = ledger_plan_put(txn, m->channel, p->user, &plan, now);
+    return rc == 0 ? sub_put_with_plan(txn, plan.id, now, ret_sub) : rc;
+}
+
+/* Before the first payment there is only the plan. */
+int ledger_sub_plan(struct fold_txn *txn, const struct fold_record *record,
+                    struct ledger_sub *ret_sub)
+{
+    const Weir__LedgerRecord *m = record->message;
+    const Weir__SubscriptionPlan *p = m->plan;
+    struct ledger_plan plan;
+    bool newest = false;
+    int rc = plan_open(txn, p->id, p->tier, p->version, &plan, &newest);
+    rc = rc == 0 ? sub_open(txn, m->channel, p->user, ret_sub) : rc;
+    if (rc != 0) {
+        return rc;
+    }
+    int64_t now = record->append_ms, given = given_time(ret_sub, &plan, now);
+    if (p->ended_ms != 0 && (plan.ended_ms == 0 || p->ended_ms < plan.ended_ms)) {
+        plan.ended_ms = p->ended_ms;
+    }
+    plan.renews = plan.ended_ms == 0 && (newest ? p->renews : plan.renews);
+    if (plan.ended_ms != 0) {
+        plan.until_ms = earlier(plan.until_ms, plan.ended_ms);
+    } else if (newest && p->until_ms > plan.until_ms) {
+        plan.until_ms = p->until_ms;
+    }
+    rc = ledger_plan_put(txn, m->channel, p->user, &plan, now);
+    if (rc != 0 || ret_sub->months_total == 0) {
+        return rc;
+    }
+    ret_sub->expires_ms = end_of(&plan, given, now);
+    ret_sub->tier = plan.until_ms > now ? plan.tier : ret_sub->tier;
+    ret_sub->last_offset = record->offset;
+    return sub_put_with_plan(txn, plan.id, now, ret_sub);
+}
+
+/* --- Refunds --- */
+
+/* A plan's refunded month ends now, unless a later one is paid. */
+static int plan_refund(struct fold_txn *txn, const Weir__LedgerRecord *booked, int64_t now,
+                       struct ledger_sub *sub)
+{
+    const Weir__SubscriptionPayment *p = booked->payment;
+    struct ledger_plan plan;
+    int rc = ledger_plan_get(txn, p->plan, &plan);
+    if (rc != 0 || plan.until_ms > p->until_ms) {
+        return rc == WEIR_ENOTFOUND ? WEIR_ECORRUPT : rc;
+    }
+    int64_t unused = plan.until_ms > now ? plan.until_ms - now : 0;
+    sub->expires_ms -= sub->expires_ms > now ? unused : 0;
+    plan.until_ms -= unused;
+    return ledger_plan_put(txn, booked->channel, p->user, &plan, now);
+}
+
+/* Removes the refunded months from the remaining time; past months stay. */
+int ledger_sub_refund(struct fold_txn *txn, const struct fold_record *record,
+                      const struct ledger_entry *entry, const Weir__LedgerRecord *booked,
+                      struct ledger_sub *ret_sub)
+{
+    int64_t now = record->append_ms, less = (int64_t)entry->months * LEDGER_MONTH_MS;
+    if (booked->body_case == WEIR__LEDGER_RECORD__BODY_TIP) {
+        *ret_sub = entry->after;
+        return 0;
+    }
+    int rc = ledger_sub_get(txn, entry->after.channel, entry->after.user, ret_sub);
+    if (rc != 0) {
+        return rc == WEIR_ENOTFOUND ? WEIR_ECORRUPT : rc; /* the entry must have made one */
+    }
+    if (booked->body_case == WEIR__LEDGER_RECORD__BODY_PAYMENT &&
+        booked->payment->plan[0] != '\0') {
+        rc = entry->months > 0 ? plan_refund(txn, booked, now, ret_sub) : 0;
+    } else if (ret_sub->expires_ms > now) {
+        ret_sub->expires_ms = ret_sub->expires_ms - less > now ? ret_sub->expires_ms - less : now;
+    }
+    if (rc != 0) {
+        return rc;
+    }
+    ret_sub->months_total -=
+        entry->months < ret_sub->months_total ? entry->months : ret_sub->months_total;
+    ret_sub->last_offset = record->offset;
+    return ledger_sub_put(txn, ret_sub);
+}

@@ -1,0 +1,131 @@
+/* What is known of a broadcast besides its pictures. It also comes after the end.
+ *
+ *   'i' channel broadcast8    u8 2, be32 most viewers at once, be64 different viewers, title,
+ *                             category, be32 ms in a step, be32 viewers now, be32 n,
+ *                             n x varint most viewers in that step
+ */
+#include <string.h>
+
+#include "proto/lifecycle.pb-c.h"
+#include "views/recording/priv.h"
+#include "views/text.h"
+
+#define VALUE_VERSION 2
+
+static int info_read(struct fold_txn *txn, const char *channel, uint64_t id,
+                     struct lifecycle_info *ret, struct lifecycle_viewers *ret_viewers)
+{
+    const uint8_t *value = NULL;
+    size_t len = 0;
+    struct cursor c;
+    struct lifecycle_key k = lifecycle_key_broadcast('i', channel, id);
+    int rc = fold_read(txn, k.data, k.len, &value, &len);
+    if (rc != 0) {
+        return rc;
+    }
+    cursor_init(&c, value, len);
+    uint8_t version = cursor_u8(&c);
+    ret->peak_viewers = cursor_be32(&c);
+    ret->views = cursor_be64(&c);
+    text_take(&c, ret->title, sizeof(ret->title));
+    text_take(&c, ret->category, sizeof(ret->category));
+    if (ret_viewers != NULL) {
+        lifecycle_viewers_take(&c, ret_viewers);
+    }
+    return cursor_ok(&c) && version == VALUE_VERSION ? 0 : WEIR_ECORRUPT;
+}
+
+static int info_put(struct fold_txn *txn, const char *channel, const Weir__BroadcastInfo *m,
+                    const struct lifecycle_info *info, const struct lifecycle_viewers *viewers)
+{
+    struct bytes b;
+    /* Several nodes may have counted. */
+    uint32_t peak = m->peak_viewers > info->peak_viewers ? m->peak_viewers : info->peak_viewers;
+    struct lifecycle_key k = lifecycle_key_broadcast('i', channel, m->broadcast_id);
+    bytes_init(&b, 16384);
+    bytes_put_u8(&b, VALUE_VERSION);
+    bytes_put_be32(&b, peak);
+    bytes_put_be64(&b, m->views > info->views ? m->views : info->views);
+    text_put(&b, m->title);
+    text_put(&b, m->category);
+    lifecycle_viewers_put(&b, viewers);
+    int rc = bytes_error(&b);
+    rc = rc == 0 ? fold_put(txn, k.data, k.len, b.data, b.len) : rc;
+    bytes_close(&b);
+    return rc;
+}
+
+int lifecycle_fold_info(struct fold_txn *txn, const char *channel, const Weir__BroadcastInfo *m,
+                        int64_t append_ms)
+{
+    struct lifecycle_info info = {.views = 0};
+    struct lifecycle_broadcast b = {0};
+    struct lifecycle_viewers viewers;
+    if (!text_valid_within(m->title, LIFECYCLE_TITLE_MAX) ||
+        !text_valid_within(m->category, LIFECYCLE_CATEGORY_MAX)) {
+        return VERDICT_MALFORMED;
+    }
+    int rc = lifecycle_read_broadcast(txn, channel, m->broadcast_id, &b);
+    if (rc != 0) {
+        return rc == WEIR_ENOTFOUND ? VERDICT_NOT_FOUND : rc;
+    }
+    lifecycle_viewers_init(&viewers);
+    rc = info_read(txn, channel, m->broadcast_id, &info, &viewers);
+    if (rc != 0 && rc != WEIR_ENOTFOUND) {
+        return rc;
+    }
+    int64_t at_ms = b.ended_ms != 0 && b.ended_ms < append_ms ? b.ended_ms : append_ms;
+    lifecycle_viewers_add(&viewers, at_ms - b.started_ms, m->viewers);
+    rc = info_put(txn, channel, m, &info, &viewers);
+    if (rc == 0 && b.ended_ms == 0 &&
+        (strcmp(info.title, m->title) != 0 || strcmp(info.category, m->category) != 0)) {
+        rc = recording_add_chapter(txn, channel, m);
+    }
+    return rc == 0 ? VERDICT_OK : rc;
+}
+
+/* --- Queries --- */
+
+int lifecycle_info(struct views *views, const char *channel, uint64_t broadcast,
+                   struct lifecycle_info *ret_info)
+{
+    struct fold_txn *txn = NULL;
+    *ret_info = (struct lifecycle_info){.views = 0};
+    int rc = views_read_begin(views, VIEW_LIFECYCLE,
+                              views_partition(views, VIEW_LIFECYCLE, channel), &txn);
+    if (rc == 0) {
+        rc = info_read(txn, channel, broadcast, ret_info, NULL);
+        views_read_end(txn);
+    }
+    return rc;
+}
+
+int lifecycle_viewers(struct views *views, const char *channel, uint64_t broadcast,
+                      struct lifecycle_viewers *ret_viewers)
+{
+    struct fold_txn *txn = NULL;
+    struct lifecycle_broadcast b = {0};
+    struct lifecycle_info info;
+    const struct lifecycle_channel *live = lifecycle_live(views, channel);
+    lifecycle_viewers_init(ret_viewers);
+    if (!name_valid(channel)) {
+        return WEIR_ENOTFOUND;
+    }
+    int rc = views_read_begin(views, VIEW_LIFECYCLE,
+                              views_partition(views, VIEW_LIFECYCLE, channel), &txn);
+    if (rc != 0) {
+        return rc;
+    }
+    rc = lifecycle_read_broadcast(txn, channel, broadcast, &b);
+    if (rc == 0) {
+        rc = info_read(txn, channel, broadcast, &info, ret_viewers);
+        rc = rc == WEIR_ENOTFOUND ? 0 : rc; /* nobody has watched */
+        int64_t end_ms = b.ended_ms;
+        if (live != NULL && live->broadcast.id == broadcast) {
+            end_ms = lifecycle_active_ms(live);
+        }
+        lifecycle_viewers_extend(ret_viewers, end_ms - b.started_ms);
+    }
+    views_read_end(txn);
+    return rc;
+}

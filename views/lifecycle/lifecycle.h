@@ -1,0 +1,278 @@
+/* Lifecycle: the publishers, transcode workers and parts of every channel, from the topic
+ * `lifecycle`. The fold (lifecycle.c) owns the stored state; these are the queries. Loop thread of
+ * the views.
+ *
+ * Rules, all decided in log order (proto/lifecycle.proto):
+ * - The newest SessionClaim owns the channel; its offset is the session's epoch. One that names a
+ *   session to follow counts only directly after that session. It continues the running broadcast,
+ *   else starts one. It closes every open segment as it is; the renditions continue with the next
+ *   number after a discontinuity.
+ * - A TranscodeAssign of the current session creates a worker; its offset is the worker's epoch.
+ * - RenditionStart, PartCommitted, Thumbnail count only from the current worker. A part must be
+ *   exactly the next (msn, part) of a rendition that this worker has started. A worker that takes
+ *   over in the middle of a segment starts with that segment's number and commits from the next
+ *   part on; numbers never go back.
+ * - BroadcastEnd of the current session closes open segments and makes the broadcast a VOD. One for
+ *   a timeout counts only without activity since its sender's view.
+ *
+ * Live channels are kept in memory with a ring of their newest segments, so that rendering a
+ * playlist reads nothing; everything else is read from the store. Pointers to live state are valid
+ * until the next loop iteration. */
+#ifndef VIEWS_LIFECYCLE_LIFECYCLE_H
+#define VIEWS_LIFECYCLE_LIFECYCLE_H
+
+#include "views/views.h"
+
+#define LIFECYCLE_TITLE_MAX      560
+#define LIFECYCLE_CATEGORY_MAX   64
+#define LIFECYCLE_NODE_MAX       63
+#define LIFECYCLE_ENCODER_MAX    128
+#define LIFECYCLE_REASON_MAX     32
+#define LIFECYCLE_NAME_MAX       16 /* rendition: [a-z0-9]{1,16}, not "master", "vod", "thumb" */
+#define LIFECYCLE_CODECS_MAX     64
+#define LIFECYCLE_OBJECT_MAX     81 /* "<16 hex>/<[a-z0-9_-][a-z0-9._-]{0,63}>" */
+#define LIFECYCLE_NODES_MAX      8
+#define LIFECYCLE_RENDITIONS_MAX 16  /* half as many below rules level 5 */
+#define LIFECYCLE_PARTS_MAX      256 /* of one segment; a worker must roll before */
+#define LIFECYCLE_RING_SEGMENTS  64
+#define LIFECYCLE_NO_EPOCH       (-1)
+
+/* Reason of a broadcast ended by an operator. Its encoder is refused for a minute, because encoders
+ * reconnect by themselves. */
+#define LIFECYCLE_REASON_OPERATOR "operator"
+
+/* Bytes [position, position + size) of an object, and the nodes that hold them. Without nodes, it
+ * is in the bucket. */
+struct lifecycle_object {
+    char name[LIFECYCLE_OBJECT_MAX + 1];
+    uint64_t position, size;
+    bool has_crc; /* false for init segments and thumbnails of older records */
+    uint32_t crc32c;
+    unsigned n_nodes;
+    char nodes[LIFECYCLE_NODES_MAX][LIFECYCLE_NODE_MAX + 1];
+};
+
+struct lifecycle_part {
+    uint32_t duration_us, size, crc32c;
+    uint64_t position;
+    uint32_t extent; /* index of its extent in the segment */
+    bool independent;
+};
+/* Neighbouring parts in one object on the same nodes. */
+struct lifecycle_extent {
+    unsigned n_nodes;
+    const char *object;
+    const char *nodes[LIFECYCLE_NODES_MAX];
+    char *text; /* memory of the strings; owned */
+};
+struct lifecycle_segment {
+    uint64_t msn;
+    int64_t start_us; /* on the broadcast's timeline */
+    int64_t wall_ms;
+    uint64_t duration_us, size;
+    uint32_t init;            /* number of its init segment */
+    uint32_t discontinuities; /* of the rendition so far, its own included */
+    bool discontinuity, complete;
+    bool removed;                    /* by a cut or a deletion: its bytes must not be used */
+    int64_t us_before, bytes_before; /* sums of the rendition's earlier segments */
+    int64_t append_ms;               /* of its last part */
+    unsigned n_parts, n_extents;
+    struct lifecycle_part *parts;
+    struct lifecycle_extent *extents;
+};
+
+struct lifecycle_rendition {
+    uint32_t id; /* the number in records: 0 source, 1 lower rendition, ... */
+    char name[LIFECYCLE_NAME_MAX + 1];
+    char codecs[LIFECYCLE_CODECS_MAX + 1];
+    uint32_t width, height, frame_rate_milli, bandwidth;
+    uint32_t part_target_ms, target_duration_ms; /* as first declared: constant for a broadcast */
+    uint32_t peak_bandwidth; /* highest of its complete segments, bits per second */
+    bool dependent;          /* a segment started without a key frame */
+    uint32_t init;           /* number of the newest init segment */
+    char init_object[LIFECYCLE_OBJECT_MAX + 1];
+    int64_t worker_epoch, session_epoch; /* the worker and session that last started it */
+    uint64_t start_msn;                  /* first segment of that start */
+    bool start_discontinuity;
+    /* The next part is (next_msn, next_part); next_part > 0: segment next_msn is open. */
+    uint64_t next_msn;
+    uint32_t next_part;
+    int64_t end_us; /* end of its newest part on the timeline */
+    /* Live only: the newest segments, oldest first; the last one may be open. */
+    unsigned n_segments;
+    struct lifecycle_segment *segments[LIFECYCLE_RING_SEGMENTS];
+};
+
+struct lifecycle_thumbnail {
+    struct lifecycle_object object; /* size 0: none */
+    uint32_t width, height;
+    uint64_t msn;
+};
+
+struct lifecycle_broadcast {
+    uint64_t id;
+    int64_t started_ms, ended_ms; /* ended_ms 0: still running */
+    int64_t start_offset;         /* of its first claim */
+    int64_t duration_us;          /* set when it has ended */
+    char reason[LIFECYCLE_REASON_MAX + 1];
+    struct lifecycle_thumbnail thumbnail;
+};
+
+/* A live channel: it has a claim, and its broadcast has not ended. */
+struct lifecycle_channel {
+    char name[NAME_LEN_MAX + 1];
+    uint32_t partition;
+    struct lifecycle_broadcast broadcast;
+    int64_t session_epoch, session_ms; /* offset and append time of the newest claim */
+    char session_node[LIFECYCLE_NODE_MAX + 1];
+    char encoder[LIFECYCLE_ENCODER_MAX + 1];
+    int64_t worker_epoch, worker_ms; /* LIFECYCLE_NO_EPOCH: no worker in this session yet */
+    char worker_node[LIFECYCLE_NODE_MAX + 1];
+    int64_t part_ms;  /* append time of the newest part; 0: none yet */
+    int64_t end_us;   /* end of the timeline: where a new session continues */
+    int64_t cut_us;   /* end of the last cut on the timeline; 0: none */
+    uint64_t version; /* grows with every accepted record; differs between nodes */
+    unsigned n_renditions;
+    struct lifecycle_rendition *renditions[LIFECYCLE_RENDITIONS_MAX]; /* by id */
+    struct list link;
+};
+
+/* Extra data for listeners of VIEW_LIFECYCLE; accepted records only. These are copies, because the
+ * live state may be newer: listeners run after the whole batch was folded. */
+struct lifecycle_outcome {
+    const char *channel;
+    uint64_t broadcast;
+    bool ended;         /* the broadcast ended with this record */
+    bool deleted;       /* this record deleted it, perhaps not all keys ... */
+    bool more;          /* ... then another one must follow */
+    bool removed;       /* a cut or a deletion: rendered answers are outdated */
+    bool discards;      /* files of the broadcast may no longer be needed */
+    bool has_rendition; /* RenditionStart and PartCommitted */
+    uint32_t rendition;
+};
+
+struct lifecycle_info {
+    char title[LIFECYCLE_TITLE_MAX + 1], category[LIFECYCLE_CATEGORY_MAX + 1];
+    uint32_t peak_viewers; /* most at once */
+    uint64_t views;        /* different persons */
+};
+/* WEIR_ENOTFOUND: nothing is known; *ret_info is empty. */
+int lifecycle_info(struct views *views, const char *channel, uint64_t broadcast,
+                   struct lifecycle_info *ret_info);
+
+/* People watching over the time of a broadcast: one figure for each step, the highest in it. Steps
+ * are a minute long, and twice as long each time that there are too many. */
+#define LIFECYCLE_STEP_MS     60000
+#define LIFECYCLE_FIGURES_MAX 1440
+struct lifecycle_viewers {
+    uint32_t step_ms;
+    uint32_t now; /* the newest figure reported */
+    uint32_t n;
+    uint32_t figures[LIFECYCLE_FIGURES_MAX];
+};
+/* Up to the broadcast's end, or its newest part. WEIR_ENOTFOUND: no such broadcast. */
+int lifecycle_viewers(struct views *views, const char *channel, uint64_t broadcast,
+                      struct lifecycle_viewers *ret_viewers);
+
+/* NULL when the channel is not live. */
+const struct lifecycle_channel *lifecycle_live(struct views *views, const char *channel);
+/* All live channels, in no order; a non-zero result of cb ends the walk and is returned. */
+typedef int (*lifecycle_live_cb)(void *data, const struct lifecycle_channel *channel);
+int lifecycle_live_each(struct views *views, lifecycle_live_cb cb, void *data);
+/* Value for SessionClaim.follows, to follow the current session; NULL: not live. */
+uint64_t lifecycle_claim_follows(const struct lifecycle_channel *channel);
+/* Append time of the newest claim or part. */
+int64_t lifecycle_active_ms(const struct lifecycle_channel *channel);
+
+/* By name; NULL: no such rendition. */
+const struct lifecycle_rendition *lifecycle_rendition_find(const struct lifecycle_channel *channel,
+                                                           const char *name);
+/* By the number in records. */
+const struct lifecycle_rendition *lifecycle_rendition_by_id(const struct lifecycle_channel *channel,
+                                                            uint32_t id);
+/* False for a rendition of earlier sessions that this one has not started. */
+bool lifecycle_rendition_current(const struct lifecycle_channel *channel,
+                                 const struct lifecycle_rendition *rendition);
+/* The growing segment; NULL when the newest one is complete. */
+const struct lifecycle_segment *lifecycle_open_segment(const struct lifecycle_rendition *rendition);
+/* Time from which a new worker needs input again: the earliest start of an open segment among the
+ * session's renditions, else the end of the timeline. */
+int64_t lifecycle_resume_us(const struct lifecycle_channel *channel);
+/* Bits per second of a segment, 0 for one without a duration. */
+uint32_t lifecycle_segment_bandwidth(const struct lifecycle_segment *segment);
+/* A part of a segment as a range of its object. */
+void lifecycle_part_object(const struct lifecycle_segment *segment, unsigned part,
+                           struct lifecycle_object *ret_object);
+
+/* Stored state, also of ended broadcasts. 0, WEIR_ENOTFOUND, WEIR_EUNAVAILABLE (the topic is still
+ * unknown), or an error of the store. */
+int lifecycle_broadcast(struct views *views, const char *channel, uint64_t broadcast,
+                        struct lifecycle_broadcast *ret_broadcast);
+/* Newest first, including the running one; a non-zero result of cb ends the walk and is
+ * returned. */
+typedef int (*lifecycle_broadcast_cb)(void *data, const struct lifecycle_broadcast *broadcast);
+int lifecycle_broadcasts(struct views *views, const char *channel, lifecycle_broadcast_cb cb,
+                         void *data);
+/* Only those with a lower start_offset. */
+int lifecycle_broadcasts_before(struct views *views, const char *channel, int64_t start_offset,
+                                lifecycle_broadcast_cb cb, void *data);
+/* By id; n_segments is 0. */
+typedef int (*lifecycle_rendition_cb)(void *data, const struct lifecycle_rendition *rendition);
+int lifecycle_renditions(struct views *views, const char *channel, uint64_t broadcast,
+                         lifecycle_rendition_cb cb, void *data);
+typedef int (*lifecycle_segment_cb)(void *data, const struct lifecycle_segment *segment);
+/* All segments of a rendition, oldest first, or newest first when `reverse`. */
+int lifecycle_segments(struct views *views, const char *channel, uint64_t broadcast,
+                       uint32_t rendition, bool reverse, lifecycle_segment_cb cb, void *data);
+/* Oldest first, from number `msn` on. */
+int lifecycle_segments_from(struct views *views, const char *channel, uint64_t broadcast,
+                            uint32_t rendition, uint64_t msn, lifecycle_segment_cb cb, void *data);
+/* One segment, from the ring or the store. If it exists, cb runs once, and its result is
+ * returned. */
+int lifecycle_segment(struct views *views, const char *channel, uint64_t broadcast,
+                      uint32_t rendition, uint64_t msn, lifecycle_segment_cb cb, void *data);
+int lifecycle_init(struct views *views, const char *channel, uint64_t broadcast, uint32_t rendition,
+                   uint32_t init, struct lifecycle_object *ret_object);
+
+/* Deleted broadcasts of a partition with an id above `after`, so that a node can remove their media
+ * after an absence. A non-zero result of cb ends the walk and is returned. `more`: keys are left
+ * for another BroadcastDelete. */
+typedef int (*lifecycle_deleted_cb)(void *data, const char *channel, uint64_t broadcast, bool more);
+int lifecycle_deleted(struct views *views, uint32_t partition, uint64_t after,
+                      lifecycle_deleted_cb cb, void *data);
+
+/* All broadcasts, in pages; `place` as below. cb gets the channel and the broadcast. */
+typedef int (*lifecycle_listed_cb)(void *data, const char *channel,
+                                   const struct lifecycle_broadcast *broadcast);
+struct lifecycle_place;
+int lifecycle_listed(struct views *views, struct lifecycle_place *place, unsigned max,
+                     lifecycle_listed_cb cb, void *data);
+
+/* All objects that belong on the nodes' disks, in pages, to repair replicas. A place is a plain value, and
+ * stays valid while the view changes; objects added before it are not visited. Zeroed: the
+ * start. */
+struct lifecycle_place {
+    uint32_t partition;
+    unsigned kind; /* of keys */
+    unsigned key_len;
+    uint8_t key[64]; /* last visited key; key_len 0: none of this kind yet */
+};
+/* Segments of channels from that letter on. */
+struct lifecycle_place lifecycle_place_from(uint32_t partition, char letter);
+/* Exactly one is set: a segment, or any other object. Borrowed. */
+struct lifecycle_stored {
+    const struct lifecycle_segment *segment;
+    const struct lifecycle_object *object;
+    bool optional; /* a picture that older versions did not repair, so it may be lost */
+};
+typedef int (*lifecycle_stored_cb)(void *data, const struct lifecycle_stored *stored);
+/* Visits at most `max` keys from `place` on, and advances it. 1: there is more; 0: that was the
+ * end; negative: an error of the store, or the result of cb (place is then before that key). */
+int lifecycle_walk(struct views *views, struct lifecycle_place *place, unsigned max,
+                   lifecycle_stored_cb cb, void *data);
+/* The same for those objects of one broadcast that belong in the bucket. */
+int lifecycle_walk_one(struct views *views, const char *channel, uint64_t broadcast,
+                       struct lifecycle_place *place, unsigned max, lifecycle_stored_cb cb,
+                       void *data);
+
+#endif

@@ -1,0 +1,127 @@
+/* Internals of the lifecycle view: lifecycle.c (the fold), lifecycle_state.c (memory and stored
+ * values), lifecycle_query.c.
+ *
+ * Keys of a partition (channel ends with NUL where something follows; numbers are big endian):
+ *
+ *   'c' channel                               a live channel: session and worker
+ *   'b' channel broadcast8                    a broadcast
+ *   'n' channel start-offset8                 be64 broadcast: the order of a channel's broadcasts
+ *   'r' channel broadcast8 rendition1         a rendition, as it was last started
+ *   'd' channel broadcast8 rendition1 init4   one of its init segments
+ *   's' channel broadcast8 rendition1 msn8    a segment with its parts
+ *   'i' channel broadcast8                    title and viewers of a broadcast (lifecycle_info.c)
+ *
+ * More keys are in recording_priv.h.
+ *
+ * Values start with a version byte, strings end with NUL; each layout is beside its encoder in
+ * lifecycle_state.c. */
+#ifndef VIEWS_LIFECYCLE_PRIV_H
+#define VIEWS_LIFECYCLE_PRIV_H
+
+#include "views/fold.h"
+#include "views/lifecycle/lifecycle.h"
+
+#define LIFECYCLE_BUCKETS   4096
+#define LIFECYCLE_VALUE_MAX (1u << 20)
+#define LIFECYCLE_MSN_MAX   (1ull << 53)
+#define LIFECYCLE_ID_MAX    255
+
+struct lifecycle_state {
+    struct views *views;
+    struct list buckets[LIFECYCLE_BUCKETS]; /* live channels */
+};
+
+struct lifecycle_fold {
+    struct lifecycle_state *state;
+    struct fold_txn *txn;
+    const struct fold_record *record;
+    const char *name;
+    struct lifecycle_channel *channel; /* NULL: not live */
+    struct lifecycle_outcome *outcome;
+};
+
+bool lifecycle_nodes_valid(size_t n, char *const *nodes);
+void lifecycle_object_set(struct lifecycle_object *o, const char *name, uint32_t size,
+                          uint32_t crc32c, size_t n_nodes, char *const *nodes);
+/* WEIR_ENOTFOUND: an invalid name. */
+int lifecycle_read_begin(struct views *views, const char *channel, struct fold_txn **ret_txn);
+
+struct lifecycle_key {
+    size_t len;
+    uint8_t data[1 + NAME_LEN_MAX + 1 + 8 + 1 + 8];
+};
+struct lifecycle_key lifecycle_key_channel(const char *channel);
+/* 'b', 'n', or the prefix of 'r', 'd', 's'; `channel` is valid. */
+struct lifecycle_key lifecycle_key_broadcast(char kind, const char *channel, uint64_t number);
+struct lifecycle_key lifecycle_key_all(char kind, const char *channel);
+void lifecycle_key_u8(struct lifecycle_key *k, uint32_t v);
+void lifecycle_key_be32(struct lifecycle_key *k, uint32_t v);
+void lifecycle_key_be64(struct lifecycle_key *k, uint64_t v);
+
+/* --- lifecycle_delete.c: a verdict, or (negative) an error --- */
+struct Weir__BroadcastDelete;
+int lifecycle_fold_delete(struct lifecycle_fold *f, const struct Weir__BroadcastDelete *m);
+/* Of a deleted broadcast without clips. */
+int lifecycle_drop_segments(struct lifecycle_fold *f, uint64_t id);
+
+/* --- lifecycle_info.c: the same --- */
+struct Weir__BroadcastInfo;
+int lifecycle_fold_info(struct fold_txn *txn, const char *channel,
+                        const struct Weir__BroadcastInfo *m, int64_t append_ms);
+
+/* --- lifecycle_viewers.c: pure. Times count from the broadcast's start --- */
+void lifecycle_viewers_init(struct lifecycle_viewers *v);
+/* Repeats the newest figure up to that time. */
+void lifecycle_viewers_extend(struct lifecycle_viewers *v, int64_t at_ms);
+void lifecycle_viewers_add(struct lifecycle_viewers *v, int64_t at_ms, uint32_t now);
+void lifecycle_viewers_put(struct bytes *b, const struct lifecycle_viewers *v);
+/* Errors stick to the cursor. */
+void lifecycle_viewers_take(struct cursor *c, struct lifecycle_viewers *ret);
+
+/* --- Memory; NULL: out of memory --- */
+/* Also checks the partition: a record under a wrong key must not reach the channel of its name. */
+struct lifecycle_channel *lifecycle_find(struct lifecycle_state *state, uint32_t partition,
+                                         const char *channel);
+struct lifecycle_channel *lifecycle_channel_new(struct lifecycle_state *state, const char *name,
+                                                uint32_t partition);
+void lifecycle_channel_free(struct lifecycle_channel *c);
+/* Keeps the order by id. */
+struct lifecycle_rendition *lifecycle_rendition_new(struct lifecycle_channel *c, uint32_t id);
+struct lifecycle_segment *lifecycle_segment_new(void);
+void lifecycle_segment_free(struct lifecycle_segment *s); /* may be NULL */
+/* The ring owns the segment; when full, it drops the oldest. */
+void lifecycle_ring_push(struct lifecycle_rendition *r, struct lifecycle_segment *s);
+struct lifecycle_segment *lifecycle_newest(const struct lifecycle_rendition *r); /* or NULL */
+/* Sets part->extent: the last extent when object and nodes are the same, else a new one.
+ * WEIR_ENOMEM. */
+int lifecycle_segment_add(struct lifecycle_segment *s, const struct lifecycle_part *part,
+                          const char *object, const char *const *nodes, unsigned n_nodes);
+
+/* Derives the ends of the renditions and of the channel from the newest segments. */
+void lifecycle_timeline_update(struct lifecycle_channel *c);
+
+/* --- Stored values --- */
+int lifecycle_read_broadcast(struct fold_txn *txn, const char *channel, uint64_t id,
+                             struct lifecycle_broadcast *ret_broadcast);
+int lifecycle_put_channel(struct fold_txn *txn, const struct lifecycle_channel *c);
+int lifecycle_put_broadcast(struct fold_txn *txn, const char *channel,
+                            const struct lifecycle_broadcast *b);
+int lifecycle_put_rendition(struct fold_txn *txn, const struct lifecycle_channel *c,
+                            const struct lifecycle_rendition *r);
+int lifecycle_put_init(struct fold_txn *txn, const struct lifecycle_channel *c, uint32_t rendition,
+                       uint32_t init, const struct lifecycle_object *object);
+int lifecycle_put_segment(struct fold_txn *txn, const struct lifecycle_channel *c,
+                          uint32_t rendition, const struct lifecycle_segment *s);
+void lifecycle_encode_object(struct bytes *b, const struct lifecycle_object *object);
+/* WEIR_ECORRUPT when the encoders can't have written the bytes. */
+int lifecycle_decode_channel(const uint8_t *value, size_t len, struct lifecycle_channel *ret);
+int lifecycle_decode_broadcast(const uint8_t *value, size_t len, struct lifecycle_broadcast *ret);
+int lifecycle_decode_rendition(const uint8_t *value, size_t len, struct lifecycle_rendition *ret);
+int lifecycle_decode_object(const uint8_t *value, size_t len, struct lifecycle_object *ret);
+int lifecycle_decode_segment(uint64_t msn, const uint8_t *value, size_t len,
+                             struct lifecycle_segment **ret);
+
+/* Loads all live channels of a partition from the store, and replaces those in memory. */
+int lifecycle_load(void *state, uint32_t partition, struct fold_txn *txn, struct error *err);
+
+#endif

@@ -1,0 +1,336 @@
+#include <assert.h>
+#include <string.h>
+
+#include "views/recording/priv.h"
+#include "views/text.h"
+
+const struct lifecycle_channel *lifecycle_live(struct views *views, const char *channel)
+{
+    struct lifecycle_state *state = views_state(views, VIEW_LIFECYCLE);
+    if (state == NULL || views_partitions(views, VIEW_LIFECYCLE) == 0) {
+        return NULL;
+    }
+    return lifecycle_find(state, views_partition(views, VIEW_LIFECYCLE, channel), channel);
+}
+
+int lifecycle_live_each(struct views *views, lifecycle_live_cb cb, void *data)
+{
+    struct lifecycle_state *state = views_state(views, VIEW_LIFECYCLE);
+    for (unsigned i = 0; state != NULL && i < LIFECYCLE_BUCKETS; i++) {
+        LIST_FOREACH_SAFE(it, next, &state->buckets[i])
+        {
+            struct lifecycle_channel *c = list_entry(it, struct lifecycle_channel, link);
+            bool own = c->partition == views_partition(views, VIEW_LIFECYCLE, c->name);
+            int rc = own ? cb(data, c) : 0;
+            if (rc != 0) {
+                return rc;
+            }
+        }
+    }
+    return 0;
+}
+
+uint64_t lifecycle_claim_follows(const struct lifecycle_channel *channel)
+{
+    return channel == NULL ? 1 : (uint64_t)channel->session_epoch + 2;
+}
+
+int64_t lifecycle_active_ms(const struct lifecycle_channel *channel)
+{
+    return channel->part_ms > channel->session_ms ? channel->part_ms : channel->session_ms;
+}
+
+const struct lifecycle_rendition *lifecycle_rendition_find(const struct lifecycle_channel *channel,
+                                                           const char *name)
+{
+    for (unsigned i = 0; i < channel->n_renditions; i++) {
+        if (strcmp(channel->renditions[i]->name, name) == 0) {
+            return channel->renditions[i];
+        }
+    }
+    return NULL;
+}
+
+const struct lifecycle_rendition *lifecycle_rendition_by_id(const struct lifecycle_channel *channel,
+                                                            uint32_t id)
+{
+    for (unsigned i = 0; i < channel->n_renditions; i++) {
+        if (channel->renditions[i]->id == id) {
+            return channel->renditions[i];
+        }
+    }
+    return NULL;
+}
+
+/* Renditions of the last session stay visible until this one has started one. */
+bool lifecycle_rendition_current(const struct lifecycle_channel *channel,
+                                 const struct lifecycle_rendition *rendition)
+{
+    int64_t newest = LIFECYCLE_NO_EPOCH;
+    for (unsigned i = 0; i < channel->n_renditions; i++) {
+        int64_t epoch = channel->renditions[i]->session_epoch;
+        newest = epoch > newest ? epoch : newest;
+    }
+    return rendition->session_epoch == newest;
+}
+
+const struct lifecycle_segment *lifecycle_open_segment(const struct lifecycle_rendition *rendition)
+{
+    return rendition->next_part > 0 ? lifecycle_newest(rendition) : NULL;
+}
+
+int64_t lifecycle_resume_us(const struct lifecycle_channel *channel)
+{
+    int64_t resume_us = channel->end_us;
+    for (unsigned i = 0; i < channel->n_renditions; i++) {
+        const struct lifecycle_rendition *r = channel->renditions[i];
+        const struct lifecycle_segment *s = lifecycle_open_segment(r);
+        int64_t from_us = s != NULL ? s->start_us : r->end_us;
+        if (r->session_epoch == channel->session_epoch && from_us < resume_us) {
+            resume_us = from_us;
+        }
+    }
+    return resume_us;
+}
+
+uint32_t lifecycle_segment_bandwidth(const struct lifecycle_segment *segment)
+{
+    uint64_t us = segment->duration_us;
+    uint64_t bps = us > 0 ? segment->size * 8000000 / us : 0;
+    return bps < UINT32_MAX ? (uint32_t)bps : UINT32_MAX;
+}
+
+void lifecycle_part_object(const struct lifecycle_segment *segment, unsigned part,
+                           struct lifecycle_object *ret_object)
+{
+    assert(part < segment->n_parts);
+    const struct lifecycle_part *p = &segment->parts[part];
+    const struct lifecycle_extent *e = &segment->extents[p->extent];
+    memset(ret_object, 0, sizeof(*ret_object));
+    text_copy(ret_object->name, sizeof(ret_object->name), e->object);
+    ret_object->position = p->position;
+    ret_object->size = p->size;
+    ret_object->has_crc = true;
+    ret_object->crc32c = p->crc32c;
+    ret_object->n_nodes = e->n_nodes;
+    for (unsigned i = 0; i < e->n_nodes; i++) {
+        text_copy(ret_object->nodes[i], sizeof(ret_object->nodes[i]), e->nodes[i]);
+    }
+}
+
+/* --- From the store --- */
+
+int lifecycle_read_begin(struct views *views, const char *channel, struct fold_txn **ret_txn)
+{
+    if (!name_valid(channel)) {
+        return WEIR_ENOTFOUND;
+    }
+    return views_read_begin(views, VIEW_LIFECYCLE, views_partition(views, VIEW_LIFECYCLE, channel),
+                            ret_txn);
+}
+
+int lifecycle_read_broadcast(struct fold_txn *txn, const char *channel, uint64_t id,
+                             struct lifecycle_broadcast *ret_broadcast)
+{
+    struct lifecycle_key k = lifecycle_key_broadcast('b', channel, id);
+    const uint8_t *value = NULL;
+    size_t len = 0;
+    int rc = fold_read(txn, k.data, k.len, &value, &len);
+    return rc == 0 ? lifecycle_decode_broadcast(value, len, ret_broadcast) : rc;
+}
+
+int lifecycle_broadcast(struct views *views, const char *channel, uint64_t broadcast,
+                        struct lifecycle_broadcast *ret_broadcast)
+{
+    struct fold_txn *txn = NULL;
+    int rc = lifecycle_read_begin(views, channel, &txn);
+    if (rc != 0) {
+        return rc;
+    }
+    struct lifecycle_broadcast b;
+    rc = lifecycle_read_broadcast(txn, channel, broadcast, &b);
+    views_read_end(txn);
+    if (rc == 0) {
+        *ret_broadcast = b;
+    }
+    return rc;
+}
+
+struct walk {
+    struct fold_txn *txn;
+    const char *channel;
+    void *cb_data;
+    lifecycle_broadcast_cb broadcast;
+    lifecycle_rendition_cb rendition;
+    lifecycle_segment_cb segment;
+    const struct recording *recording;
+};
+
+static int walk_broadcast(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
+                          size_t len)
+{
+    (void)key;
+    (void)key_len;
+    const struct walk *w = data;
+    struct lifecycle_broadcast b;
+    if (len != 8) {
+        return WEIR_ECORRUPT;
+    }
+    int rc = lifecycle_read_broadcast(w->txn, w->channel, load_be64(value), &b);
+    return rc == 0 ? w->broadcast(w->cb_data, &b) : rc;
+}
+
+int lifecycle_broadcasts_before(struct views *views, const char *channel, int64_t start_offset,
+                                lifecycle_broadcast_cb cb, void *data)
+{
+    struct walk w = {.channel = channel, .cb_data = data, .broadcast = cb};
+    int rc = start_offset <= 0 ? 0 : lifecycle_read_begin(views, channel, &w.txn);
+    if (rc != 0 || start_offset <= 0) {
+        return rc;
+    }
+    struct lifecycle_key all = lifecycle_key_all('n', channel);
+    struct lifecycle_key from = lifecycle_key_broadcast('n', channel, (uint64_t)start_offset - 1);
+    rc = fold_scan_from(w.txn, all.data, all.len, from.data, from.len, true, walk_broadcast, &w);
+    views_read_end(w.txn);
+    return rc;
+}
+
+int lifecycle_broadcasts(struct views *views, const char *channel, lifecycle_broadcast_cb cb,
+                         void *data)
+{
+    return lifecycle_broadcasts_before(views, channel, INT64_MAX, cb, data);
+}
+
+static int walk_rendition(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
+                          size_t len)
+{
+    (void)key;
+    (void)key_len;
+    const struct walk *w = data;
+    struct lifecycle_rendition r = {0};
+    int rc = lifecycle_decode_rendition(value, len, &r);
+    return rc == 0 ? w->rendition(w->cb_data, &r) : rc;
+}
+
+int lifecycle_renditions(struct views *views, const char *channel, uint64_t broadcast,
+                         lifecycle_rendition_cb cb, void *data)
+{
+    struct walk w = {.cb_data = data, .rendition = cb};
+    int rc = lifecycle_read_begin(views, channel, &w.txn);
+    if (rc != 0) {
+        return rc;
+    }
+    struct lifecycle_key k = lifecycle_key_broadcast('r', channel, broadcast);
+    rc = fold_scan(w.txn, k.data, k.len, false, walk_rendition, &w);
+    views_read_end(w.txn);
+    return rc;
+}
+
+static int walk_segment(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
+                        size_t len)
+{
+    const struct walk *w = data;
+    struct lifecycle_segment *s = NULL;
+    int rc = lifecycle_decode_segment(load_be64(key + key_len - 8), value, len, &s);
+    if (rc != 0) {
+        return rc;
+    }
+    rc = recording_apply(w->recording, key[key_len - 9], s);
+    rc = rc == 0 ? w->segment(w->cb_data, s) : rc;
+    lifecycle_segment_free(s);
+    return rc;
+}
+
+static int walk_segments(struct views *views, struct walk w, uint64_t broadcast, uint32_t rendition,
+                         uint64_t msn, bool reverse)
+{
+    struct recording r;
+    if (rendition > LIFECYCLE_ID_MAX || !name_valid(w.channel)) {
+        return WEIR_ENOTFOUND;
+    }
+    int rc = recording_open(views, w.channel, broadcast, &r);
+    if (rc != 0) {
+        return rc == WEIR_ENOTFOUND ? 0 : rc;
+    }
+    struct lifecycle_key k = lifecycle_key_broadcast('s', w.channel, broadcast);
+    lifecycle_key_u8(&k, rendition);
+    lifecycle_key_be64(&k, msn);
+    w.recording = &r;
+    rc = fold_scan_from(r.txn, k.data, k.len - 8, k.data, k.len, reverse, walk_segment, &w);
+    recording_close(&r);
+    return rc;
+}
+
+int lifecycle_segments(struct views *views, const char *channel, uint64_t broadcast,
+                       uint32_t rendition, bool reverse, lifecycle_segment_cb cb, void *data)
+{
+    const struct walk w = {.channel = channel, .cb_data = data, .segment = cb};
+    return walk_segments(views, w, broadcast, rendition, reverse ? UINT64_MAX : 0, reverse);
+}
+
+int lifecycle_segments_from(struct views *views, const char *channel, uint64_t broadcast,
+                            uint32_t rendition, uint64_t msn, lifecycle_segment_cb cb, void *data)
+{
+    const struct walk w = {.channel = channel, .cb_data = data, .segment = cb};
+    return walk_segments(views, w, broadcast, rendition, msn, false);
+}
+
+static const struct lifecycle_segment *ring_find(struct views *views, const char *channel,
+                                                 uint64_t broadcast, uint32_t rendition,
+                                                 uint64_t msn)
+{
+    const struct lifecycle_channel *c = lifecycle_live(views, channel);
+    const struct lifecycle_rendition *r =
+        c != NULL && c->broadcast.id == broadcast ? lifecycle_rendition_by_id(c, rendition) : NULL;
+    if (r == NULL || r->n_segments == 0 || msn < r->segments[0]->msn ||
+        msn - r->segments[0]->msn >= r->n_segments) {
+        return NULL;
+    }
+    return r->segments[msn - r->segments[0]->msn]; /* numbers have no gaps */
+}
+
+int lifecycle_segment(struct views *views, const char *channel, uint64_t broadcast,
+                      uint32_t rendition, uint64_t msn, lifecycle_segment_cb cb, void *data)
+{
+    const struct lifecycle_segment *live = ring_find(views, channel, broadcast, rendition, msn);
+    if (live != NULL) {
+        return cb(data, live);
+    }
+    if (!name_valid(channel) || rendition > LIFECYCLE_ID_MAX) {
+        return WEIR_ENOTFOUND;
+    }
+    struct recording r;
+    struct lifecycle_segment *s = NULL;
+    int rc = recording_open(views, channel, broadcast, &r);
+    rc = rc == 0 ? recording_read_segment(&r, rendition, (int64_t)msn, &s) : rc;
+    rc = rc == 0 ? recording_apply(&r, rendition, s) : rc;
+    recording_close(&r);
+    rc = rc == 0 ? cb(data, s) : rc;
+    lifecycle_segment_free(s);
+    return rc;
+}
+
+int lifecycle_init(struct views *views, const char *channel, uint64_t broadcast, uint32_t rendition,
+                   uint32_t init, struct lifecycle_object *ret_object)
+{
+    struct recording r;
+    int rc = rendition > LIFECYCLE_ID_MAX ? WEIR_ENOTFOUND
+                                          : recording_open(views, channel, broadcast, &r);
+    if (rc != 0) {
+        return rc;
+    }
+    struct lifecycle_key k = lifecycle_key_broadcast('d', channel, broadcast);
+    lifecycle_key_u8(&k, rendition);
+    lifecycle_key_be32(&k, init);
+    const uint8_t *value = NULL;
+    size_t len = 0;
+    struct lifecycle_object object;
+    rc = fold_read(r.txn, k.data, k.len, &value, &len);
+    rc = rc == 0 ? lifecycle_decode_object(value, len, &object) : rc;
+    recording_close(&r);
+    if (rc == 0) {
+        *ret_object = object;
+        ret_object->n_nodes = r.moved ? 0 : object.n_nodes;
+    }
+    return rc;
+}

@@ -1,0 +1,286 @@
+/* Clips. A clip is be64 broadcast, offset, created ms, bytes, a span, its maker and its title. Its
+ * effect is at its start on the timeline; the target is its id and its end. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "views/recording/priv.h"
+
+#define CLIP            'k'
+#define DAY_MS          86400000
+#define SLACK_US        100000 /* 30 segments at 29.97 fps last a little more than a minute */
+#define TIMELINE_MS_MAX 180000 /* of a clip, with the holes that lost input leaves */
+
+bool clip_title_valid(const char *title)
+{
+    size_t len = strnlen(title, CLIP_TITLE_MAX + 1), points = 0;
+    return len > strspn(title, " ") && len <= CLIP_TITLE_MAX && text_valid(title, len, &points) &&
+           points <= CLIP_TITLE_POINTS;
+}
+
+static void key_of(struct view_key *k, char kind, const char *channel, int64_t number)
+{
+    view_key_begin(k, kind, channel);
+    view_key_number(k, number);
+}
+
+static int clip_read(struct fold_txn *txn, const char *channel, uint64_t id, struct clip *ret)
+{
+    struct view_key k;
+    struct cursor c;
+    const uint8_t *value = NULL;
+    size_t len = 0;
+    key_of(&k, CLIP, channel, (int64_t)id);
+    int rc = fold_read(txn, k.data, k.len, &value, &len);
+    if (rc != 0) {
+        return rc;
+    }
+    cursor_init(&c, value, len);
+    ret->id = id;
+    ret->broadcast = cursor_be64(&c);
+    ret->offset = (int64_t)cursor_be64(&c);
+    ret->created_ms = (int64_t)cursor_be64(&c);
+    ret->bytes = (int64_t)cursor_be64(&c);
+    recording_span_take(&c, &ret->span);
+    text_take(&c, ret->by, sizeof(ret->by));
+    text_take(&c, ret->title, sizeof(ret->title));
+    return cursor_ok(&c) ? 0 : WEIR_ECORRUPT;
+}
+
+static int clip_write(const struct recording *r, const struct clip *clip)
+{
+    char target[48];
+    const struct recording_actor actor = recording_actor(r->id, CLIP);
+    const struct effect e = {r->channel, actor.name, target, clip->span.from.us / 1000,
+                             clip->offset};
+    struct view_key k;
+    struct bytes b;
+    (void)snprintf(target, sizeof(target), "%016" PRIx64 " %" PRId64, clip->id, clip->span.to.us);
+    bytes_init(&b, LIFECYCLE_VALUE_MAX);
+    bytes_put_be64(&b, clip->broadcast);
+    bytes_put_be64(&b, (uint64_t)clip->offset);
+    bytes_put_be64(&b, (uint64_t)clip->created_ms);
+    bytes_put_be64(&b, (uint64_t)clip->bytes);
+    recording_span_put(&b, &clip->span);
+    text_put(&b, clip->by);
+    text_put(&b, clip->title);
+    key_of(&k, CLIP, r->channel, (int64_t)clip->id);
+    int rc = recording_put(r->txn, &k, &b);
+    key_of(&k, 'o', r->channel, clip->offset);
+    rc = rc == 0 ? value_put_number(r->txn, &k, (int64_t)clip->id) : rc;
+    return rc == 0 ? effects_create(r->txn, &e) : rc;
+}
+
+/* --- Creating --- */
+
+static bool too_long(const struct recording_span *s)
+{
+    return s->to.position_us - s->from.position_us > CLIP_MS_MAX * 1000 + SLACK_US ||
+           s->to.us - s->from.us > TIMELINE_MS_MAX * 1000 ||
+           s->to.msn - s->from.msn > CLIP_SEGMENTS_MAX;
+}
+
+/* Complete segments, from a key frame on. What an incomplete one lacks is added at the start. */
+static int round_out(struct recording *r, const Weir__ClipCreate *m, struct recording_span *ret)
+{
+    struct recording_row row;
+    int rc = recording_seek(r, RECORDING_POSITION, m->to_ms * 1000 - 1, &row);
+    struct recording_span s = {.to = row.complete ? row.span.to : row.span.from}, kept;
+    int64_t missing_us = row.complete ? 0 : m->to_ms * 1000 - s.to.position_us;
+    bool enough = m->from_ms * 1000 >= row.span.to.position_us;
+    s.from = s.to;
+    *ret = s;
+    while (rc == 0 && !enough) {
+        rc = recording_row(r, 0, s.from.msn - 1, &row);
+        s.from = row.span.from;
+        enough = too_long(&s);
+        if (rc == 0 && !enough && row.independent) {
+            *ret = s;
+            enough = s.from.position_us < (m->from_ms + 1) * 1000 - missing_us;
+        }
+    }
+    if (rc != 0 && rc != WEIR_ENOTFOUND) {
+        return rc;
+    }
+    s = *ret;
+    if (recording_kept(r, s).position_us + SLACK_US < CLIP_MS_MIN * 1000 ||
+        !recording_next_kept(r, &s, &kept)) {
+        return VERDICT_ORDER;
+    }
+    ret->from = kept.from;
+    return 0;
+}
+
+static int count_for_user(struct lifecycle_fold *f, const char *user)
+{
+    struct view_key k;
+    int64_t today = f->record->append_ms / DAY_MS * (CLIPS_PER_DAY + 1), count = 0;
+    view_key_begin(&k, 'u', f->name);
+    view_key_text(&k, user);
+    int rc = value_get_number(f->txn, &k, &count);
+    count = count > today ? count : today;
+    if (rc != 0 || count - today == CLIPS_PER_DAY) {
+        return rc != 0 ? rc : VERDICT_RATE;
+    }
+    return value_put_number(f->txn, &k, count + 1);
+}
+
+int recording_fold_clip(struct lifecycle_fold *f, const Weir__ClipCreate *m)
+{
+    struct recording r;
+    struct clip clip;
+    Weir__ChannelLimits limits;
+    if (m->id == 0 || m->from_ms < 0 || m->to_ms <= m->from_ms || m->to_ms > RECORDING_MS_MAX ||
+        !clip_title_valid(m->title) || !text_is_word(m->by, 0, NAME_LEN_MAX)) {
+        return VERDICT_MALFORMED;
+    }
+    int rc = clip_read(f->txn, f->name, m->id, &clip);
+    if (rc != WEIR_ENOTFOUND) {
+        return rc == 0 ? VERDICT_DUPLICATE : rc;
+    }
+    clip = (struct clip){.id = m->id,
+                         .broadcast = m->broadcast_id,
+                         .offset = f->record->offset,
+                         .created_ms = f->record->append_ms};
+    text_copy(clip.by, sizeof(clip.by), m->by);
+    text_copy(clip.title, sizeof(clip.title), m->title);
+    rc = recording_of_record(f, m->broadcast_id, &r);
+    rc = rc != 0 ? rc : r.deleted ? VERDICT_NOT_FOUND : round_out(&r, m, &clip.span);
+    rc = rc == 0 ? recording_span_bytes(&r, &clip.span, &clip.bytes) : rc;
+    rc = rc == 0 ? recording_limits_get(f->txn, f->name, &limits) : rc;
+    if (rc != 0 || limits.no_clips) {
+        return rc != 0 ? rc : VERDICT_PAUSED;
+    }
+    limits.clip_bytes += clip.bytes;
+    r.n_clips++;
+    if (m->quota_mib != 0 && limits.clip_bytes > (int64_t)m->quota_mib << 20) {
+        return VERDICT_LIMIT;
+    }
+    rc = m->by[0] != '\0' ? count_for_user(f, m->by) : 0;
+    rc = rc == 0 ? recording_limits_put(f->txn, f->name, &limits) : rc;
+    rc = rc == 0 ? clip_write(&r, &clip) : rc;
+    return rc == 0 ? recording_save(&r) : rc;
+}
+
+/* --- Invalidating --- */
+
+struct invalidation {
+    struct recording *r;
+    const struct recording_span *cut; /* NULL: a deletion */
+};
+
+static int on_invalid(void *data, const struct effect *e)
+{
+    const struct invalidation *v = data;
+    struct recording *r = v->r;
+    struct clip clip;
+    struct view_key k;
+    Weir__ChannelLimits limits;
+    int rc = clip_read(r->txn, r->channel, strtoull(e->target, NULL, 16), &clip);
+    rc = rc == 0 ? recording_limits_get(r->txn, r->channel, &limits) : rc;
+    if (rc != 0) {
+        return rc;
+    }
+    if (v->cut != NULL && clip.span.to.msn > v->cut->to.msn) {
+        clip.span.from = v->cut->to;
+        return clip_write(r, &clip);
+    }
+    r->n_clips--;
+    limits.clip_bytes -= clip.bytes;
+    key_of(&k, CLIP, r->channel, (int64_t)clip.id);
+    rc = fold_delete(r->txn, k.data, k.len);
+    key_of(&k, 'o', r->channel, clip.offset);
+    rc = rc == 0 ? fold_delete(r->txn, k.data, k.len) : rc;
+    return rc == 0 ? recording_limits_put(r->txn, r->channel, &limits) : rc;
+}
+
+int recording_cut_clips(struct recording *r, const struct recording_span *cut)
+{
+    const struct recording_actor actor = recording_actor(r->id, CLIP);
+    const struct effect_range range = {r->channel, actor.name, cut->from.us / 1000,
+                                       cut->to.us / 1000 - 1, 0};
+    return range.to_ms < 0
+               ? 0
+               : effects_invalidate(r->txn, &range, on_invalid, &(struct invalidation){r, cut});
+}
+
+int recording_fold_clip_delete(struct lifecycle_fold *f, const Weir__ClipDelete *m)
+{
+    struct recording r;
+    struct clip clip = {0};
+    int rc = recording_verdict(clip_read(f->txn, f->name, m->id, &clip));
+    rc = rc == 0 ? recording_of_record(f, clip.broadcast, &r) : rc;
+    if (rc != 0) {
+        return rc;
+    }
+    const struct recording_actor actor = recording_actor(r.id, CLIP);
+    const int64_t ms = clip.span.from.us / 1000;
+    const struct effect_range range = {f->name, actor.name, ms, ms, clip.offset};
+    rc = effects_invalidate(f->txn, &range, on_invalid, &(struct invalidation){&r, NULL});
+    if (rc == 0 && !r.deleted) { /* the recording still needs all its bytes */
+        rc = recording_note_removal(f, r.id);
+        return rc == 0 ? recording_save(&r) : rc;
+    }
+    rc = rc == 0 ? recording_removed(f, &r) : rc;
+    return rc == 0 && r.n_clips == 0 ? lifecycle_drop_segments(f, r.id) : rc;
+}
+
+/* --- Queries --- */
+
+static int ends_after(void *data, const struct effect *e)
+{
+    const char *end = strchr(e->target, ' ');
+    return end == NULL ? WEIR_ECORRUPT : strtoll(end, NULL, 10) > *(const int64_t *)data;
+}
+
+int recording_in_clip(const struct recording *r, int64_t us)
+{
+    us += RECORDING_SAME_US;
+    const struct recording_actor actor = recording_actor(r->id, CLIP);
+    const struct effect_range range = {r->channel, actor.name, us / 1000 - TIMELINE_MS_MAX,
+                                       us / 1000, 0};
+    return r->n_clips == 0 ? 0 : effects_each(r->txn, &range, ends_after, &us);
+}
+
+int clip_get(struct views *views, const char *channel, uint64_t id, struct clip *ret_clip)
+{
+    struct fold_txn *txn = NULL;
+    int rc = lifecycle_read_begin(views, channel, &txn);
+    if (rc == 0) {
+        rc = clip_read(txn, channel, id, ret_clip);
+        views_read_end(txn);
+    }
+    return rc;
+}
+
+struct listing {
+    struct fold_txn *txn;
+    const char *channel;
+    clip_cb cb;
+    void *data;
+};
+
+static int list_one(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
+                    size_t len)
+{
+    const struct listing *l = data;
+    struct clip clip;
+    (void)key;
+    (void)key_len;
+    int rc = len == 8 ? clip_read(l->txn, l->channel, load_be64(value), &clip) : WEIR_ECORRUPT;
+    return rc == 0 ? l->cb(l->data, &clip) : rc;
+}
+
+int clips_before(struct views *views, const char *channel, int64_t offset, clip_cb cb, void *data)
+{
+    struct listing l = {.channel = channel, .cb = cb, .data = data};
+    struct view_key k;
+    int rc = lifecycle_read_begin(views, channel, &l.txn);
+    if (rc == 0) {
+        key_of(&k, 'o', channel, offset > 0 ? offset - 1 : 0);
+        rc = fold_scan_from(l.txn, k.data, k.len - 8, k.data, k.len, true, list_one, &l);
+        views_read_end(l.txn);
+    }
+    return rc;
+}

@@ -1,0 +1,214 @@
+/* Cuts. A cut invalidates the effects of its range: pictures and clips. Segments are too many to
+ * change in one record, so each is compared with the stored ranges when it is read. */
+#include "base/fault.h"
+#include "views/recording/priv.h"
+
+#define IN_FLIGHT_US  1000000 /* from the encoder to the log */
+#define BACKLOG_MS    30000   /* the most that a new worker replays */
+#define DEPENDENT_MAX 16      /* segments without a key frame that go with a cut */
+
+int recording_apply(const struct recording *r, uint32_t rendition, struct lifecycle_segment *s)
+{
+    const struct recording_span at = recording_row_of(s).span;
+    s->removed = false;
+    for (unsigned i = 0; i < r->n_cuts && !s->removed; i++) {
+        const struct recording_span *cut = &r->cuts[i];
+        s->removed = rendition == 0 ? at.from.msn >= cut->from.msn && at.from.msn < cut->to.msn
+                                    : at.from.us + RECORDING_SAME_US < cut->to.us &&
+                                          at.to.us - RECORDING_SAME_US > cut->from.us;
+    }
+    for (unsigned i = 0; r->moved && i < s->n_extents; i++) {
+        s->extents[i].n_nodes = 0;
+    }
+    int kept = r->deleted && !s->removed ? recording_in_clip(r, s->start_us) : !s->removed;
+    s->removed = kept != 1;
+    return kept < 0 ? kept : 0;
+}
+
+int recording_apply_live(struct fold_txn *txn, struct lifecycle_channel *c)
+{
+    struct recording r;
+    int rc = recording_load(txn, c->name, c->broadcast.id, &r);
+    if (rc != 0 || r.n_cuts == 0) {
+        return rc;
+    }
+    c->cut_us = r.cuts[r.n_cuts - 1].to.us;
+    c->broadcast = r.broadcast;
+    c->version++;
+    for (unsigned i = 0; i < c->n_renditions; i++) {
+        for (unsigned k = 0; rc == 0 && k < c->renditions[i]->n_segments; k++) {
+            rc = recording_apply(&r, c->renditions[i]->id, c->renditions[i]->segments[k]);
+        }
+    }
+    return rc;
+}
+
+static int invalidate(struct recording *r, const struct recording_span *cut, int64_t last_msn)
+{
+    int rc = recording_drop_pictures(r, cut->from.msn, last_msn);
+    rc = rc == 0 ? recording_cut_clips(r, cut) : rc;
+    rc = rc == 0 ? recording_last_picture(r, INT64_MAX, &r->broadcast.thumbnail) : rc;
+    return rc == 0 ? lifecycle_put_broadcast(r->txn, r->channel, &r->broadcast) : rc;
+}
+
+static void extend(struct recording_span *cut, struct recording_point to)
+{
+    int64_t us = to.us > cut->to.us ? to.us : cut->to.us;
+    cut->to = to.msn >= cut->to.msn ? to : cut->to;
+    cut->to.us = us;
+}
+
+/* --- The record --- */
+
+/* Whole segments, up to the next key frame. */
+static int round_out(struct recording *r, const Weir__BroadcastCut *m, struct recording_span *ret)
+{
+    struct recording_row row;
+    int rc = recording_seek(r, RECORDING_POSITION, m->from_ms * 1000 + 999, &row);
+    if (rc != 0 || row.span.to.position_us <= m->from_ms * 1000) {
+        return rc != 0 && rc != WEIR_ENOTFOUND ? rc : VERDICT_ORDER;
+    }
+    *ret = row.span;
+    rc = recording_seek(r, RECORDING_POSITION, m->to_ms != 0 ? m->to_ms * 1000 - 1 : INT64_MAX,
+                        &row);
+    for (unsigned i = 0; rc == 0 && i <= DEPENDENT_MAX && (i == 0 || !row.independent); i++) {
+        extend(ret, row.span.to);
+        rc = recording_row(r, 0, ret->to.msn, &row);
+    }
+    /* At the end of a session, other renditions may be longer than the source. */
+    if (rc == 0) {
+        extend(ret, row.span.from);
+    } else if (r->broadcast.ended_ms != 0) {
+        ret->to.us += BACKLOG_MS * 1000;
+    }
+    return rc == WEIR_ENOTFOUND ? 0 : rc;
+}
+
+/* Adds the cut in memory. It grows by those that it touches. */
+static int merge(struct recording *r, struct recording_span *cut)
+{
+    struct recording_span *all = fold_alloc(r->txn, (r->n_cuts + 1) * sizeof(*all));
+    unsigned i = 0, n = 0;
+    int64_t bytes = 0;
+    int rc = 0;
+    if (all == NULL) {
+        return WEIR_ENOMEM;
+    }
+    while (i < r->n_cuts && r->cuts[i].to.msn < cut->from.msn) {
+        all[n++] = r->cuts[i++];
+    }
+    for (; rc == 0 && i < r->n_cuts && r->cuts[i].from.msn <= cut->to.msn; i++) {
+        cut->from = r->cuts[i].from.msn < cut->from.msn ? r->cuts[i].from : cut->from;
+        extend(cut, r->cuts[i].to);
+        rc = recording_span_bytes(r, &r->cuts[i], &bytes);
+        r->cut_bytes -= bytes;
+    }
+    all[n++] = *cut;
+    while (i < r->n_cuts) {
+        all[n++] = r->cuts[i++];
+    }
+    r->cuts = all;
+    r->n_cuts = n;
+    rc = rc == 0 ? recording_span_bytes(r, cut, &bytes) : rc;
+    r->cut_bytes += bytes;
+    return rc == 0 && n > RECORDING_CUTS_MAX ? VERDICT_LIMIT : rc;
+}
+
+int recording_fold_cut(struct lifecycle_fold *f, const Weir__BroadcastCut *m)
+{
+    struct recording r;
+    struct recording_span cut;
+    if (m->from_ms < 0 || m->from_ms > RECORDING_MS_MAX || m->to_ms > RECORDING_MS_MAX ||
+        (m->to_ms != 0 && m->to_ms <= m->from_ms)) {
+        return VERDICT_MALFORMED;
+    }
+    int rc = recording_of_record(f, m->broadcast_id, &r);
+    rc = rc != 0 ? rc : r.deleted ? VERDICT_NOT_FOUND : round_out(&r, m, &cut);
+    if (rc != 0 || fault_on("removal_ignored_here")) {
+        return rc;
+    }
+    bool live = f->channel != NULL && f->channel->broadcast.id == r.id;
+    if (live && m->to_ms == 0) {
+        int64_t late_ms = f->record->append_ms - r.bounds[1].append_ms;
+        cut.to.us += IN_FLIGHT_US + 1000 * (late_ms < 0            ? 0
+                                            : late_ms < BACKLOG_MS ? late_ms
+                                                                   : BACKLOG_MS);
+    }
+    bool to_end = cut.to.msn == r.bounds[1].span.to.msn; /* a picture may precede its segment */
+    rc = merge(&r, &cut);
+    rc = rc == 0 ? invalidate(&r, &cut, to_end ? INT64_MAX : cut.to.msn - 1) : rc;
+    rc = rc == 0 ? recording_drop_export(&r, f->record->offset) : rc;
+    rc = rc == 0 ? recording_removed(f, &r) : rc;
+    return rc == 0 && live ? recording_apply_live(f->txn, f->channel) : rc;
+}
+
+/* --- While the broadcast goes on --- */
+
+static bool needs_earlier(const struct lifecycle_rendition *source)
+{
+    for (unsigned back = 0; back <= DEPENDENT_MAX && back < source->n_segments; back++) {
+        if (source->segments[source->n_segments - 1 - back]->parts[0].independent) {
+            return back > 0;
+        }
+    }
+    return false;
+}
+
+int recording_on_part(struct lifecycle_fold *f, const struct lifecycle_rendition *of, uint32_t size)
+{
+    struct lifecycle_channel *c = f->channel;
+    struct lifecycle_segment *s = lifecycle_newest(of);
+    struct recording r;
+    if (c->cut_us == 0 || s->start_us > c->cut_us + RECORDING_SAME_US) {
+        return 0;
+    }
+    int rc = recording_load(f->txn, c->name, c->broadcast.id, &r);
+    if (rc != 0) {
+        return rc;
+    }
+    struct recording_span *cut = &r.cuts[r.n_cuts - 1], at = recording_row_of(s).span;
+    if (of->id == 0 && at.from.msn <= cut->to.msn &&
+        (s->removed || s->start_us + RECORDING_SAME_US < cut->to.us || needs_earlier(of))) {
+        extend(cut, at.to);
+        rc = invalidate(&r, &at, at.from.msn);
+    }
+    rc = rc == 0 ? recording_apply(&r, of->id, s) : rc;
+    if (rc != 0 || !s->removed) {
+        return rc;
+    }
+    r.cut_bytes += size;
+    f->outcome->discards = true;
+    rc = recording_save(&r);
+    return rc == 0 ? recording_apply_live(f->txn, c) : rc;
+}
+
+int recording_on_claim(struct lifecycle_fold *f)
+{
+    struct lifecycle_channel *c = f->channel;
+    struct recording r;
+    if (c->cut_us <= c->end_us) {
+        return 0;
+    }
+    int rc = recording_load(f->txn, c->name, c->broadcast.id, &r);
+    if (rc == 0) {
+        r.cuts[r.n_cuts - 1].to.us = c->end_us;
+        rc = recording_save(&r);
+    }
+    return rc == 0 ? recording_apply_live(f->txn, c) : rc;
+}
+
+int recording_cuts_msn(struct lifecycle_fold *f, int64_t msn)
+{
+    const struct lifecycle_channel *c = f->channel;
+    const struct lifecycle_rendition *source = lifecycle_rendition_by_id(c, 0);
+    struct recording r;
+    if (c->cut_us == 0 || source == NULL) {
+        return 0;
+    }
+    int rc = recording_load(f->txn, c->name, c->broadcast.id, &r);
+    for (unsigned i = 0; rc == 0 && i < r.n_cuts; i++) {
+        rc = msn >= r.cuts[i].from.msn &&
+             (msn < r.cuts[i].to.msn || r.cuts[i].to.us > source->end_us);
+    }
+    return rc;
+}

@@ -1,0 +1,133 @@
+/* Decides which files of a broadcast are garbage. That includes files that no record names: a worker
+ * that died may have stored cut video without committing it.
+ *
+ *   <rendition>-<epoch>-<msn>.m4s    thumb-<epoch>-<msn>.jpg    export-<epoch>-<piece>.idx
+ *
+ * Files with other names stay until the whole folder goes. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "views/recording/priv.h"
+
+#define FOLDER_LEN 17 /* "<broadcast>/" */
+
+struct file {
+    const char *name, *type;
+    size_t word_len;
+    int64_t epoch, number;
+    uint32_t rendition;
+};
+enum standing { UNNAMED, NEEDED, REMOVED };
+
+static bool parse(const char *name, struct file *f)
+{
+    char *end = NULL;
+    *f = (struct file){.name = name, .word_len = strcspn(name, "-")};
+    if (name[f->word_len] != '-') {
+        return false;
+    }
+    f->epoch = strtoll(name + f->word_len + 1, &end, 10);
+    if (*end != '-') {
+        return false;
+    }
+    f->number = strtoll(end + 1, &end, 10);
+    f->type = end;
+    return f->epoch >= 0 && f->number >= 0;
+}
+
+static int find_rendition(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
+                          size_t len)
+{
+    struct file *f = data;
+    struct lifecycle_rendition r;
+    int rc = lifecycle_decode_rendition(value, len, &r);
+    f->rendition = key[key_len - 1];
+    return rc != 0 ? rc
+                   : strlen(r.name) == f->word_len && memcmp(r.name, f->name, f->word_len) == 0;
+}
+
+static int segment_standing(const struct recording *r, struct file *f)
+{
+    struct lifecycle_segment *s = NULL;
+    struct view_key k;
+    recording_key(&k, 'r', r);
+    int rc = fold_scan(r->txn, k.data, k.len, false, find_rendition, f);
+    if (rc != 1) {
+        return rc < 0 ? rc : UNNAMED;
+    }
+    rc = recording_read_segment(r, f->rendition, f->number, &s);
+    rc = rc == 0 ? recording_apply(r, f->rendition, s) : rc;
+    int standing = rc == 0 && s->removed ? REMOVED : UNNAMED;
+    for (unsigned i = 0; rc == 0 && !s->removed && i < s->n_extents; i++) {
+        standing = strcmp(s->extents[i].object + FOLDER_LEN, f->name) == 0 ? NEEDED : standing;
+    }
+    lifecycle_segment_free(s);
+    return rc == 0 || rc == WEIR_ENOTFOUND ? standing : rc;
+}
+
+static int picture_standing(const struct recording *r, const struct file *f)
+{
+    struct lifecycle_thumbnail t;
+    const struct recording_span at = {.from.msn = f->number,
+                                      .to.msn = f->number + (f->number < INT64_MAX)};
+    int rc = recording_last_picture(r, f->number, &t);
+    if (rc != 0 || strcmp(t.object.name + FOLDER_LEN, f->name) == 0) {
+        return rc != 0 ? rc : NEEDED;
+    }
+    return recording_kept(r, at).msn == 0 ? REMOVED : UNNAMED;
+}
+
+int recording_discards(struct recording *r, const struct lifecycle_channel *live, const char *file,
+                       bool in_bucket)
+{
+    struct file f;
+    bool known = parse(file, &f);
+    if (known && strcmp(f.type, ".idx") == 0) {
+        return r->deleted || f.epoch < r->export_epoch;
+    }
+    if ((r->deleted && r->n_clips == 0) || (r->moved && !in_bucket)) {
+        return 1;
+    }
+    int standing = known && strcmp(f.type, ".m4s") == 0   ? segment_standing(r, &f)
+                   : known && strcmp(f.type, ".jpg") == 0 ? picture_standing(r, &f)
+                                                          : NEEDED;
+    if (standing != UNNAMED) {
+        return standing < 0 ? standing : standing == REMOVED;
+    }
+    /* Only the present worker and later ones can still commit it. */
+    return r->deleted || r->broadcast.ended_ms != 0 ||
+           (live != NULL && (f.epoch < live->worker_epoch || f.epoch < live->session_epoch));
+}
+
+struct edited {
+    struct views *views;
+    recording_name_cb cb;
+    void *data;
+};
+
+static int visit_edited(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
+                        size_t len)
+{
+    const struct edited *w = data;
+    struct recording r;
+    (void)value;
+    (void)len;
+    int rc = recording_open(w->views, (const char *)key + 1, load_be64(key + key_len - 8), &r);
+    recording_close(&r);
+    if (rc != 0) {
+        return rc == WEIR_ENOTFOUND ? 0 : rc;
+    }
+    bool edited = r.deleted ? r.n_clips > 0 : r.version != 0 || r.moved;
+    return edited ? w->cb(w->data, r.channel, r.id) : 0;
+}
+
+int recordings_edited(struct views *views, uint32_t partition, recording_name_cb cb, void *data)
+{
+    struct fold_txn *txn = NULL;
+    int rc = views_read_begin(views, VIEW_LIFECYCLE, partition, &txn);
+    if (rc == 0) {
+        rc = fold_scan(txn, "e", 1, false, visit_edited, &(struct edited){views, cb, data});
+        views_read_end(txn);
+    }
+    return rc;
+}

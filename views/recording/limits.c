@@ -1,0 +1,88 @@
+/* What a channel may keep, and the list of what was removed. */
+#include "views/recording/priv.h"
+
+int recording_limits_get(struct fold_txn *txn, const char *channel, Weir__ChannelLimits *ret_limits)
+{
+    Weir__ChannelLimits *stored = NULL;
+    struct view_key k;
+    view_key_begin(&k, 'l', channel);
+    int rc = value_get(txn, &k, &weir__channel_limits__descriptor, &stored);
+    *ret_limits = rc == 0 ? *stored : (Weir__ChannelLimits)WEIR__CHANNEL_LIMITS__INIT;
+    return rc;
+}
+
+int recording_limits_put(struct fold_txn *txn, const char *channel,
+                         const Weir__ChannelLimits *limits)
+{
+    struct view_key k;
+    view_key_begin(&k, 'l', channel);
+    return value_put(txn, &k, &limits->base);
+}
+
+int recording_fold_limits(struct lifecycle_fold *f, const Weir__ChannelLimits *m)
+{
+    Weir__ChannelLimits l;
+    int rc = recording_limits_get(f->txn, f->name, &l);
+    l.retain_days = (m->which & LIMIT_DAYS) != 0 ? m->retain_days : l.retain_days;
+    l.retain_mib = (m->which & LIMIT_MIB) != 0 ? m->retain_mib : l.retain_mib;
+    l.quota_mib = (m->which & LIMIT_QUOTA) != 0 ? m->quota_mib : l.quota_mib;
+    l.no_clips = (m->which & LIMIT_CLIPS) != 0 ? m->no_clips : l.no_clips;
+    l.version++;
+    return rc == 0 ? recording_limits_put(f->txn, f->name, &l) : rc;
+}
+
+int recording_limits(struct views *views, const char *channel, Weir__ChannelLimits *ret_limits)
+{
+    struct fold_txn *txn = NULL;
+    weir__channel_limits__init(ret_limits);
+    int rc = lifecycle_read_begin(views, channel, &txn);
+    if (rc == 0) {
+        rc = recording_limits_get(txn, channel, ret_limits);
+        views_read_end(txn);
+    }
+    return rc;
+}
+
+int recording_note_removal(struct lifecycle_fold *f, uint64_t broadcast)
+{
+    struct view_key k;
+    view_key_begin(&k, 'g', "");
+    view_key_number(&k, f->record->append_ms);
+    view_key_number(&k, (int64_t)broadcast);
+    view_key_text(&k, f->name);
+    return fold_put(f->txn, k.data, k.len, "", 0);
+}
+
+struct removals {
+    recording_removal_cb cb;
+    void *data;
+};
+
+static int visit_removal(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
+                         size_t len)
+{
+    const struct removals *w = data;
+    struct cursor c;
+    (void)value;
+    (void)len;
+    cursor_init(&c, key + 2, key_len - 2);
+    uint64_t ms = cursor_be64(&c), broadcast = cursor_be64(&c);
+    const char *channel = text_borrow(&c);
+    return cursor_ok(&c) ? w->cb(w->data, (int64_t)ms, channel, broadcast) : WEIR_ECORRUPT;
+}
+
+int recording_removals(struct views *views, uint32_t partition, int64_t from_ms,
+                       recording_removal_cb cb, void *data)
+{
+    struct fold_txn *txn = NULL;
+    struct view_key k;
+    view_key_begin(&k, 'g', "");
+    view_key_number(&k, from_ms);
+    int rc = views_read_begin(views, VIEW_LIFECYCLE, partition, &txn);
+    if (rc == 0) {
+        rc = fold_scan_from(txn, k.data, 2, k.data, k.len, false, visit_removal,
+                            &(struct removals){cb, data});
+        views_read_end(txn);
+    }
+    return rc;
+}

@@ -1,0 +1,132 @@
+/* Pictures and chapters of a recording. A picture is be64 msn, be32 width, be32 height, u8 optional,
+ * and an object. */
+#include "views/recording/priv.h"
+
+#define PICTURE          'p'
+#define FIRST_CHAPTER_MS 5000 /* a title that is set this early counts from the start */
+
+int recording_add_picture(struct lifecycle_fold *f, const struct lifecycle_thumbnail *t)
+{
+    const struct recording_actor actor = recording_actor(f->channel->broadcast.id, PICTURE);
+    const struct effect e = {f->name, actor.name, "", (int64_t)t->msn, f->record->offset};
+    struct view_key k;
+    struct bytes b;
+    view_key_begin(&k, PICTURE, f->name);
+    view_key_number(&k, (int64_t)f->channel->broadcast.id);
+    view_key_number(&k, e.ms);
+    bytes_init(&b, LIFECYCLE_VALUE_MAX);
+    bytes_put_be64(&b, t->msn);
+    bytes_put_be32(&b, t->width);
+    bytes_put_be32(&b, t->height);
+    bytes_put_u8(&b, fold_rules(f->txn) < VIEW_RULES_7);
+    lifecycle_encode_object(&b, &t->object);
+    int rc = recording_put(f->txn, &k, &b);
+    return rc == 0 ? effects_create(f->txn, &e) : rc;
+}
+
+int recording_decode_picture(const uint8_t *value, size_t len, struct lifecycle_thumbnail *ret,
+                             bool *ret_optional)
+{
+    struct cursor c;
+    cursor_init(&c, value, len);
+    ret->msn = cursor_be64(&c);
+    ret->width = cursor_be32(&c);
+    ret->height = cursor_be32(&c);
+    *ret_optional = cursor_u8(&c) != 0;
+    size_t left = cursor_left(&c);
+    return cursor_ok(&c) ? lifecycle_decode_object(value + len - left, left, &ret->object)
+                         : WEIR_ECORRUPT;
+}
+
+static int take_picture(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
+                        size_t len)
+{
+    bool optional;
+    (void)key;
+    (void)key_len;
+    int rc = recording_decode_picture(value, len, data, &optional);
+    return rc == 0 ? 1 : rc;
+}
+
+int recording_last_picture(const struct recording *r, int64_t msn, struct lifecycle_thumbnail *ret)
+{
+    struct view_key k;
+    recording_key(&k, PICTURE, r);
+    view_key_number(&k, msn);
+    *ret = (struct lifecycle_thumbnail){0};
+    int rc = fold_scan_from(r->txn, k.data, k.len - 8, k.data, k.len, true, take_picture, ret);
+    ret->object.n_nodes = r->moved ? 0 : ret->object.n_nodes;
+    return rc < 0 ? rc : 0;
+}
+
+int recording_picture(struct recording *r, int64_t position_ms, struct lifecycle_object *ret_object)
+{
+    struct recording_row row;
+    struct lifecycle_thumbnail t = {0};
+    int rc = recording_seek(r, RECORDING_POSITION, position_ms * 1000, &row);
+    if (rc == 0 && !recording_is_cut(r, position_ms)) {
+        rc = recording_last_picture(r, row.span.from.msn, &t);
+    }
+    *ret_object = t.object;
+    return rc == 0 && t.object.size == 0 ? WEIR_ENOTFOUND : rc;
+}
+
+static int drop_picture(void *data, const struct effect *e)
+{
+    const struct recording *r = data;
+    struct view_key k;
+    recording_key(&k, PICTURE, r);
+    view_key_number(&k, e->ms);
+    return fold_delete(r->txn, k.data, k.len);
+}
+
+int recording_drop_pictures(struct recording *r, int64_t from_msn, int64_t to_msn)
+{
+    const struct recording_actor actor = recording_actor(r->id, PICTURE);
+    const struct effect_range range = {r->channel, actor.name, from_msn, to_msn, 0};
+    return effects_invalidate(r->txn, &range, drop_picture, r);
+}
+
+/* --- Chapters --- */
+
+int recording_add_chapter(struct fold_txn *txn, const char *channel, const Weir__BroadcastInfo *m)
+{
+    struct recording r = {.txn = txn, .channel = channel, .id = m->broadcast_id};
+    struct recording_span whole;
+    struct view_key k;
+    struct bytes b;
+    int rc = recording_whole(&r, &whole);
+    if (rc != 0 && rc != WEIR_ENOTFOUND) {
+        return rc;
+    }
+    int64_t at_ms = whole.to.position_us / 1000;
+    recording_key(&k, 'm', &r);
+    view_key_number(&k, at_ms < FIRST_CHAPTER_MS ? 0 : at_ms);
+    bytes_init(&b, LIFECYCLE_VALUE_MAX);
+    text_put(&b, m->title);
+    text_put(&b, m->category);
+    return recording_put(txn, &k, &b);
+}
+
+struct chapters {
+    recording_chapter_cb cb;
+    void *data;
+};
+
+static int visit_chapter(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
+                         size_t len)
+{
+    const struct chapters *w = data;
+    struct cursor c;
+    cursor_init(&c, value, len);
+    const char *title = text_borrow(&c), *category = text_borrow(&c);
+    return cursor_ok(&c) ? w->cb(w->data, (int64_t)load_be64(key + key_len - 8), title, category)
+                         : WEIR_ECORRUPT;
+}
+
+int recording_chapters(struct recording *r, recording_chapter_cb cb, void *data)
+{
+    struct view_key k;
+    recording_key(&k, 'm', r);
+    return fold_scan(r->txn, k.data, k.len, true, visit_chapter, &(struct chapters){cb, data});
+}

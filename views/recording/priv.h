@@ -1,0 +1,101 @@
+/* Shared by the files of recordings. Folds return a verdict, or a negative error of the store.
+ *
+ *   'e' channel broadcast8            a recording with cuts, clips or tasks (recording.c)
+ *   'p' channel broadcast8 msn8       a picture (recording_marks.c)
+ *   'm' channel broadcast8 position8  a chapter: title, category
+ *   'h' channel broadcast8 piece8     an object: a piece of the export's index
+ *   'k' channel clip8                 a clip (recording_clip.c)
+ *   'o' channel offset8               be64 clip: the order of a channel's clips
+ *   'u' channel user                  be64 day * (CLIPS_PER_DAY + 1) + clips on that day
+ *   'l' channel                       ChannelLimits
+ *   'g' NUL ms8 broadcast8 channel    (empty) a cut or a deletion
+ *   'w' NUL kind8 channel broadcast8  Task
+ *
+ * Pictures and clips are also effects of their broadcast (views/effects.h), which cuts invalidate. */
+#ifndef VIEWS_RECORDING_PRIV_H
+#define VIEWS_RECORDING_PRIV_H
+
+#include "views/effects.h"
+#include "views/lifecycle/priv.h"
+#include "views/recording/recording.h"
+#include "views/text.h"
+
+#define RECORDING_SAME_US 1000 /* renditions round their times from the same ticks */
+
+/* --- recording.c --- */
+int recording_load(struct fold_txn *txn, const char *channel, uint64_t id, struct recording *ret);
+/* For a record about it; fills in the outcome. */
+int recording_of_record(struct lifecycle_fold *f, uint64_t id, struct recording *ret);
+int recording_save(const struct recording *r);
+/* Saves it after a cut or a deletion, and asks for the erasure of its bytes. */
+int recording_removed(struct lifecycle_fold *f, struct recording *r);
+void recording_key(struct view_key *k, char kind, const struct recording *r);
+int recording_drop_keys(const struct recording *r, char kind);
+/* Closes `value`. */
+int recording_put(struct fold_txn *txn, const struct view_key *k, struct bytes *value);
+void recording_span_put(struct bytes *b, const struct recording_span *span);
+void recording_span_take(struct cursor *c, struct recording_span *ret_span);
+struct recording_actor {
+    char name[18];
+};
+struct recording_actor recording_actor(uint64_t broadcast, char kind);
+static inline int recording_verdict(int rc)
+{
+    return rc == WEIR_ENOTFOUND ? VERDICT_NOT_FOUND : rc;
+}
+
+/* --- recording_seek.c --- */
+struct recording_row recording_row_of(const struct lifecycle_segment *s);
+int recording_read_segment(const struct recording *r, uint32_t rendition, int64_t msn,
+                           struct lifecycle_segment **ret_segment);
+int recording_row(const struct recording *r, uint32_t rendition, int64_t msn,
+                  struct recording_row *ret_row);
+/* Of all renditions, including cuts. */
+int recording_span_bytes(struct recording *r, const struct recording_span *span,
+                         int64_t *ret_bytes);
+
+/* --- recording_cut.c --- */
+int recording_fold_cut(struct lifecycle_fold *f, const Weir__BroadcastCut *m);
+/* Sets `removed`, and clears the nodes of a moved segment. */
+int recording_apply(const struct recording *r, uint32_t rendition, struct lifecycle_segment *s);
+/* Applies the cuts to a live channel in memory. */
+int recording_apply_live(struct fold_txn *txn, struct lifecycle_channel *c);
+/* A cut also takes later parts of its segments. It ends with its session. */
+int recording_on_part(struct lifecycle_fold *f, const struct lifecycle_rendition *of,
+                      uint32_t size);
+int recording_on_claim(struct lifecycle_fold *f);
+/* 1: this segment of the live source is cut, or will be. */
+int recording_cuts_msn(struct lifecycle_fold *f, int64_t msn);
+
+/* --- recording_marks.c --- */
+int recording_add_picture(struct lifecycle_fold *f, const struct lifecycle_thumbnail *t);
+int recording_decode_picture(const uint8_t *value, size_t len, struct lifecycle_thumbnail *ret,
+                             bool *ret_optional);
+/* The last one up to that segment; size 0: none. */
+int recording_last_picture(const struct recording *r, int64_t msn, struct lifecycle_thumbnail *ret);
+int recording_drop_pictures(struct recording *r, int64_t from_msn, int64_t to_msn);
+int recording_add_chapter(struct fold_txn *txn, const char *channel, const Weir__BroadcastInfo *m);
+
+/* --- recording_clip.c --- */
+int recording_fold_clip(struct lifecycle_fold *f, const Weir__ClipCreate *m);
+int recording_fold_clip_delete(struct lifecycle_fold *f, const Weir__ClipDelete *m);
+/* Shortens or deletes the clips that start in a cut. */
+int recording_cut_clips(struct recording *r, const struct recording_span *cut);
+/* 1: a clip has the segment that starts at this time. */
+int recording_in_clip(const struct recording *r, int64_t us);
+
+/* --- recording_limits.c --- */
+int recording_fold_limits(struct lifecycle_fold *f, const Weir__ChannelLimits *m);
+int recording_limits_get(struct fold_txn *txn, const char *channel,
+                         Weir__ChannelLimits *ret_limits);
+int recording_limits_put(struct fold_txn *txn, const char *channel,
+                         const Weir__ChannelLimits *limits);
+int recording_note_removal(struct lifecycle_fold *f, uint64_t broadcast);
+
+/* --- recording_task.c --- */
+int recording_fold_task(struct lifecycle_fold *f, const Weir__TaskStep *m);
+int recording_request(struct recording *r, enum task_kind kind, bool erases);
+/* The export is outdated from this offset on. One that is being made starts again. */
+int recording_drop_export(struct recording *r, int64_t offset);
+
+#endif

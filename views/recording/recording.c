@@ -1,0 +1,178 @@
+/* The stored state of a recording: u8 flags (1 in the bucket, 2 moved), be64 version, clips, cut
+ * bytes, export epoch, index bytes, then the cuts. A span is msn, us, position and byte of both
+ * ends, be64 each. */
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "views/recording/priv.h"
+
+#define SPAN_BYTES 64
+enum { IN_BUCKET = 1, MOVED = 2 };
+
+void recording_key(struct view_key *k, char kind, const struct recording *r)
+{
+    view_key_begin(k, kind, r->channel);
+    view_key_number(k, (int64_t)r->id);
+}
+
+struct recording_actor recording_actor(uint64_t broadcast, char kind)
+{
+    struct recording_actor a;
+    (void)snprintf(a.name, sizeof(a.name), "%016" PRIx64 "%c", broadcast, kind);
+    return a;
+}
+
+static int drop_key(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
+                    size_t len)
+{
+    (void)value;
+    (void)len;
+    return fold_delete(data, key, key_len);
+}
+
+int recording_drop_keys(const struct recording *r, char kind)
+{
+    struct view_key k;
+    recording_key(&k, kind, r);
+    return fold_scan(r->txn, k.data, k.len, false, drop_key, r->txn);
+}
+
+int recording_put(struct fold_txn *txn, const struct view_key *k, struct bytes *value)
+{
+    int rc = bytes_error(value);
+    rc = rc == 0 ? fold_put(txn, k->data, k->len, value->data, value->len) : rc;
+    bytes_close(value);
+    return rc;
+}
+
+void recording_span_put(struct bytes *b, const struct recording_span *span)
+{
+    for (unsigned i = 0; i < 2; i++) {
+        const struct recording_point *p = i == 0 ? &span->from : &span->to;
+        bytes_put_be64(b, (uint64_t)p->msn);
+        bytes_put_be64(b, (uint64_t)p->us);
+        bytes_put_be64(b, (uint64_t)p->position_us);
+        bytes_put_be64(b, (uint64_t)p->byte);
+    }
+}
+
+void recording_span_take(struct cursor *c, struct recording_span *ret_span)
+{
+    for (unsigned i = 0; i < 2; i++) {
+        struct recording_point *p = i == 0 ? &ret_span->from : &ret_span->to;
+        p->msn = (int64_t)cursor_be64(c);
+        p->us = (int64_t)cursor_be64(c);
+        p->position_us = (int64_t)cursor_be64(c);
+        p->byte = (int64_t)cursor_be64(c);
+    }
+}
+
+int recording_save(const struct recording *r)
+{
+    struct view_key k;
+    struct bytes b;
+    bytes_init(&b, LIFECYCLE_VALUE_MAX);
+    bytes_put_u8(&b, (uint8_t)((r->in_bucket ? IN_BUCKET : 0) | (r->moved ? MOVED : 0)));
+    bytes_put_be64(&b, (uint64_t)r->version);
+    bytes_put_be64(&b, (uint64_t)r->n_clips);
+    bytes_put_be64(&b, (uint64_t)r->cut_bytes);
+    bytes_put_be64(&b, (uint64_t)r->export_epoch);
+    bytes_put_be64(&b, (uint64_t)r->index_bytes);
+    for (unsigned i = 0; i < r->n_cuts; i++) {
+        recording_span_put(&b, &r->cuts[i]);
+    }
+    recording_key(&k, 'e', r);
+    return recording_put(r->txn, &k, &b);
+}
+
+static int decode(struct recording *r, const uint8_t *value, size_t len)
+{
+    struct cursor c;
+    cursor_init(&c, value, len);
+    uint8_t flags = cursor_u8(&c);
+    r->in_bucket = (flags & IN_BUCKET) != 0;
+    r->moved = (flags & MOVED) != 0;
+    r->version = (int64_t)cursor_be64(&c);
+    r->n_clips = (int64_t)cursor_be64(&c);
+    r->cut_bytes = (int64_t)cursor_be64(&c);
+    r->export_epoch = (int64_t)cursor_be64(&c);
+    r->index_bytes = (int64_t)cursor_be64(&c);
+    r->n_cuts = (unsigned)(cursor_left(&c) / SPAN_BYTES);
+    r->cuts = fold_alloc(r->txn, (r->n_cuts + 1) * sizeof(*r->cuts));
+    if (r->cuts == NULL) {
+        return WEIR_ENOMEM;
+    }
+    for (unsigned i = 0; i < r->n_cuts; i++) {
+        recording_span_take(&c, &r->cuts[i]);
+    }
+    return cursor_ok(&c) ? 0 : WEIR_ECORRUPT;
+}
+
+int recording_load(struct fold_txn *txn, const char *channel, uint64_t id, struct recording *r)
+{
+    struct view_key k;
+    const uint8_t *value = NULL;
+    size_t len = 0;
+    *r = (struct recording){.txn = txn, .channel = channel, .id = id};
+    int rc = lifecycle_read_broadcast(txn, channel, id, &r->broadcast);
+    r->deleted = rc == WEIR_ENOTFOUND;
+    recording_key(&k, 'e', r);
+    rc = rc == 0 || r->deleted ? fold_read(txn, k.data, k.len, &value, &len) : rc;
+    if (rc == WEIR_ENOTFOUND && !r->deleted) {
+        return 0;
+    }
+    return rc == 0 ? decode(r, value, len) : rc;
+}
+
+int recording_of_record(struct lifecycle_fold *f, uint64_t id, struct recording *ret)
+{
+    f->outcome->broadcast = id;
+    return recording_verdict(recording_load(f->txn, f->name, id, ret));
+}
+
+int recording_removed(struct lifecycle_fold *f, struct recording *r)
+{
+    r->version = f->record->offset;
+    f->outcome->removed = f->outcome->discards = true;
+    int rc = r->in_bucket ? recording_request(r, TASK_BUCKET, true) : 0;
+    rc = rc == 0 ? recording_note_removal(f, r->id) : rc;
+    return rc == 0 ? recording_save(r) : rc;
+}
+
+int recording_open(struct views *views, const char *channel, uint64_t id, struct recording *r)
+{
+    *r = (struct recording){0};
+    int rc = lifecycle_read_begin(views, channel, &r->txn);
+    rc = rc == 0 ? recording_load(r->txn, channel, id, r) : rc;
+    if (rc != 0) {
+        recording_close(r);
+    }
+    return rc;
+}
+
+int recording_open_listed(struct views *views, const char *channel, uint64_t id,
+                          struct recording *r)
+{
+    int rc = recording_open(views, channel, id, r);
+    if (rc == 0 && r->deleted) {
+        recording_close(r);
+        return WEIR_ENOTFOUND;
+    }
+    return rc;
+}
+
+void recording_close(struct recording *r)
+{
+    if (r->txn != NULL) {
+        views_read_end(r->txn);
+    }
+    r->txn = NULL;
+    r->n_cuts = 0;
+}
+
+bool recording_supported(const struct views *views, const char *channel)
+{
+    return views_partitions(views, VIEW_LIFECYCLE) > 0 &&
+           views_rules(views, VIEW_LIFECYCLE, views_partition(views, VIEW_LIFECYCLE, channel)) >=
+               VIEW_RULES_7;
+}

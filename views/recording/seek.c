@@ -1,0 +1,220 @@
+/* Finds segments by time or byte. Each has the sums of those before it, so there is no index. */
+#include "views/recording/priv.h"
+
+struct recording_row recording_row_of(const struct lifecycle_segment *s)
+{
+    int64_t msn = (int64_t)s->msn, us = (int64_t)s->duration_us;
+    return (struct recording_row){.span.from = {msn, s->start_us, s->us_before, s->bytes_before},
+                                  .span.to = {msn + 1, s->start_us + us, s->us_before + us,
+                                              s->bytes_before + (int64_t)s->size},
+                                  .append_ms = s->append_ms,
+                                  .complete = s->complete,
+                                  .independent = s->n_parts > 0 && s->parts[0].independent};
+}
+
+int recording_read_segment(const struct recording *r, uint32_t rendition, int64_t msn,
+                           struct lifecycle_segment **ret_segment)
+{
+    struct lifecycle_key k = lifecycle_key_broadcast('s', r->channel, r->id);
+    struct bytes value;
+    lifecycle_key_u8(&k, rendition);
+    lifecycle_key_be64(&k, (uint64_t)msn);
+    bytes_init(&value, LIFECYCLE_VALUE_MAX);
+    int rc = fold_get(r->txn, k.data, k.len, &value);
+    rc = rc == 0 ? lifecycle_decode_segment((uint64_t)msn, value.data, value.len, ret_segment) : rc;
+    bytes_close(&value);
+    return rc;
+}
+
+int recording_row(const struct recording *r, uint32_t rendition, int64_t msn,
+                  struct recording_row *ret_row)
+{
+    struct lifecycle_segment *s = NULL;
+    int rc = recording_read_segment(r, rendition, msn, &s);
+    if (rc == 0) {
+        *ret_row = recording_row_of(s);
+    }
+    lifecycle_segment_free(s);
+    return rc;
+}
+
+static int take_msn(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
+                    size_t len)
+{
+    (void)value;
+    (void)len;
+    *(int64_t *)data = (int64_t)load_be64(key + key_len - 8);
+    return 1;
+}
+
+static int read_bounds(const struct recording *r, uint32_t rendition, struct recording_row ret[2])
+{
+    struct lifecycle_key k = lifecycle_key_broadcast('s', r->channel, r->id);
+    int rc = 0;
+    lifecycle_key_u8(&k, rendition);
+    for (unsigned i = 0; i < 2 && rc == 0; i++) {
+        int64_t msn = -1;
+        rc = fold_scan(r->txn, k.data, k.len, i == 1, take_msn, &msn);
+        rc = rc < 0 ? rc : recording_row(r, rendition, msn, &ret[i]);
+    }
+    return rc;
+}
+
+static int64_t end_of(const struct recording_row *row, enum recording_axis axis)
+{
+    const int64_t ends[] = {[RECORDING_US] = row->span.to.us,
+                            [RECORDING_POSITION] = row->span.to.position_us,
+                            [RECORDING_BYTE] = row->span.to.byte,
+                            [RECORDING_APPEND_MS] = row->append_ms};
+    return ends[axis];
+}
+
+/* Two of three steps interpolate, because segments are mostly alike. The third one bisects. */
+static int search(const struct recording *r, uint32_t rendition, const struct recording_row *bounds,
+                  enum recording_axis axis, int64_t value, struct recording_row *ret)
+{
+    struct recording_row low = bounds[0], high = bounds[end_of(&low, axis) <= value];
+    for (unsigned step = 0; end_of(&high, axis) > value; step++) {
+        int64_t n = high.span.from.msn - low.span.from.msn;
+        if (n <= 1) {
+            break;
+        }
+        int64_t each = (end_of(&high, axis) - end_of(&low, axis)) / n + 1;
+        int64_t ahead = step % 3 == 2 ? n / 2 : (value - end_of(&low, axis)) / each;
+        int rc = recording_row(r, rendition, low.span.from.msn + (ahead > 0 ? ahead : 1), ret);
+        if (rc != 0) {
+            return rc;
+        }
+        *(end_of(ret, axis) > value ? &high : &low) = *ret;
+    }
+    *ret = high;
+    return 0;
+}
+
+int recording_whole(struct recording *r, struct recording_span *ret_span)
+{
+    int rc = r->bounded ? 0 : read_bounds(r, 0, r->bounds);
+    r->bounded = rc == 0;
+    *ret_span = (struct recording_span){r->bounds[0].span.from, r->bounds[1].span.to};
+    return rc;
+}
+
+int recording_seek(struct recording *r, enum recording_axis axis, int64_t value,
+                   struct recording_row *ret_row)
+{
+    *ret_row = (struct recording_row){0};
+    int rc = recording_whole(r, &ret_row->span);
+    return rc == 0 ? search(r, 0, r->bounds, axis, value, ret_row) : rc;
+}
+
+int recording_seek_in(struct recording *r, uint32_t rendition, int64_t us,
+                      struct recording_row *ret_row)
+{
+    struct recording_row bounds[2];
+    int rc = read_bounds(r, rendition, bounds);
+    return rc == 0 ? search(r, rendition, bounds, RECORDING_US, us, ret_row) : rc;
+}
+
+int recording_time_of(struct recording *r, int64_t position_ms, int64_t *ret_ms)
+{
+    struct recording_row row;
+    int rc = recording_seek(r, RECORDING_POSITION, position_ms * 1000, &row);
+    int64_t left_ms = row.span.to.position_us / 1000 - position_ms;
+    *ret_ms = row.append_ms - (left_ms > 0 ? left_ms : 0);
+    if (rc == 0 &&
+        row.span.from.msn > r->bounds[0].span.from.msn) { /* segments may come in a burst */
+        rc = recording_row(r, 0, row.span.from.msn - 1, &row);
+        *ret_ms = row.append_ms > *ret_ms ? row.append_ms : *ret_ms;
+    }
+    return rc;
+}
+
+int recording_position_of(struct recording *r, int64_t ms, int64_t *ret_position_ms)
+{
+    struct recording_row row;
+    int rc = recording_seek(r, RECORDING_APPEND_MS, ms, &row);
+    int64_t from_ms = (row.span.from.position_us + 999) / 1000;
+    int64_t at_ms = row.span.to.position_us / 1000 - (row.append_ms > ms ? row.append_ms - ms : 0);
+    *ret_position_ms = at_ms > from_ms ? at_ms : from_ms;
+    return rc;
+}
+
+/* --- Sizes --- */
+
+struct sum {
+    const struct recording *r;
+    int64_t us[2], bytes;
+};
+
+static int add_rendition(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
+                         size_t len)
+{
+    struct sum *s = data;
+    struct recording_row bounds[2], row = {0};
+    (void)value;
+    (void)len;
+    int rc = read_bounds(s->r, key[key_len - 1], bounds);
+    for (unsigned i = 0; i < 2 && rc == 0; i++) {
+        rc = search(s->r, key[key_len - 1], bounds, RECORDING_US, s->us[i], &row);
+        int64_t byte = row.span.to.us > s->us[i] ? row.span.from.byte : row.span.to.byte;
+        s->bytes += i == 0 ? -byte : byte;
+    }
+    return rc == WEIR_ENOTFOUND ? 0 : rc;
+}
+
+int recording_span_bytes(struct recording *r, const struct recording_span *span, int64_t *ret_bytes)
+{
+    struct sum s = {r, {span->from.us + RECORDING_SAME_US, span->to.us + RECORDING_SAME_US}, 0};
+    struct view_key k;
+    recording_key(&k, 'r', r);
+    int rc = fold_scan(r->txn, k.data, k.len, false, add_rendition, &s);
+    *ret_bytes = s.bytes;
+    return rc;
+}
+
+int recording_bytes(struct recording *r, int64_t *ret_bytes)
+{
+    const struct recording_span all = {.to.us = INT64_MAX / 2};
+    int rc = recording_span_bytes(r, &all, ret_bytes);
+    *ret_bytes = *ret_bytes > r->cut_bytes ? *ret_bytes - r->cut_bytes : 0;
+    return rc;
+}
+
+/* --- Around cuts --- */
+
+bool recording_next_kept(const struct recording *r, struct recording_span *rest,
+                         struct recording_span *ret_kept)
+{
+    *ret_kept = *rest;
+    for (unsigned i = 0; i < r->n_cuts && r->cuts[i].from.msn < ret_kept->to.msn; i++) {
+        const struct recording_span *cut = &r->cuts[i];
+        if (cut->from.msn > ret_kept->from.msn) {
+            ret_kept->to = cut->from;
+        } else if (cut->to.msn > ret_kept->from.msn) {
+            ret_kept->from = cut->to;
+        }
+    }
+    rest->from = ret_kept->to;
+    return ret_kept->from.msn < ret_kept->to.msn;
+}
+
+struct recording_point recording_kept(const struct recording *r, struct recording_span span)
+{
+    struct recording_point sum = {0};
+    for (struct recording_span kept; recording_next_kept(r, &span, &kept);) {
+        sum.msn += kept.to.msn - kept.from.msn;
+        sum.position_us += kept.to.position_us - kept.from.position_us;
+        sum.byte += kept.to.byte - kept.from.byte;
+    }
+    return sum;
+}
+
+bool recording_is_cut(const struct recording *r, int64_t position_ms)
+{
+    for (unsigned i = 0; i < r->n_cuts && r->cuts[i].from.position_us <= position_ms * 1000; i++) {
+        if (position_ms * 1000 < r->cuts[i].to.position_us) {
+            return true;
+        }
+    }
+    return false;
+}
