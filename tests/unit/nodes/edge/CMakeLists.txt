@@ -12,5 +12,7 @@ edge_test(edge test_edge.c)
 edge_test(edge_page site/test_page.c)
 edge_test(edge_renditions hls/test_renditions.c)
 edge_test(edge_streams listings/test_streams.c)
-weir_fuzz(edge_path SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/edge_path.c DEPS nodes/edge config base views proto)
-weir_test(edge_instant SOURCES instant/test_instant.c DEPS nodes/edge nodes/common store media views net clients/log log proto config base)
+weir_fuzz(edge_path SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/edge_path.c
+  DEPS nodes/edge config base views proto)
+weir_test(edge_instant SOURCES instant/test_instant.c
+  DEPS nodes/edge nodes/common store media views net clients/log log proto config base)
