@@ -5,9 +5,7 @@ set -euo pipefail
 cd "$(dirname "$(readlink -f "$0")")/../.."
 . tools/dev/common.sh
 
-# Only configured, for the compile commands; what is generated has to be there.
-configure_c build-lint -DWEIR_ASAN=ON
-ninja -C build-lint --quiet proto/libweir_proto.a
+configure_lint
 # GCC-only flags in the compile commands would only make clang complain about flags.
 c_files | grep '\.c$' | grep -v '^tests/fuzz/' | nice -n 15 xargs -P "$(jobs_max)" -n 4 clang-tidy -p build-lint \
     --quiet --warnings-as-errors='*' --extra-arg=-Wno-error --extra-arg=-Wno-unknown-warning-option

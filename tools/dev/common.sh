@@ -1,5 +1,8 @@
 # Shared by ./dev and tools/dev/*.sh; sourced with the checkout's top as the working directory.
 
+# The released version. Its files are exempt from the linters, and the upgrade test starts from it.
+RELEASED=43ed45360269a0885c4f8a2b9ba5ce6fcb3dd6a3
+
 die() {
     echo "dev: $*" >&2
     exit 1
@@ -13,10 +16,10 @@ declare -A PACKAGES=(
         libavformat-dev libavcodec-dev libavfilter-dev libavutil-dev libswscale-dev
         libswresample-dev libsrt-gnutls-dev"
     [run]="curl ffmpeg fonts-dejavu-core procps iproute2"
-    [lint]="clang-format"
+    [lint]="clang-format clang-tidy shellcheck git"
     [package]="dpkg-dev file"
     [fuzz]="clang libclang-rt-14-dev"
-    [analyse]="clang-tidy cppcheck"
+    [analyse]="cppcheck"
     [e2e]="firefox-esr openssl uacme pebble nginx-light caddy curl ffmpeg fonts-dejavu-core procps iproute2 chromium e2fsprogs mount faketime xz-utils git irssi"
     [jepsen]="iptables e2fsprogs iproute2 mount util-linux ffmpeg strace faketime libnetfilter-queue-dev"
     [obs]="obs-studio obs-plugins xvfb libgl1-mesa-dri"
@@ -165,11 +168,20 @@ build_page() {
     fi
 }
 
-# Our C sources; a folder that does not exist yet has none.
+# Our C sources, in every folder: all that git tracks or would track.
 c_files() {
-    local dirs=() d
-    for d in base net proto log consensus media views nodes clients jepsen tests bench; do
-        [ ! -d $d ] || dirs+=($d)
+    local files file
+    files=$(git ls-files --cached --others --exclude-standard -- '*.c' '*.h') || die "git cannot list the C files"
+    [ -n "$files" ] || die "git lists no C files"
+    for file in $files; do
+        [ ! -f "$file" ] || echo "$file"
     done
-    find "${dirs[@]}" -name node_modules -prune -o -name '*.[ch]' -print | sort
+}
+
+# What clang-tidy needs: the compile commands and the generated headers.
+configure_lint() {
+    configure_c build-lint -DWEIR_ASAN=ON
+    local protos=(proto/*.proto)
+    protos=("${protos[@]/#/gen/}")
+    ninja -C build-lint --quiet "${protos[@]/%.proto/.pb-c.h}" >/dev/null || die "protoc-c failed"
 }

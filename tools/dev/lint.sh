@@ -1,0 +1,44 @@
+# shellcheck shell=bash
+# ./dev lint. Sourced by ./dev after common.sh.
+
+# lint_new [ARG...]: the linters of tools/lint, on the files that the released commit does not have.
+lint_new() {
+    node tools/lint/main.mjs --released "$RELEASED" "$@"
+}
+
+# lint_fast [--fix]: every check but clang-tidy. A finding does not stop the other checks.
+lint_fast() {
+    local files format=(--dry-run -Werror) failed=()
+    packages_need build lint
+    npm_ready tools/lint
+    npm_ready clients/web
+    files=$(c_files)
+    if [ "${1:-}" = --fix ]; then
+        format=(-i)
+    fi
+    xargs -P "$(jobs_max)" -n 100 clang-format "${format[@]}" <<<"$files" || failed+=(clang-format)
+    lint_new --skip clang-tidy "$@" || failed+=(tools/lint)
+    node tools/tidy || failed+=(tools/tidy)
+    (cd clients/web && npm run --silent check) || failed+=(tsc)
+    [ ${#failed[@]} -eq 0 ] || die "lint failed: ${failed[*]}"
+}
+
+lint_clang_tidy() {
+    packages_need build lint
+    configure_lint
+    lint_new clang-tidy
+}
+
+cmd_lint() {
+    case "$*" in
+    '' | --full) lint_fast ;;
+    --fix) lint_fast --fix ;;
+    *) die "lint: unknown option '$*' (there are --fix and --full)" ;;
+    esac
+    lint_clang_tidy
+    echo "lint: clean"
+    if [ "$*" = --full ]; then
+        packages_need analyse
+        tools/dev/analyse.sh
+    fi
+}

@@ -1,0 +1,31 @@
+import js from '@eslint/js';
+import globals from 'globals';
+import typescript from 'typescript-eslint';
+
+export default [
+  { files: ['**/*.{js,mjs,cjs,jsx,ts,mts,cts,tsx}'], ...js.configs.recommended },
+  ...typescript.configs.recommended.map((config) => ({
+    ...config,
+    files: ['**/*.{ts,mts,cts,tsx}'],
+  })),
+  { files: ['**/*.{ts,mts,cts,tsx}'], rules: typescript.configs.eslintRecommended.rules },
+  {
+    // Tests run on Node and pass functions to a browser. For TypeScript, tsc checks the names.
+    languageOptions: { globals: { ...globals.nodeBuiltin, ...globals.browser } },
+    linterOptions: { reportUnusedDisableDirectives: 'error' },
+    rules: {
+      eqeqeq: ['error', 'always', { null: 'ignore' }],
+      'no-var': 'error',
+      'prefer-const': 'error',
+      // no-nested-ternary would miss a ?: inside a call or an element of a branch.
+      'no-restricted-syntax': [
+        'error',
+        {
+          selector: 'ConditionalExpression ConditionalExpression',
+          message: 'nested ?: (use if statements)',
+        },
+      ],
+    },
+  },
+  { files: ['**/*.cjs'], languageOptions: { globals: globals.node } },
+];

@@ -1,0 +1,164 @@
+// Each linter finds a planted fault, and none passes when it cannot run.
+import assert from 'node:assert/strict';
+import { execSync } from 'node:child_process';
+import { mkdirSync, rmSync, symlinkSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { nestedConditionals } from '../lint/text.mjs';
+import { Checkout, top } from './checkout.mjs';
+
+const NULL_DEREFERENCE = 'int get(void)\n{\n    int *p = 0;\n    return *p;\n}\n';
+const NO_COMMANDS = { 'build-lint/compile_commands.json': '[]' };
+
+function lint(checkout, args, env) {
+  const main = join(top, 'tools/lint/main.mjs');
+  return checkout.run(process.execPath, [main, '--released', checkout.released, ...args], env);
+}
+
+function assertResult({ status, output }, expectedStatus, ...patterns) {
+  assert.equal(status, expectedStatus, output);
+  patterns.forEach((pattern) => assert.match(output, pattern));
+}
+
+const numberedLines = (word) => Array.from({ length: 20 }, (_, i) => `// ${word} ${i}\n`).join('');
+
+test('linters__find_planted_faults', (t) => {
+  const checkout = new Checkout(t);
+  checkout.write({
+    ...NO_COMMANDS,
+    'base/null.c': NULL_DEREFERENCE,
+    'base/null.h': `static inline ${NULL_DEREFERENCE}`,
+    'tests/same.c':
+      'int f(int a)\n{\n    if (a)\n        return 1;\n    else\n        return 1;\n}\n',
+    'base/nested.c': 'int f(int a)\n{\n    return a > 1 ? 2 : a < 0 ? 0 : 1;\n}\n',
+    'base/wide.c': `// ${'x'.repeat(98)}\n`,
+    'unused.mjs': 'const unused = 1;\n',
+    'nested.mjs': 'export const f = (a) => (a ? String(a > 1 ? 2 : 1) : 0);\n',
+    'nested.tsx': 'export const f = (a: number) => (a ? <p>{a > 1 ? 2 : 1}</p> : null);\n',
+    'any.ts': 'export const a: any = 1;\n',
+    'quotes.ts': 'export const a = "a";\n',
+    'tools/node': '#!/usr/bin/env node\nunknown(require);\n',
+    'split.sh': '#!/bin/sh\nls $1\n',
+    'tools/shell': '#!/bin/bash\nls $1\n',
+  });
+  assertResult(
+    lint(checkout, []),
+    1,
+    /base\/null\.c:4:.*core\.NullDereference/,
+    /base\/null\.h:4:.*core\.NullDereference/,
+    /tests\/same\.c:3:.*bugprone-branch-clone/,
+    /base\/nested\.c:3: nested \?:/,
+    /base\/wide\.c:1: 101 columns/,
+    /unused\.mjs:1:.*no-unused-vars/,
+    /nested\.mjs:1: nested \?:/,
+    /nested\.tsx:1: nested \?:/,
+    /any\.ts:1:.*no-explicit-any/,
+    /quotes\.ts:1: not formatted/,
+    /tools\/node:2: 'unknown' is not defined/,
+    /split\.sh:2:.*SC2086/,
+    /tools\/shell:2:.*SC2086/,
+  );
+});
+
+test('linters__accept_clean_and_fixed_files', (t) => {
+  const checkout = new Checkout(t, { 'old.c': NULL_DEREFERENCE });
+  checkout.write({
+    ...NO_COMMANDS,
+    'new.c': `// ${'ä'.repeat(97)}\nint one = 1;\n`,
+    'new.ts': 'export const a = "a"\n',
+    'new.sh': '#!/bin/sh\nls "$1"\n',
+  });
+  assertResult(lint(checkout, ['--fix', 'prettier']), 0);
+  assertResult(lint(checkout, []), 0, /columns: 3 new files/, /clang-tidy: 1 new files/);
+});
+
+test('new_files__follow_moves', (t) => {
+  const names = ['kept', 'moved', 'staged', 'deleted'];
+  const released = Object.fromEntries(names.map((name) => [`${name}.c`, numberedLines(name)]));
+  const checkout = new Checkout(t, released);
+  checkout.git('mv', 'moved.c', 'moved once.c');
+  checkout.git('rm', 'deleted.c');
+  checkout.write({ 'added.c': numberedLines('added') });
+  checkout.commit();
+  checkout.write({ 'moved once.c': '// rewritten\n', 'moved.c': '// another file\n' });
+  checkout.commit();
+  checkout.git('mv', 'moved once.c', 'moved twice.c');
+  checkout.git('mv', 'added.c', 'added_and_moved.c');
+  checkout.commit();
+  checkout.git('mv', 'staged.c', 'staged_move.c');
+  checkout.write({ 'untracked.c': '', 'deleted.c': '', 'build/ignored.c': '', 'golden/a.js': '' });
+  const { output } = lint(checkout, ['--list']);
+  assert.equal(output, 'added_and_moved.c\ndeleted.c\nmoved.c\nuntracked.c\n');
+});
+
+test('linters__fail_without_history', (t) => {
+  const checkout = new Checkout(t);
+  checkout.write({ 'new.c': '' });
+  checkout.git('update-ref', '-d', 'HEAD');
+  checkout.commit();
+  assertResult(lint(checkout, ['columns']), 2, /not in this checkout's history/);
+  rmSync(join(checkout.folder, '.git'), { recursive: true });
+  assertResult(lint(checkout, ['columns']), 2, /not in this checkout's history/);
+});
+
+test('linters__fail_without_their_tools', (t) => {
+  const checkout = new Checkout(t);
+  checkout.write({ ...NO_COMMANDS, 'new.c': 'int one;\n', 'new.sh': '#!/bin/sh\n' });
+  const env = { PATH: join(checkout.folder, 'build') };
+  assertResult(lint(checkout, ['columns'], env), 2, /cannot run git/);
+  mkdirSync(env.PATH);
+  symlinkSync(execSync('command -v git', { encoding: 'utf8' }).trim(), join(env.PATH, 'git'));
+  assertResult(lint(checkout, ['shellcheck'], env), 2, /cannot run shellcheck/);
+  assertResult(lint(checkout, ['clang-tidy'], env), 2, /cannot run clang-tidy/);
+});
+
+test('clang_tidy__fails_without_its_inputs', (t) => {
+  const checkout = new Checkout(t);
+  checkout.write({ 'new.c': 'int one;\n' });
+  assertResult(lint(checkout, ['clang-tidy']), 2, /compile_commands.json is missing/);
+  checkout.write({ ...NO_COMMANDS, '.clang-tidy': 'Chekcs: "*"\n' });
+  assertResult(lint(checkout, ['clang-tidy']), 2, /Error parsing/);
+});
+
+test('clang_tidy__checks_again_when_an_input_changes', (t) => {
+  const checkout = new Checkout(t, { 'a.h': '#define A 1\n' });
+  const setFlag = (flag) => {
+    const commands = [{ file: 'new.c', command: `cc ${flag} -c new.c` }];
+    checkout.write({ 'build-lint/compile_commands.json': JSON.stringify(commands) });
+  };
+  checkout.write({ 'new.c': '#include "a.h"\nint f(int x)\n{\n    return x / (A * B);\n}\n' });
+  setFlag('-DB=1');
+  assertResult(lint(checkout, ['clang-tidy']), 0);
+  checkout.write({ 'a.h': '#define A 0\n' });
+  assertResult(lint(checkout, ['clang-tidy']), 1, /DivideZero/);
+  assertResult(lint(checkout, ['clang-tidy']), 1, /DivideZero/);
+  checkout.write({ 'a.h': '#define A 1\n' });
+  setFlag('-DB=0');
+  assertResult(lint(checkout, ['clang-tidy']), 1, /DivideZero/);
+  setFlag('-DB=1');
+  checkout.write({ '.clang-tidy': 'Checks: readability-identifier-length\n' });
+  assertResult(lint(checkout, ['clang-tidy']), 1, /identifier-length/);
+});
+
+test('conditionals__are_nested_only_within_one_expression', () => {
+  const nested = [
+    'x = a ? b : c ? d : e;',
+    'x = a ? (b ? c : d) : e;',
+    'x = a ? f(1, b ? c : d) : e;',
+    'x = f(g(a ? b : c), 1) == 2 ? d : e;',
+    'x = a ? (struct s){.f = b ? 1 : 2} : y;',
+    '#define F(a) a ? 1 : \\\n b ? 2 : 3\n',
+  ];
+  const flat = [
+    'f(a ? b : c, d ? e : g);',
+    'x = (a ? b : c) + (d ? e : f);',
+    'x[a ? 0 : 1] = b ? c : d;',
+    'if (a ? b : c) { x = d ? e : f; } return g ? h : i;',
+    'if (a ? b : c) return d ? e : f;',
+    'x = a ? "?" : /* why? */ \'?\'; // or?',
+    '#define A a ? 1 : 2\n#define B b ? 1 : 2\n',
+    'struct s v = {.a = a ? 1 : 2, .b = b ? 1 : 2};',
+  ];
+  nested.forEach((code) => assert.equal(nestedConditionals(code).length, 1, code));
+  flat.forEach((code) => assert.deepEqual(nestedConditionals(code), [], code));
+});

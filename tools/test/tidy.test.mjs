@@ -1,0 +1,43 @@
+// tools/tidy finds planted faults in layers and folders.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { Checkout } from './checkout.mjs';
+
+function tidy(t, files) {
+  const checkout = new Checkout(t, files);
+  checkout.copy('tools/tidy');
+  return checkout.run(process.execPath, ['tools/tidy']);
+}
+
+function filesIn(folder, count) {
+  return Object.fromEntries(Array.from({ length: count }, (_, i) => [`${folder}/f${i}.c`, '']));
+}
+
+test('tidy__refuses_includes_against_the_layers', (t) => {
+  const includes = {
+    'config/a.c': 'net/tls.h',
+    'store/a.c': 'views/txn.h',
+    'base/a.c': 'config/config.h',
+    'media/codec/a.c': 'media/srt/server.h',
+    'nodes/common/a.c': 'nodes/node.h',
+    'nodes/api/accounts/a.c': 'nodes/edge/hls/live.h',
+    'nodes/edge/a.c': 'consensus/group.h',
+    'nodes/builder/a.c': 'nodes/api/role.h',
+    'unknown/a.c': 'base/env.h',
+  };
+  const files = Object.entries(includes).map(([path, header]) => [path, `#include "${header}"\n`]);
+  const { status, output } = tidy(t, Object.fromEntries(files));
+  assert.equal(status, 1);
+  for (const path of Object.keys(includes)) assert.ok(output.includes(`${path}:1:`), path);
+});
+
+test('tidy__limits_the_files_of_source_folders', (t) => {
+  const { status, output } = tidy(t, {
+    ...filesIn('base', 50),
+    ...filesIn('views', 51),
+    ...filesIn('tests/golden/history', 51),
+    ...filesIn('tests/fuzz/corpus/flv', 51),
+  });
+  assert.equal(status, 1);
+  assert.match(output, /^views:1: 51 files.*\ntidy: \d+ files, 1 findings/);
+});
