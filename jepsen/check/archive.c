@@ -10,14 +10,18 @@
  *   lost-broadcast            one whose parts were shown is not listed
  *   inconsistent-vod          edges have different playlists of an ended broadcast
  *   malformed-vod             one that can't be read
- *   vod-gap                   its numbers have gaps (ignoring stand-ins)
- *   lost-part                 a part of the source that was shown is missing
+ *   vod-gap                   its numbers have gaps
+ *   lost-part                 it ends before a part that was shown
  *   unreadable                an edge can't serve a playlist or a segment
  *   wrong-segment             a segment is not its parts joined, or edges differ
  *   old-epoch                 see lifecycle.c
  *
- * Renditions are committed independently, so a lower one may be ahead when a session ends. Recordings
- * follow the source and omit that rest. */
+ * A lower rendition's playlist has the same places as the source's. It may omit its own segments in
+ * two cases, for vod-gap and lost-part alike:
+ *
+ *   - One for each stand-in, at the stand-in's place. Its own segment was too short.
+ *   - One where a session ends in the source's playlist. Renditions are committed independently, so
+ *     it may be one segment ahead there, and recordings follow the source. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -119,25 +123,100 @@ static void judge_segment(struct lifecycle *l, const struct op *op, const struct
 
 /* --- A playlist --- */
 
-static void judge_end(struct lifecycle *l, const struct op *op, int64_t last)
+/* The last segment that was judged. */
+struct position {
+    int64_t msn, place; /* -1: none */
+};
+
+/* Limits a number of the history, so that sums can't overflow. */
+static int64_t limited(const struct edn *number)
+{
+    int64_t n = edn_int(number, -1);
+    if (n < -1) {
+        return -1;
+    }
+    return n < INT32_MAX ? n : INT32_MAX;
+}
+
+static bool is_source(const struct op *op)
+{
+    const struct edn *name = edn_get(op->value, "rendition");
+    return name == NULL || memmem(name->text, name->len, "source", 6) != NULL;
+}
+
+static int64_t broadcast_of(const struct op *op)
+{
+    return lifecycle_name(edn_get(op->value, "broadcast"), 0);
+}
+
+static const struct edn *first_segment(const struct op *op)
+{
+    const struct edn *segments = edn_get(op->value, "segments");
+    return segments != NULL ? segments->first : NULL;
+}
+
+/* The place after the last one. Runs are too short for retention, so places start at 0. */
+static int64_t end_place(const struct op *op)
+{
+    const struct edn *segments = edn_get(op->value, "segments");
+    int64_t own = segments != NULL ? segments->n : 0;
+    int64_t stand_ins = limited(edn_get(op->value, "stand-ins"));
+    return stand_ins > 0 ? own + stand_ins : own;
+}
+
+/* How many sessions end between two places of the source's playlist. */
+static int64_t session_ends(const struct op *source, int64_t from, int64_t to)
+{
+    int64_t n = to == end_place(source);
+    for (const struct edn *s = first_segment(source); s != NULL; s = s->next) {
+        int64_t place = limited(edn_at(s, 4));
+        n += place > from && place <= to && edn_is(edn_at(s, 5), "discontinuity");
+    }
+    return n;
+}
+
+/* How many of its own segments a playlist may omit between two places. */
+static int64_t may_omit(struct lifecycle *l, const struct op *op, int64_t from, int64_t to)
+{
+    if (is_source(op) || to <= from) {
+        return 0;
+    }
+    int64_t stand_ins = to - from - 1;
+    int64_t source = table_get(&l->source, lifecycle_field(op, "channel"), broadcast_of(op), -1);
+    if (source < 0) {
+        return stand_ins;
+    }
+    return stand_ins + session_ends(&l->ops->at[source], from, to);
+}
+
+static void judge_gap(struct lifecycle *l, const struct op *op, struct position last,
+                      struct position next)
+{
+    int64_t omitted = next.msn - last.msn - 1;
+    if (omitted < 0 || (omitted > 0 && omitted > may_omit(l, op, last.place, next.place))) {
+        report_anomaly(l->r, "vod-gap", "{:channel %lld :msns [%lld %lld] :index %lld}",
+                       (long long)lifecycle_field(op, "channel"), (long long)last.msn,
+                       (long long)next.msn, (long long)op->index);
+    }
+}
+
+static void judge_end(struct lifecycle *l, const struct op *op, struct position last)
 {
     const int64_t *top = table_find(&l->top, lifecycle_stream(op), 0);
-    if (top != NULL && MSN_OF(*top) > last) {
+    if (top != NULL && MSN_OF(*top) > last.msn + may_omit(l, op, last.place, end_place(op))) {
         report_anomaly(l->r, "lost-part",
                        "{:channel %lld :part [%lld %lld] :last-msn %lld :index %lld}",
                        (long long)lifecycle_field(op, "channel"), MSN_OF(*top), PART_OF(*top),
-                       (long long)last, (long long)op->index);
+                       (long long)last.msn, (long long)op->index);
     }
 }
 
 static void judge_vod(struct lifecycle *l, const struct op *op)
 {
-    const struct edn *malformed = edn_get(op->value, "malformed"),
-                     *segments = edn_get(op->value, "segments"), *hash = edn_get(op->value, "hash");
-    bool whole = lifecycle_field(op, "stand-ins") <= 0;
-    const struct edn *name = edn_get(op->value, "rendition");
-    bool lower = name != NULL && memmem(name->text, name->len, "source", 6) == NULL;
-    int64_t last = -1, session = -1;
+    const struct edn *malformed = edn_get(op->value, "malformed");
+    const struct edn *hash = edn_get(op->value, "hash");
+    struct position last = {-1, -1};
+    int64_t session = -1;
     l->vods++;
     if (malformed != NULL) {
         report_anomaly(l->r, "malformed-vod", "{:why \"%.*s\" :index %lld}", (int)malformed->len,
@@ -146,19 +225,25 @@ static void judge_vod(struct lifecycle *l, const struct op *op)
     }
     lifecycle_hash(l, op, lifecycle_stream(op) ^ 2, 0,
                    hash != NULL ? hash : edn_get(op->value, "missing"), "inconsistent-vod");
-    for (const struct edn *s = segments != NULL ? segments->first : NULL; s != NULL; s = s->next) {
-        int64_t msn = edn_int(edn_at(s, 0), -1);
-        bool was_ahead = lower && msn > last && edn_is(edn_at(s, 5), "discontinuity");
-        if (whole && last >= 0 && msn != last + 1 && !was_ahead) {
-            report_anomaly(l->r, "vod-gap", "{:channel %lld :msns [%lld %lld] :index %lld}",
-                           (long long)lifecycle_field(op, "channel"), (long long)last,
-                           (long long)msn, (long long)op->index);
+    for (const struct edn *s = first_segment(op); s != NULL; s = s->next) {
+        struct position next = {limited(edn_at(s, 0)), limited(edn_at(s, 4))};
+        if (last.msn >= 0) {
+            judge_gap(l, op, last, next);
         }
         judge_segment(l, op, s, &session);
-        last = msn;
+        last = next;
     }
-    if (!lower) {
-        judge_end(l, op, last);
+    judge_end(l, op, last);
+}
+
+static void find_sources(struct lifecycle *l)
+{
+    for (size_t i = 0; i < l->ops->n; i++) {
+        const struct op *op = &l->ops->at[i];
+        if (op_is(op, HISTORY_OK, "vod") && is_source(op)) {
+            (void)table_put(&l->source, lifecycle_field(op, "channel"), broadcast_of(op),
+                            (int64_t)i);
+        }
     }
 }
 
@@ -194,6 +279,7 @@ static void find_lost(struct lifecycle *l)
 
 void archive_check(struct lifecycle *l)
 {
+    find_sources(l);
     for (size_t i = 0; i < l->ops->n; i++) {
         const struct op *op = &l->ops->at[i];
         if (op_is(op, HISTORY_OK, "vod")) {

@@ -203,7 +203,7 @@ void check_lifecycle(const struct ops *ops, struct report *r)
     struct lifecycle l = {.ops = ops, .r = r};
     struct table *tables[] = {&l.crc,      &l.size,   &l.last_of,   &l.top,   &l.newest,
                               &l.first,    &l.hash,   &l.broadcast, &l.shown, &l.listed,
-                              &l.sessions, &l.played, &l.removed};
+                              &l.sessions, &l.played, &l.removed,   &l.source};
     for (size_t i = 0; i < sizeof(tables) / sizeof(tables[0]); i++) {
         table_open(tables[i]);
     }

@@ -25,6 +25,7 @@ struct lifecycle {
     struct table sessions;  /* index, session -> 1: it has parts in this list */
     struct table played;    /* process, broadcast -> part */
     struct table removed;   /* broadcast, msn -> how certain */
+    struct table source;    /* channel, broadcast -> position in ops of the source's :vod */
     uint64_t playlists, parts, views, plays, vods, segments;
 };
 
