@@ -43,7 +43,7 @@ static int usage(void)
         "  --all          every workload under every nemesis, one after the other; --for ends it "
         "earlier\n"
         "  --report DIR.. the tables of all runs in those folders (of jepsen/store)\n"
-        "  --slice        a few short runs of all kinds, as in CI\n"
+        "  --slice        every workload once, each with another fault, as in CI\n"
         "  --other FILE   another build of weir, for upgrades\n"
         "  --fault F      nodes break a promise on purpose: F of base/fault.h, several separated "
         "by "
@@ -255,7 +255,7 @@ static int take_option(struct asked *asked, int c)
         return 0;
     case OPT_SLICE:
         o->slice = true;
-        return 0;
+        return o->n_workloads == 0 ? take_workloads(o, "all") : 0;
     case OPT_PLAIN:
         o->run.plain = true;
         return 0;
@@ -282,8 +282,8 @@ static int take_option(struct asked *asked, int c)
     }
 }
 
-/* Disables what this machine can't provide, and reports it. */
-static void find_means(struct run_options *o)
+/* Disables what this machine can't provide, and reports it. False: something was disabled. */
+static bool find_means(struct run_options *o)
 {
     struct hosts_means means;
     hosts_probe(&means);
@@ -298,8 +298,10 @@ static void find_means(struct run_options *o)
                       "jepsen: no loop devices here (%s): disks are folders, without disk faults\n",
                       means.disks_why);
     }
+    bool is_complete = (!o->network || means.network) && (!o->disks || means.disks);
     o->network = o->network && means.network;
     o->disks = o->disks && means.disks;
+    return is_complete;
 }
 
 static void set_signals(void)
@@ -359,6 +361,11 @@ int main(int argc, char **argv)
     set_signals();
     log_set_level(LOG_ERROR); /* of our own clients: they report every broken connection */
     hosts_sweep();
-    find_means(&o->run);
+    if (!find_means(&o->run) && o->slice) {
+        (void)fputs("jepsen: the slice needs these faults; --no-network and --no-disks choose "
+                    "weaker ones\n",
+                    stderr);
+        return RUN_UNCHECKED;
+    }
     return go(&asked);
 }

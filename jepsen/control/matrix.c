@@ -13,6 +13,7 @@ struct table {
     const struct matrix_options *o;
     FILE *out; /* summary.txt */
     unsigned n, invalid, unchecked;
+    unsigned omitted; /* workloads of the slice that did not run */
     time_t began;
     uint64_t seed;
 };
@@ -75,13 +76,13 @@ static bool is_over(const struct table *t)
            (t->o->seconds != 0 && time(NULL) - t->began > (time_t)t->o->seconds);
 }
 
-static enum run_outcome run_cell(struct table *t, const struct workload *w, const char *nemesis)
+static void run_cell(struct table *t, const struct workload *w, const char *nemesis)
 {
     struct run_options o = t->o->run;
     struct run_result r;
     char dir[PATH_SIZE];
     if (is_over(t)) {
-        return RUN_VALID;
+        return;
     }
     o.workload = w;
     o.nemesis = nemesis;
@@ -97,7 +98,6 @@ static enum run_outcome run_cell(struct table *t, const struct workload *w, cons
     t->invalid += r.outcome == RUN_INVALID;
     t->unchecked += r.outcome == RUN_UNCHECKED;
     tell(t, &o, &r);
-    return r.outcome;
 }
 
 static bool can_be(const struct run_options *o, const struct fault *f, const struct workload *w)
@@ -110,7 +110,7 @@ static bool can_be(const struct run_options *o, const struct fault *f, const str
 static const struct {
     const struct workload *workload;
     const char *nemesis;
-    const char *otherwise; /* for machines without separate networks or disks */
+    const char *otherwise; /* with --no-network or --no-disks */
 } slices[] = {
     {&workload_log, "power-all", "kill-all"},
     {&workload_register, "partition-ring", "pause-one"},
@@ -132,21 +132,31 @@ static const char *slice_nemesis(const struct run_options *o, size_t i)
     return slices[i].nemesis;
 }
 
-/* An unchecked run, as on a machine that was too busy, is repeated once. */
+/* NULL when the workload has run to its end; else why not. */
+static const char *run_in_slice(struct table *t, const struct workload *w)
+{
+    if (is_over(t)) {
+        return "interrupted, or the time of --for is over";
+    }
+    for (size_t i = 0; i < sizeof(slices) / sizeof(slices[0]); i++) {
+        if (slices[i].workload == w) {
+            run_cell(t, w, slice_nemesis(&t->o->run, i));
+            return run_interrupted() ? "interrupted" : NULL;
+        }
+    }
+    return "it has no row in `slices` of jepsen/control/matrix.c";
+}
+
 static void run_slice(struct table *t)
 {
-    for (size_t i = 0; i < sizeof(slices) / sizeof(slices[0]); i++) {
-        const char *nemesis = slice_nemesis(&t->o->run, i);
-        if (is_over(t)) {
+    for (unsigned i = 0; i < t->o->n_workloads; i++) {
+        const struct workload *w = t->o->workloads[i];
+        const char *why_not = run_in_slice(t, w);
+        if (why_not != NULL) {
             char line[128];
-            (void)snprintf(line, sizeof(line), "%-10s %-26s left out: the time is over\n",
-                           slices[i].workload->name, nemesis);
+            (void)snprintf(line, sizeof(line), "%-10s NOT RUN: %s\n", w->name, why_not);
             emit(t, line);
-            continue;
-        }
-        if (run_cell(t, slices[i].workload, nemesis) == RUN_UNCHECKED && !is_over(t)) {
-            t->unchecked--;
-            (void)run_cell(t, slices[i].workload, nemesis);
+            t->omitted++;
         }
     }
 }
@@ -166,12 +176,12 @@ static void run_all(struct table *t)
             for (unsigned w = 0; w < o->n_workloads; w++) {
                 const struct fault *fault = diagonal(o, f, w);
                 if (can_be(&o->run, fault, o->workloads[w])) {
-                    (void)run_cell(t, o->workloads[w], fault->name);
+                    run_cell(t, o->workloads[w], fault->name);
                 }
             }
         }
         for (unsigned w = 0; w < o->n_workloads; w++) {
-            (void)run_cell(t, o->workloads[w], o->all ? "mix" : o->nemesis);
+            run_cell(t, o->workloads[w], o->all ? "mix" : o->nemesis);
         }
     }
 }
@@ -202,5 +212,11 @@ int matrix(const struct matrix_options *o)
                    t.n, t.invalid, t.unchecked, o->store);
     emit(&t, line);
     (void)fclose(t.out);
-    return t.invalid > 0 ? 1 : t.unchecked > 0 || t.n == 0 ? 3 : 0;
+    if (t.invalid > 0) {
+        return RUN_INVALID;
+    }
+    if (t.unchecked > 0 || t.omitted > 0 || t.n == 0) {
+        return RUN_UNCHECKED;
+    }
+    return RUN_VALID;
 }

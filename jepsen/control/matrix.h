@@ -12,12 +12,13 @@ struct matrix_options {
     unsigned n_workloads;
     const char *nemesis;
     bool all;   /* under every fault separately, then under the mix */
-    bool slice; /* a few runs of different kinds, in minutes: for CI */
+    bool slice; /* each workload once, with different faults: for CI */
     unsigned runs;
     uint32_t seconds;  /* no run starts after this time; 0: no limit */
     const char *store; /* created; one folder per run, and summary.txt */
 };
-/* The exit status: 0: all valid; 1: one was invalid; 3: one could not be checked. */
+/* The exit status: 0: all valid; 1: one was invalid; 3: one could not be checked, or a workload of
+ * the slice did not run. */
 int matrix(const struct matrix_options *options);
 
 #endif
