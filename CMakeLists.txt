@@ -62,8 +62,8 @@ if(WEIR_FUZZ)
   add_compile_options(-fsanitize=fuzzer-no-link)
 endif()
 set(CMAKE_C_FLAGS_RELWITHDEBINFO "-O2 -g")
-if(WEIR_ASAN) # compiles in three quarters of the time
-  set(CMAKE_C_FLAGS_RELWITHDEBINFO "-O1 -g")
+if(WEIR_ASAN) # builds faster; -g1 has the lines of stack traces, but no variables
+  set(CMAKE_C_FLAGS_RELWITHDEBINFO "-O1 -g1")
 endif()
 set(CMAKE_C_FLAGS_RELEASE "-O3")
 set(CMAKE_C_FLAGS_MINSIZEREL "-Os")
