@@ -102,7 +102,16 @@ jobs_max() {
     echo $((n < 2 ? 1 : n))
 }
 
-# configure_c DIR CMAKE_ARG..., build_c DIR CMAKE_ARG...: a build folder; then what changed is built.
+# locked DIR COMMAND...: one command at a time works in DIR. Neither ninja nor npm has a lock.
+locked() {
+    mkdir -p "$1"
+    (
+        flock 8
+        "${@:2}"
+    ) 8<"$1"
+}
+
+# configure_c DIR CMAKE_ARG...: makes a build folder.
 configure_c() {
     local dir=$1 cache=() made_for
     shift
@@ -116,11 +125,20 @@ configure_c() {
     cmake -S . -B "$dir" -G Ninja -DCMAKE_BUILD_TYPE=RelWithDebInfo -DWEIR_INSTALL=OFF "${cache[@]}" "$@" >/dev/null
 }
 
+# build_c DIR CMAKE_ARG... [-- TARGET...]: configures DIR and builds what changed.
 build_c() {
-    configure_c "$@"
-    local dir=$1 log
+    locked "$1" configure_and_build "$@"
+}
+
+configure_and_build() {
+    local dir=$1 options=() log
+    while [ $# -gt 0 ] && [ "$1" != -- ]; do
+        options+=("$1")
+        shift
+    done
+    configure_c "${options[@]}" || die "$dir cannot be configured"
     log=$(mktemp)
-    if ! reported "building $dir" "$log" ninja -C "$dir" -j "${WEIR_JOBS:-$(jobs_max)}"; then
+    if ! reported "building $dir" "$log" ninja -C "$dir" -j "${WEIR_JOBS:-$(jobs_max)}" "${@:2}"; then
         sed -n '/^FAILED/,$p' "$log" >&2
         grep -q '^FAILED' "$log" || tail -n 20 "$log" >&2
         rm -f "$log"
@@ -131,36 +149,74 @@ build_c() {
 
 # npm_ready DIR: its node_modules as package-lock.json says; npm only runs when the lock changed.
 npm_ready() {
+    locked "$1" npm_install "$1"
+}
+
+npm_install() {
     local dir=$1 stamp=$1/node_modules/.lock-installed
     if ! cmp -s "$dir/package-lock.json" "$stamp"; then
         echo "dev: fetching the npm packages of $dir" >&2
-        (cd "$dir" && npm ci --no-audit --no-fund --loglevel=error)
+        (cd "$dir" && npm ci --no-audit --no-fund --loglevel=error) || die "npm ci failed in $dir"
         cp "$dir/package-lock.json" "$stamp"
     fi
 }
 
+# build_fuzzers [TARGET...]: those, or all.
 build_fuzzers() {
-    local targets
     # Warnings are judged by GCC, in the other builds.
-    CC=clang configure_c build-fuzz -DWEIR_FUZZ=ON -DWEIR_ASAN=ON -DWEIR_WERROR=OFF
-    targets=$(ninja -C build-fuzz -t targets all | sed -n 's/^\(fuzz_[a-z0-9_]*\): phony$/\1/p')
-    [ -n "$targets" ] || die "no fuzz targets here"
-    # shellcheck disable=SC2086 # one word a target
-    if ! ninja -C build-fuzz -j "${WEIR_JOBS:-$(jobs_max)}" $targets >build-fuzz/build.log 2>&1; then
-        grep -A 20 '^FAILED' build-fuzz/build.log >&2 || tail -n 30 build-fuzz/build.log >&2
-        die "the fuzz targets do not build"
+    local options=(-DWEIR_FUZZ=ON -DWEIR_ASAN=ON -DWEIR_WERROR=OFF) targets=("$@")
+    if [ $# -eq 0 ]; then
+        CC=clang locked build-fuzz configure_c build-fuzz "${options[@]}"
+        mapfile -t targets < <(locked build-fuzz ninja -C build-fuzz -t targets all |
+            sed -n 's/^\(fuzz_[a-z0-9_]*\): phony$/\1/p')
+        [ ${#targets[@]} -gt 0 ] || die "no fuzz targets here"
     fi
+    CC=clang build_c build-fuzz "${options[@]}" -- "${targets[@]}"
 }
+
+# For programs whose speed no test depends on: they compile in half the time. Warnings differ with
+# the level of optimisation, and are judged in the other builds.
+CHEAP_BUILD=(-DCMAKE_BUILD_TYPE=Debug -DCMAKE_C_FLAGS_DEBUG=-Og -DWEIR_WERROR=OFF -DWEIR_ASAN=OFF -DWEIR_TESTS=OFF)
 
 build_faults() {
-    configure_c build-faults -DWEIR_ASAN=OFF -DWEIR_TESTS=OFF -DWEIR_FAULTS=ON
-    ninja -C build-faults --quiet -j "${WEIR_JOBS:-$(jobs_max)}" weir
+    build_c build-faults "${CHEAP_BUILD[@]}" -DWEIR_FAULTS=ON -- weir
 }
 
-# The page is rebuilt only when a source is newer than what was built.
+# build_commit COMMIT DIR: that commit's program as DIR/weir. It is kept until COMMIT changes.
+build_commit() {
+    local commit
+    commit=$(git rev-parse --verify --quiet "$1^{commit}") ||
+        die "the commit $1 is not in this checkout's history; a shallow clone needs git fetch --unshallow"
+    locked "$2" build_archive "$commit" "$2"
+}
+
+build_archive() {
+    local commit=$1 dir=$2
+    if [ -x "$dir/weir" ] && [ "$(cat "$dir/commit" 2>/dev/null)" = "$commit" ]; then
+        return
+    fi
+    rm -rf "$dir/commit" "$dir/weir" "$dir/source"
+    mkdir "$dir/source"
+    git archive "$commit" | tar -x -C "$dir/source" || die "cannot unpack the commit $commit"
+    # With a repository, the program's version would name this checkout's commit.
+    (cd "$dir/source" && GIT_DIR=/nonexistent build_c "build-${commit:0:7}" "${CHEAP_BUILD[@]}" -- weir) ||
+        die "the commit $commit does not build"
+    mv "$dir/source/build-${commit:0:7}/weir" "$dir/weir"
+    rm -rf "$dir/source"
+    echo "$commit" >"$dir/commit"
+}
+
+build_released() {
+    build_commit "$RELEASED" build/released
+}
+
 build_page() {
-    local dist=clients/web/dist/index.html
     npm_ready clients/web
+    locked clients/web build_page_if_old
+}
+
+build_page_if_old() {
+    local dist=clients/web/dist/index.html
     if [ ! -f $dist ] || [ -n "$(find clients/web -newer $dist -type f \
         -not -path '*/node_modules/*' -not -path '*/dist/*' -print -quit)" ]; then
         (cd clients/web && npm run --silent build -- --logLevel warn)
@@ -180,8 +236,7 @@ c_files() {
 
 # What clang-tidy needs: the compile commands and the generated headers.
 configure_lint() {
-    configure_c build-lint -DWEIR_ASAN=ON
     local protos=(proto/*.proto)
     protos=("${protos[@]/#/gen/}")
-    ninja -C build-lint --quiet "${protos[@]/%.proto/.pb-c.h}" >/dev/null || die "protoc-c failed"
+    build_c build-lint -DWEIR_ASAN=ON -- "${protos[@]/%.proto/.pb-c.h}"
 }

@@ -6,7 +6,11 @@ cd "$(dirname "$(readlink -f "$0")")/../.."
 name=${1:-all}
 seconds=${2:-60}
 
-build_fuzzers
+if [ "$name" = all ]; then
+    build_fuzzers
+else
+    build_fuzzers "fuzz_$name"
+fi
 
 # fuzz_one SECONDS PROGRAM
 fuzz_one() {

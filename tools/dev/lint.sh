@@ -26,7 +26,7 @@ lint_fast() {
 lint_clang_tidy() {
     packages_need build lint
     configure_lint
-    lint_new clang-tidy
+    locked build-lint lint_new clang-tidy
 }
 
 cmd_lint() {

@@ -41,3 +41,9 @@ test('tidy__limits_the_files_of_source_folders', (t) => {
   assert.equal(status, 1);
   assert.match(output, /^views:1: 51 files.*\ntidy: \d+ files, 1 findings/);
 });
+
+test('tidy__refuses_skipped_unit_tests', (t) => {
+  const { status, output } = tidy(t, { 'tests/a.c': `void f(void)\n{\n    ${'skip'}();\n}\n` });
+  assert.equal(status, 1);
+  assert.match(output, /tests\/a.c:3: .*skipped test/);
+});
