@@ -10,7 +10,7 @@ die() {
 
 # Debian 12 packages by purpose: what an empty machine lacks for it.
 declare -A PACKAGES=(
-    [build]="ca-certificates gcc libc6-dev cmake ninja-build pkg-config nodejs npm
+    [compiler]="gcc libc6-dev cmake ninja-build pkg-config
         libuv1-dev libraft-dev libprotobuf-c-dev protobuf-c-compiler librocksdb-dev libwebsockets-dev
         libssl-dev libnghttp2-dev libcurl4-openssl-dev zlib1g-dev libjansson-dev libsqlite3-dev libutf8proc-dev libpcre2-dev libsodium-dev libseccomp-dev libcmocka-dev
         libavformat-dev libavcodec-dev libavfilter-dev libavutil-dev libswscale-dev
@@ -26,6 +26,7 @@ declare -A PACKAGES=(
     [players]="mpv vlc-bin vlc-plugin-base streamlink"
     [bench]="iptables e2fsprogs iproute2 nginx libnginx-mod-rtmp libnginx-mod-nchan nats-server nghttp2-client wrk chromium"
 )
+PACKAGES[build]="${PACKAGES[compiler]} ca-certificates nodejs npm"
 
 # packages_need PURPOSE...: installs what dpkg does not know as installed; silent when there is nothing.
 packages_need() {
@@ -106,7 +107,10 @@ jobs_max() {
 locked() {
     mkdir -p "$1"
     (
-        flock 8
+        if ! flock --nonblock 8; then
+            echo "dev: waiting for another command in $1" >&2
+            flock 8
+        fi
         "${@:2}"
     ) 8<"$1"
 }

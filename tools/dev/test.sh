@@ -38,10 +38,15 @@ run_tool_tests() {
     run_node_tests "$@"
 }
 
+# build_unit_tests [TARGET]
+build_unit_tests() {
+    build_c build-asan -DWEIR_ASAN=ON -- "$@"
+}
+
 # run_unit_tests CTEST_ARG...
 run_unit_tests() {
     packages_need build
-    build_c build-asan -DWEIR_ASAN=ON
+    build_unit_tests
     # Most tests wait for disks and timers: three at once keep two cores busy.
     run_ctest build-asan -j 3 "$@"
     run_page_tests clients/web/test/*.test.mjs
@@ -122,7 +127,7 @@ find_tests() {
 run_ctest_test() {
     local target
     target=$(ctest_targets build-asan | awk -v name="$1" '$1 == name { print $2 }')
-    build_c build-asan -DWEIR_ASAN=ON -- "$target"
+    build_unit_tests "$target"
     run_ctest build-asan -R "^$1\$"
 }
 
@@ -170,7 +175,7 @@ run_step() {
 # Does the work of later steps in the CPU time that earlier ones leave. Each step still runs its own
 # commands: it waits for the folder's lock, finds the work done, and reports errors itself.
 work_ahead() {
-    renice -n 19 -p $BASHPID
+    build_unit_tests
     cmd_build
     build_faults
     build_released
@@ -179,11 +184,19 @@ work_ahead() {
     lint_clang_tidy
 }
 
-start_work_ahead() {
+# in_idle_time COMMAND...
+in_idle_time() {
     set -m # a process group of its own, which end_test can end as a whole
-    work_ahead </dev/null >/dev/null 2>&1 &
-    ahead_pid=$!
+    (renice -n 19 -p $BASHPID && "$@") </dev/null >/dev/null 2>&1 &
     set +m
+}
+
+# The compiler is a small part of the packages. It already works while the others are installed.
+prepare_all_steps() {
+    packages_need compiler
+    in_idle_time build_unit_tests
+    packages_need build lint fuzz e2e package jepsen
+    in_idle_time work_ahead
 }
 
 # duration_line NAME START: START is a value of SECONDS.
@@ -193,10 +206,11 @@ duration_line() {
 }
 
 end_test() {
-    if [ -n "$ahead_pid" ]; then
-        kill -- "-$ahead_pid" 2>/dev/null || true
-        wait "$ahead_pid" 2>/dev/null || true
-    fi
+    local pid
+    for pid in $(jobs -rp); do
+        kill -- "-$pid" 2>/dev/null || true
+    done
+    wait
     [ -z "$current" ] || durations+=("$(duration_line "$current FAILED" "$current_start")")
     echo "== test: durations"
     printf '%s\n' "${durations[@]}" "$(duration_line total 0)"
@@ -226,13 +240,9 @@ cmd_test() {
         die "the step jepsen needs root. Without root, name other steps: ./dev test lint unit fuzz"
     fi
 
-    durations=() current='' current_start=0 ahead_pid=''
+    durations=() current='' current_start=0
     trap end_test EXIT
-    if [ $# -eq 0 ]; then
-        # All at once: apt's start costs more than its packages.
-        timed packages packages_need build lint fuzz e2e package jepsen
-        start_work_ahead
-    fi
+    [ $# -gt 0 ] || timed packages prepare_all_steps
     for name in "${plan[@]}"; do
         timed "$name" run_step "$name"
     done
