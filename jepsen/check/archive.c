@@ -20,8 +20,9 @@
  * two cases, for vod-gap and lost-part alike:
  *
  *   - One for each stand-in, at the stand-in's place. Its own segment was too short.
- *   - One where a session ends in the source's playlist. Renditions are committed independently, so
- *     it may be one segment ahead there, and recordings follow the source. */
+ *   - One where a session ends: at a discontinuity of the source's playlist, and at its end.
+ *     Renditions are committed independently, so the lower one may be one segment ahead there.
+ *     Recordings follow the source. */
 #include <stdlib.h>
 #include <string.h>
 
