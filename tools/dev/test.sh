@@ -5,9 +5,10 @@ STEPS=(lint unit jepsen e2e fuzz quick build tsan)
 # clang-tidy is part of the step `lint`. Here it comes last, so that idle time can do its work.
 ALL_STEPS=(lint-fast unit jepsen e2e fuzz clang-tidy)
 
-# The CTest tests that `quick` omits: each takes more than about ten seconds, or is a campaign.
-LONG_TESTS='sim.*|raft_fuzz.*|group(_retain.*|_repair|_bootstrap)?|transport|commands|topics|broker'
-LONG_TESTS+='|client(_group|_once)?|ws(_tls)?|http(_tls)?|partition_(damage|faults|random)'
+# The CTest tests that `quick` omits: campaigns, real clusters, and sweeps over every failure.
+LONG_TESTS='sim.*|raft_fuzz.*|group|group_.*|transport|vote_log|commands|topics|broker|recording'
+LONG_TESTS+='|client(_group|_once)?|ws(_tls)?|http(_tls)?|compact|lifecycle_nomem'
+LONG_TESTS+='|partition_(damage|faults|random|repair)'
 
 # --- Runners ---
 
