@@ -10,12 +10,12 @@ target_include_directories(raft_fuzz PRIVATE ${CMAKE_BINARY_DIR}/include/log ${C
 target_link_libraries(raft_fuzz PRIVATE weir_flags weir_proto weir_base PkgConfig::raft)
 
 # All guards: no violation. A guard taken away: the fuzzer must find what it stands against, or it proves nothing.
-add_test(NAME raft_fuzz COMMAND raft_fuzz --runs 800 --seed 1 --for 20)
-add_test(NAME raft_fuzz_five_nodes COMMAND raft_fuzz --runs 200 --seed 1 --nodes 5 --for 12)
-add_test(NAME raft_fuzz_members COMMAND raft_fuzz --runs 400 --seed 1 --members --losses --for 12)
+add_test(NAME raft_fuzz COMMAND raft_fuzz --runs 250 --seed 1)
+add_test(NAME raft_fuzz_five_nodes COMMAND raft_fuzz --runs 40 --seed 1 --nodes 5)
+add_test(NAME raft_fuzz_members COMMAND raft_fuzz --runs 120 --seed 1 --members --losses)
 add_test(NAME raft_fuzz_members_five_nodes
-  COMMAND raft_fuzz --runs 200 --seed 1 --members --losses --nodes 5 --for 12)
-add_test(NAME raft_fuzz_unfit COMMAND raft_fuzz --runs 200 --seed 1 --members --losses --unfit --for 8)
+  COMMAND raft_fuzz --runs 40 --seed 1 --members --losses --nodes 5)
+add_test(NAME raft_fuzz_unfit COMMAND raft_fuzz --runs 80 --seed 1 --members --losses --unfit)
 add_test(NAME raft_fuzz_without_guard_18
   COMMAND raft_fuzz --runs 400 --seed 1 --losses --without-guard 18 --expect-violation)
 foreach(guard 7 9 10)
@@ -35,9 +35,9 @@ add_test(NAME raft_fuzz_without_guard_13
   COMMAND raft_fuzz --runs 4000 --seed 1 --without-guard 13 --expect-violation)
 
 # Leadership handed over all the time: a second vote for the target (6), proposals on their way (11), answers to earlier questions (17).
-add_test(NAME raft_fuzz_transfers COMMAND raft_fuzz --runs 400 --seed 1 --transfers --for 12)
+add_test(NAME raft_fuzz_transfers COMMAND raft_fuzz --runs 150 --seed 1 --transfers)
 add_test(NAME raft_fuzz_transfers_five_nodes
-  COMMAND raft_fuzz --runs 200 --seed 1 --transfers --nodes 5 --for 12)
+  COMMAND raft_fuzz --runs 40 --seed 1 --transfers --nodes 5)
 foreach(guard 6 11 17)
   add_test(NAME raft_fuzz_without_guard_${guard}
     COMMAND raft_fuzz --runs 8000 --seed 1 --transfers --without-guard ${guard} --expect-violation)

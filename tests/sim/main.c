@@ -292,6 +292,9 @@ static void take_seeds(struct options *o, const char *text)
         usage();
     }
     o->last = whole_number(end + 2);
+    if (o->last < o->first) {
+        usage();
+    }
 }
 
 #ifdef WEIR_FAULTS
