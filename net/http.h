@@ -222,7 +222,7 @@ struct http_call_options {
 };
 int http_call(struct http_client *client, const struct http_call_options *options, http_call_cb cb,
               void *data, struct http_call **ret_call, struct error *err);
-void http_call_cancel(struct http_call *call); /* cb does not run */
+void http_call_cancel(struct http_call *call); /* cb does not run; the request may still arrive */
 /* A GET with `Upgrade: protocol`: on 101 cb gets the stream (status 101), else the status or an
  * error and NULL. */
 typedef void (*http_dial_cb)(void *data, int status, struct env_stream *stream,

@@ -11,10 +11,12 @@
 #include "net/http/parse.h"
 
 #define CONNS_PER_PEER     64
+#define OPENING_PER_PEER   2
 #define IDLE_PER_PEER      16
 #define CALLS_WAITING_MAX  4096
 #define IDLE_TICKS         6 /* of TICK_US: less than servers keep an idle connection */
 #define TICK_US            5000000
+#define CANCELLED_US       2000000
 #define TIMEOUT_DEFAULT_MS 10000
 #define IN_MAX             (4u << 20)
 
@@ -22,7 +24,7 @@ struct peer {
     struct http_client *client;
     char *host;
     uint16_t port;
-    unsigned n_conns;
+    unsigned n_conns, n_opening;
     struct list idle, waiting, link;
     unsigned n_idle;
 };
@@ -43,7 +45,7 @@ struct conn {
     struct http_call *call;
     struct bytes in, body;
     size_t scan;
-    bool in_body, reused, keep_alive;
+    bool opening, in_body, reused, keep_alive;
     enum http_framing framing;
     uint64_t body_left;
     struct http_chunks chunks;
@@ -186,6 +188,7 @@ static void conn_forget(struct conn *c)
     }
     list_remove(&c->link);
     c->peer->n_conns--;
+    c->peer->n_opening -= c->opening;
 }
 
 static void conn_drop(struct conn *c)
@@ -242,8 +245,11 @@ static void on_connect(struct env_stream *stream, int status)
         conn_fail(c, status);
         return;
     }
+    c->opening = false;
+    c->peer->n_opening--;
     env_stream_read_start(stream, on_read);
     conn_start(c, c->call);
+    peer_next(c->peer);
 }
 
 /* Gives the call a new connection. */
@@ -270,6 +276,15 @@ static void call_connect(struct http_call *call)
     list_init(&c->idle);
     list_push_back(&c->client->conns, &c->link);
     peer->n_conns++;
+    c->opening = true;
+    peer->n_opening++;
+}
+
+/* A TLS handshake takes milliseconds of both loops. If a slow moment opened a connection for each
+ * call, their handshakes would make all later calls time out. */
+static bool peer_has_room(const struct peer *p)
+{
+    return p->n_idle > 0 || (p->n_conns < CONNS_PER_PEER && p->n_opening < OPENING_PER_PEER);
 }
 
 static void call_assign(struct http_call *call)
@@ -288,8 +303,7 @@ static void call_assign(struct http_call *call)
 /* A connection became free or closed: the next call in the queue may use one. */
 static void peer_next(struct peer *peer)
 {
-    while (!peer->client->closing && !list_empty(&peer->waiting) &&
-           (peer->n_idle > 0 || peer->n_conns < CONNS_PER_PEER)) {
+    while (!peer->client->closing && !list_empty(&peer->waiting) && peer_has_room(peer)) {
         struct http_call *call = list_entry(list_pop(&peer->waiting), struct http_call, waiting);
         call->client->n_waiting--;
         call_assign(call);
@@ -658,7 +672,7 @@ static int call_new(struct http_client *client, const struct http_call_options *
 
 static void call_begin(struct http_call *call)
 {
-    if (call->peer->n_idle == 0 && call->peer->n_conns >= CONNS_PER_PEER) {
+    if (!peer_has_room(call->peer)) {
         list_push_back(&call->peer->waiting, &call->waiting);
         call->client->n_waiting++;
         return;
@@ -701,9 +715,22 @@ int http_dial_upgrade(struct http_client *client, const struct http_call_options
     return 0;
 }
 
+static void ignore_answer(void *data, int status, struct http_body *body)
+{
+    (void)data;
+    (void)status;
+    (void)body;
+}
+
 void http_call_cancel(struct http_call *call)
 {
     struct peer *peer = call->peer;
+    bool has_tls = call->client->sockets != call->client->env;
+    if (has_tls && call->conn != NULL && call->dial_cb == NULL) {
+        call->cb = ignore_answer; /* a new handshake would cost more than the answer */
+        env_timer_start(&call->timer, CANCELLED_US, on_timer);
+        return;
+    }
     if (call->conn != NULL) {
         conn_drop(call->conn);
     }
