@@ -328,7 +328,7 @@ static enum cli_exit consume(struct reader *r)
         log_print_count(a->cluster.json, r->n_printed, r->n_bytes,
                         env_now_ns(r->loop.env) - r->started_ns);
     }
-    (void)fflush(stdout);
+    (void)cli_output_flush();
     return r->status;
 }
 

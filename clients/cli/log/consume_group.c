@@ -54,7 +54,7 @@ static void on_revoked(void *data, struct weir_group *g, const char *topic, uint
     if (m->args->format == LOG_FORMAT_COUNT) {
         (void)fprintf(stderr, "revoked %s-%u\n", topic, partition);
     }
-    (void)fflush(stdout); /* records must be printed before they are committed */
+    (void)cli_output_flush(); /* records must be printed before they are committed */
 }
 
 static void on_records(void *data, struct weir_group *g, const char *topic, uint32_t partition,
@@ -147,7 +147,7 @@ static enum cli_exit consume(struct member *m)
         log_print_count(a->cluster.json, m->n_records, m->n_bytes,
                         env_now_ns(m->loop.env) - m->started_ns);
     }
-    (void)fflush(stdout);
+    (void)cli_output_flush();
     return m->status;
 }
 
