@@ -88,12 +88,13 @@ export class HlsEngine implements Playback {
     return level && renditionOf(level.uri);
   }
 
-  /** False: the master playlist did not have that rendition yet. */
+  /** False: the master playlist did not have that rendition or that track yet. */
   choose(rendition: string, track: number): boolean {
     const { hls } = this;
     const level = this.levelOf(rendition);
     if (hls && level !== hls.manualLevel) hls.nextLevel = level;
     if (hls && track < hls.audioTracks.length) hls.audioTrack = track;
+    else if (track !== this.beginning.track) return false;
     return level >= 0 || rendition === '';
   }
 
