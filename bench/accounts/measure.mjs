@@ -12,7 +12,7 @@ import { publish } from '../../tests/e2e/lib/stream.mjs';
 const ROUNDS = 10;
 const WINDOW_MS = 5000;
 const password = 'correct horse';
-const cluster = await Cluster.start('accounts.signup = open\nlimits.request_ms_per_address = 0', undefined, 3, { https: true });
+const cluster = await Cluster.startPlain('accounts.signup = open\nlimits.request_ms_per_address = 0', undefined, 3, { https: true });
 const [first, ...others] = cluster.nodes;
 const tls = (node, person) => ({ rejectUnauthorized: false, origin: node.https, headers: { cookie: person.cookie } });
 const figure = (name, all, unit = 'ms') => {

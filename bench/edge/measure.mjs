@@ -71,7 +71,7 @@ async function startNginx(dir, certificate) {
 
 const protocols = [{ name: 'http', port: 'http', load: wrk }, { name: 'https', port: 'https', load: wrk }, { name: 'http2', port: 'https', load: h2load }];
 const dir = mkdtempSync(join(tmpdir(), 'weir-bench-edge-'));
-const cluster = await Cluster.start('limits.request_ms_per_address = 0', dir, 1, { https: true });
+const cluster = await Cluster.startPlain('limits.request_ms_per_address = 0', dir, 1, { https: true });
 const [node] = cluster.nodes;
 const { key } = await cluster.channel('bench');
 const stream = spawn('ffmpeg', ['-hide_banner', '-loglevel', 'error', '-nostdin', '-re', '-f', 'lavfi', '-i', 'testsrc2=size=640x360:rate=30',

@@ -4,7 +4,7 @@
 import { createReadStream, existsSync, mkdirSync, openSync, statSync, writeFileSync, writeSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
-import { launch, withoutInstantMode } from '../../tests/e2e/lib/browser.mjs';
+import { FULL_CHROMIUM, launch, withoutInstantMode } from '../../tests/e2e/lib/browser.mjs';
 import { freePorts, sleep, top, until } from '../../tests/e2e/lib/cluster.mjs';
 import { liveReady } from '../../tests/e2e/lib/hls.mjs';
 import { startObs } from '../lib/obs.mjs';
@@ -163,7 +163,7 @@ await withCluster('', async (cluster) => {
   const { key } = await cluster.channel('clock');
   const nginx = await startNginx(dir);
   const stopObs = withObs ? await startObsClock(dir, nodes[0].rtmp, key) : startEncoder([`${nodes[0].rtmp}/${key}`, nginx.rtmp]);
-  const browser = await launch();
+  const browser = await launch(FULL_CHROMIUM);
   stops.push(() => browser.close());
   const viewed = nodes[1]; // not the one that the encoder uses
   await until('Weir is live', () => liveReady(viewed, 'clock'));

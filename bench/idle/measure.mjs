@@ -57,7 +57,7 @@ async function startNchan(dir, certificate) {
 }
 
 const dir = mkdtempSync(join(tmpdir(), 'weir-bench-idle-'));
-const cluster = await Cluster.start('', dir, 1, { https: true });
+const cluster = await Cluster.startPlain('', dir, 1, { https: true });
 const [node] = cluster.nodes;
 let nchan;
 try {

@@ -130,7 +130,7 @@ async function measureNodes(cluster) {
 }
 
 async function measureWeir(clip, dir) {
-  const cluster = await Cluster.start('media.rung_height = 0', dir);
+  const cluster = await Cluster.startPlain('media.rung_height = 0', dir);
   try {
     const all = [];
     for (let i = 0; i < streams; i++) {

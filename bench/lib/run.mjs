@@ -18,7 +18,7 @@ export function start(command, args, options = {}) {
 
 /** Runs `measure(cluster)` on three nodes, then ends all that was started. */
 export async function withCluster(config, measure) {
-  const cluster = await Cluster.start(config);
+  const cluster = await Cluster.startPlain(config);
   try {
     await measure(cluster);
   } finally {

@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import { launch } from '../../tests/e2e/lib/browser.mjs';
+import { FULL_CHROMIUM, launch } from '../../tests/e2e/lib/browser.mjs';
 import { Cluster, sleep, top, until } from '../../tests/e2e/lib/cluster.mjs';
 import { liveReady } from '../../tests/e2e/lib/hls.mjs';
 import { publish } from '../../tests/e2e/lib/stream.mjs';
@@ -11,9 +11,9 @@ const CLICKS = 15;
 const LIVE = 10_000;
 const HOUR = 18_000; // messages: five a second
 const print = (name, value, unit) => console.log(`page.${name} ${value} ${unit}`);
-const cluster = await Cluster.start('media.rung_height = 0', undefined, 1);
+const cluster = await Cluster.startPlain('media.rung_height = 0', undefined, 1);
 const [node] = cluster.nodes;
-const browser = await launch();
+const browser = await launch(FULL_CHROMIUM);
 
 /** From the click on a channel's card to the first picture on the screen. */
 async function clicks() {

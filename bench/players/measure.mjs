@@ -4,7 +4,7 @@ import { chmodSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { launch, playerState } from '../../tests/e2e/lib/browser.mjs';
+import { FULL_CHROMIUM, launch, playerState } from '../../tests/e2e/lib/browser.mjs';
 import { top, until } from '../../tests/e2e/lib/cluster.mjs';
 import { mediaPlaylist } from '../../tests/e2e/lib/hls.mjs';
 import { replay } from '../../tests/e2e/lib/replay.mjs';
@@ -54,7 +54,7 @@ async function inBrowser(browser, [script, begin], url) {
 }
 
 await withCluster('media.ladder = 90p audio', async (cluster) => {
-  const browser = await launch();
+  const browser = await launch(FULL_CHROMIUM);
   stops.push(() => browser.close());
   for (const name of ['hevc', 'av1_opus', 'multitrack']) {
     const channel = await cluster.channel(name.padEnd(6, '_').slice(0, 6));

@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { launch } from '../../tests/e2e/lib/browser.mjs';
+import { FULL_CHROMIUM, launch } from '../../tests/e2e/lib/browser.mjs';
 import { sleep, until } from '../../tests/e2e/lib/cluster.mjs';
 import { account } from '../../tests/e2e/lib/room.mjs';
 import { start, withCluster } from '../lib/run.mjs';
@@ -59,7 +59,7 @@ const seek = (page, to) => page.evaluate((at) => new Promise((done) => {
 }), to).then(async (ms) => { await sleep(1500); return ms; });
 
 async function watch(cluster) {
-  const browser = await launch();
+  const browser = await launch(FULL_CHROMIUM);
   const page = await browser.newPage();
   const fromLive = async ([node, to]) => {
     await page.goto(`${node.http}/mara`);

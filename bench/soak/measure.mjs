@@ -1,7 +1,7 @@
 // A browser watches the smallest rendition. Each minute, the newest segments of all are searched for the film's flashes and beeps.
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
-import { launch } from '../../tests/e2e/lib/browser.mjs';
+import { FULL_CHROMIUM, launch } from '../../tests/e2e/lib/browser.mjs';
 import { sleep, until } from '../../tests/e2e/lib/cluster.mjs';
 import { liveReady, masterPlaylist, mediaPlaylist } from '../../tests/e2e/lib/hls.mjs';
 import { workerOf } from '../../tests/e2e/lib/media.mjs';
@@ -44,7 +44,7 @@ await withCluster(`media.ladder = ${ladder}`, async (cluster) => {
   const file = film(join(cluster.dir, 'film.mp4'), ...withObs ? ['640x360', 30, '1000k'] : ['1920x1080', 60, '6000k']);
   if (withObs) await startObs(cluster.dir, origin.rtmp, key, { id: 'ffmpeg_source', settings: { local_file: file, looping: true } });
   else sendFilm(file, `${origin.rtmp}/${key}`);
-  const browser = await launch();
+  const browser = await launch(FULL_CHROMIUM);
   stops.push(() => browser.close());
   await until('the stream', () => liveReady(edge, 'river'));
   const page = await browser.newPage({ viewport: { width: 480, height: 400 } });

@@ -1,14 +1,13 @@
 // Accounts over HTTPS, without an operator: every request goes to another node.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { createHmac } from 'node:crypto';
 import { after, before, test } from 'node:test';
 import { Chat } from '../lib/chat.mjs';
 import { Cluster, freePorts, until } from '../lib/cluster.mjs';
 import { Mailbox, Person, signUpReady } from '../lib/people.mjs';
 import { publish } from '../lib/stream.mjs';
+import { totp, TOTP_STEP_MS } from '../lib/totp.mjs';
 
-const tls = { rejectUnauthorized: false };
 const password = 'correct horse';
 let cluster, mails, mailPort;
 
@@ -32,7 +31,7 @@ async function signUp(name, more = {}) {
 }
 
 /** Chat of a logged-in page: the cookie is enough. */
-const chatOf = (node, person, room) => Chat.open(node.wss, { room, tls: { ...tls, origin: node.https, headers: { cookie: person.cookie } } });
+const chatOf = (node, person, room) => Chat.open(node.wss, { room, tls: { origin: node.https, headers: { cookie: person.cookie } } });
 
 /** Sign-up to moderation, as people do it. `n` makes the names unique. */
 async function evening(n) {
@@ -126,25 +125,17 @@ test('sign-up works while the mail server is down; the mail is sent once, later'
   assert.equal(mails.mails.filter((m) => m.to.includes('carol@example.org')).length, 1);
 });
 
-function totp(secret, atMs = Date.now()) {
-  const bits = [...secret].map((c) => 'ABCDEFGHIJKLMNOPQRSTUVWXYZ234567'.indexOf(c).toString(2).padStart(5, '0')).join('');
-  const key = Buffer.from(bits.match(/.{8}/g).map((b) => parseInt(b, 2)));
-  const counter = Buffer.alloc(8);
-  counter.writeBigUInt64BE(BigInt(Math.floor(atMs / 30_000)));
-  const hash = createHmac('sha1', key).update(counter).digest();
-  const at = hash[19] & 15;
-  return String((hash.readUInt32BE(at) & 0x7fffffff) % 1_000_000).padStart(6, '0');
-}
-
 test('with a second factor, a log-in needs a code, which works once', async () => {
   const dora = await signUp('dora');
   const { secret } = await dora.must('POST', '/api/me/factor');
   const login = (code) => new Person(cluster).ask('POST', '/api/login', { name: 'dora', password, code });
   assert.equal((await login()).status, 200); // not confirmed yet
-  await dora.must('POST', '/api/me/factor/confirm', { code: totp(secret, Date.now() - 30_000) });
+  // The present code and the next one stay valid when a new step begins meanwhile.
+  const now = Date.now();
+  await dora.must('POST', '/api/me/factor/confirm', { code: totp(secret, now) });
   assert.equal((await login()).error, 'code_required');
   assert.equal((await login('000000')).error, 'wrong_code');
-  const code = totp(secret);
+  const code = totp(secret, now + TOTP_STEP_MS);
   assert.equal((await login(code)).status, 200);
   assert.equal((await login(code)).error, 'wrong_code');
 });
@@ -183,7 +174,7 @@ test('requests of other sites are refused', async () => {
   assert.equal((await finn.ask('POST', '/api/logout', {}, elsewhere)).error, 'wrong_origin');
   assert.equal((await finn.ask('POST', '/api/login', { name: 'finn', password }, elsewhere)).error, 'wrong_origin');
   assert.equal((await finn.must('GET', '/api/me')).user, 'finn');
-  const foreign = await Chat.open(cluster.nodes[0].wss, { tls: { ...tls, origin: 'https://evil.example', headers: { cookie: finn.cookie } } });
+  const foreign = await Chat.open(cluster.nodes[0].wss, { tls: { origin: 'https://evil.example', headers: { cookie: finn.cookie } } });
   foreign.say({ type: 'send', room: 'finn', text: 'x', nonce: 'n' });
   assert.equal((await foreign.wait((m) => m.type === 'error')).code, 'unauthorized');
   await foreign.close();
@@ -203,6 +194,9 @@ test('pictures of any usual kind become small squares; others are refused', asyn
     const size = execFileSync('ffprobe', ['-v', 'error', '-show_entries', 'stream=width,height', '-of', 'csv=p=0', '-'], { input: data, encoding: 'utf8' });
     assert.equal(size.trim(), '192,192');
   }
+  const photo = picture('1280x720,noise=alls=60', '-c:v', 'png', '-f', 'image2pipe');
+  assert.ok(photo.length > 1 << 20, 'more than nginx accepts by default');
+  await ida.must('PUT', '/api/me/picture', photo);
   const refusal = async (body) => {
     const { status, error, message } = await ida.ask('PUT', '/api/me/picture', body);
     return [status, error, message?.match(/no JPEG|too narrow/)?.[0] ?? message];
@@ -210,7 +204,9 @@ test('pictures of any usual kind become small squares; others are refused', asyn
   assert.deepEqual(await refusal(Buffer.from('<svg onload="alert(1)"/>')), [400, 'picture', 'no JPEG']);
   assert.deepEqual(await refusal(picture('640x360', '-f', 'mjpeg').subarray(0, 200)), [400, 'picture', 'no JPEG']);
   assert.deepEqual(await refusal(picture('1000x100', '-f', 'mjpeg')), [400, 'picture', 'too narrow']);
-  assert.equal((await ida.ask('PUT', '/api/me/picture', Buffer.alloc((8 << 20) + 1))).status, 413);
+  for (const https of [cluster.site, cluster.nodes[0].innerHttps]) {
+    assert.equal((await ida.askOf({ https }, 'PUT', '/api/me/picture', Buffer.alloc((8 << 20) + 1))).status, 413, https);
+  }
   await ida.must('DELETE', '/api/me/picture');
   await until('its end', async () => (await ida.ask('GET', '/api/users/ida/picture')).status === 404);
 });

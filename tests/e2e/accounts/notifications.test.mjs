@@ -317,7 +317,7 @@ test('reports: equal ones are joined, each person counts once, and the staff rem
   const room = await streamerOf('room', '');
   const [node] = cluster.nodes;
   const troll = await signUp('troll');
-  const chat = await Chat.open(node.wss, { room: 'room', tls: { rejectUnauthorized: false, origin: node.https, headers: { cookie: troll.cookie } } });
+  const chat = await Chat.open(node.wss, { room: 'room', tls: { origin: node.https, headers: { cookie: troll.cookie } } });
   const { offset } = await chat.send('something nasty');
   await chat.close();
   const report = { channel: 'room', offset, user: 'boss', text: 'never written', reason: 'insult' };

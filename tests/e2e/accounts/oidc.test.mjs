@@ -12,7 +12,7 @@ const client = { client_id: 'weir', client_secret: 'a secret: with / and +' };
 before(async () => {
   [port] = await freePorts(1);
   cluster = await Cluster.start(['accounts.signup = provider', `oidc.issuer = http://127.0.0.1:${port}`, 'oidc.client = weir',
-    `oidc.secret = ${client.client_secret}`, 'oidc.name = Example'].join('\n'), undefined, 3, { https: true });
+    `oidc.secret = ${client.client_secret}`, 'oidc.name = Example'].join('\n'));
   provider = await openProvider(port, { ...client, redirect_uris: cluster.nodes.map((n) => `${n.https}/api/oidc/return`) });
   browser = await launch();
   await signUpReady(cluster);
@@ -24,7 +24,7 @@ after(async () => {
 });
 
 const open = async () => {
-  const context = await browser.newContext({ ignoreHTTPSErrors: true });
+  const context = await browser.newContext();
   context.setDefaultTimeout(10_000);
   return context;
 };

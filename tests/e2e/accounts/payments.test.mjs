@@ -34,7 +34,7 @@ before(async () => {
   writeFileSync(join(folder, 'signing'), signing);
   cluster = await Cluster.start(['accounts.signup = open', 'limits.request_ms_per_address = 0', 'payments.provider = stripe',
     'payments.prices = eur 499 999 2499, JPY 700 1400 3500', `payments.url = ${stripe.url}`, `payments.key = ${join(folder, 'key')}`,
-    `payments.signing = ${join(folder, 'signing')}`].join('\n'), undefined, 3, { https: true });
+    `payments.signing = ${join(folder, 'signing')}`].join('\n'));
   await signUpReady(cluster);
   mara = await signUp('mara');
   await mara.must('POST', '/api/channels', {});
@@ -70,7 +70,7 @@ const tip = (person, more) => buy(person, more, 'tip');
 test('a viewer buys a subscription on the page; each report comes three times, to random nodes, while one is killed', async (t) => {
   const viewer = await signUp('vera');
   const chat = await Chat.open(cluster.nodes[1].ws, { room: 'mara' });
-  const context = await browser.newContext({ viewport: { width: 1300, height: 850 }, locale: 'en-GB', ignoreHTTPSErrors: true });
+  const context = await browser.newContext({ viewport: { width: 1300, height: 850 }, locale: 'en-GB' });
   context.setDefaultTimeout(20_000);
   t.after(() => context.close());
   await logInAs(context, viewer, cluster.nodes[0]);
@@ -204,7 +204,7 @@ test('gifts to the room reach those who chat; tips show their text, which the st
     const [sub] = await until('the gift', async () => (await subs(name))[0] && subs(name));
     assert.deepEqual([sub.gift, sub.by, sub.months_total], [true, '', 1]);
   }
-  const context = await browser.newContext({ viewport: { width: 1300, height: 850 }, locale: 'en-GB', ignoreHTTPSErrors: true });
+  const context = await browser.newContext({ viewport: { width: 1300, height: 850 }, locale: 'en-GB' });
   context.setDefaultTimeout(20_000);
   t.after(() => context.close());
   await logInAs(context, mara, node);
@@ -255,7 +255,7 @@ test('reports with a wrong signature, and purchases of what is not sold, are ref
 
 test('the streamer sees a statement that matches the ledger, and the operator notes a payout', async (t) => {
   const [node] = cluster.nodes;
-  const context = await browser.newContext({ viewport: { width: 1300, height: 850 }, locale: 'en-GB', ignoreHTTPSErrors: true });
+  const context = await browser.newContext({ viewport: { width: 1300, height: 850 }, locale: 'en-GB' });
   context.setDefaultTimeout(20_000);
   t.after(() => context.close());
   await logInAs(context, mara, node);

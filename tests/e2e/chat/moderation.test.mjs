@@ -2,12 +2,13 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { Cluster, until } from '../lib/cluster.mjs';
+import { PROXY_ADDRESS } from '../lib/nginx.mjs';
 import { account, openRoom, picture } from '../lib/room.mjs';
 import { publish } from '../lib/stream.mjs';
 
 let cluster;
 before(async () => {
-  cluster = await Cluster.start('chat.rate_ms = 0\nchat.sample_per_s = 1\nchat.address_s = 8\nhttp.trusted_proxies = 127.0.0.1\nmedia.rung_height = 0\nmedia.grace_ms = 3000');
+  cluster = await Cluster.start('chat.rate_ms = 0\nchat.sample_per_s = 1\nchat.address_s = 8\nmedia.rung_height = 0\nmedia.grace_ms = 3000');
 });
 after(() => cluster?.stop());
 
@@ -93,7 +94,8 @@ test('an owner undoes what a moderator did', async (t) => {
 
 test('ban evaders are held, and bans can be shared', async (t) => {
   const { owner, guest } = await openRoom(t, cluster, 'fort');
-  const from = (address) => ({ tls: { headers: { 'X-Forwarded-For': address } } });
+  // Nodes ignore loopback addresses, so these connections claim others, as a proxy would.
+  const from = (address) => ({ inner: true, tls: { localAddress: PROXY_ADDRESS, headers: { 'X-Forwarded-For': address } } });
   const [troll, alike] = [await guest('troll', '', from('192.0.2.1')), await guest('tr0ll_2', '', from('192.0.2.2'))];
   let n = 0;
   const newcomer = async (address) => result(await guest(`someone${n++}`, '', from(address)), 'hi');

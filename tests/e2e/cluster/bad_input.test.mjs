@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { execFile, execFileSync, spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { existsSync, mkdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
@@ -11,7 +11,11 @@ import { Cluster, freePorts, until, weir } from '../lib/cluster.mjs';
 
 let cluster;
 before(async () => {
-  cluster = await Cluster.start();
+  cluster = await Cluster.start('', undefined, 3, {
+    https: true,
+    plain: 'garbage must reach the parsers, not end at a handshake',
+    direct: 'the node itself must refuse wrong requests',
+  });
 });
 after(() => cluster?.stop());
 
@@ -70,10 +74,10 @@ test('an occupied port is reported by name', async () => {
 
 /** Writes bytes to a port, and waits until the connection closes or a short time has passed. */
 function throwAt(port, bytes) {
-  return new Promise((done) => {
+  return new Promise((done, fail) => {
     const s = connect(port, '127.0.0.1', () => s.write(bytes));
     s.setTimeout(700, () => s.destroy());
-    s.on('error', () => undefined);
+    s.on('error', (e) => e.syscall === 'connect' && fail(e));
     s.on('data', () => undefined);
     s.on('close', done);
   });
@@ -91,7 +95,7 @@ test('garbage on every port causes no failure', async () => {
       'Sec-WebSocket-Protocol: weir.chat.v1\r\n\r\n\xff\xff\xff\xff\xff\xff\xff\xff'),
   ];
   for (const n of cluster.nodes) {
-    const ports = Object.values(n.ports);
+    const ports = n.addresses().map((address) => Number(address.split(':')[1]));
     await Promise.all(ports.flatMap((p) => samples.map((bytes) => throwAt(p, bytes))));
   }
   await alive();
@@ -135,27 +139,16 @@ test('a wrong API request gets an error with its reason', async () => {
   await assert.rejects(cluster.cli('user', 'create', 'NO'), (e) => e.code > 0 && e.stderr.length > 0);
 });
 
-const root = process.getuid?.() === 0;
 const DISK_MIB = 700;
-const canMount = root && existsSync('/dev/loop-control');
 
-test('full disks refuse writes with a clear error, and the nodes recover when there is space', async (t) => {
-  if (!canMount) {
-    t.diagnostic('no loop devices here: no disk to fill');
-    return;
-  }
+test('full disks refuse writes with a clear error, and the nodes recover when there is space', async () => {
   const image = join(cluster.dir, 'disk.img');
   const mount = join(cluster.dir, 'small');
   writeFileSync(image, '');
   truncateSync(image, DISK_MIB << 20);
   execFileSync('mkfs.ext4', ['-q', '-F', image]);
   mkdirSync(mount);
-  try {
-    execFileSync('mount', ['-o', 'loop', image, mount], { stdio: 'pipe' });
-  } catch (e) {
-    t.diagnostic(`mounting is not allowed here: ${e.stderr}`);
-    return;
-  }
+  execFileSync('mount', ['-o', 'loop', image, mount], { stdio: 'pipe' });
   let small;
   try {
     small = await Cluster.start('log.free_mib_min = 16', mount);

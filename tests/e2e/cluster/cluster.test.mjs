@@ -63,8 +63,7 @@ async function add(name) {
   const node = await cluster.newNode(name, CONFIG);
   node.start();
   await until(`${name} healthy`, () => node.healthy());
-  await cli('cluster', 'add', name, `id=${node.id}`,
-    ...['peer', 'broker', 'http', 'rtmp'].map((k) => `${k}=127.0.0.1:${node.ports[k]}`), '--wait');
+  await cli('cluster', 'add', name, `id=${node.id}`, ...node.addresses(), '--wait');
 }
 
 async function restart(node, wipe) {

@@ -9,7 +9,7 @@ import { promisify } from 'node:util';
 import { launch, longestStall, playerState, watchStalls } from '../lib/browser.mjs';
 import { Chat, nonce } from '../lib/chat.mjs';
 import { Cluster, sleep, until, weir } from '../lib/cluster.mjs';
-import { liveReady, mediaPlaylist } from '../lib/hls.mjs';
+import { liveReady, parseStrictly } from '../lib/hls.mjs';
 import { publishAnywhere } from '../lib/stream.mjs';
 
 const CHANNEL = 'rapids';
@@ -82,20 +82,20 @@ function followPlaylists() {
   const wrong = [];
   const follow = async (n) => {
     while (going) {
-      try {
-        const { first, last } = await mediaPlaylist(n, `/hls/${CHANNEL}/source.m3u8`);
+      const text = await n.get(`/hls/${CHANNEL}/source.m3u8`).then((answer) => answer.text()).catch(() => undefined); // a dead node does not answer
+      if (text !== undefined) {
+        const { mediaSequenceBase: first, segments } = parseStrictly(text);
+        const last = first + segments.length - 1;
         const before = seen.get(n.name);
         if (before && (first < before.first || last < before.last)) {
           wrong.push(`${n.name}: ${before.first}..${before.last} then ${first}..${last}`);
         }
         seen.set(n.name, { first, last });
-      } catch {
-        // A dead node does not answer.
       }
       await sleep(150);
     }
   };
-  const all = Promise.all(cluster.nodes.map(follow));
+  const all = Promise.all(cluster.nodes.map((n) => follow(n).catch((e) => wrong.push(`${n.name}: ${e.message}`))));
   return {
     newest: (n) => seen.get(n.name)?.last ?? -1,
     async stop() {
@@ -160,7 +160,7 @@ async function withFault(t, name, survivor, strike) {
     await restore?.();
     await chat?.stop().catch(() => undefined);
     await page?.close();
-    assert.deepEqual(await playlists.stop(), [], 'media sequence numbers decreased');
+    assert.deepEqual(await playlists.stop(), [], 'a playlist was malformed, or its numbers decreased');
   }
 }
 

@@ -24,8 +24,7 @@ before(async () => {
   folder = mkdtempSync(join(process.env.WEIR_E2E_DIR ?? tmpdir(), 'weir-full-'));
   cluster = await Cluster.start(CONFIG, folder, 3, {
     prepare(node) {
-      const disk = Disk.make(join(folder, `${node.name}.disk`), join(node.dir, 'data'), 320);
-      if (disk) disks.push(disk);
+      disks.push(Disk.make(join(folder, `${node.name}.disk`), join(node.dir, 'data'), 320));
     },
   });
 });
@@ -34,8 +33,8 @@ after(async () => {
   if (!process.env.WEIR_E2E_KEEP) rmSync(folder, { recursive: true, force: true });
 });
 
-const leads = async (node) => Number(/^weir_broker_leaders (\d+)/m.exec(await (await node.get('/metrics')).text())?.[1] ?? 0);
-const saysFull = async (node) => /^weir_broker_disk_full 1$/m.test(await (await node.get('/metrics')).text());
+const leads = (node) => node.metric('weir_broker_leaders');
+const saysFull = async (node) => await node.metric('weir_broker_disk_full') === 1;
 const transfers = () => cluster.nodes.reduce((n, node) => n + readFileSync(node.log, 'utf8').split(' raft_transfer ').length - 1, 0);
 
 function fill(disk) {
@@ -55,12 +54,7 @@ const allWrite = (load) => {
   return until('every partition acknowledges', () => load.every((p, i) => p.acked() > before[i]), 60_000);
 };
 
-const withDisks = (act) => async (t) => {
-  if (disks.length === 3) await act(t);
-  else t.diagnostic('no loop devices here: no disk to fill');
-};
-
-test('a node with a full disk hands over its leaderships, and regains its share when there is space', { timeout: 300_000 }, withDisks(async () => {
+test('a node with a full disk hands over its leaderships, and regains its share when there is space', { timeout: 300_000 }, async () => {
   await cluster.cli('cluster', 'balance', '--wait');
   const load = producers();
   await allWrite(load);
@@ -95,9 +89,9 @@ test('a node with a full disk hands over its leaderships, and regains its share 
   const { lost, doubled } = await audit(cluster.nodes[0].config, 'busy', acked);
   assert.deepEqual([lost, doubled], [[], []]);
   await until('all replicas are equal', () => cluster.cli('log', 'verify'), 30_000, 500);
-}));
+});
 
-test('when two or all disks are full no leader moves and writes fail with a clear error', { timeout: 300_000 }, withDisks(async () => {
+test('when two or all disks are full no leader moves and writes fail with a clear error', { timeout: 300_000 }, async () => {
   const produce = () => cluster.cli('log', 'produce', 'idle', '--records', '30', '--timeout', '4000');
   await until('it takes records', produce);
   const startedMs = Date.now();
@@ -122,4 +116,4 @@ test('when two or all disks are full no leader moves and writes fail with a clea
   figures.takes_records_after_ms = Date.now() - startedMs;
   console.log('all full', figures);
   await until('all replicas are equal', () => cluster.cli('log', 'verify'), 30_000, 500);
-}));
+});

@@ -1,8 +1,7 @@
 // Changes to consumer groups from the command line, and commands that know only one broker.
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { closeSync, openSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { closeSync, openSync } from 'node:fs';
 import { after, before, test } from 'node:test';
 import { promisify } from 'node:util';
 import { Child } from '../lib/child.mjs';
@@ -28,11 +27,9 @@ const set = async (name, ...settings) =>
 
 test('a command that knows one broker asks all of them', async () => {
   await produce('events', Array.from({ length: 300 }, (_, i) => `line ${i}`));
-  const secret = join(cluster.dir, 'secret');
-  writeFileSync(secret, `${cluster.secret}\n`);
   for (const n of cluster.nodes) {
     const ask = async (...args) => (await promisify(execFile)(weir,
-      [...args, '--brokers', `127.0.0.1:${n.ports.broker}`, '--secret-file', secret])).stdout;
+      [...args, '--brokers', `127.0.0.1:${n.ports.broker}`, ...cluster.clientOptions()])).stdout;
     const lines = (await ask('log', 'consume', 'events', '--from-time', '2020-01-01T00:00:00Z')).split('\n').filter(Boolean);
     assert.equal(lines.length, 300);
     const replicas = JSON.parse(await ask('log', 'describe', 'events', '--json'));

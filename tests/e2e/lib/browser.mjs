@@ -4,13 +4,17 @@ import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { chromium } from 'playwright-core';
 import { until } from './cluster.mjs';
+import { chromiumArguments } from './names.mjs';
 
-export function launch() {
+/** The whole browser, for benchmarks. Tests use its headless shell, which needs a third less CPU time. */
+export const FULL_CHROMIUM = '/usr/bin/chromium';
+
+export function launch(program = '/usr/bin/chromium-headless-shell') {
   return chromium.launch({
-    executablePath: process.env.CHROMIUM ?? '/usr/bin/chromium',
+    executablePath: process.env.CHROMIUM ?? program,
     args: ['--no-sandbox', '--disable-gpu', '--disable-background-networking', '--disable-sync',
       '--disable-component-update', '--disable-dev-shm-usage', '--no-first-run',
-      '--autoplay-policy=no-user-gesture-required'],
+      '--autoplay-policy=no-user-gesture-required', '--no-proxy-server', ...chromiumArguments()],
   });
 }
 

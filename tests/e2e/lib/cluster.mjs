@@ -1,13 +1,17 @@
-// A cluster from the build, with three nodes by default. It has free ports and its own folder, so
-// it never conflicts with a running ./dev up.
+// A cluster from the build, installed as docs/install.md says: three nodes with TLS between them,
+// and nginx in front. Viewers use public names, which differ from the nodes' addresses. It has free
+// ports and its own folder, so it never conflicts with a running ./dev up.
 import { execFile, spawn } from 'node:child_process';
-import { randomBytes } from 'node:crypto';
-import { closeSync, mkdirSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { randomBytes, randomInt } from 'node:crypto';
+import { closeSync, copyFileSync, existsSync, mkdirSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { request } from 'node:https';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
-import { dirname, join, resolve } from 'node:path';
+import { basename, dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
+import { publicName } from './names.mjs';
+import { PROXY_ADDRESS, startNginx } from './nginx.mjs';
 
 export const top = resolve(dirname(fileURLToPath(import.meta.url)), '../../..');
 export const weir = process.env.WEIR_BIN ?? join(top, 'build/weir');
@@ -37,42 +41,54 @@ const listens = (port) => new Promise((done) => {
   s.listen(port, '127.0.0.1', () => s.close(() => done(true)));
 });
 
-/** Free ports: held open together during the search, so that they differ. With `shards` the ports
- * 1,000 higher are free as well. */
+// Below the ports that the kernel gives to outgoing connections: one of those could take the port
+// of a node that is not running yet.
+let nextPort = randomInt(10_000, 19_000);
+
+/** Free ports, none of which is returned twice. With `shards` the ports 1,000 higher are free as
+ * well. */
 export async function freePorts(n, shards = 1) {
-  if (shards > 1) {
-    for (;;) {
-      const base = 10_000 + Math.floor(Math.random() * 10_000);
-      const all = Array.from({ length: n * shards }, (_, i) => base + (i % n) + 1000 * Math.floor(i / n));
-      if ((await Promise.all(all.map(listens))).every(Boolean)) return all.slice(0, n);
-    }
+  const ports = [];
+  while (ports.length < n) {
+    const port = nextPort++;
+    const needed = Array.from({ length: shards }, (_, shard) => port + 1000 * shard);
+    if ((await Promise.all(needed.map(listens))).every(Boolean)) ports.push(port);
   }
-  const servers = await Promise.all(Array.from({ length: n }, () => new Promise((done, fail) => {
-    const s = createServer();
-    s.once('error', fail);
-    s.listen(0, '127.0.0.1', () => done(s));
-  })));
-  const ports = servers.map((s) => s.address().port);
-  await Promise.all(servers.map((s) => new Promise((done) => s.close(done))));
   return ports;
 }
 
 const PORTS = ['http', 'rtmp', 'broker', 'peer', 'internal', 'https', 'rtmps'];
+const TLS_FILES = ['ca', 'cert', 'key'];
 const byName = (ports) => Object.fromEntries(PORTS.map((name, i) => [name, ports[i]]));
 
+/** `http`, `https`, `ws` and `wss` are where viewers reach the node: behind the proxy, all of them
+ * use its public name and TLS. `inner` and `innerHttps` are its own listeners. */
 class Node {
-  constructor(cluster, name, ports) {
+  constructor(cluster, name, ports, proxyPort) {
     Object.assign(this, { cluster, name, ports });
     this.dir = join(cluster.dir, name);
     this.config = join(this.dir, 'weir.conf');
     this.log = join(this.dir, 'log');
-    this.http = `http://127.0.0.1:${ports.http}`;
-    this.ws = `ws://127.0.0.1:${ports.http}/chat`;
+    this.inner = `http://127.0.0.1:${ports.http}`;
+    this.innerHttps = `https://127.0.0.1:${ports.https}`;
+    if (proxyPort) this.public = `https://${publicName(name)}:${proxyPort}`;
+    this.http = this.public ?? this.inner;
+    this.https = this.public ?? this.innerHttps;
+    this.ws = `${this.http.replace('http', 'ws')}/chat`;
+    this.wss = `${this.https.replace('http', 'ws')}/chat`;
     this.rtmp = `rtmp://127.0.0.1:${ports.rtmp}/live`;
-    this.https = `https://127.0.0.1:${ports.https}`;
-    this.wss = `wss://127.0.0.1:${ports.https}/chat`;
     this.rtmps = `rtmps://127.0.0.1:${ports.rtmps}/live`;
     this.srt = `srt://127.0.0.1:${ports.rtmp}`;
+  }
+
+  /** Its addresses, as in its cluster.node line and for `weir cluster add`. */
+  addresses() {
+    const names = ['peer', 'broker', 'http', 'rtmp'];
+    if (this.cluster.tls) names.push('internal');
+    if (this.cluster.https) names.push('https', 'rtmps');
+    const all = names.map((name) => `${name}=127.0.0.1:${this.ports[name]}`);
+    if (this.cluster.srt) all.push(`srt=${this.srt}`);
+    return all;
   }
 
   start() {
@@ -89,7 +105,7 @@ class Node {
 
   async healthy() {
     if (this.ended) throw new Error(`${this.name} ended: ${JSON.stringify(this.ended)}\n${this.logTail()}`);
-    const answer = await fetch(`${this.http}/healthz`, { signal: AbortSignal.timeout(2000) });
+    const answer = await fetch(`${this.inner}/healthz`, { signal: AbortSignal.timeout(2000) });
     return answer.ok;
   }
 
@@ -104,8 +120,24 @@ class Node {
     return readFileSync(this.log, 'utf8').split('\n').slice(-lines - 1).join('\n');
   }
 
+  /** Like fetch, at the address that serves `path`: the proxy hides /metrics and /internal/. */
+  fetch(path, options) {
+    if (path.startsWith('/internal/') && this.cluster.tls) return this.fetchInternal(path, options);
+    if (path.startsWith('/internal/') || path === '/metrics') return fetch(this.inner + path, options);
+    return fetch(this.http + path, options);
+  }
+
+  async fetchInternal(path, { body, ...options } = {}) {
+    const at = { host: '127.0.0.1', port: this.ports.internal, path, agent: false };
+    const answer = await new Promise((done, fail) => {
+      request({ ...at, ...this.cluster.clientCertificate(), ...options }, done).on('error', fail).end(body);
+    });
+    const content = Buffer.concat(await answer.toArray());
+    return new Response(content.length > 0 ? content : null, { status: answer.statusCode });
+  }
+
   async get(path) {
-    const answer = await fetch(this.http + path, { signal: AbortSignal.timeout(15_000) });
+    const answer = await this.fetch(path, { signal: AbortSignal.timeout(15_000) });
     if (!answer.ok) throw new Error(`GET ${this.name} ${path}: ${answer.status} ${await answer.text()}`);
     return answer;
   }
@@ -113,32 +145,51 @@ class Node {
   async json(path) {
     return (await this.get(path)).json();
   }
+
+  /** The value of a metric without labels, which must exist. */
+  async metric(name) {
+    const found = new RegExp(`^${name} (\\d+)$`, 'm').exec(await (await this.get('/metrics')).text());
+    if (!found) throw new Error(`${this.name} has no metric ${name}`);
+    return Number(found[1]);
+  }
+
+  /** The newest level of fold rules that its program knows. */
+  async newestRules() {
+    return (await this.cluster.admin('GET', '/internal/version', undefined, this)).rules;
+  }
+
+  /** The levels of fold rules that apply in the partitions of its views, each once. */
+  async rulesInUse() {
+    const { views } = await this.cluster.admin('GET', '/internal/views', undefined, this);
+    return [...new Set(views.map((view) => view.rules))];
+  }
 }
 
 export class Cluster {
-  /** With `tls` nodes use TLS among themselves, with certificates in the folder `tls`. With `https`
-   * they also serve viewers and encoders over TLS. `shards` as
-   * in the configuration: leaves ports for them. `prepare(node)` runs before a node's first start,
-   * when its folder exists. */
-  static async start(extraConfig = '', folder = process.env.WEIR_E2E_DIR ?? tmpdir(), nodes = 3, { tls = false, https = false, srt = false, shards = 1, prepare = () => {} } = {}) {
-    const c = new Cluster();
-    c.shards = shards;
-    c.tls = tls;
+  /** Resolves when the cluster takes all requests. Options:
+   * - `plain`: the reason why this test needs no TLS between nodes.
+   * - `direct`: the reason why it needs no proxy and no public names.
+   * - `https`, `srt`: nodes have their own listeners for HTTPS and RTMPS, or for SRT.
+   * - `shards`, as in the configuration: leaves ports for them.
+   * - `secret`, `portsOf(name)`: for data folders that exist already.
+   * - `prepare(node)` runs before a node's first start, when its folder exists. */
+  static async start(extraConfig = '', folder = process.env.WEIR_E2E_DIR ?? tmpdir(), nodes = 3, options = {}) {
+    const { plain, direct, https = false, srt = false, shards = 1, prepare = () => {} } = options;
+    const c = Object.assign(new Cluster(), { tls: !plain, https, srt, shards, nodes: [] });
     c.dir = mkdtempSync(join(folder, 'weir-e2e-'));
-    c.secret = randomBytes(18).toString('hex');
-    const ports = await freePorts(PORTS.length * nodes, shards);
-    c.nodes = ['n1', 'n2', 'n3'].slice(0, nodes).map((name, i) => new Node(c, name, byName(ports.slice(PORTS.length * i))));
-    c.https = https;
-    c.srt = srt;
-    for (const n of c.nodes) {
-      mkdirSync(n.dir);
-      writeFileSync(n.config, c.configOf(n, extraConfig));
-      prepare(n);
-    }
-    if (tls) await c.certificates();
-    for (const n of c.nodes) n.start();
+    c.secret = options.secret ?? randomBytes(18).toString('hex');
+    if (!direct) [c.proxyPort] = await freePorts(1);
+    for (let id = 1; id <= nodes; id++) await c.addNode(`n${id}`, c.proxyPort, options.portsOf?.(`n${id}`));
     try {
+      if (!direct) c.startProxy();
+      for (const n of c.nodes) {
+        c.rewrite(n, extraConfig);
+        prepare(n);
+      }
+      if (c.tls) await c.certificates();
+      for (const n of c.nodes) n.start();
       await c.ready();
+      await c.settled();
     } catch (e) {
       await c.stop();
       throw e;
@@ -146,14 +197,41 @@ export class Cluster {
     return c;
   }
 
+  /** For benchmarks, which measure the nodes alone. */
+  static startPlain(extraConfig, folder, nodes, options) {
+    const reason = 'a benchmark';
+    return Cluster.start(extraConfig, folder, nodes, { ...options, plain: reason, direct: reason });
+  }
+
+  async addNode(name, proxyPort, ports) {
+    ports ??= byName(await freePorts(PORTS.length, this.shards));
+    const node = new Node(this, name, ports, proxyPort);
+    this.nodes.push(node);
+    node.id = this.nodes.length;
+    mkdirSync(node.dir);
+    return node;
+  }
+
+  /** Each node has its own public name. `site` is one address for all of them. */
+  startProxy() {
+    const sites = { [publicName('live')]: this.nodes };
+    for (const node of this.nodes) sites[publicName(node.name)] = [node];
+    this.proxy = startNginx(join(this.dir, 'nginx'), this.proxyPort, sites);
+    this.site = `https://${publicName('live')}:${this.proxyPort}`;
+  }
+
   configOf(node, extra) {
-    const lines = this.nodes.map((n, i) => `cluster.node = ${n.name} id=${i + 1} ` +
-      ['peer', 'broker', 'http', 'rtmp', ...(this.tls ? ['internal'] : []), ...(this.https ? ['https', 'rtmps'] : [])]
-        .map((k) => `${k}=127.0.0.1:${n.ports[k]}`).join(' ') + (this.srt ? ` srt=${n.srt}` : ''));
-    const tls = ['ca', 'cert', 'key'].map((k) => `tls.${k} = ${this.pem(k, node.name)}`);
-    return [`node.name = ${node.name}`, `node.data = ${node.data ?? join(node.dir, 'data')}`,
-      `node.web = ${join(top, 'clients/web/dist')}`, `cluster.secret = ${this.secret}`,
-      extra.includes('log.segment_mib') ? '' : 'log.segment_mib = 4', ...lines, ...(this.tls ? tls : []), extra, ''].join('\n');
+    const lines = [`node.name = ${node.name}`, `node.data = ${node.data ?? join(node.dir, 'data')}`,
+      `node.web = ${join(top, 'clients/web/dist')}`, `cluster.secret = ${this.secret}`];
+    if (!extra.includes('log.segment_mib')) lines.push('log.segment_mib = 4');
+    for (const n of this.nodes) {
+      const words = [n.name, `id=${n.id}`, ...n.addresses()];
+      if (n.public) words.push(`public=${n.public}`);
+      lines.push(`cluster.node = ${words.join(' ')}`);
+    }
+    if (this.tls) lines.push(...TLS_FILES.map((what) => `tls.${what} = ${this.pem(what, node.name)}`));
+    if (this.proxy) lines.push(`http.trusted_proxies = ${PROXY_ADDRESS}`);
+    return [...lines, extra, ''].join('\n');
   }
 
   /** Path of a node's file, or of `client`'s: `what` is ca, cert or key. */
@@ -161,19 +239,30 @@ export class Cluster {
     return join(this.dir, 'tls', { ca: 'ca.pem', cert: `${name}.pem`, key: `${name}.key` }[what]);
   }
 
+  /** The options of node:tls for a program with a certificate of the cluster. */
+  clientCertificate() {
+    return Object.fromEntries(TLS_FILES.map((what) => [what, readFileSync(this.pem(what, 'client'))]));
+  }
+
+  /** The options of a command on another machine, which has no configuration file. */
+  clientOptions() {
+    const secret = join(this.dir, 'secret');
+    writeFileSync(secret, `${this.secret}\n`);
+    if (!this.tls) return ['--secret-file', secret];
+    return ['--secret-file', secret, '--tls', TLS_FILES.map((what) => this.pem(what, 'client')).join()];
+  }
+
   /** Creates the missing certificates. */
   certificates() {
-    return this.cli('cluster', 'certs', join(this.dir, 'tls'));
+    return this.run(this.nodes.at(-1), 'cluster', 'certs', join(this.dir, 'tls'));
   }
 
   /** Creates, but does not start, a node that will join: its configuration lists all present
-   * nodes. */
+   * nodes. It has no public name. */
   async newNode(name, extra = '') {
-    const node = new Node(this, name, byName(await freePorts(PORTS.length, this.shards)));
-    this.nodes.push(node);
-    node.id = this.nodes.length;
-    mkdirSync(node.dir);
-    writeFileSync(node.config, this.configOf(node, `cluster.join = yes\n${extra}`));
+    const node = await this.addNode(name);
+    this.rewrite(node, `cluster.join = yes\n${extra}`);
+    if (this.tls) await this.certificates();
     return node;
   }
 
@@ -183,7 +272,18 @@ export class Cluster {
   }
 
   async ready() {
-    for (const n of this.nodes) await until(`${n.name} healthy`, () => n.healthy());
+    for (const n of this.nodes) await until(`${n.name} healthy`, () => n.healthy(), 60_000, 20);
+  }
+
+  /** A new cluster refuses some requests until it has leaders and the newest fold rules. */
+  async settled() {
+    const headers = { 'X-Weir-Secret': this.secret };
+    const isSettled = async (node) => {
+      await node.get('/readyz');
+      const hasViews = (await node.fetch('/internal/views', { headers })).status !== 404;
+      return !hasViews || String(await node.rulesInUse()) === String(await node.newestRules());
+    };
+    for (const n of this.nodes) await until(`${n.name} ready`, () => isSettled(n));
   }
 
   /** Runs `weir ...` with the cluster's configuration; returns its standard output. A non-zero exit
@@ -199,7 +299,7 @@ export class Cluster {
 
   /** The admin API of a node: faster than hundreds of commands. */
   async admin(method, path, body, node = this.nodes[0]) {
-    const answer = await fetch(node.http + path, {
+    const answer = await node.fetch(path, {
       method,
       headers: { 'X-Weir-Secret': this.secret, 'Content-Type': 'application/json' },
       body: body && JSON.stringify(body),
@@ -222,12 +322,24 @@ export class Cluster {
     return { name, key, owner };
   }
 
+  /** tools/dev/e2e.sh names a folder for them, which it keeps when a test has failed. */
+  keepLogs() {
+    if (!process.env.WEIR_E2E_LOGS) return;
+    const logs = Object.fromEntries(this.nodes.map(({ name, log }) => [name, log]));
+    if (this.proxy) logs.nginx = this.proxy.log;
+    for (const [name, log] of Object.entries(logs)) {
+      if (existsSync(log)) copyFileSync(log, join(process.env.WEIR_E2E_LOGS, `${basename(this.dir)}-${name}.log`));
+    }
+  }
+
   /** `before` runs after all processes have ended, before their folders are deleted. */
   async stop(before = () => {}) {
     for (const n of this.nodes) n.process?.kill('SIGTERM');
     const patience = setTimeout(() => this.nodes.forEach((n) => n.process?.kill('SIGKILL')), 10_000);
     await Promise.all(this.nodes.map((n) => n.exited));
     clearTimeout(patience);
+    await this.proxy?.stop();
+    this.keepLogs();
     before();
     if (process.env.WEIR_E2E_KEEP) console.log(`kept ${this.dir}`);
     else rmSync(this.dir, { recursive: true, force: true });

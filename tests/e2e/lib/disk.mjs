@@ -2,7 +2,7 @@
 // write and sync waits), or fail. To fail, the image is sparse on a tmpfs that is filled: the loop
 // device can't store new blocks, and returns EIO.
 import { execFile, execFileSync } from 'node:child_process';
-import { existsSync, mkdirSync } from 'node:fs';
+import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 
@@ -10,9 +10,8 @@ const run = (...argv) => execFileSync(argv[0], argv.slice(1), { stdio: 'pipe' })
 const later = promisify(execFile);
 
 export class Disk {
-  /** Creates an image in `folder` and mounts it at `at`; undefined where that is not allowed. */
+  /** Creates an image in `folder` and mounts it at `at`; only root may. */
   static make(folder, at, mib) {
-    if (process.getuid() !== 0 || !existsSync('/dev/loop-control')) return undefined;
     const disk = new Disk();
     Object.assign(disk, { folder, at, image: join(folder, 'image'), frozen: false, slow: undefined });
     mkdirSync(folder, { recursive: true });
@@ -22,9 +21,9 @@ export class Disk {
       run('truncate', '-s', `${mib}M`, disk.image);
       run('mkfs.ext4', '-q', '-F', disk.image);
       run('mount', '-o', 'loop', disk.image, at);
-    } catch {
+    } catch (e) {
       disk.close();
-      return undefined;
+      throw new Error(`this test needs root and loop devices: ${e.message}`);
     }
     return disk;
   }

@@ -1,11 +1,14 @@
 // Debian's Firefox, headless. Puppeteer speaks its WebDriver BiDi.
 import puppeteer from 'puppeteer-core';
+import { publicName } from './names.mjs';
 
 export function startFirefox() {
   return puppeteer.launch({
     browser: 'firefox',
     executablePath: process.env.FIREFOX ?? '/usr/bin/firefox-esr',
     headless: true,
-    extraPrefsFirefox: { 'media.autoplay.default': 0, 'app.update.enabled': false, 'datareporting.policy.dataSubmissionEnabled': false },
+    acceptInsecureCerts: true,
+    extraPrefsFirefox: { 'media.autoplay.default': 0, 'app.update.enabled': false, 'datareporting.policy.dataSubmissionEnabled': false,
+      'network.dns.localDomains': publicName('live') },
   });
 }

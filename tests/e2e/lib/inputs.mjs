@@ -3,6 +3,7 @@ import { execFile } from 'node:child_process';
 import { createSocket } from 'node:dgram';
 import { promisify } from 'node:util';
 import { Child } from './child.mjs';
+import { ffmpegInput } from './names.mjs';
 
 const QUIET = ['-v', 'error', '-nostdin'];
 const H264_AAC = ['-c:v', 'libx264', '-preset', 'ultrafast', '-bf', '2', '-c:a', 'aac'];
@@ -21,7 +22,7 @@ export function send(clip, url) {
 
 /** A hash of each decoded picture. Fails without sound. */
 export async function pictures(input) {
-  const { stdout } = await ffmpeg('-i', input, '-map', '0:v:0', '-map', '0:a:0', '-vsync', 'passthrough', '-f', 'framemd5', '-');
+  const { stdout } = await ffmpeg(...ffmpegInput(input), '-map', '0:v:0', '-map', '0:a:0', '-vsync', 'passthrough', '-f', 'framemd5', '-');
   return [...stdout.matchAll(/^0,.* (\w+)$/gm)].map((m) => m[1]);
 }
 

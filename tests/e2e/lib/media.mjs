@@ -5,6 +5,7 @@ import { readFileSync } from 'node:fs';
 import { promisify } from 'node:util';
 import { until } from './cluster.mjs';
 import { masterPlaylist } from './hls.mjs';
+import { ffmpegInput } from './names.mjs';
 
 const run = promisify(execFile);
 
@@ -34,7 +35,7 @@ export async function recording(node, channel) {
 
 /** Decodes all of it. For `video` and `audio`: FFmpeg's facts, with the `times` of all frames and `keys` of the key frames. */
 export async function probe(url) {
-  const { stdout, stderr } = await run('ffprobe', ['-v', 'error', '-show_streams', '-show_entries', 'frame=media_type,pts_time,key_frame', '-of', 'json', url],
+  const { stdout, stderr } = await run('ffprobe', ['-v', 'error', '-show_streams', '-show_entries', 'frame=media_type,pts_time,key_frame', '-of', 'json', ...ffmpegInput(url)],
     { maxBuffer: 1 << 28 });
   assert.equal(stderr, '', url);
   const { streams, frames } = JSON.parse(stdout);
@@ -47,6 +48,6 @@ export async function probe(url) {
 
 /** The frequency of a sine in the second second, to 10 Hz. */
 export async function pitch(url) {
-  const { stdout: s } = await run('ffmpeg', ['-v', 'error', '-i', url, '-ss', '1', '-t', '1', '-vn', '-ac', '1', '-f', 's8', '-'], { encoding: 'buffer' });
+  const { stdout: s } = await run('ffmpeg', ['-v', 'error', ...ffmpegInput(url), '-ss', '1', '-t', '1', '-vn', '-ac', '1', '-f', 's8', '-'], { encoding: 'buffer' });
   return Math.round(s.filter((x, i) => x > 127 && s[i + 1] <= 127).length / 10) * 10;
 }

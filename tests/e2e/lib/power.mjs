@@ -19,9 +19,8 @@ const CHUNK = 1 << 20;
 const SECTOR = 512;
 
 export class PowerDisk {
-  /** Mounts the disk at `at`; undefined where that is not allowed. `folder` becomes a tmpfs. */
+  /** Mounts the disk at `at`; only root may. `folder` becomes a tmpfs. */
   static make(folder, at, mib) {
-    if (process.getuid() !== 0 || !existsSync('/dev/loop-control')) return undefined;
     const d = new PowerDisk();
     Object.assign(d, { folder, at, mib, outer: join(folder, 'outer'), copy: join(folder, 'copy'), below: join(folder, 'below'), then: join(folder, 'then') });
     mkdirSync(folder, { recursive: true });
@@ -36,9 +35,9 @@ export class PowerDisk {
       run('dd', 'if=/dev/zero', `of=${d.inner}`, 'bs=1M', `count=${mib}`, 'conv=fsync');
       run('mkfs.ext4', '-q', '-F', '-E', 'nodiscard', d.inner); // holes would be filled later, and this change of the outer ext4 can be half flushed
       d.mount();
-    } catch {
+    } catch (e) {
       d.close();
-      return undefined;
+      throw new Error(`this test needs root and loop devices: ${e.message}`);
     }
     return d;
   }

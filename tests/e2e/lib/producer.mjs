@@ -12,13 +12,12 @@ let first = 0; // no two producers of a test write the same value
 
 export class Producer extends Child {
   /** Generates records for `topic` until it is stopped. `acks`: the file for acknowledged records.
-   * One of the options may be { program }: one of another version, which lacks --first. */
+   * One of the options may be { program }: one of another version. */
   constructor(config, topic, acks, ...options) {
     first += 1e9;
     const other = options.find((o) => o.program);
-    const numbered = other ? [] : ['--first', String(first)];
     super(other?.program ?? weir, ['log', 'produce', topic, '--seconds', '3600', '--json', '--report', '--ack-log', acks,
-      ...numbered, '--config', config, ...options.filter((o) => o !== other)]);
+      '--first', String(first), '--config', config, ...options.filter((o) => o !== other)]);
     this.acks = acks;
   }
 
@@ -42,7 +41,7 @@ async function read(config, topic, format) {
 }
 
 /** Returns the acknowledged records that are missing, and the number of all records. */
-export async function count(config, topic, acked) {
+async function count(config, topic, acked) {
   const there = new Set(await read(config, topic, 'crc'));
   return { stored: there.size, lost: acked.filter((line) => !there.has(line)) };
 }

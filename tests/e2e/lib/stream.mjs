@@ -24,12 +24,12 @@ export function publish(url, seconds, source = 'testsrc2=size=640x360:rate=30') 
 
 /** Streams without end to the first URL that accepts it. When its node dies, it uses the next one,
  * like an encoder with a fallback. */
-export function publishAnywhere(urls) {
+export function publishAnywhere(urls, source) {
   let current;
   let stopped = false;
   const loop = (async () => {
     for (let i = 0; !stopped; i++) {
-      current = publish(urls[i % urls.length]);
+      current = publish(urls[i % urls.length], undefined, source);
       await current.done;
       await sleep(200);
     }

@@ -1,17 +1,15 @@
 // One node of three boots with a wrong clock: records still get the right time, and operators see
 // which clock is wrong.
 import assert from 'node:assert/strict';
-import { readdirSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
+import { fakeClock } from '../lib/clock.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
 
 const MONTH_S = 30 * 86400;
 // Enough partitions that the node leads some of them.
 const CONFIG = 'node.roles = log\nlog.free_mib_min = 64\nlog.topic = events partitions=64 retain_ms=86400000\nlog.topic = meta partitions=1';
-const library = readdirSync('/usr/lib').map((d) => join('/usr/lib', d, 'faketime'))
-  .flatMap((d) => { try { return readdirSync(d).map((f) => join(d, f)); } catch { return []; } })
-  .find((f) => f.endsWith('/libfaketime.so.1'));
 let cluster;
 
 const setClock = (node, offset) => writeFileSync(join(node.dir, 'clock'), `${offset}\n`);
@@ -20,13 +18,11 @@ const skews = async () => (await status()).nodes.map((n) => n.clock_skew_ms);
 const right = (ms) => ms !== null && Math.abs(ms) < 1000;
 
 before(async () => {
-  assert.ok(library, 'libfaketime is missing: install the package faketime');
   cluster = await Cluster.start(CONFIG, undefined, 3, {
     prepare: (node) => {
       if (node.name !== 'n1') return;
       setClock(node, `+${MONTH_S}`);
-      node.env = { LD_PRELOAD: library, FAKETIME_TIMESTAMP_FILE: join(node.dir, 'clock'), FAKETIME_CACHE_DURATION: '1',
-        FAKETIME_DONT_FAKE_MONOTONIC: '1', FAKETIME_DONT_RESET: '1' };
+      node.env = fakeClock({ FAKETIME_TIMESTAMP_FILE: join(node.dir, 'clock'), FAKETIME_CACHE_DURATION: '1' });
     },
   });
 });

@@ -145,7 +145,7 @@ test('a node that joins gets the compacted log', async () => {
   const n4 = await cluster.newNode('n4', CONFIG);
   n4.start();
   await until('n4 healthy', () => n4.healthy());
-  await cluster.cli('cluster', 'add', 'n4', 'id=4', ...['peer', 'broker', 'http', 'rtmp'].map((k) => `${k}=127.0.0.1:${n4.ports[k]}`), '--wait');
+  await cluster.cli('cluster', 'add', 'n4', 'id=4', ...n4.addresses(), '--wait');
   await cluster.cli('cluster', 'drain', 'n1', '--wait');
   let state;
   const all = await until('n4 has caught up', async () => {

@@ -74,7 +74,6 @@ test('acknowledged records survive a power failure of all nodes', { timeout: 120
       prepare(node) {
         const at = join(node.dir, 'disk');
         const disk = PowerDisk.make(join(folder, `${node.name}.power`), at, MIB);
-        if (!disk) return;
         disks.push(disk);
         node.names = join(folder, `${node.name}.names`);
         node.env = { LD_PRELOAD: join(dirname(weir), 'libweir_names.so'), WEIR_NAMES_LOG: node.names, WEIR_NAMES_DIR: at };
@@ -84,10 +83,6 @@ test('acknowledged records survive a power failure of all nodes', { timeout: 120
         writeFileSync(node.config, cluster.configOf(node, CONFIG));
       },
     });
-    if (disks.length < 3) {
-      t.diagnostic('no loop devices here: no disk for power failures');
-      return;
-    }
     await rounds(t, cluster, disks, folder, so);
   } catch (e) {
     found = e;

@@ -56,7 +56,7 @@ test('records of all shards are written, consumed by a group and kept during kil
   const n4 = await cluster.newNode('n4', CONFIG);
   n4.start();
   await until('n4 healthy', () => n4.healthy());
-  await cli('cluster', 'add', 'n4', 'id=4', ...['peer', 'broker', 'http', 'rtmp'].map((k) => `${k}=127.0.0.1:${n4.ports[k]}`), '--wait');
+  await cli('cluster', 'add', 'n4', 'id=4', ...n4.addresses(), '--wait');
   await cli('cluster', 'drain', 'n1', '--wait');
   const folders = readdirSync(join(cluster.nodes[0].dir, 'data/log'));
   await until('n1 has deleted the moved replicas', () => folders.filter((f) => !f.startsWith('meta-'))
@@ -91,7 +91,8 @@ test('each shard has its own votes, and commands see all of them', async () => {
   assert.equal(replicas.length, 3 * PARTITIONS);
   assert.equal(replicas.filter((r) => r.leading).length, PARTITIONS);
   const scrub = JSON.parse(await cli('log', 'scrub', '--json'));
-  assert.equal(scrub.damaged ?? 0, 0);
+  assert.ok(scrub.length >= 3);
+  assert.deepEqual(scrub.filter((report) => report.damaged !== 0), []);
 });
 
 test('a node whose shard ports overlap with another\'s is refused', async () => {

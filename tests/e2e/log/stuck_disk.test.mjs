@@ -5,7 +5,7 @@
 //   Broken (EIO): the others take over, and a new disk restores the node.
 // Nothing is lost or stored twice.
 import assert from 'node:assert/strict';
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
@@ -26,8 +26,7 @@ before(async () => {
   folder = mkdtempSync(join(process.env.WEIR_E2E_DIR ?? tmpdir(), 'weir-stuck-'));
   cluster = await Cluster.start(CONFIG, folder, 3, {
     prepare(node) {
-      const disk = Disk.make(join(folder, `${node.name}.disk`), join(node.dir, 'data'), 512);
-      if (disk) disks.push(disk);
+      disks.push(Disk.make(join(folder, `${node.name}.disk`), join(node.dir, 'data'), 512));
     },
   });
 });
@@ -36,9 +35,8 @@ after(async () => {
   if (!process.env.WEIR_E2E_KEEP) rmSync(folder, { recursive: true, force: true });
 });
 
-const metric = async (node, name) => Number(new RegExp(`^${name} (\\d+)`, 'm').exec(await (await node.get('/metrics')).text())?.[1] ?? 0);
-const leads = (node) => metric(node, 'weir_broker_leaders');
-const won = (node) => metric(node, 'weir_raft_elections_won_total');
+const leads = (node) => node.metric('weir_broker_leaders');
+const won = (node) => node.metric('weir_raft_elections_won_total');
 
 function producers(name) {
   mkdirSync(join(folder, name));
@@ -49,9 +47,7 @@ function producers(name) {
 /** A consumer that reads from `node` first. */
 function follow(node) {
   const brokers = [node, ...cluster.nodes.filter((n) => n !== node)].map((n) => `127.0.0.1:${n.ports.broker}`).join(',');
-  const secret = join(folder, 'secret');
-  writeFileSync(secret, cluster.secret);
-  const child = new Child(weir, ['log', 'consume', 'busy', '--follow', '--format', 'crc', '--brokers', brokers, '--secret-file', secret],
+  const child = new Child(weir, ['log', 'consume', 'busy', '--follow', '--format', 'crc', '--brokers', brokers, ...cluster.clientOptions()],
     { stdio: ['ignore', 'pipe', 'inherit'] });
   return { count: () => child.out.split('\n').length - 1 };
 }
@@ -89,7 +85,6 @@ async function busiest() {
 }
 
 const withDisks = (act) => async (t) => {
-  if (disks.length < 3) return t.diagnostic('no loop devices here: no disk to break');
   try {
     await act(t);
   } finally {
@@ -164,7 +159,7 @@ test('a failed disk costs its node its leaderships, and a new disk restores it',
   figures.led_nothing_after_ms = Date.now() - startedMs;
   await allWrite(load);
   figures.node_lives = !victim.ended;
-  figures.replicas_failed = victim.ended ? undefined : await metric(victim, 'weir_broker_replicas_failed');
+  figures.replicas_failed = victim.ended ? undefined : await victim.metric('weir_broker_replicas_failed');
   await victim.kill('SIGKILL');
   disk.close();
   disks[cluster.nodes.indexOf(victim)] = Disk.make(join(folder, 'new.disk'), join(victim.dir, 'data'), 512);

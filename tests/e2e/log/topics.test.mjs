@@ -22,7 +22,7 @@ test('a topic is added by a rolling restart', { timeout: 240_000 }, async () => 
     const n4 = await cluster.newNode('n4', CONFIG);
     n4.start();
     await until('n4 listens', () => n4.healthy());
-    await cluster.cli('cluster', 'add', 'n4', 'id=4', ...['peer', 'broker', 'http', 'rtmp'].map((k) => `${k}=127.0.0.1:${n4.ports[k]}`), '--wait',
+    await cluster.cli('cluster', 'add', 'n4', 'id=4', ...n4.addresses(), '--wait',
       '--timeout', '60000');
     await produce('old', 500);
     const load = cluster.cli('log', 'produce', 'old', '--records', '20000', '--size', '100', '--rate', '2000', '--timeout', '60000');

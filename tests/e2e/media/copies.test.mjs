@@ -15,7 +15,7 @@ const CONFIG = ['chat', 'lifecycle', 'ledger', 'accounts', 'meta', 'groups'].map
 
 let cluster, broadcast, expected;
 const others = (node) => cluster.nodes.filter((n) => n !== node);
-const copies = async (node) => (await fetch(`${node.http}/internal/copies`, { headers: { 'X-Weir-Secret': cluster.secret }, signal: AbortSignal.timeout(2000) })).json();
+const copies = async (node) => (await node.fetch('/internal/copies', { headers: { 'X-Weir-Secret': cluster.secret }, signal: AbortSignal.timeout(2000) })).json();
 
 /** All media that one node serves to viewers. */
 async function content(node) {
@@ -74,7 +74,7 @@ test('a node is removed once others have its media', async () => {
   const n4 = await cluster.newNode('n4', `${CONFIG}\nnode.roles = log ingest transcode chat api`);
   n4.start();
   await until('n4 healthy', () => n4.healthy());
-  await cluster.cli('cluster', 'add', 'n4', 'id=4', ...['peer', 'broker', 'http', 'rtmp'].map((k) => `${k}=127.0.0.1:${n4.ports[k]}`));
+  await cluster.cli('cluster', 'add', 'n4', 'id=4', ...n4.addresses());
   await cluster.cli('cluster', 'drain', 'n2', '--wait');
 
   await n3.kill('SIGKILL');

@@ -7,6 +7,7 @@ import { launch } from '../lib/browser.mjs';
 import { Child } from '../lib/child.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
 import { liveReady, masterPlaylist } from '../lib/hls.mjs';
+import { ffmpegInput } from '../lib/names.mjs';
 
 let cluster, browser, channel;
 before(async () => {
@@ -61,6 +62,6 @@ test('a small picture in RGB has a rendition in a colour format that all browser
   });
   const lower = (await masterPlaylist(n, playlist)).find((u) => u.endsWith('/360p.m3u8'));
   const { stdout } = await run('ffprobe', ['-v', 'error', '-select_streams', 'v:0', '-show_entries', 'stream=height,pix_fmt,color_space',
-    '-of', 'default=noprint_wrappers=1', new URL(lower, n.http + playlist).href]);
+    '-of', 'default=noprint_wrappers=1', ...ffmpegInput(new URL(lower, n.http + playlist).href)]);
   assert.match(stdout, /^height=90\npix_fmt=yuv420p\ncolor_space=smpte170m\n/);
 });

@@ -8,6 +8,7 @@ import { promisify } from 'node:util';
 import { Cluster, until } from '../lib/cluster.mjs';
 import { liveReady, masterPlaylist, mediaPlaylist } from '../lib/hls.mjs';
 import { lossyRelay, makeClip, pictures, send } from '../lib/inputs.mjs';
+import { ffmpegInput } from '../lib/names.mjs';
 
 const PASSPHRASE = 'passphrase=0123456789abcdef';
 let cluster, n1, n2, n3, clip;
@@ -121,7 +122,8 @@ describe('inputs', () => {
       encoder.kill();
       assert.equal(await shows('gone', 'placeholder'), broadcast);
       await ends('gone');
-      const { stdout } = await promisify(execFile)('ffprobe', ['-select_streams', 'v', '-show_entries', 'frame=width', `${n1.http}/hls/gone/vod/${broadcast}/source.m3u8`]);
+      const { stdout } = await promisify(execFile)('ffprobe', ['-select_streams', 'v', '-show_entries', 'frame=width',
+        ...ffmpegInput(`${n1.http}/hls/gone/vod/${broadcast}/source.m3u8`)]);
       assert.match(stdout, /width=320[^]*width=640/, 'FFmpeg decodes both');
     });
   });

@@ -28,7 +28,7 @@ const receives = (viewer, n) => until(`${n} chunks`, () => viewer.chunks.length 
 test('every node sends each picture once, from a key frame on, also over TLS; viewers are counted', async () => {
   const [n1, n2, n3] = cluster.nodes;
   const viewers = [];
-  for (const url of [instantUrl(n1, 'river', 'source'), instantUrl({ http: n2.https }, 'river', 'source'), instantUrl(n3, 'river', '90p')]) {
+  for (const url of [instantUrl(n1, 'river', 'source'), instantUrl({ http: n2.innerHttps }, 'river', 'source'), instantUrl(n3, 'river', '90p')]) {
     viewers.push(watchInstant(url));
     await receives(viewers.at(-1), 40);
   }
@@ -76,7 +76,8 @@ test('the page uses LL-HLS without WebSockets and after a pause, returns, and ou
     window.isBlocked = true;
     window.WebSocket = new Proxy(WebSocket, { construct: (Real, [url, ...rest]) => new Real(window.isBlocked ? url.replace('.ws', '.none') : url, ...rest) });
   });
-  await page.goto(`${cluster.nodes[2].http}/river`);
+  // Without the proxy, the page changes to the own address of another node. cluster/faults tests public names.
+  await page.goto(`${cluster.nodes[2].inner}/river`);
   await shows(page, 'hls');
   await page.evaluate(() => { window.isBlocked = false; });
   await shows(page, 'instant');

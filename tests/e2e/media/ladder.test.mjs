@@ -69,7 +69,7 @@ test('a ladder', { concurrency: true }, (t) => Promise.all([
     const vod = await broadcast('smooth', (key) => encode(key, 60, 120), ['source', ...names], async () => {
       const page = await browser.newPage();
       let isAlien = true;
-      await page.route('**/master.m3u8', async (route) => route.fulfill({ body: (await (await route.fetch()).text()).replace(/avc1[^,]*/g, (own) => (isAlien ? 'mp4v.20.9' : own)) }));
+      await page.route('**/master.m3u8', async (route) => route.fulfill({ body: (await (await fetch(route.request().url())).text()).replace(/avc1[^,]*/g, (own) => (isAlien ? 'mp4v.20.9' : own)) }));
       await page.goto(`${node.http}/smooth`);
       await page.getByText('can’t show the video format').waitFor();
       await until('the sound', async () => (await playerState(page)).time > 0);

@@ -27,7 +27,7 @@ before(async () => {
   const options = ['accounts.signup = open', 'limits.request_ms_per_address = 0', 'media.ladder = 720p 480p audio', 'restream.targets_max = 4',
     `restream.hosts = 127.0.0.1:${plainPort} 127.0.0.1:${tlsPort} localhost:${tlsPort}`];
   const prepare = (node) => node.cluster.rewrite(node, [...options, `restream.ca = ${join(node.cluster.dir, 'cert.pem')}`].join('\n'));
-  cluster = await Cluster.start('', undefined, 3, { https: true, prepare });
+  cluster = await Cluster.start('', undefined, 3, { prepare });
   const [certPem, keyPem] = ['cert.pem', 'key.pem'].map((name) => join(cluster.dir, name));
   execFileSync('openssl', ['req', '-x509', '-newkey', 'ed25519', '-nodes', '-subj', '/CN=target', '-addext', 'subjectAltName=IP:127.0.0.1', '-out', certPem, '-keyout', keyPem], { stdio: 'ignore' });
   front = createServer({ cert: readFileSync(certPem), key: readFileSync(keyPem) }, (outer) => {
@@ -65,7 +65,7 @@ test('owners choose among the qualities of the cluster; operators set any', asyn
 test('the page changes the settings, and shows why a target fails', async (t) => {
   const browser = await launch();
   t.after(() => browser.close());
-  const context = await browser.newContext({ ignoreHTTPSErrors: true });
+  const context = await browser.newContext();
   await logInAs(context, alice, cluster.nodes[0]);
   const page = await context.newPage();
   await page.goto(`${cluster.nodes[0].https}/-/go-live/alice/settings`);
@@ -122,9 +122,13 @@ test('RTMPS continues from another node, and ends with the broadcast', async () 
 test('keys are in no answer and in no file, and are erased with the account', async () => {
   const answers = JSON.stringify(await targets()) + await cluster.cli('channel', 'targets', 'alice');
   assert.ok(!answers.includes(SECRET) && !answers.includes(mirror.key));
-  const grep = new Child('grep', ['-rlF', '-e', SECRET, '-e', mirror.key, ...cluster.nodes.map((n) => n.dir)]);
-  await grep.ended;
-  assert.equal(grep.out, '');
+  const filesWith = async (text) => {
+    const grep = new Child('grep', ['-rlF', '-e', text, ...cluster.nodes.map((n) => n.dir)]);
+    await grep.ended;
+    return grep.out;
+  };
+  assert.notEqual(await filesWith('mirror'), '', 'the search works');
+  assert.deepEqual([await filesWith(SECRET), await filesWith(mirror.key)], ['', '']);
   await alice.must('DELETE', '/api/me', { channels: true });
   await until('no targets', async () => (await targets()).length === 0);
 });

@@ -18,7 +18,7 @@ let cluster, channel, stream;
 
 before(async () => {
   cluster = await Cluster.start(['https.redirect = yes', 'https.hsts_days = 30', 'http.trusted_proxies = 127.0.0.1'].join('\n'),
-    undefined, 3, { https: true });
+    undefined, 3, { https: true, direct: 'its subject is the HTTPS of the nodes themselves' });
   channel = await cluster.channel('alice');
   stream = publish(`${cluster.nodes[0].rtmps}/${channel.key}`);
   await until('a playlist', async () => /EXTM3U/.test(await curl('-f', `${cluster.nodes[1].https}/hls/alice/master.m3u8`)));

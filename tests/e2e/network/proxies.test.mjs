@@ -32,7 +32,10 @@ function caddy(dir, node, port) {
 }
 
 test('viewers reach a node through nginx and through Caddy', { timeout: 120_000 }, async (t) => {
-  const cluster = await Cluster.start('media.rung_height = 0', undefined, 1);
+  const cluster = await Cluster.start('media.rung_height = 0', undefined, 1, {
+    direct: 'it starts its own proxies',
+    plain: 'only then is /internal/ on the port that they forward to',
+  });
   const [n1] = cluster.nodes;
   const alice = await cluster.channel('alice');
   const encoder = publish(`${n1.rtmp}/${alice.key}`);

@@ -14,7 +14,7 @@ const INTERNAL = ['/internal/views', '/internal/store/0000000000000000/a', '/int
 
 let cluster, browser, channel;
 before(async () => {
-  cluster = await Cluster.start('media.grace_ms = 4000', undefined, 3, { tls: true });
+  cluster = await Cluster.start('media.grace_ms = 4000');
   channel = await cluster.channel('river');
   browser = await launch();
 });
@@ -22,9 +22,6 @@ after(async () => {
   await browser?.close();
   await cluster?.stop();
 });
-
-/** The TLS options of a program with a certificate of the cluster. */
-const clientFiles = () => Object.fromEntries(['ca', 'cert', 'key'].map((k) => [k, readFileSync(cluster.pem(k, 'client'))]));
 
 /** A request to the listener for nodes: returns its status; rejects when TLS fails. */
 function ask(node, path, options, method = 'GET') {
@@ -42,7 +39,7 @@ function ask(node, path, options, method = 'GET') {
 /** The fingerprint of the certificate on a port. */
 function shown(port) {
   return new Promise((done, fail) => {
-    const s = connect({ host: '127.0.0.1', port, ...clientFiles() }, () => {
+    const s = connect({ host: '127.0.0.1', port, ...cluster.clientCertificate() }, () => {
       done(s.getPeerCertificate().fingerprint256);
       s.destroy();
     });
@@ -71,7 +68,7 @@ test('internal requests are refused on the public port, with or without the secr
     for (const path of INTERNAL) {
       for (const method of ['GET', 'PUT']) {
         for (const headers of [{}, { 'X-Weir-Secret': cluster.secret }]) {
-          const answer = await fetch(n.http + path, { method, headers, ...(method === 'PUT' && { body: 'x' }) });
+          const answer = await fetch(n.inner + path, { method, headers, ...(method === 'PUT' && { body: 'x' }) });
           assert.ok([404, 405].includes(answer.status), `${method} ${path} on ${n.name}: ${answer.status}`);
         }
       }
@@ -83,10 +80,10 @@ test('the listener for nodes refuses plain connections, strangers, and a member 
   const [n] = cluster.nodes;
   await assert.rejects(fetch(`http://127.0.0.1:${n.ports.internal}/internal/views`,
     { headers: { 'X-Weir-Secret': cluster.secret } }));
-  await assert.rejects(ask(n, '/internal/views', { ca: clientFiles().ca }), /certificate|hang up|reset/i);
-  assert.equal(await ask(n, '/internal/views', clientFiles()), 200);
-  assert.equal(await ask(n, '/internal/views', { ...clientFiles(), headers: {} }), 401);
-  assert.equal(await ask(n, '/api/streams', clientFiles()), 404);
+  await assert.rejects(ask(n, '/internal/views', { ca: cluster.clientCertificate().ca }), /certificate|hang up|reset/i);
+  assert.equal(await ask(n, '/internal/views', cluster.clientCertificate()), 200);
+  assert.equal(await ask(n, '/internal/views', { ...cluster.clientCertificate(), headers: {} }), 401);
+  assert.equal(await ask(n, '/api/streams', cluster.clientCertificate()), 404);
 });
 
 test('commands with the secret use it', async () => {

@@ -108,6 +108,9 @@ test('a moderator reviews, filters, times out and undoes by keyboard', async (t)
   await page.use('Try on last week');
   await page.getByText('It matches 1 of 3 messages.').waitFor();
   await page.use('Add filter');
+  // The page grows by the filter and by its entry in the log.
+  await page.getByRole('button', { name: 'Remove: boat*' }).waitFor();
+  await page.getByText(/: boat\*/).first().waitFor();
   await page.line('FREE BOATS').focus();
   const place = await page.line('FREE BOATS').boundingBox();
   await owner.must('send', { text: 'We leave at nine' });

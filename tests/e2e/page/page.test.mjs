@@ -169,7 +169,8 @@ test('tabs: logging out in one affects all, and a throttled one keeps its connec
 test('behind a proxy the page stays at its address, and uses public addresses when that fails', async () => {
   const front = await proxy(node);
   const inner = { name: 'n1', http: `127.0.0.1:${node.ports.http}` };
-  const { page, asked } = await watch({ base: front.http, name: 'quiet' });
+  const { page, asked } = await watch({ base: front.http, name: 'quiet',
+    prepare: (p) => p.route('**/api/nodes', (route) => route.fulfill({ json: { nodes: [inner] } })) });
   await enterToken(page, channel.owner.token); // closes the connection and opens another
   const again = page.waitForEvent('websocket');
   front.cut();
@@ -178,9 +179,7 @@ test('behind a proxy the page stays at its address, and uses public addresses wh
   assert.deepEqual(asked.filter((u) => !new URL(u).host.startsWith(new URL(front.http).host)), []);
   await page.context().close();
 
-  const nodes = [{ ...inner, public: node.http }];
-  const { page: other, asked: tried } = await watch({ base: front.http,
-    prepare: (p) => p.route('**/api/nodes', (route) => route.fulfill({ json: { nodes } })) });
+  const { page: other, asked: tried } = await watch({ base: front.http });
   await enterToken(other, channel.owner.token);
   assert.deepEqual(tried.filter((u) => u.startsWith('ws') && new URL(u).host !== new URL(front.http).host), []);
   await front.stop();

@@ -8,6 +8,7 @@ import { after, before, test } from 'node:test';
 import { launch } from '../lib/browser.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
 import { liveReady } from '../lib/hls.mjs';
+import { PROXY_ADDRESS } from '../lib/nginx.mjs';
 import { publish } from '../lib/stream.mjs';
 
 const TITLE = '</title><script>document.title = "run"</script> ]]> & "quoted" 🎮 שלום \u202e\ufffe';
@@ -19,15 +20,15 @@ document.getElementById('shown').textContent = state ? JSON.parse(state.textCont
 
 let cluster, nodes, browser, encoder, river;
 before(async () => {
-  cluster = await Cluster.start('http.trusted_proxies = 127.0.0.1', undefined, 3, { prepare(node) {
+  cluster = await Cluster.start('', undefined, 3, { prepare(node) {
     const web = join(node.dir, 'web');
     mkdirSync(join(web, 'assets'), { recursive: true });
     writeFileSync(join(web, 'index.html'), PAGE);
     writeFileSync(join(web, 'assets/app.js'), SCRIPT);
     writeFileSync(join(web, 'sw.js'), '');
-    // Only the last node has a configured name.
+    // Only the last node has no public name.
     const own = readFileSync(node.config, 'utf8').replace(/^node\.web = .*$/m, `node.web = ${web}`);
-    writeFileSync(node.config, node.name === 'n3' ? own.replace(/^cluster\.node = n3 .*$/m, '$& public=https://live.example') : own);
+    writeFileSync(node.config, node.name === 'n3' ? own.replace(` public=${node.public}`, '') : own);
   } });
   ({ nodes } = cluster);
   river = await cluster.channel('river', TITLE);
@@ -41,9 +42,9 @@ after(async () => {
   await cluster?.stop();
 });
 
-/** A request with its own Host, which fetch does not allow. */
+/** A request as a proxy forwards it, with its own Host, which fetch does not allow. */
 const ask = (node, path, headers = {}) => new Promise((done, fail) => {
-  get(node.http + path, { headers }, async (res) => {
+  get(node.inner + path, { headers, localAddress: PROXY_ADDRESS }, async (res) => {
     const text = (await res.toArray()).join('');
     done({ status: res.statusCode, headers: res.headers, text });
   }).on('error', fail);
@@ -120,10 +121,10 @@ test('addresses have a status', async () => {
 
 test('links use the configured name, else that of the request', async () => {
   const link = async (node, headers) => /rel="canonical" href="([^"]*)"/.exec((await ask(node, '/river', headers)).text)[1];
-  assert.equal(await link(nodes[2], { host: 'forged.example' }), 'https://live.example/river');
-  assert.equal(await link(nodes[0], { host: 'a.example' }), 'http://a.example/river');
-  assert.equal(await link(nodes[0], { host: 'b.example', 'x-forwarded-proto': 'https' }), 'https://b.example/river');
-  assert.equal(await link(nodes[0], { host: '"><script>' }), `${nodes[0].http}/river`);
+  assert.equal(await link(nodes[0], { host: 'forged.example' }), `${nodes[0].public}/river`);
+  assert.equal(await link(nodes[2], { host: 'a.example' }), 'http://a.example/river');
+  assert.equal(await link(nodes[2], { host: 'b.example', 'x-forwarded-proto': 'https' }), 'https://b.example/river');
+  assert.equal(await link(nodes[2], { host: '"><script>' }), `${nodes[2].inner}/river`);
 });
 
 test('other sites may frame the player only', async () => {

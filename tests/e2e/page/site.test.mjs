@@ -1,43 +1,26 @@
 // The page as each kind of user needs it, at one address for three nodes. A node is killed on the way.
 import assert from 'node:assert/strict';
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { Child } from '../lib/child.mjs';
 import { launch, playerState } from '../lib/browser.mjs';
-import { Cluster, freePorts, top, until } from '../lib/cluster.mjs';
+import { Cluster, until } from '../lib/cluster.mjs';
 import { startFirefox } from '../lib/firefox.mjs';
 import { CHANNELS, logInAs, populate } from '../lib/site.mjs';
 import { publish } from '../lib/stream.mjs';
 
 const PASSWORD = 'correct horse battery';
 const axe = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
-let cluster, site, browser, front, proxy;
-
-/** The example configuration of nginx, for these nodes. */
-async function startProxy() {
-  const [port] = await freePorts(1);
-  const dir = join(cluster.dir, 'nginx');
-  mkdirSync(dir);
-  const conf = readFileSync(join(top, 'deploy/nginx.conf'), 'utf8').replace('listen 80;', `listen 127.0.0.1:${port};`)
-    .replaceAll(/10\.0\.0\.(\d):8080/g, (_, i) => `127.0.0.1:${cluster.nodes[i - 1].ports.http}`);
-  const temporary = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map((p) => `${p}_temp_path ${dir}/${p};`).join(' ');
-  writeFileSync(join(dir, 'nginx.conf'), `daemon off; master_process off; pid ${dir}/pid; error_log stderr; events {}\nhttp { access_log off; ${temporary}\n${conf}}\n`);
-  proxy = new Child('nginx', ['-p', dir, '-e', 'stderr', '-c', join(dir, 'nginx.conf')], { stdio: ['ignore', 'ignore', 'pipe'] });
-  front = `http://127.0.0.1:${port}`;
-  await until('the proxy', async () => (await fetch(`${front}/healthz`)).ok);
-}
+let cluster, site, browser, front;
 
 before(async () => {
-  cluster = await Cluster.start(['accounts.signup = open', 'limits.request_ms_per_address = 0', 'media.rung_height = 0', 'http.trusted_proxies = 127.0.0.1'].join('\n'),
-    undefined, 3, { https: true });
-  [site, browser] = await Promise.all([populate(cluster), launch(), startProxy()]);
+  cluster = await Cluster.start(['accounts.signup = open', 'limits.request_ms_per_address = 0', 'media.rung_height = 0'].join('\n'));
+  front = cluster.site;
+  [site, browser] = await Promise.all([populate(cluster), launch()]);
 });
 after(async () => {
   await site?.stop();
   await browser?.close();
-  proxy?.kill('SIGTERM');
   await cluster?.stop();
 });
 

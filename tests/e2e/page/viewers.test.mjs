@@ -8,7 +8,7 @@ import { publish } from '../lib/stream.mjs';
 let cluster, stream;
 
 before(async () => {
-  cluster = await Cluster.start('accounts.signup = open', undefined, 3, { https: true });
+  cluster = await Cluster.start('accounts.signup = open');
   await signUpReady(cluster);
   const { key } = await cluster.channel('alice', 'A quiet evening');
   await cluster.admin('POST', '/api/admin/channels/alice', { category: 'Music' });

@@ -81,7 +81,7 @@ test('an export shows its progress, and starts again after a kill; a cut breaks 
   assert.equal((await probe(n1.http + file)).video.times.length, 36 * FPS);
 
   bucket.fault = () => sleep(500);
-  const session = connect(n1.http);
+  const session = connect(n1.inner); // the proxy does not speak HTTP/2
   t.after(() => session.destroy());
   const second = session.request({ ':path': file });
   await new Promise((done) => { second.once('response', done); });

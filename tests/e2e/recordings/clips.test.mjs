@@ -5,11 +5,12 @@ import { after, before, test } from 'node:test';
 import { promisify } from 'node:util';
 import { Cluster, until } from '../lib/cluster.mjs';
 import { probe, recording } from '../lib/media.mjs';
+import { curlTarget, ffmpegInput } from '../lib/names.mjs';
 import { bytesOf, FPS, segments, SMALL, statusOf, stream, studio } from '../lib/recording.mjs';
 import { account, openRoom } from '../lib/room.mjs';
 
 const run = async (program, ...args) => (await promisify(execFile)(program, args, { encoding: 'buffer', maxBuffer: 1 << 28 })).stdout;
-const pictures = async (url) => String(await run('ffmpeg', '-v', 'error', '-i', url, '-map', '0:v:0', '-fps_mode', 'passthrough', '-f', 'framemd5', '-')).match(/\w{32}$/gm);
+const pictures = async (url) => String(await run('ffmpeg', '-v', 'error', ...ffmpegInput(url), '-map', '0:v:0', '-fps_mode', 'passthrough', '-f', 'framemd5', '-')).match(/\w{32}$/gm);
 
 let cluster, n1, n2, n3;
 before(async () => {
@@ -80,8 +81,8 @@ test('an export spans a reconnect with another size, and is sent in ranges over 
   assert.ok(length >= 30 && Math.abs(video.times.length / FPS - length) < 0.2 && Math.abs(audio.duration - length) < 0.4, `${video.times.length} ${audio.duration} ${length}`);
   const whole = await bytesOf(n2, path);
   assert.equal((await yuki.must('GET', `/broadcasts/${one.broadcast}/export`)).bytes, whole.length);
-  for (const version of ['--http1.1', '--http2-prior-knowledge']) {
-    const get = (...args) => run('curl', '-sS', version, ...args, n3.http + path);
+  for (const [version, origin] of [['--http1.1', n3.http], ['--http2-prior-knowledge', n3.inner]]) {
+    const get = (...args) => run('curl', '-sS', version, ...args, ...curlTarget(origin + path));
     assert.ok(whole.equals(await get()));
     for (const [from, to] of [[0, 0], [100, 300_000], [whole.length - 5, whole.length]]) assert.ok(whole.subarray(from, to + 1).equals(await get('-r', `${from}-${to}`)));
     const [, tag] = /etag: (.*)\r/i.exec(await get('-I'));

@@ -41,7 +41,7 @@ test('a cut, a deletion and the deletion of the last clip erase their bytes, and
   for (const path of [...cut.map((s) => s.path), one.playlist, one.thumbnail, file]) assert.ok(answer.purge.some((p) => path.startsWith(p.replace('*', ''))), path);
   assert.equal(await statusOf(n1, cut[0].path), 410);
   n3.start();
-  assert.equal(await until('an answer', async () => [await statusOf(n3, cut[0].path)].find((status) => status !== 503), 60_000, 1), 410);
+  assert.equal(await until('an answer', async () => [await statusOf(n3, cut[0].path)].find((status) => status !== 502 && status !== 503), 60_000, 1), 410);
   await erased(cluster, [...cut, index], [around.download, behind.download, one.thumbnail, cut[0].path.replace(/seg-(\d+)/, 'part-$1.2')]);
   assert.deepEqual((await segments(n2, one.playlist)).filter((s) => s.isGap !== isCut(s)), []);
   assert.deepEqual((await n2.json('/api/channels/mara/clips')).clips.map((c) => [c.from_ms, c.duration_ms]), [[16_000, 8000], [4000, 10_000]]);
@@ -80,7 +80,7 @@ test('a live cut takes the growing segment and files of a dead worker, and the b
   const all = await samples(n2, one);
   const thumbnail = await sampleOf(n3, '/hls/yuki/thumb.jpg');
   const { pid, epoch } = workerOf(cluster, 'yuki');
-  const upload = (name, body) => fetch(`${n3.http}/internal/store/${one.broadcast}/${name}`, { method: 'PUT', headers: { 'X-Weir-Secret': cluster.secret }, body });
+  const upload = (name, body) => n3.fetch(`/internal/store/${one.broadcast}/${name}`, { method: 'PUT', headers: { 'X-Weir-Secret': cluster.secret }, body });
   const ninth = await bytesOf(n1, all[9].path);
   assert.equal((await upload(`source-${epoch - 1}-9.m4s`, ninth)).status, 204); // as from a worker that could not commit it
   const { duration_ms: length } = await yuki.timeline(one.broadcast);

@@ -18,11 +18,8 @@ function commands(heading) {
   return section.split('\n').filter((l) => l.startsWith('    ')).map((l) => `${l.slice(4)}\n`).join('');
 }
 
-test('the commands of the installation guide create a cluster', { timeout: 180_000 }, async (t) => {
-  if (process.getuid() !== 0) {
-    t.diagnostic('only root can install');
-    return;
-  }
+test('the commands of the installation guide create a cluster', { timeout: 180_000 }, async () => {
+  assert.equal(process.getuid(), 0, 'only root can install');
   const dir = mkdtempSync(join(tmpdir(), 'weir-install-'));
   try {
     writeFileSync(join(dir, 'prepare.sh'), commands('Prepare, on one machine'));

@@ -96,6 +96,7 @@ test('a recording of the release can be clipped, cut and exported', async () => 
 function check(value, shape, where) {
   if (shape.startsWith('[')) {
     assert.ok(Array.isArray(value), where);
+    assert.ok(shape.length === 2 || value.length > 0, `${where} is empty`);
     if (shape.length > 2) value.forEach((v) => check(v, shape.slice(1, -1), `${where}[]`));
     return;
   }

@@ -1,0 +1,18 @@
+// Nodes with another wall clock, by libfaketime.
+import assert from 'node:assert/strict';
+import { existsSync, readdirSync } from 'node:fs';
+import { join } from 'node:path';
+
+/** The environment of such a node. `settings` are those of libfaketime that give the time. */
+export function fakeClock(settings) {
+  const library = readdirSync('/usr/lib')
+    .map((folder) => join('/usr/lib', folder, 'faketime/libfaketime.so.1'))
+    .find((path) => existsSync(path));
+  assert.ok(library, 'libfaketime is missing: install the package faketime');
+  return {
+    LD_PRELOAD: library,
+    FAKETIME_DONT_FAKE_MONOTONIC: '1',
+    FAKETIME_DONT_RESET: '1',
+    ...settings,
+  };
+}
