@@ -1,91 +1,269 @@
-// Two versions together: a cluster of the program WEIR_OTHER is upgraded node by node under load,
-// by programs of both versions. Nothing is lost or stored twice, and all replicas are equal at
-// every step. `./dev upgrade COMMIT` builds that commit and runs this. Without WEIR_OTHER the test
-// is skipped: unit tests check golden files and wire versions.
+// A cluster of the released program, with all roles, is upgraded node by node. Meanwhile a stream
+// runs, people chat, pay and sign up, and log clients of both versions write.
+// WEIR_OTHER is the program to begin with: `./dev test` and `./dev upgrade COMMIT` build one.
 import assert from 'node:assert/strict';
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { test } from 'node:test';
-import { Cluster, sleep, until, weir } from '../lib/cluster.mjs';
-import { Producer, audit, count } from '../lib/producer.mjs';
+import { after, before, test } from 'node:test';
+import { Chat } from '../lib/chat.mjs';
+import { Cluster, freePorts, top, until, weir } from '../lib/cluster.mjs';
+import { liveReady } from '../lib/hls.mjs';
+import { offers, recording } from '../lib/media.mjs';
+import { Mailbox } from '../lib/people.mjs';
+import { Producer, audit } from '../lib/producer.mjs';
+import { join as signUp } from '../lib/site.mjs';
+import { publish, publishAnywhere } from '../lib/stream.mjs';
+import { FakeStripe } from '../lib/stripe.mjs';
+import { download, segmentPaths, sha256, Talker, Tipper, Viewer } from '../lib/traffic.mjs';
 
-const OTHER = process.env.WEIR_OTHER;
-const MIXED_MS = Number(process.env.WEIR_MIXED_MS ?? 3000);
-const CONFIG = ['node.roles = log', 'log.free_mib_min = 1', 'log.topic = new partitions=4', 'log.topic = old partitions=4', 'log.topic = kept partitions=1 compact=yes',
-  'log.topic = groups partitions=1', 'log.topic = meta partitions=1 compact=yes'].join('\n');
+const OTHER = process.env.WEIR_OTHER ?? join(top, 'build/released/weir');
+const PICTURE = 'testsrc2=size=256x144:rate=15';
+const RENDITIONS = ['source', '72p'];
+const STRIPE = { key: 'sk_test_weir', signing: 'whsec_weir' };
+const LIMIT = { timeout: 600_000 };
 
-async function upgrade(cluster, node, program) {
-  await node.kill('SIGTERM');
-  node.program = program;
-  node.start();
-  await until(`${node.name} healthy`, () => node.healthy());
-  await until('the cluster is balanced', () => cluster.cli('cluster', 'balance', '--wait'));
+let cluster, stripe, mailPort, mailbox, encoder, fan, broadcast, oldRules;
+const [viewers, talkers, tippers, producers] = [[], [], [], []];
+const mails = []; // of all mail servers that have run
+const newcomers = [];
+
+const activities = () => [...viewers, ...talkers, ...tippers];
+const mailsTo = (name, pattern) => mails.filter((m) => m.to.includes(`${name}@example.org`) && pattern.test(m.text));
+const logs = () => cluster.nodes.map((node) => readFileSync(node.log, 'utf8')).join('');
+
+async function startMailServer() {
+  mailbox = Object.assign(await Mailbox.open(mailPort), { mails });
 }
 
-test('a cluster of another version is upgraded node by node under load', { timeout: 300_000 }, async (t) => {
-  if (!OTHER || !existsSync(OTHER)) {
-    t.diagnostic('no other version here (WEIR_OTHER): ./dev upgrade COMMIT');
-    return;
+async function stopMailServer() {
+  await mailbox?.close();
+  mailbox = undefined;
+}
+
+async function startCluster() {
+  const [stripePort] = await freePorts(1);
+  [mailPort] = await freePorts(1);
+  stripe = new FakeStripe({ ...STRIPE, random: Math.random });
+  await stripe.open(stripePort);
+  const prepare = (node) => {
+    for (const [name, secret] of Object.entries(STRIPE)) writeFileSync(join(node.dir, name), secret);
+    node.program = OTHER;
+    node.cluster.rewrite(node, `log.free_mib_min = 1
+log.topic = new partitions=4
+log.topic = old partitions=4
+log.topic = kept partitions=1 compact=yes
+limits.request_ms_per_address = 0
+accounts.signup = open
+chat.rate_ms = 0
+media.rung_height = 72
+media.segment_ms = 1000
+media.grace_ms = 120000
+mail.server = smtp://127.0.0.1:${mailPort}
+mail.from = weir@example.org
+payments.provider = stripe
+payments.prices = eur 499 999 2499
+payments.url = ${stripe.url}
+payments.key = ${join(node.dir, 'key')}
+payments.signing = ${join(node.dir, 'signing')}`);
+  };
+  cluster = await Cluster.start('', undefined, 3, { prepare });
+}
+
+/** Signs up with an address, which queues a mail. */
+async function newcomer(name) {
+  const person = await signUp(cluster, name, `${name}@example.org`);
+  newcomers.push(person);
+  return person;
+}
+
+async function confirmAddresses() {
+  for (const person of newcomers.splice(0)) {
+    const code = await mailbox.code(`${person.name}@example.org`, 'verify');
+    await person.must('POST', '/api/verify', { code });
   }
-  const cluster = await Cluster.start(CONFIG, undefined, 3, { prepare: (node) => { node.program = OTHER; } });
-  const config = cluster.nodes[0].config;
-  const load = [];
-  try {
-    await until('the cluster is balanced', () => cluster.cli('cluster', 'balance', '--wait'));
-    load.push(new Producer(config, 'new', join(cluster.dir, 'acks.new'), '--rate', '1000', '--window', '8192', '--timeout', '30000'),
-      new Producer(config, 'old', join(cluster.dir, 'acks.old'), { program: OTHER }, '--rate', '1000', '--window', '8192', '--timeout', '30000'));
-    // Compaction continues: replicas of both versions exchange their positions.
-    load.push(new Producer(config, 'kept', join(cluster.dir, 'acks.kept'), '--key', 'k', '--rate', '4000', '--size', '1000', '--window', '8192',
-      '--timeout', '30000'));
-    await until('all write', () => load.every((p) => p.acked() > 0));
-    for (const node of cluster.nodes) {
-      const before = load.map((p) => p.acked());
-      await upgrade(cluster, node, weir);
-      await until('all write on', () => load.every((p, i) => p.acked() > before[i]));
-      await sleep(MIXED_MS);
+}
+
+/** Creates a channel that the fan follows; returns its stream key. */
+async function followedChannel(name) {
+  const { key } = await cluster.channel(name);
+  const answer = await fan.askOf(cluster.nodes[0], 'PUT', `/api/channels/${name}/follow`);
+  assert.equal(answer.followers, 1, answer.message);
+  return key;
+}
+
+function notified(channel) {
+  return until(`the notification about ${channel}`, () => mailsTo('fan', new RegExp(`${channel} is live`)).length > 0);
+}
+
+/** A short broadcast at `node`, of which the fan is notified. */
+async function anotherBroadcast(channel, node) {
+  const stream = publish(`${node.rtmp}/${await followedChannel(channel)}`, undefined, PICTURE);
+  await notified(channel).finally(() => stream.stop());
+}
+
+function startProducers() {
+  const start = (topic, ...options) => new Producer(cluster.nodes[0].config, topic, join(cluster.dir, `acks.${topic}`), '--window', '8192', '--timeout', '60000', ...options);
+  // Compaction continues: replicas of both versions exchange their positions.
+  producers.push(start('new', '--rate', '200'), start('old', '--rate', '200', { program: OTHER }), start('kept', '--rate', '60', '--size', '10000', '--key', 'k'));
+}
+
+async function everythingAdvances() {
+  const acked = producers.map((producer) => producer.acked());
+  await Promise.all([
+    ...activities().map((activity) => activity.advances(3)),
+    until('all producers', () => producers.every((producer, i) => producer.acked() > acked[i])),
+  ]);
+}
+
+/** As docs/operate.md says. */
+async function upgrade(node) {
+  await node.kill('SIGTERM');
+  assert.deepEqual(node.ended, { code: 0, signal: null });
+  node.program = weir;
+  node.start();
+  await until(`${node.name} is ready`, () => node.get('/readyz'));
+  await cluster.cli('cluster', 'balance', '--wait');
+  await everythingAdvances();
+}
+
+async function assertOldRules() {
+  for (const node of cluster.nodes) assert.deepEqual(await node.rulesInUse(), [oldRules], node.name);
+}
+
+before(async () => {
+  assert.ok(existsSync(OTHER), `${OTHER} is missing: run ./dev test upgrade, or set WEIR_OTHER`);
+  await startCluster();
+  await startMailServer();
+  oldRules = await cluster.nodes[0].newestRules();
+  startProducers();
+
+  fan = await newcomer('fan');
+  await confirmAddresses();
+  await fan.must('PUT', '/api/me/notifications', { live_email: true });
+  const key = await followedChannel('river');
+  encoder = publishAnywhere(cluster.nodes.map((node) => `${node.rtmp}/${key}`), PICTURE);
+  for (const node of cluster.nodes) await offers(node, 'river', RENDITIONS);
+  ({ broadcast } = await liveReady(cluster.nodes[0], 'river'));
+  await notified('river');
+
+  for (const name of RENDITIONS) {
+ viewers.push(new Viewer(`${cluster.site}/hls/river/${name}.m3u8`).start(400));
+}
+  const chatUrl = `${cluster.site.replace('http', 'ws')}/chat`;
+  for (const name of ['ann', 'ben', 'cleo']) {
+    const { token } = await cluster.user(name);
+    talkers.push(new Talker(chatUrl, 'river', token).start(200));
+  }
+  tippers.push(new Tipper(fan, 'river', stripe).start(300));
+  await everythingAdvances();
+}, LIMIT);
+
+after(async () => {
+  await Promise.allSettled(activities().map((activity) => activity.stop()));
+  await encoder?.stop();
+  await cluster?.stop();
+  await stopMailServer();
+  await stripe?.close();
+});
+
+test('with one new node, everything goes on under the old rules', LIMIT, async () => {
+  await stopMailServer();
+  await newcomer('before');
+  await upgrade(cluster.nodes[0]);
+  await newcomer('during_first');
+  await startMailServer();
+  await assertOldRules();
+});
+
+test('with two new nodes, queued mails and notifications arrive', LIMIT, async () => {
+  await upgrade(cluster.nodes[1]);
+  await Promise.all([confirmAddresses(), anotherBroadcast('lake', cluster.nodes[2])]);
+  await assertOldRules();
+});
+
+test('the newest rules apply after the last node, and mails of the old rules arrive', LIMIT, async (t) => {
+  await stopMailServer();
+  for (const name of ['late_a', 'late_b', 'late_c']) await newcomer(name);
+  await assertOldRules();
+  await upgrade(cluster.nodes[2]);
+  await cluster.settled();
+  t.diagnostic(`fold rules: from level ${oldRules} to ${await cluster.nodes[2].rulesInUse()}`);
+  await newcomer('afterwards');
+  await startMailServer();
+  await Promise.all([confirmAddresses(), anotherBroadcast('sea', cluster.nodes[1]), everythingAdvances()]);
+});
+
+test('the broadcast went on, and its recording has all that viewers got', LIMIT, async (t) => {
+  await Promise.all(viewers.map((viewer) => viewer.stop()));
+  await encoder.stop();
+  const { of } = await recording(cluster.nodes[0], 'river');
+  const { broadcasts } = await cluster.nodes[0].json('/api/channels/river/broadcasts');
+  assert.deepEqual(broadcasts.map((one) => one.broadcast), [broadcast]);
+  for (const node of cluster.nodes) {
+    await recording(node, 'river');
+    for (const [i, name] of RENDITIONS.entries()) {
+      const paths = await segmentPaths(node.http + of(name));
+      assert.equal(new Set(paths).size, paths.length);
+      for (const { path, hash } of viewers[i].done) {
+        assert.ok(paths.includes(path), `${node.name} does not list ${path}`);
+        assert.equal(sha256(await download(node.http + path)), hash, `${node.name} ${path}`);
+      }
     }
-    const [ours, theirs, kept] = await Promise.all(load.map((p) => p.stop()));
-    for (const r of [ours, theirs, kept]) assert.deepEqual([r.failed, r.unknown], [0, 0], r.err);
-    const found = await audit(config, 'new', ours.lines);
-    assert.deepEqual([found.lost, found.doubled], [[], []]);
-    const there = await count(config, 'old', theirs.lines);
-    assert.deepEqual(there.lost, []);
-    assert.equal(there.stored, theirs.acked, 'stored twice');
-    await until('all replicas are equal', () => cluster.cli('log', 'verify'), 30_000, 500);
-    t.diagnostic(`by this version ${ours.acked} acknowledged, longest gap ${ours.longest_ack_gap_ms} ms; by the other ${theirs.acked}, ` +
-      `${theirs.longest_ack_gap_ms} ms; 0 lost, 0 doubled`);
-    const misread = cluster.nodes.map((n) => readFileSync(n.log, 'utf8').split('\n').filter((l) => /peer_link_closed/.test(l) &&
-      !/Connection re|closed|silent|end of/.test(l))).flat();
-    assert.deepEqual(misread, [], 'the versions are incompatible');
-    for (const n of cluster.nodes) assert.equal(n.ended, undefined, `${n.name} runs`);
-  } finally {
-    for (const p of load) p.kill();
-    await cluster.stop();
+  }
+  t.diagnostic(`${viewers.map(({ done }) => done.length).join(' and ')} segments`);
+});
+
+test('each payment is booked once, and the ledger balances', LIMIT, async (t) => {
+  const [tipper] = tippers;
+  await tipper.stop();
+  const paid = tipper.done.reduce((sum, { minor }) => sum + minor, 0);
+  for (const node of cluster.nodes) {
+    const ask = (name) => cluster.admin('GET', `/api/admin/ledger/${name}`, undefined, node);
+    await until(`all entries on ${node.name}`, async () => (await ask('check')).entries >= tipper.done.length);
+    const { balanced, entries } = await ask('check');
+    assert.deepEqual([balanced, entries], [true, tipper.done.length]);
+    assert.equal((await ask('balances')).other_currencies.eur['provider:stripe'], paid);
+  }
+  t.diagnostic(`${tipper.done.length} payments`);
+});
+
+test('the chat has each message and each notice once, for everybody in one order', LIMIT, async (t) => {
+  await Promise.all(talkers.map((talker) => talker.stop()));
+  const acks = talkers.flatMap(({ done }) => done).sort((a, b) => a.offset - b.offset);
+  const tips = tippers[0].done.map(({ text }) => text);
+  const readers = await Promise.all(cluster.nodes.map((node) => Chat.open(node.ws, { room: 'river', after: -1 })));
+  const views = [...readers.map((chat) => () => chat.received), ...talkers.map((talker) => () => talker.events())];
+  for (const events of views) {
+    const ofType = (type) => events().filter((event) => event.type === type);
+    await until('all events', () => ofType('message').length >= acks.length && ofType('notice').length >= tips.length && ofType('stream_end').length > 0);
+    assert.deepEqual(ofType('message').map(({ offset, text }) => [offset, text]), acks.map(({ offset, nonce }) => [offset, nonce]));
+    assert.deepEqual(ofType('notice').map(({ text }) => /tip \d+$/.exec(text)[0]).sort(), tips.sort());
+    assert.deepEqual(['follow', 'stream_start', 'stream_end'].map((type) => ofType(type).length), [1, 1, 1]);
+  }
+  await Promise.all([...readers, ...talkers].map((chat) => chat.close()));
+  t.diagnostic(`${acks.length} messages`);
+});
+
+test('what was sent before the upgrade is not sent again', () => {
+  assert.equal(mailsTo('fan', /river is live/).length, 1);
+  assert.equal(mailsTo('fan', /\/verify\?code=/).length, 1);
+});
+
+test('no record of a log client is lost or stored twice', LIMIT, async (t) => {
+  const results = await Promise.all(producers.map((producer) => producer.stop()));
+  for (const { failed, unknown, err } of results) assert.deepEqual([failed, unknown], [0, 0], err);
+  for (const [i, topic] of ['new', 'old'].entries()) {
+    const found = await audit(cluster.nodes[0].config, topic, results[i].lines);
+    assert.deepEqual(found, { stored: results[i].acked, lost: [], doubled: [] });
+    t.diagnostic(`${topic} client: ${found.stored} records, longest gap ${results[i].longest_ack_gap_ms} ms`);
   }
 });
 
-/** The levels of fold rules of all partitions of a node's views. */
-async function levels(cluster, node) {
-  const { views } = await cluster.admin('GET', '/internal/views', undefined, node);
-  return [...new Set(views.map((v) => v.rules ?? 1))];
-}
-
-test('new fold rules hold as soon as the last node is upgraded, and all views are equal', { timeout: 300_000 }, async (t) => {
-  if (!OTHER || !existsSync(OTHER)) {
-    t.diagnostic('no other version here (WEIR_OTHER): ./dev upgrade COMMIT');
-    return;
-  }
-  const cluster = await Cluster.start('log.free_mib_min = 1', undefined, 3, { prepare: (node) => { node.program = OTHER; } });
-  try {
-    await cluster.channel('alice');
-    for (const node of cluster.nodes) {
-      assert.deepEqual(await levels(cluster, cluster.nodes[0]), [1], `before ${node.name} is upgraded`);
-      await upgrade(cluster, node, weir);
-    }
-    for (const node of cluster.nodes) await until(`the rules of ${node.name}`, async () => (await levels(cluster, node)).join() === '7');
-    await cluster.cli('replay', '--verify');
-    assert.equal((await cluster.nodes[2].json('/api/channels/alice')).owner, 'alice');
-  } finally {
-    await cluster.stop();
-  }
+test('replicas are equal, views equal the log, and the versions understood each other', LIMIT, async () => {
+  assert.match(await cluster.cli('log', 'verify'), /all replicas are equal/);
+  assert.match(await cluster.cli('replay', '--verify'), / 3 nodes compared, 0 different/);
+  const reasons = [...logs().matchAll(/ peer_link_closed .* reason="(.*)"/g)].map(([, why]) => why);
+  const ofRestarts = /connection re|broken pipe|closed|silent|end of|replaced by a new one/i;
+  assert.deepEqual(reasons.filter((why) => !ofRestarts.test(why)), []);
+  for (const node of cluster.nodes) assert.equal(node.ended, undefined, `${node.name} runs`);
 });
