@@ -2,12 +2,13 @@
 // finds its page. Programs of other projects use the log client, from the package and from git.
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { cpSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { promisify } from 'node:util';
 import { Cluster, top, until } from '../lib/cluster.mjs';
+import { assertKept } from '../lib/released.mjs';
 import { publish } from '../lib/stream.mjs';
 
 const run = promisify(execFile);
@@ -49,7 +50,8 @@ async function example(source, options, env = {}) {
   const build = join(source, 'build');
   await run('cmake', ['-S', source, '-B', build, ...options]);
   await run('cmake', ['--build', build, '-j2'], { maxBuffer: 1 << 26 });
-  const { stdout } = await run(join(build, 'example'), [`127.0.0.1:${cluster.nodes[0].ports.broker}`, cluster.secret, 'deeds', source],
+  const files = ['ca', 'cert', 'key'].map((what) => cluster.pem(what, 'client'));
+  const { stdout } = await run(join(build, 'example'), [`127.0.0.1:${cluster.nodes[0].ports.broker}`, cluster.secret, 'deeds', source, ...files],
     { env: { ...process.env, ...env } });
   assert.ok(stdout.trim().split('\n').at(-1).endsWith(` ${source}`), stdout);
 }
@@ -60,6 +62,16 @@ test('another program uses the client of libweir-dev', async () => {
   const source = join(folder, 'installed');
   cpSync(join(root, 'share/doc/weir/example'), source, { recursive: true });
   await example(source, [`-Dweir_DIR=${join(root, 'lib', lib, 'cmake/weir')}`], { LD_LIBRARY_PATH: join(root, 'lib', lib) });
+});
+
+test('the library has the headers, functions and error codes of the release', async () => {
+  const root = join(folder, 'root/usr');
+  const [lib] = readdirSync(join(root, 'lib')).filter((n) => n.endsWith('-linux-gnu'));
+  const { stdout: symbols } = await run('nm', ['-D', '--defined-only', join(root, 'lib', lib, 'libweir.so')]);
+  const errors = readFileSync(join(root, 'include/weir/base/error.h'), 'utf8');
+  assertKept('header', (name) => existsSync(join(root, 'include/weir', name)));
+  assertKept('function', (name) => new RegExp(` T ${name}\\b`).test(symbols));
+  assertKept('error', (name) => new RegExp(`\\b${name}\\b`).test(errors));
 });
 
 test('another project uses the client from git, without the libraries of the servers', async () => {
