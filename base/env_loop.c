@@ -5,6 +5,7 @@
 #include <uv.h>
 
 #include "base/env_uv.h"
+#include "base/loop_pause.h"
 
 static const int signal_numbers[] = {SIGINT, SIGTERM, SIGHUP};
 #define N_SIGNALS (sizeof(signal_numbers) / sizeof(signal_numbers[0]))
@@ -19,6 +20,7 @@ struct env_loop {
     uv_loop_t uv;
     struct on_signal signals[N_SIGNALS];
     struct env *env;
+    struct loop_pause pause;
 };
 
 int env_loop_new(struct env_loop **ret_loop, struct error *err)
@@ -43,6 +45,7 @@ int env_loop_new(struct env_loop **ret_loop, struct error *err)
         loop->signals[i].handle.data = &loop->signals[i];
         uv_unref((uv_handle_t *)&loop->signals[i].handle);
     }
+    loop_pause_init(&loop->uv, &loop->pause);
     *ret_loop = loop;
     return 0;
 }
@@ -50,6 +53,11 @@ int env_loop_new(struct env_loop **ret_loop, struct error *err)
 struct env *env_loop_env(struct env_loop *loop)
 {
     return loop->env;
+}
+
+void env_loop_measure_pauses(struct env_loop *loop)
+{
+    loop_pause_start(&loop->pause);
 }
 
 static void on_signal(uv_signal_t *handle, int signum)
@@ -98,6 +106,7 @@ void env_loop_free(struct env_loop *loop)
     for (unsigned i = 0; i < N_SIGNALS; i++) {
         uv_close((uv_handle_t *)&loop->signals[i].handle, NULL);
     }
+    loop_pause_close(&loop->pause);
     env_uv_free(loop->env);
     while (uv_loop_close(&loop->uv) == UV_EBUSY) {
         (void)uv_run(&loop->uv, UV_RUN_ONCE);

@@ -10,6 +10,8 @@ struct env_loop;
 /* WEIR_ENOMEM, or the system's error. */
 int env_loop_new(struct env_loop **ret_loop, struct error *err);
 struct env *env_loop_env(struct env_loop *loop);
+/* For the front loop: base/loop_pause.h. */
+void env_loop_measure_pauses(struct env_loop *loop);
 /* Calls cb for SIGINT and SIGTERM from now on; NULL restores the system's action. They do not keep
  * the loop alive. */
 typedef void (*env_signal_cb)(void *data, int signum);

@@ -5,9 +5,11 @@
 #define BASE_ENV_OPS_H
 
 #include "base/env.h"
+#include "base/scheduler.h"
 
 struct env {
     const struct env_ops *ops;
+    struct scheduler scheduler;
 };
 struct env_file {
     struct env *env;

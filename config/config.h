@@ -78,8 +78,8 @@ struct config_address *node_address_at(struct config_node *node, unsigned i);
 /* Consumer groups' offsets and named producers; written by brokers only. Added with 4 partitions
  * when no log.topic line names it. */
 #define CONFIG_TOPIC_GROUPS "groups"
-/* Personal data of users (views/accounts/private.h). Added to every cluster that has the topic `accounts`,
- * once all nodes know it. */
+/* Personal data of users (views/accounts/private.h). Added to every cluster that has the topic
+ * `accounts`, once all nodes know it. */
 #define CONFIG_TOPIC_PRIVATE "private"
 /* Nodes and placements of the cluster (nodes/broker/cluster/cluster.h). */
 #define CONFIG_TOPIC_META "meta"
@@ -231,6 +231,8 @@ const struct config_address *config_internal(const struct config *config,
                                              const struct config_node *node);
 /* "host:port" with a port in 1..65535; "http://host:port/" is accepted too. */
 int config_address_parse(const char *text, struct config_address *ret_address, struct error *err);
+/* yes or no, on or off, true or false, 1 or 0, in any case. False: it is none of these. */
+bool config_flag_parse(const char *text, bool *ret_on);
 /* Prints every option with its type, range, default and description, for `weir node --help-config`
  * and docs/configuration.md. */
 void config_print_help(FILE *out);

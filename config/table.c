@@ -384,17 +384,27 @@ static int set_roles(char *value, uint32_t *ret_roles, struct error *err)
     return 0;
 }
 
-static int set_yes(const char *value, uint32_t *ret_yes, struct error *err)
+bool config_flag_parse(const char *text, bool *ret_on)
 {
     static const char *const words[][2] = {
         {"no", "yes"}, {"false", "true"}, {"off", "on"}, {"0", "1"}};
     for (size_t i = 0; i < 2 * sizeof(words) / sizeof(words[0]); i++) {
-        if (strcasecmp(value, words[i / 2][i % 2]) == 0) {
-            *ret_yes = i % 2;
-            return 0;
+        if (strcasecmp(text, words[i / 2][i % 2]) == 0) {
+            *ret_on = i % 2 == 1;
+            return true;
         }
     }
-    return error_set(err, WEIR_ECONFIG, "'%.40s' is neither yes nor no", value);
+    return false;
+}
+
+static int set_yes(const char *value, uint32_t *ret_yes, struct error *err)
+{
+    bool on = false;
+    if (!config_flag_parse(value, &on)) {
+        return error_set(err, WEIR_ECONFIG, "'%.40s' is neither yes nor no", value);
+    }
+    *ret_yes = on;
+    return 0;
 }
 
 static int set_level(const char *value, uint32_t *ret_level, struct error *err)

@@ -1,3 +1,3 @@
 weir_layer(net
   DEPS base
-  PKGS jansson libuv libwebsockets libnghttp2 libsodium openssl zlib)
+  PKGS jansson libcurl libuv libwebsockets libnghttp2 libsodium openssl zlib)

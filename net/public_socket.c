@@ -1,5 +1,6 @@
 #include "net/public_socket.h"
 
+#include <arpa/inet.h>
 #include <netinet/in.h>
 #include <stdbool.h>
 #include <string.h>
@@ -66,6 +67,20 @@ bool address_is_public(const struct sockaddr *address)
     struct sockaddr_in6 v6;
     memcpy(&v6, address, sizeof(v6));
     return address->sa_family == AF_INET6 && is_public_v6(v6.sin6_addr.s6_addr);
+}
+
+bool address_text_is_public(const char *text, bool *ret_public)
+{
+    uint8_t address[16];
+    if (inet_pton(AF_INET, text, address) == 1) {
+        *ret_public = is_public_v4(load_be32(address));
+        return true;
+    }
+    if (inet_pton(AF_INET6, text, address) == 1) {
+        *ret_public = is_public_v6(address);
+        return true;
+    }
+    return false;
 }
 
 int plain_socket(int family, int type, int protocol)

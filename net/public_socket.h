@@ -7,6 +7,8 @@
 
 /* False for loopback, private, link-local, reserved and metadata addresses, also inside IPv6. */
 bool address_is_public(const struct sockaddr *address);
+/* The same for a numeric address without brackets. False: the text is none. */
+bool address_text_is_public(const char *text, bool *ret_public);
 /* For libraries that connect by themselves; negative: failed. */
 int plain_socket(int family, int type, int protocol);
 

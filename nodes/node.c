@@ -17,6 +17,7 @@
 #include "nodes/acme.h"
 #include "nodes/broker/broker_thread.h"
 #include "nodes/check.h"
+#include "nodes/common/endpoint.h"
 #include "nodes/data_dir.h"
 #include "nodes/https.h"
 #include "nodes/ready.h"
@@ -131,6 +132,18 @@ static int serve(struct process *p, const char *option, struct env *sockets,
     int rv = http_server_new_over(p->node.env, sockets, at->host, at->port, ret_server, &why);
     return rv == 0 ? 0 : error_set(err, rv, "%s: %.200s", option, why.text);
 }
+
+static const struct endpoint status_endpoints[] = {
+    PUBLIC_GET("/healthz", NULL, "", "200 while the node runs"),
+    PUBLIC_GET("/readyz", NULL, "", "200 when the node can serve; else 503 with the reasons"),
+    PUBLIC_GET("/metrics", NULL, "", "metrics in Prometheus's text format"),
+    {0},
+};
+static const struct role every_node = {.endpoints =
+                                           (const struct endpoint *const[]){status_endpoints, NULL},
+                                       .served_at = "every node"};
+static const struct role *const described[] = {&role_api, &role_edge, &role_chat, &every_node,
+                                               NULL};
 
 static int http_start(struct process *p, struct error *err)
 {
@@ -284,8 +297,10 @@ static int run(struct process *p)
         return EXIT_FAILURE;
     }
     p->node.env = env_loop_env(p->loop);
+    p->node.described = described;
     auth_guard_init(&p->auth, p->node.env);
     p->node.auth = &p->auth;
+    env_loop_measure_pauses(p->loop);
     env_loop_on_signals(p->loop, on_signal, p);
     env_loop_on_hangup(p->loop, on_hangup, p);
     rv = start(p, &err);
@@ -327,8 +342,9 @@ int node_main(int argc, char **argv)
         return EXIT_USAGE;
     }
     if (a.help_api) {
-        role_api.describe();
-        role_edge.describe();
+        for (const struct role *const *role = described; *role != NULL; role++) {
+            endpoints_print(*role);
+        }
         return 0;
     }
     if (a.help_config) {

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/logging.h"
 #include "proto/messages.h"
@@ -159,16 +160,6 @@ static unsigned partitions_below(struct rules *r, uint32_t level, bool raise)
     return n;
 }
 
-static uint32_t rank_of(const struct node *node)
-{
-    uint32_t rank = 0;
-    for (uint32_t i = 0; i < node->config->n_nodes; i++) {
-        const struct config_node *n = &node->config->nodes[i];
-        rank += n->standing != CONFIG_NODE_GONE && n->id < node->self->id;
-    }
-    return rank < RANK_MAX ? rank : RANK_MAX;
-}
-
 static void on_timer(struct env_timer *timer)
 {
     struct rules *r = timer->data;
@@ -182,7 +173,7 @@ static void on_timer(struct env_timer *timer)
         return;
     }
     uint32_t tick = r->ticks++;
-    if (tick < rank_of(r->node) * TICKS_A_RANK) {
+    if (tick < MIN(node_rank(r->node, 0), RANK_MAX) * TICKS_A_RANK) {
         return;
     }
     uint32_t level = members_level(r, &missing);

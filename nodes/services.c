@@ -107,10 +107,22 @@ static void store_stop(struct services *s, const struct step *step)
     store_close(s->node->store, stopped, s);
 }
 
+static int transfers_start(struct services *s, const struct step *step, struct error *err)
+{
+    (void)step;
+    return transfers_new(s->node->env, &s->node->transfers, err);
+}
+
+static void transfers_stop(struct services *s, const struct step *step)
+{
+    (void)step;
+    transfers_free(s->node->transfers, stopped, s);
+}
+
 static int bucket_start(struct services *s, const struct step *step, struct error *err)
 {
     (void)step;
-    return bucket_open(s->node->env, s->node->config, &s->node->bucket, err);
+    return bucket_open(s->node->env, s->node->transfers, s->node->config, &s->node->bucket, err);
 }
 
 static void bucket_stop(struct services *s, const struct step *step)
@@ -226,6 +238,7 @@ static void role_stop(struct services *s, const struct step *step)
 static const struct step steps[] = {
     {"client", FRONT, client_start, client_stop, NULL, 0},
     {"store", FRONT, store_start, store_stop, NULL, 0},
+    {"transfers", FRONT, transfers_start, transfers_stop, NULL, 0},
     {"bucket", FRONT, bucket_start, bucket_stop, NULL, 0},
     {"http_client", FRONT, http_client_start, http_client_stop, NULL, 0},
     {"store_cluster", FRONT, store_cluster_start, store_cluster_stop, NULL, 0},
@@ -244,7 +257,6 @@ static const struct step steps[] = {
 int services_start(struct node *node, struct services **ret_services, struct error *err)
 {
     struct services *s = calloc(1, sizeof(*s));
-    node->public_endpoints = role_edge.endpoints;
     if (s == NULL) {
         return error_set(err, WEIR_ENOMEM, "no memory for the node's services");
     }

@@ -1,17 +1,17 @@
-/* The S3 bucket for older recordings. An object's key is "<s3.folder>/<object>". Requests run on one
- * thread of their own; functions and callbacks are on the loop. */
+/* The S3 bucket for older recordings. An object's key is "<s3.folder>/<object>". Loop thread. */
 #ifndef STORE_BUCKET_H
 #define STORE_BUCKET_H
 
 #include "config/config.h"
+#include "net/transfer.h"
 #include "store/store.h"
 
 #define BUCKET_PAGE 200 /* keys of a listing */
 
 struct bucket;
 /* *ret_bucket is NULL without s3.url. */
-int bucket_open(struct env *env, const struct config *config, struct bucket **ret_bucket,
-                struct error *err);
+int bucket_open(struct env *env, struct transfers *transfers, const struct config *config,
+                struct bucket **ret_bucket, struct error *err);
 /* Open requests end soon, and new ones are refused. NULL is allowed in both. */
 void bucket_abort(struct bucket *b);
 void bucket_close(struct bucket *b, void (*cb)(void *data), void *data);

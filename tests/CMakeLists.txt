@@ -2,6 +2,7 @@ add_subdirectory(power)
 if(NOT WEIR_TESTS)
   return()
 endif()
+include(unit/nodes/two_nodes.cmake)
 # One folder of tests per layer.
 file(GLOB_RECURSE folders CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/unit/CMakeLists.txt)
 foreach(f ${folders})

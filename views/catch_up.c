@@ -79,6 +79,12 @@ static void on_late(struct env_timer *timer)
 int views_catch_up(struct views *views, enum view_topic topic, const char *key,
                    struct view_catch_up *req, view_catch_up_cb cb)
 {
+    return views_catch_up_partition(views, topic, views_partition(views, topic, key), req, cb);
+}
+
+int views_catch_up_partition(struct views *views, enum view_topic topic, uint32_t partition,
+                             struct view_catch_up *req, view_catch_up_cb cb)
+{
     if (views->client == NULL || views->closing) {
         return WEIR_ECLOSED;
     }
@@ -94,7 +100,7 @@ int views_catch_up(struct views *views, enum view_topic topic, const char *key,
     c->views = views;
     c->req = req;
     c->topic = topic;
-    c->partition = views_partition(views, topic, key);
+    c->partition = partition;
     c->end = -1;
     uint64_t patience_ms = req->patience_ms != 0 ? req->patience_ms : VIEWS_CATCH_UP_MS;
     c->deadline_ns = env_now_ns(views->env) + patience_ms * 1000000;

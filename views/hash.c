@@ -7,7 +7,7 @@
 
 #include "views/priv.h"
 
-#define HASH_SLICE_KEYS 4096
+#define HASH_SLICE_KEYS 512
 
 struct hash_job {
     struct view_cursor *cursor;
@@ -90,9 +90,9 @@ static void hash_finish(struct view_hash *req, int status)
     req->cb(req, status == 0 ? rc : status);
 }
 
-static void hash_on_timer(struct env_timer *timer)
+static void hash_slice(struct work *work)
 {
-    struct views *views = timer->data;
+    struct views *views = work->data;
     struct list *it = list_pop(&views->hashes);
     if (it == NULL) {
         return;
@@ -103,7 +103,7 @@ static void hash_on_timer(struct env_timer *timer)
         list_push_back(&views->hashes, it);
     }
     if (!done || !list_empty(&views->hashes)) {
-        env_timer_start(timer, 0, hash_on_timer);
+        work_start(work, 0, hash_slice);
     }
     if (done) {
         hash_finish(req, 0);
@@ -130,8 +130,8 @@ int views_hash_start(struct views *views, enum view_topic topic, uint32_t partit
     req->impl = job;
     req->offset = p->next;
     list_push_back(&views->hashes, &req->link);
-    views->hash_timer.data = views;
-    env_timer_start(&views->hash_timer, 0, hash_on_timer);
+    views->hashing.data = views;
+    work_start(&views->hashing, 0, hash_slice);
     return 0;
 }
 

@@ -341,7 +341,7 @@ int views_open_detached(struct env *env, const char *dir, const uint32_t partiti
     for (unsigned t = 0; t < VIEW_TOPICS; t++) {
         views->view[t].ops = partitions[t] == 0 ? NULL : view_ops_all[t];
     }
-    rc = env == NULL ? 0 : env_timer_init(env, &views->hash_timer);
+    rc = env == NULL ? 0 : work_init(env, &views->hashing);
     if (rc == 0) {
         rc = topics_load(views, err);
     }
@@ -351,7 +351,7 @@ int views_open_detached(struct env *env, const char *dir, const uint32_t partiti
         }
     }
     if (rc != 0) {
-        env_timer_close(&views->hash_timer);
+        work_close(&views->hashing);
         views_free(views);
         return rc;
     }
@@ -392,13 +392,13 @@ int views_open(struct env *env, struct weir_client *client, const char *dir,
     }
     rc = topics_load(views, err);
     if (rc == 0 &&
-        (env_timer_init(env, &views->timer) != 0 || env_timer_init(env, &views->hash_timer) != 0 ||
+        (env_timer_init(env, &views->timer) != 0 || work_init(env, &views->hashing) != 0 ||
          env_timer_init(env, &views->late_timer) != 0)) {
         rc = error_set(err, WEIR_ENOMEM, "views: timer");
     }
     if (rc != 0) {
         env_timer_close(&views->timer);
-        env_timer_close(&views->hash_timer);
+        work_close(&views->hashing);
         env_timer_close(&views->late_timer);
         views_free(views);
         return rc;
@@ -418,7 +418,7 @@ static void views_finish(struct views *views)
     submit_fail_all(views, WEIR_ECLOSED);
     catch_up_fail_all(views, WEIR_ECLOSED);
     env_timer_close(&views->timer);
-    env_timer_close(&views->hash_timer);
+    work_close(&views->hashing);
     env_timer_close(&views->late_timer);
     topics_unload(views);
     view_store_close(views->store);

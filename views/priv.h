@@ -4,6 +4,7 @@
 #define VIEWS_PRIV_H
 
 #include "base/metrics.h"
+#include "base/scheduler.h"
 #include "proto/accounts.pb-c.h"
 #include "views/arena.h"
 #include "views/fold.h"
@@ -87,8 +88,9 @@ struct views {
     bool damaged;       /* the store failed: the next tick reopens it */
     unsigned in_client; /* produce and topic requests in flight: they keep this memory alive */
     struct list hashes;
-    struct list catching_up;                        /* catch_up.c */
-    struct env_timer timer, hash_timer, late_timer; /* late_timer: catch_up.c */
+    struct list catching_up;            /* catch_up.c */
+    struct env_timer timer, late_timer; /* late_timer: catch_up.c */
+    struct work hashing;
     uint32_t ticks;
     bool closing, closed;
     void (*close_cb)(void *data);

@@ -242,8 +242,9 @@ bool views_caught_up(const struct views *views, enum view_topic topic, const cha
            partition_caught_up(views, &v->partitions[views_partition(views, topic, key)]);
 }
 
-/* Nodes with the first rules lack the topic `private`, so it may have no majority during an upgrade.
- * It is empty then. A new cluster has those rules for a moment too, and does wait for it. */
+/* Nodes with the first rules lack the topic `private`, so it may have no majority during an
+ * upgrade. It is empty then. A new cluster has those rules for a moment too, and does wait for
+ * it. */
 static bool is_awaited(const struct views *views, unsigned topic)
 {
     return topic != VIEW_PRIVATE || views->ticks < PRIVATE_WAIT_US / VIEW_TICK_US ||
@@ -279,6 +280,13 @@ bool views_current(const struct views *views)
         }
     }
     return views_ready(views);
+}
+
+bool views_support(const struct views *views, enum view_topic topic, const char *key,
+                   uint32_t level)
+{
+    return views_partitions(views, topic) > 0 &&
+           views_rules(views, topic, views_partition(views, topic, key)) >= level;
 }
 
 int views_read_begin(struct views *views, enum view_topic topic, uint32_t partition,

@@ -50,7 +50,9 @@ extern const char *const view_topic_names[VIEW_TOPICS];
     X(VERDICT_REPEATED, 15, "not_unique")                                                          \
     X(VERDICT_LINK, 16, "no_links")                                                                \
     X(VERDICT_PAUSED, 17, "paused")                                                                \
-    X(VERDICT_HELD, 18, "held")
+    X(VERDICT_HELD, 18, "held")                                                                    \
+    X(VERDICT_TOO_SHORT, 19, "too_short")                                                          \
+    X(VERDICT_CLIPS_OFF, 20, "no_clips")
 #define X(name, value, text) name = value,
 enum verdict { VERDICT_MAP(X) };
 #undef X
@@ -84,8 +86,8 @@ struct view_event {
     /* The decoded record: Weir__AccountsRecord, Weir__LifecycleRecord, Weir__ChatRecord or
      * Weir__LedgerRecord; NULL when malformed. Borrowed. */
     const void *record;
-    /* Extra data for listeners, by topic (views/chat/chat.h: struct chat_outcome, ...); may be NULL.
-     * Borrowed. */
+    /* Extra data for listeners, by topic (views/chat/chat.h: struct chat_outcome, ...); may be
+     * NULL. Borrowed. */
     const void *outcome;
     bool rules; /* raises the level of fold rules; not passed to listeners */
 };
@@ -119,6 +121,12 @@ struct view_submit {
 int views_submit(struct views *views, enum view_topic topic, const char *key, const void *value,
                  size_t len, struct view_submit *req, view_submit_cb cb);
 
+/* The same for a message: a whole record of the topic, or the body of one (views/record.h). */
+struct ProtobufCMessage;
+int views_submit_message(struct views *views, enum view_topic topic, const char *name,
+                         const struct ProtobufCMessage *message, struct view_submit *req,
+                         view_submit_cb cb);
+
 /* Waits until this node's view of the key's partition includes everything that any node
  * acknowledged before the call. status: 0; WEIR_ETIMEOUT: not within VIEWS_CATCH_UP_MS; or the
  * leader's error. Refused now: WEIR_ECLOSED (also when detached), WEIR_EUNAVAILABLE,
@@ -133,21 +141,27 @@ struct view_catch_up {
 };
 int views_catch_up(struct views *views, enum view_topic topic, const char *key,
                    struct view_catch_up *req, view_catch_up_cb cb);
+int views_catch_up_partition(struct views *views, enum view_topic topic, uint32_t partition,
+                             struct view_catch_up *req, view_catch_up_cb cb);
 
 /* Levels of fold rules (views/rules.h). A record that older programs do not understand may only be
  * produced to a partition at its level or above. */
 #define VIEW_RULES_1      1u /* of the first release: partitions start with it */
-#define VIEW_RULES_2      2u
-#define VIEW_RULES_3      3u
-#define VIEW_RULES_4      4u
-#define VIEW_RULES_5      5u
-#define VIEW_RULES_6      6u
-#define VIEW_RULES_7      7u
-#define VIEW_RULES_NEWEST VIEW_RULES_7
+#define VIEW_RULES_2      2u /* tokens that expire; deleting broadcasts */
+#define VIEW_RULES_3      3u /* log-ins, roles, follows, invitations; titles of broadcasts */
+#define VIEW_RULES_4      4u /* payments, plans, tips, payouts and goals */
+#define VIEW_RULES_5      5u /* partial refunds and reversals; stream settings */
+#define VIEW_RULES_6      6u /* moderation, community features and outboxes */
+#define VIEW_RULES_7      7u /* cuts, clips, limits and tasks of recordings */
+#define VIEW_RULES_8      8u /* tasks of all kinds; channel settings; a verdict for each refusal */
+#define VIEW_RULES_NEWEST VIEW_RULES_8
 #define VIEW_RULES_KEY    "weir.rules"
 /* The level after the last record folded here; 0: the partition is still unknown. */
 uint32_t views_rules(const struct views *views, enum view_topic topic, uint32_t partition);
 
+/* True once the partition of this key accepts the records of that level. */
+bool views_support(const struct views *views, enum view_topic topic, const char *key,
+                   uint32_t level);
 /* 0: still unknown. */
 uint32_t views_partitions(const struct views *views, enum view_topic topic);
 /* Partition of a key, and the view's offset (next to fold). */

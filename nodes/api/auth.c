@@ -2,39 +2,26 @@
  *
  * A user proves it with a token, in `Authorization: Bearer` or in the cookie of a log-in. The node
  * first catches up with the log, so that a token is valid on every node once it was issued, and
- * invalid once it was revoked. Without a quorum that fails within AUTH_PATIENCE_MS. */
-#include <stdlib.h>
+ * invalid once it was revoked. */
 #include <string.h>
 #include <strings.h>
 
-#include "nodes/api/endpoint.h"
+#include "nodes/api/request.h"
 
-#define AUTH_PATIENCE_MS 850
+#define BEARER "Bearer "
 
-/* A request that waits for the view. */
-struct check {
-    struct view_catch_up catch_up;
-    struct api_call call; /* ex NULL: the client has disconnected */
-    const struct api_endpoint *endpoint;
-    struct list link; /* in api->pending of no other use */
-    char token[ACCOUNT_SECRET_MAX];
-};
-
-/* --- Tokens --- */
-
-bool api_token_of(const struct http_exchange *ex, char ret_token[ACCOUNT_SECRET_MAX],
-                  bool *ret_cookie)
+/* False: the request has none. */
+static bool token_of(const struct http_exchange *ex, char ret_token[ACCOUNT_SECRET_MAX])
 {
     const char *given = http_header(ex, "authorization");
-    *ret_cookie = given == NULL;
     if (given == NULL) {
         return node_cookie(http_header(ex, "cookie"), NODE_COOKIE, ret_token, ACCOUNT_SECRET_MAX);
     }
-    size_t n = strncasecmp(given, "Bearer ", 7) == 0 ? strlen(given + 7) : 0;
+    size_t n = strncasecmp(given, BEARER, strlen(BEARER)) == 0 ? strlen(given + strlen(BEARER)) : 0;
     if (n == 0 || n >= ACCOUNT_SECRET_MAX) {
         return false;
     }
-    memcpy(ret_token, given + 7, n + 1);
+    memcpy(ret_token, given + strlen(BEARER), n + 1);
     return true;
 }
 
@@ -45,161 +32,136 @@ static bool is_of_channel(enum api_right right)
     return right >= API_VIP && right <= API_OWNER;
 }
 
-static bool is_enough(enum api_right right, enum account_role role)
+bool api_has_right(const struct api_request *req, enum api_right right)
 {
     static const enum account_role least[] = {
         [API_VIP] = ACCOUNT_VIP,       [API_MODERATOR] = ACCOUNT_MODERATOR,
         [API_EDITOR] = ACCOUNT_EDITOR, [API_OWNER] = ACCOUNT_OWNER,
         [API_STAFF] = ACCOUNT_STAFF,   [API_OPERATOR] = ACCOUNT_OPERATOR,
     };
-    if (right <= API_USER || role == ACCOUNT_OPERATOR) {
-        return true;
+    if (req->who.role == ACCOUNT_STAFF) {
+        return right <= API_MODERATOR || right == API_STAFF;
     }
-    return role == ACCOUNT_STAFF ? right <= API_MODERATOR || right == API_STAFF
-                                 : role >= least[right];
+    return req->who.role >= least[right];
 }
 
 /* The scope that a token needs; log-ins have all. */
 static const char *scope_of(enum api_right right)
 {
-    return right == API_USER ? "account" : is_of_channel(right) ? "channel" : "admin";
+    if (right == API_USER) {
+        return "account";
+    }
+    return is_of_channel(right) ? "channel" : "admin";
 }
 
-const char *api_right_name(enum api_right right)
+bool api_require_own_origin(struct api_request *req)
 {
-    static const char *const names[] = {
-        [API_ANYONE] = "anyone",       [API_USER] = "user",         [API_VIP] = "vip",
-        [API_MODERATOR] = "moderator", [API_EDITOR] = "editor",     [API_OWNER] = "owner",
-        [API_STAFF] = "staff",         [API_OPERATOR] = "operator",
-    };
-    return names[right];
+    const char *origin = api_header(req, "origin");
+    if (origin != NULL && !node_same_origin(origin, api_header(req, "host"))) {
+        api_error(req, 403, "wrong_origin", "this request must come from this site");
+    }
+    return !req->answered;
 }
 
-static bool identify(struct check *c)
+/* --- Steps --- */
+
+static void run_endpoint(struct api_request *req)
 {
-    struct api_call *call = &c->call;
-    struct views *views = call->api->node->views;
+    const struct endpoint *e = req->endpoint;
+    if (req->ex == NULL) {
+        return; /* nothing has begun */
+    }
+    if (strcmp(e->method, "GET") != 0 && e->takes[0] != '\0' && e->takes[0] != '(') {
+        api_parse_body(req);
+    }
+    req->state = NULL;
+    API_STEPS(req, e->run);
+}
+
+static void check_right(struct api_request *req)
+{
+    enum api_right right = req->endpoint->right;
+    const char *channel = is_of_channel(right) ? req->name : "";
+    int rc = accounts_role(req->views, channel, req->who.user, &req->who.role);
+    if (api_check(req, rc, is_of_channel(right) ? "channel" : "log-in") &&
+        !api_has_right(req, right)) {
+        api_error(req, 403, "forbidden", "%s may not do this: it needs the role '%s'%s%s",
+                  req->who.user, api_right_name(right), is_of_channel(right) ? " in " : "",
+                  channel);
+    }
+}
+
+static void identify(struct api_request *req)
+{
+    const char *token = req->state, *scope = scope_of(req->endpoint->right);
     struct account_identity id;
-    enum api_right right = c->endpoint->right;
-    int rc = accounts_by_token(views, c->token, &id);
+    int rc = accounts_by_token(req->views, token, &id);
     if (rc == WEIR_EAUTH) {
-        api_error(call->ex, 401, "unauthorized", "this log-in or token has ended; log in again");
-        return false;
+        api_error(req, 401, "unauthorized", "this log-in or token has ended; log in again");
     }
-    bool session = rc == 0 && account_has_scope(&id, ACCOUNT_SESSION);
-    if (rc == 0 && !session && !account_has_scope(&id, scope_of(right))) {
-        api_error(call->ex, 403, "forbidden", "this token lacks the scope '%s'", scope_of(right));
-        return false;
+    if (!api_check(req, rc, "log-in")) {
+        return;
     }
-    rc = rc == 0 ? accounts_role(views, is_of_channel(right) ? call->name : "", id.user.name,
-                                 &call->who.role)
-                 : rc;
-    if (rc != 0) {
-        api_failed(call->ex, rc, is_of_channel(right) ? "channel" : "log-in");
-        return false;
+    req->who.session = account_has_scope(&id, ACCOUNT_SESSION);
+    memcpy(req->who.user, id.user.name, sizeof(req->who.user));
+    account_secret_hash(token, req->who.token);
+    if (!req->who.session && !account_has_scope(&id, scope)) {
+        api_error(req, 403, "forbidden", "this token lacks the scope '%s'", scope);
     }
-    if (!is_enough(right, call->who.role)) {
-        api_error(call->ex, 403, "forbidden", "%s may not do this: it needs the role '%s'%s%s",
-                  id.user.name, api_right_name(right), is_of_channel(right) ? " in " : "",
-                  is_of_channel(right) ? call->name : "");
-        return false;
-    }
-    memcpy(call->who.user, id.user.name, sizeof(call->who.user));
-    account_secret_hash(c->token, call->who.token);
-    call->who.session = session;
-    return true;
 }
 
-static void check_free(struct check *c)
+static void authenticate(struct api_request *req)
 {
-    struct api *api = c->call.api;
-    free(c);
-    api->n_pending--;
-    api_maybe_stopped(api);
-}
-
-static void on_caught_up(struct view_catch_up *req, int status)
-{
-    struct check *c = req->data;
-    if (c->call.ex != NULL) {
-        http_on_abort(c->call.ex, NULL, NULL);
-        if (status != 0) {
-            api_error(c->call.ex, 503, "unavailable",
-                      "this node does not reach the others, so it can't check log-ins");
-        } else if (c->call.api->stopping) { /* parts that endpoints use are freed already */
-            api_failed(c->call.ex, WEIR_ECLOSED, "request");
-        } else if (identify(c)) {
-            c->endpoint->run(&c->call);
+    char *token = api_state(req, ACCOUNT_SECRET_MAX), user[NAME_LEN_MAX + 1];
+    bool changes = strcmp(req->endpoint->method, "GET") != 0;
+    if (token == NULL) {
+        return;
+    }
+    if (!token_of(req->ex, token)) {
+        api_error(req, 401, "unauthorized", "log in first, or send a token");
+    } else if (changes && api_header(req, "authorization") == NULL &&
+               !node_same_origin(api_header(req, "origin"), api_header(req, "host"))) {
+        api_error(req, 403, "wrong_origin", "requests with a cookie must come from this site");
+    } else if (!account_token_user(token, user)) {
+        api_error(req, 401, "unauthorized", "this is no token of this site");
+    } else {
+        API_STEPS(req, identify, check_right, run_endpoint);
+        api_catch_up(req, VIEW_ACCOUNTS, user);
+        if (req->endpoint->right == API_USER) { /* users see what they changed on another node */
+            api_catch_up(req, VIEW_PRIVATE, NULL);
         }
     }
-    check_free(c);
 }
 
-/* Users also see what they changed about themselves on another node. */
-static void on_accounts_caught_up(struct view_catch_up *req, int status)
+/* With the secret, or without anything that could be checked later. */
+static bool needs_secret(const struct endpoint *e, const struct http_exchange *ex)
 {
-    struct check *c = req->data;
-    struct views *views = c->call.api->node->views;
-    if (status != 0 || c->endpoint->right != API_USER ||
-        views_partitions(views, VIEW_PRIVATE) == 0 ||
-        views_catch_up(views, VIEW_PRIVATE, "", req, on_caught_up) != 0) {
-        on_caught_up(req, status);
-    }
-}
-
-static void on_gone(void *data, struct http_exchange *ex)
-{
-    struct check *c = data;
-    (void)ex;
-    c->call.ex = NULL;
-}
-
-bool api_is_elsewhere(struct http_exchange *ex)
-{
-    const char *origin = http_header(ex, "origin");
-    bool elsewhere = origin != NULL && !node_same_origin(origin, http_header(ex, "host"));
-    if (elsewhere) {
-        api_error(ex, 403, "wrong_origin", "this request must come from this site");
-    }
-    return elsewhere;
-}
-
-void api_authenticate(const struct api_call *call, const struct api_endpoint *endpoint)
-{
-    struct api *api = call->api;
     char token[ACCOUNT_SECRET_MAX];
-    bool cookie = false;
-    if (!api_token_of(call->ex, token, &cookie)) {
-        api_error(call->ex, 401, "unauthorized", "log in first, or send a token");
-        return;
-    }
-    if (cookie && strcmp(http_method(call->ex), "GET") != 0 &&
-        strcmp(http_method(call->ex), "HEAD") != 0 &&
-        !node_same_origin(http_header(call->ex, "origin"), http_header(call->ex, "host"))) {
-        api_error(call->ex, 403, "wrong_origin", "requests with a cookie must come from this site");
-        return;
-    }
-    struct check *c =
-        api->stopping || api->n_pending >= API_PENDING_MAX ? NULL : calloc(1, sizeof(*c));
-    if (c == NULL) {
-        api_failed(call->ex, api->stopping ? WEIR_ECLOSED : WEIR_EBUSY, "request");
-        return;
-    }
-    c->call = *call;
-    c->endpoint = endpoint;
-    c->catch_up.data = c;
-    c->catch_up.patience_ms = AUTH_PATIENCE_MS;
-    memcpy(c->token, token, sizeof(token));
-    api->n_pending++;
-    int rc = accounts_catch_up(api->node->views, token, &c->catch_up, on_accounts_caught_up);
-    if (rc == 0) {
-        http_on_abort(call->ex, on_gone, c);
-        return;
-    }
-    if (rc == WEIR_EAUTH) {
-        api_error(call->ex, 401, "unauthorized", "this is no token of this site");
-    } else {
-        api_failed(call->ex, rc, "log-in");
-    }
-    check_free(c);
+    return http_header(ex, "x-weir-secret") != NULL ||
+           (e->right == API_OPERATOR && !token_of(ex, token));
 }
+
+static bool admit(void *role, const struct endpoint *e, struct http_exchange *ex)
+{
+    const struct api *api = role;
+    return !needs_secret(e, ex) || node_authorised(api->node, ex);
+}
+
+static void begin(struct api_request *req)
+{
+    if (req->endpoint->right == API_ANYONE) {
+        run_endpoint(req);
+    } else if (needs_secret(req->endpoint, req->ex)) { /* `admit` has checked it */
+        req->who.role = ACCOUNT_OPERATOR;
+        run_endpoint(req);
+    } else {
+        authenticate(req);
+    }
+}
+
+static void run(const struct endpoint_call *call)
+{
+    api_request_run(call, begin);
+}
+
+const struct endpoint_runner api_runner = {.admit = admit, .run = run};

@@ -4,24 +4,20 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "views/accounts/accounts.h"
-
 #define SLICE_ITEMS 64 /* half a millisecond */
-#define REST        2  /* pause before the next slice, in durations of the last one */
-#define LISTS_MAX   64
+#define LISTS_MAX   64 /* being made */
 #define BYTES_MAX   (256u << 20)
 #define PIECE_BYTES 16384 /* compressed at once */
 
-struct waiter {
-    struct list link;
-    struct http_exchange *ex;
-    struct api_list *list;
+struct api_lists {
+    unsigned n_running;
+    struct view_listener listener;
+    uint64_t version;         /* grows when a channel changes */
+    struct http_body *shared; /* NULL: none yet */
+    uint64_t shared_version;
+    struct api_list *maker; /* of the next shared answer; NULL: none */
+    struct list waiting;    /* for it */
 };
-
-struct views *api_list_views(const struct api_list *l)
-{
-    return l->api->node->views;
-}
 
 bool api_list_spend(struct api_list *l, unsigned n)
 {
@@ -52,73 +48,24 @@ int api_list_add(struct api_list *l, json_t *item, const char *cursor)
     return api_list_spend(l, 1) ? 1 : bytes_error(&l->out);
 }
 
-/* --- Waiting requests --- */
-
-static void list_free(struct api_list *l)
+static void send_body(struct api_list *l, struct http_body *body)
 {
-    list_remove(&l->link);
-    l->api->n_lists--;
-    bytes_close(&l->out);
-    for (unsigned i = 0; i < l->n_pieces; i++) {
-        free(l->pieces[i].data);
-    }
-    free(l->pieces);
-    if (l->free_state != NULL) {
-        l->free_state(l->state);
-    }
-    free(l);
-}
-
-static void waiter_aborted(void *data, struct http_exchange *ex)
-{
-    struct waiter *w = data;
-    struct api_list *l = w->list;
-    (void)ex;
-    list_remove(&w->link);
-    free(w);
-    if (list_empty(&l->waiters)) {
-        list_free(l);
-    }
-}
-
-static void send_body(struct http_exchange *ex, struct http_body *body, bool shared)
-{
+    struct http_exchange *ex = api_take_exchange(l->req);
     const struct http_entity entity = {
         .body = http_body_ref(body),
         .content_type = "application/json",
-        .headers = shared ? "Cache-Control: no-cache\r\n" HTTP_OPEN
-                          : "Cache-Control: no-store\r\n" HTTP_OPEN,
+        .headers = l->shared ? "Cache-Control: no-cache\r\n" HTTP_OPEN
+                             : "Cache-Control: no-store\r\n" HTTP_OPEN,
         .compress = true,
     };
-    http_respond_entity(ex, &entity);
+    if (ex != NULL) {
+        http_respond_entity(ex, &entity);
+    } else {
+        http_body_unref(body);
+    }
 }
 
-/* Answers all, with an error if there is no body. Frees the list first: an answer may bring the
- * next request. */
-static void list_answer(struct api_list *l, struct http_body *body, int rc)
-{
-    struct list waiters;
-    const char *what = l->what, *code = l->error_code;
-    struct error err = l->err;
-    bool shared = l->shared;
-    list_init(&waiters);
-    list_move_all(&waiters, &l->waiters);
-    list_free(l);
-    for (struct list *it = list_pop(&waiters); it != NULL; it = list_pop(&waiters)) {
-        struct waiter *w = list_entry(it, struct waiter, link);
-        struct http_exchange *ex = w->ex;
-        free(w);
-        http_on_abort(ex, NULL, NULL);
-        if (body != NULL) {
-            send_body(ex, body, shared);
-        } else if (code != NULL && err.text[0] != '\0') {
-            api_error(ex, 500, code, "%s", err.text);
-        } else {
-            api_failed(ex, rc, what);
-        }
-    }
-    http_body_unref(body);
-}
+/* --- Making it --- */
 
 /* Compresses the new bytes ahead of the end. Out of memory, the answer stays uncompressed. */
 static void list_pack(struct api_list *l, size_t least)
@@ -138,9 +85,8 @@ static void list_pack(struct api_list *l, size_t least)
     }
 }
 
-static void list_finish(struct api_list *l, int rc)
+static void close_text(struct api_list *l)
 {
-    struct api *api = l->api;
     if (l->bracket != 0) {
         bytes_put_u8(&l->out, l->bracket == '{' ? '}' : ']');
     }
@@ -153,195 +99,174 @@ static void list_finish(struct api_list *l, int rc)
     }
     bytes_put_u8(&l->out, '}');
     list_pack(l, 1);
-    rc = rc != 0 ? rc : bytes_error(&l->out);
-    struct http_body *body = NULL;
-    if (rc == 0) {
-        body = http_body_new(l->out.data, l->out.len); /* owns the memory */
-        bytes_init(&l->out, 0);
-        rc = body == NULL ? WEIR_ENOMEM : 0;
-    }
-    if (body != NULL && l->n_pieces > 0 && l->packed == body->len) {
-        http_body_set_gzip(body, http_gzip_join(l->pieces, l->n_pieces));
-    }
-    if (body != NULL && l->shared && l->version == api->accounts_version) {
-        http_body_unref(api->shared);
-        api->shared = http_body_ref(body);
-        api->shared_version = l->version;
-    }
-    list_answer(l, body, rc);
 }
 
-/* True: the list is complete and freed. */
-static bool list_run(struct api_list *l)
+static void finish(struct api_list *l)
 {
-    l->left = SLICE_ITEMS;
-    int rc = l->step(l);
-    if (rc > 0 && !l->more) {
-        list_pack(l, PIECE_BYTES);
-        return false;
-    }
-    list_finish(l, rc < 0 ? rc : 0);
-    return true;
-}
-
-static void on_slice(struct env_timer *timer)
-{
-    struct api *api = timer->data;
-    struct list *it = list_pop(&api->lists);
-    if (it == NULL) {
+    struct api_lists *lists = l->req->api->lists;
+    close_text(l);
+    if (!api_check(l->req, bytes_error(&l->out), l->what)) {
         return;
     }
-    uint64_t begin_ns = env_now_ns(api->node->env);
-    struct api_list *l = list_entry(it, struct api_list, link);
-    http_charge(list_entry(l->waiters.next, struct waiter, link)->ex, l->took_ns);
-    bool over = list_run(l);
-    uint64_t took_ns = env_now_ns(api->node->env) - begin_ns;
-    if (!over) {
-        l->took_ns = took_ns;
-        list_push_back(&api->lists, &l->link);
+    struct http_body *body = http_body_new(l->out.data, l->out.len); /* owns the memory */
+    bytes_init(&l->out, 0);
+    if (body == NULL) {
+        (void)api_check(l->req, WEIR_ENOMEM, l->what);
+        return;
     }
-    if (!list_empty(&api->lists)) {
-        env_timer_start(timer, took_ns * REST / 1000, on_slice);
+    if (l->n_pieces > 0 && l->packed == body->len) {
+        http_body_set_gzip(body, http_gzip_join(l->pieces, l->n_pieces));
+    }
+    if (l->shared) {
+        http_body_unref(lists->shared);
+        lists->shared = http_body_ref(body);
+        lists->shared_version = l->version;
+    }
+    send_body(l, body);
+    http_body_unref(body);
+}
+
+static void make_slice(struct api_request *req)
+{
+    struct api_list *l = req->state;
+    uint64_t begin_ns = env_now_ns(req->node->env);
+    bool awaited = l->shared && !list_empty(&req->api->lists->waiting);
+    if (req->ex == NULL && !awaited) {
+        return;
+    }
+    l->left = SLICE_ITEMS;
+    int rc = l->step(l);
+    if (!api_check(req, rc, l->what)) {
+        return;
+    }
+    if (rc == 0 || l->more) {
+        finish(l);
+        return;
+    }
+    list_pack(l, PIECE_BYTES);
+    if (req->ex != NULL) {
+        http_charge(req->ex, env_now_ns(req->node->env) - begin_ns);
+    }
+    API_STEPS(req, make_slice);
+    api_sleep(req, 0);
+}
+
+static void release_list(void *list)
+{
+    struct api_list *l = list;
+    struct api_lists *lists = l->req->api->lists;
+    struct list waiting;
+    lists->n_running--;
+    bytes_close(&l->out);
+    for (unsigned i = 0; i < l->n_pieces; i++) {
+        free(l->pieces[i].data);
+    }
+    free(l->pieces);
+    list_init(&waiting);
+    if (lists->maker == l) {
+        lists->maker = NULL;
+        list_move_all(&waiting, &lists->waiting);
+    }
+    while (!list_empty(&waiting)) {
+        api_resume(list_entry(list_pop(&waiting), struct api_list, link)->req);
     }
 }
 
-/* --- Starting --- */
-
-bool api_list_page(struct api_list *l, struct http_exchange *ex)
+static void begin(struct api_request *req)
 {
-    const char *limit = http_query(ex, "limit"), *after = http_query(ex, "after");
-    char *end = NULL;
-    if (limit == NULL && after == NULL) {
-        return true;
+    struct api_list *l = req->state;
+    struct api_lists *lists = req->api->lists;
+    if (l->shared && lists->shared != NULL && lists->shared_version >= l->version) {
+        send_body(l, lists->shared);
+        return;
     }
-    l->limit = limit == NULL ? API_PAGE_MAX : strtoul(limit, &end, 10);
-    if (limit != NULL && (limit[0] < '0' || limit[0] > '9' || *end != '\0' || l->limit == 0 ||
-                          l->limit > API_PAGE_MAX)) {
-        api_error(ex, 400, "malformed", "limit: a whole number from 1 to %d was expected",
-                  API_PAGE_MAX);
-        return false;
-    }
-    if (after != NULL && strlen(after) >= sizeof(l->cursor)) {
-        api_error(ex, 400, "malformed", "after: `next` of the page before was expected");
-        return false;
-    }
-    (void)snprintf(l->cursor, sizeof(l->cursor), "%s", after == NULL ? "" : after);
-    return true;
-}
-
-static struct api_list *list_new(struct api *api, const struct api_list *from,
-                                 struct http_exchange *ex)
-{
-    bool full = api->stopping || api->n_lists >= LISTS_MAX;
-    struct api_list *l = full ? NULL : malloc(sizeof(*l));
-    if (l == NULL) {
-        api_failed(ex, api->stopping ? WEIR_ECLOSED : full ? WEIR_EBUSY : WEIR_ENOMEM, from->what);
-        if (from->free_state != NULL) {
-            from->free_state(from->state);
+    if (l->shared && lists->maker != NULL) {
+        API_STEPS(req, begin);
+        if (api_wait(req)) {
+            list_push_back(&lists->waiting, &l->link);
         }
-        return NULL;
+        return;
     }
-    *l = *from;
-    l->api = api;
-    l->version = api->accounts_version;
-    list_init(&l->link);
-    list_init(&l->waiters);
-    bytes_init(&l->out, BYTES_MAX);
-    bytes_printf(&l->out, "{\"%s\":", l->what);
-    if (l->bracket != 0) {
-        bytes_put_u8(&l->out, (uint8_t)l->bracket);
+    if (!api_check(req, lists->n_running < LISTS_MAX ? 0 : WEIR_EBUSY, l->what)) {
+        return;
     }
-    api->n_lists++;
+    lists->n_running++;
+    if (l->shared) {
+        lists->maker = l;
+        l->version = lists->version;
+    }
+    if (api_own(req, l, release_list) != NULL) {
+        bytes_printf(&l->out, "{\"%s\":%s", l->what, (const char[]){l->bracket, '\0'});
+        make_slice(req);
+    }
+}
+
+struct api_list *api_list(struct api_request *req, const char *what, char bracket,
+                          api_list_step step)
+{
+    struct api_list *l = req->answered ? NULL : api_state(req, sizeof(*l));
+    if (l != NULL) {
+        *l = (struct api_list){.req = req,
+                               .views = req->views,
+                               .step = step,
+                               .what = what,
+                               .bracket = bracket,
+                               .version = req->api->lists->version};
+        bytes_init(&l->out, BYTES_MAX);
+        API_STEPS(req, begin);
+    }
     return l;
 }
 
-/* False: out of memory, and answered. */
-static bool list_wait(struct api_list *l, struct http_exchange *ex)
+struct api_list *api_list_paged(struct api_request *req, const char *what, api_list_step step)
 {
-    struct waiter *w = malloc(sizeof(*w));
-    if (w == NULL) {
-        api_failed(ex, WEIR_ENOMEM, l->what);
-        return false;
+    struct endpoint_page page = {.limit = API_PAGE_MAX};
+    if (req->ex == NULL) {
+        return NULL;
     }
-    *w = (struct waiter){.ex = ex, .list = l};
-    list_push_back(&l->waiters, &w->link);
-    http_on_abort(ex, waiter_aborted, w);
-    return true;
-}
-
-/* Short lists are answered at once. */
-static void list_begin(struct api_list *l, struct http_exchange *ex)
-{
-    struct api *api = l->api;
-    if (!list_wait(l, ex)) {
-        list_free(l);
-    } else if (!list_run(l)) {
-        bool idle = list_empty(&api->lists);
-        list_push_back(&api->lists, &l->link);
-        if (idle) {
-            env_timer_start(&api->list_timer, 0, on_slice);
-        }
+    if (!endpoint_page_parse(req->ex, API_PAGE_MAX, &page)) {
+        api_error(req, 400, "malformed", "limit: a whole number from 1 to %d was expected",
+                  API_PAGE_MAX);
+    } else if (page.after != NULL && strlen(page.after) >= API_CURSOR_MAX) {
+        api_error(req, 400, "malformed", "after: `next` of the page before was expected");
     }
-}
-
-void api_list_start(struct api *api, const struct api_list *list, struct http_exchange *ex)
-{
-    struct api_list *l = list_new(api, list, ex);
-    if (l != NULL) {
-        list_begin(l, ex);
+    struct api_list *l = api_list(req, what, '[', step);
+    if (l != NULL && page.given) {
+        l->limit = page.limit;
+        (void)snprintf(l->cursor, sizeof(l->cursor), "%s", page.after != NULL ? page.after : "");
     }
-}
-
-void api_list_start_shared(struct api *api, const struct api_list *list, struct http_exchange *ex)
-{
-    if (api->shared != NULL && api->shared_version == api->accounts_version) {
-        send_body(ex, api->shared, true);
-        return;
-    }
-    LIST_FOREACH(it, &api->lists)
-    {
-        struct api_list *l = list_entry(it, struct api_list, link);
-        if (l->shared && l->version == api->accounts_version) {
-            (void)list_wait(l, ex);
-            return;
-        }
-    }
-    struct api_list *l = list_new(api, list, ex);
-    if (l != NULL) {
-        l->shared = true;
-        list_begin(l, ex);
-    }
+    return l;
 }
 
 /* --- The role's --- */
 
 static void on_accounts(void *data, const struct view_event *event)
 {
-    struct api *api = data;
+    struct api_lists *lists = data;
     const struct account_outcome *outcome = event->outcome;
     if (event->verdict == VERDICT_OK && outcome != NULL && outcome->channel != NULL) {
-        api->accounts_version++;
+        lists->version++;
     }
 }
 
-int api_lists_open(struct api *api, struct error *err)
+int api_lists_new(struct api *api, struct api_lists **ret_lists, struct error *err)
 {
-    list_init(&api->lists);
-    api->list_timer.data = api;
-    api->accounts.data = api;
-    api->accounts.event = on_accounts;
-    views_listen(api->node->views, VIEW_ACCOUNTS, &api->accounts);
-    int rc = env_timer_init(api->node->env, &api->list_timer);
-    return rc == 0 ? 0 : error_set(err, rc, "api: timer");
+    struct api_lists *lists = calloc(1, sizeof(*lists));
+    if (lists == NULL) {
+        return error_set(err, WEIR_ENOMEM, "api: out of memory");
+    }
+    list_init(&lists->waiting);
+    lists->listener = (struct view_listener){.data = lists, .event = on_accounts};
+    views_listen(api->node->views, VIEW_ACCOUNTS, &lists->listener);
+    *ret_lists = lists;
+    return 0;
 }
 
-void api_lists_close(struct api *api)
+void api_lists_free(struct api_lists *lists)
 {
-    views_unlisten(&api->accounts);
-    env_timer_close(&api->list_timer);
-    while (!list_empty(&api->lists)) {
-        list_answer(list_entry(api->lists.next, struct api_list, link), NULL, WEIR_ECLOSED);
+    if (lists != NULL) {
+        views_unlisten(&lists->listener);
+        http_body_unref(lists->shared);
+        free(lists);
     }
-    http_body_unref(api->shared);
-    api->shared = NULL;
 }

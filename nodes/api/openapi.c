@@ -3,14 +3,15 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "nodes/api/endpoint.h"
+#include "nodes/api/request.h"
+#include "nodes/common/channel_settings.h"
 
 /* Members that are no strings. */
 static const struct {
     const char *names, *type; /* names: separated by spaces */
 } types[] = {
     {" days seconds limit tier months partition ", "integer"},
-    {" from_ms to_ms since_ms retain_days retain_mib quota_mib ", "integer"},
+    {" history from_ms to_ms since_ms retain_days retain_mib quota_mib ", "integer"},
     {" everywhere gift force channels clips ", "boolean"},
     {" tags scopes ", "array"},
 };
@@ -31,29 +32,37 @@ static json_t *schema_of(const char *name)
 }
 
 /* "/api/channels/NAME" as "/api/channels/{name}", with its parameters. */
-static void put_path(const char *path, char *out, size_t size, json_t *parameters)
+static void put_path(const char *path, struct bytes *out, json_t *parameters)
 {
-    size_t n = 0;
-    while (*path != '\0' && n + 8 < size) {
-        const char *word = strncmp(path, "NAME", 4) == 0 ? "name"
-                           : strncmp(path, "ID", 2) == 0 ? "id"
-                                                         : NULL;
-        if (word == NULL) {
-            out[n++] = *path++;
+    while (*path != '\0') {
+        char word[16] = "";
+        for (size_t n = 0; isupper((unsigned char)*path) && n + 1 < sizeof(word); n++) {
+            word[n] = (char)tolower((unsigned char)*path++);
+        }
+        if (word[0] == '\0') {
+            bytes_put_u8(out, (uint8_t)*path++);
             continue;
         }
-        n += (size_t)snprintf(out + n, size - n, "{%s}", word);
-        path += strlen(word);
+        bytes_printf(out, "{%s}", word);
         (void)json_array_append_new(parameters,
                                     json_pack("{s:s, s:s, s:b, s:o}", "name", word, "in", "path",
                                               "required", 1, "schema", schema_of(word)));
     }
-    out[n] = '\0';
+}
+
+static void put_settings(json_t *properties)
+{
+    for (const struct channel_setting *s = channel_settings; s->name != NULL; s++) {
+        (void)json_object_set_new(
+            properties, s->name,
+            json_pack("{s:s}", "type", s->type == SETTING_FLAG ? "boolean" : "string"));
+    }
 }
 
 /* "name, title?": members of the body, or of the query of a GET. */
-static void put_members(const struct api_endpoint *e, json_t *operation, json_t *parameters)
+static void put_members(const struct endpoint *e, json_t *operation, json_t *parameters)
 {
+    const char *takes = e->takes;
     bool query = strcmp(e->method, "GET") == 0;
     if (e->takes[0] == '(') {
         (void)json_object_set_new(operation, "requestBody",
@@ -61,7 +70,11 @@ static void put_members(const struct api_endpoint *e, json_t *operation, json_t 
         return;
     }
     json_t *properties = json_object(), *required = json_array();
-    for (const char *at = e->takes; *at != '\0'; at += strspn(at, ", ")) {
+    if (strcmp(takes, "SETTING?") == 0) {
+        put_settings(properties);
+        takes = "";
+    }
+    for (const char *at = takes; *at != '\0'; at += strspn(at, ", ")) {
         char name[32];
         size_t n = strcspn(at, ", ?");
         (void)snprintf(name, sizeof(name), "%.*s", (int)n, at);
@@ -92,14 +105,16 @@ static void put_members(const struct api_endpoint *e, json_t *operation, json_t 
     json_decref(required);
 }
 
-static void put_endpoint(const struct api_endpoint *e, json_t *paths)
+static void put_endpoint(const struct endpoint *e, json_t *paths)
 {
-    char path[96], method[8] = "";
+    char method[8] = "";
+    struct bytes path;
     json_t *parameters = json_array();
     for (size_t i = 0; e->method[i] != '\0' && i < sizeof(method) - 1; i++) {
         method[i] = (char)tolower((unsigned char)e->method[i]);
     }
-    put_path(e->path, path, sizeof(path), parameters);
+    bytes_init(&path, 256);
+    put_path(e->path, &path, parameters);
     json_t *operation =
         json_pack("{s:s, s:s, s:{s:{s:s}, s:{s:s}}}", "summary", e->about, "x-right",
                   api_right_name(e->right), "responses", "2XX", "description", "done", "default",
@@ -109,31 +124,25 @@ static void put_endpoint(const struct api_endpoint *e, json_t *paths)
     (void)json_object_set_new(
         operation, "security",
         e->right == API_ANYONE ? json_array() : json_pack("[{s:[]}, {s:[]}]", "session", "token"));
-    json_t *item = json_object_get(paths, path);
+    json_t *item = json_object_getn(paths, (const char *)path.data, path.len);
     if (item == NULL) {
         item = json_object();
-        (void)json_object_set_new(paths, path, item);
+        (void)json_object_setn_new(paths, (const char *)path.data, path.len, item);
     }
     (void)json_object_set_new(item, method, operation);
+    bytes_close(&path);
 }
 
-static void put_public(void *paths, const char *method, const char *path, const char *takes,
-                       const char *about)
-{
-    const struct api_endpoint e = {method, path, API_ANYONE, NULL, takes, about};
-    put_endpoint(&e, paths);
-}
-
-static void get_openapi(const struct api_call *call)
+static void get_openapi(struct api_request *req)
 {
     json_t *paths = json_object();
-    for (const struct api_endpoint *e = api_endpoint_first(); e != NULL; e = api_endpoint_next(e)) {
-        if (strncmp(e->path, "/internal/", 10) != 0) {
-            put_endpoint(e, paths);
+    for (const struct role *const *role = req->node->described; *role != NULL; role++) {
+        ENDPOINT_FOREACH(e, (*role)->endpoints)
+        {
+            if (strncmp(e->path, "/internal/", strlen("/internal/")) != 0) {
+                put_endpoint(e, paths);
+            }
         }
-    }
-    if (call->api->node->public_endpoints != NULL) {
-        call->api->node->public_endpoints(put_public, paths);
     }
     json_t *error = json_pack("{s:s, s:{s:{s:{s:s, s:{s:{s:s}, s:{s:s}}}}}}", "description",
                               "the reason, for programs and for people", "content",
@@ -142,13 +151,13 @@ static void get_openapi(const struct api_call *call)
     json_t *schemes =
         json_pack("{s:{s:s, s:s, s:s}, s:{s:s, s:s}}", "session", "type", "apiKey", "in", "cookie",
                   "name", NODE_COOKIE, "token", "type", "http", "scheme", "bearer");
-    api_reply(call->ex, 200,
+    api_reply(req, 200,
               json_pack("{s:s, s:{s:s, s:s}, s:o, s:{s:o, s:{s:o}}}", "openapi", "3.1.0", "info",
                         "title", "Weir", "version", "1", "paths", paths, "components",
                         "securitySchemes", schemes, "responses", "Error", error));
 }
 
-const struct api_endpoint api_openapi[] = {
-    {"GET", "/api/openapi.json", API_ANYONE, get_openapi, "", "this table as OpenAPI 3.1"},
+const struct endpoint api_openapi[] = {
+    API_ROW("GET", "/api/openapi.json", API_ANYONE, get_openapi, "", "this table as OpenAPI 3.1"),
     {0},
 };

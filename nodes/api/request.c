@@ -1,89 +1,214 @@
-/* A change in flight through the log. */
+/* Runs the steps of a request, and owns its waits and its memory. */
+#include "nodes/api/request.h"
+
+#include <assert.h>
+#include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "nodes/api/api.h"
+struct possession {
+    struct list link;
+    void *thing;
+    void (*release)(void *thing);
+    size_t size;
+    max_align_t memory[];
+};
 
-static void on_abort(void *data, struct http_exchange *ex)
+/* --- Memory --- */
+
+static struct possession *possess(struct api_request *req, size_t size)
+{
+    struct possession *p = calloc(1, sizeof(*p) + size);
+    if (p == NULL) {
+        (void)api_check(req, WEIR_ENOMEM, "request");
+        return NULL;
+    }
+    p->size = size;
+    list_push_front(&req->possessions, &p->link);
+    return p;
+}
+
+void *api_alloc(struct api_request *req, size_t size)
+{
+    struct possession *p = possess(req, size);
+    return p != NULL ? p->memory : NULL;
+}
+
+void *api_state(struct api_request *req, size_t size)
+{
+    req->state = api_alloc(req, size);
+    return req->state;
+}
+
+void *api_own(struct api_request *req, void *thing, void (*release)(void *thing))
+{
+    if (thing == NULL) {
+        return NULL;
+    }
+    struct possession *p = possess(req, 0);
+    if (p == NULL) {
+        release(thing);
+        return NULL;
+    }
+    p->thing = thing;
+    p->release = release;
+    return thing;
+}
+
+static void release_json(void *json)
+{
+    json_decref(json);
+}
+
+json_t *api_own_json(struct api_request *req, json_t *json)
+{
+    return api_own(req, json, release_json);
+}
+
+/* Later possessions may use earlier ones, so they go first. */
+static void request_free(struct api_request *req)
+{
+    struct api *api = req->api;
+    bool has_waited = !list_empty(&req->link);
+    while (!list_empty(&req->possessions)) {
+        struct possession *p = list_entry(list_pop(&req->possessions), struct possession, link);
+        if (p->release != NULL) {
+            p->release(p->thing);
+        }
+        sodium_memzero(p->memory, p->size);
+        free(p);
+    }
+    work_close(&req->sleep);
+    json_decref(req->prepared);
+    list_remove(&req->link);
+    free(req);
+    if (has_waited) {
+        api->n_waiting--;
+        api_release(api);
+    }
+}
+
+/* --- Steps --- */
+
+void api_push_steps(struct api_request *req, const api_step *steps)
+{
+    unsigned n = 0;
+    while (steps[n] != NULL) {
+        n++;
+    }
+    assert(req->n_steps + n <= API_STEPS_MAX);
+    while (n > 0) {
+        req->steps[req->n_steps++] = steps[--n];
+    }
+}
+
+static void run_steps(struct api_request *req)
+{
+    req->running = true;
+    while (!req->answered && req->n_waits == 0 && req->n_steps > 0) {
+        req->steps[--req->n_steps](req);
+    }
+    req->running = false;
+    if (req->n_waits == 0) {
+        api_reply(req, req->prepared_status, json_incref(req->prepared));
+        request_free(req);
+    }
+}
+
+static void on_disconnect(void *data, struct http_exchange *ex)
 {
     struct api_request *req = data;
     (void)ex;
-    req->ex = NULL; /* the record is still in flight */
+    req->ex = NULL;
+    api_wake(req);
 }
 
-void api_request_watch(struct api_request *req)
+void api_request_run(const struct endpoint_call *call, api_step first)
 {
-    if (req->ex != NULL) {
-        http_on_abort(req->ex, on_abort, req);
-    }
-}
-
-struct api_request *api_request_new(struct api *api, struct http_exchange *ex)
-{
-    if (api->stopping || api->n_pending >= API_PENDING_MAX) {
-        api_failed(ex, api->stopping ? WEIR_ECLOSED : WEIR_EBUSY, "request");
-        return NULL;
-    }
+    struct api *api = call->role;
     struct api_request *req = calloc(1, sizeof(*req));
     if (req == NULL) {
-        api_failed(ex, WEIR_ENOMEM, "request");
-        return NULL;
-    }
-    req->api = api;
-    req->ex = ex;
-    list_push_back(&api->pending, &req->link);
-    api->n_pending++;
-    return req;
-}
-
-void api_request_free(struct api_request *req)
-{
-    struct api *api = req->api;
-    list_remove(&req->link);
-    api->n_pending--;
-    json_decref(req->answer);
-    free(req);
-    api_maybe_stopped(api);
-}
-
-json_t *api_take_answer(struct api_request *req)
-{
-    json_t *answer = req->answer;
-    req->answer = NULL;
-    return answer;
-}
-
-static void on_folded(struct view_submit *submit, int status, enum verdict verdict)
-{
-    struct api_request *req = submit->data;
-    if (status != 0) {
-        api_failed(req->ex, status, "log");
-    } else {
-        req->done(req, verdict);
-    }
-    api_request_free(req);
-}
-
-void api_submit(struct api_request *req, enum view_topic topic, const char *key,
-                const ProtobufCMessage *record,
-                void (*done)(struct api_request *req, enum verdict verdict))
-{
-    struct bytes packed;
-    bytes_init(&packed, API_RECORD_MAX);
-    message_pack(&packed, record);
-    req->done = done;
-    req->submit.data = req;
-    int rc = bytes_error(&packed);
-    if (rc == 0) {
-        /* Every fold that the API writes to discards duplicates. */
-        rc = views_submit(req->api->node->views, topic, key, packed.data, packed.len, &req->submit,
-                          on_folded);
-    }
-    bytes_close(&packed);
-    if (rc != 0) {
-        api_failed(req->ex, rc, "log");
-        api_request_free(req);
+        http_respond_json(call->ex, 500, "{\"error\":\"internal\",\"message\":\"out of memory\"}");
         return;
     }
-    http_on_abort(req->ex, on_abort, req);
+    req->api = api;
+    req->node = api->node;
+    req->views = api->node->views;
+    req->endpoint = call->endpoint;
+    req->ex = call->ex;
+    req->sleep.data = req;
+    memcpy(req->name, call->name, sizeof(req->name));
+    memcpy(req->id, call->id, sizeof(req->id));
+    list_init(&req->link);
+    list_init(&req->possessions);
+    http_on_abort(req->ex, on_disconnect, req);
+    API_STEPS(req, first);
+    run_steps(req);
+}
+
+/* --- Waits --- */
+
+bool api_wait(struct api_request *req)
+{
+    struct api *api = req->api;
+    bool is_first = list_empty(&req->link);
+    if (api->stopping) {
+        (void)api_check(req, WEIR_ECLOSED, "request");
+    } else if (is_first && api->n_waiting >= API_WAITING_MAX) {
+        (void)api_check(req, WEIR_EBUSY, "request");
+    }
+    if (req->answered) {
+        return false;
+    }
+    if (is_first) {
+        list_push_back(&api->waiting, &req->link);
+        api->n_waiting++;
+        api_hold(api);
+    }
+    req->n_waits++;
+    return true;
+}
+
+void api_resume(struct api_request *req)
+{
+    assert(req->n_waits > 0);
+    req->n_waits--;
+    if (!req->running) {
+        run_steps(req);
+    }
+}
+
+static void end_sleep(struct work *work)
+{
+    struct api_request *req = work->data;
+    req->sleeping = false;
+    api_resume(req);
+}
+
+void api_sleep(struct api_request *req, uint64_t us)
+{
+    assert(!req->sleeping);
+    if (req->sleep.cb == NULL &&
+        !api_check(req, work_init(req->node->env, &req->sleep), "request")) {
+        return;
+    }
+    if (api_wait(req)) {
+        req->sleeping = true;
+        work_start(&req->sleep, req->ex != NULL ? us : 0, end_sleep);
+    }
+}
+
+void api_wake(struct api_request *req)
+{
+    if (req->sleeping) {
+        work_start(&req->sleep, 0, end_sleep);
+    }
+}
+
+void api_requests_wake(struct api *api)
+{
+    LIST_FOREACH(it, &api->waiting)
+    {
+        api_wake(list_entry(it, struct api_request, link));
+    }
 }

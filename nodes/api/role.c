@@ -2,87 +2,130 @@
 
 #include "nodes/api/accounts/hasher.h"
 #include "nodes/api/accounts/oidc.h"
-#include "nodes/api/endpoint.h"
+#include "nodes/api/bridge/bridge.h"
 #include "nodes/api/list.h"
 #include "nodes/api/notify/mailer.h"
 #include "nodes/api/notify/notifier.h"
 #include "nodes/api/payments/payments.h"
 #include "nodes/api/search/search.h"
 
+#define PROVIDERS_MAX 16 /* transfers at once */
+
+static const struct endpoint *const tables[] = {api_site,
+                                                api_users,
+                                                api_tokens,
+                                                api_channels,
+                                                api_session,
+                                                api_signup,
+                                                api_me,
+                                                api_oidc,
+                                                api_picture,
+                                                api_removal,
+                                                api_password,
+                                                api_email,
+                                                api_factor,
+                                                api_roles,
+                                                api_follow,
+                                                api_bans,
+                                                api_broadcasts,
+                                                api_ledger,
+                                                api_views,
+                                                api_search,
+                                                api_notifications,
+                                                api_reports,
+                                                api_health,
+                                                api_nodes,
+                                                api_payments,
+                                                api_payments_stripe,
+                                                api_payments_test,
+                                                api_earnings,
+                                                api_goal,
+                                                api_settings,
+                                                api_restream,
+                                                api_emotes,
+                                                api_clips,
+                                                api_editing,
+                                                api_storage,
+                                                api_openapi,
+                                                NULL};
+
 static void on_stopped(struct env_defer *defer)
 {
     struct api *api = defer->data;
     void (*cb)(void *data) = api->stop_cb;
     void *data = api->stop_data;
-    api_endpoints_free(api);
+    api_lists_free(api->lists);
+    notifier_free(api->notifier);
     oidc_free(api->oidc);
     payments_free(api->payments);
+    free(api->routes);
     free(api);
-    cb(data);
-}
-
-void api_maybe_stopped(struct api *api)
-{
-    if (api->stopping && api->n_pending == 0 && api->bridge == NULL) {
-        api->stopped.data = api;
-        env_defer(api->node->env, &api->stopped, on_stopped);
+    if (cb != NULL) {
+        cb(data);
     }
 }
 
-static void on_bridge_stopped(void *data)
+void api_hold(struct api *api)
+{
+    api->n_holds++;
+}
+
+void api_release(void *data)
 {
     struct api *api = data;
-    api->bridge = NULL;
-    api_maybe_stopped(api);
+    if (--api->n_holds == 0 && api->stopping) {
+        api->stopped.data = api;
+        env_defer(api->node->env, &api->stopped, on_stopped);
+    }
 }
 
 static void api_stop(void *state, void (*cb)(void *data), void *data)
 {
     struct api *api = state;
     api->stopping = true;
-    atomic_store(&api->leaving, true);
     api->stop_cb = cb;
     api->stop_data = data;
-    api_lists_close(api);
-    notifier_free(api->notifier);
+    api_hold(api);
+    api_requests_wake(api);
+    transfer_lane_abort(api->providers);
+    notifier_stop(api->notifier);
     search_free(api->search);
     mailer_free(api->mailer);
     hasher_free(api->hasher);
-    bridge_free(api->bridge, on_bridge_stopped, api);
+    bridge_free(api->bridge);
+    api_release(api);
+}
+
+static int start_parts(struct api *api, struct error *err)
+{
+    struct node *node = api->node;
+    api->providers = transfer_lane_new(node->transfers, PROVIDERS_MAX, API_WAITING_MAX);
+    if (api->providers == NULL) {
+        return error_set(err, WEIR_ENOMEM, "api: out of memory");
+    }
+    int rc = oidc_new(node->config, &api->oidc, err);
+    rc = rc == 0 ? payments_new(node->config, &api->payments, err) : rc;
+    rc = rc == 0 ? api_lists_new(api, &api->lists, err) : rc;
+    rc = rc == 0 ? hasher_new(node->env, &api->hasher, err) : rc;
+    rc = rc == 0 ? mailer_new(api, &api->mailer, err) : rc;
+    rc = rc == 0 ? notifier_new(api, &api->notifier, err) : rc;
+    rc = rc == 0 ? search_new(api, &api->search, err) : rc;
+    rc = rc == 0 ? bridge_new(api, &api->bridge, err) : rc;
+    return rc == 0 ? endpoints_add(node, tables, api, &api_runner, &api->routes, err) : rc;
 }
 
 static int api_start(struct node *node, void **ret_state, struct error *err)
 {
     struct api *api = calloc(1, sizeof(*api));
     if (api == NULL) {
-        return error_set(err, WEIR_ENOMEM, "api");
+        return error_set(err, WEIR_ENOMEM, "api: out of memory");
     }
     api->node = node;
-    list_init(&api->pending);
-    int rc = api_lists_open(api, err);
-    if (rc == 0) {
-        rc = api_endpoints_add(api, err);
-    }
+    list_init(&api->waiting);
     seal_init(&api->seal, node->config);
-    rc = rc == 0 ? hasher_new(node->env, &api->hasher, err) : rc;
-    rc = rc == 0 ? mailer_new(api, &api->mailer, err) : rc;
-    rc = rc == 0 ? oidc_new(node->config, &api->oidc, err) : rc;
-    rc = rc == 0 ? payments_new(node->config, &api->payments, err) : rc;
-    rc = rc == 0 ? notifier_new(api, &api->notifier, err) : rc;
-    rc = rc == 0 ? search_new(api, &api->search, err) : rc;
-    if (rc == 0) {
-        rc = bridge_new(node, &api->bridge, err);
-    }
+    int rc = start_parts(api, err);
     if (rc != 0) {
-        api_lists_close(api);
-        api_endpoints_free(api);
-        notifier_free(api->notifier);
-        search_free(api->search);
-        mailer_free(api->mailer);
-        hasher_free(api->hasher);
-        oidc_free(api->oidc);
-        payments_free(api->payments);
-        free(api); /* the process ends: the routes get no more requests */
+        api_stop(api, NULL, NULL);
         return rc;
     }
     *ret_state = api;
@@ -94,5 +137,5 @@ const struct role role_api = {
     .bit = CONFIG_ROLE_API,
     .start = api_start,
     .stop = api_stop,
-    .describe = api_endpoints_print,
+    .endpoints = tables,
 };

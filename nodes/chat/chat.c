@@ -1,4 +1,5 @@
-/* The chat gateway (docs/chat.md): JSON on the WebSocket /chat, and IRC on other paths and ports. */
+/* The chat gateway (docs/chat.md): JSON on the WebSocket /chat, and IRC on other paths and
+ * ports. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -120,6 +121,17 @@ static void chat_metrics(struct chat *chat)
     chat->refused = metric_counter("weir_chat_errors_total", "", "Errors sent to clients.");
 }
 
+static const struct endpoint endpoints[] = {
+    PUBLIC_GET(CHAT_PATH, NULL, "", "the chat, as a WebSocket"),
+    PUBLIC_GET("/api/channels/NAME/broadcasts/ID/chat", chat_serve_replay,
+               "from_ms?, to_ms?, history?", "the chat of up to 30 seconds of a recording"),
+    PUBLIC_GET("/oauth2/validate", irc_validate, "",
+               "the user of the token in `Authorization`, for IRC clients"),
+    PUBLIC_GET("/auth/validate", irc_validate, "", "the same"),
+    {0},
+};
+static const struct endpoint *const tables[] = {endpoints, NULL};
+
 static int chat_start(struct node *node, void **ret_state, struct error *err)
 {
     struct chat *chat = calloc(1, sizeof(*chat));
@@ -150,15 +162,10 @@ static int chat_start(struct node *node, void **ret_state, struct error *err)
          .prefix = true,
          .handler = on_request,
          .data = chat},
-        {.method = "GET",
-         .path = "/api/channels/*/broadcasts/*/chat",
-         .handler = chat_serve_replay,
-         .data = chat,
-         .metered = true,
-         .open = true},
     };
     int rv = start_ws(chat, err);
     rv = rv == 0 ? node_routes(node, routes, sizeof(routes) / sizeof(routes[0]), err) : rv;
+    rv = rv == 0 ? endpoints_add(node, tables, chat, NULL, &chat->routes, err) : rv;
     rv = rv == 0 ? irc_start(chat, err) : rv;
     if (rv < 0) {
         if (chat->ws != NULL) {
@@ -166,6 +173,7 @@ static int chat_start(struct node *node, void **ret_state, struct error *err)
         }
         irc_stop(chat);
         env_timer_close(&chat->tick);
+        free(chat->routes);
         free(chat);
         return rv;
     }
@@ -190,6 +198,7 @@ static void on_ws_closed(void *data)
     bytes_close(&chat->scratch);
     bytes_close(&chat->frame);
     policies_sweep(chat, true);
+    free(chat->routes);
     free(chat);
     cb(cb_data);
 }
@@ -214,4 +223,6 @@ const struct role role_chat = {
     .bit = CONFIG_ROLE_CHAT,
     .start = chat_start,
     .stop = chat_stop,
+    .endpoints = tables,
+    .served_at = "nodes with the role `chat`",
 };

@@ -1,10 +1,11 @@
 /* Internals of the chat gateway.
  *
  * A connection (struct conn, the WebSocket's user memory) is in some rooms; each is a `struct sub`:
- * a cursor into the room's ring. A room exists here once for each format in which connections of this node read it. All
- * events of a room come from the chat view's listener, in partition order: nothing is echoed.
- * Answers and resumed events for one connection wait in its `out` while the socket is full. Ring
- * frames are pushed only when `out` is empty, which keeps the order. One thread: the front loop. */
+ * a cursor into the room's ring. A room exists here once for each format in which connections of
+ * this node read it. All events of a room come from the chat view's listener, in partition order:
+ * nothing is echoed. Answers and resumed events for one connection wait in its `out` while the
+ * socket is full. Ring frames are pushed only when `out` is empty, which keeps the order. One
+ * thread: the front loop. */
 #ifndef NODES_CHAT_PRIV_H
 #define NODES_CHAT_PRIV_H
 
@@ -16,6 +17,7 @@
 #include "net/ws.h"
 #include "nodes/chat/arrivals.h"
 #include "nodes/chat/sample.h"
+#include "nodes/common/endpoint.h"
 #include "nodes/common/role.h"
 #include "views/accounts/accounts.h"
 #include "views/chat/room.h"
@@ -105,6 +107,7 @@ struct rate_slot {
 };
 
 struct chat {
+    void *routes;
     struct node *node;
     struct env *env;
     struct views *views;
@@ -139,10 +142,12 @@ uint64_t chat_hash(const struct chat *chat, const char *text);
 struct rate_slot *chat_rate_slot(struct chat *chat, uint64_t hash);
 
 /* --- replay.c */
-void chat_serve_replay(void *data, struct http_exchange *ex);
+void chat_serve_replay(const struct endpoint_call *call);
+void irc_validate(const struct endpoint_call *call);
 
 /* --- event.c */
-/* An event as JSON. `owner` is the room's. With offset -1: a state, without room, offset and time. */
+/* An event as JSON. `owner` is the room's. With offset -1: a state, without room, offset and
+ * time. */
 void chat_event_put(struct bytes *out, struct views *views, const struct chat_item *item,
                     const char *owner);
 
@@ -162,7 +167,8 @@ void conn_error(struct conn *conn, const char *code, const char *nonce, const ch
 /* The same with a waiting time; 0: without. */
 void conn_error_wait(struct conn *conn, const char *code, const char *nonce, int64_t wait_ms,
                      const char *fmt, ...) __attribute__((format(printf, 5, 6)));
-/* Starts an answer; `room` and `nonce` may be NULL. conn_answer completes, sends and releases it. */
+/* Starts an answer; `room` and `nonce` may be NULL. conn_answer completes, sends and releases
+ * it. */
 struct bytes answer_begin(const char *type, const char *room, const char *nonce);
 void conn_answer(struct conn *conn, struct bytes *json);
 /* Charges the loop's time since began_ns to the client's address, which may have to wait then. */

@@ -41,7 +41,7 @@ static void store(struct chat *chat, char *name, const char *user, int64_t expir
     r.name = name;
     r.body_case = WEIR__PRIVATE_RECORD__BODY_ADDRESS;
     r.address = &mark;
-    private_key(&r, key);
+    private_key(r.body_case, r.name, key);
     chat_submit(chat, VIEW_PRIVATE, key, &r.base);
 }
 

@@ -34,7 +34,7 @@ static void preferences_submit(struct conn *c, const struct request *r, struct p
     record.name = p->name;
     record.body_case = WEIR__PRIVATE_RECORD__BODY_CHATTER;
     record.chatter = &p->values;
-    private_key(&record, key);
+    private_key(record.body_case, record.name, key);
     (void)request_submit_to(c, r, VIEW_PRIVATE, key, &record.base);
 }
 

@@ -127,11 +127,12 @@ static void refuse(struct http_exchange *ex, int status, const char *code, const
     http_respond(ex, status, "application/json", HTTP_OPEN, http_body_copy(json, strlen(json)));
 }
 
-void chat_serve_replay(void *data, struct http_exchange *ex)
+void chat_serve_replay(const struct endpoint_call *call)
 {
-    struct replay r = {.views = ((struct chat *)data)->views};
-    char name[NAME_LEN_MAX + 1];
-    uint64_t id, from = 0;
+    struct http_exchange *ex = call->ex;
+    struct replay r = {.views = ((struct chat *)call->role)->views};
+    const char *name = call->name;
+    uint64_t id = node_id_parse(call->id), from = 0;
     bool good = http_query_number(ex, "from_ms", 10, RECORDING_MS_MAX, &from) != WEIR_EINVAL;
     uint64_t to = from + WINDOW_MS;
     if (!good || http_query_number(ex, "to_ms", 10, from + WINDOW_MS_MAX, &to) == WEIR_EINVAL ||
@@ -141,7 +142,6 @@ void chat_serve_replay(void *data, struct http_exchange *ex)
                "expected from_ms, to_ms up to 30000 after it, and history up to 100");
         return;
     }
-    node_channel_path(http_path(ex), name, &id);
     bytes_init(&r.out, ANSWER_MAX);
     int rc = views_ready(r.views) ? recording_open_listed(r.views, name, id, &r.recording)
                                   : WEIR_EUNAVAILABLE;

@@ -2,13 +2,13 @@
  * window by window from the end, in slices of the loop's time. */
 #include <stdlib.h>
 
+#include "base/scheduler.h"
 #include "nodes/chat/command.h"
 #include "nodes/chat/filter.h"
 #include "nodes/chat/words.h"
 
 #define WEEK_MS        (7 * 86400000ll)
 #define WINDOW_RECORDS 20000
-#define SLICE_NS       10000000
 #define PATIENCE_US    8000000
 #define TRIALS_MAX     2
 #define EXAMPLES_MAX   50
@@ -20,11 +20,19 @@ struct trial {
     struct filter *filter;
     struct weir_consumer *consumer;
     struct env_timer deadline;
+    struct work work;
+    struct list unchecked;    /* of the room, from the last fetch */
     int64_t begin, next, end; /* the present window */
     int64_t from_ms, oldest_ms;
     int64_t checked, matched;
     unsigned n_examples;
     struct bytes json;
+};
+
+struct unchecked {
+    struct list link;
+    struct batch_record record;
+    uint8_t value[];
 };
 
 static void stop_reading(struct trial *t)
@@ -40,6 +48,10 @@ static void trial_free(struct trial *t)
     stop_reading(t);
     list_remove(&t->link);
     env_timer_close(&t->deadline);
+    work_close(&t->work);
+    while (!list_empty(&t->unchecked)) {
+        free(list_entry(list_pop(&t->unchecked), struct unchecked, link));
+    }
     filter_free(t->filter);
     bytes_close(&t->json);
     free(t);
@@ -83,30 +95,49 @@ static void check(struct trial *t, const struct batch_record *record)
 
 static void read_on(struct trial *t);
 
+static void check_slice(struct work *work)
+{
+    struct trial *t = work->data;
+    uint64_t began_ns = env_now_ns(t->conn->chat->env);
+    while (!list_empty(&t->unchecked) && work_has_time(work)) {
+        struct unchecked *u = list_entry(list_pop(&t->unchecked), struct unchecked, link);
+        check(t, &u->record);
+        free(u);
+    }
+    conn_charge(t->conn, began_ns);
+    if (!list_empty(&t->unchecked)) {
+        work_start(work, 0, check_slice);
+    } else if (t->next >= t->end) {
+        read_on(t);
+    } else {
+        weir_consumer_resume(t->consumer);
+    }
+}
+
 static void on_records(void *data, struct weir_consumer *consumer,
                        const struct batch_record *records, unsigned n, int64_t high_watermark)
 {
     struct trial *t = data;
-    struct env *env = t->conn->chat->env;
-    uint64_t began_ns = env_now_ns(env);
     size_t len = strlen(t->room);
-    bool tired = false;
-    (void)consumer;
     (void)high_watermark;
-    for (const struct batch_record *r = records; r < records + n && t->next < t->end && !tired;
-         r++) {
+    for (const struct batch_record *r = records; r < records + n && t->next < t->end; r++) {
         t->next = r->offset.v + 1;
         t->oldest_ms = r->timestamp_ms < t->oldest_ms ? r->timestamp_ms : t->oldest_ms;
-        if (r->timestamp_ms >= t->from_ms && r->value_len > 0 && r->key_len == (int32_t)len &&
-            memcmp(r->key, t->room, len) == 0) {
-            check(t, r);
-            tired = env_now_ns(env) - began_ns > SLICE_NS;
+        if (r->timestamp_ms < t->from_ms || r->value_len <= 0 || r->key_len != (int32_t)len ||
+            memcmp(r->key, t->room, len) != 0) {
+            continue;
         }
+        struct unchecked *u = malloc(sizeof(*u) + (size_t)r->value_len);
+        if (u == NULL) {
+            finish(t, false);
+            return;
+        }
+        u->record = *r;
+        u->record.value = memcpy(u->value, r->value, (size_t)r->value_len);
+        list_push_back(&t->unchecked, &u->link);
     }
-    conn_charge(t->conn, began_ns);
-    if (tired || t->next >= t->end) {
-        read_on(t);
-    }
+    weir_consumer_pause(consumer);
+    work_start(&t->work, 0, check_slice);
 }
 
 static void on_failed(void *data, struct weir_consumer *consumer, int status, const char *text)
@@ -157,7 +188,11 @@ static void do_try_filter(struct conn *c, struct request *r)
         running++;
     }
     struct trial *t = running < TRIALS_MAX ? calloc(1, sizeof(*t)) : NULL;
-    if (t == NULL || env_timer_init(chat->env, &t->deadline) != 0) {
+    if (t == NULL || work_init(chat->env, &t->work) != 0 ||
+        env_timer_init(chat->env, &t->deadline) != 0) {
+        if (t != NULL) {
+            work_close(&t->work);
+        }
         conn_error(c, "busy", r->nonce, "other filters are being tried on this node");
         filter_free(filter);
         free(t);
@@ -171,7 +206,8 @@ static void do_try_filter(struct conn *c, struct request *r)
     t->from_ms = t->oldest_ms - WEEK_MS;
     t->json = answer_begin(r->command->name, r->room, r->nonce);
     bytes_printf(&t->json, ",\"items\":[");
-    t->deadline.data = t;
+    t->deadline.data = t->work.data = t;
+    list_init(&t->unchecked);
     env_timer_start(&t->deadline, PATIENCE_US, on_deadline);
     list_push_back(&chat->trials, &t->link);
     read_on(t);

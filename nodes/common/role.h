@@ -11,12 +11,12 @@
 #include "clients/log/weir_log.h"
 #include "config/config.h"
 #include "net/http.h"
+#include "net/transfer.h"
 #include "store/store.h"
 #include "views/views.h"
 
-/* Gets the endpoints of a role, one after the other. */
-typedef void (*node_endpoint_cb)(void *data, const char *method, const char *path,
-                                 const char *takes, const char *about);
+struct endpoint;
+struct role;
 
 /* A stream that ingest hands to a transcode role (nodes/transcode/stream.h). */
 struct node_job {
@@ -40,11 +40,12 @@ struct node {
     struct views *views;
     struct store *store;
     struct store_cluster *store_cluster;
-    struct bucket *bucket;           /* NULL: no s3.url */
-    struct http_server *http;        /* public */
-    struct http_server *internal;    /* for other nodes, over TLS; NULL without tls.* */
-    struct http_client *http_client; /* to other nodes' `internal`, at config_internal */
-    void (*public_endpoints)(node_endpoint_cb cb, void *data); /* of the edge; NULL: none */
+    struct bucket *bucket;               /* NULL: no s3.url */
+    struct http_server *http;            /* public */
+    struct http_server *internal;        /* for other nodes, over TLS; NULL without tls.* */
+    struct http_client *http_client;     /* to other nodes' `internal`, at config_internal */
+    struct transfers *transfers;         /* to outside services */
+    const struct role *const *described; /* all roles with endpoints, also those that are off */
     /* Starts a job on this node without a socket; NULL: no such role. A refusal closes `link`. */
     void (*transcode)(void *role, const struct node_job *job, struct env_stream *link);
     void *transcode_role;
@@ -57,10 +58,8 @@ struct role {
     int (*start)(struct node *node, void **ret_state, struct error *err);
     /* Frees everything, then calls cb. The HTTP servers are drained already: no route runs. */
     void (*stop)(void *state, void (*cb)(void *data), void *data);
-    /* Prints its HTTP API in Markdown; may be NULL. */
-    void (*describe)(void);
-    /* Its endpoints for anyone, for the description of the API; may be NULL. */
-    void (*endpoints)(node_endpoint_cb cb, void *data);
+    const struct endpoint *const *endpoints; /* tables (endpoint.h); may be NULL */
+    const char *served_at; /* for their description: "nodes with the role `edge`" */
 };
 extern const struct role role_ingest, role_transcode, role_edge, role_chat, role_api;
 
@@ -69,16 +68,14 @@ extern const struct role role_ingest, role_transcode, role_edge, role_chat, role
 int node_routes(const struct node *node, const struct http_route *routes, unsigned n,
                 struct error *err);
 
-/* Endpoints of the API name their paths with words, "/api/channels/NAME": as a pattern of net/http.h,
- * and as a row of docs/api.md. */
-void node_route_pattern(const char *path, char *out, size_t size);
-void node_print_endpoint(const char *method, const char *path, const char *takes,
-                         const char *about);
+/* This node's place among the members, for work that one of them should do: later ones wait longer.
+ * Each `turn` starts with another node. */
+uint32_t node_rank(const struct node *node, uint64_t turn);
+/* Produces a record (views_submit_message) whose loss does no harm. */
+void node_submit_detached(const struct node *node, enum view_topic topic, const char *name,
+                          const struct ProtobufCMessage *message);
 
-/* NAME and ID of "/api/channels/NAME/word[/ID...]"; ID is 16 hexadecimal digits. What is absent or
- * malformed gives "" and 0. */
-void node_channel_path(const char *path, char ret_channel[NAME_LEN_MAX + 1], uint64_t *ret_id);
-/* Such an id, in either case; 0: it is none. */
+/* An id of 16 hexadecimal digits, in either case; 0: it is none. */
 uint64_t node_id_parse(const char *text);
 
 /* A browser's log-in is a token in this cookie. Scripts of the page can't read it. */

@@ -1,5 +1,3 @@
-#include <ctype.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -55,38 +53,9 @@ int node_http_status(int code)
     }
 }
 
-void node_route_pattern(const char *path, char *out, size_t size)
-{
-    size_t n = 0;
-    while (*path != '\0' && n + 1 < size) {
-        bool name = strncmp(path, "NAME", 4) == 0, id = strncmp(path, "ID", 2) == 0;
-        out[n++] = name || id ? '*' : *path;
-        path += name ? 4 : id ? 2 : 1;
-    }
-    out[n] = '\0';
-}
-
-void node_print_endpoint(const char *method, const char *path, const char *takes, const char *about)
-{
-    const char *quote = takes[0] != '\0' ? "`" : "";
-    printf("| `%s %s` | %s%s%s | %s |\n", method, path, quote, takes, quote, about);
-}
-
 uint64_t node_id_parse(const char *text)
 {
     return strspn(text, "0123456789abcdefABCDEF") == 16 && strcspn(text, "/") == 16
                ? strtoull(text, NULL, 16)
                : 0;
-}
-
-void node_channel_path(const char *path, char ret_channel[NAME_LEN_MAX + 1], uint64_t *ret_id)
-{
-    const char *name = path + strlen("/api/channels/");
-    size_t n = strcspn(name, "/");
-    const char *id = name[n] == '/' ? strchr(name + n + 1, '/') : NULL;
-    memset(ret_channel, 0, NAME_LEN_MAX + 1);
-    for (size_t i = 0; n <= NAME_LEN_MAX && i < n; i++) {
-        ret_channel[i] = (char)tolower((unsigned char)name[i]);
-    }
-    *ret_id = id != NULL ? node_id_parse(id + 1) : 0;
 }

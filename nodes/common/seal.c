@@ -1,5 +1,6 @@
 #include "nodes/common/seal.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include <sodium.h>
@@ -51,4 +52,54 @@ void seal_code(const struct seal *seal, const char *purpose, const char *text,
     crypto_generichash_final(&state, code, sizeof(code));
     sodium_bin2base64(ret_code, SEAL_CODE_SIZE, code, sizeof(code),
                       sodium_base64_VARIANT_URLSAFE_NO_PADDING);
+}
+
+void seal_put_json(const struct seal *seal, json_t *json, struct bytes *out)
+{
+    char *text = json_dumps(json, JSON_COMPACT);
+    json_decref(json);
+    if (text == NULL) {
+        out->error = WEIR_ENOMEM;
+        return;
+    }
+    seal_put(seal, text, strlen(text), out);
+    free(text);
+}
+
+json_t *seal_open_json(const struct seal *seal, const uint8_t *data, size_t n)
+{
+    struct bytes text;
+    json_t *json = NULL;
+    bytes_init(&text, n + 1);
+    if (seal_open(seal, data, n, &text)) {
+        json = json_loadb((const char *)text.data, text.len, 0, NULL);
+    }
+    bytes_close(&text);
+    return json;
+}
+
+bool seal_to_text(const struct seal *seal, json_t *json, char ret_text[SEAL_TEXT_MAX])
+{
+    struct bytes sealed;
+    bytes_init(&sealed, SEAL_TEXT_MAX / 2);
+    seal_put_json(seal, json, &sealed);
+    bool fits = bytes_error(&sealed) == 0;
+    ret_text[0] = '\0';
+    if (fits) {
+        sodium_bin2base64(ret_text, SEAL_TEXT_MAX, sealed.data, sealed.len,
+                          sodium_base64_VARIANT_URLSAFE_NO_PADDING);
+    }
+    bytes_close(&sealed);
+    return fits;
+}
+
+json_t *seal_from_text(const struct seal *seal, const char *text)
+{
+    uint8_t sealed[SEAL_TEXT_MAX];
+    size_t n = 0;
+    if (sodium_base642bin(sealed, sizeof(sealed), text, strlen(text), NULL, &n, NULL,
+                          sodium_base64_VARIANT_URLSAFE_NO_PADDING) != 0) {
+        return NULL;
+    }
+    return seal_open_json(seal, sealed, n);
 }

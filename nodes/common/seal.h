@@ -4,6 +4,8 @@
 #define NODES_COMMON_SEAL_H
 
 #include "base/bytes.h"
+#include <jansson.h>
+
 #include "config/config.h"
 
 #define SEAL_KEY_SIZE 32
@@ -17,6 +19,14 @@ void seal_put(const struct seal *seal, const void *text, size_t n, struct bytes 
 /* Appends the text and a NUL that is not counted. False: it was sealed with another key, or
  * damaged. */
 bool seal_open(const struct seal *seal, const uint8_t *data, size_t n, struct bytes *out);
+/* The same for JSON. seal_put_json releases `json`, which may be NULL; seal_open_json returns NULL
+ * for false. */
+void seal_put_json(const struct seal *seal, json_t *json, struct bytes *out);
+json_t *seal_open_json(const struct seal *seal, const uint8_t *data, size_t n);
+/* The same in base64url, for cookies and addresses. False: it does not fit. */
+#define SEAL_TEXT_MAX 4096
+bool seal_to_text(const struct seal *seal, json_t *json, char ret_text[SEAL_TEXT_MAX]);
+json_t *seal_from_text(const struct seal *seal, const char *text);
 /* A code for `text` that only this cluster can make: 32 characters of base64url. */
 #define SEAL_CODE_SIZE 33
 void seal_code(const struct seal *seal, const char *purpose, const char *text,

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "nodes/common/channel_settings.h"
 #include "nodes/common/seal.h"
 #include "views/accounts/private.h"
 
@@ -13,35 +14,25 @@ bool stream_settings_ready(const struct node *node)
 void stream_settings_get(const struct node *node, const char *channel,
                          struct stream_settings *ret_settings)
 {
-    Weir__PrivateRecord *r = NULL;
+    struct setting_value value;
     char allowed[CONFIG_LADDER_MAX];
     *ret_settings = (struct stream_settings){0};
-    if (!stream_settings_ready(node)) {
-        return;
+    channel_setting_get(node, channel_setting_find("ladder"), channel, &value);
+    if (value.text[0] != '\0' && config_ladder_parse(value.text, ret_settings->ladder, NULL) == 0 &&
+        !value.by_operator) {
+        config_cluster_ladder(node->config, allowed);
+        (void)config_ladder_limit(ret_settings->ladder, allowed);
     }
-    if (private_get(node->views, WEIR__PRIVATE_RECORD__BODY_LADDER, channel, &r) == 0) {
-        if (config_ladder_parse(r->ladder->names, ret_settings->ladder, NULL) == 0 &&
-            !r->ladder->by_operator) {
-            config_cluster_ladder(node->config, allowed);
-            (void)config_ladder_limit(ret_settings->ladder, allowed);
-        }
-        weir__private_record__free_unpacked(r, NULL);
-    }
-    if (private_get(node->views, WEIR__PRIVATE_RECORD__BODY_PLACEHOLDER, channel, &r) == 0) {
-        ret_settings->placeholder = r->placeholder->enabled;
-        weir__private_record__free_unpacked(r, NULL);
-    }
+    channel_setting_get(node, channel_setting_find("placeholder"), channel, &value);
+    ret_settings->placeholder = value.text[0] != '\0';
 }
 
 struct config_languages stream_languages(const struct node *node, const char *channel)
 {
-    Weir__PrivateRecord *r = NULL;
+    struct setting_value value;
     struct config_languages languages = {0};
-    if (stream_settings_ready(node) &&
-        private_get(node->views, WEIR__PRIVATE_RECORD__BODY_LANGUAGES, channel, &r) == 0) {
-        (void)config_languages_parse(r->languages->tags, &languages, NULL);
-        weir__private_record__free_unpacked(r, NULL);
-    }
+    channel_setting_get(node, channel_setting_find("languages"), channel, &value);
+    (void)config_languages_parse(value.text, &languages, NULL);
     return languages;
 }
 

@@ -1,5 +1,5 @@
-/* A channel's stream settings, from the topic `private`. Each setting and each restream target is a
- * record of its own, so changes on different nodes don't overwrite each other. Loop thread. */
+/* The settings of a channel that ingest uses (channel_settings.h), and its restream targets. Loop
+ * thread. */
 #ifndef NODES_COMMON_STREAM_SETTINGS_H
 #define NODES_COMMON_STREAM_SETTINGS_H
 

@@ -4,6 +4,7 @@
 #define NODES_COPIES_PRIV_H
 
 #include "base/metrics.h"
+#include "base/scheduler.h"
 #include "nodes/copies/copies.h"
 #include "store/place.h"
 #include "views/lifecycle/lifecycle.h"
@@ -84,7 +85,7 @@ enum round_kind { ROUND_SCAN, ROUND_SCRUB };
 struct round {
     struct copies *copies;
     enum round_kind kind;
-    struct env_timer timer;
+    struct work work;
     struct lifecycle_place place;
     struct list queue; /* waiting jobs of this page */
     struct list jobs;  /* running jobs */

@@ -18,7 +18,7 @@
 #define DOUBLINGS_MAX 3
 #define REST_US_MAX   3600000000ull
 
-static void on_timer(struct env_timer *timer);
+static void on_slice(struct work *work);
 
 static uint64_t since_us(const struct round *r, uint64_t from_ns)
 {
@@ -96,7 +96,7 @@ static void round_end(struct round *r)
     } else {
         metric_add(c->scrubs, 1);
     }
-    env_timer_start(&r->timer, rest_us(r), on_timer);
+    work_start(&r->work, rest_us(r), on_slice);
 }
 
 /* --- Pages --- */
@@ -168,16 +168,16 @@ static void advance(struct round *r)
     if (r->more && !r->no_space && !stale) {
         bool rests = r->kind == ROUND_SCAN && r->n_made == r->page_made;
         uint64_t us = rests ? PAGE_REST * since_us(r, r->page_ns) : 0;
-        env_timer_start(&r->timer, us, on_timer);
+        work_start(&r->work, us, on_slice);
     } else {
         r->n_missing += r->more;
         round_end(r);
     }
 }
 
-static void on_timer(struct env_timer *timer)
+static void on_slice(struct work *work)
 {
-    struct round *r = timer->data;
+    struct round *r = work->data;
     if (!r->running) {
         round_begin(r);
     }
@@ -217,14 +217,14 @@ int round_open(struct copies *c, struct round *r, enum round_kind kind, struct e
     r->n_running_max = kind == ROUND_SCAN ? SCAN_JOBS : 1;
     list_init(&r->queue);
     list_init(&r->jobs);
-    if (env_timer_init(c->node->env, &r->timer) != 0) {
+    if (work_init(c->node->env, &r->work) != 0) {
         return error_set(err, WEIR_ENOMEM, "copies: out of memory");
     }
-    r->timer.data = r;
+    r->work.data = r;
     if (kind == ROUND_SCAN) {
-        env_timer_start(&r->timer, SCAN_FIRST, on_timer);
+        work_start(&r->work, SCAN_FIRST, on_slice);
     } else if (c->config->media_scrub_mib_s > 0) {
-        env_timer_start(&r->timer, SCRUB_FIRST, on_timer);
+        work_start(&r->work, SCRUB_FIRST, on_slice);
     }
     return 0;
 }
@@ -233,13 +233,13 @@ int round_open(struct copies *c, struct round *r, enum round_kind kind, struct e
 void round_hurry(struct round *r)
 {
     if (!r->running) {
-        env_timer_start(&r->timer, 0, on_timer);
+        work_start(&r->work, 0, on_slice);
     }
 }
 
 void round_close(struct round *r)
 {
-    env_timer_close(&r->timer);
+    work_close(&r->work);
     drop_queue(r);
     LIST_FOREACH_SAFE(it, next, &r->jobs)
     {

@@ -120,43 +120,37 @@ static void on_tick(struct env_timer *timer)
     env_timer_start_aligned(timer, EDGE_TICK_US, on_tick);
 }
 
-/* The edge's part of the HTTP API, for anyone. */
-static const struct {
-    const char *path;
-    void (*run)(void *data, struct http_exchange *ex);
-    const char *takes, *about;
-} endpoints[] = {
-    {"/api/streams", edge_api_streams, "order?, channel?, category?, language?, limit?, after?",
-     "live channels, newest first; pages with any of these"},
-    {"/api/categories", edge_api_categories, "",
-     "categories of the live channels, most viewers first"},
-    {"/api/channels/NAME/broadcasts", edge_api_channels, "limit?, after?",
-     "broadcasts of a channel, newest first: 100, or pages with `limit`"},
-    {"/api/channels/NAME/broadcasts/ID/timeline", edge_api_timeline, "",
-     "length, chapters, cuts and chat activity of a broadcast"},
-    {"/api/channels/NAME/clips", edge_api_clips, "limit?, after?",
-     "clips of a channel, newest first"},
-    {"/api/channels/NAME/clips/ID", edge_api_clip, "", "one clip"},
-    {"/api/oembed", edge_api_oembed, "url, maxwidth?, maxheight?, format?",
-     "how to embed the channel, broadcast or clip at that address; format `json` or `xml`"},
-    {"/NAME/feed.atom", edge_feed, "", "broadcasts of a channel as an Atom feed"},
+static const struct endpoint endpoints[] = {
+    PUBLIC_GET("/api/streams", edge_api_streams,
+               "order?, channel?, category?, language?, limit?, after?",
+               "live channels, newest first; pages with any of these"),
+    PUBLIC_GET("/api/categories", edge_api_categories, "",
+               "categories of the live channels, most viewers first"),
+    PUBLIC_GET("/api/channels/NAME/broadcasts", edge_api_channels, "limit?, after?",
+               "broadcasts of a channel, newest first: 100, or pages with `limit`"),
+    PUBLIC_GET("/api/channels/NAME/broadcasts/ID/timeline", edge_api_timeline, "",
+               "length, chapters, cuts and chat activity of a broadcast"),
+    PUBLIC_GET("/api/channels/NAME/clips", edge_api_clips, "limit?, after?",
+               "clips of a channel, newest first"),
+    PUBLIC_GET("/api/channels/NAME/clips/ID", edge_api_clip, "", "one clip"),
+    PUBLIC_GET(
+        "/api/oembed", edge_api_oembed, "url, maxwidth?, maxheight?, format?",
+        "how to embed the channel, broadcast or clip at that address; format `json` or `xml`"),
+    PUBLIC_GET("/NAME/feed.atom", edge_feed, "", "broadcasts of a channel as an Atom feed"),
+    /* serve_hls; playlists name the other paths. */
+    PUBLIC_GET("/hls/NAME/master.m3u8", NULL, "", "the live broadcast"),
+    PUBLIC_GET("/hls/NAME/QUALITY.ws", NULL, "", "one quality in instant mode, as a WebSocket"),
+    PUBLIC_GET("/hls/NAME/thumb.jpg", NULL, "", "a picture of the live broadcast"),
+    PUBLIC_GET("/hls/NAME/vod/ID.m3u8", NULL, "", "a broadcast from its start"),
+    PUBLIC_GET("/hls/NAME/ID/thumb.jpg", NULL, "", "a picture of a broadcast"),
+    PUBLIC_GET("/hls/NAME/ID/preview-SECONDS.jpg", NULL, "", "its picture at that position"),
+    PUBLIC_GET("/hls/NAME/ID/video.mp4", NULL, "", "its export"),
+    PUBLIC_GET("/hls/NAME/ID/clip-CLIP/master.m3u8", NULL, "", "a clip"),
+    PUBLIC_GET("/hls/NAME/ID/clip-CLIP/thumb.jpg", NULL, "", "a picture of a clip"),
+    PUBLIC_GET("/hls/NAME/ID/clip-CLIP/video.mp4", NULL, "", "a clip as a file"),
+    {0},
 };
-#define ENDPOINTS (sizeof(endpoints) / sizeof(endpoints[0]))
-
-static void each_endpoint(node_endpoint_cb cb, void *data)
-{
-    for (size_t i = 0; i < ENDPOINTS; i++) {
-        cb(data, "GET", endpoints[i].path, endpoints[i].takes, endpoints[i].about);
-    }
-}
-
-static void describe(void)
-{
-    printf("\n| anyone, at nodes with the role `edge` | takes | |\n|---|---|---|\n");
-    for (size_t i = 0; i < ENDPOINTS; i++) {
-        node_print_endpoint("GET", endpoints[i].path, endpoints[i].takes, endpoints[i].about);
-    }
-}
+static const struct endpoint *const tables[] = {endpoints, NULL};
 
 static int add_routes(struct edge *e, struct error *err)
 {
@@ -174,18 +168,7 @@ static int add_routes(struct edge *e, struct error *err)
          .data = e,
          .metered = true},
     };
-    int rc = 0;
-    for (size_t i = 0; i < ENDPOINTS && rc == 0; i++) {
-        char pattern[64];
-        node_route_pattern(endpoints[i].path, pattern, sizeof(pattern));
-        const struct http_route route = {.method = "GET",
-                                         .path = pattern,
-                                         .handler = endpoints[i].run,
-                                         .data = e,
-                                         .metered = true,
-                                         .open = true};
-        rc = node_routes(e->node, &route, 1, err);
-    }
+    int rc = endpoints_add(e->node, tables, e, NULL, &e->routes, err);
     return rc != 0 ? rc : node_routes(e->node, routes, sizeof(routes) / sizeof(routes[0]), err);
 }
 
@@ -203,6 +186,8 @@ static void add_metrics(struct edge *e)
 static void close_parts(struct edge *e)
 {
     env_timer_close(&e->timer);
+    free(e->routes);
+    e->routes = NULL;
     edge_downloads_close(e);
     edge_movies_free(e->movies);
     edge_timelines_free(e->timelines);
@@ -283,6 +268,6 @@ const struct role role_edge = {
     .bit = CONFIG_ROLE_EDGE,
     .start = edge_start,
     .stop = edge_stop,
-    .describe = describe,
-    .endpoints = each_endpoint,
+    .endpoints = tables,
+    .served_at = "nodes with the role `edge`",
 };

@@ -36,6 +36,7 @@
 #include "base/metrics.h"
 #include "config/languages.h"
 #include "media/package/playlist.h"
+#include "nodes/common/endpoint.h"
 #include "nodes/common/role.h"
 #include "nodes/edge/hls/path.h"
 #include "views/recording/recording.h"
@@ -92,6 +93,7 @@ struct edge_profiles;
 
 struct edge {
     struct node *node;
+    void *routes;
     struct view_listener listener;
     struct list channels[EDGE_BUCKETS];
     unsigned n_waiters;
@@ -235,14 +237,14 @@ void edge_downloads_close(struct edge *e);
 
 /* `limit` and `after` of a list, newest first. False: it was answered. */
 bool edge_api_page(struct http_exchange *ex, uint64_t *max, int64_t *ret_before);
-void edge_api_clips(void *data, struct http_exchange *ex);
-void edge_api_clip(void *data, struct http_exchange *ex);
-void edge_api_timeline(void *data, struct http_exchange *ex);
-void edge_api_streams(void *data, struct http_exchange *ex);
-void edge_api_channels(void *data, struct http_exchange *ex);
-void edge_api_categories(void *data, struct http_exchange *ex);
-void edge_api_oembed(void *data, struct http_exchange *ex);
-void edge_feed(void *data, struct http_exchange *ex);
+void edge_api_clips(const struct endpoint_call *call);
+void edge_api_clip(const struct endpoint_call *call);
+void edge_api_timeline(const struct endpoint_call *call);
+void edge_api_streams(const struct endpoint_call *call);
+void edge_api_channels(const struct endpoint_call *call);
+void edge_api_categories(const struct endpoint_call *call);
+void edge_api_oembed(const struct endpoint_call *call);
+void edge_feed(const struct endpoint_call *call);
 
 int edge_files_new(struct env *env, const char *dir, struct edge_files **ret_files);
 void edge_files_free(struct edge_files *files);

@@ -1,8 +1,8 @@
 /* Erases the files that the view no longer needs, one broadcast at a time. It goes by the folder's
  * listing, so that it also finds files without a record.
  *
- * A folder is checked after a record that removes something, when an unwanted file arrives late, and
- * after every start: an erasure may not have survived a power failure. */
+ * A folder is checked after a record that removes something, when an unwanted file arrives late,
+ * and after every start: an erasure may not have survived a power failure. */
 #include <inttypes.h>
 #include <search.h>
 #include <stdio.h>
@@ -14,8 +14,6 @@
 #include "nodes/recordings/recordings_priv.h"
 
 #define WAIT_US   250000u /* for the view, or after an error */
-#define SLICE_NS  2000000u
-#define REST_US   2000u
 #define NAMES_MAX (1u << 30)
 
 struct folder {
@@ -25,7 +23,7 @@ struct folder {
     char channel[NAME_LEN_MAX + 1];
 };
 
-static void on_timer(struct env_timer *timer);
+static void on_slice(struct work *work);
 
 static int by_broadcast(const void *a, const void *b)
 {
@@ -67,7 +65,7 @@ void erase_broadcast(struct recordings *r, const char *channel, uint64_t broadca
     metric_set(e->pending, 1);
     if (e->idle) {
         e->idle = false;
-        env_timer_start(&e->timer, 0, on_timer);
+        work_start(&e->work, 0, on_slice);
     }
 }
 
@@ -125,7 +123,7 @@ static void on_disk(struct store_erase *store, int status)
     if (e->recordings->stopping) {
         recordings_maybe_stopped(e->recordings);
     } else {
-        env_timer_start(&e->timer, 0, on_timer);
+        work_start(&e->work, 0, on_slice);
     }
 }
 
@@ -172,7 +170,6 @@ static int check_file(const struct node *node, struct recording *r, const char *
 static void folder_step(struct erase *e)
 {
     const struct node *node = e->recordings->node;
-    uint64_t until_ns = env_now_ns(node->env) + SLICE_NS;
     struct recording r;
     int rc = recording_open(node->views, e->now->channel, e->now->broadcast, &r);
     note(e, rc);
@@ -180,28 +177,28 @@ static void folder_step(struct erase *e)
         const char *name = (const char *)e->names.data + e->at;
         e->at += strlen(name) + 1;
         note(e, check_file(node, &r, name));
-        time_left = env_now_ns(node->env) < until_ns;
+        time_left = work_has_time(&e->work);
     }
     e->at = rc == 0 ? e->at : e->names.len;
     recording_close(&r);
 }
 
-static void on_timer(struct env_timer *timer)
+static void on_slice(struct work *work)
 {
-    struct erase *e = timer->data;
+    struct erase *e = work->data;
     e->loaded = e->loaded || load(e);
     if (!e->loaded || fault_on("erasure_skipped")) {
-        env_timer_start(timer, WAIT_US, on_timer);
+        work_start(work, WAIT_US, on_slice);
     } else if (e->now != NULL && e->at < e->names.len) {
         folder_step(e);
-        env_timer_start(timer, REST_US, on_timer);
+        work_start(work, 0, on_slice);
     } else if (e->now != NULL) {
         if (e->failed && list_empty(&e->now->link)) {
             list_push_back(&e->queue, &e->now->link);
         }
         bytes_close(&e->names);
         e->now = NULL;
-        env_timer_start(timer, e->failed ? WAIT_US : 0, on_timer);
+        work_start(work, e->failed ? WAIT_US : 0, on_slice);
     } else if (!list_empty(&e->queue)) {
         folder_begin(e);
     } else {
@@ -214,23 +211,23 @@ int erase_open(struct recordings *r, struct error *err)
 {
     struct erase *e = &r->erase;
     e->recordings = r;
-    if (env_timer_init(r->node->env, &e->timer) != 0) {
+    if (work_init(r->node->env, &e->work) != 0) {
         return error_set(err, WEIR_ENOMEM, "recordings: out of memory");
     }
-    e->timer.data = e->store.data = e;
+    e->work.data = e->store.data = e;
     e->pending = metric_gauge("weir_erasure_pending", "",
                               "1 while this node's disk may hold cut or deleted video.");
     metric_set(e->pending, 1);
     list_init(&e->queue);
     store_watch(r->node->store, on_new_file, e);
-    env_timer_start(&e->timer, WAIT_US, on_timer);
+    work_start(&e->work, WAIT_US, on_slice);
     return 0;
 }
 
 void erase_close(struct recordings *r)
 {
     store_watch(r->node->store, NULL, NULL);
-    env_timer_close(&r->erase.timer);
+    work_close(&r->erase.work);
 }
 
 void erase_free(struct recordings *r)

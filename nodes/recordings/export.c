@@ -6,109 +6,102 @@
 #include "nodes/recordings/recordings_priv.h"
 
 struct exporting {
-    struct task *task;
     struct movie *movie; /* NULL: the index is made */
     struct http_body *index;
     Weir__TaskStep piece;
-    struct view_submit submit;
-    bool aborted;
 };
 
-static void end(struct exporting *x, int status)
-{
-    struct task *t = x->task;
-    movie_cancel(x->movie);
-    http_body_unref(x->index);
-    free(x);
-    task_end(t, status);
-}
+static void store_piece(struct task *t);
 
-static void store_piece(struct exporting *x);
-
-static void on_recorded(struct view_submit *submit, int status, enum verdict verdict)
+static void next_piece(struct task *t)
 {
-    struct exporting *x = submit->data;
-    status = status == 0 && (verdict != VERDICT_OK || x->aborted) ? WEIR_ECLOSED : status;
-    if (status != 0 || (size_t)++x->piece.piece * EXPORT_PIECE_BYTES >= x->index->len) {
-        end(x, status);
+    struct exporting *x = t->state;
+    if (t->write_verdict != VERDICT_OK) {
+        task_end(t, WEIR_ECLOSED);
+    } else if ((size_t)++x->piece.piece * EXPORT_PIECE_BYTES >= x->index->len) {
+        task_end(t, 0);
     } else {
-        store_piece(x);
+        store_piece(t);
     }
 }
 
 static void on_stored(void *data, int status, const char *const *nodes, unsigned n)
 {
-    struct exporting *x = data;
+    struct task *t = data;
+    struct exporting *x = t->state;
+    if (status != 0) {
+        task_end(t, status);
+        return;
+    }
     x->piece.nodes = (char **)(uintptr_t)nodes;
     x->piece.n_nodes = n;
-    status = status != 0  ? status
-             : x->aborted ? WEIR_ECLOSED
-                          : task_submit(x->task, &x->piece, &x->submit, on_recorded);
-    if (status != 0) {
-        end(x, status);
-    }
+    task_fill_step(t, TASK_PROGRESS, &x->piece);
+    task_write(t, VIEW_LIFECYCLE, t->channel, &x->piece.base, next_piece);
 }
 
-static void store_piece(struct exporting *x)
+static void store_piece(struct task *t)
 {
-    const struct task *t = x->task;
+    struct exporting *x = t->state;
     char name[LIFECYCLE_OBJECT_MAX + 1];
     size_t from = (size_t)x->piece.piece * EXPORT_PIECE_BYTES, left = x->index->len - from;
-    x->piece.step = TASK_PROGRESS;
     x->piece.size = left < EXPORT_PIECE_BYTES ? (uint32_t)left : EXPORT_PIECE_BYTES;
     x->piece.crc32c = crc32c(0, x->index->data + from, x->piece.size);
-    recording_index_name(t->broadcast, t->epoch, x->piece.piece, name);
+    recording_index_name(t->id, t->epoch, x->piece.piece, name);
     struct http_body *body = http_body_copy(x->index->data + from, x->piece.size);
-    int rc = body == NULL ? WEIR_ENOMEM
-                          : store_replicate(t->recordings->node->store_cluster, name, 0, body,
-                                            on_stored, x, NULL);
+    int rc = body == NULL
+                 ? WEIR_ENOMEM
+                 : store_replicate(t->node->store_cluster, name, 0, body, on_stored, t, NULL);
     http_body_unref(body);
     if (rc != 0) {
-        end(x, rc);
+        task_end(t, rc);
     }
 }
 
 static void on_index(void *data, int status, struct http_body *body)
 {
-    struct exporting *x = data;
+    struct task *t = data;
+    struct exporting *x = t->state;
     x->movie = NULL;
     if (status != 0) {
-        end(x, status);
+        task_end(t, status);
     } else {
         x->index = http_body_ref(body);
-        store_piece(x);
+        store_piece(t);
     }
 }
 
-static int export_start(struct task *t)
-{
-    struct recording r;
-    struct exporting *x = malloc(sizeof(*x));
-    if (x == NULL) {
-        return WEIR_ENOMEM;
-    }
-    *x = (struct exporting){.task = t, .piece = WEIR__TASK_STEP__INIT, .submit.data = x};
-    struct movie_options options = {
-        .channel = t->channel, .broadcast = t->broadcast, .cb = on_index, .data = x};
-    int rc = recording_open_listed(t->recordings->node->views, t->channel, t->broadcast, &r);
-    rc = rc == 0 ? recording_whole(&r, &options.span) : rc;
-    recording_close(&r);
-    rc = rc == 0 ? movie_start(t->recordings->node, &options, &x->movie) : rc;
-    if (rc != 0) {
-        free(x);
-        return rc;
-    }
-    t->state = x;
-    return 0;
-}
-
-static void export_abort(struct task *t)
+static void export_start(struct task *t)
 {
     struct exporting *x = t->state;
-    x->aborted = true;
-    if (x->movie != NULL) {
-        end(x, WEIR_ECLOSED);
+    struct recording r;
+    struct movie_options options = {
+        .channel = t->channel, .broadcast = t->id, .cb = on_index, .data = t};
+    weir__task_step__init(&x->piece);
+    int rc = recording_open_listed(t->node->views, t->channel, t->id, &r);
+    rc = rc == 0 ? recording_whole(&r, &options.span) : rc;
+    recording_close(&r);
+    rc = rc == 0 ? movie_start(t->node, &options, &x->movie) : rc;
+    if (rc != 0) {
+        task_end(t, rc);
     }
+}
+
+/* A piece that is being stored ends the task itself. */
+static void export_abort(struct task *t)
+{
+    const struct exporting *x = t->state;
+    if (x->movie != NULL) {
+        task_end(t, WEIR_ECLOSED);
+    }
+}
+
+static void export_cleanup(struct task *t)
+{
+    struct exporting *x = t->state;
+    movie_cancel(x->movie);
+    http_body_unref(x->index);
+    t->refusal = movie_refusal(t->status);
+    recordings_log_task(t, "recording_export");
 }
 
 static unsigned export_percent(const struct task *t)
@@ -117,4 +110,10 @@ static unsigned export_percent(const struct task *t)
     return x->movie != NULL ? movie_percent(x->movie) : 99;
 }
 
-const struct task_work export_work = {TASK_EXPORT, export_start, export_abort, export_percent};
+const struct task_work export_work = {.kind = TASK_EXPORT,
+                                      .running_max = 1,
+                                      .state_size = sizeof(struct exporting),
+                                      .start = export_start,
+                                      .abort = export_abort,
+                                      .cleanup = export_cleanup,
+                                      .percent = export_percent};

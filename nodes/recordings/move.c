@@ -1,5 +1,5 @@
-/* Makes a broadcast's objects in the bucket equal to the view: lists them, deletes those that are no
- * longer needed, then uploads the missing ones. So any node can continue after another one. */
+/* Makes a broadcast's objects in the bucket equal to the view: lists them, deletes those that are
+ * no longer needed, then uploads the missing ones. So any node can continue after another one. */
 #include <inttypes.h>
 #include <search.h>
 #include <stdio.h>
@@ -11,13 +11,12 @@
 #include "store/bucket.h"
 #include "store/s3.h"
 
-#define AT_ONCE       6
-#define KEYS_PER_TURN 64
+#define AT_ONCE 6
 
 struct move {
     struct task *task;
     const struct node *node;
-    struct env_timer timer;
+    struct work work;
     int status; /* the first failure */
     unsigned n_running;
     bool listing, listed, walked;
@@ -36,7 +35,7 @@ struct object {
     bool optional; /* it need not exist */
 };
 
-static void on_timer(struct env_timer *timer);
+static void on_slice(struct work *work);
 
 static int by_name(const void *a, const void *b)
 {
@@ -57,7 +56,7 @@ static void request_done(struct move *m, int status)
 {
     m->n_running--;
     m->status = m->status != 0 ? m->status : status;
-    env_timer_start(&m->timer, 0, on_timer);
+    work_start(&m->work, 0, on_slice);
 }
 
 static void on_object(void *data, int status, struct http_body *body)
@@ -84,8 +83,8 @@ static int take_key(void *data, const char *key, uint64_t size)
 {
     struct move *m = data;
     const char *name = strchr(key, '/');
-    if (name == NULL || !store_object_valid(++name) ||
-        strtoull(name, NULL, 16) != m->task->broadcast || strcmp(name, m->after) <= 0) {
+    if (name == NULL || !store_object_valid(++name) || strtoull(name, NULL, 16) != m->task->id ||
+        strcmp(name, m->after) <= 0) {
         return 0;
     }
     memcpy(m->after, name, strlen(name) + 1);
@@ -111,8 +110,8 @@ static void on_listed(void *data, int status, struct http_body *body)
     char before[sizeof(m->after)];
     memcpy(before, m->after, sizeof(before));
     m->recording = &r;
-    int rc = status == 0 ? recording_open(m->node->views, m->task->channel, m->task->broadcast, &r)
-                         : status;
+    int rc =
+        status == 0 ? recording_open(m->node->views, m->task->channel, m->task->id, &r) : status;
     rc = rc == 0 ? s3_listing(body->data, body->len, take_key, m) : rc;
     recording_close(&r);
     m->recording = NULL;
@@ -187,47 +186,41 @@ static bool step(struct move *m)
         m->listing = m->status == 0;
         m->n_running += m->listing;
     } else {
-        int rc = lifecycle_walk_one(m->node->views, m->task->channel, m->task->broadcast, &m->place,
-                                    1, upload_stored, m);
+        int rc = lifecycle_walk_one(m->node->views, m->task->channel, m->task->id, &m->place, 1,
+                                    upload_stored, m);
         m->walked = rc == 0;
         m->status = rc < 0 ? rc : 0;
     }
     return true;
 }
 
-static void on_timer(struct env_timer *timer)
+static void on_slice(struct work *work)
 {
-    struct move *m = timer->data;
-    struct task *t = m->task;
-    for (unsigned i = 0; step(m); i++) {
-        if (i == KEYS_PER_TURN) {
-            env_timer_start(timer, 0, on_timer);
+    struct move *m = work->data;
+    while (step(m)) {
+        if (!work_has_time(work)) {
+            work_start(work, 0, on_slice);
             return;
         }
     }
     if (m->n_running == 0) {
-        int status = m->status;
-        env_timer_close(timer);
-        tdestroy(m->present, free);
-        free(m);
-        task_end(t, status);
+        task_end(m->task, m->status);
     }
 }
 
-static int move_start(struct task *t)
+static void move_start(struct task *t)
 {
-    struct move *m = calloc(1, sizeof(*m));
-    if (m == NULL || env_timer_init(t->recordings->node->env, &m->timer) != 0) {
-        free(m);
-        return WEIR_ENOMEM;
-    }
+    struct move *m = t->state;
     m->task = t;
-    m->node = t->recordings->node;
-    m->timer.data = t->state = m;
+    m->node = t->node;
+    m->work.data = m;
     list_init(&m->doomed);
-    (void)snprintf(m->after, sizeof(m->after), "%016" PRIx64 "/", t->broadcast);
-    env_timer_start(&m->timer, 0, on_timer);
-    return 0;
+    (void)snprintf(m->after, sizeof(m->after), "%016" PRIx64 "/", t->id);
+    if (work_init(t->node->env, &m->work) != 0) {
+        task_end(t, WEIR_ENOMEM);
+    } else {
+        work_start(&m->work, 0, on_slice);
+    }
 }
 
 static void move_abort(struct task *t)
@@ -235,4 +228,35 @@ static void move_abort(struct task *t)
     ((struct move *)t->state)->status = WEIR_ECLOSED;
 }
 
-const struct task_work move_work = {TASK_BUCKET, move_start, move_abort, NULL};
+static void move_cleanup(struct task *t)
+{
+    struct move *m = t->state;
+    work_close(&m->work);
+    tdestroy(m->present, free);
+    recordings_log_task(t, "recording_bucket");
+}
+
+static bool is_move(const struct task *t)
+{
+    return t->node->bucket != NULL && t->stored.exists && !t->stored.erases;
+}
+
+static bool is_erasure(const struct task *t)
+{
+    return t->node->bucket != NULL && t->stored.exists && t->stored.erases;
+}
+
+const struct task_work move_work = {.kind = TASK_BUCKET,
+                                    .running_max = 1,
+                                    .state_size = sizeof(struct move),
+                                    .wanted = is_move,
+                                    .start = move_start,
+                                    .abort = move_abort,
+                                    .cleanup = move_cleanup};
+const struct task_work bucket_erase_work = {.kind = TASK_BUCKET,
+                                            .running_max = 1,
+                                            .state_size = sizeof(struct move),
+                                            .wanted = is_erasure,
+                                            .start = move_start,
+                                            .abort = move_abort,
+                                            .cleanup = move_cleanup};

@@ -1,58 +1,38 @@
 #include "nodes/recordings/recordings.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 
+#include "base/logging.h"
 #include "nodes/recordings/recordings_priv.h"
 #include "proto/messages.h"
 #include "store/bucket.h"
 
-int recordings_submit(const struct recordings *r, const Weir__LifecycleRecord *record,
-                      struct view_submit *submit, view_submit_cb cb)
+void recordings_log_task(const struct task *t, const char *event)
 {
-    struct bytes packed;
-    bytes_init(&packed, 2048);
-    message_pack(&packed, &record->base);
-    int rc = bytes_error(&packed);
-    rc = rc == 0 ? views_submit(r->node->views, VIEW_LIFECYCLE, record->channel, packed.data,
-                                packed.len, submit, cb)
-                 : rc;
-    bytes_close(&packed);
-    return rc;
-}
-
-uint64_t recordings_rank(const struct recordings *r)
-{
-    return (uint64_t)(r->node->self - r->node->config->nodes);
+    if (t->status != WEIR_ECLOSED) {
+        log_event(t->status == 0 ? LOG_INFO : LOG_WARN, event,
+                  "channel=%s broadcast=%016" PRIx64 " error=\"%s\"", t->channel, t->id,
+                  t->status == 0 ? "" : error_name(t->status));
+    }
 }
 
 static void on_event(void *data, const struct view_event *event)
 {
+    struct recordings *r = data;
     const struct lifecycle_outcome *o = event->outcome;
-    const Weir__LifecycleRecord *record = event->record;
     if (event->verdict != VERDICT_OK || o == NULL) {
         return;
     }
     if (o->discards) {
-        erase_broadcast(data, o->channel, o->broadcast);
+        erase_broadcast(r, o->channel, o->broadcast);
     }
-    if (o->more) {
-        retention_left(data);
+    retention_event(r, event);
+    if (o->removed) { /* the fold has requested tasks, or changed them */
+        (void)task_offer(r->exports, o->channel, o->broadcast);
+        (void)task_offer(r->moves, o->channel, o->broadcast);
+        (void)task_offer(r->erasures, o->channel, o->broadcast);
     }
-    if (o->ended || record->body_case == WEIR__LIFECYCLE_RECORD__BODY_CHANNEL_LIMITS) {
-        retention_soon(data);
-    }
-    if (o->removed || (record->body_case == WEIR__LIFECYCLE_RECORD__BODY_TASK_STEP &&
-                       record->task_step->step == TASK_REQUEST)) {
-        tasks_wake(data);
-    }
-}
-
-static void close_timers(struct recordings *r)
-{
-    erase_close(r);
-    retention_close(r);
-    space_close(r);
-    tasks_close(r);
 }
 
 int recordings_start(struct node *node, struct recordings **ret_recordings, struct error *err)
@@ -62,42 +42,57 @@ int recordings_start(struct node *node, struct recordings **ret_recordings, stru
         return error_set(err, WEIR_ENOMEM, "recordings: out of memory");
     }
     r->node = node;
-    /* A timer that was never made may be closed. */
+    r->listener = (struct view_listener){.data = r, .event = on_event};
+    views_listen(node->views, VIEW_LIFECYCLE, &r->listener);
     int rc = erase_open(r, err);
     rc = rc == 0 ? retention_open(r, err) : rc;
     rc = rc == 0 ? space_open(r, err) : rc;
-    rc = rc == 0 ? tasks_open(r, err) : rc;
+    rc = rc == 0 ? task_queue_new(node, &export_work, r, &r->exports, err) : rc;
+    rc = rc == 0 ? task_queue_new(node, &move_work, r, &r->moves, err) : rc;
+    rc = rc == 0 ? task_queue_new(node, &bucket_erase_work, r, &r->erasures, err) : rc;
     if (rc != 0) {
-        close_timers(r);
-        free(r);
+        recordings_stop(r, NULL, NULL);
         return rc;
     }
-    r->listener = (struct view_listener){.data = r, .event = on_event};
-    views_listen(node->views, VIEW_LIFECYCLE, &r->listener);
     *ret_recordings = r;
     return 0;
 }
 
 void recordings_maybe_stopped(struct recordings *r)
 {
-    if (r->stop_cb == NULL || r->erase.running || r->retention.submitting || tasks_busy(r)) {
-        return;
-    }
     void (*cb)(void *data) = r->stop_cb;
     void *data = r->stop_data;
+    if (r->erase.running || r->n_closing > 0) {
+        return;
+    }
     erase_free(r);
-    free(r->retention.list);
     free(r);
-    cb(data);
+    if (cb != NULL) {
+        cb(data);
+    }
+}
+
+static void on_queue_freed(void *data)
+{
+    struct recordings *r = data;
+    r->n_closing--;
+    recordings_maybe_stopped(r);
 }
 
 void recordings_stop(struct recordings *r, void (*cb)(void *data), void *data)
 {
+    struct task_queue *const queues[] = {r->exports, r->moves, r->erasures, r->retention.queue};
+    const unsigned n = sizeof(queues) / sizeof(queues[0]);
     r->stopping = true;
-    views_unlisten(&r->listener);
-    bucket_abort(r->node->bucket);
-    close_timers(r);
     r->stop_cb = cb;
     r->stop_data = data;
-    recordings_maybe_stopped(r);
+    views_unlisten(&r->listener);
+    bucket_abort(r->node->bucket);
+    erase_close(r);
+    retention_close(r);
+    space_close(r);
+    r->n_closing = n;
+    for (unsigned i = 0; i < n; i++) {
+        task_queue_free(queues[i], on_queue_freed, r);
+    }
 }

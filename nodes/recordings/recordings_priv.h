@@ -3,21 +3,17 @@
 #define NODES_RECORDINGS_PRIV_H
 
 #include "base/metrics.h"
+#include "base/scheduler.h"
+#include "nodes/common/task_queue.h"
 #include "nodes/recordings/recordings.h"
 #include "store/store.h"
 #include "views/recording/recording.h"
-
-/* Produces the record with its channel as the key. */
-int recordings_submit(const struct recordings *r, const Weir__LifecycleRecord *record,
-                      struct view_submit *submit, view_submit_cb cb);
-/* This node's place in the cluster's list. Later ones wait longer, so that mostly one acts. */
-uint64_t recordings_rank(const struct recordings *r);
 
 /* --- erase.c: removes cut, deleted and moved media from this node --- */
 
 struct erase {
     struct recordings *recordings;
-    struct env_timer timer;
+    struct work work;
     struct store_erase store;
     void *folders;      /* tree of all that have had such media */
     struct list queue;  /* those to look at */
@@ -33,44 +29,11 @@ void erase_close(struct recordings *r);
 /* Once it does not run. */
 void erase_free(struct recordings *r);
 
-/* --- task.c: claims tasks of the view and reports on them --- */
+/* --- export.c, move.c --- */
 
-struct task;
-struct task_work {
-    enum task_kind kind;
-    /* Sets `state`. Unless it fails, task_end follows later. */
-    int (*start)(struct task *t);
-    /* Makes task_end follow soon, or now. */
-    void (*abort)(struct task *t);
-    unsigned (*percent)(const struct task *t); /* may be NULL */
-};
-extern const struct task_work export_work, move_work;
-
-#define TASK_SLOTS 3 /* an export, a move, and an erasure in the bucket, which waits for no move */
-struct task {
-    struct recordings *recordings;
-    const struct task_work *work;
-    bool erases;
-    struct env_timer timer;
-    char channel[NAME_LEN_MAX + 1];
-    uint64_t broadcast;
-    int64_t epoch; /* 0: the slot is free */
-    void *state;   /* of the work; NULL: it has ended */
-    int status;
-    struct view_submit submit;
-    enum task_step step; /* the last one sent */
-    bool submitting, lost;
-    uint64_t reported_ns;
-};
-int tasks_open(struct recordings *r, struct error *err);
-/* The view's tasks may have changed. */
-void tasks_wake(struct recordings *r);
-void tasks_close(struct recordings *r);
-bool tasks_busy(const struct recordings *r);
-/* Fills in the task, and produces the step. */
-int task_submit(const struct task *t, Weir__TaskStep *step, struct view_submit *submit,
-                view_submit_cb cb);
-void task_end(struct task *t, int status);
+/* An erasure in the bucket has a queue of its own, so that it waits for no move. */
+extern const struct task_work export_work, move_work, bucket_erase_work;
+void recordings_log_task(const struct task *t, const char *event);
 
 /* --- retention.c: deletes what is too old or too much --- */
 
@@ -86,25 +49,18 @@ struct old {
 size_t retention_choose(struct old *list, size_t n, int64_t now_ms, int64_t keep_ms,
                         uint64_t bytes_max);
 
-enum retention_phase { RETENTION_RESTS, RETENTION_LISTS, RETENTION_DELETES };
 struct retention {
     struct recordings *recordings;
+    struct task_queue *queue;
     struct env_timer timer;
-    enum retention_phase phase;
-    struct lifecycle_place place;
-    struct old *list;
-    size_t n, cap, at;
-    uint64_t began_ns, allowed_ns,
-        due_ns; /* of this round; of the next: the earliest, and planned */
-    struct view_submit submit;
-    bool submitting;
-    bool left; /* a long broadcast may be deleted in part only */
+    uint64_t due_ns;     /* of the next round; UINT64_MAX: none is planned */
+    uint64_t allowed_ns; /* the earliest time for it */
+    bool wanted;         /* a round is due */
+    bool left;           /* a long broadcast may be deleted in part only */
 };
 int retention_open(struct recordings *r, struct error *err);
-/* Sizes or limits have changed. */
-void retention_soon(struct recordings *r);
-/* A record has left something of a deleted broadcast. */
-void retention_left(struct recordings *r);
+/* For every accepted record of `lifecycle`. */
+void retention_event(struct recordings *r, const struct view_event *event);
 void retention_close(struct recordings *r);
 
 /* --- space.c: warns before the disk is full --- */
@@ -127,7 +83,8 @@ struct recordings {
     struct view_listener listener;
     struct erase erase;
     struct retention retention;
-    struct task tasks[TASK_SLOTS];
+    struct task_queue *exports, *moves, *erasures;
+    unsigned n_closing; /* queues */
     bool stopping;
     void (*stop_cb)(void *data);
     void *stop_data;

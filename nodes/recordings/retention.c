@@ -1,30 +1,80 @@
-/* Retention: deletes recordings that exceed a limit of their channel or of the cluster, oldest first,
- * and asks for moves to the bucket.
+/* Retention: deletes recordings that exceed a limit of their channel or of the cluster, oldest
+ * first, and asks for moves to the bucket. It also continues long deletions, which take several
+ * records.
  *
- * Every node checks, every ten minutes and soon after a change. Nodes may differ while the
- * configuration is being changed; then the strictest one decides. The fold checks a recording's age
- * and the channel's limits again, so a wrong clock or an old view deletes nothing too early.
- *
- * Also carries on with long broadcasts, whose deletion takes more than one record. */
+ * A round is a task. It is due every ten minutes, and soon after a change. The fold checks a
+ * recording's age and the channel's limits again, so a wrong clock or an old view deletes nothing
+ * too early. */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/grow.h"
 #include "base/logging.h"
 #include "nodes/recordings/recordings_priv.h"
-#include "proto/lifecycle.pb-c.h"
 #include "proto/messages.h"
 
+#define CHANNEL  "retention" /* of the task */
+#define ID       1
 #define FIRST_US 1000000u
 #define ROUND_US 600000000ull
-#define RANK_US  1000000ull
 #define RESTS    20 /* times as long as the last round */
-#define PAGE_US  2000u
 #define PAGE     16
 #define DAY_MS   86400000
 
-static void on_timer(struct env_timer *timer);
+struct round {
+    struct work work;
+    struct lifecycle_place place;
+    struct old *list;
+    size_t n, cap, at;
+    uint64_t began_ns;
+};
+
+/* --- When --- */
+
+static void on_due(struct env_timer *timer)
+{
+    struct retention *r = timer->data;
+    r->due_ns = UINT64_MAX;
+    r->wanted = true;
+    if (task_offer(r->queue, CHANNEL, ID) != 0) {
+        env_timer_start(timer, FIRST_US, on_due);
+    }
+}
+
+/* The next round is due in `us` at the latest. */
+static void plan(struct retention *r, uint64_t us)
+{
+    uint64_t now_ns = env_now_ns(r->recordings->node->env);
+    r->due_ns = MIN(r->due_ns, now_ns + us * 1000);
+    uint64_t at_ns = r->left ? r->due_ns : MAX(r->due_ns, r->allowed_ns);
+    env_timer_start(&r->timer, at_ns > now_ns ? (at_ns - now_ns) / 1000 : 0, on_due);
+}
+
+static bool is_wanted(const struct task *t)
+{
+    const struct retention *r = t->owner;
+    return r->wanted || t->stored.exists;
+}
+
+void retention_event(struct recordings *recordings, const struct view_event *event)
+{
+    struct retention *r = &recordings->retention;
+    const struct lifecycle_outcome *o = event->outcome;
+    const Weir__LifecycleRecord *record = event->record;
+    bool claimed = record->body_case == WEIR__LIFECYCLE_RECORD__BODY_TASK_STEP &&
+                   record->task_step->kind == TASK_RETENTION &&
+                   record->task_step->step == TASK_CLAIM;
+    if (claimed && r->wanted && views_ready(recordings->node->views)) { /* that round is enough */
+        r->wanted = false;
+        plan(r, ROUND_US);
+    }
+    r->left = r->left || o->more;
+    if (o->more || o->ended || record->body_case == WEIR__LIFECYCLE_RECORD__BODY_CHANNEL_LIMITS) {
+        plan(r, 0);
+    }
+}
 
 /* --- Which --- */
 
@@ -53,25 +103,9 @@ size_t retention_choose(struct old *list, size_t n, int64_t now_ms, int64_t keep
     return chosen;
 }
 
-static int64_t keep_ms_of(const struct retention *t)
+static uint64_t cluster_bytes_max(const struct node *node)
 {
-    return (int64_t)t->recordings->node->config->media_retain_days * DAY_MS;
-}
-
-static uint64_t bytes_max_of(const struct retention *t)
-{
-    return (uint64_t)t->recordings->node->config->media_retain_gib << 30;
-}
-
-static void plan(struct retention *t, uint64_t us)
-{
-    uint64_t now_ns = env_now_ns(t->recordings->node->env);
-    uint64_t at_ns = now_ns + 1000 * (us + recordings_rank(t->recordings) * RANK_US);
-    t->due_ns = at_ns < t->due_ns ? at_ns : t->due_ns;
-    at_ns = t->due_ns > t->allowed_ns || t->left ? t->due_ns : t->allowed_ns;
-    if (t->phase == RETENTION_RESTS && !t->submitting) {
-        env_timer_start(&t->timer, at_ns > now_ns ? (at_ns - now_ns) / 1000 : 0, on_timer);
-    }
+    return (uint64_t)node->config->media_retain_gib << 30;
 }
 
 /* The lower one of the owner's limit and the quota; 0: none. */
@@ -81,35 +115,44 @@ static uint64_t channel_bytes_max(const struct node *node, const Weir__ChannelLi
     return (l->retain_mib != 0 && (mib == 0 || l->retain_mib < mib) ? l->retain_mib : mib) << 20;
 }
 
+static int recording_size(const struct node *node, struct recording *r, uint64_t *ret_bytes)
+{
+    Weir__ChannelLimits limits;
+    int64_t bytes = 0;
+    int rc = recording_limits(node->views, r->channel, &limits);
+    if (rc == 0 && (cluster_bytes_max(node) != 0 || channel_bytes_max(node, &limits) != 0)) {
+        rc = recording_bytes(r, &bytes);
+    }
+    *ret_bytes = (uint64_t)bytes;
+    return rc;
+}
+
 static int list_one(void *data, const char *channel, const struct lifecycle_broadcast *b)
 {
-    struct retention *t = data;
-    const struct node *node = t->recordings->node;
-    struct recording r = {0};
-    Weir__ChannelLimits limits;
-    int64_t bytes = 0, move_ms = b->ended_ms + node->config->s3_after_ms - env_wall_ms(node->env);
+    struct task *t = data;
+    struct round *round = t->state;
+    const struct node *node = t->node;
+    struct recording r;
     if (b->ended_ms == 0) {
         return 0;
     }
-    struct old *list = grow(t->list, t->n, &t->cap, sizeof(*list));
+    struct old *list = grow(round->list, round->n, &round->cap, sizeof(*list));
     if (list == NULL) {
         return WEIR_ENOMEM;
     }
-    t->list = list;
-    int rc = recording_limits(node->views, channel, &limits);
-    rc = rc == 0 ? recording_open(node->views, channel, b->id, &r) : rc;
-    if (rc == 0 && (bytes_max_of(t) != 0 || channel_bytes_max(node, &limits) != 0)) {
-        rc = recording_bytes(&r, &bytes);
-    }
+    round->list = list;
+    struct old *o = &list[round->n++];
+    *o = (struct old){.broadcast = b->id, .ended_ms = b->ended_ms};
+    memcpy(o->channel, channel, strlen(channel) + 1);
+    int rc = recording_open(node->views, channel, b->id, &r);
+    rc = rc == 0 ? recording_size(node, &r, &o->bytes) : rc;
     recording_close(&r);
-    bool moves = node->bucket != NULL && !r.in_bucket;
-    list[t->n] = (struct old){.broadcast = b->id,
-                              .bytes = (uint64_t)bytes,
-                              .ended_ms = b->ended_ms,
-                              .moves = moves && move_ms <= 0};
-    memcpy(list[t->n++].channel, channel, strlen(channel) + 1);
-    if (moves && move_ms > 0) {
-        plan(t, (uint64_t)move_ms * 1000);
+    if (rc == 0 && node->bucket != NULL && !r.in_bucket) {
+        int64_t move_ms = b->ended_ms + node->config->s3_after_ms - env_wall_ms(node->env);
+        o->moves = move_ms <= 0;
+        if (!o->moves) {
+            plan(t->owner, (uint64_t)move_ms * 1000);
+        }
     }
     return rc == WEIR_ENOTFOUND ? 0 : rc;
 }
@@ -127,86 +170,89 @@ static void mark(struct old *list, size_t n, int64_t now_ms, int64_t keep_ms, ui
 }
 
 /* The recordings of a channel are neighbours in the list. */
-static void choose(struct retention *t)
+static void choose(const struct node *node, struct old *list, size_t n)
 {
-    const struct node *node = t->recordings->node;
     int64_t now_ms = env_wall_ms(node->env);
     Weir__ChannelLimits l;
-    for (size_t from = 0, to = 0; from < t->n; from = to) {
-        while (to < t->n && strcmp(t->list[to].channel, t->list[from].channel) == 0) {
+    for (size_t from = 0, to = 0; from < n; from = to) {
+        while (to < n && strcmp(list[to].channel, list[from].channel) == 0) {
             to++;
         }
-        if (recording_limits(node->views, t->list[from].channel, &l) == 0) {
-            mark(t->list + from, to - from, now_ms, (int64_t)l.retain_days * DAY_MS,
+        if (recording_limits(node->views, list[from].channel, &l) == 0) {
+            mark(list + from, to - from, now_ms, (int64_t)l.retain_days * DAY_MS,
                  channel_bytes_max(node, &l), l.version + 1);
         }
     }
-    mark(t->list, t->n, now_ms, keep_ms_of(t), bytes_max_of(t), 0);
-}
-
-/* --- Records --- */
-
-static void on_folded(struct view_submit *submit, int status, enum verdict verdict)
-{
-    struct retention *t = submit->data;
-    const struct old *o = t->phase != RETENTION_RESTS ? &t->list[t->at - 1] : NULL;
-    if (status == 0 && verdict == VERDICT_OK && o != NULL && o->deletes) {
-        log_info("recording_deleted",
-                 "channel=%s broadcast=%016" PRIx64 " ended_ms=%" PRId64 " bytes=%" PRIu64,
-                 o->channel, o->broadcast, o->ended_ms, o->bytes);
-    }
-    if (status != 0) {
-        plan(t, FIRST_US);
-        t->at = t->n; /* the choice may be outdated by now */
-    }
-    t->submitting = false;
-    if (t->recordings->stopping) {
-        recordings_maybe_stopped(t->recordings);
-    } else {
-        env_timer_start(&t->timer, 0, on_timer);
-    }
-}
-
-/* True: a record is on its way. */
-static bool submit(struct retention *t, const struct old *o)
-{
-    struct views *views = t->recordings->node->views;
-    uint32_t rules =
-        views_rules(views, VIEW_LIFECYCLE, views_partition(views, VIEW_LIFECYCLE, o->channel));
-    Weir__BroadcastDelete m = WEIR__BROADCAST_DELETE__INIT;
-    Weir__TaskStep move = WEIR__TASK_STEP__INIT;
-    Weir__LifecycleRecord r = WEIR__LIFECYCLE_RECORD__INIT;
-    r.channel = message_text(o->channel);
-    if (o->deletes && rules >= VIEW_RULES_2) {
-        m.broadcast_id = o->broadcast;
-        m.by = message_text("retention");
-        m.min_age_ms = o->min_age_ms;
-        m.limits_version = rules >= VIEW_RULES_7 ? o->limits_version : 0;
-        r.body_case = WEIR__LIFECYCLE_RECORD__BODY_BROADCAST_DELETE;
-        r.broadcast_delete = &m;
-    } else if (o->moves && rules >= VIEW_RULES_7) {
-        move.broadcast_id = o->broadcast;
-        move.kind = TASK_BUCKET;
-        r.body_case = WEIR__LIFECYCLE_RECORD__BODY_TASK_STEP;
-        r.task_step = &move;
-    } else {
-        return false;
-    }
-    t->submit.data = t;
-    t->submitting = recordings_submit(t->recordings, &r, &t->submit, on_folded) == 0;
-    return t->submitting;
+    mark(list, n, now_ms, (int64_t)node->config->media_retain_days * DAY_MS,
+         cluster_bytes_max(node), 0);
 }
 
 /* --- A round --- */
 
-static void rest(struct retention *t)
+/* False: there is nothing to write for it. */
+static bool write_record(struct task *t, const struct old *o, task_step_cb next)
 {
-    free(t->list);
-    t->list = NULL;
-    t->n = t->cap = t->at = 0;
-    t->place = (struct lifecycle_place){0};
-    t->phase = RETENTION_RESTS;
-    plan(t, ROUND_US);
+    bool has_tasks = recording_supported(t->node->views, o->channel);
+    if (o->deletes && views_support(t->node->views, VIEW_LIFECYCLE, o->channel, VIEW_RULES_2)) {
+        Weir__BroadcastDelete m = WEIR__BROADCAST_DELETE__INIT;
+        m.broadcast_id = o->broadcast;
+        m.by = message_text("retention");
+        m.min_age_ms = o->min_age_ms;
+        m.limits_version = has_tasks ? o->limits_version : 0;
+        task_write(t, VIEW_LIFECYCLE, o->channel, &m.base, next);
+        return true;
+    }
+    if (o->moves && has_tasks) {
+        Weir__TaskStep m = WEIR__TASK_STEP__INIT;
+        m.broadcast_id = o->broadcast;
+        m.kind = TASK_BUCKET;
+        task_write(t, VIEW_LIFECYCLE, o->channel, &m.base, next);
+        return true;
+    }
+    return false;
+}
+
+static void on_applied(struct task *t);
+
+static void apply_choice(struct task *t)
+{
+    struct round *round = t->state;
+    while (round->at < round->n) {
+        if (write_record(t, &round->list[round->at++], on_applied)) {
+            return;
+        }
+    }
+    task_end(t, 0);
+}
+
+static void on_applied(struct task *t)
+{
+    const struct round *round = t->state;
+    const struct old *o = &round->list[round->at - 1];
+    if (t->write_verdict == VERDICT_OK && o->deletes) {
+        log_info("recording_deleted",
+                 "channel=%s broadcast=%016" PRIx64 " ended_ms=%" PRId64 " bytes=%" PRIu64,
+                 o->channel, o->broadcast, o->ended_ms, o->bytes);
+    }
+    apply_choice(t);
+}
+
+static void list_page(struct work *work)
+{
+    struct task *t = work->data;
+    struct round *round = t->state;
+    struct retention *r = t->owner;
+    int rc = lifecycle_listed(t->node->views, &round->place, PAGE, list_one, t);
+    if (rc < 0) {
+        log_warn("retention_failed", "error=\"%s\"", error_name(rc));
+        task_end(t, rc);
+    } else if (rc > 0) {
+        work_start(work, 0, list_page);
+    } else {
+        r->allowed_ns = round->began_ns + RESTS * (env_now_ns(t->node->env) - round->began_ns);
+        choose(t->node, round->list, round->n);
+        apply_choice(t);
+    }
 }
 
 static int take_left(void *data, const char *channel, uint64_t broadcast, bool more)
@@ -217,85 +263,65 @@ static int take_left(void *data, const char *channel, uint64_t broadcast, bool m
     return more;
 }
 
-/* True: a record is on its way. */
-static bool delete_left(struct retention *t)
+static void continue_deletions(struct task *t)
 {
-    struct views *views = t->recordings->node->views;
+    struct retention *r = t->owner;
+    struct round *round = t->state;
+    struct views *views = t->node->views;
     struct old left;
-    for (uint32_t i = 0; i < views_partitions(views, VIEW_LIFECYCLE) && t->left; i++) {
-        if (lifecycle_deleted(views, i, 0, take_left, &left) == 1) {
-            return submit(t, &left);
+    for (uint32_t i = 0; r->left && i < views_partitions(views, VIEW_LIFECYCLE); i++) {
+        if (lifecycle_deleted(views, i, 0, take_left, &left) == 1 &&
+            write_record(t, &left, continue_deletions)) {
+            return;
         }
     }
-    t->left = false;
-    return false;
+    r->left = false;
+    round->began_ns = env_now_ns(t->node->env);
+    work_start(&round->work, 0, list_page);
 }
 
-void retention_soon(struct recordings *r)
+static void round_start(struct task *t)
 {
-    plan(&r->retention, 0);
-}
-
-void retention_left(struct recordings *r)
-{
-    r->retention.left = true;
-    retention_soon(r);
-}
-
-static void page(struct retention *t)
-{
-    const struct node *node = t->recordings->node;
-    int rc = lifecycle_listed(node->views, &t->place, PAGE, list_one, t);
-    if (rc < 0) {
-        log_warn("retention_failed", "error=\"%s\"", error_name(rc));
-        rest(t);
-        return;
-    }
-    if (rc == 0) {
-        choose(t);
-        t->phase = RETENTION_DELETES;
-        t->allowed_ns = t->began_ns + RESTS * (env_now_ns(node->env) - t->began_ns);
-    }
-    env_timer_start(&t->timer, PAGE_US, on_timer);
-}
-
-static void on_timer(struct env_timer *timer)
-{
-    struct retention *t = timer->data;
-    if (!views_current(t->recordings->node->views)) {
-        env_timer_start(timer, FIRST_US, on_timer);
-    } else if (t->phase == RETENTION_LISTS) {
-        page(t);
-    } else if (t->phase == RETENTION_DELETES) {
-        while (t->at < t->n) {
-            if (submit(t, &t->list[t->at++])) {
-                return;
-            }
-        }
-        rest(t);
-    } else if (!delete_left(t)) {
-        t->phase = RETENTION_LISTS;
-        t->began_ns = env_now_ns(t->recordings->node->env);
-        t->due_ns = UINT64_MAX;
-        page(t);
+    struct retention *r = t->owner;
+    struct round *round = t->state;
+    r->wanted = false;
+    plan(r, ROUND_US);
+    round->work.data = t;
+    if (work_init(t->node->env, &round->work) != 0) {
+        task_end(t, WEIR_ENOMEM);
+    } else {
+        continue_deletions(t);
     }
 }
 
-int retention_open(struct recordings *r, struct error *err)
+static void round_cleanup(struct task *t)
 {
-    struct retention *t = &r->retention;
-    t->recordings = r;
-    if (env_timer_init(r->node->env, &t->timer) != 0) {
+    struct round *round = t->state;
+    work_close(&round->work);
+    free(round->list);
+}
+
+static const struct task_work round_work = {.kind = TASK_RETENTION,
+                                            .running_max = 1,
+                                            .unclaimed_ms = 500,
+                                            .state_size = sizeof(struct round),
+                                            .wanted = is_wanted,
+                                            .start = round_start,
+                                            .cleanup = round_cleanup};
+
+int retention_open(struct recordings *recordings, struct error *err)
+{
+    struct retention *r = &recordings->retention;
+    *r = (struct retention){
+        .recordings = recordings, .timer.data = r, .due_ns = UINT64_MAX, .left = true};
+    if (env_timer_init(recordings->node->env, &r->timer) != 0) {
         return error_set(err, WEIR_ENOMEM, "recordings: out of memory");
     }
-    t->timer.data = t;
-    t->left = true;
-    t->due_ns = UINT64_MAX;
-    plan(t, FIRST_US);
-    return 0;
+    plan(r, FIRST_US);
+    return task_queue_new(recordings->node, &round_work, r, &r->queue, err);
 }
 
-void retention_close(struct recordings *r)
+void retention_close(struct recordings *recordings)
 {
-    env_timer_close(&r->retention.timer);
+    env_timer_close(&recordings->retention.timer);
 }

@@ -7,7 +7,8 @@
  *
  * Secrets are 32 random bytes in base64url (43 characters) behind a name, which locates the holder
  * without an index over all partitions. Tokens are `wt_<user>_<43>`, stream keys
- * `live_<channel>_<43>`. Only BLAKE2b-256 of the whole string is stored. New tokens are in lower case, because tmi.js sends them so; over 200 random bits remain. */
+ * `live_<channel>_<43>`. Only BLAKE2b-256 of the whole string is stored. New tokens are in lower
+ * case, because tmi.js sends them so; over 200 random bits remain. */
 #ifndef VIEWS_ACCOUNTS_ACCOUNTS_H
 #define VIEWS_ACCOUNTS_ACCOUNTS_H
 
@@ -94,6 +95,8 @@ int accounts_channel(struct views *views, const char *name, struct account_chann
 /* Finds the token's user; WEIR_EAUTH when it is malformed, unknown, revoked or expired. */
 int accounts_by_token(struct views *views, const char *token,
                       struct account_identity *ret_identity);
+/* The name in a token; false: it is malformed. Pure. */
+bool account_token_user(const char *token, char ret_user[NAME_LEN_MAX + 1]);
 /* Waits until accounts_by_token covers every change of this token that any node acknowledged before
  * the call: see views_catch_up. WEIR_EAUTH: malformed. */
 int accounts_catch_up(struct views *views, const char *token, struct view_catch_up *req,

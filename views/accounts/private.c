@@ -8,25 +8,10 @@
 #include "views/fold.h"
 #include "views/text.h"
 
-static const char *const kinds[] = {
-    [WEIR__PRIVATE_RECORD__BODY_PASSWORD] = "password",
-    [WEIR__PRIVATE_RECORD__BODY_EMAIL] = "email",
-    [WEIR__PRIVATE_RECORD__BODY_FACTOR] = "factor",
-    [WEIR__PRIVATE_RECORD__BODY_MAIL] = "mail",
-    [WEIR__PRIVATE_RECORD__BODY_LINK] = "link",
-    [WEIR__PRIVATE_RECORD__BODY_PICTURE] = "picture",
-    [WEIR__PRIVATE_RECORD__BODY_NOTIFY] = "notify",
-    [WEIR__PRIVATE_RECORD__BODY_DEVICE] = "device",
-    [WEIR__PRIVATE_RECORD__BODY_LIVE] = "live",
-    [WEIR__PRIVATE_RECORD__BODY_REPORT] = "report",
-    [WEIR__PRIVATE_RECORD__BODY_LADDER] = "ladder",
-    [WEIR__PRIVATE_RECORD__BODY_PLACEHOLDER] = "placeholder",
-    [WEIR__PRIVATE_RECORD__BODY_TARGET] = "target",
-    [WEIR__PRIVATE_RECORD__BODY_LANGUAGES] = "languages",
-    [WEIR__PRIVATE_RECORD__BODY_CHATTER] = "chatter",
-    [WEIR__PRIVATE_RECORD__BODY_EMOTE] = "emote",
-    [WEIR__PRIVATE_RECORD__BODY_ADDRESS] = "address",
-};
+static const char *kind_name(Weir__PrivateRecord__BodyCase kind)
+{
+    return protobuf_c_message_descriptor_get_field(&weir__private_record__descriptor, kind)->name;
+}
 
 /* Letters, digits, _ and at most one dot: the name of a user and a credential. */
 static bool name_good(const char *name)
@@ -92,14 +77,17 @@ static bool is_erased(const Weir__PrivateRecord *r)
         return r->emote->webp.len == 0;
     case WEIR__PRIVATE_RECORD__BODY_ADDRESS:
         return r->address->user[0] == '\0';
+    case WEIR__PRIVATE_RECORD__BODY_SETTING:
+        return r->setting->value[0] == '\0';
     default:
         return true;
     }
 }
 
-void private_key(const Weir__PrivateRecord *r, char ret_key[PRIVATE_KEY_MAX])
+void private_key(Weir__PrivateRecord__BodyCase kind, const char *name,
+                 char ret_key[PRIVATE_KEY_MAX])
 {
-    (void)snprintf(ret_key, PRIVATE_KEY_MAX, "%s/%s", kinds[r->body_case], r->name);
+    (void)snprintf(ret_key, PRIVATE_KEY_MAX, "%s/%s", kind_name(kind), name);
 }
 
 /* --- The fold --- */
@@ -146,6 +134,8 @@ static const struct record_type types[] = {
     {WEIR__PRIVATE_RECORD__BODY_CHATTER, VIEW_RULES_1, fold_any_row},
     {WEIR__PRIVATE_RECORD__BODY_EMOTE, VIEW_RULES_1, fold_any_row},
     {WEIR__PRIVATE_RECORD__BODY_ADDRESS, VIEW_RULES_1, fold_any_row},
+    /* From level 8 on. */
+    {WEIR__PRIVATE_RECORD__BODY_SETTING, VIEW_RULES_1, fold_any_row},
 };
 
 static int private_fold(void *state, struct fold_txn *txn, const struct fold_record *record,
@@ -199,7 +189,7 @@ int private_get(struct views *views, Weir__PrivateRecord__BodyCase kind, const c
     if (views_partitions(views, VIEW_PRIVATE) == 0) {
         return WEIR_EUNAVAILABLE;
     }
-    (void)snprintf(key, sizeof(key), "%s/%s", kinds[kind], name);
+    private_key(kind, name, key);
     int rc = views_read_begin(views, VIEW_PRIVATE, views_partition(views, VIEW_PRIVATE, key), &txn);
     if (rc != 0) {
         return rc;

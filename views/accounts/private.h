@@ -9,6 +9,8 @@
 #include "proto/private.pb-c.h"
 #include "views/views.h"
 
+#define PRIVATE_BODY(name) WEIR__PRIVATE_RECORD__BODY_##name
+
 #define PRIVATE_KEY_MAX  64
 #define PRIVATE_NAME_MAX 48 /* bytes: letters, digits, _ and at most one dot */
 
@@ -35,6 +37,7 @@ struct private_place {
 int private_slice(struct views *views, Weir__PrivateRecord__BodyCase kind,
                   struct private_place *place, unsigned max, private_cb cb, void *data);
 /* The key to produce a record under. Pure. */
-void private_key(const Weir__PrivateRecord *record, char ret_key[PRIVATE_KEY_MAX]);
+void private_key(Weir__PrivateRecord__BodyCase kind, const char *name,
+                 char ret_key[PRIVATE_KEY_MAX]);
 
 #endif

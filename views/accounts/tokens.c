@@ -335,6 +335,11 @@ int accounts_by_token(struct views *views, const char *token, struct account_ide
     return rc == WEIR_ENOTFOUND ? WEIR_EAUTH : rc;
 }
 
+bool account_token_user(const char *token, char ret_user[NAME_LEN_MAX + 1])
+{
+    return account_secret_name(token, ACCOUNT_TOKEN_PREFIX, ret_user);
+}
+
 int accounts_catch_up(struct views *views, const char *token, struct view_catch_up *req,
                       view_catch_up_cb cb)
 {

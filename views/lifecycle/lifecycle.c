@@ -485,7 +485,7 @@ RECORD_ROW(recording_fold_cut)
 RECORD_ROW(recording_fold_clip)
 RECORD_ROW(recording_fold_clip_delete)
 RECORD_ROW(recording_fold_limits)
-RECORD_ROW(recording_fold_task)
+RECORD_ROW(task_fold)
 
 static const struct record_type types[] = {
     {WEIR__LIFECYCLE_RECORD__BODY_SESSION_CLAIM, VIEW_RULES_1, fold_claim_row},
@@ -500,7 +500,7 @@ static const struct record_type types[] = {
     {WEIR__LIFECYCLE_RECORD__BODY_CLIP_CREATE, VIEW_RULES_7, recording_fold_clip_row},
     {WEIR__LIFECYCLE_RECORD__BODY_CLIP_DELETE, VIEW_RULES_7, recording_fold_clip_delete_row},
     {WEIR__LIFECYCLE_RECORD__BODY_CHANNEL_LIMITS, VIEW_RULES_7, recording_fold_limits_row},
-    {WEIR__LIFECYCLE_RECORD__BODY_TASK_STEP, VIEW_RULES_7, recording_fold_task_row},
+    {WEIR__LIFECYCLE_RECORD__BODY_TASK_STEP, VIEW_RULES_7, task_fold_row},
 };
 
 static int tell_room(struct lifecycle_fold *f, const char *kind)

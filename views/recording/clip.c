@@ -106,7 +106,7 @@ static int round_out(struct recording *r, const Weir__ClipCreate *m, struct reco
     s = *ret;
     if (recording_kept(r, s).position_us + SLACK_US < CLIP_MS_MIN * 1000 ||
         !recording_next_kept(r, &s, &kept)) {
-        return VERDICT_ORDER;
+        return fold_rules(r->txn) >= VIEW_RULES_8 ? VERDICT_TOO_SHORT : VERDICT_ORDER;
     }
     ret->from = kept.from;
     return 0;
@@ -146,11 +146,17 @@ int recording_fold_clip(struct lifecycle_fold *f, const Weir__ClipCreate *m)
     text_copy(clip.by, sizeof(clip.by), m->by);
     text_copy(clip.title, sizeof(clip.title), m->title);
     rc = recording_of_record(f, m->broadcast_id, &r);
-    rc = rc != 0 ? rc : r.deleted ? VERDICT_NOT_FOUND : round_out(&r, m, &clip.span);
+    if (rc == 0 && r.deleted) {
+        return VERDICT_NOT_FOUND;
+    }
+    rc = rc == 0 ? round_out(&r, m, &clip.span) : rc;
     rc = rc == 0 ? recording_span_bytes(&r, &clip.span, &clip.bytes) : rc;
     rc = rc == 0 ? recording_limits_get(f->txn, f->name, &limits) : rc;
-    if (rc != 0 || limits.no_clips) {
-        return rc != 0 ? rc : VERDICT_PAUSED;
+    if (rc != 0) {
+        return rc;
+    }
+    if (limits.no_clips) {
+        return fold_rules(f->txn) >= VIEW_RULES_8 ? VERDICT_CLIPS_OFF : VERDICT_PAUSED;
     }
     limits.clip_bytes += clip.bytes;
     r.n_clips++;

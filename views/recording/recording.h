@@ -11,6 +11,7 @@
 
 #include "proto/lifecycle.pb-c.h"
 #include "views/lifecycle/lifecycle.h"
+#include "views/lifecycle/task.h"
 
 #define RECORDING_CUTS_MAX 1000 /* separate ones */
 #define RECORDING_MS_MAX   (1ll << 40)
@@ -134,26 +135,9 @@ int recordings_edited(struct views *views, uint32_t partition, recording_name_cb
 
 /* --- Tasks (recording_task.c) --- */
 
-#define TASK_LEASE_MS      10000
-#define TASK_NEVER         INT64_MAX /* Task.due_ms of an export that has failed */
-#define TASK_ERROR_MAX     200
 #define EXPORT_PIECE_BYTES (1u << 20)
-
-/* Both are stored in records. */
-enum task_kind { TASK_EXPORT, TASK_BUCKET, TASK_KINDS };
-enum task_step {
-    TASK_REQUEST,
-    TASK_CLAIM,
-    TASK_PROGRESS,
-    TASK_DONE,
-    TASK_FAILED,
-    TASK_REFUSED,
-    TASK_STEPS
-};
 /* The task belongs to `r`. */
 int recording_task(struct recording *r, enum task_kind kind, Weir__Task **ret_task);
-typedef int (*recording_task_cb)(void *data, const Weir__Task *task);
-int recording_tasks(struct views *views, enum task_kind kind, recording_task_cb cb, void *data);
 void recording_index_name(uint64_t broadcast, int64_t epoch, uint32_t piece,
                           char ret_name[LIFECYCLE_OBJECT_MAX + 1]);
 int recording_index_piece(struct recording *r, uint32_t piece, struct lifecycle_object *ret_object);

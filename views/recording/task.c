@@ -1,43 +1,15 @@
-/* Tasks: long work on an ended recording.
- *
- *   request -> claim -> progress ... -> done
- *                ^---------------------- failed, or the lease has ended
- *
- * The offset of a claim is its epoch; steps of earlier epochs are rejected. A change of the recording
- * leaves a claim on the bucket in force, so that no upload overtakes the erasure. */
+/* Tasks on an ended recording (views/lifecycle/task.h). A change of the recording leaves a claim on
+ * the bucket in force, so that no upload overtakes the erasure. */
 #include <inttypes.h>
 #include <stdio.h>
 
 #include "views/recording/priv.h"
 
-#define RETRY_MS            1000
-#define DOUBLINGS_MAX       9
 #define EXPORT_FAILURES_MAX 6
-
-static void task_key(struct view_key *k, enum task_kind kind, const struct recording *r)
-{
-    view_key_begin(k, 'w', "");
-    view_key_number(k, kind);
-    if (r != NULL) {
-        view_key_text(k, r->channel);
-        view_key_number(k, (int64_t)r->id);
-    }
-}
 
 int recording_task(struct recording *r, enum task_kind kind, Weir__Task **ret_task)
 {
-    struct view_key k;
-    task_key(&k, kind, r);
-    int rc = value_get(r->txn, &k, &weir__task__descriptor, ret_task);
-    return rc == 0 && (*ret_task)->broadcast_id == 0 ? WEIR_ENOTFOUND : rc;
-}
-
-/* NULL deletes it. */
-static int task_put(const struct recording *r, enum task_kind kind, const Weir__Task *task)
-{
-    struct view_key k;
-    task_key(&k, kind, r);
-    return task != NULL ? value_put(r->txn, &k, &task->base) : fold_delete(r->txn, k.data, k.len);
+    return task_get(r->txn, kind, r->channel, r->id, ret_task);
 }
 
 int recording_request(struct recording *r, enum task_kind kind, bool erases)
@@ -47,13 +19,11 @@ int recording_request(struct recording *r, enum task_kind kind, bool erases)
     if (rc != 0 && rc != WEIR_ENOTFOUND) {
         return rc;
     }
-    t->channel = message_text(r->channel);
-    t->broadcast_id = r->id;
     t->erases |= erases;
     t->again |= erases && t->epoch != 0;
     t->failures = 0;
     t->due_ms = t->epoch != 0 ? t->due_ms : 0;
-    return task_put(r, kind, t);
+    return task_put(r->txn, kind, t);
 }
 
 int recording_drop_export(struct recording *r, int64_t offset)
@@ -63,7 +33,7 @@ int recording_drop_export(struct recording *r, int64_t offset)
     r->index_bytes = 0;
     int rc = recording_drop_keys(r, 'h');
     rc = rc == 0 ? recording_task(r, TASK_EXPORT, &t) : rc;
-    rc = rc == 0 ? task_put(r, TASK_EXPORT, NULL) : rc;
+    rc = rc == 0 ? task_delete(r->txn, TASK_EXPORT, t) : rc;
     rc = rc == 0 && !r->deleted ? recording_request(r, TASK_EXPORT, false) : rc;
     return rc == WEIR_ENOTFOUND ? 0 : rc;
 }
@@ -72,31 +42,26 @@ int recording_drop_export(struct recording *r, int64_t offset)
 
 static int request(struct recording *r, const Weir__TaskStep *m)
 {
-    bool late_upload =
-        m->kind == TASK_BUCKET && m->epoch != 0; /* of a node that has lost its claim */
-    if (!late_upload && (m->kind == TASK_BUCKET ? r->in_bucket : r->index_bytes > 0)) {
+    bool to_bucket = m->kind == TASK_BUCKET;
+    bool late_upload = to_bucket && m->epoch != 0; /* of a node that has lost its claim */
+    bool made = to_bucket ? r->in_bucket : r->index_bytes > 0;
+    if (made && !late_upload) {
         return VERDICT_EXISTS;
     }
-    if (late_upload ? !r->in_bucket : r->deleted) {
+    if (late_upload ? !made : r->deleted) {
         return VERDICT_NOT_FOUND;
     }
     if (!r->deleted && r->broadcast.ended_ms == 0) {
         return VERDICT_ORDER;
     }
-    r->in_bucket |= m->kind == TASK_BUCKET;
+    r->in_bucket |= to_bucket;
     int rc = recording_request(r, m->kind, late_upload);
     return rc == 0 ? recording_save(r) : rc;
 }
 
-static int claim(struct lifecycle_fold *f, struct recording *r, enum task_kind kind, Weir__Task *t)
+static int restart_export(struct recording *r, Weir__Task *t)
 {
-    t->epoch = f->record->offset;
-    t->again = false;
-    t->percent = 0;
     t->index_bytes = 0;
-    if (kind != TASK_EXPORT) {
-        return 0;
-    }
     r->export_epoch = t->epoch;
     int rc = recording_drop_keys(r, 'h');
     return rc == 0 ? recording_save(r) : rc;
@@ -135,7 +100,7 @@ static int add_piece(const struct recording *r, Weir__Task *t, const Weir__TaskS
 static int finish(struct lifecycle_fold *f, struct recording *r, enum task_kind kind,
                   const Weir__Task *t)
 {
-    int rc = task_put(r, kind, NULL);
+    int rc = task_delete(r->txn, kind, t);
     if (kind == TASK_EXPORT) {
         r->index_bytes = t->index_bytes;
     } else if (rc == 0 && !r->moved) {
@@ -146,51 +111,37 @@ static int finish(struct lifecycle_fold *f, struct recording *r, enum task_kind 
     return rc == 0 ? recording_save(r) : rc;
 }
 
-static void release(Weir__Task *t, const Weir__TaskStep *m, int64_t now_ms)
-{
-    t->epoch = 0;
-    t->due_ms = 0;
-    if (!t->again) {
-        t->error = m->error;
-        t->due_ms =
-            now_ms + (RETRY_MS << (t->failures < DOUBLINGS_MAX ? t->failures : DOUBLINGS_MAX));
-        t->failures++;
-    }
-    if (m->kind == TASK_EXPORT && (m->step == TASK_REFUSED || t->failures >= EXPORT_FAILURES_MAX)) {
-        t->due_ms = TASK_NEVER;
-    }
-}
-
 int recording_fold_task(struct lifecycle_fold *f, const Weir__TaskStep *m)
 {
     struct recording r;
     Weir__Task *t = NULL;
-    int64_t now_ms = f->record->append_ms;
-    if (m->kind >= TASK_KINDS || m->step >= TASK_STEPS || m->percent > 100 ||
-        !text_valid_within(m->error, TASK_ERROR_MAX)) {
-        return VERDICT_MALFORMED;
-    }
     int rc = recording_of_record(f, m->broadcast_id, &r);
-    if (rc != 0 || m->step == TASK_REQUEST) {
-        return rc != 0 ? rc : request(&r, m);
+    if (rc != 0) {
+        return rc;
+    }
+    if (m->step == TASK_REQUEST) {
+        return request(&r, m);
     }
     rc = recording_verdict(recording_task(&r, m->kind, &t));
-    if (rc != 0 ||
-        (m->step == TASK_CLAIM ? now_ms < t->due_ms : t->epoch == 0 || m->epoch != t->epoch)) {
-        return rc != 0 ? rc : VERDICT_FENCED;
+    if (rc == 0) {
+        rc = (int)task_advance(t, m, f->record);
     }
-    t->due_ms = now_ms + TASK_LEASE_MS;
-    if (m->step == TASK_CLAIM) {
-        rc = claim(f, &r, m->kind, t);
-    } else if (m->step == TASK_PROGRESS) {
-        t->percent = m->percent;
-        rc = m->size > 0 ? add_piece(&r, t, m) : 0;
-    } else if (m->step == TASK_DONE && !t->again) {
+    if (rc != 0) {
+        return rc;
+    }
+    bool released = t->epoch == 0, exports = m->kind == TASK_EXPORT;
+    if (m->step == TASK_DONE && !released) {
         return finish(f, &r, m->kind, t);
-    } else {
-        release(t, m, now_ms);
     }
-    return rc == 0 ? task_put(&r, m->kind, t) : rc;
+    if (m->step == TASK_CLAIM && exports) {
+        rc = restart_export(&r, t);
+    } else if (m->step == TASK_PROGRESS && m->size > 0) {
+        rc = add_piece(&r, t, m);
+    } else if (released && exports &&
+               (m->step == TASK_REFUSED || t->failures >= EXPORT_FAILURES_MAX)) {
+        t->due_ms = TASK_NEVER;
+    }
+    return rc == 0 ? task_put(r.txn, m->kind, t) : rc;
 }
 
 /* --- Queries --- */
@@ -204,37 +155,4 @@ int recording_index_piece(struct recording *r, uint32_t piece, struct lifecycle_
     view_key_number(&k, piece);
     int rc = fold_read(r->txn, k.data, k.len, &value, &len);
     return rc == 0 ? lifecycle_decode_object(value, len, ret_object) : rc;
-}
-
-struct tasks {
-    struct fold_txn *txn;
-    recording_task_cb cb;
-    void *data;
-};
-
-static int visit_task(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
-                      size_t len)
-{
-    const struct tasks *w = data;
-    Weir__Task *t = NULL;
-    (void)key;
-    (void)key_len;
-    int rc = value_unpack(w->txn, value, len, &weir__task__descriptor, &t);
-    return rc == 0 ? w->cb(w->data, t) : rc;
-}
-
-int recording_tasks(struct views *views, enum task_kind kind, recording_task_cb cb, void *data)
-{
-    struct tasks w = {.cb = cb, .data = data};
-    struct view_key k;
-    int rc = 0;
-    task_key(&k, kind, NULL);
-    for (uint32_t i = 0; rc == 0 && i < views_partitions(views, VIEW_LIFECYCLE); i++) {
-        rc = views_read_begin(views, VIEW_LIFECYCLE, i, &w.txn);
-        if (rc == 0) {
-            rc = fold_scan(w.txn, k.data, k.len, false, visit_task, &w);
-            views_read_end(w.txn);
-        }
-    }
-    return rc;
 }

@@ -1,15 +1,14 @@
-/* The second factor: codes of an authenticator app (TOTP, RFC 6238). Loop thread. */
+/* The second factor of req->user: codes of an authenticator app (TOTP, RFC 6238). */
 #ifndef NODES_API_ACCOUNTS_FACTOR_H
 #define NODES_API_ACCOUNTS_FACTOR_H
 
-#include "nodes/api/endpoint.h"
+#include "nodes/api/request.h"
 
 /* True when log-ins need a code. */
-bool factor_is_on(struct api *api, const struct account_user *user);
-/* Checks the code of a user who has a second factor, and marks it as used. `cb` runs now or later
- * with 0; WEIR_ENOTFOUND: a code is needed; WEIR_EAUTH: it is wrong; or the log's error. */
-typedef void (*factor_cb)(void *data, int status);
-void factor_check(struct api *api, const struct account_user *user, const char *code, factor_cb cb,
-                  void *data);
+bool factor_is_on(struct api_request *req);
+
+enum factor_result { FACTOR_PASSED, FACTOR_MISSING, FACTOR_WRONG };
+/* A user without a factor passes. A right code is marked as used, which the request waits for. */
+enum factor_result factor_check(struct api_request *req, const char *code);
 
 #endif

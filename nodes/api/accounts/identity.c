@@ -1,12 +1,10 @@
 #include "nodes/api/accounts/identity.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include <sodium.h>
 
-#include "nodes/api/record.h"
 #include "views/accounts/private.h"
 
 #define ID_BYTES 20
@@ -60,74 +58,38 @@ bool identity_of(struct api *api, const struct account_user *user, char ret[IDEN
     return partner(api, name, ret, IDENTITY_SIZE) == 0;
 }
 
-/* --- Writing --- */
+/* --- Writing. The account's record comes first and goes last: so it always says what to erase
+ * --- */
 
-struct change {
-    struct api *api;
+static void link_person(struct api_request *req)
+{
     char identity[IDENTITY_SIZE], name[ACCOUNT_PRIVATE_NAME];
-    bool erase;
-    unsigned step;
-    identity_cb cb;
-    void *data;
-};
-
-static void on_record(void *data, int status, enum verdict verdict);
-
-/* The account's record comes first and goes last: so it always knows what to erase. */
-static void next(struct change *c, int status)
-{
-    bool by_name = (c->step == 0) != c->erase;
     Weir__PrivateLink link = WEIR__PRIVATE_LINK__INIT;
-    Weir__PrivateRecord r = WEIR__PRIVATE_RECORD__INIT;
-    int rc = status;
-    if (rc == 0 && c->step++ < 2) {
-        r.name = by_name ? c->name : c->identity;
-        r.body_case = WEIR__PRIVATE_RECORD__BODY_LINK;
-        r.link = &link;
-        if (!c->erase) {
-            link.to = by_name ? c->identity : c->name;
-        }
-        rc = api_record_private(c->api, &r, on_record, c);
-        if (rc == 0) {
-            return;
-        }
+    account_private_name(req->user.name, req->user.credential, name);
+    link.to = name;
+    if (identity_of(req->api, &req->user, identity)) {
+        api_submit(req, "provider", VIEW_PRIVATE, identity, &link.base, 0);
     }
-    c->cb(c->data, rc);
-    free(c);
 }
 
-static void on_record(void *data, int status, enum verdict verdict)
+void identity_link(struct api_request *req, const char *identity)
 {
-    (void)verdict;
-    next(data, status);
+    Weir__PrivateLink link = WEIR__PRIVATE_LINK__INIT;
+    link.to = message_text(identity);
+    API_STEPS(req, link_person);
+    api_put_personal(req, &link.base);
 }
 
-static void change(struct api *api, const struct account_user *user, const char *identity,
-                   bool erase, identity_cb cb, void *data)
+static void erase_own_link(struct api_request *req)
 {
-    struct change *c = calloc(1, sizeof(*c));
-    if (c == NULL) {
-        cb(data, WEIR_ENOMEM);
-        return;
-    }
-    *c = (struct change){.api = api, .erase = erase, .cb = cb, .data = data};
-    (void)snprintf(c->identity, sizeof(c->identity), "%s", identity);
-    account_private_name(user->name, user->credential, c->name);
-    next(c, 0);
+    api_erase_personal(req, PRIVATE_BODY(LINK));
 }
 
-void identity_link(struct api *api, const struct account_user *user, const char *identity,
-                   identity_cb cb, void *data)
-{
-    change(api, user, identity, false, cb, data);
-}
-
-void identity_erase(struct api *api, const struct account_user *user, identity_cb cb, void *data)
+void identity_erase(struct api_request *req)
 {
     char identity[IDENTITY_SIZE];
-    if (identity_of(api, user, identity)) {
-        change(api, user, identity, true, cb, data);
-    } else {
-        cb(data, 0);
+    if (identity_of(req->api, &req->user, identity)) {
+        API_STEPS(req, erase_own_link);
+        api_erase_private(req, PRIVATE_BODY(LINK), identity);
     }
 }

@@ -3,7 +3,7 @@
 #ifndef NODES_API_ACCOUNTS_IDENTITY_H
 #define NODES_API_ACCOUNTS_IDENTITY_H
 
-#include "nodes/api/api.h"
+#include "nodes/api/request.h"
 #include "views/accounts/accounts.h"
 
 #define IDENTITY_SIZE 42
@@ -16,11 +16,9 @@ int identity_user(struct api *api, const char *identity, struct account_user *re
 /* False: the account has none. */
 bool identity_of(struct api *api, const struct account_user *user,
                  char ret_identity[IDENTITY_SIZE]);
-/* Links them. Each has one partner. cb runs now or later. */
-typedef void (*identity_cb)(void *data, int status);
-void identity_link(struct api *api, const struct account_user *user, const char *identity,
-                   identity_cb cb, void *data);
-/* Erases the link, if there is one. */
-void identity_erase(struct api *api, const struct account_user *user, identity_cb cb, void *data);
+/* Links req->user with the person. Each has one partner. */
+void identity_link(struct api_request *req, const char *identity);
+/* A step: erases the link of req->user, if there is one. */
+void identity_erase(struct api_request *req);
 
 #endif

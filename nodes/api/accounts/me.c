@@ -1,62 +1,31 @@
-/* A user's own account: what is stored about it, and its tokens. */
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
+/* A user's own account, and what is stored about it. */
 #include "nodes/api/accounts/email.h"
 #include "nodes/api/accounts/factor.h"
 #include "nodes/api/accounts/identity.h"
-#include "nodes/api/accounts/session.h"
+#include "nodes/api/accounts/tokens.h"
+#include "nodes/api/channels/channels.h"
 #include "nodes/api/notify/user.h"
-#include "nodes/api/record.h"
-#include "proto/accounts.pb-c.h"
-#include "views/accounts/private.h"
 #include "views/ledger/ledger.h"
 
-/* --- Reading --- */
-
-struct own_channels {
-    const char *owner;
-    json_t *list;
-};
-
-static int add_own(void *data, const struct account_channel *ch)
+static json_t *profile_json(struct api_request *req)
 {
-    const struct own_channels *o = data;
-    return strcmp(ch->owner, o->owner) != 0 ? 0
-                                            : json_array_append_new(o->list, json_string(ch->name));
-}
-
-/* NULL: it was answered. */
-static json_t *profile(const struct api_call *call, struct account_user *ret_user)
-{
-    struct api *api = call->api;
+    const struct account_user *u = &req->user;
     char address[EMAIL_MAX + 1], identity[IDENTITY_SIZE];
     bool verified = false;
-    enum account_role role = ACCOUNT_NONE;
-    struct own_channels own = {.owner = call->who.user, .list = json_array()};
-    int rc = accounts_user(api->node->views, call->who.user, ret_user);
-    rc = rc == 0 ? accounts_role(api->node->views, "", call->who.user, &role) : rc;
-    rc = rc == 0 ? accounts_channels(api->node->views, add_own, &own) : rc;
-    if (rc != 0) {
-        json_decref(own.list);
-        api_failed(call->ex, rc, "user");
-        return NULL;
-    }
-    (void)email_get(api, ret_user, address, &verified);
-    return json_pack("{s:s, s:s, s:I, s:s, s:b, s:s, s:o, s:b, s:b}", "user", ret_user->name,
-                     "display_name", ret_user->display_name, "created_ms",
-                     (json_int_t)ret_user->created_ms, "email", address, "verified", verified,
-                     "role", account_role_name(role), "channels", own.list, "provider",
-                     identity_of(api, ret_user, identity), "factor", factor_is_on(api, ret_user));
+    json_t *channels = json_array();
+    channels_owned(req, channels);
+    (void)email_get(req->api, u, address, &verified);
+    return json_pack("{s:s, s:s, s:I, s:s, s:b, s:s, s:o, s:b, s:b}", "user", u->name,
+                     "display_name", u->display_name, "created_ms", (json_int_t)u->created_ms,
+                     "email", address, "verified", verified, "role",
+                     account_role_name(req->who.role), "channels", channels, "provider",
+                     identity_of(req->api, u, identity), "factor", factor_is_on(req));
 }
 
-static void get_me(const struct api_call *call)
+static void get_me(struct api_request *req)
 {
-    struct account_user u;
-    json_t *answer = profile(call, &u);
-    if (answer != NULL) {
-        api_reply_with(call->ex, 200, answer, "");
+    if (api_find_self(req)) {
+        api_reply_with(req, 200, profile_json(req), "");
     }
 }
 
@@ -92,34 +61,38 @@ static int add_role(void *data, const struct account_channel *ch)
 }
 
 /* Everything that is stored under the user's name, except chat messages. */
-static void get_export(const struct api_call *call)
+static void get_export(struct api_request *req)
 {
-    struct account_user u;
-    json_t *answer = profile(call, &u), *follows = json_array(), *tokens = json_array();
-    if (answer == NULL) {
-        json_decref(follows);
-        json_decref(tokens);
+    const char *name = req->who.user;
+    size_t i = 0;
+    json_t *channel = NULL;
+    if (!api_find_self(req)) {
         return;
     }
-    (void)accounts_follows(call->api->node->views, u.name, add_follow, follows);
-    (void)accounts_tokens(call->api->node->views, u.name, api_add_token, tokens);
-    struct own_roles roles = {call->api->node->views, u.name, json_array()};
-    json_t *subs = json_array();
-    (void)accounts_channels(roles.views, add_role, &roles);
-    (void)ledger_subs_by_user(roles.views, u.name, add_sub, subs);
-    (void)json_object_set_new(answer, "picture", json_sprintf("/api/users/%s/picture", u.name));
-    (void)json_object_set_new(answer, "roles", roles.list);
-    (void)json_object_set_new(answer, "subscriptions", subs);
-    (void)json_object_set_new(answer, "follows", follows);
-    (void)json_object_set_new(answer, "log_ins_and_tokens", tokens);
-    (void)json_object_set_new(answer, "notified_devices", notify_devices(call->api, u.name));
-    api_reply_with(call->ex, 200, answer,
+    json_t *answer = profile_json(req), *follows = json_array(), *subs = json_array(),
+           *settings = json_object();
+    struct own_roles roles = {req->views, name, json_array()};
+    (void)api_check(req, accounts_follows(req->views, name, add_follow, follows), "follows");
+    (void)api_check(req, accounts_channels(req->views, add_role, &roles), "roles");
+    (void)api_check(req, ledger_subs_by_user(req->views, name, add_sub, subs), "subscriptions");
+    json_array_foreach(json_object_get(answer, "channels"), i, channel)
+    {
+        (void)json_object_set_new(settings, json_string_value(channel),
+                                  channel_settings_json(req, json_string_value(channel), false));
+    }
+    (void)json_object_update_new(
+        answer, json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "picture",
+                          json_sprintf("/api/users/%s/picture", name), "roles", roles.list,
+                          "subscriptions", subs, "follows", follows, "log_ins_and_tokens",
+                          tokens_json(req), "notified_devices", notify_devices(req->api, name),
+                          "channel_settings", settings));
+    api_reply_with(req, 200, answer,
                    "Content-Disposition: attachment; filename=\"weir-account.json\"\r\n");
 }
 
-const struct api_endpoint api_me[] = {
-    {"GET", "/api/me", API_USER, get_me, "", "the account, its role and its channels"},
-    {"GET", "/api/me/export", API_USER, get_export, "",
-     "what is stored about it, except chat messages"},
+const struct endpoint api_me[] = {
+    API_ROW("GET", "/api/me", API_USER, get_me, "", "the account, its role and its channels"),
+    API_ROW("GET", "/api/me/export", API_USER, get_export, "",
+            "what is stored about it, except chat messages"),
     {0},
 };

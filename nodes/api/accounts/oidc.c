@@ -1,70 +1,56 @@
 #include "nodes/api/accounts/oidc.h"
 
+#include <curl/curl.h>
+#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <curl/curl.h>
-#include <sodium.h>
-
 #include "base/logging.h"
+#include "nodes/api/accounts/password.h"
 #include "nodes/api/accounts/session.h"
-#include "nodes/api/fetch.h"
-#include "nodes/api/payments/payments.h"
+#include "nodes/api/site.h"
 
-#define VISIT_COOKIE   "weir_visit"
-#define PERSON_COOKIE  "weir_person"
-#define VISIT_S        600
-#define PERSON_S       1800
-#define PROVIDER_MS    3600000
-#define COOKIE_MAX     2048
-#define LOCATION_MAX   2048
-#define CODE_MAX       4096
-#define RANDOM_SIZE    44 /* base64url of 32 bytes, and NUL */
-#define METADATA_PLACE "/.well-known/openid-configuration"
+#define VISIT_COOKIE    "weir_visit"
+#define PERSON_COOKIE   "weir_person"
+#define VISIT_S         600
+#define PERSON_S        1800
+#define PROVIDER_MS     3600000
+#define COOKIE_LINE_MAX (SEAL_TEXT_MAX + 128)
+#define LOCATION_MAX    2048
+#define CODE_MAX        4096
+#define RANDOM_SIZE     44 /* base64url of 32 bytes, and NUL */
+#define METADATA_PLACE  "/.well-known/openid-configuration"
 
+/* What the provider says about itself, for an hour. */
 struct oidc {
-    const struct config *config;
-    const char *schemes;
-    /* What the provider says about itself, for an hour. */
     int64_t until_ms;
     char authorize[LOCATION_MAX / 2], token[LOCATION_MAX / 2];
     bool posts_secret;
 };
 
-/* A request of a browser while the provider is asked. */
+/* A browser that comes back from the provider. */
 struct visit {
-    struct session_fresh fresh;
-    struct api *api;
-    struct http_exchange *ex;
-    void (*next)(struct visit *v);
-    bool is_script;              /* wants JSON, no redirect */
-    char user[NAME_LEN_MAX + 1]; /* who connects the account; "": a log-in */
-    char nonce[RANDOM_SIZE], verifier[RANDOM_SIZE], code[CODE_MAX];
-    char name[NAME_LEN_MAX + 1]; /* suggested by the provider */
+    const char *user; /* who connects the account; "": a log-in */
+    const char *nonce, *verifier;
+    char code[CODE_MAX];
     struct oidc_person person;
 };
 
 int oidc_new(const struct config *config, struct oidc **ret_oidc, struct error *err)
 {
-    const char *schemes = fetch_schemes(config->oidc_issuer);
     *ret_oidc = NULL;
     if (config->oidc_issuer[0] == '\0') {
         return 0;
     }
-    if (schemes == NULL || config->oidc_client[0] == '\0') {
-        return error_set(err, WEIR_ECONFIG,
-                         schemes == NULL ? "oidc.issuer: expected https://..."
-                                         : "oidc.client must be given with oidc.issuer");
+    if (!transfer_url_is_secure(config->oidc_issuer)) {
+        return error_set(err, WEIR_ECONFIG, "oidc.issuer: expected https://...");
     }
-    struct oidc *o = calloc(1, sizeof(*o));
-    if (o == NULL) {
-        return error_set(err, WEIR_ENOMEM, "oidc");
+    if (config->oidc_client[0] == '\0') {
+        return error_set(err, WEIR_ECONFIG, "oidc.client must be given with oidc.issuer");
     }
-    o->config = config;
-    o->schemes = schemes;
-    *ret_oidc = o;
-    return 0;
+    *ret_oidc = calloc(1, sizeof(**ret_oidc));
+    return *ret_oidc != NULL ? 0 : error_set(err, WEIR_ENOMEM, "oidc: out of memory");
 }
 
 void oidc_free(struct oidc *o)
@@ -72,154 +58,80 @@ void oidc_free(struct oidc *o)
     free(o);
 }
 
+static const char *text_of(const json_t *object, const char *name)
+{
+    const char *text = json_string_value(json_object_get(object, name));
+    return text != NULL ? text : "";
+}
+
 /* --- Cookies that only this cluster can make and read --- */
 
-static void put_cookie(struct api *api, const struct http_exchange *ex, const char *name,
-                       int seconds, json_t *content, struct bytes *headers)
+static void make_cookie(struct api_request *req, const char *name, int seconds, json_t *content,
+                        char ret_line[COOKIE_LINE_MAX])
 {
-    struct bytes sealed;
-    char text[COOKIE_MAX] = "";
-    int64_t expires_s = env_wall_ms(api->node->env) / 1000 + seconds;
+    char text[SEAL_TEXT_MAX];
     (void)json_object_set_new(content, "cookie", json_string(name));
-    (void)json_object_set_new(content, "expires_s", json_integer(expires_s));
-    char *json = json_dumps(content, JSON_COMPACT);
-    json_decref(content);
-    bytes_init(&sealed, COOKIE_MAX / 2);
-    if (json != NULL) {
-        seal_put(&api->seal, json, strlen(json), &sealed);
-    }
-    free(json);
-    if (bytes_error(&sealed) == 0) {
-        sodium_bin2base64(text, sizeof(text), sealed.data, sealed.len,
-                          sodium_base64_VARIANT_URLSAFE_NO_PADDING);
-    }
-    bytes_close(&sealed);
-    bytes_printf(headers, "Set-Cookie: %s=%s; Path=/api/; Max-Age=%d; HttpOnly; SameSite=Lax%s\r\n",
-                 name, text, seconds, http_is_secure(ex) ? "; Secure" : "");
+    (void)json_object_set_new(content, "expires_s", json_integer(api_now_ms(req) / 1000 + seconds));
+    (void)seal_to_text(&req->api->seal, content, text);
+    (void)snprintf(ret_line, COOKIE_LINE_MAX,
+                   "Set-Cookie: %s=%s; Path=/api/; Max-Age=%d; HttpOnly; SameSite=Lax%s\r\n", name,
+                   text, seconds, req->ex != NULL && http_is_secure(req->ex) ? "; Secure" : "");
 }
 
 /* NULL: absent, expired or forged. */
-static json_t *take_cookie(struct api *api, const struct http_exchange *ex, const char *name)
+static const json_t *read_cookie(struct api_request *req, const char *name)
 {
-    char text[COOKIE_MAX];
-    uint8_t sealed[COOKIE_MAX];
-    size_t n = 0;
-    struct bytes json;
-    json_t *content = NULL;
-    if (!node_cookie(http_header(ex, "cookie"), name, text, sizeof(text)) ||
-        sodium_base642bin(sealed, sizeof(sealed), text, strlen(text), NULL, &n, NULL,
-                          sodium_base64_VARIANT_URLSAFE_NO_PADDING) != 0) {
+    char text[SEAL_TEXT_MAX];
+    if (!node_cookie(api_header(req, "cookie"), name, text, sizeof(text))) {
         return NULL;
     }
-    bytes_init(&json, COOKIE_MAX);
-    if (seal_open(&api->seal, sealed, n, &json)) {
-        content = json_loads((const char *)json.data, 0, NULL);
-    }
-    bytes_close(&json);
-    const char *of = json_string_value(json_object_get(content, "cookie"));
-    if (of == NULL || strcmp(of, name) != 0 ||
-        json_integer_value(json_object_get(content, "expires_s")) <
-            env_wall_ms(api->node->env) / 1000) {
-        json_decref(content);
-        return NULL;
-    }
-    return content;
+    const json_t *content = api_own_json(req, seal_from_text(&req->api->seal, text));
+    bool expired =
+        json_integer_value(json_object_get(content, "expires_s")) < api_now_ms(req) / 1000;
+    return !expired && strcmp(text_of(content, "cookie"), name) == 0 ? content : NULL;
 }
 
-bool oidc_person(struct api *api, const struct http_exchange *ex, struct oidc_person *ret)
+bool oidc_person(struct api_request *req, struct oidc_person *ret)
 {
-    json_t *content = take_cookie(api, ex, PERSON_COOKIE);
-    const char *identity = NULL, *email = NULL;
-    bool good = json_unpack(content, "{s:s, s:s}", "identity", &identity, "email", &email) == 0;
-    if (good) {
-        (void)snprintf(ret->identity, sizeof(ret->identity), "%s", identity);
-        (void)snprintf(ret->email, sizeof(ret->email), "%s", email);
-    }
-    json_decref(content);
-    return good;
-}
-
-/* --- Visits --- */
-
-static void on_gone(void *data, struct http_exchange *ex)
-{
-    struct visit *v = data;
-    (void)ex;
-    v->ex = NULL;
-}
-
-static struct visit *visit_new(const struct api_call *call)
-{
-    struct api *api = call->api;
-    struct visit *v =
-        api->stopping || api->n_pending >= API_PENDING_MAX ? NULL : calloc(1, sizeof(*v));
-    if (v == NULL) {
-        api_failed(call->ex, WEIR_EBUSY, "log-in");
-        return NULL;
-    }
-    v->api = api;
-    v->ex = call->ex;
-    v->fresh.data = v;
-    api->n_pending++;
-    http_on_abort(call->ex, on_gone, v);
-    return v;
-}
-
-/* The exchange for the answer, or NULL. */
-static struct http_exchange *visit_end(struct visit *v)
-{
-    struct http_exchange *ex = v->ex;
-    struct api *api = v->api;
-    if (ex != NULL) {
-        http_on_abort(ex, NULL, NULL);
-    }
-    sodium_memzero(v, sizeof(*v));
-    free(v);
-    api->n_pending--;
-    api_maybe_stopped(api);
-    return ex;
-}
-
-/* Owns `headers`. */
-static void redirect(struct http_exchange *ex, const char *place, struct bytes *headers)
-{
-    bytes_printf(headers, "Location: %s\r\nCache-Control: no-store\r\n", place);
-    bytes_put_u8(headers, 0);
-    if (ex != NULL && bytes_error(headers) == 0) {
-        http_respond(ex, 303, "text/plain", (const char *)headers->data, NULL);
-    } else {
-        api_failed(ex, WEIR_ENOMEM, "log-in");
-    }
-    bytes_close(headers);
-}
-
-/* The page explains the problem (clients/web/src/screens/login.tsx). */
-static void visit_fail(struct visit *v, const char *problem, const char *reason)
-{
-    char place[64];
-    struct bytes headers;
-    bool is_script = v->is_script;
-    struct http_exchange *ex = visit_end(v);
-    log_warn("oidc_failed", "problem=%s reason=\"%s\"", problem, reason);
-    if (is_script) {
-        api_error(ex, 503, "provider", "the provider does not answer");
-        return;
-    }
-    bytes_init(&headers, 256);
-    (void)snprintf(place, sizeof(place), "/-/login?problem=%s", problem);
-    redirect(ex, place, &headers);
+    const json_t *content = read_cookie(req, PERSON_COOKIE);
+    (void)snprintf(ret->identity, sizeof(ret->identity), "%s", text_of(content, "identity"));
+    (void)snprintf(ret->email, sizeof(ret->email), "%s", text_of(content, "email"));
+    return content != NULL;
 }
 
 /* --- The provider --- */
 
-static bool take_url(const json_t *answer, const char *name, char *out, size_t size)
+/* A script of the page wants JSON, and no redirect. */
+static bool is_script(const struct api_request *req)
 {
-    const char *url = json_string_value(json_object_get(answer, name));
-    bool good = url != NULL && strlen(url) < size && strpbrk(url, "\r\n \"") == NULL;
-    if (good) {
-        memcpy(out, url, strlen(url) + 1);
+    return req->endpoint->right == API_USER;
+}
+
+/* The page explains the problem (clients/web/src/screens/login.tsx). */
+static void fail(struct api_request *req, const char *problem, const char *reason)
+{
+    char place[64];
+    log_warn("oidc_failed", "problem=%s reason=\"%s\"", problem, reason);
+    (void)snprintf(place, sizeof(place), "/-/login?problem=%s", problem);
+    if (is_script(req)) {
+        api_error(req, 503, "provider", "the provider does not answer");
+    } else {
+        api_redirect(req, place, "");
     }
-    return good;
+}
+
+/* Only a provider on this machine may name addresses without TLS. */
+static bool copy_url(const struct api_request *req, const char *name, char out[LOCATION_MAX / 2])
+{
+    const char *url = text_of(req->remote, name);
+    bool local = strncmp(req->node->config->oidc_issuer, "http:", strlen("http:")) == 0;
+    bool secure =
+        strncmp(url, "https://", strlen("https://")) == 0 || (local && transfer_url_is_secure(url));
+    if (!secure || strlen(url) >= LOCATION_MAX / 2 || strpbrk(url, "\r\n \"") != NULL) {
+        return false;
+    }
+    memcpy(out, url, strlen(url) + 1);
+    return true;
 }
 
 static bool has(const json_t *list, const char *word)
@@ -232,62 +144,42 @@ static bool has(const json_t *list, const char *word)
     return found;
 }
 
-static void on_metadata(void *data, int status, const json_t *answer)
+static void store_metadata(struct api_request *req)
 {
-    struct visit *v = data;
-    struct oidc *o = v->api->oidc;
-    const char *issuer = json_string_value(json_object_get(answer, "issuer"));
-    const json_t *methods = json_object_get(answer, "token_endpoint_auth_methods_supported");
-    if (status != 200 || issuer == NULL || strcmp(issuer, o->config->oidc_issuer) != 0) {
-        visit_fail(v, "provider",
-                   status != 200 ? "no " METADATA_PLACE : "it is not called oidc.issuer");
-        return;
-    }
-    if (!take_url(answer, "authorization_endpoint", o->authorize, sizeof(o->authorize)) ||
-        !take_url(answer, "token_endpoint", o->token, sizeof(o->token))) {
-        visit_fail(v, "provider", "it names no addresses");
-        return;
-    }
-    o->posts_secret = methods != NULL && !has(methods, "client_secret_basic");
-    o->until_ms = env_wall_ms(v->api->node->env) + PROVIDER_MS;
-    v->next(v);
-}
-
-/* Continues with `next` once the provider's addresses are known. */
-static void ask_provider(struct visit *v, void (*next)(struct visit *v))
-{
-    struct oidc *o = v->api->oidc;
-    char url[CONFIG_URL_MAX + sizeof(METADATA_PLACE)];
-    v->next = next;
-    if (env_wall_ms(v->api->node->env) < o->until_ms) {
-        next(v);
-        return;
-    }
-    size_t n = strlen(o->config->oidc_issuer);
-    n -= o->config->oidc_issuer[n - 1] == '/';
-    (void)snprintf(url, sizeof(url), "%.*s" METADATA_PLACE, (int)n, o->config->oidc_issuer);
-    const struct fetch_request request = {.url = url, .user = "", .schemes = o->schemes};
-    int rc = fetch_start(v->api, &request, on_metadata, v);
-    if (rc != 0) {
-        visit_fail(v, "provider", error_name(rc));
+    struct oidc *o = req->api->oidc;
+    const json_t *methods = json_object_get(req->remote, "token_endpoint_auth_methods_supported");
+    if (req->remote_status != 200) {
+        fail(req, "provider", "no " METADATA_PLACE);
+    } else if (strcmp(text_of(req->remote, "issuer"), req->node->config->oidc_issuer) != 0) {
+        fail(req, "provider", "it is not called oidc.issuer");
+    } else if (!copy_url(req, "authorization_endpoint", o->authorize) ||
+               !copy_url(req, "token_endpoint", o->token)) {
+        fail(req, "provider", "it names no addresses with https");
+    } else {
+        o->posts_secret = methods != NULL && !has(methods, "client_secret_basic");
+        o->until_ms = api_now_ms(req) + PROVIDER_MS;
     }
 }
 
-static void put_parameter(struct bytes *out, const char *name, const char *value)
+static void load_metadata(struct api_request *req)
 {
-    char *escaped = curl_easy_escape(NULL, value, 0);
-    if (escaped != NULL) {
-        bytes_printf(out, "&%s=%s", name, escaped);
+    const char *issuer = req->node->config->oidc_issuer;
+    if (req->api->oidc == NULL) {
+        api_error(req, 404, "not_found", "this site has no OpenID provider");
+    } else if (api_now_ms(req) >= req->api->oidc->until_ms) {
+        int n = (int)strlen(issuer);
+        API_STEPS(req, store_metadata);
+        api_fetch(req,
+                  api_transfer(req, "%.*s" METADATA_PLACE, n - (issuer[n - 1] == '/'), issuer));
     }
-    curl_free(escaped);
 }
 
-static void put_return(struct bytes *out, const struct api *api)
+static void add_return(struct bytes *out, const struct node *node)
 {
     char site[CONFIG_URL_MAX], url[CONFIG_URL_MAX + 32];
-    site_url(api->node, site);
+    site_url(node, site);
     (void)snprintf(url, sizeof(url), "%s/api/oidc/return", site);
-    put_parameter(out, "redirect_uri", url);
+    transfer_form_add(out, "redirect_uri", url);
 }
 
 /* --- To the provider --- */
@@ -300,316 +192,209 @@ static void make_random(struct api *api, char out[RANDOM_SIZE])
                       sodium_base64_VARIANT_URLSAFE_NO_PADDING);
 }
 
-static void go(struct visit *v)
+static void send_to_provider(struct api_request *req)
 {
-    const struct oidc *o = v->api->oidc;
-    char state[RANDOM_SIZE], nonce[RANDOM_SIZE], verifier[RANDOM_SIZE], challenge[RANDOM_SIZE];
+    const struct oidc *o = req->api->oidc;
+    char state[RANDOM_SIZE], nonce[RANDOM_SIZE], verifier[RANDOM_SIZE], challenge[RANDOM_SIZE],
+        cookie[COOKIE_LINE_MAX];
     uint8_t hash[crypto_hash_sha256_BYTES];
-    struct bytes place, headers;
-    if (v->ex == NULL) {
-        (void)visit_end(v);
-        return;
-    }
-    make_random(v->api, state);
-    make_random(v->api, nonce);
-    make_random(v->api, verifier);
+    struct bytes place;
+    make_random(req->api, state);
+    make_random(req->api, nonce);
+    make_random(req->api, verifier);
     crypto_hash_sha256(hash, (const uint8_t *)verifier, strlen(verifier));
     sodium_bin2base64(challenge, sizeof(challenge), hash, sizeof(hash),
                       sodium_base64_VARIANT_URLSAFE_NO_PADDING);
     bytes_init(&place, LOCATION_MAX);
-    bytes_printf(&place, "%s%cresponse_type=code&scope=openid%%20email%%20profile", o->authorize,
+    bytes_printf(&place, "%s%cresponse_type=code", o->authorize,
                  strchr(o->authorize, '?') != NULL ? '&' : '?');
-    put_parameter(&place, "client_id", o->config->oidc_client);
-    put_return(&place, v->api);
-    put_parameter(&place, "state", state);
-    put_parameter(&place, "nonce", nonce);
-    put_parameter(&place, "code_challenge", challenge);
-    bytes_printf(&place, "&code_challenge_method=S256");
+    transfer_form_add(&place, "scope", "openid email profile");
+    transfer_form_add(&place, "client_id", req->node->config->oidc_client);
+    add_return(&place, req->node);
+    transfer_form_add(&place, "state", state);
+    transfer_form_add(&place, "nonce", nonce);
+    transfer_form_add(&place, "code_challenge", challenge);
+    transfer_form_add(&place, "code_challenge_method", "S256");
     bytes_put_u8(&place, 0);
-    bytes_init(&headers, LOCATION_MAX + COOKIE_MAX + 256);
-    put_cookie(v->api, v->ex, VISIT_COOKIE, VISIT_S,
-               json_pack("{s:s, s:s, s:s, s:s}", "state", state, "nonce", nonce, "verifier",
-                         verifier, "user", v->user),
-               &headers);
-    bool is_script = v->is_script;
-    struct http_exchange *ex = visit_end(v);
-    if (bytes_error(&place) != 0 || bytes_error(&headers) != 0) {
-        api_failed(ex, WEIR_ENOMEM, "log-in");
-        bytes_close(&headers);
-    } else if (is_script) {
-        bytes_put_u8(&headers, 0);
-        api_reply_with(ex, 200, json_pack("{s:s}", "location", (const char *)place.data),
-                       (const char *)headers.data);
-        bytes_close(&headers);
-    } else {
-        redirect(ex, (const char *)place.data, &headers);
+    make_cookie(req, VISIT_COOKIE, VISIT_S,
+                json_pack("{s:s, s:s, s:s, s:s}", "state", state, "nonce", nonce, "verifier",
+                          verifier, "user", req->who.user),
+                cookie);
+    bool made = api_check(req, bytes_error(&place), "log-in");
+    if (made && is_script(req)) {
+        api_reply_with(req, 200, json_pack("{s:s}", "location", (const char *)place.data), cookie);
+    } else if (made) {
+        api_redirect(req, (const char *)place.data, cookie);
     }
     bytes_close(&place);
 }
 
-static bool is_configured(const struct api_call *call)
+/* Connecting an account is no GET: another site could send a user here while logged in to the
+ * provider as another person. */
+static void begin_visit(struct api_request *req)
 {
-    if (call->api->oidc == NULL) {
-        api_error(call->ex, 404, "not_found", "this site has no OpenID provider");
-    }
-    return call->api->oidc != NULL;
-}
-
-static void get_login(const struct api_call *call)
-{
-    struct visit *v = is_configured(call) ? visit_new(call) : NULL;
-    if (v != NULL) {
-        ask_provider(v, go);
-    }
-}
-
-/* No GET: another site could send a user here while logged in to the provider as another person. */
-static void post_connect(const struct api_call *call)
-{
-    struct visit *v = is_configured(call) ? visit_new(call) : NULL;
-    if (v != NULL) {
-        v->is_script = true;
-        memcpy(v->user, call->who.user, sizeof(v->user));
-        ask_provider(v, go);
-    }
+    API_STEPS(req, load_metadata, send_to_provider);
 }
 
 /* --- And back --- */
 
-static void to_account(struct visit *v)
+static void add_basic_login(struct transfer *t, const struct config *config)
 {
-    struct bytes headers;
-    bytes_init(&headers, 256);
-    redirect(visit_end(v), "/-/account/security", &headers);
+    char *id = curl_easy_escape(NULL, config->oidc_client, 0),
+         *secret = curl_easy_escape(NULL, config->oidc_secret, 0);
+    char pair[6 * CONFIG_URL_MAX], encoded[2 * sizeof(pair)];
+    if (id != NULL && secret != NULL) {
+        (void)snprintf(pair, sizeof(pair), "%s:%s", id, secret);
+        sodium_bin2base64(encoded, sizeof(encoded), (const uint8_t *)pair, strlen(pair),
+                          sodium_base64_VARIANT_ORIGINAL);
+        transfer_header(t, "Authorization: Basic %s", encoded);
+    }
+    curl_free(id);
+    curl_free(secret);
 }
 
-static void on_linked(void *data, int status)
+static void fetch_token(struct api_request *req)
 {
-    struct visit *v = data;
-    if (status != 0) {
-        visit_fail(v, "unavailable", error_name(status));
+    const struct visit *v = req->state;
+    const struct config *config = req->node->config;
+    bool has_secret = config->oidc_secret[0] != '\0';
+    struct transfer *t = api_transfer(req, "%s", req->api->oidc->token);
+    if (t == NULL) {
+        return;
+    }
+    transfer_form_add(&t->body, "grant_type", "authorization_code");
+    transfer_form_add(&t->body, "code", v->code);
+    transfer_form_add(&t->body, "code_verifier", v->verifier);
+    add_return(&t->body, req->node);
+    if (has_secret && !req->api->oidc->posts_secret) {
+        add_basic_login(t, config);
     } else {
-        to_account(v);
+        transfer_form_add(&t->body, "client_id", config->oidc_client);
+        if (has_secret) {
+            transfer_form_add(&t->body, "client_secret", config->oidc_secret);
+        }
     }
+    api_fetch(req, t);
 }
 
-static void on_unlinked(void *data, int status)
+/* req->name gets the name that the provider suggests. */
+static void read_claims(struct api_request *req)
 {
-    struct visit *v = data;
-    struct account_user u;
-    int rc = status == 0 ? accounts_user(v->api->node->views, v->user, &u) : status;
-    if (rc != 0) {
-        visit_fail(v, "unavailable", error_name(rc));
-    } else {
-        identity_link(v->api, &u, v->person.identity, on_linked, v);
-    }
-}
-
-static void connect_account(struct visit *v, const struct account_user *known)
-{
-    struct account_user u;
-    if (known != NULL && strcmp(known->name, v->user) != 0) {
-        visit_fail(v, "taken", "the person has another account");
-    } else if (known != NULL) {
-        to_account(v);
-    } else if (accounts_user(v->api->node->views, v->user, &u) != 0) {
-        visit_fail(v, "unavailable", "the account is gone");
-    } else {
-        identity_erase(v->api, &u, on_unlinked, v);
-    }
-}
-
-static void to_signup(struct visit *v)
-{
-    char place[128];
-    struct bytes headers;
-    bytes_init(&headers, COOKIE_MAX + 512);
-    if (v->ex != NULL) {
-        put_cookie(
-            v->api, v->ex, PERSON_COOKIE, PERSON_S,
-            json_pack("{s:s, s:s}", "identity", v->person.identity, "email", v->person.email),
-            &headers);
-    }
-    (void)snprintf(place, sizeof(place), "/-/signup?provider=1&name=%s", v->name);
-    redirect(visit_end(v), place, &headers);
-}
-
-static void on_fresh(void *data, int status)
-{
-    struct visit *v = data;
-    struct account_user u;
-    int rc = status == 0 ? identity_user(v->api, v->person.identity, &u) : status;
-    if (rc != 0 && rc != WEIR_ENOTFOUND) {
-        visit_fail(v, "unavailable", error_name(rc));
-    } else if (v->user[0] != '\0') {
-        connect_account(v, rc == 0 ? &u : NULL);
-    } else if (rc == WEIR_ENOTFOUND) {
-        to_signup(v);
-    } else {
-        struct api *api = v->api;
-        session_start(api, visit_end(v), u.name, 303, json_pack("{s:s}", "user", u.name));
-    }
-}
-
-static void on_token(void *data, int status, const json_t *answer)
-{
-    struct visit *v = data;
-    const struct config *config = v->api->node->config;
-    const char *token = json_string_value(json_object_get(answer, "id_token"));
+    struct visit *v = req->state;
+    const struct config *config = req->node->config;
+    const char *token = text_of(req->remote, "id_token"), *why = text_of(req->remote, "error");
     struct error err = {0};
     const struct oidc_expected expected = {.issuer = config->oidc_issuer,
                                            .client = config->oidc_client,
                                            .nonce = v->nonce,
-                                           .now_s = env_wall_ms(v->api->node->env) / 1000};
-    if (status != 200 || token == NULL) {
-        const char *why = json_string_value(json_object_get(answer, "error"));
-        visit_fail(v, status == 400 ? "expired" : "provider", why != NULL ? why : "no ID token");
+                                           .now_s = api_now_ms(req) / 1000};
+    if (req->remote_status != 200 || token[0] == '\0') {
+        fail(req, req->remote_status == 400 ? "expired" : "provider",
+             why[0] != '\0' ? why : "no ID token");
         return;
     }
-    json_t *claims = oidc_claims(token, &expected, &err);
+    const json_t *claims = api_own_json(req, oidc_claims(token, &expected, &err));
     if (claims == NULL) {
-        visit_fail(v, "provider", err.text);
+        fail(req, "provider", err.text);
         return;
     }
-    const char *name = json_string_value(json_object_get(claims, "preferred_username"));
-    const char *email = json_string_value(json_object_get(claims, "email"));
-    identity_make(&v->api->seal, config->oidc_issuer,
-                  json_string_value(json_object_get(claims, "sub")), v->person.identity);
-    api_name_take(name != NULL ? name : "", v->name);
-    if (email != NULL && json_is_true(json_object_get(claims, "email_verified")) &&
-        email_is_address(email)) {
-        (void)snprintf(v->person.email, sizeof(v->person.email), "%s", email);
+    identity_make(&req->api->seal, config->oidc_issuer, text_of(claims, "sub"), v->person.identity);
+    api_name_parse(text_of(claims, "preferred_username"), req->name);
+    if (json_is_true(json_object_get(claims, "email_verified")) &&
+        email_is_address(text_of(claims, "email"))) {
+        (void)snprintf(v->person.email, sizeof(v->person.email), "%s", text_of(claims, "email"));
     }
-    json_decref(claims);
-    session_fresh(v->api, &v->fresh, "", on_fresh);
+    session_catch_up(req, NULL);
 }
 
-static void fetch_token(struct visit *v)
+static void link_account(struct api_request *req)
 {
-    const struct oidc *o = v->api->oidc;
-    const struct config *config = o->config;
-    struct bytes form, user;
-    char *id = curl_easy_escape(NULL, config->oidc_client, 0);
-    char *secret = curl_easy_escape(NULL, config->oidc_secret, 0);
-    bool basic = config->oidc_secret[0] != '\0' && !o->posts_secret;
-    bytes_init(&form, 4 * CODE_MAX);
-    bytes_init(&user, 8 * CONFIG_URL_MAX);
-    bytes_printf(&form, "grant_type=authorization_code");
-    put_parameter(&form, "code", v->code);
-    put_parameter(&form, "code_verifier", v->verifier);
-    put_return(&form, v->api);
-    if (basic && id != NULL && secret != NULL) {
-        bytes_printf(&user, "%s:%s", id, secret);
+    const struct visit *v = req->state;
+    identity_link(req, v->person.identity);
+}
+
+static void show_account(struct api_request *req)
+{
+    api_redirect(req, "/-/account/security", "");
+}
+
+static void connect_account(struct api_request *req, bool known)
+{
+    const struct visit *v = req->state;
+    if (known && strcmp(req->user.name, v->user) != 0) {
+        fail(req, "taken", "the person has another account");
+    } else if (known) {
+        show_account(req);
+    } else if (accounts_user(req->views, v->user, &req->user) != 0) {
+        fail(req, "unavailable", "the account is gone");
     } else {
-        put_parameter(&form, "client_id", config->oidc_client);
-        if (config->oidc_secret[0] != '\0') {
-            put_parameter(&form, "client_secret", config->oidc_secret);
-        }
-    }
-    bytes_put_u8(&form, 0);
-    bytes_put_u8(&user, 0);
-    const struct fetch_request request = {.url = o->token,
-                                          .form = (const char *)form.data,
-                                          .user = (const char *)user.data,
-                                          .schemes = o->schemes};
-    int rc = bytes_error(&form) != 0 || bytes_error(&user) != 0
-                 ? WEIR_ENOMEM
-                 : fetch_start(v->api, &request, on_token, v);
-    curl_free(id);
-    curl_free(secret);
-    bytes_close(&form);
-    bytes_close(&user);
-    if (rc != 0) {
-        visit_fail(v, "provider", error_name(rc));
+        API_STEPS(req, identity_erase, link_account, show_account);
     }
 }
 
-static void get_return(const struct api_call *call)
+static void show_signup(struct api_request *req)
 {
-    struct visit *v = is_configured(call) ? visit_new(call) : NULL;
-    if (v == NULL) {
-        return;
+    const struct visit *v = req->state;
+    char place[128], cookie[COOKIE_LINE_MAX];
+    make_cookie(req, PERSON_COOKIE, PERSON_S,
+                json_pack("{s:s, s:s}", "identity", v->person.identity, "email", v->person.email),
+                cookie);
+    (void)snprintf(place, sizeof(place), "/-/signup?provider=1&name=%s", req->name);
+    api_redirect(req, place, cookie);
+}
+
+static void admit_person(struct api_request *req)
+{
+    const struct visit *v = req->state;
+    int rc = identity_user(req->api, v->person.identity, &req->user);
+    if (rc != 0 && rc != WEIR_ENOTFOUND) {
+        fail(req, "unavailable", error_name(rc));
+    } else if (v->user[0] != '\0') {
+        connect_account(req, rc == 0);
+    } else if (rc == WEIR_ENOTFOUND) {
+        show_signup(req);
+    } else {
+        session_start(req, 303);
     }
-    const char *state = http_query(call->ex, "state"), *code = http_query(call->ex, "code");
-    const char *wanted = NULL, *nonce = NULL, *verifier = NULL, *user = NULL;
-    json_t *visit = take_cookie(call->api, call->ex, VISIT_COOKIE);
-    if (state == NULL ||
-        json_unpack(visit, "{s:s, s:s, s:s, s:s}", "state", &wanted, "nonce", &nonce, "verifier",
-                    &verifier, "user", &user) != 0 ||
-        strcmp(state, wanted) != 0) {
-        visit_fail(v, "expired", "the browser did not begin here, or too long ago");
+}
+
+static void get_return(struct api_request *req)
+{
+    struct visit *v = api_state(req, sizeof(*v));
+    const json_t *cookie = read_cookie(req, VISIT_COOKIE);
+    const char *state = api_query(req, "state"), *code = api_query(req, "code"),
+               *why = api_query(req, "error");
+    req->error_page = "/-/login?problem=unavailable";
+    if (cookie == NULL || state == NULL || strcmp(state, text_of(cookie, "state")) != 0) {
+        fail(req, "expired", "the browser did not begin here, or too long ago");
     } else if (code == NULL || strlen(code) >= sizeof(v->code)) {
-        const char *why = http_query(call->ex, "error");
-        visit_fail(v, "denied",
-                   why != NULL && strcmp(why, "access_denied") == 0 ? why : "it sent no code");
+        fail(req, "denied",
+             why != NULL && strcmp(why, "access_denied") == 0 ? why : "it sent no code");
     } else {
-        (void)snprintf(v->nonce, sizeof(v->nonce), "%s", nonce);
-        (void)snprintf(v->verifier, sizeof(v->verifier), "%s", verifier);
-        (void)snprintf(v->user, sizeof(v->user), "%s", user);
-        (void)snprintf(v->code, sizeof(v->code), "%s", code);
-        ask_provider(v, fetch_token);
+        v->nonce = text_of(cookie, "nonce");
+        v->verifier = text_of(cookie, "verifier");
+        v->user = text_of(cookie, "user");
+        memcpy(v->code, code, strlen(code) + 1);
+        API_STEPS(req, load_metadata, fetch_token, read_claims, admit_person);
     }
-    json_decref(visit);
 }
 
-/* --- Disconnecting, and what the page shows --- */
-
-static void on_disconnected(void *data, int status)
+static void delete_connection(struct api_request *req)
 {
-    struct api_request *req = data;
-    if (status != 0) {
-        api_failed(req->ex, status, "provider");
-    } else {
-        api_reply(req->ex, 200, api_take_answer(req));
+    if (api_find_self(req) && password_hash_of(req)[0] == '\0') {
+        api_error(req, 409, "password", "set a password first, so that you can log in");
     }
-    api_request_free(req);
+    api_prepare(req, 200, json_pack("{s:s}", "user", req->user.name));
+    API_STEPS(req, identity_erase);
 }
 
-static void delete_connection(const struct api_call *call)
-{
-    struct account_user u;
-    char hash[256];
-    int rc = session_password(call->api, call->who.user, &u, hash, sizeof(hash));
-    if (rc != 0) {
-        api_failed(call->ex, rc, "user");
-        return;
-    }
-    if (hash[0] == '\0') {
-        api_error(call->ex, 409, "password", "set a password first, so that you can log in");
-        return;
-    }
-    struct api_request *req = api_request_new(call->api, call->ex);
-    if (req != NULL) {
-        req->answer = json_pack("{s:s}", "user", u.name);
-        api_request_watch(req);
-        identity_erase(call->api, &u, on_disconnected, req);
-    }
-}
-
-static void get_site(const struct api_call *call)
-{
-    static const char *const signup[] = {[CONFIG_SIGNUP_CLOSED] = "closed",
-                                         [CONFIG_SIGNUP_INVITATION] = "invitation",
-                                         [CONFIG_SIGNUP_OPEN] = "open",
-                                         [CONFIG_SIGNUP_PROVIDER] = "provider"};
-    const struct config *config = call->api->node->config;
-    api_reply(call->ex, 200,
-              json_pack("{s:s, s:s*, s:b, s:o, s:o*}", "signup", signup[config->accounts_signup],
-                        "provider", call->api->oidc != NULL ? config->oidc_name : NULL, "mail",
-                        config->mail_server[0] != '\0', "servers",
-                        api_ingest_urls(call->api->node->self), "payments",
-                        payments_json(call->api->payments)));
-}
-
-const struct api_endpoint api_oidc[] = {
-    {"GET", "/api/site", API_ANYONE, get_site, "",
-     "who may sign up, the OpenID provider's name, whether mails are sent, addresses for encoders, "
-     "what subscriptions cost"},
-    {"GET", "/api/oidc/login", API_ANYONE, get_login, "", "sends the browser to the provider"},
-    {"GET", "/api/oidc/return", API_ANYONE, get_return, "code, state",
-     "where the provider sends it back"},
-    {"POST", "/api/me/oidc", API_USER, post_connect, "",
-     "connects the account: `location` is the provider's page"},
-    {"DELETE", "/api/me/oidc", API_USER, delete_connection, "", "ends the connection"},
+const struct endpoint api_oidc[] = {
+    API_ROW("GET", "/api/oidc/login", API_ANYONE, begin_visit, "",
+            "sends the browser to the provider"),
+    API_ROW("GET", "/api/oidc/return", API_ANYONE, get_return, "code, state",
+            "where the provider sends it back"),
+    API_ROW("POST", "/api/me/oidc", API_USER, begin_visit, "",
+            "connects the account: `location` is the provider's page"),
+    API_ROW("DELETE", "/api/me/oidc", API_USER, delete_connection, "", "ends the connection"),
     {0},
 };

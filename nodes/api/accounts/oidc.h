@@ -18,7 +18,7 @@ struct oidc_person {
     char email[EMAIL_MAX + 1]; /* confirmed by the provider; "": none */
 };
 /* False: the request is not from such a person. */
-bool oidc_person(struct api *api, const struct http_exchange *ex, struct oidc_person *ret_person);
+bool oidc_person(struct api_request *req, struct oidc_person *ret_person);
 
 /* What an ID token must say. */
 struct oidc_expected {

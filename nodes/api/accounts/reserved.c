@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "nodes/api/api.h"
+#include "nodes/api/accounts/reserved.h"
 
 /* Sorted by byte value. */
 static const char *const reserved[] = {

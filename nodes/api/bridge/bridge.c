@@ -1,246 +1,239 @@
-/* The bridge copies events of other partitions into chat rooms (bridge_source.h).
+/* Every node walks the events of each partition in order, and looks for one that the chat view
+ * lacks. That partition is then a task, which copies its events until none is missing. The chat
+ * fold counts each event once.
  *
- * It runs on every node and stores no position. It walks the events of each partition in order, and
- * produces those that the chat view lacks. The chat fold counts each one once. To avoid a copy from every node, each waits by its rank for the
- * partition: the first not at all, the second half a second, ... Then it checks again before it
- * produces. A node whose last copy counted does not wait: the nodes before it may be dead.
- *
- * After a restart the walk starts at the beginning: a few local reads for each event, in slices. */
-#include <assert.h>
+ * No position is stored. After a restart the walk starts at the beginning: a few local reads for
+ * each event, in slices. */
+#include "nodes/api/bridge/bridge.h"
+
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "base/logging.h"
-#include "nodes/api/api.h"
+#include "base/scheduler.h"
 #include "nodes/api/bridge/source.h"
+#include "nodes/common/task_queue.h"
 
-#define TOPICS        VIEW_PRIVATE /* all before it */
-#define RANK_DELAY_NS 500000000ull
-#define RETRY_US      1000000
-#define POLL_US       250000
-#define SLICE_ENTRIES 256
+#define TOPICS       VIEW_PRIVATE /* all before it */
+#define AT_ONCE      64
+#define POLL_US      250000
+#define SLICE_EVENTS 32
+#define UNCLAIMED_MS 250
 
 /* One partition. */
-struct bridge_lane {
-    struct bridge *bridge;
+struct lane {
     enum view_topic topic;
-    uint32_t partition, rank;
-    bool leading;
-    int64_t next;    /* entries below are bridged */
-    int64_t waiting; /* entry waiting for this node's turn; -1: none */
-    uint64_t due_ns;
-    bool producing;
-    bool idle;   /* nothing is missing; the next entry restarts the walk */
-    bool logged; /* the failure is logged */
-    struct view_submit submit;
+    uint32_t partition;
+    int64_t next; /* events below are bridged */
+    enum { LANE_UNCHECKED, LANE_IDLE, LANE_OFFERED } state;
 };
 
 struct bridge {
-    struct node *node;
-    struct env_timer timer;
+    struct api *api;
+    struct views *views;
+    struct task_queue *queue;
+    struct work work;
     struct view_listener listeners[TOPICS];
-    uint32_t first_lane[TOPICS];
-    struct bridge_lane *lanes;
-    uint32_t n_lanes, n_producing;
-    bool closing;
-    void (*cb)(void *data);
-    void *data;
+    uint32_t first_lane[TOPICS], n_lanes;
+    struct lane *lanes; /* the id of a task is its index + 1 */
 };
 
-static void bridge_poll(struct bridge *b);
+enum finding { FOUND_NOTHING, FOUND_MISSING, FOUND_NOT_YET };
 
-static void on_timer(struct env_timer *timer)
+/* Advances to the first missing event, and gives its record. Or an error, which is reported
+ * elsewhere. */
+static int find_missing(const struct bridge *b, struct lane *lane, struct bridge_event *event)
 {
-    bridge_poll(timer->data);
+    bytes_init(&event->record, RECORD_BYTES_MAX);
+    for (unsigned i = 0; i < SLICE_EVENTS; i++) {
+        event->number = lane->next;
+        int rc = bridge_source_next(b->views, lane->topic, lane->partition, event);
+        if (rc != 0) {
+            return rc == WEIR_ENOTFOUND ? FOUND_NOTHING : rc;
+        }
+        if (event->record.len > 0) {
+            lane->next = event->number;
+            return FOUND_MISSING;
+        }
+        lane->next = event->number + 1;
+    }
+    return FOUND_NOT_YET;
 }
 
-/* A new entry may need a notice at once. The work happens outside the listener. */
+/* --- Watching --- */
+
+static void watch(struct work *work);
+
+static void check_lane(struct bridge *b, struct lane *lane)
+{
+    struct bridge_event event;
+    int found = find_missing(b, lane, &event);
+    bytes_close(&event.record);
+    if (found == FOUND_NOTHING) {
+        lane->state = LANE_IDLE;
+    } else if (found == FOUND_MISSING) {
+        lane->state = LANE_OFFERED;
+    } else {
+        lane->state = LANE_UNCHECKED;
+        work_start(&b->work, found < 0 ? POLL_US : 0, watch);
+    }
+}
+
+/* The names spread the tasks over the partitions of `lifecycle`. */
+static int offer(struct bridge *b, const struct lane *lane)
+{
+    char name[NAME_LEN_MAX + 1];
+    (void)snprintf(name, sizeof(name), "bridge_%u_%u", lane->topic, lane->partition);
+    return task_offer(b->queue, name, (uint64_t)(lane - b->lanes) + 1);
+}
+
+static void watch(struct work *work)
+{
+    struct bridge *b = work->data;
+    for (struct lane *lane = b->lanes; lane < b->lanes + b->n_lanes; lane++) {
+        if (lane->state != LANE_UNCHECKED) {
+            continue;
+        }
+        check_lane(b, lane);
+        if (lane->state == LANE_OFFERED) {
+            (void)offer(b, lane);
+        }
+        if (!work_has_time(work)) {
+            work_start(work, 0, watch);
+            return;
+        }
+    }
+}
+
 static void on_record(void *data, const struct view_event *event)
 {
     struct bridge *b = data;
-    if (b->n_lanes > 0 && bridge_source_changed(event)) {
-        b->lanes[b->first_lane[event->topic] + event->partition].idle = false;
-        env_timer_start(&b->timer, 0, on_timer);
-    }
-}
-
-static void bridge_finish(struct bridge *b)
-{
-    void (*cb)(void *data) = b->cb;
-    void *data = b->data;
-    free(b->lanes);
-    free(b);
-    cb(data);
-}
-
-static void on_folded(struct view_submit *submit, int status, enum verdict verdict)
-{
-    struct bridge_lane *lane = submit->data;
-    struct bridge *b = lane->bridge;
-    lane->producing = false;
-    b->n_producing--;
-    if (b->closing) {
-        if (b->n_producing == 0) {
-            bridge_finish(b);
-        }
+    if (b->lanes == NULL || !bridge_source_changed(event)) {
         return;
     }
-    if (status == 0 && (verdict == VERDICT_OK || verdict == VERDICT_DUPLICATE)) {
-        lane->leading = verdict == VERDICT_OK;
-        lane->logged = false;
-        env_timer_start(&b->timer, 0, on_timer); /* the walk then skips the entry */
-        return;
+    struct lane *lane = &b->lanes[b->first_lane[event->topic] + event->partition];
+    if (lane->state == LANE_IDLE) {
+        lane->state = LANE_UNCHECKED;
+        work_start(&b->work, 0, watch);
     }
-    if (!lane->logged) {
-        log_warn("bridge_retry", "topic=%s partition=%u offset=%lld status=\"%s\" verdict=%s",
-                 view_topic_names[lane->topic], lane->partition, (long long)lane->waiting,
-                 error_name(status), verdict_name(verdict));
-        lane->logged = true;
-    }
-    if (status == 0) { /* the notice stays rejected: the entry stays booked, without a notice */
-        lane->next = lane->waiting + 1;
-        lane->waiting = -1;
-        lane->logged = false;
-    } else {
-        lane->due_ns = env_now_ns(b->node->env) + RETRY_US * 1000ull;
-    }
-    env_timer_start(&b->timer, RETRY_US, on_timer);
 }
 
-static void produce_in_turn(struct bridge_lane *lane, const struct bridge_event *e)
+/* The views are ready: before that, an event may only seem to be missing. */
+static int load(void *owner)
 {
-    struct bridge *b = lane->bridge;
-    uint64_t now = env_now_ns(b->node->env);
-    if (lane->waiting != e->number) {
-        lane->waiting = e->number;
-        lane->due_ns = lane->leading ? now : now + lane->rank * RANK_DELAY_NS;
-    }
-    if (now < lane->due_ns) {
-        return;
-    }
-    lane->submit.data = lane;
-    lane->producing = views_submit(b->node->views, VIEW_CHAT, e->room, e->record.data,
-                                   e->record.len, &lane->submit, on_folded) == 0;
-    b->n_producing += lane->producing;
-    lane->due_ns = now + RETRY_US * 1000ull;
-}
-
-/* True: continue with the lane's next event. A failure of the store is reported elsewhere. */
-static bool lane_step(struct bridge_lane *lane)
-{
-    struct bridge_event e = {.number = lane->next};
-    bytes_init(&e.record, API_RECORD_MAX);
-    int rc = bridge_source_next(lane->bridge->node->views, lane->topic, lane->partition, &e);
-    bool done = rc == 0 && e.record.len == 0;
-    lane->idle = rc == WEIR_ENOTFOUND;
-    if (done) {
-        lane->next = e.number + 1;
-        lane->waiting = -1;
-    } else if (rc == 0) {
-        produce_in_turn(lane, &e);
-    }
-    bytes_close(&e.record);
-    return done;
-}
-
-/* Ranks rotate: each partition starts with another node. */
-static uint32_t rank_of(const struct node *node, uint32_t partition)
-{
-    const struct config *config = node->config;
-    uint32_t n = config->n_nodes, self = 0;
-    for (uint32_t i = 0; i < n; i++) {
-        if (config->nodes[i].id == node->self->id) {
-            self = i;
-        }
-    }
-    assert(n > 0); /* this node at least */
-    return (self + n - partition % n) % n;
-}
-
-/* The partitions are unknown for some time after the start. */
-static bool lanes_open(struct bridge *b)
-{
+    struct bridge *b = owner;
     uint32_t n = 0;
-    if (b->n_lanes != 0) {
-        return true;
-    }
     for (enum view_topic t = 0; t < TOPICS; t++) {
-        uint32_t partitions = views_partitions(b->node->views, t);
-        if (partitions == 0) {
-            return false;
-        }
         b->first_lane[t] = n;
-        n += partitions;
+        n += views_partitions(b->views, t);
     }
-    b->lanes = calloc(n, sizeof(*b->lanes));
-    for (enum view_topic t = 0; t < TOPICS && b->lanes != NULL; t++) {
-        for (uint32_t i = 0; i < views_partitions(b->node->views, t); i++) {
-            b->lanes[b->n_lanes++] = (struct bridge_lane){.bridge = b,
-                                                          .topic = t,
-                                                          .partition = i,
-                                                          .rank = rank_of(b->node, i),
-                                                          .waiting = -1};
-        }
+    if (b->lanes == NULL) {
+        b->lanes = calloc(n + 1, sizeof(*b->lanes));
     }
-    return b->lanes != NULL;
-}
-
-static bool lanes_idle(const struct bridge *b)
-{
-    for (uint32_t i = 0; i < b->n_lanes; i++) {
-        if (!b->lanes[i].idle) {
-            return false;
-        }
+    if (b->lanes == NULL) {
+        return WEIR_ENOMEM;
     }
-    return true;
-}
-
-/* Before the views have caught up, a notice may only seem to be missing. */
-static void bridge_poll(struct bridge *b)
-{
-    unsigned left = SLICE_ENTRIES;
-    if (!views_ready(b->node->views) || !lanes_open(b)) {
-        env_timer_start(&b->timer, POLL_US, on_timer);
-        return;
-    }
-    for (uint32_t i = 0; i < b->n_lanes && left > 0; i++) {
-        struct bridge_lane *lane = &b->lanes[i];
-        while (left > 0 && !lane->idle && !lane->producing && lane_step(lane)) {
-            left--;
-        }
-    }
-    if (left == 0 || !lanes_idle(b)) {
-        env_timer_start(&b->timer, left == 0 ? 0 : POLL_US, on_timer);
-    }
-}
-
-int bridge_new(struct node *node, struct bridge **ret_bridge, struct error *err)
-{
-    struct bridge *b = calloc(1, sizeof(*b));
-    if (b == NULL || env_timer_init(node->env, &b->timer) != 0) {
-        free(b);
-        return error_set(err, WEIR_ENOMEM, "bridge");
-    }
-    b->node = node;
-    b->timer.data = b;
+    b->n_lanes = n;
     for (enum view_topic t = 0; t < TOPICS; t++) {
-        b->listeners[t] = (struct view_listener){.data = b, .event = on_record};
-        views_listen(node->views, t, &b->listeners[t]);
+        for (uint32_t i = 0; i < views_partitions(b->views, t); i++) {
+            b->lanes[b->first_lane[t] + i] = (struct lane){.topic = t, .partition = i};
+        }
     }
-    env_timer_start(&b->timer, POLL_US, on_timer);
-    *ret_bridge = b;
+    work_start(&b->work, 0, watch);
     return 0;
 }
 
-void bridge_free(struct bridge *b, void (*cb)(void *data), void *data)
+/* --- The task of a partition --- */
+
+static struct lane *lane_of(const struct task *t)
 {
-    b->closing = true;
-    b->cb = cb;
-    b->data = data;
+    const struct bridge *b = t->owner;
+    return t->id <= b->n_lanes ? &b->lanes[t->id - 1] : NULL;
+}
+
+static bool is_wanted(const struct task *t)
+{
+    struct lane *lane = lane_of(t);
+    if (lane != NULL && !t->stored.exists) {
+        check_lane(t->owner, lane);
+    }
+    return lane != NULL && (t->stored.exists || lane->state == LANE_OFFERED);
+}
+
+static void copy_next(struct task *t);
+
+static void on_copied(struct task *t)
+{
+    struct lane *lane = lane_of(t);
+    const int64_t *number = t->state;
+    if (t->write_verdict != VERDICT_OK && t->write_verdict != VERDICT_DUPLICATE) {
+        /* It stays rejected: an entry stays booked, without a notice. */
+        log_warn("bridge_rejected", "topic=%s partition=%u number=%lld verdict=%s",
+                 view_topic_names[lane->topic], lane->partition, (long long)*number,
+                 verdict_name(t->write_verdict));
+    }
+    lane->next = *number + 1;
+    copy_next(t);
+}
+
+/* If another holder has copied many events, the task ends, and this node's walk continues in
+ * slices. */
+static void copy_next(struct task *t)
+{
+    struct bridge_event event;
+    int found = find_missing(t->owner, lane_of(t), &event);
+    if (found == FOUND_MISSING) {
+        *(int64_t *)t->state = event.number;
+        task_write_packed(t, VIEW_CHAT, event.room, &event.record, on_copied);
+    } else {
+        task_end(t, found < 0 ? found : 0);
+    }
+    bytes_close(&event.record);
+}
+
+static const struct task_work copy_work = {.kind = TASK_BRIDGE,
+                                           .running_max = AT_ONCE,
+                                           .unclaimed_ms = UNCLAIMED_MS,
+                                           .state_size = sizeof(int64_t),
+                                           .load = load,
+                                           .wanted = is_wanted,
+                                           .start = copy_next};
+
+int bridge_new(struct api *api, struct bridge **ret_bridge, struct error *err)
+{
+    struct bridge *b = calloc(1, sizeof(*b));
+    if (b == NULL || work_init(api->node->env, &b->work) != 0) {
+        free(b);
+        return error_set(err, WEIR_ENOMEM, "bridge: out of memory");
+    }
+    b->api = api;
+    b->views = api->node->views;
+    b->work.data = b;
+    for (enum view_topic t = 0; t < TOPICS; t++) {
+        b->listeners[t] = (struct view_listener){.data = b, .event = on_record};
+        views_listen(b->views, t, &b->listeners[t]);
+    }
+    *ret_bridge = b;
+    return task_queue_new(api->node, &copy_work, b, &b->queue, err);
+}
+
+static void on_queue_freed(void *data)
+{
+    struct bridge *b = data;
+    api_release(b->api);
+    free(b->lanes);
+    free(b);
+}
+
+void bridge_free(struct bridge *b)
+{
+    if (b == NULL) {
+        return;
+    }
     for (unsigned t = 0; t < TOPICS; t++) {
         views_unlisten(&b->listeners[t]);
     }
-    env_timer_close(&b->timer);
-    if (b->n_producing == 0) {
-        bridge_finish(b);
-    }
+    work_close(&b->work);
+    api_hold(b->api);
+    task_queue_free(b->queue, on_queue_freed, b);
 }

@@ -148,7 +148,11 @@ bool bridge_source_changed(const struct view_event *event)
     if (event->topic == VIEW_CHAT) {
         return ((const Weir__ChatRecord *)event->record)->body_case == CHAT_BODY(RAID);
     }
-    return event->topic != VIEW_LIFECYCLE ||
-           ((const Weir__LifecycleRecord *)event->record)->body_case !=
-               WEIR__LIFECYCLE_RECORD__BODY_PART_COMMITTED;
+    if (event->topic != VIEW_LIFECYCLE) {
+        return true;
+    }
+    Weir__LifecycleRecord__BodyCase body =
+        ((const Weir__LifecycleRecord *)event->record)->body_case;
+    return body == WEIR__LIFECYCLE_RECORD__BODY_SESSION_CLAIM ||
+           body == WEIR__LIFECYCLE_RECORD__BODY_BROADCAST_END;
 }

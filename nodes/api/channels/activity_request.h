@@ -5,9 +5,9 @@
 #define NODES_API_CHANNELS_ACTIVITY_REQUEST_H
 
 #include "nodes/api/channels/activity.h"
-#include "nodes/api/endpoint.h"
+#include "nodes/api/request.h"
 
-void activity_get(const struct api_call *call);
+void activity_get(struct api_request *req);
 
 /* activity_views.c: adds what the views know. 0, or a code of a view's query. */
 int activity_from_views(struct views *views, const struct account_channel *channel,

@@ -2,19 +2,31 @@
 #ifndef NODES_API_CHANNELS_CONVERSION_H
 #define NODES_API_CHANNELS_CONVERSION_H
 
-#include "nodes/api/endpoint.h"
+#include "base/process.h"
+#include "nodes/api/request.h"
 
 struct conversion_kind {
     const char *verb; /* of `weir` */
     size_t result_max;
-    const char *too_big, *unreadable;                                     /* error texts */
-    void (*done)(struct api_request *req, const uint8_t *data, size_t n); /* owns the request */
+    const char *too_big, *unreadable; /* error texts */
 };
-/* Converts the call's body. Returns the request, for the caller to fill in; NULL: it was answered. */
-struct api_request *conversion_start(const struct api_call *call,
-                                     const struct conversion_kind *kind);
-/* Answers with a stored result, or with the error `rc` of its query. */
-void conversion_serve(struct http_exchange *ex, int rc, const char *type,
+
+struct conversion {
+    ProtobufCBinaryData result;
+    uint32_t purpose; /* the caller's */
+    /* Internals */
+    struct api_request *req;
+    const struct conversion_kind *kind;
+    struct process *process;
+    struct bytes out;
+    bool exited;
+    int status; /* of the process; -1: it was killed */
+};
+/* Converts the request's body. For the next steps, req->state is the conversion. */
+void conversion_start(struct api_request *req, const struct conversion_kind *kind);
+
+/* Answers with a stored result; NULL: 404. */
+void conversion_serve(struct api_request *req, const char *type,
                       const ProtobufCBinaryData *picture);
 
 #endif

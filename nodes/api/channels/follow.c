@@ -1,5 +1,7 @@
 /* Following channels. */
-#include "nodes/api/endpoint.h"
+#include "nodes/api/request.h"
+#include <string.h>
+
 #include "proto/accounts.pb-c.h"
 
 static int list_follow(void *data, const char *channel, int64_t since_ms)
@@ -8,69 +10,44 @@ static int list_follow(void *data, const char *channel, int64_t since_ms)
     return json_array_append_new(data, o) == 0 ? 0 : WEIR_ENOMEM;
 }
 
-static void get_follows(const struct api_call *call)
+static void get_follows(struct api_request *req)
 {
     json_t *list = json_array();
-    int rc = accounts_follows(call->api->node->views, call->who.user, list_follow, list);
-    if (rc != 0) {
-        json_decref(list);
-        api_failed(call->ex, rc, "user");
-        return;
-    }
-    api_reply(call->ex, 200, json_pack("{s:o}", "follows", list));
+    int rc = accounts_follows(req->views, req->who.user, list_follow, list);
+    api_reply_query(req, rc, "user", json_pack("{s:o}", "follows", list));
 }
 
-static void followed(struct api_request *req, enum verdict verdict)
+static bool follows(const struct api_request *req)
+{
+    return strcmp(req->endpoint->method, "PUT") == 0;
+}
+
+static void reply_followers(struct api_request *req)
 {
     uint64_t n = 0;
-    /* DUPLICATE: it was so already. */
-    if (verdict != VERDICT_OK && verdict != VERDICT_DUPLICATE) {
-        api_rejected(req->ex, verdict, "follow");
-        return;
-    }
-    (void)accounts_followers(req->api->node->views, req->channel, &n);
-    json_t *answer = api_take_answer(req);
-    (void)json_object_set_new(answer, "followers", json_integer((json_int_t)n));
-    api_reply(req->ex, 200, answer);
+    (void)accounts_followers(req->views, req->name, &n);
+    api_reply(req, 200,
+              json_pack("{s:s, s:b, s:I}", "channel", req->name, "following", follows(req),
+                        "followers", (json_int_t)n));
 }
 
-static void set_follow(const struct api_call *call, bool follow)
+static void set_follow(struct api_request *req)
 {
-    struct account_channel ch;
     Weir__FollowSet m = WEIR__FOLLOW_SET__INIT;
-    Weir__AccountsRecord r = WEIR__ACCOUNTS_RECORD__INIT;
-    int rc = follow ? accounts_channel(call->api->node->views, call->name, &ch) : 0;
-    if (rc != 0) {
-        api_failed(call->ex, rc, "channel");
-        return;
+    m.user = req->who.user;
+    m.channel = req->name;
+    m.follow = follows(req);
+    if (!m.follow || api_find_channel(req, NULL)) {
+        API_STEPS(req, reply_followers);
+        /* DUPLICATE: it was so already. */
+        api_submit(req, "follow", VIEW_ACCOUNTS, m.user, &m.base, ACCEPT(DUPLICATE));
     }
-    struct api_request *req = api_request_new(call->api, call->ex);
-    if (req == NULL) {
-        return;
-    }
-    m.user = message_text(call->who.user);
-    m.channel = message_text(call->name);
-    m.follow = follow;
-    r.body_case = WEIR__ACCOUNTS_RECORD__BODY_FOLLOW_SET;
-    r.follow_set = &m;
-    (void)snprintf(req->channel, sizeof(req->channel), "%s", call->name);
-    req->answer = json_pack("{s:s, s:b}", "channel", call->name, "following", follow);
-    api_submit(req, VIEW_ACCOUNTS, call->who.user, &r.base, followed);
 }
 
-static void put_follow(const struct api_call *call)
-{
-    set_follow(call, true);
-}
-
-static void delete_follow(const struct api_call *call)
-{
-    set_follow(call, false);
-}
-
-const struct api_endpoint api_follow[] = {
-    {"GET", "/api/me/follows", API_USER, get_follows, "", "the channels that the user follows"},
-    {"PUT", "/api/channels/NAME/follow", API_USER, put_follow, "", "follows the channel"},
-    {"DELETE", "/api/channels/NAME/follow", API_USER, delete_follow, "", "ends that"},
+const struct endpoint api_follow[] = {
+    API_ROW("GET", "/api/me/follows", API_USER, get_follows, "",
+            "the channels that the user follows"),
+    API_ROW("PUT", "/api/channels/NAME/follow", API_USER, set_follow, "", "follows the channel"),
+    API_ROW("DELETE", "/api/channels/NAME/follow", API_USER, set_follow, "", "ends that"),
     {0},
 };

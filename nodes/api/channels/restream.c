@@ -3,8 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "nodes/api/channels/settings.h"
-#include "nodes/api/cluster/ask.h"
+#include "nodes/api/channels/channels.h"
+#include "nodes/common/stream_settings.h"
 #include "views/accounts/private.h"
 #include "views/lifecycle/lifecycle.h"
 
@@ -16,232 +16,182 @@ static json_t *target_json(const struct stream_target *t)
 
 /* --- The list --- */
 
-struct listing {
-    struct api_call call; /* its `ex` is NULL once the client has disconnected */
-    struct nodes_ask ask;
-};
+/* Of a target that the ingest node says nothing about. */
+static const char *assumed_state(const struct api_request *req)
+{
+    if (lifecycle_live(req->views, req->name) == NULL || req->remote_status == 404) {
+        return "offline";
+    }
+    return req->remote_status == 200 ? "connecting" : "unknown";
+}
 
-/* `running`: statuses by id, may be NULL; `otherwise`: the state of a target without one. */
-static void reply_list(const struct api_call *call, const json_t *running, const char *otherwise)
+static json_t *status_json(struct api_request *req, const struct stream_target *t,
+                           bool beyond_limit)
+{
+    const char *problem = beyond_limit ? "limit" : NULL;
+    if (t->to.port == 0) {
+        problem = "unreadable";
+    }
+    bool paused = t->paused || problem != NULL;
+    json_t *one = target_json(t);
+    (void)json_object_update_new(one, json_pack("{s:s, s:s?, s:i, s:i, s:i}", "state",
+                                                paused ? "paused" : assumed_state(req), "problem",
+                                                problem, "sent_bytes", 0, "dropped_frames", 0,
+                                                "failures", 0));
+    if (!paused) {
+        (void)json_object_update(one,
+                                 json_object_get(json_object_get(req->remote, "restream"), t->id));
+    }
+    return one;
+}
+
+static void reply_targets(struct api_request *req)
 {
     struct stream_target all[CONFIG_TARGETS_MAX];
-    int max = (int)call->api->node->config->restream_targets_max;
-    int n = stream_targets_get(call->api->node, call->name, all);
-    if (n < 0) {
-        api_failed(call->ex, n, "targets");
-        return;
-    }
+    int max = (int)req->node->config->restream_targets_max;
+    int n = stream_targets_get(req->node, req->name, all);
     json_t *list = json_array();
     for (int i = 0; i < n; i++) {
-        const char *problem = all[i].to.port == 0 ? "unreadable" : i >= max ? "limit" : NULL;
-        bool paused = all[i].paused || problem != NULL;
-        json_t *one = target_json(&all[i]);
-        (void)json_object_update_new(one, json_pack("{s:s, s:s?, s:i, s:i, s:i}", "state",
-                                                    paused ? "paused" : otherwise, "problem",
-                                                    problem, "sent_bytes", 0, "dropped_frames", 0,
-                                                    "failures", 0));
-        (void)json_object_update(one, paused ? NULL : json_object_get(running, all[i].id));
-        (void)json_array_append_new(list, one);
+        (void)json_array_append_new(list, status_json(req, &all[i], i >= max));
     }
-    api_reply(call->ex, 200, json_pack("{s:o, s:i}", "targets", list, "targets_max", max));
+    api_reply_query(req, n, "targets",
+                    json_pack("{s:o, s:i}", "targets", list, "targets_max", max));
 }
 
-static void on_abort(void *data, struct http_exchange *ex)
+static void get_targets(struct api_request *req)
 {
-    struct listing *l = data;
-    (void)ex;
-    l->call.ex = NULL;
-}
-
-static void on_status(struct nodes_ask *ask, int status, struct http_body *body)
-{
-    struct listing *l = ask->data;
-    json_t *health =
-        status == 200 ? json_loadb((const char *)body->data, body->len, 0, NULL) : NULL;
-    reply_list(&l->call, json_object_get(health, "restream"),
-               status == 200   ? "connecting"
-               : status == 404 ? "offline"
-                               : "unknown");
-    json_decref(health);
-    free(l);
-}
-
-static void get_targets(const struct api_call *call)
-{
-    const struct node *node = call->api->node;
-    char path[64];
-    if (!settings_channel_exists(call)) {
-        return;
+    if (api_find_channel(req, NULL)) {
+        API_STEPS(req, reply_targets);
+        channel_ask_ingest(req);
     }
-    const struct lifecycle_channel *live = lifecycle_live(node->views, call->name);
-    const struct config_node *at =
-        live != NULL ? config_node_by_name(node->config, live->session_node) : NULL;
-    struct listing *l = at != NULL ? calloc(1, sizeof(*l)) : NULL;
-    (void)snprintf(path, sizeof(path), "/internal/health?channel=%s", call->name);
-    if (l == NULL || nodes_ask(call->api, at, path, &l->ask, on_status) != 0) {
-        free(l);
-        reply_list(call, NULL, live != NULL ? "unknown" : "offline");
-        return;
-    }
-    l->call = *call;
-    l->ask.data = l;
-    http_on_abort(call->ex, on_abort, l);
 }
 
 /* --- Changes --- */
 
-struct target_record {
-    Weir__PrivateRecord record;
-    Weir__PrivateTarget target;
-    char name[2 * PRIVATE_NAME_MAX];
-};
-
-/* As it is, the record erases the target. */
-static void record_init(struct target_record *r, const char *channel, const char *id)
+/* Without a server, the record erases the target. */
+static void put_record(struct api_request *req, const char *id, const Weir__PrivateTarget *m)
 {
-    *r = (struct target_record){WEIR__PRIVATE_RECORD__INIT, WEIR__PRIVATE_TARGET__INIT, ""};
-    (void)snprintf(r->name, sizeof(r->name), "%s.%s", channel, id);
-    r->record.name = r->name;
-    r->record.body_case = WEIR__PRIVATE_RECORD__BODY_TARGET;
-    r->record.target = &r->target;
+    char name[2 * PRIVATE_NAME_MAX];
+    (void)snprintf(name, sizeof(name), "%s.%s", req->name, id);
+    api_submit(req, "target", VIEW_PRIVATE, name, &m->base, 0);
 }
 
-static void store(const struct api_call *call, const struct stream_target *t)
+static void store(struct api_request *req, const struct stream_target *t)
 {
-    struct target_record r;
+    Weir__PrivateTarget m = WEIR__PRIVATE_TARGET__INIT;
     struct bytes sealed;
-    bytes_init(&sealed, API_RECORD_MAX);
-    seal_put(&call->api->seal, t->to.server, strlen(t->to.server), &sealed);
+    bytes_init(&sealed, 4 * RESTREAM_TEXT_MAX);
+    seal_put(&req->api->seal, t->to.server, strlen(t->to.server), &sealed);
     size_t key_at = sealed.len;
-    seal_put(&call->api->seal, t->to.key, strlen(t->to.key), &sealed);
-    if (bytes_error(&sealed) != 0) {
-        api_failed(call->ex, bytes_error(&sealed), "target");
-    } else {
-        record_init(&r, call->name, t->id);
-        r.target.server = (ProtobufCBinaryData){key_at, sealed.data};
-        r.target.key = (ProtobufCBinaryData){sealed.len - key_at, sealed.data + key_at};
-        r.target.created_ms = t->created_ms;
-        settings_submit(call, &r.record, target_json(t));
+    seal_put(&req->api->seal, t->to.key, strlen(t->to.key), &sealed);
+    if (api_check(req, bytes_error(&sealed), "target")) {
+        m.server = (ProtobufCBinaryData){key_at, sealed.data};
+        m.key = (ProtobufCBinaryData){sealed.len - key_at, sealed.data + key_at};
+        m.created_ms = api_now_ms(req);
+        api_prepare(req, 200, target_json(t));
+        put_record(req, t->id, &m);
     }
     bytes_close(&sealed);
 }
 
 /* The stream would displace its own encoder. */
-static bool is_own_key(const struct api_call *call, const char *text)
+static bool is_own_key(struct api_request *req, const char *text)
 {
     char key[ACCOUNT_SECRET_MAX];
     struct account_channel channel;
     (void)snprintf(key, sizeof(key), "%.*s", (int)strcspn(text, "?/"), text);
-    return accounts_by_stream_key(call->api->node->views, key, &channel) == 0 &&
-           strcmp(channel.name, call->name) == 0;
+    return accounts_by_stream_key(req->views, key, &channel) == 0 &&
+           strcmp(channel.name, req->name) == 0;
 }
 
-static void add_target(const struct api_call *call, struct stream_target *t)
+static void post_target(struct api_request *req)
 {
-    const struct node *node = call->api->node;
-    struct stream_target all[CONFIG_TARGETS_MAX];
-    int n = stream_targets_get(node, call->name, all);
-    for (int i = 0; i < n; i++) {
-        if (strcmp(all[i].to.server, t->to.server) == 0 && strcmp(all[i].to.key, t->to.key) == 0) {
-            api_reply(call->ex, 200, target_json(&all[i])); /* a repeated request */
-            return;
-        }
-    }
-    if (n < 0) {
-        api_failed(call->ex, n, "targets");
-    } else if (restream_target_is_private(&t->to) &&
-               !restream_target_is_named(&t->to, node->config->restream_hosts)) {
-        api_error(call->ex, 400, "private_address",
-                  "This server is not on the public Internet. The operator can allow it with "
-                  "restream.hosts.");
-    } else if (is_own_key(call, t->to.key)) {
-        api_error(call->ex, 400, "target",
-                  "This is the channel's own key. Enter that of the other platform.");
-    } else if (n >= (int)node->config->restream_targets_max) {
-        api_error(call->ex, 409, "targets_max", "A channel may have %u targets here.",
-                  node->config->restream_targets_max);
-    } else {
-        (void)snprintf(t->id, sizeof(t->id), "%08x", (unsigned)env_random_u64(node->env));
-        t->created_ms = env_wall_ms(node->env);
-        store(call, t);
-    }
-}
-
-static void post_target(const struct api_call *call)
-{
-    const char *server = NULL, *key = NULL;
-    struct stream_target t = {0};
+    const struct config *config = req->node->config;
+    struct stream_target t = {0}, all[CONFIG_TARGETS_MAX];
     struct error err = {0};
-    json_t *body = api_body(call->ex);
-    if (body != NULL && api_string(call->ex, body, "server", NULL, &server) &&
-        api_string(call->ex, body, "key", "", &key)) {
-        if (restream_target_parse(server, key, &t.to, &err) < 0) {
-            api_error(call->ex, 400, "target", "%s", err.text);
-        } else {
-            add_target(call, &t);
-        }
+    if (restream_target_parse(api_text(req, "server", NULL), api_text(req, "key", ""), &t.to,
+                              &err) < 0) {
+        api_error(req, 400, "target", "%s", err.text);
     }
-    json_decref(body);
-}
-
-static void change_target(const struct api_call *call, bool erase, bool paused)
-{
-    struct target_record empty;
-    Weir__PrivateRecord *r = NULL;
-    record_init(&empty, call->name, call->id);
-    int rc = private_get(call->api->node->views, empty.record.body_case, empty.name, &r);
-    if (rc != 0) {
-        api_failed(call->ex, rc, "target");
+    int n = stream_targets_get(req->node, req->name, all);
+    if (!api_find_channel(req, NULL) || !api_require_rules(req, VIEW_PRIVATE, "", VIEW_RULES_5) ||
+        !api_check(req, n, "targets")) {
         return;
     }
-    r->target->paused = paused;
-    settings_submit(
-        call, erase ? &empty.record : r,
-        json_pack("{s:s, s:b}", "id", call->id, erase ? "deleted" : "paused", erase || paused));
-    weir__private_record__free_unpacked(r, NULL);
-}
-
-static void put_target(const struct api_call *call)
-{
-    bool paused = false;
-    json_t *body = api_body(call->ex);
-    if (body != NULL && api_bool(call->ex, body, "paused", &paused)) {
-        change_target(call, false, paused);
+    for (int i = 0; i < n; i++) {
+        if (strcmp(all[i].to.server, t.to.server) == 0 && strcmp(all[i].to.key, t.to.key) == 0) {
+            api_reply(req, 200, target_json(&all[i])); /* a repeated request */
+        }
     }
-    json_decref(body);
+    if (restream_target_is_private(&t.to) &&
+        !restream_target_is_named(&t.to, config->restream_hosts)) {
+        api_error(req, 400, "private_address",
+                  "This server is not on the public Internet. The operator can allow it with "
+                  "restream.hosts.");
+    } else if (is_own_key(req, t.to.key)) {
+        api_error(req, 400, "target",
+                  "This is the channel's own key. Enter that of the other platform.");
+    } else if (n >= (int)config->restream_targets_max) {
+        api_error(req, 409, "targets_max", "A channel may have %u targets here.",
+                  config->restream_targets_max);
+    }
+    (void)snprintf(t.id, sizeof(t.id), "%08x", (unsigned)env_random_u64(req->node->env));
+    store(req, &t);
 }
 
-static void delete_target(const struct api_call *call)
+/* NULL: it was answered. */
+static Weir__PrivateTarget *find_target(struct api_request *req)
 {
-    change_target(call, true, false);
+    char name[2 * PRIVATE_NAME_MAX];
+    (void)snprintf(name, sizeof(name), "%s.%s", req->name, req->id);
+    Weir__PrivateRecord *r = api_private(req, PRIVATE_BODY(TARGET), name);
+    (void)api_check(req, r != NULL ? 0 : WEIR_ENOTFOUND, "target");
+    return r != NULL ? r->target : NULL;
 }
 
-int restream_erase_one(struct api *api, const char *channel, api_record_cb cb, void *data)
+static void put_target(struct api_request *req)
+{
+    bool paused = api_flag(req, "paused", false);
+    Weir__PrivateTarget *m = find_target(req);
+    if (m != NULL) {
+        m->paused = paused;
+        api_prepare(req, 200, json_pack("{s:s, s:b}", "id", req->id, "paused", paused));
+        put_record(req, req->id, m);
+    }
+}
+
+static void delete_target(struct api_request *req)
+{
+    if (find_target(req) != NULL) {
+        api_prepare(req, 200, json_pack("{s:s, s:b}", "id", req->id, "deleted", 1));
+        put_record(req, req->id, &(Weir__PrivateTarget)WEIR__PRIVATE_TARGET__INIT);
+    }
+}
+
+void channel_erase_targets(struct api_request *req)
 {
     struct stream_target all[CONFIG_TARGETS_MAX];
-    struct target_record empty;
-    int n = stream_targets_get(api->node, channel, all);
-    if (n <= 0) {
-        return n < 0 ? n : 1;
+    int n = stream_targets_get(req->node, req->name, all);
+    if (api_check(req, n, "targets") && n > 0) {
+        API_STEPS(req, channel_erase_targets);
+        put_record(req, all[0].id, &(Weir__PrivateTarget)WEIR__PRIVATE_TARGET__INIT);
     }
-    record_init(&empty, channel, all[0].id);
-    return api_record_private(api, &empty.record, cb, data);
 }
 
-const struct api_endpoint api_restream[] = {
-    {"GET", "/api/channels/NAME/restream", API_OWNER, get_targets, "",
-     "other platforms that get the stream, and their status"},
-    {"POST", "/api/channels/NAME/restream", API_OWNER, post_target, "server, key?",
-     "adds a target; its key is never shown again"},
-    {"PUT", "/api/channels/NAME/restream/ID", API_OWNER, put_target, "paused?",
-     "pauses or resumes a target"},
-    {"DELETE", "/api/channels/NAME/restream/ID", API_OWNER, delete_target, "",
-     "removes a target and erases its key"},
-    {"GET", "/api/admin/channels/NAME/restream", API_OPERATOR, get_targets, "",
-     "the restream targets of any channel"},
-    {"POST", "/api/admin/channels/NAME/restream", API_OPERATOR, post_target, "server, key?",
-     "adds a target to any channel"},
-    {"DELETE", "/api/admin/channels/NAME/restream/ID", API_OPERATOR, delete_target, "",
-     "removes a target of any channel"},
+const struct endpoint api_restream[] = {
+    API_ROW("GET", "/api/channels/NAME/restream", API_OWNER, get_targets, "",
+            "other platforms that get the stream, and their status"),
+    API_ROW("POST", "/api/channels/NAME/restream", API_OWNER, post_target, "server, key?",
+            "adds a target; its key is never shown again"),
+    API_ROW("PUT", "/api/channels/NAME/restream/ID", API_OWNER, put_target, "paused?",
+            "pauses or resumes a target"),
+    API_ROW("DELETE", "/api/channels/NAME/restream/ID", API_OWNER, delete_target, "",
+            "removes a target and erases its key"),
+    API_ROW("GET", "/api/admin/channels/NAME/restream", API_OPERATOR, get_targets, "",
+            "the restream targets of any channel"),
+    API_ROW("POST", "/api/admin/channels/NAME/restream", API_OPERATOR, post_target, "server, key?",
+            "adds a target to any channel"),
+    API_ROW("DELETE", "/api/admin/channels/NAME/restream/ID", API_OPERATOR, delete_target, "",
+            "removes a target of any channel"),
     {0},
 };

@@ -1,47 +1,55 @@
-/* A channel's qualities, languages and placeholder, and the addresses for its encoders. */
-#include "nodes/api/channels/settings.h"
-
+/* A channel's settings (nodes/common/channel_settings.h), and the addresses for its encoders. */
 #include <string.h>
 
 #include "base/address.h"
-#include "views/accounts/private.h"
+#include "nodes/api/channels/channels.h"
+#include "nodes/common/channel_settings.h"
+#include "nodes/common/stream_settings.h"
 
-bool settings_channel_exists(const struct api_call *call)
+static json_t *value_json(const struct channel_setting *s, const struct setting_value *value)
 {
-    struct account_channel channel;
-    int rc = accounts_channel(call->api->node->views, call->name, &channel);
-    if (rc != 0) {
-        api_failed(call->ex, rc, "channel");
-    }
-    return rc == 0;
+    return s->type == SETTING_FLAG ? json_boolean(value->text[0] != '\0')
+                                   : json_string(value->text);
 }
 
-static void on_stored(struct api_request *req, enum verdict verdict)
+/* --- Reading --- */
+
+json_t *channel_settings_json(struct api_request *req, const char *channel, bool only_public)
 {
-    if (verdict != VERDICT_OK) {
-        api_rejected(req->ex, verdict, "setting");
-    } else {
-        api_reply(req->ex, 200, api_take_answer(req));
+    json_t *all = json_object();
+    struct setting_value value;
+    for (const struct channel_setting *s = channel_settings; s->name != NULL; s++) {
+        if (s->is_public || !only_public) {
+            channel_setting_get(req->node, s, channel, &value);
+            (void)json_object_set_new(all, s->name, value_json(s, &value));
+        }
     }
+    return all;
 }
 
-void settings_submit(const struct api_call *call, const Weir__PrivateRecord *record, json_t *answer)
+/* What the page needs for its form. */
+static json_t *fields_json(const struct api_request *req)
 {
-    char key[PRIVATE_KEY_MAX];
-    struct api_request *req = NULL;
-    if (!stream_settings_ready(call->api->node)) {
-        api_error(call->ex, 503, "unavailable",
-                  "stream settings work once all nodes run this version; try again then");
-    } else if (settings_channel_exists(call)) {
-        req = api_request_new(call->api, call->ex);
+    static const char *const types[] = {
+        [SETTING_FLAG] = "flag", [SETTING_LINE] = "line", [SETTING_TEXT] = "text"};
+    json_t *fields = json_array();
+    for (const struct channel_setting *s = channel_settings; s->name != NULL; s++) {
+        if (s->own_record == 0 && api_has_right(req, s->right)) {
+            (void)json_array_append_new(fields,
+                                        json_pack("{s:s, s:s, s:i}", "name", s->name, "type",
+                                                  types[s->type], "max", (int)s->characters_max));
+        }
     }
-    if (req == NULL) {
-        json_decref(answer);
-        return;
+    return fields;
+}
+
+static void get_settings(struct api_request *req)
+{
+    if (api_find_channel(req, NULL)) {
+        api_reply(req, 200,
+                  json_pack("{s:o, s:o}", "settings", channel_settings_json(req, req->name, false),
+                            "fields", fields_json(req)));
     }
-    req->answer = answer;
-    private_key(record, key);
-    api_submit(req, VIEW_PRIVATE, key, &record->base, on_stored);
 }
 
 /* Another node if there is one, so that the backup encoder survives this one. */
@@ -66,117 +74,130 @@ static json_t *srt_json(const struct node *node)
                      "passphrase", node->config->srt_passphrase);
 }
 
-static void get_settings(const struct api_call *call)
+static void get_stream_settings(struct api_request *req)
 {
-    const struct node *node = call->api->node;
+    const struct node *node = req->node;
     struct stream_settings s;
     char cluster[CONFIG_LADDER_MAX];
-    if (!settings_channel_exists(call)) {
+    if (!api_find_channel(req, NULL)) {
         return;
     }
-    stream_settings_get(node, call->name, &s);
+    stream_settings_get(node, req->name, &s);
     config_cluster_ladder(node->config, cluster);
-    struct config_languages languages = stream_languages(node, call->name);
-    api_reply(call->ex, 200,
+    struct config_languages languages = stream_languages(node, req->name);
+    api_reply(req, 200,
               json_pack("{s:s, s:s, s:s, s:b, s:i, s:o, s:o}", "languages", languages.text,
                         "ladder", s.ladder, "cluster_ladder", cluster, "placeholder", s.placeholder,
                         "grace_ms", (int)node->config->media_grace_ms, "backup_server",
                         backup_url(node), "srt", srt_json(node)));
 }
 
-static void set_ladder(const struct api_call *call, const char *text)
+/* --- Changing --- */
+
+static void parse_member(struct api_request *req, const struct channel_setting *s,
+                         struct setting_value *value)
 {
-    char names[CONFIG_LADDER_MAX], cluster[CONFIG_LADDER_MAX];
+    const char *text = "";
     struct error err = {0};
-    Weir__PrivateLadder m = WEIR__PRIVATE_LADDER__INIT;
-    Weir__PrivateRecord r = WEIR__PRIVATE_RECORD__INIT;
-    m.names = names;
-    m.by_operator = call->who.user[0] == '\0' || call->who.role == ACCOUNT_OPERATOR;
-    r.name = message_text(call->name);
-    r.body_case = WEIR__PRIVATE_RECORD__BODY_LADDER;
-    r.ladder = &m;
-    config_cluster_ladder(call->api->node->config, cluster);
-    if (config_ladder_parse(text, names, &err) < 0) {
-        api_error(call->ex, 400, "malformed", "ladder: %s", err.text);
-    } else if (!m.by_operator && !config_ladder_limit(names, cluster)) {
-        api_error(call->ex, 403, "forbidden",
-                  "ladder: this cluster offers %s; only an operator can set other qualities",
-                  cluster);
-    } else {
-        settings_submit(call, &r, json_pack("{s:s}", "ladder", names));
+    if (s->type != SETTING_FLAG || json_is_string(json_object_get(req->body, s->name))) {
+        text = api_text(req, s->name, NULL);
+    } else if (api_flag(req, s->name, false)) {
+        text = "on";
+    }
+    value->by_operator = req->who.role == ACCOUNT_OPERATOR;
+    int rc = channel_setting_parse(req->node, s, text, value, &err);
+    if (!api_has_right(req, s->right)) {
+        api_error(req, 403, "forbidden", "%s: it needs the role '%s'", s->name,
+                  api_right_name(s->right));
+    } else if (rc == WEIR_EAUTH) {
+        api_error(req, 403, "forbidden", "%s: %s", s->name, err.text);
+    } else if (rc != 0) {
+        api_error(req, 400, "malformed", "%s: %s", s->name, err.text);
+    } else if (!channel_setting_ready(req->node, s)) {
+        api_error(req, 503, "unavailable", "%s: this works once all nodes run this version",
+                  s->name);
     }
 }
 
-static void set_languages(const struct api_call *call, const char *text)
+static void store(struct api_request *req, const struct channel_setting *s,
+                  const struct setting_value *value)
 {
-    struct config_languages languages;
-    struct error err = {0};
-    Weir__PrivateLanguages m = WEIR__PRIVATE_LANGUAGES__INIT;
-    Weir__PrivateRecord r = WEIR__PRIVATE_RECORD__INIT;
-    if (config_languages_parse(text, &languages, &err) < 0) {
-        api_error(call->ex, 400, "malformed", "languages: %s", err.text);
-        return;
+    struct setting_record record;
+    channel_setting_record(s, req->name, value, &record);
+    api_submit(req, "setting", VIEW_PRIVATE, record.name, &record.body.base, 0);
+}
+
+/* Nothing is stored unless all members are valid. */
+static void put_settings(struct api_request *req)
+{
+    struct setting_value value;
+    const char *name = NULL;
+    json_t *member = NULL;
+    (void)api_find_channel(req, NULL);
+    json_object_foreach(req->body, name, member)
+    {
+        const struct channel_setting *s = channel_setting_find(name);
+        if (s == NULL) {
+            api_error(req, 400, "malformed", "%.40s: there is no such setting", name);
+            return;
+        }
+        parse_member(req, s, &value);
     }
-    m.tags = languages.text;
-    r.name = message_text(call->name);
-    r.body_case = WEIR__PRIVATE_RECORD__BODY_LANGUAGES;
-    r.languages = &m;
-    settings_submit(call, &r, json_pack("{s:s}", "languages", m.tags));
-}
-
-static void put_text(const struct api_call *call, const char *member,
-                     void (*set)(const struct api_call *call, const char *text))
-{
-    const char *text = NULL;
-    json_t *body = api_body(call->ex);
-    if (body != NULL && api_string(call->ex, body, member, NULL, &text)) {
-        set(call, text);
+    json_object_foreach(req->body, name, member)
+    {
+        parse_member(req, channel_setting_find(name), &value);
+        store(req, channel_setting_find(name), &value);
     }
-    json_decref(body);
+    API_STEPS(req, get_settings);
 }
 
-static void put_ladder(const struct api_call *call)
+/* The last word of the path is the setting. */
+static void put_one(struct api_request *req)
 {
-    put_text(call, "ladder", set_ladder);
-}
-
-static void put_languages(const struct api_call *call)
-{
-    put_text(call, "languages", set_languages);
-}
-
-static void put_placeholder(const struct api_call *call)
-{
-    Weir__PrivatePlaceholder m = WEIR__PRIVATE_PLACEHOLDER__INIT;
-    Weir__PrivateRecord r = WEIR__PRIVATE_RECORD__INIT;
-    bool enabled = false;
-    json_t *body = api_body(call->ex);
-    if (body != NULL && api_bool(call->ex, body, "placeholder", &enabled)) {
-        m.enabled = enabled;
-        r.name = message_text(call->name);
-        r.body_case = WEIR__PRIVATE_RECORD__BODY_PLACEHOLDER;
-        r.placeholder = &m;
-        settings_submit(call, &r, json_pack("{s:b}", "placeholder", enabled));
+    const struct channel_setting *s = channel_setting_find(strrchr(req->endpoint->path, '/') + 1);
+    struct setting_value value;
+    parse_member(req, s, &value);
+    if (api_find_channel(req, NULL)) {
+        api_prepare(req, 200, json_pack("{s:o}", s->name, value_json(s, &value)));
+        store(req, s, &value);
     }
-    json_decref(body);
 }
 
-const struct api_endpoint api_settings[] = {
-    {"GET", "/api/channels/NAME/stream-settings", API_OWNER, get_settings, "",
-     "qualities, placeholder, and the addresses for SRT and a backup encoder"},
-    {"PUT", "/api/channels/NAME/ladder", API_OWNER, put_ladder, "ladder",
-     "chooses among the cluster's qualities; empty: all of them"},
-    {"PUT", "/api/channels/NAME/languages", API_OWNER, put_languages, "languages",
-     "names the languages of the audio tracks"},
-    {"PUT", "/api/channels/NAME/placeholder", API_OWNER, put_placeholder, "placeholder?",
-     "shows a picture while the encoder is disconnected"},
-    {"GET", "/api/admin/channels/NAME/stream-settings", API_OPERATOR, get_settings, "",
-     "the stream settings of any channel"},
-    {"PUT", "/api/admin/channels/NAME/ladder", API_OPERATOR, put_ladder, "ladder",
-     "sets any qualities; empty: the cluster's"},
-    {"PUT", "/api/admin/channels/NAME/languages", API_OPERATOR, put_languages, "languages",
-     "names the languages of any channel"},
-    {"PUT", "/api/admin/channels/NAME/placeholder", API_OPERATOR, put_placeholder, "placeholder?",
-     "switches the placeholder of any channel"},
+void channel_erase_settings(struct api_request *req)
+{
+    struct setting_value value;
+    for (const struct channel_setting *s = channel_settings; s->name != NULL; s++) {
+        channel_setting_get(req->node, s, req->name, &value);
+        if (value.text[0] != '\0') {
+            store(req, s, &(const struct setting_value){0});
+        }
+    }
+}
+
+const struct endpoint api_settings[] = {
+    API_ROW("GET", "/api/channels/NAME/settings", API_EDITOR, get_settings, "",
+            "all settings of the channel, and the fields for a form"),
+    API_ROW("PUT", "/api/channels/NAME/settings", API_EDITOR, put_settings, "SETTING?",
+            "changes the settings that are members of the body"),
+    API_ROW("GET", "/api/channels/NAME/stream-settings", API_OWNER, get_stream_settings, "",
+            "qualities, placeholder, and the addresses for SRT and a backup encoder"),
+    API_ROW("PUT", "/api/channels/NAME/ladder", API_OWNER, put_one, "ladder",
+            "chooses among the cluster's qualities; empty: all of them"),
+    API_ROW("PUT", "/api/channels/NAME/languages", API_OWNER, put_one, "languages",
+            "names the languages of the audio tracks"),
+    API_ROW("PUT", "/api/channels/NAME/placeholder", API_OWNER, put_one, "placeholder?",
+            "shows a picture while the encoder is disconnected"),
+    API_ROW("GET", "/api/admin/channels/NAME/stream-settings", API_OPERATOR, get_stream_settings,
+            "", "the stream settings of any channel"),
+    API_ROW("PUT", "/api/admin/channels/NAME/ladder", API_OPERATOR, put_one, "ladder",
+            "sets any qualities; empty: the cluster's"),
+    API_ROW("PUT", "/api/admin/channels/NAME/languages", API_OPERATOR, put_one, "languages",
+            "names the languages of any channel"),
+    API_ROW("PUT", "/api/admin/channels/NAME/placeholder", API_OPERATOR, put_one, "placeholder?",
+            "switches the placeholder of any channel"),
+    API_ROW("GET", "/api/admin/channels/NAME/settings", API_OPERATOR, get_settings, "",
+            "the settings of any channel"),
+    API_ROW("PUT", "/api/admin/channels/NAME/settings", API_OPERATOR, put_settings, "SETTING?",
+            "changes them"),
     {0},
 };

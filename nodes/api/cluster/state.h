@@ -3,7 +3,9 @@
 #ifndef NODES_API_CLUSTER_STATE_H
 #define NODES_API_CLUSTER_STATE_H
 
-#include "nodes/api/endpoint.h"
+#include <jansson.h>
+
+#include "nodes/common/role.h"
 
 #define NODES_STATE_PATH "/internal/node"
 

@@ -1,12 +1,13 @@
-/* Bans in a channel's chat, for moderators who are not in the room. The chat's fold applies them. */
-#include <stdio.h>
+/* Bans in a channel's chat, for moderators who are not in the room. The chat's fold applies
+ * them. */
 #include <string.h>
 
-#include "nodes/api/endpoint.h"
+#include "nodes/api/request.h"
 #include "proto/chat.pb-c.h"
 #include "views/chat/chat.h"
 
 #define SECONDS_MAX 31622400 /* a year */
+#define PAGE        100
 
 static int list_ban(void *data, const struct chat_ban *b)
 {
@@ -15,124 +16,84 @@ static int list_ban(void *data, const struct chat_ban *b)
     return json_array_append_new(data, o) == 0 ? 0 : WEIR_ENOMEM;
 }
 
-static void get_bans(const struct api_call *call)
+static void get_bans(struct api_request *req)
 {
-    char next[NAME_LEN_MAX + 1];
-    const char *after = http_query(call->ex, "after");
+    char next[NAME_LEN_MAX + 1] = "";
+    const char *after = api_query(req, "after");
     json_t *list = json_array();
-    int rc = chat_bans_after(call->api->node->views, call->name, env_wall_ms(call->api->node->env),
-                             after != NULL ? after : "", 100, list_ban, list, next);
-    if (rc != 0) {
-        json_decref(list);
-        api_failed(call->ex, rc, "bans");
-        return;
-    }
-    api_reply(call->ex, 200, json_pack("{s:o, s:s}", "bans", list, "next", next));
+    int rc = chat_bans_after(req->views, req->name, api_now_ms(req), after != NULL ? after : "",
+                             PAGE, list_ban, list, next);
+    api_reply_query(req, rc, "bans", json_pack("{s:o, s:s}", "bans", list, "next", next));
 }
 
-static void changed(struct api_request *req, enum verdict verdict)
+static void explain_verdict(struct api_request *req)
 {
-    if (verdict == VERDICT_OK) {
-        api_reply(req->ex, 200, api_take_answer(req));
-    } else if (verdict == VERDICT_EXISTS) {
-        api_error(req->ex, 409, "already_banned",
+    if (req->verdict == VERDICT_EXISTS) {
+        api_error(req, 409, "already_banned",
                   "this user is banned for longer already; to shorten it, unban first");
-    } else if (verdict == VERDICT_NOT_FOUND) {
-        api_error(req->ex, 404, "not_banned", "this user is not banned");
-    } else {
-        api_rejected(req->ex, verdict, "ban");
+    } else if (req->verdict == VERDICT_NOT_FOUND) {
+        api_error(req, 404, "not_banned", "this user is not banned");
     }
 }
 
-static void submit(const struct api_call *call, Weir__ChatRecord *r, json_t *answer)
+static void submit(struct api_request *req, const ProtobufCMessage *m)
 {
-    struct api_request *req = api_request_new(call->api, call->ex);
-    if (req == NULL) {
-        json_decref(answer);
-        return;
-    }
-    r->room = message_text(call->name);
-    req->answer = answer;
-    api_submit(req, VIEW_CHAT, call->name, &r->base, changed);
+    API_STEPS(req, explain_verdict);
+    api_submit(req, "ban", VIEW_CHAT, req->name, m, ACCEPT(EXISTS) | ACCEPT(NOT_FOUND));
 }
 
-static const char *deciding(const struct api_call *call)
-{
-    return call->who.user[0] != '\0' ? call->who.user : "operator";
-}
-
-/* False: it was answered. */
-static bool may_ban(const struct api_call *call, const char *user)
-{
-    struct account_user u;
-    enum account_role role = ACCOUNT_NONE;
-    struct views *views = call->api->node->views;
-    int rc = accounts_user(views, user, &u);
-    rc = rc == 0 ? accounts_role(views, call->name, user, &role) : rc;
-    if (rc != 0) {
-        api_failed(call->ex, rc, "user");
-    } else if (role >= call->who.role && call->who.role != ACCOUNT_OPERATOR) {
-        api_error(call->ex, 403, "forbidden", "%s has the role '%s' here and can't be banned by %s",
-                  user, account_role_name(role), call->who.user);
-    } else {
-        return true;
-    }
-    return false;
-}
-
-static void put_ban(const struct api_call *call)
+static void check_rank(struct api_request *req, const char *user)
 {
     struct account_channel ch;
-    struct http_exchange *ex = call->ex;
-    const char *reason = NULL;
-    char user[NAME_LEN_MAX + 1];
-    uint32_t seconds = 0;
-    json_t *body = api_body(ex);
-    int rc = accounts_channel(call->api->node->views, call->name, &ch);
-    api_name_take(call->id, user);
-    if (rc != 0) {
-        api_failed(ex, rc, "channel");
-    } else if (body != NULL && api_string(ex, body, "reason", "", &reason) &&
-               api_uint(ex, body, "seconds", 0, &seconds)) {
-        if (user[0] == '\0' || seconds > SECONDS_MAX || strlen(reason) > CHAT_REASON_MAX) {
-            api_error(ex, 400, "malformed",
-                      "expected a user, seconds up to %d (0: permanent) and a reason of at most %d "
-                      "bytes",
-                      SECONDS_MAX, CHAT_REASON_MAX);
-        } else if (strcmp(user, ch.owner) == 0) {
-            api_error(ex, 403, "forbidden", "the owner can't be banned");
-        } else if (may_ban(call, user)) {
-            Weir__ChatBan m = WEIR__CHAT_BAN__INIT;
-            Weir__ChatRecord r = WEIR__CHAT_RECORD__INIT;
-            m.user = user;
-            m.by = message_text(deciding(call));
-            m.reason = message_text(reason);
-            m.seconds = seconds;
-            r.body_case = WEIR__CHAT_RECORD__BODY_BAN;
-            r.ban = &m;
-            submit(call, &r, json_pack("{s:s, s:i}", "user", user, "seconds", (int)seconds));
-        }
+    enum account_role role = ACCOUNT_NONE;
+    if (!api_find_channel(req, &ch) || !api_find_user(req, user) ||
+        !api_check(req, accounts_role(req->views, req->name, user, &role), "user")) {
+        return;
     }
-    json_decref(body);
+    if (strcmp(user, ch.owner) == 0) {
+        api_error(req, 403, "forbidden", "the owner can't be banned");
+    } else if (role >= req->who.role && req->who.role != ACCOUNT_OPERATOR) {
+        api_error(req, 403, "forbidden", "%s has the role '%s' here and can't be banned by %s",
+                  user, account_role_name(role), req->who.user);
+    }
 }
 
-static void delete_ban(const struct api_call *call)
+static void put_ban(struct api_request *req)
+{
+    char user[NAME_LEN_MAX + 1];
+    Weir__ChatBan m = WEIR__CHAT_BAN__INIT;
+    api_name_parse(req->id, user);
+    m.user = user;
+    m.by = api_author(req);
+    m.reason = message_text(api_text(req, "reason", ""));
+    m.seconds = api_number(req, "seconds", 0);
+    if (user[0] == '\0' || m.seconds > SECONDS_MAX || strlen(m.reason) > CHAT_REASON_MAX) {
+        api_error(
+            req, 400, "malformed",
+            "expected a user, seconds up to %d (0: permanent) and a reason of at most %d bytes",
+            SECONDS_MAX, CHAT_REASON_MAX);
+    }
+    check_rank(req, user);
+    api_prepare(req, 200, json_pack("{s:s, s:i}", "user", user, "seconds", (int)m.seconds));
+    submit(req, &m.base);
+}
+
+static void delete_ban(struct api_request *req)
 {
     char user[NAME_LEN_MAX + 1];
     Weir__ChatUnban m = WEIR__CHAT_UNBAN__INIT;
-    Weir__ChatRecord r = WEIR__CHAT_RECORD__INIT;
-    api_name_take(call->id, user);
+    api_name_parse(req->id, user);
     m.user = user;
-    m.by = message_text(deciding(call));
-    r.body_case = WEIR__CHAT_RECORD__BODY_UNBAN;
-    r.unban = &m;
-    submit(call, &r, json_pack("{s:s}", "user", user));
+    m.by = api_author(req);
+    api_prepare(req, 200, json_pack("{s:s}", "user", user));
+    submit(req, &m.base);
 }
 
-const struct api_endpoint api_bans[] = {
-    {"GET", "/api/channels/NAME/bans", API_MODERATOR, get_bans, "after?", "banned users, by name"},
-    {"PUT", "/api/channels/NAME/bans/ID", API_MODERATOR, put_ban, "seconds?, reason?",
-     "bans the user ID from the chat"},
-    {"DELETE", "/api/channels/NAME/bans/ID", API_MODERATOR, delete_ban, "", "ends the ban"},
+const struct endpoint api_bans[] = {
+    API_ROW("GET", "/api/channels/NAME/bans", API_MODERATOR, get_bans, "after?",
+            "banned users, by name"),
+    API_ROW("PUT", "/api/channels/NAME/bans/ID", API_MODERATOR, put_ban, "seconds?, reason?",
+            "bans the user ID from the chat"),
+    API_ROW("DELETE", "/api/channels/NAME/bans/ID", API_MODERATOR, delete_ban, "", "ends the ban"),
     {0},
 };

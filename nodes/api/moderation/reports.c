@@ -3,9 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "nodes/api/endpoint.h"
 #include "nodes/api/list.h"
-#include "nodes/api/moderation/notify_reports.h"
+#include "nodes/api/moderation/report_store.h"
 #include "proto/chat.pb-c.h"
 
 #define SLICE_RECORDS 64
@@ -25,108 +24,51 @@ static int take_message(void *data, const struct chat_item *item)
     return 0;
 }
 
-static bool take_offset(const struct api_call *call, json_t *body, int64_t *ret_offset)
+static void parse_report(struct api_request *req, struct report *r)
 {
-    json_t *value = json_object_get(body, "offset");
-    *ret_offset = REPORT_NONE;
-    if (value == NULL || json_is_null(value)) {
-        return true;
-    }
-    *ret_offset = json_integer_value(value);
-    if (!json_is_integer(value) || *ret_offset < 0) {
-        api_error(call->ex, 400, "malformed", "offset: a whole number was expected");
-        return false;
-    }
-    return true;
-}
-
-static bool take_report(const struct api_call *call, json_t *body, struct report *r)
-{
-    const char *channel = NULL, *user = NULL, *text = NULL, *reason = NULL;
-    if (!api_string(call->ex, body, "channel", NULL, &channel) ||
-        !api_string(call->ex, body, "user", "", &user) ||
-        !api_string(call->ex, body, "text", "", &text) ||
-        !api_string(call->ex, body, "reason", NULL, &reason) ||
-        !take_offset(call, body, &r->offset)) {
-        return false;
-    }
-    api_name_take(channel, r->channel);
-    api_name_take(user, r->user);
-    if (r->channel[0] == '\0' || (user[0] != '\0' && r->user[0] == '\0')) {
-        api_error(call->ex, 400, "malformed", "%s: a name was expected",
+    const char *channel = api_text(req, "channel", NULL), *user = api_text(req, "user", "");
+    const char *text = api_text(req, "text", ""), *reason = api_text(req, "reason", NULL);
+    const json_t *offset = json_object_get(req->body, "offset");
+    r->offset = api_has(req, "offset") ? json_integer_value(offset) : REPORT_NONE;
+    api_name_parse(channel, r->channel);
+    api_name_parse(user, r->user);
+    if (api_has(req, "offset") && (!json_is_integer(offset) || r->offset < 0)) {
+        api_error(req, 400, "malformed", "offset: a whole number was expected");
+    } else if (r->channel[0] == '\0' || (user[0] != '\0' && r->user[0] == '\0')) {
+        api_error(req, 400, "malformed", "%s: a name was expected",
                   r->channel[0] == '\0' ? "channel" : "user");
     } else if (text[0] != '\0' && !chat_text_valid(text)) {
-        api_error(call->ex, 400, "malformed", "text: up to %d characters were expected",
+        api_error(req, 400, "malformed", "text: up to %d characters were expected",
                   CHAT_TEXT_CODEPOINTS_MAX);
     } else if (!chat_text_valid(reason) || strlen(reason) > CHAT_REASON_MAX) {
-        api_error(call->ex, 400, "malformed", "reason: 1 to %d bytes of text were expected",
+        api_error(req, 400, "malformed", "reason: 1 to %d bytes of text were expected",
                   CHAT_REASON_MAX);
-    } else {
-        (void)snprintf(r->text, sizeof(r->text), "%s", text);
-        (void)snprintf(r->reason, sizeof(r->reason), "%s", reason);
-        return true;
     }
-    return false;
+    (void)snprintf(r->text, sizeof(r->text), "%s", text);
+    (void)snprintf(r->reason, sizeof(r->reason), "%s", reason);
 }
 
-static void on_reported(void *data, int status, enum verdict verdict)
+static void post_reports(struct api_request *req)
 {
-    struct api_request *req = data;
-    if (status != 0) {
-        api_failed(req->ex, status, "report");
-    } else if (verdict != VERDICT_OK) {
-        api_rejected(req->ex, verdict, "report");
-    } else {
-        api_reply(req->ex, 201, api_take_answer(req));
+    struct report r = {.created_ms = api_now_ms(req)};
+    parse_report(req, &r);
+    memcpy(req->name, r.channel, sizeof(req->name));
+    memcpy(r.by, req->who.user, sizeof(r.by));
+    if (api_find_channel(req, NULL) && r.offset != REPORT_NONE) {
+        r.text[0] = '\0'; /* only what the room really has */
+        (void)api_check(req, chat_from(req->views, r.channel, r.offset, 1, take_message, &r),
+                        "channel");
     }
-    api_request_free(req);
-}
-
-static void store_report(const struct api_call *call, struct report *r)
-{
-    struct api *api = call->api;
-    struct account_channel ch;
-    int rc = accounts_channel(api->node->views, r->channel, &ch);
-    if (rc == 0 && r->offset != REPORT_NONE) {
-        r->text[0] = '\0'; /* only what the room really has */
-        rc = chat_from(api->node->views, r->channel, r->offset, 1, take_message, r);
-    }
-    if (rc != 0) {
-        api_failed(call->ex, rc, "channel");
-        return;
-    }
-    (void)snprintf(r->by, sizeof(r->by), "%s", call->who.user);
-    r->created_ms = env_wall_ms(api->node->env);
-    report_id(r, r->id);
-    rc = report_allowed(api, r);
+    report_id(&r, r.id);
+    int rc = report_allowed(req->api, &r);
     if (rc == WEIR_EEXISTS) {
-        api_error(call->ex, 409, "exists", "you have reported this already");
+        api_error(req, 409, "exists", "you have reported this already");
     } else if (rc == WEIR_EBUSY) {
-        api_error(call->ex, 429, "rate_limited", "at most %d reports an hour", REPORTS_PER_HOUR);
-    } else if (rc != 0) {
-        api_failed(call->ex, rc, "report");
-    } else {
-        struct api_request *req = api_request_new(api, call->ex);
-        if (req == NULL) {
-            return;
-        }
-        req->answer = json_pack("{s:s}", "id", r->id);
-        api_request_watch(req);
-        rc = report_put(api, r, on_reported, req);
-        if (rc != 0) {
-            on_reported(req, rc, VERDICT_OK);
-        }
+        api_error(req, 429, "rate_limited", "at most %d reports an hour", REPORTS_PER_HOUR);
+    } else if (api_check(req, rc, "report")) {
+        api_prepare(req, 201, json_pack("{s:s}", "id", r.id));
+        report_put(req, &r);
     }
-}
-
-static void post_reports(const struct api_call *call)
-{
-    struct report r = {0};
-    json_t *body = api_body(call->ex);
-    if (body != NULL && take_report(call, body, &r)) {
-        store_report(call, &r);
-    }
-    json_decref(body);
 }
 
 /* --- For the staff --- */
@@ -136,13 +78,6 @@ struct listing {
     struct private_place place;
     json_t *by_id;
 };
-
-static void listing_free(void *state)
-{
-    struct listing *l = state;
-    json_decref(l->by_id);
-    free(l);
-}
 
 static json_t *report_json(const struct report *r)
 {
@@ -184,8 +119,8 @@ static int join(void *data, const Weir__PrivateRecord *record)
 static int reports_step(struct api_list *list)
 {
     struct listing *l = list->state;
-    return private_slice(api_list_views(list), WEIR__PRIVATE_RECORD__BODY_REPORT, &l->place,
-                         SLICE_RECORDS, join, l);
+    return private_slice(list->views, WEIR__PRIVATE_RECORD__BODY_REPORT, &l->place, SLICE_RECORDS,
+                         join, l);
 }
 
 static int by_time(const void *a, const void *b)
@@ -216,48 +151,30 @@ static void reports_end(struct api_list *list)
     bytes_put_u8(&list->out, ']');
 }
 
-static void get_reports(const struct api_call *call)
+static void get_reports(struct api_request *req)
 {
-    struct listing *l = calloc(1, sizeof(*l));
-    if (l == NULL) {
-        api_failed(call->ex, WEIR_ENOMEM, "reports");
-        return;
-    }
-    *l = (struct listing){.api = call->api, .by_id = json_object()};
-    const struct api_list list = {.what = "reports",
-                                  .step = reports_step,
-                                  .end = reports_end,
-                                  .state = l,
-                                  .free_state = listing_free};
-    api_list_start(call->api, &list, call->ex);
-}
-
-static void on_handled(void *data, int status, unsigned n)
-{
-    struct api_request *req = data;
-    if (status != 0 || n == 0) {
-        api_failed(req->ex, status != 0 ? status : WEIR_ENOTFOUND, "report");
-    } else {
-        api_reply(req->ex, 200, api_take_answer(req));
-    }
-    api_request_free(req);
-}
-
-static void delete_report(const struct api_call *call)
-{
-    struct api_request *req = api_request_new(call->api, call->ex);
-    if (req != NULL) {
-        req->answer = json_pack("{s:s}", "handled", call->id);
-        api_request_watch(req);
-        reports_handled(call->api, call->id, on_handled, req);
+    struct listing *l = api_alloc(req, sizeof(*l));
+    struct api_list *list = api_list(req, "reports", 0, reports_step);
+    if (list != NULL) {
+        *l = (struct listing){.api = req->api, .by_id = api_own_json(req, json_object())};
+        list->end = reports_end;
+        list->state = l;
     }
 }
 
-const struct api_endpoint api_reports[] = {
-    {"POST", "/api/reports", API_USER, post_reports, "channel, user?, offset?, text?, reason",
-     "reports a channel, a user or a chat message to the staff, once"},
-    {"GET", "/api/admin/reports", API_STAFF, get_reports, "", "what was reported, newest first"},
-    {"DELETE", "/api/admin/reports/ID", API_STAFF, delete_report, "",
-     "removes a report that was handled"},
+static void delete_report(struct api_request *req)
+{
+    api_prepare(req, 200, json_pack("{s:s}", "handled", req->id));
+    API_STEPS(req, reports_handled);
+}
+
+const struct endpoint api_reports[] = {
+    API_ROW("POST", "/api/reports", API_USER, post_reports,
+            "channel, user?, offset?, text?, reason",
+            "reports a channel, a user or a chat message to the staff, once"),
+    API_ROW("GET", "/api/admin/reports", API_STAFF, get_reports, "",
+            "what was reported, newest first"),
+    API_ROW("DELETE", "/api/admin/reports/ID", API_STAFF, delete_report, "",
+            "removes a report that was handled"),
     {0},
 };

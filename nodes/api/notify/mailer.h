@@ -1,19 +1,19 @@
-/* Sends the mails that wait in the topic `private`, through mail.server.
- *
- * A node first writes into the record that it sends this mail, and erases the record afterwards.
- * Other nodes take a mail over when its sender has been silent for MAILER_LEASE_MS. They look at new
- * mails one after the other, by their rank, so that no two take the same one. A mail is given up
- * after three days, or when the server refuses it for good. Loop thread; the transfer has its own. */
+/* Mails to users. A mail waits as a record in the topic `private`. The node that claims its task
+ * sends it through mail.server, and erases the record. So it is sent at least once, also when the
+ * mail server or a node was down; twice only if that node fails in between. A mail is given up
+ * after three days, or when the server refuses its recipient or its text. Loop thread. */
 #ifndef NODES_API_NOTIFY_MAILER_H
 #define NODES_API_NOTIFY_MAILER_H
 
-#include "nodes/api/api.h"
-
-#define MAILER_LEASE_MS 120000
+#include "nodes/api/request.h"
 
 struct mailer;
+/* *ret_mailer is NULL without mail.server. */
 int mailer_new(struct api *api, struct mailer **ret_mailer, struct error *err);
-/* A transfer in progress ends within seconds, and the role after it. May be NULL. */
-void mailer_free(struct mailer *mailer);
+void mailer_free(struct mailer *mailer); /* may be NULL */
+
+/* `req` waits until the mail is stored; it may be NULL. Without mail.server, nothing happens. */
+void mailer_queue(struct api *api, struct api_request *req, const char *to, const char *subject,
+                  const char *text);
 
 #endif

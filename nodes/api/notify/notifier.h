@@ -1,31 +1,56 @@
 /* Tells followers that a channel is live, by web push and by mail, once per broadcast.
  *
- * One node does it for each broadcast. It first claims the broadcast with a record in the topic
- * `private`, and writes its progress there. When it is silent for NOTIFIER_LEASE_MS, another node
- * continues from the last record. Loop thread; transfers have their own (notify_send.h). */
+ * A broadcast is a task, which walks over everybody who wants notifications (walk.c). A recipient
+ * whose service fails gets a task of its own (again.c), so the walk never waits for it. Loop
+ * thread. */
 #ifndef NODES_API_NOTIFY_NOTIFIER_H
 #define NODES_API_NOTIFY_NOTIFIER_H
 
-#include "nodes/api/api.h"
+#include "nodes/api/notify/delivery.h"
+#include "nodes/common/task_queue.h"
 #include "views/accounts/accounts.h"
 #include "views/lifecycle/lifecycle.h"
 
-#define NOTIFIER_LEASE_MS 20000
+struct notifier {
+    struct api *api;
+    struct push_sender *sender;
+    struct transfer_lane *pushes, *mails;
+    struct task_queue *walks, *repeats;
+    struct view_listener lifecycle, private;
+};
 
-struct notifier;
 int notifier_new(struct api *api, struct notifier **ret_notifier, struct error *err);
-/* Ends transfers in progress. May be NULL. */
+/* Both take NULL. Requests may use it until notifier_free. */
+void notifier_stop(struct notifier *notifier);
 void notifier_free(struct notifier *notifier);
 
-/* The public key that browsers need for a subscription, in base64url. */
-const char *notifier_push_key(const struct notifier *notifier);
+/* A live channel with video: earlier, a link to it would show nothing. NULL: there is none. */
+const struct lifecycle_channel *notifier_live(struct views *views, const char *channel);
+/* The same, only while this broadcast runs. */
+const struct lifecycle_channel *notifier_broadcast(struct views *views, const char *channel,
+                                                   uint64_t broadcast);
 
-/* A live channel with video: earlier, a link to it would show nothing. */
-bool notifier_is_live(const struct lifecycle_channel *channel);
 struct notify_channel {
     char display_name[NAME_LEN_MAX + 1]; /* the owner's spelling of the channel's name */
     char title[ACCOUNT_TITLE_MAX + 1], category[ACCOUNT_CATEGORY_MAX + 1];
 };
 void notifier_channel(struct api *api, const char *name, struct notify_channel *ret_channel);
+
+/* --- message.c. A recipient is USER.ID for a browser, and USER for a mail --- */
+
+/* Starts the transfer. WEIR_ENOTFOUND: there is nobody to notify any more; errors of
+ * transfer_start. */
+int notify_send(struct notifier *notifier, const struct lifecycle_channel *live,
+                const char *recipient, transfer_cb cb, void *data, struct transfer **ret_transfer);
+/* Logs a failure, and removes a browser that is gone. */
+enum delivery notify_sent(struct notifier *notifier, const char *recipient,
+                          const struct transfer *transfer);
+
+/* --- walk.c, again.c --- */
+
+extern const struct task_work notify_walk_work, notify_again_work;
+int notify_offer_live(void *notifier, const struct lifecycle_channel *live);
+/* For the task of a broadcast: requests the task of this recipient. */
+void notify_again(struct task *walk, const char *recipient, uint32_t wait_s, task_step_cb next);
 
 #endif

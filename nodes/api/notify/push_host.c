@@ -1,7 +1,6 @@
 #include "nodes/api/notify/push_host.h"
 
-#include <arpa/inet.h>
-#include <netinet/in.h>
+#include <curl/curl.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -9,32 +8,15 @@
 
 /* --- Addresses --- */
 
-curl_socket_t push_connect(void *url, curlsocktype purpose, struct curl_sockaddr *address)
-{
-    struct push_url *u = url;
-    (void)purpose;
-    u->blocked = !u->named && !address_is_public(&address->addr);
-    return u->blocked ? CURL_SOCKET_BAD
-                      : plain_socket(address->family, address->socktype, address->protocol);
-}
-
 /* A host that is an address: *ret_public tells which kind. */
 static bool is_address(const char *host, bool *ret_public)
 {
     char text[64];
-    struct sockaddr_in v4 = {.sin_family = AF_INET};
-    struct sockaddr_in6 v6 = {.sin6_family = AF_INET6};
-    size_t n = strlen(host);
-    if (inet_pton(AF_INET, host, &v4.sin_addr) == 1) {
-        *ret_public = address_is_public((const struct sockaddr *)&v4);
-        return true;
-    }
     if (host[0] != '[') {
-        return false;
+        return address_text_is_public(host, ret_public);
     }
-    (void)snprintf(text, sizeof(text), "%.*s", (int)(n - 2), host + 1);
-    *ret_public = inet_pton(AF_INET6, text, &v6.sin6_addr) == 1 &&
-                  address_is_public((const struct sockaddr *)&v6);
+    (void)snprintf(text, sizeof(text), "%.*s", (int)strlen(host) - 2, host + 1);
+    (void)address_text_is_public(text, ret_public);
     return true;
 }
 
@@ -61,7 +43,6 @@ static const char *host_problem(const char *hosts, const char *host, struct push
     const char *port = strrchr(host, ':'), *bracket = strrchr(host, ']');
     (void)snprintf(ret_url->origin, sizeof(ret_url->origin), "https://%s", host);
     ret_url->named = is_named(hosts, host);
-    ret_url->blocked = false;
     if (ret_url->named) {
         return NULL;
     }

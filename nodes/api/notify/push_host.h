@@ -7,22 +7,15 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include <curl/curl.h>
-
 #define PUSH_URL_MAX    1024
 #define PUSH_ORIGIN_MAX 280
 
 struct push_url {
     char origin[PUSH_ORIGIN_MAX]; /* https://host, with a port other than 443 */
     bool named;                   /* in push.hosts: its address is not checked */
-    bool blocked;                 /* by push_connect */
 };
 /* `hosts`: the option push.hosts. NULL: the URL may be used; else what is wrong with it. Names are
- * not resolved: push_connect checks their addresses. */
+ * not resolved: the transfer checks their addresses. */
 const char *push_url_problem(const char *hosts, const char *url, struct push_url *ret_url);
-
-/* For CURLOPT_OPENSOCKETFUNCTION with the struct push_url as data: the socket for a connection to
- * this address, if that is allowed. A name can resolve to other addresses each time. */
-curl_socket_t push_connect(void *url, curlsocktype purpose, struct curl_sockaddr *address);
 
 #endif

@@ -26,19 +26,6 @@ int notify_settings(struct views *views, const char *user, struct notify_setting
     return rc;
 }
 
-int notify_settings_put(struct api *api, const char *user, const struct notify_settings *settings,
-                        api_record_cb cb, void *data)
-{
-    Weir__PrivateNotify m = WEIR__PRIVATE_NOTIFY__INIT;
-    Weir__PrivateRecord r = WEIR__PRIVATE_RECORD__INIT;
-    m.no_push = !settings->push;
-    m.mail = settings->mail;
-    r.name = message_text(user);
-    r.body_case = WEIR__PRIVATE_RECORD__BODY_NOTIFY;
-    r.notify = &m;
-    return api_record_private(api, &r, cb, data);
-}
-
 /* --- Reading devices --- */
 
 void notify_device_id(const char *endpoint, char ret_id[NOTIFY_ID_SIZE])
@@ -59,12 +46,8 @@ bool notify_device_read(const struct api *api, const Weir__PrivateRecord *record
                         struct notify_device *ret_device)
 {
     const char *endpoint = NULL, *point = NULL, *auth = NULL, *name = NULL;
-    struct bytes text;
-    bytes_init(&text, CONTENT_MAX);
-    const ProtobufCBinaryData *content = &record->device->content;
-    json_t *json = seal_open(&api->seal, content->data, content->len, &text)
-                       ? json_loads((const char *)text.data, 0, NULL)
-                       : NULL;
+    json_t *json =
+        seal_open_json(&api->seal, record->device->content.data, record->device->content.len);
     struct notify_device d = {.created_ms = record->device->created_ms};
     bool good = json != NULL &&
                 json_unpack(json, "{s:s, s:s, s:s, s:s}", "endpoint", &endpoint, "p256dh", &point,
@@ -78,7 +61,6 @@ bool notify_device_read(const struct api *api, const Weir__PrivateRecord *record
         *ret_device = d;
     }
     json_decref(json);
-    bytes_close(&text);
     return good;
 }
 
@@ -142,171 +124,61 @@ json_t *notify_devices(struct api *api, const char *user)
     return l.list;
 }
 
-/* --- Writing devices: first the record ID, then USER.ID --- */
-
-struct change {
-    struct api *api;
-    char name[PRIVATE_NAME_MAX + 1];
-    struct bytes content; /* empty: the device is erased */
-    int64_t created_ms;
-    api_record_cb cb;
-    void *data;
-};
-
-static void change_end(struct change *c, int status, enum verdict verdict)
+const char *notify_split(const char *name, char ret_user[NAME_LEN_MAX + 1])
 {
-    c->cb(c->data, status, verdict);
-    bytes_close(&c->content);
-    free(c);
+    size_t n = strcspn(name, ".");
+    (void)snprintf(ret_user, NAME_LEN_MAX + 1, "%.*s", (int)n, name);
+    return name[n] == '.' ? name + n + 1 : "";
 }
 
-static void on_second(void *data, int status, enum verdict verdict)
-{
-    change_end(data, status, verdict);
-}
+/* --- Writing devices. One record without the other is a device that nobody has --- */
 
-static int put_record(const struct change *c, const char *name, const void *content, size_t n,
-                      api_record_cb cb)
+void notify_device_put(struct api_request *req, const struct notify_device *device)
 {
+    char point[2 * PUSH_POINT_SIZE], auth[2 * PUSH_AUTH_SIZE], code[SEAL_CODE_SIZE],
+        name[PRIVATE_NAME_MAX + 1];
+    struct bytes sealed;
     Weir__PrivateDevice m = WEIR__PRIVATE_DEVICE__INIT;
-    Weir__PrivateRecord r = WEIR__PRIVATE_RECORD__INIT;
-    m.content.data = (uint8_t *)(uintptr_t)content;
-    m.content.len = n;
-    m.created_ms = n > 0 ? c->created_ms : 0;
-    r.name = message_text(name);
-    r.body_case = WEIR__PRIVATE_RECORD__BODY_DEVICE;
-    r.device = &m;
-    return api_record_private(c->api, &r, cb, (void *)(uintptr_t)c);
-}
-
-static void on_first(void *data, int status, enum verdict verdict)
-{
-    struct change *c = data;
-    int rc = status != 0 || verdict != VERDICT_OK
-                 ? status
-                 : put_record(c, c->name, c->content.data, c->content.len, on_second);
-    if (status != 0 || verdict != VERDICT_OK || rc != 0) {
-        change_end(c, rc, verdict);
-    }
-}
-
-static struct change *change_new(struct api *api, const char *user, const char *id,
-                                 api_record_cb cb, void *data)
-{
-    struct change *c = calloc(1, sizeof(*c));
-    if (c != NULL) {
-        *c = (struct change){.api = api, .cb = cb, .data = data};
-        (void)snprintf(c->name, sizeof(c->name), "%s.%s", user, id);
-        bytes_init(&c->content, CONTENT_MAX);
-    }
-    return c;
-}
-
-static int change_start(struct change *c, int rc)
-{
-    if (rc != 0) {
-        bytes_close(&c->content);
-        free(c);
-    }
-    return rc;
-}
-
-int notify_device_put(struct api *api, const char *user, const struct notify_device *device,
-                      api_record_cb cb, void *data)
-{
-    char point[2 * PUSH_POINT_SIZE], auth[2 * PUSH_AUTH_SIZE], code[SEAL_CODE_SIZE];
-    if (!name_valid(user)) {
-        return WEIR_EINVAL;
-    }
-    struct change *c = change_new(api, user, device->id, cb, data);
-    if (c == NULL) {
-        return WEIR_ENOMEM;
-    }
     (void)sodium_bin2base64(point, sizeof(point), device->keys.point, PUSH_POINT_SIZE, BASE64URL);
     (void)sodium_bin2base64(auth, sizeof(auth), device->keys.auth, PUSH_AUTH_SIZE, BASE64URL);
-    json_t *json = json_pack("{s:s, s:s, s:s, s:s}", "endpoint", device->endpoint, "p256dh", point,
-                             "auth", auth, "name", device->name);
-    char *text = json != NULL ? json_dumps(json, JSON_COMPACT) : NULL;
-    json_decref(json);
-    if (text != NULL) {
-        seal_put(&api->seal, text, strlen(text), &c->content);
-        free(text);
-    }
-    c->created_ms = device->created_ms;
-    seal_code(&api->seal, "device", user, code);
-    return change_start(c, text == NULL || bytes_error(&c->content) != 0
-                               ? WEIR_ENOMEM
-                               : put_record(c, device->id, code, strlen(code), on_first));
+    (void)snprintf(name, sizeof(name), "%s.%s", req->who.user, device->id);
+    bytes_init(&sealed, CONTENT_MAX);
+    seal_put_json(&req->api->seal,
+                  json_pack("{s:s, s:s, s:s, s:s}", "endpoint", device->endpoint, "p256dh", point,
+                            "auth", auth, "name", device->name),
+                  &sealed);
+    (void)api_check(req, bytes_error(&sealed), "device");
+    m.created_ms = device->created_ms;
+    m.content = (ProtobufCBinaryData){sealed.len, sealed.data};
+    api_submit(req, "device", VIEW_PRIVATE, name, &m.base, 0);
+    bytes_close(&sealed);
+    seal_code(&req->api->seal, "device", req->who.user, code);
+    m.content = (ProtobufCBinaryData){strlen(code), (uint8_t *)code};
+    api_submit(req, "device", VIEW_PRIVATE, device->id, &m.base, 0);
 }
 
-int notify_device_erase(struct api *api, const char *user, const char *id, api_record_cb cb,
-                        void *data)
+void notify_device_erase(struct api_request *req, const char *user, const char *id)
 {
-    struct change *c = change_new(api, user, id, cb, data);
-    if (c == NULL) {
-        return WEIR_ENOMEM;
+    char name[PRIVATE_NAME_MAX + 1];
+    (void)snprintf(name, sizeof(name), "%s.%s", user, id);
+    if (notify_device_belongs(req->api, user, id)) {
+        api_erase_private(req, PRIVATE_BODY(DEVICE), id);
     }
-    /* Of another user's browser, only the old record goes. */
-    return change_start(c, notify_device_belongs(api, user, id)
-                               ? put_record(c, id, NULL, 0, on_first)
-                               : put_record(c, c->name, NULL, 0, on_second));
+    api_erase_private(req, PRIVATE_BODY(DEVICE), name);
 }
 
-/* --- The end of an account --- */
-
-struct erasing {
-    struct api *api;
+static int erase_one(void *data, const Weir__PrivateRecord *record)
+{
     char user[NAME_LEN_MAX + 1];
-    void (*cb)(void *data, int status);
-    void *data;
-    char id[NOTIFY_ID_SIZE]; /* the next device */
-};
-
-static int take_first(void *data, const Weir__PrivateRecord *record)
-{
-    struct erasing *e = data;
-    (void)snprintf(e->id, sizeof(e->id), "%s", record->name + strlen(e->user) + 1);
-    return 1;
+    const char *id = notify_split(record->name, user);
+    notify_device_erase(data, user, id);
+    return 0;
 }
 
-static void erasing_end(struct erasing *e, int status)
+void notify_erase(struct api_request *req)
 {
-    e->cb(e->data, status);
-    free(e);
-}
-
-static void on_settings_erased(void *data, int status, enum verdict verdict)
-{
-    (void)verdict;
-    erasing_end(data, status);
-}
-
-static void on_device_erased(void *data, int status, enum verdict verdict)
-{
-    struct erasing *e = data;
-    (void)verdict;
-    int rc = status != 0 ? status
-                         : private_each_of(e->api->node->views, WEIR__PRIVATE_RECORD__BODY_DEVICE,
-                                           e->user, take_first, e);
-    if (rc == 1) {
-        rc = notify_device_erase(e->api, e->user, e->id, on_device_erased, e);
-    } else if (rc == 0) {
-        const struct notify_settings none = {.push = true};
-        rc = notify_settings_put(e->api, e->user, &none, on_settings_erased, e);
-    }
-    if (rc != 0) {
-        erasing_end(e, rc);
-    }
-}
-
-void notify_erase(struct api *api, const char *user, void (*cb)(void *data, int status), void *data)
-{
-    struct erasing *e = calloc(1, sizeof(*e));
-    if (e == NULL) {
-        cb(data, WEIR_ENOMEM);
-        return;
-    }
-    *e = (struct erasing){.api = api, .cb = cb, .data = data};
-    (void)snprintf(e->user, sizeof(e->user), "%s", user);
-    on_device_erased(e, 0, VERDICT_OK);
+    (void)api_check(
+        req, private_each_of(req->views, PRIVATE_BODY(DEVICE), req->user.name, erase_one, req),
+        "devices");
+    api_erase_private(req, PRIVATE_BODY(NOTIFY), req->user.name);
 }

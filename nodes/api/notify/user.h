@@ -5,7 +5,7 @@
 
 #include "net/push_crypto.h"
 #include "nodes/api/notify/push_host.h"
-#include "nodes/api/record.h"
+#include "nodes/api/request.h"
 #include "views/accounts/private.h"
 
 #define NOTIFY_DEVICES_MAX 16 /* per user */
@@ -17,8 +17,6 @@ struct notify_settings {
 };
 /* Without a record: push, and no mails. */
 int notify_settings(struct views *views, const char *user, struct notify_settings *ret_settings);
-int notify_settings_put(struct api *api, const char *user, const struct notify_settings *settings,
-                        api_record_cb cb, void *data);
 
 struct notify_device {
     char id[NOTIFY_ID_SIZE]; /* follows from the endpoint */
@@ -36,16 +34,15 @@ bool notify_device_belongs(struct api *api, const char *user, const char *id);
 /* WEIR_ENOTFOUND: the user has no such device. */
 int notify_device(struct api *api, const char *user, const char *id,
                   struct notify_device *ret_device);
-/* The user becomes the only one with this browser. */
-int notify_device_put(struct api *api, const char *user, const struct notify_device *device,
-                      api_record_cb cb, void *data);
-int notify_device_erase(struct api *api, const char *user, const char *id, api_record_cb cb,
-                        void *data);
+/* Of the request's user, who becomes the only one with this browser. */
+void notify_device_put(struct api_request *req, const struct notify_device *device);
+void notify_device_erase(struct api_request *req, const char *user, const char *id);
+/* USER.ID: returns ID; USER: returns "". */
+const char *notify_split(const char *name, char ret_user[NAME_LEN_MAX + 1]);
 /* Members id, name and created_ms of each device. NULL: out of memory, or the store failed. */
 json_t *notify_devices(struct api *api, const char *user);
 
-/* Erases the settings and devices of an account. */
-void notify_erase(struct api *api, const char *user, void (*cb)(void *data, int status),
-                  void *data);
+/* A step: erases the settings and devices of req->user. */
+void notify_erase(struct api_request *req);
 
 #endif

@@ -4,7 +4,6 @@
 #include <string.h>
 #include <time.h>
 
-#include "nodes/api/endpoint.h"
 #include "nodes/api/list.h"
 #include "nodes/api/payments/payments.h"
 
@@ -46,17 +45,12 @@ static int add_line(void *data, const struct ledger_earning *e)
                   (json_int_t)e->count, "minor", (json_int_t)e->minor));
 }
 
-static void get_earnings(const struct api_call *call)
+static void get_earnings(struct api_request *req)
 {
     struct statement s = {json_array(), json_object()};
-    int rc = ledger_earnings(call->api->node->views, call->name, add_line, &s);
-    json_t *answer = json_pack("{s:o, s:o}", "owed", s.owed, "lines", s.lines);
-    if (rc != 0) {
-        json_decref(answer);
-        api_failed(call->ex, rc, "earnings");
-        return;
-    }
-    api_reply_with(call->ex, 200, answer, "");
+    int rc = ledger_earnings(req->views, req->name, add_line, &s);
+    (void)api_check(req, rc, "earnings");
+    api_reply_with(req, 200, json_pack("{s:o, s:o}", "owed", s.owed, "lines", s.lines), "");
 }
 
 /* --- The entries behind it --- */
@@ -115,14 +109,13 @@ static int entries_step(struct api_list *l)
         from_ms = l->from;
         offset = 0;
     }
-    return ledger_entries_of(api_list_views(l), l->channel, from_ms, offset, w->until_ms, add_entry,
-                             l);
+    return ledger_entries_of(l->views, l->channel, from_ms, offset, w->until_ms, add_entry, l);
 }
 
 /* "2026-12" in UTC. False: it was answered. */
-static bool take_month(struct http_exchange *ex, int64_t *ret_from_ms, int64_t *ret_until_ms)
+static bool parse_month(struct api_request *req, int64_t *ret_from_ms, int64_t *ret_until_ms)
 {
-    const char *text = http_query(ex, "month");
+    const char *text = api_query(req, "month");
     struct tm tm = {.tm_mday = 1};
     int year = 0, month = 0, n = 0;
     if (text == NULL) {
@@ -132,7 +125,7 @@ static bool take_month(struct http_exchange *ex, int64_t *ret_from_ms, int64_t *
     }
     if (sscanf(text, "%4d-%2d%n", &year, &month, &n) != 2 || text[n] != '\0' || year < 1970 ||
         month < 1 || month > 12) {
-        api_error(ex, 400, "malformed", "month: expected a month such as 2030-01");
+        api_error(req, 400, "malformed", "month: expected a month such as 2030-01");
         return false;
     }
     tm.tm_year = year - 1900;
@@ -143,41 +136,29 @@ static bool take_month(struct http_exchange *ex, int64_t *ret_from_ms, int64_t *
     return true;
 }
 
-static void get_entries(const struct api_call *call)
+static void get_entries(struct api_request *req)
 {
-    struct api_list list = {
-        .what = "entries", .bracket = '[', .step = entries_step, .free_state = free};
-    const char *line = http_query(call->ex, "line"), *currency = http_query(call->ex, "currency");
-    const char *tier = http_query(call->ex, "tier");
-    struct wanted w = {0};
-    if (!api_list_page(&list, call->ex) || !take_month(call->ex, &list.from, &w.until_ms)) {
+    struct wanted *w = api_alloc(req, sizeof(*w));
+    struct api_list *list = api_list_paged(req, "entries", entries_step);
+    if (list == NULL || !parse_month(req, &list->from, &w->until_ms)) {
         return;
     }
-    (void)snprintf(w.line, sizeof(w.line), "%s", line != NULL ? line : "");
-    (void)snprintf(w.currency, sizeof(w.currency), "%s", currency != NULL ? currency : "");
-    w.tier = tier != NULL ? (uint32_t)strtoul(tier, NULL, 10) : UINT32_MAX;
-    struct wanted *state = malloc(sizeof(*state));
-    if (state == NULL) {
-        api_failed(call->ex, WEIR_ENOMEM, "entries");
-        return;
-    }
-    *state = w;
-    list.state = state;
-    list.limit = list.limit == 0 ? API_PAGE_MAX : list.limit;
-    memcpy(list.channel, call->name, sizeof(list.channel));
-    api_list_start(call->api, &list, call->ex);
+    const char *line = api_query(req, "line"), *currency = api_query(req, "currency"),
+               *tier = api_query(req, "tier");
+    (void)snprintf(w->line, sizeof(w->line), "%s", line != NULL ? line : "");
+    (void)snprintf(w->currency, sizeof(w->currency), "%s", currency != NULL ? currency : "");
+    w->tier = tier != NULL ? (uint32_t)strtoul(tier, NULL, 10) : UINT32_MAX;
+    list->state = w;
+    list->limit = list->limit == 0 ? API_PAGE_MAX : list->limit;
+    memcpy(list->channel, req->name, sizeof(list->channel));
 }
 
 /* --- Payouts --- */
 
-static void paid_out(struct api_request *req, enum verdict verdict)
+static void check_new(struct api_request *req)
 {
-    if (verdict == VERDICT_DUPLICATE) {
-        api_error(req->ex, 409, "exists", "this reference was booked before");
-    } else if (verdict != VERDICT_OK) {
-        api_rejected(req->ex, verdict, "payout");
-    } else {
-        api_reply(req->ex, 201, api_take_answer(req));
+    if (req->verdict == VERDICT_DUPLICATE) {
+        api_error(req, 409, "exists", "this reference was booked before");
     }
 }
 
@@ -192,46 +173,40 @@ static int owed_in(struct views *views, const char *channel, const char *currenc
     return rc;
 }
 
-static void post_payout(const struct api_call *call)
+/* Notes that the channel's owner got money; the reference is also the key. */
+static void post_payout(struct api_request *req)
 {
-    struct http_exchange *ex = call->ex;
-    const char *currency = NULL, *reference = NULL;
-    uint32_t minor = 0;
-    int64_t owed = 0;
-    struct api_request *req = NULL;
-    json_t *body = api_body(ex);
-    if (body == NULL) {
-        return;
+    char key[LEDGER_KEY_MAX + 1];
+    struct postings postings = {.currency = api_text(req, "currency", NULL)};
+    Weir__Payout m = WEIR__PAYOUT__INIT;
+    m.reference = message_text(api_text(req, "reference", NULL));
+    m.by = req->who.user;
+    int64_t minor = api_number(req, "minor", 0), owed = 0;
+    (void)api_check(req, owed_in(req->views, req->name, postings.currency, &owed), "channel");
+    if (m.reference[0] == '\0' || strlen(m.reference) > LEDGER_KEY_MAX - 8) {
+        api_error(req, 400, "malformed", "reference: 1 to %d bytes were expected",
+                  LEDGER_KEY_MAX - 8);
+    } else if (minor == 0 || minor > owed) {
+        api_error(req, 409, "limit", "minor: %s is owed %lld %s", req->name, (long long)owed,
+                  postings.currency);
     }
-    if (api_string(ex, body, "currency", NULL, &currency) &&
-        api_string(ex, body, "reference", NULL, &reference) &&
-        api_uint(ex, body, "minor", 0, &minor)) {
-        int rc = owed_in(call->api->node->views, call->name, currency, &owed);
-        if (rc != 0) {
-            api_failed(ex, rc, "channel");
-        } else if (reference[0] == '\0' || strlen(reference) > LEDGER_KEY_MAX - 8) {
-            api_error(ex, 400, "malformed", "reference: 1 to %d bytes were expected",
-                      LEDGER_KEY_MAX - 8);
-        } else if (minor == 0 || minor > owed) {
-            api_error(ex, 409, "limit", "minor: %s is owed %lld %s", call->name, (long long)owed,
-                      currency);
-        } else if ((req = api_request_new(call->api, ex)) != NULL) {
-            memcpy(req->channel, call->name, sizeof(req->channel));
-            req->answer = json_pack("{s:s, s:s, s:I, s:s}", "channel", call->name, "currency",
-                                    currency, "minor", (json_int_t)minor, "reference", reference);
-            payments_payout(req, currency, minor, reference, call->who.user, paid_out);
-        }
-    }
-    json_decref(body);
+    (void)snprintf(key, sizeof(key), "payout:%s", m.reference);
+    postings_add(&postings, "channel", req->name, minor);
+    postings_add(&postings, "paid_out", "", -minor);
+    api_prepare(req, 201,
+                json_pack("{s:s, s:s, s:I, s:s}", "channel", req->name, "currency",
+                          postings.currency, "minor", (json_int_t)minor, "reference", m.reference));
+    API_STEPS(req, check_new);
+    payments_submit(req, req->name, key, &m.base, &postings, ACCEPT(DUPLICATE));
 }
 
-const struct api_endpoint api_earnings[] = {
-    {"GET", "/api/channels/NAME/earnings", API_OWNER, get_earnings, "",
-     "what the channel earned by month, and what it is owed"},
-    {"GET", "/api/channels/NAME/earnings/entries", API_OWNER, get_entries,
-     "month?, line?, tier?, currency?, limit?, after?",
-     "the entries behind it; `minor` is the channel's part"},
-    {"POST", "/api/admin/channels/NAME/payouts", API_OPERATOR, post_payout,
-     "currency, minor, reference", "notes that the owner was paid"},
+const struct endpoint api_earnings[] = {
+    API_ROW("GET", "/api/channels/NAME/earnings", API_OWNER, get_earnings, "",
+            "what the channel earned by month, and what it is owed"),
+    API_ROW("GET", "/api/channels/NAME/earnings/entries", API_OWNER, get_entries,
+            "month?, line?, tier?, currency?, limit?, after?",
+            "the entries behind it; `minor` is the channel's part"),
+    API_ROW("POST", "/api/admin/channels/NAME/payouts", API_OPERATOR, post_payout,
+            "currency, minor, reference", "notes that the owner was paid"),
     {0},
 };

@@ -1,8 +1,8 @@
 /* What a channel collects for. */
 #include <string.h>
 
-#include "nodes/api/endpoint.h"
 #include "nodes/api/payments/payments.h"
+#include "nodes/api/request.h"
 
 static json_t *goal_json(const struct ledger_goal *g)
 {
@@ -12,74 +12,36 @@ static json_t *goal_json(const struct ledger_goal *g)
                      (json_int_t)g->paid_minor);
 }
 
-static void get_goal(const struct api_call *call)
+static void get_goal(struct api_request *req)
 {
     struct ledger_goal g;
-    int rc = ledger_goal_of(call->api->node->views, call->name, &g);
-    if (rc != 0 && rc != WEIR_ENOTFOUND) {
-        api_failed(call->ex, rc, "goal");
-        return;
-    }
-    api_reply(call->ex, 200, json_pack("{s:o}", "goal", rc == 0 ? goal_json(&g) : json_null()));
+    int rc = ledger_goal_of(req->views, req->name, &g);
+    api_reply_query(req, rc == WEIR_ENOTFOUND ? 0 : rc, "goal",
+                    json_pack("{s:o}", "goal", rc == 0 ? goal_json(&g) : json_null()));
 }
 
-static void goal_set(struct api_request *req, enum verdict verdict)
+static void put_goal(struct api_request *req)
 {
-    if (verdict != VERDICT_OK) {
-        api_rejected(req->ex, verdict, "goal");
-    } else {
-        api_reply(req->ex, 200, api_take_answer(req));
+    char key[LEDGER_KEY_MAX + 1];
+    struct postings none = {.currency = api_text(req, "currency", LEDGER_CURRENCY)};
+    Weir__Goal m = WEIR__GOAL__INIT;
+    m.title = message_text(api_text(req, "title", ""));
+    m.amount_minor = api_number(req, "minor", 0);
+    m.by = req->who.user;
+    if (strlen(m.title) > LEDGER_GOAL_MAX || (m.title[0] != '\0') != (m.amount_minor > 0)) {
+        api_error(req, 400, "goal", "Write a short title and an amount.");
     }
+    payments_key(req->api, "goal", key);
+    api_prepare(req, 200,
+                json_pack("{s:s, s:s, s:I}", "title", m.title, "currency", none.currency, "minor",
+                          (json_int_t)m.amount_minor));
+    payments_submit(req, req->name, key, &m.base, &none, 0);
 }
 
-static void submit(const struct api_call *call, const char *title, const char *currency,
-                   uint32_t minor)
-{
-    struct api *api = call->api;
-    Weir__Goal goal = WEIR__GOAL__INIT;
-    Weir__LedgerRecord r = WEIR__LEDGER_RECORD__INIT;
-    struct api_request *req = api_request_new(api, call->ex);
-    if (req == NULL || !payments_may_book(req, call->name)) {
-        return;
-    }
-    payments_key(api, "goal", req->key);
-    goal.title = message_text(title);
-    goal.amount_minor = minor;
-    goal.by = message_text(call->who.user);
-    r.channel = message_text(call->name);
-    r.idempotency_key = req->key;
-    r.currency = message_text(strcmp(currency, LEDGER_CURRENCY) == 0 ? "" : currency);
-    r.body_case = WEIR__LEDGER_RECORD__BODY_GOAL;
-    r.goal = &goal;
-    req->answer = json_pack("{s:s, s:s, s:I}", "title", title, "currency", currency, "minor",
-                            (json_int_t)minor);
-    api_submit(req, VIEW_LEDGER, call->name, &r.base, goal_set);
-}
-
-static void put_goal(const struct api_call *call)
-{
-    const char *title = NULL, *currency = NULL;
-    uint32_t minor = 0;
-    json_t *body = api_body(call->ex);
-    if (body == NULL) {
-        return;
-    }
-    if (api_string(call->ex, body, "title", "", &title) &&
-        api_string(call->ex, body, "currency", LEDGER_CURRENCY, &currency) &&
-        api_uint(call->ex, body, "minor", 0, &minor)) {
-        if (strlen(title) > LEDGER_GOAL_MAX || (title[0] != '\0') != (minor > 0)) {
-            api_error(call->ex, 400, "goal", "Write a short title and an amount.");
-        } else {
-            submit(call, title, currency, minor);
-        }
-    }
-    json_decref(body);
-}
-
-const struct api_endpoint api_goal[] = {
-    {"GET", "/api/channels/NAME/goal", API_ANYONE, get_goal, "",
-     "what the channel collects for, and what was paid since; or null"},
-    {"PUT", "/api/channels/NAME/goal", API_OWNER, put_goal, "title?, minor?, currency?",
-     "sets a new goal; without members there is none"},
+const struct endpoint api_goal[] = {
+    API_ROW("GET", "/api/channels/NAME/goal", API_ANYONE, get_goal, "",
+            "what the channel collects for, and what was paid since; or null"),
+    API_ROW("PUT", "/api/channels/NAME/goal", API_OWNER, put_goal, "title?, minor?, currency?",
+            "sets a new goal; without members there is none"),
     {0},
 };

@@ -1,10 +1,8 @@
 /* Subscriptions granted by an operator, refunds, and the books. */
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "nodes/api/endpoint.h"
 #include "nodes/api/list.h"
 #include "nodes/api/payments/payments.h"
 #include "proto/ledger.pb-c.h"
@@ -18,11 +16,6 @@
 
 /* Cents a month. */
 static const int64_t tier_price_minor[LEDGER_TIER_MAX + 1] = {0, 499, 999, 2499};
-
-static char *text(const char *s)
-{
-    return (char *)(uintptr_t)s;
-}
 
 static json_t *sub_json(const struct ledger_sub *s)
 {
@@ -61,167 +54,85 @@ static json_t *entry_json(const struct ledger_entry *e, bool duplicate)
 }
 
 /* The same key with another grant is an error of the caller, not a repetition. */
-static void reply_entry(const struct api_request *req, const struct ledger_entry *e, bool duplicate)
+static void reply_entry(struct api_request *req)
 {
-    bool is_refund = e->kind == LEDGER_REFUND;
-    bool same = is_refund || (strcmp(e->after.user, req->user) == 0 &&
-                              strcmp(e->after.channel, req->channel) == 0 && e->tier == req->tier &&
-                              e->months == req->months);
-    if (strcmp(e->of, req->of) != 0) {
-        api_error(req->ex, 409, "key_reused", "key %s has booked %s before", req->key,
-                  is_refund ? "another refund" : "a subscription");
-    } else if (!same) {
-        api_error(req->ex, 409, "key_reused",
-                  "key %s has booked tier %u, %u months of %s for %s before", req->key, e->tier,
-                  e->months, e->after.channel, e->after.user);
-    } else {
-        api_reply(req->ex, duplicate ? 200 : 201, entry_json(e, duplicate));
-    }
-}
-
-static void granted(struct api_request *req, enum verdict verdict)
-{
+    const char *key = api_text(req, "key", NULL), *of = req->state;
     struct ledger_entry e;
-    if (verdict != VERDICT_OK && verdict != VERDICT_DUPLICATE) {
-        api_rejected(req->ex, verdict, "grant");
+    if (!api_check(req, ledger_entry_by_key(req->views, api_text(req, "channel", NULL), key, &e),
+                   "grant")) {
         return;
     }
-    int rc = ledger_entry_by_key(req->api->node->views, req->channel, req->key, &e);
-    if (rc != 0) {
-        api_failed(req->ex, rc, "grant");
+    bool is_refund = e.kind == LEDGER_REFUND;
+    if (strcmp(e.of, of) != 0) {
+        api_error(req, 409, "key_reused", "key %s has booked %s before", key,
+                  is_refund ? "another refund" : "a subscription");
+    } else if (!is_refund &&
+               (strcmp(e.after.user, req->user.name) != 0 ||
+                strcmp(e.after.channel, api_text(req, "channel", NULL)) != 0 ||
+                e.tier != api_number(req, "tier", 1) || e.months != api_number(req, "months", 1))) {
+        api_error(req, 409, "key_reused",
+                  "key %s has booked tier %u, %u months of %s for %s before", key, e.tier, e.months,
+                  e.after.channel, e.after.user);
     } else {
-        reply_entry(req, &e, verdict == VERDICT_DUPLICATE);
+        bool duplicate = req->verdict == VERDICT_DUPLICATE;
+        api_reply(req, duplicate ? 200 : 201, entry_json(&e, duplicate));
     }
 }
 
-static void grant_submit(struct api_request *req, const char *by, bool gift)
+static const char *parse_key(struct api_request *req, const char *member)
 {
-    char channel_account[LEDGER_ACCOUNT_MAX + 1];
-    Weir__SubscriptionGrant grant = WEIR__SUBSCRIPTION_GRANT__INIT;
-    Weir__Posting postings[3] = {WEIR__POSTING__INIT, WEIR__POSTING__INIT, WEIR__POSTING__INIT};
-    Weir__Posting *list[3] = {&postings[0], &postings[1], &postings[2]};
-    Weir__LedgerRecord r = WEIR__LEDGER_RECORD__INIT;
-    int64_t price = tier_price_minor[req->tier] * (int64_t)req->months;
-    int64_t share = price * CHANNEL_SHARE / 100;
-    (void)snprintf(channel_account, sizeof(channel_account), "channel:%s", req->channel);
-    postings[0].account = text("provider:manual");
-    postings[0].amount_minor = price;
-    postings[1].account = channel_account;
-    postings[1].amount_minor = -share;
-    postings[2].account = text("platform");
-    postings[2].amount_minor = share - price;
-    grant.user = req->user;
-    grant.tier = req->tier;
-    grant.months = req->months;
-    grant.by = text(by);
-    grant.gift = gift;
-    r.channel = req->channel;
-    r.idempotency_key = req->key;
-    r.body_case = WEIR__LEDGER_RECORD__BODY_GRANT;
-    r.grant = &grant;
-    r.postings = list;
-    r.n_postings = 3;
-    api_submit(req, VIEW_LEDGER, req->channel, &r.base, granted);
+    const char *key = api_text(req, member, NULL);
+    if (key[0] == '\0' || strlen(key) > LEDGER_KEY_MAX) {
+        api_error(req, 400, "malformed", "%s: 1 to %d bytes were expected", member, LEDGER_KEY_MAX);
+    }
+    return key;
 }
 
-struct grant_body {
-    const char *user, *channel, *key, *by;
-    uint32_t tier, months;
-    bool gift;
-};
-
-/* False: it was answered. */
-static bool grant_parse(struct http_exchange *ex, json_t *body, struct grant_body *g)
+static void post_subs(struct api_request *req)
 {
-    if (!api_string(ex, body, "user", NULL, &g->user) ||
-        !api_string(ex, body, "channel", NULL, &g->channel) ||
-        !api_string(ex, body, "key", NULL, &g->key) || !api_string(ex, body, "by", "", &g->by) ||
-        !api_uint(ex, body, "tier", 1, &g->tier) || !api_uint(ex, body, "months", 1, &g->months) ||
-        !api_bool(ex, body, "gift", &g->gift)) {
-        return false;
+    Weir__SubscriptionGrant m = WEIR__SUBSCRIPTION_GRANT__INIT;
+    struct postings postings = {.currency = LEDGER_CURRENCY};
+    struct account_user giver;
+    struct account_channel ch;
+    const char *channel = api_text(req, "channel", NULL), *key = parse_key(req, "key");
+    m.user = message_text(api_text(req, "user", NULL));
+    m.by = message_text(api_text(req, "by", ""));
+    m.tier = api_number(req, "tier", 1);
+    m.months = api_number(req, "months", 1);
+    m.gift = api_flag(req, "gift", false);
+    if (m.tier < 1 || m.tier > LEDGER_TIER_MAX) {
+        api_error(req, 400, "malformed", "tier: 1 to %d was expected", LEDGER_TIER_MAX);
+    } else if (m.months < 1 || m.months > LEDGER_MONTHS_MAX) {
+        api_error(req, 400, "malformed", "months: 1 to %d was expected", LEDGER_MONTHS_MAX);
     }
-    if (g->tier < 1 || g->tier > LEDGER_TIER_MAX) {
-        api_error(ex, 400, "malformed", "tier: 1 to %d was expected", LEDGER_TIER_MAX);
-    } else if (g->months < 1 || g->months > LEDGER_MONTHS_MAX) {
-        api_error(ex, 400, "malformed", "months: 1 to %d was expected", LEDGER_MONTHS_MAX);
-    } else if (g->key[0] == '\0' || strlen(g->key) > LEDGER_KEY_MAX) {
-        api_error(ex, 400, "malformed", "key: 1 to %d bytes were expected", LEDGER_KEY_MAX);
-    } else {
-        return true;
-    }
-    return false;
-}
-
-/* Checks that user and channel exist. The fold can't: they are in other partitions. False: it was
- * answered. */
-static bool parties_exist(struct api *api, struct http_exchange *ex, const struct grant_body *g)
-{
-    struct account_user user;
-    struct account_channel channel;
-    int rc = accounts_user(api->node->views, g->user, &user);
-    if (rc != 0) {
-        api_failed(ex, rc, "user");
-        return false;
-    }
-    rc = g->by[0] == '\0' ? 0 : accounts_user(api->node->views, g->by, &user);
-    if (rc != 0) {
-        api_failed(ex, rc, "by");
-        return false;
-    }
-    rc = accounts_channel(api->node->views, g->channel, &channel);
-    if (rc != 0) {
-        api_failed(ex, rc, "channel");
-    }
-    return rc == 0;
-}
-
-static void post_subs(const struct api_call *call)
-{
-    struct api *api = call->api;
-    struct http_exchange *ex = call->ex;
-    struct grant_body g = {0};
-    json_t *body = api_body(ex);
-    if (body == NULL) {
+    /* The fold can't check that they exist: they are in other partitions. */
+    if (!api_find_user(req, m.user) ||
+        (m.by[0] != '\0' && !api_check(req, accounts_user(req->views, m.by, &giver), "by")) ||
+        !api_check(req, accounts_channel(req->views, channel, &ch), "channel")) {
         return;
     }
-    struct api_request *req = NULL;
-    if (grant_parse(ex, body, &g) && parties_exist(api, ex, &g) &&
-        (req = api_request_new(api, ex)) != NULL) {
-        (void)snprintf(req->user, sizeof(req->user), "%s", g.user);
-        (void)snprintf(req->channel, sizeof(req->channel), "%s", g.channel);
-        (void)snprintf(req->key, sizeof(req->key), "%s", g.key);
-        req->tier = g.tier;
-        req->months = g.months;
-        grant_submit(req, g.by, g.gift);
-    }
-    json_decref(body);
+    int64_t price = tier_price_minor[m.tier] * (int64_t)m.months,
+            share = price * CHANNEL_SHARE / 100;
+    postings_add(&postings, "provider", "manual", price);
+    postings_add(&postings, "channel", channel, -share);
+    postings_add(&postings, "platform", "", share - price);
+    req->state = message_text("");
+    API_STEPS(req, reply_entry);
+    payments_submit(req, channel, key, &m.base, &postings, ACCEPT(DUPLICATE));
 }
 
-/* --- Refunds --- */
-
-static void post_refund(const struct api_call *call)
+static void post_refund(struct api_request *req)
 {
-    struct api *api = call->api;
-    struct http_exchange *ex = call->ex;
-    struct api_request *req = NULL;
-    const char *channel, *key, *of, *by, *reason;
-    json_t *body = api_body(ex);
-    if (body == NULL) {
-        return;
+    const char *channel = api_text(req, "channel", NULL), *key = parse_key(req, "key"),
+               *of = parse_key(req, "of");
+    const struct refund refund = {.by = api_text(req, "by", ""),
+                                  .reason = api_text(req, "reason", "")};
+    req->state = message_text(of);
+    API_STEPS(req, reply_entry);
+    if (!req->answered) {
+        (void)api_check(req, payments_refund(req, channel, of, key, &refund, ACCEPT(DUPLICATE)),
+                        "payment to refund");
     }
-    if (api_string(ex, body, "channel", NULL, &channel) &&
-        api_string(ex, body, "key", NULL, &key) && api_string(ex, body, "of", NULL, &of) &&
-        api_string(ex, body, "by", "", &by) && api_string(ex, body, "reason", "", &reason)) {
-        if (key[0] == '\0' || strlen(key) > LEDGER_KEY_MAX || strlen(of) > LEDGER_KEY_MAX) {
-            api_error(ex, 400, "malformed", "key, of: 1 to %d bytes were expected", LEDGER_KEY_MAX);
-        } else if ((req = api_request_new(api, ex)) != NULL) {
-            (void)snprintf(req->channel, sizeof(req->channel), "%s", channel);
-            (void)snprintf(req->key, sizeof(req->key), "%s", key);
-            (void)snprintf(req->of, sizeof(req->of), "%s", of);
-            payments_refund(req, &(struct refund){.by = by, .reason = reason}, granted);
-        }
-    }
-    json_decref(body);
 }
 
 /* --- Reading --- */
@@ -233,8 +144,7 @@ static int list_sub_by_user(void *data, const struct ledger_sub *sub)
 
 static int channel_subs_step(struct api_list *l)
 {
-    return ledger_subs_by_channel_after(api_list_views(l), l->channel, l->cursor, list_sub_by_user,
-                                        l);
+    return ledger_subs_by_channel_after(l->views, l->channel, l->cursor, list_sub_by_user, l);
 }
 
 static int list_sub_by_channel(void *data, const struct ledger_sub *sub)
@@ -244,7 +154,7 @@ static int list_sub_by_channel(void *data, const struct ledger_sub *sub)
 
 static int user_subs_step(struct api_list *l)
 {
-    return ledger_subs_by_user_after(api_list_views(l), l->user, l->cursor, list_sub_by_channel, l);
+    return ledger_subs_by_user_after(l->views, l->user, l->cursor, list_sub_by_channel, l);
 }
 
 /* For all channels: the cursor is CHANNEL/USER, and the list continues after `user` of
@@ -268,7 +178,7 @@ static int next_channel(void *data, const struct account_channel *channel)
 
 static int all_subs_step(struct api_list *l)
 {
-    struct views *views = api_list_views(l);
+    struct views *views = l->views;
     int rc = 0;
     while (rc == 0) {
         if (l->channel[0] != '\0') {
@@ -293,29 +203,25 @@ static void name_copy(char out[NAME_LEN_MAX + 1], const char *name, size_t n)
     out[n] = '\0';
 }
 
-static void get_subs(const struct api_call *call)
+static void get_subs(struct api_request *req)
 {
-    struct api *api = call->api;
-    struct http_exchange *ex = call->ex;
-    struct api_list list = {.what = "subs", .bracket = '['};
-    if (!api_list_page(&list, ex)) {
+    struct api_list *list = api_list_paged(req, "subs", all_subs_step);
+    if (list == NULL) {
         return;
     }
-    const char *channel = http_query(ex, "channel"), *user = http_query(ex, "user");
+    const char *channel = api_query(req, "channel"), *user = api_query(req, "user");
     if (channel != NULL) {
-        list.step = channel_subs_step;
-        name_copy(list.channel, channel, strlen(channel));
+        list->step = channel_subs_step;
+        name_copy(list->channel, channel, strlen(channel));
     } else if (user != NULL) {
-        list.step = user_subs_step;
-        name_copy(list.user, user, strlen(user));
+        list->step = user_subs_step;
+        name_copy(list->user, user, strlen(user));
     } else {
-        size_t n = strcspn(list.cursor, "/");
-        list.step = all_subs_step;
-        name_copy(list.channel, list.cursor, n);
-        name_copy(list.user, list.cursor + n + (list.cursor[n] == '/'),
-                  strlen(list.cursor + n + (list.cursor[n] == '/')));
+        size_t n = strcspn(list->cursor, "/");
+        const char *after = list->cursor + n + (list->cursor[n] == '/');
+        name_copy(list->channel, list->cursor, n);
+        name_copy(list->user, after, strlen(after));
     }
-    api_list_start(api, &list, ex);
 }
 
 /* An account may have balances in several partitions: they are summed first, then listed. */
@@ -326,14 +232,6 @@ struct balances {
     char after[LEDGER_BALANCE_MAX + 1];
     struct api_list *list;
 };
-
-static void balances_free(void *state)
-{
-    struct balances *b = state;
-    json_decref(b->sums);
-    json_decref(b->others);
-    free(b);
-}
 
 /* Amounts of different currencies never meet in a sum. */
 static json_t *sums_of(struct balances *b, const char **account)
@@ -375,10 +273,10 @@ static void balances_end(struct api_list *l)
 static int balances_step(struct api_list *l)
 {
     struct balances *b = l->state;
-    uint32_t n = views_partitions(api_list_views(l), VIEW_LEDGER);
+    uint32_t n = views_partitions(l->views, VIEW_LEDGER);
     b->list = l;
     for (; b->at == NULL && l->partition < n; l->partition++) {
-        int rc = ledger_balances_after(api_list_views(l), l->partition, b->after, add_balance, b);
+        int rc = ledger_balances_after(l->views, l->partition, b->after, add_balance, b);
         if (rc != 0) {
             return rc;
         }
@@ -397,44 +295,39 @@ static int balances_step(struct api_list *l)
     return n == 0 ? WEIR_EUNAVAILABLE : 0;
 }
 
-static void get_balances(const struct api_call *call)
+static void get_balances(struct api_request *req)
 {
-    struct api *api = call->api;
-    struct http_exchange *ex = call->ex;
-    struct api_list list = {.what = "balances_minor",
-                            .bracket = '{',
-                            .step = balances_step,
-                            .end = balances_end,
-                            .free_state = balances_free};
-    struct balances *b = calloc(1, sizeof(*b));
-    if (b == NULL || (b->sums = json_object()) == NULL || (b->others = json_object()) == NULL) {
-        if (b != NULL) {
-            balances_free(b);
-        }
-        api_failed(ex, WEIR_ENOMEM, "balances");
-        return;
+    struct balances *b = api_alloc(req, sizeof(*b));
+    struct api_list *list = api_list(req, "balances_minor", '{', balances_step);
+    if (list != NULL) {
+        b->sums = api_own_json(req, json_object());
+        b->others = api_own_json(req, json_object());
+        list->end = balances_end;
+        list->state = b;
     }
-    list.state = b;
-    api_list_start(api, &list, ex);
 }
 
 /* Recomputes every balance of this node's view from the entries. */
-static void check_free(void *state)
+static void check_free(void *list)
 {
-    ledger_audit_free(state);
+    ledger_audit_free(((struct api_list *)list)->state);
 }
 
 static int check_step(struct api_list *l)
 {
-    struct views *views = api_list_views(l);
+    struct views *views = l->views;
     uint64_t entries = 0;
+    struct error err = {0};
     if (l->partition == views_partitions(views, VIEW_LEDGER)) {
         return 0;
     }
     struct ledger_audit *audit = l->state;
     int rc = audit == NULL ? ledger_audit_new(l->partition, &audit) : 0;
     l->state = audit;
-    rc = rc == 0 ? ledger_audit_step(views, audit, CHECK_SLICE, &entries, &l->err) : rc;
+    rc = rc == 0 ? ledger_audit_step(views, audit, CHECK_SLICE, &entries, &err) : rc;
+    if (rc < 0 && err.text[0] != '\0') {
+        api_error(l->req, 500, "unbalanced", "%s", err.text);
+    }
     if (rc == 0) {
         l->from += (int64_t)entries;
         l->partition++;
@@ -449,16 +342,12 @@ static void check_end(struct api_list *l)
     bytes_printf(&l->out, "true,\"entries\":%lld", (long long)l->from);
 }
 
-static void get_check(const struct api_call *call)
+static void get_check(struct api_request *req)
 {
-    struct api *api = call->api;
-    struct http_exchange *ex = call->ex;
-    const struct api_list list = {.what = "balanced",
-                                  .step = check_step,
-                                  .end = check_end,
-                                  .free_state = check_free,
-                                  .error_code = "unbalanced"};
-    api_list_start(api, &list, ex);
+    struct api_list *list = api_own(req, api_list(req, "balanced", 0, check_step), check_free);
+    if (list != NULL) {
+        list->end = check_end;
+    }
 }
 
 static int list_posting(void *data, const char *account, int64_t amount_minor)
@@ -472,8 +361,8 @@ static int add_entry(struct api_list *l, const struct ledger_entry *e)
 {
     char currency[4] = "";
     json_t *entry = entry_json(e, false), *postings = json_array();
-    int rc = ledger_entry_postings(api_list_views(l), e->partition, e->offset, list_posting,
-                                   postings, currency);
+    int rc =
+        ledger_entry_postings(l->views, e->partition, e->offset, list_posting, postings, currency);
     json_object_set_new(entry, "currency",
                         json_string(currency[0] == '\0' ? LEDGER_CURRENCY : currency));
     json_object_set_new(entry, "time_ms", json_integer(e->append_ms));
@@ -487,22 +376,6 @@ static int add_entry(struct api_list *l, const struct ledger_entry *e)
     return api_list_add(l, entry, "");
 }
 
-/* False: it was answered. */
-static bool query_number(struct http_exchange *ex, const char *name, int64_t otherwise, int64_t max,
-                         int64_t *ret)
-{
-    const char *value = http_query(ex, name);
-    char *end = NULL;
-    errno = 0;
-    *ret = value == NULL ? otherwise : strtoll(value, &end, 10);
-    if (value == NULL || (end != value && *end == '\0' && errno == 0 && *ret >= 0 && *ret <= max)) {
-        return true;
-    }
-    api_error(ex, 400, "malformed", "%s: a whole number up to %lld was expected", name,
-              (long long)max);
-    return false;
-}
-
 /* A partition's entries in order, with their postings, so that clients can verify the balances.
  * `from` is -1 after the last one. */
 static int entries_step(struct api_list *l)
@@ -510,7 +383,7 @@ static int entries_step(struct api_list *l)
     struct ledger_entry e;
     int rc = 0;
     while (rc == 0 && l->n < l->limit) {
-        rc = ledger_entry_from(api_list_views(l), l->partition, l->from, &e);
+        rc = ledger_entry_from(l->views, l->partition, l->from, &e);
         if (rc == WEIR_ENOTFOUND) {
             l->from = -1;
             return 0;
@@ -525,8 +398,7 @@ static int entries_step(struct api_list *l)
 
 static void entries_end(struct api_list *l)
 {
-    bytes_printf(&l->out,
-                 ",\"partitions\":%u,\"next\":", views_partitions(api_list_views(l), VIEW_LEDGER));
+    bytes_printf(&l->out, ",\"partitions\":%u,\"next\":", views_partitions(l->views, VIEW_LEDGER));
     if (l->from >= 0) {
         bytes_printf(&l->out, "%lld", (long long)l->from);
     } else {
@@ -534,40 +406,32 @@ static void entries_end(struct api_list *l)
     }
 }
 
-static void get_entries(const struct api_call *call)
+static void get_entries(struct api_request *req)
 {
-    struct api *api = call->api;
-    struct http_exchange *ex = call->ex;
-    int64_t partition, from, limit;
-    if (!query_number(ex, "partition", 0, UINT32_MAX, &partition) ||
-        !query_number(ex, "from", 0, INT64_MAX, &from) ||
-        !query_number(ex, "limit", ENTRIES_MAX, ENTRIES_MAX, &limit)) {
-        return;
+    struct api_list *list = api_list(req, "entries", '[', entries_step);
+    if (list != NULL) {
+        list->end = entries_end;
+        list->partition = (uint32_t)api_query_number(req, "partition", 0, UINT32_MAX);
+        list->from = (int64_t)api_query_number(req, "from", 0, INT64_MAX);
+        list->limit = api_query_number(req, "limit", ENTRIES_MAX, ENTRIES_MAX);
     }
-    const struct api_list list = {.what = "entries",
-                                  .bracket = '[',
-                                  .step = entries_step,
-                                  .end = entries_end,
-                                  .partition = (uint32_t)partition,
-                                  .from = from,
-                                  .limit = (uint64_t)limit};
-    api_list_start(api, &list, ex);
 }
 
-const struct api_endpoint api_ledger[] = {
-    {"GET", "/api/admin/subs", API_OPERATOR, get_subs, "channel?, user?, limit?, after?",
-     "subscriptions, also ended ones"},
-    {"POST", "/api/admin/subs", API_OPERATOR, post_subs,
-     "user, channel, key, tier?, months?, by?, gift?", "grants a subscription, once per key"},
-    {"POST", "/api/admin/subs/refund", API_OPERATOR, post_refund, "channel, of, key, by?, reason?",
-     "takes a grant back"},
-    {"GET", "/api/admin/ledger/entries", API_OPERATOR, get_entries, "partition?, from?, limit?",
-     "entries with their postings, in the order of the log"},
-    {"GET", "/api/admin/ledger/balances", API_OPERATOR, get_balances, "",
-     "balance of each account in US cents, and in the smallest unit of `other_currencies`; "
-     "positive "
-     "is debit"},
-    {"GET", "/api/admin/ledger/check", API_OPERATOR, get_check, "",
-     "recomputes all balances; 500 `unbalanced` if one differs"},
+const struct endpoint api_ledger[] = {
+    API_ROW("GET", "/api/admin/subs", API_OPERATOR, get_subs, "channel?, user?, limit?, after?",
+            "subscriptions, also ended ones"),
+    API_ROW("POST", "/api/admin/subs", API_OPERATOR, post_subs,
+            "user, channel, key, tier?, months?, by?, gift?",
+            "grants a subscription, once per key"),
+    API_ROW("POST", "/api/admin/subs/refund", API_OPERATOR, post_refund,
+            "channel, of, key, by?, reason?", "takes a grant back"),
+    API_ROW("GET", "/api/admin/ledger/entries", API_OPERATOR, get_entries,
+            "partition?, from?, limit?", "entries with their postings, in the order of the log"),
+    API_ROW("GET", "/api/admin/ledger/balances", API_OPERATOR, get_balances, "",
+            "balance of each account in US cents, and in the smallest unit of `other_currencies`; "
+            "positive "
+            "is debit"),
+    API_ROW("GET", "/api/admin/ledger/check", API_OPERATOR, get_check, "",
+            "recomputes all balances; 500 `unbalanced` if one differs"),
     {0},
 };

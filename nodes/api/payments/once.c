@@ -1,11 +1,10 @@
-/* What is paid once: months for others, and tips. Gifts to the room are one entry for each person,
- * one after the other; a repeated report continues where the first one stopped. */
+/* What is paid once: months for others, and tips. Gifts to the room are one entry for each person;
+ * a repeated webhook event books those that are missing. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "nodes/api/payments/payments.h"
-#include "nodes/api/record.h"
 #include "proto/chat.pb-c.h"
 #include "views/accounts/accounts.h"
 #include "views/chat/chat.h"
@@ -53,13 +52,10 @@ bool order_take(const json_t *json, struct payment_order *o)
 struct gifts {
     struct api_request *req;
     struct payment_order order;
-    struct refund refund; /* without a reason: they are booked */
-    void (*done)(struct api_request *req, enum verdict verdict);
     char people[PAYMENTS_GIFTS_MAX][NAME_LEN_MAX + 1];
-    uint32_t n, i;
+    uint32_t n;
     char owner[NAME_LEN_MAX + 1]; /* gets none */
     bool subscribers;             /* the second choice */
-    char key[LEDGER_KEY_MAX + 1], of[LEDGER_KEY_MAX + 1];
 };
 
 static bool is_chosen(const struct gifts *g, const char *user)
@@ -133,129 +129,78 @@ uint32_t payments_room(struct views *views, const char *channel, const char *use
     return g.n;
 }
 
-static void next_gift(struct gifts *g);
+/* --- Records --- */
 
-static void end_gifts(struct gifts *g, int status, enum verdict verdict)
+static void gift_key(const char *key, uint32_t index, char ret_key[LEDGER_KEY_MAX + 1])
 {
-    struct api_request *req = g->req;
-    if (status != 0) {
-        api_failed(req->ex, status, "gifts");
-    } else {
-        g->done(req, verdict);
-    }
-    api_request_free(req);
-    free(g);
+    (void)snprintf(ret_key, LEDGER_KEY_MAX + 1, "%.*s#%u", LEDGER_KEY_MAX - 8, key, index % 1000);
 }
 
-static void on_gift(void *data, int status, enum verdict verdict)
-{
-    struct gifts *g = data;
-    bool good = status == 0 && (verdict == VERDICT_OK || verdict == VERDICT_DUPLICATE ||
-                                verdict == VERDICT_EXISTS);
-    if (!good || ++g->i == g->order.count) {
-        end_gifts(g, status, verdict);
-    } else {
-        next_gift(g);
-    }
-}
-
-static void next_gift(struct gifts *g)
-{
-    struct api *api = g->req->api;
-    const struct payment_order *o = &g->order;
-    struct payment_record x;
-    int rc = 0;
-    (void)snprintf(g->key, sizeof(g->key), "%.*s#%u", LEDGER_KEY_MAX - 8,
-                   g->refund.reason != NULL ? g->req->key : o->key, g->i);
-    if (g->refund.reason != NULL) {
-        (void)snprintf(g->of, sizeof(g->of), "%.*s#%u", LEDGER_KEY_MAX - 8, o->key, g->i);
-        /* A part of the money takes back the first gifts. */
-        struct refund one = g->refund;
-        one.total_minor -= one.total_minor > 0 ? (int64_t)g->i * o->minor : 0;
-        rc = g->refund.total_minor > 0 && one.total_minor <= 0
-                 ? WEIR_EEXISTS
-                 : refund_make(&x, api->node->views, o->channel, g->of, g->key, &one);
-        if (rc == WEIR_ENOTFOUND && one.reverses && g->i + 1 < o->count) {
-            rc = WEIR_EEXISTS; /* it was refunded before the chargeback */
-        }
-    } else {
-        const struct payment p = {.channel = o->channel,
-                                  .user = g->people[g->i],
-                                  .by = o->user,
-                                  .anonymous = o->anonymous,
-                                  .key = g->key,
-                                  .plan = "",
-                                  .currency = o->currency,
-                                  .tier = o->tier,
-                                  .months = 1,
-                                  .minor = o->minor};
-        payment_make(&x, api->payments, &p);
-    }
-    rc = rc == 0 ? api_record(api, VIEW_LEDGER, o->channel, &x.r.base, on_gift, g) : rc;
-    if (rc == WEIR_EEXISTS) {
-        on_gift(g, 0, VERDICT_EXISTS);
-    } else if (rc != 0) {
-        end_gifts(g, rc, VERDICT_OK);
-    }
-}
-
-static void begin_gifts(struct api_request *req, const struct payment_order *o,
-                        const struct refund *refund,
-                        void (*done)(struct api_request *req, enum verdict verdict))
-{
-    struct gifts *g = calloc(1, sizeof(*g));
-    if (g == NULL) {
-        api_failed(req->ex, WEIR_ENOMEM, "gifts");
-        api_request_free(req);
-        return;
-    }
-    g->req = req;
-    g->order = *o;
-    g->done = done;
-    api_request_watch(req);
-    if (refund == NULL) {
-        choose_people(g);
-    } else {
-        g->refund = *refund;
-    }
-    next_gift(g);
-}
-
-/* --- All of them --- */
-
-void payments_once(struct api_request *req, const struct payment_order *o,
-                   void (*done)(struct api_request *req, enum verdict verdict))
+static void book_gift(struct api_request *req, const struct payment_order *o, const char *user,
+                      const char *key)
 {
     const struct payment p = {.channel = o->channel,
-                              .user = o->to,
+                              .user = user,
                               .by = o->user,
                               .anonymous = o->anonymous,
-                              .key = o->key,
+                              .key = key,
                               .plan = "",
                               .currency = o->currency,
                               .tier = o->tier,
                               .months = 1,
                               .minor = o->minor};
-    if (!payments_may_book(req, o->channel)) {
-        return;
-    }
+    payments_book(req, &p);
+}
+
+void payments_once(struct api_request *req, const struct payment_order *o)
+{
+    struct gifts gifts = {.req = req, .order = *o};
+    char key[LEDGER_KEY_MAX + 1];
     if (o->kind == PAYMENT_TIP) {
-        payments_tip(req, o, done);
+        payments_tip(req, o);
     } else if (o->to[0] != '\0') {
-        payments_book(req, &p, done);
+        book_gift(req, o, o->to, o->key);
     } else {
-        begin_gifts(req, o, NULL, done);
+        choose_people(&gifts);
+        for (uint32_t i = 0; i < o->count; i++) {
+            gift_key(o->key, i, key);
+            book_gift(req, o, gifts.people[i], key);
+        }
     }
 }
 
-void payments_once_refund(struct api_request *req, const struct payment_order *o,
-                          const struct refund *refund,
-                          void (*done)(struct api_request *req, enum verdict verdict))
+static int refund_one(struct api_request *req, const char *channel, const char *of, const char *key,
+                      const struct refund *refund)
+{
+    int rc = payments_refund(req, channel, of, key, refund, ACCEPT(DUPLICATE) | ACCEPT(EXISTS));
+    return rc == WEIR_EEXISTS ? 0 : rc;
+}
+
+/* A part of the money takes back the first gifts. */
+static void refund_gifts(struct api_request *req, const struct payment_order *o, const char *key,
+                         const struct refund *refund)
+{
+    char own_key[LEDGER_KEY_MAX + 1], of[LEDGER_KEY_MAX + 1];
+    struct refund rest = *refund;
+    for (uint32_t i = 0; i < o->count && (refund->total_minor == 0 || rest.total_minor > 0); i++) {
+        gift_key(key, i, own_key);
+        gift_key(o->key, i, of);
+        int rc = refund_one(req, o->channel, of, own_key, &rest);
+        bool refunded_before =
+            rc == WEIR_ENOTFOUND && refund->reverses && i + 1 < o->count; /* the chargeback */
+        if (!refunded_before && !api_check(req, rc, "gifts")) {
+            return;
+        }
+        rest.total_minor -= refund->total_minor > 0 ? o->minor : 0;
+    }
+}
+
+void payments_once_refund(struct api_request *req, const struct payment_order *o, const char *key,
+                          const struct refund *refund)
 {
     if (o->kind == PAYMENT_GIFT && o->to[0] == '\0') {
-        begin_gifts(req, o, refund, done);
+        refund_gifts(req, o, key, refund);
     } else {
-        (void)snprintf(req->of, sizeof(req->of), "%s", o->key);
-        payments_refund(req, refund, done);
+        (void)api_check(req, refund_one(req, o->channel, o->key, key, refund), "payment to refund");
     }
 }

@@ -5,13 +5,13 @@
 #ifndef NODES_API_PAYMENTS_PAYMENTS_H
 #define NODES_API_PAYMENTS_PAYMENTS_H
 
-#include "nodes/api/api.h"
+#include "nodes/api/request.h"
 #include "proto/ledger.pb-c.h"
 #include "views/ledger/ledger.h"
 
 #define PAYMENTS_CURRENCIES_MAX 16
 #define PAYMENTS_SECRET_MAX     256
-#define PAYMENTS_PLACE_MAX      4096
+#define PAYMENTS_MINOR_MAX      100000000
 
 struct payments_price {
     char currency[4]; /* "eur" */
@@ -22,7 +22,6 @@ struct payment_provider;
 struct payments {
     const struct payment_provider *provider;
     const struct config *config;
-    const char *schemes;
     struct payments_price prices[PAYMENTS_CURRENCIES_MAX];
     unsigned n_prices;
     char key[PAYMENTS_SECRET_MAX], signing[PAYMENTS_SECRET_MAX];
@@ -59,19 +58,21 @@ struct payment_order {
 json_t *order_json(const struct payment_order *order);
 bool order_take(const json_t *json, struct payment_order *ret_order);
 
-/* 0, or WEIR_EUNAVAILABLE: the provider refused, or did not answer. `place`: where the browser goes. */
-typedef void (*payment_cb)(void *data, int status, const char *place);
+/* Each function is a step: the request waits for the provider, and is answered if that refuses.
+ * `plan` is the provider's own name of it. */
 struct payment_provider {
     const char *name; /* plans and accounts begin with it: "stripe:sub_...", "provider:stripe" */
     bool has_secrets; /* payments.key and payments.signing are needed */
-    /* 0: cb runs now or later. */
-    int (*buy)(struct api *api, const struct payment_order *order, payment_cb cb, void *data);
-    /* Lets a plan end with its paid time, or go on. `plan` is the provider's own name of it. */
-    int (*renew)(struct api *api, const char *plan, bool renews, payment_cb cb, void *data);
-    /* Another tier, from now on; the rest of the month is charged or credited. */
-    int (*change)(struct api *api, const char *plan, uint32_t tier, payment_cb cb, void *data);
-    /* `place`: where the payer changes the card and finds invoices. NULL: there is no such page. */
-    int (*manage)(struct api *api, const char *plan, payment_cb cb, void *data);
+    /* Answers with the `location` where the browser goes. */
+    void (*buy)(struct api_request *req, const struct payment_order *order);
+    /* Lets a plan end with its paid time, or go on. */
+    void (*renew)(struct api_request *req, const char *plan, bool renews);
+    /* Another tier, the member `tier`, from now on; the rest of the month is charged or
+     * credited. */
+    void (*change)(struct api_request *req, const char *plan);
+    /* `location`: where the payer changes the card and finds invoices. NULL: there is no such
+     * page. */
+    void (*manage)(struct api_request *req, const char *plan);
 };
 extern const struct payment_provider payments_stripe, payments_test;
 
@@ -92,57 +93,41 @@ struct refund {
     int64_t total_minor; /* returned by this refund and earlier ones together; 0: everything */
     bool reverses;       /* what it takes back is itself a refund */
 };
+/* The functions below submit records (api_submit). A repetition is no error. */
+
 /* Gifts and tips, once they are paid. `order->key` books once. */
-void payments_once(struct api_request *req, const struct payment_order *order,
-                   void (*done)(struct api_request *req, enum verdict verdict));
+void payments_once(struct api_request *req, const struct payment_order *order);
+/* Takes them back, under this key. */
+void payments_once_refund(struct api_request *req, const struct payment_order *order,
+                          const char *key, const struct refund *refund);
 /* How many people have written in the room lately, without its owner and `user`; at most
  * PAYMENTS_GIFTS_MAX. */
 uint32_t payments_room(struct views *views, const char *channel, const char *user);
-/* Takes them back. */
-void payments_once_refund(struct api_request *req, const struct payment_order *order,
-                          const struct refund *refund,
-                          void (*done)(struct api_request *req, enum verdict verdict));
-/* A record of its own memory. */
-struct payment_record {
-    Weir__LedgerRecord r;
-    Weir__SubscriptionPayment payment;
-    Weir__SubscriptionRefund refund;
-    Weir__PartialRefund partial_refund;
-    Weir__Reversal reversal;
-    Weir__Tip tip;
-    Weir__Posting postings[LEDGER_POSTINGS_MAX], *list[LEDGER_POSTINGS_MAX];
-    char accounts[LEDGER_POSTINGS_MAX][LEDGER_ACCOUNT_MAX + 1], currency[4];
+
+void payments_book(struct api_request *req, const struct payment *payment);
+void payments_tip(struct api_request *req, const struct payment_order *order);
+/* Any other entry. `postings` may be NULL. */
+struct postings {
+    Weir__Posting items[LEDGER_POSTINGS_MAX], *list[LEDGER_POSTINGS_MAX];
+    char accounts[LEDGER_POSTINGS_MAX][LEDGER_ACCOUNT_MAX + 1];
+    size_t n;
+    const char *currency;
 };
-void payment_make(struct payment_record *out, const struct payments *payments,
-                  const struct payment *payment);
-/* WEIR_ENOTFOUND: this node's view has no such entry. WEIR_EEXISTS: that part has been returned.
- * WEIR_EUNAVAILABLE: a node does not know the record yet. */
-int refund_make(struct payment_record *out, struct views *views, const char *channel,
-                const char *of, const char *key, const struct refund *refund);
-/* False: it was answered, and the request is freed. While nodes are upgraded one by one, the older
- * ones do not know these records. */
-bool payments_may_book(struct api_request *req, const char *channel);
-/* These own the request, as api_submit does. */
-void payments_book(struct api_request *req, const struct payment *payment,
-                   void (*done)(struct api_request *req, enum verdict verdict));
-void payments_tip(struct api_request *req, const struct payment_order *order,
-                  void (*done)(struct api_request *req, enum verdict verdict));
-void payments_plan(struct api_request *req, const char *channel, const char *key,
-                   const Weir__SubscriptionPlan *plan,
-                   void (*done)(struct api_request *req, enum verdict verdict));
-/* Notes that the channel's owner got money; `reference` is also the key. */
-void payments_payout(struct api_request *req, const char *currency, int64_t minor,
-                     const char *reference, const char *by,
-                     void (*done)(struct api_request *req, enum verdict verdict));
+/* The account is "kind", or with a name "kind:name". Amounts of 0 are left out. */
+void postings_add(struct postings *postings, const char *kind, const char *name, int64_t minor);
+void payments_submit(struct api_request *req, const char *channel, const char *key,
+                     const ProtobufCMessage *body, struct postings *postings, uint64_t accepted);
+
+/* Takes back what was booked under `of`. WEIR_ENOTFOUND: this node's view has no such entry.
+ * WEIR_EEXISTS: that part has been returned. These two submit and answer nothing. */
+int payments_refund(struct api_request *req, const char *channel, const char *of, const char *key,
+                    const struct refund *refund, uint64_t accepted);
 /* The kind of an entry in answers: "sub", "payment", ... */
 const char *ledger_kind_name(enum ledger_kind kind);
 /* A key that no other record has: "goal:" and random digits. */
 void payments_key(struct api *api, const char *prefix, char ret_key[LEDGER_KEY_MAX + 1]);
 /* Digits after the point, as card networks count them. */
 int payments_digits(const char *currency);
-/* Takes back what was booked in req->channel under req->of. */
-void payments_refund(struct api_request *req, const struct refund *refund,
-                     void (*done)(struct api_request *req, enum verdict verdict));
 
 /* True when one of the header's signatures is that of the body (docs.stripe.com/webhooks), and not
  * older than five minutes. Pure. */

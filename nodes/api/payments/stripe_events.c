@@ -9,8 +9,8 @@
 #include <sodium.h>
 
 #include "base/logging.h"
-#include "nodes/api/endpoint.h"
 #include "nodes/api/payments/stripe.h"
+#include "nodes/api/request.h"
 
 #define SIGNED_S    300
 #define TIME_TO_PAY (7 * 86400000LL) /* after the invoice; Stripe tries again meanwhile */
@@ -62,11 +62,17 @@ bool stripe_is_signed(const char *header, const void *body, size_t n, const char
 
 /* --- Reading reports --- */
 
+/* The state of the request. req->name is the channel. */
 struct event {
-    const struct api_call *call;
+    struct api_request *req;
     const char *id;
     uint64_t created_s;
     const json_t *object;
+    char key[LEDGER_KEY_MAX + 1]; /* of its entry */
+    /* Of a refund or a dispute */
+    char of[LEDGER_KEY_MAX + 1];
+    struct refund refund;
+    bool is_dispute;
 };
 
 static json_int_t number_of(const json_t *o, const char *name)
@@ -104,34 +110,9 @@ static bool invoice_words(const json_t *invoice, struct words *w, const char **r
     return take_words(json_object_get(details, "metadata"), w) && (*ret_plan)[0] != '\0';
 }
 
-/* --- Answers --- */
-
-static void ignored(const struct event *e)
+static void make_key(char out[LEDGER_KEY_MAX + 1], const char *kind, const char *id)
 {
-    api_reply(e->call->ex, 200, json_pack("{s:b}", "received", 1));
-}
-
-/* A report that can't be booked yet, such as the refund of a payment that is on its way, is repeated. */
-static void booked(struct api_request *req, enum verdict verdict)
-{
-    if (verdict == VERDICT_OK || verdict == VERDICT_DUPLICATE || verdict == VERDICT_EXISTS) {
-        api_reply(req->ex, 200, json_pack("{s:b}", "received", 1));
-        return;
-    }
-    log_warn("payment_rejected", "provider=stripe key=%s channel=%s reason=%s", req->key,
-             req->channel, verdict_name(verdict));
-    api_rejected(req->ex, verdict, "payment");
-}
-
-/* NULL: it was answered. */
-static struct api_request *begin(const struct event *e, const char *key, const char *channel)
-{
-    struct api_request *req = api_request_new(e->call->api, e->call->ex);
-    if (req != NULL) {
-        (void)snprintf(req->key, sizeof(req->key), PREFIX "%.*s", ID_MAX, key);
-        api_name_take(channel, req->channel);
-    }
-    return req;
+    (void)snprintf(out, LEDGER_KEY_MAX + 1, PREFIX "%s%.*s", kind, ID_MAX - 8, id);
 }
 
 /* --- Payments --- */
@@ -147,70 +128,47 @@ static json_int_t period_end(const json_t *invoice)
     return end;
 }
 
-static void on_stopped(void *data, int status, const char *place)
+/* A user who paid on two open pages has two plans. The second one ends with its paid month, which
+ * is added to the time of the first. */
+static void stop_second_plan(struct api_request *req)
 {
-    struct api_request *req = data;
-    (void)place;
-    if (status == 0) {
-        booked(req, VERDICT_OK);
-    } else {
-        api_error(req->ex, 503, "provider", "the user's second subscription was not stopped");
-    }
-    api_request_free(req);
-}
-
-/* A user who paid on two open pages has two plans. The second one, req->of, ends with its paid month,
- * which is added to the time of the first. */
-static void invoice_booked(struct api_request *req, enum verdict verdict)
-{
-    struct api *api = req->api;
+    const struct event *e = req->state;
     struct ledger_plan first, own;
-    int64_t now = env_wall_ms(api->node->env);
-    if ((verdict != VERDICT_OK && verdict != VERDICT_DUPLICATE) ||
-        ledger_plan_of(api->node->views, req->channel, req->user, &first) != 0 ||
-        strcmp(first.id, req->of) == 0 || !ledger_plan_runs(&first, now) ||
-        ledger_plan_by_id(api->node->views, req->channel, req->of, &own) != 0 ||
-        !ledger_plan_runs(&own, now)) {
-        booked(req, verdict);
-        return;
-    }
-    struct api_request *next = api_request_new(api, req->ex);
-    if (next != NULL) {
-        api_request_watch(next);
-        int rc = payments_stripe.renew(api, own.id + strlen(PREFIX), false, on_stopped, next);
-        if (rc != 0) {
-            on_stopped(next, rc, NULL);
-        }
+    int64_t now = api_now_ms(req);
+    if (ledger_plan_of(req->views, req->name, req->user.name, &first) == 0 &&
+        strcmp(first.id, e->of) != 0 && ledger_plan_runs(&first, now) &&
+        ledger_plan_by_id(req->views, req->name, e->of, &own) == 0 && ledger_plan_runs(&own, now)) {
+        payments_stripe.renew(req, own.id + strlen(PREFIX), false);
     }
 }
 
-static void on_invoice_paid(const struct event *e)
+static void on_invoice_paid(struct event *e)
 {
+    struct api_request *req = e->req;
     struct words w;
     const char *plan = "", *reason = stripe_text(e->object, "billing_reason");
-    char id[LEDGER_PLAN_MAX + 1];
-    struct api_request *req = NULL;
     if (!invoice_words(e->object, &w, &plan)) {
-        ignored(e);
-    } else if ((req = begin(e, stripe_text(e->object, "id"), w.channel)) != NULL) {
-        (void)snprintf(id, sizeof(id), PREFIX "%s", plan);
-        bool is_month =
-            strcmp(reason, "subscription_create") == 0 || strcmp(reason, "subscription_cycle") == 0;
-        const struct payment p = {.channel = req->channel,
-                                  .user = w.user,
-                                  .by = "",
-                                  .key = req->key,
-                                  .plan = id,
-                                  .currency = stripe_text(e->object, "currency"),
-                                  .tier = w.tier,
-                                  .months = is_month ? 1 : 0,
-                                  .minor = number_of(e->object, "amount_paid"),
-                                  .until_ms = period_end(e->object) * 1000 + INVOICE_MS,
-                                  .version = e->created_s};
-        (void)snprintf(req->of, sizeof(req->of), "%s", id);
-        api_name_take(w.user, req->user);
-        payments_book(req, &p, invoice_booked);
+        return;
     }
+    make_key(e->key, "", stripe_text(e->object, "id"));
+    make_key(e->of, "", plan);
+    api_name_parse(w.channel, req->name);
+    api_name_parse(w.user, req->user.name);
+    bool is_month =
+        strcmp(reason, "subscription_create") == 0 || strcmp(reason, "subscription_cycle") == 0;
+    const struct payment p = {.channel = req->name,
+                              .user = w.user,
+                              .by = "",
+                              .key = e->key,
+                              .plan = e->of,
+                              .currency = stripe_text(e->object, "currency"),
+                              .tier = w.tier,
+                              .months = is_month ? 1 : 0,
+                              .minor = number_of(e->object, "amount_paid"),
+                              .until_ms = period_end(e->object) * 1000 + INVOICE_MS,
+                              .version = e->created_s};
+    API_STEPS(req, stop_second_plan);
+    payments_book(req, &p);
 }
 
 /* What is paid once has no invoice. False: it is none of ours. */
@@ -238,45 +196,41 @@ static bool take_once(const json_t *metadata, const char *currency, json_int_t t
     return true;
 }
 
-static void on_session(const struct event *e)
+static void on_session(struct event *e)
 {
     struct payment_order o;
-    struct api_request *req = NULL;
     const char *payment = stripe_text(e->object, "payment_intent");
-    if (strcmp(stripe_text(e->object, "mode"), "payment") != 0 ||
-        strcmp(stripe_text(e->object, "payment_status"), "paid") != 0 ||
-        !take_once(json_object_get(e->object, "metadata"), stripe_text(e->object, "currency"),
-                   number_of(e->object, "amount_total"), payment, &o)) {
-        ignored(e);
-    } else if ((req = begin(e, payment, o.channel)) != NULL) {
-        payments_once(req, &o, booked);
+    if (strcmp(stripe_text(e->object, "mode"), "payment") == 0 &&
+        strcmp(stripe_text(e->object, "payment_status"), "paid") == 0 &&
+        take_once(json_object_get(e->object, "metadata"), stripe_text(e->object, "currency"),
+                  number_of(e->object, "amount_total"), payment, &o)) {
+        make_key(e->key, "", payment);
+        payments_once(e->req, &o);
     }
 }
 
 /* --- Plans --- */
 
-static void book_plan(const struct event *e, const struct words *w, const char *plan,
+static void book_plan(struct event *e, const struct words *w, const char *plan,
                       Weir__SubscriptionPlan *m)
 {
-    char id[LEDGER_PLAN_MAX + 1];
-    struct api_request *req = begin(e, e->id, w->channel);
-    if (req != NULL) {
-        (void)snprintf(id, sizeof(id), PREFIX "%s", plan);
-        m->id = id;
-        m->user = message_text(w->user);
-        m->tier = w->tier;
-        m->version = e->created_s;
-        payments_plan(req, req->channel, req->key, m, booked);
-    }
+    make_key(e->key, "", e->id);
+    make_key(e->of, "", plan);
+    api_name_parse(w->channel, e->req->name);
+    m->id = e->of;
+    m->user = message_text(w->user);
+    m->tier = w->tier;
+    m->version = e->created_s;
+    payments_submit(e->req, e->req->name, e->key, &m->base, NULL,
+                    ACCEPT(DUPLICATE) | ACCEPT(EXISTS));
 }
 
-static void on_invoice_failed(const struct event *e)
+static void on_invoice_failed(struct event *e)
 {
     struct words w;
     const char *plan = "";
     Weir__SubscriptionPlan m = WEIR__SUBSCRIPTION_PLAN__INIT;
     if (!invoice_words(e->object, &w, &plan)) {
-        ignored(e);
         return;
     }
     m.renews = true;
@@ -284,12 +238,11 @@ static void on_invoice_failed(const struct event *e)
     book_plan(e, &w, plan, &m);
 }
 
-static void on_subscription(const struct event *e)
+static void on_subscription(struct event *e)
 {
     struct words w;
     Weir__SubscriptionPlan m = WEIR__SUBSCRIPTION_PLAN__INIT;
     if (!take_words(json_object_get(e->object, "metadata"), &w)) {
-        ignored(e);
         return;
     }
     m.renews = !json_is_true(json_object_get(e->object, "cancel_at_period_end"));
@@ -299,156 +252,100 @@ static void on_subscription(const struct event *e)
 
 /* --- Refunds and disputes: the invoice says what the charge was for --- */
 
-struct lookup {
-    struct api_request *req; /* of a reversal: `of` is the key of its chargeback */
-    struct refund refund;
-    bool is_dispute;
-    void (*done)(struct api_request *req, enum verdict verdict);
-};
-
-/* 200: nothing was refunded, or the charge is for something else that this Stripe account sells. */
-static void lookup_end(struct lookup *l, int status)
+/* The refund of a payment that is not booked yet is an error, so Stripe repeats it. */
+static void refund_invoice(struct api_request *req)
 {
-    if (status == 200) {
-        booked(l->req, VERDICT_OK);
-    } else {
-        log_warn("payment_refused", "provider=stripe request=refund status=%d", status);
-        api_error(l->req->ex, 503, "provider", "what was refunded is unknown");
-    }
-    api_request_free(l->req);
-    free(l);
-}
-
-static void lookup_ask(struct lookup *l, const char *kind, const char *id, fetch_cb cb)
-{
-    char path[ID_MAX + 32];
-    (void)snprintf(path, sizeof(path), "/v1/%s/%.*s", kind, ID_MAX, id);
-    int rc = stripe_ask(l->req->api, path, NULL, NULL, cb, l);
-    if (rc != 0) {
-        lookup_end(l, rc);
-    }
-}
-
-static void on_invoice(void *data, int status, const json_t *invoice)
-{
-    struct lookup *l = data;
+    struct event *e = req->state;
     struct words w;
     const char *plan = "";
-    if (status != 200 || !invoice_words(invoice, &w, &plan)) {
-        lookup_end(l, status);
-        return;
+    if (!invoice_words(req->remote, &w, &plan)) {
+        return; /* this Stripe account sells other things, too */
     }
-    api_name_take(w.channel, l->req->channel);
-    if (!l->refund.reverses) {
-        (void)snprintf(l->req->of, sizeof(l->req->of), PREFIX "%.*s", ID_MAX,
-                       stripe_text(invoice, "id"));
+    api_name_parse(w.channel, req->name);
+    if (!e->refund.reverses) {
+        make_key(e->of, "", stripe_text(req->remote, "id"));
     }
-    payments_refund(l->req, &l->refund, l->done);
-    free(l);
+    int rc = payments_refund(req, req->name, e->of, e->key, &e->refund,
+                             ACCEPT(DUPLICATE) | ACCEPT(EXISTS));
+    (void)api_check(req, rc == WEIR_EEXISTS ? 0 : rc, "payment to refund");
 }
 
 /* All that was refunded of the charge so far. False: nothing. */
-static bool take_refunded(struct lookup *l, const json_t *charge)
+static bool read_refunded(struct event *e, const json_t *charge)
 {
-    char *key = l->req->key;
     json_int_t minor = number_of(charge, "amount_refunded");
-    int n = snprintf(key, sizeof(l->req->key), PREFIX "refund-%.*s", ID_MAX - 32,
+    int n = snprintf(e->key, sizeof(e->key), PREFIX "refund-%.*s", ID_MAX - 32,
                      stripe_text(charge, "id"));
     if (!json_is_true(json_object_get(charge, "refunded"))) {
-        l->refund.total_minor = minor;
-        (void)snprintf(key + n, sizeof(l->req->key) - (size_t)n, "-%lld", (long long)minor);
+        e->refund.total_minor = minor;
+        (void)snprintf(e->key + n, sizeof(e->key) - (size_t)n, "-%lld", (long long)minor);
     }
     return minor > 0;
 }
 
-static void on_charge(void *data, int status, const json_t *charge)
+static void refund_charge(struct api_request *req)
 {
-    struct lookup *l = data;
+    struct event *e = req->state;
+    const json_t *charge = req->remote;
     struct payment_order o;
-    const char *invoice = stripe_text(charge, "invoice");
-    if (status != 200 || (!l->is_dispute && !take_refunded(l, charge))) {
-        lookup_end(l, status);
-    } else if (take_once(json_object_get(charge, "metadata"), "", number_of(charge, "amount"),
-                         stripe_text(charge, "payment_intent"), &o)) {
-        memcpy(l->req->channel, o.channel, sizeof(l->req->channel));
-        if (l->refund.reverses) {
-            memcpy(o.key, l->req->of, sizeof(o.key));
+    if (!e->is_dispute && !read_refunded(e, charge)) {
+        return;
+    }
+    if (take_once(json_object_get(charge, "metadata"), "", number_of(charge, "amount"),
+                  stripe_text(charge, "payment_intent"), &o)) {
+        if (e->refund.reverses) {
+            memcpy(o.key, e->of, sizeof(o.key));
         }
-        payments_once_refund(l->req, &o, &l->refund, l->done);
-        free(l);
-    } else if (invoice[0] != '\0') {
-        lookup_ask(l, "invoices", invoice, on_invoice);
-    } else {
-        lookup_end(l, status);
+        payments_once_refund(req, &o, e->key, &e->refund);
+    } else if (stripe_text(charge, "invoice")[0] != '\0') {
+        API_STEPS(req, refund_invoice);
+        stripe_get(req, "invoices", stripe_text(charge, "invoice"));
     }
 }
 
-/* The charge is requested in STRIPE_VERSION: in reports of later versions it names no invoice. */
-static void lookup_begin(struct lookup lookup, const char *charge)
+/* The charge is requested in STRIPE_VERSION: in events of later versions it names no invoice. */
+static void take_back(struct event *e, const char *charge, const char *reason, bool is_dispute)
 {
-    struct lookup *l = lookup.req != NULL ? malloc(sizeof(*l)) : NULL;
-    if (l != NULL) {
-        *l = lookup;
-        api_request_watch(l->req);
-        lookup_ask(l, "charges", charge, on_charge);
-    } else if (lookup.req != NULL) {
-        api_failed(lookup.req->ex, WEIR_ENOMEM, "refund");
-        api_request_free(lookup.req);
-    }
+    e->refund = (struct refund){.by = "", .reason = reason, .reverses = reason[0] == '\0'};
+    e->is_dispute = is_dispute;
+    API_STEPS(e->req, refund_charge);
+    stripe_get(e->req, "charges", charge);
 }
 
-static void book_refunds(struct api *api, struct http_exchange *ex, const char *charge)
+static void on_refund(struct event *e)
 {
-    const struct refund refund = {.by = "", .reason = "refund"};
-    lookup_begin((struct lookup){api_request_new(api, ex), refund, false, booked}, charge);
-}
-
-static void on_refund(const struct event *e)
-{
-    book_refunds(e->call->api, e->call->ex, stripe_text(e->object, "id"));
+    take_back(e, stripe_text(e->object, "id"), "refund", false);
 }
 
 /* An inquiry of the bank moves no money. If it becomes a chargeback, the withdrawal is reported. */
-static void on_dispute(const struct event *e)
+static void on_dispute(struct event *e)
 {
-    if (strncmp(stripe_text(e->object, "status"), "warning_", strlen("warning_")) == 0) {
-        ignored(e);
-        return;
+    if (strncmp(stripe_text(e->object, "status"), "warning_", strlen("warning_")) != 0) {
+        make_key(e->key, "", stripe_text(e->object, "id"));
+        take_back(e, stripe_text(e->object, "charge"), "chargeback", true);
     }
-    const struct refund refund = {.by = "", .reason = "chargeback"};
-    lookup_begin((struct lookup){begin(e, stripe_text(e->object, "id"), ""), refund, true, booked},
-                 stripe_text(e->object, "charge"));
 }
 
 /* Refunds that were reported during the dispute found nothing left to return. */
-static void reversal_booked(struct api_request *req, enum verdict verdict)
+static void book_refunds_again(struct api_request *req)
 {
-    if (verdict == VERDICT_OK || verdict == VERDICT_DUPLICATE) {
-        book_refunds(req->api, req->ex, stripe_text(req->answer, "charge"));
-    } else {
-        booked(req, verdict);
-    }
+    struct event *e = req->state;
+    take_back(e, stripe_text(e->object, "charge"), "refund", false);
 }
 
-static void on_dispute_won(const struct event *e)
+static void on_dispute_won(struct event *e)
 {
-    char key[ID_MAX];
-    const char *id = stripe_text(e->object, "id"), *charge = stripe_text(e->object, "charge");
-    const struct refund refund = {.by = "", .reason = "", .reverses = true};
-    (void)snprintf(key, sizeof(key), "won-%.*s", ID_MAX - 8, id);
-    struct api_request *req = begin(e, key, "");
-    if (req != NULL) {
-        (void)snprintf(req->of, sizeof(req->of), PREFIX "%.*s", ID_MAX, id);
-        req->answer = json_pack("{s:s}", "charge", charge);
-        lookup_begin((struct lookup){req, refund, true, reversal_booked}, charge);
-    }
+    make_key(e->key, "won-", stripe_text(e->object, "id"));
+    make_key(e->of, "", stripe_text(e->object, "id"));
+    API_STEPS(e->req, book_refunds_again);
+    take_back(e, stripe_text(e->object, "charge"), "", true);
 }
 
 /* --- The address for reports --- */
 
 static const struct {
     const char *type;
-    void (*run)(const struct event *e);
+    void (*run)(struct event *e);
 } events[] = {
     {"invoice.paid", on_invoice_paid},
     {"invoice.payment_failed", on_invoice_failed},
@@ -462,42 +359,53 @@ static const struct {
     {"charge.dispute.funds_reinstated", on_dispute_won},
 };
 
-static void post_event(const struct api_call *call)
+static void log_rejection(void *event)
 {
-    struct api *api = call->api;
-    size_t n = 0, i = 0;
-    const uint8_t *body = http_request_body(call->ex, &n);
-    const char *signature = http_header(call->ex, "stripe-signature");
-    if (api->payments == NULL || api->payments->provider != &payments_stripe) {
-        api_error(call->ex, 404, "not_found", "payments.provider is not stripe");
+    const struct event *e = event;
+    enum verdict verdict = e->req->verdict;
+    if (verdict != VERDICT_OK && verdict != VERDICT_DUPLICATE && verdict != VERDICT_EXISTS) {
+        log_warn("payment_rejected", "provider=stripe key=%s channel=%s reason=%s", e->key,
+                 e->req->name, verdict_name(verdict));
+    }
+}
+
+static void post_event(struct api_request *req)
+{
+    const struct payments *p = req->api->payments;
+    size_t n = 0;
+    const uint8_t *body = http_request_body(req->ex, &n);
+    const char *signature = api_header(req, "stripe-signature");
+    if (p == NULL || p->provider != &payments_stripe) {
+        api_error(req, 404, "not_found", "payments.provider is not stripe");
         return;
     }
-    if (signature == NULL || !stripe_is_signed(signature, body, n, api->payments->signing,
-                                               env_wall_ms(api->node->env) / 1000)) {
-        api_error(call->ex, 400, "signature",
+    if (signature == NULL ||
+        !stripe_is_signed(signature, body, n, p->signing, api_now_ms(req) / 1000)) {
+        api_error(req, 400, "signature",
                   "the signature is wrong or old: compare payments.signing with the secret of "
                   "Stripe's endpoint, and this machine's clock");
         return;
     }
-    json_t *json = json_loadb((const char *)body, n, 0, NULL);
-    const struct event e = {.call = call,
-                            .id = stripe_text(json, "id"),
-                            .created_s = (uint64_t)number_of(json, "created"),
-                            .object = json_object_get(json_object_get(json, "data"), "object")};
-    const char *type = stripe_text(json, "type");
-    while (i < sizeof(events) / sizeof(events[0]) && strcmp(events[i].type, type) != 0) {
-        i++;
+    const json_t *json = api_own_json(req, json_loadb((const char *)body, n, 0, NULL));
+    struct event *e = api_state(req, sizeof(*e));
+    if (req->answered) {
+        return;
     }
-    if (i < sizeof(events) / sizeof(events[0])) {
-        events[i].run(&e);
-    } else {
-        ignored(&e);
+    *e = (struct event){.req = req,
+                        .id = stripe_text(json, "id"),
+                        .created_s = (uint64_t)number_of(json, "created"),
+                        .object = json_object_get(json_object_get(json, "data"), "object")};
+    (void)api_own(req, e, log_rejection);
+    api_prepare(req, 200, json_pack("{s:b}", "received", 1));
+    for (size_t i = 0; i < sizeof(events) / sizeof(events[0]); i++) {
+        if (strcmp(events[i].type, stripe_text(json, "type")) == 0) {
+            events[i].run(e);
+        }
     }
-    json_decref(json);
 }
 
-const struct api_endpoint api_payments_stripe[] = {
-    {"POST", "/api/payments/stripe", API_ANYONE, post_event, "(a report of Stripe)",
-     "the address for Stripe's webhooks; each report is signed"},
+const struct endpoint api_payments_stripe[] = {
+    API_ROW("POST", "/api/payments/stripe", API_ANYONE, post_event, "(a report of Stripe)",
+            "the address for Stripe's webhooks; each report is signed"),
     {0},
 };

@@ -1,117 +1,88 @@
 /* Creates and deletes clips. nodes/edge serves them. */
 #include <string.h>
 
+#include "nodes/api/channels/channels.h"
 #include "nodes/api/recordings/editing.h"
 #include "views/chat/chat.h"
 
 #define DEFAULT_S 30
 
-static void on_created(struct api_request *req, enum verdict verdict)
+/* Below rules level 8, two refusals have the verdicts ORDER and PAUSED. */
+static void reply_created(struct api_request *req)
 {
-    struct views *views = req->api->node->views;
+    const uint64_t *id = req->state;
     struct clip clip;
-    if (clip_get(views, req->channel, req->id, &clip) == 0) {
-        api_reply(req->ex, 201, clip_json(views, req->channel, &clip));
-    } else if (verdict == VERDICT_ORDER) {
-        api_error(req->ex, 409, "range", "this range has less than %d seconds of video",
+    if (clip_get(req->views, req->name, *id, &clip) == 0) {
+        api_reply(req, 201, clip_json(req->views, req->name, &clip));
+    } else if (req->verdict == VERDICT_TOO_SHORT || req->verdict == VERDICT_ORDER) {
+        api_error(req, 409, "range", "this range has less than %d seconds of video",
                   CLIP_MS_MIN / 1000);
-    } else if (verdict == VERDICT_PAUSED) {
-        api_error(req->ex, 403, "no_clips", "%s has turned clips off", req->channel);
-    } else if (verdict == VERDICT_LIMIT) {
-        api_error(req->ex, 409, "quota", "the clips of %s have reached its quota", req->channel);
-    } else if (verdict == VERDICT_RATE) {
-        api_error(req->ex, 429, "clips_per_day", "you can make %d clips of a channel a day",
+    } else if (req->verdict == VERDICT_CLIPS_OFF || req->verdict == VERDICT_PAUSED) {
+        api_error(req, 403, "no_clips", "%s has turned clips off", req->name);
+    } else if (req->verdict == VERDICT_LIMIT) {
+        api_error(req, 409, "quota", "the clips of %s have reached its quota", req->name);
+    } else if (req->verdict == VERDICT_RATE) {
+        api_error(req, 429, "clips_per_day", "you can make %d clips of a channel a day",
                   CLIPS_PER_DAY);
     } else {
-        api_rejected(req->ex, VERDICT_NOT_FOUND, "broadcast");
+        (void)api_check(req, WEIR_ENOTFOUND, "broadcast");
     }
 }
 
-static void create(const struct api_call *call, const struct api_range *range, const char *title)
+static void post_clip(struct api_request *req)
 {
-    const struct node *node = call->api->node;
     Weir__ClipCreate m = WEIR__CLIP_CREATE__INIT;
-    Weir__LifecycleRecord r = WEIR__LIFECYCLE_RECORD__INIT;
     Weir__ChannelLimits limits;
-    struct chat_ban ban;
-    (void)recording_limits(node->views, call->name, &limits);
-    m.id = env_random_u64(node->env) | 1;
-    m.broadcast_id = range->broadcast;
-    m.from_ms = range->from_ms;
-    m.to_ms = range->to_ms;
-    m.title = message_text(title);
-    m.by = message_text(call->who.user);
-    m.quota_mib = limits.quota_mib != 0 ? limits.quota_mib : node->config->media_quota_mib;
-    r.body_case = WEIR__LIFECYCLE_RECORD__BODY_CLIP_CREATE;
-    r.clip_create = &m;
-    if (!clip_title_valid(title)) {
-        api_error(call->ex, 400, "malformed", "title: expected 1 to %d characters on one line",
-                  CLIP_TITLE_POINTS);
-    } else if (range->asked_ms < CLIP_MS_MIN || range->asked_ms > CLIP_MS_MAX) {
-        api_error(call->ex, 400, "malformed", "a clip lasts %d to %d seconds", CLIP_MS_MIN / 1000,
-                  CLIP_MS_MAX / 1000);
-    } else if (chat_ban_of(node->views, call->name, m.by, env_wall_ms(node->env), &ban) == 0) {
-        api_error(call->ex, 403, "banned", "you are banned in %s", call->name);
-    } else {
-        editing_submit(call, &r, m.id, on_created);
-    }
-}
-
-static void post_clip(const struct api_call *call)
-{
     struct api_range range;
-    const char *title = NULL;
-    json_t *body = api_body(call->ex);
-    if (body != NULL && api_string(call->ex, body, "title", NULL, &title) &&
-        editing_range(call, body, DEFAULT_S, &range)) {
-        create(call, &range, title);
+    struct chat_ban ban;
+    uint64_t *id = api_state(req, sizeof(*id));
+    m.title = message_text(api_text(req, "title", NULL));
+    if (!editing_range(req, DEFAULT_S, &range)) {
+        return;
     }
-    json_decref(body);
+    if (!clip_title_valid(m.title)) {
+        api_error(req, 400, "malformed", "title: expected 1 to %d characters on one line",
+                  CLIP_TITLE_POINTS);
+    } else if (range.asked_ms < CLIP_MS_MIN || range.asked_ms > CLIP_MS_MAX) {
+        api_error(req, 400, "malformed", "a clip lasts %d to %d seconds", CLIP_MS_MIN / 1000,
+                  CLIP_MS_MAX / 1000);
+    } else if (chat_ban_of(req->views, req->name, req->who.user, api_now_ms(req), &ban) == 0) {
+        api_error(req, 403, "banned", "you are banned in %s", req->name);
+    }
+    (void)recording_limits(req->views, req->name, &limits);
+    m.id = *id = env_random_u64(req->node->env) | 1;
+    m.broadcast_id = range.broadcast;
+    m.from_ms = range.from_ms;
+    m.to_ms = range.to_ms;
+    m.by = req->who.user;
+    m.quota_mib = limits.quota_mib != 0 ? limits.quota_mib : req->node->config->media_quota_mib;
+    API_STEPS(req, reply_created);
+    editing_submit(req, "clip", &m.base, ACCEPT_ANY);
 }
 
 /* --- Delete --- */
 
-static Weir__LifecycleRecord deletion(const char *channel, Weir__ClipDelete *m)
+static void submit_deletion(struct api_request *req, uint64_t id)
 {
-    Weir__LifecycleRecord r = WEIR__LIFECYCLE_RECORD__INIT;
-    r.channel = message_text(channel);
-    r.body_case = WEIR__LIFECYCLE_RECORD__BODY_CLIP_DELETE;
-    r.clip_delete = m;
-    return r;
+    Weir__ClipDelete m = WEIR__CLIP_DELETE__INIT;
+    m.id = id;
+    m.by = req->who.user;
+    editing_submit(req, "clip", &m.base, ACCEPT(NOT_FOUND)); /* another request was first */
 }
 
-static void on_deleted(struct api_request *req, enum verdict verdict)
-{
-    (void)verdict; /* at worst, another request was first */
-    api_reply(req->ex, 200,
-              json_pack("{s:o}", "purge", recording_purge_json(req->channel, req->id)));
-}
-
-static void delete_if(const struct api_call *call, bool only_own)
+/* Users may delete their own clips, editors all. */
+static void delete_clip(struct api_request *req)
 {
     struct clip clip;
-    Weir__ClipDelete m = WEIR__CLIP_DELETE__INIT;
-    Weir__LifecycleRecord r = deletion(call->name, &m);
-    m.id = node_id_parse(call->id);
-    m.by = message_text(call->who.user);
-    int rc = clip_get(call->api->node->views, call->name, m.id, &clip);
-    if (rc != 0) {
-        api_failed(call->ex, rc, "clip");
-    } else if (only_own && strcmp(clip.by, m.by) != 0) {
-        api_error(call->ex, 403, "forbidden", "somebody else made this clip");
-    } else {
-        editing_submit(call, &r, clip.broadcast, on_deleted);
+    if (!api_check(req, clip_get(req->views, req->name, node_id_parse(req->id), &clip), "clip")) {
+        return;
     }
-}
-
-static void delete_any(const struct api_call *call)
-{
-    delete_if(call, false);
-}
-
-static void delete_own(const struct api_call *call)
-{
-    delete_if(call, true);
+    if (req->endpoint->right == API_USER && strcmp(clip.by, req->who.user) != 0) {
+        api_error(req, 403, "forbidden", "somebody else made this clip");
+    }
+    api_prepare(req, 200,
+                json_pack("{s:o}", "purge", recording_purge_json(req->name, clip.broadcast)));
+    submit_deletion(req, clip.id);
 }
 
 static int take_id(void *data, const struct clip *clip)
@@ -120,20 +91,22 @@ static int take_id(void *data, const struct clip *clip)
     return 1;
 }
 
-int clips_erase_one(struct api *api, const char *channel, api_record_cb cb, void *data)
+void channel_erase_clips(struct api_request *req)
 {
-    Weir__ClipDelete m = WEIR__CLIP_DELETE__INIT;
-    const Weir__LifecycleRecord r = deletion(channel, &m);
-    int rc = clips_before(api->node->views, channel, INT64_MAX, take_id, &m.id);
-    return rc == 1 ? api_record(api, VIEW_LIFECYCLE, channel, &r.base, cb, data) : rc < 0 ? rc : 1;
+    uint64_t id = 0;
+    if (api_check(req, clips_before(req->views, req->name, INT64_MAX, take_id, &id), "clips") &&
+        id != 0) {
+        API_STEPS(req, channel_erase_clips);
+        submit_deletion(req, id);
+    }
 }
 
-const struct api_endpoint api_clips[] = {
-    {"POST", "/api/channels/NAME/clips", API_USER, post_clip,
-     "title, broadcast?, seconds?, from_ms?, to_ms?",
-     "makes a clip; by default of the last 30 seconds"},
-    {"DELETE", "/api/me/clips/NAME/ID", API_USER, delete_own, "",
-     "deletes a clip that the user made of this channel"},
-    {"DELETE", "/api/channels/NAME/clips/ID", API_EDITOR, delete_any, "", "deletes a clip"},
+const struct endpoint api_clips[] = {
+    API_ROW("POST", "/api/channels/NAME/clips", API_USER, post_clip,
+            "title, broadcast?, seconds?, from_ms?, to_ms?",
+            "makes a clip; by default of the last 30 seconds"),
+    API_ROW("DELETE", "/api/me/clips/NAME/ID", API_USER, delete_clip, "",
+            "deletes a clip that the user made of this channel"),
+    API_ROW("DELETE", "/api/channels/NAME/clips/ID", API_EDITOR, delete_clip, "", "deletes a clip"),
     {0},
 };

@@ -2,8 +2,7 @@
 #ifndef NODES_API_RECORDINGS_EDITING_H
 #define NODES_API_RECORDINGS_EDITING_H
 
-#include "nodes/api/endpoint.h"
-#include "nodes/api/record.h"
+#include "nodes/api/request.h"
 #include "nodes/common/recording_json.h"
 
 /* `broadcast`, and `seconds` or `from_ms` with `to_ms`, of a request. */
@@ -14,12 +13,10 @@ struct api_range {
     bool last;        /* the last seconds */
 };
 /* `seconds`: if the request names no range; 0: it must. False: it was answered. */
-bool editing_range(const struct api_call *call, json_t *body, uint32_t seconds,
-                   struct api_range *ret_range);
-/* Sets the record's channel, and submits it with `id` and the channel in the request. */
-void editing_submit(const struct api_call *call, Weir__LifecycleRecord *record, uint64_t id,
-                    void (*done)(struct api_request *req, enum verdict verdict));
-/* Deletes one of the channel's clips. 1: it has none, and cb does not run. Errors of api_record. */
-int clips_erase_one(struct api *api, const char *channel, api_record_cb cb, void *data);
+bool editing_range(struct api_request *req, uint32_t seconds, struct api_range *ret_range);
+
+/* Submits a record of the channel req->name that needs rules level 7. */
+void editing_submit(struct api_request *req, const char *what, const ProtobufCMessage *message,
+                    uint64_t accepted);
 
 #endif

@@ -1,7 +1,6 @@
 /* What a channel stores and may store, and what caches must drop. */
 #include <inttypes.h>
 
-#include "nodes/api/channels/settings.h"
 #include "nodes/api/recordings/editing.h"
 
 #define DAYS_MAX   36500
@@ -32,95 +31,49 @@ static int add_usage(void *data, const struct lifecycle_broadcast *b)
     return rc;
 }
 
-static void answer_storage(const struct node *node, struct http_exchange *ex, const char *channel)
+static void get_storage(struct api_request *req)
 {
-    struct usage u = {.views = node->views, .channel = channel, .exports = json_array()};
+    const struct config *config = req->node->config;
     Weir__ChannelLimits l;
-    int rc = recording_limits(node->views, channel, &l);
-    rc = rc == 0 ? lifecycle_broadcasts(node->views, channel, add_usage, &u) : rc;
-    if (rc != 0) {
-        json_decref(u.exports);
-        api_failed(ex, rc, "storage");
+    if (!api_find_channel(req, NULL) ||
+        !api_check(req, recording_limits(req->views, req->name, &l), "storage")) {
         return;
     }
-    api_reply(
-        ex, 200,
+    struct usage u = {.views = req->views, .channel = req->name, .exports = json_array()};
+    int rc = lifecycle_broadcasts(req->views, req->name, add_usage, &u);
+    api_reply_query(
+        req, rc, "storage",
         json_pack("{s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:b, s:o}", "bytes", u.bytes, "bucket_bytes",
                   u.moved, "clip_bytes", (json_int_t)l.clip_bytes, "retain_days",
                   (json_int_t)l.retain_days, "retain_mib", (json_int_t)l.retain_mib, "quota_mib",
-                  (json_int_t)(l.quota_mib != 0 ? l.quota_mib : node->config->media_quota_mib),
-                  "cluster_retain_days", (json_int_t)node->config->media_retain_days, "clips",
+                  (json_int_t)(l.quota_mib != 0 ? l.quota_mib : config->media_quota_mib),
+                  "cluster_retain_days", (json_int_t)config->media_retain_days, "clips",
                   !l.no_clips, "exports", u.exports));
 }
 
-static void get_storage(const struct api_call *call)
+static void put_limits(struct api_request *req)
 {
-    if (settings_channel_exists(call)) {
-        answer_storage(call->api->node, call->ex, call->name);
-    }
-}
-
-static void on_set(struct api_request *req, enum verdict verdict)
-{
-    if (verdict != VERDICT_OK) {
-        api_rejected(req->ex, verdict, "limits");
-    } else {
-        answer_storage(req->api->node, req->ex, req->channel);
-    }
-}
-
-/* False: it was answered. */
-static bool read_limits(struct http_exchange *ex, Weir__ChannelLimits *m)
-{
-    static const char *const names[] = {"retain_days", "retain_mib", "quota_mib", "clips"};
-    uint32_t *const numbers[] = {&m->retain_days, &m->retain_mib, &m->quota_mib};
-    json_t *body = api_body(ex);
-    bool good = body != NULL, clips = true;
-    size_t known = 0;
-    for (unsigned i = 0; good && i < 4; i++) {
-        const json_t *given = json_object_get(body, names[i]);
-        known += given != NULL;
-        m->which |= given != NULL && !json_is_null(given) ? (uint32_t)LIMIT_DAYS << i : 0;
-        good = i < 3 ? api_uint(ex, body, names[i], 0, numbers[i])
-                     : api_bool(ex, body, names[i], &clips);
-    }
-    if (good && known < json_object_size(body)) {
-        api_error(ex, 400, "malformed",
-                  "unknown member; expected retain_days, retain_mib, quota_mib or clips");
-        good = false;
-    }
-    m->no_clips = !clips;
-    json_decref(body);
-    return good;
-}
-
-static void put_limits(const struct api_call *call, uint32_t allowed)
-{
+    static const char *const in_bit_order[] = {"retain_days", "retain_mib", "quota_mib", "clips"};
     Weir__ChannelLimits m = WEIR__CHANNEL_LIMITS__INIT;
-    Weir__LifecycleRecord r = WEIR__LIFECYCLE_RECORD__INIT;
-    r.body_case = WEIR__LIFECYCLE_RECORD__BODY_CHANNEL_LIMITS;
-    r.channel_limits = &m;
-    if (!settings_channel_exists(call) || !read_limits(call->ex, &m)) {
-        return;
+    (void)api_find_channel(req, NULL);
+    m.retain_days = api_number(req, "retain_days", 0);
+    m.retain_mib = api_number(req, "retain_mib", 0);
+    m.quota_mib = api_number(req, "quota_mib", 0);
+    m.no_clips = !api_flag(req, "clips", false);
+    for (unsigned i = 0; i < sizeof(in_bit_order) / sizeof(in_bit_order[0]); i++) {
+        m.which |= api_has(req, in_bit_order[i]) ? (uint32_t)LIMIT_DAYS << i : 0;
     }
-    if ((m.which & ~allowed) != 0) {
-        api_error(call->ex, 403, "forbidden", "quota_mib: an operator sets it, below /api/admin/");
+    if (!api_has_only(req, " retain_days retain_mib quota_mib clips ")) {
+        api_error(req, 400, "malformed",
+                  "unknown member; expected retain_days, retain_mib, quota_mib or clips");
+    } else if (api_has(req, "quota_mib") && req->endpoint->right != API_OPERATOR) {
+        api_error(req, 403, "forbidden", "quota_mib: an operator sets it, below /api/admin/");
     } else if (m.which == 0 || m.retain_days > DAYS_MAX) {
-        api_error(call->ex, 400, "malformed",
+        api_error(req, 400, "malformed",
                   "expected retain_days up to %d, retain_mib, quota_mib or clips", DAYS_MAX);
-    } else {
-        editing_submit(call, &r, 0, on_set);
     }
-}
-
-static void put_own(const struct api_call *call)
-{
-    put_limits(call, LIMIT_DAYS | LIMIT_MIB | LIMIT_CLIPS);
-}
-
-static void put_any(const struct api_call *call)
-{
-    put_limits(call, UINT32_MAX);
+    API_STEPS(req, get_storage);
+    editing_submit(req, "limits", &m.base, 0);
 }
 
 /* --- Purges --- */
@@ -143,40 +96,32 @@ static int add_purge(void *data, int64_t ms, const char *channel, uint64_t broad
     return json_array_append_new(p->list, one) == 0 ? 0 : WEIR_ENOMEM;
 }
 
-static void get_purges(const struct api_call *call)
+static void get_purges(struct api_request *req)
 {
-    struct views *views = call->api->node->views;
-    uint64_t from = 0;
-    if (http_query_number(call->ex, "since_ms", 10, INT64_MAX, &from) == WEIR_EINVAL) {
-        api_error(call->ex, 400, "malformed", "since_ms: a Unix time in ms was expected");
-        return;
-    }
-    struct purges p = {.list = json_array(), .from_ms = (int64_t)from, .next_ms = INT64_MAX};
-    int rc = views_current(views) ? 0 : WEIR_EUNAVAILABLE;
-    for (uint32_t i = 0; rc >= 0 && i < views_partitions(views, VIEW_LIFECYCLE); i++) {
+    struct purges p = {.list = json_array(),
+                       .from_ms = (int64_t)api_query_number(req, "since_ms", 0, INT64_MAX),
+                       .next_ms = INT64_MAX};
+    int rc = views_current(req->views) ? 0 : WEIR_EUNAVAILABLE;
+    for (uint32_t i = 0; rc >= 0 && i < views_partitions(req->views, VIEW_LIFECYCLE); i++) {
         p.n = 0;
-        rc = recording_removals(views, i, p.from_ms, add_purge, &p);
+        rc = recording_removals(req->views, i, p.from_ms, add_purge, &p);
     }
-    if (rc < 0) {
-        json_decref(p.list);
-        api_failed(call->ex, rc, "purges");
-        return;
-    }
-    api_reply(call->ex, 200,
-              json_pack("{s:o, s:o}", "removals", p.list, "next_ms",
-                        p.next_ms == INT64_MAX ? json_null() : json_integer(p.next_ms)));
+    api_reply_query(req, rc, "purges",
+                    json_pack("{s:o, s:o}", "removals", p.list, "next_ms",
+                              p.next_ms == INT64_MAX ? json_null() : json_integer(p.next_ms)));
 }
 
-const struct api_endpoint api_storage[] = {
-    {"GET", "/api/channels/NAME/storage", API_EDITOR, get_storage, "",
-     "sizes and limits of recordings and clips"},
-    {"PUT", "/api/channels/NAME/storage", API_OWNER, put_own, "retain_days?, retain_mib?, clips?",
-     "sets what the channel keeps; 0: no limit"},
-    {"GET", "/api/admin/channels/NAME/storage", API_OPERATOR, get_storage, "",
-     "sizes and limits of any channel"},
-    {"PUT", "/api/admin/channels/NAME/storage", API_OPERATOR, put_any,
-     "quota_mib?, retain_days?, retain_mib?, clips?", "sets its limits; quota 0: the cluster's"},
-    {"GET", "/api/admin/purges", API_OPERATOR, get_purges, "since_ms?",
-     "paths that caches must drop after cuts and deletions"},
+const struct endpoint api_storage[] = {
+    API_ROW("GET", "/api/channels/NAME/storage", API_EDITOR, get_storage, "",
+            "sizes and limits of recordings and clips"),
+    API_ROW("PUT", "/api/channels/NAME/storage", API_OWNER, put_limits,
+            "retain_days?, retain_mib?, clips?", "sets what the channel keeps; 0: no limit"),
+    API_ROW("GET", "/api/admin/channels/NAME/storage", API_OPERATOR, get_storage, "",
+            "sizes and limits of any channel"),
+    API_ROW("PUT", "/api/admin/channels/NAME/storage", API_OPERATOR, put_limits,
+            "quota_mib?, retain_days?, retain_mib?, clips?",
+            "sets its limits; quota 0: the cluster's"),
+    API_ROW("GET", "/api/admin/purges", API_OPERATOR, get_purges, "since_ms?",
+            "paths that caches must drop after cuts and deletions"),
     {0},
 };

@@ -4,13 +4,13 @@
 #include <string.h>
 
 #include "base/logging.h"
-#include "nodes/api/endpoint.h"
+#include "base/scheduler.h"
+#include "nodes/api/request.h"
 #include "nodes/api/search/worker.h"
 #include "proto/accounts.pb-c.h"
 #include "proto/lifecycle.pb-c.h"
 
 #define SLICE_ITEMS   32 /* read from the views at once: about a third of a millisecond */
-#define REST          2  /* pause before the next slice, in durations of the last one */
 #define POLL_US       250000
 #define FULL_US       2000
 #define CHANGES_MAX   256   /* waiting for the worker */
@@ -31,7 +31,7 @@ struct search {
     struct api *api;
     struct views *views;
     struct search_worker *worker;
-    struct env_timer timer;
+    struct work work;
     struct view_listener accounts, lifecycle;
     enum { WAITING, CHANNELS, BROADCASTS, FOLLOWING } stage;
     unsigned left; /* of this slice */
@@ -42,7 +42,7 @@ struct search {
     uint64_t retry_us;
 };
 
-static void on_timer(struct env_timer *timer);
+static void on_slice(struct work *work);
 
 /* --- Starting again --- */
 
@@ -60,7 +60,7 @@ static void restart(struct search *s, const char *why)
              (unsigned long long)s->retry_us / 1000);
     events_clear(s);
     s->stage = WAITING;
-    env_timer_start(&s->timer, s->retry_us, on_timer);
+    work_start(&s->work, s->retry_us, on_slice);
     s->retry_us = s->retry_us * 2 < RETRY_MAX_US ? s->retry_us * 2 : RETRY_MAX_US;
 }
 
@@ -239,24 +239,22 @@ static int slice(struct search *s)
     return rc;
 }
 
-static void on_timer(struct env_timer *timer)
+static void on_slice(struct work *work)
 {
-    struct search *s = timer->data;
+    struct search *s = work->data;
     if (!views_ready(s->views)) {
-        env_timer_start(timer, POLL_US, on_timer);
+        work_start(work, POLL_US, on_slice);
         return;
     }
     if (search_worker_changes(s->worker) >= CHANGES_MAX) {
-        env_timer_start(timer, FULL_US, on_timer);
+        work_start(work, FULL_US, on_slice);
         return;
     }
-    uint64_t begin_ns = env_now_ns(s->api->node->env);
     int rc = slice(s);
     if (rc < 0) {
         restart(s, error_name(rc));
     } else if (rc > 0) {
-        uint64_t took_ns = env_now_ns(s->api->node->env) - begin_ns;
-        env_timer_start(timer, took_ns * REST / 1000, on_timer);
+        work_start(work, 0, on_slice);
     }
 }
 
@@ -278,7 +276,7 @@ static void event_add(struct search *s, int kind, const char *name, uint64_t bro
     (void)snprintf(e->name, sizeof(e->name), "%s", name);
     list_push_back(&s->events, &e->link);
     if (s->n_events++ == 0 && s->stage == FOLLOWING) {
-        env_timer_start(&s->timer, 0, on_timer);
+        work_start(&s->work, 0, on_slice);
     }
 }
 
@@ -326,12 +324,12 @@ int search_new(struct api *api, struct search **ret_search, struct error *err)
     struct search *s = calloc(1, sizeof(*s));
     (void)err;
     *ret_search = NULL;
-    if (s == NULL || env_timer_init(api->node->env, &s->timer) != 0 ||
+    if (s == NULL || work_init(api->node->env, &s->work) != 0 ||
         search_worker_new(api->node->env, on_index_failed, s, &s->worker, &why) != 0) {
         log_warn("search_unavailable", "reason=\"%s\"",
                  why.text[0] != '\0' ? why.text : "out of memory");
         if (s != NULL) {
-            env_timer_close(&s->timer);
+            work_close(&s->work);
         }
         free(s);
         return 0;
@@ -339,27 +337,22 @@ int search_new(struct api *api, struct search **ret_search, struct error *err)
     s->api = api;
     s->views = api->node->views;
     s->retry_us = RETRY_US;
-    s->timer.data = s;
+    s->work.data = s;
     list_init(&s->events);
     s->accounts = (struct view_listener){.data = s, .event = on_accounts};
     s->lifecycle = (struct view_listener){.data = s, .event = on_lifecycle};
     views_listen(s->views, VIEW_ACCOUNTS, &s->accounts);
     views_listen(s->views, VIEW_LIFECYCLE, &s->lifecycle);
-    env_timer_start(&s->timer, 0, on_timer);
+    work_start(&s->work, 0, on_slice);
     *ret_search = s;
     return 0;
 }
 
-/* `api` NULL: it did not wait. */
 static void on_worker_closed(void *data)
 {
     struct search *s = data;
-    struct api *api = s->api;
+    api_release(s->api);
     free(s);
-    if (api != NULL) {
-        api->n_pending--;
-        api_maybe_stopped(api);
-    }
 }
 
 void search_free(struct search *s)
@@ -369,83 +362,61 @@ void search_free(struct search *s)
     }
     views_unlisten(&s->accounts);
     views_unlisten(&s->lifecycle);
-    env_timer_close(&s->timer);
+    work_close(&s->work);
     events_clear(s);
-    if (s->api->stopping) {
-        s->api->n_pending++;
-    } else {
-        s->api = NULL; /* the start failed, and the API is freed at once */
-    }
+    api_hold(s->api);
     search_worker_free(s->worker, on_worker_closed, s);
 }
 
 /* --- GET /api/search --- */
 
-static void on_gone(void *data, struct http_exchange *ex)
-{
-    struct search_job *job = data;
-    (void)ex;
-    job->data = NULL;
-}
-
 static void on_answer(struct search_job *job)
 {
-    struct http_exchange *ex = job->data;
+    struct api_request *req = job->data;
     if (job->status != 0 && job->err.text[0] != '\0' && job->status != WEIR_ECLOSED) {
         log_warn("search_failed", "reason=\"%s\"", job->err.text);
     }
-    if (ex == NULL) {
-        json_decref(job->answer);
-    } else {
-        http_on_abort(ex, NULL, NULL);
-        http_charge(ex, job->took_ns);
-        if (job->status == 0) {
-            api_reply(ex, 200, job->answer);
-        } else {
-            api_failed(ex, job->status == WEIR_ECLOSED ? WEIR_ECLOSED : WEIR_EUNAVAILABLE,
-                       "search");
-        }
+    if (req->ex != NULL) {
+        http_charge(req->ex, job->took_ns);
     }
-    free(job);
+    bool failed = job->status != 0 && job->status != WEIR_ECLOSED;
+    api_reply_query(req, failed ? WEIR_EUNAVAILABLE : job->status, "search", job->answer);
+    api_resume(req);
 }
 
-static void get_search(const struct api_call *call)
+static void get_search(struct api_request *req)
 {
-    struct http_exchange *ex = call->ex;
-    const struct search *s = call->api->search;
-    const char *query = http_query(ex, "q");
-    uint64_t limit = LIMIT_DEFAULT;
-    int rc = http_query_number(ex, "limit", 10, SEARCH_RESULTS_MAX, &limit);
+    const char *query = api_query(req, "q");
+    struct endpoint_page page = {.limit = LIMIT_DEFAULT};
     if (query == NULL || strlen(query) > SEARCH_QUERY_MAX) {
-        api_error(ex, 400, "malformed", "q: text of at most %d bytes was expected",
+        api_error(req, 400, "malformed", "q: text of at most %d bytes was expected",
                   SEARCH_QUERY_MAX);
         return;
     }
-    if ((rc != 0 && rc != WEIR_ENOTFOUND) || limit == 0) {
-        api_error(ex, 400, "malformed", "limit: a whole number from 1 to %d was expected",
+    if (!endpoint_page_parse(req->ex, SEARCH_RESULTS_MAX, &page)) {
+        api_error(req, 400, "malformed", "limit: a whole number from 1 to %d was expected",
                   SEARCH_RESULTS_MAX);
+    }
+    struct search_job *job = api_alloc(req, sizeof(*job));
+    if (job == NULL || !api_wait(req)) {
         return;
     }
-    struct search_job *job = s == NULL || call->api->stopping ? NULL : calloc(1, sizeof(*job));
-    if (job != NULL) {
-        job->data = ex;
-        job->cb = on_answer;
-        job->limit = (unsigned)limit;
-        memcpy(job->query, query, strlen(query) + 1);
+    *job = (struct search_job){.data = req, .cb = on_answer, .limit = (unsigned)page.limit};
+    memcpy(job->query, query, strlen(query) + 1);
+    int rc = req->api->search != NULL ? search_worker_ask(req->api->search->worker, job)
+                                      : WEIR_EUNAVAILABLE;
+    if (rc == WEIR_EBUSY) {
+        api_error(req, 503, "busy", "too many searches at once; try again");
+    } else if (rc != 0) {
+        api_error(req, 503, "unavailable", "this node cannot search yet; try again");
     }
-    rc = job == NULL ? WEIR_EUNAVAILABLE : search_worker_ask(s->worker, job);
     if (rc != 0) {
-        free(job);
-        api_error(ex, 503, rc == WEIR_EBUSY ? "busy" : "unavailable",
-                  rc == WEIR_EBUSY ? "too many searches at once; try again"
-                                   : "this node cannot search yet; try again");
-        return;
+        api_resume(req);
     }
-    http_on_abort(ex, on_gone, job);
 }
 
-const struct api_endpoint api_search[] = {
-    {"GET", "/api/search", API_ANYONE, get_search, "q, limit?",
-     "channels, categories and broadcasts that match"},
+const struct endpoint api_search[] = {
+    API_ROW("GET", "/api/search", API_ANYONE, get_search, "q, limit?",
+            "channels, categories and broadcasts that match"),
     {0},
 };

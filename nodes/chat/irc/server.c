@@ -9,9 +9,10 @@ static void on_accept(struct env_listener *listener, struct env_stream *stream)
     (void)ws_server_adopt(chat->ws, stream, env_stream_peer(stream), NULL, 0, NULL);
 }
 
-static void on_validate(void *data, struct http_exchange *ex)
+void irc_validate(const struct endpoint_call *call)
 {
-    struct chat *chat = data;
+    struct chat *chat = call->role;
+    struct http_exchange *ex = call->ex;
     struct account_identity id;
     char json[256];
     const char *field = http_header(ex, "authorization"),
@@ -34,19 +35,7 @@ int irc_start(struct chat *chat, struct error *err)
 {
     const struct node *node = chat->node;
     const struct config_address *at[] = {&node->config->listen_irc, &node->config->listen_ircs};
-    const struct http_route routes[] = {
-        {.method = "GET",
-         .path = "/oauth2/validate",
-         .handler = on_validate,
-         .data = chat,
-         .metered = true},
-        {.method = "GET",
-         .path = "/auth/validate",
-         .handler = on_validate,
-         .data = chat,
-         .metered = true},
-    };
-    int rc = node_routes(node, routes, 2, err);
+    int rc = 0;
     for (unsigned i = 0; i < 2 && rc == 0; i++) {
         if (at[i]->port != 0) {
             rc = env_listen(i == 0 ? node->env : node->public_sockets, at[i]->host, at[i]->port,

@@ -112,7 +112,7 @@ void edge_clip_playlist(struct edge *e, struct http_exchange *ex, const struct e
 
 struct listing {
     struct views *views;
-    char channel[NAME_LEN_MAX + 1];
+    const char *channel;
     json_t *list;
     uint64_t max;
     int64_t before;
@@ -129,11 +129,11 @@ static int add_clip(void *data, const struct clip *clip)
                                                                                       : WEIR_ENOMEM;
 }
 
-void edge_api_clips(void *data, struct http_exchange *ex)
+void edge_api_clips(const struct endpoint_call *call)
 {
-    struct listing l = {.views = ((struct edge *)data)->node->views, .max = LISTED};
-    uint64_t none;
-    node_channel_path(http_path(ex), l.channel, &none);
+    struct http_exchange *ex = call->ex;
+    struct listing l = {
+        .views = ((struct edge *)call->role)->node->views, .channel = call->name, .max = LISTED};
     if (!edge_api_page(ex, &l.max, &l.before)) {
         return;
     }
@@ -148,12 +148,12 @@ void edge_api_clips(void *data, struct http_exchange *ex)
                                    rc == 1 ? json_sprintf("%" PRId64, l.before) : json_null()));
 }
 
-void edge_api_clip(void *data, struct http_exchange *ex)
+void edge_api_clip(const struct endpoint_call *call)
 {
-    struct views *views = ((struct edge *)data)->node->views;
-    char channel[NAME_LEN_MAX + 1];
-    struct clip clip;
-    node_channel_path(http_path(ex), channel, &clip.id);
+    struct http_exchange *ex = call->ex;
+    struct views *views = ((struct edge *)call->role)->node->views;
+    const char *channel = call->name;
+    struct clip clip = {.id = node_id_parse(call->id)};
     int rc = views_caught_up(views, VIEW_LIFECYCLE, channel)
                  ? clip_get(views, channel, clip.id, &clip)
                  : WEIR_EUNAVAILABLE;

@@ -5,9 +5,8 @@
 
 #include "nodes/edge/listings/json.h"
 
-#define BROADCASTS_MAX  100
-#define READ_MAX        1000 /* per answer: many may have nothing to show */
-#define CHANNELS_PREFIX "/api/channels/"
+#define BROADCASTS_MAX 100
+#define READ_MAX       1000 /* per answer: many may have nothing to show */
 
 struct broadcasts {
     struct views *views;
@@ -36,40 +35,24 @@ static int add_broadcast(void *data, const struct lifecycle_broadcast *b)
 
 bool edge_api_page(struct http_exchange *ex, uint64_t *max, int64_t *ret_before)
 {
-    const char *limit = http_query(ex, "limit"), *after = http_query(ex, "after");
+    struct endpoint_page page = {.limit = *max};
     uint64_t before = INT64_MAX;
-    if ((limit != NULL && (!edge_number_parse(limit, BROADCASTS_MAX, max) || *max == 0)) ||
-        (after != NULL && !edge_number_parse(after, INT64_MAX, &before))) {
+    if (!endpoint_page_parse(ex, BROADCASTS_MAX, &page) ||
+        (page.after != NULL && !edge_number_parse(page.after, INT64_MAX, &before))) {
         edge_error(ex, 400, "limit: 1 to %d, after: `next` of the page before were expected\n",
                    BROADCASTS_MAX);
         return false;
     }
+    *max = page.limit;
     *ret_before = (int64_t)before;
     return true;
 }
 
-/* /api/channels/<channel>/broadcasts */
-static bool broadcasts_channel(const char *path, char ret_channel[NAME_LEN_MAX + 1])
+void edge_api_channels(const struct endpoint_call *call)
 {
-    const char *name = path + strlen(CHANNELS_PREFIX);
-    const char *slash = strchr(name, '/');
-    size_t n = slash != NULL ? (size_t)(slash - name) : 0;
-    if (n == 0 || n > NAME_LEN_MAX || strcmp(slash, "/broadcasts") != 0) {
-        return false;
-    }
-    memcpy(ret_channel, name, n);
-    ret_channel[n] = 0;
-    return true;
-}
-
-void edge_api_channels(void *data, struct http_exchange *ex)
-{
-    struct edge *e = data;
-    char channel[NAME_LEN_MAX + 1];
-    if (!broadcasts_channel(http_path(ex), channel)) {
-        edge_error(ex, 404, "no such resource\n");
-        return;
-    }
+    struct http_exchange *ex = call->ex;
+    struct edge *e = call->role;
+    const char *channel = call->name;
     struct broadcasts l = {.views = e->node->views, .channel = channel, .max = BROADCASTS_MAX};
     bool page = http_query(ex, "limit") != NULL || http_query(ex, "after") != NULL;
     if (!edge_api_page(ex, &l.max, &l.before)) {

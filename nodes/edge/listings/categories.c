@@ -77,9 +77,10 @@ static json_t *categories_json(const struct edge_streams *streams)
     return json_pack("{s:o}", "categories", list);
 }
 
-void edge_api_categories(void *data, struct http_exchange *ex)
+void edge_api_categories(const struct endpoint_call *call)
 {
-    struct edge *e = data;
+    struct http_exchange *ex = call->ex;
+    struct edge *e = call->role;
     char state[EDGE_STATE_MAX];
     uint64_t version = 0;
     int rc = edge_streams_refresh(e->streams, &version);

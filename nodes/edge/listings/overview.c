@@ -101,13 +101,14 @@ static json_t *timeline_json(struct views *views, struct recording *r)
                      "chat", chat_json(views, r, ms));
 }
 
-void edge_api_timeline(void *data, struct http_exchange *ex)
+void edge_api_timeline(const struct endpoint_call *call)
 {
-    struct edge *e = data;
-    char channel[NAME_LEN_MAX + 1], name[64], state[EDGE_STATE_MAX];
+    struct http_exchange *ex = call->ex;
+    struct edge *e = call->role;
+    const char *channel = call->name;
+    char name[64], state[EDGE_STATE_MAX];
     struct recording r;
-    uint64_t id;
-    node_channel_path(http_path(ex), channel, &id);
+    uint64_t id = node_id_parse(call->id);
     int rc = views_caught_up(e->node->views, VIEW_LIFECYCLE, channel)
                  ? recording_open_listed(e->node->views, channel, id, &r)
                  : WEIR_EUNAVAILABLE;

@@ -177,7 +177,8 @@ static bool matches(const struct edge_streams_query *q, const struct edge_stream
            (q->language == NULL || language_matches(q->language, s->language));
 }
 
-/* "VALUE.NAME" of the last stream before. Text, because values may exceed the numbers of scripts. */
+/* "VALUE.NAME" of the last stream before. Text, because values may exceed the numbers of
+ * scripts. */
 static bool after_parse(const char *after, uint64_t *ret_value, const char **ret_name)
 {
     char number[24];
@@ -293,30 +294,31 @@ static int render_whole(struct edge_streams *s)
 static bool query_read(struct http_exchange *ex, struct edge_streams_query *ret, bool *ret_given)
 {
     static const char *const orders[] = {"newest", "viewers", "small"};
-    const char *limit = http_query(ex, "limit"), *order = http_query(ex, "order");
-    uint64_t max = LIMIT_DEFAULT;
+    const char *order = http_query(ex, "order");
+    struct endpoint_page page = {.limit = LIMIT_DEFAULT};
+    bool valid = endpoint_page_parse(ex, EDGE_STREAMS_MAX, &page);
     *ret = (struct edge_streams_query){.channel = http_query(ex, "channel"),
                                        .category = http_query(ex, "category"),
                                        .language = http_query(ex, "language"),
-                                       .after = http_query(ex, "after")};
+                                       .after = page.after};
     while (order != NULL && ret->order < EDGE_ORDERS && strcmp(orders[ret->order], order) != 0) {
         ret->order++;
     }
-    if (ret->order == EDGE_ORDERS ||
-        (limit != NULL && (!edge_number_parse(limit, EDGE_STREAMS_MAX, &max) || max == 0))) {
+    if (ret->order == EDGE_ORDERS || !valid) {
         edge_error(ex, 400, "limit: 1 to %d, order: newest, viewers or small were expected\n",
                    EDGE_STREAMS_MAX);
         return false;
     }
-    ret->limit = (unsigned)max;
-    *ret_given = limit != NULL || order != NULL || ret->category != NULL || ret->language != NULL ||
-                 ret->channel != NULL || ret->after != NULL;
+    ret->limit = (unsigned)page.limit;
+    *ret_given = page.given || order != NULL || ret->category != NULL || ret->language != NULL ||
+                 ret->channel != NULL;
     return true;
 }
 
-void edge_api_streams(void *data, struct http_exchange *ex)
+void edge_api_streams(const struct endpoint_call *call)
 {
-    struct edge_streams *s = ((struct edge *)data)->streams;
+    struct http_exchange *ex = call->ex;
+    struct edge_streams *s = ((struct edge *)call->role)->streams;
     struct edge_streams_query query;
     struct http_body *body = NULL;
     uint64_t version = 0;

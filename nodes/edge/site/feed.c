@@ -142,9 +142,10 @@ static void address_of(const char *path, struct edge_address *ret)
     edge_address_parse(name, ret);
 }
 
-void edge_feed(void *data, struct http_exchange *ex)
+void edge_feed(const struct endpoint_call *call)
 {
-    struct edge *e = data;
+    struct http_exchange *ex = call->ex;
+    struct edge *e = call->role;
     struct edge_address address;
     struct edge_subject subject;
     struct bytes out;

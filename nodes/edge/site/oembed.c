@@ -137,9 +137,10 @@ static bool box_read(struct http_exchange *ex, const char *name, uint32_t *size)
     return rc == WEIR_ENOTFOUND || (rc == 0 && number > 0);
 }
 
-void edge_api_oembed(void *data, struct http_exchange *ex)
+void edge_api_oembed(const struct endpoint_call *call)
 {
-    struct edge *e = data;
+    struct http_exchange *ex = call->ex;
+    struct edge *e = call->role;
     const char *url = http_query(ex, "url"), *format = http_query(ex, "format");
     bool xml = format != NULL && strcmp(format, "xml") == 0;
     char site[CONFIG_URL_MAX];

@@ -11,3 +11,4 @@ weir_test(ready SOURCES test_ready.c ${CMAKE_SOURCE_DIR}/nodes/ready.c
 target_include_directories(test_ready PRIVATE ${CMAKE_BINARY_DIR}/include/nodes_main)
 weir_test(own_topics SOURCES test_topics.c ${CMAKE_SOURCE_DIR}/nodes/topics.c DEPS nodes/broker log config base PKGS libuv)
 target_include_directories(test_own_topics PRIVATE ${CMAKE_BINARY_DIR}/include/nodes_main)
+weir_two_nodes_test(task_queue common/test_task_queue.c)

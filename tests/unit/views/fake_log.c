@@ -9,6 +9,10 @@
 
 #include <cmocka.h>
 
+#include "proto/messages.h"
+#include "proto/rules.pb-c.h"
+#include "views/views.h"
+
 #define TOPICS_MAX  5
 #define RECORDS_MAX 512
 #define WAITING_MAX 64
@@ -16,6 +20,8 @@
 struct stored {
     uint8_t *value;
     size_t len;
+    int64_t time_ms;
+    bool rules;
 };
 struct topic {
     char name[16];
@@ -71,8 +77,9 @@ static void deliver_records(struct topic *t)
     while (t->consuming && t->sent < t->n && !fake_log.hold_records && !fake_log.range) {
         struct batch_record r = {
             .offset = LOG_OFFSET(t->sent),
-            .timestamp_ms = 1700000000000 + t->sent * 1000,
-            .key_len = -1,
+            .timestamp_ms = t->records[t->sent].time_ms,
+            .key = (const uint8_t *)VIEW_RULES_KEY,
+            .key_len = t->records[t->sent].rules ? (int32_t)strlen(VIEW_RULES_KEY) : -1,
             .value = t->records[t->sent].value,
             .value_len = (int32_t)t->records[t->sent].len,
         };
@@ -191,7 +198,22 @@ static int64_t append(struct topic *t, const void *value, size_t len)
     assert_non_null(t->records[t->n].value);
     memcpy(t->records[t->n].value, value, len);
     t->records[t->n].len = len;
+    t->records[t->n].time_ms =
+        fake_log.wall_clock ? env_wall_ms(fake_log.env) : 1700000000000 + t->n * 1000LL;
     return t->n++;
+}
+
+void fake_log_rules(const char *topic, uint32_t level)
+{
+    struct topic *t = topic_of(topic);
+    Weir__ViewRules m = WEIR__VIEW_RULES__INIT;
+    struct bytes value;
+    m.level = level;
+    bytes_init(&value, 64);
+    message_pack(&value, &m.base);
+    t->records[append(t, value.data, value.len)].rules = true;
+    bytes_close(&value);
+    schedule();
 }
 
 int __wrap_weir_produce(struct weir_client *client, const char *topic, uint32_t partition,

@@ -14,6 +14,7 @@ struct fake_log {
     bool range;                   /* consumers fail with WEIR_ERANGE */
     bool no_topics;               /* topics are unknown */
     bool hold_offsets;            /* weir_offsets does not answer until fake_log_release */
+    bool wall_clock;              /* records get the real time; else they are one second apart */
     int offsets_status;           /* its answer */
     int produce_status;           /* of acknowledgements */
     unsigned n_produced, n_consumers, n_offsets; /* the last: answered requests */
@@ -24,6 +25,8 @@ extern struct fake_log fake_log;
 void fake_log_open(struct env *env);
 void fake_log_close(void);
 void fake_log_release(void);
+/* Appends the record that raises the level of fold rules. */
+void fake_log_rules(const char *topic, uint32_t level);
 /* For views_open. */
 struct weir_client *fake_log_client(void);
 

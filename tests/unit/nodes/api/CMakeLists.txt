@@ -9,3 +9,4 @@ weir_test(oidc_token SOURCES accounts/test_oidc_token.c
 weir_test(payments SOURCES payments/test_payments.c
   DEPS nodes/api nodes/common views net store media clients/log proto log config base
   PKGS jansson libsodium)
+weir_two_nodes_test(api_request test_request.c)

@@ -15,13 +15,14 @@
 #include "../../views/fake_log.h"
 #include "../../views/feed.h"
 #include "base/env_uv.h"
-#include "nodes/api/endpoint.h"
+#include "nodes/api/api.h"
 #include "nodes/common/role.h"
 #include "views/accounts/accounts.h"
 #include "views/chat/chat.h"
 
 #define SECRET "X-Weir-Secret: s3cret\r\n"
 
+static const struct role *const described[] = {&role_api, NULL};
 static uv_loop_t loop;
 static struct env *env;
 static struct node node;
@@ -97,6 +98,8 @@ static int setup(void **state)
     assert_int_equal(views_open(env, node.client, dir, &node.views, NULL), 0);
     assert_int_equal(http_server_new(env, "127.0.0.1", 0, &node.http, NULL), 0);
     assert_int_equal(http_client_new(env, &node.http_client, NULL), 0);
+    assert_int_equal(transfers_new(env, &node.transfers, NULL), 0);
+    node.described = described;
     assert_int_equal(role_api.start(&node, &role, NULL), 0);
     RUN_UNTIL(views_ready(node.views));
     return 0;
@@ -109,6 +112,9 @@ static int teardown(void **state)
     answer.json = NULL;
     done = false;
     role_api.stop(role, on_done, &done);
+    RUN_UNTIL(done);
+    done = false;
+    transfers_free(node.transfers, on_done, &done);
     RUN_UNTIL(done);
     done = false;
     views_close(node.views, on_done, &done);
@@ -133,23 +139,19 @@ static void make_demo(void)
 
 static void admin__without_the_secret_is_401(void **state)
 {
-    static const struct api_endpoint *const tables[] = {
-        api_accounts, api_access, api_session, api_signup, api_me,         api_password, api_email,
-        api_factor,   api_roles,  api_follow,  api_bans,   api_broadcasts, api_ledger,   api_views};
     (void)state;
-    for (size_t i = 0; i < sizeof(tables) / sizeof(tables[0]); i++) {
-        for (const struct api_endpoint *e = tables[i]; e->path != NULL; e++) {
-            bool open = e->right == API_ANYONE;
-            assert_int_equal(e->right != API_OPERATOR, strncmp(e->path, "/api/admin/", 11) != 0 &&
-                                                           strncmp(e->path, "/internal/", 10) != 0);
-            for (unsigned body = 0; body < 2 && !open; body++) {
-                ask_start(e->method, e->path, body == 1 ? "{}" : NULL, "");
-                RUN_UNTIL(answer.done);
-                assert_int_equal(answer.status, 401);
-                ask_start(e->method, e->path, body == 1 ? "{}" : NULL, "X-Weir-Secret: s3cre\r\n");
-                RUN_UNTIL(answer.done);
-                assert_int_equal(answer.status, 401);
-            }
+    ENDPOINT_FOREACH(e, role_api.endpoints)
+    {
+        bool open = e->right == API_ANYONE;
+        assert_int_equal(e->right < API_STAFF, strncmp(e->path, "/api/admin/", 11) != 0 &&
+                                                   strncmp(e->path, "/internal/", 10) != 0);
+        for (unsigned body = 0; body < 2 && !open; body++) {
+            ask_start(e->method, e->path, body == 1 ? "{}" : NULL, "");
+            RUN_UNTIL(answer.done);
+            assert_int_equal(answer.status, 401);
+            ask_start(e->method, e->path, body == 1 ? "{}" : NULL, "X-Weir-Secret: s3cre\r\n");
+            RUN_UNTIL(answer.done);
+            assert_int_equal(answer.status, 401);
         }
     }
     assert_int_equal(fake_log.n_produced, 0);

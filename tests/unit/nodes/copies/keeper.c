@@ -31,8 +31,9 @@ void __real_env_timer_start(struct env_timer *timer, uint64_t delay_us, env_time
 void __wrap_env_timer_start(struct env_timer *timer, uint64_t delay_us, env_timer_cb cb);
 void __wrap_env_timer_start(struct env_timer *timer, uint64_t delay_us, env_timer_cb cb)
 {
-    bool scan = copies != NULL && (timer == &copies->scan.timer || timer == &copies->members.timer);
-    bool scrub = copies != NULL && timer == &copies->scrub.timer;
+    bool scan =
+        copies != NULL && (timer == &copies->scan.work.delay || timer == &copies->members.timer);
+    bool scrub = copies != NULL && timer == &copies->scrub.work.delay;
     if (starts || scan || scrub) {
         __real_env_timer_start(timer, delay_us < 1000 ? delay_us : 1000, cb);
     } else {

@@ -276,7 +276,7 @@ static void members__a_change_seen_by_a_request_starts_a_scan(void **state)
     start();
     run_scans(2);
     env_timer_stop(&copies->members.timer);
-    env_timer_stop(&copies->scan.timer); /* as if the next scan was far away */
+    work_stop(&copies->scan.work); /* as if the next scan was far away */
     config.nodes[1].standing = CONFIG_NODE_GONE;
     json_decref(ask("/internal/copies"));
     run_scans(1);
@@ -288,7 +288,7 @@ static void status__request_for_unscanned_media_starts_a_scan(void **state)
     (void)state;
     start();
     run_scans(2);
-    env_timer_stop(&copies->scan.timer); /* as if the next scan was far away */
+    work_stop(&copies->scan.work); /* as if the next scan was far away */
     commit(0, "n1", "n2");
     char path[64];
     (void)snprintf(path, sizeof(path), "/internal/copies?offset=%lld", (long long)feed.next);

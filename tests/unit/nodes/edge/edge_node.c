@@ -187,7 +187,7 @@ void add_picture(const char *user)
     r.name = name;
     r.body_case = WEIR__PRIVATE_RECORD__BODY_PICTURE;
     r.picture = &picture;
-    private_key(&r, key);
+    private_key(r.body_case, r.name, key);
     feed_one(VIEW_PRIVATE, 0, key, &r.base);
 }
 

@@ -413,7 +413,7 @@ static void api__lists_live_channels_and_broadcasts(void **state)
     get("/api/channels/demo", 404);
     get("/api/channels/demo/other", 404);
     get("/api/channels/demo/broadcasts/x", 404);
-    get("/api/channels/Demo/broadcasts", 404);
+    get("/api/channels/Demo/broadcasts", 200);
     get("/api/nothing", 404);
 }
 

@@ -294,7 +294,7 @@ static void move__frees_the_disks_only_when_its_current_claim_is_done(void **sta
     OK(feed_end(&f, f.session));
     OK(feed_task(&f, TASK_BUCKET, TASK_REQUEST, 0));
     int64_t paused = claim();
-    f.now_ms += TASK_LEASE_MS;
+    f.now_ms += task_lease_ms(TASK_EXPORT);
     int64_t epoch = claim();
     assert_int_equal(feed_task(&f, TASK_BUCKET, TASK_DONE, paused), VERDICT_FENCED);
     OK(feed_cut(&f, 0, 1));

@@ -120,31 +120,12 @@ static void push_url__of_a_named_host_is_accepted(void **state)
     assert_non_null(strstr(problem(hosts, "https://push.la/a"), "/push.la"));
 }
 
-/* Only makes sockets; nothing is connected. */
-static void push_connect__refuses_addresses_in_the_own_network(void **state)
-{
-    struct push_url url = {.named = false};
-    struct curl_sockaddr to = {.family = AF_INET, .socktype = SOCK_STREAM};
-    struct sockaddr_in v4 = {.sin_family = AF_INET};
-    (void)state;
-    assert_int_equal(inet_pton(AF_INET, "127.0.0.1", &v4.sin_addr), 1);
-    memcpy(&to.addr, &v4, sizeof(v4));
-    assert_int_equal(push_connect(&url, CURLSOCKTYPE_IPCXN, &to), CURL_SOCKET_BAD);
-    assert_true(url.blocked);
-    url = (struct push_url){.named = true};
-    curl_socket_t fd = push_connect(&url, CURLSOCKTYPE_IPCXN, &to);
-    assert_int_not_equal(fd, CURL_SOCKET_BAD);
-    assert_false(url.blocked);
-    assert_int_equal(close(fd), 0);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(push_address__is_public_or_not),
         cmocka_unit_test(push_url__needs_https_and_a_public_host),
         cmocka_unit_test(push_url__of_a_named_host_is_accepted),
-        cmocka_unit_test(push_connect__refuses_addresses_in_the_own_network),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,4 +1,5 @@
-/* Payments: their configuration, and signatures of reports. The signature was made by Stripe's own library. */
+/* Payments: their configuration, and signatures of reports. The signature was made by Stripe's own
+ * library. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -90,7 +91,7 @@ static void order__of_the_test_provider_has_room_for_the_longest_tip(void **stat
     memset(o.text, 'x', LEDGER_TIP_TEXT_MAX);
     json_t *json = order_json(&o);
     char *text = json_dumps(json, JSON_COMPACT);
-    assert_true(strlen(text) + 64 < PAYMENTS_PLACE_MAX / 4); /* sealed, then base64 */
+    assert_true(strlen(text) + 64 < SEAL_TEXT_MAX / 2); /* sealed, then base64 */
     assert_true(order_take(json, &back));
     assert_string_equal(back.text, o.text);
     free(text);

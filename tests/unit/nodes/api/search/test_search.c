@@ -102,6 +102,7 @@ static void set_flag(void *data)
 
 static void start_node(void)
 {
+    assert_int_equal(transfers_new(node.env, &node.transfers, NULL), 0);
     assert_int_equal(http_server_new(node.env, "127.0.0.1", 0, &node.http, NULL), 0);
     assert_int_equal(http_client_new(node.env, &node.http_client, NULL), 0);
     assert_int_equal(role_api.start(&node, &role, NULL), 0);
@@ -111,6 +112,9 @@ static void stop_node(void)
 {
     bool done = false;
     role_api.stop(role, set_flag, &done);
+    RUN_UNTIL(done);
+    done = false;
+    transfers_free(node.transfers, set_flag, &done);
     RUN_UNTIL(done);
     http_client_free(node.http_client);
     done = false;

@@ -1,0 +1,384 @@
+#include "net/transfer.h"
+
+#include <assert.h>
+#include <pthread.h>
+#include <sodium.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/backoff.h"
+#include "net/transfer_curl.h"
+
+#define BODY_MAX       (1u << 20)
+#define ANSWER_MAX     (256u << 10)
+#define HEADER_MAX     4096
+#define TIMEOUT_MS     10000
+#define PAUSE_FIRST_US 100000u
+#define PAUSE_MAX_US   2000000u
+#define POLL_MS        60000
+
+struct transfer_lane {
+    struct transfers *transfers;
+    struct list link;
+    struct list running, waiting;
+    unsigned n_running, running_max, n_waiting, waiting_max;
+    bool aborted;
+};
+
+struct transfers {
+    struct env *env;
+    struct list lanes;
+    unsigned n_open;
+    void (*freed)(void *data);
+    void *freed_data;
+    CURLM *multi;
+    pthread_t thread;
+    pthread_mutex_t lock; /* of the members below */
+    struct list queue;
+    bool any_aborted, stopping;
+};
+
+static void on_tried(struct env_post *post);
+
+/* --- The thread --- */
+
+static void try_end(struct transfers *all, struct transfer *t, CURLcode code)
+{
+    (void)curl_multi_remove_handle(all->multi, t->curl);
+    transfer_curl_close(t, code);
+    list_remove(&t->thread_link);
+    env_post(all->env, &t->done, on_tried);
+}
+
+static void try_begin(struct transfers *all, struct transfer *t, struct list *running)
+{
+    if (!transfer_curl_open(t)) {
+        env_post(all->env, &t->done, on_tried);
+        return;
+    }
+    list_push_back(running, &t->thread_link);
+    if (atomic_load(&t->aborted) || curl_multi_add_handle(all->multi, t->curl) != CURLM_OK) {
+        try_end(all, t, CURLE_ABORTED_BY_CALLBACK);
+    }
+}
+
+static void end_aborted(struct transfers *all, struct list *running)
+{
+    LIST_FOREACH_SAFE(it, next, running)
+    {
+        struct transfer *t = list_entry(it, struct transfer, thread_link);
+        if (atomic_load(&t->aborted)) {
+            try_end(all, t, CURLE_ABORTED_BY_CALLBACK);
+        }
+    }
+}
+
+static void *run(void *data)
+{
+    struct transfers *all = data;
+    struct list fresh, running;
+    int n = 0;
+    list_init(&fresh);
+    list_init(&running);
+    for (bool stopping = false; !stopping;) {
+        (void)curl_multi_poll(all->multi, NULL, 0, POLL_MS, NULL);
+        pthread_mutex_lock(&all->lock);
+        list_move_all(&fresh, &all->queue);
+        bool any_aborted = all->any_aborted;
+        all->any_aborted = false;
+        stopping = all->stopping;
+        pthread_mutex_unlock(&all->lock);
+        while (!list_empty(&fresh)) {
+            try_begin(all, list_entry(list_pop(&fresh), struct transfer, thread_link), &running);
+        }
+        if (any_aborted) {
+            end_aborted(all, &running);
+        }
+        (void)curl_multi_perform(all->multi, &n);
+        for (const CURLMsg *m; (m = curl_multi_info_read(all->multi, &n)) != NULL;) {
+            char *transfer = NULL;
+            (void)curl_easy_getinfo(m->easy_handle, CURLINFO_PRIVATE, &transfer);
+            try_end(all, (void *)transfer, m->data.result);
+        }
+    }
+    assert(list_empty(&running));
+    return NULL;
+}
+
+/* --- The loop --- */
+
+static void free_when_idle(struct transfers *all)
+{
+    void (*cb)(void *data) = all->freed;
+    void *data = all->freed_data;
+    if (cb == NULL || all->n_open > 0) {
+        return;
+    }
+    pthread_mutex_lock(&all->lock);
+    all->stopping = true;
+    pthread_mutex_unlock(&all->lock);
+    (void)curl_multi_wakeup(all->multi);
+    (void)pthread_join(all->thread, NULL);
+    (void)curl_multi_cleanup(all->multi);
+    while (!list_empty(&all->lanes)) {
+        free(list_entry(list_pop(&all->lanes), struct transfer_lane, link));
+    }
+    free(all);
+    cb(data);
+}
+
+static void transfer_free(struct transfer *t)
+{
+    for (struct curl_slist *header = t->headers; header != NULL; header = header->next) {
+        sodium_memzero(header->data, strlen(header->data));
+    }
+    curl_slist_free_all(t->headers);
+    curl_slist_free_all(t->recipients);
+    if (t->body.data != NULL) {
+        sodium_memzero(t->body.data, t->body.len);
+    }
+    bytes_close(&t->body);
+    bytes_close(&t->answer);
+    http_body_unref(t->shared_body);
+    env_timer_close(&t->pause);
+    free(t);
+}
+
+static void hand_over(struct env_timer *pause)
+{
+    struct transfer *t = pause->data;
+    struct transfers *all = t->lane->transfers;
+    pthread_mutex_lock(&all->lock);
+    list_push_back(&all->queue, &t->thread_link);
+    pthread_mutex_unlock(&all->lock);
+    (void)curl_multi_wakeup(all->multi);
+}
+
+static void start_waiting(struct transfer_lane *lane)
+{
+    while (lane->n_running < lane->running_max && lane->n_waiting > 0) {
+        struct transfer *t = list_entry(list_pop(&lane->waiting), struct transfer, link);
+        lane->n_waiting--;
+        lane->n_running++;
+        list_push_back(&lane->running, &t->link);
+        hand_over(&t->pause);
+    }
+}
+
+/* Not after a timeout: the caller has waited long enough. */
+static bool may_pass(const struct transfer *t)
+{
+    if (t->error == 0) {
+        return t->status == 429 || t->status >= 500;
+    }
+    return t->error == WEIR_EUNAVAILABLE;
+}
+
+static void on_tried(struct env_post *post)
+{
+    struct transfer *t = post->data;
+    struct transfer_lane *lane = t->lane;
+    if (t->failures + 1 < t->tries && may_pass(t)) {
+        env_timer_start(&t->pause, backoff(PAUSE_FIRST_US, t->failures++, PAUSE_MAX_US), hand_over);
+        return;
+    }
+    list_remove(&t->link);
+    lane->n_running--;
+    start_waiting(lane);
+    if (t->cb != NULL) {
+        t->cb(t);
+    }
+    transfer_free(t);
+    lane->transfers->n_open--;
+    free_when_idle(lane->transfers);
+}
+
+struct transfer *transfer_new(struct transfer_lane *lane, size_t context_size)
+{
+    struct transfer *t = calloc(1, sizeof(*t) + context_size);
+    if (t == NULL) {
+        return NULL;
+    }
+    t->lane = lane;
+    t->context = t + 1;
+    t->timeout_ms = TIMEOUT_MS;
+    t->done.data = t->pause.data = t;
+    bytes_init(&t->body, BODY_MAX);
+    bytes_init(&t->answer, ANSWER_MAX);
+    return t;
+}
+
+static void append_line(struct transfer *t, void **list, const char *line)
+{
+    struct curl_slist *longer = NULL;
+    if (strpbrk(line, "\r\n") == NULL) {
+        longer = curl_slist_append(*list, line);
+    }
+    if (longer != NULL) {
+        *list = longer;
+    } else {
+        t->incomplete = true;
+    }
+}
+
+void transfer_header(struct transfer *t, const char *fmt, ...)
+{
+    char line[HEADER_MAX];
+    va_list args;
+    va_start(args, fmt);
+    if (vsnprintf(line, sizeof(line), fmt, args) >= HEADER_MAX) {
+        t->incomplete = true;
+    }
+    va_end(args);
+    append_line(t, &t->headers, line);
+    sodium_memzero(line, sizeof(line));
+}
+
+void transfer_mail(struct transfer *t, const char *from, const char *to)
+{
+    char line[HEADER_MAX];
+    (void)snprintf(line, sizeof(line), "<%s>", to);
+    t->sender = from;
+    append_line(t, &t->recipients, line);
+}
+
+static int admit(struct transfer *t)
+{
+    const struct transfer_lane *lane = t->lane;
+    if (lane->aborted) {
+        return WEIR_ECLOSED;
+    }
+    if (lane->n_running == lane->running_max && lane->n_waiting == lane->waiting_max) {
+        return WEIR_EBUSY;
+    }
+    if (bytes_error(&t->body) != 0) {
+        return bytes_error(&t->body);
+    }
+    return env_timer_init(lane->transfers->env, &t->pause);
+}
+
+int transfer_start(struct transfer *t, transfer_cb cb)
+{
+    if (t == NULL) {
+        return WEIR_ENOMEM;
+    }
+    int rc = admit(t);
+    if (rc != 0) {
+        transfer_free(t);
+        return rc;
+    }
+    t->cb = cb;
+    t->lane->transfers->n_open++;
+    t->lane->n_waiting++;
+    list_push_back(&t->lane->waiting, &t->link);
+    start_waiting(t->lane);
+    return 0;
+}
+
+static void abort_one(struct transfer *t)
+{
+    struct transfers *all = t->lane->transfers;
+    atomic_store(&t->aborted, true);
+    pthread_mutex_lock(&all->lock);
+    all->any_aborted = true;
+    pthread_mutex_unlock(&all->lock);
+    (void)curl_multi_wakeup(all->multi);
+}
+
+void transfer_cancel(struct transfer *t)
+{
+    if (t != NULL) {
+        t->cb = NULL;
+        abort_one(t);
+    }
+}
+
+struct transfer_lane *transfer_lane_new(struct transfers *all, unsigned running_max,
+                                        unsigned waiting_max)
+{
+    struct transfer_lane *lane = malloc(sizeof(*lane));
+    if (lane != NULL) {
+        *lane = (struct transfer_lane){
+            .transfers = all, .running_max = running_max, .waiting_max = waiting_max};
+        list_init(&lane->running);
+        list_init(&lane->waiting);
+        list_push_back(&all->lanes, &lane->link);
+    }
+    return lane;
+}
+
+void transfer_lane_abort(struct transfer_lane *lane)
+{
+    if (lane == NULL) {
+        return;
+    }
+    lane->aborted = true;
+    LIST_FOREACH(it, &lane->waiting)
+    {
+        abort_one(list_entry(it, struct transfer, link));
+    }
+    LIST_FOREACH(it, &lane->running)
+    {
+        abort_one(list_entry(it, struct transfer, link));
+    }
+}
+
+int transfers_new(struct env *env, struct transfers **ret_transfers, struct error *err)
+{
+    if (curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK) {
+        return error_set(err, WEIR_ENOMEM, "transfers: libcurl does not start");
+    }
+    struct transfers *all = malloc(sizeof(*all));
+    if (all == NULL) {
+        return error_set(err, WEIR_ENOMEM, "transfers: out of memory");
+    }
+    *all = (struct transfers){
+        .env = env, .multi = curl_multi_init(), .lock = PTHREAD_MUTEX_INITIALIZER};
+    list_init(&all->lanes);
+    list_init(&all->queue);
+    if (all->multi == NULL || pthread_create(&all->thread, NULL, run, all) != 0) {
+        (void)curl_multi_cleanup(all->multi);
+        free(all);
+        return error_set(err, WEIR_ENOMEM, "transfers: can't start a thread");
+    }
+    *ret_transfers = all;
+    return 0;
+}
+
+void transfers_free(struct transfers *all, void (*cb)(void *data), void *data)
+{
+    LIST_FOREACH(it, &all->lanes)
+    {
+        transfer_lane_abort(list_entry(it, struct transfer_lane, link));
+    }
+    all->freed = cb;
+    all->freed_data = data;
+    free_when_idle(all);
+}
+
+/* --- Texts --- */
+
+void transfer_form_add(struct bytes *out, const char *name, const char *value)
+{
+    char *escaped = curl_easy_escape(NULL, value, 0);
+    if (escaped == NULL) {
+        out->error = WEIR_ENOMEM;
+        return;
+    }
+    bytes_printf(out, "%s%s=%s", out->len > 0 ? "&" : "", name, escaped);
+    curl_free(escaped);
+}
+
+bool transfer_url_is_secure(const char *url)
+{
+    static const char *const local[] = {"http://127.0.0.1", "http://localhost", "http://[::1]"};
+    for (size_t i = 0; i < sizeof(local) / sizeof(local[0]); i++) {
+        size_t n = strlen(local[i]);
+        if (strncmp(url, local[i], n) == 0 && strchr(":/", url[n]) != NULL) {
+            return true;
+        }
+    }
+    return strncmp(url, "https://", strlen("https://")) == 0;
+}

@@ -1,0 +1,175 @@
+#include "net/transfer_curl.h"
+
+#include <assert.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "net/public_socket.h"
+
+#define RETRY_AFTER_MAX_S 3600
+
+static size_t take_answer(char *data, size_t size, size_t n, void *transfer)
+{
+    struct transfer *t = transfer;
+    bytes_put(&t->answer, data, size * n);
+    return bytes_error(&t->answer) == 0 ? size * n : 0;
+}
+
+static size_t give_mail(char *out, size_t size, size_t n, void *transfer)
+{
+    struct transfer *t = transfer;
+    size_t len = MIN(size * n, t->body.len - t->sent);
+    memcpy(out, t->body.data + t->sent, len);
+    t->sent += len;
+    return len;
+}
+
+/* --- Private addresses --- */
+
+/* A name can resolve to other addresses each time, so each connection is checked. */
+static curl_socket_t open_public(void *transfer, curlsocktype purpose, struct curl_sockaddr *to)
+{
+    struct transfer *t = transfer;
+    (void)purpose;
+    t->blocked = !address_is_public(&to->addr);
+    if (t->blocked) {
+        return CURL_SOCKET_BAD;
+    }
+    return plain_socket(to->family, to->socktype, to->protocol);
+}
+
+/* A connection that another lane has opened may be reused. */
+static int check_reused(void *transfer, char *address, char *local, int port, int local_port)
+{
+    struct transfer *t = transfer;
+    bool is_public = false;
+    (void)local;
+    (void)port;
+    (void)local_port;
+    t->blocked = !address_text_is_public(address, &is_public) || !is_public;
+    return t->blocked ? CURL_PREREQFUNC_ABORT : CURL_PREREQFUNC_OK;
+}
+
+static void refuse_private(struct transfer *t)
+{
+    (void)curl_easy_setopt(t->curl, CURLOPT_PROXY, ""); /* it would connect without a check */
+    (void)curl_easy_setopt(t->curl, CURLOPT_OPENSOCKETFUNCTION, open_public);
+    (void)curl_easy_setopt(t->curl, CURLOPT_OPENSOCKETDATA, t);
+    (void)curl_easy_setopt(t->curl, CURLOPT_PREREQFUNCTION, check_reused);
+    (void)curl_easy_setopt(t->curl, CURLOPT_PREREQDATA, t);
+}
+
+/* --- Options --- */
+
+static bool set_mail(struct transfer *t)
+{
+    t->sent = 0;
+    (void)curl_easy_setopt(t->curl, CURLOPT_USE_SSL,
+                           (long)(t->require_tls ? CURLUSESSL_ALL : CURLUSESSL_TRY));
+    (void)curl_easy_setopt(t->curl, CURLOPT_MAIL_RCPT, t->recipients);
+    (void)curl_easy_setopt(t->curl, CURLOPT_READFUNCTION, give_mail);
+    (void)curl_easy_setopt(t->curl, CURLOPT_READDATA, t);
+    (void)curl_easy_setopt(t->curl, CURLOPT_UPLOAD, 1L);
+    return curl_easy_setopt(t->curl, CURLOPT_MAIL_FROM, t->sender) == CURLE_OK &&
+           curl_easy_setopt(t->curl, CURLOPT_PROTOCOLS_STR, "smtp,smtps") == CURLE_OK;
+}
+
+static bool set_http(struct transfer *t)
+{
+    const uint8_t *body = t->shared_body != NULL ? t->shared_body->data : t->body.data;
+    size_t len = t->shared_body != NULL ? t->shared_body->len : t->body.len;
+    bool secure = strncasecmp(t->url, "https:", strlen("https:")) == 0;
+    if (body != NULL) {
+        (void)curl_easy_setopt(t->curl, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)len);
+        (void)curl_easy_setopt(t->curl, CURLOPT_POSTFIELDS, body);
+    }
+    (void)curl_easy_setopt(t->curl, CURLOPT_HTTPHEADER, t->headers);
+    (void)curl_easy_setopt(t->curl, CURLOPT_PIPEWAIT, (long)secure);
+    return curl_easy_setopt(t->curl, CURLOPT_CUSTOMREQUEST, t->method) == CURLE_OK &&
+           curl_easy_setopt(t->curl, CURLOPT_PROTOCOLS_STR, secure ? "https" : "http") == CURLE_OK;
+}
+
+static bool set_options(struct transfer *t)
+{
+    (void)curl_easy_setopt(t->curl, CURLOPT_PRIVATE, t);
+    (void)curl_easy_setopt(t->curl, CURLOPT_NOSIGNAL, 1L);
+    (void)curl_easy_setopt(t->curl, CURLOPT_QUICK_EXIT, 1L); /* an abort waits for no DNS answer */
+    (void)curl_easy_setopt(t->curl, CURLOPT_TIMEOUT_MS, (long)t->timeout_ms);
+    (void)curl_easy_setopt(t->curl, CURLOPT_ERRORBUFFER, t->reason);
+    (void)curl_easy_setopt(t->curl, CURLOPT_WRITEFUNCTION, take_answer);
+    (void)curl_easy_setopt(t->curl, CURLOPT_WRITEDATA, t);
+    if (t->public_only) {
+        refuse_private(t);
+    }
+    if (t->ca != NULL && t->ca[0] != '\0' &&
+        curl_easy_setopt(t->curl, CURLOPT_CAINFO, t->ca) != CURLE_OK) {
+        return false;
+    }
+    if (curl_easy_setopt(t->curl, CURLOPT_URL, t->url) != CURLE_OK) {
+        return false;
+    }
+    return t->recipients != NULL ? set_mail(t) : set_http(t);
+}
+
+bool transfer_curl_open(struct transfer *t)
+{
+    static_assert(TRANSFER_REASON_MAX >= CURL_ERROR_SIZE, "libcurl writes the reason");
+    bool prepared = t->prepare == NULL || t->prepare(t);
+    t->prepare = NULL;
+    if (!prepared || t->incomplete || bytes_error(&t->body) != 0) {
+        t->error = WEIR_EINVAL;
+        (void)snprintf(t->reason, sizeof(t->reason), "the request could not be made");
+        return false;
+    }
+    bytes_reset(&t->answer);
+    t->curl = curl_easy_init();
+    if (t->curl == NULL || !set_options(t)) {
+        transfer_curl_close(t, CURLE_OUT_OF_MEMORY);
+        return false;
+    }
+    return true;
+}
+
+/* --- Results --- */
+
+/* libcurl names the failed command only in its text. Servers may demand a log-in as late as at the
+ * recipient (RFC 4954, section 6). */
+static bool is_about_message(const struct transfer *t)
+{
+    if (t->recipients == NULL || (t->status >= 530 && t->status <= 538)) {
+        return false;
+    }
+    return t->sent > 0 || strncmp(t->reason, "RCPT", 4) == 0 || strncmp(t->reason, "DATA", 4) == 0;
+}
+
+static int error_of(const struct transfer *t, CURLcode code)
+{
+    if (code == CURLE_OK) {
+        return 0;
+    }
+    if (atomic_load(&t->aborted)) {
+        return WEIR_ECLOSED;
+    }
+    if (t->blocked) {
+        return WEIR_EAUTH;
+    }
+    return code == CURLE_OPERATION_TIMEDOUT ? WEIR_ETIMEOUT : WEIR_EUNAVAILABLE;
+}
+
+void transfer_curl_close(struct transfer *t, CURLcode code)
+{
+    curl_off_t wait_s = 0;
+    (void)curl_easy_getinfo(t->curl, CURLINFO_RESPONSE_CODE, &t->status);
+    (void)curl_easy_getinfo(t->curl, CURLINFO_RETRY_AFTER, &wait_s);
+    curl_easy_cleanup(t->curl);
+    t->curl = NULL;
+    t->retry_after_s = (uint32_t)MIN(MAX(wait_s, 0), RETRY_AFTER_MAX_S);
+    t->error = error_of(t, code);
+    t->message_refused = t->error != 0 && is_about_message(t);
+    if (t->error == WEIR_EAUTH) {
+        (void)snprintf(t->reason, sizeof(t->reason), "the address is not public");
+    } else if (t->error != 0 && t->reason[0] == '\0') {
+        (void)snprintf(t->reason, sizeof(t->reason), "%s", curl_easy_strerror(code));
+    }
+}

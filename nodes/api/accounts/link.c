@@ -1,0 +1,52 @@
+#include "nodes/api/accounts/link.h"
+
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "nodes/api/site.h"
+
+static void link_code(const struct api *api, const char *purpose, const char *name,
+                      const char *state, long long expires_s, char ret[SEAL_CODE_SIZE])
+{
+    char text[NAME_LEN_MAX + 512];
+    (void)snprintf(text, sizeof(text), "%s|%lld|%s", name, expires_s, state);
+    seal_code(&api->seal, purpose, text, ret);
+}
+
+void link_make(struct api *api, const char *purpose, const char *name, const char *state,
+               uint32_t minutes, char ret_url[LINK_URL_MAX])
+{
+    char site[CONFIG_URL_MAX], code[SEAL_CODE_SIZE];
+    long long expires_s = env_wall_ms(api->node->env) / 1000 + 60ll * minutes;
+    site_url(api->node, site);
+    link_code(api, purpose, name, state, expires_s, code);
+    (void)snprintf(ret_url, LINK_URL_MAX, "%s/-/%s?code=%s.%lld.%s", site, purpose, name, expires_s,
+                   code);
+}
+
+bool link_name(const char *code, char ret_name[NAME_LEN_MAX + 1])
+{
+    size_t n = strcspn(code, ".");
+    if (n > NAME_LEN_MAX || code[n] != '.') {
+        return false;
+    }
+    memcpy(ret_name, code, n);
+    ret_name[n] = '\0';
+    return name_valid(ret_name);
+}
+
+bool link_good(struct api *api, const char *purpose, const char *state, const char *code)
+{
+    char name[NAME_LEN_MAX + 1], want[SEAL_CODE_SIZE];
+    char *end = NULL;
+    if (!link_name(code, name)) {
+        return false;
+    }
+    long long expires_s = strtoll(code + strlen(name) + 1, &end, 10);
+    link_code(api, purpose, name, state, expires_s, want);
+    return *end == '.' && strlen(end + 1) == strlen(want) &&
+           sodium_memcmp(end + 1, want, strlen(want)) == 0 &&
+           expires_s > env_wall_ms(api->node->env) / 1000;
+}

@@ -1,0 +1,16 @@
+/* The password of req->user. The request waits for the hasher (hasher.h). */
+#ifndef NODES_API_ACCOUNTS_PASSWORD_H
+#define NODES_API_ACCOUNTS_PASSWORD_H
+
+#include "nodes/api/request.h"
+
+/* Answers 400 if it can't be a new password. */
+void password_check(struct api_request *req, const char *password);
+/* The stored hash; "": none. It belongs to the request. */
+const char *password_hash_of(struct api_request *req);
+/* A wrong password is refused with this text (session_refuse). No password fits the hash "". */
+void password_verify(struct api_request *req, const char *hash, const char *password,
+                     const char *refusal);
+void password_store(struct api_request *req, const char *password);
+
+#endif

@@ -1,0 +1,189 @@
+/* Issues, lists and revokes tokens. nodes/chat logs out the connections of a revoked token when its
+ * view has folded the record. */
+#include "nodes/api/accounts/tokens.h"
+
+#include <string.h>
+
+#define DAY_MS 86400000
+
+/* --- Issuing --- */
+
+void token_issue(struct api_request *req, Weir__TokenIssue *issue,
+                 char ret_token[ACCOUNT_SECRET_MAX])
+{
+    uint8_t random[ACCOUNT_RANDOM_SIZE], hash[ACCOUNT_HASH_SIZE];
+    Weir__TokenIssue m = *issue;
+    env_random(req->node->env, random, sizeof(random));
+    account_token_make(m.user, random, ret_token, hash);
+    m.token_hash = (ProtobufCBinaryData){sizeof(hash), hash};
+    /* A token is random: an existing one is this one, sent twice. */
+    api_submit(req, "token", VIEW_ACCOUNTS, m.user, &m.base, ACCEPT(EXISTS));
+}
+
+static bool scopes_known(char *const *scopes, size_t n)
+{
+    static const char *const known[] = {"chat", "channel", "account", "admin"};
+    size_t n_known = 0;
+    for (size_t i = 0; i < n; i++) {
+        for (size_t k = 0; k < sizeof(known) / sizeof(known[0]); k++) {
+            n_known += strcmp(scopes[i], known[k]) == 0;
+        }
+    }
+    return n > 0 && n_known == n;
+}
+
+static void issue_for_user(struct api_request *req)
+{
+    char *scopes[ACCOUNT_SCOPES_MAX] = {message_text("chat")};
+    char token[ACCOUNT_SECRET_MAX], id[ACCOUNT_TOKEN_ID_SIZE];
+    uint8_t hash[ACCOUNT_HASH_SIZE];
+    Weir__TokenIssue m = WEIR__TOKEN_ISSUE__INIT;
+    m.user = req->user.name;
+    m.scopes = scopes;
+    m.n_scopes = api_has(req, "scopes") ? api_texts(req, "scopes", scopes, ACCOUNT_SCOPES_MAX) : 1;
+    m.name = message_text(api_text(req, "name", ""));
+    uint32_t days = api_number(req, "days", 0);
+    /* Programs with the cluster secret may invent scopes of their own. */
+    if (req->who.user[0] != '\0' && !scopes_known(scopes, m.n_scopes)) {
+        api_error(req, 400, "scopes",
+                  "scopes: some of chat, channel, account and admin were expected");
+    }
+    if (days > 0 && api_require_rules(req, VIEW_ACCOUNTS, m.user, VIEW_RULES_2)) {
+        m.expires_ms = api_now_ms(req) + (int64_t)days * DAY_MS;
+    }
+    token_issue(req, &m, token);
+    account_secret_hash(token, hash);
+    account_token_id(hash, id);
+    api_prepare(req, 201, json_pack("{s:s, s:s, s:s}", "user", m.user, "token", token, "id", id));
+}
+
+static void post_token(struct api_request *req)
+{
+    if (api_find_user(req, req->name)) {
+        issue_for_user(req);
+    }
+}
+
+/* Only a log-in can do this: a token can't make stronger ones. */
+static void post_own_token(struct api_request *req)
+{
+    if (!req->who.session) {
+        api_error(req, 403, "forbidden", "log in to create tokens");
+    } else if (api_find_self(req)) {
+        issue_for_user(req);
+    }
+}
+
+/* --- Listing --- */
+
+static int add_token(void *data, const struct account_token *t)
+{
+    char id[ACCOUNT_TOKEN_ID_SIZE];
+    json_t *scopes = json_array();
+    account_token_id(t->hash, id);
+    for (uint32_t i = 0; i < t->n_scopes; i++) {
+        json_array_append_new(scopes, json_string(t->scopes[i]));
+    }
+    json_t *token = json_pack("{s:s, s:o, s:I, s:I, s:s}", "id", id, "scopes", scopes, "created_ms",
+                              (json_int_t)t->issued_ms, "expires_ms", (json_int_t)t->expires_ms,
+                              "name", t->name);
+    return json_array_append_new(data, token) == 0 ? 0 : WEIR_ENOMEM;
+}
+
+json_t *tokens_json(struct api_request *req)
+{
+    json_t *list = json_array();
+    (void)api_check(req, accounts_tokens(req->views, req->user.name, add_token, list), "user");
+    return list;
+}
+
+static void get_tokens(struct api_request *req)
+{
+    if (api_find_user(req, req->name)) {
+        api_reply(req, 200, json_pack("{s:s, s:o}", "user", req->name, "tokens", tokens_json(req)));
+    }
+}
+
+/* The list tells which one made this request. */
+static void get_own(struct api_request *req)
+{
+    char own[ACCOUNT_TOKEN_ID_SIZE];
+    size_t i = 0;
+    json_t *token = NULL;
+    if (!api_find_self(req)) {
+        return;
+    }
+    json_t *list = tokens_json(req);
+    account_token_id(req->who.token, own);
+    json_array_foreach(list, i, token)
+    {
+        bool same = strcmp(json_string_value(json_object_get(token, "id")), own) == 0;
+        (void)json_object_set_new(token, "current", json_boolean(same));
+    }
+    api_reply(req, 200, json_pack("{s:s, s:o}", "user", req->who.user, "tokens", list));
+}
+
+/* --- Revoking --- */
+
+void token_revoke(struct api_request *req, const char *user, const uint8_t hash[ACCOUNT_HASH_SIZE])
+{
+    Weir__TokenRevoke m = WEIR__TOKEN_REVOKE__INIT;
+    m.user = message_text(user);
+    m.token_hash = (ProtobufCBinaryData){ACCOUNT_HASH_SIZE, (uint8_t *)(uintptr_t)hash};
+    /* NOT_FOUND: a concurrent request revoked it first. */
+    api_submit(req, "token", VIEW_ACCOUNTS, user, &m.base, ACCEPT(NOT_FOUND));
+}
+
+struct token_find {
+    const char *id;
+    uint8_t hash[ACCOUNT_HASH_SIZE];
+};
+
+static int find_token(void *data, const struct account_token *t)
+{
+    struct token_find *find = data;
+    char id[ACCOUNT_TOKEN_ID_SIZE];
+    account_token_id(t->hash, id);
+    if (strcmp(id, find->id) != 0) {
+        return 0;
+    }
+    memcpy(find->hash, t->hash, sizeof(find->hash));
+    return 1;
+}
+
+static void revoke_by_id(struct api_request *req, const char *user)
+{
+    struct token_find find = {.id = req->id};
+    int rc = accounts_tokens(req->views, user, find_token, &find);
+    if (rc == 0) {
+        api_error(req, 404, "not_found", "%s has no token %s", user, req->id);
+    } else if (api_check(req, rc, "token")) {
+        api_prepare(req, 200, json_pack("{s:s, s:s}", "user", user, "revoked", req->id));
+        token_revoke(req, user, find.hash);
+    }
+}
+
+static void delete_token(struct api_request *req)
+{
+    revoke_by_id(req, req->name);
+}
+
+static void delete_own(struct api_request *req)
+{
+    revoke_by_id(req, req->who.user);
+}
+
+const struct endpoint api_tokens[] = {
+    API_ROW("POST", "/api/me/tokens", API_USER, post_own_token, "name?, scopes?, days?",
+            "a token for a program, with the scopes chat, channel, account or admin"),
+    API_ROW("POST", "/api/admin/users/NAME/tokens", API_OPERATOR, post_token,
+            "name?, scopes?, days?", "issues a token; it is shown only now"),
+    API_ROW("GET", "/api/me/tokens", API_USER, get_own, "", "the user's log-ins and tokens"),
+    API_ROW("DELETE", "/api/me/tokens/ID", API_USER, delete_own, "",
+            "ends one of them on every node"),
+    API_ROW("GET", "/api/admin/users/NAME/tokens", API_OPERATOR, get_tokens, "",
+            "the user's tokens"),
+    API_ROW("DELETE", "/api/admin/users/NAME/tokens/ID", API_OPERATOR, delete_token, "",
+            "revokes a token on every node"),
+    {0},
+};

@@ -1,0 +1,66 @@
+/* Users, as the operator creates and lists them. */
+#include <string.h>
+#include <strings.h>
+
+#include "nodes/api/list.h"
+
+static json_t *user_json(const struct account_user *u)
+{
+    return json_pack("{s:s, s:s, s:I, s:i}", "name", u->name, "display_name", u->display_name,
+                     "created_ms", (json_int_t)u->created_ms, "tokens", (int)u->n_tokens);
+}
+
+static void reply_created(struct api_request *req)
+{
+    int rc = accounts_user(req->views, api_text(req, "name", NULL), &req->user);
+    /* EXISTS although the name was free: the log client sent the record twice, or a concurrent
+     * request came first. With the same display name the request has succeeded. */
+    bool same = rc == 0 &&
+                strcmp(api_text(req, "display_name", req->user.name), req->user.display_name) == 0;
+    if (req->verdict == VERDICT_EXISTS && !same) {
+        api_rejected(req, "user");
+    } else if (api_check(req, rc, "user")) {
+        api_reply(req, 201, user_json(&req->user));
+    }
+}
+
+static void post_users(struct api_request *req)
+{
+    Weir__UserCreate m = WEIR__USER_CREATE__INIT;
+    m.name = message_text(api_text(req, "name", NULL));
+    m.display_name = message_text(api_text(req, "display_name", m.name));
+    int rc = accounts_user(req->views, m.name, &req->user);
+    if (!name_valid(m.name)) {
+        api_error(req, 400, "malformed", "name: 2 to 25 of a-z, 0-9 and _ were expected");
+    } else if (rc == 0) {
+        api_error(req, 409, "exists", "there is a user %s already", m.name);
+    } else if (rc != WEIR_ENOTFOUND) {
+        (void)api_check(req, rc, "user");
+    } else if (strcasecmp(m.name, m.display_name) != 0) {
+        api_error(req, 400, "malformed", "display_name: it may only differ in capitals");
+    }
+    API_STEPS(req, reply_created);
+    api_submit(req, "user", VIEW_ACCOUNTS, m.name, &m.base, ACCEPT(EXISTS));
+}
+
+static int list_user(void *data, const struct account_user *u)
+{
+    return api_list_add(data, user_json(u), u->name);
+}
+
+static int users_step(struct api_list *l)
+{
+    return accounts_users_after(l->views, l->cursor, list_user, l);
+}
+
+static void get_users(struct api_request *req)
+{
+    (void)api_list_paged(req, "users", users_step);
+}
+
+const struct endpoint api_users[] = {
+    API_ROW("GET", "/api/admin/users", API_OPERATOR, get_users, "limit?, after?", "all users"),
+    API_ROW("POST", "/api/admin/users", API_OPERATOR, post_users, "name, display_name?",
+            "creates a user"),
+    {0},
+};

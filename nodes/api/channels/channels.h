@@ -1,0 +1,23 @@
+/* What other endpoints need of channels. The steps are about the channel req->name. */
+#ifndef NODES_API_CHANNELS_CHANNELS_H
+#define NODES_API_CHANNELS_CHANNELS_H
+
+#include "nodes/api/request.h"
+
+/* Gives the channel a new stream key. */
+void channel_replace_key(struct api_request *req, char ret_key[ACCOUNT_SECRET_MAX]);
+/* Appends the names of the channels of req->user to the list. */
+void channels_owned(struct api_request *req, json_t *list);
+/* Asks the node that receives its stream for the figures, if there is one: req->remote. */
+void channel_ask_ingest(struct api_request *req);
+/* Its settings (nodes/common/channel_settings.h), by name. */
+json_t *channel_settings_json(struct api_request *req, const char *channel, bool only_public);
+
+/* Steps for the deletion of an account. Each repeats itself until nothing is left. */
+void channel_erase_settings(struct api_request *req);
+void channel_erase_targets(struct api_request *req);
+void channel_erase_emotes(struct api_request *req);
+void channel_erase_broadcasts(struct api_request *req);
+void channel_erase_clips(struct api_request *req);
+
+#endif

@@ -1,0 +1,179 @@
+#include "nodes/api/moderation/report_store.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <sodium.h>
+
+#define CONTENT_MAX   16384
+#define HOUR_MS       3600000
+#define SLICE_RECORDS 256
+
+/* --- Records --- */
+
+static void hash_text(const char *text, const uint8_t *key, size_t key_len,
+                      char out[REPORT_ID_SIZE])
+{
+    uint8_t hash[crypto_generichash_BYTES];
+    crypto_generichash(hash, sizeof(hash), (const uint8_t *)text, strlen(text), key, key_len);
+    (void)sodium_bin2hex(out, REPORT_ID_SIZE, hash, (REPORT_ID_SIZE - 1) / 2);
+}
+
+void report_id(const struct report *r, char ret_id[REPORT_ID_SIZE])
+{
+    char text[2 * NAME_LEN_MAX + 32];
+    (void)snprintf(text, sizeof(text), "%s|%s|%" PRId64, r->channel, r->user, r->offset);
+    hash_text(text, NULL, 0, ret_id);
+}
+
+/* The name of a user's records shows nobody who it is. */
+static void reporter_of(const struct api *api, const char *user, char ret[REPORT_ID_SIZE])
+{
+    hash_text(user, api->seal.key, sizeof(api->seal.key), ret);
+}
+
+bool report_read(const struct api *api, const Weir__PrivateRecord *record,
+                 struct report *ret_report)
+{
+    const char *channel = NULL, *user = NULL, *text = NULL, *reason = NULL, *by = NULL;
+    json_int_t offset = 0;
+    json_t *json =
+        seal_open_json(&api->seal, record->report->content.data, record->report->content.len);
+    bool good = json != NULL && json_unpack(json, "{s:s, s:s, s:I, s:s, s:s, s:s}", "channel",
+                                            &channel, "user", &user, "offset", &offset, "text",
+                                            &text, "reason", &reason, "by", &by) == 0;
+    if (good) {
+        struct report *r = ret_report;
+        *r = (struct report){.offset = offset, .created_ms = record->report->created_ms};
+        (void)snprintf(r->channel, sizeof(r->channel), "%s", channel);
+        (void)snprintf(r->user, sizeof(r->user), "%s", user);
+        (void)snprintf(r->text, sizeof(r->text), "%s", text);
+        (void)snprintf(r->reason, sizeof(r->reason), "%s", reason);
+        (void)snprintf(r->by, sizeof(r->by), "%s", by);
+        report_id(r, r->id);
+    }
+    json_decref(json);
+    return good;
+}
+
+static void put_record(struct api_request *req, const char *name, const struct report *report)
+{
+    struct bytes sealed;
+    Weir__PrivateReport m = WEIR__PRIVATE_REPORT__INIT;
+    bytes_init(&sealed, CONTENT_MAX);
+    seal_put_json(&req->api->seal,
+                  json_pack("{s:s, s:s, s:I, s:s, s:s, s:s}", "channel", report->channel, "user",
+                            report->user, "offset", (json_int_t)report->offset, "text",
+                            report->text, "reason", report->reason, "by", report->by),
+                  &sealed);
+    m.created_ms = report->created_ms;
+    m.content = (ProtobufCBinaryData){sealed.len, sealed.data};
+    (void)api_check(req, bytes_error(&sealed), "report");
+    api_submit(req, "report", VIEW_PRIVATE, name, &m.base, 0);
+    bytes_close(&sealed);
+}
+
+void report_put(struct api_request *req, const struct report *report)
+{
+    char name[PRIVATE_NAME_MAX + 1], reporter[REPORT_ID_SIZE];
+    reporter_of(req->api, report->by, reporter);
+    (void)snprintf(name, sizeof(name), "%s.%s", reporter, report->id);
+    put_record(req, name, report);
+}
+
+struct count {
+    const char *id;
+    int64_t since_ms;
+    unsigned n;
+};
+
+static int count_one(void *data, const Weir__PrivateRecord *record)
+{
+    struct count *c = data;
+    c->n += record->report->created_ms > c->since_ms;
+    return strcmp(record->name + REPORT_ID_SIZE, c->id) == 0 ? WEIR_EEXISTS : 0;
+}
+
+int report_allowed(struct api *api, const struct report *report)
+{
+    char reporter[REPORT_ID_SIZE];
+    struct count c = {.id = report->id, .since_ms = report->created_ms - HOUR_MS};
+    reporter_of(api, report->by, reporter);
+    int rc = private_each_of(api->node->views, WEIR__PRIVATE_RECORD__BODY_REPORT, reporter,
+                             count_one, &c);
+    return rc == 0 && c.n >= REPORTS_PER_HOUR ? WEIR_EBUSY : rc;
+}
+
+/* --- Changing many: a walk over all reports, in slices --- */
+
+struct sweep {
+    struct private_place place;
+    private_cb change;
+    unsigned n_erased;
+};
+
+static void sweep_slice(struct api_request *req)
+{
+    struct sweep *s = req->state;
+    int rc =
+        private_slice(req->views, PRIVATE_BODY(REPORT), &s->place, SLICE_RECORDS, s->change, req);
+    if (api_check(req, rc, "reports") && rc > 0) {
+        API_STEPS(req, sweep_slice);
+        api_sleep(req, 0);
+    }
+}
+
+static void sweep(struct api_request *req, private_cb change)
+{
+    struct sweep *s = api_state(req, sizeof(*s));
+    if (s != NULL) {
+        s->change = change;
+        sweep_slice(req);
+    }
+}
+
+static int erase_handled(void *data, const Weir__PrivateRecord *record)
+{
+    struct api_request *req = data;
+    const char *id = strchr(record->name, '.');
+    if (id != NULL && strcmp(id + 1, req->id) == 0) {
+        ((struct sweep *)req->state)->n_erased++;
+        api_erase_private(req, PRIVATE_BODY(REPORT), record->name);
+    }
+    return 0;
+}
+
+static void require_erased(struct api_request *req)
+{
+    const struct sweep *s = req->state;
+    (void)api_check(req, s->n_erased > 0 ? 0 : WEIR_ENOTFOUND, "report");
+}
+
+void reports_handled(struct api_request *req)
+{
+    API_STEPS(req, require_erased);
+    sweep(req, erase_handled);
+}
+
+static int forget_user(void *data, const Weir__PrivateRecord *record)
+{
+    struct api_request *req = data;
+    struct report r;
+    if (!report_read(req->api, record, &r)) {
+        return 0;
+    }
+    if (strcmp(r.user, req->user.name) == 0) {
+        api_erase_private(req, PRIVATE_BODY(REPORT), record->name);
+    } else if (strcmp(r.by, req->user.name) == 0) {
+        r.by[0] = '\0';
+        put_record(req, record->name, &r);
+    }
+    return 0;
+}
+
+void reports_forget(struct api_request *req)
+{
+    sweep(req, forget_user);
+}

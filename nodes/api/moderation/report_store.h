@@ -1,0 +1,37 @@
+/* Reports to the staff, in the topic `private`: one record for each person and thing reported, so
+ * that the same one counts once. Loop thread. */
+#ifndef NODES_API_MODERATION_REPORT_STORE_H
+#define NODES_API_MODERATION_REPORT_STORE_H
+
+#include "nodes/api/request.h"
+#include "views/accounts/private.h"
+#include "views/chat/chat.h"
+
+#define REPORT_ID_SIZE 17
+#define REPORT_NONE    (-1) /* offset: not about a message */
+
+struct report {
+    char id[REPORT_ID_SIZE]; /* follows from channel, user and offset */
+    char channel[NAME_LEN_MAX + 1];
+    char user[NAME_LEN_MAX + 1]; /* "": about the channel */
+    int64_t offset;              /* of a chat message */
+    char text[CHAT_TEXT_MAX + 1], reason[CHAT_REASON_MAX + 1];
+    char by[NAME_LEN_MAX + 1]; /* "": the account was deleted */
+    int64_t created_ms;
+};
+void report_id(const struct report *report, char ret_id[REPORT_ID_SIZE]);
+/* False: the record was encrypted with another key. */
+bool report_read(const struct api *api, const Weir__PrivateRecord *record,
+                 struct report *ret_report);
+void report_put(struct api_request *req, const struct report *report);
+/* WEIR_EEXISTS: this person has reported it; WEIR_EBUSY: and too much in the last hour. */
+#define REPORTS_PER_HOUR 20
+int report_allowed(struct api *api, const struct report *report);
+
+/* Steps. Erases what everybody reported under the id req->id; 404 if that is nothing. */
+void reports_handled(struct api_request *req);
+/* At the end of the account req->user: erases the reports about it, and its name in its own
+ * ones. */
+void reports_forget(struct api_request *req);
+
+#endif

@@ -1,0 +1,69 @@
+/* The task of one recipient whose service has failed or asked to wait. It is tried while the
+ * broadcast runs, for an hour at most. Its subject is "BROADCAST RECIPIENT". */
+#include <inttypes.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "nodes/api/notify/notifier.h"
+
+#define AT_ONCE    16
+#define WAIT_MIN_S 5
+#define GIVE_UP_MS 3600000
+#define ID_DIGITS  16
+
+static uint32_t wait_ms_of(uint32_t asked_s)
+{
+    return MAX(asked_s, WAIT_MIN_S) * 1000;
+}
+
+void notify_again(struct task *walk, const char *recipient, uint32_t wait_s, task_step_cb next)
+{
+    char subject[TASK_SUBJECT_MAX + 1];
+    uint8_t hash[crypto_generichash_BYTES_MIN];
+    Weir__TaskStep m = WEIR__TASK_STEP__INIT;
+    (void)snprintf(subject, sizeof(subject), "%016" PRIx64 " %s", walk->id, recipient);
+    crypto_generichash(hash, sizeof(hash), (const uint8_t *)subject, strlen(subject), NULL, 0);
+    m.broadcast_id = load_be64(hash);
+    m.kind = TASK_NOTIFY_AGAIN;
+    m.step = TASK_REQUEST;
+    m.subject = subject;
+    m.wait_ms = wait_ms_of(wait_s);
+    task_write(walk, VIEW_LIFECYCLE, walk->channel, &m.base, next);
+}
+
+static void on_sent(struct transfer *transfer)
+{
+    struct task *t = transfer->data;
+    enum delivery delivery = notify_sent(t->owner, t->stored.subject + ID_DIGITS + 1, transfer);
+    *(struct transfer **)t->state = NULL;
+    t->wait_ms = wait_ms_of(transfer->retry_after_s);
+    task_end(t, delivery == DELIVERY_LATER ? WEIR_EUNAVAILABLE : 0);
+}
+
+static void start(struct task *t)
+{
+    const char *subject = t->stored.subject;
+    const struct lifecycle_channel *live =
+        notifier_broadcast(t->node->views, t->channel, strtoull(subject, NULL, 16));
+    int rc = WEIR_ENOTFOUND;
+    if (live != NULL && strlen(subject) > ID_DIGITS &&
+        env_wall_ms(t->node->env) - live->broadcast.started_ms < GIVE_UP_MS) {
+        rc = notify_send(t->owner, live, subject + ID_DIGITS + 1, on_sent, t, t->state);
+    }
+    if (rc != 0) {
+        task_end(t, rc == WEIR_ENOTFOUND ? 0 : rc);
+    }
+}
+
+static void cleanup(struct task *t)
+{
+    transfer_cancel(*(struct transfer **)t->state);
+}
+
+const struct task_work notify_again_work = {.kind = TASK_NOTIFY_AGAIN,
+                                            .running_max = AT_ONCE,
+                                            .state_size = sizeof(struct transfer *),
+                                            .start = start,
+                                            .cleanup = cleanup};

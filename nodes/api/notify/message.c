@@ -1,0 +1,113 @@
+/* What a notification says, and its transfer to one recipient. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/logging.h"
+#include "nodes/api/accounts/email.h"
+#include "nodes/api/notify/notifier.h"
+#include "nodes/api/notify/user.h"
+#include "nodes/api/site.h"
+
+/* The text is JSON for the page's service worker. */
+static int make_push(struct notifier *n, const struct lifecycle_channel *live, const char *user,
+                     const char *id, struct transfer **ret_transfer)
+{
+    struct notify_device device;
+    struct notify_channel about;
+    char topic[SEAL_CODE_SIZE];
+    int rc = notify_device(n->api, user, id, &device);
+    if (rc != 0) {
+        return rc;
+    }
+    notifier_channel(n->api, live->name, &about);
+    seal_code(&n->api->seal, "live", live->name, topic);
+    json_t *json = json_pack("{s:s, s:s, s:s, s:I, s:s+}", "channel", live->name, "display_name",
+                             about.display_name, "title", about.title, "started_ms",
+                             (json_int_t)live->broadcast.started_ms, "url", "/", live->name);
+    char *text = json_dumps(json, JSON_COMPACT);
+    json_decref(json);
+    if (text != NULL) {
+        const struct push push = {
+            .endpoint = device.endpoint, .text = text, .keys = &device.keys, .topic = topic};
+        *ret_transfer = push_transfer(n->sender, n->pushes, &push);
+    }
+    free(text);
+    return 0;
+}
+
+/* The headers have no text that users write freely. */
+static int make_mail(struct notifier *n, const struct lifecycle_channel *live, const char *user,
+                     struct transfer **ret_transfer)
+{
+    const struct node *node = n->api->node;
+    struct account_user u;
+    struct notify_channel about;
+    char to[EMAIL_MAX + 1], site[CONFIG_URL_MAX], id[SEAL_CODE_SIZE], subject[64],
+        headers[CONFIG_URL_MAX + 64], text[2048];
+    bool verified = false;
+    if (node->config->mail_server[0] == '\0' || accounts_user(node->views, user, &u) != 0 ||
+        !email_get(n->api, &u, to, &verified) || !verified) {
+        return WEIR_ENOTFOUND;
+    }
+    notifier_channel(n->api, live->name, &about);
+    site_url(node, site);
+    (void)snprintf(text, sizeof(text), "%s|%016" PRIx64 "|%s", live->name, live->broadcast.id,
+                   user);
+    seal_code(&n->api->seal, "live mail", text, id);
+    (void)snprintf(subject, sizeof(subject), "%s is live", about.display_name);
+    (void)snprintf(headers, sizeof(headers), "List-Unsubscribe: <%s/-/account/notifications>\r\n",
+                   site);
+    (void)snprintf(text, sizeof(text),
+                   "%s is live:\n\n%s%s%s/%s\n\nYou get this mail because you follow %s. To stop "
+                   "these mails:\n"
+                   "%s/-/account/notifications\n",
+                   about.display_name, about.title, about.title[0] != '\0' ? "\n" : "", site,
+                   live->name, about.display_name, site);
+    const struct mail mail = {.to = to,
+                              .subject = subject,
+                              .text = text,
+                              .id = id,
+                              .headers = headers,
+                              .created_ms = env_wall_ms(node->env)};
+    *ret_transfer = smtp_transfer(node->config, n->mails, &mail);
+    return 0;
+}
+
+int notify_send(struct notifier *n, const struct lifecycle_channel *live, const char *recipient,
+                transfer_cb cb, void *data, struct transfer **ret_transfer)
+{
+    char user[NAME_LEN_MAX + 1];
+    const char *device = notify_split(recipient, user);
+    struct transfer *t = NULL;
+    int rc =
+        device[0] != '\0' ? make_push(n, live, user, device, &t) : make_mail(n, live, user, &t);
+    if (rc == 0) {
+        rc = transfer_start(t, cb);
+    }
+    if (rc == 0) {
+        t->data = data;
+        *ret_transfer = t;
+    }
+    return rc;
+}
+
+enum delivery notify_sent(struct notifier *n, const char *recipient, const struct transfer *t)
+{
+    char user[NAME_LEN_MAX + 1];
+    const char *device = notify_split(recipient, user);
+    const Weir__PrivateDevice none = WEIR__PRIVATE_DEVICE__INIT;
+    enum delivery delivery = delivery_of(t);
+    if (delivery != DELIVERY_SENT) {
+        log_info("notify_unsent", "%s=%ld reason=\"%s\"", device[0] == '\0' ? "smtp" : "http",
+                 t->status, t->error == 0 ? "refused" : t->reason);
+    }
+    if (delivery == DELIVERY_GONE) { /* if this fails, the next broadcast repeats it */
+        if (notify_device_belongs(n->api, user, device)) {
+            node_submit_detached(n->api->node, VIEW_PRIVATE, device, &none.base);
+        }
+        node_submit_detached(n->api->node, VIEW_PRIVATE, recipient, &none.base);
+    }
+    return delivery;
+}

@@ -1,0 +1,314 @@
+/* The task of one broadcast: walks over everybody who wants notifications, in slices.
+ *
+ * The record PrivateLive has the place of the walk, and the recipients before it that are still
+ * open. It is written after every change, at most ten times a second. A node that continues for
+ * another one therefore repeats only what that one sent since its last record; browsers and mail
+ * programs show such a repetition once. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "base/logging.h"
+#include "nodes/api/notify/notifier.h"
+#include "nodes/api/notify/user.h"
+
+#define WALKS_MAX     256
+#define OPEN_MAX      256 /* recipients in memory, and in the record */
+#define SLICE_RECORDS 32
+#define SAVE_US       100000
+#define BEAT_US       5000000 /* nodes of data format 2 take over after 20 s without a record */
+#define UNCLAIMED_MS  20000
+#define LATE_MS       1800000 /* later, nobody is notified of a broadcast any more */
+
+/* What the walk visits: devices by USER.ID, then settings by USER for mails. */
+static const Weir__PrivateRecord__BodyCase kinds[] = {PRIVATE_BODY(DEVICE), PRIVATE_BODY(NOTIFY)};
+#define N_KINDS (sizeof(kinds) / sizeof(kinds[0]))
+
+enum recipient_state { RECIPIENT_FREE, RECIPIENT_NEW, RECIPIENT_SENDING, RECIPIENT_FAILED };
+struct recipient {
+    struct task *task;
+    enum recipient_state state;
+    char name[PRIVATE_NAME_MAX + 1];
+    struct transfer *transfer;
+    uint32_t wait_s;
+};
+
+struct walk {
+    struct work work;
+    uint32_t kind; /* of `kinds`; N_KINDS: all are visited */
+    struct private_place place;
+    struct recipient open[OPEN_MAX];
+    unsigned n_open, n_sent, n_postponed;
+    struct recipient *postponing;
+    uint64_t beat, saved_ns;
+    bool begun, changed, writing, complete;
+};
+
+static void run_slice(struct work *work);
+
+/* --- Recipients --- */
+
+/* False: there is no room now. */
+static bool open_recipient(struct task *t, const char *name)
+{
+    struct walk *w = t->state;
+    for (struct recipient *r = w->open; r < w->open + OPEN_MAX; r++) {
+        if (r->state == RECIPIENT_FREE) {
+            *r = (struct recipient){.task = t, .state = RECIPIENT_NEW};
+            (void)snprintf(r->name, sizeof(r->name), "%s", name);
+            w->n_open++;
+            w->changed = true;
+            return true;
+        }
+    }
+    return false;
+}
+
+static void close_recipient(struct walk *w, struct recipient *r)
+{
+    r->state = RECIPIENT_FREE;
+    w->n_open--;
+    w->changed = true;
+}
+
+static struct recipient *find_recipient(struct walk *w, enum recipient_state state)
+{
+    for (struct recipient *r = w->open; r < w->open + OPEN_MAX; r++) {
+        if (r->state == state) {
+            return r;
+        }
+    }
+    return NULL;
+}
+
+static void on_sent(struct transfer *transfer)
+{
+    struct recipient *r = transfer->data;
+    struct walk *w = r->task->state;
+    enum delivery delivery = notify_sent(r->task->owner, r->name, transfer);
+    r->transfer = NULL;
+    r->wait_s = transfer->retry_after_s;
+    w->n_sent += delivery == DELIVERY_SENT;
+    if (delivery == DELIVERY_LATER) {
+        r->state = RECIPIENT_FAILED;
+    } else {
+        close_recipient(w, r);
+    }
+    work_start(&w->work, 0, run_slice);
+}
+
+static void send_to(struct task *t, const struct lifecycle_channel *live, struct recipient *r)
+{
+    int rc = notify_send(t->owner, live, r->name, on_sent, r, &r->transfer);
+    if (rc == WEIR_ENOTFOUND) {
+        close_recipient(t->state, r);
+    } else {
+        r->state = rc == 0 ? RECIPIENT_SENDING : RECIPIENT_FAILED;
+    }
+}
+
+static int visit(void *data, const Weir__PrivateRecord *record)
+{
+    struct task *t = data;
+    struct notify_settings wants;
+    char user[NAME_LEN_MAX + 1];
+    int64_t since_ms = 0;
+    bool is_device = record->body_case == PRIVATE_BODY(DEVICE);
+    if (notify_split(record->name, user)[0] == '\0' && is_device) {
+        return 0; /* it names the user of a browser */
+    }
+    int rc = accounts_follow(t->node->views, user, t->channel, &since_ms);
+    if (rc == 0) {
+        rc = notify_settings(t->node->views, user, &wants);
+    }
+    if (rc != 0) {
+        return rc == WEIR_ENOTFOUND ? 0 : rc;
+    }
+    bool wanted = is_device ? wants.push : wants.mail;
+    return wanted && !open_recipient(t, record->name);
+}
+
+/* False: it has to wait. */
+static bool advance(struct task *t, const struct lifecycle_channel *live)
+{
+    struct walk *w = t->state;
+    struct recipient *next = find_recipient(w, RECIPIENT_NEW);
+    if (next != NULL) {
+        send_to(t, live, next);
+        return true;
+    }
+    if (w->kind == N_KINDS || w->n_open == OPEN_MAX) {
+        return false;
+    }
+    int rc = private_slice(t->node->views, kinds[w->kind], &w->place, SLICE_RECORDS, visit, t);
+    if (rc == 0) {
+        w->kind++;
+        w->place = (struct private_place){0};
+    }
+    return rc >= 0;
+}
+
+/* --- Records --- */
+
+static void on_written(struct task *t)
+{
+    struct walk *w = t->state;
+    w->writing = false;
+    if (w->postponing != NULL) {
+        close_recipient(w, w->postponing);
+        w->postponing = NULL;
+        w->n_postponed++;
+    }
+    work_start(&w->work, 0, run_slice);
+}
+
+static void save(struct task *t)
+{
+    struct walk *w = t->state;
+    char *names[OPEN_MAX];
+    Weir__PrivateLive m = WEIR__PRIVATE_LIVE__INIT;
+    for (struct recipient *r = w->open; r < w->open + OPEN_MAX; r++) {
+        if (r->state != RECIPIENT_FREE) {
+            names[m.n_open++] = r->name;
+        }
+    }
+    m.open = names;
+    m.broadcast = t->id;
+    m.sender = t->node->self->id;
+    m.beat = ++w->beat;
+    m.done = w->complete = w->kind == N_KINDS && w->n_open == 0;
+    m.kind = w->kind;
+    m.partition = w->place.partition;
+    m.after = w->place.name;
+    w->saved_ns = env_now_ns(t->node->env);
+    w->changed = false;
+    w->writing = true;
+    task_write(t, VIEW_PRIVATE, t->channel, &m.base, on_written);
+}
+
+static void write_next(struct task *t)
+{
+    struct walk *w = t->state;
+    uint64_t since_us = (env_now_ns(t->node->env) - w->saved_ns) / 1000;
+    struct recipient *failed = find_recipient(w, RECIPIENT_FAILED);
+    if ((w->kind == N_KINDS && w->n_open == 0) || since_us > (w->changed ? SAVE_US : BEAT_US)) {
+        save(t);
+    } else if (failed != NULL && t->epoch == 0) { /* older nodes run, and the log takes no tasks */
+        close_recipient(w, failed);
+    } else if (failed != NULL) {
+        w->postponing = failed;
+        w->writing = true;
+        notify_again(t, failed->name, failed->wait_s, on_written);
+    }
+}
+
+static void run_slice(struct work *work)
+{
+    struct task *t = work->data;
+    struct walk *w = t->state;
+    const struct lifecycle_channel *live = notifier_broadcast(t->node->views, t->channel, t->id);
+    if ((live == NULL || w->complete) && !w->writing) {
+        task_end(t, 0);
+        return;
+    }
+    bool may_act = live != NULL && task_holds_lease(t);
+    bool more = may_act && advance(t, live);
+    if (may_act && !w->writing) {
+        write_next(t);
+    }
+    work_start(work, more ? 0 : SAVE_US, run_slice);
+}
+
+/* --- The task --- */
+
+/* What an earlier holder has left; NULL: nothing. The caller frees it. */
+static Weir__PrivateRecord *saved_record(const struct task *t)
+{
+    Weir__PrivateRecord *r = NULL;
+    if (private_get(t->node->views, PRIVATE_BODY(LIVE), t->channel, &r) == 0 &&
+        r->live->broadcast != t->id) {
+        weir__private_record__free_unpacked(r, NULL);
+        return NULL;
+    }
+    return r;
+}
+
+static bool is_wanted(const struct task *t)
+{
+    const struct lifecycle_channel *live = notifier_broadcast(t->node->views, t->channel, t->id);
+    if (t->stored.exists) {
+        return true;
+    }
+    if (live == NULL || env_wall_ms(t->node->env) - live->broadcast.started_ms > LATE_MS) {
+        return false;
+    }
+    Weir__PrivateRecord *r = saved_record(t);
+    bool done = r != NULL && r->live->done;
+    weir__private_record__free_unpacked(r, NULL);
+    return !done;
+}
+
+static void resume(struct task *t)
+{
+    struct walk *w = t->state;
+    Weir__PrivateRecord *r = saved_record(t);
+    if (r != NULL) {
+        w->complete = r->live->done;
+        w->beat = r->live->beat;
+        w->kind = MIN(r->live->kind, N_KINDS);
+        w->place.partition = r->live->partition;
+        (void)snprintf(w->place.name, sizeof(w->place.name), "%s", r->live->after);
+        for (size_t i = 0; i < r->live->n_open; i++) {
+            (void)open_recipient(t, r->live->open[i]);
+        }
+    }
+    weir__private_record__free_unpacked(r, NULL);
+    w->begun = !w->complete;
+    if (w->begun) {
+        log_info("notifying", "channel=%s broadcast=%016" PRIx64, t->channel, t->id);
+    }
+    work_start(&w->work, 0, run_slice);
+}
+
+static void start(struct task *t)
+{
+    struct walk *w = t->state;
+    char key[PRIVATE_KEY_MAX];
+    w->work.data = t;
+    private_key(PRIVATE_BODY(LIVE), t->channel, key);
+    if (work_init(t->node->env, &w->work) != 0) {
+        task_end(t, WEIR_ENOMEM);
+    } else {
+        task_catch_up(t, VIEW_PRIVATE, key, resume);
+    }
+}
+
+static void cleanup(struct task *t)
+{
+    struct walk *w = t->state;
+    work_close(&w->work);
+    for (struct recipient *r = w->open; r < w->open + OPEN_MAX; r++) {
+        transfer_cancel(r->transfer);
+    }
+    if (w->begun) {
+        log_info("notified", "channel=%s broadcast=%016" PRIx64 " sent=%u postponed=%u end=%s",
+                 t->channel, t->id, w->n_sent, w->n_postponed, w->complete ? "complete" : "early");
+    }
+}
+
+static int load(void *owner)
+{
+    const struct notifier *n = owner;
+    return lifecycle_live_each(n->api->node->views, notify_offer_live, owner);
+}
+
+const struct task_work notify_walk_work = {.kind = TASK_NOTIFY,
+                                           .running_max = WALKS_MAX,
+                                           .unclaimed_ms = UNCLAIMED_MS,
+                                           .state_size = sizeof(struct walk),
+                                           .load = load,
+                                           .wanted = is_wanted,
+                                           .start = start,
+                                           .cleanup = cleanup};

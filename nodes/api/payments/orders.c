@@ -1,0 +1,248 @@
+/* Purchases, and a user's own subscriptions. */
+#include <string.h>
+#include <sys/param.h>
+
+#include "nodes/api/payments/payments.h"
+
+#define TIP_MIN 100
+
+/* NULL: it was answered. */
+static const struct payment_provider *provider_of(struct api_request *req)
+{
+    if (req->api->payments == NULL) {
+        api_error(req, 404, "not_found", "nothing is sold on this site");
+        return NULL;
+    }
+    return req->api->payments->provider;
+}
+
+static bool is_of_provider(const struct api *api, const struct ledger_plan *plan)
+{
+    size_t n = strlen(api->payments->provider->name);
+    return strncmp(plan->id, api->payments->provider->name, n) == 0 && plan->id[n] == ':';
+}
+
+/* --- Buying --- */
+
+/* The channel, the payer and the key, which subscriptions and tips share. False: it was
+ * answered. */
+static bool parse_order(struct api_request *req, struct payment_order *o)
+{
+    if (provider_of(req) == NULL) {
+        return false;
+    }
+    const struct payments *p = req->api->payments;
+    const char *currency = api_text(req, "currency", p->prices[0].currency),
+               *key = api_text(req, "key", NULL);
+    size_t n = strlen(key);
+    o->anonymous = api_flag(req, "anonymous", false);
+    if (n < 16 || n > 64 ||
+        strspn(key, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-") != n) {
+        api_error(req, 400, "malformed", "key: 16 to 64 random letters and digits were expected");
+    } else if (payments_price(p, 1, currency) == 0) {
+        api_error(req, 400, "malformed", "currency: nothing is sold in it");
+    }
+    if (!api_find_channel(req, NULL)) {
+        return false;
+    }
+    memcpy(o->currency, currency, sizeof(o->currency));
+    memcpy(o->key, key, n + 1);
+    memcpy(o->channel, req->name, sizeof(o->channel));
+    memcpy(o->user, req->who.user, sizeof(o->user));
+    return true;
+}
+
+/* A second plan would be charged besides the first one. */
+static bool is_subscribed(struct api_request *req)
+{
+    struct ledger_plan plan;
+    return ledger_plan_of(req->views, req->name, req->who.user, &plan) == 0 &&
+           is_of_provider(req->api, &plan) && ledger_plan_runs(&plan, api_now_ms(req));
+}
+
+static void post_subscribe(struct api_request *req)
+{
+    struct payment_order o = {0};
+    if (!parse_order(req, &o)) {
+        return;
+    }
+    const char *to = api_text(req, "to", "");
+    uint32_t room = api_number(req, "count", 0);
+    uint32_t people = room > 0 ? payments_room(req->views, o.channel, o.user) : 0;
+    api_name_parse(to, o.to);
+    o.tier = api_number(req, "tier", 1);
+    o.minor = payments_price(req->api->payments, o.tier, o.currency);
+    o.kind = to[0] != '\0' || room > 0 ? PAYMENT_GIFT : PAYMENT_SUB;
+    o.count = MAX(room, 1);
+    if (o.minor == 0 || o.count > PAYMENTS_GIFTS_MAX || (to[0] != '\0' && room > 0)) {
+        api_error(req, 400, "malformed",
+                  "expected a tier of 1 to %d, and `to` or a `count` of at most %d",
+                  LEDGER_TIER_MAX, PAYMENTS_GIFTS_MAX);
+    } else if (to[0] != '\0' && accounts_user(req->views, o.to, &req->user) != 0) {
+        api_error(req, 404, "to", "There is no user with this name.");
+    } else if (room > people) {
+        api_error(req, 409, "room", "Only %u people have written here lately.", people);
+    } else if (o.kind == PAYMENT_SUB && is_subscribed(req)) {
+        api_error(req, 409, "subscribed",
+                  "You subscribe to this channel. Change the tier in your account.");
+    }
+    if (!req->answered) {
+        req->api->payments->provider->buy(req, &o);
+    }
+}
+
+static void post_tip(struct api_request *req)
+{
+    struct payment_order o = {.kind = PAYMENT_TIP, .count = 1};
+    if (!parse_order(req, &o)) {
+        return;
+    }
+    const char *text = api_text(req, "text", "");
+    o.minor = api_number(req, "minor", 0);
+    if (o.minor < TIP_MIN || o.minor > PAYMENTS_MINOR_MAX) {
+        api_error(req, 400, "amount", "Choose an amount from %s.",
+                  payments_digits(o.currency) == 0 ? "100 to 100,000,000" : "1 to 1,000,000");
+    } else if (strlen(text) > LEDGER_TIP_TEXT_MAX) {
+        api_error(req, 400, "too_big", "The text is too long.");
+    }
+    if (!req->answered) {
+        memcpy(o.text, text, strlen(text) + 1);
+        req->api->payments->provider->buy(req, &o);
+    }
+}
+
+/* --- The user's own subscriptions --- */
+
+struct own_subs {
+    struct views *views;
+    json_t *list;
+    const struct payments *payments; /* may be NULL */
+};
+
+/* A plan keeps its price until its tier is changed. NULL: it is unknown. */
+static json_t *price_json(const struct payments *p, const struct ledger_plan *plan)
+{
+    const char *currency = plan->currency[0] == '\0' ? LEDGER_CURRENCY : plan->currency;
+    int64_t minor = plan->paid_minor;
+    if (plan->tier != plan->paid_tier) {
+        minor = p == NULL || plan->paid_tier == 0 ? 0 : payments_price(p, plan->tier, currency);
+    }
+    if (minor == 0) {
+        return NULL;
+    }
+    return json_pack("{s:I, s:s, s:i}", "minor", (json_int_t)minor, "currency", currency, "digits",
+                     payments_digits(currency));
+}
+
+static int add_sub(void *data, const struct ledger_sub *s)
+{
+    const struct own_subs *own = data;
+    struct ledger_plan plan = {0};
+    int rc = ledger_plan_of(own->views, s->channel, s->user, &plan);
+    bool renews = rc == 0 && plan.ended_ms == 0 && plan.renews;
+    bool is_plan = rc == 0 && plan.ended_ms == 0;
+    return json_array_append_new(
+        own->list,
+        json_pack("{s:s, s:i, s:s, s:i, s:I, s:I, s:I, s:b, s:b, s:b, s:o*}", "channel", s->channel,
+                  "tier", (int)s->tier, "by", s->by, "months_total", (int)s->months_total,
+                  "started_ms", (json_int_t)s->started_ms, "expires_ms", (json_int_t)s->expires_ms,
+                  "paid_until_ms", (json_int_t)plan.until_ms, "plan", is_plan, "renews", renews,
+                  "card", own->payments != NULL && own->payments->provider->manage != NULL, "price",
+                  price_json(own->payments, &plan)));
+}
+
+static void get_subs(struct api_request *req)
+{
+    struct own_subs own = {req->views, json_array(), req->api->payments};
+    (void)api_check(req, ledger_subs_by_user(own.views, req->who.user, add_sub, &own),
+                    "subscriptions");
+    api_reply_with(req, 200, json_pack("{s:o}", "subscriptions", own.list), "");
+}
+
+/* The user's plan in the channel, as the request's state. NULL: it was answered. */
+static struct ledger_plan *find_plan(struct api_request *req)
+{
+    struct ledger_plan *plan = provider_of(req) != NULL ? api_state(req, sizeof(*plan)) : NULL;
+    if (plan == NULL) {
+        return NULL;
+    }
+    int rc = ledger_plan_of(req->views, req->name, req->who.user, plan);
+    if (rc == 0 && (plan->ended_ms != 0 || !is_of_provider(req->api, plan))) {
+        rc = WEIR_ENOTFOUND;
+    }
+    return api_check(req, rc, "subscription that renews itself") ? plan : NULL;
+}
+
+static const char *name_at_provider(const struct ledger_plan *plan)
+{
+    return strchr(plan->id, ':') + 1;
+}
+
+/* The provider reports the change, too; the page need not wait for that. */
+static void book_change(struct api_request *req)
+{
+    const struct ledger_plan *wanted = req->state;
+    struct ledger_plan now = *wanted;
+    char key[LEDGER_KEY_MAX + 1];
+    Weir__SubscriptionPlan m = WEIR__SUBSCRIPTION_PLAN__INIT;
+    (void)ledger_plan_of(req->views, req->name, req->who.user, &now);
+    payments_key(req->api, "renewal", key);
+    m.id = message_text(wanted->id);
+    m.user = req->who.user;
+    m.tier = wanted->tier;
+    m.renews = wanted->renews;
+    m.version = MAX((uint64_t)api_now_ms(req) / 1000, now.version); /* clocks differ */
+    api_prepare(req, 200,
+                json_pack("{s:s, s:b, s:i}", "channel", req->name, "renews", m.renews, "tier",
+                          (int)m.tier));
+    payments_submit(req, req->name, key, &m.base, NULL, ACCEPT(DUPLICATE));
+}
+
+static void put_sub(struct api_request *req)
+{
+    bool renews = api_flag(req, "renews", false);
+    uint32_t tier = api_number(req, "tier", 0);
+    if ((tier == 0 && !api_has(req, "renews")) || tier > LEDGER_TIER_MAX) {
+        api_error(req, 400, "malformed", "expected `renews`, or a tier of 1 to %d",
+                  LEDGER_TIER_MAX);
+    }
+    struct ledger_plan *plan = find_plan(req);
+    if (plan == NULL) {
+        return;
+    }
+    API_STEPS(req, book_change);
+    if (tier != 0) {
+        plan->tier = tier;
+        req->api->payments->provider->change(req, name_at_provider(plan));
+    } else {
+        plan->renews = renews;
+        req->api->payments->provider->renew(req, name_at_provider(plan), renews);
+    }
+}
+
+static void post_manage(struct api_request *req)
+{
+    const struct ledger_plan *plan = find_plan(req);
+    if (plan != NULL && req->api->payments->provider->manage == NULL) {
+        api_error(req, 503, "provider", "the payment provider has no such page");
+    } else if (plan != NULL) {
+        req->api->payments->provider->manage(req, name_at_provider(plan));
+    }
+}
+
+const struct endpoint api_payments[] = {
+    API_ROW("POST", "/api/channels/NAME/subscribe", API_USER, post_subscribe,
+            "tier, key, currency?, to?, count?, anonymous?",
+            "begins a purchase, or a gift for `to` or for `count` people of the room: `location` "
+            "is the "
+            "provider's page"),
+    API_ROW("POST", "/api/channels/NAME/tip", API_USER, post_tip,
+            "minor, key, currency?, text?, anonymous?", "the same for a tip"),
+    API_ROW("GET", "/api/me/subscriptions", API_USER, get_subs, "",
+            "the user's subscriptions, and whether they renew themselves"),
+    API_ROW("PUT", "/api/me/subscriptions/NAME", API_USER, put_sub, "renews?, tier?",
+            "lets one end with the paid time or go on, or changes its tier"),
+    API_ROW("POST", "/api/me/subscriptions/NAME/payment", API_USER, post_manage, "",
+            "`location` is the provider's page for cards and invoices"),
+    {0},
+};

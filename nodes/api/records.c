@@ -1,0 +1,164 @@
+/* What requests read from the views and write to the log. */
+#include "base/logging.h"
+#include "nodes/api/request.h"
+#include "views/record.h"
+
+#define CATCH_UP_MS 850 /* without a quorum, a person gets an answer within a second */
+
+bool api_find_user(struct api_request *req, const char *name)
+{
+    return api_check(req, accounts_user(req->views, name, &req->user), "user");
+}
+
+bool api_find_self(struct api_request *req)
+{
+    return api_find_user(req, req->who.user);
+}
+
+bool api_find_channel(struct api_request *req, struct account_channel *ret_channel)
+{
+    struct account_channel unused;
+    return api_check(
+        req, accounts_channel(req->views, req->name, ret_channel != NULL ? ret_channel : &unused),
+        "channel");
+}
+
+bool api_require_rules(struct api_request *req, enum view_topic topic, const char *key,
+                       uint32_t level)
+{
+    bool supported = topic == VIEW_PRIVATE ? private_at_level(req->views, level)
+                                           : views_support(req->views, topic, key, level);
+    if (!supported) {
+        api_error(req, 503, "unavailable", "this works once all nodes run this version");
+    }
+    return !req->answered;
+}
+
+char *api_author(struct api_request *req)
+{
+    return req->who.user[0] != '\0' ? req->who.user : message_text("operator");
+}
+
+int64_t api_now_ms(const struct api_request *req)
+{
+    return env_wall_ms(req->node->env);
+}
+
+/* --- Writing --- */
+
+struct submission {
+    struct view_submit submit;
+    const char *what;
+    uint64_t accepted;
+};
+
+static void on_folded(struct view_submit *submit, int status, enum verdict verdict)
+{
+    const struct submission *s = container_of(submit, struct submission, submit);
+    struct api_request *req = submit->data;
+    req->verdict = verdict;
+    bool accepted = status == 0 && (s->accepted >> verdict & 1) != 0;
+    if (!accepted && req->tolerant) {
+        log_warn("record_lost", "what=\"%s\" reason=\"%s\"", s->what,
+                 status != 0 ? error_name(status) : verdict_name(verdict));
+    } else if (!accepted && api_check(req, status, "log")) {
+        api_rejected(req, s->what);
+    }
+    api_resume(req);
+}
+
+void api_submit(struct api_request *req, const char *what, enum view_topic topic, const char *name,
+                const ProtobufCMessage *message, uint64_t accepted)
+{
+    struct submission *s = api_alloc(req, sizeof(*s));
+    if (s == NULL || !api_wait(req)) {
+        return;
+    }
+    *s = (struct submission){.submit.data = req, .what = what, .accepted = accepted | ACCEPT(OK)};
+    int rc = views_submit_message(req->views, topic, name, message, &s->submit, on_folded);
+    if (rc != 0) {
+        on_folded(&s->submit, rc, VERDICT_OK);
+    }
+}
+
+/* --- Catching up --- */
+
+static void on_caught_up(struct view_catch_up *catch_up, int status)
+{
+    struct api_request *req = catch_up->data;
+    if (status != 0) {
+        api_error(req, 503, "unavailable",
+                  "this node does not reach the others, so its data may be outdated");
+    }
+    api_resume(req);
+}
+
+static void catch_up_partition(struct api_request *req, enum view_topic topic, uint32_t partition)
+{
+    struct view_catch_up *catch_up = api_alloc(req, sizeof(*catch_up));
+    if (catch_up == NULL || !api_wait(req)) {
+        return;
+    }
+    *catch_up = (struct view_catch_up){.data = req, .patience_ms = CATCH_UP_MS};
+    int rc = views_catch_up_partition(req->views, topic, partition, catch_up, on_caught_up);
+    if (rc != 0) {
+        on_caught_up(catch_up, rc);
+    }
+}
+
+void api_catch_up(struct api_request *req, enum view_topic topic, const char *key)
+{
+    if (key != NULL) {
+        catch_up_partition(req, topic, views_partition(req->views, topic, key));
+        return;
+    }
+    for (uint32_t i = 0; i < views_partitions(req->views, topic); i++) {
+        catch_up_partition(req, topic, i);
+    }
+}
+
+/* --- The topic `private` --- */
+
+static void release_record(void *record)
+{
+    weir__private_record__free_unpacked(record, NULL);
+}
+
+Weir__PrivateRecord *api_private(struct api_request *req, Weir__PrivateRecord__BodyCase kind,
+                                 const char *name)
+{
+    Weir__PrivateRecord *record = NULL;
+    int rc = private_get(req->views, kind, name, &record);
+    if (rc != WEIR_ENOTFOUND) {
+        (void)api_check(req, rc, "personal data");
+    }
+    return api_own(req, record, release_record);
+}
+
+void api_erase_private(struct api_request *req, Weir__PrivateRecord__BodyCase kind,
+                       const char *name)
+{
+    union record_body empty;
+    api_submit(req, "personal data", VIEW_PRIVATE, name,
+               record_body_init(&empty, VIEW_PRIVATE, kind), 0);
+}
+
+Weir__PrivateRecord *api_personal(struct api_request *req, Weir__PrivateRecord__BodyCase kind)
+{
+    char name[ACCOUNT_PRIVATE_NAME];
+    account_private_name(req->user.name, req->user.credential, name);
+    return api_private(req, kind, name);
+}
+
+void api_put_personal(struct api_request *req, const ProtobufCMessage *body)
+{
+    char name[ACCOUNT_PRIVATE_NAME];
+    account_private_name(req->user.name, req->user.credential, name);
+    api_submit(req, "personal data", VIEW_PRIVATE, name, body, 0);
+}
+
+void api_erase_personal(struct api_request *req, Weir__PrivateRecord__BodyCase kind)
+{
+    union record_body empty;
+    api_put_personal(req, record_body_init(&empty, VIEW_PRIVATE, kind));
+}

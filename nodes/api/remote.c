@@ -1,0 +1,113 @@
+/* Requests that wait for a provider or for another node. */
+#include <errno.h>
+#include <stdarg.h>
+#include <stdio.h>
+
+#include "base/logging.h"
+#include "nodes/api/request.h"
+
+#define FETCH_MS       8000
+#define ASK_MS         1000 /* a node that takes longer counts as down: a person waits */
+#define ASK_ANSWER_MAX 65536
+
+static json_t *parse(struct api_request *req, const uint8_t *data, size_t len)
+{
+    return api_own_json(req, json_loadb((const char *)data, len, 0, NULL));
+}
+
+/* --- Providers --- */
+
+struct transfer *api_transfer(struct api_request *req, const char *fmt, ...)
+{
+    struct transfer *t = req->answered ? NULL : transfer_new(req->api->providers, 0);
+    va_list args;
+    if (t == NULL) {
+        (void)api_check(req, WEIR_ENOMEM, "provider");
+        return NULL;
+    }
+    va_start(args, fmt);
+    (void)vsnprintf(t->url, sizeof(t->url), fmt, args);
+    va_end(args);
+    t->data = req;
+    t->timeout_ms = FETCH_MS;
+    return t;
+}
+
+static void on_fetched(struct transfer *t)
+{
+    struct api_request *req = t->data;
+    if (t->error != 0) {
+        log_warn("fetch_failed", "url=\"%s\" reason=\"%s\"", t->url, t->reason);
+    }
+    req->remote_status = t->error != 0 ? t->error : (int)t->status;
+    req->remote = parse(req, t->answer.data, t->answer.len);
+    api_resume(req);
+}
+
+void api_fetch(struct api_request *req, struct transfer *t)
+{
+    req->remote = NULL;
+    req->remote_status = transfer_start(t, on_fetched);
+    if (req->remote_status == 0 && !api_wait(req)) {
+        transfer_cancel(t);
+    }
+}
+
+/* --- Nodes --- */
+
+struct question {
+    struct api_request *req;
+    api_ask_cb cb;
+    void *data;
+};
+
+static void on_answered(void *data, int status, struct http_body *body)
+{
+    const struct question *q = data;
+    json_t *json = status == 200 && body != NULL ? parse(q->req, body->data, body->len) : NULL;
+    q->req->remote_status = status;
+    q->req->remote = json;
+    if (q->cb != NULL) {
+        q->cb(q->data, status, json);
+    }
+    api_resume(q->req);
+}
+
+void api_ask(struct api_request *req, const struct config_node *node, const char *path,
+             api_ask_cb cb, void *data)
+{
+    const struct config_address *at = config_internal(req->node->config, node);
+    struct question *q = api_alloc(req, sizeof(*q));
+    struct http_call *call = NULL;
+    char headers[300];
+    if (q == NULL || !api_wait(req)) {
+        return;
+    }
+    *q = (struct question){req, cb, data};
+    (void)snprintf(headers, sizeof(headers), "X-Weir-Secret: %s\r\n", req->node->config->secret);
+    const struct http_call_options options = {.method = "GET",
+                                              .host = at->host,
+                                              .port = at->port,
+                                              .path = path,
+                                              .headers = headers,
+                                              .timeout_ms = ASK_MS,
+                                              .response_max = ASK_ANSWER_MAX};
+    int rc = http_call(req->node->http_client, &options, on_answered, q, &call, NULL);
+    if (rc != 0) {
+        on_answered(q, rc, NULL);
+    }
+}
+
+const char *api_ask_reason(int status)
+{
+    if (status == WEIR_ETIMEOUT) {
+        return "it does not answer; check the machine and its network";
+    }
+    if (status == -ECONNREFUSED) {
+        return "weir does not run there; start it";
+    }
+    if (status > 0) {
+        return "it has no figures: it runs another version, or not the role api";
+    }
+    return error_name(status);
+}

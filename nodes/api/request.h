@@ -1,0 +1,199 @@
+/* A request to the API, from its route to its answer.
+ *
+ * An endpoint is a list of steps. A step may answer, start waits, and put more steps in front of
+ * the remaining ones. The next step runs when all waits are over:
+ *
+ *     static void put_follow(struct api_request *req)
+ *     {
+ *         API_STEPS(req, reply_followers);
+ *         api_submit(req, "follow", VIEW_ACCOUNTS, req->who.user, &follow.base, ACCEPT(DUPLICATE));
+ *     }
+ *
+ * The first answer counts, and ends the request: no step runs after it, and waits are refused. So a
+ * step can read all its members, and test req->answered once. Without an answer, the last step is
+ * followed by the prepared one.
+ *
+ * The request owns its memory, and outlives its client: a change that has begun is completed. Loop
+ * thread. */
+#ifndef NODES_API_REQUEST_H
+#define NODES_API_REQUEST_H
+
+#include <jansson.h>
+
+#include "base/scheduler.h"
+#include "nodes/api/api.h"
+#include "proto/accounts.pb-c.h"
+#include "views/accounts/accounts.h"
+#include "views/accounts/private.h"
+
+#define API_WAITING_MAX 1024 /* requests; more get 503 */
+#define API_STEPS_MAX   32
+
+struct api_who {
+    char user[NAME_LEN_MAX + 1]; /* "": the cluster secret */
+    enum account_role role;      /* in the channel, else in the cluster */
+    bool session;                /* a log-in, not a token of a program */
+    uint8_t token[ACCOUNT_HASH_SIZE];
+};
+
+typedef void (*api_step)(struct api_request *req);
+struct api_request {
+    struct api *api;
+    const struct node *node;
+    struct views *views;
+    const struct endpoint *endpoint;
+    struct http_exchange *ex;                          /* NULL: answered, or disconnected */
+    char name[NAME_LEN_MAX + 1], id[ENDPOINT_ID_SIZE]; /* NAME and ID of the path */
+    struct api_who who;                                /* unless the endpoint is for anyone */
+    json_t *body;             /* an object, if the endpoint takes members */
+    struct account_user user; /* that the request is about: api_find_user */
+    void *state;              /* of the endpoint's steps: api_state */
+    json_t *prepared;         /* api_prepare */
+    bool answered;
+    const char *error_page; /* not NULL: a browser is sent there instead of getting status 5xx */
+    bool tolerant;          /* the main change is made: errors of further records are only logged */
+
+    enum verdict verdict; /* of the last record */
+    int remote_status;    /* of the last api_fetch or api_ask: HTTP, or an error */
+    json_t *remote;       /* its answer; may be NULL */
+
+    /* Internals */
+    api_step steps[API_STEPS_MAX]; /* a stack */
+    unsigned n_steps, n_waits;
+    bool running, sleeping;
+    struct list link, possessions;
+    struct work sleep;
+    int prepared_status;
+};
+
+/* --- Steps (request.c) --- */
+
+/* They run in this order, before the remaining ones. */
+#define API_STEPS(req, ...) api_push_steps(req, (const api_step[]){__VA_ARGS__, NULL})
+void api_push_steps(struct api_request *req, const api_step *steps);
+/* Creates the request, and runs it. */
+void api_request_run(const struct endpoint_call *call, api_step first);
+/* Ends all sleeps, for the end of the role. */
+void api_requests_wake(struct api *api);
+
+/* Begins a wait, which api_resume ends. False: the request was answered, now or before. */
+bool api_wait(struct api_request *req);
+void api_resume(struct api_request *req);
+/* Waits for this time, and for the loop's budget (base/scheduler.h). A disconnect ends it early. */
+void api_sleep(struct api_request *req, uint64_t us);
+void api_wake(struct api_request *req);
+
+/* Zeroed memory, which is wiped and freed with the request. NULL: it was answered. */
+void *api_alloc(struct api_request *req, size_t size);
+/* The same, as req->state. */
+void *api_state(struct api_request *req, size_t size);
+/* Releases the thing with the request. NULL: `thing` is, or it was released now and the request
+ * answered. */
+void *api_own(struct api_request *req, void *thing, void (*release)(void *thing));
+json_t *api_own_json(struct api_request *req, json_t *json);
+
+/* --- Answers (reply.c) --- */
+
+/* All of them own their JSON. NULL (out of memory) is answered with 500. */
+void api_reply(struct api_request *req, int status, json_t *json);
+/* With more header lines, and only for this site's own pages. */
+void api_reply_with(struct api_request *req, int status, json_t *json, const char *headers);
+/* 200, or the error `rc` of the query that made the JSON. */
+void api_reply_query(struct api_request *req, int rc, const char *what, json_t *json);
+/* The answer after the last step. */
+void api_prepare(struct api_request *req, int status, json_t *json);
+/* 303. `headers` as above. */
+void api_redirect(struct api_request *req, const char *location, const char *headers);
+/* For other answers: the caller must answer the exchange. NULL: there is none any more. */
+struct http_exchange *api_take_exchange(struct api_request *req);
+
+/* {"error": code, "message": text} */
+void api_error(struct api_request *req, int status, const char *code, const char *fmt, ...)
+    __attribute__((format(printf, 4, 5)));
+/* The same after a delay, instead of the remaining steps. */
+void api_error_later(struct api_request *req, uint64_t us, int status, const char *code,
+                     const char *text);
+/* Answers an error code with its HTTP error. True: the request is not answered. */
+bool api_check(struct api_request *req, int rc, const char *what);
+/* Answers with req->verdict. */
+void api_rejected(struct api_request *req, const char *what);
+
+/* --- Reading the request (members.c) --- */
+
+/* Sets req->body. An absent body is an empty object. */
+void api_parse_body(struct api_request *req);
+/* True for a member that is neither absent nor null. */
+bool api_has(const struct api_request *req, const char *name);
+/* True if the body has no members but these; each stands between blanks. */
+bool api_has_only(const struct api_request *req, const char *names);
+/* A member, or `otherwise`; a text without `otherwise` is required. A wrong one is answered with
+ * 400, and gives "", 0 or false. Texts belong to the request. */
+const char *api_text(struct api_request *req, const char *name, const char *otherwise);
+uint32_t api_number(struct api_request *req, const char *name, uint32_t otherwise);
+bool api_flag(struct api_request *req, const char *name, bool otherwise);
+/* A list of up to `max` texts; returns their number. */
+size_t api_texts(struct api_request *req, const char *name, char **ret_texts, size_t max);
+/* A parameter of the query, from 0 to `max`. */
+uint64_t api_query_number(struct api_request *req, const char *name, uint64_t otherwise,
+                          uint64_t max);
+/* NULL: absent, or req->ex is. */
+const char *api_query(struct api_request *req, const char *name);
+const char *api_header(const struct api_request *req, const char *name);
+/* A name as people type it: without blanks around it, and in lower case. "" if it can be none. */
+void api_name_parse(const char *given, char ret_name[NAME_LEN_MAX + 1]);
+
+/* --- The views and the log (records.c) --- */
+
+/* These four: false if the request is answered. Sets req->user. */
+bool api_find_user(struct api_request *req, const char *name);
+bool api_find_self(struct api_request *req);
+/* NAME of the path; ret_channel may be NULL. */
+bool api_find_channel(struct api_request *req, struct account_channel *ret_channel);
+/* Answers 503 until all nodes know this level of rules. */
+bool api_require_rules(struct api_request *req, enum view_topic topic, const char *key,
+                       uint32_t level);
+/* The author for a record: the user, or "operator" for the cluster secret. */
+char *api_author(struct api_request *req);
+int64_t api_now_ms(const struct api_request *req);
+
+/* Waits until this node has folded the record (views_submit_message). A verdict other than OK that
+ * is not among `accepted` is answered as an error about `what`. */
+#define ACCEPT(verdict) (1ull << VERDICT_##verdict)
+#define ACCEPT_ANY      UINT64_MAX
+void api_submit(struct api_request *req, const char *what, enum view_topic topic, const char *name,
+                const ProtobufCMessage *message, uint64_t accepted);
+/* Waits until this node has everything that was acknowledged under the key; NULL: in the topic. */
+void api_catch_up(struct api_request *req, enum view_topic topic, const char *key);
+
+/* The personal data of req->user. The record belongs to the request; NULL: none, or it was
+ * answered. */
+Weir__PrivateRecord *api_personal(struct api_request *req, Weir__PrivateRecord__BodyCase kind);
+void api_put_personal(struct api_request *req, const ProtobufCMessage *body);
+void api_erase_personal(struct api_request *req, Weir__PrivateRecord__BodyCase kind);
+/* The same for any name in the topic `private`. */
+Weir__PrivateRecord *api_private(struct api_request *req, Weir__PrivateRecord__BodyCase kind,
+                                 const char *name);
+void api_erase_private(struct api_request *req, Weir__PrivateRecord__BodyCase kind,
+                       const char *name);
+
+/* --- Other servers (remote.c); both set req->remote_status and req->remote --- */
+
+/* A transfer to a provider, for api_fetch. NULL: it was answered. */
+struct transfer *api_transfer(struct api_request *req, const char *fmt, ...)
+    __attribute__((format(printf, 2, 3)));
+void api_fetch(struct api_request *req, struct transfer *transfer);
+/* A GET at a node's /internal/. With `cb`, several may run at once; `json` may be NULL. */
+typedef void (*api_ask_cb)(void *data, int status, json_t *json);
+void api_ask(struct api_request *req, const struct config_node *node, const char *path,
+             api_ask_cb cb, void *data);
+/* Why a node gave no answer, for people. */
+const char *api_ask_reason(int status);
+
+/* --- Rights (auth.c) --- */
+
+extern const struct endpoint_runner api_runner;
+bool api_has_right(const struct api_request *req, enum api_right right);
+/* False for a request of another site's page, which was answered with 403. */
+bool api_require_own_origin(struct api_request *req);
+
+#endif

@@ -1,0 +1,184 @@
+#include "nodes/common/endpoint.h"
+
+#include <ctype.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define CAPITALS    "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
+#define PATTERN_MAX 96
+
+struct route {
+    void *role;
+    const struct endpoint *endpoint;
+    const struct endpoint_runner *runner;
+};
+
+const char *api_right_name(enum api_right right)
+{
+    static const char *const names[] = {
+        [API_ANYONE] = "anyone",       [API_USER] = "user",         [API_VIP] = "vip",
+        [API_MODERATOR] = "moderator", [API_EDITOR] = "editor",     [API_OWNER] = "owner",
+        [API_STAFF] = "staff",         [API_OPERATOR] = "operator",
+    };
+    return names[right];
+}
+
+/* --- Requests --- */
+
+/* People also type names with capitals. False: the word is empty or too long. */
+static bool copy_lower(const char *word, size_t len, char *out, size_t size)
+{
+    if (len == 0 || len >= size) {
+        return false;
+    }
+    for (size_t i = 0; i < len; i++) {
+        out[i] = (char)tolower((unsigned char)word[i]);
+    }
+    return true;
+}
+
+/* The router has matched the path with the row. */
+static bool parse_arguments(const char *path, struct endpoint_call *call)
+{
+    bool valid = true;
+    for (const char *word = call->endpoint->path; valid && *word == '/';
+         word += strcspn(word, "/")) {
+        size_t len = strcspn(++path, "/");
+        word++;
+        if (strncmp(word, "NAME", strlen("NAME")) == 0) {
+            valid = copy_lower(path, len, call->name, sizeof(call->name));
+        } else if (strncmp(word, "ID", strlen("ID")) == 0) {
+            valid = copy_lower(path, len, call->id, sizeof(call->id));
+        }
+        path += len;
+    }
+    return valid;
+}
+
+static bool admit(void *data, struct http_exchange *ex)
+{
+    const struct route *route = data;
+    return route->runner->admit(route->role, route->endpoint, ex);
+}
+
+static void handle(void *data, struct http_exchange *ex)
+{
+    static const char unknown[] = "{\"error\":\"not_found\",\"message\":\"no such resource\"}";
+    const struct route *route = data;
+    struct endpoint_call call = {.role = route->role, .endpoint = route->endpoint, .ex = ex};
+    size_t body_len = 0;
+    (void)http_request_body(ex, &body_len);
+    /* The server has asked already if there is a body. */
+    if (route->endpoint->right != API_ANYONE && body_len == 0 && !admit(data, ex)) {
+        return;
+    }
+    if (!parse_arguments(http_path(ex), &call)) {
+        http_respond(ex, 404, "application/json", HTTP_OPEN,
+                     http_body_copy(unknown, strlen(unknown)));
+    } else if (route->endpoint->serve != NULL) {
+        route->endpoint->serve(&call);
+    } else {
+        route->runner->run(&call);
+    }
+}
+
+bool endpoint_page_parse(struct http_exchange *ex, uint64_t max, struct endpoint_page *page)
+{
+    int rc = http_query_number(ex, "limit", 10, max, &page->limit);
+    page->after = http_query(ex, "after");
+    page->given = rc != WEIR_ENOTFOUND || page->after != NULL;
+    return rc == WEIR_ENOTFOUND || (rc == 0 && page->limit > 0);
+}
+
+/* --- Routes --- */
+
+static void make_pattern(const char *path, char ret_pattern[PATTERN_MAX])
+{
+    size_t n = 0;
+    while (*path != '\0' && n + 1 < PATTERN_MAX) {
+        size_t parameter = strspn(path, CAPITALS);
+        ret_pattern[n++] = parameter > 0 ? '*' : *path;
+        path += parameter > 0 ? parameter : 1;
+    }
+    ret_pattern[n] = '\0';
+}
+
+static size_t body_max(const struct endpoint *e)
+{
+    if (e->takes[0] != '(') {
+        return ENDPOINT_BODY_MAX;
+    }
+    return e->right == API_ANYONE ? ENDPOINT_WEBHOOK_MAX : ENDPOINT_FILE_MAX;
+}
+
+static int add_route(const struct node *node, struct route *route, struct error *err)
+{
+    const struct endpoint *e = route->endpoint;
+    bool is_public = e->right == API_ANYONE && strcmp(e->method, "GET") == 0;
+    char pattern[PATTERN_MAX];
+    make_pattern(e->path, pattern);
+    const struct http_route http = {
+        .method = e->method,
+        .path = pattern,
+        .body_max = body_max(e),
+        .handler = handle,
+        .data = route,
+        .admit = e->right == API_ANYONE ? NULL : admit,
+        .open = is_public,
+        .metered = is_public,
+    };
+    return node_routes(node, &http, 1, err);
+}
+
+int endpoints_add(const struct node *node, const struct endpoint *const *tables, void *role,
+                  const struct endpoint_runner *runner, void **ret_routes, struct error *err)
+{
+    size_t n = 1;
+    int rc = 0;
+    ENDPOINT_FOREACH(e, tables)
+    {
+        n++;
+    }
+    struct route *route = calloc(n, sizeof(*route));
+    *ret_routes = route;
+    if (route == NULL) {
+        return error_set(err, WEIR_ENOMEM, "routes: out of memory");
+    }
+    ENDPOINT_FOREACH(e, tables)
+    {
+        if (rc == 0 && (e->run != NULL || e->serve != NULL)) {
+            *route = (struct route){.role = role, .endpoint = e, .runner = runner};
+            rc = add_route(node, route++, err);
+        }
+    }
+    return rc;
+}
+
+/* --- Markdown --- */
+
+static void print_right(const struct role *role, enum api_right right)
+{
+    bool any = false;
+    ENDPOINT_FOREACH(e, role->endpoints)
+    {
+        const char *quote = e->takes[0] != '\0' ? "`" : "";
+        if (e->right != right) {
+            continue;
+        }
+        if (!any && role->bit == CONFIG_ROLE_API) {
+            printf("\n| %s | takes | |\n|---|---|---|\n", api_right_name(right));
+        } else if (!any) {
+            printf("\n| anyone, at %s | takes | |\n|---|---|---|\n", role->served_at);
+        }
+        any = true;
+        printf("| `%s %s` | %s%s%s | %s |\n", e->method, e->path, quote, e->takes, quote, e->about);
+    }
+}
+
+void endpoints_print(const struct role *role)
+{
+    for (unsigned right = 0; right < API_RIGHTS; right++) {
+        print_right(role, (enum api_right)right);
+    }
+}

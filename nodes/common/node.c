@@ -1,0 +1,34 @@
+/* Small services for all roles. */
+#include <stdlib.h>
+
+#include "nodes/common/role.h"
+
+uint32_t node_rank(const struct node *node, uint64_t turn)
+{
+    uint32_t members = 1, before = 0;
+    for (uint32_t i = 0; i < node->config->n_nodes; i++) {
+        const struct config_node *other = &node->config->nodes[i];
+        if (other->standing != CONFIG_NODE_GONE && other->id != node->self->id) {
+            members++;
+            before += other->id < node->self->id;
+        }
+    }
+    return (before + members - (uint32_t)(turn % members)) % members;
+}
+
+static void free_submit(struct view_submit *submit, int status, enum verdict verdict)
+{
+    (void)status;
+    (void)verdict;
+    free(submit);
+}
+
+void node_submit_detached(const struct node *node, enum view_topic topic, const char *name,
+                          const struct ProtobufCMessage *message)
+{
+    struct view_submit *submit = calloc(1, sizeof(*submit));
+    if (submit != NULL &&
+        views_submit_message(node->views, topic, name, message, submit, free_submit) != 0) {
+        free(submit);
+    }
+}

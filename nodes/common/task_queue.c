@@ -1,0 +1,565 @@
+#include "nodes/common/task_queue.h"
+
+#include <assert.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "base/backoff.h"
+#include "proto/messages.h"
+
+#define RANK_MS      50   /* between the claims of two nodes */
+#define RETRY_MS     1000 /* after an error of the log, or while the views lag */
+#define RETRY_MAX_MS 512000
+#define WAIT_MAX_MS  60000 /* the wall clock may jump */
+#define PERCENT_MS   900
+#define RENEWALS     4 /* in one lease */
+
+struct task_queue {
+    const struct node *node;
+    const struct task_work *work;
+    void *owner;
+    struct map tasks;
+    struct list ready;
+    unsigned n_running; /* from the claim to the report of the end */
+    struct view_listener listener;
+    struct env_timer timer;
+    bool loaded;
+    void (*freed)(void *data); /* not NULL: it closes */
+    void *freed_data;
+};
+
+static void on_task_timer(struct env_timer *timer);
+static void on_queue_timer(struct env_timer *timer);
+
+static uint64_t now_ns(const struct task *t)
+{
+    return env_now_ns(t->node->env);
+}
+
+static uint64_t since_ms(const struct task *t, uint64_t then_ns)
+{
+    return (now_ns(t) - then_ns) / 1000000;
+}
+
+static uint64_t rank_of(const struct task *t)
+{
+    return node_rank(t->node, t->id);
+}
+
+static bool needs_claim(const struct task *t)
+{
+    return views_support(t->node->views, VIEW_LIFECYCLE, t->channel,
+                         task_level(t->queue->work->kind));
+}
+
+static int copy_stored(void *data, const Weir__Task *stored)
+{
+    struct task *t = data;
+    t->stored.erases = stored->erases;
+    t->stored.again = stored->again;
+    t->stored.failures = stored->failures;
+    t->stored.epoch = stored->epoch;
+    t->stored.due_ms = stored->due_ms;
+    (void)snprintf(t->stored.subject, sizeof(t->stored.subject), "%s", stored->subject);
+    return 0;
+}
+
+static int read_stored(struct task *t)
+{
+    int rc = task_find(t->node->views, t->queue->work->kind, t->channel, t->id, copy_stored, t);
+    t->stored.exists = rc == 0;
+    if (rc == WEIR_ENOTFOUND) {
+        t->stored.epoch = t->stored.due_ms = 0;
+        return 0;
+    }
+    return rc;
+}
+
+/* --- Waiting --- */
+
+static void task_free(struct task *t)
+{
+    map_remove(&t->queue->tasks, &t->in_map);
+    list_remove(&t->link);
+    env_timer_close(&t->timer);
+    env_timer_close(&t->retry);
+    free(t);
+}
+
+static void wait_for(struct task *t, uint64_t ms)
+{
+    t->phase = TASK_WAITING;
+    env_timer_start(&t->timer, (MIN(ms, WAIT_MAX_MS) + rank_of(t) * RANK_MS) * 1000, on_task_timer);
+}
+
+static int64_t ms_until_due(const struct task *t)
+{
+    if (needs_claim(t)) {
+        return t->stored.due_ms - env_wall_ms(t->node->env);
+    }
+    uint64_t due_ms = MAX(t->queue->work->unclaimed_ms * (rank_of(t) + 1), t->wait_ms);
+    return (int64_t)due_ms - (int64_t)since_ms(t, t->offered_ns);
+}
+
+/* False: it waits again, or is freed. */
+static bool is_due(struct task *t)
+{
+    const struct task_work *work = t->queue->work;
+    if (!views_current(t->node->views) || read_stored(t) != 0) {
+        wait_for(t, RETRY_MS);
+        return false;
+    }
+    bool wanted = work->wanted != NULL ? work->wanted(t) : t->stored.exists;
+    if (!wanted || t->stored.due_ms == TASK_NEVER) {
+        task_free(t);
+        return false;
+    }
+    int64_t left_ms = ms_until_due(t);
+    if (left_ms > 0) {
+        wait_for(t, needs_claim(t) ? (uint64_t)left_ms : MIN((uint64_t)left_ms, RETRY_MS));
+    }
+    return left_ms <= 0;
+}
+
+static void free_when_idle(struct task_queue *q)
+{
+    void (*cb)(void *data) = q->freed;
+    void *data = q->freed_data;
+    if (q->tasks.n == 0) {
+        free(q);
+        cb(data);
+    }
+}
+
+/* Gives up its place among the running ones. */
+static void leave(struct task *t, uint64_t wait_ms)
+{
+    struct task_queue *q = t->queue;
+    assert(q->n_running > 0 && !t->reporting);
+    q->n_running--;
+    if (q->freed != NULL) {
+        task_free(t);
+        free_when_idle(q);
+        return;
+    }
+    wait_for(t, wait_ms);
+    env_timer_start(&q->timer, 0, on_queue_timer);
+}
+
+/* --- Running --- */
+
+static uint64_t renewal_ms(const struct task *t)
+{
+    const struct task_work *work = t->queue->work;
+    return work->percent != NULL ? PERCENT_MS : task_lease_ms(work->kind) / RENEWALS;
+}
+
+static void run(struct task *t, int64_t epoch)
+{
+    t->phase = TASK_RUNNING;
+    t->epoch = epoch;
+    t->aborted = t->late = false;
+    t->wait_ms = 0;
+    t->refusal = NULL;
+    env_timer_start(&t->timer, renewal_ms(t) * 1000, on_task_timer);
+    t->state = calloc(1, t->queue->work->state_size + 1);
+    if (t->state == NULL) {
+        task_end(t, WEIR_ENOMEM);
+    } else {
+        t->queue->work->start(t);
+    }
+}
+
+static void abort_run(struct task *t)
+{
+    if (t->aborted) {
+        return;
+    }
+    t->aborted = true;
+    if (t->next != NULL) {
+        return; /* `resume` ends it */
+    }
+    if (t->queue->work->abort != NULL) {
+        t->queue->work->abort(t);
+    } else {
+        task_end(t, WEIR_ECLOSED);
+    }
+}
+
+bool task_holds_lease(const struct task *t)
+{
+    return t->epoch == 0 || since_ms(t, t->confirmed_ns) < task_lease_ms(t->queue->work->kind) / 2;
+}
+
+void task_end(struct task *t, int status)
+{
+    assert(t->phase == TASK_RUNNING && t->next == NULL);
+    t->status = status;
+    if (t->state != NULL && t->queue->work->cleanup != NULL) {
+        t->queue->work->cleanup(t);
+    }
+    free(t->state);
+    t->state = NULL;
+    t->phase = TASK_REPORTING;
+    env_timer_start(&t->timer, 0, on_task_timer);
+}
+
+/* --- Steps in the log --- */
+
+void task_fill_step(const struct task *t, enum task_step what, Weir__TaskStep *step)
+{
+    const struct task_work *work = t->queue->work;
+    step->broadcast_id = t->id;
+    step->kind = work->kind;
+    step->step = what;
+    step->epoch = what == TASK_CLAIM ? 0 : t->epoch;
+    if (t->phase == TASK_RUNNING && work->percent != NULL) {
+        step->percent = work->percent(t);
+    }
+}
+
+static void on_claimed(struct task *t, bool accepted)
+{
+    if (accepted && t->queue->freed == NULL) {
+        (void)read_stored(t); /* another node may have ended it before this claim */
+        run(t, t->report.offset);
+    } else {
+        leave(t, accepted ? 0 : RETRY_MS);
+    }
+}
+
+static void on_end_reported(struct task *t, int status, enum verdict verdict)
+{
+    /* Uploads after the end of a lease may have overtaken an erasure: ask for another one. */
+    bool late =
+        status == 0 && verdict != VERDICT_OK && !t->late && t->queue->work->kind == TASK_BUCKET;
+    if (t->queue->freed != NULL || (status == 0 && !late)) {
+        leave(t, 0);
+        return;
+    }
+    t->late = t->late || late;
+    env_timer_start(&t->timer, late ? 0 : RETRY_MS * 1000, on_task_timer);
+}
+
+static void on_reported(struct view_submit *submit, int status, enum verdict verdict)
+{
+    struct task *t = submit->data;
+    bool accepted = status == 0 && verdict == VERDICT_OK;
+    t->reporting = false;
+    if (accepted) {
+        t->confirmed_ns = t->reported_ns;
+    }
+    if (t->reported == TASK_CLAIM) {
+        on_claimed(t, accepted);
+    } else if (t->reported != TASK_PROGRESS) {
+        on_end_reported(t, status, verdict);
+    } else if (t->phase == TASK_REPORTING) { /* the end has waited for this renewal */
+        env_timer_start(&t->timer, 0, on_task_timer);
+    }
+}
+
+static void report(struct task *t, enum task_step what, const char *error)
+{
+    Weir__TaskStep step = WEIR__TASK_STEP__INIT;
+    task_fill_step(t, what, &step);
+    step.error = message_text(error);
+    step.wait_ms = what == TASK_FAILED ? t->wait_ms : 0;
+    t->reported = what;
+    t->reported_ns = now_ns(t);
+    t->reporting = true;
+    int rc = views_submit_message(t->node->views, VIEW_LIFECYCLE, t->channel, &step.base,
+                                  &t->report, on_reported);
+    if (rc != 0) {
+        on_reported(&t->report, rc, VERDICT_OK);
+    }
+}
+
+static void end_unclaimed(struct task *t)
+{
+    t->offered_ns = now_ns(t);
+    if (t->status != 0) {
+        uint64_t pause_ms = backoff(RETRY_MS, t->stored.failures++, RETRY_MAX_MS);
+        t->wait_ms = (uint32_t)MAX(t->wait_ms, pause_ms);
+    }
+    leave(t, 0);
+}
+
+static void report_end(struct task *t)
+{
+    if (t->epoch == 0 || t->queue->freed != NULL) {
+        end_unclaimed(t);
+    } else if (t->late) {
+        report(t, TASK_REQUEST, "");
+    } else if (t->status == 0) {
+        report(t, TASK_DONE, "");
+    } else if (t->refusal != NULL) {
+        report(t, TASK_REFUSED, t->refusal);
+    } else {
+        report(t, TASK_FAILED, error_name(t->status));
+    }
+}
+
+static void renew(struct task *t)
+{
+    if (t->epoch == 0) {
+        return;
+    }
+    uint64_t age_ms = since_ms(t, t->reported_ns), interval_ms = renewal_ms(t);
+    uint64_t next_ms = age_ms < interval_ms ? interval_ms - age_ms : interval_ms;
+    env_timer_start(&t->timer, next_ms * 1000, on_task_timer);
+    if (read_stored(t) == 0 && (t->stored.epoch != t->epoch || t->stored.again)) {
+        abort_run(t);
+    }
+    if (t->phase == TASK_RUNNING && !t->reporting && age_ms >= interval_ms &&
+        t->queue->freed == NULL) {
+        report(t, TASK_PROGRESS, "");
+    }
+}
+
+static void begin(struct task *t)
+{
+    t->queue->n_running++;
+    if (needs_claim(t)) {
+        t->phase = TASK_CLAIMING;
+        report(t, TASK_CLAIM, "");
+    } else {
+        run(t, 0);
+    }
+}
+
+static void on_task_timer(struct env_timer *timer)
+{
+    struct task *t = timer->data;
+    struct task_queue *q = t->queue;
+    if (t->phase == TASK_RUNNING) {
+        renew(t);
+    } else if (t->phase == TASK_REPORTING && !t->reporting) {
+        report_end(t);
+    } else if (t->phase == TASK_WAITING && is_due(t)) {
+        if (q->n_running < q->work->running_max && list_empty(&q->ready)) {
+            begin(t);
+        } else {
+            t->phase = TASK_READY;
+            list_push_back(&q->ready, &t->link);
+        }
+    }
+}
+
+/* --- Records of the work --- */
+
+static void resume(struct task *t, int status)
+{
+    task_step_cb next = t->next;
+    t->next = NULL;
+    bytes_close(&t->record);
+    if (status != 0 || t->aborted) {
+        task_end(t, status != 0 ? status : WEIR_ECLOSED);
+    } else {
+        next(t);
+    }
+}
+
+static void send_record(struct env_timer *retry);
+
+static void on_written(struct view_submit *submit, int status, enum verdict verdict)
+{
+    struct task *t = submit->data;
+    t->write_verdict = verdict;
+    if (status == 0 || t->aborted) {
+        resume(t, status);
+    } else {
+        env_timer_start(&t->retry, RETRY_MS * 1000, send_record);
+    }
+}
+
+static void send_record(struct env_timer *retry)
+{
+    struct task *t = retry->data;
+    int rc = t->aborted ? WEIR_ECLOSED : bytes_error(&t->record);
+    if (rc != 0) {
+        resume(t, rc);
+        return;
+    }
+    rc = views_submit(t->node->views, t->topic, t->key, t->record.data, t->record.len, &t->write,
+                      on_written);
+    if (rc != 0) {
+        on_written(&t->write, rc, VERDICT_OK);
+    }
+}
+
+void task_write_packed(struct task *t, enum view_topic topic, const char *key, struct bytes *record,
+                       task_step_cb next)
+{
+    assert(t->phase == TASK_RUNNING && t->next == NULL);
+    t->next = next;
+    t->topic = topic;
+    t->record = *record;
+    bytes_init(record, record->max);
+    (void)snprintf(t->key, sizeof(t->key), "%s", key);
+    env_timer_start(&t->retry, 0, send_record);
+}
+
+void task_write(struct task *t, enum view_topic topic, const char *name,
+                const ProtobufCMessage *message, task_step_cb next)
+{
+    char key[RECORD_KEY_MAX];
+    struct bytes record;
+    bytes_init(&record, RECORD_BYTES_MAX);
+    record_pack(topic, name, message, &record, key);
+    task_write_packed(t, topic, key, &record, next);
+}
+
+static void on_caught_up(struct view_catch_up *catch_up, int status)
+{
+    resume(catch_up->data, status);
+}
+
+void task_catch_up(struct task *t, enum view_topic topic, const char *key, task_step_cb next)
+{
+    assert(t->phase == TASK_RUNNING && t->next == NULL);
+    t->next = next;
+    int rc = views_catch_up(t->node->views, topic, key, &t->catch_up, on_caught_up);
+    if (rc != 0) {
+        resume(t, rc);
+    }
+}
+
+/* --- The queue --- */
+
+static struct task *task_new(struct task_queue *q, const char *channel, uint64_t id, uint32_t hash)
+{
+    struct task *t = malloc(sizeof(*t));
+    if (t == NULL) {
+        return NULL;
+    }
+    *t = (struct task){.owner = q->owner, .node = q->node, .id = id, .queue = q};
+    t->timer.data = t->retry.data = t->report.data = t->write.data = t->catch_up.data = t;
+    (void)snprintf(t->channel, sizeof(t->channel), "%s", channel);
+    list_init(&t->link);
+    map_add(&q->tasks, &t->in_map, hash);
+    if (env_timer_init(q->node->env, &t->timer) != 0 ||
+        env_timer_init(q->node->env, &t->retry) != 0) {
+        task_free(t);
+        return NULL;
+    }
+    return t;
+}
+
+static struct task *find(const struct task_queue *q, const char *channel, uint64_t id,
+                         uint32_t hash)
+{
+    MAP_FIND(it, &q->tasks, hash)
+    {
+        struct task *t = container_of(it, struct task, in_map);
+        if (t->id == id && strcmp(t->channel, channel) == 0) {
+            return t;
+        }
+    }
+    return NULL;
+}
+
+int task_offer(struct task_queue *q, const char *channel, uint64_t id)
+{
+    uint32_t hash = map_hash(&id, sizeof(id));
+    struct task *t = find(q, channel, id, hash);
+    if (t == NULL) {
+        t = task_new(q, channel, id, hash);
+    }
+    if (t == NULL) { /* everything is offered again */
+        q->loaded = false;
+        env_timer_start(&q->timer, RETRY_MS * 1000, on_queue_timer);
+        return WEIR_ENOMEM;
+    }
+    t->offered_ns = now_ns(t);
+    if (t->phase == TASK_WAITING) {
+        wait_for(t, 0);
+    } else if (t->phase == TASK_RUNNING) {
+        env_timer_start(&t->timer, 0, on_task_timer);
+    }
+    return 0;
+}
+
+static int offer_stored(void *data, const Weir__Task *stored)
+{
+    return task_offer(data, stored->channel, stored->broadcast_id);
+}
+
+static bool load(struct task_queue *q)
+{
+    if (!views_ready(q->node->views) ||
+        tasks_each(q->node->views, q->work->kind, offer_stored, q) != 0) {
+        return false;
+    }
+    return q->work->load == NULL || q->work->load(q->owner) == 0;
+}
+
+static void on_queue_timer(struct env_timer *timer)
+{
+    struct task_queue *q = timer->data;
+    q->loaded = q->loaded || load(q);
+    if (!q->loaded) {
+        env_timer_start(timer, RETRY_MS * 1000 / 4, on_queue_timer);
+    }
+    while (q->n_running < q->work->running_max && !list_empty(&q->ready)) {
+        struct task *t = list_entry(list_pop(&q->ready), struct task, link);
+        if (is_due(t)) {
+            begin(t);
+        }
+    }
+}
+
+static void on_record(void *data, const struct view_event *event)
+{
+    struct task_queue *q = data;
+    const Weir__LifecycleRecord *record = event->record;
+    if (!q->loaded || event->verdict != VERDICT_OK ||
+        record->body_case != WEIR__LIFECYCLE_RECORD__BODY_TASK_STEP ||
+        record->task_step->kind != q->work->kind) {
+        return;
+    }
+    (void)task_offer(q, record->channel, record->task_step->broadcast_id);
+}
+
+int task_queue_new(const struct node *node, const struct task_work *work, void *owner,
+                   struct task_queue **ret_queue, struct error *err)
+{
+    struct task_queue *q = calloc(1, sizeof(*q));
+    if (q == NULL || env_timer_init(node->env, &q->timer) != 0) {
+        free(q);
+        return error_set(err, WEIR_ENOMEM, "tasks: out of memory");
+    }
+    q->node = node;
+    q->work = work;
+    q->owner = owner;
+    q->timer.data = q;
+    list_init(&q->ready);
+    q->listener = (struct view_listener){.data = q, .event = on_record};
+    views_listen(node->views, VIEW_LIFECYCLE, &q->listener);
+    env_timer_start(&q->timer, 0, on_queue_timer);
+    *ret_queue = q;
+    return 0;
+}
+
+void task_queue_free(struct task_queue *q, void (*cb)(void *data), void *data)
+{
+    if (q == NULL) {
+        cb(data);
+        return;
+    }
+    q->freed = cb;
+    q->freed_data = data;
+    views_unlisten(&q->listener);
+    env_timer_close(&q->timer);
+    MAP_FOREACH(it, &q->tasks)
+    {
+        struct task *t = container_of(it, struct task, in_map);
+        if (t->phase == TASK_WAITING || t->phase == TASK_READY) {
+            task_free(t);
+        } else if (t->phase == TASK_RUNNING) {
+            abort_run(t);
+        }
+    }
+    free_when_idle(q);
+}

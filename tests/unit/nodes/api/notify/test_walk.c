@@ -1,0 +1,195 @@
+/* Two nodes notify the followers of one broadcast. The test gives the result of each delivery. */
+#include "../../two_nodes.h"
+
+#include <string.h>
+
+#include "nodes/api/notify/notifier.h"
+#include "proto/accounts.pb-c.h"
+#include "views/accounts/private.h"
+
+#define FANS      3
+#define SENDS_MAX 16
+
+static const char *const fans[FANS] = {"ann", "bob", "eve"};
+static struct lifecycle_channel live = {.name = "star", .broadcast = {.id = 7}, .part_ms = 1};
+static struct api apis[2];
+static struct {
+    char recipient[PRIVATE_NAME_MAX + 1];
+    transfer_cb cb;
+    void *data;
+} sends[SENDS_MAX];
+static unsigned n_sends;
+
+const struct lifecycle_channel *__wrap_lifecycle_live(struct views *views, const char *channel);
+const struct lifecycle_channel *__wrap_lifecycle_live(struct views *views, const char *channel)
+{
+    (void)views;
+    return strcmp(channel, live.name) == 0 ? &live : NULL;
+}
+
+int __wrap_notify_send(struct notifier *n, const struct lifecycle_channel *channel,
+                       const char *recipient, transfer_cb cb, void *data, struct transfer **ret);
+int __wrap_notify_send(struct notifier *n, const struct lifecycle_channel *channel,
+                       const char *recipient, transfer_cb cb, void *data, struct transfer **ret)
+{
+    (void)n;
+    (void)channel;
+    (void)ret;
+    assert_true(n_sends < SENDS_MAX);
+    (void)snprintf(sends[n_sends].recipient, sizeof(sends[0].recipient), "%s", recipient);
+    sends[n_sends].cb = cb;
+    sends[n_sends++].data = data;
+    return 0;
+}
+
+static void answer(unsigned send, long status)
+{
+    struct transfer result = {.data = sends[send].data, .status = status};
+    sends[send].cb(&result);
+}
+
+static void put_user(const char *name)
+{
+    Weir__UserCreate user = WEIR__USER_CREATE__INIT;
+    user.name = user.display_name = message_text(name);
+    assert_int_equal(two_nodes_submit(VIEW_ACCOUNTS, name, &user.base), VERDICT_OK);
+}
+
+static void put_fan(const char *name)
+{
+    char key[PRIVATE_NAME_MAX + 1];
+    uint8_t content[] = "only read for a delivery";
+    Weir__FollowSet follow = WEIR__FOLLOW_SET__INIT;
+    Weir__PrivateDevice device = WEIR__PRIVATE_DEVICE__INIT;
+    put_user(name);
+    follow.user = message_text(name);
+    follow.channel = live.name;
+    follow.follow = true;
+    assert_int_equal(two_nodes_submit(VIEW_ACCOUNTS, name, &follow.base), VERDICT_OK);
+    (void)snprintf(key, sizeof(key), "%s.0123456789abcdef", name);
+    device.content = (ProtobufCBinaryData){sizeof(content), content};
+    assert_int_equal(two_nodes_submit(VIEW_PRIVATE, key, &device.base), VERDICT_OK);
+}
+
+static void start_node(unsigned i)
+{
+    apis[i] = (struct api){.node = &nodes[i]};
+    seal_init(&apis[i].seal, nodes[i].config);
+    assert_int_equal(notifier_new(&apis[i], &apis[i].notifier, NULL), 0);
+    assert_int_equal(notify_offer_live(apis[i].notifier, &live), 0);
+}
+
+static void stop_node(unsigned i)
+{
+    notifier_stop(apis[i].notifier);
+    RUN_UNTIL(apis[i].n_holds == 0);
+    notifier_free(apis[i].notifier);
+    apis[i].notifier = NULL;
+}
+
+static int setup(void **state)
+{
+    Weir__ChannelCreate channel = WEIR__CHANNEL_CREATE__INIT;
+    (void)state;
+    two_nodes_open(VIEW_RULES_8);
+    live.broadcast.started_ms = env_wall_ms(nodes[0].env);
+    put_user(live.name);
+    channel.name = channel.owner = live.name;
+    assert_int_equal(two_nodes_submit(VIEW_ACCOUNTS, live.name, &channel.base), VERDICT_OK);
+    for (unsigned i = 0; i < FANS; i++) {
+        put_fan(fans[i]);
+    }
+    n_sends = 0;
+    return 0;
+}
+
+static int teardown(void **state)
+{
+    (void)state;
+    stop_node(0);
+    stop_node(1);
+    two_nodes_close();
+    return 0;
+}
+
+/* Of the stored record; -1: all are notified. */
+static int n_open(void)
+{
+    Weir__PrivateRecord *r = NULL;
+    if (private_get(nodes[0].views, PRIVATE_BODY(LIVE), live.name, &r) != 0) {
+        return FANS;
+    }
+    int n = r->live->done ? -1 : (int)r->live->n_open;
+    weir__private_record__free_unpacked(r, NULL);
+    return n;
+}
+
+static int count(void *n, const Weir__PrivateRecord *record)
+{
+    (void)record;
+    ++*(unsigned *)n;
+    return 0;
+}
+
+static unsigned n_devices(void)
+{
+    unsigned n = 0;
+    assert_int_equal(private_each(nodes[0].views, PRIVATE_BODY(DEVICE), count, &n), 0);
+    return n;
+}
+
+static void followers__are_notified_by_one_of_two_nodes(void **state)
+{
+    (void)state;
+    start_node(0);
+    start_node(1);
+    RUN_UNTIL(n_sends == FANS);
+    answer(0, 201);
+    answer(1, 403);
+    answer(2, 410);
+    RUN_UNTIL(n_open() == -1 && n_devices() == FANS - 1);
+    assert_int_equal(n_sends, FANS);
+}
+
+static void failing_service__delays_only_its_recipient(void **state)
+{
+    (void)state;
+    start_node(0);
+    RUN_UNTIL(n_sends == FANS);
+    answer(0, 503);
+    answer(1, 201);
+    answer(2, 201);
+    RUN_UNTIL(n_open() == -1);
+    RUN_UNTIL(n_sends == FANS + 1);
+    assert_string_equal(sends[FANS].recipient, sends[0].recipient);
+    answer(FANS, 201);
+}
+
+static void next_node__continues_with_those_who_were_not_notified(void **state)
+{
+    (void)state;
+    start_node(0);
+    RUN_UNTIL(n_sends == FANS);
+    answer(0, 201);
+    answer(1, 201);
+    RUN_UNTIL(n_open() == 1);
+    stop_node(0);
+    start_node(1);
+    RUN_UNTIL(n_sends == FANS + 1);
+    assert_string_equal(sends[FANS].recipient, sends[2].recipient);
+    answer(FANS, 201);
+    RUN_UNTIL(n_open() == -1);
+    assert_int_equal(n_sends, FANS + 1);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(followers__are_notified_by_one_of_two_nodes),
+        TEST(failing_service__delays_only_its_recipient),
+        TEST(next_node__continues_with_those_who_were_not_notified),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

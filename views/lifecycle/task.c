@@ -1,0 +1,203 @@
+#include "views/lifecycle/task.h"
+
+#include <assert.h>
+#include <sys/param.h>
+
+#include "base/backoff.h"
+#include "proto/messages.h"
+#include "views/recording/priv.h"
+#include "views/text.h"
+
+#define RETRY_FIRST_MS 1000
+#define RETRY_MAX_MS   512000
+
+/* Part of the fold rules: a row never changes. */
+static const struct {
+    uint32_t level, lease_ms;
+} kinds[TASK_KINDS] = {
+    [TASK_EXPORT] = {VIEW_RULES_7, 10000},
+    [TASK_BUCKET] = {VIEW_RULES_7, 10000},
+    /* Longer than a transfer, so that a node that is cut off ends it first. */
+    [TASK_MAIL] = {VIEW_RULES_8, 40000},
+    [TASK_NOTIFY] = {VIEW_RULES_8, 20000},
+    [TASK_NOTIFY_AGAIN] = {VIEW_RULES_8, 40000},
+    [TASK_RETENTION] = {VIEW_RULES_8, 10000},
+    [TASK_BRIDGE] = {VIEW_RULES_8, 2000},
+};
+
+uint32_t task_lease_ms(enum task_kind kind)
+{
+    return kinds[kind].lease_ms;
+}
+
+uint32_t task_level(enum task_kind kind)
+{
+    return kinds[kind].level;
+}
+
+/* --- State --- */
+
+static void kind_key(struct view_key *k, enum task_kind kind)
+{
+    view_key_begin(k, 'w', "");
+    view_key_number(k, kind);
+}
+
+static void task_key(struct view_key *k, enum task_kind kind, const char *channel, uint64_t id)
+{
+    kind_key(k, kind);
+    view_key_text(k, channel);
+    view_key_number(k, (int64_t)id);
+}
+
+int task_get(struct fold_txn *txn, enum task_kind kind, const char *channel, uint64_t id,
+             Weir__Task **ret_task)
+{
+    struct view_key k;
+    task_key(&k, kind, channel, id);
+    int rc = value_get(txn, &k, &weir__task__descriptor, ret_task);
+    if (rc != 0 || (*ret_task)->broadcast_id != 0) {
+        return rc;
+    }
+    (*ret_task)->channel = message_text(channel);
+    (*ret_task)->broadcast_id = id;
+    return WEIR_ENOTFOUND;
+}
+
+int task_put(struct fold_txn *txn, enum task_kind kind, const Weir__Task *task)
+{
+    struct view_key k;
+    task_key(&k, kind, task->channel, task->broadcast_id);
+    return value_put(txn, &k, &task->base);
+}
+
+int task_delete(struct fold_txn *txn, enum task_kind kind, const Weir__Task *task)
+{
+    struct view_key k;
+    task_key(&k, kind, task->channel, task->broadcast_id);
+    return fold_delete(txn, k.data, k.len);
+}
+
+/* --- The fold --- */
+
+static void release(Weir__Task *t, const Weir__TaskStep *m, int64_t now_ms)
+{
+    t->epoch = 0;
+    t->due_ms = 0;
+    if (!t->again) {
+        t->error = m->error;
+        t->due_ms = now_ms + (int64_t)backoff(RETRY_FIRST_MS, t->failures++, RETRY_MAX_MS);
+    }
+}
+
+enum verdict task_advance(Weir__Task *t, const Weir__TaskStep *m, const struct fold_record *record)
+{
+    assert(m->step != TASK_REQUEST);
+    if (m->step == TASK_CLAIM && record->append_ms < t->due_ms) {
+        return VERDICT_FENCED;
+    }
+    if (m->step != TASK_CLAIM && (t->epoch == 0 || m->epoch != t->epoch)) {
+        return VERDICT_FENCED;
+    }
+    t->due_ms = record->append_ms + task_lease_ms(m->kind);
+    if (m->step == TASK_CLAIM) {
+        t->epoch = record->offset;
+        t->again = false;
+        t->percent = 0;
+    } else if (m->step == TASK_PROGRESS) {
+        t->percent = m->percent;
+    } else if (m->step != TASK_DONE || t->again) {
+        release(t, m, record->append_ms);
+    }
+    return VERDICT_OK;
+}
+
+static int fold_step(struct lifecycle_fold *f, const Weir__TaskStep *m)
+{
+    Weir__Task *t = NULL;
+    if (m->broadcast_id == 0 || !text_valid_within(m->subject, TASK_SUBJECT_MAX)) {
+        return VERDICT_MALFORMED;
+    }
+    int rc = task_get(f->txn, m->kind, f->name, m->broadcast_id, &t);
+    if (rc != 0 && rc != WEIR_ENOTFOUND) {
+        return rc;
+    }
+    if (m->step == TASK_REQUEST && rc == 0) {
+        return VERDICT_EXISTS;
+    }
+    if (m->step == TASK_REQUEST) {
+        t->subject = m->subject;
+    } else if (task_advance(t, m, f->record) != VERDICT_OK) {
+        return VERDICT_FENCED;
+    }
+    if (m->step == TASK_DONE || m->step == TASK_REFUSED) {
+        return task_delete(f->txn, m->kind, t);
+    }
+    t->due_ms = MAX(t->due_ms, f->record->append_ms + m->wait_ms);
+    return task_put(f->txn, m->kind, t);
+}
+
+int task_fold(struct lifecycle_fold *f, const Weir__TaskStep *m)
+{
+    if (m->kind >= TASK_KINDS || fold_rules(f->txn) < task_level(m->kind) ||
+        m->step >= TASK_STEPS || m->percent > 100 || !text_valid_within(m->error, TASK_ERROR_MAX)) {
+        return VERDICT_MALFORMED;
+    }
+    if (m->kind == TASK_EXPORT || m->kind == TASK_BUCKET) {
+        return recording_fold_task(f, m);
+    }
+    return fold_step(f, m);
+}
+
+/* --- Queries --- */
+
+int task_find(struct views *views, enum task_kind kind, const char *channel, uint64_t id,
+              task_cb cb, void *data)
+{
+    struct fold_txn *txn = NULL;
+    Weir__Task *t = NULL;
+    int rc = views_read_begin(views, VIEW_LIFECYCLE,
+                              views_partition(views, VIEW_LIFECYCLE, channel), &txn);
+    if (rc != 0) {
+        return rc;
+    }
+    rc = task_get(txn, kind, channel, id, &t);
+    if (rc == 0) {
+        rc = cb(data, t);
+    }
+    views_read_end(txn);
+    return rc;
+}
+
+struct tasks {
+    struct fold_txn *txn;
+    task_cb cb;
+    void *data;
+};
+
+static int visit_task(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
+                      size_t len)
+{
+    const struct tasks *w = data;
+    Weir__Task *t = NULL;
+    (void)key;
+    (void)key_len;
+    int rc = value_unpack(w->txn, value, len, &weir__task__descriptor, &t);
+    return rc == 0 ? w->cb(w->data, t) : rc;
+}
+
+int tasks_each(struct views *views, enum task_kind kind, task_cb cb, void *data)
+{
+    struct tasks w = {.cb = cb, .data = data};
+    struct view_key k;
+    int rc = 0;
+    kind_key(&k, kind);
+    for (uint32_t i = 0; rc == 0 && i < views_partitions(views, VIEW_LIFECYCLE); i++) {
+        rc = views_read_begin(views, VIEW_LIFECYCLE, i, &w.txn);
+        if (rc == 0) {
+            rc = fold_scan(w.txn, k.data, k.len, false, visit_task, &w);
+            views_read_end(w.txn);
+        }
+    }
+    return rc;
+}

@@ -1,0 +1,69 @@
+/* Tasks: work that one node at a time does. A task is named by its kind, a channel and an id.
+ *
+ *   request -> claim -> progress ... -> done
+ *                ^---------------------- failed, or the lease has ended
+ *
+ * The fold accepts one claim, and its offset is the epoch; steps of earlier epochs are rejected.
+ * Each failure doubles the pause before the task's next claim. Tasks are in `lifecycle`, because
+ * the fold of a compacted topic may not see every claim. nodes/common/task_queue.h runs them.
+ *
+ *   'w' NUL kind8 channel id8   Task */
+#ifndef VIEWS_LIFECYCLE_TASK_H
+#define VIEWS_LIFECYCLE_TASK_H
+
+#include "proto/lifecycle.pb-c.h"
+#include "views/views.h"
+
+#define TASK_NEVER       INT64_MAX /* Task.due_ms of an export that has failed */
+#define TASK_ERROR_MAX   200
+#define TASK_SUBJECT_MAX 100
+
+/* Both are stored in records. */
+enum task_kind {
+    TASK_EXPORT, /* of a recording, as the next one (views/recording/task.c) */
+    TASK_BUCKET,
+    /* From rules level 8 on. A claim creates them, too. */
+    TASK_MAIL,         /* channel "mail"; the id of the mail */
+    TASK_NOTIFY,       /* the followers of a broadcast */
+    TASK_NOTIFY_AGAIN, /* one follower, whose service has failed */
+    TASK_RETENTION,    /* channel "retention" */
+    TASK_BRIDGE,       /* the events of one partition */
+    TASK_KINDS
+};
+enum task_step {
+    TASK_REQUEST,
+    TASK_CLAIM,
+    TASK_PROGRESS,
+    TASK_DONE,
+    TASK_FAILED,
+    TASK_REFUSED,
+    TASK_STEPS
+};
+
+uint32_t task_lease_ms(enum task_kind kind);
+/* The level of fold rules that accepts it. */
+uint32_t task_level(enum task_kind kind);
+
+/* A non-zero result of cb ends the walk and is returned. */
+typedef int (*task_cb)(void *data, const Weir__Task *task);
+int tasks_each(struct views *views, enum task_kind kind, task_cb cb, void *data);
+/* WEIR_ENOTFOUND: cb does not run. */
+int task_find(struct views *views, enum task_kind kind, const char *channel, uint64_t id,
+              task_cb cb, void *data);
+
+/* --- For folds; they return a verdict or an error of the store --- */
+
+struct fold_txn;
+struct fold_record;
+struct lifecycle_fold;
+int task_fold(struct lifecycle_fold *f, const Weir__TaskStep *step);
+/* With WEIR_ENOTFOUND, *ret_task is a new one. */
+int task_get(struct fold_txn *txn, enum task_kind kind, const char *channel, uint64_t id,
+             Weir__Task **ret_task);
+int task_put(struct fold_txn *txn, enum task_kind kind, const Weir__Task *task);
+int task_delete(struct fold_txn *txn, enum task_kind kind, const Weir__Task *task);
+/* Applies any step but a request to the task in memory. */
+enum verdict task_advance(Weir__Task *task, const Weir__TaskStep *step,
+                          const struct fold_record *record);
+
+#endif
