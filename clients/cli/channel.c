@@ -180,12 +180,49 @@ static int channel_placeholder(int argc, char **argv)
     if (rv != CLI_OK) {
         return rv;
     }
-    bool on = strcasecmp(a.words[1], "on") == 0 || strcasecmp(a.words[1], "yes") == 0;
-    if (!on && strcasecmp(a.words[1], "off") != 0 && strcasecmp(a.words[1], "no") != 0) {
+    bool on = false;
+    if (!config_flag_parse(a.words[1], &on)) {
         return cli_fail(CLI_USAGE, "'%s': expected on or off", a.words[1]);
     }
     return channel_ask(&a, "PUT", "/placeholder", json_pack("{s:b}", "placeholder", on),
                        print_placeholder);
+}
+
+/* --- Any setting --- */
+
+static void print_values(const json_t *answer)
+{
+    const char *name = NULL;
+    json_t *value = NULL;
+    json_object_foreach(json_object_get(answer, "settings"), name, value)
+    {
+        const char *text = json_is_true(value) ? "on" : "off";
+        printf("%-15s %s\n", name, json_is_string(value) ? json_string_value(value) : text);
+    }
+}
+
+static int channel_get(int argc, char **argv)
+{
+    struct admin_args a = {.n_words_wanted = 1};
+    int rv = admin_parse(&a, "NAME", "Show all settings of a channel.", argc, argv);
+    return rv != CLI_OK ? rv : channel_ask(&a, "GET", "/settings", NULL, print_values);
+}
+
+static int channel_set(int argc, char **argv)
+{
+    struct admin_args a = {.n_words_wanted = 3};
+    int rv = admin_parse(&a, "NAME SETTING VALUE",
+                         "Change a setting that `weir channel get` lists. An empty VALUE restores "
+                         "the default.",
+                         argc, argv);
+    if (rv != CLI_OK) {
+        return rv;
+    }
+    json_t *body = json_pack("{s:s}", a.words[1], a.words[2]);
+    if (body == NULL) {
+        return cli_fail(CLI_USAGE, "SETTING and VALUE: expected UTF-8");
+    }
+    return channel_ask(&a, "PUT", "/settings", body, print_values);
 }
 
 static void print_targets(const json_t *answer)
@@ -251,6 +288,8 @@ const struct cli_command cli_channel_commands[] = {
     {"title", "change the title of a channel", channel_title},
     {"list", "list the channels", channel_list},
     {"settings", "show the stream settings of a channel", channel_settings},
+    {"get", "show all settings of a channel", channel_get},
+    {"set", "change a setting of a channel", channel_set},
     {"ladder", "set the qualities of a channel", channel_ladder},
     {"languages", "name the languages of the audio tracks", channel_languages},
     {"placeholder", "show a picture while the encoder is disconnected", channel_placeholder},

@@ -8,6 +8,7 @@ import { CopyField, Field, Switch } from '../parts/field';
 import { Form } from '../parts/form';
 import { explain, Problem } from '../parts/problem';
 import { t } from '../text';
+import { SettingFields } from './fields';
 import { Restream } from './restream';
 
 interface StreamSettings {
@@ -67,6 +68,12 @@ function Switches({ channel, stored }: { channel: string; stored: StreamSettings
 export function Settings({ channel }: { channel: string }) {
   const answer = useSettings(channel);
   if (!answer) return <CardsLoading n={2} />;
-  if (!answer.ok) return <Problem why={answer} />;
-  return <div class="side"><div><Restream channel={channel} canEdit /></div><Switches channel={channel} stored={answer.value} /></div>;
+  const fields = <SettingFields channel={channel} />;
+  if (!answer.ok) return <div class="stack wide-gap"><Problem why={answer} />{fields}</div>;
+  return (
+    <div class="side">
+      <div class="stack wide-gap"><Restream channel={channel} canEdit />{fields}</div>
+      <Switches channel={channel} stored={answer.value} />
+    </div>
+  );
 }

@@ -20,6 +20,8 @@ export interface Stream {
   thumbnail: string | null;
 }
 
+export type ChannelSettings = Record<string, string | boolean>;
+
 export interface Channel {
   name: string;
   owner: string;
@@ -31,6 +33,8 @@ export interface Channel {
   description: string;
   followers?: number;
   subscribers: number;
+  /** The public ones. */
+  settings?: ChannelSettings;
   /** Its owner's account was deleted. */
   closed?: boolean;
 }

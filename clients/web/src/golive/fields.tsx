@@ -1,0 +1,68 @@
+// A form for the channel's settings that have none of their own. The node names the fields.
+import { useLoaded } from '../app/hooks';
+import { toast } from '../app/toast';
+import { ask, type ChannelSettings } from '../net/api';
+import { Form } from '../parts/form';
+import { t } from '../text';
+
+interface SettingField {
+  name: string;
+  type: 'flag' | 'line' | 'text';
+  max: number;
+}
+
+interface Described {
+  settings: ChannelSettings;
+  fields: SettingField[];
+}
+
+function Input({ field, value }: { field: SettingField; value: string | boolean | undefined }) {
+  const { name, type, max } = field;
+  const { label, hint } = t.channelSettings[name] ?? { label: name, hint: '' };
+  if (type === 'flag') {
+    return (
+      <label class="switch">
+        <input type="checkbox" role="switch" name={name} defaultChecked={value === true} />
+        <span>{label}</span>
+      </label>
+    );
+  }
+  const input = { name, maxLength: max, dir: 'auto', defaultValue: String(value ?? '') } as const;
+  return (
+    <label class="field">
+      {label}
+      {type === 'text' ? <textarea rows={5} {...input} /> : <input {...input} />}
+      <span class="muted small">{hint}</span>
+    </label>
+  );
+}
+
+/** A form leaves out empty fields, and switches that are off. */
+function complete(fields: SettingField[], values: Record<string, unknown>) {
+  return Object.fromEntries(
+    fields.map(({ name, type }) => [name, type === 'flag' ? name in values : (values[name] ?? '')]),
+  );
+}
+
+export function SettingFields({ channel }: { channel: string }) {
+  const path = `/api/channels/${channel}/settings`;
+  const answer = useLoaded(() => ask<Described>('GET', path), path).value;
+  if (!answer?.ok || answer.value.fields.length === 0) return null;
+  const { settings, fields } = answer.value;
+  return (
+    <div class="box stack">
+      <h2>{t.channel}</h2>
+      <Form
+        method="PUT"
+        path={path}
+        button={t.save}
+        prepare={(values) => complete(fields, values)}
+        done={() => toast(t.saved)}
+      >
+        {fields.map((field) => (
+          <Input key={field.name} field={field} value={settings[field.name]} />
+        ))}
+      </Form>
+    </div>
+  );
+}
