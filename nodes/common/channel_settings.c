@@ -44,6 +44,7 @@ const struct channel_setting channel_settings[] = {
     {"languages", SETTING_LINE, 1000, API_OWNER, .normalise = normalise_languages,
      .own_record = PRIVATE_BODY(LANGUAGES)},
     {"placeholder", SETTING_FLAG, 100, API_OWNER, .own_record = PRIVATE_BODY(PLACEHOLDER)},
+    {"chat_rules", SETTING_TEXT, 1000, API_EDITOR, .is_public = true},
     {0},
 };
 

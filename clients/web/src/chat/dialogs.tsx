@@ -6,6 +6,7 @@ import { t } from '../text';
 import { Card } from './card';
 import { submitted, useAct, type InRoom } from './hooks';
 import { Picker } from './picker';
+import { Rules } from './rules';
 import { nameOf, oneLine } from './text';
 
 const CONTEST_S = [60, 120, 300, 600, 1800];
@@ -24,6 +25,7 @@ function Preferences({ room, close }: InRoom & { close(): void }) {
   const change = (command: object) => void act(command).then(() => room.load());
   return (
     <>
+      <Rules room={room} />
       <p>{t.pointsText}</p>
       <label class="field">{t.nameColor}<input type="color" value={you?.color || '#0f766e'} onChange={(e) => change({ type: 'color', color: e.currentTarget.value })} /></label>
       <ul class="list">

@@ -16,6 +16,7 @@ import { Lines } from './lines';
 import { Moderation } from './moderation';
 import type { Entry, Refusal } from './outbox';
 import { earnPoints } from './points';
+import { UnreadRules } from './rules';
 import { refusalText, RoomState } from './state';
 
 const TROUBLE_MS = 6000;
@@ -44,6 +45,7 @@ export class ChatPanel {
   private readonly compose: Compose;
   private readonly board = h('div', { class: 'board' });
   private readonly dialogs = h('div');
+  private readonly rules = h('div', { class: 'above-box' });
   private readonly shield = h('a', { class: 'ib', hidden: true, 'aria-label': t.moderate, title: t.moderate }, icon('shield'));
   private owner = '';
   private begins: number | undefined; // events up to here are history
@@ -77,7 +79,9 @@ export class ChatPanel {
     const out = h('a', { class: 'ib', href: `/dock/${room}`, target: '_blank', 'aria-label': t.chatWindow, title: t.chatWindow }, icon('out'));
     replace(element,
       h('header', {}, h('h2', { class: 'grow' }, t.chat), this.status, options.links && this.shield, options.links && out),
-      this.lines.element, this.trouble, this.moderation.notice, this.compose.element, this.moderation.dialog, this.dialogs);
+      this.lines.element, this.trouble, this.moderation.notice, this.rules, this.compose.element, this.moderation.dialog, this.dialogs);
+    this.compose.element.addEventListener('focusin', () => this.showRules());
+    this.compose.element.addEventListener('input', () => this.showRules());
     render(createElement(Board, { room: state, followsRaids: options.links === true }), this.board);
     render(createElement(Dialogs, { room: state, hasCards: options.hasCards === true, report: this.report,
       insert: (text) => this.compose.insert(text), announce: (text) => this.send(`/announce ${text}`) }), this.dialogs);
@@ -111,6 +115,7 @@ export class ChatPanel {
     this.stops.forEach((stop) => stop());
     render(null, this.board);
     render(null, this.dialogs);
+    render(null, this.rules);
     this.lines.close();
     this.moderation.close();
     this.compose.close();
@@ -131,6 +136,15 @@ export class ChatPanel {
     this.shield.hidden = !isModerator;
     this.lines.setUser(this.user);
     this.compose.setStanding(isModerator || you?.role === 'vip', you?.points ?? 0);
+  }
+
+  private showRules(): void {
+    if (this.user === undefined) return;
+    const close = () => {
+      render(null, this.rules);
+      this.compose.element.querySelector('textarea')?.focus();
+    };
+    render(createElement(UnreadRules, { room: this.state, user: this.user, close }), this.rules);
   }
 
   private send(typed: string, replyTo?: number): void {

@@ -15,6 +15,7 @@ export const chat: typeof english = {
   staked: (n) => `نقاطك في التوقع: ${n}`, pointsText: 'تكسب 10 نقاط عن كل 5 دقائق مشاهدة. يمكنك استخدامها في التوقعات.', raid: 'غارة',
   raidWhom: 'انقل مشاهديك إلى هذه القناة', stay: 'ابقَ هنا', raidIn: (channel, seconds) => `الانتقال إلى ${channel} بعد ${seconds} ث`,
   raiding: (channel) => `هذه القناة تنتقل إلى ${channel}`, raided: (channel, n) => `غارة من ${channel}. المشاهدون: ${n}`,
+  chatRules: 'قواعد الدردشة', rulesRead: 'قرأتها',
   sampled: 'الدردشة مزدحمة جدًا. ترى جزءًا من رسائلها.', chatSettings: 'إعدادات دردشتك', nameColor: 'لون اسمك', muteUser: 'اكتم لديّ فقط',
   unmute: 'إلغاء الكتم', purgeOwn: 'احذف رسائلي هنا', purgeOwnSure: 'حذف كل رسائلك في هذه الدردشة؟', heldForReview: 'رسالتك تنتظر مشرفًا.',
   notLetThrough: 'أزال مشرف رسالتك.', notModerator: 'هذه الصفحة لمشرفي القناة فقط.', waitingForYou: 'بانتظارك', letThrough: 'اسمح',

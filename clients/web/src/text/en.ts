@@ -141,7 +141,9 @@ export const en = {
   keyOnce: 'The key is shown only now. Whoever has it can stream as you.', keyHidden: 'A key is shown once, when it is created. If you have none, create one.',
   streamSettings: 'Stream settings', qualities: 'Qualities', qualitySound: 'Audio only', qualitiesFixed: 'The operator has set the qualities of this channel.',
   qualitiesText: 'Viewers can choose these besides your original. Changes apply when your encoder next connects.', qualitiesNone: 'This site shows only your original quality.',
-  channelSettings: {} as Record<string, { label: string; hint: string }>,
+  channelSettings: {
+    chat_rules: { label: 'Chat rules', hint: 'Viewers see them before their first message.' },
+  } as Record<string, { label: string; hint: string }>,
   soundTracks: 'Sound tracks', trackLanguages: 'Languages', trackLanguagesHint: 'If your encoder sends several tracks: one code for each, such as en, de, pt-BR.',
   ifEncoderFails: 'If your encoder fails', showPlaceholder: (s: number) => `Show a placeholder picture for up to ${s} seconds`, backupServer: 'Server for a backup encoder',
   backupText: 'A second encoder sends here with the same stream key. Viewers see it only while the first one is away.', backupReady: 'The backup encoder is ready',

@@ -18,6 +18,7 @@ export const chat = {
   raidIn: (channel: string, seconds: number) => `Going to ${channel} in ${seconds} s`,
   raiding: (channel: string) => `This channel raids ${channel}`,
   raided: (channel: string, n: number) => `Raid from ${channel}. Viewers: ${n}`,
+  chatRules: 'Chat rules', rulesRead: 'I have read them',
   sampled: 'This chat is very busy. You see a part of its messages.', chatSettings: 'Your chat settings', nameColor: 'Colour of your name',
   muteUser: 'Mute for me', unmute: 'Unmute', purgeOwn: 'Delete my messages here', purgeOwnSure: 'Delete all your messages in this chat?',
   heldForReview: 'Your message waits for a moderator.', notLetThrough: 'A moderator has removed your message.',
