@@ -1,4 +1,5 @@
-/* Deliberate faults, which show that tests would detect them (docs/testing.md lists them).
+/* Deliberate faults, which show that tests would detect them (docs/internals/testing.md lists
+ * them).
  *
  * The code that a fault changes asks fault_on("its_name"). Faults exist only where WEIR_FAULTS is
  * defined: in tests/sim's second program and in builds configured with -DWEIR_FAULTS=ON, never in a
@@ -10,7 +11,8 @@
 #include <stdint.h>
 
 #ifdef WEIR_FAULTS
-extern uint32_t faults_guards_off; /* bit per guard of docs/consensus.md, in such a build's node */
+/* A bit per guard of docs/internals/consensus.md, for the node of such a build. */
+extern uint32_t faults_guards_off;
 /* Switches a fault on for the rest of the process; at most 8. `name` must stay valid. */
 void fault_set(const char *name);
 bool fault_on(const char *name);

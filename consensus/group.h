@@ -1,4 +1,5 @@
-/* One Raft group: one partition's replica on this node, behind the guards of docs/consensus.md.
+/* One Raft group: one partition's replica on this node, behind the guards of
+ * docs/internals/consensus.md.
  *
  * Everything runs on the env's loop thread. The transport carries all groups of a node. A proposal
  * is one RecordBatch: the leader stamps base offset and append time, proposes it, and reports when

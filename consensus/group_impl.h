@@ -3,7 +3,7 @@
  *
  *   group.c    opening, closing, events
  *   propose.c  proposals and repeated proposals
- *   guard.c    every receive, tick and completion, with the guards of docs/consensus.md
+ *   guard.c    every receive, tick and completion, with the guards of docs/internals/consensus.md
  *   flow.c     every send, with the guards that concern sends; AppendEntries in pieces
  *   storage.c  libraft's raft_io on log/partition.h
  *   catchup.c  followers behind libraft's memory: entries from the leader's segments

@@ -33,7 +33,7 @@
 #define OPEN_CLOSED_MAX 8 /* closed segments whose file and index are kept open */
 #define MARK_DELAY_US   50000
 /* Between two marks. Else each append of a slow producer would cost a second sync. The mark must
- * lag by less than a second (docs/storage.md). */
+ * lag by less than a second (docs/internals/storage.md). */
 #define MARK_INTERVAL_US 750000
 #define NEXT_NAME        "next.tmp"
 #define REPAIR_NAME      "mend.tmp"

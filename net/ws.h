@@ -1,7 +1,7 @@
-/* WebSocket server connections through libwebsockets on the env's libuv loop (see docs/chat.md).
- * Connections come from the HTTP server by hand-over, so a node has one public port. libwebsockets
- * does the handshake, ping/pong, close and reading. Writing is raw: the caller passes complete
- * server frames (RFC 6455 section 5.2, unmasked). Loop thread only. */
+/* WebSocket server connections through libwebsockets on the env's libuv loop (see
+ * docs/reference/chat.md). Connections come from the HTTP server by hand-over, so a node has one
+ * public port. libwebsockets does the handshake, ping/pong, close and reading. Writing is raw: the
+ * caller passes complete server frames (RFC 6455 section 5.2, unmasked). Loop thread only. */
 #ifndef NET_WS_H
 #define NET_WS_H
 

@@ -1,6 +1,6 @@
 /* The table of messages between client and broker: frame type (proto/frame.h), name, and protobuf
- * message of the head. The protocol is in docs/protocol.md. Numbers are on the wire: never
- * renumber. Any thread; no state. */
+ * message of the head. The protocol is in docs/reference/protocol.md. Numbers are on the wire:
+ * never renumber. Any thread; no state. */
 #ifndef PROTO_MESSAGES_H
 #define PROTO_MESSAGES_H
 

@@ -1,5 +1,5 @@
 /* `weir chat ROOM --ban USER`, `--unban USER`, `--bans` and `--set NAME=VALUE`: one request to the
- * gateway (docs/chat.md), and its answer as text. */
+ * gateway (docs/reference/chat.md), and its answer as text. */
 #ifndef CLIENTS_CLI_CHAT_OWNER_H
 #define CLIENTS_CLI_CHAT_OWNER_H
 

@@ -1,6 +1,6 @@
 /* One connection to one broker: dials, proves the secret, matches replies to requests, sends pings.
  * The client has one per broker; the command line uses it directly to query single nodes. The
- * protocol is in docs/protocol.md.
+ * protocol is in docs/reference/protocol.md.
  *
  * Requests of one turn of the loop are sent in one write. Requests in flight and unsent bytes are
  * limited. Loop thread only; callbacks come later, unless a function says otherwise. */

@@ -122,7 +122,8 @@ int disk_fail(struct nemesis_world *w, char what[NEMESIS_WHAT_MAX], struct error
     return 0;
 }
 
-/* A process whose fsync failed must be restarted, as its data may be lost (docs/log.md). */
+/* A process whose fsync failed must be restarted, as its data may be lost
+ * (docs/reference/log.md). */
 int disk_replace(struct nemesis_world *w, char what[NEMESIS_WHAT_MAX], struct error *err)
 {
     (void)what;
@@ -240,7 +241,7 @@ static unsigned draw_file(struct nemesis_world *w)
 }
 
 /* Only after a clean stop: after a crash, damage to the last second can't be distinguished from
- * data that was never written (docs/log.md, limits). */
+ * data that was never written (docs/reference/log.md, limits). */
 static int damage(struct nemesis_world *w, char what[NEMESIS_WHAT_MAX], unsigned places,
                   bool (*harm)(struct nemesis_world *, const char *, off_t), struct error *err)
 {

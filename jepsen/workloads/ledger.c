@@ -17,7 +17,7 @@
 
 #define CHANNELS  3
 #define USERS     5
-#define SHARE     70 /* the channel's share in per cent; docs/api.md */
+#define SHARE     70 /* the channel's share in per cent; docs/reference/api.md */
 #define ID_MAX    32
 #define AGAIN     8 /* one in so many bookings repeats an answered one */
 #define ELSEWHERE 6 /* one in so many of these goes to any node */

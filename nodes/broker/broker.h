@@ -1,6 +1,6 @@
 /* The log role: replicas of every partition, and the listener for clients of the log
- * (docs/protocol.md). Everything runs on the loop of its env: broker_thread.h provides a thread,
- * tests/sim a simulated machine. Loop thread only. */
+ * (docs/reference/protocol.md). Everything runs on the loop of its env: broker_thread.h provides a
+ * thread, tests/sim a simulated machine. Loop thread only. */
 #ifndef NODES_BROKER_BROKER_H
 #define NODES_BROKER_BROKER_H
 

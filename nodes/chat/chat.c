@@ -1,5 +1,5 @@
-/* The chat gateway (docs/chat.md): JSON on the WebSocket /chat, and IRC on other paths and
- * ports. */
+/* The chat gateway (docs/reference/chat.md): JSON on the WebSocket /chat, and IRC on other paths
+ * and ports. */
 #include <stdlib.h>
 #include <string.h>
 

@@ -1,4 +1,4 @@
-/* Events of a room as the JSON that clients see (docs/chat.md). */
+/* Events of a room as the JSON that clients see (docs/reference/chat.md). */
 #include <string.h>
 
 #include "nodes/chat/chat_priv.h"

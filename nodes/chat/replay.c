@@ -1,4 +1,4 @@
-/* The chat of a recording by position (docs/recordings.md). */
+/* The chat of a recording by position (docs/streaming/recordings.md). */
 #include <stdio.h>
 #include <string.h>
 

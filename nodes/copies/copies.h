@@ -9,8 +9,8 @@
  * - the scrub reads at media.scrub_mib_s and checks every CRC, an hour apart.
  *
  * A member that has not answered for media.lost_ms, or that can't store (it has only the log role), is
- * not counted: others replace it. GET /internal/copies reports the progress; docs/media.md has the
- * overview. Front loop only. */
+ * not counted: others replace it. GET /internal/copies reports the progress;
+ * docs/reference/media.md has the overview. Front loop only. */
 #ifndef NODES_COPIES_H
 #define NODES_COPIES_H
 

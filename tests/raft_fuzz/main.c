@@ -9,7 +9,7 @@
  * --members changes members and leaders meanwhile, --losses loses disks (members.c).
  * --stream and --leaver are directed runs instead (stream.c, leaver.c), --transfers hands
  * leadership over all the time (transfers.c). A run is one seed: the same seed does the same
- * again. --without-guard takes a guard of docs/consensus.md away;
+ * again. --without-guard takes a guard of docs/internals/consensus.md away;
  * --expect-violation then stops at the first run that finds something, and fails if none does. */
 #include <getopt.h>
 #include <signal.h>

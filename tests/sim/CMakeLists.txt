@@ -1,4 +1,4 @@
-# The real broker and the real client on simulated machines (docs/testing.md).
+# The real broker and the real client on simulated machines (docs/internals/testing.md).
 set(sim_sources main.c world.c env.c disk.c disk_ops.c net.c cluster.c workload.c nemesis.c check.c
   operator.c compaction.c members.c check_groups.c)
 add_executable(sim ${sim_sources})

@@ -253,7 +253,7 @@ static void usage(void)
                     "  --verbose        print what happens\n"
                     "in sim_faults only:\n"
                     "  --fault NAME     enable a fault of base/fault.h\n"
-                    "  --without-guard N  disable a guard of docs/consensus.md\n");
+                    "  --without-guard N  disable a guard of docs/internals/consensus.md\n");
     exit(EXIT_USAGE);
 }
 

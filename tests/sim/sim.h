@@ -1,5 +1,5 @@
 /* A whole cluster in one process, in virtual time: real brokers and real log clients, each on a
- * simulated machine with its own clock, disk and network card (docs/testing.md).
+ * simulated machine with its own clock, disk and network card (docs/internals/testing.md).
  *
  * There is one thread and one queue of events, ordered by (due, sequence). All random numbers come
  * from one generator, seeded on the command line. Nothing of the host (time, addresses, order of a

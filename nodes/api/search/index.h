@@ -47,8 +47,8 @@ int search_index_begin(struct search_index *index, struct error *err);
 int search_index_commit(struct search_index *index, struct error *err);
 int search_index_complete(struct search_index *index, struct error *err);
 
-/* The answer of GET /api/search (docs/api.md), at most `limit` items of each kind. `query` has at most
- * SEARCH_QUERY_MAX bytes. A failed query leaves the index usable. */
+/* The answer of GET /api/search (docs/reference/api.md), at most `limit` items of each kind.
+ * `query` has at most SEARCH_QUERY_MAX bytes. A failed query leaves the index usable. */
 int search_index_query(struct search_index *index, const char *query, unsigned limit,
                        json_t **ret_answer, struct error *err);
 

@@ -1,5 +1,6 @@
 /* The coordinator of consumer groups. The leader of a partition of topic `groups` coordinates the
- * groups whose names hash to it (proto/groups.proto). docs/protocol.md describes the requests.
+ * groups whose names hash to it (proto/groups.proto). docs/reference/protocol.md describes the
+ * requests.
  *
  * Committed offsets are records. Every replica folds them continuously (group_view.h), so a new
  * leader answers as soon as it may propose, with everything that its predecessors acknowledged.

@@ -1,4 +1,4 @@
-/* IRC in Twitch's dialect (docs/irc.md), as a translation to and from the JSON protocol.
+/* IRC in Twitch's dialect (docs/reference/irc.md), as a translation to and from the JSON protocol.
  *
  * A connection runs one request at a time, and is not read in the meantime. The gateway repeats a request
  * that came too soon or got no result, because IRC clients don't. */

@@ -1,4 +1,5 @@
-/* Instant mode (docs/instant.md): a WebSocket for each viewer, with a message for each picture.
+/* Instant mode (docs/reference/instant.md): a WebSocket for each viewer, with a message for each
+ * picture.
  *
  * Viewers of a rendition share a ring of prepared frames, and each has a cursor in it. A write costs
  * the same for one picture or three, so a node with many viewers writes less often. Loop thread. */

@@ -1,4 +1,4 @@
-// A minimal chat client (docs/chat.md): sends what tests request, and records all messages.
+// A minimal chat client (docs/reference/chat.md): sends what tests request, and records all messages.
 import { randomBytes } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { WebSocket } from 'ws';

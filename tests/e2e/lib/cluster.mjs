@@ -1,4 +1,4 @@
-// A cluster from the build, installed as docs/install.md says: three nodes with TLS between them,
+// A cluster from the build, installed as docs/operating/install.md says: three nodes with TLS between them,
 // and nginx in front. Viewers use public names, which differ from the nodes' addresses. It has free
 // ports and its own folder, so it never conflicts with a running ./dev up.
 import { execFile, spawn } from 'node:child_process';

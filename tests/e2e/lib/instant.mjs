@@ -1,4 +1,4 @@
-// A viewer in instant mode without a browser, written from docs/instant.md.
+// A viewer in instant mode without a browser, written from docs/reference/instant.md.
 import WebSocket from 'ws';
 
 export function instantUrl(node, channel, rendition) {

@@ -1,6 +1,6 @@
 // One flipped bit and one truncated file of every kind on one node, then damage in different places
 // on two nodes: all is found and repaired from the others, and nothing is lost. It covers every
-// kind of file in docs/storage.md's table: of a plain topic, of a compacted one and of one with a
+// kind of file in docs/internals/storage.md's table: of a plain topic, of a compacted one and of one with a
 // late log start; of the node itself, which has two shards (WEIR_REPAIR_SHARDS); and of its views.
 //
 // By default, kinds that affect different files are combined to save time. WEIR_REPAIR=full does

@@ -1,4 +1,4 @@
-// Runs the commands of the installation guide, docs/install.md, literally: they create a cluster of
+// Runs the commands of the installation guide, docs/operating/install.md, literally: they create a cluster of
 // three machines.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
@@ -9,12 +9,12 @@ import { test } from 'node:test';
 import { Child } from '../lib/child.mjs';
 import { top, weir } from '../lib/cluster.mjs';
 
-const guide = readFileSync(join(top, 'docs/install.md'), 'utf8');
+const guide = readFileSync(join(top, 'docs/operating/install.md'), 'utf8');
 
 /** The commands of a section: its indented lines. */
 function commands(heading) {
   const section = guide.split(/^## /m).find((s) => s.startsWith(`${heading}\n`));
-  assert.ok(section, `docs/install.md has a section "${heading}"`);
+  assert.ok(section, `docs/operating/install.md has a section "${heading}"`);
   return section.split('\n').filter((l) => l.startsWith('    ')).map((l) => `${l.slice(4)}\n`).join('');
 }
 
@@ -58,11 +58,11 @@ test('the smallest configuration of the guide starts a node with its page', { ti
   }
 });
 
-test('docs/configuration.md lists the same options as the program', () => {
+test('docs/operating/configuration.md lists the same options as the program', () => {
   const help = execFileSync(weir, ['node', '--help-config'], { encoding: 'utf8' });
   const rows = [...help.matchAll(/^(\S+)( \(repeated\))?\n {4}(.*)\n {4}takes (.*)$/gm)]
     .map(([, name, repeated = '', meaning, takes]) => `| \`${name}\`${repeated} | ${[meaning, takes].map((c) => c.replaceAll('|', '\\|')).join(' | ')} |`);
-  const listed = readFileSync(join(top, 'docs/configuration.md'), 'utf8').split('\n').filter((l) => /^\| `[a-z0-9]+\.[a-z_]+` ?[(|]/.test(l));
+  const listed = readFileSync(join(top, 'docs/operating/configuration.md'), 'utf8').split('\n').filter((l) => /^\| `[a-z0-9]+\.[a-z_]+` ?[(|]/.test(l));
   assert.ok(rows.length > 0);
   assert.deepEqual(listed, rows);
 });

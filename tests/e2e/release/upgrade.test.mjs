@@ -115,7 +115,7 @@ async function everythingAdvances() {
   ]);
 }
 
-/** As docs/operate.md says. */
+/** As docs/operating/operate.md says. */
 async function upgrade(node) {
   await node.kill('SIGTERM');
   assert.deepEqual(node.ended, { code: 0, signal: null });

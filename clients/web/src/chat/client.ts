@@ -1,4 +1,4 @@
-// One room over WebSocket (docs/chat.md). A connection that breaks is made again, at the next node when this one is gone, and goes on
+// One room over WebSocket (docs/reference/chat.md). A connection that breaks is made again, at the next node when this one is gone, and goes on
 // behind the last offset seen: nothing is missed, nothing comes twice. What was not acknowledged is sent again under its nonce,
 // which the room counts once.
 import { Heartbeat } from '../net/heartbeat';

@@ -1,4 +1,4 @@
-// What a room sends (docs/chat.md).
+// What a room sends (docs/reference/chat.md).
 
 export interface Badge {
   kind: 'owner' | 'staff' | 'moderator' | 'vip' | 'sub' | 'gifter';

@@ -1,4 +1,4 @@
-// What the nodes answer under /api (docs/api.md).
+// What the nodes answer under /api (docs/reference/api.md).
 import { get, sleep } from './nodes';
 
 export interface Rendition { name: string; width: number; height: number; frame_rate: number; bandwidth: number }

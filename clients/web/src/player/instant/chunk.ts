@@ -1,4 +1,4 @@
-// A message of instant mode: one picture with its sound. docs/instant.md has the layout.
+// A message of instant mode: one picture with its sound. docs/reference/instant.md has the layout.
 
 const VERSION = 1;
 const CHUNK = 24;
