@@ -163,10 +163,13 @@ static int http_start(struct process *p, struct error *err)
         rv = http_server_trust(p->node.http, p->config.http_proxies, err);
     }
     rv = rv == 0 ? https_start(&p->node, &p->https, err) : rv;
-    rv = rv == 0 ? acme_start(&p->node, p->https, &p->acme, err) : rv;
     if (rv == 0 && p->node.sockets != NULL) {
         rv =
             serve(p, "listen.internal", p->node.sockets, &listen->internal, &p->node.internal, err);
+    }
+    /* Routes come last: node_routes must know whether there is an internal server. */
+    if (rv == 0) {
+        rv = acme_start(&p->node, p->https, &p->acme, err);
     }
     if (rv == 0) {
         rv = node_routes(&p->node, routes, sizeof(routes) / sizeof(routes[0]), err);

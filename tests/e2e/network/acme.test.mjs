@@ -8,7 +8,7 @@ import { Cluster, weir } from '../lib/cluster.mjs';
 const NAME = 'live.example.test';
 
 test('weir https gets a certificate for all nodes; any node answers the authority', { timeout: 120_000 }, async () => {
-  const cluster = await Cluster.start('', undefined, 3, { https: true, plain: 'weir https does not reach nodes with TLS' });
+  const cluster = await Cluster.start('', undefined, 3, { https: true });
   let authority;
   try {
     authority = await startAuthority(cluster.nodes[1], NAME);
