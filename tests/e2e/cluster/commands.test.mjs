@@ -1,0 +1,393 @@
+// Every command that the program's help lists, in the installation of docs/install.md. The cases
+// run in the order of this file, and later ones use what earlier ones have made.
+import assert from 'node:assert/strict';
+import { X509Certificate } from 'node:crypto';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, before, test } from 'node:test';
+import { certificateAt, startAuthority } from '../lib/acme.mjs';
+import { Chat } from '../lib/chat.mjs';
+import { Child } from '../lib/child.mjs';
+import { Cluster, freePorts, until, weir } from '../lib/cluster.mjs';
+import { commands } from '../lib/help.mjs';
+import { liveReady } from '../lib/hls.mjs';
+import { recording } from '../lib/media.mjs';
+import { Person } from '../lib/people.mjs';
+import { SMALL } from '../lib/recording.mjs';
+import { publish } from '../lib/stream.mjs';
+
+const CHANNEL = '/api/channels/river';
+const PASSWORD = 'correct horse';
+const [targetPort] = await freePorts(1);
+const TARGET = `rtmp://127.0.0.1:${targetPort}/app`;
+const CONFIG = `${SMALL}log.topic = notes partitions=1
+accounts.signup = invitation
+media.rung_height = 0
+restream.hosts = 127.0.0.1:${targetPort}`;
+
+let cluster, n1, n4;
+let token, encoder, broadcast, targetId;
+
+before(async () => {
+  cluster = await Cluster.start(CONFIG, undefined, 3, { https: true });
+  [n1] = cluster.nodes;
+});
+after(async () => {
+  await encoder?.stop();
+  await cluster?.stop();
+});
+
+const covered = [];
+
+/**
+ * The case of a command. `check` gets a function that runs the command with further arguments,
+ * expects status 0 and returns the output. Its last argument may be { input, wrapper, config }.
+ */
+function command(name, check) {
+  covered.push(name);
+  test(`weir ${name}`, { timeout: 180_000 }, async (t) => {
+    let runs = 0;
+    await check(async (...args) => {
+      const options = typeof args.at(-1) === 'object' ? args.pop() : {};
+      const { input = '', wrapper = [], config = ['--config', n1.config] } = options;
+      const [program, ...rest] = [...wrapper, weir, ...name.split(' '), ...args, ...config];
+      const child = new Child(program, rest, { stdio: 'pipe' });
+      child.stdin.on('error', () => {}).end(input); // most commands do not read it
+      assert.equal((await child.ended).code, 0, child.out + child.err);
+      runs++;
+      return child.out;
+    }, t);
+    assert.ok(runs > 0, 'the case has not run its command');
+  });
+}
+
+const get = (path) => cluster.admin('GET', path);
+const lines = (text) => text.trim().split('\n');
+const firstWords = (text) => lines(text).map((line) => line.split(' ')[0]);
+const members = async () => JSON.parse(await cluster.cli('cluster', 'status', '--json')).nodes;
+
+/** The answer to a request of a new visitor, at the node that the commands ask. */
+const visit = (path, body) => new Person(cluster).askOf(n1, 'POST', path, body);
+
+command('node', async (run) => {
+  assert.match(await run('--check'), /: good, node n1 of 3$/m);
+});
+
+// --- Users ---
+
+command('user create', async (run) => {
+  assert.equal(await run('ann', '--display-name', 'ANN'), 'user ann created\n');
+  assert.equal(await run('bob'), 'user bob created\n');
+  assert.equal((await get('/api/admin/users')).users[0].display_name, 'ANN');
+});
+
+command('user list', async (run) => {
+  assert.deepEqual(firstWords(await run()), ['ann', 'bob']);
+  const config = ['--http', `127.0.0.1:${n1.ports.internal}`, ...cluster.clientOptions()];
+  assert.deepEqual(firstWords(await run({ config })), ['ann', 'bob'], 'from another machine');
+});
+
+command('user token', async (run) => {
+  token = (await run('ann', '--days', '3')).trim();
+  const chat = await Chat.open(n1.ws, { token });
+  assert.equal((await chat.sees('authed')).user, 'ann');
+  await chat.close();
+});
+
+command('user tokens', async (run) => {
+  assert.match(await run('ann'), /^[0-9a-f]+ {2}created [-\d]{10} {2}expires [-\d]{10}\n$/);
+});
+
+command('user revoke', async (run) => {
+  const other = (await cluster.cli('user', 'token', 'bob')).trim();
+  assert.match(await run('bob', other), /^token \w+ of bob revoked$/m);
+  await assert.rejects(Chat.open(n1.ws, { token: other }), { code: 'bad_token' });
+});
+
+command('user password', async (run) => {
+  assert.equal(await run('ann', { input: `${PASSWORD}\n` }), 'password of ann set\n');
+  assert.equal((await visit('/api/login', { name: 'ann', password: PASSWORD })).status, 200);
+});
+
+command('user reset', async (run) => {
+  const link = new URL((await run('bob')).trim());
+  assert.equal(link.origin, n1.public);
+  assert.equal((await fetch(link)).status, 200);
+  await visit('/api/reset/confirm', { code: link.searchParams.get('code'), password: PASSWORD });
+  assert.equal((await visit('/api/login', { name: 'bob', password: PASSWORD })).status, 200);
+});
+
+command('user setup-code', async (run) => {
+  const form = { name: 'boss', password: PASSWORD, setup_code: (await run()).trim() };
+  assert.equal((await visit('/api/signup', form)).status, 201);
+  const { roles } = await get('/api/admin/roles');
+  assert.equal(roles.find(({ user }) => user === 'boss').role, 'operator');
+});
+
+command('user role', async (run) => {
+  assert.equal(await run('bob', 'staff'), 'bob: staff\n');
+  const { roles } = await get('/api/admin/roles');
+  assert.equal(roles.find(({ user }) => user === 'bob').role, 'staff');
+});
+
+command('user invite', async (run) => {
+  const form = { name: 'cleo', password: PASSWORD };
+  assert.equal((await visit('/api/signup', form)).status, 403);
+  const invitation = (await run()).trim();
+  assert.equal((await visit('/api/signup', { ...form, invitation })).status, 201);
+});
+
+// --- Channels ---
+
+command('channel create', async (run) => {
+  assert.equal(await run('river', '--owner', 'ann', '--title', 'Old'), 'channel river created\n');
+  const { owner, title } = await get(CHANNEL);
+  assert.deepEqual([owner, title], ['ann', 'Old']);
+});
+
+command('channel title', async (run) => {
+  assert.equal(await run('river', 'Grüße'), 'channel river: Grüße\n');
+  assert.equal((await get(CHANNEL)).title, 'Grüße');
+});
+
+command('channel list', async (run) => {
+  assert.match(await run(), /^river +owner ann +Grüße\n$/);
+});
+
+command('channel ladder', async (run) => {
+  assert.match(await run('river', '480p,audio'), /^ladder +480p audio\n$/);
+  assert.equal((await get(`${CHANNEL}/stream-settings`)).ladder, '480p audio');
+});
+
+command('channel languages', async (run) => {
+  assert.match(await run('river', 'en,pt-BR'), /^languages +en pt-BR\n$/);
+  assert.equal((await get(`${CHANNEL}/stream-settings`)).languages, 'en pt-BR');
+});
+
+command('channel placeholder', async (run) => {
+  assert.match(await run('river', 'on'), /^placeholder +on\n$/);
+  assert.equal((await get(`${CHANNEL}/stream-settings`)).placeholder, true);
+});
+
+command('channel settings', async (run) => {
+  const output = await run('river');
+  assert.match(output, /^ladder +480p audio\n.*\nplaceholder +on\nlanguages +en pt-BR\n/);
+  assert.match(output, /^backup server +rtmps?:\/\/\S+$/m);
+});
+
+command('channel set', async (run) => {
+  assert.match(await run('river', 'languages', 'de'), /^languages +de$/m);
+  assert.equal((await get(`${CHANNEL}/stream-settings`)).languages, 'de');
+});
+
+command('channel get', async (run) => {
+  const output = await run('river');
+  assert.match(output, /^languages +de$/m);
+  assert.match(output, /^placeholder +on$/m);
+});
+
+command('channel restream', async (run) => {
+  const output = await run('river', '-', { input: `${TARGET}/secret-key\n` });
+  const { targets } = await get(`${CHANNEL}/restream`);
+  targetId = targets[0].id;
+  assert.deepEqual([output, targets[0].server], [`target ${targetId} added\n`, TARGET]);
+});
+
+command('channel targets', async (run) => {
+  assert.match(await run('river'), new RegExp(`^${targetId} +\\w+ +${TARGET} *\n$`));
+});
+
+command('channel unrestream', async (run) => {
+  assert.equal(await run('river', targetId), `target ${targetId} removed\n`);
+  assert.deepEqual((await get(`${CHANNEL}/restream`)).targets, []);
+});
+
+command('channel key', async (run) => {
+  const key = (await run('river')).trim();
+  encoder = publish(`${n1.rtmp}/${key}`, undefined, 'testsrc2=size=96x54:rate=30');
+  ({ broadcast } = await until('the stream', () => liveReady(n1, 'river')));
+});
+
+// --- Chat and money ---
+
+command('chat', async (run) => {
+  const reader = await Chat.open(cluster.nodes[2].ws, { room: 'river' });
+  await run('river', '--token', token, { input: 'from a terminal\n' });
+  await reader.sees('message', { user: 'ann', text: 'from a terminal' });
+  await run('river', '--token', token, '--ban', 'cleo', '--reason', 'noise');
+  assert.match(await run('river', '--token', token, '--bans'), /^cleo .*: noise$/m);
+  await reader.close();
+});
+
+command('sub grant', async (run) => {
+  const grant = (user, key) => run(user, 'river', '--tier', '2', '--key', key);
+  assert.match(await grant('bob', 'order-1'), /^booked: bob to river, tier 2, /);
+  assert.match(await grant('bob', 'order-1'), /^booked before with this key: bob/);
+  assert.match(await grant('boss', 'order-2'), /^booked: boss/);
+});
+
+command('sub refund', async (run) => {
+  assert.match(await run('river', 'order-2', '--key', 'back'), /^refund of order-2: booked: boss/);
+  const { subs } = await get('/api/admin/subs?user=boss');
+  assert.ok(subs[0].expires_ms <= Date.now());
+});
+
+command('sub list', async (run) => {
+  assert.match(await run('--user', 'bob'), /^river +bob +tier 2 .* months 1 .*\n$/);
+  assert.equal(lines(await run('--channel', 'river')).length, 2);
+});
+
+command('ledger verify', async (run) => {
+  assert.equal(await run(), 'balanced: 3 entries\n');
+});
+
+command('ledger balances', async (run) => {
+  const rows = lines(await run()).map((line) => line.split(/ +/).join(' '));
+  const expected = ['channel:river -699 usd', 'platform -300 usd', 'provider:manual 999 usd'];
+  assert.deepEqual(rows.sort(), expected);
+});
+
+command('ledger export', async (run) => {
+  const [head, ...rows] = lines(await run()).map((line) => line.split(','));
+  const amounts = rows.map((row) => Number(row[head.indexOf('amount_minor')]));
+  assert.deepEqual([rows.length, amounts.reduce((a, b) => a + b)], [9, 0]);
+});
+
+command('replay', async (run) => {
+  assert.match(await run('--verify'), /^[1-9]\d* records folded, .* 3 nodes compared, 0 diff/m);
+});
+
+// --- The log ---
+
+command('log topics', async (run) => {
+  assert.match(await run(), /^notes +1 partitions$/m);
+});
+
+command('log produce', async (run) => {
+  assert.equal(JSON.parse(await run('notes', '--json', { input: 'a\nb\nc\n' })).acked, 3);
+});
+
+command('log consume', async (run) => {
+  assert.equal(await run('notes', '--group', 'readers', '--count', '2'), 'a\nb\n');
+  const config = ['--brokers', `127.0.0.1:${n1.ports.broker}`, ...cluster.clientOptions()];
+  assert.equal(await run('notes', { config }), 'a\nb\nc\n', 'from another machine');
+});
+
+command('log groups', async (run) => {
+  assert.match(await run(), /^readers +0 members$/m);
+  assert.match(await run('readers'), /^notes-0 +committed 2 +end 3 +lag 1 /m);
+});
+
+command('log describe', async (run) => {
+  const nodes = [...(await run('notes')).matchAll(/^notes-0 on (\w+) /gm)].map(([, name]) => name);
+  assert.deepEqual(nodes.sort(), ['n1', 'n2', 'n3']);
+});
+
+command('log verify', async (run) => {
+  assert.match(await run(), /all replicas are equal/);
+});
+
+command('log scrub', async (run) => {
+  const reports = JSON.parse(await run('notes', '--json'));
+  const damage = reports.map(({ found, damaged }) => found + damaged);
+  assert.deepEqual(damage, [0, 0, 0]);
+});
+
+// --- Broadcasts ---
+
+command('broadcast list', async (run) => {
+  assert.match(await run('river'), new RegExp(`^${broadcast} +[-\\d]{10} +[:\\d]+ +live\n$`));
+});
+
+command('broadcast end', async (run) => {
+  const timeline = `${CHANNEL}/broadcasts/${broadcast}/timeline`;
+  await until('enough video for a cut', async () => (await get(timeline)).duration_ms > 4000);
+  assert.equal(await run('river'), `broadcast ${broadcast} of river ended\n`);
+  await encoder.done;
+  assert.equal((await recording(n1, 'river')).broadcast, broadcast);
+});
+
+command('broadcast cut', async (run) => {
+  assert.match(await run('river', broadcast, '0:00-0:01'), /of river: cut 0:00-0:01$/m);
+  const { cuts } = await get(`${CHANNEL}/broadcasts/${broadcast}/timeline`);
+  assert.deepEqual([cuts.length, cuts[0].from_ms], [1, 0]);
+  assert.ok(cuts[0].to_ms >= 1000 && cuts[0].to_ms < 4000, 'one segment is cut');
+});
+
+command('broadcast quota', async (run) => {
+  assert.match(await run('river', '2G'), /^river stores [1-9]\d* MiB; its quota is 2048 MiB/);
+  assert.equal((await get(`${CHANNEL}/storage`)).quota_mib, 2048);
+});
+
+// --- The cluster ---
+
+command('https', async (run, t) => {
+  const name = 'live.example.test';
+  const { wrapper, options, stop } = await startAuthority(cluster.nodes[2], name);
+  t.after(stop);
+  assert.match(await run(name, ...options, { wrapper }), /new certificate, used by 3 of 3 nodes/);
+  assert.equal((await certificateAt(n1.ports.https, name)).subjectaltname, `DNS:${name}`);
+});
+
+command('cluster status', async (run) => {
+  const output = await run();
+  assert.deepEqual(output.match(/^n\d(?= +\S+ +up )/gm), ['n1', 'n2', 'n3']);
+  assert.match(output, /^notes-0 +leader n\d +term \d+ +records 3 /m);
+});
+
+command('cluster certs', async (run) => {
+  const dir = join(cluster.dir, 'other-tls');
+  const read = (name) => new X509Certificate(readFileSync(join(dir, `${name}.pem`)));
+  assert.deepEqual(firstWords(await run(dir)), Array(5).fill('created'));
+  for (const name of ['n1', 'n2', 'n3', 'client']) {
+    assert.ok(read(name).verify(read('ca').publicKey), name);
+  }
+});
+
+command('cluster add', async (run) => {
+  n4 = await cluster.newNode('n4', CONFIG);
+  n4.start();
+  await until('n4', () => n4.healthy());
+  await run('n4', 'id=4', ...n4.addresses(), '--wait');
+  assert.equal((await members()).length, 4);
+});
+
+command('cluster drain', async (run) => {
+  await run('n3', '--wait');
+  const replicas = JSON.parse(await cluster.cli('log', 'describe', 'notes', '--json'));
+  const nodes = replicas.map(({ node }) => node);
+  assert.ok(['n1', 'n2', 'n4'].every((name) => nodes.includes(name)));
+});
+
+command('cluster remove', async (run) => {
+  await run('n3', '--wait');
+  await cluster.nodes[2].kill('SIGTERM');
+  const names = (await members()).map(({ name }) => name);
+  assert.deepEqual(names.sort(), ['n1', 'n2', 'n4']);
+});
+
+command('cluster balance', async (run) => {
+  await run('--wait');
+  const { partitions } = JSON.parse(await cluster.cli('cluster', 'status', '--json'));
+  const leaders = new Set(partitions.map(({ leader }) => leader));
+  assert.deepEqual([...leaders].sort(), ['n1', 'n2', 'n4']);
+});
+
+command('broadcast delete', async (run) => {
+  assert.equal(await run('river', broadcast), `broadcast ${broadcast} of river deleted\n`);
+  assert.deepEqual((await get(`${CHANNEL}/broadcasts`)).broadcasts, []);
+});
+
+command('log dump', async (run) => {
+  await n4.kill('SIGTERM');
+  const output = await run(join(n4.dir, 'data/log/notes-0'), { config: [] });
+  assert.match(output, / offset=0 .* records=\d/);
+  assert.match(output, /^[1-9]\d* entries, 0 damaged places$/m);
+});
+
+test('every command of the help has a case', () => {
+  const all = commands();
+  const withoutCase = all.filter((name) => !covered.includes(name));
+  assert.deepEqual(withoutCase, []);
+  assert.equal(all.length, covered.length, 'the help lacks a command');
+});
