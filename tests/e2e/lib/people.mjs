@@ -56,7 +56,8 @@ export class Mailbox {
   static async open(port) {
     const box = new Mailbox();
     box.mails = [];
-    box.server = new SMTPServer({ authOptional: true, disabledCommands: ['STARTTLS'], onData(stream, session, done) {
+    // Without closeTimeout, close() waits 30 s for the connections that nodes keep.
+    box.server = new SMTPServer({ authOptional: true, closeTimeout: 100, disabledCommands: ['STARTTLS'], onData(stream, session, done) {
       const parts = [];
       stream.on('data', (d) => parts.push(d));
       stream.on('end', () => {

@@ -5,6 +5,7 @@ import { liveReady } from './hls.mjs';
 import { Person, signUpReady } from './people.mjs';
 import { publish } from './stream.mjs';
 
+const REPEAT = 'loop=loop=-1:size=30'; // computing every picture would take most of a core
 const SIZE = 'size=640x360:rate=15';
 export const CHANNELS = [
   { name: 'mara', title: 'No map, no deaths: the last lighthouse 🏮', category: 'Lantern Tides', language: 'en', tags: ['Calm', 'No spoilers'],
@@ -33,7 +34,7 @@ export async function populate(cluster) {
     await owner.must('POST', '/api/channels', {});
     await owner.must('POST', `/api/channels/${name}`, about);
     const { stream_key: key } = await owner.must('POST', `/api/channels/${name}/key`);
-    streams.push(publish(`${cluster.nodes[streams.length % cluster.nodes.length].rtmp}/${key}`, undefined, source));
+    streams.push(publish(`${cluster.nodes[streams.length % cluster.nodes.length].rtmp}/${key}`, undefined, `${source},${REPEAT}`));
     owners[name] = owner;
   }
   for (const { name } of CHANNELS) await until(`${name} is live`, () => liveReady(cluster.nodes[0], name));

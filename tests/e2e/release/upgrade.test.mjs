@@ -19,6 +19,8 @@ import { download, segmentPaths, sha256, Talker, Tipper, Viewer } from '../lib/t
 const OTHER = process.env.WEIR_OTHER ?? join(top, 'build/released/weir');
 const PICTURE = 'testsrc2=size=256x144:rate=15';
 const RENDITIONS = ['source', '72p'];
+// Few partitions: after each restart, leaders move back one per second.
+const TOPICS = ['chat', 'lifecycle', 'ledger', 'new', 'old'];
 const STRIPE = { key: 'sk_test_weir', signing: 'whsec_weir' };
 const LIMIT = { timeout: 600_000 };
 
@@ -49,8 +51,8 @@ async function startCluster() {
     for (const [name, secret] of Object.entries(STRIPE)) writeFileSync(join(node.dir, name), secret);
     node.program = OTHER;
     node.cluster.rewrite(node, `log.free_mib_min = 1
-log.topic = new partitions=4
-log.topic = old partitions=4
+${TOPICS.map((name) => `log.topic = ${name} partitions=2`).join('\n')}
+log.topic = groups partitions=1
 log.topic = kept partitions=1 compact=yes
 limits.request_ms_per_address = 0
 accounts.signup = open
