@@ -27,7 +27,7 @@ const LIMIT = { timeout: 600_000 };
 let cluster, stripe, mailPort, mailbox, encoder, fan, broadcast, oldRules;
 const [viewers, talkers, tippers, producers] = [[], [], [], []];
 const mails = []; // of all mail servers that have run
-const newcomers = [];
+const waiting = []; // people who signed up while no mail server ran
 
 const activities = () => [...viewers, ...talkers, ...tippers];
 const mailsTo = (name, pattern) => mails.filter((m) => m.to.includes(`${name}@example.org`) && pattern.test(m.text));
@@ -72,17 +72,12 @@ payments.signing = ${join(node.dir, 'signing')}`);
 }
 
 /** Signs up with an address, which queues a mail. */
-async function newcomer(name) {
-  const person = await signUp(cluster, name, `${name}@example.org`);
-  newcomers.push(person);
-  return person;
-}
+const newcomer = (name) => signUp(cluster, name, `${name}@example.org`);
 
-async function confirmAddresses() {
-  for (const person of newcomers.splice(0)) {
-    const code = await mailbox.code(`${person.name}@example.org`, 'verify');
-    await person.must('POST', '/api/verify', { code });
-  }
+/** Waits for the person's mail, and uses its link. */
+async function confirm(person) {
+  const code = await mailbox.code(`${person.name}@example.org`, 'verify');
+  await person.must('POST', '/api/verify', { code });
 }
 
 /** Creates a channel that the fan follows; returns its stream key. */
@@ -140,7 +135,7 @@ before(async () => {
   startProducers();
 
   fan = await newcomer('fan');
-  await confirmAddresses();
+  await confirm(fan);
   await fan.must('PUT', '/api/me/notifications', { live_email: true });
   const key = await followedChannel('river');
   encoder = publishAnywhere(cluster.nodes.map((node) => `${node.rtmp}/${key}`), PICTURE);
@@ -170,29 +165,29 @@ after(async () => {
 
 test('with one new node, everything goes on under the old rules', LIMIT, async () => {
   await stopMailServer();
-  await newcomer('before');
+  waiting.push(await newcomer('before'));
   await upgrade(cluster.nodes[0]);
-  await newcomer('during_first');
+  waiting.push(await newcomer('during'));
   await startMailServer();
   await assertOldRules();
 });
 
-test('with two new nodes, queued mails and notifications arrive', LIMIT, async () => {
+test('with two new nodes, mails and notifications arrive', LIMIT, async () => {
   await upgrade(cluster.nodes[1]);
-  await Promise.all([confirmAddresses(), anotherBroadcast('lake', cluster.nodes[2])]);
+  await Promise.all([newcomer('mixed').then(confirm), anotherBroadcast('lake', cluster.nodes[2])]);
   await assertOldRules();
 });
 
 test('the newest rules apply after the last node, and mails of the old rules arrive', LIMIT, async (t) => {
   await stopMailServer();
-  for (const name of ['late_a', 'late_b', 'late_c']) await newcomer(name);
+  for (const name of ['late_a', 'late_b', 'late_c']) waiting.push(await newcomer(name));
   await assertOldRules();
   await upgrade(cluster.nodes[2]);
   await cluster.settled();
   t.diagnostic(`fold rules: from level ${oldRules} to ${await cluster.nodes[2].rulesInUse()}`);
-  await newcomer('afterwards');
+  waiting.push(await newcomer('afterwards'));
   await startMailServer();
-  await Promise.all([confirmAddresses(), anotherBroadcast('sea', cluster.nodes[1]), everythingAdvances()]);
+  await Promise.all([...waiting.map(confirm), anotherBroadcast('sea', cluster.nodes[1]), everythingAdvances()]);
 });
 
 test('the broadcast went on, and its recording has all that viewers got', LIMIT, async (t) => {
