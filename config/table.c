@@ -175,7 +175,7 @@ const struct option_spec option_table[] = {
     {"accounts.signup", OPTION_SIGNUP, AT(accounts_signup), 0, 0, "closed",
      "Who may sign up on the page."},
     {"accounts.key", OPTION_SECRET, AT(accounts_key), 0, 255, "",
-     "Encrypts e-mail addresses and second factors in the log; the same on all nodes and "
+     "Encrypts personal data and restream targets in the log; the same on all nodes and "
      "permanent. Empty: derived from cluster.secret."},
     {"oidc.issuer", OPTION_TEXT, AT(oidc_issuer), 0, CONFIG_URL_MAX - 1, "",
      "OpenID provider for log-ins, such as https://id.example.org. Empty: none."},
