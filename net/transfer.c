@@ -1,7 +1,5 @@
 #include "net/transfer.h"
 
-#include <assert.h>
-#include <pthread.h>
 #include <sodium.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -9,7 +7,7 @@
 #include <string.h>
 
 #include "base/backoff.h"
-#include "net/transfer_curl.h"
+#include "net/transfer_thread.h"
 
 #define BODY_MAX       (1u << 20)
 #define ANSWER_MAX     (256u << 10)
@@ -17,7 +15,6 @@
 #define TIMEOUT_MS     10000
 #define PAUSE_FIRST_US 100000u
 #define PAUSE_MAX_US   2000000u
-#define POLL_MS        60000
 
 struct transfer_lane {
     struct transfers *transfers;
@@ -33,100 +30,35 @@ struct transfers {
     unsigned n_open;
     void (*freed)(void *data);
     void *freed_data;
-    CURLM *multi;
-    pthread_t thread;
-    pthread_mutex_t lock; /* of the members below */
-    struct list queue;
-    bool any_aborted, stopping;
+    struct transfer_thread http, smtp;
 };
 
-static void on_tried(struct env_post *post);
-
-/* --- The thread --- */
-
-static void try_end(struct transfers *all, struct transfer *t, CURLcode code)
+static struct transfer_thread *thread_of(const struct transfer *t)
 {
-    (void)curl_multi_remove_handle(all->multi, t->curl);
-    transfer_curl_close(t, code);
-    list_remove(&t->thread_link);
-    env_post(all->env, &t->done, on_tried);
+    struct transfers *all = t->lane->transfers;
+    return t->recipients != NULL ? &all->smtp : &all->http;
 }
 
-static void try_begin(struct transfers *all, struct transfer *t, struct list *running)
+static void on_smtp_ended(struct env_post *ended)
 {
-    if (!transfer_curl_open(t)) {
-        env_post(all->env, &t->done, on_tried);
-        return;
-    }
-    list_push_back(running, &t->thread_link);
-    if (atomic_load(&t->aborted) || curl_multi_add_handle(all->multi, t->curl) != CURLM_OK) {
-        try_end(all, t, CURLE_ABORTED_BY_CALLBACK);
-    }
-}
-
-static void end_aborted(struct transfers *all, struct list *running)
-{
-    LIST_FOREACH_SAFE(it, next, running)
-    {
-        struct transfer *t = list_entry(it, struct transfer, thread_link);
-        if (atomic_load(&t->aborted)) {
-            try_end(all, t, CURLE_ABORTED_BY_CALLBACK);
-        }
-    }
-}
-
-static void *run(void *data)
-{
-    struct transfers *all = data;
-    struct list fresh, running;
-    int n = 0;
-    list_init(&fresh);
-    list_init(&running);
-    for (bool stopping = false; !stopping;) {
-        (void)curl_multi_poll(all->multi, NULL, 0, POLL_MS, NULL);
-        pthread_mutex_lock(&all->lock);
-        list_move_all(&fresh, &all->queue);
-        bool any_aborted = all->any_aborted;
-        all->any_aborted = false;
-        stopping = all->stopping;
-        pthread_mutex_unlock(&all->lock);
-        while (!list_empty(&fresh)) {
-            try_begin(all, list_entry(list_pop(&fresh), struct transfer, thread_link), &running);
-        }
-        if (any_aborted) {
-            end_aborted(all, &running);
-        }
-        (void)curl_multi_perform(all->multi, &n);
-        for (const CURLMsg *m; (m = curl_multi_info_read(all->multi, &n)) != NULL;) {
-            char *transfer = NULL;
-            (void)curl_easy_getinfo(m->easy_handle, CURLINFO_PRIVATE, &transfer);
-            try_end(all, (void *)transfer, m->data.result);
-        }
-    }
-    assert(list_empty(&running));
-    return NULL;
-}
-
-/* --- The loop --- */
-
-static void free_when_idle(struct transfers *all)
-{
+    struct transfers *all = ended->data;
     void (*cb)(void *data) = all->freed;
     void *data = all->freed_data;
-    if (cb == NULL || all->n_open > 0) {
-        return;
-    }
-    pthread_mutex_lock(&all->lock);
-    all->stopping = true;
-    pthread_mutex_unlock(&all->lock);
-    (void)curl_multi_wakeup(all->multi);
-    (void)pthread_join(all->thread, NULL);
-    (void)curl_multi_cleanup(all->multi);
+    transfer_thread_join(&all->http);
+    transfer_thread_join(&all->smtp);
     while (!list_empty(&all->lanes)) {
         free(list_entry(list_pop(&all->lanes), struct transfer_lane, link));
     }
     free(all);
     cb(data);
+}
+
+static void free_when_idle(struct transfers *all)
+{
+    if (all->freed != NULL && all->n_open == 0) {
+        transfer_thread_stop(&all->http, NULL, NULL);
+        transfer_thread_stop(&all->smtp, on_smtp_ended, all);
+    }
 }
 
 static void transfer_free(struct transfer *t)
@@ -148,12 +80,7 @@ static void transfer_free(struct transfer *t)
 
 static void hand_over(struct env_timer *pause)
 {
-    struct transfer *t = pause->data;
-    struct transfers *all = t->lane->transfers;
-    pthread_mutex_lock(&all->lock);
-    list_push_back(&all->queue, &t->thread_link);
-    pthread_mutex_unlock(&all->lock);
-    (void)curl_multi_wakeup(all->multi);
+    transfer_thread_add(thread_of(pause->data), pause->data);
 }
 
 static void start_waiting(struct transfer_lane *lane)
@@ -163,6 +90,7 @@ static void start_waiting(struct transfer_lane *lane)
         lane->n_waiting--;
         lane->n_running++;
         list_push_back(&lane->running, &t->link);
+        env_timer_stop(&t->pause);
         hand_over(&t->pause);
     }
 }
@@ -176,6 +104,17 @@ static bool may_pass(const struct transfer *t)
     return t->error == WEIR_EUNAVAILABLE;
 }
 
+static void complete(struct transfer *t)
+{
+    struct transfers *all = t->lane->transfers;
+    if (t->cb != NULL) {
+        t->cb(t);
+    }
+    transfer_free(t);
+    all->n_open--;
+    free_when_idle(all);
+}
+
 static void on_tried(struct env_post *post)
 {
     struct transfer *t = post->data;
@@ -187,12 +126,17 @@ static void on_tried(struct env_post *post)
     list_remove(&t->link);
     lane->n_running--;
     start_waiting(lane);
-    if (t->cb != NULL) {
-        t->cb(t);
-    }
-    transfer_free(t);
-    lane->transfers->n_open--;
-    free_when_idle(lane->transfers);
+    complete(t);
+}
+
+static void on_waited_too_long(struct env_timer *pause)
+{
+    struct transfer *t = pause->data;
+    list_remove(&t->link);
+    t->lane->n_waiting--;
+    t->error = WEIR_ETIMEOUT;
+    (void)snprintf(t->reason, sizeof(t->reason), "too many requests wait for this service");
+    complete(t);
 }
 
 struct transfer *transfer_new(struct transfer_lane *lane, size_t context_size)
@@ -273,18 +217,17 @@ int transfer_start(struct transfer *t, transfer_cb cb)
     t->lane->transfers->n_open++;
     t->lane->n_waiting++;
     list_push_back(&t->lane->waiting, &t->link);
+    if (t->queue_ms != 0) {
+        env_timer_start(&t->pause, t->queue_ms * 1000ull, on_waited_too_long);
+    }
     start_waiting(t->lane);
     return 0;
 }
 
 static void abort_one(struct transfer *t)
 {
-    struct transfers *all = t->lane->transfers;
     atomic_store(&t->aborted, true);
-    pthread_mutex_lock(&all->lock);
-    all->any_aborted = true;
-    pthread_mutex_unlock(&all->lock);
-    (void)curl_multi_wakeup(all->multi);
+    transfer_thread_check_aborted(thread_of(t));
 }
 
 void transfer_cancel(struct transfer *t)
@@ -334,12 +277,14 @@ int transfers_new(struct env *env, struct transfers **ret_transfers, struct erro
     if (all == NULL) {
         return error_set(err, WEIR_ENOMEM, "transfers: out of memory");
     }
-    *all = (struct transfers){
-        .env = env, .multi = curl_multi_init(), .lock = PTHREAD_MUTEX_INITIALIZER};
+    *all = (struct transfers){.env = env};
     list_init(&all->lanes);
-    list_init(&all->queue);
-    if (all->multi == NULL || pthread_create(&all->thread, NULL, run, all) != 0) {
-        (void)curl_multi_cleanup(all->multi);
+    bool has_http = transfer_thread_start(&all->http, env, on_tried);
+    if (!has_http || !transfer_thread_start(&all->smtp, env, on_tried)) {
+        if (has_http) {
+            transfer_thread_stop(&all->http, NULL, NULL);
+            transfer_thread_join(&all->http);
+        }
         free(all);
         return error_set(err, WEIR_ENOMEM, "transfers: can't start a thread");
     }

@@ -1,5 +1,6 @@
-/* Requests to outside services, over HTTP and SMTP. One thread runs all of them with libcurl and
- * reuses its connections. Functions and callbacks are on the loop.
+/* Requests to outside services, over HTTP and SMTP. libcurl runs them and reuses its connections.
+ * SMTP has a thread of its own, because libcurl blocks while a mail server says goodbye. Functions
+ * and callbacks are on the loop.
  *
  * Each caller has a lane with its own limits, so a slow service delays no other one. */
 #ifndef NET_TRANSFER_H
@@ -38,8 +39,10 @@ struct transfer {
     struct http_body *shared_body; /* instead of `body`; the transfer owns this reference */
     const char *ca;                /* file of authorities; NULL or "": the system's */
     bool public_only;              /* a user has named the host: private addresses are refused */
+    bool direct;                   /* ignores the proxy of the environment */
     bool require_tls;              /* SMTP: fails if the server has no STARTTLS */
     uint32_t timeout_ms;           /* of each try */
+    uint32_t queue_ms;             /* longest wait for a place in the lane; 0: no limit */
     unsigned tries;                /* after 429, 5xx and broken connections; HTTP only */
     /* Runs once on the transfers' thread, for signing and encryption. It may add headers and write
      * the body, and may read only the transfer. False: the transfer fails with WEIR_EINVAL. */

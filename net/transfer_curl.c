@@ -53,7 +53,6 @@ static int check_reused(void *transfer, char *address, char *local, int port, in
 
 static void refuse_private(struct transfer *t)
 {
-    (void)curl_easy_setopt(t->curl, CURLOPT_PROXY, ""); /* it would connect without a check */
     (void)curl_easy_setopt(t->curl, CURLOPT_OPENSOCKETFUNCTION, open_public);
     (void)curl_easy_setopt(t->curl, CURLOPT_OPENSOCKETDATA, t);
     (void)curl_easy_setopt(t->curl, CURLOPT_PREREQFUNCTION, check_reused);
@@ -65,6 +64,8 @@ static void refuse_private(struct transfer *t)
 static bool set_mail(struct transfer *t)
 {
     t->sent = 0;
+    /* Also limits the wait for the answer to QUIT. */
+    (void)curl_easy_setopt(t->curl, CURLOPT_SERVER_RESPONSE_TIMEOUT, t->timeout_ms / 1000L + 1);
     (void)curl_easy_setopt(t->curl, CURLOPT_USE_SSL,
                            (long)(t->require_tls ? CURLUSESSL_ALL : CURLUSESSL_TRY));
     (void)curl_easy_setopt(t->curl, CURLOPT_MAIL_RCPT, t->recipients);
@@ -99,6 +100,9 @@ static bool set_options(struct transfer *t)
     (void)curl_easy_setopt(t->curl, CURLOPT_ERRORBUFFER, t->reason);
     (void)curl_easy_setopt(t->curl, CURLOPT_WRITEFUNCTION, take_answer);
     (void)curl_easy_setopt(t->curl, CURLOPT_WRITEDATA, t);
+    if (t->public_only || t->direct) { /* a proxy would connect without a check */
+        (void)curl_easy_setopt(t->curl, CURLOPT_PROXY, "");
+    }
     if (t->public_only) {
         refuse_private(t);
     }

@@ -147,6 +147,7 @@ int bucket_ask(struct bucket *b, const struct bucket_request *r, store_get_cb cb
     t->prepare = sign;
     t->tries = TRIES;
     t->timeout_ms = (uint32_t)(b->config->s3_timeout_ms + bytes / BYTES_PER_MS);
+    t->queue_ms = b->config->s3_timeout_ms;
     t->answer.max = r->size + TEXT_MAX;
     if (r->body != NULL) {
         t->shared_body = http_body_ref(r->body);

@@ -18,7 +18,7 @@ struct api {
     struct seal seal;
     struct list waiting; /* requests */
     unsigned n_waiting;
-    struct transfer_lane *providers; /* of log-ins and payments */
+    struct transfer_lane *login_provider, *payment_provider;
     struct bridge *bridge;
     struct hasher *hasher;
     struct mailer *mailer;     /* NULL: no mail.server */

@@ -17,9 +17,10 @@ static json_t *parse(struct api_request *req, const uint8_t *data, size_t len)
 
 /* --- Providers --- */
 
-struct transfer *api_transfer(struct api_request *req, const char *fmt, ...)
+struct transfer *api_transfer(struct api_request *req, struct transfer_lane *lane, const char *fmt,
+                              ...)
 {
-    struct transfer *t = req->answered ? NULL : transfer_new(req->api->providers, 0);
+    struct transfer *t = req->answered ? NULL : transfer_new(lane, 0);
     va_list args;
     if (t == NULL) {
         (void)api_check(req, WEIR_ENOMEM, "provider");

@@ -179,8 +179,8 @@ void api_erase_private(struct api_request *req, Weir__PrivateRecord__BodyCase ki
 /* --- Other servers (remote.c); both set req->remote_status and req->remote --- */
 
 /* A transfer to a provider, for api_fetch. NULL: it was answered. */
-struct transfer *api_transfer(struct api_request *req, const char *fmt, ...)
-    __attribute__((format(printf, 2, 3)));
+struct transfer *api_transfer(struct api_request *req, struct transfer_lane *lane, const char *fmt,
+                              ...) __attribute__((format(printf, 3, 4)));
 void api_fetch(struct api_request *req, struct transfer *transfer);
 /* A GET at a node's /internal/. With `cb`, several may run at once; `json` may be NULL. */
 typedef void (*api_ask_cb)(void *data, int status, json_t *json);

@@ -9,7 +9,8 @@
 #include "nodes/api/payments/payments.h"
 #include "nodes/api/search/search.h"
 
-#define PROVIDERS_MAX 16 /* transfers at once */
+/* Transfers to one provider, running and also waiting. Each holds one of API_WAITING_MAX places. */
+#define PROVIDER_MAX 16
 
 static const struct endpoint *const tables[] = {api_site,
                                                 api_users,
@@ -87,7 +88,8 @@ static void api_stop(void *state, void (*cb)(void *data), void *data)
     api->stop_data = data;
     api_hold(api);
     api_requests_wake(api);
-    transfer_lane_abort(api->providers);
+    transfer_lane_abort(api->login_provider);
+    transfer_lane_abort(api->payment_provider);
     notifier_stop(api->notifier);
     search_free(api->search);
     mailer_free(api->mailer);
@@ -99,8 +101,9 @@ static void api_stop(void *state, void (*cb)(void *data), void *data)
 static int start_parts(struct api *api, struct error *err)
 {
     struct node *node = api->node;
-    api->providers = transfer_lane_new(node->transfers, PROVIDERS_MAX, API_WAITING_MAX);
-    if (api->providers == NULL) {
+    api->login_provider = transfer_lane_new(node->transfers, PROVIDER_MAX, PROVIDER_MAX);
+    api->payment_provider = transfer_lane_new(node->transfers, PROVIDER_MAX, PROVIDER_MAX);
+    if (api->login_provider == NULL || api->payment_provider == NULL) {
         return error_set(err, WEIR_ENOMEM, "api: out of memory");
     }
     int rc = oidc_new(node->config, &api->oidc, err);

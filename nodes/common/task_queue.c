@@ -460,7 +460,7 @@ static struct task *find(const struct task_queue *q, const char *channel, uint64
     return NULL;
 }
 
-int task_offer(struct task_queue *q, const char *channel, uint64_t id)
+static int offer(struct task_queue *q, const char *channel, uint64_t id, bool postpone)
 {
     uint32_t hash = map_hash(&id, sizeof(id));
     struct task *t = find(q, channel, id, hash);
@@ -472,13 +472,25 @@ int task_offer(struct task_queue *q, const char *channel, uint64_t id)
         env_timer_start(&q->timer, RETRY_MS * 1000, on_queue_timer);
         return WEIR_ENOMEM;
     }
-    t->offered_ns = now_ns(t);
+    if (postpone || t->offered_ns == 0) {
+        t->offered_ns = now_ns(t);
+    }
     if (t->phase == TASK_WAITING) {
         wait_for(t, 0);
     } else if (t->phase == TASK_RUNNING) {
         env_timer_start(&t->timer, 0, on_task_timer);
     }
     return 0;
+}
+
+int task_offer(struct task_queue *q, const char *channel, uint64_t id)
+{
+    return offer(q, channel, id, false);
+}
+
+int task_offer_later(struct task_queue *q, const char *channel, uint64_t id)
+{
+    return offer(q, channel, id, true);
 }
 
 static int offer_stored(void *data, const Weir__Task *stored)

@@ -6,8 +6,8 @@
  * such as a stored mail. Every node does that; the first claim in the log wins.
  *
  * While older nodes run, the log accepts no claims for newer kinds. A task then runs without one,
- * once it has not been offered again for `unclaimed_ms`: that leaves it to an older node which
- * works on it. Loop thread. */
+ * `unclaimed_ms` after its first offer: that leaves it to an older node which works on it. Loop
+ * thread. */
 #ifndef NODES_COMMON_TASK_QUEUE_H
 #define NODES_COMMON_TASK_QUEUE_H
 
@@ -92,6 +92,8 @@ int task_queue_new(const struct node *node, const struct task_work *work, void *
 void task_queue_free(struct task_queue *queue, void (*cb)(void *data), void *data);
 /* The task may be wanted, or has changed. After WEIR_ENOMEM, the queue loads its tasks again. */
 int task_offer(struct task_queue *queue, const char *channel, uint64_t id);
+/* The same for a sign that an older node works on it: `unclaimed_ms` begin again. */
+int task_offer_later(struct task_queue *queue, const char *channel, uint64_t id);
 
 /* --- For a running task --- */
 

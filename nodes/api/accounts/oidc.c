@@ -169,8 +169,8 @@ static void load_metadata(struct api_request *req)
     } else if (api_now_ms(req) >= req->api->oidc->until_ms) {
         int n = (int)strlen(issuer);
         API_STEPS(req, store_metadata);
-        api_fetch(req,
-                  api_transfer(req, "%.*s" METADATA_PLACE, n - (issuer[n - 1] == '/'), issuer));
+        api_fetch(req, api_transfer(req, req->api->login_provider, "%.*s" METADATA_PLACE,
+                                    n - (issuer[n - 1] == '/'), issuer));
     }
 }
 
@@ -258,7 +258,7 @@ static void fetch_token(struct api_request *req)
     const struct visit *v = req->state;
     const struct config *config = req->node->config;
     bool has_secret = config->oidc_secret[0] != '\0';
-    struct transfer *t = api_transfer(req, "%s", req->api->oidc->token);
+    struct transfer *t = api_transfer(req, req->api->login_provider, "%s", req->api->oidc->token);
     if (t == NULL) {
         return;
     }
@@ -365,7 +365,9 @@ static void get_return(struct api_request *req)
     const char *state = api_query(req, "state"), *code = api_query(req, "code"),
                *why = api_query(req, "error");
     req->error_page = "/-/login?problem=unavailable";
-    if (cookie == NULL || state == NULL || strcmp(state, text_of(cookie, "state")) != 0) {
+    if (req->api->oidc == NULL) {
+        (void)api_check(req, WEIR_ENOTFOUND, "provider");
+    } else if (cookie == NULL || state == NULL || strcmp(state, text_of(cookie, "state")) != 0) {
         fail(req, "expired", "the browser did not begin here, or too long ago");
     } else if (code == NULL || strlen(code) >= sizeof(v->code)) {
         fail(req, "denied",

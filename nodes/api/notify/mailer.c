@@ -163,7 +163,7 @@ static int offer(void *data, const Weir__PrivateRecord *record)
 {
     const struct mailer *m = data;
     uint64_t id = node_id_parse(record->name);
-    return id != 0 ? task_offer(m->queue, CHANNEL, id) : 0;
+    return id != 0 ? task_offer_later(m->queue, CHANNEL, id) : 0;
 }
 
 static int load(void *owner)

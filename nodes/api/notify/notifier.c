@@ -8,7 +8,7 @@
 
 #define PUSHES_AT_ONCE 64
 #define MAILS_AT_ONCE  4
-#define NEW_US         30000000 /* a broadcast is offered with each of its first segments */
+#define NEW_MS         120000 /* a broadcast is offered with each of its first segments */
 
 const struct lifecycle_channel *notifier_live(struct views *views, const char *channel)
 {
@@ -57,7 +57,7 @@ static void on_lifecycle(void *data, const struct view_event *event)
         return;
     }
     const struct lifecycle_channel *live = lifecycle_live(n->api->node->views, r->channel);
-    if (live != NULL && live->broadcast.duration_us < NEW_US) {
+    if (live != NULL && live->part_ms - live->broadcast.started_ms < NEW_MS) {
         (void)notify_offer_live(data, live);
     }
 }
@@ -69,7 +69,7 @@ static void on_private(void *data, const struct view_event *event)
     const Weir__PrivateRecord *r = event->record;
     if (event->verdict == VERDICT_OK && r->body_case == PRIVATE_BODY(LIVE) &&
         notifier_broadcast(n->api->node->views, r->name, r->live->broadcast) != NULL) {
-        (void)task_offer(n->walks, r->name, r->live->broadcast);
+        (void)task_offer_later(n->walks, r->name, r->live->broadcast);
     }
 }
 

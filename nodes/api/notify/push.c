@@ -109,6 +109,7 @@ struct transfer *push_transfer(const struct push_sender *sender, struct transfer
     memcpy(s->text, push->text, strlen(push->text));
     (void)snprintf(t->url, sizeof(t->url), "%s", push->endpoint);
     t->public_only = !s->url.named;
+    t->direct = true;
     t->ca = config->push_ca;
     t->prepare = sign_and_encrypt;
     transfer_header(t, "TTL: %d", TTL_S);

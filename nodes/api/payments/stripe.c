@@ -21,8 +21,8 @@ const char *stripe_text(const json_t *o, const char *name)
 static struct transfer *stripe_transfer(struct api_request *req, const char *kind, const char *id)
 {
     const struct payments *p = req->api->payments;
-    struct transfer *t = api_transfer(req, "%s/v1/%s%s%.100s", p->config->payments_url, kind,
-                                      id[0] != '\0' ? "/" : "", id);
+    struct transfer *t = api_transfer(req, req->api->payment_provider, "%s/v1/%s%s%.100s",
+                                      p->config->payments_url, kind, id[0] != '\0' ? "/" : "", id);
     if (t != NULL) {
         t->tries = TRIES;
         transfer_header(t, "Authorization: Bearer %s", p->key);
@@ -77,7 +77,12 @@ static void put_page(struct api_request *req, struct transfer *t, const char *na
 
 static void reply_location(struct api_request *req)
 {
-    api_reply(req, 200, json_pack("{s:s}", "location", stripe_text(req->remote, "url")));
+    const char *url = stripe_text(req->remote, "url");
+    if (url[0] == '\0') {
+        api_error(req, 503, "provider", "the payment provider has named no page");
+    } else {
+        api_reply(req, 200, json_pack("{s:s}", "location", url));
+    }
 }
 
 /* --- Purchases --- */

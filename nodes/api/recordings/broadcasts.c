@@ -25,6 +25,8 @@ static void check_ended(struct api_request *req)
     if (req->verdict == VERDICT_FENCED) {
         api_error(req, 409, "fenced", "%s has been taken over by another encoder; try again",
                   req->name);
+    } else if (req->verdict == VERDICT_NOT_FOUND) {
+        api_error(req, 404, "not_found", "%s is not live", req->name);
     }
 }
 

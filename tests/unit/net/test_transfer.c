@@ -195,6 +195,19 @@ static void full_lane__refuses_and_delays_no_other(void **state)
     assert_true(running.status == 200 && waiting.status == 200);
 }
 
+static void wait_for_the_lane__is_limited(void **state)
+{
+    struct result running, waiting;
+    (void)state;
+    assert_int_equal(transfer_start(get(lane, "/hold", &running), on_done), 0);
+    struct transfer *t = get(lane, "/", &waiting);
+    t->queue_ms = 10;
+    complete(t);
+    assert_true(waiting.error == WEIR_ETIMEOUT && !running.done);
+    transfer_lane_abort(lane);
+    RUN_UNTIL(running.done);
+}
+
 static void cancel_and_abort__end_transfers(void **state)
 {
     struct result cancelled, aborted, refused;
@@ -222,6 +235,7 @@ int main(void)
         TEST(redirects_and_other_schemes__are_not_followed),
         TEST(answer__is_limited_in_size_and_time),
         TEST(full_lane__refuses_and_delays_no_other),
+        TEST(wait_for_the_lane__is_limited),
         TEST(cancel_and_abort__end_transfers),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -195,8 +195,7 @@ static void task__runs_without_a_claim_beside_older_nodes(void **state)
 {
     (void)state;
     start_queue(0);
-    offer(0, 1);
-    RUN_UNTIL(items[1].running != NULL);
+    RUN_UNTIL((offer(0, 1), items[1].running != NULL)); /* more offers don't postpone it */
     assert_int_equal(items[1].epoch, 0);
     finish(1);
     offer(0, 2);

@@ -360,7 +360,7 @@ static void node_without_the_thread__answers_all_but_searches(void **state)
 {
     (void)state;
     stop_node();
-    threads_max = 1; /* the one for notifications */
+    threads_max = 2; /* those for transfers */
     start_node();
     threads_max = UINT_MAX;
     make_demo();
