@@ -3,7 +3,6 @@
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/auxv.h>
 
 #define CHAIN_MAX 4 /* elements of a map without buckets */
 #define GROWTH    8
@@ -13,7 +12,7 @@
 uint32_t map_hash(const void *key, size_t len)
 {
     const uint8_t *bytes = key;
-    uint64_t hash = getauxval(AT_RANDOM); /* an address that differs between processes */
+    uint64_t hash = (uintptr_t)&map_hash; /* an address that differs between processes */
     for (size_t i = 0; i < len; i++) {
         hash = (hash ^ bytes[i]) * FNV_PRIME;
         hash ^= hash >> 29;
@@ -96,6 +95,18 @@ struct map_link *map_find(const struct map *map, const struct map_link *link, ui
         it = it->next;
     }
     return it;
+}
+
+void *map_get(const struct map *map, const char *text, size_t link_offset, size_t text_offset)
+{
+    MAP_FIND(it, map, map_hash_text(text))
+    {
+        char *element = (char *)it - link_offset;
+        if (strcmp(element + text_offset, text) == 0) {
+            return element;
+        }
+    }
+    return NULL;
 }
 
 struct map_link *map_next(const struct map *map, const struct map_link *link)

@@ -1,9 +1,8 @@
 /* An intrusive hash table that grows with its contents. Elements embed a `struct map_link`, and
- * callers compare the keys:
+ * callers compare the keys that MAP_FIND visits. MAP_GET does that for a text:
  *
- *     MAP_FIND(it, &rooms, map_hash_text(name)) {
- *         struct room *room = container_of(it, struct room, link);
- *         if (strcmp(room->name, name) == 0) ...
+ *     map_add(&rooms, &room->link, map_hash_text(room->name));
+ *     struct room *found = MAP_GET(&rooms, "lobby", struct room, name);
  *
  * Adding never fails: without memory the chains get longer. A zeroed map is empty. */
 #ifndef BASE_MAP_H
@@ -39,6 +38,12 @@ void map_close(struct map *map);
 /* The element after `link`, or with NULL the first one: of this hash, and of all. */
 struct map_link *map_find(const struct map *map, const struct map_link *link, uint32_t hash);
 struct map_link *map_next(const struct map *map, const struct map_link *link);
+
+/* The element whose character array `member` equals `text`, or NULL. Its link is named `link`, and
+ * was added with map_hash_text. */
+#define MAP_GET(map, text, type, member)                                                           \
+    ((type *)map_get(map, text, offsetof(type, link), offsetof(type, member)))
+void *map_get(const struct map *map, const char *text, size_t link_offset, size_t text_offset);
 
 #define MAP_FIND(it, map, key_hash)                                                                \
     for (struct map_link *it = map_find(map, NULL, key_hash); it != NULL;                          \

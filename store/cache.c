@@ -4,15 +4,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/list.h"
+#include "base/map.h"
 #include "store/store.h"
 
-#define BUCKETS 4096
 /* Cost of a chunk besides its bytes, so that many small ones are bounded too. */
 #define CHUNK_OVERHEAD 256
 
 struct object {
-    struct list link;   /* in its bucket */
+    struct map_link link;
     struct list chunks; /* by position, without overlap */
     char name[STORE_OBJECT_NAME_MAX + 1];
 };
@@ -28,33 +27,19 @@ struct chunk {
 };
 
 struct store_cache {
-    struct list buckets[BUCKETS];
+    struct map objects;
     struct list used, unread;
     uint64_t bytes, bytes_max;
 };
 
-/* FNV-1a. */
-static struct list *bucket_of(struct store_cache *c, const char *name)
-{
-    uint64_t h = 0xcbf29ce484222325;
-    for (; *name != 0; name++) {
-        h = (h ^ (uint8_t)*name) * 0x100000001b3;
-    }
-    return &c->buckets[(h ^ (h >> 32)) % BUCKETS];
-}
-
 int store_cache_new(uint64_t bytes_max, struct store_cache **ret_cache)
 {
-    struct store_cache *c = malloc(sizeof(*c));
+    struct store_cache *c = calloc(1, sizeof(*c));
     if (c == NULL) {
         return WEIR_ENOMEM;
     }
-    for (unsigned i = 0; i < BUCKETS; i++) {
-        list_init(&c->buckets[i]);
-    }
     list_init(&c->used);
     list_init(&c->unread);
-    c->bytes = 0;
     c->bytes_max = bytes_max;
     *ret_cache = c;
     return 0;
@@ -75,7 +60,7 @@ static void chunk_free(struct store_cache *c, struct chunk *k)
     http_body_unref(k->body);
     free(k);
     if (list_empty(&o->chunks)) {
-        list_remove(&o->link);
+        map_remove(&c->objects, &o->link);
         free(o);
     }
 }
@@ -93,15 +78,7 @@ void store_cache_free(struct store_cache *c)
 
 static struct object *object_find(struct store_cache *c, const char *name)
 {
-    struct list *bucket = bucket_of(c, name);
-    LIST_FOREACH(it, bucket)
-    {
-        struct object *o = list_entry(it, struct object, link);
-        if (strcmp(o->name, name) == 0) {
-            return o;
-        }
-    }
-    return NULL;
+    return MAP_GET(&c->objects, name, struct object, name);
 }
 
 static struct object *object_make(struct store_cache *c, const char *name)
@@ -113,7 +90,7 @@ static struct object *object_make(struct store_cache *c, const char *name)
     }
     memcpy(o->name, name, n + 1);
     list_init(&o->chunks);
-    list_push_back(bucket_of(c, name), &o->link);
+    map_add(&c->objects, &o->link, map_hash_text(name));
     return o;
 }
 

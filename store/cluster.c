@@ -97,9 +97,6 @@ int store_cluster_new(struct env *env, struct store *local, struct http_client *
     store_follow_nodes(c);
     (void)snprintf(c->headers, sizeof(c->headers), "X-Weir-Secret: %s\r\n", config->secret);
     list_init(&c->replicates);
-    for (unsigned i = 0; i < STORE_BUCKETS; i++) {
-        list_init(&c->fetches[i]);
-    }
     c->hedges = metric_counter("weir_store_hedges_total", "",
                                "Parts also sent to another node because one was slow.");
     c->failures =

@@ -2,11 +2,11 @@
 #ifndef STORE_CLUSTER_PRIV_H
 #define STORE_CLUSTER_PRIV_H
 
+#include "base/map.h"
 #include "base/metrics.h"
 #include "config/config.h"
 #include "store/store.h"
 
-#define STORE_BUCKETS        256
 #define STORE_ERROR_BODY_MAX 1024
 #define STORE_PATH_BYTES     256
 #define STORE_HEADER_BYTES   300
@@ -34,8 +34,8 @@ struct store_cluster {
     char headers[STORE_HEADER_BYTES];
     struct list replicates;
     unsigned n_replicates;
-    struct list fetches[STORE_BUCKETS];
-    unsigned n_fetches, n_waiters;
+    struct map fetches;
+    unsigned n_waiters;
     bool closing;
     struct metric *hedges, *failures, *remote_gets, *fetch_joined;
 };

@@ -17,7 +17,7 @@ struct waiter {
 
 struct fetch {
     struct store_cluster *cluster;
-    struct list link; /* in its bucket, while more readers may join */
+    struct map_link link; /* in the cluster, while more readers may join */
     struct list waiters;
     struct store_candidates candidates;
     struct env_defer defer;
@@ -36,10 +36,9 @@ struct fetch {
     char object[STORE_OBJECT_NAME_MAX + 1];
 };
 
-static struct list *fetch_bucket(struct store_cluster *c, const char *object, uint64_t position)
+static uint32_t fetch_hash(const struct store_range *range)
 {
-    uint32_t h = crc32c(0, object, strlen(object));
-    return &c->fetches[(h ^ position) % STORE_BUCKETS];
+    return map_hash_text(range->object) ^ map_hash(&range->position, sizeof(range->position));
 }
 
 static void fetch_free(struct fetch *f)
@@ -52,8 +51,7 @@ static void fetch_finish(struct fetch *f)
 {
     struct store_cluster *c = f->cluster;
     env_defer_cancel(&f->defer);
-    list_remove(&f->link);
-    c->n_fetches--;
+    map_remove(&c->fetches, &f->link);
     f->finished = true;
     struct list waiters;
     list_init(&waiters);
@@ -273,10 +271,9 @@ static void fetch_candidates(struct fetch *f, const struct store_range *range)
 
 static struct fetch *fetch_find(struct store_cluster *c, const struct store_range *range)
 {
-    struct list *bucket = fetch_bucket(c, range->object, range->position);
-    LIST_FOREACH(it, bucket)
+    MAP_FIND(it, &c->fetches, fetch_hash(range))
     {
-        struct fetch *f = list_entry(it, struct fetch, link);
+        struct fetch *f = container_of(it, struct fetch, link);
         if (!f->quiet && f->position == range->position && f->size == range->size &&
             f->has_crc == range->has_crc && f->crc32c == range->crc32c &&
             strcmp(f->object, range->object) == 0) {
@@ -299,8 +296,7 @@ static struct fetch *fetch_new(struct store_cluster *c, const struct store_range
     f->crc32c = range->crc32c;
     memcpy(f->object, range->object, strlen(range->object) + 1);
     list_init(&f->waiters);
-    list_push_back(fetch_bucket(c, f->object, f->position), &f->link);
-    c->n_fetches++;
+    map_add(&c->fetches, &f->link, fetch_hash(range));
     f->own_named = listed(c, range, 0);
     f->quiet = range->quiet;
     f->once = range->once;
@@ -321,7 +317,7 @@ static int fetch_check(const struct store_cluster *c, const struct store_range *
         return error_set(err, WEIR_ETOOBIG, "object %s: %" PRIu64 " bytes", range->object,
                          range->size);
     }
-    if (c->n_waiters >= STORE_WAITERS_MAX || c->n_fetches >= STORE_FETCHES_MAX) {
+    if (c->n_waiters >= STORE_WAITERS_MAX || c->fetches.n >= STORE_FETCHES_MAX) {
         return error_set(err, WEIR_EBUSY, "store: too many readers");
     }
     return 0;
@@ -372,24 +368,19 @@ static void fetch_cancel(struct fetch *f)
 /* Waiters may start new fetches while these are cancelled; callers must refuse them. */
 void store_fetch_cancel_quiet(struct store_cluster *c)
 {
-    for (unsigned i = 0; i < STORE_BUCKETS; i++) {
-        struct list *bucket = &c->fetches[i];
-        for (struct list *it = bucket->next; it != bucket;) {
-            struct fetch *f = list_entry(it, struct fetch, link);
-            it = it->next;
-            if (f->quiet) {
-                fetch_cancel(f);
-                it = bucket->next; /* the next one may be freed */
-            }
+    struct map_link *it = NULL;
+    while ((it = map_next(&c->fetches, it)) != NULL) {
+        struct fetch *f = container_of(it, struct fetch, link);
+        if (f->quiet) {
+            fetch_cancel(f);
+            it = NULL; /* starts again: its waiters may have changed the map */
         }
     }
 }
 
 void store_fetch_close(struct store_cluster *c)
 {
-    for (unsigned i = 0; i < STORE_BUCKETS; i++) {
-        while (!list_empty(&c->fetches[i])) {
-            fetch_cancel(list_entry(c->fetches[i].next, struct fetch, link));
-        }
+    while (c->fetches.n > 0) {
+        fetch_cancel(container_of(map_next(&c->fetches, NULL), struct fetch, link));
     }
 }

@@ -6,13 +6,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/map.h"
 #include "base/metrics.h"
 #include "store/cache.h"
 #include "store/inner.h"
 
 #define BROADCAST_HEX  16
 #define NAME_MAX_BYTES 64
-#define FILE_BUCKETS   256
 #define PREPARED       1024 /* broadcasts written at a time, roughly */
 /* statvfs is called again after this time, or this many bytes. */
 #define FREE_CHECK_NS    1000000000u
@@ -21,9 +21,9 @@
 /* An object with a descriptor. Requests keep it open; idle ones are closed, oldest first. */
 struct file {
     struct store *store;
-    struct list link; /* in its bucket, while it can be found */
-    struct list idle; /* in the store, while it has no requests */
-    struct list puts; /* in flight */
+    struct map_link link; /* in the store, until it has failed */
+    struct list idle;     /* in the store, while it has no requests */
+    struct list puts;     /* in flight */
     struct env_file *file;
     unsigned n_inflight;
     /* A put only counts once the directory's entry is durable, too. */
@@ -64,7 +64,7 @@ struct store {
     struct env *env;
     struct store_options options;
     struct store_cache *cache;
-    struct list buckets[FILE_BUCKETS];
+    struct map files;
     struct list idle;
     unsigned n_idle, n_inflight;
     uint64_t free_bytes, free_checked_ns, put_since_check;
@@ -138,9 +138,6 @@ int store_open(struct env *env, const struct store_options *options, struct stor
     s->env = env;
     s->options = *options;
     s->options.dir = s->dir;
-    for (unsigned i = 0; i < FILE_BUCKETS; i++) {
-        list_init(&s->buckets[i]);
-    }
     list_init(&s->idle);
     store_metrics(s);
     *ret_store = s;
@@ -150,7 +147,9 @@ int store_open(struct env *env, const struct store_options *options, struct stor
 static void file_free(struct file *f)
 {
     assert(f->n_inflight == 0);
-    list_remove(&f->link);
+    if (!f->failed) {
+        map_remove(&f->store->files, &f->link);
+    }
     env_file_close(f->file);
     free(f);
 }
@@ -188,26 +187,9 @@ void store_close(struct store *s, void (*cb)(void *data), void *data)
 
 /* --- Files --- */
 
-static struct list *file_bucket(struct store *s, const char *name)
-{
-    uint32_t h = 2166136261u;
-    for (; *name != 0; name++) {
-        h = (h ^ (uint8_t)*name) * 16777619u;
-    }
-    return &s->buckets[h % FILE_BUCKETS];
-}
-
 static struct file *file_find(struct store *s, const char *name)
 {
-    struct list *bucket = file_bucket(s, name);
-    LIST_FOREACH(it, bucket)
-    {
-        struct file *f = list_entry(it, struct file, link);
-        if (strcmp(f->name, name) == 0) {
-            return f;
-        }
-    }
-    return NULL;
+    return MAP_GET(&s->files, name, struct file, name);
 }
 
 void store_folder(const struct store *s, const char *object, char path[STORE_PATH_MAX])
@@ -287,7 +269,7 @@ static int file_take(struct store *s, const char *object, bool create, struct fi
         memcpy(f->name, object, strlen(object) + 1);
         list_init(&f->idle);
         list_init(&f->puts);
-        list_push_back(file_bucket(s, object), &f->link);
+        map_add(&s->files, &f->link, map_hash_text(object));
     } else if (f->n_inflight == 0) {
         list_remove(&f->idle);
         s->n_idle--;
@@ -320,8 +302,10 @@ static void file_release(struct file *f)
 /* Requests in flight keep the file; later ones open the object again. */
 static void file_fail(struct file *f)
 {
+    if (!f->failed) {
+        map_remove(&f->store->files, &f->link);
+    }
     f->failed = true;
-    list_remove(&f->link);
 }
 
 /* --- Put --- */
@@ -758,20 +742,18 @@ int store_forget(struct store *s, const char *broadcast, char *ret_path, size_t 
     if (s->closing || i != BROADCAST_HEX || broadcast[i] != 0) {
         return s->closing ? WEIR_ECLOSED : WEIR_EINVAL;
     }
-    for (unsigned b = 0; b < FILE_BUCKETS; b++) {
-        LIST_FOREACH_SAFE(it, next, &s->buckets[b])
-        {
-            struct file *f = list_entry(it, struct file, link);
-            if (strncmp(f->name, broadcast, BROADCAST_HEX) != 0) {
-                continue;
-            }
-            if (f->n_inflight > 0) {
-                return WEIR_EBUSY;
-            }
-            list_remove(&f->idle);
-            s->n_idle--;
-            file_free(f);
+    MAP_FOREACH(it, &s->files)
+    {
+        struct file *f = container_of(it, struct file, link);
+        if (strncmp(f->name, broadcast, BROADCAST_HEX) != 0) {
+            continue;
         }
+        if (f->n_inflight > 0) {
+            return WEIR_EBUSY;
+        }
+        list_remove(&f->idle);
+        s->n_idle--;
+        file_free(f);
     }
     store_cache_drop(s->cache, broadcast);
     prepared_slot(s, broadcast)[0] = 0;

@@ -149,10 +149,6 @@ static int chat_start(struct node *node, void **ret_state, struct error *err)
     list_init(&chat->contested);
     list_init(&chat->trials);
     list_init(&chat->ircs);
-    for (unsigned i = 0; i < CHAT_BUCKETS; i++) {
-        list_init(&chat->rooms[i]);
-        list_init(&chat->policies[i]);
-    }
     chat_metrics(chat);
     const struct http_route routes[] = {
         {.method = "GET", .path = CHAT_PATH, .handler = on_request, .data = chat},

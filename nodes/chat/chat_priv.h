@@ -11,6 +11,7 @@
 
 #include <jansson.h>
 
+#include "base/map.h"
 #include "base/metrics.h"
 #include "net/http/budget.h"
 #include "net/ring.h"
@@ -33,7 +34,6 @@
 #define CHAT_ABUSE_PER_S_MAX    500         /* more end the connection */
 #define CHAT_HISTORY_MAX        100         /* events of one answer */
 #define CHAT_EVENT_MAX          (32u << 10) /* bytes of one event as JSON */
-#define CHAT_BUCKETS            1024
 #define CHAT_RATE_SLOTS         32768
 #define CHAT_CLOCK_BEHIND_MS    1000 /* with more lag, only the fold decides */
 
@@ -80,7 +80,7 @@ struct room {
     uint64_t next_pass_ns; /* earliest next pass */
     struct env_timer timer;
     struct env_defer defer;
-    struct list link;
+    struct map_link link;
 };
 
 struct conn {
@@ -114,9 +114,10 @@ struct chat {
     struct ws_server *ws;
     struct arrivals arrivals;
     struct view_listener listener, accounts;
-    struct list rooms[CHAT_BUCKETS];
+    struct map rooms;
     struct list submissions;
-    struct list policies[CHAT_BUCKETS], contested; /* policy.h */
+    struct map policies;   /* policy.h */
+    struct list contested; /* policies that need tallies */
     struct list trials, ircs;
     struct env_listener *irc_ports[2];
     struct env_timer tick;

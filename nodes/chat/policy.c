@@ -5,19 +5,15 @@
 
 static struct policy *find(struct chat *chat, const char *room, bool create)
 {
-    struct list *head = &chat->policies[chat_hash(chat, room) % CHAT_BUCKETS];
-    LIST_FOREACH(it, head)
-    {
-        struct policy *p = list_entry(it, struct policy, link);
-        if (strcmp(p->room, room) == 0) {
-            return p;
-        }
+    struct policy *p = MAP_GET(&chat->policies, room, struct policy, room);
+    if (p != NULL || !create) {
+        return p;
     }
-    struct policy *p = create ? calloc(1, sizeof(*p)) : NULL;
+    p = calloc(1, sizeof(*p));
     if (p != NULL) {
         memcpy(p->room, room, strnlen(room, NAME_LEN_MAX));
         list_init(&p->contested);
-        list_push_back(head, &p->link);
+        map_add(&chat->policies, &p->link, map_hash_text(p->room));
     }
     return p;
 }
@@ -70,16 +66,14 @@ void policy_changed(struct chat *chat, const char *room)
 
 void policies_sweep(struct chat *chat, bool all)
 {
-    for (unsigned i = 0; i < CHAT_BUCKETS; i++) {
-        LIST_FOREACH_SAFE(it, next, &chat->policies[i])
-        {
-            struct policy *p = list_entry(it, struct policy, link);
-            unload(p);
-            if (all || list_empty(&p->contested)) {
-                list_remove(&p->link);
-                list_remove(&p->contested);
-                free(p);
-            }
+    MAP_FOREACH(it, &chat->policies)
+    {
+        struct policy *p = container_of(it, struct policy, link);
+        unload(p);
+        if (all || list_empty(&p->contested)) {
+            map_remove(&chat->policies, &p->link);
+            list_remove(&p->contested);
+            free(p);
         }
     }
 }

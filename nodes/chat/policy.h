@@ -7,7 +7,8 @@
 #include "nodes/chat/filter.h"
 
 struct policy {
-    struct list link, contested;
+    struct map_link link;
+    struct list contested;
     char room[NAME_LEN_MAX + 1];
     Weir__ChatPolicy *stored; /* NULL: not loaded */
     struct filter **filters;  /* for each entry; NULL: it is none */

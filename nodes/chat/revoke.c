@@ -48,13 +48,11 @@ void chat_on_account(void *data, const struct view_event *event)
     if (user == NULL) {
         return;
     }
-    for (unsigned i = 0; i < CHAT_BUCKETS; i++) {
-        LIST_FOREACH_SAFE(it, next, &chat->rooms[i])
-        {
-            struct room *room = list_entry(it, struct room, link);
-            for (uint32_t k = 0; k < room->n_subs; k++) {
-                check_sub(room->subs[k], user, m);
-            }
+    MAP_FOREACH(it, &chat->rooms)
+    {
+        struct room *room = container_of(it, struct room, link);
+        for (uint32_t k = 0; k < room->n_subs; k++) {
+            check_sub(room->subs[k], user, m);
         }
     }
 }

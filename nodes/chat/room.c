@@ -13,17 +13,12 @@
 #define TICK_US_MAX   50000 /* ... at most this: then one write carries many messages */
 #define HISTORY_BYTES (CHAT_OUT_MAX / 2)
 
-static struct list *bucket(struct chat *chat, const char *name)
-{
-    return &chat->rooms[chat_hash(chat, name) % CHAT_BUCKETS];
-}
-
 struct room *room_next(struct chat *chat, const char *name, struct room *previous)
 {
-    struct list *head = bucket(chat, name);
-    for (struct list *it = previous != NULL ? previous->link.next : head->next; it != head;
-         it = it->next) {
-        struct room *room = list_entry(it, struct room, link);
+    uint32_t hash = previous != NULL ? previous->link.hash : map_hash_text(name);
+    struct map_link *it = previous != NULL ? &previous->link : NULL;
+    while ((it = map_find(&chat->rooms, it, hash)) != NULL) {
+        struct room *room = container_of(it, struct room, link);
         if (strcmp(room->name, name) == 0) {
             return room;
         }
@@ -62,7 +57,7 @@ int room_get(struct chat *chat, const char *name, uint8_t format, struct room **
     const struct config *config = chat->node->config;
     ring_init(&room->ring, config->chat_ring_messages, (size_t)config->chat_ring_kib << 10,
               views_offset(chat->views, VIEW_CHAT, room->partition));
-    list_push_back(bucket(chat, name), &room->link);
+    map_add(&chat->rooms, &room->link, map_hash_text(name));
     *ret_room = room;
     return 0;
 }
@@ -71,7 +66,7 @@ static void room_free(struct room *room)
 {
     env_timer_close(&room->timer);
     env_defer_cancel(&room->defer);
-    list_remove(&room->link);
+    map_remove(&room->chat->rooms, &room->link);
     ring_close(&room->ring);
     free(room->subs);
     free(room);

@@ -232,9 +232,6 @@ static int edge_start(struct node *node, void **ret_state, struct error *err)
         return error_set(err, WEIR_ENOMEM, "edge: out of memory");
     }
     e->node = node;
-    for (unsigned i = 0; i < EDGE_BUCKETS; i++) {
-        list_init(&e->channels[i]);
-    }
     list_init(&e->downloads);
     add_metrics(e);
     int rc = edge_open(e, err);

@@ -33,6 +33,7 @@
 #ifndef NODES_EDGE_H
 #define NODES_EDGE_H
 
+#include "base/map.h"
 #include "base/metrics.h"
 #include "config/languages.h"
 #include "media/package/playlist.h"
@@ -41,7 +42,6 @@
 #include "nodes/edge/hls/path.h"
 #include "views/recording/recording.h"
 
-#define EDGE_BUCKETS     1024
 #define EDGE_WAITERS_MAX 262144
 /* A blocked request times out after this many target durations (section 6.2.5.2). */
 #define EDGE_BLOCK_TARGETS 3
@@ -63,7 +63,7 @@ struct edge_waiter {
 /* A channel with requests: rendered playlists and blocked requests. The first request creates it;
  * it is dropped when the channel is not live and no request waits. */
 struct edge_channel {
-    struct list link;
+    struct map_link link;
     struct edge *edge;
     char name[NAME_LEN_MAX + 1];
     /* The state that the bodies were rendered from. */
@@ -95,7 +95,7 @@ struct edge {
     struct node *node;
     void *routes;
     struct view_listener listener;
-    struct list channels[EDGE_BUCKETS];
+    struct map channels;
     unsigned n_waiters;
     struct env_timer timer;
     struct edge_vod *vod;

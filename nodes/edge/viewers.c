@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/map.h"
 #include "base/metrics.h"
 #include "nodes/edge/sketch.h"
 #include "proto/accounts.pb-c.h"
@@ -14,7 +15,6 @@
 #include "views/accounts/accounts.h"
 #include "views/lifecycle/lifecycle.h"
 
-#define BUCKETS    1024
 #define TURNS      3 /* polls after which a window of recent viewers ends */
 #define WRITE_TURN 6 /* polls between two records of a broadcast */
 #define PATH       "/internal/viewers"
@@ -23,7 +23,7 @@
 #define RECORD_MAX 1024
 
 struct channel {
-    struct list link;
+    struct map_link link;
     char name[NAME_LEN_MAX + 1];
     uint64_t broadcast;
     struct sketch recent[2]; /* seen here: in this window, and in the last one */
@@ -44,7 +44,7 @@ struct viewers {
     struct node *node;
     struct env_timer timer;
     struct view_listener accounts, lifecycle;
-    struct list buckets[BUCKETS];
+    struct map channels;
     struct poll polls[CONFIG_NODES_MAX];
     char headers[300];
     unsigned turn;
@@ -64,21 +64,9 @@ static uint64_t mix(uint64_t h, const char *text)
 
 /* --- Channels --- */
 
-static struct list *bucket_of(const struct viewers *v, const char *name)
-{
-    return (struct list *)(uintptr_t)&v->buckets[mix(0, name) % BUCKETS];
-}
-
 static struct channel *find(const struct viewers *v, const char *name)
 {
-    LIST_FOREACH(it, bucket_of(v, name))
-    {
-        struct channel *ch = list_entry(it, struct channel, link);
-        if (strcmp(ch->name, name) == 0) {
-            return ch;
-        }
-    }
-    return NULL;
+    return MAP_GET(&v->channels, name, struct channel, name);
 }
 
 static void channel_reset(struct channel *ch, uint64_t broadcast)
@@ -92,10 +80,10 @@ static void channel_reset(struct channel *ch, uint64_t broadcast)
     ch->written_now = ch->written_peak = ch->written_views = 0;
 }
 
-static void channel_free(struct channel *ch)
+static void channel_free(struct viewers *v, struct channel *ch)
 {
     channel_reset(ch, 0);
-    list_remove(&ch->link);
+    map_remove(&v->channels, &ch->link);
     free(ch);
 }
 
@@ -113,7 +101,7 @@ static struct channel *channel_get(struct viewers *v, const char *name)
             return NULL;
         }
         (void)snprintf(ch->name, sizeof(ch->name), "%s", name);
-        list_push_back(bucket_of(v, name), &ch->link);
+        map_add(&v->channels, &ch->link, map_hash_text(ch->name));
     }
     if (ch->broadcast != live->broadcast.id) {
         channel_reset(ch, live->broadcast.id);
@@ -204,16 +192,14 @@ static void on_request(void *data, struct http_exchange *ex)
         json_decref(all);
         return;
     }
-    for (unsigned i = 0; i < BUCKETS; i++) {
-        LIST_FOREACH(it, &v->buckets[i])
-        {
-            const struct channel *ch = list_entry(it, struct channel, link);
-            struct sketch recent = {0};
-            sketch_merge(&recent, &ch->recent[0]);
-            sketch_merge(&recent, &ch->recent[1]);
-            json_object_set_new(all, ch->name, sketch_json(&recent));
-            sketch_close(&recent);
-        }
+    MAP_FOREACH(it, &v->channels)
+    {
+        const struct channel *ch = container_of(it, struct channel, link);
+        struct sketch recent = {0};
+        sketch_merge(&recent, &ch->recent[0]);
+        sketch_merge(&recent, &ch->recent[1]);
+        json_object_set_new(all, ch->name, sketch_json(&recent));
+        sketch_close(&recent);
     }
     char *text = json_dumps(all, JSON_COMPACT);
     json_decref(all);
@@ -224,16 +210,14 @@ static void on_request(void *data, struct http_exchange *ex)
 static void count_own(const struct viewers *v)
 {
     uint64_t n = 0;
-    for (unsigned i = 0; i < BUCKETS; i++) {
-        LIST_FOREACH(it, &v->buckets[i])
-        {
-            const struct channel *ch = list_entry(it, struct channel, link);
-            struct sketch recent = {0};
-            sketch_merge(&recent, &ch->recent[0]);
-            sketch_merge(&recent, &ch->recent[1]);
-            n += sketch_count(&recent);
-            sketch_close(&recent);
-        }
+    MAP_FOREACH(it, &v->channels)
+    {
+        const struct channel *ch = container_of(it, struct channel, link);
+        struct sketch recent = {0};
+        sketch_merge(&recent, &ch->recent[0]);
+        sketch_merge(&recent, &ch->recent[1]);
+        n += sketch_count(&recent);
+        sketch_close(&recent);
     }
     metric_set(v->served, (int64_t)n);
 }
@@ -246,11 +230,9 @@ static void count_all(struct viewers *v)
             return;
         }
     }
-    for (unsigned i = 0; i < BUCKETS; i++) {
-        LIST_FOREACH(it, &v->buckets[i])
-        {
-            count(list_entry(it, struct channel, link));
-        }
+    MAP_FOREACH(it, &v->channels)
+    {
+        count(container_of(it, struct channel, link));
     }
 }
 
@@ -399,26 +381,24 @@ static void on_timer(struct env_timer *timer)
     struct viewers *v = timer->data;
     bool writer = is_writer(v);
     v->turn++;
-    for (unsigned i = 0; i < BUCKETS; i++) {
-        LIST_FOREACH_SAFE(it, next, &v->buckets[i])
-        {
-            struct channel *ch = list_entry(it, struct channel, link);
-            const struct lifecycle_channel *live = lifecycle_live(v->node->views, ch->name);
-            bool over = live == NULL || live->broadcast.id != ch->broadcast;
-            if (over) {
-                count(ch); /* since the last poll */
-            }
-            if (writer && (over || v->turn % WRITE_TURN == 0)) {
-                write_info(v, ch);
-            }
-            if (over) {
-                channel_free(ch);
-            } else if (v->turn % TURNS == 0) {
-                sketch_close(&ch->recent[1]);
-                ch->recent[1] = ch->recent[0];
-                ch->recent[0] = (struct sketch){0};
-                sketch_close(&ch->others); /* the answers that follow fill it again */
-            }
+    MAP_FOREACH(it, &v->channels)
+    {
+        struct channel *ch = container_of(it, struct channel, link);
+        const struct lifecycle_channel *live = lifecycle_live(v->node->views, ch->name);
+        bool over = live == NULL || live->broadcast.id != ch->broadcast;
+        if (over) {
+            count(ch); /* since the last poll */
+        }
+        if (writer && (over || v->turn % WRITE_TURN == 0)) {
+            write_info(v, ch);
+        }
+        if (over) {
+            channel_free(v, ch);
+        } else if (v->turn % TURNS == 0) {
+            sketch_close(&ch->recent[1]);
+            ch->recent[1] = ch->recent[0];
+            ch->recent[0] = (struct sketch){0};
+            sketch_close(&ch->others); /* the answers that follow fill it again */
         }
     }
     if (writer) { /* what a node that died has left out */
@@ -441,9 +421,6 @@ int viewers_new(struct node *node, struct viewers **ret_viewers, struct error *e
     v->timer.data = v;
     v->seed = mix(0, node->config->secret);
     v->served = metric_gauge("weir_edge_viewers", "", "People who watch over this node.");
-    for (unsigned i = 0; i < BUCKETS; i++) {
-        list_init(&v->buckets[i]);
-    }
     (void)snprintf(v->headers, sizeof(v->headers), "X-Weir-Secret: %s\r\n", node->config->secret);
     const struct http_route route = {
         .method = "GET", .path = PATH, .handler = on_request, .data = v};
@@ -468,10 +445,9 @@ void viewers_free(struct viewers *v)
             http_call_cancel(v->polls[i].call);
         }
     }
-    for (unsigned i = 0; i < BUCKETS; i++) {
-        while (!list_empty(&v->buckets[i])) {
-            channel_free(list_entry(v->buckets[i].next, struct channel, link));
-        }
+    MAP_FOREACH(it, &v->channels)
+    {
+        channel_free(v, container_of(it, struct channel, link));
     }
     free(v);
 }

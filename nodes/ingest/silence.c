@@ -2,24 +2,22 @@
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/error.h"
-#include "base/list.h"
+#include "base/map.h"
 #include "views/lifecycle/lifecycle.h"
 
-#define BUCKETS 256
-#define MS_NS   UINT64_C(1000000)
+#define MS_NS UINT64_C(1000000)
 
 struct sign {
-    struct list link;
+    struct map_link link;
     char channel[NAME_LEN_MAX + 1];
     int64_t epoch, end_us;
     uint64_t since_ns, round;
 };
 
 struct silence {
-    struct list buckets[BUCKETS];
+    struct map signs;
     uint64_t now_ns, round;
 };
 
@@ -29,9 +27,6 @@ int silence_new(struct silence **ret_silence)
     if (s == NULL) {
         return WEIR_ENOMEM;
     }
-    for (unsigned i = 0; i < BUCKETS; i++) {
-        list_init(&s->buckets[i]);
-    }
     *ret_silence = s;
     return 0;
 }
@@ -39,15 +34,13 @@ int silence_new(struct silence **ret_silence)
 /* Removes channels that the last round left out; for the others, `asleep_ns` do not count. */
 static void remove_stale(struct silence *s, uint64_t asleep_ns)
 {
-    for (unsigned i = 0; i < BUCKETS; i++) {
-        LIST_FOREACH_SAFE(it, next, &s->buckets[i])
-        {
-            struct sign *sign = list_entry(it, struct sign, link);
-            sign->since_ns += asleep_ns;
-            if (sign->round != s->round) {
-                list_remove(&sign->link);
-                free(sign);
-            }
+    MAP_FOREACH(it, &s->signs)
+    {
+        struct sign *sign = container_of(it, struct sign, link);
+        sign->since_ns += asleep_ns;
+        if (sign->round != s->round) {
+            map_remove(&s->signs, &sign->link);
+            free(sign);
         }
     }
 }
@@ -69,30 +62,17 @@ void silence_round(struct silence *s, uint64_t now_ns)
     s->round++;
 }
 
-static struct list *bucket_of(struct silence *s, const char *name)
-{
-    uint32_t h = 2166136261u;
-    for (; *name != 0; name++) {
-        h = (h ^ (uint8_t)*name) * 16777619u;
-    }
-    return &s->buckets[h % BUCKETS];
-}
-
 static struct sign *sign_of(struct silence *s, const char *channel)
 {
-    struct list *bucket = bucket_of(s, channel);
-    LIST_FOREACH(it, bucket)
-    {
-        struct sign *sign = list_entry(it, struct sign, link);
-        if (strcmp(sign->channel, channel) == 0) {
-            return sign;
-        }
+    struct sign *sign = MAP_GET(&s->signs, channel, struct sign, channel);
+    if (sign != NULL) {
+        return sign;
     }
-    struct sign *sign = calloc(1, sizeof(*sign));
+    sign = calloc(1, sizeof(*sign));
     if (sign != NULL) {
         (void)snprintf(sign->channel, sizeof(sign->channel), "%s", channel);
         sign->epoch = LIFECYCLE_NO_EPOCH;
-        list_push_back(bucket, &sign->link);
+        map_add(&s->signs, &sign->link, map_hash_text(sign->channel));
     }
     return sign;
 }

@@ -29,11 +29,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         size -= key + value;
     }
     uint32_t n = 0;
-    for (unsigned i = 0; i < GROUP_VIEW_BUCKETS; i++) {
-        LIST_FOREACH(it, &v.groups[i])
-        {
-            n += list_entry(it, struct view_group, link)->n_offsets;
-        }
+    MAP_FOREACH(it, &v.groups)
+    {
+        n += container_of(it, struct view_group, link)->n_offsets;
     }
     assert(n == v.n_offsets);
     group_view_close(&v);

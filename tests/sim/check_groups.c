@@ -155,8 +155,8 @@ void check_groups_learn(unsigned group, const struct batch_record *r)
 
 static bool equal_views(struct group_view *a, struct group_view *b)
 {
-    bool equal = a->n_groups == b->n_groups && a->n_offsets == b->n_offsets &&
-                 a->n_producers == b->n_producers;
+    bool equal = a->groups.n == b->groups.n && a->n_offsets == b->n_offsets &&
+                 a->producers.n == b->producers.n;
     const struct view_producer *x = group_view_producer(a, SIM_PRODUCER);
     const struct view_producer *y = group_view_producer(b, SIM_PRODUCER);
     equal = equal && (x == NULL) == (y == NULL) &&

@@ -537,7 +537,7 @@ static int fold_message(struct lifecycle_fold *f, const Weir__LifecycleRecord *m
         f->outcome->broadcast = f->channel->broadcast.id;
     }
     if (rc == VERDICT_OK && f->outcome->ended) {
-        lifecycle_channel_free(f->channel);
+        lifecycle_channel_free(f->state, f->channel);
         return tell_room(f, "stream_end");
     }
     return rc == VERDICT_OK && begins ? tell_room(f, "stream_start") : rc;
@@ -560,14 +560,11 @@ static int lifecycle_fold(void *state, struct fold_txn *txn, const struct fold_r
 
 static int lifecycle_open(struct views *views, void **ret_state, struct error *err)
 {
-    struct lifecycle_state *state = malloc(sizeof(*state));
+    struct lifecycle_state *state = calloc(1, sizeof(*state));
     if (state == NULL) {
         return error_set(err, WEIR_ENOMEM, "lifecycle view: out of memory");
     }
     state->views = views;
-    for (unsigned i = 0; i < LIFECYCLE_BUCKETS; i++) {
-        list_init(&state->buckets[i]);
-    }
     *ret_state = state;
     return 0;
 }
@@ -575,11 +572,9 @@ static int lifecycle_open(struct views *views, void **ret_state, struct error *e
 static void lifecycle_close(void *data)
 {
     struct lifecycle_state *state = data;
-    for (unsigned i = 0; i < LIFECYCLE_BUCKETS; i++) {
-        while (!list_empty(&state->buckets[i])) {
-            lifecycle_channel_free(
-                list_entry(state->buckets[i].next, struct lifecycle_channel, link));
-        }
+    MAP_FOREACH(it, &state->live)
+    {
+        lifecycle_channel_free(state, container_of(it, struct lifecycle_channel, link));
     }
     free(state);
 }

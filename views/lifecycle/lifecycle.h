@@ -21,6 +21,7 @@
 #ifndef VIEWS_LIFECYCLE_LIFECYCLE_H
 #define VIEWS_LIFECYCLE_LIFECYCLE_H
 
+#include "base/map.h"
 #include "views/views.h"
 
 #define LIFECYCLE_TITLE_MAX      560
@@ -134,7 +135,7 @@ struct lifecycle_channel {
     uint64_t version; /* grows with every accepted record; differs between nodes */
     unsigned n_renditions;
     struct lifecycle_rendition *renditions[LIFECYCLE_RENDITIONS_MAX]; /* by id */
-    struct list link;
+    struct map_link link;
 };
 
 /* Extra data for listeners of VIEW_LIFECYCLE; accepted records only. These are copies, because the

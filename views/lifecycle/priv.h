@@ -21,14 +21,13 @@
 #include "views/fold.h"
 #include "views/lifecycle/lifecycle.h"
 
-#define LIFECYCLE_BUCKETS   4096
 #define LIFECYCLE_VALUE_MAX (1u << 20)
 #define LIFECYCLE_MSN_MAX   (1ull << 53)
 #define LIFECYCLE_ID_MAX    255
 
 struct lifecycle_state {
     struct views *views;
-    struct list buckets[LIFECYCLE_BUCKETS]; /* live channels */
+    struct map live; /* struct lifecycle_channel */
 };
 
 struct lifecycle_fold {
@@ -84,7 +83,7 @@ struct lifecycle_channel *lifecycle_find(struct lifecycle_state *state, uint32_t
                                          const char *channel);
 struct lifecycle_channel *lifecycle_channel_new(struct lifecycle_state *state, const char *name,
                                                 uint32_t partition);
-void lifecycle_channel_free(struct lifecycle_channel *c);
+void lifecycle_channel_free(struct lifecycle_state *state, struct lifecycle_channel *c);
 /* Keeps the order by id. */
 struct lifecycle_rendition *lifecycle_rendition_new(struct lifecycle_channel *c, uint32_t id);
 struct lifecycle_segment *lifecycle_segment_new(void);

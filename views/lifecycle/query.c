@@ -16,15 +16,16 @@ const struct lifecycle_channel *lifecycle_live(struct views *views, const char *
 int lifecycle_live_each(struct views *views, lifecycle_live_cb cb, void *data)
 {
     struct lifecycle_state *state = views_state(views, VIEW_LIFECYCLE);
-    for (unsigned i = 0; state != NULL && i < LIFECYCLE_BUCKETS; i++) {
-        LIST_FOREACH_SAFE(it, next, &state->buckets[i])
-        {
-            struct lifecycle_channel *c = list_entry(it, struct lifecycle_channel, link);
-            bool own = c->partition == views_partition(views, VIEW_LIFECYCLE, c->name);
-            int rc = own ? cb(data, c) : 0;
-            if (rc != 0) {
-                return rc;
-            }
+    if (state == NULL) {
+        return 0;
+    }
+    MAP_FOREACH(it, &state->live)
+    {
+        struct lifecycle_channel *c = container_of(it, struct lifecycle_channel, link);
+        bool own = c->partition == views_partition(views, VIEW_LIFECYCLE, c->name);
+        int rc = own ? cb(data, c) : 0;
+        if (rc != 0) {
+            return rc;
         }
     }
     return 0;

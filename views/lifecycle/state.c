@@ -60,22 +60,12 @@ struct lifecycle_key lifecycle_key_broadcast(char kind, const char *channel, uin
 
 /* --- Memory --- */
 
-static struct list *bucket_of(struct lifecycle_state *state, const char *name)
-{
-    uint32_t h = 2166136261u;
-    for (; *name != 0; name++) {
-        h = (h ^ (uint8_t)*name) * 16777619u;
-    }
-    return &state->buckets[h % LIFECYCLE_BUCKETS];
-}
-
 struct lifecycle_channel *lifecycle_find(struct lifecycle_state *state, uint32_t partition,
                                          const char *channel)
 {
-    struct list *bucket = bucket_of(state, channel);
-    LIST_FOREACH(it, bucket)
+    MAP_FIND(it, &state->live, map_hash_text(channel))
     {
-        struct lifecycle_channel *c = list_entry(it, struct lifecycle_channel, link);
+        struct lifecycle_channel *c = container_of(it, struct lifecycle_channel, link);
         if (c->partition == partition && strcmp(c->name, channel) == 0) {
             return c;
         }
@@ -93,13 +83,13 @@ struct lifecycle_channel *lifecycle_channel_new(struct lifecycle_state *state, c
     text_copy(c->name, sizeof(c->name), name);
     c->partition = partition;
     c->worker_epoch = LIFECYCLE_NO_EPOCH;
-    list_push_back(bucket_of(state, name), &c->link);
+    map_add(&state->live, &c->link, map_hash_text(name));
     return c;
 }
 
-void lifecycle_channel_free(struct lifecycle_channel *c)
+void lifecycle_channel_free(struct lifecycle_state *state, struct lifecycle_channel *c)
 {
-    list_remove(&c->link);
+    map_remove(&state->live, &c->link);
     for (unsigned i = 0; i < c->n_renditions; i++) {
         struct lifecycle_rendition *r = c->renditions[i];
         for (unsigned s = 0; s < r->n_segments; s++) {
@@ -594,13 +584,11 @@ struct load {
 
 static void drop_partition(struct lifecycle_state *state, uint32_t partition)
 {
-    for (unsigned i = 0; i < LIFECYCLE_BUCKETS; i++) {
-        LIST_FOREACH_SAFE(it, next, &state->buckets[i])
-        {
-            struct lifecycle_channel *c = list_entry(it, struct lifecycle_channel, link);
-            if (c->partition == partition) {
-                lifecycle_channel_free(c);
-            }
+    MAP_FOREACH(it, &state->live)
+    {
+        struct lifecycle_channel *c = container_of(it, struct lifecycle_channel, link);
+        if (c->partition == partition) {
+            lifecycle_channel_free(state, c);
         }
     }
 }

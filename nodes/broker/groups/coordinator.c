@@ -173,7 +173,7 @@ int part_state_make(struct groups_part *part, const char *group, struct group_st
         return 0;
     }
     if (part->n_states == GROUP_VIEW_GROUPS_MAX ||
-        (known == NULL && part->view.n_groups >= GROUP_VIEW_GROUPS_MAX)) {
+        (known == NULL && part->view.groups.n >= GROUP_VIEW_GROUPS_MAX)) {
         return WEIR_EBUSY;
     }
     uint64_t generation = part->generation;

@@ -105,12 +105,10 @@ static void describe_all(struct conn *c, uint64_t correlation, struct groups_par
 {
     Weir__BrokerGroups reply = WEIR__BROKER_GROUPS__INIT;
     size_t n = 0;
-    for (unsigned i = 0; i < GROUP_VIEW_BUCKETS; i++) {
-        LIST_FOREACH(it, &part->view.groups[i])
-        {
-            struct view_group *known = list_entry(it, struct view_group, link);
-            fill_brief(&memory[n++], known->name, part_state(part, known->name), known);
-        }
+    MAP_FOREACH(it, &part->view.groups)
+    {
+        struct view_group *known = container_of(it, struct view_group, link);
+        fill_brief(&memory[n++], known->name, part_state(part, known->name), known);
     }
     LIST_FOREACH(it, &part->states)
     {
@@ -138,7 +136,7 @@ static int handle_all(struct conn *c, const struct frame *frame, uint32_t partit
                                 part != NULL ? part_replica(part) : NULL);
         return 0;
     }
-    size_t n = part->view.n_groups + part->n_states;
+    size_t n = part->view.groups.n + part->n_states;
     Weir__BrokerGroupDescription *memory = calloc(n + 1, sizeof(*memory));
     Weir__BrokerGroupDescription **list = calloc(n + 1, sizeof(Weir__BrokerGroupDescription *));
     if (memory != NULL && list != NULL) {

@@ -41,22 +41,20 @@ static void collect(struct groups_part *part, struct batch_builder *b, int64_t n
                     bool may_forget)
 {
     int64_t retain_ms = part->coordinator->broker->config->log_group_retain_ms;
-    for (unsigned i = 0; i < GROUP_VIEW_BUCKETS; i++) {
-        LIST_FOREACH(it, &part->view.groups[i])
-        {
-            const struct view_group *g = list_entry(it, struct view_group, link);
-            int64_t age_ms = now_ms - g->committed_ms;
-            bool has_members = part_state(part, g->name) != NULL;
-            if (b->count >= EXPIRE_RECORDS) {
-                return;
-            }
-            if (has_members && age_ms > retain_ms / RENEW_AT_FRACTION) {
-                put_group(b, now_ms, g, false);
-            } else if (!has_members && may_forget && age_ms > retain_ms) {
-                log_info("group_forgotten", "group=%s age_ms=%lld offsets=%u", g->name,
-                         (long long)age_ms, g->n_offsets);
-                put_group(b, now_ms, g, true);
-            }
+    MAP_FOREACH(it, &part->view.groups)
+    {
+        const struct view_group *g = container_of(it, struct view_group, link);
+        int64_t age_ms = now_ms - g->committed_ms;
+        bool has_members = part_state(part, g->name) != NULL;
+        if (b->count >= EXPIRE_RECORDS) {
+            return;
+        }
+        if (has_members && age_ms > retain_ms / RENEW_AT_FRACTION) {
+            put_group(b, now_ms, g, false);
+        } else if (!has_members && may_forget && age_ms > retain_ms) {
+            log_info("group_forgotten", "group=%s age_ms=%lld offsets=%u", g->name,
+                     (long long)age_ms, g->n_offsets);
+            put_group(b, now_ms, g, true);
         }
     }
 }

@@ -17,18 +17,15 @@ bool group_name_valid(const char *name)
            strspn(name, "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._-") == n;
 }
 
-static uint32_t bucket_of(const char *name)
+/* Not map_hash: the order of groups reaches the log, and a simulation must repeat it. */
+static uint32_t hash_of(const char *name)
 {
-    return crc32c(0, name, strlen(name)) % GROUP_VIEW_BUCKETS;
+    return crc32c(0, name, strlen(name));
 }
 
 void group_view_init(struct group_view *v)
 {
     memset(v, 0, sizeof(*v));
-    for (unsigned i = 0; i < GROUP_VIEW_BUCKETS; i++) {
-        list_init(&v->groups[i]);
-        list_init(&v->producers[i]);
-    }
 }
 
 static void group_free(struct group_view *v, struct view_group *g)
@@ -38,21 +35,20 @@ static void group_free(struct group_view *v, struct view_group *g)
         free(t->offsets);
         free(t);
     }
-    list_remove(&g->link);
-    v->n_groups--;
+    map_remove(&v->groups, &g->link);
     free(g);
 }
 
 void group_view_close(struct group_view *v)
 {
-    for (unsigned i = 0; i < GROUP_VIEW_BUCKETS; i++) {
-        while (!list_empty(&v->groups[i])) {
-            group_free(v, list_entry(v->groups[i].next, struct view_group, link));
-        }
-        for (struct list *el = list_pop(&v->producers[i]); el != NULL;
-             el = list_pop(&v->producers[i])) {
-            free(list_entry(el, struct view_producer, link));
-        }
+    MAP_FOREACH(it, &v->groups)
+    {
+        group_free(v, container_of(it, struct view_group, link));
+    }
+    MAP_FOREACH(it, &v->producers)
+    {
+        map_remove(&v->producers, it);
+        free(container_of(it, struct view_producer, link));
     }
     group_view_init(v);
 }
@@ -61,9 +57,9 @@ void group_view_close(struct group_view *v)
 
 struct view_group *group_view_find(struct group_view *v, const char *group)
 {
-    LIST_FOREACH(it, &v->groups[bucket_of(group)])
+    MAP_FIND(it, &v->groups, hash_of(group))
     {
-        struct view_group *g = list_entry(it, struct view_group, link);
+        struct view_group *g = container_of(it, struct view_group, link);
         if (strcmp(g->name, group) == 0) {
             return g;
         }
@@ -107,9 +103,9 @@ uint64_t group_view_generation(struct group_view *v, const char *group, const ch
 
 static struct view_producer *producer_find(struct group_view *v, const char *name)
 {
-    LIST_FOREACH(it, &v->producers[bucket_of(name)])
+    MAP_FIND(it, &v->producers, hash_of(name))
     {
-        struct view_producer *p = list_entry(it, struct view_producer, link);
+        struct view_producer *p = container_of(it, struct view_producer, link);
         if (strcmp(p->name, name) == 0) {
             return p;
         }
@@ -136,7 +132,7 @@ int group_view_check_limits(struct group_view *v, const Weir__BrokerGroupCommit 
     if (n > 0 && v->n_offsets + n > GROUP_VIEW_OFFSETS_MAX) {
         return error_set(why, WEIR_EBUSY, "too many offsets are committed");
     }
-    if (n > 0 && v->n_groups >= GROUP_VIEW_GROUPS_MAX && group_view_find(v, m->group) == NULL) {
+    if (n > 0 && v->groups.n >= GROUP_VIEW_GROUPS_MAX && group_view_find(v, m->group) == NULL) {
         return error_set(why, WEIR_EBUSY, "too many groups have offsets");
     }
     return 0;
@@ -154,8 +150,7 @@ static struct view_group *group_make(struct group_view *v, const char *name)
     if (g != NULL) {
         (void)snprintf(g->name, sizeof(g->name), "%s", name);
         list_init(&g->topics);
-        list_push_back(&v->groups[bucket_of(name)], &g->link);
-        v->n_groups++;
+        map_add(&v->groups, &g->link, hash_of(name));
     }
     return g;
 }
@@ -276,8 +271,7 @@ static int put_producer(struct group_view *v, const Weir__NamedProducer *m)
             return WEIR_ENOMEM;
         }
         (void)snprintf(p->name, sizeof(p->name), "%s", m->name);
-        list_push_back(&v->producers[bucket_of(m->name)], &p->link);
-        v->n_producers++;
+        map_add(&v->producers, &p->link, hash_of(m->name));
     }
     p->id = m->id;
     p->epoch = m->epoch;
@@ -289,8 +283,7 @@ static void remove_producer(struct group_view *v, const char *name)
 {
     struct view_producer *p = producer_find(v, name);
     if (p != NULL) {
-        list_remove(&p->link);
-        v->n_producers--;
+        map_remove(&v->producers, &p->link);
         free(p);
     }
 }

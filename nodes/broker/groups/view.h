@@ -8,6 +8,7 @@
 
 #include "base/bytes.h"
 #include "base/list.h"
+#include "base/map.h"
 #include "config/config.h"
 #include "log/batch.h"
 #include "proto/broker.pb-c.h"
@@ -15,8 +16,7 @@
 #define GROUP_NAME_MAX         63     /* bytes of [A-Za-z0-9._-] */
 #define GROUP_VIEW_GROUPS_MAX  4096   /* of one partition of `groups` */
 #define GROUP_VIEW_OFFSETS_MAX 262144 /* of one partition of `groups` */
-#define GROUP_VIEW_BUCKETS     256
-#define GROUP_PARTITIONS_MAX   65536 /* limit for the partition in a record */
+#define GROUP_PARTITIONS_MAX   65536  /* limit for the partition in a record */
 
 struct view_offset {
     int64_t offset; /* -1: none */
@@ -32,7 +32,7 @@ struct view_topic {
 };
 
 struct view_group {
-    struct list link;
+    struct map_link link;
     char name[GROUP_NAME_MAX + 1];
     struct list topics; /* struct view_topic.link, in order of appearance */
     uint32_t n_offsets; /* committed ones */
@@ -42,7 +42,7 @@ struct view_group {
 };
 
 struct view_producer {
-    struct list link;
+    struct map_link link;
     char name[GROUP_NAME_MAX + 1];
     int64_t id;
     uint32_t epoch;
@@ -50,9 +50,8 @@ struct view_producer {
 };
 
 struct group_view {
-    struct list groups[GROUP_VIEW_BUCKETS]; /* struct view_group.link */
-    struct list producers[GROUP_VIEW_BUCKETS];
-    uint32_t n_groups, n_offsets, n_producers;
+    struct map groups, producers; /* struct view_group, struct view_producer */
+    uint32_t n_offsets;
     uint64_t n_ignored; /* records of other kinds */
 };
 

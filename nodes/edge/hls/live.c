@@ -17,26 +17,9 @@
 
 /* --- Channels --- */
 
-static struct list *bucket_of(struct edge *e, const char *name)
-{
-    uint32_t h = 2166136261u;
-    for (; *name != 0; name++) {
-        h = (h ^ (uint8_t)*name) * 16777619u;
-    }
-    return &e->channels[h % EDGE_BUCKETS];
-}
-
 static struct edge_channel *channel_find(struct edge *e, const char *name)
 {
-    struct list *bucket = bucket_of(e, name);
-    LIST_FOREACH(it, bucket)
-    {
-        struct edge_channel *ch = list_entry(it, struct edge_channel, link);
-        if (strcmp(ch->name, name) == 0) {
-            return ch;
-        }
-    }
-    return NULL;
+    return MAP_GET(&e->channels, name, struct edge_channel, name);
 }
 
 static void channel_drop_bodies(struct edge_channel *ch)
@@ -85,7 +68,7 @@ static struct edge_channel *channel_get(struct edge *e, const struct lifecycle_c
     for (unsigned i = 0; i < LIFECYCLE_RENDITIONS_MAX; i++) {
         list_init(&ch->waiters[i]);
     }
-    list_push_back(bucket_of(e, c->name), &ch->link);
+    map_add(&e->channels, &ch->link, map_hash_text(ch->name));
     channel_refresh(ch, c);
     return ch;
 }
@@ -102,7 +85,7 @@ static bool channel_idle(const struct edge_channel *ch)
 static void channel_free(struct edge_channel *ch)
 {
     env_defer_cancel(&ch->wake);
-    list_remove(&ch->link);
+    map_remove(&ch->edge->channels, &ch->link);
     channel_drop_bodies(ch);
     free(ch);
 }
@@ -630,26 +613,23 @@ static void channel_expire(struct edge_channel *ch, uint64_t now_ns)
 void edge_live_tick(struct edge *e)
 {
     uint64_t now_ns = env_now_ns(e->node->env);
-    for (unsigned i = 0; i < EDGE_BUCKETS; i++) {
-        LIST_FOREACH_SAFE(it, next, &e->channels[i])
-        {
-            struct edge_channel *ch = list_entry(it, struct edge_channel, link);
-            channel_expire(ch, now_ns);
-            if (channel_idle(ch) && !ch->wake.scheduled &&
-                lifecycle_live(e->node->views, ch->name) == NULL) {
-                channel_free(ch);
-            }
+    MAP_FOREACH(it, &e->channels)
+    {
+        struct edge_channel *ch = container_of(it, struct edge_channel, link);
+        channel_expire(ch, now_ns);
+        if (channel_idle(ch) && !ch->wake.scheduled &&
+            lifecycle_live(e->node->views, ch->name) == NULL) {
+            channel_free(ch);
         }
     }
 }
 
 void edge_live_close(struct edge *e)
 {
-    for (unsigned i = 0; i < EDGE_BUCKETS; i++) {
-        while (!list_empty(&e->channels[i])) {
-            struct edge_channel *ch = list_entry(e->channels[i].next, struct edge_channel, link);
-            channel_expire(ch, UINT64_MAX);
-            channel_free(ch);
-        }
+    MAP_FOREACH(it, &e->channels)
+    {
+        struct edge_channel *ch = container_of(it, struct edge_channel, link);
+        channel_expire(ch, UINT64_MAX);
+        channel_free(ch);
     }
 }

@@ -4,57 +4,39 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/murmur2.h"
 #include "nodes/edge/listings/json.h"
 #include "proto/accounts.pb-c.h"
 
-#define BUCKETS 4096
-#define SPARE   1000
+#define SPARE 1000
 
 struct edge_profiles {
     struct views *views;
     struct view_listener listener;
-    struct list buckets[BUCKETS];
-    size_t n;
+    struct map by_channel;
 };
-
-static struct list *bucket_of(struct edge_profiles *p, const char *channel)
-{
-    return &p->buckets[murmur2(channel, strlen(channel)) % BUCKETS];
-}
 
 static struct edge_profile *find(struct edge_profiles *p, const char *channel)
 {
-    LIST_FOREACH(it, bucket_of(p, channel))
-    {
-        struct edge_profile *profile = list_entry(it, struct edge_profile, link);
-        if (strcmp(profile->channel, channel) == 0) {
-            return profile;
-        }
-    }
-    return NULL;
+    return MAP_GET(&p->by_channel, channel, struct edge_profile, channel);
 }
 
 static void forget(struct edge_profiles *p, struct edge_profile *profile)
 {
     if (profile != NULL) {
-        list_remove(&profile->link);
+        map_remove(&p->by_channel, &profile->link);
         free(profile->json);
         free(profile);
-        p->n--;
     }
 }
 
 /* Those of one owner, whose display name they show; NULL: all. */
 static void forget_all(struct edge_profiles *p, const char *owner)
 {
-    for (unsigned i = 0; i < BUCKETS; i++) {
-        LIST_FOREACH_SAFE(it, next, &p->buckets[i])
-        {
-            struct edge_profile *profile = list_entry(it, struct edge_profile, link);
-            if (owner == NULL || strcmp(profile->owner, owner) == 0) {
-                forget(p, profile);
-            }
+    MAP_FOREACH(it, &p->by_channel)
+    {
+        struct edge_profile *profile = container_of(it, struct edge_profile, link);
+        if (owner == NULL || strcmp(profile->owner, owner) == 0) {
+            forget(p, profile);
         }
     }
 }
@@ -81,9 +63,6 @@ int edge_profiles_new(struct views *views, struct edge_profiles **ret_profiles)
     struct edge_profiles *p = calloc(1, sizeof(*p));
     if (p == NULL) {
         return WEIR_ENOMEM;
-    }
-    for (unsigned i = 0; i < BUCKETS; i++) {
-        list_init(&p->buckets[i]);
     }
     p->views = views;
     p->listener = (struct view_listener){.data = p, .event = on_event};
@@ -128,14 +107,13 @@ const struct edge_profile *edge_profile(struct edge_profiles *p, const char *cha
     memcpy(profile->owner, a.owner, sizeof(profile->owner));
     memcpy(profile->category, a.category, sizeof(profile->category));
     memcpy(profile->language, a.language, sizeof(profile->language));
-    list_push_back(bucket_of(p, channel), &profile->link);
-    p->n++;
+    map_add(&p->by_channel, &profile->link, map_hash_text(profile->channel));
     return profile;
 }
 
 void edge_profiles_trim(struct edge_profiles *p, size_t n_live)
 {
-    if (p->n > 2 * n_live + SPARE) {
+    if (p->by_channel.n > 2 * n_live + SPARE) {
         forget_all(p, NULL);
     }
 }

@@ -3,11 +3,11 @@
 #ifndef NODES_EDGE_LISTINGS_PROFILES_H
 #define NODES_EDGE_LISTINGS_PROFILES_H
 
-#include "base/list.h"
+#include "base/map.h"
 #include "views/accounts/accounts.h"
 
 struct edge_profile {
-    struct list link;
+    struct map_link link;
     char channel[NAME_LEN_MAX + 1], owner[NAME_LEN_MAX + 1];
     char category[ACCOUNT_CATEGORY_MAX + 1], language[ACCOUNT_LANGUAGE_MAX + 1];
     /* {"title", "category", "language", "owner", "display_name", "tags"}; empty texts if there is no

@@ -79,6 +79,22 @@ static void map__works_without_memory(void **state)
     out_of_memory = false;
 }
 
+static void map__gets_an_element_by_its_text(void **state)
+{
+    (void)state;
+    struct named {
+        char name[8];
+        struct map_link link;
+    } a = {.name = "a"}, impostor = {.name = "b"};
+    struct map map = {0};
+    assert_null(MAP_GET(&map, "a", struct named, name));
+    map_add(&map, &a.link, map_hash_text("a"));
+    map_add(&map, &impostor.link, map_hash_text("a"));
+    assert_ptr_equal(MAP_GET(&map, "a", struct named, name), &a);
+    assert_null(MAP_GET(&map, "ab", struct named, name));
+    map_close(&map);
+}
+
 static void backoff__doubles_up_to_its_limit(void **state)
 {
     (void)state;
@@ -93,6 +109,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(map__finds_visits_and_removes_at_every_size),
         cmocka_unit_test(map__works_without_memory),
+        cmocka_unit_test(map__gets_an_element_by_its_text),
         cmocka_unit_test(backoff__doubles_up_to_its_limit),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -137,9 +137,9 @@ static void fold_group(void *data, const struct batch_record *r)
 
 static void assert_equal_groups(struct group_view *a, struct group_view *b)
 {
-    assert_int_equal(a->n_groups, b->n_groups);
+    assert_int_equal(a->groups.n, b->groups.n);
     assert_int_equal(a->n_offsets, b->n_offsets);
-    assert_int_equal(a->n_producers, b->n_producers);
+    assert_int_equal(a->producers.n, b->producers.n);
     for (uint32_t g = 0; g < GROUPS; g++) {
         const struct view_group *x = group_view_find(a, group_name(g));
         const struct view_group *y = group_view_find(b, group_name(g));

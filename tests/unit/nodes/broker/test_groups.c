@@ -388,7 +388,7 @@ static void group_view__holds_the_newest_offset_of_each_partition_until_it_is_re
     assert_int_equal(group_view_generation(&v, "nobody", "chat", 0), 0);
     assert_int_equal(group_view_generation(&v, "g", "chat", 2), 0);
     assert_int_equal(group_view_find(&v, "g")->generation_max, 6);
-    assert_int_equal(v.n_groups, 2);
+    assert_int_equal(v.groups.n, 2);
     assert_int_equal(v.n_offsets, 3);
     assert_int_equal(v.n_ignored, 1);
     bytes_reset(&out);
@@ -428,7 +428,7 @@ static void group_view__when_full_accepts_only_known_partitions(void **state)
     t.offsets = offsets;
     t.n_partitions = t.n_offsets = 1;
     v.n_offsets = GROUP_VIEW_OFFSETS_MAX;
-    v.n_groups = GROUP_VIEW_GROUPS_MAX;
+    v.groups.n = GROUP_VIEW_GROUPS_MAX;
     assert_int_equal(group_view_check_limits(&v, &m, &why), 0);
     t.n_partitions = t.n_offsets = 2;
     assert_int_equal(group_view_check_limits(&v, &m, &why), WEIR_EBUSY);
@@ -439,7 +439,7 @@ static void group_view__when_full_accepts_only_known_partitions(void **state)
     assert_int_equal(group_view_check_limits(&v, &m, &why), 0);
     m.group = other;
     assert_int_equal(group_view_check_limits(&v, &m, &why), WEIR_EBUSY);
-    v.n_groups = 1;
+    v.groups.n = 1;
     assert_int_equal(group_view_check_limits(&v, &m, &why), 0);
     bytes_close(&out);
     group_view_close(&v);
