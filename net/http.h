@@ -215,7 +215,8 @@ struct http_call_options {
     const char *method, *host;
     uint16_t port;
     const char *path;       /* with query, percent-encoded */
-    const char *headers;    /* "" or complete lines */
+    const char *secret;     /* the cluster's, for the header X-Weir-Secret; may be NULL */
+    const char *headers;    /* complete lines; may be NULL */
     struct http_body *body; /* takes a reference; may be NULL */
     uint32_t timeout_ms;
     size_t response_max; /* bytes */

@@ -28,7 +28,6 @@ struct rules {
     struct node *node;
     struct env_timer timer;
     uint32_t ticks;
-    char headers[300];
     struct member members[CONFIG_NODES_MAX];
 };
 
@@ -74,14 +73,7 @@ static void on_answer(void *data, int status, struct http_body *body)
 
 static void member_ask(struct rules *r, struct member *m, const struct config_node *n)
 {
-    const struct config_address *at = config_internal(r->node->config, n);
-    const struct http_call_options options = {.method = "GET",
-                                              .host = at->host,
-                                              .port = at->port,
-                                              .path = PATH,
-                                              .headers = r->headers,
-                                              .timeout_ms = TIMEOUT_MS,
-                                              .response_max = ANSWER_MAX};
+    const struct http_call_options options = node_request(r->node, n, PATH, TIMEOUT_MS, ANSWER_MAX);
     m->rules = r;
     m->id = n->id;
     m->level = 0;
@@ -197,7 +189,6 @@ int rules_start(struct node *node, struct rules **ret_rules, struct error *err)
     }
     r->node = node;
     r->timer.data = r;
-    (void)snprintf(r->headers, sizeof(r->headers), "X-Weir-Secret: %s\r\n", node->config->secret);
     env_timer_start(&r->timer, TICK_US, on_timer);
     *ret_rules = r;
     return 0;

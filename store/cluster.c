@@ -95,7 +95,6 @@ int store_cluster_new(struct env *env, struct store *local, struct http_client *
     c->config = config;
     c->n_peers = 1;
     store_follow_nodes(c);
-    (void)snprintf(c->headers, sizeof(c->headers), "X-Weir-Secret: %s\r\n", config->secret);
     list_init(&c->replicates);
     c->hedges = metric_counter("weir_store_hedges_total", "",
                                "Parts also sent to another node because one was slow.");
@@ -118,7 +117,7 @@ int store_call_peer(struct store_cluster *c, unsigned peer, const char *method, 
                                               .host = at->host,
                                               .port = at->port,
                                               .path = path,
-                                              .headers = c->headers,
+                                              .secret = c->config->secret,
                                               .body = body,
                                               .timeout_ms = CALL_TIMEOUT_MS +
                                                             (uint32_t)(bytes / CALL_BYTES_PER_MS),

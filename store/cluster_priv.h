@@ -9,7 +9,6 @@
 
 #define STORE_ERROR_BODY_MAX 1024
 #define STORE_PATH_BYTES     256
-#define STORE_HEADER_BYTES   300
 
 struct store_peer {
     const struct config_node *node; /* NULL: this node */
@@ -31,7 +30,6 @@ struct store_cluster {
     unsigned n_peers;
     struct store_peer peers[CONFIG_NODES_MAX]; /* [0] is this node */
     const char *self_name;
-    char headers[STORE_HEADER_BYTES];
     struct list replicates;
     unsigned n_replicates;
     struct map fetches;

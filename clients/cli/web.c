@@ -30,7 +30,6 @@ static int call_start(struct web_call *c, const struct cli_cluster *cluster,
                       const struct config_address *at, const struct web_ask *ask,
                       struct http_client *client)
 {
-    char headers[512];
     struct http_body *body = NULL;
     struct http_call *call = NULL;
     struct error err = {0};
@@ -38,14 +37,13 @@ static int call_start(struct web_call *c, const struct cli_cluster *cluster,
     if (text != NULL) {
         body = http_body_new((uint8_t *)text, strlen(text));
     }
-    (void)snprintf(headers, sizeof(headers), "X-Weir-Secret: %s\r\n%s", cluster->secret,
-                   body != NULL ? "Content-Type: application/json\r\n" : "");
     const struct http_call_options options = {
         .method = ask->method,
         .host = at->host,
         .port = at->port,
         .path = ask->path,
-        .headers = headers,
+        .secret = cluster->secret,
+        .headers = body != NULL ? "Content-Type: application/json\r\n" : "",
         .body = body,
         .timeout_ms = cluster->timeout_ms,
         .response_max = WEB_ANSWER_MAX,

@@ -97,10 +97,15 @@ static void on_request_sent(struct env_send *send, int status)
     request_unref(send->data);
 }
 
+/* The fixed texts, the port, a protocol of 100 bytes and the body's length. */
+#define HEAD_EXTRA 256
+
 static struct request *request_new(const struct http_call_options *o, const char *protocol)
 {
     const char *headers = o->headers != NULL ? o->headers : "";
-    size_t cap = strlen(o->method) + strlen(o->path) + strlen(o->host) + strlen(headers) + 256;
+    size_t cap =
+        strlen(o->method) + strlen(o->path) + strlen(o->host) + strlen(headers) + HEAD_EXTRA;
+    cap += o->secret != NULL ? strlen(o->secret) : 0;
     struct request *request = malloc(sizeof(*request) + cap);
     if (request == NULL) {
         return NULL;
@@ -111,6 +116,9 @@ static struct request *request_new(const struct http_call_options *o, const char
     (void)snprintf(host, sizeof(host), "%.*s", (int)strcspn(o->host, "%"), o->host);
     int n = snprintf(request->head, cap, "%s %s HTTP/1.1\r\nHost: %s\r\n%s", o->method, o->path,
                      ADDRESS_TEXT(host, o->port), headers);
+    if (o->secret != NULL) {
+        n += snprintf(request->head + n, cap - (size_t)n, "X-Weir-Secret: %s\r\n", o->secret);
+    }
     if (protocol != NULL) {
         n += snprintf(request->head + n, cap - (size_t)n,
                       "Connection: Upgrade\r\nUpgrade: %.100s\r\n", protocol);

@@ -77,22 +77,14 @@ static void on_answered(void *data, int status, struct http_body *body)
 void api_ask(struct api_request *req, const struct config_node *node, const char *path,
              api_ask_cb cb, void *data)
 {
-    const struct config_address *at = config_internal(req->node->config, node);
     struct question *q = api_alloc(req, sizeof(*q));
     struct http_call *call = NULL;
-    char headers[300];
     if (q == NULL || !api_wait(req)) {
         return;
     }
     *q = (struct question){req, cb, data};
-    (void)snprintf(headers, sizeof(headers), "X-Weir-Secret: %s\r\n", req->node->config->secret);
-    const struct http_call_options options = {.method = "GET",
-                                              .host = at->host,
-                                              .port = at->port,
-                                              .path = path,
-                                              .headers = headers,
-                                              .timeout_ms = ASK_MS,
-                                              .response_max = ASK_ANSWER_MAX};
+    const struct http_call_options options =
+        node_request(req->node, node, path, ASK_MS, ASK_ANSWER_MAX);
     int rc = http_call(req->node->http_client, &options, on_answered, q, &call, NULL);
     if (rc != 0) {
         on_answered(q, rc, NULL);

@@ -3,6 +3,19 @@
 
 #include "nodes/common/role.h"
 
+struct http_call_options node_request(const struct node *node, const struct config_node *to,
+                                      const char *path, uint32_t timeout_ms, size_t response_max)
+{
+    const struct config_address *at = config_internal(node->config, to);
+    return (struct http_call_options){.method = "GET",
+                                      .host = at->host,
+                                      .port = at->port,
+                                      .path = path,
+                                      .secret = node->config->secret,
+                                      .timeout_ms = timeout_ms,
+                                      .response_max = response_max};
+}
+
 uint32_t node_rank(const struct node *node, uint64_t turn)
 {
     uint32_t members = 1, before = 0;

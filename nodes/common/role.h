@@ -69,6 +69,10 @@ extern const struct role role_ingest, role_transcode, role_edge, role_chat, role
 int node_routes(const struct node *node, const struct http_route *routes, unsigned n,
                 struct error *err);
 
+/* A GET request to a member, with the cluster secret, for `http_client`. `path` is borrowed. */
+struct http_call_options node_request(const struct node *node, const struct config_node *to,
+                                      const char *path, uint32_t timeout_ms, size_t response_max);
+
 /* This node's place among the members, for work that one of them should do: later ones wait longer.
  * Each `turn` starts with another node. */
 uint32_t node_rank(const struct node *node, uint64_t turn);

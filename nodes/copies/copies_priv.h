@@ -27,11 +27,10 @@ struct member {
 struct members {
     struct env_timer timer;
     struct member at[CONFIG_NODES_MAX]; /* as in the configuration */
-    char headers[300];
-    store_nodes able;  /* the counted members */
-    uint32_t hash;     /* of `able` */
-    uint64_t since_ns; /* last change of `able` */
-    uint64_t seen_ns;  /* last call of members_changed */
+    store_nodes able;                   /* the counted members */
+    uint32_t hash;                      /* of `able` */
+    uint64_t since_ns;                  /* last change of `able` */
+    uint64_t seen_ns;                   /* last call of members_changed */
 };
 int members_start(struct copies *c, struct error *err);
 void members_stop(struct copies *c);

@@ -29,14 +29,8 @@ static void answered(void *data, int status, struct http_body *body)
 
 static void probe(struct copies *c, struct member *m, const struct config_node *node)
 {
-    const struct config_address *at = config_internal(c->config, node);
-    const struct http_call_options options = {.method = "GET",
-                                              .host = at->host,
-                                              .port = at->port,
-                                              .path = ASK_PATH,
-                                              .headers = c->members.headers,
-                                              .timeout_ms = TIMEOUT_MS,
-                                              .response_max = ANSWER_MAX};
+    const struct http_call_options options =
+        node_request(c->node, node, ASK_PATH, TIMEOUT_MS, ANSWER_MAX);
     (void)http_call(c->node->http_client, &options, answered, m, &m->call, NULL);
 }
 
@@ -118,7 +112,6 @@ int members_start(struct copies *c, struct error *err)
     for (unsigned i = 0; i < CONFIG_NODES_MAX; i++) {
         all->at[i].copies = c;
     }
-    (void)snprintf(all->headers, sizeof(all->headers), "X-Weir-Secret: %s\r\n", c->config->secret);
     if (env_timer_init(c->node->env, &all->timer) != 0) {
         return error_set(err, WEIR_ENOMEM, "copies: out of memory");
     }

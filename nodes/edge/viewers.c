@@ -46,7 +46,6 @@ struct viewers {
     struct view_listener accounts, lifecycle;
     struct map channels;
     struct poll polls[CONFIG_NODES_MAX];
-    char headers[300];
     unsigned turn;
     struct metric *served;
     uint64_t seed; /* the same on all nodes: from the cluster's secret */
@@ -264,14 +263,8 @@ static void ask_others(struct viewers *v)
         if (n->standing == CONFIG_NODE_GONE || n->id == v->node->self->id || p->call != NULL) {
             continue;
         }
-        const struct config_address *at = config_internal(config, n);
-        const struct http_call_options options = {.method = "GET",
-                                                  .host = at->host,
-                                                  .port = at->port,
-                                                  .path = PATH,
-                                                  .headers = v->headers,
-                                                  .timeout_ms = TIMEOUT_MS,
-                                                  .response_max = ANSWER_MAX};
+        const struct http_call_options options =
+            node_request(v->node, n, PATH, TIMEOUT_MS, ANSWER_MAX);
         p->viewers = v;
         p->id = n->id;
         (void)http_call(v->node->http_client, &options, on_answer, p, &p->call, NULL);
@@ -421,7 +414,6 @@ int viewers_new(struct node *node, struct viewers **ret_viewers, struct error *e
     v->timer.data = v;
     v->seed = mix(0, node->config->secret);
     v->served = metric_gauge("weir_edge_viewers", "", "People who watch over this node.");
-    (void)snprintf(v->headers, sizeof(v->headers), "X-Weir-Secret: %s\r\n", node->config->secret);
     const struct http_route route = {
         .method = "GET", .path = PATH, .handler = on_request, .data = v};
     v->accounts = v->lifecycle = (struct view_listener){.data = v, .event = on_event};

@@ -86,7 +86,6 @@ struct feed {
     struct env_defer flush;
     unsigned beats_missed; /* since the last byte from the link */
     struct bytes in;
-    char headers[300];
     struct metric *assigned;
 };
 
@@ -131,7 +130,6 @@ int feed_new(struct node *node, const struct feed_options *options,
     f->timer.data = f->flush.data = f;
     backlog_init(&f->backlog);
     bytes_init(&f->in, FROM_WORKER_MAX);
-    (void)snprintf(f->headers, sizeof(f->headers), "X-Weir-Secret: %s\r\n", node->config->secret);
     f->assigned = metric_counter("weir_ingest_assignments_total", "",
                                  "Transcode workers assigned by this node.");
     *ret_feed = f;
@@ -445,14 +443,8 @@ static void choose(struct feed *f)
         if (f->avoid_until_ns[i] > now || config->nodes[i].standing != CONFIG_NODE_IN) {
             continue;
         }
-        const struct config_address *at = config_internal(config, &config->nodes[i]);
-        struct http_call_options options = {.method = "GET",
-                                            .host = at->host,
-                                            .port = at->port,
-                                            .path = "/internal/transcode/load",
-                                            .headers = f->headers,
-                                            .timeout_ms = LOAD_TIMEOUT_MS,
-                                            .response_max = 1024};
+        struct http_call_options options = node_request(
+            f->node, &config->nodes[i], "/internal/transcode/load", LOAD_TIMEOUT_MS, 1024);
         n_requests += http_call(f->node->http_client, &options, on_load, q, &q->call, NULL) == 0;
     }
     env_timer_start(&f->timer, n_requests > 0 ? LOAD_TIMEOUT_MS * 1000 : RETRY_US,
@@ -603,7 +595,6 @@ static bool dial_here(struct feed *f, uint64_t broadcast, const char *names)
 static void dial(struct feed *f)
 {
     const struct config *config = f->node->config;
-    const struct config_address *at = config_internal(config, &config->nodes[f->chosen]);
     const struct lifecycle_channel *c = own_channel(f);
     struct position *p = &f->position;
     char path[PATH_SIZE];
@@ -637,13 +628,8 @@ static void dial(struct feed *f)
     if (dial_here(f, c->broadcast.id, names)) {
         return;
     }
-    struct http_call_options options = {.method = "GET",
-                                        .host = at->host,
-                                        .port = at->port,
-                                        .path = path,
-                                        .headers = f->headers,
-                                        .timeout_ms = DIAL_TIMEOUT_MS,
-                                        .response_max = 1024};
+    struct http_call_options options =
+        node_request(f->node, &config->nodes[f->chosen], path, DIAL_TIMEOUT_MS, 1024);
     f->state = FEED_DIALLING;
     if (http_dial_upgrade(f->node->http_client, &options, "weir-flv", on_dialled, f, &f->dial,
                           NULL) < 0) {

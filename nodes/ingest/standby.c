@@ -14,22 +14,14 @@ static void on_answer(void *data, int status, struct http_body *body)
 static int ask(struct standby *w, const struct node *node, const struct lifecycle_channel *c,
                enum rank rank)
 {
-    char headers[300], path[128];
+    char path[128];
     const struct config_node *holder = config_node_by_name(node->config, c->session_node);
     if (holder == NULL) {
         return WEIR_ENOTFOUND;
     }
-    const struct config_address *at = config_internal(node->config, holder);
-    (void)snprintf(headers, sizeof(headers), "X-Weir-Secret: %s\r\n", node->config->secret);
     (void)snprintf(path, sizeof(path), STANDBY_PATH "?channel=%s&rank=%s", c->name,
                    rank_name(rank));
-    const struct http_call_options options = {.method = "GET",
-                                              .host = at->host,
-                                              .port = at->port,
-                                              .path = path,
-                                              .headers = headers,
-                                              .timeout_ms = ASK_MS,
-                                              .response_max = 4096};
+    const struct http_call_options options = node_request(node, holder, path, ASK_MS, 4096);
     return http_call(node->http_client, &options, on_answer, w, &w->call, NULL);
 }
 

@@ -100,20 +100,12 @@ static void on_dialled(void *data, int status, struct env_stream *stream, const 
 
 static void dial(struct instant_source *s, const struct config_node *worker)
 {
-    const struct config *config = s->node->config;
-    const struct config_address *at = config_internal(config, worker);
-    char path[160], headers[300];
+    char path[160];
     (void)snprintf(path, sizeof(path),
                    "/internal/transcode/chunks?channel=%s&epoch=%" PRId64 "&rendition=%u",
                    s->channel, s->epoch, s->rendition);
-    (void)snprintf(headers, sizeof(headers), "X-Weir-Secret: %s\r\n", config->secret);
-    const struct http_call_options options = {.method = "GET",
-                                              .host = at->host,
-                                              .port = at->port,
-                                              .path = path,
-                                              .headers = headers,
-                                              .timeout_ms = DIAL_TIMEOUT_MS,
-                                              .response_max = 1024};
+    const struct http_call_options options =
+        node_request(s->node, worker, path, DIAL_TIMEOUT_MS, 1024);
     s->heard_ms = instant_source_now_ms(s);
     (void)http_dial_upgrade(s->node->http_client, &options, "weir-chunks", on_dialled, s, &s->dial,
                             NULL);
