@@ -128,13 +128,10 @@ static bool is_member(const struct admission *a, uint64_t key)
 
 static void complain(struct admission *a, const char *what, const char *peer)
 {
-    uint64_t now_ns = env_now_ns(a->env);
-    if (a->complain_ns != 0 && now_ns < a->complain_ns) {
-        return;
+    if (log_throttle_pass(&a->complaints, env_now_ns(a->env), COMPLAIN_NS)) {
+        log_warn("too_many_connections", "port=%s peer=%s connections=%u action=%s",
+                 a->options.port, peer, a->n, what);
     }
-    a->complain_ns = now_ns + COMPLAIN_NS;
-    log_warn("too_many_connections", "port=%s peer=%s connections=%u action=%s", a->options.port,
-             peer, a->n, what);
 }
 
 static void evict_oldest(struct admission *a, struct admission_address *address)

@@ -14,6 +14,7 @@
 
 #include "base/env.h"
 #include "base/list.h"
+#include "base/logging.h"
 
 #define ADMISSION_BUCKETS 1024
 #define ADMISSION_LEVELS  32
@@ -52,7 +53,7 @@ struct admission {
     uint64_t members[ADMISSION_MEMBERS];  /* keys */
     uint32_t n_members;
     struct metric *evicted, *refused;
-    uint64_t complain_ns;
+    struct log_throttle complaints;
 };
 
 /* Needs no clean-up after the last entry has left. */

@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "base/admission.h"
+#include "base/backoff.h"
 #include "base/logging.h"
 #include "base/metrics.h"
 
@@ -33,11 +34,7 @@ static struct auth_slot *slot_of(struct auth_guard *g, uint64_t key)
 
 static uint64_t delay_us(uint32_t n)
 {
-    uint64_t delay = AUTH_DELAY_MIN_US;
-    for (uint32_t i = AUTH_FREE + 1; i < n && delay < AUTH_DELAY_MAX_US; i++) {
-        delay *= 2;
-    }
-    return n <= AUTH_FREE ? 0 : delay < AUTH_DELAY_MAX_US ? delay : AUTH_DELAY_MAX_US;
+    return n <= AUTH_FREE ? 0 : backoff(AUTH_DELAY_MIN_US, n - AUTH_FREE - 1, AUTH_DELAY_MAX_US);
 }
 
 /* Logs the failures of one address at powers of two, and only a few lines a second in all. */

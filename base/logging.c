@@ -55,3 +55,12 @@ void log_event(enum log_level level, const char *event, const char *fmt, ...)
     ssize_t ignored = write(STDERR_FILENO, line, n);
     (void)ignored;
 }
+
+bool log_throttle_pass(struct log_throttle *throttle, uint64_t now_ns, uint64_t interval_ns)
+{
+    if (now_ns < throttle->next_ns) {
+        return false;
+    }
+    throttle->next_ns = now_ns + interval_ns;
+    return true;
+}

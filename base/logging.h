@@ -5,6 +5,9 @@
 #ifndef BASE_LOGGING_H
 #define BASE_LOGGING_H
 
+#include <stdbool.h>
+#include <stdint.h>
+
 /* Around a string value that may hold spaces: log_warn("x", "path=" LOG_Q, path). Control
  * characters become '?' in any case. */
 #define LOG_Q "\"%s\""
@@ -19,5 +22,12 @@ void log_event(enum log_level level, const char *event, const char *fmt, ...)
 #define log_warn(event, ...)  log_event(LOG_WARN, event, __VA_ARGS__)
 #define log_info(event, ...)  log_event(LOG_INFO, event, __VA_ARGS__)
 #define log_debug(event, ...) log_event(LOG_DEBUG, event, __VA_ARGS__)
+
+/* Limits a repeated event to one line per interval. A zeroed one passes the next line. */
+struct log_throttle {
+    uint64_t next_ns;
+};
+/* True: log the line now. */
+bool log_throttle_pass(struct log_throttle *throttle, uint64_t now_ns, uint64_t interval_ns);
 
 #endif

@@ -22,18 +22,7 @@
 
 static bool may_ask(const struct group *g)
 {
-    const struct group_pace *pace = g->options.pace;
-    return pace == NULL || pace->bytes_per_s == 0 || env_now_ns(g->env) >= pace->next_ns;
-}
-
-static void charge_pace(struct group *g, uint64_t bytes)
-{
-    struct group_pace *pace = g->options.pace;
-    uint64_t now_ns = env_now_ns(g->env);
-    if (pace != NULL && pace->bytes_per_s > 0) {
-        pace->next_ns = pace->next_ns > now_ns ? pace->next_ns : now_ns;
-        pace->next_ns += bytes * 1000000000u / pace->bytes_per_s;
-    }
+    return bandwidth_wait_ns(g->options.pace, env_now_ns(g->env)) == 0;
 }
 
 static void ask(struct group *g)
@@ -58,7 +47,7 @@ void catchup_start(struct group *g, struct group_peer *from, const struct raft_i
         return;
     }
     *c = (struct catchup){
-        .complained_ns = c->complained_ns,
+        .complaints = c->complaints,
         .from = from,
         .term = s->term,
         .next = g->raft.last_applied + 1, /* applied entries are committed, so they match */
@@ -105,7 +94,7 @@ void catchup_fetched(struct group *g, const struct message *m)
     }
     c->asked = 0;
     c->next = end + 1;
-    charge_pace(g, m->bytes);
+    bandwidth_charge(g->options.pace, m->bytes, env_now_ns(g->env));
     if (end >= c->target && end >= m->log_commit) {
         log_info("raft_catchup_done", "group=%u last=%llu", g->options.id, (unsigned long long)end);
         c->from = NULL;
@@ -123,8 +112,7 @@ void catchup_refused(struct group *g, const struct peer_refused *refused)
     if (refused->term != c->term || refused->first != c->asked) {
         return;
     }
-    if (c->complained_ns == 0 || now_ns - c->complained_ns > COMPLAIN_NS) {
-        c->complained_ns = now_ns;
+    if (log_throttle_pass(&c->complaints, now_ns, COMPLAIN_NS)) {
         log_warn("raft_catchup_refused", "group=%u from=%u index=%llu begins=%llu reason=\"%s\"",
                  g->options.id, c->from->id, (unsigned long long)refused->first,
                  (unsigned long long)refused->available, error_name(refused->status));

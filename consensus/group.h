@@ -7,6 +7,7 @@
 #ifndef CONSENSUS_GROUP_H
 #define CONSENSUS_GROUP_H
 
+#include "base/bandwidth.h"
 #include "base/env.h"
 #include "consensus/cluster_clock.h"
 #include "consensus/transport.h"
@@ -16,15 +17,10 @@
 
 struct group;
 
-/* Limits how fast the replicas of a node catch up from segments, so that new writes keep their
- * share of the disk and network. One per loop; outlives the groups. */
-struct group_pace {
-    uint64_t bytes_per_s; /* 0: unlimited */
-    uint64_t next_ns;     /* no request before this time */
-};
-
 struct group_options {
-    struct group_pace *pace; /* NULL: unlimited */
+    /* Limits how fast the replicas of a loop catch up from segments, so that new writes keep their
+     * share of the disk and network. Outlives the groups. NULL: unlimited. */
+    struct bandwidth *pace;
     /* The time for append times and retention; outlives the group. NULL: this node's clock. */
     const struct cluster_clock *clock;
     uint32_t id;     /* unique in the cluster; carried by every peer frame */

@@ -14,6 +14,7 @@
 #include <raft.h>
 
 #include "base/fault.h"
+#include "base/logging.h"
 #include "consensus/ages.h"
 #include "consensus/append_clock.h"
 #include "consensus/group.h"
@@ -194,7 +195,7 @@ struct catchup {
     raft_index target; /* fetch at least up to here */
     raft_index asked;  /* first index of the pending request; 0: none */
     uint64_t asked_ns;
-    uint64_t complained_ns; /* when a refusal was last logged; 0: never */
+    struct log_throttle complaints;
 };
 
 /* reads.c */
@@ -218,7 +219,7 @@ struct repair {
     unsigned turn, gap; /* of peers, of gaps */
     bool unrepairable;  /* no connected replica has the entries */
     bool starts_later;  /* in this round, a log was found to start behind the gap's first entry */
-    uint64_t complained_ns;
+    struct log_throttle complaints;
     bool transferring;
     unsigned transfers; /* failed ones */
     struct group_transfer transfer;

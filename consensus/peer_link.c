@@ -275,9 +275,7 @@ static void send_hello(struct peer_link *link)
 static void refuse_unknown(struct peer_link *link, uint32_t id)
 {
     struct transport *t = link->transport;
-    uint64_t now_ns = env_now_ns(t->env);
-    if (t->refusal_logged_ns == 0 || now_ns > t->refusal_logged_ns + TRANSPORT_COMPLAIN_NS) {
-        t->refusal_logged_ns = now_ns;
+    if (log_throttle_pass(&t->refusals, env_now_ns(t->env), TRANSPORT_COMPLAIN_NS)) {
         log_warn(
             "peer_refused",
             "id=%u address=%s reason=\"not a node of this cluster; add it with weir cluster add\"",
@@ -458,10 +456,7 @@ static const char *on_frame(struct peer_link *link, const struct frame *f, struc
 static bool may_complain(struct peer_link *link)
 {
     uint64_t now_ns = env_now_ns(link->transport->env);
-    struct peer *peer = link->peer;
-    bool complain = now_ns >= peer->complain_ns;
-    peer->complain_ns = complain ? now_ns + TRANSPORT_COMPLAIN_NS : peer->complain_ns;
-    return complain;
+    return log_throttle_pass(&link->peer->complaints, now_ns, TRANSPORT_COMPLAIN_NS);
 }
 
 static void on_read(struct env_stream *stream, const uint8_t *data, size_t n, int status)

@@ -166,8 +166,7 @@ static void gap_not_found(struct group *g, const struct partition_gap *gap)
         truncate_at_gap(g, gap);
         return;
     }
-    if (r->complained_ns == 0 || now_ns - r->complained_ns > COMPLAIN_NS) {
-        r->complained_ns = now_ns;
+    if (log_throttle_pass(&r->complaints, now_ns, COMPLAIN_NS)) {
         log_error("raft_no_good_copy",
                   "group=%u first=%" PRIu64 " last=%" PRIu64 " what=" LOG_Q
                   " note=\"no connected replica has these entries\"",

@@ -137,7 +137,7 @@ void transport_link_up(struct peer_link *link)
     link->received_ns = transport_clock_ns(link->transport);
     frame_parser_set_max(&link->parser, FRAME_SIZE_MAX);
     peer->link = link;
-    peer->complain_ns = 0;
+    peer->complaints = (struct log_throttle){0};
     if (link->transport->cluster == 0 && link->peer_cluster != 0) {
         transport_learn_cluster(link->transport, link->peer_cluster);
     }
@@ -221,8 +221,8 @@ static void dial_if_due(struct transport *t, struct peer *peer, uint64_t now_ns)
         return;
     }
     peer->next_dial_ns = now_ns + (ours ? TRANSPORT_DIAL_RETRY_NS : TRANSPORT_LONELY_RETRY_NS);
-    if (link_dial(t, peer, &err) != 0 && now_ns >= peer->complain_ns) {
-        peer->complain_ns = now_ns + TRANSPORT_COMPLAIN_NS;
+    if (link_dial(t, peer, &err) != 0 &&
+        log_throttle_pass(&peer->complaints, now_ns, TRANSPORT_COMPLAIN_NS)) {
         log_warn("peer_dial_failed", "peer=%s reason=\"%s\"", peer->name, err.text);
     }
 }

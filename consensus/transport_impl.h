@@ -5,6 +5,7 @@
 
 #include "base/admission.h"
 #include "base/auth_guard.h"
+#include "base/logging.h"
 #include "consensus/message.h"
 #include "consensus/transport.h"
 
@@ -51,7 +52,8 @@ struct peer {
     uint16_t port;
     struct peer_link *link;    /* proven; NULL: none */
     struct peer_link *dialing; /* dialled by us, not yet proven */
-    uint64_t next_dial_ns, complain_ns;
+    uint64_t next_dial_ns;
+    struct log_throttle complaints;
     uint64_t alone_ns; /* start of the time without a link */
     struct list queue; /* of struct out_frame, this turn's */
     uint64_t queued_bytes;
@@ -101,7 +103,7 @@ struct transport {
     uint64_t founders; /* hash of the founders' ids; 0: joins an existing cluster */
     void (*cluster_learned)(void *data, uint64_t cluster_id);
     void *data;
-    uint64_t refusal_logged_ns; /* when a refused node was last logged */
+    struct log_throttle refusals; /* of unknown nodes */
     char *secret;
     uint64_t queue_bytes_max;
     struct env_listener *listener;

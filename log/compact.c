@@ -52,24 +52,17 @@ static void later(struct partition *p, uint64_t us)
 /* Counts bytes against the limit for background work. */
 static void count_bytes(struct partition *p, uint64_t bytes)
 {
-    struct partition_pace *pace = p->options.compact_pace;
-    uint64_t now_ns = env_now_ns(p->env);
-    if (pace != NULL && pace->bytes_per_s > 0) {
-        pace->next_ns = pace->next_ns > now_ns ? pace->next_ns : now_ns;
-        pace->next_ns += bytes * 1000000000u / pace->bytes_per_s;
-    }
+    bandwidth_charge(p->options.compact_pace, bytes, env_now_ns(p->env));
 }
 
 /* False: the limit is reached, a timer continues later. */
 static bool within_limit(struct partition *p)
 {
-    const struct partition_pace *pace = p->options.compact_pace;
-    uint64_t now_ns = env_now_ns(p->env);
-    if (pace == NULL || pace->bytes_per_s == 0 || now_ns >= pace->next_ns) {
-        return true;
+    uint64_t wait_ns = bandwidth_wait_ns(p->options.compact_pace, env_now_ns(p->env));
+    if (wait_ns > 0) {
+        later(p, wait_ns / 1000 + 1);
     }
-    later(p, (pace->next_ns - now_ns) / 1000 + 1);
-    return false;
+    return wait_ns == 0;
 }
 
 static void op_free(struct compact_op *op)

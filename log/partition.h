@@ -7,6 +7,7 @@
 #ifndef LOG_PARTITION_H
 #define LOG_PARTITION_H
 
+#include "base/bandwidth.h"
 #include "base/env.h"
 #include "log/batch.h"
 #include "log/producers.h"
@@ -14,18 +15,13 @@
 
 struct partition;
 
-/* Limits the background reads and writes of all partitions of a loop together. Outlives them. */
-struct partition_pace {
-    uint64_t bytes_per_s; /* 0: unlimited */
-    uint64_t next_ns;     /* no background work before this time */
-};
-
 /* 0 selects the default: 64 MiB, 16 MiB, 16 KiB, unlimited. */
 struct partition_options {
     uint64_t segment_bytes; /* size at which a segment is rolled; preallocated */
     uint64_t tail_bytes;    /* memory for the newest entries, served without disk reads */
     uint32_t index_bytes;   /* one sparse index entry per this many bytes of log */
-    struct partition_pace *compact_pace;
+    /* For the background reads and writes of all partitions of a loop. Outlives them. */
+    struct bandwidth *compact_pace;
 };
 
 /* Opens or creates the partition in `dir` and recovers it. The longest valid prefix of the unsynced

@@ -303,10 +303,8 @@ static void refuse(struct stream *s, const char *reason)
     struct tls_net *net = net_of(s->base.env);
     uint64_t now = env_now_ns(net->inner);
     /* Anybody may knock at a public port. */
-    bool often =
-        net->ca == NULL || (net->complained_ns != 0 && now - net->complained_ns < COMPLAIN_NS);
-    net->complained_ns = often ? net->complained_ns : now;
-    log_event(often ? LOG_DEBUG : LOG_WARN, "tls_handshake_failed", "peer=%s reason=\"%s\"",
+    bool warn = net->ca != NULL && log_throttle_pass(&net->complaints, now, COMPLAIN_NS);
+    log_event(warn ? LOG_WARN : LOG_DEBUG, "tls_handshake_failed", "peer=%s reason=\"%s\"",
               s->base.peer, reason);
     env_timer_stop(&s->timer);
     env_stream_read_stop(s->inner);

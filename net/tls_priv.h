@@ -6,6 +6,7 @@
 
 #include "base/bytes.h"
 #include "base/env_ops.h"
+#include "base/logging.h"
 #include "base/metrics.h"
 #include "net/tls.h"
 
@@ -16,7 +17,7 @@ struct tls_net {
     struct env *inner;
     SSL_CTX *ctx;
     char *ca, *cert, *key; /* paths; ca NULL: viewers connect here */
-    uint64_t complained_ns;
+    struct log_throttle complaints;
     uint32_t key_records;
     struct metric *key_updates;
     /* Scratch memory. `wire` is what OpenSSL has written since the last flush. */

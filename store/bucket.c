@@ -24,7 +24,7 @@ struct bucket {
     struct transfer_lane *lane;
     char origin[CONFIG_URL_MAX], path[CONFIG_URL_MAX]; /* of s3.url, without a last slash */
     unsigned n_calls;
-    uint64_t complain_ns;
+    struct log_throttle complaints;
     struct metric *requests, *errors;
     void (*closed)(void *data);
     void *closed_data;
@@ -98,8 +98,8 @@ static int status_of(const struct transfer *t)
         return WEIR_ENOTFOUND;
     }
     metric_add(b->errors, 1);
-    if (t->error != WEIR_ECLOSED && env_now_ns(b->env) >= b->complain_ns) {
-        b->complain_ns = env_now_ns(b->env) + COMPLAIN_NS;
+    if (t->error != WEIR_ECLOSED &&
+        log_throttle_pass(&b->complaints, env_now_ns(b->env), COMPLAIN_NS)) {
         log_warn("s3_failed", "method=%s object=%s status=%ld reason=\"%s\"", t->method, c->object,
                  t->status, t->error == 0 ? code : t->reason);
     }

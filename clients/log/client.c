@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/address.h"
+#include "base/backoff.h"
 #include "base/logging.h"
 #include "base/murmur2.h"
 #include "log/producers.h"
@@ -83,7 +84,7 @@ static int broker_add(struct weir_client *c, const char *host, uint16_t port, ui
     b->port = port;
     b->node_id = node_id;
     b->shard = shard;
-    b->backoff_us = CLIENT_BACKOFF_MIN_US;
+    b->failures = 0;
     dial(b);
     return 0;
 }
@@ -98,9 +99,8 @@ static void redial_later(struct client_broker *b)
     if (b->retired) {
         return;
     }
-    env_timer_start(&b->redial, b->backoff_us, on_redial);
-    b->backoff_us =
-        b->backoff_us * 2 < CLIENT_BACKOFF_MAX_US ? b->backoff_us * 2 : CLIENT_BACKOFF_MAX_US;
+    uint64_t pause_us = backoff(CLIENT_BACKOFF_MIN_US, b->failures++, CLIENT_BACKOFF_MAX_US);
+    env_timer_start(&b->redial, pause_us, on_redial);
 }
 
 static void on_link_closed(void *data, struct broker_link *link, const struct error *why)
@@ -139,7 +139,7 @@ static void on_link_ready(void *data, struct broker_link *link, const Weir__Brok
         c->broker_bytes_max = welcome->batch_bytes_max;
     }
     b->shard = welcome->shard < SHARDS_MAX ? welcome->shard : 0;
-    b->backoff_us = CLIENT_BACKOFF_MIN_US;
+    b->failures = 0;
     b->trouble[0] = '\0';
     b->trouble_code = 0;
     ask_metadata(b);
@@ -300,7 +300,7 @@ void client_leader_changed(struct weir_client *c, const char *topic, uint32_t pa
     p->term = term;
     p->leader_id = leader_id;
     p->retry_at_ns = 0;
-    p->backoff_us = CLIENT_BACKOFF_MIN_US;
+    p->failures = 0;
     if (moved) {
         producer_leader_moved(p);
     }

@@ -28,7 +28,7 @@ struct client_broker {
     bool ready;
     uint64_t received_ns; /* last answer or refusal over earlier links; 0: never */
     struct env_timer redial;
-    uint64_t backoff_us;
+    unsigned failures;            /* in a row */
     int trouble_code;             /* 0: connected, or not tried yet */
     char trouble[ERROR_TEXT_MAX]; /* last one logged, so that it is logged only once */
     struct broker_request metadata;
@@ -85,7 +85,7 @@ struct client_partition {
     /* A batch was refused: nothing is sent until all batches in flight are answered. */
     bool draining;
     uint64_t retry_at_ns; /* nothing is sent before */
-    uint64_t backoff_us;
+    unsigned failures;    /* in a row */
     struct batch *open;   /* being filled */
     struct list waiting;  /* full or refused, in order */
     struct list inflight; /* in order */

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/backoff.h"
 #include "base/logging.h"
 #include "base/murmur2.h"
 #include "clients/log/group_priv.h"
@@ -60,7 +61,8 @@ void group_report_again(struct weir_group *g)
 void group_backoff(struct weir_group *g, int status, const ProtobufCMessage *head)
 {
     const struct client_partition *p = home(g);
-    g->retry_at_ns = env_now_ns(g->client->env) + g->backoff_ns;
+    uint64_t pause_ns = backoff(GROUP_BACKOFF_MIN_NS, g->failures++, GROUP_BACKOFF_MAX_NS);
+    g->retry_at_ns = env_now_ns(g->client->env) + pause_ns;
     if (status == WEIR_ENOTLEADER && head != NULL && p != NULL) {
         const Weir__BrokerError *e = (const Weir__BrokerError *)head;
         uint32_t before = p->leader_id;
@@ -69,8 +71,6 @@ void group_backoff(struct weir_group *g, int status, const ProtobufCMessage *hea
             g->retry_at_ns = 0;
         }
     }
-    g->backoff_ns =
-        g->backoff_ns * 2 < GROUP_BACKOFF_MAX_NS ? g->backoff_ns * 2 : GROUP_BACKOFF_MAX_NS;
 }
 
 /* --- Partitions --- */
@@ -411,7 +411,7 @@ static void on_polled(struct broker_request *req, int status, const struct frame
     g->joined = true;
     g->known_term = g->asked_term;
     g->received_ns = env_now_ns(g->client->env);
-    g->backoff_ns = GROUP_BACKOFF_MIN_NS;
+    g->failures = 0;
     g->retry_at_ns = 0;
     g->generation = m->generation;
     if (g->n_revoked == 0 && !g->closing) {
@@ -715,7 +715,6 @@ int weir_group_join(struct weir_client *client, const struct weir_group_options 
     g->events = *events;
     set_options(g, options);
     g->tick.data = g;
-    g->backoff_ns = GROUP_BACKOFF_MIN_NS;
     g->received_ns = env_now_ns(client->env);
     list_init(&g->held);
     list_init(&g->commits);

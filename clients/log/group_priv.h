@@ -58,7 +58,8 @@ struct weir_group {
     bool lost;  /* a partition was lost before its last commit: waiting commits must fail */
     bool stale; /* no answer for a session: others may have taken over */
     uint64_t received_ns;
-    uint64_t retry_at_ns, backoff_ns;
+    uint64_t retry_at_ns;
+    unsigned failures; /* in a row */
     uint64_t revoke_deadline_ns;
     struct broker_request poll, commit, leave;
     struct client_broker *poll_broker, *commit_broker, *leave_broker;

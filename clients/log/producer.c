@@ -12,6 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/backoff.h"
 #include "clients/log/client_priv.h"
 
 #define IDLE_BATCHES_MAX 64
@@ -24,7 +25,7 @@ void producer_partition_init(struct client_partition *p, struct client_topic *t,
 {
     p->topic = t;
     p->index = index;
-    p->backoff_us = CLIENT_BACKOFF_MIN_US;
+    p->failures = 0;
     p->numbering.id = -1;
     list_init(&p->waiting);
     list_init(&p->inflight);
@@ -145,10 +146,9 @@ static void requeue(struct batch *b)
 static void retry_later(struct client_partition *p)
 {
     struct weir_client *c = client_of(p);
-    p->retry_at_ns = env_now_ns(c->env) + p->backoff_us * 1000u;
-    client_tick_within(c, p->backoff_us);
-    p->backoff_us =
-        p->backoff_us * 2 < CLIENT_BACKOFF_MAX_US ? p->backoff_us * 2 : CLIENT_BACKOFF_MAX_US;
+    uint64_t pause_us = backoff(CLIENT_BACKOFF_MIN_US, p->failures++, CLIENT_BACKOFF_MAX_US);
+    p->retry_at_ns = env_now_ns(c->env) + pause_us * 1000u;
+    client_tick_within(c, pause_us);
 }
 
 /* True: this attempt stored nothing, and another one may succeed. */
@@ -175,7 +175,7 @@ static void on_produced(struct broker_request *req, int status, const struct fra
     p->n_inflight--;
     mark_dirty(p);
     if (status == 0) {
-        p->backoff_us = CLIENT_BACKOFF_MIN_US;
+        p->failures = 0;
         batch_complete(b, 0, ((const Weir__BrokerProduced *)head)->base_offset);
         return;
     }

@@ -9,6 +9,7 @@
 
 #include "base/admission.h"
 #include "base/list.h"
+#include "base/logging.h"
 #include "base/metrics.h"
 #include "net/http.h"
 #include "net/http/budget.h"
@@ -89,7 +90,7 @@ struct http_server {
     struct list sending;                        /* receiving connections, oldest first */
     uint32_t patience_ticks;
     struct env_defer relief;
-    uint64_t complain_ns;
+    struct log_throttle complaints;
     struct metric *slow_closed;
     struct env_timer timer;
     bool ticking, draining, closing;

@@ -57,8 +57,7 @@ static void relieve(struct env_defer *defer)
     }
     uint64_t now_ns = env_now_ns(server->env);
     metric_add(server->slow_closed, n_closed);
-    if (n_closed > 0 && now_ns >= server->complain_ns) {
-        server->complain_ns = now_ns + COMPLAIN_NS;
+    if (n_closed > 0 && log_throttle_pass(&server->complaints, now_ns, COMPLAIN_NS)) {
         log_warn("http_memory_full", "closed=%u connections=%u limit_mib=%llu", n_closed,
                  server->n_conns, (unsigned long long)(server->held_max >> 20));
     }

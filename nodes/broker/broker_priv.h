@@ -90,8 +90,8 @@ struct broker {
     struct env *env;
     struct env *sockets;
     struct transport *transport;
-    struct group_pace pace;
-    struct partition_pace compact_pace;
+    struct bandwidth pace;
+    struct bandwidth compact_pace;
     struct vote_log *votes;
     struct env_listener *listener;
     struct replica *replicas;

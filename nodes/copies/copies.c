@@ -17,17 +17,6 @@ int64_t copies_offset(const struct copies *c)
     return sum;
 }
 
-uint64_t copies_pace_us(struct copies *c, uint64_t *free_ns, uint32_t mib_s, uint64_t bytes)
-{
-    uint64_t now_ns = env_now_ns(c->node->env);
-    if (mib_s == 0) {
-        return 0;
-    }
-    uint64_t at_ns = *free_ns > now_ns ? *free_ns : now_ns;
-    *free_ns = at_ns + bytes * 1000000000u / ((uint64_t)mib_s << 20);
-    return (at_ns - now_ns) / 1000;
-}
-
 /* --- Status --- */
 
 /* The counted members, in the order of the configuration. */
@@ -126,6 +115,7 @@ int copies_start(struct node *node, struct copies **ret_copies, struct error *er
     }
     c->node = node;
     c->config = node->config;
+    c->repair_pace.bytes_per_s = (uint64_t)c->config->media_repair_mib_s << 20;
     c->self = (uint32_t)(config_self(node->config) - node->config->nodes);
     list_init(&c->scan.queue);
     list_init(&c->scan.jobs);

@@ -3,6 +3,7 @@
 #ifndef NODES_COPIES_PRIV_H
 #define NODES_COPIES_PRIV_H
 
+#include "base/bandwidth.h"
 #include "base/metrics.h"
 #include "base/scheduler.h"
 #include "nodes/copies/copies.h"
@@ -90,7 +91,8 @@ struct round {
     struct list jobs;  /* running jobs */
     unsigned n_running, n_running_max;
     bool running, more, no_space;
-    uint64_t started_ns, page_ns, read_free_ns;
+    uint64_t started_ns, page_ns;
+    struct bandwidth read_pace;
     unsigned rest_doublings; /* one for each scan in a row that found nothing to do */
     /* Of the running round. */
     uint32_t members_hash;
@@ -114,7 +116,7 @@ struct copies {
     struct members members;
     struct round scan, scrub;
     uint64_t bytes_held;
-    uint64_t repair_free_ns; /* end of the time paid for by fetched bytes */
+    struct bandwidth repair_pace;
     bool stopping;
     void (*stop_cb)(void *data);
     void *stop_data;
@@ -129,8 +131,6 @@ struct copies {
 };
 /* Sum of the offsets of the `lifecycle` view. */
 int64_t copies_offset(const struct copies *c);
-/* The delay before `bytes` more at `mib_s` (0: no limit). */
-uint64_t copies_pace_us(struct copies *c, uint64_t *free_ns, uint32_t mib_s, uint64_t bytes);
 /* The rounds' last step when the node stops. */
 void copies_stop_when_done(struct copies *c);
 

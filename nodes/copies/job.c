@@ -144,6 +144,14 @@ static void job_wait(struct job *j, uint64_t us, env_timer_cb cb)
     env_timer_start(&j->timer, us, cb);
 }
 
+/* Waits until `pace` allows a transfer of `bytes`. */
+static void job_pace(struct job *j, struct bandwidth *pace, uint32_t bytes, env_timer_cb cb)
+{
+    uint64_t now_ns = env_now_ns(copies_of(j)->node->env);
+    job_wait(j, bandwidth_wait_ns(pace, now_ns) / 1000, cb);
+    bandwidth_charge(pace, bytes, now_ns);
+}
+
 static void job_end_later(struct job *j, bool failed)
 {
     j->failed = j->failed || failed;
@@ -295,10 +303,7 @@ static void read_next(struct job *j)
     }
     uint32_t size = j->pieces[j->at].size;
     bool scrub = j->round->kind == ROUND_SCRUB;
-    job_wait(j,
-             scrub ? copies_pace_us(c, &j->round->read_free_ns, c->config->media_scrub_mib_s, size)
-                   : copies_pace_us(c, &c->repair_free_ns, c->config->media_repair_mib_s, size),
-             read_now);
+    job_pace(j, scrub ? &j->round->read_pace : &c->repair_pace, size, read_now);
 }
 
 /* --- Fill --- */
@@ -404,9 +409,7 @@ static void fill_next(struct job *j)
         j->at++;
     }
     if (j->at < j->n_pieces) {
-        uint64_t us = copies_pace_us(c, &c->repair_free_ns, c->config->media_repair_mib_s,
-                                     j->pieces[j->at].size);
-        job_wait(j, us, fill_now);
+        job_pace(j, &c->repair_pace, j->pieces[j->at].size, fill_now);
     } else if (all) {
         job_trust(j);
     } else {
@@ -475,7 +478,6 @@ static void job_remove(struct job *j)
 
 static void compare_next(struct job *j)
 {
-    struct copies *c = copies_of(j);
     unsigned end = j->n_pieces * CONFIG_NODES_MAX;
     while (j->at < end &&
            (j->pieces[j->at / CONFIG_NODES_MAX].holders >> j->at % CONFIG_NODES_MAX & 1) == 0) {
@@ -485,8 +487,7 @@ static void compare_next(struct job *j)
         job_end_later(j, false);
     } else if (j->at < end) {
         uint32_t size = j->pieces[j->at / CONFIG_NODES_MAX].size;
-        job_wait(j, copies_pace_us(c, &j->round->read_free_ns, c->config->media_scrub_mib_s, size),
-                 compare_now);
+        job_pace(j, &j->round->read_pace, size, compare_now);
     } else {
         job_remove(j);
     }

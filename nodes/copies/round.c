@@ -2,6 +2,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "base/backoff.h"
 #include "base/logging.h"
 #include "nodes/copies/copies_priv.h"
 
@@ -75,8 +76,7 @@ static uint64_t rest_us(const struct round *r)
     }
     /* With much to repair the view may lag far behind the log, too. */
     uint64_t us = r->n_made > 0 ? 0 : SCAN_RESTS * since_us(r, r->started_ns);
-    us = (us > SCAN_REST_US ? us : SCAN_REST_US) << r->rest_doublings;
-    return us < REST_US_MAX ? us : REST_US_MAX;
+    return backoff(us > SCAN_REST_US ? us : SCAN_REST_US, r->rest_doublings, REST_US_MAX);
 }
 
 static void round_end(struct round *r)
@@ -215,6 +215,7 @@ int round_open(struct copies *c, struct round *r, enum round_kind kind, struct e
     r->copies = c;
     r->kind = kind;
     r->n_running_max = kind == ROUND_SCAN ? SCAN_JOBS : 1;
+    r->read_pace.bytes_per_s = (uint64_t)c->config->media_scrub_mib_s << 20;
     list_init(&r->queue);
     list_init(&r->jobs);
     if (work_init(c->node->env, &r->work) != 0) {

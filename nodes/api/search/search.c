@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/backoff.h"
 #include "base/logging.h"
 #include "base/scheduler.h"
 #include "nodes/api/request.h"
@@ -39,7 +40,7 @@ struct search {
     struct lifecycle_place place;
     struct list events;
     unsigned n_events;
-    uint64_t retry_us;
+    unsigned failures; /* in a row */
 };
 
 static void on_slice(struct work *work);
@@ -56,12 +57,12 @@ static void events_clear(struct search *s)
 
 static void restart(struct search *s, const char *why)
 {
+    uint64_t retry_us = backoff(RETRY_US, s->failures++, RETRY_MAX_US);
     log_warn("search_index_failed", "reason=\"%s\" retry_ms=%llu", why,
-             (unsigned long long)s->retry_us / 1000);
+             (unsigned long long)retry_us / 1000);
     events_clear(s);
     s->stage = WAITING;
-    work_start(&s->work, s->retry_us, on_slice);
-    s->retry_us = s->retry_us * 2 < RETRY_MAX_US ? s->retry_us * 2 : RETRY_MAX_US;
+    work_start(&s->work, retry_us, on_slice);
 }
 
 static void on_index_failed(void *data, const struct error *why)
@@ -233,7 +234,9 @@ static int slice(struct search *s)
         }
         return rc;
     case FOLLOWING:
-        s->retry_us = search_worker_ready(s->worker) ? RETRY_US : s->retry_us;
+        if (search_worker_ready(s->worker)) {
+            s->failures = 0;
+        }
         return events_read(s);
     }
     return rc;
@@ -336,7 +339,6 @@ int search_new(struct api *api, struct search **ret_search, struct error *err)
     }
     s->api = api;
     s->views = api->node->views;
-    s->retry_us = RETRY_US;
     s->work.data = s;
     list_init(&s->events);
     s->accounts = (struct view_listener){.data = s, .event = on_accounts};

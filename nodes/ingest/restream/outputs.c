@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/backoff.h"
 #include "base/logging.h"
 #include "base/metrics.h"
 #include "media/rtmp/amf0.h"
@@ -23,7 +24,8 @@ struct output {
     struct sender_status status;
     bool started, flowing; /* the connection has had a key frame; nothing was lost since the last */
     uint32_t zero_ms;      /* the encoder's time stamp at the start */
-    int64_t dialled_ms, progress_ms, retry_ms, pause_ms, slow_until_ms;
+    int64_t dialled_ms, progress_ms, retry_ms, slow_until_ms;
+    unsigned retries;    /* since the last steady connection */
     const char *problem; /* of the last connection, until one works */
     uint64_t sent_bytes, dropped, failures;
 };
@@ -128,9 +130,8 @@ static void fail(struct outputs *o, struct output *t, const char *problem)
     t->started = t->flowing = false;
     t->problem = problem;
     t->failures++;
-    t->pause_ms = steady || t->pause_ms == 0 ? PAUSE_MS_MIN : 2 * t->pause_ms;
-    t->pause_ms = t->pause_ms < PAUSE_MS_MAX ? t->pause_ms : PAUSE_MS_MAX;
-    t->retry_ms = now_ms(o) + t->pause_ms;
+    t->retries = steady ? 0 : t->retries;
+    t->retry_ms = now_ms(o) + (int64_t)backoff(PAUSE_MS_MIN, t->retries++, PAUSE_MS_MAX);
     metric_add(o->failures, 1);
 }
 

@@ -5,7 +5,6 @@
 
 #include <cmocka.h>
 
-#include "base/backoff.h"
 #include "base/map.h"
 
 enum { MANY = 5000 };
@@ -95,22 +94,12 @@ static void map__gets_an_element_by_its_text(void **state)
     map_close(&map);
 }
 
-static void backoff__doubles_up_to_its_limit(void **state)
-{
-    (void)state;
-    assert_int_equal(backoff(1000, 0, 5000), 1000);
-    assert_int_equal(backoff(1000, 2, 5000), 4000);
-    assert_int_equal(backoff(1000, 3, 5000), 5000);
-    assert_int_equal(backoff(1000, 4000000000u, 5000), 5000);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(map__finds_visits_and_removes_at_every_size),
         cmocka_unit_test(map__works_without_memory),
         cmocka_unit_test(map__gets_an_element_by_its_text),
-        cmocka_unit_test(backoff__doubles_up_to_its_limit),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -43,7 +43,7 @@ struct cluster {
     uint64_t cluster_id[CLUSTER_NODES + 1];                         /* 0: learned */
     uint64_t inflight_bytes_max, free_bytes_min;
     uint64_t retain_ms, retain_bytes, segment_bytes;
-    struct group_pace pace; /* shared by all nodes */
+    struct bandwidth pace; /* shared by all nodes */
     /* Nodes have their own clocks, ahead by ahead_ms, and know the others' since
      * cluster_compare_clocks. Otherwise all use the machine's. */
     bool own_clocks;

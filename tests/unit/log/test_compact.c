@@ -238,7 +238,7 @@ static void compact__with_a_small_map_needs_more_rounds_for_the_same_result(void
 static void compact__shares_its_pace_with_other_partitions_of_the_loop(void **state)
 {
     (void)state;
-    struct partition_pace pace = {.bytes_per_s = 1000000};
+    struct bandwidth pace = {.bytes_per_s = 1000000};
     harness_init(&h, 5, 0);
     h.options.segment_bytes = 12288;
     h.options.compact_pace = &pace;

@@ -297,20 +297,6 @@ static void status__request_for_unscanned_media_starts_a_scan(void **state)
     assert_true(is_whole(0));
 }
 
-static void pace__matches_the_requested_rate(void **state)
-{
-    (void)state;
-    uint64_t free_ns = 0, started_ns = env_now_ns(env);
-    start();
-    assert_int_equal(copies_pace_us(copies, &free_ns, 0, 1 << 30), 0);
-    assert_int_equal(copies_pace_us(copies, &free_ns, 4, 1 << 20), 0);
-    for (unsigned i = 0; i < 400; i++) {
-        (void)copies_pace_us(copies, &free_ns, 4, 1 << 20);
-    }
-    assert_true(free_ns - started_ns >= 100000000000u);
-    assert_true(copies_pace_us(copies, &free_ns, 4, 1) > 0);
-}
-
 /* --- Status, and the end --- */
 
 static void status__reports_completeness_and_the_members_it_assumes(void **state)
@@ -370,7 +356,6 @@ int main(void)
         TEST(members__others_replace_one_that_cannot_store),
         TEST(members__silence_counts_only_while_this_node_listens),
         TEST(members__a_change_seen_by_a_request_starts_a_scan),
-        TEST(pace__matches_the_requested_rate),
         TEST(status__reports_completeness_and_the_members_it_assumes),
         TEST(status__request_for_unscanned_media_starts_a_scan),
         TEST(stop__does_not_wait_for_clients),
