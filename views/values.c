@@ -15,6 +15,19 @@ void view_key_text(struct view_key *k, const char *text)
     view_key_bytes(k, text, strlen(text) + 1);
 }
 
+void view_key_u8(struct view_key *k, uint32_t number)
+{
+    assert(number <= UINT8_MAX && k->len < sizeof(k->data));
+    k->data[k->len++] = (uint8_t)number;
+}
+
+void view_key_u32(struct view_key *k, uint32_t number)
+{
+    uint8_t b[4];
+    store_be32(b, number);
+    view_key_bytes(k, b, sizeof(b));
+}
+
 void view_key_number(struct view_key *k, int64_t number)
 {
     uint8_t b[8];
@@ -22,11 +35,24 @@ void view_key_number(struct view_key *k, int64_t number)
     view_key_bytes(k, b, sizeof(b));
 }
 
+void view_key_init(struct view_key *k, char kind)
+{
+    k->data[0] = (uint8_t)kind;
+    k->len = 1;
+}
+
 void view_key_begin(struct view_key *k, char kind, const char *text)
 {
-    k->len = 0;
-    view_key_bytes(k, &kind, 1);
+    view_key_init(k, kind);
     view_key_text(k, text);
+}
+
+struct view_key view_key_of(char kind, const void *data, size_t n)
+{
+    struct view_key k;
+    view_key_init(&k, kind);
+    view_key_bytes(&k, data, n);
+    return k;
 }
 
 int value_pack(struct fold_txn *txn, const ProtobufCMessage *message,
@@ -64,6 +90,16 @@ int value_put(struct fold_txn *txn, const struct view_key *k, const ProtobufCMes
     ProtobufCBinaryData packed;
     int rc = value_pack(txn, message, &packed);
     return rc == 0 ? fold_put(txn, k->data, k->len, packed.data, packed.len) : rc;
+}
+
+int value_put_bytes(struct fold_txn *txn, const struct view_key *k, struct bytes *value)
+{
+    int rc = bytes_error(value);
+    if (rc == 0) {
+        rc = fold_put(txn, k->data, k->len, value->data, value->len);
+    }
+    bytes_close(value);
+    return rc;
 }
 
 int value_get_number(struct fold_txn *txn, const struct view_key *k, int64_t *ret_number)

@@ -35,18 +35,9 @@ static const char stream_key_prefix[] = "live_";
 
 /* --- Stored values --- */
 
-struct key account_key(char kind, const void *id, size_t len)
+struct view_key account_key(char kind, const char *name)
 {
-    struct key k = {.len = 1 + len};
-    assert(len <= sizeof(k.data) - 1);
-    k.data[0] = (uint8_t)kind;
-    memcpy(k.data + 1, id, len);
-    return k;
-}
-
-static struct key name_key(char kind, const char *name)
-{
-    return account_key(kind, name, strlen(name));
+    return view_key_of(kind, name, strlen(name));
 }
 
 static void user_encode(struct bytes *b, const struct account_user *u)
@@ -124,7 +115,7 @@ int account_user_get(struct fold_txn *txn, const char *name, struct account_user
 {
     const uint8_t *value = NULL;
     size_t len = 0;
-    struct key k = name_key('u', name);
+    struct view_key k = account_key('u', name);
     int rc = fold_read(txn, k.data, k.len, &value, &len);
     return rc == 0 ? user_decode(name, value, len, ret) : rc;
 }
@@ -133,37 +124,27 @@ static int channel_get(struct fold_txn *txn, const char *name, struct account_ch
 {
     const uint8_t *value = NULL;
     size_t len = 0;
-    struct key k = name_key('c', name);
+    struct view_key k = account_key('c', name);
     int rc = fold_read(txn, k.data, k.len, &value, &len);
     return rc == 0 ? channel_decode(name, value, len, ret) : rc;
-}
-
-int account_put(struct fold_txn *txn, const struct key *k, struct bytes *b)
-{
-    int rc = bytes_error(b);
-    if (rc == 0) {
-        rc = fold_put(txn, k->data, k->len, b->data, b->len);
-    }
-    bytes_close(b);
-    return rc;
 }
 
 int account_user_put(struct fold_txn *txn, const struct account_user *u)
 {
     struct bytes b;
-    struct key k = name_key('u', u->name);
+    struct view_key k = account_key('u', u->name);
     bytes_init(&b, 256);
     user_encode(&b, u);
-    return account_put(txn, &k, &b);
+    return value_put_bytes(txn, &k, &b);
 }
 
 static int channel_put(struct fold_txn *txn, const struct account_channel *ch)
 {
     struct bytes b;
-    struct key k = name_key('c', ch->name);
+    struct view_key k = account_key('c', ch->name);
     bytes_init(&b, CHANNEL_BYTES_MAX);
     channel_encode(&b, ch);
-    return account_put(txn, &k, &b);
+    return value_put_bytes(txn, &k, &b);
 }
 
 /* --- The fold: each returns 0 and a verdict, or an error of the store --- */
@@ -173,7 +154,7 @@ static int was_deleted(struct fold_txn *txn, const char *name)
 {
     const uint8_t *value = NULL;
     size_t len = 0;
-    struct key k = name_key('d', name);
+    struct view_key k = account_key('d', name);
     return fold_read(txn, k.data, k.len, &value, &len);
 }
 
@@ -349,7 +330,7 @@ static int fold_user_delete(struct account_fold *f, const Weir__UserDelete *m)
     if (rc != 0 || f->verdict != VERDICT_OK) {
         return rc;
     }
-    struct key k = name_key('u', u.name), gone = name_key('d', u.name);
+    struct view_key k = account_key('u', u.name), gone = account_key('d', u.name);
     rc = account_revoke_all(f, &u);
     rc = rc == 0 ? account_unfollow_all(f, u.name) : rc;
     rc = rc == 0 ? fold_delete(f->txn, k.data, k.len) : rc;
@@ -522,14 +503,14 @@ static int walk_one(void *data, const uint8_t *key, size_t key_len, const uint8_
 static int walk_after(struct views *views, char kind, const char *after, struct account_walk *w)
 {
     uint32_t n = views_partitions(views, VIEW_ACCOUNTS), i = 0;
-    struct key from = account_key(kind, "", 0);
+    struct view_key from = view_key_of(kind, "", 0);
     int rc = n == 0 ? WEIR_EUNAVAILABLE : 0;
     if (after[0] != '\0' && !name_valid(after)) {
         return WEIR_EINVAL;
     }
     if (n > 0 && after[0] != '\0') {
         i = views_partition(views, VIEW_ACCOUNTS, after);
-        from = account_key(kind, after, strlen(after) + 1); /* with its NUL: behind that key */
+        from = view_key_of(kind, after, strlen(after) + 1); /* with its NUL: behind that key */
     }
     for (; i < n && rc == 0; i++) {
         struct fold_txn *txn = NULL;

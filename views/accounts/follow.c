@@ -7,24 +7,18 @@
 #include "views/text.h"
 
 /* Without a channel: the prefix of a user's entries. */
-static struct key follow_key(const char *user, const char *channel)
+static struct view_key follow_key(const char *user, const char *channel)
 {
-    struct key k = account_key('f', user, strlen(user) + 1);
-    memcpy(k.data + k.len, channel, strlen(channel));
-    k.len += strlen(channel);
+    struct view_key k = view_key_of('f', user, strlen(user) + 1);
+    view_key_bytes(&k, channel, strlen(channel));
     return k;
-}
-
-static struct key count_key(char kind, const char *name)
-{
-    return account_key(kind, name, strlen(name));
 }
 
 static int count_read(struct fold_txn *txn, char kind, const char *name, uint64_t *ret_n)
 {
     const uint8_t *value = NULL;
     size_t len = 0;
-    struct key k = count_key(kind, name);
+    struct view_key k = account_key(kind, name);
     int rc = fold_read(txn, k.data, k.len, &value, &len);
     *ret_n = rc == 0 && len == 8 ? load_be64(value) : 0;
     return rc == WEIR_ENOTFOUND ? 0 : rc == 0 && len != 8 ? WEIR_ECORRUPT : rc;
@@ -34,7 +28,7 @@ static int count_add(struct fold_txn *txn, char kind, const char *name, bool mor
 {
     uint64_t n = 0;
     uint8_t value[8];
-    struct key k = count_key(kind, name);
+    struct view_key k = account_key(kind, name);
     int rc = count_read(txn, kind, name, &n);
     n = more ? n + 1 : n - (n > 0);
     store_be64(value, n);
@@ -47,7 +41,7 @@ static int count_add(struct fold_txn *txn, char kind, const char *name, bool mor
 static int set_follow(struct account_fold *f, const char *user, const char *channel, bool follow)
 {
     uint8_t since[8];
-    struct key k = follow_key(user, channel);
+    struct view_key k = follow_key(user, channel);
     store_be64(since, (uint64_t)f->record->append_ms);
     int rc = follow ? fold_put(f->txn, k.data, k.len, since, sizeof(since))
                     : fold_delete(f->txn, k.data, k.len);
@@ -69,7 +63,7 @@ int account_fold_follow_set(struct account_fold *f, const Weir__FollowSet *m)
     if (rc != 0 || f->verdict != VERDICT_OK) {
         return rc;
     }
-    struct key k = follow_key(m->user, m->channel);
+    struct view_key k = follow_key(m->user, m->channel);
     rc = fold_read(f->txn, k.data, k.len, &value, &len);
     if (rc != 0 && rc != WEIR_ENOTFOUND) {
         return rc;
@@ -111,7 +105,7 @@ static int unfollow_one(void *data, const uint8_t *key, size_t key_len, const ui
 
 int account_unfollow_all(struct account_fold *f, const char *user)
 {
-    struct key prefix = follow_key(user, "");
+    struct view_key prefix = follow_key(user, "");
     struct unfollow u = {f, user, prefix.len};
     return fold_scan(f->txn, prefix.data, prefix.len, false, unfollow_one, &u);
 }
@@ -159,7 +153,7 @@ int accounts_follows(struct views *views, const char *user, accounts_follow_cb c
     if (!name_valid(user)) {
         return WEIR_ENOTFOUND;
     }
-    struct key prefix = follow_key(user, "");
+    struct view_key prefix = follow_key(user, "");
     struct follow_walk w = {prefix.len, cb, data};
     int rc =
         views_read_begin(views, VIEW_ACCOUNTS, views_partition(views, VIEW_ACCOUNTS, user), &txn);
@@ -179,7 +173,7 @@ int accounts_follow(struct views *views, const char *user, const char *channel,
     if (!name_valid(user) || !name_valid(channel)) {
         return WEIR_ENOTFOUND;
     }
-    struct key k = follow_key(user, channel);
+    struct view_key k = follow_key(user, channel);
     int rc =
         views_read_begin(views, VIEW_ACCOUNTS, views_partition(views, VIEW_ACCOUNTS, user), &txn);
     if (rc == 0) {

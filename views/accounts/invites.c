@@ -17,7 +17,7 @@ static int invite_read(struct fold_txn *txn, const uint8_t hash[ACCOUNT_HASH_SIZ
     const uint8_t *value = NULL;
     size_t len = 0;
     struct cursor c;
-    struct key k = account_key('v', hash, ACCOUNT_HASH_SIZE);
+    struct view_key k = view_key_of('v', hash, ACCOUNT_HASH_SIZE);
     int rc = fold_read(txn, k.data, k.len, &value, &len);
     if (rc != 0) {
         return rc;
@@ -33,12 +33,12 @@ static int invite_put(struct fold_txn *txn, const uint8_t hash[ACCOUNT_HASH_SIZE
                       const struct invite *invite)
 {
     struct bytes b;
-    struct key k = account_key('v', hash, ACCOUNT_HASH_SIZE);
+    struct view_key k = view_key_of('v', hash, ACCOUNT_HASH_SIZE);
     bytes_init(&b, 128);
     bytes_put_be64(&b, (uint64_t)invite->expires_ms);
     text_put(&b, invite->by);
     text_put(&b, invite->user);
-    return account_put(txn, &k, &b);
+    return value_put_bytes(txn, &k, &b);
 }
 
 int account_fold_invite_create(struct account_fold *f, const Weir__InviteCreate *m)

@@ -4,17 +4,12 @@
 
 #include "proto/accounts.pb-c.h"
 #include "views/accounts/accounts.h"
-#include "views/fold.h"
+#include "views/values.h"
 
 #define ACCOUNT_TOKEN_PREFIX "wt_"
 
-struct key {
-    size_t len;
-    uint8_t data[1 + 64];
-};
-struct key account_key(char kind, const void *id, size_t len);
-/* Stores and closes `b`. */
-int account_put(struct fold_txn *txn, const struct key *k, struct bytes *b);
+/* The name has no NUL. */
+struct view_key account_key(char kind, const char *name);
 
 int account_user_get(struct fold_txn *txn, const char *name, struct account_user *ret);
 int account_user_put(struct fold_txn *txn, const struct account_user *u);

@@ -7,6 +7,7 @@
 
 #include "views/fold.h"
 #include "views/text.h"
+#include "views/values.h"
 
 static const char *kind_name(Weir__PrivateRecord__BodyCase kind)
 {
@@ -28,15 +29,12 @@ static bool name_good(const char *name)
     return text_is_word(left, 1, PRIVATE_NAME_MAX);
 }
 
-struct private_state_key {
-    size_t len;
-    uint8_t data[2 + PRIVATE_NAME_MAX + 1]; /* ends with a NUL that is not counted */
-};
-
-static struct private_state_key state_key(Weir__PrivateRecord__BodyCase kind, const char *name)
+static struct view_key state_key(Weir__PrivateRecord__BodyCase kind, const char *name)
 {
-    struct private_state_key k = {.len = 2 + strlen(name), .data = {'k', (uint8_t)kind}};
-    memcpy(k.data + 2, name, strlen(name));
+    struct view_key k;
+    view_key_init(&k, 'k');
+    view_key_u8(&k, kind);
+    view_key_bytes(&k, name, strlen(name));
     return k;
 }
 
@@ -106,7 +104,7 @@ static int fold_any(struct private_fold *f, const void *body)
         f->verdict = VERDICT_MALFORMED;
         return 0;
     }
-    struct private_state_key k = state_key(r->body_case, r->name);
+    struct view_key k = state_key(r->body_case, r->name);
     return is_erased(r) ? fold_delete(f->txn, k.data, k.len)
                         : fold_put(f->txn, k.data, k.len, f->record->value, f->record->len);
 }
@@ -194,7 +192,7 @@ int private_get(struct views *views, Weir__PrivateRecord__BodyCase kind, const c
     if (rc != 0) {
         return rc;
     }
-    struct private_state_key k = state_key(kind, name);
+    struct view_key k = state_key(kind, name);
     rc = fold_read(txn, k.data, k.len, &value, &len);
     if (rc == 0) {
         *ret_record = weir__private_record__unpack(NULL, len, value);
@@ -230,7 +228,7 @@ int private_each_of(struct views *views, Weir__PrivateRecord__BodyCase kind, con
     if (user[0] != '\0' && snprintf(prefix, sizeof(prefix), "%s.", user) >= (int)sizeof(prefix)) {
         return WEIR_EINVAL;
     }
-    struct private_state_key k = state_key(kind, prefix);
+    struct view_key k = state_key(kind, prefix);
     for (uint32_t i = 0; i < views_partitions(views, VIEW_PRIVATE) && rc == 0; i++) {
         struct fold_txn *txn = NULL;
         rc = views_read_begin(views, VIEW_PRIVATE, i, &txn);
@@ -273,17 +271,18 @@ int private_slice(struct views *views, Weir__PrivateRecord__BodyCase kind,
                   struct private_place *place, unsigned max, private_cb cb, void *data)
 {
     struct private_slice s = {.walk = {cb, data}, .place = place, .left = max};
-    struct private_state_key all = state_key(kind, "");
+    struct view_key all = state_key(kind, "");
     while (place->partition < views_partitions(views, VIEW_PRIVATE)) {
         struct fold_txn *txn = NULL;
-        struct private_state_key from = state_key(kind, place->name);
+        struct view_key from = state_key(kind, place->name);
         int rc = views_read_begin(views, VIEW_PRIVATE, place->partition, &txn);
         if (rc != 0) {
             return rc;
         }
-        /* The NUL behind the name makes the lowest key above it. */
-        rc = fold_scan_from(txn, all.data, all.len, from.data, from.len + (place->name[0] != '\0'),
-                            false, slice_one, &s);
+        if (place->name[0] != '\0') {
+            view_key_u8(&from, 0); /* the lowest key above the name */
+        }
+        rc = fold_scan_from(txn, all.data, all.len, from.data, from.len, false, slice_one, &s);
         views_read_end(txn);
         if (rc != 0) {
             return rc;

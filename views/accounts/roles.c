@@ -43,11 +43,10 @@ const char *account_role_key(const char *channel)
 }
 
 /* Without a user: the prefix of a channel's roles. */
-static struct key role_key(const char *channel, const char *user)
+static struct view_key role_key(const char *channel, const char *user)
 {
-    struct key k = account_key('r', channel, strlen(channel) + 1);
-    memcpy(k.data + k.len, user, strlen(user));
-    k.len += strlen(user);
+    struct view_key k = view_key_of('r', channel, strlen(channel) + 1);
+    view_key_bytes(&k, user, strlen(user));
     return k;
 }
 
@@ -72,7 +71,7 @@ int account_fold_role_set(struct account_fold *f, const Weir__RoleSet *m)
         f->verdict = VERDICT_MALFORMED;
         return 0;
     }
-    struct key k = role_key(m->channel, m->user);
+    struct view_key k = role_key(m->channel, m->user);
     const uint8_t *value = NULL;
     size_t len = 0;
     int rc = setup ? fold_read(f->txn, &founded_key, 1, &value, &len) : WEIR_ENOTFOUND;
@@ -94,7 +93,7 @@ int account_fold_role_set(struct account_fold *f, const Weir__RoleSet *m)
     bytes_put_u8(&b, (uint8_t)role);
     bytes_put_be64(&b, (uint64_t)f->record->append_ms);
     text_put(&b, m->by);
-    return account_put(f->txn, &k, &b);
+    return value_put_bytes(f->txn, &k, &b);
 }
 
 /* --- Queries --- */
@@ -112,7 +111,7 @@ static int read_role(struct views *views, const char *channel, const char *user,
     if (rc != 0) {
         return rc;
     }
-    struct key k = role_key(channel, user);
+    struct view_key k = role_key(channel, user);
     rc = fold_read(txn, k.data, k.len, &value, &len);
     rc = rc == 0 ? role_decode(value, len, &entry) : rc == WEIR_ENOTFOUND ? 0 : rc;
     views_read_end(txn);
@@ -197,7 +196,7 @@ static int walk_one(void *data, const uint8_t *key, size_t key_len, const uint8_
 int accounts_roles(struct views *views, const char *channel, accounts_role_cb cb, void *data)
 {
     struct fold_txn *txn = NULL;
-    struct key prefix = role_key(channel, "");
+    struct view_key prefix = role_key(channel, "");
     struct role_walk w = {prefix.len, cb, data};
     int rc =
         views_read_begin(views, VIEW_ACCOUNTS,

@@ -9,18 +9,17 @@
 
 /* --- Stored values --- */
 
-static struct key token_key(const uint8_t hash[ACCOUNT_HASH_SIZE])
+static struct view_key token_key(const uint8_t hash[ACCOUNT_HASH_SIZE])
 {
-    return account_key('t', hash, ACCOUNT_HASH_SIZE);
+    return view_key_of('t', hash, ACCOUNT_HASH_SIZE);
 }
 
 /* Key of a user's entry for a token; without a hash, the prefix of all of them. */
-static struct key index_key(const char *user, const uint8_t *hash)
+static struct view_key index_key(const char *user, const uint8_t *hash)
 {
-    struct key k = account_key('i', user, strlen(user) + 1);
+    struct view_key k = view_key_of('i', user, strlen(user) + 1);
     if (hash != NULL) {
-        memcpy(k.data + k.len, hash, ACCOUNT_HASH_SIZE);
-        k.len += ACCOUNT_HASH_SIZE;
+        view_key_bytes(&k, hash, ACCOUNT_HASH_SIZE);
     }
     return k;
 }
@@ -53,7 +52,7 @@ static int token_get(struct fold_txn *txn, const uint8_t hash[ACCOUNT_HASH_SIZE]
 {
     const uint8_t *value = NULL;
     size_t len = 0;
-    struct key k = token_key(hash);
+    struct view_key k = token_key(hash);
     int rc = fold_read(txn, k.data, k.len, &value, &len);
     if (rc == 0) {
         rc = token_decode(value, len, ret_user, ret);
@@ -65,7 +64,8 @@ static int token_get(struct fold_txn *txn, const uint8_t hash[ACCOUNT_HASH_SIZE]
 static int token_put(struct account_fold *f, const Weir__TokenIssue *m)
 {
     struct bytes b;
-    struct key k = token_key(m->token_hash.data), index = index_key(m->user, m->token_hash.data);
+    struct view_key k = token_key(m->token_hash.data),
+                    index = index_key(m->user, m->token_hash.data);
     bytes_init(&b, 1024);
     text_put(&b, m->user);
     bytes_put_u8(&b, (uint8_t)m->n_scopes);
@@ -77,14 +77,14 @@ static int token_put(struct account_fold *f, const Weir__TokenIssue *m)
     if (m->name[0] != '\0' && fold_rules(f->txn) >= VIEW_RULES_3) {
         text_put(&b, m->name);
     }
-    int rc = account_put(f->txn, &k, &b);
+    int rc = value_put_bytes(f->txn, &k, &b);
     return rc == 0 ? fold_put(f->txn, index.data, index.len, NULL, 0) : rc;
 }
 
 static int token_delete(struct fold_txn *txn, const char *user,
                         const uint8_t hash[ACCOUNT_HASH_SIZE])
 {
-    struct key k = token_key(hash), index = index_key(user, hash);
+    struct view_key k = token_key(hash), index = index_key(user, hash);
     int rc = fold_delete(txn, k.data, k.len);
     return rc == 0 ? fold_delete(txn, index.data, index.len) : rc;
 }
@@ -112,7 +112,7 @@ static int walk_one(void *data, const uint8_t *key, size_t key_len, const uint8_
 static int tokens_each(struct fold_txn *txn, const char *user, accounts_token_cb cb, void *data)
 {
     struct token_walk w = {txn, cb, data};
-    struct key prefix = index_key(user, NULL);
+    struct view_key prefix = index_key(user, NULL);
     return fold_scan(txn, prefix.data, prefix.len, false, walk_one, &w);
 }
 

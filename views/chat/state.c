@@ -183,12 +183,7 @@ int chat_member_put(struct fold_txn *txn, const char *room, const char *user,
         bytes_put_u8(&b, member->flags);
         bytes_put_u8(&b, member->held);
     }
-    int rc = bytes_error(&b);
-    if (rc == 0) {
-        rc = fold_put(txn, k.data, k.len, b.data, b.len);
-    }
-    bytes_close(&b);
-    return rc;
+    return value_put_bytes(txn, &k, &b);
 }
 
 bool chat_member_banned(const struct chat_member *member, int64_t now_ms)
@@ -256,12 +251,7 @@ int chat_item_put(struct fold_txn *txn, const struct view_key *key, const struct
     bytes_put_be64(&b, (uint64_t)item->badge.expires_ms);
     text_put(&b, item->deleted_by != NULL ? item->deleted_by : "");
     bytes_put(&b, raw, raw_len);
-    int rc = bytes_error(&b);
-    if (rc == 0) {
-        rc = fold_put(txn, key->data, key->len, b.data, b.len);
-    }
-    bytes_close(&b);
-    return rc;
+    return value_put_bytes(txn, key, &b);
 }
 
 int chat_item_read(struct fold_txn *txn, const char *room, int64_t offset, struct view_key *k,

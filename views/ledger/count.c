@@ -17,29 +17,22 @@
 #define LEVELS     4
 #define LEVEL_BITS 10
 
-static void count_key(struct ledger_key *k, const char *channel, unsigned level)
+static void count_key(struct view_key *k, const char *channel, unsigned level)
 {
-    ledger_key_begin(k, 'n');
-    ledger_key_text(k, channel);
-    k->data[k->len++] = (uint8_t)level;
-}
-
-static void count_key_span(struct ledger_key *k, uint64_t span)
-{
-    store_be64(k->data + k->len, span);
-    k->len += 8;
+    view_key_begin(k, 'n', channel);
+    view_key_u8(k, level);
 }
 
 /* Adds or subtracts 1; a count of 0 is not stored. */
 static int count_add(struct fold_txn *txn, const char *channel, unsigned level, int64_t expires_ms,
                      int by)
 {
-    struct ledger_key k;
+    struct view_key k;
     const uint8_t *value = NULL;
     size_t len = 0;
     uint8_t n[8];
     count_key(&k, channel, level);
-    count_key_span(&k, (uint64_t)expires_ms >> (level * LEVEL_BITS));
+    view_key_number(&k, (int64_t)((uint64_t)expires_ms >> (level * LEVEL_BITS)));
     int rc = fold_read(txn, k.data, k.len, &value, &len);
     if ((rc != 0 && rc != WEIR_ENOTFOUND) || (rc == 0 && len != sizeof(n))) {
         return rc != 0 ? rc : WEIR_ECORRUPT;
@@ -90,12 +83,12 @@ int ledger_count_after(struct fold_txn *txn, const char *channel, int64_t after_
     struct count_walk w = {0};
     uint64_t after = after_ms < 0 ? 0 : (uint64_t)after_ms;
     for (unsigned level = 0; level < LEVELS && w.rc == 0; level++) {
-        struct ledger_key prefix, from;
+        struct view_key prefix, from;
         uint64_t span = after >> (level * LEVEL_BITS);
         w.last = level + 1 == LEVELS ? UINT64_MAX : span | ((1u << LEVEL_BITS) - 1);
         count_key(&prefix, channel, level);
         from = prefix;
-        count_key_span(&from, span + 1);
+        view_key_number(&from, (int64_t)(span + 1));
         int rc = fold_scan_from(txn, prefix.data, prefix.len, from.data, from.len, false,
                                 walk_count, &w);
         w.rc = rc < 0 ? rc : w.rc;

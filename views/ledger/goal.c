@@ -6,19 +6,13 @@
 
 #define GOAL_BYTES_MAX 256
 
-static void goal_key(struct ledger_key *k, const char *channel)
-{
-    ledger_key_begin(k, 'g');
-    ledger_key_text(k, channel);
-}
-
 static int goal_get(struct fold_txn *txn, const char *channel, struct ledger_goal *g)
 {
-    struct ledger_key k;
+    struct view_key k;
     const uint8_t *value = NULL;
     size_t len = 0;
     struct cursor c;
-    goal_key(&k, channel);
+    view_key_begin(&k, 'g', channel);
     int rc = fold_read(txn, k.data, k.len, &value, &len);
     if (rc != 0) {
         return rc;
@@ -33,26 +27,23 @@ static int goal_get(struct fold_txn *txn, const char *channel, struct ledger_goa
 
 static int goal_put(struct fold_txn *txn, const char *channel, const struct ledger_goal *g)
 {
-    struct ledger_key k;
+    struct view_key k;
     struct bytes b;
-    goal_key(&k, channel);
+    view_key_begin(&k, 'g', channel);
     bytes_init(&b, GOAL_BYTES_MAX);
     text_put(&b, g->title);
     text_put(&b, g->currency);
     bytes_put_be64(&b, (uint64_t)g->minor);
     bytes_put_be64(&b, (uint64_t)g->paid_minor);
-    int rc = bytes_error(&b);
-    rc = rc == 0 ? fold_put(txn, k.data, k.len, b.data, b.len) : rc;
-    bytes_close(&b);
-    return rc;
+    return value_put_bytes(txn, &k, &b);
 }
 
 int ledger_goal_set(struct fold_txn *txn, const Weir__LedgerRecord *m)
 {
     struct ledger_goal g = {.minor = m->goal->amount_minor};
-    struct ledger_key k;
+    struct view_key k;
     if (m->goal->title[0] == '\0') {
-        goal_key(&k, m->channel);
+        view_key_begin(&k, 'g', m->channel);
         return fold_delete(txn, k.data, k.len);
     }
     text_copy(g.title, sizeof(g.title), m->goal->title);

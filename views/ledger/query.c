@@ -104,13 +104,12 @@ static int walk_sub(void *data, const uint8_t *key, size_t key_len, const uint8_
 
 static int walk_subs(struct sub_walk *w)
 {
-    struct ledger_key prefix, from;
-    ledger_key_begin(&prefix, w->by_user ? 'x' : 's');
-    ledger_key_text(&prefix, w->first);
+    struct view_key prefix, from;
+    view_key_begin(&prefix, w->by_user ? 'x' : 's', w->first);
     from = prefix;
     if (w->after[0] != '\0') {
-        ledger_key_text(&from, w->after);
-        ledger_key_text(&from, ""); /* after that key, before any other */
+        view_key_text(&from, w->after);
+        view_key_text(&from, ""); /* after that key, before any other */
     }
     int rc =
         fold_scan_from(w->txn, prefix.data, prefix.len, from.data, from.len, false, walk_sub, w);
@@ -182,7 +181,7 @@ int ledger_entry_by_key(struct views *views, const char *channel, const char *ke
                         struct ledger_entry *ret_entry)
 {
     struct fold_txn *txn = NULL;
-    struct ledger_key k;
+    struct view_key k;
     const uint8_t *value = NULL;
     size_t len = 0;
     if (strnlen(key, LEDGER_KEY_MAX + 1) > LEDGER_KEY_MAX) {
@@ -192,8 +191,7 @@ int ledger_entry_by_key(struct views *views, const char *channel, const char *ke
     if (rc != 0) {
         return rc;
     }
-    ledger_key_begin(&k, 'k');
-    ledger_key_text(&k, key);
+    view_key_begin(&k, 'k', key);
     rc = fold_read(txn, k.data, k.len, &value, &len);
     if (rc == 0 && len != 8) {
         rc = WEIR_ECORRUPT;
@@ -224,7 +222,7 @@ int ledger_entry_from(struct views *views, uint32_t partition, int64_t from,
                       struct ledger_entry *ret_entry)
 {
     struct fold_txn *txn = NULL;
-    struct ledger_key k;
+    struct view_key k;
     struct entry_walk w = {.partition = partition, .entry = ret_entry, .rc = WEIR_ENOTFOUND};
     int rc = views_read_begin(views, VIEW_LEDGER, partition, &txn);
     if (rc != 0) {
@@ -296,14 +294,14 @@ int ledger_balances_after(struct views *views, uint32_t partition, const char *a
 {
     struct fold_txn *txn = NULL;
     struct balance_walk w = {.partition = partition, .cb = cb, .data = data};
-    struct ledger_key from;
+    struct view_key from;
     if (strlen(after) > LEDGER_BALANCE_MAX) {
         return WEIR_EINVAL;
     }
-    ledger_key_begin(&from, 'a');
+    view_key_init(&from, 'a');
     if (after[0] != '\0') {
-        ledger_key_text(&from, after);
-        ledger_key_text(&from, ""); /* after that key, before any other */
+        view_key_text(&from, after);
+        view_key_text(&from, ""); /* after that key, before any other */
     }
     int rc = views_read_begin(views, VIEW_LEDGER, partition, &txn);
     if (rc == 0) {
@@ -479,7 +477,7 @@ int ledger_audit_step(struct views *views, struct ledger_audit *r, unsigned max,
                       uint64_t *ret_entries, struct error *err)
 {
     struct fold_txn *txn = NULL;
-    struct ledger_key from;
+    struct view_key from;
     int rc = views_read_begin(views, VIEW_LEDGER, r->partition, &txn);
     if (rc != 0) {
         return error_set(err, rc, "ledger: partition %u", r->partition);

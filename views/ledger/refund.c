@@ -121,10 +121,9 @@ int ledger_refund_book(struct fold_txn *txn, const struct fold_record *record,
         return ledger_number_put(txn, 'b', e->of, m->partial_refund->total_minor);
     }
     if (m->body_case == WEIR__LEDGER_RECORD__BODY_REVERSAL) {
-        struct ledger_key k; /* the payment can be refunded again */
+        struct view_key k; /* the payment can be refunded again */
         e->kind = LEDGER_REVERSAL;
-        ledger_key_begin(&k, 'r');
-        ledger_key_text(&k, t->entry.of);
+        view_key_begin(&k, 'r', t->entry.of);
         rc = fold_delete(txn, k.data, k.len);
     } else {
         e->kind = LEDGER_REFUND;

@@ -1,6 +1,5 @@
 #include "views/ledger/state.h"
 
-#include <assert.h>
 #include <string.h>
 
 #include "views/text.h"
@@ -8,35 +7,10 @@
 #define ENTRY_BYTES_MAX 16384
 #define SUB_BYTES_MAX   256
 
-void ledger_key_begin(struct ledger_key *k, char kind)
+void ledger_key_entry(struct view_key *k, int64_t offset)
 {
-    k->data[0] = (uint8_t)kind;
-    k->len = 1;
-}
-
-void ledger_key_text(struct ledger_key *k, const char *s)
-{
-    size_t n = strlen(s) + 1;
-    assert(k->len + n <= sizeof(k->data));
-    memcpy(k->data + k->len, s, n);
-    k->len += n;
-}
-
-void ledger_key_entry(struct ledger_key *k, int64_t offset)
-{
-    ledger_key_begin(k, 'e');
-    store_be64(k->data + 1, (uint64_t)offset);
-    k->len = 9;
-}
-
-static int put_bytes(struct fold_txn *txn, const struct ledger_key *k, struct bytes *b)
-{
-    int rc = bytes_error(b);
-    if (rc == 0) {
-        rc = fold_put(txn, k->data, k->len, b->data, b->len);
-    }
-    bytes_close(b);
-    return rc;
+    view_key_init(k, 'e');
+    view_key_number(k, offset);
 }
 
 /* --- Subscriptions: u32 tier, u8 gift, by, u32 months, u64 started ms, u64 expires ms, u64
@@ -76,17 +50,16 @@ int ledger_sub_decode(const char *channel, const char *user, const uint8_t *valu
     return cursor_ok(&c) ? 0 : WEIR_ECORRUPT;
 }
 
-static void sub_key(struct ledger_key *k, const char *channel, const char *user)
+static void sub_key(struct view_key *k, const char *channel, const char *user)
 {
-    ledger_key_begin(k, 's');
-    ledger_key_text(k, channel);
-    ledger_key_text(k, user);
+    view_key_begin(k, 's', channel);
+    view_key_text(k, user);
 }
 
 int ledger_sub_get(struct fold_txn *txn, const char *channel, const char *user,
                    struct ledger_sub *ret_sub)
 {
-    struct ledger_key k;
+    struct view_key k;
     const uint8_t *value = NULL;
     size_t len = 0;
     sub_key(&k, channel, user);
@@ -96,7 +69,7 @@ int ledger_sub_get(struct fold_txn *txn, const char *channel, const char *user,
 
 int ledger_sub_put(struct fold_txn *txn, const struct ledger_sub *sub)
 {
-    struct ledger_key k;
+    struct view_key k;
     struct bytes b;
     struct ledger_sub before;
     int rc = ledger_sub_get(txn, sub->channel, sub->user, &before);
@@ -107,9 +80,8 @@ int ledger_sub_put(struct fold_txn *txn, const struct ledger_sub *sub)
     if (rc != 0) {
         return rc;
     }
-    ledger_key_begin(&k, 'x');
-    ledger_key_text(&k, sub->user);
-    ledger_key_text(&k, sub->channel);
+    view_key_begin(&k, 'x', sub->user);
+    view_key_text(&k, sub->channel);
     rc = fold_put(txn, k.data, k.len, "", 0);
     if (rc != 0) {
         return rc;
@@ -117,18 +89,17 @@ int ledger_sub_put(struct fold_txn *txn, const struct ledger_sub *sub)
     sub_key(&k, sub->channel, sub->user);
     bytes_init(&b, SUB_BYTES_MAX);
     sub_encode(&b, sub);
-    return put_bytes(txn, &k, &b);
+    return value_put_bytes(txn, &k, &b);
 }
 
 /* --- Numbers by idempotency key --- */
 
 int ledger_number_get(struct fold_txn *txn, char kind, const char *key, int64_t *ret_number)
 {
-    struct ledger_key k;
+    struct view_key k;
     const uint8_t *value = NULL;
     size_t len = 0;
-    ledger_key_begin(&k, kind);
-    ledger_key_text(&k, key);
+    view_key_begin(&k, kind, key);
     int rc = fold_read(txn, k.data, k.len, &value, &len);
     if (rc == 0 && len != 8) {
         rc = WEIR_ECORRUPT;
@@ -141,10 +112,9 @@ int ledger_number_get(struct fold_txn *txn, char kind, const char *key, int64_t 
 
 int ledger_number_put(struct fold_txn *txn, char kind, const char *key, int64_t number)
 {
-    struct ledger_key k;
+    struct view_key k;
     uint8_t value[8];
-    ledger_key_begin(&k, kind);
-    ledger_key_text(&k, key);
+    view_key_begin(&k, kind, key);
     store_be64(value, (uint64_t)number);
     return fold_put(txn, k.data, k.len, value, sizeof(value));
 }
@@ -153,12 +123,11 @@ int ledger_number_put(struct fold_txn *txn, char kind, const char *key, int64_t 
 
 int ledger_plan_get(struct fold_txn *txn, const char *id, struct ledger_plan *ret_plan)
 {
-    struct ledger_key k;
+    struct view_key k;
     const uint8_t *value = NULL;
     size_t len = 0;
     struct cursor c;
-    ledger_key_begin(&k, 'p');
-    ledger_key_text(&k, id);
+    view_key_begin(&k, 'p', id);
     int rc = fold_read(txn, k.data, k.len, &value, &len);
     if (rc != 0) {
         return rc;
@@ -176,17 +145,16 @@ int ledger_plan_get(struct fold_txn *txn, const char *id, struct ledger_plan *re
     return cursor_ok(&c) ? 0 : WEIR_ECORRUPT;
 }
 
-static void plan_key_of(struct ledger_key *k, const char *channel, const char *user)
+static void plan_key_of(struct view_key *k, const char *channel, const char *user)
 {
-    ledger_key_begin(k, 'q');
-    ledger_key_text(k, channel);
-    ledger_key_text(k, user);
+    view_key_begin(k, 'q', channel);
+    view_key_text(k, user);
 }
 
 int ledger_plan_get_of(struct fold_txn *txn, const char *channel, const char *user,
                        struct ledger_plan *ret_plan)
 {
-    struct ledger_key k;
+    struct view_key k;
     const uint8_t *value = NULL;
     size_t len = 0;
     struct cursor c;
@@ -224,11 +192,10 @@ static bool plan_replaces(const struct ledger_plan *plan, const struct ledger_pl
 int ledger_plan_put(struct fold_txn *txn, const char *channel, const char *user,
                     const struct ledger_plan *plan, int64_t now_ms)
 {
-    struct ledger_key k;
+    struct view_key k;
     struct ledger_plan newest = {0};
     struct bytes b;
-    ledger_key_begin(&k, 'p');
-    ledger_key_text(&k, plan->id);
+    view_key_begin(&k, 'p', plan->id);
     bytes_init(&b, SUB_BYTES_MAX);
     bytes_put_be64(&b, plan->version);
     bytes_put_be32(&b, plan->tier);
@@ -238,7 +205,7 @@ int ledger_plan_put(struct fold_txn *txn, const char *channel, const char *user,
     bytes_put_be32(&b, plan->paid_tier);
     bytes_put_be64(&b, (uint64_t)plan->paid_minor);
     text_put(&b, plan->currency);
-    int rc = put_bytes(txn, &k, &b);
+    int rc = value_put_bytes(txn, &k, &b);
     if (rc == 0) {
         rc = ledger_plan_get_of(txn, channel, user, &newest);
     }
@@ -252,7 +219,7 @@ int ledger_plan_put(struct fold_txn *txn, const char *channel, const char *user,
     plan_key_of(&k, channel, user);
     bytes_init(&b, SUB_BYTES_MAX);
     text_put(&b, plan->id);
-    return put_bytes(txn, &k, &b);
+    return value_put_bytes(txn, &k, &b);
 }
 
 /* --- Entries: u64 append ms, key, u32 tier, u32 months, u8 kind, key refunded, channel, user,
@@ -261,7 +228,7 @@ int ledger_plan_put(struct fold_txn *txn, const char *channel, const char *user,
 int ledger_entry_put(struct fold_txn *txn, const struct ledger_entry *entry, const uint8_t *raw,
                      size_t raw_len)
 {
-    struct ledger_key k;
+    struct view_key k;
     struct bytes b;
     ledger_key_entry(&k, entry->offset);
     bytes_init(&b, ENTRY_BYTES_MAX);
@@ -275,7 +242,7 @@ int ledger_entry_put(struct fold_txn *txn, const struct ledger_entry *entry, con
     text_put(&b, entry->after.user);
     sub_encode(&b, &entry->after);
     bytes_put(&b, raw, raw_len);
-    return put_bytes(txn, &k, &b);
+    return value_put_bytes(txn, &k, &b);
 }
 
 int ledger_entry_decode(uint32_t partition, const uint8_t *key, size_t key_len,
@@ -311,7 +278,7 @@ int ledger_entry_decode(uint32_t partition, const uint8_t *key, size_t key_len,
 int ledger_entry_raw(struct fold_txn *txn, uint32_t partition, int64_t offset,
                      struct ledger_entry *ret_entry, const uint8_t **ret_raw, size_t *ret_raw_len)
 {
-    struct ledger_key k;
+    struct view_key k;
     const uint8_t *value = NULL;
     size_t len = 0;
     ledger_key_entry(&k, offset);
@@ -342,11 +309,10 @@ void ledger_balance_name(const char *currency, const char *account,
 
 int ledger_balance_get(struct fold_txn *txn, const char *account, int64_t *ret_minor)
 {
-    struct ledger_key k;
+    struct view_key k;
     const uint8_t *value = NULL;
     size_t len = 0;
-    ledger_key_begin(&k, 'a');
-    ledger_key_text(&k, account);
+    view_key_begin(&k, 'a', account);
     int rc = fold_read(txn, k.data, k.len, &value, &len);
     if (rc == WEIR_ENOTFOUND) {
         *ret_minor = 0;
@@ -363,10 +329,9 @@ int ledger_balance_get(struct fold_txn *txn, const char *account, int64_t *ret_m
 
 int ledger_balance_put(struct fold_txn *txn, const char *account, int64_t minor)
 {
-    struct ledger_key k;
+    struct view_key k;
     uint8_t b[8];
-    ledger_key_begin(&k, 'a');
-    ledger_key_text(&k, account);
+    view_key_begin(&k, 'a', account);
     store_be64(b, (uint64_t)minor);
     return fold_put(txn, k.data, k.len, b, sizeof(b));
 }

@@ -21,16 +21,10 @@
 #define VIEWS_LEDGER_STATE_H
 
 #include "proto/ledger.pb-c.h"
-#include "views/fold.h"
 #include "views/ledger/ledger.h"
+#include "views/values.h"
 
-struct ledger_key {
-    size_t len;
-    uint8_t data[1 + LEDGER_KEY_MAX + 1 + 64];
-};
-void ledger_key_begin(struct ledger_key *k, char kind);
-void ledger_key_text(struct ledger_key *k, const char *s); /* and its NUL */
-void ledger_key_entry(struct ledger_key *k, int64_t offset);
+void ledger_key_entry(struct view_key *k, int64_t offset);
 
 /* WEIR_ENOTFOUND when there is none. */
 int ledger_sub_get(struct fold_txn *txn, const char *channel, const char *user,

@@ -53,20 +53,18 @@ int ledger_statement_add(struct fold_txn *txn, const struct fold_record *record,
                          const struct ledger_entry *e)
 {
     const Weir__LedgerRecord *m = record->message;
-    struct ledger_key k;
+    struct view_key k;
     const uint8_t *value = NULL;
     size_t len = 0;
-    uint8_t sum[16], place[16];
+    uint8_t sum[16];
     if (e->kind == LEDGER_PLAN || e->kind == LEDGER_GOAL) {
         return 0; /* no money */
     }
-    ledger_key_begin(&k, 'm');
-    ledger_key_text(&k, m->channel);
-    store_be32(k.data + k.len, month_of(e->append_ms));
-    k.len += 4;
-    ledger_key_text(&k, m->currency);
-    k.data[k.len++] = (uint8_t)ledger_line_of(m);
-    k.data[k.len++] = (uint8_t)e->tier;
+    view_key_begin(&k, 'm', m->channel);
+    view_key_u32(&k, month_of(e->append_ms));
+    view_key_text(&k, m->currency);
+    view_key_u8(&k, ledger_line_of(m));
+    view_key_u8(&k, (uint8_t)e->tier);
     int rc = fold_read(txn, k.data, k.len, &value, &len);
     if ((rc != 0 && rc != WEIR_ENOTFOUND) || (rc == 0 && len != sizeof(sum))) {
         return rc != 0 ? rc : WEIR_ECORRUPT;
@@ -79,12 +77,9 @@ int ledger_statement_add(struct fold_txn *txn, const struct fold_record *record,
     if (rc != 0) {
         return rc;
     }
-    ledger_key_begin(&k, 'c');
-    ledger_key_text(&k, m->channel);
-    store_be64(place, (uint64_t)e->append_ms);
-    store_be64(place + 8, (uint64_t)e->offset);
-    memcpy(k.data + k.len, place, sizeof(place));
-    k.len += sizeof(place);
+    view_key_begin(&k, 'c', m->channel);
+    view_key_number(&k, e->append_ms);
+    view_key_number(&k, e->offset);
     return fold_put(txn, k.data, k.len, "", 0);
 }
 
@@ -151,7 +146,7 @@ static int walk_entry(void *data, const uint8_t *key, size_t key_len, const uint
 static int walk_channel(struct views *views, const char *channel, char kind, const uint8_t *from,
                         size_t from_len, fold_iter_cb cb, struct walk *w)
 {
-    struct ledger_key prefix, first;
+    struct view_key prefix, first;
     if (!name_valid(channel)) {
         return WEIR_ENOTFOUND;
     }
@@ -160,11 +155,9 @@ static int walk_channel(struct views *views, const char *channel, char kind, con
     if (rc != 0) {
         return rc;
     }
-    ledger_key_begin(&prefix, kind);
-    ledger_key_text(&prefix, channel);
+    view_key_begin(&prefix, kind, channel);
     first = prefix;
-    memcpy(first.data + first.len, from, from_len);
-    first.len += from_len;
+    view_key_bytes(&first, from, from_len);
     w->skip = prefix.len;
     rc = fold_scan_from(w->txn, prefix.data, prefix.len, first.data, first.len, false, cb, w);
     views_read_end(w->txn);

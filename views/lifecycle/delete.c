@@ -40,31 +40,29 @@ static int sweep(struct fold_txn *txn, const char *channel, uint64_t id)
     struct sweep s = {txn, KEYS_MAX};
     int rc = 0;
     for (unsigned i = 0; i < sizeof(kinds) && rc == 0; i++) {
-        struct lifecycle_key k = lifecycle_key_broadcast(kinds[i], channel, id);
+        struct view_key k = lifecycle_key_broadcast(kinds[i], channel, id);
         rc = fold_scan(txn, k.data, k.len, false, sweep_one, &s);
     }
     return rc;
 }
 
-static void deleted_key(uint64_t id, uint8_t key[9])
+static struct view_key deleted_key(uint64_t id)
 {
-    key[0] = 'x';
-    store_be64(key + 1, id);
+    struct view_key k;
+    view_key_init(&k, 'x');
+    view_key_number(&k, (int64_t)id);
+    return k;
 }
 
 static int put_deleted(struct fold_txn *txn, const char *channel, uint64_t id, bool more)
 {
-    uint8_t key[9];
+    struct view_key k = deleted_key(id);
     struct bytes b;
-    deleted_key(id, key);
     bytes_init(&b, 64);
     bytes_put_u8(&b, VALUE_VERSION);
     bytes_put_u8(&b, more);
     text_put(&b, channel);
-    int rc = bytes_error(&b);
-    rc = rc == 0 ? fold_put(txn, key, sizeof(key), b.data, b.len) : rc;
-    bytes_close(&b);
-    return rc;
+    return value_put_bytes(txn, &k, &b);
 }
 
 static int deleted_decode(const uint8_t *value, size_t len, char ret_channel[NAME_LEN_MAX + 1],
@@ -81,13 +79,12 @@ static int deleted_decode(const uint8_t *value, size_t len, char ret_channel[NAM
 /* True when an earlier record deleted it and left some keys. */
 static int is_partly_deleted(struct fold_txn *txn, const char *channel, uint64_t id)
 {
-    uint8_t key[9];
+    struct view_key k = deleted_key(id);
     const uint8_t *value = NULL;
     size_t len = 0;
     char name[NAME_LEN_MAX + 1];
     bool more = false;
-    deleted_key(id, key);
-    int rc = fold_read(txn, key, sizeof(key), &value, &len);
+    int rc = fold_read(txn, k.data, k.len, &value, &len);
     rc = rc == 0 ? deleted_decode(value, len, name, &more) : rc;
     if (rc != 0) {
         return rc == WEIR_ENOTFOUND ? VERDICT_NOT_FOUND : rc;
@@ -120,8 +117,7 @@ static int may_delete(struct lifecycle_fold *f, const struct lifecycle_broadcast
 /* Removes everything but the segments. */
 static int unlist(struct lifecycle_fold *f, struct recording *r)
 {
-    struct lifecycle_key k =
-        lifecycle_key_broadcast('n', f->name, (uint64_t)r->broadcast.start_offset);
+    struct view_key k = lifecycle_key_broadcast('n', f->name, (uint64_t)r->broadcast.start_offset);
     r->deleted = f->outcome->deleted = true;
     int rc = fold_delete(f->txn, k.data, k.len);
     for (const char *kind = r->n_clips > 0 ? "bmi" : "bm"; rc == 0 && *kind != '\0'; kind++) {
@@ -176,14 +172,13 @@ int lifecycle_deleted(struct views *views, uint32_t partition, uint64_t after,
 {
     struct deleted_walk w = {cb, data};
     struct fold_txn *txn = NULL;
-    uint8_t from[9];
     if (after == UINT64_MAX) {
         return 0;
     }
-    deleted_key(after + 1, from);
+    struct view_key from = deleted_key(after + 1);
     int rc = views_read_begin(views, VIEW_LIFECYCLE, partition, &txn);
     if (rc == 0) {
-        rc = fold_scan_from(txn, "x", 1, from, sizeof(from), false, walk_deleted, &w);
+        rc = fold_scan_from(txn, "x", 1, from.data, from.len, false, walk_deleted, &w);
         views_read_end(txn);
     }
     return rc;

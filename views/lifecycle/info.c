@@ -18,7 +18,7 @@ static int info_read(struct fold_txn *txn, const char *channel, uint64_t id,
     const uint8_t *value = NULL;
     size_t len = 0;
     struct cursor c;
-    struct lifecycle_key k = lifecycle_key_broadcast('i', channel, id);
+    struct view_key k = lifecycle_key_broadcast('i', channel, id);
     int rc = fold_read(txn, k.data, k.len, &value, &len);
     if (rc != 0) {
         return rc;
@@ -41,7 +41,7 @@ static int info_put(struct fold_txn *txn, const char *channel, const Weir__Broad
     struct bytes b;
     /* Several nodes may have counted. */
     uint32_t peak = m->peak_viewers > info->peak_viewers ? m->peak_viewers : info->peak_viewers;
-    struct lifecycle_key k = lifecycle_key_broadcast('i', channel, m->broadcast_id);
+    struct view_key k = lifecycle_key_broadcast('i', channel, m->broadcast_id);
     bytes_init(&b, 16384);
     bytes_put_u8(&b, VALUE_VERSION);
     bytes_put_be32(&b, peak);
@@ -49,10 +49,7 @@ static int info_put(struct fold_txn *txn, const char *channel, const Weir__Broad
     text_put(&b, m->title);
     text_put(&b, m->category);
     lifecycle_viewers_put(&b, viewers);
-    int rc = bytes_error(&b);
-    rc = rc == 0 ? fold_put(txn, k.data, k.len, b.data, b.len) : rc;
-    bytes_close(&b);
-    return rc;
+    return value_put_bytes(txn, &k, &b);
 }
 
 int lifecycle_fold_info(struct fold_txn *txn, const char *channel, const Weir__BroadcastInfo *m,

@@ -173,7 +173,7 @@ static int begin_broadcast(struct lifecycle_fold *f, uint64_t id)
     rc = lifecycle_put_broadcast(f->txn, f->name, b);
     uint8_t number[8];
     store_be64(number, id);
-    struct lifecycle_key k = lifecycle_key_broadcast('n', f->name, (uint64_t)f->record->offset);
+    struct view_key k = lifecycle_key_broadcast('n', f->name, (uint64_t)f->record->offset);
     return rc == 0 ? fold_put(f->txn, k.data, k.len, number, sizeof(number)) : rc;
 }
 
@@ -410,8 +410,8 @@ static int broadcast_duration(struct lifecycle_fold *f, int64_t *ret_us)
     const struct lifecycle_channel *c = f->channel;
     int64_t start_us = c->end_us;
     for (unsigned i = 0; i < c->n_renditions; i++) {
-        struct lifecycle_key k = lifecycle_key_broadcast('s', c->name, c->broadcast.id);
-        lifecycle_key_u8(&k, c->renditions[i]->id);
+        struct view_key k = lifecycle_key_broadcast('s', c->name, c->broadcast.id);
+        view_key_u8(&k, c->renditions[i]->id);
         int rc = fold_scan(f->txn, k.data, k.len, false, take_first_start, &start_us);
         if (rc < 0) {
             return rc;
@@ -436,7 +436,7 @@ static int fold_end(struct lifecycle_fold *f, const Weir__BroadcastEnd *m)
     struct lifecycle_broadcast *b = &c->broadcast;
     b->ended_ms = f->record->append_ms > b->started_ms ? f->record->append_ms : b->started_ms + 1;
     text_copy(b->reason, sizeof(b->reason), m->reason);
-    struct lifecycle_key k = lifecycle_key_channel(c->name);
+    struct view_key k = lifecycle_key_channel(c->name);
     rc = rc == 0 ? broadcast_duration(f, &b->duration_us) : rc;
     rc = rc == 0 ? lifecycle_put_broadcast(f->txn, c->name, b) : rc;
     rc = rc == 0 ? fold_delete(f->txn, k.data, k.len) : rc;

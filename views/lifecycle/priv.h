@@ -18,9 +18,10 @@
 #ifndef VIEWS_LIFECYCLE_PRIV_H
 #define VIEWS_LIFECYCLE_PRIV_H
 
-#include "views/fold.h"
 #include "views/lifecycle/lifecycle.h"
+#include "views/values.h"
 
+#define LIFECYCLE_KEY_MAX   (1 + NAME_LEN_MAX + 1 + 8 + 1 + 8) /* of a segment */
 #define LIFECYCLE_VALUE_MAX (1u << 20)
 #define LIFECYCLE_MSN_MAX   (1ull << 53)
 #define LIFECYCLE_ID_MAX    255
@@ -45,17 +46,9 @@ void lifecycle_object_set(struct lifecycle_object *o, const char *name, uint32_t
 /* WEIR_ENOTFOUND: an invalid name. */
 int lifecycle_read_begin(struct views *views, const char *channel, struct fold_txn **ret_txn);
 
-struct lifecycle_key {
-    size_t len;
-    uint8_t data[1 + NAME_LEN_MAX + 1 + 8 + 1 + 8];
-};
-struct lifecycle_key lifecycle_key_channel(const char *channel);
+struct view_key lifecycle_key_channel(const char *channel);
 /* 'b', 'n', or the prefix of 'r', 'd', 's'; `channel` is valid. */
-struct lifecycle_key lifecycle_key_broadcast(char kind, const char *channel, uint64_t number);
-struct lifecycle_key lifecycle_key_all(char kind, const char *channel);
-void lifecycle_key_u8(struct lifecycle_key *k, uint32_t v);
-void lifecycle_key_be32(struct lifecycle_key *k, uint32_t v);
-void lifecycle_key_be64(struct lifecycle_key *k, uint64_t v);
+struct view_key lifecycle_key_broadcast(char kind, const char *channel, uint64_t number);
 
 /* --- lifecycle_delete.c: a verdict, or (negative) an error --- */
 struct Weir__BroadcastDelete;

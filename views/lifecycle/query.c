@@ -133,7 +133,7 @@ int lifecycle_read_begin(struct views *views, const char *channel, struct fold_t
 int lifecycle_read_broadcast(struct fold_txn *txn, const char *channel, uint64_t id,
                              struct lifecycle_broadcast *ret_broadcast)
 {
-    struct lifecycle_key k = lifecycle_key_broadcast('b', channel, id);
+    struct view_key k = lifecycle_key_broadcast('b', channel, id);
     const uint8_t *value = NULL;
     size_t len = 0;
     int rc = fold_read(txn, k.data, k.len, &value, &len);
@@ -189,8 +189,8 @@ int lifecycle_broadcasts_before(struct views *views, const char *channel, int64_
     if (rc != 0 || start_offset <= 0) {
         return rc;
     }
-    struct lifecycle_key all = lifecycle_key_all('n', channel);
-    struct lifecycle_key from = lifecycle_key_broadcast('n', channel, (uint64_t)start_offset - 1);
+    struct view_key all = view_key_of('n', channel, strlen(channel) + 1);
+    struct view_key from = lifecycle_key_broadcast('n', channel, (uint64_t)start_offset - 1);
     rc = fold_scan_from(w.txn, all.data, all.len, from.data, from.len, true, walk_broadcast, &w);
     views_read_end(w.txn);
     return rc;
@@ -221,7 +221,7 @@ int lifecycle_renditions(struct views *views, const char *channel, uint64_t broa
     if (rc != 0) {
         return rc;
     }
-    struct lifecycle_key k = lifecycle_key_broadcast('r', channel, broadcast);
+    struct view_key k = lifecycle_key_broadcast('r', channel, broadcast);
     rc = fold_scan(w.txn, k.data, k.len, false, walk_rendition, &w);
     views_read_end(w.txn);
     return rc;
@@ -253,9 +253,9 @@ static int walk_segments(struct views *views, struct walk w, uint64_t broadcast,
     if (rc != 0) {
         return rc == WEIR_ENOTFOUND ? 0 : rc;
     }
-    struct lifecycle_key k = lifecycle_key_broadcast('s', w.channel, broadcast);
-    lifecycle_key_u8(&k, rendition);
-    lifecycle_key_be64(&k, msn);
+    struct view_key k = lifecycle_key_broadcast('s', w.channel, broadcast);
+    view_key_u8(&k, rendition);
+    view_key_number(&k, (int64_t)msn);
     w.recording = &r;
     rc = fold_scan_from(r.txn, k.data, k.len - 8, k.data, k.len, reverse, walk_segment, &w);
     recording_close(&r);
@@ -320,9 +320,9 @@ int lifecycle_init(struct views *views, const char *channel, uint64_t broadcast,
     if (rc != 0) {
         return rc;
     }
-    struct lifecycle_key k = lifecycle_key_broadcast('d', channel, broadcast);
-    lifecycle_key_u8(&k, rendition);
-    lifecycle_key_be32(&k, init);
+    struct view_key k = lifecycle_key_broadcast('d', channel, broadcast);
+    view_key_u8(&k, rendition);
+    view_key_u32(&k, init);
     const uint8_t *value = NULL;
     size_t len = 0;
     struct lifecycle_object object;

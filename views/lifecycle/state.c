@@ -9,52 +9,16 @@
 
 /* --- Keys --- */
 
-static void key_put(struct lifecycle_key *k, const void *data, size_t n)
+struct view_key lifecycle_key_channel(const char *channel)
 {
-    assert(n <= sizeof(k->data) - k->len);
-    memcpy(k->data + k->len, data, n);
-    k->len += n;
+    return view_key_of('c', channel, strlen(channel));
 }
 
-void lifecycle_key_u8(struct lifecycle_key *k, uint32_t v)
+struct view_key lifecycle_key_broadcast(char kind, const char *channel, uint64_t number)
 {
-    uint8_t byte = (uint8_t)v;
-    assert(v <= UINT8_MAX);
-    key_put(k, &byte, 1);
-}
-
-void lifecycle_key_be32(struct lifecycle_key *k, uint32_t v)
-{
-    uint8_t b[4];
-    store_be32(b, v);
-    key_put(k, b, sizeof(b));
-}
-
-void lifecycle_key_be64(struct lifecycle_key *k, uint64_t v)
-{
-    uint8_t b[8];
-    store_be64(b, v);
-    key_put(k, b, sizeof(b));
-}
-
-struct lifecycle_key lifecycle_key_channel(const char *channel)
-{
-    struct lifecycle_key k = {.len = 1, .data = {'c'}};
-    key_put(&k, channel, strlen(channel));
-    return k;
-}
-
-struct lifecycle_key lifecycle_key_all(char kind, const char *channel)
-{
-    struct lifecycle_key k = {.len = 1, .data = {(uint8_t)kind}};
-    key_put(&k, channel, strlen(channel) + 1);
-    return k;
-}
-
-struct lifecycle_key lifecycle_key_broadcast(char kind, const char *channel, uint64_t number)
-{
-    struct lifecycle_key k = lifecycle_key_all(kind, channel);
-    lifecycle_key_be64(&k, number);
+    struct view_key k;
+    view_key_begin(&k, kind, channel);
+    view_key_number(&k, (int64_t)number);
     return k;
 }
 
@@ -219,16 +183,6 @@ int lifecycle_segment_add(struct lifecycle_segment *s, const struct lifecycle_pa
 
 /* --- Stored values --- */
 
-static int put_value(struct fold_txn *txn, const struct lifecycle_key *k, struct bytes *b)
-{
-    int rc = bytes_error(b);
-    if (rc == 0) {
-        rc = fold_put(txn, k->data, k->len, b->data, b->len);
-    }
-    bytes_close(b);
-    return rc;
-}
-
 static void value_begin(struct bytes *b)
 {
     bytes_init(b, LIFECYCLE_VALUE_MAX);
@@ -252,7 +206,7 @@ static int value_close(const struct cursor *c)
  * worker epoch, be64 worker ms, worker node. */
 int lifecycle_put_channel(struct fold_txn *txn, const struct lifecycle_channel *c)
 {
-    struct lifecycle_key k = lifecycle_key_channel(c->name);
+    struct view_key k = lifecycle_key_channel(c->name);
     struct bytes b;
     value_begin(&b);
     bytes_put_be64(&b, c->broadcast.id);
@@ -263,7 +217,7 @@ int lifecycle_put_channel(struct fold_txn *txn, const struct lifecycle_channel *
     bytes_put_be64(&b, (uint64_t)c->worker_epoch);
     bytes_put_be64(&b, (uint64_t)c->worker_ms);
     text_put(&b, c->worker_node);
-    return put_value(txn, &k, &b);
+    return value_put_bytes(txn, &k, &b);
 }
 
 int lifecycle_decode_channel(const uint8_t *value, size_t len, struct lifecycle_channel *ret)
@@ -326,7 +280,7 @@ static void take_object(struct cursor *c, struct lifecycle_object *o)
 int lifecycle_put_broadcast(struct fold_txn *txn, const char *channel,
                             const struct lifecycle_broadcast *v)
 {
-    struct lifecycle_key k = lifecycle_key_broadcast('b', channel, v->id);
+    struct view_key k = lifecycle_key_broadcast('b', channel, v->id);
     struct bytes b;
     value_begin(&b);
     bytes_put_be64(&b, v->id);
@@ -339,7 +293,7 @@ int lifecycle_put_broadcast(struct fold_txn *txn, const char *channel,
     bytes_put_be32(&b, v->thumbnail.height);
     bytes_put_be64(&b, v->thumbnail.msn);
     put_object(&b, &v->thumbnail.object);
-    return put_value(txn, &k, &b);
+    return value_put_bytes(txn, &k, &b);
 }
 
 int lifecycle_decode_broadcast(const uint8_t *value, size_t len, struct lifecycle_broadcast *ret)
@@ -367,9 +321,9 @@ int lifecycle_decode_broadcast(const uint8_t *value, size_t len, struct lifecycl
 int lifecycle_put_rendition(struct fold_txn *txn, const struct lifecycle_channel *c,
                             const struct lifecycle_rendition *r)
 {
-    struct lifecycle_key k = lifecycle_key_broadcast('r', c->name, c->broadcast.id);
+    struct view_key k = lifecycle_key_broadcast('r', c->name, c->broadcast.id);
     struct bytes b;
-    lifecycle_key_u8(&k, r->id);
+    view_key_u8(&k, r->id);
     value_begin(&b);
     bytes_put_u8(&b, (uint8_t)r->id);
     text_put(&b, r->name);
@@ -389,7 +343,7 @@ int lifecycle_put_rendition(struct fold_txn *txn, const struct lifecycle_channel
     bytes_put_be64(&b, r->next_msn);
     bytes_put_be32(&b, r->peak_bandwidth);
     bytes_put_u8(&b, r->dependent);
-    return put_value(txn, &k, &b);
+    return value_put_bytes(txn, &k, &b);
 }
 
 int lifecycle_decode_rendition(const uint8_t *value, size_t len, struct lifecycle_rendition *ret)
@@ -420,13 +374,13 @@ int lifecycle_decode_rendition(const uint8_t *value, size_t len, struct lifecycl
 int lifecycle_put_init(struct fold_txn *txn, const struct lifecycle_channel *c, uint32_t rendition,
                        uint32_t init, const struct lifecycle_object *object)
 {
-    struct lifecycle_key k = lifecycle_key_broadcast('d', c->name, c->broadcast.id);
+    struct view_key k = lifecycle_key_broadcast('d', c->name, c->broadcast.id);
     struct bytes b;
-    lifecycle_key_u8(&k, rendition);
-    lifecycle_key_be32(&k, init);
+    view_key_u8(&k, rendition);
+    view_key_u32(&k, init);
     value_begin(&b);
     put_object(&b, object);
-    return put_value(txn, &k, &b);
+    return value_put_bytes(txn, &k, &b);
 }
 
 void lifecycle_encode_object(struct bytes *b, const struct lifecycle_object *object)
@@ -454,10 +408,10 @@ enum { SEGMENT_DISCONTINUITY = 1, SEGMENT_COMPLETE = 2 };
 int lifecycle_put_segment(struct fold_txn *txn, const struct lifecycle_channel *c,
                           uint32_t rendition, const struct lifecycle_segment *s)
 {
-    struct lifecycle_key k = lifecycle_key_broadcast('s', c->name, c->broadcast.id);
+    struct view_key k = lifecycle_key_broadcast('s', c->name, c->broadcast.id);
     struct bytes b;
-    lifecycle_key_u8(&k, rendition);
-    lifecycle_key_be64(&k, s->msn);
+    view_key_u8(&k, rendition);
+    view_key_number(&k, (int64_t)s->msn);
     value_begin(&b);
     bytes_put_be64(&b, (uint64_t)s->start_us);
     bytes_put_be64(&b, (uint64_t)s->wall_ms);
@@ -483,7 +437,7 @@ int lifecycle_put_segment(struct fold_txn *txn, const struct lifecycle_channel *
         bytes_put_be16(&b, (uint16_t)p->extent);
         bytes_put_u8(&b, p->independent);
     }
-    return put_value(txn, &k, &b);
+    return value_put_bytes(txn, &k, &b);
 }
 
 struct extents {
@@ -652,8 +606,8 @@ static int load_rendition(void *data, const uint8_t *key, size_t key_len, const 
     if (rc != 0) {
         return rc;
     }
-    struct lifecycle_key k = lifecycle_key_broadcast('s', c->name, c->broadcast.id);
-    lifecycle_key_u8(&k, l->rendition->id);
+    struct view_key k = lifecycle_key_broadcast('s', c->name, c->broadcast.id);
+    view_key_u8(&k, l->rendition->id);
     rc = fold_scan(l->txn, k.data, k.len, true, load_segment, l);
     load_position(c, l->rendition);
     return rc > 0 ? 0 : rc;
@@ -662,7 +616,7 @@ static int load_rendition(void *data, const uint8_t *key, size_t key_len, const 
 static int load_broadcast(struct load *l)
 {
     struct lifecycle_channel *c = l->channel;
-    struct lifecycle_key k = lifecycle_key_broadcast('b', c->name, c->broadcast.id);
+    struct view_key k = lifecycle_key_broadcast('b', c->name, c->broadcast.id);
     const uint8_t *value = NULL;
     size_t len = 0;
     int rc = fold_read(l->txn, k.data, k.len, &value, &len);

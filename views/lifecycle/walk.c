@@ -100,7 +100,8 @@ static int walk_partition(struct views *views, struct page *p)
     p->channel[0] = '\0';
     while ((rc == 0 || rc == 2) && place->kind < sizeof(kinds)) {
         const struct lifecycle_place from = *place;
-        struct lifecycle_key k = {.len = 1, .data = {(uint8_t)kinds[from.kind]}};
+        struct view_key k;
+        view_key_init(&k, kinds[from.kind]);
         if (p->only_channel != NULL) {
             k = lifecycle_key_broadcast(kinds[from.kind], p->only_channel, p->only_broadcast);
         }
@@ -128,7 +129,7 @@ int lifecycle_walk(struct views *views, struct lifecycle_place *place, unsigned 
                    lifecycle_stored_cb cb, void *data)
 {
     struct page p = {.place = place, .left = max, .cb = cb, .data = data};
-    static_assert(sizeof(place->key) >= sizeof(((struct lifecycle_key *)0)->data), "a whole key");
+    static_assert(sizeof(place->key) >= LIFECYCLE_KEY_MAX, "a whole key");
     while (place->partition < views_partitions(views, VIEW_LIFECYCLE)) {
         int rc = walk_partition(views, &p);
         if (rc != 0) {

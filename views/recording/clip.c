@@ -66,7 +66,7 @@ static int clip_write(const struct recording *r, const struct clip *clip)
     text_put(&b, clip->by);
     text_put(&b, clip->title);
     key_of(&k, CLIP, r->channel, (int64_t)clip->id);
-    int rc = recording_put(r->txn, &k, &b);
+    int rc = value_put_bytes(r->txn, &k, &b);
     key_of(&k, 'o', r->channel, clip->offset);
     rc = rc == 0 ? value_put_number(r->txn, &k, (int64_t)clip->id) : rc;
     return rc == 0 ? effects_create(r->txn, &e) : rc;

@@ -20,7 +20,7 @@ int recording_add_picture(struct lifecycle_fold *f, const struct lifecycle_thumb
     bytes_put_be32(&b, t->height);
     bytes_put_u8(&b, fold_rules(f->txn) < VIEW_RULES_7);
     lifecycle_encode_object(&b, &t->object);
-    int rc = recording_put(f->txn, &k, &b);
+    int rc = value_put_bytes(f->txn, &k, &b);
     return rc == 0 ? effects_create(f->txn, &e) : rc;
 }
 
@@ -105,7 +105,7 @@ int recording_add_chapter(struct fold_txn *txn, const char *channel, const Weir_
     bytes_init(&b, LIFECYCLE_VALUE_MAX);
     text_put(&b, m->title);
     text_put(&b, m->category);
-    return recording_put(txn, &k, &b);
+    return value_put_bytes(txn, &k, &b);
 }
 
 struct chapters {

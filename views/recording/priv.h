@@ -31,8 +31,6 @@ int recording_save(const struct recording *r);
 int recording_removed(struct lifecycle_fold *f, struct recording *r);
 void recording_key(struct view_key *k, char kind, const struct recording *r);
 int recording_drop_keys(const struct recording *r, char kind);
-/* Closes `value`. */
-int recording_put(struct fold_txn *txn, const struct view_key *k, struct bytes *value);
 void recording_span_put(struct bytes *b, const struct recording_span *span);
 void recording_span_take(struct cursor *c, struct recording_span *ret_span);
 struct recording_actor {

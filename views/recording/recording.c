@@ -37,14 +37,6 @@ int recording_drop_keys(const struct recording *r, char kind)
     return fold_scan(r->txn, k.data, k.len, false, drop_key, r->txn);
 }
 
-int recording_put(struct fold_txn *txn, const struct view_key *k, struct bytes *value)
-{
-    int rc = bytes_error(value);
-    rc = rc == 0 ? fold_put(txn, k->data, k->len, value->data, value->len) : rc;
-    bytes_close(value);
-    return rc;
-}
-
 void recording_span_put(struct bytes *b, const struct recording_span *span)
 {
     for (unsigned i = 0; i < 2; i++) {
@@ -82,7 +74,7 @@ int recording_save(const struct recording *r)
         recording_span_put(&b, &r->cuts[i]);
     }
     recording_key(&k, 'e', r);
-    return recording_put(r->txn, &k, &b);
+    return value_put_bytes(r->txn, &k, &b);
 }
 
 static int decode(struct recording *r, const uint8_t *value, size_t len)

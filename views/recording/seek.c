@@ -15,10 +15,10 @@ struct recording_row recording_row_of(const struct lifecycle_segment *s)
 int recording_read_segment(const struct recording *r, uint32_t rendition, int64_t msn,
                            struct lifecycle_segment **ret_segment)
 {
-    struct lifecycle_key k = lifecycle_key_broadcast('s', r->channel, r->id);
+    struct view_key k = lifecycle_key_broadcast('s', r->channel, r->id);
     struct bytes value;
-    lifecycle_key_u8(&k, rendition);
-    lifecycle_key_be64(&k, (uint64_t)msn);
+    view_key_u8(&k, rendition);
+    view_key_number(&k, msn);
     bytes_init(&value, LIFECYCLE_VALUE_MAX);
     int rc = fold_get(r->txn, k.data, k.len, &value);
     rc = rc == 0 ? lifecycle_decode_segment((uint64_t)msn, value.data, value.len, ret_segment) : rc;
@@ -49,9 +49,9 @@ static int take_msn(void *data, const uint8_t *key, size_t key_len, const uint8_
 
 static int read_bounds(const struct recording *r, uint32_t rendition, struct recording_row ret[2])
 {
-    struct lifecycle_key k = lifecycle_key_broadcast('s', r->channel, r->id);
+    struct view_key k = lifecycle_key_broadcast('s', r->channel, r->id);
     int rc = 0;
-    lifecycle_key_u8(&k, rendition);
+    view_key_u8(&k, rendition);
     for (unsigned i = 0; i < 2 && rc == 0; i++) {
         int64_t msn = -1;
         rc = fold_scan(r->txn, k.data, k.len, i == 1, take_msn, &msn);

@@ -94,7 +94,7 @@ static int add_piece(const struct recording *r, Weir__Task *t, const Weir__TaskS
     view_key_number(&k, m->piece);
     bytes_init(&b, LIFECYCLE_VALUE_MAX);
     lifecycle_encode_object(&b, &o);
-    return recording_put(r->txn, &k, &b);
+    return value_put_bytes(r->txn, &k, &b);
 }
 
 static int finish(struct lifecycle_fold *f, struct recording *r, enum task_kind kind,
