@@ -9,6 +9,7 @@
 #include "proto/messages.h"
 #include "views/accounts/private.h"
 #include "views/look_alike.h"
+#include "views/record.h"
 
 #define ERASED_MAX 1000 /* in one sweep */
 
@@ -39,8 +40,7 @@ static void store(struct chat *chat, char *name, const char *user, int64_t expir
     mark.user = message_text(user);
     mark.expires_ms = expires_ms;
     r.name = name;
-    r.body_case = WEIR__PRIVATE_RECORD__BODY_ADDRESS;
-    r.address = &mark;
+    record_set_body(&r.base, &mark.base);
     private_key(r.body_case, r.name, key);
     chat_submit(chat, VIEW_PRIVATE, key, &r.base);
 }

@@ -4,6 +4,7 @@
 
 #include "proto/accounts.pb-c.h"
 #include "views/accounts/private.h"
+#include "views/record.h"
 
 #define MUTED_MAX 500
 
@@ -32,8 +33,7 @@ static void preferences_submit(struct conn *c, const struct request *r, struct p
     Weir__PrivateRecord record = WEIR__PRIVATE_RECORD__INIT;
     char key[PRIVATE_KEY_MAX];
     record.name = p->name;
-    record.body_case = WEIR__PRIVATE_RECORD__BODY_CHATTER;
-    record.chatter = &p->values;
+    record_set_body(&record.base, &p->values.base);
     private_key(record.body_case, record.name, key);
     (void)request_submit_to(c, r, VIEW_PRIVATE, key, &record.base);
 }
@@ -142,8 +142,7 @@ static void do_role(struct conn *c, struct request *r)
         m.channel = r->channel.name;
         m.by = c->user;
         m.role = gives ? m.role : message_text("");
-        record.body_case = WEIR__ACCOUNTS_RECORD__BODY_ROLE_SET;
-        record.role_set = &m;
+        record_set_body(&record.base, &m.base);
         if (gives || present == role) {
             (void)request_submit_to(c, r, VIEW_ACCOUNTS, account_role_key(r->room), &record.base);
         } else {

@@ -11,7 +11,6 @@
 #include "nodes/edge/sketch.h"
 #include "proto/accounts.pb-c.h"
 #include "proto/lifecycle.pb-c.h"
-#include "proto/messages.h"
 #include "views/accounts/accounts.h"
 #include "views/lifecycle/lifecycle.h"
 
@@ -20,7 +19,6 @@
 #define PATH       "/internal/viewers"
 #define ANSWER_MAX (32u << 20)
 #define TIMEOUT_MS 3000
-#define RECORD_MAX 1024
 
 struct channel {
     struct map_link link;
@@ -284,12 +282,6 @@ static bool is_writer(const struct viewers *v)
     return true;
 }
 
-static void on_written(struct weir_produce *produce, int status)
-{
-    (void)status; /* the next one has all of it */
-    free(produce);
-}
-
 static bool is_renamed(const struct viewers *v, const struct account_channel *a, uint64_t broadcast)
 {
     struct lifecycle_info info;
@@ -299,42 +291,29 @@ static bool is_renamed(const struct viewers *v, const struct account_channel *a,
 
 static void write_info(const struct viewers *v, struct channel *ch)
 {
-    struct account_channel *a = calloc(1, sizeof(*a));
-    struct weir_produce *produce = calloc(1, sizeof(*produce));
-    struct bytes value;
+    struct account_channel a;
     uint32_t partition = views_partition(v->node->views, VIEW_LIFECYCLE, ch->name);
     uint64_t views = sketch_count(&ch->ever);
-    bytes_init(&value, RECORD_MAX);
-    if (a == NULL || produce == NULL || accounts_channel(v->node->views, ch->name, a) != 0 ||
-        views_rules(v->node->views, VIEW_LIFECYCLE, partition) < VIEW_RULES_3 ||
-        (ch->now == ch->written_now && ch->peak <= ch->written_peak && views <= ch->written_views &&
-         !is_renamed(v, a, ch->broadcast))) {
-        free(a);
-        free(produce);
+    if (accounts_channel(v->node->views, ch->name, &a) != 0 ||
+        views_rules(v->node->views, VIEW_LIFECYCLE, partition) < VIEW_RULES_3) {
+        return;
+    }
+    if (ch->now == ch->written_now && ch->peak <= ch->written_peak && views <= ch->written_views &&
+        !is_renamed(v, &a, ch->broadcast)) {
         return;
     }
     Weir__BroadcastInfo m = WEIR__BROADCAST_INFO__INIT;
-    Weir__LifecycleRecord r = WEIR__LIFECYCLE_RECORD__INIT;
     m.broadcast_id = ch->broadcast;
-    m.title = a->title;
-    m.category = a->category;
+    m.title = a.title;
+    m.category = a.category;
     m.peak_viewers = (uint32_t)ch->peak;
     m.views = views;
     m.viewers = (uint32_t)ch->now;
-    r.channel = ch->name;
-    r.body_case = WEIR__LIFECYCLE_RECORD__BODY_BROADCAST_INFO;
-    r.broadcast_info = &m;
-    message_pack(&value, &r.base);
     ch->written_now = ch->now;
     ch->written_peak = ch->peak;
     ch->written_views = views;
-    if (bytes_error(&value) != 0 ||
-        weir_produce(v->node->client, view_topic_names[VIEW_LIFECYCLE], partition, ch->name,
-                     strlen(ch->name), value.data, value.len, produce, on_written) != 0) {
-        free(produce);
-    }
-    bytes_close(&value);
-    free(a);
+    /* The next record repeats all figures. */
+    node_submit_detached(v->node, VIEW_LIFECYCLE, ch->name, &m.base);
 }
 
 /* A new title or category starts a chapter, also without viewers. */

@@ -1,6 +1,5 @@
 #include "nodes/ingest/feed.h"
 
-#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -481,9 +480,7 @@ static void on_assigned(struct view_submit *submit, int status, enum verdict ver
 static void assign(struct feed *f)
 {
     Weir__TranscodeAssign assign = WEIR__TRANSCODE_ASSIGN__INIT;
-    Weir__LifecycleRecord record = WEIR__LIFECYCLE_RECORD__INIT;
     char name[CONFIG_NAME_MAX];
-    uint8_t packed[512];
     if (f->submitting) { /* a submit of an earlier round is pending */
         retry(f);
         return;
@@ -491,16 +488,11 @@ static void assign(struct feed *f)
     (void)snprintf(name, sizeof(name), "%s", f->node->config->nodes[f->chosen].name);
     assign.session_epoch = f->options.session_epoch;
     assign.node = name;
-    record.channel = f->options.channel;
-    record.body_case = WEIR__LIFECYCLE_RECORD__BODY_TRANSCODE_ASSIGN;
-    record.transcode_assign = &assign;
-    assert(weir__lifecycle_record__get_packed_size(&record) <= sizeof(packed));
-    size_t len = weir__lifecycle_record__pack(&record, packed);
     f->state = FEED_ASSIGNING;
     f->submit.data = f;
     /* The client does not retry it: a second copy would fence the first one's worker. */
-    int rc = views_submit(f->node->views, VIEW_LIFECYCLE, f->options.channel, packed, len,
-                          &f->submit, on_assigned);
+    int rc = views_submit_message(f->node->views, VIEW_LIFECYCLE, f->options.channel, &assign.base,
+                                  &f->submit, on_assigned);
     if (rc < 0) {
         retry(f);
         return;

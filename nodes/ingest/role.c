@@ -296,25 +296,15 @@ static bool is_live_here(const struct ingest *in, const char *channel)
 static int submit_end(struct ingest *in, struct ending *e, const struct lifecycle_channel *c)
 {
     char reason[] = "timeout";
-    uint8_t packed[256];
     Weir__BroadcastEnd m = WEIR__BROADCAST_END__INIT;
-    Weir__LifecycleRecord record = WEIR__LIFECYCLE_RECORD__INIT;
     (void)snprintf(e->channel, sizeof(e->channel), "%s", c->name);
     m.session_epoch = c->session_epoch;
     m.reason = reason;
     m.idle_since_ms = lifecycle_active_ms(c);
-    record.channel = e->channel;
-    record.body_case = WEIR__LIFECYCLE_RECORD__BODY_BROADCAST_END;
-    record.broadcast_end = &m;
-    size_t len = weir__lifecycle_record__get_packed_size(&record);
-    if (len > sizeof(packed)) {
-        return WEIR_ETOOBIG;
-    }
-    weir__lifecycle_record__pack(&record, packed);
     e->role = in;
     e->submit.data = e;
-    return views_submit(in->node->views, VIEW_LIFECYCLE, e->channel, packed, len, &e->submit,
-                        on_ended);
+    return views_submit_message(in->node->views, VIEW_LIFECYCLE, e->channel, &m.base, &e->submit,
+                                on_ended);
 }
 
 /* The silence after which this node ends a channel. */

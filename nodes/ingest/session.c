@@ -120,18 +120,14 @@ void session_stand_by(struct session *s)
 
 static void on_folded(struct view_submit *submit, int status, enum verdict verdict);
 
-static int submit_record(struct session *s, Weir__LifecycleRecord *record)
+static int submit_record(struct session *s, const ProtobufCMessage *body)
 {
-    uint8_t packed[1024];
-    record->channel = s->channel;
-    size_t len = weir__lifecycle_record__get_packed_size(record);
-    if (s->submitting || len > sizeof(packed)) {
+    if (s->submitting) {
         return WEIR_EBUSY;
     }
-    weir__lifecycle_record__pack(record, packed);
     s->submit.data = s;
-    int rc = views_submit(s->node->views, VIEW_LIFECYCLE, s->channel, packed, len, &s->submit,
-                          on_folded);
+    int rc = views_submit_message(s->node->views, VIEW_LIFECYCLE, s->channel, body, &s->submit,
+                                  on_folded);
     s->submitting = rc == 0;
     return rc;
 }
@@ -143,7 +139,6 @@ static void claim(struct session *s)
 {
     char node[CONFIG_NAME_MAX], encoder[NAME_BYTES];
     Weir__SessionClaim m = WEIR__SESSION_CLAIM__INIT;
-    Weir__LifecycleRecord record = WEIR__LIFECYCLE_RECORD__INIT;
     (void)snprintf(node, sizeof(node), "%s", s->node->self->name);
     rank_label(s->rank, s->publisher->ops->encoder(s->publisher), encoder, sizeof(encoder));
     m.node = node;
@@ -151,9 +146,7 @@ static void claim(struct session *s)
     m.encoder = encoder;
     m.follows = s->accepted ? s->follows
                             : lifecycle_claim_follows(lifecycle_live(s->node->views, s->channel));
-    record.body_case = WEIR__LIFECYCLE_RECORD__BODY_SESSION_CLAIM;
-    record.session_claim = &m;
-    (void)submit_record(s, &record); /* the next tick tries again */
+    (void)submit_record(s, &m.base); /* the next tick tries again */
 }
 
 static void start_claim(struct session *s)
@@ -168,13 +161,10 @@ static void end_broadcast(struct session *s)
 {
     char unpublished[] = "unpublished", timeout[] = "timeout";
     Weir__BroadcastEnd m = WEIR__BROADCAST_END__INIT;
-    Weir__LifecycleRecord record = WEIR__LIFECYCLE_RECORD__INIT;
     m.session_epoch = s->epoch;
     m.reason = s->rank == RANK_PLACEHOLDER ? timeout : unpublished;
-    record.body_case = WEIR__LIFECYCLE_RECORD__BODY_BROADCAST_END;
-    record.broadcast_end = &m;
     if (s->successor_ticks == 0) {
-        (void)submit_record(s, &record);
+        (void)submit_record(s, &m.base);
     }
 }
 

@@ -6,6 +6,7 @@
 
 #include "base/metrics.h"
 #include "views/lifecycle/lifecycle.h"
+#include "views/record.h"
 
 /* A put that found too few nodes is retried: another worker would lose all progress, and meet the
  * same slow nodes. */
@@ -172,16 +173,9 @@ static void on_folded(struct view_submit *submit, int status, enum verdict verdi
 
 static int submit(struct commits *c, struct commit *m)
 {
-    size_t len = weir__lifecycle_record__get_packed_size(m->record);
-    uint8_t *packed = malloc(len);
-    if (packed == NULL) {
-        return WEIR_ENOMEM;
-    }
-    weir__lifecycle_record__pack(m->record, packed);
     m->submit.data = m;
-    int rc = views_submit(c->node->views, VIEW_LIFECYCLE, c->channel, packed, len, &m->submit,
-                          on_folded);
-    free(packed);
+    int rc = views_submit_message(c->node->views, VIEW_LIFECYCLE, c->channel, &m->record->base,
+                                  &m->submit, on_folded);
     if (rc == 0) {
         list_remove(&m->link);
         c->in_flight++;
@@ -308,19 +302,17 @@ static void on_stored(void *data, int status, const char *const *nodes, unsigned
 }
 
 /* Packs and unpacks: a copy that owns all it points to. */
-static Weir__LifecycleRecord *record_copy(const struct commits *c,
-                                          const Weir__LifecycleRecord *record)
+static Weir__LifecycleRecord *record_copy(const struct commits *c, const ProtobufCMessage *message)
 {
-    Weir__LifecycleRecord named = *record;
-    named.channel = c->channel;
-    size_t len = weir__lifecycle_record__get_packed_size(&named);
-    uint8_t *packed = malloc(len);
-    if (packed == NULL) {
-        return NULL;
+    Weir__LifecycleRecord *copy = NULL;
+    char key[RECORD_KEY_MAX];
+    struct bytes packed;
+    bytes_init(&packed, RECORD_BYTES_MAX);
+    record_pack(VIEW_LIFECYCLE, c->channel, message, &packed, key);
+    if (bytes_error(&packed) == 0) {
+        copy = weir__lifecycle_record__unpack(NULL, packed.len, packed.data);
     }
-    weir__lifecycle_record__pack(&named, packed);
-    Weir__LifecycleRecord *copy = weir__lifecycle_record__unpack(NULL, len, packed);
-    free(packed);
+    bytes_close(&packed);
     return copy;
 }
 
@@ -339,7 +331,7 @@ static void describe(struct commit *m)
 }
 
 int commits_add(struct commits *c, unsigned lane, const char *object, uint64_t position,
-                const uint8_t *bytes, size_t len, const Weir__LifecycleRecord *record,
+                const uint8_t *bytes, size_t len, const ProtobufCMessage *message,
                 struct error *err)
 {
     struct commit *m = calloc(1, sizeof(*m));
@@ -348,7 +340,7 @@ int commits_add(struct commits *c, unsigned lane, const char *object, uint64_t p
         m->commits = c;
         m->bytes = len;
         m->started_ns = env_now_ns(c->node->env);
-        m->record = record_copy(c, record);
+        m->record = record_copy(c, message);
         m->body = body;
         m->position = position;
         (void)snprintf(m->object, sizeof(m->object), "%s", object);

@@ -33,11 +33,11 @@ void commits_free(struct commits *c);
 size_t commits_bytes(const struct commits *c); /* of incomplete commits */
 bool commits_idle(const struct commits *c);
 
-/* Queues one. `record` is a RenditionStart, PartCommitted or Thumbnail of the stream, complete
- * except for nodes and channel; strings in it are copied. `bytes` are copied. WEIR_ENOMEM and the
+/* Queues one. `message` is a RenditionStart, PartCommitted or Thumbnail of the stream, complete
+ * except for its nodes; strings in it are copied. `bytes` are copied. WEIR_ENOMEM and the
  * store's errors: the stream must end. */
 int commits_add(struct commits *c, unsigned lane, const char *object, uint64_t position,
-                const uint8_t *bytes, size_t len, const Weir__LifecycleRecord *record,
+                const uint8_t *bytes, size_t len, const ProtobufCMessage *message,
                 struct error *err);
 
 #endif

@@ -207,10 +207,7 @@ static int on_rendition(struct stream *s, const struct wire_frame *f, struct err
     start.part_target_ms = s->node->config->media_part_ms;
     start.target_duration_ms = m.target_duration_ms;
     r->started = true;
-    Weir__LifecycleRecord record = WEIR__LIFECYCLE_RECORD__INIT;
-    record.body_case = WEIR__LIFECYCLE_RECORD__BODY_RENDITION_START;
-    record.rendition_start = &start;
-    return commits_add(s->commits, m.rendition, object, 0, m.init, m.init_len, &record, err);
+    return commits_add(s->commits, m.rendition, object, 0, m.init, m.init_len, &start.base, err);
 }
 
 static int on_part(struct stream *s, const struct wire_frame *f, struct error *err)
@@ -243,11 +240,9 @@ static int on_part(struct stream *s, const struct wire_frame *f, struct error *e
     part.object = object;
     part.position = r->position;
     part.wall_ms = s->options.wall_ms + part.start_us / 1000;
-    Weir__LifecycleRecord record = WEIR__LIFECYCLE_RECORD__INIT;
-    record.body_case = WEIR__LIFECYCLE_RECORD__BODY_PART_COMMITTED;
-    record.part_committed = &part;
     r->position += m.len;
-    return commits_add(s->commits, m.rendition, object, part.position, m.data, m.len, &record, err);
+    return commits_add(s->commits, m.rendition, object, part.position, m.data, m.len, &part.base,
+                       err);
 }
 
 static int on_thumbnail(struct stream *s, const struct wire_frame *f, struct error *err)
@@ -267,10 +262,8 @@ static int on_thumbnail(struct stream *s, const struct wire_frame *f, struct err
     thumbnail.width = m.width;
     thumbnail.height = m.height;
     thumbnail.msn = m.msn;
-    Weir__LifecycleRecord record = WEIR__LIFECYCLE_RECORD__INIT;
-    record.body_case = WEIR__LIFECYCLE_RECORD__BODY_THUMBNAIL;
-    record.thumbnail = &thumbnail;
-    return commits_add(s->commits, COMMIT_THUMBNAILS, object, 0, m.data, m.len, &record, err);
+    return commits_add(s->commits, COMMIT_THUMBNAILS, object, 0, m.data, m.len, &thumbnail.base,
+                       err);
 }
 
 static void on_text(const struct stream *s, const struct wire_frame *f)

@@ -8,6 +8,7 @@
 #include "views/chat/room.h"
 #include "views/ledger/ledger.h"
 #include "views/outbox.h"
+#include "views/record.h"
 
 #define NOTICE_KIND_SUB     "sub"
 #define NOTICE_KIND_SUB_END "sub_end" /* the badge changes or ends, without text in the room */
@@ -59,9 +60,8 @@ static int tip_text(struct views *views, const struct ledger_entry *e, char *out
 
 static int notice_pack(struct views *views, struct ledger_entry *e, struct bytes *out)
 {
-    char line[CHAT_NOTICE_TEXT_MAX];
+    char line[CHAT_NOTICE_TEXT_MAX], key[RECORD_KEY_MAX];
     Weir__ChatNotice m = WEIR__CHAT_NOTICE__INIT;
-    Weir__ChatRecord r = WEIR__CHAT_RECORD__INIT;
     char topic[] = "ledger", sub[] = NOTICE_KIND_SUB, sub_end[] = NOTICE_KIND_SUB_END;
     char tip[] = CHAT_NOTICE_TIP;
     int rc = 0;
@@ -79,16 +79,13 @@ static int notice_pack(struct views *views, struct ledger_entry *e, struct bytes
     m.months = e->after.months_total;
     m.expires_ms = e->after.expires_ms;
     m.text = line;
-    r.room = e->after.channel;
-    r.body_case = WEIR__CHAT_RECORD__BODY_NOTICE;
-    r.notice = &m;
     if (m.kind == sub && e->months > 0 && e->after.gift &&
         strcmp(e->after.by, e->after.user) != 0) {
         m.gift = e->months;
         m.by = e->after.by;
     }
     if (rc == 0) {
-        message_pack(out, &r.base);
+        record_pack(VIEW_CHAT, e->after.channel, &m.base, out, key);
     }
     return rc;
 }

@@ -101,13 +101,10 @@ static void add(void)
 {
     char object[] = "00000000000000ab/source-1-0.m4s";
     Weir__PartCommitted part = WEIR__PART_COMMITTED__INIT;
-    Weir__LifecycleRecord record = WEIR__LIFECYCLE_RECORD__INIT;
     part.worker_epoch = 1;
     part.object = object;
-    record.body_case = WEIR__LIFECYCLE_RECORD__BODY_PART_COMMITTED;
-    record.part_committed = &part;
     assert_int_equal(
-        commits_add(commits, 0, object, 77, (const uint8_t *)"bytes", 5, &record, NULL), 0);
+        commits_add(commits, 0, object, 77, (const uint8_t *)"bytes", 5, &part.base, NULL), 0);
 }
 
 static void stored(int status)
