@@ -140,7 +140,6 @@ struct http_body *http_request_take_body(struct http_exchange *ex);
 const char *http_peer(const struct http_exchange *ex);
 /* True when the client uses https. */
 bool http_is_secure(const struct http_exchange *ex);
-struct env *http_env(const struct http_exchange *ex);
 
 /* For a request that continues after its handler has returned: charges the time to the client's
  * address. */

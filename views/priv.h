@@ -20,7 +20,6 @@
 #define VIEW_TICK_US       500000
 #define VIEW_FLUSH_TICKS   120    /* flushed once a minute: a crash repeats the folds since */
 #define VIEW_ERASE_TICKS   172800 /* a day */
-#define VIEW_RETRY_TICKS   2
 #define VIEW_RANGE_RETRIES 30
 
 struct fold_txn {

@@ -51,11 +51,6 @@ struct broker_link {
 
 static void link_fail(struct broker_link *l, int code, const char *text);
 
-bool broker_link_ready(const struct broker_link *link)
-{
-    return link->state == LINK_READY;
-}
-
 uint64_t broker_link_received_ns(const struct broker_link *link)
 {
     return link->received_ns;

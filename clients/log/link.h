@@ -49,7 +49,6 @@ int broker_link_open(struct env *env, struct env *sockets, const char *host, uin
 /* Completes its requests inside this call; `closed` does not run. cb (may be NULL) runs when the
  * connection is closed. */
 void broker_link_close(struct broker_link *link, void (*cb)(void *data), void *data);
-bool broker_link_ready(const struct broker_link *link);
 /* When the broker last sent something, or when dialling started. A silent broker is pinged every
  * half second. */
 uint64_t broker_link_received_ns(const struct broker_link *link);

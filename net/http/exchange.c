@@ -114,11 +114,6 @@ bool http_is_secure(const struct http_exchange *ex)
     return proto != NULL ? strcasecmp(proto, "https") == 0 : ex->conn != NULL && ex->conn->secure;
 }
 
-struct env *http_env(const struct http_exchange *ex)
-{
-    return ex->env;
-}
-
 uint64_t exchange_address(const struct http_exchange *ex)
 {
     struct http_conn *conn = ex->conn;
