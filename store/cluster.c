@@ -1,4 +1,4 @@
-/* Replicas of objects on several nodes: puts (replicate); reads (fetch) are in store_fetch.c. Both
+/* Replicas of objects on several nodes: puts (replicate); reads (fetch) are in fetch.c. Both
  * go through a list of candidate nodes. Nodes without a recent failure come first, and silent ones
  * are skipped quickly. */
 #include <assert.h>

@@ -1,4 +1,4 @@
-/* Internals of store_cluster.c (the nodes, and puts) and store_fetch.c (reads). */
+/* Internals of cluster.c (the nodes, and puts) and fetch.c (reads). */
 #ifndef STORE_CLUSTER_PRIV_H
 #define STORE_CLUSTER_PRIV_H
 

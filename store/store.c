@@ -731,7 +731,7 @@ int store_remove(struct store *s, const char *object, struct error *err)
     return rc == 0 ? store_trust(s, object, err) : rc;
 }
 
-/* --- For store_erase.c --- */
+/* --- For erase.c --- */
 
 int store_forget(struct store *s, const char *broadcast, char *ret_path, size_t size)
 {

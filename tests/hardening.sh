@@ -17,7 +17,7 @@ has "stack without execution" 'GNU_STACK.* RW ' readelf -lW "$program"
 has "stack protector" __stack_chk_fail readelf -sW --dyn-syms "$program"
 if [ "$(uname -m)" = x86_64 ]; then
     has "control-flow protection" endbr64 objdump -d --disassemble=main "$program"
-    # env_uv_net.c: its buffers take several pages, each of which is touched.
+    # base/uv/net.c: its buffers take several pages, each of which is touched.
     has "stack-clash protection" 'or[ql].*\$0x0,(%rsp)' objdump -d --disassemble=net_send "$program"
 fi
 exit $failed

@@ -1,5 +1,5 @@
-/* Private to the files of the real env: env_uv.c (loop, timers), env_uv_disk.c (files),
- * env_uv_direct.c (writes past the page cache), env_uv_io.c (threads), env_uv_net.c (sockets). */
+/* Private to the files of the real env: env_uv.c (loop, timers), disk.c (files),
+ * direct.c (writes past the page cache), io.c (threads), net.c (sockets). */
 #ifndef BASE_UV_PRIV_H
 #define BASE_UV_PRIV_H
 
@@ -57,7 +57,7 @@ struct env_uv {
     unsigned n_handles; /* open, of all kinds */
     bool in_timer;      /* a timer's callback runs */
     struct list deferred;
-    struct list ended_sends; /* env_defer; see env_uv_net.c */
+    struct list ended_sends; /* env_defer; see net.c */
     pthread_mutex_t post_lock;
     struct list posts;
     struct io_pool pool;
@@ -74,7 +74,7 @@ void env_uv_stay_awake(struct env_uv *e);
 /* Converts a libuv status to an error code. */
 int env_uv_status(int uv_status);
 
-/* env_uv_disk.c: the operations on files, and those that the threads carry out. */
+/* disk.c: the operations on files, and those that the threads carry out. */
 int disk_open(struct env *env, const char *path, int flags, struct env_file **ret_file,
               struct error *err);
 void disk_close(struct env_file *file);
@@ -96,7 +96,7 @@ int disk_unlink(struct env *env, const char *path, struct error *err);
 /* Executes a request on an io thread, by its kind; returns its status. */
 int disk_perform(struct env_uv_file *file, struct env_io *io);
 
-/* env_uv_io.c */
+/* io.c */
 void io_pool_init(struct io_pool *pool);
 /* Stops and joins the threads. No request may be left. */
 void io_pool_close(struct io_pool *pool);
@@ -106,7 +106,7 @@ void io_pool_wait(struct env_file *file);
 /* On the loop: runs the callbacks of completed requests. */
 void io_pool_reap(struct io_pool *pool);
 
-/* env_uv_net.c */
+/* net.c */
 int net_listen(struct env *env, const char *host, uint16_t port, env_accept_cb cb, void *data,
                struct env_listener **ret_listener, struct error *err);
 void net_listener_close(struct env_listener *listener);

@@ -1,6 +1,6 @@
-/* A player with a list of edges, like the web page's own (clients/web/src/loader.ts). It requests
- * everything from one edge, with blocking reloads. It switches to the next edge when its edge
- * refuses, breaks the connection, is silent for EDGE_MS, or lacks the wanted part for LAG_MS.
+/* A player with a list of edges, like the web page's own (clients/web/src/net/loader.ts). It
+ * requests everything from one edge, with blocking reloads. It switches to the next edge when its
+ * edge refuses, breaks the connection, is silent for EDGE_MS, or lacks the wanted part for LAG_MS.
  *
  *   :play {:player 7, :channel 1} -> and :edge, :rendition, :broadcast, :msn, :part, :crc,
  *     :session, :size, :buffer :large or :small, :stall-ms; :jump true: the wanted part had left

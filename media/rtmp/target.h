@@ -26,7 +26,8 @@ int restream_target_parse(const char *url, const char *key, struct restream_targ
                           struct error *err);
 /* True when `hosts` has "host:port", or "host" and the port is the usual one. */
 bool restream_target_is_named(const struct restream_target *t, const char *hosts);
-/* True when the host is private on its face. Names are checked at each connection (sender.h). */
+/* True when the host is private on its face. Names are checked at each connection
+ * (nodes/ingest/restream/sender.h). */
 bool restream_target_is_private(const struct restream_target *t);
 
 #endif

@@ -86,7 +86,7 @@ struct http_server {
     uint32_t tick; /* seconds of timer, not of clock */
     struct list conns, due[WAIT_CLASSES];
     struct admission admission;
-    uint64_t held_bytes, input_bytes, held_max; /* of responses, of requests; http_memory.c */
+    uint64_t held_bytes, input_bytes, held_max; /* of responses, of requests; memory.c */
     struct list sending;                        /* receiving connections, oldest first */
     uint32_t patience_ticks;
     struct env_defer relief;
@@ -103,7 +103,7 @@ struct http_server {
     struct http_budget budget;
 };
 
-/* An answer in pieces (http_flow.c). Its exchange lasts until the last one. */
+/* An answer in pieces (flow.c). Its exchange lasts until the last one. */
 struct http_flow {
     struct http_flow_events events;
     struct env_defer defer;
@@ -188,7 +188,7 @@ const char *server_date(struct http_server *server);
 void server_tick(struct http_server *server);
 void server_maybe_finish(struct http_server *server);
 
-/* --- http_routes.c --- */
+/* --- routes.c --- */
 
 struct route_answer {
     int status; /* 404; 405; 413; 204: OPTIONS of a path that has routes */
@@ -203,7 +203,7 @@ void exchange_answer_early(struct http_exchange *ex, const struct route_answer *
 /* Passes a complete request to its handler. */
 void exchange_dispatch(struct http_exchange *ex);
 
-/* http_memory.c */
+/* memory.c */
 void memory_hold_reply(struct http_conn *c, struct http_reply *reply);
 void memory_release_reply(struct http_conn *c, struct http_reply *reply);
 /* Recounts the memory of the connection's requests. */

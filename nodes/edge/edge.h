@@ -1,33 +1,33 @@
 /* Internals of the edge role: every node answers viewers from its own view and store.
  *
- *   edge.c             start and stop, routes, reactions to view changes
- *   edge_path.c        URLs and queries
- *   edge_live.c        live playlists: rendered once per state for all viewers, blocking requests
- *   edge_master.c      the live master playlist
- *   edge_variants.c    order and groups of the renditions in any master playlist
- *   instant.c          instant mode
- *   edge_aligned.c     lower renditions of whole broadcasts, beside the source
- *   edge_vod.c         master playlists of whole broadcasts, the last window of an ended one
- *   edge_timeline.c    media playlists of whole broadcasts
- *   edge_media.c       init segments, segments, parts, thumbnails
- *   edge_clip.c        playlists and lists of clips
- *   edge_movies.c      posters and MP4 indexes of clips, made on demand
- *   edge_download.c    MP4 files
- *   edge_overview.c    chapters, cuts and chat activity of a broadcast
- *   edge_streams.c     /api/streams
- *   edge_categories.c  /api/categories
- *   edge_api.c         /api/channels/<channel>/broadcasts
- *   edge_json.c        objects of these answers
- *   edge_profiles.c    what accounts say about live channels
- *   edge_kept.c        rendered answers
- *   edge_static.c      files of the page
- *   edge_address.c     addresses of the page, and the site's URL
- *   edge_page.c        the page for each address
- *   edge_subject.c     what it is about
- *   edge_page_head.c   its title, preview, first data, and text without scripts
- *   edge_oembed.c      /api/oembed
- *   edge_feed.c        /<channel>/feed.atom
- *   edge_text.c        text of users in HTML, XML and URLs
+ *   edge.c                 start and stop, routes, reactions to view changes
+ *   hls/path.c             URLs and queries
+ *   hls/live.c             live playlists, rendered once per state; blocking requests
+ *   hls/master.c           the live master playlist
+ *   hls/variants.c         order and groups of the renditions in any master playlist
+ *   hls/aligned.c          lower renditions of whole broadcasts, beside the source
+ *   hls/vod.c              master playlists of whole broadcasts, the last window of an ended one
+ *   hls/timeline.c         media playlists of whole broadcasts
+ *   hls/media.c            init segments, segments, parts, thumbnails
+ *   hls/clip.c             playlists and lists of clips
+ *   hls/movies.c           posters and MP4 indexes of clips, made on demand
+ *   hls/download.c         MP4 files
+ *   instant/               instant mode
+ *   listings/overview.c    chapters, cuts and chat activity of a broadcast
+ *   listings/streams.c     /api/streams
+ *   listings/categories.c  /api/categories
+ *   listings/broadcasts.c  /api/channels/<channel>/broadcasts
+ *   listings/json.c        objects of these answers
+ *   listings/profiles.c    what accounts say about live channels
+ *   listings/kept.c        rendered answers
+ *   site/static.c          files of the page
+ *   site/address.c         addresses of the page, and the site's URL
+ *   site/page.c            the page for each address
+ *   site/subject.c         what it is about
+ *   site/page_head.c       its title, preview, first data, and text without scripts
+ *   site/oembed.c          /api/oembed
+ *   site/feed.c            /<channel>/feed.atom
+ *   site/text.c            text of users in HTML, XML and URLs
  *
  * All on the front loop. */
 #ifndef NODES_EDGE_H

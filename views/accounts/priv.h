@@ -25,13 +25,13 @@ struct account_fold {
 /* Sets *ret. On failure the verdict has the reason, or the return value. */
 int account_user_require(struct account_fold *f, const char *name, struct account_user *ret);
 
-/* --- accounts_tokens.c --- */
+/* --- tokens.c --- */
 int account_fold_token_issue(struct account_fold *f, const Weir__TokenIssue *m);
 int account_fold_token_revoke(struct account_fold *f, const Weir__TokenRevoke *m);
 int account_fold_sessions_end(struct account_fold *f, const Weir__SessionsEnd *m);
 int account_revoke_all(struct account_fold *f, struct account_user *user);
 
-/* --- accounts_roles.c, accounts_follow.c, accounts_invites.c --- */
+/* --- roles.c, follow.c, invites.c --- */
 int account_fold_role_set(struct account_fold *f, const Weir__RoleSet *m);
 int account_fold_follow_set(struct account_fold *f, const Weir__FollowSet *m);
 int account_unfollow_all(struct account_fold *f, const char *user);

@@ -23,7 +23,7 @@
  *   'p' room user                   ChatStanding
  *   'o' room u64 topic u64 partition   u64 number of the newest copy from that outbox
  *
- * From rules level 7 on (chat_replay.c):
+ * From rules level 7 on (replay.c):
  *
  *   'a' room u64 offset             an item for replays that is no longer among the newest
  *   't' room u64 ms u64 offset      (empty) index of the items for replays

@@ -7,7 +7,7 @@
  * - the same user sent the same nonce within the kept history (VERDICT_DUPLICATE);
  * - it comes sooner after its author's last one than the room's slow mode allows (VERDICT_SLOW; not
  *   the owner's);
- * - another setting of the room forbids it (chat_settings.h);
+ * - another setting of the room forbids it (settings.h);
  * - it comes too fast (VERDICT_RATE): GCRA on append time, one message per CHAT_RATE_MS with a
  *   tolerance of CHAT_BURST messages. The tolerance absorbs jitter between a gateway's clock and
  *   the partition's. A user on several gateways still gets one user's rate.
@@ -58,7 +58,7 @@ enum {
     CHAT_GIFTER = 4,
     CHAT_DIGESTED = 8, /* written while messages had to be unique */
     CHAT_FOLLOWED = 16,
-    CHAT_REPLAYED = 32, /* kept permanently (chat_replay.h) */
+    CHAT_REPLAYED = 32, /* kept permanently (replay.h) */
 };
 
 /* Extra data for listeners of VIEW_CHAT. */

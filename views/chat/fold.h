@@ -50,19 +50,19 @@ static inline int chat_refuse(struct chat_fold *f, enum verdict verdict, int64_t
 CHAT_RECORD_MAP(X)
 #undef X
 
-/* --- chat_keep.c */
+/* --- keep.c */
 /* Makes `r` the room's event at this offset, with the outcome's badge and flags. */
 int chat_show(struct chat_fold *f, const Weir__ChatRecord *r);
 
-/* --- chat_replay.c */
+/* --- replay.c */
 /* Counts a shown record, and adds CHAT_REPLAYED if it stays. */
 int chat_replay_add(struct chat_fold *f, const Weir__ChatRecord *r, uint8_t *flags);
 
-/* --- chat_message.c */
+/* --- message.c */
 /* Takes a held message out of the queue. VERDICT_NOT_FOUND. */
 int chat_release(struct chat_fold *f, int64_t offset, Weir__ChatMessage **ret_message);
 
-/* --- chat_target.c. A target is what a moderator's record sets: a user's ban, a message's deletion,
+/* --- target.c. A target is what a moderator's record sets: a user's ban, a message's deletion,
  * a setting, the pin, or an entry of the policy. */
 void chat_target_name(const Weir__ChatRecord *r, char *out, size_t size);
 /* Describes the present state of r's target as a record of `by`, made at *ret_ms. */
@@ -72,7 +72,7 @@ int chat_target_get(struct chat_fold *f, const Weir__ChatRecord *r, const char *
 int chat_target_set(struct chat_fold *f, const Weir__ChatRecord *r, int64_t ms);
 int chat_ban_index(struct chat_fold *f, const char *user, bool banned);
 
-/* --- chat_undo.c */
+/* --- undo.c */
 /* Sets r's target so that it can be undone. */
 int chat_effect(struct chat_fold *f, const Weir__ChatRecord *r);
 /* Adds an entry to the moderation log. `user`: whose card shows it, or "". */

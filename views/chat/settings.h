@@ -1,6 +1,6 @@
 /* The settings of a room, and the rules that they impose on messages.
  *
- * A new chat mode is a row here and a row in chat_settings.c. The gateway, the command line and the
+ * A new chat mode is a row here and a row in settings.c. The gateway, the command line and the
  * page handle settings by name. Loop thread of the views. */
 #ifndef VIEWS_CHAT_SETTINGS_H
 #define VIEWS_CHAT_SETTINGS_H

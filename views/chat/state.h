@@ -72,7 +72,7 @@ int chat_action_put(struct fold_txn *txn, enum chat_list list, int64_t offset,
                     const Weir__ChatAction *action);
 int chat_contest_get(struct fold_txn *txn, const char *room, int64_t id,
                      Weir__ChatContest **ret_contest);
-/* Includes the payout of a prediction that has been decided (chat_contest.c). */
+/* Includes the payout of a prediction that has been decided (contest.c). */
 int chat_standing_get(struct fold_txn *txn, const char *room, const char *user,
                       Weir__ChatStanding **ret_standing);
 

@@ -1,4 +1,4 @@
-/* Stored state of the ledger view, for the fold (ledger.c) and the queries (ledger_query.c). Keys
+/* Stored state of the ledger view, for the fold (ledger.c) and the queries (query.c). Keys
  * of a partition (strings end with NUL; integers big endian):
  *
  *   'k' idempotency key     u64 offset of the entry that counted
@@ -10,7 +10,7 @@
  *   'p' plan                u64 version, u32 tier, u8 renews, u64 until ms, u64 ended ms,
  *                           u32 paid tier, u64 paid amount, currency
  *   'q' channel user        the plan that the user manages: see ledger_plan_of
- *   'n' channel u8 u64      u64 subscriptions that expire in a span of time: see ledger_count.c
+ *   'n' channel u8 u64      u64 subscriptions that expire in a span of time: see count.c
  *   'm' channel u32 month currency u8 line u8 tier
  *                           u64 count, u64 amount: what the channel earned in a month
  *   'c' channel u64 ms u64 offset   (empty) index of a channel's entries with money
@@ -39,7 +39,7 @@ int ledger_plan_put(struct fold_txn *txn, const char *channel, const char *user,
 int ledger_number_get(struct fold_txn *txn, char kind, const char *key, int64_t *ret_number);
 int ledger_number_put(struct fold_txn *txn, char kind, const char *key, int64_t number);
 
-/* Refunds, partial refunds and reversals (ledger_refund.c). */
+/* Refunds, partial refunds and reversals (refund.c). */
 struct ledger_target {
     struct ledger_entry entry;
     const Weir__LedgerRecord *booked; /* lives as long as the fold of the record */
@@ -52,14 +52,14 @@ int ledger_refund_judge(struct fold_txn *txn, const struct fold_record *record,
 int ledger_refund_book(struct fold_txn *txn, const struct fold_record *record,
                        const struct ledger_target *target, struct ledger_entry *entry);
 
-/* Adds an entry to the channel's statement (ledger_statement.c). */
+/* Adds an entry to the channel's statement (statement.c). */
 int ledger_statement_add(struct fold_txn *txn, const struct fold_record *record,
                          const struct ledger_entry *entry);
-/* The record of a goal (ledger_goal.c); and money, which may count for it. */
+/* The record of a goal (goal.c); and money, which may count for it. */
 int ledger_goal_set(struct fold_txn *txn, const Weir__LedgerRecord *m);
 int ledger_goal_add(struct fold_txn *txn, const Weir__LedgerRecord *m);
 
-/* What a record does to its subscription (ledger_subs.c); the result is in *ret_sub. */
+/* What a record does to its subscription (subs.c); the result is in *ret_sub. */
 int ledger_sub_grant(struct fold_txn *txn, const struct fold_record *record,
                      struct ledger_sub *ret_sub);
 int ledger_sub_pay(struct fold_txn *txn, const struct fold_record *record,

@@ -1,5 +1,5 @@
-/* Internals of the lifecycle view: lifecycle.c (the fold), lifecycle_state.c (memory and stored
- * values), lifecycle_query.c.
+/* Internals of the lifecycle view: lifecycle.c (the fold), state.c (memory and stored
+ * values), query.c.
  *
  * Keys of a partition (channel ends with NUL where something follows; numbers are big endian):
  *
@@ -9,12 +9,12 @@
  *   'r' channel broadcast8 rendition1         a rendition, as it was last started
  *   'd' channel broadcast8 rendition1 init4   one of its init segments
  *   's' channel broadcast8 rendition1 msn8    a segment with its parts
- *   'i' channel broadcast8                    title and viewers of a broadcast (lifecycle_info.c)
+ *   'i' channel broadcast8                    title and viewers of a broadcast (info.c)
  *
- * More keys are in recording_priv.h.
+ * More keys are in views/recording/priv.h.
  *
  * Values start with a version byte, strings end with NUL; each layout is beside its encoder in
- * lifecycle_state.c. */
+ * state.c. */
 #ifndef VIEWS_LIFECYCLE_PRIV_H
 #define VIEWS_LIFECYCLE_PRIV_H
 
@@ -50,18 +50,18 @@ struct view_key lifecycle_key_channel(const char *channel);
 /* 'b', 'n', or the prefix of 'r', 'd', 's'; `channel` is valid. */
 struct view_key lifecycle_key_broadcast(char kind, const char *channel, uint64_t number);
 
-/* --- lifecycle_delete.c: a verdict, or (negative) an error --- */
+/* --- delete.c: a verdict, or (negative) an error --- */
 struct Weir__BroadcastDelete;
 int lifecycle_fold_delete(struct lifecycle_fold *f, const struct Weir__BroadcastDelete *m);
 /* Of a deleted broadcast without clips. */
 int lifecycle_drop_segments(struct lifecycle_fold *f, uint64_t id);
 
-/* --- lifecycle_info.c: the same --- */
+/* --- info.c: the same --- */
 struct Weir__BroadcastInfo;
 int lifecycle_fold_info(struct fold_txn *txn, const char *channel,
                         const struct Weir__BroadcastInfo *m, int64_t append_ms);
 
-/* --- lifecycle_viewers.c: pure. Times count from the broadcast's start --- */
+/* --- viewers.c: pure. Times count from the broadcast's start --- */
 void lifecycle_viewers_init(struct lifecycle_viewers *v);
 /* Repeats the newest figure up to that time. */
 void lifecycle_viewers_extend(struct lifecycle_viewers *v, int64_t at_ms);

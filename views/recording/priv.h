@@ -1,10 +1,10 @@
 /* Shared by the files of recordings. Folds return a verdict, or a negative error of the store.
  *
  *   'e' channel broadcast8            a recording with cuts, clips or tasks (recording.c)
- *   'p' channel broadcast8 msn8       a picture (recording_marks.c)
+ *   'p' channel broadcast8 msn8       a picture (marks.c)
  *   'm' channel broadcast8 position8  a chapter: title, category
  *   'h' channel broadcast8 piece8     an object: a piece of the export's index
- *   'k' channel clip8                 a clip (recording_clip.c)
+ *   'k' channel clip8                 a clip (clip.c)
  *   'o' channel offset8               be64 clip: the order of a channel's clips
  *   'u' channel user                  be64 day * (CLIPS_PER_DAY + 1) + clips on that day
  *   'l' channel                       ChannelLimits
@@ -42,7 +42,7 @@ static inline int recording_verdict(int rc)
     return rc == WEIR_ENOTFOUND ? VERDICT_NOT_FOUND : rc;
 }
 
-/* --- recording_seek.c --- */
+/* --- seek.c --- */
 struct recording_row recording_row_of(const struct lifecycle_segment *s);
 int recording_read_segment(const struct recording *r, uint32_t rendition, int64_t msn,
                            struct lifecycle_segment **ret_segment);
@@ -52,7 +52,7 @@ int recording_row(const struct recording *r, uint32_t rendition, int64_t msn,
 int recording_span_bytes(struct recording *r, const struct recording_span *span,
                          int64_t *ret_bytes);
 
-/* --- recording_cut.c --- */
+/* --- cut.c --- */
 int recording_fold_cut(struct lifecycle_fold *f, const Weir__BroadcastCut *m);
 /* Sets `removed`, and clears the nodes of a moved segment. */
 int recording_apply(const struct recording *r, uint32_t rendition, struct lifecycle_segment *s);
@@ -65,7 +65,7 @@ int recording_on_claim(struct lifecycle_fold *f);
 /* 1: this segment of the live source is cut, or will be. */
 int recording_cuts_msn(struct lifecycle_fold *f, int64_t msn);
 
-/* --- recording_marks.c --- */
+/* --- marks.c --- */
 int recording_add_picture(struct lifecycle_fold *f, const struct lifecycle_thumbnail *t);
 int recording_decode_picture(const uint8_t *value, size_t len, struct lifecycle_thumbnail *ret,
                              bool *ret_optional);
@@ -74,7 +74,7 @@ int recording_last_picture(const struct recording *r, int64_t msn, struct lifecy
 int recording_drop_pictures(struct recording *r, int64_t from_msn, int64_t to_msn);
 int recording_add_chapter(struct fold_txn *txn, const char *channel, const Weir__BroadcastInfo *m);
 
-/* --- recording_clip.c --- */
+/* --- clip.c --- */
 int recording_fold_clip(struct lifecycle_fold *f, const Weir__ClipCreate *m);
 int recording_fold_clip_delete(struct lifecycle_fold *f, const Weir__ClipDelete *m);
 /* Shortens or deletes the clips that start in a cut. */
@@ -82,7 +82,7 @@ int recording_cut_clips(struct recording *r, const struct recording_span *cut);
 /* 1: a clip has the segment that starts at this time. */
 int recording_in_clip(const struct recording *r, int64_t us);
 
-/* --- recording_limits.c --- */
+/* --- limits.c --- */
 int recording_fold_limits(struct lifecycle_fold *f, const Weir__ChannelLimits *m);
 int recording_limits_get(struct fold_txn *txn, const char *channel,
                          Weir__ChannelLimits *ret_limits);
@@ -90,7 +90,7 @@ int recording_limits_put(struct fold_txn *txn, const char *channel,
                          const Weir__ChannelLimits *limits);
 int recording_note_removal(struct lifecycle_fold *f, uint64_t broadcast);
 
-/* --- recording_task.c --- */
+/* --- task.c --- */
 int recording_fold_task(struct lifecycle_fold *f, const Weir__TaskStep *m);
 int recording_request(struct recording *r, enum task_kind kind, bool erases);
 /* The export is outdated from this offset on. One that is being made starts again. */

@@ -60,7 +60,7 @@ void recording_close(struct recording *r);
 /* True once the channel's partition accepts the records of this header. */
 bool recording_supported(const struct views *views, const char *channel);
 
-/* --- Positions (recording_seek.c) --- */
+/* --- Positions (seek.c) --- */
 
 enum recording_axis { RECORDING_US, RECORDING_POSITION, RECORDING_BYTE, RECORDING_APPEND_MS };
 /* The source's first segment that ends after `value`, else its last one. */
@@ -82,7 +82,7 @@ bool recording_next_kept(const struct recording *r, struct recording_span *rest,
 struct recording_point recording_kept(const struct recording *r, struct recording_span span);
 bool recording_is_cut(const struct recording *r, int64_t position_ms);
 
-/* --- Pictures and chapters (recording_marks.c) --- */
+/* --- Pictures and chapters (marks.c) --- */
 
 /* The last picture up to that position. A position in a cut has none. */
 int recording_picture(struct recording *r, int64_t position_ms,
@@ -92,7 +92,7 @@ typedef int (*recording_chapter_cb)(void *data, int64_t position_ms, const char 
 /* Newest first. */
 int recording_chapters(struct recording *r, recording_chapter_cb cb, void *data);
 
-/* --- Clips (recording_clip.c) --- */
+/* --- Clips (clip.c) --- */
 
 #define CLIP_MS_MIN       5000
 #define CLIP_MS_MAX       60000
@@ -113,7 +113,7 @@ typedef int (*clip_cb)(void *data, const struct clip *clip);
 int clips_before(struct views *views, const char *channel, int64_t offset, clip_cb cb, void *data);
 bool clip_title_valid(const char *title);
 
-/* --- Limits and removals (recording_limits.c) --- */
+/* --- Limits and removals (limits.c) --- */
 
 enum { LIMIT_DAYS = 1 << 1, LIMIT_MIB = 1 << 2, LIMIT_QUOTA = 1 << 3, LIMIT_CLIPS = 1 << 4 };
 int recording_limits(struct views *views, const char *channel, Weir__ChannelLimits *ret_limits);
@@ -123,7 +123,7 @@ typedef int (*recording_removal_cb)(void *data, int64_t ms, const char *channel,
 int recording_removals(struct views *views, uint32_t partition, int64_t from_ms,
                        recording_removal_cb cb, void *data);
 
-/* --- Files (recording_files.c) --- */
+/* --- Files (files.c) --- */
 
 /* 1: the file of the broadcast's folder will never be needed again; 0: keep it. The answer is safe
  * on a view that lags behind. */
@@ -133,7 +133,7 @@ typedef int (*recording_name_cb)(void *data, const char *channel, uint64_t broad
 /* The partition's broadcasts that may have such files, except for those of lifecycle_deleted. */
 int recordings_edited(struct views *views, uint32_t partition, recording_name_cb cb, void *data);
 
-/* --- Tasks (recording_task.c) --- */
+/* --- Tasks (task.c) --- */
 
 #define EXPORT_PIECE_BYTES (1u << 20)
 /* The task belongs to `r`. */

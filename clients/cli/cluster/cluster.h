@@ -6,13 +6,13 @@
 
 int cluster_certs(int argc, char **argv);
 
-/* cluster_change.c: add, drain, remove, balance. */
+/* change.c: add, drain, remove, balance. */
 int cluster_run_add(int argc, char **argv);
 int cluster_run_drain(int argc, char **argv);
 int cluster_run_remove(int argc, char **argv);
 int cluster_run_balance(int argc, char **argv);
 
-/* cluster_media.c: do the other nodes have replicas of a drained node's media? */
+/* media.c: do the other nodes have replicas of a drained node's media? */
 struct cluster_media {
     bool log_end_known;
     int64_t log_end; /* end of the log at the first check */

@@ -1,4 +1,4 @@
-/* Arguments of `weir log consume`. log_consume.c reads partitions; log_consume_group.c is a member
+/* Arguments of `weir log consume`. consume.c reads partitions; consume_group.c is a member
  * of a consumer group. */
 #ifndef CLIENTS_CLI_LOG_CONSUME_H
 #define CLIENTS_CLI_LOG_CONSUME_H

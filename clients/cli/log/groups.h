@@ -1,4 +1,4 @@
-/* weir log groups: log_groups.c lists groups; log_groups_change.c changes a group's offsets, which
+/* weir log groups: groups.c lists groups; groups_change.c changes a group's offsets, which
  * requires that it has no members. */
 #ifndef CLIENTS_CLI_LOG_GROUPS_H
 #define CLIENTS_CLI_LOG_GROUPS_H

@@ -1,4 +1,4 @@
-/* Shared by search_index.c, which changes the index, and search_query.c, which reads it. */
+/* Shared by index.c, which changes the index, and query.c, which reads it. */
 #ifndef NODES_API_SEARCH_INDEX_PRIV_H
 #define NODES_API_SEARCH_INDEX_PRIV_H
 

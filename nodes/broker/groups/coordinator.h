@@ -2,9 +2,9 @@
  * groups whose names hash to it (proto/groups.proto). docs/reference/protocol.md describes the
  * requests.
  *
- * Committed offsets are records. Every replica folds them continuously (group_view.h), so a new
+ * Committed offsets are records. Every replica folds them continuously (view.h), so a new
  * leader answers as soon as it may propose, with everything that its predecessors acknowledged.
- * Members and their partitions (group_state.h) are soft state: lost with the leadership, and
+ * Members and their partitions (state.h) are soft state: lost with the leadership, and
  * restored from the members' polls. Loop thread only. */
 #ifndef NODES_BROKER_GROUPS_COORDINATOR_H
 #define NODES_BROKER_GROUPS_COORDINATOR_H

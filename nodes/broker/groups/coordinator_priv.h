@@ -1,6 +1,6 @@
 /* The coordinator's internals: coordinator.c (partitions of `groups`, folding, members, timeouts),
- * group_requests.c (requests of consumers), group_describe.c (requests of operators) and
- * group_expire.c (offsets of abandoned groups). */
+ * requests.c (requests of consumers), describe.c (requests of operators) and
+ * expire.c (offsets of abandoned groups). */
 #ifndef NODES_BROKER_GROUPS_COORDINATOR_PRIV_H
 #define NODES_BROKER_GROUPS_COORDINATOR_PRIV_H
 
@@ -29,7 +29,7 @@ struct groups_part {
     uint32_t n_states;
     uint64_t expire_at_ns;
     struct group_commits commits;
-    bool expiring; /* a batch of group_expire.c is in flight */
+    bool expiring; /* a batch of expire.c is in flight */
 };
 
 struct coordinator {
@@ -55,10 +55,10 @@ void part_member_leave(struct groups_part *part, struct membership *m);
 void part_member_refuse(struct groups_part *part, struct membership *m, int code);
 uint32_t coordinator_topic_partitions(const struct coordinator *co, const char *topic);
 
-/* group_requests.c. The partition that coordinates the group; NULL: the request was refused. */
+/* requests.c. The partition that coordinates the group; NULL: the request was refused. */
 struct groups_part *groups_part_for(struct conn *c, const struct frame *frame, const char *group);
 
-/* group_expire.c */
+/* expire.c */
 void part_expire(struct groups_part *part, uint64_t now_ns);
 
 #endif

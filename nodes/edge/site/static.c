@@ -1,6 +1,6 @@
 /* Files of the built page (node.web). Those with a hash in their name (below /assets/) are kept in
  * memory, and permanently cached by browsers. The others are small and read for each request, so
- * that a new build shows at once. index.html: edge_page.c. */
+ * that a new build shows at once. index.html: page.c. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -61,7 +61,7 @@ static bool starts_with(const char *s, const char *prefix)
     return strncmp(s, prefix, strlen(prefix)) == 0;
 }
 
-/* A path without a dot in its last name is an address of the page (edge_address.h), and any text is
+/* A path without a dot in its last name is an address of the page (address.h), and any text is
  * one below /category/. */
 bool edge_static_file(const char *path, char *ret_name, unsigned size)
 {
