@@ -17,6 +17,8 @@ const quietly = (...argv) => {
 };
 const CHUNK = 1 << 20;
 const SECTOR = 512;
+// ext4 writes its superblock in place, and does not mount when only one of its two sectors has arrived.
+const SUPERBLOCK_AT = 1024;
 
 export class PowerDisk {
   /** Mounts the disk at `at`; only root may. `folder` becomes a tmpfs. */
@@ -92,10 +94,11 @@ export class PowerDisk {
       readSync(fa, a, 0, CHUNK, at);
       readSync(fb, b, 0, CHUNK, at);
       if (!a.equals(b)) {
-        for (let s = 0; s < CHUNK; s += SECTOR) {
-          if (a.compare(b, s, s + SECTOR, s, s + SECTOR) === 0) continue;
+        for (let s = 0, end; s < CHUNK; s = end) {
+          end = s + (at + s === SUPERBLOCK_AT ? 2 * SECTOR : SECTOR);
+          if (a.compare(b, s, end, s, end) === 0) continue;
           differ++;
-          if (Math.random() < keeps) b.copy(a, s, s, s + SECTOR);
+          if (Math.random() < keeps) b.copy(a, s, s, end);
         }
       }
       readSync(out, now, 0, CHUNK, at);
