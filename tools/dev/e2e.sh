@@ -8,12 +8,12 @@ root_mounted "$@"
 cd "$(dirname "$(readlink -f "$0")")/../../tests/e2e"
 
 # The longest files begin first, so that the lanes end together.
-LONG=(page/site release/upgrade recordings/rewind cluster/faults page/page chat/moderation
-    accounts/notifications media/ladder log/compaction log/repair recordings/erasure
-    recordings/bucket media/instant log/stuck_disk release/install release/packages)
+LONG=(page/site release/upgrade recordings/rewind log/repair cluster/faults recordings/erasure
+    release/packages cluster/cluster chat/moderation page/page accounts/notifications log/shards
+    log/stuck_disk log/compaction release/install recordings/bucket cluster/commands log/power)
 
 place=()
-lanes=${WEIR_E2E_LANES:-2}
+lanes=${WEIR_E2E_LANES:-3}
 if [ "$(id -u)" -eq 0 ] && unshare -mn true 2>/dev/null; then
     # shellcheck disable=SC2016 # the inner shell expands it
     place=(unshare -mn sh -c 'ip link set lo up && exec "$@"' place)
