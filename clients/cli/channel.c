@@ -197,7 +197,13 @@ static void print_values(const json_t *answer)
     json_object_foreach(json_object_get(answer, "settings"), name, value)
     {
         const char *text = json_is_true(value) ? "on" : "off";
-        printf("%-15s %s\n", name, json_is_string(value) ? json_string_value(value) : text);
+        text = json_is_string(value) ? json_string_value(value) : text;
+        for (const char *label = name; label != NULL;) {
+            int n = (int)strcspn(text, "\n");
+            printf("%-15s %.*s\n", label, n, text);
+            label = text[n] == '\n' ? "" : NULL;
+            text += n + (label != NULL);
+        }
     }
 }
 
@@ -213,7 +219,7 @@ static int channel_set(int argc, char **argv)
     struct admin_args a = {.n_words_wanted = 3};
     int rv = admin_parse(&a, "NAME SETTING VALUE",
                          "Change a setting that `weir channel get` lists. An empty VALUE restores "
-                         "the default.",
+                         "the default. Write -- before a VALUE that begins with a dash.",
                          argc, argv);
     if (rv != CLI_OK) {
         return rv;

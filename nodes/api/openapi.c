@@ -67,7 +67,9 @@ static void put_members(const struct endpoint *e, json_t *operation, json_t *par
     if (e->takes[0] == '(') {
         (void)json_object_set_new(operation, "requestBody",
                                   json_pack("{s:{s:{}}}", "content", "image/*"));
-        return;
+        takes += strcspn(takes, ",");
+        takes += strspn(takes, ", ");
+        query = true;
     }
     json_t *properties = json_object(), *required = json_array();
     if (strcmp(takes, "SETTING?") == 0) {
@@ -121,9 +123,10 @@ static void put_endpoint(const struct endpoint *e, json_t *paths)
                   "$ref", "#/components/responses/Error");
     put_members(e, operation, parameters);
     (void)json_object_set_new(operation, "parameters", parameters);
-    (void)json_object_set_new(
-        operation, "security",
-        e->right == API_ANYONE ? json_array() : json_pack("[{s:[]}, {s:[]}]", "session", "token"));
+    (void)json_object_set_new(operation, "security",
+                              e->right == API_ANYONE ? json_array()
+                                                     : json_pack("[{s:[]}, {s:[]}, {s:[]}]",
+                                                                 "session", "token", "secret"));
     json_t *item = json_object_getn(paths, (const char *)path.data, path.len);
     if (item == NULL) {
         item = json_object();
@@ -144,13 +147,14 @@ static void get_openapi(struct api_request *req)
             }
         }
     }
-    json_t *error = json_pack("{s:s, s:{s:{s:{s:s, s:{s:{s:s}, s:{s:s}}}}}}", "description",
-                              "the reason, for programs and for people", "content",
+    json_t *error = json_pack("{s:s, s:{s:{}, s:{s:{s:s, s:{s:{s:s}, s:{s:s}}}}}}", "description",
+                              "the reason, for programs and for people", "content", "text/plain",
                               "application/json", "schema", "type", "object", "properties", "error",
                               "type", "string", "message", "type", "string");
     json_t *schemes =
-        json_pack("{s:{s:s, s:s, s:s}, s:{s:s, s:s}}", "session", "type", "apiKey", "in", "cookie",
-                  "name", NODE_COOKIE, "token", "type", "http", "scheme", "bearer");
+        json_pack("{s:{s:s, s:s, s:s}, s:{s:s, s:s, s:s}, s:{s:s, s:s}}", "secret", "type",
+                  "apiKey", "in", "header", "name", "X-Weir-Secret", "session", "type", "apiKey",
+                  "in", "cookie", "name", NODE_COOKIE, "token", "type", "http", "scheme", "bearer");
     api_reply(req, 200,
               json_pack("{s:s, s:{s:s, s:s}, s:o, s:{s:o, s:{s:o}}}", "openapi", "3.1.0", "info",
                         "title", "Weir", "version", "1", "paths", paths, "components",

@@ -13,6 +13,9 @@
 static int normalise_ladder(const struct node *node, struct setting_value *value, struct error *err)
 {
     char names[CONFIG_LADDER_MAX], cluster[CONFIG_LADDER_MAX];
+    if (strcasecmp(value->text, "default") == 0) {
+        value->text[0] = '\0';
+    }
     if (config_ladder_parse(value->text, names, err) < 0) {
         return WEIR_EINVAL;
     }
@@ -31,6 +34,9 @@ static int normalise_languages(const struct node *node, struct setting_value *va
 {
     struct config_languages languages;
     (void)node;
+    if (strcasecmp(value->text, "none") == 0) {
+        value->text[0] = '\0';
+    }
     if (config_languages_parse(value->text, &languages, err) < 0) {
         return WEIR_EINVAL;
     }
@@ -43,7 +49,7 @@ const struct channel_setting channel_settings[] = {
      .own_record = PRIVATE_BODY(LADDER)},
     {"languages", SETTING_LINE, 1000, API_OWNER, .normalise = normalise_languages,
      .own_record = PRIVATE_BODY(LANGUAGES)},
-    {"placeholder", SETTING_FLAG, 100, API_OWNER, .own_record = PRIVATE_BODY(PLACEHOLDER)},
+    {"placeholder", SETTING_FLAG, 1, API_OWNER, .own_record = PRIVATE_BODY(PLACEHOLDER)},
     {"chat_rules", SETTING_TEXT, 1000, API_EDITOR, .is_public = true},
     {0},
 };
@@ -99,10 +105,10 @@ static bool is_valid(const struct channel_setting *s, const char *text)
     return characters <= s->characters_max;
 }
 
-static int normalise_flag(struct setting_value *value, struct error *err)
+static int parse_flag(const char *text, struct setting_value *value, struct error *err)
 {
     bool on = false;
-    if (value->text[0] != '\0' && !config_flag_parse(value->text, &on)) {
+    if (text[0] != '\0' && !config_flag_parse(text, &on)) {
         return error_set(err, WEIR_EINVAL, "expected on or off");
     }
     (void)snprintf(value->text, sizeof(value->text), "%s", on ? "1" : "");
@@ -112,14 +118,14 @@ static int normalise_flag(struct setting_value *value, struct error *err)
 int channel_setting_parse(const struct node *node, const struct channel_setting *s,
                           const char *text, struct setting_value *value, struct error *err)
 {
+    if (s->type == SETTING_FLAG) {
+        return parse_flag(text, value, err);
+    }
     if (strlen(text) > 2 * SETTING_BYTES_MAX || !copy_trimmed(text, value->text) ||
         !is_valid(s, value->text)) {
         return error_set(err, WEIR_EINVAL,
                          "expected up to %u characters, without control characters",
                          s->characters_max);
-    }
-    if (s->type == SETTING_FLAG) {
-        return normalise_flag(value, err);
     }
     if (s->type == SETTING_LINE) {
         for (char *end = value->text; (end = strchr(end, '\n')) != NULL;) {

@@ -41,7 +41,7 @@ struct endpoint {
      * (nodes/api/request.h). */
     void (*run)(struct api_request *req);
     /* Members of the body or the query; "?": optional. "": none. In parentheses: the body is a
-     * file. */
+     * file, and the others are in the query. */
     const char *takes;
     const char *about;
     /* Instead of `run`, for anyone. Without both, the row describes what another route serves. */

@@ -137,8 +137,15 @@ static const struct endpoint endpoints[] = {
         "/api/oembed", edge_api_oembed, "url, maxwidth?, maxheight?, format?",
         "how to embed the channel, broadcast or clip at that address; format `json` or `xml`"),
     PUBLIC_GET("/NAME/feed.atom", edge_feed, "", "broadcasts of a channel as an Atom feed"),
-    /* serve_hls; playlists name the other paths. */
+    /* serve_hls */
     PUBLIC_GET("/hls/NAME/master.m3u8", NULL, "", "the live broadcast"),
+    PUBLIC_GET("/hls/NAME/QUALITY.m3u8", NULL, "_HLS_msn?, _HLS_part?, _HLS_skip?",
+               "one of its qualities"),
+    PUBLIC_GET("/hls/NAME/split/QUALITY.m3u8", NULL, "", "the same without sound"),
+    PUBLIC_GET("/hls/NAME/vod/ID/QUALITY.m3u8", NULL, "", "one quality of a broadcast"),
+    PUBLIC_GET("/hls/NAME/ID/QUALITY/init-NUMBER.mp4", NULL, "", "an init segment"),
+    PUBLIC_GET("/hls/NAME/ID/QUALITY/seg-NUMBER.m4s", NULL, "", "a segment"),
+    PUBLIC_GET("/hls/NAME/ID/QUALITY/part-NUMBER.PART.m4s", NULL, "", "a part of a segment"),
     PUBLIC_GET("/hls/NAME/QUALITY.ws", NULL, "", "one quality in instant mode, as a WebSocket"),
     PUBLIC_GET("/hls/NAME/thumb.jpg", NULL, "", "a picture of the live broadcast"),
     PUBLIC_GET("/hls/NAME/vod/ID.m3u8", NULL, "", "a broadcast from its start"),

@@ -129,7 +129,7 @@ static void get_emote(struct api_request *req)
 const struct endpoint api_emotes[] = {
     API_ROW("GET", "/api/channels/NAME/emotes/ID", API_ANYONE, get_emote, "",
             "the emote ID as WebP"),
-    API_ROW("PUT", "/api/channels/NAME/emotes/ID", API_OWNER, put_emote, "(picture)",
+    API_ROW("PUT", "/api/channels/NAME/emotes/ID", API_OWNER, put_emote, "(picture), tier?",
             "adds or replaces an emote; with ?tier=1 to 3 it is for subscribers"),
     API_ROW("DELETE", "/api/channels/NAME/emotes/ID", API_OWNER, delete_emote, "", "removes it"),
     {0},

@@ -94,18 +94,28 @@ static void get_stream_settings(struct api_request *req)
 
 /* --- Changing --- */
 
-static void parse_member(struct api_request *req, const struct channel_setting *s,
+/* Only in /settings, a flag may also be a text, and null is the default. False: the member may be
+ * sent, but not stored. */
+static bool parse_member(struct api_request *req, const struct channel_setting *s,
                          struct setting_value *value)
 {
+    bool is_generic = strcmp(req->endpoint->takes, "SETTING?") == 0;
+    struct setting_value stored;
     const char *text = "";
     struct error err = {0};
-    if (s->type != SETTING_FLAG || json_is_string(json_object_get(req->body, s->name))) {
-        text = api_text(req, s->name, NULL);
+    if (s->type != SETTING_FLAG ||
+        (is_generic && json_is_string(json_object_get(req->body, s->name)))) {
+        text = api_text(req, s->name, is_generic ? "" : NULL);
     } else if (api_flag(req, s->name, false)) {
         text = "on";
     }
     value->by_operator = req->who.role == ACCOUNT_OPERATOR;
     int rc = channel_setting_parse(req->node, s, text, value, &err);
+    channel_setting_get(req->node, s, req->name, &stored);
+    if (!api_has_right(req, s->right) &&
+        strcmp(s->type == SETTING_FLAG ? value->text : text, stored.text) == 0) {
+        return false;
+    }
     if (!api_has_right(req, s->right)) {
         api_error(req, 403, "forbidden", "%s: it needs the role '%s'", s->name,
                   api_right_name(s->right));
@@ -117,6 +127,7 @@ static void parse_member(struct api_request *req, const struct channel_setting *
         api_error(req, 503, "unavailable", "%s: this works once all nodes run this version",
                   s->name);
     }
+    return !req->answered;
 }
 
 static void store(struct api_request *req, const struct channel_setting *s,
@@ -141,12 +152,13 @@ static void put_settings(struct api_request *req)
             api_error(req, 400, "malformed", "%.40s: there is no such setting", name);
             return;
         }
-        parse_member(req, s, &value);
+        (void)parse_member(req, s, &value);
     }
     json_object_foreach(req->body, name, member)
     {
-        parse_member(req, channel_setting_find(name), &value);
-        store(req, channel_setting_find(name), &value);
+        if (parse_member(req, channel_setting_find(name), &value)) {
+            store(req, channel_setting_find(name), &value);
+        }
     }
     API_STEPS(req, get_settings);
 }
@@ -156,8 +168,7 @@ static void put_one(struct api_request *req)
 {
     const struct channel_setting *s = channel_setting_find(strrchr(req->endpoint->path, '/') + 1);
     struct setting_value value;
-    parse_member(req, s, &value);
-    if (api_find_channel(req, NULL)) {
+    if (parse_member(req, s, &value) && api_find_channel(req, NULL)) {
         api_prepare(req, 200, json_pack("{s:o}", s->name, value_json(s, &value)));
         store(req, s, &value);
     }

@@ -53,8 +53,7 @@ test('a viewer sees the rules before the first message, and again after a change
   assert.equal(await shown.count(), 0);
 
   await setRules('mara', 'English only');
-  await page.reload();
-  await page.getByText('Points:').waitFor();
+  await box.blur();
   await box.pressSequentially('Hello again');
   assert.equal(await shown.locator('p').innerText(), 'English only');
 });
@@ -78,8 +77,9 @@ test('settings take texts as people type them, and refuse others without a chang
   const editor = await account(cluster, 'editor');
   await owner.must('role', { user: 'editor', role: 'editor' });
   assert.equal((await put(editor, { placeholder: false })).status, 403);
+  await cluster.cli('channel', 'set', 'noor', 'languages', 'None');
   const changed = await until('the right', async () => {
-    const answer = await put(editor, { chat_rules: 'é'.repeat(1000) });
+    const answer = await put(editor, { placeholder: true, chat_rules: 'é'.repeat(1000) });
     return answer.status === 200 && answer.settings.placeholder && answer;
   });
   assert.equal(changed.settings.chat_rules.length, 1000);

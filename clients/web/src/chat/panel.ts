@@ -21,6 +21,7 @@ import { refusalText, RoomState } from './state';
 
 const TROUBLE_MS = 6000;
 const ECHO_MS = 500;
+const RULES_MS = 60_000; // for somebody who never leaves the message box
 
 export interface PanelOptions {
   /** Links in the head: to the moderators' page and to a window with the chat alone. */
@@ -47,6 +48,7 @@ export class ChatPanel {
   private readonly dialogs = h('div');
   private readonly rules = h('div', { class: 'above-box' });
   private readonly shield = h('a', { class: 'ib', hidden: true, 'aria-label': t.moderate, title: t.moderate }, icon('shield'));
+  private rulesAt = 0;
   private owner = '';
   private begins: number | undefined; // events up to here are history
   private user: string | undefined;
@@ -81,7 +83,7 @@ export class ChatPanel {
       h('header', {}, h('h2', { class: 'grow' }, t.chat), this.status, options.links && this.shield, options.links && out),
       this.lines.element, this.trouble, this.moderation.notice, this.rules, this.compose.element, this.moderation.dialog, this.dialogs);
     this.compose.element.addEventListener('focusin', () => this.showRules());
-    this.compose.element.addEventListener('input', () => this.showRules());
+    this.compose.element.addEventListener('input', () => { if (Date.now() - this.rulesAt > RULES_MS) this.showRules(); });
     render(createElement(Board, { room: state, followsRaids: options.links === true }), this.board);
     render(createElement(Dialogs, { room: state, hasCards: options.hasCards === true, report: this.report,
       insert: (text) => this.compose.insert(text), announce: (text) => this.send(`/announce ${text}`) }), this.dialogs);
@@ -140,11 +142,12 @@ export class ChatPanel {
 
   private showRules(): void {
     if (this.user === undefined) return;
+    this.rulesAt = Date.now();
     const close = () => {
       render(null, this.rules);
       this.compose.element.querySelector('textarea')?.focus();
     };
-    render(createElement(UnreadRules, { room: this.state, user: this.user, close }), this.rules);
+    render(createElement(UnreadRules, { room: this.state, user: this.user, turn: this.rulesAt, close }), this.rules);
   }
 
   private send(typed: string, replyTo?: number): void {

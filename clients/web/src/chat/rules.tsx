@@ -6,8 +6,10 @@ import { t } from '../text';
 import type { InRoom } from './hooks';
 import type { RoomState } from './state';
 
-function useRules(room: RoomState): string {
-  const known = useLoaded(() => channel(room.name), room.name).value;
+/** They are loaded again when `turn` changes. */
+function useRules(room: RoomState, turn = 0): string {
+  const key = `${room.name} ${turn}`;
+  const known = useLoaded(() => channel(room.name), key, 0, undefined, true).value;
   return String(known?.settings?.chat_rules ?? '');
 }
 
@@ -18,15 +20,21 @@ export function Rules({ room }: InRoom) {
 
 function Text({ rules }: { rules: string }) {
   return (
-    <section class="rules" aria-label={t.chatRules} tabIndex={0}>
+    <section class="rules" aria-label={t.chatRules}>
       <h3>{t.chatRules}</h3>
-      <p dir="auto">{rules}</p>
+      <p>{rules}</p>
     </section>
   );
 }
 
-export function UnreadRules({ room, user, close }: InRoom & { user: string; close(): void }) {
-  const rules = useRules(room);
+interface Props extends InRoom {
+  user: string;
+  turn: number;
+  close(): void;
+}
+
+export function UnreadRules({ room, user, turn, close }: Props) {
+  const rules = useRules(room, turn);
   const key = `rules.${user}.${room.name}`;
   if (rules === '' || recall(key) === rules) return null;
   const accept = () => {

@@ -1,4 +1,5 @@
 // A form for the channel's settings that have none of their own. The node names the fields.
+import { useId } from 'preact/hooks';
 import { useLoaded } from '../app/hooks';
 import { toast } from '../app/toast';
 import { ask, type ChannelSettings } from '../net/api';
@@ -18,6 +19,7 @@ interface Described {
 
 function Input({ field, value }: { field: SettingField; value: string | boolean | undefined }) {
   const { name, type, max } = field;
+  const id = useId();
   const { label, hint } = t.channelSettings[name] ?? { label: name, hint: '' };
   if (type === 'flag') {
     return (
@@ -27,13 +29,31 @@ function Input({ field, value }: { field: SettingField; value: string | boolean 
       </label>
     );
   }
-  const input = { name, maxLength: max, dir: 'auto', defaultValue: String(value ?? '') } as const;
+  const input = {
+    id,
+    name,
+    dir: 'auto',
+    defaultValue: String(value ?? ''),
+    'aria-describedby': `${id}-hint`,
+  } as const;
+  // maxLength would cut pasted text without a word, and counts an emoji twice.
+  const check = ({
+    currentTarget: box,
+  }: {
+    currentTarget: HTMLInputElement | HTMLTextAreaElement;
+  }) => box.setCustomValidity([...box.value.trim()].length > max ? t.atMostCharacters(max) : '');
   return (
-    <label class="field">
-      {label}
-      {type === 'text' ? <textarea rows={5} {...input} /> : <input {...input} />}
-      <span class="muted small">{hint}</span>
-    </label>
+    <div class="field">
+      <label for={id}>{label}</label>
+      {type === 'text' ? (
+        <textarea rows={5} onInput={check} {...input} />
+      ) : (
+        <input onInput={check} {...input} />
+      )}
+      <span class="muted small" id={`${id}-hint`}>
+        {hint} {t.atMostCharacters(max)}
+      </span>
+    </div>
   );
 }
 

@@ -69,7 +69,7 @@ export function Settings({ channel }: { channel: string }) {
   const answer = useSettings(channel);
   if (!answer) return <CardsLoading n={2} />;
   const fields = <SettingFields channel={channel} />;
-  if (!answer.ok) return <div class="stack wide-gap"><Problem why={answer} />{fields}</div>;
+  if (!answer.ok) return <div class="stack wide-gap">{answer.status !== 403 && <Problem why={answer} />}{fields}</div>;
   return (
     <div class="side">
       <div class="stack wide-gap"><Restream channel={channel} canEdit />{fields}</div>

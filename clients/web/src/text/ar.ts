@@ -136,6 +136,7 @@ export const ar: Texts = {
   channelSettings: {
     chat_rules: { label: 'قواعد الدردشة', hint: 'يراها المشاهدون قبل رسالتهم الأولى.' },
   },
+  atMostCharacters: (n: number) => `الحد الأقصى للأحرف: ${n}.`,
   soundTracks: 'المسارات الصوتية', trackLanguages: 'اللغات', trackLanguagesHint: 'إذا أرسل برنامج البث عدة مسارات: رمز لكل مسار، مثل ar, en',
   ifEncoderFails: 'إذا تعطّل برنامج البث', showPlaceholder: (s: number) => `اعرض صورة مؤقتة لمدة أقصاها ${s} ث`, backupServer: 'خادم برنامج البث الاحتياطي',
   backupText: 'يرسل برنامج بث ثانٍ إلى هنا بمفتاح البث نفسه. لا يراه المشاهدون إلا عند غياب الأول.', backupReady: 'برنامج البث الاحتياطي جاهز',

@@ -144,6 +144,7 @@ export const en = {
   channelSettings: {
     chat_rules: { label: 'Chat rules', hint: 'Viewers see them before their first message.' },
   } as Record<string, { label: string; hint: string }>,
+  atMostCharacters: (n: number) => `At most ${n} characters.`,
   soundTracks: 'Sound tracks', trackLanguages: 'Languages', trackLanguagesHint: 'If your encoder sends several tracks: one code for each, such as en, de, pt-BR.',
   ifEncoderFails: 'If your encoder fails', showPlaceholder: (s: number) => `Show a placeholder picture for up to ${s} seconds`, backupServer: 'Server for a backup encoder',
   backupText: 'A second encoder sends here with the same stream key. Viewers see it only while the first one is away.', backupReady: 'The backup encoder is ready',
