@@ -60,7 +60,7 @@ const hasKeysOf = (video, source) => source.keys.every((key) => video.keys.some(
 async function choose(page, name) {
   await page.locator('.player').hover();
   await page.getByLabel('Quality').click();
-  await page.getByRole('menuitemradio', { name, exact: true }).click();
+  await page.getByRole('menuitemradio', { name, exact: true }).click({ timeout: 120_000 }); // it is offered once its transcoder keeps up
 }
 
 test('a ladder', { concurrency: true }, (t) => Promise.all([

@@ -208,6 +208,21 @@ test('an audio-only stream plays with the channel\'s picture', async () => {
   await seen.context().close();
 });
 
+test('an open menu follows the qualities, and its entries keep their buttons', async () => {
+  const heights = [240, 144];
+  const variant = (height) => `#EXT-X-STREAM-INF:BANDWIDTH=1,CODECS="avc1.42c01e,mp4a.40.2",RESOLUTION=640x${height},FRAME-RATE=30\n${height}p.m3u8\n`;
+  const { page } = await watch();
+  await page.route('**/master.m3u8', (route) => route.fulfill({ body: `#EXTM3U\n${heights.map(variant).join('')}` }));
+  await page.locator('.player').hover();
+  await page.getByLabel('Quality').click();
+  const entry = (name) => page.getByRole('menuitemradio', { name, exact: true });
+  const lowest = await entry('144p').elementHandle();
+  heights.shift();
+  await entry('240p').waitFor({ state: 'detached' });
+  assert.deepEqual(await lowest.evaluate((button) => [button.textContent, button.isConnected]), ['144p', true]);
+  await page.context().close();
+});
+
 test('captions of the encoder can be switched on', async (t) => {
   const { key } = await cluster.channel('spoken');
   const stream = publishCaptioned(`${node.rtmp}/${key}`, 'good evening');

@@ -106,13 +106,13 @@ export class Engine {
   choices(): Choice[] {
     const { videos, sounds } = this.offer;
     const shown = videos.find((v) => v.name === this.now?.playing);
-    const quality = (id: string, name: string): Choice => ({ name, isChosen: id === this.chosen, choose: () => this.choose(id, this.track) });
+    const quality = (id: string, name: string): Choice => ({ id: `quality ${id}`, name, isChosen: id === this.chosen, choose: () => this.choose(id, this.track) });
     return [
       quality(AUTO, this.chosen === AUTO && shown ? t.autoNow(label(shown)) : t.auto),
       ...videos.filter((v) => Source && videos.find((other) => label(other) === label(v)) === v).map((v) => quality(v.name, label(v))),
       ...(sounds.length > 0 && videos.length > 0 ? [quality(SOUND, t.soundOnly)] : []),
-      ...(Source && sounds.length > 1 ? sounds : []).map((_, i) => ({ name: soundName(sounds, i), isChosen: i === this.track, choose: () => this.choose(this.chosen, i) })),
-      ...(this.live && Source ? [{ name: t.lowDelay, isChosen: this.wantsInstant, isSwitch: true, choose: () => this.toggleInstant() }] : []),
+      ...(Source && sounds.length > 1 ? sounds : []).map((_, i) => ({ id: `track ${i}`, name: soundName(sounds, i), isChosen: i === this.track, choose: () => this.choose(this.chosen, i) })),
+      ...(this.live && Source ? [{ id: 'instant', name: t.lowDelay, isChosen: this.wantsInstant, isSwitch: true, choose: () => this.toggleInstant() }] : []),
     ];
   }
 

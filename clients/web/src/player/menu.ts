@@ -2,6 +2,8 @@
 import { h } from '../app/dom';
 
 export interface Choice {
+  /** Stays the same while other entries come and go. */
+  id: string;
   name: string;
   isChosen: boolean;
   /** On or off, whatever else is chosen. */
@@ -27,15 +29,17 @@ export class Menu {
 
   /** Entries that stay keep their buttons, so that a press or the focus on one is not lost. */
   draw(choices: Choice[]): void {
-    const buttons = [...this.element.children] as HTMLElement[];
+    const { children } = this.element;
+    const buttons = new Map(([...children] as HTMLElement[]).map((b) => [b.dataset.id, b]));
+    buttons.forEach((b, id) => { if (!choices.some((c) => c.id === id)) b.remove(); });
     choices.forEach((c, i) => {
-      const button = buttons[i] ?? this.element.appendChild(h('button', {}));
+      const button = buttons.get(c.id) ?? h('button', { 'data-id': c.id });
+      if (children[i] !== button) this.element.insertBefore(button, children[i] ?? null);
       button.setAttribute('role', c.isSwitch ? 'menuitemcheckbox' : 'menuitemradio');
       button.onclick = () => { this.close(); c.choose(); };
       button.setAttribute('aria-checked', String(c.isChosen));
       if (button.textContent !== c.name) button.textContent = c.name;
     });
-    buttons.slice(choices.length).forEach((b) => b.remove());
   }
 
   toggle(): void {

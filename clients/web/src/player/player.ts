@@ -30,6 +30,7 @@ export interface PlayerOptions {
 }
 
 const TICK_MS = 250;
+const MENU_MS = 3000;
 const HIDE_MS = 2500;
 const STALLED_MS = 5000;
 const DOUBLE_MS = 220; // a second click within it makes a double click of both
@@ -60,6 +61,7 @@ export class Player {
   private readonly cc = button('cc', t.captions, () => this.toggleCaptions());
   private readonly gear = button('gear', t.quality, () => this.toggleMenu());
   private readonly menu = new Menu(this.gear);
+  private readonly menuTimer = window.setInterval(() => this.refreshMenu(), MENU_MS);
   private readonly liveButton = h('button', { type: 'button', class: 'btn live-button', onclick: () => (this.rewind ?? this.engine).goLive() });
   private readonly liveText = h('span', { class: 'live flow' });
   private readonly latency = h('span', { class: 'small num latency', title: t.latency });
@@ -103,6 +105,7 @@ export class Player {
 
   close(): void {
     clearInterval(this.timer);
+    clearInterval(this.menuTimer);
     clearTimeout(this.hideTimer);
     clearTimeout(this.clickTimer);
     document.removeEventListener('keydown', this.onKey);
@@ -212,6 +215,11 @@ export class Player {
 
   private toggleMenu(): void {
     this.menu.toggle();
+    this.refreshMenu();
+  }
+
+  /** A rendition is not offered while its transcoder can't keep up. */
+  private refreshMenu(): void {
     if (this.menu.isOpen && this.options.live) void this.engine.learn();
   }
 
