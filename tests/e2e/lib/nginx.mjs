@@ -55,7 +55,7 @@ export function startNginx(dir, port, sites) {
   writeFileSync(join(dir, 'site.pem'), publicCertificate());
   writeFileSync(config, mainConfig(dir, configs));
   const options = ['-p', dir, '-c', config, '-e', log, '-g', `error_log ${log};`];
-  const child = spawn('nginx', options, { stdio: ['ignore', 'ignore', 'inherit'] });
+  const child = spawn('nginx', options, { stdio: 'ignore' });
   const exited = once(child, 'exit');
   return {
     log,
