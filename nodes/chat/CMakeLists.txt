@@ -1,3 +1,3 @@
 weir_layer(nodes/chat
   DEPS base config net proto log clients/log store media views nodes/common
-  PKGS jansson libprotobuf-c libutf8proc libpcre2-8 libsodium)
+  PKGS jansson libprotobuf-c libsodium)

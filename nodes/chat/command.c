@@ -1,10 +1,11 @@
-/* Parses, admits and runs requests. A bad one is answered with an error; the connection stays open. */
+/* Parses, admits and runs requests. A bad one is answered with an error; the connection stays
+ * open. */
 #include "nodes/chat/command.h"
 
 #include <stdlib.h>
 
 #include "nodes/chat/irc/irc.h"
-#include "nodes/chat/text.h"
+#include "nodes/common/gate/text.h"
 
 static const struct command *const tables[] = {
     commands_send,      commands_room,   commands_moderation, commands_lists,

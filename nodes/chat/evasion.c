@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "base/admission.h"
-#include "nodes/chat/words.h"
+#include "nodes/common/gate/words.h"
 #include "nodes/common/seal.h"
 #include "proto/messages.h"
 #include "views/accounts/private.h"

@@ -2,8 +2,8 @@
 #include <stdio.h>
 
 #include "nodes/chat/command.h"
-#include "nodes/chat/filter.h"
-#include "nodes/chat/text.h"
+#include "nodes/common/gate/filter.h"
+#include "nodes/common/gate/text.h"
 
 #define NO_MESSAGE "there is no such message in this room, or it is too old"
 

@@ -4,7 +4,7 @@
 #define NODES_CHAT_POLICY_H
 
 #include "nodes/chat/chat_priv.h"
-#include "nodes/chat/filter.h"
+#include "nodes/common/gate/filter.h"
 
 struct policy {
     struct map_link link;
@@ -16,7 +16,8 @@ struct policy {
 /* Valid until the loop runs again. */
 int policy_get(struct chat *chat, const char *room, const struct policy **ret_policy);
 void policy_changed(struct chat *chat, const char *room);
-/* Drops what was loaded, because a view that is rebuilt changes without events. `all`: also stops the tallies. */
+/* Drops what was loaded, because a view that is rebuilt changes without events. `all`: also stops
+ * the tallies. */
 void policies_sweep(struct chat *chat, bool all);
 
 /* The room may have an open poll or prediction. */

@@ -1,12 +1,13 @@
-/* The request `send`. The gateway adds what the fold can't know, and refuses early what the fold would. */
+/* The request `send`. The gateway adds what the fold can't know, and refuses early what the fold
+ * would. */
 #include <sodium.h>
 #include <stdlib.h>
 
 #include "nodes/chat/evasion.h"
 #include "nodes/chat/person.h"
 #include "nodes/chat/policy.h"
-#include "nodes/chat/text.h"
-#include "nodes/chat/words.h"
+#include "nodes/common/gate/text.h"
+#include "nodes/common/gate/words.h"
 
 #define FILTERS_NS_MAX 20000000 /* for one message; it is held after that */
 

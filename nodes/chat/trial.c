@@ -4,8 +4,8 @@
 
 #include "base/scheduler.h"
 #include "nodes/chat/command.h"
-#include "nodes/chat/filter.h"
-#include "nodes/chat/words.h"
+#include "nodes/common/gate/filter.h"
+#include "nodes/common/gate/words.h"
 
 #define WEEK_MS        (7 * 86400000ll)
 #define WINDOW_RECORDS 20000

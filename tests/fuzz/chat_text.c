@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "nodes/chat/text.h"
+#include "nodes/common/gate/text.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

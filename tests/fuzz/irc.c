@@ -6,7 +6,7 @@
 #include "nodes/chat/irc/events.h"
 #include "nodes/chat/irc/slash.h"
 #include "nodes/chat/json_out.h"
-#include "nodes/chat/words.h"
+#include "nodes/common/gate/words.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "nodes/chat/members.h"
-#include "nodes/chat/words.h"
+#include "nodes/common/gate/words.h"
 
 struct writer {
     struct bytes *out;

@@ -1,7 +1,4 @@
 weir_test(chat_ring SOURCES test_ring.c DEPS nodes/chat config net base)
-weir_test(chat_text SOURCES test_text.c DEPS nodes/chat views clients/log log proto config base)
-weir_fuzz(chat_text SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/chat_text.c
-  DEPS nodes/chat views clients/log log proto config base)
 foreach(name chat chat_rules)
   weir_test(${name} SOURCES test_${name}.c gateway.c records.c
     DEPS nodes/chat nodes/common views net store media clients/log proto log config base
@@ -9,5 +6,4 @@ foreach(name chat chat_rules)
     LIBS -Wl,--wrap=views_submit,--wrap=accounts_catch_up)
 endforeach()
 set(chat_deps nodes/chat nodes/common views net store clients/log proto log config base)
-weir_test(chat_words SOURCES test_words.c DEPS ${chat_deps})
 weir_fuzz(irc SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/irc.c DEPS ${chat_deps})

@@ -1,4 +1,4 @@
-#include "nodes/chat/words.h"
+#include "nodes/common/gate/words.h"
 
 #include <sodium.h>
 #include <stdio.h>
@@ -16,7 +16,8 @@ static int32_t code_at(const char *text)
     return c;
 }
 
-/* Typographic quotes become plain. The optional marks of Hebrew and Arabic become a soft hyphen, which is dropped. */
+/* Typographic quotes become plain. The optional marks of Hebrew and Arabic become a soft hyphen,
+ * which is dropped. */
 static utf8proc_int32_t plain_form(utf8proc_int32_t c, void *data)
 {
     (void)data;
@@ -65,7 +66,8 @@ uint64_t words_digest(const char *normal)
     return load_le64(hash);
 }
 
-/* Without a scheme or a path, only common endings count: people omit the space after a full stop. */
+/* Without a scheme or a path, only common endings count: people omit the space after a full
+ * stop. */
 bool words_have_link(const char *normal)
 {
     static const char endings[] =

@@ -1,4 +1,4 @@
-#include "nodes/chat/text.h"
+#include "nodes/common/gate/text.h"
 
 #include <string.h>
 #include <utf8proc.h>

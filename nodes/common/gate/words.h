@@ -1,6 +1,6 @@
 /* What a message contains, for room modes and filters. Texts are valid UTF-8. Pure. */
-#ifndef NODES_CHAT_WORDS_H
-#define NODES_CHAT_WORDS_H
+#ifndef NODES_COMMON_GATE_WORDS_H
+#define NODES_COMMON_GATE_WORDS_H
 
 #include <stdbool.h>
 #include <stddef.h>

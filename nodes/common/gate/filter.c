@@ -1,4 +1,4 @@
-#include "nodes/chat/filter.h"
+#include "nodes/common/gate/filter.h"
 
 #define PCRE2_CODE_UNIT_WIDTH 8
 #include <pcre2.h>
@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "base/bytes.h"
-#include "nodes/chat/words.h"
+#include "nodes/common/gate/words.h"
 #include "views/chat/room.h"
 
 #define HEAP_KIB_MAX 256

@@ -8,11 +8,11 @@
 
 #include <cmocka.h>
 
-#include "nodes/chat/filter.h"
 #include "nodes/chat/irc/slash.h"
 #include "nodes/chat/members.h"
 #include "nodes/chat/sample.h"
-#include "nodes/chat/words.h"
+#include "nodes/common/gate/filter.h"
+#include "nodes/common/gate/words.h"
 
 #define EACH(i, rows) for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++)
 

@@ -1,6 +1,7 @@
-/* A word or pattern filter. Patterns are PCRE2, with a limit on the steps and memory of each search. One thread. */
-#ifndef NODES_CHAT_FILTER_H
-#define NODES_CHAT_FILTER_H
+/* A word or pattern filter. Patterns are PCRE2, with a limit on the steps and memory of each
+ * search. One thread. */
+#ifndef NODES_COMMON_GATE_FILTER_H
+#define NODES_COMMON_GATE_FILTER_H
 
 #include "base/error.h"
 #include "proto/chat.pb-c.h"

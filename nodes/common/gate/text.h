@@ -2,8 +2,8 @@
  *
  * They use Unicode properties, which change with the version of the library. Only a gateway may use
  * them: a fold that did would differ between nodes. Pure; any thread. */
-#ifndef NODES_CHAT_TEXT_H
-#define NODES_CHAT_TEXT_H
+#ifndef NODES_COMMON_GATE_TEXT_H
+#define NODES_COMMON_GATE_TEXT_H
 
 #include <stdbool.h>
 #include <stddef.h>
