@@ -114,3 +114,16 @@ int effects_each(struct fold_txn *txn, const struct effect_range *range, effect_
 {
     return walk((struct walk){.txn = txn, .range = range, .cb = cb, .data = data, .reads = true});
 }
+
+int effects_scan_scope(struct fold_txn *txn, const char *scope, fold_iter_cb cb, void *data)
+{
+    static const char *const kinds[] = {"actor", "effect"};
+    int rc = 0;
+    for (size_t i = 0; rc == 0 && i < sizeof(kinds) / sizeof(kinds[0]); i++) {
+        struct view_key k;
+        view_key_begin(&k, '\xff', kinds[i]);
+        view_key_text(&k, scope);
+        rc = fold_scan(txn, k.data, k.len, false, cb, data);
+    }
+    return rc;
+}

@@ -1,9 +1,9 @@
 /* Records that invalidate earlier records. Only for views/.
  *
- * A fold notes each effect of a record: the value that it gives to a target, such as one user's ban.
- * A target's state follows from its valid effects. Invalidation removes the effects of one actor in a
- * range and names their targets, which the fold then computes again. It reads only that range.
- * Verdicts of earlier records never change.
+ * A fold notes each effect of a record: the value that it gives to a target, such as one user's
+ * ban. A target's state follows from its valid effects. Invalidation removes the effects of one
+ * actor in a range and names their targets, which the fold then computes again. It reads only that
+ * range. Verdicts of earlier records never change.
  *
  *   FF "effect" scope target u64 offset           the value; at offset 0 the initial one
  *   FF "actor" scope actor u64 ms u64 offset target   (empty) */
@@ -37,6 +37,8 @@ typedef int (*effect_cb)(void *data, const struct effect *e);
 /* Newest first. 0: the range is empty now; 1: effects are left; or an error. */
 int effects_invalidate(struct fold_txn *txn, const struct effect_range *range, effect_cb cb,
                        void *data);
+/* All keys of a scope, as fold_scan, in an order in which they can be deleted. */
+int effects_scan_scope(struct fold_txn *txn, const char *scope, fold_iter_cb cb, void *data);
 /* Only reads. A non-zero result of cb ends the walk and is returned. */
 int effects_each(struct fold_txn *txn, const struct effect_range *range, effect_cb cb, void *data);
 

@@ -92,6 +92,9 @@ struct view_ops {
      * stops the node's view with an alarm: only for store errors, never for bad records. */
     int (*fold)(void *state, struct fold_txn *txn, const struct fold_record *record,
                 struct view_event *ret_event, struct error *err);
+    /* Adds the existing state to the indexes of views/user_index.h, when the partition reaches
+     * their level. May be NULL. */
+    int (*build_indexes)(struct fold_txn *txn);
     /* After the write batch and the listeners: frees the event's data from `fold`. May be NULL. */
     void (*committed)(void *state, struct view_event *event);
 };

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "proto/rules.pb-c.h"
+#include "views/user_index.h"
 
 static const uint8_t level_key[] = {0xff, 'r', 'u', 'l', 'e', 's'};
 
@@ -12,8 +13,8 @@ bool rules_is_record(const struct batch_record *record)
            memcmp(record->key, VIEW_RULES_KEY, strlen(VIEW_RULES_KEY)) == 0;
 }
 
-int rules_fold(struct fold_txn *txn, const struct batch_record *record, enum verdict *ret_verdict,
-               struct error *err)
+int rules_fold(const struct view_ops *ops, struct fold_txn *txn, const struct batch_record *record,
+               enum verdict *ret_verdict, struct error *err)
 {
     size_t len = record->value == NULL || record->value_len < 0 ? 0 : (size_t)record->value_len;
     Weir__ViewRules *m = weir__view_rules__unpack(fold_allocator(txn), len, record->value);
@@ -34,11 +35,13 @@ int rules_fold(struct fold_txn *txn, const struct batch_record *record, enum ver
     uint8_t value[4];
     store_be32(value, m->level);
     int rc = fold_put(txn, level_key, sizeof(level_key), value, sizeof(value));
-    if (rc == 0) {
-        txn->rules = m->level;
-        *ret_verdict = VERDICT_OK;
+    if (rc != 0) {
+        return rc;
     }
-    return rc;
+    bool begins_indexes = txn->rules < USER_INDEX_RULES && m->level >= USER_INDEX_RULES;
+    txn->rules = m->level;
+    *ret_verdict = VERDICT_OK;
+    return begins_indexes && ops->build_indexes != NULL ? ops->build_indexes(txn) : 0;
 }
 
 int rules_load(struct fold_txn *txn, uint32_t *ret_level)
@@ -55,4 +58,15 @@ int rules_load(struct fold_txn *txn, uint32_t *ret_level)
     }
     *ret_level = rc == 0 ? load_be32(value) : *ret_level;
     return rc;
+}
+
+bool views_support_all(const struct views *views, enum view_topic topic, uint32_t level)
+{
+    uint32_t n = views_partitions(views, topic);
+    for (uint32_t i = 0; i < n; i++) {
+        if (views_rules(views, topic, i) < level) {
+            return false;
+        }
+    }
+    return n > 0;
 }

@@ -19,8 +19,8 @@
 bool rules_is_record(const struct batch_record *record);
 /* Folds such a record into txn. WEIR_EVERSION: this program does not know the level; folding on
  * would make this node's state differ from the others'. */
-int rules_fold(struct fold_txn *txn, const struct batch_record *record, enum verdict *ret_verdict,
-               struct error *err);
+int rules_fold(const struct view_ops *ops, struct fold_txn *txn, const struct batch_record *record,
+               enum verdict *ret_verdict, struct error *err);
 /* The stored level. */
 int rules_load(struct fold_txn *txn, uint32_t *ret_level);
 

@@ -137,7 +137,7 @@ static int batch_fold(struct view_partition *p, const struct batch_record *recor
         .append_ms = r.append_ms,
         .rules = rules_is_record(record),
     };
-    int rc = event->rules ? rules_fold(&views->txn, record, &event->verdict, err)
+    int rc = event->rules ? rules_fold(v->ops, &views->txn, record, &event->verdict, err)
                           : record_fold(v->ops, v->state, &views->txn, &r, event, err);
     if (rc == 0) {
         views->n_events++;

@@ -52,7 +52,10 @@ extern const char *const view_topic_names[VIEW_TOPICS];
     X(VERDICT_PAUSED, 17, "paused")                                                                \
     X(VERDICT_HELD, 18, "held")                                                                    \
     X(VERDICT_TOO_SHORT, 19, "too_short")                                                          \
-    X(VERDICT_CLIPS_OFF, 20, "no_clips")
+    X(VERDICT_CLIPS_OFF, 20, "no_clips")                                                           \
+    X(VERDICT_SUSPENDED, 21, "suspended")                                                          \
+    X(VERDICT_CLOSED, 22, "closed")                                                                \
+    X(VERDICT_FILTERED, 23, "filtered")
 #define X(name, value, text) name = value,
 enum verdict { VERDICT_MAP(X) };
 #undef X
@@ -153,7 +156,7 @@ int views_catch_up_partition(struct views *views, enum view_topic topic, uint32_
 #define VIEW_RULES_5      5u /* partial refunds and reversals; stream settings */
 #define VIEW_RULES_6      6u /* moderation, community features and outboxes */
 #define VIEW_RULES_7      7u /* cuts, clips, limits and tasks of recordings */
-#define VIEW_RULES_8      8u /* tasks of all kinds; channel settings; a verdict for each refusal */
+#define VIEW_RULES_8      8u /* tasks, settings, suspensions, limits and indexes by user */
 #define VIEW_RULES_NEWEST VIEW_RULES_8
 #define VIEW_RULES_KEY    "weir.rules"
 /* The level after the last record folded here; 0: the partition is still unknown. */
@@ -162,6 +165,8 @@ uint32_t views_rules(const struct views *views, enum view_topic topic, uint32_t 
 /* True once the partition of this key accepts the records of that level. */
 bool views_support(const struct views *views, enum view_topic topic, const char *key,
                    uint32_t level);
+/* The same for all partitions. */
+bool views_support_all(const struct views *views, enum view_topic topic, uint32_t level);
 /* 0: still unknown. */
 uint32_t views_partitions(const struct views *views, enum view_topic topic);
 /* Partition of a key, and the view's offset (next to fold). */

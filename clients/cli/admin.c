@@ -24,6 +24,7 @@ static const struct {
     {ADMIN_CHANNEL, "channel", "CHANNEL", "Only of this channel"},
     {ADMIN_DAYS, "days", "N", "Days until it expires (default: never; invitations: 7)"},
     {ADMIN_USER, "user", "USER", "Only of this user"},
+    {ADMIN_REASON, "reason", "TEXT", "Why; it is recorded with the action"},
 };
 #define N_OPTIONS (sizeof(options) / sizeof(options[0]))
 
@@ -42,6 +43,8 @@ static const char **text_of(struct admin_args *a, unsigned bit)
         return &a->channel;
     case ADMIN_USER:
         return &a->user;
+    case ADMIN_REASON:
+        return &a->reason;
     case ADMIN_BY:
         return &a->by;
     default:

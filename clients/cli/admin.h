@@ -15,13 +15,14 @@ enum admin_option {
     ADMIN_USER = 128,
     ADMIN_BY = 256,
     ADMIN_DAYS = 512,
+    ADMIN_REASON = 1024,
 };
 
 struct admin_args {
     struct cli_cluster cluster;
     const char *words[3];
     unsigned n_words;
-    const char *display_name, *owner, *title, *key, *channel, *user, *by;
+    const char *display_name, *owner, *title, *key, *channel, *user, *by, *reason;
     uint32_t tier, months, days;
     /* Set by the command. */
     unsigned options, required; /* admin_option */

@@ -53,7 +53,7 @@ static int broadcast_list(int argc, char **argv)
 
 static int broadcast_end(int argc, char **argv)
 {
-    struct admin_args a = {.n_words_wanted = 1};
+    struct admin_args a = {.options = ADMIN_REASON, .n_words_wanted = 1};
     char path[256];
     json_t *answer = NULL;
     enum cli_exit rv =
@@ -68,7 +68,7 @@ static int broadcast_end(int argc, char **argv)
     if (!path_of(path, "/api/admin/channels/", a.words[0], "/end")) {
         return cli_fail(CLI_USAGE, "CHANNEL: too long");
     }
-    rv = admin_ask(&a, "POST", path, NULL, false, &answer);
+    rv = admin_ask(&a, "POST", path, json_pack("{s:s*}", "reason", a.reason), false, &answer);
     if (answer != NULL) {
         printf("broadcast %s of %s ended\n", admin_text(answer, "broadcast"), a.words[0]);
         json_decref(answer);
@@ -88,7 +88,7 @@ static void print_purge(const json_t *answer)
 
 static int broadcast_delete(int argc, char **argv)
 {
-    struct admin_args a = {.n_words_wanted = 2};
+    struct admin_args a = {.options = ADMIN_REASON, .n_words_wanted = 2};
     char path[256], rest[64];
     json_t *answer = NULL;
     enum cli_exit rv = admin_parse(&a, "CHANNEL BROADCAST",
@@ -106,7 +106,7 @@ static int broadcast_delete(int argc, char **argv)
     if (!path_of(path, "/api/admin/channels/", a.words[0], rest)) {
         return cli_fail(CLI_USAGE, "CHANNEL: too long");
     }
-    rv = admin_ask(&a, "DELETE", path, NULL, false, &answer);
+    rv = admin_ask(&a, "DELETE", path, json_pack("{s:s*}", "reason", a.reason), false, &answer);
     if (answer != NULL) {
         printf("broadcast %s of %s deleted\n", a.words[1], a.words[0]);
         print_purge(answer);

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "clients/cli/admin.h"
+#include "clients/cli/staff.h"
 
 static bool channel_path(char path[256], const char *name, const char *rest)
 {
@@ -302,5 +303,11 @@ const struct cli_command cli_channel_commands[] = {
     {"restream", "add a restream target", channel_restream},
     {"targets", "list the restream targets and their status", channel_targets},
     {"unrestream", "remove a restream target", channel_unrestream},
+    {"suspend", "suspend a channel", channel_suspend},
+    {"restore", "end the suspension of a channel", channel_restore},
+    {"delete", "empty and close a channel", channel_delete},
+    {"remove-clip", "remove a clip", channel_remove_clip},
+    {"remove-emote", "remove an emote", channel_remove_emote},
+    {"owner", "give a channel to another user", channel_owner},
     {0},
 };

@@ -3,6 +3,7 @@
 
 #include "clients/cli/account.h"
 #include "clients/cli/admin.h"
+#include "clients/cli/staff.h"
 #include "views/accounts/accounts.h"
 
 static int user_create(int argc, char **argv)
@@ -166,5 +167,12 @@ const struct cli_command cli_user_commands[] = {
     {"role", "make a user staff or operator", user_role},
     {"invite", "create an invitation to sign up", user_invite},
     {"setup-code", "show the code that makes the first operator", user_setup_code},
+    {"suspend", "suspend a user", user_suspend},
+    {"restore", "end the suspension of a user", user_restore},
+    {"delete", "delete an account", user_delete},
+    {"remove-factor", "remove a second factor", user_remove_factor},
+    {"remove-picture", "remove the picture of a user", user_remove_picture},
+    {"reuse", "create a user under a deleted name", user_reuse},
+    {"actions", "list what the staff and the operators did", user_actions},
     {0},
 };

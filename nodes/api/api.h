@@ -21,6 +21,7 @@ struct api {
     struct transfer_lane *login_provider, *payment_provider;
     struct bridge *bridge;
     struct hasher *hasher;
+    struct mailbox_filler *mailboxes;
     struct mailer *mailer;     /* NULL: no mail.server */
     struct oidc *oidc;         /* NULL: no oidc.issuer */
     struct payments *payments; /* NULL: no payments.provider */
@@ -48,6 +49,6 @@ extern const struct endpoint api_users[], api_tokens[], api_session[], api_signu
     api_openapi[], api_search[], api_notifications[], api_reports[], api_health[], api_nodes[],
     api_payments[], api_payments_stripe[], api_earnings[], api_goal[], api_settings[],
     api_restream[], api_emotes[], api_clips[], api_editing[], api_storage[], api_payments_test[],
-    api_site[];
+    api_site[], api_staff[];
 
 #endif

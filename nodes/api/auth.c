@@ -6,6 +6,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "nodes/api/limits.h"
 #include "nodes/api/request.h"
 
 #define BEARER "Bearer "
@@ -40,7 +41,8 @@ bool api_has_right(const struct api_request *req, enum api_right right)
         [API_STAFF] = ACCOUNT_STAFF,   [API_OPERATOR] = ACCOUNT_OPERATOR,
     };
     if (req->who.role == ACCOUNT_STAFF) {
-        return right <= API_MODERATOR || right == API_STAFF;
+        return right <= API_MODERATOR || right == API_STAFF ||
+               req->who.channel_role >= least[right];
     }
     return req->who.role >= least[right];
 }
@@ -54,6 +56,14 @@ static const char *scope_of(enum api_right right)
     return is_of_channel(right) ? "channel" : "admin";
 }
 
+bool api_require_session(struct api_request *req)
+{
+    if (!req->who.session) {
+        api_error(req, 403, "forbidden", "this needs a log-in; a token is not enough");
+    }
+    return !req->answered;
+}
+
 bool api_require_own_origin(struct api_request *req)
 {
     const char *origin = api_header(req, "origin");
@@ -63,7 +73,49 @@ bool api_require_own_origin(struct api_request *req)
     return !req->answered;
 }
 
+static struct gate_request gate_of(const struct api_request *req)
+{
+    return (struct gate_request){req->node->env, req->views, req->name, req->who.user};
+}
+
+bool api_gate(struct api_request *req, enum gate_kind kind, const char *text)
+{
+    const struct gate_request request = gate_of(req);
+    struct gate_answer answer;
+    if (req->answered || req->who.user[0] == '\0') {
+        return !req->answered;
+    }
+    if (api_check(req, gate_check(&request, kind, text, &answer), "channel") &&
+        answer.verdict != VERDICT_OK) {
+        api_error(req, answer.verdict == VERDICT_MALFORMED ? 400 : 403,
+                  verdict_name(answer.verdict), "%s", answer.reason);
+    }
+    return !req->answered;
+}
+
 /* --- Steps --- */
+
+/* A channel that is suspended or closed can only be read and emptied. */
+static void check_channel_state(struct api_request *req)
+{
+    const struct endpoint *e = req->endpoint;
+    if (!endpoint_is_of_channel(e) || strcmp(e->method, "GET") == 0 ||
+        strcmp(e->method, "DELETE") == 0) {
+        return;
+    }
+    enum account_state state = accounts_channel_state_of(req->views, req->name);
+    if (state != ACCOUNT_ACTIVE) {
+        const char *word = state == ACCOUNT_CLOSED ? "closed" : "suspended";
+        api_error(req, 403, word, "%s is %s", req->name, word);
+    }
+}
+
+static void run_first_step(struct api_request *req)
+{
+    if (req->ex != NULL) {
+        req->endpoint->run(req);
+    }
+}
 
 static void run_endpoint(struct api_request *req)
 {
@@ -75,14 +127,19 @@ static void run_endpoint(struct api_request *req)
         api_parse_body(req);
     }
     req->state = NULL;
-    API_STEPS(req, e->run);
+    API_STEPS(req, check_channel_state, api_limit_endpoint, run_first_step);
 }
 
 static void check_right(struct api_request *req)
 {
     enum api_right right = req->endpoint->right;
     const char *channel = is_of_channel(right) ? req->name : "";
-    int rc = accounts_role(req->views, channel, req->who.user, &req->who.role);
+    const struct gate_request request = gate_of(req);
+    int rc = is_of_channel(right) ? gate_role(&request, &req->who.role)
+                                  : accounts_role(req->views, "", req->who.user, &req->who.role);
+    if (rc == 0 && is_of_channel(right)) {
+        (void)accounts_channel_role(req->views, channel, req->who.user, &req->who.channel_role);
+    }
     if (api_check(req, rc, is_of_channel(right) ? "channel" : "log-in") &&
         !api_has_right(req, right)) {
         api_error(req, 403, "forbidden", "%s may not do this: it needs the role '%s'%s%s",
@@ -102,6 +159,7 @@ static void identify(struct api_request *req)
     if (!api_check(req, rc, "log-in")) {
         return;
     }
+    req->who.since_ms = id.issued_ms;
     req->who.session = account_has_scope(&id, ACCOUNT_SESSION);
     memcpy(req->who.user, id.user.name, sizeof(req->who.user));
     account_secret_hash(token, req->who.token);

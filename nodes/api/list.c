@@ -244,7 +244,8 @@ static void on_accounts(void *data, const struct view_event *event)
 {
     struct api_lists *lists = data;
     const struct account_outcome *outcome = event->outcome;
-    if (event->verdict == VERDICT_OK && outcome != NULL && outcome->channel != NULL) {
+    if (event->verdict == VERDICT_OK && outcome != NULL &&
+        (outcome->channel != NULL || outcome->standing_changed)) {
         lists->version++;
     }
 }

@@ -135,3 +135,18 @@ void api_name_parse(const char *given, char ret_name[NAME_LEN_MAX + 1])
         ret_name[0] = '\0';
     }
 }
+
+void api_one_line(const char *given, char *out)
+{
+    static const char blanks[] = " \t\r\n";
+    given += strspn(given, blanks);
+    while (*given != '\0') {
+        size_t n = strcspn(given, blanks);
+        out = mempcpy(out, given, n);
+        given += n + strspn(given + n, blanks);
+        if (*given != '\0') {
+            *out++ = ' ';
+        }
+    }
+    *out = '\0';
+}

@@ -12,7 +12,7 @@ static const struct {
 } types[] = {
     {" days seconds limit tier months partition ", "integer"},
     {" history from_ms to_ms since_ms retain_days retain_mib quota_mib ", "integer"},
-    {" everywhere gift force channels clips ", "boolean"},
+    {" everywhere gift force channels clips reuse ", "boolean"},
     {" tags scopes ", "array"},
 };
 

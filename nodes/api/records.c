@@ -50,14 +50,18 @@ struct submission {
     struct view_submit submit;
     const char *what;
     uint64_t accepted;
+    bool beside;
 };
 
 static void on_folded(struct view_submit *submit, int status, enum verdict verdict)
 {
     const struct submission *s = container_of(submit, struct submission, submit);
     struct api_request *req = submit->data;
-    req->verdict = verdict;
     bool accepted = status == 0 && (s->accepted >> verdict & 1) != 0;
+    if (!accepted || !s->beside) {
+        req->verdict = verdict;
+        req->detail = submit->detail;
+    }
     if (!accepted && req->tolerant) {
         log_warn("record_lost", "what=\"%s\" reason=\"%s\"", s->what,
                  status != 0 ? error_name(status) : verdict_name(verdict));
@@ -67,18 +71,32 @@ static void on_folded(struct view_submit *submit, int status, enum verdict verdi
     api_resume(req);
 }
 
-void api_submit(struct api_request *req, const char *what, enum view_topic topic, const char *name,
-                const ProtobufCMessage *message, uint64_t accepted)
+static void submit(struct api_request *req, const struct submission *model, enum view_topic topic,
+                   const char *name, const ProtobufCMessage *message)
 {
     struct submission *s = api_alloc(req, sizeof(*s));
     if (s == NULL || !api_wait(req)) {
         return;
     }
-    *s = (struct submission){.submit.data = req, .what = what, .accepted = accepted | ACCEPT(OK)};
+    *s = *model;
+    s->submit.data = req;
+    s->accepted |= ACCEPT(OK);
     int rc = views_submit_message(req->views, topic, name, message, &s->submit, on_folded);
     if (rc != 0) {
         on_folded(&s->submit, rc, VERDICT_OK);
     }
+}
+
+void api_submit(struct api_request *req, const char *what, enum view_topic topic, const char *name,
+                const ProtobufCMessage *message, uint64_t accepted)
+{
+    submit(req, &(struct submission){.what = what, .accepted = accepted}, topic, name, message);
+}
+
+void api_submit_beside(struct api_request *req, const char *what, enum view_topic topic,
+                       const char *name, const ProtobufCMessage *message)
+{
+    submit(req, &(struct submission){.what = what, .beside = true}, topic, name, message);
 }
 
 /* --- Catching up --- */

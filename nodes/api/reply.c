@@ -66,6 +66,15 @@ void api_redirect(struct api_request *req, const char *location, const char *hea
     }
 }
 
+bool api_within_budget(struct api_request *req)
+{
+    if (req->ex != NULL && !http_within_budget(req->ex)) {
+        req->ex = NULL;
+        req->answered = true;
+    }
+    return !req->answered;
+}
+
 void api_error(struct api_request *req, int status, const char *code, const char *fmt, ...)
 {
     char text[512];
@@ -121,10 +130,10 @@ bool api_check(struct api_request *req, int rc, const char *what)
 void api_rejected(struct api_request *req, const char *what)
 {
     static const int statuses[] = {
-        [VERDICT_MALFORMED] = 400,  [VERDICT_EXISTS] = 409, [VERDICT_NOT_FOUND] = 404,
-        [VERDICT_FENCED] = 409,     [VERDICT_BANNED] = 403, [VERDICT_DUPLICATE] = 409,
-        [VERDICT_UNBALANCED] = 400, [VERDICT_ORDER] = 409,  [VERDICT_RATE] = 429,
-        [VERDICT_LIMIT] = 409,
+        [VERDICT_MALFORMED] = 400,  [VERDICT_EXISTS] = 409,    [VERDICT_NOT_FOUND] = 404,
+        [VERDICT_FENCED] = 409,     [VERDICT_BANNED] = 403,    [VERDICT_DUPLICATE] = 409,
+        [VERDICT_UNBALANCED] = 400, [VERDICT_ORDER] = 409,     [VERDICT_RATE] = 429,
+        [VERDICT_LIMIT] = 409,      [VERDICT_SUSPENDED] = 403, [VERDICT_CLOSED] = 403,
     };
     const char *name = verdict_name(req->verdict);
     bool known = (size_t)req->verdict < sizeof(statuses) / sizeof(statuses[0]) &&

@@ -22,6 +22,7 @@
 
 #include "base/scheduler.h"
 #include "nodes/api/api.h"
+#include "nodes/common/gate/gate.h"
 #include "proto/accounts.pb-c.h"
 #include "views/accounts/accounts.h"
 #include "views/accounts/private.h"
@@ -30,9 +31,11 @@
 #define API_STEPS_MAX   32
 
 struct api_who {
-    char user[NAME_LEN_MAX + 1]; /* "": the cluster secret */
-    enum account_role role;      /* in the channel, else in the cluster */
-    bool session;                /* a log-in, not a token of a program */
+    char user[NAME_LEN_MAX + 1];    /* "": the cluster secret */
+    enum account_role role;         /* in the channel, else in the cluster */
+    enum account_role channel_role; /* without the one in the cluster */
+    int64_t since_ms;               /* of the log-in */
+    bool session;                   /* a log-in, not a token of a program */
     uint8_t token[ACCOUNT_HASH_SIZE];
 };
 
@@ -53,7 +56,11 @@ struct api_request {
     const char *error_page; /* not NULL: a browser is sent there instead of getting status 5xx */
     bool tolerant;          /* the main change is made: errors of further records are only logged */
 
+    bool over_limit;          /* of a tolerant request (limits.h) */
+    struct owned_walk *owned; /* accounts/owned.c */
+
     enum verdict verdict; /* of the last record */
+    int64_t detail;       /* of its event */
     int remote_status;    /* of the last api_fetch or api_ask: HTTP, or an error */
     json_t *remote;       /* its answer; may be NULL */
 
@@ -107,6 +114,9 @@ void api_redirect(struct api_request *req, const char *location, const char *hea
 /* For other answers: the caller must answer the exchange. NULL: there is none any more. */
 struct http_exchange *api_take_exchange(struct api_request *req);
 
+/* False: the client's address has used up its time (http_within_budget), and was answered. */
+bool api_within_budget(struct api_request *req);
+
 /* {"error": code, "message": text} */
 void api_error(struct api_request *req, int status, const char *code, const char *fmt, ...)
     __attribute__((format(printf, 4, 5)));
@@ -139,6 +149,8 @@ uint64_t api_query_number(struct api_request *req, const char *name, uint64_t ot
 /* NULL: absent, or req->ex is. */
 const char *api_query(struct api_request *req, const char *name);
 const char *api_header(const struct api_request *req, const char *name);
+/* Copies a text with single blanks for line breaks and tabs, and none around it. */
+void api_one_line(const char *given, char *out);
 /* A name as people type it: without blanks around it, and in lower case. "" if it can be none. */
 void api_name_parse(const char *given, char ret_name[NAME_LEN_MAX + 1]);
 
@@ -162,6 +174,9 @@ int64_t api_now_ms(const struct api_request *req);
 #define ACCEPT_ANY      UINT64_MAX
 void api_submit(struct api_request *req, const char *what, enum view_topic topic, const char *name,
                 const ProtobufCMessage *message, uint64_t accepted);
+/* The same for a record beside the main one: it leaves req->verdict as it is. */
+void api_submit_beside(struct api_request *req, const char *what, enum view_topic topic,
+                       const char *name, const ProtobufCMessage *message);
 /* Waits until this node has everything that was acknowledged under the key; NULL: in the topic. */
 void api_catch_up(struct api_request *req, enum view_topic topic, const char *key);
 
@@ -193,6 +208,11 @@ const char *api_ask_reason(int status);
 
 extern const struct endpoint_runner api_runner;
 bool api_has_right(const struct api_request *req, enum api_right right);
+/* Passes the user, and a text or "", through the gate of the channel NAME. False: it was
+ * answered. */
+bool api_gate(struct api_request *req, enum gate_kind kind, const char *text);
+/* False for a token, which was answered with 403. */
+bool api_require_session(struct api_request *req);
 /* False for a request of another site's page, which was answered with 403. */
 bool api_require_own_origin(struct api_request *req);
 

@@ -1,6 +1,7 @@
 #include <stdlib.h>
 
 #include "nodes/api/accounts/hasher.h"
+#include "nodes/api/accounts/mailboxes.h"
 #include "nodes/api/accounts/oidc.h"
 #include "nodes/api/bridge/bridge.h"
 #include "nodes/api/list.h"
@@ -12,43 +13,14 @@
 /* Transfers to one provider, running and also waiting. Each holds one of API_WAITING_MAX places. */
 #define PROVIDER_MAX 16
 
-static const struct endpoint *const tables[] = {api_site,
-                                                api_users,
-                                                api_tokens,
-                                                api_channels,
-                                                api_session,
-                                                api_signup,
-                                                api_me,
-                                                api_oidc,
-                                                api_picture,
-                                                api_removal,
-                                                api_password,
-                                                api_email,
-                                                api_factor,
-                                                api_roles,
-                                                api_follow,
-                                                api_bans,
-                                                api_broadcasts,
-                                                api_ledger,
-                                                api_views,
-                                                api_search,
-                                                api_notifications,
-                                                api_reports,
-                                                api_health,
-                                                api_nodes,
-                                                api_payments,
-                                                api_payments_stripe,
-                                                api_payments_test,
-                                                api_earnings,
-                                                api_goal,
-                                                api_settings,
-                                                api_restream,
-                                                api_emotes,
-                                                api_clips,
-                                                api_editing,
-                                                api_storage,
-                                                api_openapi,
-                                                NULL};
+static const struct endpoint *const tables[] = {
+    api_site,     api_users,    api_tokens,          api_channels,      api_session,    api_signup,
+    api_me,       api_oidc,     api_picture,         api_removal,       api_password,   api_email,
+    api_factor,   api_roles,    api_follow,          api_bans,          api_broadcasts, api_ledger,
+    api_views,    api_search,   api_notifications,   api_reports,       api_staff,      api_health,
+    api_nodes,    api_payments, api_payments_stripe, api_payments_test, api_earnings,   api_goal,
+    api_settings, api_restream, api_emotes,          api_clips,         api_editing,    api_storage,
+    api_openapi,  NULL};
 
 static void on_stopped(struct env_defer *defer)
 {
@@ -94,6 +66,7 @@ static void api_stop(void *state, void (*cb)(void *data), void *data)
     search_free(api->search);
     mailer_free(api->mailer);
     hasher_free(api->hasher);
+    mailbox_filler_free(api->mailboxes);
     bridge_free(api->bridge);
     api_release(api);
 }
@@ -110,6 +83,7 @@ static int start_parts(struct api *api, struct error *err)
     rc = rc == 0 ? payments_new(node->config, &api->payments, err) : rc;
     rc = rc == 0 ? api_lists_new(api, &api->lists, err) : rc;
     rc = rc == 0 ? hasher_new(node->env, &api->hasher, err) : rc;
+    rc = rc == 0 ? mailbox_filler_new(api, &api->mailboxes, err) : rc;
     rc = rc == 0 ? mailer_new(api, &api->mailer, err) : rc;
     rc = rc == 0 ? notifier_new(api, &api->notifier, err) : rc;
     rc = rc == 0 ? search_new(api, &api->search, err) : rc;

@@ -19,6 +19,7 @@
 #include "nodes/chat/arrivals.h"
 #include "nodes/chat/sample.h"
 #include "nodes/common/endpoint.h"
+#include "nodes/common/gate/gate.h"
 #include "nodes/common/role.h"
 #include "views/accounts/accounts.h"
 #include "views/chat/room.h"
@@ -70,6 +71,7 @@ struct room {
     uint8_t format;
     struct sample sample;
     struct ring ring;
+    int64_t redacted; /* frames up to this offset may have text that was deleted since */
     struct sub **subs;
     uint32_t n_subs, cap_subs;
     /* The pass that pushes frames to everyone, some at a time. */
@@ -89,7 +91,7 @@ struct conn {
     struct sub *subs;
     struct bytes out;
     struct list sends;           /* struct submission */
-    struct login *login;         /* a token that is being checked */
+    struct delay *delay;         /* a request that waits for the view */
     struct irc *irc;             /* NULL: the client speaks JSON */
     uint64_t address;            /* evasion_address, once logged in */
     char user[NAME_LEN_MAX + 1]; /* "": not authenticated */
@@ -152,6 +154,12 @@ void irc_validate(const struct endpoint_call *call);
 void chat_event_put(struct bytes *out, struct views *views, const struct chat_item *item,
                     const char *owner);
 
+/* The same for a stored item: without the words of a suspended or deleted user. */
+void chat_stored_put(struct bytes *out, struct views *views, const struct chat_item *item,
+                     const char *owner);
+
+bool chat_author_is_hidden(struct views *views, const struct chat_item *item);
+
 /* --- conn.c */
 int conn_opened(void *data, struct ws_conn *ws, const char *protocol);
 void conn_closed(void *data, struct ws_conn *ws);
@@ -181,18 +189,18 @@ bool conn_flush(struct conn *conn);
 void conn_message(void *data, struct ws_conn *ws, const uint8_t *text, size_t n, bool binary);
 /* Runs a request. One answer follows, at once or later. */
 void conn_request(struct conn *conn, const json_t *json);
+/* The connection closes. */
+void conn_forget_delay(struct conn *conn);
 /* Counts a request; returns the number in this second. */
 uint32_t conn_count(struct conn *conn);
 
 /* --- login.c */
 bool chat_token_allowed(const struct account_identity *id);
-/* "authed" or an error follows; until then nothing more is read from the connection. */
+/* Answers with "authed" or an error. */
 void conn_log_in(struct conn *conn, const char *token, const char *nonce);
 /* Looks up the token's user. False: it is invalid or revoked, and the client got an error. */
 bool conn_check_token(struct conn *conn, const char *token, const char *nonce,
                       struct account_identity *ret_id);
-/* The connection closes. */
-void conn_forget_login(struct conn *conn);
 
 /* --- revoke.c: logs out connections with a revoked token */
 void chat_on_account(void *data, const struct view_event *event);
@@ -205,6 +213,7 @@ int room_get(struct chat *chat, const char *name, uint8_t format, struct room **
 void room_append(struct room *room, int64_t offset, const struct bytes *json);
 /* Also moves the connection to this format of its rooms. */
 int conn_set_format(struct conn *conn, uint8_t format);
+struct gate_request conn_gate(const struct conn *conn, const char *room);
 bool conn_moderates(const struct conn *conn, const char *room);
 /* Ends sampling in the rooms that the user moderates. */
 void conn_check_sampling(struct conn *conn);

@@ -114,6 +114,16 @@ static bool make_draft(struct conn *c, struct request *r)
     return true;
 }
 
+static bool is_open(struct conn *c, const struct request *r)
+{
+    enum account_state state = accounts_channel_state(c->chat->views, &r->channel);
+    if (state != ACCOUNT_ACTIVE) {
+        conn_error(c, "room_not_found", r->nonce, "%s is %s", r->room,
+                   state == ACCOUNT_CLOSED ? "closed" : "suspended");
+    }
+    return state == ACCOUNT_ACTIVE;
+}
+
 /* Checks the command's conditions. False: the client got an error. */
 static bool admit(struct conn *c, const struct command *command, struct request *r)
 {
@@ -139,8 +149,12 @@ static bool admit(struct conn *c, const struct command *command, struct request 
                    rv == WEIR_ENOTFOUND ? "there is no such room" : "this node is still starting");
         return false;
     }
+    if (!is_open(c, r)) {
+        return false;
+    }
     if ((command->needs & NEEDS_USER) != 0) {
-        (void)accounts_role(c->chat->views, r->room, c->user, &r->role);
+        const struct gate_request request = conn_gate(c, r->room);
+        (void)gate_role(&request, &r->role);
     }
     if ((command->needs & NEEDS_MODERATOR) == NEEDS_MODERATOR && r->role < ACCOUNT_MODERATOR) {
         conn_error(c, "forbidden", r->nonce, "only moderators of %s may do this", r->room);
@@ -154,10 +168,12 @@ static bool admit(struct conn *c, const struct command *command, struct request 
     return request_level(c, r, command->level);
 }
 
-void conn_request(struct conn *c, const json_t *json)
+static void run_request(struct conn *c, const json_t *json, enum request_view view)
 {
-    struct request r = {
-        .json = json, .room = member_text(json, "room"), .nonce = member_text(json, "nonce")};
+    struct request r = {.view = view,
+                        .json = json,
+                        .room = member_text(json, "room"),
+                        .nonce = member_text(json, "nonce")};
     const char *type = member_text(json, "type");
     const struct command *command = r.command = find_command(type);
     if (r.nonce == NULL || strlen(r.nonce) > CHAT_NONCE_MAX ||
@@ -176,6 +192,54 @@ void conn_request(struct conn *c, const json_t *json)
     }
     if ((command->needs & NEEDS_TIME) != 0) {
         conn_charge(c, began_ns);
+    }
+}
+
+void conn_request(struct conn *c, const json_t *json)
+{
+    run_request(c, json, VIEW_AS_IT_IS);
+}
+
+struct delay {
+    struct view_catch_up catch_up;
+    struct conn *conn; /* NULL: it has closed */
+    json_t *json;
+};
+
+static void on_caught_up(struct view_catch_up *catch_up, int status)
+{
+    struct delay *d = catch_up->data;
+    if (d->conn != NULL) {
+        d->conn->delay = NULL;
+        ws_pause(d->conn->ws, false);
+        run_request(d->conn, d->json, status == 0 ? VIEW_CAUGHT_UP : VIEW_UNCONFIRMED);
+    }
+    json_decref(d->json);
+    free(d);
+}
+
+bool request_delay(struct conn *c, const struct request *r, enum view_topic topic, const char *key)
+{
+    struct delay *d = c->delay == NULL ? malloc(sizeof(*d)) : NULL;
+    if (d == NULL) {
+        return false;
+    }
+    *d = (struct delay){.catch_up.data = d, .conn = c, .json = json_deep_copy(r->json)};
+    if (d->json == NULL ||
+        views_catch_up(c->chat->views, topic, key, &d->catch_up, on_caught_up) != 0) {
+        json_decref(d->json);
+        free(d);
+        return false;
+    }
+    c->delay = d;
+    ws_pause(c->ws, true);
+    return true;
+}
+
+void conn_forget_delay(struct conn *c)
+{
+    if (c->delay != NULL) {
+        c->delay->conn = NULL;
     }
 }
 

@@ -1,4 +1,5 @@
-/* Requests of clients as tables. A row declares the right that it needs, and one function checks it. */
+/* Requests of clients as tables. A row declares the right that it needs, and one function checks
+ * it. */
 #ifndef NODES_CHAT_COMMAND_H
 #define NODES_CHAT_COMMAND_H
 
@@ -18,9 +19,13 @@ enum {
     NEEDS_TIME = 32, /* its time is charged to the client's address */
 };
 
+/* What is known about this node's view (request_delay). */
+enum request_view { VIEW_AS_IT_IS, VIEW_CAUGHT_UP, VIEW_UNCONFIRMED };
+
 struct request {
     const struct command *command;
     const json_t *json;
+    enum request_view view;
     const char *room, *nonce;
     struct account_identity identity; /* with NEEDS_USER */
     struct account_channel channel;   /* with NEEDS_ROOM */
@@ -52,6 +57,9 @@ bool request_read(struct conn *c, const struct request *r, int rc);
 bool request_level(struct conn *c, const struct request *r, uint32_t level);
 /* True when the requester's role is above this user's. */
 bool request_outranks(struct conn *c, const struct request *r, const char *user);
+/* Runs the request again once this node has everything that was acknowledged under the key. Until
+ * then nothing more is read from the connection. False: it can't wait, and has no answer yet. */
+bool request_delay(struct conn *c, const struct request *r, enum view_topic topic, const char *key);
 /* Sends the answer, or an error if `rc` is negative. */
 void request_answer(struct conn *c, const struct request *r, struct bytes *json, int rc);
 

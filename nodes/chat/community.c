@@ -50,7 +50,7 @@ static void put_state(void *data, const struct chat_state *state)
 static void do_state(struct conn *c, struct request *r)
 {
     struct state_out o = {c->chat, r->room, answer_begin("state", r->room, r->nonce)};
-    const struct policy *policy = NULL;
+    const struct gate_policy *policy = NULL;
     struct sub *sub = conn_sub(c, r->room);
     if (sub != NULL) {
         sub->has_state = true;

@@ -18,7 +18,9 @@ static void log_in_with_cookie(struct conn *c)
         ws_field(c->ws, WS_ORIGIN, origin, sizeof(origin)) &&
         ws_field(c->ws, WS_HOST, host, sizeof(host)) && node_same_origin(origin, host) &&
         node_cookie(cookies, NODE_COOKIE, token, sizeof(token))) {
-        conn_log_in(c, token, "");
+        json_t *auth = json_pack("{s:s, s:s}", "type", "auth", "token", token);
+        conn_request(c, auth);
+        json_decref(auth);
     }
 }
 
@@ -56,7 +58,7 @@ void conn_closed(void *data, struct ws_conn *ws)
         sub_free(c->subs);
     }
     conn_forget_submissions(c);
-    conn_forget_login(c);
+    conn_forget_delay(c);
     conn_forget_trials(c);
     irc_close(c);
     bytes_close(&c->out);

@@ -14,15 +14,18 @@ struct event {
 
 /* --- Other messages that an event refers to. The text of a deleted one is left out. --- */
 
-static int put_quote(void *out, const struct chat_item *item)
+static int put_quote(void *data, const struct chat_item *item)
 {
-    json_put_member(out, "text", item->deleted_by == NULL ? chat_field(item->record, "text") : "");
+    const struct event *e = data;
+    bool is_shown = item->deleted_by == NULL && !chat_author_is_hidden(e->views, item);
+    json_put_member(e->out, "text", is_shown ? chat_field(item->record, "text") : "");
     return 1;
 }
 
 static void quote(const struct event *e, const char *room, int64_t offset, const char *otherwise)
 {
-    if (chat_at(e->views, room, offset, put_quote, e->out) != 1) {
+    struct event same = *e;
+    if (chat_at(e->views, room, offset, put_quote, &same) != 1) {
         json_put_member(e->out, "text", otherwise);
     }
 }
@@ -120,7 +123,8 @@ static void put_restored(const struct event *e, const Weir__ChatRecord *r)
 
 static void put_pin(const struct event *e, const Weir__ChatRecord *r)
 {
-    quote(e, r->room, r->pin->target, r->pin->text);
+    bool is_hidden = accounts_hides_author(e->views, r->pin->user, INT64_MAX);
+    quote(e, r->room, r->pin->target, is_hidden ? "" : r->pin->text);
 }
 
 static void put_notice(const struct event *e, const Weir__ChatRecord *r)
@@ -209,4 +213,21 @@ void chat_event_put(struct bytes *out, struct views *views, const struct chat_it
         events[r->body_case].more(&(struct event){out, views, item, owner}, r);
     }
     bytes_put_u8(out, '}');
+}
+
+bool chat_author_is_hidden(struct views *views, const struct chat_item *item)
+{
+    const Weir__ChatRecord *r = item->record;
+    bool has_words = r->body_case == CHAT_BODY(MESSAGE) || r->body_case == CHAT_BODY(NOTICE);
+    return has_words && accounts_hides_author(views, chat_field(r, "user"), item->append_ms);
+}
+
+void chat_stored_put(struct bytes *out, struct views *views, const struct chat_item *item,
+                     const char *owner)
+{
+    struct chat_item shown = *item;
+    if (item->deleted_by == NULL && chat_author_is_hidden(views, item)) {
+        shown.deleted_by = chat_field(item->record, "user");
+    }
+    chat_event_put(out, views, &shown, owner);
 }

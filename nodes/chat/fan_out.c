@@ -7,7 +7,8 @@
 #include "nodes/chat/members.h"
 #include "nodes/chat/policy.h"
 
-/* False: the room's viewers don't get this event. They may get the number of such messages instead. */
+/* False: the room's viewers don't get this event. They may get the number of such messages
+ * instead. */
 static bool in_sample(struct room *room, const struct chat_item *item)
 {
     const Weir__ChatRecord *r = item->record;
@@ -58,6 +59,7 @@ static void react(struct chat *chat, const Weir__ChatRecord *r, int64_t offset)
     case CHAT_BODY(BAN_LIST):
     case CHAT_BODY(EMOTE):
     case CHAT_BODY(UNDO):
+    case CHAT_BODY(ERASE):
         policy_changed(chat, r->room);
         break;
     case CHAT_BODY(CONTEST):
@@ -67,6 +69,12 @@ static void react(struct chat *chat, const Weir__ChatRecord *r, int64_t offset)
     default:
         break;
     }
+}
+
+static bool removes_text(const Weir__ChatRecord *r)
+{
+    return r->body_case == CHAT_BODY(DELETE) || r->body_case == CHAT_BODY(PURGE) ||
+           r->body_case == CHAT_BODY(UNDO) || r->body_case == CHAT_BODY(ERASE);
 }
 
 void chat_on_event(void *data, const struct view_event *event)
@@ -85,6 +93,9 @@ void chat_on_event(void *data, const struct view_event *event)
     react(chat, event->record, event->offset);
     bytes_reset(&chat->scratch);
     for (struct room *room = NULL; (room = room_next(chat, outcome->room, room)) != NULL;) {
+        if (removes_text(event->record)) {
+            room->redacted = event->offset;
+        }
         if (outcome->for_moderators) {
             tell_moderation(room, event->record, outcome->reviewed);
         }

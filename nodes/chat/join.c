@@ -2,10 +2,23 @@
 #include "nodes/chat/command.h"
 #include "nodes/chat/irc/irc.h"
 
+#define NO_OFFSET (-2)
+
+/* A token unknown to this node may have been created on another node a moment ago. */
 static void do_auth(struct conn *c, struct request *r)
 {
+    struct account_identity id;
+    char user[NAME_LEN_MAX + 1];
     const char *token = member_text(r->json, "token");
-    conn_log_in(c, token == NULL || strlen(token) >= sizeof(c->token) ? "" : token, r->nonce);
+    token = token == NULL || strlen(token) >= sizeof(c->token) ? "" : token;
+    bool is_unknown = accounts_by_token(c->chat->views, token, &id) == WEIR_EAUTH;
+    if (is_unknown && r->view == VIEW_UNCONFIRMED) {
+        conn_error(c, "unavailable", r->nonce,
+                   "this node cannot check new tokens now: it does not reach the others");
+    } else if (!is_unknown || r->view == VIEW_CAUGHT_UP || !account_token_user(token, user) ||
+               !request_delay(c, r, VIEW_ACCOUNTS, user)) {
+        conn_log_in(c, token, r->nonce);
+    }
 }
 
 static void send_joined(struct conn *c, const char *room, int64_t offset, bool resumed,
@@ -64,7 +77,7 @@ static void join(struct conn *c, const struct request *r, int64_t after, unsigne
 static void do_join(struct conn *c, struct request *r)
 {
     int64_t after, history;
-    if (!member_number(r->json, "after", -1, INT64_MAX - 1, -2, &after) ||
+    if (!member_number(r->json, "after", -1, INT64_MAX - 1, NO_OFFSET, &after) ||
         !member_number(r->json, "history", 0, CHAT_HISTORY_MAX, 0, &history)) {
         request_wrong(c, r);
         return;
@@ -78,7 +91,14 @@ static void do_join(struct conn *c, struct request *r)
         conn_error(c, "too_many_rooms", r->nonce, "at most %d rooms", most);
         return;
     }
-    join(c, r, after, after >= -1 ? 0 : (unsigned)history);
+    /* The offset may be from a node that is ahead of this one, or from another cluster. */
+    struct views *views = c->chat->views;
+    bool is_unknown = after >= views_offset(views, VIEW_CHAT, chat_partition(views, r->room));
+    if (is_unknown && r->view == VIEW_AS_IT_IS && request_delay(c, r, VIEW_CHAT, r->room)) {
+        return;
+    }
+    unsigned n_history = after >= -1 ? 0 : (unsigned)history;
+    join(c, r, is_unknown && r->view == VIEW_CAUGHT_UP ? NO_OFFSET : after, n_history);
 }
 
 static void do_leave(struct conn *c, struct request *r)

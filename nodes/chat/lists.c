@@ -27,7 +27,7 @@ static struct page page_begin(struct conn *c, const struct request *r)
 static void item_begin(struct page *p, const struct chat_item *item)
 {
     json_put_comma(&p->json);
-    chat_event_put(&p->json, p->views, item, p->owner);
+    chat_stored_put(&p->json, p->views, item, p->owner);
     p->json.len -= bytes_error(&p->json) == 0;
 }
 
@@ -118,7 +118,7 @@ static void do_log(struct conn *c, struct request *r)
 
 static void do_filters(struct conn *c, struct request *r)
 {
-    const struct policy *policy = NULL;
+    const struct gate_policy *policy = NULL;
     struct page p = page_begin(c, r);
     int rc = policy_get(c->chat, r->room, &policy);
     bytes_printf(&p.json, ",\"items\":[");

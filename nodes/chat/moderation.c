@@ -28,13 +28,15 @@ static bool refuse_shorter_ban(struct conn *c, const char *room, const char *use
 static void do_ban(struct conn *c, struct request *r)
 {
     const Weir__ChatBan *m = &r->draft.ban;
+    struct account_user user;
     if (!name_valid(m->user) || m->seconds > CHAT_BAN_SECONDS_MAX ||
         strlen(m->reason) > CHAT_REASON_MAX ||
         (m->reason[0] != '\0' && text_fault(m->reason) != NULL)) {
         request_wrong(c, r);
     } else if (strcmp(m->user, r->channel.owner) == 0) {
         conn_error(c, "forbidden", r->nonce, "the owner cannot be banned");
-    } else if (request_outranks(c, r, m->user) &&
+    } else if (request_read(c, r, accounts_user(c->chat->views, m->user, &user)) &&
+               request_outranks(c, r, m->user) &&
                !refuse_shorter_ban(c, r->room, m->user, m->seconds, r->nonce)) {
         request_submit(c, r);
     }
@@ -183,6 +185,7 @@ const struct command commands_moderation[] = {
     {"ban", NEEDS_MODERATOR, do_ban, VIEW_RULES_1, CHAT_BODY(BAN), "user reason? seconds?",
      .usage = "user must be a user name, seconds 0 (permanent) to 31622400, reason text of at most "
               "500 bytes",
+     .not_found = "there is no such user",
      .exists = "this user is banned for longer already; to shorten it, unban first"},
     {"unban", NEEDS_MODERATOR, do_unban, VIEW_RULES_1, CHAT_BODY(UNBAN), "user",
      .usage = "user must be a user name", .not_found = "this user is not banned"},

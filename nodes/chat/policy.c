@@ -18,49 +18,21 @@ static struct policy *find(struct chat *chat, const char *room, bool create)
     return p;
 }
 
-static void unload(struct policy *p)
-{
-    for (size_t i = 0; p->stored != NULL && p->filters != NULL && i < p->stored->n_entries; i++) {
-        filter_free(p->filters[i]);
-    }
-    free(p->filters);
-    weir__chat_policy__free_unpacked(p->stored, NULL);
-    p->filters = NULL;
-    p->stored = NULL;
-}
-
-static int load(struct chat *chat, struct policy *p)
-{
-    int rc = chat_policy(chat->views, p->room, &p->stored);
-    if (rc == 0 && (p->filters = calloc(p->stored->n_entries + 1, sizeof(void *))) == NULL) {
-        rc = WEIR_ENOMEM;
-    }
-    for (size_t i = 0; rc == 0 && i < p->stored->n_entries; i++) {
-        const Weir__ChatRecord *r = p->stored->entries[i];
-        rc = r->body_case == CHAT_BODY(FILTER) ? filter_new(r->filter, &p->filters[i], NULL) : 0;
-        rc = rc == WEIR_EINVAL ? 0 : rc; /* another version of PCRE2 may have accepted it */
-    }
-    if (rc != 0) {
-        unload(p);
-    }
-    return rc;
-}
-
-int policy_get(struct chat *chat, const char *room, const struct policy **ret_policy)
+int policy_get(struct chat *chat, const char *room, const struct gate_policy **ret_policy)
 {
     struct policy *p = find(chat, room, true);
     if (p == NULL) {
         return WEIR_ENOMEM;
     }
-    *ret_policy = p;
-    return p->stored != NULL ? 0 : load(chat, p);
+    *ret_policy = &p->gate;
+    return p->gate.stored != NULL ? 0 : gate_policy_load(chat->views, room, &p->gate);
 }
 
 void policy_changed(struct chat *chat, const char *room)
 {
     struct policy *p = find(chat, room, false);
     if (p != NULL) {
-        unload(p);
+        gate_policy_close(&p->gate);
     }
 }
 
@@ -69,7 +41,7 @@ void policies_sweep(struct chat *chat, bool all)
     MAP_FOREACH(it, &chat->policies)
     {
         struct policy *p = container_of(it, struct policy, link);
-        unload(p);
+        gate_policy_close(&p->gate);
         if (all || list_empty(&p->contested)) {
             map_remove(&chat->policies, &p->link);
             list_remove(&p->contested);

@@ -4,17 +4,16 @@
 #define NODES_CHAT_POLICY_H
 
 #include "nodes/chat/chat_priv.h"
-#include "nodes/common/gate/filter.h"
+#include "nodes/common/gate/gate.h"
 
 struct policy {
     struct map_link link;
     struct list contested;
     char room[NAME_LEN_MAX + 1];
-    Weir__ChatPolicy *stored; /* NULL: not loaded */
-    struct filter **filters;  /* for each entry; NULL: it is none */
+    struct gate_policy gate;
 };
 /* Valid until the loop runs again. */
-int policy_get(struct chat *chat, const char *room, const struct policy **ret_policy);
+int policy_get(struct chat *chat, const char *room, const struct gate_policy **ret_policy);
 void policy_changed(struct chat *chat, const char *room);
 /* Drops what was loaded, because a view that is rebuilt changes without events. `all`: also stops
  * the tallies. */

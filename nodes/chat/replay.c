@@ -51,7 +51,9 @@ static int is_removed(void *data, const struct chat_item *item)
     struct ban_search search = {item, INT64_MAX};
     const struct chat_listing listing = {
         CHAT_LOG, r->channel.name, chat_field(item->record, "user"), INT64_MAX, find_ban, &search};
-    int rc = item->deleted_by != NULL ? 1 : chat_list(r->views, &listing);
+    int rc = item->deleted_by != NULL || chat_author_is_hidden(r->views, item)
+                 ? 1
+                 : chat_list(r->views, &listing);
     return rc != 0 && rc != 2;
 }
 

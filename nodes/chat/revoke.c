@@ -1,6 +1,6 @@
-/* Tells connections when their role changes. Logs out the connections of a revoked token or an ended log-in at once. They may continue to read:
- * that needs no login. A connection in no room is not found here: its token is checked at its next
- * command. */
+/* Tells connections when their role changes. Logs out the connections of a revoked token or an
+ * ended log-in at once. They may continue to read: that needs no login. A connection in no room is
+ * not found here: its token is checked at its next command. */
 #include <string.h>
 
 #include "nodes/chat/chat_priv.h"
@@ -35,8 +35,33 @@ static const char *whose_rights_change(const Weir__AccountsRecord *m)
         return m->user_delete->user;
     case WEIR__ACCOUNTS_RECORD__BODY_ROLE_SET:
         return m->role_set->user;
+    case WEIR__ACCOUNTS_RECORD__BODY_SUSPENSION:
+        return m->suspension->name;
+    case WEIR__ACCOUNTS_RECORD__BODY_CHANNEL_CLOSE:
+        return m->channel_close->name;
+    case WEIR__ACCOUNTS_RECORD__BODY_CHANNEL_TRANSFER:
+        return m->channel_transfer->owner;
     default:
         return NULL;
+    }
+}
+
+/* Its frames may have the words of a user who is hidden now. The room may end with its last
+ * member. */
+static void check_standing(struct room *room)
+{
+    struct views *views = room->chat->views;
+    struct account_channel ch;
+    room->redacted = views_offset(views, VIEW_CHAT, room->partition) - 1;
+    if (accounts_channel(views, room->name, &ch) != 0) {
+        return;
+    }
+    memcpy(room->owner, ch.owner, sizeof(room->owner));
+    for (uint32_t n = accounts_channel_state(views, &ch) != ACCOUNT_ACTIVE ? room->n_subs : 0;
+         n > 0; n--) {
+        struct conn *c = room->subs[n - 1]->conn;
+        sub_free(room->subs[n - 1]);
+        conn_error(c, "room_not_found", NULL, "%s is not available any more", ch.name);
     }
 }
 
@@ -53,6 +78,9 @@ void chat_on_account(void *data, const struct view_event *event)
         struct room *room = container_of(it, struct room, link);
         for (uint32_t k = 0; k < room->n_subs; k++) {
             check_sub(room->subs[k], user, m);
+        }
+        if (((const struct account_outcome *)event->outcome)->standing_changed) {
+            check_standing(room);
         }
     }
 }

@@ -48,6 +48,7 @@ int room_get(struct chat *chat, const char *name, uint8_t format, struct room **
     }
     room->chat = chat;
     room->format = format;
+    room->redacted = -1;
     policy_contested(chat, name); /* it may have begun before this node started */
     memcpy(room->name, channel.name, sizeof(room->name));
     memcpy(room->owner, channel.owner, sizeof(room->owner));
@@ -219,10 +220,16 @@ struct sub *conn_sub(struct conn *c, const char *room)
     return NULL;
 }
 
+struct gate_request conn_gate(const struct conn *c, const char *room)
+{
+    return (struct gate_request){c->chat->env, c->chat->views, room, c->user};
+}
+
 bool conn_moderates(const struct conn *c, const char *room)
 {
     enum account_role role = ACCOUNT_NONE;
-    return accounts_role(c->chat->views, room, c->user, &role) == 0 && role >= ACCOUNT_MODERATOR;
+    const struct gate_request request = conn_gate(c, room);
+    return gate_role(&request, &role) == 0 && role >= ACCOUNT_MODERATOR;
 }
 
 void conn_check_sampling(struct conn *c)
@@ -297,7 +304,7 @@ int sub_resume(struct sub *sub, int64_t after, int64_t *ret_after)
 {
     struct room *room = sub->room;
     int64_t kept_from = 0;
-    if (after + 1 < room->ring.whole_from) {
+    if (after + 1 < room->ring.whole_from || after < room->redacted) {
         int rv = chat_kept_from(room->chat->views, room->name, &kept_from);
         if (rv < 0) {
             return rv;
@@ -347,7 +354,7 @@ static int on_page_item(void *data, const struct chat_item *item)
 {
     struct page *page = data;
     bytes_reset(&page->json);
-    chat_event_put(&page->json, page->views, item, page->owner);
+    chat_stored_put(&page->json, page->views, item, page->owner);
     frame_put(&page->frames, page->room, &page->json);
     page->last = item->offset;
     page->n++;
@@ -391,7 +398,7 @@ static int on_answer_item(void *data, const struct chat_item *item)
     struct page *page = data;
     size_t before = page->json.len;
     page->at[page->n] = before;
-    chat_event_put(&page->json, page->views, item, page->owner);
+    chat_stored_put(&page->json, page->views, item, page->owner);
     if (bytes_error(&page->json) != 0) {
         return 1; /* as many as fit */
     }

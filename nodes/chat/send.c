@@ -9,14 +9,12 @@
 #include "nodes/common/gate/text.h"
 #include "nodes/common/gate/words.h"
 
-#define FILTERS_NS_MAX 20000000 /* for one message; it is held after that */
-
 /* A message in preparation, with the memory of its fields. */
 struct sending {
     struct conn *c;
     struct request *r;
     Weir__ChatMessage *m;
-    const struct policy *policy;
+    const struct gate_policy *policy;
     int64_t now_ms;
     char *normal;
     char *emotes[CHAT_EMOTES_MAX];
@@ -98,49 +96,22 @@ static void add_facts(struct sending *s)
 
 /* --- Checks. False: the client got an error. --- */
 
-static bool not_banned_in(struct sending *s, const char *channel)
-{
-    struct chat_ban ban;
-    uint32_t settings[CHAT_SETTINGS];
-    if (chat_ban_of(s->c->chat->views, channel, s->c->user, s->now_ms, &ban) == 0 &&
-        ban.until_ms == 0 && chat_settings(s->c->chat->views, channel, settings) == 0 &&
-        settings[CHAT_SHARE_BANS] != 0) {
-        conn_error(s->c, "banned", s->r->nonce, "you are banned from %s, and %s applies its bans",
-                   channel, s->r->room);
-        return false;
-    }
-    return true;
-}
-
 static bool passes_policy(struct sending *s)
 {
-    struct env *env = s->c->chat->env;
-    uint64_t began_ns = env_now_ns(env);
-    bool passes = true, patterns = false;
-    for (size_t i = 0; passes && i < s->policy->stored->n_entries; i++) {
-        const Weir__ChatRecord *e = s->policy->stored->entries[i];
-        if (s->policy->filters[i] == NULL) {
-            passes = e->body_case != CHAT_BODY(BAN_LIST) || s->m->exempt ||
-                     not_banned_in(s, e->ban_list->channel);
-            continue;
-        }
-        bool late = e->filter->regex && patterns && env_now_ns(env) - began_ns > FILTERS_NS_MAX;
-        enum filter_result result =
-            late ? FILTER_UNDECIDED : filter_apply(s->policy->filters[i], s->normal);
-        patterns |= e->filter->regex != 0;
-        if (result == FILTER_MATCHES && strcmp(e->filter->action, "block") == 0) {
-            conn_error(s->c, "filtered", s->r->nonce, "a filter of %s does not allow this text",
-                       s->r->room);
-            passes = false;
-        } else if (result != FILTER_PASSES) {
-            s->m->hold = message_text("filter");
-            s->m->hold_detail = e->filter->pattern;
-        }
+    const struct gate_request request = conn_gate(s->c, s->r->room);
+    struct gate_answer answer = {0};
+    uint64_t began_ns = env_now_ns(request.env);
+    gate_screen(&request, s->policy, s->r->role, s->normal, &answer);
+    if (answer.verdict != VERDICT_OK) {
+        conn_error(s->c, verdict_name(answer.verdict), s->r->nonce, "%s", answer.reason);
+    } else if (answer.held_by != NULL) {
+        s->m->hold = message_text("filter");
+        s->m->hold_detail = answer.held_by;
     }
-    if (patterns) {
+    if (answer.used_patterns) {
         conn_charge(s->c, began_ns);
     }
-    return passes;
+    return answer.verdict == VERDICT_OK;
 }
 
 static bool passes(struct sending *s)
@@ -174,7 +145,7 @@ static bool passes(struct sending *s)
         s->m->hold = message_text(suspicion);
         s->m->hold_detail = s->other;
     }
-    return s->r->role >= ACCOUNT_MODERATOR || passes_policy(s);
+    return s->policy->stored->n_entries == 0 || passes_policy(s);
 }
 
 static bool send_message(struct sending *s)

@@ -78,7 +78,10 @@ static void check(struct trial *t, const struct batch_record *record)
     bool valid = r != NULL && r->body_case == CHAT_BODY(MESSAGE) && name_valid(r->message->user) &&
                  chat_text_valid(r->message->text);
     char *normal = valid ? words_normal(r->message->text) : NULL;
-    bool matches = normal != NULL && filter_apply(t->filter, normal) != FILTER_PASSES;
+    char *unmasked = normal != NULL ? words_unmasked(normal) : NULL;
+    bool matches =
+        normal != NULL && filter_apply_both(t->filter, normal, unmasked) != FILTER_PASSES;
+    free(unmasked);
     t->checked += normal != NULL;
     t->matched += matches;
     if (matches && t->n_examples < EXAMPLES_MAX &&

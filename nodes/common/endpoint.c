@@ -5,10 +5,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "views/accounts/standing.h"
+
 #define CAPITALS    "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
 #define PATTERN_MAX 96
 
 struct route {
+    struct views *views;
     void *role;
     const struct endpoint *endpoint;
     const struct endpoint_runner *runner;
@@ -62,9 +65,24 @@ static bool admit(void *data, struct http_exchange *ex)
     return route->runner->admit(route->role, route->endpoint, ex);
 }
 
+bool endpoint_is_of_channel(const struct endpoint *e)
+{
+    static const char *const prefixes[] = {"/api/channels/NAME", "/NAME/"};
+    return strncmp(e->path, prefixes[0], strlen(prefixes[0])) == 0 ||
+           strncmp(e->path, prefixes[1], strlen(prefixes[1])) == 0;
+}
+
+static void respond_not_found(struct http_exchange *ex, const char *json)
+{
+    http_respond(ex, 404, "application/json", "Cache-Control: no-store\r\n" HTTP_OPEN,
+                 http_body_copy(json, strlen(json)));
+}
+
 static void handle(void *data, struct http_exchange *ex)
 {
     static const char unknown[] = "{\"error\":\"not_found\",\"message\":\"no such resource\"}";
+    static const char suspended[] =
+        "{\"error\":\"suspended\",\"message\":\"this channel is suspended\"}";
     const struct route *route = data;
     struct endpoint_call call = {.role = route->role, .endpoint = route->endpoint, .ex = ex};
     size_t body_len = 0;
@@ -74,8 +92,10 @@ static void handle(void *data, struct http_exchange *ex)
         return;
     }
     if (!parse_arguments(http_path(ex), &call)) {
-        http_respond(ex, 404, "application/json", HTTP_OPEN,
-                     http_body_copy(unknown, strlen(unknown)));
+        respond_not_found(ex, unknown);
+    } else if (route->endpoint->right == API_ANYONE && endpoint_is_of_channel(route->endpoint) &&
+               accounts_channel_state_of(route->views, call.name) == ACCOUNT_SUSPENDED) {
+        respond_not_found(ex, suspended);
     } else if (route->endpoint->serve != NULL) {
         route->endpoint->serve(&call);
     } else {
@@ -148,7 +168,8 @@ int endpoints_add(const struct node *node, const struct endpoint *const *tables,
     ENDPOINT_FOREACH(e, tables)
     {
         if (rc == 0 && (e->run != NULL || e->serve != NULL)) {
-            *route = (struct route){.role = role, .endpoint = e, .runner = runner};
+            *route =
+                (struct route){.views = node->views, .role = role, .endpoint = e, .runner = runner};
             rc = add_route(node, route++, err);
         }
     }

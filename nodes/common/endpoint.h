@@ -70,6 +70,9 @@ struct endpoint_runner {
 /* Adds the routes. Free *ret_routes, also after a failure, once the servers are drained. */
 int endpoints_add(const struct node *node, const struct endpoint *const *tables, void *role,
                   const struct endpoint_runner *runner, void **ret_routes, struct error *err);
+/* True when NAME is a channel, outside /api/admin/. While that is suspended, such a row for anyone
+ * answers 404. */
+bool endpoint_is_of_channel(const struct endpoint *endpoint);
 /* Prints the rows of a role in Markdown, by right. */
 void endpoints_print(const struct role *role);
 

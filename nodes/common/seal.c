@@ -103,3 +103,13 @@ json_t *seal_from_text(const struct seal *seal, const char *text)
     }
     return seal_open_json(seal, sealed, n);
 }
+
+void seal_hash(const struct seal *seal, const char *purpose, const char *text,
+               char ret_hash[SEAL_HASH_SIZE])
+{
+    char code[SEAL_CODE_SIZE];
+    uint8_t hash[crypto_generichash_BYTES_MIN];
+    seal_code(seal, purpose, text, code);
+    crypto_generichash(hash, sizeof(hash), (const uint8_t *)code, strlen(code), NULL, 0);
+    sodium_bin2hex(ret_hash, SEAL_HASH_SIZE, hash, SEAL_HASH_SIZE / 2);
+}

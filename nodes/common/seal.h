@@ -27,6 +27,10 @@ json_t *seal_open_json(const struct seal *seal, const uint8_t *data, size_t n);
 #define SEAL_TEXT_MAX 4096
 bool seal_to_text(const struct seal *seal, json_t *json, char ret_text[SEAL_TEXT_MAX]);
 json_t *seal_from_text(const struct seal *seal, const char *text);
+/* The same as seal_code in 20 hexadecimal digits, for names in records. */
+#define SEAL_HASH_SIZE 21
+void seal_hash(const struct seal *seal, const char *purpose, const char *text,
+               char ret_hash[SEAL_HASH_SIZE]);
 /* A code for `text` that only this cluster can make: 32 characters of base64url. */
 #define SEAL_CODE_SIZE 33
 void seal_code(const struct seal *seal, const char *purpose, const char *text,

@@ -87,6 +87,8 @@ static void serve_hls(void *data, struct http_exchange *ex)
     } else if (!views_caught_up(e->node->views, VIEW_LIFECYCLE,
                                 path.channel)) { /* it may lack a cut */
         edge_error(ex, 503, "this node has not caught up with the log yet\n");
+    } else if (visibility_hides(&e->visibility, path.channel)) {
+        edge_error(ex, 404, "this channel is suspended\n");
     } else {
         const struct lifecycle_channel *rewound =
             path.target == EDGE_VOD_PLAYLIST ? lifecycle_live(e->node->views, path.channel) : NULL;
@@ -117,6 +119,7 @@ static void on_tick(struct env_timer *timer)
 {
     struct edge *e = timer->data;
     edge_live_tick(e);
+    visibility_forget(&e->visibility);
     env_timer_start_aligned(timer, EDGE_TICK_US, on_tick);
 }
 
@@ -195,6 +198,7 @@ static void close_parts(struct edge *e)
     env_timer_close(&e->timer);
     free(e->routes);
     e->routes = NULL;
+    visibility_close(&e->visibility);
     edge_downloads_close(e);
     edge_movies_free(e->movies);
     edge_timelines_free(e->timelines);
@@ -216,6 +220,7 @@ static void close_parts(struct edge *e)
 
 static int edge_open(struct edge *e, struct error *err)
 {
+    visibility_init(&e->visibility, e->node->views);
     int rc = env_timer_init(e->node->env, &e->timer);
     rc = rc == 0 ? edge_vod_new(&e->vod) : rc;
     rc = rc == 0 ? viewers_new(e->node, &e->viewers, err) : rc;

@@ -1,6 +1,7 @@
 /* Internals of the edge role: every node answers viewers from its own view and store.
  *
  *   edge.c                 start and stop, routes, reactions to view changes
+ *   visibility.c           channels that are not served
  *   hls/path.c             URLs and queries
  *   hls/live.c             live playlists, rendered once per state; blocking requests
  *   hls/master.c           the live master playlist
@@ -40,6 +41,7 @@
 #include "nodes/common/endpoint.h"
 #include "nodes/common/role.h"
 #include "nodes/edge/hls/path.h"
+#include "nodes/edge/visibility.h"
 #include "views/recording/recording.h"
 
 #define EDGE_WAITERS_MAX 262144
@@ -109,6 +111,7 @@ struct edge {
     struct edge_pages *pages;
     struct edge_movies *movies;
     struct list downloads;
+    struct visibility visibility;
     /* Memory for rendering, used inside one call. */
     struct playlist_segment segments[LIFECYCLE_RING_SEGMENTS];
     struct playlist_part parts[LIFECYCLE_PARTS_MAX * 4];

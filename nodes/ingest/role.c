@@ -26,6 +26,7 @@
 #include "proto/accounts.pb-c.h"
 #include "proto/lifecycle.pb-c.h"
 #include "proto/private.pb-c.h"
+#include "views/accounts/accounts.h"
 
 #define SESSIONS_MAX 1024
 #define WATCH_US     1000000
@@ -193,12 +194,14 @@ static void on_account_event(void *data, const struct view_event *event)
 {
     struct ingest *in = data;
     const Weir__AccountsRecord *m = event->record;
+    const struct account_outcome *outcome = event->outcome;
     if (event->verdict != VERDICT_OK || m == NULL ||
-        m->body_case != WEIR__ACCOUNTS_RECORD__BODY_STREAM_KEY_SET) {
+        (m->body_case != WEIR__ACCOUNTS_RECORD__BODY_STREAM_KEY_SET &&
+         !outcome->standing_changed)) {
         return;
     }
     for (unsigned i = in->n_seats; i-- > 0;) {
-        session_on_key(in->seats[i]->session, m->stream_key_set->channel);
+        session_on_key(in->seats[i]->session, outcome->channel);
     }
 }
 

@@ -394,8 +394,11 @@ static void check_key(struct session *s)
             "No stream key was sent. Enter the channel's key in the encoder's stream key field.");
         return;
     }
+    channel.suspended = false;
     int rc = accounts_by_stream_key(s->node->views, s->key, &channel);
-    if (rc == 0 && is_held_off(s, channel.name)) {
+    if (channel.suspended) {
+        session_dismiss(s, SESSION_SUSPENDED);
+    } else if (rc == 0 && is_held_off(s, channel.name)) {
         session_dismiss(
             s, "An operator has ended this broadcast. Wait a minute, then start streaming again.");
     } else if (rc == 0) {

@@ -1,10 +1,10 @@
 /* One encoder's connection, and the remaining work after it ends.
  *
  * The key is checked against the accounts view, then a SessionClaim is committed and folded. Only
- * then the encoder may start. A session ends when a newer primary (rank.h) takes the channel, when its node is
- * cut off (reach.h), or when nothing of the stream was stored for a minute. The backlog has then
- * lost frames. The encoder gets the reason and is disconnected, so that it dials another node.
- * States: see the table in session_priv.h. Loop thread. */
+ * then the encoder may start. A session ends when a newer primary (rank.h) takes the channel, when
+ * its node is cut off (reach.h), or when nothing of the stream was stored for a minute. The backlog
+ * has then lost frames. The encoder gets the reason and is disconnected, so that it dials another
+ * node. States: see the table in session_priv.h. Loop thread. */
 #ifndef NODES_INGEST_SESSION_H
 #define NODES_INGEST_SESSION_H
 
@@ -34,6 +34,7 @@ void session_on_target(struct session *s, const char *name);
 bool session_on_standby(struct session *s, const char *channel, bool placeholder);
 bool session_is_placeholder(const struct session *s, const char *channel);
 /* The channel's stream key was replaced: disconnects an encoder with the old one. */
+/* NULL: that of any channel may have ended. */
 void session_on_key(struct session *s, const char *channel);
 /* Rejects or disconnects the encoder because this node is cut off. Idempotent. */
 void session_on_cut_off(struct session *s);

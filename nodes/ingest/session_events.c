@@ -54,12 +54,14 @@ void session_on_claim(struct session *s, const char *channel, int64_t offset, ui
 
 void session_on_key(struct session *s, const char *channel)
 {
-    struct account_channel ch;
+    struct account_channel ch = {0};
     bool connected = s->state >= SESSION_STANDBY && s->state <= SESSION_LIVE;
-    if (connected && is_of(s, channel) && s->rank != RANK_PLACEHOLDER &&
+    if (connected && (channel == NULL || is_of(s, channel)) && s->rank != RANK_PLACEHOLDER &&
         accounts_by_stream_key(s->node->views, s->key, &ch) == WEIR_EAUTH) {
         session_dismiss(
-            s, "The stream key was replaced. Copy the channel's new key into the encoder.");
+            s, ch.suspended
+                   ? SESSION_SUSPENDED
+                   : "The stream key was replaced. Copy the channel's new key into the encoder.");
     }
 }
 

@@ -1,4 +1,5 @@
-/* Shared by session.c, which follows the encoder, and session_events.c, which follows the cluster. */
+/* Shared by session.c, which follows the encoder, and session_events.c, which follows the
+ * cluster. */
 #ifndef NODES_INGEST_SESSION_PRIV_H
 #define NODES_INGEST_SESSION_PRIV_H
 
@@ -72,6 +73,7 @@ struct session {
 
 /* Frees the session. */
 void session_end(struct session *s);
+#define SESSION_SUSPENDED "This channel was suspended by the staff of the site."
 /* Sends the encoder the reason, and disconnects it. */
 void session_dismiss(struct session *s, const char *text);
 /* Gives up the channel and keeps the encoder. */

@@ -1,8 +1,8 @@
 /* Keys of a partition, and their values (strings end with NUL):
  *
- *   'u' user      display name, be64 created ms, be32 tokens[, credential]
+ *   'u' user      display name, be64 created ms, be32 tokens[, credential[, u8 flags]]
  *   'c' channel   owner, be64 created ms, u8 has key, key hash[32], title, category, language,
- *                 u8 tags, tag ...[, description]
+ *                 u8 tags, tag ...[, description[, u8 flags]]
  *   't' hash[32]  user, u8 scopes, scope ..., be64 issued ms, be64 expires ms (0: never)[, name]
  *   'i' user 00 hash[32]          the user's tokens
  *   'd' user      (empty) the user was deleted; nobody else gets the name
@@ -11,6 +11,13 @@
  *   'F' channel, 'n' user         be64: followers in this partition; channels followed
  *   'S'           (empty) there was an operator: the setup code has no effect any more
  *   'v' hash[32]  be64 expires ms, by, user: an invitation and who has used it
+ *
+ * From rules level 8 on, beside those of views/user_index.h:
+ *
+ *   's' user      the reason of the user's suspension; 'z' channel: the same
+ *   'a' u64 offset                StaffAction
+ *   'l' subject 00 kind 00        Reservations
+ *   'e' u64 ms subject 00 kind 00 (empty) when its last reservation ends
  *
  * Users and channels are in the partition of their name, a token in its user's. The producer of a
  * channel's record checks that the owner exists: the owner may be in another partition, in another
@@ -25,11 +32,12 @@
 #include <sodium.h>
 
 #include "views/accounts/priv.h"
-#include "views/outbox.h"
+#include "views/accounts/standing.h"
 #include "views/text.h"
 
-#define RANDOM_CHARS      43
-#define CHANNEL_BYTES_MAX 4096
+#define RANDOM_CHARS 43
+
+enum { USER_SUSPENDED = 1, USER_REUSED = 2 }; /* stored */
 
 static const char stream_key_prefix[] = "live_";
 
@@ -45,8 +53,12 @@ static void user_encode(struct bytes *b, const struct account_user *u)
     text_put(b, u->display_name);
     bytes_put_be64(b, (uint64_t)u->created_ms);
     bytes_put_be32(b, u->n_tokens);
-    if (u->credential[0] != '\0') {
+    unsigned flags = (u->suspended ? USER_SUSPENDED : 0) | (u->reused ? USER_REUSED : 0);
+    if (u->credential[0] != '\0' || flags != 0) {
         text_put(b, u->credential);
+    }
+    if (flags != 0) {
+        bytes_put_u8(b, (uint8_t)flags);
     }
 }
 
@@ -62,53 +74,10 @@ static int user_decode(const char *name, const uint8_t *value, size_t len, struc
     if (cursor_left(&c) > 0) {
         text_take(&c, u->credential, sizeof(u->credential));
     }
+    unsigned flags = cursor_left(&c) > 0 ? cursor_u8(&c) : 0;
+    u->suspended = (flags & USER_SUSPENDED) != 0;
+    u->reused = (flags & USER_REUSED) != 0;
     return cursor_ok(&c) ? 0 : WEIR_ECORRUPT;
-}
-
-static void channel_encode(struct bytes *b, const struct account_channel *ch)
-{
-    text_put(b, ch->owner);
-    bytes_put_be64(b, (uint64_t)ch->created_ms);
-    bytes_put_u8(b, ch->has_key);
-    bytes_put(b, ch->key_hash, ACCOUNT_HASH_SIZE);
-    text_put(b, ch->title);
-    text_put(b, ch->category);
-    text_put(b, ch->language);
-    bytes_put_u8(b, (uint8_t)ch->n_tags);
-    for (uint32_t i = 0; i < ch->n_tags; i++) {
-        text_put(b, ch->tags[i]);
-    }
-    if (ch->description[0] != '\0') {
-        text_put(b, ch->description);
-    }
-}
-
-static int channel_decode(const char *name, const uint8_t *value, size_t len,
-                          struct account_channel *ch)
-{
-    struct cursor c;
-    memset(ch, 0, sizeof(*ch));
-    text_copy(ch->name, sizeof(ch->name), name);
-    cursor_init(&c, value, len);
-    text_take(&c, ch->owner, sizeof(ch->owner));
-    ch->created_ms = (int64_t)cursor_be64(&c);
-    ch->has_key = cursor_u8(&c) != 0;
-    const uint8_t *hash = cursor_take(&c, ACCOUNT_HASH_SIZE);
-    if (hash != NULL) {
-        memcpy(ch->key_hash, hash, ACCOUNT_HASH_SIZE);
-    }
-    text_take(&c, ch->title, sizeof(ch->title));
-    text_take(&c, ch->category, sizeof(ch->category));
-    text_take(&c, ch->language, sizeof(ch->language));
-    uint32_t n = cursor_u8(&c);
-    for (uint32_t i = 0; i < n && i < ACCOUNT_TAGS_MAX && cursor_ok(&c); i++) {
-        text_take(&c, ch->tags[i], sizeof(ch->tags[i]));
-        ch->n_tags = i + 1;
-    }
-    if (cursor_left(&c) > 0) {
-        text_take(&c, ch->description, sizeof(ch->description));
-    }
-    return cursor_ok(&c) && n <= ACCOUNT_TAGS_MAX ? 0 : WEIR_ECORRUPT;
 }
 
 int account_user_get(struct fold_txn *txn, const char *name, struct account_user *ret)
@@ -120,15 +89,6 @@ int account_user_get(struct fold_txn *txn, const char *name, struct account_user
     return rc == 0 ? user_decode(name, value, len, ret) : rc;
 }
 
-static int channel_get(struct fold_txn *txn, const char *name, struct account_channel *ret)
-{
-    const uint8_t *value = NULL;
-    size_t len = 0;
-    struct view_key k = account_key('c', name);
-    int rc = fold_read(txn, k.data, k.len, &value, &len);
-    return rc == 0 ? channel_decode(name, value, len, ret) : rc;
-}
-
 int account_user_put(struct fold_txn *txn, const struct account_user *u)
 {
     struct bytes b;
@@ -138,19 +98,9 @@ int account_user_put(struct fold_txn *txn, const struct account_user *u)
     return value_put_bytes(txn, &k, &b);
 }
 
-static int channel_put(struct fold_txn *txn, const struct account_channel *ch)
-{
-    struct bytes b;
-    struct view_key k = account_key('c', ch->name);
-    bytes_init(&b, CHANNEL_BYTES_MAX);
-    channel_encode(&b, ch);
-    return value_put_bytes(txn, &k, &b);
-}
-
 /* --- The fold: each returns 0 and a verdict, or an error of the store --- */
 
-/* WEIR_ENOTFOUND: it was not. */
-static int was_deleted(struct fold_txn *txn, const char *name)
+int account_was_deleted(struct fold_txn *txn, const char *name)
 {
     const uint8_t *value = NULL;
     size_t len = 0;
@@ -171,12 +121,15 @@ static int fold_user_create(struct account_fold *f, const Weir__UserCreate *m)
         return 0;
     }
     int rc = account_user_get(f->txn, m->name, &u);
-    rc = rc == WEIR_ENOTFOUND ? was_deleted(f->txn, m->name) : rc;
+    bool reuses = m->reuse && fold_rules(f->txn) >= VIEW_RULES_8;
+    if (rc == WEIR_ENOTFOUND && !reuses) {
+        rc = account_was_deleted(f->txn, m->name);
+    }
     if (rc != WEIR_ENOTFOUND) {
         f->verdict = VERDICT_EXISTS;
         return rc;
     }
-    u = (struct account_user){.created_ms = f->record->append_ms};
+    u = (struct account_user){.created_ms = f->record->append_ms, .reused = reuses};
     text_copy(u.name, sizeof(u.name), m->name);
     text_copy(u.display_name, sizeof(u.display_name), m->display_name);
     if (fold_rules(f->txn) >= VIEW_RULES_3) {
@@ -184,131 +137,6 @@ static int fold_user_create(struct account_fold *f, const Weir__UserCreate *m)
     }
     f->outcome->user = m->name;
     return account_user_put(f->txn, &u);
-}
-
-static bool title_valid(const char *title)
-{
-    size_t len = strlen(title), points = 0;
-    return len <= ACCOUNT_TITLE_MAX && text_valid(title, len, &points) &&
-           points <= ACCOUNT_TITLE_MAX / 4;
-}
-
-static int fold_channel_create(struct account_fold *f, const Weir__ChannelCreate *m)
-{
-    struct account_channel ch;
-    if (!name_valid(m->name) || !name_valid(m->owner) || !title_valid(m->title)) {
-        f->verdict = VERDICT_MALFORMED;
-        return 0;
-    }
-    int rc = channel_get(f->txn, m->name, &ch);
-    if (rc != WEIR_ENOTFOUND) {
-        f->verdict = VERDICT_EXISTS;
-        return rc;
-    }
-    memset(&ch, 0, sizeof(ch));
-    ch.created_ms = f->record->append_ms;
-    text_copy(ch.name, sizeof(ch.name), m->name);
-    text_copy(ch.owner, sizeof(ch.owner), m->owner);
-    text_copy(ch.title, sizeof(ch.title), m->title);
-    f->outcome->channel = m->name;
-    return channel_put(f->txn, &ch);
-}
-
-/* Sets *ret. On failure the verdict has the reason, or the return value. */
-static int channel_require(struct account_fold *f, const char *name, struct account_channel *ret)
-{
-    if (!name_valid(name)) {
-        f->verdict = VERDICT_MALFORMED;
-        return 0;
-    }
-    int rc = channel_get(f->txn, name, ret);
-    f->verdict = rc == 0 ? VERDICT_OK : VERDICT_NOT_FOUND;
-    f->outcome->channel = rc == 0 ? name : NULL;
-    return rc == WEIR_ENOTFOUND ? 0 : rc;
-}
-
-/* Lines of text. */
-static bool description_valid(const char *text)
-{
-    char line[ACCOUNT_DESCRIPTION_MAX + 1];
-    if (strlen(text) > ACCOUNT_DESCRIPTION_MAX) {
-        return false;
-    }
-    for (;; text++) {
-        size_t n = strcspn(text, "\n");
-        memcpy(line, text, n);
-        line[n] = '\0';
-        if (!text_valid_within(line, n)) {
-            return false;
-        }
-        text += n;
-        if (*text == '\0') {
-            return true;
-        }
-    }
-}
-
-static bool update_valid(const Weir__ChannelUpdate *m)
-{
-    if (!title_valid(m->title) || !text_valid_within(m->category, ACCOUNT_CATEGORY_MAX) ||
-        !text_valid_within(m->language, ACCOUNT_LANGUAGE_MAX) || m->n_tags > ACCOUNT_TAGS_MAX) {
-        return false;
-    }
-    for (size_t i = 0; i < m->n_tags; i++) {
-        if (m->tags[i][0] == '\0' || !text_valid_within(m->tags[i], ACCOUNT_TAG_MAX)) {
-            return false;
-        }
-    }
-    return true;
-}
-
-static int fold_channel_update(struct account_fold *f, const Weir__ChannelUpdate *m)
-{
-    struct account_channel ch;
-    bool described = fold_rules(f->txn) >= VIEW_RULES_3;
-    if (!update_valid(m) || (described && !description_valid(m->description))) {
-        f->verdict = VERDICT_MALFORMED;
-        return 0;
-    }
-    int rc = channel_require(f, m->name, &ch);
-    if (rc != 0 || f->verdict != VERDICT_OK) {
-        return rc;
-    }
-    if (described) {
-        text_copy(ch.description, sizeof(ch.description), m->description);
-    }
-    if (strcmp(ch.title, m->title) != 0 || strcmp(ch.category, m->category) != 0) {
-        Weir__ChatCopy event = WEIR__CHAT_COPY__INIT;
-        event.title = m->title;
-        event.category = m->category;
-        rc = outbox_post(f->txn, m->name, "title", &event);
-    }
-    /* The record replaces everything. */
-    text_copy(ch.title, sizeof(ch.title), m->title);
-    text_copy(ch.category, sizeof(ch.category), m->category);
-    text_copy(ch.language, sizeof(ch.language), m->language);
-    ch.n_tags = (uint32_t)m->n_tags;
-    memset(ch.tags, 0, sizeof(ch.tags));
-    for (uint32_t i = 0; i < ch.n_tags; i++) {
-        text_copy(ch.tags[i], sizeof(ch.tags[i]), m->tags[i]);
-    }
-    return rc == 0 ? channel_put(f->txn, &ch) : rc;
-}
-
-static int fold_stream_key(struct account_fold *f, const Weir__StreamKeySet *m)
-{
-    struct account_channel ch;
-    if (m->key_hash.len != ACCOUNT_HASH_SIZE) {
-        f->verdict = VERDICT_MALFORMED;
-        return 0;
-    }
-    int rc = channel_require(f, m->channel, &ch);
-    if (rc != 0 || f->verdict != VERDICT_OK) {
-        return rc;
-    }
-    ch.has_key = true;
-    memcpy(ch.key_hash, m->key_hash.data, ACCOUNT_HASH_SIZE);
-    return channel_put(f->txn, &ch);
 }
 
 int account_user_require(struct account_fold *f, const char *name, struct account_user *ret)
@@ -331,7 +159,10 @@ static int fold_user_delete(struct account_fold *f, const Weir__UserDelete *m)
         return rc;
     }
     struct view_key k = account_key('u', u.name), gone = account_key('d', u.name);
+    struct view_key reason = account_key('s', u.name);
+    f->outcome->standing_changed = true;
     rc = account_revoke_all(f, &u);
+    rc = rc == 0 && u.suspended ? fold_delete(f->txn, reason.data, reason.len) : rc;
     rc = rc == 0 ? account_unfollow_all(f, u.name) : rc;
     rc = rc == 0 ? fold_delete(f->txn, k.data, k.len) : rc;
     return rc == 0 ? fold_put(f->txn, gone.data, gone.len, NULL, 0) : rc;
@@ -344,17 +175,22 @@ RECORD_ROW(account_fold_role_set)
 RECORD_ROW(account_fold_follow_set)
 RECORD_ROW(account_fold_invite_create)
 RECORD_ROW(account_fold_invite_use)
-RECORD_ROW(fold_channel_create)
-RECORD_ROW(fold_channel_update)
-RECORD_ROW(fold_stream_key)
+RECORD_ROW(account_fold_channel_create)
+RECORD_ROW(account_fold_channel_update)
+RECORD_ROW(account_fold_stream_key)
 RECORD_ROW(account_fold_token_issue)
 RECORD_ROW(account_fold_token_revoke)
+RECORD_ROW(account_fold_suspension)
+RECORD_ROW(account_fold_channel_close)
+RECORD_ROW(account_fold_channel_transfer)
+RECORD_ROW(account_fold_staff_action)
+RECORD_ROW(account_fold_reservation)
 
 static const struct record_type types[] = {
     {WEIR__ACCOUNTS_RECORD__BODY_USER_CREATE, VIEW_RULES_1, fold_user_create_row},
-    {WEIR__ACCOUNTS_RECORD__BODY_CHANNEL_CREATE, VIEW_RULES_1, fold_channel_create_row},
-    {WEIR__ACCOUNTS_RECORD__BODY_CHANNEL_UPDATE, VIEW_RULES_1, fold_channel_update_row},
-    {WEIR__ACCOUNTS_RECORD__BODY_STREAM_KEY_SET, VIEW_RULES_1, fold_stream_key_row},
+    {WEIR__ACCOUNTS_RECORD__BODY_CHANNEL_CREATE, VIEW_RULES_1, account_fold_channel_create_row},
+    {WEIR__ACCOUNTS_RECORD__BODY_CHANNEL_UPDATE, VIEW_RULES_1, account_fold_channel_update_row},
+    {WEIR__ACCOUNTS_RECORD__BODY_STREAM_KEY_SET, VIEW_RULES_1, account_fold_stream_key_row},
     {WEIR__ACCOUNTS_RECORD__BODY_TOKEN_ISSUE, VIEW_RULES_1, account_fold_token_issue_row},
     {WEIR__ACCOUNTS_RECORD__BODY_TOKEN_REVOKE, VIEW_RULES_1, account_fold_token_revoke_row},
     {WEIR__ACCOUNTS_RECORD__BODY_SESSIONS_END, VIEW_RULES_3, account_fold_sessions_end_row},
@@ -363,7 +199,18 @@ static const struct record_type types[] = {
     {WEIR__ACCOUNTS_RECORD__BODY_USER_DELETE, VIEW_RULES_3, fold_user_delete_row},
     {WEIR__ACCOUNTS_RECORD__BODY_INVITE_CREATE, VIEW_RULES_3, account_fold_invite_create_row},
     {WEIR__ACCOUNTS_RECORD__BODY_INVITE_USE, VIEW_RULES_3, account_fold_invite_use_row},
+    {WEIR__ACCOUNTS_RECORD__BODY_SUSPENSION, VIEW_RULES_8, account_fold_suspension_row},
+    {WEIR__ACCOUNTS_RECORD__BODY_CHANNEL_CLOSE, VIEW_RULES_8, account_fold_channel_close_row},
+    {WEIR__ACCOUNTS_RECORD__BODY_CHANNEL_TRANSFER, VIEW_RULES_8, account_fold_channel_transfer_row},
+    {WEIR__ACCOUNTS_RECORD__BODY_STAFF_ACTION, VIEW_RULES_8, account_fold_staff_action_row},
+    {WEIR__ACCOUNTS_RECORD__BODY_RESERVATION, VIEW_RULES_8, account_fold_reservation_row},
 };
+
+static int build_indexes(struct fold_txn *txn)
+{
+    int rc = account_index_channels(txn);
+    return rc == 0 ? account_index_roles(txn) : rc;
+}
 
 static int accounts_fold(void *state, struct fold_txn *txn, const struct fold_record *record,
                          struct view_event *ret_event, struct error *err)
@@ -377,6 +224,7 @@ static int accounts_fold(void *state, struct fold_txn *txn, const struct fold_re
     }
     int rc = record->type->fold(&f, record->body);
     ret_event->verdict = f.verdict;
+    ret_event->detail = f.detail;
     return rc;
 }
 
@@ -389,6 +237,7 @@ const struct view_ops accounts_view = {
     .types = types,
     .n_types = sizeof(types) / sizeof(types[0]),
     .fold = accounts_fold,
+    .build_indexes = build_indexes,
 };
 
 /* --- Queries --- */
@@ -417,7 +266,7 @@ int accounts_channel(struct views *views, const char *name, struct account_chann
     int rc =
         views_read_begin(views, VIEW_ACCOUNTS, views_partition(views, VIEW_ACCOUNTS, name), &txn);
     if (rc == 0) {
-        rc = channel_get(txn, name, ret_channel);
+        rc = account_channel_get(txn, name, ret_channel);
         views_read_end(txn);
     }
     return rc;
@@ -471,7 +320,9 @@ int accounts_by_stream_key(struct views *views, const char *key,
         return WEIR_EAUTH;
     }
     *ret_channel = ch;
-    return 0;
+    enum account_state state = accounts_channel_state(views, &ch);
+    ret_channel->suspended = state == ACCOUNT_SUSPENDED;
+    return state == ACCOUNT_ACTIVE ? 0 : WEIR_EAUTH;
 }
 
 struct account_walk {
@@ -496,7 +347,7 @@ static int walk_one(void *data, const uint8_t *key, size_t key_len, const uint8_
         return rc == 0 ? w->user_cb(w->data, &u) : rc;
     }
     struct account_channel ch;
-    int rc = channel_decode(name, value, value_len, &ch);
+    int rc = account_channel_decode(name, value, value_len, &ch);
     return rc == 0 ? w->channel_cb(w->data, &ch) : rc;
 }
 

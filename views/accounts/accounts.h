@@ -23,8 +23,9 @@
 #define ACCOUNT_SCOPES_MAX      8
 #define ACCOUNT_SESSION         "session" /* first scope of a log-in's token */
 #define ACCOUNT_SCOPE_MAX       32
-#define ACCOUNT_TOKENS_MAX      64   /* per user; more are rejected */
+#define ACCOUNT_TOKENS_MAX      64   /* per user, and as many log-ins */
 #define ACCOUNT_FOLLOWS_MAX     2000 /* per user */
+#define ACCOUNT_ROLES_MAX       1000 /* per channel */
 #define ACCOUNT_HASH_SIZE       32
 #define ACCOUNT_RANDOM_SIZE     32
 #define ACCOUNT_CREDENTIAL_MAX  16
@@ -37,6 +38,8 @@ struct account_user {
     int64_t created_ms;
     uint32_t n_tokens;
     char credential[ACCOUNT_CREDENTIAL_MAX + 1];
+    bool suspended;
+    bool reused; /* the name was a deleted user's */
 };
 
 struct account_channel {
@@ -51,12 +54,14 @@ struct account_channel {
     bool has_key;
     uint8_t key_hash[ACCOUNT_HASH_SIZE];
     char description[ACCOUNT_DESCRIPTION_MAX + 1];
+    bool suspended, closed; /* the channel itself; accounts_channel_state includes its owner */
 };
 
 struct account_identity {
     struct account_user user;
     char scopes[ACCOUNT_SCOPES_MAX][ACCOUNT_SCOPE_MAX + 1];
     uint32_t n_scopes;
+    int64_t issued_ms;
 };
 
 #define ACCOUNT_TOKEN_NAME_MAX 64 /* bytes */
@@ -86,21 +91,19 @@ struct account_role_entry {
 
 /* Extra data for listeners of VIEW_ACCOUNTS. */
 struct account_outcome {
-    const char *user;    /* the user of the record, or NULL */
-    const char *channel; /* the channel of the record, or NULL */
+    const char *user;      /* the user of the record, or NULL */
+    const char *channel;   /* the channel of the record, or NULL */
+    bool standing_changed; /* one of them was suspended, restored, deleted or given away */
 };
 
 int accounts_user(struct views *views, const char *name, struct account_user *ret_user);
 int accounts_channel(struct views *views, const char *name, struct account_channel *ret_channel);
-/* Finds the token's user; WEIR_EAUTH when it is malformed, unknown, revoked or expired. */
+/* Finds the token's user; WEIR_EAUTH when it is malformed, unknown, revoked or expired, or its user
+ * is suspended. */
 int accounts_by_token(struct views *views, const char *token,
                       struct account_identity *ret_identity);
 /* The name in a token; false: it is malformed. Pure. */
 bool account_token_user(const char *token, char ret_user[NAME_LEN_MAX + 1]);
-/* Waits until accounts_by_token covers every change of this token that any node acknowledged before
- * the call: see views_catch_up. WEIR_EAUTH: malformed. */
-int accounts_catch_up(struct views *views, const char *token, struct view_catch_up *req,
-                      view_catch_up_cb cb);
 /* The name of the user's records in the topic `private`. Pure. */
 #define ACCOUNT_PRIVATE_NAME (NAME_LEN_MAX + 1 + ACCOUNT_CREDENTIAL_MAX + 1)
 void account_private_name(const char *user, const char *credential,
@@ -110,7 +113,8 @@ bool account_has_scope(const struct account_identity *identity, const char *scop
 typedef int (*accounts_token_cb)(void *data, const struct account_token *token);
 int accounts_tokens(struct views *views, const char *user, accounts_token_cb cb, void *data);
 bool account_token_expired(const struct account_token *token, int64_t now_ms);
-/* Finds the channel of a stream key; WEIR_EAUTH when there is none. */
+/* Finds the channel of a stream key; WEIR_EAUTH when there is none. A suspended channel gives
+ * WEIR_EAUTH too, and sets `suspended`. */
 int accounts_by_stream_key(struct views *views, const char *key,
                            struct account_channel *ret_channel);
 /* All of them, by partition and then by name; a non-zero result of cb ends the walk and is
@@ -128,6 +132,14 @@ int accounts_channels_after(struct views *views, const char *after, accounts_cha
 /* The highest role of a user in a channel, or with "" in the cluster. */
 int accounts_role(struct views *views, const char *channel, const char *user,
                   enum account_role *ret_role);
+/* The same without roles in the cluster. */
+int accounts_channel_role(struct views *views, const char *channel, const char *user,
+                          enum account_role *ret_role);
+/* The channels in which the user was given a role. */
+typedef int (*accounts_name_cb)(void *data, const char *channel);
+int accounts_roles_of(struct views *views, const char *user, accounts_name_cb cb, void *data);
+/* The user's own channels that are not closed. */
+int accounts_channels_of(struct views *views, const char *user, accounts_name_cb cb, void *data);
 /* The roles that were given in a channel, or with "" in the cluster. */
 typedef int (*accounts_role_cb)(void *data, const struct account_role_entry *entry);
 int accounts_roles(struct views *views, const char *channel, accounts_role_cb cb, void *data);

@@ -63,6 +63,9 @@ int account_fold_follow_set(struct account_fold *f, const Weir__FollowSet *m)
     if (rc != 0 || f->verdict != VERDICT_OK) {
         return rc;
     }
+    if (u.suspended) {
+        return account_refuse(f, VERDICT_SUSPENDED);
+    }
     struct view_key k = follow_key(m->user, m->channel);
     rc = fold_read(f->txn, k.data, k.len, &value, &len);
     if (rc != 0 && rc != WEIR_ENOTFOUND) {

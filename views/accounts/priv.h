@@ -21,9 +21,38 @@ struct account_fold {
     const struct fold_record *record;
     struct account_outcome *outcome;
     enum verdict verdict;
+    int64_t detail; /* view_event.detail */
 };
+static inline int account_refuse(struct account_fold *f, enum verdict verdict)
+{
+    f->verdict = verdict;
+    return 0;
+}
+
 /* Sets *ret. On failure the verdict has the reason, or the return value. */
 int account_user_require(struct account_fold *f, const char *name, struct account_user *ret);
+
+/* --- channels.c --- */
+
+int account_channel_decode(const char *name, const uint8_t *value, size_t len,
+                           struct account_channel *ret);
+int account_channel_get(struct fold_txn *txn, const char *name, struct account_channel *ret);
+int account_channel_put(struct fold_txn *txn, const struct account_channel *ch);
+int account_channel_require(struct account_fold *f, const char *name, struct account_channel *ret);
+int account_fold_channel_create(struct account_fold *f, const Weir__ChannelCreate *m);
+int account_fold_channel_update(struct account_fold *f, const Weir__ChannelUpdate *m);
+int account_fold_stream_key(struct account_fold *f, const Weir__StreamKeySet *m);
+int account_fold_channel_close(struct account_fold *f, const Weir__ChannelClose *m);
+int account_fold_channel_transfer(struct account_fold *f, const Weir__ChannelTransfer *m);
+int account_index_channels(struct fold_txn *txn);
+
+/* --- standing.c, limits.c --- */
+
+/* WEIR_ENOTFOUND: no user of this name was ever deleted. */
+int account_was_deleted(struct fold_txn *txn, const char *name);
+int account_fold_suspension(struct account_fold *f, const Weir__Suspension *m);
+int account_fold_staff_action(struct account_fold *f, const Weir__StaffAction *m);
+int account_fold_reservation(struct account_fold *f, const Weir__Reservation *m);
 
 /* --- tokens.c --- */
 int account_fold_token_issue(struct account_fold *f, const Weir__TokenIssue *m);
@@ -33,6 +62,9 @@ int account_revoke_all(struct account_fold *f, struct account_user *user);
 
 /* --- roles.c, follow.c, invites.c --- */
 int account_fold_role_set(struct account_fold *f, const Weir__RoleSet *m);
+/* Of one user, or with "" all roles of the channel. */
+int account_roles_remove(struct fold_txn *txn, const char *channel, const char *user);
+int account_index_roles(struct fold_txn *txn);
 int account_fold_follow_set(struct account_fold *f, const Weir__FollowSet *m);
 int account_unfollow_all(struct account_fold *f, const char *user);
 int account_fold_invite_create(struct account_fold *f, const Weir__InviteCreate *m);

@@ -77,6 +77,8 @@ static bool is_erased(const Weir__PrivateRecord *r)
         return r->address->user[0] == '\0';
     case WEIR__PRIVATE_RECORD__BODY_SETTING:
         return r->setting->value[0] == '\0';
+    case WEIR__PRIVATE_RECORD__BODY_MAILBOX:
+        return !r->mailbox->present;
     default:
         return true;
     }
@@ -134,6 +136,7 @@ static const struct record_type types[] = {
     {WEIR__PRIVATE_RECORD__BODY_ADDRESS, VIEW_RULES_1, fold_any_row},
     /* From level 8 on. */
     {WEIR__PRIVATE_RECORD__BODY_SETTING, VIEW_RULES_1, fold_any_row},
+    {WEIR__PRIVATE_RECORD__BODY_MAILBOX, VIEW_RULES_1, fold_any_row},
 };
 
 static int private_fold(void *state, struct fold_txn *txn, const struct fold_record *record,
@@ -165,13 +168,7 @@ const struct view_ops private_view = {
 
 bool private_at_level(const struct views *views, uint32_t level)
 {
-    uint32_t n = views_partitions(views, VIEW_PRIVATE);
-    for (uint32_t i = 0; i < n; i++) {
-        if (views_rules(views, VIEW_PRIVATE, i) < level) {
-            return false;
-        }
-    }
-    return n > 0;
+    return views_support_all(views, VIEW_PRIVATE, level);
 }
 
 int private_get(struct views *views, Weir__PrivateRecord__BodyCase kind, const char *name,

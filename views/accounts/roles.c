@@ -3,6 +3,7 @@
 
 #include "views/accounts/priv.h"
 #include "views/text.h"
+#include "views/user_index.h"
 
 /* The key under which roles in the cluster are produced. No channel has this name. */
 #define CLUSTER_KEY "*"
@@ -61,6 +62,30 @@ static int role_decode(const uint8_t *value, size_t len, struct account_role_ent
     return cursor_ok(&c) && role <= ACCOUNT_OPERATOR ? 0 : WEIR_ECORRUPT;
 }
 
+static int count_role(void *n, const uint8_t *key, size_t key_len, const uint8_t *value, size_t len)
+{
+    (void)key;
+    (void)key_len;
+    (void)value;
+    (void)len;
+    ++*(unsigned *)n;
+    return 0;
+}
+
+/* Sets the verdict if the channel has no room for this user's role. */
+static int check_room(struct account_fold *f, const Weir__RoleSet *m)
+{
+    struct view_key all = role_key(m->channel, ""), own = role_key(m->channel, m->user);
+    const uint8_t *value = NULL;
+    size_t len = 0;
+    unsigned n = 0;
+    int rc = fold_read(f->txn, own.data, own.len, &value, &len);
+    if (rc == WEIR_ENOTFOUND) {
+        rc = fold_scan(f->txn, all.data, all.len, false, count_role, &n);
+    }
+    return rc == 0 && n >= ACCOUNT_ROLES_MAX ? account_refuse(f, VERDICT_LIMIT) : rc;
+}
+
 int account_fold_role_set(struct account_fold *f, const Weir__RoleSet *m)
 {
     enum account_role role;
@@ -81,7 +106,13 @@ int account_fold_role_set(struct account_fold *f, const Weir__RoleSet *m)
         f->verdict = VERDICT_EXISTS;
         return 0;
     }
-    if (rc != 0) {
+    if (rc == 0 && !cluster && role != ACCOUNT_NONE && fold_rules(f->txn) >= VIEW_RULES_8) {
+        rc = check_room(f, m);
+    }
+    if (rc == 0 && !cluster && f->verdict == VERDICT_OK) {
+        rc = user_index_set(f->txn, INDEX_ROLES, m->user, m->channel, 0, role != ACCOUNT_NONE);
+    }
+    if (rc != 0 || f->verdict != VERDICT_OK) {
         return rc;
     }
     f->outcome->user = m->user;
@@ -94,6 +125,52 @@ int account_fold_role_set(struct account_fold *f, const Weir__RoleSet *m)
     bytes_put_be64(&b, (uint64_t)f->record->append_ms);
     text_put(&b, m->by);
     return value_put_bytes(f->txn, &k, &b);
+}
+
+/* Sets or removes the entry of this key in the index by user. */
+static int index_key(struct fold_txn *txn, const uint8_t *key, size_t key_len, bool present)
+{
+    char channel[NAME_LEN_MAX + 1], user[NAME_LEN_MAX + 1] = "";
+    struct cursor c;
+    cursor_init(&c, key + 1, key_len - 1);
+    text_take(&c, channel, sizeof(channel));
+    size_t n = cursor_left(&c);
+    if (!cursor_ok(&c) || n > NAME_LEN_MAX) {
+        return WEIR_ECORRUPT;
+    }
+    memcpy(user, key + key_len - n, n);
+    return channel[0] != '\0' ? user_index_set(txn, INDEX_ROLES, user, channel, 0, present) : 0;
+}
+
+static int index_one(void *txn, const uint8_t *key, size_t key_len, const uint8_t *value,
+                     size_t len)
+{
+    (void)value;
+    (void)len;
+    return index_key(txn, key, key_len, true);
+}
+
+int account_index_roles(struct fold_txn *txn)
+{
+    return fold_scan(txn, "r", 1, false, index_one, txn);
+}
+
+static int remove_one(void *txn, const uint8_t *key, size_t key_len, const uint8_t *value,
+                      size_t len)
+{
+    (void)value;
+    (void)len;
+    int rc = index_key(txn, key, key_len, false);
+    return rc == 0 ? fold_delete(txn, key, key_len) : rc;
+}
+
+int account_roles_remove(struct fold_txn *txn, const char *channel, const char *user)
+{
+    struct view_key k = role_key(channel, user);
+    if (user[0] != '\0') {
+        return remove_one(txn, k.data, k.len, NULL, 0);
+    }
+    return fold_scan(txn, k.data, k.len, false, remove_one, txn);
 }
 
 /* --- Queries --- */
@@ -119,10 +196,22 @@ static int read_role(struct views *views, const char *channel, const char *user,
     return rc;
 }
 
+int accounts_channel_role(struct views *views, const char *channel, const char *user,
+                          enum account_role *ret_role)
+{
+    struct account_channel ch;
+    *ret_role = ACCOUNT_NONE;
+    int rc = name_valid(user) ? accounts_channel(views, channel, &ch) : WEIR_ENOTFOUND;
+    if (rc == 0 && strcmp(ch.owner, user) == 0) {
+        *ret_role = ACCOUNT_OWNER;
+        return 0;
+    }
+    return rc != 0 ? rc : read_role(views, channel, user, ret_role);
+}
+
 int accounts_role(struct views *views, const char *channel, const char *user,
                   enum account_role *ret_role)
 {
-    struct account_channel ch;
     *ret_role = ACCOUNT_NONE;
     if (!name_valid(user) || (channel[0] != '\0' && !name_valid(channel))) {
         return WEIR_ENOTFOUND;
@@ -131,12 +220,38 @@ int accounts_role(struct views *views, const char *channel, const char *user,
     if (rc != 0 || channel[0] == '\0' || *ret_role != ACCOUNT_NONE) {
         return rc;
     }
-    rc = accounts_channel(views, channel, &ch);
-    if (rc == 0 && strcmp(ch.owner, user) == 0) {
-        *ret_role = ACCOUNT_OWNER;
-        return 0;
+    return accounts_channel_role(views, channel, user, ret_role);
+}
+
+struct own_roles {
+    struct views *views;
+    const char *user;
+    accounts_name_cb cb;
+    void *data;
+};
+
+static int visit_indexed(void *data, const char *channel, int64_t number)
+{
+    const struct own_roles *o = data;
+    (void)number;
+    return o->cb(o->data, channel);
+}
+
+static int visit_if_given(void *data, const struct account_channel *ch)
+{
+    const struct own_roles *o = data;
+    enum account_role role = ACCOUNT_NONE;
+    int rc = read_role(o->views, ch->name, o->user, &role);
+    return rc == 0 && role != ACCOUNT_NONE ? o->cb(o->data, ch->name) : rc;
+}
+
+int accounts_roles_of(struct views *views, const char *user, accounts_name_cb cb, void *data)
+{
+    struct own_roles o = {views, user, cb, data};
+    if (!user_index_complete(views, VIEW_ACCOUNTS)) {
+        return accounts_channels(views, visit_if_given, &o);
     }
-    return rc != 0 ? rc : read_role(views, channel, user, ret_role);
+    return user_index_each(views, VIEW_ACCOUNTS, INDEX_ROLES, user, visit_indexed, &o);
 }
 
 int accounts_founded(struct views *views)

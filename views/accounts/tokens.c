@@ -183,6 +183,36 @@ static int drop_oldest_session(struct account_fold *f, struct account_user *u)
     return token_delete(f->txn, u->name, oldest.hash);
 }
 
+static int count_session(void *n, const struct account_token *token)
+{
+    *(uint32_t *)n += is_session(token);
+    return 0;
+}
+
+/* From rules level 8 on, log-ins and the tokens of programs are counted separately. */
+static int make_room(struct account_fold *f, struct account_user *u, bool for_session)
+{
+    uint32_t level = fold_rules(f->txn), n_sessions = 0;
+    if (u->n_tokens < ACCOUNT_TOKENS_MAX) {
+        return 0;
+    }
+    int rc = level >= VIEW_RULES_2
+                 ? tokens_each(f->txn, u->name, drop_expired, &(struct expiry){f, u})
+                 : 0;
+    rc = rc == 0 ? tokens_each(f->txn, u->name, count_session, &n_sessions) : rc;
+    uint32_t n = u->n_tokens;
+    if (level >= VIEW_RULES_8) {
+        n = for_session ? n_sessions : n - n_sessions;
+    }
+    if (rc != 0 || n < ACCOUNT_TOKENS_MAX) {
+        return rc;
+    }
+    if (level >= VIEW_RULES_3 && for_session && n_sessions > 0) {
+        return drop_oldest_session(f, u);
+    }
+    return account_refuse(f, VERDICT_LIMIT);
+}
+
 int account_fold_token_issue(struct account_fold *f, const Weir__TokenIssue *m)
 {
     struct account_user u;
@@ -202,23 +232,12 @@ int account_fold_token_issue(struct account_fold *f, const Weir__TokenIssue *m)
         f->verdict = VERDICT_EXISTS;
         return rc;
     }
-    if (u.n_tokens >= ACCOUNT_TOKENS_MAX && fold_rules(f->txn) >= VIEW_RULES_2) {
-        struct expiry e = {f, &u};
-        rc = tokens_each(f->txn, u.name, drop_expired, &e);
-        if (rc != 0) {
-            return rc;
-        }
+    if (u.suspended) {
+        return account_refuse(f, VERDICT_SUSPENDED);
     }
-    if (u.n_tokens >= ACCOUNT_TOKENS_MAX && fold_rules(f->txn) >= VIEW_RULES_3 && m->n_scopes > 0 &&
-        strcmp(m->scopes[0], ACCOUNT_SESSION) == 0) {
-        rc = drop_oldest_session(f, &u);
-        if (rc != 0) {
-            return rc;
-        }
-    }
-    if (u.n_tokens >= ACCOUNT_TOKENS_MAX) {
-        f->verdict = VERDICT_LIMIT;
-        return 0;
+    rc = make_room(f, &u, m->n_scopes > 0 && strcmp(m->scopes[0], ACCOUNT_SESSION) == 0);
+    if (rc != 0 || f->verdict != VERDICT_OK) {
+        return rc;
     }
     u.n_tokens++;
     rc = token_put(f, m);
@@ -288,7 +307,7 @@ int account_fold_sessions_end(struct account_fold *f, const Weir__SessionsEnd *m
     struct revocation r = {.fold = f,
                            .user = &u,
                            .except = m->except_hash.len != 0 ? m->except_hash.data : NULL,
-                           .sessions_only = true};
+                           .sessions_only = !m->all_tokens || fold_rules(f->txn) < VIEW_RULES_8};
     rc = tokens_each(f->txn, u.name, revoke_one, &r);
     return rc == 0 ? account_user_put(f->txn, &u) : rc;
 }
@@ -309,9 +328,10 @@ static int identity_read(struct fold_txn *txn, const char *token, const char *us
     if (rc == 0) {
         memcpy(ret->scopes, found.scopes, sizeof(ret->scopes));
         ret->n_scopes = found.n_scopes;
+        ret->issued_ms = found.issued_ms;
         rc = account_user_get(txn, user, &ret->user);
     }
-    return rc;
+    return rc == 0 && ret->user.suspended ? WEIR_EAUTH : rc;
 }
 
 int accounts_by_token(struct views *views, const char *token, struct account_identity *ret_identity)
@@ -338,15 +358,6 @@ int accounts_by_token(struct views *views, const char *token, struct account_ide
 bool account_token_user(const char *token, char ret_user[NAME_LEN_MAX + 1])
 {
     return account_secret_name(token, ACCOUNT_TOKEN_PREFIX, ret_user);
-}
-
-int accounts_catch_up(struct views *views, const char *token, struct view_catch_up *req,
-                      view_catch_up_cb cb)
-{
-    char user[NAME_LEN_MAX + 1];
-    return account_secret_name(token, ACCOUNT_TOKEN_PREFIX, user)
-               ? views_catch_up(views, VIEW_ACCOUNTS, user, req, cb)
-               : WEIR_EAUTH;
 }
 
 bool account_has_scope(const struct account_identity *identity, const char *scope)

@@ -67,4 +67,5 @@ const struct view_ops chat_view = {
     .types = types,
     .n_types = sizeof(types) / sizeof(types[0]),
     .fold = chat_fold,
+    .build_indexes = chat_index_bans,
 };

@@ -20,7 +20,7 @@
  * An event's detail, for the submitter of the record:
  *
  *   VERDICT_DUPLICATE           the offset that counts; -1 when it is no longer kept
- *   VERDICT_OK                  1: a message is held, or an undo must be repeated for its rest
+ *   VERDICT_OK                  1: a message is held, or an undo or erasure must be repeated
  *   VERDICT_RATE, VERDICT_SLOW  ms to wait
  *   VERDICT_BANNED, and VERDICT_EXISTS of a ban   when the ban in force ends, ms; 0: permanent
  *
@@ -111,6 +111,9 @@ int chat_bans(struct views *views, const char *room, int64_t now_ms, chat_ban_cb
  * `after` of the next page, "" when there is none; a page may have fewer than n, or none. */
 int chat_bans_after(struct views *views, const char *room, int64_t now_ms, const char *after,
                     unsigned n, chat_ban_cb cb, void *data, char ret_next[NAME_LEN_MAX + 1]);
+/* The rooms in which the user may be banned; none below rules level 8. */
+int chat_ban_rooms(struct views *views, const char *user,
+                   int (*cb)(void *data, const char *room, int64_t unused), void *data);
 /* The badge at now_ms; tier 0 when there is none. */
 int chat_badge_of(struct views *views, const char *room, const char *user, int64_t now_ms,
                   struct chat_badge *ret_badge);

@@ -1,5 +1,5 @@
-/* Shared by the files of the chat fold. Functions return 0, a verdict, or a negative error of the store.
- * They return a verdict before they change anything. */
+/* Shared by the files of the chat fold. Functions return 0, a verdict, or a negative error of the
+ * store. They return a verdict before they change anything. */
 #ifndef VIEWS_CHAT_FOLD_H
 #define VIEWS_CHAT_FOLD_H
 
@@ -44,7 +44,8 @@ static inline int chat_refuse(struct chat_fold *f, enum verdict verdict, int64_t
     X(TALLY, tally, Weir__ChatTally, VIEW_RULES_6)                                                 \
     X(WATCH, watch, Weir__ChatWatch, VIEW_RULES_6)                                                 \
     X(RAID, raid, Weir__ChatRaid, VIEW_RULES_6)                                                    \
-    X(COPY, copy, Weir__ChatCopy, VIEW_RULES_6)
+    X(COPY, copy, Weir__ChatCopy, VIEW_RULES_6)                                                    \
+    X(ERASE, erase, Weir__ChatErase, VIEW_RULES_8)
 
 #define X(body, name, message, level) int chat_fold_##name(struct chat_fold *f, const message *m);
 CHAT_RECORD_MAP(X)
@@ -71,6 +72,8 @@ int chat_target_get(struct chat_fold *f, const Weir__ChatRecord *r, const char *
 /* Sets the target as if `r` was accepted at `ms`. VERDICT_LIMIT: the policy is full. */
 int chat_target_set(struct chat_fold *f, const Weir__ChatRecord *r, int64_t ms);
 int chat_ban_index(struct chat_fold *f, const char *user, bool banned);
+/* Adds all bans to the index by user. */
+int chat_index_bans(struct fold_txn *txn);
 
 /* --- undo.c */
 /* Sets r's target so that it can be undone. */

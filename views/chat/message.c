@@ -97,6 +97,26 @@ int chat_forecast(struct views *views, const char *name, const Weir__ChatMessage
     return rc < 0 ? rc : 0;
 }
 
+int chat_judge_modes(struct views *views, const char *room, const uint32_t settings[CHAT_SETTINGS],
+                     const Weir__ChatMessage *m, int64_t now_ms, enum verdict *ret_verdict)
+{
+    struct fold_txn *txn = NULL;
+    struct chat_member member;
+    const struct chat_attempt attempt = {
+        .message = m, .member = &member, .now_ms = now_ms, .said_ms = -1};
+    int64_t wait_ms = 0;
+    int rc = chat_read_begin(views, room, &txn);
+    if (rc != 0) {
+        return rc;
+    }
+    rc = chat_member_get(txn, room, m->user, &member);
+    if (rc == 0) {
+        *ret_verdict = chat_settings_judge(settings, &attempt, &wait_ms);
+    }
+    views_read_end(txn);
+    return rc;
+}
+
 /* Stores the author and the nonce. */
 static int remember(struct chat_fold *f, const Weir__ChatMessage *m,
                     const struct chat_member *member)

@@ -52,7 +52,10 @@ int chat_fold_notice(struct chat_fold *f, const Weir__ChatNotice *n)
     if (rc == 0 && fold_rules(f->txn) >= VIEW_RULES_6 && name_valid(n->by)) {
         rc = give_flag(f, n->by, CHAT_GIFTER, &seen);
     }
-    return rc == 0 ? chat_show(f, f->record->message) : rc;
+    if (rc != 0 || (n->hidden && fold_rules(f->txn) >= VIEW_RULES_8)) {
+        return rc;
+    }
+    return chat_show(f, f->record->message);
 }
 
 static bool copy_valid(const Weir__ChatCopy *m)
@@ -77,6 +80,9 @@ int chat_fold_copy(struct chat_fold *f, const Weir__ChatCopy *m)
     rc = value_put_number(f->txn, &k, m->number);
     if (rc == 0 && strcmp(m->kind, "follow") == 0) {
         rc = give_flag(f, m->user, CHAT_FOLLOWED, &again);
+    }
+    if (fold_rules(f->txn) >= VIEW_RULES_8 && (again || m->hidden)) {
+        return rc;
     }
     chat_draft(&d, f->room, CHAT_BODY(COPY));
     d.copy = *m;

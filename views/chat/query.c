@@ -5,6 +5,7 @@
 #include "views/chat/state.h"
 #include "views/fold.h"
 #include "views/text.h"
+#include "views/user_index.h"
 
 #define BAN_READS_MAX 1000 /* entries read for one page, ended bans included */
 
@@ -252,6 +253,12 @@ int chat_bans_after(struct views *views, const char *room, int64_t now_ms, const
         text_copy(ret_next, NAME_LEN_MAX + 1, more ? w.user : "");
     }
     return rc;
+}
+
+int chat_ban_rooms(struct views *views, const char *user,
+                   int (*cb)(void *data, const char *room, int64_t unused), void *data)
+{
+    return user_index_each(views, VIEW_CHAT, INDEX_BANS, user, cb, data);
 }
 
 int chat_badge_of(struct views *views, const char *room, const char *user, int64_t now_ms,

@@ -55,8 +55,12 @@ const char *chat_settings_reason(enum verdict verdict);
 /* --- Queries of the view; errors as in chat.h --- */
 
 int chat_settings(struct views *views, const char *room, uint32_t ret_settings[CHAT_SETTINGS]);
-/* What the fold would say to this message now, apart from its rate. A clock behind the log's refuses
- * nothing. */
+/* Applies these settings, instead of the room's, to a message of a member of the room. */
+int chat_judge_modes(struct views *views, const char *room, const uint32_t settings[CHAT_SETTINGS],
+                     const Weir__ChatMessage *message, int64_t now_ms, enum verdict *ret_verdict);
+
+/* What the fold would say to this message now, apart from its rate. A clock behind the log's
+ * refuses nothing. */
 struct chat_forecast {
     enum verdict verdict;
     int64_t detail;

@@ -4,6 +4,7 @@
 
 #include "views/chat/fold.h"
 #include "views/look_alike.h"
+#include "views/user_index.h"
 
 /* A target's present state, as it is being described. */
 struct state {
@@ -18,7 +19,7 @@ int chat_ban_index(struct chat_fold *f, const char *user, bool banned)
 {
     const struct skeletons s = skeletons_of(user);
     unsigned n = fold_rules(f->txn) >= VIEW_RULES_6 ? SKELETONS : 0;
-    int rc = 0;
+    int rc = user_index_set(f->txn, INDEX_BANS, user, f->room, 0, banned);
     for (unsigned i = 0; i <= n && rc == 0; i++) {
         struct view_key k;
         if (i == n) {
@@ -30,6 +31,22 @@ int chat_ban_index(struct chat_fold *f, const char *user, bool banned)
         rc = banned ? fold_put(f->txn, k.data, k.len, "", 0) : fold_delete(f->txn, k.data, k.len);
     }
     return rc;
+}
+
+static int index_ban(void *txn, const uint8_t *key, size_t key_len, const uint8_t *value,
+                     size_t len)
+{
+    struct cursor c;
+    (void)value;
+    (void)len;
+    cursor_init(&c, key + 1, key_len - 1);
+    const char *room = text_borrow(&c), *user = text_borrow(&c);
+    return cursor_ok(&c) ? user_index_set(txn, INDEX_BANS, user, room, 0, true) : WEIR_ECORRUPT;
+}
+
+int chat_index_bans(struct fold_txn *txn)
+{
+    return fold_scan(txn, "b", 1, false, index_ban, txn);
 }
 
 static int ban_get(struct chat_fold *f, const Weir__ChatRecord *r, struct state *s)

@@ -586,6 +586,7 @@ const struct view_ops lifecycle_view = {
     .bytes_max = SIZE_MAX,
     .outcome_size = sizeof(struct lifecycle_outcome),
     .types = types,
+    .build_indexes = recording_index_clips,
     .n_types = sizeof(types) / sizeof(types[0]),
     .open = lifecycle_open,
     .load = lifecycle_load,

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "views/recording/priv.h"
+#include "views/user_index.h"
 
 #define CLIP            'k'
 #define DAY_MS          86400000
@@ -48,6 +49,28 @@ static int clip_read(struct fold_txn *txn, const char *channel, uint64_t id, str
     return cursor_ok(&c) ? 0 : WEIR_ECORRUPT;
 }
 
+static int index_clip(struct fold_txn *txn, const char *channel, const struct clip *clip,
+                      bool present)
+{
+    return user_index_set(txn, INDEX_CLIPS, clip->by, channel, (int64_t)clip->id, present);
+}
+
+static int index_stored(void *txn, const uint8_t *key, size_t key_len, const uint8_t *value,
+                        size_t len)
+{
+    const char *channel = (const char *)key + 1;
+    struct clip clip;
+    (void)value;
+    (void)len;
+    int rc = clip_read(txn, channel, load_be64(key + key_len - 8), &clip);
+    return rc == 0 ? index_clip(txn, channel, &clip, true) : rc;
+}
+
+int recording_index_clips(struct fold_txn *txn)
+{
+    return fold_scan(txn, &(const char){CLIP}, 1, false, index_stored, txn);
+}
+
 static int clip_write(const struct recording *r, const struct clip *clip)
 {
     char target[48];
@@ -69,6 +92,7 @@ static int clip_write(const struct recording *r, const struct clip *clip)
     int rc = value_put_bytes(r->txn, &k, &b);
     key_of(&k, 'o', r->channel, clip->offset);
     rc = rc == 0 ? value_put_number(r->txn, &k, (int64_t)clip->id) : rc;
+    rc = rc == 0 ? index_clip(r->txn, r->channel, clip, true) : rc;
     return rc == 0 ? effects_create(r->txn, &e) : rc;
 }
 
@@ -198,6 +222,7 @@ static int on_invalid(void *data, const struct effect *e)
     rc = fold_delete(r->txn, k.data, k.len);
     key_of(&k, 'o', r->channel, clip.offset);
     rc = rc == 0 ? fold_delete(r->txn, k.data, k.len) : rc;
+    rc = rc == 0 ? index_clip(r->txn, r->channel, &clip, false) : rc;
     return rc == 0 ? recording_limits_put(r->txn, r->channel, &limits) : rc;
 }
 
@@ -276,6 +301,12 @@ static int list_one(void *data, const uint8_t *key, size_t key_len, const uint8_
     (void)key_len;
     int rc = len == 8 ? clip_read(l->txn, l->channel, load_be64(value), &clip) : WEIR_ECORRUPT;
     return rc == 0 ? l->cb(l->data, &clip) : rc;
+}
+
+int clips_of_user(struct views *views, const char *user,
+                  int (*cb)(void *data, const char *channel, int64_t id), void *data)
+{
+    return user_index_each(views, VIEW_LIFECYCLE, INDEX_CLIPS, user, cb, data);
 }
 
 int clips_before(struct views *views, const char *channel, int64_t offset, clip_cb cb, void *data)

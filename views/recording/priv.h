@@ -11,7 +11,8 @@
  *   'g' NUL ms8 broadcast8 channel    (empty) a cut or a deletion
  *   'w' NUL kind8 channel broadcast8  Task
  *
- * Pictures and clips are also effects of their broadcast (views/effects.h), which cuts invalidate. */
+ * Pictures and clips are also effects of their broadcast (views/effects.h), which cuts
+ * invalidate. */
 #ifndef VIEWS_RECORDING_PRIV_H
 #define VIEWS_RECORDING_PRIV_H
 
@@ -75,6 +76,7 @@ int recording_drop_pictures(struct recording *r, int64_t from_msn, int64_t to_ms
 int recording_add_chapter(struct fold_txn *txn, const char *channel, const Weir__BroadcastInfo *m);
 
 /* --- clip.c --- */
+int recording_index_clips(struct fold_txn *txn);
 int recording_fold_clip(struct lifecycle_fold *f, const Weir__ClipCreate *m);
 int recording_fold_clip_delete(struct lifecycle_fold *f, const Weir__ClipDelete *m);
 /* Shortens or deletes the clips that start in a cut. */

@@ -111,6 +111,9 @@ int clip_get(struct views *views, const char *channel, uint64_t id, struct clip 
 typedef int (*clip_cb)(void *data, const struct clip *clip);
 /* Newest first. */
 int clips_before(struct views *views, const char *channel, int64_t offset, clip_cb cb, void *data);
+/* Those that the user has made in any channel; none below rules level 8. */
+int clips_of_user(struct views *views, const char *user,
+                  int (*cb)(void *data, const char *channel, int64_t id), void *data);
 bool clip_title_valid(const char *title);
 
 /* --- Limits and removals (limits.c) --- */

@@ -4,9 +4,12 @@
 #include <string.h>
 
 #include "nodes/api/accounts/link.h"
+#include "nodes/api/accounts/mailboxes.h"
+#include "nodes/api/accounts/password.h"
 #include "nodes/api/accounts/session.h"
 #include "nodes/api/notify/mailer.h"
 
+#define SEALED_MAX     1024
 #define VERIFY_MINUTES (3 * 24 * 60)
 
 bool email_is_address(const char *address)
@@ -29,84 +32,203 @@ void email_check(struct api_request *req, const char *address)
     }
 }
 
+/* --- Records --- */
+
+struct addresses {
+    char main[EMAIL_MAX + 1];
+    bool verified;
+    char pending[EMAIL_MAX + 1]; /* only beside a verified one */
+};
+
+static void unseal(const struct api *api, ProtobufCBinaryData sealed, char ret_text[EMAIL_MAX + 1])
+{
+    struct bytes text;
+    bytes_init(&text, SEALED_MAX);
+    if (sealed.len > 0 && seal_open(&api->seal, sealed.data, sealed.len, &text)) {
+        (void)snprintf(ret_text, EMAIL_MAX + 1, "%s", (const char *)text.data);
+    }
+    bytes_close(&text);
+}
+
+static struct addresses addresses_of(const struct api *api, const struct account_user *user)
+{
+    char name[ACCOUNT_PRIVATE_NAME];
+    struct addresses a = {0};
+    Weir__PrivateRecord *r = NULL;
+    account_private_name(user->name, user->credential, name);
+    if (private_get(api->node->views, PRIVATE_BODY(EMAIL), name, &r) == 0) {
+        unseal(api, r->email->address, a.main);
+        unseal(api, r->email->pending, a.pending);
+        a.verified = r->email->verified && a.main[0] != '\0';
+        weir__private_record__free_unpacked(r, NULL);
+    }
+    return a;
+}
+
+static const char *newest_of(const struct addresses *a)
+{
+    return a->pending[0] != '\0' ? a->pending : a->main;
+}
+
 bool email_get(struct api *api, const struct account_user *user, char ret_address[EMAIL_MAX + 1],
                bool *ret_verified)
 {
-    char name[ACCOUNT_PRIVATE_NAME];
-    struct bytes text;
-    Weir__PrivateRecord *r = NULL;
-    account_private_name(user->name, user->credential, name);
-    ret_address[0] = '\0';
-    *ret_verified = false;
-    if (private_get(api->node->views, WEIR__PRIVATE_RECORD__BODY_EMAIL, name, &r) != 0) {
-        return false;
+    const struct addresses a = addresses_of(api, user);
+    memcpy(ret_address, a.main, sizeof(a.main));
+    *ret_verified = a.verified;
+    return a.main[0] != '\0';
+}
+
+json_t *email_json(struct api_request *req)
+{
+    const struct addresses a = addresses_of(req->api, &req->user);
+    return json_pack("{s:s, s:b, s:s}", "email", newest_of(&a), "verified",
+                     a.verified && a.pending[0] == '\0', "confirmed_email",
+                     a.verified ? a.main : "");
+}
+
+static ProtobufCBinaryData seal_address(struct api_request *req, const char *address,
+                                        struct bytes *out)
+{
+    bytes_init(out, SEALED_MAX);
+    if (address[0] != '\0') {
+        seal_put(&req->api->seal, address, strlen(address), out);
     }
-    bytes_init(&text, 1024);
-    if (seal_open(&api->seal, r->email->address.data, r->email->address.len, &text)) {
-        (void)snprintf(ret_address, EMAIL_MAX + 1, "%s", (const char *)text.data);
-        *ret_verified = r->email->verified != 0;
+    (void)api_check(req, bytes_error(out), "e-mail");
+    return (ProtobufCBinaryData){out->len, out->data};
+}
+
+static void store(struct api_request *req, const struct addresses *now)
+{
+    const struct addresses old = addresses_of(req->api, &req->user);
+    struct bytes first, second;
+    Weir__PrivateEmail m = WEIR__PRIVATE_EMAIL__INIT;
+    m.address = seal_address(req, now->main, &first);
+    m.pending = seal_address(req, now->pending, &second);
+    m.verified = now->verified;
+    api_put_personal(req, &m.base);
+    if (old.verified && strcasecmp(old.main, now->main) != 0) {
+        mailbox_set(req, old.main, false);
     }
-    bytes_close(&text);
-    weir__private_record__free_unpacked(r, NULL);
-    return ret_address[0] != '\0';
+    if (now->verified) {
+        mailbox_set(req, now->main, true);
+    }
+    bytes_close(&first);
+    bytes_close(&second);
+}
+
+void email_erase(struct api_request *req)
+{
+    if (api_personal(req, PRIVATE_BODY(EMAIL)) != NULL) {
+        store(req, &(struct addresses){0});
+    }
+}
+
+/* --- Mails --- */
+
+void email_limit(struct api_request *req, enum api_limit limit, const char *address)
+{
+    char mailbox[EMAIL_MAX + 1];
+    mailbox_normalise(address, true, mailbox, sizeof(mailbox));
+    api_limit_rate(req, limit, mailbox, NULL);
+    api_limit_client(req, LIMIT_MAILS_OF_CLIENT);
 }
 
 static void ask_for_confirmation(struct api_request *req)
 {
-    char address[EMAIL_MAX + 1], link[LINK_URL_MAX], text[1024];
-    bool verified = false;
-    if (!email_get(req->api, &req->user, address, &verified) || verified) {
+    const struct addresses a = addresses_of(req->api, &req->user);
+    char link[LINK_URL_MAX], text[1024];
+    if (req->over_limit || a.main[0] == '\0' || (a.verified && a.pending[0] == '\0')) {
         return;
     }
-    link_make(req->api, "verify", req->user.name, address, VERIFY_MINUTES, link);
+    link_make(req->api, "verify", req->user.name, newest_of(&a), VERIFY_MINUTES, link);
     (void)snprintf(text, sizeof(text),
                    "Hello %s,\n\nplease confirm this e-mail address:\n\n%s\n\n"
                    "The link works for three days. If you did not ask for it, ignore this mail.\n",
                    req->user.name, link);
-    mailer_queue(req->api, req, address, "Confirm your e-mail address", text);
+    mailer_queue(req->api, req, newest_of(&a), "Confirm your e-mail address", text);
+}
+
+/* `next` is "" if there is none. */
+static void tell_old_address(struct api_request *req, const struct addresses *old, const char *next)
+{
+    char text[1024];
+    if (!old->verified || strcasecmp(old->main, next) == 0) {
+        return;
+    }
+    (void)snprintf(text, sizeof(text),
+                   "Hello %s,\n\nthe e-mail address of your account was %s%s.\n\n"
+                   "If you did not do that, contact the operator of the site.\n",
+                   req->user.name, next[0] != '\0' ? "changed to " : "removed", next);
+    mailer_queue(req->api, req, old->main, "Your e-mail address was changed", text);
 }
 
 void email_set(struct api_request *req, const char *address, bool verified)
 {
-    struct bytes sealed;
-    Weir__PrivateEmail m = WEIR__PRIVATE_EMAIL__INIT;
-    bytes_init(&sealed, 1024);
-    if (address[0] != '\0') {
-        seal_put(&req->api->seal, address, strlen(address), &sealed);
+    struct addresses a = {.verified = verified};
+    (void)snprintf(a.main, sizeof(a.main), "%s", address);
+    API_STEPS(req, ask_for_confirmation);
+    store(req, &a);
+    if (!verified && req->api->mailer != NULL) {
+        email_limit(req, LIMIT_CONFIRMATIONS_TO, address);
     }
-    m.address = (ProtobufCBinaryData){sealed.len, sealed.data};
-    m.verified = verified;
-    if (api_check(req, bytes_error(&sealed), "e-mail")) {
-        API_STEPS(req, ask_for_confirmation);
-        api_put_personal(req, &m.base);
-    }
-    bytes_close(&sealed);
 }
 
 /* --- Endpoints --- */
 
-static void post_email(struct api_request *req)
+static void reply_addresses(struct api_request *req)
+{
+    api_reply(req, 200, email_json(req));
+}
+
+static void change_address(struct api_request *req)
 {
     const char *address = api_text(req, "email", NULL);
-    email_check(req, address);
-    if (api_find_self(req)) {
-        api_prepare(req, 200, json_pack("{s:s, s:b}", "email", address, "verified", 0));
-        email_set(req, address, false);
+    struct addresses a = addresses_of(req->api, &req->user);
+    if (address[0] == '\0') {
+        tell_old_address(req, &a, "");
+        a.verified = false;
     }
+    a.pending[0] = '\0';
+    if (!a.verified) {
+        (void)snprintf(a.main, sizeof(a.main), "%s", address);
+    } else if (strcmp(a.main, address) != 0) {
+        (void)snprintf(a.pending, sizeof(a.pending), "%s", address);
+    }
+    store(req, &a);
+}
+
+static void limit_mails(struct api_request *req)
+{
+    const char *address = api_text(req, "email", NULL);
+    if (address[0] != '\0' && req->api->mailer != NULL) {
+        api_limit_rate(req, LIMIT_CONFIRMATIONS, req->user.name, NULL);
+        email_limit(req, LIMIT_CONFIRMATIONS_TO, address);
+    }
+}
+
+static void post_email(struct api_request *req)
+{
+    email_check(req, api_text(req, "email", NULL));
+    API_STEPS(req, limit_mails, change_address, ask_for_confirmation, reply_addresses);
+    proof_require(req, PROOF_PASSWORD);
 }
 
 static void confirm_address(struct api_request *req)
 {
-    char address[EMAIL_MAX + 1];
-    bool verified = false;
-    if (accounts_user(req->views, req->name, &req->user) != 0 ||
-        !email_get(req->api, &req->user, address, &verified) ||
-        !link_good(req->api, "verify", address, api_text(req, "code", NULL))) {
+    struct addresses old = {0}, now = {.verified = true};
+    if (accounts_user(req->views, req->name, &req->user) == 0) {
+        old = addresses_of(req->api, &req->user);
+    }
+    memcpy(now.main, newest_of(&old), sizeof(now.main));
+    if (now.main[0] == '\0' ||
+        !link_good(req->api, "verify", now.main, api_text(req, "code", NULL))) {
         api_error(req, 400, "link", "this link has expired or belongs to another address");
         return;
     }
     api_prepare(req, 200, json_pack("{s:s, s:b}", "user", req->name, "verified", 1));
-    email_set(req, address, true);
+    tell_old_address(req, &old, now.main);
+    store(req, &now);
 }
 
 static void post_verify(struct api_request *req)
@@ -117,8 +239,8 @@ static void post_verify(struct api_request *req)
 }
 
 const struct endpoint api_email[] = {
-    API_ROW("POST", "/api/me/email", API_USER, post_email, "email",
-            "changes the address and asks it for a confirmation; \"\" removes it"),
+    API_ROW("POST", "/api/me/email", API_USER, post_email, "email, password?",
+            "asks a new address for a confirmation; \"\" removes the address"),
     API_ROW("POST", "/api/verify", API_ANYONE, post_verify, "code", "confirms an address"),
     {0},
 };

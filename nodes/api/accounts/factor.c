@@ -1,15 +1,23 @@
 #include "nodes/api/accounts/factor.h"
 
+#include <ctype.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "net/totp.h"
+#include "nodes/api/accounts/password.h"
+#include "nodes/api/accounts/session.h"
+#include "nodes/api/limits.h"
+#include "nodes/api/moderation/staff.h"
 
-#define STEPS_AROUND 1 /* clocks of phones differ */
-#define SECRET_BYTES 20
-#define BASE32_SIZE  (SECRET_BYTES * 8 / 5 + 1)
+#define STEPS_AROUND   1 /* clocks of phones differ */
+#define SECRET_BYTES   20
+#define RECOVERY_CODES 10
+#define RECOVERY_LEN   12 /* 60 bits */
+#define CODE_SIZE      32
+#define BASE32_SIZE    (SECRET_BYTES * 8 / 5 + 1)
 
 static void base32(const uint8_t *data, char out[BASE32_SIZE])
 {
@@ -55,38 +63,112 @@ bool factor_is_on(struct api_request *req)
     return f != NULL && f->confirmed;
 }
 
-/* False: it is wrong. */
-static bool use_code(struct api_request *req, Weir__PrivateFactor *f, const char *code)
+/* Apps show codes in groups, and some keyboards have Arabic or Persian digits. */
+static void parse_code(struct api_request *req, char ret_code[CODE_SIZE])
 {
-    f->last_step = step_of(req->api, f, code);
-    f->confirmed = true;
-    if (f->last_step != 0) {
-        api_put_personal(req, &f->base);
+    size_t n = 0;
+    for (const uint8_t *at = (const uint8_t *)api_text(req, "code", "");
+         *at != '\0' && n + 1 < CODE_SIZE; at++) {
+        bool is_arabic = at[0] == 0xd9 && at[1] >= 0xa0 && at[1] <= 0xa9;
+        bool is_persian = at[0] == 0xdb && at[1] >= 0xb0 && at[1] <= 0xb9;
+        if (is_arabic || is_persian) {
+            ret_code[n++] = (char)('0' + at[1] % 16);
+        } else if (*at < 0x80 && isalnum(*at)) {
+            ret_code[n++] = (char)toupper(*at);
+        }
     }
-    return f->last_step != 0;
+    ret_code[n] = '\0';
 }
 
-enum factor_result factor_check(struct api_request *req, const char *code)
+/* False: it is none of them. */
+static bool use_recovery_code(const struct api *api, Weir__PrivateFactor *f, const char *code)
+{
+    char hash[SEAL_CODE_SIZE];
+    seal_code(&api->seal, "recovery", code, hash);
+    for (size_t i = 0; i < f->n_recovery; i++) {
+        if (strcmp(f->recovery[i], hash) == 0) {
+            free(f->recovery[i]);
+            f->recovery[i] = f->recovery[--f->n_recovery];
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Changes the factor in memory. False: the code is wrong. */
+static bool use_code(struct api_request *req, Weir__PrivateFactor *f)
+{
+    char code[CODE_SIZE];
+    parse_code(req, code);
+    int64_t step = step_of(req->api, f, code);
+    if (step != 0) {
+        f->last_step = step;
+    }
+    return step != 0 || use_recovery_code(req->api, f, code);
+}
+
+static void judge_code(struct api_request *req)
 {
     Weir__PrivateFactor *f = factor_of(req);
-    if (f == NULL || !f->confirmed) {
-        return FACTOR_PASSED;
+    if (f == NULL) {
+        return;
     }
-    if (code[0] == '\0') {
-        return FACTOR_MISSING;
+    if (use_code(req, f)) {
+        api_put_personal(req, &f->base);
+    } else if (req->endpoint->right == API_ANYONE) {
+        session_refuse(req, req->user.name, "wrong_code", "this code is wrong or was used");
+    } else {
+        api_error(req, 400, "wrong_code", "this code is wrong or was used");
     }
-    return use_code(req, f, code) ? FACTOR_PASSED : FACTOR_WRONG;
+}
+
+void factor_require(struct api_request *req)
+{
+    if (!factor_is_on(req)) {
+        return;
+    }
+    if (api_text(req, "code", "")[0] == '\0') { /* the password is right, so this may be said */
+        api_error(req, req->endpoint->right == API_ANYONE ? 401 : 400, "code_required",
+                  "enter the code of your authenticator app, or a recovery code");
+        return;
+    }
+    API_STEPS(req, judge_code);
+    api_limit_rate(req, LIMIT_CODES, req->user.name, NULL);
+}
+
+/* Stores the factor with new recovery codes, and prepares the answer that shows them. */
+static void store_with_recovery(struct api_request *req, const Weir__PrivateFactor *old)
+{
+    Weir__PrivateFactor f = *old;
+    char hashes[RECOVERY_CODES][SEAL_CODE_SIZE], *list[RECOVERY_CODES];
+    json_t *codes = json_array();
+    for (unsigned i = 0; i < RECOVERY_CODES; i++) {
+        uint8_t random[SECRET_BYTES];
+        char code[BASE32_SIZE];
+        env_random(req->node->env, random, sizeof(random));
+        base32(random, code);
+        code[RECOVERY_LEN] = '\0';
+        seal_code(&req->api->seal, "recovery", code, hashes[i]);
+        list[i] = hashes[i];
+        (void)json_array_append_new(codes,
+                                    json_sprintf("%.4s-%.4s-%.4s", code, code + 4, code + 8));
+    }
+    f.confirmed = true;
+    f.recovery = list;
+    f.n_recovery = RECOVERY_CODES;
+    api_prepare(req, 201, json_pack("{s:b, s:o}", "enabled", 1, "recovery_codes", codes));
+    api_put_personal(req, &f.base);
 }
 
 /* --- Endpoints --- */
 
-static void post_factor(struct api_request *req)
+static void make_factor(struct api_request *req)
 {
     uint8_t secret[SECRET_BYTES];
     char text[BASE32_SIZE];
     struct bytes sealed;
     Weir__PrivateFactor f = WEIR__PRIVATE_FACTOR__INIT;
-    if (api_find_self(req) && factor_is_on(req)) {
+    if (factor_is_on(req)) {
         api_error(req, 409, "exists", "remove the present second factor first");
     }
     env_random(req->node->env, secret, sizeof(secret));
@@ -105,41 +187,81 @@ static void post_factor(struct api_request *req)
     sodium_memzero(secret, sizeof(secret));
 }
 
+static void post_factor(struct api_request *req)
+{
+    API_STEPS(req, make_factor);
+    proof_require(req, PROOF_RECENT);
+}
+
+/* Who knows the secret has given a proof for it. */
 static void post_confirm(struct api_request *req)
 {
-    const char *code = api_text(req, "code", NULL);
+    (void)api_text(req, "code", NULL);
     Weir__PrivateFactor *f = api_find_self(req) ? factor_of(req) : NULL;
-    api_prepare(req, 201, json_pack("{s:b}", "enabled", 1));
+    if (!api_require_session(req)) {
+        return;
+    }
     if (f == NULL) {
         api_error(req, 404, "not_found", "create a second factor first");
-    } else if (!use_code(req, f, code)) {
+    } else if (f->confirmed) { /* else this would judge codes without a limit */
+        api_prepare(req, 201, json_pack("{s:b}", "enabled", 1));
+        factor_require(req);
+    } else if (use_code(req, f)) {
+        store_with_recovery(req, f);
+    } else {
         api_error(req, 400, "wrong_code", "this code is wrong: check the clock of your phone");
     }
 }
 
+static void renew_recovery(struct api_request *req)
+{
+    const Weir__PrivateFactor *f = factor_of(req);
+    if (f == NULL || !f->confirmed) {
+        api_error(req, 404, "not_found", "create a second factor first");
+    } else {
+        store_with_recovery(req, f);
+    }
+}
+
+static void post_recovery(struct api_request *req)
+{
+    API_STEPS(req, renew_recovery);
+    proof_require(req, PROOF_PASSWORD);
+}
+
 static void erase_factor(struct api_request *req)
 {
-    api_prepare(req, 201, json_pack("{s:b}", "enabled", 0));
+    api_prepare(req, req->endpoint->right == API_USER ? 201 : 200,
+                json_pack("{s:b}", "enabled", 0));
     api_erase_personal(req, PRIVATE_BODY(FACTOR));
 }
 
+/* Its code is the fresh proof. */
 static void delete_factor(struct api_request *req)
 {
-    const char *code = api_text(req, "code", "");
-    enum factor_result result = api_find_self(req) ? factor_check(req, code) : FACTOR_PASSED;
-    if (result != FACTOR_PASSED) {
-        api_error(req, 400, result == FACTOR_WRONG ? "wrong_code" : "code_required",
-                  "enter the present code of your authenticator app");
+    (void)api_require_session(req);
+    (void)api_find_self(req);
+    API_STEPS(req, factor_require, erase_factor);
+}
+
+static void delete_any_factor(struct api_request *req)
+{
+    if (api_find_user(req, req->name)) {
+        API_STEPS(req, erase_factor);
+        staff_record(req, "remove_factor", req->name, "", "");
     }
-    API_STEPS(req, erase_factor);
 }
 
 const struct endpoint api_factor[] = {
-    API_ROW("POST", "/api/me/factor", API_USER, post_factor, "",
+    API_ROW("POST", "/api/me/factor", API_USER, post_factor, "password?",
             "a secret for an authenticator app; it counts once confirmed"),
     API_ROW("POST", "/api/me/factor/confirm", API_USER, post_confirm, "code",
-            "log-ins need a code from now on"),
+            "log-ins need a code from now on; shows the recovery codes, only now"),
+    API_ROW("POST", "/api/me/factor/recovery", API_USER, post_recovery, "password?",
+            "replaces the recovery codes"),
     API_ROW("DELETE", "/api/me/factor", API_USER, delete_factor, "code?",
-            "removes the second factor; needs its present code"),
+            "removes the second factor; needs its present code or a recovery code"),
+    API_ROW("DELETE", "/api/admin/users/NAME/factor", API_OPERATOR, delete_any_factor, "reason?",
+            "removes a user's second factor"),
     {0},
 };

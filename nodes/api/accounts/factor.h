@@ -7,8 +7,8 @@
 /* True when log-ins need a code. */
 bool factor_is_on(struct api_request *req);
 
-enum factor_result { FACTOR_PASSED, FACTOR_MISSING, FACTOR_WRONG };
-/* A user without a factor passes. A right code is marked as used, which the request waits for. */
-enum factor_result factor_check(struct api_request *req, const char *code);
+/* A step: demands the member `code` of a user with a factor. It is the app's present code, or a
+ * recovery code; each works once. */
+void factor_require(struct api_request *req);
 
 #endif

@@ -1,11 +1,13 @@
-/* Hashes passwords with argon2id in a process of its own, so that log-ins never delay the loop: their
- * memory is mapped and unmapped all the time, which blocks all threads of a process. Loop thread. */
+/* Hashes passwords with argon2id in a process of its own, so that log-ins never delay the loop:
+ * their memory is mapped and unmapped all the time, which blocks all threads of a process. Loop
+ * thread. */
 #ifndef NODES_API_ACCOUNTS_HASHER_H
 #define NODES_API_ACCOUNTS_HASHER_H
 
 #include "base/env.h"
 
-#define PASSWORD_MIN       8 /* characters */
+#define PASSWORD_MIN       8                   /* characters */
+#define PASSWORD_BYTES_MAX (12 * PASSWORD_MAX) /* also as letters with separate accents */
 #define PASSWORD_MAX       256
 #define PASSWORD_HASH_SIZE 128 /* crypto_pwhash_STRBYTES */
 #define HASHER_WAITING_MAX 64
@@ -17,8 +19,8 @@ struct hasher_job;
 typedef void (*hasher_cb)(struct hasher_job *job, int status);
 struct hasher_job {
     void *data;
-    char password[PASSWORD_MAX + 1]; /* cleared when it is sent */
-    char hash[PASSWORD_HASH_SIZE];   /* in to verify, out to make */
+    char password[PASSWORD_BYTES_MAX + 1]; /* cleared when it is sent */
+    char hash[PASSWORD_HASH_SIZE];         /* in to verify, out to make */
     hasher_cb cb;
     struct list link;
 };
@@ -37,7 +39,7 @@ int hasher_main(int fd);
 /* Between the two; both are the same program. */
 struct hasher_request {
     uint8_t verify;
-    char password[PASSWORD_MAX + 1], hash[PASSWORD_HASH_SIZE];
+    char password[PASSWORD_BYTES_MAX + 1], hash[PASSWORD_HASH_SIZE];
 };
 struct hasher_reply {
     int32_t status;

@@ -45,7 +45,7 @@ int hasher_main(int fd)
     randombytes_buf(random, sizeof(random));
     (void)hash_new(unknown, random, sizeof(random));
     while (take(fd, &request)) {
-        size_t n = strnlen(request.password, PASSWORD_MAX);
+        size_t n = strnlen(request.password, PASSWORD_BYTES_MAX);
         bool known = request.hash[0] != '\0';
         memcpy(reply.hash, request.hash, sizeof(reply.hash));
         if (request.verify == 0) {

@@ -5,7 +5,8 @@
 
 #include "nodes/api/api.h"
 
-#define LINK_URL_MAX (CONFIG_URL_MAX + 128)
+#define LINK_STATE_MAX 400
+#define LINK_URL_MAX   (CONFIG_URL_MAX + 128)
 
 /* The address of the page /-/PURPOSE with a code. */
 void link_make(struct api *api, const char *purpose, const char *name, const char *state,

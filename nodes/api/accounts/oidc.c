@@ -381,9 +381,16 @@ static void get_return(struct api_request *req)
     }
 }
 
+/* A connection is another way to log in. */
+static void post_connection(struct api_request *req)
+{
+    API_STEPS(req, begin_visit);
+    proof_require(req, PROOF_RECENT);
+}
+
 static void delete_connection(struct api_request *req)
 {
-    if (api_find_self(req) && password_hash_of(req)[0] == '\0') {
+    if (api_require_session(req) && api_find_self(req) && password_hash_of(req)[0] == '\0') {
         api_error(req, 409, "password", "set a password first, so that you can log in");
     }
     api_prepare(req, 200, json_pack("{s:s}", "user", req->user.name));
@@ -395,7 +402,7 @@ const struct endpoint api_oidc[] = {
             "sends the browser to the provider"),
     API_ROW("GET", "/api/oidc/return", API_ANYONE, get_return, "code, state",
             "where the provider sends it back"),
-    API_ROW("POST", "/api/me/oidc", API_USER, begin_visit, "",
+    API_ROW("POST", "/api/me/oidc", API_USER, post_connection, "password?",
             "connects the account: `location` is the provider's page"),
     API_ROW("DELETE", "/api/me/oidc", API_USER, delete_connection, "", "ends the connection"),
     {0},

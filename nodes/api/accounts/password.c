@@ -3,24 +3,44 @@
 
 #include <sodium.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "nodes/api/accounts/email.h"
 #include "nodes/api/accounts/hasher.h"
 #include "nodes/api/accounts/link.h"
 #include "nodes/api/accounts/session.h"
+#include "nodes/api/limits.h"
+#include "nodes/api/moderation/staff.h"
 #include "nodes/api/notify/mailer.h"
+#include "nodes/common/gate/words.h"
 
-#define RESET_MINUTES  60
-#define RESET_PAUSE_MS 60000
+#define RESET_MINUTES   60
+#define RESET_ANSWER_US 300000 /* longer than the work for an account */
+#define RECENT_MS       300000
+#define FORMS           3
+#define RESET_PAUSE_MS  60000
+
+static void release_password(void *password)
+{
+    sodium_memzero(password, strlen(password));
+    free(password);
+}
+
+/* Keyboards differ in how they send accents. The text belongs to the request. */
+static const char *in_form(struct api_request *req, const char *password, bool composed)
+{
+    const char *text = api_own(req, words_composed(password, composed), release_password);
+    return text != NULL ? text : password;
+}
 
 void password_check(struct api_request *req, const char *password)
 {
-    size_t points = 0, n = strlen(password);
-    for (size_t i = 0; i < n; i++) {
-        points += ((unsigned char)password[i] & 0xc0) != 0x80;
+    size_t points = 0;
+    for (const char *at = in_form(req, password, true); *at != '\0'; at++) {
+        points += ((unsigned char)*at & 0xc0) != 0x80;
     }
-    if (points < PASSWORD_MIN || n > PASSWORD_MAX) {
+    if (points < PASSWORD_MIN || points > PASSWORD_MAX) {
         api_error(req, 400, "password", "a password has %d to %d characters", PASSWORD_MIN,
                   PASSWORD_MAX);
     }
@@ -37,26 +57,36 @@ const char *password_hash_of(struct api_request *req)
 struct hashing {
     struct hasher_job job;
     const char *refusal;
+    /* New hashes are of the composed form. Older ones are of the text as it was sent. */
+    const char *forms[FORMS];
+    unsigned n_forms;
 };
 
 /* NULL: it was answered. */
-static struct hashing *hashing_begin(struct api_request *req, const char *password)
+static struct hashing *hashing_begin(struct api_request *req)
 {
     struct hashing *h = api_alloc(req, sizeof(*h));
     if (h == NULL || !api_wait(req)) {
         return NULL;
     }
     h->job.data = req;
-    (void)snprintf(h->job.password, sizeof(h->job.password), "%s", password);
     return h;
 }
 
 static void on_verified(struct hasher_job *job, int status)
 {
     struct api_request *req = job->data;
+    struct hashing *h = container_of(job, struct hashing, job);
+    if (status == WEIR_EAUTH && h->n_forms > 0) {
+        (void)snprintf(job->password, sizeof(job->password), "%s", h->forms[--h->n_forms]);
+        status =
+            req->api->stopping ? WEIR_ECLOSED : hasher_verify(req->api->hasher, job, on_verified);
+        if (status == 0) {
+            return;
+        }
+    }
     if (status == WEIR_EAUTH) {
-        session_refuse(req, req->user.name, "unauthorized",
-                       container_of(job, struct hashing, job)->refusal);
+        session_refuse(req, req->user.name, "unauthorized", h->refusal);
     } else {
         (void)api_check(req, status, "password");
     }
@@ -66,16 +96,21 @@ static void on_verified(struct hasher_job *job, int status)
 void password_verify(struct api_request *req, const char *hash, const char *password,
                      const char *refusal)
 {
-    struct hashing *h = hashing_begin(req, password);
+    const char *composed = in_form(req, password, true), *separate = in_form(req, password, false);
+    struct hashing *h = hashing_begin(req);
     if (h == NULL) {
         return;
     }
     h->refusal = refusal;
     (void)snprintf(h->job.hash, sizeof(h->job.hash), "%s", hash);
-    int rc = hasher_verify(req->api->hasher, &h->job, on_verified);
-    if (rc != 0) {
-        on_verified(&h->job, rc);
+    if (strcmp(separate, composed) != 0) {
+        h->forms[h->n_forms++] = separate;
     }
+    if (strcmp(password, composed) != 0 && strcmp(password, separate) != 0) {
+        h->forms[h->n_forms++] = password;
+    }
+    h->forms[h->n_forms++] = composed;
+    on_verified(&h->job, WEIR_EAUTH);
 }
 
 static void on_hashed(struct hasher_job *job, int status)
@@ -91,21 +126,48 @@ static void on_hashed(struct hasher_job *job, int status)
 
 void password_store(struct api_request *req, const char *password)
 {
-    struct hashing *h = hashing_begin(req, password);
-    int rc = h != NULL ? hasher_make(req->api->hasher, &h->job, on_hashed) : 0;
+    const char *composed = in_form(req, password, true);
+    struct hashing *h = hashing_begin(req);
+    if (h == NULL) {
+        return;
+    }
+    (void)snprintf(h->job.password, sizeof(h->job.password), "%s", composed);
+    int rc = hasher_make(req->api->hasher, &h->job, on_hashed);
     if (rc != 0) {
         on_hashed(&h->job, rc);
     }
 }
 
+/* --- Proofs --- */
+
+static void prove(struct api_request *req, enum proof proof, const char *password)
+{
+    (void)api_require_session(req);
+    const char *hash = api_find_self(req) ? password_hash_of(req) : "";
+    bool is_recent = api_now_ms(req) - req->who.since_ms < RECENT_MS;
+    if (hash[0] != '\0' && password[0] != '\0') {
+        password_verify(req, hash, password, "the present password is wrong");
+    } else if (hash[0] != '\0' && (proof == PROOF_PASSWORD || !is_recent)) {
+        api_error(req, 401, "password_required", "enter your present password");
+    } else if (!is_recent) {
+        api_error(req, 401, "log_in_again", "log in again, then repeat this within five minutes");
+    }
+}
+
+void proof_require(struct api_request *req, enum proof proof)
+{
+    prove(req, proof, api_text(req, "password", ""));
+}
+
 /* --- Changes --- */
 
-/* Other people may know the old password. */
+/* Other people may know the old password. After a reset, they may also have made tokens. */
 static void end_other_sessions(struct api_request *req)
 {
+    bool was_reset = req->state != NULL && *(const bool *)req->state;
     bool keeps_own = req->who.session && req->endpoint->right == API_USER;
     api_prepare(req, 200, json_pack("{s:s}", "user", req->user.name));
-    sessions_end(req, req->user.name, keeps_own ? req->who.token : NULL);
+    sessions_end(req, req->user.name, keeps_own ? req->who.token : NULL, was_reset);
 }
 
 static void replace_password(struct api_request *req)
@@ -116,18 +178,16 @@ static void replace_password(struct api_request *req)
 
 static void post_own(struct api_request *req)
 {
-    const char *old = api_text(req, "old", "");
     password_check(req, api_text(req, "password", NULL));
-    const char *hash = api_find_self(req) ? password_hash_of(req) : "";
     API_STEPS(req, replace_password);
-    if (hash[0] != '\0') { /* else the operator has created the user, with a token */
-        password_verify(req, hash, old, "the present password is wrong");
-    }
+    prove(req, PROOF_PASSWORD, api_text(req, "old", ""));
 }
 
 static void find_named_user(struct api_request *req)
 {
-    (void)api_find_user(req, req->name);
+    if (api_find_user(req, req->name)) {
+        staff_record(req, "set_password", req->name, "", "");
+    }
 }
 
 static void post_any(struct api_request *req)
@@ -137,7 +197,24 @@ static void post_any(struct api_request *req)
     session_catch_up(req, req->name);
 }
 
-/* --- With a link; its state is the hash of the password that it replaces, so it works once --- */
+/* --- With a link --- */
+
+/* The link ends with the password that it replaces, and with the address that it was sent to. */
+static void link_state(struct api_request *req, char ret_state[LINK_STATE_MAX])
+{
+    char address[EMAIL_MAX + 1];
+    bool verified = false;
+    (void)email_get(req->api, &req->user, address, &verified);
+    (void)snprintf(ret_state, LINK_STATE_MAX, "%s%s", password_hash_of(req),
+                   verified ? address : "");
+}
+
+static void make_link(struct api_request *req, char ret_link[LINK_URL_MAX])
+{
+    char state[LINK_STATE_MAX];
+    link_state(req, state);
+    link_make(req->api, "reset", req->user.name, state, RESET_MINUTES, ret_link);
+}
 
 static void check_link(struct api_request *req)
 {
@@ -145,9 +222,14 @@ static void check_link(struct api_request *req)
     if (rc != WEIR_ENOTFOUND && !api_check(req, rc, "user")) {
         return;
     }
-    if (rc != 0 ||
-        !link_good(req->api, "reset", password_hash_of(req), api_text(req, "code", NULL))) {
+    char state[LINK_STATE_MAX];
+    link_state(req, state);
+    if (rc != 0 || !link_good(req->api, "reset", state, api_text(req, "code", NULL))) {
         api_error(req, 400, "link", "this link has expired or was used; ask for a new one");
+    }
+    bool *was_reset = api_state(req, sizeof(*was_reset));
+    if (was_reset != NULL) { /* not for a first password */
+        *was_reset = password_hash_of(req)[0] != '\0';
     }
 }
 
@@ -177,24 +259,36 @@ static bool may_mail(struct api *api, const char *name)
     return true;
 }
 
-/* The answer and its time are always the same: they tell nobody who has an account. */
 static void mail_link(struct api_request *req)
 {
-    char address[EMAIL_MAX + 1], link[LINK_URL_MAX], text[1024];
+    char link[LINK_URL_MAX], text[1024];
+    if (req->over_limit) {
+        return;
+    }
+    make_link(req, link);
+    (void)snprintf(text, sizeof(text),
+                   "Hello %s,\n\nchoose a new password here:\n\n%s\n\nThe link works for an "
+                   "hour. If you did not ask for it, ignore this mail.\n",
+                   req->name, link);
+    mailer_queue(req->api, NULL, req->state, "Choose a new password", text);
+}
+
+/* The answer and its time are always the same: they tell nobody who has an account. */
+static void find_address(struct api_request *req)
+{
+    char *address = api_state(req, EMAIL_MAX + 1);
     bool verified = false;
-    if (accounts_user(req->views, req->name, &req->user) == 0 &&
+    req->tolerant = true;
+    api_prepare(req, 202,
+                json_pack("{s:s}", "message",
+                          "if this account has a confirmed address, a mail is on its way"));
+    api_sleep(req, RESET_ANSWER_US);
+    if (address != NULL && accounts_user(req->views, req->name, &req->user) == 0 &&
         email_get(req->api, &req->user, address, &verified) && verified &&
         may_mail(req->api, req->name)) {
-        link_make(req->api, "reset", req->name, password_hash_of(req), RESET_MINUTES, link);
-        (void)snprintf(text, sizeof(text),
-                       "Hello %s,\n\nchoose a new password here:\n\n%s\n\nThe link works for an "
-                       "hour. If you did not ask for it, ignore this mail.\n",
-                       req->name, link);
-        mailer_queue(req->api, NULL, address, "Choose a new password", text);
+        API_STEPS(req, mail_link);
+        email_limit(req, LIMIT_RESETS_TO, address);
     }
-    api_reply(req, 202,
-              json_pack("{s:s}", "message",
-                        "if this account has a confirmed address, a mail is on its way"));
 }
 
 static void post_reset(struct api_request *req)
@@ -202,9 +296,8 @@ static void post_reset(struct api_request *req)
     if (req->api->mailer == NULL) {
         api_error(req, 409, "no_mail", "this site sends no mails; ask its operator for a link");
     }
-    api_name_parse(api_text(req, "name", NULL), req->name);
-    API_STEPS(req, mail_link);
-    session_catch_up(req, req->name);
+    API_STEPS(req, find_address);
+    session_find_account(req);
 }
 
 /* Without a mail server the operator passes the link on. */
@@ -212,18 +305,19 @@ static void post_link(struct api_request *req)
 {
     char link[LINK_URL_MAX];
     if (api_find_user(req, req->name)) {
-        link_make(req->api, "reset", req->name, password_hash_of(req), RESET_MINUTES, link);
-        api_reply(req, 201, json_pack("{s:s, s:s}", "user", req->name, "link", link));
+        make_link(req, link);
+        api_prepare(req, 201, json_pack("{s:s, s:s}", "user", req->name, "link", link));
+        staff_record(req, "reset_link", req->name, "", "");
     }
 }
 
 const struct endpoint api_password[] = {
-    API_ROW("POST", "/api/me/password", API_USER, post_own, "old, password",
+    API_ROW("POST", "/api/me/password", API_USER, post_own, "old?, password",
             "changes the password and ends all other log-ins"),
     API_ROW("POST", "/api/reset", API_ANYONE, post_reset, "name",
-            "sends a link for a new password"),
+            "sends a link for a new password; `name` may be the e-mail address"),
     API_ROW("POST", "/api/reset/confirm", API_ANYONE, post_confirm, "code, password",
-            "sets the new password"),
+            "sets the new password, and ends all log-ins and tokens"),
     API_ROW("POST", "/api/admin/users/NAME/password", API_OPERATOR, post_any, "password",
             "sets a password, which enables log-in"),
     API_ROW("POST", "/api/admin/users/NAME/reset", API_OPERATOR, post_link, "",

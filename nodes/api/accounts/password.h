@@ -11,6 +11,13 @@ const char *password_hash_of(struct api_request *req);
 /* A wrong password is refused with this text (session_refuse). No password fits the hash "". */
 void password_verify(struct api_request *req, const char *hash, const char *password,
                      const char *refusal);
+enum proof {
+    PROOF_RECENT,   /* the password, or a log-in in the last minutes */
+    PROOF_PASSWORD, /* the same, but a user with a password must send it */
+};
+/* For changes that could take the account from its user: refuses tokens, and demands a fresh proof.
+ * The password is the member `password`. Sets req->user. */
+void proof_require(struct api_request *req, enum proof proof);
 void password_store(struct api_request *req, const char *password);
 
 #endif

@@ -2,6 +2,7 @@
  * data. */
 #include "media/image/picture.h"
 #include "nodes/api/channels/conversion.h"
+#include "nodes/api/moderation/staff.h"
 
 static void store_picture(struct api_request *req)
 {
@@ -33,10 +34,20 @@ static void delete_picture(struct api_request *req)
     }
 }
 
+static void delete_any_picture(struct api_request *req)
+{
+    if (api_find_user(req, req->name)) {
+        api_prepare(req, 200, json_pack("{s:s}", "user", req->name));
+        staff_record(req, "remove_picture", req->name, "", "");
+        api_erase_personal(req, PRIVATE_BODY(PICTURE));
+    }
+}
+
 static void get_picture(struct api_request *req)
 {
-    const Weir__PrivateRecord *r =
-        api_find_user(req, req->name) ? api_personal(req, PRIVATE_BODY(PICTURE)) : NULL;
+    const Weir__PrivateRecord *r = api_find_user(req, req->name) && !req->user.suspended
+                                       ? api_personal(req, PRIVATE_BODY(PICTURE))
+                                       : NULL;
     conversion_serve(req, "image/jpeg", r != NULL ? &r->picture->jpeg : NULL);
 }
 
@@ -45,5 +56,7 @@ const struct endpoint api_picture[] = {
     API_ROW("PUT", "/api/me/picture", API_USER, put_picture, "(picture)",
             "JPEG, PNG, WebP or GIF, up to 8 MiB"),
     API_ROW("DELETE", "/api/me/picture", API_USER, delete_picture, "", "removes it"),
+    API_ROW("DELETE", "/api/admin/users/NAME/picture", API_STAFF, delete_any_picture, "reason?",
+            "removes a user's picture"),
     {0},
 };

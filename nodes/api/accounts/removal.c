@@ -1,67 +1,25 @@
-/* Deletes an account: first what its channels show, then its personal data, the account last. So
- * the user can try again after a failure. */
-#include "nodes/api/accounts/identity.h"
+/* Deletes accounts and channels. */
+#include "nodes/api/accounts/owned.h"
+#include "nodes/api/accounts/password.h"
 #include "nodes/api/accounts/session.h"
 #include "nodes/api/channels/channels.h"
-#include "nodes/api/moderation/report_store.h"
-#include "nodes/api/notify/user.h"
+#include <string.h>
 
-/* --- Channels --- */
+#include "nodes/api/moderation/staff.h"
 
-/* Nobody knows the new key. */
-static void lock_channel(struct api_request *req)
+static void check_deletion(struct api_request *req)
 {
-    char key[ACCOUNT_SECRET_MAX];
-    channel_replace_key(req, key);
-}
-
-static void clear_texts(struct api_request *req)
-{
-    Weir__ChannelUpdate m = WEIR__CHANNEL_UPDATE__INIT;
-    m.name = req->name;
-    api_submit(req, "channel", VIEW_ACCOUNTS, req->name, &m.base, 0);
-}
-
-static void empty_channels(struct api_request *req)
-{
-    json_t *channels = req->state;
-    if (json_array_size(channels) == 0) {
-        return;
+    bool channels_too = api_flag(req, "channels", false);
+    json_t *channels = api_own_json(req, json_array());
+    channels_owned(req, channels);
+    if (accounts_is_last_operator(req->views, req->user.name)) {
+        api_error(req, 409, "last_operator", "%s is the only operator; appoint another first",
+                  req->user.name);
+    } else if (json_array_size(channels) > 0 && !channels_too) {
+        api_error(req, 409, "channels",
+                  "%s owns %zu channels; delete them or give them away, or send \"channels\": true",
+                  req->user.name, json_array_size(channels));
     }
-    api_name_parse(json_string_value(json_array_get(channels, 0)), req->name);
-    (void)json_array_remove(channels, 0);
-    API_STEPS(req, lock_channel, channel_erase_broadcasts, channel_erase_targets,
-              channel_erase_clips, channel_erase_emotes, channel_erase_settings, clear_texts,
-              empty_channels);
-}
-
-/* --- The account --- */
-
-static void erase_personal_data(struct api_request *req)
-{
-    static const Weir__PrivateRecord__BodyCase kinds[] = {
-        PRIVATE_BODY(EMAIL), PRIVATE_BODY(PICTURE), PRIVATE_BODY(CHATTER), PRIVATE_BODY(FACTOR),
-        PRIVATE_BODY(PASSWORD)};
-    for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++) {
-        if (api_personal(req, kinds[i]) != NULL) {
-            api_erase_personal(req, kinds[i]);
-        }
-    }
-}
-
-static void end_role(struct api_request *req)
-{
-    Weir__RoleSet m = WEIR__ROLE_SET__INIT;
-    m.user = m.by = req->user.name;
-    api_submit(req, "role", VIEW_ACCOUNTS, account_role_key(""), &m.base,
-               ACCEPT(NOT_FOUND) | ACCEPT(EXISTS));
-}
-
-static void delete_user(struct api_request *req)
-{
-    Weir__UserDelete m = WEIR__USER_DELETE__INIT;
-    m.user = m.by = req->user.name;
-    api_submit(req, "account", VIEW_ACCOUNTS, m.user, &m.base, ACCEPT(NOT_FOUND));
 }
 
 static void reply_deleted(struct api_request *req)
@@ -71,27 +29,40 @@ static void reply_deleted(struct api_request *req)
 
 static void delete_me(struct api_request *req)
 {
-    bool channels_too = api_flag(req, "channels", false);
-    json_t *channels = api_own_json(req, json_array());
-    if (!api_find_self(req)) {
+    API_STEPS(req, check_deletion, owned_erase_user, reply_deleted);
+    proof_require(req, PROOF_PASSWORD);
+}
+
+static void delete_user(struct api_request *req)
+{
+    if (!api_find_user(req, req->name)) {
         return;
     }
-    channels_owned(req, channels);
-    if (accounts_is_last_operator(req->views, req->user.name)) {
-        api_error(req, 409, "last_operator", "%s is the only operator; appoint another first",
-                  req->user.name);
-    } else if (json_array_size(channels) > 0 && !channels_too) {
-        api_error(req, 409, "channels",
-                  "%s owns %zu channels; with \"channels\": true, their recordings are deleted too",
-                  req->user.name, json_array_size(channels));
+    if (strcmp(req->name, req->who.user) == 0) {
+        api_error(req, 403, "forbidden", "your own account is deleted with DELETE /api/me");
     }
-    req->state = channels;
-    API_STEPS(req, empty_channels, identity_erase, notify_erase, reports_forget,
-              erase_personal_data, end_role, delete_user, reply_deleted);
+    check_deletion(req);
+    api_prepare(req, 200, json_pack("{s:s}", "deleted", req->name));
+    API_STEPS(req, owned_erase_user);
+    staff_record(req, "delete_user", req->name, "", "");
+}
+
+static void delete_channel(struct api_request *req)
+{
+    if (api_find_channel(req, NULL) &&
+        api_require_rules(req, VIEW_ACCOUNTS, req->name, VIEW_RULES_8)) {
+        api_prepare(req, 200, json_pack("{s:s}", "deleted", req->name));
+        API_STEPS(req, owned_erase_channel);
+        staff_record(req, "delete_channel", "", req->name, "");
+    }
 }
 
 const struct endpoint api_removal[] = {
-    API_ROW("DELETE", "/api/me", API_USER, delete_me, "channels?",
-            "deletes the account; its name stays reserved, and its channels become empty"),
+    API_ROW("DELETE", "/api/me", API_USER, delete_me, "channels?, password?",
+            "deletes the account; its name stays reserved, and its channels are closed"),
+    API_ROW("DELETE", "/api/admin/users/NAME", API_OPERATOR, delete_user, "channels?, reason?",
+            "deletes an account in the same way"),
+    API_ROW("DELETE", "/api/admin/channels/NAME", API_OPERATOR, delete_channel, "reason?",
+            "empties and closes a channel; its name stays reserved"),
     {0},
 };

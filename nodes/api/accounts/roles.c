@@ -1,4 +1,5 @@
 /* Roles: who may do what in a channel, and in the cluster. */
+#include "nodes/api/moderation/staff.h"
 #include "nodes/api/request.h"
 
 static int list_role(void *data, const struct account_role_entry *e)
@@ -40,6 +41,7 @@ static void set_role(struct api_request *req, const char *channel, const char *u
     m.by = api_author(req);
     api_prepare(req, 200, json_pack("{s:s, s:s}", "user", user, "role", m.role));
     api_submit(req, "role", VIEW_ACCOUNTS, account_role_key(channel), &m.base, 0);
+    staff_record(req, "set_role", user, channel, m.role);
 }
 
 static void put_role(struct api_request *req)

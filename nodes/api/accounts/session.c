@@ -6,6 +6,7 @@
 #include <sys/param.h>
 
 #include "nodes/api/accounts/factor.h"
+#include "nodes/api/accounts/mailboxes.h"
 #include "nodes/api/accounts/password.h"
 #include "nodes/api/accounts/tokens.h"
 
@@ -15,6 +16,22 @@ void session_catch_up(struct api_request *req, const char *user)
 {
     api_catch_up(req, VIEW_ACCOUNTS, user);
     api_catch_up(req, VIEW_PRIVATE, NULL);
+}
+
+static void find_by_address(struct api_request *req)
+{
+    mailbox_user(req->api, api_text(req, "name", NULL), req->name);
+    api_catch_up(req, VIEW_ACCOUNTS, req->name);
+}
+
+void session_find_account(struct api_request *req)
+{
+    const char *given = api_text(req, "name", NULL);
+    api_name_parse(given, req->name);
+    if (req->name[0] == '\0' && strchr(given, '@') != NULL) {
+        API_STEPS(req, find_by_address);
+    }
+    session_catch_up(req, req->name);
 }
 
 /* --- Refusals --- */
@@ -104,6 +121,18 @@ static void reply_started(struct api_request *req)
     reply_cookies(req, s->status, answer, req->user.name, s->token);
 }
 
+static void refuse_suspended(struct api_request *req, int status)
+{
+    char reason[ACCOUNT_REASON_MAX + 1];
+    accounts_suspension_reason(req->views, req->user.name, false, reason);
+    if (status == 303) {
+        api_redirect(req, "/-/login?problem=suspended", "");
+    } else {
+        api_error(req, 403, "suspended", "this account is suspended%s%s",
+                  reason[0] != '\0' ? ": " : "", reason);
+    }
+}
+
 void session_start(struct api_request *req, int status)
 {
     char *scopes[] = {message_text(ACCOUNT_SESSION)}, name[ACCOUNT_TOKEN_NAME_MAX + 1];
@@ -111,6 +140,9 @@ void session_start(struct api_request *req, int status)
     struct new_session *s = api_state(req, sizeof(*s));
     if (s == NULL) {
         return;
+    }
+    if (req->user.suspended) {
+        refuse_suspended(req, status);
     }
     s->status = status;
     device_name(req, name);
@@ -139,16 +171,6 @@ static void check_password(struct api_request *req)
     }
 }
 
-static void check_code(struct api_request *req)
-{
-    enum factor_result result = factor_check(req, api_text(req, "code", ""));
-    if (result == FACTOR_MISSING) { /* the password is right, so this may be said */
-        api_error(req, 401, "code_required", "enter the code of your authenticator app");
-    } else if (result == FACTOR_WRONG) {
-        session_refuse(req, req->user.name, "wrong_code", "this code is wrong or was used");
-    }
-}
-
 static void log_in(struct api_request *req)
 {
     session_start(req, 200);
@@ -157,19 +179,21 @@ static void log_in(struct api_request *req)
 static void post_login(struct api_request *req)
 {
     (void)api_require_own_origin(req);
-    api_name_parse(api_text(req, "name", NULL), req->name);
+    (void)api_text(req, "name", NULL);
     (void)api_text(req, "password", NULL);
     (void)api_text(req, "code", "");
-    API_STEPS(req, check_password, check_code, log_in);
-    session_catch_up(req, req->name);
+    API_STEPS(req, check_password, factor_require, log_in);
+    session_find_account(req);
 }
 
 /* --- Log out --- */
 
-void sessions_end(struct api_request *req, const char *user, uint8_t except[ACCOUNT_HASH_SIZE])
+void sessions_end(struct api_request *req, const char *user, uint8_t except[ACCOUNT_HASH_SIZE],
+                  bool tokens_too)
 {
     Weir__SessionsEnd m = WEIR__SESSIONS_END__INIT;
     m.user = message_text(user);
+    m.all_tokens = tokens_too;
     m.except_hash = (ProtobufCBinaryData){except != NULL ? ACCOUNT_HASH_SIZE : 0, except};
     api_submit(req, "log-out", VIEW_ACCOUNTS, user, &m.base, ACCEPT(NOT_FOUND));
 }
@@ -183,7 +207,7 @@ static void post_logout(struct api_request *req)
 {
     API_STEPS(req, reply_logged_out);
     if (api_flag(req, "everywhere", false)) {
-        sessions_end(req, req->who.user, NULL);
+        sessions_end(req, req->who.user, NULL, false);
     } else {
         token_revoke(req, req->who.user, req->who.token);
     }
@@ -191,7 +215,7 @@ static void post_logout(struct api_request *req)
 
 const struct endpoint api_session[] = {
     API_ROW("POST", "/api/login", API_ANYONE, post_login, "name, password, code?",
-            "logs in: sets the cookie `" NODE_COOKIE "`"),
+            "logs in: sets the cookie `" NODE_COOKIE "`; `name` may be the e-mail address"),
     API_ROW("POST", "/api/logout", API_USER, post_logout, "everywhere?",
             "ends this log-in, or all of the user's"),
     {0},

@@ -11,12 +11,16 @@ void session_start(struct api_request *req, int status);
 /* Answers 200, and deletes the cookie. */
 void session_reply_ended(struct api_request *req, json_t *answer);
 /* Ends all log-ins of the user but one; `except` may be NULL. */
-void sessions_end(struct api_request *req, const char *user, uint8_t except[ACCOUNT_HASH_SIZE]);
+void sessions_end(struct api_request *req, const char *user, uint8_t except[ACCOUNT_HASH_SIZE],
+                  bool tokens_too);
 /* Answers 401 after a delay that grows with the failures of the address and of the account. */
 void session_refuse(struct api_request *req, const char *account, const char *code,
                     const char *text);
 /* Waits until this node knows everything that was acknowledged about the account, so that an old
  * password fails at once. */
 void session_catch_up(struct api_request *req, const char *user);
+/* The same for the member `name`, which may be a verified e-mail address. Sets req->name; "":
+ * nobody. */
+void session_find_account(struct api_request *req);
 
 #endif

@@ -12,6 +12,7 @@
 #include "nodes/api/accounts/password.h"
 #include "nodes/api/accounts/reserved.h"
 #include "nodes/api/accounts/session.h"
+#include "nodes/api/limits.h"
 
 #define DAY_MS 86400000ll
 
@@ -169,15 +170,19 @@ static void check_name_is_free(struct api_request *req)
 {
     const char *name = req->user.name;
     struct account_user other;
+    struct account_channel channel;
     int rc = accounts_user(req->views, name, &other);
-    if (rc == 0) {
+    if (rc == 0 || accounts_channel(req->views, name, &channel) == 0 ||
+        accounts_user_state(req->views, name) == ACCOUNT_CLOSED) {
         api_error(req, 409, "exists", "the name %s is taken", name);
     } else if (rc != WEIR_ENOTFOUND) {
         (void)api_check(req, rc, "user");
     } else if (api_name_is_reserved(name)) {
         api_error(req, 400, "reserved", "the name %s is not available", name);
     }
-    (void)api_require_rules(req, VIEW_ACCOUNTS, name, VIEW_RULES_3);
+    if (api_require_rules(req, VIEW_ACCOUNTS, name, VIEW_RULES_3)) {
+        api_limit_client(req, LIMIT_SIGNUPS_OF_CLIENT);
+    }
 }
 
 static void post_signup(struct api_request *req)

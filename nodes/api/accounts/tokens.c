@@ -8,6 +8,14 @@
 
 /* --- Issuing --- */
 
+static void check_issued(struct api_request *req)
+{
+    if (req->verdict == VERDICT_LIMIT) {
+        api_error(req, 409, "limit", "a user has at most %d tokens; revoke one first",
+                  ACCOUNT_TOKENS_MAX);
+    }
+}
+
 void token_issue(struct api_request *req, Weir__TokenIssue *issue,
                  char ret_token[ACCOUNT_SECRET_MAX])
 {
@@ -17,7 +25,8 @@ void token_issue(struct api_request *req, Weir__TokenIssue *issue,
     account_token_make(m.user, random, ret_token, hash);
     m.token_hash = (ProtobufCBinaryData){sizeof(hash), hash};
     /* A token is random: an existing one is this one, sent twice. */
-    api_submit(req, "token", VIEW_ACCOUNTS, m.user, &m.base, ACCEPT(EXISTS));
+    API_STEPS(req, check_issued);
+    api_submit(req, "token", VIEW_ACCOUNTS, m.user, &m.base, ACCEPT(EXISTS) | ACCEPT(LIMIT));
 }
 
 static bool scopes_known(char *const *scopes, size_t n)

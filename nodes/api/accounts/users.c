@@ -3,11 +3,13 @@
 #include <strings.h>
 
 #include "nodes/api/list.h"
+#include "nodes/api/moderation/staff.h"
 
 static json_t *user_json(const struct account_user *u)
 {
-    return json_pack("{s:s, s:s, s:I, s:i}", "name", u->name, "display_name", u->display_name,
-                     "created_ms", (json_int_t)u->created_ms, "tokens", (int)u->n_tokens);
+    return json_pack("{s:s, s:s, s:I, s:i, s:b}", "name", u->name, "display_name", u->display_name,
+                     "created_ms", (json_int_t)u->created_ms, "tokens", (int)u->n_tokens,
+                     "suspended", u->suspended);
 }
 
 static void reply_created(struct api_request *req)
@@ -39,6 +41,11 @@ static void post_users(struct api_request *req)
     } else if (strcasecmp(m.name, m.display_name) != 0) {
         api_error(req, 400, "malformed", "display_name: it may only differ in capitals");
     }
+    m.reuse =
+        accounts_user_state(req->views, m.name) == ACCOUNT_CLOSED && api_flag(req, "reuse", false);
+    if (m.reuse && api_require_rules(req, VIEW_ACCOUNTS, m.name, VIEW_RULES_8)) {
+        staff_record(req, "reuse_name", m.name, "", "");
+    }
     API_STEPS(req, reply_created);
     api_submit(req, "user", VIEW_ACCOUNTS, m.name, &m.base, ACCEPT(EXISTS));
 }
@@ -60,7 +67,8 @@ static void get_users(struct api_request *req)
 
 const struct endpoint api_users[] = {
     API_ROW("GET", "/api/admin/users", API_OPERATOR, get_users, "limit?, after?", "all users"),
-    API_ROW("POST", "/api/admin/users", API_OPERATOR, post_users, "name, display_name?",
-            "creates a user"),
+    API_ROW("POST", "/api/admin/users", API_OPERATOR, post_users,
+            "name, display_name?, reuse?, reason?",
+            "creates a user; with `reuse`, under the name of a deleted one"),
     {0},
 };

@@ -47,7 +47,7 @@ static int find_missing(const struct bridge *b, struct lane *lane, struct bridge
     bytes_init(&event->record, RECORD_BYTES_MAX);
     for (unsigned i = 0; i < SLICE_EVENTS; i++) {
         event->number = lane->next;
-        int rc = bridge_source_next(b->views, lane->topic, lane->partition, event);
+        int rc = bridge_source_next(b->api->node, lane->topic, lane->partition, event);
         if (rc != 0) {
             return rc == WEIR_ENOTFOUND ? FOUND_NOTHING : rc;
         }

@@ -1,8 +1,10 @@
-/* The events that the bridge copies into chat rooms: entries of the ledger, and outboxes (views/outbox.h). */
+/* The events that the bridge copies into chat rooms: entries of the ledger, and outboxes
+ * (views/outbox.h). */
 #ifndef NODES_API_BRIDGE_SOURCE_H
 #define NODES_API_BRIDGE_SOURCE_H
 
 #include "base/bytes.h"
+#include "nodes/common/role.h"
 #include "views/views.h"
 
 struct bridge_event {
@@ -11,7 +13,7 @@ struct bridge_event {
     struct bytes record; /* packed; empty if the room has it, or must not get it */
 };
 /* Fills in the first event at or above event->number. WEIR_ENOTFOUND: there is none. */
-int bridge_source_next(struct views *views, enum view_topic topic, uint32_t partition,
+int bridge_source_next(const struct node *node, enum view_topic topic, uint32_t partition,
                        struct bridge_event *event);
 /* False if this record can't have caused an event. */
 bool bridge_source_changed(const struct view_event *event);

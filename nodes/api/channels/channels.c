@@ -2,13 +2,16 @@
 #include "nodes/api/channels/channels.h"
 
 #include <string.h>
+#include <sys/param.h>
 
 #include "nodes/api/accounts/reserved.h"
+#include "nodes/api/limits.h"
 #include "nodes/api/list.h"
+#include "nodes/api/moderation/staff.h"
 #include "nodes/api/site.h"
 #include "views/ledger/ledger.h"
 
-static json_t *channel_json(const struct account_channel *ch)
+json_t *channel_json(const struct account_channel *ch)
 {
     json_t *tags = json_array();
     for (uint32_t i = 0; i < ch->n_tags; i++) {
@@ -56,9 +59,28 @@ static void check_ownership(struct api_request *req, const char *name, const cha
     }
     if (strcmp(owner, self) != 0) {
         api_error(req, 403, "forbidden", "%s belongs to somebody else", owner);
-    } else if (strcmp(name, self) != 0 && accounts_user(req->views, name, &namesake) == 0) {
+    } else if (strcmp(name, self) != 0 &&
+               (accounts_user(req->views, name, &namesake) == 0 ||
+                accounts_user_state(req->views, name) == ACCOUNT_CLOSED)) {
         api_error(req, 403, "forbidden", "%s belongs to somebody else", name);
     }
+}
+
+static void create_channel(struct api_request *req)
+{
+    Weir__ChannelCreate m = WEIR__CHANNEL_CREATE__INIT;
+    m.name = req->name;
+    m.owner = req->user.name;
+    m.title = message_text(api_text(req, "title", ""));
+    API_STEPS(req, reply_created);
+    api_submit(req, "channel", VIEW_ACCOUNTS, m.name, &m.base, ACCEPT(EXISTS) | ACCEPT(MALFORMED));
+}
+
+static void limit_channels(struct api_request *req)
+{
+    json_t *own = api_own_json(req, json_array());
+    channels_owned(req, own);
+    api_limit_count(req, LIMIT_CHANNELS, req->user.name, req->name, own, API_CHANNELS_MAX);
 }
 
 static void post_channels(struct api_request *req)
@@ -68,7 +90,7 @@ static void post_channels(struct api_request *req)
     Weir__ChannelCreate m = WEIR__CHANNEL_CREATE__INIT;
     m.name = message_text(api_text(req, "name", self));
     m.owner = message_text(api_text(req, "owner", self));
-    m.title = message_text(api_text(req, "title", ""));
+    (void)api_text(req, "title", "");
     int rc = accounts_channel(req->views, m.name, &ch);
     if (!name_valid(m.name)) {
         api_error(req, 400, "malformed", "name: 2 to 25 of a-z, 0-9 and _ were expected");
@@ -83,9 +105,11 @@ static void post_channels(struct api_request *req)
     check_ownership(req, m.name, m.owner);
     if (api_check(req, accounts_user(req->views, m.owner, &req->user), "owner")) {
         api_name_parse(m.name, req->name);
-        API_STEPS(req, reply_created);
-        api_submit(req, "channel", VIEW_ACCOUNTS, m.name, &m.base,
-                   ACCEPT(EXISTS) | ACCEPT(MALFORMED));
+        API_STEPS(req, create_channel);
+    }
+    if (req->who.role != ACCOUNT_OPERATOR) {
+        API_STEPS(req, limit_channels);
+        api_catch_up(req, VIEW_ACCOUNTS, NULL);
     }
 }
 
@@ -146,6 +170,41 @@ static void post_channel(struct api_request *req)
     api_submit(req, "channel", VIEW_ACCOUNTS, ch.name, &m.base, ACCEPT(MALFORMED));
 }
 
+/* The new owner may have been banned in the room. */
+static void unban_owner(struct api_request *req)
+{
+    Weir__ChatUnban m = WEIR__CHAT_UNBAN__INIT;
+    m.user = req->user.name;
+    m.by = api_author(req);
+    api_submit(req, "ban", VIEW_CHAT, req->name, &m.base, ACCEPT(NOT_FOUND));
+}
+
+static void transfer(struct api_request *req)
+{
+    Weir__ChannelTransfer m = WEIR__CHANNEL_TRANSFER__INIT;
+    m.name = req->name;
+    m.owner = req->user.name;
+    staff_record(req, "transfer_channel", m.owner, m.name, "");
+    api_submit(req, "channel", VIEW_ACCOUNTS, m.name, &m.base, 0);
+}
+
+/* Restream targets have the keys of the previous owner. */
+static void post_any_channel(struct api_request *req)
+{
+    struct account_channel ch;
+    char owner[NAME_LEN_MAX + 1];
+    API_STEPS(req, post_channel);
+    if (!api_find_channel(req, &ch) || !api_has(req, "owner")) {
+        return;
+    }
+    api_name_parse(api_text(req, "owner", NULL), owner);
+    bool changes = strcmp(owner, ch.owner) != 0 || ch.closed;
+    if (api_find_user(req, owner) && changes &&
+        api_require_rules(req, VIEW_ACCOUNTS, req->name, VIEW_RULES_8)) {
+        API_STEPS(req, transfer, unban_owner, channel_erase_targets);
+    }
+}
+
 void channel_replace_key(struct api_request *req, char ret_key[ACCOUNT_SECRET_MAX])
 {
     uint8_t random[ACCOUNT_RANDOM_SIZE], hash[ACCOUNT_HASH_SIZE];
@@ -170,30 +229,34 @@ static void post_key(struct api_request *req)
 
 /* --- Reading --- */
 
-struct owned {
-    const char *owner;
-    json_t *list;
-};
-
-static int add_owned(void *data, const struct account_channel *ch)
+static int add_name(void *list, const char *channel)
 {
-    const struct owned *o = data;
-    if (strcmp(ch->owner, o->owner) == 0 &&
-        json_array_append_new(o->list, json_string(ch->name)) != 0) {
-        return WEIR_ENOMEM;
-    }
-    return 0;
+    return json_array_append_new(list, json_string(channel)) == 0 ? 0 : WEIR_ENOMEM;
 }
 
 void channels_owned(struct api_request *req, json_t *list)
 {
-    struct owned owned = {req->user.name, list};
-    (void)api_check(req, accounts_channels(req->views, add_owned, &owned), "channels");
+    (void)api_check(req, accounts_channels_of(req->views, req->user.name, add_name, list),
+                    "channels");
 }
 
 static int list_channel(void *data, const struct account_channel *ch)
 {
-    return api_list_add(data, channel_json(ch), ch->name);
+    static const char *const states[] = {[ACCOUNT_ACTIVE] = "active",
+                                         [ACCOUNT_SUSPENDED] = "suspended",
+                                         [ACCOUNT_CLOSED] = "closed"};
+    struct api_list *l = data;
+    enum account_state state = accounts_channel_state(l->views, ch);
+    bool is_public = l->req->endpoint->right == API_ANYONE;
+    if (is_public && state == ACCOUNT_SUSPENDED) {
+        memcpy(l->cursor, ch->name, sizeof(ch->name));
+        return api_list_spend(l, 1);
+    }
+    json_t *json = channel_json(ch);
+    if (!is_public) {
+        (void)json_object_set_new(json, "state", json_string(states[state]));
+    }
+    return api_list_add(l, json, ch->name);
 }
 
 static int channels_step(struct api_list *l)
@@ -201,11 +264,32 @@ static int channels_step(struct api_list *l)
     return accounts_channels_after(l->views, l->cursor, list_channel, l);
 }
 
+static int named_step(struct api_list *l)
+{
+    struct account_channel ch;
+    int rc = accounts_channel(l->views, l->channel, &ch);
+    rc = rc == 0 ? list_channel(l, &ch) : rc;
+    return rc == WEIR_ENOTFOUND ? 0 : MIN(rc, 0);
+}
+
 static void get_channels(struct api_request *req)
 {
     struct api_list *list = api_list_paged(req, "channels", channels_step);
     if (list != NULL) {
-        list->shared = list->limit == 0;
+        list->shared = list->limit == 0 && req->endpoint->right == API_ANYONE;
+    }
+}
+
+static void get_any_channels(struct api_request *req)
+{
+    const char *name = api_query(req, "name");
+    if (name == NULL) {
+        get_channels(req);
+        return;
+    }
+    struct api_list *list = api_list(req, "channels", '[', named_step);
+    if (list != NULL) {
+        api_name_parse(name, list->channel);
     }
 }
 
@@ -221,12 +305,12 @@ static void get_channel(struct api_request *req)
     int owner_rc = accounts_user(req->views, ch.owner, &req->user);
     (void)accounts_followers(req->views, ch.name, &followers);
     json_t *json = channel_json(&ch);
-    (void)json_object_update_new(json, json_pack("{s:s, s:b, s:I, s:I, s:o}", "owner_display_name",
-                                                 owner_rc == 0 ? req->user.display_name : ch.owner,
-                                                 "closed", owner_rc == WEIR_ENOTFOUND,
-                                                 "subscribers", (json_int_t)subscribers,
-                                                 "followers", (json_int_t)followers, "settings",
-                                                 channel_settings_json(req, ch.name, true)));
+    (void)json_object_update_new(
+        json, json_pack("{s:s, s:b, s:I, s:I, s:o}", "owner_display_name",
+                        owner_rc == 0 ? req->user.display_name : ch.owner, "closed",
+                        accounts_channel_state(req->views, &ch) == ACCOUNT_CLOSED, "subscribers",
+                        (json_int_t)subscribers, "followers", (json_int_t)followers, "settings",
+                        channel_settings_json(req, ch.name, true)));
     api_reply_query(req, rc, "channel", json);
 }
 
@@ -242,8 +326,11 @@ const struct endpoint api_channels[] = {
             "replaces the stream key, which ends a stream with the old one; it is shown only now"),
     API_ROW("POST", "/api/admin/channels", API_OPERATOR, post_channels, "name, owner, title?",
             "creates a channel"),
-    API_ROW("POST", "/api/admin/channels/NAME", API_OPERATOR, post_channel,
-            "title?, category?, language?, tags?, description?", "changes a channel"),
+    API_ROW("GET", "/api/admin/channels", API_STAFF, get_any_channels, "limit?, after?, name?",
+            "all channels, with their `state`"),
+    API_ROW("POST", "/api/admin/channels/NAME", API_OPERATOR, post_any_channel,
+            "title?, category?, language?, tags?, description?, owner?, reason?",
+            "changes a channel; `owner` gives it away, also a closed one"),
     API_ROW("POST", "/api/admin/channels/NAME/key", API_OPERATOR, post_key, "",
             "replaces the stream key; it is shown only now"),
     {0},

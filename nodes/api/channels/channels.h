@@ -4,6 +4,7 @@
 
 #include "nodes/api/request.h"
 
+json_t *channel_json(const struct account_channel *channel);
 /* Gives the channel a new stream key. */
 void channel_replace_key(struct api_request *req, char ret_key[ACCOUNT_SECRET_MAX]);
 /* Appends the names of the channels of req->user to the list. */
@@ -19,5 +20,9 @@ void channel_erase_targets(struct api_request *req);
 void channel_erase_emotes(struct api_request *req);
 void channel_erase_broadcasts(struct api_request *req);
 void channel_erase_clips(struct api_request *req);
+void channel_erase_goal(struct api_request *req);
+void channel_end_broadcast(struct api_request *req);
+/* The clips that req->user has made in any channel. */
+void user_erase_clips(struct api_request *req);
 
 #endif

@@ -6,6 +6,7 @@
 #include "media/image/emote.h"
 #include "nodes/api/channels/channels.h"
 #include "nodes/api/channels/conversion.h"
+#include "nodes/api/moderation/staff.h"
 #include "views/chat/record.h"
 #include "views/chat/room.h"
 #include "views/text.h"
@@ -97,9 +98,14 @@ static void unlist_emote(struct api_request *req)
     api_submit(req, "emote", VIEW_CHAT, req->name, &m.base, 0);
 }
 
+static void record_removal(struct api_request *req)
+{
+    staff_record(req, "remove_emote", "", req->name, req->id);
+}
+
 static void delete_emote(struct api_request *req)
 {
-    API_STEPS(req, check_change, erase_picture, unlist_emote);
+    API_STEPS(req, check_change, record_removal, erase_picture, unlist_emote);
 }
 
 void channel_erase_emotes(struct api_request *req)
@@ -132,5 +138,7 @@ const struct endpoint api_emotes[] = {
     API_ROW("PUT", "/api/channels/NAME/emotes/ID", API_OWNER, put_emote, "(picture), tier?",
             "adds or replaces an emote; with ?tier=1 to 3 it is for subscribers"),
     API_ROW("DELETE", "/api/channels/NAME/emotes/ID", API_OWNER, delete_emote, "", "removes it"),
+    API_ROW("DELETE", "/api/admin/channels/NAME/emotes/ID", API_STAFF, delete_emote, "reason?",
+            "removes an emote"),
     {0},
 };

@@ -25,6 +25,9 @@ static bool follows(const struct api_request *req)
 static void reply_followers(struct api_request *req)
 {
     uint64_t n = 0;
+    if (req->verdict == VERDICT_LIMIT) {
+        api_error(req, 409, "limit", "a user can follow at most %d channels", ACCOUNT_FOLLOWS_MAX);
+    }
     (void)accounts_followers(req->views, req->name, &n);
     api_reply(req, 200,
               json_pack("{s:s, s:b, s:I}", "channel", req->name, "following", follows(req),
@@ -40,7 +43,8 @@ static void set_follow(struct api_request *req)
     if (!m.follow || api_find_channel(req, NULL)) {
         API_STEPS(req, reply_followers);
         /* DUPLICATE: it was so already. */
-        api_submit(req, "follow", VIEW_ACCOUNTS, m.user, &m.base, ACCEPT(DUPLICATE));
+        api_submit(req, "follow", VIEW_ACCOUNTS, m.user, &m.base,
+                   ACCEPT(DUPLICATE) | ACCEPT(LIMIT));
     }
 }
 

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "nodes/api/channels/channels.h"
+#include "nodes/api/limits.h"
 #include "nodes/common/stream_settings.h"
 #include "views/accounts/private.h"
 #include "views/lifecycle/lifecycle.h"
@@ -104,6 +105,11 @@ static bool is_own_key(struct api_request *req, const char *text)
            strcmp(channel.name, req->name) == 0;
 }
 
+static void store_added(struct api_request *req)
+{
+    store(req, req->state);
+}
+
 static void post_target(struct api_request *req)
 {
     const struct config *config = req->node->config;
@@ -131,12 +137,19 @@ static void post_target(struct api_request *req)
     } else if (is_own_key(req, t.to.key)) {
         api_error(req, 400, "target",
                   "This is the channel's own key. Enter that of the other platform.");
-    } else if (n >= (int)config->restream_targets_max) {
-        api_error(req, 409, "targets_max", "A channel may have %u targets here.",
-                  config->restream_targets_max);
     }
-    (void)snprintf(t.id, sizeof(t.id), "%08x", (unsigned)env_random_u64(req->node->env));
-    store(req, &t);
+    struct stream_target *added = api_state(req, sizeof(*added));
+    json_t *ids = api_own_json(req, json_array());
+    if (req->answered) {
+        return;
+    }
+    for (int i = 0; i < n; i++) {
+        (void)json_array_append_new(ids, json_string(all[i].id));
+    }
+    *added = t;
+    (void)snprintf(added->id, sizeof(added->id), "%08x", (unsigned)env_random_u64(req->node->env));
+    API_STEPS(req, store_added);
+    api_limit_count(req, LIMIT_TARGETS, req->name, added->id, ids, config->restream_targets_max);
 }
 
 /* NULL: it was answered. */
@@ -164,6 +177,7 @@ static void delete_target(struct api_request *req)
 {
     if (find_target(req) != NULL) {
         api_prepare(req, 200, json_pack("{s:s, s:b}", "id", req->id, "deleted", 1));
+        api_limit_release(req, LIMIT_TARGETS, req->name, req->id);
         put_record(req, req->id, &(Weir__PrivateTarget)WEIR__PRIVATE_TARGET__INIT);
     }
 }

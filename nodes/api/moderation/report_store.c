@@ -23,8 +23,12 @@ static void hash_text(const char *text, const uint8_t *key, size_t key_len,
 
 void report_id(const struct report *r, char ret_id[REPORT_ID_SIZE])
 {
-    char text[2 * NAME_LEN_MAX + 32];
-    (void)snprintf(text, sizeof(text), "%s|%s|%" PRId64, r->channel, r->user, r->offset);
+    char text[2 * NAME_LEN_MAX + 80];
+    int n = snprintf(text, sizeof(text), "%s|%s|%" PRId64, r->channel, r->user, r->offset);
+    if (r->broadcast != 0 || r->clip != 0) {
+        (void)snprintf(text + n, sizeof(text) - (size_t)n, "|%" PRIx64 "|%" PRIx64, r->broadcast,
+                       r->clip);
+    }
     hash_text(text, NULL, 0, ret_id);
 }
 
@@ -52,6 +56,8 @@ bool report_read(const struct api *api, const Weir__PrivateRecord *record,
         (void)snprintf(r->text, sizeof(r->text), "%s", text);
         (void)snprintf(r->reason, sizeof(r->reason), "%s", reason);
         (void)snprintf(r->by, sizeof(r->by), "%s", by);
+        r->broadcast = (uint64_t)json_integer_value(json_object_get(json, "broadcast"));
+        r->clip = (uint64_t)json_integer_value(json_object_get(json, "clip"));
         report_id(r, r->id);
     }
     json_decref(json);
@@ -64,9 +70,11 @@ static void put_record(struct api_request *req, const char *name, const struct r
     Weir__PrivateReport m = WEIR__PRIVATE_REPORT__INIT;
     bytes_init(&sealed, CONTENT_MAX);
     seal_put_json(&req->api->seal,
-                  json_pack("{s:s, s:s, s:I, s:s, s:s, s:s}", "channel", report->channel, "user",
-                            report->user, "offset", (json_int_t)report->offset, "text",
-                            report->text, "reason", report->reason, "by", report->by),
+                  json_pack("{s:I, s:I, s:s, s:s, s:I, s:s, s:s, s:s}", "broadcast",
+                            (json_int_t)report->broadcast, "clip", (json_int_t)report->clip,
+                            "channel", report->channel, "user", report->user, "offset",
+                            (json_int_t)report->offset, "text", report->text, "reason",
+                            report->reason, "by", report->by),
                   &sealed);
     m.created_ms = report->created_ms;
     m.content = (ProtobufCBinaryData){sealed.len, sealed.data};
@@ -157,23 +165,50 @@ void reports_handled(struct api_request *req)
     sweep(req, erase_handled);
 }
 
-static int forget_user(void *data, const Weir__PrivateRecord *record)
+/* --- A user's own --- */
+
+struct own {
+    struct api_request *req;
+    json_t *list; /* NULL: the user is removed from them */
+};
+
+static int visit_own(void *data, const Weir__PrivateRecord *record)
 {
-    struct api_request *req = data;
+    const struct own *own = data;
     struct report r;
-    if (!report_read(req->api, record, &r)) {
+    if (!report_read(own->req->api, record, &r)) {
         return 0;
     }
-    if (strcmp(r.user, req->user.name) == 0) {
-        api_erase_private(req, PRIVATE_BODY(REPORT), record->name);
-    } else if (strcmp(r.by, req->user.name) == 0) {
-        r.by[0] = '\0';
-        put_record(req, record->name, &r);
+    if (own->list != NULL) {
+        return json_array_append_new(
+            own->list, json_pack("{s:s, s:s, s:s, s:I}", "channel", r.channel, "user", r.user,
+                                 "reason", r.reason, "created_ms", (json_int_t)r.created_ms));
     }
+    r.by[0] = '\0';
+    put_record(own->req, record->name, &r);
     return 0;
+}
+
+static void walk_own(struct api_request *req, json_t *list)
+{
+    char reporter[REPORT_ID_SIZE];
+    reporter_of(req->api, req->user.name, reporter);
+    (void)api_check(req,
+                    private_each_of(req->views, PRIVATE_BODY(REPORT), reporter, visit_own,
+                                    &(struct own){req, list}),
+                    "reports");
+}
+
+json_t *reports_of_user(struct api_request *req)
+{
+    json_t *list = json_array();
+    if (list != NULL) {
+        walk_own(req, list);
+    }
+    return list;
 }
 
 void reports_forget(struct api_request *req)
 {
-    sweep(req, forget_user);
+    walk_own(req, NULL);
 }

@@ -11,10 +11,11 @@
 #define REPORT_NONE    (-1) /* offset: not about a message */
 
 struct report {
-    char id[REPORT_ID_SIZE]; /* follows from channel, user and offset */
+    char id[REPORT_ID_SIZE]; /* follows from what is reported */
     char channel[NAME_LEN_MAX + 1];
     char user[NAME_LEN_MAX + 1]; /* "": about the channel */
     int64_t offset;              /* of a chat message */
+    uint64_t broadcast, clip;    /* 0: none */
     char text[CHAT_TEXT_MAX + 1], reason[CHAT_REASON_MAX + 1];
     char by[NAME_LEN_MAX + 1]; /* "": the account was deleted */
     int64_t created_ms;
@@ -30,8 +31,10 @@ int report_allowed(struct api *api, const struct report *report);
 
 /* Steps. Erases what everybody reported under the id req->id; 404 if that is nothing. */
 void reports_handled(struct api_request *req);
-/* At the end of the account req->user: erases the reports about it, and its name in its own
- * ones. */
+/* What req->user has reported, while it is open. */
+json_t *reports_of_user(struct api_request *req);
+/* At the end of the account req->user: erases its name in its own reports. Those about it stay
+ * until the staff has handled them. */
 void reports_forget(struct api_request *req);
 
 #endif

@@ -1,13 +1,18 @@
 /* Reports to the staff. */
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "nodes/api/limits.h"
 #include "nodes/api/list.h"
 #include "nodes/api/moderation/report_store.h"
+#include "nodes/api/moderation/staff.h"
 #include "proto/chat.pb-c.h"
+#include "views/recording/recording.h"
 
 #define SLICE_RECORDS 64
+#define REASONS_MAX   20   /* different ones of a report */
 #define REPORTS_MAX   1000 /* in one answer; others follow when these are handled */
 
 /* --- Reporting --- */
@@ -30,6 +35,8 @@ static void parse_report(struct api_request *req, struct report *r)
     const char *text = api_text(req, "text", ""), *reason = api_text(req, "reason", NULL);
     const json_t *offset = json_object_get(req->body, "offset");
     r->offset = api_has(req, "offset") ? json_integer_value(offset) : REPORT_NONE;
+    r->broadcast = node_id_parse(api_text(req, "broadcast", ""));
+    r->clip = node_id_parse(api_text(req, "clip", ""));
     api_name_parse(channel, r->channel);
     api_name_parse(user, r->user);
     if (api_has(req, "offset") && (!json_is_integer(offset) || r->offset < 0)) {
@@ -48,6 +55,24 @@ static void parse_report(struct api_request *req, struct report *r)
     (void)snprintf(r->reason, sizeof(r->reason), "%s", reason);
 }
 
+static void store_report(struct api_request *req)
+{
+    report_put(req, req->state);
+}
+
+static void check_video(struct api_request *req, const struct report *r)
+{
+    struct lifecycle_broadcast broadcast;
+    struct clip clip;
+    if (r->broadcast != 0) {
+        (void)api_check(req, lifecycle_broadcast(req->views, r->channel, r->broadcast, &broadcast),
+                        "broadcast");
+    }
+    if (r->clip != 0) {
+        (void)api_check(req, clip_get(req->views, r->channel, r->clip, &clip), "clip");
+    }
+}
+
 static void post_reports(struct api_request *req)
 {
     struct report r = {.created_ms = api_now_ms(req)};
@@ -59,15 +84,18 @@ static void post_reports(struct api_request *req)
         (void)api_check(req, chat_from(req->views, r.channel, r.offset, 1, take_message, &r),
                         "channel");
     }
+    check_video(req, &r);
     report_id(&r, r.id);
     int rc = report_allowed(req->api, &r);
     if (rc == WEIR_EEXISTS) {
         api_error(req, 409, "exists", "you have reported this already");
     } else if (rc == WEIR_EBUSY) {
         api_error(req, 429, "rate_limited", "at most %d reports an hour", REPORTS_PER_HOUR);
-    } else if (api_check(req, rc, "report")) {
+    } else if (api_check(req, rc, "report") && api_state(req, sizeof(r)) != NULL) {
+        memcpy(req->state, &r, sizeof(r));
         api_prepare(req, 201, json_pack("{s:s}", "id", r.id));
-        report_put(req, &r);
+        API_STEPS(req, store_report);
+        api_limit_rate(req, LIMIT_REPORTS, r.by, r.id);
     }
 }
 
@@ -86,7 +114,26 @@ static json_t *report_json(const struct report *r)
                           "count", 0, "created_ms", (json_int_t)r->created_ms);
     (void)json_object_set_new(o, "offset",
                               r->offset == REPORT_NONE ? json_null() : json_integer(r->offset));
+    (void)json_object_set_new(o, "reasons", json_array());
+    if (r->broadcast != 0) {
+        (void)json_object_set_new(o, "broadcast", json_sprintf("%016" PRIx64, r->broadcast));
+    }
+    if (r->clip != 0) {
+        (void)json_object_set_new(o, "clip", json_sprintf("%016" PRIx64, r->clip));
+    }
     return o;
+}
+
+static void add_reason(json_t *reasons, const char *reason)
+{
+    for (size_t i = 0; i < json_array_size(reasons); i++) {
+        if (strcmp(json_string_value(json_array_get(reasons, i)), reason) == 0) {
+            return;
+        }
+    }
+    if (json_array_size(reasons) < REASONS_MAX) {
+        (void)json_array_append_new(reasons, json_string(reason));
+    }
 }
 
 /* The first report has the reason and the time. */
@@ -107,6 +154,7 @@ static int join(void *data, const Weir__PrivateRecord *record)
             return WEIR_ENOMEM;
         }
     }
+    add_reason(json_object_get(o, "reasons"), r.reason);
     json_t *count = json_object_get(o, "count");
     (void)json_integer_set(count, json_integer_value(count) + 1);
     if (r.created_ms < json_integer_value(json_object_get(o, "created_ms"))) {
@@ -151,7 +199,7 @@ static void reports_end(struct api_list *list)
     bytes_put_u8(&list->out, ']');
 }
 
-static void get_reports(struct api_request *req)
+static void list_reports(struct api_request *req)
 {
     struct listing *l = api_alloc(req, sizeof(*l));
     struct api_list *list = api_list(req, "reports", 0, reports_step);
@@ -162,19 +210,30 @@ static void get_reports(struct api_request *req)
     }
 }
 
+static void get_reports(struct api_request *req)
+{
+    API_STEPS(req, list_reports);
+    api_catch_up(req, VIEW_PRIVATE, NULL);
+}
+
+static void record_handled(struct api_request *req)
+{
+    staff_record(req, "close_report", "", "", req->id);
+}
+
 static void delete_report(struct api_request *req)
 {
     api_prepare(req, 200, json_pack("{s:s}", "handled", req->id));
-    API_STEPS(req, reports_handled);
+    API_STEPS(req, reports_handled, record_handled);
 }
 
 const struct endpoint api_reports[] = {
     API_ROW("POST", "/api/reports", API_USER, post_reports,
-            "channel, user?, offset?, text?, reason",
+            "channel, user?, offset?, text?, reason, broadcast?, clip?",
             "reports a channel, a user or a chat message to the staff, once"),
     API_ROW("GET", "/api/admin/reports", API_STAFF, get_reports, "",
             "what was reported, newest first"),
-    API_ROW("DELETE", "/api/admin/reports/ID", API_STAFF, delete_report, "",
+    API_ROW("DELETE", "/api/admin/reports/ID", API_STAFF, delete_report, "reason?",
             "removes a report that was handled"),
     {0},
 };

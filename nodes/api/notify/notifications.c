@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "nodes/api/limits.h"
 #include "nodes/api/notify/notifier.h"
 #include "nodes/api/notify/user.h"
 #include "views/chat/chat.h"
@@ -73,26 +74,34 @@ static bool is_same(const struct notify_device *a, const struct notify_device *b
            memcmp(&a->keys, &b->keys, sizeof(a->keys)) == 0;
 }
 
+static void store_device(struct api_request *req)
+{
+    notify_device_put(req, req->state);
+}
+
 static void post_push(struct api_request *req)
 {
-    struct notify_device d = {0}, old;
-    parse_device(req, &d);
+    struct notify_device *d = api_state(req, sizeof(*d)), old;
+    if (d == NULL) {
+        return;
+    }
+    parse_device(req, d);
     if (!api_find_self(req)) {
         return;
     }
-    int rc = notify_device(req->api, req->who.user, d.id, &old);
+    int rc = notify_device(req->api, req->who.user, d->id, &old);
     if (rc != WEIR_ENOTFOUND) {
         (void)api_check(req, rc, "device");
-    } else if (json_array_size(api_own_json(req, notify_devices(req->api, req->who.user))) >=
-               NOTIFY_DEVICES_MAX) {
-        api_error(req, 409, "limit", "at most %d devices; remove one first", NOTIFY_DEVICES_MAX);
+    } else {
+        const json_t *present = api_own_json(req, notify_devices(req->api, req->who.user));
+        api_limit_count(req, LIMIT_DEVICES, req->who.user, d->id, present, NOTIFY_DEVICES_MAX);
     }
-    d.created_ms = rc == 0 ? old.created_ms : api_now_ms(req);
+    d->created_ms = rc == 0 ? old.created_ms : api_now_ms(req);
     api_prepare(req, 200,
-                json_pack("{s:s, s:s, s:I}", "id", d.id, "name", d.name, "created_ms",
-                          (json_int_t)d.created_ms));
-    if (rc != 0 || !is_same(&d, &old)) {
-        notify_device_put(req, &d);
+                json_pack("{s:s, s:s, s:I}", "id", d->id, "name", d->name, "created_ms",
+                          (json_int_t)d->created_ms));
+    if (rc != 0 || !is_same(d, &old)) {
+        API_STEPS(req, store_device);
     }
 }
 
@@ -102,6 +111,7 @@ static void delete_push(struct api_request *req)
     if (api_check(req, notify_device(req->api, req->who.user, req->id, &d), "device")) {
         api_prepare(req, 200, json_pack("{s:s}", "deleted", d.id));
         notify_device_erase(req, req->who.user, d.id);
+        api_limit_release(req, LIMIT_DEVICES, req->who.user, d.id);
     }
 }
 

@@ -1,6 +1,7 @@
 /* What a channel collects for. */
 #include <string.h>
 
+#include "nodes/api/channels/channels.h"
 #include "nodes/api/payments/payments.h"
 #include "nodes/api/request.h"
 
@@ -15,7 +16,8 @@ static json_t *goal_json(const struct ledger_goal *g)
 static void get_goal(struct api_request *req)
 {
     struct ledger_goal g;
-    int rc = ledger_goal_of(req->views, req->name, &g);
+    bool is_closed = accounts_channel_state_of(req->views, req->name) == ACCOUNT_CLOSED;
+    int rc = is_closed ? WEIR_ENOTFOUND : ledger_goal_of(req->views, req->name, &g);
     api_reply_query(req, rc == WEIR_ENOTFOUND ? 0 : rc, "goal",
                     json_pack("{s:o}", "goal", rc == 0 ? goal_json(&g) : json_null()));
 }
@@ -36,6 +38,19 @@ static void put_goal(struct api_request *req)
                 json_pack("{s:s, s:s, s:I}", "title", m.title, "currency", none.currency, "minor",
                           (json_int_t)m.amount_minor));
     payments_submit(req, req->name, key, &m.base, &none, 0);
+}
+
+void channel_erase_goal(struct api_request *req)
+{
+    char key[LEDGER_KEY_MAX + 1];
+    struct ledger_goal g;
+    struct postings none = {.currency = LEDGER_CURRENCY};
+    Weir__Goal m = WEIR__GOAL__INIT;
+    m.by = req->who.user;
+    if (ledger_goal_of(req->views, req->name, &g) == 0) {
+        payments_key(req->api, "goal", key);
+        payments_submit(req, req->name, key, &m.base, &none, 0);
+    }
 }
 
 const struct endpoint api_goal[] = {

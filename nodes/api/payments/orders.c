@@ -60,6 +60,18 @@ static bool is_subscribed(struct api_request *req)
            is_of_provider(req->api, &plan) && ledger_plan_runs(&plan, api_now_ms(req));
 }
 
+/* False: it was answered. */
+static bool can_receive(struct api_request *req, const char *user)
+{
+    const struct gate_request request = {req->node->env, req->views, req->name, user};
+    struct gate_answer answer;
+    if (api_check(req, gate_check(&request, GATE_PURCHASE, "", &answer), "to") &&
+        answer.verdict != VERDICT_OK) {
+        api_error(req, 409, "to", "This user can't get a subscription here.");
+    }
+    return !req->answered;
+}
+
 static void post_subscribe(struct api_request *req)
 {
     struct payment_order o = {0};
@@ -86,7 +98,7 @@ static void post_subscribe(struct api_request *req)
         api_error(req, 409, "subscribed",
                   "You subscribe to this channel. Change the tier in your account.");
     }
-    if (!req->answered) {
+    if (api_gate(req, GATE_PURCHASE, "") && (o.to[0] == '\0' || can_receive(req, o.to))) {
         req->api->payments->provider->buy(req, &o);
     }
 }
@@ -106,7 +118,9 @@ static void post_tip(struct api_request *req)
         api_error(req, 400, "too_big", "The text is too long.");
     }
     if (!req->answered) {
-        memcpy(o.text, text, strlen(text) + 1);
+        api_one_line(text, o.text);
+    }
+    if (api_gate(req, GATE_MESSAGE, o.text)) {
         req->api->payments->provider->buy(req, &o);
     }
 }
@@ -208,6 +222,9 @@ static void put_sub(struct api_request *req)
     }
     struct ledger_plan *plan = find_plan(req);
     if (plan == NULL) {
+        return;
+    }
+    if ((tier != 0 || renews) && !api_gate(req, GATE_PURCHASE, "")) {
         return;
     }
     API_STEPS(req, book_change);

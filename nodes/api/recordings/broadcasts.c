@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "nodes/api/channels/channels.h"
+#include "nodes/api/moderation/staff.h"
 #include "nodes/api/request.h"
 #include "nodes/common/recording_json.h"
 #include "proto/lifecycle.pb-c.h"
@@ -41,7 +42,18 @@ static void post_end(struct api_request *req)
                 json_pack("{s:s, s:o}", "channel", req->name, "broadcast",
                           json_sprintf("%016" PRIx64, live->broadcast.id)));
     API_STEPS(req, check_ended);
+    (void)snprintf(req->id, sizeof(req->id), "%016" PRIx64, live->broadcast.id);
+    staff_record(req, "end_broadcast", "", req->name, req->id);
     submit_end(req, live);
+}
+
+void channel_end_broadcast(struct api_request *req)
+{
+    const struct lifecycle_channel *live = lifecycle_live(req->views, req->name);
+    if (live != NULL) {
+        API_STEPS(req, channel_end_broadcast);
+        submit_end(req, live);
+    }
 }
 
 static void submit_deletion(struct api_request *req, uint64_t id)
@@ -67,6 +79,7 @@ static void delete_broadcast(struct api_request *req)
     api_prepare(req, 200,
                 json_pack("{s:s, s:s, s:o}", "channel", req->name, "deleted", req->id, "purge",
                           recording_purge_json(req->name, id)));
+    staff_record(req, "remove_broadcast", "", req->name, req->id);
     submit_deletion(req, id);
 }
 
@@ -96,9 +109,9 @@ const struct endpoint api_broadcasts[] = {
             "ends the running broadcast"),
     API_ROW("DELETE", "/api/channels/NAME/broadcasts/ID", API_EDITOR, delete_broadcast, "",
             "deletes a recording on every node"),
-    API_ROW("POST", "/api/admin/channels/NAME/end", API_OPERATOR, post_end, "",
+    API_ROW("POST", "/api/admin/channels/NAME/end", API_STAFF, post_end, "reason?",
             "ends the running broadcast; encoders stay refused for a minute"),
-    API_ROW("DELETE", "/api/admin/channels/NAME/broadcasts/ID", API_OPERATOR, delete_broadcast, "",
-            "deletes a recording on every node"),
+    API_ROW("DELETE", "/api/admin/channels/NAME/broadcasts/ID", API_STAFF, delete_broadcast,
+            "reason?", "deletes a recording on every node"),
     {0},
 };

@@ -1,7 +1,9 @@
 /* Creates and deletes clips. nodes/edge serves them. */
+#include <stdio.h>
 #include <string.h>
 
 #include "nodes/api/channels/channels.h"
+#include "nodes/api/moderation/staff.h"
 #include "nodes/api/recordings/editing.h"
 #include "views/chat/chat.h"
 
@@ -34,9 +36,9 @@ static void post_clip(struct api_request *req)
     Weir__ClipCreate m = WEIR__CLIP_CREATE__INIT;
     Weir__ChannelLimits limits;
     struct api_range range;
-    struct chat_ban ban;
     uint64_t *id = api_state(req, sizeof(*id));
     m.title = message_text(api_text(req, "title", NULL));
+    (void)api_gate(req, GATE_TITLE, clip_title_valid(m.title) ? m.title : "");
     if (!editing_range(req, DEFAULT_S, &range)) {
         return;
     }
@@ -46,8 +48,6 @@ static void post_clip(struct api_request *req)
     } else if (range.asked_ms < CLIP_MS_MIN || range.asked_ms > CLIP_MS_MAX) {
         api_error(req, 400, "malformed", "a clip lasts %d to %d seconds", CLIP_MS_MIN / 1000,
                   CLIP_MS_MAX / 1000);
-    } else if (chat_ban_of(req->views, req->name, req->who.user, api_now_ms(req), &ban) == 0) {
-        api_error(req, 403, "banned", "you are banned in %s", req->name);
     }
     (void)recording_limits(req->views, req->name, &limits);
     m.id = *id = env_random_u64(req->node->env) | 1;
@@ -82,6 +82,7 @@ static void delete_clip(struct api_request *req)
     }
     api_prepare(req, 200,
                 json_pack("{s:o}", "purge", recording_purge_json(req->name, clip.broadcast)));
+    staff_record(req, "remove_clip", clip.by, req->name, req->id);
     submit_deletion(req, clip.id);
 }
 
@@ -101,6 +102,20 @@ void channel_erase_clips(struct api_request *req)
     }
 }
 
+static int take_place(void *data, const char *channel, int64_t id)
+{
+    struct api_request *req = data;
+    (void)snprintf(req->name, sizeof(req->name), "%s", channel);
+    API_STEPS(req, user_erase_clips);
+    submit_deletion(req, (uint64_t)id);
+    return 1;
+}
+
+void user_erase_clips(struct api_request *req)
+{
+    (void)api_check(req, clips_of_user(req->views, req->user.name, take_place, req), "clips");
+}
+
 const struct endpoint api_clips[] = {
     API_ROW("POST", "/api/channels/NAME/clips", API_USER, post_clip,
             "title, broadcast?, seconds?, from_ms?, to_ms?",
@@ -108,5 +123,7 @@ const struct endpoint api_clips[] = {
     API_ROW("DELETE", "/api/me/clips/NAME/ID", API_USER, delete_clip, "",
             "deletes a clip that the user made of this channel"),
     API_ROW("DELETE", "/api/channels/NAME/clips/ID", API_EDITOR, delete_clip, "", "deletes a clip"),
+    API_ROW("DELETE", "/api/admin/channels/NAME/clips/ID", API_STAFF, delete_clip, "reason?",
+            "removes a clip"),
     {0},
 };

@@ -10,6 +10,7 @@
 #include "nodes/api/search/worker.h"
 #include "proto/accounts.pb-c.h"
 #include "proto/lifecycle.pb-c.h"
+#include "views/accounts/standing.h"
 
 #define SLICE_ITEMS   32 /* read from the views at once: about a third of a millisecond */
 #define POLL_US       250000
@@ -286,6 +287,7 @@ static void event_add(struct search *s, int kind, const char *name, uint64_t bro
 static void on_accounts(void *data, const struct view_event *event)
 {
     const Weir__AccountsRecord *record = event->record;
+    const struct account_outcome *outcome = event->outcome;
     if (event->verdict != VERDICT_OK || record == NULL) {
         return;
     }
@@ -293,6 +295,8 @@ static void on_accounts(void *data, const struct view_event *event)
         event_add(data, CHANNEL_CHANGED, record->channel_create->name, 0);
     } else if (record->body_case == WEIR__ACCOUNTS_RECORD__BODY_CHANNEL_UPDATE) {
         event_add(data, CHANNEL_CHANGED, record->channel_update->name, 0);
+    } else if (outcome->standing_changed && outcome->channel != NULL) {
+        event_add(data, CHANNEL_CHANGED, outcome->channel, 0);
     } else if (record->body_case == WEIR__ACCOUNTS_RECORD__BODY_USER_CREATE) {
         event_add(data, USER_CHANGED, record->user_create->name, 0);
     } else if (record->body_case == WEIR__ACCOUNTS_RECORD__BODY_USER_DELETE) {
@@ -372,6 +376,20 @@ void search_free(struct search *s)
 
 /* --- GET /api/search --- */
 
+/* The index also has what is suspended, so that nothing has to be indexed again when that ends. */
+static void drop_inactive(struct views *views, json_t *answer, const char *list, const char *member)
+{
+    json_t *rows = json_object_get(answer, list);
+    for (size_t i = json_array_size(rows); i > 0; i--) {
+        const char *channel =
+            json_string_value(json_object_get(json_array_get(rows, i - 1), member));
+        if (accounts_channel_state_of(views, channel) != ACCOUNT_ACTIVE) {
+            (void)json_array_remove(rows, i - 1);
+            (void)json_object_set_new(answer, "meant", json_null());
+        }
+    }
+}
+
 static void on_answer(struct search_job *job)
 {
     struct api_request *req = job->data;
@@ -381,6 +399,8 @@ static void on_answer(struct search_job *job)
     if (req->ex != NULL) {
         http_charge(req->ex, job->took_ns);
     }
+    drop_inactive(req->views, job->answer, "channels", "name");
+    drop_inactive(req->views, job->answer, "broadcasts", "channel");
     bool failed = job->status != 0 && job->status != WEIR_ECLOSED;
     api_reply_query(req, failed ? WEIR_EUNAVAILABLE : job->status, "search", job->answer);
     api_resume(req);

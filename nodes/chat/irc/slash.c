@@ -5,6 +5,7 @@
 #include <strings.h>
 
 #include "nodes/chat/irc/line.h"
+#include "nodes/common/gate/words.h"
 
 #define ACTION           "\001ACTION "
 #define SET(name, value) "{\"type\":\"set\",\"setting\":\"" name "\",\"value\":" #value "}"
@@ -180,6 +181,9 @@ static const struct slash *find(char **text)
 const struct slash *slash_parse(char *text, const char *room, json_t **ret_request)
 {
     strip_formatting(text);
+    if (text[0] == '/' && strncmp(text, "/me ", 4) != 0) { /* Chatterino marks a repeated line */
+        words_trim_end(text);
+    }
     const struct slash *command = find(&text);
     json_t *request =
         command != NULL && command->request != NULL ? json_loads(command->request, 0, NULL) : NULL;

@@ -153,3 +153,9 @@ enum filter_result filter_apply(struct filter *f, const char *normal)
     free(rest);
     return result;
 }
+
+enum filter_result filter_apply_both(struct filter *f, const char *normal, const char *unmasked)
+{
+    enum filter_result result = filter_apply(f, normal);
+    return result == FILTER_PASSES && unmasked != NULL ? filter_apply(f, unmasked) : result;
+}

@@ -3,6 +3,8 @@
 #include <string.h>
 #include <utf8proc.h>
 
+#include "nodes/common/gate/words.h"
+
 /* --- Visible characters --- */
 
 /* True for marks in blocks that apply to letters of every script. */
@@ -16,14 +18,8 @@ static bool is_accent(utf8proc_int32_t c)
 /* True for characters that take space and show nothing. */
 static bool is_blank(utf8proc_int32_t c, utf8proc_category_t category)
 {
-    static const utf8proc_int32_t filler[] = {0x115f, 0x1160, 0x2800, 0x3164, 0xffa0, 0x1d159};
-    for (size_t i = 0; i < sizeof(filler) / sizeof(filler[0]); i++) {
-        if (c == filler[i]) {
-            return true;
-        }
-    }
-    return category == UTF8PROC_CATEGORY_ZS || category == UTF8PROC_CATEGORY_ZL ||
-           category == UTF8PROC_CATEGORY_ZP;
+    return words_is_filler(c) || category == UTF8PROC_CATEGORY_ZS ||
+           category == UTF8PROC_CATEGORY_ZL || category == UTF8PROC_CATEGORY_ZP;
 }
 
 /* Lengths of the runs that end at the current character; `visible`: any character so far was. */

@@ -7,6 +7,7 @@
 
 #include "base/bytes.h"
 
+#define DIGITS  "0123456789"
 #define LETTERS "abcdefghijklmnopqrstuvwxyz"
 
 static int32_t code_at(const char *text)
@@ -16,11 +17,19 @@ static int32_t code_at(const char *text)
     return c;
 }
 
-/* Typographic quotes become plain. The optional marks of Hebrew and Arabic become a soft hyphen,
- * which is dropped. */
+bool words_is_filler(int32_t c)
+{
+    return c == 0x115f || c == 0x1160 || c == 0x2800 || c == 0x3164 || c == 0xffa0 || c == 0x1d159;
+}
+
+/* Fillers become spaces. Typographic quotes become plain. The optional marks of Hebrew and Arabic
+ * become a soft hyphen, which is dropped. */
 static utf8proc_int32_t plain_form(utf8proc_int32_t c, void *data)
 {
     (void)data;
+    if (words_is_filler(c)) {
+        return ' ';
+    }
     if (c == 0x640 || (c >= 0x591 && c < 0x700 && utf8proc_category(c) == UTF8PROC_CATEGORY_MN &&
                        (c < 0x653 || c > 0x655))) {
         return 0xad;
@@ -58,6 +67,25 @@ char *words_normal(const char *text)
     return out;
 }
 
+char *words_composed(const char *text, bool composed)
+{
+    return (char *)(composed ? utf8proc_NFC : utf8proc_NFD)((const uint8_t *)text);
+}
+
+void words_trim_end(char *text)
+{
+    char *end = text;
+    for (char *at = text; *at != '\0';) {
+        utf8proc_int32_t c = 0;
+        utf8proc_ssize_t n = utf8proc_iterate((const uint8_t *)at, -1, &c);
+        at += n > 0 ? n : 1;
+        if (n <= 0 || !(c == ' ' || words_is_filler(c) || utf8proc_get_property(c)->ignorable)) {
+            end = at;
+        }
+    }
+    *end = '\0';
+}
+
 uint64_t words_digest(const char *normal)
 {
     static const uint8_t key[crypto_shorthash_KEYBYTES] = {0};
@@ -66,9 +94,24 @@ uint64_t words_digest(const char *normal)
     return load_le64(hash);
 }
 
+/* Four numbers, and a path or a port: without one they may be a version. */
+static bool has_numeric_link(const char *text)
+{
+    for (const char *at = strpbrk(text, DIGITS); at != NULL; at = strpbrk(at, DIGITS)) {
+        unsigned n_parts = 1;
+        for (at += strspn(at, DIGITS); at[0] == '.' && strspn(at + 1, DIGITS) > 0; n_parts++) {
+            at += 1 + strspn(at + 1, DIGITS);
+        }
+        if (n_parts >= 4 && (*at == '/' || (*at == ':' && strspn(at + 1, DIGITS) > 0))) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Without a scheme or a path, only common endings count: people omit the space after a full
  * stop. */
-bool words_have_link(const char *normal)
+static bool has_link(const char *normal)
 {
     static const char endings[] =
         " com net org edu gov info biz io co gg tv ly me app dev xyz top site online shop store "
@@ -86,7 +129,15 @@ bool words_have_link(const char *normal)
             return true;
         }
     }
-    return strstr(normal, "://") != NULL;
+    return strstr(normal, "://") != NULL || has_numeric_link(normal);
+}
+
+bool words_have_link(const char *normal)
+{
+    char *unmasked = words_unmasked(normal);
+    bool found = has_link(normal) || (unmasked != NULL && has_link(unmasked));
+    free(unmasked);
+    return found;
 }
 
 static bool is_in_spaced_word(int32_t c)

@@ -7,6 +7,7 @@
 #include "media/package/rendition.h"
 #include "nodes/edge/listings/profiles.h"
 #include "nodes/edge/viewers.h"
+#include "views/accounts/standing.h"
 #include "views/ledger/ledger.h"
 
 #define URL_BYTES 128
@@ -75,8 +76,7 @@ json_t *edge_channel_json(const struct edge *e, const struct account_channel *a)
     struct views *views = e->node->views;
     char owner[NAME_LEN_MAX + 1];
     uint64_t subscribers = 0, followers = 0;
-    struct account_user u;
-    bool closed = accounts_user(views, a->owner, &u) == WEIR_ENOTFOUND;
+    bool closed = accounts_channel_state(views, a) == ACCOUNT_CLOSED;
     edge_display_name(views, a->owner, owner);
     (void)accounts_followers(views, a->name, &followers);
     (void)ledger_subs_running(views, a->name, env_wall_ms(e->node->env), &subscribers);

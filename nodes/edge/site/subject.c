@@ -7,6 +7,7 @@
 #include "nodes/edge/site/page.h"
 #include "nodes/edge/site/text.h"
 #include "views/accounts/private.h"
+#include "views/accounts/standing.h"
 
 #define READ_MAX 20 /* broadcasts, to find a picture */
 
@@ -68,6 +69,11 @@ void edge_subject_read(struct edge *e, const struct edge_address *address, const
         if (!plain || !edge_address_is_old(address->channel)) {
             not_found(s, rc);
         }
+        return;
+    }
+    if (accounts_channel_state(views, &s->channel) == ACCOUNT_SUSPENDED) {
+        s->channel = (struct account_channel){0};
+        not_found(s, WEIR_ENOTFOUND);
         return;
     }
     s->known = true;

@@ -202,6 +202,50 @@ command('channel unrestream', async (run) => {
   assert.deepEqual((await get(`${CHANNEL}/restream`)).targets, []);
 });
 
+const stateOf = async (name) => (await get(`/api/admin/channels?name=${name}`)).channels[0].state;
+const newest = async () => (await get('/api/admin/actions')).actions[0];
+
+command('user suspend', async (run) => {
+  await cluster.channel('spam');
+  assert.equal(await run('Spam', '--reason', 'Floods'), 'user Spam suspended\n');
+  assert.equal(await stateOf('spam'), 'suspended');
+});
+
+command('user actions', async (run) => {
+  assert.match(lines(await run())[0], /operator +suspend_user +user=spam .* Floods$/);
+});
+
+for (const [name, state] of [
+  ['user restore', 'active'],
+  ['channel suspend', 'suspended'],
+  ['channel restore', 'active'],
+  ['channel delete', 'closed'],
+]) {
+  command(name, async (run) => {
+    await run('spam');
+    assert.equal(await stateOf('spam'), state);
+  });
+}
+
+for (const [name, action, ...words] of [
+  ['user remove-factor', 'remove_factor'],
+  ['user remove-picture', 'remove_picture'],
+  ['channel remove-emote', 'remove_emote', 'wave'],
+  ['user delete', 'delete_user'],
+  ['user reuse', 'reuse_name'],
+]) {
+  command(name, async (run) => {
+    await run('spam', ...words);
+    assert.equal((await newest()).action, action);
+  });
+}
+
+command('channel owner', async (run) => {
+  await run('spam', 'bob');
+  assert.equal((await get('/api/admin/channels?name=spam')).channels[0].owner, 'bob');
+  assert.equal(await stateOf('spam'), 'active');
+});
+
 command('channel key', async (run) => {
   const key = (await run('river')).trim();
   encoder = publish(`${n1.rtmp}/${key}`, undefined, 'testsrc2=size=96x54:rate=30');
@@ -301,10 +345,18 @@ command('broadcast list', async (run) => {
 
 command('broadcast end', async (run) => {
   const timeline = `${CHANNEL}/broadcasts/${broadcast}/timeline`;
-  await until('enough video for a cut', async () => (await get(timeline)).duration_ms > 4000);
+  await until('enough video for a clip', async () => (await get(timeline)).duration_ms > 8000);
   assert.equal(await run('river'), `broadcast ${broadcast} of river ended\n`);
   await encoder.done;
   assert.equal((await recording(n1, 'river')).broadcast, broadcast);
+});
+
+command('channel remove-clip', async (run) => {
+  const made = await until('a clip', () =>
+    cluster.admin('POST', `${CHANNEL}/clips`, { title: 'A clip', broadcast }),
+  );
+  await run('river', made.clip);
+  assert.deepEqual((await get(`${CHANNEL}/clips`)).clips, []);
 });
 
 command('broadcast cut', async (run) => {

@@ -29,3 +29,4 @@ if(TARGET fuzz_views_moderation)
 endif()
 weir_test(views_moderation SOURCES chat/test_moderation.c feed.c DEPS ${views_deps}
   LIBS -Wl,--wrap=fold_read,--wrap=fold_put,--wrap=fold_alloc)
+weir_test(views_standing SOURCES accounts/test_standing.c feed.c DEPS ${views_deps})

@@ -5,13 +5,14 @@ import { go } from '../app/router';
 import { loadMe } from '../app/session';
 import { toast } from '../app/toast';
 import { ask, site, type Me } from '../net/api';
-import { Dialog } from '../parts/dialog';
 import { Field } from '../parts/field';
 import { Form } from '../parts/form';
 import { Icon } from '../parts/icon';
 import { Pebble, renewed } from '../parts/pebble';
 import { explain } from '../parts/problem';
 import { t } from '../text';
+import { DeleteAccount } from './deletion';
+import { Proof } from './proof';
 
 function OwnPicture({ user }: { user: Me }) {
   const done = (answer: Awaited<ReturnType<typeof ask>>) => {
@@ -34,20 +35,10 @@ function OwnPicture({ user }: { user: Me }) {
   );
 }
 
-function DeleteAccount({ user, close }: { user: Me; close(): void }) {
-  return (
-    <Dialog title={t.deleteAccount} close={close}>
-      <p>{t.deleteAccountText}</p>
-      <Form method="DELETE" path="/api/me" button={t.deleteForever} prepare={() => ({ channels: true })} done={() => location.assign('/')}>
-        <Field label={t.typeName(user.user)} name="name" pattern={user.user} required autocomplete="off" autocapitalize="none" />
-      </Form>
-    </Dialog>
-  );
-}
-
 export function Profile({ user }: { user: Me }) {
   const hasMail = useLoaded(site, 'site').value?.mail !== false;
   const [isLeaving, leave] = useState(false);
+  const unconfirmed = `${t.notVerified} ${user.confirmed_email ? t.stillConfirmed(user.confirmed_email) : ''}`;
   const create = async () => {
     const answer = await ask('POST', '/api/channels', {});
     if (!answer.ok) {
@@ -68,9 +59,10 @@ export function Profile({ user }: { user: Me }) {
       </div>
       <div class="box stack">
         <h2>{t.email}</h2>
-        <Form path="/api/me/email" button={t.save} prepare={(v) => ({ email: v.email ?? '' })} done={() => void loadMe().then(() => toast(t.saved))}>
+        <Form path="/api/me/email" button={t.save} fixed={{ email: '' }} done={() => void loadMe().then(() => toast(t.saved))}>
           <Field label={t.email} name="email" type="email" autocomplete="email" defaultValue={user.email}
-            hint={!hasMail ? t.noMail : user.email && !user.verified ? t.notVerified : t.emailHint} />
+            hint={!hasMail ? t.noMail : user.email && !user.verified ? unconfirmed : t.emailHint} />
+          <Proof user={user} />
         </Form>
       </div>
       <div class="box row wrap">

@@ -6,38 +6,23 @@ import { loadMe, logOut } from '../app/session';
 import { toast } from '../app/toast';
 import { ask, site, type Me } from '../net/api';
 import { Dialog } from '../parts/dialog';
-import { CopyField, Field, PasswordField } from '../parts/field';
+import { Field, PasswordField } from '../parts/field';
 import { Form } from '../parts/form';
 import { Icon } from '../parts/icon';
 import { explain } from '../parts/problem';
 import { t } from '../text';
+import { NewFactor, NewRecoveryCodes } from './factor';
+import { Proof } from './proof';
 import { tokens, type Token } from './tokens';
-
-function Factor({ close }: { close(): void }) {
-  const { value } = useLoaded(() => ask<{ secret: string; url: string }>('POST', '/api/me/factor', {}), 'factor');
-  return (
-    <Dialog title={t.secondFactor} close={close}>
-      {value?.ok && (
-        <>
-          <p>{t.factorText}</p>
-          <CopyField label={t.secret} value={value.value.secret} />
-          <p><a href={value.value.url}>{t.openApp}</a></p>
-          <Form path="/api/me/factor/confirm" button={t.turnOn} done={() => { toast(t.saved); close(); void loadMe(); }}>
-            <Field label={t.code} hint={t.codeHint} name="code" inputMode="numeric" autocomplete="one-time-code" required />
-          </Form>
-        </>
-      )}
-      {value && !value.ok && <p class="note err">{explain(value)}</p>}
-    </Dialog>
-  );
-}
 
 function Connection({ user }: { user: Me }) {
   const provider = useLoaded(site, 'site').value?.provider;
+  const [needsProof, demand] = useState(false);
   if (!provider) return null;
   const change = async () => {
     const answer = await ask<{ location?: string }>(user.provider ? 'DELETE' : 'POST', '/api/me/oidc');
-    if (!answer.ok) toast(explain(answer));
+    if (!answer.ok && answer.code === 'password_required') demand(true);
+    else if (!answer.ok) toast(explain(answer));
     else if (answer.value.location) location.assign(answer.value.location);
     else await loadMe();
   };
@@ -45,13 +30,18 @@ function Connection({ user }: { user: Me }) {
     <li>
       <Icon name="globe" /><div class="grow"><strong>{provider}</strong><p class="muted small">{t.providerText(provider)}</p></div>
       <button type="button" class="btn" onClick={() => void change()}>{user.provider ? t.disconnect(provider) : t.connect(provider)}</button>
+      {needsProof && (
+        <Dialog title={t.connect(provider)} close={() => demand(false)}>
+          <Form path="/api/me/oidc" button={t.goOn} done={(answer: { location: string }) => location.assign(answer.location)}><Proof user={user} /></Form>
+        </Dialog>
+      )}
     </li>
   );
 }
 
 export function Security({ user }: { user: Me }) {
   const { value, again } = useLoaded(tokens, 'sessions');
-  const [isOpen, open] = useState<'password' | 'factor' | 'remove'>();
+  const [isOpen, open] = useState<'password' | 'factor' | 'remove' | 'recovery'>();
   const sessions = value?.filter((s) => s.scopes.includes('session')) ?? [];
   const end = async (s: Token) => {
     const answer = await ask('DELETE', `/api/me/tokens/${s.id}`);
@@ -72,6 +62,12 @@ export function Security({ user }: { user: Me }) {
             <div class="grow"><strong>{t.secondFactor}</strong><p class="muted small">{user.factor ? t.factorOn : t.factorAbout}</p></div>
             <button type="button" class="btn" onClick={() => open(user.factor ? 'remove' : 'factor')}>{user.factor ? t.turnOff : t.setUp}</button>
           </li>
+          {user.factor && (
+            <li>
+              <Icon name="undo" /><div class="grow"><strong>{t.recoveryCodes}</strong><p class="muted small">{t.recoveryAbout}</p></div>
+              <button type="button" class="btn" onClick={() => open('recovery')}>{t.makeNew}</button>
+            </li>
+          )}
           <Connection user={user} />
         </ul>
       </div>
@@ -86,18 +82,19 @@ export function Security({ user }: { user: Me }) {
           ))}
         </ul>
       </div>
-      {isOpen === 'factor' && <Factor close={() => open(undefined)} />}
+      {isOpen === 'factor' && <NewFactor user={user} close={() => open(undefined)} />}
+      {isOpen === 'recovery' && <NewRecoveryCodes user={user} close={() => open(undefined)} />}
       {isOpen === 'remove' && (
         <Dialog title={t.secondFactor} close={() => open(undefined)}>
           <Form method="DELETE" path="/api/me/factor" button={t.turnOff} done={() => { toast(t.factorOff); open(undefined); void loadMe(); }}>
-            <Field label={t.code} hint={t.codeHint} name="code" inputMode="numeric" autocomplete="one-time-code" required />
+            <Field label={t.code} hint={t.codeOrRecovery} name="code" autocapitalize="none" autocomplete="one-time-code" required />
           </Form>
         </Dialog>
       )}
       {isOpen === 'password' && (
         <Dialog title={t.password} close={() => open(undefined)}>
-          <Form path="/api/me/password" button={t.save} done={() => { toast(t.saved); open(undefined); again(); }}>
-            <PasswordField label={t.oldPassword} name="old" autocomplete="current-password" />
+          <Form path="/api/me/password" button={t.save} done={() => { toast(t.saved); open(undefined); again(); void loadMe(); }}>
+            {user.has_password && <PasswordField label={t.oldPassword} name="old" autocomplete="current-password" required />}
             <PasswordField label={t.newPassword} hint={t.passwordHint} name="password" autocomplete="new-password" required />
           </Form>
         </Dialog>

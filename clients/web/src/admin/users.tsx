@@ -7,16 +7,16 @@ import { ask } from '../net/api';
 import { Dialog } from '../parts/dialog';
 import { CopyField } from '../parts/field';
 import { Menu } from '../parts/menu';
-import { Icon } from '../parts/icon';
 import { Pebble } from '../parts/pebble';
 import { explain, Problem } from '../parts/problem';
 import { t } from '../text';
+import { useActions } from './act';
 
 const PAGE = 50;
 const NAME_MAX = 25;
 const LETTERS = '0123456789_abcdefghijklmnopqrstuvwxyz'; // in the order of the list
 
-interface User { name: string; display_name: string; created_ms: number; tokens: number }
+interface User { name: string; display_name: string; created_ms: number; tokens: number; suspended: boolean }
 interface Role { user: string; role: string }
 
 /** The list is sorted by name and begins behind a name: the last possible one before those that begin with `start`. */
@@ -33,6 +33,7 @@ export function Users() {
   const at = pages[pages.length - 1] ?? lastBefore(start);
   const users = useLoaded(() => ask<{ users: User[]; next: string | null }>('GET', `/api/admin/users?${new URLSearchParams({ limit: String(PAGE), ...(at && { after: at }) })}`), at);
   const roles = useLoaded(() => ask<{ roles: Role[] }>('GET', '/api/admin/roles'), 'roles');
+  const { button, dialog } = useActions(users.again);
   const role = (name: string) => (roles.value?.ok ? roles.value.value.roles.find((r) => r.user === name)?.role ?? '' : '');
   const set = async (name: string, to: string) => {
     const answer = await ask('PUT', `/api/admin/users/${name}/role`, { role: to });
@@ -60,14 +61,22 @@ export function Users() {
           <tbody>
             {shown.map((u) => (
               <tr key={u.name}>
-                <th scope="row"><span class="row"><Pebble user={u.name} text={u.display_name} size="s" /><bdi>{u.display_name}</bdi></span></th>
+                <th scope="row"><span class="row"><Pebble user={u.name} text={u.display_name} size="s" /><bdi>{u.display_name}</bdi>{u.suspended && <span class="muted small">{t.userSuspended}</span>}</span></th>
                 <td>
                   <select aria-label={t.roleOf(u.name)} value={role(u.name)} onChange={(e) => void set(u.name, e.currentTarget.value)}>
                     {['', 'staff', 'operator'].map((r) => <option key={r} value={r} selected={r === role(u.name)}>{t.clusterRoles[r]}</option>)}
                   </select>
                 </td>
                 <td class="muted">{day(u.created_ms)}</td>
-                <td class="r"><Menu label={t.moreFor(u.name)} icon="more"><button type="button" onClick={() => void reset(u.name)}><Icon name="key" />{t.resetLink}</button></Menu></td>
+                <td class="r">
+                  <Menu label={t.moreFor(u.name)} icon="more">
+                    <button type="button" onClick={() => void reset(u.name)}>{t.resetLink}</button>
+                    {button(u.suspended ? 'restore_user' : 'suspend_user', u.name)}
+                    {button('remove_picture', u.name)}
+                    {button('remove_factor', u.name)}
+                    {button('delete_user', u.name)}
+                  </Menu>
+                </td>
               </tr>
             ))}
           </tbody>
@@ -78,6 +87,7 @@ export function Users() {
         {pages.length > 0 && <button type="button" class="btn" onClick={() => turn(pages.slice(0, -1))}>{t.previous}</button>}
         {list?.next && shown.length > 0 && <button type="button" class="btn" onClick={() => turn([...pages, list.next!])}>{t.next}</button>}
       </p>
+      {dialog}
       {link && <Dialog title={t.resetLink} close={() => show(undefined)}><p>{t.resetLinkText}</p><CopyField label={t.link} value={link} /></Dialog>}
     </div>
   );

@@ -89,6 +89,11 @@ export interface Me {
   provider: boolean;
   /** Log-ins need a code. */
   factor: boolean;
+  has_password: boolean;
+  /** It gets the mails until `email` is verified. */
+  confirmed_email: string;
+  /** The staff's reasons, by channel. */
+  suspended_channels?: Record<string, string>;
 }
 
 /** Amounts are in the smallest unit of the currency; `share` is the streamer's, per cent. */

@@ -31,7 +31,7 @@ export function Form<T>({ method = 'POST', path, button, fixed, prepare = (v) =>
     const answer = await ask<T>(method, path, prepare({ ...fixed, ...values }));
     busy(false);
     // The same code means an ended log-in elsewhere.
-    explain(answer.ok ? undefined : answer.code === 'unauthorized' && 'password' in values ? { ...answer, code: 'old' in values ? 'wrong_old' : 'wrong_password' } : answer);
+    explain(answer.ok ? undefined : answer.code === 'unauthorized' && 'password' in values ? { ...answer, code: path.startsWith('/api/me') ? 'wrong_old' : 'wrong_password' } : answer);
     if (answer.ok) done(answer.value, form);
     else failed?.(answer);
   };

@@ -1,16 +1,28 @@
-// Tells the staff that something is wrong with a channel or broadcast.
+// Tells the staff that something is wrong with a channel, a broadcast or a clip.
+import { useState } from 'preact/hooks';
 import { toast } from '../app/toast';
-import { ask } from '../net/api';
 import { t } from '../text';
+import { Dialog } from './dialog';
+import { Field } from './field';
+import { Form } from './form';
 import { Icon } from './icon';
-import { explain } from './problem';
 
-export function ReportButton({ channel, about = '' }: { channel: string; about?: string }) {
-  const report = async () => {
-    const reason = prompt(t.reportWhy)?.trim();
-    if (!reason) return;
-    const answer = await ask('POST', '/api/reports', { channel, reason: about + reason });
-    toast(answer.ok ? t.reported : explain(answer));
+export function ReportButton(about: { channel: string; broadcast?: string; clip?: string }) {
+  const [isOpen, open] = useState(false);
+  const done = () => {
+    toast(t.reported);
+    open(false);
   };
-  return <button type="button" class="ib" aria-label={t.report} title={t.report} onClick={() => void report()}><Icon name="flag" /></button>;
+  return (
+    <>
+      <button type="button" class="ib" aria-label={t.report} title={t.report} onClick={() => open(true)}><Icon name="flag" /></button>
+      {isOpen && (
+        <Dialog title={t.report} close={() => open(false)}>
+          <Form path="/api/reports" fixed={about} button={t.send} done={done}>
+            <Field label={t.reportWhy} name="reason" dir="auto" required autofocus />
+          </Form>
+        </Dialog>
+      )}
+    </>
+  );
 }

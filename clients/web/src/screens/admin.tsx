@@ -2,6 +2,8 @@
 import { useTitle } from '../app/hooks';
 import { go, type Place } from '../app/router';
 import { me } from '../app/session';
+import { ActionLog } from '../admin/actions';
+import { Channels } from '../admin/channels';
 import { Invitations } from '../admin/invitations';
 import { Nodes } from '../admin/nodes';
 import { Payouts } from '../admin/payouts';
@@ -20,11 +22,15 @@ export default function Admin({ name: tab }: Place) {
   if (role === '') {
     return <main class="page" id="main" tabIndex={-1}><Empty title={t.notForYou} level={1}><p>{t.notForYouText}</p></Empty></main>;
   }
-  const reports = { id: 'reports', title: t.reports, content: <Reports /> };
-  const tabs = role !== 'operator' ? [reports] : [
+  const ofStaff = [
+    { id: 'reports', title: t.reports, content: <Reports /> },
+    { id: 'channels', title: t.allChannels, content: <Channels /> },
+    { id: 'actions', title: t.actionLog, content: <ActionLog /> },
+  ];
+  const tabs = role !== 'operator' ? ofStaff : [
     { id: 'nodes', title: t.nodes, content: <Nodes /> },
     { id: 'users', title: t.users, content: <Users /> },
-    reports,
+    ...ofStaff,
     { id: 'payouts', title: t.payouts, content: <Payouts /> },
     { id: 'invitations', title: t.whoMayJoin, content: <Invitations /> },
   ];

@@ -2,10 +2,12 @@
 import { useLoaded, useTitle } from '../app/hooks';
 import { clock, day, hue } from '../app/format';
 import { categoryPath, type Place } from '../app/router';
+import { me } from '../app/session';
 import * as api from '../net/api';
 import { Empty, NoAnswer } from '../parts/empty';
 import { FollowButton } from '../parts/follow';
 import { Pebble } from '../parts/pebble';
+import { ReportButton } from '../parts/report';
 import { ShareButton } from '../parts/share';
 import { Tabs } from '../parts/tabs';
 import { Replay } from '../player/replay';
@@ -64,6 +66,7 @@ export default function PastBroadcast({ name, id, query }: Place) {
           <div class="row acts">
             {isEditor ? <CutButton channel={name} broadcast={id} timeline={timeline} /> : <FollowButton channel={name} />}
             <ClipButton timeline={timeline} />
+            {me.value && <ReportButton channel={name} broadcast={id} />}
             <ShareButton path={`/${name}/vod/${id}`} embed={`/embed/${name}/${id}`} title={title} />
           </div>
         </div>

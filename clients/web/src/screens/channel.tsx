@@ -61,7 +61,7 @@ function Info({ name, channel, stream, timeline }: { name: string; channel?: api
         {!isEditor && <SubscribeButton channel={name} title={who} />}
         {isEditor && timeline && <CutButton channel={name} broadcast={timeline.broadcast} timeline={timeline.isRewound.value ? timeline : undefined} />}
         {timeline && <ClipButton timeline={timeline} />}
-        {me.value && me.value.user !== channel?.owner && <ReportButton channel={name} />}
+        {me.value && me.value.user !== channel?.owner && <ReportButton channel={name} broadcast={stream?.broadcast} />}
         <ShareButton path={`/${name}`} embed={`/embed/${name}`} title={who} />
       </div>
     </div>

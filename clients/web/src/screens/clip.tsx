@@ -42,7 +42,7 @@ export default function OneClip({ name, id }: Place) {
               <a class="btn main" href={clip.download} download><Icon name="dl" />{t.downloadMp4}</a>
               <ShareButton path={clip.page} embed={`/embed/${name}/clip-${id}`} title={clip.title} />
               {mayDelete || me.value?.user === clip.by ? <button type="button" class="btn danger" onClick={() => void remove()}><Icon name="bin" />{t.delete}</button>
-                : me.value && <ReportButton channel={name} about={`${clip.page}: `} />}
+                : me.value && <ReportButton channel={name} clip={clip.clip} />}
             </div>
             <div class="box row wrap">
               <Pebble user={channel?.owner ?? name} text={who} size="l" />

@@ -132,6 +132,9 @@ export default function GoLive({ name, id }: Place) {
         {own && <a class="btn" href={`/${own}`}><Icon name="eye" />{t.toChannel}</a>}
         {own && <a class="btn" href={`/-/moderate/${own}`}><Icon name="shield" />{t.moderate}</a>}
       </div>
+      {own && user.suspended_channels?.[own] !== undefined && (
+        <p class="note err" role="alert"><Icon name="warn" /><span>{t.channelSuspended} <bdi>{user.suspended_channels[own]}</bdi></span></p>
+      )}
       {own ? <Gate name={own}><div><Tabs label={t.goLive} tabs={tabs} chosen={tab} choose={(x) => go(`/-/go-live/${own}/${x}`)} /></div></Gate> : <Start />}
     </main>
   );

@@ -25,9 +25,9 @@ export default function Login({ query }: Place) {
       {problem && <p class="note err" role="alert"><Icon name="warn" /><span>{problem}</span></p>}
       <Form path="/api/login" button={t.logIn} failed={(why) => { if (why.code === 'code_required') askCode(true); }}
         done={() => void loadMe().then(() => go(nextPage(query, '/-/account')))}>
-        <Field label={t.name} name="name" autocomplete="username" autocapitalize="none" spellcheck={false} required autofocus />
+        <Field label={t.nameOrEmail} name="name" autocomplete="username" autocapitalize="none" spellcheck={false} required autofocus />
         <PasswordField label={t.password} name="password" autocomplete="current-password" required />
-        {needsCode && <Field label={t.code} hint={t.codeHint} name="code" inputMode="numeric" autocomplete="one-time-code" autofocus />}
+        {needsCode && <Field label={t.code} hint={t.codeOrRecovery} name="code" autocapitalize="none" autocomplete="one-time-code" autofocus />}
       </Form>
       {known?.provider && <p class="stack"><a class="btn full" href="/api/oidc/login">{t.logInWith(known.provider)}</a></p>}
       <p class="row wrap">

@@ -1,6 +1,7 @@
 // All texts of the interface in Arabic.
 import { chat } from './ar_chat';
 import { recordings } from './ar_recordings';
+import { staff } from './ar_staff';
 import { some, number } from './forms';
 import type { Texts } from './index';
 
@@ -104,6 +105,7 @@ export const ar: Texts = {
     provider: 'الحسابات الجديدة تأتي من خدمة تسجيل الدخول. سجّل الدخول من خلالها.',
   },
   loginProblems: {
+    suspended: 'هذا الحساب موقوف.',
     denied: 'لم تسمح بتسجيل الدخول.', expired: 'استغرق ذلك وقتًا طويلًا. حاول مجددًا.',
     provider: 'خدمة تسجيل الدخول لا تعمل الآن. حاول لاحقًا.', taken: 'حساب آخر هنا يستخدم هذا الدخول.',
     unavailable: 'الخادم مشغول. حاول بعد لحظة.',
@@ -213,6 +215,7 @@ export const ar: Texts = {
   noMailReset: 'لا يرسل هذا الموقع بريدًا. اطلب رابطًا ممن يديرونه.', closed: 'هذه القناة لم تعد موجودة', closedText: 'حذف صاحبها حسابه.', youAreBanned: 'لا يمكنك الكتابة هنا',
 
   problems: {
+    password_required: 'أدخل كلمة المرور الحالية.', log_in_again: 'لهذا الإجراء سجّل الخروج ثم الدخول أولًا.',
     no_answer: 'الخادم لا يستجيب. حاول بعد لحظة.', unavailable: 'الخادم مشغول. حاول بعد لحظة.', busy: 'الخادم مشغول. حاول بعد لحظة.',
     unauthorized: 'انتهت جلستك. سجّل الدخول مجددًا.', wrong_password: 'الاسم أو كلمة المرور غير صحيحة.', wrong_old: 'كلمة المرور الحالية غير صحيحة.',
     name: 'الاسم من 2 إلى 25 من الحروف a إلى z والأرقام و _.', password: 'كلمة المرور من 8 أحرف على الأقل.', email: 'عنوان البريد مثل alice@example.org.',
@@ -224,6 +227,7 @@ export const ar: Texts = {
   },
   ...chat,
   ...recordings,
+  ...staff,
   refusals: {
     no_connection: 'لا اتصال بالدردشة. حاول بعد قليل.',
     bad_token: 'انتهت هذه الجلسة أو هذا الرمز. سجّل الدخول مجددًا.', logged_out: 'لم تُرسل: سجّلت الخروج.',

@@ -1,6 +1,7 @@
 // All texts of the interface in English. Another language is a file like this one with the same members.
 import { chat } from './en_chat';
 import { recordings } from './en_recordings';
+import { staff } from './en_staff';
 import { some, number } from './forms';
 
 const n = (x: number, one: string, other: string): string => some('en', x, { one, other });
@@ -110,6 +111,7 @@ export const en = {
     provider: 'New accounts come from the log-in service. Log in with it.',
   } as Record<string, string>,
   loginProblems: {
+    suspended: 'This account is suspended.',
     denied: 'You did not allow the log-in.', expired: 'This took too long. Try again.',
     provider: 'The log-in service does not work at the moment. Try again later.', taken: 'Another account here uses this log-in already.',
     unavailable: 'The server is busy. Try again in a moment.',
@@ -224,12 +226,14 @@ export const en = {
 
   /** Refusals of the API, by code, where its own text is not for users. */
   problems: {
+    password_required: 'Enter your present password.', log_in_again: 'For this, log out and in again first.',
     no_answer: 'The server does not answer. Try again in a moment.', unavailable: 'The server is busy. Try again in a moment.', busy: 'The server is busy. Try again in a moment.',
     unauthorized: 'You are logged out. Log in again.', wrong_password: 'Wrong name or password.', wrong_old: 'The present password is wrong.', wrong_origin: 'Reload this page and try again.',
   } as Record<string, string>,
   /** Refusals of the chat, by code. */
   ...chat,
   ...recordings,
+  ...staff,
   refusals: {
     no_connection: 'The chat has no connection. Try again in a moment.',
     bad_token: 'This log-in or token has ended. Log in again.', logged_out: 'Not sent: you logged out.',

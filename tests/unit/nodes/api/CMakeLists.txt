@@ -10,3 +10,6 @@ weir_test(payments SOURCES payments/test_payments.c
   DEPS nodes/api nodes/common views net store media clients/log proto log config base
   PKGS jansson libsodium)
 weir_two_nodes_test(api_request test_request.c)
+weir_test(owned SOURCES accounts/test_owned.c
+  DEPS nodes/api nodes/common views net store media clients/log proto log config base
+  PKGS jansson libprotobuf-c)

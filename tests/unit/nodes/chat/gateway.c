@@ -72,13 +72,14 @@ int __wrap_views_submit(struct views *views, enum view_topic topic, const char *
 struct view_catch_up *catching_up;
 bool hold_catch_up;
 
-int __wrap_accounts_catch_up(struct views *views, const char *token, struct view_catch_up *req,
-                             view_catch_up_cb cb);
-int __wrap_accounts_catch_up(struct views *views, const char *token, struct view_catch_up *req,
-                             view_catch_up_cb cb)
+int __wrap_views_catch_up(struct views *views, enum view_topic topic, const char *key,
+                          struct view_catch_up *req, view_catch_up_cb cb);
+int __wrap_views_catch_up(struct views *views, enum view_topic topic, const char *key,
+                          struct view_catch_up *req, view_catch_up_cb cb)
 {
     (void)views;
-    (void)token;
+    (void)topic;
+    (void)key;
     if (!hold_catch_up) {
         return WEIR_ECLOSED; /* like views without a client */
     }

@@ -37,7 +37,7 @@ static enum verdict make_user(const char *name)
 {
     RECORD(user_create, USER_CREATE, UserCreate,
            {PROTOBUF_C_MESSAGE_INIT(&weir__user_create__descriptor), text(name), text(name),
-            text("c0ffee")});
+            text("c0ffee"), false});
 }
 
 static enum verdict make_channel(const char *name, const char *owner)
@@ -172,8 +172,9 @@ static enum verdict end_sessions(const char *user, uint8_t keep)
 {
     uint8_t hash[32];
     memset(hash, keep, sizeof(hash));
-    RECORD(sessions_end, SESSIONS_END, SessionsEnd,
-           {PROTOBUF_C_MESSAGE_INIT(&weir__sessions_end__descriptor), text(user), {32, hash}});
+    RECORD(
+        sessions_end, SESSIONS_END, SessionsEnd,
+        {PROTOBUF_C_MESSAGE_INIT(&weir__sessions_end__descriptor), text(user), {32, hash}, false});
 }
 
 static unsigned n_tokens(const char *user)

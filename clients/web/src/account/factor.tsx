@@ -1,0 +1,129 @@
+// Setting up the second factor, and its recovery codes.
+import { useState } from 'preact/hooks';
+import { encode } from 'uqr';
+import { loadMe } from '../app/session';
+import type { Me } from '../net/api';
+import { Dialog } from '../parts/dialog';
+import { copy, CopyField, Field } from '../parts/field';
+import { Form } from '../parts/form';
+import { Icon } from '../parts/icon';
+import { t } from '../text';
+import { Proof } from './proof';
+
+const QUIET_ZONE = 4;
+
+interface Props {
+  user: Me;
+  close(): void;
+}
+interface Secret {
+  secret: string;
+  url: string;
+}
+interface Codes {
+  recovery_codes: string[];
+}
+
+/** Black on white in both themes: some apps read nothing else. */
+function QrCode({ text }: { text: string }) {
+  const { size, data } = encode(text, { border: QUIET_ZONE, ecc: 'M' });
+  const squares = data.flatMap((row, y) =>
+    row.map((isDark, x) => (isDark ? `M${x} ${y}h1v1h-1z` : '')),
+  );
+  return (
+    <svg
+      class="qr"
+      viewBox={`0 0 ${size} ${size}`}
+      role="img"
+      aria-label={t.scanCode}
+      shape-rendering="crispEdges"
+    >
+      <rect width={size} height={size} fill="#fff" />
+      <path d={squares.join('')} fill="#000" />
+    </svg>
+  );
+}
+
+function RecoveryList({ codes, close }: { codes: string[]; close(): void }) {
+  return (
+    <>
+      <p>{t.recoveryText}</p>
+      <ul class="codes" dir="ltr" aria-label={t.recoveryCodes}>
+        {codes.map((code) => (
+          <li key={code}>
+            <code>{code}</code>
+          </li>
+        ))}
+      </ul>
+      <p class="row wrap">
+        <button type="button" class="btn" onClick={() => void copy(codes.join('\n'))}>
+          <Icon name="copy" />
+          {t.copyThis(t.recoveryCodes)}
+        </button>
+        <button type="button" class="btn main" onClick={close}>
+          {t.done}
+        </button>
+      </p>
+    </>
+  );
+}
+
+export function NewFactor({ user, close }: Props) {
+  const [made, show] = useState<Secret>();
+  const [codes, list] = useState<string[]>();
+  const confirmed = (answer: Codes) => {
+    list(answer.recovery_codes);
+    void loadMe();
+  };
+  return (
+    <Dialog title={t.secondFactor} close={close}>
+      {!made && (
+        <Form path="/api/me/factor" button={t.goOn} done={(secret: Secret) => show(secret)}>
+          <p>{t.factorAbout}</p>
+          <Proof user={user} />
+        </Form>
+      )}
+      {made && !codes && (
+        <>
+          <p>{t.factorText}</p>
+          <QrCode text={made.url} />
+          <CopyField label={t.secret} value={made.secret} />
+          <p>
+            <a href={made.url}>{t.openApp}</a>
+          </p>
+          <Form path="/api/me/factor/confirm" button={t.turnOn} done={confirmed}>
+            <Field
+              label={t.code}
+              hint={t.codeHint}
+              name="code"
+              inputMode="numeric"
+              autocomplete="one-time-code"
+              required
+            />
+          </Form>
+        </>
+      )}
+      {codes && <RecoveryList codes={codes} close={close} />}
+    </Dialog>
+  );
+}
+
+export function NewRecoveryCodes({ user, close }: Props) {
+  const [codes, list] = useState<string[]>();
+  return (
+    <Dialog title={t.recoveryCodes} close={close}>
+      {codes ? (
+        <RecoveryList codes={codes} close={close} />
+      ) : (
+        <Form
+          path="/api/me/factor/recovery"
+          button={t.makeNew}
+          done={(answer: Codes) => list(answer.recovery_codes)}
+        >
+          <p>{t.recoveryAbout}</p>
+          <Proof user={user} />
+        </Form>
+      )}
+    </Dialog>
+  );
+}

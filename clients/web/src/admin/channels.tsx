@@ -1,0 +1,76 @@
+// All channels, with what the staff can do to them.
+import { useState } from 'preact/hooks';
+import { useLoaded } from '../app/hooks';
+import { me } from '../app/session';
+import { ask } from '../net/api';
+import { Menu } from '../parts/menu';
+import { Problem } from '../parts/problem';
+import { t } from '../text';
+import { useActions } from './act';
+import { Pages, usePages } from './pages';
+
+interface Listed {
+  name: string;
+  owner: string;
+  state: 'active' | 'suspended' | 'closed';
+}
+
+/** The list is not sorted by name, so a name is looked up by itself. */
+function useChannels(name: string, query: string) {
+  const path = name
+    ? `/api/admin/channels?${new URLSearchParams({ name })}`
+    : `/api/admin/channels?${query}`;
+  return useLoaded(() => ask<{ channels: Listed[]; next?: string | null }>('GET', path), path);
+}
+
+export function Channels() {
+  const [name, find] = useState('');
+  const pages = usePages();
+  const { value, again } = useChannels(name, pages.query);
+  const { button, dialog } = useActions(again);
+  const isOperator = me.value?.role === 'operator';
+  if (value && !value.ok) return <Problem why={value} />;
+  return (
+    <div class="box">
+      <div class="head">
+        <h2>{t.allChannels}</h2>
+        <input
+          type="search"
+          class="find"
+          aria-label={t.findChannel}
+          placeholder={t.findChannel}
+          autocapitalize="none"
+          onInput={(e) => find(e.currentTarget.value.trim())}
+        />
+      </div>
+      <ul class="list">
+        {value?.value.channels.map((c) => (
+          <li key={c.name}>
+            <div class="grow">
+              <a href={`/${c.name}`}>
+                <strong>
+                  <bdi>{c.name}</bdi>
+                </strong>
+              </a>
+              <p class="muted small">
+                {t.channelOwner}: <bdi>{c.owner}</bdi> · {t.channelStates[c.state]}
+              </p>
+            </div>
+            <Menu label={t.moreFor(c.name)} icon="more">
+              {c.state === 'active' && button('end_broadcast', c.name)}
+              {c.state === 'active' && button('suspend_channel', c.name)}
+              {c.state === 'suspended' && button('restore_channel', c.name)}
+              {c.state !== 'closed' &&
+                button(c.state === 'active' ? 'suspend_user' : 'restore_user', c.owner)}
+              {isOperator && button('transfer_channel', c.name)}
+              {isOperator && c.state !== 'closed' && button('delete_channel', c.name)}
+            </Menu>
+          </li>
+        ))}
+      </ul>
+      {value?.value.channels.length === 0 && <p class="muted">{t.nothingFound}</p>}
+      {!name && <Pages pages={pages} next={value?.value.next} />}
+      {dialog}
+    </div>
+  );
+}

@@ -1,0 +1,57 @@
+// The texts of the staff's tools, and of protecting and deleting an account.
+
+export const staff = {
+  staffActions: {
+    suspend_user: 'Suspend the user',
+    restore_user: 'Restore the user',
+    delete_user: 'Delete the account',
+    suspend_channel: 'Suspend the channel',
+    restore_channel: 'Restore the channel',
+    delete_channel: 'Delete the channel',
+    transfer_channel: 'Give to another user',
+    end_broadcast: 'End the broadcast',
+    remove_broadcast: 'Remove the recording',
+    remove_clip: 'Remove the clip',
+    remove_picture: 'Remove the picture',
+    remove_emote: 'Remove the emote',
+    remove_factor: 'Remove the second factor',
+    set_role: 'Change the role',
+    set_password: 'Set the password',
+    reset_link: 'Make a link for a new password',
+    reuse_name: 'Use a deleted name again',
+    close_report: 'Close the report',
+  } as Record<string, string>,
+  staffReason: 'Reason',
+  staffReasonHint: 'It is recorded with your name.',
+  suspensionHint: 'It is recorded with your name, and shown to the user.',
+  staffFinal: 'Nobody can undo this.',
+  deleteUserText: 'The channels of this user are deleted too, with their recordings.',
+  newOwner: 'New owner',
+  toVideo: 'To the video',
+  allChannels: 'Channels',
+  channelOwner: 'Owner',
+  userSuspended: 'Suspended',
+  channelStates: { active: 'Active', suspended: 'Suspended', closed: 'Closed' } as Record<
+    string,
+    string
+  >,
+  findChannel: 'Name of a channel',
+  actionLog: 'Actions',
+  noActions: 'The staff has done nothing yet.',
+  channelSuspended: 'The staff has suspended this channel.',
+  nameOrEmail: 'Name or e-mail address',
+  codeOrRecovery: 'Six digits from your authenticator app, or a recovery code',
+  scanCode: 'QR code for your authenticator app',
+  recoveryCodes: 'Recovery codes',
+  recoveryText:
+    'Each code logs you in once without your phone. Keep them safe: they are shown only now.',
+  recoveryAbout: 'For a lost phone. New codes replace the old ones.',
+  makeNew: 'Make new ones',
+  goOn: 'Continue',
+  stillConfirmed: (address: string) => `Until then, mails go to ${address}.`,
+  stillOwed: (amount: string) =>
+    `The site still owes you ${amount}. Ask for the payout first: later, nobody can contact you.`,
+  subscriptionsEnd: 'Your paid subscriptions are stopped, and those of your subscribers.',
+  whatStays:
+    'Payments stay in the books with your name. So do bans, and reports about you that are open.',
+};

@@ -1,0 +1,108 @@
+/* Walks over the tables of owned_user.c and owned_channel.c. */
+#include "nodes/api/accounts/owned.h"
+
+#include "nodes/api/channels/channels.h"
+
+const char owned_by_nobody[] = "accounts/invite_create accounts/reservation lifecycle/task_step";
+
+struct owned_walk {
+    const struct owned_kind *row; /* the next one; NULL: no table has begun */
+    json_t *channels;             /* that are left */
+    bool erases, with_user;
+};
+
+static void export_rows(struct api_request *req, const struct owned_kind *row, json_t *answer)
+{
+    for (; row->name != NULL; row++) {
+        if (row->export != NULL && json_object_set_new(answer, row->name, row->export(req)) != 0) {
+            (void)api_check(req, WEIR_ENOMEM, row->name);
+        }
+    }
+}
+
+void owned_export(struct api_request *req, json_t *answer)
+{
+    json_t *channels = api_own_json(req, json_array()), *all = json_object();
+    export_rows(req, owned_by_user, answer);
+    channels_owned(req, channels);
+    for (size_t i = 0; i < json_array_size(channels); i++) {
+        json_t *data = json_object();
+        api_name_parse(json_string_value(json_array_get(channels, i)), req->name);
+        export_rows(req, owned_by_channel, data);
+        (void)json_object_set_new(all, req->name, data);
+    }
+    (void)json_object_set_new(answer, "channel_data", all);
+}
+
+/* False: there is none. */
+static bool begin_table(struct api_request *req, struct owned_walk *w)
+{
+    if (json_array_size(w->channels) > 0) {
+        api_name_parse(json_string_value(json_array_get(w->channels, 0)), req->name);
+        (void)json_array_remove(w->channels, 0);
+        w->row = owned_by_channel;
+        return true;
+    }
+    w->row = w->with_user ? owned_by_user : NULL;
+    w->with_user = false;
+    return w->row != NULL;
+}
+
+static void run_row(struct api_request *req)
+{
+    struct owned_walk *w = req->owned;
+    if ((w->row == NULL || w->row->name == NULL) && !begin_table(req, w)) {
+        return;
+    }
+    api_step step = w->erases ? w->row->erase : w->row->suspend;
+    w->row++;
+    API_STEPS(req, run_row);
+    if (step != NULL) {
+        API_STEPS(req, step);
+    }
+}
+
+static void list_channels(struct api_request *req)
+{
+    struct owned_walk *w = req->owned;
+    if (w->with_user) {
+        channels_owned(req, w->channels);
+    } else if (json_array_append_new(w->channels, json_string(req->name)) != 0) {
+        (void)api_check(req, WEIR_ENOMEM, "channel");
+    }
+}
+
+/* This node must know everything that is to be changed. */
+static void walk(struct api_request *req, bool erases, bool with_user)
+{
+    req->owned = api_alloc(req, sizeof(*req->owned));
+    if (req->owned == NULL) {
+        return;
+    }
+    *req->owned = (struct owned_walk){
+        .channels = api_own_json(req, json_array()), .erases = erases, .with_user = with_user};
+    API_STEPS(req, list_channels, run_row);
+    for (enum view_topic topic = 0; topic < VIEW_TOPICS; topic++) {
+        api_catch_up(req, topic, NULL);
+    }
+}
+
+void owned_erase_user(struct api_request *req)
+{
+    walk(req, true, true);
+}
+
+void owned_erase_channel(struct api_request *req)
+{
+    walk(req, true, false);
+}
+
+void owned_suspend_user(struct api_request *req)
+{
+    walk(req, false, true);
+}
+
+void owned_suspend_channel(struct api_request *req)
+{
+    walk(req, false, false);
+}

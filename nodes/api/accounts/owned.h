@@ -1,0 +1,34 @@
+/* Everything that the log has about a user or a channel, as rows of one table. The export, the
+ * deletion and the suspension of both walk over it. A test fails for a type of record that no row
+ * names. */
+#ifndef NODES_API_ACCOUNTS_OWNED_H
+#define NODES_API_ACCOUNTS_OWNED_H
+
+#include "nodes/api/request.h"
+
+struct owned_kind {
+    const char *name; /* its member in the export */
+    /* Types of records, as "TOPIC/BODY" between blanks. */
+    const char *records;
+    /* For req->user, and in a channel's table for the channel req->name. All may be NULL. */
+    json_t *(*export)(struct api_request *req);
+    api_step erase, suspend;
+    const char *exception; /* why it is not exported or not erased */
+};
+/* In the order of their erasure; each ends with an empty row. */
+extern const struct owned_kind owned_by_user[], owned_by_channel[];
+/* Types of records that are about nobody, in the same form. */
+extern const char owned_by_nobody[];
+
+/* The channels in which req->user was given a role. */
+json_t *owned_roles_json(struct api_request *req);
+/* Adds the members for req->user, and `channel_data` for the user's channels. */
+void owned_export(struct api_request *req, json_t *answer);
+/* Steps, for req->user with all channels, or for the channel req->name. What makes the user or the
+ * channel unreachable comes last, so a failed deletion can be repeated. */
+void owned_erase_user(struct api_request *req);
+void owned_erase_channel(struct api_request *req);
+void owned_suspend_user(struct api_request *req);
+void owned_suspend_channel(struct api_request *req);
+
+#endif

@@ -1,0 +1,190 @@
+/* What belongs to a channel. */
+#include <inttypes.h>
+
+#include "nodes/api/accounts/owned.h"
+#include "nodes/api/channels/channels.h"
+#include "nodes/api/limits.h"
+#include "nodes/common/stream_settings.h"
+#include "views/chat/record.h"
+#include "views/chat/room.h"
+#include "views/ledger/ledger.h"
+#include "views/recording/recording.h"
+
+#define LISTED_MAX 10000 /* broadcasts, or clips; the API has all of them in pages */
+
+/* --- Exporting --- */
+
+static json_t *texts_json(struct api_request *req)
+{
+    struct account_channel ch;
+    return api_find_channel(req, &ch) ? channel_json(&ch) : NULL;
+}
+
+static json_t *settings_json(struct api_request *req)
+{
+    return channel_settings_json(req, req->name, false);
+}
+
+static int add_video(json_t *list, uint64_t id, const char *title, int64_t time_ms)
+{
+    int rc = json_array_append_new(list, json_pack("{s:o, s:s*, s:I}", "id",
+                                                   json_sprintf("%016" PRIx64, id), "title", title,
+                                                   "time_ms", (json_int_t)time_ms));
+    return rc != 0 ? WEIR_ENOMEM : json_array_size(list) == LISTED_MAX;
+}
+
+static int add_broadcast(void *list, const struct lifecycle_broadcast *b)
+{
+    return add_video(list, b->id, NULL, b->started_ms);
+}
+
+static json_t *broadcasts_json(struct api_request *req)
+{
+    json_t *list = json_array();
+    (void)api_check(req, lifecycle_broadcasts(req->views, req->name, add_broadcast, list),
+                    "export");
+    return list;
+}
+
+static int add_clip(void *list, const struct clip *clip)
+{
+    return add_video(list, clip->id, clip->title, clip->created_ms);
+}
+
+static json_t *clips_json(struct api_request *req)
+{
+    json_t *list = json_array();
+    (void)api_check(req, clips_before(req->views, req->name, INT64_MAX, add_clip, list), "export");
+    return list;
+}
+
+static json_t *targets_json(struct api_request *req)
+{
+    struct stream_target all[CONFIG_TARGETS_MAX];
+    json_t *list = json_array();
+    for (int i = 0, n = stream_targets_get(req->node, req->name, all); i < n; i++) {
+        (void)json_array_append_new(list, json_string(all[i].to.server));
+    }
+    return list;
+}
+
+static json_t *policy_names(struct api_request *req, Weir__ChatRecord__BodyCase kind,
+                            const char *field)
+{
+    Weir__ChatPolicy *policy = NULL;
+    json_t *list = json_array();
+    if (!api_check(req, chat_policy(req->views, req->name, &policy), "export")) {
+        return list;
+    }
+    for (size_t i = 0; i < policy->n_entries; i++) {
+        if (policy->entries[i]->body_case == kind) {
+            (void)json_array_append_new(list, json_string(chat_field(policy->entries[i], field)));
+        }
+    }
+    weir__chat_policy__free_unpacked(policy, NULL);
+    return list;
+}
+
+static json_t *emotes_json(struct api_request *req)
+{
+    return policy_names(req, CHAT_BODY(EMOTE), "name");
+}
+
+static json_t *room_json(struct api_request *req)
+{
+    return json_pack("{s:o, s:o}", "filters", policy_names(req, CHAT_BODY(FILTER), "pattern"),
+                     "ban_lists", policy_names(req, CHAT_BODY(BAN_LIST), "channel"));
+}
+
+static json_t *goal_json(struct api_request *req)
+{
+    struct ledger_goal g;
+    if (ledger_goal_of(req->views, req->name, &g) != 0) {
+        return json_null();
+    }
+    return json_pack("{s:s, s:I}", "title", g.title, "minor", (json_int_t)g.minor);
+}
+
+/* --- Erasing --- */
+
+/* Nobody knows the new key. */
+static void lock_channel(struct api_request *req)
+{
+    char key[ACCOUNT_SECRET_MAX];
+    struct account_channel ch;
+    if (api_find_channel(req, &ch) && !ch.closed) {
+        channel_replace_key(req, key);
+    }
+}
+
+static void erase_notified(struct api_request *req)
+{
+    if (api_private(req, PRIVATE_BODY(LIVE), req->name) != NULL) {
+        api_erase_private(req, PRIVATE_BODY(LIVE), req->name);
+    }
+}
+
+static void erase_room(struct api_request *req);
+
+static void erase_rest_of_room(struct api_request *req)
+{
+    if (req->detail != 0) {
+        erase_room(req);
+    }
+}
+
+/* Below its level, gateways only refuse to show the room. */
+static void erase_room(struct api_request *req)
+{
+    Weir__ChatErase m = WEIR__CHAT_ERASE__INIT;
+    m.by = api_author(req);
+    if (views_support(req->views, VIEW_CHAT, req->name, VIEW_RULES_8)) {
+        API_STEPS(req, erase_rest_of_room);
+        api_submit(req, "room", VIEW_CHAT, req->name, &m.base, 0);
+    }
+}
+
+/* Below its level, a channel is closed by the deletion of its owner. */
+static void close_channel(struct api_request *req)
+{
+    Weir__ChannelClose close = WEIR__CHANNEL_CLOSE__INIT;
+    Weir__ChannelUpdate empty = WEIR__CHANNEL_UPDATE__INIT;
+    struct account_channel ch;
+    close.name = empty.name = req->name;
+    bool can_close = views_support(req->views, VIEW_ACCOUNTS, req->name, VIEW_RULES_8);
+    if (api_find_channel(req, &ch)) {
+        api_submit(req, "channel", VIEW_ACCOUNTS, req->name, can_close ? &close.base : &empty.base,
+                   0);
+        api_limit_release(req, LIMIT_CHANNELS, ch.owner, req->name);
+    }
+}
+
+const struct owned_kind owned_by_channel[] = {
+    {"key", "accounts/stream_key_set", .erase = lock_channel, .exception = "it is secret"},
+    {"broadcasts",
+     "lifecycle/session_claim lifecycle/transcode_assign lifecycle/rendition_start "
+     "lifecycle/part_committed lifecycle/broadcast_end lifecycle/thumbnail "
+     "lifecycle/broadcast_delete lifecycle/broadcast_info lifecycle/broadcast_cut "
+     "lifecycle/channel_limits",
+     broadcasts_json, channel_erase_broadcasts, channel_end_broadcast, NULL},
+    {"earnings", "ledger/payout",
+     .exception = "the ledger is permanent; the page has the statement"},
+    {"restream_servers", "private/target", targets_json, .erase = channel_erase_targets},
+    {"clips", "lifecycle/clip_create lifecycle/clip_delete", clips_json,
+     .erase = channel_erase_clips},
+    {"emotes", "chat/emote private/emote", emotes_json, .erase = channel_erase_emotes},
+    {"settings", "private/setting private/ladder private/languages private/placeholder",
+     settings_json, .erase = channel_erase_settings},
+    {"goal", "ledger/goal", goal_json, .erase = channel_erase_goal},
+    {"notified", "private/live", .erase = erase_notified,
+     .exception = "it is the progress of notifications"},
+    {"chat",
+     "chat/delete chat/restore chat/slow chat/set chat/pin chat/purge chat/review chat/filter "
+     "chat/ban_list chat/undo chat/contest chat/decide chat/tally chat/raid chat/erase",
+     room_json, .erase = erase_room},
+    {"channel",
+     "accounts/channel_create accounts/channel_update accounts/channel_close "
+     "accounts/channel_transfer",
+     texts_json, .erase = close_channel},
+    {0},
+};

@@ -1,0 +1,219 @@
+/* What a user owns, outside the user's channels. */
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "nodes/api/accounts/email.h"
+#include "nodes/api/accounts/identity.h"
+#include "nodes/api/accounts/owned.h"
+#include "nodes/api/accounts/tokens.h"
+#include "nodes/api/channels/channels.h"
+#include "nodes/api/moderation/report_store.h"
+#include "nodes/api/notify/user.h"
+#include "views/ledger/ledger.h"
+#include "views/recording/recording.h"
+
+struct listing {
+    struct api_request *req;
+    json_t *list;
+};
+
+static json_t *checked(struct api_request *req, int rc, json_t *list)
+{
+    (void)api_check(req, rc, "export");
+    return list;
+}
+
+/* --- Exporting --- */
+
+static json_t *picture_json(struct api_request *req)
+{
+    return json_sprintf("/api/users/%s/picture", req->user.name);
+}
+
+static int add_follow(void *data, const char *channel, int64_t since_ms)
+{
+    return json_array_append_new(
+        data, json_pack("{s:s, s:I}", "channel", channel, "since_ms", (json_int_t)since_ms));
+}
+
+static json_t *follows_json(struct api_request *req)
+{
+    json_t *list = json_array();
+    return checked(req, accounts_follows(req->views, req->user.name, add_follow, list), list);
+}
+
+static int add_sub(void *data, const struct ledger_sub *s)
+{
+    return json_array_append_new(
+        data, json_pack("{s:s, s:i, s:i, s:I, s:I}", "channel", s->channel, "tier", (int)s->tier,
+                        "months_total", (int)s->months_total, "started_ms",
+                        (json_int_t)s->started_ms, "expires_ms", (json_int_t)s->expires_ms));
+}
+
+static json_t *subscriptions_json(struct api_request *req)
+{
+    json_t *list = json_array();
+    return checked(req, ledger_subs_by_user(req->views, req->user.name, add_sub, list), list);
+}
+
+static int add_role(void *data, const char *channel)
+{
+    const struct listing *l = data;
+    enum account_role role = ACCOUNT_NONE;
+    (void)accounts_channel_role(l->req->views, channel, l->req->user.name, &role);
+    return json_array_append_new(
+        l->list, json_pack("{s:s, s:s}", "channel", channel, "role", account_role_name(role)));
+}
+
+json_t *owned_roles_json(struct api_request *req)
+{
+    struct listing l = {req, json_array()};
+    return checked(req, accounts_roles_of(req->views, req->user.name, add_role, &l), l.list);
+}
+
+static int add_ban(void *data, const char *room, int64_t unused)
+{
+    const struct listing *l = data;
+    struct chat_ban ban;
+    (void)unused;
+    if (chat_ban_of(l->req->views, room, l->req->user.name, api_now_ms(l->req), &ban) != 0) {
+        return 0;
+    }
+    return json_array_append_new(l->list,
+                                 json_pack("{s:s, s:s, s:I, s:I}", "channel", room, "reason",
+                                           ban.reason, "since_ms", (json_int_t)ban.at_ms,
+                                           "until_ms", (json_int_t)ban.until_ms));
+}
+
+static json_t *bans_json(struct api_request *req)
+{
+    struct listing l = {req, json_array()};
+    return checked(req, chat_ban_rooms(req->views, req->user.name, add_ban, &l), l.list);
+}
+
+static int add_clip(void *data, const char *channel, int64_t id)
+{
+    const struct listing *l = data;
+    struct clip clip;
+    int rc = clip_get(l->req->views, channel, (uint64_t)id, &clip);
+    if (rc != 0) {
+        return rc;
+    }
+    return json_array_append_new(l->list,
+                                 json_pack("{s:s, s:o, s:s, s:I}", "channel", channel, "clip",
+                                           json_sprintf("%016" PRIx64, clip.id), "title",
+                                           clip.title, "created_ms", (json_int_t)clip.created_ms));
+}
+
+static json_t *clips_json(struct api_request *req)
+{
+    struct listing l = {req, json_array()};
+    return checked(req, clips_of_user(req->views, req->user.name, add_clip, &l), l.list);
+}
+
+static json_t *chatter_json(struct api_request *req)
+{
+    const Weir__PrivateRecord *r = api_personal(req, PRIVATE_BODY(CHATTER));
+    json_t *muted = json_array();
+    for (size_t i = 0; r != NULL && i < r->chatter->n_muted; i++) {
+        (void)json_array_append_new(muted, json_string(r->chatter->muted[i]));
+    }
+    return json_pack("{s:s, s:o}", "color", r != NULL ? r->chatter->color : "", "muted", muted);
+}
+
+static json_t *notifications_json(struct api_request *req)
+{
+    struct notify_settings s = {0};
+    (void)api_check(req, notify_settings(req->views, req->user.name, &s), "export");
+    return json_pack("{s:b, s:b}", "live_push", s.push, "live_email", s.mail);
+}
+
+static json_t *devices_json(struct api_request *req)
+{
+    return notify_devices(req->api, req->user.name);
+}
+
+/* --- Erasing --- */
+
+static void erase_if_present(struct api_request *req, Weir__PrivateRecord__BodyCase kind)
+{
+    if (api_personal(req, kind) != NULL) {
+        api_erase_personal(req, kind);
+    }
+}
+
+static void erase_picture(struct api_request *req)
+{
+    erase_if_present(req, PRIVATE_BODY(PICTURE));
+}
+
+static void erase_chatter(struct api_request *req)
+{
+    erase_if_present(req, PRIVATE_BODY(CHATTER));
+}
+
+static void erase_secrets(struct api_request *req)
+{
+    erase_if_present(req, PRIVATE_BODY(FACTOR));
+    erase_if_present(req, PRIVATE_BODY(PASSWORD));
+}
+
+static int end_role(void *data, const char *channel)
+{
+    struct api_request *req = data;
+    Weir__RoleSet m = WEIR__ROLE_SET__INIT;
+    m.channel = message_text(channel);
+    m.user = req->user.name;
+    m.by = api_author(req);
+    api_submit(req, "role", VIEW_ACCOUNTS, account_role_key(channel), &m.base, 0);
+    return 0;
+}
+
+static void end_roles(struct api_request *req)
+{
+    (void)api_check(req, accounts_roles_of(req->views, req->user.name, end_role, req), "roles");
+    (void)end_role(req, "");
+}
+
+static void delete_user(struct api_request *req)
+{
+    Weir__UserDelete m = WEIR__USER_DELETE__INIT;
+    m.user = req->user.name;
+    m.by = api_author(req);
+    api_submit(req, "account", VIEW_ACCOUNTS, m.user, &m.base, ACCEPT(NOT_FOUND));
+}
+
+#define WITH_ACCOUNT "it ends with the account"
+#define IN_PROFILE   "the export begins with the profile"
+
+const struct owned_kind owned_by_user[] = {
+    {"subscriptions", "ledger/grant ledger/payment ledger/plan", subscriptions_json,
+     .exception = "the ledger is permanent"},
+    {"payments", "ledger/tip ledger/refund ledger/partial_refund ledger/reversal",
+     .exception = "the ledger is permanent"},
+    {"clips", "lifecycle/clip_create lifecycle/clip_delete", clips_json, .erase = user_erase_clips},
+    {"reports", "private/report", reports_of_user, .erase = reports_forget},
+    {"bans", "chat/ban chat/unban private/address", bans_json,
+     .exception = "they belong to the room; addresses expire"},
+    {"messages", "chat/message chat/notice chat/copy chat/vote chat/watch",
+     .exception = "they are not indexed by user, and are hidden once the account has ended"},
+    {"chat", "private/chatter", chatter_json, .erase = erase_chatter},
+    {"picture", "private/picture", picture_json, .erase = erase_picture},
+    {"notified_devices", "private/device", devices_json, .erase = notify_erase},
+    {"notifications", "private/notify", notifications_json, .erase = notify_erase},
+    {"mails", "private/mail",
+     .exception = "they are erased when they are sent, or after three days"},
+    {"provider", "private/link", .erase = identity_erase, .exception = IN_PROFILE},
+    {"email", "private/email private/mailbox", .erase = email_erase, .exception = IN_PROFILE},
+    {"roles", "accounts/role_set", owned_roles_json, .erase = end_roles},
+    {"secrets", "private/password private/factor", .erase = erase_secrets,
+     .exception = "they are secret"},
+    {"follows", "accounts/follow_set", follows_json, .exception = WITH_ACCOUNT},
+    {"log_ins_and_tokens", "accounts/token_issue accounts/token_revoke accounts/sessions_end",
+     tokens_json, .exception = WITH_ACCOUNT},
+    {"staff_actions", "accounts/suspension accounts/staff_action accounts/invite_use",
+     .exception = "they are the staff's records"},
+    {"account", "accounts/user_create accounts/user_delete", .erase = delete_user,
+     .exception = IN_PROFILE},
+    {0},
+};

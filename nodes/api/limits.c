@@ -1,0 +1,179 @@
+#include "nodes/api/limits.h"
+
+#include <assert.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/admission.h"
+#include "views/accounts/limits.h"
+
+#define HOUR_S    3600
+#define VISIBLE_S 60 /* by then, every node that answers knows a new thing */
+
+static const struct {
+    const char *kind;      /* stored */
+    uint32_t max, seconds; /* 0: a number of things */
+    const char *code, *what;
+} limits[] = {
+    [LIMIT_REPORTS] = {"reports", 20, HOUR_S, NULL, "reports an hour"},
+    [LIMIT_CODES] = {"codes", 20, HOUR_S / 4, NULL, "codes in 15 minutes"},
+    [LIMIT_CONFIRMATIONS] = {"confirmations", 5, HOUR_S, NULL, "confirmation mails an hour"},
+    [LIMIT_CONFIRMATIONS_TO] = {"confirmations_to", 5, 24 * HOUR_S, NULL,
+                                "confirmation mails a day to one address"},
+    [LIMIT_RESETS_TO] = {"resets_to", 5, HOUR_S, NULL, "links an hour to one address"},
+    [LIMIT_MAILS_OF_CLIENT] = {"client_mails", 100, HOUR_S, NULL,
+                               "mails an hour from one network address"},
+    [LIMIT_SIGNUPS_OF_CLIENT] = {"client_signups", 100, HOUR_S, NULL,
+                                 "sign-ups an hour from one network address"},
+    [LIMIT_PURCHASES] = {"purchases", 120, HOUR_S, NULL, "purchases an hour"},
+    [LIMIT_PICTURES] = {"pictures", 240, HOUR_S, NULL, "pictures an hour"},
+    [LIMIT_CHANNEL_CHANGES] = {"channel_changes", 120, HOUR_S / 6, NULL,
+                               "changes of channels in ten minutes"},
+    [LIMIT_CHANNELS] = {"channels", 0, 0, "limit", "channels; an operator can create more"},
+    [LIMIT_DEVICES] = {"devices", 0, 0, "limit", "devices; remove one first"},
+    [LIMIT_TARGETS] = {"targets", 0, 0, "targets_max", "targets"},
+};
+
+static const struct {
+    const char *method, *path;
+    enum api_limit limit;
+} endpoint_limits[] = {
+    {"POST", "/api/channels/NAME/subscribe", LIMIT_PURCHASES},
+    {"POST", "/api/channels/NAME/tip", LIMIT_PURCHASES},
+    {"PUT", "/api/me/subscriptions/NAME", LIMIT_PURCHASES},
+    {"POST", "/api/me/subscriptions/NAME/payment", LIMIT_PURCHASES},
+    {"PUT", "/api/me/picture", LIMIT_PICTURES},
+    {"PUT", "/api/channels/NAME/emotes/ID", LIMIT_PICTURES},
+    {"POST", "/api/channels/NAME", LIMIT_CHANNEL_CHANGES},
+    {"POST", "/api/channels/NAME/key", LIMIT_CHANNEL_CHANGES},
+    {"PUT", "/api/channels/NAME/goal", LIMIT_CHANNEL_CHANGES},
+    {"PUT", "/api/channels/NAME/settings", LIMIT_CHANNEL_CHANGES},
+};
+
+struct reservation {
+    struct view_submit submit;
+    enum api_limit limit;
+    uint32_t max;
+};
+
+static void refuse(struct api_request *req, enum api_limit limit, uint32_t max, int64_t wait_ms)
+{
+    req->over_limit = true;
+    if (req->tolerant) {
+        return;
+    }
+    if (limits[limit].code != NULL) {
+        api_error(req, 409, limits[limit].code, "at most %u %s", max, limits[limit].what);
+    } else {
+        api_error(req, 429, "rate_limited", "at most %u %s; try again in %" PRId64 " min", max,
+                  limits[limit].what, wait_ms / 60000 + 1);
+    }
+}
+
+static void on_reserved(struct view_submit *submit, int status, enum verdict verdict)
+{
+    const struct reservation *r = container_of(submit, struct reservation, submit);
+    struct api_request *req = submit->data;
+    if (status != 0 && req->tolerant) {
+        req->over_limit = true;
+    } else if (api_check(req, status, "log") && verdict != VERDICT_OK) {
+        refuse(req, r->limit, r->max, submit->detail);
+    }
+    api_resume(req);
+}
+
+/* What this node can refuse by itself leaves no record. */
+static void reserve(struct api_request *req, enum api_limit limit, const char *subject,
+                    Weir__Reservation m)
+{
+    char hash[SEAL_HASH_SIZE];
+    bool has_secret = req->who.role == ACCOUNT_OPERATOR && req->who.user[0] == '\0';
+    seal_hash(&req->api->seal, "limit", subject, hash);
+    m.subject = hash;
+    m.kind = message_text(limits[limit].kind);
+    if ((has_secret && m.seconds != 0) ||
+        !views_support(req->views, VIEW_ACCOUNTS, hash, RESERVATION_RULES)) {
+        return;
+    }
+    int64_t wait_ms = accounts_reservation_wait_ms(req->views, &m, api_now_ms(req));
+    if (wait_ms > 0 && limits[limit].code == NULL) {
+        refuse(req, limit, m.max, wait_ms);
+        return;
+    }
+    struct reservation *r = api_alloc(req, sizeof(*r));
+    if (r == NULL || !api_wait(req)) {
+        return;
+    }
+    *r = (struct reservation){.submit.data = req, .limit = limit, .max = m.max};
+    int rc =
+        views_submit_message(req->views, VIEW_ACCOUNTS, hash, &m.base, &r->submit, on_reserved);
+    if (rc != 0) {
+        on_reserved(&r->submit, rc, VERDICT_OK);
+    }
+}
+
+void api_limit_rate(struct api_request *req, enum api_limit limit, const char *subject,
+                    const char *item)
+{
+    char random[17];
+    Weir__Reservation m = WEIR__RESERVATION__INIT;
+    (void)snprintf(random, sizeof(random), "%016" PRIx64, env_random_u64(req->node->env));
+    m.item = message_text(item != NULL ? item : random);
+    m.max = limits[limit].max;
+    m.seconds = limits[limit].seconds;
+    reserve(req, limit, subject, m);
+}
+
+void api_limit_client(struct api_request *req, enum api_limit limit)
+{
+    char key[17];
+    bool loopback = true;
+    uint64_t address = req->ex != NULL ? address_key(http_peer(req->ex), &loopback) : 0;
+    (void)snprintf(key, sizeof(key), "%016" PRIx64, address);
+    if (req->ex == NULL) { /* else a disconnect would avoid the limit */
+        refuse(req, limit, limits[limit].max, 0);
+    } else if (!loopback) {
+        api_limit_rate(req, limit, key, NULL);
+    }
+}
+
+void api_limit_count(struct api_request *req, enum api_limit limit, const char *subject,
+                     const char *item, const json_t *present, uint32_t max)
+{
+    char *names[RESERVATIONS_MAX];
+    Weir__Reservation m = WEIR__RESERVATION__INIT;
+    if (json_array_size(present) >= max) {
+        refuse(req, limit, max, 0);
+        return;
+    }
+    assert(max <= RESERVATIONS_MAX);
+    for (; m.n_present < json_array_size(present); m.n_present++) {
+        const json_t *thing = json_array_get(present, m.n_present);
+        names[m.n_present] = message_text(
+            json_string_value(json_is_object(thing) ? json_object_get(thing, "id") : thing));
+    }
+    m.present = names;
+    m.item = message_text(item);
+    m.max = max;
+    m.seconds = VISIBLE_S;
+    reserve(req, limit, subject, m);
+}
+
+void api_limit_release(struct api_request *req, enum api_limit limit, const char *subject,
+                       const char *item)
+{
+    Weir__Reservation m = WEIR__RESERVATION__INIT;
+    m.item = message_text(item);
+    reserve(req, limit, subject, m);
+}
+
+void api_limit_endpoint(struct api_request *req)
+{
+    for (size_t i = 0; i < sizeof(endpoint_limits) / sizeof(endpoint_limits[0]); i++) {
+        if (strcmp(endpoint_limits[i].path, req->endpoint->path) == 0 &&
+            strcmp(endpoint_limits[i].method, req->endpoint->method) == 0) {
+            api_limit_rate(req, endpoint_limits[i].limit, req->who.user, NULL);
+        }
+    }
+}

@@ -1,0 +1,46 @@
+/* What a user may create or trigger, as rows of one table. The fold enforces them
+ * (views/accounts/limits.h), so they hold for parallel requests on all nodes. They begin with rules
+ * level 8. Requests with the cluster secret have none.
+ *
+ * The request waits for each of these functions. Above a limit it is answered; a tolerant one gets
+ * `over_limit` instead. */
+#ifndef NODES_API_LIMITS_H
+#define NODES_API_LIMITS_H
+
+#include "nodes/api/request.h"
+
+#define API_CHANNELS_MAX 20 /* of a user */
+
+enum api_limit {
+    LIMIT_REPORTS,
+    LIMIT_CODES,
+    LIMIT_CONFIRMATIONS,    /* that a user asks for */
+    LIMIT_CONFIRMATIONS_TO, /* one mailbox */
+    LIMIT_RESETS_TO,
+    LIMIT_MAILS_OF_CLIENT,
+    LIMIT_SIGNUPS_OF_CLIENT,
+    LIMIT_PURCHASES,
+    LIMIT_PICTURES,
+    LIMIT_CHANNEL_CHANGES,
+    LIMIT_CHANNELS,
+    LIMIT_DEVICES,
+    LIMIT_TARGETS,
+};
+
+/* A rate. `subject` is any text; only a keyed hash of it is stored. A repeated `item` counts once;
+ * NULL: each request counts. */
+void api_limit_rate(struct api_request *req, enum api_limit limit, const char *subject,
+                    const char *item);
+/* The same for the client's address, unless that is this machine: it may be a proxy for
+ * everybody. */
+void api_limit_client(struct api_request *req, enum api_limit limit);
+/* A number of things. `present` lists those that exist, as texts or as objects with an `id`. */
+void api_limit_count(struct api_request *req, enum api_limit limit, const char *subject,
+                     const char *item, const json_t *present, uint32_t max);
+/* For a thing that is deleted. */
+void api_limit_release(struct api_request *req, enum api_limit limit, const char *subject,
+                       const char *item);
+/* A step: the rate that applies to all requests to this endpoint, if it has one. */
+void api_limit_endpoint(struct api_request *req);
+
+#endif

@@ -1,0 +1,160 @@
+/* Suspensions, and the record of the staff's actions. */
+#include "nodes/api/moderation/staff.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/logging.h"
+#include "nodes/api/accounts/owned.h"
+#include "nodes/api/list.h"
+#include "views/text.h"
+
+#define ACTIONS_PAGE 100
+
+/* On one line. It belongs to the request. */
+static char *reason_of(struct api_request *req)
+{
+    const char *given = api_text(req, "reason", "");
+    char *reason = api_alloc(req, strlen(given) + 1);
+    if (reason == NULL) {
+        return message_text("");
+    }
+    api_one_line(given, reason);
+    if (!text_valid_within(reason, ACCOUNT_REASON_MAX)) {
+        api_error(req, 400, "malformed", "reason: up to %d bytes of text were expected",
+                  ACCOUNT_REASON_MAX);
+    }
+    return reason;
+}
+
+void staff_record(struct api_request *req, const char *action, const char *user,
+                  const char *channel, const char *target)
+{
+    Weir__StaffAction m = WEIR__STAFF_ACTION__INIT;
+    if (req->who.role < ACCOUNT_STAFF || req->who.channel_role >= ACCOUNT_EDITOR ||
+        req->endpoint->right == API_USER) {
+        return;
+    }
+    m.action = message_text(action);
+    m.by = api_author(req);
+    m.reason = reason_of(req);
+    m.user = message_text(user);
+    m.channel = message_text(channel);
+    m.target = message_text(target);
+    if (req->answered) {
+        return;
+    }
+    log_info("staff_action", "action=%s by=%s user=%s channel=%s target=%s", action, m.by, user,
+             channel, target);
+    if (views_support(req->views, VIEW_ACCOUNTS, STAFF_ACTION_KEY, VIEW_RULES_8)) {
+        api_submit_beside(req, "action", VIEW_ACCOUNTS, STAFF_ACTION_KEY, &m.base);
+    }
+}
+
+/* --- Suspending --- */
+
+static bool suspends(const struct api_request *req)
+{
+    return strcmp(req->endpoint->method, "PUT") == 0;
+}
+
+static void check_rank(struct api_request *req, const char *user)
+{
+    enum account_role role = ACCOUNT_NONE;
+    (void)accounts_role(req->views, "", user, &role);
+    if (strcmp(user, req->who.user) == 0) {
+        api_error(req, 403, "forbidden", "you can't do this to yourself");
+    } else if (role != ACCOUNT_NONE && req->who.role != ACCOUNT_OPERATOR) {
+        api_error(req, 403, "forbidden", "%s has the role '%s'; ask an operator", user,
+                  account_role_name(role));
+    }
+}
+
+static void submit_suspension(struct api_request *req, bool of_channel)
+{
+    Weir__Suspension m = WEIR__SUSPENSION__INIT;
+    m.name = req->name;
+    m.of_channel = of_channel;
+    m.on = suspends(req);
+    m.reason = reason_of(req);
+    api_prepare(
+        req, 200,
+        json_pack("{s:s, s:b}", of_channel ? "channel" : "user", req->name, "suspended", m.on));
+    if (m.on) {
+        API_STEPS(req, of_channel ? owned_suspend_channel : owned_suspend_user);
+    }
+    api_submit(req, "suspension", VIEW_ACCOUNTS, req->name, &m.base, 0);
+}
+
+static void set_user(struct api_request *req)
+{
+    (void)api_find_user(req, req->name);
+    check_rank(req, req->name);
+    (void)api_require_rules(req, VIEW_ACCOUNTS, req->name, VIEW_RULES_8);
+    staff_record(req, suspends(req) ? "suspend_user" : "restore_user", req->name, "", "");
+    submit_suspension(req, false);
+}
+
+static void set_channel(struct api_request *req)
+{
+    struct account_channel ch;
+    if (!api_find_channel(req, &ch)) {
+        return;
+    }
+    if (req->who.role != ACCOUNT_OPERATOR) {
+        check_rank(req, ch.owner);
+    }
+    (void)api_require_rules(req, VIEW_ACCOUNTS, req->name, VIEW_RULES_8);
+    staff_record(req, suspends(req) ? "suspend_channel" : "restore_channel", "", req->name, "");
+    submit_suspension(req, true);
+}
+
+/* --- The record --- */
+
+static int list_action(void *data, int64_t offset, const Weir__StaffAction *a)
+{
+    char cursor[24];
+    (void)snprintf(cursor, sizeof(cursor), "%" PRId64, offset);
+    return api_list_add(data,
+                        json_pack("{s:I, s:s, s:s, s:s, s:s, s:s, s:s}", "time_ms",
+                                  (json_int_t)a->time, "action", a->action, "by", a->by, "reason",
+                                  a->reason, "user", a->user, "channel", a->channel, "target",
+                                  a->target),
+                        cursor);
+}
+
+static int actions_step(struct api_list *l)
+{
+    int64_t before = l->cursor[0] != '\0' ? strtoll(l->cursor, NULL, 10) : INT64_MAX;
+    return accounts_staff_actions(l->views, before, list_action, l);
+}
+
+static void list_actions(struct api_request *req)
+{
+    struct api_list *list = api_list_paged(req, "actions", actions_step);
+    if (list != NULL && list->limit == 0) {
+        list->limit = ACTIONS_PAGE;
+    }
+}
+
+static void get_actions(struct api_request *req)
+{
+    API_STEPS(req, list_actions);
+    api_catch_up(req, VIEW_ACCOUNTS, STAFF_ACTION_KEY);
+}
+
+const struct endpoint api_staff[] = {
+    API_ROW("PUT", "/api/admin/users/NAME/suspension", API_STAFF, set_user, "reason?",
+            "suspends a user and the user's channels; the user is shown the reason"),
+    API_ROW("DELETE", "/api/admin/users/NAME/suspension", API_STAFF, set_user, "reason?",
+            "restores the user"),
+    API_ROW("PUT", "/api/admin/channels/NAME/suspension", API_STAFF, set_channel, "reason?",
+            "suspends a channel; its owner is shown the reason"),
+    API_ROW("DELETE", "/api/admin/channels/NAME/suspension", API_STAFF, set_channel, "reason?",
+            "restores the channel"),
+    API_ROW("GET", "/api/admin/actions", API_STAFF, get_actions, "limit?, after?",
+            "what the staff and operators did, newest first"),
+    {0},
+};

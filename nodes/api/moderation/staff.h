@@ -1,0 +1,12 @@
+/* What the staff and operators do to other people. Each action is recorded. */
+#ifndef NODES_API_MODERATION_STAFF_H
+#define NODES_API_MODERATION_STAFF_H
+
+#include "nodes/api/request.h"
+
+/* Records the request's action with its author and the member `reason`, unless the user acts with a
+ * role in the channel. Call it once the request is known to be valid. Unused texts are "". */
+void staff_record(struct api_request *req, const char *action, const char *user,
+                  const char *channel, const char *target);
+
+#endif

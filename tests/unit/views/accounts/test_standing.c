@@ -1,0 +1,161 @@
+/* Reservations, suspensions and the indexes by user, which begin with rules level 8. */
+#include <string.h>
+
+#include "../feed.h"
+#include "proto/messages.h"
+#include "views/accounts/limits.h"
+#include "views/accounts/standing.h"
+#include "views/chat/chat.h"
+#include "views/record.h"
+
+static struct feed f;
+
+static int setup(void **state)
+{
+    (void)state;
+    feed_open(&f);
+    feed_rules(&f, VIEW_ACCOUNTS, VIEW_RULES_7);
+    feed_rules(&f, VIEW_CHAT, VIEW_RULES_7);
+    return 0;
+}
+
+static int teardown(void **state)
+{
+    (void)state;
+    feed_close(&f);
+    return 0;
+}
+
+static enum verdict put(enum view_topic topic, const ProtobufCMessage *body)
+{
+    char key[RECORD_KEY_MAX];
+    struct bytes record;
+    bytes_init(&record, RECORD_BYTES_MAX);
+    record_pack(topic, "demo", body, &record, key);
+    enum verdict verdict = feed_raw(&f, topic, record.data, record.len);
+    bytes_close(&record);
+    return verdict;
+}
+
+static void make_demo(void)
+{
+    Weir__UserCreate user = WEIR__USER_CREATE__INIT;
+    Weir__ChannelCreate channel = WEIR__CHANNEL_CREATE__INIT;
+    Weir__RoleSet role = WEIR__ROLE_SET__INIT;
+    Weir__ChatBan ban = WEIR__CHAT_BAN__INIT;
+    user.name = user.display_name = channel.owner = ban.by = message_text("ann");
+    channel.name = role.channel = message_text("demo");
+    role.user = ban.user = message_text("bob");
+    role.role = message_text("vip");
+    assert_int_equal(put(VIEW_ACCOUNTS, &user.base), VERDICT_OK);
+    assert_int_equal(put(VIEW_ACCOUNTS, &channel.base), VERDICT_OK);
+    assert_int_equal(put(VIEW_ACCOUNTS, &role.base), VERDICT_OK);
+    assert_int_equal(put(VIEW_CHAT, &ban.base), VERDICT_OK);
+}
+
+static int count_channel(void *n, const char *channel)
+{
+    assert_string_equal(channel, "demo");
+    ++*(int *)n;
+    return 0;
+}
+
+static int count_room(void *n, const char *room, int64_t unused)
+{
+    (void)unused;
+    return count_channel(n, room);
+}
+
+static void assert_counts(int channels, int roles, int bans)
+{
+    int n[3] = {0};
+    assert_int_equal(accounts_channels_of(f.views, "ann", count_channel, &n[0]), 0);
+    assert_int_equal(accounts_roles_of(f.views, "bob", count_channel, &n[1]), 0);
+    assert_int_equal(chat_ban_rooms(f.views, "bob", count_room, &n[2]), 0);
+    assert_memory_equal(n, ((int[]){channels, roles, bans}), sizeof(n));
+}
+
+static void indexes__include_what_came_before_them(void **state)
+{
+    Weir__ChannelClose close = WEIR__CHANNEL_CLOSE__INIT;
+    Weir__ChatErase erase = WEIR__CHAT_ERASE__INIT;
+    (void)state;
+    make_demo();
+    close.name = message_text("demo");
+    erase.by = message_text("ann");
+    assert_int_equal(put(VIEW_ACCOUNTS, &close.base), VERDICT_MALFORMED);
+    assert_counts(1, 1, 0);
+    feed_rules(&f, VIEW_ACCOUNTS, VIEW_RULES_8);
+    feed_rules(&f, VIEW_CHAT, VIEW_RULES_8);
+    assert_counts(1, 1, 1);
+    assert_int_equal(put(VIEW_ACCOUNTS, &close.base), VERDICT_OK);
+    assert_int_equal(put(VIEW_CHAT, &erase.base), VERDICT_OK);
+    assert_counts(0, 0, 0);
+}
+
+static void channel__shares_the_state_of_its_owner(void **state)
+{
+    Weir__Suspension suspension = WEIR__SUSPENSION__INIT;
+    Weir__UserDelete deletion = WEIR__USER_DELETE__INIT;
+    Weir__FollowSet follow = WEIR__FOLLOW_SET__INIT;
+    (void)state;
+    make_demo();
+    feed_rules(&f, VIEW_ACCOUNTS, VIEW_RULES_8);
+    suspension.name = deletion.user = follow.user = message_text("ann");
+    follow.channel = message_text("demo");
+    follow.follow = true;
+    for (int on = 1; on >= 0; on--) {
+        suspension.on = on;
+        assert_int_equal(put(VIEW_ACCOUNTS, &suspension.base), VERDICT_OK);
+        assert_int_equal(accounts_channel_state_of(f.views, "demo"),
+                         on ? ACCOUNT_SUSPENDED : ACCOUNT_ACTIVE);
+        assert_int_equal(put(VIEW_ACCOUNTS, &follow.base), on ? VERDICT_SUSPENDED : VERDICT_OK);
+    }
+    assert_int_equal(put(VIEW_ACCOUNTS, &deletion.base), VERDICT_OK);
+    assert_int_equal(accounts_channel_state_of(f.views, "demo"), ACCOUNT_CLOSED);
+    assert_int_equal(accounts_user_state(f.views, "unknown"), ACCOUNT_ACTIVE);
+}
+
+/* At most two, for `seconds`. `present` may be NULL. */
+static enum verdict reserve(const char *item, uint32_t seconds, char *present)
+{
+    Weir__Reservation m = WEIR__RESERVATION__INIT;
+    m.subject = m.kind = message_text("test");
+    m.item = message_text(item);
+    m.max = 2;
+    m.seconds = seconds;
+    m.present = &present;
+    m.n_present = present != NULL;
+    bool refused = accounts_reservation_wait_ms(f.views, &m, f.now_ms) > 0;
+    enum verdict verdict = put(VIEW_ACCOUNTS, &m.base);
+    assert_int_equal(refused, verdict == VERDICT_LIMIT);
+    return verdict;
+}
+
+static void places__are_limited_and_end(void **state)
+{
+    (void)state;
+    feed_rules(&f, VIEW_ACCOUNTS, VIEW_RULES_8);
+    assert_int_equal(reserve("a", 10, NULL), VERDICT_OK);
+    assert_int_equal(reserve("b", 20, NULL), VERDICT_OK);
+    assert_int_equal(reserve("b", 20, NULL), VERDICT_OK);
+    assert_int_equal(reserve("c", 10, NULL), VERDICT_LIMIT);
+    f.now_ms += 10000;
+    assert_int_equal(reserve("c", 10, message_text("old")), VERDICT_LIMIT);
+    assert_int_equal(reserve("c", 10, message_text("b")), VERDICT_OK);
+    assert_int_equal(reserve("d", 10, NULL), VERDICT_LIMIT);
+    assert_int_equal(reserve("c", 0, NULL), VERDICT_OK);
+    assert_int_equal(reserve("d", 10, NULL), VERDICT_OK);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(indexes__include_what_came_before_them),
+        TEST(channel__shares_the_state_of_its_owner),
+        TEST(places__are_limited_and_end),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,305 @@
+/* Channels of the accounts view: their texts, stream keys and owners. */
+#include <string.h>
+
+#include "proto/messages.h"
+#include "views/accounts/priv.h"
+#include "views/outbox.h"
+#include "views/text.h"
+#include "views/user_index.h"
+
+#define CHANNEL_BYTES_MAX 4096
+
+enum { CHANNEL_SUSPENDED = 1, CHANNEL_CLOSED = 2 }; /* stored */
+
+/* --- Stored values --- */
+
+static void channel_encode(struct bytes *b, const struct account_channel *ch)
+{
+    text_put(b, ch->owner);
+    bytes_put_be64(b, (uint64_t)ch->created_ms);
+    bytes_put_u8(b, ch->has_key);
+    bytes_put(b, ch->key_hash, ACCOUNT_HASH_SIZE);
+    text_put(b, ch->title);
+    text_put(b, ch->category);
+    text_put(b, ch->language);
+    bytes_put_u8(b, (uint8_t)ch->n_tags);
+    for (uint32_t i = 0; i < ch->n_tags; i++) {
+        text_put(b, ch->tags[i]);
+    }
+    unsigned flags = (ch->suspended ? CHANNEL_SUSPENDED : 0) | (ch->closed ? CHANNEL_CLOSED : 0);
+    if (ch->description[0] != '\0' || flags != 0) {
+        text_put(b, ch->description);
+    }
+    if (flags != 0) {
+        bytes_put_u8(b, (uint8_t)flags);
+    }
+}
+
+int account_channel_decode(const char *name, const uint8_t *value, size_t len,
+                           struct account_channel *ch)
+{
+    struct cursor c;
+    memset(ch, 0, sizeof(*ch));
+    text_copy(ch->name, sizeof(ch->name), name);
+    cursor_init(&c, value, len);
+    text_take(&c, ch->owner, sizeof(ch->owner));
+    ch->created_ms = (int64_t)cursor_be64(&c);
+    ch->has_key = cursor_u8(&c) != 0;
+    const uint8_t *hash = cursor_take(&c, ACCOUNT_HASH_SIZE);
+    if (hash != NULL) {
+        memcpy(ch->key_hash, hash, ACCOUNT_HASH_SIZE);
+    }
+    text_take(&c, ch->title, sizeof(ch->title));
+    text_take(&c, ch->category, sizeof(ch->category));
+    text_take(&c, ch->language, sizeof(ch->language));
+    uint32_t n = cursor_u8(&c);
+    for (uint32_t i = 0; i < n && i < ACCOUNT_TAGS_MAX && cursor_ok(&c); i++) {
+        text_take(&c, ch->tags[i], sizeof(ch->tags[i]));
+        ch->n_tags = i + 1;
+    }
+    if (cursor_left(&c) > 0) {
+        text_take(&c, ch->description, sizeof(ch->description));
+    }
+    unsigned flags = cursor_left(&c) > 0 ? cursor_u8(&c) : 0;
+    ch->suspended = (flags & CHANNEL_SUSPENDED) != 0;
+    ch->closed = (flags & CHANNEL_CLOSED) != 0;
+    return cursor_ok(&c) && n <= ACCOUNT_TAGS_MAX ? 0 : WEIR_ECORRUPT;
+}
+
+int account_channel_get(struct fold_txn *txn, const char *name, struct account_channel *ret)
+{
+    const uint8_t *value = NULL;
+    size_t len = 0;
+    struct view_key k = account_key('c', name);
+    int rc = fold_read(txn, k.data, k.len, &value, &len);
+    return rc == 0 ? account_channel_decode(name, value, len, ret) : rc;
+}
+
+int account_channel_put(struct fold_txn *txn, const struct account_channel *ch)
+{
+    struct bytes b;
+    struct view_key k = account_key('c', ch->name);
+    bytes_init(&b, CHANNEL_BYTES_MAX);
+    channel_encode(&b, ch);
+    return value_put_bytes(txn, &k, &b);
+}
+
+/* --- The fold --- */
+
+static bool title_valid(const char *title)
+{
+    size_t len = strlen(title), points = 0;
+    return len <= ACCOUNT_TITLE_MAX && text_valid(title, len, &points) &&
+           points <= ACCOUNT_TITLE_MAX / 4;
+}
+
+int account_fold_channel_create(struct account_fold *f, const Weir__ChannelCreate *m)
+{
+    struct account_channel ch;
+    if (!name_valid(m->name) || !name_valid(m->owner) || !title_valid(m->title)) {
+        f->verdict = VERDICT_MALFORMED;
+        return 0;
+    }
+    int rc = account_channel_get(f->txn, m->name, &ch);
+    if (rc != WEIR_ENOTFOUND) {
+        f->verdict = VERDICT_EXISTS;
+        return rc;
+    }
+    memset(&ch, 0, sizeof(ch));
+    ch.created_ms = f->record->append_ms;
+    text_copy(ch.name, sizeof(ch.name), m->name);
+    text_copy(ch.owner, sizeof(ch.owner), m->owner);
+    text_copy(ch.title, sizeof(ch.title), m->title);
+    f->outcome->channel = m->name;
+    rc = user_index_set(f->txn, INDEX_CHANNELS, ch.owner, ch.name, 0, true);
+    return rc == 0 ? account_channel_put(f->txn, &ch) : rc;
+}
+
+int account_channel_require(struct account_fold *f, const char *name, struct account_channel *ret)
+{
+    if (!name_valid(name)) {
+        f->verdict = VERDICT_MALFORMED;
+        return 0;
+    }
+    int rc = account_channel_get(f->txn, name, ret);
+    f->verdict = rc == 0 ? VERDICT_OK : VERDICT_NOT_FOUND;
+    f->outcome->channel = rc == 0 ? name : NULL;
+    return rc == WEIR_ENOTFOUND ? 0 : rc;
+}
+
+/* Lines of text. */
+static bool description_valid(const char *text)
+{
+    char line[ACCOUNT_DESCRIPTION_MAX + 1];
+    if (strlen(text) > ACCOUNT_DESCRIPTION_MAX) {
+        return false;
+    }
+    for (;; text++) {
+        size_t n = strcspn(text, "\n");
+        memcpy(line, text, n);
+        line[n] = '\0';
+        if (!text_valid_within(line, n)) {
+            return false;
+        }
+        text += n;
+        if (*text == '\0') {
+            return true;
+        }
+    }
+}
+
+static bool update_valid(const Weir__ChannelUpdate *m)
+{
+    if (!title_valid(m->title) || !text_valid_within(m->category, ACCOUNT_CATEGORY_MAX) ||
+        !text_valid_within(m->language, ACCOUNT_LANGUAGE_MAX) || m->n_tags > ACCOUNT_TAGS_MAX) {
+        return false;
+    }
+    for (size_t i = 0; i < m->n_tags; i++) {
+        if (m->tags[i][0] == '\0' || !text_valid_within(m->tags[i], ACCOUNT_TAG_MAX)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+int account_fold_channel_update(struct account_fold *f, const Weir__ChannelUpdate *m)
+{
+    struct account_channel ch;
+    bool described = fold_rules(f->txn) >= VIEW_RULES_3;
+    if (!update_valid(m) || (described && !description_valid(m->description))) {
+        f->verdict = VERDICT_MALFORMED;
+        return 0;
+    }
+    int rc = account_channel_require(f, m->name, &ch);
+    if (rc != 0 || f->verdict != VERDICT_OK) {
+        return rc;
+    }
+    if (ch.closed) {
+        return account_refuse(f, VERDICT_CLOSED);
+    }
+    if (described) {
+        text_copy(ch.description, sizeof(ch.description), m->description);
+    }
+    if (strcmp(ch.title, m->title) != 0 || strcmp(ch.category, m->category) != 0) {
+        Weir__ChatCopy event = WEIR__CHAT_COPY__INIT;
+        event.title = m->title;
+        event.category = m->category;
+        rc = outbox_post(f->txn, m->name, "title", &event);
+    }
+    /* The record replaces everything. */
+    text_copy(ch.title, sizeof(ch.title), m->title);
+    text_copy(ch.category, sizeof(ch.category), m->category);
+    text_copy(ch.language, sizeof(ch.language), m->language);
+    ch.n_tags = (uint32_t)m->n_tags;
+    memset(ch.tags, 0, sizeof(ch.tags));
+    for (uint32_t i = 0; i < ch.n_tags; i++) {
+        text_copy(ch.tags[i], sizeof(ch.tags[i]), m->tags[i]);
+    }
+    return rc == 0 ? account_channel_put(f->txn, &ch) : rc;
+}
+
+int account_fold_stream_key(struct account_fold *f, const Weir__StreamKeySet *m)
+{
+    struct account_channel ch;
+    if (m->key_hash.len != ACCOUNT_HASH_SIZE) {
+        f->verdict = VERDICT_MALFORMED;
+        return 0;
+    }
+    int rc = account_channel_require(f, m->channel, &ch);
+    if (rc != 0 || f->verdict != VERDICT_OK) {
+        return rc;
+    }
+    if (ch.closed) {
+        return account_refuse(f, VERDICT_CLOSED);
+    }
+    ch.has_key = true;
+    memcpy(ch.key_hash, m->key_hash.data, ACCOUNT_HASH_SIZE);
+    return account_channel_put(f->txn, &ch);
+}
+
+int account_fold_channel_close(struct account_fold *f, const Weir__ChannelClose *m)
+{
+    struct account_channel old;
+    int rc = account_channel_require(f, m->name, &old);
+    if (rc != 0 || f->verdict != VERDICT_OK) {
+        return rc;
+    }
+    struct account_channel ch = {
+        .created_ms = old.created_ms, .suspended = old.suspended, .closed = true};
+    text_copy(ch.name, sizeof(ch.name), old.name);
+    text_copy(ch.owner, sizeof(ch.owner), old.owner);
+    f->outcome->standing_changed = true;
+    rc = account_roles_remove(f->txn, ch.name, "");
+    return rc == 0 ? account_channel_put(f->txn, &ch) : rc;
+}
+
+int account_fold_channel_transfer(struct account_fold *f, const Weir__ChannelTransfer *m)
+{
+    struct account_channel ch;
+    if (!name_valid(m->owner)) {
+        return account_refuse(f, VERDICT_MALFORMED);
+    }
+    int rc = account_channel_require(f, m->name, &ch);
+    if (rc != 0 || f->verdict != VERDICT_OK) {
+        return rc;
+    }
+    rc = user_index_set(f->txn, INDEX_CHANNELS, ch.owner, ch.name, 0, false);
+    text_copy(ch.owner, sizeof(ch.owner), m->owner);
+    memset(ch.key_hash, 0, sizeof(ch.key_hash));
+    ch.has_key = ch.closed = false;
+    f->outcome->standing_changed = true;
+    rc = rc == 0 ? user_index_set(f->txn, INDEX_CHANNELS, ch.owner, ch.name, 0, true) : rc;
+    rc = rc == 0 ? account_roles_remove(f->txn, ch.name, ch.owner) : rc;
+    return rc == 0 ? account_channel_put(f->txn, &ch) : rc;
+}
+
+/* --- By owner --- */
+
+static int index_one(void *txn, const uint8_t *key, size_t key_len, const uint8_t *value,
+                     size_t len)
+{
+    char name[NAME_LEN_MAX + 1] = "";
+    struct account_channel ch;
+    if (key_len > sizeof(name)) {
+        return WEIR_ECORRUPT;
+    }
+    memcpy(name, key + 1, key_len - 1);
+    int rc = account_channel_decode(name, value, len, &ch);
+    return rc == 0 ? user_index_set(txn, INDEX_CHANNELS, ch.owner, name, 0, true) : rc;
+}
+
+int account_index_channels(struct fold_txn *txn)
+{
+    return fold_scan(txn, "c", 1, false, index_one, txn);
+}
+
+struct owned {
+    struct views *views;
+    const char *user;
+    accounts_name_cb cb;
+    void *data;
+};
+
+static int visit_if_owned(void *data, const struct account_channel *ch)
+{
+    const struct owned *o = data;
+    return strcmp(ch->owner, o->user) == 0 && !ch->closed ? o->cb(o->data, ch->name) : 0;
+}
+
+static int visit_indexed(void *data, const char *channel, int64_t number)
+{
+    const struct owned *o = data;
+    struct account_channel ch;
+    (void)number;
+    int rc = accounts_channel(o->views, channel, &ch);
+    return rc == 0 ? visit_if_owned(data, &ch) : rc;
+}
+
+int accounts_channels_of(struct views *views, const char *user, accounts_name_cb cb, void *data)
+{
+    struct owned o = {views, user, cb, data};
+    if (!user_index_complete(views, VIEW_ACCOUNTS)) {
+        return accounts_channels(views, visit_if_owned, &o);
+    }
+    return user_index_each(views, VIEW_ACCOUNTS, INDEX_CHANNELS, user, visit_indexed, &o);
+}

@@ -1,0 +1,169 @@
+#include "views/accounts/standing.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "views/accounts/priv.h"
+#include "views/text.h"
+
+#define ACTION_MAX 32
+#define TARGET_MAX 40
+
+static struct view_key reason_key(const char *name, bool of_channel)
+{
+    return account_key(of_channel ? 'z' : 's', name);
+}
+
+/* --- The fold --- */
+
+static int suspend_user(struct account_fold *f, const Weir__Suspension *m)
+{
+    struct account_user u;
+    int rc = account_user_require(f, m->name, &u);
+    u.suspended = m->on;
+    return rc == 0 && f->verdict == VERDICT_OK ? account_user_put(f->txn, &u) : rc;
+}
+
+static int suspend_channel(struct account_fold *f, const Weir__Suspension *m)
+{
+    struct account_channel ch;
+    int rc = account_channel_require(f, m->name, &ch);
+    ch.suspended = m->on;
+    return rc == 0 && f->verdict == VERDICT_OK ? account_channel_put(f->txn, &ch) : rc;
+}
+
+int account_fold_suspension(struct account_fold *f, const Weir__Suspension *m)
+{
+    if (!text_valid_within(m->reason, ACCOUNT_REASON_MAX)) {
+        return account_refuse(f, VERDICT_MALFORMED);
+    }
+    int rc = m->of_channel ? suspend_channel(f, m) : suspend_user(f, m);
+    if (rc != 0 || f->verdict != VERDICT_OK) {
+        return rc;
+    }
+    struct view_key k = reason_key(m->name, m->of_channel);
+    f->outcome->standing_changed = true;
+    if (!m->on) {
+        return fold_delete(f->txn, k.data, k.len);
+    }
+    return fold_put(f->txn, k.data, k.len, m->reason, strlen(m->reason));
+}
+
+int account_fold_staff_action(struct account_fold *f, const Weir__StaffAction *m)
+{
+    Weir__StaffAction stored = *m;
+    struct view_key k;
+    if (!text_is_word(m->action, 1, ACTION_MAX) || !name_valid(m->by) ||
+        !text_valid_within(m->reason, ACCOUNT_REASON_MAX) ||
+        !text_is_word(m->user, 0, NAME_LEN_MAX) || !text_is_word(m->channel, 0, NAME_LEN_MAX) ||
+        !text_valid_within(m->target, TARGET_MAX)) {
+        return account_refuse(f, VERDICT_MALFORMED);
+    }
+    stored.time = f->record->append_ms;
+    view_key_init(&k, 'a');
+    view_key_number(&k, f->record->offset);
+    return value_put(f->txn, &k, &stored.base);
+}
+
+/* --- States --- */
+
+static int read_begin(struct views *views, const char *key, struct fold_txn **ret_txn)
+{
+    return views_read_begin(views, VIEW_ACCOUNTS, views_partition(views, VIEW_ACCOUNTS, key),
+                            ret_txn);
+}
+
+static enum account_state read_state(struct views *views, const char *name, struct account_user *u)
+{
+    struct fold_txn *txn = NULL;
+    enum account_state state = ACCOUNT_ACTIVE;
+    if (!name_valid(name) || read_begin(views, name, &txn) != 0) {
+        return ACCOUNT_ACTIVE;
+    }
+    int rc = account_user_get(txn, name, u);
+    if (rc == 0 && u->suspended) {
+        state = ACCOUNT_SUSPENDED;
+    } else if (rc == WEIR_ENOTFOUND && account_was_deleted(txn, name) == 0) {
+        state = ACCOUNT_CLOSED;
+    }
+    views_read_end(txn);
+    return state;
+}
+
+enum account_state accounts_user_state(struct views *views, const char *name)
+{
+    struct account_user u;
+    return read_state(views, name, &u);
+}
+
+enum account_state accounts_channel_state(struct views *views, const struct account_channel *ch)
+{
+    enum account_state of_owner = accounts_user_state(views, ch->owner);
+    if (ch->closed || of_owner == ACCOUNT_CLOSED) {
+        return ACCOUNT_CLOSED;
+    }
+    return ch->suspended ? ACCOUNT_SUSPENDED : of_owner;
+}
+
+enum account_state accounts_channel_state_of(struct views *views, const char *name)
+{
+    struct account_channel ch;
+    if (accounts_channel(views, name, &ch) != 0) {
+        return ACCOUNT_ACTIVE;
+    }
+    return accounts_channel_state(views, &ch);
+}
+
+bool accounts_hides_author(struct views *views, const char *user, int64_t written_ms)
+{
+    struct account_user u = {0};
+    return read_state(views, user, &u) != ACCOUNT_ACTIVE || (u.reused && written_ms < u.created_ms);
+}
+
+void accounts_suspension_reason(struct views *views, const char *name, bool of_channel,
+                                char ret_reason[ACCOUNT_REASON_MAX + 1])
+{
+    struct fold_txn *txn = NULL;
+    const uint8_t *value = NULL;
+    size_t len = 0;
+    ret_reason[0] = '\0';
+    if (!name_valid(name) || read_begin(views, name, &txn) != 0) {
+        return;
+    }
+    struct view_key k = reason_key(name, of_channel);
+    if (fold_read(txn, k.data, k.len, &value, &len) == 0 && len > 0) {
+        (void)snprintf(ret_reason, ACCOUNT_REASON_MAX + 1, "%.*s", (int)len, (const char *)value);
+    }
+    views_read_end(txn);
+}
+
+/* --- Actions --- */
+
+struct action_walk {
+    struct fold_txn *txn;
+    staff_action_cb cb;
+    void *data;
+};
+
+static int visit_action(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
+                        size_t len)
+{
+    const struct action_walk *w = data;
+    Weir__StaffAction *action = NULL;
+    int rc = value_unpack(w->txn, value, len, &weir__staff_action__descriptor, &action);
+    return rc == 0 ? w->cb(w->data, (int64_t)load_be64(key + key_len - 8), action) : rc;
+}
+
+int accounts_staff_actions(struct views *views, int64_t before, staff_action_cb cb, void *data)
+{
+    struct action_walk w = {.cb = cb, .data = data};
+    struct view_key from;
+    view_key_init(&from, 'a');
+    view_key_number(&from, before > 0 ? before - 1 : 0);
+    int rc = read_begin(views, STAFF_ACTION_KEY, &w.txn);
+    if (rc == 0) {
+        rc = fold_scan_from(w.txn, from.data, 1, from.data, from.len, true, visit_action, &w);
+        views_read_end(w.txn);
+    }
+    return rc;
+}

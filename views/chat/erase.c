@@ -1,0 +1,52 @@
+/* Empties the room of a closed channel. What keeps the bridge from repeating events stays. */
+#include "views/chat/fold.h"
+#include "views/effects.h"
+#include "views/user_index.h"
+
+#define KEYS_PER_RECORD 5000
+
+/* Kinds of keys (chat.c). A key goes before those that it refers to, because other records may come
+ * between two erasures. */
+static const char kinds[] = "clqdytvambsuegpxw";
+
+struct erasure {
+    struct chat_fold *f;
+    size_t prefix_len;
+    unsigned left;
+};
+
+static int erase_key(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
+                     size_t len)
+{
+    struct erasure *e = data;
+    int rc = 0;
+    (void)value;
+    (void)len;
+    if (e->left == 0) {
+        return 1;
+    }
+    e->left--;
+    if (key[0] == 'b') {
+        const char *user = (const char *)key + e->prefix_len;
+        rc = user_index_set(e->f->txn, INDEX_BANS, user, e->f->room, 0, false);
+    }
+    return rc == 0 ? fold_delete(e->f->txn, key, key_len) : rc;
+}
+
+int chat_fold_erase(struct chat_fold *f, const Weir__ChatErase *m)
+{
+    struct erasure e = {.f = f, .left = KEYS_PER_RECORD};
+    const struct chat_room empty = {.kept_from = f->record->offset};
+    if (!name_valid(m->by)) {
+        return VERDICT_MALFORMED;
+    }
+    int rc = effects_scan_scope(f->txn, f->room, erase_key, &e);
+    for (const char *kind = kinds; rc == 0 && *kind != '\0'; kind++) {
+        struct view_key k;
+        view_key_begin(&k, *kind, f->room);
+        e.prefix_len = k.len;
+        rc = fold_scan(f->txn, k.data, k.len, false, erase_key, &e);
+    }
+    f->detail = rc > 0;
+    return rc < 0 ? rc : chat_room_put(f->txn, f->room, &empty);
+}
