@@ -22,9 +22,10 @@ struct api {
     struct bridge *bridge;
     struct hasher *hasher;
     struct mailbox_filler *mailboxes;
-    struct mailer *mailer;     /* NULL: no mail.server */
-    struct oidc *oidc;         /* NULL: no oidc.issuer */
-    struct payments *payments; /* NULL: no payments.provider */
+    struct mailer *mailer;             /* NULL: no mail.server */
+    struct oidc *oidc;                 /* NULL: no oidc.issuer */
+    struct payments *payments;         /* NULL: no payments.provider */
+    struct plan_stopper *plan_stopper; /* the same */
     struct notifier *notifier;
     struct search *search;
     struct api_lists *lists;

@@ -8,6 +8,7 @@
 #include "nodes/api/notify/mailer.h"
 #include "nodes/api/notify/notifier.h"
 #include "nodes/api/payments/payments.h"
+#include "nodes/api/payments/stopper.h"
 #include "nodes/api/search/search.h"
 
 /* Transfers to one provider, running and also waiting. Each holds one of API_WAITING_MAX places. */
@@ -65,6 +66,7 @@ static void api_stop(void *state, void (*cb)(void *data), void *data)
     notifier_stop(api->notifier);
     search_free(api->search);
     mailer_free(api->mailer);
+    plan_stopper_free(api->plan_stopper);
     hasher_free(api->hasher);
     mailbox_filler_free(api->mailboxes);
     bridge_free(api->bridge);
@@ -81,6 +83,7 @@ static int start_parts(struct api *api, struct error *err)
     }
     int rc = oidc_new(node->config, &api->oidc, err);
     rc = rc == 0 ? payments_new(node->config, &api->payments, err) : rc;
+    rc = rc == 0 ? plan_stopper_new(api, &api->plan_stopper, err) : rc;
     rc = rc == 0 ? api_lists_new(api, &api->lists, err) : rc;
     rc = rc == 0 ? hasher_new(node->env, &api->hasher, err) : rc;
     rc = rc == 0 ? mailbox_filler_new(api, &api->mailboxes, err) : rc;

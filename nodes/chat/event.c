@@ -131,6 +131,7 @@ static void put_notice(const struct event *e, const Weir__ChatRecord *r)
 {
     put_text(e, r->notice->text);
     members_put(e->out, r->notice->gift ? "gift by" : "", &r->notice->base);
+    members_put(e->out, r->notice->count ? "count index" : "", &r->notice->base);
 }
 
 static void put_setting(const struct event *e, const Weir__ChatRecord *r)

@@ -131,7 +131,7 @@ static int publish(struct chat_fold *f, const Weir__ChatRecord *r, struct chat_m
 {
     int rc = 0;
     if (member->badge.expires_ms > f->now_ms) {
-        f->outcome->badge = member->badge;
+        f->outcome->badge = chat_member_badge(member, f->now_ms);
     }
     if (fold_rules(f->txn) >= VIEW_RULES_6) {
         f->outcome->flags |=

@@ -23,6 +23,16 @@ static bool notice_valid(const Weir__ChatNotice *n)
            n->tier <= CHAT_TIER_MAX && text_valid_within(n->text, CHAT_NOTICE_TEXT_MAX);
 }
 
+static void set_badge(const struct chat_fold *f, const Weir__ChatNotice *n,
+                      struct chat_member *member)
+{
+    size_t n_tiers = fold_rules(f->txn) >= VIEW_RULES_8 ? n->n_tier_until_ms : 0;
+    member->badge = (struct chat_badge){n->tier, n->months, n->expires_ms};
+    for (size_t i = 0; i < CHAT_TIER_MAX; i++) {
+        member->tier_until_ms[i] = i < n_tiers ? n->tier_until_ms[i] : 0;
+    }
+}
+
 int chat_fold_notice(struct chat_fold *f, const Weir__ChatNotice *n)
 {
     struct view_key k;
@@ -45,7 +55,7 @@ int chat_fold_notice(struct chat_fold *f, const Weir__ChatNotice *n)
         rc = chat_member_get(f->txn, f->room, n->user, &member);
     }
     if (rc == 0 && n->tier > 0) {
-        member.badge = (struct chat_badge){n->tier, n->months, n->expires_ms};
+        set_badge(f, n, &member);
         f->outcome->badge = member.badge;
         rc = chat_member_put(f->txn, f->room, n->user, &member);
     }

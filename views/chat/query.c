@@ -276,7 +276,7 @@ int chat_badge_of(struct views *views, const char *room, const char *user, int64
         views_read_end(txn);
     }
     if (rc == 0 || rc == WEIR_ENOTFOUND) {
-        *ret_badge = m.badge.expires_ms > now_ms ? m.badge : (struct chat_badge){0};
+        *ret_badge = chat_member_badge(&m, now_ms);
         rc = 0;
     }
     return rc;

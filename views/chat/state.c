@@ -157,6 +157,9 @@ int chat_member_get(struct fold_txn *txn, const char *room, const char *user,
         ret_member->flags = cursor_u8(&c);
         ret_member->held = cursor_u8(&c);
     }
+    for (unsigned i = 0; i < CHAT_TIER_MAX && cursor_left(&c) > 0; i++) {
+        ret_member->tier_until_ms[i] = (int64_t)cursor_be64(&c);
+    }
     return cursor_ok(&c) ? 0 : WEIR_ECORRUPT;
 }
 
@@ -179,11 +182,29 @@ int chat_member_put(struct fold_txn *txn, const char *room, const char *user,
         text_put(&b, member->by);
         text_put(&b, member->reason);
     }
-    if (member->flags != 0 || member->held != 0) {
+    unsigned n_tiers = CHAT_TIER_MAX;
+    while (n_tiers > 0 && member->tier_until_ms[n_tiers - 1] == 0) {
+        n_tiers--;
+    }
+    if (member->flags != 0 || member->held != 0 || n_tiers > 0) {
         bytes_put_u8(&b, member->flags);
         bytes_put_u8(&b, member->held);
     }
+    for (unsigned i = 0; i < n_tiers; i++) {
+        bytes_put_be64(&b, (uint64_t)member->tier_until_ms[i]);
+    }
     return value_put_bytes(txn, &k, &b);
+}
+
+struct chat_badge chat_member_badge(const struct chat_member *member, int64_t now_ms)
+{
+    struct chat_badge badge = member->badge;
+    for (unsigned i = 0; i < CHAT_TIER_MAX; i++) {
+        if (member->tier_until_ms[i] > now_ms) {
+            badge.tier = i + 1;
+        }
+    }
+    return badge.expires_ms > now_ms ? badge : (struct chat_badge){0};
 }
 
 bool chat_member_banned(const struct chat_member *member, int64_t now_ms)

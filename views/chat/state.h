@@ -34,8 +34,9 @@ int chat_room_put(struct fold_txn *txn, const char *room, const struct chat_room
 
 struct chat_member {
     int64_t tat_ms;
-    int64_t message_ms; /* append time of the last accepted message; 0: none */
-    struct chat_badge badge;
+    int64_t message_ms;                   /* append time of the last accepted message; 0: none */
+    struct chat_badge badge;              /* read it with chat_member_badge */
+    int64_t tier_until_ms[CHAT_TIER_MAX]; /* as in ChatNotice */
     bool banned;
     int64_t at_ms, until_ms;
     const char *by, *reason; /* borrowed from the txn */
@@ -47,6 +48,8 @@ int chat_member_get(struct fold_txn *txn, const char *room, const char *user,
                     struct chat_member *ret_member);
 int chat_member_put(struct fold_txn *txn, const char *room, const char *user,
                     const struct chat_member *member);
+/* With the tier of that time; zeroed after its end. */
+struct chat_badge chat_member_badge(const struct chat_member *member, int64_t now_ms);
 bool chat_member_banned(const struct chat_member *member, int64_t now_ms);
 
 /* Unpacks the item's record into the txn's memory. */

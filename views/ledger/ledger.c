@@ -265,6 +265,9 @@ static int entry_book(struct ledger_fold *f, const Weir__LedgerRecord *m)
         rc = ledger_goal_add(f->txn, m);
     }
     if (rc == 0) {
+        rc = ledger_payer_index(f->txn, m, e->offset);
+    }
+    if (rc == 0) {
         rc = ledger_entry_put(f->txn, e, f->record->value, f->record->len);
     }
     return rc == 0 ? ledger_number_put(f->txn, 'k', e->key, e->offset) : rc;
@@ -299,6 +302,10 @@ static int fold_row(void *fold, const void *body)
     struct ledger_fold *f = fold;
     Weir__LedgerRecord *m = (Weir__LedgerRecord *)(uintptr_t)f->record->message;
     (void)body;
+    if (fold_rules(f->txn) < VIEW_RULES_8 &&
+        m->body_case == WEIR__LEDGER_RECORD__BODY_PARTIAL_REFUND) {
+        m->partial_refund->failed = false;
+    }
     if (fold_rules(f->txn) < VIEW_RULES_4) {
         m->currency = message_text("");
     } else if (!currency_valid(m->currency)) {
@@ -344,4 +351,5 @@ const struct view_ops ledger_view = {
     .types = types,
     .n_types = sizeof(types) / sizeof(types[0]),
     .fold = ledger_fold,
+    .build_indexes = ledger_build_indexes,
 };

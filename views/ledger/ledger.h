@@ -88,6 +88,11 @@ struct ledger_outcome {
 
 int ledger_sub_of(struct views *views, const char *channel, const char *user,
                   struct ledger_sub *ret_sub);
+/* The subscription with the tier and the payer that it has at that time. */
+struct ledger_sub ledger_sub_at(struct views *views, const struct ledger_sub *sub, int64_t now_ms);
+/* When each tier ends, from tier 1; 0: it has no time left. The highest one is used first. */
+int ledger_sub_tiers(struct views *views, const struct ledger_sub *sub, int64_t now_ms,
+                     int64_t ret_until_ms[LEDGER_TIER_MAX]);
 /* It will be charged again, also after a refund. Two months without a payment count as its end. */
 bool ledger_plan_runs(const struct ledger_plan *plan, int64_t now_ms);
 /* WEIR_ENOTFOUND. */
@@ -121,7 +126,10 @@ bool ledger_is_refundable(enum ledger_kind kind);
 int64_t ledger_record_minor(const Weir__LedgerRecord *record);
 /* What partial refunds have returned of the entry with this key; 0 without any. */
 int ledger_returned(struct views *views, const char *channel, const char *key, int64_t *ret_minor);
-/* The amount for each posting of `booked` that raises what was returned from `from_minor` to
+/* The entry that has refunded all of it. WEIR_ENOTFOUND. */
+int ledger_refund_entry(struct views *views, const char *channel, const char *key,
+                        struct ledger_entry *ret_entry);
+/* The amount for each posting of `booked` that changes what was returned from `from_minor` to
  * `to_minor`; it may be 0. They sum to zero, and all steps together cancel `booked` exactly. */
 void ledger_refund_amounts(const Weir__LedgerRecord *booked, int64_t from_minor, int64_t to_minor,
                            int64_t ret_minor[LEDGER_POSTINGS_MAX]);
@@ -167,6 +175,16 @@ typedef int (*ledger_entry_cb)(void *data, const struct ledger_entry *entry,
                                const Weir__LedgerRecord *record);
 int ledger_entries_of(struct views *views, const char *channel, int64_t from_ms,
                       int64_t from_offset, int64_t until_ms, ledger_entry_cb cb, void *data);
+/* The same, newest first. */
+int ledger_entries_newest(struct views *views, const char *channel, ledger_entry_cb cb, void *data);
+/* Who paid a grant, a payment or a tip, also an anonymous one; else "". */
+const char *ledger_payer(const Weir__LedgerRecord *record);
+/* The same for others to see: "" if it is anonymous. */
+const char *ledger_shown_payer(const Weir__LedgerRecord *record);
+/* True for months that somebody else has paid, or got as a part of gifts to the room. */
+bool ledger_is_gift(const Weir__LedgerRecord *record);
+/* The entries that the user has paid, by channel. It omits partitions below rules level 8. */
+int ledger_entries_paid_by(struct views *views, const char *user, ledger_entry_cb cb, void *data);
 /* The same account may have a balance in several partitions: the caller sums them. Positive is
  * debit. */
 typedef int (*ledger_balance_cb)(void *data, uint32_t partition, const char *account,

@@ -69,6 +69,23 @@ int ledger_returned(struct views *views, const char *channel, const char *key, i
     return rc == WEIR_ENOTFOUND ? 0 : rc;
 }
 
+int ledger_refund_entry(struct views *views, const char *channel, const char *key,
+                        struct ledger_entry *ret_entry)
+{
+    struct fold_txn *txn = NULL;
+    int64_t offset = 0;
+    int rc = strlen(key) > LEDGER_KEY_MAX ? WEIR_ENOTFOUND : read_channel(views, channel, &txn);
+    if (rc != 0) {
+        return rc;
+    }
+    rc = ledger_number_get(txn, 'r', key, &offset);
+    if (rc == 0) {
+        rc = ledger_entry_get(txn, views_partition(views, VIEW_LEDGER, channel), offset, ret_entry);
+    }
+    views_read_end(txn);
+    return rc;
+}
+
 struct sub_walk {
     struct fold_txn *txn;
     const char *first; /* the name that all results share */

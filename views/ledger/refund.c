@@ -58,8 +58,11 @@ static enum verdict amounts_judge(const Weir__LedgerRecord *m, const Weir__Ledge
     size_t n = 0;
     if (m->body_case == WEIR__LEDGER_RECORD__BODY_PARTIAL_REFUND) {
         int64_t total = m->partial_refund->total_minor;
-        if (total <= returned || total >= to) {
-            return total <= returned ? VERDICT_EXISTS : VERDICT_LIMIT;
+        if (m->partial_refund->failed ? total >= returned : total <= returned) {
+            return VERDICT_EXISTS;
+        }
+        if (total < 0 || total >= to) {
+            return VERDICT_LIMIT;
         }
         to = total;
     }

@@ -4,8 +4,10 @@
  *   'k' idempotency key     u64 offset of the entry that counted
  *   'r' idempotency key     u64 offset of the entry that refunded it
  *   'b' idempotency key     u64 amount that partial refunds have returned
+ *   'u' idempotency key     u64 offset of the first refund, which has removed its time
  *   'e' u64 offset          entry: see ledger_entry_put; the packed record is its end
  *   's' channel user        subscription: see sub_encode
+ *   't' channel user        its periods: see periods.h
  *   'x' user channel        (empty) index of a user's subscriptions
  *   'p' plan                u64 version, u32 tier, u8 renews, u64 until ms, u64 ended ms,
  *                           u32 paid tier, u64 paid amount, currency
@@ -35,7 +37,7 @@ int ledger_plan_get_of(struct fold_txn *txn, const char *channel, const char *us
                        struct ledger_plan *ret_plan);
 int ledger_plan_put(struct fold_txn *txn, const char *channel, const char *user,
                     const struct ledger_plan *plan, int64_t now_ms);
-/* The number under 'k', 'r' or 'b' and an idempotency key. WEIR_ENOTFOUND. */
+/* The number under 'k', 'r', 'b' or 'u' and an idempotency key. WEIR_ENOTFOUND. */
 int ledger_number_get(struct fold_txn *txn, char kind, const char *key, int64_t *ret_number);
 int ledger_number_put(struct fold_txn *txn, char kind, const char *key, int64_t number);
 
@@ -55,6 +57,9 @@ int ledger_refund_book(struct fold_txn *txn, const struct fold_record *record,
 /* Adds an entry to the channel's statement (statement.c). */
 int ledger_statement_add(struct fold_txn *txn, const struct fold_record *record,
                          const struct ledger_entry *entry);
+/* The index of payers (payers.c): one entry, and all that exist. */
+int ledger_payer_index(struct fold_txn *txn, const Weir__LedgerRecord *m, int64_t offset);
+int ledger_build_indexes(struct fold_txn *txn);
 /* The record of a goal (goal.c); and money, which may count for it. */
 int ledger_goal_set(struct fold_txn *txn, const Weir__LedgerRecord *m);
 int ledger_goal_add(struct fold_txn *txn, const Weir__LedgerRecord *m);

@@ -20,8 +20,9 @@ enum ledger_line ledger_line_of(const Weir__LedgerRecord *m)
 {
     switch (m->body_case) {
     case WEIR__LEDGER_RECORD__BODY_REFUND:
-    case WEIR__LEDGER_RECORD__BODY_PARTIAL_REFUND:
         return LEDGER_LINE_REFUNDS;
+    case WEIR__LEDGER_RECORD__BODY_PARTIAL_REFUND:
+        return m->partial_refund->failed ? LEDGER_LINE_REVERSALS : LEDGER_LINE_REFUNDS;
     case WEIR__LEDGER_RECORD__BODY_REVERSAL:
         return LEDGER_LINE_REVERSALS;
     case WEIR__LEDGER_RECORD__BODY_PAYOUT:
@@ -90,6 +91,7 @@ struct walk {
     uint32_t partition;
     size_t skip; /* of the keys */
     int64_t until_ms;
+    bool reverse;
     ledger_earning_cb earning;
     ledger_entry_cb entry;
     void *data;
@@ -159,7 +161,7 @@ static int walk_channel(struct views *views, const char *channel, char kind, con
     first = prefix;
     view_key_bytes(&first, from, from_len);
     w->skip = prefix.len;
-    rc = fold_scan_from(w->txn, prefix.data, prefix.len, first.data, first.len, false, cb, w);
+    rc = fold_scan_from(w->txn, prefix.data, prefix.len, first.data, first.len, w->reverse, cb, w);
     views_read_end(w->txn);
     return rc < 0 ? rc : w->rc;
 }
@@ -178,4 +180,10 @@ int ledger_entries_of(struct views *views, const char *channel, int64_t from_ms,
     store_be64(from, (uint64_t)from_ms);
     store_be64(from + 8, (uint64_t)from_offset);
     return walk_channel(views, channel, 'c', from, sizeof(from), walk_entry, &w);
+}
+
+int ledger_entries_newest(struct views *views, const char *channel, ledger_entry_cb cb, void *data)
+{
+    struct walk w = {.until_ms = INT64_MAX, .reverse = true, .entry = cb, .data = data};
+    return walk_channel(views, channel, 'c', (const uint8_t *)"\xff", 1, walk_entry, &w);
 }

@@ -1,7 +1,8 @@
-/* What a record does to a subscription: its tier, its time, and the plan that renews it. */
+/* What a record does to a subscription: its tier, its time, and the plan that renews it. Below rules
+ * level 8, all its time has one tier. */
 #include <string.h>
 
-#include "views/ledger/state.h"
+#include "views/ledger/periods.h"
 #include "views/text.h"
 
 /* The subscription, or a new one that has not begun. */
@@ -26,39 +27,78 @@ struct purchase {
     bool anonymous;
 };
 
+static struct purchase purchase_of(const Weir__LedgerRecord *m)
+{
+    if (m->body_case == WEIR__LEDGER_RECORD__BODY_GRANT) {
+        const Weir__SubscriptionGrant *g = m->grant;
+        return (struct purchase){g->user, g->by, g->tier, g->months, g->gift, false, false};
+    }
+    const Weir__SubscriptionPayment *p = m->payment;
+    bool is_gift = p->by[0] != '\0';
+    return (struct purchase){p->user, p->by, p->tier, p->months, is_gift, true, p->anonymous};
+}
+
+static struct period period_of(const struct purchase *p)
+{
+    struct period period = {(int64_t)p->months * LEDGER_MONTH_MS, 0, p->tier, p->gift, ""};
+    if (!p->anonymous) {
+        text_copy(period.by, sizeof(period.by), p->by[0] == '\0' ? p->user : p->by);
+    }
+    return period;
+}
+
+static bool has_periods(const struct fold_txn *txn)
+{
+    return fold_rules(txn) >= PERIODS_RULES;
+}
+
+static int add_period(struct fold_txn *txn, const struct period *added, int64_t now,
+                      struct ledger_sub *sub)
+{
+    struct periods periods;
+    int rc = periods_get(txn, sub, now, &periods);
+    if (rc != 0) {
+        return rc;
+    }
+    periods_add(&periods, added);
+    return periods_put(txn, &periods, now, sub);
+}
+
 /* Extends a running subscription; an ended or new one starts now. */
 static int sub_extend(struct fold_txn *txn, const struct fold_record *record,
                       const struct purchase *p, struct ledger_sub *sub)
 {
     const Weir__LedgerRecord *m = record->message;
-    int64_t now = record->append_ms, added = (int64_t)p->months * LEDGER_MONTH_MS;
+    const struct period added = period_of(p);
+    int64_t now = record->append_ms;
     int rc = sub_open(txn, m->channel, p->user, sub);
     if (rc != 0) {
         return rc;
     }
+    sub->months_total += p->months;
+    sub->last_offset = record->offset;
+    if (has_periods(txn)) {
+        return add_period(txn, &added, now, sub);
+    }
     bool is_less = p->keeps && sub->expires_ms > now && sub->tier > p->tier;
     if (sub->expires_ms > now) {
-        sub->expires_ms += added;
+        sub->expires_ms += added.ms;
     } else {
         sub->started_ms = now;
-        sub->expires_ms = now + added;
+        sub->expires_ms = now + added.ms;
     }
     if (!is_less) {
         sub->tier = p->tier;
         sub->gift = p->gift;
-        text_copy(sub->by, sizeof(sub->by), p->anonymous ? "" : p->by[0] == '\0' ? p->user : p->by);
+        text_copy(sub->by, sizeof(sub->by), added.by);
     }
-    sub->months_total += p->months;
-    sub->last_offset = record->offset;
     return ledger_sub_put(txn, sub);
 }
 
 int ledger_sub_grant(struct fold_txn *txn, const struct fold_record *record,
                      struct ledger_sub *ret_sub)
 {
-    const Weir__LedgerRecord *m = record->message;
-    const Weir__SubscriptionGrant *g = m->grant;
-    const struct purchase p = {g->user, g->by, g->tier, g->months, g->gift, false, false};
+    const struct purchase p = purchase_of(record->message);
     return sub_extend(txn, record, &p, ret_sub);
 }
 
@@ -112,6 +152,24 @@ static int sub_put_with_plan(struct fold_txn *txn, const char *id, int64_t now,
     return rc == 0 ? ledger_sub_put(txn, sub) : rc;
 }
 
+/* Stores a changed plan, and the subscription with the plan's time. Before the first payment there
+ * is only the plan. */
+static int put_plan_period(struct fold_txn *txn, const struct ledger_plan *before,
+                           const struct ledger_plan *plan, int64_t now, struct ledger_sub *sub)
+{
+    struct periods periods;
+    int rc = periods_get(txn, sub, now, &periods);
+    rc = rc == 0 ? ledger_plan_put(txn, sub->channel, sub->user, plan, now) : rc;
+    if (rc != 0 || sub->tier == 0) {
+        return rc;
+    }
+    periods_change_plan(&periods, before, plan, sub->user, now);
+    if (periods.n == 0 && plan->paid_tier != 0 && plan->until_ms > sub->expires_ms) {
+        sub->expires_ms = plan->until_ms; /* the payment was reported after its month */
+    }
+    return periods_put(txn, &periods, now, sub);
+}
+
 int ledger_sub_pay(struct fold_txn *txn, const struct fold_record *record,
                    struct ledger_sub *ret_sub)
 {
@@ -120,8 +178,7 @@ int ledger_sub_pay(struct fold_txn *txn, const struct fold_record *record,
     struct ledger_plan plan;
     bool newest = false;
     if (p->plan[0] == '\0') {
-        const struct purchase once = {p->user,          p->by, p->tier,     p->months,
-                                      p->by[0] != '\0', true,  p->anonymous};
+        const struct purchase once = purchase_of(m);
         return sub_extend(txn, record, &once, ret_sub);
     }
     int rc = plan_open(txn, p->plan, p->tier, p->version, &plan, &newest);
@@ -130,6 +187,7 @@ int ledger_sub_pay(struct fold_txn *txn, const struct fold_record *record,
         return rc;
     }
     int64_t now = record->append_ms, given = given_time(ret_sub, &plan, now);
+    const struct ledger_plan before = plan;
     int64_t until = plan.ended_ms == 0 ? p->until_ms : earlier(p->until_ms, plan.ended_ms);
     bool is_later = until >= plan.until_ms;
     plan.until_ms = is_later ? until : plan.until_ms;
@@ -137,6 +195,16 @@ int ledger_sub_pay(struct fold_txn *txn, const struct fold_record *record,
         plan.paid_tier = p->tier;
         plan.paid_minor = ledger_record_minor(m);
         text_copy(plan.currency, sizeof(plan.currency), m->currency);
+    }
+    ret_sub->last_offset = record->offset;
+    if (has_periods(txn)) {
+        if (ret_sub->expires_ms <= now) {
+            ret_sub->tier = plan.tier;
+            ret_sub->gift = false;
+            text_copy(ret_sub->by, sizeof(ret_sub->by), p->user);
+        }
+        ret_sub->months_total += p->months;
+        return put_plan_period(txn, &before, &plan, now, ret_sub);
     }
     if (ret_sub->expires_ms <= now || ret_sub->months_total == 0) {
         ret_sub->started_ms = now;
@@ -148,7 +216,6 @@ int ledger_sub_pay(struct fold_txn *txn, const struct fold_record *record,
         text_copy(ret_sub->by, sizeof(ret_sub->by), p->user);
     }
     ret_sub->months_total += p->months;
-    ret_sub->last_offset = record->offset;
     rc = ledger_plan_put(txn, m->channel, p->user, &plan, now);
     return rc == 0 ? sub_put_with_plan(txn, plan.id, now, ret_sub) : rc;
 }
@@ -167,14 +234,19 @@ int ledger_sub_plan(struct fold_txn *txn, const struct fold_record *record,
         return rc;
     }
     int64_t now = record->append_ms, given = given_time(ret_sub, &plan, now);
+    const struct ledger_plan before = plan;
     if (p->ended_ms != 0 && (plan.ended_ms == 0 || p->ended_ms < plan.ended_ms)) {
         plan.ended_ms = p->ended_ms;
     }
     plan.renews = plan.ended_ms == 0 && (newest ? p->renews : plan.renews);
     if (plan.ended_ms != 0) {
         plan.until_ms = earlier(plan.until_ms, plan.ended_ms);
-    } else if (newest && p->until_ms > plan.until_ms) {
+    } else if ((newest || has_periods(txn)) && p->until_ms > plan.until_ms) {
         plan.until_ms = p->until_ms;
+    }
+    if (has_periods(txn)) {
+        ret_sub->last_offset = record->offset;
+        return put_plan_period(txn, &before, &plan, now, ret_sub);
     }
     rc = ledger_plan_put(txn, m->channel, p->user, &plan, now);
     if (rc != 0 || ret_sub->months_total == 0) {
@@ -198,10 +270,55 @@ static int plan_refund(struct fold_txn *txn, const Weir__LedgerRecord *booked, i
     if (rc != 0 || plan.until_ms > p->until_ms) {
         return rc == WEIR_ENOTFOUND ? WEIR_ECORRUPT : rc;
     }
+    const struct ledger_plan before = plan;
     int64_t unused = plan.until_ms > now ? plan.until_ms - now : 0;
-    sub->expires_ms -= sub->expires_ms > now ? unused : 0;
     plan.until_ms -= unused;
+    if (has_periods(txn)) {
+        return put_plan_period(txn, &before, &plan, now, sub);
+    }
+    sub->expires_ms -= sub->expires_ms > now ? unused : 0;
     return ledger_plan_put(txn, booked->channel, p->user, &plan, now);
+}
+
+/* Without the money for a higher tier, the rest of the month has the tier that was paid. It leaves
+ * the plan, which keeps the higher tier for its next month. */
+static int upgrade_refund(struct fold_txn *txn, const Weir__SubscriptionPayment *p, int64_t now,
+                          struct ledger_sub *sub)
+{
+    struct ledger_plan before;
+    int rc = ledger_plan_get(txn, p->plan, &before);
+    if (rc != 0 || before.until_ms > p->until_ms || before.until_ms <= now ||
+        before.paid_tier == 0 || before.paid_tier >= before.tier) {
+        return rc == WEIR_ENOTFOUND ? WEIR_ECORRUPT : rc;
+    }
+    struct period rest = {before.until_ms - now, 0, before.paid_tier, false, ""};
+    struct ledger_plan plan = before;
+    text_copy(rest.by, sizeof(rest.by), sub->user);
+    plan.until_ms = now;
+    rc = add_period(txn, &rest, now, sub);
+    return rc == 0 ? put_plan_period(txn, &before, &plan, now, sub) : rc;
+}
+
+static int remove_period(struct fold_txn *txn, const Weir__LedgerRecord *booked, int64_t now,
+                         struct ledger_sub *sub)
+{
+    const struct purchase purchase = purchase_of(booked);
+    const struct period refunded = period_of(&purchase);
+    struct periods periods;
+    int rc = periods_get(txn, sub, now, &periods);
+    if (rc != 0) {
+        return rc;
+    }
+    periods_refund(&periods, &refunded);
+    return periods_put(txn, &periods, now, sub);
+}
+
+/* A reversal allows another refund of the same entry, but does not bring its time back. */
+static int note_refund(struct fold_txn *txn, const char *key, int64_t offset, bool *ret_again)
+{
+    int rc = ledger_number_get(txn, 'u', key, &offset);
+    *ret_again = rc == 0;
+    return rc == WEIR_ENOTFOUND ? ledger_number_put(txn, 'u', key, offset) : rc;
 }
 
 /* Removes the refunded months from the remaining time; past months stay. */
@@ -218,9 +335,19 @@ int ledger_sub_refund(struct fold_txn *txn, const struct fold_record *record,
     if (rc != 0) {
         return rc == WEIR_ENOTFOUND ? WEIR_ECORRUPT : rc; /* the entry must have made one */
     }
-    if (booked->body_case == WEIR__LEDGER_RECORD__BODY_PAYMENT &&
-        booked->payment->plan[0] != '\0') {
+    bool again = false;
+    rc = has_periods(txn) ? note_refund(txn, entry->key, record->offset, &again) : 0;
+    if (rc != 0 || again) {
+        return rc;
+    }
+    bool is_plan =
+        booked->body_case == WEIR__LEDGER_RECORD__BODY_PAYMENT && booked->payment->plan[0] != '\0';
+    if (is_plan && entry->months == 0 && has_periods(txn)) {
+        rc = upgrade_refund(txn, booked->payment, now, ret_sub);
+    } else if (is_plan) {
         rc = entry->months > 0 ? plan_refund(txn, booked, now, ret_sub) : 0;
+    } else if (has_periods(txn)) {
+        rc = remove_period(txn, booked, now, ret_sub);
     } else if (ret_sub->expires_ms > now) {
         ret_sub->expires_ms = ret_sub->expires_ms - less > now ? ret_sub->expires_ms - less : now;
     }

@@ -23,6 +23,7 @@ static const struct {
     [TASK_NOTIFY_AGAIN] = {VIEW_RULES_8, 40000},
     [TASK_RETENTION] = {VIEW_RULES_8, 10000},
     [TASK_BRIDGE] = {VIEW_RULES_8, 2000},
+    [TASK_STOP_PLANS] = {VIEW_RULES_8, 20000},
 };
 
 uint32_t task_lease_ms(enum task_kind kind)

@@ -28,6 +28,7 @@ enum task_kind {
     TASK_NOTIFY_AGAIN, /* one follower, whose service has failed */
     TASK_RETENTION,    /* channel "retention" */
     TASK_BRIDGE,       /* the events of one partition */
+    TASK_STOP_PLANS,   /* the paid subscriptions of a user or a channel */
     TASK_KINDS
 };
 enum task_step {

@@ -4,6 +4,7 @@
 #include "nodes/api/accounts/owned.h"
 #include "nodes/api/channels/channels.h"
 #include "nodes/api/limits.h"
+#include "nodes/api/payments/stopper.h"
 #include "nodes/common/stream_settings.h"
 #include "views/chat/record.h"
 #include "views/chat/room.h"
@@ -160,6 +161,8 @@ static void close_channel(struct api_request *req)
 }
 
 const struct owned_kind owned_by_channel[] = {
+    {"subscribers", "", NULL, plans_end_of_channel, plans_stop_of_channel,
+     "their subscriptions are their own data"},
     {"key", "accounts/stream_key_set", .erase = lock_channel, .exception = "it is secret"},
     {"broadcasts",
      "lifecycle/session_claim lifecycle/transcode_assign lifecycle/rendition_start "

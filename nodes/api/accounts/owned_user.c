@@ -9,6 +9,8 @@
 #include "nodes/api/channels/channels.h"
 #include "nodes/api/moderation/report_store.h"
 #include "nodes/api/notify/user.h"
+#include "nodes/api/payments/payments.h"
+#include "nodes/api/payments/stopper.h"
 #include "views/ledger/ledger.h"
 #include "views/recording/recording.h"
 
@@ -44,16 +46,18 @@ static json_t *follows_json(struct api_request *req)
 
 static int add_sub(void *data, const struct ledger_sub *s)
 {
+    const struct listing *l = data;
+    uint32_t tier = ledger_sub_at(l->req->views, s, api_now_ms(l->req)).tier;
     return json_array_append_new(
-        data, json_pack("{s:s, s:i, s:i, s:I, s:I}", "channel", s->channel, "tier", (int)s->tier,
-                        "months_total", (int)s->months_total, "started_ms",
-                        (json_int_t)s->started_ms, "expires_ms", (json_int_t)s->expires_ms));
+        l->list, json_pack("{s:s, s:i, s:i, s:I, s:I}", "channel", s->channel, "tier", (int)tier,
+                           "months_total", (int)s->months_total, "started_ms",
+                           (json_int_t)s->started_ms, "expires_ms", (json_int_t)s->expires_ms));
 }
 
 static json_t *subscriptions_json(struct api_request *req)
 {
-    json_t *list = json_array();
-    return checked(req, ledger_subs_by_user(req->views, req->user.name, add_sub, list), list);
+    struct listing l = {req, json_array()};
+    return checked(req, ledger_subs_by_user(req->views, req->user.name, add_sub, &l), l.list);
 }
 
 static int add_role(void *data, const char *channel)
@@ -188,8 +192,8 @@ static void delete_user(struct api_request *req)
 
 const struct owned_kind owned_by_user[] = {
     {"subscriptions", "ledger/grant ledger/payment ledger/plan", subscriptions_json,
-     .exception = "the ledger is permanent"},
-    {"payments", "ledger/tip ledger/refund ledger/partial_refund ledger/reversal",
+     plans_end_of_user, plans_stop_of_user, "they end, but the ledger is permanent"},
+    {"payments", "ledger/tip ledger/refund ledger/partial_refund ledger/reversal", payments_of_user,
      .exception = "the ledger is permanent"},
     {"clips", "lifecycle/clip_create lifecycle/clip_delete", clips_json, .erase = user_erase_clips},
     {"reports", "private/report", reports_of_user, .erase = reports_forget},

@@ -28,20 +28,20 @@ static bool may_announce(const struct node *node, const char *room, const char *
     return user[0] == '\0' || passes(node, room, user, GATE_NOTICE, user);
 }
 
-static const char *who_gave(const struct ledger_sub *s)
+static const char *who_paid(const Weir__LedgerRecord *m)
 {
-    return s->by[0] == '\0' ? "Somebody" : s->by;
+    const char *payer = ledger_shown_payer(m);
+    return payer[0] == '\0' ? "Somebody" : payer;
 }
 
-static void notice_text(const struct ledger_entry *e, char *out, size_t size)
+static void sub_text(const struct ledger_entry *e, const Weir__LedgerRecord *m, char *out,
+                     size_t size)
 {
     const struct ledger_sub *s = &e->after;
-    if (e->kind == LEDGER_REFUND || e->kind == LEDGER_PLAN) {
-        out[0] = '\0';
-    } else if (e->months == 0) {
+    if (e->months == 0) {
         (void)snprintf(out, size, "%s subscribes at tier %u now", s->user, e->tier);
-    } else if (s->gift && strcmp(s->by, s->user) != 0) {
-        (void)snprintf(out, size, "%s gifted a tier %u subscription to %s", who_gave(s), e->tier,
+    } else if (ledger_is_gift(m)) {
+        (void)snprintf(out, size, "%s gifted a tier %u subscription to %s", who_paid(m), e->tier,
                        s->user);
     } else if (s->months_total > e->months) {
         (void)snprintf(out, size, "%s subscribed at tier %u, %u months in all", s->user, e->tier,
@@ -52,60 +52,100 @@ static void notice_text(const struct ledger_entry *e, char *out, size_t size)
 }
 
 /* "vera tipped 5.00 EUR: thank you" */
-static int tip_text(const struct node *node, const struct ledger_entry *e, char *out, size_t size)
+static int tip_text(const struct node *node, const Weir__LedgerRecord *m, char *out, size_t size)
 {
-    Weir__LedgerRecord *m = NULL;
-    int rc = ledger_entry_record(node->views, e->partition, e->offset, &m);
-    if (rc != 0) {
-        return rc;
-    }
     const char *currency = m->currency[0] == '\0' ? LEDGER_CURRENCY : m->currency;
     int digits = payments_digits(currency);
-    int64_t minor = m->n_postings > 0 ? m->postings[0]->amount_minor : 0;
-    double amount = (double)minor;
+    double amount = (double)ledger_record_minor(m);
     for (int i = 0; i < digits; i++) {
         amount /= 10;
     }
     bool has_text = m->tip->text[0] != '\0' &&
-                    passes(node, e->after.channel, e->after.user, GATE_MESSAGE, m->tip->text);
-    int n = snprintf(out, size, "%s tipped %.*f %c%c%c%s%s", who_gave(&e->after), digits, amount,
+                    passes(node, m->channel, m->tip->user, GATE_MESSAGE, m->tip->text);
+    int n = snprintf(out, size, "%s tipped %.*f %c%c%c%s%s", who_paid(m), digits, amount,
                      currency[0] - 'a' + 'A', currency[1] - 'a' + 'A', currency[2] - 'a' + 'A',
                      has_text ? ": " : "", has_text ? m->tip->text : "");
-    weir__ledger_record__free_unpacked(m, NULL);
     return n < 0 || (size_t)n >= size ? WEIR_ETOOBIG : 0;
 }
 
-static int notice_pack(const struct node *node, struct ledger_entry *e, struct bytes *out)
+/* A notice with the memory of its fields. */
+struct notice {
+    Weir__ChatNotice m;
+    char text[CHAT_NOTICE_TEXT_MAX];
+    int64_t tier_until_ms[LEDGER_TIER_MAX];
+};
+
+static void describe_purchase(const struct ledger_entry *e, const Weir__LedgerRecord *booked,
+                              bool has_level_8, struct notice *n)
 {
-    char line[CHAT_NOTICE_TEXT_MAX], key[RECORD_KEY_MAX];
-    Weir__ChatNotice m = WEIR__CHAT_NOTICE__INIT;
-    char topic[] = "ledger", sub[] = NOTICE_KIND_SUB, sub_end[] = NOTICE_KIND_SUB_END;
-    char tip[] = CHAT_NOTICE_TIP;
-    int rc = 0;
+    sub_text(e, booked, n->text, sizeof(n->text));
+    n->m.kind = message_text(NOTICE_KIND_SUB);
+    if (ledger_is_gift(booked)) {
+        n->m.gift = e->months;
+        n->m.by = message_text(ledger_shown_payer(booked));
+    }
+    if (has_level_8) {
+        n->m.tier = e->tier; /* the badge follows tier_until_ms */
+    }
+    if (has_level_8 && e->kind == LEDGER_PAYMENT) {
+        n->m.count = booked->payment->count;
+        n->m.index = booked->payment->index;
+    }
+}
+
+/* The tiers are the present ones. If they are newer than the entry, another notice follows. */
+static int add_tiers(struct views *views, const struct ledger_entry *e, struct notice *n)
+{
+    struct ledger_sub sub;
+    int rc = ledger_sub_of(views, e->after.channel, e->after.user, &sub);
+    n->m.tier_until_ms = n->tier_until_ms;
+    n->m.n_tier_until_ms = LEDGER_TIER_MAX;
+    return rc == 0 ? ledger_sub_tiers(views, &sub, e->append_ms, n->tier_until_ms) : rc;
+}
+
+static bool is_hidden(const struct node *node, const char *room, const char *user,
+                      const Weir__ChatNotice *m)
+{
+    if (m->text[0] == '\0') {
+        return accounts_channel_state_of(node->views, room) == ACCOUNT_CLOSED;
+    }
+    return !may_announce(node, room, user) || !may_announce(node, room, m->by);
+}
+
+static int notice_pack(const struct node *node, const struct ledger_entry *e, struct bytes *out)
+{
+    char key[RECORD_KEY_MAX];
+    const char *room = e->after.channel;
+    bool has_level_8 = views_support(node->views, VIEW_CHAT, room, VIEW_RULES_8);
+    struct notice n = {.m = WEIR__CHAT_NOTICE__INIT};
+    Weir__LedgerRecord *booked = NULL;
+    int rc = ledger_entry_record(node->views, e->partition, e->offset, &booked);
+    if (rc != 0) {
+        return rc;
+    }
+    n.m.source_topic = message_text("ledger");
+    n.m.source_partition = e->partition;
+    n.m.source_offset = e->offset;
+    n.m.kind = message_text(NOTICE_KIND_SUB_END);
+    n.m.user = message_text(ledger_is_anonymous(e) ? room : e->after.user);
+    n.m.tier = e->after.tier;
+    n.m.months = e->after.months_total;
+    n.m.expires_ms = e->after.expires_ms;
+    n.m.text = n.text;
     if (e->kind == LEDGER_TIP) {
-        rc = tip_text(node, e, line, sizeof(line));
-    } else {
-        notice_text(e, line, sizeof(line));
+        n.m.kind = message_text(CHAT_NOTICE_TIP);
+        rc = tip_text(node, booked, n.text, sizeof(n.text));
+    } else if (e->kind == LEDGER_GRANT || e->kind == LEDGER_PAYMENT) {
+        describe_purchase(e, booked, has_level_8, &n);
     }
-    m.source_topic = topic;
-    m.source_partition = e->partition;
-    m.source_offset = e->offset;
-    m.kind = e->kind == LEDGER_TIP ? tip : line[0] == '\0' ? sub_end : sub;
-    m.user = ledger_is_anonymous(e) ? e->after.channel : e->after.user;
-    m.tier = e->after.tier;
-    m.months = e->after.months_total;
-    m.expires_ms = e->after.expires_ms;
-    m.text = line;
-    if (m.kind == sub && e->months > 0 && e->after.gift &&
-        strcmp(e->after.by, e->after.user) != 0) {
-        m.gift = e->months;
-        m.by = e->after.by;
+    if (rc == 0 && has_level_8 && e->after.tier > 0) {
+        rc = add_tiers(node->views, e, &n);
     }
-    m.hidden = line[0] != '\0' && !(may_announce(node, e->after.channel, e->after.user) &&
-                                    may_announce(node, e->after.channel, m.by));
+    n.m.hidden = is_hidden(node, room, e->after.user, &n.m);
     if (rc == 0) {
-        record_pack(VIEW_CHAT, e->after.channel, &m.base, out, key);
+        record_pack(VIEW_CHAT, room, &n.m.base, out, key);
     }
+    weir__ledger_record__free_unpacked(booked, NULL);
     return rc;
 }
 

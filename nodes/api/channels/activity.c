@@ -5,7 +5,7 @@
 
 const char *activity_kind_name(enum activity_kind kind)
 {
-    static const char *const names[] = {"follow", "sub", "start", "title", "ban"};
+    static const char *const names[] = {"follow", "sub", "start", "title", "ban", "gifts", "tip"};
     return names[kind];
 }
 
@@ -18,23 +18,25 @@ static bool is_before(const struct activity_event *a, const struct activity_even
     return a->kind != b->kind ? a->kind < b->kind : strcmp(a->user, b->user) < 0;
 }
 
-void activity_add(struct activity *a, enum activity_kind kind, int64_t at_ms, const char *user,
-                  const char *text)
+void activity_add_event(struct activity *a, const struct activity_event *e)
 {
-    struct activity_event e = {.kind = kind, .at_ms = at_ms};
-    if (at_ms < a->since_ms) {
-        return;
-    }
-    (void)snprintf(e.user, sizeof(e.user), "%s", user);
-    (void)snprintf(e.text, sizeof(e.text), "%s", text);
     unsigned i = 0;
-    while (i < a->n && !is_before(&e, &a->events[i])) {
+    while (i < a->n && !is_before(e, &a->events[i])) {
         i++;
     }
-    if (i == ACTIVITY_KEPT) {
+    if (e->at_ms < a->since_ms || i == ACTIVITY_KEPT) {
         return;
     }
     a->n += a->n < ACTIVITY_KEPT;
     memmove(&a->events[i + 1], &a->events[i], (a->n - i - 1) * sizeof(a->events[0]));
-    a->events[i] = e;
+    a->events[i] = *e;
+}
+
+void activity_add(struct activity *a, enum activity_kind kind, int64_t at_ms, const char *user,
+                  const char *text)
+{
+    struct activity_event e = {.kind = kind, .at_ms = at_ms};
+    (void)snprintf(e.user, sizeof(e.user), "%s", user);
+    (void)snprintf(e.text, sizeof(e.text), "%s", text);
+    activity_add_event(a, &e);
 }

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "nodes/api/payments/payments.h"
 #include "proto/accounts.pb-c.h"
 
 /* Newest records of each partition of `accounts` that are searched: about a megabyte. Log-ins are
@@ -32,13 +33,31 @@ static bool is_current(const struct search *s, const struct activity_event *e)
             since_ms == e->at_ms);
 }
 
+static json_t *purchase_json(const struct activity_event *e)
+{
+    const struct activity_purchase *p = &e->purchase;
+    switch (e->kind) {
+    case ACTIVITY_SUB:
+        return json_pack("{s:i, s:i, s:s*}", "tier", (int)p->tier, "months", (int)p->months, "by",
+                         p->is_gift ? p->by : NULL);
+    case ACTIVITY_GIFTS:
+        return json_pack("{s:i, s:i}", "tier", (int)p->tier, "count", (int)p->count);
+    case ACTIVITY_TIP:
+        return payments_amount_json(p->minor, p->currency);
+    default:
+        return json_object();
+    }
+}
+
 static json_t *event_json(const struct search *s, const struct activity_event *e)
 {
     struct account_user user;
     bool known = accounts_user(s->req->views, e->user, &user) == 0;
-    return json_pack("{s:s, s:s, s:s, s:s, s:I}", "kind", activity_kind_name(e->kind), "user",
-                     e->user, "display_name", known ? user.display_name : e->user, "text", e->text,
-                     "at_ms", (json_int_t)e->at_ms);
+    json_t *json = json_pack("{s:s, s:s, s:s, s:s, s:I}", "kind", activity_kind_name(e->kind),
+                             "user", e->user, "display_name", known ? user.display_name : e->user,
+                             "text", e->text, "at_ms", (json_int_t)e->at_ms);
+    (void)json_object_update_new(json, purchase_json(e));
+    return json;
 }
 
 static void reply(const struct search *s)

@@ -11,14 +11,14 @@
 /* Records of a room that are searched for bans: about 1 ms. A busy room has more in a day; the list
  * of bans has the rest. */
 #define CHAT_SEARCHED 200
-/* Entries of the ledger's partition, which other channels share. */
-#define LEDGER_SEARCHED 100
+/* The channel's entries of the ledger. A purchase for the room has up to 50. */
+#define LEDGER_SEARCHED 500
 
 struct walk {
     struct views *views;
     const struct account_channel *channel;
     struct activity *activity;
-    unsigned n;
+    unsigned n, n_entries;
 };
 
 static int add_ban(void *data, const struct chat_item *item)
@@ -49,23 +49,46 @@ static int add_start(void *data, const struct lifecycle_broadcast *b)
     return 0;
 }
 
-static int add_subs(struct walk *w)
+/* The text of a tip is left out: moderators delete it in the room. */
+static struct activity_event purchase_event(const struct ledger_entry *e,
+                                            const Weir__LedgerRecord *m)
 {
-    uint32_t partition = views_partition(w->views, VIEW_LEDGER, w->channel->name);
-    int64_t at = views_offset(w->views, VIEW_LEDGER, partition) - LEDGER_SEARCHED;
-    struct ledger_entry e;
-    int rc = 0;
-    for (; (rc = ledger_entry_from(w->views, partition, at, &e)) == 0; at = e.offset + 1) {
-        char text[64];
-        if ((e.kind != LEDGER_GRANT && e.kind != LEDGER_PAYMENT) ||
-            strcmp(e.after.channel, w->channel->name) != 0) {
-            continue;
-        }
-        (void)snprintf(text, sizeof(text), "tier %" PRIu32 ", %" PRIu32 " months in all", e.tier,
-                       e.after.months_total);
-        activity_add(w->activity, ACTIVITY_SUB, e.append_ms, e.after.user, text);
+    struct activity_event event = {.kind = ACTIVITY_SUB, .at_ms = e->append_ms};
+    struct activity_purchase *p = &event.purchase;
+    const char *user = ledger_shown_payer(m);
+    p->tier = e->tier;
+    p->months = e->after.months_total;
+    p->count = e->kind == LEDGER_PAYMENT ? m->payment->count : 0;
+    if (e->kind == LEDGER_TIP) {
+        event.kind = ACTIVITY_TIP;
+        p->minor = ledger_record_minor(m);
+        (void)snprintf(p->currency, sizeof(p->currency), "%s", m->currency);
+    } else if (p->count > 0) {
+        event.kind = ACTIVITY_GIFTS;
+    } else {
+        p->is_gift = ledger_is_gift(m);
+        (void)snprintf(p->by, sizeof(p->by), "%s", user);
+        (void)snprintf(event.text, sizeof(event.text),
+                       "tier %" PRIu32 ", %" PRIu32 " month%s in all", p->tier, p->months,
+                       p->months == 1 ? "" : "s");
+        user = e->after.user;
     }
-    return rc == WEIR_ENOTFOUND ? 0 : rc;
+    (void)snprintf(event.user, sizeof(event.user), "%s", user);
+    return event;
+}
+
+/* The first of the gifts to the room stands for their purchase. */
+static int add_purchase(void *data, const struct ledger_entry *e, const Weir__LedgerRecord *m)
+{
+    struct walk *w = data;
+    if (e->append_ms < w->activity->since_ms || w->n_entries++ == LEDGER_SEARCHED) {
+        return 1;
+    }
+    if (ledger_is_refundable(e->kind) && (e->kind != LEDGER_PAYMENT || m->payment->index == 0)) {
+        const struct activity_event event = purchase_event(e, m);
+        activity_add_event(w->activity, &event);
+    }
+    return 0;
 }
 
 int activity_from_views(struct views *views, const struct account_channel *channel,
@@ -74,5 +97,6 @@ int activity_from_views(struct views *views, const struct account_channel *chann
     struct walk w = {.views = views, .channel = channel, .activity = a};
     int rc = chat_before(views, channel->name, INT64_MAX, CHAT_SEARCHED, add_ban, &w);
     rc = rc < 0 ? rc : lifecycle_broadcasts(views, channel->name, add_start, &w);
-    return rc < 0 ? rc : add_subs(&w);
+    rc = rc < 0 ? rc : ledger_entries_newest(views, channel->name, add_purchase, &w);
+    return rc < 0 ? rc : 0;
 }

@@ -112,6 +112,6 @@ const struct endpoint api_health[] = {
     API_ROW("GET", "/api/channels/NAME/viewers", API_EDITOR, get_viewers, "broadcast?",
             "people watching over the time of a broadcast"),
     API_ROW("GET", "/api/channels/NAME/activity", API_MODERATOR, activity_get, "",
-            "the newest events of the last day"),
+            "the newest events of the last day; a purchase is one `sub`, `gifts` or `tip`"),
     {0},
 };

@@ -30,6 +30,10 @@ static uint32_t level_of(const ProtobufCMessage *body)
         type == &weir__subscription_refund__descriptor) {
         return VIEW_RULES_1;
     }
+    if (type == &weir__partial_refund__descriptor &&
+        ((const Weir__PartialRefund *)(const void *)body)->failed) {
+        return VIEW_RULES_8;
+    }
     if (type == &weir__partial_refund__descriptor || type == &weir__reversal__descriptor) {
         return VIEW_RULES_5;
     }
@@ -52,14 +56,19 @@ void payments_submit(struct api_request *req, const char *channel, const char *k
     api_submit(req, "payment", VIEW_LEDGER, channel, &r.base, accepted);
 }
 
-/* Who gets what; what is free has no postings. */
-static void share_out(const struct payments *all, const char *channel, int64_t minor,
-                      struct postings *p)
+/* Who gets what; what is free has no postings. Tax is not shared. */
+static void share_out(const struct payments *all, const struct payment *paid, struct postings *p)
 {
-    int64_t share = minor * all->config->payments_share / 100;
-    postings_add(p, "provider", all->provider->name, minor);
-    postings_add(p, "channel", channel, -share);
-    postings_add(p, "platform", "", share - minor);
+    static const struct accounts {
+        const char *provider, *channel, *tax, *platform;
+    } real = {"provider", "channel", "tax", "platform"},
+      trial = {"test:provider", "test:channel", "test:tax", "test:platform"};
+    const struct accounts *accounts = paid->is_trial ? &trial : &real;
+    int64_t share = paid->minor * all->config->payments_share / 100;
+    postings_add(p, accounts->provider, all->provider->name, paid->minor + paid->tax_minor);
+    postings_add(p, accounts->channel, paid->channel, -share);
+    postings_add(p, accounts->tax, "", -paid->tax_minor);
+    postings_add(p, accounts->platform, "", share - paid->minor);
 }
 
 void payments_book(struct api_request *req, const struct payment *p)
@@ -74,18 +83,26 @@ void payments_book(struct api_request *req, const struct payment *p)
     m.plan = message_text(p->plan);
     m.until_ms = p->until_ms;
     m.version = p->version;
-    share_out(req->api->payments, p->channel, p->minor, &postings);
+    if (views_support(req->views, VIEW_LEDGER, p->channel, VIEW_RULES_8)) {
+        m.count = p->count;
+        m.index = p->index;
+    }
+    share_out(req->api->payments, p, &postings);
     payments_submit(req, p->channel, p->key, &m.base, &postings, REPEATED);
 }
 
 void payments_tip(struct api_request *req, const struct payment_order *o)
 {
     struct postings postings = {.currency = o->currency};
+    const struct payment paid = {.channel = o->channel,
+                                 .minor = o->minor,
+                                 .tax_minor = o->tax_minor,
+                                 .is_trial = o->is_trial};
     Weir__Tip m = WEIR__TIP__INIT;
     m.user = message_text(o->user);
     m.text = message_text(o->text);
     m.anonymous = o->anonymous;
-    share_out(req->api->payments, o->channel, o->minor, &postings);
+    share_out(req->api->payments, &paid, &postings);
     payments_submit(req, o->channel, o->key, &m.base, &postings, REPEATED);
 }
 
@@ -103,6 +120,7 @@ static const ProtobufCMessage *refund_body(union record_body *body, const char *
             (void *)record_body_init(body, VIEW_LEDGER, WEIR__LEDGER_RECORD__BODY_PARTIAL_REFUND);
         m->of = message_text(of);
         m->total_minor = r->total_minor;
+        m->failed = r->failed;
     } else {
         Weir__SubscriptionRefund *m =
             (void *)record_body_init(body, VIEW_LEDGER, WEIR__LEDGER_RECORD__BODY_REFUND);
@@ -130,14 +148,15 @@ int payments_refund(struct api_request *req, const char *channel, const char *of
         return rc;
     }
     int64_t whole = ledger_record_minor(booked);
-    bool is_part = r->total_minor > 0 && r->total_minor < whole;
+    bool is_part = r->failed || (r->total_minor > 0 && r->total_minor < whole);
     struct postings postings = {.currency = booked->currency};
     union record_body body;
     ledger_refund_amounts(booked, returned, is_part ? r->total_minor : whole, amounts);
     for (size_t i = 0; i < booked->n_postings; i++) {
         postings_add(&postings, booked->postings[i]->account, "", amounts[i]);
     }
-    if (is_part && r->total_minor <= returned) {
+    bool is_booked = r->failed ? r->total_minor >= returned : r->total_minor <= returned;
+    if (is_part && is_booked) {
         rc = WEIR_EEXISTS;
     } else {
         payments_submit(req, channel, key, refund_body(&body, of, r, is_part), &postings, accepted);

@@ -25,6 +25,12 @@ static json_t *sub_json(const struct ledger_sub *s)
                      (json_int_t)s->expires_ms);
 }
 
+static json_t *present_sub_json(const struct api_list *l, const struct ledger_sub *stored)
+{
+    const struct ledger_sub present = ledger_sub_at(l->views, stored, api_now_ms(l->req));
+    return sub_json(&present);
+}
+
 const char *ledger_kind_name(enum ledger_kind kind)
 {
     static const char *const names[LEDGER_KINDS] = {
@@ -139,7 +145,7 @@ static void post_refund(struct api_request *req)
 
 static int list_sub_by_user(void *data, const struct ledger_sub *sub)
 {
-    return api_list_add(data, sub_json(sub), sub->user);
+    return api_list_add(data, present_sub_json(data, sub), sub->user);
 }
 
 static int channel_subs_step(struct api_list *l)
@@ -149,7 +155,7 @@ static int channel_subs_step(struct api_list *l)
 
 static int list_sub_by_channel(void *data, const struct ledger_sub *sub)
 {
-    return api_list_add(data, sub_json(sub), sub->channel);
+    return api_list_add(data, present_sub_json(data, sub), sub->channel);
 }
 
 static int user_subs_step(struct api_list *l)
@@ -165,7 +171,7 @@ static int list_any_sub(void *data, const struct ledger_sub *sub)
     char cursor[API_CURSOR_MAX];
     (void)snprintf(cursor, sizeof(cursor), "%s/%s", sub->channel, sub->user);
     memcpy(l->user, sub->user, sizeof(l->user));
-    return api_list_add(l, sub_json(sub), cursor);
+    return api_list_add(l, present_sub_json(l, sub), cursor);
 }
 
 static int next_channel(void *data, const struct account_channel *channel)

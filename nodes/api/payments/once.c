@@ -9,7 +9,8 @@
 #include "views/accounts/accounts.h"
 #include "views/chat/chat.h"
 
-#define SEARCHED 1000 /* newest events of the room */
+#define SEARCHED    1000 /* newest events of the room */
+#define WRITERS_MAX 200  /* the newest of their authors */
 
 /* --- Orders as text --- */
 
@@ -49,96 +50,100 @@ bool order_take(const json_t *json, struct payment_order *o)
 
 /* --- Gifts to the room --- */
 
-struct gifts {
-    struct api_request *req;
-    struct payment_order order;
-    char people[PAYMENTS_GIFTS_MAX][NAME_LEN_MAX + 1];
-    uint32_t n;
+struct room {
+    const struct node *node;
+    const char *channel, *giver;
     char owner[NAME_LEN_MAX + 1]; /* gets none */
-    bool subscribers;             /* the second choice */
+    char writers[WRITERS_MAX][NAME_LEN_MAX + 1];
+    uint32_t n_writers;
+    const char *chosen[PAYMENTS_GIFTS_MAX];
+    uint32_t n_chosen;
 };
 
-static bool is_chosen(const struct gifts *g, const char *user)
+static int add_writer(void *data, const struct chat_item *item)
 {
-    for (uint32_t i = 0; i < g->n; i++) {
-        if (strcmp(g->people[i], user) == 0) {
-            return true;
-        }
-    }
-    return strcmp(g->order.user, user) == 0 || strcmp(g->owner, user) == 0;
-}
-
-static int choose(void *data, const struct chat_item *item)
-{
-    struct gifts *g = data;
+    struct room *r = data;
     const Weir__ChatRecord *m = item->record;
-    struct ledger_sub sub;
-    if (g->n == g->order.count) {
-        return 1;
-    }
-    if (m->body_case != WEIR__CHAT_RECORD__BODY_MESSAGE || item->deleted_by != NULL ||
-        is_chosen(g, m->message->user)) {
+    if (m->body_case != WEIR__CHAT_RECORD__BODY_MESSAGE || item->deleted_by != NULL) {
         return 0;
     }
-    struct api *api = g->req->api;
-    bool runs = ledger_sub_of(api->node->views, g->order.channel, m->message->user, &sub) == 0 &&
-                sub.expires_ms > env_wall_ms(api->node->env);
-    if (runs == g->subscribers) {
-        (void)snprintf(g->people[g->n++], sizeof(g->people[0]), "%s", m->message->user);
+    const char *user = m->message->user;
+    bool is_known = strcmp(user, r->giver) == 0 || strcmp(user, r->owner) == 0;
+    for (uint32_t i = 0; i < r->n_writers && !is_known; i++) {
+        is_known = strcmp(r->writers[i], user) == 0;
     }
-    return 0;
+    if (!is_known) {
+        (void)snprintf(r->writers[r->n_writers++], sizeof(r->writers[0]), "%s", user);
+    }
+    return r->n_writers == WRITERS_MAX;
 }
 
-/* Those who wrote last and have no subscription; then those who have one, and get a month more.
- * Months that are left are the giver's. */
-static void choose_people(struct gifts *g)
+static bool subscribes(const struct room *r, const char *user)
 {
-    struct views *views = g->req->api->node->views;
+    struct ledger_sub sub;
+    return ledger_sub_of(r->node->views, r->channel, user, &sub) == 0 &&
+           sub.expires_ms > env_wall_ms(r->node->env);
+}
+
+static bool can_receive(const struct room *r, const char *user)
+{
+    const struct gate_request request = {r->node->env, r->node->views, r->channel, user};
+    struct gate_answer answer;
+    return gate_check(&request, GATE_PURCHASE, "", &answer) == 0 && answer.verdict == VERDICT_OK;
+}
+
+static void choose_among(struct room *r, bool subscribers, uint32_t wanted)
+{
+    for (uint32_t i = 0; i < r->n_writers && r->n_chosen < wanted; i++) {
+        if (subscribes(r, r->writers[i]) == subscribers && can_receive(r, r->writers[i])) {
+            r->chosen[r->n_chosen++] = r->writers[i];
+        }
+    }
+}
+
+/* Those who wrote last and have no subscription; then those who have one, and get a month more. */
+static void choose_people(struct room *r, uint32_t wanted)
+{
     struct account_channel channel;
-    if (accounts_channel(views, g->order.channel, &channel) == 0) {
-        memcpy(g->owner, channel.owner, sizeof(g->owner));
+    if (accounts_channel(r->node->views, r->channel, &channel) == 0) {
+        memcpy(r->owner, channel.owner, sizeof(r->owner));
     }
-    for (unsigned turn = 0; turn < 2; turn++) {
-        g->subscribers = turn == 1;
-        (void)chat_before(views, g->order.channel, INT64_MAX, SEARCHED, choose, g);
-    }
-    while (g->n < g->order.count) {
-        memcpy(g->people[g->n++], g->order.user, sizeof(g->people[0]));
-    }
+    (void)chat_before(r->node->views, r->channel, INT64_MAX, SEARCHED, add_writer, r);
+    choose_among(r, false, wanted);
+    choose_among(r, true, wanted);
 }
 
-static int count_writer(void *data, const struct chat_item *item)
+uint32_t payments_room(const struct node *node, const char *channel, const char *user)
 {
-    struct gifts *g = data;
-    const Weir__ChatRecord *m = item->record;
-    if (m->body_case == WEIR__CHAT_RECORD__BODY_MESSAGE && !is_chosen(g, m->message->user)) {
-        (void)snprintf(g->people[g->n++], sizeof(g->people[0]), "%s", m->message->user);
-    }
-    return g->n == PAYMENTS_GIFTS_MAX;
-}
-
-uint32_t payments_room(struct views *views, const char *channel, const char *user)
-{
-    struct account_channel ch;
-    struct gifts g = {0};
-    (void)snprintf(g.order.user, sizeof(g.order.user), "%s", user);
-    if (accounts_channel(views, channel, &ch) == 0) {
-        memcpy(g.owner, ch.owner, sizeof(g.owner));
-    }
-    (void)chat_before(views, channel, INT64_MAX, SEARCHED, count_writer, &g);
-    return g.n;
+    struct room room = {.node = node, .channel = channel, .giver = user};
+    choose_people(&room, PAYMENTS_GIFTS_MAX);
+    return room.n_chosen;
 }
 
 /* --- Records --- */
 
-static void gift_key(const char *key, uint32_t index, char ret_key[LEDGER_KEY_MAX + 1])
+static bool is_for_room(const struct payment_order *o)
 {
-    (void)snprintf(ret_key, LEDGER_KEY_MAX + 1, "%.*s#%u", LEDGER_KEY_MAX - 8, key, index % 1000);
+    return o->kind == PAYMENT_GIFT && o->to[0] == '\0';
+}
+
+void order_entry_key(const struct payment_order *o, const char *key, uint32_t index,
+                     char ret_key[LEDGER_KEY_MAX + 1])
+{
+    if (is_for_room(o)) {
+        (void)snprintf(ret_key, LEDGER_KEY_MAX + 1, "%.*s#%u", LEDGER_KEY_MAX - 8, key,
+                       index % 1000);
+    } else {
+        (void)snprintf(ret_key, LEDGER_KEY_MAX + 1, "%s", key);
+    }
 }
 
 static void book_gift(struct api_request *req, const struct payment_order *o, const char *user,
-                      const char *key)
+                      uint32_t index)
 {
+    char key[LEDGER_KEY_MAX + 1];
+    uint32_t odd_tax = index < o->tax_minor % o->count ? 1 : 0;
+    order_entry_key(o, o->key, index, key);
     const struct payment p = {.channel = o->channel,
                               .user = user,
                               .by = o->user,
@@ -148,59 +153,27 @@ static void book_gift(struct api_request *req, const struct payment_order *o, co
                               .currency = o->currency,
                               .tier = o->tier,
                               .months = 1,
-                              .minor = o->minor};
+                              .count = is_for_room(o) ? o->count : 0,
+                              .index = index,
+                              .minor = o->minor,
+                              .tax_minor = o->tax_minor / o->count + odd_tax,
+                              .is_trial = o->is_trial};
     payments_book(req, &p);
 }
 
+/* Months that nobody can get since the order are the giver's. */
 void payments_once(struct api_request *req, const struct payment_order *o)
 {
-    struct gifts gifts = {.req = req, .order = *o};
-    char key[LEDGER_KEY_MAX + 1];
     if (o->kind == PAYMENT_TIP) {
         payments_tip(req, o);
-    } else if (o->to[0] != '\0') {
-        book_gift(req, o, o->to, o->key);
-    } else {
-        choose_people(&gifts);
+    } else if (is_for_room(o)) {
+        struct room room = {.node = req->node, .channel = o->channel, .giver = o->user};
+        choose_people(&room, o->count);
         for (uint32_t i = 0; i < o->count; i++) {
-            gift_key(o->key, i, key);
-            book_gift(req, o, gifts.people[i], key);
+            book_gift(req, o, i < room.n_chosen ? room.chosen[i] : o->user, i);
         }
-    }
-}
-
-static int refund_one(struct api_request *req, const char *channel, const char *of, const char *key,
-                      const struct refund *refund)
-{
-    int rc = payments_refund(req, channel, of, key, refund, ACCEPT(DUPLICATE) | ACCEPT(EXISTS));
-    return rc == WEIR_EEXISTS ? 0 : rc;
-}
-
-/* A part of the money takes back the first gifts. */
-static void refund_gifts(struct api_request *req, const struct payment_order *o, const char *key,
-                         const struct refund *refund)
-{
-    char own_key[LEDGER_KEY_MAX + 1], of[LEDGER_KEY_MAX + 1];
-    struct refund rest = *refund;
-    for (uint32_t i = 0; i < o->count && (refund->total_minor == 0 || rest.total_minor > 0); i++) {
-        gift_key(key, i, own_key);
-        gift_key(o->key, i, of);
-        int rc = refund_one(req, o->channel, of, own_key, &rest);
-        bool refunded_before =
-            rc == WEIR_ENOTFOUND && refund->reverses && i + 1 < o->count; /* the chargeback */
-        if (!refunded_before && !api_check(req, rc, "gifts")) {
-            return;
-        }
-        rest.total_minor -= refund->total_minor > 0 ? o->minor : 0;
-    }
-}
-
-void payments_once_refund(struct api_request *req, const struct payment_order *o, const char *key,
-                          const struct refund *refund)
-{
-    if (o->kind == PAYMENT_GIFT && o->to[0] == '\0') {
-        refund_gifts(req, o, key, refund);
     } else {
-        (void)api_check(req, refund_one(req, o->channel, o->key, key, refund), "payment to refund");
+        bool is_deleted = accounts_user_state(req->views, o->to) == ACCOUNT_CLOSED;
+        book_gift(req, o, is_deleted ? o->user : o->to, 0);
     }
 }

@@ -16,10 +16,10 @@ static const struct payment_provider *provider_of(struct api_request *req)
     return req->api->payments->provider;
 }
 
-static bool is_of_provider(const struct api *api, const struct ledger_plan *plan)
+/* A plan of a trial with another provider or key: nothing renews it. */
+static bool is_left_from_trial(const struct payments *p, const struct ledger_plan *plan)
 {
-    size_t n = strlen(api->payments->provider->name);
-    return strncmp(plan->id, api->payments->provider->name, n) == 0 && plan->id[n] == ':';
+    return payments_is_trial(plan->id) && (p == NULL || payments_plan_name(p, plan->id) == NULL);
 }
 
 /* --- Buying --- */
@@ -57,7 +57,8 @@ static bool is_subscribed(struct api_request *req)
 {
     struct ledger_plan plan;
     return ledger_plan_of(req->views, req->name, req->who.user, &plan) == 0 &&
-           is_of_provider(req->api, &plan) && ledger_plan_runs(&plan, api_now_ms(req));
+           payments_plan_name(req->api->payments, plan.id) != NULL &&
+           ledger_plan_runs(&plan, api_now_ms(req));
 }
 
 /* False: it was answered. */
@@ -80,7 +81,7 @@ static void post_subscribe(struct api_request *req)
     }
     const char *to = api_text(req, "to", "");
     uint32_t room = api_number(req, "count", 0);
-    uint32_t people = room > 0 ? payments_room(req->views, o.channel, o.user) : 0;
+    uint32_t people = room > 0 ? payments_room(req->node, o.channel, o.user) : 0;
     api_name_parse(to, o.to);
     o.tier = api_number(req, "tier", 1);
     o.minor = payments_price(req->api->payments, o.tier, o.currency);
@@ -93,7 +94,7 @@ static void post_subscribe(struct api_request *req)
     } else if (to[0] != '\0' && accounts_user(req->views, o.to, &req->user) != 0) {
         api_error(req, 404, "to", "There is no user with this name.");
     } else if (room > people) {
-        api_error(req, 409, "room", "Only %u people have written here lately.", people);
+        api_error(req, 409, "room", "Only %u people here can get a gift now.", people);
     } else if (o.kind == PAYMENT_SUB && is_subscribed(req)) {
         api_error(req, 409, "subscribed",
                   "You subscribe to this channel. Change the tier in your account.");
@@ -114,6 +115,8 @@ static void post_tip(struct api_request *req)
     if (o.minor < TIP_MIN || o.minor > PAYMENTS_MINOR_MAX) {
         api_error(req, 400, "amount", "Choose an amount from %s.",
                   payments_digits(o.currency) == 0 ? "100 to 100,000,000" : "1 to 1,000,000");
+    } else if (o.minor % payments_step(o.currency) != 0) {
+        api_error(req, 400, "amount", "Choose a whole amount.");
     } else if (strlen(text) > LEDGER_TIP_TEXT_MAX) {
         api_error(req, 400, "too_big", "The text is too long.");
     }
@@ -131,6 +134,7 @@ struct own_subs {
     struct views *views;
     json_t *list;
     const struct payments *payments; /* may be NULL */
+    int64_t now_ms;
 };
 
 /* A plan keeps its price until its tier is changed. NULL: it is unknown. */
@@ -141,55 +145,64 @@ static json_t *price_json(const struct payments *p, const struct ledger_plan *pl
     if (plan->tier != plan->paid_tier) {
         minor = p == NULL || plan->paid_tier == 0 ? 0 : payments_price(p, plan->tier, currency);
     }
-    if (minor == 0) {
-        return NULL;
-    }
-    return json_pack("{s:I, s:s, s:i}", "minor", (json_int_t)minor, "currency", currency, "digits",
-                     payments_digits(currency));
+    return minor != 0 ? payments_amount_json(minor, currency) : NULL;
 }
 
-static int add_sub(void *data, const struct ledger_sub *s)
+/* In the order of their use. */
+static json_t *tiers_json(const struct own_subs *own, const struct ledger_sub *s)
+{
+    int64_t until_ms[LEDGER_TIER_MAX];
+    json_t *list = json_array();
+    (void)ledger_sub_tiers(own->views, s, own->now_ms, until_ms);
+    for (int tier = LEDGER_TIER_MAX; tier >= 1; tier--) {
+        if (until_ms[tier - 1] != 0) {
+            (void)json_array_append_new(list, json_pack("{s:i, s:I}", "tier", tier, "until_ms",
+                                                        (json_int_t)until_ms[tier - 1]));
+        }
+    }
+    return list;
+}
+
+static int add_sub(void *data, const struct ledger_sub *stored)
 {
     const struct own_subs *own = data;
+    const struct ledger_sub s = ledger_sub_at(own->views, stored, own->now_ms);
     struct ledger_plan plan = {0};
-    int rc = ledger_plan_of(own->views, s->channel, s->user, &plan);
-    bool renews = rc == 0 && plan.ended_ms == 0 && plan.renews;
-    bool is_plan = rc == 0 && plan.ended_ms == 0;
+    int rc = ledger_plan_of(own->views, s.channel, s.user, &plan);
+    bool is_plan = rc == 0 && plan.ended_ms == 0 && !is_left_from_trial(own->payments, &plan);
     return json_array_append_new(
         own->list,
-        json_pack("{s:s, s:i, s:s, s:i, s:I, s:I, s:I, s:b, s:b, s:b, s:o*}", "channel", s->channel,
-                  "tier", (int)s->tier, "by", s->by, "months_total", (int)s->months_total,
-                  "started_ms", (json_int_t)s->started_ms, "expires_ms", (json_int_t)s->expires_ms,
-                  "paid_until_ms", (json_int_t)plan.until_ms, "plan", is_plan, "renews", renews,
-                  "card", own->payments != NULL && own->payments->provider->manage != NULL, "price",
-                  price_json(own->payments, &plan)));
+        json_pack("{s:s, s:i, s:s, s:i, s:I, s:I, s:I, s:b, s:i, s:b, s:b, s:o*, s:o}", "channel",
+                  s.channel, "tier", (int)s.tier, "by", s.by, "months_total", (int)s.months_total,
+                  "started_ms", (json_int_t)s.started_ms, "expires_ms", (json_int_t)s.expires_ms,
+                  "paid_until_ms", (json_int_t)plan.until_ms, "plan", is_plan, "plan_tier",
+                  (int)plan.tier, "renews", is_plan && plan.renews, "card",
+                  own->payments != NULL && own->payments->provider->manage != NULL, "price",
+                  price_json(own->payments, &plan), "tiers", tiers_json(own, stored)));
 }
 
 static void get_subs(struct api_request *req)
 {
-    struct own_subs own = {req->views, json_array(), req->api->payments};
+    struct own_subs own = {req->views, json_array(), req->api->payments, api_now_ms(req)};
     (void)api_check(req, ledger_subs_by_user(own.views, req->who.user, add_sub, &own),
                     "subscriptions");
     api_reply_with(req, 200, json_pack("{s:o}", "subscriptions", own.list), "");
 }
 
 /* The user's plan in the channel, as the request's state. NULL: it was answered. */
-static struct ledger_plan *find_plan(struct api_request *req)
+static struct ledger_plan *find_plan(struct api_request *req, bool to_stop)
 {
     struct ledger_plan *plan = provider_of(req) != NULL ? api_state(req, sizeof(*plan)) : NULL;
     if (plan == NULL) {
         return NULL;
     }
     int rc = ledger_plan_of(req->views, req->name, req->who.user, plan);
-    if (rc == 0 && (plan->ended_ms != 0 || !is_of_provider(req->api, plan))) {
+    bool is_reached = rc == 0 && (payments_plan_name(req->api->payments, plan->id) != NULL ||
+                                  (to_stop && payments_is_trial(plan->id)));
+    if (rc == 0 && (plan->ended_ms != 0 || !is_reached)) {
         rc = WEIR_ENOTFOUND;
     }
     return api_check(req, rc, "subscription that renews itself") ? plan : NULL;
-}
-
-static const char *name_at_provider(const struct ledger_plan *plan)
-{
-    return strchr(plan->id, ':') + 1;
 }
 
 /* The provider reports the change, too; the page need not wait for that. */
@@ -220,31 +233,62 @@ static void put_sub(struct api_request *req)
         api_error(req, 400, "malformed", "expected `renews`, or a tier of 1 to %d",
                   LEDGER_TIER_MAX);
     }
-    struct ledger_plan *plan = find_plan(req);
-    if (plan == NULL) {
+    bool stops = tier == 0 && !renews;
+    struct ledger_plan *plan = find_plan(req, stops);
+    if (plan == NULL || (!stops && !api_gate(req, GATE_PURCHASE, ""))) {
         return;
     }
-    if ((tier != 0 || renews) && !api_gate(req, GATE_PURCHASE, "")) {
-        return;
-    }
+    const struct payment_provider *provider = req->api->payments->provider;
+    const char *name = payments_plan_name(req->api->payments, plan->id);
     API_STEPS(req, book_change);
     if (tier != 0) {
         plan->tier = tier;
-        req->api->payments->provider->change(req, name_at_provider(plan));
     } else {
         plan->renews = renews;
-        req->api->payments->provider->renew(req, name_at_provider(plan), renews);
+    }
+    if (tier != 0 && provider->change != NULL) {
+        provider->change(req);
+    } else if (tier == 0 && name != NULL) {
+        provider->renew(req, name, renews);
     }
 }
 
 static void post_manage(struct api_request *req)
 {
-    const struct ledger_plan *plan = find_plan(req);
+    const struct ledger_plan *plan = find_plan(req, false);
     if (plan != NULL && req->api->payments->provider->manage == NULL) {
         api_error(req, 503, "provider", "the payment provider has no such page");
     } else if (plan != NULL) {
-        req->api->payments->provider->manage(req, name_at_provider(plan));
+        req->api->payments->provider->manage(req);
     }
+}
+
+/* --- The export --- */
+
+static int add_payment(void *list, const struct ledger_entry *e, const Weir__LedgerRecord *m)
+{
+    json_t *json = payments_amount_json(ledger_record_minor(m), m->currency);
+    (void)json_object_update_new(json, json_pack("{s:s, s:s, s:I}", "channel", m->channel, "kind",
+                                                 ledger_kind_name(e->kind), "time_ms",
+                                                 (json_int_t)e->append_ms));
+    if (e->kind == LEDGER_TIP) {
+        (void)json_object_update_new(
+            json, json_pack("{s:s, s:b}", "text", m->tip->text, "anonymous", m->tip->anonymous));
+    } else {
+        (void)json_object_update_new(json,
+                                     json_pack("{s:s, s:i, s:i, s:b}", "to", e->after.user, "tier",
+                                               (int)e->tier, "months", (int)e->months, "anonymous",
+                                               e->kind == LEDGER_PAYMENT && m->payment->anonymous));
+    }
+    return json_array_append_new(list, json) == 0 ? 0 : WEIR_ENOMEM;
+}
+
+json_t *payments_of_user(struct api_request *req)
+{
+    json_t *list = json_array();
+    (void)api_check(req, ledger_entries_paid_by(req->views, req->user.name, add_payment, list),
+                    "export");
+    return list;
 }
 
 const struct endpoint api_payments[] = {

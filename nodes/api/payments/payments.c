@@ -94,6 +94,11 @@ static int configure(struct payments *p, struct error *err)
         rc = read_secret("payments.key", c->payments_key, p->key, err);
         rc = rc == 0 ? read_secret("payments.signing", c->payments_signing, p->signing, err) : rc;
     }
+    if (strstr(p->key, "k_live_") != NULL) { /* sk_ or rk_ */
+        p->mode = PAYMENTS_LIVE;
+    } else if (strstr(p->key, "k_test_") != NULL) {
+        p->mode = PAYMENTS_TRIAL;
+    }
     return rc;
 }
 
@@ -107,6 +112,10 @@ int payments_new(const struct config *config, struct payments **ret_payments, st
     if (p == NULL) {
         return error_set(err, WEIR_ENOMEM, "payments");
     }
+    struct seal seal;
+    seal_init(&seal, config);
+    seal_hash(&seal, "payments", "site", p->site);
+    sodium_memzero(&seal, sizeof(seal));
     p->config = config;
     int rc = configure(p, err);
     if (rc != 0) {
@@ -125,6 +134,35 @@ void payments_free(struct payments *p)
     }
 }
 
+/* --- Plans --- */
+
+static bool begins_with(const char *text, const char *prefix)
+{
+    return strncmp(text, prefix, strlen(prefix)) == 0;
+}
+
+bool payments_is_trial(const char *plan)
+{
+    return begins_with(plan, PAYMENTS_TRIAL_PLAN) || begins_with(plan, "test:");
+}
+
+const char *payments_plan_name(const struct payments *p, const char *plan)
+{
+    size_t n = strlen(p->provider->name);
+    if (begins_with(plan, PAYMENTS_TRIAL_PLAN)) {
+        bool is_reached = p->provider == &payments_stripe && p->mode != PAYMENTS_LIVE;
+        return is_reached ? plan + strlen(PAYMENTS_TRIAL_PLAN) : NULL;
+    }
+    return begins_with(plan, p->provider->name) && plan[n] == ':' ? plan + n + 1 : NULL;
+}
+
+struct transfer *payments_transfer(struct api_request *req)
+{
+    return api_transfer(req, req->api->payment_provider, "%s", req->node->config->payments_url);
+}
+
+/* --- Keys and amounts --- */
+
 void payments_key(struct api *api, const char *prefix, char ret_key[LEDGER_KEY_MAX + 1])
 {
     uint8_t random[16];
@@ -136,9 +174,24 @@ void payments_key(struct api *api, const char *prefix, char ret_key[LEDGER_KEY_M
 
 int payments_digits(const char *currency)
 {
-    static const char none[] = "bif clp djf gnf jpy kmf krw mga pyg rwf ugx vnd vuv xaf xof xpf";
+    static const char none[] = "bif clp djf gnf jpy kmf krw mga pyg rwf vnd vuv xaf xof xpf";
     static const char three[] = "bhd jod kwd omr tnd";
-    return strstr(none, currency) != NULL ? 0 : strstr(three, currency) != NULL ? 3 : 2;
+    if (strstr(none, currency) != NULL) {
+        return 0;
+    }
+    return strstr(three, currency) != NULL ? 3 : 2;
+}
+
+uint32_t payments_step(const char *currency)
+{
+    return strcmp(currency, "isk") == 0 || strcmp(currency, "ugx") == 0 ? 100 : 1;
+}
+
+json_t *payments_amount_json(int64_t minor, const char *currency)
+{
+    currency = currency[0] == '\0' ? LEDGER_CURRENCY : currency;
+    return json_pack("{s:I, s:s, s:i}", "minor", (json_int_t)minor, "currency", currency, "digits",
+                     payments_digits(currency));
 }
 
 json_t *payments_json(const struct payments *p)

@@ -18,6 +18,14 @@ struct payments_price {
     uint32_t minor[LEDGER_TIER_MAX];
 };
 
+/* What the provider's key is for. */
+enum payments_mode {
+    PAYMENTS_UNSTATED,
+    PAYMENTS_LIVE,
+    PAYMENTS_TRIAL, /* no money moves */
+};
+#define PAYMENTS_TRIAL_PLAN "stripe-test:" /* begins the plans of Stripe's test mode */
+
 struct payment_provider;
 struct payments {
     const struct payment_provider *provider;
@@ -25,6 +33,8 @@ struct payments {
     struct payments_price prices[PAYMENTS_CURRENCIES_MAX];
     unsigned n_prices;
     char key[PAYMENTS_SECRET_MAX], signing[PAYMENTS_SECRET_MAX];
+    enum payments_mode mode;
+    char site[SEAL_HASH_SIZE]; /* marks purchases, because sites can share a provider's account */
 };
 /* *ret_payments is NULL without payments.provider. WEIR_ECONFIG. */
 int payments_new(const struct config *config, struct payments **ret_payments, struct error *err);
@@ -34,6 +44,10 @@ json_t *payments_json(const struct payments *payments);
 
 /* The price of a tier; 0: it is not sold. */
 uint32_t payments_price(const struct payments *payments, uint32_t tier, const char *currency);
+/* The provider's own name of a plan of the ledger. NULL: this provider and key can't reach it. */
+const char *payments_plan_name(const struct payments *payments, const char *plan);
+/* True for a plan that charges no money. */
+bool payments_is_trial(const char *plan);
 
 /* --- Providers --- */
 
@@ -51,14 +65,22 @@ struct payment_order {
     char currency[4];
     char text[LEDGER_TIP_TEXT_MAX + 1]; /* of a tip */
     uint32_t tier, count;               /* count: 1, but for the room */
-    uint32_t minor;                     /* of each */
+    uint32_t minor;                     /* of each, without tax */
+    uint32_t tax_minor;                 /* of all together */
     bool anonymous;
+    bool is_trial; /* no money has moved */
 };
 /* An order as JSON, for what the provider keeps meanwhile. False: it is none of ours. */
 json_t *order_json(const struct payment_order *order);
 bool order_take(const json_t *json, struct payment_order *ret_order);
+/* Gifts to the room are an entry each: `key` with the index. Other orders have `key` itself. */
+void order_entry_key(const struct payment_order *order, const char *key, uint32_t index,
+                     char ret_key[LEDGER_KEY_MAX + 1]);
 
-/* Each function is a step: the request waits for the provider, and is answered if that refuses.
+/* A transfer to the provider, still without its address. NULL: it was answered. */
+struct transfer *payments_transfer(struct api_request *req);
+
+/* Functions with a request are steps: it waits for the provider, and is answered if that refuses.
  * `plan` is the provider's own name of it. */
 struct payment_provider {
     const char *name; /* plans and accounts begin with it: "stripe:sub_...", "provider:stripe" */
@@ -67,12 +89,15 @@ struct payment_provider {
     void (*buy)(struct api_request *req, const struct payment_order *order);
     /* Lets a plan end with its paid time, or go on. */
     void (*renew)(struct api_request *req, const char *plan, bool renews);
-    /* Another tier, the member `tier`, from now on; the rest of the month is charged or
-     * credited. */
-    void (*change)(struct api_request *req, const char *plan);
+    /* Makes the transfer end a plan, at once or with its paid time. NULL: it needs none. */
+    void (*stop)(const struct payments *payments, struct transfer *transfer, const char *plan,
+                 bool at_once);
+    /* For these two, req->state is the struct ledger_plan. Another tier, the member `tier`, from now
+     * on; the rest of the month is credited, or must be paid first. NULL: it needs no request. */
+    api_step change;
     /* `location`: where the payer changes the card and finds invoices. NULL: there is no such
      * page. */
-    void (*manage)(struct api_request *req, const char *plan);
+    api_step manage;
 };
 extern const struct payment_provider payments_stripe, payments_test;
 
@@ -85,24 +110,37 @@ struct payment {
     const char *plan; /* "": paid once */
     const char *currency;
     uint32_t tier, months;
-    int64_t minor, until_ms;
+    uint32_t count, index;              /* of gifts to the room */
+    int64_t minor, tax_minor, until_ms; /* minor: without tax */
     uint64_t version;
+    bool is_trial; /* it is booked to accounts of its own */
 };
 struct refund {
     const char *by, *reason;
     int64_t total_minor; /* returned by this refund and earlier ones together; 0: everything */
     bool reverses;       /* what it takes back is itself a refund */
+    bool failed;         /* partial refunds came back: `total_minor` is the lower total, also 0 */
 };
 /* The functions below submit records (api_submit). A repetition is no error. */
 
 /* Gifts and tips, once they are paid. `order->key` books once. */
 void payments_once(struct api_request *req, const struct payment_order *order);
-/* Takes them back, under this key. */
-void payments_once_refund(struct api_request *req, const struct payment_order *order,
-                          const char *key, const struct refund *refund);
-/* How many people have written in the room lately, without its owner and `user`; at most
- * PAYMENTS_GIFTS_MAX. */
-uint32_t payments_room(struct views *views, const char *channel, const char *user);
+/* How many people in the room can get a gift from `user`; at most PAYMENTS_GIFTS_MAX. */
+uint32_t payments_room(const struct node *node, const char *channel, const char *user);
+
+/* These four are about what was booked under `order->key`, and book under `key` (refunds.c). This
+ * one takes all of it back. */
+void payments_refund_order(struct api_request *req, const struct payment_order *order,
+                           const char *key, const struct refund *refund);
+/* Books what is missing from the total that the provider has refunded. */
+void payments_refund_total(struct api_request *req, const struct payment_order *order,
+                           const char *key, int64_t total_minor);
+/* Two steps for a total that has fallen. The first reverses full refunds whose keys begin with
+ * `prefix`; the second takes back partial ones. */
+void payments_refunds_failed(struct api_request *req, const struct payment_order *order,
+                             const char *key, int64_t total_minor, const char *prefix);
+void payments_refund_parts_failed(struct api_request *req, const struct payment_order *order,
+                                  const char *key, int64_t total_minor);
 
 void payments_book(struct api_request *req, const struct payment *payment);
 void payments_tip(struct api_request *req, const struct payment_order *order);
@@ -126,8 +164,14 @@ int payments_refund(struct api_request *req, const char *channel, const char *of
 const char *ledger_kind_name(enum ledger_kind kind);
 /* A key that no other record has: "goal:" and random digits. */
 void payments_key(struct api *api, const char *prefix, char ret_key[LEDGER_KEY_MAX + 1]);
-/* Digits after the point, as card networks count them. */
+/* Digits after the point, as Stripe counts them. */
 int payments_digits(const char *currency);
+/* Amounts are multiples of this, because some currencies have lost their small units. */
+uint32_t payments_step(const char *currency);
+/* {minor, currency, digits}; the currency "" is LEDGER_CURRENCY. */
+json_t *payments_amount_json(int64_t minor, const char *currency);
+/* The tips, gifts and months that req->user has paid. */
+json_t *payments_of_user(struct api_request *req);
 
 /* True when one of the header's signatures is that of the body (docs.stripe.com/webhooks), and not
  * older than five minutes. Pure. */

@@ -1,13 +1,18 @@
 /* Stripe: purchases on its Checkout pages, with prices from the configuration. */
 #include "nodes/api/payments/stripe.h"
 
+#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
+
+#include <sodium.h>
 
 #include "base/logging.h"
 #include "nodes/api/site.h"
 
-#define TRIES 3
+#define TRIES          3
+#define PATH_MAX_BYTES 256
+#define PRODUCT_MAX    128
 
 const char *stripe_text(const json_t *o, const char *name)
 {
@@ -15,29 +20,74 @@ const char *stripe_text(const json_t *o, const char *name)
     return text != NULL ? text : "";
 }
 
+json_int_t stripe_number(const json_t *o, const char *name)
+{
+    return json_integer_value(json_object_get(o, name));
+}
+
+const json_t *stripe_list(const json_t *o, const char *name)
+{
+    return json_object_get(json_object_get(o, name), "data");
+}
+
+bool stripe_renews(const json_t *subscription)
+{
+    return !json_is_true(json_object_get(subscription, "cancel_at_period_end")) &&
+           stripe_number(subscription, "cancel_at") == 0;
+}
+
 /* --- Requests --- */
 
-/* `id` may be "". NULL: it was answered. */
-static struct transfer *stripe_transfer(struct api_request *req, const char *kind, const char *id)
+/* `id` may be "". */
+static void address(const struct payments *p, struct transfer *t, const char *path, const char *id)
 {
-    const struct payments *p = req->api->payments;
-    struct transfer *t = api_transfer(req, req->api->payment_provider, "%s/v1/%s%s%.100s",
-                                      p->config->payments_url, kind, id[0] != '\0' ? "/" : "", id);
+    (void)snprintf(t->url, sizeof(t->url), "%s/v1/%s%s%.100s", p->config->payments_url, path,
+                   id[0] != '\0' ? "/" : "", id);
+    t->tries = TRIES;
+    transfer_header(t, "Authorization: Bearer %s", p->key);
+    transfer_header(t, "Stripe-Version: " STRIPE_VERSION);
+}
+
+/* NULL: it was answered. */
+static struct transfer *stripe_transfer(struct api_request *req, const char *path, const char *id)
+{
+    struct transfer *t = payments_transfer(req);
     if (t != NULL) {
-        t->tries = TRIES;
-        transfer_header(t, "Authorization: Bearer %s", p->key);
-        transfer_header(t, "Stripe-Version: " STRIPE_VERSION);
+        address(req->api->payments, t, path, id);
     }
     return t;
 }
 
+static const char *error_text(const struct api_request *req, const char *name)
+{
+    return stripe_text(json_object_get(req->remote, "error"), name);
+}
+
+static bool is_about_amount(const struct api_request *req)
+{
+    return strstr(error_text(req, "code"), "amount") != NULL ||
+           strstr(error_text(req, "param"), "amount") != NULL;
+}
+
 static void check_answer(struct api_request *req)
 {
-    if (req->remote_status != 200) {
-        log_warn("payment_refused", "provider=stripe request=\"%s\" status=%d reason=\"%s\"",
-                 req->endpoint->path, req->remote_status,
-                 stripe_text(json_object_get(req->remote, "error"), "message"));
+    int status = req->remote_status;
+    const char *reason = error_text(req, "message");
+    if (status == 200) {
+        return;
+    }
+    log_warn("payment_refused", "provider=stripe request=\"%s\" status=%d reason=\"%s\"",
+             req->endpoint->path, status, reason);
+    if (status < 400 || status == 429 || status >= 500) {
         api_error(req, 503, "provider", "the payment provider does not answer");
+    } else if (status == 401 || status == 403) { /* its message shows a part of the key */
+        api_error(req, 503, "provider", "the payment provider refuses this site's key");
+    } else if (status == 402) {
+        api_error(req, 402, "declined", "The payment failed, so nothing has changed. %s", reason);
+    } else if (is_about_amount(req)) {
+        api_error(req, 400, "amount", "This amount can't be paid. %s", reason);
+    } else {
+        api_error(req, 503, "provider", "the payment provider refuses this: %s", reason);
     }
 }
 
@@ -47,9 +97,14 @@ static void stripe_send(struct api_request *req, struct transfer *t)
     api_fetch(req, t);
 }
 
-void stripe_get(struct api_request *req, const char *kind, const char *id)
+void stripe_get(struct api_request *req, const char *fmt, ...)
 {
-    stripe_send(req, stripe_transfer(req, kind, id));
+    char path[PATH_MAX_BYTES];
+    va_list args;
+    va_start(args, fmt);
+    (void)vsnprintf(path, sizeof(path), fmt, args);
+    va_end(args);
+    stripe_send(req, stripe_transfer(req, path, ""));
 }
 
 static void put(struct transfer *t, const char *name, const char *value)
@@ -87,15 +142,17 @@ static void reply_location(struct api_request *req)
 
 /* --- Purchases --- */
 
-/* Reports contain these words again, so that they are complete without each other. */
-static void put_words(struct transfer *t, const char *object, const struct payment_order *o)
+/* Events contain this metadata again, so that they are complete without each other. */
+static void put_metadata(struct transfer *t, const char *object, const struct payments *p,
+                         const struct payment_order *o)
 {
     char name[64], tier[8], count[8];
     (void)snprintf(tier, sizeof(tier), "%u", o->tier);
     (void)snprintf(count, sizeof(count), "%u", o->count);
     const struct {
         const char *name, *value;
-    } words[] = {
+    } members[] = {
+        {"weir_site", p->site},
         {"weir_channel", o->channel},
         {"weir_user", o->user},
         {"weir_to", o->to},
@@ -105,17 +162,43 @@ static void put_words(struct transfer *t, const char *object, const struct payme
         {"weir_tip", o->kind == PAYMENT_TIP ? "1" : ""},
         {"weir_anonymous", o->anonymous ? "1" : ""},
     };
-    for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++) {
-        if (words[i].value[0] != '\0') {
-            (void)snprintf(name, sizeof(name), "%s[%s]", object, words[i].name);
-            put(t, name, words[i].value);
+    for (size_t i = 0; i < sizeof(members) / sizeof(members[0]); i++) {
+        if (members[i].value[0] != '\0') {
+            (void)snprintf(name, sizeof(name), "%s[%s]", object, members[i].name);
+            put(t, name, members[i].value);
         }
     }
 }
 
+/* With these, a renewal takes days, and the subscription would lapse meanwhile. Stripe renews
+ * iDEAL, Bancontact and Sofort by SEPA debit. */
+static void exclude_slow_methods(struct transfer *t)
+{
+    static const char *const slow[] = {"acss_debit", "au_becs_debit",   "bacs_debit",
+                                       "bancontact", "boleto",          "customer_balance",
+                                       "ideal",      "nz_bank_account", "sepa_debit",
+                                       "sofort",     "us_bank_account"};
+    for (size_t i = 0; i < sizeof(slow) / sizeof(slow[0]); i++) {
+        char name[64];
+        (void)snprintf(name, sizeof(name), "excluded_payment_method_types[%zu]", i);
+        put(t, name, slow[i]);
+    }
+}
+
+/* Stripe refuses a key that comes again with another body, also from another user or site. */
+static void put_idempotency_key(struct transfer *t, const char *key)
+{
+    uint8_t hash[crypto_generichash_BYTES_MIN];
+    char hex[2 * sizeof(hash) + 1];
+    crypto_generichash(hash, sizeof(hash), t->body.data, t->body.len, NULL, 0);
+    transfer_header(t, "Idempotency-Key: %s-%s", key,
+                    sodium_bin2hex(hex, sizeof(hex), hash, sizeof(hash)));
+}
+
 static void buy(struct api_request *req, const struct payment_order *o)
 {
-    char product[128];
+    const struct payments *p = req->api->payments;
+    char product[PRODUCT_MAX];
     bool renews = o->kind == PAYMENT_SUB;
     struct transfer *t = stripe_transfer(req, "checkout/sessions", "");
     if (t == NULL) {
@@ -127,9 +210,10 @@ static void buy(struct api_request *req, const struct payment_order *o)
         (void)snprintf(product, sizeof(product), "%s, tier %u%s", o->channel, o->tier,
                        renews ? "" : ", a month as a gift");
     }
-    transfer_header(t, "Idempotency-Key: %s", o->key);
     put(t, "mode", renews ? "subscription" : "payment");
     put(t, "client_reference_id", o->user);
+    put(t, "managed_payments[enabled]", "false"); /* the default of some accounts */
+    put(t, "adaptive_pricing[enabled]", "false"); /* old events would have the payer's currency */
     put_page(req, t, "success_url", o->channel, "?thanks");
     put_page(req, t, "cancel_url", o->channel, "");
     put_number(t, "line_items[0][quantity]", o->count);
@@ -138,53 +222,134 @@ static void buy(struct api_request *req, const struct payment_order *o)
     put(t, "line_items[0][price_data][product_data][name]", product);
     if (renews) {
         put(t, "line_items[0][price_data][recurring][interval]", "month");
+        exclude_slow_methods(t);
     }
-    put_words(t, renews ? "subscription_data[metadata]" : "payment_intent_data[metadata]", o);
-    put_words(t, "metadata", o);
+    put_metadata(t, renews ? "subscription_data[metadata]" : "payment_intent_data[metadata]", p, o);
+    put_metadata(t, "metadata", p, o);
+    put_idempotency_key(t, o->key);
     API_STEPS(req, reply_location);
     stripe_send(req, t);
 }
 
-/* --- Subscriptions --- */
+/* --- Renewals --- */
+
+static void stop(const struct payments *p, struct transfer *t, const char *plan, bool at_once)
+{
+    address(p, t, "subscriptions", plan);
+    if (at_once) {
+        t->method = "DELETE";
+    } else {
+        put(t, "cancel_at_period_end", "true");
+    }
+}
+
+/* Earlier versions booked test subscriptions like real ones. Live keys don't reach them, and they
+ * charge nothing. Only the message tells this from a key of another account. */
+static void check_stopped(struct api_request *req)
+{
+    bool is_test_plan = req->remote_status == 404 && req->api->payments->mode == PAYMENTS_LIVE &&
+                        strstr(error_text(req, "message"), "exists in test mode") != NULL;
+    if (!is_test_plan) {
+        check_answer(req);
+    }
+}
+
+static void clear_end_date(struct api_request *req)
+{
+    if (!stripe_renews(req->remote)) {
+        struct transfer *t = stripe_transfer(req, "subscriptions", stripe_text(req->remote, "id"));
+        put(t, "cancel_at", "");
+        stripe_send(req, t);
+    }
+}
 
 static void renew(struct api_request *req, const char *plan, bool renews)
 {
     struct transfer *t = stripe_transfer(req, "subscriptions", plan);
     put(t, "cancel_at_period_end", renews ? "false" : "true");
-    stripe_send(req, t);
+    if (renews) {
+        API_STEPS(req, check_answer, clear_end_date);
+    } else {
+        API_STEPS(req, check_stopped);
+    }
+    api_fetch(req, t);
 }
 
-/* The subscription has the names that the change needs. */
+/* --- Another tier --- */
+
+/* The product that Checkout has made is inactive, and takes no other price. */
+static void name_product(struct api_request *req, char ret_id[PRODUCT_MAX])
+{
+    (void)snprintf(ret_id, PRODUCT_MAX, "weir_%s_%s_%u", req->api->payments->site, req->name,
+                   api_number(req, "tier", 0));
+}
+
+static void check_product(struct api_request *req)
+{
+    if (strcmp(error_text(req, "code"), "resource_already_exists") != 0) {
+        check_answer(req);
+    }
+}
+
+static void create_product(struct api_request *req)
+{
+    char id[PRODUCT_MAX], name[PRODUCT_MAX];
+    struct transfer *t = stripe_transfer(req, "products", "");
+    name_product(req, id);
+    (void)snprintf(name, sizeof(name), "%s, tier %u", req->name, api_number(req, "tier", 0));
+    put(t, "id", id);
+    put(t, "name", name);
+    API_STEPS(req, check_product);
+    api_fetch(req, t);
+}
+
+/* The subscription has the names that the change needs. Stripe would credit the rest of a month
+ * that was not paid, so an open invoice prevents the change. */
 static void change_price(struct api_request *req)
 {
-    const json_t *item =
-        json_array_get(json_object_get(json_object_get(req->remote, "items"), "data"), 0);
-    const json_t *price = json_object_get(item, "price");
-    const char *currency = stripe_text(price, "currency");
+    char product[PRODUCT_MAX];
+    const json_t *item = json_array_get(stripe_list(req->remote, "items"), 0);
+    const char *currency = stripe_text(json_object_get(item, "price"), "currency"),
+               *status = stripe_text(req->remote, "status");
     uint32_t tier = api_number(req, "tier", 0),
              minor = payments_price(req->api->payments, tier, currency);
     if (minor == 0) {
         api_error(req, 503, "provider",
                   "nothing is sold in the currency of this subscription any more");
+    } else if (strcmp(status, "past_due") == 0 || strcmp(status, "unpaid") == 0) {
+        api_error(req, 409, "unpaid", "Pay the open invoice before you change the tier.");
     }
     struct transfer *t = stripe_transfer(req, "subscriptions", stripe_text(req->remote, "id"));
+    name_product(req, product);
     put(t, "items[0][id]", stripe_text(item, "id"));
     put(t, "items[0][price_data][currency]", currency);
-    put(t, "items[0][price_data][product]", stripe_text(price, "product"));
+    put(t, "items[0][price_data][product]", product);
     put(t, "items[0][price_data][recurring][interval]", "month");
     put_number(t, "items[0][price_data][unit_amount]", minor);
     put_number(t, "metadata[weir_tier]", tier);
     put(t, "proration_behavior", "always_invoice");
+    put(t, "payment_behavior", "error_if_incomplete"); /* by default it applies unpaid */
     stripe_send(req, t);
 }
 
-static void change(struct api_request *req, const char *plan)
+static void get_own_subscription(struct api_request *req)
 {
-    API_STEPS(req, change_price);
-    stripe_get(req, "subscriptions", plan);
+    const struct ledger_plan *plan = req->state;
+    stripe_get(req, "subscriptions/%s", payments_plan_name(req->api->payments, plan->id));
 }
 
-/* Stripe's page for cards and invoices. */
+/* Stripe also counts a month that it has refunded as paid. */
+static void change(struct api_request *req)
+{
+    const struct ledger_plan *plan = req->state;
+    if (plan->until_ms <= api_now_ms(req)) {
+        api_error(req, 409, "unpaid", "The tier can be changed after the next payment.");
+    }
+    API_STEPS(req, create_product, get_own_subscription, change_price);
+}
+
+/* --- Stripe's page for cards and invoices --- */
+
 static void open_portal(struct api_request *req)
 {
     struct transfer *t = stripe_transfer(req, "billing_portal/sessions", "");
@@ -193,15 +358,15 @@ static void open_portal(struct api_request *req)
     stripe_send(req, t);
 }
 
-static void manage(struct api_request *req, const char *plan)
+static void manage(struct api_request *req)
 {
-    API_STEPS(req, open_portal, reply_location);
-    stripe_get(req, "subscriptions", plan);
+    API_STEPS(req, get_own_subscription, open_portal, reply_location);
 }
 
 const struct payment_provider payments_stripe = {.name = "stripe",
                                                  .has_secrets = true,
                                                  .buy = buy,
                                                  .renew = renew,
+                                                 .stop = stop,
                                                  .change = change,
                                                  .manage = manage};

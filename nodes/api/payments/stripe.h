@@ -4,13 +4,20 @@
 
 #include "nodes/api/payments/payments.h"
 
-/* Of our requests. Events of later versions are understood, too. */
-#define STRIPE_VERSION "2024-06-20"
+/* Of our requests. Events have the version of their endpoint, which may be 2024-06-20 or later. */
+#define STRIPE_VERSION "2026-12-16.endive"
 
-/* GET /v1/KIND/ID; the next step finds the object in req->remote. A refusal is answered. */
-void stripe_get(struct api_request *req, const char *kind, const char *id);
+/* GET /v1/PATH; the next step finds the object in req->remote. A refusal is answered. */
+void stripe_get(struct api_request *req, const char *fmt, ...)
+    __attribute__((format(printf, 2, 3)));
 
 /* A text member; "" when it is absent. */
 const char *stripe_text(const json_t *object, const char *name);
+/* The same for a number; 0. */
+json_int_t stripe_number(const json_t *object, const char *name);
+/* The elements of a member that is a list; may be NULL. */
+const json_t *stripe_list(const json_t *object, const char *name);
+/* False if the subscription is set to end. Stripe's portal sets only `cancel_at`. */
+bool stripe_renews(const json_t *subscription);
 
 #endif

@@ -1,22 +1,23 @@
-/* What Stripe reports: payments, changes of subscriptions, refunds and disputes.
+/* What Stripe reports: payments and changes of subscriptions; refunds are in stripe_refunds.c.
  *
  * Each report is understood without the others. Until the log has stored what it means, the answer
  * is an error, and Stripe repeats the report for three days. */
+#include "nodes/api/payments/stripe_events.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include <sodium.h>
 
 #include "base/logging.h"
-#include "nodes/api/payments/stripe.h"
-#include "nodes/api/request.h"
+#include "nodes/api/payments/stopper.h"
 
 #define SIGNED_S    300
 #define TIME_TO_PAY (7 * 86400000LL) /* after the invoice; Stripe tries again meanwhile */
 #define INVOICE_MS  (86400000LL) /* a renewal is charged an hour or more after the period's end */
 #define ID_MAX      100
-#define PREFIX      "stripe:" /* of keys and plans */
 
 /* --- Signatures --- */
 
@@ -60,292 +61,283 @@ bool stripe_is_signed(const char *header, const void *body, size_t n, const char
     return false;
 }
 
-/* --- Reading reports --- */
+/* --- Reading events --- */
 
-/* The state of the request. req->name is the channel. */
-struct event {
-    struct api_request *req;
-    const char *id;
-    uint64_t created_s;
-    const json_t *object;
-    char key[LEDGER_KEY_MAX + 1]; /* of its entry */
-    /* Of a refund or a dispute */
-    char of[LEDGER_KEY_MAX + 1];
-    struct refund refund;
-    bool is_dispute;
-};
-
-static json_int_t number_of(const json_t *o, const char *name)
+void stripe_key(char ret_key[LEDGER_KEY_MAX + 1], const char *kind, const char *id)
 {
-    return json_integer_value(json_object_get(o, name));
+    (void)snprintf(ret_key, LEDGER_KEY_MAX + 1, STRIPE_PREFIX "%s%.*s", kind, ID_MAX - 8, id);
 }
 
-/* What the purchase was for: see put_words in stripe.c. */
-struct words {
-    const char *channel, *user, *to;
-    uint32_t tier;
-};
-
-static bool take_words(const json_t *metadata, struct words *w)
+/* What the purchase was for: see put_metadata in stripe.c. */
+static bool parse_metadata(const json_t *metadata, struct payment_order *o)
 {
-    w->channel = stripe_text(metadata, "weir_channel");
-    w->user = stripe_text(metadata, "weir_user");
-    w->to = stripe_text(metadata, "weir_to");
-    w->tier = (uint32_t)strtoul(stripe_text(metadata, "weir_tier"), NULL, 10);
-    return w->channel[0] != '\0' && w->user[0] != '\0';
+    api_name_parse(stripe_text(metadata, "weir_channel"), o->channel);
+    api_name_parse(stripe_text(metadata, "weir_user"), o->user);
+    api_name_parse(stripe_text(metadata, "weir_to"), o->to);
+    o->tier = (uint32_t)strtoul(stripe_text(metadata, "weir_tier"), NULL, 10);
+    o->anonymous = stripe_text(metadata, "weir_anonymous")[0] != '\0';
+    (void)snprintf(o->text, sizeof(o->text), "%s", stripe_text(metadata, "weir_text"));
+    return o->channel[0] != '\0' && o->user[0] != '\0';
 }
 
-/* Versions of the API differ in where an invoice names its subscription. */
-static const json_t *details_of(const json_t *invoice)
+/* Stripe reports to every site of the account. Earlier versions set no mark. The mark follows
+ * accounts.key, so what is in the books stays ours whatever it is. */
+static bool accept_order(struct stripe_event *e, const json_t *metadata,
+                         const struct payment_order *o, bool is_in_books)
 {
-    const json_t *now = json_object_get(json_object_get(invoice, "parent"), "subscription_details");
-    return now != NULL ? now : json_object_get(invoice, "subscription_details");
+    const char *site = stripe_text(metadata, "weir_site");
+    if (!is_in_books && site[0] != '\0' && strcmp(site, e->req->api->payments->site) != 0) {
+        return false;
+    }
+    e->order = *o;
+    e->order.is_trial = e->is_test;
+    memcpy(e->req->name, o->channel, sizeof(e->req->name));
+    return true;
 }
 
-static bool invoice_words(const json_t *invoice, struct words *w, const char **ret_plan)
+static bool has_plan(const struct stripe_event *e, const char *channel)
 {
-    const json_t *details = details_of(invoice);
+    struct ledger_plan plan;
+    return ledger_plan_by_id(e->req->views, channel, e->plan, &plan) == 0;
+}
+
+/* Fills in e->plan, too. A test plan that an earlier version has booked keeps its name. */
+static bool parse_plan(struct stripe_event *e, const json_t *metadata, const char *id)
+{
+    struct payment_order o = {.kind = PAYMENT_SUB, .count = 1};
+    if (!parse_metadata(metadata, &o) || id[0] == '\0') {
+        return false;
+    }
+    (void)snprintf(e->plan, sizeof(e->plan), STRIPE_PREFIX "%s", id);
+    if (e->is_test && !has_plan(e, o.channel)) {
+        (void)snprintf(e->plan, sizeof(e->plan), PAYMENTS_TRIAL_PLAN "%s", id);
+    }
+    return accept_order(e, metadata, &o, has_plan(e, o.channel));
+}
+
+/* From version 2025-03-31 on, an invoice names its subscription under `parent`. */
+bool stripe_parse_invoice(struct stripe_event *e, const json_t *invoice)
+{
+    const json_t *details =
+        json_object_get(json_object_get(invoice, "parent"), "subscription_details");
     const char *plan = stripe_text(details, "subscription");
-    *ret_plan = plan[0] != '\0' ? plan : stripe_text(invoice, "subscription");
-    return take_words(json_object_get(details, "metadata"), w) && (*ret_plan)[0] != '\0';
+    if (plan[0] == '\0') {
+        details = json_object_get(invoice, "subscription_details");
+        plan = stripe_text(invoice, "subscription");
+    }
+    if (!parse_plan(e, json_object_get(details, "metadata"), plan)) {
+        return false;
+    }
+    stripe_key(e->order.key, "", stripe_text(invoice, "id"));
+    return true;
 }
 
-static void make_key(char out[LEDGER_KEY_MAX + 1], const char *kind, const char *id)
+bool stripe_parse_one_time(struct stripe_event *e, const json_t *object)
 {
-    (void)snprintf(out, LEDGER_KEY_MAX + 1, PREFIX "%s%.*s", kind, ID_MAX - 8, id);
+    const json_t *metadata = json_object_get(object, "metadata");
+    bool is_tip = stripe_text(metadata, "weir_tip")[0] != '\0';
+    struct payment_order o = {.kind = is_tip ? PAYMENT_TIP : PAYMENT_GIFT};
+    char first[LEDGER_KEY_MAX + 1];
+    struct ledger_entry entry;
+    o.count = (uint32_t)strtoul(stripe_text(metadata, "weir_count"), NULL, 10);
+    if (!parse_metadata(metadata, &o) || o.count < 1 || o.count > PAYMENTS_GIFTS_MAX) {
+        return false;
+    }
+    stripe_key(o.key, "", stripe_text(object, "payment_intent"));
+    order_entry_key(&o, o.key, 0, first);
+    return accept_order(e, metadata, &o,
+                        ledger_entry_by_key(e->req->views, o.channel, first, &entry) == 0);
+}
+
+/* --- Plans that must not go on --- */
+
+static void check_ended(struct api_request *req)
+{
+    if (req->remote_status != 200 && req->remote_status != 404) {
+        api_error(req, 503, "provider", "the subscription can't be ended now");
+    }
+}
+
+/* A user who paid on two open pages has two plans. The second one ends with its paid month. */
+static bool is_second_plan(struct api_request *req, const struct ledger_plan *own)
+{
+    const struct stripe_event *e = req->state;
+    struct ledger_plan first;
+    return ledger_plan_of(req->views, req->name, e->order.user, &first) == 0 &&
+           strcmp(first.id, own->id) != 0 &&
+           payments_plan_name(req->api->payments, first.id) != NULL &&
+           ledger_plan_runs(&first, api_now_ms(req)) && ledger_plan_runs(own, api_now_ms(req));
+}
+
+/* The task of stopper.h misses a plan that is paid after a deletion, on a page that was open. */
+static void stop_unwanted_plan(struct api_request *req)
+{
+    const struct stripe_event *e = req->state;
+    const struct payments *p = req->api->payments;
+    const char *name = payments_plan_name(p, e->plan);
+    struct ledger_plan plan;
+    if (name == NULL || ledger_plan_by_id(req->views, req->name, e->plan, &plan) != 0 ||
+        plan.ended_ms != 0) {
+        return;
+    }
+    enum account_state standing = plan_standing(req->views, req->name, e->order.user);
+    if (standing == ACCOUNT_CLOSED) {
+        struct transfer *t = payments_transfer(req);
+        if (t != NULL) {
+            payments_stripe.stop(p, t, name, true);
+        }
+        API_STEPS(req, check_ended);
+        api_fetch(req, t);
+    } else if ((standing == ACCOUNT_SUSPENDED && plan.renews) || is_second_plan(req, &plan)) {
+        payments_stripe.renew(req, name, false);
+    }
 }
 
 /* --- Payments --- */
 
+/* Weir refunds nothing by itself. */
+static void log_late_payment(struct api_request *req)
+{
+    const struct stripe_event *e = req->state;
+    if (req->verdict == VERDICT_OK &&
+        plan_standing(req->views, req->name, e->order.user) == ACCOUNT_CLOSED) {
+        log_warn("payment_after_deletion", "provider=stripe key=%s channel=%s user=%s",
+                 e->order.key, req->name, e->order.user);
+    }
+}
+
 static json_int_t period_end(const json_t *invoice)
 {
-    const json_t *lines = json_object_get(json_object_get(invoice, "lines"), "data");
+    const json_t *lines = stripe_list(invoice, "lines");
     json_int_t end = 0;
     for (size_t i = 0; i < json_array_size(lines); i++) {
-        json_int_t one = number_of(json_object_get(json_array_get(lines, i), "period"), "end");
-        end = one > end ? one : end;
+        json_int_t one = stripe_number(json_object_get(json_array_get(lines, i), "period"), "end");
+        end = MAX(one, end);
     }
     return end;
 }
 
-/* A user who paid on two open pages has two plans. The second one ends with its paid month, which
- * is added to the time of the first. */
-static void stop_second_plan(struct api_request *req)
+/* The customer's credit may have paid a part of the total. */
+static int64_t paid_tax(const json_t *invoice)
 {
-    const struct event *e = req->state;
-    struct ledger_plan first, own;
-    int64_t now = api_now_ms(req);
-    if (ledger_plan_of(req->views, req->name, req->user.name, &first) == 0 &&
-        strcmp(first.id, e->of) != 0 && ledger_plan_runs(&first, now) &&
-        ledger_plan_by_id(req->views, req->name, e->of, &own) == 0 && ledger_plan_runs(&own, now)) {
-        payments_stripe.renew(req, own.id + strlen(PREFIX), false);
+    const json_t *net = json_object_get(invoice, "total_excluding_tax");
+    int64_t total = stripe_number(invoice, "total"), paid = stripe_number(invoice, "amount_paid"),
+            tax = total - json_integer_value(net);
+    if (!json_is_integer(net) || tax <= 0 || tax > total) {
+        return 0;
     }
+    return (int64_t)((__int128)tax * MIN(paid, total) / total);
 }
 
-static void on_invoice_paid(struct event *e)
+/* An invoice keeps the tier of its day, however late it is paid. Every state of the subscription
+ * from that second on is newer. */
+static uint64_t invoice_version(const struct stripe_event *e)
 {
-    struct api_request *req = e->req;
-    struct words w;
-    const char *plan = "", *reason = stripe_text(e->object, "billing_reason");
-    if (!invoice_words(e->object, &w, &plan)) {
+    json_int_t created_s = stripe_number(e->object, "created");
+    return created_s > 0 ? (uint64_t)created_s - 1 : e->created_s;
+}
+
+static bool is_billed_for(const json_t *invoice, const char *reason)
+{
+    return strcmp(stripe_text(invoice, "billing_reason"), reason) == 0;
+}
+
+static void on_invoice_paid(struct stripe_event *e)
+{
+    if (!stripe_parse_invoice(e, e->object)) {
         return;
     }
-    make_key(e->key, "", stripe_text(e->object, "id"));
-    make_key(e->of, "", plan);
-    api_name_parse(w.channel, req->name);
-    api_name_parse(w.user, req->user.name);
-    bool is_month =
-        strcmp(reason, "subscription_create") == 0 || strcmp(reason, "subscription_cycle") == 0;
-    const struct payment p = {.channel = req->name,
-                              .user = w.user,
+    bool is_month = is_billed_for(e->object, "subscription_create") ||
+                    is_billed_for(e->object, "subscription_cycle");
+    int64_t tax_minor = paid_tax(e->object);
+    const struct payment p = {.channel = e->order.channel,
+                              .user = e->order.user,
                               .by = "",
-                              .key = e->key,
-                              .plan = e->of,
+                              .key = e->order.key,
+                              .plan = e->plan,
                               .currency = stripe_text(e->object, "currency"),
-                              .tier = w.tier,
+                              .tier = e->order.tier,
                               .months = is_month ? 1 : 0,
-                              .minor = number_of(e->object, "amount_paid"),
+                              .minor = stripe_number(e->object, "amount_paid") - tax_minor,
+                              .tax_minor = tax_minor,
                               .until_ms = period_end(e->object) * 1000 + INVOICE_MS,
-                              .version = e->created_s};
-    API_STEPS(req, stop_second_plan);
-    payments_book(req, &p);
+                              .version = invoice_version(e),
+                              .is_trial = e->is_test};
+    memcpy(e->key, e->order.key, sizeof(e->key));
+    API_STEPS(e->req, log_late_payment, stop_unwanted_plan);
+    payments_book(e->req, &p);
 }
 
-/* What is paid once has no invoice. False: it is none of ours. */
-static bool take_once(const json_t *metadata, const char *currency, json_int_t total,
-                      const char *payment, struct payment_order *o)
+static void on_session(struct stripe_event *e)
 {
-    struct words w;
-    uint32_t count = (uint32_t)strtoul(stripe_text(metadata, "weir_count"), NULL, 10);
-    if (!take_words(metadata, &w) || count < 1 || count > PAYMENTS_GIFTS_MAX || total < 0 ||
-        total / count > UINT32_MAX) {
-        return false;
+    struct payment_order *o = &e->order;
+    json_int_t total = stripe_number(e->object, "amount_total"),
+               tax = stripe_number(json_object_get(e->object, "total_details"), "amount_tax");
+    if (strcmp(stripe_text(e->object, "mode"), "payment") != 0 ||
+        strcmp(stripe_text(e->object, "payment_status"), "paid") != 0 || tax < 0 || tax > total ||
+        total > UINT32_MAX || !stripe_parse_one_time(e, e->object)) {
+        return;
     }
-    *o = (struct payment_order){.kind = stripe_text(metadata, "weir_tip")[0] != '\0' ? PAYMENT_TIP
-                                                                                     : PAYMENT_GIFT,
-                                .tier = w.tier,
-                                .count = count,
-                                .minor = (uint32_t)(total / count),
-                                .anonymous = stripe_text(metadata, "weir_anonymous")[0] != '\0'};
-    (void)snprintf(o->channel, sizeof(o->channel), "%s", w.channel);
-    (void)snprintf(o->user, sizeof(o->user), "%s", w.user);
-    (void)snprintf(o->to, sizeof(o->to), "%s", w.to);
-    (void)snprintf(o->key, sizeof(o->key), PREFIX "%.*s", ID_MAX, payment);
-    (void)snprintf(o->currency, sizeof(o->currency), "%s", currency);
-    (void)snprintf(o->text, sizeof(o->text), "%s", stripe_text(metadata, "weir_text"));
-    return true;
-}
-
-static void on_session(struct event *e)
-{
-    struct payment_order o;
-    const char *payment = stripe_text(e->object, "payment_intent");
-    if (strcmp(stripe_text(e->object, "mode"), "payment") == 0 &&
-        strcmp(stripe_text(e->object, "payment_status"), "paid") == 0 &&
-        take_once(json_object_get(e->object, "metadata"), stripe_text(e->object, "currency"),
-                  number_of(e->object, "amount_total"), payment, &o)) {
-        make_key(e->key, "", payment);
-        payments_once(e->req, &o);
-    }
+    o->minor = (uint32_t)((total - tax) / o->count);
+    o->tax_minor = (uint32_t)total - o->minor * o->count;
+    (void)snprintf(o->currency, sizeof(o->currency), "%s", stripe_text(e->object, "currency"));
+    memcpy(e->key, o->key, sizeof(e->key));
+    API_STEPS(e->req, log_late_payment);
+    payments_once(e->req, o);
 }
 
 /* --- Plans --- */
 
-static void book_plan(struct event *e, const struct words *w, const char *plan,
-                      Weir__SubscriptionPlan *m)
+static void book_plan(struct stripe_event *e, Weir__SubscriptionPlan *m)
 {
-    make_key(e->key, "", e->id);
-    make_key(e->of, "", plan);
-    api_name_parse(w->channel, e->req->name);
-    m->id = e->of;
-    m->user = message_text(w->user);
-    m->tier = w->tier;
-    m->version = e->created_s;
+    stripe_key(e->key, "", e->id);
+    m->id = e->plan;
+    m->user = e->order.user;
+    m->tier = e->order.tier;
+    API_STEPS(e->req, stop_unwanted_plan);
     payments_submit(e->req, e->req->name, e->key, &m->base, NULL,
                     ACCEPT(DUPLICATE) | ACCEPT(EXISTS));
 }
 
-static void on_invoice_failed(struct event *e)
+/* Only a renewal gets time to pay. Below rules level 8, that needs the newest version. */
+static void on_invoice_failed(struct stripe_event *e)
 {
-    struct words w;
-    const char *plan = "";
+    struct views *views = e->req->views;
+    struct ledger_entry paid;
     Weir__SubscriptionPlan m = WEIR__SUBSCRIPTION_PLAN__INIT;
-    if (!invoice_words(e->object, &w, &plan)) {
+    if (is_billed_for(e->object, "subscription_create") ||
+        is_billed_for(e->object, "subscription_update") || is_billed_for(e->object, "manual") ||
+        !stripe_parse_invoice(e, e->object) ||
+        ledger_entry_by_key(views, e->order.channel, e->order.key, &paid) == 0) {
         return;
     }
     m.renews = true;
-    m.until_ms = number_of(e->object, "created") * 1000 + TIME_TO_PAY;
-    book_plan(e, &w, plan, &m);
+    m.until_ms = stripe_number(e->object, "created") * 1000 + TIME_TO_PAY;
+    if (!views_support(views, VIEW_LEDGER, e->order.channel, VIEW_RULES_8)) {
+        m.version = e->created_s;
+    }
+    book_plan(e, &m);
 }
 
-static void on_subscription(struct event *e)
+/* A subscription is "incomplete" or "incomplete_expired" without its first payment. */
+static void on_subscription(struct stripe_event *e)
 {
-    struct words w;
     Weir__SubscriptionPlan m = WEIR__SUBSCRIPTION_PLAN__INIT;
-    if (!take_words(json_object_get(e->object, "metadata"), &w)) {
+    if (strncmp(stripe_text(e->object, "status"), "incomplete", strlen("incomplete")) == 0 ||
+        !parse_plan(e, json_object_get(e->object, "metadata"), stripe_text(e->object, "id"))) {
         return;
     }
-    m.renews = !json_is_true(json_object_get(e->object, "cancel_at_period_end"));
-    m.ended_ms = number_of(e->object, "ended_at") * 1000;
-    book_plan(e, &w, stripe_text(e->object, "id"), &m);
-}
-
-/* --- Refunds and disputes: the invoice says what the charge was for --- */
-
-/* The refund of a payment that is not booked yet is an error, so Stripe repeats it. */
-static void refund_invoice(struct api_request *req)
-{
-    struct event *e = req->state;
-    struct words w;
-    const char *plan = "";
-    if (!invoice_words(req->remote, &w, &plan)) {
-        return; /* this Stripe account sells other things, too */
-    }
-    api_name_parse(w.channel, req->name);
-    if (!e->refund.reverses) {
-        make_key(e->of, "", stripe_text(req->remote, "id"));
-    }
-    int rc = payments_refund(req, req->name, e->of, e->key, &e->refund,
-                             ACCEPT(DUPLICATE) | ACCEPT(EXISTS));
-    (void)api_check(req, rc == WEIR_EEXISTS ? 0 : rc, "payment to refund");
-}
-
-/* All that was refunded of the charge so far. False: nothing. */
-static bool read_refunded(struct event *e, const json_t *charge)
-{
-    json_int_t minor = number_of(charge, "amount_refunded");
-    int n = snprintf(e->key, sizeof(e->key), PREFIX "refund-%.*s", ID_MAX - 32,
-                     stripe_text(charge, "id"));
-    if (!json_is_true(json_object_get(charge, "refunded"))) {
-        e->refund.total_minor = minor;
-        (void)snprintf(e->key + n, sizeof(e->key) - (size_t)n, "-%lld", (long long)minor);
-    }
-    return minor > 0;
-}
-
-static void refund_charge(struct api_request *req)
-{
-    struct event *e = req->state;
-    const json_t *charge = req->remote;
-    struct payment_order o;
-    if (!e->is_dispute && !read_refunded(e, charge)) {
-        return;
-    }
-    if (take_once(json_object_get(charge, "metadata"), "", number_of(charge, "amount"),
-                  stripe_text(charge, "payment_intent"), &o)) {
-        if (e->refund.reverses) {
-            memcpy(o.key, e->of, sizeof(o.key));
-        }
-        payments_once_refund(req, &o, e->key, &e->refund);
-    } else if (stripe_text(charge, "invoice")[0] != '\0') {
-        API_STEPS(req, refund_invoice);
-        stripe_get(req, "invoices", stripe_text(charge, "invoice"));
-    }
-}
-
-/* The charge is requested in STRIPE_VERSION: in events of later versions it names no invoice. */
-static void take_back(struct event *e, const char *charge, const char *reason, bool is_dispute)
-{
-    e->refund = (struct refund){.by = "", .reason = reason, .reverses = reason[0] == '\0'};
-    e->is_dispute = is_dispute;
-    API_STEPS(e->req, refund_charge);
-    stripe_get(e->req, "charges", charge);
-}
-
-static void on_refund(struct event *e)
-{
-    take_back(e, stripe_text(e->object, "id"), "refund", false);
-}
-
-/* An inquiry of the bank moves no money. If it becomes a chargeback, the withdrawal is reported. */
-static void on_dispute(struct event *e)
-{
-    if (strncmp(stripe_text(e->object, "status"), "warning_", strlen("warning_")) != 0) {
-        make_key(e->key, "", stripe_text(e->object, "id"));
-        take_back(e, stripe_text(e->object, "charge"), "chargeback", true);
-    }
-}
-
-/* Refunds that were reported during the dispute found nothing left to return. */
-static void book_refunds_again(struct api_request *req)
-{
-    struct event *e = req->state;
-    take_back(e, stripe_text(e->object, "charge"), "refund", false);
-}
-
-static void on_dispute_won(struct event *e)
-{
-    make_key(e->key, "won-", stripe_text(e->object, "id"));
-    make_key(e->of, "", stripe_text(e->object, "id"));
-    API_STEPS(e->req, book_refunds_again);
-    take_back(e, stripe_text(e->object, "charge"), "", true);
+    m.renews = stripe_renews(e->object);
+    m.ended_ms = stripe_number(e->object, "ended_at") * 1000;
+    m.version = e->created_s;
+    book_plan(e, &m);
 }
 
 /* --- The address for reports --- */
 
 static const struct {
     const char *type;
-    void (*run)(struct event *e);
+    void (*run)(struct stripe_event *e);
 } events[] = {
     {"invoice.paid", on_invoice_paid},
     {"invoice.payment_failed", on_invoice_failed},
@@ -353,15 +345,18 @@ static const struct {
     {"customer.subscription.deleted", on_subscription},
     {"checkout.session.completed", on_session},
     {"checkout.session.async_payment_succeeded", on_session},
-    {"charge.refunded", on_refund},
-    {"charge.dispute.created", on_dispute},
-    {"charge.dispute.funds_withdrawn", on_dispute},
-    {"charge.dispute.funds_reinstated", on_dispute_won},
+    {"charge.refunded", stripe_on_refund},
+    {"refund.failed", stripe_on_refund_changed},
+    {"refund.updated", stripe_on_refund_changed},
+    {"charge.refund.updated", stripe_on_refund_changed},
+    {"charge.dispute.created", stripe_on_dispute},
+    {"charge.dispute.funds_withdrawn", stripe_on_dispute},
+    {"charge.dispute.funds_reinstated", stripe_on_dispute_won},
 };
 
 static void log_rejection(void *event)
 {
-    const struct event *e = event;
+    const struct stripe_event *e = event;
     enum verdict verdict = e->req->verdict;
     if (verdict != VERDICT_OK && verdict != VERDICT_DUPLICATE && verdict != VERDICT_EXISTS) {
         log_warn("payment_rejected", "provider=stripe key=%s channel=%s reason=%s", e->key,
@@ -387,16 +382,20 @@ static void post_event(struct api_request *req)
         return;
     }
     const json_t *json = api_own_json(req, json_loadb((const char *)body, n, 0, NULL));
-    struct event *e = api_state(req, sizeof(*e));
+    struct stripe_event *e = api_state(req, sizeof(*e));
     if (req->answered) {
         return;
     }
-    *e = (struct event){.req = req,
-                        .id = stripe_text(json, "id"),
-                        .created_s = (uint64_t)number_of(json, "created"),
-                        .object = json_object_get(json_object_get(json, "data"), "object")};
+    *e = (struct stripe_event){.req = req,
+                               .id = stripe_text(json, "id"),
+                               .created_s = (uint64_t)stripe_number(json, "created"),
+                               .is_test = json_is_false(json_object_get(json, "livemode")),
+                               .object = json_object_get(json_object_get(json, "data"), "object")};
     (void)api_own(req, e, log_rejection);
     api_prepare(req, 200, json_pack("{s:b}", "received", 1));
+    if (e->is_test && p->mode == PAYMENTS_LIVE) {
+        return;
+    }
     for (size_t i = 0; i < sizeof(events) / sizeof(events[0]); i++) {
         if (strcmp(events[i].type, stripe_text(json, "type")) == 0) {
             events[i].run(e);

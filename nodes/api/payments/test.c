@@ -28,13 +28,7 @@ static void renew(struct api_request *req, const char *plan, bool renews)
     (void)renews;
 }
 
-static void change(struct api_request *req, const char *plan)
-{
-    renew(req, plan, true);
-}
-
-const struct payment_provider payments_test = {
-    .name = "test", .buy = buy, .renew = renew, .change = change};
+const struct payment_provider payments_test = {.name = "test", .buy = buy, .renew = renew};
 
 /* A month that renews itself, until it is not paid any more. */
 static void book_month(struct api_request *req, const struct payment_order *o)

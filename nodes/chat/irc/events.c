@@ -185,6 +185,34 @@ static void on_message(struct writer *w, const json_t *e)
                  action ? "\001" : "");
 }
 
+static const char *giver_of(const json_t *e)
+{
+    return is(e, "by", "") ? "ananonymousgifter" : member_text(e, "by");
+}
+
+/* It comes before the single gifts of a purchase for the room, with an id of its own. */
+static void announce_gifts(struct writer *w, const json_t *e)
+{
+    char text[128], scope[64];
+    (void)snprintf(text, sizeof(text), "%s is gifting %lld tier %lld subscription%s to the room",
+                   is(e, "by", "") ? "Somebody" : member_text(e, "by"),
+                   (long long)number(e, "count"), (long long)number(e, "tier"),
+                   number(e, "count") == 1 ? "" : "s");
+    (void)snprintf(scope, sizeof(scope), "%s gifts", w->room);
+    put_user(w, e, giver_of(e));
+    irc_put_tag(w->out, "emotes", "");
+    irc_put_tag(w->out, "flags", "");
+    irc_put_message_id(w->out, "id", scope, number(e, "offset"));
+    put_place(w, e);
+    irc_put_tag(w->out, "login", giver_of(e));
+    irc_put_tag(w->out, "msg-id", "submysterygift");
+    irc_put_number(w->out, "msg-param-mass-gift-count", number(e, "count"));
+    irc_put_number(w->out, "msg-param-sub-plan", 1000 * number(e, "tier"));
+    irc_put_tag(w->out, "system-msg", text);
+    end_line(w, "USERNOTICE", "", text);
+    w->start = w->out->len;
+}
+
 static void on_notice(struct writer *w, const json_t *e)
 {
     const char *user = member_text(e, "user"), *text = member_text(e, "text");
@@ -194,6 +222,9 @@ static void on_notice(struct writer *w, const json_t *e)
     if (!is(e, "kind", "sub")) {
         irc_notice_put(w->out, w->format, w->room, member_text(e, "kind"), text);
         return;
+    }
+    if (number(e, "count") > 0 && number(e, "index") == 0) {
+        announce_gifts(w, e);
     }
     irc_put_number(w->out, "msg-param-sub-plan", 1000 * number(e, "tier"));
     irc_put_tag(w->out, "msg-param-sub-plan-name", w->room);
@@ -208,8 +239,7 @@ static void on_notice(struct writer *w, const json_t *e)
     irc_put_number(w->out, "msg-param-recipient-id", irc_id(user));
     irc_put_tag(w->out, "msg-param-recipient-user-name", user);
     irc_put_tag(w->out, "msg-param-recipient-display-name", user);
-    user_notice(w, e, is(e, "by", "") ? "ananonymousgifter" : member_text(e, "by"), "subgift",
-                text);
+    user_notice(w, e, giver_of(e), "subgift", text);
 }
 
 static void on_raided(struct writer *w, const json_t *e)

@@ -11,7 +11,7 @@ import { Person, signUpReady } from '../lib/people.mjs';
 import { logInAs } from '../lib/site.mjs';
 import { FakeStripe } from '../lib/stripe.mjs';
 
-const key = 'sk_test_weir';
+const key = 'sk_live_weir';
 const signing = 'whsec_weir';
 let cluster, stripe, browser, folder, mara;
 const people = {};
@@ -27,7 +27,7 @@ function seeded(seed) {
 
 before(async () => {
   const [port] = await freePorts(1);
-  stripe = new FakeStripe({ key, signing, random: seeded(7) });
+  stripe = new FakeStripe({ key, signing, random: seeded(7), managed: true });
   await stripe.open(port);
   folder = mkdtempSync(join(tmpdir(), 'weir-payments-'));
   writeFileSync(join(folder, 'key'), `${key}\r\n`);
@@ -48,7 +48,6 @@ after(async () => {
 });
 
 const subs = async (user, node) => (await cluster.admin('GET', `/api/admin/subs?user=${user}`, undefined, node)).subs;
-const invoice = (id) => Object.values(stripe.invoices).findLast((i) => (i.subscription ?? i.parent?.subscription_details.subscription) === id);
 const plans = (user) => Object.values(stripe.subscriptions).filter((s) => s.metadata.weir_user === user);
 const balances = (node) => cluster.admin('GET', '/api/admin/ledger/balances', undefined, node);
 
@@ -122,12 +121,14 @@ test('a viewer buys a subscription on the page; each report comes three times, t
 test('renewals, a refund, a chargeback, a failed payment and an end arrive in any order', async () => {
   const buyers = await Promise.all(['ann', 'ben', 'cleo', 'dan', 'eve'].map(signUp));
   for (const person of buyers) await buy(person, { tier: 1, currency: 'jpy' });
-  const [ann, ben, cleo, dan, eve] = buyers.map(({ name }) => plans(name)[0].id);
-  stripe.renew(ann);
-  stripe.refund(invoice(ben));
-  stripe.dispute(invoice(cleo));
-  stripe.end(dan);
-  stripe.fail(eve);
+  const [ann, ben, cleo, dan, eve] = buyers.map(({ name }) => plans(name)[0]);
+  stripe.settle(stripe.nextMonth(ann));
+  stripe.refund(stripe.chargeOf(ben));
+  stripe.dispute(stripe.chargeOf(cleo));
+  stripe.end(dan.id);
+  const unpaid = stripe.nextMonth(eve);
+  unpaid.created = unpaid.lines.data[0].period.start;
+  stripe.fail(unpaid);
   await stripe.deliver(cluster.nodes);
   const [node] = cluster.nodes;
   const of = async (name) => (await until(name, async () => (await subs(name, node))[0] && subs(name, node)))[0];
@@ -143,7 +144,7 @@ test('partial refunds, inquiries and disputes that are won leave the books equal
   const before = (await balances()).other_currencies.eur;
   const buyers = await Promise.all(['olga', 'paul', 'quin', 'rosa'].map(signUp));
   for (const person of buyers) await buy(person);
-  const [part, all, won, asked] = buyers.map(({ name }) => invoice(plans(name)[0].id));
+  const [part, all, won, asked] = buyers.map(({ name }) => stripe.chargeOf(plans(name)[0]));
   for (const amount of [1, 133]) {
     for (const one of [part, all]) stripe.refund(one, amount);
     await stripe.deliver(cluster.nodes, 1);
@@ -151,7 +152,7 @@ test('partial refunds, inquiries and disputes that are won leave the books equal
   stripe.refund(all);
   stripe.win(stripe.dispute(won));
   stripe.dispute(asked, 'warning_needs_response');
-  stripe.refund({ charge: stripe.charge(100, { invoice: null }).id }); // of another shop
+  stripe.refund(stripe.charge(100)); // of another shop
   await stripe.deliver(cluster.nodes, 1);
   const want = { 'provider:stripe': 3 * 499 - 134, 'channel:mara': -(3 * 349 - 93), platform: -(3 * 150 - 41) };
   await until('the balances', async () => {
@@ -171,7 +172,7 @@ test('of two purchases that were open together, one renews; it can be stopped af
   await until('both months', async () => (await subs('sam'))[0].expires_ms > Date.now() + 60 * 86_400_000);
   stripe.end(stopped[0].id);
   await stripe.deliver(cluster.nodes);
-  assert.equal((await subs('sam'))[0].tier, 4 - Number(stopped[0].metadata.weir_tier));
+  await until('the other tier', async () => (await subs('sam'))[0].tier === 4 - Number(stopped[0].metadata.weir_tier));
   await sam.must('PUT', '/api/me/subscriptions/mara', { renews: false });
   assert.deepEqual(plans('sam').map((s) => s.cancel_at_period_end), [true, true]);
 });
@@ -221,13 +222,13 @@ test('gifts to the room reach those who chat; tips show their text, which the st
 
   const { length: before } = Object.values(stripe.charges);
   const charges = Object.values(stripe.charges).slice(before - 2);
-  stripe.refund({ charge: charges[0].id }, 499 + 10);
+  stripe.refund(charges[0], 499 + 10);
   await stripe.deliver(cluster.nodes);
   await until('the end of one gift', async () => (await Promise.all(guests.map(({ name }) => subs(name)))).filter(([s]) => s.expires_ms > Date.now()).length === 1);
   const atStripe = async () => (await balances()).other_currencies.eur['provider:stripe'];
-  const dispute = stripe.dispute({ charge: charges[0].id });
+  const dispute = stripe.dispute(charges[0]);
   await stripe.deliver(cluster.nodes, 1);
-  for (const charge of charges) stripe.refund({ charge: charge.id }); // reported before the win
+  for (const charge of charges) stripe.refund(charge); // reported before the win
   await stripe.deliver([node], 1);
   const refunded = await atStripe();
   stripe.win(dispute);

@@ -1,28 +1,72 @@
-// A stand-in for Stripe's API (docs.stripe.com/api): Checkout, subscriptions, invoices, refunds and signed reports. Like Stripe, it answers
-// some requests with errors, and delivers reports late, repeatedly and in any order.
+// A stand-in for Stripe's API (docs.stripe.com/api): Checkout, subscriptions, invoices, refunds and
+// signed events. It follows Stripe's documents, not what Weir expects; stripe_types.mjs checks its
+// `traffic`. Like Stripe, it throttles, and delivers events late, repeatedly and in any order.
+import { createHmac } from 'node:crypto';
 import { createServer } from 'node:http';
-import Stripe from 'stripe';
 import { sleep } from './cluster.mjs';
 
+export const CURRENT = '2026-12-16.endive';
+export const OLD = '2024-06-20';
 const MONTH_S = 30 * 86_400;
-const { webhooks } = new Stripe('sk_test_unused');
+const MINIMUM = { eur: 50, jpy: 50, sek: 300 };
 
-/** Of "a[b][0]=c" into { a: { b: { 0: 'c' } } }. */
+const nowS = () => Math.floor(Date.now() / 1000);
+const list = (data) => ({ object: 'list', data, has_more: false });
+const refuse = (status, message, code) => {
+  const type = status === 402 ? 'card_error' : 'invalid_request_error';
+  return [status, { error: { type, message, code } }];
+};
+
+/** "a[b][0]=c" becomes { a: { b: { 0: 'c' } } }. */
 function parse(text) {
   const all = {};
   for (const [name, value] of new URLSearchParams(text)) {
     const path = name.replaceAll(']', '').split('[');
     const last = path.pop();
-    path.reduce((o, word) => o[word] ??= {}, all)[last] = value;
+    const parent = path.reduce((o, word) => (o[word] ??= {}), all);
+    parent[last || Object.keys(parent).length] = value;
   }
   return all;
 }
 
-const problem = (type, message, more = {}) => ({ error: { type, message, ...more } });
+/** Objects are kept in the current form, with hidden members in `own`. */
+function render(stored, version) {
+  const { own, ...object } = structuredClone(stored);
+  if (version !== OLD) return object;
+  if (object.object === 'charge') object.invoice = own.invoice;
+  if (object.object === 'invoice') {
+    const { subscription, metadata } = object.parent.subscription_details;
+    Object.assign(object, { subscription, subscription_details: { metadata }, charge: own.charge });
+    delete object.parent;
+  }
+  if (object.object === 'subscription') {
+    const [item] = object.items.data;
+    object.current_period_end = item.current_period_end;
+    delete item.current_period_end;
+  }
+  return object;
+}
 
 export class FakeStripe {
-  constructor({ key, signing, random }) {
-    Object.assign(this, { key, signing, random, events: [], sessions: {}, subscriptions: {}, invoices: {}, charges: {}, answers: new Map(), n: 0, requests: 0, now: 0 });
+  sessions = {};
+  subscriptions = {};
+  invoices = {};
+  charges = {};
+  products = {};
+  events = [];
+  /** Every request, answer and event. */
+  traffic = [];
+  /** Returns an answer that replaces the usual one. */
+  intercept = () => undefined;
+  #answers = new Map();
+  #throttled = new Set();
+  #ids = 0;
+  #requests = 0;
+  #clock = 0;
+
+  /** `managed`: the account has Managed Payments as its default. */
+  constructor({ key, signing, random, managed = false }) {
+    Object.assign(this, { key, signing, random, managed, livemode: key.includes('_live_') });
   }
 
   async open(port) {
@@ -30,7 +74,7 @@ export class FakeStripe {
     this.server = createServer((req, res) => {
       const parts = [];
       req.on('data', (d) => parts.push(d));
-      req.on('end', () => this.answer(req, Buffer.concat(parts).toString(), res));
+      req.on('end', () => this.serve(req, Buffer.concat(parts).toString(), res));
     });
     await new Promise((done) => this.server.listen(port, '127.0.0.1', done));
   }
@@ -41,136 +85,295 @@ export class FakeStripe {
   }
 
   id(kind) {
-    return `${kind}_${String(++this.n).padStart(14, '0')}`;
+    return `${kind}_${this.livemode ? 1 : 0}${String(++this.#ids).padStart(13, '0')}`;
   }
 
-  answer(req, text, res) {
-    const { pathname } = new URL(req.url, this.url);
-    const send = (status, body) => res.writeHead(status, { 'content-type': 'application/json' }).end(JSON.stringify(body));
-    const session = this.sessions[pathname.replace('/pay/', '')];
+  /** Later events have later times. */
+  seconds() {
+    this.#clock = Math.max(this.#clock + 1, nowS());
+    return this.#clock;
+  }
+
+  // --- The API ---
+
+  serve(req, text, res) {
+    const session = this.sessions[req.url.replace('/pay/', '')];
     if (session && req.method === 'GET') {
-      res.writeHead(200, { 'content-type': 'text/html' }).end(`<form method="post"><h1>${session.line_items[0].price_data.product_data.name}</h1><button>Pay</button></form>`);
-      return;
-    }
-    if (session) {
+      const { name } = this.products[session.own.price.product];
+      res.writeHead(200, { 'content-type': 'text/html' });
+      res.end(`<form method="post"><h1>${name}</h1><button>Pay</button></form>`);
+    } else if (session) {
       this.pay(session);
       res.writeHead(303, { location: session.success_url }).end();
-      return;
+    } else {
+      const [status, body] = this.intercept(req) ?? this.admit(req, text);
+      res.writeHead(status, { 'content-type': 'application/json' }).end(JSON.stringify(body));
     }
-    if (req.headers.authorization !== `Bearer ${this.key}`) return void send(401, problem('invalid_request_error', 'Invalid API Key provided'));
-    if (++this.requests % 3 === 1) return void send(429, problem('invalid_request_error', 'Too many requests', { code: 'rate_limit' }));
+  }
+
+  /** No request is throttled twice. */
+  admit(req, text) {
+    if (req.headers.authorization !== `Bearer ${this.key}`) return refuse(401, 'Unknown key.');
+    const request = `${req.method} ${req.url} ${text}`;
+    if (++this.#requests % 3 === 1 && !this.#throttled.has(request)) {
+      this.#throttled.add(request);
+      return refuse(429, 'Too many requests.', 'rate_limit');
+    }
     const key = req.headers['idempotency-key'];
-    const before = this.answers.get(key);
-    if (before && before.text !== text) return void send(400, problem('idempotency_error', 'Keys for idempotent requests can only be used with the same parameters'));
-    const [status, body] = before?.answer ?? this.run(req.method, pathname, parse(text));
-    if (key) this.answers.set(key, { text, answer: [status, body] });
-    send(status, body);
+    const before = this.#answers.get(key);
+    if (before && before.text !== text) return refuse(400, 'The key was used for another request.');
+    const answer = before?.answer ?? this.answer(req, text);
+    if (key) this.#answers.set(key, { text, answer });
+    return answer;
   }
 
-  run(method, path, form) {
-    if (method === 'POST' && path === '/v1/checkout/sessions') return this.checkout(form);
-    if (method === 'POST' && path === '/v1/billing_portal/sessions') {
-      const known = Object.values(this.subscriptions).some((s) => s.customer === form.customer);
-      return known && form.return_url ? [200, { url: `${this.url}/portal/${form.customer}` }] : [400, problem('invalid_request_error', 'No such customer')];
-    }
-    const [, kind, id] = /^\/v1\/(subscriptions|invoices|charges)\/(\w+)$/.exec(path) ?? [];
+  answer(req, text) {
+    const { pathname, search } = new URL(req.url, this.url);
+    const version = req.headers['stripe-version'];
+    const form = parse(text || search);
+    const [, kind, id] = /^\/v1\/(subscriptions|invoices|charges)\/(\w+)$/.exec(pathname) ?? [];
+    const route = `${req.method} ${kind ? `${kind}/ID` : pathname.slice('/v1/'.length)}`;
     const found = kind && this[kind][id];
-    if (!found) return [404, problem('invalid_request_error', `No such object: '${path}'`, { code: 'resource_missing' })];
-    if (method === 'POST') this.update(found, form);
-    return [200, found];
+    if (kind && !found) return refuse(404, `No such object: ${id}`, 'resource_missing');
+    const [status, stored] = this.run(route, found, form, version);
+    const body = render(stored, version);
+    this.traffic.push({ version, route, form, answer: status === 200 ? body : undefined });
+    return [status, body];
   }
 
-  /** Another price is charged at once for the rest of the month. */
+  run(route, found, form, version) {
+    switch (route) {
+      case 'POST checkout/sessions':
+        return this.checkout(form, version);
+      case 'POST billing_portal/sessions':
+        return this.portal(form);
+      case 'POST products':
+        if (this.products[form.id]) return refuse(400, 'It exists.', 'resource_already_exists');
+        return [200, this.product({ ...form, active: true })];
+      case 'GET invoice_payments':
+        return [200, this.invoicePayments(form.payment?.payment_intent)];
+      case 'POST subscriptions/ID':
+        return this.update(found, form);
+      case 'DELETE subscriptions/ID':
+        if (found.ended_at) return refuse(404, 'No such subscription.', 'resource_missing');
+        return [200, this.end(found.id)];
+      case 'GET charges/ID':
+        if (!Object.values(form.expand ?? {}).includes('refunds')) return [200, found];
+        return [200, { ...found, refunds: list(found.own.refunds) }];
+      case 'GET subscriptions/ID':
+      case 'GET invoices/ID':
+        return [200, found];
+      default:
+        return refuse(404, `Unknown request: ${route}`);
+    }
+  }
+
+  product(members) {
+    const product = { id: this.id('prod'), object: 'product', ...members };
+    this.products[product.id] = product;
+    return product;
+  }
+
+  /** A product that comes from `product_data` is inactive. */
+  price({ currency, unit_amount: amount, product, product_data: data }) {
+    product ??= this.product({ ...data, active: false }).id;
+    return { id: this.id('price'), currency, unit_amount: Number(amount), product };
+  }
+
+  checkout(form, version) {
+    const [item] = Object.values(form.line_items);
+    const price = this.price(item.price_data);
+    const total = price.unit_amount * Number(item.quantity);
+    if (!form.success_url || (form.mode === 'subscription') !== 'recurring' in item.price_data) {
+      return refuse(400, 'A parameter is missing.', 'parameter_missing');
+    }
+    if (this.managed && (version === OLD || form.managed_payments?.enabled !== 'false')) {
+      return refuse(400, 'Managed Payments needs a newer version, and a tax code.');
+    }
+    if (total < MINIMUM[price.currency]) return refuse(400, 'Too little.', 'amount_too_small');
+    const id = this.id('cs');
+    this.sessions[id] = {
+      id,
+      object: 'checkout.session',
+      url: `${this.url}/pay/${id}`,
+      mode: form.mode,
+      success_url: form.success_url,
+      metadata: form.metadata ?? {},
+      currency: price.currency,
+      amount_total: total,
+      payment_status: 'unpaid',
+      own: { form, price },
+    };
+    return [200, this.sessions[id]];
+  }
+
+  portal({ customer }) {
+    if (!Object.values(this.subscriptions).some((s) => s.customer === customer)) {
+      return refuse(400, 'No such customer.', 'resource_missing');
+    }
+    return [200, { object: 'billing_portal.session', url: `${this.url}/portal/${customer}` }];
+  }
+
+  invoicePayments(intent) {
+    const paid = Object.values(this.charges).filter((c) => c.payment_intent === intent);
+    const payment = { type: 'payment_intent', payment_intent: intent };
+    const invoices = paid.map(({ own }) => own.invoice).filter(Boolean);
+    return list(invoices.map((invoice) => ({ object: 'invoice_payment', invoice, payment })));
+  }
+
+  /** By default, a change applies even if its payment fails. The rest of a month counts as whole. */
   update(sub, form) {
-    if (form.cancel_at_period_end) sub.cancel_at_period_end = form.cancel_at_period_end === 'true';
+    const [item] = sub.items.data;
+    const change = form.items?.[0];
+    const price = change ? this.price(change.price_data) : item.price;
+    const due = Math.max(0, price.unit_amount - item.price.unit_amount);
+    const fails = due > 0 && sub.own.declines;
+    if (sub.ended_at) return refuse(400, 'A canceled subscription stays as it is.');
+    if (change && change.id !== item.id) return refuse(400, 'No such item.', 'resource_missing');
+    if (change && !this.products[price.product]?.active) return refuse(400, 'Inactive product.');
+    if (fails && form.payment_behavior === 'error_if_incomplete') {
+      return refuse(402, 'The card was declined.', 'card_declined');
+    }
+    const ends = form.cancel_at_period_end === 'true';
+    if (form.cancel_at === '' || ends || (form.cancel_at_period_end && sub.cancel_at_period_end)) {
+      sub.cancel_at_period_end = ends;
+      sub.cancel_at = ends ? item.current_period_end : null;
+    }
+    item.price = price;
     Object.assign(sub.metadata, form.metadata);
-    const change = form.items?.[0]?.price_data;
-    if (change?.product === sub.items.data[0].price.product && form.items[0].id === sub.items.data[0].id) {
-      const more = Math.max(0, Number(change.unit_amount) - sub.amount);
-      sub.amount = Number(change.unit_amount);
-      this.invoice(sub, 'subscription_update', more, { start: this.seconds(), end: sub.until });
+    if (change && form.proration_behavior === 'always_invoice') {
+      const invoice = this.invoice(sub, 'subscription_update', due, nowS());
+      if (fails) this.fail(invoice);
+      else this.settle(invoice);
     }
     this.report('customer.subscription.updated', sub);
+    return [200, sub];
   }
 
-  checkout(form) {
-    const price = form.line_items?.[0]?.price_data;
-    const needed = [form.mode, form.success_url, price?.currency, price?.unit_amount, price?.product_data?.name,
-      form.mode === 'payment' || price?.recurring?.interval];
-    if (needed.some((x) => !x)) return [400, problem('invalid_request_error', 'Missing required param')];
-    const id = this.id('cs_test');
-    this.sessions[id] = { ...form, id, object: 'checkout.session' };
-    return [200, { id, object: 'checkout.session', url: `${this.url}/pay/${id}` }];
-  }
+  // --- What payers and banks do ---
 
-  // --- What happens to money ---
-
+  /** Returns the subscription, or the charge of a one-time payment. */
   pay(session) {
-    const { currency, unit_amount: amount } = session.line_items[0].price_data;
+    session.payment_status = 'paid';
     if (session.mode === 'payment') {
-      const { metadata } = session.payment_intent_data;
-      const total = Number(amount) * Number(session.line_items[0].quantity);
-      const charge = this.charge(total, { metadata, invoice: null });
-      this.report('checkout.session.completed', { id: session.id, mode: 'payment', payment_status: 'paid', currency, amount_total: total,
-        payment_intent: charge.payment_intent, metadata: session.metadata ?? {} });
-      return;
+      const { metadata } = session.own.form.payment_intent_data;
+      const charge = this.charge(session.amount_total, metadata);
+      session.payment_intent = charge.payment_intent;
+      this.report('checkout.session.completed', session);
+      return charge;
     }
+    const sub = this.subscribe(session);
+    session.subscription = sub.id;
+    this.report('checkout.session.completed', session);
+    this.settle(this.nextMonth(sub, 'subscription_create'));
+    return sub;
+  }
+
+  subscribe({ own: { form, price } }) {
     const id = this.id('sub');
-    this.subscriptions[id] = { id, object: 'subscription', status: 'active', metadata: session.subscription_data.metadata, cancel_at_period_end: false,
-      ended_at: null, currency, amount: Number(amount), until: this.seconds(), customer: this.id('cus'),
-      items: { data: [{ id: this.id('si'), price: { currency, product: this.id('prod') } }] } };
-    this.report('checkout.session.completed', { id: session.id, mode: 'subscription', payment_status: 'paid', subscription: id, metadata: {} });
-    this.renew(id, 'subscription_create');
+    this.subscriptions[id] = {
+      id,
+      object: 'subscription',
+      status: 'incomplete',
+      customer: this.id('cus'),
+      metadata: { ...form.subscription_data.metadata },
+      cancel_at_period_end: false,
+      cancel_at: null,
+      ended_at: null,
+      items: list([{ id: this.id('si'), price, current_period_end: nowS() }]),
+      own: { declines: false, taxPercent: 0 },
+    };
+    return this.subscriptions[id];
   }
 
-  /** Later reports have later times. */
-  seconds() {
-    this.now = Math.max(this.now + 1, Math.floor(Date.now() / 1000));
-    return this.now;
+  /** Returns the open invoice. */
+  nextMonth(sub, reason = 'subscription_cycle') {
+    const [item] = sub.items.data;
+    const start = item.current_period_end;
+    item.current_period_end += MONTH_S;
+    if (reason === 'subscription_cycle') this.report('customer.subscription.updated', sub);
+    return this.invoice(sub, reason, item.price.unit_amount, start);
   }
 
-  charge(amount, more) {
-    const id = this.id('ch');
-    this.charges[id] = { id, object: 'charge', amount, amount_refunded: 0, refunded: false, metadata: {}, payment_intent: this.id('pi'), ...more };
-    return this.charges[id];
-  }
-
-  renew(id, reason = 'subscription_cycle') {
-    const sub = this.subscriptions[id];
-    const start = sub.until;
-    sub.until += MONTH_S;
-    return this.invoice(sub, reason, sub.amount, { start, end: sub.until });
-  }
-
-  invoice(sub, reason, amount, period) {
-    const { id } = sub;
-    const invoice = { id: this.id('in'), object: 'invoice', amount_paid: amount, currency: sub.currency, billing_reason: reason, lines: { data: [{ period }] } };
-    const details = { metadata: { ...sub.metadata } };
-    // The place of these depends on the version of the API.
-    if (this.n % 2 === 0) Object.assign(invoice, { subscription: id, subscription_details: details });
-    else invoice.parent = { subscription_details: { ...details, subscription: id } };
-    invoice.charge = this.charge(amount, { invoice: invoice.id }).id;
+  /** An invoice keeps the subscription's metadata as it is now. */
+  invoice(sub, reason, net, start) {
+    const [item] = sub.items.data;
+    const details = { subscription: sub.id, metadata: { ...sub.metadata } };
+    const invoice = {
+      id: this.id('in'),
+      object: 'invoice',
+      created: this.seconds(),
+      status: 'open',
+      billing_reason: reason,
+      currency: item.price.currency,
+      total: net + Math.round((net * sub.own.taxPercent) / 100),
+      total_excluding_tax: net,
+      amount_paid: 0,
+      parent: { type: 'subscription_details', subscription_details: details },
+      lines: list([{ period: { start, end: item.current_period_end } }]),
+      own: { subscription: sub.id, charge: null },
+    };
     this.invoices[invoice.id] = invoice;
+    sub.latest_invoice = invoice.id;
+    return invoice;
+  }
+
+  settle(invoice) {
+    const sub = this.subscriptions[invoice.own.subscription];
+    if (!sub.ended_at) sub.status = 'active';
+    Object.assign(invoice, { status: 'paid', amount_paid: invoice.total });
+    if (invoice.total > 0) invoice.own.charge = this.charge(invoice.total, {}, invoice.id).id;
     this.report('invoice.paid', invoice);
     return invoice;
   }
 
-  /** A renewal that could not be charged. */
-  fail(id) {
-    const { until, metadata } = this.subscriptions[id];
-    this.report('invoice.payment_failed', { id: this.id('in'), created: until, subscription: id, subscription_details: { metadata } });
+  fail(invoice) {
+    const sub = this.subscriptions[invoice.own.subscription];
+    if (sub.status === 'active') sub.status = 'past_due';
+    this.report('invoice.payment_failed', invoice);
   }
 
-  /** Without an amount: the rest. As in versions from 2025 on, the report does not name the invoice. */
-  refund(invoice, amount) {
-    const charge = this.charges[invoice.charge];
-    charge.amount_refunded = amount ? charge.amount_refunded + amount : charge.amount;
+  charge(amount, metadata = {}, invoice = null) {
+    const id = this.id('ch');
+    this.charges[id] = {
+      id,
+      object: 'charge',
+      amount,
+      amount_refunded: 0,
+      refunded: false,
+      metadata,
+      payment_intent: this.id('pi'),
+      own: { invoice, refunds: [] },
+    };
+    return this.charges[id];
+  }
+
+  /** Of the subscription's newest invoice. */
+  chargeOf(sub) {
+    return this.charges[this.invoices[sub.latest_invoice].own.charge];
+  }
+
+  /** Without an amount: the rest. */
+  refund(charge, amount = charge.amount - charge.amount_refunded) {
+    const id = this.id('re');
+    const refund = { id, object: 'refund', charge: charge.id, amount, status: 'succeeded' };
+    charge.own.refunds.push(refund);
+    charge.amount_refunded += amount;
     charge.refunded = charge.amount_refunded === charge.amount;
-    this.report('charge.refunded', { ...charge, invoice: undefined });
+    this.report('charge.refunded', charge);
+    return refund;
   }
 
-  dispute(invoice, status = 'needs_response') {
-    const dispute = { id: this.id('dp'), object: 'dispute', charge: invoice.charge, amount: invoice.amount_paid, status };
+  failRefund(refund) {
+    const charge = this.charges[refund.charge];
+    refund.status = 'failed';
+    charge.amount_refunded -= refund.amount;
+    charge.refunded = false;
+    this.report('refund.failed', refund, CURRENT);
+  }
+
+  dispute({ id: charge, amount }, status = 'needs_response') {
+    const dispute = { id: this.id('dp'), object: 'dispute', charge, amount, status };
     this.report('charge.dispute.created', dispute);
     if (status === 'needs_response') this.report('charge.dispute.funds_withdrawn', dispute);
     return dispute;
@@ -180,30 +383,53 @@ export class FakeStripe {
     this.report('charge.dispute.funds_reinstated', { ...dispute, status: 'won' });
   }
 
+  /** In the billing mode "flexible", the portal leaves `cancel_at_period_end` false. */
+  cancelInPortal(sub) {
+    sub.cancel_at = sub.items.data[0].current_period_end;
+    this.report('customer.subscription.updated', sub);
+  }
+
   end(id) {
-    Object.assign(this.subscriptions[id], { status: 'canceled', ended_at: this.seconds() });
-    this.report('customer.subscription.deleted', this.subscriptions[id]);
+    const sub = Object.assign(this.subscriptions[id], { status: 'canceled', ended_at: nowS() });
+    this.report('customer.subscription.deleted', sub);
+    return sub;
   }
 
-  report(type, object) {
-    this.events.push({ id: this.id('evt'), object: 'event', api_version: '2024-06-20', created: this.seconds(), type, livemode: false,
-      data: { object: structuredClone(object) } });
-  }
+  // --- Events: an endpoint keeps the version of its creation, so both are in use ---
 
-  // --- Delivery ---
+  report(type, object, version = this.random() < 0.5 ? OLD : CURRENT) {
+    const event = {
+      id: this.id('evt'),
+      object: 'event',
+      api_version: version,
+      created: this.seconds(),
+      type,
+      livemode: this.livemode,
+      data: { object: render(object, version) },
+    };
+    this.events.push(event);
+    this.traffic.push({ version, event: structuredClone(event) });
+  }
 
   async send(event, node) {
-    const payload = JSON.stringify(event);
-    const signature = webhooks.generateTestHeaderString({ payload, secret: this.signing });
-    const answer = await fetch(`${node.http}/api/payments/stripe`, { method: 'POST', body: payload, headers: { 'stripe-signature': signature },
-      signal: AbortSignal.timeout(20_000) });
+    const body = JSON.stringify(event);
+    const time = nowS();
+    const code = createHmac('sha256', this.signing).update(`${time}.${body}`).digest('hex');
+    const answer = await fetch(`${node.http}/api/payments/stripe`, {
+      method: 'POST',
+      body,
+      headers: { 'stripe-signature': `t=${time},v1=${code}` },
+      signal: AbortSignal.timeout(20_000),
+    });
     return answer.status;
   }
 
-  /** Every report `times` times, in random order, to random nodes. What is refused or lost comes again. */
+  /** Every event `times` times, in random order, to random nodes. What is refused or lost comes
+   * again. So do the events that a node causes meanwhile. */
   async deliver(nodes, times = 3) {
-    const waiting = this.events.splice(0).flatMap((event) => Array.from({ length: times }, () => event));
-    while (waiting.length > 0) {
+    const waiting = [];
+    while (waiting.length + this.events.length > 0) {
+      waiting.push(...this.events.splice(0).flatMap((event) => Array(times).fill(event)));
       const [event] = waiting.splice(Math.floor(this.random() * waiting.length), 1);
       const node = nodes[Math.floor(this.random() * nodes.length)];
       const status = await this.send(event, node).catch(() => 0);

@@ -21,7 +21,7 @@ const PICTURE = 'testsrc2=size=256x144:rate=15';
 const RENDITIONS = ['source', '72p'];
 // Few partitions: after each restart, leaders move back one per second.
 const TOPICS = ['chat', 'lifecycle', 'ledger', 'new', 'old'];
-const STRIPE = { key: 'sk_test_weir', signing: 'whsec_weir' };
+const STRIPE = { key: 'sk_live_weir', signing: 'whsec_weir' };
 const LIMIT = { timeout: 600_000 };
 
 let cluster, stripe, mailPort, mailbox, encoder, fan, broadcast, oldRules;

@@ -9,6 +9,7 @@ weir_test(views_people SOURCES accounts/test_people.c feed.c DEPS ${views_deps})
 weir_test(views_chat SOURCES chat/test_chat.c feed.c DEPS ${views_deps})
 weir_test(views_ledger SOURCES ledger/test_ledger.c feed.c DEPS ${views_deps})
 weir_test(views_plans SOURCES ledger/test_plans.c feed.c DEPS ${views_deps})
+weir_test(views_periods SOURCES ledger/test_periods.c feed.c DEPS ${views_deps})
 weir_test(views_consume
   SOURCES test_consume.c feed.c
     fake_log.c

@@ -9,7 +9,9 @@ export interface Alert { offset: number; text: string }
 function textOf(e: RoomEvent): string {
   if (e.type === 'follow') return e.again ? '' : t.newFollower(e.user);
   if (e.type === 'raided') return t.raided(e.channel, e.viewers);
-  return e.type === 'notice' ? e.text : '';
+  if (e.type !== 'notice') return '';
+  if (e.count === undefined || e.count === 1) return e.text;
+  return e.index === 0 ? t.giftedToRoom(e.by ?? '', e.count, e.tier ?? 1) : ''; // one alert for a purchase
 }
 
 /** The result stops it. */

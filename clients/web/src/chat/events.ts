@@ -30,6 +30,11 @@ export interface Notice extends Head {
   kind: string;
   user: string;
   text: string;
+  tier?: number;
+  by?: string;
+  /** Of gifts to the room: how many were bought together, and which one this is. */
+  count?: number;
+  index?: number;
   deleted_by?: string;
 }
 export interface Ban extends Head {

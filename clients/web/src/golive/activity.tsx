@@ -1,5 +1,5 @@
 // The newest events of a channel.
-import { ago } from '../app/format';
+import { ago, money } from '../app/format';
 import { useLoaded } from '../app/hooks';
 import { ask } from '../net/api';
 import { Icon } from '../parts/icon';
@@ -7,9 +7,19 @@ import type { IconName } from '../parts/icons';
 import { t } from '../text';
 
 const REFRESH_MS = 10_000;
-const ICONS: Record<string, IconName> = { follow: 'plus', sub: 'star', start: 'cam', title: 'info', ban: 'ban' };
+const ICONS: Record<string, IconName> = { follow: 'plus', sub: 'star', start: 'cam', title: 'info', ban: 'ban', gifts: 'gift', tip: 'gem' };
 
-interface Event { kind: string; user: string; display_name: string; text: string; at_ms: number }
+interface Event { kind: string; user: string; display_name: string; text: string; at_ms: number;
+  by?: string; tier?: number; count?: number; minor?: number; currency?: string; digits?: number }
+
+function describe(e: Event): string {
+  const { by, tier = 1, count = 1, minor = 0, currency = 'usd', digits = 2 } = e;
+  const who = e.display_name || e.user;
+  if (e.kind === 'tip') return t.tipFrom(who, money(minor, { currency, digits }));
+  if (e.kind === 'gifts') return t.giftedToRoom(who, count, tier);
+  if (by !== undefined) return t.giftedToUser(by, who, tier);
+  return t.events[e.kind]?.(who, e.text) ?? e.text;
+}
 
 export function Activity({ channel }: { channel: string }) {
   const { value } = useLoaded(() => ask<{ activity: Event[] }>('GET', `/api/channels/${channel}/activity`), channel, REFRESH_MS);
@@ -22,7 +32,7 @@ export function Activity({ channel }: { channel: string }) {
         {events.slice(0, 12).map((e) => (
           <li key={`${e.at_ms}${e.kind}${e.user}`}>
             <Icon name={ICONS[e.kind] ?? 'info'} class="good" />
-            <div class="grow"><bdi>{t.events[e.kind]?.(e.display_name || e.user, e.text) ?? e.text}</bdi></div><time class="muted small">{ago(e.at_ms)}</time>
+            <div class="grow"><bdi>{describe(e)}</bdi></div><time class="muted small">{ago(e.at_ms)}</time>
           </li>
         ))}
       </ul>

@@ -196,6 +196,9 @@ export const ar: Texts = {
       bad: () => ['إطارات B تزيد التأخير', 'في OBS: الإعدادات، المخرجات، أقصى عدد لإطارات B: 0، أو الضبط zerolatency.'],
     },
   },
+  tipFrom: (who, amount) => `إكرامية من ${who || 'مجهول'}: ${amount}`,
+  giftedToUser: (who, to, tier) => `اشتراك من المستوى ${tier} هدية من ${who || 'مجهول'} إلى ${to}`,
+  giftedToRoom: (who, x, tier) => `اشتراكات من المستوى ${tier} هدية من ${who || 'مجهول'} للدردشة. العدد: ${x}`,
   events: {
     follow: (who) => `${who} يتابعك`, sub: (who) => `اشترك ${who}`, start: () => 'بدأ البث',
     title: (_who, text) => `عنوان جديد: ${text}`, ban: (who) => `حُظر ${who}`,

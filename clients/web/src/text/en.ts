@@ -204,6 +204,9 @@ export const en = {
       bad: () => ['B-frames add delay', 'In OBS: Settings, Output, Max B-frames: 0, or the tune zerolatency.'],
     },
   } as Record<string, { good: (x: number) => Two; bad: (x: number) => Two }>,
+  tipFrom: (who: string, amount: string) => `${who || 'Somebody'} tipped ${amount}`,
+  giftedToUser: (who: string, to: string, tier: number) => `${who || 'Somebody'} gifted a tier ${tier} subscription to ${to}`,
+  giftedToRoom: (who: string, x: number, tier: number) => `${who || 'Somebody'} gifted ${n(x, `a tier ${tier} subscription`, `# tier ${tier} subscriptions`)} to the room`,
   events: {
     follow: (who: string) => `${who} follows you`, sub: (who: string, text: string) => `${who} subscribed: ${text}`, start: () => 'The broadcast started',
     title: (_who: string, text: string) => `New title: ${text}`, ban: (who: string) => `${who} was banned`,

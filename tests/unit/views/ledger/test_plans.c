@@ -157,6 +157,9 @@ static void reports__mean_the_same_in_any_order(void **state)
         unsigned order[N];
         char text[160];
         open_at_level_4(&f);
+        if (round % 2 == 1) {
+            feed_rules(&f, VIEW_LEDGER, VIEW_RULES_8);
+        }
         for (unsigned i = 0; i < N; i++) {
             unsigned j = (unsigned)rand() % (i + 1);
             order[i] = order[j];

@@ -1,0 +1,286 @@
+#include "nodes/api/payments/stopper.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "base/logging.h"
+#include "nodes/api/payments/payments.h"
+#include "nodes/common/task_queue.h"
+#include "views/record.h"
+
+#define AT_ONCE    4
+#define TIMEOUT_MS 8000
+#define OUTAGE_MAX 3 /* requests in a row without an answer; then the task pauses */
+
+/* The task's id; its channel is the name of the user or of the channel. Stored: never renumber. */
+enum job { END_OF_USER = 1, END_OF_CHANNEL, STOP_OF_USER, STOP_OF_CHANNEL };
+
+struct plan_stopper {
+    struct api *api;
+    struct transfer_lane *lane;
+    struct task_queue *queue;
+};
+
+struct walk {
+    struct task *task;
+    struct work work;
+    struct ledger_sub sub; /* the last one visited */
+    struct ledger_plan plan;
+    bool has_plan; /* `plan` is to be stopped */
+    struct transfer *transfer;
+    unsigned n_unanswered;
+    int status; /* of a plan that was left for the next try */
+};
+
+static bool is_of_user(uint64_t job)
+{
+    return job == END_OF_USER || job == STOP_OF_USER;
+}
+
+static bool ends_at_once(uint64_t job)
+{
+    return job == END_OF_USER || job == END_OF_CHANNEL;
+}
+
+enum account_state plan_standing(struct views *views, const char *channel, const char *user)
+{
+    enum account_state of_channel = accounts_channel_state_of(views, channel),
+                       of_user = accounts_user_state(views, user);
+    return MAX(of_channel, of_user);
+}
+
+/* --- Requesting --- */
+
+static int find_any(void *data, const struct ledger_sub *sub)
+{
+    (void)data;
+    (void)sub;
+    return 1;
+}
+
+static void request_job(struct api_request *req, enum job job)
+{
+    Weir__TaskStep m = WEIR__TASK_STEP__INIT;
+    const char *name = is_of_user(job) ? req->user.name : req->name;
+    int rc = is_of_user(job) ? ledger_subs_by_user(req->views, name, find_any, NULL)
+                             : ledger_subs_by_channel(req->views, name, find_any, NULL);
+    if (rc == 0 || req->api->payments == NULL || !api_check(req, MIN(rc, 0), "subscriptions") ||
+        !api_require_rules(req, VIEW_LIFECYCLE, name, task_level(TASK_STOP_PLANS))) {
+        return;
+    }
+    m.broadcast_id = job;
+    m.kind = TASK_STOP_PLANS;
+    m.step = TASK_REQUEST;
+    api_submit(req, "subscriptions", VIEW_LIFECYCLE, name, &m.base, ACCEPT(EXISTS));
+}
+
+void plans_end_of_user(struct api_request *req)
+{
+    request_job(req, END_OF_USER);
+}
+
+void plans_end_of_channel(struct api_request *req)
+{
+    request_job(req, END_OF_CHANNEL);
+}
+
+void plans_stop_of_user(struct api_request *req)
+{
+    request_job(req, STOP_OF_USER);
+}
+
+void plans_stop_of_channel(struct api_request *req)
+{
+    request_job(req, STOP_OF_CHANNEL);
+}
+
+/* --- One plan --- */
+
+static void find_plan(struct work *work);
+
+static void go_on(struct task *t)
+{
+    struct walk *w = t->state;
+    work_start(&w->work, 0, find_plan);
+}
+
+static void book_stop(struct task *t)
+{
+    const struct plan_stopper *s = t->owner;
+    const struct walk *w = t->state;
+    char key[LEDGER_KEY_MAX + 1];
+    int64_t now_ms = env_wall_ms(t->node->env);
+    Weir__SubscriptionPlan m = WEIR__SUBSCRIPTION_PLAN__INIT;
+    Weir__LedgerRecord r = WEIR__LEDGER_RECORD__INIT;
+    m.id = message_text(w->plan.id);
+    m.user = message_text(w->sub.user);
+    m.tier = w->plan.tier;
+    m.version = MAX((uint64_t)now_ms / 1000, w->plan.version); /* clocks differ */
+    m.ended_ms = ends_at_once(t->id) ? now_ms : 0;
+    payments_key(s->api, "stop", key);
+    record_set_body(&r.base, &m.base);
+    r.idempotency_key = key;
+    task_write(t, VIEW_LEDGER, w->sub.channel, &r.base, go_on);
+}
+
+/* One plan that fails must not keep the others running. */
+static void leave_plan(struct task *t, int status, const char *reason)
+{
+    struct walk *w = t->state;
+    log_warn("subscription_not_stopped", "channel=%s user=%s plan=%s status=%d reason=\"%s\"",
+             w->sub.channel, w->sub.user, w->plan.id, status, reason);
+    w->status = WEIR_EUNAVAILABLE;
+    if (w->n_unanswered < OUTAGE_MAX) {
+        go_on(t);
+    } else {
+        task_end(t, w->status);
+    }
+}
+
+/* The provider no longer finds a plan that has ended. Test keys find no real plan either. */
+static void on_answer(struct transfer *transfer)
+{
+    struct task *t = transfer->data;
+    const struct plan_stopper *s = t->owner;
+    struct walk *w = t->state;
+    int status = transfer->error != 0 ? transfer->error : (int)transfer->status;
+    bool is_gone = status == 404 &&
+                   (s->api->payments->mode != PAYMENTS_TRIAL || payments_is_trial(w->plan.id));
+    bool is_outage = status < 0 || status == 429 || status >= 500;
+    w->transfer = NULL;
+    w->n_unanswered = is_outage ? w->n_unanswered + 1 : 0;
+    if (status == 200 || is_gone) {
+        book_stop(t);
+    } else {
+        leave_plan(t, status, transfer->reason);
+    }
+}
+
+static void stop_plan(struct task *t)
+{
+    const struct plan_stopper *s = t->owner;
+    const struct payments *p = s->api->payments;
+    struct walk *w = t->state;
+    const char *name = payments_plan_name(p, w->plan.id);
+    if (name == NULL && !payments_is_trial(w->plan.id)) {
+        leave_plan(t, 0, "payments.provider has not sold it");
+        return;
+    }
+    if (name == NULL || p->provider->stop == NULL) {
+        book_stop(t);
+        return;
+    }
+    struct transfer *transfer = transfer_new(s->lane, 0);
+    if (transfer != NULL) {
+        transfer->data = t;
+        transfer->timeout_ms = TIMEOUT_MS;
+        p->provider->stop(p, transfer, name, ends_at_once(t->id));
+    }
+    int rc = transfer_start(transfer, on_answer);
+    if (rc != 0) {
+        task_end(t, rc);
+    } else {
+        w->transfer = transfer;
+    }
+}
+
+/* --- The walk --- */
+
+/* A suspension may have been lifted during the pause after a failure. */
+static bool needs_stop(const struct walk *w)
+{
+    const struct task *t = w->task;
+    if (ends_at_once(t->id)) {
+        return w->plan.ended_ms == 0;
+    }
+    return w->plan.renews &&
+           (t->stored.failures == 0 ||
+            plan_standing(t->node->views, w->sub.channel, w->sub.user) != ACCOUNT_ACTIVE);
+}
+
+static int visit_sub(void *data, const struct ledger_sub *sub)
+{
+    struct walk *w = data;
+    int rc = ledger_plan_of(w->task->node->views, sub->channel, sub->user, &w->plan);
+    if (rc != 0 && rc != WEIR_ENOTFOUND) {
+        return rc;
+    }
+    w->sub = *sub;
+    w->has_plan = rc == 0 && needs_stop(w);
+    return w->has_plan || !work_has_time(&w->work);
+}
+
+static void find_plan(struct work *work)
+{
+    struct walk *w = work->data;
+    struct task *t = w->task;
+    struct views *views = t->node->views;
+    const struct ledger_sub last = w->sub;
+    int rc = is_of_user(t->id)
+                 ? ledger_subs_by_user_after(views, t->channel, last.channel, visit_sub, w)
+                 : ledger_subs_by_channel_after(views, t->channel, last.user, visit_sub, w);
+    if (rc <= 0) {
+        task_end(t, rc < 0 ? rc : w->status);
+    } else if (w->has_plan) {
+        stop_plan(t);
+    } else {
+        go_on(t);
+    }
+}
+
+static void start(struct task *t)
+{
+    struct walk *w = t->state;
+    int rc = work_init(t->node->env, &w->work);
+    w->task = t;
+    w->work.data = w;
+    if (rc != 0) {
+        task_end(t, rc);
+    } else {
+        task_catch_up(t, VIEW_LEDGER, t->channel, go_on);
+    }
+}
+
+static void cleanup(struct task *t)
+{
+    struct walk *w = t->state;
+    transfer_cancel(w->transfer);
+    work_close(&w->work);
+}
+
+static const struct task_work stop_work = {.kind = TASK_STOP_PLANS,
+                                           .running_max = AT_ONCE,
+                                           .state_size = sizeof(struct walk),
+                                           .start = start,
+                                           .cleanup = cleanup};
+
+int plan_stopper_new(struct api *api, struct plan_stopper **ret_stopper, struct error *err)
+{
+    if (api->payments == NULL) {
+        return 0;
+    }
+    struct transfer_lane *lane = transfer_lane_new(api->node->transfers, AT_ONCE, AT_ONCE);
+    struct plan_stopper *s = lane != NULL ? malloc(sizeof(*s)) : NULL;
+    if (s == NULL) {
+        return error_set(err, WEIR_ENOMEM, "payments: out of memory");
+    }
+    *s = (struct plan_stopper){.api = api, .lane = lane};
+    *ret_stopper = s;
+    return task_queue_new(api->node, &stop_work, s, &s->queue, err);
+}
+
+static void on_queue_freed(void *data)
+{
+    struct plan_stopper *s = data;
+    api_release(s->api);
+    free(s);
+}
+
+void plan_stopper_free(struct plan_stopper *s)
+{
+    if (s != NULL) {
+        api_hold(s->api);
+        task_queue_free(s->queue, on_queue_freed, s);
+    }
+}

@@ -1,0 +1,276 @@
+#include "views/ledger/periods.h"
+
+#include <assert.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include <sodium.h>
+
+#include "views/text.h"
+
+#define PERIODS_BYTES_MAX 1024
+
+static uint64_t plan_hash(const struct ledger_plan *plan)
+{
+    uint8_t hash[crypto_generichash_BYTES_MIN];
+    crypto_generichash(hash, sizeof(hash), (const uint8_t *)plan->id, strlen(plan->id), NULL, 0);
+    return load_be64(hash) | 1;
+}
+
+static int64_t total_ms(const struct periods *p)
+{
+    int64_t ms = 0;
+    for (unsigned i = 0; i < p->n; i++) {
+        ms += p->all[i].ms;
+    }
+    return ms;
+}
+
+/* --- Changing the list --- */
+
+static void drop_empty(struct periods *p)
+{
+    unsigned n = 0;
+    for (unsigned i = 0; i < p->n; i++) {
+        if (p->all[i].ms > 0) {
+            p->all[n++] = p->all[i];
+        }
+    }
+    p->n = n;
+}
+
+/* Returns what the period did not have. */
+static int64_t shorten(struct period *period, int64_t ms)
+{
+    int64_t taken = MIN(period->ms, ms);
+    period->ms -= taken;
+    return ms - taken;
+}
+
+/* There are more periods than tiers, so two neighbours share one. */
+static void merge_two(struct periods *p)
+{
+    unsigned i = p->n - 1;
+    while (p->all[i].tier != p->all[i - 1].tier) {
+        i--;
+        assert(i > 0);
+    }
+    p->all[i - 1].ms += p->all[i].ms;
+    p->all[i].ms = 0;
+    drop_empty(p);
+}
+
+static bool stays_before(const struct period *present, const struct period *added)
+{
+    if (present->tier != added->tier) {
+        return present->tier > added->tier;
+    }
+    return present->plan != 0 && added->plan == 0;
+}
+
+void periods_add(struct periods *p, const struct period *added)
+{
+    assert(added->tier >= 1 && added->tier <= LEDGER_TIER_MAX);
+    if (added->ms <= 0) {
+        return;
+    }
+    if (p->n == PERIODS_MAX) {
+        merge_two(p);
+    }
+    unsigned i = 0;
+    while (i < p->n && stays_before(&p->all[i], added)) {
+        i++;
+    }
+    memmove(&p->all[i + 1], &p->all[i], (p->n - i) * sizeof(p->all[0]));
+    p->all[i] = *added;
+    p->n++;
+}
+
+enum likeness { SAME_PURCHASE, SAME_TIER, OTHER_TIER, LIKENESSES };
+
+static enum likeness likeness_of(const struct period *a, const struct period *b)
+{
+    if (a->tier != b->tier) {
+        return OTHER_TIER;
+    }
+    return strcmp(a->by, b->by) == 0 ? SAME_PURCHASE : SAME_TIER;
+}
+
+void periods_refund(struct periods *p, const struct period *refunded)
+{
+    int64_t left_ms = refunded->ms;
+    for (enum likeness turn = SAME_PURCHASE; turn < LIKENESSES; turn++) {
+        for (unsigned i = p->n; i-- > 0;) {
+            if (p->all[i].plan == 0 && likeness_of(&p->all[i], refunded) == turn) {
+                left_ms = shorten(&p->all[i], left_ms);
+            }
+        }
+    }
+    drop_empty(p);
+}
+
+/* A plan that was never paid has no time. */
+static int64_t plan_ms(const struct ledger_plan *plan, int64_t now_ms)
+{
+    return plan->paid_tier != 0 ? MAX(plan->until_ms - now_ms, 0) : 0;
+}
+
+void periods_change_plan(struct periods *p, const struct ledger_plan *before,
+                         const struct ledger_plan *after, const char *user, int64_t now_ms)
+{
+    struct period own = {plan_ms(after, now_ms), plan_hash(after), after->tier, false, ""};
+    struct period saved = {.tier = after->tier};
+    for (unsigned i = 0; i < p->n; i++) {
+        if (p->all[i].plan == own.plan) {
+            saved = p->all[i];
+            p->all[i].ms = 0;
+        }
+    }
+    drop_empty(p);
+    saved.plan = 0;
+    saved.ms -= plan_ms(before, now_ms);
+    own.ms += MIN(saved.ms, 0); /* a merge has moved it to another period */
+    text_copy(own.by, sizeof(own.by), user);
+    periods_add(p, &saved);
+    periods_add(p, &own);
+}
+
+/* --- Stored state --- */
+
+static void periods_key(struct view_key *k, const struct ledger_sub *sub)
+{
+    view_key_begin(k, 't', sub->channel);
+    view_key_text(k, sub->user);
+}
+
+static int decode(const uint8_t *value, size_t len, struct periods *p)
+{
+    struct cursor c;
+    cursor_init(&c, value, len);
+    while (cursor_ok(&c) && cursor_left(&c) > 0 && p->n < PERIODS_MAX) {
+        struct period *period = &p->all[p->n++];
+        period->ms = (int64_t)cursor_be64(&c);
+        period->plan = cursor_be64(&c);
+        period->tier = cursor_u8(&c);
+        period->gift = cursor_u8(&c) != 0;
+        text_take(&c, period->by, sizeof(period->by));
+    }
+    return cursor_ok(&c) ? 0 : WEIR_ECORRUPT;
+}
+
+static int from_earlier_level(struct fold_txn *txn, const struct ledger_sub *sub, int64_t now_ms,
+                              struct periods *p)
+{
+    struct ledger_plan plan;
+    struct period whole = {sub->expires_ms - now_ms, 0, sub->tier, sub->gift, ""};
+    int rc = ledger_plan_get_of(txn, sub->channel, sub->user, &plan);
+    text_copy(whole.by, sizeof(whole.by), sub->by);
+    if (rc == 0 && plan_ms(&plan, now_ms) > 0) {
+        struct period own = whole;
+        own.plan = plan_hash(&plan);
+        own.ms = MIN(whole.ms, plan_ms(&plan, now_ms));
+        whole.ms -= own.ms;
+        periods_add(p, &own);
+    }
+    periods_add(p, &whole);
+    return rc == WEIR_ENOTFOUND ? 0 : rc;
+}
+
+int periods_get(struct fold_txn *txn, const struct ledger_sub *sub, int64_t now_ms,
+                struct periods *ret_periods)
+{
+    struct view_key k;
+    const uint8_t *value = NULL;
+    size_t len = 0;
+    ret_periods->n = 0;
+    if (sub->expires_ms <= now_ms) {
+        return 0;
+    }
+    periods_key(&k, sub);
+    int rc = fold_read(txn, k.data, k.len, &value, &len);
+    if (rc == WEIR_ENOTFOUND) {
+        return from_earlier_level(txn, sub, now_ms, ret_periods);
+    }
+    rc = rc == 0 ? decode(value, len, ret_periods) : rc;
+    int64_t used_ms = total_ms(ret_periods) - (sub->expires_ms - now_ms);
+    for (unsigned i = 0; i < ret_periods->n && used_ms > 0; i++) {
+        used_ms = shorten(&ret_periods->all[i], used_ms);
+    }
+    drop_empty(ret_periods);
+    return rc;
+}
+
+static void show_first(const struct periods *p, struct ledger_sub *sub)
+{
+    if (p->n > 0) {
+        sub->tier = p->all[0].tier;
+        sub->gift = p->all[0].gift;
+        text_copy(sub->by, sizeof(sub->by), p->all[0].by);
+    }
+}
+
+int periods_put(struct fold_txn *txn, const struct periods *p, int64_t now_ms,
+                struct ledger_sub *sub)
+{
+    struct view_key k;
+    struct bytes b;
+    if (sub->started_ms == 0 || (p->n > 0 && sub->expires_ms <= now_ms)) {
+        sub->started_ms = now_ms;
+    }
+    sub->expires_ms = p->n > 0 ? now_ms + total_ms(p) : MIN(sub->expires_ms, now_ms);
+    show_first(p, sub);
+    int rc = ledger_sub_put(txn, sub);
+    periods_key(&k, sub);
+    if (rc != 0 || p->n == 0) {
+        return rc != 0 ? rc : fold_delete(txn, k.data, k.len);
+    }
+    bytes_init(&b, PERIODS_BYTES_MAX);
+    for (unsigned i = 0; i < p->n; i++) {
+        bytes_put_be64(&b, (uint64_t)p->all[i].ms);
+        bytes_put_be64(&b, p->all[i].plan);
+        bytes_put_u8(&b, (uint8_t)p->all[i].tier);
+        bytes_put_u8(&b, p->all[i].gift);
+        text_put(&b, p->all[i].by);
+    }
+    return value_put_bytes(txn, &k, &b);
+}
+
+/* --- Queries --- */
+
+static int read_periods(struct views *views, const struct ledger_sub *sub, int64_t now_ms,
+                        struct periods *ret_periods)
+{
+    struct fold_txn *txn = NULL;
+    uint32_t partition = views_partition(views, VIEW_LEDGER, sub->channel);
+    int rc = views_read_begin(views, VIEW_LEDGER, partition, &txn);
+    ret_periods->n = 0;
+    if (rc == 0) {
+        rc = periods_get(txn, sub, now_ms, ret_periods);
+        views_read_end(txn);
+    }
+    return rc;
+}
+
+struct ledger_sub ledger_sub_at(struct views *views, const struct ledger_sub *sub, int64_t now_ms)
+{
+    struct ledger_sub present = *sub;
+    struct periods p;
+    if (read_periods(views, sub, now_ms, &p) == 0) {
+        show_first(&p, &present);
+    }
+    return present;
+}
+
+int ledger_sub_tiers(struct views *views, const struct ledger_sub *sub, int64_t now_ms,
+                     int64_t ret_until_ms[LEDGER_TIER_MAX])
+{
+    struct periods p;
+    int rc = read_periods(views, sub, now_ms, &p);
+    int64_t end_ms = sub->expires_ms - total_ms(&p);
+    memset(ret_until_ms, 0, LEDGER_TIER_MAX * sizeof(ret_until_ms[0]));
+    for (unsigned i = 0; rc == 0 && i < p.n; i++) {
+        end_ms += p.all[i].ms;
+        ret_until_ms[p.all[i].tier - 1] = end_ms;
+    }
+    return rc;
+}
