@@ -27,7 +27,7 @@ static void parse_invoice_payments(struct api_request *req)
     get_invoice(req, stripe_text(first, "invoice"));
 }
 
-/* Stripe does not document whether a failed refund stays in `amount_refunded`. */
+/* The list has the status of each refund. `amount_refunded` serves when the list is incomplete. */
 static int64_t refunded_minor(const json_t *charge)
 {
     const json_t *refunds = stripe_list(charge, "refunds");
