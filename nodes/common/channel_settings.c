@@ -183,6 +183,25 @@ void channel_setting_get(const struct node *node, const struct channel_setting *
     weir__private_record__free_unpacked(r, NULL);
 }
 
+json_t *channel_setting_json(const struct channel_setting *s, const struct setting_value *value)
+{
+    return s->type == SETTING_FLAG ? json_boolean(value->text[0] != '\0')
+                                   : json_string(value->text);
+}
+
+json_t *channel_settings_json(const struct node *node, const char *channel, bool only_public)
+{
+    json_t *all = json_object();
+    struct setting_value value;
+    for (const struct channel_setting *s = channel_settings; s->name != NULL; s++) {
+        if (s->is_public || !only_public) {
+            channel_setting_get(node, s, channel, &value);
+            (void)json_object_set_new(all, s->name, channel_setting_json(s, &value));
+        }
+    }
+    return all;
+}
+
 void channel_setting_record(const struct channel_setting *s, const char *channel,
                             const struct setting_value *value, struct setting_record *ret_record)
 {

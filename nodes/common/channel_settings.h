@@ -5,6 +5,8 @@
 #ifndef NODES_COMMON_CHANNEL_SETTINGS_H
 #define NODES_COMMON_CHANNEL_SETTINGS_H
 
+#include <jansson.h>
+
 #include "nodes/common/endpoint.h"
 #include "views/accounts/private.h"
 #include "views/record.h"
@@ -44,6 +46,11 @@ bool channel_setting_ready(const struct node *node, const struct channel_setting
 /* The default where nothing is stored or readable. */
 void channel_setting_get(const struct node *node, const struct channel_setting *setting,
                          const char *channel, struct setting_value *ret_value);
+/* A boolean or a string. */
+json_t *channel_setting_json(const struct channel_setting *setting,
+                             const struct setting_value *value);
+/* An object with the channel's values by name. */
+json_t *channel_settings_json(const struct node *node, const char *channel, bool only_public);
 /* Takes a text as people type it: without blanks around it, and with any line ends. WEIR_EINVAL or
  * WEIR_EAUTH, with the reason. */
 int channel_setting_parse(const struct node *node, const struct channel_setting *setting,

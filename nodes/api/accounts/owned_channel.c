@@ -5,6 +5,7 @@
 #include "nodes/api/channels/channels.h"
 #include "nodes/api/limits.h"
 #include "nodes/api/payments/stopper.h"
+#include "nodes/common/channel_settings.h"
 #include "nodes/common/stream_settings.h"
 #include "views/chat/record.h"
 #include "views/chat/room.h"
@@ -23,7 +24,7 @@ static json_t *texts_json(struct api_request *req)
 
 static json_t *settings_json(struct api_request *req)
 {
-    return channel_settings_json(req, req->name, false);
+    return channel_settings_json(req->node, req->name, false);
 }
 
 static int add_video(json_t *list, uint64_t id, const char *title, int64_t time_ms)

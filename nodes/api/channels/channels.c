@@ -9,6 +9,7 @@
 #include "nodes/api/list.h"
 #include "nodes/api/moderation/staff.h"
 #include "nodes/api/site.h"
+#include "nodes/common/channel_settings.h"
 #include "views/ledger/ledger.h"
 
 json_t *channel_json(const struct account_channel *ch)
@@ -310,7 +311,7 @@ static void get_channel(struct api_request *req)
                         owner_rc == 0 ? req->user.display_name : ch.owner, "closed",
                         accounts_channel_state(req->views, &ch) == ACCOUNT_CLOSED, "subscribers",
                         (json_int_t)subscribers, "followers", (json_int_t)followers, "settings",
-                        channel_settings_json(req, ch.name, true)));
+                        channel_settings_json(req->node, ch.name, true)));
     api_reply_query(req, rc, "channel", json);
 }
 

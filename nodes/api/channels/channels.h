@@ -11,8 +11,6 @@ void channel_replace_key(struct api_request *req, char ret_key[ACCOUNT_SECRET_MA
 void channels_owned(struct api_request *req, json_t *list);
 /* Asks the node that receives its stream for the figures, if there is one: req->remote. */
 void channel_ask_ingest(struct api_request *req);
-/* Its settings (nodes/common/channel_settings.h), by name. */
-json_t *channel_settings_json(struct api_request *req, const char *channel, bool only_public);
 
 /* Steps for the deletion of an account. Each repeats itself until nothing is left. */
 void channel_erase_settings(struct api_request *req);

@@ -6,26 +6,7 @@
 #include "nodes/common/channel_settings.h"
 #include "nodes/common/stream_settings.h"
 
-static json_t *value_json(const struct channel_setting *s, const struct setting_value *value)
-{
-    return s->type == SETTING_FLAG ? json_boolean(value->text[0] != '\0')
-                                   : json_string(value->text);
-}
-
 /* --- Reading --- */
-
-json_t *channel_settings_json(struct api_request *req, const char *channel, bool only_public)
-{
-    json_t *all = json_object();
-    struct setting_value value;
-    for (const struct channel_setting *s = channel_settings; s->name != NULL; s++) {
-        if (s->is_public || !only_public) {
-            channel_setting_get(req->node, s, channel, &value);
-            (void)json_object_set_new(all, s->name, value_json(s, &value));
-        }
-    }
-    return all;
-}
 
 /* What the page needs for its form. */
 static json_t *fields_json(const struct api_request *req)
@@ -47,8 +28,9 @@ static void get_settings(struct api_request *req)
 {
     if (api_find_channel(req, NULL)) {
         api_reply(req, 200,
-                  json_pack("{s:o, s:o}", "settings", channel_settings_json(req, req->name, false),
-                            "fields", fields_json(req)));
+                  json_pack("{s:o, s:o}", "settings",
+                            channel_settings_json(req->node, req->name, false), "fields",
+                            fields_json(req)));
     }
 }
 
@@ -169,7 +151,7 @@ static void put_one(struct api_request *req)
     const struct channel_setting *s = channel_setting_find(strrchr(req->endpoint->path, '/') + 1);
     struct setting_value value;
     if (parse_member(req, s, &value) && api_find_channel(req, NULL)) {
-        api_prepare(req, 200, json_pack("{s:o}", s->name, value_json(s, &value)));
+        api_prepare(req, 200, json_pack("{s:o}", s->name, channel_setting_json(s, &value)));
         store(req, s, &value);
     }
 }

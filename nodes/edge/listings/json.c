@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "media/package/rendition.h"
+#include "nodes/common/channel_settings.h"
 #include "nodes/edge/listings/profiles.h"
 #include "nodes/edge/viewers.h"
 #include "views/accounts/standing.h"
@@ -80,12 +81,13 @@ json_t *edge_channel_json(const struct edge *e, const struct account_channel *a)
     edge_display_name(views, a->owner, owner);
     (void)accounts_followers(views, a->name, &followers);
     (void)ledger_subs_running(views, a->name, env_wall_ms(e->node->env), &subscribers);
-    return json_pack("{s:s, s:s, s:s, s:s, s:s, s:o, s:s, s:I, s:s, s:I, s:I, s:b}", "name",
+    return json_pack("{s:s, s:s, s:s, s:s, s:s, s:o, s:s, s:I, s:s, s:I, s:I, s:b, s:o}", "name",
                      a->name, "owner", a->owner, "title", a->title, "category", a->category,
                      "language", a->language, "tags", edge_tags_json(a), "description",
                      a->description, "created_ms", (json_int_t)a->created_ms, "owner_display_name",
                      owner, "subscribers", (json_int_t)subscribers, "followers",
-                     (json_int_t)followers, "closed", closed);
+                     (json_int_t)followers, "closed", closed, "settings",
+                     channel_settings_json(e->node, a->name, true));
 }
 
 static void put_renditions(const struct edge *e, const struct lifecycle_channel *c,
