@@ -53,14 +53,15 @@ export function download(url) {
 
 export const sha256 = (bytes) => createHash('sha256').update(bytes).digest('hex');
 
-/** The paths of the segments that a media playlist has video for. */
-export async function segmentPaths(url) {
+/** The segments that a media playlist has video for: { path, seconds }. */
+export async function segmentsOf(url) {
   const text = String(await download(url));
-  const segments = [...text.matchAll(/(#EXT-X-GAP\n)?#EXTINF:.*\n(.+)/g)];
-  return segments.filter(([, gap]) => !gap).map(([, , uri]) => new URL(uri, url).pathname);
+  return [...text.matchAll(/(#EXT-X-GAP\n)?#EXTINF:([\d.]+).*\n(.+)/g)]
+    .filter(([, gap]) => !gap)
+    .map(([, , seconds, uri]) => ({ path: new URL(uri, url).pathname, seconds: Number(seconds) }));
 }
 
-/** Loads each segment of a live playlist. `done`: { path, hash }. */
+/** Loads each segment of a live playlist. `done`: { path, seconds, hash }. */
 export class Viewer extends Activity {
   constructor(playlistUrl) {
     super();
@@ -68,9 +69,10 @@ export class Viewer extends Activity {
   }
 
   async step() {
-    for (const path of await segmentPaths(this.url)) {
+    for (const { path, seconds } of await segmentsOf(this.url)) {
       if (!this.done.some((segment) => segment.path === path)) {
-        this.done.push({ path, hash: sha256(await download(new URL(path, this.url))) });
+        const hash = sha256(await download(new URL(path, this.url)));
+        this.done.push({ path, seconds, hash });
       }
     }
   }

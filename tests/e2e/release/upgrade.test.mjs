@@ -14,10 +14,11 @@ import { Producer, audit } from '../lib/producer.mjs';
 import { join as signUp } from '../lib/site.mjs';
 import { publish, publishAnywhere } from '../lib/stream.mjs';
 import { FakeStripe } from '../lib/stripe.mjs';
-import { download, segmentPaths, sha256, Talker, Tipper, Viewer } from '../lib/traffic.mjs';
+import { download, segmentsOf, sha256, Talker, Tipper, Viewer } from '../lib/traffic.mjs';
 
 const OTHER = process.env.WEIR_OTHER ?? join(top, 'build/released/weir');
 const PICTURE = 'testsrc2=size=256x144:rate=15';
+const SEGMENT_S = 2; // from one key frame to the next
 const RENDITIONS = ['source', '72p'];
 // Few partitions: after each restart, leaders move back one per second.
 const TOPICS = ['chat', 'lifecycle', 'ledger', 'new', 'old'];
@@ -144,8 +145,8 @@ before(async () => {
   await notified('river');
 
   for (const name of RENDITIONS) {
- viewers.push(new Viewer(`${cluster.site}/hls/river/${name}.m3u8`).start(400));
-}
+    viewers.push(new Viewer(`${cluster.site}/hls/river/${name}.m3u8`).start(400));
+  }
   const chatUrl = `${cluster.site.replace('http', 'ws')}/chat`;
   for (const name of ['ann', 'ben', 'cleo']) {
     const { token } = await cluster.user(name);
@@ -199,10 +200,12 @@ test('the broadcast went on, and its recording has all that viewers got', LIMIT,
   for (const node of cluster.nodes) {
     await recording(node, 'river');
     for (const [i, name] of RENDITIONS.entries()) {
-      const paths = await segmentPaths(node.http + of(name));
+      const paths = (await segmentsOf(node.http + of(name))).map(({ path }) => path);
       assert.equal(new Set(paths).size, paths.length);
-      for (const { path, hash } of viewers[i].done) {
-        assert.ok(paths.includes(path), `${node.name} does not list ${path}`);
+      for (const { path, seconds, hash } of viewers[i].done) {
+        // A restart can cut a lower quality's segment short. The recording then has the source's.
+        const isReplaced = name !== 'source' && seconds < SEGMENT_S - 0.1;
+        assert.ok(isReplaced || paths.includes(path), `${node.name} lacks ${path} of ${seconds} s`);
         assert.equal(sha256(await download(node.http + path)), hash, `${node.name} ${path}`);
       }
     }
