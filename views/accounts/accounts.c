@@ -5,7 +5,8 @@
  *                 u8 tags, tag ...[, description[, u8 flags]]
  *   't' hash[32]  user, u8 scopes, scope ..., be64 issued ms, be64 expires ms (0: never)[, name]
  *   'i' user 00 hash[32]          the user's tokens
- *   'd' user      (empty) the user was deleted; nobody else gets the name
+ *   'd' user      the user was deleted; nobody else gets the name. From rules level 8 on, u8 1:
+ *                 the user's messages are hidden
  *   'r' channel 00 user           u8 role, be64 since ms, by; channel "": in the cluster
  *   'f' user 00 channel           be64 since ms: the user follows the channel
  *   'F' channel, 'n' user         be64: followers in this partition; channels followed
@@ -165,7 +166,9 @@ static int fold_user_delete(struct account_fold *f, const Weir__UserDelete *m)
     rc = rc == 0 && u.suspended ? fold_delete(f->txn, reason.data, reason.len) : rc;
     rc = rc == 0 ? account_unfollow_all(f, u.name) : rc;
     rc = rc == 0 ? fold_delete(f->txn, k.data, k.len) : rc;
-    return rc == 0 ? fold_put(f->txn, gone.data, gone.len, NULL, 0) : rc;
+    const uint8_t hidden = 1;
+    size_t len = fold_rules(f->txn) >= VIEW_RULES_8 ? sizeof(hidden) : 0;
+    return rc == 0 ? fold_put(f->txn, gone.data, gone.len, &hidden, len) : rc;
 }
 
 RECORD_ROW(fold_user_create)

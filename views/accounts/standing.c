@@ -114,10 +114,29 @@ enum account_state accounts_channel_state_of(struct views *views, const char *na
     return accounts_channel_state(views, &ch);
 }
 
+/* A deletion under older rules has left the user's messages. */
+static bool deletion_hides(struct views *views, const char *user)
+{
+    struct fold_txn *txn = NULL;
+    const uint8_t *value = NULL;
+    size_t len = 0;
+    if (read_begin(views, user, &txn) != 0) {
+        return true;
+    }
+    struct view_key k = account_key('d', user);
+    bool hides = fold_read(txn, k.data, k.len, &value, &len) != 0 || len > 0;
+    views_read_end(txn);
+    return hides;
+}
+
 bool accounts_hides_author(struct views *views, const char *user, int64_t written_ms)
 {
     struct account_user u = {0};
-    return read_state(views, user, &u) != ACCOUNT_ACTIVE || (u.reused && written_ms < u.created_ms);
+    enum account_state state = read_state(views, user, &u);
+    if (state == ACCOUNT_CLOSED) {
+        return deletion_hides(views, user);
+    }
+    return state == ACCOUNT_SUSPENDED || (u.reused && written_ms < u.created_ms);
 }
 
 void accounts_suspension_reason(struct views *views, const char *name, bool of_channel,

@@ -22,6 +22,13 @@ bool words_is_filler(int32_t c)
     return c == 0x115f || c == 0x1160 || c == 0x2800 || c == 0x3164 || c == 0xffa0 || c == 0x1d159;
 }
 
+/* utf8proc omits the unassigned characters of Unicode's ignorable ranges. */
+static bool is_invisible(int32_t c)
+{
+    return utf8proc_get_property(c)->ignorable || (c >= 0xe0000 && c <= 0xe0fff) || c == 0x2065 ||
+           (c >= 0xfff0 && c <= 0xfff8);
+}
+
 /* Fillers become spaces. Typographic quotes become plain. The optional marks of Hebrew and Arabic
  * become a soft hyphen, which is dropped. */
 static utf8proc_int32_t plain_form(utf8proc_int32_t c, void *data)
@@ -30,8 +37,9 @@ static utf8proc_int32_t plain_form(utf8proc_int32_t c, void *data)
     if (words_is_filler(c)) {
         return ' ';
     }
-    if (c == 0x640 || (c >= 0x591 && c < 0x700 && utf8proc_category(c) == UTF8PROC_CATEGORY_MN &&
-                       (c < 0x653 || c > 0x655))) {
+    if (is_invisible(c) || c == 0x640 ||
+        (c >= 0x591 && c < 0x700 && utf8proc_category(c) == UTF8PROC_CATEGORY_MN &&
+         (c < 0x653 || c > 0x655))) {
         return 0xad;
     }
     return c == 0x2018 || c == 0x2019 || c == 0x2bc ? '\'' : c >= 0x201c && c <= 0x201e ? '"' : c;
@@ -79,7 +87,7 @@ void words_trim_end(char *text)
         utf8proc_int32_t c = 0;
         utf8proc_ssize_t n = utf8proc_iterate((const uint8_t *)at, -1, &c);
         at += n > 0 ? n : 1;
-        if (n <= 0 || !(c == ' ' || words_is_filler(c) || utf8proc_get_property(c)->ignorable)) {
+        if (n <= 0 || !(c == ' ' || words_is_filler(c) || is_invisible(c))) {
             end = at;
         }
     }

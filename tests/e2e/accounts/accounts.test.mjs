@@ -66,8 +66,8 @@ async function evening(n) {
   } finally {
     await stream.stop();
   }
-  assert.equal((await streamer.ask('DELETE', '/api/me')).error, 'channels');
-  await streamer.must('DELETE', '/api/me', { channels: true });
+  assert.equal((await streamer.ask('DELETE', '/api/me', { password })).error, 'channels');
+  await streamer.must('DELETE', '/api/me', { channels: true, password });
   assert.deepEqual((await node.json(`/api/channels/${streamer.name}/broadcasts`)).broadcasts, []);
   assert.equal((await node.json(`/api/channels/${streamer.name}`)).title, '');
   assert.notEqual((await publish(`${node.rtmps}/${key}`, 5).done).code, 0);
@@ -217,7 +217,7 @@ test('an account can be exported and deleted; its name stays reserved', async ()
   const data = await gil.must('GET', '/api/me/export');
   assert.deepEqual([data.user, data.email, data.log_ins_and_tokens.length], ['gil', 'gil@example.org', 1]);
   assert.deepEqual([data.roles, data.subscriptions, data.follows], [[], [], []]);
-  await gil.must('DELETE', '/api/me');
+  await gil.must('DELETE', '/api/me', { password });
   assert.equal((await gil.ask('POST', '/api/login', { name: 'gil', password })).status, 401);
   assert.equal((await new Person(cluster).ask('POST', '/api/signup', { name: 'gil', password })).error, 'exists');
 });
@@ -231,12 +231,12 @@ test('the setup code makes one operator; commands set passwords and invite', asy
   assert.equal((await second.ask('POST', '/api/signup', { name: 'third', password, setup_code: code })).error, 'setup_code');
   assert.equal((await second.ask('GET', '/api/admin/users')).status, 403);
   await boss.must('PUT', '/api/admin/users/second/role', { role: 'operator' });
-  await second.must('DELETE', '/api/me');
+  await second.must('DELETE', '/api/me', { password });
   await until('one operator on all nodes', async () => {
     const answers = await Promise.all(cluster.nodes.map((n) => boss.askOf(n, 'GET', '/api/admin/roles')));
     return answers.every((x) => x.roles?.length === 1 && x.roles[0].user === 'boss');
   });
-  assert.equal((await boss.ask('DELETE', '/api/me')).error, 'last_operator');
+  assert.equal((await boss.ask('DELETE', '/api/me', { password })).error, 'last_operator');
   assert.equal((await boss.ask('PUT', '/api/admin/users/Boss/role', { role: '' })).error, 'last_operator');
   await cluster.cli('user', 'create', 'old_user');
   const link = (await cluster.cli('user', 'reset', 'old_user')).trim();

@@ -332,8 +332,8 @@ test('reports: equal ones are joined, each person counts once, and the staff rem
   const list = () => boss.must('GET', '/api/admin/reports').then((a) => a.reports);
   const joined = await until('both', async () => (await list()).find((r) => r.count === 2));
   assert.deepEqual({ ...joined, by: [...joined.by].sort() }, { id, channel: 'room', user: 'troll', offset, text: 'something nasty', reason: 'insult',
-    by: ['room', 'witness'], count: 2, created_ms: joined.created_ms });
-  await witness.must('DELETE', '/api/me');
+    reasons: ['insult'], by: ['room', 'witness'], count: 2, created_ms: joined.created_ms });
+  await witness.must('DELETE', '/api/me', { password });
   await until('the end of a name', async () => (await list())[0].by.join() === 'room');
   assert.equal((await list())[0].count, 2);
   await boss.must('DELETE', `/api/admin/reports/${id}`);

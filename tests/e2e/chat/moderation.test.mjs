@@ -153,7 +153,7 @@ test('emotes keep their animation and need their tier', async (t) => {
   await owner.sees('message', { emotes: ['gold'] });
   await owner.api('DELETE', '/api/channels/art/emotes/gold');
   assert.deepEqual((await owner.must('state')).items.map((e) => e.name), ['wave', 'big']);
-  assert.equal((await owner.api('DELETE', '/api/me', { channels: true })).status, 200);
+  await cluster.admin('DELETE', `/api/admin/users/${owner.name}`, { channels: true });
   await assert.rejects(cluster.nodes[0].get('/api/channels/art/emotes/wave'), /404/);
 });
 

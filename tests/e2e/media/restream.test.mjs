@@ -129,6 +129,6 @@ test('keys are in no answer and in no file, and are erased with the account', as
   };
   assert.notEqual(await filesWith('mirror'), '', 'the search works');
   assert.deepEqual([await filesWith(SECRET), await filesWith(mirror.key)], ['', '']);
-  await alice.must('DELETE', '/api/me', { channels: true });
+  await alice.must('DELETE', '/api/me', { channels: true, password: 'correct horse' });
   await until('no targets', async () => (await targets()).length === 0);
 });

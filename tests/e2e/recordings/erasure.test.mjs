@@ -66,7 +66,7 @@ test('a cut, a deletion and the deletion of the last clip erase their bytes, and
 
   await mara.must('DELETE', `/clips/${around.clip}`);
   await erased(cluster, all.filter(within(0, 16)));
-  assert.equal((await mara.owner.api('DELETE', '/api/me', { channels: true })).status, 200);
+  await cluster.admin('DELETE', '/api/admin/users/mara', { channels: true });
   await erased(cluster, all, [behind.download]);
   await until('no folder', () => filesOf(broadcast).length === 0);
   await cluster.cli('replay', '--verify');

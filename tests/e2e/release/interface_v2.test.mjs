@@ -107,6 +107,9 @@ const routes = operationsOf(JSON.parse(readFileSync(goldenPath('openapi-v2.json'
 /** What a client may rely on, and what it must send, as lists of texts. */
 function contractOf({ parameters, requestBody, security, 'x-right': right }) {
   const offers = [`right ${right}`, ...security.flatMap(Object.keys)];
+  if (right === 'staff') {
+    offers.push('right operator'); // operators may do all that the staff may
+  }
   const demands = [];
   for (const { name, in: place, schema, required } of parameters) {
     offers.push(`${place} ${name}: ${schema.type}`);

@@ -37,6 +37,7 @@ static void disguised_words__match(void **state)
 {
     (void)state;
     assert_true(matches("turnip", "you\u3164turnip"));
+    assert_true(matches("turnip", "tur\U000e0000nip"));
     assert_true(matches("buy followers", "buy\u2800followers"));
     assert_true(matches("turnip", "t\u0336u\u0336r\u0336n\u0336i\u0336p\u0332"));
     assert_true(matches("turnip", "turni\u0440"));
