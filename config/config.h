@@ -132,6 +132,7 @@ struct config {
     /* https.cert, https.key: both or none. None: see nodes/https.h. */
     char https_cert[CONFIG_PATH_MAX], https_key[CONFIG_PATH_MAX];
     uint32_t https_redirect, https_hsts_days;
+    char site_url[CONFIG_URL_MAX];      /* "": not set */
     char http_proxies[CONFIG_PATH_MAX]; /* http.trusted_proxies: net/http/networks.h */
     /* Addresses to listen on: those of this node's line, or listen.peer, .broker, .http, .rtmp,
      * .internal. Name and id as in its line. */
@@ -189,7 +190,7 @@ struct config {
     char oidc_issuer[CONFIG_URL_MAX], oidc_client[CONFIG_URL_MAX], oidc_secret[CONFIG_URL_MAX];
     char oidc_name[64];
     uint32_t accounts_signup; /* enum config_signup */
-    char mail_server[CONFIG_URL_MAX], mail_from[CONFIG_URL_MAX];
+    char mail_server[CONFIG_URL_MAX], mail_from[CONFIG_URL_MAX], mail_ca[CONFIG_PATH_MAX];
     /* payments: nodes/api/payments/payments.h */
     char payments_provider[16], payments_prices[1024], payments_url[CONFIG_URL_MAX];
     char payments_key[CONFIG_PATH_MAX], payments_signing[CONFIG_PATH_MAX];

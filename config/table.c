@@ -1,5 +1,6 @@
 #include "config/table.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -36,6 +37,9 @@ const struct option_spec option_table[] = {
      "without the log role."},
     {"cluster.join", OPTION_YES, AT(cluster_join), 0, 0, "no",
      "Join a running cluster (`weir cluster add`) instead of creating one."},
+    {"site.url", OPTION_URL, AT(site_url), 0, 0, "",
+     "The site's public address, for links in mails, previews, payments and OpenID. Empty: the "
+     "address of each node."},
     {"https.cert", OPTION_PATH, AT(https_cert), 0, CONFIG_PATH_MAX - 1, "",
      "Certificate for viewers and encoders, with its chain (PEM). Empty: the one of `weir https`, "
      "else a self-signed one."},
@@ -189,6 +193,9 @@ const struct option_spec option_table[] = {
      "Server for e-mails: smtp://host:port or smtps://user:password@host. Empty: none are sent."},
     {"mail.from", OPTION_TEXT, AT(mail_from), 0, CONFIG_URL_MAX - 1, "",
      "Sender of e-mails, such as weir@example.org."},
+    {"mail.ca", OPTION_PATH, AT(mail_ca), 0, CONFIG_PATH_MAX - 1, "",
+     "CA certificates used to verify mail.server, or its self-signed certificate (PEM). Empty: "
+     "those of the system."},
     {"payments.provider", OPTION_TEXT, AT(payments_provider), 0, 15, "",
      "Who collects money for subscriptions: stripe, or test, which takes none. Empty: only "
      "operators "
@@ -446,23 +453,45 @@ static int set_signup(const char *value, uint32_t *ret_signup, struct error *err
     return error_set(err, WEIR_ECONFIG, "'%.40s' is none of them", value);
 }
 
-/* "https://host[:port]", with or without a slash at the end. */
-static int set_public_url(const char *value, char out[CONFIG_URL_MAX], struct error *err)
+/* "https://host[:port]", with or without a slash at the end. Stored in lower case, as browsers
+ * write an origin. */
+static bool copy_origin(const char *value, char out[CONFIG_URL_MAX])
 {
-    size_t n = strlen(value);
-    size_t scheme = strncmp(value, "https://", 8) == 0  ? 8
-                    : strncmp(value, "http://", 7) == 0 ? 7
-                                                        : 0;
+    size_t n = strlen(value), scheme = 0;
+    if (strncasecmp(value, "https://", strlen("https://")) == 0) {
+        scheme = strlen("https://");
+    } else if (strncasecmp(value, "http://", strlen("http://")) == 0) {
+        scheme = strlen("http://");
+    }
     n -= scheme != 0 && n > scheme && value[n - 1] == '/';
     if (scheme == 0 || n == scheme || n >= CONFIG_URL_MAX ||
-        scheme + strcspn(value + scheme, "/?#@\\\"'<>") != n) {
+        scheme + strcspn(value + scheme, "/?#@\\\"'<> ") != n) {
+        return false;
+    }
+    for (size_t i = 0; i < n; i++) {
+        out[i] = (char)tolower((unsigned char)value[i]);
+    }
+    out[n] = '\0';
+    return true;
+}
+
+static int set_public_url(const char *value, char out[CONFIG_URL_MAX], struct error *err)
+{
+    if (!copy_origin(value, out)) {
         return error_set(err, WEIR_ECONFIG,
                          "public=%.80s: expected a URL without a path, such as "
                          "https://n1.example.org",
                          value);
     }
-    memcpy(out, value, n);
-    out[n] = '\0';
+    return 0;
+}
+
+static int set_site_url(const char *value, char out[CONFIG_URL_MAX], struct error *err)
+{
+    out[0] = '\0';
+    if (value[0] != '\0' && !copy_origin(value, out)) {
+        return error_set(err, WEIR_ECONFIG, "'%.80s' is not like https://live.example.org", value);
+    }
     return 0;
 }
 
@@ -685,6 +714,8 @@ int option_set(const struct option_spec *spec, char *value, struct config *confi
         return set_encoder(value, at, err);
     case OPTION_SIGNUP:
         return set_signup(value, at, err);
+    case OPTION_URL:
+        return set_site_url(value, at, err);
     case OPTION_NODE:
         return add_node(value, config, err);
     case OPTION_TOPIC:
@@ -724,6 +755,9 @@ void option_expects(const struct option_spec *spec, char *out, size_t out_size)
         break;
     case OPTION_SIGNUP:
         (void)snprintf(out, out_size, "closed, invitation, provider or open");
+        break;
+    case OPTION_URL:
+        (void)snprintf(out, out_size, "a URL without a path");
         break;
     case OPTION_NODE:
         (void)snprintf(out, out_size,

@@ -18,6 +18,7 @@ enum option_type {
     OPTION_SIGNUP,  /* closed, invitation, provider, open */
     OPTION_LADDER,  /* config/ladder.h */
     OPTION_ENCODER, /* auto, or the name of an H.264 encoder in FFmpeg */
+    OPTION_URL,     /* scheme, host and port */
     OPTION_NODE,    /* repeated */
     OPTION_TOPIC,   /* repeated */
 };

@@ -140,6 +140,11 @@ struct http_body *http_request_take_body(struct http_exchange *ex);
 const char *http_peer(const struct http_exchange *ex);
 /* True when the client uses https. */
 bool http_is_secure(const struct http_exchange *ex);
+/* A trusted proxy has forwarded the request. */
+bool http_is_proxied(const struct http_exchange *ex);
+/* "https://host:port" as the client has asked for it. False: its Host is absent, malformed or too
+ * long. */
+bool http_origin(const struct http_exchange *ex, char *ret_origin, size_t size);
 
 /* For a request that continues after its handler has returned: charges the time to the client's
  * address. */
@@ -166,8 +171,8 @@ void http_respond_entity(struct http_exchange *ex, const struct http_entity *ent
 /* The same for a resource that is too large for memory: `entity` has a tag, but no body.
  *
  * False: the request needs no bytes, and has been answered. True: `more` runs whenever the next
- * piece is due, with its position in the resource. Answer each call with http_flow_write, or end the
- * answer with http_flow_break. `done` runs last in any case; the exchange is gone then. */
+ * piece is due, with its position in the resource. Answer each call with http_flow_write, or end
+ * the answer with http_flow_break. `done` runs last in any case; the exchange is gone then. */
 struct http_flow_events {
     void *data;
     void (*more)(void *data, uint64_t position);

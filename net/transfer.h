@@ -41,6 +41,7 @@ struct transfer {
     bool public_only;              /* a user has named the host: private addresses are refused */
     bool direct;                   /* ignores the proxy of the environment */
     bool require_tls;              /* SMTP: fails if the server has no STARTTLS */
+    const char *wanted_header;     /* its value in the answer becomes `header`; may be NULL */
     uint32_t timeout_ms;           /* of each try */
     uint32_t queue_ms;             /* longest wait for a place in the lane; 0: no limit */
     unsigned tries;                /* after 429, 5xx and broken connections; HTTP only */
@@ -57,6 +58,7 @@ struct transfer {
     /* SMTP: the status is about this recipient or message, not about the sender. */
     bool message_refused;
     uint32_t retry_after_s;
+    char header[64];     /* shortened; "": absent */
     struct bytes answer; /* set `max` before the start; cb may take it */
     char reason[TRANSFER_REASON_MAX];
 

@@ -161,11 +161,21 @@ static int error_of(const struct transfer *t, CURLcode code)
     return code == CURLE_OPERATION_TIMEDOUT ? WEIR_ETIMEOUT : WEIR_EUNAVAILABLE;
 }
 
+static void take_header(struct transfer *t)
+{
+    struct curl_header *header = NULL;
+    bool found =
+        t->wanted_header != NULL && t->curl != NULL &&
+        curl_easy_header(t->curl, t->wanted_header, 0, CURLH_HEADER, -1, &header) == CURLHE_OK;
+    (void)snprintf(t->header, sizeof(t->header), "%s", found ? header->value : "");
+}
+
 void transfer_curl_close(struct transfer *t, CURLcode code)
 {
     curl_off_t wait_s = 0;
     (void)curl_easy_getinfo(t->curl, CURLINFO_RESPONSE_CODE, &t->status);
     (void)curl_easy_getinfo(t->curl, CURLINFO_RETRY_AFTER, &wait_s);
+    take_header(t);
     curl_easy_cleanup(t->curl);
     t->curl = NULL;
     t->retry_after_s = (uint32_t)MIN(MAX(wait_s, 0), RETRY_AFTER_MAX_S);

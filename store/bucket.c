@@ -24,6 +24,7 @@ struct bucket {
     struct transfer_lane *lane;
     char origin[CONFIG_URL_MAX], path[CONFIG_URL_MAX]; /* of s3.url, without a last slash */
     unsigned n_calls;
+    bool warned_of_versions;
     struct log_throttle complaints;
     struct metric *requests, *errors;
     void (*closed)(void *data);
@@ -80,6 +81,17 @@ static void address(struct transfer *t, enum bucket_verb verb)
                    c->query[0] != '\0' ? "?" : "", c->query);
 }
 
+/* Such a bucket keeps the bytes of a deleted object. "null" is the version where versioning is
+ * suspended. */
+static void warn_of_versions(struct bucket *b, const struct transfer *t)
+{
+    if (t->header[0] != '\0' && strcmp(t->header, "null") != 0 && !b->warned_of_versions) {
+        b->warned_of_versions = true;
+        log_warn("s3_keeps_versions", "reason=\"%s\"",
+                 "erased video stays in the bucket unless a lifecycle rule removes old versions");
+    }
+}
+
 static int status_of(const struct transfer *t)
 {
     const struct call *c = t->context;
@@ -89,6 +101,7 @@ static int status_of(const struct transfer *t)
     metric_add(b->requests, t->failures + 1);
     metric_add(b->errors, t->failures);
     if (t->error == 0 && t->status / 100 == 2) {
+        warn_of_versions(b, t);
         return 0;
     }
     cursor_init(&xml, t->answer.data, t->answer.len);
@@ -145,6 +158,7 @@ int bucket_ask(struct bucket *b, const struct bucket_request *r, store_get_cb cb
     t->data = data;
     t->method = methods[r->verb];
     t->prepare = sign;
+    t->wanted_header = "x-amz-version-id";
     t->tries = TRIES;
     t->timeout_ms = (uint32_t)(b->config->s3_timeout_ms + bytes / BYTES_PER_MS);
     t->queue_ms = b->config->s3_timeout_ms;

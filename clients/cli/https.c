@@ -1,6 +1,6 @@
 /* weir https NAME: gets a certificate for the page with an ACME client, uacme, and gives it to all
- * nodes. The certificate authority asks http://NAME/ for an answer, at any node: this program is the
- * client's hook, too, and tells all of them. */
+ * nodes. The certificate authority asks http://NAME/ for an answer, at any node: this program is
+ * the client's hook, too, and tells all of them. */
 #include <argp.h>
 #include <errno.h>
 #include <stdio.h>
@@ -111,7 +111,7 @@ static enum cli_exit write_hook(const char *path, const struct cli_cluster *clus
         (void)setenv("WEIR_CONFIG", cluster->config_path, 1);
     }
     (void)setenv("WEIR_PROGRAM", program, 1);
-    (void)fputs("#!/bin/sh\nexec \"$WEIR_PROGRAM\" https --hook \"$@\"\n", f);
+    (void)fputs("#!/bin/sh\nexec \"$WEIR_PROGRAM\" https --hook -- \"$@\"\n", f);
     return fclose(f) == 0 && chmod(path, 0700) == 0
                ? CLI_OK
                : cli_fail(CLI_FAILED, "%s: %s", path, strerror(errno));
@@ -156,6 +156,22 @@ static int run_client(const struct https_args *a, const char *hook, bool account
     return run(argv);
 }
 
+/* uacme writes the account's key before it registers, so a key does not prove that the authority
+ * knows the account. Registering fails if it does. */
+static int issue(const struct https_args *a, const char *hook)
+{
+    char key[PATH_SIZE];
+    (void)snprintf(key, sizeof(key), "%s/private/key.pem", a->dir);
+    if (access(key, R_OK) == 0) {
+        int status = run_client(a, hook, false);
+        if (status == 0 || status == NOT_DUE) {
+            return status;
+        }
+    }
+    int status = run_client(a, hook, true);
+    return status == 0 ? run_client(a, hook, false) : status;
+}
+
 static json_t *read_text(const char *path)
 {
     static char text[FILE_MAX];
@@ -186,10 +202,9 @@ static enum cli_exit install(const struct https_args *a, bool renewed)
 
 static enum cli_exit obtain(struct https_args *a)
 {
-    char hook[PATH_SIZE], account[PATH_SIZE];
+    char hook[PATH_SIZE];
     a->dir = a->dir != NULL ? a->dir : DIR_DEFAULT;
     (void)snprintf(hook, sizeof(hook), "%s/hook", a->dir);
-    (void)snprintf(account, sizeof(account), "%s/private/key.pem", a->dir);
     if (mkdir(a->dir, 0700) != 0 && errno != EEXIST) {
         return cli_fail(CLI_FAILED, "%s: %s", a->dir, strerror(errno));
     }
@@ -197,8 +212,7 @@ static enum cli_exit obtain(struct https_args *a)
     if (rv != CLI_OK) {
         return rv;
     }
-    int status = access(account, R_OK) == 0 ? 0 : run_client(a, hook, true);
-    status = status == 0 ? run_client(a, hook, false) : status;
+    int status = issue(a, hook);
     if (status == 127) {
         return cli_fail(CLI_FAILED, "uacme is not installed: apt-get install uacme");
     }

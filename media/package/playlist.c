@@ -95,6 +95,9 @@ int playlist_render_variants(const struct playlist_variant *variants, unsigned n
             bytes_printf(out, ",FRAME-RATE=%" PRIu32 ".%03" PRIu32, v->frame_rate_milli / 1000,
                          v->frame_rate_milli % 1000);
         }
+        if (v->average_bandwidth != 0) {
+            bytes_printf(out, ",AVERAGE-BANDWIDTH=%" PRIu32, v->average_bandwidth);
+        }
         bytes_printf(out, "%s%s\n%s\n", audio, subtitles, v->uri);
     }
     return bytes_error(out);
@@ -335,8 +338,8 @@ int playlist_render_media(const struct playlist_media *p, struct bytes *out)
      * useful. */
     unsigned with_parts =
         edge ? segments_beginning_within(p, targets_us(p, PLAYLIST_PARTS_TARGETS)) : 0;
-    /* Validators count segments instead of time, and the hint's among them. Segments are short after
-     * an encoder has reconnected. */
+    /* Validators count segments instead of time, and the hint's among them. Segments are short
+     * after an encoder has reconnected. */
     unsigned most = with_parts > 0
                         ? PLAYLIST_PARTS_TARGETS - (unsigned)p->segments[p->n_segments - 1].complete
                         : 0;

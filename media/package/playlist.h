@@ -26,7 +26,8 @@ enum playlist_role { PLAYLIST_VARIANT, PLAYLIST_AUDIO, PLAYLIST_SUBTITLES };
 struct playlist_variant {
     const char *uri; /* relative to the master */
     const char *codecs;
-    uint32_t bandwidth; /* peak, bits per second */
+    uint32_t bandwidth;         /* peak, bits per second */
+    uint32_t average_bandwidth; /* 0: unknown */
     uint32_t width, height;
     uint32_t frame_rate_milli;
     enum playlist_role role;

@@ -66,7 +66,8 @@ int restream_target_parse(const char *url, const char *key, struct restream_targ
     }
     if (!parse_origin(&t) || strcspn(t.server + t.app_at, "/?") == 0) {
         return error_set(err, WEIR_EINVAL,
-                         "Enter the server as rtmp://host/app or rtmps://host/app.");
+                         "Enter the server as rtmp://host/app or rtmps://host/app. If the platform "
+                         "shows no path, as Kick does, add /app.");
     }
     char *app = t.server + t.app_at, *last = memrchr(app, '/', strcspn(app, "?"));
     if (last != NULL && (t.key[0] == '\0' || strcmp(last + 1, t.key) == 0)) {

@@ -114,6 +114,26 @@ bool http_is_secure(const struct http_exchange *ex)
     return proto != NULL ? strcasecmp(proto, "https") == 0 : ex->conn != NULL && ex->conn->secure;
 }
 
+bool http_is_proxied(const struct http_exchange *ex)
+{
+    return ex->client != NULL;
+}
+
+bool http_origin(const struct http_exchange *ex, char *ret_origin, size_t size)
+{
+    const char *host = http_header(ex, "host");
+    if (host == NULL || host[0] == '\0') {
+        return false;
+    }
+    for (const char *c = host; *c != '\0'; c++) {
+        if (!isalnum((unsigned char)*c) && strchr("-._:[]", *c) == NULL) {
+            return false;
+        }
+    }
+    int n = snprintf(ret_origin, size, "%s://%s", http_is_secure(ex) ? "https" : "http", host);
+    return (size_t)n < size;
+}
+
 uint64_t exchange_address(const struct http_exchange *ex)
 {
     struct http_conn *conn = ex->conn;
@@ -316,7 +336,8 @@ static void on_reply_sent(struct env_send *send, int status)
     conn_run(conn);
 }
 
-/* Gives the socket as much as it takes of the head and of the body's file. False: the body has none. */
+/* Gives the socket as much as it takes of the head and of the body's file. False: the body has
+ * none. */
 static bool send_from_file(struct http_reply *reply, struct http_conn *conn, struct iovec *head)
 {
     size_t at = 0;
@@ -335,8 +356,8 @@ static bool send_from_file(struct http_reply *reply, struct http_conn *conn, str
     return true;
 }
 
-/* What does not fit the socket follows in the ordinary way, piece by piece: each waits until there is
- * room again. The last one, which may be empty, ends the reply. */
+/* What does not fit the socket follows in the ordinary way, piece by piece: each waits until there
+ * is room again. The last one, which may be empty, ends the reply. */
 static void send_pieces(struct env_send *send, int status)
 {
     struct http_reply *reply = send->data;

@@ -306,7 +306,9 @@ void http2_answer(struct http_exchange *ex, const struct http_answer *a)
     }
     if ((server->draining || server->closing) && !h->leaving) {
         h->leaving = true;
-        (void)nghttp2_submit_goaway(h->session, 0, s->id, NGHTTP2_NO_ERROR, NULL, 0);
+        /* Clients repeat the requests above this one (RFC 9113, section 6.8). */
+        int32_t last = nghttp2_session_get_last_proc_stream_id(h->session);
+        (void)nghttp2_submit_goaway(h->session, 0, last, NGHTTP2_NO_ERROR, NULL, 0);
     }
     if (ex->flow == NULL) {
         answered(s, ex);

@@ -15,13 +15,16 @@
 #define PROVIDER_MAX 16
 
 static const struct endpoint *const tables[] = {
-    api_site,     api_users,    api_tokens,          api_channels,      api_session,    api_signup,
-    api_me,       api_oidc,     api_picture,         api_removal,       api_password,   api_email,
-    api_factor,   api_roles,    api_follow,          api_bans,          api_broadcasts, api_ledger,
-    api_views,    api_search,   api_notifications,   api_reports,       api_staff,      api_health,
-    api_nodes,    api_payments, api_payments_stripe, api_payments_test, api_earnings,   api_goal,
-    api_settings, api_restream, api_emotes,          api_clips,         api_editing,    api_storage,
-    api_openapi,  NULL};
+    api_site,          api_users,       api_tokens,   api_channels,
+    api_session,       api_signup,      api_me,       api_oidc,
+    api_picture,       api_removal,     api_password, api_email,
+    api_factor,        api_roles,       api_follow,   api_bans,
+    api_broadcasts,    api_ledger,      api_views,    api_search,
+    api_notifications, api_unsubscribe, api_reports,  api_staff,
+    api_health,        api_nodes,       api_payments, api_payments_stripe,
+    api_payments_test, api_earnings,    api_goal,     api_settings,
+    api_restream,      api_emotes,      api_clips,    api_editing,
+    api_storage,       api_openapi,     NULL};
 
 static void on_stopped(struct env_defer *defer)
 {

@@ -5,16 +5,35 @@
 #include "base/address.h"
 #include "nodes/api/payments/payments.h"
 
+/* NULL: the operator has named none. */
+static const char *configured_url(const struct node *node)
+{
+    if (node->config->site_url[0] != '\0') {
+        return node->config->site_url;
+    }
+    return node->self->public_url[0] != '\0' ? node->self->public_url : NULL;
+}
+
 void site_url(const struct node *node, char ret_url[CONFIG_URL_MAX])
 {
     const struct config_node *self = node->self;
-    bool https = self->https.port != 0;
-    if (self->public_url[0] != '\0') {
-        (void)snprintf(ret_url, CONFIG_URL_MAX, "%s", self->public_url);
+    const char *configured = configured_url(node);
+    if (configured != NULL) {
+        (void)snprintf(ret_url, CONFIG_URL_MAX, "%s", configured);
+    } else if (self->https.port != 0) {
+        (void)snprintf(ret_url, CONFIG_URL_MAX, "https://%s",
+                       ADDRESS_TEXT(self->https.host, self->https.port));
     } else {
-        (void)snprintf(ret_url, CONFIG_URL_MAX, "%s://%s", https ? "https" : "http",
-                       https ? ADDRESS_TEXT(self->https.host, self->https.port)
-                             : ADDRESS_TEXT(self->http.host, self->http.port));
+        (void)snprintf(ret_url, CONFIG_URL_MAX, "http://%s",
+                       ADDRESS_TEXT(self->http.host, self->http.port));
+    }
+}
+
+void site_return_url(const struct api_request *req, char ret_url[CONFIG_URL_MAX])
+{
+    if (configured_url(req->node) != NULL || req->ex == NULL || !http_is_proxied(req->ex) ||
+        !http_origin(req->ex, ret_url, CONFIG_URL_MAX)) {
+        site_url(req->node, ret_url);
     }
 }
 

@@ -167,8 +167,10 @@ bool edge_rendition_replaced(const struct lifecycle_channel *c,
                              const struct lifecycle_rendition *r);
 struct edge_variant {
     const struct lifecycle_rendition *rendition;
-    uint32_t bandwidth;
+    uint32_t bandwidth, average_bandwidth;
 };
+/* Bits per second of a rendition from its start to the end of this segment. */
+uint32_t edge_average_bandwidth(const struct lifecycle_segment *newest);
 /* Sorts the list. URIs begin with `prefix`; those of pictures without sound with `split_prefix`. */
 int edge_render_variants(struct edge_variant *list, unsigned n, const char *prefix,
                          const char *split_prefix, const struct config_languages *languages,

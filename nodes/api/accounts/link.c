@@ -15,15 +15,21 @@ static void link_code(const struct api *api, const char *purpose, const char *na
     seal_code(&api->seal, purpose, text, ret);
 }
 
-void link_make(struct api *api, const char *purpose, const char *name, const char *state,
-               uint32_t minutes, char ret_url[LINK_URL_MAX])
+void link_make_at(struct api *api, const char *folder, const char *purpose, const char *name,
+                  const char *state, uint32_t minutes, char ret_url[LINK_URL_MAX])
 {
     char site[CONFIG_URL_MAX], code[SEAL_CODE_SIZE];
     long long expires_s = env_wall_ms(api->node->env) / 1000 + 60ll * minutes;
     site_url(api->node, site);
     link_code(api, purpose, name, state, expires_s, code);
-    (void)snprintf(ret_url, LINK_URL_MAX, "%s/-/%s?code=%s.%lld.%s", site, purpose, name, expires_s,
-                   code);
+    (void)snprintf(ret_url, LINK_URL_MAX, "%s/%s/%s?code=%s.%lld.%s", site, folder, purpose, name,
+                   expires_s, code);
+}
+
+void link_make(struct api *api, const char *purpose, const char *name, const char *state,
+               uint32_t minutes, char ret_url[LINK_URL_MAX])
+{
+    link_make_at(api, "-", purpose, name, state, minutes, ret_url);
 }
 
 bool link_name(const char *code, char ret_name[NAME_LEN_MAX + 1])

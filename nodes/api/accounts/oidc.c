@@ -26,6 +26,8 @@
 struct oidc {
     int64_t until_ms;
     char authorize[LOCATION_MAX / 2], token[LOCATION_MAX / 2];
+    char userinfo[LOCATION_MAX / 2]; /* "": it has none */
+    char scope[32];
     bool posts_secret;
 };
 
@@ -33,6 +35,7 @@ struct oidc {
 struct visit {
     const char *user; /* who connects the account; "": a log-in */
     const char *nonce, *verifier;
+    const char *subject; /* of the ID token */
     char code[CODE_MAX];
     struct oidc_person person;
 };
@@ -144,6 +147,15 @@ static bool has(const json_t *list, const char *word)
     return found;
 }
 
+/* Some providers refuse a log-in that asks for a scope which they don't have. */
+static void choose_scopes(struct oidc *o, const json_t *supported)
+{
+    bool unknown = json_array_size(supported) == 0;
+    (void)snprintf(o->scope, sizeof(o->scope), "openid%s%s",
+                   unknown || has(supported, "email") ? " email" : "",
+                   unknown || has(supported, "profile") ? " profile" : "");
+}
+
 static void store_metadata(struct api_request *req)
 {
     struct oidc *o = req->api->oidc;
@@ -156,6 +168,10 @@ static void store_metadata(struct api_request *req)
                !copy_url(req, "token_endpoint", o->token)) {
         fail(req, "provider", "it names no addresses with https");
     } else {
+        if (!copy_url(req, "userinfo_endpoint", o->userinfo)) {
+            o->userinfo[0] = '\0';
+        }
+        choose_scopes(o, json_object_get(req->remote, "scopes_supported"));
         o->posts_secret = methods != NULL && !has(methods, "client_secret_basic");
         o->until_ms = api_now_ms(req) + PROVIDER_MS;
     }
@@ -174,10 +190,10 @@ static void load_metadata(struct api_request *req)
     }
 }
 
-static void add_return(struct bytes *out, const struct node *node)
+static void add_return(struct bytes *out, const struct api_request *req)
 {
     char site[CONFIG_URL_MAX], url[CONFIG_URL_MAX + 32];
-    site_url(node, site);
+    site_return_url(req, site);
     (void)snprintf(url, sizeof(url), "%s/api/oidc/return", site);
     transfer_form_add(out, "redirect_uri", url);
 }
@@ -208,9 +224,9 @@ static void send_to_provider(struct api_request *req)
     bytes_init(&place, LOCATION_MAX);
     bytes_printf(&place, "%s%cresponse_type=code", o->authorize,
                  strchr(o->authorize, '?') != NULL ? '&' : '?');
-    transfer_form_add(&place, "scope", "openid email profile");
+    transfer_form_add(&place, "scope", o->scope);
     transfer_form_add(&place, "client_id", req->node->config->oidc_client);
-    add_return(&place, req->node);
+    add_return(&place, req);
     transfer_form_add(&place, "state", state);
     transfer_form_add(&place, "nonce", nonce);
     transfer_form_add(&place, "code_challenge", challenge);
@@ -265,7 +281,7 @@ static void fetch_token(struct api_request *req)
     transfer_form_add(&t->body, "grant_type", "authorization_code");
     transfer_form_add(&t->body, "code", v->code);
     transfer_form_add(&t->body, "code_verifier", v->verifier);
-    add_return(&t->body, req->node);
+    add_return(&t->body, req);
     if (has_secret && !req->api->oidc->posts_secret) {
         add_basic_login(t, config);
     } else {
@@ -277,7 +293,51 @@ static void fetch_token(struct api_request *req)
     api_fetch(req, t);
 }
 
-/* req->name gets the name that the provider suggests. */
+/* Takes what is still missing. req->name gets the name that the provider suggests. */
+static void take_profile(struct api_request *req, const json_t *claims)
+{
+    struct visit *v = req->state;
+    if (req->name[0] == '\0') {
+        api_name_parse(text_of(claims, "preferred_username"), req->name);
+    }
+    if (v->person.email[0] == '\0' && json_is_true(json_object_get(claims, "email_verified")) &&
+        email_is_address(text_of(claims, "email"))) {
+        (void)snprintf(v->person.email, sizeof(v->person.email), "%s", text_of(claims, "email"));
+    }
+}
+
+/* An answer about another subject must not be used (section 5.3.2). The log-in works without
+ * one. */
+static void read_userinfo(struct api_request *req)
+{
+    const struct visit *v = req->state;
+    if (req->remote_status == 200 && strcmp(text_of(req->remote, "sub"), v->subject) == 0) {
+        take_profile(req, req->remote);
+    }
+}
+
+/* A provider may give name and address only there (section 5.4). */
+static void fetch_userinfo(struct api_request *req)
+{
+    const struct visit *v = req->state;
+    const char *url = req->api->oidc->userinfo, *token = text_of(req->remote, "access_token");
+    bool complete = req->name[0] != '\0' && v->person.email[0] != '\0';
+    if (complete || url[0] == '\0' || token[0] == '\0') {
+        return;
+    }
+    struct transfer *t = api_transfer(req, req->api->login_provider, "%s", url);
+    if (t != NULL) {
+        transfer_header(t, "Authorization: Bearer %s", token);
+        API_STEPS(req, read_userinfo);
+        api_fetch(req, t);
+    }
+}
+
+static void catch_up(struct api_request *req)
+{
+    session_catch_up(req, NULL);
+}
+
 static void read_claims(struct api_request *req)
 {
     struct visit *v = req->state;
@@ -298,13 +358,9 @@ static void read_claims(struct api_request *req)
         fail(req, "provider", err.text);
         return;
     }
-    identity_make(&req->api->seal, config->oidc_issuer, text_of(claims, "sub"), v->person.identity);
-    api_name_parse(text_of(claims, "preferred_username"), req->name);
-    if (json_is_true(json_object_get(claims, "email_verified")) &&
-        email_is_address(text_of(claims, "email"))) {
-        (void)snprintf(v->person.email, sizeof(v->person.email), "%s", text_of(claims, "email"));
-    }
-    session_catch_up(req, NULL);
+    v->subject = text_of(claims, "sub");
+    identity_make(&req->api->seal, config->oidc_issuer, v->subject, v->person.identity);
+    take_profile(req, claims);
 }
 
 static void link_account(struct api_request *req)
@@ -377,7 +433,8 @@ static void get_return(struct api_request *req)
         v->verifier = text_of(cookie, "verifier");
         v->user = text_of(cookie, "user");
         memcpy(v->code, code, strlen(code) + 1);
-        API_STEPS(req, load_metadata, fetch_token, read_claims, admit_person);
+        API_STEPS(req, load_metadata, fetch_token, read_claims, fetch_userinfo, catch_up,
+                  admit_person);
     }
 }
 

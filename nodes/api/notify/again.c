@@ -9,12 +9,12 @@
 #include "base/backoff.h"
 #include "nodes/api/notify/notifier.h"
 
-#define AT_ONCE    16
-#define WAIT_MIN_S 5
-#define GIVE_UP_MS 3600000
-#define PAUSE_S    30 /* doubles */
-#define TRIES      5  /* each one adds records to `lifecycle` */
-#define ID_DIGITS  16
+#define AT_ONCE     16
+#define WAIT_MIN_S  5
+#define GIVE_UP_MS  3600000
+#define PAUSE_S     30 /* doubles */
+#define PAUSE_MAX_S 600
+#define ID_DIGITS   16
 
 static uint32_t wait_ms_of(uint32_t asked_s)
 {
@@ -40,11 +40,10 @@ static void on_sent(struct transfer *transfer)
 {
     struct task *t = transfer->data;
     enum delivery delivery = notify_sent(t->owner, t->stored.subject + ID_DIGITS + 1, transfer);
-    uint32_t pause_s = (uint32_t)backoff(PAUSE_S, t->stored.failures, GIVE_UP_MS / 1000);
+    uint32_t pause_s = (uint32_t)backoff(PAUSE_S, t->stored.failures, PAUSE_MAX_S);
     *(struct transfer **)t->state = NULL;
     t->wait_ms = wait_ms_of(MAX(transfer->retry_after_s, pause_s));
-    bool again = delivery == DELIVERY_LATER && t->stored.failures + 1 < TRIES;
-    task_end(t, again ? WEIR_EUNAVAILABLE : 0);
+    task_end(t, delivery == DELIVERY_LATER ? WEIR_EUNAVAILABLE : 0);
 }
 
 static void start(struct task *t)

@@ -6,6 +6,7 @@
 
 #include "base/logging.h"
 #include "nodes/api/notify/delivery.h"
+#include "nodes/api/notify/mail_server.h"
 #include "nodes/common/task_queue.h"
 
 #define CHANNEL     "mail" /* of the tasks */
@@ -191,8 +192,13 @@ static const struct task_work work = {.kind = TASK_MAIL,
 
 int mailer_new(struct api *api, struct mailer **ret_mailer, struct error *err)
 {
+    struct mail_server server;
     if (api->node->config->mail_server[0] == '\0') {
         return 0;
+    }
+    if (!mail_server_parse(api->node->config->mail_server, &server)) {
+        return error_set(err, WEIR_ECONFIG,
+                         "mail.server: expected smtp://host:port or smtps://user:password@host");
     }
     struct transfer_lane *lane = transfer_lane_new(api->node->transfers, AT_ONCE, AT_ONCE);
     struct mailer *m = lane != NULL ? malloc(sizeof(*m)) : NULL;

@@ -7,6 +7,7 @@
 #include "base/logging.h"
 #include "nodes/api/accounts/email.h"
 #include "nodes/api/notify/notifier.h"
+#include "nodes/api/notify/unsubscribe.h"
 #include "nodes/api/notify/user.h"
 #include "nodes/api/site.h"
 
@@ -45,7 +46,7 @@ static int make_mail(struct notifier *n, const struct lifecycle_channel *live, c
     struct account_user u;
     struct notify_channel about;
     char to[EMAIL_MAX + 1], site[CONFIG_URL_MAX], id[SEAL_CODE_SIZE], subject[64],
-        headers[CONFIG_URL_MAX + 64], text[2048];
+        unsubscribe[LINK_URL_MAX], headers[LINK_URL_MAX + 96], text[2048];
     bool verified = false;
     if (node->config->mail_server[0] == '\0' || accounts_user(node->views, user, &u) != 0 ||
         !email_get(n->api, &u, to, &verified) || !verified) {
@@ -57,8 +58,11 @@ static int make_mail(struct notifier *n, const struct lifecycle_channel *live, c
                    user);
     seal_code(&n->api->seal, "live mail", text, id);
     (void)snprintf(subject, sizeof(subject), "%s is live", about.display_name);
-    (void)snprintf(headers, sizeof(headers), "List-Unsubscribe: <%s/-/account/notifications>\r\n",
-                   site);
+    unsubscribe_url(n->api, user, unsubscribe);
+    (void)snprintf(
+        headers, sizeof(headers),
+        "List-Unsubscribe: <%s>\r\nList-Unsubscribe-Post: List-Unsubscribe=One-Click\r\n",
+        unsubscribe);
     (void)snprintf(text, sizeof(text),
                    "%s is live:\n\n%s%s%s/%s\n\nYou get this mail because you follow %s. To stop "
                    "these mails:\n"

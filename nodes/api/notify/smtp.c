@@ -1,10 +1,18 @@
 /* A mail as a transfer to mail.server. */
 #include <stdio.h>
+#include <string.h>
 #include <time.h>
 
 #include "nodes/api/notify/delivery.h"
+#include "nodes/api/notify/mail_server.h"
 
 #define TRANSFER_MS 30000
+
+static const char *domain_of(const char *address)
+{
+    const char *at = strrchr(address, '@');
+    return at != NULL ? at + 1 : "weir.invalid";
+}
 
 struct transfer *smtp_transfer(const struct config *config, struct transfer_lane *lane,
                                const struct mail *mail)
@@ -12,19 +20,23 @@ struct transfer *smtp_transfer(const struct config *config, struct transfer_lane
     time_t created_s = (time_t)(mail->created_ms / 1000);
     struct tm tm;
     char date[64];
+    struct mail_server server = {0};
     struct transfer *t = transfer_new(lane, 0);
     if (t == NULL) {
         return NULL;
     }
-    (void)snprintf(t->url, sizeof(t->url), "%s", config->mail_server);
+    (void)mail_server_parse(config->mail_server, &server); /* mailer_new has checked it */
+    (void)snprintf(t->url, sizeof(t->url), "%s", server.url);
+    t->require_tls = server.needs_tls;
+    t->ca = config->mail_ca;
     t->timeout_ms = TRANSFER_MS;
     transfer_mail(t, config->mail_from, mail->to);
     (void)gmtime_r(&created_s, &tm);
     (void)strftime(date, sizeof(date), "%a, %d %b %Y %H:%M:%S +0000", &tm);
     bytes_printf(&t->body, "Date: %s\r\nFrom: Weir <%s>\r\nTo: <%s>\r\nSubject: %s\r\n", date,
                  config->mail_from, mail->to, mail->subject);
-    bytes_printf(&t->body, "Message-ID: <%s@weir>\r\nAuto-Submitted: auto-generated\r\n%s",
-                 mail->id, mail->headers != NULL ? mail->headers : "");
+    bytes_printf(&t->body, "Message-ID: <%s@%s>\r\nAuto-Submitted: auto-generated\r\n%s", mail->id,
+                 domain_of(config->mail_from), mail->headers != NULL ? mail->headers : "");
     bytes_printf(&t->body, "MIME-Version: 1.0\r\nContent-Type: text/plain; charset=utf-8\r\n"
                            "Content-Transfer-Encoding: 8bit\r\n\r\n");
     for (const char *c = mail->text; *c != '\0'; c++) {

@@ -125,7 +125,7 @@ static void put_page(struct api_request *req, struct transfer *t, const char *na
                      const char *page, const char *query)
 {
     char site[CONFIG_URL_MAX], url[CONFIG_URL_MAX + 64];
-    site_url(req->node, site);
+    site_return_url(req, site);
     (void)snprintf(url, sizeof(url), "%s/%s%s", site, page, query);
     put(t, name, url);
 }

@@ -17,7 +17,7 @@ static void buy(struct api_request *req, const struct payment_order *o)
     (void)snprintf(own.key, sizeof(own.key), "test:%.64s", o->key);
     (void)api_check(req, seal_to_text(&req->api->seal, order_json(&own), text) ? 0 : WEIR_ETOOBIG,
                     "order");
-    site_url(req->node, site);
+    site_return_url(req, site);
     api_reply(req, 200, json_pack("{s:s++}", "location", site, "/api/payments/test?order=", text));
 }
 

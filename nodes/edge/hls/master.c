@@ -133,8 +133,8 @@ bool edge_rendition_replaced(const struct lifecycle_channel *c, const struct lif
     return source != NULL && is_thin(r, source) && has_usable(c, 0, pixels(r));
 }
 
-/* A source whose segments lack key frames gives way to its encoded copy. A rendition that is thin or
- * just starts again is better than nothing for players that can't decode the source. */
+/* A source whose segments lack key frames gives way to its encoded copy. A rendition that is thin
+ * or just starts again is better than nothing for players that can't decode the source. */
 static bool is_offered(const struct lifecycle_channel *c, const struct lifecycle_rendition *r)
 {
     const struct lifecycle_rendition *source = lifecycle_rendition_by_id(c, 0);
@@ -154,7 +154,9 @@ int edge_render_master(const struct edge *e, const struct lifecycle_channel *c, 
     for (unsigned i = 0; i < c->n_renditions; i++) {
         const struct lifecycle_rendition *r = c->renditions[i];
         if (is_offered(c, r)) {
-            list[n++] = (struct edge_variant){r, edge_live_bandwidth(e, r)};
+            const struct lifecycle_segment *newest = r->segments[complete_segments(r) - 1];
+            list[n++] =
+                (struct edge_variant){r, edge_live_bandwidth(e, r), edge_average_bandwidth(newest)};
         }
     }
     struct config_languages languages = stream_languages(e->node, c->name);

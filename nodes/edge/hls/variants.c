@@ -5,12 +5,20 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "media/package/rendition.h"
 #include "nodes/edge/edge.h"
 
 #define URI_BYTES  96
 #define FAST_MILLI 40000
+
+uint32_t edge_average_bandwidth(const struct lifecycle_segment *newest)
+{
+    uint64_t ms = ((uint64_t)newest->us_before + newest->duration_us) / 1000;
+    uint64_t bits = 8 * ((uint64_t)newest->bytes_before + newest->size);
+    return ms > 0 ? (uint32_t)MIN(bits * 1000 / ms, UINT32_MAX) : 0;
+}
 
 static uint64_t rank_of(const struct lifecycle_rendition *r)
 {
@@ -55,7 +63,7 @@ int edge_render_variants(struct edge_variant *list, unsigned n, const char *pref
     char uris[LIFECYCLE_RENDITIONS_MAX][URI_BYTES];
     char codecs[LIFECYCLE_RENDITIONS_MAX][2 * LIFECYCLE_CODECS_MAX + 2];
     bool independent = true;
-    uint32_t most = 0;
+    uint32_t most = 0, most_average = 0;
     qsort(list, n, sizeof(*list), compare);
     const struct edge_variant *sound = first_of_tracks(list, n);
     for (unsigned i = n; i-- > 0;) {
@@ -65,6 +73,7 @@ int edge_render_variants(struct edge_variant *list, unsigned n, const char *pref
         /* A still picture can make the source the one with the fewest bits. It must not be listed
          * as the cheapest: later pictures will need more. */
         most = list[i].bandwidth > most ? list[i].bandwidth : most;
+        most_average = MAX(most_average, MIN(list[i].average_bandwidth, list[i].bandwidth));
         independent = independent && !r->dependent;
         (void)snprintf(uris[i], URI_BYTES, "%s%s.m3u8", split ? split_prefix : prefix, r->name);
         if (split) {
@@ -79,6 +88,8 @@ int edge_render_variants(struct edge_variant *list, unsigned n, const char *pref
                                                 .frame_rate_milli = r->frame_rate_milli,
                                                 .role = role_of(&what, sound != NULL),
                                                 .track = what.track};
+        variants[i].average_bandwidth =
+            MIN(variants[i].bandwidth, most_average + (split ? sound->average_bandwidth : 0));
         if (what.kind == RENDITION_SOUND && what.track < CONFIG_LANGUAGES_MAX &&
             languages->tags[what.track][0] != '\0') {
             variants[i].language = languages->tags[what.track];

@@ -240,25 +240,26 @@ struct variants {
     struct lifecycle_rendition renditions[LIFECYCLE_RENDITIONS_MAX];
 };
 
-static int has_segment(void *data, const struct lifecycle_segment *s)
+/* 1: this is the newest complete segment. */
+static int take_average(void *data, const struct lifecycle_segment *s)
 {
-    *(bool *)data = s->complete;
-    return 1;
+    *(uint32_t *)data = edge_average_bandwidth(s);
+    return s->complete;
 }
 
 static int add_variant(void *data, const struct lifecycle_rendition *r)
 {
     struct variants *v = data;
     const struct edge_path *path = v->path;
-    bool some = false;
-    int rc = lifecycle_segments(v->e->node->views, path->channel, path->broadcast, r->id, false,
-                                has_segment, &some);
-    if (rc < 0 || !some || v->n == LIFECYCLE_RENDITIONS_MAX) {
+    uint32_t average = 0;
+    int rc = lifecycle_segments(v->e->node->views, path->channel, path->broadcast, r->id, true,
+                                take_average, &average);
+    if (rc != 1 || v->n == LIFECYCLE_RENDITIONS_MAX) {
         return rc < 0 ? rc : 0;
     }
     v->renditions[v->n] = *r;
-    v->list[v->n] = (struct edge_variant){&v->renditions[v->n],
-                                          r->peak_bandwidth > 0 ? r->peak_bandwidth : r->bandwidth};
+    v->list[v->n] = (struct edge_variant){
+        &v->renditions[v->n], r->peak_bandwidth > 0 ? r->peak_bandwidth : r->bandwidth, average};
     v->n++;
     return 0;
 }

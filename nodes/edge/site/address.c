@@ -117,27 +117,17 @@ void edge_address_path(const struct edge_address *a, bool embed,
 
 /* --- The site --- */
 
-static bool is_host(const char *host)
-{
-    size_t n = host != NULL ? strlen(host) : 0;
-    for (size_t i = 0; i < n; i++) {
-        if (!isalnum((unsigned char)host[i]) && strchr("-._:[]", host[i]) == NULL) {
-            return false;
-        }
-    }
-    return n > 0 && n < CONFIG_URL_MAX - strlen("https://");
-}
-
 void edge_site_url(const struct node *node, const struct http_exchange *ex,
                    char ret_url[CONFIG_URL_MAX])
 {
     const struct config_node *self = node->self;
-    const char *host = http_header(ex, "host");
-    if (self->public_url[0] != '\0') {
+    if (node->config->site_url[0] != '\0') {
+        (void)snprintf(ret_url, CONFIG_URL_MAX, "%s", node->config->site_url);
+    } else if (self->public_url[0] != '\0') {
         (void)snprintf(ret_url, CONFIG_URL_MAX, "%s", self->public_url);
-    } else {
+    } else if (!http_origin(ex, ret_url, CONFIG_URL_MAX)) {
         (void)snprintf(ret_url, CONFIG_URL_MAX, "%s://%s", http_is_secure(ex) ? "https" : "http",
-                       is_host(host) ? host : ADDRESS_TEXT(self->http.host, self->http.port));
+                       ADDRESS_TEXT(self->http.host, self->http.port));
     }
 }
 

@@ -111,3 +111,17 @@ test('while the provider is down, the page says so', async () => {
   await page.getByText('The log-in service does not work').waitFor();
   await context.close();
 });
+
+test('a provider is asked only for the scopes that it lists', async () => {
+  const [node] = cluster.nodes;
+  const scope = async () => {
+    const answer = await node.fetch('/api/oidc/login', { redirect: 'manual' });
+    return new URL(answer.headers.get('location')).searchParams.get('scope');
+  };
+  assert.equal(await scope(), 'openid email profile');
+  await provider.close();
+  provider = await openProvider(port, { ...client, redirect_uris: [node.https] }, { claims: { openid: ['sub'] } });
+  await node.kill(); // it remembers the provider's answer for an hour
+  node.start();
+  assert.equal(await until('a log-in', scope), 'openid');
+});

@@ -31,7 +31,7 @@ export async function startBucket() {
       request({ host: '127.0.0.1', port, method: req.method, path, headers: req.headers.range ? { range: req.headers.range } : {} }, async (answer) => {
         const content = Buffer.concat(await answer.toArray().catch(() => []));
         if (req.method === 'PUT') bucket.stored.push(req.url);
-        res.writeHead(answer.statusCode).end(fault === 'damage' ? content.reverse() : content);
+        res.writeHead(answer.statusCode, bucket.headers).end(fault === 'damage' ? content.reverse() : content);
       }).on('error', () => res.destroy()).end(body);
     }
   });

@@ -53,11 +53,12 @@ export class Person {
 
 /** A mail server that keeps what it gets. */
 export class Mailbox {
-  static async open(port) {
+  /** `options` are those of SMTPServer, and `host`. */
+  static async open(port, { host = '127.0.0.1', ...options } = {}) {
     const box = new Mailbox();
     box.mails = [];
     // Without closeTimeout, close() waits 30 s for the connections that nodes keep.
-    box.server = new SMTPServer({ authOptional: true, closeTimeout: 100, disabledCommands: ['STARTTLS'], onData(stream, session, done) {
+    box.server = new SMTPServer({ authOptional: true, closeTimeout: 100, disabledCommands: ['STARTTLS'], ...options, onData(stream, session, done) {
       const parts = [];
       stream.on('data', (d) => parts.push(d));
       stream.on('end', () => {
@@ -65,7 +66,8 @@ export class Mailbox {
         done();
       });
     } });
-    await new Promise((ready) => box.server.listen(port, '127.0.0.1', ready));
+    box.server.on('error', () => {}); // a client has broken off
+    await new Promise((ready) => box.server.listen(port, host, ready));
     return box;
   }
 

@@ -1,15 +1,17 @@
 // An OpenID provider on this machine, with its own pages. Anybody can log in there.
+// It gives name and address only at its UserInfo endpoint.
 import Provider from 'oidc-provider';
 
-export async function openProvider(port, client) {
+/** `settings` replace those of oidc-provider. */
+export async function openProvider(port, client, settings = {}) {
   const issuer = `http://127.0.0.1:${port}`;
   const provider = new Provider(issuer, {
     clients: [{ grant_types: ['authorization_code'], response_types: ['code'], ...client }],
     claims: { openid: ['sub'], email: ['email', 'email_verified'], profile: ['preferred_username'] },
-    conformIdTokenClaims: false,
     pkce: { required: () => true },
     findAccount: (_, id) => ({ accountId: id, claims: () => ({ sub: id, email: `${id}@example.org`, email_verified: true, preferred_username: id }) }),
     cookies: { keys: ['a key of the tests'] },
+    ...settings,
   });
   const server = await new Promise((ready) => {
     const s = provider.listen(port, '127.0.0.1', () => ready(s));

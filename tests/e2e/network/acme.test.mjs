@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { certificateAt, startAuthority } from '../lib/acme.mjs';
 import { Child } from '../lib/child.mjs';
-import { Cluster, weir } from '../lib/cluster.mjs';
+import { Cluster, freePorts, weir } from '../lib/cluster.mjs';
 
 const NAME = 'live.example.test';
 
@@ -13,6 +13,10 @@ test('weir https gets a certificate for all nodes; any node answers the authorit
   try {
     authority = await startAuthority(cluster.nodes[1], NAME);
     const [program, ...args] = [...authority.wrapper, weir, 'https', NAME, ...authority.options, '--config', cluster.nodes[0].config];
+    // The first attempt leaves a key that the authority does not know.
+    const [closed] = await freePorts(1);
+    const failed = new Child(program, [...args, '--acme', `https://127.0.0.1:${closed}/dir`]);
+    assert.equal((await failed.ended).code, 1, failed.out + failed.err);
     const first = new Child(program, args);
     assert.equal((await first.ended).code, 0, first.out + first.err);
     assert.match(first.out, /new certificate, used by 3 of 3 nodes/);
@@ -24,6 +28,13 @@ test('weir https gets a certificate for all nodes; any node answers the authorit
     const second = new Child(program, args);
     assert.equal((await second.ended).code, 0, second.out + second.err);
     assert.match(second.out, /present certificate, used by 3 of 3 nodes/);
+
+    const token = '-begins_like_an_option_as_one_token_in_64_does';
+    const hook = new Child(`${authority.options.at(-1)}/hook`, ['begin', 'http-01', NAME, token, `${token}.key`],
+      { env: { ...process.env, WEIR_PROGRAM: weir, WEIR_CONFIG: cluster.nodes[0].config } });
+    assert.equal((await hook.ended).code, 0, hook.err);
+    const answer = await fetch(`${cluster.nodes[2].inner}/.well-known/acme-challenge/${token}`);
+    assert.equal(await answer.text(), `${token}.key`);
   } finally {
     authority?.stop();
     await cluster.stop();

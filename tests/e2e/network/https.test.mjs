@@ -146,3 +146,18 @@ test('a changed certificate is used without a restart, and a broken one is not',
   agent.destroy();
   rmSync(made, { recursive: true });
 });
+
+test('the GOAWAY of a stopping node names the last stream that it has begun', async () => {
+  const [node] = cluster.nodes;
+  const session = http2(node.https, { rejectUnauthorized: false }).on('error', () => {});
+  const goaway = new Promise((done) => session.once('goaway', (_code, last) => done(last)));
+  const post = () => session.request({ ':path': '/api/login', ':method': 'POST' }).on('error', () => {}).resume();
+  const playlist = String(await curl(`${node.https}/hls/alice/source.m3u8`));
+  const msn = Number(playlist.match(/MEDIA-SEQUENCE:(\d+)/)[1]) + playlist.match(/#EXTINF/g).length + 1;
+  session.request({ ':path': `/hls/alice/source.m3u8?_HLS_msn=${msn}` }).on('error', () => {}).resume();
+  const later = post();
+  await new Promise((done) => later.end('{}').on('close', done));
+  await node.kill('SIGTERM');
+  assert.equal(await goaway, later.id);
+  session.destroy();
+});

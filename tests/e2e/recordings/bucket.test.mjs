@@ -47,9 +47,12 @@ test('a move survives refusals, errors, timeouts, a cut and the death of its nod
   await mara.must('POST', '/cut', { broadcast: one.broadcast, from_ms: 0, to_ms: 4000 });
   all = all.filter((s) => s.from >= 4);
   const sent = bucket.stored.splice(0);
+  assert.doesNotMatch(logs(), /s3_keeps_versions/);
+  bucket.headers = { 'x-amz-version-id': '3HL4kqtJ' };
   healthy();
   await until('empty disks', () => onNodes().length === 0);
   assert.deepEqual(bucket.stored.filter((url) => sent.includes(url)), []);
+  assert.match(logs(), /s3_keeps_versions/);
   await erased(cluster, early);
   const { bytes, bucket_bytes } = await mara.must('GET', '/storage');
   assert.ok(bytes > 0 && bucket_bytes === bytes);

@@ -38,6 +38,9 @@ static void master__has_the_bandwidth_of_the_listed_segments(void **state)
     name_segments(0, 4, 8, 100000); /* the peak has left the window */
     assert_has(get("master.m3u8", 200), "BANDWIDTH=2080000,");
     assert_has(get("vod/" BROADCAST ".m3u8", 200), "BANDWIDTH=3200000,");
+    /* 1,030,000 bytes in each of 4 parts, over 12 segments of 2 s. */
+    assert_has(get("master.m3u8", 200), ",AVERAGE-BANDWIDTH=1373333\n");
+    assert_has(get("vod/" BROADCAST ".m3u8", 200), ",AVERAGE-BANDWIDTH=1373333\n");
 }
 
 static void master__lists_only_continuing_renditions(void **state)

@@ -1,0 +1,50 @@
+#include "nodes/api/notify/unsubscribe.h"
+
+#include "nodes/api/notify/user.h"
+
+#define PURPOSE "unsubscribe"
+#define MINUTES (365 * 24 * 60)
+
+void unsubscribe_url(struct api *api, const char *user, char ret_url[LINK_URL_MAX])
+{
+    link_make_at(api, "api", PURPOSE, user, "", MINUTES, ret_url);
+}
+
+static void stop_mails(struct api_request *req)
+{
+    struct notify_settings settings = {0};
+    Weir__PrivateNotify m = WEIR__PRIVATE_NOTIFY__INIT;
+    if (!api_check(req, notify_settings(req->views, req->name, &settings), "notifications")) {
+        return;
+    }
+    m.no_push = !settings.push;
+    api_prepare(req, 200, json_pack("{s:b}", "live_email", false));
+    if (settings.mail) {
+        api_submit(req, "notifications", VIEW_PRIVATE, req->name, &m.base, 0);
+    }
+}
+
+static void post_unsubscribe(struct api_request *req)
+{
+    const char *code = api_query(req, "code");
+    if (code == NULL || !link_name(code, req->name) || !link_good(req->api, PURPOSE, "", code)) {
+        api_error(req, 400, "link", "this link is wrong or has expired");
+        return;
+    }
+    API_STEPS(req, stop_mails);
+    api_catch_up(req, VIEW_PRIVATE, NULL);
+}
+
+/* Mail filters open links, so this changes nothing. */
+static void get_unsubscribe(struct api_request *req)
+{
+    api_redirect(req, "/-/account/notifications", "");
+}
+
+const struct endpoint api_unsubscribe[] = {
+    API_ROW("POST", "/api/unsubscribe", API_ANYONE, post_unsubscribe, "(`code` in the query)",
+            "stops the mails about live channels; mail programs call it (RFC 8058)"),
+    API_ROW("GET", "/api/unsubscribe", API_ANYONE, get_unsubscribe, "",
+            "sends the browser to the settings of notifications"),
+    {0},
+};
