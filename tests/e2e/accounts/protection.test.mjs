@@ -79,7 +79,7 @@ test('a token cannot take the account, and a cookie needs the password', async (
   assert.equal((await olga.must('GET', '/api/me')).email, 'olga@example.org');
 });
 
-test('a new address counts once it is confirmed; the old one is told, and its links end', async () => {
+test('a new address counts once confirmed; the old one is told, and its links end', async () => {
   const vera = await confirmed('vera');
   const { token } = await vera.must('POST', '/api/me/tokens', { scopes: ['account'] });
   const changed = await vera.must('POST', '/api/me/email', {
