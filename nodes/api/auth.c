@@ -1,28 +1,46 @@
 /* Who makes a request, and whether that is enough for its endpoint.
  *
- * A user proves it with a token, in `Authorization: Bearer` or in the cookie of a log-in. The node
- * first catches up with the log, so that a token is valid on every node once it was issued, and
- * invalid once it was revoked. */
+ * A user proves it with a token, in `Authorization: Bearer` or in the cookie of a log-in. A pass
+ * (nodes/common/pass.h) stands for its token. The node first catches up with the log, so that a
+ * token is valid on every node once it was issued, and invalid once it was revoked. */
 #include <string.h>
 #include <strings.h>
 
 #include "nodes/api/limits.h"
 #include "nodes/api/request.h"
+#include "nodes/common/pass.h"
 
 #define BEARER "Bearer "
 
-/* False: the request has none. */
-static bool token_of(const struct http_exchange *ex, char ret_token[ACCOUNT_SECRET_MAX])
+/* A token or a pass. False: the request has none. */
+static bool credential_of(const struct http_exchange *ex, char ret_text[PASS_TEXT_MAX])
 {
     const char *given = http_header(ex, "authorization");
     if (given == NULL) {
-        return node_cookie(http_header(ex, "cookie"), NODE_COOKIE, ret_token, ACCOUNT_SECRET_MAX);
+        return node_cookie(http_header(ex, "cookie"), NODE_COOKIE, ret_text, ACCOUNT_SECRET_MAX);
     }
     size_t n = strncasecmp(given, BEARER, strlen(BEARER)) == 0 ? strlen(given + strlen(BEARER)) : 0;
-    if (n == 0 || n >= ACCOUNT_SECRET_MAX) {
+    if (n == 0 || n >= PASS_TEXT_MAX) {
         return false;
     }
-    memcpy(ret_token, given + strlen(BEARER), n + 1);
+    memcpy(ret_text, given + strlen(BEARER), n + 1);
+    return true;
+}
+
+bool api_credential(const struct api_request *req, struct pass *ret)
+{
+    char text[PASS_TEXT_MAX];
+    *ret = (struct pass){0};
+    if (req->ex == NULL || !credential_of(req->ex, text)) {
+        return false;
+    }
+    if (api_header(req, "authorization") != NULL &&
+        pass_read(req->node->config, text, api_now_ms(req), ret)) {
+        return true;
+    }
+    if (strlen(text) < sizeof(ret->token)) {
+        memcpy(ret->token, text, strlen(text) + 1);
+    }
     return true;
 }
 
@@ -64,10 +82,16 @@ bool api_require_session(struct api_request *req)
     return !req->answered;
 }
 
-bool api_require_own_origin(struct api_request *req)
+bool api_is_from_elsewhere(const struct api_request *req)
 {
     const char *origin = api_header(req, "origin");
-    if (origin != NULL && !node_same_origin(origin, api_header(req, "host"))) {
+    return origin != NULL && !node_same_origin(origin, api_header(req, "host"));
+}
+
+bool api_require_own_origin(struct api_request *req)
+{
+    if (api_is_from_elsewhere(req) &&
+        !pass_origin_is_known(req->node->config, api_header(req, "origin"))) {
         api_error(req, 403, "wrong_origin", "this request must come from this site");
     }
     return !req->answered;
@@ -150,7 +174,8 @@ static void check_right(struct api_request *req)
 
 static void identify(struct api_request *req)
 {
-    const char *token = req->state, *scope = scope_of(req->endpoint->right);
+    const struct pass *credential = req->state;
+    const char *token = credential->token, *scope = scope_of(req->endpoint->right);
     struct account_identity id;
     int rc = accounts_by_token(req->views, token, &id);
     if (rc == WEIR_EAUTH) {
@@ -170,17 +195,18 @@ static void identify(struct api_request *req)
 
 static void authenticate(struct api_request *req)
 {
-    char *token = api_state(req, ACCOUNT_SECRET_MAX), user[NAME_LEN_MAX + 1];
+    struct pass *credential = api_state(req, sizeof(*credential));
+    char user[NAME_LEN_MAX + 1];
     bool changes = strcmp(req->endpoint->method, "GET") != 0;
-    if (token == NULL) {
+    if (credential == NULL) {
         return;
     }
-    if (!token_of(req->ex, token)) {
+    if (!api_credential(req, credential)) {
         api_error(req, 401, "unauthorized", "log in first, or send a token");
     } else if (changes && api_header(req, "authorization") == NULL &&
                !node_same_origin(api_header(req, "origin"), api_header(req, "host"))) {
         api_error(req, 403, "wrong_origin", "requests with a cookie must come from this site");
-    } else if (!account_token_user(token, user)) {
+    } else if (!account_token_user(credential->token, user)) {
         api_error(req, 401, "unauthorized", "this is no token of this site");
     } else {
         API_STEPS(req, identify, check_right, run_endpoint);
@@ -194,9 +220,9 @@ static void authenticate(struct api_request *req)
 /* With the secret, or without anything that could be checked later. */
 static bool needs_secret(const struct endpoint *e, const struct http_exchange *ex)
 {
-    char token[ACCOUNT_SECRET_MAX];
+    char text[PASS_TEXT_MAX];
     return http_header(ex, "x-weir-secret") != NULL ||
-           (e->right == API_OPERATOR && !token_of(ex, token));
+           (e->right == API_OPERATOR && !credential_of(ex, text));
 }
 
 static bool admit(void *role, const struct endpoint *e, struct http_exchange *ex)

@@ -6,6 +6,7 @@
 #include "nodes/api/request.h"
 
 #define HEADERS_MAX 16384
+#define READABLE    "Access-Control-Allow-Origin: *\r\n"
 
 struct http_exchange *api_take_exchange(struct api_request *req)
 {
@@ -18,7 +19,8 @@ struct http_exchange *api_take_exchange(struct api_request *req)
     return ex;
 }
 
-void api_reply_with(struct api_request *req, int status, json_t *json, const char *headers)
+static void reply(struct api_request *req, int status, json_t *json, const char *access,
+                  const char *headers)
 {
     struct http_exchange *ex = api_take_exchange(req);
     char *text = ex != NULL ? json_dumps(json, JSON_COMPACT) : NULL;
@@ -32,14 +34,19 @@ void api_reply_with(struct api_request *req, int status, json_t *json, const cha
         http_respond_json(ex, 500, "{\"error\":\"internal\",\"message\":\"out of memory\"}");
         return;
     }
-    (void)snprintf(all, sizeof(all), "Cache-Control: no-store\r\n%s", headers);
+    (void)snprintf(all, sizeof(all), "Cache-Control: no-store\r\n%s%s", access, headers);
     http_respond(ex, status, "application/json", all, body);
+}
+
+void api_reply_with(struct api_request *req, int status, json_t *json, const char *headers)
+{
+    reply(req, status, json, api_header(req, "authorization") != NULL ? READABLE : "", headers);
 }
 
 void api_reply(struct api_request *req, int status, json_t *json)
 {
     /* A page whose node fails asks another one, which is another origin. */
-    api_reply_with(req, status, json, "Access-Control-Allow-Origin: *\r\n");
+    reply(req, status, json, READABLE, "");
 }
 
 void api_reply_query(struct api_request *req, int rc, const char *what, json_t *json)

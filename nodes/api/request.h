@@ -103,7 +103,7 @@ json_t *api_own_json(struct api_request *req, json_t *json);
 
 /* All of them own their JSON. NULL (out of memory) is answered with 500. */
 void api_reply(struct api_request *req, int status, json_t *json);
-/* With more header lines, and only for this site's own pages. */
+/* With more header lines. Pages of other addresses can read it only if they have sent a token. */
 void api_reply_with(struct api_request *req, int status, json_t *json, const char *headers);
 /* 200, or the error `rc` of the query that made the JSON. */
 void api_reply_query(struct api_request *req, int rc, const char *what, json_t *json);
@@ -213,6 +213,12 @@ bool api_has_right(const struct api_request *req, enum api_right right);
 bool api_gate(struct api_request *req, enum gate_kind kind, const char *text);
 /* False for a token, which was answered with 403. */
 bool api_require_session(struct api_request *req);
+/* The request's token, and what its pass says; `expires_ms` is 0 without a pass. False: the request
+ * has neither. */
+struct pass;
+bool api_credential(const struct api_request *req, struct pass *ret);
+/* True for a request of a page that was loaded from another address. */
+bool api_is_from_elsewhere(const struct api_request *req);
 /* False for a request of another site's page, which was answered with 403. */
 bool api_require_own_origin(struct api_request *req);
 

@@ -145,7 +145,8 @@ static int add_route(const struct node *node, struct route *route, struct error 
         .handler = handle,
         .data = route,
         .admit = e->right == API_ANYONE ? NULL : admit,
-        .open = is_public,
+        /* A page whose node fails asks another one. Browsers add no cookie to such requests. */
+        .open = is_public || strncmp(e->path, "/api/", strlen("/api/")) == 0,
         .metered = is_public,
     };
     return node_routes(node, &http, 1, err);

@@ -9,6 +9,7 @@
 #include "nodes/api/accounts/mailboxes.h"
 #include "nodes/api/accounts/password.h"
 #include "nodes/api/accounts/tokens.h"
+#include "nodes/common/pass.h"
 
 #define DAY_S 86400
 
@@ -113,12 +114,30 @@ static void device_name(const struct api_request *req, char ret[ACCOUNT_TOKEN_NA
                    systems[s][1]);
 }
 
+/* Returns `answer`. */
+static json_t *add_pass(struct api_request *req, json_t *answer, const char *token,
+                        bool replaces_cookie)
+{
+    char text[PASS_TEXT_MAX];
+    struct pass pass = {.expires_ms = api_now_ms(req) + PASS_LIFETIME_MS,
+                        .replaces_cookie = replaces_cookie};
+    (void)snprintf(pass.token, sizeof(pass.token), "%s", token);
+    if (api_check(req, pass_write(req->node->config, &pass, text) ? 0 : WEIR_ENOMEM, "pass")) {
+        (void)json_object_set_new(answer, "pass", json_string(text));
+    }
+    return answer;
+}
+
 static void reply_started(struct api_request *req)
 {
     const struct new_session *s = req->state;
     json_t *answer =
         json_pack("{s:s, s:s}", "user", req->user.name, "display_name", req->user.display_name);
-    reply_cookies(req, s->status, answer, req->user.name, s->token);
+    if (s->status != 303 && api_is_from_elsewhere(req)) { /* the browser would drop a cookie */
+        api_reply(req, s->status, add_pass(req, answer, s->token, true));
+    } else {
+        reply_cookies(req, s->status, answer, req->user.name, s->token);
+    }
 }
 
 static void refuse_suspended(struct api_request *req, int status)
@@ -186,6 +205,27 @@ static void post_login(struct api_request *req)
     session_find_account(req);
 }
 
+/* --- Passes --- */
+
+/* A pass that was made from the cookie gives neither a newer pass nor the cookie. */
+static void post_pass(struct api_request *req)
+{
+    struct pass given;
+    if (!api_require_session(req) || !api_credential(req, &given)) {
+        return;
+    }
+    if (given.expires_ms != 0 && !given.replaces_cookie) {
+        api_error(req, 403, "forbidden", "a new pass needs the cookie");
+        return;
+    }
+    json_t *answer = add_pass(req, json_pack("{s:s}", "user", req->who.user), given.token, false);
+    if (given.replaces_cookie) {
+        reply_cookies(req, 200, answer, req->who.user, given.token);
+    } else {
+        api_reply_with(req, 200, answer, "");
+    }
+}
+
 /* --- Log out --- */
 
 void sessions_end(struct api_request *req, const char *user, uint8_t except[ACCOUNT_HASH_SIZE],
@@ -216,6 +256,8 @@ static void post_logout(struct api_request *req)
 const struct endpoint api_session[] = {
     API_ROW("POST", "/api/login", API_ANYONE, post_login, "name, password, code?",
             "logs in: sets the cookie `" NODE_COOKIE "`; `name` may be the e-mail address"),
+    API_ROW("POST", "/api/me/pass", API_USER, post_pass, "",
+            "a `pass`, with which the page uses its log-in at other nodes for a day"),
     API_ROW("POST", "/api/logout", API_USER, post_logout, "everywhere?",
             "ends this log-in, or all of the user's"),
     {0},

@@ -1,0 +1,105 @@
+#include "nodes/common/pass.h"
+
+#include <sodium.h>
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+
+#include "base/address.h"
+
+#define PREFIX     "wp_"
+#define ORIGIN_MAX (ADDRESS_TEXT_MAX + 16)
+
+/* Not accounts.key: nodes without the role `api` may lack it. */
+static struct seal seal_of(const struct config *config)
+{
+    static const char purpose[] = "weir pass";
+    struct seal seal;
+    crypto_generichash_state state;
+    crypto_generichash_init(&state, NULL, 0, sizeof(seal.key));
+    crypto_generichash_update(&state, (const uint8_t *)purpose, sizeof(purpose));
+    crypto_generichash_update(&state, (const uint8_t *)config->secret, strlen(config->secret));
+    crypto_generichash_final(&state, seal.key, sizeof(seal.key));
+    return seal;
+}
+
+bool pass_write(const struct config *config, const struct pass *pass, char ret_text[PASS_TEXT_MAX])
+{
+    const struct seal seal = seal_of(config);
+    char sealed[SEAL_TEXT_MAX];
+    json_t *json =
+        json_pack("[s, I, b]", pass->token, (json_int_t)pass->expires_ms, pass->replaces_cookie);
+    return seal_to_text(&seal, json, sealed) &&
+           snprintf(ret_text, PASS_TEXT_MAX, PREFIX "%s", sealed) < PASS_TEXT_MAX;
+}
+
+bool pass_read(const struct config *config, const char *text, int64_t now_ms, struct pass *ret_pass)
+{
+    if (strncmp(text, PREFIX, strlen(PREFIX)) != 0 || strlen(text) >= PASS_TEXT_MAX) {
+        return false;
+    }
+    const struct seal seal = seal_of(config);
+    const char *token = "";
+    json_int_t expires_ms = 0;
+    int replaces_cookie = 0;
+    json_t *json = seal_from_text(&seal, text + strlen(PREFIX));
+    bool valid = json_unpack(json, "[s, I, b]", &token, &expires_ms, &replaces_cookie) == 0 &&
+                 now_ms < expires_ms;
+    if (valid) {
+        *ret_pass = (struct pass){.expires_ms = expires_ms, .replaces_cookie = replaces_cookie};
+        (void)snprintf(ret_pass->token, sizeof(ret_pass->token), "%s", token);
+    }
+    json_decref(json);
+    return valid;
+}
+
+/* --- Origins --- */
+
+/* Browsers leave out the scheme's usual port, and take localhost for the loopback address. */
+static void write_origin(const char *url, char ret[ORIGIN_MAX])
+{
+    static const char local[] = "://localhost";
+    const char *usual = strncasecmp(url, "https:", strlen("https:")) == 0 ? ":443" : ":80";
+    const char *at = strstr(url, local);
+    if (at != NULL && (at[strlen(local)] == ':' || at[strlen(local)] == '\0')) {
+        (void)snprintf(ret, ORIGIN_MAX, "%.*s://127.0.0.1%s", (int)(at - url), url,
+                       at + strlen(local));
+    } else {
+        (void)snprintf(ret, ORIGIN_MAX, "%s", url);
+    }
+    char *port = strrchr(ret, ':');
+    if (port != NULL && strcmp(port, usual) == 0) {
+        *port = '\0';
+    }
+}
+
+static bool is_url(const char *origin, const char *url)
+{
+    char a[ORIGIN_MAX], b[ORIGIN_MAX];
+    write_origin(origin, a);
+    write_origin(url, b);
+    return url[0] != '\0' && strcasecmp(a, b) == 0;
+}
+
+static bool is_address(const char *origin, const char *scheme, const struct config_address *at)
+{
+    char url[ORIGIN_MAX];
+    (void)snprintf(url, sizeof(url), "%s://%s", scheme, ADDRESS_TEXT(at->host, at->port));
+    return at->port != 0 && is_url(origin, url);
+}
+
+bool pass_origin_is_known(const struct config *config, const char *origin)
+{
+    if (origin == NULL) {
+        return false;
+    }
+    for (uint32_t i = 0; i < config->n_nodes; i++) {
+        const struct config_node *n = &config->nodes[i];
+        if (n->standing != CONFIG_NODE_GONE &&
+            (is_url(origin, n->public_url) || is_address(origin, "http", &n->http) ||
+             is_address(origin, "https", &n->https))) {
+            return true;
+        }
+    }
+    return false;
+}

@@ -1,0 +1,28 @@
+/* A browser sends the cookie of a log-in only to the address that has set it. A pass lets the page
+ * use the same log-in at other nodes. It is the log-in's token, sealed with cluster.secret. So it
+ * ends with the log-in, and scripts of the page never see the token. Any thread. */
+#ifndef NODES_COMMON_PASS_H
+#define NODES_COMMON_PASS_H
+
+#include "nodes/common/seal.h"
+#include "views/accounts/accounts.h"
+
+#define PASS_LIFETIME_MS (24 * 3600000ll)
+#define PASS_TEXT_MAX    512
+
+struct pass {
+    char token[ACCOUNT_SECRET_MAX];
+    int64_t expires_ms;
+    bool replaces_cookie; /* the log-in was made at another node, and has no cookie yet */
+};
+
+/* False: out of memory. */
+bool pass_write(const struct config *config, const struct pass *pass, char ret_text[PASS_TEXT_MAX]);
+/* False: the text is no pass of this cluster, or has expired. */
+bool pass_read(const struct config *config, const char *text, int64_t now_ms,
+               struct pass *ret_pass);
+
+/* True when the Origin field, which may be NULL, is an address of one of the cluster's nodes. */
+bool pass_origin_is_known(const struct config *config, const char *origin);
+
+#endif
