@@ -232,7 +232,7 @@ int sub_resume(struct sub *sub, int64_t after, int64_t *ret_after);
 void sub_catch_up(struct sub *sub);
 /* {"type":"history",...} */
 void conn_send_history(struct conn *conn, const char *room, const char *owner, int64_t before,
-                       unsigned limit);
+                       unsigned limit, const char *nonce);
 
 /* --- fan_out.c: the listener of the chat view */
 void chat_on_event(void *data, const struct view_event *event);

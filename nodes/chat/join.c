@@ -1,6 +1,7 @@
 /* Requests to log in, and to enter and leave rooms. */
 #include "nodes/chat/command.h"
 #include "nodes/chat/irc/irc.h"
+#include "nodes/common/pass.h"
 
 #define NO_OFFSET (-2)
 
@@ -9,7 +10,12 @@ static void do_auth(struct conn *c, struct request *r)
 {
     struct account_identity id;
     char user[NAME_LEN_MAX + 1];
+    struct pass pass;
     const char *token = member_text(r->json, "token");
+    if (token != NULL &&
+        pass_read(c->chat->node->config, token, env_wall_ms(c->chat->env), &pass)) {
+        token = pass.token;
+    }
     token = token == NULL || strlen(token) >= sizeof(c->token) ? "" : token;
     bool is_unknown = accounts_by_token(c->chat->views, token, &id) == WEIR_EAUTH;
     if (is_unknown && r->view == VIEW_UNCONFIRMED) {
@@ -67,7 +73,7 @@ static void join(struct conn *c, const struct request *r, int64_t after, unsigne
     }
     send_joined(c, r->room, begins, after >= -1 && begins == after, settings);
     if (history > 0) {
-        conn_send_history(c, r->room, r->channel.owner, begins + 1, history);
+        conn_send_history(c, r->room, r->channel.owner, begins + 1, history, NULL);
     }
     if (after >= -1) {
         ws_want_write(c->ws); /* missed events follow */
@@ -121,7 +127,8 @@ static void do_history(struct conn *c, struct request *r)
         request_wrong(c, r);
         return;
     }
-    conn_send_history(c, r->room, r->channel.owner, before, (unsigned)limit);
+    conn_send_history(c, r->room, r->channel.owner, before, (unsigned)limit,
+                      r->nonce[0] != '\0' ? r->nonce : NULL);
 }
 
 static void do_ping(struct conn *c, struct request *r)

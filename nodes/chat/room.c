@@ -407,7 +407,7 @@ static int on_answer_item(void *data, const struct chat_item *item)
 }
 
 void conn_send_history(struct conn *c, const char *room, const char *owner, int64_t before,
-                       unsigned limit)
+                       unsigned limit, const char *nonce)
 {
     uint64_t began_ns = env_now_ns(c->chat->env);
     struct page page = {.views = c->chat->views, .owner = owner};
@@ -415,11 +415,14 @@ void conn_send_history(struct conn *c, const char *room, const char *owner, int6
     bytes_init(&page.frames, CHAT_OUT_MAX);
     int rv = chat_before(c->chat->views, room, before, limit, on_answer_item, &page);
     if (rv < 0) {
-        conn_error(c, "unavailable", NULL, "the history of %s cannot be read now: %s", room,
+        conn_error(c, "unavailable", nonce, "the history of %s cannot be read now: %s", room,
                    error_name(rv));
     } else {
         bytes_printf(&page.frames, "{\"type\":\"history\"");
         json_put_member(&page.frames, "room", room);
+        if (nonce != NULL) {
+            json_put_member(&page.frames, "nonce", nonce);
+        }
         bytes_printf(&page.frames, ",\"more\":%s,\"items\":[",
                      page.n < limit && rv == 0 ? "false" : "true");
         size_t end = page.n > 0 && rv == 0 ? page.json.len : 0;

@@ -2,6 +2,7 @@
  * would. */
 #include <sodium.h>
 #include <stdlib.h>
+#include <strings.h>
 
 #include "nodes/chat/evasion.h"
 #include "nodes/chat/person.h"
@@ -30,7 +31,7 @@ static bool use_emote(struct sending *s, const char *name, size_t len, uint32_t 
         const Weir__ChatRecord *e = s->policy->stored->entries[i];
         size_t at = 0;
         if (e->body_case != CHAT_BODY(EMOTE) || e->emote->tier > tier ||
-            strncmp(e->emote->name, name, len) != 0 || e->emote->name[len] != '\0') {
+            strncasecmp(e->emote->name, name, len) != 0 || e->emote->name[len] != '\0') {
             continue;
         }
         while (at < s->m->n_emotes && s->emotes[at] != e->emote->name) {

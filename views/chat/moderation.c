@@ -152,6 +152,20 @@ static bool ban_outlasts(const struct chat_member *member, int64_t now_ms, int64
            (member->until_ms == 0 || member->until_ms > until_ms);
 }
 
+/* For the keys of a user's nonces. */
+static int drop_held(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
+                     size_t value_len)
+{
+    Weir__ChatMessage *held = NULL;
+    (void)key;
+    (void)key_len;
+    if (value_len < 8) {
+        return WEIR_ECORRUPT;
+    }
+    int rc = chat_release(data, (int64_t)load_be64(value), &held);
+    return rc < 0 ? rc : 0;
+}
+
 int chat_fold_ban(struct chat_fold *f, const Weir__ChatBan *m)
 {
     struct chat_member member;
@@ -168,7 +182,12 @@ int chat_fold_ban(struct chat_fold *f, const Weir__ChatBan *m)
     if (fold_rules(f->txn) >= VIEW_RULES_2 && ban_outlasts(&member, now, until_ms)) {
         return chat_refuse(f, VERDICT_EXISTS, member.until_ms);
     }
-    return act(f, f->record->message, m->user);
+    if (fold_rules(f->txn) >= VIEW_RULES_8 && until_ms == 0 && member.held > 0) {
+        struct view_key k;
+        chat_key_named(&k, 'd', f->room, m->user);
+        rc = fold_scan(f->txn, k.data, k.len, false, drop_held, f);
+    }
+    return rc < 0 ? rc : act(f, f->record->message, m->user);
 }
 
 int chat_fold_unban(struct chat_fold *f, const Weir__ChatUnban *m)

@@ -43,16 +43,36 @@ static void delete_any_picture(struct api_request *req)
     }
 }
 
+/* Browsers log a 404 as an error. */
+static void reply_no_picture(struct api_request *req)
+{
+    struct http_exchange *ex = api_take_exchange(req);
+    if (ex != NULL) {
+        http_respond(ex, 204, "", "Cache-Control: no-cache\r\n" HTTP_OPEN, NULL);
+    }
+}
+
 static void get_picture(struct api_request *req)
 {
-    const Weir__PrivateRecord *r = api_find_user(req, req->name) && !req->user.suspended
-                                       ? api_personal(req, PRIVATE_BODY(PICTURE))
-                                       : NULL;
-    conversion_serve(req, "image/jpeg", r != NULL ? &r->picture->jpeg : NULL);
+    const Weir__PrivateRecord *r = NULL;
+    bool is_optional = api_query(req, "optional") != NULL;
+    if (is_optional && accounts_user(req->views, req->name, &req->user) == WEIR_ENOTFOUND) {
+        reply_no_picture(req);
+        return;
+    }
+    if (api_find_user(req, req->name) && !req->user.suspended) {
+        r = api_personal(req, PRIVATE_BODY(PICTURE));
+    }
+    if (is_optional && r == NULL) {
+        reply_no_picture(req);
+    } else {
+        conversion_serve(req, "image/jpeg", r != NULL ? &r->picture->jpeg : NULL);
+    }
 }
 
 const struct endpoint api_picture[] = {
-    API_ROW("GET", "/api/users/NAME/picture", API_ANYONE, get_picture, "", "a square JPEG"),
+    API_ROW("GET", "/api/users/NAME/picture", API_ANYONE, get_picture, "optional?",
+            "a square JPEG; with `optional`, 204 instead of 404 if there is none"),
     API_ROW("PUT", "/api/me/picture", API_USER, put_picture, "(picture)",
             "JPEG, PNG, WebP or GIF, up to 8 MiB"),
     API_ROW("DELETE", "/api/me/picture", API_USER, delete_picture, "", "removes it"),

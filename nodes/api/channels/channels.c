@@ -1,7 +1,9 @@
 /* Channels, their texts and their stream keys. */
 #include "nodes/api/channels/channels.h"
 
+#include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <sys/param.h>
 
 #include "nodes/api/accounts/reserved.h"
@@ -241,6 +243,14 @@ void channels_owned(struct api_request *req, json_t *list)
                     "channels");
 }
 
+/* "pt" includes "pt-BR". The empty text includes all. */
+static bool has_language(const struct account_channel *ch, const char *language)
+{
+    size_t n = strlen(language);
+    return n == 0 || (strncasecmp(ch->language, language, n) == 0 &&
+                      (ch->language[n] == '\0' || ch->language[n] == '-'));
+}
+
 static int list_channel(void *data, const struct account_channel *ch)
 {
     static const char *const states[] = {[ACCOUNT_ACTIVE] = "active",
@@ -249,7 +259,9 @@ static int list_channel(void *data, const struct account_channel *ch)
     struct api_list *l = data;
     enum account_state state = accounts_channel_state(l->views, ch);
     bool is_public = l->req->endpoint->right == API_ANYONE;
-    if (is_public && state == ACCOUNT_SUSPENDED) {
+    const char *language = l->state;
+    if ((is_public && state == ACCOUNT_SUSPENDED) ||
+        (language != NULL && (state == ACCOUNT_CLOSED || !has_language(ch, language)))) {
         memcpy(l->cursor, ch->name, sizeof(ch->name));
         return api_list_spend(l, 1);
     }
@@ -275,9 +287,12 @@ static int named_step(struct api_list *l)
 
 static void get_channels(struct api_request *req)
 {
+    const char *given = api_query(req, "language");
+    char *language = given != NULL ? api_own(req, strdup(given), free) : NULL;
     struct api_list *list = api_list_paged(req, "channels", channels_step);
     if (list != NULL) {
-        list->shared = list->limit == 0 && req->endpoint->right == API_ANYONE;
+        list->state = language;
+        list->shared = list->limit == 0 && given == NULL && req->endpoint->right == API_ANYONE;
     }
 }
 
@@ -316,7 +331,9 @@ static void get_channel(struct api_request *req)
 }
 
 const struct endpoint api_channels[] = {
-    API_ROW("GET", "/api/channels", API_ANYONE, get_channels, "limit?, after?", "all channels"),
+    API_ROW("GET", "/api/channels", API_ANYONE, get_channels, "limit?, after?, language?",
+            "all channels; with `language`, the open ones of that language, or of any if it is "
+            "empty"),
     API_ROW("GET", "/api/channels/NAME", API_ANYONE, get_channel, "",
             "a channel, with the numbers of its followers and subscribers"),
     API_ROW("POST", "/api/channels", API_USER, post_channels, "name?, title?",

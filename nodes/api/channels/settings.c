@@ -60,18 +60,19 @@ static void get_stream_settings(struct api_request *req)
 {
     const struct node *node = req->node;
     struct stream_settings s;
+    struct account_channel channel;
     char cluster[CONFIG_LADDER_MAX];
-    if (!api_find_channel(req, NULL)) {
+    if (!api_find_channel(req, &channel)) {
         return;
     }
     stream_settings_get(node, req->name, &s);
     config_cluster_ladder(node->config, cluster);
     struct config_languages languages = stream_languages(node, req->name);
     api_reply(req, 200,
-              json_pack("{s:s, s:s, s:s, s:b, s:i, s:o, s:o}", "languages", languages.text,
+              json_pack("{s:s, s:s, s:s, s:b, s:i, s:o, s:o, s:b}", "languages", languages.text,
                         "ladder", s.ladder, "cluster_ladder", cluster, "placeholder", s.placeholder,
                         "grace_ms", (int)node->config->media_grace_ms, "backup_server",
-                        backup_url(node), "srt", srt_json(node)));
+                        backup_url(node), "srt", srt_json(node), "has_key", channel.has_key));
 }
 
 /* --- Changing --- */

@@ -1,7 +1,10 @@
 #include "nodes/api/search/index_priv.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "nodes/common/gate/words.h"
 
 #define ID_TRIES        65536
 #define LEAVING_OPS     1000 /* steps of SQLite between two looks at `leaving` */
@@ -15,7 +18,7 @@ static const char tables[] =
     "PRAGMA journal_mode = OFF;"
     "PRAGMA secure_delete = OFF;"
     "CREATE TABLE channel(id INTEGER PRIMARY KEY, name TEXT UNIQUE, owner TEXT, display_name TEXT,"
-    " title TEXT, category TEXT, live INTEGER, title_words TEXT, name_words TEXT,"
+    " title TEXT, category TEXT COLLATE normal, live INTEGER, title_words TEXT, name_words TEXT,"
     " category_words TEXT, alias_words TEXT, tag_words TEXT, about_words TEXT);"
     "CREATE INDEX channel_owner ON channel(owner);"
     "CREATE INDEX channel_category ON channel(category);"
@@ -146,6 +149,27 @@ static void words_function(sqlite3_context *context, int n, sqlite3_value **valu
     bytes_close(&words);
 }
 
+static char *normal_category(const char *text, int len)
+{
+    char category[ACCOUNT_CATEGORY_MAX + 1];
+    (void)snprintf(category, sizeof(category), "%.*s", len, len > 0 ? text : "");
+    return words_normal(category);
+}
+
+/* Spellings that differ only in letter case or blanks are one category. */
+static int compare_categories(void *data, int len_a, const void *a, int len_b, const void *b)
+{
+    (void)data;
+    if (len_a == len_b && (len_a == 0 || memcmp(a, b, (size_t)len_a) == 0)) {
+        return 0;
+    }
+    char *x = normal_category(a, len_a), *y = normal_category(b, len_b);
+    int order = strcmp(x != NULL ? x : "", y != NULL ? y : "");
+    free(x);
+    free(y);
+    return order;
+}
+
 /* learn(WORDS, CHANGE) */
 static void learn_function(sqlite3_context *context, int n, sqlite3_value **values)
 {
@@ -208,6 +232,8 @@ static int open_tables(struct search_index *index, struct error *err)
             SQLITE_OK ||
         sqlite3_create_function(index->db, "learn", 2, SQLITE_UTF8, index, learn_function, NULL,
                                 NULL) != SQLITE_OK ||
+        sqlite3_create_collation(index->db, "normal", SQLITE_UTF8, NULL, compare_categories) !=
+            SQLITE_OK ||
         sqlite3_exec(index->db, limit, NULL, NULL, NULL) != SQLITE_OK ||
         sqlite3_exec(index->db, tables, NULL, NULL, NULL) != SQLITE_OK) {
         return search_index_error(index, err);

@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 
 #include "nodes/chat/members.h"
 #include "nodes/common/gate/words.h"
@@ -116,7 +117,7 @@ static void put_emotes(struct writer *w, const json_t *e)
         const char *name = json_string_value(json_array_get(names, i));
         size_t n = strlen(name), at = 0, found = 0;
         for (const char *p = member_text(e, "text"); *p != '\0'; at += (*p++ & 0xc0) != 0x80) {
-            if (words_emote_len(p) != n + 2 || memcmp(p + 1, name, n) != 0) {
+            if (words_emote_len(p) != n + 2 || strncasecmp(p + 1, name, n) != 0) {
                 continue;
             }
             if (found++ == 0) {

@@ -7,8 +7,9 @@
 
 #include "base/bytes.h"
 
-#define DIGITS  "0123456789"
-#define LETTERS "abcdefghijklmnopqrstuvwxyz"
+#define DIGITS   "0123456789"
+#define LETTERS  "abcdefghijklmnopqrstuvwxyz"
+#define CAPITALS "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
 
 static int32_t code_at(const char *text)
 {
@@ -166,7 +167,7 @@ bool words_boundary(const char *normal, size_t at)
 
 size_t words_emote_len(const char *text)
 {
-    size_t n = text[0] == ':' ? strspn(text + 1, LETTERS "0123456789_") : 0;
+    size_t n = text[0] == ':' ? strspn(text + 1, LETTERS CAPITALS DIGITS "_") : 0;
     return n > 0 && text[1 + n] == ':' ? n + 2 : 0;
 }
 

@@ -25,15 +25,17 @@ static void add_to(json_t *category, const char *name, uint64_t n)
     (void)json_object_set_new(category, name, json_integer(before + (json_int_t)n));
 }
 
-/* Streams come with the most watched first: a category's picture is that of its first stream with
- * one. */
+/* Streams come with the most watched first: a category has the spelling of its first stream, and
+ * the first picture. */
 static void category_add(json_t *by_name, const struct edge_stream *s)
 {
-    json_t *category = json_object_get(by_name, s->category);
+    char key[sizeof("0123456789abcdef")];
+    (void)snprintf(key, sizeof(key), "%" PRIx64, s->category_key);
+    json_t *category = json_object_get(by_name, key);
     if (category == NULL) {
         category = json_pack("{s:s, s:i, s:i, s:n}", "name", s->category, "channels", 0, "viewers",
                              0, "thumbnail");
-        (void)json_object_set_new(by_name, s->category, category);
+        (void)json_object_set_new(by_name, key, category);
     }
     add_to(category, "channels", 1);
     add_to(category, "viewers", s->viewers);

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "nodes/common/gate/words.h"
 #include "nodes/edge/listings/json.h"
 #include "proto/accounts.pb-c.h"
 
@@ -80,6 +81,14 @@ void edge_profiles_free(struct edge_profiles *p)
     }
 }
 
+uint64_t edge_category_key(const char *category)
+{
+    char *normal = words_normal(category);
+    uint64_t key = words_digest(normal != NULL ? normal : category);
+    free(normal);
+    return key;
+}
+
 const struct edge_profile *edge_profile(struct edge_profiles *p, const char *channel)
 {
     struct account_channel a;
@@ -106,6 +115,7 @@ const struct edge_profile *edge_profile(struct edge_profiles *p, const char *cha
     (void)snprintf(profile->channel, sizeof(profile->channel), "%s", channel);
     memcpy(profile->owner, a.owner, sizeof(profile->owner));
     memcpy(profile->category, a.category, sizeof(profile->category));
+    profile->category_key = edge_category_key(a.category);
     memcpy(profile->language, a.language, sizeof(profile->language));
     map_add(&p->by_channel, &profile->link, map_hash_text(profile->channel));
     return profile;

@@ -10,10 +10,14 @@ struct edge_profile {
     struct map_link link;
     char channel[NAME_LEN_MAX + 1], owner[NAME_LEN_MAX + 1];
     char category[ACCOUNT_CATEGORY_MAX + 1], language[ACCOUNT_LANGUAGE_MAX + 1];
+    uint64_t category_key;
     /* {"title", "category", "language", "owner", "display_name", "tags"}; empty texts if there is no
      * such channel. */
     char *json;
 };
+
+/* The same for all spellings of a category that differ only in letter case or blanks. */
+uint64_t edge_category_key(const char *category);
 
 struct edge_profiles;
 int edge_profiles_new(struct views *views, struct edge_profiles **ret_profiles);

@@ -70,6 +70,7 @@ static int add_stream(void *data, const struct lifecycle_channel *c)
     }
     *stream = (struct edge_stream){.broadcast = c->broadcast.id,
                                    .viewers = viewers_count(s->edge->viewers, c->name),
+                                   .category_key = profile->category_key,
                                    .started_ms = c->broadcast.started_ms,
                                    .has_thumbnail = c->broadcast.thumbnail.object.size > 0,
                                    .at = s->text.len};
@@ -173,7 +174,7 @@ static bool language_matches(const char *range, const char *language)
 static bool matches(const struct edge_streams_query *q, const struct edge_stream *s)
 {
     return (q->channel == NULL || strcmp(q->channel, s->channel) == 0) &&
-           (q->category == NULL || strcmp(q->category, s->category) == 0) &&
+           (q->category == NULL || q->category_key == s->category_key) &&
            (q->language == NULL || language_matches(q->language, s->language));
 }
 
@@ -310,6 +311,7 @@ static bool query_read(struct http_exchange *ex, struct edge_streams_query *ret,
         return false;
     }
     ret->limit = (unsigned)page.limit;
+    ret->category_key = ret->category != NULL ? edge_category_key(ret->category) : 0;
     *ret_given = page.given || order != NULL || ret->category != NULL || ret->language != NULL ||
                  ret->channel != NULL;
     return true;

@@ -12,7 +12,7 @@
 struct edge_stream {
     char channel[NAME_LEN_MAX + 1];
     char category[ACCOUNT_CATEGORY_MAX + 1], language[ACCOUNT_LANGUAGE_MAX + 1];
-    uint64_t broadcast, viewers;
+    uint64_t broadcast, viewers, category_key;
     int64_t started_ms;
     bool has_thumbnail;
     size_t at, len; /* its JSON in the list's text */
@@ -24,8 +24,9 @@ struct edge_streams_query {
     unsigned limit;
     const char *channel; /* NULL: all; the same for the next ones */
     const char *category;
-    const char *language; /* "en" includes "en-GB"; NULL: all */
-    const char *after;    /* `next` of the page before; NULL: the first page */
+    uint64_t category_key; /* of `category` */
+    const char *language;  /* "en" includes "en-GB"; NULL: all */
+    const char *after;     /* `next` of the page before; NULL: the first page */
 };
 
 int edge_streams_new(struct edge *e, struct edge_streams **ret_streams);

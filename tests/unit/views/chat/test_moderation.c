@@ -336,6 +336,25 @@ static void held_message__appears_once_when_allowed(void **state)
     assert_int_equal(review("mod", held + 2, true), VERDICT_NOT_FOUND);
 }
 
+static void permanent_ban__removes_held_messages_from_level_8(void **state)
+{
+    (void)state;
+    OK(set("owner", CHAT_HOLD_FIRST, 1));
+    OK(say("alice"));
+    int64_t first = f.offset;
+    OK(say("bob"));
+    OK(say("bob"));
+    OK(say("carol"));
+    OK(ban("mod", "alice", 0));
+    feed_rules(&f, VIEW_CHAT, VIEW_RULES_8);
+    OK(ban("mod", "bob", 0));
+    OK(ban("mod", "carol", 60));
+    OK(review("mod", first, false));
+    assert_int_equal(review("mod", first + 1, false), VERDICT_NOT_FOUND);
+    assert_int_equal(review("mod", first + 2, false), VERDICT_NOT_FOUND);
+    OK(review("mod", first + 3, false));
+}
+
 static void undo__keeps_what_others_and_authors_did(void **state)
 {
     Weir__ChatPolicy *policy = NULL;
@@ -552,6 +571,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(modes__are_decided_by_the_fold, setup, teardown),
         cmocka_unit_test_setup_teardown(held_message__appears_once_when_allowed, setup, teardown),
+        cmocka_unit_test_setup_teardown(permanent_ban__removes_held_messages_from_level_8, setup,
+                                        teardown),
         cmocka_unit_test_setup_teardown(undo__keeps_what_others_and_authors_did, setup, teardown),
         cmocka_unit_test_setup_teardown(undo__equals_a_history_without_the_range, setup, teardown),
         cmocka_unit_test_setup_teardown(undo__costs_the_same_in_a_long_history, setup, teardown),
