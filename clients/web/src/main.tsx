@@ -1,5 +1,5 @@
 // Starts the page: texts, then the screen of the address.
-import { signal } from '@preact/signals';
+import { effect, signal } from '@preact/signals';
 import { render } from 'preact';
 import './style/tokens.css';
 import './style/base.css';
@@ -10,13 +10,15 @@ import './style/community.css';
 import './style/screens.css';
 import { Header } from './app/header';
 import { followNews } from './app/news';
-import { address, followLinks, placeOf, prepare, screenOf, type Place, type Screen } from './app/router';
+import { address, followLinks, placeOf, prepare, prepareAll, screenOf, type Place, type Screen } from './app/router';
 import { followLogIns, loadMe } from './app/session';
 import { message, toast } from './app/toast';
 import * as nodes from './net/nodes';
 import { loadTexts, t } from './text';
 
 const BARE = new Set(['embed', 'dock', 'alerts', 'login', 'signup', 'reset', 'verify']);
+const OFF_SITE = new Set(['embed', 'alerts']);
+const PREPARE_MS = 2000; // after the first picture
 
 const shown = signal<{ place: Place; View: Screen } | undefined>(undefined);
 
@@ -63,6 +65,9 @@ nodes.watch();
 void loadTexts().then(() => {
   render(<App />, document.getElementById('app')!);
   followNews();
+});
+effect(() => {
+  if (nodes.hasOthers.value && !OFF_SITE.has(placeOf(address.peek()).screen)) setTimeout(() => void prepareAll(), PREPARE_MS);
 });
 followLogIns();
 void loadMe();

@@ -20,7 +20,7 @@ export function launch(program = '/usr/bin/chromium-headless-shell') {
 
 /** Logs in to a page's chat with a token. */
 export async function enterToken(page, token) {
-  await page.getByText('Use a token').click();
+  await page.getByText('Other ways to log in').click();
   await page.getByLabel('Chat token').fill(token);
   await page.getByRole('button', { name: 'Log in' }).click();
   await page.getByLabel('Message', { exact: true }).waitFor();

@@ -69,6 +69,7 @@ test('a viewer replies, completes, picks emotes, stakes points, mutes and follow
   await studio.use('Start a prediction');
   await page.getByText('Points: 10').waitFor();
   await page.use(/^Yes/);
+  await page.use('Confirm');
   await yuki.must('watch');
   await yuki.must('vote', { id: (await yuki.sees('prediction')).id, option: 1, points: 5 });
   await page.getByRole('button', { name: 'No 5' }).waitFor();

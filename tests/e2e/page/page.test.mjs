@@ -162,7 +162,7 @@ test('tabs: logging out in one affects all, and a throttled one keeps its connec
   }
   assert.equal(sockets(), opened);
   await first.getByText('Log out').click();
-  await second.getByText('Use a token').waitFor();
+  await second.getByText('Other ways to log in').waitFor();
   await context.close();
 });
 

@@ -59,7 +59,6 @@ test('a viewer finds a channel, watches, signs up, follows and chats while a nod
   await page.getByRole('link', { name: 'Create an account' }).click();
   await signUp(page, 'vera');
   await page.waitForURL('**/mara');
-  await page.getByRole('button', { name: 'Follow' }).click();
   await page.getByRole('button', { name: 'Following' }).waitFor();
   const victim = cluster.nodes[2];
   await victim.kill();
@@ -80,7 +79,6 @@ test('a streamer signs up, goes live, changes the title and appoints a moderator
   await signUp(page, 'rita');
   await page.getByRole('button', { name: 'Create your channel' }).click();
   await page.getByText('Waiting for your picture').waitFor();
-  page.on('dialog', (d) => d.accept());
   await page.getByRole('button', { name: 'New stream key' }).click();
   const key = await page.getByLabel('Stream key', { exact: true }).inputValue();
   const encoder = publish(`${cluster.nodes[1].rtmp}/${key}`);
@@ -130,7 +128,7 @@ test('an operator sees the nodes, handles a report and gives a role', async (t) 
   await until('the role', async () => (await cluster.admin('GET', '/api/admin/roles')).roles.some((r) => r.user === 'guest3' && r.role === 'staff'));
 });
 
-const SCREENS = ['/', '/mara', '/guest0', '/category/Pottery', '/-/search?q=mara', '/-/login', '/-/signup', '/-/reset', '/-/account', '/-/account/security',
+const SCREENS = ['/', '/mara', '/guest0', '/category/Pottery', '/-/search?q=mara', '/-/channels', '/-/login', '/-/signup', '/-/reset', '/-/account', '/-/account/security',
   '/-/account/notifications', '/-/account/tokens', '/-/go-live', '/-/go-live/mara/settings', '/-/moderate/mara', '/-/admin', '/-/admin/users', '/embed/mara', '/dock/mara', '/a/b/c'];
 
 /** What moved visibly without being asked to. */

@@ -1,6 +1,7 @@
 // The end of an account, with what is still open.
 import { money } from '../app/format';
 import { useLoaded } from '../app/hooks';
+import { loadMe, startAfresh } from '../app/session';
 import { ask, site, type Me } from '../net/api';
 import { Dialog } from '../parts/dialog';
 import { Field } from '../parts/field';
@@ -42,7 +43,7 @@ export function DeleteAccount({ user, close }: { user: Me; close(): void }) {
         path="/api/me"
         button={t.deleteForever}
         prepare={({ password }) => ({ channels: true, password })}
-        done={() => location.assign('/')}
+        done={() => void startAfresh().then(loadMe)}
       >
         <Field
           label={t.typeName(user.user)}

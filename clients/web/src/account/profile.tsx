@@ -55,7 +55,7 @@ export function Profile({ user }: { user: Me }) {
         <p><strong><bdi>{user.display_name}</bdi></strong>{user.email && <>, <bdi>{user.email}</bdi></>}</p>
         {user.channels.length === 0
           ? <p class="row wrap"><button type="button" class="btn main" onClick={() => void create()}><Icon name="cam" />{t.createChannel}</button></p>
-          : <p class="row wrap">{user.channels.map((c) => <a key={c} class="btn" href={`/-/go-live/${c}`}><Icon name="cam" />{t.yourChannel(c)}</a>)}</p>}
+          : <p class="row wrap">{user.channels.map((c) => <a key={c} class="btn" href={`/-/go-live/${c}`}><Icon name="cam" /><span class="one">{t.yourChannel(c)}</span></a>)}</p>}
       </div>
       <div class="box stack">
         <h2>{t.email}</h2>

@@ -8,10 +8,10 @@ import { Pebble } from '../parts/pebble';
 import { explain } from '../parts/problem';
 import { t } from '../text';
 
-interface Subscription { channel: string; tier: number; by: string; months_total: number; expires_ms: number; paid_until_ms: number; plan: boolean; renews: boolean; card: boolean;
+export interface Subscription { channel: string; tier: number; by: string; months_total: number; expires_ms: number; paid_until_ms: number; plan: boolean; renews: boolean; card: boolean;
   price?: { minor: number; currency: string; digits: number } }
 
-async function subscriptions(): Promise<Subscription[]> {
+export async function subscriptions(): Promise<Subscription[]> {
   const answer = await ask<{ subscriptions: Subscription[] }>('GET', '/api/me/subscriptions');
   if (!answer.ok) throw new Error(answer.message);
   return answer.value.subscriptions.filter((s) => s.renews || s.expires_ms > Date.now());

@@ -56,8 +56,8 @@ export function Users() {
           onInput={(e) => { turn([]); find(e.currentTarget.value.trim().toLowerCase().replace(/[^a-z0-9_]/g, '')); }} />
       </div>
       <div class="table">
-        <table>
-          <thead><tr><th>{t.name}</th><th>{t.role}</th><th>{t.since}</th><th><span class="sr">{t.more}</span></th></tr></thead>
+        <table class="users">
+          <thead><tr><th>{t.name}</th><th>{t.role}</th><th class="wide">{t.since}</th><th><span class="sr">{t.more}</span></th></tr></thead>
           <tbody>
             {shown.map((u) => (
               <tr key={u.name}>
@@ -67,7 +67,7 @@ export function Users() {
                     {['', 'staff', 'operator'].map((r) => <option key={r} value={r} selected={r === role(u.name)}>{t.clusterRoles[r]}</option>)}
                   </select>
                 </td>
-                <td class="muted">{day(u.created_ms)}</td>
+                <td class="muted wide">{day(u.created_ms)}</td>
                 <td class="r">
                   <Menu label={t.moreFor(u.name)} icon="more">
                     <button type="button" onClick={() => void reset(u.name)}>{t.resetLink}</button>

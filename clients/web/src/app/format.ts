@@ -4,6 +4,7 @@ import { number as inLanguage } from '../text/forms';
 
 const MINUTE = 60;
 const HOUR = 3600;
+const DAY = 86_400;
 const language = (): string => document.documentElement.lang;
 
 /** A format of the browser, made once: making one takes milliseconds. */
@@ -69,14 +70,16 @@ export function monthName(month: string): string {
 /** "3 hours ago", "yesterday". */
 export function ago(ms: number, now = Date.now()): string {
   const minutes = Math.round((ms - now) / 60_000);
+  if (minutes === 0) return t.momentAgo;
   const relative = relatives({ numeric: 'auto' });
   if (Math.abs(minutes) < 60) return relative.format(minutes, 'minute');
   if (Math.abs(minutes) < 24 * 60) return relative.format(Math.round(minutes / 60), 'hour');
   return relative.format(Math.round(minutes / (24 * 60)), 'day');
 }
 
-/** "30 s", "5 min", "1 h": whole units. */
+/** "30 s", "5 min", "1 h", "7 days": whole units. */
 export function span(seconds: number): string {
+  if (seconds > 0 && seconds % DAY === 0) return t.daysLong(seconds / DAY);
   if (seconds % HOUR === 0) return `${number(seconds / HOUR)} ${t.hours}`;
   return seconds % MINUTE === 0 ? `${number(seconds / MINUTE)} ${t.minutes}` : `${number(seconds)} ${t.seconds}`;
 }

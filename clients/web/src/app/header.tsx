@@ -7,7 +7,7 @@ import { ago } from './format';
 import { news, seeNews, seenMs } from './news';
 import { address } from './router';
 import { SearchBox } from './search_box';
-import { logOut, me } from './session';
+import { logInPath, logOut, me, startAfresh } from './session';
 import { changeTheme } from './theme';
 
 function Bell() {
@@ -43,12 +43,13 @@ function OwnMenu() {
   return (
     <Menu label={t.yourMenu} face={<Pebble user={user.user} text={user.display_name} size="s" />}>
       <a href="/-/account"><Icon name="user" />{t.account}</a>
+      <a href="/-/channels"><Icon name="users" />{t.followedChannels}</a>
       {user.channels.map((name) => <a key={name} href={`/${name}`}><Icon name="play" />{t.yourChannel(name)}</a>)}
       <a href="/-/go-live"><Icon name="cam" />{t.goLive}</a>
       {user.channels.slice(0, 1).map((name) => <a key={name} href={`/-/moderate/${name}`}><Icon name="shield" />{t.moderate}</a>)}
       {isStaff && <a href="/-/admin"><Icon name="server" />{t.administration}</a>}
       <Settings />
-      <button type="button" onClick={() => void logOut().then(() => location.assign('/'))}><Icon name="out" />{t.logOut}</button>
+      <button type="button" onClick={() => void logOut().then(startAfresh)}><Icon name="out" />{t.logOut}</button>
     </Menu>
   );
 }
@@ -67,6 +68,7 @@ export function Header() {
         <Logo />
         <nav aria-label={t.mainMenu}>
           <a href="/" aria-current={current('/')}>{t.watch}</a>
+          <a href="/-/channels" aria-current={current('/-/channels')}>{t.channels}</a>
           <a href="/-/go-live" aria-current={current('/-/go-live')}>{t.goLive}</a>
         </nav>
         <SearchBox />
@@ -74,8 +76,8 @@ export function Header() {
         {me.value && <OwnMenu />}
         {me.value === null && (
           <>
-            <Menu label={t.settings} icon="gear"><Settings /><a class="phone-only" href="/-/go-live"><Icon name="cam" />{t.goLive}</a></Menu>
-            <a class="btn main account-link" href="/-/login">{t.logIn}</a>
+            <Menu label={t.settings} icon="gear"><Settings /><a href="/-/channels"><Icon name="users" />{t.channels}</a><a class="phone-only" href="/-/go-live"><Icon name="cam" />{t.goLive}</a></Menu>
+            <a class="btn main account-link" href={logInPath()}>{t.logIn}</a>
           </>
         )}
         {me.value === undefined && <><span class="ib" /><span class="ib" /></>}

@@ -2,7 +2,7 @@
 import { computed, effect, signal } from '@preact/signals';
 import { ask } from '../net/api';
 import { t } from '../text';
-import { me, userName } from './session';
+import { loggedOut, me, userName } from './session';
 import { recall, remember } from './store';
 import { toast } from './toast';
 
@@ -27,7 +27,7 @@ async function look(): Promise<void> {
   const answer = await ask<{ news: News[] }>('GET', '/api/me/news');
   isKnown.value = true;
   if (!answer.ok) {
-    if (answer.status === 401) me.value = null;
+    if (answer.status === 401) loggedOut();
     return;
   }
   news.value = answer.value.news;

@@ -81,6 +81,12 @@ export function prepare(screen: string): void {
   else setTimeout(load, 500);
 }
 
+/** Loads all screens ahead: scripts come only from the page's own node, which may fail. */
+export async function prepareAll(): Promise<void> {
+  await Promise.allSettled(Object.values(files).map((load) => load()));
+  document.documentElement.dataset.prepared = '';
+}
+
 export function go(to: string, how: 'push' | 'replace' = 'push'): void {
   const url = new URL(to, location.href).href;
   if (url !== location.href) history[how === 'push' ? 'pushState' : 'replaceState'](null, '', url);

@@ -1,35 +1,90 @@
 // Who is logged in.
-import { signal } from '@preact/signals';
-import { ask, type Me } from '../net/api';
+import { effect, signal } from '@preact/signals';
+import { ask, askAt, type Me } from '../net/api';
+import * as nodes from '../net/nodes';
+import { cookieUser, pass } from '../net/pass';
+import { address, go } from './router';
 
 const AGAIN_MS = 5000;
+const PASS_RENEWAL_MS = 3_600_000;
 
-/** The name is known at once, from a cookie beside the log-in. */
+/** What a node answers to a log-in or a sign-up. Other nodes than the page's own add a pass. */
+export interface LoggedIn { user: string; pass?: string }
+
 export function userName(): string | undefined {
-  return /(?:^|; )weir_user=([a-z0-9_]+)/.exec(document.cookie)?.[1];
+  const held = pass.peek();
+  return held?.replacesCookie ? held.user : cookieUser();
 }
 
 /** undefined: not known yet; null: nobody. */
 export const me = signal<Me | null | undefined>(userName() ? undefined : null);
 
 export async function loadMe(): Promise<void> {
+  if (pass.peek()?.user !== userName()) pass.value = undefined;
   if (!userName()) {
     me.value = null;
     return;
   }
   const answer = await ask<Me>('GET', '/api/me');
   if (answer.ok) me.value = answer.value;
-  else if (answer.status === 401) me.value = null;
+  else if (answer.status === 401) loggedOut();
   else window.setTimeout(() => void loadMe(), AGAIN_MS);
+}
+
+export async function loggedIn({ user, pass: given }: LoggedIn): Promise<void> {
+  pass.value = given === undefined ? undefined : { user, pass: given, replacesCookie: true };
+  await loadMe();
+}
+
+/** A node has said that the log-in has ended. */
+export function loggedOut(): void {
+  pass.value = undefined;
+  me.value = null;
+}
+
+let renewedAt = 0;
+let isRenewing = false;
+
+/** Only the page's own address knows the cookie. It also sets the cookie of a log-in at another node. */
+async function renewPass(): Promise<void> {
+  const user = me.peek()?.user;
+  const isFresh = pass.peek()?.replacesCookie === false && Date.now() - renewedAt < PASS_RENEWAL_MS;
+  if (user === undefined || isFresh || isRenewing) return;
+  isRenewing = true;
+  const answer = await askAt<Required<LoggedIn>>(location.origin, 'POST', '/api/me/pass').catch(() => undefined);
+  isRenewing = false;
+  if (answer?.ok && answer.value.user === me.peek()?.user) {
+    pass.value = { ...answer.value, replacesCookie: false };
+    renewedAt = Date.now();
+  }
 }
 
 /** Somebody may have logged in or out in another tab. */
 export function followLogIns(): void {
   document.addEventListener('visibilitychange', () => { if (!document.hidden && me.value?.user !== userName()) void loadMe(); });
+  effect(() => {
+    if (!me.value || !nodes.hasOthers.value) return undefined;
+    void renewPass();
+    const timer = setInterval(() => void renewPass(), AGAIN_MS);
+    return () => clearInterval(timer);
+  });
 }
 
 /** Ends the log-in on this device, or on all. */
 export async function logOut(everywhere = false): Promise<void> {
   await ask('POST', '/api/logout', { everywhere });
-  me.value = null;
+  document.cookie = 'weir_user=; Path=/; Max-Age=0'; // another node can't delete it
+  loggedOut();
+}
+
+/** Loads the home page anew, which forgets all that was shown. That needs the page's own node. */
+export async function startAfresh(): Promise<void> {
+  if (await nodes.answers(location.origin)) location.assign('/');
+  else go('/');
+}
+
+/** The log-in screen, which leads back to the present address. */
+export function logInPath(): string {
+  const { pathname, search } = new URL(address.value);
+  return `/-/login?${new URLSearchParams({ to: pathname + search })}`;
 }

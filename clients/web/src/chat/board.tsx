@@ -10,6 +10,7 @@ import { useAct, useSecondsUntil, type InRoom } from './hooks';
 import { textNodes } from './line';
 
 const RESULT_S = 60;
+const USUAL_STAKE = 10;
 const RAID_MS = 10_000;
 const SAMPLED_MS = 10_000;
 
@@ -41,20 +42,24 @@ function Choosing({ room, contest: c }: InRoom & { contest: Contest }) {
   const mayVote = c.status === 'open' && Boolean(you?.user) && !own;
   const counts = hasStakes ? c.points : c.votes;
   const total = counts.reduce((a, b) => a + b, 0) || 1;
+  const [picked, pick] = useState<number>(); // points are staked with a second click
+  const press = (option: number) => {
+    if (mayVote && hasStakes) pick(option);
+    else if (mayVote) void vote(option);
+  };
   const vote = async (option: number) => {
-    if (!mayVote || stake.current?.reportValidity() === false) return;
+    if (stake.current?.reportValidity() === false) return;
     if (await act({ type: 'vote', id: c.id, option, points: stake.current?.valueAsNumber })) await room.load();
   };
   const decide = (status: string, winner?: number) => void act({ type: 'decide', id: c.id, status, winner });
   if (!isUndecided && left <= -RESULT_S) return null;
   return (
-    <details class="contest" open={startsOpen}>
-      <summary><bdi>{c.title}</bdi> <span class="muted small num">{c.status === 'open' ? clock(Math.max(0, left)) : t.contestStates[c.status]}</span></summary>
+    <details class={`contest ${c.type}`} open={startsOpen}>
+      <summary><span class="mark">{t.contestKinds[c.type]}</span> <bdi>{c.title}</bdi> <span class="muted small num">{c.status === 'open' ? clock(Math.max(0, left)) : t.contestStates[c.status]}</span></summary>
       <div class="stack tight">
-        {hasStakes && mayVote && <label class="row small">{t.stake(you!.points)}<input ref={stake} type="number" min={1} required defaultValue="10" /></label>}
         {c.options.map((option, i) => (
           <div class="row" key={i}>
-            <button type="button" class="vote grow" aria-pressed={own?.option === i} aria-disabled={!mayVote} style={{ '--v': `${100 * counts[i]! / total}%` }} onClick={() => void vote(i)}>
+            <button type="button" class="vote grow" aria-pressed={(own?.option ?? picked) === i} aria-disabled={!mayVote} style={{ '--v': `${100 * counts[i]! / total}%` }} onClick={() => press(i)}>
               <bdi class="grow">{option}</bdi>{c.status === 'resolved' && c.winner === i && <strong>{t.winner}</strong>} <span class="num">{number(counts[i]!)}</span>
             </button>
             {moderates && hasStakes && c.status === 'closed' && (
@@ -62,6 +67,13 @@ function Choosing({ room, contest: c }: InRoom & { contest: Contest }) {
             )}
           </div>
         ))}
+        {mayVote && picked !== undefined && (
+          <div class="row">
+            <label class="row small grow">{t.stake(you!.points)}<input ref={stake} type="number" min={1} max={you!.points} required defaultValue={String(Math.min(USUAL_STAKE, you!.points))} /></label>
+            <button type="button" class="btn main" onClick={() => void vote(picked)}>{t.placeStake}</button>
+          </div>
+        )}
+        {hasStakes && mayVote && picked === undefined && <p class="muted small">{t.predictionText}</p>}
         {hasStakes && own && <p class="muted small">{t.staked(own.points)}</p>}
         {moderates && isUndecided && (
           <div class="row">

@@ -3,6 +3,7 @@
 // which the room counts once.
 import { Heartbeat } from '../net/heartbeat';
 import * as nodes from '../net/nodes';
+import { pass, passFor } from '../net/pass';
 import type { Hint, RoomEvent } from './events';
 import { Outbox, type Command, type Entry, type Refusal } from './outbox';
 import { Questions, type Outcome } from './questions';
@@ -58,6 +59,8 @@ export class ChatClient {
   private tries = 0;
   private joined = false;
   private isAuthed = false; // on this connection
+  private hasCredential = false; // this connection has sent a token or a pass
+  private readonly unwatchPass: () => void;
   private closed = false;
   private node = '';
   private readonly outbox: Outbox;
@@ -83,6 +86,7 @@ export class ChatClient {
     window.addEventListener('online', this.onWake);
     document.addEventListener('visibilitychange', this.onWake);
     window.addEventListener('beforeunload', this.onUnload);
+    this.unwatchPass = pass.subscribe(() => this.usePass());
     this.open();
   }
 
@@ -100,6 +104,7 @@ export class ChatClient {
     window.removeEventListener('online', this.onWake);
     document.removeEventListener('visibilitychange', this.onWake);
     window.removeEventListener('beforeunload', this.onUnload);
+    this.unwatchPass();
     this.beat?.stop();
     clearTimeout(this.retry);
     this.outbox.pause();
@@ -119,6 +124,12 @@ export class ChatClient {
     if (this.socket) this.beat?.check();
     else this.open();
   };
+
+  /** The pass may arrive after the page has moved to another node. */
+  private usePass(): void {
+    const { socket } = this;
+    if (socket?.readyState === WebSocket.OPEN && !this.hasCredential && passFor(this.from) !== undefined) this.drop(socket, false);
+  }
 
   /** Logs in with another token, or out with null: a new connection, the same place in the room. */
   login(token: string | null): void {
@@ -161,7 +172,9 @@ export class ChatClient {
     const beat = new Heartbeat(() => this.tell({ type: 'ping' }), () => this.drop(socket, true));
     this.beat = beat;
     socket.onopen = () => {
-      if (this.token !== null) this.tell({ type: 'auth', token: this.token });
+      const token = this.token ?? passFor(this.from);
+      this.hasCredential = token !== undefined;
+      if (token !== undefined) this.tell({ type: 'auth', token });
       this.join();
     };
     socket.onmessage = (e) => {
@@ -239,7 +252,7 @@ export class ChatClient {
   private onJoined(offset: number, resumed: boolean): void {
     this.joined = true;
     this.tries = 0;
-    if (!this.isAuthed && this.token === null) this.events.user(undefined, ''); // the page's log-in does not count at this node
+    if (!this.isAuthed && this.token === null) this.events.user(undefined, ''); // the page's log-in has ended
     if (this.begins !== undefined && !resumed) this.events.gap();
     this.begins = Math.max(offset, this.last);
     this.events.begins(this.begins);
@@ -257,6 +270,7 @@ export class ChatClient {
   private onError(why: Refusal, nonce: string | undefined): void {
     if (why.code === 'bad_token') {
       this.token = null;
+      this.hasCredential = false;
       this.events.user(undefined, '');
     }
     if (this.outbox.failed(nonce, why)) return;

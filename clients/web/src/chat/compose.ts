@@ -1,10 +1,11 @@
 // Where one writes: the login, the message box with its slow mode, and what waits to be sent or was refused.
 import { Completion } from './complete';
 import type { Message } from './events';
-import type { RoomState } from './state';
+import { refusalText, type RoomState } from './state';
 import { oneLine } from './text';
 import { h, icon, replace } from '../app/dom';
 import { clock, span } from '../app/format';
+import { logInPath } from '../app/session';
 import { t } from '../text';
 import type { Entry, Refusal } from './outbox';
 
@@ -30,11 +31,13 @@ export class Compose {
     enterkeyhint: 'send', dir: 'auto' });
   private readonly count = h('span', { class: 'count' });
   private readonly who = h('span', { class: 'who' });
-  private readonly slowText = h('span', { class: 'slow-text' });
+  private readonly slowText = h('span', { class: 'slow-text one' });
   private readonly unsent = h('ul', { class: 'unsent', 'aria-label': t.notSentYet });
   private readonly foot = h('div', { class: 'chat-foot' });
   private readonly replying = h('p', { class: 'done', hidden: true });
-  private readonly points = h('button', { type: 'button', class: 'quiet', title: t.chatSettings, onclick: () => { this.room.dialog.value = 'preferences'; } }, t.points(0));
+  private readonly points = h('span', { class: 'points', title: t.pointsText }, t.points(0));
+  private readonly preferences = h('button', { type: 'button', class: 'quiet', title: t.chatSettings, onclick: () => { this.room.dialog.value = 'preferences'; } },
+    icon('gear'), t.settings);
   private readonly completion: Completion;
   private replyTo: number | undefined;
   readonly element = h('div', { class: 'writing' }, this.unsent, this.replying, this.foot);
@@ -152,7 +155,7 @@ export class Compose {
     if (this.input.value === '') {
       this.input.value = text;
       this.resize();
-    } else this.refused.push({ text, why: why.message });
+    } else this.refused.push({ text, why: refusalText(why) });
     this.drawUnsent();
   }
 
@@ -208,23 +211,22 @@ export class Compose {
     // Who logs in wants to write. After logging out only the keyboard's focus moves on: a finger would open the on-screen keyboard.
     const isUsed = this.foot.querySelector(displayName === undefined ? ':focus-visible' : ':focus') !== null;
     if (displayName === undefined) {
-      const field = h('input', { type: 'password', 'aria-label': t.chatToken,
+      const field = h('input', { type: 'password', 'aria-label': t.chatToken, placeholder: t.chatToken,
         autocomplete: 'off', spellcheck: 'false' });
       const form = h('form', { class: 'login', onsubmit: (e: Event) => {
         e.preventDefault();
         const token = field.value.trim();
         if (token) this.actions.login(token);
       } }, field, h('button', { class: 'btn' }, t.logIn));
-      const to = new URLSearchParams({ to: location.pathname });
-      const details = h('details', { class: 'small' }, h('summary', {}, t.useToken), form);
-      replace(this.foot, h('a', { class: 'btn main full', href: `/-/login?${to}` }, t.logInToWrite), details);
+      const details = h('details', { class: 'small' }, h('summary', {}, t.useToken), h('p', { class: 'muted' }, t.tokenText), form);
+      replace(this.foot, h('a', { class: 'btn main full', href: logInPath() }, t.logInToWrite), details);
       if (isUsed) {
         details.open = true;
         field.focus();
       }
       return;
     }
-    replace(this.who, icon('user'), h('bdi', {}, displayName));
+    replace(this.who, icon('user'), h('bdi', { class: 'one' }, displayName));
     const logout = this.actions.hasToken() && h('button', { type: 'button', class: 'quiet', onclick: () => this.actions.logout() }, t.logOut);
     const send = h('button', { type: 'button', class: 'ib send', 'aria-label': t.send, title: t.send, onclick: () => this.send() }, icon('send'));
     const pick = h('button', { type: 'button', class: 'ib', 'aria-label': t.emotes, title: t.emotes, onclick: () => {
@@ -232,7 +234,7 @@ export class Compose {
       this.room.dialog.value = 'picker';
     } }, icon('smile'));
     replace(this.foot, h('div', { class: 'compose' }, this.input, pick, send),
-      h('div', { class: 'me' }, this.who, this.slowText, this.count, h('span', { class: 'grow' }), this.points, logout));
+      h('div', { class: 'me' }, this.who, this.slowText, this.count, h('span', { class: 'grow' }), this.points, this.preferences, logout));
     this.resize();
     if (isUsed) this.input.focus();
   }
@@ -241,15 +243,15 @@ export class Compose {
     const text = oneLine(this.input.value);
     if (text === '') return;
     if ([...text].length > TEXT_MAX) {
-      this.actions.trouble({ code: 'bad_text', message: t.tooLong(TEXT_MAX) });
+      this.actions.trouble({ code: '', message: t.tooLong(TEXT_MAX) });
       return;
     }
     if (COMMAND.test(text)) {
-      this.actions.trouble({ code: 'bad_text', message: t.noCommands });
+      this.actions.trouble({ code: '', message: t.noCommands });
       return;
     }
     if (this.waitS() > 0) {
-      this.actions.trouble({ code: 'slow_mode', message: t.slowWait(clock(this.waitS())) });
+      this.actions.trouble({ code: '', message: t.slowWait(clock(this.waitS())) });
       return;
     }
     this.input.value = '';

@@ -29,6 +29,11 @@ export interface Notice extends Head {
   type: 'notice';
   kind: string;
   user: string;
+  tier: number;
+  months: number;
+  /** Of a gift: its months, and who paid; '' for an anonymous one. */
+  gift?: number;
+  by?: string;
   text: string;
   tier?: number;
   by?: string;

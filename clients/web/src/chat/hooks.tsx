@@ -1,7 +1,8 @@
 // Requests to a room from components.
 import { useEffect, useState } from 'preact/hooks';
 import { useLoaded } from '../app/hooks';
-import { refusalText, type RoomState } from './state';
+import { ChatClient } from './client';
+import { refusalText, RoomState } from './state';
 
 export interface InRoom { room: RoomState }
 
@@ -14,6 +15,30 @@ export function useAct(room: RoomState) {
     return answer.ok ? answer.value : undefined;
   }
   return { act, problem: text !== '' && <p class="note err" role="alert"><bdi>{text}</bdi></p> };
+}
+
+/** For work of many requests. `problem` shows the error that has ended it. */
+export function useTask() {
+  const [isBusy, setBusy] = useState(false);
+  const [text, explain] = useState('');
+  async function run(task: () => Promise<void>): Promise<void> {
+    setBusy(true);
+    explain(await task().then(() => '', (e: Error) => e.message));
+    setBusy(false);
+  }
+  return { run, isBusy, problem: text !== '' && <p class="note err" role="alert"><bdi>{text}</bdi></p> };
+}
+
+/** The state of a room, for a screen that does not show its chat. */
+export function useRoom(name: string): RoomState | undefined {
+  const [room, set] = useState<RoomState>();
+  useEffect(() => {
+    const state: RoomState = new RoomState(name, (command) => client.ask(command));
+    const client = new ChatClient(name, null, { begins: () => void state.load(), event: (e) => state.event(e, true) }, { history: 0 });
+    set(state);
+    return () => client.close();
+  }, [name]);
+  return room;
 }
 
 /** A moderators' list, loaded again whenever it may have changed. */

@@ -4,6 +4,7 @@ import { hue, span, timeOfDay } from '../app/format';
 import type { IconName } from '../parts/icons';
 import { t } from '../text';
 import type { Badge, Message, Notice } from './events';
+import { noticeText } from './notices';
 import type { RoomState } from './state';
 import { marked, pieces } from './text';
 
@@ -20,7 +21,7 @@ export interface LineActions {
 
 export function textNodes(room: Pick<RoomState, 'emoteUrl'>, text: string, emotes: string[] = []): Child[] {
   const mark = (word: string) => (word.startsWith('@') ? h('b', { class: 'mention', 'data-to': word.slice(1).toLowerCase(), dir: 'ltr' }, word)
-    : h('img', { class: 'emote', src: room.emoteUrl(word.slice(1, -1)), alt: word, title: word }));
+    : h('img', { class: 'emote', src: room.emoteUrl(word.slice(1, -1).toLowerCase()), alt: word, title: word }));
   return pieces(text).flatMap<Child>((p) => (p.href === undefined ? marked(p.text, emotes).map((part, i) => (i % 2 === 0 ? part : mark(part)))
     : h('a', { href: p.href, target: '_blank', rel: 'noopener noreferrer nofollow', dir: 'ltr' }, p.text)));
 }
@@ -64,7 +65,7 @@ export function messageLine(room: Pick<RoomState, 'emoteUrl'>, m: Message, actio
 
 /** It has a user's own words, so that it can be deleted like a message. */
 export function tipLine(e: Notice, actions: LineActions): HTMLElement {
-  const text = h('bdi', { class: 'text', dir: 'auto' }, e.deleted_by === undefined ? e.text : h('em', {}, t.messageDeleted));
+  const text = h('bdi', { class: 'text', dir: 'auto' }, e.deleted_by === undefined ? noticeText(e) : h('em', {}, t.messageDeleted));
   return h('li', { class: 'message notice', 'data-offset': e.offset, 'data-user': e.user, tabindex: -1 }, icon('star'), text,
     h('span', { class: 'tools' }, tool('mods', t.delete, t.deleteOf(e.user), () => actions.delete(e))));
 }

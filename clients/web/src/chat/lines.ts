@@ -3,6 +3,7 @@
 import type { RoomEvent } from './events';
 import { messageLine, textNodes, tipLine, type LineActions } from './line';
 import { changedSetting, changedText } from './settings';
+import { noticeText } from './notices';
 import type { RoomState } from './state';
 import { h, icon, replace } from '../app/dom';
 import { dayName, span } from '../app/format';
@@ -70,11 +71,7 @@ export class Lines {
       this.hold();
     });
     this.list.addEventListener('focusin', () => this.hold());
-    this.list.addEventListener('pointerleave', (e) => {
-      // A click leaves the focus on its button; only the keyboard's counts when the pointer has gone.
-      if (e.pointerType === 'mouse' && !this.list.querySelector(':focus-visible')) this.release();
-      this.settle();
-    });
+    for (const element of [this.list, this.newer] as HTMLElement[]) element.addEventListener('pointerleave', (e) => this.left(e));
   }
 
   close(): void {
@@ -106,7 +103,7 @@ export class Lines {
           break;
         }
         if (e.text === '') break; // a badge that goes
-        this.append(h('li', { class: 'notice', 'data-offset': e.offset }, icon('star'), h('bdi', {}, e.text)));
+        this.append(h('li', { class: 'notice', 'data-offset': e.offset }, icon('star'), h('bdi', {}, noticeText(e))));
         break;
       case 'deleted':
         this.delete(textsAt(e.target));
@@ -226,12 +223,23 @@ export class Lines {
   }
 
   private isHeld(): boolean {
-    return this.hasTools && ((this.isMouse && this.list.matches(':hover')) || this.list.contains(document.activeElement));
+    return this.hasTools && ((this.isMouse && (this.list.matches(':hover') || this.newer.matches(':hover'))) || this.list.contains(document.activeElement));
   }
 
-  /** A list that is not full would move up with each new line. */
+  /** A list that is not full would move up with each new line. One that grows, when a note below it ends, would move down. */
   private hold(): void {
-    if (this.isHeld()) this.list.style.setProperty('--held', `0 0 ${getComputedStyle(this.list, '::before').height}`);
+    if (!this.isHeld()) return;
+    this.list.style.setProperty('--held', `0 0 ${getComputedStyle(this.list, '::before').height}`);
+    this.list.style.maxHeight ||= getComputedStyle(this.list).height;
+  }
+
+  /** The button for new lines lies over the list: a pointer on it has not left. */
+  private left(e: PointerEvent): void {
+    const to = e.relatedTarget as Node | null;
+    if (this.list.contains(to) || this.newer.contains(to)) return;
+    // A click leaves the focus on its button; only the keyboard's counts when the pointer has gone.
+    if (e.pointerType === 'mouse' && !this.list.querySelector(':focus-visible')) this.release();
+    this.settle();
   }
 
   /** Ends what the focus holds: a finger leaves it where it tapped. */
@@ -243,6 +251,7 @@ export class Lines {
   private settle(): void {
     if (this.isHeld()) return;
     this.list.style.removeProperty('--held');
+    this.list.style.maxHeight = '';
     this.list.style.setProperty('--above', `${this.tools.offsetHeight}px`);
     this.list.querySelectorAll<HTMLElement>('.message[style]').forEach((line) => { line.style.minHeight = ''; });
     if (this.follows) this.toBottom();

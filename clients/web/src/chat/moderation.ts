@@ -3,6 +3,7 @@
 import { BanList, type BanListActions } from './bans';
 import type { RoomEvent } from './events';
 import { SettingMenus } from './settings';
+import { refusalText } from './state';
 import { h, replace } from '../app/dom';
 import { span } from '../app/format';
 import { t } from '../text';
@@ -98,7 +99,7 @@ export class Moderation {
   refused(entry: Entry, why: Refusal): void {
     this.undo.delete(entry.nonce);
     this.notice.hidden = true;
-    this.actions.trouble({ ...why, message: `${failedText(entry.command)}: ${why.message}` });
+    this.actions.trouble({ code: '', message: `${failedText(entry.command)}: ${refusalText(why)}` });
   }
 
   private unban(user: string): void {

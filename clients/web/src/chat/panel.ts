@@ -6,6 +6,7 @@ import { userName } from '../app/session';
 import { follow, recall, remember } from '../app/store';
 import { toast } from '../app/toast';
 import { ask } from '../net/api';
+import { origin } from '../net/nodes';
 import { t } from '../text';
 import { Board } from './board';
 import { ChatClient } from './client';
@@ -174,7 +175,9 @@ export class ChatPanel {
 
   private showState(state: 'connecting' | 'joined', node: string): void {
     this.status.className = `chat-status ${state}`;
-    this.status.textContent = state === 'joined' ? t.via(node) : t.connecting;
+    this.status.title = state === 'joined' ? t.connected : '';
+    if (state !== 'joined') this.status.textContent = t.connecting;
+    else this.status.textContent = origin() === location.origin ? '' : t.via(node);
     if (state === 'joined' && this.user === undefined) this.compose.setUser(undefined); // the expected log-in has ended
     this.compose.setConnected(state === 'joined');
     this.moderation.setConnected(state === 'joined');

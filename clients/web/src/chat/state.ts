@@ -1,5 +1,6 @@
 // What a room shows beside its lines, as signals. The answer to `state` sets them, and events keep them current.
 import { computed, signal } from '@preact/signals';
+import { onCurrent } from '../net/nodes';
 import { t } from '../text';
 import type { Contest, Emote, Pin, RoomEvent, State } from './events';
 import type { Refusal } from './outbox';
@@ -11,7 +12,10 @@ const GATHER_MS = 300;
 const SHORT_WAIT_MS = 2000;
 
 export function refusalText(why: Refusal): string {
-  return t.refusals[why.code] ?? why.message.charAt(0).toUpperCase() + why.message.slice(1);
+  const known = t.refusals[why.code];
+  if (known === undefined) return why.message.charAt(0).toUpperCase() + why.message.slice(1);
+  const [, reason] = (why.code === 'banned' && /: (.+)/.exec(why.message)) || [];
+  return reason === undefined ? known : `${known} ${t.reason}: ${reason}`;
 }
 
 export class RoomState {
@@ -70,7 +74,7 @@ export class RoomState {
   }
 
   emoteUrl(name: string): string {
-    return `/api/channels/${this.name}/emotes/${name}?v=${this.emotes.peek().find((e) => e.name === name)?.version ?? 0}`;
+    return onCurrent(`/api/channels/${this.name}/emotes/${name}?v=${this.emotes.peek().find((e) => e.name === name)?.version ?? 0}`);
   }
 
   /** `isNew`: it happened after the room was first joined. */

@@ -20,7 +20,7 @@ export function unfinished(text: string): string | undefined {
 
 /** Plain text at the even places; mentions and the codes of these emotes at the odd ones. */
 export function marked(text: string, emotes: string[]): string[] {
-  return text.split(new RegExp(`(${['\\B@\\w{2,25}\\b', ...emotes.filter((name) => /^\w+$/.test(name)).map((name) => `:${name}:`)].join('|')})`));
+  return text.split(new RegExp(`(${['\\B@\\w{2,25}\\b', ...emotes.filter((name) => /^\w+$/.test(name)).map((name) => `:${name}:`)].join('|')})`, 'i'));
 }
 
 export interface Piece {

@@ -1,23 +1,36 @@
 // Messages that wait for a moderator.
+import { useState } from 'preact/hooks';
 import { number } from '../app/format';
 import type { Message, Page } from '../chat/events';
-import { useAct, useList, type InRoom } from '../chat/hooks';
+import { useAct, useList, useTask, type InRoom } from '../chat/hooks';
 import { Icon } from '../parts/icon';
 import { t } from '../text';
+import { BanByPhrase } from './phrase';
 import { useStill } from './still';
+import { removeAll } from './sweep';
 
 export function Held({ room }: InRoom) {
   const page = useList<Page<Message & { hold: keyof typeof t.holds; hold_detail: string }>>(room, { type: 'held' });
   const { act, problem } = useAct(room);
   const { rows, isGone, listeners } = useStill([...page?.items ?? []].reverse());
-  const review = (button: HTMLElement, target: number, allow: boolean) => {
+  const sweep = useTask();
+  const [isBanning, setBanning] = useState(false);
+  const decide = (button: HTMLElement, command: object) => {
     const row = button.closest('li')!;
     (row.nextElementSibling ?? row.previousElementSibling)?.querySelector('button')?.focus({ preventScroll: true });
-    void act({ type: 'review', target, allow });
+    void act(command);
   };
   return (
     <section class="box stack">
       <div class="row"><h2 class="grow">{t.waitingForYou}</h2><span class="mark" role="status">{number(page?.items.length ?? 0)}{page?.more && '+'}</span></div>
+      <div class="row wrap">
+        <button type="button" class="btn danger" disabled={sweep.isBusy || !page?.items.length} onClick={() => { if (confirm(t.removeAllSure)) void sweep.run(() => removeAll(room)); }}>
+          <Icon name="bin" />{sweep.isBusy ? t.wait : t.removeAll}
+        </button>
+        <button type="button" class="btn" onClick={() => setBanning(true)}><Icon name="ban" />{t.banByPhrase}</button>
+      </div>
+      {sweep.problem}
+      {isBanning && <BanByPhrase room={room} close={() => setBanning(false)} />}
       <ul class="list held tall" {...listeners}>
         {rows.map((m) => (
           <li key={m.offset}>
@@ -25,10 +38,13 @@ export function Held({ room }: InRoom) {
             <p class="muted small">{t.holds[m.hold]}{m.hold_detail && <>: <bdi>{m.hold_detail}</bdi></>}</p>
             <div class="row wrap">
               {[true, false].map((allow) => (
-                <button type="button" class={allow ? 'btn' : 'btn danger'} disabled={isGone(m)} onClick={(e) => review(e.currentTarget, m.offset, allow)}>
+                <button type="button" class={allow ? 'btn' : 'btn danger'} disabled={isGone(m)} onClick={(e) => decide(e.currentTarget, { type: 'review', target: m.offset, allow })}>
                   <Icon name={allow ? 'check' : 'x'} />{allow ? t.letThrough : t.remove}
                 </button>
               ))}
+              <button type="button" class="btn danger" title={t.banOf(m.user)} disabled={isGone(m)} onClick={(e) => decide(e.currentTarget, { type: 'ban', user: m.user })}>
+                <Icon name="ban" />{t.ban}
+              </button>
             </div>
           </li>
         ))}

@@ -24,7 +24,7 @@ export function About({ channel }: { channel: Channel }) {
   return (
     <div class="box stack">
       <h2>{t.whatItIs}</h2>
-      <Form path={`/api/channels/${channel.name}`} button={t.save} prepare={prepare} done={() => toast(t.savedForAll)}>
+      <Form path={`/api/channels/${channel.name}`} button={t.save} isPatch prepare={prepare} done={() => toast(t.savedForAll)}>
         <Field label={t.title} name="title" maxLength={140} dir="auto" defaultValue={channel.title} />
         <div class="cols narrow">
           <Field label={t.category} name="category" dir="auto" list={id} maxLength={64} defaultValue={channel.category} />

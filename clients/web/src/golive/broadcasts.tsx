@@ -1,12 +1,12 @@
 // Past broadcasts of an own channel: what they were, exporting and deleting them.
+import { useState } from 'preact/hooks';
 import { clock, day, number } from '../app/format';
 import { useLoaded } from '../app/hooks';
-import { toast } from '../app/toast';
-import { ask, broadcasts, type Broadcast } from '../net/api';
+import { broadcasts } from '../net/api';
 import { Picture } from '../parts/cards';
 import { Icon } from '../parts/icon';
-import { explain } from '../parts/problem';
 import { t } from '../text';
+import { DeleteBroadcast } from './deletion';
 import { ExportButton, Storage, useLimits } from './storage';
 
 const LIST_MS = 5000;
@@ -15,10 +15,9 @@ export function Broadcasts({ channel }: { channel: string }) {
   const { value, again } = useLoaded(() => broadcasts(channel), channel, LIST_MS);
   const list = value?.filter((b) => !b.live);
   const limits = useLimits(channel, list?.length ?? 0);
-  const remove = async (b: Broadcast) => {
-    if (!confirm(t.deleteBroadcastSure)) return;
-    const answer = await ask('DELETE', `/api/channels/${channel}/broadcasts/${b.broadcast}`);
-    toast(answer.ok ? t.deleted : explain(answer));
+  const [doomed, doom] = useState<string>();
+  const closeDialog = () => {
+    doom(undefined);
     again();
   };
   return (
@@ -34,11 +33,12 @@ export function Broadcasts({ channel }: { channel: string }) {
                 <p class="muted small num">{day(b.started_ms)} · {clock(b.duration_ms / 1000)}{b.views ? ` · ${t.watched(b.views)} · ${t.most(number(b.peak_viewers ?? 0))}` : ''}</p>
               </div>
               <ExportButton channel={channel} broadcast={b.broadcast} exported={limits?.exports.includes(b.broadcast) === true} />
-              <button type="button" class="btn danger" onClick={() => void remove(b)}><Icon name="bin" />{t.delete}</button>
+              <button type="button" class="btn danger" onClick={() => doom(b.broadcast)}><Icon name="bin" />{t.delete}</button>
             </li>
           ))}
         </ul>
       </div>
+      {doomed && <DeleteBroadcast channel={channel} broadcast={doomed} close={closeDialog} />}
       {limits && <Storage channel={channel} limits={limits} />}
     </div>
   );

@@ -1,25 +1,12 @@
 // The channel's emotes, and the address of its alerts.
-import { useEffect, useState } from 'preact/hooks';
-import { ChatClient } from '../chat/client';
-import { submitted } from '../chat/hooks';
-import { RoomState } from '../chat/state';
+import { useState } from 'preact/hooks';
+import { submitted, useRoom } from '../chat/hooks';
 import { ask, type Result } from '../net/api';
 import { CopyField, Field } from '../parts/field';
 import { Problem } from '../parts/problem';
 import { t } from '../text';
 
 const tierText = (tier: number) => (tier === 0 ? t.everyone : t.fromTier(tier));
-
-function useRoom(name: string): RoomState | undefined {
-  const [room, set] = useState<RoomState>();
-  useEffect(() => {
-    const state: RoomState = new RoomState(name, (command) => client.ask(command));
-    const client = new ChatClient(name, null, { begins: () => void state.load(), event: (e) => state.event(e, true) }, { history: 0 });
-    set(state);
-    return () => client.close();
-  }, [name]);
-  return room;
-}
 
 export function Emotes({ channel }: { channel: string }) {
   const room = useRoom(channel);

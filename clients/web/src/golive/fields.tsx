@@ -76,6 +76,7 @@ export function SettingFields({ channel }: { channel: string }) {
         method="PUT"
         path={path}
         button={t.save}
+        isPatch
         prepare={(values) => complete(fields, values)}
         done={() => toast(t.saved)}
       >

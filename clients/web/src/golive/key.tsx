@@ -17,8 +17,9 @@ export function Key({ channel, isLive }: { channel: string; isLive: boolean }) {
   const key = keys.value[channel];
   const settings = useSettings(channel);
   const srt = settings?.ok ? settings.value.srt : null;
+  const isFirst = key === undefined && settings?.ok === true && settings.value.has_key === false;
   const renew = async () => {
-    if (!confirm(isLive ? t.newKeyLive : t.newKeySure)) return;
+    if (!isFirst && !confirm(isLive ? t.newKeyLive : t.newKeySure)) return;
     const answer = await ask<{ stream_key: string }>('POST', `/api/channels/${channel}/key`);
     if (answer.ok) keys.value = { ...keys.value, [channel]: answer.value.stream_key };
     else toast(explain(answer));
@@ -29,7 +30,7 @@ export function Key({ channel, isLive }: { channel: string; isLive: boolean }) {
       <p class="muted">{t.obsPlace}</p>
       {server && <CopyField label={t.server} value={server} />}
       {key ? <><CopyField label={t.streamKey} value={key} isSecret /><p class="note warn"><Icon name="lock" /><span>{t.keyOnce}</span></p></>
-        : <p class="muted">{t.keyHidden}</p>}
+        : <p class="muted">{isFirst ? t.noKey : t.keyHidden}</p>}
       <p><button type="button" class={isLive ? 'btn' : 'btn main'} onClick={() => void renew()}><Icon name="key" />{t.newKey}</button></p>
       <details>
         <summary>{t.goodSettings}</summary>

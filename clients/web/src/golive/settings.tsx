@@ -18,6 +18,7 @@ interface StreamSettings {
   placeholder: boolean;
   grace_ms: number;
   backup_server: string;
+  has_key?: boolean;
   srt: { server: string; passphrase: string } | null;
 }
 

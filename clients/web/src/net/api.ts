@@ -1,5 +1,6 @@
 // What the nodes answer under /api (docs/reference/api.md).
-import { get, sleep } from './nodes';
+import * as nodes from './nodes';
+import { cookieUser, pass, passFor } from './pass';
 
 export interface Rendition { name: string; width: number; height: number; frame_rate: number; bandwidth: number }
 
@@ -103,7 +104,7 @@ export interface Site { signup: 'closed' | 'invitation' | 'provider' | 'open'; p
 
 export type Result<T> = { ok: true; value: T } | { ok: false; status: number; code: string; message: string };
 
-const TRIES = 8; // while the nodes elect a new leader
+const TRIES = 12; // while the nodes elect a new leader
 const AGAIN_MS = 250;
 const NO_ANSWER = { ok: false, status: 0, code: 'no_answer', message: '' } as const;
 const REPEATABLE = new Set(['GET', 'PUT', 'DELETE']);
@@ -111,35 +112,62 @@ const NETWORK_TRIES = 3;
 const ANSWER_MS = 20_000;
 const UPLOAD_MS = 120_000;
 
-async function once<T>(method: string, path: string, body: BodyInit | undefined): Promise<Result<T>> {
-  const patience = AbortSignal.timeout(body instanceof Blob ? UPLOAD_MS : ANSWER_MS);
-  const response = await fetch(path, { method, body, cache: 'no-store', signal: patience });
+/** These set or need a cookie of the page's own address. */
+const WITH_COOKIES = new Set(['/api/login', '/api/signup', '/api/logout', '/api/me/oidc']);
+
+/** One request to the node at `origin`. It throws without an answer. */
+export async function askAt<T>(origin: string, method: string, path: string, body?: BodyInit): Promise<Result<T>> {
+  const signal = AbortSignal.timeout(body instanceof Blob ? UPLOAD_MS : ANSWER_MS);
+  const bearer = passFor(origin);
+  const headers = bearer === undefined ? undefined : { Authorization: `Bearer ${bearer}` };
+  const response = await fetch(origin + path, { method, body, headers, cache: 'no-store', signal });
   const answer = (await response.json()) as T & { error?: string; message?: string };
   if (response.ok) return { ok: true, value: answer };
   return { ok: false, status: response.status, code: answer.error ?? '', message: answer.message ?? '' };
 }
 
+function isPassing(method: string, code: string): boolean {
+  return code === 'unavailable' || (method === 'PUT' && (code === 'unknown_outcome' || code === 'stopping'));
+}
+
+/** The node in use, unless the user would be logged out there. */
+function usualOrigin(): string {
+  return pass.peek() === undefined && cookieUser() !== undefined ? location.origin : nodes.origin();
+}
+
+async function originFor(method: string, path: string): Promise<string> {
+  if (!nodes.hasOthers.peek()) return location.origin;
+  const first = WITH_COOKIES.has(path) ? location.origin : usualOrigin();
+  if (REPEATABLE.has(method) || (await nodes.answers(first))) return first;
+  await nodes.failed(first);
+  return WITH_COOKIES.has(path) ? nodes.origin() : usualOrigin();
+}
+
 /**
- * A request as the user who is logged in. It goes to the page's own address, because the log-in belongs to that, and waits while the
- * nodes elect a leader. Without an answer a POST is not repeated, because the node may have done it.
+ * A request as the user who is logged in. It goes to a node that answers, and waits while the nodes elect a leader. Without an answer a
+ * POST is not repeated, because the node may have done it.
  */
 export async function ask<T = object>(method: string, path: string, body?: object): Promise<Result<T>> {
   const data = body === undefined || body instanceof Blob ? body : JSON.stringify(body);
   for (let tries = 1; ; tries++) {
+    const origin = await originFor(method, path);
     try {
-      const result = await once<T>(method, path, data);
-      if (result.ok || result.code !== 'unavailable' || tries === TRIES) return result;
-      await sleep(AGAIN_MS);
+      const result = await askAt<T>(origin, method, path, data);
+      if (result.ok || tries === TRIES) return result;
+      // The pass may have expired, or be of an earlier log-in. The cookie decides.
+      if (result.status === 401 && method === 'GET' && passFor(origin) !== undefined) pass.value = undefined;
+      else if (!isPassing(method, result.code)) return result;
     } catch {
+      await nodes.failed(origin);
       if (!REPEATABLE.has(method) || tries >= NETWORK_TRIES) return NO_ANSWER;
-      await sleep(AGAIN_MS);
     }
+    await nodes.sleep(AGAIN_MS);
   }
 }
 
 /** undefined: there is no such thing. Other failures throw. */
 export async function json<T>(path: string): Promise<T | undefined> {
-  const answer = await get(path);
+  const answer = await nodes.get(path);
   if (answer.status === 404) return undefined;
   if (!answer.ok) throw new Error(`${path}: HTTP ${answer.status}`);
   return (await answer.json()) as T;
@@ -171,6 +199,21 @@ export async function stream(channel: string): Promise<Stream | undefined> {
 
 export function channel(name: string): Promise<Channel | undefined> {
   return json<Channel>(`/api/channels/${name}`);
+}
+
+/** The channels that the user follows, the newest first. */
+export async function follows(): Promise<string[]> {
+  const answer = await ask<{ follows: { channel: string; since_ms: number }[] }>('GET', '/api/me/follows');
+  if (!answer.ok) throw new Error(answer.message);
+  return answer.value.follows.sort((a, b) => b.since_ms - a.since_ms).map((f) => f.channel);
+}
+
+export type ListedChannel = Pick<Channel, 'name' | 'owner' | 'title' | 'category'>;
+
+/** A page of the open channels; '' is any language. */
+export async function channels(language: string, limit: number, after = ''): Promise<{ channels: ListedChannel[]; next: string | null }> {
+  const query = new URLSearchParams({ language, limit: String(limit), ...(after && { after }) });
+  return (await json(`/api/channels?${query}`)) ?? { channels: [], next: null };
 }
 
 export async function broadcasts(name: string): Promise<Broadcast[]> {

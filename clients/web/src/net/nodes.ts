@@ -1,12 +1,16 @@
 // The node that this page talks to (origins.ts chooses it), and requests to it.
+import { signal } from '@preact/signals';
 import { Origins, otherOrigins, type NodeAddress } from './origins';
 
 const REFRESH_MS = 60_000;
 const FETCH_TIMEOUT_MS = 5000;
 
 // The answer itself does not matter, so it need not be readable from another origin.
-const origins = new Origins(location.origin, (origin, signal) =>
-  fetch(`${origin}/healthz`, { signal, mode: 'no-cors', cache: 'no-store' }));
+const origins = new Origins(location.origin, (origin, abort) =>
+  fetch(`${origin}/healthz`, { signal: abort, mode: 'no-cors', cache: 'no-store' }));
+
+/** The page knows other nodes that it can reach. */
+export const hasOthers = signal(false);
 
 export function origin(): string {
   return origins.current;
@@ -56,11 +60,18 @@ export async function get(path: string): Promise<Response> {
   throw error;
 }
 
+/** For a request that can't be repeated: the node at `at` answers now. A proxy alone gives 502. */
+export async function answers(at: string): Promise<boolean> {
+  const options = { signal: AbortSignal.timeout(FETCH_TIMEOUT_MS), cache: 'no-store' } as const;
+  return fetch(`${at}/api/nodes`, options).then((answer) => answer.status < 500, () => false);
+}
+
 async function learn(): Promise<void> {
   const answer = await get('/api/nodes');
   if (!answer.ok) return;
   const { nodes } = (await answer.json()) as { nodes: NodeAddress[] };
   origins.learn(otherOrigins(location.origin, nodes));
+  hasOthers.value = origins.count > 1;
 }
 
 /** Learns the other nodes now and again from time to time. */

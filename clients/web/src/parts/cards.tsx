@@ -2,7 +2,7 @@
 import type { ComponentChildren } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { ago, clock, hue, languageName, number, since } from '../app/format';
-import type { Broadcast, Stream } from '../net/api';
+import type { Broadcast, Clip, Stream } from '../net/api';
 import { onCurrent } from '../net/nodes';
 import { t } from '../text';
 import { Pebble } from './pebble';
@@ -62,6 +62,21 @@ export function BroadcastCard({ channel, broadcast: b, by }: { channel: string; 
           <h3 class="two" dir="auto"><a href={`/${channel}/vod/${b.broadcast}`}>{b.title || channel}</a></h3>
           {by && <p class="one" dir="auto">{by}</p>}
           <p class="muted small">{ago(b.started_ms)}{b.views ? ` · ${t.watched(b.views)}` : ''}</p>
+        </div>
+      </div>
+    </article>
+  );
+}
+
+export function ClipCard({ channel, clip: c, by }: { channel: string; clip: Clip; by?: string }) {
+  return (
+    <article class="card" style={{ '--hue': hue(channel) }}>
+      <Picture url={c.thumbnail}><span class="mark">{clock(c.duration_ms / 1000)}</span></Picture>
+      <div class="text">
+        <div class="grow">
+          <h3 class="two" dir="auto"><a href={c.page}>{c.title}</a></h3>
+          {by && <p class="one" dir="auto">{by}</p>}
+          <p class="muted small">{t.clippedBy(c.by || channel)} · {ago(c.created_ms)}</p>
         </div>
       </div>
     </article>

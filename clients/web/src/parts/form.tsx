@@ -1,6 +1,6 @@
 // A form whose fields are sent as JSON.
 import type { ComponentChildren } from 'preact';
-import { useState } from 'preact/hooks';
+import { useRef, useState } from 'preact/hooks';
 import { ask, type Result } from '../net/api';
 import { t } from '../text';
 import { Problem } from './problem';
@@ -13,6 +13,8 @@ interface Props<T> {
   fixed?: Record<string, unknown>;
   /** Changes what is sent. */
   prepare?: (values: Record<string, unknown>) => Record<string, unknown>;
+  /** Sends only the fields that were edited: somebody else may have changed the others. */
+  isPatch?: boolean;
   /** Replaces the node's text for values that it can't read. */
   malformed?: string;
   done(value: T, form: HTMLFormElement): void;
@@ -20,15 +22,20 @@ interface Props<T> {
   children: ComponentChildren;
 }
 
-export function Form<T>({ method = 'POST', path, button, fixed, prepare = (v) => v, malformed, done, failed, children }: Props<T>) {
+export function Form<T>({ method = 'POST', path, button, fixed, prepare = (v) => v, isPatch = false, malformed, done, failed, children }: Props<T>) {
   const [isBusy, busy] = useState(false);
   const [problem, explain] = useState<Extract<Result<T>, { ok: false }>>();
+  const edited = useRef(new Set<string>());
   const submit = async (e: SubmitEvent) => {
     e.preventDefault();
     const form = e.currentTarget as HTMLFormElement;
     busy(true);
     const values = Object.fromEntries([...new FormData(form)].filter(([, v]) => v !== ''));
-    const answer = await ask<T>(method, path, prepare({ ...fixed, ...values }));
+    const sent = edited.current;
+    edited.current = new Set();
+    const members = Object.entries(prepare({ ...fixed, ...values })).filter(([name]) => !isPatch || sent.has(name));
+    const answer = await ask<T>(method, path, Object.fromEntries(members));
+    if (!answer.ok) sent.forEach((name) => edited.current.add(name));
     busy(false);
     // The same code means an ended log-in elsewhere.
     explain(answer.ok ? undefined : answer.code === 'unauthorized' && 'password' in values ? { ...answer, code: path.startsWith('/api/me') ? 'wrong_old' : 'wrong_password' } : answer);
@@ -36,7 +43,7 @@ export function Form<T>({ method = 'POST', path, button, fixed, prepare = (v) =>
     else failed?.(answer);
   };
   return (
-    <form class="stack" onSubmit={(e) => void submit(e)}>
+    <form class="stack" onSubmit={(e) => void submit(e)} onInput={(e) => edited.current.add((e.target as HTMLInputElement).name)}>
       {children}
       {problem && <Problem why={malformed && problem.code === 'malformed' ? { ...problem, code: '', message: malformed } : problem} />}
       <button class="btn main full" disabled={isBusy} aria-busy={isBusy}>{isBusy ? t.wait : button}</button>

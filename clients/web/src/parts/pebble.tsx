@@ -2,6 +2,7 @@
 import { signal } from '@preact/signals';
 import { useState } from 'preact/hooks';
 import { hue } from '../app/format';
+import { onCurrent } from '../net/nodes';
 
 /** Grows when the user's own picture changes: browsers keep the old one for minutes. */
 export const renewed = signal(0);
@@ -9,7 +10,7 @@ export const renewed = signal(0);
 const first = (text: string): string => [...text.replace(/^[\s@#]+/, '')][0]?.toUpperCase() ?? '?';
 
 export function Pebble({ user, text = user, size = '', picture = true }: { user: string; text?: string; size?: '' | 's' | 'l' | 'xl'; picture?: boolean }) {
-  const url = `/api/users/${user}/picture${renewed.value > 0 ? `?${renewed.value}` : ''}`;
+  const url = onCurrent(`/api/users/${user}/picture?optional=1${renewed.value > 0 ? `&v=${renewed.value}` : ''}`);
   const [missing, miss] = useState('');
   return (
     <span class={`peb ${size}`} style={{ '--hue': hue(user) }} aria-hidden="true">

@@ -5,7 +5,8 @@ import { Icon } from './icon';
 export interface Why { status: number; code: string; message: string }
 
 export function explain(why: Why): string {
-  return t.problems[why.code] ?? (why.message.charAt(0).toUpperCase() + why.message.slice(1) || t.problems.no_answer!);
+  const [subject] = why.message.split(':');
+  return t.problemsAbout[`${why.code} ${subject}`] ?? t.problems[why.code] ?? t.refusals[why.code] ?? (why.message.charAt(0).toUpperCase() + why.message.slice(1) || t.problems.no_answer!);
 }
 
 export function Problem({ why }: { why: Why }) {

@@ -1,34 +1,51 @@
 // Links to a channel or broadcast, and the code that shows it on another page.
 import { useState } from 'preact/hooks';
+import { clock } from '../app/format';
 import { t } from '../text';
 import { Dialog } from './dialog';
-import { CopyField } from './field';
+import { CopyField, Switch } from './field';
 import { Icon } from './icon';
 
-export function ShareButton({ path, embed, title }: { path: string; embed: string; title: string }) {
+interface Props {
+  path: string;
+  embed: string;
+  title: string;
+  /** Of a recording's player, in seconds. */
+  position?: () => number;
+}
+
+/** Phones have a list of programs to share with. */
+const hasShareList = () => 'share' in navigator && matchMedia('(pointer: coarse)').matches;
+
+/** False: the list could not be shown. */
+function shareWith(title: string, url: string): Promise<boolean> {
+  return navigator.share({ title, url }).then(() => true, (e: Error) => e.name === 'AbortError');
+}
+
+function Links({ path, embed, title, position }: Props) {
+  const [at] = useState(Math.floor(position?.() ?? 0));
+  const [hasTime, setHasTime] = useState(false);
+  const link = (to: string) => new URL(hasTime ? `${to}?t=${at}` : to, location.origin).href;
+  return (
+    <>
+      <CopyField label={t.link} value={link(path)} />
+      {position && <Switch isOn={hasTime} change={setHasTime}>{t.startAt(clock(at))}</Switch>}
+      <CopyField label={t.embedCode} value={`<iframe src="${link(embed)}" width="640" height="360" allow="autoplay; fullscreen; picture-in-picture" allowfullscreen></iframe>`} />
+      {hasShareList() && <button type="button" class="btn main" onClick={() => void shareWith(title, link(path))}><Icon name="share" />{t.share}</button>}
+    </>
+  );
+}
+
+export function ShareButton(props: Props) {
   const [isOpen, open] = useState(false);
-  const url = new URL(path, location.origin).href;
   const share = async () => {
-    // Phones have a list of programs to share with.
-    if (navigator.share && matchMedia('(pointer: coarse)').matches) {
-      try {
-        await navigator.share({ title, url });
-        return;
-      } catch (e) {
-        if ((e as Error).name === 'AbortError') return;
-      }
-    }
-    open(true);
+    const isDone = !props.position && hasShareList() && (await shareWith(props.title, new URL(props.path, location.origin).href));
+    open(!isDone);
   };
   return (
     <>
       <button type="button" class="ib" aria-label={t.share} title={t.share} onClick={() => void share()}><Icon name="share" /></button>
-      {isOpen && (
-        <Dialog title={t.share} close={() => open(false)}>
-          <CopyField label={t.link} value={url} />
-          <CopyField label={t.embedCode} value={`<iframe src="${new URL(embed, location.origin).href}" width="640" height="360" allow="autoplay; fullscreen; picture-in-picture" allowfullscreen></iframe>`} />
-        </Dialog>
-      )}
+      {isOpen && <Dialog title={t.share} close={() => open(false)}><Links {...props} /></Dialog>}
     </>
   );
 }

@@ -1,9 +1,11 @@
 // Buys a subscription, or a month for somebody else. The money is paid on the provider's page.
-import { useRef, useState } from 'preact/hooks';
-import { money } from '../app/format';
+import { useEffect, useRef, useState } from 'preact/hooks';
+import { subscriptions, type Subscription } from '../account/subscriptions';
+import { day, money } from '../app/format';
 import { useLoaded } from '../app/hooks';
 import { go } from '../app/router';
-import { me } from '../app/session';
+import { logInPath, me } from '../app/session';
+import { useRoom } from '../chat/hooks';
 import { site, type Payments } from '../net/api';
 import { t } from '../text';
 import { amountOf } from '../text/forms';
@@ -24,10 +26,19 @@ type What = 'me' | 'gift' | 'tip';
 const ROOM = [1, 5, 10, 25];
 const TIP_MAX = 130; // letters of any script fit into the ledger's field
 const AMOUNT_MAX = 4e9;
+const AWAITED_MS = 60_000;
+const AWAITED_STEP_MS = 3000;
 
 interface FormProps { what: What; channel: string; title: string; payments: Payments }
 
-function Tiers({ tier, choose, cost }: { tier: number; choose(tier: number): void; cost(tier: number): string }) {
+/** What a tier gives in this channel. */
+function useBenefits(channel: string): (tier: number) => string {
+  const emotes = useRoom(channel)?.emotes.value ?? [];
+  return (tier) => t.benefits(emotes.filter((e) => e.tier > 0 && e.tier <= tier).length);
+}
+
+function Tiers({ channel, tier, choose, cost }: { channel: string; tier: number; choose(tier: number): void; cost(tier: number): string }) {
+  const benefits = useBenefits(channel);
   return (
     <fieldset>
       <legend class="sr">{t.tier}</legend>
@@ -36,6 +47,7 @@ function Tiers({ tier, choose, cost }: { tier: number; choose(tier: number): voi
           <label key={x} class="tier">
             <input type="radio" name="tier" value={x} checked={tier === x} onChange={() => choose(x)} />
             <span class={`chat-badge sub tier${x}`}><Icon name="star" /></span><strong>{t.tierOf(x)}</strong><span class="big">{cost(x)}</span>
+            <span class="muted small">{benefits(x)}</span>
           </label>
         ))}
       </div>
@@ -80,7 +92,7 @@ function Order({ what, channel, title, payments }: FormProps) {
   return (
     <Form<{ location: string }> path={`/api/channels/${channel}/${what === 'tip' ? 'tip' : 'subscribe'}`} button={button} prepare={prepare}
       done={(a) => location.assign(a.location)}>
-      {what !== 'tip' && <Tiers tier={tier} choose={choose} cost={cost} />}
+      {what !== 'tip' && <Tiers channel={channel} tier={tier} choose={choose} cost={cost} />}
       {what === 'tip' && (
         <>
           <label class="field">{t.amount}<input inputMode="decimal" autocomplete="off" value={tip} onInput={(e) => offer(e.currentTarget.value)} /></label>
@@ -99,34 +111,66 @@ function Order({ what, channel, title, payments }: FormProps) {
   );
 }
 
-function Purchase({ close, ...props }: Omit<FormProps, 'what'> & { close(): void }) {
-  const [what, choose] = useState<What>('me');
+/** What the user has. A running plan is changed in the account. */
+function Standing({ channel, own }: { channel: string; own: Subscription }) {
+  const benefits = useBenefits(channel);
+  return (
+    <div class="note">
+      <Icon name="star" />
+      <div class="grow stack tight">
+        <strong>{t.youSubscribe(own.tier)}</strong>
+        <p>{benefits(own.tier)}</p>
+        <p class="muted small">{own.renews ? t.renewsAt(day(own.paid_until_ms)) : t.endsAt(day(own.expires_ms))}</p>
+        {own.plan && <a href="/-/account/subscriptions">{t.manageSubscription}</a>}
+      </div>
+    </div>
+  );
+}
+
+function Purchase({ close, what: first, own, ...props }: FormProps & { own?: Subscription; close(): void }) {
+  const [what, choose] = useState(first);
   const titles: Record<What, string> = { me: t.forMe, gift: t.asGift, tip: t.tip };
   return (
-    <Dialog title={t.subscribeTo(props.title)} close={close}>
-      <div class="row" role="group" aria-label={t.what}>
+    <Dialog title={what === 'tip' ? t.tipFor(props.title) : t.subscribeTo(props.title)} close={close}>
+      <div class="row wrap" role="group" aria-label={t.what}>
         {(['me', 'gift', 'tip'] as const).map((x) => <button key={x} type="button" class="chip" aria-pressed={x === what} onClick={() => choose(x)}>{titles[x]}</button>)}
       </div>
-      <Order key={what} what={what} {...props} />
+      {what === 'me' && own && <Standing channel={props.channel} own={own} />}
+      {!(what === 'me' && own?.plan) && <Order key={what} what={what} {...props} />}
     </Dialog>
   );
 }
 
-/** The node says it in the page, so that the button is there at once and nothing moves. */
+/** The node says it in the page, so that the buttons are there at once and nothing moves. */
 const isSelling = document.querySelector('meta[name="weir-payments"]') !== null;
 
-export function SubscribeButton({ channel, title }: { channel: string; title: string }) {
+/** The provider's webhook may arrive after the buyer has returned with `?thanks`. */
+function useOwn(channel: string, isOpen: boolean): Subscription | undefined {
+  const [isAwaited, setAwaited] = useState(new URLSearchParams(location.search).has('thanks'));
+  useEffect(() => {
+    const timer = setTimeout(() => setAwaited(false), AWAITED_MS);
+    return () => clearTimeout(timer);
+  }, []);
+  const user = isSelling ? me.value?.user : undefined;
+  const load = async () => (user === undefined ? [] : subscriptions());
+  const all = useLoaded(load, `${user} ${isOpen} ${isAwaited}`, isAwaited ? AWAITED_STEP_MS : 0, undefined, true).value;
+  return all?.find((s) => s.channel === channel && s.expires_ms > Date.now());
+}
+
+export function SupportButtons({ channel, title }: { channel: string; title: string }) {
   const payments = useLoaded(async () => (isSelling ? site() : undefined), 'site').value?.payments;
-  const [isOpen, open] = useState(false);
+  const [opened, open] = useState<What>();
+  const own = useOwn(channel, opened !== undefined);
   if (!isSelling) return null;
-  const start = () => {
-    if (me.value) open(true);
-    else go(`/-/login?${new URLSearchParams({ to: location.pathname })}`);
+  const start = (what: What) => {
+    if (me.value === null) go(logInPath());
+    else open(what);
   };
   return (
     <>
-      <button type="button" class="btn support" aria-label={t.subscribe} onClick={start}><Icon name="star" /><span>{t.subscribe}</span></button>
-      {isOpen && payments && <Purchase channel={channel} title={title} payments={payments} close={() => open(false)} />}
+      <button type="button" class={own ? 'btn support subscribed' : 'btn support'} onClick={() => start('me')}><Icon name="star" />{own ? t.subscribed : t.subscribe}</button>
+      <button type="button" class="btn support" onClick={() => start('tip')}><Icon name="gift" />{t.tip}</button>
+      {opened && payments && <Purchase what={opened} own={own} channel={channel} title={title} payments={payments} close={() => open(undefined)} />}
     </>
   );
 }

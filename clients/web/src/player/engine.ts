@@ -31,7 +31,7 @@ export class Engine {
   lacksCodec = false;
   private now: HlsEngine | InstantEngine | undefined;
   private offer: Offer = { videos: [], sounds: [] };
-  private chosen = AUTO;
+  private chosen = recall('quality') ?? AUTO;
   private track = 0;
   private heldAt: number | undefined; // date of the picture at which instant mode was paused
   private timer: number | undefined;
@@ -106,9 +106,10 @@ export class Engine {
   choices(): Choice[] {
     const { videos, sounds } = this.offer;
     const shown = videos.find((v) => v.name === this.now?.playing);
-    const quality = (id: string, name: string): Choice => ({ id: `quality ${id}`, name, isChosen: id === this.chosen, choose: () => this.choose(id, this.track) });
+    const chosen = this.chosen === SOUND || videos.some((v) => v.name === this.chosen) ? this.chosen : AUTO; // this stream may lack it
+    const quality = (id: string, name: string): Choice => ({ id: `quality ${id}`, name, isChosen: id === chosen, choose: () => this.prefer(id) });
     return [
-      quality(AUTO, this.chosen === AUTO && shown ? t.autoNow(label(shown)) : t.auto),
+      quality(AUTO, chosen === AUTO && shown ? t.autoNow(label(shown)) : t.auto),
       ...videos.filter((v) => Source && videos.find((other) => label(other) === label(v)) === v).map((v) => quality(v.name, label(v))),
       ...(sounds.length > 0 && videos.length > 0 ? [quality(SOUND, t.soundOnly)] : []),
       ...(Source && sounds.length > 1 ? sounds : []).map((_, i) => ({ id: `track ${i}`, name: soundName(sounds, i), isChosen: i === this.track, choose: () => this.choose(this.chosen, i) })),
@@ -137,6 +138,12 @@ export class Engine {
     if (!this.wantsInstant || this.chosen === SOUND || this.track > 0) return undefined;
     const variant = this.offer.videos.find((v) => v.name === this.chosen) ?? this.offer.videos[0];
     return variant && variant.rate >= RATE_MIN ? variant : undefined;
+  }
+
+  /** Later streams begin with this quality, but never without a picture. */
+  private prefer(name: string): void {
+    if (name !== SOUND) remember('quality', name);
+    this.choose(name, this.track);
   }
 
   private choose(name: string, track: number): void {

@@ -4,6 +4,7 @@ import { h } from '../app/dom';
 import { clock } from '../app/format';
 import type { Message, Notice } from '../chat/events';
 import { messageLine } from '../chat/line';
+import { noticeText } from '../chat/notices';
 import { json } from '../net/api';
 import { t } from '../text';
 import type { Timeline } from './timeline';
@@ -19,7 +20,7 @@ const PAUSE_MS = 1000; // between requests that bring the replay no further
 const NEAR_END_PX = 60;
 
 function lineOf(timeline: Timeline, { at_ms, event }: Item): HTMLElement {
-  if (event.type === 'notice') return h('li', { class: 'notice', hidden: event.text === '' }, h('bdi', {}, event.text));
+  if (event.type === 'notice') return h('li', { class: 'notice', hidden: event.text === '' }, h('bdi', {}, noticeText(event)));
   const line = messageLine({ emoteUrl: (name) => `/api/channels/${timeline.channel}/emotes/${name}` }, event);
   line.querySelector('time')!.replaceWith(h('button', { type: 'button', class: 'num', tabindex: -1, onclick: () => timeline.jump(at_ms / 1000) }, clock(at_ms / 1000)));
   return line;

@@ -10,15 +10,22 @@ const LETTERS_MATTER = 'input:not([type=range]), textarea, select, dialog, [cont
 // Space presses, opens or scrolls these, and arrows move them.
 const SPACE_MATTERS = 'button, a, summary, input, .chat';
 
+/** A Latin letter counts as it is printed on the key. In other scripts, the key's place counts. */
+export function keyOf({ key, code }: Pick<KeyboardEvent, 'key' | 'code'>): string {
+  if (/^[ -~]$/.test(key)) return key.toLowerCase();
+  return /^Key([A-Z])$/.exec(code)?.[1]?.toLowerCase() ?? key;
+}
+
 /** What `e` asks of the player, or nothing. A key that is held down toggles once. */
 export function shortcut(e: KeyboardEvent): Action | undefined {
   const at = e.target instanceof Element ? e.target : document.body;
   if (e.defaultPrevented || e.isComposing || e.ctrlKey || e.metaKey || e.altKey || e.shiftKey) return undefined;
   if (at.closest(LETTERS_MATTER)) return undefined;
-  if (e.key.length !== 1 || e.key === ' ') {
+  const key = keyOf(e);
+  if (key.length !== 1 || key === ' ') {
     if (at.closest(SPACE_MATTERS)) return undefined;
   }
-  const action = KEYS[e.key];
+  const action = KEYS[key];
   if (action === undefined) return undefined;
   e.preventDefault();
   return e.repeat && action !== 'back' && action !== 'forward' ? undefined : action;

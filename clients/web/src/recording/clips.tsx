@@ -1,11 +1,11 @@
 // Making a clip, and the clips of a channel.
 import { useState } from 'preact/hooks';
-import { ago, clock, hue } from '../app/format';
+import { clock } from '../app/format';
 import { useLoaded } from '../app/hooks';
 import { go } from '../app/router';
-import { me } from '../app/session';
+import { logInPath, me } from '../app/session';
 import { json, type Clip } from '../net/api';
-import { Picture } from '../parts/cards';
+import { ClipCard, Picture } from '../parts/cards';
 import { Dialog } from '../parts/dialog';
 import { CopyField, Field } from '../parts/field';
 import { Form } from '../parts/form';
@@ -26,7 +26,7 @@ function Maker({ timeline }: { timeline: Timeline }) {
   const length = Math.max(SHORTEST_S, Math.min(wanted, Math.ceil(timeline.duration - from)));
   const slider = (label: string, value: number, min: number, max: number, set: (n: number) => void) => (
     <label class="field">{label} {clock(value)}
-      <input type="range" min={min} max={max} value={value} style={{ '--v': '0%' }} aria-valuetext={clock(value)} onInput={(e) => set(e.currentTarget.valueAsNumber)} />
+      <input type="range" min={min} max={max} value={value} style={{ '--v': `${100 * (value - min) / (max - min || 1)}%` }} aria-valuetext={clock(value)} onInput={(e) => set(e.currentTarget.valueAsNumber)} />
     </label>
   );
   if (clip) return <><CopyField label={t.link} value={location.origin + clip.page} /><a class="btn main" href={clip.page}>{t.watchClip}</a></>;
@@ -47,7 +47,7 @@ export function ClipButton({ timeline }: { timeline: Timeline }) {
   return (
     <>
       <button type="button" class="btn clip" disabled={!timeline.overview.value}
-        onClick={() => (me.value ? open(true) : go(`/-/login?${new URLSearchParams({ to: location.pathname })}`))}><Icon name="cut" />{t.clip}</button>
+        onClick={() => (me.value ? open(true) : go(logInPath()))}><Icon name="cut" />{t.clip}</button>
       {isOpen && <Dialog title={t.makeClip} close={() => open(false)}><Maker timeline={timeline} /></Dialog>}
     </>
   );
@@ -60,17 +60,7 @@ export function Clips({ channel, after = '', without }: { channel: string; after
   return (
     <div class="stack">
       <div class="cards">
-        {page?.clips.filter((c) => c.clip !== without).map((c) => (
-          <article key={c.clip} class="card" style={{ '--hue': hue(channel) }}>
-            <Picture url={c.thumbnail}><span class="mark">{clock(c.duration_ms / 1000)}</span></Picture>
-            <div class="text">
-              <div class="grow">
-                <h3 class="two" dir="auto"><a href={c.page}>{c.title}</a></h3>
-                <p class="muted small">{t.clippedBy(c.by || channel)} · {ago(c.created_ms)}</p>
-              </div>
-            </div>
-          </article>
-        ))}
+        {page?.clips.filter((c) => c.clip !== without).map((c) => <ClipCard key={c.clip} channel={channel} clip={c} />)}
       </div>
       {page?.next && (hasMore ? <Clips channel={channel} after={page.next} without={without} /> : <button type="button" class="btn" onClick={() => more(true)}>{t.moreClips}</button>)}
     </div>

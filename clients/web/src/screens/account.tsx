@@ -2,7 +2,8 @@
 import { useEffect } from 'preact/hooks';
 import { useTitle } from '../app/hooks';
 import { go, type Place } from '../app/router';
-import { me } from '../app/session';
+import { logInPath, me } from '../app/session';
+import { takeWish } from '../app/wish';
 import { Notifications } from '../account/notifications';
 import { Profile } from '../account/profile';
 import { Security } from '../account/security';
@@ -16,7 +17,7 @@ import { t } from '../text';
 export function useUser(): void {
   const isOut = me.value === null;
   useEffect(() => {
-    if (isOut) go(`/-/login?${new URLSearchParams({ to: location.pathname })}`, 'replace');
+    if (isOut) go(logInPath(), 'replace');
   }, [isOut]);
 }
 
@@ -24,6 +25,10 @@ export default function Account({ name: tab }: Place) {
   useTitle(t.account);
   useUser();
   const user = me.value;
+  useEffect(() => { // a log-in provider always leads here
+    const page = user ? takeWish('page') : '';
+    if (page !== '') go(page, 'replace');
+  }, [user]);
   if (!user) return <main class="page mid" id="main" tabIndex={-1}><h1>{t.account}</h1><CardsLoading n={1} /></main>;
   const tabs = [
     { id: 'profile', title: t.profile, content: <Profile user={user} /> },

@@ -17,7 +17,7 @@ import { Chapters } from '../recording/chapters';
 import { ClipButton } from '../recording/clips';
 import { CutButton } from '../recording/cut';
 import { t } from '../text';
-import { secondsOf } from '../text/forms';
+import { startOf } from '../text/forms';
 import { Past, useEditor, useTab } from './channel';
 
 const NEARLY_OVER_S = 30; // a viewer who left there starts again
@@ -34,7 +34,7 @@ export default function PastBroadcast({ name, id, query }: Place) {
   const timeline = useTimeline(name, id)!;
   const isEditor = useEditor(name, value?.channel?.owner);
   const [tab, choose] = useTab('chapters');
-  const asked = secondsOf(query.get('t')?.split('.')[0] ?? '');
+  const asked = startOf(query.get('t') ?? '');
   const length = one?.live ? Infinity : (one?.duration_ms ?? 0) / 1000;
   const start = asked < length ? asked : timeline.left < length - NEARLY_OVER_S ? timeline.left : 0;
   const isAllCut = timeline.overview.value?.live === false && timeline.playable(0) > timeline.duration;
@@ -67,7 +67,7 @@ export default function PastBroadcast({ name, id, query }: Place) {
             {isEditor ? <CutButton channel={name} broadcast={id} timeline={timeline} /> : <FollowButton channel={name} />}
             <ClipButton timeline={timeline} />
             {me.value && <ReportButton channel={name} broadcast={id} />}
-            <ShareButton path={`/${name}/vod/${id}`} embed={`/embed/${name}/${id}`} title={title} />
+            <ShareButton path={`/${name}/vod/${id}`} embed={`/embed/${name}/${id}`} title={title} position={() => timeline.position.peek()} />
           </div>
         </div>
         <Tabs label={t.channel} tabs={tabs} chosen={tab} choose={choose} />

@@ -2,6 +2,7 @@
 import { useState } from 'preact/hooks';
 import { useLoaded, useSteady, useTitle } from '../app/hooks';
 import { hue } from '../app/format';
+import { comparable } from '../text/forms';
 import type { Place } from '../app/router';
 import { search, streams, type StreamQuery } from '../net/api';
 import { onCurrent } from '../net/nodes';
@@ -19,8 +20,8 @@ export default function Category({ name }: Place) {
   const [order, choose] = useState<NonNullable<StreamQuery['order']>>('viewers');
   const [tag, want] = useState('');
   const { value, failed, again } = useLoaded(async () => ({ ...(await streams({ order, category: name, limit: MOST })), of: `${name} ${order}` }), `${name} ${order}`, REFRESH_MS, undefined, true);
-  const past = useLoaded(() => search(name, 12), name).value?.broadcasts.filter((b) => b.category === name) ?? [];
-  const all = useSteady(value?.streams.filter((s) => s.category === name), (s) => s.channel, value?.of ?? '') ?? [];
+  const past = useLoaded(() => search(name, 12), name).value?.broadcasts.filter((b) => comparable(b.category) === comparable(name)) ?? [];
+  const all = useSteady(value?.streams, (s) => s.channel, value?.of ?? '') ?? [];
   const found = [...new Set(all.flatMap((s) => s.tags ?? []))];
   const tags = found.filter((x, i) => i < TAGS || x === tag);
   const list = found.includes(tag) ? all.filter((s) => s.tags?.includes(tag)) : all;

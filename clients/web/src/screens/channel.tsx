@@ -17,7 +17,7 @@ import { Pebble } from '../parts/pebble';
 import { Room } from '../parts/room';
 import { ReportButton } from '../parts/report';
 import { ShareButton } from '../parts/share';
-import { SubscribeButton } from '../parts/subscribe';
+import { SupportButtons } from '../parts/subscribe';
 import { Tabs } from '../parts/tabs';
 import { useCalm } from '../player/calm';
 import { Replay } from '../player/replay';
@@ -32,13 +32,13 @@ const LIVE_MS = 3000;
 const CHANNEL_MS = 30_000;
 const PHONE = '(max-width: 860px)';
 
-interface Roles { roles: { user: string; role: string }[] }
+interface Roles { roles: { channel: string; role: string }[] }
 
-/** Owners and editors manage the channel. Only its team may read the roles. */
+/** Owners and editors manage the channel. */
 export function useEditor(name: string, owner: string | undefined): boolean {
   const user = me.value?.user;
-  const roles = useLoaded(async () => (user && user !== owner ? api.ask<Roles>('GET', `/api/channels/${name}/roles`) : null), `${name} ${user} ${owner}`).value;
-  return user !== undefined && (user === owner || (roles?.ok === true && roles.value.roles.some((r) => r.user === user && r.role === 'editor')));
+  const roles = useLoaded(async () => (user && user !== owner ? api.ask<Roles>('GET', '/api/me/roles') : null), `${user} ${user === owner}`).value;
+  return user !== undefined && (user === owner || (roles?.ok === true && roles.value.roles.some((r) => r.channel === name && r.role === 'editor')));
 }
 
 function Info({ name, channel, stream, timeline }: { name: string; channel?: api.Channel; stream?: api.Stream; timeline?: Timeline }) {
@@ -58,7 +58,7 @@ function Info({ name, channel, stream, timeline }: { name: string; channel?: api
       </div>
       <div class="row acts">
         {isEditor ? <a class="btn" href={`/-/go-live/${name}`}><Icon name="cam" />{t.manage}</a> : <FollowButton channel={name} />}
-        {!isEditor && <SubscribeButton channel={name} title={who} />}
+        {!isEditor && <SupportButtons channel={name} title={who} />}
         {isEditor && timeline && <CutButton channel={name} broadcast={timeline.broadcast} timeline={timeline.isRewound.value ? timeline : undefined} />}
         {timeline && <ClipButton timeline={timeline} />}
         {me.value && me.value.user !== channel?.owner && <ReportButton channel={name} broadcast={stream?.broadcast} />}
@@ -70,14 +70,15 @@ function Info({ name, channel, stream, timeline }: { name: string; channel?: api
 
 function About({ channel }: { channel: api.Channel | undefined }) {
   if (!channel) return <CardsLoading n={1} />;
-  const marks = [...(channel.language ? [languageName(channel.language)] : []), ...channel.tags];
+  const marks = channel.tags.map((text) => ({ text, href: `/-/search?${new URLSearchParams({ q: text })}` }));
+  if (channel.language) marks.unshift({ text: languageName(channel.language), href: `/-/channels?${new URLSearchParams({ language: channel.language })}` });
   return (
     <div class="box stack">
       <h2>{t.about} <bdi>{channel.owner_display_name}</bdi></h2>
       <p class="text" dir="auto">
         {channel.description === '' ? t.noDescription : pieces(channel.description).map((p) => (p.href ? <a href={p.href} target="_blank" rel="noopener noreferrer nofollow">{p.text}</a> : p.text))}
       </p>
-      {marks.length > 0 && <p class="row wrap">{marks.map((x) => <a key={x} class="chip" href={`/-/search?${new URLSearchParams({ q: x })}`}><bdi>{x}</bdi></a>)}</p>}
+      {marks.length > 0 && <p class="row wrap">{marks.map((x) => <a key={x.href} class="chip" href={x.href}><bdi>{x.text}</bdi></a>)}</p>}
     </div>
   );
 }

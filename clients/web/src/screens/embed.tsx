@@ -1,15 +1,36 @@
 // The player alone, for other pages.
+import { useState } from 'preact/hooks';
 import { useLoaded, useTitle } from '../app/hooks';
 import type { Place } from '../app/router';
 import * as api from '../net/api';
+import { Picture } from '../parts/cards';
+import { Icon } from '../parts/icon';
 import { Pebble } from '../parts/pebble';
 import { Stage, StageMessage } from '../player/stage';
 import { useTimeline } from '../player/timeline';
 import { t } from '../text';
+import { startOf } from '../text/forms';
 
 const LIVE_MS = 3000;
 
-export default function Embed({ name, id }: Place) {
+/** An option of the address. Its name alone turns it on. */
+function flag(query: URLSearchParams, name: string, otherwise: boolean): boolean {
+  const value = query.get(name)?.toLowerCase();
+  return value === undefined ? otherwise : !['0', 'false', 'no', 'off'].includes(value);
+}
+
+/** Nothing of the stream is loaded before the click. */
+function Poster({ url, play }: { url: string | null; play(): void }) {
+  return (
+    <div class="stage poster">
+      <Picture url={url} />
+      <div class="over"><button type="button" class="btn main" onClick={play}><Icon name="play" />{t.play}</button></div>
+    </div>
+  );
+}
+
+export default function Embed({ name, id, query }: Place) {
+  const [isStarted, start] = useState(flag(query, 'autoplay', true));
   const isPast = id !== '';
   const clip = id.split('-')[1];
   const { value, failed } = useLoaded(async () => {
@@ -22,8 +43,12 @@ export default function Embed({ name, id }: Place) {
   return (
     <main id="main" class="embed">
       <h1 class="sr">{t.onWeir(name)}</h1>
-      {isReady ? <Stage key={value.broadcast} url={value.playlist} live={!isPast} channel={name} thumbnail={value.thumbnail} timeline={timeline} />
-        : <StageMessage title={failed ? t.noAnswerTrying : value === false ? t.noChannel : value === null ? (clip ? t.noClip : isPast ? t.noBroadcast : t.isOffline(name)) : t.loading} isBusy={value === undefined} />}
+      {isReady && !isStarted && <Poster url={value.thumbnail} play={() => start(true)} />}
+      {isReady && isStarted && (
+        <Stage key={value.broadcast} url={value.playlist} live={!isPast} channel={name} thumbnail={value.thumbnail} timeline={timeline}
+          isMuted={flag(query, 'muted', flag(query, 'mute', false))} start={startOf(query.get('t') ?? '') || 0} />
+      )}
+      {!isReady && <StageMessage title={failed ? t.noAnswerTrying : value === false ? t.noChannel : value === null ? (clip ? t.noClip : isPast ? t.noBroadcast : t.isOffline(name)) : t.loading} isBusy={value === undefined} />}
       <a class="btn from" href={clip ? `/${name}/clip/${clip}` : isPast ? `/${name}/vod/${id}` : `/${name}`} target="_blank" rel="noopener"><Pebble user={name} size="s" /><span class="one">{t.onWeir(name)}</span></a>
     </main>
   );

@@ -15,7 +15,7 @@ import { Key } from '../golive/key';
 import { Moderators } from '../golive/moderators';
 import { Restream } from '../golive/restream';
 import { Settings } from '../golive/settings';
-import { ask, channel, stream } from '../net/api';
+import { ask, channel, json, stream } from '../net/api';
 import { CardsLoading } from '../parts/cards';
 import { Chart } from '../parts/chart';
 import { Empty } from '../parts/empty';
@@ -28,9 +28,16 @@ import { t } from '../text';
 import { useUser } from './account';
 
 const LIVE_MS = 3000;
+const CHANNEL_MS = 10_000;
 const VIEWERS_MS = 30_000;
 
 interface Viewers { broadcast: string; started_ms: number; step_ms: number; viewers: number[]; peak_viewers: number; views: number }
+
+/** Of the newest broadcast; null if there is none. */
+async function viewersOf(name: string) {
+  const list = await json<{ broadcasts: object[] }>(`/api/channels/${name}/broadcasts?limit=1`);
+  return list?.broadcasts.length ? ask<Viewers>('GET', `/api/channels/${name}/viewers`) : null;
+}
 
 function Start() {
   const create = async () => {
@@ -49,8 +56,8 @@ function Start() {
 function Studio({ name }: { name: string }) {
   const now = useLoaded(async () => (await stream(name)) ?? null, name, LIVE_MS).value;
   const live = now ?? undefined;
-  const known = useLoaded(async () => (await channel(name)) ?? null, name).value;
-  const past = useLoaded(() => ask<Viewers>('GET', `/api/channels/${name}/viewers`), `${name} ${live?.broadcast ?? ''}`, live ? VIEWERS_MS : 0).value;
+  const known = useLoaded(async () => (await channel(name)) ?? null, name, CHANNEL_MS).value;
+  const past = useLoaded(() => viewersOf(name), `${name} ${live?.broadcast ?? ''}`, live ? VIEWERS_MS : 0).value;
   const viewers = past?.ok && past.value.viewers.length > 1 ? past.value : undefined;
   const end = async () => {
     if (!confirm(t.endSure)) return;

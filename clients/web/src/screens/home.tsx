@@ -11,7 +11,9 @@ import { onCurrent } from '../net/nodes';
 import { CardsLoading, StreamCard } from '../parts/cards';
 import { Empty, NoAnswer } from '../parts/empty';
 import { Icon } from '../parts/icon';
+import { Offline } from '../parts/offline';
 import { t } from '../text';
+import { comparable } from '../text/forms';
 
 const REFRESH_MS = 5000;
 const PAGE = 24;
@@ -40,8 +42,8 @@ function Followed({ all }: { all: Stream[] }) {
 function categoriesOf(list: Stream[]): Category[] {
   const all = new Map<string, Category>();
   for (const s of list.filter((x) => x.category !== '')) {
-    const c = all.get(s.category) ?? { name: s.category, channels: 0, viewers: 0, thumbnail: s.thumbnail };
-    all.set(s.category, { ...c, channels: c.channels + 1, viewers: c.viewers + (s.viewers ?? 0) });
+    const c = all.get(comparable(s.category)) ?? { name: s.category, channels: 0, viewers: 0, thumbnail: s.thumbnail };
+    all.set(comparable(s.category), { ...c, channels: c.channels + 1, viewers: c.viewers + (s.viewers ?? 0) });
   }
   return [...all.values()];
 }
@@ -115,6 +117,7 @@ export default function Home() {
           <p class="more"><button type="button" class="btn" onClick={() => show(limit * 2)}>{t.showMore(number(total - limit))}</button></p>
         )}
       </section>
+      {list && me.value !== undefined && <Offline isQuiet={total === 0} />}
     </main>
   );
 }

@@ -1,7 +1,8 @@
 import { useState } from 'preact/hooks';
 import { useLoaded, useTitle } from '../app/hooks';
 import { go, type Place } from '../app/router';
-import { loadMe } from '../app/session';
+import { loggedIn, type LoggedIn } from '../app/session';
+import { keepWish } from '../app/wish';
 import { site } from '../net/api';
 import { Field, PasswordField } from '../parts/field';
 import { Form } from '../parts/form';
@@ -23,13 +24,13 @@ export default function Login({ query }: Place) {
   return (
     <Quay title={t.welcomeBack}>
       {problem && <p class="note err" role="alert"><Icon name="warn" /><span>{problem}</span></p>}
-      <Form path="/api/login" button={t.logIn} failed={(why) => { if (why.code === 'code_required') askCode(true); }}
-        done={() => void loadMe().then(() => go(nextPage(query, '/-/account')))}>
+      <Form<LoggedIn> path="/api/login" button={t.logIn} failed={(why) => { if (why.code === 'code_required') askCode(true); }}
+        done={(answer) => void loggedIn(answer).then(() => go(nextPage(query, '/-/account')))}>
         <Field label={t.nameOrEmail} name="name" autocomplete="username" autocapitalize="none" spellcheck={false} required autofocus />
         <PasswordField label={t.password} name="password" autocomplete="current-password" required />
         {needsCode && <Field label={t.code} hint={t.codeOrRecovery} name="code" autocapitalize="none" autocomplete="one-time-code" autofocus />}
       </Form>
-      {known?.provider && <p class="stack"><a class="btn full" href="/api/oidc/login">{t.logInWith(known.provider)}</a></p>}
+      {known?.provider && <p class="stack"><a class="btn full" href="/api/oidc/login" onClick={() => keepWish('page', nextPage(query, ''))}>{t.logInWith(known.provider)}</a></p>}
       <p class="row wrap">
         {known?.signup !== 'closed' && <a href={`/-/signup${location.search}`}>{t.createAccount}</a>}
         <a href="/-/reset">{t.forgot}</a>

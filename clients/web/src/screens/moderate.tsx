@@ -9,7 +9,7 @@ import { nameOf } from '../chat/text';
 import { Filters } from '../desk/filters';
 import { Held } from '../desk/held';
 import { Log } from '../desk/log';
-import { Modes } from '../desk/modes';
+import { EmergencySwitches, Modes } from '../desk/modes';
 import { channel } from '../net/api';
 import { Field } from '../parts/field';
 import { Room } from '../parts/room';
@@ -40,6 +40,7 @@ export default function Moderate({ name }: Place) {
   return (
     <main id="main" tabIndex={-1}>
       <h1 class="sr">{t.moderate}: {name}</h1>
+      <EmergencySwitches room={room} />
       <div class="desk">
         <div class="stack">
           {room ? <><Held room={room} /><Modes room={room} /><Filters room={room} /></> : panel?.state.you.value && <p class="note err" role="alert">{t.notModerator}</p>}

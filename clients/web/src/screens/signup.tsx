@@ -1,6 +1,6 @@
 import { useLoaded, useTitle } from '../app/hooks';
 import { go, type Place } from '../app/router';
-import { loadMe } from '../app/session';
+import { loggedIn, type LoggedIn } from '../app/session';
 import { site } from '../net/api';
 import { Field, PasswordField } from '../parts/field';
 import { Form } from '../parts/form';
@@ -19,7 +19,7 @@ export default function Signup({ query }: Place) {
   return (
     <Quay title={isProvider ? t.chooseName : t.signUpTitle}>
       {isRefused && <p class="note warn"><Icon name="info" /><span>{t.signupModes[known.signup]}</span></p>}
-      <Form path="/api/signup" button={t.signUp} fixed={invitation ? { invitation } : {}} done={() => void loadMe().then(() => go(nextPage(query, '/-/account')))}>
+      <Form<LoggedIn> path="/api/signup" button={t.signUp} fixed={invitation ? { invitation } : {}} done={(answer) => void loggedIn(answer).then(() => go(nextPage(query, '/-/account')))}>
         <Field label={t.name} hint={t.nameHint} name="name" autocomplete="username" autocapitalize="none" spellcheck={false} required autofocus
           defaultValue={query.get('name') ?? ''} />
         {!isProvider && <PasswordField label={t.password} hint={t.passwordHint} name="password" autocomplete="new-password" required />}

@@ -2,6 +2,7 @@
 import { chat } from './ar_chat';
 import { recordings } from './ar_recordings';
 import { staff } from './ar_staff';
+import { viewers } from './ar_viewers';
 import { some, number } from './forms';
 import type { Texts } from './index';
 
@@ -71,8 +72,8 @@ export const ar: Texts = {
   autoNow: (x) => `تلقائي (${x})`, toLive: 'إلى المباشر', behind: (x) => `متأخر ${x}`, latency: 'من جهاز البث إلى شاشتك',
   soundOn: 'شغّل الصوت', stopped: 'توقفت الصورة', stoppedText: 'ستستمر من تلقاء نفسها.',
 
-  chat: 'الدردشة', message: 'رسالة', messages: 'الرسائل', say: 'قل شيئًا لطيفًا', send: 'إرسال', chatWindow: 'الدردشة في نافذة مستقلة', via: (node) => `عبر ${node}`,
-  connecting: 'جارٍ الاتصال…', logInToWrite: 'سجّل الدخول لتكتب', useToken: 'استخدم رمزًا', chatToken: 'رمز الدردشة', notSentYet: 'لم تُرسل بعد', sending: 'جارٍ الإرسال…',
+  chat: 'الدردشة', message: 'رسالة', messages: 'الرسائل', say: 'قل شيئًا لطيفًا', send: 'إرسال', chatWindow: 'الدردشة في نافذة مستقلة', via: (node) => `أُعيد الاتصال عبر ${node}`,
+  connecting: 'جارٍ الاتصال…', logInToWrite: 'سجّل الدخول لتكتب', useToken: 'طرق أخرى لتسجيل الدخول', chatToken: 'رمز الدردشة', notSentYet: 'لم تُرسل بعد', sending: 'جارٍ الإرسال…',
   waitsForConnection: 'تنتظر الاتصال', sendAgain: 'أرسل مجددًا', tooLong: (max) => `لا تزيد الرسالة عن ${number('ar', max)} حرف.`,
   gap: 'بعض الرسائل أقدم من أن تُعرض', owner: 'صاحب القناة', messageDeleted: 'حُذفت الرسالة', messageRemoved: 'أُزيلت الرسالة',
   subscriberFor: (tier, months) => `مشترك، المستوى ${number('ar', tier)}، الأشهر: ${number('ar', months)}`,
@@ -168,7 +169,7 @@ export const ar: Texts = {
   whatItIs: 'عن هذا البث', savedForAll: 'تم الحفظ. يراه الجميع الآن.', noLanguage: 'غير محددة', tagsHint: 'حتى 10، تفصل بينها فواصل', team: 'الفريق',
   teamText: 'كبار الضيوف يكتبون بلا وضع بطيء. المشرفون يحذفون الرسائل ويحظرون. المحررون يغيّرون العنوان أيضًا ويديرون التسجيلات.',
   roles: { vip: 'ضيف كبير', moderator: 'مشرف', editor: 'محرر', owner: 'المالك' },
-  deleteBroadcastSure: 'يُمحى التسجيل من كل العقد. لا يمكن التراجع عن ذلك. هل تريد حذفه؟',
+  deleteBroadcastSure: 'يُمحى التسجيل من كل مكان. لا يمكن التراجع عن ذلك.',
   streamFine: 'بثك بخير', streamAdvice: (x) => n(x, { one: 'أمر واحد سيجعله أفضل', two: 'أمران سيجعلانه أفضل', few: '# أمور ستجعله أفضل', other: '# أمرًا ستجعله أفضل' }),
   advice: {
     keyframes: {
@@ -231,8 +232,16 @@ export const ar: Texts = {
   ...chat,
   ...recordings,
   ...staff,
+  ...viewers,
   refusals: {
     no_connection: 'لا اتصال بالدردشة. حاول بعد قليل.',
     bad_token: 'انتهت هذه الجلسة أو هذا الرمز. سجّل الدخول مجددًا.', logged_out: 'لم تُرسل: سجّلت الخروج.',
+    banned: 'أنت محظور في هذه القناة.', already_banned: 'هذا المستخدم محظور من قبل.', suspended: 'هذا الحساب أو هذه القناة موقوفة.', closed: 'هذه القناة مغلقة.',
+    no_links: 'الروابط غير مسموح بها هنا.', paused: 'الدردشة متوقفة مؤقتًا.', filtered: 'لا يسمح مرشّح القناة بهذا النص.', not_unique: 'كُتبت هذه الرسالة قبل قليل.',
+    emotes_only: 'يُسمح هنا بالرموز التعبيرية فقط.', subscribers_only: 'الكتابة هنا للمشتركين فقط.', followers_only: 'الكتابة هنا لمن يتابعون القناة منذ مدة كافية.',
+    slow_mode: 'الوضع البطيء مفعّل. انتظر قليلًا.', rate_limited: 'محاولات كثيرة. انتظر قليلًا.', too_fast: 'محاولات كثيرة. انتظر قليلًا.',
+    bad_text: 'لا يمكن إرسال هذا النص.', bad_request: 'أحد الحقول غير صالح أو طويل جدًا.', unauthorized: 'سجّل الدخول أولًا.', forbidden: 'لا يسمح لك دورك بذلك.',
+    room_not_found: 'لا توجد هذه القناة.', not_found: 'لم يُعثر عليه.', exists: 'هذا موجود من قبل.', limit: 'بلغت الحد الأقصى، أو لا تكفي نقاطك.',
+    busy: 'الخادم مشغول. حاول بعد لحظة.', unavailable: 'الخادم مشغول. حاول بعد لحظة.', unknown_outcome: 'لا نعرف هل تم ذلك. تحقق ثم حاول مجددًا.',
   },
 };

@@ -2,6 +2,7 @@
 import { chat } from './en_chat';
 import { recordings } from './en_recordings';
 import { staff } from './en_staff';
+import { viewers } from './en_viewers';
 import { some, number } from './forms';
 
 const n = (x: number, one: string, other: string): string => some('en', x, { one, other });
@@ -63,7 +64,7 @@ export const en = {
   paidTo: (who: string, what: string) => `${what} to ${who}`, reference: 'Reference', referenceHint: 'Such as the number of the bank transfer',
 
   // When no node answers
-  noAnswer: 'Weir does not answer', noAnswerText: 'Check your connection. The page tries again by itself.', noAnswerTrying: 'No node answers. Trying again…',
+  noAnswer: 'Weir does not answer', noAnswerText: 'Check your connection. The page tries again by itself.', noAnswerTrying: 'The site does not answer. Trying again…',
   tryNow: 'Try now',
 
   // The player
@@ -75,8 +76,8 @@ export const en = {
   soundOn: 'Turn the sound on', stopped: 'The picture has stopped', stoppedText: 'It continues by itself.',
 
   // The chat
-  chat: 'Chat', message: 'Message', messages: 'Messages', say: 'Say something kind', send: 'Send', chatWindow: 'Chat in its own window', via: (node: string) => `via ${node}`,
-  connecting: 'connecting…', logInToWrite: 'Log in to write', useToken: 'Use a token', chatToken: 'Chat token', notSentYet: 'Not sent yet', sending: 'sending…',
+  chat: 'Chat', message: 'Message', messages: 'Messages', say: 'Say something kind', send: 'Send', chatWindow: 'Chat in its own window', via: (node: string) => `reconnected via ${node}`,
+  connecting: 'connecting…', logInToWrite: 'Log in to write', useToken: 'Other ways to log in', chatToken: 'Chat token', notSentYet: 'Not sent yet', sending: 'sending…',
   waitsForConnection: 'waits for the connection', sendAgain: 'Send again', tooLong: (max: number) => `A message has at most ${max} characters.`,
   gap: 'Some messages are too old to show', owner: 'Owner', messageDeleted: 'message deleted', messageRemoved: 'message removed',
   subscriberFor: (tier: number, months: number) => `Subscriber, tier ${tier}, ${n(months, '# month', '# months')}`,
@@ -120,7 +121,7 @@ export const en = {
   // The account
   profile: 'Profile', security: 'Security', tokens: 'Tokens', choosePicture: 'Choose a picture', createChannel: 'Create your channel',
   notVerified: 'Not confirmed yet: open the link in our mail.', takeAlong: 'Your data', takeAlongText: 'Everything stored about you, as a file.', download: 'Download',
-  deleteAccount: 'Delete the account', deleteAccountText: 'Your personal data, channels and recordings are erased on all nodes. Your name stays reserved. Nobody can undo this.',
+  deleteAccount: 'Delete the account', deleteAccountText: 'Your personal data, channels and recordings are erased. Your name stays reserved. Nobody can undo this.',
   deleteForever: 'Delete for good', typeName: (name: string) => `Type your name: ${name}`, passwordText: 'A new one ends all other log-ins.', oldPassword: 'Present password',
   secondFactor: 'Second factor', factorAbout: 'A code from an app, besides the password.', factorText: 'Add this secret to an authenticator app, then type the code that it shows.',
   factorOff: 'The second factor is off', secret: 'Secret', openApp: 'Open the app', setUp: 'Set up', turnOn: 'Turn on', turnOff: 'Turn off',
@@ -176,7 +177,7 @@ export const en = {
   whatItIs: 'About the broadcast', savedForAll: 'Saved. Everybody sees it now.', noLanguage: 'Not stated', tagsHint: 'Up to 10, separated by commas', team: 'Team',
   teamText: 'VIPs write without slow mode. Moderators delete messages and ban. Editors also change the title and manage recordings.',
   roles: { vip: 'VIP', moderator: 'Moderator', editor: 'Editor', owner: 'Owner' } as Record<string, string>,
-  deleteBroadcastSure: 'The recording is erased on every node. Nobody can undo this. Delete it?',
+  deleteBroadcastSure: 'The recording is erased everywhere. Nobody can undo this.',
   streamFine: 'Your stream is fine', streamAdvice: (x: number) => n(x, 'One thing would make it better', '# things would make it better'),
   advice: {
     keyframes: {
@@ -237,6 +238,7 @@ export const en = {
   ...chat,
   ...recordings,
   ...staff,
+  ...viewers,
   refusals: {
     no_connection: 'The chat has no connection. Try again in a moment.',
     bad_token: 'This log-in or token has ended. Log in again.', logged_out: 'Not sent: you logged out.',

@@ -33,3 +33,15 @@ export function secondsOf(text: string): number {
   const parts = text.normalize('NFKC').replace(/[٠-٩۰-۹]/g, (digit) => String(digit.charCodeAt(0) % 16)).split(':');
   return parts.length <= 3 && parts.every((part) => /^\s*\d+\s*$/.test(part)) ? parts.reduce((sum, part) => 60 * sum + Number(part), 0) : NaN;
 }
+
+/** Seconds of the `t` in a link: "250", "4:10", "4m10s" or "1h2m". NaN for other text. */
+export function startOf(text: string): number {
+  const [all, hours = 0, minutes = 0, seconds = 0] = /^(?:(\d+)h)?(?:(\d+)m)?(?:(\d+)(?:\.\d*)?s?)?$/i.exec(text) ?? [];
+  if (!all) return secondsOf(text.split('.')[0] ?? '');
+  return 3600 * Number(hours) + 60 * Number(minutes) + Number(seconds);
+}
+
+/** The same for texts that differ only in letter case or blanks. */
+export function comparable(text: string): string {
+  return text.normalize('NFKC').toLowerCase().replace(/\s+/g, ' ').trim();
+}
