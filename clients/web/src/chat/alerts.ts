@@ -3,15 +3,14 @@ import { recall, remember } from '../app/store';
 import { t } from '../text';
 import { ChatClient } from './client';
 import type { RoomEvent } from './events';
+import { noticeText } from './notices';
 
 export interface Alert { offset: number; text: string }
 
 function textOf(e: RoomEvent): string {
   if (e.type === 'follow') return e.again ? '' : t.newFollower(e.user);
   if (e.type === 'raided') return t.raided(e.channel, e.viewers);
-  if (e.type !== 'notice') return '';
-  if (e.count === undefined || e.count === 1) return e.text;
-  return e.index === 0 ? t.giftedToRoom(e.by ?? '', e.count, e.tier ?? 1) : ''; // one alert for a purchase
+  return e.type === 'notice' ? noticeText(e) : '';
 }
 
 /** The result stops it. */

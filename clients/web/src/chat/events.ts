@@ -29,13 +29,11 @@ export interface Notice extends Head {
   type: 'notice';
   kind: string;
   user: string;
+  text: string;
   tier: number;
   months: number;
   /** Of a gift: its months, and who paid; '' for an anonymous one. */
   gift?: number;
-  by?: string;
-  text: string;
-  tier?: number;
   by?: string;
   /** Of gifts to the room: how many were bought together, and which one this is. */
   count?: number;

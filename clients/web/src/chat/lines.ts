@@ -102,8 +102,8 @@ export class Lines {
           this.append(tipLine(e, this.actions));
           break;
         }
-        if (e.text === '') break; // a badge that goes
-        this.append(h('li', { class: 'notice', 'data-offset': e.offset }, icon('star'), h('bdi', {}, noticeText(e))));
+        if (noticeText(e, this.user) === '') break; // a badge that goes, or another gift of one purchase
+        this.append(h('li', { class: 'notice', 'data-offset': e.offset }, icon('star'), h('bdi', {}, noticeText(e, this.user))));
         break;
       case 'deleted':
         this.delete(textsAt(e.target));

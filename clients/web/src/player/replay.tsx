@@ -20,7 +20,7 @@ const PAUSE_MS = 1000; // between requests that bring the replay no further
 const NEAR_END_PX = 60;
 
 function lineOf(timeline: Timeline, { at_ms, event }: Item): HTMLElement {
-  if (event.type === 'notice') return h('li', { class: 'notice', hidden: event.text === '' }, h('bdi', {}, noticeText(event)));
+  if (event.type === 'notice') return h('li', { class: 'notice', hidden: noticeText(event) === '' }, h('bdi', {}, noticeText(event)));
   const line = messageLine({ emoteUrl: (name) => `/api/channels/${timeline.channel}/emotes/${name}` }, event);
   line.querySelector('time')!.replaceWith(h('button', { type: 'button', class: 'num', tabindex: -1, onclick: () => timeline.jump(at_ms / 1000) }, clock(at_ms / 1000)));
   return line;

@@ -23,11 +23,7 @@ export const viewers: typeof english = {
     const own = emotes > 0 ? `ورموز تعبيرية (${number('ar', emotes)})، ` : '';
     return `شارة، ${own}والكتابة حين تكون الدردشة للمشتركين فقط`;
   },
-  notices: {
-    sub: (user, tier) => `اشترك ${user} في المستوى ${tier}`,
-    gift: (by, user, tier) => `أهدى ${by} اشتراكًا من المستوى ${tier} إلى ${user}`,
-    tip: (user, amount) => `قدّم ${user} إكرامية قدرها ${amount}`,
-  },
+  subscribedAt: (user, tier) => `اشترك ${user} في المستوى ${tier}`,
 
   contestKinds: { poll: 'استطلاع', prediction: 'توقع' },
   predictionText: 'اختر نتيجة، ثم ضع عليها نقاطًا.',

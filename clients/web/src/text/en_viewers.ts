@@ -24,12 +24,7 @@ export const viewers = {
     const own = emotes > 0 ? `${n(emotes, '# emote', '# emotes')}, ` : '';
     return `A badge, ${own}and chat when it is for subscribers only`;
   },
-  notices: {
-    sub: (user: string, tier: number) => `${user} subscribed at tier ${tier}`,
-    gift: (by: string, user: string, tier: number) =>
-      `${by} gifted a tier ${tier} subscription to ${user}`,
-    tip: (user: string, amount: string) => `${user} tipped ${amount}`,
-  },
+  subscribedAt: (user: string, tier: number) => `${user} subscribed at tier ${tier}`,
 
   contestKinds: { poll: 'Poll', prediction: 'Prediction' },
   predictionText: 'Choose an outcome, then stake points on it.',
