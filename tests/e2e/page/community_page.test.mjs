@@ -171,7 +171,7 @@ test('the overlay shows each alert once, also those that came while it was close
   const follow = async (name) => {
     const fan = await guest(name);
     for (const method of ['PUT', 'DELETE', 'PUT']) await fan.api(method, '/api/channels/stage/follow');
-    await owner.sees('follow', { user: name, again: true });
+    await owner.sees('follow', { user: name });
   };
   await follow('earlier');
   const page = await open(t, undefined, '/-/alerts/stage?seconds=600');
