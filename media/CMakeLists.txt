@@ -1,3 +1,4 @@
 weir_layer(media
   DEPS base net
-  PKGS libavcodec libswscale libavutil libseccomp libcurl)
+  PKGS libavcodec libswscale libavutil libseccomp libcurl
+  LIBS m)

@@ -9,8 +9,5 @@
 
 /* Sets the text, and returns WEIR_ENOMEM or WEIR_EPROTO. */
 int ffmpeg_failed(struct error *err, int av, const char *what);
-/* To the size and format of `to`. *scaler may be NULL, and is kept for the next call. Negative: an
- * error of FFmpeg. */
-int ffmpeg_scale(struct SwsContext **scaler, const AVFrame *from, AVFrame *to);
 
 #endif

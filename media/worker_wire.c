@@ -164,7 +164,7 @@ void wire_put_rendition(struct bytes *out, const struct wire_rendition *m)
     size_t codecs_len = strnlen(m->codecs, sizeof(m->codecs) - 1);
     size_t at = frame_begin(out, WIRE_RENDITION);
     bytes_put_u8(out, m->rendition);
-    bytes_put_u8(out, m->discontinuity);
+    bytes_put_u8(out, (uint8_t)(m->traits << 1 | m->discontinuity));
     bytes_put_le16(out, (uint16_t)codecs_len);
     bytes_put_le32(out, m->width);
     bytes_put_le32(out, m->height);
@@ -342,7 +342,9 @@ int wire_get_rendition(const struct wire_frame *f, struct wire_rendition *ret)
     struct cursor c;
     cursor_init(&c, f->payload, f->len);
     ret->rendition = cursor_u8(&c);
-    ret->discontinuity = cursor_u8(&c) != 0;
+    uint8_t flags = cursor_u8(&c);
+    ret->discontinuity = (flags & 1) != 0;
+    ret->traits = flags >> 1;
     size_t codecs_len = cursor_le16(&c);
     ret->width = cursor_le32(&c);
     ret->height = cursor_le32(&c);

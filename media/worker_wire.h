@@ -28,7 +28,8 @@
  *                13   a sample as in MP4
  *   AUDIO         0 8 time, samples    8   one frame
  *   FINISH, END, BEAT   nothing
- *   RENDITION     0 1 rendition    1 1 discontinuity    2 2 length of codecs
+ *   RENDITION     0 1 rendition    1 1 flags (1 discontinuity; above it the bits of enum
+ *                     rendition_trait)    2 2 length of codecs
  *                 4 4 width    8 4 height    12 4 bits per second, peak
  *                16 4 frames per 1000 s    20 4 target duration in ms
  *                24 8 number of its first segment    32   codecs, then the init segment
@@ -165,6 +166,7 @@ struct wire_rendition {
     char codecs[64];
     const uint8_t *init;
     size_t init_len;
+    uint8_t traits;
 };
 
 struct wire_part {

@@ -79,14 +79,27 @@ static void skip_picture_order(struct bits *b)
     }
 }
 
+/* Follows the sample aspect ratio. */
+static uint8_t read_transfer(struct bits *b)
+{
+    if (bits_read(b, 1) != 0) {
+        bits_read(b, 1); /* overscan */
+    }
+    if (bits_read(b, 1) == 0 || (bits_read(b, 5) & 1) == 0) {
+        return 0;
+    }
+    bits_read(b, 8); /* primaries */
+    return (uint8_t)bits_read(b, 8);
+}
+
 /* Reads the start of the usability information, clause E.1.1: the sample aspect ratio. */
-static void read_aspect(struct bits *b, struct codec_video *avc)
+static void read_aspect(struct bits *b, bool has_usability, struct codec_video *avc)
 {
     static const uint8_t ratios[][2] = {{1, 1},   {1, 1},    {12, 11}, {10, 11}, {16, 11}, {40, 33},
                                         {24, 11}, {20, 11},  {32, 11}, {80, 33}, {18, 11}, {15, 11},
                                         {64, 33}, {160, 99}, {4, 3},   {3, 2},   {2, 1}};
     uint32_t width = 1, height = 1;
-    if (bits_read(b, 1) != 0 && bits_read(b, 1) != 0) {
+    if (has_usability && bits_read(b, 1) != 0) {
         uint32_t idc = bits_read(b, 8);
         if (idc == SAR_EXTENDED) {
             width = bits_read(b, 16);
@@ -143,7 +156,10 @@ static bool sps_size(const uint8_t *sps, size_t len, struct codec_video *avc)
     }
     avc->width = (uint32_t)(width - crop_x);
     avc->height = (uint32_t)(height - crop_y);
-    read_aspect(&b, avc);
+    avc->interlaced = frame_only == 0;
+    bool has_usability = bits_read(&b, 1) != 0;
+    read_aspect(&b, has_usability, avc);
+    avc->transfer = has_usability ? read_transfer(&b) : 0;
     return true;
 }
 
@@ -210,7 +226,21 @@ const uint8_t *codec_video_record(const struct codec_video *v, size_t *ret_len)
 
 bool codec_video_equal(const struct codec_video *a, const struct codec_video *b)
 {
-    return a->config_len == b->config_len && memcmp(a->config, b->config, a->config_len) == 0;
+    return a->config_len == b->config_len && memcmp(a->config, b->config, a->config_len) == 0 &&
+           a->orientation.quarters == b->orientation.quarters &&
+           a->orientation.mirrored == b->orientation.mirrored;
+}
+
+struct codec_matrix codec_orientation_matrix(struct codec_orientation orientation)
+{
+    static const struct codec_matrix turns[] = {
+        {1, 0, 0, 1}, {0, -1, 1, 0}, {-1, 0, 0, -1}, {0, 1, -1, 0}};
+    struct codec_matrix m = turns[orientation.quarters % 4];
+    if (orientation.mirrored) {
+        m.a = -m.a;
+        m.b = -m.b;
+    }
+    return m;
 }
 
 uint32_t codec_video_lines(const struct codec_video *v)

@@ -27,14 +27,28 @@ enum codec_audio_id { CODEC_AAC, CODEC_OPUS, CODEC_AUDIO_IDS };
 extern const char codec_video_tags[CODEC_VIDEO_IDS][CODEC_TAG_SIZE + 1];
 extern const char codec_audio_tags[CODEC_AUDIO_IDS][CODEC_TAG_SIZE + 1];
 
+/* How a picture is shown: first mirrored left to right, then turned. */
+struct codec_orientation {
+    uint8_t quarters; /* anticlockwise, 0 to 3 */
+    bool mirrored;
+};
+/* With y downwards, a point is shown at (a x + c y, b x + d y), as in the matrix of MP4. */
+struct codec_matrix {
+    int a, b, c, d;
+};
+struct codec_matrix codec_orientation_matrix(struct codec_orientation orientation);
+
 struct codec_video {
     enum codec_video_id id;
     uint8_t config[CODEC_VIDEO_CONFIG_MAX];
     size_t config_len;
-    uint32_t width, height;         /* after cropping */
-    uint32_t sar_width, sar_height; /* shape of a pixel; 1:1 when the stream omits it */
-    uint32_t display_width;         /* in square pixels; the height is unchanged */
-    char name[CODEC_NAME_MAX];      /* RFC 6381: avc1.64001f */
+    uint32_t width, height;               /* after cropping */
+    uint32_t sar_width, sar_height;       /* shape of a pixel; 1:1 when the stream omits it */
+    uint32_t display_width;               /* in square pixels; the height is unchanged */
+    char name[CODEC_NAME_MAX];            /* RFC 6381: avc1.64001f */
+    bool interlaced;                      /* H.264: pictures may consist of two fields */
+    uint8_t transfer;                     /* H.264: transfer characteristics (H.273); 0: unknown */
+    struct codec_orientation orientation; /* from key frames (sei.h); parsing leaves it upright */
 };
 
 struct codec_audio {

@@ -6,6 +6,7 @@
 #include "media/codec/aac.h"
 #include "media/codec/codec.h"
 #include "media/codec/h264.h"
+#include "media/codec/nal.h"
 #include "media/intake/still.h"
 #include "media/intake/timeline.h"
 #include "media/intake/tracks.h"
@@ -38,6 +39,8 @@ struct video {
     int32_t key_composition; /* ticks */
     unsigned length_size;    /* of NAL units in packets */
     bool held_key;           /* one of the packets in `unit` was marked as a key frame */
+    bool own_parameters;     /* frames have had others than the configuration */
+    bool key_is_last;        /* no picture has followed `key` */
     bool marked;             /* the encoder marks key frames */
     unsigned n_unmarked;     /* key frames without a mark */
     unsigned n_useless;      /* packets in a row without a usable picture */
@@ -216,7 +219,10 @@ static void fill_pictures(struct intake *in)
 
 static void set_video_config(struct video *v, const struct codec_video *config)
 {
-    v->due = v->due || !v->known || !codec_video_equal(config, &v->avc);
+    if (!v->known || !codec_video_equal(config, &v->avc)) {
+        v->due = true;
+        v->own_parameters = false;
+    }
     v->avc = *config;
     v->known = true;
 }
@@ -357,10 +363,17 @@ static int miss_key_frame(struct intake *in, int64_t now, struct error *err)
                      (int)(limit / 1000));
 }
 
-static void keep_key_frame(struct video *v, const struct wire_video *frame)
+/* Key frames get their parameter sets. Tools that read only the first init segment of a playlist, or
+ * the first description in an MP4 file, then follow a change of size or profile. */
+static void keep_key_frame(struct video *v, const struct wire_video *frame,
+                           enum nal_parameters parameters)
 {
     bytes_reset(&v->key);
-    bytes_put(&v->key, frame->data, frame->len);
+    if (parameters == NAL_PARAMETERS_NONE && !v->own_parameters) {
+        nal_put_with_parameters(&v->key, &v->avc, frame->data, frame->len);
+    } else {
+        bytes_put(&v->key, frame->data, frame->len);
+    }
     v->key_composition = frame->composition;
     if (bytes_error(&v->key) != 0) {
         bytes_reset(&v->key);
@@ -377,15 +390,40 @@ static void emit_picture(struct intake *in, const struct wire_video *frame, int6
     if (v->source == SOURCE_CAMERA && now > v->last_ms) {
         v->step_ms = now - v->last_ms;
     }
+    struct wire_video out = *frame;
+    enum nal_parameters parameters = nal_parameters(&v->avc, frame->data, frame->len);
+    v->own_parameters = v->own_parameters || parameters == NAL_PARAMETERS_OTHER;
     if (frame->key) {
-        keep_key_frame(v, frame);
+        keep_key_frame(v, frame, parameters);
+    }
+    v->key_is_last = frame->key && v->key.len > 0;
+    if (v->key_is_last) {
+        out.data = v->key.data;
+        out.len = v->key.len;
     }
     v->source = SOURCE_CAMERA;
     v->last_ms = now;
-    in->events.video(in->events.data, frame);
+    in->events.video(in->events.data, &out);
     if (in->tracks != NULL) {
         tracks_release(in->tracks, frame->dts + frame->composition);
     }
+}
+
+/* A slide show without sound: its last picture is repeated up to the next one, as decoders hold
+ * pictures back until more arrive. Only a key frame can be repeated. */
+static void fill_slides(struct intake *in, int64_t now)
+{
+    struct video *v = &in->video;
+    if (v->source != SOURCE_CAMERA || !v->key_is_last || now - v->last_ms <= TIMELINE_AHEAD_MS) {
+        return;
+    }
+    int64_t ticks = in->timeline.video_ticks;
+    in->timeline.video_ticks = v->last_ms * (TIMELINE_HZ / 1000);
+    while (v->last_ms + INTAKE_FILL_MS + MARGIN_MS <= now) {
+        emit_filling(in, v->last_ms + INTAKE_FILL_MS, v->key.data, v->key.len, v->key_composition);
+        fill_sound(in);
+    }
+    in->timeline.video_ticks = ticks;
 }
 
 static int on_picture(struct intake *in, uint32_t timestamp_ms, const struct flv_packet *p,
@@ -416,6 +454,7 @@ static int on_picture(struct intake *in, uint32_t timestamp_ms, const struct flv
         v->lag_ms = usual_lag(v->lag_ms, in->timeline.audio.out_ms - now);
     }
     if (frame.key || v->source == SOURCE_CAMERA) {
+        fill_slides(in, now);
         emit_picture(in, &frame, now);
     } else {
         in->timeline.video_ticks = ticks; /* it cannot be decoded without a key frame */

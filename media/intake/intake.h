@@ -2,7 +2,7 @@
  * worker.
  *
  * Repaired on the way: times (timeline.h), NAL units (h264.h), sound (aac.h), parameter sets that
- * are only in the stream. A missing track is filled, because players stop at the end of the shorter
+ * are only in the stream, or not in key frames. A missing track is filled, because players stop at the end of the shorter
  * one:
  * - no sound, or not yet: silence. Players would also stop at the start of a track that starts
  *   later than the pictures;

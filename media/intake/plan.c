@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "media/codec/nal.h"
 #include "media/codec/sei.h"
 #include "media/package/cmaf.h"
 #include "media/package/rendition.h"
@@ -21,6 +22,7 @@ static void see_video(struct plan_input *in, const struct wire_video *frame)
     in->fast = in->frames >= FAST_FRAMES && in->ticks / in->frames < FAST_TICKS;
     uint32_t ms = (uint32_t)(in->open_ticks / (CMAF_VIDEO_HZ / 1000));
     in->keyless_ms = ms > in->keyless_ms ? ms : in->keyless_ms;
+    in->flawed = in->flawed || (frame->key && nal_is_open_key(in->codec, frame->data, frame->len));
     in->captions = in->captions || sei_captions(in->codec, frame->data, frame->len, &pairs);
 }
 
@@ -33,6 +35,7 @@ static void see_video_config(struct plan_input *in, const struct wire_track *t)
     if (t->track == 0) {
         in->lines = codec_video_lines(&video);
         in->codec = video.id;
+        in->flawed = in->flawed || video.interlaced;
         in->common = codec_is_common(video.name);
     } else {
         in->video_tracks |= 1u << t->track;
@@ -123,8 +126,8 @@ bool plan_make(const struct plan_input *in, const char *ladder, bool keyless, st
 {
     bool own_ladder = in->common_track || (in->common && in->video_tracks != 0);
     *plan = (struct plan){0};
-    bool encodes =
-        !own_ladder && in->lines > 0 && add_ladder(plan, in, ladder, keyless || !in->common);
+    bool encodes = !own_ladder && in->lines > 0 &&
+                   add_ladder(plan, in, ladder, keyless || in->flawed || !in->common);
     add_tracks(plan, "track", in->video_tracks | (in->opus && in->common && !(encodes && keyless)));
     if (in->audio_tracks != 0 || strstr(ladder, "audio") != NULL) {
         plan_add(plan, "audio");

@@ -15,6 +15,7 @@ struct plan_input {
     enum codec_video_id codec;
     bool common, common_track; /* every browser decodes the video of track 0; of another track */
     bool opus, captions;
+    bool flawed;                         /* track 0 has been interlaced, or has had open GOPs */
     bool fast;                           /* above 40 frames a second */
     unsigned video_tracks, audio_tracks; /* a bit for each, from 1 on */
     uint32_t keyless_ms;                 /* the longest time without a key frame, less pauses */

@@ -85,6 +85,9 @@ static int64_t map(struct timeline *t, struct timeline_track *track,
     /* Only this track was paused if the other has continued in the same epoch. */
     bool paused =
         step > TIMELINE_AHEAD_MS && other->epoch == track->epoch && is_near(other, wire_ms);
+    /* Pictures without sound may be a slide show. */
+    bool alone = !other->started || track->out_ms - other->out_ms > TIMELINE_BACK_MS;
+    paused = paused || (track == &t->video && alone && step <= TIMELINE_SLIDE_MS);
     if (!track->started || step < -TIMELINE_BACK_MS || (step > TIMELINE_AHEAD_MS && !paused)) {
         begin_epoch(t, track, other, wire_ms);
     } else {

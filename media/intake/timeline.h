@@ -25,9 +25,10 @@
 #define TIMELINE_HZ           90000
 #define TIMELINE_BACK_MS      1000
 #define TIMELINE_AHEAD_MS     5000
-#define TIMELINE_STEP_MS      100 /* less is disorder: times of B-frames, or of threads */
-#define TIMELINE_STEP_PACKETS 4   /* late sound in a row: the clock was set back */
-#define TIMELINE_GAP_MS       100 /* longer gaps in the sound are filled at once */
+#define TIMELINE_SLIDE_MS     16000 /* the same for pictures without sound */
+#define TIMELINE_STEP_MS      100   /* less is disorder: times of B-frames, or of threads */
+#define TIMELINE_STEP_PACKETS 4     /* late sound in a row: the clock was set back */
+#define TIMELINE_GAP_MS       100   /* longer gaps in the sound are filled at once */
 #define TIMELINE_ALIGN_FRAMES 48
 #define TIMELINE_MISSING_MAX  4096 /* frames: a minute and more */
 

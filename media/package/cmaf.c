@@ -36,6 +36,21 @@ static void put_mvhd(struct bytes *b)
     box_end(b, at);
 }
 
+/* Browsers ignore an orientation in the frames, but obey this one. The offset moves the turned
+ * picture back to the origin. */
+static void put_matrix(struct bytes *b, const struct codec_video *v)
+{
+    const struct codec_matrix m = codec_orientation_matrix(v->orientation);
+    int width = (int)v->display_width, height = (int)v->height;
+    int x = (m.a < 0 ? width : 0) + (m.c < 0 ? height : 0);
+    int y = (m.b < 0 ? width : 0) + (m.d < 0 ? height : 0);
+    const int values[] = {m.a, m.b, 0, m.c, m.d, 0, x, y};
+    for (size_t i = 0; i < sizeof(values) / sizeof(values[0]); i++) {
+        bytes_put_be32(b, (uint32_t)values[i] << 16);
+    }
+    bytes_put_be32(b, 0x40000000); /* 1, with 30 bits behind the point */
+}
+
 static void put_tkhd(struct bytes *b, const struct track *t)
 {
     size_t at = full_box(b, "tkhd", 0, 3 /* enabled, in movie */);
@@ -46,7 +61,11 @@ static void put_tkhd(struct bytes *b, const struct track *t)
     bytes_put_be16(b, 0);
     bytes_put_be16(b, t->audio != NULL ? 0x100 : 0);
     bytes_put_be16(b, 0);
-    box_unity_matrix(b);
+    if (t->video != NULL) {
+        put_matrix(b, t->video);
+    } else {
+        box_unity_matrix(b);
+    }
     bytes_put_be32(b, t->video != NULL ? t->video->display_width << 16 : 0);
     bytes_put_be32(b, t->video != NULL ? t->video->height << 16 : 0);
     box_end(b, at);

@@ -3,7 +3,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "media/intake/still.h"
 #include "media/package/box.h"
+#include "media/package/cadence.h"
+#include "media/package/cmaf.h"
 
 #define MOVIE_HZ          1000
 #define HZ_MAX            1000000
@@ -11,6 +14,10 @@
 #define ENTRIES_MAX       1000
 #define VIDEO_ENTRY_BYTES 78 /* before its boxes */
 #define DRIFT_PER_S       100 /* a sample is stretched when the next one is further off than 1/this s */
+#define AUDIO_CHANNELS_AT 16 /* in its entry */
+#define INIT_MAX          (64u << 10)
+/* Pictures of the placeholder are shorter; those of a stream that has only sound are longer. */
+#define PLACEHOLDER_TICKS (CMAF_VIDEO_HZ / 2)
 #define NOT_SYNC          0x00010000u
 
 enum { VIDEO, AUDIO, TRACKS };
@@ -29,6 +36,9 @@ struct mp4 {
     uint64_t bytes;   /* of all segments */
     int64_t shift_us; /* from the input's times to the file's */
     bool jumps;
+    struct bytes init; /* of the segments that follow */
+    bool init_used;    /* the tracks have its entries */
+    bool has_stream;   /* the tracks have more than the placeholder */
 };
 
 struct mp4 *mp4_new(void)
@@ -37,6 +47,9 @@ struct mp4 *mp4_new(void)
     for (unsigned i = 0; m != NULL && i < TRACKS * TABLES; i++) {
         bytes_init(&m->tracks[i / TABLES].tables[i % TABLES], MP4_INDEX_MAX);
     }
+    if (m != NULL) {
+        bytes_init(&m->init, INIT_MAX);
+    }
     return m;
 }
 
@@ -44,6 +57,9 @@ void mp4_free(struct mp4 *m)
 {
     for (unsigned i = 0; m != NULL && i < TRACKS * TABLES; i++) {
         bytes_close(&m->tracks[i / TABLES].tables[i % TABLES]);
+    }
+    if (m != NULL) {
+        bytes_close(&m->init);
     }
     free(m);
 }
@@ -85,15 +101,37 @@ static int choose_entry(struct track *t, struct box_contents entry)
     return ++t->n_entries <= ENTRIES_MAX ? 0 : WEIR_ETOOBIG;
 }
 
+static struct box_contents traks_of_init(const struct mp4 *m)
+{
+    return box_find((struct box_contents){m->init.data, m->init.len}, "moov");
+}
+
+static struct box_contents entry_of(struct box_contents trak)
+{
+    struct box_contents entries = box_skip(box_find(trak, "mdia/minf/stbl/stsd"), 8);
+    return box_next(&entries, NULL);
+}
+
 int mp4_init(struct mp4 *m, const uint8_t *data, size_t len)
 {
-    struct box_contents rest = box_find((struct box_contents){data, len}, "moov");
+    bytes_reset(&m->init);
+    bytes_put(&m->init, data, len);
+    m->init_used = false;
+    if (bytes_error(&m->init) != 0) {
+        return bytes_error(&m->init);
+    }
+    return traks_of_init(m).data != NULL ? 0 : WEIR_EPROTO;
+}
+
+static int use_init(struct mp4 *m)
+{
+    struct box_contents rest = traks_of_init(m);
+    m->init_used = true;
     int rc = rest.data != NULL ? 0 : WEIR_EPROTO;
     for (struct box_contents trak; rc == 0 && (trak = box_next(&rest, "trak")).data != NULL;) {
         uint32_t id = box_number(box_find(trak, "tkhd"), 12);
         uint32_t hz = box_number(box_find(trak, "mdia/mdhd"), 12);
-        struct box_contents entries = box_skip(box_find(trak, "mdia/minf/stbl/stsd"), 8);
-        struct box_contents entry = box_next(&entries, NULL);
+        struct box_contents entry = entry_of(trak);
         if (id < 1 || id > TRACKS || hz < MOVIE_HZ || hz > HZ_MAX || entry.data == NULL) {
             return WEIR_EPROTO;
         }
@@ -108,18 +146,53 @@ int mp4_init(struct mp4 *m, const uint8_t *data, size_t len)
     return rc != 0 ? rc : tables_error(m);
 }
 
-/* --- Segments --- */
+/* --- The placeholder --- */
 
-/* For tables of a count and a value. */
-static void put_run(struct bytes *b, uint32_t value)
+static bool is_placeholder(const struct mp4 *m, struct box_contents segment)
 {
-    if (b->len >= 8 && load_be32(b->data + b->len - 4) == value) {
-        store_be32(b->data + b->len - 8, load_be32(b->data + b->len - 8) + 1);
-    } else {
-        bytes_put_be32(b, 1);
-        bytes_put_be32(b, value);
-    }
+    struct box_contents boxes =
+        box_skip(entry_of(box_find(traks_of_init(m), "trak")), VIDEO_ENTRY_BYTES);
+    const struct box_contents record = box_next(&boxes, "avcC");
+    const struct box_contents traf = box_find(segment, "moof/traf");
+    return record.len == still_config_len && memcmp(record.data, still_config, record.len) == 0 &&
+           box_number(box_find(traf, "tfhd"), 4) == VIDEO + 1 &&
+           box_number(box_find(traf, "trun"), 12) < PLACEHOLDER_TICKS;
 }
+
+/* True when the init segment has the codecs of the tracks, and their sample rate and channels. */
+static bool init_fits(const struct mp4 *m)
+{
+    struct box_contents rest = traks_of_init(m);
+    for (unsigned i = 0; i < TRACKS; i++) {
+        const struct box_contents trak = box_next(&rest, "trak"), entry = entry_of(trak);
+        const struct box_contents known = entry_of(table(&m->tracks[i], FIRST_TRAK));
+        if (entry.data == NULL || known.data == NULL) {
+            continue;
+        }
+        if (memcmp(entry.data - 4, known.data - 4, 4) != 0 ||
+            box_number(box_find(trak, "mdia/mdhd"), 12) != m->tracks[i].hz ||
+            (i == AUDIO &&
+             box_number(entry, AUDIO_CHANNELS_AT) != box_number(known, AUDIO_CHANNELS_AT))) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static void forget_tracks(struct mp4 *m)
+{
+    for (unsigned i = 0; i < TRACKS; i++) {
+        struct track empty = {0};
+        for (unsigned j = 0; j < TABLES; j++) {
+            bytes_reset(&m->tracks[i].tables[j]);
+            empty.tables[j] = m->tracks[i].tables[j];
+        }
+        m->tracks[i] = empty;
+    }
+    m->jumps = true;
+}
+
+/* --- Segments --- */
 
 /* Makes the track's next sample start at this time of the input. */
 static void align(struct mp4 *m, struct track *t, int64_t input)
@@ -140,13 +213,13 @@ static void align(struct mp4 *m, struct track *t, int64_t input)
 static uint32_t add_sample(struct track *t, struct box_contents sample, bool video)
 {
     if (t->n_samples++ > 0) {
-        put_run(&t->tables[DURATIONS], (uint32_t)t->duration);
+        cadence_put(&t->tables[DURATIONS], (uint32_t)t->duration);
     }
     t->last += t->duration;
     t->duration = (uint32_t)rescale(box_number(sample, 0), t->input_hz, t->hz);
     bytes_put_be32(&t->tables[SIZES], box_number(sample, 4));
     if (video) {
-        put_run(&t->tables[COMPOSITIONS], box_number(sample, 12));
+        cadence_put(&t->tables[COMPOSITIONS], box_number(sample, 12));
     }
     if (video && (box_number(sample, 8) & NOT_SYNC) == 0) {
         bytes_put_be32(&t->tables[SYNCS], t->n_samples);
@@ -184,6 +257,21 @@ int mp4_segment(struct mp4 *m, const uint8_t *data, size_t len, bool jumps)
     struct box_contents rest = {data, len};
     int rc = 0;
     m->jumps = m->jumps || jumps || m->bytes == 0;
+    bool placeholder = is_placeholder(m, rest);
+    if (!m->init_used && !init_fits(m)) {
+        if (placeholder) {
+            m->bytes += len;
+            m->jumps = true;
+            return 0;
+        }
+        if (!m->has_stream) {
+            forget_tracks(m);
+        }
+    }
+    m->has_stream = m->has_stream || !placeholder;
+    if (!m->init_used) {
+        rc = use_init(m);
+    }
     for (struct box_contents moof; rc == 0 && (moof = box_next(&rest, "moof")).data != NULL;) {
         size_t at = (size_t)(moof.data - data) - BOX_HEAD;
         for (struct box_contents traf; rc == 0 && (traf = box_next(&moof, "traf")).data != NULL;) {
@@ -304,11 +392,15 @@ static void put_track(struct bytes *b, const struct mp4 *m, unsigned index, int6
 
 int mp4_index(struct mp4 *m, struct bytes *out)
 {
-    const struct track *video = &m->tracks[VIDEO];
+    struct track *video = &m->tracks[VIDEO];
     size_t ends[TRACKS];
     if (video->n_samples == 0) {
         return WEIR_EPROTO;
     }
+    for (unsigned i = 0; i < TRACKS; i++) {
+        cadence_put(&m->tracks[i].tables[DURATIONS], (uint32_t)m->tracks[i].duration);
+    }
+    video->last += cadence_restore(&video->tables[DURATIONS], &video->tables[COMPOSITIONS]);
     int64_t ms = rescale(video->last + video->duration - video->first, video->hz, MOVIE_HZ);
     size_t at = box(out, "ftyp");
     bytes_put(out, "isom\0\0\0\0isomiso4mp41", 20);
@@ -318,9 +410,7 @@ int mp4_index(struct mp4 *m, struct bytes *out)
     box_movie_defaults(out);
     box_end(out, at);
     for (unsigned i = 0; i < TRACKS; i++) {
-        struct track *t = &m->tracks[i];
-        if (t->n_samples > 0) {
-            put_run(&t->tables[DURATIONS], (uint32_t)t->duration);
+        if (m->tracks[i].n_samples > 0) {
             put_track(out, m, i, ms);
         }
         ends[i] = out->len;

@@ -1,7 +1,8 @@
 /* Makes an ordinary MP4 file of segments (media/package/cmaf.h) without copying them.
  *
  * The file is an index (ftyp, moov, the head of mdat) followed by the unchanged segments. Players
- * skip the segments' own boxes, because no sample refers to them. Pure.
+ * skip the segments' own boxes, because no sample refers to them. They skip the placeholder
+ * in the same way, if its codecs or its format of sound differ from the stream's. Pure.
  *
  * Errors: WEIR_EPROTO, malformed input; WEIR_EVERSION, the codec changes; WEIR_ETOOBIG;
  * WEIR_ENOMEM. */

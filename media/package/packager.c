@@ -5,8 +5,9 @@
 
 #include "media/package/pending.h"
 
-#define FRAME_TICKS_DEFAULT (CMAF_VIDEO_HZ / 30)
-#define PART_PERCENT_MIN    85
+#define FRAME_TICKS_DEFAULT  (CMAF_VIDEO_HZ / 30)
+#define LAST_FRAME_TICKS_MAX CMAF_VIDEO_HZ
+#define PART_PERCENT_MIN     85
 /* EXTINF is rounded to the nearest integer. */
 #define ROUNDING_TICKS (CMAF_VIDEO_HZ / 2 - CMAF_VIDEO_HZ / 100)
 /* x264 describes itself at the start of its first frame. */
@@ -292,6 +293,14 @@ int packager_video_config(struct packager *p, const uint8_t *config, size_t len,
     return 0;
 }
 
+void packager_orientation(struct packager *p, struct codec_orientation orientation)
+{
+    p->next_avc.orientation = orientation;
+    if (p->has_video) {
+        p->video_changed = !codec_video_equal(&p->next_avc, &p->avc);
+    }
+}
+
 int packager_audio_config(struct packager *p, const uint8_t *config, size_t len, struct error *err)
 {
     struct codec_audio aac;
@@ -449,6 +458,11 @@ int packager_finish(struct packager *p, struct error *err)
         return 0;
     }
     p->started = false;
-    int rc = close_segment(p, p->last_dts + p->frame_ticks);
+    /* Players wait for the sound of a long last picture. */
+    int64_t end = p->last_dts +
+                  (p->frame_ticks < LAST_FRAME_TICKS_MAX ? p->frame_ticks : LAST_FRAME_TICKS_MAX);
+    pending_extend(&p->video, end);
+    int rc = p->has_audio && has_paused(p, end) ? add_silence(p, to_samples(p, end), err) : 0;
+    rc = rc == 0 ? close_segment(p, end) : rc;
     return rc < 0 ? error_set(err, rc, "last part") : 0;
 }

@@ -66,6 +66,8 @@ void packager_set_target(struct packager *p, uint32_t target_ms);
  * with a text for the streamer. */
 int packager_video_config(struct packager *p, const uint8_t *config, size_t len, struct error *err);
 int packager_audio_config(struct packager *p, const uint8_t *config, size_t len, struct error *err);
+/* Of the key frame that follows. Another orientation is another configuration. */
+void packager_orientation(struct packager *p, struct codec_orientation orientation);
 /* Frames before the first key frame are dropped; so is sound without a configuration. WEIR_EPROTO,
  * WEIR_ETOOBIG, WEIR_ENOMEM. */
 int packager_video(struct packager *p, const struct wire_video *frame, struct error *err);

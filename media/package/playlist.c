@@ -98,6 +98,9 @@ int playlist_render_variants(const struct playlist_variant *variants, unsigned n
         if (v->average_bandwidth != 0) {
             bytes_printf(out, ",AVERAGE-BANDWIDTH=%" PRIu32, v->average_bandwidth);
         }
+        if (v->video_range != NULL) {
+            bytes_printf(out, ",VIDEO-RANGE=%s", v->video_range);
+        }
         bytes_printf(out, "%s%s\n%s\n", audio, subtitles, v->uri);
     }
     return bytes_error(out);

@@ -31,8 +31,9 @@ struct playlist_variant {
     uint32_t width, height;
     uint32_t frame_rate_milli;
     enum playlist_role role;
-    unsigned track;       /* of PLAYLIST_AUDIO; 0 is the default */
-    const char *language; /* of PLAYLIST_AUDIO; NULL: unknown */
+    unsigned track;          /* of PLAYLIST_AUDIO; 0 is the default */
+    const char *language;    /* of PLAYLIST_AUDIO; NULL: unknown */
+    const char *video_range; /* "PQ" or "HLG"; NULL: SDR */
 };
 
 /* Variants in the order given: players start with the first. `independent`: every segment of every

@@ -20,6 +20,14 @@ enum rendition_kind {
     RENDITION_CAPTIONS,
 };
 
+/* What its name and its codecs don't say. The bits are stored in records. */
+enum rendition_trait {
+    RENDITION_PQ = 1,
+    RENDITION_HLG = 2,
+    RENDITION_OPEN_GOP = 4, /* browsers can't start at its key frames (media/codec/nal.h) */
+    RENDITION_INTERLACED = 8,
+};
+
 struct rendition {
     enum rendition_kind kind;
     uint32_t lines, fps; /* ENCODED */

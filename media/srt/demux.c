@@ -1,21 +1,34 @@
 #include "media/srt/demux.h"
 
+#include "media/srt/audio.h"
 #include "media/srt/libraries.h"
 
 #define BUFFER_BYTES 16384
 #define PROBE_BYTES  (1 << 20)
 #define USELESS_MAX  (16u << 20) /* bytes without a frame: parsers would collect them without end */
-#define STREAMS_MAX  32
+#define STREAMS_MAX  128         /* each change of the PIDs adds some */
+#define FLAGGED_MAX  64 /* frames in a row: more mean that the muxer's counters are useless */
 
 struct track {
     const AVStream *stream; /* NULL: not chosen yet */
-    struct tags tags;
+    enum AVCodecID codec;
+    unsigned n_flagged;
+};
+
+/* What a loss, or the start of a track, means for its pictures. */
+enum pictures {
+    PICTURES_FLOW,
+    PICTURES_SUSPECT, /* the parser reports a loss one frame early: the next one has the hole */
+    PICTURES_WAIT,    /* for a key frame */
 };
 
 struct demux {
     demux_read_cb read;
     struct tags_stream out;
     struct track video, audio;
+    struct tags video_tags;
+    enum pictures pictures;
+    struct srt_audio *sound;
     size_t useless_bytes;
     bool ended;
 };
@@ -32,27 +45,106 @@ static int on_read(void *data, uint8_t *buffer, int size)
     return n > 0 ? (int)n : AVERROR_EOF;
 }
 
-static int choose(struct demux *d, const AVFormatContext *format, const AVCodecParameters *seen,
-                  struct track *ret_track, struct error *err)
+/* --- Choosing tracks --- */
+
+/* libavformat keeps a stream after the program map has stopped naming it. */
+static bool is_listed(const AVFormatContext *format, const AVStream *stream)
 {
-    static const enum AVCodecID ids[] = {[TAGS_H264] = AV_CODEC_ID_H264,
-                                         [TAGS_HEVC] = AV_CODEC_ID_HEVC,
-                                         [TAGS_AAC] = AV_CODEC_ID_AAC,
-                                         [TAGS_OPUS] = AV_CODEC_ID_OPUS};
-    for (unsigned i = 0; i < format->nb_streams; i++) {
-        const AVCodecParameters *p = format->streams[i]->codecpar;
-        for (enum tags_codec codec = TAGS_H264; codec <= TAGS_OPUS; codec++) {
-            if (p->codec_type == seen->codec_type && p->codec_id == ids[codec]) {
-                ret_track->stream = format->streams[i];
-                tags_init(&ret_track->tags, codec, &d->out);
-                return 0;
+    for (unsigned i = 0; i < format->nb_programs; i++) {
+        const AVProgram *program = format->programs[i];
+        for (unsigned j = 0; j < program->nb_stream_indexes; j++) {
+            if (program->stream_index[j] == (unsigned)stream->index) {
+                return true;
             }
         }
     }
-    return error_set(
-        err, WEIR_EVERSION,
-        "The codec %s is not supported. Set video to H.264 or HEVC, and audio to AAC or Opus.",
-        loaded.avcodec_get_name(seen->codec_id));
+    return false;
+}
+
+static bool is_supported(const AVStream *stream)
+{
+    enum AVCodecID codec = stream->codecpar->codec_id;
+    return codec == AV_CODEC_ID_H264 || codec == AV_CODEC_ID_HEVC || srt_audio_supports(codec);
+}
+
+/* The first supported stream of the same kind, and as current as `seen`; NULL: there is none. */
+static const AVStream *first_like(const AVFormatContext *format, const AVStream *seen)
+{
+    for (unsigned i = 0; i < format->nb_streams; i++) {
+        const AVStream *s = format->streams[i];
+        if (s->codecpar->codec_type == seen->codecpar->codec_type && is_supported(s) &&
+            (is_listed(format, s) || !is_listed(format, seen))) {
+            return s;
+        }
+    }
+    return NULL;
+}
+
+static bool is_outdated(const struct track *track, const AVFormatContext *format,
+                        const AVStream *seen)
+{
+    if (track->stream == NULL) {
+        return true;
+    }
+    if (track->stream == seen) {
+        return seen->codecpar->codec_id != track->codec;
+    }
+    return is_listed(format, seen) && !is_listed(format, track->stream);
+}
+
+static int choose(struct demux *d, struct track *track, const AVFormatContext *format,
+                  const AVStream *seen, struct error *err)
+{
+    const AVStream *stream = first_like(format, seen);
+    if (stream == NULL) {
+        return error_set(
+            err, WEIR_EVERSION,
+            "The codec %s is not supported. Set video to H.264 or HEVC, and audio to AAC or Opus.",
+            loaded.avcodec_get_name(seen->codecpar->codec_id));
+    }
+    bool first = track->stream == NULL;
+    *track = (struct track){.stream = stream, .codec = stream->codecpar->codec_id};
+    if (track == &d->video) {
+        tags_close(&d->video_tags);
+        tags_init(&d->video_tags, track->codec == AV_CODEC_ID_HEVC ? TAGS_HEVC : TAGS_H264,
+                  &d->out);
+        /* At the start, intake has to see a stream without key frames, to report it. */
+        d->pictures = first ? PICTURES_FLOW : PICTURES_WAIT;
+        return 0;
+    }
+    srt_audio_free(d->sound);
+    d->sound = NULL;
+    int rc = srt_audio_new(track->codec, &d->out, &d->sound);
+    return rc < 0 ? error_set(err, rc, "The server is out of memory.") : 0;
+}
+
+/* --- Frames --- */
+
+/* libavformat flags a packet when a continuity counter has skipped, or its length is wrong. */
+static bool is_damaged(struct track *track, const AVPacket *packet)
+{
+    if ((packet->flags & AV_PKT_FLAG_CORRUPT) == 0) {
+        track->n_flagged = 0;
+        return false;
+    }
+    if (track->n_flagged == FLAGGED_MAX) {
+        return false;
+    }
+    track->n_flagged++;
+    return true;
+}
+
+/* Browsers stop at a damaged picture, and at those that refer to a missing one. */
+static void put_picture(struct demux *d, const struct tags_frame *frame, bool damaged)
+{
+    if (damaged) {
+        d->pictures = PICTURES_SUSPECT;
+    } else if (d->pictures == PICTURES_SUSPECT) {
+        d->pictures = PICTURES_WAIT;
+    } else if (d->pictures == PICTURES_FLOW || frame->key) {
+        d->pictures = PICTURES_FLOW;
+        tags_put(&d->video_tags, frame);
+    }
 }
 
 static int take(struct demux *d, const AVFormatContext *format, const AVPacket *packet,
@@ -64,19 +156,24 @@ static int take(struct demux *d, const AVFormatContext *format, const AVPacket *
         return 0;
     }
     struct track *track = p->codec_type == AVMEDIA_TYPE_VIDEO ? &d->video : &d->audio;
-    int rc = track->stream == NULL ? choose(d, format, p, track, err) : 0;
-    if (track->stream == stream) {
-        const struct tags_frame frame = {.dts = packet->dts,
-                                         .pts = packet->pts,
-                                         .key = (packet->flags & AV_PKT_FLAG_KEY) != 0,
-                                         .data = packet->data,
-                                         .len = (size_t)packet->size,
-                                         .opus_head = p->extradata,
-                                         .opus_head_len = (size_t)p->extradata_size};
-        d->useless_bytes = 0;
-        tags_put(&track->tags, &frame);
+    int rc = is_outdated(track, format, stream) ? choose(d, track, format, stream, err) : 0;
+    if (rc < 0 || track->stream != stream) {
+        return rc;
     }
-    return rc;
+    const struct tags_frame frame = {.dts = packet->dts,
+                                     .pts = packet->pts,
+                                     .key = (packet->flags & AV_PKT_FLAG_KEY) != 0,
+                                     .data = packet->data,
+                                     .len = (size_t)packet->size,
+                                     .config = p->extradata,
+                                     .config_len = (size_t)p->extradata_size};
+    bool damaged = is_damaged(track, packet);
+    d->useless_bytes = 0;
+    if (track == &d->audio) {
+        return srt_audio_put(d->sound, &frame, damaged, err);
+    }
+    put_picture(d, &frame, damaged);
+    return 0;
 }
 
 /* Without avformat_find_stream_info, which decodes and delays the start by seconds. */
@@ -118,7 +215,7 @@ int demux_run(demux_read_cb read, tags_cb tag, void *data, struct error *err)
     loaded.av_free(io != NULL ? io->buffer : buffer);
     loaded.avio_context_free(&io);
     loaded.av_packet_free(&packet);
-    tags_close(&d.video.tags);
-    tags_close(&d.audio.tags);
+    tags_close(&d.video_tags);
+    srt_audio_free(d.sound);
     return rc;
 }

@@ -1,5 +1,6 @@
 /* Reads MPEG-TS with libavformat, and reports its first usable video and sound tracks as FLV tag
- * bodies. Blocks; only inside the sandbox. */
+ * bodies. It follows a program map that names other tracks. After a loss, pictures are left out up to
+ * the next key frame; audio.h repairs the sound. Blocks; only inside the sandbox. */
 #ifndef MEDIA_SRT_DEMUX_H
 #define MEDIA_SRT_DEMUX_H
 

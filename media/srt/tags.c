@@ -2,7 +2,6 @@
 
 #include <string.h>
 
-#include "media/codec/aac.h"
 #include "media/codec/bits.h"
 #include "media/codec/h264.h"
 #include "media/codec/opus.h"
@@ -172,27 +171,20 @@ static void put_hevc(struct tags *t, const struct tags_frame *f)
 
 static void put_aac(struct tags *t, const struct tags_frame *f)
 {
-    static const int64_t rates[16] = {96000, 88200, 64000, 48000, 44100, 32000, 24000,
-                                      22050, 16000, 12000, 11025, 8000,  7350};
-    struct aac_frame frame;
-    struct cursor c;
-    cursor_init(&c, f->data, f->len);
-    while (aac_next_adts(&c, &frame) > 0) {
-        int64_t rate = rates[load_be16(frame.config) >> 7 & 15];
-        if (rate == 0) {
-            continue;
-        }
-        bytes_put(begin(&t->next_config, "\xaf\0", 2), frame.config, sizeof(frame.config));
-        emit_config(t);
-        bytes_put(begin(&t->body, "\xaf\1", 2), frame.data, frame.len);
-        emit(t, &t->body);
-        t->ticks += INT64_C(1024000) * TICKS_PER_MS / rate;
+    struct codec_audio aac;
+    if (codec_audio_parse(f->config, f->config_len, &aac, NULL) < 0) {
+        return;
     }
+    bytes_put(begin(&t->next_config, "\xaf\0", 2), f->config, f->config_len);
+    emit_config(t);
+    bytes_put(begin(&t->body, "\xaf\1", 2), f->data, f->len);
+    emit(t, &t->body);
+    t->ticks += (int64_t)aac.frame_samples * 1000 * TICKS_PER_MS / aac.sample_rate;
 }
 
 static void put_opus(struct tags *t, const struct tags_frame *f)
 {
-    bytes_put(begin(&t->next_config, "\x90Opus", 5), f->opus_head, f->opus_head_len);
+    bytes_put(begin(&t->next_config, "\x90Opus", 5), f->config, f->config_len);
     emit_config(t);
     bytes_put(begin(&t->body, "\x91Opus", 5), f->data, f->len);
     emit(t, &t->body);

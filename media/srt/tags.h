@@ -13,8 +13,8 @@ enum tags_codec { TAGS_H264, TAGS_HEVC, TAGS_AAC, TAGS_OPUS };
 struct tags_frame {
     int64_t dts, pts; /* 90 kHz, modulo 2^33; TAGS_NO_TIME: it follows the frame before it */
     bool key;
-    const uint8_t *data, *opus_head;
-    size_t len, opus_head_len;
+    const uint8_t *data, *config; /* config: of sound, as in media/codec/codec.h */
+    size_t len, config_len;
 };
 
 typedef void (*tags_cb)(void *data, enum rtmp_media type, uint32_t timestamp_ms,

@@ -68,6 +68,18 @@ void decoder_free(struct decoder *d)
     }
 }
 
+unsigned decoder_transfer(const struct codec_video *source)
+{
+    struct decoder *d = NULL;
+    unsigned transfer = source->transfer;
+    /* These decoders read the configuration when they are opened. */
+    if (source->id != CODEC_H264 && decoder_new(source, NULL, NULL, &d, NULL) == 0) {
+        transfer = d->context->color_trc;
+    }
+    decoder_free(d);
+    return transfer;
+}
+
 /* Other errors mean that it needs more input, or that a frame was bad. */
 static int drain(struct decoder *d, struct error *err)
 {

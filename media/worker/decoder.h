@@ -20,5 +20,7 @@ void decoder_free(struct decoder *d); /* may be NULL */
 int decoder_push(struct decoder *d, const struct wire_video *frame, struct error *err);
 /* Takes out all pictures. The next frame must be a key frame. */
 int decoder_settle(struct decoder *d, struct error *err);
+/* The transfer characteristics of a configuration (ITU-T H.273). Decodes no picture. */
+unsigned decoder_transfer(const struct codec_video *source);
 
 #endif

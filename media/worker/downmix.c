@@ -114,6 +114,19 @@ int downmix_new(const uint8_t *config, size_t len, struct downmix **ret_downmix,
     return 0;
 }
 
+int downmix_new_decoded(int sample_rate, struct downmix **ret_downmix)
+{
+    struct downmix *d = calloc(1, sizeof(*d));
+    int rc = d == NULL ? WEIR_ENOMEM : open_encoder(d, sample_rate);
+    rc = rc == 0 ? open_frames(d) : rc;
+    if (rc < 0) {
+        downmix_free(d);
+        return rc;
+    }
+    *ret_downmix = d;
+    return 0;
+}
+
 const uint8_t *downmix_config(const struct downmix *d, size_t *ret_len)
 {
     *ret_len = (size_t)d->encoder->extradata_size;
@@ -187,28 +200,6 @@ static void mix(const AVFrame *in, AVFrame *out)
     }
 }
 
-/* Into d->fifo; silence when the frame cannot be decoded. */
-static int decode(struct downmix *d, const struct wire_audio *frame)
-{
-    static const AVFrame nothing;
-    av_packet_unref(d->packet);
-    d->mixed->nb_samples = INPUT_SAMPLES_MAX;
-    if (av_new_packet(d->packet, (int)frame->len) < 0 || av_frame_make_writable(d->mixed) < 0) {
-        return WEIR_ENOMEM;
-    }
-    memcpy(d->packet->data, frame->data, frame->len);
-    bool good = avcodec_send_packet(d->decoder, d->packet) == 0 &&
-                avcodec_receive_frame(d->decoder, d->decoded) == 0 &&
-                d->decoded->format == AV_SAMPLE_FMT_FLTP;
-    int n = (int)codec_audio_samples(&d->input, frame->data, frame->len);
-    d->mixed->nb_samples = n;
-    mix(good ? d->decoded : &nothing, d->mixed);
-    d->next = frame->samples - av_audio_fifo_size(d->fifo);
-    av_frame_unref(d->decoded);
-    av_packet_unref(d->packet);
-    return av_audio_fifo_write(d->fifo, (void **)d->mixed->data, n) < 0 ? WEIR_ENOMEM : 0;
-}
-
 static int encode(struct downmix *d, downmix_cb cb, void *data)
 {
     d->mixed->nb_samples = av_audio_fifo_read(d->fifo, (void **)d->mixed->data, FRAME_SAMPLES);
@@ -224,11 +215,36 @@ static int encode(struct downmix *d, downmix_cb cb, void *data)
     return rc;
 }
 
-int downmix_frame(struct downmix *d, const struct wire_audio *frame, downmix_cb cb, void *data)
+int downmix_decoded(struct downmix *d, const AVFrame *decoded, int n, int64_t samples,
+                    downmix_cb cb, void *data)
 {
-    int rc = decode(d, frame);
+    static const AVFrame nothing;
+    d->mixed->nb_samples = INPUT_SAMPLES_MAX;
+    if (av_frame_make_writable(d->mixed) < 0) {
+        return WEIR_ENOMEM;
+    }
+    n = n < INPUT_SAMPLES_MAX ? n : INPUT_SAMPLES_MAX;
+    d->mixed->nb_samples = n;
+    mix(decoded != NULL && decoded->format == AV_SAMPLE_FMT_FLTP ? decoded : &nothing, d->mixed);
+    d->next = samples - av_audio_fifo_size(d->fifo);
+    int rc = av_audio_fifo_write(d->fifo, (void **)d->mixed->data, n) < 0 ? WEIR_ENOMEM : 0;
     while (rc == 0 && av_audio_fifo_size(d->fifo) >= FRAME_SAMPLES) {
         rc = encode(d, cb, data);
     }
+    return rc;
+}
+
+int downmix_frame(struct downmix *d, const struct wire_audio *frame, downmix_cb cb, void *data)
+{
+    if (av_new_packet(d->packet, (int)frame->len) < 0) {
+        return WEIR_ENOMEM;
+    }
+    memcpy(d->packet->data, frame->data, frame->len);
+    bool good = avcodec_send_packet(d->decoder, d->packet) == 0 &&
+                avcodec_receive_frame(d->decoder, d->decoded) == 0;
+    av_packet_unref(d->packet);
+    int n = (int)codec_audio_samples(&d->input, frame->data, frame->len);
+    int rc = downmix_decoded(d, good ? d->decoded : NULL, n, frame->samples, cb, data);
+    av_frame_unref(d->decoded);
     return rc;
 }

@@ -6,10 +6,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "media/av.h"
 #include "media/codec/h264.h"
 #include "media/package/cmaf.h"
 #include "media/package/rendition.h"
+#include "media/worker/scaler.h"
 
 #define GOP_FRAMES_NEVER  30000             /* only the caller sets key frames */
 #define THREAD_PIXELS     (1280 * 720 * 30) /* a second */
@@ -47,7 +47,8 @@ struct encoder {
     const struct kind *kind;
     uint32_t fps;
     AVCodecContext *context; /* NULL: not open */
-    struct SwsContext *scaler;
+    struct scaler scaler;
+    struct codec_orientation orientation; /* the source's: players turn the pictures */
     AVFrame *scaled;
     AVPacket *packet;
     struct bytes sample;
@@ -92,6 +93,7 @@ int encoder_new(const struct codec_video *source, uint32_t lines, uint32_t fps,
     *e = (struct encoder){.events = *events,
                           .kind = chosen,
                           .fps = fps,
+                          .orientation = source->orientation,
                           .scaled = av_frame_alloc(),
                           .packet = av_packet_alloc()};
     bytes_init(&e->sample, WIRE_PAYLOAD_MAX);
@@ -114,7 +116,7 @@ void encoder_free(struct encoder *e)
 {
     if (e != NULL) {
         avcodec_free_context(&e->context);
-        sws_freeContext(e->scaler);
+        scaler_close(&e->scaler);
         av_frame_free(&e->scaled);
         av_packet_free(&e->packet);
         bytes_close(&e->sample);
@@ -231,6 +233,7 @@ static int take_packet(struct encoder *e)
         (unit.idr && !read_config(&unit, &config))) {
         return AVERROR_INVALIDDATA;
     }
+    config.orientation = e->orientation;
     const struct wire_video frame = {e->packet->pts, 0, unit.idr, e->sample.data, e->sample.len};
     e->silent_frames = 0;
     e->refused = e->events.frame(e->events.data, &frame, unit.idr ? &config : NULL);
@@ -271,13 +274,8 @@ static int encode(struct encoder *e)
 
 static int take_picture(struct encoder *e, const AVFrame *picture)
 {
-    /* The scaler converts RGB to BT.601. */
-    bool rgb = picture->colorspace == AVCOL_SPC_RGB;
-    e->scaled->colorspace = rgb ? AVCOL_SPC_SMPTE170M : picture->colorspace;
-    e->scaled->color_primaries = picture->color_primaries;
-    e->scaled->color_trc = picture->color_trc;
     int av = av_frame_make_writable(e->scaled);
-    return av < 0 ? av : ffmpeg_scale(&e->scaler, picture, e->scaled);
+    return av < 0 ? av : scaler_run(&e->scaler, picture, e->scaled);
 }
 
 static void take_captions(AVFrame *f, const struct sei_captions *captions)

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "media/codec/sei.h"
 #include "media/package/rendition.h"
 #include "media/worker/sound.h"
 
@@ -40,6 +41,9 @@ static int video_input(struct extra *e, const struct wire_frame *f)
         return 0;
     }
     chunker_video(&e->sink->chunker, &frame, &e->video);
+    if (frame.key) {
+        e->video.orientation = sei_orientation(e->video.id, frame.data, frame.len);
+    }
     return follower_video(&e->follower, &frame, &e->video);
 }
 

@@ -2,6 +2,10 @@
 
 #include <string.h>
 
+#include "media/worker/decoder.h"
+
+#define TRANSFER_PQ     16 /* ITU-T H.273 */
+#define TRANSFER_HLG    18
 #define HELD_MAX        (256u << 20) /* a first segment of 20 s at 100 Mbit/s */
 #define BUFFER_KEEP_MAX (1u << 20)
 /* Shorter segments are too short to measure a rendition. */
@@ -37,6 +41,26 @@ static void free_large(struct bytes *b)
 
 /* --- Descriptions --- */
 
+void sink_add_traits(struct sink *s, unsigned traits)
+{
+    if ((traits & ~(unsigned)s->rendition.traits) != 0) {
+        s->rendition.traits |= (uint8_t)traits;
+        s->described = false;
+    }
+}
+
+static unsigned traits_of(const struct codec_video *video)
+{
+    unsigned transfer = decoder_transfer(video);
+    unsigned traits = video->interlaced ? RENDITION_INTERLACED : 0;
+    if (transfer == TRANSFER_PQ) {
+        traits |= RENDITION_PQ;
+    } else if (transfer == TRANSFER_HLG) {
+        traits |= RENDITION_HLG;
+    }
+    return traits;
+}
+
 int sink_config(void *data, const struct codec_video *video, const struct codec_audio *audio,
                 uint64_t first_msn, bool again)
 {
@@ -46,6 +70,7 @@ int sink_config(void *data, const struct codec_video *video, const struct codec_
     bytes_reset(&s->init);
     cmaf_put_init(&s->init, video, audio);
     cmaf_codecs(video, audio, r->codecs);
+    sink_add_traits(s, video != NULL ? traits_of(video) : 0);
     r->discontinuity = again;
     r->width = video != NULL ? video->display_width : 0;
     r->height = video != NULL ? video->height : 0;

@@ -7,6 +7,7 @@
 #define MEDIA_WORKER_SINK_H
 
 #include "media/package/packager.h"
+#include "media/package/rendition.h"
 #include "media/worker/chunker.h"
 
 struct sink {
@@ -35,6 +36,8 @@ int sink_text_config(struct sink *s, bool again);
 int sink_text(struct sink *s, const struct packager_part *segment, const struct bytes *text);
 /* A thin rendition is described with a frame rate of 0, from its next part on. */
 void sink_set_thin(struct sink *s, bool thin);
+/* Bits of enum rendition_trait, from its next part on. */
+void sink_add_traits(struct sink *s, unsigned traits);
 /* True when that part, in the source's numbers, is committed already. */
 bool sink_skips(const struct sink *s, uint64_t msn, uint32_t part);
 

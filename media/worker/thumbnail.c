@@ -1,45 +1,106 @@
 #include "media/worker/thumbnail.h"
 
-#include "media/av.h"
+#include <string.h>
+
+#include "media/codec/sei.h"
 #include "media/worker/decoder.h"
+#include "media/worker/scaler.h"
 
 #define JPEG_QUALITY 5 /* 2 best .. 31 */
+#define RGB_BYTES    3
 
 struct job {
     struct bytes *out;
-    struct wire_thumbnail result;
+    uint64_t msn;
+    int width, height; /* before it is turned */
+    struct codec_matrix matrix;
+    bool done;
 };
 
-static int on_picture(void *data, const AVFrame *decoded, struct error *err)
+/* Each step returns a new picture. NULL: it has failed, or an earlier one has. */
+
+static AVFrame *convert(const AVFrame *from, enum AVPixelFormat format, int width, int height)
 {
-    struct job *job = data;
+    struct scaler scaler = {0};
+    AVFrame *to = from != NULL ? scaler_picture(format, width, height) : NULL;
+    if (to != NULL && scaler_run(&scaler, from, to) < 0) {
+        av_frame_free(&to);
+    }
+    scaler_close(&scaler);
+    return to;
+}
+
+/* Of RGB. */
+static AVFrame *turn(const AVFrame *from, struct codec_matrix m)
+{
+    if (from == NULL) {
+        return NULL;
+    }
+    bool sideways = m.a == 0;
+    AVFrame *to = scaler_picture(AV_PIX_FMT_RGB24, sideways ? from->height : from->width,
+                                 sideways ? from->width : from->height);
+    if (to == NULL) {
+        return NULL;
+    }
+    ptrdiff_t left = m.a + m.c < 0 ? to->width - 1 : 0, top = m.b + m.d < 0 ? to->height - 1 : 0;
+    for (ptrdiff_t y = 0; y < from->height; y++) {
+        for (ptrdiff_t x = 0; x < from->width; x++) {
+            ptrdiff_t column = left + m.a * x + m.c * y, row = top + m.b * x + m.d * y;
+            memcpy(to->data[0] + row * to->linesize[0] + column * RGB_BYTES,
+                   from->data[0] + y * from->linesize[0] + x * RGB_BYTES, RGB_BYTES);
+        }
+    }
+    return to;
+}
+
+static void put_jpeg(struct job *job, AVFrame *picture)
+{
     const AVCodec *codec = avcodec_find_encoder(AV_CODEC_ID_MJPEG);
     AVCodecContext *jpeg = codec != NULL ? avcodec_alloc_context3(codec) : NULL;
-    AVFrame *picture = av_frame_alloc();
     AVPacket *packet = av_packet_alloc();
-    struct SwsContext *scaler = NULL;
-    (void)err;
-    if (jpeg != NULL && picture != NULL && packet != NULL && job->result.len == 0) {
-        picture->format = jpeg->pix_fmt = AV_PIX_FMT_YUVJ420P;
-        picture->width = jpeg->width = (int)job->result.width;
-        picture->height = jpeg->height = (int)job->result.height;
+    if (jpeg != NULL && packet != NULL) {
+        jpeg->pix_fmt = AV_PIX_FMT_YUVJ420P;
+        jpeg->width = picture->width;
+        jpeg->height = picture->height;
         picture->quality = jpeg->global_quality = JPEG_QUALITY * FF_QP2LAMBDA;
         picture->pts = 0;
         jpeg->time_base = (AVRational){1, 1};
         jpeg->flags |= AV_CODEC_FLAG_QSCALE;
         jpeg->thread_count = 1;
-        if (av_frame_get_buffer(picture, 0) >= 0 && ffmpeg_scale(&scaler, decoded, picture) >= 0 &&
-            avcodec_open2(jpeg, codec, NULL) >= 0 && avcodec_send_frame(jpeg, picture) >= 0 &&
+        if (avcodec_open2(jpeg, codec, NULL) >= 0 && avcodec_send_frame(jpeg, picture) >= 0 &&
             avcodec_receive_packet(jpeg, packet) >= 0) {
-            job->result.data = packet->data;
-            job->result.len = (size_t)packet->size;
-            wire_put_thumbnail(job->out, &job->result);
+            wire_put_thumbnail(job->out,
+                               &(struct wire_thumbnail){job->msn, (uint32_t)jpeg->width,
+                                                        (uint32_t)jpeg->height, packet->data,
+                                                        (size_t)packet->size});
+            job->done = true;
         }
     }
-    sws_freeContext(scaler);
     av_packet_free(&packet);
-    av_frame_free(&picture);
     avcodec_free_context(&jpeg);
+}
+
+/* The way through RGB converts the source's colour matrix to that of JPEG, which is BT.601. */
+static int on_picture(void *data, const AVFrame *decoded, struct error *err)
+{
+    struct job *job = data;
+    (void)err;
+    if (job->done) {
+        return 0;
+    }
+    AVFrame *small = convert(decoded, AV_PIX_FMT_YUV420P, job->width, job->height);
+    AVFrame *rgb = convert(small, AV_PIX_FMT_RGB24, job->width, job->height);
+    AVFrame *turned = turn(rgb, job->matrix);
+    if (turned != NULL) {
+        AVFrame *picture = convert(turned, AV_PIX_FMT_YUVJ420P, turned->width, turned->height);
+        if (picture != NULL) {
+            put_jpeg(job, picture);
+        }
+        av_frame_free(&picture);
+    }
+    av_frame_free(&turned);
+    av_frame_free(&rgb);
+    av_frame_free(&small);
     return 0;
 }
 
@@ -48,7 +109,12 @@ void thumbnail_put(struct bytes *out, const struct codec_video *source,
 {
     uint32_t height = (source->height < lines ? source->height : lines) & ~1u;
     uint32_t width = (source->display_width * height / source->height + 1) & ~1u;
-    struct job job = {out, {.msn = msn, .width = width, .height = height}};
+    struct job job = {
+        .out = out,
+        .msn = msn,
+        .width = (int)width,
+        .height = (int)height,
+        .matrix = codec_orientation_matrix(sei_orientation(source->id, frame->data, frame->len))};
     struct decoder *decoder = NULL;
     if (decoder_new(source, on_picture, &job, &decoder, NULL) == 0 &&
         decoder_push(decoder, frame, NULL) == 0) {

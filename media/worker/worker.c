@@ -10,6 +10,7 @@
 
 #include "base/bytes.h"
 #include "media/codec/aac.h"
+#include "media/codec/nal.h"
 #include "media/sandbox.h"
 #include "media/worker/extras.h"
 #include "media/worker/ladder.h"
@@ -153,6 +154,7 @@ static int on_video_config(struct worker *w, const struct wire_frame *f, struct 
     if (rc < 0 || codec_video_parse(f->payload, f->len, &avc, err) < 0) {
         return rc;
     }
+    avc.orientation = w->video_config.orientation;
     if (!codec_video_equal(&avc, &w->video_config)) {
         w->video_config = avc;
         w->has_video = w->video_config_new = true;
@@ -191,11 +193,29 @@ static int on_audio_config(struct worker *w, const struct wire_frame *f, struct 
     return rc;
 }
 
+static void inspect_key_frame(struct worker *w, const struct wire_video *frame)
+{
+    struct codec_video *config = &w->video_config;
+    struct codec_orientation now = sei_orientation(config->id, frame->data, frame->len);
+    if (now.quarters != config->orientation.quarters ||
+        now.mirrored != config->orientation.mirrored) {
+        config->orientation = now;
+        w->video_config_new = true;
+    }
+    packager_orientation(w->packager, now);
+    if (nal_is_open_key(config->id, frame->data, frame->len)) {
+        sink_add_traits(&w->sinks[0], RENDITION_OPEN_GOP);
+    }
+}
+
 static int on_video(struct worker *w, const struct wire_frame *f, struct error *err)
 {
     struct wire_video frame;
     if (wire_get_video(f, &frame) < 0) {
         return error_set(err, WEIR_EPROTO, "malformed video frame");
+    }
+    if (w->has_video && frame.key) {
+        inspect_key_frame(w, &frame);
     }
     if (w->has_video) {
         chunker_video(w->chunkers[0], &frame, &w->video_config);

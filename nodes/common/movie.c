@@ -5,9 +5,12 @@
 
 #include "base/process.h"
 #include "media/package/mp4_worker.h"
+#include "media/package/rendition.h"
 #include "nodes/common/reading.h"
+#include "nodes/common/source_copy.h"
 
 #define PATIENCE_US 60000000 /* for one step */
+#define ROUNDING_US 1000
 
 struct movie {
     const struct node *node;
@@ -94,8 +97,8 @@ static int read_segment(void *data, const struct lifecycle_segment *s)
     if (s->init != m->init) {
         m->init = s->init;
         m->message = MP4_INIT;
-        int rc =
-            lifecycle_init(m->node->views, m->channel, m->options.broadcast, 0, s->init, &init);
+        int rc = lifecycle_init(m->node->views, m->channel, m->options.broadcast,
+                                m->options.rendition, s->init, &init);
         return rc == 0 ? reading_object(&reader, &init) : rc;
     }
     bool jumps = s->discontinuity || (int64_t)s->msn != m->rest.from.msn;
@@ -112,8 +115,8 @@ static void on_next(struct env_timer *timer)
     env_timer_start(timer, PATIENCE_US, on_late);
     int rc = recording_open(m->node->views, m->channel, m->options.broadcast, &r);
     if (rc == 0 && recording_next_kept(&r, &rest, &kept)) {
-        rc = lifecycle_segment(m->node->views, m->channel, r.id, 0, (uint64_t)kept.from.msn,
-                               read_segment, m);
+        rc = lifecycle_segment(m->node->views, m->channel, r.id, m->options.rendition,
+                               (uint64_t)kept.from.msn, read_segment, m);
         m->reading = rc == 0;
     } else if (rc == 0) {
         m->message = MP4_INDEX;
@@ -162,6 +165,57 @@ int movie_start(const struct node *node, const struct movie_options *options,
     env_timer_start(&m->timer, 0, on_next);
     *ret_movie = m;
     return 0;
+}
+
+int movie_clip_segments(struct views *views, const struct recording *r, struct recording_span span,
+                        uint32_t rendition, lifecycle_segment_cb cb, void *data)
+{
+    struct recording_span kept;
+    int rc = 0;
+    while (rc == 0 && recording_next_kept(r, &span, &kept)) {
+        for (int64_t msn = kept.from.msn; rc == 0 && msn < kept.to.msn; msn++) {
+            rc = lifecycle_segment(views, r->channel, r->id, rendition, (uint64_t)msn, cb, data);
+        }
+    }
+    return rc;
+}
+
+struct copy_search {
+    struct lifecycle_rendition source;
+    uint32_t copy, rate_milli; /* 0: none */
+    int64_t from_us, end_us;   /* bounds for the starts of the segments */
+};
+
+static int find_copy(void *data, const struct lifecycle_rendition *r)
+{
+    struct copy_search *search = data;
+    if (r->id == 0) {
+        search->source = *r;
+    } else if ((search->source.traits & RENDITION_OPEN_GOP) != 0 &&
+               source_copy_is(r, &search->source) && r->frame_rate_milli >= search->rate_milli) {
+        search->copy = r->id;
+        search->rate_milli = r->frame_rate_milli;
+    }
+    return 0;
+}
+
+/* Segment numbers of two renditions can differ after an encoder was cut off. */
+static int is_outside(void *data, const struct lifecycle_segment *s)
+{
+    const struct copy_search *search = data;
+    return !s->complete || s->start_us < search->from_us || s->start_us >= search->end_us;
+}
+
+uint32_t movie_clip_rendition(struct views *views, const struct recording *r,
+                              struct recording_span span)
+{
+    struct copy_search search = {.from_us = span.from.us, .end_us = span.to.us - ROUNDING_US};
+    if (lifecycle_renditions(views, r->channel, r->id, find_copy, &search) != 0 ||
+        search.copy == 0 ||
+        movie_clip_segments(views, r, span, search.copy, is_outside, &search) != 0) {
+        return 0;
+    }
+    return search.copy;
 }
 
 unsigned movie_percent(const struct movie *m)

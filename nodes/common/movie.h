@@ -1,4 +1,4 @@
-/* Feeds a span of a recording's source to `weir mp4` (media/package/mp4_worker.h). Loop thread. */
+/* Feeds a span of a recording to `weir mp4` (media/package/mp4_worker.h). Loop thread. */
 #ifndef NODES_COMMON_MOVIE_H
 #define NODES_COMMON_MOVIE_H
 
@@ -9,11 +9,21 @@ struct movie_options {
     const char *channel;
     uint64_t broadcast;
     struct recording_span span; /* cuts in it are left out */
+    uint32_t rendition;         /* its segments have the numbers of the source's */
     bool poster;                /* its first picture instead of the index */
     /* Runs once, later; the movie is gone then. WEIR_EVERSION: the codec changes. WEIR_ETOOBIG. */
     store_get_cb cb;
     void *data;
 };
+/* The rendition for the file of a clip. Browsers can't start in the middle of a source with open GOPs,
+ * so it is the source's copy, if that has all segments. Else it is the source, 0. */
+uint32_t movie_clip_rendition(struct views *views, const struct recording *r,
+                              struct recording_span span);
+/* Calls cb for each segment of a clip that is not cut, as lifecycle_segments does.
+ * WEIR_ENOTFOUND: the rendition lacks one. */
+int movie_clip_segments(struct views *views, const struct recording *r, struct recording_span span,
+                        uint32_t rendition, lifecycle_segment_cb cb, void *data);
+
 struct movie;
 int movie_start(const struct node *node, const struct movie_options *options,
                 struct movie **ret_movie);

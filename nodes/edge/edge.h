@@ -236,7 +236,7 @@ void edge_movies_free(struct edge_movies *movies); /* may be NULL */
 void edge_movie(struct edge *e, struct http_exchange *ex, const struct edge_path *path);
 /* `index`: of a clip, borrowed; NULL: that of the export. */
 void edge_download(struct edge *e, struct http_exchange *ex, const struct edge_path *path,
-                   struct http_body *index);
+                   uint32_t rendition, struct http_body *index);
 void edge_export(struct edge *e, struct http_exchange *ex, const struct edge_path *path);
 void edge_downloads_close(struct edge *e);
 

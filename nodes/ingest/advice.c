@@ -27,7 +27,7 @@ static struct advice bitrate(const struct health_figures *f)
     return a;
 }
 
-void advice_give(const struct health_figures *f, struct advice ret[ADVICE_CODES])
+unsigned advice_give(const struct health_figures *f, struct advice ret[ADVICE_CODES])
 {
     uint32_t quiet_s = f->quiet_ms / 1000;
     uint32_t uneven = f->pictures > 0 ? f->uneven * 100 / f->pictures : 0;
@@ -41,4 +41,12 @@ void advice_give(const struct health_figures *f, struct advice ret[ADVICE_CODES]
     ret[4] = (struct advice){"sound", above(f->quiet_ms, ADVICE_QUIET_MS, UINT32_MAX), quiet_s};
     ret[5] = (struct advice){"b_frames", above(f->reorder_ms, ADVICE_REORDER_MS, UINT32_MAX),
                              f->reorder_ms};
+    unsigned n = 6;
+    if (f->open_gop) {
+        ret[n++] = (struct advice){"open_gop", ADVICE_BAD, -1};
+    }
+    if (f->interlaced) {
+        ret[n++] = (struct advice){"interlaced", ADVICE_WARN, -1};
+    }
+    return n;
 }

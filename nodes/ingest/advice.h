@@ -40,8 +40,12 @@ struct advice {
  *   line         times that the encoder fell behind
  *   frame_rate   % of pictures at an irregular time
  *   sound        s without audible sound
- *   b_frames     ms of delay */
-#define ADVICE_CODES 6
-void advice_give(const struct health_figures *f, struct advice ret[ADVICE_CODES]);
+ *   b_frames     ms of delay
+ *   open_gop     none; only if it applies
+ *   interlaced   the same
+ *
+ * Returns their number. */
+#define ADVICE_CODES 8
+unsigned advice_give(const struct health_figures *f, struct advice ret[ADVICE_CODES]);
 
 #endif

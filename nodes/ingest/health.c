@@ -2,8 +2,9 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
-#include "media/codec/codec.h"
+#include "media/codec/nal.h"
 #include "media/intake/timeline.h"
 
 #define TICKS_PER_MS (TIMELINE_HZ / 1000)
@@ -68,6 +69,7 @@ void health_config(struct health *h, enum wire_type type, const uint8_t *config,
         (void)snprintf(h->video, sizeof(h->video), "%s", avc.name);
         h->width = avc.width;
         h->height = avc.height;
+        h->interlaced = avc.interlaced;
     } else if (type == WIRE_AUDIO_CONFIG && h->sound_packet &&
                codec_audio_parse(config, len, &aac, NULL) == 0) {
         (void)snprintf(h->audio, sizeof(h->audio), "%s", aac.name);
@@ -179,6 +181,8 @@ void health_video(struct health *h, const struct wire_video *frame)
     h->picture_ms = at_ms;
     if (frame->key) {
         take_key(h, at_ms, frame->composition);
+        h->open_gop |= strncmp(h->video, "avc1", 4) == 0 &&
+                       nal_is_open_key(CODEC_H264, frame->data, frame->len);
     }
 }
 
@@ -231,6 +235,8 @@ void health_read(const struct health *h, int64_t now_ms, struct health_figures *
         .reorder_ms = h->reorder_ms,
         .quiet_ms = (uint32_t)(now_ms - h->audible_ms),
         .declared_bps = h->declared_bps,
+        .open_gop = h->open_gop,
+        .interlaced = h->interlaced,
     };
     read_seconds(h, now_ms, ret);
     uint64_t now = (uint64_t)now_ms / 60000 + 1;

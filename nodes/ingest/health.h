@@ -1,7 +1,7 @@
 /* Measures what an encoder sends: bit rate, pace, key frames, pictures and sound.
  *
  * The session calls these functions for what it handles anyway. A call is a few additions: it reads
- * no clock, parses nothing and allocates nothing. Sums are kept per second and per minute, so that
+ * no clock, looks only into key frames and allocates nothing. Sums are kept per second and per minute, so that
  * old ones drop out by themselves. Pure. */
 #ifndef NODES_INGEST_HEALTH_H
 #define NODES_INGEST_HEALTH_H
@@ -55,6 +55,7 @@ struct health {
     uint32_t step_us;           /* usual time between pictures */
     uint32_t key_steps_ms[3];   /* between the last key frames, newest first; 0: none */
     uint32_t reorder_ms;
+    bool open_gop, interlaced;
     int64_t audible_ms;
 };
 
@@ -78,7 +79,8 @@ struct health_figures {
     uint32_t quiet_ms;         /* since the last audible sound */
     uint64_t carried_bps;      /* what a line that was too slow carried; 0: it never was */
     uint64_t declared_bps;     /* as set in the encoder; 0: unknown */
-    uint64_t pixels_s;         /* 0: unknown */
+    bool open_gop, interlaced;
+    uint64_t pixels_s; /* 0: unknown */
 };
 void health_read(const struct health *h, int64_t now_ms, struct health_figures *ret);
 

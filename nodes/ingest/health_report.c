@@ -34,8 +34,8 @@ static json_t *advice_json(const struct health_figures *f)
 {
     struct advice all[ADVICE_CODES];
     json_t *list = json_array();
-    advice_give(f, all);
-    for (unsigned i = 0; i < ADVICE_CODES; i++) {
+    unsigned n = advice_give(f, all);
+    for (unsigned i = 0; i < n; i++) {
         json_t *o =
             json_pack("{s:s, s:s}", "code", all[i].code, "level", advice_level_name(all[i].level));
         if (all[i].value >= 0) {

@@ -6,6 +6,7 @@
 
 #include "base/logging.h"
 #include "base/metrics.h"
+#include "nodes/common/refusal.h"
 #include "nodes/common/stream_settings.h"
 #include "nodes/ingest/session_priv.h"
 #include "proto/lifecycle.pb-c.h"
@@ -18,6 +19,7 @@
 #define CLAIM_TICKS     (20 * TICKS_PER_S)
 #define LINGER_TICKS    2                  /* after the last message, before the close */
 #define FINISH_TICKS    (20 * TICKS_PER_S) /* for the last parts */
+#define YIELD_TICKS     (2 * TICKS_PER_S)  /* the same before the placeholder */
 #define STORED_TICKS    (60 * TICKS_PER_S) /* key frame to part: more than BACKLOG_US_MAX */
 #define FULL_TICKS      (25 * TICKS_PER_S) /* the same when the disk is full */
 #define DISK_MARGIN     (16u << 20)        /* a part that did not fit may have been this large */
@@ -26,6 +28,9 @@
 #define NAME_BYTES      128
 #define WRONG_KEY                                                                                  \
     "Wrong stream key. Copy the channel's current key into the encoder's stream key field."
+#define NOTHING_CAME                                                                               \
+    "Nothing has come from the encoder for 15 seconds. Check its connection. Slide shows need "    \
+    "sound, or a picture every 10 seconds."
 
 static void on_tick(struct env_timer *timer);
 
@@ -42,6 +47,7 @@ static void stop_delivery(struct session *s)
     s->feed = NULL;
     outputs_free(s->outputs, false);
     s->outputs = NULL;
+    s->yield_ticks = 0;
     standby_reset(&s->standby);
 }
 
@@ -79,7 +85,23 @@ static void enter(struct session *s, enum session_state state)
 
 /* --- To the encoder --- */
 
+/* Only for a key that is still valid: strangers must not write to a channel, and nothing may be
+ * stored for one that is being deleted. */
+static void tell_owner(const struct session *s, const char *text)
+{
+    struct account_channel channel;
+    if (s->key[0] != '\0' && accounts_by_stream_key(s->node->views, s->key, &channel) == 0) {
+        refusal_store(s->node, channel.name, text);
+    }
+}
+
 void session_dismiss(struct session *s, const char *text)
+{
+    tell_owner(s, text);
+    session_send_off(s, text);
+}
+
+void session_send_off(struct session *s, const char *text)
 {
     if (s->accepted) {
         log_info("publish_cut_off", "channel=%s epoch=%" PRId64 " reason=\"%s\"", s->channel,
@@ -178,6 +200,9 @@ static void on_feed_failed(void *data, int status, const char *text)
     } else if (s->state == SESSION_LIVE && !s->publisher->parsing) {
         session_dismiss(s, text);
     } else {
+        if (status == WEIR_EPROTO) {
+            tell_owner(s, text);
+        }
         session_end(s);
     }
 }
@@ -187,7 +212,9 @@ static void on_feed_finished(void *data)
     struct session *s = data;
     feed_free(s->feed);
     s->feed = NULL;
-    if (s->proper_end) {
+    if (s->state == SESSION_LIVE) {
+        session_stand_by(s); /* it has yielded */
+    } else if (s->proper_end) {
         enter(s, SESSION_ENDING);
         end_broadcast(s);
     } else {
@@ -262,8 +289,9 @@ static void take_in(void *data, const struct rtmp_message *m)
     struct session *s = data;
     struct error err = {0};
     health_packet(&s->health, m->type == RTMP_AUDIO);
-    if (s->state == SESSION_LIVE && intake_media(s->intake, (enum rtmp_media)m->type,
-                                                 m->timestamp_ms, m->body, m->len, &err) < 0) {
+    if (s->state == SESSION_LIVE && s->yield_ticks == 0 &&
+        intake_media(s->intake, (enum rtmp_media)m->type, m->timestamp_ms, m->body, m->len, &err) <
+            0) {
         session_dismiss(s, err.text);
     }
 }
@@ -457,7 +485,8 @@ void session_media(struct session *s, enum rtmp_media type, uint32_t timestamp_m
 {
     const struct rtmp_message m = {
         .type = (uint8_t)type, .timestamp_ms = timestamp_ms, .body = body, .len = len};
-    enum packet_kind kind = recent_put(&s->recent, &m, s->state < SESSION_LIVE);
+    enum packet_kind kind =
+        recent_put(&s->recent, &m, s->state < SESSION_LIVE || s->yield_ticks > 0);
     take_in(s, &m);
     if (s->state == SESSION_LIVE) {
         outputs_put(s->outputs, &m, kind);
@@ -529,6 +558,10 @@ static void check_stored(struct session *s)
         s->stored_us = c->end_us;
         s->unstored_ticks = 0;
     }
+    if (c != NULL && !s->proven && s->rank == RANK_PRIMARY && c->part_ms > c->session_ms) {
+        s->proven = true;
+        refusal_clear(s->node, s->channel, c->session_ms);
+    }
     s->unstored_ticks += s->shown;
     if (s->unstored_ticks == FULL_TICKS && is_disk_full(s)) {
         session_dismiss(s,
@@ -545,7 +578,9 @@ static void check_stored(struct session *s)
 static void check_turn(struct session *s)
 {
     const struct lifecycle_channel *c = lifecycle_live(s->node->views, s->channel);
-    if (s->rank == RANK_PLACEHOLDER && (c == NULL || c->end_us != s->stored_us)) {
+    /* An encoder that yields adds its open part. With more, it has returned. */
+    int64_t tail_us = INT64_C(2000) * s->node->config->media_part_ms;
+    if (s->rank == RANK_PLACEHOLDER && (c == NULL || llabs(c->end_us - s->stored_us) > tail_us)) {
         session_end(s);
     } else if (s->idle_ticks > STALL_TICKS || !s->recent.usable) {
         standby_reset(&s->standby);
@@ -576,13 +611,13 @@ static void on_state_timeout(struct session *s)
     case SESSION_STANDBY:
     case SESSION_LIVE:
         if (s->idle_ticks > IDLE_TICKS) {
-            s->publisher->ops->abort(s->publisher,
-                                     "Nothing has come from the encoder for 15 seconds. Check its "
-                                     "connection. Slide shows need sound, or a picture every "
-                                     "2 seconds.");
+            tell_owner(s, NOTHING_CAME);
+            s->publisher->ops->abort(s->publisher, NOTHING_CAME);
             session_line_down(s, "silent");
         } else if (s->state == SESSION_STANDBY) {
             check_turn(s);
+        } else if (s->yield_ticks > 0 && ++s->yield_ticks > YIELD_TICKS) {
+            session_stand_by(s);
         } else {
             outputs_tick(s->outputs);
             check_stored(s);

@@ -83,7 +83,7 @@ void session_on_end(struct session *s, const char *channel, const char *reason)
     if (is_over(s)) {
         session_end(s);
     } else if (s->state == SESSION_LIVE || (is_waiting(s) && !may_restart)) {
-        session_dismiss(
+        session_send_off(
             s, "The broadcast was ended on the server. Start the stream again for a new one.");
     }
 }
@@ -106,6 +106,13 @@ bool session_on_standby(struct session *s, const char *channel, bool placeholder
     }
     if (is_over(s)) {
         return placeholder && s->proper_end;
+    }
+    if (placeholder && s->state == SESSION_LIVE && s->idle_ticks > STALL_TICKS) {
+        if (s->yield_ticks == 0) { /* a claim would discard the frames of its open part */
+            s->yield_ticks = 1;
+            feed_finish(s->feed);
+        }
+        return true;
     }
     return s->state == SESSION_CLAIMING ||
            (s->state == SESSION_LIVE && s->idle_ticks <= STALL_TICKS);

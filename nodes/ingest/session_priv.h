@@ -23,6 +23,7 @@
  *   CLAIMING   the claim is folded                    -> LIVE, it can't be: LINGERING
  *   LIVE       the encoder ends, or its line does     -> FINISHING
  *              another primary, or nothing is stored  -> LINGERING
+ *              it stalls, and a placeholder waits     -> STANDBY, once its frames are committed
  *              any other claim                        -> STANDBY
  *   FINISHING  all parts are committed                -> ENDING when it ended properly, else gone
  *   ENDING     the end is folded                      -> gone
@@ -54,6 +55,7 @@ struct session {
     struct view_submit submit;
     bool submitting, freed, proper_end;
     bool shown;                       /* a key frame has come */
+    bool proven;                      /* a part is stored: earlier refusals are solved */
     int64_t stored_us;                /* end of the stored timeline */
     unsigned unstored_ticks;          /* since it grew, or since the key frame */
     struct feed *feed;                /* from LIVE on */
@@ -68,14 +70,17 @@ struct session {
     bool accepted; /* the encoder was told to start */
     struct standby standby;
     uint64_t follows;         /* the session that a claim from STANDBY replaces */
+    unsigned yield_ticks;     /* above 0: it stalled, and its last frames are being committed */
     unsigned successor_ticks; /* above 0: another encoder waits for the channel */
 };
 
 /* Frees the session. */
 void session_end(struct session *s);
 #define SESSION_SUSPENDED "This channel was suspended by the staff of the site."
-/* Sends the encoder the reason, and disconnects it. */
+/* Sends the encoder the reason, and disconnects it. The channel's health shows the reason too. */
 void session_dismiss(struct session *s, const char *text);
+/* The same for an end that is no problem: the health does not show it. */
+void session_send_off(struct session *s, const char *text);
 /* Gives up the channel and keeps the encoder. */
 void session_stand_by(struct session *s);
 

@@ -199,6 +199,7 @@ static int on_rendition(struct stream *s, const struct wire_frame *f, struct err
     start.height = m.height;
     start.frame_rate_milli = m.frame_rate_milli;
     start.bandwidth = m.bandwidth;
+    start.traits = m.traits;
     start.init_object = object;
     start.init_size = (uint32_t)m.init_len;
     start.init_crc32c = crc32c(0, m.init, m.init_len);

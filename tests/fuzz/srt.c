@@ -22,7 +22,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     cursor_init(&c, data, size);
     for (enum tags_codec codec = TAGS_H264; codec <= TAGS_OPUS; codec++) {
         struct tags t;
-        struct tags_frame frame = {.dts = (int64_t)cursor_le64(&c), .data = data, .len = size};
+        struct tags_frame frame = {.dts = (int64_t)cursor_le64(&c),
+                                   .data = data,
+                                   .len = size,
+                                   .config = data,
+                                   .config_len = size % 32};
         tags_init(&t, codec, &stream);
         tags_put(&t, &frame);
         tags_close(&t);

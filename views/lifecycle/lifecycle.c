@@ -316,6 +316,9 @@ static int fold_start(struct lifecycle_fold *f, const Weir__RenditionStart *m)
     r->height = m->height;
     r->frame_rate_milli = m->frame_rate_milli;
     r->bandwidth = m->bandwidth;
+    if (fold_rules(f->txn) >= VIEW_RULES_8) {
+        r->traits |= (uint8_t)m->traits;
+    }
     start_position(c, r, m);
     r->worker_epoch = c->worker_epoch;
     r->session_epoch = c->session_epoch;

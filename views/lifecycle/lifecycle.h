@@ -90,6 +90,7 @@ struct lifecycle_rendition {
     uint32_t part_target_ms, target_duration_ms; /* as first declared: constant for a broadcast */
     uint32_t peak_bandwidth; /* highest of its complete segments, bits per second */
     bool dependent;          /* a segment started without a key frame */
+    uint8_t traits;          /* of any of its segments: enum rendition_trait */
     uint32_t init;           /* number of the newest init segment */
     char init_object[LIFECYCLE_OBJECT_MAX + 1];
     int64_t worker_epoch, session_epoch; /* the worker and session that last started it */

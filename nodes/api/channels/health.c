@@ -8,6 +8,7 @@
 #include "nodes/api/channels/activity_request.h"
 #include "nodes/api/channels/channels.h"
 #include "nodes/api/request.h"
+#include "nodes/common/refusal.h"
 #include "views/lifecycle/lifecycle.h"
 
 void channel_ask_ingest(struct api_request *req)
@@ -31,14 +32,28 @@ static const char *silence_reason(int status)
     return status == 404 ? "no encoder is connected to it now" : api_ask_reason(status);
 }
 
+static void reply_with_refusal(struct api_request *req, json_t *answer)
+{
+    struct refusal refusal;
+    if (refusal_get(req->node, req->name, &refusal)) {
+        (void)json_object_set_new(
+            answer, "refusal",
+            json_pack("{s:s, s:I}", "reason", refusal.reason, "at_ms", (json_int_t)refusal.at_ms));
+    }
+    api_reply(req, 200, answer);
+}
+
 static void reply_health(struct api_request *req)
 {
     const struct lifecycle_channel *live = lifecycle_live(req->views, req->name);
-    if (live == NULL) {
-        api_reply(req, 200,
-                  json_pack("{s:b, s:n, s:n, s:n, s:n, s:i, s:n, s:n, s:i, s:[]}", "live", 0,
-                            "encoder", "since_ms", "video", "audio", "bitrate", 0,
-                            "keyframe_interval_s", "lost_frames", "gaps", 0, "advice"));
+    struct refusal refusal;
+    /* The broadcast of an encoder that was cut off lasts for the grace time. */
+    bool cut_off = req->remote_status == 404 && refusal_get(req->node, req->name, &refusal);
+    if (live == NULL || cut_off) {
+        reply_with_refusal(req,
+                           json_pack("{s:b, s:n, s:n, s:n, s:n, s:i, s:n, s:n, s:i, s:[]}", "live",
+                                     0, "encoder", "since_ms", "video", "audio", "bitrate", 0,
+                                     "keyframe_interval_s", "lost_frames", "gaps", 0, "advice"));
     } else if (req->remote == NULL) {
         /* A node that has just died is still the stream's until the encoder connects to another
          * one. */
@@ -50,7 +65,7 @@ static void reply_health(struct api_request *req)
         json_t *answer = json_pack("{s:b, s:s, s:I}", "live", 1, "encoder", live->encoder,
                                    "since_ms", (json_int_t)live->session_ms);
         (void)json_object_update(answer, req->remote);
-        api_reply(req, 200, answer);
+        reply_with_refusal(req, answer);
     }
 }
 

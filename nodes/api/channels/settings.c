@@ -4,6 +4,7 @@
 #include "base/address.h"
 #include "nodes/api/channels/channels.h"
 #include "nodes/common/channel_settings.h"
+#include "nodes/common/refusal.h"
 #include "nodes/common/stream_settings.h"
 
 /* --- Reading --- */
@@ -165,6 +166,10 @@ void channel_erase_settings(struct api_request *req)
         if (value.text[0] != '\0') {
             store(req, s, &(const struct setting_value){0});
         }
+    }
+    channel_setting_get(req->node, &refusal_setting, req->name, &value);
+    if (value.text[0] != '\0') {
+        store(req, &refusal_setting, &(const struct setting_value){0});
     }
 }
 

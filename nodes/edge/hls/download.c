@@ -1,9 +1,10 @@
-/* MP4 files of clips and exports: an index, then the source's segments (media/package/mp4.h). A download holds
+/* MP4 files of clips and exports: an index, then a rendition's segments (media/package/mp4.h). A download holds
  * one segment at a time. A cut or a deletion breaks it off. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "nodes/common/movie.h"
 #include "nodes/common/reading.h"
 #include "nodes/edge/edge.h"
 
@@ -13,6 +14,7 @@ struct download {
     struct http_exchange *ex; /* NULL: it has ended */
     struct edge_path path;
     struct http_body *index; /* of a clip */
+    uint32_t rendition;      /* an export has the source, 0 */
     int64_t index_bytes, video_bytes;
     size_t skipped; /* of the bytes that are being read */
     bool reading;
@@ -47,6 +49,42 @@ static int read_segment(void *reader, const struct lifecycle_segment *s)
     return reading_segment(reader, s, NULL);
 }
 
+static int add_size(void *sum, const struct lifecycle_segment *s)
+{
+    *(int64_t *)sum += (int64_t)s->size;
+    return 0;
+}
+
+/* Negative: a segment is missing. Only the source has sums in the view. */
+static int64_t video_bytes(const struct edge *e, const struct recording *r,
+                           struct recording_span span, uint32_t rendition)
+{
+    int64_t sum = 0;
+    if (rendition == 0) {
+        return recording_kept(r, span).byte;
+    }
+    return movie_clip_segments(e->node->views, r, span, rendition, add_size, &sum) == 0 ? sum : -1;
+}
+
+struct copy_read {
+    struct download *download;
+    struct reader *reader;
+    int64_t at;
+};
+
+/* 1: the segment has the position, and is being read. */
+static int read_if_within(void *data, const struct lifecycle_segment *s)
+{
+    struct copy_read *read = data;
+    if (read->at >= (int64_t)s->size) {
+        read->at -= (int64_t)s->size;
+        return 0;
+    }
+    read->download->skipped = (size_t)read->at;
+    int rc = reading_segment(read->reader, s, NULL);
+    return rc == 0 ? 1 : rc;
+}
+
 static int read_at(struct download *d, struct recording *r, struct recording_span span, int64_t at)
 {
     struct reader reader = {d->edge->node, d->index == NULL, on_read, d};
@@ -59,6 +97,11 @@ static int read_at(struct download *d, struct recording *r, struct recording_spa
         return rc == 0 ? reading_object(&reader, &piece) : rc;
     }
     at -= d->index_bytes;
+    if (d->rendition != 0) {
+        int found = movie_clip_segments(reader.node->views, r, span, d->rendition, read_if_within,
+                                        &(struct copy_read){d, &reader, at});
+        return found == 1 ? 0 : WEIR_ENOTFOUND;
+    }
     while (recording_next_kept(r, &span, &kept) && at >= kept.to.byte - kept.from.byte) {
         at -= kept.to.byte - kept.from.byte;
     }
@@ -79,7 +122,7 @@ static void on_more(void *data, uint64_t position)
         return;
     }
     d->reading = edge_clip_open(d->edge, &d->path, &r, &span) == 0 &&
-                 recording_kept(&r, span).byte == d->video_bytes &&
+                 video_bytes(d->edge, &r, span, d->rendition) == d->video_bytes &&
                  read_at(d, &r, span, (int64_t)position) == 0;
     recording_close(&r);
     if (!d->reading) {
@@ -88,7 +131,7 @@ static void on_more(void *data, uint64_t position)
 }
 
 void edge_download(struct edge *e, struct http_exchange *ex, const struct edge_path *path,
-                   struct http_body *index)
+                   uint32_t rendition, struct http_body *index)
 {
     struct recording r;
     struct recording_span span;
@@ -105,7 +148,8 @@ void edge_download(struct edge *e, struct http_exchange *ex, const struct edge_p
                            .path = *path,
                            .index = index != NULL ? http_body_ref(index) : NULL,
                            .index_bytes = index != NULL ? (int64_t)index->len : r.index_bytes,
-                           .video_bytes = recording_kept(&r, span).byte};
+                           .rendition = rendition,
+                           .video_bytes = video_bytes(e, &r, span, rendition)};
     recording_close(&r);
     list_push_back(&e->downloads, &d->link);
     (void)snprintf(headers, sizeof(headers),
@@ -124,7 +168,7 @@ void edge_download(struct edge *e, struct http_exchange *ex, const struct edge_p
 
 void edge_export(struct edge *e, struct http_exchange *ex, const struct edge_path *path)
 {
-    edge_download(e, ex, path, NULL);
+    edge_download(e, ex, path, 0, NULL);
 }
 
 void edge_downloads_close(struct edge *e)

@@ -2,6 +2,7 @@
  * of the view. */
 #include "media/codec/codec.h"
 #include "media/package/rendition.h"
+#include "nodes/common/source_copy.h"
 #include "nodes/common/stream_settings.h"
 #include "nodes/edge/edge.h"
 
@@ -111,8 +112,11 @@ static bool is_usable(const struct lifecycle_channel *c, const struct lifecycle_
     }
     bool less = source->width == 0 || pixels(r) < pixels(source) ||
                 r->frame_rate_milli < source->frame_rate_milli / 3 * 2;
-    bool useful = less || !is_encoded(r) || source->dependent || !codec_is_common(source->codecs);
-    return useful && !is_thin(r, source) && !edge_rendition_stale(c, r) && !is_too_short(r, source);
+    bool flawed = source_is_flawed(source); /* then a short copy is better than none */
+    bool useful =
+        less || !is_encoded(r) || source->dependent || flawed || !codec_is_common(source->codecs);
+    return useful && !is_thin(r, source) && !edge_rendition_stale(c, r) &&
+           (flawed || !is_too_short(r, source));
 }
 
 /* True when an encoded rendition with that many pixels is usable. */
@@ -133,12 +137,13 @@ bool edge_rendition_replaced(const struct lifecycle_channel *c, const struct lif
     return source != NULL && is_thin(r, source) && has_usable(c, 0, pixels(r));
 }
 
-/* A source whose segments lack key frames gives way to its encoded copy. A rendition that is thin
- * or just starts again is better than nothing for players that can't decode the source. */
+/* A source that is flawed, or whose segments lack key frames, gives way to its encoded copy. A
+ * rendition that is thin or just starts again is better than nothing for players that can't decode
+ * the source. */
 static bool is_offered(const struct lifecycle_channel *c, const struct lifecycle_rendition *r)
 {
     const struct lifecycle_rendition *source = lifecycle_rendition_by_id(c, 0);
-    if (r == source && r->dependent && r->width > 0 &&
+    if (r == source && (r->dependent || source_is_flawed(r)) && r->width > 0 &&
         has_usable(c, pixels(r) < FULL_PIXELS ? pixels(r) : FULL_PIXELS, UINT64_MAX)) {
         return false;
     }

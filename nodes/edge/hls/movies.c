@@ -17,6 +17,7 @@ struct waiter {
     struct edge_movies *all;
     struct http_exchange *ex;
     struct edge_path path;
+    uint32_t rendition;
     char name[NAME_BYTES]; /* of what it waits for */
 };
 
@@ -41,8 +42,12 @@ static int describe(struct waiter *w, struct movie_options *ret)
                                   .broadcast = w->path.broadcast,
                                   .poster = w->path.target == EDGE_CLIP_THUMB};
     int rc = edge_clip_open(w->all->edge, &w->path, &r, &ret->span);
-    (void)snprintf(w->name, NAME_BYTES, "%" PRIx64 " %" PRId64 " %" PRId64 " %" PRId64, r.id,
-                   ret->span.from.msn, ret->poster ? 0 : ret->span.to.msn,
+    if (rc == 0 && !ret->poster) {
+        ret->rendition = movie_clip_rendition(w->all->edge->node->views, &r, ret->span);
+    }
+    w->rendition = ret->rendition;
+    (void)snprintf(w->name, NAME_BYTES, "%" PRIx64 " %u %" PRId64 " %" PRId64 " %" PRId64, r.id,
+                   ret->rendition, ret->span.from.msn, ret->poster ? 0 : ret->span.to.msn,
                    ret->poster ? 0 : recording_kept(&r, ret->span).msn);
     recording_close(&r);
     return rc;
@@ -67,7 +72,7 @@ static void answer(struct waiter *waiter, int status, struct http_body *body)
     } else if (status != 0) {
         edge_fail(w.ex, status, "clip");
     } else if (w.path.target == EDGE_CLIP_VIDEO) {
-        edge_download(w.all->edge, w.ex, &w.path, body);
+        edge_download(w.all->edge, w.ex, &w.path, w.rendition, body);
     } else {
         const struct http_entity entity = {.body = http_body_ref(body),
                                            .content_type = "image/jpeg",

@@ -55,6 +55,14 @@ static enum playlist_role role_of(const struct rendition *what, bool split)
     return what->kind == RENDITION_CAPTIONS ? PLAYLIST_SUBTITLES : PLAYLIST_VARIANT;
 }
 
+static const char *video_range_of(const struct lifecycle_rendition *r)
+{
+    if ((r->traits & RENDITION_PQ) != 0) {
+        return "PQ";
+    }
+    return (r->traits & RENDITION_HLG) != 0 ? "HLG" : NULL;
+}
+
 int edge_render_variants(struct edge_variant *list, unsigned n, const char *prefix,
                          const char *split_prefix, const struct config_languages *languages,
                          struct bytes *out)
@@ -87,7 +95,8 @@ int edge_render_variants(struct edge_variant *list, unsigned n, const char *pref
                                                 .height = r->height,
                                                 .frame_rate_milli = r->frame_rate_milli,
                                                 .role = role_of(&what, sound != NULL),
-                                                .track = what.track};
+                                                .track = what.track,
+                                                .video_range = video_range_of(r)};
         variants[i].average_bandwidth =
             MIN(variants[i].bandwidth, most_average + (split ? sound->average_bandwidth : 0));
         if (what.kind == RENDITION_SOUND && what.track < CONFIG_LANGUAGES_MAX &&

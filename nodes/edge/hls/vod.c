@@ -7,6 +7,7 @@
 
 #include "base/crc32c.h"
 #include "media/package/rendition.h"
+#include "nodes/common/source_copy.h"
 #include "nodes/common/stream_settings.h"
 #include "nodes/edge/edge.h"
 
@@ -264,6 +265,18 @@ static int add_variant(void *data, const struct lifecycle_rendition *r)
     return 0;
 }
 
+/* The source's own playlist stays available. */
+static void hide_flawed_source(struct variants *v)
+{
+    const struct lifecycle_rendition *source = v->list[0].rendition;
+    for (unsigned i = 1; source->id == 0 && source_is_flawed(source) && i < v->n; i++) {
+        if (source_copy_is(v->list[i].rendition, source)) {
+            v->list[0] = v->list[--v->n];
+            return;
+        }
+    }
+}
+
 int edge_vod_render_master(struct edge *e, const struct edge_path *path, struct bytes *out)
 {
     const struct config_languages languages = stream_languages(e->node, path->channel);
@@ -280,6 +293,7 @@ int edge_vod_render_master(struct edge *e, const struct edge_path *path, struct 
     bytes_init(out, MASTER_BYTES);
     int rc = lifecycle_renditions(e->node->views, path->channel, path->broadcast, add_variant, &v);
     if (rc == 0 && v.n > 0) {
+        hide_flawed_source(&v);
         rc = edge_render_variants(v.list, v.n, prefix, split_prefix, &languages, out);
     }
     return rc != 0 ? rc : (int)v.n;

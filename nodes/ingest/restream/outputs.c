@@ -9,6 +9,7 @@
 #include "media/rtmp/amf0.h"
 #include "media/rtmp/client.h"
 #include "nodes/common/stream_settings.h"
+#include "nodes/ingest/restream/filler.h"
 #include "nodes/ingest/restream/sender.h"
 
 #define PAUSE_MS_MIN 1000
@@ -35,6 +36,7 @@ struct outputs {
     const char *channel;
     const struct recent *recent;
     const struct health *health;
+    struct filler filler;
     struct output *all;
     unsigned n;
     bool loaded;
@@ -93,6 +95,14 @@ void outputs_reload(struct outputs *o)
     o->loaded = false;
 }
 
+/* A backup encoder has sent its configurations before it takes over. */
+static void show_filler(void *filler, const struct rtmp_message *m)
+{
+    if (m->type == RTMP_AUDIO) {
+        filler_announce(filler, m);
+    }
+}
+
 int outputs_new(struct node *node, const char *channel, const struct recent *recent,
                 const struct health *health, struct outputs **ret_outputs)
 {
@@ -104,6 +114,7 @@ int outputs_new(struct node *node, const char *channel, const struct recent *rec
     o->bytes = metric_counter("weir_restream_sent_bytes_total", "", "Sent to restream targets.");
     o->failures = metric_counter("weir_restream_failures_total", "",
                                  "Connections to restream targets that failed or broke.");
+    recent_configs(recent, 0, show_filler, &o->filler);
     *ret_outputs = o;
     return 0;
 }
@@ -226,9 +237,26 @@ static void send_metadata(const struct outputs *o, struct output *t)
     bytes_close(&b);
 }
 
+static void forward_silence(void *data, const struct rtmp_message *m)
+{
+    const struct outputs *o = data;
+    for (unsigned i = 0; i < o->n; i++) {
+        struct rtmp_message own = *m;
+        /* A configuration from before the connection's start would be dropped. */
+        if (recent_kind(o->recent, m) == PACKET_CONFIG &&
+            (int32_t)(m->timestamp_ms - o->all[i].zero_ms) < 0) {
+            own.timestamp_ms = o->all[i].zero_ms;
+        }
+        forward(&o->all[i], &own);
+    }
+}
+
 void outputs_put(struct outputs *o, const struct rtmp_message *m, enum packet_kind kind)
 {
-    for (unsigned i = 0; i < o->n && kind != PACKET_OTHER; i++) {
+    if (kind == PACKET_OTHER || !filler_put(&o->filler, m, kind, forward_silence, o)) {
+        return;
+    }
+    for (unsigned i = 0; i < o->n; i++) {
         struct output *t = &o->all[i];
         if (t->status.publishing && !t->flowing && kind == PACKET_START) {
             if (!t->started) {
@@ -237,6 +265,7 @@ void outputs_put(struct outputs *o, const struct rtmp_message *m, enum packet_ki
             }
             t->started = t->flowing = true;
             recent_configs(o->recent, m->timestamp_ms, forward_config, t);
+            filler_config(&o->filler, m->timestamp_ms, forward_config, t);
         }
         forward(t, m);
         if (t->started && !t->flowing && sender_status(t->sender).publishing) {

@@ -1,8 +1,8 @@
 /* Sends a live session's packets to the channel's restream targets.
  *
  * A connection starts at a key frame, with time stamps from 0. A target that is too slow loses the
- * packets up to a later key frame. Failed connections are repeated after 1, 2, 4 ... 30 s. Loop
- * thread. */
+ * packets up to a later key frame. Failed connections are repeated after 1, 2, 4 ... 30 s.
+ * Missing sound becomes silence (filler.h). Loop thread. */
 #ifndef NODES_INGEST_RESTREAM_OUTPUTS_H
 #define NODES_INGEST_RESTREAM_OUTPUTS_H
 

@@ -6,6 +6,7 @@ weir_test(timeline SOURCES intake/test_timeline.c media_golden.c DEPS media base
 weir_test(intake SOURCES intake/test_intake.c media_golden.c DEPS media base)
 weir_test(plan SOURCES intake/test_plan.c media_golden.c DEPS media base)
 weir_test(packager SOURCES package/test_packager.c media_golden.c DEPS media base)
+weir_test(mp4 SOURCES package/test_mp4.c DEPS media base)
 weir_test(overload SOURCES worker/test_overload.c media_golden.c DEPS media base)
 weir_test(worker_wire SOURCES test_worker_wire.c media_golden.c DEPS media base)
 weir_test(playlist SOURCES package/test_playlist.c DEPS media base)

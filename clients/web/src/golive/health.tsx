@@ -15,12 +15,24 @@ interface Measured {
   video?: { codec: string; width: number; height: number; frame_rate: number } | null;
   bitrate?: number;
   advice?: Advice[];
+  refusal?: { reason: string; at_ms: number };
+}
+
+/** The reason is the node's message to the encoder, which is in English. */
+function Refusal({ reason, at_ms }: NonNullable<Measured['refusal']>) {
+  const time = new Date(at_ms).toLocaleTimeString(document.documentElement.lang, { timeStyle: 'short' });
+  return <p class="note warn" role="status"><Icon name="warn" /><span><strong>{t.encoderRefused(time)}</strong> <bdi lang="en">{reason}</bdi></span></p>;
 }
 
 export function Health({ channel }: { channel: string }) {
   const { value } = useLoaded(() => ask<Measured>('GET', `/api/channels/${channel}/health`), channel, REFRESH_MS);
-  if (!value?.ok || !value.value.live) return null;
-  const { video, bitrate = 0, advice = [], encoder, source, backup_ready: hasBackup } = value.value;
+  if (!value?.ok) return null;
+  const { live, refusal } = value.value;
+  return <>{refusal && <Refusal {...refusal} />}{live && <Figures measured={value.value} />}</>;
+}
+
+function Figures({ measured }: { measured: Measured }) {
+  const { video, bitrate = 0, advice = [], encoder, source, backup_ready: hasBackup } = measured;
   if (source === 'placeholder') return <p class="note warn"><Icon name="warn" /><span>{t.placeholderOnAir}</span></p>;
   const order = { bad: 0, warn: 1, good: 2 };
   const sorted = [...advice].sort((a, b) => order[a.level] - order[b.level]);

@@ -10,6 +10,7 @@ import { InstantEngine } from './instant/engine';
 import { Line } from './instant/line';
 import type { Choice } from './menu';
 import { mimeType, Source, type Playback } from './playback';
+import { qualityFor, Recovery, skipFor } from './recovery';
 import { label, parseMaster, type Offer, type Variant } from './variants';
 
 const AUTO = '';
@@ -41,10 +42,13 @@ export class Engine {
   private isResting = false;
   private readonly liveUrl: string;
   private readonly listeners = new AbortController();
+  private readonly recovery: Recovery;
 
   constructor(private readonly video: HTMLVideoElement, private url: string, public live: boolean, private readonly events: EngineEvents, start = 0) {
     this.liveUrl = url;
     const { signal } = this.listeners;
+    this.recovery = new Recovery(video, signal);
+    video.addEventListener('error', () => this.onError(), { signal });
     video.addEventListener('pause', () => this.onPause(), { signal });
     video.addEventListener('play', () => { if (this.heldAt !== undefined) this.startHls(this.heldAt); }, { signal });
     if (!this.wantsInstant) this.startHls(undefined, start);
@@ -181,7 +185,23 @@ export class Engine {
     this.now.hold();
   }
 
+  /** Instant mode gives way to LL-HLS by itself. */
+  private onError(): void {
+    const { now, video } = this;
+    if (!(now instanceof HlsEngine) || !now.usesMediaSource) return;
+    const { at, nextKey } = now.place();
+    const date = this.live && !now.follows ? now.date() : undefined;
+    now.halt();
+    const goesOn = this.recovery.failed((failures) => {
+      const skip = skipFor(failures, nextKey);
+      const other = this.chosen === AUTO ? qualityFor(failures, this.offer.videos) : undefined;
+      this.startHls(date && date + skip * 1000, at + skip, other?.name);
+    });
+    if (!goesOn) this.events.lost(video.error?.message ?? 'decoding failed');
+  }
+
   private stop(): void {
+    this.recovery.cancel();
     clearTimeout(this.timer);
     this.probe?.close();
     this.now?.close();
@@ -203,11 +223,11 @@ export class Engine {
     this.events.qualities();
   }
 
-  private startHls(date?: number, start = 0): void {
+  private startHls(date?: number, start = 0, rendition = this.chosen): void {
     const sound = this.chosen === SOUND ? this.offer.sounds[this.track] : undefined;
     this.stop();
     const url = sound ? this.url.replace(/(\/master)?\.m3u8$/, `/${sound.name}.m3u8`) : this.url;
-    this.now = new HlsEngine(this.video, new URL(url, location.origin).href, this.live, { rendition: this.chosen, track: this.track, date, start }, this.events);
+    this.now = new HlsEngine(this.video, new URL(url, location.origin).href, this.live, { rendition, track: this.track, date, start }, this.events);
     this.video.dataset.mode = 'hls';
     if (this.wantsInstant) this.tryLater();
   }

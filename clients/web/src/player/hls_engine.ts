@@ -29,6 +29,8 @@ const WATCH_MS = 500;
 const LATE_S = 2;
 const JUMP_PAUSE_MS = 5000;
 const MEDIA_RECOVERIES = 3;
+const INTO_SEGMENT_S = 0.2; // with B-frames, a segment's key frame is shown this much after its start
+const NEAR_END_S = 1;
 const BEHIND_S = 4;
 // hls.js keeps this much more distance for each stall, for good. Its own choice, a whole second, would make one hiccup cost
 // more than the rest of the way from the camera.
@@ -63,7 +65,7 @@ export class HlsEngine implements Playback {
   }
 
   /** A browser pauses videos out of sight, too: then nobody has chosen to be behind. */
-  private readonly onPause = () => { if (!document.hidden) this.follows = false; };
+  private readonly onPause = () => { if (!document.hidden && !this.video.error) this.follows = false; };
   private readonly onPlay = () => { if (this.follows && this.behind) this.goLive(); };
   private readonly onBegun = () => {
     const { date } = this.beginning;
@@ -81,6 +83,24 @@ export class HlsEngine implements Playback {
     this.hls?.destroy();
     this.hls = undefined;
     empty(this.video);
+  }
+
+  get usesMediaSource(): boolean {
+    return this.hls !== undefined;
+  }
+
+  /** The video's time, also before it has begun, and the seconds from there to the next segment. */
+  place(): { at: number; nextKey: number } {
+    const at = Math.max(this.video.currentTime, this.video.played.length > 0 ? 0 : this.beginning.start);
+    const next = this.hls?.latestLevelDetails?.fragments.find((f) => f.start > at);
+    return { at, nextKey: next ? next.start + INTO_SEGMENT_S - at : 0 };
+  }
+
+  /** Loads nothing more, and leaves the recovery to the caller. */
+  halt(): void {
+    clearInterval(this.timer);
+    this.hls?.off(Events.ERROR);
+    this.hls?.stopLoad();
   }
 
   get playing(): string | undefined {
@@ -174,6 +194,15 @@ export class HlsEngine implements Playback {
     hls.loadSource(this.url);
     this.hls = hls;
     if (this.live) this.timer = window.setInterval(() => { this.catchUp(hls); this.watch(); }, WATCH_MS);
+    else this.timer = window.setInterval(() => this.markEnd(hls), WATCH_MS);
+  }
+
+  /** hls.js never ends a recording whose buffer has a small hole, as a discontinuity can leave. */
+  private markEnd(hls: Hls): void {
+    const details = hls.latestLevelDetails;
+    const last = details?.fragments[details.fragments.length - 1];
+    if (!last || details.live || hls.bufferedToEnd || this.video.currentTime < last.start - NEAR_END_S) return;
+    if (isBuffered(this.video, last.start + last.duration / 2)) hls.trigger(Events.BUFFER_EOS, { type: null });
   }
 
   /** hls.js would only play faster with a whole second in the buffer, which is more than the target. */

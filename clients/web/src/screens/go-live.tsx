@@ -89,7 +89,7 @@ function Studio({ name }: { name: string }) {
         {known && <About channel={known} />}
       </div>
       <div class="stack wide-gap">
-        {live ? <Health channel={name} /> : null}
+        <Health channel={name} />
         {live ? <Restream channel={name} /> : null}
         <Key channel={name} isLive={Boolean(live)} />
         <Activity channel={name} />

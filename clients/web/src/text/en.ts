@@ -151,6 +151,7 @@ export const en = {
   soundTracks: 'Sound tracks', trackLanguages: 'Languages', trackLanguagesHint: 'If your encoder sends several tracks: one code for each, such as en, de, pt-BR.',
   ifEncoderFails: 'If your encoder fails', showPlaceholder: (s: number) => `Show a placeholder picture for up to ${s} seconds`, backupServer: 'Server for a backup encoder',
   backupText: 'A second encoder sends here with the same stream key. Viewers see it only while the first one is away.', backupReady: 'The backup encoder is ready',
+  encoderRefused: (time: string) => `Your encoder was disconnected at ${time}.`,
   backupOnAir: 'Viewers see your backup encoder.', placeholderOnAir: 'Your encoder is disconnected. Viewers see the placeholder picture.',
   srtInstead: 'SRT, for unsteady connections', srtAddress: 'SRT address', srtText: 'In OBS, enter this as the server and keep your stream key. Other encoders call the key “stream ID”.',
   whatAddsDelay: 'What adds delay',
@@ -203,6 +204,14 @@ export const en = {
     b_frames: {
       good: () => ['No extra delay', ''],
       bad: () => ['B-frames add delay', 'In OBS: Settings, Output, Max B-frames: 0, or the tune zerolatency.'],
+    },
+    open_gop: {
+      good: () => ['Viewers can start at every key frame', ''],
+      bad: () => ['Browsers cannot start at your key frames', 'Switch off open GOPs and intra refresh in the encoder. In x264: open-gop=0.'],
+    },
+    interlaced: {
+      good: () => ['The picture is progressive', ''],
+      bad: () => ['The picture is interlaced', 'Set the encoder to progressive, or switch on its deinterlacer. The picture gets sharper.'],
     },
   } as Record<string, { good: (x: number) => Two; bad: (x: number) => Two }>,
   tipFrom: (who: string, amount: string) => `${who || 'Somebody'} tipped ${amount}`,

@@ -15,12 +15,13 @@
 #include "media/intake/still.h"
 #include "media/intake/timeline.h"
 
-#define START_MS 1000
-#define RATE     48000
-#define FRAME    1024
-#define TICKS_MS (TIMELINE_HZ / 1000)
-#define FPS      25
-#define STEP_MS  (1000 / FPS)
+#define START_MS       1000
+#define RATE           48000
+#define FRAME          1024
+#define TICKS_MS       (TIMELINE_HZ / 1000)
+#define PARAMETERS_LEN 43 /* of the still picture, with their lengths */
+#define FPS            25
+#define STEP_MS        (1000 / FPS)
 
 static const uint8_t STEREO[] = {0x11, 0x90};
 
@@ -314,7 +315,7 @@ static void paused_camera__repeats_its_last_key_frame(void **state)
     assert_int_equal(r.rc, 0);
     assert_true(r.widest_ms <= INTAKE_PAUSE_MS + 1000);
     assert_true(video_ms(&r) >= START_MS + 29000 - 1100);
-    assert_memory_equal(r.last, "\0\0\0\2\x65\x88", 6);
+    assert_memory_equal(r.last + PARAMETERS_LEN, "\0\0\0\2\x65\x88", 6);
     unsigned before = r.pictures;
     uint8_t other[128]; /* the camera returns with another configuration */
     memcpy(other, still_config, still_config_len);
@@ -410,6 +411,39 @@ static void slide_show_with_audio__continues_between_its_pictures(void **state)
     end(&r);
 }
 
+static void slide_show_without_audio__keeps_its_times(void **state)
+{
+    (void)state;
+    struct run r;
+    begin(&r);
+    camera(&r, 0);
+    for (int64_t ms = 0; ms <= 21000; ms += 7000) {
+        picture(&r, ms, true);
+    }
+    assert_int_equal(r.rc, 0);
+    assert_int_equal(video_ms(&r), START_MS + 21000);
+    assert_int_equal(r.widest_ms, INTAKE_FILL_MS);
+    assert_in_range(audio_ms(&r), video_ms(&r) - 200, video_ms(&r));
+    end(&r);
+}
+
+static void key_frames__get_parameter_sets_unless_the_stream_has_others(void **state)
+{
+    (void)state;
+    struct run r;
+    begin(&r);
+    camera(&r, 0);
+    picture(&r, 0, true);
+    assert_int_equal(r.last_len, PARAMETERS_LEN + 6);
+    assert_memory_equal(r.last, still_frame, PARAMETERS_LEN);
+    picture(&r, 40, false);
+    assert_int_equal(r.last_len, 6);
+    put(&r, RTMP_VIDEO, 80, "\x27\1\0\0\0", 5, "\0\0\0\2\x68\x77\0\0\0\2\x41\x9a", 12);
+    picture(&r, 120, true); /* the configuration's sets would replace the newer one */
+    assert_int_equal(r.last_len, 6);
+    end(&r);
+}
+
 static void units_without_a_picture__are_added_to_the_next_one(void **state)
 {
     (void)state;
@@ -423,8 +457,8 @@ static void units_without_a_picture__are_added_to_the_next_one(void **state)
     }
     assert_int_equal(r.rc, 0);
     assert_int_equal(r.pictures, 10 * FPS);
-    assert_int_equal(r.last_len, 13);
-    assert_memory_equal(r.last, "\0\0\0\3\6\5\x80\0\0\0\2\x65\x88", 13);
+    assert_int_equal(r.last_len, PARAMETERS_LEN + 13);
+    assert_memory_equal(r.last + PARAMETERS_LEN, "\0\0\0\3\6\5\x80\0\0\0\2\x65\x88", 13);
     end(&r);
 }
 
@@ -470,7 +504,7 @@ static void start_codes__become_lengths_with_or_without_a_configuration(void **s
         assert_int_equal(r.configs, 2); /* plus the one of silence */
         assert_int_equal(r.pictures, 2 * FPS);
         if (kind < 2) {
-            assert_memory_equal(r.last, "\0\0\0\2\x65\x88\0\0\0\2\x65\x89", 12);
+            assert_memory_equal(r.last + PARAMETERS_LEN, "\0\0\0\2\x65\x88\0\0\0\2\x65\x89", 12);
         }
         end(&r);
     }
@@ -599,6 +633,8 @@ int main(void)
         cmocka_unit_test(unmarked_key_frames__are_reported),
         cmocka_unit_test(missing_key_frames__are_reported),
         cmocka_unit_test(slide_show_with_audio__continues_between_its_pictures),
+        cmocka_unit_test(slide_show_without_audio__keeps_its_times),
+        cmocka_unit_test(key_frames__get_parameter_sets_unless_the_stream_has_others),
         cmocka_unit_test(units_without_a_picture__are_added_to_the_next_one),
         cmocka_unit_test(start_codes__become_lengths_with_or_without_a_configuration),
         cmocka_unit_test(malformed_pictures__are_reported),

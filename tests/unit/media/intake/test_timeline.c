@@ -86,6 +86,23 @@ static void jump_ahead__is_removed_from_the_timeline(void **state)
     assert_int_equal(video(&t, 3600000), 80 * MS);
 }
 
+static void slide_show__keeps_its_times_only_without_sound(void **state)
+{
+    (void)state;
+    struct timeline t;
+    timeline_init(&t, 0);
+    video(&t, 0);
+    assert_int_equal(video(&t, 7000), 7000 * MS);
+    assert_int_equal(video(&t, 21000), 21000 * MS);
+
+    timeline_init(&t, 0);
+    timeline_set_audio(&t, 48000, 1024);
+    video(&t, 0);
+    audio(&t, 20);
+    video(&t, 40);
+    assert_int_equal(video(&t, 7000), 80 * MS); /* the encoder's clock has jumped */
+}
+
 static void audio__is_snapped_to_its_sample_counter(void **state)
 {
     (void)state;
@@ -146,6 +163,7 @@ int main(void)
         cmocka_unit_test(video__is_strictly_increasing_and_keeps_the_shown_time),
         cmocka_unit_test(restart_at_zero__continues_one_frame_later),
         cmocka_unit_test(jump_ahead__is_removed_from_the_timeline),
+        cmocka_unit_test(slide_show__keeps_its_times_only_without_sound),
         cmocka_unit_test(audio__is_snapped_to_its_sample_counter),
         cmocka_unit_test(audio__returns_the_number_of_missing_frames),
         cmocka_unit_test(audio__time_never_decreases),

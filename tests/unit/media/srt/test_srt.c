@@ -52,14 +52,18 @@ static void print_tag(void *data, enum rtmp_media type, uint32_t timestamp_ms, c
 static void sound__keeps_its_times_across_the_wrap_of_the_clock(void **state)
 {
     (void)state;
-    static const uint8_t adts[] = {0xff, 0xf1, 0x4c, 0x80, 0x01, 0x5f, 0xfc, 1, 2, 3};
+    static const uint8_t stereo[] = {0x11, 0x90}, sound[] = {1, 2, 3};
     static const int64_t times[] = {TAGS_NO_TIME, (INT64_C(1) << 33) - 2000, TAGS_NO_TIME, 1840};
     char text[256] = "";
     struct tags_stream stream = {.cb = print_tag, .data = text};
     struct tags t;
     tags_init(&t, TAGS_AAC, &stream);
     for (size_t i = 0; i < sizeof(times) / sizeof(times[0]); i++) {
-        tags_put(&t, &(struct tags_frame){.dts = times[i], .data = adts, .len = sizeof(adts)});
+        tags_put(&t, &(struct tags_frame){.dts = times[i],
+                                          .data = sound,
+                                          .len = sizeof(sound),
+                                          .config = stereo,
+                                          .config_len = sizeof(stereo)});
     }
     assert_string_equal(text, "af00/4@10000 af01/5@10000 af01/5@10021 af01/5@10042 ");
     tags_close(&t);

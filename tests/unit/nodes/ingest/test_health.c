@@ -72,8 +72,8 @@ static struct advice advice_on(const struct encoder *e, unsigned seconds, const 
     struct advice all[ADVICE_CODES];
     int64_t now_ms = encode(&h, e, seconds);
     health_read(&h, now_ms, ret);
-    advice_give(ret, all);
-    for (unsigned i = 0; i < ADVICE_CODES; i++) {
+    unsigned n = advice_give(ret, all);
+    for (unsigned i = 0; i < n; i++) {
         if (strcmp(all[i].code, code) == 0) {
             return all[i];
         }
@@ -95,7 +95,7 @@ static void advice__is_good_for_a_good_stream(void **state)
                                         "frame_rate", "sound",   "b_frames"};
     struct health_figures f;
     (void)state;
-    for (unsigned i = 0; i < ADVICE_CODES; i++) {
+    for (unsigned i = 0; i < sizeof(codes) / sizeof(codes[0]); i++) {
         expect(&usual, codes[i], ADVICE_GOOD);
     }
     (void)advice_on(&usual, 40, "line", &f);

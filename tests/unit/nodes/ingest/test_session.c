@@ -10,6 +10,7 @@
 
 #include "media/intake/still.h"
 #include "media/rtmp/rtmp.h"
+#include "nodes/common/refusal.h"
 #include "nodes/common/stream_settings.h"
 #include "nodes/ingest/feed.h"
 #include "nodes/ingest/rtmp_publisher.h"
@@ -40,8 +41,11 @@ static struct world {
     unsigned accepted, rejected, aborted, frames, closed, authenticated;
     uint64_t free_bytes;
     struct feed_options options;
-    bool turn;      /* a waiting session may claim */
-    char text[256]; /* the reason sent to the encoder */
+    struct feed_events feed;
+    unsigned finishes;
+    bool turn;         /* a waiting session may claim */
+    char text[256];    /* the reason sent to the encoder */
+    char refusal[256]; /* the one stored for the owner */
 } w;
 
 static void *const SOME = &w; /* any but NULL */
@@ -141,7 +145,7 @@ int __wrap_feed_new(struct node *node, const struct feed_options *options,
 {
     (void)node;
     w.options = *options;
-    (void)events;
+    w.feed = *events;
     *ret_feed = SOME;
     return 0;
 }
@@ -175,6 +179,7 @@ void __wrap_feed_audio(struct feed *f, const struct wire_audio *frame)
 void __wrap_feed_finish(struct feed *f)
 {
     (void)f;
+    w.finishes++;
 }
 
 void __wrap_feed_video(struct feed *f, const struct wire_video *frame)
@@ -270,6 +275,23 @@ bool __wrap_standby_tick(struct standby *standby, const struct node *node,
     return w.turn;
 }
 
+__typeof__(refusal_store) __wrap_refusal_store;
+void __wrap_refusal_store(const struct node *node, const char *channel, const char *reason)
+{
+    (void)node;
+    (void)channel;
+    (void)snprintf(w.refusal, sizeof(w.refusal), "%s", reason);
+}
+
+__typeof__(refusal_clear) __wrap_refusal_clear;
+void __wrap_refusal_clear(const struct node *node, const char *channel, int64_t before_ms)
+{
+    (void)node;
+    (void)channel;
+    (void)before_ms;
+    w.refusal[0] = '\0';
+}
+
 static void on_closed(void *data, struct session *s)
 {
     (void)data;
@@ -360,6 +382,22 @@ static void expect_close(void)
     assert_int_equal(w.closed, 1);
 }
 
+static void stalled_encoder__commits_its_frames_before_the_placeholder_starts(void **state)
+{
+    (void)state;
+    goes_live();
+    runs(2, true);
+    assert_true(session_on_standby(w.session, "alice", true));
+    assert_int_equal(w.finishes, 0);
+    virtual_env_run(&w.env, 2 * SECOND_US);
+    assert_true(session_on_standby(w.session, "alice", true));
+    assert_true(session_on_standby(w.session, "alice", true));
+    assert_int_equal(w.finishes, 1);
+    w.feed.finished(w.feed.data);
+    assert_false(session_on_standby(w.session, "alice", true));
+    assert_false(w.stream->closed);
+}
+
 static void cut_off_node__notifies_its_encoders_and_closes(void **state)
 {
     (void)state;
@@ -416,6 +454,7 @@ static void encoder__with_a_malformed_key_is_rejected_at_once(void **state)
     encoder_sends("publish");
     assert_int_equal(w.rejected, 1);
     assert_non_null(strstr(w.text, "Wrong stream key"));
+    assert_string_equal(w.refusal, ""); /* strangers can't write to a channel */
     expect_close();
 }
 
@@ -625,6 +664,7 @@ int main(void)
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
     const struct CMUnitTest tests[] = {
         TEST(cut_off_node__notifies_its_encoders_and_closes),
+        TEST(stalled_encoder__commits_its_frames_before_the_placeholder_starts),
         TEST(cut_off_node__rejects_encoders_waiting_for_their_session),
         TEST(cut_off_node__rejects_encoders_waiting_for_their_key),
         TEST(cut_off_node__sends_no_error_before_a_publish_request),

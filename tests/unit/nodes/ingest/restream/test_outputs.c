@@ -24,6 +24,8 @@ static struct world {
     bool full;
     unsigned dials;
     char sent[256]; /* first two bytes and time stamp of each picture */
+    unsigned sound_configs, sounds;
+    uint32_t sound_ms; /* of the last one */
 } w;
 
 __typeof__(stream_settings_ready) __wrap_stream_settings_ready;
@@ -70,6 +72,12 @@ bool __wrap_sender_put(struct sender *s, const struct rtmp_message *m)
     (void)s;
     if (!w.full && m->type == RTMP_VIDEO) {
         (void)snprintf(w.sent + strlen(w.sent), 20, "%x@%u ", load_be16(m->body), m->timestamp_ms);
+    }
+    if (m->type == RTMP_AUDIO && m->body[1] == 0) {
+        w.sound_configs++;
+    } else if (m->type == RTMP_AUDIO) {
+        assert_true(w.sound_configs > 0 && (w.sounds++ == 0 || m->timestamp_ms > w.sound_ms));
+        w.sound_ms = m->timestamp_ms;
     }
     return !w.full;
 }
@@ -155,11 +163,42 @@ static void failing_target__is_tried_less_and_less_often(void **state)
     stop();
 }
 
+static void put_sound(const char *body, uint32_t at_ms)
+{
+    const struct rtmp_message m = {RTMP_AUDIO, at_ms, 0, (const uint8_t *)body, 4};
+    outputs_put(w.outputs, &m, recent_put(&w.recent, &m, false));
+}
+
+static void missing_sound__is_silence_until_the_encoder_has_some(void **state)
+{
+    (void)state;
+    start((struct sender_status){.publishing = true});
+    put(0x1700, 0);
+    put(0x1701, 0);
+    run(1);
+    for (uint32_t ms = 1000; ms <= 5000; ms += 1000) {
+        put(0x1701, ms);
+    }
+    assert_int_equal(w.sound_configs, 1);
+    assert_in_range(w.sounds, 180, 188); /* 4 s at 48 kHz */
+    unsigned silent = w.sounds;
+    put_sound("\xaf\0\x11\x90", 4800);
+    put_sound("\xaf\1ab", 4800); /* silence has taken its time */
+    put_sound("\xaf\1ab", 5000);
+    put(0x1701, 6000);
+    assert_int_equal(w.sounds, silent + 1);
+    put(0x1701, 8000); /* it has stopped again */
+    assert_int_equal(w.sound_configs, 2);
+    assert_in_range(w.sound_ms, 6850, 7000);
+    stop();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(slow_target__continues_at_a_key_frame_and_is_replaced_when_stuck),
         cmocka_unit_test(failing_target__is_tried_less_and_less_often),
+        cmocka_unit_test(missing_sound__is_silence_until_the_encoder_has_some),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,25 @@
+/* Brings decoded pictures into the form that every player shows correctly: progressive, SDR, and
+ * with the range of the target's format. Of an interlaced picture it uses the first field. Runs
+ * inside the sandbox; one thread at a time. */
+#ifndef MEDIA_WORKER_SCALER_H
+#define MEDIA_WORKER_SCALER_H
+
+#include "media/av.h"
+
+/* Starts zeroed. */
+struct scaler {
+    struct SwsContext *context;
+    struct scaler_input {
+        int width, height, format, full_range, matrix;
+    } input;       /* that the context was made for */
+    AVFrame *deep; /* a scaled HDR picture */
+};
+
+void scaler_close(struct scaler *s);
+/* To the size and format of `to`, which never change for a scaler. HDR needs YUV420P or NV12. Sets
+ * the colour description of `to`. Negative: an error of FFmpeg. */
+int scaler_run(struct scaler *s, const AVFrame *from, AVFrame *to);
+/* A picture with its memory; NULL: there is none. Release it with av_frame_free. */
+AVFrame *scaler_picture(enum AVPixelFormat format, int width, int height);
+
+#endif

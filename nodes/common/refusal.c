@@ -1,0 +1,69 @@
+#include "nodes/common/refusal.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+const struct channel_setting refusal_setting = {.name = "refusal", .type = SETTING_LINE};
+
+bool refusal_get(const struct node *node, const char *channel, struct refusal *ret_refusal)
+{
+    struct setting_value value;
+    char *rest = NULL;
+    channel_setting_get(node, &refusal_setting, channel, &value);
+    int64_t at_ms = strtoll(value.text, &rest, 10);
+    if (rest[0] != ' ' || at_ms < env_wall_ms(node->env) - REFUSAL_SHOWN_MS) {
+        return false;
+    }
+    ret_refusal->at_ms = at_ms;
+    (void)snprintf(ret_refusal->reason, sizeof(ret_refusal->reason), "%s", rest + 1);
+    return true;
+}
+
+static void on_stored(struct view_submit *submit, int status, enum verdict verdict)
+{
+    (void)status;
+    (void)verdict;
+    free(submit);
+}
+
+static void store(const struct node *node, const char *channel, const struct setting_value *value)
+{
+    struct setting_record record;
+    if (!channel_setting_ready(node, &refusal_setting)) {
+        return;
+    }
+    channel_setting_record(&refusal_setting, channel, value, &record);
+    struct view_submit *submit = calloc(1, sizeof(*submit));
+    if (submit != NULL && views_submit_message(node->views, VIEW_PRIVATE, record.name,
+                                               &record.body.base, submit, on_stored) != 0) {
+        free(submit);
+    }
+}
+
+void refusal_store(const struct node *node, const char *channel, const char *reason)
+{
+    struct setting_value value = {0};
+    struct refusal last;
+    int64_t now_ms = env_wall_ms(node->env);
+    if (refusal_get(node, channel, &last) && llabs(now_ms - last.at_ms) < REFUSAL_REPEAT_MS &&
+        strcmp(last.reason, reason) == 0) {
+        return;
+    }
+    (void)snprintf(value.text, sizeof(value.text), "%" PRId64 " %s", now_ms, reason);
+    for (char *c = value.text; *c != '\0'; c++) { /* a worker's text is not trusted */
+        if (*c < ' ' || *c > '~') {
+            *c = ' ';
+        }
+    }
+    store(node, channel, &value);
+}
+
+void refusal_clear(const struct node *node, const char *channel, int64_t before_ms)
+{
+    struct refusal last;
+    if (refusal_get(node, channel, &last) && last.at_ms < before_ms) {
+        store(node, channel, &(const struct setting_value){0});
+    }
+}
