@@ -1,15 +1,82 @@
 #include "base/logging.h"
 
+#include <fcntl.h>
+#include <poll.h>
+#include <pthread.h>
 #include <stdarg.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
+
+#include "base/metrics.h"
 
 #define LINE_SIZE 2048
 
 static _Atomic int log_level_now = LOG_INFO;
+
+/* Set before threads start. */
+static enum { OUTPUT_WRITE, OUTPUT_SEND, OUTPUT_POLL } output_way = OUTPUT_WRITE;
+static int output_fd = STDERR_FILENO;
+static struct metric *dropped; /* NULL: writes wait */
+
+/* O_NONBLOCK on standard error itself would also affect the other processes that share it. A pipe or
+ * terminal is therefore opened again. If it belongs to another user, it is polled instead. */
+void log_never_wait(void)
+{
+    struct stat st;
+    dropped = metric_counter("weir_logging_dropped_total", "",
+                             "Log lines that the reader of standard error did not take in time.");
+    output_way = OUTPUT_WRITE;
+    output_fd = STDERR_FILENO;
+    if (fstat(STDERR_FILENO, &st) != 0 || S_ISREG(st.st_mode)) {
+        return;
+    }
+    if (S_ISSOCK(st.st_mode)) {
+        output_way = OUTPUT_SEND;
+        return;
+    }
+    int fd = open("/proc/self/fd/2", O_WRONLY | O_NONBLOCK | O_CLOEXEC | O_NOCTTY);
+    if (fd >= 0) {
+        output_fd = fd;
+    } else {
+        output_way = OUTPUT_POLL;
+    }
+}
+
+/* Another thread must not fill the pipe between poll and write. */
+static ssize_t write_if_room(const char *line, size_t n)
+{
+    static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+    struct pollfd p = {.fd = output_fd, .events = POLLOUT};
+    (void)pthread_mutex_lock(&lock);
+    ssize_t written = poll(&p, 1, 0) == 1 ? write(output_fd, line, n) : -1;
+    (void)pthread_mutex_unlock(&lock);
+    return written;
+}
+
+/* One write per line, so that threads don't mix their lines. */
+static void output(const char *line, size_t n)
+{
+    ssize_t written = 0;
+    switch (output_way) {
+    case OUTPUT_WRITE:
+        written = write(output_fd, line, n);
+        break;
+    case OUTPUT_SEND:
+        written = send(output_fd, line, n, MSG_DONTWAIT | MSG_NOSIGNAL);
+        break;
+    case OUTPUT_POLL:
+        written = write_if_room(line, n);
+        break;
+    }
+    if (written != (ssize_t)n && dropped != NULL) {
+        metric_add(dropped, 1);
+    }
+}
 
 void log_set_level(enum log_level level)
 {
@@ -51,9 +118,7 @@ void log_event(enum log_level level, const char *event, const char *fmt, ...)
     n = n < sizeof(line) - 1 ? n : sizeof(line) - 1; /* cut, leaving room for the newline */
     defuse(line, n);
     line[n++] = '\n';
-    /* One write per line, so that threads don't mix their lines. */
-    ssize_t ignored = write(STDERR_FILENO, line, n);
-    (void)ignored;
+    output(line, n);
 }
 
 bool log_throttle_pass(struct log_throttle *throttle, uint64_t now_ns, uint64_t interval_ns)

@@ -15,6 +15,9 @@
 enum log_level { LOG_ERROR, LOG_WARN, LOG_INFO, LOG_DEBUG };
 
 void log_set_level(enum log_level level);
+/* From now on, lines that the reader of standard error has no room for are dropped and counted.
+ * Call it before other threads start. */
+void log_never_wait(void);
 void log_event(enum log_level level, const char *event, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
 

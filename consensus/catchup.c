@@ -135,6 +135,9 @@ void catchup_reset(struct group *g, struct group_peer *from, const struct peer_r
         g->raft.current_term != c->term || g->raft.state == RAFT_LEADER || prev < c->asked) {
         return; /* an old reply */
     }
+    if (guard_contradicts(g, prev, reset->begin.prev_term.v)) {
+        return; /* guard 19 */
+    }
     /* Entries committed here are identical there, even if our own log now starts after them: an
      * unknown term must not look like a conflict. */
     if (prev <= g->raft.commit_index || storage_term(g, prev) == reset->begin.prev_term.v) {

@@ -157,6 +157,8 @@ void group_set_unfit(struct group *g, uint32_t id, bool unfit);
 /* Too many voters are out of disk space: refuses proposals with WEIR_ENOSPC, as if this node's own
  * disk were full. */
 void group_set_scarce(struct group *g, bool scarce);
+/* While set, this server decides no retention and no compaction as a leader. */
+void group_set_keeps_all(struct group *g, bool keeps_all);
 
 struct group_member {
     uint32_t id;

@@ -52,26 +52,27 @@
 
 /* Guards by number, so that the fuzzer can switch one off. A release has them all. */
 enum group_guard {
-    GUARD_ORDER_APPEND = 1, /* 1: drain before truncating, cut at the snapshot */
-    GUARD_CLAMP = 2,        /* 2: acknowledge only what was verified */
-    GUARD_BARRIER = 3,      /* 3: barrier on election, results held until it is stored */
-    GUARD_QUORUM = 4,       /* 4: completions released up to the quorum */
-    GUARD_TICK = 5,         /* 5: no tick while appends are in flight; forget silent leaders */
-    GUARD_VOTE = 6,         /* 6: second votes, refused pre-votes */
-    GUARD_SNAPSHOT = 7,     /* 7: no snapshot over an unapplied configuration */
-    GUARD_INSTALL = 8,      /* 8: never let libraft install a snapshot */
-    GUARD_CHANGE = 9,       /* 9: one membership change at a time, and never of oneself */
-    GUARD_SOLE = 10,        /* 10: a new term for every leadership of a sole voter */
-    GUARD_TRANSFER = 11,    /* 11: transfer leadership only to a server with the whole log, with
+    GUARD_ORDER_APPEND = 1,   /* 1: drain before truncating, cut at the snapshot */
+    GUARD_CLAMP = 2,          /* 2: acknowledge only what was verified */
+    GUARD_BARRIER = 3,        /* 3: barrier on election, results held until it is stored */
+    GUARD_QUORUM = 4,         /* 4: completions released up to the quorum */
+    GUARD_TICK = 5,           /* 5: no tick while appends are in flight; forget silent leaders */
+    GUARD_VOTE = 6,           /* 6: second votes, refused pre-votes */
+    GUARD_SNAPSHOT = 7,       /* 7: no snapshot over an unapplied configuration */
+    GUARD_INSTALL = 8,        /* 8: never let libraft install a snapshot */
+    GUARD_CHANGE = 9,         /* 9: one membership change at a time, and never of oneself */
+    GUARD_SOLE = 10,          /* 10: a new term for every leadership of a sole voter */
+    GUARD_TRANSFER = 11,      /* 11: transfer leadership only to a server with the whole log, with
                                nothing in flight */
-    GUARD_GATE = 12,        /* 12: send nothing before term and vote are durable */
-    GUARD_READ = 13,        /* 13: linearizable reads ask a majority */
-    GUARD_DISK = 14,        /* 14: step down when the disk fails */
-    GUARD_FLOW = 15,        /* 15: bounded pieces, commit clamped to the piece */
-    GUARD_RELOAD = 16,      /* 16: reload after RAFT_UNAVAILABLE */
-    GUARD_STAMP = 17,       /* 13: count only replies to a later round */
-    GUARD_REPEAT = 20,      /* not a guard of libraft: store a numbered batch once */
-    GUARD_PROMISES = 18,    /* 18: an amnesiac replica rejoins like a new server */
+    GUARD_GATE = 12,          /* 12: send nothing before term and vote are durable */
+    GUARD_READ = 13,          /* 13: linearizable reads ask a majority */
+    GUARD_DISK = 14,          /* 14: step down when the disk fails */
+    GUARD_FLOW = 15,          /* 15: bounded pieces, commit clamped to the piece */
+    GUARD_RELOAD = 16,        /* 16: reload after RAFT_UNAVAILABLE */
+    GUARD_STAMP = 17,         /* 13: count only replies to a later round */
+    GUARD_REPEAT = 20,        /* not a guard of libraft: store a numbered batch once */
+    GUARD_PROMISES = 18,      /* 18: an amnesiac replica rejoins like a new server */
+    GUARD_CONTRADICTION = 19, /* 19: drop messages that no correct leader can have sent */
 };
 #ifdef WEIR_RAFT_FAULTS
 extern uint32_t group_guards_off; /* bit per enum group_guard */
@@ -347,7 +348,9 @@ struct group {
     struct list done;
     uint64_t inflight_bytes;
     uint64_t space_checked_ns, free_bytes;
-    bool scarce; /* too many other voters are out of disk space */
+    bool scarce;    /* too many other voters are out of disk space */
+    bool keeps_all; /* group_set_keeps_all */
+    struct log_throttle contradictions;
     uint64_t entry_bytes_avg;
 
     /* Events are sent at the end of a turn. */
@@ -442,6 +445,11 @@ struct group_append *storage_spare_append(void);
 void storage_answer_get(struct group *g, struct raft_io_snapshot_get *req);
 
 /* guard.c */
+/* contradiction.c. Whether this replica has committed an entry of another term at that index. */
+bool guard_contradicts(struct group *g, raft_index index, raft_term term);
+/* True, and logged: the message must be dropped. */
+bool guard_is_contradiction(struct group *g, const struct group_peer *from,
+                            const struct raft_message *m);
 void guard_receive(struct group *g, struct group_peer *from, struct message *m);
 void guard_tick(struct group *g);
 /* Ticks with an expired election timer. */

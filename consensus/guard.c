@@ -486,6 +486,14 @@ static bool cut_and_restart(struct group *g, raft_index conflict)
     return g->phase == GROUP_UP;
 }
 
+/* The partition has refused an append, and will report it soon. Until then libraft has entries that
+ * the disk lacks, so first_conflict misses conflicts with them. */
+static bool append_is_refused(const struct group *g)
+{
+    return !list_empty(&g->appends) &&
+           list_entry(g->appends.prev, struct group_append, link)->last > storage_last(g);
+}
+
 static void deliver_append(struct group *g, struct group_peer *from, struct message *m)
 {
     struct raft_append_entries *a = &m->raft.append_entries;
@@ -502,7 +510,7 @@ static void deliver_append(struct group *g, struct group_peer *from, struct mess
     if (current && guard_on(GUARD_ORDER_APPEND)) {
         raft_index conflict = first_conflict(g, a);
         bool stale = retain_log_is_stale(g, a);
-        if ((conflict > 0 || stale) && !list_empty(&g->appends)) {
+        if (((conflict > 0 || stale) && !list_empty(&g->appends)) || append_is_refused(g)) {
             /* Guard 1b: truncating below an append in flight would leave its bytes on disk. */
             hold(g, &g->held_appends, from, m);
             return;
@@ -608,6 +616,10 @@ static void deliver_install(struct group *g, struct group_peer *from, struct mes
 
 static void deliver(struct group *g, struct group_peer *from, struct message *m)
 {
+    if (guard_is_contradiction(g, from, &m->raft)) {
+        message_release(m);
+        return;
+    }
     switch (m->raft.type) {
     case RAFT_IO_APPEND_ENTRIES:
         deliver_append(g, from, m);

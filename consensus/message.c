@@ -8,6 +8,8 @@
 #include "base/crc32c.h"
 
 #define CONFIGURATION_VERSION 1
+/* Elections add to a term; it must not overflow. */
+#define TERM_MAX (UINT64_MAX / 2)
 
 /* --- Encoding --- */
 
@@ -195,6 +197,17 @@ void message_encode_state(struct bytes *out, const struct peer_state *state)
 
 /* --- Decoding --- */
 
+/* libraft's own decoder trusts its input. */
+static int check_configuration(const struct raft_buffer *buf, struct error *err)
+{
+    struct raft_configuration conf;
+    int rv = configuration_decode(buf->base, buf->len, &conf, err);
+    if (rv == 0) {
+        raft_configuration_close(&conf);
+    }
+    return rv;
+}
+
 /* Entries point into one block with all payloads. */
 static int decode_payloads(struct raft_append_entries *a, struct cursor *table, const uint8_t *data,
                            size_t len, struct error *err)
@@ -222,6 +235,8 @@ static int decode_payloads(struct raft_append_entries *a, struct cursor *table, 
                            a->n_entries, e->type, e->term, e->buf.len);
         } else if (e->buf.len > 0 && crc32c(0, e->buf.base, e->buf.len) != crc) {
             rv = error_set(err, WEIR_ECORRUPT, "entry %u of %u: bad checksum", i, a->n_entries);
+        } else if (e->type == RAFT_CHANGE) {
+            rv = check_configuration(&e->buf, err);
         }
         at += e->buf.len;
     }
@@ -511,6 +526,30 @@ static int decode_compacted(struct peer_compacted *m, struct cursor *c, struct e
                             (long long)m->upto);
 }
 
+/* The term that libraft would adopt. */
+static raft_term term_of(const struct message *m)
+{
+    switch (m->type) {
+    case PEER_APPEND:
+    case PEER_FETCHED:
+        return m->raft.append_entries.term;
+    case PEER_APPEND_RESULT:
+        return m->raft.append_entries_result.term;
+    case PEER_VOTE:
+        return m->raft.request_vote.term;
+    case PEER_VOTE_RESULT:
+        return m->raft.request_vote_result.term;
+    case PEER_INSTALL:
+        return m->raft.install_snapshot.term;
+    case PEER_TIMEOUT_NOW:
+        return m->raft.timeout_now.term;
+    case PEER_STATE:
+        return m->state.term;
+    default:
+        return 0;
+    }
+}
+
 int message_decode(uint16_t type, const void *body, size_t len, const void *attachment,
                    size_t attachment_len, struct message *ret_message, struct error *err)
 {
@@ -573,7 +612,7 @@ int message_decode(uint16_t type, const void *body, size_t len, const void *atta
     default:
         return error_set(err, WEIR_EPROTO, "unknown message type %u", type);
     }
-    if (rv == 0 && (!cursor_ok(&c) || cursor_left(&c) != 0)) {
+    if (rv == 0 && (!cursor_ok(&c) || cursor_left(&c) != 0 || term_of(&m) > TERM_MAX)) {
         message_release(&m);
         rv = error_set(err, WEIR_EPROTO, "message type %u of %zu bytes", type, len);
     }

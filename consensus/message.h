@@ -55,6 +55,7 @@ enum peer_message {
     PEER_CHALLENGE = 2,
     PEER_PROOF = 3,
     PEER_PING = 4,
+    PEER_DUPLICATE = 5,
     PEER_APPEND = 16,
     PEER_APPEND_RESULT = 17,
     PEER_VOTE = 18,
@@ -79,7 +80,7 @@ enum peer_message {
 #define MESSAGE_APPEND_SIZE (5 * 8 + 4)
 #define MESSAGE_ENTRY_SIZE  (8 + 4 + 4 + 1)
 #define MESSAGE_ENTRIES_MAX 4096
-#define MESSAGE_SERVERS_MAX 64
+#define MESSAGE_SERVERS_MAX 32
 
 struct peer_fetch {
     raft_term term;

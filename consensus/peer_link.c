@@ -5,6 +5,7 @@
  *   PEER_HELLO      protocol u32, cluster u64, founders u64, own id u32, wanted id u32, nonce 32
  *   PEER_CHALLENGE  protocol u32, cluster u64, founders u64, own id u32, nonce 32, proof 32
  *   PEER_PROOF      proof 32
+ *   PEER_DUPLICATE  (empty) after the proofs: the sender is linked to another process with that id
  *
  * `protocol` is version u16, shards u8, shard u8: the number of a node's shards less one, which
  * must be the same on both sides, and the index of this shard. Shard k connects to shard k
@@ -284,6 +285,34 @@ static void refuse_unknown(struct peer_link *link, uint32_t id)
     link_close(link, NULL);
 }
 
+/* For a proven link: the peer is already linked, as another process. */
+static bool is_rival(const struct peer_link *link)
+{
+    const struct peer_link *first = link->peer->link;
+    return first != NULL && first->peer_incarnation != link->peer_incarnation;
+}
+
+static void refuse_rival(struct peer_link *link)
+{
+    struct transport *t = link->transport;
+    struct peer *peer = link->peer;
+    if (peer->rival != link->peer_incarnation) {
+        peer->rival = link->peer_incarnation;
+        peer->rival_ns = transport_clock_ns(t);
+    }
+    if (peer->link->received_ns < peer->rival_ns + TRANSPORT_DUPLICATE_NS) {
+        link_close(link, NULL); /* it may have restarted */
+        return;
+    }
+    if (log_throttle_pass(&peer->complaints, env_now_ns(t->env), TRANSPORT_COMPLAIN_NS)) {
+        log_error("peer_duplicate", "peer=%s id=%u linked=%s refused=%s", peer->name, peer->id,
+                  env_stream_peer(peer->link->stream), env_stream_peer(link->stream));
+    }
+    link->state = LINK_REFUSED; /* stays open, so that the message arrives */
+    link->refuse_ns = env_now_ns(t->env) + TRANSPORT_REFUSED_NS;
+    link_send(link, PEER_DUPLICATE, NULL);
+}
+
 static const char *on_hello(struct peer_link *link, uint64_t incarnation, struct cursor *c)
 {
     struct transport *t = link->transport;
@@ -398,12 +427,17 @@ static const char *on_proof(struct peer_link *link, uint64_t incarnation, struct
         return refuse_proof(link);
     }
     const char *wrong = link->peer == NULL ? accept_unknown_peer(link) : NULL;
-    if (wrong == NULL && transport_link_is_surplus(link)) {
+    if (wrong != NULL) {
+        return wrong;
+    }
+    if (is_rival(link)) {
+        refuse_rival(link);
+    } else if (transport_link_is_surplus(link)) {
         link_close(link, NULL);
-    } else if (wrong == NULL) {
+    } else {
         transport_link_up(link);
     }
-    return wrong;
+    return NULL;
 }
 
 /* --- Reading --- */
@@ -434,6 +468,9 @@ static const char *on_frame(struct peer_link *link, const struct frame *f, struc
     if (link->state == LINK_UP) {
         if (incarnation != link->peer_incarnation) {
             return "sends messages of another incarnation";
+        }
+        if (group_id == 0 && f->type == PEER_DUPLICATE) {
+            transport_withdraw(link->transport, link->peer);
         }
         return group_id == 0 ? NULL : on_group_frame(link, f, group_id, err);
     }
@@ -520,7 +557,7 @@ static void on_evicted(struct admission_entry *entry)
 
 void link_accept(struct transport *t, struct env_stream *stream)
 {
-    struct peer_link *link = t->closing ? NULL : link_new(t, LINK_WAIT_HELLO);
+    struct peer_link *link = t->closing || t->duplicate ? NULL : link_new(t, LINK_WAIT_HELLO);
     if (link == NULL ||
         !admission_enter(&t->admission, &link->admission_entry, env_stream_peer(stream),
                          env_stream_descriptor(stream), on_evicted)) {

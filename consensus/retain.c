@@ -300,6 +300,11 @@ static void decide_compact(struct group *g)
     propose(g, &control);
 }
 
+void group_set_keeps_all(struct group *g, bool keeps_all)
+{
+    g->keeps_all = keeps_all;
+}
+
 void retain_tick(struct group *g)
 {
     uint64_t now_ns = env_now_ns(g->env);
@@ -315,6 +320,9 @@ void retain_tick(struct group *g)
     keep(g);
     if (!group_is_leader(g)) {
         retain_report(g, group_leader(g));
+        return;
+    }
+    if (g->keeps_all) {
         return;
     }
     if (!g->retain.pending) {

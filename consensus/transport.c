@@ -126,7 +126,7 @@ void transport_link_up(struct peer_link *link)
         link_close(peer->dialing, NULL); /* their link was faster */
     }
     if (peer->link != NULL) {
-        /* The node lost its old connection, or restarted: messages on the old one are void. */
+        /* The node lost its old connection: messages on the old one are void. */
         link_close(peer->link, "replaced by a new one");
     }
     link->state = LINK_UP;
@@ -137,6 +137,7 @@ void transport_link_up(struct peer_link *link)
     link->received_ns = transport_clock_ns(link->transport);
     frame_parser_set_max(&link->parser, FRAME_SIZE_MAX);
     peer->link = link;
+    peer->rival = 0;
     peer->complaints = (struct log_throttle){0};
     if (link->transport->cluster == 0 && link->peer_cluster != 0) {
         transport_learn_cluster(link->transport, link->peer_cluster);
@@ -157,6 +158,24 @@ void transport_link_down(struct peer_link *link)
     peer->next_dial_ns = peer->alone_ns + TRANSPORT_DIAL_RETRY_NS;
     log_info("peer_link_down", "peer=%s id=%u", peer->name, peer->id);
     notify_groups(link->transport, peer->id, false);
+}
+
+void transport_withdraw(struct transport *t, const struct peer *by)
+{
+    log_error("node_duplicate",
+              "id=%u refused_by=%s reason=\"another process runs with this node's id; this one "
+              "takes no part until it is restarted\"",
+              t->self_id, by->name);
+    t->duplicate = true;
+    LIST_FOREACH_SAFE(el, next, &t->links)
+    {
+        link_close(list_entry(el, struct peer_link, link), NULL);
+    }
+}
+
+bool transport_is_duplicate(const struct transport *t)
+{
+    return t->duplicate;
 }
 
 bool transport_connected(const struct transport *t, uint32_t peer_id)
@@ -216,8 +235,9 @@ static void dial_if_due(struct transport *t, struct peer *peer, uint64_t now_ns)
 {
     struct error err = {0};
     bool ours = peer->id > t->self_id;
-    if (peer->id == 0 || peer->unknown || peer->link != NULL || peer->dialing != NULL ||
-        now_ns < peer->next_dial_ns || (!ours && now_ns < peer->alone_ns + TRANSPORT_LONELY_NS)) {
+    if (t->duplicate || peer->id == 0 || peer->unknown || peer->link != NULL ||
+        peer->dialing != NULL || now_ns < peer->next_dial_ns ||
+        (!ours && now_ns < peer->alone_ns + TRANSPORT_LONELY_NS)) {
         return;
     }
     peer->next_dial_ns = now_ns + (ours ? TRANSPORT_DIAL_RETRY_NS : TRANSPORT_LONELY_RETRY_NS);

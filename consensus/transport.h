@@ -8,6 +8,10 @@
  * incarnation. The cluster's id is a random number that never changes. A node of another cluster is
  * refused; a node without a cluster id learns it from the first peer that proves itself.
  *
+ * A link is never replaced by one from another incarnation. After a restart the old link breaks or
+ * falls silent, and then the new one is accepted. If the old one lives on, two processes have the
+ * same id: the later one is told so, and withdraws.
+ *
  * An unknown node is accepted if it proves itself and names our cluster's id, unless it was
  * removed: it may have newer entries about the cluster's members. Peers are added, moved and
  * removed while the transport runs.
@@ -67,6 +71,8 @@ int transport_add_peer(struct transport *t, const struct transport_peer *peer, s
  * handler. */
 void transport_remove_peer(struct transport *t, uint32_t peer_id);
 bool transport_connected(const struct transport *t, uint32_t peer_id);
+/* A peer is linked to another process with this node's id. This one has no links from then on. */
+bool transport_is_duplicate(const struct transport *t);
 /* The port listened on (for options with port 0). */
 uint16_t transport_port(const struct transport *t);
 uint32_t transport_self(const struct transport *t);

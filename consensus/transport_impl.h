@@ -25,6 +25,9 @@
 #define TRANSPORT_LONELY_RETRY_NS 500000000ull
 #define TRANSPORT_PING_NS         500000000ull
 #define TRANSPORT_SILENCE_NS      3000000000ull
+/* A second process with a peer's id is a duplicate when the first one's link has outlived its first
+ * attempt by this much. The link of a process that has ended is silent, and closed much earlier. */
+#define TRANSPORT_DUPLICATE_NS (2 * TRANSPORT_SILENCE_NS)
 /* Minimum interval between log lines about a failing dial. */
 #define TRANSPORT_COMPLAIN_NS 10000000000ull
 
@@ -54,6 +57,8 @@ struct peer {
     struct peer_link *dialing; /* dialled by us, not yet proven */
     uint64_t next_dial_ns;
     struct log_throttle complaints;
+    /* The last incarnation that was refused beside `link`, and when it first was; 0: none. */
+    uint64_t rival, rival_ns;
     uint64_t alone_ns; /* start of the time without a link */
     struct list queue; /* of struct out_frame, this turn's */
     uint64_t queued_bytes;
@@ -66,7 +71,7 @@ enum link_state {
     LINK_WAIT_HELLO,     /* they dialled */
     LINK_WAIT_PROOF,     /* we challenged them */
     LINK_UP,
-    LINK_REFUSED, /* they do not know the secret: closed after a delay */
+    LINK_REFUSED, /* a wrong secret, or a duplicate: closed after a delay */
     LINK_CLOSING,
 };
 
@@ -121,6 +126,7 @@ struct transport {
     uint64_t clock_ns, clock_at_ns; /* transport_clock_ns as of a tick at this time */
     uint64_t beat_ns;               /* time of the last tick that was a beat */
     bool tick_delayed, beat;
+    bool duplicate; /* transport_is_duplicate */
     bool closing;
     struct env_defer closed;
     void (*close_cb)(void *data);
@@ -137,6 +143,8 @@ bool transport_accepts_unknown(const struct transport *t, uint32_t id, uint64_t 
 struct peer *transport_unknown_peer(struct transport *t, uint32_t id);
 /* A better link to this incarnation of the peer exists: both ends come to the same decision. */
 bool transport_link_is_surplus(const struct peer_link *link);
+/* A peer has found that this process is a duplicate: ends all links. */
+void transport_withdraw(struct transport *t, const struct peer *by);
 /* Called when the link is up, or is closed: updates the peer and notifies the groups. */
 void transport_link_up(struct peer_link *link);
 void transport_link_down(struct peer_link *link);

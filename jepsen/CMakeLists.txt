@@ -10,6 +10,7 @@ target_link_libraries(weir-check PRIVATE weir_flags weir_jepsen_check weir_jepse
 weir_layer(jepsen/hosts SOURCES hosts/hosts.c hosts/names.c DEPS base)
 weir_layer(jepsen/nemesis SOURCES nemesis/nemesis.c nemesis/faults.c nemesis/faults_net.c nemesis/faults_node.c
   nemesis/faults_disk.c nemesis/faults_clock.c nemesis/faults_member.c nemesis/faults_vote.c nemesis/faults_deposed.c
+  nemesis/faults_clone.c
   DEPS jepsen/hosts jepsen/history base)
 weir_layer(jepsen/workloads SOURCES workloads/clients.c workloads/near.c workloads/log.c workloads/registers.c workloads/web.c workloads/ledger.c workloads/chat.c workloads/chat_wire.c workloads/sessions.c
   workloads/hls.c workloads/encoder.c workloads/stage.c workloads/publisher.c workloads/reader.c workloads/archive.c workloads/editor.c workloads/lifecycle.c workloads/player.c workloads/broadcast.c

@@ -145,7 +145,10 @@ int truncate_to(struct partition *p, uint64_t from, struct error *err)
 int partition_truncate(struct partition *p, struct log_index from, struct error *err)
 {
     assert(!partition_busy(p));
-    assert(from.v > p->commit && from.v >= partition_first_index(p).v);
+    if (from.v <= p->commit || from.v < partition_first_index(p).v) {
+        return error_set(err, WEIR_EINVAL, "%s: entry %llu is committed and can't be truncated",
+                         p->dir, (unsigned long long)from.v);
+    }
     if (p->failed) {
         return error_set(err, WEIR_EIO, "%s: the partition failed earlier", p->dir);
     }

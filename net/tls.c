@@ -600,6 +600,13 @@ int tls_net_suits(const struct tls_net *net, const char *host, struct error *err
     return rv;
 }
 
+int64_t tls_net_ends_s(const struct tls_net *net)
+{
+    struct tm end = {0};
+    const ASN1_TIME *not_after = X509_get0_notAfter(SSL_CTX_get0_certificate(net->ctx));
+    return ASN1_TIME_to_tm(not_after, &end) == 1 ? timegm(&end) : 0;
+}
+
 void tls_net_set_key_records(struct tls_net *net, uint32_t n)
 {
     net->key_records = n;

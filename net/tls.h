@@ -38,6 +38,8 @@ int tls_net_use(struct tls_net *net, const struct tls_files *files, struct error
 /* Checks that other nodes will accept this node's certificate when they dial `host`. WEIR_ECONFIG,
  * with the reason, if not. */
 int tls_net_suits(const struct tls_net *net, const char *host, struct error *err);
+/* When the certificate expires, Unix time. */
+int64_t tls_net_ends_s(const struct tls_net *net);
 /* Records that a stream sends under one key, instead of TLS_KEY_RECORDS. */
 void tls_net_set_key_records(struct tls_net *net, uint32_t n);
 /* Listeners and streams must be closed. May be NULL. */

@@ -6,9 +6,14 @@
 #include <unistd.h>
 
 #include "base/env_loop.h"
+#include "net/http/networks.h"
 #include "net/tls.h"
+#include "nodes/api/check.h"
+#include "nodes/broker/broker.h"
 #include "nodes/data_dir.h"
+#include "nodes/https.h"
 #include "nodes/topics.h"
+#include "nodes/watch.h"
 
 void check_certificate(const struct tls_net *tls, struct config *config)
 {
@@ -23,6 +28,14 @@ void check_certificate(const struct tls_net *tls, struct config *config)
     }
 }
 
+static void warn_of_end(struct env *env, const struct tls_net *tls, const char *what,
+                        struct config *config)
+{
+    if (watch_ends_soon(env, tls)) {
+        config_warn(config, "%s expires within two weeks, or has expired", what);
+    }
+}
+
 static int check_tls(struct env *env, struct config *config, struct error *err)
 {
     const struct tls_files files = {config->tls_ca, config->tls_cert, config->tls_key};
@@ -30,10 +43,108 @@ static int check_tls(struct env *env, struct config *config, struct error *err)
     int rv = config_has_tls(config) ? tls_net_new(env, &files, &tls, err) : 0;
     if (tls != NULL) {
         check_certificate(tls, config);
+        warn_of_end(env, tls, "tls.cert", config);
     }
     tls_net_free(tls);
     return rv;
 }
+
+static int check_https(struct env *env, struct config *config, struct error *err)
+{
+    struct tls_net *tls = NULL;
+    int rv = https_open_certificate(env, config, &tls, err);
+    if (tls != NULL) {
+        warn_of_end(env, tls, "the certificate for viewers", config);
+    }
+    tls_net_free(tls);
+    return rv;
+}
+
+/* --- What a start checks too --- */
+
+struct port {
+    const char *option;
+    const struct config_address *at;
+    uint32_t roles; /* that listen there; 0: not in use */
+};
+
+static bool is_any(const char *host)
+{
+    return host[0] == '\0' || strcmp(host, "0.0.0.0") == 0 || strcmp(host, "::") == 0;
+}
+
+static bool collide(const struct config *config, const struct port *a, const struct port *b)
+{
+    return (a->roles & config->roles) != 0 && (b->roles & config->roles) != 0 && a->at->port != 0 &&
+           a->at->port == b->at->port &&
+           (is_any(a->at->host) || is_any(b->at->host) || strcmp(a->at->host, b->at->host) == 0);
+}
+
+static int check_ports(const struct config *config, struct error *err)
+{
+    const struct config_node *own = &config->listen;
+    const struct port ports[] = {
+        {"peer", &own->peer, CONFIG_ROLE_LOG},
+        {"broker", &own->broker, CONFIG_ROLE_LOG},
+        {"http", &own->http, CONFIG_ROLE_ALL},
+        {"https", &own->https, CONFIG_ROLE_ALL},
+        {"internal", &own->internal, config_has_tls(config) ? CONFIG_ROLE_ALL : 0},
+        {"rtmp", &own->rtmp, CONFIG_ROLE_INGEST},
+        {"rtmps", &own->rtmps, CONFIG_ROLE_INGEST},
+        {"irc", &config->listen_irc, CONFIG_ROLE_CHAT},
+        {"ircs", &config->listen_ircs, CONFIG_ROLE_CHAT},
+    };
+    for (size_t i = 0; i < sizeof(ports) / sizeof(ports[0]); i++) {
+        for (size_t k = 0; k < i; k++) {
+            if (collide(config, &ports[i], &ports[k])) {
+                return error_set(
+                    err, WEIR_ECONFIG,
+                    "listen.%s and listen.%s: both use port %u; expected a port for each",
+                    ports[k].option, ports[i].option, ports[i].at->port);
+            }
+        }
+    }
+    return 0;
+}
+
+static int check_proxies(const struct config *config, struct error *err)
+{
+    struct http_networks networks;
+    struct error why = {0};
+    int rv = http_networks_parse(config->http_proxies, &networks, &why);
+    return rv == 0 ? 0 : error_set(err, rv, "http.trusted_proxies: %.200s", why.text);
+}
+
+/* Other nodes refill an empty folder, but the only node of a cluster would found a new site. */
+static int check_new_folder(struct config *config, struct error *err)
+{
+    if (!data_dir_is_new(config)) {
+        return 0;
+    }
+    int rv = data_access_mount(config->data_dir, "/etc/fstab", "/proc/self/mounts", err);
+    if (rv == 0 && config->n_nodes == 1) {
+        config_warn(config,
+                    "node.data: %.150s has no data, so this node founds a new, empty site; if it "
+                    "had data, check that its disk is mounted",
+                    config->data_dir);
+    }
+    return rv;
+}
+
+int check_start(struct env *env, struct config *config, enum data_access_depth depth,
+                struct error *err)
+{
+    int rv = check_ports(config, err);
+    rv = rv == 0 ? check_proxies(config, err) : rv;
+    if (rv == 0 && (config->roles & CONFIG_ROLE_API) != 0) {
+        rv = api_check_options(config, err);
+    }
+    rv = rv == 0 ? data_dir_check(env, config, err) : rv;
+    rv = rv == 0 ? check_new_folder(config, err) : rv;
+    return rv == 0 ? data_access_files(config->data_dir, depth, err) : rv;
+}
+
+/* --- The page and the addresses --- */
 
 void node_find_page(struct config *config)
 {
@@ -105,9 +216,11 @@ static int check_all(struct config *config, struct error *err)
     }
     struct env *env = env_loop_env(loop);
     rv = check_tls(env, config, err);
-    rv = rv == 0 ? data_dir_check(env, config, err) : rv;
+    rv = rv == 0 ? check_start(env, config, DATA_ACCESS_ALL, err) : rv;
+    rv = rv == 0 ? check_https(env, config, err) : rv;
     if (rv == 0 && (config->roles & CONFIG_ROLE_LOG) != 0) {
         rv = topics_settle(env, config, err);
+        rv = rv == 0 ? broker_check(env, config, err) : rv;
     }
     check_web(config);
     check_listen(env, config);

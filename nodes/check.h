@@ -7,10 +7,15 @@
 
 #include "config/config.h"
 #include "net/tls.h"
+#include "nodes/data_access.h"
 
 /* Opens the certificates, the web page and the data folder, and resolves the names to listen on.
  * Creates and changes nothing. The verdict is on stdout, errors and warnings are on stderr. */
 bool node_check(const char *path, struct config *config);
+/* The checks that a start makes before it changes anything. Options that a role parses itself belong
+ * here, so that node_check has them too. */
+int check_start(struct env *env, struct config *config, enum data_access_depth depth,
+                struct error *err);
 /* Without node.web, uses the web page that was installed with this program, if there is one. */
 void node_find_page(struct config *config);
 

@@ -38,7 +38,8 @@ static int take_lock(const char *path, const char *dir, int *ret_fd, struct erro
         return rv;
     }
     int n = snprintf(pid, sizeof(pid), "%ld\n", (long)getpid());
-    if (ftruncate(fd, 0) != 0 || pwrite(fd, pid, (size_t)n, 0) != n) {
+    /* The number is only for the message above, so a full disk is no error. */
+    if ((ftruncate(fd, 0) != 0 || pwrite(fd, pid, (size_t)n, 0) != n) && errno != ENOSPC) {
         int rv = error_errno(err, "data folder: write %s", path);
         (void)close(fd);
         return rv;
@@ -185,6 +186,11 @@ static bool is_there(const struct config *config, const char *name)
     return access(path, F_OK) == 0;
 }
 
+bool data_dir_is_new(const struct config *config)
+{
+    return !is_there(config, "node") && !is_there(config, "log");
+}
+
 int data_dir_check(struct env *env, struct config *config, struct error *err)
 {
     char path[PATH_SIZE], want[NODE_SIZE], parent[CONFIG_PATH_MAX];
@@ -198,9 +204,7 @@ int data_dir_check(struct env *env, struct config *config, struct error *err)
     }
     (void)snprintf(path, sizeof(path), "%s/node", config->data_dir);
     int rv = check_node(env, config, path, want, err);
-    return rv < 0
-               ? rv
-               : check_secret(config, !is_there(config, "node") && !is_there(config, "log"), err);
+    return rv < 0 ? rv : check_secret(config, data_dir_is_new(config), err);
 }
 
 int data_dir_take(struct env *env, const struct config *config, int *ret_lock_fd, struct error *err)

@@ -21,5 +21,7 @@ int data_dir_check(struct env *env, struct config *config, struct error *err);
  * folder. */
 int data_dir_take(struct env *env, const struct config *config, int *ret_lock_fd,
                   struct error *err);
+/* No node has run in it, or it does not exist. */
+bool data_dir_is_new(const struct config *config);
 
 #endif

@@ -67,3 +67,17 @@ void directory_update(struct config *config, const struct weir_node *nodes, unsi
         }
     }
 }
+
+static bool agrees(const struct config_address *line, const struct config_address *known)
+{
+    bool any = strcmp(line->host, "0.0.0.0") == 0 || strcmp(line->host, "::") == 0;
+    return line->port == known->port && (any || strcmp(line->host, known->host) == 0);
+}
+
+bool directory_has_line(const struct config *config, const struct config_node *line)
+{
+    const struct config_node *known = config_node_by_id(config, line->id);
+    return known != NULL && agrees(&line->http, &known->http) &&
+           agrees(&line->rtmp, &known->rtmp) &&
+           agrees(config_internal(config, line), config_internal(config, known));
+}

@@ -10,5 +10,7 @@
 #include "config/config.h"
 
 void directory_update(struct config *config, const struct weir_node *nodes, unsigned n);
+/* Whether the directory has the addresses of this cluster.node line. */
+bool directory_has_line(const struct config *config, const struct config_node *line);
 
 #endif

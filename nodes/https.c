@@ -50,21 +50,27 @@ static void name_pair(const struct config *config, const char *name, struct pair
     (void)snprintf(ret->key, sizeof(ret->key), "%s/https/%s.key", config->data_dir, name);
 }
 
+/* False: the self-signed pair has to be made. */
+static bool find_pair(const struct config *config, struct pair *ret)
+{
+    if (config->https_cert[0] != '\0') {
+        (void)snprintf(ret->cert, sizeof(ret->cert), "%s", config->https_cert);
+        (void)snprintf(ret->key, sizeof(ret->key), "%s", config->https_key);
+        return true;
+    }
+    name_pair(config, "cert", ret);
+    if (version_of(ret) != 0) {
+        return true;
+    }
+    name_pair(config, "self-signed", ret);
+    return version_of(ret) != 0;
+}
+
 static int choose(struct node *node, struct pair *ret, struct error *err)
 {
     const struct config *config = node->config;
     char dir[PATH_SIZE];
-    if (config->https_cert[0] != '\0') {
-        (void)snprintf(ret->cert, sizeof(ret->cert), "%s", config->https_cert);
-        (void)snprintf(ret->key, sizeof(ret->key), "%s", config->https_key);
-        return 0;
-    }
-    name_pair(config, "cert", ret);
-    if (version_of(ret) != 0) {
-        return 0;
-    }
-    name_pair(config, "self-signed", ret);
-    if (version_of(ret) != 0) {
+    if (find_pair(config, ret)) {
         return 0;
     }
     (void)snprintf(dir, sizeof(dir), "%s/https", config->data_dir);
@@ -159,12 +165,18 @@ static bool redirect(void *data, struct http_exchange *ex)
 
 /* --- Start and end --- */
 
+static bool is_used(const struct config *config)
+{
+    return config->listen.https.port != 0 || config->listen.rtmps.port != 0 ||
+           config->listen_ircs.port != 0;
+}
+
 int https_start(struct node *node, struct https **ret_https, struct error *err)
 {
     const struct config *config = node->config;
     const struct config_address *https = &config->listen.https;
     *ret_https = NULL;
-    if (https->port == 0 && config->listen.rtmps.port == 0 && config->listen_ircs.port == 0) {
+    if (!is_used(config)) {
         return 0;
     }
     struct https *h = calloc(1, sizeof(*h));
@@ -199,6 +211,23 @@ int https_start(struct node *node, struct https **ret_https, struct error *err)
     }
     env_timer_start(&h->timer, HTTPS_CHECK_US, on_timer);
     return rv;
+}
+
+const struct tls_net *https_net(const struct https *h)
+{
+    return h != NULL ? h->net : NULL;
+}
+
+int https_open_certificate(struct env *env, const struct config *config, struct tls_net **ret_net,
+                           struct error *err)
+{
+    struct pair pair;
+    *ret_net = NULL;
+    if (!is_used(config) || !find_pair(config, &pair)) {
+        return 0;
+    }
+    const struct tls_files files = {NULL, pair.cert, pair.key};
+    return tls_net_new(env, &files, ret_net, err);
 }
 
 void https_free(struct https *h)

@@ -6,6 +6,7 @@
 #ifndef NODES_HTTPS_H
 #define NODES_HTTPS_H
 
+#include "net/tls.h"
 #include "nodes/common/role.h"
 
 #define HTTPS_CHECK_US 5000000u
@@ -17,5 +18,10 @@ int https_start(struct node *node, struct https **ret_https, struct error *err);
 void https_reload(struct https *https); /* may be NULL */
 /* After the HTTP server and the roles have closed. May be NULL. */
 void https_free(struct https *https);
+/* NULL for NULL. */
+const struct tls_net *https_net(const struct https *h);
+/* Opens the certificate that https_start would use. *ret_net NULL: none, or it would make one. */
+int https_open_certificate(struct env *env, const struct config *config, struct tls_net **ret_net,
+                           struct error *err);
 
 #endif

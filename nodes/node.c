@@ -23,7 +23,9 @@
 #include "nodes/ready.h"
 #include "nodes/rules.h"
 #include "nodes/services.h"
+#include "nodes/settings.h"
 #include "nodes/topics.h"
+#include "nodes/watch.h"
 
 #define METRICS_BYTES_MAX (4u << 20)
 #define EXIT_USAGE        2
@@ -41,6 +43,7 @@ struct process {
     struct tls_net *tls; /* NULL: connections between nodes are not encrypted */
     struct https *https; /* NULL: plain ports only */
     struct acme *acme;
+    struct watch watch;
     struct auth_guard auth;
     int lock_fd;
     enum node_phase phase;
@@ -177,6 +180,7 @@ static int http_start(struct process *p, struct error *err)
     if (rv == 0) {
         rv = ready_route(&p->node, err);
     }
+    rv = rv == 0 ? settings_route(&p->node, err) : rv;
     return rv == 0 ? rules_route(&p->node, err) : rv;
 }
 
@@ -213,6 +217,7 @@ static void on_services_stopped(void *data)
 static void begin_stop(struct process *p)
 {
     p->phase = NODE_STOPPING_ROLES;
+    watch_stop(&p->watch);
     if (p->services != NULL) {
         services_stop(p->services, on_services_stopped, p);
     } else {
@@ -258,8 +263,11 @@ static void on_hangup(void *data, int signum)
 static int start(struct process *p, struct error *err)
 {
     uint32_t logged = p->config.n_warnings;
-    int rv = data_dir_check(p->node.env, &p->config, err);
+    int rv = check_start(p->node.env, &p->config, DATA_ACCESS_QUICK, err);
     rv = rv == 0 ? data_dir_take(p->node.env, &p->config, &p->lock_fd, err) : rv;
+    if (rv == 0) {
+        watch_reserve(p->node.env, &p->config);
+    }
     rv = rv == 0 ? topics_settle(p->node.env, &p->config, err) : rv;
     if (rv == 0 && config_has_tls(&p->config)) {
         const struct tls_files files = {p->config.tls_ca, p->config.tls_cert, p->config.tls_key};
@@ -280,6 +288,9 @@ static int start(struct process *p, struct error *err)
     }
     if (rv == 0) {
         rv = services_start(&p->node, &p->services, err);
+    }
+    if (rv == 0) {
+        rv = watch_start(&p->watch, &p->node, p->tls, https_net(p->https), err);
     }
     return rv;
 }
@@ -367,6 +378,7 @@ int node_main(int argc, char **argv)
     } else if (a.check) {
         rv = node_check(a.config_path, &p->config) ? EXIT_SUCCESS : EXIT_USAGE;
     } else {
+        log_never_wait();
         log_set_level((enum log_level)p->config.log_level);
         for (uint32_t i = 0; i < p->config.n_warnings; i++) {
             log_warn("configuration", "what=\"%s\"", p->config.warnings[i]);

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/metrics.h"
+#include "nodes/common/condition.h"
 
 #define TEXT_BYTES 512
 
@@ -17,6 +17,8 @@ void ready_reasons(const struct ready_state *s, char *out, size_t size)
                                "cut off: no majority of the log's nodes answered for %" PRIu64
                                " s; check this node's network\n",
                                s->silent_ns / 1000000000u);
+    } else if (s->hindrance != NULL) {
+        at += (size_t)snprintf(out + at, size - at, "%s\n", s->hindrance);
     }
     if (s->replicas_failed > 0 && at < size) {
         at += (size_t)snprintf(out + at, size - at,
@@ -25,37 +27,35 @@ void ready_reasons(const struct ready_state *s, char *out, size_t size)
                                s->replicas_failed);
     }
     if (s->has_views && !s->views_current && at < size) {
-        (void)snprintf(out + at, size - at, "the views have not caught up with the log yet\n");
+        (void)snprintf(out + at, size - at, "the views have not caught up with the log yet%s\n",
+                       s->disk_full ? "; the disk is full" : "");
     }
 }
 
-/* The broker runs on its own threads, so its state is read from its gauges. */
-static int64_t replicas_failed(const struct config *config)
+static void reasons_of(const struct node *node, char text[TEXT_BYTES])
 {
-    int64_t n = 0;
-    for (uint32_t i = 0; i < config->log_shards; i++) {
-        char shard[32] = "";
-        if (config->log_shards > 1) {
-            (void)snprintf(shard, sizeof(shard), "shard=\"%u\"", i);
-        }
-        n += metric_value(metric_gauge("weir_broker_replicas_failed", shard,
-                                       "Replicas on this node that have failed."));
-    }
-    return n;
-}
-
-static void on_readyz(void *data, struct http_exchange *ex)
-{
-    const struct node *node = data;
-    char text[TEXT_BYTES];
     const struct ready_state state = {
         .has_views = node->views != NULL,
         .views_current = node->views != NULL && views_current(node->views),
         .silent_ns = node->client != NULL ? weir_client_silent_ns(node->client) : 0,
-        .replicas_failed =
-            (node->config->roles & CONFIG_ROLE_LOG) != 0 ? replicas_failed(node->config) : 0,
+        .hindrance = condition_hindrance(node),
+        .replicas_failed = condition_of_log(node->config, "weir_broker_replicas_failed"),
+        .disk_full = condition_of_log(node->config, "weir_broker_disk_full") > 0,
     };
-    ready_reasons(&state, text, sizeof(text));
+    ready_reasons(&state, text, TEXT_BYTES);
+}
+
+bool ready_now(const struct node *node)
+{
+    char text[TEXT_BYTES];
+    reasons_of(node, text);
+    return text[0] == '\0';
+}
+
+static void on_readyz(void *data, struct http_exchange *ex)
+{
+    char text[TEXT_BYTES];
+    reasons_of(data, text);
     const char *answer = text[0] == '\0' ? "ready\n" : text;
     http_respond(ex, text[0] == '\0' ? 200 : 503, "text/plain; charset=utf-8",
                  "Cache-Control: no-store\r\n", http_body_copy(answer, strlen(answer)));

@@ -2,6 +2,7 @@
  * with a line for each reason:
  *
  *   no majority of the log's nodes is reachable, so nothing can be stored
+ *   it is no working member of the cluster (nodes/common/condition.h)
  *   a replica of its log has failed
  *   its views are more than ten seconds behind the log, so its answers are stale
  *
@@ -16,12 +17,15 @@
 
 struct ready_state {
     bool has_views, views_current;
-    uint64_t silent_ns; /* weir_client_silent_ns */
+    uint64_t silent_ns;    /* weir_client_silent_ns */
+    const char *hindrance; /* condition_hindrance */
     int64_t replicas_failed;
+    bool disk_full;
 };
 /* Writes the lines; "" when it is ready. Pure. */
 void ready_reasons(const struct ready_state *state, char *ret_text, size_t size);
 
+bool ready_now(const struct node *node);
 int ready_route(struct node *node, struct error *err);
 
 #endif

@@ -6,11 +6,13 @@
 #include "base/address.h"
 #include "base/fault.h"
 #include "base/logging.h"
+#include "nodes/common/condition.h"
 #include "nodes/common/store_routes.h"
 #include "nodes/copies/copies.h"
 #include "nodes/directory.h"
 #include "nodes/recordings/recordings.h"
 #include "nodes/rules.h"
+#include "nodes/settings.h"
 #include "store/bucket.h"
 
 #define STORE_CACHE_BYTES (256u << 20)
@@ -22,6 +24,9 @@ struct services {
     void *role_state[8];
     struct copies *copies;
     struct rules *rules;
+    struct settings *settings;
+    struct config_node line; /* this node's, from the file */
+    bool line_agreed;        /* with the cluster, since the start */
     struct recordings *recordings;
     void (*cb)(void *data);
     void *data;
@@ -49,7 +54,14 @@ static void stopped(void *data)
 
 static void on_nodes(void *data, const struct weir_node *nodes, unsigned n)
 {
-    directory_update(data, nodes, n);
+    struct services *s = data;
+    const struct config *config = s->node->config;
+    directory_update(s->node->directory, nodes, n);
+    /* A broker has its node's line written to the cluster; other nodes can only report it. */
+    if (s->line.no_log && !s->line_agreed && s->node->self->standing != CONFIG_NODE_GONE) {
+        s->line_agreed = directory_has_line(config, &s->line);
+        metric_set(condition_gauge(CONDITION_LINE_DIFFERS), !s->line_agreed);
+    }
 }
 
 static int client_start(struct services *s, const struct step *step, struct error *err)
@@ -74,7 +86,7 @@ static int client_start(struct services *s, const struct step *step, struct erro
     (void)snprintf(name, sizeof(name), "node %s", node->self->name);
     struct weir_client_options options = {.sockets = node->sockets,
                                           .nodes = on_nodes,
-                                          .nodes_data = node->directory,
+                                          .nodes_data = s,
                                           .seeds = seeds,
                                           .n_seeds = n,
                                           .secret = config->secret,
@@ -193,6 +205,21 @@ static void rules_step_stop(struct services *s, const struct step *step)
     stop_next(s);
 }
 
+/* --- Site-wide options --- */
+
+static int settings_step_start(struct services *s, const struct step *step, struct error *err)
+{
+    (void)step;
+    return settings_start(s->node, &s->settings, err);
+}
+
+static void settings_step_stop(struct services *s, const struct step *step)
+{
+    (void)step;
+    settings_stop(s->settings);
+    stop_next(s);
+}
+
 /* --- Media replicas --- */
 
 static int copies_step_start(struct services *s, const struct step *step, struct error *err)
@@ -244,6 +271,7 @@ static const struct step steps[] = {
     {"store_cluster", FRONT, store_cluster_start, store_cluster_stop, NULL, 0},
     {"views", FRONT, views_start, views_stop, NULL, 0},
     {"rules", FRONT, rules_step_start, rules_step_stop, NULL, 0},
+    {"settings", FRONT, settings_step_start, settings_step_stop, NULL, 0},
     {"copies", FRONT, copies_step_start, copies_step_stop, NULL, 0},
     {"recordings", FRONT, recordings_step_start, recordings_step_stop, NULL, 0},
     {"edge", CONFIG_ROLE_EDGE, role_start, role_stop, &role_edge, 0},
@@ -261,6 +289,7 @@ int services_start(struct node *node, struct services **ret_services, struct err
         return error_set(err, WEIR_ENOMEM, "no memory for the node's services");
     }
     s->node = node;
+    s->line = *node->self;
     *ret_services = s;
 #ifdef WEIR_FAULTS
     if (fault_on("removal_ignored") && node->self->id == 2) {

@@ -2,6 +2,8 @@
 #include "base/logging.h"
 #include "views/priv.h"
 
+#define COMPLAIN_NS 60000000000ull
+
 static void consume_partition(struct view_partition *p);
 
 static void partition_stall(struct view_partition *p)
@@ -118,6 +120,10 @@ static void on_topic(struct weir_topic_req *req, int status, uint32_t n)
     struct views *views = list_entry(v - topic, struct views, view[0]);
     struct error err;
     v->topic_requested = false;
+    if (views->store == NULL) {
+        views_client_done(views); /* requested again with the next tick */
+        return;
+    }
     if (!views->closing && status == 0) {
         status = view_set_partitions(views, topic, n, &err);
         if (status == 0) {
@@ -221,7 +227,9 @@ void consume_tick(struct views *views)
         topic_tick(views, (enum view_topic)t);
     }
     if (views->damaged && views_reopen(views, &err) != 0) {
-        log_error("views_reopen_failed", "dir=%s error=\"%s\"", views->dir, err.text);
+        if (log_throttle_pass(&views->complaints, env_now_ns(views->env), COMPLAIN_NS)) {
+            log_error("views_reopen_failed", "dir=%s error=\"%s\"", views->dir, err.text);
+        }
         return;
     }
     for (unsigned t = 0; t < VIEW_TOPICS; t++) {

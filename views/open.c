@@ -245,13 +245,8 @@ static int topics_load(struct views *views, struct error *err)
     return rc;
 }
 
-int views_reopen(struct views *views, struct error *err)
+static int views_load(struct views *views, struct error *err)
 {
-    consume_stop(views);
-    hash_fail_all(views, WEIR_EUNAVAILABLE);
-    topics_unload(views);
-    view_store_close(views->store);
-    views->store = NULL;
     int rc = view_store_open(views->dir, &views->store, NULL, err);
     if (rc == 0) {
         rc = topics_load(views, err);
@@ -263,6 +258,16 @@ int views_reopen(struct views *views, struct error *err)
         views->store = NULL;
     }
     return rc;
+}
+
+int views_reopen(struct views *views, struct error *err)
+{
+    consume_stop(views);
+    hash_fail_all(views, WEIR_EUNAVAILABLE);
+    topics_unload(views);
+    view_store_close(views->store);
+    views->store = NULL;
+    return views_load(views, err);
 }
 
 /* --- Open and close --- */
@@ -318,9 +323,6 @@ static int views_new(const char *dir, struct views **ret_views, struct error *er
     views->dir = strdup(dir);
     views->events = calloc(VIEW_BATCH_RECORDS_MAX, sizeof(*views->events));
     int rc = views->dir == NULL || views->events == NULL ? error_set(err, WEIR_ENOMEM, "views") : 0;
-    if (rc == 0) {
-        rc = view_store_open(dir, &views->store, NULL, err);
-    }
     if (rc != 0) {
         views_free(views);
         return rc;
@@ -341,7 +343,10 @@ int views_open_detached(struct env *env, const char *dir, const uint32_t partiti
     for (unsigned t = 0; t < VIEW_TOPICS; t++) {
         views->view[t].ops = partitions[t] == 0 ? NULL : view_ops_all[t];
     }
-    rc = env == NULL ? 0 : work_init(env, &views->hashing);
+    rc = view_store_open(dir, &views->store, NULL, err);
+    if (rc == 0 && env != NULL) {
+        rc = work_init(env, &views->hashing);
+    }
     if (rc == 0) {
         rc = topics_load(views, err);
     }
@@ -390,7 +395,10 @@ int views_open(struct env *env, struct weir_client *client, const char *dir,
     for (unsigned t = 0; t < VIEW_TOPICS; t++) {
         views->view[t].ops = view_ops_all[t];
     }
-    rc = topics_load(views, err);
+    rc = views_load(views, err);
+    if (rc == WEIR_ENOSPC) {
+        rc = 0; /* consume_tick tries again, and logs it */
+    }
     if (rc == 0 &&
         (env_timer_init(env, &views->timer) != 0 || work_init(env, &views->hashing) != 0 ||
          env_timer_init(env, &views->late_timer) != 0)) {

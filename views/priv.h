@@ -3,6 +3,7 @@
 #ifndef VIEWS_PRIV_H
 #define VIEWS_PRIV_H
 
+#include "base/logging.h"
 #include "base/metrics.h"
 #include "base/scheduler.h"
 #include "proto/accounts.pb-c.h"
@@ -84,6 +85,7 @@ struct views {
     struct view_event *events; /* VIEW_BATCH_RECORDS_MAX */
     unsigned n_events;
     bool folding, dirty;
+    struct log_throttle complaints;
     bool damaged;       /* the store failed: the next tick reopens it */
     unsigned in_client; /* produce and topic requests in flight: they keep this memory alive */
     struct list hashes;

@@ -5,6 +5,7 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/statvfs.h>
 
 #include <rocksdb/c.h>
 
@@ -27,7 +28,9 @@
 #define VERIFY_READAHEAD     (256u << 10)
 #define INFO_LOG_BYTES       (1u << 20)
 #define INFO_LOGS            2
-#define INFO_LOG_LEVEL_WARN  2
+#define INFO_LOG_HEADER_ONLY 5
+#define OPEN_FREE_BYTES      (512u << 10)
+#define OPEN_FREE_INODES     16
 #define REWRITE_LAST_LEVEL   2
 
 struct view_store {
@@ -119,7 +122,8 @@ static rocksdb_options_t *store_options(void)
     rocksdb_options_set_compression(o, rocksdb_lz4_compression);
     rocksdb_options_set_keep_log_file_num(o, INFO_LOGS);
     rocksdb_options_set_max_log_file_size(o, INFO_LOG_BYTES);
-    rocksdb_options_set_info_log_level(o, INFO_LOG_LEVEL_WARN);
+    /* RocksDB aborts when it writes to this file after a failed write. */
+    rocksdb_options_set_info_log_level(o, INFO_LOG_HEADER_ONLY);
     rocksdb_options_set_stats_dump_period_sec(o, 0);
     rocksdb_options_set_stats_persist_period_sec(o, 0);
     /* With a single writing thread the concurrent memtable only adds cost. */
@@ -238,9 +242,23 @@ static int store_verify(struct view_store *s, struct error *err)
     return rc;
 }
 
+/* Opening writes files, among them the header of the info log. */
+static bool has_space(const char *dir)
+{
+    struct statvfs st;
+    if (statvfs(dir, &st) != 0) {
+        return true; /* RocksDB creates the folder, or names the error */
+    }
+    return (uint64_t)st.f_bavail * st.f_frsize >= OPEN_FREE_BYTES &&
+           (st.f_files == 0 || st.f_favail >= OPEN_FREE_INODES);
+}
+
 static int store_try(struct view_store *s, const char *dir, struct error *err)
 {
     char *text = NULL;
+    if (!has_space(dir)) {
+        return error_set(err, WEIR_ENOSPC, "views: %s: the disk is full", dir);
+    }
     s->db = rocksdb_open(s->options, dir, &text);
     if (text != NULL) {
         s->db = NULL;

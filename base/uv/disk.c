@@ -255,6 +255,8 @@ int disk_dir_list(struct env *env, const char *path, env_dir_cb cb, void *data, 
     return rc;
 }
 
+#define INODES_FEW 4096
+
 int disk_dir_free_bytes(struct env *env, const char *path, uint64_t *ret_bytes, struct error *err)
 {
     (void)env;
@@ -263,6 +265,11 @@ int disk_dir_free_bytes(struct env *env, const char *path, uint64_t *ret_bytes, 
         return name_error(err, "statvfs", path);
     }
     *ret_bytes = (uint64_t)st.f_bavail * st.f_frsize;
+    /* Bytes are of no use without inodes. The last ones count as a MiB each, so that every limit of
+     * free space also keeps some inodes. File systems without a fixed number report none. */
+    if (st.f_files > 0 && st.f_favail < INODES_FEW && (uint64_t)st.f_favail << 20 < *ret_bytes) {
+        *ret_bytes = (uint64_t)st.f_favail << 20;
+    }
     return 0;
 }
 

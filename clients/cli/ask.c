@@ -291,6 +291,38 @@ static void name_unreachable(struct ask *a, const struct member *members, unsign
     }
 }
 
+/* A node that knows of its removal does not. */
+static bool lists_itself(struct ask *a, unsigned i)
+{
+    Weir__BrokerMetadataRequest q = WEIR__BROKER_METADATA_REQUEST__INIT;
+    const ProtobufCMessage *answer = NULL;
+    (void)ask_node(a, i, BROKER_METADATA_REQUEST, &q.base, BROKER_METADATA, &answer);
+    const Weir__BrokerMetadata *m = (const Weir__BrokerMetadata *)answer;
+    for (size_t k = 0; m != NULL && k < m->n_nodes; k++) {
+        if (m->nodes[k]->id == a->nodes[i].id) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void find_strangers(struct ask *a, const struct member *members, unsigned n,
+                           struct ask_strangers *ret)
+{
+    for (unsigned i = 0; i < a->n_nodes && ret->n < CONFIG_NODES_MAX; i++) {
+        const struct ask_node *node = &a->nodes[i];
+        bool member = false;
+        for (unsigned k = 0; k < n; k++) {
+            member = member || members[k].id == node->id;
+        }
+        if (node->ready && !member && lists_itself(a, i)) {
+            memcpy(ret->at[ret->n].name, node->name, sizeof(node->name));
+            memcpy(ret->at[ret->n].address, node->address, sizeof(node->address));
+            ret->n++;
+        }
+    }
+}
+
 /* The cluster changed after the configuration was written: connects to its members instead. */
 static enum cli_exit open_members(struct ask *a, const struct cli_cluster *cluster,
                                   const struct member *members, unsigned n)
@@ -299,8 +331,12 @@ static enum cli_exit open_members(struct ask *a, const struct cli_cluster *clust
     for (unsigned i = 0; i < n; i++) {
         brokers[i] = members[i].broker;
     }
+    struct ask_strangers strangers = {0};
+    find_strangers(a, members, n, &strangers);
     ask_close(a);
-    return open_all(a, cluster, brokers, n);
+    enum cli_exit rv = open_all(a, cluster, brokers, n);
+    a->strangers = strangers;
+    return rv;
 }
 
 /* Brokers named on the command line keep the addresses given there. */

@@ -52,6 +52,13 @@ struct ask {
     unsigned n_nodes;
     unsigned n_waiting;
     uint32_t groups_partitions; /* of topic `groups`; 0: unknown */
+    /* Nodes of the configuration that run and take themselves for members, but are none. */
+    struct ask_strangers {
+        struct {
+            char name[CONFIG_NAME_MAX], address[ADDRESS_TEXT_MAX];
+        } at[CONFIG_NODES_MAX];
+        unsigned n;
+    } strangers;
     struct env_timer timer;
     bool timed_out;
 };

@@ -108,7 +108,7 @@ static void on_link_closed(void *data, struct broker_link *link, const struct er
     struct client_broker *b = data;
     b->received_ns = b->ready ? broker_link_received_ns(link) : b->received_ns;
     if (why->code == -ECONNREFUSED) {
-        b->received_ns = env_now_ns(b->client->env); /* its machine is reachable */
+        b->refused_ns = env_now_ns(b->client->env); /* its machine is reachable */
     }
     b->link = NULL;
     b->ready = false;
@@ -185,20 +185,25 @@ static void dial(struct client_broker *b)
     }
 }
 
-static uint64_t received_ns(struct weir_client *c, uint32_t node_id)
+/* A node that has never answered counts from the client's start. */
+static uint64_t heard_ns(struct weir_client *c, uint32_t node_id, bool counts_refusals)
 {
     const struct client_broker *b = broker_of(c, node_id, 0);
     if (b == NULL) {
-        return 0;
+        return c->created_ns;
     }
-    return b->ready ? broker_link_received_ns(b->link) : b->received_ns;
+    uint64_t at = b->ready ? broker_link_received_ns(b->link) : b->received_ns;
+    if (counts_refusals && b->refused_ns > at) {
+        at = b->refused_ns;
+    }
+    return at > c->created_ns ? at : c->created_ns;
 }
 
-uint64_t weir_client_silent_ns(struct weir_client *c)
+static uint64_t since_majority_ns(struct weir_client *c, bool counts_refusals)
 {
     uint64_t newest[CONFIG_NODES_MAX];
     for (unsigned n = 0; n < c->n_nodes; n++) {
-        uint64_t at = received_ns(c, c->nodes[n].id);
+        uint64_t at = heard_ns(c, c->nodes[n].id, counts_refusals);
         unsigned k = n;
         for (; k > 0 && newest[k - 1] < at; k--) {
             newest[k] = newest[k - 1];
@@ -206,6 +211,16 @@ uint64_t weir_client_silent_ns(struct weir_client *c)
         newest[k] = at;
     }
     return c->n_nodes > 0 ? env_now_ns(c->env) - newest[c->n_nodes / 2] : 0;
+}
+
+uint64_t weir_client_silent_ns(struct weir_client *c)
+{
+    return since_majority_ns(c, true);
+}
+
+uint64_t weir_client_no_majority_ns(struct weir_client *c)
+{
+    return since_majority_ns(c, false);
 }
 
 int weir_client_trouble(const struct weir_client *c, const char **ret_text)
@@ -685,6 +700,7 @@ int weir_client_new(struct env *env, const struct weir_client_options *options,
         return error_set(err, WEIR_ENOMEM, "no memory for a log client");
     }
     c->env = env;
+    c->created_ns = env_now_ns(env);
     c->sockets = options->sockets;
     set_options(c, options);
     list_init(&c->busy);

@@ -26,7 +26,8 @@ struct client_broker {
     bool retired;             /* not a member now: not dialled, its slot may be reused */
     struct broker_link *link; /* NULL between attempts */
     bool ready;
-    uint64_t received_ns; /* last answer or refusal over earlier links; 0: never */
+    uint64_t received_ns; /* last answer over earlier links; 0: never */
+    uint64_t refused_ns;  /* last refused connection; 0: never */
     struct env_timer redial;
     unsigned failures;            /* in a row */
     int trouble_code;             /* 0: connected, or not tried yet */
@@ -150,6 +151,7 @@ struct weir_client {
     struct list offsets_reqs; /* struct weir_offsets_req.link */
     struct list impossible;   /* struct weir_topic_req.link: of impossible topics */
     struct env_timer tick;
+    uint64_t created_ns;
     uint64_t tick_due_ns; /* 0: not running */
     struct env_defer flush;
     bool closing;

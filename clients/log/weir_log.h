@@ -57,6 +57,8 @@ void weir_client_free(struct weir_client *client, void (*cb)(void *data), void *
  * The nodes are pinged twice a second, so it is normally about a second at most. A refused
  * connection counts as an answer: the machine is reachable. 0 until the nodes are known. */
 uint64_t weir_client_silent_ns(struct weir_client *client);
+/* The same, but only answers count. So it also grows while a majority of the processes is down. */
+uint64_t weir_client_no_majority_ns(struct weir_client *client);
 
 /* Why no broker can be used: a negative code and its text, which is valid until the loop runs
  * again. WEIR_EAUTH (one refused the secret) comes first. 0: one is connected, or not all have been

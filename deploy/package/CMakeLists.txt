@@ -14,7 +14,8 @@ install(FILES ${CMAKE_CURRENT_SOURCE_DIR}/weir-https@.service ${CMAKE_CURRENT_SO
   DESTINATION lib/systemd/system COMPONENT weir)
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/weir.service DESTINATION lib/systemd/system COMPONENT weir)
 install(FILES ${PROJECT_SOURCE_DIR}/deploy/weir.conf ${PROJECT_SOURCE_DIR}/deploy/nginx.conf
-  ${PROJECT_SOURCE_DIR}/deploy/Caddyfile DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/weir/examples COMPONENT weir)
+  ${PROJECT_SOURCE_DIR}/deploy/Caddyfile ${PROJECT_SOURCE_DIR}/deploy/alerts.yml
+  DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/weir/examples COMPONENT weir)
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/docs/ DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/weir COMPONENT weir
   FILES_MATCHING PATTERN "*.md")
 
@@ -37,7 +38,7 @@ set(CPACK_STRIP_FILES ON)
 set(CPACK_DEBIAN_WEIR_PACKAGE_NAME weir)
 set(CPACK_DEBIAN_WEIR_PACKAGE_SECTION video)
 # libwebsockets loads its libuv support at run time, and `weir srt` its two libraries.
-set(CPACK_DEBIAN_WEIR_PACKAGE_DEPENDS "libwebsockets-evlib-uv, libsrt1.5-gnutls, libavformat59, passwd, openssl")
+set(CPACK_DEBIAN_WEIR_PACKAGE_DEPENDS "libwebsockets-evlib-uv, libsrt1.5-gnutls, libavformat59, passwd, openssl, ca-certificates")
 set(CPACK_DEBIAN_WEIR_PACKAGE_RECOMMENDS "uacme")
 set(CPACK_DEBIAN_WEIR_PACKAGE_CONTROL_EXTRA "${CMAKE_CURRENT_SOURCE_DIR}/postinst;${CMAKE_CURRENT_SOURCE_DIR}/prerm")
 set(CPACK_COMPONENT_WEIR_DESCRIPTION "Live streaming platform\n Low-latency video, chat and subscriptions on your own machines.")

@@ -192,5 +192,12 @@ const struct fault nemesis_faults[] = {
      .members_min = 4,
      .begin = member_drain,
      .end = member_stay},
+    {.name = "clone",
+     .about = "a second process starts from a copy of a running node's data",
+     .kinds = FAULT_NETWORK | FAULT_PROCESS | FAULT_DISK | FAULT_MEMBERS,
+     .members_min = 3,
+     .by_name_only = true,
+     .begin = clone_start,
+     .end = clone_stop},
 };
 const unsigned nemesis_n_faults = sizeof(nemesis_faults) / sizeof(nemesis_faults[0]);

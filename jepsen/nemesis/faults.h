@@ -67,6 +67,10 @@ FAULT(clock_drift);
 FAULT(clock_strobe);
 FAULT(clock_right);
 
+/* faults_clone.c */
+FAULT(clone_start);
+FAULT(clone_stop);
+
 /* faults_member.c */
 FAULT(member_come);
 FAULT(member_go);

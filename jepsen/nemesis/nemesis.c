@@ -131,7 +131,7 @@ static bool is_chosen(const char *names, const struct fault *f)
 {
     size_t n = strlen(f->name);
     if (strcmp(names, MIX) == 0) {
-        return true;
+        return !f->by_name_only;
     }
     for (const char *at = strstr(names, f->name); at != NULL; at = strstr(at + 1, f->name)) {
         if ((at == names || at[-1] == ',') && (at[n] == '\0' || at[n] == ',')) {

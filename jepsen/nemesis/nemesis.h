@@ -48,6 +48,7 @@ struct fault {
     bool loses_names;     /* unsynced ones: hosts/names.h */
     bool needs_disk;      /* the host's own; FAULT_NETWORK needs the host's own network */
     unsigned members_min; /* of the cluster */
+    bool by_name_only;    /* not in a mix: it needs healthy nodes, and lasts long */
     bool settles;         /* replicas must be in step again before the next fault */
     /* `what` is EDN: the targets. Negative: the fault could not be injected, and the run is
      * unchecked. */

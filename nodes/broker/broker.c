@@ -17,6 +17,7 @@
 #define PARTITION_BITS   10 /* of a group's id; the rest names the topic */
 #define METRICS_SWEEPS   10 /* sweeps between two updates of the gauges */
 #define REOPEN_NS        5000000000u
+#define LEADERLESS_NS    3000000000u /* longer than an election */
 
 /* --- Replicas --- */
 
@@ -149,7 +150,7 @@ static void replica_open(struct replica *r)
         .election_ms = config->raft_election_ms,
         .inflight_bytes_max = (uint64_t)config->log_inflight_mib << 20,
         .vote_log = b->votes,
-        .free_bytes_min = (uint64_t)config->log_free_mib_min << 20,
+        .free_bytes_min = r->uses_reserve ? 0 : (uint64_t)config->log_free_mib_min << 20,
         .retain_ms = r->topic->retain_ms,
         .retain_bytes = r->topic->retain_mib << 20,
         .compact = r->topic->compact != 0,
@@ -170,6 +171,7 @@ static void replica_open(struct replica *r)
         r->group = NULL;
         replica_fail(r, &err);
     }
+    topic_limits_apply(b);
 }
 
 static void on_replica_closed(void *data)
@@ -247,11 +249,9 @@ static uint32_t group_id_of(const struct config_topic *t, uint32_t partition)
     return crc32c(0, t->name, strlen(t->name)) << PARTITION_BITS | partition;
 }
 
-static int replicas_init(struct broker *b, struct error *err)
+static int check_group_ids(const struct config *config, struct error *err)
 {
-    const struct config *config = b->config;
     for (uint32_t i = 0; i < config->n_topics; i++) {
-        b->n_replicas += config->topics[i].partitions;
         for (uint32_t k = 0; k < i; k++) {
             if (group_id_of(&config->topics[i], 0) == group_id_of(&config->topics[k], 0)) {
                 return error_set(err, WEIR_ECONFIG,
@@ -264,6 +264,25 @@ static int replicas_init(struct broker *b, struct error *err)
             return error_set(err, WEIR_ECONFIG, "topic %s hashes to a reserved id: rename it",
                              config->topics[i].name);
         }
+    }
+    return 0;
+}
+
+int broker_check(struct env *env, const struct config *config, struct error *err)
+{
+    int rv = cluster_view_check(env, config, err);
+    return rv == 0 ? check_group_ids(config, err) : rv;
+}
+
+static int replicas_init(struct broker *b, struct error *err)
+{
+    const struct config *config = b->config;
+    int rv = check_group_ids(config, err);
+    if (rv != 0) {
+        return rv;
+    }
+    for (uint32_t i = 0; i < config->n_topics; i++) {
+        b->n_replicas += config->topics[i].partitions;
     }
     b->replicas = calloc(b->n_replicas > 0 ? b->n_replicas : 1, sizeof(*b->replicas));
     if (b->replicas == NULL) {
@@ -280,6 +299,7 @@ static int replicas_init(struct broker *b, struct error *err)
             r->partition = k;
             r->index = n;
             r->group_id = group_id_of(r->topic, k);
+            r->uses_reserve = space_reserve_is_for(r->topic->name);
             r->foreign = shard_of(r->topic->name, k, b->n_shards) != b->shard;
             list_init(&r->fetches);
             if (r->foreign) {
@@ -328,6 +348,19 @@ static void update_replicas(struct broker *b)
     metric_set(b->metrics.inflight_bytes, (int64_t)b->inflight_bytes);
 }
 
+/* Every member with the log has a replica of `meta`, so its leader shows that this node belongs to a
+ * working majority. */
+static void update_membership(struct broker *b, uint64_t now_ns)
+{
+    const struct replica *meta = b->cluster_view.meta;
+    if (meta == NULL || replica_leader(meta) != 0) {
+        b->led_ns = now_ns;
+    }
+    metric_set(b->metrics.no_controller, b->led_ns == 0 || now_ns - b->led_ns > LEADERLESS_NS);
+    metric_set(b->metrics.duplicate, transport_is_duplicate(b->transport));
+    metric_set(b->metrics.displaced, b->own_line.displaced && !b->own_line.pending);
+}
+
 static void on_sweep(struct env_timer *timer)
 {
     struct broker *b = timer->data;
@@ -339,7 +372,9 @@ static void on_sweep(struct env_timer *timer)
     coordinator_sweep(b->coordinator, now);
     if (b->sweeps++ % METRICS_SWEEPS == 0) {
         update_replicas(b);
+        topic_limits_apply(b);
     }
+    update_membership(b, now);
     cluster_view_tick(&b->cluster_view, now);
     clocks_tick(b, now);
     space_tick(b, now);
@@ -459,6 +494,15 @@ static void metrics_init(struct broker *b)
                      "1 while this node's disk has too little free space for writes.");
     b->metrics.failed_replicas = metric_gauge("weir_broker_replicas_failed", shard,
                                               "Replicas on this node that have failed.");
+    b->metrics.topics_differing = metric_gauge("weir_broker_topics_differing", shard,
+                                               "Topics whose limits differ between the nodes.");
+    b->metrics.duplicate = metric_gauge("weir_broker_duplicate", shard,
+                                        "1 when another process runs with this node's id.");
+    b->metrics.displaced =
+        metric_gauge("weir_broker_displaced", shard,
+                     "1 while the cluster has other peer or broker addresses for this node.");
+    b->metrics.no_controller = metric_gauge("weir_broker_no_controller", shard,
+                                            "1 while this node knows no leader of the topic meta.");
     b->metrics.damaged = metric_gauge("weir_log_damaged_ranges", shard,
                                       "Unreadable ranges in the logs on this node.");
     b->metrics.inflight_bytes = metric_gauge("weir_broker_inflight_bytes", shard,
@@ -492,8 +536,8 @@ static int open_transport(struct broker *b, struct error *err)
     struct transport_peer peers[CLUSTER_NODES_MAX];
     unsigned n = 0;
     for (unsigned i = 0; i < cluster->n_nodes; i++) {
-        const struct config_node *node = &cluster->nodes[i].node;
-        if (node->id != b->self->id && !node->no_log &&
+        const struct config_node *node = own_line_addresses(b, &cluster->nodes[i]);
+        if (node != NULL && node->id != b->self->id && !node->no_log &&
             cluster->nodes[i].state != CLUSTER_REMOVED) {
             peers[n++] = (struct transport_peer){.id = node->id,
                                                  .name = node->name,
@@ -532,6 +576,7 @@ static int start(struct broker *b, struct error *err)
     }
     if (rv == 0) {
         cluster_view_place(&b->cluster_view);
+        own_line_compare(b);
         rv = coordinator_new(b, &b->coordinator, err);
     }
     if (rv == 0) {
@@ -567,6 +612,7 @@ static int start(struct broker *b, struct error *err)
     if (b->scrub == NULL) {
         return error_set(err, WEIR_ENOMEM, "no memory for scrubbing");
     }
+    update_membership(b, env_now_ns(b->env));
     env_timer_start(&b->sweep, BROKER_SWEEP_US, on_sweep);
     broker_attach(b);
     log_info("broker_started", "node=%s id=%u shard=%u listen=%s replicas=%u", b->self->name,

@@ -32,6 +32,8 @@ struct broker_options {
 int broker_open(struct env *env, struct env *sockets, const struct config *config,
                 const struct broker_options *options, struct broker **ret_broker,
                 struct error *err);
+/* The errors of broker_open that follow from the configuration. Changes nothing. */
+int broker_check(struct env *env, const struct config *config, struct error *err);
 /* Drains, closes and frees, then cb. */
 typedef void (*broker_close_cb)(void *data);
 void broker_close(struct broker *broker, broker_close_cb cb, void *data);

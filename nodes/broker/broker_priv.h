@@ -25,9 +25,11 @@
 #include "nodes/broker/bus.h"
 #include "nodes/broker/cluster/clocks.h"
 #include "nodes/broker/cluster/controller.h"
+#include "nodes/broker/cluster/own_line.h"
 #include "nodes/broker/cluster/reconcile.h"
 #include "nodes/broker/cluster/report.h"
 #include "nodes/broker/cluster/space.h"
+#include "nodes/broker/cluster/topic_limits.h"
 #include "nodes/broker/cluster/view.h"
 #include "nodes/broker/groups/coordinator.h"
 #include "proto/auth.h"
@@ -73,6 +75,7 @@ struct replica {
     int failed_code;
     uint64_t reopen_ns;  /* next try to open it after it ran out of space */
     bool closing;        /* opens again if wanted */
+    bool uses_reserve;   /* accepts records below log.free_mib_min */
     bool news;           /* its leader changed; clients are not notified yet */
     struct list fetches; /* struct fetch.replica_link: waiting for records */
     struct env_defer serve;
@@ -109,6 +112,9 @@ struct broker {
     struct cluster_view cluster_view;
     struct controller controller;
     struct space space;
+    struct own_line own_line;
+    struct topic_limits topic_limits;
+    uint64_t led_ns; /* when `meta` last had a leader; 0: never */
     struct clocks clocks;
     uint64_t reported_ns;
     uint32_t reports;
@@ -121,7 +127,8 @@ struct broker {
     struct env_defer last;
     struct {
         struct metric *records, *bytes, *repeated, *refused, *invalid, *fetched_bytes, *connections,
-            *leading, *disk_full, *failed_replicas, *damaged, *inflight_bytes;
+            *leading, *disk_full, *failed_replicas, *damaged, *inflight_bytes, *topics_differing,
+            *duplicate, *displaced, *no_controller;
         struct metric_histogram *produce_us;
     } metrics;
 };

@@ -50,20 +50,24 @@ struct node_memory {
     char http[ADDRESS_TEXT_MAX], rtmp[ADDRESS_TEXT_MAX], internal[ADDRESS_TEXT_MAX];
 };
 
-/* False: the node was removed. */
-static bool fill_node(struct node_memory *m, const struct cluster_node *n)
+/* False: the node was removed, or has no address. */
+static bool fill_node(struct node_memory *m, const struct cluster_node *n,
+                      const struct config_node *at)
 {
+    if (at == NULL) {
+        return false;
+    }
     weir__broker_node__init(&m->node);
-    (void)address_write(m->http, n->node.http.host, n->node.http.port);
-    (void)address_write(m->rtmp, n->node.rtmp.host, n->node.rtmp.port);
+    (void)address_write(m->http, at->http.host, at->http.port);
+    (void)address_write(m->rtmp, at->rtmp.host, at->rtmp.port);
     m->node.id = n->node.id;
     m->node.name = text(n->node.name);
-    m->node.host = text(n->node.broker.host);
-    m->node.port = n->node.broker.port;
+    m->node.host = text(at->broker.host);
+    m->node.port = at->broker.port;
     m->node.http = m->http;
     m->node.rtmp = m->rtmp;
-    if (n->node.internal.port != 0) {
-        (void)address_write(m->internal, n->node.internal.host, n->node.internal.port);
+    if (at->internal.port != 0) {
+        (void)address_write(m->internal, at->internal.host, at->internal.port);
         m->node.internal = m->internal;
     }
     m->node.no_log = n->node.no_log;
@@ -81,7 +85,8 @@ static void send_metadata(struct conn *c, uint64_t correlation, Weir__BrokerLead
     Weir__BrokerNode *node_list[CLUSTER_NODES_MAX];
     Weir__BrokerTopic topics[CONFIG_TOPICS_MAX], *topic_list[CONFIG_TOPICS_MAX];
     for (unsigned i = 0; i < cluster->n_nodes; i++) {
-        if (fill_node(&nodes[m.n_nodes], &cluster->nodes[i])) {
+        const struct cluster_node *n = &cluster->nodes[i];
+        if (fill_node(&nodes[m.n_nodes], n, own_line_addresses(b, n))) {
             node_list[m.n_nodes] = &nodes[m.n_nodes].node;
             m.n_nodes++;
         }

@@ -56,6 +56,7 @@ struct ingest {
     struct env_listener *listener, *secure; /* the latter may be NULL */
     struct env_timer watch, reach_timer;
     struct reach reach;
+    struct reach majority; /* also counts dead processes; only for the metric */
     struct metric *cut_off;
     struct silence *silence;
     struct machine *machine;
@@ -387,11 +388,12 @@ static void on_reach_check(struct env_timer *timer)
     struct ingest *in = timer->data;
     env_timer_start_aligned(timer, REACH_CHECK_MS * 1000, on_reach_check);
     if (reach_check(&in->reach, weir_client_silent_ns(in->node->client))) {
-        metric_set(in->cut_off, in->reach.cut_off);
         log_event(in->reach.cut_off ? LOG_WARN : LOG_INFO,
                   in->reach.cut_off ? "ingest_cut_off" : "ingest_reaches_others", "sessions=%u",
                   in->n_seats);
     }
+    (void)reach_check(&in->majority, weir_client_no_majority_ns(in->node->client));
+    metric_set(in->cut_off, in->majority.cut_off);
     for (unsigned i = in->n_seats; i-- > 0 && in->reach.cut_off;) {
         session_on_cut_off(in->seats[i]->session);
     }
@@ -465,7 +467,7 @@ static int ingest_start(struct node *node, void **ret_state, struct error *err)
     in->watch.data = in;
     env_timer_start(&in->watch, WATCH_US, on_watch);
     in->cut_off = metric_gauge("weir_ingest_cut_off", "",
-                               "1 while this node is cut off from a majority of nodes.");
+                               "1 while a majority of the nodes is down or can't be reached.");
     in->reach_timer.data = in;
     env_timer_start(&in->reach_timer, REACH_CHECK_MS * 1000, on_reach_check);
     const struct http_route routes[] = {

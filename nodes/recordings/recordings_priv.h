@@ -52,6 +52,7 @@ size_t retention_choose(struct old *list, size_t n, int64_t now_ms, int64_t keep
 struct retention {
     struct recordings *recordings;
     struct task_queue *queue;
+    struct view_listener accounts;
     struct env_timer timer;
     uint64_t due_ns;     /* of the next round; UINT64_MAX: none is planned */
     uint64_t allowed_ns; /* the earliest time for it */

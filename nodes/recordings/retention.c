@@ -12,6 +12,7 @@
 
 #include "base/grow.h"
 #include "base/logging.h"
+#include "nodes/common/site_limits.h"
 #include "nodes/recordings/recordings_priv.h"
 #include "proto/messages.h"
 
@@ -29,6 +30,7 @@ struct round {
     struct old *list;
     size_t n, cap, at;
     uint64_t began_ns;
+    Weir__SiteLimits site;
 };
 
 /* --- When --- */
@@ -76,6 +78,15 @@ void retention_event(struct recordings *recordings, const struct view_event *eve
     }
 }
 
+static void on_accounts_event(void *data, const struct view_event *event)
+{
+    const Weir__AccountsRecord *record = event->record;
+    if (event->verdict == VERDICT_OK &&
+        record->body_case == WEIR__ACCOUNTS_RECORD__BODY_SITE_LIMITS) {
+        plan(data, 0);
+    }
+}
+
 /* --- Which --- */
 
 static int by_age(const void *a, const void *b)
@@ -103,24 +114,25 @@ size_t retention_choose(struct old *list, size_t n, int64_t now_ms, int64_t keep
     return chosen;
 }
 
-static uint64_t cluster_bytes_max(const struct node *node)
+static uint64_t cluster_bytes_max(const Weir__SiteLimits *site)
 {
-    return (uint64_t)node->config->media_retain_gib << 30;
+    return (uint64_t)site->retain_gib << 30;
 }
 
 /* The lower one of the owner's limit and the quota; 0: none. */
-static uint64_t channel_bytes_max(const struct node *node, const Weir__ChannelLimits *l)
+static uint64_t channel_bytes_max(const Weir__SiteLimits *site, const Weir__ChannelLimits *l)
 {
-    uint64_t mib = l->quota_mib != 0 ? l->quota_mib : node->config->media_quota_mib;
+    uint64_t mib = l->quota_mib != 0 ? l->quota_mib : site->quota_mib;
     return (l->retain_mib != 0 && (mib == 0 || l->retain_mib < mib) ? l->retain_mib : mib) << 20;
 }
 
-static int recording_size(const struct node *node, struct recording *r, uint64_t *ret_bytes)
+static int recording_size(const struct node *node, const Weir__SiteLimits *site,
+                          struct recording *r, uint64_t *ret_bytes)
 {
     Weir__ChannelLimits limits;
     int64_t bytes = 0;
     int rc = recording_limits(node->views, r->channel, &limits);
-    if (rc == 0 && (cluster_bytes_max(node) != 0 || channel_bytes_max(node, &limits) != 0)) {
+    if (rc == 0 && (cluster_bytes_max(site) != 0 || channel_bytes_max(site, &limits) != 0)) {
         rc = recording_bytes(r, &bytes);
     }
     *ret_bytes = (uint64_t)bytes;
@@ -145,9 +157,9 @@ static int list_one(void *data, const char *channel, const struct lifecycle_broa
     *o = (struct old){.broadcast = b->id, .ended_ms = b->ended_ms};
     memcpy(o->channel, channel, strlen(channel) + 1);
     int rc = recording_open(node->views, channel, b->id, &r);
-    rc = rc == 0 ? recording_size(node, &r, &o->bytes) : rc;
+    rc = rc == 0 ? recording_size(node, &round->site, &r, &o->bytes) : rc;
     recording_close(&r);
-    if (rc == 0 && node->bucket != NULL && !r.in_bucket) {
+    if (rc == 0 && node->bucket != NULL && round->site.bucket != 0 && !r.in_bucket) {
         int64_t move_ms = b->ended_ms + node->config->s3_after_ms - env_wall_ms(node->env);
         o->moves = move_ms <= 0;
         if (!o->moves) {
@@ -170,7 +182,8 @@ static void mark(struct old *list, size_t n, int64_t now_ms, int64_t keep_ms, ui
 }
 
 /* The recordings of a channel are neighbours in the list. */
-static void choose(const struct node *node, struct old *list, size_t n)
+static void choose(const struct node *node, const Weir__SiteLimits *site, struct old *list,
+                   size_t n)
 {
     int64_t now_ms = env_wall_ms(node->env);
     Weir__ChannelLimits l;
@@ -180,11 +193,10 @@ static void choose(const struct node *node, struct old *list, size_t n)
         }
         if (recording_limits(node->views, list[from].channel, &l) == 0) {
             mark(list + from, to - from, now_ms, (int64_t)l.retain_days * DAY_MS,
-                 channel_bytes_max(node, &l), l.version + 1);
+                 channel_bytes_max(site, &l), l.version + 1);
         }
     }
-    mark(list, n, now_ms, (int64_t)node->config->media_retain_days * DAY_MS,
-         cluster_bytes_max(node), 0);
+    mark(list, n, now_ms, (int64_t)site->retain_days * DAY_MS, cluster_bytes_max(site), 0);
 }
 
 /* --- A round --- */
@@ -250,7 +262,7 @@ static void list_page(struct work *work)
         work_start(work, 0, list_page);
     } else {
         r->allowed_ns = round->began_ns + RESTS * (env_now_ns(t->node->env) - round->began_ns);
-        choose(t->node, round->list, round->n);
+        choose(t->node, &round->site, round->list, round->n);
         apply_choice(t);
     }
 }
@@ -277,6 +289,7 @@ static void continue_deletions(struct task *t)
     }
     r->left = false;
     round->began_ns = env_now_ns(t->node->env);
+    round->site = site_limits(t->node);
     work_start(&round->work, 0, list_page);
 }
 
@@ -317,11 +330,16 @@ int retention_open(struct recordings *recordings, struct error *err)
     if (env_timer_init(recordings->node->env, &r->timer) != 0) {
         return error_set(err, WEIR_ENOMEM, "recordings: out of memory");
     }
+    r->accounts = (struct view_listener){.data = r, .event = on_accounts_event};
+    views_listen(recordings->node->views, VIEW_ACCOUNTS, &r->accounts);
     plan(r, FIRST_US);
     return task_queue_new(recordings->node, &round_work, r, &r->queue, err);
 }
 
 void retention_close(struct recordings *recordings)
 {
+    if (recordings->retention.accounts.event != NULL) {
+        views_unlisten(&recordings->retention.accounts);
+    }
     env_timer_close(&recordings->retention.timer);
 }

@@ -63,7 +63,7 @@ int commits_new(struct node *node, const char *channel, int64_t worker_epoch,
     for (unsigned i = 0; i < COMMIT_LANES; i++) {
         list_init(&c->lanes[i]);
     }
-    c->parts = metric_counter("weir_transcode_parts_total", "", "Parts committed by this node.");
+    c->parts = commit_parts_metric();
     c->latency =
         metric_histogram("weir_transcode_commit_us", "",
                          "Time from a part's last byte until this node lists it, microseconds.");
@@ -364,4 +364,9 @@ int commits_add(struct commits *c, unsigned lane, const char *object, uint64_t p
     c->bytes += len;
     list_push_back(&c->lanes[lane], &m->link);
     return 0;
+}
+
+struct metric *commit_parts_metric(void)
+{
+    return metric_counter("weir_transcode_parts_total", "", "Parts committed by this node.");
 }

@@ -39,5 +39,7 @@ bool commits_idle(const struct commits *c);
 int commits_add(struct commits *c, unsigned lane, const char *object, uint64_t position,
                 const uint8_t *bytes, size_t len, const ProtobufCMessage *message,
                 struct error *err);
+/* Creates it with the first call. */
+struct metric *commit_parts_metric(void);
 
 #endif

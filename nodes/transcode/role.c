@@ -17,6 +17,7 @@
 #include "base/metrics.h"
 #include "media/package/rendition.h"
 #include "nodes/common/role.h"
+#include "nodes/transcode/commit.h"
 #include "nodes/transcode/stream.h"
 
 #define STREAMS_MAX   256
@@ -214,6 +215,7 @@ static int transcode_start(struct node *node, void **ret_state, struct error *er
     t->node = node;
     hardware_init(&t->hardware, node->env, node->config->media_encoder, "/dev");
     t->processors = sysconf(_SC_NPROCESSORS_ONLN) > 0 ? sysconf(_SC_NPROCESSORS_ONLN) : 1;
+    (void)commit_parts_metric(); /* an alert needs it before the first part */
     t->gauge = metric_gauge("weir_transcode_streams", "", "Streams transcoded on this node.");
     const struct http_route routes[] = {
         {.method = "GET", .path = "/internal/transcode/load", .handler = on_load, .data = t},

@@ -1,6 +1,6 @@
 # The real broker and the real client on simulated machines (docs/internals/testing.md).
 set(sim_sources main.c world.c env.c disk.c disk_ops.c net.c cluster.c workload.c nemesis.c check.c
-  operator.c compaction.c members.c check_groups.c)
+  operator.c compaction.c members.c check_groups.c clone.c)
 add_executable(sim ${sim_sources})
 target_link_libraries(sim PRIVATE weir_flags weir_nodes_broker weir_clients_log weir_consensus
   weir_log weir_proto weir_config weir_base PkgConfig::raft)
@@ -25,6 +25,7 @@ target_link_libraries(sim_faults PRIVATE weir_flags weir_proto PkgConfig::raft P
 # A slice of fixed seeds; campaigns are run by ./dev sim.
 add_test(NAME sim COMMAND sim --seeds 1..12)
 add_test(NAME sim_small_limits COMMAND sim_faults --seeds 1..10)
+add_test(NAME sim_clone COMMAND sim --seeds 1..3 --clone)
 add_test(NAME sim_same_seed_same_trace COMMAND sim --seeds 41..42 --twice)
 
 # The simulator must find every fault that is switched on. The first violation ends the test, so

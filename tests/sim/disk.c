@@ -175,6 +175,19 @@ void disk_set_name(struct disk *d, const char *path, struct inode *inode)
     list_push_back(&d->journal, &c->link);
 }
 
+void disk_copy(struct disk *to, const struct disk *from)
+{
+    for (size_t i = 0; i < from->n_names; i++) {
+        const struct name *n = from->names[i];
+        if (n->now != NULL) {
+            struct inode *inode = disk_inode_new(to);
+            inode_write(inode, n->now->now.data, n->now->now.size, 0);
+            inode_sync(inode);
+            disk_set_name(to, n->path, inode);
+        }
+    }
+}
+
 /* The part of a path after its directory, if that is `dir`; else NULL. */
 static const char *name_in(const char *path, const char *dir)
 {

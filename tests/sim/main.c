@@ -79,11 +79,17 @@ static void run(const struct sim_options *options, struct report *ret_report)
     check_init();
     nemesis_init();
     workload_init();
+    if (options->clone) {
+        clone_init();
+    }
     for (unsigned i = 1; i <= sim.n_nodes; i++) {
         machine_boot_in(&sim.machines[i], sim_below(300 * SIM_MS));
     }
     uint64_t seconds = options->seconds != 0 ? options->seconds : sim_between(8, 25);
     run_until(sim.now_ns + seconds * SIM_S);
+    if (sim.violation == 0 && options->clone) {
+        clone_check_end();
+    }
     if (sim.violation == 0) {
         run_heal();
     }
@@ -163,6 +169,9 @@ static void say_options(const struct sim_options *o)
     }
     if (o->named) {
         printf(" --named");
+    }
+    if (o->clone) {
+        printf(" --clone");
     }
     if (o->seconds != 0) {
         printf(" --trouble %u", o->seconds);
@@ -246,6 +255,7 @@ static void usage(void)
                     "  --nodes N        number of nodes, 3 to 5; default: by seed\n"
                     "  --shards N       shards of a node, 1 to 3; default: by seed\n"
                     "  --named          all clients share one producer name\n"
+                    "  --clone          a second process starts from a copy of a node's disk\n"
                     "  --trouble S      simulated seconds with faults; default: by seed\n"
                     "  --without BITS   disable faults (enum sim_fault in tests/sim/sim.h)\n"
                     "  --twice          run every seed twice and compare the traces\n"
@@ -346,6 +356,9 @@ static void take_option(struct options *o, int c)
     case 'N':
         o->run.named = true;
         break;
+    case 'c':
+        o->run.clone = true;
+        break;
     case 't':
         o->run.seconds = (unsigned)whole_number(optarg);
         break;
@@ -380,6 +393,7 @@ static void parse(int argc, char **argv, struct options *o)
         {"nodes", required_argument, NULL, 'n'},
         {"shards", required_argument, NULL, 'h'},
         {"named", no_argument, NULL, 'N'},
+        {"clone", no_argument, NULL, 'c'},
         {"trouble", required_argument, NULL, 't'},
         {"without", required_argument, NULL, 'w'},
         {"twice", no_argument, NULL, '2'},
@@ -392,6 +406,11 @@ static void parse(int argc, char **argv, struct options *o)
     int c;
     while ((c = getopt_long(argc, argv, "", names, NULL)) != -1) {
         take_option(o, c);
+    }
+    if (o->run.clone) {
+        o->run.nodes = SIM_CLONE_NODES;
+        o->run.faults_off |= SIM_FAULTS_ALL & ~SIM_CLONE_FAULTS;
+        o->run.seconds = SIM_CLONE_SECONDS;
     }
     if (optind != argc || o->jobs == 0 || o->jobs > JOBS_MAX || o->run.shards > SIM_SHARDS_MAX ||
         (o->run.nodes != 0 && (o->run.nodes < 3 || o->run.nodes > SIM_NODES_MAX))) {

@@ -155,6 +155,7 @@ struct sim_options {
     uint32_t faults_off;
     unsigned seconds; /* with faults; 0: by seed */
     bool named;       /* all clients share one producer name; else, in half of the seeds, some do */
+    bool clone;
     bool verbose;
 };
 
@@ -237,6 +238,8 @@ int disk_walk(struct disk *d, const char *dir, disk_name_cb cb, void *data);
 /* Damages a random file while nothing runs: flips a bit, truncates or removes it. */
 void disk_damage(struct disk *d);
 void disk_wipe(struct disk *d);
+/* Adds all files as a process sees them now. */
+void disk_copy(struct disk *to, const struct disk *from);
 /* Power loss: unsynced changes survive in part. */
 void disk_power_loss(struct disk *d);
 
@@ -281,6 +284,14 @@ void operator_target(unsigned action, unsigned subject);
 /* nemesis.c */
 void nemesis_init(void);
 void nemesis_heal(void);
+
+/* clone.c. A clone takes a node's place when that node's links break, and then forgets promises. So
+ * its runs have three nodes, and only the faults that leave links alone. */
+#define SIM_CLONE_NODES   3
+#define SIM_CLONE_FAULTS  (SIM_SLOW_NET | SIM_CLOCK | SIM_CLIENT | SIM_TRANSFER)
+#define SIM_CLONE_SECONDS 22
+void clone_init(void);
+void clone_check_end(void);
 
 /* compaction.c */
 struct group;

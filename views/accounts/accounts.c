@@ -16,6 +16,7 @@
  * From rules level 8 on, beside those of views/user_index.h:
  *
  *   's' user      the reason of the user's suspension; 'z' channel: the same
+ *   'L'           SiteLimits
  *   'a' u64 offset                StaffAction
  *   'l' subject 00 kind 00        Reservations
  *   'e' u64 ms subject 00 kind 00 (empty) when its last reservation ends
@@ -188,6 +189,7 @@ RECORD_ROW(account_fold_channel_close)
 RECORD_ROW(account_fold_channel_transfer)
 RECORD_ROW(account_fold_staff_action)
 RECORD_ROW(account_fold_reservation)
+RECORD_ROW(account_fold_site_limits)
 
 static const struct record_type types[] = {
     {WEIR__ACCOUNTS_RECORD__BODY_USER_CREATE, VIEW_RULES_1, fold_user_create_row},
@@ -207,6 +209,7 @@ static const struct record_type types[] = {
     {WEIR__ACCOUNTS_RECORD__BODY_CHANNEL_TRANSFER, VIEW_RULES_8, account_fold_channel_transfer_row},
     {WEIR__ACCOUNTS_RECORD__BODY_STAFF_ACTION, VIEW_RULES_8, account_fold_staff_action_row},
     {WEIR__ACCOUNTS_RECORD__BODY_RESERVATION, VIEW_RULES_8, account_fold_reservation_row},
+    {WEIR__ACCOUNTS_RECORD__BODY_SITE_LIMITS, VIEW_RULES_8, account_fold_site_limits_row},
 };
 
 static int build_indexes(struct fold_txn *txn)

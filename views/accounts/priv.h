@@ -54,6 +54,9 @@ int account_fold_suspension(struct account_fold *f, const Weir__Suspension *m);
 int account_fold_staff_action(struct account_fold *f, const Weir__StaffAction *m);
 int account_fold_reservation(struct account_fold *f, const Weir__Reservation *m);
 
+/* --- site.c --- */
+int account_fold_site_limits(struct account_fold *f, const Weir__SiteLimits *m);
+
 /* --- tokens.c --- */
 int account_fold_token_issue(struct account_fold *f, const Weir__TokenIssue *m);
 int account_fold_token_revoke(struct account_fold *f, const Weir__TokenRevoke *m);

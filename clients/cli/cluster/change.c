@@ -55,6 +55,9 @@ static error_t take_field(struct change_args *a, char *arg, struct argp_state *s
         a->change.no_log = value[0] == 'n';
         return 0;
     }
+    if (strcmp(arg, "public") == 0) {
+        return 0; /* part of a pasted cluster.node line; nodes read it from their own files */
+    }
     for (unsigned i = 0; i < NODE_ADDRESSES; i++) {
         if (strcmp(arg, node_addresses[i].name) == 0) {
             message_set_text(&a->change.base, arg, value);

@@ -9,6 +9,7 @@
 #include "clients/cli/replicas.h"
 
 #define CLOCK_SLACK_MS 1000
+#define STRANGER       "it runs, but is no member; it needs cluster.join = yes and weir cluster add"
 
 static const struct {
     uint32_t bit;
@@ -158,6 +159,11 @@ static void print_text(const struct replicas *r)
     for (unsigned k = 0; k < r->ask->n_nodes; k++) {
         print_node(r, k);
     }
+    const struct ask_strangers *strangers = &r->ask->strangers;
+    for (unsigned k = 0; k < strangers->n; k++) {
+        printf("%-8s %-22s %-7s %s\n", strangers->at[k].name, strangers->at[k].address, "outside",
+               STRANGER);
+    }
     printf("\n");
     for (size_t i = 0; i < r->n_partitions; i++) {
         print_partition(r, i);
@@ -227,6 +233,12 @@ static enum cli_exit print_json(const struct replicas *r)
     for (unsigned k = 0; k < r->ask->n_nodes; k++) {
         json_array_append_new(nodes, node_json(r, k));
     }
+    const struct ask_strangers *strangers = &r->ask->strangers;
+    for (unsigned k = 0; k < strangers->n; k++) {
+        json_array_append_new(
+            nodes, json_pack("{s:s, s:s, s:b, s:s}", "name", strangers->at[k].name, "broker",
+                             strangers->at[k].address, "up", 0, "error", STRANGER));
+    }
     for (size_t i = 0; i < r->n_partitions; i++) {
         json_array_append_new(partitions, partition_json(r, i));
     }
@@ -252,7 +264,7 @@ static bool all_is_well(const struct replicas *r)
             }
         }
     }
-    return true;
+    return r->ask->strangers.n == 0;
 }
 
 static int run_status(int argc, char **argv)

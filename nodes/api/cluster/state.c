@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/metrics.h"
+#include "nodes/common/condition.h"
 
 /* Three missed answers: /readyz uses the same limit. */
 #define SILENT_NS 3000000000u
@@ -17,13 +18,16 @@ bool nodes_problem(const struct nodes_signs *s, char *ret_text, size_t size)
                        "cut off: no majority of the nodes has answered for %" PRIu64
                        " s; check this node's network",
                        s->silent_ns / 1000000000u);
+    } else if (s->hindrance != NULL) {
+        (void)snprintf(ret_text, size, "%s", s->hindrance);
     } else if (s->replicas_failed > 0) {
         (void)snprintf(ret_text, size,
                        "replicas of the log failed: %" PRId64
                        "; `weir cluster status` names them. Check the disk",
                        s->replicas_failed);
     } else if (s->log_full > 0) {
-        (void)snprintf(ret_text, size, "the disk is full: this node accepts no writes; free space");
+        (void)snprintf(ret_text, size,
+                       "the disk is full: this node accepts no writes; free space or inodes");
     } else if (s->free_bytes < s->limit_bytes) {
         (void)snprintf(ret_text, size,
                        "the disk is too full for video; delete recordings or add disk space");
@@ -33,25 +37,14 @@ bool nodes_problem(const struct nodes_signs *s, char *ret_text, size_t size)
     } else if (s->free_bytes < 2 * s->limit_bytes) {
         (void)snprintf(ret_text, size,
                        "little disk space is left for video; delete recordings or add disk space");
+    } else if (s->settings_differ) {
+        (void)snprintf(ret_text, size,
+                       "its configuration differs from another node's; see the log events "
+                       "settings_differ and topic_limits_differ");
     } else {
         return false;
     }
     return true;
-}
-
-/* Over all shards of the log. */
-static int64_t log_metric(const struct node *node, const char *name, const char *help)
-{
-    const struct config *config = node->config;
-    int64_t n = 0;
-    for (uint32_t i = 0; i < config->log_shards && (config->roles & CONFIG_ROLE_LOG) != 0; i++) {
-        char shard[32] = "";
-        if (config->log_shards > 1) {
-            (void)snprintf(shard, sizeof(shard), "shard=\"%u\"", i);
-        }
-        n += metric_value(metric_gauge(name, shard, help));
-    }
-    return n;
 }
 
 static json_t *problem_json(const struct node *node, uint64_t free_bytes)
@@ -59,10 +52,10 @@ static json_t *problem_json(const struct node *node, uint64_t free_bytes)
     char text[200];
     const struct nodes_signs signs = {
         .silent_ns = weir_client_silent_ns(node->client),
-        .replicas_failed = log_metric(node, "weir_broker_replicas_failed",
-                                      "Replicas on this node that have failed."),
-        .log_full = log_metric(node, "weir_broker_disk_full",
-                               "1 while this node's disk has too little free space for writes."),
+        .hindrance = condition_hindrance(node),
+        .replicas_failed = condition_of_log(node->config, "weir_broker_replicas_failed"),
+        .log_full = condition_of_log(node->config, "weir_broker_disk_full"),
+        .settings_differ = condition_settings_differ(node),
         .views_current = views_current(node->views),
         .free_bytes = free_bytes,
         .limit_bytes = config_media_free_bytes(node->config),

@@ -16,7 +16,8 @@ json_t *nodes_state(const struct node *node);
 struct nodes_signs {
     uint64_t silent_ns; /* weir_client_silent_ns */
     int64_t replicas_failed, log_full;
-    bool views_current;
+    const char *hindrance; /* condition_hindrance */
+    bool views_current, settings_differ;
     uint64_t free_bytes, limit_bytes; /* of the disk; video is refused below the limit */
 };
 /* False: nothing. Pure. */

@@ -190,15 +190,21 @@ static const struct task_work work = {.kind = TASK_MAIL,
                                       .start = start,
                                       .cleanup = cleanup};
 
-int mailer_new(struct api *api, struct mailer **ret_mailer, struct error *err)
+int mailer_check(const struct config *config, struct error *err)
 {
     struct mail_server server;
-    if (api->node->config->mail_server[0] == '\0') {
-        return 0;
-    }
-    if (!mail_server_parse(api->node->config->mail_server, &server)) {
+    if (config->mail_server[0] != '\0' && !mail_server_parse(config->mail_server, &server)) {
         return error_set(err, WEIR_ECONFIG,
                          "mail.server: expected smtp://host:port or smtps://user:password@host");
+    }
+    return 0;
+}
+
+int mailer_new(struct api *api, struct mailer **ret_mailer, struct error *err)
+{
+    int rc = mailer_check(api->node->config, err);
+    if (rc != 0 || api->node->config->mail_server[0] == '\0') {
+        return rc;
     }
     struct transfer_lane *lane = transfer_lane_new(api->node->transfers, AT_ONCE, AT_ONCE);
     struct mailer *m = lane != NULL ? malloc(sizeof(*m)) : NULL;

@@ -8,6 +8,8 @@
 #include "nodes/api/request.h"
 
 struct mailer;
+/* The errors of mailer_new that follow from the configuration. */
+int mailer_check(const struct config *config, struct error *err);
 /* *ret_mailer is NULL without mail.server. */
 int mailer_new(struct api *api, struct mailer **ret_mailer, struct error *err);
 void mailer_free(struct mailer *mailer); /* may be NULL */

@@ -5,6 +5,7 @@
 #include "nodes/api/channels/channels.h"
 #include "nodes/api/moderation/staff.h"
 #include "nodes/api/recordings/editing.h"
+#include "nodes/common/site_limits.h"
 #include "views/chat/chat.h"
 
 #define DEFAULT_S 30
@@ -55,7 +56,7 @@ static void post_clip(struct api_request *req)
     m.from_ms = range.from_ms;
     m.to_ms = range.to_ms;
     m.by = req->who.user;
-    m.quota_mib = limits.quota_mib != 0 ? limits.quota_mib : req->node->config->media_quota_mib;
+    m.quota_mib = limits.quota_mib != 0 ? limits.quota_mib : site_limits(req->node).quota_mib;
     API_STEPS(req, reply_created);
     editing_submit(req, "clip", &m.base, ACCEPT_ANY);
 }

@@ -2,6 +2,7 @@
 #include <inttypes.h>
 
 #include "nodes/api/recordings/editing.h"
+#include "nodes/common/site_limits.h"
 
 #define DAYS_MAX   36500
 #define PURGES_MAX 200 /* of a partition in one answer */
@@ -33,7 +34,7 @@ static int add_usage(void *data, const struct lifecycle_broadcast *b)
 
 static void get_storage(struct api_request *req)
 {
-    const struct config *config = req->node->config;
+    const Weir__SiteLimits site = site_limits(req->node);
     Weir__ChannelLimits l;
     if (!api_find_channel(req, NULL) ||
         !api_check(req, recording_limits(req->views, req->name, &l), "storage")) {
@@ -41,14 +42,14 @@ static void get_storage(struct api_request *req)
     }
     struct usage u = {.views = req->views, .channel = req->name, .exports = json_array()};
     int rc = lifecycle_broadcasts(req->views, req->name, add_usage, &u);
-    api_reply_query(
-        req, rc, "storage",
-        json_pack("{s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:b, s:o}", "bytes", u.bytes, "bucket_bytes",
-                  u.moved, "clip_bytes", (json_int_t)l.clip_bytes, "retain_days",
-                  (json_int_t)l.retain_days, "retain_mib", (json_int_t)l.retain_mib, "quota_mib",
-                  (json_int_t)(l.quota_mib != 0 ? l.quota_mib : config->media_quota_mib),
-                  "cluster_retain_days", (json_int_t)config->media_retain_days, "clips",
-                  !l.no_clips, "exports", u.exports));
+    api_reply_query(req, rc, "storage",
+                    json_pack("{s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:b, s:o}", "bytes", u.bytes,
+                              "bucket_bytes", u.moved, "clip_bytes", (json_int_t)l.clip_bytes,
+                              "retain_days", (json_int_t)l.retain_days, "retain_mib",
+                              (json_int_t)l.retain_mib, "quota_mib",
+                              (json_int_t)(l.quota_mib != 0 ? l.quota_mib : site.quota_mib),
+                              "cluster_retain_days", (json_int_t)site.retain_days, "clips",
+                              !l.no_clips, "exports", u.exports));
 }
 
 static void put_limits(struct api_request *req)

@@ -103,6 +103,7 @@ void controller_take(struct controller *k, uint32_t node_id, uint32_t shard, con
     }
     if (m->last) {
         forget_leads(k, node_id, shard, m->sequence);
+        own_line_take(k->broker, node_id, m);
     }
 }
 

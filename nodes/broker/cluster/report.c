@@ -94,6 +94,8 @@ static void report(struct broker *b, uint32_t to, struct part_memory *memory,
                    Weir__ReportPartition **list)
 {
     Weir__Report m = WEIR__REPORT__INIT;
+    struct own_line_texts texts;
+    own_line_report(b, &m, &texts);
     m.sequence = ++b->reports;
     m.disk_full = b->space.full;
     m.knows_private = true;
@@ -154,6 +156,9 @@ void report_tick(struct broker *b, uint64_t now_ns)
 static void send_space(struct broker *b, uint32_t id)
 {
     Weir__Room m = WEIR__ROOM__INIT;
+    uint64_t limits[CONFIG_TOPICS_MAX];
+    m.n_topic_limits = topic_limits_checksums(b->config, limits);
+    m.topic_limits = limits;
     m.full = b->space.full;
     m.below = b->space.below;
     m.wall_ms = env_wall_ms(b->env);
@@ -225,6 +230,7 @@ static int on_receive(void *data, uint32_t peer_id, uint16_t type, const void *b
             return error_set(err, WEIR_EPROTO, "malformed Room message");
         }
         space_take(b, peer_id, m);
+        topic_limits_take(b, peer_id, m);
         clocks_take(b, peer_id, m->wall_ms);
         weir__room__free_unpacked(m, NULL);
     }

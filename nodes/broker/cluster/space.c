@@ -1,6 +1,7 @@
 #include "nodes/broker/cluster/space.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #include "base/logging.h"
 #include "nodes/broker/broker_priv.h"
@@ -13,6 +14,12 @@
 bool space_is_full(bool was, uint64_t free_bytes, uint64_t free_bytes_min)
 {
     return free_bytes < free_bytes_min + (was ? free_bytes_min / HYSTERESIS : 0);
+}
+
+bool space_reserve_is_for(const char *topic)
+{
+    return strcmp(topic, CONFIG_TOPIC_META) == 0 || strcmp(topic, "lifecycle") == 0 ||
+           strcmp(topic, "accounts") == 0;
 }
 
 /* --- This node --- */
@@ -142,7 +149,7 @@ static void notify_groups(struct broker *b)
             group_set_unfit(g, p->id, is_recent(b, p) && p->full);
         }
         unsigned n = maybe_scarce ? group_members(g, members, CONFIG_NODES_MAX) : 0;
-        group_set_scarce(g, space_is_scarce(b, members, n));
+        group_set_scarce(g, !b->replicas[i].uses_reserve && space_is_scarce(b, members, n));
     }
 }
 

@@ -37,6 +37,9 @@ struct space {
 
 /* Whether a disk counts as full with so many bytes free; `was`: it did before. Pure. */
 bool space_is_full(bool was, uint64_t free_bytes, uint64_t free_bytes_min);
+/* True for the topics that may use the space below the limit, because freeing space needs their
+ * records: deletions, the log-in and the staff action that go with them, and new nodes. Pure. */
+bool space_reserve_is_for(const char *topic);
 /* Checks the disk. */
 void space_check(struct broker *b);
 /* Ten times a second: checks the disk, and informs the peers and the groups. */

@@ -66,9 +66,15 @@ static void reread_stop(struct cluster_view *m)
     }
 }
 
-/* A key's partition depends on the number of partitions, which is therefore permanent. */
-static int check_topics(const struct cluster *c, struct error *err)
+/* A key's partition depends on the number of partitions, and a partition's shard on the number of
+ * shards. Both are therefore permanent. */
+static int check_permanent(const struct cluster *c, uint32_t n_shards, struct error *err)
 {
+    if (c->id != 0 && c->shards != n_shards) {
+        return error_set(err, WEIR_ECONFIG,
+                         "log.shards: %u, but this cluster was created with %u, which is permanent",
+                         n_shards, c->shards);
+    }
     for (uint32_t i = 0; i < c->config->n_topics; i++) {
         const struct config_topic *t = &c->config->topics[i];
         if (cluster_topic_differs(c, t)) {
@@ -79,6 +85,23 @@ static int check_topics(const struct cluster *c, struct error *err)
         }
     }
     return 0;
+}
+
+int cluster_view_check(struct env *env, const struct config *config, struct error *err)
+{
+    char path[CONFIG_PATH_MAX + 32];
+    uint64_t id = 0;
+    struct cluster *c = calloc(1, sizeof(*c));
+    if (c == NULL) {
+        return error_set(err, WEIR_ENOMEM, "no memory for the cluster");
+    }
+    (void)snprintf(path, sizeof(path), "%s/cluster", config->data_dir);
+    int rv = cluster_bootstrap(c, config, err);
+    rv = rv == 0 ? cluster_file_load(env, path, c, &id, err) : rv;
+    rv = rv == 0 ? check_permanent(c, config->log_shards, err) : rv;
+    cluster_close(c);
+    free(c);
+    return rv == WEIR_ENOTFOUND || rv == WEIR_ECORRUPT ? 0 : rv;
 }
 
 int cluster_view_open(struct cluster_view *m, struct broker *b, struct error *err)
@@ -113,12 +136,7 @@ int cluster_view_open(struct cluster_view *m, struct broker *b, struct error *er
     }
     m->known = m->cluster.id != 0;
     m->done_changes = m->cluster.changes;
-    if (m->known && m->cluster.shards != b->n_shards) {
-        return error_set(err, WEIR_ECONFIG,
-                         "log.shards: %u, but this cluster was created with %u, which is permanent",
-                         b->n_shards, m->cluster.shards);
-    }
-    rv = check_topics(&m->cluster, err);
+    rv = check_permanent(&m->cluster, b->n_shards, err);
     if (rv == 0 && m->known && lacks_placements(&m->cluster)) {
         rv = reread_start(m, err);
     }
@@ -259,12 +277,17 @@ static bool may_delete(const struct cluster_view *m, const struct replica *r)
 static void add_peers(struct cluster_view *m)
 {
     struct broker *b = m->broker;
+    own_line_compare(b);
     for (unsigned i = 0; i < m->cluster.n_nodes; i++) {
         const struct cluster_node *n = &m->cluster.nodes[i];
+        const struct config_node *at = own_line_addresses(b, n);
+        if (at == NULL) {
+            continue;
+        }
         struct transport_peer peer = {.id = n->node.id,
                                       .name = n->node.name,
-                                      .host = n->node.peer.host,
-                                      .port = shard_port(n->node.peer.port, b->shard)};
+                                      .host = at->peer.host,
+                                      .port = shard_port(at->peer.port, b->shard)};
         struct error err = {0};
         if (n->node.id != b->self->id && !n->node.no_log && n->state != CLUSTER_REMOVED &&
             transport_add_peer(b->transport, &peer, &err) != 0) {

@@ -38,6 +38,8 @@ struct cluster_view {
     char path[CONFIG_PATH_MAX + 32];
 };
 
+/* The errors of cluster_view_open that follow from the configuration. */
+int cluster_view_check(struct env *env, const struct config *config, struct error *err);
 /* Loads the file, if there is one. Before the transport and the replicas are opened. */
 int cluster_view_open(struct cluster_view *m, struct broker *b, struct error *err);
 /* Marks the replicas that are wanted, before they are opened. */

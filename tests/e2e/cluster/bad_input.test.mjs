@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { execFile, execFileSync, spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { mkdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
@@ -152,11 +152,15 @@ test('full disks refuse writes with a clear error, and the nodes recover when th
   let small;
   try {
     small = await Cluster.start('log.free_mib_min = 16', mount);
-    const produce = () => small.cli('log', 'produce', 'meta', '--records', '10', '--timeout', '4000');
+    const produce = () => small.cli('log', 'produce', 'chat', '--records', '10', '--timeout', '4000');
     await until('it takes records', produce);
     const filler = join(mount, 'filler');
-    const full = spawnSync('dd', ['if=/dev/zero', `of=${filler}`, 'bs=1M'], { encoding: 'utf8' });
-    assert.match(full.stderr, /No space/);
+    await until('the reserves of the nodes are used up too', () => {
+      const used = small.nodes.every((n) => !existsSync(join(n.dir, 'data/reserve')));
+      const args = ['if=/dev/zero', `of=${filler}`, 'bs=64k', 'oflag=append', 'conv=notrunc'];
+      assert.match(spawnSync('dd', args, { encoding: 'utf8' }).stderr, /No space/);
+      return used;
+    });
     const refused = await produce().then(() => undefined, (e) => e);
     assert.ok(refused, 'full disks accepted records');
     assert.match(refused.stderr, /space|disk|full/i);

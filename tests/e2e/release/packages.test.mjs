@@ -71,6 +71,7 @@ test('the library has the headers, functions and error codes of the release', as
   const errors = readFileSync(join(root, 'include/weir/base/error.h'), 'utf8');
   assertKept('header', (name) => existsSync(join(root, 'include/weir', name)));
   assertKept('function', (name) => new RegExp(` T ${name}\\b`).test(symbols));
+  assert.doesNotMatch(symbols, / weir__/);
   assertKept('error', (name) => new RegExp(`\\b${name}\\b`).test(errors));
 });
 

@@ -446,7 +446,7 @@ static void proposed(struct group_propose *req, int status)
     if (status == 0) {
         c->acked++;
         int64_t end = req->base.v + p->records;
-        assert_true(end > c->acked_end);
+        assert_true(end > c->acked_end || c->messages_are_forged);
         c->acked_end = end;
     } else {
         assert_int_equal(status, WEIR_EUNKNOWN);

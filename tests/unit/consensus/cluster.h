@@ -56,7 +56,8 @@ struct cluster {
     unsigned n_founders;      /* nodes 1..n found the group; the others join it */
     struct cluster_node nodes[CLUSTER_NODES + 1];
     unsigned acked, unknown, refused, outstanding;
-    int64_t acked_end; /* highest offset after an acknowledged batch */
+    bool messages_are_forged; /* a forged acknowledgement can make two leaders commit */
+    int64_t acked_end;        /* highest offset after an acknowledged batch */
 };
 
 void cluster_init(struct cluster *c);

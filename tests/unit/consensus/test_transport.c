@@ -581,6 +581,29 @@ static void unknown_node__is_refused_without_the_cluster_id(void **state)
     extras_close();
 }
 
+static bool second_one_has_withdrawn(struct cluster *cl)
+{
+    (void)cl;
+    return transport_is_duplicate(a.transport);
+}
+
+static void second_process_with_an_id__is_refused_and_withdraws(void **state)
+{
+    (void)state;
+    cluster_start_all(&c);
+    cluster_await_equal(&c);
+    assert_true(cluster_run_until(&c, one_and_three_meet));
+    const struct peer *one = transport_peer(c.nodes[3].transport, 1);
+    struct transport_peer three = peer_at(3, c.nodes[3].port);
+    extra_open(&a, 1, 0, &three, 1);
+    assert_true(cluster_run_until(&c, second_one_has_withdrawn));
+    assert_false(transport_connected(a.transport, 3));
+    assert_int_equal(one->link->peer_incarnation, c.nodes[1].transport->incarnation);
+    assert_false(transport_is_duplicate(c.nodes[1].transport));
+    extras_close();
+    assert_cluster_lives();
+}
+
 static bool enough_unknown_nodes(struct cluster *cl)
 {
     unsigned n = 0;
@@ -715,6 +738,7 @@ int main(void)
         TEST(peer_with_a_wrong_address_for_us__is_dialled),
         TEST(unknown_node_of_this_cluster__is_accepted_until_it_is_removed),
         TEST(unknown_node__is_refused_without_the_cluster_id),
+        TEST(second_process_with_an_id__is_refused_and_withdraws),
         TEST(unknown_nodes__are_limited_and_leave_slots_for_members),
         TEST(two_nodes_that_dial_each_other__keep_one_link),
     };

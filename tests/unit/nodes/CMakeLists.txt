@@ -13,3 +13,5 @@ target_include_directories(test_ready PRIVATE ${CMAKE_BINARY_DIR}/include/nodes_
 weir_test(own_topics SOURCES test_topics.c ${CMAKE_SOURCE_DIR}/nodes/topics.c DEPS nodes/broker log config base PKGS libuv)
 target_include_directories(test_own_topics PRIVATE ${CMAKE_BINARY_DIR}/include/nodes_main)
 weir_two_nodes_test(task_queue common/test_task_queue.c)
+weir_test(data_access SOURCES test_data_access.c ${CMAKE_SOURCE_DIR}/nodes/data_access.c DEPS base)
+target_include_directories(test_data_access PRIVATE ${CMAKE_BINARY_DIR}/include/nodes_main)

@@ -183,7 +183,7 @@ static void weir_client__notices_a_refused_connection(void **state)
     harness_stop_broker(&h, 2);
     uint64_t stopped_ns = env_now_ns(h.env);
     assert_int_equal(env_timer_init(h.env, &wakeup), 0);
-    while (client->brokers[2]->received_ns <= stopped_ns) {
+    while (client->brokers[2]->refused_ns <= stopped_ns) {
         env_timer_start(&wakeup, 10000, on_wakeup);
         (void)uv_run(&h.loop, UV_RUN_ONCE);
     }

@@ -15,7 +15,7 @@
 #include "../../run_until.h"
 #include "../../views/lifecycle/lifecycle_feed.h"
 #include "base/env_uv.h"
-#include "nodes/recordings/recordings.h"
+#include "nodes/recordings/recordings_priv.h"
 
 #define FOLDER "0000000000000abc"
 
@@ -153,6 +153,18 @@ static void retention__does_not_rely_on_its_own_clock_alone(void **state)
     assert_true(is_there());
 }
 
+static void retention__ignores_a_limit_that_only_this_node_is_known_to_have(void **state)
+{
+    (void)state;
+    config.n_nodes = 2;
+    config.media_retain_days = 1;
+    feed.now_ms = env_wall_ms(env);
+    submitted = NULL;
+    start();
+    RUN_UNTIL(recordings->retention.allowed_ns != 0); /* a round has chosen */
+    assert_null(submitted);
+}
+
 int main(void)
 {
 #define T(t) cmocka_unit_test_setup_teardown(t, setup, teardown)
@@ -161,6 +173,7 @@ int main(void)
         T(media__of_broadcasts_deleted_while_the_node_was_down_is_removed),
         T(retention__deletes_recordings_old_by_both_clocks),
         T(retention__does_not_rely_on_its_own_clock_alone),
+        T(retention__ignores_a_limit_that_only_this_node_is_known_to_have),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

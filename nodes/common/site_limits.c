@@ -1,0 +1,58 @@
+#include "nodes/common/site_limits.h"
+
+#include <string.h>
+#include <sys/param.h>
+
+#include "base/crc32c.h"
+
+static uint32_t bucket_checksum(const struct config *config)
+{
+    size_t len = strlen(config->s3_url);
+    if (len == 0) {
+        return 0;
+    }
+    len -= config->s3_url[len - 1] == '/';
+    uint32_t sum = crc32c(0, config->s3_url, len);
+    return crc32c(sum, config->s3_folder, strlen(config->s3_folder)) | 1;
+}
+
+Weir__SiteLimits site_limits_configured(const struct config *config)
+{
+    Weir__SiteLimits limits = WEIR__SITE_LIMITS__INIT;
+    limits.retain_days = config->media_retain_days;
+    limits.retain_gib = config->media_retain_gib;
+    limits.quota_mib = config->media_quota_mib;
+    limits.bucket = bucket_checksum(config);
+    return limits;
+}
+
+static uint32_t wider(uint32_t a, uint32_t b)
+{
+    return a == 0 || b == 0 ? 0 : MAX(a, b);
+}
+
+void site_limits_widen(Weir__SiteLimits *limits, const Weir__SiteLimits *other)
+{
+    limits->retain_days = wider(limits->retain_days, other->retain_days);
+    limits->retain_gib = wider(limits->retain_gib, other->retain_gib);
+    limits->quota_mib = wider(limits->quota_mib, other->quota_mib);
+    if (limits->bucket != other->bucket) {
+        limits->bucket = 0;
+    }
+}
+
+/* The members are known once the views are ready. */
+static bool is_only_node(const struct node *node)
+{
+    return node->config->n_nodes == 1 && views_ready(node->views);
+}
+
+Weir__SiteLimits site_limits(const struct node *node)
+{
+    Weir__SiteLimits limits = site_limits_configured(node->config), stored;
+    if (!is_only_node(node)) {
+        (void)accounts_site_limits(node->views, &stored);
+        site_limits_widen(&limits, &stored);
+    }
+    return limits;
+}

@@ -1,0 +1,16 @@
+/* The limits for recordings that apply on this node: the site's (views/accounts/site.h), unless its
+ * own configuration allows more. So a raised limit protects recordings from the node's start on. */
+#ifndef NODES_COMMON_SITE_LIMITS_H
+#define NODES_COMMON_SITE_LIMITS_H
+
+#include "nodes/common/role.h"
+#include "views/accounts/site.h"
+
+Weir__SiteLimits site_limits(const struct node *node);
+
+/* The limits of one configuration. */
+Weir__SiteLimits site_limits_configured(const struct config *config);
+/* Widens `limits` until they delete and move nothing that `other` would keep. */
+void site_limits_widen(Weir__SiteLimits *limits, const Weir__SiteLimits *other);
+
+#endif

@@ -1,0 +1,115 @@
+#include "nodes/watch.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <sys/param.h>
+#include <unistd.h>
+
+#include "nodes/common/condition.h"
+#include "nodes/ready.h"
+
+#define TICK_US       1000000u
+#define PATH_SIZE     (CONFIG_PATH_MAX + 16)
+#define RESERVE_BYTES (16ull << 20)
+#define RELEASE_BYTES (1ull << 20) /* free space below which the reserve is deleted */
+#define DAY_S         86400ll
+#define SOON_S        (14 * DAY_S)
+
+/* --- The data folder --- */
+
+static void reserve_make(const char *path, uint64_t bytes)
+{
+    int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    if (fd >= 0) {
+        (void)fallocate(fd, 0, 0, (off_t)bytes); /* some file systems can't: no reserve */
+        (void)close(fd);
+    }
+}
+
+void watch_reserve(struct env *env, const struct config *config)
+{
+    char path[PATH_SIZE];
+    uint64_t free_bytes = 0, limit = (uint64_t)config->log_free_mib_min << 20;
+    uint64_t bytes = MIN(RESERVE_BYTES, limit / 2); /* the disk still counts as full without it */
+    if (env_dir_free_bytes(env, config->data_dir, &free_bytes, NULL) != 0) {
+        return;
+    }
+    (void)snprintf(path, sizeof(path), "%s/reserve", config->data_dir);
+    if (free_bytes < RELEASE_BYTES && unlink(path) == 0) {
+        log_error("disk_reserve_used",
+                  "reason=\"the disk is full; delete recordings or add space\"");
+    } else if (free_bytes > 2 * limit + bytes && access(path, F_OK) != 0) {
+        reserve_make(path, bytes);
+    }
+}
+
+static void watch_folder(const struct config *config)
+{
+    char path[PATH_SIZE];
+    struct metric *missing = condition_gauge(CONDITION_DATA_MISSING);
+    (void)snprintf(path, sizeof(path), "%s/lock", config->data_dir);
+    bool is_missing = access(path, F_OK) != 0 && errno == ENOENT;
+    if (is_missing && metric_value(missing) == 0) {
+        log_error("data_folder_missing", "dir=" LOG_Q, config->data_dir);
+    }
+    metric_set(missing, is_missing);
+}
+
+/* --- Certificates --- */
+
+bool watch_ends_soon(struct env *env, const struct tls_net *net)
+{
+    return tls_net_ends_s(net) - env_wall_ms(env) / 1000 < SOON_S;
+}
+
+static void watch_certificate(struct env *env, struct watched_certificate *c, const char *label)
+{
+    if (c->net == NULL) {
+        return;
+    }
+    int64_t ends_s = tls_net_ends_s(c->net);
+    metric_set(metric_gauge("weir_tls_certificate_end_seconds", label,
+                            "When the certificate expires, Unix time."),
+               ends_s);
+    if (watch_ends_soon(env, c->net) &&
+        log_throttle_pass(&c->warnings, env_now_ns(env), DAY_S * 1000000000ull)) {
+        log_warn("certificate_expires", "%s hours_left=%lld", label,
+                 (long long)(ends_s - env_wall_ms(env) / 1000) / 3600);
+    }
+}
+
+/* --- The timer --- */
+
+static void on_timer(struct env_timer *timer)
+{
+    struct watch *w = timer->data;
+    const struct node *node = w->node;
+    env_timer_start_aligned(timer, TICK_US, on_timer);
+    watch_reserve(node->env, node->config);
+    watch_folder(node->config);
+    watch_certificate(node->env, &w->between_nodes, "use=\"nodes\"");
+    watch_certificate(node->env, &w->for_viewers, "use=\"viewers\"");
+    metric_set(metric_gauge("weir_ready", "", "1 while /readyz answers 200."), ready_now(node));
+}
+
+int watch_start(struct watch *w, const struct node *node, const struct tls_net *between_nodes,
+                const struct tls_net *for_viewers, struct error *err)
+{
+    *w = (struct watch){
+        .node = node, .between_nodes.net = between_nodes, .for_viewers.net = for_viewers};
+    if (env_timer_init(node->env, &w->timer) != 0) {
+        return error_set(err, WEIR_ENOMEM, "no memory for a timer");
+    }
+    w->timer.data = w;
+    for (unsigned i = 0; i < CONDITION_GAUGES; i++) {
+        (void)condition_gauge((enum condition_gauge)i); /* listed from the start */
+    }
+    on_timer(&w->timer);
+    return 0;
+}
+
+void watch_stop(struct watch *w)
+{
+    env_timer_close(&w->timer);
+}

@@ -1,0 +1,35 @@
+/* What a node checks once a second: its data folder, its certificates and its readiness.
+ *
+ * The file `reserve` in the data folder occupies some space. It is deleted when the disk has no
+ * free byte, so that the node can still start and delete recordings, and is made again when there
+ * is space. Front loop. */
+#ifndef NODES_WATCH_H
+#define NODES_WATCH_H
+
+#include "base/logging.h"
+#include "net/tls.h"
+#include "nodes/common/role.h"
+
+struct watched_certificate {
+    const struct tls_net *net; /* NULL: none */
+    struct log_throttle warnings;
+};
+
+struct watch {
+    const struct node *node;
+    struct env_timer timer;
+    struct watched_certificate between_nodes, for_viewers;
+};
+
+/* Deletes or makes the reserve. Called before the data folder is opened, too. */
+void watch_reserve(struct env *env, const struct config *config);
+/* Whether the certificate ends within two weeks. */
+bool watch_ends_soon(struct env *env, const struct tls_net *net);
+
+/* The certificates may be NULL, and must outlive the watch. */
+int watch_start(struct watch *w, const struct node *node, const struct tls_net *between_nodes,
+                const struct tls_net *for_viewers, struct error *err);
+/* Also for a zeroed one. */
+void watch_stop(struct watch *w);
+
+#endif

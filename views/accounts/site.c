@@ -1,0 +1,33 @@
+#include "views/accounts/site.h"
+
+#include "views/accounts/priv.h"
+
+int account_fold_site_limits(struct account_fold *f, const Weir__SiteLimits *m)
+{
+    struct view_key k;
+    view_key_init(&k, 'L');
+    return value_put(f->txn, &k, &m->base);
+}
+
+int accounts_site_limits(struct views *views, Weir__SiteLimits *ret_limits)
+{
+    struct fold_txn *txn = NULL;
+    Weir__SiteLimits *stored = NULL;
+    struct view_key k;
+    weir__site_limits__init(ret_limits);
+    int rc = views_read_begin(views, VIEW_ACCOUNTS,
+                              views_partition(views, VIEW_ACCOUNTS, SITE_LIMITS_KEY), &txn);
+    if (rc != 0) {
+        return rc;
+    }
+    view_key_init(&k, 'L');
+    rc = value_get(txn, &k, &weir__site_limits__descriptor, &stored);
+    if (rc == 0) {
+        ret_limits->retain_days = stored->retain_days;
+        ret_limits->retain_gib = stored->retain_gib;
+        ret_limits->quota_mib = stored->quota_mib;
+        ret_limits->bucket = stored->bucket;
+    }
+    views_read_end(txn);
+    return rc;
+}
