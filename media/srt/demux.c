@@ -1,7 +1,10 @@
 #include "media/srt/demux.h"
 
+#include <string.h>
+
 #include "media/srt/audio.h"
 #include "media/srt/libraries.h"
+#include "media/srt/tables.h"
 
 #define BUFFER_BYTES 16384
 #define PROBE_BYTES  (1 << 20)
@@ -29,20 +32,49 @@ struct demux {
     struct tags video_tags;
     enum pictures pictures;
     struct srt_audio *sound;
+    struct tables tables;
+    uint8_t input[2 * TS_PACKET_BYTES]; /* read from the line, and not yet by libavformat */
+    size_t input_at, input_len;
     size_t useless_bytes;
+    bool restarts; /* `input` is for the next demuxer */
     bool ended;
 };
+
+/* Fills `input` with the next packet. A byte that begins none comes alone. */
+static void read_packet(struct demux *d)
+{
+    uint8_t *packet = d->input + TS_PACKET_BYTES;
+    size_t len = 0, wanted = 1;
+    while (len < wanted && !d->ended) {
+        size_t n = d->read(d->out.data, packet + len, wanted - len);
+        d->ended = n == 0;
+        len += n;
+        wanted = packet[0] == TS_SYNC ? TS_PACKET_BYTES : 1;
+    }
+    d->useless_bytes += len;
+    d->input_at = TS_PACKET_BYTES;
+    d->input_len = TS_PACKET_BYTES + len;
+    if (len == TS_PACKET_BYTES && tables_changed(&d->tables, packet)) {
+        memcpy(d->input, d->tables.association, TS_PACKET_BYTES);
+        d->input_at = 0;
+        d->restarts = true;
+    }
+}
 
 static int on_read(void *data, uint8_t *buffer, int size)
 {
     struct demux *d = data;
-    if (d->ended || d->useless_bytes > USELESS_MAX) {
+    if (d->input_at == d->input_len && d->useless_bytes <= USELESS_MAX) {
+        read_packet(d);
+    }
+    size_t n = d->input_len - d->input_at;
+    if (n == 0 || d->restarts) {
         return AVERROR_EOF;
     }
-    size_t n = d->read(d->out.data, buffer, (size_t)size);
-    d->useless_bytes += n;
-    d->ended = n == 0;
-    return n > 0 ? (int)n : AVERROR_EOF;
+    n = n < (size_t)size ? n : (size_t)size;
+    memcpy(buffer, d->input + d->input_at, n);
+    d->input_at += n;
+    return (int)n;
 }
 
 /* --- Choosing tracks --- */
@@ -102,8 +134,9 @@ static int choose(struct demux *d, struct track *track, const AVFormatContext *f
             "The codec %s is not supported. Set video to H.264 or HEVC, and audio to AAC or Opus.",
             loaded.avcodec_get_name(seen->codecpar->codec_id));
     }
-    bool first = track->stream == NULL;
-    *track = (struct track){.stream = stream, .codec = stream->codecpar->codec_id};
+    bool first = track->codec == AV_CODEC_ID_NONE;
+    /* Flags count once a frame has come without one. */
+    *track = (struct track){stream, stream->codecpar->codec_id, FLAGGED_MAX};
     if (track == &d->video) {
         tags_close(&d->video_tags);
         tags_init(&d->video_tags, track->codec == AV_CODEC_ID_HEVC ? TAGS_HEVC : TAGS_H264,
@@ -196,25 +229,37 @@ static int read_all(struct demux *d, AVIOContext *io, AVPacket *packet, struct e
         loaded.av_packet_unref(packet);
     }
     loaded.avformat_close_input(&format);
-    return rc < 0 || d->ended
+    return rc < 0 || d->ended || d->restarts
                ? rc
                : error_set(err, WEIR_EPROTO,
                            "The stream is not MPEG-TS. Set the encoder's format to mpegts.");
 }
 
-int demux_run(demux_read_cb read, tags_cb tag, void *data, struct error *err)
+/* Up to the end of the input, or to a change of its tables. */
+static int run_demuxer(struct demux *d, struct error *err)
 {
-    struct demux d = {.read = read, .out = {.cb = tag, .data = data}};
     AVPacket *packet = loaded.av_packet_alloc();
     uint8_t *buffer = packet != NULL ? loaded.av_malloc(BUFFER_BYTES) : NULL;
     AVIOContext *io =
-        buffer != NULL ? loaded.avio_alloc_context(buffer, BUFFER_BYTES, 0, &d, on_read, NULL, NULL)
+        buffer != NULL ? loaded.avio_alloc_context(buffer, BUFFER_BYTES, 0, d, on_read, NULL, NULL)
                        : NULL;
-    int rc = io != NULL ? read_all(&d, io, packet, err)
+    d->restarts = false;
+    d->video.stream = d->audio.stream = NULL;
+    int rc = io != NULL ? read_all(d, io, packet, err)
                         : error_set(err, WEIR_ENOMEM, "The server is out of memory.");
     loaded.av_free(io != NULL ? io->buffer : buffer);
     loaded.avio_context_free(&io);
     loaded.av_packet_free(&packet);
+    return rc;
+}
+
+int demux_run(demux_read_cb read, tags_cb tag, void *data, struct error *err)
+{
+    struct demux d = {.read = read, .out = {.cb = tag, .data = data}};
+    int rc = 0;
+    do {
+        rc = run_demuxer(&d, err);
+    } while (rc == 0 && d.restarts);
     tags_close(&d.video_tags);
     srt_audio_free(d.sound);
     return rc;

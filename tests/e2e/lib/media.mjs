@@ -46,8 +46,8 @@ export async function probe(url) {
   }));
 }
 
-/** The frequency of a sine in the second second, to 10 Hz. */
-export async function pitch(url) {
-  const { stdout: s } = await run('ffmpeg', ['-v', 'error', ...ffmpegInput(url), '-ss', '1', '-t', '1', '-vn', '-ac', '1', '-f', 's8', '-'], { encoding: 'buffer' });
+/** The frequency of a sine in the second after `from`, to 10 Hz. */
+export async function pitch(url, from = 1) {
+  const { stdout: s } = await run('ffmpeg', ['-v', 'error', ...ffmpegInput(url), '-ss', String(from), '-t', '1', '-vn', '-ac', '1', '-f', 's8', '-'], { encoding: 'buffer' });
   return Math.round(s.filter((x, i) => x > 127 && s[i + 1] <= 127).length / 10) * 10;
 }

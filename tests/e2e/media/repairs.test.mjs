@@ -19,7 +19,7 @@ import {
   VIDEO_PID,
 } from '../lib/flawed.mjs';
 import { masterPlaylist } from '../lib/hls.mjs';
-import { offers, pitch, probe, recording } from '../lib/media.mjs';
+import { pitch, probe, recording } from '../lib/media.mjs';
 
 let cluster, n1, browser;
 
@@ -144,6 +144,19 @@ describe('repairs', { concurrency: 3 }, () => {
     assert.ok(video.times.length >= 4 * FPS - 2, `${video.times.length} pictures`);
   });
 
+  it('SRT follows another codec on the same PID, and another program', async () => {
+    const parts = await Promise.all(
+      [
+        '-c:a aac',
+        '-c:a ac3 -output_ts_offset 2.1 -tables_version 1',
+        '-c:a mp2 -output_ts_offset 4.2 -mpegts_service_id 7 -mpegts_pmt_start_pid 300',
+      ].map((options) => make('mpegts', `${H264} ${options}`, { seconds: 2 })),
+    );
+    const source = (await record('switched', sendSrt, Buffer.concat(parts), 5)).url('source');
+    assert.equal((await probe(source)).video.times.length, 6 * FPS);
+    assert.deepEqual([await pitch(source, 3), await pitch(source, 5)], [440, 440]);
+  });
+
   const sounds = {
     mp2: 'mp2 -ar 44100',
     ac3: 'ac3 -ac 6',
@@ -201,16 +214,9 @@ describe('repairs', { concurrency: 3 }, () => {
 
   it('a progressive copy replaces an interlaced source', async () => {
     const picture = 'color=s=160x96:r=25,format=gray,geq=lum=255*mod(Y\\,2),setfield=tff';
-    const one = await record(
-      'fields',
-      sendRtmp,
-      await make('flv', `${H264} -flags +ildct+ilme -top 1 -c:a aac`, { picture }),
-      3,
-      async () => {
-        await advises('fields', 'interlaced');
-        await offers(n1, 'fields', ['360p']);
-      },
-    );
+    const flv = await make('flv', `${H264} -flags +ildct+ilme -top 1 -c:a aac`, { picture });
+    const one = await record('fields', sendRtmp, flv, 3, () => advises('fields', 'interlaced'));
+    assert.deepEqual(await masterPlaylist(n1, one.playlist), [`${one.broadcast}/360p.m3u8`]);
     const copy = await firstPicture(one.url('360p'));
     near(copy.at(80, 40), copy.at(80, 41), 10);
   });

@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "../edge_node.h"
+#include "media/package/rendition.h"
 
 /* Commits segments of four parts without their bytes: enough for playlists. */
 static void name_segments(uint32_t rendition, uint64_t msn, unsigned n, uint32_t part_bytes)
@@ -123,6 +124,28 @@ static void master__lists_a_late_rendition_once_its_window_is_full(void **state)
     name_segments(0, 5, 1, 1000);
     name_segments(1, 5, 1, 1000);
     assert_has(get("master.m3u8", 200), "360p.m3u8");
+}
+
+static void master__has_the_copy_instead_of_a_flawed_source(void **state)
+{
+    (void)state;
+    feed_live(&f);
+    feed_rules(&f, VIEW_RULES_8);
+    assert_int_equal(feed_start(&f, 1, 0, false), VERDICT_OK);
+    name_segments(0, 0, 1, 1000);
+    name_segments(1, 0, 1, 1000);
+    Weir__RenditionStart source = feed_start_of(&f, 0, 1);
+    source.traits = RENDITION_OPEN_GOP | RENDITION_HLG;
+    assert_int_equal(feed_start_record(&f, &source), VERDICT_OK);
+    assert_has(get("master.m3u8", 200), "VIDEO-RANGE=HLG\nsource.m3u8"); /* 360p is no copy */
+    source.traits = 0; /* earlier segments still have them */
+    source.width = 640;
+    source.height = 360;
+    assert_int_equal(feed_start_record(&f, &source), VERDICT_OK);
+    assert_has(get("master.m3u8", 200), "360p.m3u8");
+    assert_false(has(the_reply.text, "source.m3u8"));
+    assert_false(has(get("vod/" BROADCAST ".m3u8", 200), "source.m3u8"));
+    get("source.m3u8", 200);
 }
 
 static void master__reports_dependent_segments(void **state)
@@ -267,6 +290,7 @@ int main(void)
         TEST(playlist__of_an_ending_rendition_refers_viewers_to_another),
         TEST(master__omits_renditions_as_large_as_the_source),
         TEST(master__lists_a_late_rendition_once_its_window_is_full),
+        TEST(master__has_the_copy_instead_of_a_flawed_source),
         TEST(master__reports_dependent_segments),
         TEST(playlist__is_never_shorter_than_three_target_durations),
         TEST(vod__the_same_position_is_the_same_moment_in_every_rendition),
