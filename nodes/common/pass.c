@@ -93,6 +93,9 @@ bool pass_origin_is_known(const struct config *config, const char *origin)
     if (origin == NULL) {
         return false;
     }
+    if (is_url(origin, config->site_url)) {
+        return true;
+    }
     for (uint32_t i = 0; i < config->n_nodes; i++) {
         const struct config_node *n = &config->nodes[i];
         if (n->standing != CONFIG_NODE_GONE &&

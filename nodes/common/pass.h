@@ -22,7 +22,7 @@ bool pass_write(const struct config *config, const struct pass *pass, char ret_t
 bool pass_read(const struct config *config, const char *text, int64_t now_ms,
                struct pass *ret_pass);
 
-/* True when the Origin field, which may be NULL, is an address of one of the cluster's nodes. */
+/* True when the Origin field, which may be NULL, is the site's address or that of a node. */
 bool pass_origin_is_known(const struct config *config, const char *origin);
 
 #endif

@@ -107,7 +107,7 @@ test('a subscriber sees what they have, and chats in Arabic', async (t) => {
   await owner.api('PUT', '/api/channels/stage/emotes/stageHi?tier=1', picture(1));
   await owner.must('set', { setting: 'no_links', value: 1 });
   const fan = await guest('fan');
-  const page = await open(t, fan, '/stage');
+  const page = await open(t, fan, '/stage', PHONE);
   await page.use('Subscribe');
   await page.getByText('A badge, 1 emote').first().waitFor();
   await inspect(page, 'subscribe');
