@@ -212,7 +212,7 @@ test('gifts to the room reach those who chat; tips show their text, which the st
   const page = await context.newPage();
   await page.goto(`${node.https}/mara`);
   await page.getByText('€5.00 of €20.00').waitFor();
-  await page.getByText('Somebody gifted a tier 1 subscription to kim').waitFor();
+  await page.getByText('Somebody gifted 2 tier 1 subscriptions to the room').waitFor();
   const line = page.locator('.message', { hasText: 'jane tipped 5.00 EUR: for <b>tea</b>' });
   await line.hover();
   await line.getByRole('button', { name: 'Delete' }).click();

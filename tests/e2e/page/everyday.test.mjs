@@ -102,6 +102,14 @@ test('saving tags keeps the title that somebody else has changed', async (t) => 
   assert.deepEqual({ title, tags }, { title: 'Part two', tags: ['calm'] });
 });
 
+test('a log-in by an address that is not confirmed says what to do', async (t) => {
+  const page = await open(t, undefined, '/-/login');
+  await page.getByLabel('Name').fill('nobody@example.org');
+  await page.getByLabel('Password').fill('correct horse');
+  await page.use('Log in');
+  await page.getByText('Until then, use your name').waitFor();
+});
+
 test('a subscriber sees what they have, and chats in Arabic', async (t) => {
   const { owner, guest } = await openRoom(t, cluster, 'stage');
   await owner.api('PUT', '/api/channels/stage/emotes/stageHi?tier=1', picture(1));

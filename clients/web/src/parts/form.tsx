@@ -22,6 +22,13 @@ interface Props<T> {
   children: ComponentChildren;
 }
 
+/** Without a password in the form, `unauthorized` means that the log-in has ended. */
+function codeOf(code: string, path: string, values: Record<string, unknown>): string {
+  if (code !== 'unauthorized' || !('password' in values)) return code;
+  if (path.startsWith('/api/me')) return 'wrong_old';
+  return /.@/.test(String(values.name)) ? 'wrong_address' : 'wrong_password';
+}
+
 export function Form<T>({ method = 'POST', path, button, fixed, prepare = (v) => v, isPatch = false, malformed, done, failed, children }: Props<T>) {
   const [isBusy, busy] = useState(false);
   const [problem, explain] = useState<Extract<Result<T>, { ok: false }>>();
@@ -37,8 +44,7 @@ export function Form<T>({ method = 'POST', path, button, fixed, prepare = (v) =>
     const answer = await ask<T>(method, path, Object.fromEntries(members));
     if (!answer.ok) sent.forEach((name) => edited.current.add(name));
     busy(false);
-    // The same code means an ended log-in elsewhere.
-    explain(answer.ok ? undefined : answer.code === 'unauthorized' && 'password' in values ? { ...answer, code: path.startsWith('/api/me') ? 'wrong_old' : 'wrong_password' } : answer);
+    explain(answer.ok ? undefined : { ...answer, code: codeOf(answer.code, path, values) });
     if (answer.ok) done(answer.value, form);
     else failed?.(answer);
   };

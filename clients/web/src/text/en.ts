@@ -239,6 +239,7 @@ export const en = {
 
   /** Refusals of the API, by code, where its own text is not for users. */
   problems: {
+    wrong_address: 'Wrong address or password. An address works only once it is confirmed. Until then, use your name.',
     password_required: 'Enter your present password.', log_in_again: 'For this, log out and in again first.',
     no_answer: 'The server does not answer. Try again in a moment.', unavailable: 'The server is busy. Try again in a moment.', busy: 'The server is busy. Try again in a moment.',
     unauthorized: 'You are logged out. Log in again.', wrong_password: 'Wrong name or password.', wrong_old: 'The present password is wrong.', wrong_origin: 'Reload this page and try again.',

@@ -38,7 +38,7 @@ static void origin__is_known_as_browsers_write_it(void **state)
         .nodes = {{.http = {"127.0.0.1", 8081}, .https = {"n1.example.org", 443}},
                   {.http = {"::1", 80}, .public_url = "https://N2.example.org:443"},
                   {.http = {"n3.example.org", 80}, .standing = CONFIG_NODE_GONE}}};
-    static const char *const known[] = {"http://127.0.0.1:8081", "http://localhost:8081",
+    static const char *const known[] = {"http://127.0.0.1:8081",  "http://localhost:8081",
                                         "https://n1.example.org", "http://[::1]",
                                         "https://n2.example.org", "https://live.example.org"};
     static const char *const unknown[] = {NULL,
