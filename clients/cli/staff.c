@@ -170,8 +170,8 @@ int user_reuse(int argc, char **argv)
     json_t *answer = NULL;
     enum cli_exit rv = admin_parse(
         &a, "NAME",
-        "Create a user under the name of a deleted one. It gets that one's subscriptions and bans.",
-        argc, argv);
+        "Create a user under the name of a deleted one. It gets that one's bans and gifts.", argc,
+        argv);
     if (rv != CLI_OK) {
         return rv;
     }

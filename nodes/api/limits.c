@@ -18,6 +18,8 @@ static const struct {
 } limits[] = {
     [LIMIT_REPORTS] = {"reports", 20, HOUR_S, NULL, "reports an hour"},
     [LIMIT_CODES] = {"codes", 20, HOUR_S / 4, NULL, "codes in 15 minutes"},
+    [LIMIT_RECOVERY_USES] = {"recovery_uses", 1, 365 * 24 * HOUR_S, "wrong_code",
+                             "use of a recovery code"},
     [LIMIT_CONFIRMATIONS] = {"confirmations", 5, HOUR_S, NULL, "confirmation mails an hour"},
     [LIMIT_CONFIRMATIONS_TO] = {"confirmations_to", 5, 24 * HOUR_S, NULL,
                                 "confirmation mails a day to one address"},
@@ -30,6 +32,8 @@ static const struct {
     [LIMIT_PICTURES] = {"pictures", 240, HOUR_S, NULL, "pictures an hour"},
     [LIMIT_CHANNEL_CHANGES] = {"channel_changes", 120, HOUR_S / 6, NULL,
                                "changes of channels in ten minutes"},
+    [LIMIT_FOLLOWS] = {"follows", 240, HOUR_S / 6, NULL, "new follows in ten minutes"},
+    [LIMIT_RIGHTS] = {"rights", 240, HOUR_S / 6, NULL, "new tokens and roles in ten minutes"},
     [LIMIT_CHANNELS] = {"channels", 0, 0, "limit", "channels; an operator can create more"},
     [LIMIT_DEVICES] = {"devices", 0, 0, "limit", "devices; remove one first"},
     [LIMIT_TARGETS] = {"targets", 0, 0, "targets_max", "targets"},
@@ -49,6 +53,12 @@ static const struct {
     {"POST", "/api/channels/NAME/key", LIMIT_CHANNEL_CHANGES},
     {"PUT", "/api/channels/NAME/goal", LIMIT_CHANNEL_CHANGES},
     {"PUT", "/api/channels/NAME/settings", LIMIT_CHANNEL_CHANGES},
+    {"PUT", "/api/channels/NAME/ladder", LIMIT_CHANNEL_CHANGES},
+    {"PUT", "/api/channels/NAME/languages", LIMIT_CHANNEL_CHANGES},
+    {"PUT", "/api/channels/NAME/placeholder", LIMIT_CHANNEL_CHANGES},
+    {"PUT", "/api/channels/NAME/follow", LIMIT_FOLLOWS},
+    {"POST", "/api/me/tokens", LIMIT_RIGHTS},
+    {"PUT", "/api/channels/NAME/roles/ID", LIMIT_RIGHTS},
 };
 
 struct reservation {

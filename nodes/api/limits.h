@@ -14,6 +14,7 @@
 enum api_limit {
     LIMIT_REPORTS,
     LIMIT_CODES,
+    LIMIT_RECOVERY_USES,    /* of one code */
     LIMIT_CONFIRMATIONS,    /* that a user asks for */
     LIMIT_CONFIRMATIONS_TO, /* one mailbox */
     LIMIT_RESETS_TO,
@@ -22,6 +23,8 @@ enum api_limit {
     LIMIT_PURCHASES,
     LIMIT_PICTURES,
     LIMIT_CHANNEL_CHANGES,
+    LIMIT_FOLLOWS,
+    LIMIT_RIGHTS, /* tokens and roles */
     LIMIT_CHANNELS,
     LIMIT_DEVICES,
     LIMIT_TARGETS,

@@ -6,6 +6,7 @@
 #include "nodes/chat/command.h"
 #include "nodes/common/gate/filter.h"
 #include "nodes/common/gate/words.h"
+#include "views/accounts/standing.h"
 
 #define WEEK_MS        (7 * 86400000ll)
 #define WINDOW_RECORDS 20000
@@ -85,6 +86,7 @@ static void check(struct trial *t, const struct batch_record *record)
     t->checked += normal != NULL;
     t->matched += matches;
     if (matches && t->n_examples < EXAMPLES_MAX &&
+        !accounts_hides_author(t->conn->chat->views, r->message->user, record->timestamp_ms) &&
         chat_at(t->conn->chat->views, t->room, record->offset.v, is_withdrawn, NULL) == 0) {
         t->n_examples++;
         json_put_comma(&t->json);

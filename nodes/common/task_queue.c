@@ -416,14 +416,20 @@ static void on_caught_up(struct view_catch_up *catch_up, int status)
     resume(catch_up->data, status);
 }
 
-void task_catch_up(struct task *t, enum view_topic topic, const char *key, task_step_cb next)
+void task_catch_up_partition(struct task *t, enum view_topic topic, uint32_t partition,
+                             task_step_cb next)
 {
     assert(t->phase == TASK_RUNNING && t->next == NULL);
     t->next = next;
-    int rc = views_catch_up(t->node->views, topic, key, &t->catch_up, on_caught_up);
+    int rc = views_catch_up_partition(t->node->views, topic, partition, &t->catch_up, on_caught_up);
     if (rc != 0) {
         resume(t, rc);
     }
+}
+
+void task_catch_up(struct task *t, enum view_topic topic, const char *key, task_step_cb next)
+{
+    task_catch_up_partition(t, topic, views_partition(t->node->views, topic, key), next);
 }
 
 /* --- The queue --- */

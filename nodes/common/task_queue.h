@@ -111,6 +111,8 @@ void task_write_packed(struct task *task, enum view_topic topic, const char *key
 /* Calls `next` once this node has everything that the task's previous holder wrote under this
  * key. */
 void task_catch_up(struct task *task, enum view_topic topic, const char *key, task_step_cb next);
+void task_catch_up_partition(struct task *task, enum view_topic topic, uint32_t partition,
+                             task_step_cb next);
 /* Fills in the task and its epoch. */
 void task_fill_step(const struct task *task, enum task_step what, Weir__TaskStep *step);
 

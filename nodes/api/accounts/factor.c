@@ -107,6 +107,17 @@ static bool use_code(struct api_request *req, Weir__PrivateFactor *f)
     return step != 0 || use_recovery_code(req->api, f, code);
 }
 
+/* Parallel requests read the factor before either has changed it. */
+static void spend_recovery_code(struct api_request *req)
+{
+    char code[CODE_SIZE], subject[NAME_LEN_MAX + 1 + CODE_SIZE];
+    parse_code(req, code);
+    if (strlen(code) == RECOVERY_LEN) {
+        (void)snprintf(subject, sizeof(subject), "%s %s", req->user.name, code);
+        api_limit_rate(req, LIMIT_RECOVERY_USES, subject, NULL);
+    }
+}
+
 static void judge_code(struct api_request *req)
 {
     Weir__PrivateFactor *f = factor_of(req);
@@ -114,6 +125,7 @@ static void judge_code(struct api_request *req)
         return;
     }
     if (use_code(req, f)) {
+        API_STEPS(req, spend_recovery_code);
         api_put_personal(req, &f->base);
     } else if (req->endpoint->right == API_ANYONE) {
         session_refuse(req, req->user.name, "wrong_code", "this code is wrong or was used");
@@ -193,23 +205,32 @@ static void post_factor(struct api_request *req)
     proof_require(req, PROOF_RECENT);
 }
 
+static void confirm_factor(struct api_request *req)
+{
+    Weir__PrivateFactor *f = factor_of(req);
+    if (f != NULL && use_code(req, f)) {
+        store_with_recovery(req, f);
+    } else {
+        api_error(req, 400, "wrong_code", "this code is wrong: check the clock of your phone");
+    }
+}
+
 /* Who knows the secret has given a proof for it. */
 static void post_confirm(struct api_request *req)
 {
     (void)api_text(req, "code", NULL);
-    Weir__PrivateFactor *f = api_find_self(req) ? factor_of(req) : NULL;
+    const Weir__PrivateFactor *f = api_find_self(req) ? factor_of(req) : NULL;
     if (!api_require_session(req)) {
         return;
     }
     if (f == NULL) {
         api_error(req, 404, "not_found", "create a second factor first");
-    } else if (f->confirmed) { /* else this would judge codes without a limit */
+    } else if (f->confirmed) {
         api_prepare(req, 201, json_pack("{s:b}", "enabled", 1));
         factor_require(req);
-    } else if (use_code(req, f)) {
-        store_with_recovery(req, f);
     } else {
-        api_error(req, 400, "wrong_code", "this code is wrong: check the clock of your phone");
+        API_STEPS(req, confirm_factor);
+        api_limit_rate(req, LIMIT_CODES, req->user.name, NULL);
     }
 }
 
@@ -246,7 +267,7 @@ static void delete_factor(struct api_request *req)
 
 static void delete_any_factor(struct api_request *req)
 {
-    if (api_find_user(req, req->name)) {
+    if (proof_find_other(req)) {
         API_STEPS(req, erase_factor);
         staff_record(req, "remove_factor", req->name, "", "");
     }

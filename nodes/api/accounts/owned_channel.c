@@ -161,6 +161,12 @@ static void close_channel(struct api_request *req)
     }
 }
 
+static void end_late_plans(struct api_request *req)
+{
+    API_STEPS(req, plans_end_of_channel);
+    api_catch_up(req, VIEW_LEDGER, req->name);
+}
+
 const struct owned_kind owned_by_channel[] = {
     {"subscribers", "", NULL, plans_end_of_channel, plans_stop_of_channel,
      "their subscriptions are their own data"},
@@ -190,5 +196,7 @@ const struct owned_kind owned_by_channel[] = {
      "accounts/channel_create accounts/channel_update accounts/channel_close "
      "accounts/channel_transfer",
      texts_json, .erase = close_channel},
+    {"late_subscribers", "", .erase = end_late_plans,
+     .exception = "they have paid during the deletion"},
     {0},
 };

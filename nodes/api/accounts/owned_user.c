@@ -187,6 +187,12 @@ static void delete_user(struct api_request *req)
     api_submit(req, "account", VIEW_ACCOUNTS, m.user, &m.base, ACCEPT(NOT_FOUND));
 }
 
+static void end_late_plans(struct api_request *req)
+{
+    API_STEPS(req, plans_end_of_user);
+    api_catch_up(req, VIEW_LEDGER, NULL);
+}
+
 #define WITH_ACCOUNT "it ends with the account"
 #define IN_PROFILE   "the export begins with the profile"
 
@@ -219,5 +225,7 @@ const struct owned_kind owned_by_user[] = {
      .exception = "they are the staff's records"},
     {"account", "accounts/user_create accounts/user_delete", .erase = delete_user,
      .exception = IN_PROFILE},
+    {"late_subscriptions", "", .erase = end_late_plans,
+     .exception = "they were paid during the deletion"},
     {0},
 };

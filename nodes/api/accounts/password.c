@@ -159,6 +159,15 @@ void proof_require(struct api_request *req, enum proof proof)
     prove(req, proof, api_text(req, "password", ""));
 }
 
+bool proof_find_other(struct api_request *req)
+{
+    if (strcmp(req->name, req->who.user) == 0) {
+        api_error(req, 403, "forbidden",
+                  "change your own account in its settings, or with the command `weir user`");
+    }
+    return !req->answered && api_find_user(req, req->name);
+}
+
 /* --- Changes --- */
 
 /* Other people may know the old password. After a reset, they may also have made tokens. */
@@ -185,7 +194,7 @@ static void post_own(struct api_request *req)
 
 static void find_named_user(struct api_request *req)
 {
-    if (api_find_user(req, req->name)) {
+    if (proof_find_other(req)) {
         staff_record(req, "set_password", req->name, "", "");
     }
 }
@@ -304,7 +313,7 @@ static void post_reset(struct api_request *req)
 static void post_link(struct api_request *req)
 {
     char link[LINK_URL_MAX];
-    if (api_find_user(req, req->name)) {
+    if (proof_find_other(req)) {
         make_link(req, link);
         api_prepare(req, 201, json_pack("{s:s, s:s}", "user", req->name, "link", link));
         staff_record(req, "reset_link", req->name, "", "");

@@ -18,6 +18,9 @@ enum proof {
 /* For changes that could take the account from its user: refuses tokens, and demands a fresh proof.
  * The password is the member `password`. Sets req->user. */
 void proof_require(struct api_request *req, enum proof proof);
+/* The same as api_find_user for req->name, but refuses an operator's own account: the requests for
+ * it demand a proof. */
+bool proof_find_other(struct api_request *req);
 void password_store(struct api_request *req, const char *password);
 
 #endif

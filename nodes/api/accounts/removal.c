@@ -11,6 +11,10 @@ static void check_deletion(struct api_request *req)
 {
     bool channels_too = api_flag(req, "channels", false);
     json_t *channels = api_own_json(req, json_array());
+    if (!api_require_rules(req, VIEW_ACCOUNTS, req->user.name, VIEW_RULES_8) ||
+        !api_require_rules(req, VIEW_LIFECYCLE, req->user.name, VIEW_RULES_8)) {
+        return; /* older rules have no index of what a user owns */
+    }
     channels_owned(req, channels);
     if (accounts_is_last_operator(req->views, req->user.name)) {
         api_error(req, 409, "last_operator", "%s is the only operator; appoint another first",

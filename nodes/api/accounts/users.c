@@ -2,8 +2,10 @@
 #include <string.h>
 #include <strings.h>
 
+#include "nodes/api/accounts/owned.h"
 #include "nodes/api/list.h"
 #include "nodes/api/moderation/staff.h"
+#include "views/text.h"
 
 static json_t *user_json(const struct account_user *u)
 {
@@ -26,11 +28,26 @@ static void reply_created(struct api_request *req)
     }
 }
 
-static void post_users(struct api_request *req)
+static Weir__UserCreate creation_of(struct api_request *req)
 {
     Weir__UserCreate m = WEIR__USER_CREATE__INIT;
     m.name = message_text(api_text(req, "name", NULL));
     m.display_name = message_text(api_text(req, "display_name", m.name));
+    m.reuse =
+        accounts_user_state(req->views, m.name) == ACCOUNT_CLOSED && api_flag(req, "reuse", false);
+    return m;
+}
+
+static void create_user(struct api_request *req)
+{
+    const Weir__UserCreate m = creation_of(req);
+    API_STEPS(req, reply_created);
+    api_submit(req, "user", VIEW_ACCOUNTS, m.name, &m.base, ACCEPT(EXISTS));
+}
+
+static void post_users(struct api_request *req)
+{
+    const Weir__UserCreate m = creation_of(req);
     int rc = accounts_user(req->views, m.name, &req->user);
     if (!name_valid(m.name)) {
         api_error(req, 400, "malformed", "name: 2 to 25 of a-z, 0-9 and _ were expected");
@@ -41,13 +58,13 @@ static void post_users(struct api_request *req)
     } else if (strcasecmp(m.name, m.display_name) != 0) {
         api_error(req, 400, "malformed", "display_name: it may only differ in capitals");
     }
-    m.reuse =
-        accounts_user_state(req->views, m.name) == ACCOUNT_CLOSED && api_flag(req, "reuse", false);
+    API_STEPS(req, create_user);
     if (m.reuse && api_require_rules(req, VIEW_ACCOUNTS, m.name, VIEW_RULES_8)) {
+        /* A deletion under older rules has left channels, roles and subscriptions. */
+        text_copy(req->user.name, sizeof(req->user.name), m.name);
+        API_STEPS(req, owned_erase_user);
         staff_record(req, "reuse_name", m.name, "", "");
     }
-    API_STEPS(req, reply_created);
-    api_submit(req, "user", VIEW_ACCOUNTS, m.name, &m.base, ACCEPT(EXISTS));
 }
 
 static int list_user(void *data, const struct account_user *u)

@@ -265,8 +265,17 @@ static void post_manage(struct api_request *req)
 
 /* --- The export --- */
 
-static int add_payment(void *list, const struct ledger_entry *e, const Weir__LedgerRecord *m)
+struct paid {
+    json_t *list;
+    int64_t since_ms; /* earlier entries are those of a deleted user with this name */
+};
+
+static int add_payment(void *data, const struct ledger_entry *e, const Weir__LedgerRecord *m)
 {
+    const struct paid *paid = data;
+    if (e->append_ms < paid->since_ms) {
+        return 0;
+    }
     json_t *json = payments_amount_json(ledger_record_minor(m), m->currency);
     (void)json_object_update_new(json, json_pack("{s:s, s:s, s:I}", "channel", m->channel, "kind",
                                                  ledger_kind_name(e->kind), "time_ms",
@@ -280,15 +289,15 @@ static int add_payment(void *list, const struct ledger_entry *e, const Weir__Led
                                                (int)e->tier, "months", (int)e->months, "anonymous",
                                                e->kind == LEDGER_PAYMENT && m->payment->anonymous));
     }
-    return json_array_append_new(list, json) == 0 ? 0 : WEIR_ENOMEM;
+    return json_array_append_new(paid->list, json) == 0 ? 0 : WEIR_ENOMEM;
 }
 
 json_t *payments_of_user(struct api_request *req)
 {
-    json_t *list = json_array();
-    (void)api_check(req, ledger_entries_paid_by(req->views, req->user.name, add_payment, list),
+    struct paid paid = {json_array(), req->user.reused ? req->user.created_ms : 0};
+    (void)api_check(req, ledger_entries_paid_by(req->views, req->user.name, add_payment, &paid),
                     "export");
-    return list;
+    return paid.list;
 }
 
 const struct endpoint api_payments[] = {

@@ -30,7 +30,8 @@ struct walk {
     bool has_plan; /* `plan` is to be stopped */
     struct transfer *transfer;
     unsigned n_unanswered;
-    int status; /* of a plan that was left for the next try */
+    uint32_t n_caught_up; /* partitions of the ledger */
+    int status;           /* of a plan that was left for the next try */
 };
 
 static bool is_of_user(uint64_t job)
@@ -229,6 +230,17 @@ static void find_plan(struct work *work)
     }
 }
 
+/* The ledger is partitioned by channel, so a user's plans are in any partition. */
+static void catch_up_all(struct task *t)
+{
+    struct walk *w = t->state;
+    if (w->n_caught_up == 0 || w->n_caught_up < views_partitions(t->node->views, VIEW_LEDGER)) {
+        task_catch_up_partition(t, VIEW_LEDGER, w->n_caught_up++, catch_up_all);
+    } else {
+        go_on(t);
+    }
+}
+
 static void start(struct task *t)
 {
     struct walk *w = t->state;
@@ -237,6 +249,8 @@ static void start(struct task *t)
     w->work.data = w;
     if (rc != 0) {
         task_end(t, rc);
+    } else if (is_of_user(t->id)) {
+        catch_up_all(t);
     } else {
         task_catch_up(t, VIEW_LEDGER, t->channel, go_on);
     }

@@ -13,6 +13,7 @@
 
 #include "base/logging.h"
 #include "nodes/api/payments/stopper.h"
+#include "views/text.h"
 
 #define SIGNED_S    300
 #define TIME_TO_PAY (7 * 86400000LL) /* after the invoice; Stripe tries again meanwhile */
@@ -77,6 +78,9 @@ static bool parse_metadata(const json_t *metadata, struct payment_order *o)
     o->tier = (uint32_t)strtoul(stripe_text(metadata, "weir_tier"), NULL, 10);
     o->anonymous = stripe_text(metadata, "weir_anonymous")[0] != '\0';
     (void)snprintf(o->text, sizeof(o->text), "%s", stripe_text(metadata, "weir_text"));
+    if (!text_valid_within(o->text, LEDGER_TIP_TEXT_MAX)) { /* earlier versions sold such tips */
+        o->text[0] = '\0';
+    }
     return o->channel[0] != '\0' && o->user[0] != '\0';
 }
 

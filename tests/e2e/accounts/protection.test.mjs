@@ -140,8 +140,31 @@ test('each recovery code works once, and an operator can remove the factor', asy
   const fresh = await member.must('POST', '/api/me/factor/recovery', { password: PASSWORD });
   assert.equal((await logIn('mara', { code: codes[1] })).error, 'wrong_code');
   assert.equal((await logIn('mara', { code: fresh.recovery_codes[9] })).status, 200);
+  const code = fresh.recovery_codes[0];
+  const parallel = await Promise.all([1, 2, 3].map(() => logIn('mara', { code })));
+  assert.equal(parallel.filter(({ status }) => status === 200).length, 1);
   await cluster.cli('user', 'remove-factor', 'mara', '--reason', 'Lost phone');
   assert.equal((await logIn('mara')).status, 200);
+});
+
+test('guesses at an unconfirmed factor are limited', async () => {
+  const member = await Member.join(cluster, 'halfway');
+  await member.must('POST', '/api/me/factor', { password: PASSWORD });
+  const guess = () => member.ask('POST', '/api/me/factor/confirm', { code: 'wrong' });
+  const answers = await Promise.all(Array.from({ length: 25 }, guess));
+  assert.equal(answers.filter(({ error }) => error === 'wrong_code').length, 20);
+});
+
+test('an operator needs a proof for the own account too', async () => {
+  const boss = await Member.join(cluster, 'selfish');
+  await cluster.admin('PUT', '/api/admin/users/selfish/role', { role: 'operator' });
+  const own = '/api/admin/users/selfish';
+  for (const answer of [
+    await boss.ask('POST', `${own}/password`, { password: 'another long one' }),
+    await boss.ask('POST', `${own}/reset`),
+    await boss.ask('DELETE', `${own}/factor`),
+  ])
+    assert.match(answer.message, /your own account/);
 });
 
 test('limits hold for parallel requests to all nodes', async () => {
@@ -149,7 +172,8 @@ test('limits hold for parallel requests to all nodes', async () => {
   const guesses = await many(60, (i) =>
     otto.ask('DELETE', '/api/me/factor', { code: String(100_000 + i) }),
   );
-  assert.equal(guesses.filter((answer) => answer.error === 'wrong_code').length, 20);
+  // The confirmation was the first of 20.
+  assert.equal(guesses.filter((answer) => answer.error === 'wrong_code').length, 19);
   assert.equal(
     accepted(await many(60, (i) => otto.ask('POST', '/api/channels', { name: `otto${i}` }))),
     20,

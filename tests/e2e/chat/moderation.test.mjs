@@ -77,11 +77,13 @@ test('an owner undoes what a moderator did', async (t) => {
   const { owner, guest } = await openRoom(t, cluster, 'coup');
   const [bad, good, cat] = [await guest('bad', 'moderator'), await guest('good', 'moderator'), await guest('cat')];
   const { offset } = await cat.must('send', { text: 'innocent' });
+  const victims = Array.from({ length: 40 }, (_, i) => `victim${i}`);
+  await Promise.all(['spammer', ...victims].map((name) => cluster.admin('POST', '/api/admin/users', { name })));
   await good.must('ban', { user: 'spammer' });
   await bad.must('unban', { user: 'spammer' });
   await bad.must('purge', { user: 'cat' });
   await bad.must('ban', { user: 'cat', seconds: 600, reason: 'why not' });
-  for (let i = 0; i < 40; i++) await bad.must('ban', { user: `victim${i}` });
+  for (const user of victims) await bad.must('ban', { user });
   const card = await bad.must('card', { user: 'cat' });
   assert.deepEqual([card.ban.reason, card.messages[0].deleted_text, card.items.map((a) => a.type)], ['why not', 'innocent', ['ban', 'purged']]);
   assert.equal((await bad.ask('undo', { moderator: 'good', from: 0 })).code, 'forbidden');

@@ -29,7 +29,11 @@ test('100 clips of live video are made at once; each has a page, a preview and a
   t.after(encoder.kill);
   const { broadcast } = await mara.live(70);
   const made = await Promise.all(Array.from({ length: 100 }, (_, i) => clip({ seconds: 5 + i % 56 })));
-  made.forEach((c, i) => assert.equal(c.duration_ms, 2000 * Math.ceil((5 + i % 56) / 2), c.message));
+  // The live end may lie inside a segment. Both ends are then rounded outwards.
+  made.forEach((c, i) => {
+    const least = 2000 * Math.ceil((5 + i % 56) / 2);
+    assert.ok([least, least + 2000].includes(c.duration_ms), c.message ?? `${c.duration_ms} for ${least}`);
+  });
   const listed = [];
   for (let next = ''; next !== null;) {
     const page = await n1.json(`/api/channels/mara/clips${next && `?after=${next}`}`);
