@@ -217,6 +217,7 @@ static void find_end(struct ask *ask, struct line *line)
     Weir__BrokerOffsetsRequest m = WEIR__BROKER_OFFSETS_REQUEST__INIT;
     m.topic = line->topic;
     m.partition = line->partition;
+    m.linearizable = true; /* a new leader does not know yet what is committed */
     ask_all(ask, BROKER_OFFSETS_REQUEST, &m.base, BROKER_OFFSETS);
     for (unsigned i = 0; i < ask->n_nodes; i++) {
         const Weir__BrokerOffsets *o = (const Weir__BrokerOffsets *)ask->nodes[i].answer;
