@@ -1,11 +1,13 @@
 #include "media/codec/h264.h"
 
-#define PARAMETERS_MIN 4
-#define PARAMETERS_MAX 65535
+#define PARAMETERS_MIN     4
+#define PARAMETERS_MAX     65535
+#define SEI_RECOVERY_POINT 6
 
 enum nal_type {
     NAL_SLICE = 1,
     NAL_IDR = 5,
+    NAL_SEI = 6,
     NAL_SPS = 7,
     NAL_PPS = 8,
     NAL_DELIMITER = 9,
@@ -33,6 +35,7 @@ static void put_nal(struct bytes *out, const uint8_t *nal, size_t len, struct h2
     }
     u->picture = u->picture || (type >= NAL_SLICE && type <= NAL_IDR);
     u->idr = u->idr || type == NAL_IDR;
+    u->recovery = u->recovery || (type == NAL_SEI && len > 1 && nal[1] == SEI_RECOVERY_POINT);
     bytes_put_be32(out, (uint32_t)len);
     bytes_put(out, nal, len);
 }

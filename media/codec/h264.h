@@ -14,7 +14,8 @@
 /* Content of an access unit. The parameter sets are borrowed from the input, NULL: none. */
 struct h264_unit {
     bool picture, idr;
-    bool damaged; /* some bytes were not a NAL unit */
+    bool recovery; /* a message begins with a recovery point */
+    bool damaged;  /* some bytes were not a NAL unit */
     const uint8_t *sps, *pps;
     size_t sps_len, pps_len;
 };

@@ -75,6 +75,11 @@ static void put_h264(struct tags *t, const struct tags_frame *f)
     begin(&t->body, f->key ? "\x17\1" : "\x27\1", 2);
     put_composition(t, f);
     h264_put_unit(&t->body, f->data, f->len, 4, &unit);
+    /* With one reference picture, FFmpeg calls every I picture a key frame, also at a scene cut. */
+    bool is_entry = unit.idr || unit.recovery || unit.sps != NULL;
+    if (!is_entry && bytes_error(&t->body) == 0) {
+        t->body.data[0] = 0x27;
+    }
     if (h264_put_config(begin(&t->next_config, "\x17\0\0\0\0", 5), &unit)) {
         emit_config(t);
     }

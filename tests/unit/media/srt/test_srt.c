@@ -69,11 +69,41 @@ static void sound__keeps_its_times_across_the_wrap_of_the_clock(void **state)
     tags_close(&t);
 }
 
+static void print_kind(void *data, enum rtmp_media type, uint32_t ms, const uint8_t *body,
+                       size_t len)
+{
+    (void)type;
+    (void)ms;
+    (void)len;
+    if (body[1] == 1) {
+        *strchr(data, '\0') = body[0] == 0x17 ? 'K' : '-';
+    }
+}
+
+static void i_picture__is_a_key_frame_only_where_decoding_can_begin(void **state)
+{
+    static const uint8_t idr[] = {0, 0, 1,    0x67, 66, 0, 30, 0x80, 0,
+                                  0, 1, 0x68, 0xce, 0,  0, 1,  0x65, 0x88};
+    static const uint8_t scene_cut[] = {0, 0, 1, 0x41, 0x88};
+    static const uint8_t recovery[] = {0, 0, 1, 6, 6, 1, 0xc4, 0x80, 0, 0, 1, 0x41, 0x88};
+    char kinds[8] = "";
+    struct tags_stream stream = {.cb = print_kind, .data = kinds};
+    struct tags t;
+    (void)state;
+    tags_init(&t, TAGS_H264, &stream);
+    tags_put(&t, &(struct tags_frame){.key = true, .data = idr, .len = sizeof(idr)});
+    tags_put(&t, &(struct tags_frame){.key = true, .data = scene_cut, .len = sizeof(scene_cut)});
+    tags_put(&t, &(struct tags_frame){.key = true, .data = recovery, .len = sizeof(recovery)});
+    assert_string_equal(kinds, "K-K");
+    tags_close(&t);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(wire__matches_its_golden_file_and_detects_damage),
         cmocka_unit_test(sound__keeps_its_times_across_the_wrap_of_the_clock),
+        cmocka_unit_test(i_picture__is_a_key_frame_only_where_decoding_can_begin),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
