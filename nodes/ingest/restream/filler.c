@@ -56,6 +56,15 @@ static void fill(struct filler *f, uint32_t until_ms, recent_cb cb, void *data)
 static void on_picture(struct filler *f, uint32_t at_ms, recent_cb cb, void *data)
 {
     int64_t lag_ms = (int32_t)(at_ms - end_ms(f));
+    if (f->has_new_sound) {
+        f->has_new_sound = false;
+        f->heard_ms = at_ms;
+        f->was_heard = true;
+    }
+    if (f->was_heard && (int32_t)(at_ms - f->heard_ms) < FILLER_MISSING_MS &&
+        (int32_t)(at_ms - f->heard_ms) >= 0) {
+        return; /* sound arrives, however late its times are */
+    }
     if (!f->started || lag_ms > JUMP_MS || (f->filling && lag_ms < -FILLER_MISSING_MS)) {
         restart(f, at_ms);
         return;
@@ -105,6 +114,7 @@ bool filler_put(struct filler *f, const struct rtmp_message *m, enum packet_kind
         return false;
     }
     f->announced = true;
+    f->has_new_sound = true;
     restart(f, m->timestamp_ms);
     f->n_frames = f->codec.sample_rate > 0; /* silence would follow this frame */
     return true;

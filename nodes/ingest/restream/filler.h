@@ -13,6 +13,9 @@ struct filler {
     struct codec_audio codec; /* sample_rate 0: unknown */
     bool announced;           /* by the encoder */
     bool started, filling;
+    bool has_new_sound; /* since the last picture */
+    bool was_heard;
+    uint32_t heard_ms; /* of the first picture after the last sound */
     uint32_t from_ms;  /* of the last sound, else of the first picture */
     uint64_t n_frames; /* since then */
 };

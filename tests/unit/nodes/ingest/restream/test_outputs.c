@@ -193,11 +193,28 @@ static void missing_sound__is_silence_until_the_encoder_has_some(void **state)
     stop();
 }
 
+static void late_sound__gets_no_silence(void **state)
+{
+    (void)state;
+    start((struct sender_status){.publishing = true});
+    put(0x1700, 3000);
+    put(0x1701, 3000);
+    run(1);
+    put_sound("\xaf\0\x11\x90", 0);
+    for (uint32_t ms = 0; ms < 5000; ms += 100) {
+        put_sound("\xaf\1ab", ms);
+        put(0x1701, 3100 + ms);
+    }
+    assert_int_equal(w.sounds, 50);
+    stop();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(slow_target__continues_at_a_key_frame_and_is_replaced_when_stuck),
         cmocka_unit_test(failing_target__is_tried_less_and_less_often),
+        cmocka_unit_test(late_sound__gets_no_silence),
         cmocka_unit_test(missing_sound__is_silence_until_the_encoder_has_some),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
