@@ -261,11 +261,9 @@ int config_text_number(const char *text, enum config_unit unit, uint64_t min, ui
     }
     bool grouped = scale == 1000 && text[0] != '0' && value < 1000000;
     p += strspn(p, " \t");
-    /* 1.250s is a common way to write a time; 1.000 or 1.500G may mean thousands. */
-    if (grouped && (unit != CONFIG_UNIT_MS || *p == '\0')) {
-        return error_set(err, WEIR_ECONFIG,
-                         "'%.40s' is ambiguous: write thousands without a point, and fractions "
-                         "with fewer digits",
+    /* Without a unit, 1.000 may mean a thousand. */
+    if (grouped && *p == '\0') {
+        return error_set(err, WEIR_ECONFIG, "'%.40s' is ambiguous: write thousands without a point",
                          text);
     }
     uint64_t size = *p == '\0' ? one : unit_size(p, unit);

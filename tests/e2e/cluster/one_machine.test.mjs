@@ -74,7 +74,6 @@ test('the check refuses what the start refuses, and ambiguous numbers', async ()
     ['log.topic = private partitions=2', /can't be changed/],
     ['mail.server = https://mail.example.org', /mail\.server/],
     ['media.retain_days = 1.000', /ambiguous/],
-    ['media.quota_mib = 1.500 GiB', /ambiguous/],
   ];
   for (const [lines, expected] of cases)
     await assert.rejects(check(lines), { code: 2, stderr: expected }, lines);
