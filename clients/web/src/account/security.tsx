@@ -72,7 +72,7 @@ export function Security({ user }: { user: Me }) {
         </ul>
       </div>
       <div class="box">
-        <div class="head"><h2>{t.loggedInAt}</h2><button type="button" class="btn danger" onClick={() => void logOut(true).then(() => location.assign('/'))}>{t.logOutEverywhere}</button></div>
+        <div class="head"><h2>{t.loggedInAt}</h2><button type="button" class="btn danger" onClick={() => void logOut(true).then((done) => { if (done) location.assign('/'); })}>{t.logOutEverywhere}</button></div>
         <ul class="list">
           {sessions.map((s) => (
             <li key={s.id}>

@@ -49,7 +49,7 @@ function OwnMenu() {
       {user.channels.slice(0, 1).map((name) => <a key={name} href={`/-/moderate/${name}`}><Icon name="shield" />{t.moderate}</a>)}
       {isStaff && <a href="/-/admin"><Icon name="server" />{t.administration}</a>}
       <Settings />
-      <button type="button" onClick={() => void logOut().then(startAfresh)}><Icon name="out" />{t.logOut}</button>
+      <button type="button" onClick={() => void logOut().then((done) => (done ? startAfresh() : undefined))}><Icon name="out" />{t.logOut}</button>
     </Menu>
   );
 }

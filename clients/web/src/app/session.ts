@@ -3,7 +3,9 @@ import { effect, signal } from '@preact/signals';
 import { ask, askAt, type Me } from '../net/api';
 import * as nodes from '../net/nodes';
 import { cookieUser, pass } from '../net/pass';
+import { explain } from '../parts/problem';
 import { address, go } from './router';
+import { toast } from './toast';
 
 const AGAIN_MS = 5000;
 const PASS_RENEWAL_MS = 3_600_000;
@@ -70,11 +72,17 @@ export function followLogIns(): void {
   });
 }
 
-/** Ends the log-in on this device, or on all. */
-export async function logOut(everywhere = false): Promise<void> {
-  await ask('POST', '/api/logout', { everywhere });
+/** Ends the log-in on this device, or on all. False: it goes on, and the user was told why. */
+export async function logOut(everywhere = false): Promise<boolean> {
+  const answer = await ask('POST', '/api/logout', { everywhere });
+  const hasEnded = answer.ok || (answer.status === 401 && await nodes.answers(location.origin));
+  if (!answer.ok && !hasEnded) {
+    toast(explain(answer));
+    return false;
+  }
   document.cookie = 'weir_user=; Path=/; Max-Age=0'; // another node can't delete it
   loggedOut();
+  return true;
 }
 
 /** Loads the home page anew, which forgets all that was shown. That needs the page's own node. */
