@@ -8,7 +8,8 @@ import { openRoom } from '../lib/room.mjs';
 
 let cluster, node, browser;
 before(async () => {
-  cluster = await Cluster.start(`${SMALL}media.rung_height = 0`, undefined, 1);
+  // An encoder that ends with unsent video resets its connection. Its broadcast then waits this long.
+  cluster = await Cluster.start(`${SMALL}media.rung_height = 0\nmedia.grace_ms = 15000`, undefined, 1);
   [node] = cluster.nodes;
   browser = await launch();
 });
