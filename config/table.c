@@ -192,7 +192,7 @@ const struct option_spec option_table[] = {
     {"mail.server", OPTION_TEXT, AT(mail_server), 0, CONFIG_URL_MAX - 1, "",
      "Server for e-mails: smtp://host:port or smtps://user:password@host. Empty: none are sent."},
     {"mail.from", OPTION_TEXT, AT(mail_from), 0, CONFIG_URL_MAX - 1, "",
-     "Sender of e-mails, such as weir@example.org."},
+     "Sender of e-mails, such as weir@example.org or My Site <weir@example.org>."},
     {"mail.ca", OPTION_PATH, AT(mail_ca), 0, CONFIG_PATH_MAX - 1, "",
      "CA certificates used to verify mail.server, or its self-signed certificate (PEM). Empty: "
      "those of the system."},

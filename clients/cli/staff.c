@@ -1,5 +1,6 @@
 #include "clients/cli/staff.h"
 
+#include <ctype.h>
 #include <string.h>
 
 #include "clients/cli/admin.h"
@@ -168,15 +169,19 @@ int user_reuse(int argc, char **argv)
 {
     struct admin_args a = {.options = ADMIN_REASON, .n_words_wanted = 1};
     json_t *answer = NULL;
-    enum cli_exit rv = admin_parse(
-        &a, "NAME",
-        "Create a user under the name of a deleted one. It gets that one's bans and gifts.", argc,
-        argv);
+    enum cli_exit rv = admin_parse(&a, "NAME",
+                                   "Create a user under the name of a deleted one. It gets that "
+                                   "one's bans, gifts and past subscriptions.",
+                                   argc, argv);
     if (rv != CLI_OK) {
         return rv;
     }
-    json_t *body =
-        json_pack("{s:s, s:b, s:s*}", "name", a.words[0], "reuse", 1, "reason", a.reason);
+    char name[256];
+    (void)snprintf(name, sizeof(name), "%s", a.words[0]);
+    for (char *at = name; *at != '\0'; at++) {
+        *at = (char)tolower((unsigned char)*at);
+    }
+    json_t *body = json_pack("{s:s, s:b, s:s*}", "name", name, "reuse", 1, "reason", a.reason);
     rv = admin_ask(&a, "POST", "/api/admin/users", body, false, &answer);
     if (answer != NULL) {
         printf("user %s created\n", admin_text(answer, "name"));

@@ -78,6 +78,11 @@ static void parse_code(struct api_request *req, char ret_code[CODE_SIZE])
         }
     }
     ret_code[n] = '\0';
+    for (size_t i = 0; n == RECOVERY_LEN && i < n; i++) { /* these have neither 0 nor 1 */
+        if (ret_code[i] == '0' || ret_code[i] == '1') {
+            ret_code[i] = ret_code[i] == '0' ? 'O' : 'I';
+        }
+    }
 }
 
 /* False: it is none of them. */

@@ -195,13 +195,21 @@ static void log_in(struct api_request *req)
     session_start(req, 200);
 }
 
+/* Before the second factor, whose codes work once. */
+static void check_standing(struct api_request *req)
+{
+    if (req->user.suspended) {
+        refuse_suspended(req, 200);
+    }
+}
+
 static void post_login(struct api_request *req)
 {
     (void)api_require_own_origin(req);
     (void)api_text(req, "name", NULL);
     (void)api_text(req, "password", NULL);
     (void)api_text(req, "code", "");
-    API_STEPS(req, check_password, factor_require, log_in);
+    API_STEPS(req, check_password, check_standing, factor_require, log_in);
     session_find_account(req);
 }
 

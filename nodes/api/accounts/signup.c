@@ -154,7 +154,9 @@ static void check_admission(struct api_request *req)
     uint32_t mode = req->node->config->accounts_signup;
     char code[SEAL_CODE_SIZE];
     seal_code(&req->api->seal, "setup", "", code);
-    s->founder = strlen(setup) == strlen(code) && sodium_memcmp(setup, code, strlen(code)) == 0;
+    setup += strspn(setup, " \t\r\n"); /* it is pasted */
+    s->founder =
+        strcspn(setup, " \t\r\n") == strlen(code) && sodium_memcmp(setup, code, strlen(code)) == 0;
     bool admitted = s->founder || s->invitation[0] != '\0' || mode == CONFIG_SIGNUP_OPEN ||
                     (s->from_provider && mode == CONFIG_SIGNUP_PROVIDER);
     if (setup[0] != '\0' && !s->founder) {

@@ -3,6 +3,7 @@
 #include <assert.h>
 #include <ctype.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
@@ -38,6 +39,17 @@ static bool is_this_machine(const char *host)
     return false;
 }
 
+static bool port_is_valid(const char *host)
+{
+    const char *port = host + strcspn(host, host[0] == '[' ? "]" : ":/");
+    port += port[0] == ']';
+    if (port[0] != ':') {
+        return true;
+    }
+    size_t digits = strspn(port + 1, "0123456789");
+    return strchr("/", port[1 + digits]) != NULL && strtoul(port + 1, NULL, 10) <= UINT16_MAX;
+}
+
 bool mail_server_parse(const char *text, struct mail_server *ret_server)
 {
     const char *scheme = "smtp://";
@@ -59,5 +71,12 @@ bool mail_server_parse(const char *text, struct mail_server *ret_server)
     }
     memcpy(out, host, strlen(host) + 1);
     ret_server->needs_tls = at != NULL && !is_this_machine(host);
-    return strcspn(host, ":/") > 0 && strchr(host, ' ') == NULL;
+    return strcspn(host, ":/") > 0 && strchr(host, ' ') == NULL && port_is_valid(host);
+}
+
+void mail_sender_address(const char *text, char ret_address[CONFIG_URL_MAX])
+{
+    const char *bracket = strrchr(text, '<');
+    const char *address = bracket != NULL ? bracket + 1 : text;
+    (void)snprintf(ret_address, CONFIG_URL_MAX, "%.*s", (int)strcspn(address, ">"), address);
 }

@@ -1,4 +1,4 @@
-/* The option mail.server, as libcurl needs it. Pure; any thread. */
+/* The options mail.server and mail.from, as libcurl needs them. Pure; any thread. */
 #ifndef NODES_API_NOTIFY_MAIL_SERVER_H
 #define NODES_API_NOTIFY_MAIL_SERVER_H
 
@@ -9,7 +9,10 @@ struct mail_server {
     bool needs_tls; /* it has a password, which would leave this machine */
 };
 /* Takes [smtp[s]://][user[:password]@]host[:port]. User and password may contain any character, and
- * %XX for one. False: another scheme, or no host. */
+ * %XX for one. False: another scheme, no host, or a port that is no number. */
 bool mail_server_parse(const char *text, struct mail_server *ret_server);
+
+/* The address in "address" or "Name <address>". */
+void mail_sender_address(const char *text, char ret_address[CONFIG_URL_MAX]);
 
 #endif

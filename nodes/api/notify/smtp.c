@@ -21,7 +21,7 @@ struct transfer *smtp_transfer(const struct config *config, struct transfer_lane
     struct tm tm;
     char date[64];
     struct mail_server server = {0};
-    struct transfer *t = transfer_new(lane, 0);
+    struct transfer *t = transfer_new(lane, CONFIG_URL_MAX);
     if (t == NULL) {
         return NULL;
     }
@@ -30,13 +30,20 @@ struct transfer *smtp_transfer(const struct config *config, struct transfer_lane
     t->require_tls = server.needs_tls;
     t->ca = config->mail_ca;
     t->timeout_ms = TRANSFER_MS;
-    transfer_mail(t, config->mail_from, mail->to);
+    char *from = t->context;
+    mail_sender_address(config->mail_from, from);
+    transfer_mail(t, from, mail->to);
     (void)gmtime_r(&created_s, &tm);
     (void)strftime(date, sizeof(date), "%a, %d %b %Y %H:%M:%S +0000", &tm);
-    bytes_printf(&t->body, "Date: %s\r\nFrom: Weir <%s>\r\nTo: <%s>\r\nSubject: %s\r\n", date,
-                 config->mail_from, mail->to, mail->subject);
+    if (config->mail_from[0] != '<' && strchr(config->mail_from, '<') != NULL) {
+        bytes_printf(&t->body, "From: %s\r\n", config->mail_from);
+    } else {
+        bytes_printf(&t->body, "From: Weir <%s>\r\n", from);
+    }
+    bytes_printf(&t->body, "Date: %s\r\nTo: <%s>\r\nSubject: %s\r\n", date, mail->to,
+                 mail->subject);
     bytes_printf(&t->body, "Message-ID: <%s@%s>\r\nAuto-Submitted: auto-generated\r\n%s", mail->id,
-                 domain_of(config->mail_from), mail->headers != NULL ? mail->headers : "");
+                 domain_of(from), mail->headers != NULL ? mail->headers : "");
     bytes_printf(&t->body, "MIME-Version: 1.0\r\nContent-Type: text/plain; charset=utf-8\r\n"
                            "Content-Transfer-Encoding: 8bit\r\n\r\n");
     for (const char *c = mail->text; *c != '\0'; c++) {

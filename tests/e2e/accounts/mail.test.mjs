@@ -37,7 +37,7 @@ before(async () => {
 site.url = HTTPS://Live.Example.org/
 mail.server = smtp://${LOGIN.username}:${LOGIN.password}@${HOST}:${port}
 mail.ca = ${cert}
-mail.from = weir@example.org`;
+mail.from = River TV <weir@example.org>`;
   cluster = await Cluster.start(config, undefined, 1);
   [node] = cluster.nodes;
 });
@@ -64,6 +64,7 @@ test('the password waits until the server has TLS, and then the mail arrives', a
 test('links begin with site.url, and message ids have the domain of the sender', async () => {
   const [{ text }] = mailbox.mails;
   assert.ok(text.includes(`${SITE}/-/verify?code=`), text);
+  assert.match(text, /^From: River TV <weir@example\.org>/m);
   assert.match(text, /^Message-ID: <\w+@example\.org>/m);
   const page = await (await node.get('/')).text();
   assert.ok(page.includes(`<link rel="canonical" href="${SITE}/">`), page);

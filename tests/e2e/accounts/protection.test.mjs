@@ -139,7 +139,11 @@ test('each recovery code works once, and an operator can remove the factor', asy
   assert.equal((await logIn('mara', { code: codes[0] })).error, 'wrong_code');
   const fresh = await member.must('POST', '/api/me/factor/recovery', { password: PASSWORD });
   assert.equal((await logIn('mara', { code: codes[1] })).error, 'wrong_code');
-  assert.equal((await logIn('mara', { code: fresh.recovery_codes[9] })).status, 200);
+  await cluster.cli('user', 'suspend', 'mara');
+  assert.equal((await logIn('mara', { code: fresh.recovery_codes[9] })).error, 'suspended');
+  await cluster.cli('user', 'restore', 'mara');
+  const misread = fresh.recovery_codes[9].replaceAll('O', '0').replaceAll('I', '1');
+  assert.equal((await logIn('mara', { code: misread })).status, 200);
   const code = fresh.recovery_codes[0];
   const parallel = await Promise.all([1, 2, 3].map(() => logIn('mara', { code })));
   assert.equal(parallel.filter(({ status }) => status === 200).length, 1);

@@ -48,7 +48,7 @@ export function DeleteAccount({ user, close }: { user: Me; close(): void }) {
         <Field
           label={t.typeName(user.user)}
           name="name"
-          pattern={user.user}
+          pattern={`${user.user}|${user.display_name}`}
           required
           autocomplete="off"
           autocapitalize="none"

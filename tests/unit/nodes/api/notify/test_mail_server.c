@@ -33,8 +33,10 @@ static void mail_server__takes_a_login_as_people_type_it(void **state)
 
 static void mail_server__refuses_other_schemes_and_missing_hosts(void **state)
 {
-    static const char *const cases[] = {"https://mail.example.org", "smtp://", "smtp://me:word@",
-                                        "smtp://:25", "smtp://mail.example.org 25"};
+    static const char *const cases[] = {"https://mail.example.org",  "smtp://",
+                                        "smtp://me:word@",           "smtp://:25",
+                                        "smtp://localhost:58x",      "smtp://[::1]:70000",
+                                        "smtp://mail.example.org 25"};
     struct mail_server server;
     (void)state;
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
