@@ -73,7 +73,7 @@ static void list_channels(struct api_request *req)
     }
 }
 
-/* This node must know everything that is to be changed. */
+/* This node must first know everything that the walk changes. */
 static void walk(struct api_request *req, bool erases, bool with_user)
 {
     req->owned = api_alloc(req, sizeof(*req->owned));

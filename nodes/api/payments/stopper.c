@@ -27,7 +27,7 @@ struct walk {
     struct work work;
     struct ledger_sub sub; /* the last one visited */
     struct ledger_plan plan;
-    bool has_plan; /* `plan` is to be stopped */
+    bool has_plan; /* `plan` needs a stop */
     struct transfer *transfer;
     unsigned n_unanswered;
     uint32_t n_caught_up; /* partitions of the ledger */

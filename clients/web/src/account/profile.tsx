@@ -39,6 +39,7 @@ export function Profile({ user }: { user: Me }) {
   const hasMail = useLoaded(site, 'site').value?.mail !== false;
   const [isLeaving, leave] = useState(false);
   const unconfirmed = `${t.notVerified} ${user.confirmed_email ? t.stillConfirmed(user.confirmed_email) : ''}`;
+  const mailHint = user.email && !user.verified ? unconfirmed : t.emailHint;
   const create = async () => {
     const answer = await ask('POST', '/api/channels', {});
     if (!answer.ok) {
@@ -61,7 +62,7 @@ export function Profile({ user }: { user: Me }) {
         <h2>{t.email}</h2>
         <Form path="/api/me/email" button={t.save} fixed={{ email: '' }} done={() => void loadMe().then(() => toast(t.saved))}>
           <Field label={t.email} name="email" type="email" autocomplete="email" defaultValue={user.email}
-            hint={!hasMail ? t.noMail : user.email && !user.verified ? unconfirmed : t.emailHint} />
+            hint={hasMail ? mailHint : t.noMail} />
           <Proof user={user} />
         </Form>
       </div>

@@ -201,6 +201,7 @@ static void late_sound__gets_no_silence(void **state)
     put(0x1701, 3000);
     run(1);
     put_sound("\xaf\0\x11\x90", 3000);
+    put(0x1701, 3050); /* the connection begins here */
     for (uint32_t ms = 0; ms < 5000; ms += 500) {
         put_sound("\xaf\1ab", 3100 + ms);
         put(0x1701, 6100 + ms);
