@@ -157,7 +157,8 @@ int views_catch_up_partition(struct views *views, enum view_topic topic, uint32_
 #define VIEW_RULES_6      6u /* moderation, community features and outboxes */
 #define VIEW_RULES_7      7u /* cuts, clips, limits and tasks of recordings */
 #define VIEW_RULES_8      8u /* tasks, settings, suspensions, limits and indexes by user */
-#define VIEW_RULES_NEWEST VIEW_RULES_8
+#define VIEW_RULES_9      9u /* snapshots, migrations, erasure of text, the trash */
+#define VIEW_RULES_NEWEST VIEW_RULES_9
 #define VIEW_RULES_KEY    "weir.rules"
 /* The level after the last record folded here; 0: the partition is still unknown. */
 uint32_t views_rules(const struct views *views, enum view_topic topic, uint32_t partition);
