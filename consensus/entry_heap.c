@@ -141,15 +141,15 @@ static void *heap_realloc(void *data, void *ptr, size_t size)
         block_free(b);
         return copy;
     }
-    struct block *other = realloc(b, sizeof(struct block) + size);
-    for (unsigned i = 0; i < TRIES && other == NULL; i++) {
-        other = realloc(b, sizeof(struct block) + size);
+    for (unsigned i = 0; i <= TRIES; i++) {
+        struct block *other = realloc(b, sizeof(struct block) + size);
+        if (other != NULL) {
+            /* cppcheck-suppress memleak ; block_of finds it again */
+            return other + 1;
+        }
     }
-    if (other == NULL) {
-        no_memory(size);
-    }
-    /* cppcheck-suppress memleak ; block_of finds it again */
-    return other + 1;
+    no_memory(size);
+    return NULL;
 }
 
 /* Only libraft's own disk backend uses these; ours does not. */
