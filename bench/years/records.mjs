@@ -1,0 +1,62 @@
+// Fills a cluster with generated records, and reads the CPU time of a node's front loop.
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
+import { sleep, until, weir } from '../../tests/e2e/lib/cluster.mjs';
+
+/** `weir log produce` reads lines. Two-byte varints below 1,280 never contain a line feed. */
+function varint(n) {
+  if (n >= 1280) throw new RangeError(`${n} is too large`);
+  return String.fromCharCode(0x80 | (n & 0x7f), n >> 7);
+}
+
+/** A protobuf field, as Latin-1 text. Several parts are the fields of a message. */
+export function field(number, ...parts) {
+  if (typeof parts[0] === 'number') return varint(number << 3) + varint(parts[0]);
+  const content = parts.join('');
+  return varint((number << 3) | 2) + varint(content.length) + content;
+}
+
+/** Neighbours in time are not neighbours in a view. */
+export const nameOf = (prefix, i) => prefix + (Math.imul(i + 1, 2654435761) >>> 0).toString(36);
+
+async function folded(cluster, node, topic) {
+  const { views } = await cluster.admin('GET', '/internal/views', undefined, node);
+  return views.filter((view) => view.topic === topic).reduce((n, view) => n + view.offset, 0);
+}
+
+/** Writes `make(i)`, which is [key, value], `count` times. Resolves when all nodes have folded. */
+export async function fill(cluster, topic, count, make) {
+  const [first] = cluster.nodes;
+  const end = (await folded(cluster, first, topic)) + count;
+  const options = ['--key-separator', ' ', '--window', '8192', '--config', first.config];
+  const child = spawn(weir, ['log', 'produce', topic, ...options], {
+    stdio: ['pipe', 'ignore', 'ignore'],
+  });
+  const exited = once(child, 'exit');
+  for (let i = 0; i < count; i++) {
+    if (!child.stdin.write(`${make(i).join(' ')}\n`, 'latin1')) await once(child.stdin, 'drain');
+  }
+  child.stdin.end();
+  const [code] = await exited;
+  if (code !== 0) throw new Error(`weir log produce ${topic} ended with ${code}`);
+  for (const node of cluster.nodes) {
+    await until('the fold', async () => (await folded(cluster, node, topic)) >= end, 600_000);
+  }
+}
+
+/** CPU time of the main thread so far. */
+export function frontMs(node) {
+  const { pid } = node.process;
+  return Number(readFileSync(`/proc/${pid}/task/${pid}/schedstat`, 'utf8').split(' ')[0]) / 1e6;
+}
+
+/** Waits until background work, such as filling the search index, has ended. */
+export function idle(node) {
+  const isIdle = async () => {
+    const before = frontMs(node);
+    await sleep(1000);
+    return frontMs(node) - before < 10;
+  };
+  return until('an idle node', isIdle, 600_000);
+}
