@@ -51,14 +51,15 @@ static bool may_log(struct auth_guard *g, uint32_t n, uint64_t now_ns)
     return may;
 }
 
-uint64_t auth_failed(struct auth_guard *g, const char *port, const char *peer, const char *reason)
+uint64_t auth_failed_as(struct auth_guard *g, const char *port, const char *counted,
+                        const char *peer, const char *reason)
 {
     char labels[64];
     bool loopback;
     if (g == NULL) {
         return 0;
     }
-    uint64_t key = address_key(peer, &loopback) ^ hash_port(port), now_ns = env_now_ns(g->env);
+    uint64_t key = address_key(counted, &loopback) ^ hash_port(port), now_ns = env_now_ns(g->env);
     struct auth_slot *slot = slot_of(g, key);
     if (slot->key != key || now_ns - slot->last_ns > AUTH_FORGET_NS) {
         slot->n = 0;
@@ -75,4 +76,9 @@ uint64_t auth_failed(struct auth_guard *g, const char *port, const char *peer, c
         g->n_unlogged = 0;
     }
     return delay_us(slot->n);
+}
+
+uint64_t auth_failed(struct auth_guard *g, const char *port, const char *peer, const char *reason)
+{
+    return auth_failed_as(g, port, peer, peer, reason);
 }

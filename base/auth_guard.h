@@ -29,5 +29,8 @@ void auth_guard_init(struct auth_guard *g, struct env *env);
 /* Counts a failure on `port` ("http") of `peer`, which comes from env_stream_peer. Returns the
  * delay for the answer, microseconds. `g` NULL: 0. */
 uint64_t auth_failed(struct auth_guard *g, const char *port, const char *peer, const char *reason);
+/* The same, but it counts for the address `counted`; the log names `peer`. */
+uint64_t auth_failed_as(struct auth_guard *g, const char *port, const char *counted,
+                        const char *peer, const char *reason);
 
 #endif

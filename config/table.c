@@ -8,6 +8,7 @@
 #include <strings.h>
 
 #include "base/address.h"
+#include "config/origin.h"
 #include "config/shard.h"
 #include "config/text.h"
 
@@ -492,7 +493,7 @@ static int set_site_url(const char *value, char out[CONFIG_URL_MAX], struct erro
     if (value[0] != '\0' && !copy_origin(value, out)) {
         return error_set(err, WEIR_ECONFIG, "'%.80s' is not like https://live.example.org", value);
     }
-    return 0;
+    return out[0] != '\0' ? config_origin_check(out, err) : 0;
 }
 
 /* One `key=value` word of a cluster.node line. */

@@ -153,6 +153,8 @@ void http_charge(const struct http_exchange *ex, uint64_t took_ns);
 bool http_within_budget(struct http_exchange *ex);
 
 /* --- The answer: exactly one of these per exchange, which is freed by it --- */
+/* No cache may keep the answer, whatever its `headers` say. */
+void http_keep_private(struct http_exchange *ex);
 /* `headers` is "" or complete lines "Name: value\r\n..." without Content-Length, Date and
  * Connection. Takes the reference to the body (may be NULL: empty). */
 void http_respond(struct http_exchange *ex, int status, const char *content_type,

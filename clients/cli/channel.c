@@ -70,20 +70,36 @@ static int channel_title(int argc, char **argv)
     return rv;
 }
 
+/* The public list omits suspended channels, but older nodes have no other. */
+static const char *list_path(const struct cli_cluster *cluster)
+{
+    json_t *answer = NULL;
+    int status = cluster->n_http > 0 ? web_get(cluster, &cluster->internal[0],
+                                               "/api/admin/channels?limit=1", &answer)
+                                     : 0;
+    json_decref(answer);
+    return status >= 400 && status < 500 ? "/api/channels" : "/api/admin/channels";
+}
+
 static int channel_list(int argc, char **argv)
 {
     struct admin_args a = {0};
     json_t *answer = NULL, *channel = NULL;
     size_t i = 0;
-    enum cli_exit rv = admin_parse(&a, NULL, "List the channels.", argc, argv);
+    enum cli_exit rv =
+        admin_parse(&a, NULL, "List the channels, and mark those that are not active.", argc, argv);
     if (rv != CLI_OK) {
         return rv;
     }
-    rv = admin_ask(&a, "GET", "/api/channels", NULL, true, &answer);
+    rv = admin_ask(&a, "GET", list_path(&a.cluster), NULL, true, &answer);
     json_array_foreach(json_object_get(answer, "channels"), i, channel)
     {
-        printf("%-25s  owner %-25s  %s\n", admin_text(channel, "name"),
-               admin_text(channel, "owner"), admin_text(channel, "title"));
+        const char *state = admin_text(channel, "state");
+        printf("%-25s  owner %-25s  ", admin_text(channel, "name"), admin_text(channel, "owner"));
+        if (state[0] != '\0' && strcmp(state, "active") != 0) {
+            printf("[%s] ", state);
+        }
+        printf("%s\n", admin_text(channel, "title"));
     }
     json_decref(answer);
     return rv;

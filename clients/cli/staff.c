@@ -154,14 +154,15 @@ int channel_remove_emote(int argc, char **argv)
 
 int channel_owner(int argc, char **argv)
 {
-    const struct action action = {"channel",
-                                  "POST",
-                                  "",
-                                  "NAME USER",
-                                  "Give a channel to another user, also a closed one. Its stream "
-                                  "key and restream targets are removed.",
-                                  "has a new owner",
-                                  "owner"};
+    const struct action action = {
+        "channel",
+        "POST",
+        "",
+        "NAME USER",
+        "Give a channel to another user, also a closed one. Its stream "
+        "key and restream targets are removed. The former owner keeps the earnings.",
+        "has a new owner",
+        "owner"};
     return run(&action, argc, argv);
 }
 
@@ -171,7 +172,7 @@ int user_reuse(int argc, char **argv)
     json_t *answer = NULL;
     enum cli_exit rv = admin_parse(&a, "NAME",
                                    "Create a user under the name of a deleted one. It gets that "
-                                   "one's bans, gifts and past subscriptions.",
+                                   "one's bans, but no subscriptions and no earnings.",
                                    argc, argv);
     if (rv != CLI_OK) {
         return rv;

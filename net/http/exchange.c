@@ -10,6 +10,7 @@
 #include "net/http/http2.h"
 #include "net/http/internal.h"
 
+#define PRIVATE_HEADER  "Cache-Control: private, no-store\r\n"
 #define TEXT_ANSWER_MAX 2048
 #define PIECE           16384 /* of a reply with a file: sent by copying */
 
@@ -417,7 +418,7 @@ bool exchange_is_bodiless(const struct http_exchange *ex, int status)
     return status == 204 || status == 304 || strcmp(http_method(ex), "HEAD") == 0;
 }
 
-void exchange_answer(struct http_exchange *ex, const struct http_answer *a)
+static void send_answer(struct http_exchange *ex, const struct http_answer *a)
 {
     struct http_conn *conn = ex->conn;
     if (conn == NULL) {
@@ -449,6 +450,40 @@ void exchange_answer(struct http_exchange *ex, const struct http_answer *a)
     reply_send(reply, conn->stream, conn);
     if (ex->flow == NULL) {
         exchange_end(ex, conn);
+    }
+}
+
+void http_keep_private(struct http_exchange *ex)
+{
+    ex->is_private = true;
+}
+
+static void send_private(struct http_exchange *ex, const struct http_answer *a)
+{
+    static const char field[] = "Cache-Control:";
+    struct http_answer own = *a;
+    struct bytes lines;
+    bytes_init(&lines, HTTP_HEAD_MAX);
+    for (const char *line = a->headers; *line != '\0';) {
+        size_t n = strcspn(line, "\n");
+        n += line[n] == '\n';
+        if (strncasecmp(line, field, strlen(field)) != 0) {
+            bytes_put(&lines, line, n);
+        }
+        line += n;
+    }
+    bytes_put(&lines, PRIVATE_HEADER, sizeof(PRIVATE_HEADER));
+    own.headers = bytes_error(&lines) == 0 ? (const char *)lines.data : PRIVATE_HEADER;
+    send_answer(ex, &own);
+    bytes_close(&lines);
+}
+
+void exchange_answer(struct http_exchange *ex, const struct http_answer *a)
+{
+    if (ex->is_private) {
+        send_private(ex, a);
+    } else {
+        send_answer(ex, a);
     }
 }
 

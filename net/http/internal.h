@@ -1,9 +1,9 @@
 /* Internals of the HTTP server, only for its own files.
  *
- * An HTTP/1.1 connection handles one request at a time: HEAD -> BODY -> HANDLER (the exchange is with
- * its handler) -> HEAD. Requests behind it wait in `in`, so answers keep their order. The requests of
- * an HTTP/2 connection are in net/http/http2.c. A response is one `struct http_reply`, alive until the
- * socket has accepted it. */
+ * An HTTP/1.1 connection handles one request at a time: HEAD -> BODY -> HANDLER (the exchange is
+ * with its handler) -> HEAD. Requests behind it wait in `in`, so answers keep their order. The
+ * requests of an HTTP/2 connection are in net/http/http2.c. A response is one `struct http_reply`,
+ * alive until the socket has accepted it. */
 #ifndef NET_HTTP_INTERNAL_H
 #define NET_HTTP_INTERNAL_H
 
@@ -125,7 +125,8 @@ struct http_exchange {
     size_t query_len;
     uint8_t *raw; /* of a request with Upgrade: its head as it came */
     size_t raw_len;
-    bool unread; /* refused before its body was read: the answer ends the connection */
+    bool unread;     /* refused before its body was read: the answer ends the connection */
+    bool is_private; /* http_keep_private */
     struct http_head head;
     char text[];
 };

@@ -26,6 +26,7 @@ struct api {
     struct oidc *oidc;                 /* NULL: no oidc.issuer */
     struct payments *payments;         /* NULL: no payments.provider */
     struct plan_stopper *plan_stopper; /* the same */
+    struct api_jobs *jobs;
     struct notifier *notifier;
     struct search *search;
     struct api_lists *lists;

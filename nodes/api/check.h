@@ -4,7 +4,8 @@
 
 #include "config/config.h"
 
-/* The errors of that start. Reads the files that the options name, and keeps nothing. */
-int api_check_options(const struct config *config, struct error *err);
+/* The errors of that start; adds warnings to `config`. Reads the files that the options name, and
+ * keeps nothing. */
+int api_check_options(struct config *config, struct error *err);
 
 #endif

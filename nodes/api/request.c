@@ -123,27 +123,40 @@ static void on_disconnect(void *data, struct http_exchange *ex)
     api_wake(req);
 }
 
-void api_request_run(const struct endpoint_call *call, api_step first)
+struct api_request *api_request_new(struct api *api, const struct endpoint *endpoint)
 {
-    struct api *api = call->role;
     struct api_request *req = calloc(1, sizeof(*req));
     if (req == NULL) {
-        http_respond_json(call->ex, 500, "{\"error\":\"internal\",\"message\":\"out of memory\"}");
-        return;
+        return NULL;
     }
     req->api = api;
     req->node = api->node;
     req->views = api->node->views;
-    req->endpoint = call->endpoint;
-    req->ex = call->ex;
+    req->endpoint = endpoint;
     req->sleep.data = req;
-    memcpy(req->name, call->name, sizeof(req->name));
-    memcpy(req->id, call->id, sizeof(req->id));
     list_init(&req->link);
     list_init(&req->possessions);
-    http_on_abort(req->ex, on_disconnect, req);
+    return req;
+}
+
+void api_request_start(struct api_request *req, api_step first)
+{
     API_STEPS(req, first);
     run_steps(req);
+}
+
+void api_request_run(const struct endpoint_call *call, api_step first)
+{
+    struct api_request *req = api_request_new(call->role, call->endpoint);
+    if (req == NULL) {
+        http_respond_json(call->ex, 500, "{\"error\":\"internal\",\"message\":\"out of memory\"}");
+        return;
+    }
+    req->ex = call->ex;
+    memcpy(req->name, call->name, sizeof(req->name));
+    memcpy(req->id, call->id, sizeof(req->id));
+    http_on_abort(req->ex, on_disconnect, req);
+    api_request_start(req, first);
 }
 
 /* --- Waits --- */

@@ -58,6 +58,7 @@ struct api_request {
 
     bool over_limit;          /* of a tolerant request (limits.h) */
     struct owned_walk *owned; /* accounts/owned.c */
+    struct task *task;        /* jobs.h; NULL: it has a client */
 
     enum verdict verdict; /* of the last record */
     int64_t detail;       /* of its event */
@@ -80,6 +81,9 @@ struct api_request {
 void api_push_steps(struct api_request *req, const api_step *steps);
 /* Creates the request, and runs it. */
 void api_request_run(const struct endpoint_call *call, api_step first);
+/* The same in two parts, for a request without a client. NULL: out of memory. */
+struct api_request *api_request_new(struct api *api, const struct endpoint *endpoint);
+void api_request_start(struct api_request *req, api_step first);
 /* Ends all sleeps, for the end of the role. */
 void api_requests_wake(struct api *api);
 

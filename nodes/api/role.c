@@ -4,6 +4,7 @@
 #include "nodes/api/accounts/mailboxes.h"
 #include "nodes/api/accounts/oidc.h"
 #include "nodes/api/bridge/bridge.h"
+#include "nodes/api/jobs.h"
 #include "nodes/api/list.h"
 #include "nodes/api/notify/mailer.h"
 #include "nodes/api/notify/notifier.h"
@@ -70,6 +71,7 @@ static void api_stop(void *state, void (*cb)(void *data), void *data)
     search_free(api->search);
     mailer_free(api->mailer);
     plan_stopper_free(api->plan_stopper);
+    api_jobs_free(api->jobs);
     hasher_free(api->hasher);
     mailbox_filler_free(api->mailboxes);
     bridge_free(api->bridge);
@@ -87,6 +89,7 @@ static int start_parts(struct api *api, struct error *err)
     int rc = oidc_new(node->config, &api->oidc, err);
     rc = rc == 0 ? payments_new(node->config, &api->payments, err) : rc;
     rc = rc == 0 ? plan_stopper_new(api, &api->plan_stopper, err) : rc;
+    rc = rc == 0 ? api_jobs_new(api, &api->jobs, err) : rc;
     rc = rc == 0 ? api_lists_new(api, &api->lists, err) : rc;
     rc = rc == 0 ? hasher_new(node->env, &api->hasher, err) : rc;
     rc = rc == 0 ? mailbox_filler_new(api, &api->mailboxes, err) : rc;

@@ -5,13 +5,14 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "nodes/common/pass.h"
 #include "views/accounts/standing.h"
 
 #define CAPITALS    "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
 #define PATTERN_MAX 96
 
 struct route {
-    struct views *views;
+    const struct node *node;
     void *role;
     const struct endpoint *endpoint;
     const struct endpoint_runner *runner;
@@ -94,7 +95,8 @@ static void handle(void *data, struct http_exchange *ex)
     if (!parse_arguments(http_path(ex), &call)) {
         respond_not_found(ex, unknown);
     } else if (route->endpoint->right == API_ANYONE && endpoint_is_of_channel(route->endpoint) &&
-               accounts_channel_state_of(route->views, call.name) == ACCOUNT_SUSPENDED) {
+               accounts_channel_state_of(route->node->views, call.name) == ACCOUNT_SUSPENDED &&
+               !pass_admits_staff(route->node, ex)) {
         respond_not_found(ex, suspended);
     } else if (route->endpoint->serve != NULL) {
         route->endpoint->serve(&call);
@@ -169,8 +171,7 @@ int endpoints_add(const struct node *node, const struct endpoint *const *tables,
     ENDPOINT_FOREACH(e, tables)
     {
         if (rc == 0 && (e->run != NULL || e->serve != NULL)) {
-            *route =
-                (struct route){.views = node->views, .role = role, .endpoint = e, .runner = runner};
+            *route = (struct route){.node = node, .role = role, .endpoint = e, .runner = runner};
             rc = add_route(node, route++, err);
         }
     }

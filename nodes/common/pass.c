@@ -6,6 +6,7 @@
 #include <strings.h>
 
 #include "base/address.h"
+#include "nodes/common/role.h"
 
 #define PREFIX     "wp_"
 #define ORIGIN_MAX (ADDRESS_TEXT_MAX + 16)
@@ -105,4 +106,37 @@ bool pass_origin_is_known(const struct config *config, const char *origin)
         }
     }
     return false;
+}
+
+/* False: the request has none. */
+static bool token_of(const struct node *node, const struct http_exchange *ex, struct pass *ret)
+{
+    static const char bearer[] = "Bearer ";
+    const char *given = http_header(ex, "authorization");
+    if (given == NULL || strncasecmp(given, bearer, strlen(bearer)) != 0) {
+        return node_cookie(http_header(ex, "cookie"), NODE_COOKIE, ret->token, sizeof(ret->token));
+    }
+    given += strlen(bearer);
+    if (strlen(given) < sizeof(ret->token)) {
+        memcpy(ret->token, given, strlen(given) + 1);
+        return true;
+    }
+    return strlen(given) < PASS_TEXT_MAX &&
+           pass_read(node->config, given, env_wall_ms(node->env), ret);
+}
+
+bool pass_admits_staff(const struct node *node, struct http_exchange *ex)
+{
+    struct pass pass = {0};
+    struct account_identity id;
+    enum account_role role = ACCOUNT_NONE;
+    bool is_staff =
+        token_of(node, ex, &pass) && accounts_by_token(node->views, pass.token, &id) == 0 &&
+        (account_has_scope(&id, ACCOUNT_SESSION) || account_has_scope(&id, "admin")) &&
+        accounts_role(node->views, "", id.user.name, &role) == 0 && role >= ACCOUNT_STAFF;
+    sodium_memzero(&pass, sizeof(pass));
+    if (is_staff) {
+        http_keep_private(ex);
+    }
+    return is_staff;
 }

@@ -22,6 +22,12 @@ bool pass_write(const struct config *config, const struct pass *pass, char ret_t
 bool pass_read(const struct config *config, const char *text, int64_t now_ms,
                struct pass *ret_pass);
 
+/* True for a request with the log-in, the pass or a token of a member of the staff, who may see
+ * what is suspended. No cache then keeps its answer. Loop thread. */
+struct http_exchange;
+struct node;
+bool pass_admits_staff(const struct node *node, struct http_exchange *ex);
+
 /* True when the Origin field, which may be NULL, is the site's address or that of a node. */
 bool pass_origin_is_known(const struct config *config, const char *origin);
 

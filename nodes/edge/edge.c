@@ -1,4 +1,5 @@
 #include "nodes/edge/edge.h"
+#include "nodes/common/pass.h"
 #include "nodes/edge/instant/instant.h"
 #include "nodes/edge/listings/kept.h"
 #include "nodes/edge/listings/profiles.h"
@@ -87,7 +88,7 @@ static void serve_hls(void *data, struct http_exchange *ex)
     } else if (!views_caught_up(e->node->views, VIEW_LIFECYCLE,
                                 path.channel)) { /* it may lack a cut */
         edge_error(ex, 503, "this node has not caught up with the log yet\n");
-    } else if (visibility_hides(&e->visibility, path.channel)) {
+    } else if (visibility_hides(&e->visibility, path.channel) && !pass_admits_staff(e->node, ex)) {
         edge_error(ex, 404, "this channel is suspended\n");
     } else {
         const struct lifecycle_channel *rewound =

@@ -68,7 +68,8 @@ static bool payment_valid(const Weir__SubscriptionPayment *p)
 static bool plan_valid(const Weir__SubscriptionPlan *p)
 {
     return name_valid(p->user) && account_valid(p->id) && p->tier >= 1 &&
-           p->tier <= LEDGER_TIER_MAX && time_valid(p->until_ms) && time_valid(p->ended_ms);
+           p->tier <= LEDGER_TIER_MAX && time_valid(p->until_ms) && time_valid(p->ended_ms) &&
+           time_valid(p->month_from_ms);
 }
 
 static bool tip_valid(const Weir__Tip *t)
@@ -124,6 +125,12 @@ static enum verdict record_judge(const Weir__LedgerRecord *m)
     case WEIR__LEDGER_RECORD__BODY_GOAL:
         valid = valid && goal_valid(m->goal);
         break;
+    case WEIR__LEDGER_RECORD__BODY_HANDOVER:
+        valid = valid && name_valid(m->handover->owner);
+        break;
+    case WEIR__LEDGER_RECORD__BODY_SUBSCRIPTION_RESET:
+        valid = valid && name_valid(m->subscription_reset->user);
+        break;
     default:
         valid = false;
         break;
@@ -136,8 +143,11 @@ static enum verdict postings_judge(const Weir__LedgerRecord *m)
 {
     int64_t sum = 0;
     bool has_none = m->body_case == WEIR__LEDGER_RECORD__BODY_PLAN ||
-                    m->body_case == WEIR__LEDGER_RECORD__BODY_GOAL;
-    if (m->n_postings == 0 && (has_none || m->body_case == WEIR__LEDGER_RECORD__BODY_PAYMENT)) {
+                    m->body_case == WEIR__LEDGER_RECORD__BODY_GOAL ||
+                    m->body_case == WEIR__LEDGER_RECORD__BODY_SUBSCRIPTION_RESET;
+    bool may_have_none = has_none || m->body_case == WEIR__LEDGER_RECORD__BODY_PAYMENT ||
+                         m->body_case == WEIR__LEDGER_RECORD__BODY_HANDOVER;
+    if (m->n_postings == 0 && may_have_none) {
         return VERDICT_OK;
     }
     if (has_none || m->n_postings < LEDGER_POSTINGS_MIN || m->n_postings > LEDGER_POSTINGS_MAX) {
@@ -239,6 +249,13 @@ static int entry_fill(struct ledger_fold *f, const Weir__LedgerRecord *m, struct
         e->kind = LEDGER_PAYOUT;
         text_copy(e->after.channel, sizeof(e->after.channel), m->channel);
         return 0;
+    case WEIR__LEDGER_RECORD__BODY_HANDOVER:
+        e->kind = LEDGER_HANDOVER;
+        text_copy(e->after.channel, sizeof(e->after.channel), m->channel);
+        return ledger_handover_book(f->txn, f->record);
+    case WEIR__LEDGER_RECORD__BODY_SUBSCRIPTION_RESET:
+        e->kind = LEDGER_RESET;
+        return ledger_sub_reset(f->txn, f->record, &e->after);
     default:
         e->kind = LEDGER_GRANT;
         e->tier = m->grant->tier;
@@ -290,6 +307,9 @@ static int fold_entry(struct ledger_fold *f, const Weir__LedgerRecord *m, enum v
     if (rc == 0 && *ret == VERDICT_OK && ledger_refund_of(m) != NULL) {
         rc = ledger_refund_judge(f->txn, f->record, &f->refunded, ret);
     }
+    if (rc == 0 && *ret == VERDICT_OK && m->body_case == WEIR__LEDGER_RECORD__BODY_HANDOVER) {
+        rc = ledger_handover_judge(f->txn, m, ret);
+    }
     if (rc == 0 && *ret == VERDICT_OK) {
         rc = postings_fit(f, m, ret);
     }
@@ -305,6 +325,9 @@ static int fold_row(void *fold, const void *body)
     if (fold_rules(f->txn) < VIEW_RULES_8 &&
         m->body_case == WEIR__LEDGER_RECORD__BODY_PARTIAL_REFUND) {
         m->partial_refund->failed = false;
+    }
+    if (fold_rules(f->txn) < VIEW_RULES_9 && m->body_case == WEIR__LEDGER_RECORD__BODY_PLAN) {
+        m->plan->month_from_ms = 0;
     }
     if (fold_rules(f->txn) < VIEW_RULES_4) {
         m->currency = message_text("");
@@ -325,6 +348,8 @@ static const struct record_type types[] = {
     {WEIR__LEDGER_RECORD__BODY_GOAL, VIEW_RULES_4, fold_row},
     {WEIR__LEDGER_RECORD__BODY_PARTIAL_REFUND, VIEW_RULES_5, fold_row},
     {WEIR__LEDGER_RECORD__BODY_REVERSAL, VIEW_RULES_5, fold_row},
+    {WEIR__LEDGER_RECORD__BODY_HANDOVER, VIEW_RULES_9, fold_row},
+    {WEIR__LEDGER_RECORD__BODY_SUBSCRIPTION_RESET, VIEW_RULES_9, fold_row},
 };
 
 static int ledger_fold(void *state, struct fold_txn *txn, const struct fold_record *record,

@@ -67,6 +67,8 @@ enum ledger_kind {
     LEDGER_GOAL,
     LEDGER_PARTIAL_REFUND,
     LEDGER_REVERSAL,
+    LEDGER_HANDOVER,
+    LEDGER_RESET,
     LEDGER_KINDS
 };
 
@@ -133,12 +135,24 @@ int ledger_refund_entry(struct views *views, const char *channel, const char *ke
  * `to_minor`; it may be 0. They sum to zero, and all steps together cancel `booked` exactly. */
 void ledger_refund_amounts(const Weir__LedgerRecord *booked, int64_t from_minor, int64_t to_minor,
                            int64_t ret_minor[LEDGER_POSTINGS_MAX]);
+/* "channel:NAME", and "former:NAME:OWNER" for what an earlier owner has earned with it. */
+void ledger_channel_account(const char *channel, char ret_account[LEDGER_ACCOUNT_MAX + 1]);
+void ledger_former_account(const char *channel, const char *owner,
+                           char ret_account[LEDGER_ACCOUNT_MAX + 1]);
+/* The one of these two that has the channel's part of the entry at this offset now. */
+int ledger_earner(struct views *views, const char *channel, int64_t offset,
+                  char ret_account[LEDGER_ACCOUNT_MAX + 1]);
+/* The account that returns posting `i` of `booked`. */
+const char *ledger_refunded_account(const Weir__LedgerRecord *booked, size_t i, const char *earner);
+/* True for money of an earlier owner, which no statement shows. */
+bool ledger_is_of_former_owner(const Weir__LedgerRecord *record);
 /* An anonymous tip, or its refund: nobody is told the user. */
 bool ledger_is_anonymous(const struct ledger_entry *entry);
 /* The booked record; free it with weir__ledger_record__free_unpacked. */
 int ledger_entry_record(struct views *views, uint32_t partition, int64_t offset,
                         Weir__LedgerRecord **ret_record);
-/* Its postings, as booked; *ret_currency is "" for LEDGER_CURRENCY. A non-zero result ends the walk and is returned. */
+/* Its postings, as booked; *ret_currency is "" for LEDGER_CURRENCY. A non-zero result ends the walk
+ * and is returned. */
 typedef int (*ledger_posting_cb)(void *data, const char *account, int64_t amount_minor);
 int ledger_entry_postings(struct views *views, uint32_t partition, int64_t offset,
                           ledger_posting_cb cb, void *data, char ret_currency[4]);
@@ -190,6 +204,9 @@ int ledger_entries_paid_by(struct views *views, const char *user, ledger_entry_c
 typedef int (*ledger_balance_cb)(void *data, uint32_t partition, const char *account,
                                  int64_t balance_minor);
 int ledger_balances(struct views *views, ledger_balance_cb cb, void *data);
+/* One of them; 0 without postings. The currency may be "" or LEDGER_CURRENCY. */
+int ledger_balance_of(struct views *views, uint32_t partition, const char *currency,
+                      const char *account, int64_t *ret_minor);
 /* Those of one partition after that account, which need not exist; "": from the start. */
 int ledger_balances_after(struct views *views, uint32_t partition, const char *after,
                           ledger_balance_cb cb, void *data);

@@ -9,6 +9,9 @@
 #include "views/text.h"
 
 #define PERIODS_BYTES_MAX 1024
+#define SEVERAL_MONTHS    (-1)
+
+enum { PERIOD_GIFT = 1, PERIOD_HAS_MONTH = 2 }; /* stored */
 
 static uint64_t plan_hash(const struct ledger_plan *plan)
 {
@@ -54,6 +57,9 @@ static void merge_two(struct periods *p)
     while (p->all[i].tier != p->all[i - 1].tier) {
         i--;
         assert(i > 0);
+    }
+    if (p->all[i - 1].month != p->all[i].month) {
+        p->all[i - 1].month = SEVERAL_MONTHS;
     }
     p->all[i - 1].ms += p->all[i].ms;
     p->all[i].ms = 0;
@@ -109,6 +115,38 @@ void periods_refund(struct periods *p, const struct period *refunded)
     drop_empty(p);
 }
 
+int64_t periods_month_of(const struct periods *p, const struct ledger_plan *plan)
+{
+    const uint64_t hash = plan_hash(plan);
+    for (unsigned i = 0; i < p->n; i++) {
+        if (p->all[i].plan == hash) {
+            return p->all[i].month;
+        }
+    }
+    return 0;
+}
+
+void periods_set_month(struct periods *p, const struct ledger_plan *plan, int64_t month)
+{
+    const uint64_t hash = plan_hash(plan);
+    for (unsigned i = 0; i < p->n; i++) {
+        if (p->all[i].plan == hash) {
+            p->all[i].month = month;
+        }
+    }
+}
+
+void periods_refund_month(struct periods *p, int64_t month)
+{
+    assert(month > 0);
+    for (unsigned i = 0; i < p->n; i++) {
+        if (p->all[i].plan == 0 && p->all[i].month == month) {
+            p->all[i].ms = 0;
+        }
+    }
+    drop_empty(p);
+}
+
 /* A plan that was never paid has no time. */
 static int64_t plan_ms(const struct ledger_plan *plan, int64_t now_ms)
 {
@@ -118,7 +156,7 @@ static int64_t plan_ms(const struct ledger_plan *plan, int64_t now_ms)
 void periods_change_plan(struct periods *p, const struct ledger_plan *before,
                          const struct ledger_plan *after, const char *user, int64_t now_ms)
 {
-    struct period own = {plan_ms(after, now_ms), plan_hash(after), after->tier, false, ""};
+    struct period own = {plan_ms(after, now_ms), plan_hash(after), after->tier, false, "", 0};
     struct period saved = {.tier = after->tier};
     for (unsigned i = 0; i < p->n; i++) {
         if (p->all[i].plan == own.plan) {
@@ -127,6 +165,7 @@ void periods_change_plan(struct periods *p, const struct ledger_plan *before,
         }
     }
     drop_empty(p);
+    own.month = saved.month;
     saved.plan = 0;
     saved.ms -= plan_ms(before, now_ms);
     own.ms += MIN(saved.ms, 0); /* a merge has moved it to another period */
@@ -152,8 +191,10 @@ static int decode(const uint8_t *value, size_t len, struct periods *p)
         period->ms = (int64_t)cursor_be64(&c);
         period->plan = cursor_be64(&c);
         period->tier = cursor_u8(&c);
-        period->gift = cursor_u8(&c) != 0;
+        uint8_t flags = cursor_u8(&c);
+        period->gift = (flags & PERIOD_GIFT) != 0;
         text_take(&c, period->by, sizeof(period->by));
+        period->month = (flags & PERIOD_HAS_MONTH) != 0 ? (int64_t)cursor_be64(&c) : 0;
     }
     return cursor_ok(&c) ? 0 : WEIR_ECORRUPT;
 }
@@ -162,7 +203,7 @@ static int from_earlier_level(struct fold_txn *txn, const struct ledger_sub *sub
                               struct periods *p)
 {
     struct ledger_plan plan;
-    struct period whole = {sub->expires_ms - now_ms, 0, sub->tier, sub->gift, ""};
+    struct period whole = {sub->expires_ms - now_ms, 0, sub->tier, sub->gift, "", 0};
     int rc = ledger_plan_get_of(txn, sub->channel, sub->user, &plan);
     text_copy(whole.by, sizeof(whole.by), sub->by);
     if (rc == 0 && plan_ms(&plan, now_ms) > 0) {
@@ -229,8 +270,13 @@ int periods_put(struct fold_txn *txn, const struct periods *p, int64_t now_ms,
         bytes_put_be64(&b, (uint64_t)p->all[i].ms);
         bytes_put_be64(&b, p->all[i].plan);
         bytes_put_u8(&b, (uint8_t)p->all[i].tier);
-        bytes_put_u8(&b, p->all[i].gift);
+        bool has_month = p->all[i].month != 0;
+        bytes_put_u8(
+            &b, (uint8_t)((p->all[i].gift ? PERIOD_GIFT : 0) | (has_month ? PERIOD_HAS_MONTH : 0)));
         text_put(&b, p->all[i].by);
+        if (has_month) {
+            bytes_put_be64(&b, (uint64_t)p->all[i].month);
+        }
     }
     return value_put_bytes(txn, &k, &b);
 }

@@ -7,7 +7,8 @@
  *
  * From rules level 8 on. Only for views/ledger.
  *
- *   't' channel user   for each period: u64 ms, u64 plan, u8 tier, u8 gift, by */
+ *   't' channel user   for each period: u64 ms, u64 plan, u8 tier, u8 flags (1 gift, 2 with
+ *                      month), by[, u64 month] */
 #ifndef VIEWS_LEDGER_PERIODS_H
 #define VIEWS_LEDGER_PERIODS_H
 
@@ -22,6 +23,9 @@ struct period {
     uint32_t tier;
     bool gift;
     char by[NAME_LEN_MAX + 1]; /* "": anonymous */
+    /* The paid month of a plan that this time is from: 1 + the offset of its entry. 0: none, or it
+     * was paid below rules level 9. Negative: several were merged. */
+    int64_t month;
 };
 struct periods {
     unsigned n;
@@ -38,6 +42,11 @@ int periods_put(struct fold_txn *txn, const struct periods *periods, int64_t now
 void periods_add(struct periods *periods, const struct period *added);
 /* Removes `refunded->ms`: from that purchase, then from other time without a plan. */
 void periods_refund(struct periods *periods, const struct period *refunded);
+/* The month of the plan's own period; 0 without one. */
+int64_t periods_month_of(const struct periods *periods, const struct ledger_plan *plan);
+void periods_set_month(struct periods *periods, const struct ledger_plan *plan, int64_t month);
+/* Removes the time that has left its plan in this month. */
+void periods_refund_month(struct periods *periods, int64_t month);
 /* Applies a change of a plan that `user` pays. */
 void periods_change_plan(struct periods *periods, const struct ledger_plan *before,
                          const struct ledger_plan *after, const char *user, int64_t now_ms);

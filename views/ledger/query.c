@@ -284,6 +284,23 @@ int ledger_entry_postings(struct views *views, uint32_t partition, int64_t offse
     return rc;
 }
 
+int ledger_balance_of(struct views *views, uint32_t partition, const char *currency,
+                      const char *account, int64_t *ret_minor)
+{
+    struct fold_txn *txn = NULL;
+    char name[LEDGER_BALANCE_MAX + 1];
+    if (strlen(currency) > strlen(LEDGER_CURRENCY) || strlen(account) > LEDGER_ACCOUNT_MAX) {
+        return WEIR_EINVAL;
+    }
+    ledger_balance_name(strcmp(currency, LEDGER_CURRENCY) == 0 ? "" : currency, account, name);
+    int rc = views_read_begin(views, VIEW_LEDGER, partition, &txn);
+    if (rc == 0) {
+        rc = ledger_balance_get(txn, name, ret_minor);
+        views_read_end(txn);
+    }
+    return rc;
+}
+
 struct balance_walk {
     uint32_t partition;
     ledger_balance_cb cb;

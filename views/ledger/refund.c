@@ -52,7 +52,7 @@ const char *ledger_refund_of(const Weir__LedgerRecord *m)
 }
 
 static enum verdict amounts_judge(const Weir__LedgerRecord *m, const Weir__LedgerRecord *booked,
-                                  int64_t returned)
+                                  int64_t returned, const char *earner)
 {
     int64_t amounts[LEDGER_POSTINGS_MAX], to = ledger_record_minor(booked);
     size_t n = 0;
@@ -70,7 +70,7 @@ static enum verdict amounts_judge(const Weir__LedgerRecord *m, const Weir__Ledge
     for (size_t i = 0; i < booked->n_postings; i++) {
         if (amounts[i] != 0 &&
             (n == m->n_postings || m->postings[n]->amount_minor != amounts[i] ||
-             strcmp(m->postings[n]->account, booked->postings[i]->account) != 0)) {
+             strcmp(m->postings[n]->account, ledger_refunded_account(booked, i, earner)) != 0)) {
             return VERDICT_UNBALANCED;
         }
         n += amounts[i] != 0;
@@ -107,8 +107,13 @@ int ledger_refund_judge(struct fold_txn *txn, const struct fold_record *record,
         return rc;
     }
     rc = ledger_number_get(txn, 'b', of, &returned);
-    *ret = amounts_judge(m, t->booked, returned);
-    return rc == WEIR_ENOTFOUND ? 0 : rc;
+    if (rc != 0 && rc != WEIR_ENOTFOUND) {
+        return rc;
+    }
+    char earner[LEDGER_ACCOUNT_MAX + 1];
+    rc = ledger_earner_get(txn, m->channel, t->entry.offset, earner);
+    *ret = amounts_judge(m, t->booked, returned, earner);
+    return rc;
 }
 
 int ledger_refund_book(struct fold_txn *txn, const struct fold_record *record,

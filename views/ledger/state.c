@@ -189,6 +189,16 @@ static bool plan_replaces(const struct ledger_plan *plan, const struct ledger_pl
            present->version <= plan->version;
 }
 
+int ledger_sub_unlink(struct fold_txn *txn, const struct ledger_sub *sub)
+{
+    struct view_key index, managed;
+    view_key_begin(&index, 'x', sub->user);
+    view_key_text(&index, sub->channel);
+    plan_key_of(&managed, sub->channel, sub->user);
+    int rc = fold_delete(txn, index.data, index.len);
+    return rc == 0 ? fold_delete(txn, managed.data, managed.len) : rc;
+}
+
 int ledger_plan_put(struct fold_txn *txn, const char *channel, const char *user,
                     const struct ledger_plan *plan, int64_t now_ms)
 {

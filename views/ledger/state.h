@@ -18,6 +18,13 @@
  *   'c' channel u64 ms u64 offset   (empty) index of a channel's entries with money
  *   'g' channel             goal: title, currency, u64 amount, u64 paid since
  *   'a' balance             u64 amount, two's complement; see LEDGER_BALANCE_MAX
+ *
+ * From rules level 9 on:
+ *
+ *   'w' plan                u64 ms: until when it waits for a payment that is under way
+ *   'd' plan                u64 ms: until when its payments have failed or were refunded
+ *   'z' channel user        u64 offset of the newest SubscriptionReset
+ *   'h' channel u64 offset  the owner whose statement ended there: see handover.c
  */
 #ifndef VIEWS_LEDGER_STATE_H
 #define VIEWS_LEDGER_STATE_H
@@ -37,7 +44,10 @@ int ledger_plan_get_of(struct fold_txn *txn, const char *channel, const char *us
                        struct ledger_plan *ret_plan);
 int ledger_plan_put(struct fold_txn *txn, const char *channel, const char *user,
                     const struct ledger_plan *plan, int64_t now_ms);
-/* The number under 'k', 'r', 'b' or 'u' and an idempotency key. WEIR_ENOTFOUND. */
+/* Removes it from the user's list, and the plan that the user manages. */
+int ledger_sub_unlink(struct fold_txn *txn, const struct ledger_sub *sub);
+/* The number under 'k', 'r', 'b' or 'u' and an idempotency key, or under 'w' or 'd' and a plan.
+ * WEIR_ENOTFOUND. */
 int ledger_number_get(struct fold_txn *txn, char kind, const char *key, int64_t *ret_number);
 int ledger_number_put(struct fold_txn *txn, char kind, const char *key, int64_t number);
 
@@ -57,6 +67,15 @@ int ledger_refund_book(struct fold_txn *txn, const struct fold_record *record,
 /* Adds an entry to the channel's statement (statement.c). */
 int ledger_statement_add(struct fold_txn *txn, const struct fold_record *record,
                          const struct ledger_entry *entry);
+/* Changes of the owner (handover.c). VERDICT_FENCED while the channel is owed something. */
+int ledger_handover_judge(struct fold_txn *txn, const Weir__LedgerRecord *m,
+                          enum verdict *ret_verdict);
+int ledger_handover_book(struct fold_txn *txn, const struct fold_record *record);
+/* The offset at which the present owner's statement begins. */
+int ledger_statement_start(struct fold_txn *txn, const char *channel, int64_t *ret_offset);
+/* As ledger_earner. */
+int ledger_earner_get(struct fold_txn *txn, const char *channel, int64_t offset,
+                      char ret_account[LEDGER_ACCOUNT_MAX + 1]);
 /* The index of payers (payers.c): one entry, and all that exist. */
 int ledger_payer_index(struct fold_txn *txn, const Weir__LedgerRecord *m, int64_t offset);
 int ledger_build_indexes(struct fold_txn *txn);
@@ -71,6 +90,8 @@ int ledger_sub_pay(struct fold_txn *txn, const struct fold_record *record,
                    struct ledger_sub *ret_sub);
 int ledger_sub_plan(struct fold_txn *txn, const struct fold_record *record,
                     struct ledger_sub *ret_sub);
+int ledger_sub_reset(struct fold_txn *txn, const struct fold_record *record,
+                     struct ledger_sub *ret_sub);
 /* `entry` is refunded; `booked` is its record. */
 int ledger_sub_refund(struct fold_txn *txn, const struct fold_record *record,
                       const struct ledger_entry *entry, const Weir__LedgerRecord *booked,

@@ -1,5 +1,4 @@
 /* What a channel earned, by month, and an index of the entries behind it. */
-#include <stdio.h>
 #include <string.h>
 #include <time.h>
 
@@ -26,6 +25,7 @@ enum ledger_line ledger_line_of(const Weir__LedgerRecord *m)
     case WEIR__LEDGER_RECORD__BODY_REVERSAL:
         return LEDGER_LINE_REVERSALS;
     case WEIR__LEDGER_RECORD__BODY_PAYOUT:
+    case WEIR__LEDGER_RECORD__BODY_HANDOVER:
         return LEDGER_LINE_PAYOUTS;
     case WEIR__LEDGER_RECORD__BODY_TIP:
         return LEDGER_LINE_TIPS;
@@ -41,7 +41,7 @@ static int64_t earned(const Weir__LedgerRecord *m)
 {
     char account[LEDGER_ACCOUNT_MAX + 1];
     int64_t minor = 0;
-    (void)snprintf(account, sizeof(account), "channel:%s", m->channel);
+    ledger_channel_account(m->channel, account);
     for (size_t i = 0; i < m->n_postings; i++) {
         if (strcmp(m->postings[i]->account, account) == 0) {
             minor -= m->postings[i]->amount_minor;
@@ -58,8 +58,12 @@ int ledger_statement_add(struct fold_txn *txn, const struct fold_record *record,
     const uint8_t *value = NULL;
     size_t len = 0;
     uint8_t sum[16];
-    if (e->kind == LEDGER_PLAN || e->kind == LEDGER_GOAL) {
+    if (e->kind == LEDGER_PLAN || e->kind == LEDGER_GOAL || e->kind == LEDGER_RESET ||
+        (e->kind == LEDGER_HANDOVER && m->n_postings == 0)) {
         return 0; /* no money */
+    }
+    if (fold_rules(txn) >= VIEW_RULES_9 && ledger_is_of_former_owner(m)) {
+        return 0;
     }
     view_key_begin(&k, 'm', m->channel);
     view_key_u32(&k, month_of(e->append_ms));
@@ -91,6 +95,7 @@ struct walk {
     uint32_t partition;
     size_t skip; /* of the keys */
     int64_t until_ms;
+    int64_t start; /* offset of the present owner's statement */
     bool reverse;
     ledger_earning_cb earning;
     ledger_entry_cb entry;
@@ -135,6 +140,9 @@ static int walk_entry(void *data, const uint8_t *key, size_t key_len, const uint
     if ((int64_t)load_be64(key + w->skip) >= w->until_ms) {
         return 1;
     }
+    if ((int64_t)load_be64(key + w->skip + 8) < w->start) {
+        return w->reverse;
+    }
     w->rc =
         ledger_entry_raw(w->txn, w->partition, (int64_t)load_be64(key + w->skip + 8), &e, &raw, &n);
     Weir__LedgerRecord *m = w->rc == 0 ? weir__ledger_record__unpack(NULL, n, raw) : NULL;
@@ -161,7 +169,11 @@ static int walk_channel(struct views *views, const char *channel, char kind, con
     first = prefix;
     view_key_bytes(&first, from, from_len);
     w->skip = prefix.len;
-    rc = fold_scan_from(w->txn, prefix.data, prefix.len, first.data, first.len, w->reverse, cb, w);
+    rc = ledger_statement_start(w->txn, channel, &w->start);
+    if (rc == 0) {
+        rc = fold_scan_from(w->txn, prefix.data, prefix.len, first.data, first.len, w->reverse, cb,
+                            w);
+    }
     views_read_end(w->txn);
     return rc < 0 ? rc : w->rc;
 }

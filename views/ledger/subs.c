@@ -1,9 +1,13 @@
-/* What a record does to a subscription: its tier, its time, and the plan that renews it. Below rules
- * level 8, all its time has one tier. */
+/* What a record does to a subscription: its tier, its time, and the plan that renews it. Below
+ * rules level 8, all its time has one tier. */
 #include <string.h>
 
 #include "views/ledger/periods.h"
 #include "views/text.h"
+
+#define DAY_MS     86400000LL
+#define PENDING_MS (14 * DAY_MS) /* a bank debit can take this long */
+#define OVERLAP_MS (2 * DAY_MS)  /* paid time reaches less than this into the next month */
 
 /* The subscription, or a new one that has not begun. */
 static int sub_open(struct fold_txn *txn, const char *channel, const char *user,
@@ -40,7 +44,7 @@ static struct purchase purchase_of(const Weir__LedgerRecord *m)
 
 static struct period period_of(const struct purchase *p)
 {
-    struct period period = {(int64_t)p->months * LEDGER_MONTH_MS, 0, p->tier, p->gift, ""};
+    struct period period = {(int64_t)p->months * LEDGER_MONTH_MS, 0, p->tier, p->gift, "", 0};
     if (!p->anonymous) {
         text_copy(period.by, sizeof(period.by), p->by[0] == '\0' ? p->user : p->by);
     }
@@ -50,6 +54,11 @@ static struct period period_of(const struct purchase *p)
 static bool has_periods(const struct fold_txn *txn)
 {
     return fold_rules(txn) >= PERIODS_RULES;
+}
+
+static bool knows_months(const struct fold_txn *txn)
+{
+    return fold_rules(txn) >= VIEW_RULES_9;
 }
 
 static int add_period(struct fold_txn *txn, const struct period *added, int64_t now,
@@ -152,10 +161,16 @@ static int sub_put_with_plan(struct fold_txn *txn, const char *id, int64_t now,
     return rc == 0 ? ledger_sub_put(txn, sub) : rc;
 }
 
+/* What a record does to one month of its plan (period.month). */
+struct month_change {
+    int64_t paid, refunded; /* 0: none */
+};
+
 /* Stores a changed plan, and the subscription with the plan's time. Before the first payment there
  * is only the plan. */
 static int put_plan_period(struct fold_txn *txn, const struct ledger_plan *before,
-                           const struct ledger_plan *plan, int64_t now, struct ledger_sub *sub)
+                           const struct ledger_plan *plan, struct month_change change, int64_t now,
+                           struct ledger_sub *sub)
 {
     struct periods periods;
     int rc = periods_get(txn, sub, now, &periods);
@@ -163,7 +178,16 @@ static int put_plan_period(struct fold_txn *txn, const struct ledger_plan *befor
     if (rc != 0 || sub->tier == 0) {
         return rc;
     }
+    if (change.refunded != 0 && periods_month_of(&periods, plan) == 0) {
+        periods_set_month(&periods, plan, change.refunded); /* it was paid under older rules */
+    }
     periods_change_plan(&periods, before, plan, sub->user, now);
+    if (change.paid != 0) {
+        periods_set_month(&periods, plan, change.paid);
+    }
+    if (change.refunded != 0) {
+        periods_refund_month(&periods, change.refunded);
+    }
     if (periods.n == 0 && plan->paid_tier != 0 && plan->until_ms > sub->expires_ms) {
         sub->expires_ms = plan->until_ms; /* the payment was reported after its month */
     }
@@ -203,8 +227,10 @@ int ledger_sub_pay(struct fold_txn *txn, const struct fold_record *record,
             ret_sub->gift = false;
             text_copy(ret_sub->by, sizeof(ret_sub->by), p->user);
         }
+        bool begins_month = knows_months(txn) && p->months > 0 && is_later;
+        const struct month_change change = {.paid = begins_month ? record->offset + 1 : 0};
         ret_sub->months_total += p->months;
-        return put_plan_period(txn, &before, &plan, now, ret_sub);
+        return put_plan_period(txn, &before, &plan, change, now, ret_sub);
     }
     if (ret_sub->expires_ms <= now || ret_sub->months_total == 0) {
         ret_sub->started_ms = now;
@@ -218,6 +244,59 @@ int ledger_sub_pay(struct fold_txn *txn, const struct fold_record *record,
     ret_sub->months_total += p->months;
     rc = ledger_plan_put(txn, m->channel, p->user, &plan, now);
     return rc == 0 ? sub_put_with_plan(txn, plan.id, now, ret_sub) : rc;
+}
+
+/* 0 if the plan has none. */
+static int plan_number(struct fold_txn *txn, char kind, const char *id, int64_t *ret_number)
+{
+    *ret_number = 0;
+    int rc = ledger_number_get(txn, kind, id, ret_number);
+    return rc == WEIR_ENOTFOUND ? 0 : rc;
+}
+
+/* Up to this time, no payment of the plan is under way: it has failed, or was refunded. */
+static int note_settled(struct fold_txn *txn, const char *id, int64_t until_ms)
+{
+    int64_t settled_ms = 0;
+    int rc = plan_number(txn, 'd', id, &settled_ms);
+    return rc == 0 && until_ms > settled_ms ? ledger_number_put(txn, 'd', id, until_ms) : rc;
+}
+
+/* A paid plan goes on while the payment of its next month is under way. */
+static int begin_waiting(struct fold_txn *txn, int64_t month_from_ms, struct ledger_plan *plan)
+{
+    int64_t settled_ms = 0, until_ms = month_from_ms + PENDING_MS;
+    int rc = plan_number(txn, 'd', plan->id, &settled_ms);
+    if (rc != 0 || plan->paid_tier == 0 || until_ms <= plan->until_ms ||
+        settled_ms > month_from_ms + OVERLAP_MS) {
+        return rc;
+    }
+    plan->until_ms = until_ms;
+    return ledger_number_put(txn, 'w', plan->id, until_ms);
+}
+
+/* The time to pay after a failure replaces the waiting time of the same month. */
+static int end_waiting(struct fold_txn *txn, int64_t time_to_pay_ms, struct ledger_plan *plan)
+{
+    int64_t waits_until_ms = 0;
+    int rc = plan_number(txn, 'w', plan->id, &waits_until_ms);
+    if (plan->until_ms == waits_until_ms &&
+        time_to_pay_ms > waits_until_ms - PENDING_MS + OVERLAP_MS) {
+        plan->until_ms = time_to_pay_ms;
+    }
+    return rc == 0 ? note_settled(txn, plan->id, time_to_pay_ms) : rc;
+}
+
+static int update_waiting(struct fold_txn *txn, const Weir__SubscriptionPlan *p,
+                          struct ledger_plan *plan)
+{
+    if (!knows_months(txn) || plan->ended_ms != 0) {
+        return 0;
+    }
+    if (p->until_ms != 0) {
+        return end_waiting(txn, p->until_ms, plan);
+    }
+    return p->month_from_ms != 0 ? begin_waiting(txn, p->month_from_ms, plan) : 0;
 }
 
 /* Before the first payment there is only the plan. */
@@ -246,7 +325,10 @@ int ledger_sub_plan(struct fold_txn *txn, const struct fold_record *record,
     }
     if (has_periods(txn)) {
         ret_sub->last_offset = record->offset;
-        return put_plan_period(txn, &before, &plan, now, ret_sub);
+        rc = update_waiting(txn, p, &plan);
+        return rc == 0
+                   ? put_plan_period(txn, &before, &plan, (struct month_change){0}, now, ret_sub)
+                   : rc;
     }
     rc = ledger_plan_put(txn, m->channel, p->user, &plan, now);
     if (rc != 0 || ret_sub->months_total == 0) {
@@ -258,23 +340,79 @@ int ledger_sub_plan(struct fold_txn *txn, const struct fold_record *record,
     return sub_put_with_plan(txn, plan.id, now, ret_sub);
 }
 
+/* --- Another person with the same name --- */
+
+static void reset_key(struct view_key *k, const struct ledger_sub *sub)
+{
+    view_key_begin(k, 'z', sub->channel);
+    view_key_text(k, sub->user);
+}
+
+/* -1 without a reset. */
+static int reset_offset_of(struct fold_txn *txn, const struct ledger_sub *sub, int64_t *ret_offset)
+{
+    struct view_key k;
+    reset_key(&k, sub);
+    return value_get_number(txn, &k, ret_offset);
+}
+
+/* The subscription stays as an empty one, because earlier entries refer to it. */
+int ledger_sub_reset(struct fold_txn *txn, const struct fold_record *record,
+                     struct ledger_sub *ret_sub)
+{
+    const Weir__LedgerRecord *m = record->message;
+    const struct periods none = {0};
+    struct view_key k;
+    int rc = sub_open(txn, m->channel, m->subscription_reset->user, ret_sub);
+    if (rc != 0 || ret_sub->tier == 0) {
+        return rc == 0 ? ledger_sub_unlink(txn, ret_sub) : rc;
+    }
+    ret_sub->months_total = 0;
+    ret_sub->gift = false;
+    ret_sub->by[0] = '\0';
+    ret_sub->last_offset = record->offset;
+    reset_key(&k, ret_sub);
+    rc = periods_put(txn, &none, record->append_ms, ret_sub);
+    rc = rc == 0 ? ledger_sub_unlink(txn, ret_sub) : rc;
+    return rc == 0 ? value_put_number(txn, &k, record->offset) : rc;
+}
+
 /* --- Refunds --- */
 
-/* A plan's refunded month ends now, unless a later one is paid. */
-static int plan_refund(struct fold_txn *txn, const Weir__LedgerRecord *booked, int64_t now,
-                       struct ledger_sub *sub)
+static int refund_earlier_month(struct fold_txn *txn, const struct ledger_plan *plan, int64_t month,
+                                int64_t now, struct ledger_sub *sub)
+{
+    struct periods periods;
+    int rc = periods_get(txn, sub, now, &periods);
+    if (rc != 0) {
+        return rc;
+    }
+    periods_change_plan(&periods, plan, plan, sub->user, now);
+    periods_refund_month(&periods, month);
+    return periods_put(txn, &periods, now, sub);
+}
+
+/* A plan's refunded month ends now, unless a later one is paid. What of it has waited behind a
+ * higher tier is removed in both cases. */
+static int plan_refund(struct fold_txn *txn, const Weir__LedgerRecord *booked, int64_t offset,
+                       int64_t now, struct ledger_sub *sub)
 {
     const Weir__SubscriptionPayment *p = booked->payment;
+    const struct month_change change = {.refunded = knows_months(txn) ? offset + 1 : 0};
     struct ledger_plan plan;
     int rc = ledger_plan_get(txn, p->plan, &plan);
-    if (rc != 0 || plan.until_ms > p->until_ms) {
+    if (rc != 0) {
         return rc == WEIR_ENOTFOUND ? WEIR_ECORRUPT : rc;
+    }
+    if (plan.until_ms > p->until_ms) {
+        return change.refunded != 0 ? refund_earlier_month(txn, &plan, change.refunded, now, sub)
+                                    : 0;
     }
     const struct ledger_plan before = plan;
     int64_t unused = plan.until_ms > now ? plan.until_ms - now : 0;
     plan.until_ms -= unused;
     if (has_periods(txn)) {
-        return put_plan_period(txn, &before, &plan, now, sub);
+        return put_plan_period(txn, &before, &plan, change, now, sub);
     }
     sub->expires_ms -= sub->expires_ms > now ? unused : 0;
     return ledger_plan_put(txn, booked->channel, p->user, &plan, now);
@@ -291,12 +429,19 @@ static int upgrade_refund(struct fold_txn *txn, const Weir__SubscriptionPayment 
         before.paid_tier == 0 || before.paid_tier >= before.tier) {
         return rc == WEIR_ENOTFOUND ? WEIR_ECORRUPT : rc;
     }
-    struct period rest = {before.until_ms - now, 0, before.paid_tier, false, ""};
+    struct periods periods;
+    rc = periods_get(txn, sub, now, &periods);
+    if (rc != 0) {
+        return rc;
+    }
+    struct period rest = {.ms = before.until_ms - now,
+                          .tier = before.paid_tier,
+                          .month = periods_month_of(&periods, &before)};
     struct ledger_plan plan = before;
     text_copy(rest.by, sizeof(rest.by), sub->user);
     plan.until_ms = now;
     rc = add_period(txn, &rest, now, sub);
-    return rc == 0 ? put_plan_period(txn, &before, &plan, now, sub) : rc;
+    return rc == 0 ? put_plan_period(txn, &before, &plan, (struct month_change){0}, now, sub) : rc;
 }
 
 static int remove_period(struct fold_txn *txn, const Weir__LedgerRecord *booked, int64_t now,
@@ -337,15 +482,23 @@ int ledger_sub_refund(struct fold_txn *txn, const struct fold_record *record,
     }
     bool again = false;
     rc = has_periods(txn) ? note_refund(txn, entry->key, record->offset, &again) : 0;
-    if (rc != 0 || again) {
+    int64_t reset_offset = -1;
+    rc = rc == 0 ? reset_offset_of(txn, ret_sub, &reset_offset) : rc;
+    if (rc != 0 || again || entry->offset < reset_offset) {
         return rc;
     }
     bool is_plan =
         booked->body_case == WEIR__LEDGER_RECORD__BODY_PAYMENT && booked->payment->plan[0] != '\0';
+    if (is_plan && knows_months(txn)) {
+        rc = note_settled(txn, booked->payment->plan, booked->payment->until_ms);
+    }
+    if (rc != 0) {
+        return rc;
+    }
     if (is_plan && entry->months == 0 && has_periods(txn)) {
         rc = upgrade_refund(txn, booked->payment, now, ret_sub);
     } else if (is_plan) {
-        rc = entry->months > 0 ? plan_refund(txn, booked, now, ret_sub) : 0;
+        rc = entry->months > 0 ? plan_refund(txn, booked, entry->offset, now, ret_sub) : 0;
     } else if (has_periods(txn)) {
         rc = remove_period(txn, booked, now, ret_sub);
     } else if (ret_sub->expires_ms > now) {

@@ -24,6 +24,9 @@ static const struct {
     [TASK_RETENTION] = {VIEW_RULES_8, 10000},
     [TASK_BRIDGE] = {VIEW_RULES_8, 2000},
     [TASK_STOP_PLANS] = {VIEW_RULES_8, 20000},
+    [TASK_DELETE_USER] = {VIEW_RULES_9, 10000},
+    [TASK_REFUND_TRIAL] = {VIEW_RULES_9, 10000},
+    [TASK_ERASE_CHANNEL] = {VIEW_RULES_9, 10000},
 };
 
 uint32_t task_lease_ms(enum task_kind kind)

@@ -29,6 +29,10 @@ enum task_kind {
     TASK_RETENTION,    /* channel "retention" */
     TASK_BRIDGE,       /* the events of one partition */
     TASK_STOP_PLANS,   /* the paid subscriptions of a user or a channel */
+    /* From rules level 9 on. */
+    TASK_DELETE_USER,   /* channel: the user; id: when the account was created */
+    TASK_REFUND_TRIAL,  /* channel "trial"; id: 1 + a partition of the ledger */
+    TASK_ERASE_CHANNEL, /* id: the end of its time in the trash */
     TASK_KINDS
 };
 enum task_step {

@@ -177,7 +177,7 @@ const struct owned_kind owned_by_channel[] = {
      "lifecycle/broadcast_delete lifecycle/broadcast_info lifecycle/broadcast_cut "
      "lifecycle/channel_limits",
      broadcasts_json, channel_erase_broadcasts, channel_end_broadcast, NULL},
-    {"earnings", "ledger/payout",
+    {"earnings", "ledger/payout ledger/handover",
      .exception = "the ledger is permanent; the page has the statement"},
     {"restream_servers", "private/target", targets_json, .erase = channel_erase_targets},
     {"clips", "lifecycle/clip_create lifecycle/clip_delete", clips_json,

@@ -7,12 +7,15 @@
 #include "nodes/api/accounts/owned.h"
 #include "nodes/api/accounts/tokens.h"
 #include "nodes/api/channels/channels.h"
+#include "nodes/api/jobs.h"
 #include "nodes/api/moderation/report_store.h"
 #include "nodes/api/notify/user.h"
 #include "nodes/api/payments/payments.h"
 #include "nodes/api/payments/stopper.h"
 #include "views/ledger/ledger.h"
 #include "views/recording/recording.h"
+
+#define FINISH_AFTER_MS 5000 /* by then, a request without a failure has ended */
 
 struct listing {
     struct api_request *req;
@@ -179,6 +182,16 @@ static void end_roles(struct api_request *req)
     (void)end_role(req, "");
 }
 
+/* The next rows erase what the user needs to log in, so nobody could repeat a failed deletion. */
+static void ensure_end(struct api_request *req)
+{
+    if (req->task == NULL && req->user.created_ms != 0 &&
+        views_support(req->views, VIEW_LIFECYCLE, req->user.name, VIEW_RULES_9)) {
+        api_job_request(req, &job_delete_user, req->user.name, (uint64_t)req->user.created_ms,
+                        FINISH_AFTER_MS);
+    }
+}
+
 static void delete_user(struct api_request *req)
 {
     Weir__UserDelete m = WEIR__USER_DELETE__INIT;
@@ -197,8 +210,9 @@ static void end_late_plans(struct api_request *req)
 #define IN_PROFILE   "the export begins with the profile"
 
 const struct owned_kind owned_by_user[] = {
-    {"subscriptions", "ledger/grant ledger/payment ledger/plan", subscriptions_json,
-     plans_end_of_user, plans_stop_of_user, "they end, but the ledger is permanent"},
+    {"subscriptions", "ledger/grant ledger/payment ledger/plan ledger/subscription_reset",
+     subscriptions_json, plans_end_of_user, plans_stop_of_user,
+     "they end, but the ledger is permanent"},
     {"payments", "ledger/tip ledger/refund ledger/partial_refund ledger/reversal", payments_of_user,
      .exception = "the ledger is permanent"},
     {"clips", "lifecycle/clip_create lifecycle/clip_delete", clips_json, .erase = user_erase_clips},
@@ -213,6 +227,7 @@ const struct owned_kind owned_by_user[] = {
     {"notifications", "private/notify", notifications_json, .erase = notify_erase},
     {"mails", "private/mail",
      .exception = "they are erased when they are sent, or after three days"},
+    {"deletion", "", .erase = ensure_end, .exception = "it is a task"},
     {"provider", "private/link", .erase = identity_erase, .exception = IN_PROFILE},
     {"email", "private/email private/mailbox", .erase = email_erase, .exception = IN_PROFILE},
     {"roles", "accounts/role_set", owned_roles_json, .erase = end_roles},

@@ -5,6 +5,7 @@
 #include "nodes/api/channels/channels.h"
 #include <string.h>
 
+#include "nodes/api/jobs.h"
 #include "nodes/api/moderation/staff.h"
 
 static void check_deletion(struct api_request *req)
@@ -50,6 +51,24 @@ static void delete_user(struct api_request *req)
     API_STEPS(req, owned_erase_user);
     staff_record(req, "delete_user", req->name, "", "");
 }
+
+/* The name may belong to another person by now. */
+static void finish_deletion(struct api_request *req)
+{
+    int rc = accounts_user(req->views, req->name, &req->user);
+    if (rc != WEIR_ENOTFOUND && api_check(req, rc, "user") &&
+        (uint64_t)req->user.created_ms == req->task->id) {
+        owned_erase_user(req);
+    }
+}
+
+static void run_deletion(struct api_request *req)
+{
+    API_STEPS(req, finish_deletion);
+    api_catch_up(req, VIEW_ACCOUNTS, req->name);
+}
+
+const struct api_job job_delete_user = {.kind = TASK_DELETE_USER, .run = run_deletion};
 
 static void delete_channel(struct api_request *req)
 {

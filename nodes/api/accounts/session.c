@@ -49,11 +49,12 @@ static void account_peer(const char *account, char out[64])
 void session_refuse(struct api_request *req, const char *account, const char *code,
                     const char *text)
 {
-    char peer[64];
-    account_peer(account, peer);
-    uint64_t us = auth_failed(req->node->auth, "account", peer, text);
+    char counted[64];
+    const char *peer = req->ex != NULL ? http_peer(req->ex) : "unknown";
+    account_peer(account, counted);
+    uint64_t us = auth_failed_as(req->node->auth, "account", counted, peer, text);
     if (req->ex != NULL) {
-        uint64_t by_address_us = auth_failed(req->node->auth, "login", http_peer(req->ex), text);
+        uint64_t by_address_us = auth_failed(req->node->auth, "login", peer, text);
         us = MAX(us, by_address_us);
     }
     api_error_later(req, us, 401, code, text);

@@ -5,6 +5,7 @@
 #include "nodes/api/accounts/owned.h"
 #include "nodes/api/list.h"
 #include "nodes/api/moderation/staff.h"
+#include "nodes/api/payments/payments.h"
 #include "views/text.h"
 
 static json_t *user_json(const struct account_user *u)
@@ -55,6 +56,11 @@ static void post_users(struct api_request *req)
         api_error(req, 409, "exists", "there is a user %s already", m.name);
     } else if (rc != WEIR_ENOTFOUND) {
         (void)api_check(req, rc, "user");
+    } else if (!m.reuse && accounts_user_state(req->views, m.name) == ACCOUNT_CLOSED) {
+        api_error(req, 409, "exists",
+                  "%s is the name of a deleted user; to give it to a new one, run `weir user reuse "
+                  "%s`, or send \"reuse\": true",
+                  m.name, m.name);
     } else if (strcasecmp(m.name, m.display_name) != 0) {
         api_error(req, 400, "malformed", "display_name: it may only differ in capitals");
     }
@@ -62,7 +68,7 @@ static void post_users(struct api_request *req)
     if (m.reuse && api_require_rules(req, VIEW_ACCOUNTS, m.name, VIEW_RULES_8)) {
         /* A deletion under older rules has left channels, roles and subscriptions. */
         text_copy(req->user.name, sizeof(req->user.name), m.name);
-        API_STEPS(req, owned_erase_user);
+        API_STEPS(req, owned_erase_user, payments_reset_user);
         staff_record(req, "reuse_name", m.name, "", "");
     }
 }

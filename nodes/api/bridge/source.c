@@ -159,7 +159,7 @@ static int next_entry(const struct node *node, uint32_t partition, struct bridge
     }
     event->number = e.offset;
     if (e.kind == LEDGER_PAYOUT || e.kind == LEDGER_GOAL || e.kind == LEDGER_PARTIAL_REFUND ||
-        e.kind == LEDGER_REVERSAL) {
+        e.kind == LEDGER_REVERSAL || e.kind == LEDGER_HANDOVER) {
         return 0;
     }
     memcpy(event->room, e.after.channel, sizeof(event->room));

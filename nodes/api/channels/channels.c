@@ -10,6 +10,7 @@
 #include "nodes/api/limits.h"
 #include "nodes/api/list.h"
 #include "nodes/api/moderation/staff.h"
+#include "nodes/api/payments/payments.h"
 #include "nodes/api/site.h"
 #include "nodes/common/channel_settings.h"
 #include "views/ledger/ledger.h"
@@ -205,6 +206,11 @@ static void post_any_channel(struct api_request *req)
     if (api_find_user(req, owner) && changes &&
         api_require_rules(req, VIEW_ACCOUNTS, req->name, VIEW_RULES_8)) {
         API_STEPS(req, transfer, unban_owner, channel_erase_targets);
+        /* With a reused name, the owner of a closed channel was somebody else. */
+        if (strcmp(owner, ch.owner) != 0 || req->user.reused) {
+            API_STEPS(req, payments_hand_over);
+            api_catch_up(req, VIEW_LEDGER, req->name);
+        }
     }
 }
 

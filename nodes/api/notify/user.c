@@ -180,5 +180,7 @@ void notify_erase(struct api_request *req)
     (void)api_check(
         req, private_each_of(req->views, PRIVATE_BODY(DEVICE), req->user.name, erase_one, req),
         "devices");
-    api_erase_private(req, PRIVATE_BODY(NOTIFY), req->user.name);
+    if (api_private(req, PRIVATE_BODY(NOTIFY), req->user.name) != NULL) {
+        api_erase_private(req, PRIVATE_BODY(NOTIFY), req->user.name);
+    }
 }

@@ -37,6 +37,9 @@ static uint32_t level_of(const ProtobufCMessage *body)
     if (type == &weir__partial_refund__descriptor || type == &weir__reversal__descriptor) {
         return VIEW_RULES_5;
     }
+    if (type == &weir__handover__descriptor || type == &weir__subscription_reset__descriptor) {
+        return VIEW_RULES_9;
+    }
     return VIEW_RULES_4;
 }
 
@@ -138,11 +141,13 @@ int payments_refund(struct api_request *req, const char *channel, const char *of
     struct ledger_entry e;
     Weir__LedgerRecord *booked = NULL;
     int64_t returned = 0, amounts[LEDGER_POSTINGS_MAX];
+    char earner[LEDGER_ACCOUNT_MAX + 1];
     int rc = ledger_entry_by_key(req->views, channel, of, &e);
     if (rc == 0 && !r->reverses && !ledger_is_refundable(e.kind)) {
         return WEIR_ENOTFOUND;
     }
     rc = rc == 0 ? ledger_returned(req->views, channel, of, &returned) : rc;
+    rc = rc == 0 ? ledger_earner(req->views, channel, e.offset, earner) : rc;
     rc = rc == 0 ? ledger_entry_record(req->views, e.partition, e.offset, &booked) : rc;
     if (rc != 0) {
         return rc;
@@ -153,7 +158,7 @@ int payments_refund(struct api_request *req, const char *channel, const char *of
     union record_body body;
     ledger_refund_amounts(booked, returned, is_part ? r->total_minor : whole, amounts);
     for (size_t i = 0; i < booked->n_postings; i++) {
-        postings_add(&postings, booked->postings[i]->account, "", amounts[i]);
+        postings_add(&postings, ledger_refunded_account(booked, i, earner), "", amounts[i]);
     }
     bool is_booked = r->failed ? r->total_minor >= returned : r->total_minor <= returned;
     if (is_part && is_booked) {

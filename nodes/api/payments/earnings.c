@@ -162,27 +162,35 @@ static void check_new(struct api_request *req)
     }
 }
 
-/* More than the channel is owed would be a mistake. */
-static int owed_in(struct views *views, const char *channel, const char *currency, int64_t *ret)
+/* The channel's account, or that of the member `former`. */
+static void payee_of(struct api_request *req, char ret_account[LEDGER_ACCOUNT_MAX + 1])
 {
-    struct statement s = {json_array(), json_object()};
-    int rc = ledger_earnings(views, channel, add_line, &s);
-    *ret = json_integer_value(json_object_get(json_object_get(s.owed, currency), "minor"));
-    json_decref(s.lines);
-    json_decref(s.owed);
-    return rc;
+    char former[NAME_LEN_MAX + 1];
+    api_name_parse(api_text(req, "former", ""), former);
+    if (api_has(req, "former")) {
+        ledger_former_account(req->name, former, ret_account);
+    } else {
+        ledger_channel_account(req->name, ret_account);
+    }
 }
 
 /* Notes that the channel's owner got money; the reference is also the key. */
 static void post_payout(struct api_request *req)
 {
-    char key[LEDGER_KEY_MAX + 1];
+    char key[LEDGER_KEY_MAX + 1], payee[LEDGER_ACCOUNT_MAX + 1];
     struct postings postings = {.currency = api_text(req, "currency", NULL)};
     Weir__Payout m = WEIR__PAYOUT__INIT;
     m.reference = message_text(api_text(req, "reference", NULL));
     m.by = req->who.user;
-    int64_t minor = api_number(req, "minor", 0), owed = 0;
-    (void)api_check(req, owed_in(req->views, req->name, postings.currency, &owed), "channel");
+    int64_t minor = api_number(req, "minor", 0), balance = 0;
+    uint32_t partition = views_partition(req->views, VIEW_LEDGER, req->name);
+    payee_of(req, payee);
+    if (strlen(postings.currency) == strlen(LEDGER_CURRENCY)) {
+        (void)api_check(
+            req, ledger_balance_of(req->views, partition, postings.currency, payee, &balance),
+            "channel");
+    }
+    const int64_t owed = -balance; /* more would be a mistake */
     if (m.reference[0] == '\0' || strlen(m.reference) > LEDGER_KEY_MAX - 8) {
         api_error(req, 400, "malformed", "reference: 1 to %d bytes were expected",
                   LEDGER_KEY_MAX - 8);
@@ -191,13 +199,44 @@ static void post_payout(struct api_request *req)
                   postings.currency);
     }
     (void)snprintf(key, sizeof(key), "payout:%s", m.reference);
-    postings_add(&postings, "channel", req->name, minor);
+    postings_add(&postings, payee, "", minor);
     postings_add(&postings, "paid_out", "", -minor);
     api_prepare(req, 201,
                 json_pack("{s:s, s:s, s:I, s:s}", "channel", req->name, "currency",
                           postings.currency, "minor", (json_int_t)minor, "reference", m.reference));
     API_STEPS(req, check_new);
     payments_submit(req, req->name, key, &m.base, &postings, ACCEPT(DUPLICATE));
+}
+
+/* --- Another owner --- */
+
+/* Money that arrives meanwhile makes the fold refuse the end, so this repeats until no line is
+ * left. */
+void payments_hand_over(struct api_request *req)
+{
+    struct account_channel ch;
+    struct statement s = {api_own_json(req, json_array()), api_own_json(req, json_object())};
+    if (!api_find_channel(req, &ch) ||
+        !api_check(req, ledger_earnings(req->views, req->name, add_line, &s), "earnings") ||
+        json_array_size(s.lines) == 0) {
+        return;
+    }
+    char key[LEDGER_KEY_MAX + 1], own[LEDGER_ACCOUNT_MAX + 1], former[LEDGER_ACCOUNT_MAX + 1];
+    struct postings postings = {.currency = LEDGER_CURRENCY};
+    Weir__Handover m = WEIR__HANDOVER__INIT;
+    m.owner = ch.owner;
+    ledger_channel_account(ch.name, own);
+    ledger_former_account(ch.name, ch.owner, former);
+    for (void *it = json_object_iter(s.owed); it != NULL && postings.n == 0;
+         it = json_object_iter_next(s.owed, it)) {
+        int64_t owed = json_integer_value(json_object_get(json_object_iter_value(it), "minor"));
+        postings.currency = json_object_iter_key(it);
+        postings_add(&postings, own, "", owed);
+        postings_add(&postings, former, "", -owed);
+    }
+    payments_key(req->api, "handover", key);
+    API_STEPS(req, payments_hand_over);
+    payments_submit(req, req->name, key, &m.base, &postings, ACCEPT(DUPLICATE) | ACCEPT(FENCED));
 }
 
 const struct endpoint api_earnings[] = {
@@ -207,6 +246,7 @@ const struct endpoint api_earnings[] = {
             "month?, line?, tier?, currency?, limit?, after?",
             "the entries behind it; `minor` is the channel's part"),
     API_ROW("POST", "/api/admin/channels/NAME/payouts", API_OPERATOR, post_payout,
-            "currency, minor, reference", "notes that the owner was paid"),
+            "currency, minor, reference, former?",
+            "notes that the owner was paid, or the earlier owner `former`"),
     {0},
 };

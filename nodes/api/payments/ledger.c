@@ -34,11 +34,12 @@ static json_t *present_sub_json(const struct api_list *l, const struct ledger_su
 const char *ledger_kind_name(enum ledger_kind kind)
 {
     static const char *const names[LEDGER_KINDS] = {
-        [LEDGER_GRANT] = "sub",        [LEDGER_REFUND] = "refund",
-        [LEDGER_PAYMENT] = "payment",  [LEDGER_PLAN] = "plan",
-        [LEDGER_PAYOUT] = "payout",    [LEDGER_TIP] = "tip",
-        [LEDGER_GOAL] = "goal",        [LEDGER_PARTIAL_REFUND] = "partial_refund",
-        [LEDGER_REVERSAL] = "reversal"};
+        [LEDGER_GRANT] = "sub",         [LEDGER_REFUND] = "refund",
+        [LEDGER_PAYMENT] = "payment",   [LEDGER_PLAN] = "plan",
+        [LEDGER_PAYOUT] = "payout",     [LEDGER_TIP] = "tip",
+        [LEDGER_GOAL] = "goal",         [LEDGER_PARTIAL_REFUND] = "partial_refund",
+        [LEDGER_REVERSAL] = "reversal", [LEDGER_HANDOVER] = "handover",
+        [LEDGER_RESET] = "reset"};
     return names[kind];
 }
 

@@ -263,6 +263,40 @@ static void post_manage(struct api_request *req)
     }
 }
 
+/* --- Another person with the same name --- */
+
+static int take_first(void *data, const struct ledger_sub *sub)
+{
+    *(struct ledger_sub *)data = *sub;
+    return 1;
+}
+
+/* A plan that is charged stays listed, so that stopper.h finds it. */
+void payments_reset_user(struct api_request *req)
+{
+    char key[LEDGER_KEY_MAX + 1];
+    struct ledger_sub sub = {0};
+    struct ledger_plan plan;
+    Weir__SubscriptionReset m = WEIR__SUBSCRIPTION_RESET__INIT;
+    int rc = ledger_subs_by_user(req->views, req->user.name, take_first, &sub);
+    if (rc == 0 || !api_check(req, MIN(rc, 0), "subscriptions")) {
+        return;
+    }
+    if (req->api->payments != NULL &&
+        ledger_plan_of(req->views, sub.channel, sub.user, &plan) == 0 &&
+        ledger_plan_runs(&plan, api_now_ms(req))) {
+        api_error(req, 409, "subscribed",
+                  "the subscription of the deleted user %s to %s is still being ended; try again "
+                  "in a minute",
+                  sub.user, sub.channel);
+        return;
+    }
+    m.user = sub.user;
+    payments_key(req->api, "reset", key);
+    API_STEPS(req, payments_reset_user);
+    payments_submit(req, sub.channel, key, &m.base, NULL, ACCEPT(DUPLICATE));
+}
+
 /* --- The export --- */
 
 struct paid {

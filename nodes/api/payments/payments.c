@@ -9,6 +9,18 @@
 
 #include <sodium.h>
 
+#define PRICE_MINOR_MIN 30 /* Stripe charges no less in any currency with cents */
+
+const char payments_currencies[] =
+    "aed afn all amd ang aoa ars aud awg azn bam bbd bdt bgn bhd bif bmd bnd bob brl bsd btn "
+    "bwp byn bzd cad cdf chf clp cny cop crc cup cve czk djf dkk dop dzd egp ern etb eur fjd "
+    "fkp gbp gel ghs gip gmd gnf gtq gyd hkd hnl htg huf idr ils inr iqd irr isk jmd jod jpy "
+    "kes kgs khr kmf kpw krw kwd kyd kzt lak lbp lkr lrd lsl lyd mad mdl mga mkd mmk mnt mop "
+    "mru mur mvr mwk mxn myr mzn nad ngn nio nok npr nzd omr pab pen pgk php pkr pln pyg qar "
+    "ron rsd rub rwf sar sbd scr sdg sek sgd shp sle sll sos srd ssp std stn svc syp szl thb "
+    "tjs tmt tnd top try ttd twd tzs uah ugx usd uyu uzs ves vnd vuv wst xaf xcd xcg xof xpf "
+    "yer zar zmw zwg ";
+
 /* --- Configuration --- */
 
 static int read_secret(const char *option, const char *path, char out[PAYMENTS_SECRET_MAX],
@@ -124,6 +136,40 @@ int payments_new(const struct config *config, struct payments **ret_payments, st
     }
     *ret_payments = p;
     return 0;
+}
+
+static void warn_of_price(const struct payments_price *price, struct config *config)
+{
+    const char *currency = price->currency;
+    if (strstr(payments_currencies, currency) == NULL) {
+        config_warn(config,
+                    "payments.prices: %s is no known currency, so nobody can pay in it; expected a "
+                    "code such as eur or usd",
+                    currency);
+        return;
+    }
+    for (unsigned i = 0; i < LEDGER_TIER_MAX; i++) {
+        uint32_t minor = price->minor[i];
+        if (minor < PRICE_MINOR_MIN) {
+            config_warn(config,
+                        "payments.prices: %s %u is less than Stripe charges; prices are in the "
+                        "smallest unit, such as 499 for 4.99",
+                        currency, minor);
+            return;
+        }
+        if (minor % payments_step(currency) != 0) {
+            config_warn(config, "payments.prices: %s %u can't be paid; it must end with 00",
+                        currency, minor);
+            return;
+        }
+    }
+}
+
+void payments_warn(const struct payments *p, struct config *config)
+{
+    for (unsigned i = 0; i < p->n_prices; i++) {
+        warn_of_price(&p->prices[i], config);
+    }
 }
 
 void payments_free(struct payments *p)

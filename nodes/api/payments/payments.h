@@ -39,6 +39,8 @@ struct payments {
 /* *ret_payments is NULL without payments.provider. WEIR_ECONFIG. */
 int payments_new(const struct config *config, struct payments **ret_payments, struct error *err);
 void payments_free(struct payments *payments); /* may be NULL */
+/* Adds a warning for each price that nobody can pay. */
+void payments_warn(const struct payments *payments, struct config *config);
 /* What the page needs for its buttons. NULL: there are none. */
 json_t *payments_json(const struct payments *payments);
 
@@ -92,8 +94,9 @@ struct payment_provider {
     /* Makes the transfer end a plan, at once or with its paid time. NULL: it needs none. */
     void (*stop)(const struct payments *payments, struct transfer *transfer, const char *plan,
                  bool at_once);
-    /* For these two, req->state is the struct ledger_plan. Another tier, the member `tier`, from now
-     * on; the rest of the month is credited, or must be paid first. NULL: it needs no request. */
+    /* For these two, req->state is the struct ledger_plan. Another tier, the member `tier`, from
+     * now on; the rest of the month is credited, or must be paid first. NULL: it needs no
+     * request. */
     api_step change;
     /* `location`: where the payer changes the card and finds invoices. NULL: there is no such
      * page. */
@@ -160,10 +163,17 @@ void payments_submit(struct api_request *req, const char *channel, const char *k
  * WEIR_EEXISTS: that part has been returned. These two submit and answer nothing. */
 int payments_refund(struct api_request *req, const char *channel, const char *of, const char *key,
                     const struct refund *refund, uint64_t accepted);
+/* Steps. The channel req->name leaves its earnings with its present owner (earnings.c). */
+void payments_hand_over(struct api_request *req);
+/* The name req->user goes to another person, without its subscriptions (orders.c). */
+void payments_reset_user(struct api_request *req);
 /* The kind of an entry in answers: "sub", "payment", ... */
 const char *ledger_kind_name(enum ledger_kind kind);
 /* A key that no other record has: "goal:" and random digits. */
 void payments_key(struct api *api, const char *prefix, char ret_key[LEDGER_KEY_MAX + 1]);
+/* The currency codes of ISO 4217 with a blank after each, and some that were replaced. */
+extern const char payments_currencies[];
+#define PAYMENTS_CURRENCY_STEP 4
 /* Digits after the point, as Stripe counts them. */
 int payments_digits(const char *currency);
 /* Amounts are multiples of this, because some currencies have lost their small units. */

@@ -323,6 +323,20 @@ static void on_invoice_failed(struct stripe_event *e)
     book_plan(e, &m);
 }
 
+/* While a bank debit is under way, the subscription is active in its new month, and its invoice is
+ * neither paid nor failed. From version 2025-03-31 on, the items have the period. 0: no payment is
+ * expected. */
+static int64_t month_from_ms(const struct stripe_event *e)
+{
+    const json_t *item = json_array_get(stripe_list(e->object, "items"), 0);
+    json_int_t from_s = MAX(stripe_number(e->object, "current_period_start"),
+                            stripe_number(item, "current_period_start"));
+    bool is_charged = strcmp(stripe_text(e->object, "status"), "active") == 0 &&
+                      !json_is_object(json_object_get(e->object, "pause_collection"));
+    bool has_begun = from_s > 0 && (uint64_t)from_s <= e->created_s + SIGNED_S;
+    return is_charged && has_begun ? from_s * 1000 : 0;
+}
+
 /* A subscription is "incomplete" or "incomplete_expired" without its first payment. */
 static void on_subscription(struct stripe_event *e)
 {
@@ -334,6 +348,9 @@ static void on_subscription(struct stripe_event *e)
     m.renews = stripe_renews(e->object);
     m.ended_ms = stripe_number(e->object, "ended_at") * 1000;
     m.version = e->created_s;
+    if (views_support(e->req->views, VIEW_LEDGER, e->order.channel, VIEW_RULES_9)) {
+        m.month_from_ms = month_from_ms(e);
+    }
     book_plan(e, &m);
 }
 

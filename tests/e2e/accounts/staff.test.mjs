@@ -90,6 +90,21 @@ test('from a report, the staff removes video and suspends its owner', async (t) 
     /publish_refused.*suspended by the staff/,
   );
 
+  for (const path of paths.filter((one) => /^\/(hls|api\/channels)\//.test(one))) {
+    const ask = ({ cookie }) => cluster.nodes[1].fetch(path, { headers: { cookie } });
+    const [own, other] = [await ask(sam), await ask(lou)];
+    assert.deepEqual(
+      [own.status, own.headers.get('cache-control'), other.status],
+      [200, 'private, no-store', 404],
+      path,
+    );
+  }
+  const appeal = await openAs(t, browser, cluster.nodes[0], sam, `/mara/vod/${broadcast}`);
+  await until('a picture', () =>
+    appeal.locator('video').evaluate((video) => video.readyState >= 2),
+  );
+  await appeal.close();
+
   await page.getByRole('tab', { name: 'Actions' }).click();
   await page.getByText('Again <b>and</b> again').waitFor();
   await inspect(page, 'actions');

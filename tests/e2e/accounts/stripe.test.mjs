@@ -166,6 +166,21 @@ test('bank debits are not offered for subscriptions; a refusal says what is wron
   assert.match((await rolf.order('mara', 'tip', { minor: 500 })).message, /site's key/);
 });
 
+test('a subscription runs on while its bank debit is under way', async () => {
+  const dirk = await Member.join(cluster, 'dirk');
+  const sub = stripe.subscribe(await begin(dirk, 'mara'));
+  sub.items.data[0].current_period_end -= 33 * 86_400;
+  stripe.settle(stripe.nextMonth(sub, 'subscription_create'));
+  await deliver();
+  assert.equal(await ownSub(dirk), undefined);
+  const debit = stripe.nextMonth(sub);
+  await deliver();
+  assert.equal((await ownSub(dirk)).months_total, 1);
+  stripe.settle(debit);
+  await deliver();
+  assert.equal((await ownSub(dirk)).months_total, 2);
+});
+
 test('tax is not shared, and a refund that fails is booked back', async () => {
   const sub = await subscribe(await Member.join(cluster, 'tess'), 'mara', { tier: 2 });
   const moved = await watch('provider:stripe', 'channel:mara', 'tax', 'platform');

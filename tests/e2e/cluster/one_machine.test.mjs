@@ -73,6 +73,9 @@ test('the check refuses what the start refuses, and ambiguous numbers', async ()
     [`listen.irc = *:${n1.ports.http}`, /listen\.http and listen\.irc/],
     ['log.topic = private partitions=2', /can't be changed/],
     ['mail.server = https://mail.example.org', /mail\.server/],
+    ['site.url = https://live..example.org', /site\.url.*host/],
+    ['site.url = https://live.example.org:80800', /site\.url.*port/],
+    ['site.url = https://[::1', /site\.url.*host/],
     ['media.retain_days = 1.000', /ambiguous/],
   ];
   for (const [lines, expected] of cases)
@@ -83,6 +86,19 @@ test('the check refuses what the start refuses, and ambiguous numbers', async ()
     ),
     false,
   );
+});
+
+test('the check warns of options with which a part of the site fails', async () => {
+  const cases = [
+    ['mail.server = smtp://127.0.0.1:25', /mail\.from is missing/],
+    ['mail.from = example.org', /mail\.from.*no address/],
+    ['accounts.signup = provider', /needs oidc\.issuer/],
+    ['payments.provider = test\npayments.prices = eru 499 999 2499', /eru is no known currency/],
+    ['payments.provider = test\npayments.prices = eur 5 10 25', /smallest unit/],
+  ];
+  for (const [lines, expected] of cases) assert.match((await check(lines)).stderr, expected);
+  const good = 'mail.from = River TV <tv@example.org>\nsite.url = http://[::1]:8080/';
+  assert.doesNotMatch((await check(good)).stderr, /mail\.from|site\.url/);
 });
 
 test('new ports apply, and a certificate that ends tomorrow is reported', async () => {

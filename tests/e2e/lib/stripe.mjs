@@ -42,7 +42,9 @@ function render(stored, version) {
   if (object.object === 'subscription') {
     const [item] = object.items.data;
     object.current_period_end = item.current_period_end;
+    object.current_period_start = item.current_period_start;
     delete item.current_period_end;
+    delete item.current_period_start;
   }
   return object;
 }
@@ -280,7 +282,7 @@ export class FakeStripe {
       cancel_at_period_end: false,
       cancel_at: null,
       ended_at: null,
-      items: list([{ id: this.id('si'), price, current_period_end: nowS() }]),
+      items: list([{ id: this.id('si'), price, current_period_start: nowS(), current_period_end: nowS() }]),
       own: { declines: false, taxPercent: 0 },
     };
     return this.subscriptions[id];
@@ -290,6 +292,7 @@ export class FakeStripe {
   nextMonth(sub, reason = 'subscription_cycle') {
     const [item] = sub.items.data;
     const start = item.current_period_end;
+    item.current_period_start = start;
     item.current_period_end += MONTH_S;
     if (reason === 'subscription_cycle') this.report('customer.subscription.updated', sub);
     return this.invoice(sub, reason, item.price.unit_amount, start);

@@ -9,18 +9,24 @@ import { Problem } from '../parts/problem';
 import { money } from '../app/format';
 import { t } from '../text';
 
-interface Owed { channel: string; currency: string; minor: number }
+interface Owed { channel: string; former?: string; currency: string; minor: number }
 interface Balances { balances_minor: Record<string, number>; other_currencies: Record<string, Record<string, number>> }
 
-const CHANNEL = 'channel:';
+/** `channel:NAME`, or `former:NAME:USER` for an earlier owner. */
+const PAYEE = /^(channel|former):/;
+
+const payee = (x: Owed) => (x.former ? t.formerOwner(x.former, x.channel) : x.channel);
 
 async function owed(): Promise<Owed[]> {
   const answer = await ask<Balances>('GET', '/api/admin/ledger/balances');
   if (!answer.ok) throw new Error(answer.message);
   return Object.entries({ usd: answer.value.balances_minor, ...answer.value.other_currencies })
     .flatMap(([currency, all]) => Object.entries(all).map(([account, minor]) => ({ account, currency, minor: -minor })))
-    .filter((x) => x.account.startsWith(CHANNEL) && x.minor > 0)
-    .map(({ account, ...rest }) => ({ channel: account.slice(CHANNEL.length), ...rest }));
+    .filter((x) => PAYEE.test(x.account) && x.minor > 0)
+    .map(({ account, ...rest }) => {
+      const [, channel = '', former] = account.split(':');
+      return { channel, former, ...rest };
+    });
 }
 
 export function Payouts() {
@@ -35,15 +41,15 @@ export function Payouts() {
       {value?.length === 0 && <p class="muted">{t.nothingOwed}</p>}
       <ul class="list">
         {value?.map((x) => (
-          <li key={x.channel + x.currency}>
-            <div class="grow"><strong>{x.channel}</strong><p class="num">{cost(x)}</p></div>
+          <li key={payee(x) + x.currency}>
+            <div class="grow"><strong>{payee(x)}</strong><p class="num">{cost(x)}</p></div>
             <button type="button" class="btn" onClick={() => pay(x)}>{t.wasPaid}</button>
           </li>
         ))}
       </ul>
       {paying && (
-        <Dialog title={t.paidTo(paying.channel, cost(paying))} close={() => pay(undefined)}>
-          <Form path={`/api/admin/channels/${paying.channel}/payouts`} button={t.save} fixed={{ currency: paying.currency, minor: paying.minor }}
+        <Dialog title={t.paidTo(payee(paying), cost(paying))} close={() => pay(undefined)}>
+          <Form path={`/api/admin/channels/${paying.channel}/payouts`} button={t.save} fixed={{ currency: paying.currency, minor: paying.minor, former: paying.former }}
             done={() => { pay(undefined); again(); }}>
             <Field label={t.reference} hint={t.referenceHint} name="reference" required maxLength={100} autocomplete="off" />
           </Form>

@@ -29,12 +29,32 @@ function Poster({ url, play }: { url: string | null; play(): void }) {
   );
 }
 
+function find(name: string, id: string): Promise<api.Clip | api.Broadcast | api.Stream | undefined> {
+  const clip = id.split('-')[1];
+  if (clip) return api.clip(name, clip);
+  return id === '' ? api.stream(name) : api.broadcast(name, id);
+}
+
+function pageOf(name: string, id: string): string {
+  const clip = id.split('-')[1];
+  if (clip) return `/${name}/clip/${clip}`;
+  return id === '' ? `/${name}` : `/${name}/vod/${id}`;
+}
+
+/** `found` is false without such a channel, and null without such a video. */
+function whyNotReady(name: string, id: string, found: unknown): string {
+  if (found === false) return t.noChannel;
+  if (found !== null) return t.loading;
+  if (id.split('-')[1]) return t.noClip;
+  return id === '' ? t.isOffline(name) : t.noBroadcast;
+}
+
 export default function Embed({ name, id, query }: Place) {
   const [isStarted, start] = useState(flag(query, 'autoplay', true));
   const isPast = id !== '';
   const clip = id.split('-')[1];
   const { value, failed } = useLoaded(async () => {
-    const found = clip ? await api.clip(name, clip) : isPast ? await api.broadcast(name, id) : await api.stream(name);
+    const found = await find(name, id);
     return found ?? ((await api.channel(name)) ? null : false); // false: there is no such channel
   }, `${name}/${id}`, isPast ? 0 : LIVE_MS);
   useTitle(name);
@@ -48,8 +68,8 @@ export default function Embed({ name, id, query }: Place) {
         <Stage key={value.broadcast} url={value.playlist} live={!isPast} channel={name} thumbnail={value.thumbnail} timeline={timeline}
           isMuted={flag(query, 'muted', flag(query, 'mute', false))} start={startOf(query.get('t') ?? '') || 0} />
       )}
-      {!isReady && <StageMessage title={failed ? t.noAnswerTrying : value === false ? t.noChannel : value === null ? (clip ? t.noClip : isPast ? t.noBroadcast : t.isOffline(name)) : t.loading} isBusy={value === undefined} />}
-      <a class="btn from" href={clip ? `/${name}/clip/${clip}` : isPast ? `/${name}/vod/${id}` : `/${name}`} target="_blank" rel="noopener"><Pebble user={name} size="s" /><span class="one">{t.onWeir(name)}</span></a>
+      {!isReady && <StageMessage title={failed ? t.noAnswerTrying : whyNotReady(name, id, value)} isBusy={value === undefined} />}
+      <a class="btn from" href={pageOf(name, id)} target="_blank" rel="noopener"><Pebble user={name} size="s" /><span class="one">{t.onWeir(name)}</span></a>
     </main>
   );
 }

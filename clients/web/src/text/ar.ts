@@ -60,6 +60,7 @@ export const ar: Texts = {
   unpaidRenews: 'غير مدفوع الآن، ويتجدد ما لم توقفه', perMonth: (x) => `${x} شهريًا`,
   lines: { subscriptions: 'الاشتراكات', gifts: 'الهدايا', refunds: 'مبالغ مُعادة', payouts: 'ما دُفع لك', tips: 'الإكراميات', reversals: 'نزاعات رابحة' },
   payouts: 'المدفوعات', owedToChannels: 'المستحق للقنوات', nothingOwed: 'لا شيء مستحق.', wasPaid: 'سجّل دفعة',
+  formerOwner: (who, channel) => `${who}، المالك السابق لقناة ${channel}`,
   paidTo: (who, what) => `${what} إلى ${who}`, reference: 'المرجع', referenceHint: 'مثل رقم الحوالة المصرفية',
 
   noAnswer: 'لا يستجيب Weir', noAnswerText: 'تحقق من اتصالك. ستحاول الصفحة مجددًا من تلقاء نفسها.', noAnswerTrying: 'لا تستجيب أي عقدة. جارٍ المحاولة مجددًا…',

@@ -61,6 +61,7 @@ export const en = {
   unpaidRenews: 'not paid now, and renews unless you stop it', perMonth: (x: string) => `${x} a month`,
   lines: { subscriptions: 'Subscriptions', gifts: 'Gifts', refunds: 'Paid back', payouts: 'Paid to you', tips: 'Tips', reversals: 'Disputes won' } as Record<string, string>,
   payouts: 'Payouts', owedToChannels: 'What channels are owed', nothingOwed: 'Nothing is owed.', wasPaid: 'Note a payment',
+  formerOwner: (who: string, channel: string) => `${who}, earlier owner of ${channel}`,
   paidTo: (who: string, what: string) => `${what} to ${who}`, reference: 'Reference', referenceHint: 'Such as the number of the bank transfer',
 
   // When no node answers

@@ -266,6 +266,122 @@ static void refunded_upgrade__leaves_the_tier_that_was_paid(void **state)
     feed_close(&b.f);
 }
 
+static void refunded_month__also_loses_the_time_that_has_waited(void **state)
+{
+    struct books b;
+    (void)state;
+    open_books(&b, VIEW_RULES_9);
+    pay(&b, "stripe:a", 1, 30);
+    give(&b, "gina", 3);
+    give(&b, "gina", 3);
+    go_to_day(&b, 10);
+    change(&b, "stripe:a", 1, true);
+    go_to_day(&b, 30);
+    pay(&b, "stripe:a", 1, 60);
+    go_to_day(&b, 40);
+    assert_string_equal(shown(&b), "3 by gina; 3:60 1:120");
+    refund(&b, "k1");
+    assert_string_equal(shown(&b), "3 by gina; 3:60 1:90");
+    refund(&b, "k5");
+    assert_string_equal(shown(&b), "3 by gina; 3:60");
+    feed_close(&b.f);
+}
+
+static void refunded_month__of_older_rules_and_after_a_refunded_upgrade(void **state)
+{
+    struct books b;
+    (void)state;
+    open_books(&b, VIEW_RULES_7);
+    pay(&b, "stripe:a", 1, 30);
+    feed_rules(&b.f, VIEW_LEDGER, VIEW_RULES_9);
+    give(&b, "gina", 3);
+    go_to_day(&b, 20);
+    refund(&b, "k1");
+    assert_string_equal(shown(&b), "3 by gina; 3:30");
+    go_to_day(&b, 30);
+    pay(&b, "stripe:a", 1, 60);
+    pay_months(&b, "stripe:a", 2, 60, 0);
+    refund(&b, "k5");
+    assert_string_equal(shown(&b), "1 by alice; 1:60");
+    refund(&b, "k4");
+    assert_string_equal(shown(&b), "none");
+    feed_close(&b.f);
+}
+
+static void begin_month(struct books *b, int64_t day)
+{
+    Weir__SubscriptionPlan m = WEIR__SUBSCRIPTION_PLAN__INIT;
+    m.tier = 1;
+    m.renews = true;
+    m.month_from_ms = b->begin_ms + day * DAY;
+    m.version = ++b->version;
+    go_to_day(b, day);
+    book_plan(b, "stripe:a", m);
+}
+
+static void pending_debit__is_covered_until_it_fails_or_is_refunded(void **state)
+{
+    struct books b;
+    (void)state;
+    open_books(&b, VIEW_RULES_9);
+    begin_month(&b, 0);
+    pay(&b, "stripe:a", 1, 31);
+    begin_month(&b, 30);
+    assert_string_equal(shown(&b), "1 by alice; 1:44");
+    fail_payment(&b, "stripe:a", 1, 7); /* of the month before */
+    assert_string_equal(shown(&b), "1 by alice; 1:44");
+    fail_payment(&b, "stripe:a", 1, 37);
+    begin_month(&b, 30);
+    assert_string_equal(shown(&b), "1 by alice; 1:37");
+    pay(&b, "stripe:a", 1, 61);
+    refund(&b, "k7");
+    begin_month(&b, 30);
+    assert_string_equal(shown(&b), "none");
+    begin_month(&b, 60);
+    assert_string_equal(shown(&b), "1 by alice; 1:74");
+    feed_close(&b.f);
+}
+
+static void reset__starts_empty_and_ignores_earlier_refunds(void **state)
+{
+    struct books b;
+    struct ledger_sub sub;
+    Weir__SubscriptionReset m = WEIR__SUBSCRIPTION_RESET__INIT;
+    Weir__LedgerRecord r = WEIR__LEDGER_RECORD__INIT;
+    (void)state;
+    open_books(&b, VIEW_RULES_9);
+    give(&b, "gina", 3);
+    m.user = message_text("alice");
+    r.body_case = WEIR__LEDGER_RECORD__BODY_SUBSCRIPTION_RESET;
+    r.subscription_reset = &m;
+    assert_int_equal(book(&b, r, 0), VERDICT_OK);
+    assert_string_equal(shown(&b), "none");
+    give(&b, "otto", 1);
+    refund(&b, "k1");
+    assert_string_equal(shown(&b), "1 by otto; 1:30");
+    assert_int_equal(ledger_sub_of(b.f.views, "demo", "alice", &sub), 0);
+    assert_int_equal(sub.months_total, 1);
+    feed_close(&b.f);
+}
+
+static void handover__is_refused_while_the_channel_is_owed_money(void **state)
+{
+    struct books b;
+    Weir__Handover m = WEIR__HANDOVER__INIT;
+    Weir__LedgerRecord r = WEIR__LEDGER_RECORD__INIT;
+    (void)state;
+    open_books(&b, VIEW_RULES_9);
+    give(&b, "gina", 1);
+    m.owner = message_text("dora");
+    r.body_case = WEIR__LEDGER_RECORD__BODY_HANDOVER;
+    r.handover = &m;
+    assert_int_equal(book(&b, r, 0), VERDICT_FENCED);
+    assert_int_equal(book(&b, r, -500), VERDICT_OK);
+    assert_int_equal(book(&b, r, 0), VERDICT_OK);
+    assert_int_equal(refund_part(&b, 100, -100), VERDICT_UNBALANCED); /* from the new owner */
+    feed_close(&b.f);
+}
+
 static void failed_part__lowers_what_was_returned(void **state)
 {
     struct books b;
@@ -358,6 +474,11 @@ int main(void)
         cmocka_unit_test(time_to_pay__is_only_for_a_paid_plan_and_changes_nothing_else),
         cmocka_unit_test(refund__removes_its_own_month_once),
         cmocka_unit_test(refunded_upgrade__leaves_the_tier_that_was_paid),
+        cmocka_unit_test(refunded_month__also_loses_the_time_that_has_waited),
+        cmocka_unit_test(refunded_month__of_older_rules_and_after_a_refunded_upgrade),
+        cmocka_unit_test(pending_debit__is_covered_until_it_fails_or_is_refunded),
+        cmocka_unit_test(reset__starts_empty_and_ignores_earlier_refunds),
+        cmocka_unit_test(handover__is_refused_while_the_channel_is_owed_money),
         cmocka_unit_test(failed_part__lowers_what_was_returned),
         cmocka_unit_test(earlier_entries__keep_their_tier_and_are_indexed),
         cmocka_unit_test(badge__follows_the_tiers),

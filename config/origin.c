@@ -1,0 +1,56 @@
+#include "config/origin.h"
+
+#include <ctype.h>
+#include <stdbool.h>
+#include <stdint.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* Labels between dots. Bytes above ASCII belong to international names. */
+static bool host_name_valid(const char *host, size_t n)
+{
+    size_t label = 0;
+    for (size_t i = 0; i < n; i++) {
+        unsigned char c = (unsigned char)host[i];
+        bool is_letter = isalnum(c) || c == '_' || c >= 0x80 || (c == '-' && label > 0);
+        if (!is_letter && (c != '.' || label == 0)) {
+            return false;
+        }
+        label = is_letter ? label + 1 : 0;
+    }
+    return n > 0;
+}
+
+/* "" or ":PORT" */
+static bool port_valid(const char *text)
+{
+    if (text[0] != ':') {
+        return text[0] == '\0';
+    }
+    size_t digits = strspn(text + 1, "0123456789");
+    unsigned long port = strtoul(text + 1, NULL, 10);
+    return digits <= 5 && text[1 + digits] == '\0' && port >= 1 && port <= UINT16_MAX;
+}
+
+int config_origin_check(const char *origin, struct error *err)
+{
+    const char *host = strstr(origin, "://") + strlen("://");
+    size_t n = strcspn(host, ":");
+    bool has_host = host_name_valid(host, n);
+    if (host[0] == '[') {
+        n = 1 + strspn(host + 1, "0123456789abcdef:.");
+        has_host = n > 2 && host[n] == ']';
+        n += has_host;
+    }
+    if (!has_host) {
+        return error_set(err, WEIR_ECONFIG,
+                         "'%.80s' has no valid host; expected a name or an address, such as "
+                         "https://live.example.org",
+                         origin);
+    }
+    if (!port_valid(host + n)) {
+        return error_set(err, WEIR_ECONFIG,
+                         "'%.80s' has no valid port; expected 1 to 65535, or none", origin);
+    }
+    return 0;
+}

@@ -1,0 +1,147 @@
+#include "nodes/api/jobs.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define AT_ONCE 2 /* of each kind */
+
+static const struct api_job *const all[] = {&job_delete_user, &job_refund_trial};
+#define N_JOBS (sizeof(all) / sizeof(all[0]))
+
+static const struct endpoint no_route = {
+    .method = "", .path = "", .right = API_OPERATOR, .takes = ""};
+
+struct job_queue {
+    struct api_jobs *jobs;
+    const struct api_job *job;
+    struct task_work work;
+    struct task_queue *queue;
+};
+
+struct api_jobs {
+    struct api *api;
+    struct job_queue queues[N_JOBS];
+    unsigned n_closing;
+};
+
+struct run {
+    struct api_request *req;
+    bool is_done;
+};
+
+void api_job_request(struct api_request *req, const struct api_job *job, const char *name,
+                     uint64_t id, uint32_t wait_ms)
+{
+    Weir__TaskStep m = WEIR__TASK_STEP__INIT;
+    m.broadcast_id = id;
+    m.kind = job->kind;
+    m.step = TASK_REQUEST;
+    m.wait_ms = wait_ms;
+    api_submit(req, "task", VIEW_LIFECYCLE, name, &m.base, ACCEPT(EXISTS));
+}
+
+/* --- One run --- */
+
+static void on_request_freed(void *data)
+{
+    struct task *t = data;
+    const struct run *run = t->state;
+    task_end(t, run->is_done ? 0 : WEIR_EUNAVAILABLE);
+}
+
+static void note_done(struct api_request *req)
+{
+    struct run *run = req->task->state;
+    run->is_done = true;
+}
+
+static void begin(struct api_request *req)
+{
+    const struct job_queue *q = req->task->owner;
+    API_STEPS(req, q->job->run, note_done);
+    (void)api_own(req, req->task, on_request_freed);
+}
+
+static void start(struct task *t)
+{
+    const struct job_queue *q = t->owner;
+    struct run *run = t->state;
+    struct api_request *req = api_request_new(q->jobs->api, &no_route);
+    if (req == NULL) {
+        task_end(t, WEIR_ENOMEM);
+        return;
+    }
+    run->req = req;
+    req->task = t;
+    req->who.role = ACCOUNT_OPERATOR;
+    memcpy(req->name, t->channel, sizeof(req->name));
+    api_request_start(req, begin);
+}
+
+/* No further step runs, so the request ends with its present waits. */
+static void abort_run(struct task *t)
+{
+    const struct run *run = t->state;
+    (void)api_take_exchange(run->req);
+}
+
+/* --- The queues --- */
+
+static int load(void *owner)
+{
+    const struct job_queue *q = owner;
+    return q->job->offer != NULL ? q->job->offer(q->jobs->api, q->queue) : 0;
+}
+
+static bool is_wanted(const struct task *t)
+{
+    const struct job_queue *q = t->owner;
+    return q->job->is_needed != NULL ? q->job->is_needed(q->jobs->api, t) : t->stored.exists;
+}
+
+int api_jobs_new(struct api *api, struct api_jobs **ret_jobs, struct error *err)
+{
+    struct api_jobs *jobs = calloc(1, sizeof(*jobs));
+    if (jobs == NULL) {
+        return error_set(err, WEIR_ENOMEM, "api: out of memory");
+    }
+    jobs->api = api;
+    *ret_jobs = jobs;
+    int rc = 0;
+    for (size_t i = 0; rc == 0 && i < N_JOBS; i++) {
+        struct job_queue *q = &jobs->queues[i];
+        q->jobs = jobs;
+        q->job = all[i];
+        q->work = (struct task_work){.kind = all[i]->kind,
+                                     .running_max = AT_ONCE,
+                                     .state_size = sizeof(struct run),
+                                     .load = load,
+                                     .wanted = is_wanted,
+                                     .start = start,
+                                     .abort = abort_run};
+        rc = task_queue_new(api->node, &q->work, q, &q->queue, err);
+    }
+    return rc;
+}
+
+static void on_queue_freed(void *data)
+{
+    struct api_jobs *jobs = data;
+    if (--jobs->n_closing == 0) {
+        api_release(jobs->api);
+        free(jobs);
+    }
+}
+
+void api_jobs_free(struct api_jobs *jobs)
+{
+    if (jobs == NULL) {
+        return;
+    }
+    api_hold(jobs->api);
+    jobs->n_closing = N_JOBS + 1;
+    for (size_t i = 0; i < N_JOBS; i++) {
+        task_queue_free(jobs->queues[i].queue, on_queue_freed, jobs);
+    }
+    on_queue_freed(jobs);
+}

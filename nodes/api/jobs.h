@@ -1,0 +1,26 @@
+/* Jobs: tasks (nodes/common/task_queue.h) whose work is the steps of a request. The request has no
+ * client, and an operator's rights. req->name is the task's channel. An answer before the last step
+ * is a failure, and the job runs again. Loop thread. */
+#ifndef NODES_API_JOBS_H
+#define NODES_API_JOBS_H
+
+#include "nodes/api/request.h"
+#include "nodes/common/task_queue.h"
+
+struct api_job {
+    enum task_kind kind;
+    api_step run;
+    /* For a job that follows from other state; both are NULL for one that is requested. */
+    int (*offer)(struct api *api, struct task_queue *queue);
+    bool (*is_needed)(struct api *api, const struct task *task);
+};
+extern const struct api_job job_delete_user, job_refund_trial;
+
+int api_jobs_new(struct api *api, struct api_jobs **ret_jobs, struct error *err);
+void api_jobs_free(struct api_jobs *jobs); /* may be NULL */
+
+/* Submits the record that makes a job run after `wait_ms`. */
+void api_job_request(struct api_request *req, const struct api_job *job, const char *name,
+                     uint64_t id, uint32_t wait_ms);
+
+#endif

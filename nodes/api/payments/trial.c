@@ -1,0 +1,159 @@
+/* The end of a trial. Payments of the provider `test` are booked like real ones, so that a trial
+ * shows statements, goals and payouts. Once the site has a real provider, they are refunded: nobody
+ * is owed money that was never paid. */
+#include <stdio.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "base/logging.h"
+#include "nodes/api/jobs.h"
+#include "nodes/api/payments/payments.h"
+
+#define TASK_CHANNEL "trial"
+#define TEST_ACCOUNT "provider:test"
+#define SLICE        64 /* entries */
+
+struct walk {
+    int64_t next; /* offset */
+    /* Of the payment that was refunded last: */
+    int64_t offset, earned_minor;
+    char channel[NAME_LEN_MAX + 1], currency[4];
+};
+
+static uint32_t partition_of(const struct task *t)
+{
+    return (uint32_t)(t->id - 1);
+}
+
+static bool has_real_provider(const struct api *api)
+{
+    return api->payments != NULL && api->payments->provider != &payments_test;
+}
+
+static bool has_test_money(struct views *views, uint32_t partition)
+{
+    for (const char *at = payments_currencies; *at != '\0'; at += PAYMENTS_CURRENCY_STEP) {
+        const char currency[] = {at[0], at[1], at[2], '\0'};
+        int64_t minor = 0;
+        if (ledger_balance_of(views, partition, currency, TEST_ACCOUNT, &minor) == 0 && minor > 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A payout that was noted for test money would be deducted from real earnings. */
+static void take_back_payout(struct api_request *req)
+{
+    const struct walk *w = req->state;
+    char key[LEDGER_KEY_MAX + 1], account[LEDGER_ACCOUNT_MAX + 1];
+    struct postings postings = {.currency = w->currency};
+    Weir__Payout m = WEIR__PAYOUT__INIT;
+    int64_t debt = 0;
+    int rc = ledger_earner(req->views, w->channel, w->offset, account);
+    rc = rc == 0
+             ? ledger_balance_of(req->views, partition_of(req->task), w->currency, account, &debt)
+             : rc;
+    int64_t minor = MIN(debt, w->earned_minor);
+    if (!api_check(req, rc, "balance") || minor <= 0) {
+        return;
+    }
+    m.reference = message_text("end of the trial");
+    (void)snprintf(key, sizeof(key), "trial-payout:%lld", (long long)w->offset);
+    postings_add(&postings, account, "", -minor);
+    postings_add(&postings, "paid_out", "", minor);
+    payments_submit(req, w->channel, key, &m.base, &postings, ACCEPT(DUPLICATE));
+}
+
+/* Notes the entry in the walk if the provider `test` has booked it. */
+static int read_payment(struct views *views, const struct ledger_entry *e, struct walk *w,
+                        bool *ret_is_test)
+{
+    char own[LEDGER_ACCOUNT_MAX + 1];
+    Weir__LedgerRecord *m = NULL;
+    int rc = ledger_entry_record(views, e->partition, e->offset, &m);
+    if (rc != 0) {
+        return rc;
+    }
+    *ret_is_test = m->n_postings > 0 && strcmp(m->postings[0]->account, TEST_ACCOUNT) == 0;
+    w->offset = e->offset;
+    w->earned_minor = 0;
+    memcpy(w->channel, e->after.channel, sizeof(w->channel));
+    (void)snprintf(w->currency, sizeof(w->currency), "%.3s", m->currency);
+    ledger_channel_account(w->channel, own);
+    for (size_t i = 0; i < m->n_postings; i++) {
+        if (strcmp(m->postings[i]->account, own) == 0) {
+            w->earned_minor -= m->postings[i]->amount_minor;
+        }
+    }
+    weir__ledger_record__free_unpacked(m, NULL);
+    return 0;
+}
+
+static void refund(struct api_request *req, const struct ledger_entry *e)
+{
+    static const struct refund whole = {.by = "", .reason = "end of the trial"};
+    char key[LEDGER_KEY_MAX + 1];
+    (void)snprintf(key, sizeof(key), "trial-refund:%lld", (long long)e->offset);
+    log_info("test_payment_refunded", "channel=%s key=%s", e->after.channel, e->key);
+    (void)api_check(req,
+                    payments_refund(req, e->after.channel, e->key, key, &whole,
+                                    ACCEPT(DUPLICATE) | ACCEPT(EXISTS)),
+                    "refund");
+}
+
+static void find_payment(struct api_request *req)
+{
+    struct walk *w = req->state;
+    for (unsigned i = 0; i < SLICE; i++) {
+        struct ledger_entry e;
+        bool is_test = false;
+        int rc = ledger_entry_from(req->views, partition_of(req->task), w->next, &e);
+        if (rc == WEIR_ENOTFOUND) {
+            return;
+        }
+        if (rc == 0 && ledger_is_refundable(e.kind)) {
+            rc = read_payment(req->views, &e, w, &is_test);
+        }
+        if (!api_check(req, rc, "ledger")) {
+            return;
+        }
+        w->next = e.offset + 1;
+        if (is_test) {
+            API_STEPS(req, take_back_payout, find_payment);
+            refund(req, &e);
+            return;
+        }
+    }
+    API_STEPS(req, find_payment);
+    api_sleep(req, 0);
+}
+
+static void run(struct api_request *req)
+{
+    /* Without a claim, all nodes would walk at once. */
+    if (api_require_rules(req, VIEW_LIFECYCLE, TASK_CHANNEL, VIEW_RULES_9) &&
+        api_state(req, sizeof(struct walk)) != NULL) {
+        API_STEPS(req, find_payment);
+        api_catch_up(req, VIEW_LEDGER, NULL);
+    }
+}
+
+static int offer(struct api *api, struct task_queue *queue)
+{
+    uint32_t n = has_real_provider(api) ? views_partitions(api->node->views, VIEW_LEDGER) : 0;
+    int rc = 0;
+    for (uint32_t i = 0; rc == 0 && i < n; i++) {
+        rc = task_offer(queue, TASK_CHANNEL, i + 1);
+    }
+    return rc;
+}
+
+static bool is_needed(struct api *api, const struct task *t)
+{
+    return has_real_provider(api) &&
+           (t->stored.exists || has_test_money(api->node->views, partition_of(t)));
+}
+
+const struct api_job job_refund_trial = {
+    .kind = TASK_REFUND_TRIAL, .run = run, .offer = offer, .is_needed = is_needed};

@@ -1,0 +1,164 @@
+/* A channel changes its owner. What the former owner has earned stays that person's, in an account
+ * of its own, which also bears later refunds of those earnings. The new owner's statement starts
+ * empty. */
+#include <stdio.h>
+#include <string.h>
+
+#include "views/ledger/state.h"
+#include "views/text.h"
+
+#define FORMER "former:"
+
+void ledger_channel_account(const char *channel, char ret_account[LEDGER_ACCOUNT_MAX + 1])
+{
+    (void)snprintf(ret_account, LEDGER_ACCOUNT_MAX + 1, "channel:%.*s", NAME_LEN_MAX, channel);
+}
+
+void ledger_former_account(const char *channel, const char *owner,
+                           char ret_account[LEDGER_ACCOUNT_MAX + 1])
+{
+    (void)snprintf(ret_account, LEDGER_ACCOUNT_MAX + 1, FORMER "%.*s:%.*s", NAME_LEN_MAX, channel,
+                   NAME_LEN_MAX, owner);
+}
+
+bool ledger_is_of_former_owner(const Weir__LedgerRecord *m)
+{
+    for (size_t i = 0; i < m->n_postings; i++) {
+        if (strncmp(m->postings[i]->account, FORMER, strlen(FORMER)) == 0) {
+            return m->body_case != WEIR__LEDGER_RECORD__BODY_HANDOVER;
+        }
+    }
+    return false;
+}
+
+const char *ledger_refunded_account(const Weir__LedgerRecord *booked, size_t i, const char *earner)
+{
+    char own[LEDGER_ACCOUNT_MAX + 1];
+    ledger_channel_account(booked->channel, own);
+    return strcmp(booked->postings[i]->account, own) == 0 ? earner : booked->postings[i]->account;
+}
+
+/* --- The fold --- */
+
+struct owed_walk {
+    struct fold_txn *txn;
+    size_t skip; /* of the keys */
+    char account[LEDGER_ACCOUNT_MAX + 1];
+};
+
+/* 1: something is owed in the currency of this line of the statement. */
+static int find_owed(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
+                     size_t len)
+{
+    const struct owed_walk *w = data;
+    char currency[4], name[LEDGER_BALANCE_MAX + 1];
+    struct cursor c;
+    int64_t minor = 0;
+    (void)value;
+    (void)len;
+    cursor_init(&c, key + w->skip, key_len - w->skip);
+    (void)cursor_be32(&c);
+    text_take(&c, currency, sizeof(currency));
+    if (!cursor_ok(&c)) {
+        return WEIR_ECORRUPT;
+    }
+    ledger_balance_name(currency, w->account, name);
+    int rc = ledger_balance_get(w->txn, name, &minor);
+    return rc != 0 ? rc : minor != 0;
+}
+
+int ledger_handover_judge(struct fold_txn *txn, const Weir__LedgerRecord *m,
+                          enum verdict *ret_verdict)
+{
+    struct view_key lines;
+    view_key_begin(&lines, 'm', m->channel);
+    struct owed_walk w = {.txn = txn, .skip = lines.len};
+    ledger_channel_account(m->channel, w.account);
+    int rc = m->n_postings == 0 ? fold_scan(txn, lines.data, lines.len, false, find_owed, &w) : 0;
+    *ret_verdict = rc > 0 ? VERDICT_FENCED : VERDICT_OK;
+    return rc < 0 ? rc : 0;
+}
+
+static int drop_line(void *txn, const uint8_t *key, size_t key_len, const uint8_t *value,
+                     size_t len)
+{
+    (void)value;
+    (void)len;
+    return fold_delete(txn, key, key_len);
+}
+
+int ledger_handover_book(struct fold_txn *txn, const struct fold_record *record)
+{
+    const Weir__LedgerRecord *m = record->message;
+    struct view_key lines, mark;
+    if (m->n_postings > 0) {
+        return 0;
+    }
+    view_key_begin(&lines, 'm', m->channel);
+    view_key_begin(&mark, 'h', m->channel);
+    view_key_number(&mark, record->offset);
+    int rc = fold_scan(txn, lines.data, lines.len, false, drop_line, txn);
+    return rc == 0
+               ? fold_put(txn, mark.data, mark.len, m->handover->owner, strlen(m->handover->owner))
+               : rc;
+}
+
+/* --- Queries --- */
+
+struct mark {
+    int64_t offset;
+    char owner[NAME_LEN_MAX + 1]; /* "": there is none */
+};
+
+static int take_mark(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
+                     size_t len)
+{
+    struct mark *mark = data;
+    if (key_len < 8 || len > NAME_LEN_MAX) {
+        return WEIR_ECORRUPT;
+    }
+    mark->offset = (int64_t)load_be64(key + key_len - 8);
+    memcpy(mark->owner, value, len);
+    return 1;
+}
+
+int ledger_statement_start(struct fold_txn *txn, const char *channel, int64_t *ret_offset)
+{
+    struct view_key marks;
+    struct mark newest = {0};
+    view_key_begin(&marks, 'h', channel);
+    int rc = fold_scan(txn, marks.data, marks.len, true, take_mark, &newest);
+    *ret_offset = newest.offset;
+    return rc < 0 ? rc : 0;
+}
+
+int ledger_earner_get(struct fold_txn *txn, const char *channel, int64_t offset,
+                      char ret_account[LEDGER_ACCOUNT_MAX + 1])
+{
+    struct view_key marks, from;
+    struct mark next = {0};
+    view_key_begin(&marks, 'h', channel);
+    from = marks;
+    view_key_number(&from, offset);
+    int rc =
+        fold_scan_from(txn, marks.data, marks.len, from.data, from.len, false, take_mark, &next);
+    if (next.owner[0] != '\0') {
+        ledger_former_account(channel, next.owner, ret_account);
+    } else {
+        ledger_channel_account(channel, ret_account);
+    }
+    return rc < 0 ? rc : 0;
+}
+
+int ledger_earner(struct views *views, const char *channel, int64_t offset,
+                  char ret_account[LEDGER_ACCOUNT_MAX + 1])
+{
+    struct fold_txn *txn = NULL;
+    int rc =
+        views_read_begin(views, VIEW_LEDGER, views_partition(views, VIEW_LEDGER, channel), &txn);
+    if (rc == 0) {
+        rc = ledger_earner_get(txn, channel, offset, ret_account);
+        views_read_end(txn);
+    }
+    return rc;
+}
