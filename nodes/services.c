@@ -10,6 +10,7 @@
 #include "nodes/common/store_routes.h"
 #include "nodes/copies/copies.h"
 #include "nodes/directory.h"
+#include "nodes/migrator.h"
 #include "nodes/recordings/recordings.h"
 #include "nodes/rules.h"
 #include "nodes/settings.h"
@@ -24,6 +25,7 @@ struct services {
     void *role_state[8];
     struct copies *copies;
     struct rules *rules;
+    struct migrator *migrator;
     struct settings *settings;
     struct config_node line; /* this node's, from the file */
     bool line_agreed;        /* with the cluster, since the start */
@@ -205,6 +207,21 @@ static void rules_step_stop(struct services *s, const struct step *step)
     stop_next(s);
 }
 
+/* --- Migrations --- */
+
+static int migrator_step_start(struct services *s, const struct step *step, struct error *err)
+{
+    (void)step;
+    return migrator_start(s->node, &s->migrator, err);
+}
+
+static void migrator_step_stop(struct services *s, const struct step *step)
+{
+    (void)step;
+    migrator_stop(s->migrator);
+    stop_next(s);
+}
+
 /* --- Site-wide options --- */
 
 static int settings_step_start(struct services *s, const struct step *step, struct error *err)
@@ -271,6 +288,7 @@ static const struct step steps[] = {
     {"store_cluster", FRONT, store_cluster_start, store_cluster_stop, NULL, 0},
     {"views", FRONT, views_start, views_stop, NULL, 0},
     {"rules", FRONT, rules_step_start, rules_step_stop, NULL, 0},
+    {"migrator", FRONT, migrator_step_start, migrator_step_stop, NULL, 0},
     {"settings", FRONT, settings_step_start, settings_step_stop, NULL, 0},
     {"copies", FRONT, copies_step_start, copies_step_stop, NULL, 0},
     {"recordings", FRONT, recordings_step_start, recordings_step_stop, NULL, 0},

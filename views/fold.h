@@ -16,6 +16,8 @@ int fold_get(struct fold_txn *txn, const void *key, size_t key_len, struct bytes
 int fold_put(struct fold_txn *txn, const void *key, size_t key_len, const void *value,
              size_t value_len);
 int fold_delete(struct fold_txn *txn, const void *key, size_t key_len);
+/* Puts and deletes so far. Only the difference within one record is the same on all nodes. */
+uint64_t fold_writes(const struct fold_txn *txn);
 /* The level of rules for this record (views/rules.h); in a read, the newest. */
 uint32_t fold_rules(const struct fold_txn *txn);
 /* Keys that start with prefix, in order; a non-zero result of cb ends the walk and is returned.
@@ -73,8 +75,8 @@ struct fold_record {
 
 struct view_ops {
     enum view_topic topic;
-    /* Version of the layout of keys and values. After a change the topic's state is dropped and
-     * folded again. */
+    /* Frozen: another number drops the topic's state, which a trimmed log can't restore. Layouts
+     * change by `migrations`. */
     uint32_t version;
     const struct ProtobufCMessageDescriptor *message; /* of its records */
     size_t bytes_max;                                 /* longer records are malformed */
@@ -92,9 +94,8 @@ struct view_ops {
      * stops the node's view with an alarm: only for store errors, never for bad records. */
     int (*fold)(void *state, struct fold_txn *txn, const struct fold_record *record,
                 struct view_event *ret_event, struct error *err);
-    /* Adds the existing state to the indexes of views/user_index.h, when the partition reaches
-     * their level. May be NULL. */
-    int (*build_indexes)(struct fold_txn *txn);
+    /* Changes of the layout (views/migrate.h), ending with NULL. May be NULL. */
+    const struct view_migration *const *migrations;
     /* After the write batch and the listeners: frees the event's data from `fold`. May be NULL. */
     void (*committed)(void *state, struct view_event *event);
 };

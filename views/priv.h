@@ -30,6 +30,7 @@ struct fold_txn {
     struct arena own; /* of a read */
     uint8_t prefix[VIEW_PREFIX_SIZE];
     uint32_t rules; /* level in force */
+    uint64_t n_writes;
     struct ProtobufCAllocator allocator;
 };
 
@@ -85,6 +86,7 @@ struct views {
     struct view_event *events; /* VIEW_BATCH_RECORDS_MAX */
     unsigned n_events;
     bool folding, dirty;
+    uint64_t migration_steps;
     struct log_throttle complaints;
     bool damaged;       /* the store failed: the next tick reopens it */
     unsigned in_client; /* produce and topic requests in flight: they keep this memory alive */

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "proto/rules.pb-c.h"
-#include "views/user_index.h"
+#include "views/migrate.h"
 
 static const uint8_t level_key[] = {0xff, 'r', 'u', 'l', 'e', 's'};
 
@@ -28,6 +28,11 @@ int rules_fold(const struct view_ops *ops, struct fold_txn *txn, const struct ba
                          "the version that the other nodes run",
                          m->level, VIEW_RULES_NEWEST);
     }
+    if (m->migrate) {
+        int rc = migrations_step(ops, txn, record->timestamp_ms);
+        *ret_verdict = rc == WEIR_ENOTFOUND ? VERDICT_DUPLICATE : VERDICT_OK;
+        return rc == WEIR_ENOTFOUND ? 0 : rc;
+    }
     if (m->level <= txn->rules) { /* two nodes proposed the level at the same time */
         *ret_verdict = VERDICT_DUPLICATE;
         return 0;
@@ -38,10 +43,10 @@ int rules_fold(const struct view_ops *ops, struct fold_txn *txn, const struct ba
     if (rc != 0) {
         return rc;
     }
-    bool begins_indexes = txn->rules < USER_INDEX_RULES && m->level >= USER_INDEX_RULES;
+    uint32_t old_level = txn->rules;
     txn->rules = m->level;
     *ret_verdict = VERDICT_OK;
-    return begins_indexes && ops->build_indexes != NULL ? ops->build_indexes(txn) : 0;
+    return migrations_begin(ops, txn, old_level, record->timestamp_ms);
 }
 
 int rules_load(struct fold_txn *txn, uint32_t *ret_level)

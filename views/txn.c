@@ -107,6 +107,7 @@ int fold_put(struct fold_txn *txn, const void *key, size_t key_len, const void *
     struct full_key k;
     assert(txn->overlay != NULL && key_len > 0 && value_len <= FOLD_VALUE_MAX);
     full_key(txn, key, key_len, &k);
+    txn->n_writes++;
     return overlay_set(txn->overlay, k.data, k.len, value == NULL ? "" : value, value_len);
 }
 
@@ -115,7 +116,13 @@ int fold_delete(struct fold_txn *txn, const void *key, size_t key_len)
     struct full_key k;
     assert(txn->overlay != NULL && key_len > 0);
     full_key(txn, key, key_len, &k);
+    txn->n_writes++;
     return overlay_set(txn->overlay, k.data, k.len, NULL, 0);
+}
+
+uint64_t fold_writes(const struct fold_txn *txn)
+{
+    return txn->n_writes;
 }
 
 uint32_t fold_rules(const struct fold_txn *txn)

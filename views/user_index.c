@@ -1,23 +1,28 @@
 #include "views/user_index.h"
 
+#include <string.h>
+
 #include "views/name.h"
 #include "views/text.h"
 #include "views/values.h"
 
 struct walk {
+    struct fold_txn *txn;
+    const struct user_index *index;
+    const char *user;
     size_t prefix_len;
     user_index_cb cb;
     void *data;
 };
 
-static void user_key(struct view_key *k, enum user_index kind, const char *user)
+static void user_key(struct view_key *k, enum user_index_kind kind, const char *user)
 {
     view_key_begin(k, '\xff', "user");
     view_key_u8(k, kind);
     view_key_text(k, user);
 }
 
-int user_index_set(struct fold_txn *txn, enum user_index kind, const char *user,
+int user_index_set(struct fold_txn *txn, enum user_index_kind kind, const char *user,
                    const char *channel, int64_t number, bool present)
 {
     struct view_key k;
@@ -28,6 +33,15 @@ int user_index_set(struct fold_txn *txn, enum user_index kind, const char *user,
     view_key_text(&k, channel);
     view_key_number(&k, number);
     return present ? fold_put(txn, k.data, k.len, "", 0) : fold_delete(txn, k.data, k.len);
+}
+
+int user_index_add(const struct view_migration *migration, const struct stored_key *stored)
+{
+    const struct user_index *index = (const void *)migration; /* its first member */
+    struct user_index_entry e = {0};
+    int rc = index->describe(stored, &e);
+    return rc == 0 ? user_index_set(stored->txn, index->kind, e.user, e.channel, e.number, true)
+                   : rc;
 }
 
 static int visit(void *data, const uint8_t *key, size_t key_len, const uint8_t *value, size_t len)
@@ -43,22 +57,39 @@ static int visit(void *data, const uint8_t *key, size_t key_len, const uint8_t *
     return cursor_ok(&c) ? w->cb(w->data, channel, number) : WEIR_ECORRUPT;
 }
 
-int user_index_each(struct views *views, enum view_topic topic, enum user_index kind,
+static int visit_source(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
+                        size_t len)
+{
+    const struct walk *w = data;
+    const struct stored_key stored = {w->txn, 0, key, value, key_len, len};
+    struct user_index_entry e = {0};
+    int rc = w->index->describe(&stored, &e);
+    return rc == 0 && strcmp(e.user, w->user) == 0 ? w->cb(w->data, e.channel, e.number) : rc;
+}
+
+static int walk_partition(struct walk *w)
+{
+    const char *source = w->index->migration.prefix;
+    struct view_key k;
+    int rc = migration_pending(w->txn, &w->index->migration);
+    if (rc != WEIR_ENOTFOUND) {
+        return rc == 0 ? fold_scan(w->txn, source, strlen(source), false, visit_source, w) : rc;
+    }
+    user_key(&k, w->index->kind, w->user);
+    w->prefix_len = k.len;
+    return fold_scan(w->txn, k.data, k.len, false, visit, w);
+}
+
+int user_index_each(struct views *views, enum view_topic topic, const struct user_index *index,
                     const char *user, user_index_cb cb, void *data)
 {
-    struct view_key k;
-    int rc = 0;
-    if (!name_valid(user)) {
-        return WEIR_ENOTFOUND;
-    }
-    user_key(&k, kind, user);
-    struct walk w = {k.len, cb, data};
+    struct walk w = {.index = index, .user = user, .cb = cb, .data = data};
+    int rc = name_valid(user) ? 0 : WEIR_ENOTFOUND;
     for (uint32_t i = 0; rc == 0 && i < views_partitions(views, topic); i++) {
-        struct fold_txn *txn = NULL;
-        rc = views_read_begin(views, topic, i, &txn);
+        rc = views_read_begin(views, topic, i, &w.txn);
         if (rc == 0) {
-            rc = fold_scan(txn, k.data, k.len, false, visit, &w);
-            views_read_end(txn);
+            rc = walk_partition(&w);
+            views_read_end(w.txn);
         }
     }
     return rc;

@@ -35,6 +35,7 @@
 #define CHAT_ABUSE_PER_S_MAX    500         /* more end the connection */
 #define CHAT_HISTORY_MAX        100         /* events of one answer */
 #define CHAT_EVENT_MAX          (32u << 10) /* bytes of one event as JSON */
+#define CHAT_PARTITIONS_MAX     1024
 #define CHAT_RATE_SLOTS         32768
 #define CHAT_CLOCK_BEHIND_MS    1000 /* with more lag, only the fold decides */
 
@@ -90,6 +91,7 @@ struct conn {
     struct ws_conn *ws;
     struct sub *subs;
     struct bytes out;
+    struct map_link link;        /* in chat->users, once `token` is set */
     struct list sends;           /* struct submission */
     struct delay *delay;         /* a request that waits for the view */
     struct irc *irc;             /* NULL: the client speaks JSON */
@@ -98,8 +100,8 @@ struct conn {
     char display_name[NAME_LEN_MAX + 1];
     char token[ACCOUNT_SECRET_MAX]; /* checked at each use: it may be revoked */
     uint8_t n_subs, n_sends, format;
-    uint32_t window_s; /* second that n_commands counts */
-    uint32_t n_commands;
+    uint16_t window_s; /* low bits of the second that n_commands counts */
+    uint16_t n_commands;
 };
 
 struct rate_slot {
@@ -117,6 +119,9 @@ struct chat {
     struct arrivals arrivals;
     struct view_listener listener, accounts;
     struct map rooms;
+    struct map users; /* connections, by the user of their last log-in */
+    /* By partition: frames below this offset may have the words of a user who is hidden now. */
+    int64_t hidden_before[CHAT_PARTITIONS_MAX];
     struct list submissions;
     struct map policies;   /* policy.h */
     struct list contested; /* policies that need tallies */
@@ -154,7 +159,8 @@ void irc_validate(const struct endpoint_call *call);
 void chat_event_put(struct bytes *out, struct views *views, const struct chat_item *item,
                     const char *owner);
 
-/* The same for a stored item: without the words of a suspended or deleted user. */
+/* The same for a stored item: without the words of a suspended or deleted user, whose name is
+ * also left out of follows and subscriptions. */
 void chat_stored_put(struct bytes *out, struct views *views, const struct chat_item *item,
                      const char *owner);
 
@@ -198,6 +204,10 @@ uint32_t conn_count(struct conn *conn);
 bool chat_token_allowed(const struct account_identity *id);
 /* Answers with "authed" or an error. */
 void conn_log_in(struct conn *conn, const char *token, const char *nonce);
+/* The connection closes. */
+void conn_forget_login(struct conn *conn);
+/* The user's next connection after `previous`, which is NULL at first. */
+struct conn *conn_next_of(struct chat *chat, const char *user, struct conn *previous);
 /* Looks up the token's user. False: it is invalid or revoked, and the client got an error. */
 bool conn_check_token(struct conn *conn, const char *token, const char *nonce,
                       struct account_identity *ret_id);

@@ -246,11 +246,14 @@ void conn_forget_delay(struct conn *c)
 uint32_t conn_count(struct conn *c)
 {
     uint32_t now_s = (uint32_t)(env_now_ns(c->chat->env) / 1000000000u);
-    if (c->window_s != now_s) {
-        c->window_s = now_s;
+    if (c->window_s != (uint16_t)now_s) {
+        c->window_s = (uint16_t)now_s;
         c->n_commands = 0;
     }
-    return ++c->n_commands;
+    if (c->n_commands < UINT16_MAX) {
+        c->n_commands++;
+    }
+    return c->n_commands;
 }
 
 /* True when the client sends more commands than allowed in a second. */

@@ -59,6 +59,7 @@ void conn_closed(void *data, struct ws_conn *ws)
     }
     conn_forget_submissions(c);
     conn_forget_delay(c);
+    conn_forget_login(c);
     conn_forget_trials(c);
     irc_close(c);
     bytes_close(&c->out);

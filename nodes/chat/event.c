@@ -1,9 +1,14 @@
 /* Events of a room as the JSON that clients see (docs/reference/chat.md). */
+#include <stdio.h>
 #include <string.h>
 
 #include "nodes/chat/chat_priv.h"
 #include "nodes/chat/json_out.h"
 #include "nodes/chat/members.h"
+#include "proto/messages.h"
+#include "views/ledger/ledger.h"
+
+#define ANONYMOUS "Somebody"
 
 struct event {
     struct bytes *out;
@@ -127,6 +132,23 @@ static void put_pin(const struct event *e, const Weir__ChatRecord *r)
     quote(e, r->room, r->pin->target, is_hidden ? "" : r->pin->text);
 }
 
+/* Moderators can read what one of them has deleted. */
+static int put_allowed(void *out, const struct chat_item *item)
+{
+    json_put_member(out, "text", chat_withdrawn(item) ? "" : chat_field(item->record, "text"));
+    return 1;
+}
+
+/* An allowed message is the item at the review's offset. */
+static void put_review(const struct event *e, const Weir__ChatRecord *r)
+{
+    if (accounts_hides_author(e->views, r->review->user, e->item->append_ms)) {
+        json_put_member(e->out, "text", "");
+    } else if (chat_at(e->views, r->room, e->item->offset, put_allowed, e->out) != 1) {
+        json_put_member(e->out, "text", r->review->text);
+    }
+}
+
 static void put_notice(const struct event *e, const Weir__ChatRecord *r)
 {
     put_text(e, r->notice->text);
@@ -187,7 +209,7 @@ static const struct {
     [CHAT_BODY(SET)] = {"setting", "value by", put_setting},
     [CHAT_BODY(PIN)] = {"pin", "target by user", put_pin},
     [CHAT_BODY(PURGE)] = {"purged", "user by", NULL},
-    [CHAT_BODY(REVIEW)] = {"review", "target allow by user text", NULL},
+    [CHAT_BODY(REVIEW)] = {"review", "target allow by user", put_review},
     [CHAT_BODY(FILTER)] = {"filter", "pattern regex exceptions action by", NULL},
     [CHAT_BODY(BAN_LIST)] = {"ban_list", "channel on by", NULL},
     [CHAT_BODY(EMOTE)] = {"emote", "name tier removed version", NULL},
@@ -216,19 +238,74 @@ void chat_event_put(struct bytes *out, struct views *views, const struct chat_it
     bytes_put_u8(out, '}');
 }
 
+/* The notice of an anonymous tip names the channel. Only the ledger knows who wrote it. */
+static bool payer_is_hidden(struct views *views, const Weir__ChatNotice *n, int64_t ms)
+{
+    Weir__LedgerRecord *booked = NULL;
+    int rc = ledger_entry_record(views, n->source_partition, n->source_offset, &booked);
+    if (rc != 0) {
+        return false;
+    }
+    bool is_hidden = accounts_hides_author(views, ledger_payer(booked), ms);
+    weir__ledger_record__free_unpacked(booked, NULL);
+    return is_hidden;
+}
+
 bool chat_author_is_hidden(struct views *views, const struct chat_item *item)
 {
     const Weir__ChatRecord *r = item->record;
-    bool has_words = r->body_case == CHAT_BODY(MESSAGE) || r->body_case == CHAT_BODY(NOTICE);
-    return has_words && accounts_hides_author(views, chat_field(r, "user"), item->append_ms);
+    bool is_notice = r->body_case == CHAT_BODY(NOTICE);
+    if (is_notice && strcmp(r->notice->kind, CHAT_NOTICE_TIP) == 0 &&
+        strcmp(r->notice->user, r->room) == 0) {
+        return payer_is_hidden(views, r->notice, item->append_ms);
+    }
+    return (is_notice || r->body_case == CHAT_BODY(MESSAGE)) &&
+           accounts_hides_author(views, chat_field(r, "user"), item->append_ms);
+}
+
+/* A subscription or a gift. Its text begins with the giver's name. */
+static void put_stored_sub(struct bytes *out, struct views *views, const struct chat_item *item,
+                           const char *owner)
+{
+    struct chat_item shown = *item;
+    Weir__ChatRecord r = *(const Weir__ChatRecord *)item->record;
+    Weir__ChatNotice n = *r.notice;
+    char text[sizeof(ANONYMOUS) + CHAT_NOTICE_TEXT_MAX];
+    size_t by_len = strlen(n.by);
+    if (accounts_hides_author(views, n.by, item->append_ms)) {
+        text[0] = '\0';
+        if (strncmp(n.text, n.by, by_len) == 0) {
+            (void)snprintf(text, sizeof(text), ANONYMOUS "%s", n.text + by_len);
+        }
+        n.text = text;
+        n.by = message_text("");
+    }
+    if (accounts_hides_author(views, n.user, item->append_ms)) {
+        n.user = n.text = message_text("");
+    }
+    r.notice = &n;
+    shown.record = &r;
+    chat_event_put(out, views, &shown, owner);
 }
 
 void chat_stored_put(struct bytes *out, struct views *views, const struct chat_item *item,
                      const char *owner)
 {
+    const Weir__ChatRecord *r = item->record;
     struct chat_item shown = *item;
-    if (item->deleted_by == NULL && chat_author_is_hidden(views, item)) {
-        shown.deleted_by = chat_field(item->record, "user");
+    struct chat_draft d;
+    if (r->body_case == CHAT_BODY(NOTICE) && strcmp(r->notice->kind, CHAT_NOTICE_TIP) != 0) {
+        put_stored_sub(out, views, item, owner);
+        return;
+    }
+    if (r->body_case == CHAT_BODY(COPY) &&
+        accounts_hides_author(views, r->copy->user, item->append_ms)) {
+        chat_draft(&d, r->room, CHAT_BODY(COPY));
+        d.copy = *r->copy;
+        d.copy.user = message_text("");
+        shown.record = &d.record;
+    } else if (item->deleted_by == NULL && chat_author_is_hidden(views, item)) {
+        shown.deleted_by = chat_field(r, "user");
     }
     chat_event_put(out, views, &shown, owner);
 }

@@ -28,6 +28,26 @@ bool chat_token_allowed(const struct account_identity *id)
            account_has_scope(id, ACCOUNT_SESSION);
 }
 
+void conn_forget_login(struct conn *c)
+{
+    if (c->token[0] != '\0') {
+        map_remove(&c->chat->users, &c->link);
+    }
+}
+
+struct conn *conn_next_of(struct chat *chat, const char *user, struct conn *previous)
+{
+    uint32_t hash = previous != NULL ? previous->link.hash : map_hash_text(user);
+    struct map_link *it = previous != NULL ? &previous->link : NULL;
+    while ((it = map_find(&chat->users, it, hash)) != NULL) {
+        struct conn *c = container_of(it, struct conn, link);
+        if (strcmp(c->user, user) == 0) {
+            return c;
+        }
+    }
+    return NULL;
+}
+
 void conn_log_in(struct conn *c, const char *token, const char *nonce)
 {
     struct account_identity id;
@@ -38,6 +58,8 @@ void conn_log_in(struct conn *c, const char *token, const char *nonce)
         conn_error(c, "forbidden", nonce, "this token is not for chat");
         return;
     }
+    conn_forget_login(c);
+    map_add(&c->chat->users, &c->link, map_hash_text(id.user.name));
     memcpy(c->token, token, strlen(token) + 1);
     memcpy(c->user, id.user.name, sizeof(c->user));
     memcpy(c->display_name, id.user.display_name, sizeof(c->display_name));

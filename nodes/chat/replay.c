@@ -98,7 +98,7 @@ static int put_item(void *data, const struct chat_item *item)
     int rc = recording_position_of(&r->recording, item->append_ms, &at_ms);
     json_put_comma(&r->out);
     bytes_printf(&r->out, "{\"at_ms\":%lld,\"event\":", (long long)at_ms);
-    chat_event_put(&r->out, r->views, &shown, r->channel.owner);
+    chat_stored_put(&r->out, r->views, &shown, r->channel.owner);
     bytes_put_u8(&r->out, '}');
     return rc;
 }

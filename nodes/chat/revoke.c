@@ -1,21 +1,27 @@
 /* Tells connections when their role changes. Logs out the connections of a revoked token or an
  * ended log-in at once. They may continue to read: that needs no login. A connection in no room is
- * not found here: its token is checked at its next command. */
+ * not logged out here: its token is checked at its next command. */
 #include <string.h>
 
 #include "nodes/chat/chat_priv.h"
 #include "proto/accounts.pb-c.h"
 
-static void check_sub(const struct sub *sub, const char *user, const Weir__AccountsRecord *m)
+static void check_conn(struct conn *c, const Weir__AccountsRecord *m)
 {
-    struct conn *c = sub->conn;
     struct account_identity id;
-    if (strcmp(c->user, user) == 0 &&
-        accounts_by_token(c->chat->views, c->token, &id) == WEIR_EAUTH) {
+    if (c->subs == NULL) {
+        return;
+    }
+    if (accounts_by_token(c->chat->views, c->token, &id) == WEIR_EAUTH) {
         c->user[0] = '\0';
         conn_error(c, "bad_token", NULL, "this token has been revoked");
-    } else if (strcmp(c->user, user) == 0 && m->body_case == WEIR__ACCOUNTS_RECORD__BODY_ROLE_SET) {
-        conn_check_sampling(c);
+        return;
+    }
+    if (m->body_case != WEIR__ACCOUNTS_RECORD__BODY_ROLE_SET) {
+        return;
+    }
+    conn_check_sampling(c);
+    for (const struct sub *sub = c->subs; sub != NULL; sub = sub->next) {
         if (sub->has_state || c->irc != NULL) {
             struct bytes json = answer_begin("role_changed", sub->room->name, NULL);
             conn_answer(c, &json);
@@ -46,13 +52,11 @@ static const char *whose_rights_change(const Weir__AccountsRecord *m)
     }
 }
 
-/* Its frames may have the words of a user who is hidden now. The room may end with its last
- * member. */
+/* The room may end with its last member. */
 static void check_standing(struct room *room)
 {
     struct views *views = room->chat->views;
     struct account_channel ch;
-    room->redacted = views_offset(views, VIEW_CHAT, room->partition) - 1;
     if (accounts_channel(views, room->name, &ch) != 0) {
         return;
     }
@@ -65,22 +69,41 @@ static void check_standing(struct room *room)
     }
 }
 
+static int check_channel(void *chat, const char *name)
+{
+    for (struct room *room = room_next(chat, name, NULL), *next = NULL; room != NULL; room = next) {
+        next = room_next(chat, name, room);
+        check_standing(room);
+    }
+    return 0;
+}
+
+static void on_standing(struct chat *chat, const struct account_outcome *outcome)
+{
+    uint32_t n = views_partitions(chat->views, VIEW_CHAT);
+    for (uint32_t i = 0; i < n && i < CHAT_PARTITIONS_MAX; i++) {
+        chat->hidden_before[i] = views_offset(chat->views, VIEW_CHAT, i);
+    }
+    if (outcome->channel != NULL) {
+        (void)check_channel(chat, outcome->channel);
+    } else if (outcome->user != NULL && chat->rooms.n > 0) {
+        (void)accounts_channels_of(chat->views, outcome->user, check_channel, chat);
+    }
+}
+
 void chat_on_account(void *data, const struct view_event *event)
 {
     struct chat *chat = data;
     const Weir__AccountsRecord *m = event->record;
-    const char *user = event->verdict == VERDICT_OK && m != NULL ? whose_rights_change(m) : NULL;
-    if (user == NULL) {
+    const struct account_outcome *outcome = event->outcome;
+    if (event->verdict != VERDICT_OK || m == NULL) {
         return;
     }
-    MAP_FOREACH(it, &chat->rooms)
-    {
-        struct room *room = container_of(it, struct room, link);
-        for (uint32_t k = 0; k < room->n_subs; k++) {
-            check_sub(room->subs[k], user, m);
-        }
-        if (((const struct account_outcome *)event->outcome)->standing_changed) {
-            check_standing(room);
-        }
+    const char *user = whose_rights_change(m);
+    for (struct conn *c = NULL; user != NULL && (c = conn_next_of(chat, user, c)) != NULL;) {
+        check_conn(c, m);
+    }
+    if (outcome->standing_changed) {
+        on_standing(chat, outcome);
     }
 }

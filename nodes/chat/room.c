@@ -304,7 +304,8 @@ int sub_resume(struct sub *sub, int64_t after, int64_t *ret_after)
 {
     struct room *room = sub->room;
     int64_t kept_from = 0;
-    if (after + 1 < room->ring.whole_from || after < room->redacted) {
+    if (after + 1 < room->ring.whole_from || after < room->redacted ||
+        after + 1 < room->chat->hidden_before[room->partition]) {
         int rv = chat_kept_from(room->chat->views, room->name, &kept_from);
         if (rv < 0) {
             return rv;

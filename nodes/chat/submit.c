@@ -169,11 +169,12 @@ void request_submit(struct conn *c, struct request *r)
 
 struct conn *chat_submitter(struct chat *chat, const char *user, const char *nonce)
 {
-    LIST_FOREACH(it, &chat->submissions)
-    {
-        const struct submission *s = list_entry(it, struct submission, link);
-        if (s->conn != NULL && strcmp(s->nonce, nonce) == 0 && strcmp(s->conn->user, user) == 0) {
-            return s->conn;
+    for (struct conn *c = NULL; (c = conn_next_of(chat, user, c)) != NULL;) {
+        LIST_FOREACH(it, &c->sends)
+        {
+            if (strcmp(list_entry(it, struct submission, by_conn)->nonce, nonce) == 0) {
+                return c;
+            }
         }
     }
     return NULL;

@@ -1,7 +1,10 @@
 /* Tries a filter on the last week of a room. The view keeps too little, so this reads the log:
  * window by window from the end, in slices of the loop's time. */
+#include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
+#include "base/grow.h"
 #include "base/scheduler.h"
 #include "nodes/chat/command.h"
 #include "nodes/common/gate/filter.h"
@@ -14,6 +17,18 @@
 #define TRIALS_MAX     2
 #define EXAMPLES_MAX   50
 
+/* A matching message. It is shown unless the rest of the log shows that its author deleted it. */
+struct example {
+    int64_t offset, ms;
+    char user[NAME_LEN_MAX + 1], text[CHAT_TEXT_MAX + 1];
+};
+
+/* A user has deleted the own messages in this range of offsets. */
+struct deletion {
+    int64_t from, to;
+    char by[NAME_LEN_MAX + 1];
+};
+
 struct trial {
     struct list link;
     struct conn *conn;
@@ -24,9 +39,14 @@ struct trial {
     struct work work;
     struct list unchecked;    /* of the room, from the last fetch */
     int64_t begin, next, end; /* the present window */
+    int64_t first;            /* older records are from before the room was emptied */
     int64_t from_ms, oldest_ms;
     int64_t checked, matched;
+    struct example examples[EXAMPLES_MAX];
     unsigned n_examples;
+    struct deletion *deletions;
+    size_t n_deletions, cap_deletions;
+    bool lacks_deletions, reads_oldest;
     struct bytes json;
 };
 
@@ -53,13 +73,55 @@ static void trial_free(struct trial *t)
     while (!list_empty(&t->unchecked)) {
         free(list_entry(list_pop(&t->unchecked), struct unchecked, link));
     }
+    free(t->deletions);
     filter_free(t->filter);
     bytes_close(&t->json);
     free(t);
 }
 
+enum in_view { NOT_KEPT, READABLE, REMOVED };
+
+static int judge_item(void *data, const struct chat_item *item)
+{
+    (void)data;
+    bool is_removed = chat_withdrawn(item) || chat_field(item->record, "text")[0] == '\0';
+    return is_removed ? REMOVED : READABLE;
+}
+
+static int in_view(const struct trial *t, int64_t offset)
+{
+    return chat_at(t->conn->chat->views, t->room, offset, judge_item, NULL);
+}
+
+static bool may_show(const struct trial *t, const struct example *e, bool complete)
+{
+    int kept = in_view(t, e->offset);
+    if (kept != NOT_KEPT) {
+        return kept == READABLE;
+    }
+    if (t->lacks_deletions || (!complete && e->offset < t->end)) {
+        return false;
+    }
+    for (size_t i = 0; i < t->n_deletions; i++) {
+        const struct deletion *d = &t->deletions[i];
+        if (e->offset >= d->from && e->offset <= d->to && strcmp(d->by, e->user) == 0) {
+            return false;
+        }
+    }
+    return true;
+}
+
 static void finish(struct trial *t, bool complete)
 {
+    for (const struct example *e = t->examples; e < t->examples + t->n_examples; e++) {
+        if (may_show(t, e, complete)) {
+            json_put_comma(&t->json);
+            bytes_printf(&t->json, "{\"time\":%lld", (long long)e->ms);
+            json_put_member(&t->json, "user", e->user);
+            json_put_member(&t->json, "text", e->text);
+            bytes_put_u8(&t->json, '}');
+        }
+    }
     bytes_printf(&t->json, "],\"complete\":%s", complete ? "true" : "false");
     json_put_number(&t->json, "checked", t->checked);
     json_put_number(&t->json, "matched", t->matched);
@@ -67,10 +129,22 @@ static void finish(struct trial *t, bool complete)
     trial_free(t);
 }
 
-static int is_withdrawn(void *data, const struct chat_item *item)
+static void note_deletion(struct trial *t, const Weir__ChatRecord *r, int64_t offset)
 {
-    (void)data;
-    return chat_withdrawn(item);
+    struct deletion d = {.from = 0, .to = offset};
+    if (r->body_case == CHAT_BODY(DELETE)) {
+        d.from = d.to = r->delete_->offset;
+    } else if (r->body_case != CHAT_BODY(PURGE) || strcmp(r->purge->user, r->purge->by) != 0) {
+        return;
+    }
+    struct deletion *all = grow(t->deletions, t->n_deletions, &t->cap_deletions, sizeof(*all));
+    if (all == NULL) {
+        t->lacks_deletions = true;
+        return;
+    }
+    (void)snprintf(d.by, sizeof(d.by), "%s", chat_field(r, "by"));
+    t->deletions = all;
+    all[t->n_deletions++] = d;
 }
 
 static void check(struct trial *t, const struct batch_record *record)
@@ -87,12 +161,15 @@ static void check(struct trial *t, const struct batch_record *record)
     t->matched += matches;
     if (matches && t->n_examples < EXAMPLES_MAX &&
         !accounts_hides_author(t->conn->chat->views, r->message->user, record->timestamp_ms) &&
-        chat_at(t->conn->chat->views, t->room, record->offset.v, is_withdrawn, NULL) == 0) {
-        t->n_examples++;
-        json_put_comma(&t->json);
-        bytes_printf(&t->json, "{\"time\":%lld", (long long)record->timestamp_ms);
-        members_put(&t->json, "user text", chat_body(r));
-        bytes_put_u8(&t->json, '}');
+        in_view(t, record->offset.v) != REMOVED) {
+        struct example *e = &t->examples[t->n_examples++];
+        e->offset = record->offset.v;
+        e->ms = record->timestamp_ms;
+        (void)snprintf(e->user, sizeof(e->user), "%s", r->message->user);
+        (void)snprintf(e->text, sizeof(e->text), "%s", r->message->text);
+    }
+    if (r != NULL) {
+        note_deletion(t, r, record->offset.v);
     }
     free(normal);
     weir__chat_record__free_unpacked(r, NULL);
@@ -128,8 +205,8 @@ static void on_records(void *data, struct weir_consumer *consumer,
     for (const struct batch_record *r = records; r < records + n && t->next < t->end; r++) {
         t->next = r->offset.v + 1;
         t->oldest_ms = r->timestamp_ms < t->oldest_ms ? r->timestamp_ms : t->oldest_ms;
-        if (r->timestamp_ms < t->from_ms || r->value_len <= 0 || r->key_len != (int32_t)len ||
-            memcmp(r->key, t->room, len) != 0) {
+        if (r->offset.v < t->first || r->offset.v >= t->end || r->timestamp_ms < t->from_ms ||
+            r->value_len <= 0 || r->key_len != (int32_t)len || memcmp(r->key, t->room, len) != 0) {
             continue;
         }
         struct unchecked *u = malloc(sizeof(*u) + (size_t)r->value_len);
@@ -145,12 +222,29 @@ static void on_records(void *data, struct weir_consumer *consumer,
     work_start(&t->work, 0, check_slice);
 }
 
+/* A trimmed log may start inside the window, which is then the last one. */
 static void on_failed(void *data, struct weir_consumer *consumer, int status, const char *text)
 {
+    struct trial *t = data;
     (void)consumer;
-    (void)status;
     (void)text;
-    finish(data, false);
+    if (status == WEIR_ERANGE && !t->reads_oldest && t->next == t->begin) {
+        t->reads_oldest = true;
+        read_on(t);
+    } else {
+        finish(t, false);
+    }
+}
+
+/* The log has no further record, so the window is read. */
+static void on_caught_up(void *data, struct weir_consumer *consumer, int64_t high_watermark)
+{
+    struct trial *t = data;
+    if (high_watermark >= t->end && t->next < t->end) {
+        t->next = t->end;
+        weir_consumer_pause(consumer);
+        work_start(&t->work, 0, check_slice);
+    }
 }
 
 static void on_deadline(struct env_timer *timer)
@@ -161,22 +255,28 @@ static void on_deadline(struct env_timer *timer)
 static void read_on(struct trial *t)
 {
     const struct weir_consumer_events events = {
-        .data = t, .records = on_records, .failed = on_failed};
+        .data = t, .records = on_records, .failed = on_failed, .caught_up = on_caught_up};
     const struct chat *chat = t->conn->chat;
     stop_reading(t);
     if (t->next >= t->end) {
-        if (t->begin == 0 || t->oldest_ms < t->from_ms) {
+        if (t->begin <= t->first || t->reads_oldest || t->oldest_ms < t->from_ms) {
             finish(t, true);
             return;
         }
         t->end = t->begin;
-        t->next = t->begin = t->end > WINDOW_RECORDS ? t->end - WINDOW_RECORDS : 0;
+        t->next = t->begin = MAX(t->end - WINDOW_RECORDS, t->first);
     }
+    int64_t from = t->reads_oldest ? WEIR_OFFSET_BEGIN : t->next;
     if (weir_consume(chat->node->client, view_topic_names[VIEW_CHAT],
-                     chat_partition(chat->views, t->room), t->next, &events, &t->consumer,
+                     chat_partition(chat->views, t->room), from, &events, &t->consumer,
                      NULL) != 0) {
         finish(t, false);
     }
+}
+
+static void take_erased(void *offset, const struct chat_state *state)
+{
+    *(int64_t *)offset = state->erased;
 }
 
 static void do_try_filter(struct conn *c, struct request *r)
@@ -185,7 +285,9 @@ static void do_try_filter(struct conn *c, struct request *r)
     struct filter *filter = NULL;
     unsigned running = 0;
     r->draft.filter.action = message_text("hold");
-    if (!request_filter(c, r, &filter)) {
+    int64_t erased = 0;
+    if (!request_read(c, r, chat_state(chat->views, r->room, "", take_erased, &erased)) ||
+        !request_filter(c, r, &filter)) {
         return;
     }
     LIST_FOREACH(it, &chat->trials)
@@ -205,6 +307,7 @@ static void do_try_filter(struct conn *c, struct request *r)
     }
     t->conn = c;
     t->filter = filter;
+    t->first = erased;
     memcpy(t->room, r->channel.name, sizeof(t->room));
     t->begin = views_offset(chat->views, VIEW_CHAT, chat_partition(chat->views, t->room));
     t->oldest_ms = env_wall_ms(chat->env);

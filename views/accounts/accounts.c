@@ -21,6 +21,10 @@
  *   'l' subject 00 kind 00        Reservations
  *   'e' u64 ms subject 00 kind 00 (empty) when its last reservation ends
  *
+ * From rules level 9 on:
+ *
+ *   'w' channel 00 user 00        (empty) index of 'f' by channel
+ *
  * Users and channels are in the partition of their name, a token in its user's. The producer of a
  * channel's record checks that the owner exists: the owner may be in another partition, in another
  * order. */
@@ -212,11 +216,12 @@ static const struct record_type types[] = {
     {WEIR__ACCOUNTS_RECORD__BODY_SITE_LIMITS, VIEW_RULES_8, account_fold_site_limits_row},
 };
 
-static int build_indexes(struct fold_txn *txn)
-{
-    int rc = account_index_channels(txn);
-    return rc == 0 ? account_index_roles(txn) : rc;
-}
+static const struct view_migration *const migrations[] = {
+    &account_channels_index.migration,
+    &account_roles_index.migration,
+    &account_followers_migration,
+    NULL,
+};
 
 static int accounts_fold(void *state, struct fold_txn *txn, const struct fold_record *record,
                          struct view_event *ret_event, struct error *err)
@@ -243,7 +248,7 @@ const struct view_ops accounts_view = {
     .types = types,
     .n_types = sizeof(types) / sizeof(types[0]),
     .fold = accounts_fold,
-    .build_indexes = build_indexes,
+    .migrations = migrations,
 };
 
 /* --- Queries --- */

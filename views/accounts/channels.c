@@ -255,23 +255,19 @@ int account_fold_channel_transfer(struct account_fold *f, const Weir__ChannelTra
 
 /* --- By owner --- */
 
-static int index_one(void *txn, const uint8_t *key, size_t key_len, const uint8_t *value,
-                     size_t len)
+static int describe_channel(const struct stored_key *s, struct user_index_entry *e)
 {
-    char name[NAME_LEN_MAX + 1] = "";
     struct account_channel ch;
-    if (key_len > sizeof(name)) {
+    if (s->key_len > sizeof(e->channel)) {
         return WEIR_ECORRUPT;
     }
-    memcpy(name, key + 1, key_len - 1);
-    int rc = account_channel_decode(name, value, len, &ch);
-    return rc == 0 ? user_index_set(txn, INDEX_CHANNELS, ch.owner, name, 0, true) : rc;
+    memcpy(e->channel, s->key + 1, s->key_len - 1);
+    int rc = account_channel_decode(e->channel, s->value, s->value_len, &ch);
+    memcpy(e->user, ch.owner, sizeof(e->user));
+    return rc;
 }
 
-int account_index_channels(struct fold_txn *txn)
-{
-    return fold_scan(txn, "c", 1, false, index_one, txn);
-}
+const struct user_index account_channels_index = USER_INDEX(CHANNELS, "c", describe_channel);
 
 struct owned {
     struct views *views;
@@ -301,5 +297,5 @@ int accounts_channels_of(struct views *views, const char *user, accounts_name_cb
     if (!user_index_complete(views, VIEW_ACCOUNTS)) {
         return accounts_channels(views, visit_if_owned, &o);
     }
-    return user_index_each(views, VIEW_ACCOUNTS, INDEX_CHANNELS, user, visit_indexed, &o);
+    return user_index_each(views, VIEW_ACCOUNTS, &account_channels_index, user, visit_indexed, &o);
 }

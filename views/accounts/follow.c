@@ -14,6 +14,44 @@ static struct view_key follow_key(const char *user, const char *channel)
     return k;
 }
 
+/* Without a user: the prefix of a channel's entries. */
+static struct view_key follower_key(const char *channel, const char *user)
+{
+    struct view_key k;
+    view_key_begin(&k, 'w', channel);
+    if (user[0] != '\0') {
+        view_key_text(&k, user);
+    }
+    return k;
+}
+
+static int index_follower(struct fold_txn *txn, const char *user, const char *channel, bool follow)
+{
+    const struct view_key k = follower_key(channel, user);
+    if (fold_rules(txn) < account_followers_migration.level) {
+        return 0;
+    }
+    return follow ? fold_put(txn, k.data, k.len, "", 0) : fold_delete(txn, k.data, k.len);
+}
+
+static int index_old_follow(const struct view_migration *migration, const struct stored_key *s)
+{
+    char user[NAME_LEN_MAX + 1], channel[NAME_LEN_MAX + 1] = "";
+    struct cursor c;
+    (void)migration;
+    cursor_init(&c, s->key + 1, s->key_len - 1);
+    text_take(&c, user, sizeof(user));
+    size_t n = cursor_left(&c);
+    if (!cursor_ok(&c) || n > NAME_LEN_MAX) {
+        return WEIR_ECORRUPT;
+    }
+    memcpy(channel, s->key + s->key_len - n, n);
+    return index_follower(s->txn, user, channel, true);
+}
+
+const struct view_migration account_followers_migration = {MIGRATION_FOLLOWERS, VIEW_RULES_9, "f",
+                                                           index_old_follow};
+
 static int count_read(struct fold_txn *txn, char kind, const char *name, uint64_t *ret_n)
 {
     const uint8_t *value = NULL;
@@ -45,6 +83,7 @@ static int set_follow(struct account_fold *f, const char *user, const char *chan
     store_be64(since, (uint64_t)f->record->append_ms);
     int rc = follow ? fold_put(f->txn, k.data, k.len, since, sizeof(since))
                     : fold_delete(f->txn, k.data, k.len);
+    rc = rc == 0 ? index_follower(f->txn, user, channel, follow) : rc;
     rc = rc == 0 ? count_add(f->txn, 'F', channel, follow) : rc;
     return rc == 0 ? count_add(f->txn, 'n', user, follow) : rc;
 }
@@ -130,6 +169,65 @@ int accounts_followers(struct views *views, const char *channel, uint64_t *ret_n
         }
     }
     return rc;
+}
+
+bool accounts_followers_indexed(struct views *views)
+{
+    return views_migrated(views, VIEW_ACCOUNTS, account_followers_migration.level);
+}
+
+struct follower_slice {
+    struct follower_place *place;
+    size_t skip;
+    unsigned left;
+    accounts_name_cb cb;
+    void *data;
+};
+
+static int slice_one(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
+                     size_t len)
+{
+    struct follower_slice *s = data;
+    char user[NAME_LEN_MAX + 1];
+    struct cursor c;
+    (void)value;
+    (void)len;
+    if (s->left == 0) {
+        return 1;
+    }
+    cursor_init(&c, key + s->skip, key_len - s->skip);
+    text_take(&c, user, sizeof(user));
+    int rc = cursor_ok(&c) ? s->cb(s->data, user) : WEIR_ECORRUPT;
+    if (rc == 0) {
+        s->left--;
+        text_copy(s->place->user, sizeof(s->place->user), user);
+    }
+    return rc;
+}
+
+int accounts_followers_slice(struct views *views, const char *channel, struct follower_place *place,
+                             unsigned max, accounts_name_cb cb, void *data)
+{
+    if (!accounts_followers_indexed(views)) {
+        return WEIR_EUNAVAILABLE;
+    }
+    const struct view_key all = follower_key(channel, "");
+    struct follower_slice s = {place, all.len, max, cb, data};
+    while (place->partition < views_partitions(views, VIEW_ACCOUNTS)) {
+        struct fold_txn *txn = NULL;
+        struct view_key from = follower_key(channel, place->user);
+        view_key_u8(&from, 0); /* the lowest key above it */
+        int rc = views_read_begin(views, VIEW_ACCOUNTS, place->partition, &txn);
+        if (rc == 0) {
+            rc = fold_scan_from(txn, all.data, all.len, from.data, from.len, false, slice_one, &s);
+            views_read_end(txn);
+        }
+        if (rc != 0) {
+            return rc;
+        }
+        *place = (struct follower_place){.partition = place->partition + 1};
+    }
+    return 0;
 }
 
 struct follow_walk {

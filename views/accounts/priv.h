@@ -4,6 +4,7 @@
 
 #include "proto/accounts.pb-c.h"
 #include "views/accounts/accounts.h"
+#include "views/user_index.h"
 #include "views/values.h"
 
 #define ACCOUNT_TOKEN_PREFIX "wt_"
@@ -44,7 +45,7 @@ int account_fold_channel_update(struct account_fold *f, const Weir__ChannelUpdat
 int account_fold_stream_key(struct account_fold *f, const Weir__StreamKeySet *m);
 int account_fold_channel_close(struct account_fold *f, const Weir__ChannelClose *m);
 int account_fold_channel_transfer(struct account_fold *f, const Weir__ChannelTransfer *m);
-int account_index_channels(struct fold_txn *txn);
+extern const struct user_index account_channels_index;
 
 /* --- standing.c, limits.c --- */
 
@@ -67,7 +68,8 @@ int account_revoke_all(struct account_fold *f, struct account_user *user);
 int account_fold_role_set(struct account_fold *f, const Weir__RoleSet *m);
 /* Of one user, or with "" all roles of the channel. */
 int account_roles_remove(struct fold_txn *txn, const char *channel, const char *user);
-int account_index_roles(struct fold_txn *txn);
+extern const struct user_index account_roles_index;
+extern const struct view_migration account_followers_migration;
 int account_fold_follow_set(struct account_fold *f, const Weir__FollowSet *m);
 int account_unfollow_all(struct account_fold *f, const char *user);
 int account_fold_invite_create(struct account_fold *f, const Weir__InviteCreate *m);

@@ -127,40 +127,31 @@ int account_fold_role_set(struct account_fold *f, const Weir__RoleSet *m)
     return value_put_bytes(f->txn, &k, &b);
 }
 
-/* Sets or removes the entry of this key in the index by user. */
-static int index_key(struct fold_txn *txn, const uint8_t *key, size_t key_len, bool present)
+/* Roles in the cluster have no entry. */
+static int describe_role(const struct stored_key *s, struct user_index_entry *e)
 {
-    char channel[NAME_LEN_MAX + 1], user[NAME_LEN_MAX + 1] = "";
     struct cursor c;
-    cursor_init(&c, key + 1, key_len - 1);
-    text_take(&c, channel, sizeof(channel));
+    cursor_init(&c, s->key + 1, s->key_len - 1);
+    text_take(&c, e->channel, sizeof(e->channel));
     size_t n = cursor_left(&c);
     if (!cursor_ok(&c) || n > NAME_LEN_MAX) {
         return WEIR_ECORRUPT;
     }
-    memcpy(user, key + key_len - n, n);
-    return channel[0] != '\0' ? user_index_set(txn, INDEX_ROLES, user, channel, 0, present) : 0;
+    if (e->channel[0] != '\0') {
+        memcpy(e->user, s->key + s->key_len - n, n);
+    }
+    return 0;
 }
 
-static int index_one(void *txn, const uint8_t *key, size_t key_len, const uint8_t *value,
-                     size_t len)
-{
-    (void)value;
-    (void)len;
-    return index_key(txn, key, key_len, true);
-}
-
-int account_index_roles(struct fold_txn *txn)
-{
-    return fold_scan(txn, "r", 1, false, index_one, txn);
-}
+const struct user_index account_roles_index = USER_INDEX(ROLES, "r", describe_role);
 
 static int remove_one(void *txn, const uint8_t *key, size_t key_len, const uint8_t *value,
                       size_t len)
 {
-    (void)value;
-    (void)len;
-    int rc = index_key(txn, key, key_len, false);
+    const struct stored_key stored = {txn, 0, key, value, key_len, len};
+    struct user_index_entry e = {0};
+    int rc = describe_role(&stored, &e);
+    rc = rc == 0 ? user_index_set(txn, INDEX_ROLES, e.user, e.channel, 0, false) : rc;
     return rc == 0 ? fold_delete(txn, key, key_len) : rc;
 }
 
@@ -251,7 +242,7 @@ int accounts_roles_of(struct views *views, const char *user, accounts_name_cb cb
     if (!user_index_complete(views, VIEW_ACCOUNTS)) {
         return accounts_channels(views, visit_if_given, &o);
     }
-    return user_index_each(views, VIEW_ACCOUNTS, INDEX_ROLES, user, visit_indexed, &o);
+    return user_index_each(views, VIEW_ACCOUNTS, &account_roles_index, user, visit_indexed, &o);
 }
 
 int accounts_founded(struct views *views)

@@ -58,6 +58,8 @@ static int chat_fold(void *state, struct fold_txn *txn, const struct fold_record
     return rc < 0 ? rc : 0;
 }
 
+static const struct view_migration *const migrations[] = {&chat_bans_index.migration, NULL};
+
 const struct view_ops chat_view = {
     .topic = VIEW_CHAT,
     .version = 3,
@@ -67,5 +69,5 @@ const struct view_ops chat_view = {
     .types = types,
     .n_types = sizeof(types) / sizeof(types[0]),
     .fold = chat_fold,
-    .build_indexes = chat_index_bans,
+    .migrations = migrations,
 };

@@ -33,6 +33,18 @@ static int erase_key(void *data, const uint8_t *key, size_t key_len, const uint8
     return rc == 0 ? fold_delete(e->f->txn, key, key_len) : rc;
 }
 
+/* For readers of the log, which still has the room's records. */
+static int note_erasure(struct chat_fold *f)
+{
+    Weir__ChatExtras *x = NULL;
+    int rc = chat_extras_get(f->txn, f->room, &x);
+    if (rc != 0) {
+        return rc;
+    }
+    x->erased = f->record->offset;
+    return chat_extras_put(f->txn, f->room, x);
+}
+
 int chat_fold_erase(struct chat_fold *f, const Weir__ChatErase *m)
 {
     struct erasure e = {.f = f, .left = KEYS_PER_RECORD};
@@ -48,5 +60,6 @@ int chat_fold_erase(struct chat_fold *f, const Weir__ChatErase *m)
         rc = fold_scan(f->txn, k.data, k.len, false, erase_key, &e);
     }
     f->detail = rc > 0;
+    rc = rc < 0 ? rc : note_erasure(f);
     return rc < 0 ? rc : chat_room_put(f->txn, f->room, &empty);
 }

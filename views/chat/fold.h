@@ -72,8 +72,6 @@ int chat_target_get(struct chat_fold *f, const Weir__ChatRecord *r, const char *
 /* Sets the target as if `r` was accepted at `ms`. VERDICT_LIMIT: the policy is full. */
 int chat_target_set(struct chat_fold *f, const Weir__ChatRecord *r, int64_t ms);
 int chat_ban_index(struct chat_fold *f, const char *user, bool banned);
-/* Adds all bans to the index by user. */
-int chat_index_bans(struct fold_txn *txn);
 
 /* --- undo.c */
 /* Sets r's target so that it can be undone. */

@@ -258,7 +258,7 @@ int chat_bans_after(struct views *views, const char *room, int64_t now_ms, const
 int chat_ban_rooms(struct views *views, const char *user,
                    int (*cb)(void *data, const char *room, int64_t unused), void *data)
 {
-    return user_index_each(views, VIEW_CHAT, INDEX_BANS, user, cb, data);
+    return user_index_each(views, VIEW_CHAT, &chat_bans_index, user, cb, data);
 }
 
 int chat_badge_of(struct views *views, const char *room, const char *user, int64_t now_ms,

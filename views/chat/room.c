@@ -22,7 +22,7 @@ int chat_state(struct views *views, const char *room, const char *user,
     rc = rc == 0 ? chat_contest_get(txn, room, x->prediction, &prediction) : rc;
     rc = rc == 0 ? chat_standing_get(txn, room, user, &standing) : rc;
     if (rc == 0) {
-        cb(data, &(struct chat_state){x->pin, {poll, prediction}, standing});
+        cb(data, &(struct chat_state){x->pin, {poll, prediction}, standing, x->erased});
     }
     views_read_end(txn);
     return rc;

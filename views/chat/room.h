@@ -1,5 +1,5 @@
-/* Queries of the chat view beyond messages and bans: moderation, polls, points. Errors and callbacks
- * are as in chat.h. */
+/* Queries of the chat view beyond messages and bans: moderation, polls, points. Errors and
+ * callbacks are as in chat.h. */
 #ifndef VIEWS_CHAT_ROOM_H
 #define VIEWS_CHAT_ROOM_H
 
@@ -24,6 +24,7 @@ struct chat_state {
     const Weir__ChatPin *pin;             /* NULL: none */
     const Weir__ChatContest *contests[2]; /* the newest poll and prediction; id 0: none */
     const Weir__ChatStanding *standing;
+    int64_t erased; /* the room was emptied at this offset; 0: never */
 };
 /* `user` may be "". */
 int chat_state(struct views *views, const char *room, const char *user,

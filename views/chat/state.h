@@ -1,10 +1,11 @@
-/* Stored state of the chat view: keys and values of the table in views/chat/chat.c, for the fold and
- * the queries. */
+/* Stored state of the chat view: keys and values of the table in views/chat/chat.c, for the fold
+ * and the queries. */
 #ifndef VIEWS_CHAT_STATE_H
 #define VIEWS_CHAT_STATE_H
 
 #include "views/chat/room.h"
 #include "views/chat/settings.h"
+#include "views/user_index.h"
 #include "views/values.h"
 
 #define CHAT_TOPIC_MAX 32
@@ -78,6 +79,8 @@ int chat_contest_get(struct fold_txn *txn, const char *room, int64_t id,
 /* Includes the payout of a prediction that has been decided (contest.c). */
 int chat_standing_get(struct fold_txn *txn, const char *room, const char *user,
                       Weir__ChatStanding **ret_standing);
+
+extern const struct user_index chat_bans_index;
 
 /* For queries. WEIR_ENOTFOUND: an invalid name, which has no data. */
 int chat_read_begin(struct views *views, const char *room, struct fold_txn **ret_txn);

@@ -33,21 +33,16 @@ int chat_ban_index(struct chat_fold *f, const char *user, bool banned)
     return rc;
 }
 
-static int index_ban(void *txn, const uint8_t *key, size_t key_len, const uint8_t *value,
-                     size_t len)
+static int describe_ban(const struct stored_key *s, struct user_index_entry *e)
 {
     struct cursor c;
-    (void)value;
-    (void)len;
-    cursor_init(&c, key + 1, key_len - 1);
-    const char *room = text_borrow(&c), *user = text_borrow(&c);
-    return cursor_ok(&c) ? user_index_set(txn, INDEX_BANS, user, room, 0, true) : WEIR_ECORRUPT;
+    cursor_init(&c, s->key + 1, s->key_len - 1);
+    text_take(&c, e->channel, sizeof(e->channel));
+    text_take(&c, e->user, sizeof(e->user));
+    return cursor_ok(&c) ? 0 : WEIR_ECORRUPT;
 }
 
-int chat_index_bans(struct fold_txn *txn)
-{
-    return fold_scan(txn, "b", 1, false, index_ban, txn);
-}
+const struct user_index chat_bans_index = USER_INDEX(BANS, "b", describe_ban);
 
 static int ban_get(struct chat_fold *f, const Weir__ChatRecord *r, struct state *s)
 {

@@ -367,6 +367,8 @@ static int ledger_fold(void *state, struct fold_txn *txn, const struct fold_reco
     return rc;
 }
 
+static const struct view_migration *const migrations[] = {&ledger_payments_index.migration, NULL};
+
 const struct view_ops ledger_view = {
     .topic = VIEW_LEDGER,
     .version = 5,
@@ -376,5 +378,5 @@ const struct view_ops ledger_view = {
     .types = types,
     .n_types = sizeof(types) / sizeof(types[0]),
     .fold = ledger_fold,
-    .build_indexes = ledger_build_indexes,
+    .migrations = migrations,
 };

@@ -1,4 +1,5 @@
 /* Who has paid an entry, and the index from users to those entries. */
+#include <stdio.h>
 #include <string.h>
 
 #include "views/ledger/state.h"
@@ -42,26 +43,27 @@ int ledger_payer_index(struct fold_txn *txn, const Weir__LedgerRecord *m, int64_
     return user_index_set(txn, INDEX_PAYMENTS, ledger_payer(m), m->channel, offset, true);
 }
 
-static int index_entry(void *txn, const uint8_t *key, size_t key_len, const uint8_t *value,
-                       size_t len)
+static int describe_entry(const struct stored_key *s, struct user_index_entry *ret)
 {
     struct ledger_entry e;
     const uint8_t *raw = NULL;
     size_t n = 0;
-    int rc = ledger_entry_decode(0, key, key_len, value, len, &e, &raw, &n);
+    int rc = ledger_entry_decode(0, s->key, s->key_len, s->value, s->value_len, &e, &raw, &n);
     if (rc != 0 || !ledger_is_refundable(e.kind)) {
         return rc;
     }
     Weir__LedgerRecord *m = weir__ledger_record__unpack(NULL, n, raw);
-    rc = m != NULL ? ledger_payer_index(txn, m, e.offset) : WEIR_ENOMEM;
+    if (m == NULL) {
+        return WEIR_ENOMEM;
+    }
+    (void)snprintf(ret->user, sizeof(ret->user), "%s", ledger_payer(m));
+    (void)snprintf(ret->channel, sizeof(ret->channel), "%s", m->channel);
+    ret->number = e.offset;
     weir__ledger_record__free_unpacked(m, NULL);
-    return rc;
+    return 0;
 }
 
-int ledger_build_indexes(struct fold_txn *txn)
-{
-    return fold_scan(txn, "e", 1, false, index_entry, txn);
-}
+const struct user_index ledger_payments_index = USER_INDEX(PAYMENTS, "e", describe_entry);
 
 struct payer_walk {
     struct views *views;
@@ -85,5 +87,5 @@ static int visit_entry(void *data, const char *channel, int64_t offset)
 int ledger_entries_paid_by(struct views *views, const char *user, ledger_entry_cb cb, void *data)
 {
     struct payer_walk w = {views, cb, data};
-    return user_index_each(views, VIEW_LEDGER, INDEX_PAYMENTS, user, visit_entry, &w);
+    return user_index_each(views, VIEW_LEDGER, &ledger_payments_index, user, visit_entry, &w);
 }

@@ -31,6 +31,7 @@
 
 #include "proto/ledger.pb-c.h"
 #include "views/ledger/ledger.h"
+#include "views/user_index.h"
 #include "views/values.h"
 
 void ledger_key_entry(struct view_key *k, int64_t offset);
@@ -76,9 +77,9 @@ int ledger_statement_start(struct fold_txn *txn, const char *channel, int64_t *r
 /* As ledger_earner. */
 int ledger_earner_get(struct fold_txn *txn, const char *channel, int64_t offset,
                       char ret_account[LEDGER_ACCOUNT_MAX + 1]);
-/* The index of payers (payers.c): one entry, and all that exist. */
+/* The index of payers (payers.c). */
 int ledger_payer_index(struct fold_txn *txn, const Weir__LedgerRecord *m, int64_t offset);
-int ledger_build_indexes(struct fold_txn *txn);
+extern const struct user_index ledger_payments_index;
 /* The record of a goal (goal.c); and money, which may count for it. */
 int ledger_goal_set(struct fold_txn *txn, const Weir__LedgerRecord *m);
 int ledger_goal_add(struct fold_txn *txn, const Weir__LedgerRecord *m);

@@ -582,6 +582,8 @@ static void lifecycle_close(void *data)
     free(state);
 }
 
+static const struct view_migration *const migrations[] = {&recording_clips_index.migration, NULL};
+
 const struct view_ops lifecycle_view = {
     .topic = VIEW_LIFECYCLE,
     .version = 7,
@@ -589,7 +591,7 @@ const struct view_ops lifecycle_view = {
     .bytes_max = SIZE_MAX,
     .outcome_size = sizeof(struct lifecycle_outcome),
     .types = types,
-    .build_indexes = recording_index_clips,
+    .migrations = migrations,
     .n_types = sizeof(types) / sizeof(types[0]),
     .open = lifecycle_open,
     .load = lifecycle_load,

@@ -55,21 +55,21 @@ static int index_clip(struct fold_txn *txn, const char *channel, const struct cl
     return user_index_set(txn, INDEX_CLIPS, clip->by, channel, (int64_t)clip->id, present);
 }
 
-static int index_stored(void *txn, const uint8_t *key, size_t key_len, const uint8_t *value,
-                        size_t len)
+static int describe_clip(const struct stored_key *s, struct user_index_entry *e)
 {
-    const char *channel = (const char *)key + 1;
-    struct clip clip;
-    (void)value;
-    (void)len;
-    int rc = clip_read(txn, channel, load_be64(key + key_len - 8), &clip);
-    return rc == 0 ? index_clip(txn, channel, &clip, true) : rc;
+    struct cursor c;
+    struct clip clip = {0};
+    cursor_init(&c, s->key + 1, s->key_len - 1);
+    text_take(&c, e->channel, sizeof(e->channel));
+    e->number = (int64_t)cursor_be64(&c);
+    int rc =
+        cursor_ok(&c) ? clip_read(s->txn, e->channel, (uint64_t)e->number, &clip) : WEIR_ECORRUPT;
+    memcpy(e->user, clip.by, sizeof(e->user));
+    return rc;
 }
 
-int recording_index_clips(struct fold_txn *txn)
-{
-    return fold_scan(txn, &(const char){CLIP}, 1, false, index_stored, txn);
-}
+static const char clip_prefix[] = {CLIP, '\0'};
+const struct user_index recording_clips_index = USER_INDEX(CLIPS, clip_prefix, describe_clip);
 
 static int clip_write(const struct recording *r, const struct clip *clip)
 {
@@ -306,7 +306,7 @@ static int list_one(void *data, const uint8_t *key, size_t key_len, const uint8_
 int clips_of_user(struct views *views, const char *user,
                   int (*cb)(void *data, const char *channel, int64_t id), void *data)
 {
-    return user_index_each(views, VIEW_LIFECYCLE, INDEX_CLIPS, user, cb, data);
+    return user_index_each(views, VIEW_LIFECYCLE, &recording_clips_index, user, cb, data);
 }
 
 int clips_before(struct views *views, const char *channel, int64_t offset, clip_cb cb, void *data)

@@ -20,6 +20,7 @@
 #include "views/lifecycle/priv.h"
 #include "views/recording/recording.h"
 #include "views/text.h"
+#include "views/user_index.h"
 
 #define RECORDING_SAME_US 1000 /* renditions round their times from the same ticks */
 
@@ -76,7 +77,7 @@ int recording_drop_pictures(struct recording *r, int64_t from_msn, int64_t to_ms
 int recording_add_chapter(struct fold_txn *txn, const char *channel, const Weir__BroadcastInfo *m);
 
 /* --- clip.c --- */
-int recording_index_clips(struct fold_txn *txn);
+extern const struct user_index recording_clips_index;
 int recording_fold_clip(struct lifecycle_fold *f, const Weir__ClipCreate *m);
 int recording_fold_clip_delete(struct lifecycle_fold *f, const Weir__ClipDelete *m);
 /* Shortens or deletes the clips that start in a cut. */

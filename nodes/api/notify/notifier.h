@@ -1,6 +1,6 @@
 /* Tells followers that a channel is live, by web push and by mail, once per broadcast.
  *
- * A broadcast is a task, which walks over everybody who wants notifications (walk.c). A recipient
+ * A broadcast is a task, which walks over the channel's followers (walk.c). A recipient
  * whose service fails gets a task of its own (again.c), so the walk never waits for it. Loop
  * thread. */
 #ifndef NODES_API_NOTIFY_NOTIFIER_H

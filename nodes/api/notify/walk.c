@@ -1,4 +1,4 @@
-/* The task of one broadcast: walks over everybody who wants notifications, in slices.
+/* The task of one broadcast: walks over the channel's followers, in slices.
  *
  * The record PrivateLive has the place of the walk, and the recipients before it that are still
  * open. It is written after every change, at most ten times a second. A node that continues for
@@ -8,7 +8,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/param.h>
 
 #include "base/logging.h"
 #include "nodes/api/notify/notifier.h"
@@ -17,14 +16,21 @@
 #define WALKS_MAX     256
 #define OPEN_MAX      256 /* recipients in memory, and in the record */
 #define SLICE_RECORDS 32
+#define FOLLOWER_ROOM (2 * NOTIFY_DEVICES_MAX) /* parallel requests can exceed the limit */
 #define SAVE_US       100000
 #define BEAT_US       5000000 /* nodes of data format 2 take over after 20 s without a record */
 #define UNCLAIMED_MS  20000
 #define LATE_MS       1800000 /* later, nobody is notified of a broadcast any more */
 
-/* What the walk visits: devices by USER.ID, then settings by USER for mails. */
-static const Weir__PrivateRecord__BodyCase kinds[] = {PRIVATE_BODY(DEVICE), PRIVATE_BODY(NOTIFY)};
-#define N_KINDS (sizeof(kinds) / sizeof(kinds[0]))
+/* Pushes come before mails, which are slower. Until followers are indexed, the walk visits all
+ * devices and all settings instead. Stored: never renumber. */
+enum walk_pass { PASS_ALL_DEVICES, PASS_ALL_SETTINGS, PASS_NONE, PASS_PUSHES, PASS_MAILS, PASSES };
+static const enum walk_pass pass_after[PASSES] = {
+    [PASS_ALL_DEVICES] = PASS_ALL_SETTINGS,
+    [PASS_ALL_SETTINGS] = PASS_NONE,
+    [PASS_PUSHES] = PASS_MAILS,
+    [PASS_MAILS] = PASS_NONE,
+};
 
 enum recipient_state { RECIPIENT_FREE, RECIPIENT_NEW, RECIPIENT_SENDING, RECIPIENT_FAILED };
 struct recipient {
@@ -37,7 +43,7 @@ struct recipient {
 
 struct walk {
     struct work work;
-    uint32_t kind; /* of `kinds`; N_KINDS: all are visited */
+    enum walk_pass pass;
     struct private_place place;
     struct recipient open[OPEN_MAX];
     unsigned n_open, n_sent, n_postponed;
@@ -130,6 +136,49 @@ static int visit(void *data, const Weir__PrivateRecord *record)
     return wanted && !open_recipient(t, record->name);
 }
 
+static int open_device(void *task, const Weir__PrivateRecord *record)
+{
+    (void)open_recipient(task, record->name);
+    return 0;
+}
+
+static int visit_follower(void *data, const char *user)
+{
+    struct task *t = data;
+    const struct walk *w = t->state;
+    struct notify_settings wants;
+    if (w->n_open + FOLLOWER_ROOM > OPEN_MAX) {
+        return 1;
+    }
+    int rc = notify_settings(t->node->views, user, &wants);
+    if (rc == 0 && w->pass == PASS_PUSHES && wants.push) {
+        return private_each_of(t->node->views, PRIVATE_BODY(DEVICE), user, open_device, t);
+    }
+    if (rc == 0 && w->pass == PASS_MAILS && wants.mail) {
+        (void)open_recipient(t, user);
+    }
+    return rc;
+}
+
+/* Results as private_slice. */
+static int visit_slice(struct task *t)
+{
+    struct walk *w = t->state;
+    struct views *views = t->node->views;
+    if (w->pass == PASS_ALL_DEVICES) {
+        return private_slice(views, PRIVATE_BODY(DEVICE), &w->place, SLICE_RECORDS, visit, t);
+    }
+    if (w->pass == PASS_ALL_SETTINGS) {
+        return private_slice(views, PRIVATE_BODY(NOTIFY), &w->place, SLICE_RECORDS, visit, t);
+    }
+    struct follower_place place = {.partition = w->place.partition};
+    memcpy(place.user, w->place.name, NAME_LEN_MAX);
+    int rc = accounts_followers_slice(views, t->channel, &place, SLICE_RECORDS, visit_follower, t);
+    w->place.partition = place.partition;
+    memcpy(w->place.name, place.user, sizeof(place.user));
+    return rc;
+}
+
 /* False: it has to wait. */
 static bool advance(struct task *t, const struct lifecycle_channel *live)
 {
@@ -139,12 +188,12 @@ static bool advance(struct task *t, const struct lifecycle_channel *live)
         send_to(t, live, next);
         return true;
     }
-    if (w->kind == N_KINDS || w->n_open == OPEN_MAX) {
+    if (w->pass == PASS_NONE || w->n_open + FOLLOWER_ROOM > OPEN_MAX) {
         return false;
     }
-    int rc = private_slice(t->node->views, kinds[w->kind], &w->place, SLICE_RECORDS, visit, t);
+    int rc = visit_slice(t);
     if (rc == 0) {
-        w->kind++;
+        w->pass = pass_after[w->pass];
         w->place = (struct private_place){0};
     }
     return rc >= 0;
@@ -178,8 +227,8 @@ static void save(struct task *t)
     m.broadcast = t->id;
     m.sender = t->node->self->id;
     m.beat = ++w->beat;
-    m.done = w->complete = w->kind == N_KINDS && w->n_open == 0;
-    m.kind = w->kind;
+    m.done = w->complete = w->pass == PASS_NONE && w->n_open == 0;
+    m.kind = w->pass;
     m.partition = w->place.partition;
     m.after = w->place.name;
     w->saved_ns = env_now_ns(t->node->env);
@@ -193,7 +242,7 @@ static void write_next(struct task *t)
     struct walk *w = t->state;
     uint64_t since_us = (env_now_ns(t->node->env) - w->saved_ns) / 1000;
     struct recipient *failed = find_recipient(w, RECIPIENT_FAILED);
-    if ((w->kind == N_KINDS && w->n_open == 0) || since_us > (w->changed ? SAVE_US : BEAT_US)) {
+    if ((w->pass == PASS_NONE && w->n_open == 0) || since_us > (w->changed ? SAVE_US : BEAT_US)) {
         save(t);
     } else if (failed != NULL && t->epoch == 0) { /* older nodes run, and the log takes no tasks */
         close_recipient(w, failed);
@@ -254,10 +303,11 @@ static void resume(struct task *t)
 {
     struct walk *w = t->state;
     Weir__PrivateRecord *r = saved_record(t);
+    w->pass = accounts_followers_indexed(t->node->views) ? PASS_PUSHES : PASS_ALL_DEVICES;
     if (r != NULL) {
         w->complete = r->live->done;
         w->beat = r->live->beat;
-        w->kind = MIN(r->live->kind, N_KINDS);
+        w->pass = r->live->kind < PASSES ? (enum walk_pass)r->live->kind : PASS_NONE;
         w->place.partition = r->live->partition;
         (void)snprintf(w->place.name, sizeof(w->place.name), "%s", r->live->after);
         for (size_t i = 0; i < r->live->n_open; i++) {

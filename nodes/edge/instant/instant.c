@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/map.h"
 #include "media/package/rendition.h"
 #include "net/ws.h"
 #include "nodes/edge/instant/source.h"
@@ -24,7 +25,7 @@
 struct instant {
     struct edge *edge;
     struct ws_server *ws;
-    struct list audiences;
+    struct map audiences; /* by channel */
     struct metric *viewers, *skips;
     char peer[80]; /* of the connection that is handed over */
     void (*closed)(void *data);
@@ -33,7 +34,7 @@ struct instant {
 
 /* The viewers of one rendition. */
 struct audience {
-    struct list link;
+    struct map_link link;
     struct instant *instant;
     struct instant_source source;
     struct list viewers;
@@ -102,7 +103,7 @@ static void audience_free(struct audience *a)
     while (!list_empty(&a->viewers)) {
         list_entry(list_pop(&a->viewers), struct viewer, link)->audience = NULL;
     }
-    list_remove(&a->link);
+    map_remove(&a->instant->audiences, &a->link);
     env_timer_close(&a->poll);
     env_timer_close(&a->write);
     instant_source_close(&a->source);
@@ -154,9 +155,9 @@ static struct audience *audience_get(struct instant *in, const struct edge_path 
     if (r == NULL) {
         return NULL;
     }
-    LIST_FOREACH(it, &in->audiences)
+    MAP_FIND(it, &in->audiences, map_hash_text(path->channel))
     {
-        struct audience *a = list_entry(it, struct audience, link);
+        struct audience *a = container_of(it, struct audience, link);
         if (a->source.broadcast == broadcast && a->source.rendition == r->id &&
             strcmp(a->source.channel, path->channel) == 0) {
             return a;
@@ -172,7 +173,7 @@ static struct audience *audience_get(struct instant *in, const struct edge_path 
     memcpy(a->source.channel, path->channel, sizeof(a->source.channel));
     instant_source_init(&a->source);
     list_init(&a->viewers);
-    list_push_back(&in->audiences, &a->link);
+    map_add(&in->audiences, &a->link, map_hash_text(path->channel));
     if (env_timer_init(node->env, &a->poll) < 0 || env_timer_init(node->env, &a->write) < 0) {
         audience_free(a);
         return NULL;
@@ -254,7 +255,6 @@ static struct instant *instant_new(struct edge *e)
         return NULL;
     }
     in->edge = e;
-    list_init(&in->audiences);
     in->viewers = metric_gauge("weir_edge_instant_viewers", "", "Viewers in instant mode.");
     in->skips = metric_counter("weir_edge_instant_skips_total", "",
                                "Times that a late viewer was moved to the newest key frame.");
@@ -303,8 +303,9 @@ void instant_free(struct instant *in, void (*cb)(void *data), void *data)
         cb(data);
         return;
     }
-    while (!list_empty(&in->audiences)) {
-        audience_free(list_entry(in->audiences.next, struct audience, link));
+    MAP_FOREACH(it, &in->audiences)
+    {
+        audience_free(container_of(it, struct audience, link));
     }
     in->closed = cb;
     in->closed_data = data;

@@ -13,7 +13,7 @@
 struct edge_profiles {
     struct views *views;
     struct view_listener listener;
-    struct map by_channel;
+    struct map by_channel, by_owner;
 };
 
 static struct edge_profile *find(struct edge_profiles *p, const char *channel)
@@ -25,20 +25,27 @@ static void forget(struct edge_profiles *p, struct edge_profile *profile)
 {
     if (profile != NULL) {
         map_remove(&p->by_channel, &profile->link);
+        map_remove(&p->by_owner, &profile->of_owner);
         free(profile->json);
         free(profile);
     }
 }
 
-/* Those of one owner, whose display name they show; NULL: all. */
-static void forget_all(struct edge_profiles *p, const char *owner)
+static void forget_all(struct edge_profiles *p)
 {
     MAP_FOREACH(it, &p->by_channel)
     {
-        struct edge_profile *profile = container_of(it, struct edge_profile, link);
-        if (owner == NULL || strcmp(profile->owner, owner) == 0) {
-            forget(p, profile);
-        }
+        forget(p, container_of(it, struct edge_profile, link));
+    }
+}
+
+/* They show the owner's display name. */
+static void forget_owned(struct edge_profiles *p, const char *owner)
+{
+    uint32_t hash = map_hash_text(owner);
+    struct map_link *it = NULL;
+    while ((it = map_find(&p->by_owner, NULL, hash)) != NULL) {
+        forget(p, container_of(it, struct edge_profile, of_owner));
     }
 }
 
@@ -55,7 +62,7 @@ static void on_event(void *data, const struct view_event *event)
     }
     if (o->user != NULL && (r->body_case == WEIR__ACCOUNTS_RECORD__BODY_USER_CREATE ||
                             r->body_case == WEIR__ACCOUNTS_RECORD__BODY_USER_DELETE)) {
-        forget_all(p, o->user);
+        forget_owned(p, o->user);
     }
 }
 
@@ -76,7 +83,7 @@ void edge_profiles_free(struct edge_profiles *p)
 {
     if (p != NULL) {
         views_unlisten(&p->listener);
-        forget_all(p, NULL);
+        forget_all(p);
         free(p);
     }
 }
@@ -118,12 +125,13 @@ const struct edge_profile *edge_profile(struct edge_profiles *p, const char *cha
     profile->category_key = edge_category_key(a.category);
     memcpy(profile->language, a.language, sizeof(profile->language));
     map_add(&p->by_channel, &profile->link, map_hash_text(profile->channel));
+    map_add(&p->by_owner, &profile->of_owner, map_hash_text(profile->owner));
     return profile;
 }
 
 void edge_profiles_trim(struct edge_profiles *p, size_t n_live)
 {
     if (p->by_channel.n > 2 * n_live + SPARE) {
-        forget_all(p, NULL);
+        forget_all(p);
     }
 }

@@ -7,12 +7,12 @@
 #include "views/accounts/accounts.h"
 
 struct edge_profile {
-    struct map_link link;
+    struct map_link link, of_owner;
     char channel[NAME_LEN_MAX + 1], owner[NAME_LEN_MAX + 1];
     char category[ACCOUNT_CATEGORY_MAX + 1], language[ACCOUNT_LANGUAGE_MAX + 1];
     uint64_t category_key;
-    /* {"title", "category", "language", "owner", "display_name", "tags"}; empty texts if there is no
-     * such channel. */
+    /* {"title", "category", "language", "owner", "display_name", "tags"}; empty texts if there is
+     * no such channel. */
     char *json;
 };
 

@@ -120,3 +120,30 @@ test('the export has the tips and gifts that the user has paid', async () => {
     ],
   );
 });
+
+test('the history has no tip, gift or follow of a suspended or deleted user', async (t) => {
+  const zoe = await Member.streamer(cluster, 'zoe');
+  const room = await zoe.chat(t, 'zoe');
+  const [quill, wren] = [await Member.join(cluster, 'quill'), await Member.join(cluster, 'wren')];
+  await quill.must('PUT', '/api/channels/zoe/follow');
+  await (await quill.order('zoe', 'tip', { minor: 100, text: 'a riddle', anonymous: true })).pay();
+  await (await quill.order('zoe', 'subscribe', { tier: 1, to: 'wren' })).pay();
+  await room.sees('follow');
+  await room.sees('notice', { by: 'quill' });
+  const history = async () => {
+    const { items } = await room.must('history');
+    return JSON.stringify(items);
+  };
+  assert.match(await history(), /a riddle.*quill gifted/);
+
+  await cluster.admin('PUT', '/api/admin/users/quill/suspension', {});
+  assert.doesNotMatch(await history(), /riddle|quill/);
+  await cluster.admin('DELETE', '/api/admin/users/quill/suspension', {});
+  assert.match(await history(), /a riddle/);
+  await quill.must('POST', '/api/login', { name: 'quill', password: PASSWORD });
+  await quill.must('DELETE', '/api/me', { password: PASSWORD });
+  assert.doesNotMatch(await history(), /riddle|quill/);
+  assert.match(await history(), /Somebody gifted a tier 1 subscription to wren/);
+  await wren.must('DELETE', '/api/me', { password: PASSWORD });
+  assert.doesNotMatch(await history(), /wren/);
+});

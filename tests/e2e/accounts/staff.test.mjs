@@ -279,6 +279,12 @@ test('what a user owns is exported and deleted; the channel is given away empty'
   ];
   again.say({ type: 'history', room: 'dora' });
   assert.doesNotMatch(JSON.stringify([left, await again.sees('history')]), /Quist/);
+  await again.must('send', { text: 'Quist was here' });
+  const trial = await again.must('try_filter', { pattern: 'quist' });
+  assert.deepEqual(
+    trial.items.map(({ text }) => text),
+    ['Quist was here'],
+  );
   assert.deepEqual((await host.must('GET', '/api/me')).channels.sort(), ['dora', 'host']);
 });
 

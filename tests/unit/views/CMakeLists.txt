@@ -31,3 +31,5 @@ endif()
 weir_test(views_moderation SOURCES chat/test_moderation.c feed.c DEPS ${views_deps}
   LIBS -Wl,--wrap=fold_read,--wrap=fold_put,--wrap=fold_alloc)
 weir_test(views_standing SOURCES accounts/test_standing.c feed.c DEPS ${views_deps})
+weir_test(views_migrate SOURCES test_migrate.c feed.c DEPS ${views_deps}
+  LIBS -Wl,--wrap=view_cursor_step,--wrap=view_store_put,--wrap=view_store_delete)

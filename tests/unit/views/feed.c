@@ -119,12 +119,13 @@ void feed_many(struct feed *f, enum view_topic topic, struct bytes *values, unsi
     free(records);
 }
 
-void feed_rules(struct feed *f, enum view_topic topic, uint32_t level)
+static void feed_view_rules(struct feed *f, enum view_topic topic, uint32_t level, bool migrate)
 {
     Weir__ViewRules m = WEIR__VIEW_RULES__INIT;
     struct bytes value;
     struct error err;
     m.level = level;
+    m.migrate = migrate;
     bytes_init(&value, 64);
     message_pack(&value, &m.base);
     const struct batch_record r = {
@@ -140,6 +141,16 @@ void feed_rules(struct feed *f, enum view_topic topic, uint32_t level)
     if (rc != 0) {
         fail_msg("%s", err.text);
     }
+}
+
+void feed_rules(struct feed *f, enum view_topic topic, uint32_t level)
+{
+    feed_view_rules(f, topic, level, false);
+}
+
+void feed_migrate(struct feed *f, enum view_topic topic)
+{
+    feed_view_rules(f, topic, views_rules(f->views, topic, 0), true);
 }
 
 static enum verdict feed_message(struct feed *f, enum view_topic topic, const ProtobufCMessage *m)

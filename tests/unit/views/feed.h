@@ -40,6 +40,7 @@ enum verdict feed_raw(struct feed *f, enum view_topic topic, const void *value, 
 void feed_many(struct feed *f, enum view_topic topic, struct bytes *values, unsigned n);
 /* Feeds the record that raises the level of fold rules. */
 void feed_rules(struct feed *f, enum view_topic topic, uint32_t level);
+void feed_migrate(struct feed *f, enum view_topic topic);
 enum verdict feed_accounts(struct feed *f, const Weir__AccountsRecord *m);
 enum verdict feed_chat(struct feed *f, const Weir__ChatRecord *m);
 enum verdict feed_ledger(struct feed *f, const Weir__LedgerRecord *m);

@@ -1,6 +1,5 @@
-/* Old records must fold to the same state as ever. A hash here changes only with the layout of the
- * view. Then its version in view_ops changes too, so that nodes fold again instead of reading the
- * old layout. */
+/* Old records must fold to the same state as ever, so a hash here never changes. A new layout needs
+ * a level of fold rules and a migration (views/migrate.h). */
 #include "feed.h"
 
 #include <stdio.h>

@@ -8,7 +8,7 @@ import { noticeText } from './notices';
 export interface Alert { offset: number; text: string }
 
 function textOf(e: RoomEvent): string {
-  if (e.type === 'follow') return e.again ? '' : t.newFollower(e.user);
+  if (e.type === 'follow') return e.again || e.user === '' ? '' : t.newFollower(e.user);
   if (e.type === 'raided') return t.raided(e.channel, e.viewers);
   return e.type === 'notice' ? noticeText(e) : '';
 }

@@ -6,6 +6,7 @@
 #include "nodes/api/notify/notifier.h"
 #include "proto/accounts.pb-c.h"
 #include "views/accounts/private.h"
+#include "views/store.h"
 
 #define FANS      3
 #define SENDS_MAX 16
@@ -87,11 +88,19 @@ static void stop_node(unsigned i)
     apis[i].notifier = NULL;
 }
 
+static unsigned n_visited;
+__typeof__(view_cursor_step) __real_view_cursor_step, __wrap_view_cursor_step;
+
+void __wrap_view_cursor_step(struct view_cursor *c, bool reverse)
+{
+    n_visited++;
+    __real_view_cursor_step(c, reverse);
+}
+
 static int setup(void **state)
 {
     Weir__ChannelCreate channel = WEIR__CHANNEL_CREATE__INIT;
-    (void)state;
-    two_nodes_open(VIEW_RULES_8);
+    two_nodes_open(*(const uint32_t *)*state);
     live.broadcast.started_ms = env_wall_ms(nodes[0].env);
     put_user(live.name);
     channel.name = channel.owner = live.name;
@@ -182,14 +191,38 @@ static void next_node__continues_with_those_who_were_not_notified(void **state)
     assert_int_equal(n_sends, FANS + 1);
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
+static void devices_of_others__are_not_visited(void **state)
+{
+    uint8_t content[] = "of somebody who does not follow";
+    Weir__PrivateDevice device = WEIR__PRIVATE_DEVICE__INIT;
+    (void)state;
+    device.content = (ProtobufCBinaryData){sizeof(content), content};
+    for (unsigned i = 0; i < 100; i++) {
+        char name[PRIVATE_NAME_MAX + 1];
+        (void)snprintf(name, sizeof(name), "other%u.0123456789abcdef", i);
+        assert_int_equal(two_nodes_submit(VIEW_PRIVATE, name, &device.base), VERDICT_OK);
+    }
+    n_visited = 0;
+    start_node(0);
+    RUN_UNTIL(n_sends == FANS);
+    for (unsigned i = 0; i < FANS; i++) {
+        answer(i, 201);
+    }
+    RUN_UNTIL(n_open() == -1);
+    assert_in_range(n_visited, FANS, 5 * FANS);
+}
+
+static uint32_t unindexed = VIEW_RULES_8, indexed = VIEW_RULES_9;
+#define TEST(name, level) cmocka_unit_test_prestate_setup_teardown(name, setup, teardown, &(level))
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(followers__are_notified_by_one_of_two_nodes),
-        TEST(failing_service__delays_only_its_recipient),
-        TEST(next_node__continues_with_those_who_were_not_notified),
+        TEST(followers__are_notified_by_one_of_two_nodes, unindexed),
+        TEST(followers__are_notified_by_one_of_two_nodes, indexed),
+        TEST(failing_service__delays_only_its_recipient, indexed),
+        TEST(next_node__continues_with_those_who_were_not_notified, indexed),
+        TEST(devices_of_others__are_not_visited, indexed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

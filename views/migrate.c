@@ -1,0 +1,162 @@
+#include "views/migrate.h"
+
+#include <assert.h>
+#include <string.h>
+
+#include "views/priv.h"
+#include "views/values.h"
+
+struct step {
+    struct fold_txn *txn;
+    int64_t now_ms;
+    const struct view_migration *migration;
+    unsigned n_read;
+    uint64_t writes_before;
+    struct view_key next;
+};
+
+static struct view_key progress_key(const struct view_migration *migration)
+{
+    struct view_key k;
+    view_key_begin(&k, '\xff', "migrate");
+    view_key_u8(&k, migration->id);
+    return k;
+}
+
+static size_t count_migrations(const struct view_ops *ops)
+{
+    size_t n = 0;
+    while (ops->migrations != NULL && ops->migrations[n] != NULL) {
+        n++;
+    }
+    return n;
+}
+
+/* --- The fold --- */
+
+static int visit(void *data, const uint8_t *key, size_t key_len, const uint8_t *value, size_t len)
+{
+    struct step *s = data;
+    uint64_t writes = s->txn->n_writes;
+    /* One write is left for the progress. */
+    if (s->n_read == MIGRATE_KEYS_MAX ||
+        writes - s->writes_before + MIGRATE_WRITES_PER_KEY >= MIGRATE_KEYS_MAX) {
+        s->next.len = 0;
+        view_key_bytes(&s->next, key, key_len);
+        return 1;
+    }
+    const struct stored_key stored = {s->txn, s->now_ms, key, value, key_len, len};
+    s->n_read++;
+    int rc = s->migration->rewrite(s->migration, &stored);
+    assert(rc <= 0 && s->txn->n_writes - writes <= MIGRATE_WRITES_PER_KEY);
+    return rc == WEIR_ENOTFOUND ? WEIR_ECORRUPT : rc;
+}
+
+/* 0: it is done now; 1: the step is full; WEIR_ENOTFOUND: it is not pending. */
+static int advance(struct step *s)
+{
+    const struct view_key k = progress_key(s->migration);
+    const char *prefix = s->migration->prefix;
+    const uint8_t *from = NULL;
+    size_t len = 0;
+    int rc = fold_read(s->txn, k.data, k.len, &from, &len);
+    if (rc != 0) {
+        return rc;
+    }
+    if (len == 0) {
+        rc = fold_scan(s->txn, prefix, strlen(prefix), false, visit, s);
+    } else {
+        rc = fold_scan_from(s->txn, prefix, strlen(prefix), from, len, false, visit, s);
+    }
+    if (rc <= 0) {
+        return rc == 0 ? fold_delete(s->txn, k.data, k.len) : rc;
+    }
+    rc = fold_put(s->txn, k.data, k.len, s->next.data, s->next.len);
+    return rc == 0 ? 1 : rc;
+}
+
+static int run_step(const struct view_ops *ops, struct step *s)
+{
+    int result = WEIR_ENOTFOUND;
+    for (size_t i = 0; i < count_migrations(ops); i++) {
+        s->migration = ops->migrations[i];
+        int rc = advance(s);
+        if (rc == WEIR_ENOTFOUND) {
+            continue;
+        }
+        if (rc != 0) {
+            return rc < 0 ? rc : 0;
+        }
+        result = 0;
+    }
+    return result;
+}
+
+int migrations_step(const struct view_ops *ops, struct fold_txn *txn, int64_t now_ms)
+{
+    struct step s = {.txn = txn, .now_ms = now_ms, .writes_before = txn->n_writes};
+    txn->views->migration_steps++;
+    return run_step(ops, &s);
+}
+
+int migrations_begin(const struct view_ops *ops, struct fold_txn *txn, uint32_t old_level,
+                     int64_t now_ms)
+{
+    struct step s = {.txn = txn, .now_ms = now_ms, .writes_before = txn->n_writes};
+    int rc = 0;
+    for (size_t i = 0; rc == 0 && i < count_migrations(ops); i++) {
+        const struct view_migration *m = ops->migrations[i];
+        const struct view_key k = progress_key(m);
+        if (m->level > old_level && m->level <= fold_rules(txn)) {
+            rc = fold_put(txn, k.data, k.len, "", 0);
+        }
+    }
+    rc = rc == 0 ? run_step(ops, &s) : rc;
+    return rc == WEIR_ENOTFOUND ? 0 : rc;
+}
+
+/* --- Queries --- */
+
+int migration_pending(struct fold_txn *txn, const struct view_migration *migration)
+{
+    const struct view_key k = progress_key(migration);
+    const uint8_t *value = NULL;
+    size_t len = 0;
+    return fold_read(txn, k.data, k.len, &value, &len);
+}
+
+/* Results as migration_pending. */
+static int any_pending(struct views *views, enum view_topic topic, uint32_t partition)
+{
+    const struct view_ops *ops = view_ops_all[topic];
+    struct fold_txn *txn = NULL;
+    int rc = views_read_begin(views, topic, partition, &txn);
+    if (rc != 0) {
+        return rc;
+    }
+    rc = WEIR_ENOTFOUND;
+    for (size_t i = 0; rc == WEIR_ENOTFOUND && i < count_migrations(ops); i++) {
+        rc = migration_pending(txn, ops->migrations[i]);
+    }
+    views_read_end(txn);
+    return rc;
+}
+
+bool views_migrating(struct views *views, enum view_topic topic, uint32_t partition)
+{
+    return any_pending(views, topic, partition) == 0;
+}
+
+bool views_migrated(struct views *views, enum view_topic topic, uint32_t level)
+{
+    bool done = views_support_all(views, topic, level);
+    for (uint32_t i = 0; done && i < views_partitions(views, topic); i++) {
+        done = any_pending(views, topic, i) == WEIR_ENOTFOUND;
+    }
+    return done;
+}
+
+uint64_t views_migration_steps(const struct views *views)
+{
+    return views->migration_steps;
+}
