@@ -18,7 +18,7 @@
 
 #define CONFIG_NODES_MAX  16
 #define CONFIG_LINES_MAX  32 /* log.topic */
-#define CONFIG_TOPICS_MAX 39 /* log.topic and Weir's own */
+#define CONFIG_TOPICS_MAX 40 /* log.topic and Weir's own */
 #define CONFIG_NAME_MAX   64
 #define CONFIG_PATH_MAX   512
 #define CONFIG_URL_MAX    192
@@ -81,6 +81,11 @@ struct config_address *node_address_at(struct config_node *node, unsigned i);
 /* Personal data of users (views/accounts/private.h). Added to every cluster that has the topic
  * `accounts`, once all nodes know it. */
 #define CONFIG_TOPIC_PRIVATE "private"
+/* Snapshots of the views (views/snapshot/format.h). Added like `private`. No log.topic line can
+ * name it. */
+#define CONFIG_TOPIC_SNAPSHOTS "weir.snapshots"
+/* Of `chat`, `lifecycle` and `accounts` without retain_ms=, in a cluster created with snapshots. */
+#define CONFIG_RETAIN_MS (7 * 86400000ull)
 /* Nodes and placements of the cluster (nodes/broker/cluster/cluster.h). */
 #define CONFIG_TOPIC_META "meta"
 
@@ -155,6 +160,7 @@ struct config {
     uint32_t log_free_mib_min;  /* produce is refused below this much free disk */
     uint32_t log_scrub_mib_s;   /* 0: scrubs only on command */
     uint32_t log_group_retain_ms;
+    uint32_t log_snapshot_ms, log_snapshot_mib;
     /* raft */
     uint32_t raft_heartbeat_ms, raft_election_ms;
     /* media */
@@ -214,6 +220,15 @@ const char *config_path(const char *given);
 void config_warn(struct config *config, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 /* Adds Weir's own topics without a log.topic line, as implicit ones (nodes/topics.h). */
 void config_add_own_topics(struct config *config);
+/* NULL: none. */
+const struct config_topic *config_topic_named(const struct config *config, const char *name);
+/* Own topics that a cluster gets when its last node is upgraded. */
+bool config_is_late_topic(const char *name);
+/* Own topics whose records are deleted once they have expired and a snapshot covers them. */
+bool config_is_trimmed(const char *name);
+/* The shortest retention of these, and at most CONFIG_RETAIN_MS. */
+uint64_t config_retain_ms_min(const struct config *config);
+
 /* This node's own line; never NULL after a successful load. */
 const struct config_node *config_self(const struct config *config);
 /* Free disk space below which no more video is stored. It is more than the log needs, so that video

@@ -99,6 +99,11 @@ const struct option_spec option_table[] = {
      "Disk bandwidth for checking logs in the background, MiB/s. 0: only with `weir log scrub`."},
     {"log.group_retain_ms", OPTION_U32, AT(log_group_retain_ms), 1000, UINT32_MAX, "604800000",
      "How long to keep the offsets of a consumer group without members, ms."},
+    {"log.snapshot_ms", OPTION_U32, AT(log_snapshot_ms), 500, UINT32_MAX, "259200000",
+     "Time between snapshots of a view, ms. A short retain_ms shortens it."},
+    {"log.snapshot_mib", OPTION_U32, AT(log_snapshot_mib), 1, 1048576, "64",
+     "New records of a partition that cause an earlier snapshot, MiB; at least the last one's "
+     "size."},
     {"raft.heartbeat_ms", OPTION_U32, AT(raft_heartbeat_ms), 5, 10000, "50",
      "Interval of a leader's heartbeats, ms."},
     {"raft.election_ms", OPTION_U32, AT(raft_election_ms), 20, 60000, "500",
@@ -594,10 +599,14 @@ static bool is_of_state(const char *name)
     return is_among(name, names, sizeof(names) / sizeof(names[0]));
 }
 
-/* Without all records, a node that starts empty would build another state than the others. */
+/* A node that starts empty needs all records, or a snapshot of those that are gone. */
 static int check_retention(const struct config_topic *topic, struct error *err)
 {
-    if ((topic->retain_ms != 0 || topic->retain_mib != 0) &&
+    if (config_is_trimmed(topic->name) && topic->retain_mib != 0) {
+        return error_set(err, WEIR_ECONFIG,
+                         "%s is trimmed by age: write retain_ms=, not retain_mib=", topic->name);
+    }
+    if (!config_is_trimmed(topic->name) &&
         (is_of_events(topic->name) || is_of_state(topic->name))) {
         return error_set(err, WEIR_ECONFIG,
                          "%s is kept permanently: no retain_ms= or retain_mib=", topic->name);
@@ -614,6 +623,10 @@ static int set_topic_field(struct config_topic *topic, char *word, struct error 
     }
     *value++ = '\0';
     value = unquoted(value);
+    if (strcmp(word, "retain_ms") == 0 && strcasecmp(value, "forever") == 0) {
+        topic->retain_ms = config_is_trimmed(topic->name) ? RETAIN_MS_MAX : 0;
+        return 0;
+    }
     if (strcmp(word, "retain_ms") == 0) {
         int rc =
             config_text_number(value, CONFIG_UNIT_MS, 1, RETAIN_MS_MAX, &topic->retain_ms, err);

@@ -1,4 +1,4 @@
-/* Adds Weir's own topics to a configuration that does not name all of them. */
+/* Weir's own topics, which are added to a configuration that does not name all of them. */
 #include <assert.h>
 #include <stdio.h>
 #include <string.h>
@@ -18,23 +18,47 @@ static const struct config_own_topic {
     {CONFIG_TOPIC_META, 1, true},
     {CONFIG_TOPIC_GROUPS, 4, true},
     {CONFIG_TOPIC_PRIVATE, 1, true},
+    {CONFIG_TOPIC_SNAPSHOTS, 2, false},
 };
 #define N_OWN (sizeof(own_topics) / sizeof(own_topics[0]))
 static_assert(CONFIG_LINES_MAX + N_OWN <= CONFIG_TOPICS_MAX, "they always fit");
 
-static bool has_topic(const struct config *config, const char *name)
+const struct config_topic *config_topic_named(const struct config *config, const char *name)
 {
     for (uint32_t i = 0; i < config->n_topics; i++) {
         if (strcmp(config->topics[i].name, name) == 0) {
-            return true;
+            return &config->topics[i];
         }
     }
-    return false;
+    return NULL;
+}
+
+bool config_is_late_topic(const char *name)
+{
+    return strcmp(name, CONFIG_TOPIC_PRIVATE) == 0 || strcmp(name, CONFIG_TOPIC_SNAPSHOTS) == 0;
+}
+
+bool config_is_trimmed(const char *name)
+{
+    return strcmp(name, "chat") == 0 || strcmp(name, "lifecycle") == 0 ||
+           strcmp(name, "accounts") == 0;
+}
+
+uint64_t config_retain_ms_min(const struct config *config)
+{
+    uint64_t shortest_ms = CONFIG_RETAIN_MS;
+    for (const struct config_topic *t = config->topics; t < config->topics + config->n_topics;
+         t++) {
+        if (config_is_trimmed(t->name) && t->retain_ms != 0 && t->retain_ms < shortest_ms) {
+            shortest_ms = t->retain_ms;
+        }
+    }
+    return shortest_ms;
 }
 
 static void add(struct config *config, const struct config_own_topic *own)
 {
-    if (has_topic(config, own->name)) {
+    if (config_topic_named(config, own->name) != NULL) {
         return;
     }
     struct config_topic *topic = &config->topics[config->n_topics++];

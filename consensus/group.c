@@ -43,7 +43,7 @@ static int fsm_apply(struct raft_fsm *fsm, const struct raft_buffer *buf, void *
     uint64_t n = GROUP_MEMORY_BYTES / (g->entry_bytes_avg + 1);
     n = n < GROUP_MEMORY_ENTRIES_MIN ? GROUP_MEMORY_ENTRIES_MIN : n;
     n = n < GROUP_MEMORY_ENTRIES ? n : GROUP_MEMORY_ENTRIES;
-    g->raft.snapshot.threshold = (unsigned)n;
+    g->raft.snapshot.threshold = retain_awaits_snapshot(g) ? 1 : (unsigned)n;
     g->raft.snapshot.trailing = (unsigned)n;
     return 0;
 }

@@ -36,10 +36,12 @@ struct group_options {
     uint64_t free_bytes_min;     /* proposals are refused below this much free disk; 0: no limit */
     /* Retention, decided by the leader. 0: unlimited. */
     uint64_t retain_ms, retain_bytes;
+    /* Only group_trim deletes records. With retain_ms 0, it deletes them at any age. */
+    bool trims_on_request;
     bool compact;          /* keep only the newest record of each key */
     uint64_t tombstone_ms; /* minimum time a null value is kept; 0: a day */
-    /* Compact the newest records, too, once the oldest of those that never were is this old. 0: only
-     * when there is as much new data as old. */
+    /* Compact the newest records, too, once the oldest of those that never were is this old. 0:
+     * only when there is as much new data as old. */
     uint64_t compact_within_ms;
     uint64_t decide_ms; /* interval of these decisions; 0: 10 s, or a quarter of a shorter
                            retain_ms */
@@ -159,6 +161,9 @@ void group_set_unfit(struct group *g, uint32_t id, bool unfit);
 void group_set_scarce(struct group *g, bool scarce);
 /* While set, this server decides no retention and no compaction as a leader. */
 void group_set_keeps_all(struct group *g, bool keeps_all);
+/* On the leader of a group with trims_on_request: proposes to delete the expired records below
+ * `limit`. It may do nothing, so the caller repeats it. */
+void group_trim(struct group *g, struct log_offset limit);
 
 struct group_member {
     uint32_t id;

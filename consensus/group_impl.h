@@ -522,6 +522,9 @@ bool retain_log_is_stale(struct group *g, const struct raft_append_entries *a);
 void retain_reset(struct group *g);
 void retain_applied(struct group *g, const void *payload, size_t len);
 void retain_tick(struct group *g);
+/* A trimmed segment is kept only because libraft's snapshot is older. A quiet log would need
+ * months for the next regular one. */
+bool retain_awaits_snapshot(const struct group *g);
 /* Reports how far this replica has compacted: to the leader, and to a peer about to receive
  * entries. Marks come from committed decisions, so a receiver may apply them; it must do so before
  * it accepts entries that have already lost records. */

@@ -110,6 +110,11 @@ static void propose(struct group *g, const struct control *control)
     }
 }
 
+bool retain_awaits_snapshot(const struct group *g)
+{
+    return g->options.trims_on_request && partition_removable(g->partition).v > g->snapshot.index;
+}
+
 /* Keeps entries that libraft would load after a crash. A newer snapshot is written asynchronously;
  * the entries that it covers are deleted the next time. */
 static void keep(struct group *g)
@@ -126,24 +131,48 @@ static void keep(struct group *g)
     }
 }
 
-static void decide_start(struct group *g)
+/* The offset below which records have expired, by age or size. */
+static struct log_offset expired_below(struct group *g)
 {
     const struct group_options *o = &g->options;
     struct log_offset start;
     struct error err = {0};
-    if (o->retain_ms == 0 && o->retain_bytes == 0) {
-        return;
-    }
     if (partition_retained_from(g->partition, log_time_oldest(g), o->retain_bytes, &start, &err) !=
         0) {
         log_warn("raft_retention", "group=%u reason=\"%s\"", o->id, err.text);
-        return;
+        return LOG_OFFSET(0);
     }
     struct log_offset expired = log_time_expired(g);
-    start = expired.v > start.v ? expired : start;
+    return expired.v > start.v ? expired : start;
+}
+
+static void propose_start(struct group *g, struct log_offset start)
+{
     if (start.v > partition_start_offset(g->partition).v) {
         propose(g, &(struct control){.kind = CONTROL_START, .offset = start});
     }
+}
+
+static void decide_start(struct group *g)
+{
+    const struct group_options *o = &g->options;
+    if (!o->trims_on_request && (o->retain_ms != 0 || o->retain_bytes != 0)) {
+        propose_start(g, expired_below(g));
+    }
+}
+
+void group_trim(struct group *g, struct log_offset limit)
+{
+    if (!g->options.trims_on_request || g->phase != GROUP_UP || g->keeps_all || g->retain.pending ||
+        limit.v <= partition_start_offset(g->partition).v) {
+        return;
+    }
+    struct log_offset start =
+        g->options.retain_ms != 0 ? expired_below(g) : partition_high_watermark(g->partition);
+    if (limit.v < start.v && !fault_on("trim_ignores_limit")) {
+        start = limit;
+    }
+    propose_start(g, start);
 }
 
 /* --- Compaction --- */

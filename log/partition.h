@@ -18,8 +18,11 @@ struct partition;
 /* 0 selects the default: 64 MiB, 16 MiB, 16 KiB, unlimited. */
 struct partition_options {
     uint64_t segment_bytes; /* size at which a segment is rolled; preallocated */
-    uint64_t tail_bytes;    /* memory for the newest entries, served without disk reads */
-    uint32_t index_bytes;   /* one sparse index entry per this many bytes of log */
+    /* A segment is also rolled before a batch that is this much newer than its first one. So
+     * retention can delete the file soon after its records. 0: never. */
+    uint64_t segment_span_ms;
+    uint64_t tail_bytes;  /* memory for the newest entries, served without disk reads */
+    uint32_t index_bytes; /* one sparse index entry per this many bytes of log */
     /* For the background reads and writes of all partitions of a loop. Outlives them. */
     struct bandwidth *compact_pace;
 };

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/logging.h"
+#include "log/batch.h"
 #include "log/partition_priv.h"
 
 /* priv[] of struct partition_append */
@@ -33,11 +34,21 @@ static int status_of(const struct partition_append *req)
 
 /* --- Accepting entries --- */
 
-/* The segment for a frame of `size` bytes. */
-static int segment_for(struct partition *p, uint64_t size, struct segment **ret_segment)
+static bool ends_span(const struct partition *p, const struct segment *seg,
+                      const struct log_entry *e)
+{
+    uint64_t span_ms = p->options.segment_span_ms;
+    return span_ms != 0 && seg->first_time_ms > 0 && e->type == LOG_ENTRY_BATCH &&
+           e->len >= BATCH_HEADER_SIZE &&
+           batch_append_ms(e->payload) >= seg->first_time_ms + (int64_t)span_ms;
+}
+
+/* The segment for an entry's frame. */
+static int segment_for(struct partition *p, const struct log_entry *e, struct segment **ret_segment)
 {
     struct segment *seg = partition_active(p);
-    if (compact_awaits_close(p, seg) || seg->s.end + size > seg->size) {
+    uint64_t size = frame_size(e->len);
+    if (compact_awaits_close(p, seg) || ends_span(p, seg, e) || seg->s.end + size > seg->size) {
         if (seg->s.end > SEGMENT_HEADER_SIZE) {
             int rc = segment_plan(p, seg, &seg);
             if (rc != 0) {
@@ -62,7 +73,7 @@ static int take_entry(struct partition *p, const struct log_entry *e, uint32_t *
     }
     int rc = tail_reserve(&p->tail, e->len);
     if (rc == 0) {
-        rc = segment_for(p, frame_size(e->len), &seg);
+        rc = segment_for(p, e, &seg);
     }
     if (rc != 0) {
         return error_set(err, rc, "append: out of memory");

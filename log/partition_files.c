@@ -7,6 +7,8 @@
 #include "base/logging.h"
 #include "log/partition_priv.h"
 
+#define RELEASE_UNIT 4096
+
 #define INDEX_FILE_MAX (256U << 20)
 
 const char *partition_path(struct partition *p, const char *name)
@@ -147,6 +149,9 @@ int segment_note(struct segment *seg, const struct frame *f, const uint8_t *payl
     if (time_ms > seg->s.last_time_ms) {
         seg->s.last_time_ms = time_ms;
     }
+    if (seg->first_time_ms == 0) {
+        seg->first_time_ms = time_ms;
+    }
     index_add(&seg->index, f, seg->s.end, seg->s.last_time_ms);
     seg->s.last_index = f->index;
     seg->s.next_offset.v += offsets;
@@ -233,6 +238,15 @@ static void index_save(struct partition *p, const struct segment *seg)
     bytes_close(&out);
 }
 
+/* A segment that is closed early returns its unused space. */
+static void release_reserve(struct segment *seg)
+{
+    uint64_t used = (seg->s.end / RELEASE_UNIT + 1) * RELEASE_UNIT;
+    if (used < seg->size / 2 && env_file_truncate(seg->file, used, NULL) == 0) {
+        seg->allocated = false; /* a truncation of the log may open it again */
+    }
+}
+
 void segment_finish(struct partition *p, struct segment *seg)
 {
     uint8_t record[SEGMENT_CLOSE_SIZE];
@@ -241,6 +255,9 @@ void segment_finish(struct partition *p, struct segment *seg)
     seg->used = ++p->use_clock;
     if (gap_in_segment(&p->gaps, seg->first_index.v)) {
         return; /* written after the repair */
+    }
+    if (p->options.segment_span_ms != 0) {
+        release_reserve(seg);
     }
     index_save(p, seg);
     segment_close_encode(&seg->s, seg->salt, record);

@@ -46,6 +46,7 @@ struct segment {
     uint64_t salt;
     uint64_t size;          /* bytes reserved or to be reserved */
     struct segment_close s; /* contents so far; last_index = first_index - 1 when empty */
+    int64_t first_time_ms;  /* of the first batch that this process saw in it; 0: none */
     bool planned;           /* has no name on disk yet */
     bool closed;            /* takes no more frames */
     bool allocated;         /* `size` is reserved */

@@ -10,19 +10,23 @@
 #include "proto/messages.h"
 #include "proto/rules.pb-c.h"
 
-#define PATH         "/internal/version"
-#define TICK_US      250000u
-#define TICKS_A_RANK 4 /* delay for each node in front of this one */
-#define RANK_MAX     8
-#define TIMEOUT_MS   3000
-#define ANSWER_MAX   65536
-#define LOG_TICKS    240 /* the reason for waiting is logged once a minute */
+#define NO_VIEWS       ",\"views\":false"
+#define VIEWS_KNOWN_NS 10000000000u
+#define PATH           "/internal/version"
+#define TICK_US        250000u
+#define TICKS_A_RANK   4 /* delay for each node in front of this one */
+#define RANK_MAX       8
+#define TIMEOUT_MS     3000
+#define ANSWER_MAX     65536
+#define LOG_TICKS      240 /* the reason for waiting is logged once a minute */
 
 struct member {
     struct rules *rules;
     struct http_call *call;
-    uint32_t id;    /* of the node that `level` is about */
-    uint32_t level; /* 0: not known */
+    uint32_t id;      /* of the node that `level` is about */
+    uint32_t level;   /* 0: not known */
+    bool lacks_views; /* it has only the log role */
+    uint64_t asked_ns;
 };
 struct rules {
     struct node *node;
@@ -35,11 +39,13 @@ struct rules {
 
 static void on_version(void *data, struct http_exchange *ex)
 {
+    const struct node *node = data;
     char answer[64];
     if (!node_authorised(data, ex)) {
         return;
     }
-    (void)snprintf(answer, sizeof(answer), "{\"rules\":%u}", VIEW_RULES_NEWEST);
+    (void)snprintf(answer, sizeof(answer), "{\"rules\":%u%s}", VIEW_RULES_NEWEST,
+                   node->config->roles == CONFIG_ROLE_LOG ? NO_VIEWS : "");
     http_respond_json(ex, 200, answer);
 }
 
@@ -59,6 +65,7 @@ static void on_answer(void *data, int status, struct http_body *body)
     unsigned level = 0;
     m->call = NULL;
     m->level = 0;
+    m->lacks_views = false;
     if (status != 200 && status != 404) {
         return;
     }
@@ -68,6 +75,7 @@ static void on_answer(void *data, int status, struct http_body *body)
         memcpy(text, body->data, body->len);
         text[body->len] = '\0';
         m->level = sscanf(text, "{\"rules\":%u", &level) == 1 ? level : VIEW_RULES_1;
+        m->lacks_views = strstr(text, NO_VIEWS) != NULL;
     }
 }
 
@@ -75,6 +83,8 @@ static void member_ask(struct rules *r, struct member *m, const struct config_no
 {
     const struct http_call_options options = node_request(r->node, n, PATH, TIMEOUT_MS, ANSWER_MAX);
     m->rules = r;
+    m->lacks_views = m->lacks_views && m->id == n->id;
+    m->asked_ns = env_now_ns(r->node->env);
     m->id = n->id;
     m->level = 0;
     (void)http_call(r->node->http_client, &options, on_answer, m, &m->call, NULL);
@@ -107,6 +117,25 @@ static uint32_t members_level(struct rules *r, const char **ret_missing)
         }
     }
     return level;
+}
+
+bool rules_no_other_views(struct rules *r)
+{
+    const struct config *config = r->node->config;
+    bool none = true;
+    for (uint32_t i = 0; i < config->n_nodes; i++) {
+        const struct config_node *n = &config->nodes[i];
+        struct member *m = &r->members[i];
+        if (n->standing == CONFIG_NODE_GONE || n->id == r->node->self->id) {
+            continue;
+        }
+        bool is_stale = m->id != n->id || env_now_ns(r->node->env) - m->asked_ns > VIEWS_KNOWN_NS;
+        if (is_stale && m->call == NULL) {
+            member_ask(r, m, n);
+        }
+        none = none && m->id == n->id && m->lacks_views;
+    }
+    return none;
 }
 
 /* --- Raising the level --- */

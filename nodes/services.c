@@ -14,6 +14,7 @@
 #include "nodes/recordings/recordings.h"
 #include "nodes/rules.h"
 #include "nodes/settings.h"
+#include "nodes/snapshots.h"
 #include "store/bucket.h"
 
 #define STORE_CACHE_BYTES (256u << 20)
@@ -25,6 +26,7 @@ struct services {
     void *role_state[8];
     struct copies *copies;
     struct rules *rules;
+    struct node_snapshots *snapshots;
     struct migrator *migrator;
     struct settings *settings;
     struct config_node line; /* this node's, from the file */
@@ -222,6 +224,21 @@ static void migrator_step_stop(struct services *s, const struct step *step)
     stop_next(s);
 }
 
+/* --- Snapshots and trimming --- */
+
+static int snapshots_step_start(struct services *s, const struct step *step, struct error *err)
+{
+    (void)step;
+    return node_snapshots_start(s->node, s->rules, &s->snapshots, err);
+}
+
+static void snapshots_step_stop(struct services *s, const struct step *step)
+{
+    (void)step;
+    node_snapshots_stop(s->snapshots);
+    stop_next(s);
+}
+
 /* --- Site-wide options --- */
 
 static int settings_step_start(struct services *s, const struct step *step, struct error *err)
@@ -289,6 +306,7 @@ static const struct step steps[] = {
     {"views", FRONT, views_start, views_stop, NULL, 0},
     {"rules", FRONT, rules_step_start, rules_step_stop, NULL, 0},
     {"migrator", FRONT, migrator_step_start, migrator_step_stop, NULL, 0},
+    {"snapshots", FRONT, snapshots_step_start, snapshots_step_stop, NULL, 0},
     {"settings", FRONT, settings_step_start, settings_step_stop, NULL, 0},
     {"copies", FRONT, copies_step_start, copies_step_stop, NULL, 0},
     {"recordings", FRONT, recordings_step_start, recordings_step_stop, NULL, 0},

@@ -64,8 +64,7 @@ static void leave_out(struct config *config, uint32_t i, char *left_out, size_t 
 static bool is_for_all(const struct cluster *c, const char *name)
 {
     return strcmp(name, CONFIG_TOPIC_GROUPS) == 0 ||
-           (strcmp(name, CONFIG_TOPIC_PRIVATE) == 0 && c->id != 0 &&
-            cluster_topic(c, "accounts") != NULL);
+           (config_is_late_topic(name) && c->id != 0 && cluster_topic(c, "accounts") != NULL);
 }
 
 /* `all`: the cluster has no topics but the known ones. */

@@ -4,8 +4,6 @@
 
 #define COMPLAIN_NS 60000000000ull
 
-static void consume_partition(struct view_partition *p);
-
 static void partition_stall(struct view_partition *p)
 {
     p->stalled = true;
@@ -50,8 +48,7 @@ static void on_caught_up(void *data, struct weir_consumer *c, int64_t high_water
 }
 
 /* A replica that has just started may not know the commit index yet, so an offset out of range is
- * retried. If it stays out of range, the log was replaced or lost its start, and the state is
- * folded again from the log's current start. */
+ * retried. An offset before the log's start needs a snapshot (views/snapshot/recover.c). */
 static void on_failed(void *data, struct weir_consumer *c, int status, const char *text)
 {
     struct view_partition *p = data;
@@ -60,11 +57,13 @@ static void on_failed(void *data, struct weir_consumer *c, int status, const cha
         log_warn("view_consumer_failed", "topic=%s partition=%u offset=%lld error=\"%s\"",
                  view_topic_names[p->topic], p->partition, (long long)p->next, text);
     }
-    p->range_retries += status == WEIR_ERANGE;
+    if (status == WEIR_ERANGE && p->range_retries++ == 0 && p->views->snapshots != NULL) {
+        snapshots_wake(p->views->snapshots);
+    }
     partition_stall(p);
 }
 
-static void consume_partition(struct view_partition *p)
+void consume_start_partition(struct view_partition *p)
 {
     const struct weir_consumer_events events = {
         .data = p,
@@ -73,7 +72,8 @@ static void consume_partition(struct view_partition *p)
         .caught_up = on_caught_up,
     };
     struct error err;
-    int64_t from = p->next == 0 ? WEIR_OFFSET_BEGIN : p->next;
+    /* Only a compacted log may be folded from a later start than 0. */
+    int64_t from = p->next == 0 && p->topic == VIEW_PRIVATE ? WEIR_OFFSET_BEGIN : p->next;
     p->stalled = false;
     if (weir_consume(p->views->client, view_topic_names[p->topic], p->partition, from, &events,
                      &p->consumer, &err) != 0) {
@@ -107,8 +107,8 @@ static void consume_topic(struct views *views, enum view_topic topic)
     for (uint32_t i = 0; i < views->view[topic].n_partitions; i++) {
         struct view_partition *p = &views->view[topic].partitions[i];
         ask_end(p);
-        if (p->consumer == NULL) {
-            consume_partition(p);
+        if (p->consumer == NULL && !p->loading) {
+            consume_start_partition(p);
         }
     }
 }
@@ -161,7 +161,7 @@ void consume_start(struct views *views)
     }
 }
 
-static void partition_stop(struct view_partition *p)
+void consume_stop_partition(struct view_partition *p)
 {
     if (p->consumer != NULL) {
         weir_consumer_close(p->consumer);
@@ -173,18 +173,19 @@ void consume_stop(struct views *views)
 {
     for (unsigned t = 0; t < VIEW_TOPICS; t++) {
         for (uint32_t i = 0; i < views->view[t].n_partitions; i++) {
-            partition_stop(&views->view[t].partitions[i]);
+            consume_stop_partition(&views->view[t].partitions[i]);
         }
     }
 }
 
-/* The log has lost the next record: folds this partition again from the log's start. */
+/* The log was replaced by a shorter one: the partition begins again. */
 static void partition_restart(struct view_partition *p)
 {
     struct error err;
     log_error("view_rebuild", "topic=%s partition=%u offset=%lld reason=\"not in the log\"",
               view_topic_names[p->topic], p->partition, (long long)p->next);
     p->range_retries = 0;
+    p->beyond_log = false;
     if (view_wipe(p, &err) != 0) {
         log_error("view_wipe_failed", "error=\"%s\"", err.text);
     }
@@ -192,14 +193,40 @@ static void partition_restart(struct view_partition *p)
     p->views->damaged = true;
 }
 
+static void on_range(struct weir_offsets_req *req, int status)
+{
+    struct view_partition *p = req->data;
+    struct views *views = p->views;
+    p->range_asked = false;
+    if (status == 0 && !views->closing && !p->loading) {
+        p->beyond_log = p->next > req->end || (p->topic == VIEW_PRIVATE && p->next < req->start);
+        if (p->next < req->start && !p->beyond_log &&
+            log_throttle_pass(&views->complaints, env_now_ns(views->env), COMPLAIN_NS)) {
+            log_error("view_needs_snapshot",
+                      "topic=%s partition=%u offset=%lld log_start=%lld reason=\"the log is "
+                      "trimmed, and no snapshot can be loaded yet\"",
+                      view_topic_names[p->topic], p->partition, (long long)p->next,
+                      (long long)req->start);
+        }
+    }
+    views_client_done(views);
+}
+
 static void partition_tick(struct view_partition *p)
 {
-    if (!p->stalled) {
+    if (!p->stalled || p->loading) {
         return;
     }
-    partition_stop(p);
-    if (p->range_retries > VIEW_RANGE_RETRIES && p->views->store != NULL) {
+    consume_stop_partition(p);
+    if (p->range_retries <= VIEW_RANGE_RETRIES || p->views->store == NULL) {
+        p->beyond_log = false;
+    } else if (p->beyond_log) {
         partition_restart(p);
+    } else if (!p->range_asked) {
+        p->range_req.data = p;
+        p->range_asked = weir_offsets(p->views->client, view_topic_names[p->topic], p->partition,
+                                      true, &p->range_req, on_range) == 0;
+        p->views->in_client += p->range_asked;
     }
 }
 

@@ -1,64 +1,34 @@
-/* Proves equal state at equal offsets: BLAKE2b-256 over le32 length, key, le32 length, value of
- * every key of a partition, in order. */
+/* Proves equal state at equal offsets, with the hash of views/state_hash.h. */
 #include <stdlib.h>
 #include <string.h>
 
-#include <sodium.h>
-
 #include "views/priv.h"
+#include "views/state_hash.h"
 
 #define HASH_SLICE_KEYS 512
 
 struct hash_job {
     struct view_cursor *cursor;
-    crypto_generichash_state state;
-    uint64_t keys;
+    struct state_hash hash;
 };
-
-static void hash_item(crypto_generichash_state *state, const uint8_t *data, size_t n)
-{
-    uint8_t len[4];
-    store_le32(len, (uint32_t)n);
-    crypto_generichash_update(state, len, sizeof(len));
-    crypto_generichash_update(state, data, n);
-}
 
 static int job_open(struct views *views, const struct view_partition *p, struct hash_job *job)
 {
     uint8_t prefix[VIEW_PREFIX_SIZE];
     view_prefix(prefix, p->topic, p->partition);
-    job->keys = 0;
     job->cursor = view_cursor_new(views->store, prefix, sizeof(prefix));
     if (job->cursor == NULL) {
         return WEIR_ENOMEM;
     }
-    crypto_generichash_init(&job->state, NULL, 0, 32);
+    state_hash_begin(&job->hash);
     view_cursor_seek(job->cursor, prefix, sizeof(prefix), false);
     return 0;
-}
-
-/* Hashes up to n keys; true: finished, or failed. */
-static bool job_step(struct hash_job *job, unsigned n)
-{
-    for (unsigned i = 0; i < n; i++) {
-        size_t len = 0;
-        if (!view_cursor_valid(job->cursor)) {
-            return true;
-        }
-        const uint8_t *key = view_cursor_key(job->cursor, &len);
-        hash_item(&job->state, key, len);
-        const uint8_t *value = view_cursor_value(job->cursor, &len);
-        hash_item(&job->state, value, len);
-        job->keys++;
-        view_cursor_step(job->cursor, false);
-    }
-    return false;
 }
 
 static int job_close(struct hash_job *job, uint8_t ret_hash[32], struct error *err)
 {
     int rc = view_cursor_error(job->cursor, err);
-    crypto_generichash_final(&job->state, ret_hash, 32);
+    state_hash_end(&job->hash, ret_hash);
     view_cursor_free(job->cursor);
     return rc;
 }
@@ -68,7 +38,7 @@ int views_hash(struct views *views, enum view_topic topic, uint32_t partition, u
 {
     struct hash_job job;
     const struct view_partition *p = view_partition_get(views, topic, partition);
-    if (p == NULL || views->store == NULL) {
+    if (p == NULL || p->loading || views->store == NULL) {
         return error_set(err, WEIR_EUNAVAILABLE, "views: no partition %u of topic %s", partition,
                          view_topic_names[topic]);
     }
@@ -76,7 +46,7 @@ int views_hash(struct views *views, enum view_topic topic, uint32_t partition, u
     if (rc != 0) {
         return error_set(err, rc, "views: hash");
     }
-    while (!job_step(&job, HASH_SLICE_KEYS)) {}
+    while (!state_hash_walk(&job.hash, job.cursor, HASH_SLICE_KEYS)) {}
     return job_close(&job, ret_hash, err);
 }
 
@@ -84,7 +54,7 @@ static void hash_finish(struct view_hash *req, int status)
 {
     struct hash_job *job = req->impl;
     int rc = job_close(job, req->hash, NULL);
-    req->keys = job->keys;
+    req->keys = job->hash.keys;
     req->impl = NULL;
     free(job);
     req->cb(req, status == 0 ? rc : status);
@@ -98,7 +68,8 @@ static void hash_slice(struct work *work)
         return;
     }
     struct view_hash *req = list_entry(it, struct view_hash, link);
-    bool done = job_step(req->impl, HASH_SLICE_KEYS);
+    struct hash_job *job = req->impl;
+    bool done = state_hash_walk(&job->hash, job->cursor, HASH_SLICE_KEYS);
     if (!done) {
         list_push_back(&views->hashes, it);
     }
@@ -114,7 +85,7 @@ int views_hash_start(struct views *views, enum view_topic topic, uint32_t partit
                      struct view_hash *req, view_hash_cb cb)
 {
     const struct view_partition *p = view_partition_get(views, topic, partition);
-    if (p == NULL || views->store == NULL || views->closing) {
+    if (p == NULL || p->loading || views->store == NULL || views->closing) {
         return WEIR_EUNAVAILABLE;
     }
     struct hash_job *job = calloc(1, sizeof(*job));

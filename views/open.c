@@ -68,7 +68,21 @@ int view_wipe(struct view_partition *p, struct error *err)
 
 /* --- Loading --- */
 
-static int partition_load(struct view_partition *p, struct error *err)
+/* Keys without an offset are those of an unfinished load (views/snapshot/load.h). */
+static int wipe_leftovers(struct view_partition *p, const uint8_t *prefix, struct error *err)
+{
+    struct view_cursor *c = view_cursor_new(p->views->store, prefix, VIEW_PREFIX_SIZE);
+    if (c == NULL) {
+        return error_set(err, WEIR_ENOMEM, "views: cursor");
+    }
+    view_cursor_seek(c, prefix, VIEW_PREFIX_SIZE, false);
+    bool has_keys = view_cursor_valid(c);
+    int rc = view_cursor_error(c, err);
+    view_cursor_free(c);
+    return rc == 0 && has_keys ? view_wipe(p, err) : rc;
+}
+
+int view_partition_load(struct view_partition *p, struct error *err)
 {
     struct view *v = &p->views->view[p->topic];
     uint8_t prefix[VIEW_PREFIX_SIZE];
@@ -82,7 +96,7 @@ static int partition_load(struct view_partition *p, struct error *err)
     if (rc == 0 || rc == WEIR_ENOTFOUND) {
         p->next = rc == 0 ? (int64_t)load_le64(b.data) : 0;
         p->results_from = p->next;
-        rc = 0;
+        rc = rc == 0 ? 0 : wipe_leftovers(p, prefix, err);
     }
     bytes_close(&b);
     struct fold_txn *txn = NULL;
@@ -126,7 +140,7 @@ static int partitions_load(struct views *views, enum view_topic topic, struct er
 {
     int rc = 0;
     for (uint32_t i = 0; i < views->view[topic].n_partitions && rc == 0; i++) {
-        rc = partition_load(&views->view[topic].partitions[i], err);
+        rc = view_partition_load(&views->view[topic].partitions[i], err);
     }
     return rc;
 }
@@ -140,7 +154,7 @@ static int partitions_catch_up(struct views *views, enum view_topic topic, struc
         struct view_partition *p = &views->view[topic].partitions[i];
         if (p->next > p->notified) {
             rc = view_wipe(p, err);
-            rc = rc == 0 ? partition_load(p, err) : rc;
+            rc = rc == 0 ? view_partition_load(p, err) : rc;
         }
     }
     return rc;
@@ -263,6 +277,9 @@ static int views_load(struct views *views, struct error *err)
 int views_reopen(struct views *views, struct error *err)
 {
     consume_stop(views);
+    if (views->snapshots != NULL) {
+        snapshots_release_store(views->snapshots);
+    }
     hash_fail_all(views, WEIR_EUNAVAILABLE);
     topics_unload(views);
     view_store_close(views->store);

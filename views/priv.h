@@ -58,7 +58,11 @@ struct view_partition {
     struct weir_offsets_req end_req; /* lifecycle: the leader's end is a target, too */
     bool end_asked, end_known;
     uint32_t range_retries;
-    bool stalled; /* the next tick closes and reopens the consumer */
+    struct weir_offsets_req range_req; /* after the last retry: where the log ends */
+    bool range_asked, beyond_log;
+    bool loading;                          /* views/snapshot/load.h */
+    uint64_t folded_records, folded_bytes; /* by this process */
+    bool stalled;                          /* the next tick closes and reopens the consumer */
 };
 
 struct view {
@@ -77,6 +81,7 @@ struct views {
     struct env *env;
     struct weir_client *client; /* NULL: detached */
     struct view_store *store;
+    struct snapshots *snapshots; /* NULL: not started (views/snapshot/snapshots.h) */
     char *dir;
     struct view view[VIEW_TOPICS];
     /* The batch being folded */
@@ -113,6 +118,10 @@ struct view_partition *view_partition_get(const struct views *views, enum view_t
 int view_set_partitions(struct views *views, enum view_topic topic, uint32_t n, struct error *err);
 /* Drops one partition's stored state (not its memory side: views_reopen follows). */
 int view_wipe(struct view_partition *p, struct error *err);
+/* Reads the partition's offset, level and memory side from the store. */
+int view_partition_load(struct view_partition *p, struct error *err);
+/* After a load: informs listeners and waiting requests, if records were skipped. */
+void view_partition_skipped(struct view_partition *p);
 /* After a store error: closes and opens the store and loads everything again. If the store was
  * rebuilt, the offsets are 0 again, but listeners see no offset twice. Stops consumers. */
 int views_reopen(struct views *views, struct error *err);
@@ -135,6 +144,17 @@ void catch_up_fail_all(struct views *views, int status);
 void consume_start(struct views *views);
 void consume_tick(struct views *views);
 void consume_stop(struct views *views);
+/* Around the load of a snapshot. */
+void consume_stop_partition(struct view_partition *p);
+void consume_start_partition(struct view_partition *p);
+
+/* The partition's stored state is that behind a mark. */
+void snapshots_on_mark(struct snapshots *s, struct view_partition *p, int64_t mark_ms,
+                       uint32_t writer);
+/* Looks for work in the next turn of the loop. */
+void snapshots_wake(struct snapshots *s);
+/* Ends everything that reads or writes the store. */
+void snapshots_release_store(struct snapshots *s);
 
 void hash_fail_all(struct views *views, int status);
 /* Call it after each request of the client: the last one frees closed views. */

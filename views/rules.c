@@ -49,6 +49,16 @@ int rules_fold(const struct view_ops *ops, struct fold_txn *txn, const struct ba
     return migrations_begin(ops, txn, old_level, record->timestamp_ms);
 }
 
+uint32_t rules_snapshot_writer(struct fold_txn *txn, const struct batch_record *record)
+{
+    if (!rules_is_record(record) || record->value_len <= 0) {
+        return 0;
+    }
+    const Weir__ViewRules *m =
+        weir__view_rules__unpack(fold_allocator(txn), (size_t)record->value_len, record->value);
+    return m != NULL ? m->snapshot_writer : 0;
+}
+
 int rules_load(struct fold_txn *txn, uint32_t *ret_level)
 {
     const uint8_t *value = NULL;

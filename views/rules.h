@@ -21,6 +21,8 @@ bool rules_is_record(const struct batch_record *record);
  * would make this node's state differ from the others'. */
 int rules_fold(const struct view_ops *ops, struct fold_txn *txn, const struct batch_record *record,
                enum verdict *ret_verdict, struct error *err);
+/* The node that writes a snapshot behind this record; 0: it is no mark. */
+uint32_t rules_snapshot_writer(struct fold_txn *txn, const struct batch_record *record);
 /* The stored level. */
 int rules_load(struct fold_txn *txn, uint32_t *ret_level);
 

@@ -12,8 +12,8 @@
 #include "base/logging.h"
 #include "views/cache.h"
 
-/* Inserts are fastest in a small memtable, and compactions are cheapest with large files. So several
- * small ones are flushed into one file. */
+/* Inserts are fastest in a small memtable, and compactions are cheapest with large files. So
+ * several small ones are flushed into one file. */
 #define WRITE_BUFFER_BYTES   (4u << 20)
 #define WRITE_BUFFERS_MERGED 8
 #define WRITE_BUFFERS        12
@@ -25,7 +25,7 @@
 #define BLOCK_CACHE_BYTES    (16u << 20)
 #define BLOOM_BITS_PER_KEY   10
 #define MEMTABLE_BLOOM_RATIO 0.02
-#define VERIFY_READAHEAD     (256u << 10)
+#define BULK_READAHEAD       (256u << 10)
 #define INFO_LOG_BYTES       (1u << 20)
 #define INFO_LOGS            2
 #define INFO_LOG_HEADER_ONLY 5
@@ -227,12 +227,10 @@ static int store_check_format(struct view_store *s, struct error *err)
  * be rebuilt, and not while serving. */
 static int store_verify(struct view_store *s, struct error *err)
 {
-    struct view_cursor *c = view_cursor_new(s, "", 0);
+    struct view_cursor *c = view_cursor_new_bulk(s, "", 0);
     if (c == NULL) {
         return error_set(err, WEIR_ENOMEM, "views: cursor");
     }
-    rocksdb_readoptions_set_fill_cache(c->read, 0);
-    rocksdb_readoptions_set_readahead_size(c->read, VERIFY_READAHEAD);
     view_cursor_seek(c, "", 0, false);
     while (view_cursor_valid(c)) {
         view_cursor_step(c, false);
@@ -459,7 +457,8 @@ void view_store_erase(struct view_store *s, const void *prefix, size_t prefix_le
     }
 }
 
-struct view_cursor *view_cursor_new(struct view_store *s, const void *prefix, size_t prefix_len)
+static struct view_cursor *cursor_new(struct view_store *s, const void *prefix, size_t prefix_len,
+                                      bool bulk)
 {
     assert(prefix_len <= VIEW_KEY_MAX);
     struct view_cursor *c = malloc(sizeof(*c));
@@ -475,8 +474,23 @@ struct view_cursor *view_cursor_new(struct view_store *s, const void *prefix, si
     if (prefix_end(c->prefix, prefix_len, c->end, &n)) {
         rocksdb_readoptions_set_iterate_upper_bound(c->read, (const char *)c->end, n);
     }
+    if (bulk) {
+        rocksdb_readoptions_set_fill_cache(c->read, 0);
+        rocksdb_readoptions_set_readahead_size(c->read, BULK_READAHEAD);
+    }
     c->it = rocksdb_create_iterator(s->db, c->read);
     return c;
+}
+
+struct view_cursor *view_cursor_new(struct view_store *s, const void *prefix, size_t prefix_len)
+{
+    return cursor_new(s, prefix, prefix_len, false);
+}
+
+struct view_cursor *view_cursor_new_bulk(struct view_store *s, const void *prefix,
+                                         size_t prefix_len)
+{
+    return cursor_new(s, prefix, prefix_len, true);
 }
 
 void view_cursor_free(struct view_cursor *c)

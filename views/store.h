@@ -56,6 +56,9 @@ void view_store_erase(struct view_store *s, const void *prefix, size_t prefix_le
 /* Iterates over keys with a prefix, in a snapshot taken at creation; the prefix is copied. NULL:
  * out of memory. */
 struct view_cursor *view_cursor_new(struct view_store *s, const void *prefix, size_t prefix_len);
+/* The same for reading everything once, without filling the cache. Another thread may use it. */
+struct view_cursor *view_cursor_new_bulk(struct view_store *s, const void *prefix,
+                                         size_t prefix_len);
 void view_cursor_free(struct view_cursor *c);
 /* To the first key >= key (reverse: the last key <= key). */
 void view_cursor_seek(struct view_cursor *c, const void *key, size_t key_len, bool reverse);

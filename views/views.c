@@ -151,6 +151,21 @@ static bool batch_full(const struct views *views)
            views->arena.used + views->overlay.arena.used >= VIEW_BATCH_BYTES_MAX;
 }
 
+/* After a record's fold. A mark ends the batch, so that the store has the state behind it. */
+static int batch_continue(struct view_partition *p, const struct batch_record *record,
+                          struct error *err)
+{
+    struct views *views = p->views;
+    uint32_t writer = views->snapshots != NULL ? rules_snapshot_writer(&views->txn, record) : 0;
+    p->folded_records++;
+    p->folded_bytes += record->value_len > 0 ? (uint64_t)record->value_len : 0;
+    int rc = writer != 0 || batch_full(views) ? batch_write(p, err) : 0;
+    if (rc == 0 && writer != 0) {
+        snapshots_on_mark(views->snapshots, p, record->timestamp_ms, writer);
+    }
+    return rc;
+}
+
 int views_feed(struct views *views, enum view_topic topic, uint32_t partition,
                const struct batch_record *records, unsigned n, struct error *err)
 {
@@ -159,7 +174,7 @@ int views_feed(struct views *views, enum view_topic topic, uint32_t partition,
         return error_set(err, WEIR_EINVAL, "views: no partition %u of topic %s", partition,
                          view_topic_names[topic]);
     }
-    assert(!views->folding);
+    assert(!views->folding && !p->loading);
     views->folding = true;
     view_prefix(views->txn.prefix, topic, partition);
     views->txn.rules = p->rules;
@@ -174,8 +189,8 @@ int views_feed(struct views *views, enum view_topic topic, uint32_t partition,
             error_set(err, rc, "views: %s/%u at offset %lld: %s", view_topic_names[topic],
                       partition, (long long)records[i].offset.v,
                       why.text[0] == '\0' ? error_name(rc) : why.text);
-        } else if (batch_full(views)) {
-            rc = batch_write(p, err);
+        } else {
+            rc = batch_continue(p, &records[i], err);
         }
     }
     if (rc == 0) {
@@ -186,6 +201,22 @@ int views_feed(struct views *views, enum view_topic topic, uint32_t partition,
     }
     views->folding = false;
     return rc;
+}
+
+void view_partition_skipped(struct view_partition *p)
+{
+    if (p->next > p->notified) {
+        p->notified = p->next;
+        LIST_FOREACH_SAFE(it, next, &p->views->view[p->topic].listeners)
+        {
+            const struct view_listener *l = list_entry(it, struct view_listener, link);
+            if (l->skipped != NULL) {
+                l->skipped(l->data, p->topic, p->partition);
+            }
+        }
+    }
+    submit_folded(p);
+    catch_up_folded(p->views);
 }
 
 /* --- Offsets, listeners, reads --- */
@@ -230,6 +261,9 @@ void *views_state(struct views *views, enum view_topic topic)
 
 static bool partition_caught_up(const struct views *views, const struct view_partition *p)
 {
+    if (p->loading) {
+        return false;
+    }
     bool confirmed =
         p->topic != VIEW_LIFECYCLE || (p->end_known && p->next >= p->end_req.high_watermark);
     return views->client == NULL || (confirmed && p->target >= 0 && p->next >= p->target);
@@ -292,7 +326,8 @@ bool views_support(const struct views *views, enum view_topic topic, const char 
 int views_read_begin(struct views *views, enum view_topic topic, uint32_t partition,
                      struct fold_txn **ret_txn)
 {
-    if (view_partition_get(views, topic, partition) == NULL || views->store == NULL) {
+    const struct view_partition *p = view_partition_get(views, topic, partition);
+    if (p == NULL || p->loading || views->store == NULL) {
         return WEIR_EUNAVAILABLE;
     }
     struct fold_txn *txn = calloc(1, sizeof(*txn));

@@ -97,6 +97,9 @@ struct view_event {
 struct view_listener {
     void *data;
     void (*event)(void *data, const struct view_event *event);
+    /* The partition has loaded a snapshot, so records were skipped. Whatever was derived from its
+     * events must be read from the view again. May be NULL. */
+    void (*skipped)(void *data, enum view_topic topic, uint32_t partition);
     struct list link;
 };
 void views_listen(struct views *views, enum view_topic topic, struct view_listener *listener);

@@ -94,6 +94,7 @@ struct client_partition {
     uint64_t order;
     struct list busy_link;  /* client.busy: has a batch anywhere */
     struct list dirty_link; /* client.dirty: processed at the end of this turn */
+    struct broker_request trim;
 };
 
 /* A record produced before its topic is known. */

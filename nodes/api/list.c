@@ -240,6 +240,14 @@ struct api_list *api_list_paged(struct api_request *req, const char *what, api_l
 
 /* --- The role's --- */
 
+static void on_skipped(void *data, enum view_topic topic, uint32_t partition)
+{
+    struct api_lists *lists = data;
+    (void)topic;
+    (void)partition;
+    lists->version++;
+}
+
 static void on_accounts(void *data, const struct view_event *event)
 {
     struct api_lists *lists = data;
@@ -257,7 +265,8 @@ int api_lists_new(struct api *api, struct api_lists **ret_lists, struct error *e
         return error_set(err, WEIR_ENOMEM, "api: out of memory");
     }
     list_init(&lists->waiting);
-    lists->listener = (struct view_listener){.data = lists, .event = on_accounts};
+    lists->listener =
+        (struct view_listener){.data = lists, .event = on_accounts, .skipped = on_skipped};
     views_listen(api->node->views, VIEW_ACCOUNTS, &lists->listener);
     *ret_lists = lists;
     return 0;

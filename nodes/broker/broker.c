@@ -163,6 +163,7 @@ static void replica_open(struct replica *r)
                                   .committed = on_committed,
                                   .leader_changed = on_leader_changed,
                                   .failed = on_failed};
+    trim_set_options(r, &options);
     int rv = env_dir_make(b->env, dir, &err);
     if (rv == 0) {
         rv = group_open(b->env, b->transport, &options, &events, &r->group, &err);
@@ -348,8 +349,8 @@ static void update_replicas(struct broker *b)
     metric_set(b->metrics.inflight_bytes, (int64_t)b->inflight_bytes);
 }
 
-/* Every member with the log has a replica of `meta`, so its leader shows that this node belongs to a
- * working majority. */
+/* Every member with the log has a replica of `meta`, so its leader shows that this node belongs to
+ * a working majority. */
 static void update_membership(struct broker *b, uint64_t now_ns)
 {
     const struct replica *meta = b->cluster_view.meta;

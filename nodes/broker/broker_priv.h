@@ -230,6 +230,12 @@ int broker_handle_produce(struct conn *c, const struct frame *frame, const Proto
 int broker_handle_offsets(struct conn *c, const struct frame *frame, const ProtobufCMessage *head,
                           struct error *err);
 
+/* trim.c */
+int broker_handle_trim(struct conn *c, const struct frame *frame, const ProtobufCMessage *head,
+                       struct error *err);
+/* Sets the retention of a topic that is only trimmed on request. */
+void trim_set_options(const struct replica *r, struct group_options *options);
+
 /* fetch.c */
 int broker_handle_fetch(struct conn *c, const struct frame *frame, const ProtobufCMessage *head,
                         struct error *err);

@@ -364,6 +364,7 @@ static const struct {
     [BROKER_PRODUCE] = {broker_handle_produce},
     [BROKER_FETCH] = {broker_handle_fetch},
     [BROKER_OFFSETS_REQUEST] = {broker_handle_offsets},
+    [BROKER_TRIM] = {broker_handle_trim},
     [BROKER_STATUS_REQUEST] = {handle_status},
     [BROKER_HASH_REQUEST] = {handle_hash},
     [BROKER_PING] = {handle_ping},

@@ -178,9 +178,11 @@ static int chat_start(struct node *node, void **ret_state, struct error *err)
     env_timer_start_aligned(&chat->tick, TICK_US, on_tick);
     chat->listener.data = chat;
     chat->listener.event = chat_on_event;
+    chat->listener.skipped = chat_on_skipped;
     views_listen(node->views, VIEW_CHAT, &chat->listener);
     chat->accounts.data = chat;
     chat->accounts.event = chat_on_account;
+    chat->accounts.skipped = chat_on_skipped;
     views_listen(node->views, VIEW_ACCOUNTS, &chat->accounts);
     *ret_state = chat;
     return 0;

@@ -214,6 +214,8 @@ bool conn_check_token(struct conn *conn, const char *token, const char *nonce,
 
 /* --- revoke.c: logs out connections with a revoked token */
 void chat_on_account(void *data, const struct view_event *event);
+/* For both views (struct view_listener). */
+void chat_on_skipped(void *data, enum view_topic topic, uint32_t partition);
 
 /* --- room.c */
 /* The next format of this room after `previous`, which is NULL at first. */

@@ -39,6 +39,7 @@ struct trial {
     struct work work;
     struct list unchecked;    /* of the room, from the last fetch */
     int64_t begin, next, end; /* the present window */
+    int64_t window;           /* offsets of the next one; it doubles in a gap of offsets */
     int64_t first;            /* older records are from before the room was emptied */
     int64_t from_ms, oldest_ms;
     int64_t checked, matched;
@@ -204,6 +205,7 @@ static void on_records(void *data, struct weir_consumer *consumer,
     (void)high_watermark;
     for (const struct batch_record *r = records; r < records + n && t->next < t->end; r++) {
         t->next = r->offset.v + 1;
+        t->window = r->offset.v < t->end ? WINDOW_RECORDS : 2 * t->window;
         t->oldest_ms = r->timestamp_ms < t->oldest_ms ? r->timestamp_ms : t->oldest_ms;
         if (r->offset.v < t->first || r->offset.v >= t->end || r->timestamp_ms < t->from_ms ||
             r->value_len <= 0 || r->key_len != (int32_t)len || memcmp(r->key, t->room, len) != 0) {
@@ -264,7 +266,8 @@ static void read_on(struct trial *t)
             return;
         }
         t->end = t->begin;
-        t->next = t->begin = MAX(t->end - WINDOW_RECORDS, t->first);
+        t->window = MAX(t->window, WINDOW_RECORDS);
+        t->next = t->begin = MAX(t->end - t->window, t->first);
     }
     int64_t from = t->reads_oldest ? WEIR_OFFSET_BEGIN : t->next;
     if (weir_consume(chat->node->client, view_topic_names[VIEW_CHAT],

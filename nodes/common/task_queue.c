@@ -528,6 +528,15 @@ static void on_queue_timer(struct env_timer *timer)
     }
 }
 
+static void on_skipped(void *data, enum view_topic topic, uint32_t partition)
+{
+    struct task_queue *q = data;
+    (void)topic;
+    (void)partition;
+    q->loaded = false;
+    env_timer_start(&q->timer, 0, on_queue_timer);
+}
+
 static void on_record(void *data, const struct view_event *event)
 {
     struct task_queue *q = data;
@@ -553,7 +562,7 @@ int task_queue_new(const struct node *node, const struct task_work *work, void *
     q->owner = owner;
     q->timer.data = q;
     list_init(&q->ready);
-    q->listener = (struct view_listener){.data = q, .event = on_record};
+    q->listener = (struct view_listener){.data = q, .event = on_record, .skipped = on_skipped};
     views_listen(node->views, VIEW_LIFECYCLE, &q->listener);
     env_timer_start(&q->timer, 0, on_queue_timer);
     *ret_queue = q;

@@ -103,6 +103,16 @@ static void serve_hls(void *data, struct http_exchange *ex)
 
 /* --- Start and stop --- */
 
+static void on_skipped(void *data, enum view_topic topic, uint32_t partition)
+{
+    struct edge *e = data;
+    (void)topic;
+    (void)partition;
+    edge_vod_forget(e->vod);
+    edge_timelines_forget(e->timelines, 0);
+    edge_live_skipped(e);
+}
+
 static void on_event(void *data, const struct view_event *event)
 {
     struct edge *e = data;
@@ -255,6 +265,7 @@ static int edge_start(struct node *node, void **ret_state, struct error *err)
     }
     e->listener.data = e;
     e->listener.event = on_event;
+    e->listener.skipped = on_skipped;
     views_listen(node->views, VIEW_LIFECYCLE, &e->listener);
     e->timer.data = e;
     env_timer_start(&e->timer, EDGE_TICK_US, on_tick);

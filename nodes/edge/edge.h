@@ -146,6 +146,8 @@ void edge_live_playlist(struct edge *e, struct http_exchange *ex, const struct e
 /* A part that may not exist yet: answers when it does. */
 void edge_live_part(struct edge *e, struct http_exchange *ex, const struct edge_path *path);
 void edge_live_event(struct edge *e, const struct lifecycle_outcome *outcome);
+/* Any channel may have changed. */
+void edge_live_skipped(struct edge *e);
 void edge_live_tick(struct edge *e);
 void edge_live_close(struct edge *e);
 /* True with one complete segment of every rendition, or three of one: enough for a player to
@@ -194,7 +196,7 @@ bool edge_vod_last_window(struct edge *e, struct http_exchange *ex, const struct
 int edge_timelines_new(struct edge *e, struct edge_timelines **ret_timelines);
 /* Answers the waiting requests. */
 void edge_timelines_free(struct edge_timelines *timelines);
-void edge_timelines_forget(struct edge_timelines *timelines, uint64_t broadcast);
+void edge_timelines_forget(struct edge_timelines *timelines, uint64_t broadcast); /* 0: of all */
 /* True when the source's segments can fill the gaps of that rendition. */
 bool edge_source_fits(const struct edge *e, const struct edge_path *path,
                       const struct lifecycle_rendition *r);

@@ -11,6 +11,13 @@ void visibility_forget(struct visibility *v)
     v->generation++;
 }
 
+static void on_skipped(void *data, enum view_topic topic, uint32_t partition)
+{
+    (void)topic;
+    (void)partition;
+    visibility_forget(data);
+}
+
 static void on_account(void *data, const struct view_event *event)
 {
     const struct account_outcome *outcome = event->outcome;
@@ -23,7 +30,7 @@ void visibility_init(struct visibility *v, struct views *views)
 {
     v->views = views;
     v->generation = 1;
-    v->listener = (struct view_listener){.data = v, .event = on_account};
+    v->listener = (struct view_listener){.data = v, .event = on_account, .skipped = on_skipped};
     views_listen(views, VIEW_ACCOUNTS, &v->listener);
 }
 

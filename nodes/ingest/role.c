@@ -206,6 +206,15 @@ static void on_account_event(void *data, const struct view_event *event)
     }
 }
 
+/* The skipped records may have ended any session. Encoders connect again, and are checked then. */
+static void on_skipped(void *data, enum view_topic topic, uint32_t partition)
+{
+    struct ingest *in = data;
+    for (unsigned i = in->n_seats; i-- > 0;) {
+        session_on_skipped(in->seats[i]->session, topic, partition);
+    }
+}
+
 static void on_settings_event(void *data, const struct view_event *event)
 {
     const struct ingest *in = data;
@@ -458,9 +467,10 @@ static int ingest_start(struct node *node, void **ret_state, struct error *err)
         free(in);
         return rc;
     }
-    in->views = (struct view_listener){.data = in, .event = on_view_event};
+    in->views = (struct view_listener){.data = in, .event = on_view_event, .skipped = on_skipped};
     views_listen(node->views, VIEW_LIFECYCLE, &in->views);
-    in->accounts = (struct view_listener){.data = in, .event = on_account_event};
+    in->accounts =
+        (struct view_listener){.data = in, .event = on_account_event, .skipped = on_skipped};
     views_listen(node->views, VIEW_ACCOUNTS, &in->accounts);
     in->settings = (struct view_listener){.data = in, .event = on_settings_event};
     views_listen(node->views, VIEW_PRIVATE, &in->settings);

@@ -38,6 +38,8 @@ bool session_is_placeholder(const struct session *s, const char *channel);
 void session_on_key(struct session *s, const char *channel);
 /* Rejects or disconnects the encoder because this node is cut off. Idempotent. */
 void session_on_cut_off(struct session *s);
+/* A view has loaded a snapshot (struct view_listener). */
+void session_on_skipped(struct session *s, enum view_topic topic, uint32_t partition);
 /* True when the session owns the channel and receives frames. */
 bool session_is_live(const struct session *s, const char *channel);
 /* Answers with the figures of a live session (health_report.h). */

@@ -72,6 +72,15 @@ void session_on_cut_off(struct session *s)
     }
 }
 
+void session_on_skipped(struct session *s, enum view_topic topic, uint32_t partition)
+{
+    if (topic == VIEW_ACCOUNTS) {
+        session_on_key(s, NULL);
+    } else if (views_partition(s->node->views, topic, s->channel) == partition) {
+        session_on_cut_off(s);
+    }
+}
+
 void session_on_end(struct session *s, const char *channel, const char *reason)
 {
     bool may_restart = s->rank == RANK_BACKUP && strcmp(reason, LIFECYCLE_REASON_OPERATOR) != 0;

@@ -69,6 +69,17 @@ void erase_broadcast(struct recordings *r, const char *channel, uint64_t broadca
     }
 }
 
+void erase_reload(struct recordings *r)
+{
+    struct erase *e = &r->erase;
+    e->loaded = false;
+    metric_set(e->pending, 1);
+    if (e->idle) {
+        e->idle = false;
+        work_start(&e->work, 0, on_slice);
+    }
+}
+
 static int enqueue_deleted(void *data, const char *channel, uint64_t broadcast, bool more)
 {
     (void)more;

@@ -35,6 +35,13 @@ static void on_event(void *data, const struct view_event *event)
     }
 }
 
+static void on_skipped(void *data, enum view_topic topic, uint32_t partition)
+{
+    (void)topic;
+    (void)partition;
+    erase_reload(data);
+}
+
 int recordings_start(struct node *node, struct recordings **ret_recordings, struct error *err)
 {
     struct recordings *r = calloc(1, sizeof(*r));
@@ -42,7 +49,7 @@ int recordings_start(struct node *node, struct recordings **ret_recordings, stru
         return error_set(err, WEIR_ENOMEM, "recordings: out of memory");
     }
     r->node = node;
-    r->listener = (struct view_listener){.data = r, .event = on_event};
+    r->listener = (struct view_listener){.data = r, .event = on_event, .skipped = on_skipped};
     views_listen(node->views, VIEW_LIFECYCLE, &r->listener);
     int rc = erase_open(r, err);
     rc = rc == 0 ? retention_open(r, err) : rc;

@@ -25,6 +25,8 @@ struct erase {
 };
 int erase_open(struct recordings *r, struct error *err);
 void erase_broadcast(struct recordings *r, const char *channel, uint64_t broadcast);
+/* Reads from the view again what must be erased. */
+void erase_reload(struct recordings *r);
 void erase_close(struct recordings *r);
 /* Once it does not run. */
 void erase_free(struct recordings *r);

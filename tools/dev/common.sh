@@ -12,7 +12,7 @@ die() {
 declare -A PACKAGES=(
     [compiler]="gcc libc6-dev cmake ninja-build pkg-config
         libuv1-dev libraft-dev libprotobuf-c-dev protobuf-c-compiler librocksdb-dev libwebsockets-dev
-        libssl-dev libnghttp2-dev libcurl4-openssl-dev zlib1g-dev libjansson-dev libsqlite3-dev libutf8proc-dev libpcre2-dev libsodium-dev libseccomp-dev libcmocka-dev
+        libzstd-dev libssl-dev libnghttp2-dev libcurl4-openssl-dev zlib1g-dev libjansson-dev libsqlite3-dev libutf8proc-dev libpcre2-dev libsodium-dev libseccomp-dev libcmocka-dev
         libavformat-dev libavcodec-dev libavfilter-dev libavutil-dev libswscale-dev
         libswresample-dev libsrt-gnutls-dev"
     [run]="curl ffmpeg fonts-dejavu-core procps iproute2"

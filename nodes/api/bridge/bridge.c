@@ -105,16 +105,23 @@ static void watch(struct work *work)
     }
 }
 
-static void on_record(void *data, const struct view_event *event)
+static void check_soon(void *data, enum view_topic topic, uint32_t partition)
 {
     struct bridge *b = data;
-    if (b->lanes == NULL || !bridge_source_changed(event)) {
+    if (b->lanes == NULL) {
         return;
     }
-    struct lane *lane = &b->lanes[b->first_lane[event->topic] + event->partition];
+    struct lane *lane = &b->lanes[b->first_lane[topic] + partition];
     if (lane->state == LANE_IDLE) {
         lane->state = LANE_UNCHECKED;
         work_start(&b->work, 0, watch);
+    }
+}
+
+static void on_record(void *data, const struct view_event *event)
+{
+    if (bridge_source_changed(event)) {
+        check_soon(data, event->topic, event->partition);
     }
 }
 
@@ -210,7 +217,8 @@ int bridge_new(struct api *api, struct bridge **ret_bridge, struct error *err)
     b->views = api->node->views;
     b->work.data = b;
     for (enum view_topic t = 0; t < TOPICS; t++) {
-        b->listeners[t] = (struct view_listener){.data = b, .event = on_record};
+        b->listeners[t] =
+            (struct view_listener){.data = b, .event = on_record, .skipped = check_soon};
         views_listen(b->views, t, &b->listeners[t]);
     }
     *ret_bridge = b;

@@ -17,8 +17,9 @@ struct search {
     struct activity activity;
     struct weir_consumer *consumer; /* of `partition`; NULL: none */
     uint32_t partition;
-    int64_t end; /* offset at which it is done */
-    int status;  /* of that partition */
+    int64_t end;   /* offset at which it is done */
+    int status;    /* of that partition */
+    bool is_short; /* it was trimmed within the searched records */
     char title[ACCOUNT_TITLE_MAX + 1];
 };
 
@@ -151,7 +152,10 @@ static void read_partition(struct api_request *req)
     struct search *s = req->state;
     const struct weir_consumer_events events = {
         .data = s, .records = on_records, .failed = on_failed, .caught_up = on_caught_up};
-    if (!api_check(req, s->status, "activity")) {
+    s->is_short = s->status == WEIR_ERANGE && !s->is_short;
+    if (s->is_short) {
+        s->partition--; /* again, from its start */
+    } else if (!api_check(req, s->status, "activity")) {
         return;
     }
     if (s->partition == views_partitions(req->views, VIEW_ACCOUNTS)) {
@@ -160,7 +164,8 @@ static void read_partition(struct api_request *req)
     }
     s->end = views_offset(req->views, VIEW_ACCOUNTS, s->partition);
     s->status = WEIR_EUNAVAILABLE; /* unless it is read in time */
-    int64_t from = s->end > RECORDS_SEARCHED ? s->end - RECORDS_SEARCHED : WEIR_OFFSET_BEGIN;
+    int64_t from =
+        s->end > RECORDS_SEARCHED && !s->is_short ? s->end - RECORDS_SEARCHED : WEIR_OFFSET_BEGIN;
     (void)api_check(req,
                     weir_consume(req->node->client, view_topic_names[VIEW_ACCOUNTS], s->partition++,
                                  from, &events, &s->consumer, NULL),

@@ -284,6 +284,16 @@ static void event_add(struct search *s, int kind, const char *name, uint64_t bro
     }
 }
 
+static void on_skipped(void *data, enum view_topic topic, uint32_t partition)
+{
+    struct search *s = data;
+    (void)topic;
+    (void)partition;
+    events_clear(s);
+    s->stage = WAITING;
+    work_start(&s->work, 0, on_slice);
+}
+
 static void on_accounts(void *data, const struct view_event *event)
 {
     const Weir__AccountsRecord *record = event->record;
@@ -345,8 +355,8 @@ int search_new(struct api *api, struct search **ret_search, struct error *err)
     s->views = api->node->views;
     s->work.data = s;
     list_init(&s->events);
-    s->accounts = (struct view_listener){.data = s, .event = on_accounts};
-    s->lifecycle = (struct view_listener){.data = s, .event = on_lifecycle};
+    s->accounts = (struct view_listener){.data = s, .event = on_accounts, .skipped = on_skipped};
+    s->lifecycle = (struct view_listener){.data = s, .event = on_lifecycle, .skipped = on_skipped};
     views_listen(s->views, VIEW_ACCOUNTS, &s->accounts);
     views_listen(s->views, VIEW_LIFECYCLE, &s->lifecycle);
     work_start(&s->work, 0, on_slice);

@@ -334,7 +334,7 @@ static void describe(struct conn *c, uint64_t correlation, struct description_me
         bool meta = (int64_t)i == cluster_meta_index(cluster->config);
         /* This topic begins when the last node is upgraded; the upgrade must not wait for it. */
         if (controller_part(&b->controller, i)->term == 0 &&
-            strcmp(b->replicas[i].topic->name, CONFIG_TOPIC_PRIVATE) == 0) {
+            config_is_late_topic(b->replicas[i].topic->name)) {
             continue;
         }
         m.misplaced += !meta && !controller_part_is_placed(&b->controller, i);

@@ -275,6 +275,7 @@ static bool fold_cluster(struct cluster *c, const uint8_t *value, size_t len)
         take_topics(c, m);
         c->id = m->id;
         c->replicas = m->replicas;
+        c->trims = m->trims != 0;
         c->shards = m->shards != 0 ? m->shards : 1;
     }
     weir__meta_cluster__free_unpacked(m, NULL);
@@ -440,6 +441,7 @@ void cluster_put_cluster(struct cluster_record *r, const struct cluster *c, uint
     m.version = CLUSTER_VERSION;
     m.id = id;
     m.replicas = c->replicas;
+    m.trims = c->id != 0 ? c->trims : config_topic_named(c->config, CONFIG_TOPIC_SNAPSHOTS) != NULL;
     m.shards = c->shards > 1 ? c->shards : 0;
     m.topics = topics.list;
     m.n_topics = topics.n;

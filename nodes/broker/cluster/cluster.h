@@ -50,6 +50,7 @@ struct cluster {
     const struct config *config; /* its topics; borrowed */
     uint64_t id;                 /* 0: not bootstrapped, or unknown */
     uint32_t replicas;
+    bool trims;                                   /* see MetaCluster */
     uint32_t shards;                              /* of a node (config/shard.h) */
     struct cluster_node nodes[CLUSTER_NODES_MAX]; /* by id */
     unsigned n_nodes;

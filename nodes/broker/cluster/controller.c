@@ -96,6 +96,7 @@ void controller_take(struct controller *k, uint32_t node_id, uint32_t shard, con
     uint32_t bit = 1u << shard;
     n->n_behind[shard] = m->n_behind;
     n->knows_private = m->knows_private != 0;
+    n->knows_snapshots = m->knows_snapshots != 0;
     n->disk_bad = m->disk_bad ? n->disk_bad | bit : n->disk_bad & ~bit;
     n->disk_full = m->disk_full ? n->disk_full | bit : n->disk_full & ~bit;
     for (size_t i = 0; i < m->n_partitions; i++) {
@@ -322,14 +323,16 @@ static void bootstrap_more(struct controller *k)
 
 /* --- New topics --- */
 
-/* Nodes with an older program can't have replicas of `private`. */
-static bool all_know_private(const struct controller *k)
+/* Nodes with an older program can't have replicas of a late topic. */
+static bool all_know(const struct controller *k, const char *topic)
 {
     uint32_t ids[CLUSTER_NODES_MAX];
     unsigned n = cluster_log_nodes(&k->broker->cluster_view.cluster, ids), known = 0;
+    bool is_private = strcmp(topic, CONFIG_TOPIC_PRIVATE) == 0;
     for (unsigned i = 0; i < n; i++) {
-        for (unsigned j = 0; j < k->n_nodes; j++) {
-            known += k->nodes[j].id == ids[i] && k->nodes[j].knows_private;
+        for (const struct node_seen *seen = k->nodes; seen < k->nodes + k->n_nodes; seen++) {
+            known +=
+                seen->id == ids[i] && (is_private ? seen->knows_private : seen->knows_snapshots);
         }
     }
     return known == n;
@@ -342,9 +345,9 @@ static const struct config_topic *next_topic(const struct controller *k)
         const struct config_topic *t = &c->config->topics[i];
         /* A cluster that was made without some of Weir's own topics gets them only when a log.topic
          * line names them. */
-        bool private = strcmp(t->name, CONFIG_TOPIC_PRIVATE) == 0;
-        bool wanted = private ? all_know_private(k)
-                              : !t->implicit || strcmp(t->name, CONFIG_TOPIC_GROUPS) == 0;
+        bool wanted = config_is_late_topic(t->name)
+                          ? all_know(k, t->name)
+                          : !t->implicit || strcmp(t->name, CONFIG_TOPIC_GROUPS) == 0;
         if (wanted && cluster_topic(c, t->name) == NULL) {
             return t;
         }

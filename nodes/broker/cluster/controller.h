@@ -32,7 +32,7 @@ struct node_seen {
     uint64_t disk_free_bytes;
     uint32_t disk_bad, disk_full; /* a bit for each shard */
     uint32_t n_behind[SHARDS_MAX];
-    bool knows_private;
+    bool knows_private, knows_snapshots;
 };
 
 /* The last report of a partition's leader. */

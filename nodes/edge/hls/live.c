@@ -593,6 +593,15 @@ void edge_live_event(struct edge *e, const struct lifecycle_outcome *outcome)
     env_defer(e->node->env, &ch->wake, channel_wake);
 }
 
+void edge_live_skipped(struct edge *e)
+{
+    MAP_FOREACH(it, &e->channels)
+    {
+        const struct edge_channel *ch = container_of(it, struct edge_channel, link);
+        edge_live_event(e, &(struct lifecycle_outcome){.channel = ch->name});
+    }
+}
+
 static void channel_expire(struct edge_channel *ch, uint64_t now_ns)
 {
     for (unsigned i = 0; i < LIFECYCLE_RENDITIONS_MAX; i++) {

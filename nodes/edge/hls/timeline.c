@@ -523,7 +523,7 @@ void edge_timelines_forget(struct edge_timelines *all, uint64_t broadcast)
     LIST_FOREACH(it, &all->kept)
     {
         struct timeline *t = list_entry(it, struct timeline, link);
-        if (t->broadcast == broadcast) {
+        if (broadcast == 0 || t->broadcast == broadcast) {
             bodies_drop(t);
             pieces_drop(t);
             t->n_segments = 0;

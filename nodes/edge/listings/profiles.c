@@ -66,6 +66,13 @@ static void on_event(void *data, const struct view_event *event)
     }
 }
 
+static void on_skipped(void *data, enum view_topic topic, uint32_t partition)
+{
+    (void)topic;
+    (void)partition;
+    forget_all(data, NULL);
+}
+
 int edge_profiles_new(struct views *views, struct edge_profiles **ret_profiles)
 {
     struct edge_profiles *p = calloc(1, sizeof(*p));
@@ -73,7 +80,7 @@ int edge_profiles_new(struct views *views, struct edge_profiles **ret_profiles)
         return WEIR_ENOMEM;
     }
     p->views = views;
-    p->listener = (struct view_listener){.data = p, .event = on_event};
+    p->listener = (struct view_listener){.data = p, .event = on_event, .skipped = on_skipped};
     views_listen(views, VIEW_ACCOUNTS, &p->listener);
     *ret_profiles = p;
     return 0;

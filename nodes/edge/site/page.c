@@ -39,6 +39,14 @@ static void on_account(void *data, const struct view_event *event)
     p->changes++;
 }
 
+static void on_skipped(void *data, enum view_topic topic, uint32_t partition)
+{
+    struct edge_pages *p = data;
+    (void)topic;
+    (void)partition;
+    p->changes++;
+}
+
 static void on_lifecycle(void *data, const struct view_event *event)
 {
     struct edge_pages *p = data;
@@ -53,8 +61,8 @@ int edge_pages_new(struct edge *e, struct edge_pages **ret_pages)
         return WEIR_ENOMEM;
     }
     p->edge = e;
-    p->accounts = (struct view_listener){.data = p, .event = on_account};
-    p->lifecycle = (struct view_listener){.data = p, .event = on_lifecycle};
+    p->accounts = (struct view_listener){.data = p, .event = on_account, .skipped = on_skipped};
+    p->lifecycle = (struct view_listener){.data = p, .event = on_lifecycle, .skipped = on_skipped};
     views_listen(e->node->views, VIEW_ACCOUNTS, &p->accounts);
     views_listen(e->node->views, VIEW_LIFECYCLE, &p->lifecycle);
     *ret_pages = p;

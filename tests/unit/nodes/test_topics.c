@@ -87,7 +87,7 @@ static void make_partition(const char *name)
 }
 
 #define OWN     "chat=8 lifecycle=8 ledger=4 accounts=1 meta=1"
-#define PRIVATE " private=1"
+#define PRIVATE " private=1 weir.snapshots=2"
 
 static void topics_settle__adds_weirs_own_to_a_new_cluster(void **state)
 {
@@ -113,8 +113,8 @@ static void topics_settle__keeps_a_cluster_as_it_was_made(void **state)
     configure("log.topic = old partitions=3\nlog.topic = new partitions=1\n");
     assert_topics("old=3 new=1 groups=4 chat=2 meta=1");
     assert_int_equal(config.n_warnings, 1);
-    assert_non_null(
-        strstr(config.warnings[0], "without the topics lifecycle ledger accounts private,"));
+    assert_non_null(strstr(config.warnings[0],
+                           "without the topics lifecycle ledger accounts private weir.snapshots,"));
     configure("log.topic = old partitions=3\nlog.own_topics = no\n");
     assert_topics("old=3 groups=4 chat=2 meta=1");
     assert_int_equal(config.n_warnings, 0);

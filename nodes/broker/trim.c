@@ -1,0 +1,71 @@
+/* Retention of the topics that views fold, and of their snapshots. Only the views know which
+ * records a snapshot covers, so these topics are trimmed on their request
+ * (views/snapshot/trim.c). */
+#include <string.h>
+#include <sys/param.h>
+
+#include "nodes/broker/broker_priv.h"
+
+#define SPAN_MS_SHORT 3600000ull
+
+static bool is_snapshots(const struct config_topic *topic)
+{
+    return strcmp(topic->name, CONFIG_TOPIC_SNAPSHOTS) == 0;
+}
+
+/* A segment is deleted when its newest record has expired. So its span adds to the time that
+ * records stay on disk: two days with the default retention. */
+static uint64_t span_ms_for(uint64_t retain_ms)
+{
+    uint64_t short_ms = MIN(retain_ms, SPAN_MS_SHORT);
+    return MAX(retain_ms / 7 * 2, short_ms);
+}
+
+void trim_set_options(const struct replica *r, struct group_options *options)
+{
+    if (is_snapshots(r->topic)) {
+        uint64_t shortest_ms = config_retain_ms_min(r->broker->config);
+        options->partition.segment_span_ms = span_ms_for(shortest_ms);
+        options->decide_ms =
+            options->decide_ms != 0 ? options->decide_ms : MIN(shortest_ms / 4, 10000);
+    } else if (config_is_trimmed(r->topic->name)) {
+        options->retain_ms = r->topic->retain_ms != 0 ? r->topic->retain_ms : CONFIG_RETAIN_MS;
+        options->partition.segment_span_ms = span_ms_for(options->retain_ms);
+    } else {
+        return;
+    }
+    options->trims_on_request = true;
+}
+
+/* A cluster from an older version keeps everything until the operator sets retain_ms. */
+static bool has_retention(const struct replica *r)
+{
+    return is_snapshots(r->topic) || r->topic->retain_ms != 0 ||
+           r->broker->cluster_view.cluster.trims;
+}
+
+int broker_handle_trim(struct conn *c, const struct frame *frame, const ProtobufCMessage *head,
+                       struct error *err)
+{
+    const Weir__BrokerTrim *m = (const Weir__BrokerTrim *)head;
+    struct replica *r = broker_replica(c->broker, m->topic, m->partition);
+    Weir__BrokerTrimmed reply = WEIR__BROKER_TRIMMED__INIT;
+    (void)err;
+    if (r == NULL) {
+        broker_conn_reply_error(c, frame->correlation, WEIR_ENOTFOUND, "no such topic or partition",
+                                r);
+    } else if (!is_snapshots(r->topic) && !config_is_trimmed(r->topic->name)) {
+        broker_conn_reply_error(c, frame->correlation, WEIR_EINVAL,
+                                "this topic is not trimmed on request", r);
+    } else if (r->group == NULL || !group_is_leader(r->group)) {
+        broker_conn_reply_error(c, frame->correlation, WEIR_ENOTLEADER, error_name(WEIR_ENOTLEADER),
+                                r);
+    } else {
+        reply.start = partition_start_offset(group_partition(r->group)).v;
+        if (has_retention(r)) {
+            group_trim(r->group, LOG_OFFSET(m->limit));
+        }
+        broker_conn_reply(c, BROKER_TRIMMED, frame->correlation, &reply.base);
+    }
+    return 0;
+}
