@@ -70,7 +70,7 @@ static void on_skipped(void *data, enum view_topic topic, uint32_t partition)
 {
     (void)topic;
     (void)partition;
-    forget_all(data, NULL);
+    forget_all(data);
 }
 
 int edge_profiles_new(struct views *views, struct edge_profiles **ret_profiles)
