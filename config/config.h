@@ -129,7 +129,8 @@ struct config {
     char data_dir[CONFIG_PATH_MAX];  /* node.data */
     char web_dir[CONFIG_PATH_MAX];   /* node.web: built page; "" serves none */
     uint32_t roles;                  /* node.roles, a list of names; default all */
-    char secret[256]; /* cluster.secret: proves membership between nodes and admin commands */
+    char secret[256];       /* cluster.secret: proves membership between nodes and admin commands */
+    char other_secret[256]; /* also accepted, while the secret changes; "": none */
     /* tls.ca, tls.cert, tls.key: all or none. tls.plain: none, even with nodes on other
      * machines. */
     char tls_ca[CONFIG_PATH_MAX], tls_cert[CONFIG_PATH_MAX], tls_key[CONFIG_PATH_MAX];
@@ -192,7 +193,8 @@ struct config {
     uint32_t limits_http_per_address, limits_unauthenticated_per_address, limits_chat_per_address;
     uint32_t limits_http_mib, limits_chat_mib;
     /* accounts */
-    char accounts_key[256]; /* "": the cluster secret */
+    char accounts_key[256];                            /* "": the cluster secret */
+    char accounts_old_key[256], accounts_lost_key[16]; /* nodes/common/keyring.h */
     char oidc_issuer[CONFIG_URL_MAX], oidc_client[CONFIG_URL_MAX], oidc_secret[CONFIG_URL_MAX];
     char oidc_name[64];
     uint32_t accounts_signup; /* enum config_signup */

@@ -25,6 +25,8 @@ const struct option_spec option_table[] = {
      "What this node does."},
     {"cluster.secret", OPTION_SECRET, AT(secret), 16, 255, NULL,
      "Secret that all nodes share. It also authorises commands."},
+    {"cluster.other_secret", OPTION_SECRET, AT(other_secret), 0, 255, "",
+     "A second secret that this node accepts, while cluster.secret is changed. Empty: none."},
     {"tls.ca", OPTION_PATH, AT(tls_ca), 0, CONFIG_PATH_MAX - 1, "",
      "CA certificates used to verify other nodes (PEM). Create them with `weir cluster certs`."},
     {"tls.cert", OPTION_PATH, AT(tls_cert), 0, CONFIG_PATH_MAX - 1, "",

@@ -88,7 +88,8 @@ static bool all_unfounded(struct group *g)
             return false;
         }
     }
-    return is_founder(g) && storage_last(g) <= 1;
+    return is_founder(g) && storage_last(g) <= 1 &&
+           (g->events.may_found == NULL || g->events.may_found(g->events.data));
 }
 
 static int found(struct group *g, struct error *err)
@@ -322,7 +323,14 @@ void bootstrap_unhide(struct group *g)
 
 void bootstrap_tick(struct group *g)
 {
-    if (g->phase == GROUP_BOOTSTRAP) {
+    struct error err = {0};
+    bool sole_founder = g->phase == GROUP_BOOTSTRAP && g->n_founders == 1 && !g->recovering &&
+                        !g->bootstrap.lost && storage_last(g) == 0;
+    if (sole_founder && all_unfounded(g)) {
+        if (found(g, &err) != 0) {
+            fail(g, &err);
+        }
+    } else if (g->phase == GROUP_BOOTSTRAP) {
         ask(g);
     } else if (g->phase == GROUP_UP && (g->recovering || g->target_role != 0)) {
         regain_role(g);

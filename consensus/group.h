@@ -60,6 +60,9 @@ struct group_events {
      * votes or acknowledges entries. Reads continue where possible. The text names the failure and
      * the file. */
     void (*failed)(void *data, struct group *g, const struct error *error);
+    /* All founders have nothing. False: the group may exist on other servers, so its first entry is
+     * not written yet; asked again later. NULL: always true. */
+    bool (*may_found)(void *data);
 };
 
 /* Opens the partition and starts raft. A corrupt partition is an error here and leaves nothing
@@ -71,6 +74,10 @@ int group_open(struct env *env, struct transport *transport, const struct group_
  * from here on. Proposals, changes and transfers still in flight complete with WEIR_EUNKNOWN, reads
  * with WEIR_ENOTLEADER. */
 void group_close(struct group *g, void (*cb)(void *data), void *data);
+
+/* Appends the configuration of a group whose only member is this voter, for a log that is written
+ * without a node (log/writer.h). Errors stick in `out`. */
+void group_put_sole_voter(uint32_t id, struct bytes *out);
 
 /* This replica is amnesiac: it lost votes, or entries it had acknowledged. Marks it so, durably,
  * and makes it rejoin like a new server (consensus/bootstrap.h). */

@@ -56,6 +56,7 @@ enum peer_message {
     PEER_PROOF = 3,
     PEER_PING = 4,
     PEER_DUPLICATE = 5,
+    PEER_REPLACED = 6,
     PEER_APPEND = 16,
     PEER_APPEND_RESULT = 17,
     PEER_VOTE = 18,

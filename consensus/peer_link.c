@@ -6,6 +6,7 @@
  *   PEER_CHALLENGE  protocol u32, cluster u64, founders u64, own id u32, nonce 32, proof 32
  *   PEER_PROOF      proof 32
  *   PEER_DUPLICATE  (empty) after the proofs: the sender is linked to another process with that id
+ *   PEER_REPLACED   proof 32, instead of the challenge: the sender's cluster replaces the dialler's
  *
  * `protocol` is version u16, shards u8, shard u8: the number of a node's shards less one, which
  * must be the same on both sides, and the index of this shard. Shard k connects to shard k
@@ -29,6 +30,7 @@
 #define UNPROVEN_SIZE_MAX 512
 #define WRITE_IOV_MAX     1024
 #define SIDE_ACCEPT       "peer-accept"
+#define SIDE_REPLACED     "peer-replaced"
 #define SIDE_DIAL         "peer-dial"
 static_assert(AUTH_NONCE_SIZE == LINK_HASH_SIZE, "hashes stand in for the nonces");
 
@@ -230,6 +232,19 @@ static void hash_message(uint64_t incarnation, const void *body, size_t len,
     crypto_generichash_final(&state, ret_hash, LINK_HASH_SIZE);
 }
 
+static bool is_foreign(const struct peer_link *link)
+{
+    uint64_t own = link->transport->cluster;
+    return link->peer_cluster != 0 && own != 0 && link->peer_cluster != own;
+}
+
+static bool is_proven(const struct peer_link *link, const char *side, const void *proof, size_t len)
+{
+    const struct transport *t = link->transport;
+    return auth_match(t->secret, t->other_secret, side, link->hello_hash, link->challenge_hash,
+                      proof, len) != NULL;
+}
+
 static const char *check_identity(struct peer_link *link, struct cursor *c, uint32_t *ret_id)
 {
     const struct transport *t = link->transport;
@@ -247,14 +262,14 @@ static const char *check_identity(struct peer_link *link, struct cursor *c, uint
     if (protocol >> 24 != t->shard) {
         return "is another shard: peer ports overlap; each shard uses a port 1000 higher";
     }
-    if (cluster != 0 && t->cluster != 0 && cluster != t->cluster) {
+    link->peer_cluster = cluster;
+    if (is_foreign(link)) {
         return "belongs to another cluster";
     }
     if (cluster == 0 && t->cluster == 0 && founders != 0 && t->founders != 0 &&
         founders != t->founders) {
         return "cluster.node lines differ: they must be the same on all founding nodes";
     }
-    link->peer_cluster = cluster;
     return NULL;
 }
 
@@ -313,6 +328,43 @@ static void refuse_rival(struct peer_link *link)
     link_send(link, PEER_DUPLICATE, NULL);
 }
 
+/* The dialler's nonce makes the proof fresh; there is no challenge, so its hash is zero. */
+static void refuse_replaced(struct peer_link *link, uint32_t id)
+{
+    struct transport *t = link->transport;
+    uint8_t proof[AUTH_PROOF_SIZE];
+    if (log_throttle_pass(&t->refusals, env_now_ns(t->env), TRANSPORT_COMPLAIN_NS)) {
+        log_warn("peer_refused",
+                 "id=%u address=%s reason=\"it has data from before the recovery; run weir cluster "
+                 "recover --join there\"",
+                 id, env_stream_peer(link->stream));
+    }
+    auth_prove(t->secret, SIDE_REPLACED, link->hello_hash, link->challenge_hash, proof);
+    link->state = LINK_REFUSED; /* stays open, so that the message arrives */
+    link->refuse_ns = env_now_ns(t->env) + TRANSPORT_REFUSED_NS;
+    link_send(link, PEER_REPLACED, &(struct bytes){.data = proof, .len = sizeof(proof)});
+}
+
+static const char *on_replaced(struct peer_link *link, const struct cursor *c)
+{
+    if (!is_proven(link, SIDE_REPLACED, c->data, c->len)) {
+        return "belongs to another cluster";
+    }
+    transport_retire(link->transport, link->peer);
+    return NULL;
+}
+
+/* Only a dialler can learn that its cluster was replaced, so this node dials without the usual
+ * wait. */
+static void dial_back(struct transport *t, uint32_t id)
+{
+    struct peer *peer = transport_peer(t, id);
+    uint64_t now_ns = env_now_ns(t->env);
+    if (peer != NULL && now_ns >= TRANSPORT_LONELY_NS) {
+        peer->alone_ns = now_ns - TRANSPORT_LONELY_NS;
+    }
+}
+
 static const char *on_hello(struct peer_link *link, uint64_t incarnation, struct cursor *c)
 {
     struct transport *t = link->transport;
@@ -321,6 +373,13 @@ static const char *on_hello(struct peer_link *link, uint64_t incarnation, struct
     const char *wrong = check_identity(link, c, &id);
     uint32_t wanted = cursor_le32(c);
     const uint8_t *nonce = cursor_take(c, AUTH_NONCE_SIZE);
+    if (is_foreign(link) && link->peer_cluster == t->former) {
+        refuse_replaced(link, id);
+        return NULL;
+    }
+    if (is_foreign(link)) {
+        dial_back(t, id);
+    }
     if (wrong != NULL) {
         return wrong;
     }
@@ -368,8 +427,7 @@ static const char *on_challenge(struct peer_link *link, uint64_t incarnation, st
     if (nonce == NULL || theirs == NULL || cursor_left(c) != 0 || id != link->peer->id) {
         return "is not the node expected at this address";
     }
-    if (!auth_check(t->secret, SIDE_ACCEPT, link->hello_hash, link->challenge_hash, theirs,
-                    AUTH_PROOF_SIZE)) {
+    if (!is_proven(link, SIDE_ACCEPT, theirs, AUTH_PROOF_SIZE)) {
         return "does not know the cluster secret";
     }
     link->peer_incarnation = incarnation;
@@ -420,10 +478,7 @@ static const char *refuse_proof(struct peer_link *link)
 
 static const char *on_proof(struct peer_link *link, uint64_t incarnation, struct cursor *c)
 {
-    struct transport *t = link->transport;
-    if (incarnation != link->peer_incarnation ||
-        !auth_check(t->secret, SIDE_DIAL, link->hello_hash, link->challenge_hash, c->data,
-                    c->len)) {
+    if (incarnation != link->peer_incarnation || !is_proven(link, SIDE_DIAL, c->data, c->len)) {
         return refuse_proof(link);
     }
     const char *wrong = link->peer == NULL ? accept_unknown_peer(link) : NULL;
@@ -482,6 +537,9 @@ static const char *on_frame(struct peer_link *link, const struct frame *f, struc
     }
     if (link->state == LINK_WAIT_CHALLENGE && f->type == PEER_CHALLENGE) {
         return on_challenge(link, incarnation, &c);
+    }
+    if (link->state == LINK_WAIT_CHALLENGE && f->type == PEER_REPLACED) {
+        return on_replaced(link, &c);
     }
     if (link->state == LINK_WAIT_PROOF && f->type == PEER_PROOF) {
         return on_proof(link, incarnation, &c);
@@ -557,7 +615,8 @@ static void on_evicted(struct admission_entry *entry)
 
 void link_accept(struct transport *t, struct env_stream *stream)
 {
-    struct peer_link *link = t->closing || t->duplicate ? NULL : link_new(t, LINK_WAIT_HELLO);
+    bool accepts = !t->closing && !t->duplicate && !t->replaced;
+    struct peer_link *link = !accepts ? NULL : link_new(t, LINK_WAIT_HELLO);
     if (link == NULL ||
         !admission_enter(&t->admission, &link->admission_entry, env_stream_peer(stream),
                          env_stream_descriptor(stream), on_evicted)) {

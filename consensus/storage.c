@@ -723,15 +723,15 @@ static void bootstrapped(struct partition_append *req, int status)
     }
 }
 
-static int boot_configuration(struct group *g, struct raft_buffer *ret_buf)
+static int encode_voters(const uint32_t *ids, unsigned n, struct raft_buffer *ret_buf)
 {
     struct raft_configuration conf;
     raft_configuration_init(&conf);
     int rv = 0;
-    for (unsigned i = 0; i < g->n_founders && rv == 0; i++) {
+    for (unsigned i = 0; i < n && rv == 0; i++) {
         char address[12];
-        snprintf(address, sizeof(address), "%u", g->founders[i]);
-        rv = raft_configuration_add(&conf, g->founders[i], address, RAFT_VOTER);
+        snprintf(address, sizeof(address), "%u", ids[i]);
+        rv = raft_configuration_add(&conf, ids[i], address, RAFT_VOTER);
     }
     if (rv == 0) {
         rv = raft_configuration_encode(&conf, ret_buf);
@@ -740,9 +740,20 @@ static int boot_configuration(struct group *g, struct raft_buffer *ret_buf)
     return rv;
 }
 
+void group_put_sole_voter(uint32_t id, struct bytes *out)
+{
+    struct raft_buffer config;
+    if (encode_voters(&id, 1, &config) != 0) {
+        out->error = WEIR_ENOMEM;
+        return;
+    }
+    bytes_put(out, config.base, config.len);
+    raft_free(config.base);
+}
+
 int storage_bootstrap(struct group *g, struct error *err)
 {
-    int rv = boot_configuration(g, &g->boot_config);
+    int rv = encode_voters(g->founders, g->n_founders, &g->boot_config);
     if (rv != 0) {
         return error_set(err, rv == RAFT_NOMEM ? WEIR_ENOMEM : WEIR_EINVAL,
                          "group %u: invalid founding voters: %s", g->options.id, raft_strerror(rv));

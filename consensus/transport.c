@@ -160,6 +160,32 @@ void transport_link_down(struct peer_link *link)
     notify_groups(link->transport, peer->id, false);
 }
 
+static void close_links(struct transport *t)
+{
+    LIST_FOREACH_SAFE(el, next, &t->links)
+    {
+        link_close(list_entry(el, struct peer_link, link), NULL);
+    }
+}
+
+void transport_retire(struct transport *t, const struct peer *by)
+{
+    log_error("cluster_replaced", "cluster=%016llx reported_by=%s", (unsigned long long)t->cluster,
+              by->name);
+    t->replaced = true;
+    close_links(t);
+}
+
+bool transport_is_replaced(const struct transport *t)
+{
+    return t->replaced;
+}
+
+void transport_set_former(struct transport *t, uint64_t cluster_id)
+{
+    t->former = cluster_id;
+}
+
 void transport_withdraw(struct transport *t, const struct peer *by)
 {
     log_error("node_duplicate",
@@ -167,10 +193,7 @@ void transport_withdraw(struct transport *t, const struct peer *by)
               "takes no part until it is restarted\"",
               t->self_id, by->name);
     t->duplicate = true;
-    LIST_FOREACH_SAFE(el, next, &t->links)
-    {
-        link_close(list_entry(el, struct peer_link, link), NULL);
-    }
+    close_links(t);
 }
 
 bool transport_is_duplicate(const struct transport *t)
@@ -235,7 +258,7 @@ static void dial_if_due(struct transport *t, struct peer *peer, uint64_t now_ns)
 {
     struct error err = {0};
     bool ours = peer->id > t->self_id;
-    if (t->duplicate || peer->id == 0 || peer->unknown || peer->link != NULL ||
+    if (t->duplicate || t->replaced || peer->id == 0 || peer->unknown || peer->link != NULL ||
         peer->dialing != NULL || now_ns < peer->next_dial_ns ||
         (!ours && now_ns < peer->alone_ns + TRANSPORT_LONELY_NS)) {
         return;
@@ -468,16 +491,22 @@ uint64_t transport_cluster(const struct transport *t)
     return t->cluster;
 }
 
+static void free_secret(char *secret)
+{
+    if (secret != NULL) {
+        sodium_memzero(secret, strlen(secret));
+    }
+    free(secret);
+}
+
 static void transport_free(struct transport *t)
 {
     for (unsigned i = 0; i < t->n_peers; i++) {
         env_defer_cancel(&t->peers[i].flush); /* harmless for a free slot */
     }
     env_timer_close(&t->timer);
-    if (t->secret != NULL) {
-        sodium_memzero(t->secret, strlen(t->secret));
-    }
-    free(t->secret);
+    free_secret(t->secret);
+    free_secret(t->other_secret);
     free(t->groups);
     free(t);
 }
@@ -492,6 +521,13 @@ int transport_new(struct env *env, const struct transport_options *options,
     if (t == NULL || (t->secret = strdup(options->secret)) == NULL) {
         free(t);
         return error_set(err, WEIR_ENOMEM, "no memory for the transport");
+    }
+    if (options->other_secret != NULL && options->other_secret[0] != '\0') {
+        t->other_secret = strdup(options->other_secret);
+        if (t->other_secret == NULL) {
+            transport_free(t);
+            return error_set(err, WEIR_ENOMEM, "no memory for the transport");
+        }
     }
     const struct admission_options rules = {.port = "peer",
                                             .max = TRANSPORT_UNPROVEN_MAX,
@@ -565,10 +601,7 @@ void transport_close(struct transport *t, void (*cb)(void *data), void *data)
     t->close_data = data;
     env_timer_stop(&t->timer);
     env_listener_close(t->listener);
-    LIST_FOREACH_SAFE(el, next, &t->links)
-    {
-        link_close(list_entry(el, struct peer_link, link), NULL);
-    }
+    close_links(t);
     transport_link_freed(t);
 }
 

@@ -51,6 +51,7 @@ struct transport_options {
     const struct transport_peer *peers; /* without this node */
     unsigned n_peers;
     const char *secret;
+    const char *other_secret; /* also accepted from peers; NULL or "": none */
     uint64_t queue_bytes_max; /* per peer */
     /* Limit of accepted connections from one address that have not proven themselves; 0: none. */
     uint32_t per_address_max;
@@ -64,6 +65,10 @@ void transport_close(struct transport *t, void (*cb)(void *data), void *data);
 /* Sets the cluster's id (from the log). WEIR_EEXISTS: it has another one already. */
 int transport_set_cluster(struct transport *t, uint64_t cluster_id);
 uint64_t transport_cluster(const struct transport *t); /* 0: unknown */
+/* This cluster replaces that one: its nodes are told so when they dial. 0: none. */
+void transport_set_former(struct transport *t, uint64_t cluster_id);
+/* A peer has proven that its cluster replaces this node's. This one has no links from then on. */
+bool transport_is_replaced(const struct transport *t);
 /* Adds a node, or changes its name or address (its link is then closed and dialled again).
  * WEIR_EINVAL: an invalid id or host; WEIR_ETOOBIG: too many peers. Not from a handler. */
 int transport_add_peer(struct transport *t, const struct transport_peer *peer, struct error *err);

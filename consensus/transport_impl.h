@@ -109,7 +109,8 @@ struct transport {
     void (*cluster_learned)(void *data, uint64_t cluster_id);
     void *data;
     struct log_throttle refusals; /* of unknown nodes */
-    char *secret;
+    char *secret, *other_secret;
+    uint64_t former; /* transport_set_former */
     uint64_t queue_bytes_max;
     struct env_listener *listener;
     struct peer peers[TRANSPORT_PEERS_MAX + TRANSPORT_UNKNOWN_MAX];
@@ -127,6 +128,7 @@ struct transport {
     uint64_t beat_ns;               /* time of the last tick that was a beat */
     bool tick_delayed, beat;
     bool duplicate; /* transport_is_duplicate */
+    bool replaced;  /* transport_is_replaced */
     bool closing;
     struct env_defer closed;
     void (*close_cb)(void *data);
@@ -145,6 +147,8 @@ struct peer *transport_unknown_peer(struct transport *t, uint32_t id);
 bool transport_link_is_surplus(const struct peer_link *link);
 /* A peer has found that this process is a duplicate: ends all links. */
 void transport_withdraw(struct transport *t, const struct peer *by);
+/* The same when a peer's cluster replaces this one. */
+void transport_retire(struct transport *t, const struct peer *by);
 /* Called when the link is up, or is closed: updates the peer and notifies the groups. */
 void transport_link_up(struct peer_link *link);
 void transport_link_down(struct peer_link *link);

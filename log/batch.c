@@ -398,3 +398,13 @@ int batch_finish(struct batch_builder *b)
     store_be32(p + AT_CRC, crc32c(0, p + AT_ATTRIBUTES, size - AT_ATTRIBUTES));
     return (int)size;
 }
+
+void batch_empty(uint8_t out[BATCH_HEADER_SIZE], uint32_t offsets)
+{
+    assert(offsets >= 1 && offsets <= BATCH_RECORDS_MAX);
+    memset(out, 0, BATCH_HEADER_SIZE);
+    store_be32(out + AT_LENGTH, BATCH_HEADER_SIZE - LENGTH_BASE);
+    out[AT_MAGIC] = MAGIC;
+    store_be32(out + AT_LAST_OFFSET_DELTA, offsets - 1);
+    store_producer(out, &(struct batch_producer){.id = -1, .epoch = -1, .sequence = -1});
+}

@@ -127,5 +127,7 @@ void batch_add(struct batch_builder *b, int64_t timestamp_ms, const void *key, s
 /* Fills in the header and CRC. Returns the batch's size in bytes, or the negative error that stuck;
  * an empty batch is WEIR_EINVAL. */
 int batch_finish(struct batch_builder *b);
+/* A batch without records that occupies 1 to BATCH_RECORDS_MAX offsets. Needs batch_stamp. */
+void batch_empty(uint8_t out[BATCH_HEADER_SIZE], uint32_t offsets);
 
 #endif

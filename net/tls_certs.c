@@ -250,6 +250,61 @@ int tls_certs_node(const char *dir, const struct tls_cert_node *node, unsigned d
     return rv;
 }
 
+static bool names_host(X509 *cert, const char *host)
+{
+    return X509_check_ip_asc(cert, host, 0) == 1 || X509_check_host(cert, host, 0, 0, NULL) == 1;
+}
+
+static X509 *read_cert(const char *path)
+{
+    FILE *file = fopen(path, "re");
+    X509 *cert = file != NULL ? PEM_read_X509(file, NULL, NULL, NULL) : NULL;
+    if (file != NULL) {
+        (void)fclose(file);
+    }
+    return cert;
+}
+
+static int replace_cert(const char *dir, const char *name, X509 *cert, struct error *err)
+{
+    char path[PATH_SIZE], next[PATH_SIZE];
+    path_of(dir, name, ".pem", path);
+    path_of(dir, name, ".pem.new", next);
+    (void)unlink(next);
+    int rv = write_cert(next, cert, err);
+    return rv == 0 && rename(next, path) != 0 ? error_errno(err, "replace %s", path) : rv;
+}
+
+int tls_certs_follow_hosts(const char *dir, const struct tls_cert_node *node, unsigned days,
+                           bool *ret_replaced, struct error *err)
+{
+    char path[PATH_SIZE];
+    X509 *ca = NULL;
+    EVP_PKEY *ca_key = NULL;
+    path_of(dir, node->name, ".pem", path);
+    X509 *old = read_cert(path);
+    bool lacks = false;
+    for (unsigned i = 0; old != NULL && i < node->n_hosts; i++) {
+        lacks = lacks || !names_host(old, node->hosts[i]);
+    }
+    int rv = lacks ? read_authority(dir, &ca, &ca_key, err) : 0;
+    bool replaces = lacks && rv == 0 && X509_verify(old, X509_get0_pubkey(ca)) == 1;
+    if (replaces) {
+        X509 *cert = node_cert(node, X509_get0_pubkey(old), ca, ca_key, days);
+        rv = cert == NULL ? failed(err, "create a certificate")
+                          : replace_cert(dir, node->name, cert, err);
+        X509_free(cert);
+    }
+    ERR_clear_error();
+    X509_free(old);
+    X509_free(ca);
+    EVP_PKEY_free(ca_key);
+    if (rv == 0) {
+        *ret_replaced = replaces;
+    }
+    return rv;
+}
+
 int tls_certs_self(const char *dir, const struct tls_cert_node *node, unsigned days,
                    struct error *err)
 {

@@ -22,7 +22,12 @@ int tls_certs_authority(const char *dir, unsigned days, bool *ret_made, struct e
  * WEIR_EEXISTS. */
 int tls_certs_node(const char *dir, const struct tls_cert_node *node, unsigned days,
                    struct error *err);
-/* The same, signed by themselves: for HTTPS before there is a certificate that browsers trust. */
+/* Replaces NAME.pem if this authority has signed it and it lacks one of the hosts. The key
+ * stays. */
+int tls_certs_follow_hosts(const char *dir, const struct tls_cert_node *node, unsigned days,
+                           bool *ret_replaced, struct error *err);
+/* As tls_certs_node, signed by themselves: for HTTPS before there is a certificate that browsers
+ * trust. */
 int tls_certs_self(const char *dir, const struct tls_cert_node *node, unsigned days,
                    struct error *err);
 

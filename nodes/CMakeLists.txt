@@ -1,6 +1,7 @@
 # A role is a folder and a layer; it never includes another one. Roles share nodes/common.
 add_subdirectory(common)
 add_subdirectory(broker)
+add_subdirectory(founding)
 
 # The program. Its own files see all roles' starts, and the broker.
 set(main_root ${CMAKE_BINARY_DIR}/include/nodes_main)
@@ -17,7 +18,7 @@ set_property(SOURCE main.c APPEND PROPERTY COMPILE_DEFINITIONS WEIR_VERSION="${P
   $<$<BOOL:${commit}>:WEIR_COMMIT="${commit}">)
 set_target_properties(weir PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 target_include_directories(weir PRIVATE ${main_root})
-target_link_libraries(weir PRIVATE weir_flags weir_nodes_common weir_nodes_broker weir_clients_cli weir_media_srt
+target_link_libraries(weir PRIVATE weir_flags weir_nodes_common weir_nodes_broker weir_nodes_founding weir_clients_cli weir_media_srt
   weir_base weir_config weir_proto weir_net weir_log weir_clients_log weir_store weir_media weir_views PkgConfig::libuv PkgConfig::jansson
   Threads::Threads)
 foreach(service copies recordings)

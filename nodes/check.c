@@ -11,6 +11,7 @@
 #include "nodes/api/check.h"
 #include "nodes/broker/broker.h"
 #include "nodes/data_dir.h"
+#include "nodes/founding/start.h"
 #include "nodes/https.h"
 #include "nodes/topics.h"
 #include "nodes/watch.h"
@@ -140,6 +141,7 @@ int check_start(struct env *env, struct config *config, enum data_access_depth d
         rv = api_check_options(config, err);
     }
     rv = rv == 0 ? data_dir_check(env, config, err) : rv;
+    rv = rv == 0 ? founding_check_start(config->data_dir, err) : rv;
     rv = rv == 0 ? check_new_folder(config, err) : rv;
     return rv == 0 ? data_access_files(config->data_dir, depth, err) : rv;
 }

@@ -19,6 +19,7 @@
 #include "nodes/check.h"
 #include "nodes/common/endpoint.h"
 #include "nodes/data_dir.h"
+#include "nodes/founding/start.h"
 #include "nodes/https.h"
 #include "nodes/ready.h"
 #include "nodes/rules.h"
@@ -47,6 +48,7 @@ struct process {
     struct auth_guard auth;
     int lock_fd;
     enum node_phase phase;
+    bool failed; /* after its start */
     bool down;
 };
 
@@ -238,6 +240,14 @@ static void on_signal(void *data, int signum)
     }
 }
 
+static void on_fatal(void *data, const char *reason)
+{
+    struct process *p = data;
+    log_error("node_failed", "reason=\"%s\"", reason);
+    p->failed = true;
+    begin_stop(p);
+}
+
 /* SIGHUP: reloads renewed certificates. Open connections stay. */
 static void on_hangup(void *data, int signum)
 {
@@ -265,6 +275,7 @@ static int start(struct process *p, struct error *err)
     uint32_t logged = p->config.n_warnings;
     int rv = check_start(p->node.env, &p->config, DATA_ACCESS_QUICK, err);
     rv = rv == 0 ? data_dir_take(p->node.env, &p->config, &p->lock_fd, err) : rv;
+    rv = rv == 0 ? founding_settle(p->node.env, &p->config, err) : rv;
     if (rv == 0) {
         watch_reserve(p->node.env, &p->config);
     }
@@ -291,6 +302,7 @@ static int start(struct process *p, struct error *err)
     }
     if (rv == 0) {
         rv = watch_start(&p->watch, &p->node, p->tls, https_net(p->https), err);
+        watch_on_fatal(&p->watch, on_fatal, p);
     }
     return rv;
 }
@@ -338,7 +350,7 @@ static int run(struct process *p)
         (void)close(p->lock_fd);
     }
     log_info("node_stopped", "name=%s", p->node.self->name);
-    return rv == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+    return rv == 0 && !p->failed ? EXIT_SUCCESS : EXIT_FAILURE;
 }
 
 int node_main(int argc, char **argv)

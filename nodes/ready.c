@@ -6,7 +6,7 @@
 
 #include "nodes/common/condition.h"
 
-#define TEXT_BYTES 512
+#define TEXT_BYTES 1024
 
 void ready_reasons(const struct ready_state *s, char *out, size_t size)
 {
@@ -15,7 +15,8 @@ void ready_reasons(const struct ready_state *s, char *out, size_t size)
     if (s->silent_ns > READY_SILENT_NS) {
         at += (size_t)snprintf(out + at, size - at,
                                "cut off: no majority of the log's nodes answered for %" PRIu64
-                               " s; check this node's network\n",
+                               " s; check this node's network. If most disks are lost for good, "
+                               "see `weir cluster recover`\n",
                                s->silent_ns / 1000000000u);
     } else if (s->hindrance != NULL) {
         at += (size_t)snprintf(out + at, size - at, "%s\n", s->hindrance);

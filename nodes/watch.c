@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "nodes/common/condition.h"
+#include "nodes/founding/start.h"
 #include "nodes/ready.h"
 
 #define TICK_US       1000000u
@@ -79,6 +80,26 @@ static void watch_certificate(struct env *env, struct watched_certificate *c, co
     }
 }
 
+/* --- Reasons to stop --- */
+
+static void watch_fatal(const struct watch *w)
+{
+    const struct node *node = w->node;
+    struct error err = {0};
+    if (condition_of_log(node->config, "weir_broker_replaced") > 0) {
+        if (founding_mark_replaced(node->env, node->config->data_dir, &err) != 0) {
+            log_error("file_not_written", "reason=" LOG_Q, err.text);
+        }
+        w->fatal(w->fatal_data, FOUNDING_REPLACED_TEXT);
+    }
+}
+
+void watch_on_fatal(struct watch *w, void (*fatal)(void *data, const char *reason), void *data)
+{
+    w->fatal = fatal;
+    w->fatal_data = data;
+}
+
 /* --- The timer --- */
 
 static void on_timer(struct env_timer *timer)
@@ -91,6 +112,9 @@ static void on_timer(struct env_timer *timer)
     watch_certificate(node->env, &w->between_nodes, "use=\"nodes\"");
     watch_certificate(node->env, &w->for_viewers, "use=\"viewers\"");
     metric_set(metric_gauge("weir_ready", "", "1 while /readyz answers 200."), ready_now(node));
+    if (w->fatal != NULL) {
+        watch_fatal(w);
+    }
 }
 
 int watch_start(struct watch *w, const struct node *node, const struct tls_net *between_nodes,

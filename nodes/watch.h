@@ -19,6 +19,8 @@ struct watch {
     const struct node *node;
     struct env_timer timer;
     struct watched_certificate between_nodes, for_viewers;
+    void (*fatal)(void *data, const char *reason);
+    void *fatal_data;
 };
 
 /* Deletes or makes the reserve. Called before the data folder is opened, too. */
@@ -29,6 +31,8 @@ bool watch_ends_soon(struct env *env, const struct tls_net *net);
 /* The certificates may be NULL, and must outlive the watch. */
 int watch_start(struct watch *w, const struct node *node, const struct tls_net *between_nodes,
                 const struct tls_net *for_viewers, struct error *err);
+/* `fatal` is called when the node must not continue. It stops the watch. */
+void watch_on_fatal(struct watch *w, void (*fatal)(void *data, const char *reason), void *data);
 /* Also for a zeroed one. */
 void watch_stop(struct watch *w);
 

@@ -29,3 +29,14 @@ bool auth_check(const char *secret, const char *side, const uint8_t nonce_a[AUTH
     auth_prove(secret, side, nonce_a, nonce_b, want);
     return proof_len == AUTH_PROOF_SIZE && sodium_memcmp(want, proof, AUTH_PROOF_SIZE) == 0;
 }
+
+const char *auth_match(const char *secret, const char *other, const char *side,
+                       const uint8_t nonce_a[AUTH_NONCE_SIZE],
+                       const uint8_t nonce_b[AUTH_NONCE_SIZE], const void *proof, size_t proof_len)
+{
+    if (auth_check(secret, side, nonce_a, nonce_b, proof, proof_len)) {
+        return secret;
+    }
+    bool has_other = other != NULL && other[0] != '\0';
+    return has_other && auth_check(other, side, nonce_a, nonce_b, proof, proof_len) ? other : NULL;
+}

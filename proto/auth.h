@@ -17,5 +17,9 @@ void auth_prove(const char *secret, const char *side, const uint8_t nonce_a[AUTH
 /* Constant time. `proof_len` is the length that the peer sent. */
 bool auth_check(const char *secret, const char *side, const uint8_t nonce_a[AUTH_NONCE_SIZE],
                 const uint8_t nonce_b[AUTH_NONCE_SIZE], const void *proof, size_t proof_len);
+/* The one of two secrets that the proof is for; NULL: neither. `other` may be NULL or "". */
+const char *auth_match(const char *secret, const char *other, const char *side,
+                       const uint8_t nonce_a[AUTH_NONCE_SIZE],
+                       const uint8_t nonce_b[AUTH_NONCE_SIZE], const void *proof, size_t proof_len);
 
 #endif

@@ -112,6 +112,12 @@ static void on_failed(void *data, struct group *g, const struct error *error)
     replica_fail(data, error);
 }
 
+static bool may_found(void *data)
+{
+    const struct replica *r = data;
+    return cluster_view_may_found(&r->broker->cluster_view, r);
+}
+
 void replica_dir(const struct replica *r, char *ret_dir, size_t size)
 {
     (void)snprintf(ret_dir, size, "%s/log/%s-%u", r->broker->config->data_dir, r->topic->name,
@@ -162,7 +168,8 @@ static void replica_open(struct replica *r)
     struct group_events events = {.data = r,
                                   .committed = on_committed,
                                   .leader_changed = on_leader_changed,
-                                  .failed = on_failed};
+                                  .failed = on_failed,
+                                  .may_found = may_found};
     trim_set_options(r, &options);
     int rv = env_dir_make(b->env, dir, &err);
     if (rv == 0) {
@@ -359,6 +366,8 @@ static void update_membership(struct broker *b, uint64_t now_ns)
     }
     metric_set(b->metrics.no_controller, b->led_ns == 0 || now_ns - b->led_ns > LEADERLESS_NS);
     metric_set(b->metrics.duplicate, transport_is_duplicate(b->transport));
+    transport_set_former(b->transport, b->cluster_view.cluster.former_id);
+    metric_set(b->metrics.replaced, transport_is_replaced(b->transport));
     metric_set(b->metrics.displaced, b->own_line.displaced && !b->own_line.pending);
 }
 
@@ -499,6 +508,8 @@ static void metrics_init(struct broker *b)
                                                "Topics whose limits differ between the nodes.");
     b->metrics.duplicate = metric_gauge("weir_broker_duplicate", shard,
                                         "1 when another process runs with this node's id.");
+    b->metrics.replaced = metric_gauge("weir_broker_replaced", shard,
+                                       "1 when a recovered cluster has replaced this node's.");
     b->metrics.displaced =
         metric_gauge("weir_broker_displaced", shard,
                      "1 while the cluster has other peer or broker addresses for this node.");
@@ -560,6 +571,7 @@ static int open_transport(struct broker *b, struct error *err)
         .peers = peers,
         .n_peers = n,
         .secret = config->secret,
+        .other_secret = config->other_secret,
         .queue_bytes_max = PEER_QUEUE_BYTES,
         .per_address_max = config->limits_unauthenticated_per_address,
     };

@@ -128,7 +128,7 @@ struct broker {
     struct {
         struct metric *records, *bytes, *repeated, *refused, *invalid, *fetched_bytes, *connections,
             *leading, *disk_full, *failed_replicas, *damaged, *inflight_bytes, *topics_differing,
-            *duplicate, *displaced, *no_controller;
+            *duplicate, *replaced, *displaced, *no_controller;
         struct metric_histogram *produce_us;
     } metrics;
 };

@@ -190,18 +190,21 @@ static int take_hello(struct conn *c, const struct frame *frame, struct error *e
         return rv;
     }
     const Weir__BrokerHello *m = (const Weir__BrokerHello *)head;
+    const char *secret = NULL;
+    if (m->nonce.len == AUTH_NONCE_SIZE) {
+        secret = auth_match(b->config->secret, b->config->other_secret, "client", c->nonce,
+                            m->nonce.data, m->proof.data, m->proof.len);
+    }
     if (m->version != BROKER_PROTOCOL_VERSION) {
         rv = error_set(err, WEIR_EVERSION, "this node speaks protocol version %d, not %u",
                        BROKER_PROTOCOL_VERSION, m->version);
-    } else if (m->nonce.len != AUTH_NONCE_SIZE ||
-               !auth_check(b->config->secret, "client", c->nonce, m->nonce.data, m->proof.data,
-                           m->proof.len)) {
+    } else if (secret == NULL) {
         rv = refuse_hello(c, err);
     } else {
         uint8_t proof[AUTH_PROOF_SIZE];
         char node_name[CONFIG_NAME_MAX];
         Weir__BrokerWelcome w = WEIR__BROKER_WELCOME__INIT;
-        auth_prove(b->config->secret, "broker", c->nonce, m->nonce.data, proof);
+        auth_prove(secret, "broker", c->nonce, m->nonce.data, proof);
         (void)snprintf(node_name, sizeof(node_name), "%s", b->self->name);
         (void)snprintf(c->name, sizeof(c->name), "%s", m->name);
         w.proof = (ProtobufCBinaryData){.len = sizeof(proof), .data = proof};

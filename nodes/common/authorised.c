@@ -46,16 +46,21 @@ static void refuse(const struct node *node, struct http_exchange *ex, const char
     env_timer_start(&r->timer, hold_us, on_due);
 }
 
+/* Hashes are compared, so that neither length nor content shows in the time it takes. */
+static bool is_secret(const char *given, const char *secret)
+{
+    uint8_t want[crypto_generichash_BYTES], have[crypto_generichash_BYTES];
+    crypto_generichash(want, sizeof(want), (const uint8_t *)secret, strlen(secret), NULL, 0);
+    crypto_generichash(have, sizeof(have), (const uint8_t *)given, strlen(given), NULL, 0);
+    return sodium_memcmp(want, have, sizeof(want)) == 0;
+}
+
 bool node_authorised(const struct node *node, struct http_exchange *ex)
 {
+    const struct config *config = node->config;
     const char *given = http_header(ex, "X-Weir-Secret");
-    /* Hashes are compared, so that neither length nor content shows in the time it takes. */
-    uint8_t want[crypto_generichash_BYTES], have[crypto_generichash_BYTES];
-    const char *text = given != NULL ? given : "";
-    crypto_generichash(want, sizeof(want), (const uint8_t *)node->config->secret,
-                       strlen(node->config->secret), NULL, 0);
-    crypto_generichash(have, sizeof(have), (const uint8_t *)text, strlen(text), NULL, 0);
-    if (given != NULL && sodium_memcmp(want, have, sizeof(want)) == 0) {
+    if (given != NULL && (is_secret(given, config->secret) ||
+                          (given[0] != '\0' && is_secret(given, config->other_secret)))) {
         return true;
     }
     refuse(node, ex, given == NULL ? "X-Weir-Secret: missing" : "X-Weir-Secret: wrong");

@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #define NO_MAJORITY_NS 3000000000u
+#define RECOVER_HELP   "If most disks are lost for good, see `weir cluster recover`"
 
 struct metric *condition_gauge(enum condition_gauge which)
 {
@@ -44,24 +45,29 @@ const char *condition_hindrance(const struct node *node)
         return "duplicate: another process runs with this node's id; stop one of them, and "
                "restart this one if it is the right one";
     }
+    if (condition_of_log(config, "weir_broker_replaced") > 0) {
+        return "replaced: this node has data from before a recovery, and stops; run `weir cluster "
+               "recover --join` here";
+    }
     if (is_set(CONDITION_DATA_MISSING)) {
         return "the data folder is gone; mount its disk and restart the node";
     }
     if (condition_of_log(config, "weir_broker_displaced") > 0 || is_set(CONDITION_LINE_DIFFERS)) {
         return "the cluster has other addresses for this node than its cluster.node line; if it "
-               "has moved, run `weir cluster add` with the words of that line";
+               "has moved, write that line into every node's file, or run `weir cluster add` with "
+               "its words";
     }
     if (node->self->standing == CONFIG_NODE_GONE) {
         return "not a member: this node was removed, or it needs cluster.join = yes and "
                "`weir cluster add`";
     }
     if (node->client != NULL && weir_client_no_majority_ns(node->client) > NO_MAJORITY_NS) {
-        return "no majority: most of the log's nodes don't answer; start them";
+        return "no majority: most of the log's nodes don't answer; start them. " RECOVER_HELP;
     }
     if (condition_of_log(config, "weir_broker_no_controller") > 0) {
         return "no leader: this node is linked to no majority of the cluster; check the other "
                "nodes and the peer ports. A new node needs cluster.join = yes and "
-               "`weir cluster add`";
+               "`weir cluster add`. " RECOVER_HELP;
     }
     return NULL;
 }

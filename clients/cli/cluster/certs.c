@@ -63,16 +63,21 @@ static void add_host(struct tls_cert_node *node, const char *host)
     node->hosts[node->n_hosts++] = host;
 }
 
-/* Existing files are kept, so the same command adds a node that joins later. */
+/* Existing files are kept, so the same command serves a node that joins or moves later. */
 static enum cli_exit make(const char *dir, const struct tls_cert_node *node, uint64_t days)
 {
     struct error err = {0};
+    const char *outcome = "created";
     int rv = tls_certs_node(dir, node, (unsigned)days, &err);
-    if (rv != 0 && rv != WEIR_EEXISTS) {
+    if (rv == WEIR_EEXISTS) {
+        bool replaced = false;
+        rv = tls_certs_follow_hosts(dir, node, (unsigned)days, &replaced, &err);
+        outcome = replaced ? "replaced" : "kept";
+    }
+    if (rv != 0) {
         return cli_fail(CLI_FAILED, "%s", err.text);
     }
-    printf("%s  %s/%s.pem %s/%s.key\n", rv == 0 ? "created" : "kept", dir, node->name, dir,
-           node->name);
+    printf("%s  %s/%s.pem %s/%s.key\n", outcome, dir, node->name, dir, node->name);
     return CLI_OK;
 }
 
@@ -110,7 +115,8 @@ int cluster_certs(int argc, char **argv)
         .args_doc = "DIR",
         .doc = "Create the files that nodes need for TLS: a CA of the cluster's own (ca), a "
                "certificate and key for each cluster.node line, and one for commands on other "
-               "machines (client), as PEM files in DIR. Existing files are kept. Give each node "
+               "machines (client), as PEM files in DIR. Existing files are kept, but a certificate "
+               "is replaced when its node has a new host. Give each node "
                "ca.pem, its own two files, and tls.ca, tls.cert and tls.key; keep ca.key "
                "away from the nodes.\v" CLI_EXIT_HELP,
     };

@@ -156,6 +156,7 @@ static void print_partition(const struct replicas *r, size_t i)
 
 static void print_text(const struct replicas *r)
 {
+    bool all_led = true;
     for (unsigned k = 0; k < r->ask->n_nodes; k++) {
         print_node(r, k);
     }
@@ -166,7 +167,13 @@ static void print_text(const struct replicas *r)
     }
     printf("\n");
     for (size_t i = 0; i < r->n_partitions; i++) {
+        const struct ask_node *node = NULL;
         print_partition(r, i);
+        all_led = all_led && leader_of(r, i, &node) != NULL;
+    }
+    if (!all_led) {
+        printf("\nA partition needs most of its replicas. If their disks are lost for good, see "
+               "`weir cluster recover --help`.\n");
     }
 }
 
@@ -305,6 +312,7 @@ const struct cli_command cli_cluster_commands[] = {
     {"drain", "move everything off a node", cluster_run_drain},
     {"remove", "remove a drained node, or a dead one", cluster_run_remove},
     {"balance", "even out replicas and leaders", cluster_run_balance},
+    {"recover", "continue after most disks were lost", cluster_run_recover},
     {"certs", "certificates for the nodes' TLS", cluster_certs},
     {0},
 };

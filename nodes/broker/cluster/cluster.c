@@ -274,6 +274,8 @@ static bool fold_cluster(struct cluster *c, const uint8_t *value, size_t len)
     if (good) {
         take_topics(c, m);
         c->id = m->id;
+        c->former_id = m->former_id;
+        c->refounded = m->refounded != 0;
         c->replicas = m->replicas;
         c->trims = m->trims != 0;
         c->shards = m->shards != 0 ? m->shards : 1;
@@ -440,8 +442,11 @@ void cluster_put_cluster(struct cluster_record *r, const struct cluster *c, uint
     }
     m.version = CLUSTER_VERSION;
     m.id = id;
+    m.former_id = c->former_id;
+    m.refounded = c->refounded;
     m.replicas = c->replicas;
-    m.trims = c->id != 0 ? c->trims : config_topic_named(c->config, CONFIG_TOPIC_SNAPSHOTS) != NULL;
+    bool is_new = c->id == 0 && !c->refounded;
+    m.trims = !is_new ? c->trims : config_topic_named(c->config, CONFIG_TOPIC_SNAPSHOTS) != NULL;
     m.shards = c->shards > 1 ? c->shards : 0;
     m.topics = topics.list;
     m.n_topics = topics.n;

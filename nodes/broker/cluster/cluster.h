@@ -49,6 +49,8 @@ struct cluster_topic {
 struct cluster {
     const struct config *config; /* its topics; borrowed */
     uint64_t id;                 /* 0: not bootstrapped, or unknown */
+    bool refounded;              /* from the data of one node (nodes/founding/founding.h) */
+    uint64_t former_id;          /* of the cluster that it replaces; 0: none */
     uint32_t replicas;
     bool trims;                                   /* see MetaCluster */
     uint32_t shards;                              /* of a node (config/shard.h) */

@@ -97,6 +97,10 @@ void controller_take(struct controller *k, uint32_t node_id, uint32_t shard, con
     n->n_behind[shard] = m->n_behind;
     n->knows_private = m->knows_private != 0;
     n->knows_snapshots = m->knows_snapshots != 0;
+    if (shard == 0) {
+        n->lines = m->lines;
+        n->displaced = m->displaced != 0;
+    }
     n->disk_bad = m->disk_bad ? n->disk_bad | bit : n->disk_bad & ~bit;
     n->disk_full = m->disk_full ? n->disk_full | bit : n->disk_full & ~bit;
     for (size_t i = 0; i < m->n_partitions; i++) {
@@ -113,14 +117,19 @@ static bool is_live(const struct controller *k, const struct node_seen *n)
     return env_now_ns(k->broker->env) < n->received_ns + LIVE_NS;
 }
 
-bool controller_live(const struct controller *k, uint32_t node_id)
+const struct node_seen *controller_node(const struct controller *k, uint32_t node_id)
 {
     for (unsigned i = 0; i < k->n_nodes; i++) {
-        if (k->nodes[i].id == node_id) {
-            return is_live(k, &k->nodes[i]);
+        if (k->nodes[i].id == node_id && is_live(k, &k->nodes[i])) {
+            return &k->nodes[i];
         }
     }
-    return false;
+    return NULL;
+}
+
+bool controller_live(const struct controller *k, uint32_t node_id)
+{
+    return controller_node(k, node_id) != NULL;
 }
 
 /* The node's own count, or that of its partitions' leaders if it is higher: the node may not know
@@ -269,6 +278,26 @@ int controller_write(struct controller *k, const struct cluster_record *record,
         k->reply.conn->n_reads++;
     }
     return rv;
+}
+
+int controller_write_nodes(struct controller *k, const struct cluster_node *nodes, unsigned n)
+{
+    struct batch_builder builder;
+    struct cluster_record r;
+    if (!controller_ready(k)) {
+        return WEIR_ENOTLEADER;
+    }
+    if (k->proposing) {
+        return WEIR_EBUSY;
+    }
+    cluster_record_init(&r);
+    begin(k, &builder);
+    for (unsigned i = 0; i < n; i++) {
+        cluster_put_node(&r, &nodes[i]);
+        put(k, &builder, &r);
+    }
+    cluster_record_close(&r);
+    return propose(k, &builder);
 }
 
 /* --- Bootstrap --- */

@@ -33,6 +33,8 @@ struct node_seen {
     uint32_t disk_bad, disk_full; /* a bit for each shard */
     uint32_t n_behind[SHARDS_MAX];
     bool knows_private, knows_snapshots;
+    uint32_t lines; /* own_line.h */
+    bool displaced;
 };
 
 /* The last report of a partition's leader. */
@@ -96,6 +98,10 @@ bool controller_replicas_uneven(const struct controller *k);
 /* Writes one record; `reply` (may be NULL) is answered when it is committed. WEIR_EBUSY. */
 int controller_write(struct controller *k, const struct cluster_record *record,
                      const struct controller_reply *reply);
+/* Writes the records of these nodes in one batch. Same errors. */
+int controller_write_nodes(struct controller *k, const struct cluster_node *nodes, unsigned n);
+/* The last report of a live node; NULL: none. */
+const struct node_seen *controller_node(const struct controller *k, uint32_t node_id);
 /* Starts the next transfer of a leader without waiting. */
 void controller_balance_now(struct controller *k);
 

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "base/crc32c.h"
 #include "base/logging.h"
 #include "nodes/broker/broker_priv.h"
 
@@ -14,6 +15,11 @@ static bool is_any(const struct config_address *a)
 static bool differs(const struct config_address *line, const struct config_address *record)
 {
     return !is_any(line) && (line->port != record->port || strcmp(line->host, record->host) != 0);
+}
+
+static bool is_elsewhere(const struct config_node *line, const struct config_node *record)
+{
+    return differs(&line->peer, &record->peer) || differs(&line->broker, &record->broker);
 }
 
 static bool is_only_member(const struct broker *b)
@@ -29,12 +35,12 @@ static bool is_only_member(const struct broker *b)
 
 static void report_displaced(const struct config_node *record)
 {
-    log_error("node_displaced",
-              "recorded_peer=%s recorded_broker=%s reason=\"the cluster.node line has other "
-              "addresses; only those of the configuration are used. If this node has moved, run "
-              "weir cluster add with the words of its line\"",
-              ADDRESS_TEXT(record->peer.host, record->peer.port),
-              ADDRESS_TEXT(record->broker.host, record->broker.port));
+    log_warn("node_displaced",
+             "recorded_peer=%s recorded_broker=%s reason=\"the cluster.node line has other "
+             "addresses; only those of the configuration are used. The move counts when the files "
+             "of most nodes have this line, or after weir cluster add with its words\"",
+             ADDRESS_TEXT(record->peer.host, record->peer.port),
+             ADDRESS_TEXT(record->broker.host, record->broker.port));
 }
 
 void own_line_compare(struct broker *b)
@@ -46,7 +52,7 @@ void own_line_compare(struct broker *b)
         return;
     }
     const struct config_node *line = b->self, *record = &self->node;
-    bool elsewhere = differs(&line->peer, &record->peer) || differs(&line->broker, &record->broker);
+    bool elsewhere = is_elsewhere(line, record);
     bool other_ports = differs(&line->http, &record->http) || differs(&line->rtmp, &record->rtmp) ||
                        (config_has_tls(b->config) && differs(&line->internal, &record->internal));
     o->located = o->located || !elsewhere;
@@ -75,8 +81,35 @@ static char *text_of(const struct config_address *a, char text[ADDRESS_TEXT_MAX]
     return text;
 }
 
+static uint32_t add_address(uint32_t crc, const struct config_address *a)
+{
+    char text[ADDRESS_TEXT_MAX];
+    (void)address_write(text, a->host, a->port);
+    return crc32c(crc, text, strlen(text) + 1);
+}
+
+/* Of the members' lines in this node's file; 0: one is missing. */
+static uint32_t lines_checksum(const struct broker *b)
+{
+    const struct cluster *c = &b->cluster_view.cluster;
+    uint32_t crc = 0;
+    for (unsigned i = 0; i < c->n_nodes; i++) {
+        const struct config_node *line = config_node_by_id(b->config, c->nodes[i].node.id);
+        if (c->nodes[i].state == CLUSTER_REMOVED) {
+            continue;
+        }
+        if (line == NULL) {
+            return 0;
+        }
+        crc = add_address(add_address(crc, &line->peer), &line->broker);
+    }
+    return crc | 1;
+}
+
 void own_line_report(const struct broker *b, Weir__Report *m, struct own_line_texts *texts)
 {
+    m->lines = lines_checksum(b);
+    m->displaced = b->own_line.displaced;
     if (b->own_line.pending && b->shard == 0) {
         m->http = text_of(&b->self->http, texts->http);
         m->rtmp = text_of(&b->self->rtmp, texts->rtmp);
@@ -100,10 +133,66 @@ static bool adopt_text(struct config_address *record, const char *text)
     return text[0] != '\0' && config_address_parse(text, &line, NULL) == 0 && adopt(record, &line);
 }
 
+/* Most nodes with the log have this node's lines, and one of them is displaced. */
+static bool lines_confirm_move(const struct broker *b, uint32_t lines)
+{
+    const struct cluster *c = &b->cluster_view.cluster;
+    unsigned members = 0, agreeing = 0;
+    bool displaced = false;
+    for (unsigned i = 0; i < c->n_nodes; i++) {
+        const struct node_seen *seen = controller_node(&b->controller, c->nodes[i].node.id);
+        if (c->nodes[i].state == CLUSTER_REMOVED || c->nodes[i].node.no_log) {
+            continue;
+        }
+        members++;
+        if (seen != NULL && seen->lines == lines) {
+            agreeing++;
+            displaced = displaced || seen->displaced;
+        }
+    }
+    return lines != 0 && displaced && 2 * agreeing > members;
+}
+
+/* Also moves the members that are down, in the same batch: a node that is no longer displaced dials
+ * the recorded addresses, and in a copy of a cluster those would be the original's. */
+static void confirm_moves(struct broker *b)
+{
+    const struct cluster *c = &b->cluster_view.cluster;
+    struct cluster_node moved[CONFIG_NODES_MAX];
+    unsigned n = 0;
+    for (unsigned i = 0; i < c->n_nodes && n < CONFIG_NODES_MAX; i++) {
+        const struct config_node *line = config_node_by_id(b->config, c->nodes[i].node.id);
+        const struct node_seen *seen = controller_node(&b->controller, c->nodes[i].node.id);
+        bool at_record = seen != NULL && !seen->displaced;
+        if (c->nodes[i].state == CLUSTER_REMOVED || line == NULL || at_record ||
+            !is_elsewhere(line, &c->nodes[i].node)) {
+            continue;
+        }
+        moved[n] = c->nodes[i];
+        for (unsigned k = 0; k < NODE_ADDRESSES; k++) {
+            (void)adopt(node_address_at(&moved[n].node, k), node_address(line, k));
+        }
+        n++;
+    }
+    if (n == 0 || controller_write_nodes(&b->controller, moved, n) != 0) {
+        return; /* retried with the next report */
+    }
+    for (unsigned i = 0; i < n; i++) {
+        const struct config_node *at = &moved[i].node;
+        log_info("node_moved", "node=%s peer=%s broker=%s", at->name,
+                 ADDRESS_TEXT(at->peer.host, at->peer.port),
+                 ADDRESS_TEXT(at->broker.host, at->broker.port));
+    }
+}
+
 void own_line_take(struct broker *b, uint32_t node_id, const Weir__Report *m)
 {
     const struct cluster_node *known = cluster_node(&b->cluster_view.cluster, node_id);
     if (!b->cluster_view.known || known == NULL || known->state == CLUSTER_REMOVED) {
+        return;
+    }
+    if (m->displaced && lines_confirm_move(b, lines_checksum(b))) {
+        confirm_moves(b);
         return;
     }
     struct cluster_node n = *known;

@@ -5,8 +5,9 @@
  *
  * A node with another peer or broker address is *displaced*: it has moved, or it runs from a copy
  * of the data folder. A copy must not reach the original's cluster, so a displaced node uses and
- * announces only the addresses of its configuration. That ends when `weir cluster add` confirms the
- * move. The only member of a cluster confirms it by itself. Loop thread. */
+ * announces only the addresses of its configuration. That ends when the move is confirmed: by `weir
+ * cluster add`, or by the controller, when the files of most members have the same lines. Loop
+ * thread. */
 #ifndef NODES_BROKER_CLUSTER_OWN_LINE_H
 #define NODES_BROKER_CLUSTER_OWN_LINE_H
 

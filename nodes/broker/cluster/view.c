@@ -221,6 +221,28 @@ unsigned cluster_view_voters(const struct cluster_view *m, const struct replica 
     return ids.n;
 }
 
+/* A node that is none of the founders may have the group's log, because the cluster was founded
+ * from its data. Such a node knows the cluster's id, so a link to it shows that. */
+bool cluster_view_may_found(const struct cluster_view *m, const struct replica *r)
+{
+    const struct broker *b = m->broker;
+    struct cluster_ids ids;
+    bool all_met = m->cluster_id == 0;
+    bool all_found = true;
+    if (m->known) {
+        return !m->cluster.refounded || m->cluster.placements[r->index].founders.n > 0;
+    }
+    founders(m, r, &ids);
+    for (uint32_t i = 0; i < b->config->n_nodes; i++) {
+        const struct config_node *n = &b->config->nodes[i];
+        if (!n->no_log && n->id != b->self->id) {
+            all_met = all_met && transport_connected(b->transport, n->id);
+            all_found = all_found && cluster_ids_have(&ids, n->id);
+        }
+    }
+    return all_found || all_met || cluster_meta_index(b->config) < 0;
+}
+
 /* --- Files of partitions that have moved away --- */
 
 struct sweep_files {

@@ -58,6 +58,8 @@ void cluster_view_tick(struct cluster_view *m, uint64_t now_ns);
 bool cluster_view_current(const struct cluster_view *m);
 /* This node's own entry; NULL: not a member (yet). */
 const struct cluster_node *cluster_view_self(const struct cluster_view *m);
+/* Whether the founders of this replica's group may start it with an empty log. */
+bool cluster_view_may_found(const struct cluster_view *m, const struct replica *r);
 /* The founding voters to open a group with; none if the group exists already. */
 unsigned cluster_view_voters(const struct cluster_view *m, const struct replica *r,
                              uint32_t ret_ids[CLUSTER_NODES_MAX]);

@@ -2,7 +2,7 @@
 // run in the order of this file, and later ones use what earlier ones have made.
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { certificateAt, startAuthority } from '../lib/acme.mjs';
@@ -394,6 +394,17 @@ command('cluster certs', async (run) => {
   for (const name of ['n1', 'n2', 'n3', 'client']) {
     assert.ok(read(name).verify(read('ca').publicKey), name);
   }
+  const moved = join(cluster.dir, 'moved.conf');
+  const text = readFileSync(n1.config, 'utf8');
+  writeFileSync(
+    moved,
+    text.replace(/(n2 id=2 peer=)127.0.0.1/, (_, start) => `${start}127.0.0.9`),
+  );
+  const key = read('n2').publicKey;
+  const outcomes = firstWords(await run(dir, { config: ['--config', moved] }));
+  assert.deepEqual(outcomes, ['kept', 'kept', 'replaced', 'kept', 'kept']);
+  assert.ok(read('n2').checkIP('127.0.0.9') && read('n2').verify(read('ca').publicKey));
+  assert.ok(read('n2').publicKey.equals(key));
 });
 
 command('cluster add', async (run) => {
@@ -435,6 +446,11 @@ command('log dump', async (run) => {
   const output = await run(join(n4.dir, 'data/log/notes-0'), { config: [] });
   assert.match(output, / offset=0 .* records=\d/);
   assert.match(output, /^[1-9]\d* entries, 0 damaged places$/m);
+});
+
+command('cluster recover', async (run) => {
+  for (const node of cluster.nodes) await node.kill('SIGTERM');
+  assert.match(await run({ input: 'yes\n' }), /^notes-0 +3 [^]*^Recovered as cluster/m);
 });
 
 test('every command of the help has a case', () => {

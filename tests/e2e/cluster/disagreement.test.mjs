@@ -107,11 +107,18 @@ test('copies of all nodes on other addresses leave the cluster alone', async () 
   }
   try {
     for (const node of cluster.nodes) await ready(node);
-    for (const node of copy.nodes) {
-      copy.rewrite(node, AGREED);
-      node.start();
-    }
-    for (const node of copy.nodes) await notReady(node, /other addresses/);
+    for (const node of copy.nodes) copy.rewrite(node, AGREED);
+    // Two copies confirm the move. The third one's address must not remain the original's.
+    const [first, second, third] = copy.nodes;
+    first.start();
+    await notReady(first, /other addresses|no majority|cut off/);
+    second.start();
+    await ready(first);
+    await first.kill('SIGTERM');
+    first.start();
+    await ready(first);
+    third.start();
+    for (const node of copy.nodes) await ready(node);
     await until('the copy takes records', () =>
       copy.cli('log', 'produce', 'kept', '--records', '5'),
     );

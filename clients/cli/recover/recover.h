@@ -1,0 +1,19 @@
+/* The parts of `weir cluster recover`. */
+#ifndef CLIENTS_CLI_RECOVER_RECOVER_H
+#define CLIENTS_CLI_RECOVER_RECOVER_H
+
+#include "clients/cli/cli.h"
+#include "nodes/founding/survivors.h"
+
+/* probe.c: CLI_OK when no node accepts connections; else the reason is on stderr. */
+enum cli_exit recover_require_stopped(struct cli_loop *loop, const struct survivors *s);
+/* CLI_OK when a running node belongs to a newer cluster than the folder of `s`. */
+enum cli_exit recover_require_successor(const char *config_path, const struct survivors *s);
+
+/* report.c: prints what remains and what may be lost. */
+void recover_report(const struct survivors *s);
+
+/* copy.c: writes all partitions of the new cluster, each followed by unused offsets. */
+int recover_copy(const struct survivors *s, struct founding *f, struct error *err);
+
+#endif

@@ -1,0 +1,26 @@
+/* The steps of a founding that move and remove files of the data folder (founding.h). Each can be
+ * repeated after an interruption. Synchronous. */
+#ifndef NODES_FOUNDING_FOLDER_H
+#define NODES_FOUNDING_FOLDER_H
+
+#include "base/env.h"
+#include "config/config.h"
+
+#define FOLDER_STAGED    "founding"
+#define FOLDER_COMMITTED "founded"
+#define FOLDER_REPLACED  "replaced"
+#define FOLDER_PATH_SIZE (CONFIG_PATH_MAX + CONFIG_NAME_MAX + 64)
+
+/* Writes DIR/NAME, and returns it. */
+const char *folder_path(char path[FOLDER_PATH_SIZE], const char *dir, const char *name);
+bool folder_has(const char *dir, const char *name);
+/* Removes a file, or a folder with its contents. An absent one is fine. */
+int folder_remove(const char *path, struct error *err);
+/* WEIR_ECONFIG: `log` is a link or a mount point, so a rename can't replace it. */
+int folder_check(const char *data_dir, struct error *err);
+/* Commits the staged files. */
+int folder_commit(struct env *env, const char *data_dir, struct error *err);
+/* Replaces the old files by the committed ones, if there are any. */
+int folder_replace(struct env *env, const char *data_dir, struct error *err);
+
+#endif

@@ -1,0 +1,355 @@
+#include "nodes/founding/survivors.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "log/begin.h"
+#include "log/control.h"
+#include "log/dump.h"
+#include "nodes/broker/cluster/file.h"
+#include "nodes/founding/folder.h"
+
+static const char *replica_path(const char *folder, const char *topic, uint32_t partition,
+                                char path[FOLDER_PATH_SIZE])
+{
+    char name[CONFIG_NAME_MAX + 32];
+    (void)snprintf(name, sizeof(name), "log/%s-%u", topic, partition);
+    return folder_path(path, folder, name);
+}
+
+/* Damage shows as missing offsets. */
+static void ignore_damage(void *data, const char *file, uint64_t at, uint64_t next,
+                          const char *what)
+{
+    (void)data;
+    (void)file;
+    (void)at;
+    (void)next;
+    (void)what;
+}
+
+/* An absent replica has no entries. */
+static int each_entry(struct env *env, const char *dir,
+                      void (*entry)(void *data, const struct dump_entry *entry), void *data,
+                      struct error *err)
+{
+    const struct dump_events events = {.data = data, .entry = entry, .damage = ignore_damage};
+    return folder_has(dir, ".") ? log_dump(env, dir, 0, &events, err) : WEIR_ENOTFOUND;
+}
+
+static bool is_good_batch(const struct dump_entry *e, struct batch_info *ret_info)
+{
+    return e->frame.type == LOG_ENTRY_BATCH &&
+           batch_check(e->payload, e->frame.len, ret_info, NULL) == 0;
+}
+
+/* --- Nodes and topics --- */
+
+static void fold_entry(void *data, const struct dump_entry *e)
+{
+    struct cluster *c = data;
+    struct batch_info info;
+    struct batch_iter it;
+    struct batch_record record;
+    if (!is_good_batch(e, &info) || batch_iter_init(&it, e->payload, e->frame.len, NULL) != 0) {
+        return;
+    }
+    while (batch_iter_next(&it, &record, NULL) == 1) {
+        if (record.offset.v >= c->next) {
+            (void)cluster_fold(c, &record);
+        }
+    }
+}
+
+static int read_cluster(const struct survivors *s, const char *folder, struct cluster *c,
+                        struct error *err)
+{
+    char path[FOLDER_PATH_SIZE];
+    uint64_t learned_id = 0;
+    int rc = cluster_bootstrap(c, s->config, err);
+    if (rc != 0) {
+        return rc;
+    }
+    rc = cluster_file_load(s->env, folder_path(path, folder, "cluster"), c, &learned_id, err);
+    if (rc != 0 && rc != WEIR_ENOTFOUND && rc != WEIR_ECORRUPT) {
+        return rc;
+    }
+    rc = each_entry(s->env, replica_path(folder, CONFIG_TOPIC_META, 0, path), fold_entry, c, err);
+    return rc == WEIR_ENOTFOUND ? 0 : rc;
+}
+
+static int add_topic(struct survivors *s, const char *name, uint32_t partitions, struct error *err)
+{
+    if (strcmp(name, CONFIG_TOPIC_META) == 0) {
+        return 0;
+    }
+    if (s->n_topics == CONFIG_TOPICS_MAX) {
+        return error_set(err, WEIR_ETOOBIG, "the cluster has more than %d topics",
+                         CONFIG_TOPICS_MAX);
+    }
+    struct config_topic *t = &s->topics[s->n_topics++];
+    *t = (struct config_topic){.partitions = partitions};
+    memcpy(t->name, name, strlen(name) + 1);
+    return 0;
+}
+
+static int take_cluster(struct survivors *s, const struct cluster *c, struct error *err)
+{
+    int rc = 0;
+    s->cluster = (struct founding_cluster){.id = c->id,
+                                           .trims = c->trims,
+                                           .replicas = c->replicas,
+                                           .meta_offset = LOG_OFFSET(c->next)};
+    s->former_id = c->former_id;
+    s->n_members = 0;
+    s->n_topics = 0;
+    for (unsigned i = 0; i < c->n_nodes && s->n_members < CONFIG_NODES_MAX; i++) {
+        if (c->nodes[i].state != CLUSTER_REMOVED) {
+            s->members[s->n_members++] = c->nodes[i].node;
+        }
+    }
+    for (unsigned i = 0; rc == 0 && i < c->n_topics; i++) {
+        rc = add_topic(s, c->topics[i].name, c->topics[i].partitions, err);
+    }
+    return rc;
+}
+
+static int identify_folder(struct survivors *s, const char *folder, struct error *err)
+{
+    struct cluster *c = calloc(1, sizeof(*c));
+    if (c == NULL) {
+        return error_set(err, WEIR_ENOMEM, "no memory for the cluster");
+    }
+    int rc = read_cluster(s, folder, c, err);
+    if (rc == 0 && c->id != 0 && s->cluster.id != 0 && c->id != s->cluster.id) {
+        rc = error_set(err, WEIR_ECONFIG, "%.100s belongs to another cluster than %.100s", folder,
+                       s->folders[0]);
+    }
+    if (rc == 0 && c->id != 0 && c->next > s->cluster.meta_offset.v) {
+        rc = take_cluster(s, c, err);
+    }
+    cluster_close(c);
+    free(c);
+    return rc;
+}
+
+int survivors_identify(struct survivors *s, struct error *err)
+{
+    int rc = 0;
+    for (unsigned i = 0; rc == 0 && i < s->n_folders; i++) {
+        rc = identify_folder(s, s->folders[i], err);
+    }
+    /* Without `meta`, only the configuration knows the topics. */
+    for (uint32_t i = 0; rc == 0 && s->cluster.id == 0 && i < s->config->n_topics; i++) {
+        rc = add_topic(s, s->config->topics[i].name, s->config->topics[i].partitions, err);
+    }
+    return rc;
+}
+
+/* --- The newest replica --- */
+
+struct replica_summary {
+    uint64_t term, index; /* of the last entry */
+    int64_t start, end, newest_ms;
+    int64_t missing;
+};
+
+static void summarise_entry(void *data, const struct dump_entry *e)
+{
+    struct replica_summary *r = data;
+    struct batch_info info;
+    struct control control;
+    int64_t base = e->frame.base_offset.v;
+    r->term = e->frame.term.v;
+    r->index = e->frame.index.v;
+    if (base > r->end) {
+        r->missing += base - r->end;
+        r->end = base;
+    }
+    if (is_good_batch(e, &info) && base + batch_offsets(&info) > r->end) {
+        r->end = base + batch_offsets(&info);
+        r->newest_ms = info.record_count > 0 ? info.max_timestamp_ms : r->newest_ms;
+    }
+    if (e->frame.type == LOG_ENTRY_CONTROL &&
+        control_decode(e->payload, e->frame.len, &control, NULL) == 0 &&
+        control.kind == CONTROL_START && control.offset.v > r->start) {
+        r->start = control.offset.v;
+    }
+}
+
+/* An absent or damaged file gives 0: offsets before the first entry then count as missing. */
+static int read_start(struct env *env, const char *dir, int64_t *ret_start, struct error *err)
+{
+    char path[FOLDER_PATH_SIZE];
+    uint8_t data[BEGIN_FILE_SIZE];
+    struct begin begin;
+    struct env_file *file = NULL;
+    size_t n = 0;
+    bool damaged = false;
+    int rc = env_file_open(env, folder_path(path, dir, BEGIN_NAME), ENV_OPEN_READ, &file, err);
+    rc = rc == 0 ? env_file_pread(file, data, sizeof(data), 0, &n, err) : rc;
+    env_file_close(file);
+    *ret_start = rc == 0 && begin_decode(data, n, &begin, &damaged) ? begin.start_offset.v : 0;
+    return rc == WEIR_ENOTFOUND ? 0 : rc;
+}
+
+static int summarise(const struct survivors *s, const char *dir, struct replica_summary *r,
+                     struct error *err)
+{
+    *r = (struct replica_summary){0};
+    int rc = read_start(s->env, dir, &r->start, err);
+    r->end = r->start;
+    rc = rc == 0 ? each_entry(s->env, dir, summarise_entry, r, err) : rc;
+    return rc == WEIR_ENOTFOUND ? 0 : rc;
+}
+
+struct count {
+    int64_t next, missing;
+};
+
+static int count_missing(void *data, const uint8_t *batch, size_t len, struct error *err)
+{
+    struct count *c = data;
+    struct batch_info info;
+    int rc = batch_parse(batch, len, &info, err);
+    if (rc == 0) {
+        c->missing += info.base_offset.v > c->next ? info.base_offset.v - c->next : 0;
+        c->next = info.base_offset.v + batch_offsets(&info);
+    }
+    return rc;
+}
+
+static int scan_partition(struct survivors *s, struct survivor_partition *p, struct error *err)
+{
+    struct replica_summary best = {0};
+    for (unsigned i = 0; i < s->n_folders; i++) {
+        char dir[FOLDER_PATH_SIZE];
+        struct replica_summary r;
+        int rc = summarise(s, replica_path(s->folders[i], p->topic, p->partition, dir), &r, err);
+        if (rc != 0) {
+            return rc;
+        }
+        if (r.term > best.term || (r.term == best.term && r.index > best.index)) {
+            best = r;
+            p->folder = s->folders[i];
+        }
+    }
+    s->term.v = best.term > s->term.v ? best.term : s->term.v;
+    p->start = best.start;
+    p->end = best.end;
+    p->newest_ms = best.newest_ms;
+    if (best.missing == 0) {
+        return 0;
+    }
+    struct count c = {.next = p->start};
+    int rc = survivors_read(s, p, count_missing, &c, err);
+    p->missing = c.missing + p->end - c.next;
+    return rc;
+}
+
+int survivors_scan(struct survivors *s, struct error *err)
+{
+    size_t n = 0;
+    int rc = 0;
+    for (unsigned i = 0; i < s->n_topics; i++) {
+        n += s->topics[i].partitions;
+    }
+    s->partitions = calloc(n + 1, sizeof(*s->partitions));
+    if (s->partitions == NULL) {
+        return error_set(err, WEIR_ENOMEM, "no memory for %zu partitions", n);
+    }
+    for (unsigned i = 0; i < s->n_topics; i++) {
+        const struct config_topic *t = &s->topics[i];
+        for (uint32_t k = 0; rc == 0 && k < t->partitions; k++) {
+            struct survivor_partition *p = &s->partitions[s->n_partitions++];
+            *p = (struct survivor_partition){
+                .topic = t->name, .partition = k, .partitions = t->partitions};
+            rc = scan_partition(s, p, err);
+        }
+    }
+    return rc;
+}
+
+void survivors_close(struct survivors *s)
+{
+    free(s->partitions);
+    s->partitions = NULL;
+    s->n_partitions = 0;
+}
+
+/* --- Batches --- */
+
+struct reading {
+    const struct survivors *survivors;
+    const struct survivor_partition *partition;
+    int64_t next; /* first offset that was not delivered */
+    int64_t upto; /* end of the range that another replica fills */
+    survivors_batch_cb cb;
+    void *data;
+    int status;
+    struct error *err;
+};
+
+static void deliver(struct reading *r, const struct dump_entry *e, const struct batch_info *info)
+{
+    r->status = r->cb(r->data, e->payload, e->frame.len, r->err);
+    r->next = info->base_offset.v + batch_offsets(info);
+}
+
+static void fill_entry(void *data, const struct dump_entry *e)
+{
+    struct reading *r = data;
+    struct batch_info info;
+    if (r->status == 0 && e->frame.base_offset.v >= r->next && e->frame.base_offset.v < r->upto &&
+        is_good_batch(e, &info) && info.base_offset.v + batch_offsets(&info) <= r->upto) {
+        deliver(r, e, &info);
+    }
+}
+
+static void fill(struct reading *r, int64_t upto)
+{
+    const struct survivors *s = r->survivors;
+    const struct survivor_partition *p = r->partition;
+    r->upto = upto;
+    for (unsigned i = 0; r->status == 0 && r->next < upto && i < s->n_folders; i++) {
+        char dir[FOLDER_PATH_SIZE];
+        if (s->folders[i] == p->folder) {
+            continue;
+        }
+        replica_path(s->folders[i], p->topic, p->partition, dir);
+        int rc = each_entry(s->env, dir, fill_entry, r, r->err);
+        r->status = r->status == 0 && rc != WEIR_ENOTFOUND ? rc : r->status;
+    }
+}
+
+static void read_entry(void *data, const struct dump_entry *e)
+{
+    struct reading *r = data;
+    struct batch_info info;
+    if (r->status != 0 || !is_good_batch(e, &info) ||
+        info.base_offset.v + batch_offsets(&info) <= r->next) {
+        return;
+    }
+    fill(r, info.base_offset.v);
+    if (r->status == 0) {
+        deliver(r, e, &info);
+    }
+}
+
+int survivors_read(const struct survivors *s, const struct survivor_partition *p,
+                   survivors_batch_cb cb, void *data, struct error *err)
+{
+    char dir[FOLDER_PATH_SIZE];
+    struct reading r = {
+        .survivors = s, .partition = p, .next = p->start, .cb = cb, .data = data, .err = err};
+    if (p->folder == NULL) {
+        return 0;
+    }
+    replica_path(p->folder, p->topic, p->partition, dir);
+    int rc = each_entry(s->env, dir, read_entry, &r, err);
+    if (rc == 0) {
+        fill(&r, p->end);
+    }
+    return r.status != 0 ? r.status : rc;
+}
