@@ -170,6 +170,7 @@ struct config {
     char media_ladder[CONFIG_LADDER_MAX]; /* "": only that one */
     char media_encoder[24];
     uint32_t media_instant_max;
+    uint32_t media_cache_mib, views_cache_mib;
     uint32_t media_repair_mib_s; /* re-replication to this node; 0: unlimited */
     uint32_t media_scrub_mib_s;  /* 0: no scrubbing */
     uint32_t media_free_mib_min; /* 0: see config_media_free_bytes */

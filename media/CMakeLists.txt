@@ -1,4 +1,4 @@
 weir_layer(media
   DEPS base net
-  PKGS libavcodec libswscale libavutil libseccomp libcurl
+  PKGS libavcodec libswscale libswresample libavutil libseccomp libcurl
   LIBS m)

@@ -16,9 +16,9 @@
 #include "nodes/settings.h"
 #include "nodes/snapshots.h"
 #include "store/bucket.h"
+#include "views/store.h"
 
-#define STORE_CACHE_BYTES (256u << 20)
-#define PATH_SIZE         (CONFIG_PATH_MAX + 16)
+#define PATH_SIZE (CONFIG_PATH_MAX + 16)
 
 struct services {
     struct node *node;
@@ -112,7 +112,8 @@ static int store_start(struct services *s, const struct step *step, struct error
     (void)step;
     (void)snprintf(dir, sizeof(dir), "%s/store", s->node->config->data_dir);
     struct store_options options = {.dir = dir,
-                                    .cache_bytes_max = STORE_CACHE_BYTES,
+                                    .cache_bytes_max = (uint64_t)s->node->config->media_cache_mib
+                                                       << 20,
                                     .free_bytes_min = config_media_free_bytes(s->node->config)};
     return store_open(s->node->env, &options, &s->node->store, err);
 }
@@ -185,6 +186,7 @@ static int views_start(struct services *s, const struct step *step, struct error
     char dir[PATH_SIZE];
     (void)step;
     (void)snprintf(dir, sizeof(dir), "%s/views", s->node->config->data_dir);
+    view_store_set_cache_bytes((size_t)s->node->config->views_cache_mib << 20);
     return views_open(s->node->env, s->node->client, dir, &s->node->views, err);
 }
 

@@ -58,6 +58,13 @@ struct view_cursor {
     uint8_t end[VIEW_KEY_MAX]; /* first key after the prefix */
 };
 
+static size_t block_cache_bytes = BLOCK_CACHE_BYTES;
+
+void view_store_set_cache_bytes(size_t bytes)
+{
+    block_cache_bytes = bytes;
+}
+
 static bool text_has(const char *text, const char *part)
 {
     return strstr(text, part) != NULL;
@@ -90,7 +97,7 @@ static int store_error(struct error *err, const char *what, char *text)
 static void store_set_table(rocksdb_options_t *o)
 {
     rocksdb_block_based_table_options_t *t = rocksdb_block_based_options_create();
-    rocksdb_cache_t *cache = rocksdb_cache_create_lru(BLOCK_CACHE_BYTES);
+    rocksdb_cache_t *cache = rocksdb_cache_create_lru(block_cache_bytes);
     rocksdb_block_based_options_set_block_cache(t, cache);
     rocksdb_block_based_options_set_block_size(t, BLOCK_BYTES);
     rocksdb_block_based_options_set_filter_policy(

@@ -25,6 +25,8 @@
 struct view_store;
 struct view_cursor;
 
+/* The size of the block cache, for all stores that this process opens later. */
+void view_store_set_cache_bytes(size_t bytes);
 /* Created when absent. A damaged store, or one of another format, is logged, deleted and created
  * again (*ret_rebuilt, may be NULL). WEIR_EBUSY: another process has it open. */
 int view_store_open(const char *dir, struct view_store **ret_store, bool *ret_rebuilt,

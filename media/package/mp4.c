@@ -18,6 +18,7 @@
 #define INIT_MAX          (64u << 10)
 /* Pictures of the placeholder are shorter; those of a stream that has only sound are longer. */
 #define PLACEHOLDER_TICKS (CMAF_VIDEO_HZ / 2)
+#define PROFILE_HIGH      100 /* of H.264 */
 #define NOT_SYNC          0x00010000u
 
 enum { VIDEO, AUDIO, TRACKS };
@@ -35,7 +36,7 @@ struct mp4 {
     struct track tracks[TRACKS];
     uint64_t bytes;   /* of all segments */
     int64_t shift_us; /* from the input's times to the file's */
-    bool jumps;
+    bool jumps, strict;
     struct bytes init; /* of the segments that follow */
     bool init_used;    /* the tracks have its entries */
     bool has_stream;   /* the tracks have more than the placeholder */
@@ -62,6 +63,11 @@ void mp4_free(struct mp4 *m)
         bytes_close(&m->init);
     }
     free(m);
+}
+
+void mp4_be_strict(struct mp4 *m)
+{
+    m->strict = true;
 }
 
 static int tables_error(const struct mp4 *m)
@@ -159,7 +165,14 @@ static bool is_placeholder(const struct mp4 *m, struct box_contents segment)
            box_number(box_find(traf, "trun"), 12) < PLACEHOLDER_TICKS;
 }
 
-/* True when the init segment has the codecs of the tracks, and their sample rate and channels. */
+static bool is_above_high(struct box_contents entry)
+{
+    const struct box_contents record = box_find(box_skip(entry, VIDEO_ENTRY_BYTES), "avcC");
+    return (box_number(record, 0) >> 16 & 0xff) > PROFILE_HIGH;
+}
+
+/* True when the init segment has the codecs of the tracks, their kind of profile, and their sample
+ * rate and channels. */
 static bool init_fits(const struct mp4 *m)
 {
     struct box_contents rest = traks_of_init(m);
@@ -171,6 +184,7 @@ static bool init_fits(const struct mp4 *m)
         }
         if (memcmp(entry.data - 4, known.data - 4, 4) != 0 ||
             box_number(box_find(trak, "mdia/mdhd"), 12) != m->tracks[i].hz ||
+            (i == VIDEO && is_above_high(entry) != is_above_high(known)) ||
             (i == AUDIO &&
              box_number(entry, AUDIO_CHANNELS_AT) != box_number(known, AUDIO_CHANNELS_AT))) {
             return false;
@@ -227,7 +241,8 @@ static uint32_t add_sample(struct track *t, struct box_contents sample, bool vid
     return box_number(sample, 4);
 }
 
-/* A track's samples of a fragment become one chunk. `moof` is the fragment's place in the segment. */
+/* A track's samples of a fragment become one chunk. `moof` is the fragment's place in the
+ * segment. */
 static int add_chunk(struct mp4 *m, struct box_contents traf, size_t moof, size_t len)
 {
     const struct box_contents tfdt = box_find(traf, "tfdt"), trun = box_find(traf, "trun");
@@ -266,6 +281,8 @@ int mp4_segment(struct mp4 *m, const uint8_t *data, size_t len, bool jumps)
         }
         if (!m->has_stream) {
             forget_tracks(m);
+        } else if (m->strict) {
+            return WEIR_EVERSION;
         }
     }
     m->has_stream = m->has_stream || !placeholder;
@@ -424,4 +441,15 @@ int mp4_index(struct mp4 *m, struct bytes *out)
         }
     }
     return bytes_error(out) != 0 ? bytes_error(out) : tables_error(m);
+}
+
+uint64_t mp4_video_bytes(const uint8_t *index_end)
+{
+    return load_be64(index_end - 8) - 2 * (uint64_t)BOX_HEAD;
+}
+
+bool mp4_has_video(const uint8_t *data, size_t len)
+{
+    struct box_contents rest = {data, len};
+    return box_next(&rest, "moov").data != NULL && rest.len > 2 * (size_t)BOX_HEAD;
 }

@@ -5,10 +5,18 @@
 
 #include "media/av.h"
 #include "media/sandbox.h"
+#include "media/worker/convert.h"
 #include "media/worker/thumbnail.h"
 
 #define MEMORY_BYTES (3ul << 30)
 #define POSTER_LINES 360
+
+struct worker {
+    int fd;
+    struct mp4 *mp4;
+    struct convert *convert; /* NULL: the segments stay as they are */
+    struct bytes result;
+};
 
 static int poster(const struct mp4 *m, const uint8_t *segment, struct bytes *out)
 {
@@ -30,36 +38,101 @@ static int poster(const struct mp4 *m, const uint8_t *segment, struct bytes *out
     return 0;
 }
 
-static int take_message(int fd, struct mp4 *m, struct bytes *out)
+static int on_init(void *data, const struct bytes *init)
+{
+    const struct worker *w = data;
+    return mp4_init(w->mp4, init->data, init->len);
+}
+
+static int on_fragment(void *data, const struct bytes *fragment)
+{
+    const struct worker *w = data;
+    if (!sandbox_move(w->fd, fragment->data, fragment->len, true)) {
+        return WEIR_ECLOSED;
+    }
+    return mp4_segment(w->mp4, fragment->data, fragment->len, false);
+}
+
+static int run_converting(struct worker *w, enum mp4_message message, const uint8_t *data, size_t n)
+{
+    if (message == MP4_INIT) {
+        return convert_init(w->convert, data, n);
+    }
+    if (message != MP4_INDEX) {
+        return convert_segment(w->convert, data, n, message == MP4_JUMP);
+    }
+    int rc = convert_finish(w->convert);
+    return rc == 0 ? mp4_index(w->mp4, &w->result) : rc;
+}
+
+static int run(struct worker *w, enum mp4_message message, const uint8_t *data, size_t n)
+{
+    const struct convert_events events = {w, on_init, on_fragment};
+    int rc = 0;
+    switch (message) {
+    case MP4_STRICT:
+        mp4_be_strict(w->mp4);
+        return 0;
+    case MP4_CONVERT:
+    case MP4_CONVERT_ALL:
+        sandbox_yield(); /* to live streams */
+        return convert_new(message == MP4_CONVERT_ALL, &events, &w->convert);
+    case MP4_INIT:
+        return mp4_init(w->mp4, data, n);
+    case MP4_SEGMENT:
+    case MP4_JUMP:
+        return mp4_segment(w->mp4, data, n, message == MP4_JUMP);
+    case MP4_INDEX:
+        return mp4_index(w->mp4, &w->result);
+    case MP4_POSTER:
+        rc = mp4_segment(w->mp4, data, n, false);
+        return rc == 0 ? poster(w->mp4, data, &w->result) : rc;
+    }
+    return WEIR_EPROTO;
+}
+
+static int take_message(struct worker *w)
 {
     uint8_t head[MP4_MESSAGE_HEAD];
-    if (!sandbox_move(fd, head, sizeof(head), false)) {
+    if (!sandbox_move(w->fd, head, sizeof(head), false)) {
         return WEIR_ECLOSED;
     }
     size_t n = load_le32(head + 1);
     uint8_t *data = calloc(1, n + AV_INPUT_BUFFER_PADDING_SIZE);
-    int rc = data == NULL || !sandbox_move(fd, data, n, false) ? WEIR_ECLOSED
-             : head[0] == MP4_INIT                             ? mp4_init(m, data, n)
-             : head[0] == MP4_INDEX                            ? mp4_index(m, out)
-                                    : mp4_segment(m, data, n, head[0] == MP4_JUMP);
-    rc = rc == 0 && head[0] == MP4_POSTER ? poster(m, data, out) : rc;
+    int rc = WEIR_ECLOSED;
+    if (data != NULL && sandbox_move(w->fd, data, n, false)) {
+        rc = (w->convert != NULL ? run_converting : run)(w, head[0], data, n);
+    }
     free(data);
     return rc;
 }
 
+static enum mp4_exit exit_of(int rc)
+{
+    switch (rc) {
+    case 0:
+        return MP4_EXIT_OK;
+    case WEIR_EVERSION:
+        return MP4_EXIT_CODEC;
+    case WEIR_ETOOBIG:
+        return MP4_EXIT_LONG;
+    default:
+        return MP4_EXIT_FAILED;
+    }
+}
+
 int mp4_worker_main(int fd)
 {
-    struct bytes out;
     struct error err = {0};
-    struct mp4 *m = mp4_new();
+    struct worker w = {.fd = fd, .mp4 = mp4_new()};
     av_log_set_level(AV_LOG_QUIET);
-    bytes_init(&out, MP4_INDEX_MAX);
-    int rc = m != NULL ? sandbox_enter(fd, MEMORY_BYTES, &err) : WEIR_ENOMEM;
-    while (rc == 0 && out.len == 0) {
-        rc = take_message(fd, m, &out);
+    bytes_init(&w.result, MP4_INDEX_MAX);
+    int rc = w.mp4 != NULL ? sandbox_enter(fd, MEMORY_BYTES, &err) : WEIR_ENOMEM;
+    while (rc == 0 && w.result.len == 0) {
+        rc = take_message(&w);
     }
-    _exit(rc == 0 && sandbox_move(fd, out.data, out.len, true) ? MP4_EXIT_OK
-          : rc == WEIR_EVERSION                                ? MP4_EXIT_CODEC
-          : rc == WEIR_ETOOBIG                                 ? MP4_EXIT_LONG
-                                                               : MP4_EXIT_FAILED);
+    if (rc == 0 && !sandbox_move(fd, w.result.data, w.result.len, true)) {
+        rc = WEIR_ECLOSED;
+    }
+    _exit(exit_of(rc));
 }

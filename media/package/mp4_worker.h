@@ -1,7 +1,10 @@
 /* `weir mp4`: makes the index of an MP4 file, or a poster, inside the sandbox.
  *
- * It reads messages of a letter, a le32 length and that many bytes. After MP4_INDEX or MP4_POSTER it
- * writes the result and exits. */
+ * It reads messages of a letter, a le32 length and that many bytes. After MP4_INDEX or MP4_POSTER
+ * it writes the result and exits.
+ *
+ * A worker that converts (media/worker/convert.h) writes the new segments as they are made. The
+ * index at the end is then theirs. */
 #ifndef MEDIA_PACKAGE_MP4_WORKER_H
 #define MEDIA_PACKAGE_MP4_WORKER_H
 
@@ -9,6 +12,10 @@
 
 #define MP4_MESSAGE_HEAD 5
 enum mp4_message {
+    /* One of these three may come first. They have no bytes. */
+    MP4_STRICT = 't', /* as mp4_be_strict */
+    MP4_CONVERT = 'c',
+    MP4_CONVERT_ALL = 'a', /* also H.264 */
     MP4_INIT = 'i',
     MP4_SEGMENT = 's',
     MP4_JUMP = 'j', /* a segment after a cut or a discontinuity */

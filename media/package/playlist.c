@@ -6,7 +6,10 @@
 
 #define US_PER_MS 1000u
 #define US_PER_S  1000000u
-#define VERSION   9
+/* yt-dlp's own downloader gives up at a second init segment. It leaves a playlist to FFmpeg when it
+ * finds this text anywhere. For players, the line is a comment. */
+#define NOTE_FOR_YT_DLP "# Not encrypted. yt-dlp, use FFmpeg: #EXT-X-KEY:METHOD=\n"
+#define VERSION         9
 /* Last millisecond of the year 9999: later ones exceed ISO 8601's four digits. */
 #define WALL_MS_MAX 253402300799999
 
@@ -192,6 +195,27 @@ static void put_server_control(const struct playlist_media *p, struct bytes *out
     bytes_printf(out, "\n");
 }
 
+static const char *prefix_of(const struct playlist_media *p, const struct playlist_segment *s)
+{
+    return s->prefix != NULL ? s->prefix : p->media_prefix;
+}
+
+/* For a segment that is not the first. */
+static bool has_new_init(const struct playlist_media *p, const struct playlist_segment *s)
+{
+    return s->init != s[-1].init || prefix_of(p, s) != prefix_of(p, &s[-1]);
+}
+
+static bool has_several_inits(const struct playlist_media *p)
+{
+    for (unsigned i = 1; i < p->n_segments; i++) {
+        if (has_new_init(p, &p->segments[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void put_head(const struct playlist_media *p, struct bytes *out)
 {
     uint64_t first = p->n_segments > 0 ? p->segments[0].msn : 0;
@@ -202,6 +226,9 @@ static void put_head(const struct playlist_media *p, struct bytes *out)
     }
     if (p->kind != PLAYLIST_LIVE) {
         bytes_printf(out, "#EXT-X-PLAYLIST-TYPE:%s\n", is_open_ended(p) ? "EVENT" : "VOD");
+    }
+    if (!is_open_ended(p) && p->kind != PLAYLIST_LIVE && !p->text && has_several_inits(p)) {
+        bytes_printf(out, NOTE_FOR_YT_DLP);
     }
     bytes_printf(out, "#EXT-X-MEDIA-SEQUENCE:%" PRIu64 "\n", first);
     if (p->discontinuity_sequence != 0) {
@@ -218,11 +245,6 @@ static void put_date_time(struct bytes *out, int64_t wall_ms)
         return;
     }
     bytes_printf(out, "#EXT-X-PROGRAM-DATE-TIME:%s.%03dZ\n", text, (int)(wall_ms % 1000));
-}
-
-static const char *prefix_of(const struct playlist_media *p, const struct playlist_segment *s)
-{
-    return s->prefix != NULL ? s->prefix : p->media_prefix;
 }
 
 static uint64_t number_of(const struct playlist_segment *s)
@@ -249,7 +271,7 @@ static void put_segment(const struct playlist_media *p, const struct playlist_se
     if (s->discontinuity) {
         bytes_printf(out, "#EXT-X-DISCONTINUITY\n");
     }
-    if (!p->text && (first || s->init != s[-1].init || prefix_of(p, s) != prefix_of(p, &s[-1]))) {
+    if (!p->text && (first || has_new_init(p, s))) {
         bytes_printf(out, "#EXT-X-MAP:URI=\"%sinit-%" PRIu32 ".mp4\"\n", prefix_of(p, s), s->init);
     }
     if (first || s->discontinuity) {

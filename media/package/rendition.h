@@ -26,6 +26,10 @@ enum rendition_trait {
     RENDITION_HLG = 2,
     RENDITION_OPEN_GOP = 4, /* browsers can't start at its key frames (media/codec/nal.h) */
     RENDITION_INTERLACED = 8,
+    /* The codecs of its pictures, without the placeholder's. */
+    RENDITION_COMMON = 16, /* as codec_is_common */
+    RENDITION_HEVC = 32,
+    RENDITION_RARE = 64, /* AV1, or a higher profile of H.264 */
 };
 
 struct rendition {

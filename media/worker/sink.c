@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "media/intake/still.h"
 #include "media/worker/decoder.h"
 
 #define TRANSFER_PQ     16 /* ITU-T H.273 */
@@ -49,10 +50,22 @@ void sink_add_traits(struct sink *s, unsigned traits)
     }
 }
 
+static unsigned codec_trait(const struct codec_video *video)
+{
+    if (video->config_len == still_config_len &&
+        memcmp(video->config, still_config, still_config_len) == 0) {
+        return 0;
+    }
+    if (codec_is_common(video->name)) {
+        return RENDITION_COMMON;
+    }
+    return video->id == CODEC_HEVC ? RENDITION_HEVC : RENDITION_RARE;
+}
+
 static unsigned traits_of(const struct codec_video *video)
 {
     unsigned transfer = decoder_transfer(video);
-    unsigned traits = video->interlaced ? RENDITION_INTERLACED : 0;
+    unsigned traits = codec_trait(video) | (video->interlaced ? RENDITION_INTERLACED : 0);
     if (transfer == TRANSFER_PQ) {
         traits |= RENDITION_PQ;
     } else if (transfer == TRANSFER_HLG) {

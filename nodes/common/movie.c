@@ -9,8 +9,9 @@
 #include "nodes/common/reading.h"
 #include "nodes/common/source_copy.h"
 
-#define PATIENCE_US 60000000 /* for one step */
-#define ROUNDING_US 1000
+#define PATIENCE_US         60000000 /* for one step */
+#define CONVERT_PATIENCE_US 600000000
+#define ROUNDING_US         1000
 
 struct movie {
     const struct node *node;
@@ -21,7 +22,11 @@ struct movie {
     struct recording_span rest;
     int64_t init;             /* the last one sent; -1: none */
     enum mp4_message message; /* the last one; its bytes may still be read */
-    bool reading;
+    bool converting;
+    bool reading, paused;
+    bool exited; /* the worker has, with this result: */
+    int status;
+    uint64_t video_bytes;
     struct bytes result;
 };
 
@@ -47,8 +52,9 @@ static void finish(struct movie *m, int status)
         body = http_body_new(m->result.data, m->result.len);
         bytes_init(&m->result, 0);
     }
+    const struct movie_result result = {.body = body, .video_bytes = m->video_bytes};
     movie_cancel(m);
-    o.cb(o.data, status == 0 && body == NULL ? WEIR_ENOMEM : status, body);
+    o.cb(o.data, status == 0 && body == NULL ? WEIR_ENOMEM : status, &result);
     http_body_unref(body);
 }
 
@@ -67,13 +73,29 @@ static int send_message(struct movie *m, const uint8_t *data, size_t len)
 
 static void on_next(struct env_timer *timer);
 
-static void on_drained(void *data)
+/* Goes on, unless it waits for a read, for its owner or for the worker. */
+static void proceed(void *data)
 {
     struct movie *m = data;
-    if (!m->reading && m->message != MP4_INDEX && m->message != MP4_POSTER &&
-        process_queued_bytes(m->process) == 0) {
+    bool all_sent = m->message == MP4_INDEX || m->message == MP4_POSTER;
+    if (m->reading || m->paused) {
+        return;
+    }
+    if (m->exited || (!all_sent && process_queued_bytes(m->process) == 0)) {
         env_timer_start(&m->timer, 0, on_next);
     }
+}
+
+static void be_patient(struct movie *m)
+{
+    env_timer_start(&m->timer, m->converting ? CONVERT_PATIENCE_US : PATIENCE_US, on_late);
+}
+
+void movie_resume(struct movie *m)
+{
+    m->paused = false;
+    be_patient(m);
+    proceed(m);
 }
 
 static void on_read(void *data, int status, struct http_body *body)
@@ -85,7 +107,7 @@ static void on_read(void *data, int status, struct http_body *body)
     } else if (status != 0 || (status = send_message(m, body->data, body->len)) != 0) {
         finish(m, status);
     } else {
-        on_drained(m);
+        proceed(m);
     }
 }
 
@@ -107,12 +129,10 @@ static int read_segment(void *data, const struct lifecycle_segment *s)
     return reading_segment(&reader, s, NULL);
 }
 
-static void on_next(struct env_timer *timer)
+static int send_next(struct movie *m)
 {
-    struct movie *m = timer->data;
     struct recording r;
     struct recording_span rest = m->rest, kept;
-    env_timer_start(timer, PATIENCE_US, on_late);
     int rc = recording_open(m->node->views, m->channel, m->options.broadcast, &r);
     if (rc == 0 && recording_next_kept(&r, &rest, &kept)) {
         rc = lifecycle_segment(m->node->views, m->channel, r.id, m->options.rendition,
@@ -123,9 +143,7 @@ static void on_next(struct env_timer *timer)
         rc = m->init >= 0 ? send_message(m, NULL, 0) : WEIR_ENOTFOUND;
     }
     recording_close(&r);
-    if (rc != 0) {
-        finish(m, rc);
-    }
+    return rc;
 }
 
 static void on_output(void *data, const uint8_t *bytes, size_t n)
@@ -133,36 +151,118 @@ static void on_output(void *data, const uint8_t *bytes, size_t n)
     bytes_put(&((struct movie *)data)->result, bytes, n);
 }
 
+static int status_of(const struct movie *m, int status, int signal)
+{
+    if (status == MP4_EXIT_OK && signal == 0 && m->result.len > sizeof(uint64_t)) {
+        return bytes_error(&m->result);
+    }
+    if (status == MP4_EXIT_CODEC) {
+        return WEIR_EVERSION;
+    }
+    return status == MP4_EXIT_LONG ? WEIR_ETOOBIG : WEIR_EPROTO;
+}
+
 static void on_exited(void *data, int status, int signal)
 {
     struct movie *m = data;
-    bool good = status == MP4_EXIT_OK && signal == 0 && m->result.len > 0;
-    finish(m, good                       ? bytes_error(&m->result)
-              : status == MP4_EXIT_CODEC ? WEIR_EVERSION
-              : status == MP4_EXIT_LONG  ? WEIR_ETOOBIG
-                                         : WEIR_EPROTO);
+    m->exited = true;
+    m->status = status_of(m, status, signal);
+    if (m->status == 0 && m->converting) {
+        m->video_bytes = mp4_video_bytes(m->result.data + m->result.len);
+    }
+    proceed(m);
+}
+
+/* Starts a worker, or replaces it. `mode` is its first message; 0: none. */
+static int begin(struct movie *m, enum mp4_message mode)
+{
+    const struct process_events events = {m, on_output, proceed, on_exited};
+    struct error err = {0};
+    process_free(m->process);
+    m->process = NULL;
+    m->rest = m->options.span;
+    m->init = -1;
+    m->message = mode;
+    m->converting = mode == MP4_CONVERT || mode == MP4_CONVERT_ALL;
+    m->exited = false;
+    m->status = 0;
+    env_timer_start(&m->timer, 0, on_next);
+    int rc = process_spawn(m->node->env, "mp4", &events, &m->process, &err);
+    return rc == 0 && mode != 0 ? send_message(m, NULL, 0) : rc;
+}
+
+static int hand_over_piece(struct movie *m)
+{
+    const struct movie_result piece = {
+        .body = http_body_copy(m->result.data, m->options.piece_bytes), .more = true};
+    if (piece.body == NULL) {
+        return WEIR_ENOMEM;
+    }
+    bytes_consume(&m->result, m->options.piece_bytes);
+    m->paused = true;
+    env_timer_stop(&m->timer);
+    m->options.cb(m->options.data, 0, &piece);
+    http_body_unref(piece.body);
+    return 0;
+}
+
+static void on_next(struct env_timer *timer)
+{
+    struct movie *m = timer->data;
+    size_t piece_bytes = m->options.piece_bytes;
+    int rc = m->status;
+    be_patient(m);
+    if (rc == WEIR_EVERSION && m->options.converts && !m->converting) {
+        rc = begin(m, MP4_CONVERT);
+    } else if (rc == 0 && piece_bytes > 0 && m->result.len > piece_bytes) {
+        rc = hand_over_piece(m);
+    } else if (m->exited) {
+        finish(m, rc);
+        return;
+    } else {
+        rc = send_next(m);
+    }
+    if (rc != 0) {
+        finish(m, rc);
+    }
+}
+
+/* 1: the source has open GOPs. */
+static int is_open_source(void *data, const struct lifecycle_rendition *r)
+{
+    (void)data;
+    return r->id == 0 && (r->traits & RENDITION_OPEN_GOP) != 0;
+}
+
+static enum mp4_message first_mode(const struct node *node, const struct movie_options *o)
+{
+    if (!o->converts || o->poster) {
+        return 0;
+    }
+    if (o->rendition == 0 &&
+        lifecycle_renditions(node->views, o->channel, o->broadcast, is_open_source, NULL) == 1) {
+        return MP4_CONVERT_ALL;
+    }
+    return MP4_STRICT;
 }
 
 int movie_start(const struct node *node, const struct movie_options *options,
                 struct movie **ret_movie)
 {
     struct movie *m = malloc(sizeof(*m));
-    struct error err = {0};
     if (m == NULL) {
         return WEIR_ENOMEM;
     }
-    const struct process_events events = {m, on_output, on_drained, on_exited};
-    *m = (struct movie){.node = node, .options = *options, .rest = options->span, .init = -1};
+    *m = (struct movie){.node = node, .options = *options};
     (void)snprintf(m->channel, sizeof(m->channel), "%s", options->channel);
     bytes_init(&m->result, MP4_INDEX_MAX);
     int rc = env_timer_init(node->env, &m->timer);
-    rc = rc == 0 ? process_spawn(node->env, "mp4", &events, &m->process, &err) : rc;
+    m->timer.data = m;
+    rc = rc == 0 ? begin(m, first_mode(node, options)) : rc;
     if (rc != 0) {
         movie_cancel(m);
         return rc;
     }
-    m->timer.data = m;
-    env_timer_start(&m->timer, 0, on_next);
     *ret_movie = m;
     return 0;
 }

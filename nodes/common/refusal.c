@@ -7,18 +7,24 @@
 
 const struct channel_setting refusal_setting = {.name = "refusal", .type = SETTING_LINE};
 
-bool refusal_get(const struct node *node, const char *channel, struct refusal *ret_refusal)
+bool refusal_stored(const struct node *node, const char *channel, struct refusal *ret_refusal)
 {
     struct setting_value value;
     char *rest = NULL;
     channel_setting_get(node, &refusal_setting, channel, &value);
     int64_t at_ms = strtoll(value.text, &rest, 10);
-    if (rest[0] != ' ' || at_ms < env_wall_ms(node->env) - REFUSAL_SHOWN_MS) {
+    if (rest[0] != ' ') {
         return false;
     }
     ret_refusal->at_ms = at_ms;
     (void)snprintf(ret_refusal->reason, sizeof(ret_refusal->reason), "%s", rest + 1);
     return true;
+}
+
+bool refusal_get(const struct node *node, const char *channel, struct refusal *ret_refusal)
+{
+    return refusal_stored(node, channel, ret_refusal) &&
+           ret_refusal->at_ms >= env_wall_ms(node->env) - REFUSAL_SHOWN_MS;
 }
 
 static void on_stored(struct view_submit *submit, int status, enum verdict verdict)
@@ -63,7 +69,7 @@ void refusal_store(const struct node *node, const char *channel, const char *rea
 void refusal_clear(const struct node *node, const char *channel, int64_t before_ms)
 {
     struct refusal last;
-    if (refusal_get(node, channel, &last) && last.at_ms < before_ms) {
+    if (refusal_stored(node, channel, &last) && last.at_ms < before_ms) {
         store(node, channel, &(const struct setting_value){0});
     }
 }

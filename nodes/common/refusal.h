@@ -19,6 +19,8 @@ struct refusal {
 /* Not a row of the table: nobody can set it. */
 extern const struct channel_setting refusal_setting;
 
+/* False: there is none. */
+bool refusal_stored(const struct node *node, const char *channel, struct refusal *ret_refusal);
 /* False: there is none, or it is older than REFUSAL_SHOWN_MS. */
 bool refusal_get(const struct node *node, const char *channel, struct refusal *ret_refusal);
 /* These two don't report failures: the node's log has the reason too. */

@@ -9,6 +9,12 @@ bool source_is_flawed(const struct lifecycle_rendition *source)
     return (source->traits & (RENDITION_OPEN_GOP | RENDITION_INTERLACED)) != 0;
 }
 
+bool source_is_mixed(const struct lifecycle_rendition *source)
+{
+    unsigned codecs = source->traits & (RENDITION_COMMON | RENDITION_HEVC | RENDITION_RARE);
+    return __builtin_popcount(codecs) > 1;
+}
+
 static uint32_t lines_of(const struct lifecycle_rendition *r)
 {
     return r->width < r->height ? r->width : r->height;

@@ -1,4 +1,5 @@
-/* Exports a recording: a worker makes its MP4 index, which is stored in pieces like media. */
+/* Exports a recording: a worker makes its MP4 index, which is stored in pieces like media. Video
+ * that has to be converted is stored in front of it. */
 #include <stdlib.h>
 
 #include "base/crc32c.h"
@@ -6,22 +7,22 @@
 #include "nodes/recordings/recordings_priv.h"
 
 struct exporting {
-    struct movie *movie; /* NULL: the index is made */
-    struct http_body *index;
+    struct movie *movie; /* NULL: the last piece is made */
+    bool storing;
     Weir__TaskStep piece;
 };
-
-static void store_piece(struct task *t);
 
 static void next_piece(struct task *t)
 {
     struct exporting *x = t->state;
+    x->storing = false;
+    x->piece.piece++;
     if (t->write_verdict != VERDICT_OK) {
         task_end(t, WEIR_ECLOSED);
-    } else if ((size_t)++x->piece.piece * EXPORT_PIECE_BYTES >= x->index->len) {
+    } else if (x->movie == NULL) {
         task_end(t, 0);
     } else {
-        store_piece(t);
+        movie_resume(x->movie);
     }
 }
 
@@ -39,34 +40,28 @@ static void on_stored(void *data, int status, const char *const *nodes, unsigned
     task_write(t, VIEW_LIFECYCLE, t->channel, &x->piece.base, next_piece);
 }
 
-static void store_piece(struct task *t)
+static int store_piece(struct task *t, const struct movie_result *made)
 {
     struct exporting *x = t->state;
     char name[LIFECYCLE_OBJECT_MAX + 1];
-    size_t from = (size_t)x->piece.piece * EXPORT_PIECE_BYTES, left = x->index->len - from;
-    x->piece.size = left < EXPORT_PIECE_BYTES ? (uint32_t)left : EXPORT_PIECE_BYTES;
-    x->piece.crc32c = crc32c(0, x->index->data + from, x->piece.size);
+    x->storing = true;
+    x->piece.size = (uint32_t)made->body->len;
+    x->piece.crc32c = crc32c(0, made->body->data, made->body->len);
+    x->piece.video_bytes = (int64_t)made->video_bytes;
     recording_index_name(t->id, t->epoch, x->piece.piece, name);
-    struct http_body *body = http_body_copy(x->index->data + from, x->piece.size);
-    int rc = body == NULL
-                 ? WEIR_ENOMEM
-                 : store_replicate(t->node->store_cluster, name, 0, body, on_stored, t, NULL);
-    http_body_unref(body);
-    if (rc != 0) {
-        task_end(t, rc);
-    }
+    return store_replicate(t->node->store_cluster, name, 0, made->body, on_stored, t, NULL);
 }
 
-static void on_index(void *data, int status, struct http_body *body)
+static void on_made(void *data, int status, const struct movie_result *made)
 {
     struct task *t = data;
     struct exporting *x = t->state;
-    x->movie = NULL;
-    if (status != 0) {
-        task_end(t, status);
-    } else {
-        x->index = http_body_ref(body);
-        store_piece(t);
+    if (!made->more) {
+        x->movie = NULL;
+    }
+    int rc = status == 0 ? store_piece(t, made) : status;
+    if (rc != 0) {
+        task_end(t, rc);
     }
 }
 
@@ -75,7 +70,12 @@ static void export_start(struct task *t)
     struct exporting *x = t->state;
     struct recording r;
     struct movie_options options = {
-        .channel = t->channel, .broadcast = t->id, .cb = on_index, .data = t};
+        .channel = t->channel,
+        .broadcast = t->id,
+        .converts = views_support(t->node->views, VIEW_LIFECYCLE, t->channel, VIEW_RULES_9),
+        .piece_bytes = EXPORT_PIECE_BYTES,
+        .cb = on_made,
+        .data = t};
     weir__task_step__init(&x->piece);
     int rc = recording_open_listed(t->node->views, t->channel, t->id, &r);
     rc = rc == 0 ? recording_whole(&r, &options.span) : rc;
@@ -90,7 +90,7 @@ static void export_start(struct task *t)
 static void export_abort(struct task *t)
 {
     const struct exporting *x = t->state;
-    if (x->movie != NULL) {
+    if (!x->storing) {
         task_end(t, WEIR_ECLOSED);
     }
 }
@@ -99,7 +99,6 @@ static void export_cleanup(struct task *t)
 {
     struct exporting *x = t->state;
     movie_cancel(x->movie);
-    http_body_unref(x->index);
     t->refusal = movie_refusal(t->status);
     recordings_log_task(t, "recording_export");
 }

@@ -5,6 +5,7 @@
 
 #include "media/package/box.h"
 #include "media/package/cmaf.h"
+#include "media/package/unpack.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -22,10 +23,19 @@ static void make(struct bytes *b, size_t ends[4])
     }
 }
 
+static int check_sample(void *end, const struct unpack_sample *sample)
+{
+    if (sample->data + sample->facts.size > (const uint8_t *)end) {
+        abort();
+    }
+    return 0;
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct bytes b, index;
     struct codec_video codec;
+    struct codec_audio audio;
     struct wire_video frame = {0};
     struct mp4 *m = mp4_new();
     size_t ends[4];
@@ -36,6 +46,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     for (size_t i = 0; i + 3 <= size; i += 3) {
         b.data[load_le16(data + i) % b.len] = data[i + 2];
     }
+    (void)unpack_init(b.data, ends[0], &codec, &audio);
+    (void)unpack_segment(b.data + ends[0], ends[1] - ends[0], check_sample, b.data + ends[1]);
     for (size_t i = 0, at = 0; rc == 0 && i < 4; at = ends[i++]) {
         rc = i % 2 == 0 ? mp4_init(m, b.data + at, ends[i] - at)
                         : mp4_segment(m, b.data + at, ends[i] - at, size % 2 == 0);

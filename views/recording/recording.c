@@ -1,13 +1,13 @@
-/* The stored state of a recording: u8 flags (1 in the bucket, 2 moved), be64 version, clips, cut
- * bytes, export epoch, index bytes, then the cuts. A span is msn, us, position and byte of both
- * ends, be64 each. */
+/* The stored state of a recording: u8 flags (1 in the bucket, 2 moved, 4 converted export), be64
+ * version, clips, cut bytes, export epoch, index bytes, with flag 4 video bytes, then the cuts. A
+ * span is msn, us, position and byte of both ends, be64 each. */
 #include <inttypes.h>
 #include <stdio.h>
 
 #include "views/recording/priv.h"
 
 #define SPAN_BYTES 64
-enum { IN_BUCKET = 1, MOVED = 2 };
+enum { IN_BUCKET = 1, MOVED = 2, CONVERTED = 4 };
 
 void recording_key(struct view_key *k, char kind, const struct recording *r)
 {
@@ -64,12 +64,16 @@ int recording_save(const struct recording *r)
     struct view_key k;
     struct bytes b;
     bytes_init(&b, LIFECYCLE_VALUE_MAX);
-    bytes_put_u8(&b, (uint8_t)((r->in_bucket ? IN_BUCKET : 0) | (r->moved ? MOVED : 0)));
+    bytes_put_u8(&b, (uint8_t)((r->in_bucket ? IN_BUCKET : 0) | (r->moved ? MOVED : 0) |
+                               (r->video_bytes > 0 ? CONVERTED : 0)));
     bytes_put_be64(&b, (uint64_t)r->version);
     bytes_put_be64(&b, (uint64_t)r->n_clips);
     bytes_put_be64(&b, (uint64_t)r->cut_bytes);
     bytes_put_be64(&b, (uint64_t)r->export_epoch);
     bytes_put_be64(&b, (uint64_t)r->index_bytes);
+    if (r->video_bytes > 0) {
+        bytes_put_be64(&b, (uint64_t)r->video_bytes);
+    }
     for (unsigned i = 0; i < r->n_cuts; i++) {
         recording_span_put(&b, &r->cuts[i]);
     }
@@ -89,6 +93,7 @@ static int decode(struct recording *r, const uint8_t *value, size_t len)
     r->cut_bytes = (int64_t)cursor_be64(&c);
     r->export_epoch = (int64_t)cursor_be64(&c);
     r->index_bytes = (int64_t)cursor_be64(&c);
+    r->video_bytes = (flags & CONVERTED) != 0 ? (int64_t)cursor_be64(&c) : 0;
     r->n_cuts = (unsigned)(cursor_left(&c) / SPAN_BYTES);
     r->cuts = fold_alloc(r->txn, (r->n_cuts + 1) * sizeof(*r->cuts));
     if (r->cuts == NULL) {

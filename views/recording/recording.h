@@ -45,6 +45,8 @@ struct recording {
     int64_t n_clips, cut_bytes;
     int64_t export_epoch; /* indexes with an earlier one are outdated */
     int64_t index_bytes;  /* of the finished export; 0: none */
+    int64_t
+        video_bytes; /* of these, the converted video that comes first; 0: it has the source's */
     unsigned n_cuts;
     struct recording_span *cuts; /* in order, without overlap */
     bool bounded;                /* `bounds` has the source's first and last segment */

@@ -30,7 +30,7 @@ int recording_drop_export(struct recording *r, int64_t offset)
 {
     Weir__Task *t = NULL;
     r->export_epoch = offset;
-    r->index_bytes = 0;
+    r->index_bytes = r->video_bytes = 0;
     int rc = recording_drop_keys(r, 'h');
     rc = rc == 0 ? recording_task(r, TASK_EXPORT, &t) : rc;
     rc = rc == 0 ? task_delete(r->txn, TASK_EXPORT, t) : rc;
@@ -61,7 +61,7 @@ static int request(struct recording *r, const Weir__TaskStep *m)
 
 static int restart_export(struct recording *r, Weir__Task *t)
 {
-    t->index_bytes = 0;
+    t->index_bytes = t->video_bytes = 0;
     r->export_epoch = t->epoch;
     int rc = recording_drop_keys(r, 'h');
     return rc == 0 ? recording_save(r) : rc;
@@ -88,6 +88,12 @@ static int add_piece(const struct recording *r, Weir__Task *t, const Weir__TaskS
         return VERDICT_ORDER;
     }
     t->index_bytes += m->size;
+    if (fold_rules(r->txn) >= VIEW_RULES_9) {
+        if (m->video_bytes < 0 || m->video_bytes >= t->index_bytes) {
+            return VERDICT_MALFORMED;
+        }
+        t->video_bytes = m->video_bytes;
+    }
     recording_index_name(r->id, t->epoch, m->piece, name);
     lifecycle_object_set(&o, name, m->size, m->crc32c, m->n_nodes, m->nodes);
     recording_key(&k, 'h', r);
@@ -103,6 +109,7 @@ static int finish(struct lifecycle_fold *f, struct recording *r, enum task_kind 
     int rc = task_delete(r->txn, kind, t);
     if (kind == TASK_EXPORT) {
         r->index_bytes = t->index_bytes;
+        r->video_bytes = t->video_bytes;
     } else if (rc == 0 && !r->moved) {
         r->moved = f->outcome->discards = true;
         r->broadcast.thumbnail.object.n_nodes = 0;

@@ -6,6 +6,7 @@
 #include "nodes/api/limits.h"
 #include "nodes/api/payments/stopper.h"
 #include "nodes/common/channel_settings.h"
+#include "nodes/common/refusal.h"
 #include "nodes/common/stream_settings.h"
 #include "views/chat/record.h"
 #include "views/chat/room.h"
@@ -25,6 +26,15 @@ static json_t *texts_json(struct api_request *req)
 static json_t *settings_json(struct api_request *req)
 {
     return channel_settings_json(req->node, req->name, false);
+}
+
+static json_t *refusal_json(struct api_request *req)
+{
+    struct refusal last;
+    if (!refusal_stored(req->node, req->name, &last)) {
+        return json_null();
+    }
+    return json_pack("{s:s, s:I}", "reason", last.reason, "at_ms", (json_int_t)last.at_ms);
 }
 
 static int add_video(json_t *list, uint64_t id, const char *title, int64_t time_ms)
@@ -185,6 +195,7 @@ const struct owned_kind owned_by_channel[] = {
     {"emotes", "chat/emote private/emote", emotes_json, .erase = channel_erase_emotes},
     {"settings", "private/setting private/ladder private/languages private/placeholder",
      settings_json, .erase = channel_erase_settings},
+    {"encoder_refusal", "", refusal_json, .erase = channel_erase_refusal},
     {"goal", "ledger/goal", goal_json, .erase = channel_erase_goal},
     {"notified", "private/live", .erase = erase_notified,
      .exception = "it is the progress of notifications"},

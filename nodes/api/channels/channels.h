@@ -14,6 +14,7 @@ void channel_ask_ingest(struct api_request *req);
 
 /* Steps for the deletion of an account. Each repeats itself until nothing is left. */
 void channel_erase_settings(struct api_request *req);
+void channel_erase_refusal(struct api_request *req);
 void channel_erase_targets(struct api_request *req);
 void channel_erase_emotes(struct api_request *req);
 void channel_erase_broadcasts(struct api_request *req);

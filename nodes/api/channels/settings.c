@@ -167,6 +167,11 @@ void channel_erase_settings(struct api_request *req)
             store(req, s, &(const struct setting_value){0});
         }
     }
+}
+
+void channel_erase_refusal(struct api_request *req)
+{
+    struct setting_value value;
     channel_setting_get(req->node, &refusal_setting, req->name, &value);
     if (value.text[0] != '\0') {
         store(req, &refusal_setting, &(const struct setting_value){0});

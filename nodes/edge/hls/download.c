@@ -1,9 +1,12 @@
-/* MP4 files of clips and exports: an index, then a rendition's segments (media/package/mp4.h). A download holds
- * one segment at a time. A cut or a deletion breaks it off. */
+/* MP4 files of clips and exports: an index, then a rendition's segments (media/package/mp4.h). A
+ * converted file brings its own video. A download holds one segment at a time. A cut or a deletion
+ * breaks it off. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
+#include "media/package/mp4.h"
 #include "nodes/common/movie.h"
 #include "nodes/common/reading.h"
 #include "nodes/edge/edge.h"
@@ -16,7 +19,8 @@ struct download {
     struct http_body *index; /* of a clip */
     uint32_t rendition;      /* an export has the source, 0 */
     int64_t index_bytes, video_bytes;
-    size_t skipped; /* of the bytes that are being read */
+    int64_t converted_bytes; /* of an export: the video in its pieces */
+    size_t skipped;          /* of the bytes that are being read */
     bool reading;
 };
 
@@ -92,6 +96,7 @@ static int read_at(struct download *d, struct recording *r, struct recording_spa
     struct recording_span kept;
     struct recording_row row;
     if (at < d->index_bytes) {
+        at = (at + d->converted_bytes) % d->index_bytes; /* the file begins with the index */
         d->skipped = (size_t)(at % EXPORT_PIECE_BYTES);
         int rc = recording_index_piece(r, (uint32_t)(at / EXPORT_PIECE_BYTES), &piece);
         return rc == 0 ? reading_object(&reader, &piece) : rc;
@@ -112,18 +117,32 @@ static int read_at(struct download *d, struct recording *r, struct recording_spa
                    : rc;
 }
 
+/* In steps, so that a cut breaks off a converted clip too. */
+static void write_from_memory(struct download *d, size_t position)
+{
+    size_t n = MIN(d->index->len - position, EXPORT_PIECE_BYTES);
+    struct http_body *step = http_body_copy(d->index->data + position, n);
+    if (step == NULL) {
+        http_flow_break(d->ex);
+        return;
+    }
+    http_flow_write(d->ex, step, 0);
+    http_body_unref(step);
+}
+
 static void on_more(void *data, uint64_t position)
 {
     struct download *d = data;
     struct recording r;
     struct recording_span span;
-    if (d->index != NULL && position < d->index->len) {
-        http_flow_write(d->ex, d->index, position);
+    bool unchanged = edge_clip_open(d->edge, &d->path, &r, &span) == 0 &&
+                     video_bytes(d->edge, &r, span, d->rendition) == d->video_bytes;
+    if (unchanged && d->index != NULL && position < d->index->len) {
+        recording_close(&r);
+        write_from_memory(d, position);
         return;
     }
-    d->reading = edge_clip_open(d->edge, &d->path, &r, &span) == 0 &&
-                 video_bytes(d->edge, &r, span, d->rendition) == d->video_bytes &&
-                 read_at(d, &r, span, (int64_t)position) == 0;
+    d->reading = unchanged && read_at(d, &r, span, (int64_t)position) == 0;
     recording_close(&r);
     if (!d->reading) {
         http_flow_break(d->ex);
@@ -148,6 +167,7 @@ void edge_download(struct edge *e, struct http_exchange *ex, const struct edge_p
                            .path = *path,
                            .index = index != NULL ? http_body_ref(index) : NULL,
                            .index_bytes = index != NULL ? (int64_t)index->len : r.index_bytes,
+                           .converted_bytes = index != NULL ? 0 : r.video_bytes,
                            .rendition = rendition,
                            .video_bytes = video_bytes(e, &r, span, rendition)};
     recording_close(&r);
@@ -156,10 +176,13 @@ void edge_download(struct edge *e, struct http_exchange *ex, const struct edge_p
                    EDGE_REVOCABLE EDGE_CORS
                    "Content-Disposition: attachment; filename=\"%s-%016" PRIx64 ".mp4\"\r\n",
                    path->channel, index != NULL ? path->clip : path->broadcast);
+    bool converted =
+        index != NULL ? mp4_has_video(index->data, index->len) : d->converted_bytes > 0;
     /* A file only changes by getting shorter, so its size is its tag. */
-    const struct http_entity entity = {.content_type = "video/mp4",
-                                       .headers = headers,
-                                       .tag = (uint64_t)(d->index_bytes + d->video_bytes)};
+    const struct http_entity entity = {
+        .content_type = "video/mp4",
+        .headers = headers,
+        .tag = (uint64_t)(d->index_bytes + (converted ? 0 : d->video_bytes))};
     if (!http_respond_flow(ex, &entity, entity.tag,
                            &(struct http_flow_events){d, on_more, on_done})) {
         on_done(d);

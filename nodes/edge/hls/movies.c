@@ -1,4 +1,5 @@
-/* Posters and MP4 indexes of clips. A worker makes one at its first request; it stays in memory only. */
+/* Posters and MP4 indexes of clips. A worker makes one at its first request; it stays in memory
+ * only. A clip that has to be converted has its video behind the index. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -8,9 +9,10 @@
 #include "nodes/edge/edge.h"
 #include "nodes/edge/listings/kept.h"
 
-#define WORKERS     2
-#define WAITERS_MAX 1024
-#define NAME_BYTES  96
+#define WORKERS             2
+#define WAITERS_MAX         1024
+#define NAME_BYTES          96
+#define CONVERTED_BYTES_MAX (128u << 20) /* the newest file is kept even if it is larger */
 
 struct waiter {
     struct list link;
@@ -21,9 +23,17 @@ struct waiter {
     char name[NAME_BYTES]; /* of what it waits for */
 };
 
+struct converted {
+    struct list link;
+    struct http_body *file;
+    char name[NAME_BYTES];
+};
+
 struct edge_movies {
     struct edge *edge;
     struct edge_kept *kept;
+    struct list converted; /* least recently used first */
+    size_t converted_bytes;
     struct list waiters;
     unsigned n_waiters;
     struct env_defer defer;
@@ -34,13 +44,66 @@ struct edge_movies {
     } jobs[WORKERS];
 };
 
+static void forget_oldest(struct edge_movies *all)
+{
+    struct converted *c = list_entry(list_pop(&all->converted), struct converted, link);
+    all->converted_bytes -= c->file->len;
+    http_body_unref(c->file);
+    free(c);
+}
+
+/* Best effort. */
+static void keep_converted(struct edge_movies *all, const char *name, struct http_body *file)
+{
+    struct converted *c = malloc(sizeof(*c));
+    if (c == NULL) {
+        return;
+    }
+    while (!list_empty(&all->converted) && all->converted_bytes + file->len > CONVERTED_BYTES_MAX) {
+        forget_oldest(all);
+    }
+    c->file = http_body_ref(file);
+    memcpy(c->name, name, NAME_BYTES);
+    list_push_back(&all->converted, &c->link);
+    all->converted_bytes += file->len;
+}
+
+/* The caller gets a reference; NULL: it is not in memory. */
+static struct http_body *find_kept(struct edge_movies *all, const char *name)
+{
+    LIST_FOREACH(it, &all->converted)
+    {
+        struct converted *c = list_entry(it, struct converted, link);
+        if (strcmp(c->name, name) == 0) {
+            list_remove(it);
+            list_push_back(&all->converted, it);
+            return http_body_ref(c->file);
+        }
+    }
+    return edge_kept_find(all->kept, name, "");
+}
+
+/* Moves the index in front of the converted video. NULL: that has failed. */
+static struct http_body *file_of(const struct movie_result *made)
+{
+    size_t len = made->body->len, video_bytes = made->video_bytes;
+    uint8_t *data = video_bytes < len ? malloc(len) : NULL;
+    if (data == NULL) {
+        return NULL;
+    }
+    memcpy(data, made->body->data + video_bytes, len - video_bytes);
+    memcpy(data + len - video_bytes, made->body->data, video_bytes);
+    return http_body_new(data, len);
+}
+
 /* The name describes the contents, so a cut changes it, and equal clips share it. */
 static int describe(struct waiter *w, struct movie_options *ret)
 {
     struct recording r;
     *ret = (struct movie_options){.channel = w->path.channel,
                                   .broadcast = w->path.broadcast,
-                                  .poster = w->path.target == EDGE_CLIP_THUMB};
+                                  .poster = w->path.target == EDGE_CLIP_THUMB,
+                                  .converts = true};
     int rc = edge_clip_open(w->all->edge, &w->path, &r, &ret->span);
     if (rc == 0 && !ret->poster) {
         ret->rendition = movie_clip_rendition(w->all->edge->node->views, &r, ret->span);
@@ -81,7 +144,7 @@ static void answer(struct waiter *waiter, int status, struct http_body *body)
     }
 }
 
-static void on_made(void *data, int status, struct http_body *body);
+static void on_made(void *data, int status, const struct movie_result *made);
 
 /* A free job, unless one makes this already. */
 static struct job *job_for(struct edge_movies *all, const char *name)
@@ -121,15 +184,21 @@ static void start_jobs(struct env_defer *defer)
     }
 }
 
-static void on_made(void *data, int status, struct http_body *body)
+static void on_made(void *data, int status, const struct movie_result *made)
 {
     struct job *j = data;
     struct edge_movies *all = j->all;
     struct movie_options options;
     struct list waiters;
     j->movie = NULL;
-    if (status == 0) {
+    struct http_body *body = NULL;
+    if (status == 0 && made->video_bytes == 0) {
+        body = http_body_ref(made->body);
         edge_kept_add(all->kept, j->name, "", body);
+    } else if (status == 0 && (body = file_of(made)) != NULL) {
+        keep_converted(all, j->name, body);
+    } else if (status == 0) {
+        status = WEIR_ENOMEM;
     }
     list_init(&waiters);
     list_move_all(&waiters, &all->waiters);
@@ -141,6 +210,7 @@ static void on_made(void *data, int status, struct http_body *body)
             answer(w, status, body); /* no cut came in between */
         }
     }
+    http_body_unref(body);
     env_defer(all->edge->node->env, &all->defer, start_jobs);
 }
 
@@ -157,7 +227,7 @@ void edge_movie(struct edge *e, struct http_exchange *ex, const struct edge_path
     list_push_back(&all->waiters, &w->link);
     all->n_waiters++;
     int rc = describe(w, &options);
-    struct http_body *kept = rc == 0 ? edge_kept_find(all->kept, w->name, "") : NULL;
+    struct http_body *kept = rc == 0 ? find_kept(all, w->name) : NULL;
     if (rc != 0 || kept != NULL || all->n_waiters > WAITERS_MAX) {
         answer(w, rc == 0 && kept == NULL ? WEIR_EBUSY : rc, kept);
         http_body_unref(kept);
@@ -176,6 +246,7 @@ int edge_movies_new(struct edge *e, struct edge_movies **ret_movies)
     all->edge = e;
     all->defer.data = all;
     list_init(&all->waiters);
+    list_init(&all->converted);
     return edge_kept_new(&all->kept);
 }
 
@@ -189,6 +260,9 @@ void edge_movies_free(struct edge_movies *all)
     }
     for (unsigned i = 0; i < WORKERS; i++) {
         movie_cancel(all->jobs[i].movie);
+    }
+    while (!list_empty(&all->converted)) {
+        forget_oldest(all);
     }
     env_defer_cancel(&all->defer);
     edge_kept_free(all->kept);

@@ -220,10 +220,12 @@ static int timeline_step(struct edge *e, struct timeline *t)
     return rc != 0 ? rc : more;
 }
 
+/* `codecs` are the newest ones. Other codecs have a copy while they last, so what a copy lacks is
+ * in the common one. */
 static int has_common_source(void *data, const struct lifecycle_rendition *r)
 {
     (void)data;
-    return r->id == 0 && codec_is_common(r->codecs);
+    return r->id == 0 && (codec_is_common(r->codecs) || (r->traits & RENDITION_COMMON) != 0);
 }
 
 bool edge_source_fits(const struct edge *e, const struct edge_path *path,

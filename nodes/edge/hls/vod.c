@@ -269,7 +269,8 @@ static int add_variant(void *data, const struct lifecycle_rendition *r)
 static void hide_flawed_source(struct variants *v)
 {
     const struct lifecycle_rendition *source = v->list[0].rendition;
-    for (unsigned i = 1; source->id == 0 && source_is_flawed(source) && i < v->n; i++) {
+    bool flawed = source_is_flawed(source) || source_is_mixed(source);
+    for (unsigned i = 1; source->id == 0 && flawed && i < v->n; i++) {
         if (source_copy_is(v->list[i].rendition, source)) {
             v->list[0] = v->list[--v->n];
             return;

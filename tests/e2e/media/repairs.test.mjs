@@ -56,6 +56,19 @@ async function record(name, send, bytes, segments = 3, whileLive = () => {}) {
   return finish(name, encoder);
 }
 
+/** The path of a recording's MP4 file. */
+async function exported(name, { broadcast }) {
+  const path = `/api/channels/${name}/broadcasts/${broadcast}/export`;
+  await cluster.admin('POST', path, {});
+  const { download, bytes } = await until(`the export of ${name}`, async () => {
+    const state = await cluster.admin('GET', path);
+    assert.equal(state.state, 'done', state.error);
+    return state;
+  });
+  assert.equal((await (await n1.get(download)).arrayBuffer()).byteLength, bytes);
+  return download;
+}
+
 const thumbnail = async (one) => firstPicture(n1.http + one.thumbnail);
 const advises = async (name, code) =>
   assert.ok(
@@ -190,6 +203,21 @@ describe('repairs', { concurrency: 3 }, () => {
     encoder.kill();
   });
 
+  it("a refusal is in the account's export, and is erased with the channel", async () => {
+    const { key } = await cluster.channel('erased');
+    const { token } = await cluster.admin('POST', '/api/admin/users/erased/tokens', {
+      scopes: ['account'],
+    });
+    await sendSrt(n1, key, await make('mpegts', '-c:v mpeg2video -c:a aac', { seconds: 1 })).ended;
+    await until('the refusal', async () => (await health('erased')).refusal);
+    const headers = { Authorization: `Bearer ${token}` };
+    const data = await (await n1.fetch('/api/me/export', { headers })).text();
+    assert.match(data, /"encoder_refusal": ?\{\s*"reason": ?"[^"]*mpeg2video/);
+    await cluster.cli('channel', 'delete', 'erased', '--reason', 'Asked for it');
+    await cluster.cli('channel', 'owner', 'erased', 'erased', '--reason', 'Came back');
+    assert.equal((await health('erased')).refusal, undefined);
+  });
+
   it('a copy replaces a source with open GOPs, also in clips and their files', async () => {
     const ts = await make(
       'mpegts',
@@ -210,6 +238,55 @@ describe('repairs', { concurrency: 3 }, () => {
       ),
       [[], []],
     );
+    await cluster.admin('POST', '/api/channels/open/cut', {
+      broadcast: one.broadcast,
+      from_ms: 1200,
+      to_ms: 4800,
+    });
+    const file = await exported('open', one);
+    assert.deepEqual(await errorsUpToTheEnd(file), []);
+    assert.ok((await probe(n1.http + file)).video.times.length >= 4 * FPS - 6);
+  });
+
+  it('an export and a clip are converted where the codecs change', async () => {
+    const noise = `testsrc2=s=256x144:r=${FPS},noise=alls=100:allf=t`; // more than one piece
+    const parts = await Promise.all([
+      make('mpegts', `${H264} -qp 10 -c:a aac -ar 44100`, { seconds: 2, picture: noise }),
+      make('mpegts', `${HEVC} -c:a libopus -output_ts_offset 2.1 -tables_version 1`, {
+        seconds: 2,
+      }),
+      make('mpegts', `${H264} -c:a aac -ar 8000 -output_ts_offset 4.2 -tables_version 2`, {
+        seconds: 2,
+      }),
+    ]);
+    const one = await record('mixed', sendSrt, Buffer.concat(parts), 5);
+    const clip = await cluster.admin('POST', '/api/channels/mixed/clips', {
+      title: 'All',
+      broadcast: one.broadcast,
+      from_ms: 0,
+      to_ms: 6000,
+    });
+    const files = [await exported('mixed', one), clip.download];
+    assert.deepEqual(await Promise.all(files.map((path) => errorsUpToTheEnd(path))), [[], []]);
+    for (const url of files.map((path) => n1.http + path)) {
+      assert.ok((await (await fetch(url)).arrayBuffer()).byteLength > 1 << 20);
+      const { video, audio } = await probe(url);
+      assert.deepEqual([video.codec_name, audio.codec_name], ['h264', 'aac']);
+      assert.ok(video.times.length >= 6 * FPS - 2, `${video.times.length} pictures`);
+      near([audio.times.at(-1)], [video.times.at(-1)], 0.1);
+      for (const from of [0.5, 2.7, 4.8]) assert.equal(await pitch(url, from), 440);
+    }
+  });
+
+  it('a recording plays, and is saved, across a change to HEVC', async () => {
+    const parts = await Promise.all([
+      make('mpegts', `${H264} -c:a aac`, { seconds: 2 }),
+      make('mpegts', `${HEVC} -c:a aac -output_ts_offset 2.1 -tables_version 1`, { seconds: 2 }),
+    ]);
+    const one = await record('to_hevc', sendSrt, Buffer.concat(parts));
+    assert.deepEqual(await errorsUpToTheEnd(`/embed/to_hevc/${one.broadcast}`), []);
+    const { video } = await probe(await save(n1.http + one.playlist, join(cluster.dir, 'to.mp4')));
+    assert.ok(video.times.length >= 4 * FPS - 2, `${video.times.length} pictures`);
   });
 
   it('a progressive copy replaces an interlaced source', async () => {
@@ -237,6 +314,8 @@ describe('repairs', { concurrency: 3 }, () => {
     const one = await finish('resized', second);
     const { video } = await probe(await save(one.url('source'), join(cluster.dir, 'saved.mp4')));
     assert.ok(video.times.length > 5 * FPS, `${video.times.length} pictures`);
+    const playlist = await (await n1.get(one.of('source'))).text();
+    assert.match(playlist, /^# .*#EXT-X-KEY:METHOD=$/m); // yt-dlp then uses FFmpeg
     assert.deepEqual(await errorsUpToTheEnd(`/embed/resized/${one.broadcast}`), []);
   });
 

@@ -137,6 +137,20 @@ static void stream_with_only_sound__is_never_left_out(void **state)
     mp4_free(m);
 }
 
+static void strict__refuses_another_format_of_sound(void **state)
+{
+    (void)state;
+    for (int strict = 0; strict < 2; strict++) {
+        struct mp4 *m = mp4_new();
+        if (strict) {
+            mp4_be_strict(m);
+        }
+        assert_int_equal(add(m, &h264, &aac, 25), 0);
+        assert_int_equal(add(m, &h264, &mono, 25), strict ? WEIR_EVERSION : 0);
+        mp4_free(m);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -144,6 +158,7 @@ int main(void)
         cmocka_unit_test(unusual_frame_rate__keeps_its_times),
         cmocka_unit_test(placeholder__is_left_out_where_it_does_not_fit),
         cmocka_unit_test(stream_with_only_sound__is_never_left_out),
+        cmocka_unit_test(strict__refuses_another_format_of_sound),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
