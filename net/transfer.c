@@ -30,6 +30,8 @@ struct transfers {
     unsigned n_open;
     void (*freed)(void *data);
     void *freed_data;
+    bool (*holds)(void *data); /* may be NULL */
+    void *holds_data;
     struct transfer_thread http, smtp;
 };
 
@@ -188,11 +190,37 @@ void transfer_mail(struct transfer *t, const char *from, const char *to)
     append_line(t, &t->recipients, line);
 }
 
+void transfers_hold_while(struct transfers *all, bool (*holds)(void *data), void *data)
+{
+    all->holds = holds;
+    all->holds_data = data;
+}
+
+/* `prepare` may still write a body. */
+static bool only_reads(const struct transfer *t)
+{
+    if (t->method != NULL) {
+        return strcmp(t->method, "GET") == 0;
+    }
+    return t->body.len == 0 && t->shared_body == NULL && t->prepare == NULL &&
+           t->recipients == NULL;
+}
+
+static bool is_held(const struct transfer *t)
+{
+    const struct transfers *all = t->lane->transfers;
+    return all->holds != NULL && !t->changes_nothing && !only_reads(t) &&
+           all->holds(all->holds_data);
+}
+
 static int admit(struct transfer *t)
 {
     const struct transfer_lane *lane = t->lane;
     if (lane->aborted) {
         return WEIR_ECLOSED;
+    }
+    if (is_held(t)) {
+        return WEIR_EUNAVAILABLE;
     }
     if (lane->n_running == lane->running_max && lane->n_waiting == lane->waiting_max) {
         return WEIR_EBUSY;

@@ -20,6 +20,10 @@ int transfers_new(struct env *env, struct transfers **ret_transfers, struct erro
 /* Aborts all lanes, and frees them. cb runs now or later. */
 void transfers_free(struct transfers *transfers, void (*cb)(void *data), void *data);
 
+/* While `holds` returns true, only transfers that change nothing outside start: GET requests, and
+ * those with `changes_nothing`. */
+void transfers_hold_while(struct transfers *transfers, bool (*holds)(void *data), void *data);
+
 struct transfer_lane;
 /* Valid until transfers_free. NULL: out of memory. */
 struct transfer_lane *transfer_lane_new(struct transfers *transfers, unsigned running_max,
@@ -40,6 +44,7 @@ struct transfer {
     const char *ca;                /* file of authorities; NULL or "": the system's */
     bool public_only;              /* a user has named the host: private addresses are refused */
     bool direct;                   /* ignores the proxy of the environment */
+    bool changes_nothing;          /* although it is no GET: see transfers_hold_while */
     bool require_tls;              /* SMTP: fails if the server has no STARTTLS */
     const char *wanted_header;     /* its value in the answer becomes `header`; may be NULL */
     uint32_t timeout_ms;           /* of each try */
@@ -84,7 +89,7 @@ void transfer_header(struct transfer *transfer, const char *fmt, ...)
 /* Makes the body a mail. `from` is not copied. */
 void transfer_mail(struct transfer *transfer, const char *from, const char *to);
 /* cb runs once, later. Refused now: WEIR_EBUSY, WEIR_ECLOSED, WEIR_ENOMEM (also for NULL),
- * WEIR_ETOOBIG. */
+ * WEIR_ETOOBIG, WEIR_EUNAVAILABLE (held). */
 int transfer_start(struct transfer *transfer, transfer_cb cb);
 /* Ends it; cb does not run. May be NULL. */
 void transfer_cancel(struct transfer *transfer);

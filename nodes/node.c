@@ -27,6 +27,7 @@
 #include "nodes/settings.h"
 #include "nodes/topics.h"
 #include "nodes/watch.h"
+#include "views/accounts/restored.h"
 
 #define METRICS_BYTES_MAX (4u << 20)
 #define EXIT_USAGE        2
@@ -109,10 +110,21 @@ static void on_healthz(void *data, struct http_exchange *ex)
     }
 }
 
+static void measure_restore(struct views *views)
+{
+    Weir__RestoreState state;
+    if (views != NULL && accounts_restore_state(views, &state) == 0) {
+        metric_set(metric_gauge("weir_restore_held", "",
+                                "1 while this restored cluster writes to no outside service."),
+                   state.stage == RESTORE_HELD);
+    }
+}
+
 static void on_metrics(void *data, struct http_exchange *ex)
 {
+    const struct process *p = data;
     struct bytes out;
-    (void)data;
+    measure_restore(p->phase == NODE_RUNNING ? p->node.views : NULL);
     bytes_init(&out, METRICS_BYTES_MAX);
     metrics_render(&out);
     if (bytes_error(&out) != 0) {

@@ -17,6 +17,7 @@
 #include "nodes/snapshots.h"
 #include "store/bucket.h"
 #include "views/store.h"
+#include "views/accounts/restored.h"
 
 #define PATH_SIZE (CONFIG_PATH_MAX + 16)
 
@@ -124,10 +125,20 @@ static void store_stop(struct services *s, const struct step *step)
     store_close(s->node->store, stopped, s);
 }
 
+/* Transfers start after the views, and are aborted before them. */
+static bool is_on_hold(void *node)
+{
+    return accounts_restore_holds(((struct node *)node)->views);
+}
+
 static int transfers_start(struct services *s, const struct step *step, struct error *err)
 {
     (void)step;
-    return transfers_new(s->node->env, &s->node->transfers, err);
+    int rc = transfers_new(s->node->env, &s->node->transfers, err);
+    if (rc == 0) {
+        transfers_hold_while(s->node->transfers, is_on_hold, s->node);
+    }
+    return rc;
 }
 
 static void transfers_stop(struct services *s, const struct step *step)

@@ -1,6 +1,11 @@
 #include "views/outbox.h"
 
+#include <sys/param.h>
+
+#include "views/priv.h"
 #include "views/values.h"
+
+#define ERA (INT64_C(1) << 32) /* offsets */
 
 static void event_key(struct view_key *k, int64_t number)
 {
@@ -12,6 +17,38 @@ static int newest_number(struct fold_txn *txn, struct view_key *k, int64_t *ret_
 {
     view_key_begin(k, '\xff', "posted");
     return value_get_number(txn, k, ret_number);
+}
+
+/* The lowest number for an event of the record that is being folded. */
+static int64_t era_of(const struct fold_txn *txn)
+{
+    return fold_rules(txn) >= VIEW_RULES_9 ? txn->offset - txn->offset % ERA : 0;
+}
+
+static int drop_earlier_era(void *txn, const uint8_t *key, size_t key_len, const uint8_t *value,
+                            size_t len)
+{
+    (void)value;
+    (void)len;
+    if ((int64_t)load_be64(key + key_len - 8) >= era_of(txn)) {
+        return 1;
+    }
+    return fold_delete(txn, key, key_len);
+}
+
+/* The events before a gap go when the last of them is no longer among the newest. */
+static int drop_oldest(struct fold_txn *txn, int64_t newest)
+{
+    struct view_key k;
+    if (newest >= ERA && newest == era_of(txn) + OUTBOX_KEPT) {
+        view_key_begin(&k, '\xff', "outbox");
+        int rc = fold_scan(txn, k.data, k.len, false, drop_earlier_era, txn);
+        if (rc < 0) {
+            return rc;
+        }
+    }
+    event_key(&k, newest - OUTBOX_KEPT);
+    return newest >= OUTBOX_KEPT ? fold_delete(txn, k.data, k.len) : 0;
 }
 
 int outbox_post(struct fold_txn *txn, const char *room, const char *kind, Weir__ChatCopy *event)
@@ -26,28 +63,54 @@ int outbox_post(struct fold_txn *txn, const char *room, const char *kind, Weir__
     r.copy = event;
     event->kind = message_text(kind);
     int rc = newest_number(txn, &k, &event->number);
-    rc = rc == 0 ? value_put_number(txn, &k, ++event->number) : rc;
+    event->number = MAX(event->number + 1, era_of(txn));
+    rc = rc == 0 ? value_put_number(txn, &k, event->number) : rc;
     event_key(&k, event->number);
     rc = rc == 0 ? value_put(txn, &k, &r.base) : rc;
-    event_key(&k, event->number - OUTBOX_KEPT);
-    return rc == 0 && event->number >= OUTBOX_KEPT ? fold_delete(txn, k.data, k.len) : rc;
+    return rc == 0 ? drop_oldest(txn, event->number) : rc;
+}
+
+static int take_number(void *number, const uint8_t *key, size_t key_len, const uint8_t *value,
+                       size_t len)
+{
+    (void)value;
+    (void)len;
+    *(int64_t *)number = (int64_t)load_be64(key + key_len - 8);
+    return 1;
+}
+
+/* A seek costs more than a read, and is needed only at the start and at a gap. */
+static int read_from(struct fold_txn *txn, int64_t number, const uint8_t **ret_value,
+                     size_t *ret_len)
+{
+    struct view_key k, all;
+    int64_t newest = -1;
+    int rc = newest_number(txn, &k, &newest);
+    if (rc != 0 || number > newest) {
+        return rc != 0 ? rc : WEIR_ENOTFOUND;
+    }
+    event_key(&k, number);
+    rc = fold_read(txn, k.data, k.len, ret_value, ret_len);
+    if (rc != WEIR_ENOTFOUND) {
+        return rc;
+    }
+    view_key_begin(&all, '\xff', "outbox");
+    rc = fold_scan_from(txn, all.data, all.len, k.data, k.len, false, take_number, &number);
+    event_key(&k, number);
+    return rc < 0 ? rc : fold_read(txn, k.data, k.len, ret_value, ret_len);
 }
 
 int outbox_from(struct views *views, enum view_topic topic, uint32_t partition, int64_t number,
                 Weir__ChatRecord **ret_record)
 {
     struct fold_txn *txn = NULL;
-    struct view_key k;
     const uint8_t *value = NULL;
     size_t len = 0;
-    int64_t newest = -1;
     int rc = views_read_begin(views, topic, partition, &txn);
     if (rc != 0) {
         return rc;
     }
-    rc = newest_number(txn, &k, &newest);
-    event_key(&k, number > newest - OUTBOX_KEPT ? number : newest - OUTBOX_KEPT + 1);
-    rc = rc == 0 ? fold_read(txn, k.data, k.len, &value, &len) : rc;
+    rc = read_from(txn, number, &value, &len);
     Weir__ChatRecord *r = rc == 0 ? weir__chat_record__unpack(NULL, len, value) : NULL;
     views_read_end(txn);
     if (r == NULL) {

@@ -1,5 +1,10 @@
-/* Events that a fold has for a chat room. They are stored with the change that causes them, so a crash
- * loses none. The bridge (nodes/api/bridge/bridge.c) copies them in order; the room accepts each number once.
+/* Events that a fold has for a chat room. They are stored with the change that causes them, so a
+ * crash loses none. The bridge (nodes/api/bridge/bridge.c) copies them in order; the room accepts
+ * each number once.
+ *
+ * A restored or recovered cluster skips 2^32 offsets. From rules level 9 on, numbers skip with
+ * them: a room may have an event whose source was lost, and would take a new one of that number for
+ * a repeat.
  *
  *   FF "posted"             u64 number of the newest event
  *   FF "outbox" u64 number  a ChatRecord; the newest OUTBOX_KEPT */

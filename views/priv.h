@@ -31,6 +31,7 @@ struct fold_txn {
     uint8_t prefix[VIEW_PREFIX_SIZE];
     uint32_t rules; /* level in force */
     uint64_t n_writes;
+    int64_t offset; /* of the record that is being folded */
     struct ProtobufCAllocator allocator;
 };
 
@@ -129,8 +130,6 @@ int views_reopen(struct views *views, struct error *err);
 /* Decodes the record and folds it. */
 int record_fold(const struct view_ops *ops, void *state, struct fold_txn *txn,
                 struct fold_record *record, struct view_event *event, struct error *err);
-/* The set case of the message's oneof, and its message; 0: none. */
-uint32_t record_case(const ProtobufCMessage *message, const void **ret_body);
 
 /* Completes the submits below p->next. */
 void submit_folded(struct view_partition *p);

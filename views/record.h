@@ -18,6 +18,8 @@ union record_body {
 ProtobufCMessage *record_body_init(union record_body *body, enum view_topic topic,
                                    uint32_t body_case);
 
+/* The set case of the message's oneof, and its message; 0: none. */
+uint32_t record_case(const ProtobufCMessage *message, const void **ret_body);
 /* Sets the body of a record of any topic, and with it the case of its oneof. */
 void record_set_body(ProtobufCMessage *record, const ProtobufCMessage *body);
 

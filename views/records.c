@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "views/priv.h"
+#include "views/record.h"
 
 uint32_t record_case(const ProtobufCMessage *m, const void **ret_body)
 {

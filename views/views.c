@@ -137,6 +137,7 @@ static int batch_fold(struct view_partition *p, const struct batch_record *recor
         .append_ms = r.append_ms,
         .rules = rules_is_record(record),
     };
+    views->txn.offset = r.offset;
     int rc = event->rules ? rules_fold(v->ops, &views->txn, record, &event->verdict, err)
                           : record_fold(v->ops, v->state, &views->txn, &r, event, err);
     if (rc == 0) {
@@ -264,8 +265,8 @@ static bool partition_caught_up(const struct views *views, const struct view_par
     if (p->loading) {
         return false;
     }
-    bool confirmed =
-        p->topic != VIEW_LIFECYCLE || (p->end_known && p->next >= p->end_req.high_watermark);
+    bool needs_leader = p->topic == VIEW_LIFECYCLE || p->topic == VIEW_ACCOUNTS;
+    bool confirmed = !needs_leader || (p->end_known && p->next >= p->end_req.high_watermark);
     return views->client == NULL || (confirmed && p->target >= 0 && p->next >= p->target);
 }
 

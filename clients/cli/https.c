@@ -10,7 +10,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "clients/cli/web.h"
+#include "clients/cli/restore/hold.h"
 
 #define PATH_SIZE   1024
 #define FILE_MAX    60000
@@ -205,10 +205,14 @@ static enum cli_exit obtain(struct https_args *a)
     char hook[PATH_SIZE];
     a->dir = a->dir != NULL ? a->dir : DIR_DEFAULT;
     (void)snprintf(hook, sizeof(hook), "%s/hook", a->dir);
+    enum cli_exit rv = restore_refuse_if_held(&a->cluster, "order certificates");
+    if (rv != CLI_OK) {
+        return rv;
+    }
     if (mkdir(a->dir, 0700) != 0 && errno != EEXIST) {
         return cli_fail(CLI_FAILED, "%s: %s", a->dir, strerror(errno));
     }
-    enum cli_exit rv = write_hook(hook, &a->cluster);
+    rv = write_hook(hook, &a->cluster);
     if (rv != CLI_OK) {
         return rv;
     }

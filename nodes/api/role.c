@@ -25,7 +25,7 @@ static const struct endpoint *const tables[] = {
     api_health,        api_nodes,       api_payments, api_payments_stripe,
     api_payments_test, api_earnings,    api_goal,     api_settings,
     api_restream,      api_emotes,      api_clips,    api_editing,
-    api_storage,       api_openapi,     NULL};
+    api_storage,       api_restore,     api_openapi,  NULL};
 
 static void on_stopped(struct env_defer *defer)
 {

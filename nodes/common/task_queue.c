@@ -8,6 +8,7 @@
 
 #include "base/backoff.h"
 #include "proto/messages.h"
+#include "views/accounts/restored.h"
 
 #define RANK_MS      50   /* between the claims of two nodes */
 #define RETRY_MS     1000 /* after an error of the log, or while the views lag */
@@ -114,6 +115,10 @@ static bool is_due(struct task *t)
     bool wanted = work->wanted != NULL ? work->wanted(t) : t->stored.exists;
     if (!wanted || t->stored.due_ms == TASK_NEVER) {
         task_free(t);
+        return false;
+    }
+    if (work->writes_outside && accounts_restore_holds(t->node->views)) {
+        wait_for(t, RETRY_MS);
         return false;
     }
     int64_t left_ms = ms_until_due(t);

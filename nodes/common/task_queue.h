@@ -23,6 +23,7 @@ struct task_work {
     enum task_kind kind;
     unsigned running_max;  /* on this node */
     uint32_t unclaimed_ms; /* for the first node; the second one waits twice as long, and so on */
+    bool writes_outside;   /* it waits while a restored cluster is on hold */
     size_t state_size;
     /* Offers the tasks that exist at the start, once the views are ready. May be NULL. */
     int (*load)(void *owner);

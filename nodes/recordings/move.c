@@ -248,6 +248,7 @@ static bool is_erasure(const struct task *t)
 
 const struct task_work move_work = {.kind = TASK_BUCKET,
                                     .running_max = 1,
+                                    .writes_outside = true,
                                     .state_size = sizeof(struct move),
                                     .wanted = is_move,
                                     .start = move_start,
@@ -255,6 +256,7 @@ const struct task_work move_work = {.kind = TASK_BUCKET,
                                     .cleanup = move_cleanup};
 const struct task_work bucket_erase_work = {.kind = TASK_BUCKET,
                                             .running_max = 1,
+                                            .writes_outside = true,
                                             .state_size = sizeof(struct move),
                                             .wanted = is_erasure,
                                             .start = move_start,

@@ -17,6 +17,7 @@
  *
  *   's' user      the reason of the user's suspension; 'z' channel: the same
  *   'L'           SiteLimits
+ *   'H'           RestoreState; from rules level 9 on
  *   'a' u64 offset                StaffAction
  *   'l' subject 00 kind 00        Reservations
  *   'e' u64 ms subject 00 kind 00 (empty) when its last reservation ends
@@ -194,6 +195,7 @@ RECORD_ROW(account_fold_channel_transfer)
 RECORD_ROW(account_fold_staff_action)
 RECORD_ROW(account_fold_reservation)
 RECORD_ROW(account_fold_site_limits)
+RECORD_ROW(account_fold_restore_state)
 
 static const struct record_type types[] = {
     {WEIR__ACCOUNTS_RECORD__BODY_USER_CREATE, VIEW_RULES_1, fold_user_create_row},
@@ -214,6 +216,7 @@ static const struct record_type types[] = {
     {WEIR__ACCOUNTS_RECORD__BODY_STAFF_ACTION, VIEW_RULES_8, account_fold_staff_action_row},
     {WEIR__ACCOUNTS_RECORD__BODY_RESERVATION, VIEW_RULES_8, account_fold_reservation_row},
     {WEIR__ACCOUNTS_RECORD__BODY_SITE_LIMITS, VIEW_RULES_8, account_fold_site_limits_row},
+    {WEIR__ACCOUNTS_RECORD__BODY_RESTORE_STATE, VIEW_RULES_9, account_fold_restore_state_row},
 };
 
 static const struct view_migration *const migrations[] = {

@@ -58,6 +58,9 @@ int account_fold_reservation(struct account_fold *f, const Weir__Reservation *m)
 /* --- site.c --- */
 int account_fold_site_limits(struct account_fold *f, const Weir__SiteLimits *m);
 
+/* --- restored.c --- */
+int account_fold_restore_state(struct account_fold *f, const Weir__RestoreState *m);
+
 /* --- tokens.c --- */
 int account_fold_token_issue(struct account_fold *f, const Weir__TokenIssue *m);
 int account_fold_token_revoke(struct account_fold *f, const Weir__TokenRevoke *m);

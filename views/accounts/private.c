@@ -38,7 +38,7 @@ static struct view_key state_key(Weir__PrivateRecord__BodyCase kind, const char 
     return k;
 }
 
-static bool is_erased(const Weir__PrivateRecord *r)
+bool private_is_erased(const Weir__PrivateRecord *r)
 {
     switch (r->body_case) {
     case WEIR__PRIVATE_RECORD__BODY_PASSWORD:
@@ -107,8 +107,8 @@ static int fold_any(struct private_fold *f, const void *body)
         return 0;
     }
     struct view_key k = state_key(r->body_case, r->name);
-    return is_erased(r) ? fold_delete(f->txn, k.data, k.len)
-                        : fold_put(f->txn, k.data, k.len, f->record->value, f->record->len);
+    return private_is_erased(r) ? fold_delete(f->txn, k.data, k.len)
+                                : fold_put(f->txn, k.data, k.len, f->record->value, f->record->len);
 }
 
 RECORD_ROW(fold_any)

@@ -36,6 +36,8 @@ struct private_place {
 };
 int private_slice(struct views *views, Weir__PrivateRecord__BodyCase kind,
                   struct private_place *place, unsigned max, private_cb cb, void *data);
+/* True for a record that deletes its key. Pure. */
+bool private_is_erased(const Weir__PrivateRecord *record);
 /* The key to produce a record under. Pure. */
 void private_key(Weir__PrivateRecord__BodyCase kind, const char *name,
                  char ret_key[PRIVATE_KEY_MAX]);

@@ -45,6 +45,9 @@ enum task_step {
     TASK_STEPS
 };
 
+/* The id of a TASK_STOP_PLANS; its channel is the name of the user or of the channel. Stored. */
+enum stop_job { END_OF_USER = 1, END_OF_CHANNEL, STOP_OF_USER, STOP_OF_CHANNEL };
+
 uint32_t task_lease_ms(enum task_kind kind);
 /* The level of fold rules that accepts it. */
 uint32_t task_level(enum task_kind kind);

@@ -95,6 +95,7 @@ int recording_note_removal(struct lifecycle_fold *f, uint64_t broadcast);
 
 /* --- task.c --- */
 int recording_fold_task(struct lifecycle_fold *f, const Weir__TaskStep *m);
+int recording_fold_restore(struct lifecycle_fold *f, const Weir__RecordingRestore *m);
 int recording_request(struct recording *r, enum task_kind kind, bool erases);
 /* The export is outdated from this offset on. One that is being made starts again. */
 int recording_drop_export(struct recording *r, int64_t offset);

@@ -38,6 +38,31 @@ int recording_drop_export(struct recording *r, int64_t offset)
     return rc == WEIR_ENOTFOUND ? 0 : rc;
 }
 
+static int return_from_bucket(struct recording *r)
+{
+    r->moved = false;
+    if (r->deleted) {
+        return 0;
+    }
+    int rc = recording_last_picture(r, INT64_MAX, &r->broadcast.thumbnail);
+    rc = rc == 0 ? lifecycle_put_broadcast(r->txn, r->channel, &r->broadcast) : rc;
+    return rc == 0 ? recording_request(r, TASK_BUCKET, false) : rc;
+}
+
+int recording_fold_restore(struct lifecycle_fold *f, const Weir__RecordingRestore *m)
+{
+    struct recording r;
+    int rc = recording_of_record(f, m->broadcast_id, &r);
+    if (rc == 0 && m->from_bucket && r.moved) {
+        rc = return_from_bucket(&r);
+    }
+    if (rc == 0 && m->export_lost && r.index_bytes > 0) {
+        rc = recording_drop_export(&r, f->record->offset);
+        rc = rc == 0 ? recording_request(&r, TASK_EXPORT, false) : rc;
+    }
+    return rc == 0 ? recording_save(&r) : rc;
+}
+
 /* --- Steps --- */
 
 static int request(struct recording *r, const Weir__TaskStep *m)

@@ -7,6 +7,7 @@
 #include "clients/cli/cluster/cluster.h"
 #include "clients/cli/json.h"
 #include "clients/cli/replicas.h"
+#include "clients/cli/restore/hold.h"
 
 #define CLOCK_SLACK_MS 1000
 #define STRANGER       "it runs, but is no member; it needs cluster.join = yes and weir cluster add"
@@ -154,9 +155,12 @@ static void print_partition(const struct replicas *r, size_t i)
     printf("\n");
 }
 
-static void print_text(const struct replicas *r)
+static void print_text(const struct replicas *r, const json_t *restore)
 {
     bool all_led = true;
+    if (restore_state_warning(restore) != NULL) {
+        printf("%s\n\n", restore_state_warning(restore));
+    }
     for (unsigned k = 0; k < r->ask->n_nodes; k++) {
         print_node(r, k);
     }
@@ -234,7 +238,7 @@ static json_t *partition_json(const struct replicas *r, size_t i)
                      (json_int_t)(leader != NULL ? lag_of(leader) : 0), "replicas", replicas);
 }
 
-static enum cli_exit print_json(const struct replicas *r)
+static enum cli_exit print_json(const struct replicas *r, json_t *restore)
 {
     json_t *nodes = json_array(), *partitions = json_array();
     for (unsigned k = 0; k < r->ask->n_nodes; k++) {
@@ -249,7 +253,8 @@ static enum cli_exit print_json(const struct replicas *r)
     for (size_t i = 0; i < r->n_partitions; i++) {
         json_array_append_new(partitions, partition_json(r, i));
     }
-    return cli_print_json(json_pack("{s:o, s:o}", "nodes", nodes, "partitions", partitions));
+    return cli_print_json(json_pack("{s:o, s:o, s:O*}", "nodes", nodes, "partitions", partitions,
+                                    "restore", restore));
 }
 
 static bool all_is_well(const struct replicas *r)
@@ -291,16 +296,21 @@ static int run_status(int argc, char **argv)
         return rv;
     }
     struct replicas r;
+    json_t *restore = NULL;
     int status = replicas_check(&r, &a);
+    if (status == 0) {
+        (void)restore_state_ask(&cluster, &restore); /* the nodes' own lines show what is wrong */
+    }
     if (status != 0) {
         rv = status == WEIR_ENOMEM ? cli_fail(CLI_FAILED, "out of memory")
                                    : cli_fail(CLI_UNAVAILABLE, "no node answered");
     } else if (cluster.json) {
-        rv = print_json(&r);
+        rv = print_json(&r, restore);
     } else {
-        print_text(&r);
+        print_text(&r, restore);
     }
     rv = rv == CLI_OK && !all_is_well(&r) ? CLI_FAILED : rv;
+    json_decref(restore);
     replicas_close(&r);
     ask_close(&a);
     return rv;

@@ -278,6 +278,7 @@ static void fetch_token(struct api_request *req)
     if (t == NULL) {
         return;
     }
+    t->changes_nothing = true; /* people can log in to a restored cluster that is on hold */
     transfer_form_add(&t->body, "grant_type", "authorization_code");
     transfer_form_add(&t->body, "code", v->code);
     transfer_form_add(&t->body, "code_verifier", v->verifier);

@@ -4,7 +4,8 @@
 #include "nodes/api/channels/channels.h"
 
 const char owned_by_nobody[] =
-    "accounts/invite_create accounts/reservation accounts/site_limits lifecycle/task_step";
+    "accounts/invite_create accounts/reservation accounts/site_limits lifecycle/task_step "
+    "accounts/restore_state lifecycle/recording_restore";
 
 struct owned_walk {
     const struct owned_kind *row; /* the next one; NULL: no table has begun */

@@ -68,6 +68,7 @@ static void cleanup(struct task *t)
 
 const struct task_work notify_again_work = {.kind = TASK_NOTIFY_AGAIN,
                                             .running_max = AT_ONCE,
+                                            .writes_outside = true,
                                             .state_size = sizeof(struct transfer *),
                                             .start = start,
                                             .cleanup = cleanup};

@@ -184,6 +184,7 @@ static void on_private(void *data, const struct view_event *event)
 static const struct task_work work = {.kind = TASK_MAIL,
                                       .running_max = AT_ONCE,
                                       .unclaimed_ms = UNCLAIMED_MS,
+                                      .writes_outside = true,
                                       .state_size = sizeof(struct sending),
                                       .load = load,
                                       .wanted = is_wanted,

@@ -357,6 +357,7 @@ static int load(void *owner)
 const struct task_work notify_walk_work = {.kind = TASK_NOTIFY,
                                            .running_max = WALKS_MAX,
                                            .unclaimed_ms = UNCLAIMED_MS,
+                                           .writes_outside = true,
                                            .state_size = sizeof(struct walk),
                                            .load = load,
                                            .wanted = is_wanted,

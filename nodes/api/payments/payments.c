@@ -9,6 +9,8 @@
 
 #include <sodium.h>
 
+#include "views/accounts/restored.h"
+
 #define PRICE_MINOR_MIN 30 /* Stripe charges no less in any currency with cents */
 
 const char payments_currencies[] =
@@ -202,8 +204,20 @@ const char *payments_plan_name(const struct payments *p, const char *plan)
     return begins_with(plan, p->provider->name) && plan[n] == ':' ? plan + n + 1 : NULL;
 }
 
+bool payments_require_no_hold(struct api_request *req)
+{
+    Weir__RestoreState state;
+    if (api_check(req, accounts_restore_state(req->views, &state), "payments") &&
+        state.stage == RESTORE_HELD) {
+        api_error(req, 503, "restore_held",
+                  "This site was restored from a backup, and takes no payments yet.");
+    }
+    return !req->answered;
+}
+
 struct transfer *payments_transfer(struct api_request *req)
 {
+    (void)payments_require_no_hold(req);
     return api_transfer(req, req->api->payment_provider, "%s", req->node->config->payments_url);
 }
 

@@ -79,6 +79,8 @@ bool order_take(const json_t *json, struct payment_order *ret_order);
 void order_entry_key(const struct payment_order *order, const char *key, uint32_t index,
                      char ret_key[LEDGER_KEY_MAX + 1]);
 
+/* False: the cluster is on hold after a restore, and the request was answered. */
+bool payments_require_no_hold(struct api_request *req);
 /* A transfer to the provider, still without its address. NULL: it was answered. */
 struct transfer *payments_transfer(struct api_request *req);
 

@@ -13,9 +13,6 @@
 #define TIMEOUT_MS 8000
 #define OUTAGE_MAX 3 /* requests in a row without an answer; then the task pauses */
 
-/* The task's id; its channel is the name of the user or of the channel. Stored: never renumber. */
-enum job { END_OF_USER = 1, END_OF_CHANNEL, STOP_OF_USER, STOP_OF_CHANNEL };
-
 struct plan_stopper {
     struct api *api;
     struct transfer_lane *lane;
@@ -60,7 +57,7 @@ static int find_any(void *data, const struct ledger_sub *sub)
     return 1;
 }
 
-static void request_job(struct api_request *req, enum job job)
+static void request_job(struct api_request *req, enum stop_job job)
 {
     Weir__TaskStep m = WEIR__TASK_STEP__INIT;
     const char *name = is_of_user(job) ? req->user.name : req->name;
@@ -265,6 +262,7 @@ static void cleanup(struct task *t)
 
 static const struct task_work stop_work = {.kind = TASK_STOP_PLANS,
                                            .running_max = AT_ONCE,
+                                           .writes_outside = true,
                                            .state_size = sizeof(struct walk),
                                            .start = start,
                                            .cleanup = cleanup};

@@ -11,7 +11,8 @@
 #include "nodes/api/site.h"
 
 #define TRIES          3
-#define PATH_MAX_BYTES 256
+#define PATH_MAX_BYTES 1024
+#define ANSWER_MAX     (8u << 20) /* a page of events */
 #define PRODUCT_MAX    128
 
 const char *stripe_text(const json_t *o, const char *name)
@@ -44,6 +45,7 @@ static void address(const struct payments *p, struct transfer *t, const char *pa
     (void)snprintf(t->url, sizeof(t->url), "%s/v1/%s%s%.100s", p->config->payments_url, path,
                    id[0] != '\0' ? "/" : "", id);
     t->tries = TRIES;
+    t->answer.max = ANSWER_MAX;
     transfer_header(t, "Authorization: Bearer %s", p->key);
     transfer_header(t, "Stripe-Version: " STRIPE_VERSION);
 }

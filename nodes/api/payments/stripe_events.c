@@ -174,7 +174,7 @@ static bool is_second_plan(struct api_request *req, const struct ledger_plan *ow
 }
 
 /* The task of stopper.h misses a plan that is paid after a deletion, on a page that was open. */
-static void stop_unwanted_plan(struct api_request *req)
+void stripe_stop_unwanted_plan(struct api_request *req)
 {
     const struct stripe_event *e = req->state;
     const struct payments *p = req->api->payments;
@@ -268,7 +268,7 @@ static void on_invoice_paid(struct stripe_event *e)
                               .version = invoice_version(e),
                               .is_trial = e->is_test};
     memcpy(e->key, e->order.key, sizeof(e->key));
-    API_STEPS(e->req, log_late_payment, stop_unwanted_plan);
+    API_STEPS(e->req, log_late_payment, stripe_stop_unwanted_plan);
     payments_book(e->req, &p);
 }
 
@@ -298,7 +298,7 @@ static void book_plan(struct stripe_event *e, Weir__SubscriptionPlan *m)
     m->id = e->plan;
     m->user = e->order.user;
     m->tier = e->order.tier;
-    API_STEPS(e->req, stop_unwanted_plan);
+    API_STEPS(e->req, stripe_stop_unwanted_plan);
     payments_submit(e->req, e->req->name, e->key, &m->base, NULL,
                     ACCEPT(DUPLICATE) | ACCEPT(EXISTS));
 }
@@ -385,6 +385,37 @@ static void log_rejection(void *event)
     }
 }
 
+const char *stripe_event_type(size_t i)
+{
+    return i < sizeof(events) / sizeof(events[0]) ? events[i].type : NULL;
+}
+
+void stripe_book_event(struct api_request *req)
+{
+    size_t n = 0;
+    const uint8_t *body = http_request_body(req->ex, &n);
+    const json_t *json = api_own_json(req, json_loadb((const char *)body, n, 0, NULL));
+    struct stripe_event *e = api_state(req, sizeof(*e));
+    if (req->answered) {
+        return;
+    }
+    *e = (struct stripe_event){.req = req,
+                               .id = stripe_text(json, "id"),
+                               .created_s = (uint64_t)stripe_number(json, "created"),
+                               .is_test = json_is_false(json_object_get(json, "livemode")),
+                               .object = json_object_get(json_object_get(json, "data"), "object")};
+    (void)api_own(req, e, log_rejection);
+    api_prepare(req, 200, json_pack("{s:b}", "received", 1));
+    if (e->is_test && req->api->payments->mode == PAYMENTS_LIVE) {
+        return;
+    }
+    for (size_t i = 0; i < sizeof(events) / sizeof(events[0]); i++) {
+        if (strcmp(events[i].type, stripe_text(json, "type")) == 0) {
+            events[i].run(e);
+        }
+    }
+}
+
 static void post_event(struct api_request *req)
 {
     const struct payments *p = req->api->payments;
@@ -402,25 +433,9 @@ static void post_event(struct api_request *req)
                   "Stripe's endpoint, and this machine's clock");
         return;
     }
-    const json_t *json = api_own_json(req, json_loadb((const char *)body, n, 0, NULL));
-    struct stripe_event *e = api_state(req, sizeof(*e));
-    if (req->answered) {
-        return;
-    }
-    *e = (struct stripe_event){.req = req,
-                               .id = stripe_text(json, "id"),
-                               .created_s = (uint64_t)stripe_number(json, "created"),
-                               .is_test = json_is_false(json_object_get(json, "livemode")),
-                               .object = json_object_get(json_object_get(json, "data"), "object")};
-    (void)api_own(req, e, log_rejection);
-    api_prepare(req, 200, json_pack("{s:b}", "received", 1));
-    if (e->is_test && p->mode == PAYMENTS_LIVE) {
-        return;
-    }
-    for (size_t i = 0; i < sizeof(events) / sizeof(events[0]); i++) {
-        if (strcmp(events[i].type, stripe_text(json, "type")) == 0) {
-            events[i].run(e);
-        }
+    /* An event that this copy acknowledges would not be repeated to the original. */
+    if (payments_require_no_hold(req)) {
+        stripe_book_event(req);
     }
 }
 

@@ -22,6 +22,13 @@ struct stripe_event {
     int64_t refunded_minor; /* by the charge's refunds that have not failed */
 };
 
+/* The types of events that are booked; NULL behind the last one. */
+const char *stripe_event_type(size_t i);
+/* A step: books the event in the request's body, which the caller trusts. Sets req->state. */
+void stripe_book_event(struct api_request *req);
+/* A step behind it: ends the event's plan if its user or channel is gone. */
+void stripe_stop_unwanted_plan(struct api_request *req);
+
 void stripe_key(char ret_key[LEDGER_KEY_MAX + 1], const char *kind, const char *id);
 /* Both fill in e->order. False: it is no purchase of this site. */
 bool stripe_parse_invoice(struct stripe_event *e, const json_t *invoice);

@@ -11,6 +11,7 @@
 #include "nodes/common/stream_settings.h"
 #include "nodes/ingest/restream/filler.h"
 #include "nodes/ingest/restream/sender.h"
+#include "views/accounts/restored.h"
 
 #define PAUSE_MS_MIN 1000
 #define PAUSE_MS_MAX 30000
@@ -174,6 +175,8 @@ void outputs_tick(struct outputs *o)
         struct output *t = &o->all[i];
         if (t->sender != NULL) {
             watch(o, t);
+        } else if (accounts_restore_holds(o->node->views)) {
+            t->problem = "held";
         } else if (now_ms(o) >= t->retry_ms) {
             t->dialled_ms = t->progress_ms = now_ms(o);
             if (sender_new(&t->target.to, config->restream_hosts, config->restream_ca, &t->sender) <

@@ -123,6 +123,37 @@ static void headers__are_sent_but_not_with_a_line_break(void **state)
     assert_int_equal(n_requests, 1);
 }
 
+static bool read_flag(void *flag)
+{
+    return *(bool *)flag;
+}
+
+static void hold__lets_only_reads_start(void **state)
+{
+    struct result r;
+    bool holds = true;
+    (void)state;
+    transfers_hold_while(transfers, read_flag, &holds);
+    struct transfer *t = get(lane, "/", &r);
+    t->method = "DELETE";
+    assert_int_equal(transfer_start(t, on_done), WEIR_EUNAVAILABLE);
+    t = get(lane, "/", &r);
+    transfer_form_add(&t->body, "a", "b");
+    assert_int_equal(transfer_start(t, on_done), WEIR_EUNAVAILABLE);
+    t = get(lane, "/", &r);
+    transfer_mail(t, "a@example.org", "b@example.org");
+    assert_int_equal(transfer_start(t, on_done), WEIR_EUNAVAILABLE);
+    complete(get(lane, "/", &r));
+    t = get(lane, "/", &r);
+    t->method = "POST";
+    t->changes_nothing = true;
+    complete(t);
+    holds = false;
+    t = get(lane, "/", &r);
+    t->method = "DELETE";
+    complete(t);
+}
+
 static void busy_server__is_asked_as_often_as_wanted(void **state)
 {
     struct result r;
@@ -231,6 +262,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(headers__are_sent_but_not_with_a_line_break),
         TEST(busy_server__is_asked_as_often_as_wanted),
+        TEST(hold__lets_only_reads_start),
         TEST(private_address__is_refused_also_on_an_open_connection),
         TEST(redirects_and_other_schemes__are_not_followed),
         TEST(answer__is_limited_in_size_and_time),

@@ -8,6 +8,7 @@ import { Invitations } from '../admin/invitations';
 import { Nodes } from '../admin/nodes';
 import { Payouts } from '../admin/payouts';
 import { Reports } from '../admin/reports';
+import { RestoreWarning } from '../admin/restore';
 import { Users } from '../admin/users';
 import { Empty } from '../parts/empty';
 import { Tabs } from '../parts/tabs';
@@ -38,6 +39,7 @@ export default function Admin({ name: tab }: Place) {
   return (
     <main class="page" id="main" tabIndex={-1}>
       <h1>{t.administration}</h1>
+      {role === 'operator' && <RestoreWarning />}
       <div><Tabs label={t.administration} tabs={tabs} chosen={chosen} choose={(id) => go(`/-/admin/${id}`)} /></div>
     </main>
   );

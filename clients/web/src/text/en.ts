@@ -174,6 +174,7 @@ export const en = {
     certificate: 'The server’s certificate is not valid.', protocol: 'The server does not speak this protocol. Check the address.', closed: 'The connection was lost.',
     timeout: 'The server does not respond.', private_address: 'The server is not on the public Internet.', busy: 'This site is too busy.',
     unreadable: 'The key can’t be read. Add the platform again.', limit: 'This site allows fewer platforms.',
+    held: 'This site is being restored, and sends nothing yet.',
   } as Record<string, string>,
   goodSettings: 'Good settings', keyframeInterval: 'Keyframe interval', bitrate: 'Bitrate', rateControl: 'Rate control', chatDock: 'Chat dock for OBS', justNow: 'Recent activity',
   whatItIs: 'About the broadcast', savedForAll: 'Saved. Everybody sees it now.', noLanguage: 'Not stated', tagsHint: 'Up to 10, separated by commas', team: 'Team',
@@ -225,6 +226,8 @@ export const en = {
 
   // Administration
   nodes: 'Nodes', users: 'Users', reports: 'Reports', whoMayJoin: 'Signing up', notForYou: 'This page is for operators', notForYouText: 'An operator can give you a role.',
+  restoreHeld: 'This site was restored from a backup. It sends no mails, notifications or streams, takes no payments, and writes to no bucket or backup. When the original is gone, run:',
+  restoreUnfinished: 'This site was restored from a backup. The payments since then are not booked yet. Run:',
   allWell: 'All is well.', notWell: 'Something needs attention.', clusterText: (streams: string, viewers: string) => `Streams: ${streams}. Viewers: ${viewers}.`,
   nodeText: (streams: number, viewers: number) => `${n(streams, '# stream comes', '# streams come')} in here, ${n(viewers, '# person watches', '# people watch')} from here.`,
   works: 'works', down: 'does not answer', problem: 'needs attention', load: 'Load', disk: 'Disk', diskFull: (x: number) => `Disk, full in ${n(Math.round(x), '# day', '# days')}`,

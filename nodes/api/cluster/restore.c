@@ -1,0 +1,201 @@
+/* The stages of a restored cluster (views/accounts/restored.h), for `weir restore --finish`.
+ *
+ * Stripe does not repeat the events that the original has acknowledged after the backup's end. It
+ * lists them newest first, and a refund can't be booked before its payment. So the command collects
+ * the pages, and hands the events back in order. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/logging.h"
+#include "nodes/api/payments/stopper.h"
+#include "nodes/api/payments/stripe_events.h"
+#include "views/accounts/restored.h"
+
+#define PAGE_EVENTS 25
+/* Stripe delivers an event up to three days after it has made it. */
+#define DELIVERY_S (3 * 86400 + 3600)
+#define ID_MAX     100
+#define ID_LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_"
+
+static bool has_stripe(const struct api_request *req)
+{
+    return req->api->payments != NULL && req->api->payments->provider == &payments_stripe;
+}
+
+static bool read_state(struct api_request *req, Weir__RestoreState *ret_state)
+{
+    return api_check(req, accounts_restore_state(req->views, ret_state), "restore");
+}
+
+static void get_state(struct api_request *req)
+{
+    Weir__RestoreState s;
+    if (!read_state(req, &s)) {
+        return;
+    }
+    if (s.stage == RESTORE_NONE) {
+        api_reply(req, 200, json_pack("{s:s}", "stage", restore_stage_name(RESTORE_NONE)));
+        return;
+    }
+    api_reply(req, 200,
+              json_pack("{s:s, s:I, s:I, s:I, s:I, s:o, s:b}", "stage", restore_stage_name(s.stage),
+                        "restored_ms", (json_int_t)s.restored_ms, "backup_end_ms",
+                        (json_int_t)s.backup_end_ms, "backup_age_ms",
+                        (json_int_t)(api_now_ms(req) - s.backup_end_ms), "time_ms",
+                        (json_int_t)(s.time_ms != 0 ? s.time_ms : s.backup_end_ms), "original",
+                        json_sprintf("%016" PRIx64, s.original), "fetches_payments",
+                        has_stripe(req)));
+}
+
+static bool require_secret(struct api_request *req)
+{
+    if (req->who.user[0] != '\0') {
+        api_error(req, 403, "forbidden", "this needs the cluster secret: weir restore --finish");
+    }
+    return !req->answered;
+}
+
+static void post_stage(struct api_request *req)
+{
+    Weir__RestoreState m = WEIR__RESTORE_STATE__INIT;
+    const char *name = api_text(req, "stage", NULL);
+    if (strcmp(name, restore_stage_name(RESTORE_CONFIRMED)) == 0) {
+        m.stage = RESTORE_CONFIRMED;
+    } else if (strcmp(name, restore_stage_name(RESTORE_FINISHED)) == 0) {
+        m.stage = RESTORE_FINISHED;
+    } else {
+        api_error(req, 400, "invalid", "stage: confirmed or finished was expected");
+    }
+    if (require_secret(req) &&
+        api_require_rules(req, VIEW_ACCOUNTS, RESTORE_STATE_KEY, RESTORE_RULES)) {
+        API_STEPS(req, get_state);
+        api_submit(req, "restore", VIEW_ACCOUNTS, RESTORE_STATE_KEY, &m.base, ACCEPT(DUPLICATE));
+    }
+}
+
+/* --- Payments --- */
+
+static bool require_fetching(struct api_request *req, Weir__RestoreState *ret_state)
+{
+    if (!require_secret(req) || !read_state(req, ret_state) || !payments_require_no_hold(req)) {
+        return false;
+    }
+    if (!has_stripe(req)) {
+        api_error(req, 409, "provider", "payments.provider is not stripe on this node");
+    } else if (ret_state->stage == RESTORE_NONE) {
+        api_error(req, 409, "not_restored", "this cluster was not restored from a backup");
+    }
+    return !req->answered;
+}
+
+static void reply_events(struct api_request *req)
+{
+    json_t *events = json_object_get(req->remote, "data");
+    if (!json_is_array(events)) {
+        api_error(req, 503, "provider", "the payment provider has answered without a list");
+        return;
+    }
+    api_reply(req, 200,
+              json_pack("{s:O, s:b}", "events", events, "more",
+                        json_is_true(json_object_get(req->remote, "has_more"))));
+}
+
+static void get_events(struct api_request *req)
+{
+    char types[768] = "";
+    Weir__RestoreState s;
+    const char *given = api_query(req, "after"), *after = given != NULL ? given : "";
+    if (strlen(after) > ID_MAX || after[strspn(after, ID_LETTERS)] != '\0') {
+        api_error(req, 400, "invalid", "after: the id of an event was expected");
+    }
+    if (!require_fetching(req, &s)) {
+        return;
+    }
+    for (size_t i = 0; stripe_event_type(i) != NULL; i++) {
+        size_t n = strlen(types);
+        (void)snprintf(types + n, sizeof(types) - n, "&types%%5B%%5D=%s", stripe_event_type(i));
+    }
+    API_STEPS(req, reply_events);
+    stripe_get(req, "events?limit=%d&created%%5Bgte%%5D=%" PRId64 "%s%s%s", PAGE_EVENTS,
+               s.backup_end_ms / 1000 - DELIVERY_S, types,
+               after[0] != '\0' ? "&starting_after=" : "", after);
+}
+
+static void delete_payer(struct api_request *req)
+{
+    struct stripe_event *e = req->state;
+    Weir__UserDelete m = WEIR__USER_DELETE__INIT;
+    m.user = e->order.user;
+    m.by = api_author(req);
+    if (req->verdict == VERDICT_OK) {
+        log_warn("restore_name_reserved", "user=%s", m.user);
+        api_submit(req, "account", VIEW_ACCOUNTS, m.user, &m.base, ACCEPT(NOT_FOUND));
+    }
+}
+
+/* The payer may have signed up after the backup's end. Nobody must inherit the payment. */
+static void reserve_payer(struct api_request *req)
+{
+    struct stripe_event *e = req->state;
+    struct account_user known;
+    Weir__UserCreate m = WEIR__USER_CREATE__INIT;
+    m.name = m.display_name = e->order.user;
+    if (m.name[0] != '\0' && accounts_user(req->views, m.name, &known) == WEIR_ENOTFOUND) {
+        API_STEPS(req, delete_payer);
+        api_submit(req, "account", VIEW_ACCOUNTS, m.name, &m.base, ACCEPT(EXISTS));
+    }
+}
+
+static void close_channel(struct api_request *req)
+{
+    struct stripe_event *e = req->state;
+    Weir__ChannelClose m = WEIR__CHANNEL_CLOSE__INIT;
+    m.name = e->order.channel;
+    if (req->verdict == VERDICT_OK) {
+        log_warn("restore_name_reserved", "channel=%s", m.name);
+        api_submit(req, "channel", VIEW_ACCOUNTS, m.name, &m.base, 0);
+    }
+}
+
+/* The same for its channel. Its owner is unknown. */
+static void reserve_channel(struct api_request *req)
+{
+    struct stripe_event *e = req->state;
+    struct account_channel known;
+    Weir__ChannelCreate m = WEIR__CHANNEL_CREATE__INIT;
+    m.name = m.owner = e->order.channel;
+    if (m.name[0] != '\0' && accounts_channel(req->views, m.name, &known) == WEIR_ENOTFOUND) {
+        API_STEPS(req, close_channel);
+        api_submit(req, "channel", VIEW_ACCOUNTS, m.name, &m.base, ACCEPT(EXISTS));
+    }
+}
+
+/* A plan that the booking has stopped already is stopped twice, which the provider allows. */
+static void stop_plan_of_reserved(struct api_request *req)
+{
+    const struct stripe_event *e = req->state;
+    if (plan_standing(req->views, e->order.channel, e->order.user) == ACCOUNT_CLOSED) {
+        stripe_stop_unwanted_plan(req);
+    }
+}
+
+static void post_event(struct api_request *req)
+{
+    Weir__RestoreState s;
+    if (require_fetching(req, &s)) {
+        API_STEPS(req, stripe_book_event, reserve_payer, reserve_channel, stop_plan_of_reserved);
+    }
+}
+
+const struct endpoint api_restore[] = {
+    API_ROW("GET", "/api/admin/restore", API_OPERATOR, get_state, "",
+            "whether the cluster was restored from a backup, and is on hold"),
+    API_ROW("POST", "/api/admin/restore", API_OPERATOR, post_stage, "stage",
+            "ends the hold, or the restore; only with the cluster secret"),
+    API_ROW("GET", "/api/admin/restore/payments", API_OPERATOR, get_events, "after?",
+            "a page of Stripe's events since the backup; only with the cluster secret"),
+    API_ROW("POST", "/api/admin/restore/payments", API_OPERATOR, post_event, "(an event of Stripe)",
+            "books one of them; only with the cluster secret"),
+    {0},
+};

@@ -1,0 +1,72 @@
+#include "views/accounts/restored.h"
+
+#include "views/accounts/priv.h"
+
+const char *restore_stage_name(enum restore_stage stage)
+{
+    static const char *const names[RESTORE_STAGES] = {"none", "held", "confirmed", "finished"};
+    return names[stage];
+}
+
+static int state_get(struct fold_txn *txn, struct view_key *ret_key, Weir__RestoreState **ret_state)
+{
+    view_key_init(ret_key, 'H');
+    return value_get(txn, ret_key, &weir__restore_state__descriptor, ret_state);
+}
+
+/* Only a new restore starts a hold. The later stages follow in order, and keep its facts. */
+int account_fold_restore_state(struct account_fold *f, const Weir__RestoreState *m)
+{
+    Weir__RestoreState *stored = NULL;
+    struct view_key k;
+    if (m->stage == RESTORE_NONE || m->stage >= RESTORE_STAGES) {
+        return account_refuse(f, VERDICT_MALFORMED);
+    }
+    int rc = state_get(f->txn, &k, &stored);
+    if (rc != 0) {
+        return rc;
+    }
+    if (m->stage == RESTORE_HELD) {
+        return value_put(f->txn, &k, &m->base);
+    }
+    if (m->stage <= stored->stage) {
+        return account_refuse(f, VERDICT_DUPLICATE);
+    }
+    if (m->stage != stored->stage + 1) {
+        return account_refuse(f, VERDICT_ORDER);
+    }
+    stored->stage = m->stage;
+    return value_put(f->txn, &k, &stored->base);
+}
+
+int accounts_restore_state(struct views *views, Weir__RestoreState *ret_state)
+{
+    struct fold_txn *txn = NULL;
+    Weir__RestoreState *stored = NULL;
+    struct view_key k;
+    weir__restore_state__init(ret_state);
+    if (!views_caught_up(views, VIEW_ACCOUNTS, RESTORE_STATE_KEY)) {
+        return WEIR_EUNAVAILABLE;
+    }
+    int rc = views_read_begin(views, VIEW_ACCOUNTS,
+                              views_partition(views, VIEW_ACCOUNTS, RESTORE_STATE_KEY), &txn);
+    if (rc != 0) {
+        return rc;
+    }
+    rc = state_get(txn, &k, &stored);
+    if (rc == 0) {
+        ret_state->stage = stored->stage;
+        ret_state->restored_ms = stored->restored_ms;
+        ret_state->backup_end_ms = stored->backup_end_ms;
+        ret_state->time_ms = stored->time_ms;
+        ret_state->original = stored->original;
+    }
+    views_read_end(txn);
+    return rc;
+}
+
+bool accounts_restore_holds(struct views *views)
+{
+    Weir__RestoreState state;
+    return accounts_restore_state(views, &state) != 0 || state.stage == RESTORE_HELD;
+}
