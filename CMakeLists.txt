@@ -157,7 +157,7 @@ endfunction()
 # weir::client, and needs none of the servers' libraries.
 set(layers base config proto log clients/log)
 if(PROJECT_IS_TOP_LEVEL)
-  set(layers base config proto net log consensus clients/log store media media/srt views nodes clients/cli jepsen tests bench)
+  set(layers base config proto net log consensus clients/log store media media/srt views clients/backup nodes clients/cli jepsen tests bench)
 endif()
 if(WEIR_INSTALL)
   list(APPEND layers clients/log/library)

@@ -33,6 +33,11 @@ groups:
         for: 1h
         labels: {severity: warning}
         annotations: {summary: "The disk will be too full for video within three days."}
+      - alert: WeirBackupOld
+        expr: weir_backup_age_seconds > 3600
+        for: 10m
+        labels: {severity: warning}
+        annotations: {summary: "The backup has stopped. Raise the limit if it runs only daily."}
       - alert: WeirReplicaFailed
         expr: weir_broker_replicas_failed > 0
         for: 1m

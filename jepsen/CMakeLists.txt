@@ -7,7 +7,7 @@ add_executable(weir-check check/main.c)
 target_link_libraries(weir-check PRIVATE weir_flags weir_jepsen_check weir_jepsen_history)
 
 # The control program, with hosts, faults and workloads; and the program that delays packets.
-weir_layer(jepsen/hosts SOURCES hosts/hosts.c hosts/names.c DEPS base)
+weir_layer(jepsen/hosts SOURCES hosts/backup.c hosts/hosts.c hosts/names.c DEPS base)
 weir_layer(jepsen/nemesis SOURCES nemesis/nemesis.c nemesis/faults.c nemesis/faults_net.c nemesis/faults_node.c
   nemesis/faults_disk.c nemesis/faults_clock.c nemesis/faults_member.c nemesis/faults_vote.c nemesis/faults_deposed.c
   nemesis/faults_clone.c

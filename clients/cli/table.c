@@ -10,6 +10,7 @@ const struct cli_group cli_groups[] = {
     {"broadcast", "running and past broadcasts", cli_broadcast_commands},
     {"sub", "subscriptions", cli_sub_commands},
     {"ledger", "the books of payments", cli_ledger_commands},
+    {"backup", "encrypted copies of a running cluster", cli_backup_commands},
     {"https", "a certificate for the page", cli_https_commands},
     {"replay", "fold the log again and compare", cli_replay_commands},
     {0},

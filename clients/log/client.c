@@ -11,6 +11,7 @@
 #include "base/backoff.h"
 #include "base/logging.h"
 #include "base/murmur2.h"
+#include "clients/log/copying.h"
 #include "log/producers.h"
 
 #define TIMEOUT_MS_DEFAULT       30000
@@ -500,6 +501,19 @@ void client_refresh(struct weir_client *c)
     for (unsigned i = 0; i < c->n_brokers; i++) {
         ask_metadata(c->brokers[i]);
     }
+}
+
+struct broker_link *client_any_link(const struct weir_client *client)
+{
+    struct broker_link *best = NULL;
+    for (unsigned i = 0; i < client->n_brokers; i++) {
+        struct broker_link *link = client->brokers[i]->link;
+        if (link != NULL && client->brokers[i]->ready &&
+            (best == NULL || broker_link_received_ns(link) > broker_link_received_ns(best))) {
+            best = link;
+        }
+    }
+    return best;
 }
 
 /* --- Topics --- */

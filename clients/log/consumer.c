@@ -9,6 +9,7 @@
 
 #include "base/logging.h"
 #include "clients/log/client_priv.h"
+#include "clients/log/copying.h"
 
 #define FETCH_BYTES    (1u << 20)
 #define FETCH_WAIT_MS  2000u
@@ -20,6 +21,7 @@
 struct weir_consumer {
     struct weir_client *client;
     struct weir_consumer_events events;
+    consumer_batch_cb batch_cb; /* NULL: events.records */
     struct list link;
     char topic[CONFIG_NAME_MAX];
     uint32_t partition;
@@ -188,6 +190,23 @@ static int deliver_batch(struct weir_consumer *c, const uint8_t *data, size_t n,
     return 0;
 }
 
+/* The same for a consumer of whole batches. */
+static int deliver_whole(struct weir_consumer *c, const uint8_t *data,
+                         const struct batch_info *info)
+{
+    int64_t end = info->base_offset.v + batch_offsets(info);
+    if (end <= c->next) {
+        return 0;
+    }
+    c->next = end;
+    enter(c);
+    c->batch_cb(c->events.data, c, data, info);
+    if (!leave(c)) {
+        return 2;
+    }
+    return c->paused ? 1 : 0;
+}
+
 /* False: the consumer was freed or has failed. */
 static bool deliver(struct weir_consumer *c, const struct frame *reply, int64_t high_watermark)
 {
@@ -197,7 +216,9 @@ static bool deliver(struct weir_consumer *c, const struct frame *reply, int64_t 
     while (left > 0) {
         struct batch_info info;
         int rv = batch_parse(at, left, &info, &err);
-        if (rv == 0) {
+        if (rv == 0 && c->batch_cb != NULL) {
+            rv = deliver_whole(c, at, &info);
+        } else if (rv == 0) {
             rv = deliver_batch(c, at, info.size, high_watermark, &err);
         }
         if (rv == 2) {
@@ -377,6 +398,11 @@ int weir_consume(struct weir_client *client, const char *topic, uint32_t partiti
     client_flush_soon(client);
     *ret_consumer = c;
     return 0;
+}
+
+void consumer_pass_batches(struct weir_consumer *c, consumer_batch_cb cb)
+{
+    c->batch_cb = cb;
 }
 
 void weir_consumer_pause(struct weir_consumer *c)

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "base/env_loop.h"
+#include "jepsen/hosts/backup.h"
 #include "net/http.h"
 
 #define TICK_US         2000u
@@ -51,6 +52,7 @@ struct run {
     const struct run_options *options;
     struct run_result *result;
     struct hosts hosts;
+    struct hosts_backup backup;
     struct env_loop *loop;
     struct env *env;
     struct http_client *http;
@@ -321,6 +323,11 @@ static void begin_workload(struct run *run)
         abort_run(run);
         return;
     }
+    if (hosts_backup_start(&run->hosts, &run->backup, o->program, o->workload->media, &err) != 0) {
+        conclude(run, RUN_UNCHECKED, "%s", err.text);
+        abort_run(run);
+        return;
+    }
     if (o->workload->start(run, &run->state, &err) != 0) {
         conclude(run, RUN_UNCHECKED, "the workload can't start: %s", err.text);
         abort_run(run);
@@ -563,6 +570,29 @@ static void compare_replicas(struct run *run)
     }
 }
 
+/* The backup has run through all faults. Now it is killed, continued and verified. */
+static void check_backup(struct run *run)
+{
+    const char *work = run->hosts.work;
+    char again[512], verify[512];
+    bool has_run = hosts_backup_kill(&run->backup);
+    if (run->result->reason[0] != '\0') {
+        return;
+    }
+    (void)snprintf(again, sizeof(again), "backup run %s/backup --once", work);
+    (void)snprintf(verify, sizeof(verify), "backup verify %s/backup --key %s/backup.key", work,
+                   work);
+    if (!has_run) {
+        find(run, "backup-failed");
+        conclude(run, RUN_INVALID, "weir backup run has exited (see backup.output)");
+    } else if (compare(run, again) != 0 || compare(run, verify) != 0) {
+        find(run, "backup-failed");
+        conclude(run, RUN_INVALID, "the backup can't be continued or restored (see commands)");
+    } else {
+        (void)hosts_runf(&run->hosts, "rm -rf %s/backup", work);
+    }
+}
+
 /* By the nodes' output: at most one of them was elected in each term of a group. */
 static void find_two_leaders(struct run *run)
 {
@@ -657,6 +687,7 @@ void run_once(const struct run_options *options, struct run_result *ret_result)
         ret_result->faults = run->world.faults;
         find_crashes(run);
         compare_replicas(run);
+        check_backup(run);
         find_two_leaders(run);
     }
     close_loop(run);

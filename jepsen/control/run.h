@@ -37,7 +37,7 @@ struct run_result {
     char reason[512]; /* why it is unchecked or invalid */
     /* Findings outside of the history, separated by blanks: unavailable (the cluster does not
      * recover after healing), crashed, replicas-differ, views-differ, unreadable (a reader received
-     * damaged data), two-leaders (in one term). */
+     * damaged data), two-leaders (in one term), backup-failed. */
     char findings[96];
     double seconds;
     uint64_t operations;

@@ -19,6 +19,7 @@ struct api {
     struct list waiting; /* requests */
     unsigned n_waiting;
     struct transfer_lane *login_provider, *payment_provider;
+    struct backup_gauge *backup_gauge;
     struct bridge *bridge;
     struct hasher *hasher;
     struct mailbox_filler *mailboxes;
@@ -45,6 +46,7 @@ void api_hold(struct api *api);
 void api_release(void *api);
 
 /* One table per file. */
+extern const struct endpoint api_backups[], api_backup_media[];
 extern const struct endpoint api_users[], api_tokens[], api_session[], api_signup[], api_password[],
     api_factor[], api_email[], api_roles[], api_me[], api_oidc[], api_picture[], api_removal[],
     api_channels[], api_follow[], api_bans[], api_broadcasts[], api_ledger[], api_views[],

@@ -4,6 +4,7 @@
 #include "nodes/api/accounts/mailboxes.h"
 #include "nodes/api/accounts/oidc.h"
 #include "nodes/api/bridge/bridge.h"
+#include "nodes/api/cluster/backups.h"
 #include "nodes/api/jobs.h"
 #include "nodes/api/list.h"
 #include "nodes/api/notify/mailer.h"
@@ -15,17 +16,48 @@
 /* Transfers to one provider, running and also waiting. Each holds one of API_WAITING_MAX places. */
 #define PROVIDER_MAX 16
 
-static const struct endpoint *const tables[] = {
-    api_site,          api_users,       api_tokens,   api_channels,
-    api_session,       api_signup,      api_me,       api_oidc,
-    api_picture,       api_removal,     api_password, api_email,
-    api_factor,        api_roles,       api_follow,   api_bans,
-    api_broadcasts,    api_ledger,      api_views,    api_search,
-    api_notifications, api_unsubscribe, api_reports,  api_staff,
-    api_health,        api_nodes,       api_payments, api_payments_stripe,
-    api_payments_test, api_earnings,    api_goal,     api_settings,
-    api_restream,      api_emotes,      api_clips,    api_editing,
-    api_storage,       api_restore,     api_openapi,  NULL};
+static const struct endpoint *const tables[] = {api_site,
+                                                api_users,
+                                                api_tokens,
+                                                api_channels,
+                                                api_session,
+                                                api_signup,
+                                                api_me,
+                                                api_oidc,
+                                                api_picture,
+                                                api_removal,
+                                                api_password,
+                                                api_email,
+                                                api_factor,
+                                                api_roles,
+                                                api_follow,
+                                                api_bans,
+                                                api_broadcasts,
+                                                api_ledger,
+                                                api_views,
+                                                api_search,
+                                                api_notifications,
+                                                api_unsubscribe,
+                                                api_reports,
+                                                api_staff,
+                                                api_health,
+                                                api_nodes,
+                                                api_payments,
+                                                api_payments_stripe,
+                                                api_payments_test,
+                                                api_earnings,
+                                                api_goal,
+                                                api_settings,
+                                                api_restream,
+                                                api_emotes,
+                                                api_clips,
+                                                api_editing,
+                                                api_storage,
+                                                api_restore,
+                                                api_backups,
+                                                api_backup_media,
+                                                api_openapi,
+                                                NULL};
 
 static void on_stopped(struct env_defer *defer)
 {
@@ -75,6 +107,7 @@ static void api_stop(void *state, void (*cb)(void *data), void *data)
     hasher_free(api->hasher);
     mailbox_filler_free(api->mailboxes);
     bridge_free(api->bridge);
+    backup_gauge_free(api->backup_gauge);
     api_release(api);
 }
 
@@ -91,6 +124,7 @@ static int start_parts(struct api *api, struct error *err)
     rc = rc == 0 ? plan_stopper_new(api, &api->plan_stopper, err) : rc;
     rc = rc == 0 ? api_jobs_new(api, &api->jobs, err) : rc;
     rc = rc == 0 ? api_lists_new(api, &api->lists, err) : rc;
+    rc = rc == 0 ? backup_gauge_new(node, &api->backup_gauge, err) : rc;
     rc = rc == 0 ? hasher_new(node->env, &api->hasher, err) : rc;
     rc = rc == 0 ? mailbox_filler_new(api, &api->mailboxes, err) : rc;
     rc = rc == 0 ? mailer_new(api, &api->mailer, err) : rc;

@@ -102,19 +102,27 @@ int reading_object(const struct reader *reader, const struct lifecycle_object *o
     return started(r);
 }
 
+unsigned reading_range(const struct lifecycle_segment *s, unsigned part,
+                       struct lifecycle_object *ret_range)
+{
+    uint32_t extent = s->parts[part].extent;
+    lifecycle_part_object(s, part, ret_range);
+    while (++part < s->n_parts && s->parts[part].extent == extent &&
+           s->parts[part].position == ret_range->position + ret_range->size) {
+        const struct lifecycle_part *p = &s->parts[part];
+        ret_range->crc32c = crc32c_combine(ret_range->crc32c, p->crc32c, p->size);
+        ret_range->size += p->size;
+    }
+    return part;
+}
+
 int reading_segment(const struct reader *reader, const struct lifecycle_segment *s,
                     const char *object)
 {
     struct reading *r = reading_new(reader, s->n_parts);
     for (unsigned i = 0; r != NULL && r->status == 0 && !s->removed && i < s->n_parts;) {
-        struct lifecycle_object range; /* adjacent parts of one extent */
-        uint32_t extent = s->parts[i].extent;
-        lifecycle_part_object(s, i, &range);
-        while (++i < s->n_parts && s->parts[i].extent == extent &&
-               s->parts[i].position == range.position + range.size) {
-            range.crc32c = crc32c_combine(range.crc32c, s->parts[i].crc32c, s->parts[i].size);
-            range.size += s->parts[i].size;
-        }
+        struct lifecycle_object range;
+        i = reading_range(s, i, &range);
         if (object == NULL || strcmp(object, range.name) == 0) {
             fetch(r, &range);
         }

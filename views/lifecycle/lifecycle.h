@@ -250,9 +250,9 @@ struct lifecycle_place;
 int lifecycle_listed(struct views *views, struct lifecycle_place *place, unsigned max,
                      lifecycle_listed_cb cb, void *data);
 
-/* All objects that belong on the nodes' disks, in pages, to repair replicas. A place is a plain value, and
- * stays valid while the view changes; objects added before it are not visited. Zeroed: the
- * start. */
+/* All objects that belong on the nodes' disks, in pages, to repair replicas. A place is a plain
+ * value, and stays valid while the view changes; objects added before it are not visited. Zeroed:
+ * the start. */
 struct lifecycle_place {
     uint32_t partition;
     unsigned kind; /* of keys */
@@ -276,5 +276,9 @@ int lifecycle_walk(struct views *views, struct lifecycle_place *place, unsigned 
 int lifecycle_walk_one(struct views *views, const char *channel, uint64_t broadcast,
                        struct lifecycle_place *place, unsigned max, lifecycle_stored_cb cb,
                        void *data);
+/* The same for all objects of one broadcast, wherever they are. */
+int lifecycle_walk_whole(struct views *views, const char *channel, uint64_t broadcast,
+                         struct lifecycle_place *place, unsigned max, lifecycle_stored_cb cb,
+                         void *data);
 
 #endif

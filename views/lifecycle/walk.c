@@ -10,6 +10,7 @@ struct page {
     struct fold_txn *txn;
     const char *only_channel; /* with only_broadcast: for the bucket; NULL: for the disks */
     uint64_t only_broadcast;
+    bool anywhere; /* with only_channel: its objects on the disks and in the bucket */
     char channel[NAME_LEN_MAX + 1]; /* of `recording`, the last one read; "": none */
     struct recording recording;
     struct lifecycle_place *place;
@@ -39,6 +40,9 @@ static int visit_object(const struct page *p, char kind, const uint8_t *value, s
     int rc = kind == 'b'   ? 0
              : kind == 'p' ? recording_decode_picture(value, len, &t, &stored.optional)
                            : lifecycle_decode_object(value, len, &t.object);
+    if (p->recording.moved && kind != 'h') {
+        t.object.n_nodes = 0;
+    }
     bool skipped = t.object.size == 0 || (kind == 'p' && t.msn == newest->msn) ||
                    (stored.optional && p->only_channel == NULL);
     return rc != 0 || skipped ? rc : p->cb(p->data, &stored);
@@ -60,7 +64,10 @@ static int counts(struct page *p, const uint8_t *key, size_t key_len)
             return rc;
         }
     }
-    return key[0] == 'h' ? p->only_channel == NULL : !r->moved && (!r->deleted || r->n_clips > 0);
+    if (key[0] == 'h') {
+        return p->only_channel == NULL || p->anywhere;
+    }
+    return (!r->moved || p->anywhere) && (!r->deleted || r->n_clips > 0);
 }
 
 /* 1: the page is full; 2: go on behind this broadcast. */
@@ -147,6 +154,21 @@ int lifecycle_walk_one(struct views *views, const char *channel, uint64_t broadc
 {
     struct page p = {.only_channel = channel,
                      .only_broadcast = broadcast,
+                     .place = place,
+                     .left = max,
+                     .cb = cb,
+                     .data = data};
+    place->partition = views_partition(views, VIEW_LIFECYCLE, channel);
+    return walk_partition(views, &p);
+}
+
+int lifecycle_walk_whole(struct views *views, const char *channel, uint64_t broadcast,
+                         struct lifecycle_place *place, unsigned max, lifecycle_stored_cb cb,
+                         void *data)
+{
+    struct page p = {.only_channel = channel,
+                     .only_broadcast = broadcast,
+                     .anywhere = true,
                      .place = place,
                      .left = max,
                      .cb = cb,

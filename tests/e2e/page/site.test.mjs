@@ -118,6 +118,9 @@ test('an operator sees the nodes, handles a report and gives a role', async (t) 
   const page = await open(t, { person: site.owners.layla });
   await page.goto(`${front}/-/admin`);
   for (const { name } of cluster.nodes) await page.getByRole('heading', { name }).waitFor();
+  await page.getByText('There is no backup').waitFor();
+  await cluster.admin('PUT', '/internal/backups/00000000000000b1', { target: '/mnt/far', complete_age_ms: 3 * 3_600_000, copied: {} });
+  await page.getByText('Newest backup: 3 hours ago').waitFor();
   await page.getByRole('tab', { name: 'Reports' }).click();
   await page.getByText('こんばんは').waitFor();
   await page.getByRole('button', { name: 'Done' }).click();

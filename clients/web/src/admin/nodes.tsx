@@ -5,6 +5,7 @@ import { ask } from '../net/api';
 import { Icon } from '../parts/icon';
 import { Problem } from '../parts/problem';
 import { t } from '../text';
+import { Backups } from './backups';
 
 const REFRESH_MS = 5000;
 
@@ -60,6 +61,7 @@ export function Nodes() {
         <span><strong>{isWell ? t.allWell : t.notWell}</strong> {t.clusterText(number(sum('streams')), number(sum('viewers')))}</span>
       </p>
       <div class="cols">{nodes.map((n) => <Card key={n.name} node={n} />)}</div>
+      <Backups />
     </div>
   );
 }

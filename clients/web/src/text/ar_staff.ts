@@ -50,4 +50,12 @@ export const staff: typeof english = {
     `ما زال الموقع مدينًا لك بمبلغ ${amount}. اطلب الدفع أولًا، فلن يمكن التواصل معك لاحقًا.`,
   subscriptionsEnd: 'تتوقف اشتراكاتك المدفوعة واشتراكات مشتركيك.',
   whatStays: 'تبقى المدفوعات في السجلات باسمك، وكذلك الحظر والبلاغات المفتوحة عنك.',
+  backups: 'النسخ الاحتياطية',
+  noBackup: 'لا توجد نسخة احتياطية. ابدأ واحدة بالأمر: weir backup run',
+  newestBackup: (when) => `أحدث نسخة احتياطية: ${when}.`,
+  backupFirstPass: 'لم تكتمل النسخة الأولى.',
+  backupRecords: (when) => `البيانات: ${when}.`,
+  backupMedia: (when) => `التسجيلات: ${when}.`,
+  backupMediaOpen: 'لم يكتمل نسخ التسجيلات.',
+  backupNoMedia: 'دون التسجيلات.',
 };

@@ -54,4 +54,12 @@ export const staff = {
   subscriptionsEnd: 'Your paid subscriptions are stopped, and those of your subscribers.',
   whatStays:
     'Payments stay in the books with your name. So do bans, and reports about you that are open.',
+  backups: 'Backups',
+  noBackup: 'There is no backup. Start one with: weir backup run',
+  newestBackup: (when: string) => `Newest backup: ${when}.`,
+  backupFirstPass: 'The first copy is not complete.',
+  backupRecords: (when: string) => `Data: ${when}.`,
+  backupMedia: (when: string) => `Recordings: ${when}.`,
+  backupMediaOpen: 'Recordings are not complete.',
+  backupNoMedia: 'Without recordings.',
 };

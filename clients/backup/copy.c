@@ -1,0 +1,323 @@
+/* Reads batches from the log, and seals them into blocks and extents. */
+#include <inttypes.h>
+#include <string.h>
+
+#include "clients/backup/writer_priv.h"
+#include "log/keymap.h"
+#include "views/views.h"
+
+/* Retention deletes whole blocks. So a block spans a short time, and a new one begins with a
+ * snapshot's mark. */
+#define BLOCK_BYTES      (1u << 20)
+#define BLOCK_SPAN_MS    3600000
+#define SHARED_BYTES_MAX (1u << 20) /* a larger extent gets a file of its own */
+#define KEYMAP_BYTES_MAX ((size_t)1 << 31)
+
+unsigned stream_view(const struct stream *s)
+{
+    unsigned topic = 0;
+    while (topic < VIEW_TOPICS && strcmp(view_topic_names[topic], s->p.topic) != 0) {
+        topic++;
+    }
+    return topic;
+}
+
+static int64_t end_of(const struct batch_info *info)
+{
+    return info->base_offset.v + batch_offsets(info);
+}
+
+int copy_each_batch(struct writer *w, const struct stream *s, int64_t from, int64_t to,
+                    backup_batch_cb cb, void *data, struct error *err)
+{
+    struct source_range range = {s->p.topic, s->p.partition, from, to};
+    struct bytes batches;
+    int rc = 0;
+    bytes_init(&batches, FILE_BYTES_MAX);
+    while (rc == 0 && range.start < to) {
+        rc = w->o.source->ops->read(w->o.source, &range, &batches, err);
+        for (size_t at = 0; rc == 0 && at < batches.len;) {
+            struct batch_info info;
+            if (batch_check(batches.data + at, batches.len - at, &info, NULL) != 0) {
+                rc = error_set(err, WEIR_EPROTO, "%s-%u: a broker sent a damaged batch at %" PRId64,
+                               s->p.topic, s->p.partition, range.start);
+                break;
+            }
+            rc = cb(data, batches.data + at, &info);
+            at += info.size;
+            range.start = end_of(&info);
+        }
+        writer_show_progress(w);
+    }
+    bytes_close(&batches);
+    return rc;
+}
+
+/* --- Sealing --- */
+
+struct sealer {
+    struct writer *w;
+    struct stream *s;
+    struct error *err;
+    struct bytes plain, blocks;
+    int64_t extent_from, block_from, next;
+    int64_t first_ms, last_ms; /* of the open block */
+    bool has_view, has_channels;
+    /* Stores `blocks`; NULL: the caller does, at the end. */
+    int (*store)(struct sealer *z, struct extent *e);
+    struct extents *out;
+    struct keymap newest; /* of a fresh copy */
+    struct bytes thinned;
+};
+
+static struct sealer sealer_begin(struct writer *w, struct stream *s, int64_t from,
+                                  struct error *err)
+{
+    struct sealer z = {.w = w,
+                       .s = s,
+                       .err = err,
+                       .extent_from = from,
+                       .block_from = from,
+                       .next = from,
+                       .has_view = stream_view(s) != VIEW_TOPICS};
+    bytes_init(&z.plain, FILE_BYTES_MAX);
+    bytes_init(&z.blocks, FILE_BYTES_MAX);
+    bytes_init(&z.thinned, FILE_BYTES_MAX);
+    keymap_init(&z.newest, KEYMAP_BYTES_MAX, env_random_u64(w->o.env), env_random_u64(w->o.env));
+    return z;
+}
+
+static void sealer_close(struct sealer *z)
+{
+    bytes_close(&z->plain);
+    bytes_close(&z->blocks);
+    bytes_close(&z->thinned);
+    keymap_close(&z->newest);
+}
+
+static int end_block(struct sealer *z, bool ends_extent)
+{
+    const struct block block = {.kind = BLOCK_BATCHES,
+                                .backup_id = z->w->m.id,
+                                .subject = block_subject(z->s->p.topic, z->s->p.partition),
+                                .from = z->block_from,
+                                .to = z->next};
+    if (z->plain.len > 0) {
+        block_seal(z->w->o.env, z->w->m.public_key, &block, z->plain.data, z->plain.len,
+                   &z->blocks);
+        z->block_from = z->next;
+    }
+    if (bytes_error(&z->plain) != 0 || bytes_error(&z->blocks) != 0) {
+        return writer_no_memory(z->err);
+    }
+    bytes_reset(&z->plain);
+    if (z->store == NULL || z->blocks.len == 0 ||
+        (!ends_extent && z->blocks.len < WRITER_FILE_BYTES)) {
+        return 0;
+    }
+    struct extent e = {.from = z->extent_from, .to = z->next};
+    z->w->progress.record_bytes += z->blocks.len;
+    int rc = z->store(z, &e);
+    z->extent_from = z->next;
+    bytes_reset(&z->blocks);
+    return rc;
+}
+
+/* True if the batch has a rules record, which may be a snapshot's mark. */
+static bool inspect_keys(struct sealer *z, const uint8_t *batch, const struct batch_info *info)
+{
+    const size_t rules_len = strlen(VIEW_RULES_KEY);
+    struct batch_iter it;
+    struct batch_record r;
+    bool has_rules = false;
+    if (!z->has_view || batch_iter_init(&it, batch, info->size, NULL) != 0) {
+        return false;
+    }
+    while (batch_iter_next(&it, &r, NULL) == 1) {
+        if (r.key_len == (int32_t)rules_len && memcmp(r.key, VIEW_RULES_KEY, rules_len) == 0) {
+            has_rules = true;
+        } else if (z->has_channels && r.key_len > 0) {
+            media_note_channel(z->w, r.key, (size_t)r.key_len);
+        }
+    }
+    return has_rules;
+}
+
+static int add_batch(void *data, const uint8_t *batch, const struct batch_info *info)
+{
+    struct sealer *z = data;
+    int64_t ms = info->max_timestamp_ms;
+    bool has_rules = inspect_keys(z, batch, info);
+    if (z->plain.len >= BLOCK_BYTES ||
+        (z->plain.len > 0 && (has_rules || ms - BLOCK_SPAN_MS > z->first_ms))) {
+        int rc = end_block(z, false);
+        if (rc != 0) {
+            return rc;
+        }
+    }
+    if (z->plain.len == 0) {
+        z->first_ms = ms;
+    }
+    bytes_put(&z->plain, batch, info->size);
+    z->last_ms = ms;
+    z->next = end_of(info);
+    return 0;
+}
+
+/* --- New records --- */
+
+static int store_new(struct sealer *z, struct extent *e)
+{
+    struct writer *w = z->w;
+    int rc = z->blocks.len < SHARED_BYTES_MAX ? writer_store_shared(w, &z->blocks, e, z->err)
+                                              : writer_store(w, &z->blocks, e, z->err);
+    if (rc != 0) {
+        return rc;
+    }
+    if (extents_add(&z->s->extents, e) != 0) {
+        return writer_no_memory(z->err);
+    }
+    z->s->copied = e->to;
+    z->s->last_ms = z->last_ms > 0 ? z->last_ms : 0;
+    if (writer_now_ms(w) - w->committed_ms < WRITER_COMMIT_MS) {
+        return 0;
+    }
+    return writer_commit(w, z->err);
+}
+
+int copy_new(struct writer *w, struct stream *s, struct error *err)
+{
+    struct sealer z = sealer_begin(w, s, s->copied, err);
+    z.store = store_new;
+    z.has_channels = stream_view(s) == VIEW_LIFECYCLE;
+    int rc = copy_each_batch(w, s, s->copied, s->log_end, add_batch, &z, err);
+    if (rc == 0) {
+        rc = end_block(&z, true);
+    }
+    sealer_close(&z);
+    return rc;
+}
+
+/* --- A fresh copy of a compacted partition --- */
+
+/* A full map keeps more records, but loses none. */
+static int note_keys(void *data, const uint8_t *batch, const struct batch_info *info)
+{
+    struct sealer *z = data;
+    struct batch_iter it;
+    struct batch_record r;
+    if (batch_iter_init(&it, batch, info->size, NULL) != 0) {
+        return 0;
+    }
+    while (batch_iter_next(&it, &r, NULL) == 1) {
+        if (r.key_len >= 0 &&
+            keymap_put(&z->newest, r.key, (size_t)r.key_len, r.offset.v) == WEIR_ENOMEM) {
+            return writer_no_memory(z->err);
+        }
+    }
+    return 0;
+}
+
+static bool is_newest(void *data, const struct batch_record *r)
+{
+    const struct sealer *z = data;
+    return r->key_len < 0 || keymap_get(&z->newest, r->key, (size_t)r->key_len) <= r->offset.v;
+}
+
+static int add_thinned(void *data, const uint8_t *batch, const struct batch_info *info)
+{
+    struct sealer *z = data;
+    struct batch_info left;
+    uint32_t removed = 0;
+    bytes_reset(&z->thinned);
+    int rc = batch_thin(batch, info->size, is_newest, z, &z->thinned, &removed, NULL);
+    if (rc == WEIR_EINVAL) { /* it is compressed */
+        return add_batch(z, batch, info);
+    }
+    if (rc != 0 || batch_parse(z->thinned.data, z->thinned.len, &left, NULL) != 0) {
+        return writer_no_memory(z->err);
+    }
+    /* The last batch stays, because it shows where the partition ends. */
+    if (left.record_count == 0 && end_of(info) < z->s->p.end) {
+        return 0;
+    }
+    return add_batch(z, z->thinned.data, &left);
+}
+
+static int store_fresh(struct sealer *z, struct extent *e)
+{
+    int rc = writer_store(z->w, &z->blocks, e, z->err);
+    if (rc == 0 && extents_add(z->out, e) != 0) {
+        return writer_no_memory(z->err);
+    }
+    return rc;
+}
+
+int copy_fresh(struct writer *w, struct stream *s, struct extents *out, struct error *err)
+{
+    struct sealer z = sealer_begin(w, s, s->log_start, err);
+    z.store = store_fresh;
+    z.out = out;
+    int rc = copy_each_batch(w, s, s->log_start, s->p.end, note_keys, &z, err);
+    if (rc == 0) {
+        rc = copy_each_batch(w, s, s->log_start, s->p.end, add_thinned, &z, err);
+    }
+    if (rc == 0) {
+        rc = end_block(&z, true);
+    }
+    sealer_close(&z);
+    return rc;
+}
+
+/* --- Damage and history --- */
+
+int copy_again(struct writer *w, struct stream *s, struct extent *e, struct error *err)
+{
+    const struct file_name name = files_data_name(e->file);
+    if (e->from < s->log_start) {
+        e->lost = true;
+        writer_warn(w,
+                    "%s is damaged or missing, and the log no longer has its records; start a "
+                    "backup to an empty target",
+                    target_path(w->o.target, name.text));
+        return 0;
+    }
+    struct sealer z = sealer_begin(w, s, e->from, err);
+    int rc = copy_each_batch(w, s, e->from, e->to, add_batch, &z, err);
+    if (rc == 0) {
+        rc = end_block(&z, true);
+    }
+    if (rc == 0) {
+        rc = writer_store(w, &z.blocks, e, err);
+    }
+    if (rc == 0) {
+        writer_warn(w, "%s was damaged or missing; its records of %s-%u were copied again",
+                    target_path(w->o.target, name.text), s->p.topic, s->p.partition);
+    }
+    sealer_close(&z);
+    return rc;
+}
+
+static int is_another_batch(void *data, const uint8_t *batch, const struct batch_info *info)
+{
+    const struct stream *s = data;
+    (void)batch;
+    return end_of(info) != s->copied || info->max_timestamp_ms != s->last_ms;
+}
+
+/* A cluster that was started from old copies of its folders uses offsets again. */
+int copy_check_history(struct writer *w, const struct stream *s, struct error *err)
+{
+    struct stream last = *s;
+    int rc = s->log_end < s->copied;
+    if (rc == 0 && !w->checked && s->last_ms != 0 && s->copied > s->log_start) {
+        rc = copy_each_batch(w, s, s->copied - 1, s->copied, is_another_batch, &last, err);
+    }
+    if (rc != 1) {
+        return rc;
+    }
+    return error_set(err, WEIR_ECONFIG,
+                     "%s has records of %s-%u that the cluster has lost; keep it, and choose an "
+                     "empty target",
+                     target_path(w->o.target, ""), s->p.topic, s->p.partition);
+}

@@ -1,0 +1,166 @@
+#include "clients/backup/files.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define LOAD_TRIES 5
+
+struct file_name files_data_name(uint64_t file)
+{
+    struct file_name name;
+    (void)snprintf(name.text, sizeof(name.text), FILES_DATA "/%016" PRIx64, file);
+    return name;
+}
+
+uint64_t files_data_id(const char *name)
+{
+    const char *slash = strchr(name, '/');
+    uint64_t file = slash != NULL ? strtoull(slash + 1, NULL, 16) : 0;
+    return strcmp(files_data_name(file).text, name) == 0 ? file : 0;
+}
+
+struct file_name files_media_name(const char *object)
+{
+    struct file_name name;
+    (void)snprintf(name.text, sizeof(name.text), FILES_MEDIA "/%.*s", STORE_OBJECT_NAME_MAX,
+                   object);
+    return name;
+}
+
+struct file_name files_media_folder(uint64_t broadcast)
+{
+    struct file_name name;
+    (void)snprintf(name.text, sizeof(name.text), FILES_MEDIA "/%016" PRIx64, broadcast);
+    return name;
+}
+
+int files_refuse(struct target *t, const char *name, int code, struct error *err)
+{
+    const char *path = target_path(t, name);
+    switch (code) {
+    case WEIR_ENOTFOUND:
+        return error_set(err, code, "%s is missing", path);
+    case WEIR_ECORRUPT:
+    case WEIR_ETOOBIG:
+        return error_set(err, WEIR_ECORRUPT, "%s is damaged, truncated, or of another backup",
+                         path);
+    case WEIR_EVERSION:
+        return error_set(err, code, "%s was written by a newer version of Weir", path);
+    default:
+        return error_set(err, code, "%s: %s", path, error_name(code));
+    }
+}
+
+bool files_extent_matches(const struct extent *e, const uint8_t *data, size_t len)
+{
+    uint8_t hash[MANIFEST_HASH_SIZE];
+    if (len != e->size) {
+        return false;
+    }
+    manifest_hash(data, len, hash);
+    return memcmp(hash, e->hash, sizeof(hash)) == 0;
+}
+
+int files_load_extent(struct target *t, const struct extent *e, struct bytes *out,
+                      struct error *err)
+{
+    const struct file_name name = files_data_name(e->file);
+    /* One more byte shows a file that is too long. */
+    int rc = target_get(t, name.text, e->position, (uint64_t)e->size + !e->shared, out, err);
+    if (rc == WEIR_ENOTFOUND || rc == WEIR_ETOOBIG) {
+        return files_refuse(t, name.text, rc, err);
+    }
+    if (rc == 0 && out->len < e->size) {
+        return error_set(err, WEIR_ECORRUPT, "%s is truncated", target_path(t, name.text));
+    }
+    if (rc == 0 && !files_extent_matches(e, out->data, out->len)) {
+        return files_refuse(t, name.text, WEIR_ECORRUPT, err);
+    }
+    return rc;
+}
+
+int files_load_list(struct target *t, const struct manifest_recording *r, struct media_list *list,
+                    struct error *err)
+{
+    struct bytes bytes;
+    if (r->list.file == 0) {
+        return 0;
+    }
+    bytes_init(&bytes, FILE_BYTES_MAX);
+    int rc = files_load_extent(t, &r->list, &bytes, err);
+    if (rc == 0 && (rc = media_list_decode(list, r->id, bytes.data, bytes.len)) != 0) {
+        rc = files_refuse(t, files_data_name(r->list.file).text, rc, err);
+    }
+    bytes_close(&bytes);
+    return rc;
+}
+
+/* --- The manifest --- */
+
+static int is_data_file(void *data, const char *name)
+{
+    (void)data;
+    return files_data_id(name) != 0;
+}
+
+/* A manifest is written before any other file. */
+static int explain_absence(struct target *t, struct error *err)
+{
+    int rc = target_list(t, FILES_DATA, is_data_file, NULL, err);
+    if (rc == 1) {
+        return error_set(err, WEIR_ECORRUPT, "%s is missing", target_path(t, MANIFEST_NAME));
+    }
+    if (rc == 0) {
+        return error_set(err, WEIR_ENOTFOUND, "there is no backup: %s does not exist",
+                         target_path(t, MANIFEST_NAME));
+    }
+    return rc;
+}
+
+static int load_index(struct target *t, struct manifest *m, struct bytes *bytes, struct error *err)
+{
+    const struct file_name name = files_data_name(m->index.file);
+    int rc = files_load_extent(t, &m->index, bytes, err);
+    if (rc == WEIR_ENOTFOUND) {
+        return error_set(err, WEIR_ECORRUPT,
+                         "%s is missing, or the file " MANIFEST_NAME " is of another backup",
+                         target_path(t, name.text));
+    }
+    if (rc == 0 && (rc = manifest_decode_index(m, bytes->data, bytes->len)) != 0) {
+        return files_refuse(t, name.text, rc, err);
+    }
+    return rc;
+}
+
+static int load_once(struct target *t, struct manifest *m, struct bytes *bytes, struct error *err)
+{
+    int rc = target_get(t, MANIFEST_NAME, 0, 0, bytes, err);
+    if (rc == WEIR_ENOTFOUND) {
+        return explain_absence(t, err);
+    }
+    if (rc != 0) {
+        return rc;
+    }
+    rc = manifest_decode(m, bytes->data, bytes->len);
+    if (rc != 0) {
+        return files_refuse(t, MANIFEST_NAME, rc, err);
+    }
+    return m->index.file != 0 ? load_index(t, m, bytes, err) : 0;
+}
+
+int files_load_manifest(struct target *t, struct manifest *ret_manifest, struct error *err)
+{
+    struct bytes bytes;
+    int rc = WEIR_ECORRUPT;
+    bytes_init(&bytes, MANIFEST_BYTES_MAX);
+    /* A writer may replace the manifest, and delete its index, between two reads. */
+    for (unsigned i = 0; i < LOAD_TRIES && rc == WEIR_ECORRUPT; i++) {
+        rc = load_once(t, ret_manifest, &bytes, err);
+        if (rc != 0) {
+            manifest_close(ret_manifest);
+        }
+    }
+    bytes_close(&bytes);
+    return rc;
+}

@@ -1,0 +1,136 @@
+/* The table of contents of a backup. It is not encrypted, because the writer must read it.
+ *
+ *   manifest             replaced by each commit; what it does not name is garbage
+ *   data/<16 hex>        blocks (block.h), the index, and lists of media (media_list.h); immutable
+ *   media/<object>       one block
+ *
+ * The index holds what seldom changes, so a manifest stays small. Integers are little endian, and
+ * texts end with NUL. A list is le32 n and n items.
+ *
+ *   manifest   "WEIRBKUP", le32 version 1, le64 id, cluster, sequence, 32 public key, le64
+ *              started_ms, oldest_ms, newest_ms, gap_ms, media_ms, checkpoint_ms, extent of the
+ *              index, list of streams, list of open recordings, 16 hash of all this
+ *   stream     topic, le32 partition, partitions, u8 compacted, le64 start, end, whole_from,
+ *              copied, gap_to, cut_to, last_ms, list of recent extents
+ *   index      for each stream: list of points, list of earlier extents; list of extents of
+ *              settings; list of the other recordings
+ *   point      le64 time_ms, start, list of extents
+ *   recording  le64 id, channel, le64 stamp, removed_ms, bytes, le32 files, extent of its list
+ *   extent     le64 file, le32 position, size, le64 from, to, u8 flags (1 shared, 2 lost), 16 hash
+ *
+ * Hashes are BLAKE2b. Any thread; no state. */
+#ifndef CLIENTS_BACKUP_MANIFEST_H
+#define CLIENTS_BACKUP_MANIFEST_H
+
+#include "base/map.h"
+#include "clients/backup/reader.h"
+#include "views/name.h"
+
+#define MANIFEST_NAME      "manifest"
+#define MANIFEST_BYTES_MAX (1u << 30)
+#define MANIFEST_HASH_SIZE 16
+
+/* Bytes of a file in data/. */
+struct extent {
+    uint64_t file; /* 0: none */
+    uint32_t position, size;
+    int64_t from, to; /* of blocks of batches: their offsets; of settings: time and stamp */
+    bool shared;      /* the file has extents of other partitions, too */
+    bool lost;        /* the writer has found it damaged, and the log no longer had its records */
+    uint8_t hash[MANIFEST_HASH_SIZE];
+};
+struct extents {
+    struct extent *at;
+    size_t n, cap;
+};
+
+/* What a partition needs so that this time, and all later ones, can be restored. */
+struct point {
+    int64_t time_ms, start;
+    struct extents copy; /* of a compacted topic: replaces all offsets below its end */
+};
+
+/* A partition. Its members in `p` are those of the last complete pass. */
+struct stream {
+    struct backup_partition p;
+    int64_t copied;         /* the next offset to copy */
+    int64_t gap_to;         /* the offset behind the last gap, also in an incomplete pass */
+    int64_t cut_to;         /* blocks below it are deleted */
+    int64_t last_ms;        /* append time of the batch before `copied`; 0: unknown */
+    struct extents extents; /* in order */
+    size_t n_settled;       /* so many of them are in the index */
+    struct point *points;   /* oldest first */
+    size_t n_points, points_cap;
+    /* The writer's, in this pass; not stored. */
+    bool served; /* else the cluster does not list its topic now */
+    int64_t log_start, log_end;
+};
+
+#define STAMP_LIVE 0
+#define STAMP_GONE (-1)
+/* The media of a broadcast. */
+struct manifest_recording {
+    uint64_t id;
+    char channel[NAME_LEN_MAX + 1];
+    int64_t stamp;      /* the cluster's, when all its files were copied */
+    int64_t removed_ms; /* the earliest one of its list; 0: none */
+    uint64_t bytes;
+    uint32_t files;
+    struct extent list;
+    bool open; /* its folder may have files that the list does not name */
+    struct map_link link;
+    struct {
+        bool wanted, seen, cleanable;
+        unsigned failures;
+        int64_t stamp, since_ms, due_ms;
+    } work; /* the writer's; not stored */
+};
+
+struct manifest {
+    uint64_t id, cluster_id, sequence;
+    uint8_t public_key[BACKUP_KEY_BYTES];
+    int64_t started_ms, oldest_ms, newest_ms, gap_ms; /* newest_ms 0: no pass is complete */
+    int64_t media_ms;                                 /* the same for media */
+    int64_t checkpoint_ms;                            /* time of the newest points */
+    struct extent index;
+    struct stream *streams;
+    size_t n_streams, streams_cap;
+    struct extents settings; /* oldest first */
+    struct manifest_recording **recordings;
+    size_t n_recordings, recordings_cap;
+    struct map recordings_by_id;
+};
+
+void manifest_hash(const void *data, size_t len, uint8_t ret_hash[MANIFEST_HASH_SIZE]);
+/* Both append; errors stick in `out`. */
+void manifest_encode(const struct manifest *m, struct bytes *out);
+void manifest_encode_index(const struct manifest *m, struct bytes *out);
+/* Fills a zeroed manifest, which must be closed also after a failure. WEIR_ECORRUPT, WEIR_EVERSION,
+ * WEIR_ENOMEM. */
+int manifest_decode(struct manifest *m, const void *data, size_t len);
+int manifest_decode_index(struct manifest *m, const void *data, size_t len);
+/* Frees its memory, and zeroes it. */
+void manifest_close(struct manifest *m);
+
+/* --- Parts; those that add give NULL or WEIR_ENOMEM without memory --- */
+
+int extents_add(struct extents *list, const struct extent *extent);
+void extents_drop_first(struct extents *list, size_t n);
+void extents_close(struct extents *list);
+/* Zeroed. Earlier streams and points may move. */
+struct stream *manifest_add_stream(struct manifest *m);
+struct point *stream_add_point(struct stream *s);
+struct manifest_recording *manifest_add_recording(struct manifest *m, uint64_t id);
+/* Frees recordings[i]; the last one takes its place. */
+void manifest_drop_recording(struct manifest *m, size_t i);
+/* NULL: there is none. */
+struct stream *manifest_stream(const struct manifest *m, const char *topic, uint32_t partition);
+struct manifest_recording *manifest_recording(const struct manifest *m, uint64_t id);
+/* Every extent, that of the index too. A non-zero result of cb ends the walk and is returned. */
+int manifest_each_extent(const struct manifest *m, int (*cb)(void *data, const struct extent *e),
+                         void *data);
+
+/* A text with its NUL, of less than `size` bytes. Anything else fails the cursor. */
+void manifest_take_text(struct cursor *c, char *ret_text, size_t size);
+
+#endif

@@ -1,0 +1,351 @@
+/* Decides which recordings need a visit (visit.c).
+ *
+ * The cluster gives each recording a stamp, which changes with its files. All stamps are compared
+ * after a start and after each checkpoint. In between, only those of channels with new records are.
+ *
+ * A recording is committed as open before its first file is written. It is closed when it has ended
+ * and its folder is clean. So no file is ever forgotten, whenever the writer dies. */
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "clients/backup/writer_priv.h"
+
+#define CHANNELS_MAX   4096 /* with new records; above it all are compared */
+#define PAGE_BYTES_MAX (16u << 20)
+#define PATH_TEXT_MAX  512
+#define QUICK_TRIES    2     /* a file may have been cut since it was listed */
+#define RETRY_MS       60000 /* grows with each further failure */
+#define RETRY_STEPS    60
+/* Listing a live recording takes longer as it grows. It gets at most this share of the time. */
+#define LISTING_SHARE 20
+
+struct channel {
+    struct map_link link;
+    char name[NAME_LEN_MAX + 1];
+};
+
+struct media_work {
+    struct map channels; /* with new records */
+    bool compare_all;
+    int64_t checkpoint_ms; /* of the last comparison of all */
+    int64_t compared_ms;   /* the pass of the last comparison */
+    size_t next;           /* recordings take turns */
+    struct visit *visit;   /* NULL: none is running */
+    struct manifest_recording *visited;
+    int64_t visit_stamp, listing_ms;
+    bool changed; /* since the last commit */
+    char failure[ERROR_TEXT_MAX];
+};
+
+static void forget_channels(struct media_work *work)
+{
+    MAP_FOREACH(it, &work->channels)
+    {
+        map_remove(&work->channels, it);
+        free(container_of(it, struct channel, link));
+    }
+}
+
+void media_close(struct writer *w)
+{
+    if (w->media != NULL) {
+        forget_channels(w->media);
+        visit_free(w->media->visit);
+        free(w->media);
+        w->media = NULL;
+    }
+}
+
+void media_note_channel(struct writer *w, const uint8_t *channel, size_t len)
+{
+    struct media_work *work = w->media;
+    char name[NAME_LEN_MAX + 1] = "";
+    if (work == NULL || work->compare_all || len > NAME_LEN_MAX) {
+        return;
+    }
+    memcpy(name, channel, len);
+    if (!name_valid(name) || MAP_GET(&work->channels, name, struct channel, name) != NULL) {
+        return;
+    }
+    struct channel *c = work->channels.n < CHANNELS_MAX ? malloc(sizeof(*c)) : NULL;
+    if (c == NULL) {
+        work->compare_all = true;
+        return;
+    }
+    memcpy(c->name, name, sizeof(name));
+    map_add(&work->channels, &c->link, map_hash_text(name));
+}
+
+/* --- Lists of the API --- */
+
+static int pass_rows(const json_t *page, media_row_cb cb, void *data)
+{
+    const json_t *rows = json_object_get(page, "rows");
+    int rc = json_is_array(rows) ? 0 : WEIR_EPROTO;
+    for (size_t i = 0; rc == 0 && i < json_array_size(rows); i++) {
+        rc = cb(data, json_array_get(rows, i));
+    }
+    return rc;
+}
+
+int media_each_row(struct writer *w, const char *path, media_row_cb cb, void *data,
+                   struct error *err)
+{
+    char page_path[PATH_TEXT_MAX];
+    struct bytes answer;
+    int rc = 0;
+    bytes_init(&answer, PAGE_BYTES_MAX);
+    (void)snprintf(page_path, sizeof(page_path), "%s", path);
+    for (bool more = true; rc == 0 && more;) {
+        rc = w->o.source->ops->ask(w->o.source, "GET", page_path, NULL, &answer, err);
+        if (rc != 0) {
+            break;
+        }
+        json_t *page = json_loadb((const char *)answer.data, answer.len, 0, NULL);
+        const char *next = json_string_value(json_object_get(page, "next"));
+        rc = pass_rows(page, cb, data);
+        if (rc != 0) {
+            (void)error_set(err, rc, "the answer to %s: %s", path, error_name(rc));
+        }
+        more = next != NULL;
+        (void)snprintf(page_path, sizeof(page_path), "%s?after=%s", path, more ? next : "");
+        json_decref(page);
+    }
+    bytes_close(&answer);
+    return rc;
+}
+
+/* --- Comparing stamps --- */
+
+static void want(struct writer *w, struct manifest_recording *r, int64_t stamp)
+{
+    if (!r->work.wanted && r != w->media->visited) {
+        r->work.since_ms = w->media->compared_ms;
+    }
+    if (stamp != r->work.stamp) {
+        r->work.due_ms = 0;
+    }
+    r->work.wanted = true;
+    r->work.stamp = stamp;
+    w->media->changed |= !r->open;
+    r->open = true;
+}
+
+static void compare(struct writer *w, struct manifest_recording *r, int64_t stamp)
+{
+    bool is_visited = r == w->media->visited && stamp == w->media->visit_stamp;
+    if (stamp == STAMP_LIVE || (!is_visited && (stamp != r->stamp || r->open))) {
+        want(w, r, stamp);
+    }
+}
+
+static int compare_row(void *data, const json_t *row)
+{
+    struct writer *w = data;
+    const char *channel = json_string_value(json_object_get(row, "channel"));
+    const char *id = json_string_value(json_object_get(row, "id"));
+    if (channel == NULL || id == NULL || !name_valid(channel)) {
+        return WEIR_EPROTO;
+    }
+    struct manifest_recording *r = manifest_recording(&w->m, strtoull(id, NULL, 16));
+    if (r == NULL && !w->o.media) {
+        return 0;
+    }
+    if (r == NULL) {
+        r = manifest_add_recording(&w->m, strtoull(id, NULL, 16));
+        if (r == NULL) {
+            return WEIR_ENOMEM;
+        }
+        (void)snprintf(r->channel, sizeof(r->channel), "%s", channel);
+    }
+    r->work.seen = true;
+    compare(w, r, json_integer_value(json_object_get(row, "stamp")));
+    return 0;
+}
+
+static int compare_stamps(struct writer *w, struct error *err)
+{
+    struct media_work *work = w->media;
+    bool all = work->compare_all || work->checkpoint_ms != w->m.checkpoint_ms;
+    int rc = all ? media_each_row(w, "/internal/recordings", compare_row, w, err) : 0;
+    MAP_FOREACH(it, &work->channels)
+    {
+        char path[64 + NAME_LEN_MAX];
+        (void)snprintf(path, sizeof(path), "/internal/recordings/%s",
+                       container_of(it, struct channel, link)->name);
+        if (rc == 0 && !all) {
+            rc = media_each_row(w, path, compare_row, w, err);
+        }
+    }
+    for (size_t i = 0; rc == 0 && i < w->m.n_recordings; i++) {
+        struct manifest_recording *r = w->m.recordings[i];
+        if (!r->work.seen &&
+            (all || MAP_GET(&work->channels, r->channel, struct channel, name) != NULL)) {
+            compare(w, r, STAMP_GONE);
+        }
+        if (r->removed_ms != 0 && r->removed_ms <= w->m.oldest_ms && !r->open) {
+            want(w, r, r->stamp);
+        }
+        r->work.seen = false;
+    }
+    forget_channels(work);
+    work->compare_all = false;
+    work->checkpoint_ms = w->m.checkpoint_ms;
+    work->compared_ms = w->m.newest_ms;
+    return rc;
+}
+
+/* --- Visits --- */
+
+/* NULL: none is due. */
+static struct manifest_recording *next_wanted(struct writer *w, int64_t now_ms)
+{
+    for (size_t i = 0; i < w->m.n_recordings; i++) {
+        w->media->next = (w->media->next + 1) % w->m.n_recordings;
+        struct manifest_recording *r = w->m.recordings[w->media->next];
+        if (r->work.wanted && r->work.due_ms <= now_ms) {
+            return r;
+        }
+    }
+    return NULL;
+}
+
+static int begin_visit(struct writer *w, struct manifest_recording *r, struct error *err)
+{
+    struct media_work *work = w->media;
+    int64_t start_ms = writer_now_ms(w);
+    r->work.wanted = r->work.cleanable = false;
+    work->visited = r;
+    work->visit_stamp = r->work.stamp;
+    int rc = visit_begin(w, r, &work->visit, err);
+    work->listing_ms = writer_now_ms(w) - start_ms;
+    return rc;
+}
+
+static void end_visit(struct writer *w)
+{
+    struct media_work *work = w->media;
+    struct manifest_recording *r = work->visited;
+    const char *failure = visit_failure(work->visit);
+    int64_t now_ms = writer_now_ms(w);
+    r->work.cleanable = work->visit_stamp != STAMP_LIVE || visit_has_expired(work->visit);
+    r->work.failures = failure != NULL ? r->work.failures + 1 : 0;
+    r->stamp = failure != NULL || visit_has_skipped(work->visit) ? STAMP_LIVE : work->visit_stamp;
+    if (failure != NULL) {
+        r->work.wanted = true;
+    }
+    if (r->work.failures >= QUICK_TRIES) {
+        r->work.due_ms = now_ms + (int64_t)RETRY_MS * MIN(r->work.failures - 1, RETRY_STEPS);
+        (void)snprintf(work->failure, sizeof(work->failure), "%s", failure);
+        writer_warn(w, "%s", failure);
+    } else if (failure == NULL && r->work.stamp == STAMP_LIVE) {
+        r->work.due_ms = now_ms + work->listing_ms * LISTING_SHARE;
+    }
+    visit_free(work->visit);
+    work->visit = NULL;
+    work->visited = NULL;
+}
+
+/* Sets how far the media is complete. */
+static void take_stock(struct writer *w)
+{
+    int64_t media_ms = w->media->compared_ms;
+    w->progress.recordings_left = 0;
+    for (size_t i = 0; i < w->m.n_recordings; i++) {
+        const struct manifest_recording *r = w->m.recordings[i];
+        if (r->work.wanted || r == w->media->visited) {
+            media_ms = MIN(media_ms, r->work.since_ms);
+            w->progress.recordings_left++;
+        }
+    }
+    if (w->o.media) {
+        w->m.media_ms = media_ms;
+    }
+}
+
+/* Commits the lists. Only then may the files go that they no longer name. */
+static int commit_and_clean(struct writer *w, struct error *err)
+{
+    take_stock(w);
+    int rc = writer_commit(w, err);
+    w->media->changed = false;
+    for (size_t i = w->m.n_recordings; rc == 0 && i-- > 0;) {
+        struct manifest_recording *r = w->m.recordings[i];
+        if (!r->work.cleanable) {
+            continue;
+        }
+        r->work.cleanable = false;
+        rc = visit_clean(w, r, err);
+        if (!r->work.wanted && r->work.stamp != STAMP_LIVE) {
+            r->open = false;
+            w->media->changed = true;
+        }
+        if (!r->open && r->files == 0 && r->stamp == STAMP_GONE) {
+            manifest_drop_recording(&w->m, i);
+        }
+    }
+    return rc;
+}
+
+/* 1: nothing is due. */
+static int work_once(struct writer *w, int64_t until_ms, struct error *err)
+{
+    struct media_work *work = w->media;
+    if (work->visit == NULL) {
+        struct manifest_recording *r = next_wanted(w, writer_now_ms(w));
+        if (r == NULL) {
+            return 1;
+        }
+        int rc = begin_visit(w, r, err);
+        if (rc != 0) {
+            return rc;
+        }
+    }
+    work->changed = true;
+    int rc = visit_step(work->visit, MIN(until_ms, w->committed_ms + WRITER_COMMIT_MS), err);
+    if (rc == 0) {
+        end_visit(w);
+    }
+    if (rc < 0) {
+        return rc;
+    }
+    return writer_now_ms(w) - w->committed_ms >= WRITER_COMMIT_MS ? commit_and_clean(w, err) : 0;
+}
+
+int media_run(struct writer *w, int64_t until_ms, struct error *err)
+{
+    if (w->media == NULL) {
+        w->media = calloc(1, sizeof(*w->media));
+        if (w->media == NULL) {
+            return writer_no_memory(err);
+        }
+        w->media->compare_all = true;
+        w->media->compared_ms = w->m.media_ms;
+    }
+    struct media_work *work = w->media;
+    work->failure[0] = '\0';
+    int rc = compare_stamps(w, err);
+    take_stock(w);
+    if (rc == 0 && work->changed) {
+        rc = commit_and_clean(w, err);
+    }
+    while (rc == 0) {
+        rc = work_once(w, until_ms, err);
+        rc = rc == 0 && writer_now_ms(w) >= until_ms ? 1 : rc;
+    }
+    if (rc < 0) {
+        return rc;
+    }
+    work->changed |= until_ms == INT64_MAX;
+    for (rc = 0; rc == 0 && work->changed;) {
+        rc = commit_and_clean(w, err);
+    }
+    if (rc != 0 || until_ms != INT64_MAX) {
+        return rc;
+    }
+    report_send(w);
+    return work->failure[0] != '\0'
+               ? error_set(err, WEIR_EIO, "media is incomplete: %s", work->failure)
+               : 0;
+}

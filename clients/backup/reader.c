@@ -1,0 +1,569 @@
+/* When a file is missing, a writer may have joined it with others. The reader then loads the newest
+ * manifest, and finds the same offsets there. */
+#include "clients/backup/reader.h"
+
+#include <sodium.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "clients/backup/block.h"
+#include "clients/backup/files.h"
+#include "clients/backup/settings.h"
+
+#define RECORDS_CHUNK 256
+#define ALL_RECORDS   (-1) /* as the time of a fresh copy: the partition's own extents */
+
+struct backup {
+    struct target *target;
+    struct backup_key key;
+    bool has_key;
+    struct manifest m;
+    struct backup_info info;
+    struct backup_partition *partitions;
+    uint64_t *recordings; /* their ids */
+    size_t n_recordings;
+    int64_t time_ms;
+    uint64_t bytes_read;
+};
+
+/* --- Files --- */
+
+/* After a file was missing. 0: there is a newer manifest now. Else `err` keeps naming the file. */
+static int refresh(struct backup *b, struct error *err)
+{
+    struct manifest newer = {0};
+    if (files_load_manifest(b->target, &newer, NULL) != 0 || newer.id != b->m.id ||
+        newer.sequence <= b->m.sequence) {
+        manifest_close(&newer);
+        if (err != NULL) {
+            err->code = WEIR_ECORRUPT;
+        }
+        return WEIR_ECORRUPT;
+    }
+    manifest_close(&b->m);
+    b->m = newer;
+    return 0;
+}
+
+static int open_block(struct backup *b, const char *name, struct cursor *c, enum block_kind kind,
+                      uint64_t subject, struct block *ret_block, struct bytes *out,
+                      struct error *err)
+{
+    if (!b->has_key) {
+        return error_set(err, WEIR_EAUTH, "%s needs the private key", target_path(b->target, name));
+    }
+    int rc = block_next(c, ret_block);
+    if (rc == 0 && (ret_block->kind != kind || ret_block->backup_id != b->m.id ||
+                    ret_block->subject != subject)) {
+        rc = WEIR_ECORRUPT;
+    }
+    if (rc == 0) {
+        rc = block_open(ret_block, &b->key, out);
+    }
+    return rc == 0 ? 0 : files_refuse(b->target, name, rc, err);
+}
+
+/* A file of one block. */
+static int open_single(struct backup *b, const char *name, const struct bytes *file,
+                       enum block_kind kind, uint64_t subject, struct bytes *out, struct error *err)
+{
+    struct block block;
+    struct cursor c;
+    cursor_init(&c, file->data, file->len);
+    b->bytes_read += file->len;
+    int rc = open_block(b, name, &c, kind, subject, &block, out, err);
+    if (rc == 0 && cursor_left(&c) > 0) {
+        return files_refuse(b->target, name, WEIR_ECORRUPT, err);
+    }
+    return rc;
+}
+
+/* --- Records --- */
+
+struct walk {
+    struct backup *b;
+    const struct backup_partition *p;
+    int64_t next;
+    backup_batch_cb cb; /* may be NULL */
+    void *data;
+    void (*progress)(void *data);
+    struct bytes file, contents;
+};
+
+static int pass_block(struct walk *w, const char *name, const struct block *block,
+                      struct error *err)
+{
+    int64_t end = block->from;
+    for (size_t at = 0; at < w->contents.len;) {
+        const uint8_t *batch = w->contents.data + at;
+        struct batch_info info;
+        if (batch_check(batch, w->contents.len - at, &info, NULL) != 0 ||
+            info.base_offset.v >= block->to || (at > 0 && info.base_offset.v < end)) {
+            return files_refuse(w->b->target, name, WEIR_ECORRUPT, err);
+        }
+        end = info.base_offset.v + batch_offsets(&info);
+        at += info.size;
+        if (w->cb != NULL && end > w->next && info.base_offset.v < w->p->end) {
+            int rc = w->cb(w->data, batch, &info);
+            if (rc != 0) {
+                return rc;
+            }
+        }
+    }
+    return 0;
+}
+
+static int pass_extent(struct walk *w, const struct extent *e, struct error *err)
+{
+    const struct file_name name = files_data_name(e->file);
+    uint64_t subject = block_subject(w->p->topic, w->p->partition);
+    int64_t reached = e->from;
+    struct cursor c;
+    cursor_init(&c, w->file.data, w->file.len);
+    w->b->bytes_read += w->file.len;
+    while (cursor_left(&c) > 0) {
+        struct block block = {0};
+        int rc = open_block(w->b, name.text, &c, BLOCK_BATCHES, subject, &block, &w->contents, err);
+        if (rc == 0 && (block.from != reached || block.to > e->to)) {
+            rc = files_refuse(w->b->target, name.text, WEIR_ECORRUPT, err);
+        }
+        if (rc == 0) {
+            rc = pass_block(w, name.text, &block, err);
+        }
+        if (rc != 0) {
+            return rc;
+        }
+        reached = block.to;
+    }
+    return reached == e->to ? 0 : files_refuse(w->b->target, name.text, WEIR_ECORRUPT, err);
+}
+
+/* The first extent that ends behind w->next; file 0: there is none. */
+static struct extent next_extent(const struct walk *w, int64_t copy_ms)
+{
+    const struct stream *s = manifest_stream(&w->b->m, w->p->topic, w->p->partition);
+    const struct extents *list = s != NULL && copy_ms == ALL_RECORDS ? &s->extents : NULL;
+    for (size_t i = 0; s != NULL && i < s->n_points; i++) {
+        if (s->points[i].time_ms == copy_ms) {
+            list = &s->points[i].copy;
+        }
+    }
+    for (size_t i = 0; list != NULL && i < list->n; i++) {
+        if (list->at[i].to > w->next) {
+            return list->at[i];
+        }
+    }
+    return (struct extent){0};
+}
+
+static int expired(const struct walk *w, struct error *err)
+{
+    return error_set(err, WEIR_EUNAVAILABLE,
+                     "%s: old records of %s-%u have expired meanwhile; try again",
+                     w->b->target->root, w->p->topic, w->p->partition);
+}
+
+static int walk_extents(struct walk *w, int64_t copy_ms, struct error *err)
+{
+    struct extent e = next_extent(w, copy_ms);
+    while (e.file != 0 && MAX(e.from, w->next) < w->p->end) {
+        w->next = MAX(w->next, e.from);
+        int rc = files_load_extent(w->b->target, &e, &w->file, err);
+        if (rc == WEIR_ENOTFOUND && (rc = refresh(w->b, err)) == 0) {
+            e = next_extent(w, copy_ms);
+            if (e.file == 0 || e.from > w->next) {
+                return expired(w, err);
+            }
+            continue;
+        }
+        if (rc == 0) {
+            rc = pass_extent(w, &e, err);
+        }
+        if (rc != 0) {
+            return rc;
+        }
+        if (w->progress != NULL) {
+            w->progress(w->data);
+        }
+        w->next = e.to;
+        e = next_extent(w, copy_ms);
+    }
+    return 0;
+}
+
+static struct walk walk_begin(struct backup *b, const struct backup_partition *p, void *data)
+{
+    struct walk w = {.b = b, .p = p, .next = p->start, .data = data};
+    bytes_init(&w.file, FILE_BYTES_MAX);
+    bytes_init(&w.contents, FILE_BYTES_MAX);
+    return w;
+}
+
+static void walk_end(struct walk *w)
+{
+    bytes_close(&w->file);
+    bytes_close(&w->contents);
+}
+
+/* The time of the fresh copy to start with, or ALL_RECORDS. */
+static int64_t choose_copy(const struct backup *b, const struct stream *s)
+{
+    int64_t copy_ms = ALL_RECORDS;
+    for (size_t i = 0; i < s->n_points; i++) {
+        const struct point *point = &s->points[i];
+        if (point->copy.n > 0 && (i == 0 || point->time_ms <= MIN(b->time_ms, b->info.newest_ms))) {
+            copy_ms = point->time_ms;
+        }
+    }
+    return copy_ms;
+}
+
+void backup_choose_time(struct backup *b, int64_t time_ms)
+{
+    b->time_ms = time_ms;
+}
+
+int backup_batches(struct backup *b, const struct backup_partition *p, int64_t from,
+                   backup_batch_cb cb, void *data, struct error *err)
+{
+    const struct stream *s = manifest_stream(&b->m, p->topic, p->partition);
+    struct walk w = walk_begin(b, p, data);
+    w.next = MAX(from, p->start);
+    w.cb = cb;
+    if (s == NULL || (s->p.start > w.next && !p->compacted)) {
+        return expired(&w, err);
+    }
+    int64_t copy_ms = choose_copy(b, s);
+    int rc = copy_ms != ALL_RECORDS ? walk_extents(&w, copy_ms, err) : 0;
+    if (rc == 0) {
+        rc = walk_extents(&w, ALL_RECORDS, err);
+    }
+    walk_end(&w);
+    return rc;
+}
+
+struct record_walk {
+    int64_t from;
+    backup_records_cb cb;
+    void *data;
+    struct error *err;
+};
+
+static int pass_records(void *data, const uint8_t *batch, const struct batch_info *info)
+{
+    const struct record_walk *w = data;
+    struct batch_record chunk[RECORDS_CHUNK];
+    struct batch_iter it;
+    int rc = batch_iter_init(&it, batch, info->size, w->err);
+    for (bool more = true; rc == 0 && more;) {
+        unsigned n = 0;
+        while (n < RECORDS_CHUNK && (rc = batch_iter_next(&it, &chunk[n], w->err)) == 1) {
+            n += chunk[n].offset.v >= w->from;
+        }
+        more = rc == 1;
+        if (rc >= 0) {
+            rc = n > 0 ? w->cb(w->data, chunk, n) : 0;
+        }
+    }
+    return rc;
+}
+
+int backup_records(struct backup *b, const struct backup_partition *p, int64_t from,
+                   backup_records_cb cb, void *data, struct error *err)
+{
+    struct record_walk w = {MAX(from, p->start), cb, data, err};
+    return backup_batches(b, p, from, pass_records, &w, err);
+}
+
+/* --- The configuration --- */
+
+int backup_files(struct backup *b, int64_t time_ms, backup_file_cb cb, void *data,
+                 struct error *err)
+{
+    struct bytes file, contents;
+    struct extent e = {0};
+    int rc = 0;
+    bytes_init(&file, FILE_BYTES_MAX);
+    bytes_init(&contents, SETTINGS_BYTES_MAX);
+    do {
+        for (size_t i = 0; i < b->m.settings.n; i++) {
+            if (i == 0 || b->m.settings.at[i].from <= time_ms) {
+                e = b->m.settings.at[i];
+            }
+        }
+        rc = files_load_extent(b->target, &e, &file, err);
+    } while (rc == WEIR_ENOTFOUND && (rc = refresh(b, err)) == 0);
+    const struct file_name name = files_data_name(e.file);
+    if (rc == 0) {
+        rc = open_single(b, name.text, &file, BLOCK_FILES, 0, &contents, err);
+    }
+    if (rc == 0 && settings_each(contents.data, contents.len, NULL, NULL) != 0) {
+        rc = files_refuse(b->target, name.text, WEIR_ECORRUPT, err);
+    }
+    if (rc == 0) {
+        rc = settings_each(contents.data, contents.len, cb, data);
+    }
+    if (contents.len > 0) {
+        sodium_memzero(contents.data, contents.len);
+    }
+    bytes_close(&file);
+    bytes_close(&contents);
+    return rc;
+}
+
+/* --- Media --- */
+
+/* The list stays empty if the recording has expired meanwhile. */
+static int load_list(struct backup *b, uint64_t id, struct media_list *list,
+                     char ret_channel[NAME_LEN_MAX + 1], struct error *err)
+{
+    int rc = 0;
+    do {
+        const struct manifest_recording *r = manifest_recording(&b->m, id);
+        if (r == NULL) {
+            return 0;
+        }
+        memcpy(ret_channel, r->channel, sizeof(r->channel));
+        rc = files_load_list(b->target, r, list, err);
+    } while (rc == WEIR_ENOTFOUND && (rc = refresh(b, err)) == 0);
+    return rc;
+}
+
+int backup_media_each(struct backup *b, backup_media_cb cb, void *data, struct error *err)
+{
+    int rc = 0;
+    for (size_t i = 0; rc == 0 && i < b->n_recordings; i++) {
+        struct media_list list = {0};
+        char channel[NAME_LEN_MAX + 1] = "";
+        rc = load_list(b, b->recordings[i], &list, channel, err);
+        for (size_t k = 0; rc == 0 && k < list.n; k++) {
+            const struct media_file *file = &list.at[k];
+            const struct backup_media media = {channel, b->recordings[i], file->object, file->size,
+                                               file->removed_ms};
+            rc = cb(data, &media);
+        }
+        media_list_close(&list);
+    }
+    return rc;
+}
+
+int backup_media_get(struct backup *b, const char *object, struct bytes *out, struct error *err)
+{
+    const struct file_name name = files_media_name(object);
+    struct bytes file;
+    if (!store_object_valid(object)) {
+        return error_set(err, WEIR_EINVAL, "'%.100s' is no name of media", object);
+    }
+    bytes_init(&file, FILE_BYTES_MAX);
+    int rc = target_get(b->target, name.text, 0, 0, &file, err);
+    if (rc == WEIR_ENOTFOUND || rc == WEIR_ETOOBIG) {
+        rc = files_refuse(b->target, name.text, rc, err);
+    }
+    if (rc == 0) {
+        rc = open_single(b, name.text, &file, BLOCK_MEDIA, block_subject(object, 0), out, err);
+    }
+    bytes_close(&file);
+    return rc;
+}
+
+/* --- Checking --- */
+
+struct check {
+    struct backup *b;
+    void (*progress)(void *data);
+    void *data;
+    struct bytes contents;
+    struct error *err;
+};
+
+/* True if the newest manifest no longer has the file. */
+static bool has_expired(struct backup *b, const struct backup_media *media)
+{
+    struct media_list list = {0};
+    char channel[NAME_LEN_MAX + 1];
+    (void)refresh(b, NULL);
+    bool gone = load_list(b, media->broadcast, &list, channel, NULL) == 0 &&
+                media_list_find(&list, list.n, media->object) == NULL;
+    media_list_close(&list);
+    return gone;
+}
+
+static int check_media(void *data, const struct backup_media *media)
+{
+    struct check *c = data;
+    int rc = backup_media_get(c->b, media->object, &c->contents, c->err);
+    if (rc == WEIR_ENOTFOUND && has_expired(c->b, media)) {
+        return 0;
+    }
+    if (rc == WEIR_ENOTFOUND) {
+        return WEIR_ECORRUPT;
+    }
+    if (rc == 0 && c->contents.len < media->size) {
+        return files_refuse(c->b->target, files_media_name(media->object).text, WEIR_ECORRUPT,
+                            c->err);
+    }
+    if (c->progress != NULL) {
+        c->progress(c->data);
+    }
+    return rc;
+}
+
+/* The time of the first fresh copy after that one; ALL_RECORDS: there is none. */
+static int64_t copy_after(const struct backup *b, const struct backup_partition *p, int64_t time_ms)
+{
+    const struct stream *s = manifest_stream(&b->m, p->topic, p->partition);
+    for (size_t i = 0; s != NULL && i < s->n_points; i++) {
+        if (s->points[i].time_ms > time_ms && s->points[i].copy.n > 0) {
+            return s->points[i].time_ms;
+        }
+    }
+    return ALL_RECORDS;
+}
+
+static int check_partition(const struct check *c, const struct backup_partition *p)
+{
+    struct walk w = walk_begin(c->b, p, c->data);
+    int64_t copy_ms = ALL_RECORDS;
+    int rc = 0;
+    w.progress = c->progress;
+    do {
+        w.next = p->start;
+        rc = walk_extents(&w, copy_ms, c->err);
+        copy_ms = copy_after(c->b, p, copy_ms);
+    } while (rc == 0 && copy_ms != ALL_RECORDS);
+    walk_end(&w);
+    return rc;
+}
+
+int backup_check_files(struct backup *b, void (*progress)(void *data), void *data,
+                       struct error *err)
+{
+    struct check c = {.b = b, .progress = progress, .data = data, .err = err};
+    int rc = 0;
+    for (size_t i = 0; rc == 0 && i < b->m.settings.n; i++) {
+        rc = backup_files(b, b->m.settings.at[i].from, NULL, NULL, err);
+    }
+    for (unsigned i = 0; rc == 0 && i < b->info.n_partitions; i++) {
+        rc = check_partition(&c, &b->partitions[i]);
+    }
+    bytes_init(&c.contents, FILE_BYTES_MAX);
+    if (rc == 0) {
+        rc = backup_media_each(b, check_media, &c, err);
+    }
+    bytes_close(&c.contents);
+    return rc;
+}
+
+/* --- The backup --- */
+
+static int add_size(void *data, const struct extent *e)
+{
+    *(uint64_t *)data += e->size;
+    return 0;
+}
+
+static int describe(struct backup *b, struct error *err)
+{
+    const struct manifest *m = &b->m;
+    b->partitions = calloc(m->n_streams + 1, sizeof(*b->partitions));
+    b->recordings = calloc(m->n_recordings + 1, sizeof(*b->recordings));
+    if (b->partitions == NULL || b->recordings == NULL) {
+        return error_set(err, WEIR_ENOMEM, "out of memory");
+    }
+    b->info = (struct backup_info){.cluster_id = m->cluster_id,
+                                   .oldest_ms = m->oldest_ms,
+                                   .newest_ms = m->newest_ms,
+                                   .gap_ms = m->gap_ms,
+                                   .has_media = m->media_ms != 0 || m->n_recordings > 0,
+                                   .media_ms = m->media_ms,
+                                   .partitions = b->partitions,
+                                   .n_partitions = (unsigned)m->n_streams};
+    (void)manifest_each_extent(m, add_size, &b->info.record_bytes);
+    for (size_t i = 0; i < m->n_streams; i++) {
+        b->partitions[i] = m->streams[i].p;
+    }
+    for (size_t i = 0; i < m->n_recordings; i++) {
+        b->recordings[b->n_recordings++] = m->recordings[i]->id;
+        b->info.media_bytes += m->recordings[i]->bytes;
+        b->info.media_files += m->recordings[i]->files;
+    }
+    return 0;
+}
+
+static int load(struct backup *b, struct error *err)
+{
+    int rc = files_load_manifest(b->target, &b->m, err);
+    if (rc != 0) {
+        return rc;
+    }
+    const char *path = target_path(b->target, MANIFEST_NAME);
+    if (b->has_key && memcmp(b->key.public_key, b->m.public_key, BACKUP_KEY_BYTES) != 0) {
+        return error_set(err, WEIR_EAUTH, "%s: this backup is encrypted to another key", path);
+    }
+    if (b->m.newest_ms == 0 || b->m.settings.n == 0) {
+        return error_set(err, WEIR_ENOTFOUND,
+                         "%s: the first pass is not complete; let `weir backup run` continue it",
+                         path);
+    }
+    return describe(b, err);
+}
+
+int backup_open(const struct target_options *target, const struct backup_key *key,
+                struct backup **ret_backup, struct error *err)
+{
+    struct backup *b = calloc(1, sizeof(*b));
+    if (b == NULL) {
+        return error_set(err, WEIR_ENOMEM, "out of memory");
+    }
+    b->time_ms = BACKUP_NEWEST;
+    if (key != NULL) {
+        b->key = *key;
+        b->has_key = true;
+    }
+    int rc = target_open(target, &b->target, err);
+    if (rc == 0) {
+        rc = load(b, err);
+    }
+    if (rc != 0) {
+        backup_close(b);
+        return rc;
+    }
+    *ret_backup = b;
+    return 0;
+}
+
+void backup_close(struct backup *b)
+{
+    if (b == NULL) {
+        return;
+    }
+    target_close(b->target);
+    manifest_close(&b->m);
+    sodium_memzero(&b->key, sizeof(b->key));
+    free(b->partitions);
+    free(b->recordings);
+    free(b);
+}
+
+const struct backup_info *backup_info(const struct backup *b)
+{
+    return &b->info;
+}
+
+const struct backup_partition *backup_partition(const struct backup *b, const char *topic,
+                                                uint32_t partition)
+{
+    for (unsigned i = 0; i < b->info.n_partitions; i++) {
+        const struct backup_partition *p = &b->partitions[i];
+        if (p->partition == partition && strcmp(p->topic, topic) == 0) {
+            return p;
+        }
+    }
+    return NULL;
+}
+
+uint64_t backup_bytes_read(const struct backup *b)
+{
+    return b->bytes_read;
+}

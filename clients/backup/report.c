@@ -1,0 +1,67 @@
+/* The cluster needs a backup's offsets to delay trimming, and its age for operators. */
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "clients/backup/writer_priv.h"
+#include "views/snapshot/format.h"
+
+#define ANSWER_MAX 65536
+
+static int set_age(json_t *report, const char *name, int64_t ms, int64_t now_ms)
+{
+    return ms != 0 ? json_object_set_new(report, name, json_integer(now_ms - ms)) : 0;
+}
+
+static int add_offset(json_t *copied, const struct stream *s)
+{
+    if (stream_view(s) == VIEW_TOPICS && strcmp(s->p.topic, SNAPSHOT_TOPIC) != 0) {
+        return 0;
+    }
+    if (s->p.partition == 0 && json_object_set_new(copied, s->p.topic, json_array()) != 0) {
+        return -1;
+    }
+    return json_array_append_new(json_object_get(copied, s->p.topic), json_integer(s->copied));
+}
+
+/* NULL: out of memory. */
+static char *report_text(struct writer *w)
+{
+    const struct manifest *m = &w->m;
+    int64_t now_ms = writer_now_ms(w);
+    json_t *target = json_string(w->o.target->root); /* NULL unless it is UTF-8 */
+    json_t *report =
+        json_pack("{s:o, s:b, s:{}}", "target", target != NULL ? target : json_string(""), "media",
+                  w->o.media, "copied");
+    int rc = set_age(report, "started_age_ms", m->started_ms, now_ms);
+    rc |= set_age(report, "complete_age_ms", m->newest_ms, now_ms);
+    rc |= set_age(report, "media_age_ms", m->media_ms, now_ms);
+    for (size_t i = 0; rc == 0 && i < m->n_streams; i++) {
+        rc = add_offset(json_object_get(report, "copied"), &m->streams[i]);
+    }
+    char *text = rc == 0 ? json_dumps(report, JSON_COMPACT) : NULL;
+    json_decref(report);
+    return text;
+}
+
+void report_send(struct writer *w)
+{
+    char path[64];
+    struct bytes answer;
+    struct error why;
+    if (manifest_stream(&w->m, CONFIG_TOPIC_PRIVATE, 0) == NULL) {
+        return; /* a cluster for records only */
+    }
+    char *text = report_text(w);
+    (void)snprintf(path, sizeof(path), "/internal/backups/%016" PRIx64, w->m.id);
+    bytes_init(&answer, ANSWER_MAX);
+    int rc = text != NULL ? w->o.source->ops->ask(w->o.source, "PUT", path, text, &answer, &why)
+                          : writer_no_memory(&why);
+    if (rc != 0 && rc != WEIR_ECLOSED && !w->report_failed) {
+        writer_warn(w, "the cluster does not know of this backup, so trimming does not wait: %s",
+                    why.text);
+    }
+    w->report_failed = rc != 0;
+    bytes_close(&answer);
+    free(text);
+}

@@ -1,0 +1,152 @@
+#include "clients/backup/settings.h"
+
+#include <errno.h>
+#include <sodium.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "config/table.h"
+
+#define FILE_MAX (2u << 20)
+
+struct collection {
+    struct bytes *out;
+    crypto_generichash_state stamp;
+};
+
+static void stamp_file(struct collection *c, const char *path)
+{
+    struct stat st = {0};
+    (void)stat(path, &st);
+    const int64_t facts[] = {(int64_t)st.st_ino, st.st_size,        st.st_mtim.tv_sec,
+                             st.st_mtim.tv_nsec, st.st_ctim.tv_sec, st.st_ctim.tv_nsec};
+    (void)crypto_generichash_update(&c->stamp, (const uint8_t *)facts, sizeof(facts));
+}
+
+/* Appends the length and the bytes. */
+static int read_file(FILE *file, struct bytes *out)
+{
+    uint8_t *at = bytes_reserve(out, 4 + FILE_MAX + 1);
+    if (at == NULL) {
+        return bytes_error(out);
+    }
+    size_t len = fread(at + 4, 1, FILE_MAX + 1, file);
+    if (ferror(file) != 0) {
+        return error_from_errno(errno);
+    }
+    if (len > FILE_MAX) {
+        return WEIR_ETOOBIG;
+    }
+    store_le32(at, (uint32_t)len);
+    at[4 + len] = '\0';
+    out->len += 4 + len + 1;
+    return 0;
+}
+
+static int add_file(struct collection *c, const char *option, const char *path)
+{
+    stamp_file(c, path);
+    if (c->out == NULL) {
+        return 0;
+    }
+    size_t before = c->out->len;
+    FILE *file = fopen(path, "re");
+    if (file == NULL) {
+        return error_from_errno(errno);
+    }
+    bytes_put(c->out, option, strlen(option) + 1);
+    bytes_put(c->out, path, strlen(path) + 1);
+    int rc = read_file(file, c->out);
+    (void)fclose(file);
+    if (rc != 0) {
+        c->out->len = before;
+    }
+    return rc;
+}
+
+static bool names_a_file(const struct option_spec *spec)
+{
+    return spec->type == OPTION_PATH && spec->at != offsetof(struct config, data_dir) &&
+           spec->at != offsetof(struct config, web_dir);
+}
+
+static int add_named_files(struct collection *c, const struct config *config, settings_warn_cb warn,
+                           void *data)
+{
+    for (size_t i = 0; i < option_table_len; i++) {
+        const struct option_spec *spec = &option_table[i];
+        const char *path = (const char *)config + spec->at;
+        int rc = names_a_file(spec) && path[0] != '\0' ? add_file(c, spec->name, path) : 0;
+        if (rc == WEIR_ENOMEM) {
+            return rc;
+        }
+        if (rc != 0) {
+            struct error why;
+            (void)error_set(&why, rc, "%s is not in the backup: %s: %s", spec->name, path,
+                            error_name(rc));
+            warn(data, why.text);
+        }
+    }
+    return 0;
+}
+
+int settings_collect(const char *config_path, struct bytes *out, settings_warn_cb warn, void *data,
+                     int64_t *ret_stamp, struct error *err)
+{
+    struct collection c = {.out = out};
+    uint8_t hash[crypto_generichash_BYTES_MIN];
+    struct config *config = calloc(1, sizeof(*config));
+    if (config == NULL) {
+        return error_set(err, WEIR_ENOMEM, "out of memory");
+    }
+    (void)crypto_generichash_init(&c.stamp, NULL, 0, sizeof(hash));
+    int rc = config_load(config_path, config, err);
+    if (rc == 0) {
+        rc = add_file(&c, "", config_path);
+        if (rc == 0) {
+            rc = add_named_files(&c, config, warn, data);
+        }
+        if (rc != 0) {
+            (void)error_set(err, rc, "%s: %s", config_path, error_name(rc));
+        }
+    }
+    sodium_memzero(config, sizeof(*config));
+    free(config);
+    (void)crypto_generichash_final(&c.stamp, hash, sizeof(hash));
+    if (rc == 0) {
+        *ret_stamp = (int64_t)(load_le64(hash) >> 2);
+    }
+    return rc;
+}
+
+/* NULL: it has no end. */
+static const char *take_text(struct cursor *c)
+{
+    const char *text = (const char *)c->data + c->pos;
+    return cursor_take(c, strnlen(text, cursor_left(c)) + 1) != NULL ? text : NULL;
+}
+
+static int walk(const uint8_t *contents, size_t len, backup_file_cb cb, void *data)
+{
+    struct cursor c;
+    int rc = len > 0 && contents[0] == '\0' ? 0 : WEIR_ECORRUPT;
+    cursor_init(&c, contents, len);
+    while (rc == 0 && cursor_left(&c) > 0) {
+        struct backup_file file = {.option = take_text(&c)};
+        file.path = take_text(&c);
+        file.len = cursor_le32(&c);
+        file.data = cursor_take(&c, file.len + 1);
+        if (!cursor_ok(&c) || file.data[file.len] != '\0') {
+            return WEIR_ECORRUPT;
+        }
+        rc = cb != NULL ? cb(data, &file) : 0;
+    }
+    return rc;
+}
+
+int settings_each(const uint8_t *contents, size_t len, backup_file_cb cb, void *data)
+{
+    int rc = walk(contents, len, NULL, NULL);
+    return rc != 0 || cb == NULL ? rc : walk(contents, len, cb, data);
+}

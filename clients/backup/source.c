@@ -1,0 +1,452 @@
+/* A running cluster as the source of a backup. Each call starts its requests, and runs the loop
+ * until they are answered. */
+#include "clients/backup/source.h"
+
+#include <jansson.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/address.h"
+#include "clients/log/copying.h"
+#include "net/http.h"
+#include "store/store.h"
+
+#define CONNECT_POLL_MS 20
+#define BOUNDS_AT_ONCE  128
+#define HTTP_MAX        (2 * CONFIG_NODES_MAX)
+#define REPORT_MS       2000 /* the timeout of a PUT: a node that hangs must not delay a pass */
+
+struct cluster_source {
+    struct source base;
+    struct source_options options;
+    struct env *env;
+    struct weir_client *client;
+    struct http_client *http;
+    struct config_address nodes[HTTP_MAX]; /* those of the options, then the cluster's */
+    unsigned n_nodes, good_node;
+    struct env_timer timer;
+    bool interrupted;
+    /* The running call */
+    bool done;
+    int status;
+    char text[ERROR_TEXT_MAX];
+    struct bytes *out;
+    struct source_cluster *cluster;
+    int64_t read_end;
+    unsigned n_waiting;
+    /* They can't be cancelled, so they live as long as the client. */
+    struct weir_offsets_req offsets[BOUNDS_AT_ONCE];
+    int offsets_status[BOUNDS_AT_ONCE];
+};
+
+static struct cluster_source *cluster_of(struct source *s)
+{
+    return container_of(s, struct cluster_source, base);
+}
+
+/* --- Waiting --- */
+
+static void finish(struct cluster_source *c, int status, const char *text)
+{
+    if (!c->done) {
+        c->done = true;
+        c->status = status;
+        (void)snprintf(c->text, sizeof(c->text), "%s", text != NULL ? text : error_name(status));
+    }
+}
+
+static void on_timer(struct env_timer *timer)
+{
+    finish(timer->data, WEIR_ETIMEOUT, "no answer in time");
+}
+
+/* Until `finish`; `ms` 0: without a limit. */
+static int wait_ms(struct cluster_source *c, uint64_t ms)
+{
+    c->done = false;
+    if (c->interrupted) {
+        finish(c, WEIR_ECLOSED, "interrupted");
+    }
+    if (ms > 0) {
+        env_timer_start(&c->timer, ms * 1000, on_timer);
+    }
+    env_loop_run_until(c->options.loop, &c->done);
+    env_timer_stop(&c->timer);
+    return c->status;
+}
+
+int source_sleep(struct source *s, int64_t ms)
+{
+    int rc = wait_ms(cluster_of(s), ms > 0 ? (uint64_t)ms : 1);
+    return rc == WEIR_ETIMEOUT ? 0 : rc;
+}
+
+void source_interrupt(struct source *s)
+{
+    cluster_of(s)->interrupted = true;
+    finish(cluster_of(s), WEIR_ECLOSED, "interrupted");
+}
+
+static int64_t now_ms(struct source *s)
+{
+    return env_wall_ms(cluster_of(s)->env);
+}
+
+/* --- The cluster --- */
+
+static int wait_for_link(struct cluster_source *c, struct broker_link **ret_link, struct error *err)
+{
+    uint64_t end_ns = env_now_ns(c->env) + (uint64_t)c->options.timeout_ms * 1000000u;
+    for (;;) {
+        const char *text = "no answer in time";
+        /* This also lets the client notice the links that broke while the loop stood still. */
+        if (source_sleep(&c->base, CONNECT_POLL_MS) != 0) {
+            return error_set(err, WEIR_ECLOSED, "interrupted");
+        }
+        *ret_link = client_any_link(c->client);
+        if (*ret_link != NULL) {
+            return 0;
+        }
+        if (weir_client_trouble(c->client, &text) == WEIR_EAUTH) {
+            return error_set(err, WEIR_EAUTH, "%s; compare cluster.secret with that of the nodes",
+                             text);
+        }
+        if (env_now_ns(c->env) >= end_ns) {
+            return error_set(err, WEIR_EUNAVAILABLE, "no broker can be reached: %s", text);
+        }
+    }
+}
+
+static bool is_compacted(const struct config *config, const char *topic)
+{
+    for (uint32_t i = 0; i < config->n_topics; i++) {
+        if (strcmp(config->topics[i].name, topic) == 0) {
+            return config->topics[i].compact != 0;
+        }
+    }
+    return strcmp(topic, CONFIG_TOPIC_META) == 0 || strcmp(topic, CONFIG_TOPIC_GROUPS) == 0 ||
+           strcmp(topic, CONFIG_TOPIC_PRIVATE) == 0;
+}
+
+static void take_topics(struct cluster_source *c, const Weir__BrokerMetadata *m)
+{
+    struct source_cluster *cluster = c->cluster;
+    for (size_t i = 0; i < m->n_topics && cluster->n_topics < CONFIG_TOPICS_MAX; i++) {
+        struct source_topic *topic = &cluster->topics[cluster->n_topics++];
+        (void)snprintf(topic->name, sizeof(topic->name), "%s", m->topics[i]->name);
+        topic->partitions = m->topics[i]->partitions;
+        topic->compacted = is_compacted(c->options.config, topic->name);
+    }
+}
+
+static void on_reply(struct broker_request *req, int status, const struct frame *reply,
+                     const ProtobufCMessage *head)
+{
+    struct cluster_source *c = req->data;
+    (void)reply;
+    if (status == 0 && head->descriptor == &weir__broker_status__descriptor) {
+        c->cluster->id = ((const Weir__BrokerStatus *)head)->cluster_id;
+    } else if (status == 0) {
+        take_topics(c, (const Weir__BrokerMetadata *)head);
+    }
+    finish(c, status == WEIR_ECLOSED ? WEIR_EUNAVAILABLE : status, NULL);
+}
+
+static int ask_broker(struct cluster_source *c, enum message_type type,
+                      const ProtobufCMessage *question, enum message_type expected,
+                      struct error *err)
+{
+    struct broker_request req = {.data = c};
+    struct broker_link *link = NULL;
+    int rc = wait_for_link(c, &link, err);
+    if (rc != 0) {
+        return rc;
+    }
+    rc = broker_link_request(link, type, question, NULL, 0, expected, &req, on_reply);
+    if (rc == 0) {
+        rc = wait_ms(c, c->options.timeout_ms);
+    }
+    if (req.active) {
+        broker_link_cancel(link, &req);
+    }
+    return rc == 0 ? 0 : error_set(err, rc, "the cluster's topics: %s", error_name(rc));
+}
+
+static int describe(struct source *s, struct source_cluster *ret_cluster, struct error *err)
+{
+    struct cluster_source *c = cluster_of(s);
+    Weir__BrokerStatusRequest status = WEIR__BROKER_STATUS_REQUEST__INIT;
+    Weir__BrokerMetadataRequest metadata = WEIR__BROKER_METADATA_REQUEST__INIT;
+    *ret_cluster = (struct source_cluster){0};
+    c->cluster = ret_cluster;
+    int rc = ask_broker(c, BROKER_STATUS_REQUEST, &status.base, BROKER_STATUS, err);
+    if (rc == 0) {
+        rc = ask_broker(c, BROKER_METADATA_REQUEST, &metadata.base, BROKER_METADATA, err);
+    }
+    if (rc == 0 && (ret_cluster->id == 0 || ret_cluster->n_topics == 0)) {
+        return error_set(err, WEIR_EUNAVAILABLE, "the cluster has no id yet; it is still starting");
+    }
+    return rc;
+}
+
+/* --- The log --- */
+
+static void on_offsets(struct weir_offsets_req *req, int status)
+{
+    struct cluster_source *c = req->data;
+    c->offsets_status[req - c->offsets] = status;
+    if (--c->n_waiting == 0) {
+        finish(c, 0, NULL);
+    }
+}
+
+static int some_bounds(struct cluster_source *c, struct source_range *ranges, size_t n,
+                       struct error *err)
+{
+    for (size_t i = 0; i < n && !c->interrupted; i++) {
+        c->offsets[i].data = c;
+        c->offsets_status[i] = weir_offsets(c->client, ranges[i].topic, ranges[i].partition, true,
+                                            &c->offsets[i], on_offsets);
+        c->n_waiting += c->offsets_status[i] == 0;
+    }
+    if (c->interrupted || (c->n_waiting > 0 && wait_ms(c, 0) != 0)) {
+        return error_set(err, WEIR_ECLOSED, "interrupted");
+    }
+    for (size_t i = 0; i < n; i++) {
+        if (c->offsets_status[i] != 0) {
+            return error_set(err, WEIR_EUNAVAILABLE, "%s-%u: its leader does not answer: %s",
+                             ranges[i].topic, ranges[i].partition,
+                             error_name(c->offsets_status[i]));
+        }
+        ranges[i].start = c->offsets[i].start;
+        ranges[i].end = c->offsets[i].high_watermark;
+    }
+    return 0;
+}
+
+static int bounds(struct source *s, struct source_range *ranges, size_t n, struct error *err)
+{
+    int rc = 0;
+    for (size_t at = 0; rc == 0 && at < n; at += BOUNDS_AT_ONCE) {
+        size_t some = n - at < BOUNDS_AT_ONCE ? n - at : BOUNDS_AT_ONCE;
+        rc = some_bounds(cluster_of(s), ranges + at, some, err);
+    }
+    return rc;
+}
+
+static void on_batch(void *data, struct weir_consumer *consumer, const uint8_t *batch,
+                     const struct batch_info *info)
+{
+    struct cluster_source *c = data;
+    bytes_put(c->out, batch, info->size);
+    if (bytes_error(c->out) != 0 || c->out->len >= SOURCE_READ_BYTES ||
+        info->base_offset.v + batch_offsets(info) >= c->read_end) {
+        weir_consumer_pause(consumer);
+        finish(c, bytes_error(c->out), NULL);
+    }
+}
+
+static void on_consumer_failed(void *data, struct weir_consumer *consumer, int status,
+                               const char *text)
+{
+    (void)consumer;
+    finish(data, status, text);
+}
+
+static int read_batches(struct source *s, const struct source_range *range, struct bytes *out,
+                        struct error *err)
+{
+    struct cluster_source *c = cluster_of(s);
+    const struct weir_consumer_events events = {.data = c, .failed = on_consumer_failed};
+    struct weir_consumer *consumer = NULL;
+    bytes_reset(out);
+    c->out = out;
+    c->read_end = range->end;
+    int rc = weir_consume(c->client, range->topic, range->partition, range->start, &events,
+                          &consumer, err);
+    if (rc != 0) {
+        return rc;
+    }
+    consumer_pass_batches(consumer, on_batch);
+    rc = wait_ms(c, c->options.timeout_ms);
+    weir_consumer_close(consumer);
+    if (rc == 0 || (rc == WEIR_ETIMEOUT && out->len > 0)) {
+        return 0;
+    }
+    return error_set(err, rc, "%s-%u: %s", range->topic, range->partition, c->text);
+}
+
+/* --- The API --- */
+
+static void on_answer(void *data, int status, struct http_body *body)
+{
+    struct cluster_source *c = data;
+    if (status == 200) {
+        bytes_put(c->out, body->data, body->len);
+        finish(c, bytes_error(c->out), NULL);
+    } else if (status < 0) {
+        finish(c, WEIR_EUNAVAILABLE, error_name(status));
+    } else {
+        json_t *answer = json_loadb((const char *)body->data, body->len, 0, NULL);
+        const char *message = json_string_value(json_object_get(answer, "message"));
+        finish(c, WEIR_EUNAVAILABLE, message != NULL ? message : "it has no API of this version");
+        json_decref(answer);
+    }
+    c->out = NULL;
+}
+
+static int ask_node(struct cluster_source *c, const struct http_call_options *options,
+                    struct bytes *out)
+{
+    struct http_call *call = NULL;
+    bytes_reset(out);
+    c->out = out;
+    int rc = http_call(c->http, options, on_answer, c, &call, NULL);
+    if (rc != 0) {
+        (void)snprintf(c->text, sizeof(c->text), "%s", error_name(rc));
+        return rc;
+    }
+    rc = wait_ms(c, 0);
+    if (c->out != NULL) {
+        http_call_cancel(call);
+    }
+    return rc;
+}
+
+static int ask(struct source *s, const char *method, const char *path, const char *json,
+               struct bytes *out, struct error *err)
+{
+    struct cluster_source *c = cluster_of(s);
+    struct http_call_options options = {.method = method,
+                                        .path = path,
+                                        .secret = c->options.secret,
+                                        .timeout_ms = c->options.timeout_ms,
+                                        .response_max = STORE_OBJECT_MAX};
+    if (json != NULL) {
+        options.timeout_ms = REPORT_MS;
+        options.headers = "Content-Type: application/json\r\n";
+        options.body = http_body_copy(json, strlen(json));
+        if (options.body == NULL) {
+            return error_set(err, WEIR_ENOMEM, "out of memory");
+        }
+    }
+    int rc = error_set(err, WEIR_EUNAVAILABLE, "no HTTP address of a node is known");
+    for (unsigned i = 0; i < c->n_nodes && rc != 0 && rc != WEIR_ECLOSED; i++) {
+        unsigned node = (c->good_node + i) % c->n_nodes;
+        const struct config_address at = c->nodes[node];
+        options.host = at.host;
+        options.port = at.port;
+        rc = ask_node(c, &options, out);
+        if (rc == 0) {
+            c->good_node = node;
+        } else if (i == 0 || rc == WEIR_ECLOSED) {
+            (void)error_set(err, rc, "%s: %s", ADDRESS_TEXT(at.host, at.port), c->text);
+        }
+    }
+    http_body_unref(options.body);
+    return rc;
+}
+
+static bool http_address(const struct cluster_source *c, const struct weir_node *node,
+                         struct config_address *ret_address)
+{
+    if (c->options.sockets == NULL) {
+        return config_address_parse(node->http, ret_address, NULL) == 0;
+    }
+    if (node->internal[0] != '\0') {
+        return config_address_parse(node->internal, ret_address, NULL) == 0;
+    }
+    struct config_node line = {.broker.port = node->port};
+    (void)snprintf(line.broker.host, sizeof(line.broker.host), "%s", node->host);
+    config_default_internal(&line);
+    *ret_address = line.internal;
+    return true;
+}
+
+/* Nodes may have joined since the configuration was written. */
+static void on_nodes(void *data, const struct weir_node *nodes, unsigned n)
+{
+    struct cluster_source *c = data;
+    c->n_nodes = c->options.n_http;
+    for (unsigned i = 0; i < n && c->n_nodes < HTTP_MAX; i++) {
+        struct config_address *at = &c->nodes[c->n_nodes];
+        bool is_new = http_address(c, &nodes[i], at);
+        for (unsigned k = 0; is_new && k < c->n_nodes; k++) {
+            is_new = c->nodes[k].port != at->port || strcmp(c->nodes[k].host, at->host) != 0;
+        }
+        c->n_nodes += is_new;
+    }
+}
+
+/* --- Start and end --- */
+
+static const struct source_ops cluster_ops = {
+    .now_ms = now_ms, .describe = describe, .bounds = bounds, .read = read_batches, .ask = ask};
+
+static int connect_clients(struct cluster_source *c, struct error *err)
+{
+    const struct source_options *o = &c->options;
+    char texts[CONFIG_NODES_MAX][ADDRESS_TEXT_MAX];
+    const char *seeds[CONFIG_NODES_MAX];
+    for (unsigned i = 0; i < o->n_brokers; i++) {
+        seeds[i] = address_write(texts[i], o->brokers[i].host, o->brokers[i].port);
+    }
+    const struct weir_client_options client = {.sockets = o->sockets,
+                                               .seeds = seeds,
+                                               .n_seeds = o->n_brokers,
+                                               .secret = o->secret,
+                                               .name = "weir backup",
+                                               .timeout_ms = o->timeout_ms,
+                                               .nodes = on_nodes,
+                                               .nodes_data = c};
+    int rc = weir_client_new(c->env, &client, &c->client, err);
+    if (rc != 0) {
+        return rc;
+    }
+    return http_client_new_over(c->env, o->sockets != NULL ? o->sockets : c->env, &c->http, err);
+}
+
+int source_open(const struct source_options *options, struct source **ret_source, struct error *err)
+{
+    struct cluster_source *c = calloc(1, sizeof(*c));
+    if (c == NULL || env_timer_init(env_loop_env(options->loop), &c->timer) != 0) {
+        free(c);
+        return error_set(err, WEIR_ENOMEM, "out of memory");
+    }
+    c->base.ops = &cluster_ops;
+    c->options = *options;
+    c->env = env_loop_env(options->loop);
+    c->timer.data = c;
+    c->n_nodes = options->n_http;
+    memcpy(c->nodes, options->http, options->n_http * sizeof(*options->http));
+    int rc = connect_clients(c, err);
+    if (rc != 0) {
+        source_close(&c->base);
+        return rc;
+    }
+    *ret_source = &c->base;
+    return 0;
+}
+
+static void on_client_freed(void *data)
+{
+    *(bool *)data = true;
+}
+
+void source_close(struct source *s)
+{
+    if (s == NULL) {
+        return;
+    }
+    struct cluster_source *c = cluster_of(s);
+    bool freed = false;
+    if (c->http != NULL) {
+        http_client_free(c->http);
+    }
+    if (c->client != NULL) {
+        weir_client_free(c->client, on_client_freed, &freed);
+        env_loop_run_until(c->options.loop, &freed);
+    }
+    env_timer_close(&c->timer);
+    free(c);
+}

@@ -1,0 +1,66 @@
+/* What a backup copies: a running cluster, or a model of one in tests. Calls block. */
+#ifndef CLIENTS_BACKUP_SOURCE_H
+#define CLIENTS_BACKUP_SOURCE_H
+
+#include "base/bytes.h"
+#include "base/env_loop.h"
+#include "config/config.h"
+
+#define SOURCE_READ_BYTES (4u << 20) /* a read ends with the batch that reaches this */
+
+struct source_topic {
+    char name[CONFIG_NAME_MAX];
+    uint32_t partitions;
+    bool compacted;
+};
+struct source_cluster {
+    uint64_t id;
+    struct source_topic topics[CONFIG_TOPICS_MAX];
+    unsigned n_topics;
+};
+
+/* Offsets [start, end) of a partition. */
+struct source_range {
+    const char *topic;
+    uint32_t partition;
+    int64_t start, end;
+};
+
+struct source;
+struct source_ops {
+    int64_t (*now_ms)(struct source *s);
+    int (*describe)(struct source *s, struct source_cluster *ret_cluster, struct error *err);
+    /* Sets the offsets of each range. They cover all records acknowledged before the call. */
+    int (*bounds)(struct source *s, struct source_range *ranges, size_t n, struct error *err);
+    /* Replaces the contents of `out` with the range's first batches, at least one. WEIR_ERANGE: the
+     * log no longer has its start. */
+    int (*read)(struct source *s, const struct source_range *range, struct bytes *out,
+                struct error *err);
+    /* A request to the API of any node. `json` may be NULL. `out` gets the answer's body. */
+    int (*ask)(struct source *s, const char *method, const char *path, const char *json,
+               struct bytes *out, struct error *err);
+};
+struct source {
+    const struct source_ops *ops;
+};
+
+/* --- A cluster --- */
+
+struct source_options {
+    struct env_loop *loop;
+    struct env *sockets;         /* NULL: the loop's own */
+    const struct config *config; /* for the topics; borrowed, as are the following */
+    const struct config_address *brokers, *http;
+    unsigned n_brokers, n_http;
+    const char *secret;
+    uint32_t timeout_ms;
+};
+int source_open(const struct source_options *options, struct source **ret_source,
+                struct error *err);
+/* From a callback of the loop: the running call and all later ones fail with WEIR_ECLOSED. */
+void source_interrupt(struct source *s);
+/* Runs the loop for that time. */
+int source_sleep(struct source *s, int64_t ms);
+void source_close(struct source *s); /* NULL is allowed */
+
+#endif

@@ -1,0 +1,226 @@
+/* A folder as a target. A file is written under one temporary name, synced, and renamed. */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "clients/backup/target.h"
+
+#define LOCK_NAME     "lock"
+#define INCOMING_NAME "incoming"
+
+struct folder {
+    struct target base;
+    struct env_file *lock;
+};
+
+struct path {
+    char text[TARGET_TEXT_MAX];
+};
+
+static struct path path_of(struct target *t, const char *name)
+{
+    struct path path;
+    memcpy(path.text, target_path(t, name), sizeof(path.text));
+    return path;
+}
+
+static struct path parent_of(struct path path)
+{
+    char *slash = strrchr(path.text, '/');
+    if (slash != NULL) {
+        *slash = '\0';
+    }
+    return path;
+}
+
+static int failed(struct target *t, const char *name, int rc, struct error *err)
+{
+    if (rc == WEIR_ENOSPC || rc == -EDQUOT) {
+        return error_set(err, WEIR_ENOSPC,
+                         "%s: the target is full; free space, or lower backup.keep_days",
+                         target_path(t, name));
+    }
+    return error_set(err, rc, "%s: %s", target_path(t, name), error_name(rc));
+}
+
+static int read_range(struct env_file *file, uint64_t position, uint64_t size, struct bytes *out)
+{
+    int rc = size == 0 ? env_file_size(file, &size, NULL) : 0;
+    if (rc != 0 || size == 0) {
+        return rc;
+    }
+    uint8_t *at = bytes_reserve(out, size);
+    if (at == NULL) {
+        return bytes_error(out);
+    }
+    return env_file_pread(file, at, size, position, &out->len, NULL);
+}
+
+static int folder_get(struct target *t, const char *name, uint64_t position, uint64_t size,
+                      struct bytes *out, struct error *err)
+{
+    struct env_file *file = NULL;
+    int rc = env_file_open(t->env, target_path(t, name), ENV_OPEN_READ, &file, NULL);
+    if (rc == 0) {
+        rc = read_range(file, position, size, out);
+        env_file_close(file);
+    }
+    return rc == 0 ? 0 : failed(t, name, rc, err);
+}
+
+static int write_synced(struct env *env, const char *path, const void *data, size_t len)
+{
+    struct env_file *file = NULL;
+    (void)env_unlink(env, path, NULL);
+    int rc =
+        env_file_open(env, path, ENV_OPEN_WRITE | ENV_OPEN_CREATE | ENV_OPEN_EXCL, &file, NULL);
+    if (rc != 0) {
+        return rc;
+    }
+    rc = env_file_pwrite(file, data, len, 0, NULL);
+    if (rc == 0) {
+        rc = env_file_sync(file, NULL);
+    }
+    env_file_close(file);
+    return rc;
+}
+
+static int folder_put(struct target *t, const char *name, const void *data, size_t len,
+                      struct error *err)
+{
+    const struct path incoming = path_of(t, INCOMING_NAME), path = path_of(t, name);
+    const struct path parent = parent_of(path);
+    int rc = write_synced(t->env, incoming.text, data, len);
+    if (rc == 0) {
+        rc = env_dir_make(t->env, parent.text, NULL);
+    }
+    if (rc == 0) {
+        rc = env_rename(t->env, incoming.text, path.text, NULL);
+    }
+    if (rc != 0) {
+        (void)env_unlink(t->env, incoming.text, NULL);
+        return failed(t, name, rc, err);
+    }
+    rc = env_dir_sync(t->env, parent.text, NULL);
+    if (rc != 0) {
+        /* Never WEIR_ENOSPC, which promises that nothing was replaced. */
+        return error_set(err, WEIR_EIO, "%s: %s", parent.text, error_name(rc));
+    }
+    return 0;
+}
+
+static int folder_remove(struct target *t, const char *name, struct error *err)
+{
+    const struct path path = path_of(t, name);
+    int rc = env_unlink(t->env, path.text, NULL);
+    if (rc == 0) {
+        rc = env_dir_sync(t->env, parent_of(path).text, NULL);
+    }
+    return rc == 0 ? 0 : failed(t, name, rc, err);
+}
+
+struct listing {
+    const char *folder;
+    target_list_cb cb;
+    void *data;
+    int result; /* of cb */
+};
+
+static int list_one(void *data, const char *file)
+{
+    struct listing *l = data;
+    char name[TARGET_NAME_MAX];
+    if (snprintf(name, sizeof(name), "%s/%s", l->folder, file) < (int)sizeof(name)) {
+        l->result = l->cb(l->data, name);
+    }
+    return l->result;
+}
+
+static int folder_list(struct target *t, const char *folder, target_list_cb cb, void *data,
+                       struct error *err)
+{
+    struct listing l = {folder, cb, data, 0};
+    int rc = env_dir_list(t->env, path_of(t, folder).text, list_one, &l, NULL);
+    if (l.result != 0 || rc == 0 || rc == WEIR_ENOTFOUND) {
+        return l.result;
+    }
+    return failed(t, folder, rc, err);
+}
+
+static void folder_prune(struct target *t, const char *folder)
+{
+    (void)rmdir(target_path(t, folder));
+}
+
+/* The folder may have been deleted, or its disk unmounted. */
+static int check_lock(struct folder *f, struct error *err)
+{
+    struct target *t = &f->base;
+    struct env_file *file = NULL;
+    int rc = env_file_open(t->env, target_path(t, LOCK_NAME), ENV_OPEN_READ, &file, NULL);
+    env_file_close(file);
+    if (rc != WEIR_ENOTFOUND) {
+        return rc == 0 ? 0 : failed(t, LOCK_NAME, rc, err);
+    }
+    env_file_close(f->lock);
+    f->lock = NULL;
+    return error_set(err, WEIR_EIO, "%s has disappeared", target_path(t, LOCK_NAME));
+}
+
+static int folder_lock(struct target *t, struct error *err)
+{
+    struct folder *f = container_of(t, struct folder, base);
+    if (f->lock != NULL) {
+        return check_lock(f, err);
+    }
+    int rc = env_dir_make(t->env, t->root, err);
+    if (rc != 0) {
+        return rc;
+    }
+    rc = env_file_open(t->env, target_path(t, LOCK_NAME),
+                       ENV_OPEN_WRITE | ENV_OPEN_CREATE | ENV_OPEN_LOCK, &f->lock, NULL);
+    if (rc == WEIR_EBUSY) {
+        return error_set(err, rc, "%s is in use by another `weir backup run`", t->root);
+    }
+    return rc == 0 ? 0 : failed(t, LOCK_NAME, rc, err);
+}
+
+static void folder_close(struct target *t)
+{
+    struct folder *f = container_of(t, struct folder, base);
+    env_file_close(f->lock);
+    free(f);
+}
+
+static const struct target_ops folder_ops = {.get = folder_get,
+                                             .put = folder_put,
+                                             .remove = folder_remove,
+                                             .list = folder_list,
+                                             .prune = folder_prune,
+                                             .lock = folder_lock,
+                                             .close = folder_close};
+
+int target_folder_open(const struct target_options *options, struct target **ret_target,
+                       struct error *err)
+{
+    size_t len = strlen(options->location);
+    while (len > 0 && options->location[len - 1] == '/') {
+        len--;
+    }
+    if (len == 0 || len >= CONFIG_PATH_MAX) {
+        return error_set(err, WEIR_EINVAL,
+                         "'%.80s' can't be a target: give a folder of its own, "
+                         "with a path of less than %d bytes",
+                         options->location, CONFIG_PATH_MAX);
+    }
+    struct folder *f = calloc(1, sizeof(*f));
+    if (f == NULL) {
+        return error_set(err, WEIR_ENOMEM, "out of memory");
+    }
+    f->base.ops = &folder_ops;
+    f->base.env = options->env;
+    memcpy(f->base.root, options->location, len);
+    *ret_target = &f->base;
+    return 0;
+}

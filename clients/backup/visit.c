@@ -1,0 +1,344 @@
+/* Makes the list of one recording equal to the cluster's, and copies the files that are new. A file
+ * that the cluster no longer names stays until the floor has passed its removal. */
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "base/grow.h"
+#include "clients/backup/writer_priv.h"
+
+#define PATH_TEXT_MAX 1200
+
+/* Bytes of a file on the nodes, or in the site's bucket. */
+struct range {
+    char object[STORE_OBJECT_NAME_MAX + 1];
+    uint32_t position, size;
+    bool optional; /* it may be lost */
+    char *query;
+};
+
+struct visit {
+    struct writer *w;
+    struct manifest_recording *r;
+    struct media_list list;
+    size_t n_sorted; /* of the list */
+    struct range *ranges;
+    size_t n_ranges, ranges_cap, next;
+    bool list_changed, has_expired, has_skipped;
+    char failure[ERROR_TEXT_MAX];
+};
+
+/* --- The two lists --- */
+
+static int add_range(void *data, const json_t *row)
+{
+    struct visit *v = data;
+    const char *object = json_string_value(json_object_get(row, "object"));
+    const char *query = json_string_value(json_object_get(row, "query"));
+    json_int_t position = json_integer_value(json_object_get(row, "position"));
+    json_int_t size = json_integer_value(json_object_get(row, "size"));
+    if (object == NULL || query == NULL) {
+        return WEIR_EPROTO;
+    }
+    /* The store would not hold such a file. */
+    if (!media_belongs_to(object, v->r->id) || position < 0 || size <= 0 ||
+        size > STORE_OBJECT_MAX - position) {
+        return 0;
+    }
+    struct range *at = grow(v->ranges, v->n_ranges, &v->ranges_cap, sizeof(*at));
+    if (at == NULL) {
+        return WEIR_ENOMEM;
+    }
+    v->ranges = at;
+    at += v->n_ranges;
+    *at = (struct range){.position = (uint32_t)position,
+                         .size = (uint32_t)size,
+                         .optional = json_is_true(json_object_get(row, "optional")),
+                         .query = strdup(query)};
+    (void)snprintf(at->object, sizeof(at->object), "%s", object);
+    v->n_ranges++;
+    return at->query != NULL ? 0 : WEIR_ENOMEM;
+}
+
+/* A range starts with the name of its file. */
+static int by_object(const void *a, const void *b)
+{
+    return strcmp(a, b);
+}
+
+static bool is_named(const struct visit *v, const char *object)
+{
+    return v->n_ranges > 0 &&
+           bsearch(object, v->ranges, v->n_ranges, sizeof(*v->ranges), by_object) != NULL;
+}
+
+/* A file that is named again has left the trash. */
+static void note_removals(struct visit *v)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < v->list.n; i++) {
+        struct media_file file = v->list.at[i];
+        bool named = is_named(v, file.object);
+        if (named == (file.removed_ms != 0)) {
+            file.removed_ms = named ? 0 : writer_now_ms(v->w);
+            v->list_changed = true;
+        }
+        if (file.removed_ms != 0 && file.removed_ms <= v->w->m.oldest_ms) {
+            v->list_changed = v->has_expired = true;
+        } else {
+            v->list.at[kept++] = file;
+        }
+    }
+    v->list.n = v->n_sorted = kept;
+}
+
+/* Without its list, a recording is copied again. */
+static int load_list(struct visit *v, struct error *err)
+{
+    struct error why;
+    int rc = files_load_list(v->w->o.target, v->r, &v->list, &why);
+    if (rc == WEIR_ECORRUPT || rc == WEIR_ENOTFOUND) {
+        writer_warn(v->w, "%s; its recording is copied again", why.text);
+        media_list_close(&v->list);
+        v->list_changed = true;
+        return 0;
+    }
+    return rc == 0 ? 0 : error_set(err, rc, "%s", why.text);
+}
+
+int visit_begin(struct writer *w, struct manifest_recording *r, struct visit **ret_visit,
+                struct error *err)
+{
+    char path[PATH_TEXT_MAX];
+    struct visit *v = calloc(1, sizeof(*v));
+    if (v == NULL) {
+        return writer_no_memory(err);
+    }
+    v->w = w;
+    v->r = r;
+    (void)snprintf(path, sizeof(path), "/internal/recordings/%s/%016" PRIx64, r->channel, r->id);
+    int rc = load_list(v, err);
+    if (rc == 0) {
+        rc = media_each_row(w, path, add_range, v, err);
+    }
+    if (rc != 0) {
+        visit_free(v);
+        return rc;
+    }
+    if (v->n_ranges > 1) {
+        qsort(v->ranges, v->n_ranges, sizeof(*v->ranges), by_object);
+    }
+    note_removals(v);
+    *ret_visit = v;
+    return 0;
+}
+
+static int store_list(struct visit *v, struct error *err)
+{
+    struct manifest_recording *r = v->r;
+    struct bytes bytes;
+    media_list_sort(&v->list);
+    v->n_sorted = v->list.n;
+    v->list_changed = false;
+    r->list = (struct extent){0};
+    r->files = (uint32_t)v->list.n;
+    r->bytes = 0;
+    r->removed_ms = 0;
+    for (size_t i = 0; i < v->list.n; i++) {
+        int64_t removed_ms = v->list.at[i].removed_ms;
+        r->bytes += v->list.at[i].size;
+        if (removed_ms != 0 && (r->removed_ms == 0 || removed_ms < r->removed_ms)) {
+            r->removed_ms = removed_ms;
+        }
+    }
+    bytes_init(&bytes, FILE_BYTES_MAX);
+    media_list_encode(&v->list, &bytes);
+    int rc = v->list.n > 0 ? writer_store(v->w, &bytes, &r->list, err) : 0;
+    bytes_close(&bytes);
+    return rc;
+}
+
+/* --- Files --- */
+
+static int fetch(struct visit *v, const struct range *ranges, size_t n, uint8_t *contents,
+                 struct error *err)
+{
+    struct source *source = v->w->o.source;
+    struct bytes answer;
+    int rc = 0;
+    bytes_init(&answer, STORE_OBJECT_MAX);
+    for (size_t i = 0; rc == 0 && i < n; i++) {
+        char path[PATH_TEXT_MAX];
+        (void)snprintf(path, sizeof(path), "/internal/recorded?%s", ranges[i].query);
+        rc = source->ops->ask(source, "GET", path, NULL, &answer, err);
+        if (rc == 0 && answer.len != ranges[i].size) {
+            rc = error_set(err, WEIR_EUNAVAILABLE, "a node sent a wrong number of bytes");
+        }
+        if (rc == 0) {
+            memcpy(contents + ranges[i].position, answer.data, answer.len);
+        }
+    }
+    bytes_close(&answer);
+    return rc;
+}
+
+static int store_file(struct visit *v, const struct media_file *file, const uint8_t *contents,
+                      struct error *err)
+{
+    struct writer *w = v->w;
+    const struct block block = {
+        .kind = BLOCK_MEDIA, .backup_id = w->m.id, .subject = block_subject(file->object, 0)};
+    struct bytes sealed;
+    bytes_init(&sealed, FILE_BYTES_MAX);
+    block_seal(w->o.env, w->m.public_key, &block, contents, file->size, &sealed);
+    int rc = bytes_error(&sealed) != 0
+                 ? writer_no_memory(err)
+                 : target_put(w->o.target, files_media_name(file->object).text, sealed.data,
+                              sealed.len, err);
+    bytes_close(&sealed);
+    if (rc != 0) {
+        return rc;
+    }
+    struct media_file *known = media_list_find(&v->list, v->n_sorted, file->object);
+    if (known != NULL) {
+        *known = *file;
+    } else if (media_list_add(&v->list, file) != 0) {
+        return writer_no_memory(err);
+    }
+    v->list_changed = true;
+    w->progress.media_files++;
+    w->progress.media_bytes += file->size;
+    writer_show_progress(w);
+    return 0;
+}
+
+/* A file that the cluster can't deliver does not stop the others. */
+static int copy_file(struct visit *v, const struct media_file *file, const struct range *ranges,
+                     size_t n, struct error *err)
+{
+    struct error why;
+    uint8_t *contents = calloc(1, file->size);
+    if (contents == NULL) {
+        return writer_no_memory(err);
+    }
+    int rc = fetch(v, ranges, n, contents, &why);
+    if (rc == 0) {
+        rc = store_file(v, file, contents, err);
+    } else if (rc != WEIR_EUNAVAILABLE) {
+        (void)error_set(err, rc, "%s", why.text);
+    } else {
+        rc = 0;
+        if (!ranges->optional) {
+            (void)snprintf(v->failure, sizeof(v->failure), "%s of %s can't be read: %.100s",
+                           file->object, v->r->channel, why.text);
+        }
+    }
+    free(contents);
+    return rc;
+}
+
+/* 1: it has tried to copy the file; 0: there was no need. */
+static int next_file(struct visit *v, struct error *err)
+{
+    const struct range *ranges = &v->ranges[v->next];
+    struct media_file file = {.size = ranges->position + ranges->size};
+    size_t n = 1;
+    memcpy(file.object, ranges->object, sizeof(file.object));
+    for (; v->next + n < v->n_ranges && strcmp(ranges[n].object, file.object) == 0; n++) {
+        file.size = MAX(file.size, ranges[n].position + ranges[n].size);
+    }
+    v->next += n;
+    const struct media_file *known = media_list_find(&v->list, v->n_sorted, file.object);
+    if (known != NULL && known->size >= file.size) {
+        return 0;
+    }
+    if (!v->w->o.media) {
+        v->has_skipped = true;
+        return 0;
+    }
+    int rc = copy_file(v, &file, ranges, n, err);
+    return rc == 0 ? 1 : rc;
+}
+
+int visit_step(struct visit *v, int64_t until_ms, struct error *err)
+{
+    while (v->next < v->n_ranges) {
+        int rc = next_file(v, err);
+        if (rc < 0) {
+            return rc;
+        }
+        if (rc == 1 && writer_now_ms(v->w) >= until_ms) {
+            break;
+        }
+    }
+    int rc = v->list_changed ? store_list(v, err) : 0;
+    return rc != 0 ? rc : v->next < v->n_ranges;
+}
+
+const char *visit_failure(const struct visit *v)
+{
+    return v->failure[0] != '\0' ? v->failure : NULL;
+}
+
+bool visit_has_expired(const struct visit *v)
+{
+    return v->has_expired;
+}
+
+bool visit_has_skipped(const struct visit *v)
+{
+    return v->has_skipped;
+}
+
+void visit_free(struct visit *v)
+{
+    if (v == NULL) {
+        return;
+    }
+    for (size_t i = 0; i < v->n_ranges; i++) {
+        free(v->ranges[i].query);
+    }
+    free(v->ranges);
+    media_list_close(&v->list);
+    free(v);
+}
+
+/* --- Cleaning --- */
+
+struct cleaning {
+    struct media_list listed, unlisted;
+    struct error *err;
+};
+
+static int find_unlisted(void *data, const char *name)
+{
+    struct cleaning *c = data;
+    struct media_file file = {0};
+    const char *object = name + strlen(FILES_MEDIA "/");
+    if (!store_object_valid(object) || media_list_find(&c->listed, c->listed.n, object) != NULL) {
+        return 0;
+    }
+    (void)snprintf(file.object, sizeof(file.object), "%s", object);
+    return media_list_add(&c->unlisted, &file) == 0 ? 0 : writer_no_memory(c->err);
+}
+
+int visit_clean(struct writer *w, const struct manifest_recording *r, struct error *err)
+{
+    const struct file_name folder = files_media_folder(r->id);
+    struct target *t = w->o.target;
+    struct cleaning c = {.err = err};
+    int rc = files_load_list(t, r, &c.listed, err);
+    if (rc == 0) {
+        rc = target_list(t, folder.text, find_unlisted, &c, err);
+    }
+    for (size_t i = 0; rc == 0 && i < c.unlisted.n; i++) {
+        rc = target_delete(t, files_media_name(c.unlisted.at[i].object).text, err);
+    }
+    if (rc == 0 && c.listed.n == 0) {
+        target_prune(t, folder.text);
+    }
+    media_list_close(&c.listed);
+    media_list_close(&c.unlisted);
+    return rc;
+}

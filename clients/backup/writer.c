@@ -1,0 +1,345 @@
+/* A pass: finds the ends of all partitions, copies up to them, and commits. */
+#include <inttypes.h>
+#include <sodium.h>
+#include <stdarg.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "clients/backup/settings.h"
+#include "clients/backup/writer_priv.h"
+#include "views/snapshot/format.h"
+
+#define PASS_TRIES 3 /* when the log is trimmed during a pass */
+
+int64_t writer_now_ms(const struct writer *w)
+{
+    return w->o.source->ops->now_ms(w->o.source);
+}
+
+void writer_warn(struct writer *w, const char *fmt, ...)
+{
+    char text[TARGET_TEXT_MAX + ERROR_TEXT_MAX];
+    va_list args;
+    va_start(args, fmt);
+    (void)vsnprintf(text, sizeof(text), fmt, args);
+    va_end(args);
+    w->o.warn(w->o.data, text);
+}
+
+void writer_show_progress(struct writer *w)
+{
+    w->o.progress(w->o.data, &w->progress);
+}
+
+int writer_no_memory(struct error *err)
+{
+    return error_set(err, WEIR_ENOMEM, "out of memory");
+}
+
+/* --- The log's partitions --- */
+
+static const struct source_topic *topic_of(const struct source_cluster *cluster, const char *name)
+{
+    for (unsigned i = 0; i < cluster->n_topics; i++) {
+        if (strcmp(cluster->topics[i].name, name) == 0) {
+            return &cluster->topics[i];
+        }
+    }
+    return NULL;
+}
+
+static int add_topic(struct manifest *m, const struct source_topic *topic, struct error *err)
+{
+    struct stream *first = manifest_stream(m, topic->name, 0);
+    for (uint32_t i = 0; first != NULL && i < first->p.n_partitions; i++) {
+        first[i].p.compacted = topic->compacted;
+    }
+    for (uint32_t i = 0; first == NULL && i < topic->partitions; i++) {
+        struct stream *s = manifest_add_stream(m);
+        if (s == NULL) {
+            return writer_no_memory(err);
+        }
+        memcpy(s->p.topic, topic->name, sizeof(s->p.topic));
+        s->p.partition = i;
+        s->p.n_partitions = topic->partitions;
+        s->p.compacted = topic->compacted;
+    }
+    return 0;
+}
+
+/* Records refer to earlier ones in other partitions. The ends are taken in this order, so that the
+ * backup has the chunks and the mark of each snapshot, and the user of each message. */
+enum turn { TURN_CATALOG, TURN_OTHERS, TURN_ACCOUNTS, TURNS };
+
+static enum turn turn_of(const struct stream *s)
+{
+    if (s->p.partition == SNAPSHOT_CATALOG && strcmp(s->p.topic, SNAPSHOT_TOPIC) == 0) {
+        return TURN_CATALOG;
+    }
+    return stream_view(s) == VIEW_ACCOUNTS || s->p.compacted ? TURN_ACCOUNTS : TURN_OTHERS;
+}
+
+static int find_bounds(struct writer *w, const struct source_cluster *cluster, struct error *err)
+{
+    struct manifest *m = &w->m;
+    struct source_range *ranges = calloc(m->n_streams + 1, sizeof(*ranges));
+    int rc = ranges != NULL ? 0 : writer_no_memory(err);
+    for (size_t i = 0; i < m->n_streams; i++) {
+        struct stream *s = &m->streams[i];
+        s->served = topic_of(cluster, s->p.topic) != NULL;
+        s->log_start = s->log_end = s->copied;
+    }
+    for (enum turn turn = 0; rc == 0 && turn < TURNS; turn++) {
+        size_t n = 0;
+        for (size_t i = 0; i < m->n_streams; i++) {
+            const struct stream *s = &m->streams[i];
+            if (s->served && turn_of(s) == turn) {
+                ranges[n++] = (struct source_range){s->p.topic, s->p.partition, 0, 0};
+            }
+        }
+        rc = w->o.source->ops->bounds(w->o.source, ranges, n, err);
+        n = 0;
+        for (size_t i = 0; rc == 0 && i < m->n_streams; i++) {
+            struct stream *s = &m->streams[i];
+            if (s->served && turn_of(s) == turn) {
+                s->log_start = ranges[n].start;
+                s->log_end = ranges[n++].end;
+            }
+        }
+    }
+    free(ranges);
+    return rc;
+}
+
+/* --- Checks after a start --- */
+
+static int mend_stream(struct writer *w, struct stream *s, struct error *err)
+{
+    int rc = 0;
+    for (size_t i = 0; rc == 0 && i < s->extents.n; i++) {
+        struct extent *e = &s->extents.at[i];
+        if (!e->lost && !writer_has_file(w, e->file)) {
+            rc = copy_again(w, s, e, err);
+        }
+    }
+    return rc;
+}
+
+static int check_streams(struct writer *w, struct error *err)
+{
+    int rc = 0;
+    for (size_t i = 0; rc == 0 && i < w->m.n_streams; i++) {
+        rc = copy_check_history(w, &w->m.streams[i], err);
+    }
+    for (size_t i = 0; rc == 0 && !w->checked && i < w->m.n_streams; i++) {
+        rc = mend_stream(w, &w->m.streams[i], err);
+    }
+    return rc;
+}
+
+/* --- The configuration --- */
+
+static void warn_of_setting(void *data, const char *text)
+{
+    writer_warn(data, "%s", text);
+}
+
+static int store_settings(struct writer *w, int64_t now_ms, struct error *err)
+{
+    const struct block block = {.kind = BLOCK_FILES, .backup_id = w->m.id};
+    struct extent e = {.from = now_ms};
+    struct bytes plain, sealed;
+    bytes_init(&plain, SETTINGS_BYTES_MAX);
+    bytes_init(&sealed, FILE_BYTES_MAX);
+    int rc = settings_collect(w->o.config_path, &plain, warn_of_setting, w, &e.to, err);
+    if (rc == 0) {
+        block_seal(w->o.env, w->m.public_key, &block, plain.data, plain.len, &sealed);
+        rc = writer_store(w, &sealed, &e, err);
+    }
+    if (rc == 0 && extents_add(&w->m.settings, &e) != 0) {
+        rc = writer_no_memory(err);
+    }
+    if (plain.len > 0) {
+        sodium_memzero(plain.data, plain.len);
+    }
+    bytes_close(&plain);
+    bytes_close(&sealed);
+    return rc;
+}
+
+/* A mistake in the configuration must not stop the backup of the records. */
+static int copy_settings(struct writer *w, int64_t now_ms, struct error *err)
+{
+    struct extents *list = &w->m.settings;
+    struct error why;
+    int64_t stamp = 0;
+    if (list->n > 0 && !writer_has_file(w, list->at[list->n - 1].file)) {
+        list->n--;
+    }
+    if (list->n == 0) {
+        return store_settings(w, now_ms, err);
+    }
+    int rc = settings_collect(w->o.config_path, NULL, warn_of_setting, w, &stamp, &why);
+    if (rc != 0 && !w->settings_failed) {
+        writer_warn(w, "the backup keeps the earlier configuration: %s", why.text);
+    }
+    w->settings_failed = rc != 0;
+    return rc == 0 && stamp != list->at[list->n - 1].to ? store_settings(w, now_ms, err) : 0;
+}
+
+/* --- A pass --- */
+
+static void skip_gap(struct writer *w, struct stream *s)
+{
+    if (s->log_start <= s->copied) {
+        return;
+    }
+    if (w->m.newest_ms != 0) {
+        writer_warn(
+            w, "%s-%u: the log deleted offsets %" PRId64 " to %" PRId64 " before they were copied",
+            s->p.topic, s->p.partition, s->copied, s->log_start - 1);
+    }
+    s->copied = s->gap_to = s->log_start;
+    s->last_ms = 0;
+}
+
+/* Returns true if the pass has ended a gap in a topic with a view. */
+static bool complete_stream(struct stream *s, bool first_pass)
+{
+    bool gap = s->gap_to > s->p.whole_from;
+    s->p.end = s->copied;
+    s->p.whole_from = MAX(s->p.whole_from, s->gap_to);
+    if (first_pass) {
+        s->p.start = s->p.whole_from;
+    }
+    return gap && stream_view(s) != VIEW_TOPICS;
+}
+
+static void complete(struct manifest *m, int64_t time_ms)
+{
+    bool first_pass = m->newest_ms == 0, gap = false;
+    for (size_t i = 0; i < m->n_streams; i++) {
+        gap |= complete_stream(&m->streams[i], first_pass);
+    }
+    m->newest_ms = time_ms;
+    if (gap && first_pass) {
+        m->oldest_ms = time_ms;
+    } else if (gap) {
+        m->gap_ms = time_ms;
+    }
+}
+
+static int copy_all(struct writer *w, int64_t time_ms, struct error *err)
+{
+    int rc = copy_settings(w, time_ms, err);
+    w->progress.partitions = (unsigned)w->m.n_streams;
+    w->progress.partitions_done = 0;
+    for (size_t i = 0; rc == 0 && i < w->m.n_streams; i++) {
+        skip_gap(w, &w->m.streams[i]);
+        rc = copy_new(w, &w->m.streams[i], err);
+        w->progress.partitions_done++;
+    }
+    if (rc != 0) {
+        return rc;
+    }
+    complete(&w->m, time_ms);
+    rc = writer_commit(w, err);
+    if (rc == 0) {
+        w->progress.newest_ms = time_ms;
+        report_send(w);
+    }
+    return rc;
+}
+
+static int prepare(struct writer *w, const struct source_cluster *cluster, struct error *err)
+{
+    int rc = 0;
+    for (unsigned i = 0; rc == 0 && i < cluster->n_topics; i++) {
+        rc = add_topic(&w->m, &cluster->topics[i], err);
+    }
+    if (rc == 0 && !w->checked && w->m.newest_ms == 0) {
+        report_send(w); /* trimming waits for the first pass, too */
+    }
+    if (rc == 0) {
+        rc = find_bounds(w, cluster, err);
+    }
+    if (rc == 0) {
+        rc = check_streams(w, err);
+    }
+    w->checked = rc == 0;
+    return rc;
+}
+
+static int run_pass(struct writer *w, const struct source_cluster *cluster, struct error *err)
+{
+    int rc = writer_load(w, cluster->id, err);
+    int64_t time_ms = MAX(writer_now_ms(w), w->m.newest_ms + 1);
+    if (rc == 0) {
+        rc = prepare(w, cluster, err);
+    }
+    if (rc == 0) {
+        rc = retain_expire(w, err); /* first, because the target may be full */
+    }
+    if (rc == 0) {
+        rc = copy_all(w, time_ms, err);
+    }
+    if (rc == 0) {
+        rc = retain_checkpoint(w, w->m.gap_ms > w->m.checkpoint_ms, err);
+    }
+    if (rc == 0) {
+        rc = retain_expire(w, err);
+    }
+    return rc == 0 && merge_is_due(w) ? merge_all(w, err) : rc;
+}
+
+int writer_pass(struct writer *w, struct error *err)
+{
+    struct source_cluster cluster;
+    int rc = WEIR_ERANGE;
+    for (unsigned i = 0; i < PASS_TRIES && rc == WEIR_ERANGE; i++) {
+        rc = w->o.source->ops->describe(w->o.source, &cluster, err);
+        if (rc == 0 && (rc = run_pass(w, &cluster, err)) != 0) {
+            writer_unload(w);
+        }
+    }
+    return rc;
+}
+
+int writer_media(struct writer *w, int64_t until_ms, struct error *err)
+{
+    if (!w->loaded || (!w->o.media && w->m.n_recordings == 0) ||
+        manifest_stream(&w->m, view_topic_names[VIEW_LIFECYCLE], 0) == NULL) {
+        return 0;
+    }
+    int rc = media_run(w, until_ms, err);
+    if (rc != 0) {
+        writer_unload(w);
+    }
+    return rc;
+}
+
+int writer_new(const struct writer_options *options, struct writer **ret_writer, struct error *err)
+{
+    struct writer *w = calloc(1, sizeof(*w));
+    if (w == NULL) {
+        return writer_no_memory(err);
+    }
+    w->o = *options;
+    bytes_init(&w->pack, FILE_BYTES_MAX);
+    *ret_writer = w;
+    return 0;
+}
+
+void writer_free(struct writer *w)
+{
+    if (w != NULL) {
+        writer_unload(w);
+        free(w);
+    }
+}
+
+const struct writer_progress *writer_progress(const struct writer *w)
+{
+    return &w->progress;
+}

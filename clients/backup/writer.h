@@ -1,0 +1,47 @@
+/* Writes a backup, pass by pass. Calls block.
+ *
+ * New files are written first, then the manifest is replaced, then files that it no longer names
+ * are deleted. So a backup is whole at every moment, and a killed writer loses only its last
+ * seconds of work. After an error, the next call continues from the stored manifest. */
+#ifndef CLIENTS_BACKUP_WRITER_H
+#define CLIENTS_BACKUP_WRITER_H
+
+#include "clients/backup/keys.h"
+#include "clients/backup/source.h"
+#include "clients/backup/target.h"
+
+struct writer_progress {
+    unsigned partitions, partitions_done; /* of this pass */
+    uint64_t record_bytes;                /* written by this process, as are the next two */
+    uint64_t media_bytes, media_files;
+    size_t recordings_left;
+    int64_t newest_ms; /* of the last complete pass; 0: none */
+};
+
+/* Everything is borrowed. */
+struct writer_options {
+    struct env *env;
+    struct target *target;
+    struct source *source;
+    const uint8_t *public_key;
+    const char *config_path;
+    int64_t keep_ms;
+    bool media;
+    void *data;
+    void (*progress)(void *data, const struct writer_progress *progress); /* runs often */
+    void (*warn)(void *data, const char *text);
+};
+
+struct writer;
+int writer_new(const struct writer_options *options, struct writer **ret_writer, struct error *err);
+void writer_free(struct writer *w); /* NULL is allowed */
+const struct writer_progress *writer_progress(const struct writer *w);
+
+/* Copies all records up to now, and the configuration. Then deletes what has expired.
+ * WEIR_ECONFIG: the target belongs to another cluster or key. WEIR_EBUSY: to another process. */
+int writer_pass(struct writer *w, struct error *err);
+/* After a pass: copies media and notes its removal, until that time or until nothing is left. One
+ * that fails is tried again later, with a warning. With INT64_MAX, that is an error. */
+int writer_media(struct writer *w, int64_t until_ms, struct error *err);
+
+#endif

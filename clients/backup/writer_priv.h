@@ -1,0 +1,109 @@
+/* Shared by the files of the writer. */
+#ifndef CLIENTS_BACKUP_WRITER_PRIV_H
+#define CLIENTS_BACKUP_WRITER_PRIV_H
+
+#include <jansson.h>
+
+#include "clients/backup/block.h"
+#include "clients/backup/files.h"
+#include "clients/backup/writer.h"
+
+#define WRITER_FILE_BYTES (16u << 20) /* files of records grow up to about this size */
+#define WRITER_COMMIT_MS  5000        /* in a long pass */
+
+struct file_ids {
+    uint64_t *at;
+    size_t n, cap;
+};
+
+struct writer {
+    struct writer_options o;
+    struct writer_progress progress;
+    struct manifest m;
+    bool loaded;           /* `m` is the stored manifest, with the changes since */
+    bool checked;          /* the log has been compared with the backup since it was loaded */
+    struct file_ids files; /* all in data/ */
+    size_t n_committed;    /* so many of them are older than the last attempt to commit */
+    int64_t committed_ms;
+    struct bytes pack; /* small extents of this pass, which share a file */
+    uint64_t pack_file;
+    bool report_failed, settings_failed; /* each is a warning only once */
+    struct media_work *media;            /* media.c */
+};
+
+/* --- writer.c --- */
+int64_t writer_now_ms(const struct writer *w);
+void writer_warn(struct writer *w, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+void writer_show_progress(struct writer *w);
+int writer_no_memory(struct error *err);
+
+/* --- commit.c --- */
+/* Locks the target, and loads its manifest or starts one. */
+int writer_load(struct writer *w, uint64_t cluster_id, struct error *err);
+/* Forgets the changes since the last commit, and deletes their files. */
+void writer_unload(struct writer *w);
+int writer_commit(struct writer *w, struct error *err);
+/* Both set the place, size and hash of the extent. The second one is written by the next commit. */
+int writer_store(struct writer *w, const struct bytes *contents, struct extent *e,
+                 struct error *err);
+int writer_store_shared(struct writer *w, const struct bytes *contents, struct extent *e,
+                        struct error *err);
+/* For a file that the stored manifest names. */
+bool writer_has_file(const struct writer *w, uint64_t file);
+
+/* --- copy.c --- */
+/* Each one returns at once if there is nothing to do. */
+int copy_new(struct writer *w, struct stream *s, struct error *err);
+/* The newest record of each key below s->p.end. */
+int copy_fresh(struct writer *w, struct stream *s, struct extents *out, struct error *err);
+/* Replaces a damaged extent with the log's records, or marks it as lost. */
+int copy_again(struct writer *w, struct stream *s, struct extent *e, struct error *err);
+/* WEIR_ECONFIG: the log is not the one that was copied so far. */
+int copy_check_history(struct writer *w, const struct stream *s, struct error *err);
+/* The batches of a range of the log. A non-zero result of cb ends the walk and is returned. */
+int copy_each_batch(struct writer *w, const struct stream *s, int64_t from, int64_t to,
+                    backup_batch_cb cb, void *data, struct error *err);
+/* VIEW_TOPICS: the stream's topic has no view. */
+unsigned stream_view(const struct stream *s);
+
+/* --- merge.c --- */
+bool merge_is_due(const struct writer *w);
+/* Gives each partition files of its own, and joins small ones. Commits. */
+int merge_all(struct writer *w, struct error *err);
+
+/* --- retain.c --- */
+/* After a complete pass: adds a point to each stream if that is due, or `forced`. Commits. */
+int retain_checkpoint(struct writer *w, bool forced, struct error *err);
+/* Deletes what only times before backup.keep_days need. Commits. */
+int retain_expire(struct writer *w, struct error *err);
+
+/* --- report.c --- */
+/* Tells the cluster the state of the last commit. A failure is only a warning. */
+void report_send(struct writer *w);
+
+/* --- media.c --- */
+/* A record of this channel was copied from `lifecycle`. */
+void media_note_channel(struct writer *w, const uint8_t *channel, size_t len);
+int media_run(struct writer *w, int64_t until_ms, struct error *err);
+void media_close(struct writer *w);
+/* Passes each row of a paged list of the API to cb. */
+typedef int (*media_row_cb)(void *data, const json_t *row);
+int media_each_row(struct writer *w, const char *path, media_row_cb cb, void *data,
+                   struct error *err);
+
+/* --- visit.c: brings the files of one recording up to date --- */
+struct visit;
+int visit_begin(struct writer *w, struct manifest_recording *r, struct visit **ret_visit,
+                struct error *err);
+/* Copies files, at least one, until that time; then stores the list. 1: more are left. */
+int visit_step(struct visit *v, int64_t until_ms, struct error *err);
+/* After the last step. NULL: all files were copied; else why one was not. */
+const char *visit_failure(const struct visit *v);
+/* True if files have expired, or were left out without --media. */
+bool visit_has_expired(const struct visit *v);
+bool visit_has_skipped(const struct visit *v);
+void visit_free(struct visit *v); /* NULL is allowed */
+/* Deletes the files of a recording that its committed list does not name. */
+int visit_clean(struct writer *w, const struct manifest_recording *r, struct error *err);
+
+#endif

@@ -1,0 +1,32 @@
+/* Shared by the commands of `weir backup`. */
+#ifndef CLIENTS_CLI_BACKUP_BACKUP_H
+#define CLIENTS_CLI_BACKUP_BACKUP_H
+
+#include "clients/backup/reader.h"
+#include "clients/cli/cli.h"
+
+#define BACKUP_TARGET_HELP                                                                         \
+    "TARGET is a folder, https://SERVER/BUCKET/FOLDER or s3://BUCKET/FOLDER. A bucket needs "      \
+    "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or s3.key and s3.secret of the configuration. "
+#define BACKUP_PROGRESS_NS 1000000000u /* between two lines of progress */
+
+int cli_backup_keygen(int argc, char **argv);
+int cli_backup_run(int argc, char **argv);
+int cli_backup_verify(int argc, char **argv);
+int cli_backup_list(int argc, char **argv);
+
+/* Free the result. NULL: the reason is on stderr. `given` is the value of --config, or NULL. */
+struct config *backup_config_load(const char *given);
+/* `given` (may be NULL), else backup.public_key, else backup.pub beside the configuration. */
+void backup_public_key_path(const char *given, const struct config *config, const char *config_file,
+                            char ret_path[CONFIG_PATH_MAX]);
+
+struct backup_text {
+    char text[40];
+};
+/* "2026-01-31T12:00:00.000Z", as `weir restore --time` takes it. */
+struct backup_text backup_time_text(int64_t ms);
+/* "1.5 MiB" */
+struct backup_text backup_size_text(uint64_t bytes);
+
+#endif

@@ -1,0 +1,18 @@
+/* What a backup needs of the client beyond weir_log.h. Not part of the library's interface. */
+#ifndef CLIENTS_LOG_COPYING_H
+#define CLIENTS_LOG_COPYING_H
+
+#include "clients/log/link.h"
+#include "clients/log/weir_log.h"
+
+/* The consumer passes whole batches to `cb` instead of calling `records`, also those without a
+ * record. The first one may begin below its offset. Call it before the loop runs again. */
+typedef void (*consumer_batch_cb)(void *data, struct weir_consumer *c, const uint8_t *batch,
+                                  const struct batch_info *info);
+void consumer_pass_batches(struct weir_consumer *c, consumer_batch_cb cb);
+
+/* The connected broker that has sent something last, for requests of one's own; NULL: none. Valid
+ * until the loop runs again, or until a request on it completes. */
+struct broker_link *client_any_link(const struct weir_client *client);
+
+#endif

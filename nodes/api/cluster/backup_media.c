@@ -1,0 +1,229 @@
+/* Gives `weir backup run --media` the recordings, their finished files, and the bytes of those.
+ * Lists come in pages; `next` is the parameter `after` of the following one. */
+#include <inttypes.h>
+#include <sodium.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "nodes/api/request.h"
+#include "nodes/common/reading.h"
+#include "views/recording/stored.h"
+
+#define RECORDINGS_PAGE 64
+#define FILES_PAGE      128
+#define PLACE_HEADER    5 /* be32 partition, u8 kind */
+#define PLACE_MAX       (PLACE_HEADER + sizeof(((struct lifecycle_place *)0)->key))
+#define RANGE_TEXT_MAX  1024
+
+/* --- Pages --- */
+
+static json_t *place_json(const struct lifecycle_place *place)
+{
+    uint8_t bytes[PLACE_MAX];
+    char hex[2 * PLACE_MAX + 1];
+    store_be32(bytes, place->partition);
+    bytes[4] = (uint8_t)place->kind;
+    memcpy(bytes + PLACE_HEADER, place->key, place->key_len);
+    return json_string(sodium_bin2hex(hex, sizeof(hex), bytes, PLACE_HEADER + place->key_len));
+}
+
+/* False: the request is answered. */
+static bool place_parse(struct api_request *req, struct lifecycle_place *ret_place)
+{
+    const char *hex = api_query(req, "after");
+    uint8_t bytes[PLACE_MAX] = {0};
+    size_t len = PLACE_HEADER;
+    if (hex != NULL &&
+        (sodium_hex2bin(bytes, sizeof(bytes), hex, strlen(hex), NULL, &len, NULL) != 0 ||
+         len < PLACE_HEADER)) {
+        api_error(req, 400, "malformed", "after: expected `next` of the last page");
+        return false;
+    }
+    *ret_place = (struct lifecycle_place){
+        .partition = load_be32(bytes), .kind = bytes[4], .key_len = (unsigned)(len - PLACE_HEADER)};
+    memcpy(ret_place->key, bytes + PLACE_HEADER, ret_place->key_len);
+    return true;
+}
+
+/* `rc` is the result of the walk. */
+static void reply_page(struct api_request *req, int rc, json_t *rows,
+                       const struct lifecycle_place *place)
+{
+    json_t *next = rc == 1 ? place_json(place) : json_null();
+    api_reply_query(req, rc == 1 ? 0 : rc, "recordings",
+                    json_pack("{s:o, s:o}", "rows", rows, "next", next));
+}
+
+/* --- Recordings --- */
+
+/* Changes whenever the files of an ended broadcast do. Positive; 0: it is live. */
+static json_int_t stamp_of(const struct recording *r)
+{
+    const int64_t facts[] = {r->version, r->n_clips, r->export_epoch, r->index_bytes, r->deleted};
+    uint8_t bytes[sizeof(facts)], hash[crypto_generichash_BYTES_MIN];
+    if (!r->deleted && r->broadcast.ended_ms == 0) {
+        return 0;
+    }
+    for (size_t i = 0; i < sizeof(facts) / sizeof(facts[0]); i++) {
+        store_le64(bytes + 8 * i, (uint64_t)facts[i]);
+    }
+    (void)crypto_generichash(hash, sizeof(hash), bytes, sizeof(bytes), NULL, 0);
+    return (json_int_t)(load_le64(hash) >> 12) + 1;
+}
+
+static int add_recording(void *rows, const struct recording *r)
+{
+    char id[17];
+    (void)snprintf(id, sizeof(id), "%016" PRIx64, r->id);
+    json_t *row =
+        json_pack("{s:s, s:s, s:I}", "channel", r->channel, "id", id, "stamp", stamp_of(r));
+    return json_array_append_new(rows, row) == 0 ? 0 : WEIR_ENOMEM;
+}
+
+/* NULL: all channels. */
+static const char *channel_of(const struct api_request *req)
+{
+    return req->name[0] != '\0' ? req->name : NULL;
+}
+
+static void list_recordings(struct api_request *req)
+{
+    struct lifecycle_place place;
+    if (place_parse(req, &place)) {
+        json_t *rows = json_array();
+        int rc = recordings_stored(req->views, channel_of(req), &place, RECORDINGS_PAGE,
+                                   add_recording, rows);
+        reply_page(req, rc, rows, &place);
+    }
+}
+
+/* An outdated list would make the backup take files for removed. */
+static void catch_up_then(struct api_request *req, api_step step)
+{
+    if (views_partitions(req->views, VIEW_LIFECYCLE) == 0) {
+        (void)api_check(req, WEIR_EUNAVAILABLE, "recordings");
+        return;
+    }
+    API_STEPS(req, step);
+    if (api_query(req, "after") == NULL) {
+        api_catch_up(req, VIEW_LIFECYCLE, channel_of(req));
+    }
+}
+
+static void get_recordings(struct api_request *req)
+{
+    catch_up_then(req, list_recordings);
+}
+
+/* --- Files --- */
+
+/* A row is a range of a file. The ranges of one file follow each other. */
+static int add_range(json_t *rows, const struct lifecycle_object *o, bool optional)
+{
+    struct bytes query;
+    bytes_init(&query, RANGE_TEXT_MAX);
+    bytes_printf(&query, "position=%" PRIu64 "&size=%" PRIu64, o->position, o->size);
+    if (o->has_crc) {
+        bytes_printf(&query, "&crc=%" PRIu32, o->crc32c);
+    }
+    transfer_form_add(&query, "object", o->name);
+    for (unsigned i = 0; i < o->n_nodes; i++) {
+        char name[16];
+        (void)snprintf(name, sizeof(name), "node%u", i);
+        transfer_form_add(&query, name, o->nodes[i]);
+    }
+    int rc = bytes_error(&query);
+    if (rc == 0) {
+        json_t *row = json_pack("{s:s, s:I, s:I, s:b, s:s%}", "object", o->name, "position",
+                                (json_int_t)o->position, "size", (json_int_t)o->size, "optional",
+                                optional, "query", (const char *)query.data, query.len);
+        rc = json_array_append_new(rows, row) == 0 ? 0 : WEIR_ENOMEM;
+    }
+    bytes_close(&query);
+    return rc;
+}
+
+static int add_stored(void *rows, const struct lifecycle_stored *stored)
+{
+    const struct lifecycle_segment *s = stored->segment;
+    if (s == NULL) {
+        return add_range(rows, stored->object, stored->optional);
+    }
+    int rc = 0;
+    for (unsigned i = 0; rc == 0 && s->complete && i < s->n_parts;) {
+        struct lifecycle_object range;
+        i = reading_range(s, i, &range);
+        rc = add_range(rows, &range, false);
+    }
+    return rc;
+}
+
+static void list_files(struct api_request *req)
+{
+    struct lifecycle_place place;
+    if (place_parse(req, &place)) {
+        json_t *rows = json_array();
+        int rc = lifecycle_walk_whole(req->views, req->name, node_id_parse(req->id), &place,
+                                      FILES_PAGE, add_stored, rows);
+        reply_page(req, rc, rows, &place);
+    }
+}
+
+static void get_files(struct api_request *req)
+{
+    catch_up_then(req, list_files);
+}
+
+/* --- Bytes --- */
+
+static void on_bytes(void *data, int status, struct http_body *body)
+{
+    struct api_request *req = data;
+    struct http_exchange *ex = api_check(req, status, "media") ? api_take_exchange(req) : NULL;
+    if (ex != NULL) {
+        http_respond(ex, 200, "application/octet-stream", "", http_body_ref(body));
+    }
+    api_resume(req);
+}
+
+static void get_bytes(struct api_request *req)
+{
+    const struct reader reader = {req->node, true, on_bytes, req};
+    struct lifecycle_object o = {.has_crc = api_query(req, "crc") != NULL};
+    o.position = api_query_number(req, "position", 0, STORE_OBJECT_MAX);
+    o.size = api_query_number(req, "size", 0, STORE_OBJECT_MAX);
+    o.crc32c = (uint32_t)api_query_number(req, "crc", 0, UINT32_MAX);
+    for (; o.n_nodes < LIFECYCLE_NODES_MAX; o.n_nodes++) {
+        char name[16];
+        (void)snprintf(name, sizeof(name), "node%u", o.n_nodes);
+        const char *node = api_query(req, name);
+        if (node == NULL) {
+            break;
+        }
+        (void)snprintf(o.nodes[o.n_nodes], sizeof(o.nodes[0]), "%s", node);
+    }
+    const char *object = api_query(req, "object");
+    if (object == NULL || !store_object_valid(object) || o.size == 0) {
+        api_error(req, 400, "malformed", "expected `query` of a row of the files");
+        return;
+    }
+    (void)snprintf(o.name, sizeof(o.name), "%s", object);
+    if (api_wait(req)) {
+        int rc = reading_object(&reader, &o);
+        if (rc != 0) {
+            on_bytes(req, rc, NULL);
+        }
+    }
+}
+
+const struct endpoint api_backup_media[] = {
+    API_ROW("GET", "/internal/recordings", API_OPERATOR, get_recordings, "after?",
+            "the recordings that have media, for a backup"),
+    API_ROW("GET", "/internal/recordings/NAME", API_OPERATOR, get_recordings, "after?",
+            "those of a channel"),
+    API_ROW("GET", "/internal/recordings/NAME/ID", API_OPERATOR, get_files, "after?",
+            "the finished files of one"),
+    API_ROW("GET", "/internal/recorded", API_OPERATOR, get_bytes,
+            "object, size, position?, crc?, node0?", "bytes of such a file, checked"),
+    {0},
+};

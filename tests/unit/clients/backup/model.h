@@ -1,0 +1,94 @@
+/* For tests of backups: a model of a cluster with a clock, and a writer that copies it to a disk in
+ * memory. Its offsets, times and bytes follow from the calls alone. */
+#ifndef TESTS_UNIT_CLIENTS_BACKUP_MODEL_H
+#define TESTS_UNIT_CLIENTS_BACKUP_MODEL_H
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "clients/backup/reader.h"
+#include "clients/backup/writer.h"
+#include "fault_env.h"
+
+#define MODEL_CONFIG   "tests/golden/backup/node.conf"
+#define MODEL_RECORDS  8192 /* of a topic */
+#define MODEL_FILES    64   /* of a recording */
+#define MODEL_START_MS 1700000000000ll
+#define HOUR_MS        3600000ll
+#define DAY_MS         (24 * HOUR_MS)
+
+/* Each has one partition. `private` is compacted. */
+enum model_topic { CHAT, LEDGER, PRIVATE, LIFECYCLE, MODEL_TOPICS };
+extern const char *const model_topics[MODEL_TOPICS];
+
+struct model_log {
+    int64_t start, end;
+    struct model_record {
+        int64_t ms;
+        char key[16];
+        uint32_t size; /* of the value */
+    } records[MODEL_RECORDS];
+};
+
+/* Of the channel "mara". */
+struct model_recording {
+    int64_t stamp;              /* 0: live */
+    uint64_t files, unreadable; /* a bit for each */
+};
+
+struct model {
+    struct source source;
+    struct env *env;
+    const char *location;
+    int64_t now_ms;
+    uint64_t cluster_id;
+    struct model_log logs[MODEL_TOPICS];
+    struct model_recording recordings[2]; /* their ids are 1 and 2 */
+    int64_t fetch_ms;                     /* the time that a media file takes */
+    unsigned fetches;
+    const char *hidden_topic;
+    bool media;
+    struct backup_key key;
+    struct target *target;
+    struct writer *writer;
+    char report[1024], warning[1024]; /* the last ones */
+    struct error err;
+};
+extern struct model model;
+
+/* cmocka's setup and teardown. */
+int model_setup(void **state);
+int model_teardown(void **state);
+
+void model_append(enum model_topic topic, const char *key, uint32_t size);
+/* Changes a recording, and writes a record about it. */
+void model_record(unsigned id, uint64_t files, int64_t stamp);
+/* Starts a writer if none runs. A pass, with all media. */
+int model_try_pass(void);
+/* The same after that time. It must succeed. */
+void model_pass(int64_t after_ms);
+/* Ends the writer. */
+void model_stop(void);
+
+int model_try_open(struct backup **ret_backup);
+struct backup *model_open(void);
+/* Checks every record that the backup gives against the model. Returns their number. */
+int64_t model_check(struct backup *b, enum model_topic topic);
+/* Checks all files, and that the backup has all records of all logs. */
+void model_check_all(void);
+/* The files that a recording has in the backup, checked: a bit for each. */
+uint64_t model_media(unsigned id);
+
+/* Paths of the files below a folder of the target. */
+struct model_files {
+    char paths[256][128];
+    unsigned n;
+    size_t bytes;
+};
+const struct model_files *model_files(const char *folder);
+
+#endif

@@ -1,0 +1,262 @@
+/* Passes, merging, retention and gaps. */
+#include <string.h>
+
+#include "clients/backup/files.h"
+#include "model.h"
+
+static void append_everywhere(void)
+{
+    model_append(CHAT, "room", 40);
+    model_append(LEDGER, "mara", 20);
+    model_append(PRIVATE, "email/mara", 30);
+}
+
+static struct manifest stored_manifest(void)
+{
+    struct manifest m = {0};
+    assert_int_equal(files_load_manifest(model.target, &m, &model.err), 0);
+    return m;
+}
+
+/* The first offset in the partition's own files, whatever the reader would skip. */
+static int64_t first_stored(enum model_topic topic)
+{
+    struct manifest m = stored_manifest();
+    const struct stream *s = manifest_stream(&m, model_topics[topic], 0);
+    int64_t first = s->extents.n > 0 ? s->extents.at[0].from : s->copied;
+    manifest_close(&m);
+    return first;
+}
+
+static void pass__copies_only_what_is_new(void **state)
+{
+    (void)state;
+    for (unsigned i = 0; i < 20; i++) {
+        model_append(CHAT, "room", 1u << 20);
+    }
+    model_pass(0);
+    size_t before = model_files("/data")->bytes;
+    model_stop();
+    append_everywhere();
+    model_pass(10000);
+    assert_in_range(writer_progress(model.writer)->record_bytes, 1, 1000);
+    assert_in_range(model_files("/data")->bytes, before, before + 1000);
+    assert_non_null(strstr(model.report, "\"chat\":[21]"));
+    assert_non_null(strstr(model.report, "\"complete_age_ms\":0"));
+    model_check_all();
+}
+
+static void many_passes__leave_few_files_and_a_small_manifest(void **state)
+{
+    (void)state;
+    for (unsigned i = 0; i < 1500; i++) {
+        size_t size = 0;
+        append_everywhere();
+        model_pass(i < 1000 ? 10000 : 36 * HOUR_MS); /* two years */
+        model.logs[CHAT].start = i > 1000 ? i - 5 : 0;
+        assert_in_range(model_files("")->n, 3, 80);
+        assert_non_null(fault_env_data(model.env, "/backup/manifest", &size));
+        assert_in_range(size, 1, 6000);
+    }
+    model_check_all();
+    assert_int_equal(first_stored(LEDGER), 0);
+    assert_in_range(first_stored(CHAT), 1480, 1495);
+}
+
+static void erased_data__leaves_within_the_retention(void **state)
+{
+    (void)state;
+    append_everywhere();
+    model_pass(0);
+    model.now_ms += 2 * HOUR_MS;
+    model_append(CHAT, "weir.rules", 2);
+    model_append(PRIVATE, "email/mara", 1);
+    model_append(PRIVATE, "email/other", 1);
+    model_pass(0);
+    model.logs[CHAT].start = 1;
+    const int64_t erased_ms = model.now_ms;
+    while (model.now_ms < MODEL_START_MS + 14 * DAY_MS) {
+        model_append(CHAT, "room", 40);
+        model_pass(HOUR_MS);
+    }
+    struct backup *b = model_open();
+    assert_int_equal(backup_info(b)->oldest_ms, 0);
+    assert_int_equal(model_check(b, PRIVATE), 2);
+    backup_choose_time(b, MODEL_START_MS);
+    assert_int_equal(model_check(b, PRIVATE), 3);
+    assert_int_equal(model_check(b, CHAT), model.logs[CHAT].end);
+    backup_close(b);
+
+    model_pass(erased_ms + 14 * DAY_MS - model.now_ms);
+    assert_int_equal(first_stored(CHAT), 1);
+    assert_int_equal(first_stored(PRIVATE), 3);
+    assert_int_equal(first_stored(LEDGER), 0);
+    b = model_open();
+    assert_in_range(model.now_ms - backup_info(b)->oldest_ms, 13 * DAY_MS, 14 * DAY_MS);
+    backup_choose_time(b, MODEL_START_MS);
+    assert_int_equal(model_check(b, PRIVATE), 2);
+    backup_close(b);
+    model_check_all();
+}
+
+static void topic_that_is_not_listed__keeps_its_records(void **state)
+{
+    (void)state;
+    append_everywhere();
+    model_pass(0);
+    model_pass(DAY_MS);
+    for (unsigned day = 0; day < 40; day++) {
+        model.hidden_topic = model_topics[day < 20 ? PRIVATE : LEDGER];
+        model_pass(DAY_MS);
+        struct backup *b = model_open();
+        assert_int_equal(model_check(b, PRIVATE), 1);
+        assert_int_equal(model_check(b, LEDGER), 1);
+        backup_close(b);
+    }
+}
+
+static void log_trimmed_past_the_backup__is_a_gap_until_it_expires(void **state)
+{
+    (void)state;
+    append_everywhere();
+    model_pass(0);
+    for (unsigned i = 0; i < 5; i++) {
+        append_everywhere();
+    }
+    model.logs[CHAT].start = 4;
+    model_pass(HOUR_MS);
+    assert_non_null(strstr(model.warning, "chat-0: the log deleted offsets 1 to 3"));
+    struct backup *b = model_open();
+    assert_int_equal(backup_info(b)->gap_ms, model.now_ms);
+    assert_int_equal(backup_partition(b, "chat", 0)->whole_from, 4);
+    assert_int_equal(model_check(b, CHAT), 3);
+    backup_close(b);
+    model_pass(14 * DAY_MS);
+    b = model_open();
+    assert_int_equal(backup_info(b)->gap_ms, 0);
+    assert_int_equal(model_check(b, CHAT), 2);
+    backup_close(b);
+}
+
+static void reader__survives_a_merge_beside_it(void **state)
+{
+    (void)state;
+    for (unsigned i = 0; i < 10; i++) {
+        append_everywhere();
+        model_pass(10000);
+    }
+    struct backup *b = model_open();
+    for (unsigned i = 0; i < 40; i++) {
+        append_everywhere();
+        model_pass(10000);
+    }
+    assert_int_equal(model_check(b, CHAT), 10);
+    assert_int_equal(backup_check_files(b, NULL, NULL, &model.err), 0);
+    backup_close(b);
+}
+
+static void expect_refusal(int code, const char *text)
+{
+    assert_int_equal(model_try_pass(), code);
+    if (strstr(model.err.text, text) == NULL) {
+        fail_msg("%s", model.err.text);
+    }
+}
+
+static void target_of_somebody_else__is_refused(void **state)
+{
+    const struct target_options options = {.location = "/backup//", .env = model.env};
+    struct target *second = NULL;
+    (void)state;
+    append_everywhere();
+    model_pass(0);
+    assert_int_equal(target_open(&options, &second, NULL), 0);
+    assert_int_equal(target_lock(second, &model.err), WEIR_EBUSY);
+    target_close(second);
+    model.cluster_id++;
+    expect_refusal(WEIR_ECONFIG, "/backup/manifest is of another cluster");
+    model.cluster_id--;
+    model.key.public_key[0]++;
+    expect_refusal(WEIR_ECONFIG, "another key");
+    model.key.public_key[0]--;
+    model_check_all();
+    size_t bytes = model_files("/data")->bytes;
+    fault_env_remove(model.env, "/backup/manifest");
+    expect_refusal(WEIR_ECORRUPT, "/backup/manifest is missing");
+    assert_int_equal(model_files("/data")->bytes, bytes);
+}
+
+static void cluster_from_old_folders__is_refused(void **state)
+{
+    (void)state;
+    append_everywhere();
+    append_everywhere();
+    model_pass(0);
+    model.logs[LEDGER].end = 1;
+    expect_refusal(WEIR_ECONFIG, "records of ledger-0 that the cluster has lost");
+    model.now_ms += 1000;
+    append_everywhere();
+    append_everywhere();
+    expect_refusal(WEIR_ECONFIG, "records of ledger-0 that the cluster has lost");
+}
+
+static struct file_name path_of_extent(enum model_topic topic, size_t i)
+{
+    struct manifest m = stored_manifest();
+    struct file_name path;
+    uint64_t file = manifest_stream(&m, model_topics[topic], 0)->extents.at[i].file;
+    (void)snprintf(path.text, sizeof(path.text), "/backup/%.40s", files_data_name(file).text);
+    manifest_close(&m);
+    return path;
+}
+
+static void damaged_and_missing_files__are_copied_again(void **state)
+{
+    size_t size = 0;
+    (void)state;
+    for (unsigned i = 0; i < 3; i++) {
+        append_everywhere();
+        model_pass(10000);
+    }
+    fault_env_remove(model.env, path_of_extent(CHAT, 1).text);
+    fault_env_data(model.env, path_of_extent(CHAT, 2).text, &size)[150] ^= 1;
+    model_stop();
+    for (unsigned i = 0; i < 32; i++) {
+        append_everywhere();
+        model_pass(10000);
+    }
+    assert_non_null(strstr(model.warning, "were copied again"));
+    model_check_all();
+
+    const struct file_name lost = path_of_extent(CHAT, 0);
+    fault_env_remove(model.env, lost.text);
+    model.logs[CHAT].start = 5;
+    model_stop();
+    model_pass(10000);
+    assert_non_null(strstr(model.warning, lost.text));
+    assert_non_null(strstr(model.warning, "no longer has its records"));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(pass__copies_only_what_is_new, model_setup, model_teardown),
+        cmocka_unit_test_setup_teardown(many_passes__leave_few_files_and_a_small_manifest,
+                                        model_setup, model_teardown),
+        cmocka_unit_test_setup_teardown(erased_data__leaves_within_the_retention, model_setup,
+                                        model_teardown),
+        cmocka_unit_test_setup_teardown(topic_that_is_not_listed__keeps_its_records, model_setup,
+                                        model_teardown),
+        cmocka_unit_test_setup_teardown(log_trimmed_past_the_backup__is_a_gap_until_it_expires,
+                                        model_setup, model_teardown),
+        cmocka_unit_test_setup_teardown(reader__survives_a_merge_beside_it, model_setup,
+                                        model_teardown),
+        cmocka_unit_test_setup_teardown(target_of_somebody_else__is_refused, model_setup,
+                                        model_teardown),
+        cmocka_unit_test_setup_teardown(cluster_from_old_folders__is_refused, model_setup,
+                                        model_teardown),
+        cmocka_unit_test_setup_teardown(damaged_and_missing_files__are_copied_again, model_setup,
+                                        model_teardown),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

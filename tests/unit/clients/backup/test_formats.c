@@ -1,0 +1,209 @@
+/* Damage, keys, addresses of buckets, and a backup that version 1 of the format has written. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "clients/backup/bucket_address.h"
+#include "clients/backup/files.h"
+#include "model.h"
+
+#define GOLDEN "tests/golden/backup/"
+
+/* What the golden backup was made of. */
+static void fill(void)
+{
+    model.media = true;
+    model_record(1, 0x3, 5);
+    for (unsigned i = 0; i < 2; i++) {
+        model_append(CHAT, "room", 40);
+        model_append(LEDGER, "mara", 20);
+        model_append(PRIVATE, "email/mara", 30);
+        model_pass(DAY_MS);
+    }
+    model_stop();
+}
+
+static void expect_refusal(const char *path)
+{
+    struct backup *b = NULL;
+    int rc = model_try_open(&b);
+    if (rc == 0) {
+        rc = backup_check_files(b, NULL, NULL, &model.err);
+    }
+    backup_close(b);
+    if ((rc != WEIR_ECORRUPT && rc != WEIR_EVERSION) || strstr(model.err.text, path) == NULL) {
+        fail_msg("%s: %d, %s", path, rc, model.err.text);
+    }
+}
+
+static void damage__in_any_file__is_refused_with_its_name(void **state)
+{
+    (void)state;
+    fill();
+    fault_env_remove(model.env, "/backup/lock");
+    struct fault_image *image = fault_env_save(model.env);
+    static struct model_files files;
+    files = *model_files("");
+    assert_true(files.n >= 9);
+    for (unsigned i = 0; i < files.n; i++) {
+        const char *path = files.paths[i];
+        size_t size = 0;
+        uint8_t *data = fault_env_data(model.env, path, &size);
+        for (size_t at = 0; at < size; at += at < 44 ? 4 : 97) {
+            data[at] ^= 0x10;
+            expect_refusal(path);
+            data[at] ^= 0x10;
+        }
+        fault_env_resize(model.env, path, size - 1);
+        expect_refusal(path);
+        fault_env_resize(model.env, path, 0);
+        expect_refusal(path);
+        fault_env_remove(model.env, path);
+        expect_refusal(path);
+        fault_env_restore(model.env, image);
+    }
+    fault_image_free(image);
+}
+
+static void media_under_another_name__is_refused(void **state)
+{
+    const char *first = "/backup/media/0000000000000001/0.m4s";
+    size_t size = 0;
+    (void)state;
+    fill();
+    const uint8_t *other = fault_env_data(model.env, "/backup/media/0000000000000001/1.m4s", &size);
+    uint8_t *data = fault_env_data(model.env, first, &size);
+    memcpy(data, other, size);
+    expect_refusal(first);
+}
+
+static void other_key__is_refused(void **state)
+{
+    struct backup *b = NULL;
+    (void)state;
+    assert_int_equal(model_try_open(&b), WEIR_ENOTFOUND);
+    fill();
+    backup_key_make(model.env, &model.key);
+    assert_int_equal(model_try_open(&b), WEIR_EAUTH);
+}
+
+static int check_configuration(void *data, const struct backup_file *file)
+{
+    assert_string_equal(file->option, "");
+    assert_string_equal(file->path, MODEL_CONFIG);
+    assert_non_null(strstr((const char *)file->data, "cluster.secret"));
+    ++*(unsigned *)data;
+    return 0;
+}
+
+static void golden_backup__is_read_and_encoded_alike(void **state)
+{
+    struct env *memory = model.env;
+    struct env_loop *loop = NULL;
+    struct manifest m = {0};
+    struct bytes stored, encoded;
+    unsigned n_files = 0;
+    (void)state;
+    fill();
+    assert_int_equal(env_loop_new(&loop, NULL), 0);
+    model.env = env_loop_env(loop);
+    model.location = GOLDEN "v1";
+    assert_int_equal(backup_key_load(GOLDEN "test.key", BACKUP_KEY_PRIVATE, &model.key, NULL), 0);
+    model_check_all();
+    assert_int_equal(model_media(1), 0x3);
+    struct backup *b = model_open();
+    assert_int_equal(backup_files(b, BACKUP_NEWEST, check_configuration, &n_files, NULL), 0);
+    assert_int_equal(n_files, 1);
+    backup_close(b);
+
+    const struct target_options options = {.location = model.location, .env = model.env};
+    assert_int_equal(target_open(&options, &model.target, NULL), 0);
+    assert_int_equal(files_load_manifest(model.target, &m, NULL), 0);
+    bytes_init(&stored, 65536);
+    bytes_init(&encoded, 65536);
+    assert_int_equal(target_get(model.target, MANIFEST_NAME, 0, 0, &stored, NULL), 0);
+    manifest_encode(&m, &encoded);
+    assert_int_equal(encoded.len, stored.len);
+    assert_memory_equal(encoded.data, stored.data, stored.len);
+    bytes_reset(&encoded);
+    manifest_encode_index(&m, &encoded);
+    assert_true(files_extent_matches(&m.index, encoded.data, encoded.len));
+
+    manifest_close(&m);
+    stored.data[8] = 2; /* the version */
+    stored.len -= MANIFEST_HASH_SIZE;
+    manifest_hash(stored.data, stored.len, stored.data + stored.len);
+    assert_int_equal(manifest_decode(&m, stored.data, stored.len + MANIFEST_HASH_SIZE),
+                     WEIR_EVERSION);
+    bytes_close(&stored);
+    bytes_close(&encoded);
+    model_stop();
+    env_loop_free(loop);
+    model.env = memory;
+}
+
+static void key_text__survives_copying_and_shows_mistakes(void **state)
+{
+    char text[BACKUP_KEY_TEXT_MAX], pasted[2 * BACKUP_KEY_TEXT_MAX];
+    struct backup_key key;
+    (void)state;
+    backup_key_text(&model.key, BACKUP_KEY_PRIVATE, text);
+    int len = snprintf(pasted, sizeof(pasted), "\n  %.*s \r\n\n", (int)strlen(text) - 1, text);
+    assert_int_equal(backup_key_parse("k", pasted, (size_t)len, BACKUP_KEY_PRIVATE, &key, NULL), 0);
+    assert_memory_equal(&key, &model.key, sizeof(key));
+    assert_int_equal(backup_key_parse("k", text, strlen(text), BACKUP_KEY_PUBLIC, &key, &model.err),
+                     WEIR_EINVAL);
+    assert_string_equal(model.err.text, "k is the private key; the public one is needed here");
+    assert_int_equal(backup_key_parse("k", text, 60, BACKUP_KEY_PRIVATE, &key, NULL), WEIR_EINVAL);
+    text[40] = text[40] == '0' ? '1' : '0';
+    assert_int_equal(backup_key_parse("k", text, strlen(text), BACKUP_KEY_PRIVATE, &key, NULL),
+                     WEIR_EINVAL);
+}
+
+static void bucket_address__takes_both_forms_and_names_mistakes(void **state)
+{
+    static const char *const wrong[][2] = {
+        {"s3://b/f", "AWS_ENDPOINT_URL"},        {"https://s3.test", "is no bucket"},
+        {"https://s3.test/b/../f", "no bucket"}, {"ftp://s3.test/b", "is no bucket"},
+        {"https://k:s@s3.test/b", "in its URL"}, {"https://s3.test/b", "AWS_ACCESS_KEY_ID"},
+    };
+    static struct config config = {
+        .s3_url = "http://s3.test:9000/video", .s3_key = "k", .s3_secret = "s", .s3_region = "r"};
+    struct bucket_address a;
+    (void)state;
+    assert_int_equal(clearenv(), 0);
+    for (size_t i = 0; i < sizeof(wrong) / sizeof(wrong[0]); i++) {
+        const struct target_options options = {.location = wrong[i][0]};
+        assert_int_equal(bucket_address_parse(&options, &a, &model.err), WEIR_EINVAL);
+        assert_non_null(strstr(model.err.text, wrong[i][1]));
+    }
+    struct target_options options = {.location = "S3://backups//my site/a/", .config = &config};
+    assert_int_equal(bucket_address_parse(&options, &a, NULL), 0);
+    assert_string_equal(a.origin, "http://s3.test:9000");
+    assert_string_equal(a.bucket, "backups");
+    assert_string_equal(a.folder, "my site/a/");
+    assert_string_equal(a.key, "k");
+    assert_int_equal(setenv("AWS_ACCESS_KEY_ID", "other", 1), 0);
+    assert_int_equal(setenv("AWS_SECRET_ACCESS_KEY", "secret", 1), 0);
+    options.location = "https://s3.test/backups";
+    assert_int_equal(bucket_address_parse(&options, &a, NULL), 0);
+    assert_string_equal(a.folder, "");
+    assert_string_equal(a.key, "other");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(damage__in_any_file__is_refused_with_its_name, model_setup,
+                                        model_teardown),
+        cmocka_unit_test_setup_teardown(media_under_another_name__is_refused, model_setup,
+                                        model_teardown),
+        cmocka_unit_test_setup_teardown(other_key__is_refused, model_setup, model_teardown),
+        cmocka_unit_test_setup_teardown(golden_backup__is_read_and_encoded_alike, model_setup,
+                                        model_teardown),
+        cmocka_unit_test_setup_teardown(key_text__survives_copying_and_shows_mistakes, model_setup,
+                                        model_teardown),
+        cmocka_unit_test_setup_teardown(bucket_address__takes_both_forms_and_names_mistakes,
+                                        model_setup, model_teardown),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
