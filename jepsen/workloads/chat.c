@@ -1,7 +1,7 @@
 /* Chat over WebSocket. Users send messages, each over two connections to two gateways. The owner
- * bans, unbans, sets modes and undoes these; the affected users then send at the same moment. One listener
- * per gateway records the events that its gateway shows; another one moves from gateway to gateway.
- * Requests without an answer are repeated at another gateway with the same nonce.
+ * bans, unbans, sets modes and undoes these; the affected users then send at the same moment. One
+ * listener per gateway records the events that its gateway shows; another one moves from gateway to
+ * gateway. Requests without an answer are repeated at another gateway with the same nonce.
  *
  * Sometimes a user logs out somewhere, and continues with a new token once the old one is refused.
  *
@@ -739,7 +739,7 @@ const struct workload workload_chat = {
     .about = "rooms on every gateway: messages, bans, modes, undo",
     .checker = "chat",
     /* Gateways allow a higher rate than the fold: the log decides. */
-    .config = "log.segment_mib = 4\nlog.free_mib_min = 32\nchat.rate_ms = 0",
+    .config = WORKLOAD_TRIMMING("4") "log.segment_mib = 4\nlog.free_mib_min = 32\nchat.rate_ms = 0",
     .views = true,
     .processes = 24,
     .pause_us = 50000,

@@ -439,9 +439,10 @@ const struct workload workload_ledger = {
     .about =
         "subscriptions, gifts, reported payments and refunds under idempotency keys; the books",
     .checker = "ledger",
-    .config = "log.segment_mib = 4\nlog.free_mib_min = 32\npayments.provider = stripe\n"
-              "payments.prices = usd 499 999 2499\npayments.url = https://127.0.0.1:9\n"
-              "payments.key = " SECRET_FILE "\npayments.signing = " SECRET_FILE,
+    .config = WORKLOAD_TRIMMING(
+        "4") "log.segment_mib = 4\nlog.free_mib_min = 32\npayments.provider = stripe\n"
+             "payments.prices = usd 499 999 2499\npayments.url = https://127.0.0.1:9\n"
+             "payments.key = " SECRET_FILE "\npayments.signing = " SECRET_FILE,
     .views = true,
     .processes = 8,
     .pause_us = 20000,

@@ -604,9 +604,11 @@ const struct workload workload_log = {
     .name = "log",
     .about = "sends, polls and consumer groups; idempotent producers",
     .checker = "kafka",
-    .config = "node.roles = log\nlog.own_topics = no\nlog.segment_mib = 4\nlog.free_mib_min = 32\n"
-              "log.topic = " TOPIC " partitions=6\nlog.topic = groups partitions=2\n"
-              "log.topic = meta partitions=1",
+    .config =
+        WORKLOAD_SMALL_VIEWS "log.segment_mib = 4\nlog.free_mib_min = 32\n"
+                             "log.topic = " TOPIC " partitions=6\nlog.topic = groups partitions=2\n"
+                             "log.topic = meta partitions=1",
+    .views = true,
     .processes = 12,
     .pause_us = 10000,
     .start = start,

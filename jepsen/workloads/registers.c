@@ -477,9 +477,11 @@ const struct workload workload_register = {
     .name = "register",
     .about = "compare-and-set through views of the log, linearizable reads",
     .checker = "linear",
-    .config = "node.roles = log\nlog.own_topics = no\nlog.segment_mib = 4\nlog.free_mib_min = 32\n"
-              "log.topic = " TOPIC " partitions=3\nlog.topic = groups partitions=1\n"
-              "log.topic = meta partitions=1",
+    .config =
+        WORKLOAD_SMALL_VIEWS "log.segment_mib = 4\nlog.free_mib_min = 32\n"
+                             "log.topic = " TOPIC " partitions=3\nlog.topic = groups partitions=1\n"
+                             "log.topic = meta partitions=1",
+    .views = true,
     .processes = 10,
     .pause_us = 8000,
     .start = start,

@@ -200,7 +200,7 @@ const struct workload workload_session = {
     .name = "session",
     .about = "log-ins and log-outs; every node knows them at once",
     .checker = "linear",
-    .config = "log.segment_mib = 4\nlog.free_mib_min = 32",
+    .config = WORKLOAD_TRIMMING("4") "log.segment_mib = 4\nlog.free_mib_min = 32",
     .views = true,
     .processes = 8,
     .pause_us = 10000,

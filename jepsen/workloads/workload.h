@@ -26,6 +26,15 @@ struct process {
     char f[24];       /* of the open operation */
 };
 
+/* Configuration lines with which snapshots are taken and logs are trimmed every few seconds. */
+#define WORKLOAD_TRIMMING(partitions)                                                              \
+    "log.topic = chat partitions=" partitions " retain_ms=5s\n"                                    \
+    "log.topic = lifecycle partitions=" partitions " retain_ms=5s\n"                               \
+    "log.topic = accounts partitions=1 retain_ms=5s\n"
+/* For the workloads of the log itself: few small views, which work beside the log's clients. */
+#define WORKLOAD_SMALL_VIEWS                                                                       \
+    "node.roles = log, api\nlog.topic = ledger partitions=1\n" WORKLOAD_TRIMMING("1")
+
 struct workload {
     const char *name, *about;
     const char *checker; /* its name in weir-check */

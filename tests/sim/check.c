@@ -271,6 +271,7 @@ static void check_replica(struct process *p, unsigned group, const struct replic
     int64_t start = partition_start_offset(g->partition).v;
     if (start > oracles[group].start) {
         oracles[group].start = start;
+        trim_check_start(group, start);
         if (!retained(group)) {
             sim_violate(SIM_LOST,
                         "%s on node %u starts at offset %" PRId64 ", but nothing may be deleted",

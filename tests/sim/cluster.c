@@ -67,7 +67,8 @@ static void configure(unsigned id, unsigned n_topics, unsigned replicas, unsigne
                      k, k, k, PEER_PORT, k, BROKER_PORT, k, k);
     }
     for (unsigned k = 0; k < n_topics; k++) {
-        bytes_printf(&text, "log.topic = %s partitions=%u", topics[k].name, topics[k].partitions);
+        const char *name = k == 1 && sim.options.trim ? "chat" : topics[k].name;
+        bytes_printf(&text, "log.topic = %s partitions=%u", name, topics[k].partitions);
         if (k == 1 && sim.retain_ms > 0) {
             bytes_printf(&text, " retain_ms=%u", sim.retain_ms);
         }
@@ -112,7 +113,7 @@ void cluster_init(void)
     if (sim.n_nodes > 3 && sim_one_in(2)) {
         sim.n_founders = 3;
     }
-    sim.retain_ms = sim_one_in(2) ? (unsigned)sim_between(1000, 6000) : 0;
+    sim.retain_ms = sim_one_in(2) || sim.options.trim ? (unsigned)sim_between(1000, 6000) : 0;
     sim.keys = sim_one_in(2) ? (unsigned)sim_between(2, 60) : 0;
     sim.sizes.decide_ms = (unsigned)sim_between(200, 1500);
     sim.sizes.tombstone_ms = (unsigned)sim_between(200, 5000);

@@ -170,6 +170,9 @@ static void say_options(const struct sim_options *o)
     if (o->named) {
         printf(" --named");
     }
+    if (o->trim) {
+        printf(" --trim");
+    }
     if (o->clone) {
         printf(" --clone");
     }
@@ -255,6 +258,7 @@ static void usage(void)
                     "  --nodes N        number of nodes, 3 to 5; default: by seed\n"
                     "  --shards N       shards of a node, 1 to 3; default: by seed\n"
                     "  --named          all clients share one producer name\n"
+                    "  --trim           one topic is trimmed on request, like those of the views\n"
                     "  --clone          a second process starts from a copy of a node's disk\n"
                     "  --trouble S      simulated seconds with faults; default: by seed\n"
                     "  --without BITS   disable faults (enum sim_fault in tests/sim/sim.h)\n"
@@ -356,6 +360,9 @@ static void take_option(struct options *o, int c)
     case 'N':
         o->run.named = true;
         break;
+    case 'T':
+        o->run.trim = true;
+        break;
     case 'c':
         o->run.clone = true;
         break;
@@ -393,6 +400,7 @@ static void parse(int argc, char **argv, struct options *o)
         {"nodes", required_argument, NULL, 'n'},
         {"shards", required_argument, NULL, 'h'},
         {"named", no_argument, NULL, 'N'},
+        {"trim", no_argument, NULL, 'T'},
         {"clone", no_argument, NULL, 'c'},
         {"trouble", required_argument, NULL, 't'},
         {"without", required_argument, NULL, 'w'},

@@ -156,6 +156,7 @@ struct sim_options {
     unsigned seconds; /* with faults; 0: by seed */
     bool named;       /* all clients share one producer name; else, in half of the seeds, some do */
     bool clone;
+    bool trim;
     bool verbose;
 };
 
@@ -284,6 +285,13 @@ void operator_target(unsigned action, unsigned subject);
 /* nemesis.c */
 void nemesis_init(void);
 void nemesis_heal(void);
+
+/* trim.c */
+struct weir_client;
+void trim_tick(struct weir_client *client);
+void trim_check_start(unsigned group, int64_t start);
+/* NULL: nothing. */
+const char *trim_missing(void);
 
 /* clone.c. A clone takes a node's place when that node's links break, and then forgets promises. So
  * its runs have three nodes, and only the faults that leave links alone. */

@@ -239,6 +239,9 @@ static void on_timer(struct env_timer *timer)
         machine_crash(c->process->machine, CRASH_KILL, sim_between(50, 1500) * SIM_MS);
     }
     member_tick(c->member, work.ending);
+    if (sim.options.trim) {
+        trim_tick(c->client);
+    }
     for (unsigned g = 0; g < sim.n_written; g++) {
         struct reader *r = &c->readers[g];
         if (r->paused && (sim.healing || sim_one_in(8))) {
@@ -361,7 +364,7 @@ const char *workload_missing(void)
             }
         }
     }
-    return check_crowds_missing();
+    return trim_missing() != NULL ? trim_missing() : check_crowds_missing();
 }
 
 bool workload_done(void)

@@ -429,7 +429,7 @@ static void own_topics__are_added_to_configured_ones(void **state)
     assert_int_equal(config_parse("f", text, &config, &err), 0);
     assert_int_equal(config.n_topics, 3);
     config_add_own_topics(&config);
-    assert_int_equal(config.n_topics, 8);
+    assert_int_equal(config.n_topics, 9);
     assert_int_equal(config.topics[1].partitions, 3);
     assert_false(config.topics[1].implicit);
     assert_true(config.topics[6].implicit);
@@ -475,10 +475,9 @@ static void help__names_every_option(void **state)
     free(text);
 }
 
-static void config_parse__keeps_folded_topics_permanently(void **state)
+static void config_parse__keeps_the_ledger_and_states_permanently(void **state)
 {
-    static const char *const names[] = {"accounts", "chat",      "groups",
-                                        "ledger",   "lifecycle", "meta"};
+    static const char *const names[] = {"groups", "ledger", "meta", "private"};
     (void)state;
     for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
         for (unsigned k = 0; k < 2; k++) {
@@ -492,10 +491,31 @@ static void config_parse__keeps_folded_topics_permanently(void **state)
     }
 }
 
+static void config_parse__trims_folded_topics_by_age_only(void **state)
+{
+    (void)state;
+    assert_int_equal(config_parse("f", BASE NODE1, &config, &err), 0);
+    assert_int_equal(config_retain_ms_min(&config), CONFIG_RETAIN_MS);
+    assert_int_equal(config_parse("f",
+                                  BASE NODE1 "log.topic = chat partitions=1 retain_ms=2h\n"
+                                             "log.topic = accounts partitions=1 retain_ms=Forever\n"
+                                             "log.topic = orders partitions=1 retain_ms=5\n",
+                                  &config, &err),
+                     0);
+    assert_int_equal(config_retain_ms_min(&config), 7200000);
+    assert_true(config_topic_named(&config, "accounts")->retain_ms > 1000 * CONFIG_RETAIN_MS);
+    assert_int_equal(config_parse("f",
+                                  BASE NODE1 "log.topic = lifecycle partitions=1 retain_mib=9\n",
+                                  &config, &err),
+                     WEIR_ECONFIG);
+    assert_non_null(strstr(err.text, "write retain_ms="));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(config_parse__keeps_folded_topics_permanently),
+        cmocka_unit_test(config_parse__keeps_the_ledger_and_states_permanently),
+        cmocka_unit_test(config_parse__trims_folded_topics_by_age_only),
         cmocka_unit_test(parse__fills_defaults_and_values),
         cmocka_unit_test(public_url__is_scheme_host_and_port),
         cmocka_unit_test(internal_address__is_configured_or_derived_and_used_with_tls_only),

@@ -281,6 +281,38 @@ static void retention__with_a_failing_disk_causes_no_damage(void **state)
     }
 }
 
+static void span__closes_a_segment_early_and_returns_its_space(void **state)
+{
+    size_t size = 0;
+    (void)state;
+    harness_init(&h, 3, 0);
+    h.options.segment_bytes = 1 << 18;
+    h.options.segment_span_ms = 1; /* every batch is newer than that */
+    assert_int_equal(harness_open(&h, &err), 0);
+    for (unsigned i = 0; i < 6; i++) {
+        harness_append(&h, 2, 100);
+        harness_run(&h);
+    }
+    assert_int_equal(count_files(), 6);
+    assert_non_null(fault_env_data(h.env, HARNESS_DIR "/00000000000000000002.log", &size));
+    assert_true(size <= 8192);
+
+    /* A truncation opens a shortened segment again. */
+    assert_int_equal(harness_truncate(&h, 3), 0);
+    h.term++;
+    for (unsigned i = 0; i < 200; i++) {
+        harness_append_type(&h, LOG_ENTRY_BARRIER);
+        harness_run(&h);
+    }
+    assert_int_equal(h.last_status, 0);
+    die();
+    fault_env_restart(h.env, FAULT_LOSE_ALL);
+    assert_int_equal(harness_open(&h, &err), 0);
+    assert_int_equal(partition_last_index(h.p).v, h.last);
+    harness_check(&h);
+    harness_close(&h);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -289,6 +321,7 @@ int main(void)
         cmocka_unit_test(retained_from__is_exact_to_the_batch_by_age_and_to_the_segment_by_size),
         cmocka_unit_test(offset_for_time__works_across_retention_and_segments),
         cmocka_unit_test(truncation_and_reset__during_retention_leave_a_valid_log),
+        cmocka_unit_test(span__closes_a_segment_early_and_returns_its_space),
         cmocka_unit_test(retention__is_finished_after_a_crash_at_every_step),
         cmocka_unit_test(retention__with_a_failing_disk_causes_no_damage),
     };

@@ -34,3 +34,6 @@ weir_test(views_moderation SOURCES chat/test_moderation.c feed.c DEPS ${views_de
 weir_test(views_standing SOURCES accounts/test_standing.c feed.c DEPS ${views_deps})
 weir_test(views_migrate SOURCES test_migrate.c feed.c DEPS ${views_deps}
   LIBS -Wl,--wrap=view_cursor_step,--wrap=view_store_put,--wrap=view_store_delete)
+weir_test(views_snapshot SOURCES snapshot/test_snapshot.c feed.c DEPS ${views_deps}
+  LIBS -Wl,--wrap=malloc -Wl,--wrap=calloc -Wl,--wrap=realloc)
+weir_fuzz(snapshot SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/snapshot.c DEPS ${views_deps})
