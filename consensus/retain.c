@@ -169,8 +169,11 @@ void group_trim(struct group *g, struct log_offset limit)
     }
     struct log_offset start =
         g->options.retain_ms != 0 ? expired_below(g) : partition_high_watermark(g->partition);
-    if (limit.v < start.v && !fault_on("trim_ignores_limit")) {
+    if (limit.v < start.v) {
         start = limit;
+    }
+    if (g->options.retain_ms != 0 && fault_on("trim_early")) {
+        start = partition_high_watermark(g->partition);
     }
     propose_start(g, start);
 }

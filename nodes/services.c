@@ -16,8 +16,8 @@
 #include "nodes/settings.h"
 #include "nodes/snapshots.h"
 #include "store/bucket.h"
-#include "views/store.h"
 #include "views/accounts/restored.h"
+#include "views/store.h"
 
 #define PATH_SIZE (CONFIG_PATH_MAX + 16)
 

@@ -20,6 +20,17 @@ export function field(number, ...parts) {
 /** Neighbours in time are not neighbours in a view. */
 export const nameOf = (prefix, i) => prefix + (Math.imul(i + 1, 2654435761) >>> 0).toString(36);
 
+export function userRecord(i) {
+  const name = nameOf('u', i);
+  return [name, field(1, field(1, name), field(2, name))];
+}
+
+/** Configuration lines for one partition of each trimmed topic, with this retention. */
+export function trimming(retainMs) {
+  const line = (topic) => `log.topic = ${topic} partitions=1 retain_ms=${retainMs}`;
+  return ['chat', 'lifecycle', 'accounts'].map(line).join('\n');
+}
+
 async function folded(cluster, node, topic) {
   const { views } = await cluster.admin('GET', '/internal/views', undefined, node);
   return views.filter((view) => view.topic === topic).reduce((n, view) => n + view.offset, 0);

@@ -35,8 +35,8 @@ foreach(fault no_fsync no_dir_sync ack_early no_checksum no_dedup stale_read)
   add_test(NAME sim_finds_${fault}
     COMMAND sim_faults --seeds 1..200 --fault ${fault} --expect-violation)
 endforeach()
-add_test(NAME sim_finds_trim_ignores_limit
-  COMMAND sim_faults --seeds 1..200 --trim --fault trim_ignores_limit --expect-violation)
+add_test(NAME sim_finds_trim_early
+  COMMAND sim_faults --seeds 1..200 --trim --fault trim_early --expect-violation)
 add_test(NAME sim_finds_tombstone_early
   COMMAND sim_faults --seeds 8..200 --fault tombstone_early --expect-violation)
 # Two candidates must request a vote from the same node in the same term, with a crash of that node in

@@ -92,6 +92,8 @@ step_tsan() {
 step_jepsen() {
     WEIR_JEPSEN_BUILD=build jepsen/run --slice --nodes 3 --time 15 --seed 1
     WEIR_JEPSEN_BUILD=build jepsen/run --faults --fault report_repeats
+    WEIR_JEPSEN_BUILD=build jepsen/run --faults --fault snapshot_wrong
+    WEIR_JEPSEN_BUILD=build jepsen/run --faults --fault trim_early
 }
 
 # --- Single tests ---

@@ -4,8 +4,6 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "base/fault.h"
-
 void snapshot_catalog_close(struct snapshot_catalog *catalog)
 {
     for (unsigned t = 0; t < VIEW_TOPICS; t++) {
@@ -78,9 +76,6 @@ const struct snapshots_kept *snapshot_catalog_kept(const struct snapshot_catalog
 int64_t snapshot_catalog_source_limit(const struct snapshot_catalog *catalog, enum view_topic topic,
                                       uint32_t partition)
 {
-    if (fault_on("trim_early")) {
-        return INT64_MAX;
-    }
     return MAX(snapshot_catalog_kept(catalog, topic, partition)->older.offset - 1, 0);
 }
 

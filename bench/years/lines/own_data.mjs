@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { Cluster, until } from '../../../tests/e2e/lib/cluster.mjs';
 import { publish } from '../../../tests/e2e/lib/stream.mjs';
 import { print } from '../../lib/run.mjs';
-import { field, fill, frontMs, idle, nameOf } from '../records.mjs';
+import { field, fill, frontMs, idle, nameOf, userRecord } from '../records.mjs';
 
 const OTHERS = 100_000;
 const DEVICE = 'x'.repeat(400); // a browser's sealed address and keys
@@ -11,11 +11,6 @@ const DEVICE = 'x'.repeat(400); // a browser's sealed address and keys
 function channelRecord(i) {
   const name = nameOf('c', i);
   return [name, field(2, field(1, name), field(2, nameOf('u', i)), field(3, 'Another channel'))];
-}
-
-function userRecord(i) {
-  const name = nameOf('u', i);
-  return [name, field(1, field(1, name), field(2, name))];
 }
 
 function deviceRecord(i) {
