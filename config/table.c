@@ -145,6 +145,8 @@ const struct option_spec option_table[] = {
      "limit."},
     {"media.quota_mib", OPTION_U32, AT(media_quota_mib), 0, UINT32_MAX, "0",
      "Storage of a channel without a quota of its own, MiB. 0: no limit."},
+    {"trash.keep_ms", OPTION_U32, AT(trash_keep_ms), 0, 3888000000, "604800000",
+     "How long a recording or channel in the trash can be restored, ms; up to 45d. 0: no trash."},
     {"media.lost_ms", OPTION_U32, AT(media_lost_ms), 10000, 86400000, "600000",
      "Re-replicate a node's media after it has been unreachable this long, ms."},
     {"s3.url", OPTION_TEXT, AT(s3_url), 0, CONFIG_URL_MAX - 1, "",

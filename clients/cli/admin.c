@@ -25,6 +25,7 @@ static const struct {
     {ADMIN_DAYS, "days", "N", "Days until it expires (default: never; invitations: 7)"},
     {ADMIN_USER, "user", "USER", "Only of this user"},
     {ADMIN_REASON, "reason", "TEXT", "Why; it is recorded with the action"},
+    {ADMIN_NOW, "now", NULL, "Erase at once, without the trash. Nobody can undo this"},
 };
 #define N_OPTIONS (sizeof(options) / sizeof(options[0]))
 
@@ -69,6 +70,8 @@ static void option_set(struct admin_args *a, struct argp_state *state, unsigned 
     const char **text = text_of(a, bit);
     if (text != NULL) {
         *text = arg;
+    } else if (bit == ADMIN_NOW) {
+        a->now = true;
     } else if (bit == ADMIN_TIER) {
         a->tier = number_of(state, "tier", arg, 3);
     } else if (bit == ADMIN_DAYS) {
@@ -89,7 +92,7 @@ static bool option_given(struct admin_args *a, unsigned bit)
 
 static void check(struct admin_args *a, struct argp_state *state)
 {
-    if (a->n_words != a->n_words_wanted) {
+    if (a->n_words < a->n_words_wanted) {
         argp_error(state, "too few arguments");
     }
     for (size_t i = 0; i < N_OPTIONS; i++) {
@@ -107,7 +110,7 @@ static error_t parse(int key, char *arg, struct argp_state *state)
         state->child_inputs[0] = &a->cluster;
         return 0;
     case ARGP_KEY_ARG:
-        if (a->n_words == a->n_words_wanted) {
+        if (a->n_words == a->n_words_wanted + a->n_words_optional) {
             argp_error(state, "unexpected argument '%s'", arg);
             return EINVAL;
         }
@@ -229,4 +232,13 @@ bool admin_user_path(char path[256], const char *name, const char *rest)
     size_t n = strlen(path);
     (void)snprintf(path + n, 256 - n, "%s", rest);
     return true;
+}
+
+void admin_minute(json_int_t ms, char out[32])
+{
+    time_t s = (time_t)(ms / 1000);
+    struct tm tm;
+    if (gmtime_r(&s, &tm) == NULL || strftime(out, 32, "%Y-%m-%d %H:%M UTC", &tm) == 0) {
+        out[0] = '\0';
+    }
 }

@@ -16,6 +16,7 @@ enum admin_option {
     ADMIN_BY = 256,
     ADMIN_DAYS = 512,
     ADMIN_REASON = 1024,
+    ADMIN_NOW = 2048,
 };
 
 struct admin_args {
@@ -24,9 +25,10 @@ struct admin_args {
     unsigned n_words;
     const char *display_name, *owner, *title, *key, *channel, *user, *by, *reason;
     uint32_t tier, months, days;
+    bool now;
     /* Set by the command. */
     unsigned options, required; /* admin_option */
-    unsigned n_words_wanted;
+    unsigned n_words_wanted, n_words_optional;
 };
 
 /* Parses the arguments and resolves the cluster. `args` has options, required and n_words_wanted
@@ -46,6 +48,9 @@ const char *admin_text(const json_t *object, const char *name);
 json_int_t admin_number(const json_t *object, const char *name);
 /* Unix time in ms as a UTC day, "2026-01-31". */
 void admin_day(json_int_t ms, char out[16]);
+
+/* The same with its minute, "2026-01-31 18:05 UTC". */
+void admin_minute(json_int_t ms, char out[32]);
 
 /* "/api/admin/users/NAME" and `rest`. False: the name is too long. */
 bool admin_user_path(char path[256], const char *name, const char *rest);

@@ -1,8 +1,9 @@
-/* weir broadcast list|end|delete|cut|quota */
+/* weir broadcast list|end|trash|delete|cut|quota */
 #include <stdlib.h>
 #include <string.h>
 
 #include "clients/cli/admin.h"
+#include "clients/cli/trash.h"
 #include "config/text.h"
 
 #define LAST_S_MAX 900 /* more is probably meant as milliseconds */
@@ -91,11 +92,12 @@ static int broadcast_delete(int argc, char **argv)
     struct admin_args a = {.options = ADMIN_REASON, .n_words_wanted = 2};
     char path[256], rest[64];
     json_t *answer = NULL;
-    enum cli_exit rv = admin_parse(&a, "CHANNEL BROADCAST",
-                                   "Delete a past broadcast permanently: its video is removed from "
-                                   "every node. BROADCAST is its id, "
-                                   "as `weir broadcast list` shows it.",
-                                   argc, argv);
+    enum cli_exit rv =
+        admin_parse(&a, "CHANNEL BROADCAST",
+                    "Delete a past broadcast permanently: its video is removed from "
+                    "every node. BROADCAST is its id, "
+                    "as `weir broadcast list` shows it. `weir broadcast trash` can be undone.",
+                    argc, argv);
     if (rv != CLI_OK) {
         return rv;
     }
@@ -214,6 +216,7 @@ static int broadcast_quota(int argc, char **argv)
 const struct cli_command cli_broadcast_commands[] = {
     {"list", "list a channel's broadcasts", broadcast_list},
     {"end", "end a running broadcast", broadcast_end},
+    {"trash", "move a past broadcast to the trash", broadcast_trash},
     {"delete", "delete a past broadcast and its video", broadcast_delete},
     {"cut", "erase a part of a broadcast", broadcast_cut},
     {"quota", "limit the storage of a channel", broadcast_quota},

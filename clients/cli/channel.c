@@ -3,6 +3,7 @@
 
 #include "clients/cli/admin.h"
 #include "clients/cli/staff.h"
+#include "clients/cli/trash.h"
 
 static bool channel_path(char path[256], const char *name, const char *rest)
 {
@@ -321,7 +322,7 @@ const struct cli_command cli_channel_commands[] = {
     {"unrestream", "remove a restream target", channel_unrestream},
     {"suspend", "suspend a channel", channel_suspend},
     {"restore", "end the suspension of a channel", channel_restore},
-    {"delete", "empty and close a channel", channel_delete},
+    {"delete", "move a channel to the trash, or erase it", channel_delete},
     {"remove-clip", "remove a clip", channel_remove_clip},
     {"remove-emote", "remove an emote", channel_remove_emote},
     {"owner", "give a channel to another user", channel_owner},

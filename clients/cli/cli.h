@@ -44,7 +44,7 @@ extern const struct cli_group cli_groups[]; /* ended by an empty one */
 extern const struct cli_command cli_log_commands[], cli_cluster_commands[], cli_chat_commands[];
 extern const struct cli_command cli_user_commands[], cli_channel_commands[], cli_sub_commands[],
     cli_ledger_commands[], cli_replay_commands[], cli_https_commands[], cli_broadcast_commands[];
-extern const struct cli_command cli_backup_commands[];
+extern const struct cli_command cli_backup_commands[], cli_trash_commands[];
 
 /* The whole command: argv as main got it. Returns the exit status. */
 int cli_main(int argc, char **argv);

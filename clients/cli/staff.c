@@ -123,19 +123,6 @@ int channel_restore(int argc, char **argv)
     return run(&action, argc, argv);
 }
 
-int channel_delete(int argc, char **argv)
-{
-    const struct action action = {
-        "channel",
-        "DELETE",
-        "",
-        "NAME",
-        "Erase the recordings, chat and settings of a channel, and close it. Nobody can undo this.",
-        "deleted",
-        NULL};
-    return run(&action, argc, argv);
-}
-
 int channel_remove_clip(int argc, char **argv)
 {
     const struct action action = {"channel",   "DELETE",         "/clips/",

@@ -9,7 +9,6 @@ int user_remove_factor(int argc, char **argv);
 int user_remove_picture(int argc, char **argv);
 int channel_suspend(int argc, char **argv);
 int channel_restore(int argc, char **argv);
-int channel_delete(int argc, char **argv);
 int channel_remove_clip(int argc, char **argv);
 int channel_remove_emote(int argc, char **argv);
 int channel_owner(int argc, char **argv);

@@ -129,7 +129,7 @@ static void check_channel_state(struct api_request *req)
     }
     enum account_state state = accounts_channel_state_of(req->views, req->name);
     if (state != ACCOUNT_ACTIVE) {
-        const char *word = state == ACCOUNT_CLOSED ? "closed" : "suspended";
+        const char *word = accounts_channel_word(req->views, req->name);
         api_error(req, 403, word, "%s is %s", req->name, word);
     }
 }

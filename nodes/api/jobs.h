@@ -14,7 +14,7 @@ struct api_job {
     int (*offer)(struct api *api, struct task_queue *queue);
     bool (*is_needed)(struct api *api, const struct task *task);
 };
-extern const struct api_job job_delete_user, job_refund_trial;
+extern const struct api_job job_delete_user, job_refund_trial, job_erase_channel;
 
 int api_jobs_new(struct api *api, struct api_jobs **ret_jobs, struct error *err);
 void api_jobs_free(struct api_jobs *jobs); /* may be NULL */

@@ -56,6 +56,7 @@ static const struct {
     {"PUT", "/api/channels/NAME/ladder", LIMIT_CHANNEL_CHANGES},
     {"PUT", "/api/channels/NAME/languages", LIMIT_CHANNEL_CHANGES},
     {"PUT", "/api/channels/NAME/placeholder", LIMIT_CHANNEL_CHANGES},
+    {"POST", "/api/channels/NAME/trash/ID/restore", LIMIT_CHANNEL_CHANGES},
     {"PUT", "/api/channels/NAME/follow", LIMIT_FOLLOWS},
     {"POST", "/api/me/tokens", LIMIT_RIGHTS},
     {"PUT", "/api/channels/NAME/roles/ID", LIMIT_RIGHTS},

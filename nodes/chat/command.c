@@ -119,7 +119,7 @@ static bool is_open(struct conn *c, const struct request *r)
     enum account_state state = accounts_channel_state(c->chat->views, &r->channel);
     if (state != ACCOUNT_ACTIVE) {
         conn_error(c, "room_not_found", r->nonce, "%s is %s", r->room,
-                   state == ACCOUNT_CLOSED ? "closed" : "suspended");
+                   accounts_channel_word(c->chat->views, r->room));
     }
     return state == ACCOUNT_ACTIVE;
 }

@@ -79,11 +79,17 @@ static void respond_not_found(struct http_exchange *ex, const char *json)
                  http_body_copy(json, strlen(json)));
 }
 
+static void respond_hidden(struct http_exchange *ex, const char *word)
+{
+    char json[96];
+    (void)snprintf(json, sizeof(json), "{\"error\":\"%s\",\"message\":\"this channel is %s\"}",
+                   word, word);
+    respond_not_found(ex, json);
+}
+
 static void handle(void *data, struct http_exchange *ex)
 {
     static const char unknown[] = "{\"error\":\"not_found\",\"message\":\"no such resource\"}";
-    static const char suspended[] =
-        "{\"error\":\"suspended\",\"message\":\"this channel is suspended\"}";
     const struct route *route = data;
     struct endpoint_call call = {.role = route->role, .endpoint = route->endpoint, .ex = ex};
     size_t body_len = 0;
@@ -97,7 +103,7 @@ static void handle(void *data, struct http_exchange *ex)
     } else if (route->endpoint->right == API_ANYONE && endpoint_is_of_channel(route->endpoint) &&
                accounts_channel_state_of(route->node->views, call.name) == ACCOUNT_SUSPENDED &&
                !pass_admits_staff(route->node, ex)) {
-        respond_not_found(ex, suspended);
+        respond_hidden(ex, accounts_channel_word(route->node->views, call.name));
     } else if (route->endpoint->serve != NULL) {
         route->endpoint->serve(&call);
     } else {

@@ -17,10 +17,11 @@ json_t *clip_json(struct views *views, const char *channel, const struct clip *c
     (void)snprintf(folder, sizeof(folder), "/hls/%s/%s/clip-%s/", channel, broadcast, id);
     return json_pack("{s:s, s:s, s:s, s:s, s:I, s:s?, s:I, s:I, s:s+++, s:s+, s:s+, s:s+}", "clip",
                      id, "channel", channel, "title", clip->title, "by", clip->by, "created_ms",
-                     (json_int_t)clip->created_ms, "broadcast", r.deleted ? NULL : broadcast,
-                     "from_ms", (json_int_t)clip->span.from.position_us / 1000, "duration_ms", ms,
-                     "page", "/", channel, "/clip/", id, "playlist", folder, "master.m3u8",
-                     "thumbnail", folder, "thumb.jpg", "download", folder, "video.mp4");
+                     (json_int_t)clip->created_ms, "broadcast",
+                     r.deleted || recording_in_trash(&r) ? NULL : broadcast, "from_ms",
+                     (json_int_t)clip->span.from.position_us / 1000, "duration_ms", ms, "page", "/",
+                     channel, "/clip/", id, "playlist", folder, "master.m3u8", "thumbnail", folder,
+                     "thumb.jpg", "download", folder, "video.mp4");
 }
 
 json_t *recording_cuts_json(const struct recording *r)

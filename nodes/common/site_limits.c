@@ -23,6 +23,7 @@ Weir__SiteLimits site_limits_configured(const struct config *config)
     limits.retain_gib = config->media_retain_gib;
     limits.quota_mib = config->media_quota_mib;
     limits.bucket = bucket_checksum(config);
+    limits.trash_beyond_week_ms = config->trash_keep_ms - SITE_WEEK_MS;
     return limits;
 }
 
@@ -36,6 +37,7 @@ void site_limits_widen(Weir__SiteLimits *limits, const Weir__SiteLimits *other)
     limits->retain_days = wider(limits->retain_days, other->retain_days);
     limits->retain_gib = wider(limits->retain_gib, other->retain_gib);
     limits->quota_mib = wider(limits->quota_mib, other->quota_mib);
+    limits->trash_beyond_week_ms = MAX(limits->trash_beyond_week_ms, other->trash_beyond_week_ms);
     if (limits->bucket != other->bucket) {
         limits->bucket = 0;
     }
@@ -55,4 +57,9 @@ Weir__SiteLimits site_limits(const struct node *node)
         site_limits_widen(&limits, &stored);
     }
     return limits;
+}
+
+uint32_t site_trash_ms(const struct node *node)
+{
+    return (uint32_t)(SITE_WEEK_MS + site_limits(node).trash_beyond_week_ms);
 }

@@ -6,7 +6,11 @@
 #include "nodes/common/role.h"
 #include "views/accounts/site.h"
 
+#define SITE_WEEK_MS INT64_C(604800000)
+
 Weir__SiteLimits site_limits(const struct node *node);
+/* How long something that is deleted now stays in the trash; 0: the site has none. */
+uint32_t site_trash_ms(const struct node *node);
 
 /* The limits of one configuration. */
 Weir__SiteLimits site_limits_configured(const struct config *config);

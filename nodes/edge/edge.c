@@ -13,6 +13,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "views/accounts/standing.h"
+
 #define ERROR_BYTES   512
 #define HEADERS_BYTES 256
 #define PLAIN         "text/plain; charset=utf-8"
@@ -89,7 +91,8 @@ static void serve_hls(void *data, struct http_exchange *ex)
                                 path.channel)) { /* it may lack a cut */
         edge_error(ex, 503, "this node has not caught up with the log yet\n");
     } else if (visibility_hides(&e->visibility, path.channel) && !pass_admits_staff(e->node, ex)) {
-        edge_error(ex, 404, "this channel is suspended\n");
+        edge_error(ex, 404, "this channel is %s\n",
+                   accounts_channel_word(e->node->views, path.channel));
     } else {
         const struct lifecycle_channel *rewound =
             path.target == EDGE_VOD_PLAYLIST ? lifecycle_live(e->node->views, path.channel) : NULL;

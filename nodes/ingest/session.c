@@ -425,7 +425,7 @@ static void check_key(struct session *s)
     channel.suspended = false;
     int rc = accounts_by_stream_key(s->node->views, s->key, &channel);
     if (channel.suspended) {
-        session_dismiss(s, SESSION_SUSPENDED);
+        session_dismiss(s, session_suspension_text(&channel));
     } else if (rc == 0 && is_held_off(s, channel.name)) {
         session_dismiss(
             s, "An operator has ended this broadcast. Wait a minute, then start streaming again.");

@@ -52,6 +52,12 @@ void session_on_claim(struct session *s, const char *channel, int64_t offset, ui
     }
 }
 
+const char *session_suspension_text(const struct account_channel *channel)
+{
+    return channel->trashed ? "This channel was deleted."
+                            : "This channel was suspended by the staff of the site.";
+}
+
 void session_on_key(struct session *s, const char *channel)
 {
     struct account_channel ch = {0};
@@ -60,7 +66,7 @@ void session_on_key(struct session *s, const char *channel)
         accounts_by_stream_key(s->node->views, s->key, &ch) == WEIR_EAUTH) {
         session_dismiss(
             s, ch.suspended
-                   ? SESSION_SUSPENDED
+                   ? session_suspension_text(&ch)
                    : "The stream key was replaced. Copy the channel's new key into the encoder.");
     }
 }

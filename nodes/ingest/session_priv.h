@@ -76,7 +76,9 @@ struct session {
 
 /* Frees the session. */
 void session_end(struct session *s);
-#define SESSION_SUSPENDED "This channel was suspended by the staff of the site."
+struct account_channel;
+/* For the encoder of a channel that counts as suspended. */
+const char *session_suspension_text(const struct account_channel *channel);
 /* Sends the encoder the reason, and disconnects it. The channel's health shows the reason too. */
 void session_dismiss(struct session *s, const char *text);
 /* The same for an end that is no problem: the health does not show it. */

@@ -44,7 +44,7 @@ struct old {
     char channel[NAME_LEN_MAX + 1];
     uint64_t broadcast, bytes;
     int64_t ended_ms;
-    int64_t min_age_ms, limits_version; /* for its BroadcastDelete */
+    int64_t min_age_ms, limits_version, trash_offset; /* for its BroadcastDelete */
     bool deletes, moves;
 };
 /* How many of the oldest have to go; sorts the list, oldest first. Pure. */

@@ -1,6 +1,7 @@
 /* Retention: deletes recordings that exceed a limit of their channel or of the cluster, oldest
  * first, and asks for moves to the bucket. It also continues long deletions, which take several
- * records.
+ * records. It erases recordings in the trash when their time ends, and before any other one when a
+ * size is exceeded.
  *
  * A round is a task. It is due every ten minutes, and soon after a change. The fold checks a
  * recording's age and the channel's limits again, so a wrong clock or an old view deletes nothing
@@ -72,6 +73,10 @@ void retention_event(struct recordings *recordings, const struct view_event *eve
         r->wanted = false;
         plan(r, ROUND_US);
     }
+    if (record->body_case == WEIR__LIFECYCLE_RECORD__BODY_BROADCAST_TRASH &&
+        !record->broadcast_trash->restore) {
+        plan(r, (uint64_t)record->broadcast_trash->keep_ms * 1000);
+    }
     r->left = r->left || o->more;
     if (o->more || o->ended || record->body_case == WEIR__LIFECYCLE_RECORD__BODY_CHANNEL_LIMITS) {
         plan(r, 0);
@@ -139,6 +144,19 @@ static int recording_size(const struct node *node, const Weir__SiteLimits *site,
     return rc;
 }
 
+/* The fold checks the time again, as an age. */
+static void check_expiry(struct task *t, const struct lifecycle_trash *trash, struct old *o)
+{
+    int64_t left_ms = trash->until_ms - env_wall_ms(t->node->env);
+    o->trash_offset = trash->offset;
+    o->deletes = left_ms <= 0;
+    if (o->deletes) {
+        o->min_age_ms = MAX(trash->until_ms - o->ended_ms, 0);
+    } else {
+        plan(t->owner, (uint64_t)left_ms * 1000);
+    }
+}
+
 static int list_one(void *data, const char *channel, const struct lifecycle_broadcast *b)
 {
     struct task *t = data;
@@ -159,7 +177,9 @@ static int list_one(void *data, const char *channel, const struct lifecycle_broa
     int rc = recording_open(node->views, channel, b->id, &r);
     rc = rc == 0 ? recording_size(node, &round->site, &r, &o->bytes) : rc;
     recording_close(&r);
-    if (rc == 0 && node->bucket != NULL && round->site.bucket != 0 && !r.in_bucket) {
+    if (b->trash.offset != 0) {
+        check_expiry(t, &b->trash, o);
+    } else if (rc == 0 && node->bucket != NULL && round->site.bucket != 0 && !r.in_bucket) {
         int64_t move_ms = b->ended_ms + node->config->s3_after_ms - env_wall_ms(node->env);
         o->moves = move_ms <= 0;
         if (!o->moves) {
@@ -169,8 +189,8 @@ static int list_one(void *data, const char *channel, const struct lifecycle_broa
     return rc == WEIR_ENOTFOUND ? 0 : rc;
 }
 
-static void mark(struct old *list, size_t n, int64_t now_ms, int64_t keep_ms, uint64_t bytes_max,
-                 int64_t limits_version)
+static void mark_oldest(struct old *list, size_t n, int64_t now_ms, int64_t keep_ms,
+                        uint64_t bytes_max, int64_t limits_version)
 {
     size_t chosen = retention_choose(list, n, now_ms, keep_ms, bytes_max);
     for (size_t i = 0; i < chosen; i++) {
@@ -178,6 +198,33 @@ static void mark(struct old *list, size_t n, int64_t now_ms, int64_t keep_ms, ui
         o->deletes = true;
         o->min_age_ms = keep_ms != 0 && now_ms - o->ended_ms >= keep_ms ? keep_ms : 0;
         o->limits_version = limits_version;
+    }
+}
+
+/* The list is sorted by age. */
+static void mark_trash(struct old *list, size_t n, uint64_t bytes_max, int64_t limits_version)
+{
+    uint64_t bytes = 0;
+    for (size_t i = 0; i < n; i++) {
+        bytes += list[i].deletes ? 0 : list[i].bytes;
+    }
+    for (size_t i = 0; i < n && bytes > bytes_max; i++) {
+        struct old *o = &list[i];
+        if (o->trash_offset != 0 && !o->deletes) {
+            bytes -= o->bytes;
+            o->deletes = true;
+            o->limits_version = limits_version;
+        }
+    }
+}
+
+static void mark(struct old *list, size_t n, int64_t now_ms, int64_t keep_ms, uint64_t bytes_max,
+                 int64_t limits_version)
+{
+    mark_oldest(list, n, now_ms, keep_ms, 0, limits_version);
+    if (bytes_max != 0) {
+        mark_trash(list, n, bytes_max, limits_version);
+        mark_oldest(list, n, now_ms, keep_ms, bytes_max, limits_version);
     }
 }
 
@@ -210,6 +257,7 @@ static bool write_record(struct task *t, const struct old *o, task_step_cb next)
         m.broadcast_id = o->broadcast;
         m.by = message_text("retention");
         m.min_age_ms = o->min_age_ms;
+        m.trash_offset = o->trash_offset;
         m.limits_version = has_tasks ? o->limits_version : 0;
         task_write(t, VIEW_LIFECYCLE, o->channel, &m.base, next);
         return true;
@@ -245,6 +293,8 @@ static void on_applied(struct task *t)
         log_info("recording_deleted",
                  "channel=%s broadcast=%016" PRIx64 " ended_ms=%" PRId64 " bytes=%" PRIu64,
                  o->channel, o->broadcast, o->ended_ms, o->bytes);
+    } else if (o->deletes && o->trash_offset != 0) { /* it was restored, or this clock is ahead */
+        plan(t->owner, FIRST_US);
     }
     apply_choice(t);
 }

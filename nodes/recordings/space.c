@@ -17,8 +17,9 @@ static void report(enum space_state state, uint64_t free_bytes, uint64_t limit_b
 {
     static const char *const advice[] = {
         [SPACE_ENOUGH] = "enough again",
-        [SPACE_LOW] = "delete recordings (weir broadcast delete), set media.retain_days or "
-                      "media.retain_gib, or add disk space",
+        [SPACE_LOW] =
+            "delete recordings (weir trash empty, weir broadcast delete), set media.retain_days or "
+            "media.retain_gib, or add disk space",
         [SPACE_FULL] = "this node stores no more video; delete recordings or add disk space",
     };
     log_event(state == SPACE_ENOUGH ? LOG_INFO : LOG_WARN,

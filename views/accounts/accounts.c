@@ -18,6 +18,7 @@
  *   's' user      the reason of the user's suspension; 'z' channel: the same
  *   'L'           SiteLimits
  *   'H'           RestoreState; from rules level 9 on
+ *   'T' channel   be64 since ms, be64 until ms: it is in the trash (from rules level 9 on)
  *   'a' u64 offset                StaffAction
  *   'l' subject 00 kind 00        Reservations
  *   'e' u64 ms subject 00 kind 00 (empty) when its last reservation ends
@@ -192,6 +193,7 @@ RECORD_ROW(account_fold_token_revoke)
 RECORD_ROW(account_fold_suspension)
 RECORD_ROW(account_fold_channel_close)
 RECORD_ROW(account_fold_channel_transfer)
+RECORD_ROW(account_fold_channel_trash)
 RECORD_ROW(account_fold_staff_action)
 RECORD_ROW(account_fold_reservation)
 RECORD_ROW(account_fold_site_limits)
@@ -213,6 +215,7 @@ static const struct record_type types[] = {
     {WEIR__ACCOUNTS_RECORD__BODY_SUSPENSION, VIEW_RULES_8, account_fold_suspension_row},
     {WEIR__ACCOUNTS_RECORD__BODY_CHANNEL_CLOSE, VIEW_RULES_8, account_fold_channel_close_row},
     {WEIR__ACCOUNTS_RECORD__BODY_CHANNEL_TRANSFER, VIEW_RULES_8, account_fold_channel_transfer_row},
+    {WEIR__ACCOUNTS_RECORD__BODY_CHANNEL_TRASH, VIEW_RULES_9, account_fold_channel_trash_row},
     {WEIR__ACCOUNTS_RECORD__BODY_STAFF_ACTION, VIEW_RULES_8, account_fold_staff_action_row},
     {WEIR__ACCOUNTS_RECORD__BODY_RESERVATION, VIEW_RULES_8, account_fold_reservation_row},
     {WEIR__ACCOUNTS_RECORD__BODY_SITE_LIMITS, VIEW_RULES_8, account_fold_site_limits_row},

@@ -55,6 +55,8 @@ struct account_channel {
     uint8_t key_hash[ACCOUNT_HASH_SIZE];
     char description[ACCOUNT_DESCRIPTION_MAX + 1];
     bool suspended, closed; /* the channel itself; accounts_channel_state includes its owner */
+    bool trashed;           /* it counts as suspended, until it is restored or closed */
+    bool erasing;           /* the same, and it can't be restored any more */
 };
 
 struct account_identity {

@@ -9,7 +9,12 @@
 
 #define CHANNEL_BYTES_MAX 4096
 
-enum { CHANNEL_SUSPENDED = 1, CHANNEL_CLOSED = 2 }; /* stored */
+enum {
+    CHANNEL_SUSPENDED = 1,
+    CHANNEL_CLOSED = 2,
+    CHANNEL_TRASHED = 4,
+    CHANNEL_ERASING = 8
+}; /* stored */
 
 /* --- Stored values --- */
 
@@ -26,7 +31,8 @@ static void channel_encode(struct bytes *b, const struct account_channel *ch)
     for (uint32_t i = 0; i < ch->n_tags; i++) {
         text_put(b, ch->tags[i]);
     }
-    unsigned flags = (ch->suspended ? CHANNEL_SUSPENDED : 0) | (ch->closed ? CHANNEL_CLOSED : 0);
+    unsigned flags = (ch->suspended ? CHANNEL_SUSPENDED : 0) | (ch->closed ? CHANNEL_CLOSED : 0) |
+                     (ch->trashed ? CHANNEL_TRASHED : 0) | (ch->erasing ? CHANNEL_ERASING : 0);
     if (ch->description[0] != '\0' || flags != 0) {
         text_put(b, ch->description);
     }
@@ -63,6 +69,8 @@ int account_channel_decode(const char *name, const uint8_t *value, size_t len,
     unsigned flags = cursor_left(&c) > 0 ? cursor_u8(&c) : 0;
     ch->suspended = (flags & CHANNEL_SUSPENDED) != 0;
     ch->closed = (flags & CHANNEL_CLOSED) != 0;
+    ch->trashed = (flags & CHANNEL_TRASHED) != 0;
+    ch->erasing = (flags & CHANNEL_ERASING) != 0;
     return cursor_ok(&c) && n <= ACCOUNT_TAGS_MAX ? 0 : WEIR_ECORRUPT;
 }
 
@@ -230,6 +238,7 @@ int account_fold_channel_close(struct account_fold *f, const Weir__ChannelClose 
     text_copy(ch.owner, sizeof(ch.owner), old.owner);
     f->outcome->standing_changed = true;
     rc = account_roles_remove(f->txn, ch.name, "");
+    rc = rc == 0 && old.trashed ? account_trash_remove(f->txn, ch.name) : rc;
     return rc == 0 ? account_channel_put(f->txn, &ch) : rc;
 }
 
@@ -242,6 +251,9 @@ int account_fold_channel_transfer(struct account_fold *f, const Weir__ChannelTra
     int rc = account_channel_require(f, m->name, &ch);
     if (rc != 0 || f->verdict != VERDICT_OK) {
         return rc;
+    }
+    if (ch.trashed) {
+        return account_refuse(f, VERDICT_CLOSED);
     }
     rc = user_index_set(f->txn, INDEX_CHANNELS, ch.owner, ch.name, 0, false);
     text_copy(ch.owner, sizeof(ch.owner), m->owner);

@@ -55,6 +55,10 @@ int account_fold_suspension(struct account_fold *f, const Weir__Suspension *m);
 int account_fold_staff_action(struct account_fold *f, const Weir__StaffAction *m);
 int account_fold_reservation(struct account_fold *f, const Weir__Reservation *m);
 
+/* --- trash.c --- */
+int account_fold_channel_trash(struct account_fold *f, const Weir__ChannelTrash *m);
+int account_trash_remove(struct fold_txn *txn, const char *channel);
+
 /* --- site.c --- */
 int account_fold_site_limits(struct account_fold *f, const Weir__SiteLimits *m);
 

@@ -102,7 +102,7 @@ enum account_state accounts_channel_state(struct views *views, const struct acco
     if (ch->closed || of_owner == ACCOUNT_CLOSED) {
         return ACCOUNT_CLOSED;
     }
-    return ch->suspended ? ACCOUNT_SUSPENDED : of_owner;
+    return ch->suspended || ch->trashed ? ACCOUNT_SUSPENDED : of_owner;
 }
 
 enum account_state accounts_channel_state_of(struct views *views, const char *name)
@@ -112,6 +112,19 @@ enum account_state accounts_channel_state_of(struct views *views, const char *na
         return ACCOUNT_ACTIVE;
     }
     return accounts_channel_state(views, &ch);
+}
+
+const char *accounts_channel_word(struct views *views, const char *name)
+{
+    struct account_channel ch;
+    enum account_state state = ACCOUNT_ACTIVE;
+    if (accounts_channel(views, name, &ch) == 0) {
+        state = accounts_channel_state(views, &ch);
+    }
+    if (state == ACCOUNT_SUSPENDED) {
+        return ch.trashed ? "deleted" : "suspended";
+    }
+    return state == ACCOUNT_CLOSED ? "closed" : "active";
 }
 
 /* A deletion under older rules has left the user's messages. */

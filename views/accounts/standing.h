@@ -16,6 +16,8 @@ enum account_state accounts_user_state(struct views *views, const char *name);
 /* A channel shares the state of its owner. */
 enum account_state accounts_channel_state(struct views *views, const struct account_channel *ch);
 enum account_state accounts_channel_state_of(struct views *views, const char *name);
+/* The state for people: "active", "suspended", "closed", or "deleted" for one in the trash. */
+const char *accounts_channel_word(struct views *views, const char *name);
 /* True when nobody may see what this user wrote at that time. */
 bool accounts_hides_author(struct views *views, const char *user, int64_t written_ms);
 /* "": there is none. */

@@ -1,10 +1,9 @@
 /* Deletes a broadcast. The keys that list it are deleted first, so that it disappears at once. Its
  * segments follow, up to KEYS_MAX per record, because a record is folded in one loop iteration. The
- * sender repeats the record while the outcome reports more keys. Segments stay in the view until the
- * broadcast's last clip is deleted.
+ * sender repeats the record while the outcome reports more keys. Segments stay in the view until
+ * the broadcast's last clip is deleted.
  *
- *   'x' broadcast8    a deleted broadcast: u8 1, u8 more, channel
- */
+ *   'x' broadcast8    a deleted broadcast: u8 1, u8 more, channel */
 #include <string.h>
 
 #include "base/fault.h"
@@ -107,6 +106,10 @@ static int may_delete(struct lifecycle_fold *f, const struct lifecycle_broadcast
     if (b->ended_ms == 0 || f->record->append_ms - b->ended_ms < m->min_age_ms) {
         return VERDICT_ORDER;
     }
+    if (m->trash_offset != 0 && m->trash_offset != b->trash.offset &&
+        fold_rules(f->txn) >= VIEW_RULES_9) {
+        return VERDICT_FENCED;
+    }
     if (m->limits_version == 0 || fold_rules(f->txn) < VIEW_RULES_7) {
         return VERDICT_OK;
     }
@@ -120,7 +123,7 @@ static int unlist(struct lifecycle_fold *f, struct recording *r)
     struct view_key k = lifecycle_key_broadcast('n', f->name, (uint64_t)r->broadcast.start_offset);
     r->deleted = f->outcome->deleted = true;
     int rc = fold_delete(f->txn, k.data, k.len);
-    for (const char *kind = r->n_clips > 0 ? "bmi" : "bm"; rc == 0 && *kind != '\0'; kind++) {
+    for (const char *kind = r->n_clips > 0 ? "bjmi" : "bjm"; rc == 0 && *kind != '\0'; kind++) {
         rc = recording_drop_keys(r, *kind);
     }
     rc = rc == 0 ? recording_drop_pictures(r, 0, INT64_MAX) : rc;

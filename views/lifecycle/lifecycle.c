@@ -490,6 +490,7 @@ RECORD_ROW(recording_fold_clip_delete)
 RECORD_ROW(recording_fold_limits)
 RECORD_ROW(task_fold)
 RECORD_ROW(recording_fold_restore)
+RECORD_ROW(recording_fold_trash)
 
 static const struct record_type types[] = {
     {WEIR__LIFECYCLE_RECORD__BODY_SESSION_CLAIM, VIEW_RULES_1, fold_claim_row},
@@ -506,6 +507,7 @@ static const struct record_type types[] = {
     {WEIR__LIFECYCLE_RECORD__BODY_CHANNEL_LIMITS, VIEW_RULES_7, recording_fold_limits_row},
     {WEIR__LIFECYCLE_RECORD__BODY_TASK_STEP, VIEW_RULES_7, task_fold_row},
     {WEIR__LIFECYCLE_RECORD__BODY_RECORDING_RESTORE, VIEW_RULES_9, recording_fold_restore_row},
+    {WEIR__LIFECYCLE_RECORD__BODY_BROADCAST_TRASH, VIEW_RULES_9, recording_fold_trash_row},
 };
 
 static int tell_room(struct lifecycle_fold *f, const char *kind)

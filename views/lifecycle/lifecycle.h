@@ -111,6 +111,14 @@ struct lifecycle_thumbnail {
     uint64_t msn;
 };
 
+/* A broadcast in the trash is hidden, but keeps its files. */
+struct lifecycle_trash {
+    int64_t offset; /* of the record that has put it there; 0: it is not in the trash */
+    int64_t since_ms, until_ms;
+    bool by_staff;
+    char by[NAME_LEN_MAX + 1];
+};
+
 struct lifecycle_broadcast {
     uint64_t id;
     int64_t started_ms, ended_ms; /* ended_ms 0: still running */
@@ -118,6 +126,7 @@ struct lifecycle_broadcast {
     int64_t duration_us;          /* set when it has ended */
     char reason[LIFECYCLE_REASON_MAX + 1];
     struct lifecycle_thumbnail thumbnail;
+    struct lifecycle_trash trash;
 };
 
 /* A live channel: it has a claim, and its broadcast has not ended. */
@@ -206,8 +215,8 @@ uint32_t lifecycle_segment_bandwidth(const struct lifecycle_segment *segment);
 void lifecycle_part_object(const struct lifecycle_segment *segment, unsigned part,
                            struct lifecycle_object *ret_object);
 
-/* Stored state, also of ended broadcasts. 0, WEIR_ENOTFOUND, WEIR_EUNAVAILABLE (the topic is still
- * unknown), or an error of the store. */
+/* Stored state, also of ended broadcasts, but without those in the trash. 0, WEIR_ENOTFOUND,
+ * WEIR_EUNAVAILABLE (the topic is still unknown), or an error of the store. */
 int lifecycle_broadcast(struct views *views, const char *channel, uint64_t broadcast,
                         struct lifecycle_broadcast *ret_broadcast);
 /* Newest first, including the running one; a non-zero result of cb ends the walk and is
@@ -215,6 +224,8 @@ int lifecycle_broadcast(struct views *views, const char *channel, uint64_t broad
 typedef int (*lifecycle_broadcast_cb)(void *data, const struct lifecycle_broadcast *broadcast);
 int lifecycle_broadcasts(struct views *views, const char *channel, lifecycle_broadcast_cb cb,
                          void *data);
+int lifecycle_broadcasts_with_trash(struct views *views, const char *channel,
+                                    lifecycle_broadcast_cb cb, void *data);
 /* Only those with a lower start_offset. */
 int lifecycle_broadcasts_before(struct views *views, const char *channel, int64_t start_offset,
                                 lifecycle_broadcast_cb cb, void *data);
@@ -247,6 +258,7 @@ int lifecycle_deleted(struct views *views, uint32_t partition, uint64_t after,
 typedef int (*lifecycle_listed_cb)(void *data, const char *channel,
                                    const struct lifecycle_broadcast *broadcast);
 struct lifecycle_place;
+/* With those in the trash. */
 int lifecycle_listed(struct views *views, struct lifecycle_place *place, unsigned max,
                      lifecycle_listed_cb cb, void *data);
 

@@ -151,6 +151,9 @@ int lifecycle_broadcast(struct views *views, const char *channel, uint64_t broad
     struct lifecycle_broadcast b;
     rc = lifecycle_read_broadcast(txn, channel, broadcast, &b);
     views_read_end(txn);
+    if (rc == 0 && b.trash.offset != 0) {
+        return WEIR_ENOTFOUND;
+    }
     if (rc == 0) {
         *ret_broadcast = b;
     }
@@ -165,6 +168,7 @@ struct walk {
     lifecycle_rendition_cb rendition;
     lifecycle_segment_cb segment;
     const struct recording *recording;
+    bool with_trash;
 };
 
 static int walk_broadcast(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
@@ -178,13 +182,12 @@ static int walk_broadcast(void *data, const uint8_t *key, size_t key_len, const 
         return WEIR_ECORRUPT;
     }
     int rc = lifecycle_read_broadcast(w->txn, w->channel, load_be64(value), &b);
-    return rc == 0 ? w->broadcast(w->cb_data, &b) : rc;
+    return rc == 0 && (b.trash.offset == 0 || w->with_trash) ? w->broadcast(w->cb_data, &b) : rc;
 }
 
-int lifecycle_broadcasts_before(struct views *views, const char *channel, int64_t start_offset,
-                                lifecycle_broadcast_cb cb, void *data)
+static int walk_broadcasts(struct views *views, struct walk w, int64_t start_offset)
 {
-    struct walk w = {.channel = channel, .cb_data = data, .broadcast = cb};
+    const char *channel = w.channel;
     int rc = start_offset <= 0 ? 0 : lifecycle_read_begin(views, channel, &w.txn);
     if (rc != 0 || start_offset <= 0) {
         return rc;
@@ -194,6 +197,21 @@ int lifecycle_broadcasts_before(struct views *views, const char *channel, int64_
     rc = fold_scan_from(w.txn, all.data, all.len, from.data, from.len, true, walk_broadcast, &w);
     views_read_end(w.txn);
     return rc;
+}
+
+int lifecycle_broadcasts_before(struct views *views, const char *channel, int64_t start_offset,
+                                lifecycle_broadcast_cb cb, void *data)
+{
+    const struct walk w = {.channel = channel, .cb_data = data, .broadcast = cb};
+    return walk_broadcasts(views, w, start_offset);
+}
+
+int lifecycle_broadcasts_with_trash(struct views *views, const char *channel,
+                                    lifecycle_broadcast_cb cb, void *data)
+{
+    const struct walk w = {
+        .channel = channel, .cb_data = data, .broadcast = cb, .with_trash = true};
+    return walk_broadcasts(views, w, INT64_MAX);
 }
 
 int lifecycle_broadcasts(struct views *views, const char *channel, lifecycle_broadcast_cb cb,
@@ -236,7 +254,7 @@ static int walk_segment(void *data, const uint8_t *key, size_t key_len, const ui
     if (rc != 0) {
         return rc;
     }
-    rc = recording_apply(w->recording, key[key_len - 9], s);
+    rc = recording_apply_served(w->recording, key[key_len - 9], s);
     rc = rc == 0 ? w->segment(w->cb_data, s) : rc;
     lifecycle_segment_free(s);
     return rc;
@@ -304,7 +322,7 @@ int lifecycle_segment(struct views *views, const char *channel, uint64_t broadca
     struct lifecycle_segment *s = NULL;
     int rc = recording_open(views, channel, broadcast, &r);
     rc = rc == 0 ? recording_read_segment(&r, rendition, (int64_t)msn, &s) : rc;
-    rc = rc == 0 ? recording_apply(&r, rendition, s) : rc;
+    rc = rc == 0 ? recording_apply_served(&r, rendition, s) : rc;
     recording_close(&r);
     rc = rc == 0 ? cb(data, s) : rc;
     lifecycle_segment_free(s);
@@ -326,7 +344,8 @@ int lifecycle_init(struct views *views, const char *channel, uint64_t broadcast,
     const uint8_t *value = NULL;
     size_t len = 0;
     struct lifecycle_object object;
-    rc = fold_read(r.txn, k.data, k.len, &value, &len);
+    bool is_hidden = recording_in_trash(&r) && r.n_clips == 0;
+    rc = is_hidden ? WEIR_ENOTFOUND : fold_read(r.txn, k.data, k.len, &value, &len);
     rc = rc == 0 ? lifecycle_decode_object(value, len, &object) : rc;
     recording_close(&r);
     if (rc == 0) {

@@ -293,6 +293,13 @@ int lifecycle_put_broadcast(struct fold_txn *txn, const char *channel,
     bytes_put_be32(&b, v->thumbnail.height);
     bytes_put_be64(&b, v->thumbnail.msn);
     put_object(&b, &v->thumbnail.object);
+    if (v->trash.offset != 0) { /* be64 offset, since ms, until ms, u8 by staff, by */
+        bytes_put_be64(&b, (uint64_t)v->trash.offset);
+        bytes_put_be64(&b, (uint64_t)v->trash.since_ms);
+        bytes_put_be64(&b, (uint64_t)v->trash.until_ms);
+        bytes_put_u8(&b, v->trash.by_staff);
+        text_put(&b, v->trash.by);
+    }
     return value_put_bytes(txn, &k, &b);
 }
 
@@ -311,6 +318,13 @@ int lifecycle_decode_broadcast(const uint8_t *value, size_t len, struct lifecycl
     ret->thumbnail.height = cursor_be32(&c);
     ret->thumbnail.msn = cursor_be64(&c);
     take_object(&c, &ret->thumbnail.object);
+    if (cursor_left(&c) > 0) {
+        ret->trash.offset = (int64_t)cursor_be64(&c);
+        ret->trash.since_ms = (int64_t)cursor_be64(&c);
+        ret->trash.until_ms = (int64_t)cursor_be64(&c);
+        ret->trash.by_staff = cursor_u8(&c) != 0;
+        text_take(&c, ret->trash.by, sizeof(ret->trash.by));
+    }
     return value_close(&c);
 }
 

@@ -170,7 +170,7 @@ int recording_fold_clip(struct lifecycle_fold *f, const Weir__ClipCreate *m)
     text_copy(clip.by, sizeof(clip.by), m->by);
     text_copy(clip.title, sizeof(clip.title), m->title);
     rc = recording_of_record(f, m->broadcast_id, &r);
-    if (rc == 0 && r.deleted) {
+    if (rc == 0 && (r.deleted || recording_in_trash(&r))) {
         return VERDICT_NOT_FOUND;
     }
     rc = rc == 0 ? round_out(&r, m, &clip.span) : rc;

@@ -123,7 +123,9 @@ int recording_fold_cut(struct lifecycle_fold *f, const Weir__BroadcastCut *m)
         return VERDICT_MALFORMED;
     }
     int rc = recording_of_record(f, m->broadcast_id, &r);
-    rc = rc != 0 ? rc : r.deleted ? VERDICT_NOT_FOUND : round_out(&r, m, &cut);
+    if (rc == 0) {
+        rc = r.deleted || recording_in_trash(&r) ? VERDICT_NOT_FOUND : round_out(&r, m, &cut);
+    }
     if (rc != 0 || fault_on("removal_ignored_here")) {
         return rc;
     }

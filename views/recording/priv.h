@@ -4,6 +4,7 @@
  *   'p' channel broadcast8 msn8       a picture (marks.c)
  *   'm' channel broadcast8 position8  a chapter: title, category
  *   'h' channel broadcast8 piece8     an object: a piece of the export's index
+ *   'j' channel broadcast8            (empty) it is in the trash
  *   'k' channel clip8                 a clip (clip.c)
  *   'o' channel offset8               be64 clip: the order of a channel's clips
  *   'u' channel user                  be64 day * (CLIPS_PER_DAY + 1) + clips on that day
@@ -84,6 +85,12 @@ int recording_fold_clip_delete(struct lifecycle_fold *f, const Weir__ClipDelete 
 int recording_cut_clips(struct recording *r, const struct recording_span *cut);
 /* 1: a clip has the segment that starts at this time. */
 int recording_in_clip(const struct recording *r, int64_t us);
+
+/* --- trash.c --- */
+int recording_fold_trash(struct lifecycle_fold *f, const Weir__BroadcastTrash *m);
+/* As recording_apply, for viewers: of a recording in the trash, they get only the clips. */
+int recording_apply_served(const struct recording *r, uint32_t rendition,
+                           struct lifecycle_segment *s);
 
 /* --- limits.c --- */
 int recording_fold_limits(struct lifecycle_fold *f, const Weir__ChannelLimits *m);

@@ -151,7 +151,7 @@ int recording_open_listed(struct views *views, const char *channel, uint64_t id,
                           struct recording *r)
 {
     int rc = recording_open(views, channel, id, r);
-    if (rc == 0 && r->deleted) {
+    if (rc == 0 && (r->deleted || recording_in_trash(r))) {
         recording_close(r);
         return WEIR_ENOTFOUND;
     }

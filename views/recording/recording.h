@@ -54,7 +54,7 @@ struct recording {
 };
 /* Borrows `channel`. */
 int recording_open(struct views *views, const char *channel, uint64_t id, struct recording *ret);
-/* The same, but a deleted one is not found. */
+/* The same, but one that is deleted or in the trash is not found. */
 int recording_open_listed(struct views *views, const char *channel, uint64_t id,
                           struct recording *ret);
 /* Harmless after a failed open. */
@@ -127,6 +127,14 @@ typedef int (*recording_removal_cb)(void *data, int64_t ms, const char *channel,
 /* Cuts and deletions of a partition from that append time on, oldest first. */
 int recording_removals(struct views *views, uint32_t partition, int64_t from_ms,
                        recording_removal_cb cb, void *data);
+
+/* --- The trash (trash.c) --- */
+
+bool recording_in_trash(const struct recording *r);
+/* What is in the trash after that broadcast, by partition, channel and id. `after_channel` "": from
+ * the start. With `only`, the walk ends with that channel. */
+int recordings_in_trash(struct views *views, const char *after_channel, uint64_t after_id,
+                        bool only, lifecycle_listed_cb cb, void *data);
 
 /* --- Files (files.c) --- */
 

@@ -34,7 +34,8 @@ int recording_drop_export(struct recording *r, int64_t offset)
     int rc = recording_drop_keys(r, 'h');
     rc = rc == 0 ? recording_task(r, TASK_EXPORT, &t) : rc;
     rc = rc == 0 ? task_delete(r->txn, TASK_EXPORT, t) : rc;
-    rc = rc == 0 && !r->deleted ? recording_request(r, TASK_EXPORT, false) : rc;
+    rc = rc == 0 && !r->deleted && !recording_in_trash(r) ? recording_request(r, TASK_EXPORT, false)
+                                                          : rc;
     return rc == WEIR_ENOTFOUND ? 0 : rc;
 }
 
@@ -58,7 +59,7 @@ int recording_fold_restore(struct lifecycle_fold *f, const Weir__RecordingRestor
     }
     if (rc == 0 && m->export_lost && r.index_bytes > 0) {
         rc = recording_drop_export(&r, f->record->offset);
-        rc = rc == 0 ? recording_request(&r, TASK_EXPORT, false) : rc;
+        rc = rc == 0 && !recording_in_trash(&r) ? recording_request(&r, TASK_EXPORT, false) : rc;
     }
     return rc == 0 ? recording_save(&r) : rc;
 }
@@ -73,7 +74,7 @@ static int request(struct recording *r, const Weir__TaskStep *m)
     if (made && !late_upload) {
         return VERDICT_EXISTS;
     }
-    if (late_upload ? !made : r->deleted) {
+    if (late_upload ? !made : r->deleted || recording_in_trash(r)) {
         return VERDICT_NOT_FOUND;
     }
     if (!r->deleted && r->broadcast.ended_ms == 0) {

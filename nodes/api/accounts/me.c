@@ -26,7 +26,7 @@ static json_t *profile_json(struct api_request *req)
     const struct account_user *u = &req->user;
     char identity[IDENTITY_SIZE];
     json_t *channels = json_array();
-    channels_owned(req, channels);
+    channels_in_use(req, channels);
     json_t *profile = json_pack(
         "{s:s, s:s, s:I, s:s, s:o, s:o, s:b, s:b, s:b}", "user", u->name, "display_name",
         u->display_name, "created_ms", (json_int_t)u->created_ms, "role",

@@ -5,6 +5,7 @@
 #include "nodes/api/channels/channels.h"
 #include "nodes/api/limits.h"
 #include "nodes/api/payments/stopper.h"
+#include "nodes/api/recordings/editing.h"
 #include "nodes/common/channel_settings.h"
 #include "nodes/common/refusal.h"
 #include "nodes/common/stream_settings.h"
@@ -187,6 +188,8 @@ const struct owned_kind owned_by_channel[] = {
      "lifecycle/broadcast_delete lifecycle/broadcast_info lifecycle/broadcast_cut "
      "lifecycle/channel_limits",
      broadcasts_json, channel_erase_broadcasts, channel_end_broadcast, NULL},
+    {"trash", "lifecycle/broadcast_trash accounts/channel_trash", editing_trash_json,
+     .exception = "it is erased with the broadcasts"},
     {"earnings", "ledger/payout ledger/handover",
      .exception = "the ledger is permanent; the page has the statement"},
     {"restream_servers", "private/target", targets_json, .erase = channel_erase_targets},

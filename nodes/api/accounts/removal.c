@@ -1,4 +1,4 @@
-/* Deletes accounts and channels. */
+/* Deletes accounts. */
 #include "nodes/api/accounts/owned.h"
 #include "nodes/api/accounts/password.h"
 #include "nodes/api/accounts/session.h"
@@ -16,7 +16,7 @@ static void check_deletion(struct api_request *req)
         !api_require_rules(req, VIEW_LIFECYCLE, req->user.name, VIEW_RULES_8)) {
         return; /* older rules have no index of what a user owns */
     }
-    channels_owned(req, channels);
+    channels_in_use(req, channels);
     if (accounts_is_last_operator(req->views, req->user.name)) {
         api_error(req, 409, "last_operator", "%s is the only operator; appoint another first",
                   req->user.name);
@@ -70,22 +70,10 @@ static void run_deletion(struct api_request *req)
 
 const struct api_job job_delete_user = {.kind = TASK_DELETE_USER, .run = run_deletion};
 
-static void delete_channel(struct api_request *req)
-{
-    if (api_find_channel(req, NULL) &&
-        api_require_rules(req, VIEW_ACCOUNTS, req->name, VIEW_RULES_8)) {
-        api_prepare(req, 200, json_pack("{s:s}", "deleted", req->name));
-        API_STEPS(req, owned_erase_channel);
-        staff_record(req, "delete_channel", "", req->name, "");
-    }
-}
-
 const struct endpoint api_removal[] = {
     API_ROW("DELETE", "/api/me", API_USER, delete_me, "channels?, password?",
             "deletes the account; its name stays reserved, and its channels are closed"),
     API_ROW("DELETE", "/api/admin/users/NAME", API_OPERATOR, delete_user, "channels?, reason?",
             "deletes an account in the same way"),
-    API_ROW("DELETE", "/api/admin/channels/NAME", API_OPERATOR, delete_channel, "reason?",
-            "empties and closes a channel; its name stays reserved"),
     {0},
 };

@@ -202,6 +202,9 @@ static void post_any_channel(struct api_request *req)
         return;
     }
     api_name_parse(api_text(req, "owner", NULL), owner);
+    if (ch.trashed) {
+        api_error(req, 409, "deleted", "%s is in the trash; restore or erase it first", ch.name);
+    }
     bool changes = strcmp(owner, ch.owner) != 0 || ch.closed;
     if (api_find_user(req, owner) && changes &&
         api_require_rules(req, VIEW_ACCOUNTS, req->name, VIEW_RULES_8)) {
@@ -249,6 +252,18 @@ void channels_owned(struct api_request *req, json_t *list)
                     "channels");
 }
 
+void channels_in_use(struct api_request *req, json_t *list)
+{
+    channels_owned(req, list);
+    for (size_t i = json_array_size(list); i-- > 0;) {
+        struct account_channel ch;
+        const char *name = json_string_value(json_array_get(list, i));
+        if (accounts_channel(req->views, name, &ch) == 0 && ch.trashed) {
+            (void)json_array_remove(list, i);
+        }
+    }
+}
+
 /* "pt" includes "pt-BR". The empty text includes all. */
 static bool has_language(const struct account_channel *ch, const char *language)
 {
@@ -259,9 +274,6 @@ static bool has_language(const struct account_channel *ch, const char *language)
 
 static int list_channel(void *data, const struct account_channel *ch)
 {
-    static const char *const states[] = {[ACCOUNT_ACTIVE] = "active",
-                                         [ACCOUNT_SUSPENDED] = "suspended",
-                                         [ACCOUNT_CLOSED] = "closed"};
     struct api_list *l = data;
     enum account_state state = accounts_channel_state(l->views, ch);
     bool is_public = l->req->endpoint->right == API_ANYONE;
@@ -273,7 +285,8 @@ static int list_channel(void *data, const struct account_channel *ch)
     }
     json_t *json = channel_json(ch);
     if (!is_public) {
-        (void)json_object_set_new(json, "state", json_string(states[state]));
+        (void)json_object_set_new(json, "state",
+                                  json_string(accounts_channel_word(l->views, ch->name)));
     }
     return api_list_add(l, json, ch->name);
 }

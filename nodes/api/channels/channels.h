@@ -9,6 +9,8 @@ json_t *channel_json(const struct account_channel *channel);
 void channel_replace_key(struct api_request *req, char ret_key[ACCOUNT_SECRET_MAX]);
 /* Appends the names of the channels of req->user to the list. */
 void channels_owned(struct api_request *req, json_t *list);
+/* The same without those in the trash. */
+void channels_in_use(struct api_request *req, json_t *list);
 /* Asks the node that receives its stream for the figures, if there is one: req->remote. */
 void channel_ask_ingest(struct api_request *req);
 

@@ -29,6 +29,11 @@ static char *reason_of(struct api_request *req)
     return reason;
 }
 
+void staff_check_reason(struct api_request *req)
+{
+    (void)reason_of(req);
+}
+
 void staff_record(struct api_request *req, const char *action, const char *user,
                   const char *channel, const char *target)
 {
@@ -102,6 +107,11 @@ static void set_channel(struct api_request *req)
     struct account_channel ch;
     if (!api_find_channel(req, &ch)) {
         return;
+    }
+    if (ch.trashed && !suspends(req)) {
+        api_error(req, 409, "deleted",
+                  "%s is in the trash; an operator brings it back with `weir trash restore %s`",
+                  ch.name, ch.name);
     }
     if (req->who.role != ACCOUNT_OPERATOR) {
         check_rank(req, ch.owner);

@@ -68,12 +68,13 @@ static void submit_deletion(struct api_request *req, uint64_t id)
 
 static void delete_broadcast(struct api_request *req)
 {
-    struct lifecycle_broadcast b;
+    struct recording r;
     uint64_t id = node_id_parse(req->id);
-    int rc = lifecycle_broadcast(req->views, req->name, id, &b);
-    if (rc == WEIR_ENOTFOUND) {
+    int rc = recording_open(req->views, req->name, id, &r); /* also in the trash */
+    recording_close(&r);
+    if (rc == WEIR_ENOTFOUND || (rc == 0 && r.deleted)) {
         api_error(req, 404, "not_found", "%s has no broadcast %s", req->name, req->id);
-    } else if (api_check(req, rc, "broadcast") && b.ended_ms == 0) {
+    } else if (api_check(req, rc, "broadcast") && r.broadcast.ended_ms == 0) {
         api_error(req, 409, "live", "%s is still running; end it first", req->id);
     }
     api_prepare(req, 200,
@@ -96,7 +97,8 @@ void channel_erase_broadcasts(struct api_request *req)
     if (live != NULL) {
         API_STEPS(req, channel_erase_broadcasts);
         submit_end(req, live);
-    } else if (api_check(req, lifecycle_broadcasts(req->views, req->name, take_first, &id),
+    } else if (api_check(req,
+                         lifecycle_broadcasts_with_trash(req->views, req->name, take_first, &id),
                          "broadcasts") &&
                id != 0) {
         API_STEPS(req, channel_erase_broadcasts);
@@ -108,10 +110,10 @@ const struct endpoint api_broadcasts[] = {
     API_ROW("POST", "/api/channels/NAME/end", API_EDITOR, post_end, "",
             "ends the running broadcast"),
     API_ROW("DELETE", "/api/channels/NAME/broadcasts/ID", API_EDITOR, delete_broadcast, "",
-            "deletes a recording on every node"),
+            "deletes a recording on every node, without the trash"),
     API_ROW("POST", "/api/admin/channels/NAME/end", API_STAFF, post_end, "reason?",
             "ends the running broadcast; encoders stay refused for a minute"),
     API_ROW("DELETE", "/api/admin/channels/NAME/broadcasts/ID", API_STAFF, delete_broadcast,
-            "reason?", "deletes a recording on every node"),
+            "reason?", "deletes a recording on every node, without the trash"),
     {0},
 };

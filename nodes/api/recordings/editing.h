@@ -19,4 +19,7 @@ bool editing_range(struct api_request *req, uint32_t seconds, struct api_range *
 void editing_submit(struct api_request *req, const char *what, const ProtobufCMessage *message,
                     uint64_t accepted);
 
+/* The recordings of the channel req->name that are in the trash (trash.c). */
+json_t *editing_trash_json(struct api_request *req);
+
 #endif

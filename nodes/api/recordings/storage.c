@@ -10,7 +10,7 @@
 struct usage {
     struct views *views;
     const char *channel;
-    json_int_t bytes, moved;
+    json_int_t bytes, moved, trashed;
     json_t *exports;
 };
 
@@ -22,6 +22,11 @@ static int add_usage(void *data, const struct lifecycle_broadcast *b)
     int64_t bytes = 0;
     int rc = recording_open(u->views, u->channel, b->id, &r);
     rc = rc == 0 ? recording_bytes(&r, &bytes) : rc;
+    if (b->trash.offset != 0) {
+        recording_close(&r);
+        u->trashed += bytes;
+        return rc;
+    }
     if (rc == 0 && (r.index_bytes > 0 || recording_task(&r, TASK_EXPORT, &task) == 0) &&
         json_array_append_new(u->exports, json_sprintf("%016" PRIx64, b->id)) != 0) {
         rc = WEIR_ENOMEM;
@@ -41,15 +46,16 @@ static void get_storage(struct api_request *req)
         return;
     }
     struct usage u = {.views = req->views, .channel = req->name, .exports = json_array()};
-    int rc = lifecycle_broadcasts(req->views, req->name, add_usage, &u);
-    api_reply_query(req, rc, "storage",
-                    json_pack("{s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:b, s:o}", "bytes", u.bytes,
-                              "bucket_bytes", u.moved, "clip_bytes", (json_int_t)l.clip_bytes,
-                              "retain_days", (json_int_t)l.retain_days, "retain_mib",
-                              (json_int_t)l.retain_mib, "quota_mib",
-                              (json_int_t)(l.quota_mib != 0 ? l.quota_mib : site.quota_mib),
-                              "cluster_retain_days", (json_int_t)site.retain_days, "clips",
-                              !l.no_clips, "exports", u.exports));
+    int rc = lifecycle_broadcasts_with_trash(req->views, req->name, add_usage, &u);
+    api_reply_query(
+        req, rc, "storage",
+        json_pack("{s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:b, s:o}", "bytes", u.bytes,
+                  "trash_bytes", u.trashed, "trash_keep_ms", (json_int_t)site_trash_ms(req->node),
+                  "bucket_bytes", u.moved, "clip_bytes", (json_int_t)l.clip_bytes, "retain_days",
+                  (json_int_t)l.retain_days, "retain_mib", (json_int_t)l.retain_mib, "quota_mib",
+                  (json_int_t)(l.quota_mib != 0 ? l.quota_mib : site.quota_mib),
+                  "cluster_retain_days", (json_int_t)site.retain_days, "clips", !l.no_clips,
+                  "exports", u.exports));
 }
 
 static void put_limits(struct api_request *req)

@@ -175,7 +175,7 @@ static int on_channel(void *data, const struct account_channel *channel)
 static int on_broadcast(void *data, const char *channel, const struct lifecycle_broadcast *b)
 {
     struct search *s = data;
-    return b->ended_ms == 0 ? 0 : send_broadcast(s, channel, b->id, b);
+    return b->ended_ms == 0 || b->trash.offset != 0 ? 0 : send_broadcast(s, channel, b->id, b);
 }
 
 static int event_read(struct search *s, const struct search_event *e)

@@ -120,7 +120,8 @@ static void check_standing(const struct gate_request *r, struct gate_answer *ans
     if (channel == ACCOUNT_CLOSED) {
         refuse(answer, VERDICT_CLOSED, "%s is closed", r->channel);
     } else if (channel == ACCOUNT_SUSPENDED) {
-        refuse(answer, VERDICT_SUSPENDED, "%s is suspended", r->channel);
+        refuse(answer, VERDICT_SUSPENDED, "%s is %s", r->channel,
+               accounts_channel_word(r->views, r->channel));
     } else if (accounts_user_state(r->views, r->user) != ACCOUNT_ACTIVE) {
         refuse(answer, VERDICT_SUSPENDED, "the account %s is not active", r->user);
     } else if (chat_ban_of(r->views, r->channel, r->user, env_wall_ms(r->env), &ban) == 0) {

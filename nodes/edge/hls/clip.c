@@ -14,7 +14,8 @@ int edge_clip_open(struct edge *e, const struct edge_path *path, struct recordin
     struct clip clip = {0};
     int rc = recording_open(e->node->views, path->channel, path->broadcast, r);
     if (rc == 0 && path->target == EDGE_EXPORT) {
-        return r->index_bytes > 0 ? recording_whole(r, ret_span) : WEIR_ENOTFOUND;
+        return r->index_bytes > 0 && !recording_in_trash(r) ? recording_whole(r, ret_span)
+                                                            : WEIR_ENOTFOUND;
     }
     rc = rc == 0 ? clip_get(e->node->views, path->channel, path->clip, &clip) : rc;
     *ret_span = clip.span;

@@ -231,7 +231,8 @@ for (const [state, end] of Object.entries(ENDS)) {
 
 const CLOSURES = {
   suspended: (channel) => cluster.admin('PUT', `/api/admin/channels/${channel}/suspension`, {}),
-  closed: (channel) => cluster.admin('DELETE', `/api/admin/channels/${channel}`, {}),
+  'in the trash': (channel) => cluster.admin('DELETE', `/api/admin/channels/${channel}`, {}),
+  closed: (channel) => cluster.admin('DELETE', `/api/admin/channels/${channel}`, { now: true }),
 };
 for (const [state, close] of Object.entries(CLOSURES)) {
   test(`nobody can add anything to a channel that is ${state}`, async (t) => {

@@ -249,6 +249,9 @@ test('a suspension stops the renewals of a user and of a channel', async () => {
   await until('the other stop', () => own.cancel_at_period_end);
 
   await cluster.admin('DELETE', '/api/admin/channels/sven', {});
+  await deliver();
+  assert.equal(theirs.ended_at, null);
+  await cluster.admin('DELETE', '/api/admin/trash/channels/sven', {});
   await until('the end', () => theirs.ended_at);
   assert.equal(own.ended_at, null);
 });

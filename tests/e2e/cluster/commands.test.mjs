@@ -219,13 +219,31 @@ for (const [name, state] of [
   ['user restore', 'active'],
   ['channel suspend', 'suspended'],
   ['channel restore', 'active'],
-  ['channel delete', 'closed'],
+  ['channel delete', 'deleted'],
 ]) {
   command(name, async (run) => {
     await run('spam');
     assert.equal(await stateOf('spam'), state);
   });
 }
+
+command('trash list', async (run) => {
+  assert.match(await run(), /^spam +\(the channel\) +until 2.* UTC +spam\n$/);
+  assert.equal(await run('river'), '');
+});
+
+command('trash restore', async (run) => {
+  assert.equal(await run('Spam'), 'channel Spam restored\n');
+  assert.equal(await stateOf('spam'), 'active');
+});
+
+command('trash erase', async (run) => {
+  await assert.rejects(cluster.cli('trash', 'erase', 'spam'), { stderr: /not in the trash/ });
+  await cluster.cli('channel', 'delete', 'spam');
+  await run('spam');
+  assert.equal(await stateOf('spam'), 'closed');
+  assert.equal(await cluster.cli('channel', 'delete', 'spam', '--now'), 'channel spam deleted\n');
+});
 
 for (const [name, action, ...words] of [
   ['user remove-factor', 'remove_factor'],
@@ -434,6 +452,16 @@ command('cluster balance', async (run) => {
   const { partitions } = JSON.parse(await cluster.cli('cluster', 'status', '--json'));
   const leaders = new Set(partitions.map(({ leader }) => leader));
   assert.deepEqual([...leaders].sort(), ['n1', 'n2', 'n4']);
+});
+
+command('trash empty', async (run) => {
+  assert.equal(await run('river'), 'recordings erased: 0, with 0 MiB\n');
+  assert.equal((await get(`${CHANNEL}/broadcasts`)).broadcasts.length, 1);
+});
+
+command('broadcast trash', async (run) => {
+  assert.match(await run('river', broadcast), /is in the trash until /);
+  assert.match(await cluster.cli('trash', 'list', 'river'), new RegExp(`^river +${broadcast} `));
 });
 
 command('broadcast delete', async (run) => {

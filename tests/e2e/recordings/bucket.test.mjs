@@ -98,6 +98,10 @@ test('an export shows its progress, and starts again after a kill; a cut breaks 
 
 test('a deletion reaches the bucket after an outage, and leaves a clip', async () => {
   const clip = await mara.must('POST', '/clips', { broadcast: one.broadcast, title: 'a', from_ms: 12_000, to_ms: 18_000 });
+  await mara.must('PUT', `/trash/${one.broadcast}`);
+  await mara.must('POST', `/trash/${one.broadcast}/restore`);
+  await kept(cluster, all.filter((s) => s.from >= 12 && s.from < 18));
+  await mara.must('PUT', `/trash/${one.broadcast}`);
   let refused = 0;
   bucket.fault = ({ method }) => (method === 'DELETE' && ++refused < 20 ? 500 : undefined);
   await mara.must('DELETE', `/broadcasts/${one.broadcast}`);

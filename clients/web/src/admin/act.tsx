@@ -19,6 +19,8 @@ const ACTIONS = {
   remove_clip: ['DELETE', 'channels/NAME/clips/ID'],
   transfer_channel: ['POST', 'channels/NAME'],
   delete_channel: ['DELETE', 'channels/NAME'],
+  undelete_channel: ['POST', 'trash/channels/NAME/restore'],
+  erase_channel: ['DELETE', 'trash/channels/NAME'],
 } as const;
 
 type Action = keyof typeof ACTIONS;
@@ -41,7 +43,8 @@ function ActionDialog({ chosen, close, done }: { chosen: Chosen; close(): void; 
   return (
     <Dialog title={`${title}: ${name}`} close={close}>
       {action === 'delete_user' && <p>{t.deleteUserText}</p>}
-      {/^(?:delete|remove)_/.test(action) && <p>{t.staffFinal}</p>}
+      {action === 'delete_channel' && <p>{t.deleteChannelText}</p>}
+      {/^(?:delete_user|erase_|remove_)/.test(action) && <p>{t.staffFinal}</p>}
       <Form
         method={method}
         path={`/api/admin/${pattern.replace('NAME', name).replace('ID', id)}`}

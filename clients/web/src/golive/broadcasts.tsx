@@ -8,6 +8,7 @@ import { Icon } from '../parts/icon';
 import { t } from '../text';
 import { DeleteBroadcast } from './deletion';
 import { ExportButton, Storage, useLimits } from './storage';
+import { Trash } from './trash';
 
 const LIST_MS = 5000;
 
@@ -38,8 +39,11 @@ export function Broadcasts({ channel }: { channel: string }) {
           ))}
         </ul>
       </div>
-      {doomed && <DeleteBroadcast channel={channel} broadcast={doomed} close={closeDialog} />}
-      {limits && <Storage channel={channel} limits={limits} />}
+      {doomed && limits && <DeleteBroadcast channel={channel} broadcast={doomed} keepMs={limits.trash_keep_ms ?? 0} close={closeDialog} />}
+      <div class="stack wide-gap">
+        <Trash channel={channel} turn={list?.length} changed={again} />
+        {limits && <Storage channel={channel} limits={limits} />}
+      </div>
     </div>
   );
 }

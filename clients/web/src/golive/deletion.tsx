@@ -1,5 +1,6 @@
-// Deletes a recording. Its clips have their own copy of the video, so it asks about them.
+// Moves a recording to the trash, or erases it. Its clips stay, so it asks about them.
 import { useState } from 'preact/hooks';
+import { span } from '../app/format';
 import { useLoaded } from '../app/hooks';
 import { toast } from '../app/toast';
 import { ask, json, type Clip } from '../net/api';
@@ -13,6 +14,8 @@ const PAGE = 100;
 interface Props {
   channel: string;
   broadcast: string;
+  /** How long the trash keeps it; 0: the site has none. */
+  keepMs: number;
   close(): void;
 }
 
@@ -30,44 +33,57 @@ async function clipsOf(channel: string, broadcast: string): Promise<string[]> {
   return found;
 }
 
-export function DeleteBroadcast({ channel, broadcast, close }: Props) {
+export function DeleteBroadcast({ channel, broadcast, keepMs, close }: Props) {
   const clips = useLoaded(() => clipsOf(channel, broadcast), broadcast).value;
   const [withClips, setWithClips] = useState(false);
   const [isBusy, setBusy] = useState(false);
   const [problem, setProblem] = useState<Why>();
   // Clips go first: without the recording, nothing says which ones were made of it.
-  const remove = async (): Promise<Why | undefined> => {
+  const remove = async (toTrash: boolean): Promise<Why | undefined> => {
     const doomed = withClips ? await clipsOf(channel, broadcast) : [];
-    for (const path of [...doomed.map((clip) => `clips/${clip}`), `broadcasts/${broadcast}`]) {
-      const answer = await ask('DELETE', `/api/channels/${channel}/${path}`);
+    const requests: [string, string][] = doomed.map((clip) => ['DELETE', `clips/${clip}`]);
+    requests.push(toTrash ? ['PUT', `trash/${broadcast}`] : ['DELETE', `broadcasts/${broadcast}`]);
+    for (const [method, path] of requests) {
+      const answer = await ask(method, `/api/channels/${channel}/${path}`);
       if (!answer.ok && answer.status !== 404) return answer;
     }
-    toast(t.deleted);
+    toast(toTrash ? t.movedToTrash : t.deleted);
     close();
     return undefined;
   };
-  const start = async () => {
+  const start = async (toTrash: boolean) => {
     setBusy(true);
-    setProblem(await remove().catch(() => ({ status: 0, code: 'no_answer', message: '' })));
+    setProblem(await remove(toTrash).catch(() => ({ status: 0, code: 'no_answer', message: '' })));
     setBusy(false);
   };
   return (
     <Dialog title={t.deleteBroadcast} close={close}>
-      <p>{t.deleteBroadcastSure}</p>
+      <p>{keepMs > 0 ? t.trashText(span(Math.ceil(keepMs / 1000))) : t.deleteBroadcastSure}</p>
       {clips !== undefined && clips.length > 0 && (
         <>
           <p class="note warn">{t.clipsStay(clips.length)}</p>
           <Switch isOn={withClips} change={setWithClips}>
             {t.deleteClipsToo}
           </Switch>
+          {withClips && keepMs > 0 && <p class="muted small">{t.clipsHaveNoTrash}</p>}
         </>
       )}
       {problem && <Problem why={problem} />}
+      {keepMs > 0 && (
+        <button
+          type="button"
+          class="btn main"
+          disabled={isBusy || !clips}
+          onClick={() => void start(true)}
+        >
+          {t.moveToTrash}
+        </button>
+      )}
       <button
         type="button"
         class="btn line danger"
         disabled={isBusy || !clips}
-        onClick={() => void start()}
+        onClick={() => void start(false)}
       >
         {isBusy ? t.wait : t.deleteForever}
       </button>

@@ -11,7 +11,7 @@ import { explain } from '../parts/problem';
 import { t } from '../text';
 import { amountOf } from '../text/forms';
 
-interface Limits { bytes: number; clip_bytes: number; retain_days: number; retain_mib: number; quota_mib: number; cluster_retain_days: number; clips: boolean; exports: string[] }
+interface Limits { bytes: number; trash_keep_ms?: number; clip_bytes: number; retain_days: number; retain_mib: number; quota_mib: number; cluster_retain_days: number; clips: boolean; exports: string[] }
 interface Job { state: 'none' | 'waiting' | 'running' | 'done' | 'failed'; percent: number; bytes: number; download: string; error: string }
 
 const MIB = 2 ** 20;

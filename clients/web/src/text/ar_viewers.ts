@@ -41,6 +41,17 @@ export const viewers: typeof english = {
 
   deleteBroadcast: 'حذف التسجيل',
   clipsStay: (x) => `عدد المقاطع المأخوذة منه: ${number('ar', x)}. تبقى علنية ما لم تحذفها أيضًا.`,
+  trash: 'سلة المهملات',
+  trashText: (time) =>
+    `يمكنك استعادته من سلة المهملات خلال ${time}. لا يمكن التراجع عن الحذف النهائي.`,
+  moveToTrash: 'انقل إلى سلة المهملات',
+  movedToTrash: 'نُقل إلى سلة المهملات',
+  clipsHaveNoTrash: 'لا يمكن استعادة المقاطع المحذوفة.',
+  keptUntil: (time) => `يُحفظ حتى ${time}`,
+  removedByStaff: 'أزاله فريق الموقع',
+  restoreIt: 'استعادة',
+  restored: 'تمت الاستعادة',
+  eraseNow: 'امحُ الآن',
   deleteClipsToo: 'احذف مقاطعه أيضًا',
 
   problemsAbout: {

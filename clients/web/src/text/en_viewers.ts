@@ -48,6 +48,17 @@ export const viewers = {
       '# clip was made of it. It stays public unless you delete it too.',
       '# clips were made of it. They stay public unless you delete them too.',
     ),
+  trash: 'Trash',
+  trashText: (time: string) =>
+    `From the trash, you can restore it for ${time}. Nobody can undo deleting it for good.`,
+  moveToTrash: 'Move to the trash',
+  movedToTrash: 'Moved to the trash',
+  clipsHaveNoTrash: "Deleted clips can't be restored.",
+  keptUntil: (time: string) => `Kept until ${time}`,
+  removedByStaff: 'Removed by the staff',
+  restoreIt: 'Restore',
+  restored: 'Restored',
+  eraseNow: 'Erase now',
   deleteClipsToo: 'Delete its clips too',
 
   /** Refusals of the API, by their code and the first words of their message. */

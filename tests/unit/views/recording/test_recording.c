@@ -308,6 +308,86 @@ static void move__frees_the_disks_only_when_its_current_claim_is_done(void **sta
     (void)claim();
 }
 
+static enum verdict feed_trash(bool restore, bool by_staff)
+{
+    Weir__BroadcastTrash t = WEIR__BROADCAST_TRASH__INIT;
+    Weir__LifecycleRecord r = WEIR__LIFECYCLE_RECORD__INIT;
+    t.broadcast_id = FEED_BROADCAST;
+    t.keep_ms = 60000;
+    t.restore = restore;
+    t.by_staff = by_staff;
+    r.channel = message_text(FEED_CHANNEL);
+    r.body_case = WEIR__LIFECYCLE_RECORD__BODY_BROADCAST_TRASH;
+    r.broadcast_trash = &t;
+    return feed_record(&f, &r);
+}
+
+static int take_trash_offset(void *offset, const char *channel, const struct lifecycle_broadcast *b)
+{
+    (void)channel;
+    *(int64_t *)offset = b->trash.offset;
+    return 0;
+}
+
+static int64_t trash_offset(void)
+{
+    int64_t offset = 0;
+    OK(recordings_in_trash(f.views, "", 0, false, take_trash_offset, &offset));
+    return offset;
+}
+
+static void trash__hides_all_but_clips_and_keeps_the_files(void **state)
+{
+    struct recording r;
+    Weir__Task *task = NULL;
+    (void)state;
+    grow(0, 24);
+    assert_int_equal(feed_trash(false, false), VERDICT_MALFORMED);
+    feed_rules(&f, VIEW_RULES_9);
+    assert_int_equal(feed_trash(false, false), VERDICT_ORDER);
+    OK(feed_end(&f, f.session));
+    OK(feed_clip(&f, 1, 0, 6000));
+    OK(feed_task(&f, TASK_EXPORT, TASK_REQUEST, 0));
+    OK(feed_trash(false, false));
+    feed_reopen(&f);
+    assert_string_equal(source_map(), "###...");
+    OK(recording_open(f.views, FEED_CHANNEL, FEED_BROADCAST, &r));
+    assert_int_equal(recording_task(&r, TASK_EXPORT, &task), WEIR_ENOTFOUND);
+    recording_close(&r);
+    assert_int_equal(feed_cut(&f, 0, 1), VERDICT_NOT_FOUND);
+    OK(feed_clip_delete(&f, 1));
+    assert_string_equal(source_map(), "......");
+    assert_int_equal(discards(0, f.worker, 5), 0);
+    OK(feed_trash(false, true));
+    assert_int_equal(feed_trash(true, false), VERDICT_FENCED);
+    OK(feed_trash(true, true));
+    assert_string_equal(source_map(), "######");
+}
+
+static void expiry__spares_a_recording_that_was_restored(void **state)
+{
+    Weir__BroadcastDelete d = WEIR__BROADCAST_DELETE__INIT;
+    Weir__LifecycleRecord r = WEIR__LIFECYCLE_RECORD__INIT;
+    (void)state;
+    r.channel = message_text(FEED_CHANNEL);
+    r.body_case = WEIR__LIFECYCLE_RECORD__BODY_BROADCAST_DELETE;
+    r.broadcast_delete = &d;
+    feed_rules(&f, VIEW_RULES_9);
+    grow(0, 4);
+    OK(feed_end(&f, f.session));
+    OK(feed_trash(false, false));
+    d.broadcast_id = FEED_BROADCAST;
+    d.trash_offset = trash_offset();
+    OK(feed_trash(true, false));
+    assert_int_equal(feed_record(&f, &r), VERDICT_FENCED);
+    OK(feed_trash(false, false));
+    assert_int_equal(feed_record(&f, &r), VERDICT_FENCED);
+    d.trash_offset = trash_offset();
+    OK(feed_record(&f, &r));
+    assert_int_equal(trash_offset(), 0);
+    assert_int_equal(feed_trash(true, true), VERDICT_NOT_FOUND);
+}
+
 static void retention__by_an_outdated_limit_is_rejected(void **state)
 {
     Weir__BroadcastDelete d = WEIR__BROADCAST_DELETE__INIT;
@@ -361,6 +441,10 @@ int main(void)
         cmocka_unit_test_setup_teardown(move__frees_the_disks_only_when_its_current_claim_is_done,
                                         setup, teardown),
         cmocka_unit_test_setup_teardown(retention__by_an_outdated_limit_is_rejected, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(trash__hides_all_but_clips_and_keeps_the_files, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(expiry__spares_a_recording_that_was_restored, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(times__skip_a_pause_of_the_encoder, setup, teardown),
     };

@@ -1,0 +1,130 @@
+// Recordings in the trash: of one channel for its editors, or of all channels for the staff.
+import { useState } from 'preact/hooks';
+import { clock, day, timeOfDay } from '../app/format';
+import { useLoaded } from '../app/hooks';
+import { toast } from '../app/toast';
+import { ask } from '../net/api';
+import { Dialog } from '../parts/dialog';
+import { Form } from '../parts/form';
+import { explain } from '../parts/problem';
+import { t } from '../text';
+
+const LIST_MS = 5000;
+const PAGE = 100;
+
+interface Trashed {
+  channel: string;
+  broadcast: string;
+  title: string;
+  started_ms: number;
+  duration_ms: number;
+  until_ms: number;
+  by_staff: boolean;
+}
+
+interface Props {
+  /** Without one: the staff's list. */
+  channel?: string;
+  /** It changes when the list may have. */
+  turn?: number;
+  changed?(): void;
+}
+
+export const keptUntil = (ms: number) => t.keptUntil(`${day(ms)}, ${timeOfDay(ms)}`);
+
+/** undefined: a request has failed. */
+async function load(path: string, pages: number) {
+  const items: Trashed[] = [];
+  let after: string | null = '';
+  for (let i = 0; i < pages && after !== null; i++) {
+    const query: URLSearchParams = new URLSearchParams({
+      limit: String(PAGE),
+      ...(after && { after }),
+    });
+    const answer = await ask<{ broadcasts: Trashed[]; next: string | null }>(
+      'GET',
+      `${path}?${query}`,
+    );
+    if (!answer.ok) return undefined;
+    items.push(...answer.value.broadcasts);
+    after = answer.value.next;
+  }
+  return { path, items, hasMore: after !== null };
+}
+
+export function Trash({ channel, turn = 0, changed }: Props) {
+  const isStaff = channel === undefined;
+  const path = isStaff ? '/api/admin/trash/broadcasts' : `/api/channels/${channel}/trash`;
+  const [pages, setPages] = useState(1);
+  const [doomed, doom] = useState<Trashed>();
+  const { value, again } = useLoaded(
+    () => load(path, pages),
+    `${path} ${turn} ${pages}`,
+    LIST_MS,
+    undefined,
+    true,
+  );
+  const pathOf = (x: Trashed) =>
+    `/api/${isStaff ? 'admin/' : ''}channels/${x.channel}/trash/${x.broadcast}`;
+  const finish = (text: string) => {
+    toast(text);
+    doom(undefined);
+    again();
+    changed?.();
+  };
+  const restore = async (x: Trashed) => {
+    const answer = await ask('POST', `${pathOf(x)}/restore`, {});
+    finish(answer.ok ? t.restored : explain(answer));
+  };
+  if (value?.path !== path || value.items.length === 0) return null;
+  return (
+    <section class="box" aria-label={t.trash}>
+      <h2>{t.trash}</h2>
+      <ul class="list">
+        {value.items.map((x) => (
+          <li key={x.broadcast} class="wrap">
+            <div class="grow">
+              <strong>
+                <bdi>{x.title || x.channel}</bdi>
+              </strong>
+              <p class="muted small num">
+                {isStaff && (
+                  <>
+                    <bdi>{x.channel}</bdi> ·{' '}
+                  </>
+                )}
+                {day(x.started_ms)} · {clock(x.duration_ms / 1000)} · {keptUntil(x.until_ms)}
+                {x.by_staff && ` · ${t.removedByStaff}`}
+              </p>
+            </div>
+            {(isStaff || !x.by_staff) && (
+              <button type="button" class="btn" onClick={() => void restore(x)}>
+                {t.restoreIt}
+              </button>
+            )}
+            <button type="button" class="btn danger" onClick={() => doom(x)}>
+              {t.eraseNow}
+            </button>
+          </li>
+        ))}
+      </ul>
+      {value.hasMore && (
+        <button type="button" class="btn" onClick={() => setPages(pages + 1)}>
+          {t.more}
+        </button>
+      )}
+      {doomed && (
+        <Dialog title={t.deleteBroadcast} close={() => doom(undefined)}>
+          <Form
+            method="DELETE"
+            path={pathOf(doomed)}
+            button={t.deleteForever}
+            done={() => finish(t.deleted)}
+          >
+            <p>{t.deleteBroadcastSure}</p>
+          </Form>
+        </Dialog>
+      )}
+    </section>
+  );
+}

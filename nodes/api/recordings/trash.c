@@ -1,0 +1,230 @@
+/* Recordings in the trash. nodes/recordings/retention.c erases them when their time ends. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "nodes/api/list.h"
+#include "nodes/api/moderation/staff.h"
+#include "nodes/api/recordings/editing.h"
+#include "nodes/common/site_limits.h"
+
+#define ITEM_WORK 7 /* of an item, beyond other items */
+
+static json_t *trashed_json(struct views *views, const char *channel,
+                            const struct lifecycle_broadcast *b)
+{
+    struct lifecycle_info info;
+    struct recording r;
+    int64_t bytes = 0;
+    (void)lifecycle_info(views, channel, b->id, &info);
+    if (recording_open(views, channel, b->id, &r) == 0) {
+        (void)recording_bytes(&r, &bytes);
+    }
+    recording_close(&r);
+    return json_pack("{s:s, s:o, s:s, s:I, s:I, s:I, s:I, s:I, s:s, s:b}", "channel", channel,
+                     "broadcast", json_sprintf("%016" PRIx64, b->id), "title", info.title,
+                     "started_ms", (json_int_t)b->started_ms, "duration_ms",
+                     (json_int_t)(b->duration_us / 1000), "bytes", (json_int_t)bytes, "deleted_ms",
+                     (json_int_t)b->trash.since_ms, "until_ms", (json_int_t)b->trash.until_ms, "by",
+                     b->trash.by_staff ? "" : b->trash.by, "by_staff", b->trash.by_staff);
+}
+
+/* ID of the path, also in the trash. False: it was answered. */
+static bool find_broadcast(struct api_request *req, struct lifecycle_broadcast *ret_broadcast)
+{
+    struct recording r;
+    int rc = recording_open(req->views, req->name, node_id_parse(req->id), &r);
+    recording_close(&r);
+    *ret_broadcast = r.broadcast;
+    if (rc == WEIR_ENOTFOUND || (rc == 0 && r.deleted)) {
+        api_error(req, 404, "not_found", "%s has no broadcast %s, or it was erased", req->name,
+                  req->id);
+    }
+    return api_check(req, rc, "broadcast");
+}
+
+static bool is_of_staff(const struct api_request *req)
+{
+    return req->endpoint->right == API_STAFF;
+}
+
+static void submit(struct api_request *req, Weir__BroadcastTrash *m, uint64_t accepted)
+{
+    m->broadcast_id = node_id_parse(req->id);
+    m->by = api_author(req);
+    m->by_staff = is_of_staff(req);
+    staff_check_reason(req);
+    (void)api_require_rules(req, VIEW_LIFECYCLE, req->name, VIEW_RULES_9);
+    api_submit(req, "broadcast", VIEW_LIFECYCLE, req->name, &m->base, accepted);
+}
+
+/* --- Into the trash --- */
+
+static void reply_trashed(struct api_request *req)
+{
+    struct lifecycle_broadcast b;
+    if (req->verdict == VERDICT_ORDER) {
+        api_error(req, 409, "live", "%s is still running; end it first", req->id);
+    } else if (find_broadcast(req, &b)) {
+        json_t *answer = trashed_json(req->views, req->name, &b);
+        (void)json_object_set_new(answer, "purge", recording_purge_json(req->name, b.id));
+        api_prepare(req, 200, answer);
+    }
+    if (req->verdict == VERDICT_OK) {
+        staff_record(req, "trash_broadcast", "", req->name, req->id);
+    }
+}
+
+static void put_trash(struct api_request *req)
+{
+    Weir__BroadcastTrash m = WEIR__BROADCAST_TRASH__INIT;
+    m.keep_ms = site_trash_ms(req->node);
+    if (m.keep_ms == 0) {
+        api_error(req, 409, "no_trash", "this site has no trash, because trash.keep_ms is 0");
+    }
+    (void)api_find_channel(req, NULL);
+    API_STEPS(req, reply_trashed);
+    submit(req, &m, ACCEPT(EXISTS) | ACCEPT(ORDER) | ACCEPT(NOT_FOUND));
+}
+
+/* --- Out of it --- */
+
+static void reply_restored(struct api_request *req)
+{
+    struct lifecycle_broadcast b;
+    if (req->verdict == VERDICT_FENCED) {
+        api_error(req, 403, "forbidden",
+                  "the staff has removed %s, so only the staff can restore it", req->id);
+    } else if (find_broadcast(req, &b)) {
+        api_prepare(req, 200, json_pack("{s:s, s:s}", "channel", req->name, "restored", req->id));
+    }
+    if (req->verdict == VERDICT_OK) {
+        staff_record(req, "restore_broadcast", "", req->name, req->id);
+    }
+}
+
+static void post_restore(struct api_request *req)
+{
+    Weir__BroadcastTrash m = WEIR__BROADCAST_TRASH__INIT;
+    m.restore = true;
+    (void)api_find_channel(req, NULL);
+    API_STEPS(req, reply_restored);
+    submit(req, &m, ACCEPT(EXISTS) | ACCEPT(FENCED) | ACCEPT(NOT_FOUND));
+}
+
+static void refuse_listed(struct api_request *req)
+{
+    api_error(req, 404, "not_found", "%s is not in the trash", req->id);
+}
+
+static void check_erased(struct api_request *req)
+{
+    if (req->verdict == VERDICT_FENCED) {
+        refuse_listed(req);
+    } else {
+        staff_record(req, "remove_broadcast", "", req->name, req->id);
+    }
+}
+
+static void erase(struct api_request *req)
+{
+    struct lifecycle_broadcast b;
+    Weir__BroadcastDelete m = WEIR__BROADCAST_DELETE__INIT;
+    if (!find_broadcast(req, &b)) {
+        return;
+    }
+    if (b.trash.offset == 0) {
+        refuse_listed(req);
+        return;
+    }
+    m.broadcast_id = b.id;
+    m.by = api_author(req);
+    m.trash_offset = b.trash.offset;
+    api_prepare(req, 200, json_pack("{s:s, s:s}", "channel", req->name, "deleted", req->id));
+    API_STEPS(req, check_erased);
+    api_submit(req, "broadcast", VIEW_LIFECYCLE, req->name, &m.base,
+               ACCEPT(NOT_FOUND) | ACCEPT(FENCED));
+}
+
+static void delete_trashed(struct api_request *req)
+{
+    staff_check_reason(req);
+    API_STEPS(req, erase);
+    api_catch_up(req, VIEW_LIFECYCLE, req->name);
+}
+
+/* --- Lists; the cursor is CHANNEL/ID --- */
+
+static int list_one(void *data, const char *channel, const struct lifecycle_broadcast *b)
+{
+    struct api_list *l = data;
+    char cursor[API_CURSOR_MAX];
+    (void)snprintf(cursor, sizeof(cursor), "%s/%016" PRIx64, channel, b->id);
+    (void)api_list_spend(l, ITEM_WORK);
+    return api_list_add(l, trashed_json(l->views, channel, b), cursor);
+}
+
+static int list_step(struct api_list *l)
+{
+    char channel[API_CURSOR_MAX];
+    const char *slash = strchr(l->cursor, '/');
+    bool only = l->channel[0] != '\0';
+    (void)snprintf(channel, sizeof(channel), "%.*s", (int)strcspn(l->cursor, "/"), l->cursor);
+    uint64_t id = slash != NULL ? strtoull(slash + 1, NULL, 16) : 0;
+    return recordings_in_trash(l->views, only ? l->channel : channel, id, only, list_one, l);
+}
+
+static void get_trash(struct api_request *req)
+{
+    if (req->name[0] != '\0' && !api_find_channel(req, NULL)) {
+        return;
+    }
+    struct api_list *list = api_list_paged(req, "broadcasts", list_step);
+    if (list != NULL) {
+        memcpy(list->channel, req->name, sizeof(list->channel));
+    }
+}
+
+struct export
+{
+    struct views *views;
+    json_t *list;
+};
+
+static int export_one(void *data, const char *channel, const struct lifecycle_broadcast *b)
+{
+    const struct export *e = data;
+    return json_array_append_new(e->list, trashed_json(e->views, channel, b)) == 0 ? 0
+                                                                                   : WEIR_ENOMEM;
+}
+
+json_t *editing_trash_json(struct api_request *req)
+{
+    struct export e = {req->views, json_array()};
+    (void)api_check(req, recordings_in_trash(req->views, req->name, 0, true, export_one, &e),
+                    "export");
+    return e.list;
+}
+
+const struct endpoint api_recording_trash[] = {
+    API_ROW("GET", "/api/channels/NAME/trash", API_EDITOR, get_trash, "limit?, after?",
+            "the channel's recordings in the trash"),
+    API_ROW("PUT", "/api/channels/NAME/trash/ID", API_EDITOR, put_trash, "",
+            "moves a recording to the trash, where it stays until `until_ms`"),
+    API_ROW("POST", "/api/channels/NAME/trash/ID/restore", API_EDITOR, post_restore, "",
+            "brings it back, unless the staff has put it there"),
+    API_ROW("DELETE", "/api/channels/NAME/trash/ID", API_EDITOR, delete_trashed, "",
+            "erases it now, on every node"),
+    API_ROW("GET", "/api/admin/trash/broadcasts", API_STAFF, get_trash, "limit?, after?",
+            "all recordings in the trash"),
+    API_ROW("GET", "/api/admin/channels/NAME/trash", API_STAFF, get_trash, "limit?, after?",
+            "those of one channel"),
+    API_ROW("PUT", "/api/admin/channels/NAME/trash/ID", API_STAFF, put_trash, "reason?",
+            "moves a recording to the trash; only the staff can restore it"),
+    API_ROW("POST", "/api/admin/channels/NAME/trash/ID/restore", API_STAFF, post_restore, "reason?",
+            "brings it back"),
+    API_ROW("DELETE", "/api/admin/channels/NAME/trash/ID", API_STAFF, delete_trashed, "reason?",
+            "erases it now, on every node"),
+    {0},
+};

@@ -1,0 +1,172 @@
+#include "views/accounts/trash.h"
+
+#include <string.h>
+
+#include "views/accounts/priv.h"
+
+#define VALUE_BYTES 16
+
+static int trashed_get(struct fold_txn *txn, const char *name, struct trashed_channel *ret)
+{
+    const struct view_key k = account_key('T', name);
+    const uint8_t *value = NULL;
+    size_t len = 0;
+    int rc = fold_read(txn, k.data, k.len, &value, &len);
+    if (rc != 0) {
+        return rc;
+    }
+    if (len != VALUE_BYTES) {
+        return WEIR_ECORRUPT;
+    }
+    ret->since_ms = (int64_t)load_be64(value);
+    ret->until_ms = (int64_t)load_be64(value + 8);
+    return account_channel_get(txn, name, &ret->channel);
+}
+
+int account_trash_remove(struct fold_txn *txn, const char *channel)
+{
+    const struct view_key k = account_key('T', channel);
+    return fold_delete(txn, k.data, k.len);
+}
+
+/* --- The fold --- */
+
+static int put(struct account_fold *f, struct account_channel *ch, int64_t until_ms)
+{
+    const struct view_key k = account_key('T', ch->name);
+    uint8_t value[VALUE_BYTES];
+    if (ch->trashed) {
+        return account_refuse(f, VERDICT_EXISTS);
+    }
+    ch->trashed = true;
+    store_be64(value, (uint64_t)f->record->append_ms);
+    store_be64(value + 8, (uint64_t)until_ms);
+    return fold_put(f->txn, k.data, k.len, value, sizeof(value));
+}
+
+static int restore(struct account_fold *f, struct account_channel *ch)
+{
+    if (!ch->trashed) {
+        return account_refuse(f, VERDICT_EXISTS);
+    }
+    if (ch->erasing) {
+        return account_refuse(f, VERDICT_CLOSED);
+    }
+    ch->trashed = false;
+    return account_trash_remove(f->txn, ch->name);
+}
+
+static int erase(struct account_fold *f, struct account_channel *ch)
+{
+    ch->erasing = true;
+    return ch->trashed ? 0 : put(f, ch, f->record->append_ms);
+}
+
+static int expire(struct account_fold *f, struct account_channel *ch, int64_t until_ms)
+{
+    struct trashed_channel t;
+    int rc = trashed_get(f->txn, ch->name, &t);
+    if (rc != 0 && rc != WEIR_ENOTFOUND) {
+        return rc;
+    }
+    if (rc != 0 || t.until_ms != until_ms) {
+        return account_refuse(f, VERDICT_FENCED);
+    }
+    return f->record->append_ms < until_ms ? account_refuse(f, VERDICT_ORDER) : erase(f, ch);
+}
+
+static int apply(struct account_fold *f, struct account_channel *ch, const Weir__ChannelTrash *m)
+{
+    switch (m->step) {
+    case WEIR__CHANNEL_TRASH__STEP__PUT:
+        return put(f, ch, m->until_ms);
+    case WEIR__CHANNEL_TRASH__STEP__RESTORE:
+        return restore(f, ch);
+    case WEIR__CHANNEL_TRASH__STEP__ERASE:
+        return erase(f, ch);
+    case WEIR__CHANNEL_TRASH__STEP__EXPIRE:
+        return expire(f, ch, m->until_ms);
+    default:
+        return account_refuse(f, VERDICT_MALFORMED);
+    }
+}
+
+int account_fold_channel_trash(struct account_fold *f, const Weir__ChannelTrash *m)
+{
+    struct account_channel ch;
+    int rc = account_channel_require(f, m->name, &ch);
+    if (rc != 0 || f->verdict != VERDICT_OK) {
+        return rc;
+    }
+    rc = ch.closed ? account_refuse(f, VERDICT_CLOSED) : apply(f, &ch, m);
+    if (rc != 0 || f->verdict != VERDICT_OK) {
+        return rc;
+    }
+    f->outcome->standing_changed = true;
+    return account_channel_put(f->txn, &ch);
+}
+
+/* --- Queries --- */
+
+int accounts_trashed(struct views *views, const char *name, struct trashed_channel *ret_trashed)
+{
+    struct fold_txn *txn = NULL;
+    if (!name_valid(name)) {
+        return WEIR_ENOTFOUND;
+    }
+    int rc =
+        views_read_begin(views, VIEW_ACCOUNTS, views_partition(views, VIEW_ACCOUNTS, name), &txn);
+    if (rc == 0) {
+        rc = trashed_get(txn, name, ret_trashed);
+        views_read_end(txn);
+    }
+    return rc;
+}
+
+struct walk {
+    struct fold_txn *txn;
+    trashed_channel_cb cb;
+    void *data;
+};
+
+static int visit(void *data, const uint8_t *key, size_t key_len, const uint8_t *value, size_t len)
+{
+    const struct walk *w = data;
+    char name[NAME_LEN_MAX + 1] = "";
+    struct trashed_channel t;
+    (void)value;
+    (void)len;
+    if (key_len > sizeof(name)) {
+        return WEIR_ECORRUPT;
+    }
+    memcpy(name, key + 1, key_len - 1);
+    int rc = trashed_get(w->txn, name, &t);
+    return rc == 0 ? w->cb(w->data, &t) : rc;
+}
+
+int accounts_trash_after(struct views *views, const char *after, trashed_channel_cb cb, void *data)
+{
+    struct walk w = {.cb = cb, .data = data};
+    uint32_t n = views_partitions(views, VIEW_ACCOUNTS), i = 0;
+    struct view_key from = account_key('T', "");
+    if (n == 0) {
+        return WEIR_EUNAVAILABLE;
+    }
+    if (after[0] != '\0') {
+        if (!name_valid(after)) {
+            return WEIR_EINVAL;
+        }
+        i = views_partition(views, VIEW_ACCOUNTS, after);
+        from = view_key_of('T', after, strlen(after) + 1); /* with its NUL: behind that key */
+    }
+    int rc = 0;
+    for (; rc == 0 && i < n; i++) {
+        rc = views_read_begin(views, VIEW_ACCOUNTS, i, &w.txn);
+        if (rc == 0) {
+            rc = fold_scan_from(w.txn, from.data, 1, from.data, from.len, false, visit, &w);
+            views_read_end(w.txn);
+            from.len = 1;
+        }
+    }
+    return rc;
+}

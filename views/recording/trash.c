@@ -1,0 +1,146 @@
+/* The trash. A recording in it stays stored like any other, so its replicas are repaired and backed
+ * up. Only the queries for viewers omit it. */
+#include <string.h>
+
+#include "views/recording/priv.h"
+
+bool recording_in_trash(const struct recording *r)
+{
+    return !r->deleted && r->broadcast.trash.offset != 0;
+}
+
+int recording_apply_served(const struct recording *r, uint32_t rendition,
+                           struct lifecycle_segment *s)
+{
+    int rc = recording_apply(r, rendition, s);
+    if (rc != 0 || s->removed || !recording_in_trash(r)) {
+        return rc;
+    }
+    rc = recording_in_clip(r, s->start_us);
+    s->removed = rc != 1;
+    return rc < 0 ? rc : 0;
+}
+
+/* --- The fold --- */
+
+/* A finished export stays. One that is being made can't read the recording any more. */
+static int stop_export(struct lifecycle_fold *f, struct recording *r)
+{
+    Weir__Task *task = NULL;
+    int rc = recording_task(r, TASK_EXPORT, &task);
+    if (rc != 0) {
+        return rc == WEIR_ENOTFOUND ? 0 : rc;
+    }
+    f->outcome->discards = true;
+    rc = recording_drop_export(r, f->record->offset);
+    return rc == 0 ? recording_save(r) : rc;
+}
+
+static int put(struct lifecycle_fold *f, struct recording *r, const Weir__BroadcastTrash *m)
+{
+    struct lifecycle_trash *trash = &r->broadcast.trash;
+    struct view_key k;
+    if (r->broadcast.ended_ms == 0) {
+        return VERDICT_ORDER;
+    }
+    if (recording_in_trash(r) && (trash->by_staff || !m->by_staff)) {
+        return VERDICT_EXISTS;
+    }
+    *trash = (struct lifecycle_trash){.offset = f->record->offset,
+                                      .since_ms = f->record->append_ms,
+                                      .until_ms = f->record->append_ms + m->keep_ms,
+                                      .by_staff = m->by_staff};
+    text_copy(trash->by, sizeof(trash->by), m->by);
+    recording_key(&k, 'j', r);
+    int rc = fold_put(r->txn, k.data, k.len, "", 0);
+    rc = rc == 0 ? stop_export(f, r) : rc;
+    return rc == 0 ? recording_note_removal(f, r->id) : rc;
+}
+
+static int restore(struct recording *r, const Weir__BroadcastTrash *m)
+{
+    if (!recording_in_trash(r)) {
+        return VERDICT_EXISTS;
+    }
+    if (r->broadcast.trash.by_staff && !m->by_staff) {
+        return VERDICT_FENCED;
+    }
+    r->broadcast.trash = (struct lifecycle_trash){0};
+    return recording_drop_keys(r, 'j');
+}
+
+int recording_fold_trash(struct lifecycle_fold *f, const Weir__BroadcastTrash *m)
+{
+    struct recording r;
+    if (!text_is_word(m->by, 0, NAME_LEN_MAX)) {
+        return VERDICT_MALFORMED;
+    }
+    int rc = recording_of_record(f, m->broadcast_id, &r);
+    if (rc != 0) {
+        return rc;
+    }
+    if (r.deleted) {
+        return VERDICT_NOT_FOUND;
+    }
+    rc = m->restore ? restore(&r, m) : put(f, &r, m);
+    f->outcome->removed = rc == 0;
+    return rc == 0 ? lifecycle_put_broadcast(f->txn, f->name, &r.broadcast) : rc;
+}
+
+/* --- Query --- */
+
+struct walk {
+    struct fold_txn *txn;
+    lifecycle_listed_cb cb;
+    void *data;
+};
+
+static int visit(void *data, const uint8_t *key, size_t key_len, const uint8_t *value, size_t len)
+{
+    const struct walk *w = data;
+    struct lifecycle_broadcast b;
+    struct cursor c;
+    (void)value;
+    (void)len;
+    cursor_init(&c, key + 1, key_len - 1);
+    const char *channel = text_borrow(&c);
+    uint64_t id = cursor_be64(&c);
+    int rc = cursor_ok(&c) ? lifecycle_read_broadcast(w->txn, channel, id, &b) : WEIR_ECORRUPT;
+    return rc == 0 ? w->cb(w->data, channel, &b) : rc;
+}
+
+int recordings_in_trash(struct views *views, const char *after_channel, uint64_t after_id,
+                        bool only, lifecycle_listed_cb cb, void *data)
+{
+    struct walk w = {.cb = cb, .data = data};
+    struct view_key from;
+    uint32_t first = 0, end = views_partitions(views, VIEW_LIFECYCLE);
+    size_t prefix_len = 1;
+    if (end == 0) {
+        return WEIR_EUNAVAILABLE;
+    }
+    view_key_init(&from, 'j');
+    if (after_channel[0] != '\0' || only) {
+        if (!name_valid(after_channel)) {
+            return WEIR_EINVAL;
+        }
+        first = views_partition(views, VIEW_LIFECYCLE, after_channel);
+        from = lifecycle_key_broadcast('j', after_channel, after_id);
+        view_key_u8(&from, 0); /* behind that key */
+    }
+    if (only) {
+        end = first + 1;
+        prefix_len += strlen(after_channel) + 1;
+    }
+    int rc = 0;
+    for (uint32_t i = first; rc == 0 && i < end; i++) {
+        rc = views_read_begin(views, VIEW_LIFECYCLE, i, &w.txn);
+        if (rc == 0) {
+            rc =
+                fold_scan_from(w.txn, from.data, prefix_len, from.data, from.len, false, visit, &w);
+            views_read_end(w.txn);
+            from.len = prefix_len;
+        }
+    }
+    return rc;
+}
