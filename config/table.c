@@ -199,8 +199,12 @@ const struct option_spec option_table[] = {
     {"accounts.signup", OPTION_SIGNUP, AT(accounts_signup), 0, 0, "closed",
      "Who may sign up on the page."},
     {"accounts.key", OPTION_SECRET, AT(accounts_key), 0, 255, "",
-     "Encrypts personal data and restream targets in the log; the same on all nodes and "
-     "permanent. Empty: derived from cluster.secret."},
+     "Encrypts personal data and restream targets in the log; the same on all nodes. Empty: "
+     "derived from cluster.secret."},
+    {"accounts.old_key", OPTION_SECRET, AT(accounts_old_key), 0, 255, "",
+     "The former accounts.key, until `weir cluster keys` says that it can be removed."},
+    {"accounts.lost_key", OPTION_TEXT, AT(accounts_lost_key), 0, 15, "",
+     "Gives up the data of a lost key: the id from the error message. Empty: none."},
     {"oidc.issuer", OPTION_TEXT, AT(oidc_issuer), 0, CONFIG_URL_MAX - 1, "",
      "OpenID provider for log-ins, such as https://id.example.org. Empty: none."},
     {"oidc.client", OPTION_TEXT, AT(oidc_client), 0, CONFIG_URL_MAX - 1, "",

@@ -157,8 +157,8 @@ static int check_secret(struct config *config, bool is_new, struct error *err)
                          "cluster.secret is the published example; write another "
                          "one, the same on all nodes: openssl rand -hex 24");
     }
-    config_warn(config, "cluster.secret is the published example; replace it on all "
-                        "nodes, with the cluster stopped");
+    config_warn(config, "cluster.secret is the published example; change it on all "
+                        "nodes, with cluster.other_secret");
     return 0;
 }
 

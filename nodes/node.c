@@ -18,6 +18,7 @@
 #include "nodes/broker/broker_thread.h"
 #include "nodes/check.h"
 #include "nodes/common/endpoint.h"
+#include "nodes/common/keyring.h"
 #include "nodes/data_dir.h"
 #include "nodes/founding/start.h"
 #include "nodes/https.h"
@@ -194,6 +195,7 @@ static int http_start(struct process *p, struct error *err)
     if (rv == 0) {
         rv = ready_route(&p->node, err);
     }
+    rv = rv == 0 ? keyring_route(&p->node, err) : rv;
     rv = rv == 0 ? settings_route(&p->node, err) : rv;
     return rv == 0 ? rules_route(&p->node, err) : rv;
 }

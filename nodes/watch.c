@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "nodes/common/condition.h"
+#include "nodes/common/keyring.h"
 #include "nodes/founding/start.h"
 #include "nodes/ready.h"
 
@@ -82,8 +83,10 @@ static void watch_certificate(struct env *env, struct watched_certificate *c, co
 
 /* --- Reasons to stop --- */
 
-static void watch_fatal(const struct watch *w)
+/* Only the role `api` stops for a wrong key: other nodes may lack accounts.key. */
+static void watch_fatal(struct watch *w)
 {
+    char problem[KEYRING_PROBLEM_SIZE];
     const struct node *node = w->node;
     struct error err = {0};
     if (condition_of_log(node->config, "weir_broker_replaced") > 0) {
@@ -91,6 +94,13 @@ static void watch_fatal(const struct watch *w)
             log_error("file_not_written", "reason=" LOG_Q, err.text);
         }
         w->fatal(w->fatal_data, FOUNDING_REPLACED_TEXT);
+    } else if (keyring_problem(node, problem)) {
+        if ((node->config->roles & CONFIG_ROLE_API) != 0) {
+            w->fatal(w->fatal_data, problem);
+        } else if (log_throttle_pass(&w->key_warnings, env_now_ns(node->env),
+                                     DAY_S * 1000000000ull)) {
+            log_warn("key_does_not_fit", "reason=" LOG_Q, problem);
+        }
     }
 }
 

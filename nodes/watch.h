@@ -1,4 +1,4 @@
-/* What a node checks once a second: its data folder, its certificates and its readiness.
+/* What a node checks once a second: its data folder, its certificates, its keys and its readiness.
  *
  * The file `reserve` in the data folder occupies some space. It is deleted when the disk has no
  * free byte, so that the node can still start and delete recordings, and is made again when there
@@ -21,6 +21,7 @@ struct watch {
     struct watched_certificate between_nodes, for_viewers;
     void (*fatal)(void *data, const char *reason);
     void *fatal_data;
+    struct log_throttle key_warnings;
 };
 
 /* Deletes or makes the reserve. Called before the data folder is opened, too. */

@@ -29,6 +29,7 @@ struct api {
     struct plan_stopper *plan_stopper; /* the same */
     struct api_jobs *jobs;
     struct notifier *notifier;
+    struct rotation *rotation;
     struct search *search;
     struct api_lists *lists;
     unsigned n_pictures;          /* being converted */

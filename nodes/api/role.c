@@ -6,6 +6,7 @@
 #include "nodes/api/bridge/bridge.h"
 #include "nodes/api/cluster/backups.h"
 #include "nodes/api/jobs.h"
+#include "nodes/api/keys/rotation.h"
 #include "nodes/api/list.h"
 #include "nodes/api/notify/mailer.h"
 #include "nodes/api/notify/notifier.h"
@@ -101,6 +102,7 @@ static void api_stop(void *state, void (*cb)(void *data), void *data)
     api_requests_wake(api);
     transfer_lane_abort(api->login_provider);
     transfer_lane_abort(api->payment_provider);
+    rotation_free(api->rotation);
     notifier_stop(api->notifier);
     search_free(api->search);
     mailer_free(api->mailer);
@@ -131,6 +133,7 @@ static int start_parts(struct api *api, struct error *err)
     rc = rc == 0 ? mailbox_filler_new(api, &api->mailboxes, err) : rc;
     rc = rc == 0 ? mailer_new(api, &api->mailer, err) : rc;
     rc = rc == 0 ? notifier_new(api, &api->notifier, err) : rc;
+    rc = rc == 0 ? rotation_new(api, &api->rotation, err) : rc;
     rc = rc == 0 ? search_new(api, &api->search, err) : rc;
     rc = rc == 0 ? bridge_new(api, &api->bridge, err) : rc;
     return rc == 0 ? endpoints_add(node, tables, api, &api_runner, &api->routes, err) : rc;

@@ -5,7 +5,7 @@
 
 #include "base/admission.h"
 #include "nodes/common/gate/words.h"
-#include "nodes/common/seal.h"
+#include "nodes/common/keyring.h"
 #include "proto/messages.h"
 #include "views/accounts/private.h"
 #include "views/look_alike.h"
@@ -23,11 +23,11 @@ uint64_t evasion_address(const struct conn *c)
 static void mark_name(const struct chat *chat, const char *room, uint64_t address,
                       char out[PRIVATE_NAME_MAX + 1])
 {
-    struct seal seal;
+    struct keyring keys;
     char code[SEAL_CODE_SIZE];
-    seal_init(&seal, chat->node->config);
+    keyring_load(chat->node, &keys);
     (void)snprintf(out, PRIVATE_NAME_MAX + 1, "%.25s.%llx", room, (unsigned long long)address);
-    seal_code(&seal, "address", out, code);
+    seal_code(&keys.seal, "address", out, code);
     (void)snprintf(out, PRIVATE_NAME_MAX + 1, "%.25s.%llx", room,
                    (unsigned long long)words_digest(code));
 }

@@ -2,6 +2,8 @@
 
 #include <stdio.h>
 
+#include "nodes/common/keyring.h"
+
 #define NO_MAJORITY_NS 3000000000u
 #define RECOVER_HELP   "If most disks are lost for good, see `weir cluster recover`"
 
@@ -41,6 +43,7 @@ static bool is_set(enum condition_gauge which)
 const char *condition_hindrance(const struct node *node)
 {
     const struct config *config = node->config;
+    char problem[KEYRING_PROBLEM_SIZE];
     if (condition_of_log(config, "weir_broker_duplicate") > 0) {
         return "duplicate: another process runs with this node's id; stop one of them, and "
                "restart this one if it is the right one";
@@ -48,6 +51,10 @@ const char *condition_hindrance(const struct node *node)
     if (condition_of_log(config, "weir_broker_replaced") > 0) {
         return "replaced: this node has data from before a recovery, and stops; run `weir cluster "
                "recover --join` here";
+    }
+    if ((config->roles & CONFIG_ROLE_API) != 0 && keyring_problem(node, problem)) {
+        return "accounts.key does not fit the stored personal data, so this node stops; its log "
+               "names the remedy";
     }
     if (is_set(CONDITION_DATA_MISSING)) {
         return "the data folder is gone; mount its disk and restart the node";

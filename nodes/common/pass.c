@@ -11,16 +11,24 @@
 #define PREFIX     "wp_"
 #define ORIGIN_MAX (ADDRESS_TEXT_MAX + 16)
 
+static void derive_key(const char *secret, uint8_t ret_key[SEAL_KEY_SIZE])
+{
+    static const char purpose[] = "weir pass";
+    crypto_generichash_state state;
+    crypto_generichash_init(&state, NULL, 0, SEAL_KEY_SIZE);
+    crypto_generichash_update(&state, (const uint8_t *)purpose, sizeof(purpose));
+    crypto_generichash_update(&state, (const uint8_t *)secret, strlen(secret));
+    crypto_generichash_final(&state, ret_key, SEAL_KEY_SIZE);
+}
+
 /* Not accounts.key: nodes without the role `api` may lack it. */
 static struct seal seal_of(const struct config *config)
 {
-    static const char purpose[] = "weir pass";
-    struct seal seal;
-    crypto_generichash_state state;
-    crypto_generichash_init(&state, NULL, 0, sizeof(seal.key));
-    crypto_generichash_update(&state, (const uint8_t *)purpose, sizeof(purpose));
-    crypto_generichash_update(&state, (const uint8_t *)config->secret, strlen(config->secret));
-    crypto_generichash_final(&state, seal.key, sizeof(seal.key));
+    struct seal seal = {0};
+    derive_key(config->secret, seal.key);
+    if (config->other_secret[0] != '\0') {
+        derive_key(config->other_secret, seal.others[seal.n_others++]);
+    }
     return seal;
 }
 

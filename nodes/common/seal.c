@@ -7,12 +7,32 @@
 
 #define CODE_BYTES 24
 
-void seal_init(struct seal *seal, const struct config *config)
+void seal_derive(const char *text, uint8_t ret_key[SEAL_KEY_SIZE])
 {
     static const char purpose[] = "weir personal data";
-    const char *from = config->accounts_key[0] != '\0' ? config->accounts_key : config->secret;
-    crypto_generichash(seal->key, sizeof(seal->key), (const uint8_t *)purpose, sizeof(purpose),
-                       (const uint8_t *)from, strlen(from) < 64 ? strlen(from) : 64);
+    crypto_generichash(ret_key, SEAL_KEY_SIZE, (const uint8_t *)purpose, sizeof(purpose),
+                       (const uint8_t *)text, strlen(text) < 64 ? strlen(text) : 64);
+}
+
+/* Until the log says otherwise, the older key is in use: the other nodes may lack the new one. */
+void seal_init(struct seal *seal, const struct config *config)
+{
+    const char *const texts[SEAL_OTHERS_MAX] = {config->accounts_old_key, config->accounts_key,
+                                                config->secret, config->other_secret};
+    *seal = (struct seal){0};
+    for (unsigned i = 0; i < SEAL_OTHERS_MAX; i++) {
+        if (texts[i][0] != '\0') {
+            seal_derive(texts[i], seal->others[seal->n_others++]);
+        }
+    }
+    memcpy(seal->key, seal->others[0], SEAL_KEY_SIZE);
+    memcpy(seal->hash_key, seal->key, SEAL_KEY_SIZE);
+}
+
+/* i from 0 to n_others. */
+static const uint8_t *key_at(const struct seal *seal, unsigned i)
+{
+    return i == 0 ? seal->key : seal->others[i - 1];
 }
 
 void seal_put(const struct seal *seal, const void *text, size_t n, struct bytes *out)
@@ -27,31 +47,72 @@ void seal_put(const struct seal *seal, const void *text, size_t n, struct bytes 
     }
 }
 
-bool seal_open(const struct seal *seal, const uint8_t *data, size_t n, struct bytes *out)
+static const uint8_t *open_with_any(const struct seal *seal, const uint8_t *data, size_t n,
+                                    struct bytes *out)
 {
     const size_t overhead = crypto_secretbox_NONCEBYTES + crypto_secretbox_MACBYTES;
     uint8_t *text = n >= overhead ? bytes_reserve(out, n - overhead + 1) : NULL;
-    if (text == NULL ||
-        crypto_secretbox_open_easy(text, data + crypto_secretbox_NONCEBYTES,
-                                   n - crypto_secretbox_NONCEBYTES, data, seal->key) != 0) {
-        return false;
+    for (unsigned i = 0; text != NULL && i <= seal->n_others; i++) {
+        if (crypto_secretbox_open_easy(text, data + crypto_secretbox_NONCEBYTES,
+                                       n - crypto_secretbox_NONCEBYTES, data,
+                                       key_at(seal, i)) == 0) {
+            text[n - overhead] = '\0';
+            out->len += n - overhead;
+            return key_at(seal, i);
+        }
     }
-    text[n - overhead] = '\0';
-    out->len += n - overhead;
-    return true;
+    return NULL;
 }
 
-void seal_code(const struct seal *seal, const char *purpose, const char *text,
-               char ret_code[SEAL_CODE_SIZE])
+bool seal_open(const struct seal *seal, const uint8_t *data, size_t n, struct bytes *out)
+{
+    return open_with_any(seal, data, n, out) != NULL;
+}
+
+const uint8_t *seal_key_of(const struct seal *seal, const uint8_t *data, size_t n)
+{
+    struct bytes text;
+    bytes_init(&text, n + 1);
+    const uint8_t *key = open_with_any(seal, data, n, &text);
+    bytes_close(&text);
+    return key;
+}
+
+static void code_with(const uint8_t key[SEAL_KEY_SIZE], const char *purpose, const char *text,
+                      char ret_code[SEAL_CODE_SIZE])
 {
     uint8_t code[CODE_BYTES];
     crypto_generichash_state state;
-    crypto_generichash_init(&state, seal->key, sizeof(seal->key), sizeof(code));
+    crypto_generichash_init(&state, key, SEAL_KEY_SIZE, sizeof(code));
     crypto_generichash_update(&state, (const uint8_t *)purpose, strlen(purpose) + 1);
     crypto_generichash_update(&state, (const uint8_t *)text, strlen(text));
     crypto_generichash_final(&state, code, sizeof(code));
     sodium_bin2base64(ret_code, SEAL_CODE_SIZE, code, sizeof(code),
                       sodium_base64_VARIANT_URLSAFE_NO_PADDING);
+}
+
+void seal_code(const struct seal *seal, const char *purpose, const char *text,
+               char ret_code[SEAL_CODE_SIZE])
+{
+    code_with(seal->hash_key, purpose, text, ret_code);
+}
+
+void seal_sign(const struct seal *seal, const char *purpose, const char *text,
+               char ret_code[SEAL_CODE_SIZE])
+{
+    code_with(seal->key, purpose, text, ret_code);
+}
+
+bool seal_is_signed(const struct seal *seal, const char *purpose, const char *text,
+                    const char *code)
+{
+    bool found = false;
+    for (unsigned i = 0; strlen(code) == SEAL_CODE_SIZE - 1 && i <= seal->n_others; i++) {
+        char want[SEAL_CODE_SIZE];
+        code_with(key_at(seal, i), purpose, text, want);
+        found |= sodium_memcmp(code, want, SEAL_CODE_SIZE - 1) == 0;
+    }
+    return found;
 }
 
 void seal_put_json(const struct seal *seal, json_t *json, struct bytes *out)

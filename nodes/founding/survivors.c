@@ -205,8 +205,18 @@ static int summarise(const struct survivors *s, const char *dir, struct replica_
 }
 
 struct count {
-    int64_t next, missing;
+    struct survivor_partition *partition;
+    int64_t next;
 };
+
+static void skip_to(struct count *c, int64_t offset)
+{
+    struct survivor_partition *p = c->partition;
+    if (offset > c->next) {
+        p->first_missing = p->missing == 0 ? c->next : p->first_missing;
+        p->missing += offset - c->next;
+    }
+}
 
 static int count_missing(void *data, const uint8_t *batch, size_t len, struct error *err)
 {
@@ -214,7 +224,7 @@ static int count_missing(void *data, const uint8_t *batch, size_t len, struct er
     struct batch_info info;
     int rc = batch_parse(batch, len, &info, err);
     if (rc == 0) {
-        c->missing += info.base_offset.v > c->next ? info.base_offset.v - c->next : 0;
+        skip_to(c, info.base_offset.v);
         c->next = info.base_offset.v + batch_offsets(&info);
     }
     return rc;
@@ -242,9 +252,9 @@ static int scan_partition(struct survivors *s, struct survivor_partition *p, str
     if (best.missing == 0) {
         return 0;
     }
-    struct count c = {.next = p->start};
+    struct count c = {.partition = p, .next = p->start};
     int rc = survivors_read(s, p, count_missing, &c, err);
-    p->missing = c.missing + p->end - c.next;
+    skip_to(&c, p->end);
     return rc;
 }
 

@@ -18,7 +18,9 @@ struct survivor_partition {
     const char *folder; /* the data folder with its newest replica; NULL: none has one */
     int64_t start, end; /* offsets */
     int64_t missing;    /* offsets between them that no replica can read */
-    int64_t newest_ms;  /* time of the last record; 0: none */
+    int64_t first_missing;
+    int64_t newest_ms;      /* time of the last record; 0: none */
+    bool has_snapshot_only; /* set by the caller: a snapshot has its state, and no replica */
 };
 
 struct survivors {

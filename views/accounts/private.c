@@ -81,6 +81,8 @@ bool private_is_erased(const Weir__PrivateRecord *r)
         return !r->mailbox->present;
     case WEIR__PRIVATE_RECORD__BODY_BACKUP:
         return r->backup->reported_ms == 0;
+    case WEIR__PRIVATE_RECORD__BODY_KEYS:
+        return r->keys->hash_key.len == 0;
     default:
         return true;
     }
@@ -141,6 +143,7 @@ static const struct record_type types[] = {
     {WEIR__PRIVATE_RECORD__BODY_MAILBOX, VIEW_RULES_1, fold_any_row},
     /* From level 9 on. */
     {WEIR__PRIVATE_RECORD__BODY_BACKUP, VIEW_RULES_1, fold_any_row},
+    {WEIR__PRIVATE_RECORD__BODY_KEYS, VIEW_RULES_1, fold_any_row},
 };
 
 static int private_fold(void *state, struct fold_txn *txn, const struct fold_record *record,

@@ -322,6 +322,7 @@ const struct cli_command cli_cluster_commands[] = {
     {"drain", "move everything off a node", cluster_run_drain},
     {"remove", "remove a drained node, or a dead one", cluster_run_remove},
     {"balance", "even out replicas and leaders", cluster_run_balance},
+    {"keys", "progress of a change of the secret or of accounts.key", cluster_run_keys},
     {"recover", "continue after most disks were lost", cluster_run_recover},
     {"certs", "certificates for the nodes' TLS", cluster_certs},
     {0},

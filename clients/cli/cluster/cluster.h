@@ -5,6 +5,7 @@
 #include "clients/cli/cli.h"
 
 int cluster_certs(int argc, char **argv);
+int cluster_run_keys(int argc, char **argv);
 int cluster_run_recover(int argc, char **argv);
 
 /* change.c: add, drain, remove, balance. */

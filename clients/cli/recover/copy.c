@@ -6,7 +6,7 @@
 #include "proto/groups.pb-c.h"
 #include "proto/messages.h"
 #include "proto/rules.pb-c.h"
-#include "views/views.h"
+#include "views/snapshot/format.h"
 
 /* More starts of a named producer than the lost records can have held. */
 #define EPOCH_GAP       1024
@@ -105,6 +105,16 @@ static int repeat_level(struct copy *c, struct error *err)
     return append(c, VIEW_RULES_KEY, strlen(VIEW_RULES_KEY), &m.base, err);
 }
 
+static int copy_note(struct copy *c, const struct batch_record *r, struct error *err)
+{
+    return recover_keeps_note(c->survivors, r) ? log_writer_record(c->writer, r, err) : 0;
+}
+
+static int copy_notes(void *data, const uint8_t *batch, size_t len, struct error *err)
+{
+    return each_record(data, batch, len, copy_note, err);
+}
+
 /* --- Named producers --- */
 
 static int raise_epoch(struct copy *c, const struct batch_record *r, struct error *err)
@@ -148,7 +158,11 @@ static int write_partition(struct copy *c, const struct survivor_partition *p, s
 {
     const struct survivors *s = c->survivors;
     bool folded = is_folded(p->topic);
-    int rc = survivors_read(s, p, folded ? copy_folded_batch : copy_batch, c, err);
+    survivors_batch_cb copy = folded ? copy_folded_batch : copy_batch;
+    if (strcmp(p->topic, SNAPSHOT_TOPIC) == 0 && p->partition == SNAPSHOT_CATALOG) {
+        copy = copy_notes;
+    }
+    int rc = survivors_read(s, p, copy, c, err);
     if (rc == 0) {
         rc = log_writer_skip_to(c->writer, LOG_OFFSET(known_end(s, p) + FOUNDING_OFFSET_GAP), err);
     }

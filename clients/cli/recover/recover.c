@@ -169,6 +169,7 @@ static int prepare(struct survivors *s, struct founding *f, struct error *err)
         rc = founding_topic(f, s->topics[i].name, s->topics[i].partitions, err);
     }
     rc = rc == 0 ? survivors_scan(s, err) : rc;
+    rc = rc == 0 ? recover_plan_snapshots(s, err) : rc;
     if (rc == 0 && !has_replica(s)) {
         return error_set(err, WEIR_ENOTFOUND,
                          "%.100s has no records: run the command on a node whose disk has "

@@ -22,6 +22,10 @@ static void print_partition(const struct survivor_partition *p)
     char name[CONFIG_NAME_MAX + 16];
     char newest[TIME_SIZE];
     (void)snprintf(name, sizeof(name), "%s-%u", p->topic, p->partition);
+    if (p->has_snapshot_only) {
+        printf("%-20s LOST behind its last snapshot, at offset %" PRId64 "\n", name, p->end);
+        return;
+    }
     if (p->folder == NULL) {
         printf("%-20s LOST: no folder has a usable replica; it will be empty\n", name);
         return;

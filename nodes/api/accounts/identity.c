@@ -14,7 +14,7 @@ void identity_make(const struct seal *seal, const char *issuer, const char *subj
 {
     uint8_t hash[ID_BYTES];
     crypto_generichash_state state;
-    crypto_generichash_init(&state, seal->key, sizeof(seal->key), sizeof(hash));
+    crypto_generichash_init(&state, seal->hash_key, sizeof(seal->hash_key), sizeof(hash));
     crypto_generichash_update(&state, (const uint8_t *)issuer, strlen(issuer) + 1);
     crypto_generichash_update(&state, (const uint8_t *)subject, strlen(subject));
     crypto_generichash_final(&state, hash, sizeof(hash));

@@ -5,7 +5,7 @@
 
 const char owned_by_nobody[] =
     "accounts/invite_create accounts/reservation accounts/site_limits lifecycle/task_step "
-    "accounts/restore_state lifecycle/recording_restore private/backup";
+    "accounts/restore_state lifecycle/recording_restore private/backup private/keys";
 
 struct owned_walk {
     const struct owned_kind *row; /* the next one; NULL: no table has begun */

@@ -153,7 +153,7 @@ static void check_admission(struct api_request *req)
     const char *setup = api_text(req, "setup_code", "");
     uint32_t mode = req->node->config->accounts_signup;
     char code[SEAL_CODE_SIZE];
-    seal_code(&req->api->seal, "setup", "", code);
+    seal_sign(&req->api->seal, "setup", "", code);
     setup += strspn(setup, " \t\r\n"); /* it is pasted */
     s->founder =
         strcspn(setup, " \t\r\n") == strlen(code) && sodium_memcmp(setup, code, strlen(code)) == 0;
@@ -231,7 +231,7 @@ static void post_invitation(struct api_request *req)
 static void get_setup(struct api_request *req)
 {
     char code[SEAL_CODE_SIZE];
-    seal_code(&req->api->seal, "setup", "", code);
+    seal_sign(&req->api->seal, "setup", "", code);
     api_reply(req, 200, json_pack("{s:s}", "setup_code", code));
 }
 

@@ -35,7 +35,7 @@ void report_id(const struct report *r, char ret_id[REPORT_ID_SIZE])
 /* The name of a user's records shows nobody who it is. */
 static void reporter_of(const struct api *api, const char *user, char ret[REPORT_ID_SIZE])
 {
-    hash_text(user, api->seal.key, sizeof(api->seal.key), ret);
+    hash_text(user, api->seal.hash_key, sizeof(api->seal.hash_key), ret);
 }
 
 bool report_read(const struct api *api, const Weir__PrivateRecord *record,

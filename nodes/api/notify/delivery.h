@@ -31,6 +31,8 @@ struct transfer *smtp_transfer(const struct config *config, struct transfer_lane
 
 /* Identifies this cluster to push services. NULL: out of memory. */
 struct push_sender *push_sender_new(const struct api *api);
+/* The permanent key has become known. False: out of memory. */
+bool push_sender_rekey(struct push_sender *sender, const struct seal *seal);
 void push_sender_free(struct push_sender *sender); /* may be NULL */
 /* The public key for subscriptions, in base64url. */
 const char *push_sender_key(const struct push_sender *sender);

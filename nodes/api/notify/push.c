@@ -28,7 +28,7 @@ struct sealing {
     char text[];
 };
 
-/* The key follows from the key of personal data, so that all nodes have the same one. */
+/* The key follows from the permanent key of hashes: browsers have subscribed with it. */
 static bool derive_key(const struct seal *seal, struct push_sender *s)
 {
     char purpose[] = "web push 0";
@@ -38,7 +38,7 @@ static bool derive_key(const struct seal *seal, struct push_sender *s)
     for (unsigned i = 0; i < 4 && key == NULL; i++) {
         purpose[sizeof(purpose) - 2] = (char)('0' + i);
         crypto_generichash(s->secret, sizeof(s->secret), (const uint8_t *)purpose, sizeof(purpose),
-                           seal->key, sizeof(seal->key));
+                           seal->hash_key, sizeof(seal->hash_key));
         key = push_key_from(s->secret);
     }
     bool derived = key != NULL && push_key_point(key, point);
@@ -66,6 +66,11 @@ struct push_sender *push_sender_new(const struct api *api)
         (void)snprintf(s->contact, sizeof(s->contact), "%s", url);
     }
     return s;
+}
+
+bool push_sender_rekey(struct push_sender *s, const struct seal *seal)
+{
+    return derive_key(seal, s);
 }
 
 void push_sender_free(struct push_sender *s)

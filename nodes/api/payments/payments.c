@@ -126,10 +126,6 @@ int payments_new(const struct config *config, struct payments **ret_payments, st
     if (p == NULL) {
         return error_set(err, WEIR_ENOMEM, "payments");
     }
-    struct seal seal;
-    seal_init(&seal, config);
-    seal_hash(&seal, "payments", "site", p->site);
-    sodium_memzero(&seal, sizeof(seal));
     p->config = config;
     int rc = configure(p, err);
     if (rc != 0) {
@@ -172,6 +168,11 @@ void payments_warn(const struct payments *p, struct config *config)
     for (unsigned i = 0; i < p->n_prices; i++) {
         warn_of_price(&p->prices[i], config);
     }
+}
+
+void payments_set_site(struct payments *p, const struct seal *seal)
+{
+    seal_hash(seal, "payments", "site", p->site);
 }
 
 void payments_free(struct payments *p)

@@ -38,6 +38,8 @@ struct payments {
 };
 /* *ret_payments is NULL without payments.provider. WEIR_ECONFIG. */
 int payments_new(const struct config *config, struct payments **ret_payments, struct error *err);
+/* Derives the mark by which the provider's events name this site. */
+void payments_set_site(struct payments *payments, const struct seal *seal);
 void payments_free(struct payments *payments); /* may be NULL */
 /* Adds a warning for each price that nobody can pay. */
 void payments_warn(const struct payments *payments, struct config *config);

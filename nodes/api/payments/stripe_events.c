@@ -433,6 +433,10 @@ static void post_event(struct api_request *req)
                   "Stripe's endpoint, and this machine's clock");
         return;
     }
+    if (!views_ready(req->views)) { /* the site's mark may not be known yet */
+        api_error(req, 503, "unavailable", "this node is starting; try again");
+        return;
+    }
     /* An event that this copy acknowledges would not be repeated to the original. */
     if (payments_require_no_hold(req)) {
         stripe_book_event(req);

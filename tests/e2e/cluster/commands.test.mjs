@@ -425,6 +425,10 @@ command('cluster certs', async (run) => {
   assert.ok(read('n2').publicKey.equals(key));
 });
 
+command('cluster keys', async (run) => {
+  assert.match(await run('--wait'), /^n3 .* current\n[^]*can be removed/m);
+});
+
 command('cluster add', async (run) => {
   n4 = await cluster.newNode('n4', CONFIG);
   n4.start();

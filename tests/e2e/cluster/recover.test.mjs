@@ -245,3 +245,54 @@ log.topic = meta partitions=1`;
     Array(5).fill(true),
   );
 });
+
+test('trimmed logs continue from the snapshots that agree with them', async (t) => {
+  const config = `log.topic = chat partitions=1 retain_ms=2s
+log.topic = accounts partitions=1 retain_ms=2s
+log.topic = lifecycle partitions=1
+log.topic = ledger partitions=1
+log.free_mib_min = 1
+chat.rate_ms = 0`;
+  const cluster = await Cluster.start(config, undefined, 1, { direct });
+  t.after(() => cluster.stop());
+  const [n1] = cluster.nodes;
+  const { owner } = await cluster.channel('ann');
+  const replica = async (topic) =>
+    JSON.parse(await cluster.cli('log', 'describe', topic, '--json'))[0];
+  async function sayAndTrim(text) {
+    const chat = await Chat.open(n1.ws, { token: owner.token, room: 'ann' });
+    assert.equal((await chat.send(text)).type, 'ack');
+    await chat.close();
+    for (const topic of ['chat', 'accounts']) {
+      const { high_watermark: end } = await replica(topic);
+      await until(`${topic} is trimmed`, async () => (await replica(topic)).start_offset >= end);
+    }
+    await stop(n1);
+  }
+  async function start() {
+    n1.start();
+    await cluster.settled();
+  }
+
+  // The survivor's `chat` and `ledger` are older than the catalog, and its `accounts` is gone.
+  await sayAndTrim('early');
+  const old = join(cluster.dir, 'old');
+  cpSync(data(n1, 'log'), old, { recursive: true });
+  await start();
+  await cluster.cli('sub', 'grant', 'ann', 'ann', '--tier', '1', '--key', 'lost');
+  await sayAndTrim('late');
+  for (const name of ['chat-0', 'ledger-0', 'accounts-0']) {
+    rmSync(data(n1, 'log', name), { recursive: true });
+  }
+  for (const name of ['chat-0', 'ledger-0']) renameSync(join(old, name), data(n1, 'log', name));
+  await recover(n1, ['--yes'], 0, /^accounts-0 +LOST behind its last snapshot/m);
+
+  await start();
+  await cluster.cli('replay', '--verify');
+  const chat = await Chat.open(n1.ws, { token: owner.token, room: 'ann', history: 50 });
+  const { items } = await chat.wait((m) => m.type === 'history');
+  assert.ok(items.some((item) => item.text === 'early'));
+  assert.ok((await chat.send('new')).offset > GAP);
+  await chat.close();
+  await until('trimming passes the gap', async () => (await replica('chat')).start_offset > GAP);
+});

@@ -13,3 +13,4 @@ weir_two_nodes_test(api_request test_request.c)
 weir_test(owned SOURCES accounts/test_owned.c
   DEPS nodes/api nodes/common views net store media clients/log proto log config base
   PKGS jansson libprotobuf-c)
+weir_two_nodes_test(api_keys test_keys.c)
