@@ -23,9 +23,9 @@
 struct member {
     struct rules *rules;
     struct http_call *call;
-    uint32_t id;      /* of the node that `level` is about */
-    uint32_t level;   /* 0: not known */
-    bool lacks_views; /* it has only the log role */
+    uint32_t id;    /* of the node that `level` is about */
+    uint32_t level; /* 0: not known */
+    enum { VIEWS_UNKNOWN, VIEWS_PRESENT, VIEWS_ABSENT } views; /* by its last answer */
     uint64_t asked_ns;
 };
 struct rules {
@@ -65,17 +65,17 @@ static void on_answer(void *data, int status, struct http_body *body)
     unsigned level = 0;
     m->call = NULL;
     m->level = 0;
-    m->lacks_views = false;
     if (status != 200 && status != 404) {
         return;
     }
     /* The first release has no such route: it answers with 404, or with its page. */
     m->level = VIEW_RULES_1;
+    m->views = VIEWS_PRESENT;
     if (status == 200 && body->len < sizeof(text)) {
         memcpy(text, body->data, body->len);
         text[body->len] = '\0';
         m->level = sscanf(text, "{\"rules\":%u", &level) == 1 ? level : VIEW_RULES_1;
-        m->lacks_views = strstr(text, NO_VIEWS) != NULL;
+        m->views = strstr(text, NO_VIEWS) != NULL ? VIEWS_ABSENT : VIEWS_PRESENT;
     }
 }
 
@@ -83,7 +83,7 @@ static void member_ask(struct rules *r, struct member *m, const struct config_no
 {
     const struct http_call_options options = node_request(r->node, n, PATH, TIMEOUT_MS, ANSWER_MAX);
     m->rules = r;
-    m->lacks_views = m->lacks_views && m->id == n->id;
+    m->views = m->id == n->id ? m->views : VIEWS_UNKNOWN;
     m->asked_ns = env_now_ns(r->node->env);
     m->id = n->id;
     m->level = 0;
@@ -122,7 +122,8 @@ static uint32_t members_level(struct rules *r, const char **ret_missing)
 bool rules_no_other_views(struct rules *r)
 {
     const struct config *config = r->node->config;
-    bool none = true;
+    unsigned others = 0;
+    unsigned counts[VIEWS_ABSENT + 1] = {0};
     for (uint32_t i = 0; i < config->n_nodes; i++) {
         const struct config_node *n = &config->nodes[i];
         struct member *m = &r->members[i];
@@ -133,9 +134,10 @@ bool rules_no_other_views(struct rules *r)
         if (is_stale && m->call == NULL) {
             member_ask(r, m, n);
         }
-        none = none && m->id == n->id && m->lacks_views;
+        others++;
+        counts[m->id == n->id ? m->views : VIEWS_UNKNOWN]++;
     }
-    return none;
+    return others == 0 || (counts[VIEWS_PRESENT] == 0 && counts[VIEWS_ABSENT] > 0);
 }
 
 /* --- Raising the level --- */

@@ -17,8 +17,8 @@ int rules_route(struct node *node, struct error *err);
 struct rules;
 int rules_start(struct node *node, struct rules **ret_rules, struct error *err);
 void rules_stop(struct rules *rules);
-/* True when every other node has answered that it has only the log role. The call asks them, so a
- * later call knows more. */
+/* True when there is no other node, or all that have ever answered have only the log role. The call
+ * asks them, so a later call knows more. */
 bool rules_no_other_views(struct rules *r);
 
 #endif

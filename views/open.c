@@ -68,6 +68,15 @@ int view_wipe(struct view_partition *p, struct error *err)
 
 /* --- Loading --- */
 
+/* A view that begins again is ready when it has reached the log's present end. */
+static void forget_target(struct view_partition *p)
+{
+    p->target = -1;
+    if (p->end_known) {
+        p->end_known = p->end_asked = false;
+    }
+}
+
 /* Keys without an offset are those of an unfinished load (views/snapshot/load.h). */
 static int wipe_leftovers(struct view_partition *p, const uint8_t *prefix, struct error *err)
 {
@@ -85,6 +94,7 @@ static int wipe_leftovers(struct view_partition *p, const uint8_t *prefix, struc
 int view_partition_load(struct view_partition *p, struct error *err)
 {
     struct view *v = &p->views->view[p->topic];
+    int64_t was_next = p->next;
     uint8_t prefix[VIEW_PREFIX_SIZE];
     view_prefix(prefix, p->topic, p->partition);
     struct bytes b;
@@ -95,6 +105,9 @@ int view_partition_load(struct view_partition *p, struct error *err)
     }
     if (rc == 0 || rc == WEIR_ENOTFOUND) {
         p->next = rc == 0 ? (int64_t)load_le64(b.data) : 0;
+        if (p->next != was_next || p->next == 0) {
+            forget_target(p);
+        }
         p->results_from = p->next;
         rc = rc == 0 ? 0 : wipe_leftovers(p, prefix, err);
     }

@@ -121,7 +121,7 @@ int view_set_partitions(struct views *views, enum view_topic topic, uint32_t n, 
 int view_wipe(struct view_partition *p, struct error *err);
 /* Reads the partition's offset, level and memory side from the store. */
 int view_partition_load(struct view_partition *p, struct error *err);
-/* After a load: informs listeners and waiting requests, if records were skipped. */
+/* After a load: informs listeners and waiting requests. */
 void view_partition_skipped(struct view_partition *p);
 /* After a store error: closes and opens the store and loads everything again. If the store was
  * rebuilt, the offsets are 0 again, but listeners see no offset twice. Stops consumers. */

@@ -3,6 +3,7 @@
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/logging.h"
 #include "views/priv.h"
@@ -206,14 +207,12 @@ int views_feed(struct views *views, enum view_topic topic, uint32_t partition,
 
 void view_partition_skipped(struct view_partition *p)
 {
-    if (p->next > p->notified) {
-        p->notified = p->next;
-        LIST_FOREACH_SAFE(it, next, &p->views->view[p->topic].listeners)
-        {
-            const struct view_listener *l = list_entry(it, struct view_listener, link);
-            if (l->skipped != NULL) {
-                l->skipped(l->data, p->topic, p->partition);
-            }
+    p->notified = MAX(p->notified, p->next);
+    LIST_FOREACH_SAFE(it, next, &p->views->view[p->topic].listeners)
+    {
+        const struct view_listener *l = list_entry(it, struct view_listener, link);
+        if (l->skipped != NULL) {
+            l->skipped(l->data, p->topic, p->partition);
         }
     }
     submit_folded(p);

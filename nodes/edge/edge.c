@@ -87,8 +87,9 @@ static void serve_hls(void *data, struct http_exchange *ex)
     struct edge_path path;
     if (!edge_path_parse(http_path(ex), &path)) {
         edge_error(ex, 404, "no such resource\n");
-    } else if (!views_caught_up(e->node->views, VIEW_LIFECYCLE,
-                                path.channel)) { /* it may lack a cut */
+    } else if (!views_caught_up(e->node->views, VIEW_LIFECYCLE, path.channel) ||
+               !views_caught_up(e->node->views, VIEW_ACCOUNTS, path.channel)) {
+        /* It may lack a cut or a suspension. */
         edge_error(ex, 503, "this node has not caught up with the log yet\n");
     } else if (visibility_hides(&e->visibility, path.channel) && !pass_admits_staff(e->node, ex)) {
         edge_error(ex, 404, "this channel is %s\n",

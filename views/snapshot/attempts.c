@@ -148,25 +148,28 @@ static bool awaits_attempt(const struct snapshot_partition *sp, uint64_t now_ns)
     return !is_abandoned(sp, now_ns) || now_ns < a->alive_ns + pause_ns;
 }
 
-static bool is_due(const struct snapshot_partition *sp, uint64_t now_ns)
+static bool is_due(const struct snapshot_partition *sp, uint64_t now_ns, int64_t crowded_below)
 {
-    const struct snapshot *last = &snapshots_kept_of(sp)->newer;
+    const struct snapshots_kept *kept = snapshots_kept_of(sp);
+    const struct snapshot *last = &kept->newer;
+    const struct snapshot *oldest = kept->older.offset != 0 ? &kept->older : last;
     if (sp->view->rules < VIEW_RULES_9 || sp->view->next < last->offset ||
         awaits_attempt(sp, now_ns)) {
         return false;
     }
-    return has_aged(sp, last, now_ns) || has_grown(sp, last);
+    return has_aged(sp, last, now_ns) || has_grown(sp, last) || oldest->first_chunk < crowded_below;
 }
 
 void attempts_tick(struct snapshots *s)
 {
     uint64_t now_ns = env_now_ns(s->env);
     bool may_mark = s->current && views_current(s->views);
+    int64_t crowded_below = snapshot_catalog_crowded_below(&s->catalog);
     struct snapshot_partition *first = NULL; /* has waited longest */
     for (struct snapshot_partition *sp = NULL; (sp = snapshots_next(s, sp)) != NULL;) {
         struct attempt *a = &sp->attempt;
         tend_attempt(sp, now_ns);
-        if (!may_mark || !is_due(sp, now_ns)) {
+        if (!may_mark || !is_due(sp, now_ns, crowded_below)) {
             a->due_ns = 0;
             continue;
         }

@@ -4,6 +4,9 @@
 #include <string.h>
 #include <sys/param.h>
 
+#define CHUNKS_PER_KEPT 3
+#define CHUNKS_SPARE    1024
+
 void snapshot_catalog_close(struct snapshot_catalog *catalog)
 {
     for (unsigned t = 0; t < VIEW_TOPICS; t++) {
@@ -77,6 +80,20 @@ int64_t snapshot_catalog_source_limit(const struct snapshot_catalog *catalog, en
                                       uint32_t partition)
 {
     return MAX(snapshot_catalog_kept(catalog, topic, partition)->older.offset - 1, 0);
+}
+
+int64_t snapshot_catalog_crowded_below(const struct snapshot_catalog *catalog)
+{
+    int64_t end = 0;
+    int64_t kept_chunks = 0;
+    for (unsigned t = 0; t < VIEW_TOPICS; t++) {
+        for (uint32_t i = 0; i < catalog->n_kept[t]; i++) {
+            const struct snapshots_kept *kept = &catalog->kept[t][i];
+            end = MAX(end, kept->newer.last_chunk);
+            kept_chunks += (int64_t)kept->newer.chunks + kept->older.chunks;
+        }
+    }
+    return end - CHUNKS_PER_KEPT * kept_chunks - CHUNKS_SPARE;
 }
 
 /* The first offset of that partition of `weir.snapshots` that the snapshot needs. */

@@ -26,8 +26,12 @@ const struct snapshots_kept *snapshot_catalog_kept(const struct snapshot_catalog
 /* The highest offset at which the log of a view partition may start: the older snapshot's mark. */
 int64_t snapshot_catalog_source_limit(const struct snapshot_catalog *catalog, enum view_topic topic,
                                       uint32_t partition);
-/* The same for a partition of `weir.snapshots`. It is 0 until each of the `partitions` has a
- * snapshot, because the chunks of a first one may lie anywhere. */
+/* All snapshots share the partitions of chunks. So an old snapshot of a quiet view keeps the chunks
+ * of a busy view's replaced ones. Snapshots whose first chunk is below the returned offset keep too
+ * many, and should be replaced. */
+int64_t snapshot_catalog_crowded_below(const struct snapshot_catalog *catalog);
+/* The highest start of a partition of `weir.snapshots`. It is 0 until each of the `partitions` has
+ * a snapshot, because the chunks of a first one may lie anywhere. */
 int64_t snapshot_catalog_own_limit(const struct snapshot_catalog *catalog,
                                    const uint32_t partitions[VIEW_TOPICS], uint32_t partition);
 

@@ -81,7 +81,6 @@ static void on_fetched(void *data, const struct error *error)
     } else {
         struct snapshot_loader *loader = r->loader;
         r->loader = NULL;
-        p->target = -1; /* the view is ready when it has folded the rest */
         (void)snapshot_load_end(loader, &why);
     }
     recovery_free(r);

@@ -56,12 +56,17 @@ test('an upgraded cluster takes snapshots, and trims only with retain_ms', async
   assert.equal(await startOf(cluster, 'chat'), 0);
 });
 
-test('the only node with views confirms its own snapshots', async (t) => {
+test('the only node with views confirms its snapshots, also while a node is down', async (t) => {
   const lines = config('retain_ms=1s');
   const prepare = (node) => {
     if (node.name !== 'n1') node.cluster.rewrite(node, `${lines}\nnode.roles = log`);
   };
   const cluster = await Cluster.start(lines, undefined, 3, { prepare });
   t.after(() => cluster.stop());
+  const [front, , last] = cluster.nodes;
   await isTrimmed(cluster, 'accounts');
+  await last.kill();
+  await front.kill('SIGTERM');
+  front.start();
+  await until('a confirmation', () => front.metric('weir_snapshots_confirmed_total'));
 });

@@ -270,6 +270,8 @@ static void note(struct snapshot_catalog *catalog, enum snapshot_step step, enum
                                                  .offset = offset,
                                                  .chunk_partition = 1,
                                                  .first_chunk = 10 * offset,
+                                                 .last_chunk = 10 * offset + 1,
+                                                 .chunks = 2,
                                                  .note_offset = 100 * offset}};
     assert_int_equal(snapshot_catalog_fold(catalog, &n), 0);
 }
@@ -303,6 +305,19 @@ static void catalog__allows_trimming_up_to_the_older_confirmed_snapshot(void **s
     snapshot_catalog_close(&catalog);
 }
 
+static void catalog__finds_snapshots_that_keep_too_many_replaced_ones(void **state)
+{
+    struct snapshot_catalog catalog = {0};
+    (void)state;
+    note(&catalog, SNAPSHOT_CONFIRMED, VIEW_LEDGER, 1);
+    note(&catalog, SNAPSHOT_CONFIRMED, VIEW_CHAT, 50);
+    assert_true(snapshot_catalog_crowded_below(&catalog) <= 10);
+    note(&catalog, SNAPSHOT_CONFIRMED, VIEW_CHAT, 499);
+    note(&catalog, SNAPSHOT_CONFIRMED, VIEW_CHAT, 500);
+    assert_in_range(snapshot_catalog_crowded_below(&catalog), 11, 4990);
+    snapshot_catalog_close(&catalog);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -314,6 +329,7 @@ int main(void)
         TEST(unfinished_load__is_not_read_and_is_deleted_at_the_next_start),
         TEST(pack_and_load__survive_every_failed_allocation),
         TEST(golden__still_loads),
+        cmocka_unit_test(catalog__finds_snapshots_that_keep_too_many_replaced_ones),
         cmocka_unit_test(catalog__allows_trimming_up_to_the_older_confirmed_snapshot),
     };
     log_set_level(LOG_ERROR);
