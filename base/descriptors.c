@@ -50,18 +50,20 @@ void descriptors_reserve(void)
 
 int descriptors_open(const char *path, int flags, mode_t mode)
 {
-    pthread_mutex_lock(&reserve.lock);
+    /* Without the lock, which the loops need while this waits for a disk. */
     int fd = open(path, flags, mode);
-    while (fd < 0 && errno == EMFILE && reserve.n > 0) {
+    int saved = errno;
+    pthread_mutex_lock(&reserve.lock);
+    while (fd < 0 && saved == EMFILE && reserve.n > 0) {
         (void)close(reserve.fds[--reserve.n]);
         fd = open(path, flags, mode);
+        saved = errno;
     }
-    int saved = errno;
     if (fd >= 0) {
         refill();
     }
-    errno = saved;
     pthread_mutex_unlock(&reserve.lock);
+    errno = saved;
     return fd;
 }
 

@@ -67,6 +67,9 @@ struct env_ops {
     void (*io_start)(struct env *env, struct env_file *file, const char *path, struct env_io *io,
                      enum env_io_kind kind);
     void (*file_wait)(struct env_file *file);
+    /* base/env_call.h; both may be NULL. io->data is the call. */
+    void (*call_start)(struct env *env, uint64_t key, struct env_io *io);
+    void (*file_uncache)(struct env_file *file, uint64_t end);
 
     int (*dir_make)(struct env *env, const char *path, struct error *err);
     int (*dir_sync)(struct env *env, const char *path, struct error *err);

@@ -8,6 +8,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/env_call.h"
+
 #define CHALLENGES   16
 #define TOKEN_MAX    127
 #define ANSWER_MAX   255
@@ -22,6 +24,20 @@ struct acme {
         char token[TOKEN_MAX + 1], answer[ANSWER_MAX + 1];
     } challenges[CHALLENGES]; /* the oldest is replaced */
     unsigned next;
+    struct list installs;
+};
+
+/* A certificate on its way to the disk. It may outlive its request and its `acme`. */
+struct install {
+    struct env_call call;
+    struct list link;
+    struct acme *acme;        /* NULL: it is freed */
+    struct http_exchange *ex; /* NULL: the client is gone */
+    struct env *env;
+    json_t *body;
+    const char *texts[2]; /* the key and the certificate, in `body` */
+    char dir[PATH_SIZE];
+    struct error err;
 };
 
 static void on_challenge(void *data, struct http_exchange *ex)
@@ -91,30 +107,68 @@ static int write_file(const char *path, const char *text, struct error *err)
     return 0;
 }
 
+/* On an io thread. */
+static int install_run(struct env_call *call)
+{
+    struct install *in = call->data;
+    char path[PATH_SIZE + 16];
+    int rv = env_dir_make(in->env, in->dir, &in->err);
+    for (unsigned i = 0; i < 2 && rv == 0; i++) {
+        (void)snprintf(path, sizeof(path), "%s/cert.%s", in->dir, i == 0 ? "key" : "pem");
+        rv = write_file(path, in->texts[i], &in->err);
+    }
+    return rv == 0 ? env_dir_sync(in->env, in->dir, &in->err) : rv;
+}
+
+static void on_installed(struct env_call *call, int status)
+{
+    struct install *in = call->data;
+    list_remove(&in->link);
+    if (status == 0 && in->acme != NULL) {
+        https_reload(in->acme->https);
+    }
+    if (in->ex != NULL) {
+        http_on_abort(in->ex, NULL, NULL);
+        if (status == 0) {
+            http_respond_json(in->ex, 200, "{}");
+        } else {
+            http_respond_text(in->ex, 500, "%s", in->err.text);
+        }
+    }
+    json_decref(in->body);
+    free(in);
+}
+
+static void on_gone(void *data, struct http_exchange *ex)
+{
+    (void)ex;
+    ((struct install *)data)->ex = NULL;
+}
+
 static void post_certificate(void *data, struct http_exchange *ex)
 {
     struct acme *a = data;
     const char *names[2] = {"key", "cert"}, *values[2];
-    char dir[PATH_SIZE], path[PATH_SIZE + 16];
-    struct error err = {0};
     json_t *body = NULL;
     if (!node_authorised(a->node, ex) || !take(ex, &body, names, values)) {
         return;
     }
-    (void)snprintf(dir, sizeof(dir), "%s/https", a->node->config->data_dir);
-    int rv = env_dir_make(a->node->env, dir, &err);
-    for (unsigned i = 0; i < 2 && rv == 0; i++) {
-        (void)snprintf(path, sizeof(path), "%s/cert.%s", dir, i == 0 ? "key" : "pem");
-        rv = write_file(path, values[i], &err);
-    }
-    rv = rv == 0 ? env_dir_sync(a->node->env, dir, &err) : rv;
-    json_decref(body);
-    if (rv != 0) {
-        http_respond_text(ex, 500, "%s", err.text);
+    struct install *in = malloc(sizeof(*in));
+    if (in == NULL) {
+        json_decref(body);
+        http_respond_text(ex, 500, "out of memory");
         return;
     }
-    https_reload(a->https);
-    http_respond_json(ex, 200, "{}");
+    *in = (struct install){.call.data = in,
+                           .acme = a,
+                           .ex = ex,
+                           .env = a->node->env,
+                           .body = body,
+                           .texts = {values[0], values[1]}};
+    (void)snprintf(in->dir, sizeof(in->dir), "%s/https", a->node->config->data_dir);
+    list_push_back(&a->installs, &in->link);
+    http_on_abort(ex, on_gone, in);
+    env_call_start(in->env, 0, &in->call, install_run, on_installed);
 }
 
 int acme_start(struct node *node, struct https *https, struct acme **ret_acme, struct error *err)
@@ -124,6 +178,7 @@ int acme_start(struct node *node, struct https *https, struct acme **ret_acme, s
         return error_set(err, WEIR_ENOMEM, "https: out of memory");
     }
     *a = (struct acme){.node = node, .https = https};
+    list_init(&a->installs);
     *ret_acme = a;
     const struct http_route routes[] = {
         {.method = "GET", .path = CHALLENGE_AT, .prefix = true, .handler = on_challenge, .data = a},
@@ -143,5 +198,8 @@ int acme_start(struct node *node, struct https *https, struct acme **ret_acme, s
 
 void acme_free(struct acme *a)
 {
+    for (struct list *it; a != NULL && (it = list_pop(&a->installs)) != NULL;) {
+        list_entry(it, struct install, link)->acme = NULL;
+    }
     free(a);
 }

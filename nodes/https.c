@@ -6,6 +6,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "base/env_call.h"
 #include "base/logging.h"
 #include "net/tls.h"
 #include "net/tls_certs.h"
@@ -19,7 +20,16 @@ struct pair {
     char cert[PATH_SIZE], key[PATH_SIZE];
 };
 
+/* Looks for changed files, on an io thread. It may outlive its `https`. */
+struct look {
+    struct env_call call;
+    struct https *https; /* NULL: it is freed */
+    const struct config *config;
+    uint64_t version;
+};
+
 struct https {
+    struct look *look; /* NULL: none runs */
     struct node *node;
     struct tls_net *net;
     struct env_timer timer;
@@ -107,10 +117,36 @@ static void use_newest(struct https *h)
     }
 }
 
+static int look_run(struct env_call *call)
+{
+    struct look *l = call->data;
+    struct pair pair;
+    l->version = find_pair(l->config, &pair) ? version_of(&pair) : 0;
+    return 0;
+}
+
+static void on_looked(struct env_call *call, int status)
+{
+    struct look *l = call->data;
+    struct https *h = l->https;
+    (void)status;
+    if (h != NULL) {
+        h->look = NULL;
+        if (l->version == 0 || (l->version != h->version && l->version != h->rejected)) {
+            use_newest(h);
+        }
+    }
+    free(l);
+}
+
 static void on_timer(struct env_timer *timer)
 {
-    use_newest(timer->data);
+    struct https *h = timer->data;
     env_timer_start(timer, HTTPS_CHECK_US, on_timer);
+    if (h->look == NULL && (h->look = malloc(sizeof(*h->look))) != NULL) {
+        *h->look = (struct look){.call.data = h->look, .https = h, .config = h->node->config};
+        env_call_start(h->node->env, 0, &h->look->call, look_run, on_looked);
+    }
 }
 
 void https_reload(struct https *h)
@@ -233,6 +269,9 @@ int https_open_certificate(struct env *env, const struct config *config, struct 
 void https_free(struct https *h)
 {
     if (h != NULL) {
+        if (h->look != NULL) {
+            h->look->https = NULL;
+        }
         env_timer_close(&h->timer);
         tls_net_free(h->net);
         free(h);

@@ -3,10 +3,13 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <sys/param.h>
 #include <unistd.h>
 
+#include "base/env_call.h"
 #include "nodes/common/condition.h"
+#include "nodes/common/disk_space.h"
 #include "nodes/common/keyring.h"
 #include "nodes/founding/start.h"
 #include "nodes/ready.h"
@@ -20,6 +23,18 @@
 
 /* --- The data folder --- */
 
+/* One look at it, on an io thread. It may outlive the watch and the configuration. */
+struct watch_probe {
+    struct env_call call;
+    struct watch *watch; /* NULL: it has stopped */
+    struct env *env;
+    uint64_t limit_bytes;
+    char dir[CONFIG_PATH_MAX];
+    /* Results */
+    struct disk_space space;
+    bool measured, reserve_used, missing;
+};
+
 static void reserve_make(const char *path, uint64_t bytes)
 {
     int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
@@ -29,33 +44,80 @@ static void reserve_make(const char *path, uint64_t bytes)
     }
 }
 
-void watch_reserve(struct env *env, const struct config *config)
+static void check_reserve(struct watch_probe *p)
 {
     char path[PATH_SIZE];
-    uint64_t free_bytes = 0, limit = (uint64_t)config->log_free_mib_min << 20;
-    uint64_t bytes = MIN(RESERVE_BYTES, limit / 2); /* the disk still counts as full without it */
-    if (env_dir_free_bytes(env, config->data_dir, &free_bytes, NULL) != 0) {
-        return;
-    }
-    (void)snprintf(path, sizeof(path), "%s/reserve", config->data_dir);
-    if (free_bytes < RELEASE_BYTES && unlink(path) == 0) {
-        log_error("disk_reserve_used",
-                  "reason=\"the disk is full; delete recordings or add space\"");
-    } else if (free_bytes > 2 * limit + bytes && access(path, F_OK) != 0) {
+    /* The disk still counts as full without it. */
+    uint64_t bytes = MIN(RESERVE_BYTES, p->limit_bytes / 2);
+    (void)snprintf(path, sizeof(path), "%s/reserve", p->dir);
+    if (p->space.free_bytes < RELEASE_BYTES) {
+        p->reserve_used = unlink(path) == 0;
+    } else if (p->space.free_bytes > 2 * p->limit_bytes + bytes && access(path, F_OK) != 0) {
         reserve_make(path, bytes);
     }
 }
 
-static void watch_folder(const struct config *config)
+static int probe_run(struct env_call *call)
 {
+    struct watch_probe *p = call->data;
     char path[PATH_SIZE];
-    struct metric *missing = condition_gauge(CONDITION_DATA_MISSING);
-    (void)snprintf(path, sizeof(path), "%s/lock", config->data_dir);
-    bool is_missing = access(path, F_OK) != 0 && errno == ENOENT;
-    if (is_missing && metric_value(missing) == 0) {
-        log_error("data_folder_missing", "dir=" LOG_Q, config->data_dir);
+    p->measured = env_dir_free_bytes(p->env, p->dir, &p->space.free_bytes, NULL) == 0;
+    if (p->measured) {
+        (void)env_dir_total_bytes(p->env, p->dir, &p->space.total_bytes, NULL);
+        check_reserve(p);
     }
-    metric_set(missing, is_missing);
+    (void)snprintf(path, sizeof(path), "%s/lock", p->dir);
+    p->missing = access(path, F_OK) != 0 && errno == ENOENT;
+    return 0;
+}
+
+static void probe_init(struct watch_probe *p, struct env *env, const struct config *config)
+{
+    *p = (struct watch_probe){
+        .call.data = p, .env = env, .limit_bytes = (uint64_t)config->log_free_mib_min << 20};
+    (void)snprintf(p->dir, sizeof(p->dir), "%s", config->data_dir);
+}
+
+static void report_space(const struct watch_probe *p)
+{
+    disk_space_set(p->measured ? &p->space : NULL);
+    if (p->reserve_used) {
+        log_error("disk_reserve_used",
+                  "reason=\"the disk is full; delete recordings or add space\"");
+    }
+}
+
+void watch_reserve(struct env *env, const struct config *config)
+{
+    struct watch_probe p;
+    probe_init(&p, env, config);
+    (void)probe_run(&p.call);
+    report_space(&p);
+}
+
+static void on_probed(struct env_call *call, int status)
+{
+    struct watch_probe *p = call->data;
+    (void)status;
+    if (p->watch != NULL) {
+        struct metric *missing = condition_gauge(CONDITION_DATA_MISSING);
+        p->watch->probe = NULL;
+        report_space(p);
+        if (p->missing && metric_value(missing) == 0) {
+            log_error("data_folder_missing", "dir=" LOG_Q, p->dir);
+        }
+        metric_set(missing, p->missing);
+    }
+    free(p);
+}
+
+static void watch_folder(struct watch *w)
+{
+    if (w->probe == NULL && (w->probe = malloc(sizeof(*w->probe))) != NULL) {
+        probe_init(w->probe, w->node->env, w->node->config);
+        w->probe->watch = w;
+        env_call_start(w->node->env, 0, &w->probe->call, probe_run, on_probed);
+    }
 }
 
 /* --- Certificates --- */
@@ -117,8 +179,7 @@ static void on_timer(struct env_timer *timer)
     struct watch *w = timer->data;
     const struct node *node = w->node;
     env_timer_start_aligned(timer, TICK_US, on_timer);
-    watch_reserve(node->env, node->config);
-    watch_folder(node->config);
+    watch_folder(w);
     watch_certificate(node->env, &w->between_nodes, "use=\"nodes\"");
     watch_certificate(node->env, &w->for_viewers, "use=\"viewers\"");
     metric_set(metric_gauge("weir_ready", "", "1 while /readyz answers 200."), ready_now(node));
@@ -146,4 +207,8 @@ int watch_start(struct watch *w, const struct node *node, const struct tls_net *
 void watch_stop(struct watch *w)
 {
     env_timer_close(&w->timer);
+    if (w->probe != NULL) {
+        w->probe->watch = NULL;
+        w->probe = NULL;
+    }
 }

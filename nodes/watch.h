@@ -18,13 +18,15 @@ struct watched_certificate {
 struct watch {
     const struct node *node;
     struct env_timer timer;
+    struct watch_probe *probe; /* NULL: none runs */
     struct watched_certificate between_nodes, for_viewers;
     void (*fatal)(void *data, const char *reason);
     void *fatal_data;
     struct log_throttle key_warnings;
 };
 
-/* Deletes or makes the reserve. Called before the data folder is opened, too. */
+/* Deletes or makes the reserve, and measures the space, before the data folder is opened. It waits
+ * for the disk. */
 void watch_reserve(struct env *env, const struct config *config);
 /* Whether the certificate ends within two weeks. */
 bool watch_ends_soon(struct env *env, const struct tls_net *net);

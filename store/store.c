@@ -6,57 +6,40 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/env_call.h"
 #include "base/map.h"
 #include "base/metrics.h"
 #include "store/cache.h"
-#include "store/inner.h"
+#include "store/file.h"
 
 #define BROADCAST_HEX  16
 #define NAME_MAX_BYTES 64
 #define PREPARED       1024 /* broadcasts written at a time, roughly */
-/* statvfs is called again after this time, or this many bytes. */
-#define FREE_CHECK_NS    1000000000u
-#define FREE_CHECK_BYTES (64u << 20)
 
-/* An object with a descriptor. Requests keep it open; idle ones are closed, oldest first. */
+/* An object with requests or a descriptor. Idle ones are closed, oldest first. */
 struct file {
     struct store *store;
-    struct map_link link; /* in the store, until it has failed */
+    struct map_link link; /* in the store, until it is being closed */
     struct list idle;     /* in the store, while it has no requests */
     struct list puts;     /* in flight */
-    struct env_file *file;
     unsigned n_inflight;
-    /* A put only counts once the directory's entry is durable, too. */
-    bool entry_synced;
-    /* A write or sync failed: new requests must not use this descriptor. */
-    bool failed;
-    char name[STORE_OBJECT_NAME_MAX + 1];
+    struct env_call closing;
+    struct store_file disk; /* while there are requests, only they use its state */
 };
 
-struct put {
-    struct env_io io;
-    struct env_io dir_io;
-    struct list link;
-    struct file *file;
-    struct iovec iov;
-    struct http_body *bytes;
-    uint64_t position, started_ns;
-    bool quiet;
-    store_put_cb cb;
-    void *data;
-    char dir[STORE_PATH_MAX];
-};
-
-struct get {
-    struct env_io io;
-    struct env_defer defer;
+struct request {
+    struct env_call call;
+    struct env_defer defer; /* of a get that needs no disk */
+    struct list link;       /* of a put, in its file */
     struct store *store;
-    struct file *file; /* NULL: answered without a file */
-    struct iovec iov;
+    struct file *file; /* NULL: it needs no disk */
+    struct store_change change;
+    uint64_t position, size, started_ns;
     uint8_t *buf;
     struct http_body *body;
-    int status;
-    store_get_cb cb;
+    bool quiet;
+    store_put_cb cb; /* or, of a get: */
+    store_get_cb get_cb;
     void *data;
 };
 
@@ -67,7 +50,6 @@ struct store {
     struct map files;
     struct list idle;
     unsigned n_idle, n_inflight;
-    uint64_t free_bytes, free_checked_ns, put_since_check;
     char prepared[PREPARED][BROADCAST_HEX + 1]; /* broadcasts with existing folders */
     struct env_defer close_defer;
     void (*close_cb)(void *data);
@@ -144,23 +126,9 @@ int store_open(struct env *env, const struct store_options *options, struct stor
     return 0;
 }
 
-static void file_free(struct file *f)
-{
-    assert(f->n_inflight == 0);
-    if (!f->failed) {
-        map_remove(&f->store->files, &f->link);
-    }
-    env_file_close(f->file);
-    free(f);
-}
-
 static void close_run(struct env_defer *defer)
 {
     struct store *s = defer->data;
-    while (!list_empty(&s->idle)) {
-        struct file *f = list_entry(list_pop(&s->idle), struct file, idle);
-        file_free(f);
-    }
     store_cache_free(s->cache);
     void (*cb)(void *data) = s->close_cb;
     void *data = s->close_data;
@@ -168,8 +136,13 @@ static void close_run(struct env_defer *defer)
     cb(data);
 }
 
+static void close_idle(struct file *f);
+
 static void close_when_done(struct store *s)
 {
+    while (s->closing && !list_empty(&s->idle)) {
+        close_idle(list_entry(s->idle.next, struct file, idle));
+    }
     if (s->closing && s->n_inflight == 0) {
         s->close_defer.data = s;
         env_defer(s->env, &s->close_defer, close_run);
@@ -189,7 +162,7 @@ void store_close(struct store *s, void (*cb)(void *data), void *data)
 
 static struct file *file_find(struct store *s, const char *name)
 {
-    return MAP_GET(&s->files, name, struct file, name);
+    return MAP_GET(&s->files, name, struct file, disk.name);
 }
 
 void store_folder(const struct store *s, const char *object, char path[STORE_PATH_MAX])
@@ -210,63 +183,46 @@ void store_watch(struct store *s, void (*cb)(void *data, const char *object), vo
     s->watch_data = data;
 }
 
-/* Creates the folders of a broadcast, durably. Blocks, but only once per broadcast. */
-static int prepare_dir(struct store *s, const char *object, struct error *err)
+/* Closing can wait for the disk too, for example when it frees a deleted file. */
+static int run_close(struct env_call *call)
 {
-    char *slot = prepared_slot(s, object);
-    if (s->watch != NULL) {
-        s->watch(s->watch_data, object);
-    }
-    if (strncmp(slot, object, BROADCAST_HEX) == 0) {
-        return 0;
-    }
-    char path[STORE_PATH_MAX];
-    store_folder(s, object, path);
-    int rc = env_dir_make(s->env, path, err);
-    (void)snprintf(path, sizeof(path), "%s/%.2s", s->dir, object);
-    rc = rc == 0 ? env_dir_sync(s->env, path, err) : rc;
-    rc = rc == 0 ? env_dir_sync(s->env, s->dir, err) : rc;
-    if (rc == 0) {
-        memcpy(slot, object, BROADCAST_HEX);
-    }
-    return rc;
+    store_file_close(&((struct file *)call->data)->disk);
+    return 0;
 }
 
-static int file_open(struct store *s, const char *object, bool create, struct env_file **ret_file,
-                     struct error *err)
+static void on_closed(struct env_call *call, int status)
 {
-    char path[STORE_PATH_MAX];
-    int rc = create ? prepare_dir(s, object, err) : 0;
-    if (rc != 0) {
-        return rc;
-    }
-    (void)snprintf(path, sizeof(path), "%s/%.2s/%s", s->dir, object, object);
-    int flags = ENV_OPEN_WRITE | (create ? ENV_OPEN_CREATE : 0);
-    rc = env_file_open(s->env, path, flags, ret_file, err);
-    if (rc == WEIR_ENOTFOUND && create) {
-        /* The folders were removed: create them again next time. */
-        prepared_slot(s, object)[0] = 0;
-    }
-    return rc;
+    struct file *f = call->data;
+    struct store *s = f->store;
+    (void)status;
+    free(f);
+    store_release(s);
 }
 
-/* Finds or opens the file, and counts one more request. */
-static int file_take(struct store *s, const char *object, bool create, struct file **ret_file,
-                     struct error *err)
+static void close_idle(struct file *f)
+{
+    struct store *s = f->store;
+    assert(f->n_inflight == 0);
+    list_remove(&f->idle);
+    s->n_idle--;
+    map_remove(&s->files, &f->link);
+    f->closing.data = f;
+    env_call_start(store_hold(s), map_hash_text(f->disk.name), &f->closing, run_close, on_closed);
+}
+
+/* Counts one more request for the object. NULL: out of memory. */
+static struct file *file_take(struct store *s, const char *object)
 {
     struct file *f = file_find(s, object);
     if (f == NULL) {
         f = calloc(1, sizeof(*f));
         if (f == NULL) {
-            return error_set(err, WEIR_ENOMEM, "object %s: out of memory", object);
-        }
-        int rc = file_open(s, object, create, &f->file, err);
-        if (rc != 0) {
-            free(f);
-            return rc;
+            return NULL;
         }
         f->store = s;
-        memcpy(f->name, object, strlen(object) + 1);
+        f->disk.env = s->env;
+        f->disk.dir = s->dir;
+        memcpy(f->disk.name, object, strlen(object) + 1);
         list_init(&f->idle);
         list_init(&f->puts);
         map_add(&s->files, &f->link, map_hash_text(object));
@@ -275,111 +231,30 @@ static int file_take(struct store *s, const char *object, bool create, struct fi
         s->n_idle--;
     }
     f->n_inflight++;
-    s->n_inflight++;
-    *ret_file = f;
-    return 0;
+    return f;
 }
 
-/* Ends a request. The object's callbacks have not run yet: they may use the store again. */
 static void file_release(struct file *f)
 {
     struct store *s = f->store;
-    s->n_inflight--;
     if (--f->n_inflight > 0) {
         return;
     }
-    if (f->failed) {
-        file_free(f);
+    if (f->disk.handle == NULL) {
+        map_remove(&s->files, &f->link);
+        free(f);
         return;
     }
     list_push_back(&s->idle, &f->idle);
     if (++s->n_idle > STORE_FILES_IDLE_MAX) {
-        s->n_idle--;
-        file_free(list_entry(list_pop(&s->idle), struct file, idle));
+        close_idle(list_entry(s->idle.next, struct file, idle));
     }
 }
 
-/* Requests in flight keep the file; later ones open the object again. */
-static void file_fail(struct file *f)
-{
-    if (!f->failed) {
-        map_remove(&f->store->files, &f->link);
-    }
-    f->failed = true;
-}
+/* --- Requests --- */
 
-/* --- Put --- */
-
-static int check_space(struct store *s, size_t n, struct error *err)
-{
-    uint64_t now = env_now_ns(s->env);
-    if (s->free_checked_ns == 0 || now - s->free_checked_ns > FREE_CHECK_NS ||
-        s->put_since_check > FREE_CHECK_BYTES) {
-        int rc = env_dir_free_bytes(s->env, s->dir, &s->free_bytes, err);
-        if (rc != 0) {
-            return rc;
-        }
-        s->free_checked_ns = now;
-        s->put_since_check = 0;
-    }
-    uint64_t needed = s->options.free_bytes_min + s->put_since_check + n;
-    if (s->free_bytes < needed) {
-        return error_set(err, WEIR_ENOSPC, "store %s: %" PRIu64 " bytes free, %" PRIu64 " needed",
-                         s->dir, s->free_bytes, needed);
-    }
-    return 0;
-}
-
-static void put_finish(struct put *p, int status)
-{
-    struct file *f = p->file;
-    struct store *s = f->store;
-    list_remove(&p->link);
-    if (status == 0) {
-        metric_add(s->put_bytes, (int64_t)p->bytes->len);
-        metric_observe_us(s->put_us, (env_now_ns(s->env) - p->started_ns) / 1000);
-        if (!p->quiet) {
-            store_cache_offer(s->cache, f->name, p->position, p->bytes, env_now_ns(s->env));
-        }
-    } else {
-        metric_add(s->put_errors, 1);
-        /* Part of it may be on disk, and a later put that was in flight behind it. */
-        (void)store_suspect(s, f->name, NULL);
-        file_fail(f);
-    }
-    file_release(f);
-    http_body_unref(p->bytes);
-    store_put_cb cb = p->cb;
-    void *data = p->data;
-    free(p);
-    cb(data, status);
-    close_when_done(s);
-}
-
-static void put_dir_synced(struct env_io *io, int status)
-{
-    struct put *p = io->data;
-    if (status == 0) {
-        p->file->entry_synced = true;
-    }
-    put_finish(p, status);
-}
-
-static void put_written(struct env_io *io, int status)
-{
-    struct put *p = io->data;
-    struct file *f = p->file;
-    if (status != 0 || f->entry_synced) {
-        put_finish(p, status);
-        return;
-    }
-    store_folder(f->store, f->name, p->dir);
-    p->dir_io.data = p;
-    env_dir_sync_start(f->store->env, p->dir, &p->dir_io, put_dir_synced);
-}
-
-static int put_check(struct store *s, const char *object, uint64_t position, size_t n,
-                     struct error *err)
+static int request_new(struct store *s, const char *object, void *data,
+                       struct request **ret_request, struct error *err)
 {
     if (s->closing) {
         return error_set(err, WEIR_ECLOSED, "store: closing");
@@ -387,6 +262,99 @@ static int put_check(struct store *s, const char *object, uint64_t position, siz
     if (!store_object_valid(object)) {
         return error_set(err, WEIR_EINVAL, "store: bad object name");
     }
+    if (s->n_inflight >= STORE_INFLIGHT_MAX) {
+        return error_set(err, WEIR_EBUSY, "store: too many requests");
+    }
+    struct request *r = calloc(1, sizeof(*r));
+    if (r == NULL) {
+        return error_set(err, WEIR_ENOMEM, "object %s: out of memory", object);
+    }
+    r->store = s;
+    r->data = data;
+    r->call.data = r->defer.data = r;
+    r->change.free_bytes_min = s->options.free_bytes_min;
+    r->change.folder_ready = strncmp(prepared_slot(s, object), object, BROADCAST_HEX) == 0;
+    list_init(&r->link);
+    *ret_request = r;
+    return 0;
+}
+
+static void request_free(struct request *r)
+{
+    http_body_unref(r->body);
+    free(r->buf);
+    free(r);
+}
+
+/* Its callback may use the store again. */
+static void request_end(struct env_call *call, int status)
+{
+    struct request *r = call->data;
+    struct store *s = r->store;
+    if (r->change.created && r->change.folder_ready) {
+        memcpy(prepared_slot(s, r->file->disk.name), r->file->disk.name, BROADCAST_HEX);
+    }
+    if (r->change.created && s->watch != NULL) {
+        s->watch(s->watch_data, r->file->disk.name);
+    }
+    list_remove(&r->link);
+    if (r->file != NULL) {
+        file_release(r->file);
+    }
+    s->n_inflight--;
+    if (r->get_cb != NULL) {
+        r->get_cb(r->data, status, r->body);
+    } else {
+        r->cb(r->data, status);
+    }
+    request_free(r);
+    close_when_done(s);
+}
+
+/* The requests for one object run in order. After a failure, `r` is gone. */
+static int request_start(struct request *r, const char *object, env_call_fn run, env_call_cb end,
+                         struct error *err)
+{
+    r->file = file_take(r->store, object);
+    if (r->file == NULL) {
+        request_free(r);
+        return error_set(err, WEIR_ENOMEM, "object %s: out of memory", object);
+    }
+    env_call_start(store_hold(r->store), map_hash_text(object), &r->call, run, end);
+    return 0;
+}
+
+/* --- Put --- */
+
+static int run_put(struct env_call *call)
+{
+    struct request *r = call->data;
+    return store_file_write(&r->file->disk, &r->change, r->position, r->body);
+}
+
+static void put_end(struct env_call *call, int status)
+{
+    struct request *r = call->data;
+    struct store *s = r->store;
+    uint64_t now_ns = env_now_ns(s->env);
+    if (status != 0) {
+        metric_add(s->put_errors, 1);
+    } else {
+        metric_add(s->put_bytes, (int64_t)r->body->len);
+        metric_observe_us(s->put_us, (now_ns - r->started_ns) / 1000);
+    }
+    if (status == 0 && !r->quiet) {
+        store_cache_offer(s->cache, r->file->disk.name, r->position, r->body, now_ns);
+    }
+    request_end(call, status);
+}
+
+static int put_start(struct store *s, const char *object, uint64_t position,
+                     struct http_body *bytes, bool quiet, store_put_cb cb, void *data,
+                     struct error *err)
+{
+    struct request *r = NULL;
+    size_t n = bytes->len;
     if (n == 0) {
         return error_set(err, WEIR_EINVAL, "object %s: empty put", object);
     }
@@ -394,73 +362,20 @@ static int put_check(struct store *s, const char *object, uint64_t position, siz
         return error_set(err, WEIR_ETOOBIG, "object %s: %zu bytes at %" PRIu64, object, n,
                          position);
     }
-    if (s->n_inflight >= STORE_INFLIGHT_MAX) {
-        return error_set(err, WEIR_EBUSY, "store: too many requests");
+    int rc = request_new(s, object, data, &r, err);
+    if (r == NULL) {
+        return rc;
     }
-    return check_space(s, n, err);
-}
-
-/* The object's end after all puts in flight. */
-static int file_end(const struct file *f, uint64_t *ret_end, struct error *err)
-{
-    int rc = env_file_size(f->file, ret_end, err);
-    LIST_FOREACH(it, &f->puts)
-    {
-        const struct put *p = list_entry(it, struct put, link);
-        uint64_t end = p->position + p->bytes->len;
-        *ret_end = rc == 0 && end > *ret_end ? end : *ret_end;
+    r->cb = cb;
+    r->quiet = quiet;
+    r->body = http_body_ref(bytes);
+    r->position = position;
+    r->started_ns = env_now_ns(s->env);
+    rc = request_start(r, object, run_put, put_end, err);
+    if (rc == 0) {
+        list_push_back(&r->file->puts, &r->link);
     }
     return rc;
-}
-
-/* A put that leaves a gap: its object's suspect mark becomes durable with the put. */
-static int suspect_gap(struct file *f, uint64_t position, struct error *err)
-{
-    uint64_t end = 0;
-    int rc = position > 0 ? file_end(f, &end, err) : 0;
-    if (rc == 0 && position > end) {
-        rc = store_suspect(f->store, f->name, err);
-    }
-    return rc;
-}
-
-static int put_start(struct store *s, const char *object, uint64_t position,
-                     struct http_body *bytes, bool quiet, store_put_cb cb, void *data,
-                     struct error *err)
-{
-    int rc = put_check(s, object, position, bytes->len, err);
-    if (rc != 0) {
-        return rc;
-    }
-    struct put *p = calloc(1, sizeof(*p));
-    if (p == NULL) {
-        return error_set(err, WEIR_ENOMEM, "object %s: out of memory", object);
-    }
-    rc = file_take(s, object, true, &p->file, err);
-    if (rc != 0) {
-        free(p);
-        return rc;
-    }
-    rc = suspect_gap(p->file, position, err);
-    if (rc != 0) {
-        file_release(p->file);
-        free(p);
-        return rc;
-    }
-    p->quiet = quiet;
-    s->put_since_check += bytes->len;
-    p->bytes = http_body_ref(bytes);
-    p->position = position;
-    p->started_ns = env_now_ns(s->env);
-    p->cb = cb;
-    p->data = data;
-    p->iov = (struct iovec){.iov_base = bytes->data, .iov_len = bytes->len};
-    p->io =
-        (struct env_io){.data = p, .iov = &p->iov, .n_iov = 1, .offset = position, .sync = true};
-    p->io.uncache = true; /* live viewers are served from our own cache */
-    list_push_back(&p->file->puts, &p->link);
-    env_file_write(p->file->file, &p->io, put_written);
-    return 0;
 }
 
 int store_put(struct store *s, const char *object, uint64_t position, struct http_body *bytes,
@@ -477,134 +392,89 @@ int store_put_quiet(struct store *s, const char *object, uint64_t position, stru
 
 /* --- Get --- */
 
-static void get_finish(struct get *g)
-{
-    struct store *s = g->store;
-    if (g->file != NULL) {
-        file_release(g->file);
-    } else {
-        s->n_inflight--;
-    }
-    g->cb(g->data, g->status, g->body);
-    http_body_unref(g->body);
-    free(g->buf);
-    free(g);
-    close_when_done(s);
-}
-
-static void get_deferred(struct env_defer *defer)
-{
-    get_finish(defer->data);
-}
-
-static void get_read(struct env_io *io, int status)
-{
-    struct get *g = io->data;
-    if (status == 0 && io->n_bytes < g->iov.iov_len) {
-        status = WEIR_ENOTFOUND;
-    }
-    if (status == 0) {
-        g->body = http_body_new(g->buf, g->iov.iov_len);
-        g->buf = NULL;
-        status = g->body == NULL ? WEIR_ENOMEM : 0;
-    }
-    /* Not cached, because the bytes are unchecked. store_fetch caches those that match their
-     * CRC. */
-    g->status = status;
-    get_finish(g);
-}
-
+/* Size 0: to the end. */
 static bool being_written(const struct file *f, uint64_t position, uint64_t size)
 {
     LIST_FOREACH(it, &f->puts)
     {
-        const struct put *p = list_entry(it, struct put, link);
-        if (p->position < position + size && position < p->position + p->bytes->len) {
+        const struct request *put = list_entry(it, struct request, link);
+        if ((size == 0 || put->position < position + size) &&
+            position < put->position + put->body->len) {
             return true;
         }
     }
     return false;
 }
 
-/* Answers from disk. Errors known now are returned; the rest comes with the read. */
-static int get_from_disk(struct get *g, const char *object, uint64_t position, uint64_t size,
-                         struct error *err)
+static int allocate_rest(struct request *r)
 {
-    struct store *s = g->store;
-    int rc = file_take(s, object, false, &g->file, err);
-    if (rc != 0) {
-        return rc;
+    uint64_t end = 0;
+    int rc = store_file_size(&r->file->disk, &end);
+    if (rc != 0 || r->position >= end) {
+        return rc != 0 ? rc : WEIR_ENOTFOUND;
     }
-    uint64_t file_size = 0;
-    rc = env_file_size(g->file->file, &file_size, err);
-    if (rc == 0 && (position >= file_size || size > file_size - position ||
-                    being_written(g->file, position, size != 0 ? size : file_size - position))) {
-        rc = WEIR_ENOTFOUND;
+    r->size = end - r->position;
+    if (r->size > STORE_PUT_MAX) {
+        return WEIR_ETOOBIG;
     }
-    size = size != 0 ? size : file_size - position;
-    if (rc == 0 && size > STORE_PUT_MAX) {
-        rc = error_set(err, WEIR_ETOOBIG, "object %s: %" PRIu64 " bytes", object, size);
-    }
-    g->buf = rc == 0 ? malloc(size) : NULL;
-    if (rc == 0 && g->buf == NULL) {
-        rc = error_set(err, WEIR_ENOMEM, "object %s: out of memory", object);
-    }
-    if (rc != 0) {
-        file_release(g->file);
-        g->file = NULL;
-        return rc;
-    }
-    g->iov = (struct iovec){.iov_base = g->buf, .iov_len = size};
-    g->io = (struct env_io){.data = g, .iov = &g->iov, .n_iov = 1, .offset = position};
-    metric_add(s->disk_reads, 1);
-    env_file_read(g->file->file, &g->io, get_read);
-    return 0;
+    r->buf = malloc(r->size);
+    return r->buf != NULL ? 0 : WEIR_ENOMEM;
 }
 
-static void get_later(struct get *g, int status)
+static int run_get(struct env_call *call)
 {
-    g->store->n_inflight++;
-    g->status = status;
-    g->defer.data = g;
-    env_defer(g->store->env, &g->defer, get_deferred);
+    struct request *r = call->data;
+    int rc = r->size == 0 ? allocate_rest(r) : 0;
+    return rc == 0 ? store_file_read(&r->file->disk, r->position, r->buf, r->size) : rc;
+}
+
+/* The bytes are not cached, because they are unchecked. store_fetch caches those that match their
+ * CRC. */
+static void get_end(struct env_call *call, int status)
+{
+    struct request *r = call->data;
+    metric_add(r->store->disk_reads, status != WEIR_ENOTFOUND);
+    if (status == 0) {
+        r->body = http_body_new(r->buf, r->size);
+        r->buf = NULL;
+        status = r->body == NULL ? WEIR_ENOMEM : 0;
+    }
+    request_end(call, status);
+}
+
+static void get_deferred(struct env_defer *defer)
+{
+    struct request *r = defer->data;
+    request_end(&r->call, r->body != NULL ? 0 : WEIR_ENOTFOUND);
 }
 
 static int get_start(struct store *s, const char *object, uint64_t position, uint64_t size,
                      bool quiet, store_get_cb cb, void *data, struct error *err)
 {
-    if (s->closing) {
-        return error_set(err, WEIR_ECLOSED, "store: closing");
-    }
-    if (!store_object_valid(object)) {
-        return error_set(err, WEIR_EINVAL, "store: bad object name");
-    }
+    struct request *r = NULL;
     if (size > STORE_PUT_MAX || position > STORE_OBJECT_MAX) {
         return error_set(err, WEIR_ETOOBIG, "object %s: %" PRIu64 " bytes at %" PRIu64, object,
                          size, position);
     }
-    if (s->n_inflight >= STORE_INFLIGHT_MAX) {
-        return error_set(err, WEIR_EBUSY, "store: too many requests");
-    }
-    struct get *g = calloc(1, sizeof(*g));
-    if (g == NULL) {
-        return error_set(err, WEIR_ENOMEM, "object %s: out of memory", object);
-    }
-    g->store = s;
-    g->cb = cb;
-    g->data = data;
-    g->body = quiet ? NULL : store_cached(s, object, position, size);
-    if (g->body != NULL) {
-        get_later(g, 0);
-        return 0;
-    }
-    int rc = get_from_disk(g, object, position, size, err);
-    if (rc == WEIR_ENOTFOUND) {
-        get_later(g, rc);
-    } else if (rc != 0) {
-        free(g);
+    int rc = request_new(s, object, data, &r, err);
+    if (r == NULL) {
         return rc;
     }
-    return 0;
+    const struct file *f = file_find(s, object);
+    r->get_cb = cb;
+    r->position = position;
+    r->size = size;
+    r->body = quiet ? NULL : store_cached(s, object, position, size);
+    if (r->body != NULL || (f != NULL && being_written(f, position, size))) {
+        env_defer(store_hold(s), &r->defer, get_deferred);
+        return 0;
+    }
+    /* On the loop, so that the cache's memory is not spread over the heaps of all io threads. */
+    if (size > 0 && (r->buf = malloc(size)) == NULL) {
+        request_free(r);
+        return error_set(err, WEIR_ENOMEM, "object %s: out of memory", object);
+    }
+    return request_start(r, object, run_get, get_end, err);
 }
 
 int store_get(struct store *s, const char *object, uint64_t position, uint64_t size,
@@ -640,33 +510,37 @@ static void suspect_path(const struct store *s, const char *object, char path[ST
     (void)snprintf(path, STORE_PATH_MAX, "%s/%.2s/%s~", s->dir, object, object);
 }
 
-int store_suspect(struct store *s, const char *object, struct error *err)
+static int run_suspect(struct env_call *call)
 {
-    char path[STORE_PATH_MAX];
-    struct env_file *file = NULL;
-    int rc = store_object_valid(object) ? prepare_dir(s, object, err)
-                                        : error_set(err, WEIR_EINVAL, "store: bad object name");
-    if (rc == 0) {
-        suspect_path(s, object, path);
-        rc = env_file_open(s->env, path, ENV_OPEN_WRITE | ENV_OPEN_CREATE, &file, err);
-    }
-    env_file_close(file);
-    struct file *f = rc == 0 ? file_find(s, object) : NULL;
-    if (f != NULL) {
-        f->entry_synced = false; /* the next put syncs the folder */
-    }
-    return rc;
+    struct request *r = call->data;
+    return store_file_suspect(&r->file->disk, &r->change);
 }
 
-int store_trust(struct store *s, const char *object, struct error *err)
+static int run_trust(struct env_call *call)
 {
-    char path[STORE_PATH_MAX];
-    if (!store_object_valid(object)) {
-        return error_set(err, WEIR_EINVAL, "store: bad object name");
+    return store_file_trust(&((struct request *)call->data)->file->disk);
+}
+
+static int change_start(struct store *s, const char *object, env_call_fn run, env_call_cb end,
+                        store_put_cb cb, void *data)
+{
+    struct request *r = NULL;
+    int rc = request_new(s, object, data, &r, NULL);
+    if (r == NULL) {
+        return rc;
     }
-    suspect_path(s, object, path);
-    int rc = env_unlink(s->env, path, err);
-    return rc == WEIR_ENOTFOUND ? 0 : rc;
+    r->cb = cb;
+    return request_start(r, object, run, end, NULL);
+}
+
+int store_suspect(struct store *s, const char *object, store_put_cb cb, void *data)
+{
+    return change_start(s, object, run_suspect, request_end, cb, data);
+}
+
+int store_trust(struct store *s, const char *object, store_put_cb cb, void *data)
+{
+    return change_start(s, object, run_trust, request_end, cb, data);
 }
 
 static void scanned_object(struct env_io *io, int status)
@@ -710,25 +584,26 @@ int store_scan_start(struct store *s, const char *object, struct store_scan *sca
     return 0;
 }
 
-int store_remove(struct store *s, const char *object, struct error *err)
+static int run_remove(struct env_call *call)
 {
-    char path[STORE_PATH_MAX];
-    if (!store_object_valid(object)) {
-        return error_set(err, WEIR_EINVAL, "store: bad object name");
+    return store_file_remove(&((struct request *)call->data)->file->disk);
+}
+
+/* Earlier reads have ended by now, and can't bring it back into memory. */
+static void remove_end(struct env_call *call, int status)
+{
+    const struct request *r = call->data;
+    store_cache_forget(r->store->cache, r->file->disk.name);
+    request_end(call, status);
+}
+
+int store_remove(struct store *s, const char *object, store_put_cb cb, void *data)
+{
+    const struct file *f = file_find(s, object);
+    if (f != NULL && !list_empty(&f->puts)) {
+        return WEIR_EBUSY;
     }
-    struct file *f = file_find(s, object);
-    if (f != NULL && f->n_inflight > 0) {
-        return error_set(err, WEIR_EBUSY, "object %s: in use", object);
-    }
-    if (f != NULL) {
-        list_remove(&f->idle);
-        s->n_idle--;
-        file_free(f);
-    }
-    (void)snprintf(path, sizeof(path), "%s/%.2s/%s", s->dir, object, object);
-    int rc = env_unlink(s->env, path, err);
-    store_cache_forget(s->cache, object);
-    return rc == 0 ? store_trust(s, object, err) : rc;
+    return change_start(s, object, run_remove, remove_end, cb, data);
 }
 
 /* --- For erase.c --- */
@@ -745,15 +620,13 @@ int store_forget(struct store *s, const char *broadcast, char *ret_path, size_t 
     MAP_FOREACH(it, &s->files)
     {
         struct file *f = container_of(it, struct file, link);
-        if (strncmp(f->name, broadcast, BROADCAST_HEX) != 0) {
+        if (strncmp(f->disk.name, broadcast, BROADCAST_HEX) != 0) {
             continue;
         }
         if (f->n_inflight > 0) {
             return WEIR_EBUSY;
         }
-        list_remove(&f->idle);
-        s->n_idle--;
-        file_free(f);
+        close_idle(f);
     }
     store_cache_drop(s->cache, broadcast);
     prepared_slot(s, broadcast)[0] = 0;

@@ -7,8 +7,9 @@
  *
  * Object names: "<16 hex broadcast>/<name>", name [a-z0-9_-][a-z0-9._-]{0,63}. The newest bytes are
  * kept in memory (bounded) for readers. Readers see the bytes of a put only once they are durable.
- * Other nodes access the store at /internal/store/<object> (nodes/common/store_routes.h). Loop thread only; disk
- * work happens on env's io threads. */
+ * Other nodes access the store at /internal/store/<object> (nodes/common/store_routes.h). Loop
+ * thread only. Only store_open waits for the disk; all other work on it happens on env's io
+ * threads. */
 #ifndef STORE_H
 #define STORE_H
 
@@ -26,7 +27,7 @@ struct store;
 struct store_options {
     const char *dir;
     uint64_t cache_bytes_max; /* objects kept in memory; least recently used are dropped first */
-    uint64_t free_bytes_min;  /* below it puts are refused with WEIR_ENOSPC */
+    uint64_t free_bytes_min;  /* below it puts fail with WEIR_ENOSPC */
 };
 int store_open(struct env *env, const struct store_options *options, struct store **ret_store,
                struct error *err);
@@ -37,7 +38,7 @@ bool store_object_valid(const char *object);
 
 /* Writes bytes at `position` of the object (created when absent) and fdatasyncs; repeating it with
  * the same bytes is harmless. `bytes` is referenced. Refused now: WEIR_EINVAL (name), WEIR_ETOOBIG,
- * WEIR_ENOSPC, WEIR_EBUSY, WEIR_ENOMEM, WEIR_EIO. */
+ * WEIR_EBUSY, WEIR_ENOMEM. cb's status: 0, WEIR_ENOSPC, or an error of the disk. */
 typedef void (*store_put_cb)(void *data, int status);
 int store_put(struct store *store, const char *object, uint64_t position, struct http_body *bytes,
               store_put_cb cb, void *data, struct error *err);
@@ -73,16 +74,18 @@ struct store_scan {
  * (`suspect` is valid then, too), WEIR_EIO. Refused now: WEIR_ECLOSED, WEIR_EINVAL. */
 int store_scan_start(struct store *store, const char *object, struct store_scan *scan,
                      void (*cb)(struct store_scan *scan, int status));
-/* Not durable by itself: the object's next put makes the mark durable. */
-int store_suspect(struct store *store, const char *object, struct error *err);
-int store_trust(struct store *store, const char *object, struct error *err);
+/* Not durable by itself: the object's next put makes the mark durable. Refused now, as is
+ * store_remove: WEIR_ECLOSED, WEIR_EINVAL, WEIR_EBUSY, WEIR_ENOMEM. */
+int store_suspect(struct store *store, const char *object, store_put_cb cb, void *data);
+int store_trust(struct store *store, const char *object, store_put_cb cb, void *data);
 /* As store_put and store_get, but without the cache: the disk is read, and nothing is kept. */
 int store_put_quiet(struct store *store, const char *object, uint64_t position,
                     struct http_body *bytes, store_put_cb cb, void *data, struct error *err);
 int store_get_quiet(struct store *store, const char *object, uint64_t position, uint64_t size,
                     store_get_cb cb, void *data, struct error *err);
-/* Removes the object from memory and disk. WEIR_EBUSY: requests for it are in flight. WEIR_ENOTFOUND. */
-int store_remove(struct store *store, const char *object, struct error *err);
+/* Removes the object and its mark from memory and disk. WEIR_EBUSY: it is being written. cb's
+ * status: 0, WEIR_ENOTFOUND, or an error of the disk. */
+int store_remove(struct store *store, const char *object, store_put_cb cb, void *data);
 
 /* Removes all objects of a broadcast (16 hex digits) from memory and disk, some files at a time.
  * cb's status: 0, or an error of the disk; the next call then removes the rest. Refused now:
@@ -101,7 +104,7 @@ int store_erase_start(struct store *store, const char *broadcast, struct store_e
 /* The names of a broadcast's files, as env_dir_list_start. `list` as above. */
 void store_list_start(struct store *store, const char *broadcast, struct bytes *names,
                       struct store_erase *list, void (*cb)(struct store_erase *list, int status));
-/* cb runs before a file is created, and must not use the store; NULL: none. */
+/* cb runs after a file was created, and must not use the store; NULL: none. */
 void store_watch(struct store *store, void (*cb)(void *data, const char *object), void *data);
 
 /* Cluster-wide puts: on this node and on others, `media.replicas` in all, over PUT

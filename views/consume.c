@@ -12,6 +12,11 @@ static void partition_stall(struct view_partition *p)
     }
 }
 
+static bool is_congested(const struct views *views)
+{
+    return views->store != NULL && view_store_congested(views->store);
+}
+
 static void see_high_watermark(struct view_partition *p, int64_t high_watermark)
 {
     p->high_watermark = high_watermark;
@@ -31,7 +36,12 @@ static void on_records(void *data, struct weir_consumer *c, const struct batch_r
     }
     see_high_watermark(p, high_watermark);
     p->range_retries = 0;
-    if (views_feed(p->views, p->topic, p->partition, records, n, &err) != 0) {
+    if (is_congested(p->views)) { /* a later tick asks for these records again */
+        if (log_throttle_pass(&p->views->complaints, env_now_ns(p->views->env), COMPLAIN_NS)) {
+            log_warn("views_wait_for_disk", "dir=%s", p->views->dir);
+        }
+        partition_stall(p);
+    } else if (views_feed(p->views, p->topic, p->partition, records, n, &err) != 0) {
         log_error("view_stalled", "topic=%s partition=%u offset=%lld error=\"%s\"",
                   view_topic_names[p->topic], p->partition, (long long)p->next, err.text);
         p->views->damaged = true; /* memory and store may differ now: reload everything */
@@ -108,7 +118,7 @@ static void consume_topic(struct views *views, enum view_topic topic)
     for (uint32_t i = 0; i < views->view[topic].n_partitions; i++) {
         struct view_partition *p = &views->view[topic].partitions[i];
         ask_end(p);
-        if (p->consumer == NULL && !p->loading) {
+        if (p->consumer == NULL && !p->loading && !is_congested(views)) {
             consume_start_partition(p);
         }
     }

@@ -16,22 +16,27 @@
  * several small ones are flushed into one file. */
 #define WRITE_BUFFER_BYTES   (4u << 20)
 #define WRITE_BUFFERS_MERGED 8
-#define WRITE_BUFFERS        12
-#define LEVEL_0_FILES        6
-#define LEVEL_1_BYTES        (64u << 20)
-#define LEVEL_GROWTH         6
-#define FILE_BYTES           (8u << 20)
-#define BLOCK_BYTES          8192
-#define BLOCK_CACHE_BYTES    (16u << 20)
-#define BLOOM_BITS_PER_KEY   10
-#define MEMTABLE_BLOOM_RATIO 0.02
-#define BULK_READAHEAD       (256u << 10)
-#define INFO_LOG_BYTES       (1u << 20)
-#define INFO_LOGS            2
-#define INFO_LOG_HEADER_ONLY 5
-#define OPEN_FREE_BYTES      (512u << 10)
-#define OPEN_FREE_INODES     16
-#define REWRITE_LAST_LEVEL   2
+/* Limits of view_store_congested. */
+#define CONGESTED_BUFFERS       11
+#define CONGESTED_LEVEL_0_FILES 20
+#define CONGESTED_BACKLOG_BYTES (64ull << 30) /* of compactions */
+#define CONGESTION_CHECK_BYTES  (256u << 10)
+#define NEVER_STALL             1000000 /* for the limits at which RocksDB would block a write or a flush */
+#define LEVEL_0_FILES           6
+#define LEVEL_1_BYTES           (64u << 20)
+#define LEVEL_GROWTH            6
+#define FILE_BYTES              (8u << 20)
+#define BLOCK_BYTES             8192
+#define BLOCK_CACHE_BYTES       (16u << 20)
+#define BLOOM_BITS_PER_KEY      10
+#define MEMTABLE_BLOOM_RATIO    0.02
+#define BULK_READAHEAD          (256u << 10)
+#define INFO_LOG_BYTES          (1u << 20)
+#define INFO_LOGS               2
+#define INFO_LOG_HEADER_ONLY    5
+#define OPEN_FREE_BYTES         (512u << 10)
+#define OPEN_FREE_INODES        16
+#define REWRITE_LAST_LEVEL      2
 
 struct view_store {
     rocksdb_t *db;
@@ -40,6 +45,7 @@ struct view_store {
     rocksdb_writeoptions_t *write;
     rocksdb_flushoptions_t *flush_later, *flush_now;
     rocksdb_writebatch_t *batch;
+    size_t unchecked_bytes; /* written since the store was last found not congested */
     struct {
         pthread_t thread;
         bool started;
@@ -113,7 +119,13 @@ static rocksdb_options_t *store_options(void)
     rocksdb_options_set_create_if_missing(o, 1);
     rocksdb_options_set_paranoid_checks(o, 1);
     rocksdb_options_set_write_buffer_size(o, WRITE_BUFFER_BYTES);
-    rocksdb_options_set_max_write_buffer_number(o, WRITE_BUFFERS);
+    rocksdb_options_set_max_write_buffer_number(o, NEVER_STALL);
+    rocksdb_options_set_level0_slowdown_writes_trigger(o, NEVER_STALL);
+    rocksdb_options_set_level0_stop_writes_trigger(o, NEVER_STALL);
+    rocksdb_options_set_soft_pending_compaction_bytes_limit(o, 0); /* none */
+    rocksdb_options_set_hard_pending_compaction_bytes_limit(o, 0);
+    /* Else the last reader of an obsolete file deletes it. */
+    rocksdb_options_set_avoid_unnecessary_blocking_io(o, 1);
     rocksdb_options_set_min_write_buffer_number_to_merge(o, WRITE_BUFFERS_MERGED);
     rocksdb_options_set_max_background_jobs(o, 2);
     /* Each compaction of level 0 rewrites level 1, so their sizes must match. */
@@ -428,12 +440,49 @@ void view_store_delete_prefix(struct view_store *s, const void *prefix, size_t p
 int view_store_write(struct view_store *s, struct error *err)
 {
     char *text = NULL;
+    size_t n = 0;
+    (void)rocksdb_writebatch_data(s->batch, &n);
+    s->unchecked_bytes += n;
     rocksdb_write(s->db, s->write, s->batch, &text);
     rocksdb_writebatch_clear(s->batch);
     if (text != NULL) {
         view_cache_clear(&s->cache);
     }
     return text == NULL ? 0 : store_error(err, "write", text);
+}
+
+static uint64_t property(const struct view_store *s, const char *name)
+{
+    char *text = rocksdb_property_value(s->db, name);
+    uint64_t value = text != NULL ? strtoull(text, NULL, 10) : 0;
+    rocksdb_free(text);
+    return value;
+}
+
+/* After an error in the background, RocksDB refuses even an empty write. */
+static bool has_failed(const struct view_store *s)
+{
+    char *text = NULL;
+    rocksdb_writebatch_t *nothing = rocksdb_writebatch_create();
+    rocksdb_write(s->db, s->write, nothing, &text);
+    rocksdb_writebatch_destroy(nothing);
+    bool failed = text != NULL;
+    rocksdb_free(text);
+    return failed;
+}
+
+bool view_store_congested(struct view_store *s)
+{
+    if (s->unchecked_bytes < CONGESTION_CHECK_BYTES) {
+        return false;
+    }
+    if (property(s, "rocksdb.num-immutable-mem-table") >= CONGESTED_BUFFERS ||
+        property(s, "rocksdb.num-files-at-level0") >= CONGESTED_LEVEL_0_FILES ||
+        property(s, "rocksdb.estimate-pending-compaction-bytes") >= CONGESTED_BACKLOG_BYTES) {
+        return !has_failed(s); /* else it would never end; the next write reports the error */
+    }
+    s->unchecked_bytes = 0;
+    return false;
 }
 
 void view_store_flush(struct view_store *s)

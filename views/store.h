@@ -49,6 +49,9 @@ void view_store_delete(struct view_store *s, const void *key, size_t key_len);
 /* Every key that starts with the prefix. */
 void view_store_delete_prefix(struct view_store *s, const void *prefix, size_t prefix_len);
 int view_store_write(struct view_store *s, struct error *err);
+/* True while the disk is too far behind the writes. A write never waits for the disk, so whoever
+ * writes much must pause then. It is no damage, and reads go on. */
+bool view_store_congested(struct view_store *s);
 /* Starts to write memory to disk, in the background. */
 void view_store_flush(struct view_store *s);
 /* Removes deleted values of keys with this prefix from the disk, on a thread of its own. Nothing

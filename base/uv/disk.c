@@ -390,11 +390,11 @@ static int put_name(void *names, const char *name)
 }
 
 /* An incomplete last page stays: the next append would have to read it from the disk. */
-static void uncache(int fd, uint64_t end)
+void disk_uncache(struct env_file *file, uint64_t end)
 {
     uint64_t whole = end - end % (uint64_t)getpagesize();
     if (whole > 0) {
-        (void)posix_fadvise(fd, 0, (off_t)whole, POSIX_FADV_DONTNEED);
+        (void)posix_fadvise(fd_of(file), 0, (off_t)whole, POSIX_FADV_DONTNEED);
     }
 }
 
@@ -426,7 +426,7 @@ int disk_perform(struct env_uv_file *file, struct env_io *io)
     }
     rc = rc == 0 && io->sync ? disk_sync(&file->base, NULL) : rc;
     if (rc == 0 && io->uncache) {
-        uncache(file->fd, io->offset + n);
+        disk_uncache(&file->base, io->offset + n);
     }
     return rc;
 }

@@ -6,6 +6,7 @@
  * worked last is woken first, because its memory is still in the processor's cache. */
 #include <assert.h>
 
+#include "base/env_call.h"
 #include "base/uv/priv.h"
 
 static struct env_uv *env_of_pool(struct io_pool *pool)
@@ -29,6 +30,19 @@ void io_pool_init(struct io_pool *pool)
     list_init(&pool->done);
     queue_init(pool, &pool->dirs);
     queue_init(pool, &pool->names);
+    for (unsigned i = 0; i < IO_CALL_QUEUES; i++) {
+        queue_init(pool, &pool->calls[i]);
+        pool->calls[i].has_calls = true;
+    }
+}
+
+static int perform(struct env_uv_file *file, struct env_io *io)
+{
+    if (file->has_calls) {
+        struct env_call *call = io->data;
+        return call->fn(call);
+    }
+    return disk_perform(file, io);
 }
 
 /* Executes the first request of the first ready file. The lock is held, but released during it.
@@ -39,7 +53,7 @@ static bool work_once(struct io_pool *pool)
     struct env_io *io = list_entry(list_pop(&file->queue), struct env_io, link);
     file->running = true;
     pthread_mutex_unlock(&pool->lock);
-    int status = disk_perform(file, io);
+    int status = perform(file, io);
     pthread_mutex_lock(&pool->lock);
     file->running = false;
     if (!list_empty(&file->queue)) {
@@ -96,15 +110,8 @@ static void start_threads(struct io_pool *pool)
     }
 }
 
-void io_pool_start(struct env *env, struct env_file *file, const char *path, struct env_io *io,
-                   enum env_io_kind kind)
+static void enqueue(struct io_pool *pool, struct env_uv_file *f, struct env_io *io)
 {
-    struct io_pool *pool = &env_uv_of(env)->pool;
-    struct env_uv_file *f = file != NULL              ? container_of(file, struct env_uv_file, base)
-                            : kind == ENV_IO_DIR_SYNC ? &pool->dirs
-                                                      : &pool->names;
-    io->impl[0] = (void *)(uintptr_t)kind;
-    io->impl[1] = (void *)(uintptr_t)path;
     if (pool->n_threads == 0) {
         start_threads(pool);
     }
@@ -123,6 +130,22 @@ void io_pool_start(struct env *env, struct env_file *file, const char *path, str
     if (woken != NULL) {
         (void)sem_post(&woken->wake);
     }
+}
+
+void io_pool_start(struct env *env, struct env_file *file, const char *path, struct env_io *io,
+                   enum env_io_kind kind)
+{
+    struct io_pool *pool = &env_uv_of(env)->pool;
+    struct env_uv_file *queue = kind == ENV_IO_DIR_SYNC ? &pool->dirs : &pool->names;
+    io->impl[0] = (void *)(uintptr_t)kind;
+    io->impl[1] = (void *)(uintptr_t)path;
+    enqueue(pool, file != NULL ? container_of(file, struct env_uv_file, base) : queue, io);
+}
+
+void io_pool_call(struct env *env, uint64_t key, struct env_io *io)
+{
+    struct io_pool *pool = &env_uv_of(env)->pool;
+    enqueue(pool, &pool->calls[key % IO_CALL_QUEUES], io);
 }
 
 void io_pool_wait(struct env_file *file)

@@ -13,11 +13,13 @@
 
 /* Threads that write and sync; several, so that the partitions of a node sync in parallel. They are
  * separate from libuv's pool, because slow name look-ups use that. */
-#define IO_THREADS 4
+#define IO_THREADS     4
+#define IO_CALL_QUEUES 61 /* calls are spread over them by their keys */
 
 struct env_uv_file {
     struct env_file base;
     int fd;
+    bool has_calls;        /* no file: its requests are those of base/env_call.h */
     struct direct *direct; /* NULL: writes go through the page cache */
     /* Under the pool's lock: */
     struct list queue; /* env_io, in order */
@@ -38,6 +40,7 @@ struct io_pool {
     struct list done;         /* env_io */
     struct env_uv_file dirs;  /* queue of all directory syncs */
     struct env_uv_file names; /* queue of requests by name, which must not delay those */
+    struct env_uv_file calls[IO_CALL_QUEUES];
     struct io_thread *sleeping[IO_THREADS]; /* a stack */
     unsigned n_sleeping;
     struct io_thread threads[IO_THREADS];
@@ -86,6 +89,7 @@ int disk_pwrite(struct env_file *file, const void *buf, size_t n, uint64_t offse
 int disk_sync(struct env_file *file, struct error *err);
 int disk_truncate(struct env_file *file, uint64_t size, struct error *err);
 int disk_allocate(struct env_file *file, uint64_t size, struct error *err);
+void disk_uncache(struct env_file *file, uint64_t end);
 int disk_dir_make(struct env *env, const char *path, struct error *err);
 int disk_dir_sync(struct env *env, const char *path, struct error *err);
 int disk_dir_list(struct env *env, const char *path, env_dir_cb cb, void *data, struct error *err);
@@ -102,6 +106,7 @@ void io_pool_init(struct io_pool *pool);
 void io_pool_close(struct io_pool *pool);
 void io_pool_start(struct env *env, struct env_file *file, const char *path, struct env_io *io,
                    enum env_io_kind kind);
+void io_pool_call(struct env *env, uint64_t key, struct env_io *io);
 void io_pool_wait(struct env_file *file);
 /* On the loop: runs the callbacks of completed requests. */
 void io_pool_reap(struct io_pool *pool);

@@ -197,16 +197,25 @@ static bool piece_good(const struct piece *p, const struct http_body *body)
            (!p->has_crc || crc32c(0, body->data, body->len) == p->crc32c);
 }
 
+static void on_trusted(void *data, int status)
+{
+    struct job *j = data;
+    if (status != 0) {
+        log_warn("copies_trust_failed", "object=%s error=" LOG_Q, j->object, error_name(status));
+    }
+    job_end_later(j, false);
+}
+
 /* A growing segment may be receiving a part that is not in the log yet, behind a gap. */
 static void job_trust(struct job *j)
 {
-    struct error err = {0};
     bool suspect = j->scan.suspect || j->filled;
-    if (suspect && !j->failed && !j->grows &&
-        store_trust(copies_of(j)->node->store, j->object, &err) != 0) {
-        log_warn("copies_trust_failed", "object=%s error=" LOG_Q, j->object, err.text);
+    int rc = 0;
+    if (!suspect || j->failed || j->grows) {
+        job_end_later(j, false);
+    } else if ((rc = store_trust(copies_of(j)->node->store, j->object, on_trusted, j)) != 0) {
+        on_trusted(j, rc);
     }
-    job_end_later(j, false);
 }
 
 static void job_scanned(struct job *j)
@@ -376,24 +385,29 @@ static int fetch_piece(struct job *j, const struct piece *p, store_nodes nodes, 
     return store_fetch(copies_of(j)->node->store_cluster, &range, cb, j, NULL);
 }
 
+static void on_marked(void *data, int status)
+{
+    struct job *j = data;
+    const struct piece *p = &j->pieces[j->at];
+    j->scan.suspect = status == 0;
+    if (copies_of(j)->stopping || status != 0 ||
+        fetch_piece(j, p, p->named | p->holders, NULL, on_fetched) != 0) {
+        job_end_later(j, true);
+    }
+}
+
 /* Marks the object suspect before the first byte is written. After a crash, a partial file then
  * can't pass for a complete one. */
 static void fill_now(struct env_timer *timer)
 {
     struct job *j = timer->data;
-    const struct piece *p = &j->pieces[j->at];
-    struct error err = {0};
-    int rc = 0;
-    if (!job_reserve(j, p->size, fill_now)) {
+    if (!job_reserve(j, j->pieces[j->at].size, fill_now)) {
         return;
     }
     j->waits = false;
-    if (!j->scan.suspect) {
-        rc = store_suspect(copies_of(j)->node->store, j->object, &err);
-        j->scan.suspect = rc == 0;
-    }
-    rc = rc == 0 ? fetch_piece(j, p, p->named | p->holders, NULL, on_fetched) : rc;
-    if (rc != 0) {
+    if (j->scan.suspect) {
+        on_marked(j, 0);
+    } else if (store_suspect(copies_of(j)->node->store, j->object, on_marked, j) != 0) {
         job_end_later(j, true);
     }
 }
@@ -463,17 +477,24 @@ static void compare_now(struct env_timer *timer)
     }
 }
 
-static void job_remove(struct job *j)
+static void on_removed(void *data, int status)
 {
-    struct copies *c = copies_of(j);
-    struct error err = {0};
-    if (store_remove(c->node->store, j->object, &err) == 0) {
-        metric_add(c->removed, 1);
+    struct job *j = data;
+    if (status == 0) {
+        metric_add(copies_of(j)->removed, 1);
         log_info("copies_removed", "object=%s", j->object);
     } else {
-        log_warn("copies_remove_failed", "object=%s error=" LOG_Q, j->object, err.text);
+        log_warn("copies_remove_failed", "object=%s error=" LOG_Q, j->object, error_name(status));
     }
     job_end_later(j, false);
+}
+
+static void job_remove(struct job *j)
+{
+    int rc = store_remove(copies_of(j)->node->store, j->object, on_removed, j);
+    if (rc != 0) {
+        on_removed(j, rc);
+    }
 }
 
 static void compare_next(struct job *j)

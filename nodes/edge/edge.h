@@ -256,8 +256,9 @@ void edge_feed(const struct endpoint_call *call);
 int edge_files_new(struct env *env, const char *dir, struct edge_files **ret_files);
 void edge_files_free(struct edge_files *files);
 void edge_static(void *data, struct http_exchange *ex);
-/* A file of the folder; the caller gets a reference. */
-int edge_file_read(struct edge_files *files, const char *name, struct http_body **ret_body);
+/* Reads a file of the folder, on an io thread. cb runs later, and borrows the body. Its status is
+ * WEIR_ECLOSED when the files are freed first. Refused now: WEIR_EBUSY, WEIR_ENOMEM. */
+int edge_file_read(struct edge_files *files, const char *name, store_get_cb cb, void *data);
 /* Maps a path of the page to a file of the folder; false: none. Pure. */
 bool edge_static_file(const char *path, char *ret_name, unsigned size);
 const char *edge_static_type(const char *name, bool *ret_compress);

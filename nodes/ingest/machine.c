@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "base/metrics.h"
+#include "nodes/common/disk_space.h"
 #include "nodes/ingest/disk_trend.h"
 
 #define SAMPLE_US 5000000u
@@ -57,10 +58,10 @@ static void sample_disk(struct machine *m)
 {
     const struct config *config = m->node->config;
     int64_t now_ms = (int64_t)(env_now_ns(m->node->env) / 1000000);
-    uint64_t free_bytes = 0;
-    if (env_dir_free_bytes(m->node->env, config->data_dir, &free_bytes, NULL) == 0) {
-        disk_trend_add(&m->disk, now_ms, free_bytes);
-        metric_set(m->full_hours, disk_trend_full_hours(&m->disk, now_ms, free_bytes,
+    struct disk_space disk;
+    if (disk_space_get(&disk)) {
+        disk_trend_add(&m->disk, now_ms, disk.free_bytes);
+        metric_set(m->full_hours, disk_trend_full_hours(&m->disk, now_ms, disk.free_bytes,
                                                         config_media_free_bytes(config)));
     }
 }

@@ -6,6 +6,7 @@
 
 #include "base/logging.h"
 #include "base/metrics.h"
+#include "nodes/common/disk_space.h"
 #include "nodes/common/refusal.h"
 #include "nodes/common/stream_settings.h"
 #include "nodes/ingest/session_priv.h"
@@ -545,9 +546,8 @@ void session_handled(struct session *s, const char *wrong)
 static bool is_disk_full(const struct session *s)
 {
     const struct config *config = s->node->config;
-    uint64_t free_bytes = 0;
-    return env_dir_free_bytes(s->node->env, config->data_dir, &free_bytes, NULL) == 0 &&
-           free_bytes < config_media_free_bytes(config) + DISK_MARGIN;
+    struct disk_space disk;
+    return disk_space_get(&disk) && disk.free_bytes < config_media_free_bytes(config) + DISK_MARGIN;
 }
 
 /* Parts may be slow, and the first ones are held back for up to 20 s. */

@@ -13,8 +13,9 @@
 #include "base/logging.h"
 #include "nodes/recordings/recordings_priv.h"
 
-#define WAIT_US   250000u /* for the view, or after an error */
-#define NAMES_MAX (1u << 30)
+#define WAIT_US      250000u /* for the view, or after an error */
+#define REMOVALS_MAX 16      /* at once: live parts need the io threads, too */
+#define NAMES_MAX    (1u << 30)
 
 struct folder {
     uint64_t broadcast;
@@ -165,8 +166,18 @@ static void folder_begin(struct erase *e)
     }
 }
 
-static int check_file(const struct node *node, struct recording *r, const char *name)
+static void on_removed(void *data, int status)
 {
+    struct erase *e = data;
+    note(e, status == WEIR_ENOTFOUND ? 0 : status);
+    if (--e->n_removing == 0) {
+        on_disk(&e->store, 0);
+    }
+}
+
+static int check_file(struct erase *e, struct recording *r, const char *name)
+{
+    const struct node *node = e->recordings->node;
     char object[STORE_OBJECT_NAME_MAX + 2];
     (void)snprintf(object, sizeof(object), "%016" PRIx64 "/%.*s", r->id, (int)strcspn(name, "~"),
                    name);
@@ -174,8 +185,11 @@ static int check_file(const struct node *node, struct recording *r, const char *
                  ? recording_discards(r, lifecycle_live(node->views, r->channel),
                                       strchr(object, '/') + 1, false)
                  : 0;
-    rc = rc == 1 ? store_remove(node->store, object, NULL) : rc;
-    return rc == WEIR_ENOTFOUND ? store_trust(node->store, object, NULL) : rc;
+    if (rc == 1) {
+        rc = store_remove(node->store, object, on_removed, e);
+        e->n_removing += rc == 0;
+    }
+    return rc;
 }
 
 static void folder_step(struct erase *e)
@@ -187,8 +201,8 @@ static void folder_step(struct erase *e)
     for (bool time_left = true; rc == 0 && time_left && e->at < e->names.len;) {
         const char *name = (const char *)e->names.data + e->at;
         e->at += strlen(name) + 1;
-        note(e, check_file(node, &r, name));
-        time_left = work_has_time(&e->work);
+        note(e, check_file(e, &r, name));
+        time_left = work_has_time(&e->work) && e->n_removing < REMOVALS_MAX;
     }
     e->at = rc == 0 ? e->at : e->names.len;
     recording_close(&r);
@@ -202,7 +216,10 @@ static void on_slice(struct work *work)
         work_start(work, WAIT_US, on_slice);
     } else if (e->now != NULL && e->at < e->names.len) {
         folder_step(e);
-        work_start(work, 0, on_slice);
+        e->running = e->n_removing > 0;
+        if (!e->running) {
+            work_start(work, 0, on_slice);
+        }
     } else if (e->now != NULL) {
         if (e->failed && list_empty(&e->now->link)) {
             list_push_back(&e->queue, &e->now->link);

@@ -20,6 +20,7 @@ struct erase {
     struct folder *now; /* NULL: none */
     struct bytes names; /* its files */
     size_t at;
+    unsigned n_removing;
     bool loaded, running, failed, idle;
     struct metric *pending;
 };

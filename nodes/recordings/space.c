@@ -2,6 +2,7 @@
 #include <inttypes.h>
 
 #include "base/logging.h"
+#include "nodes/common/disk_space.h"
 #include "nodes/recordings/recordings_priv.h"
 
 #define LOOK_US 30000000u
@@ -32,16 +33,17 @@ static void on_timer(struct env_timer *timer)
 {
     struct space *s = timer->data;
     const struct node *node = s->recordings->node;
-    uint64_t limit = config_media_free_bytes(node->config), free_bytes = 0;
+    uint64_t limit = config_media_free_bytes(node->config);
+    struct disk_space disk;
     env_timer_start(timer, LOOK_US, on_timer);
-    if (env_dir_free_bytes(node->env, node->config->data_dir, &free_bytes, NULL) != 0) {
+    if (!disk_space_get(&disk)) {
         return;
     }
-    enum space_state state = space_judge(free_bytes, limit);
-    metric_set(s->free_bytes, (int64_t)free_bytes);
+    enum space_state state = space_judge(disk.free_bytes, limit);
+    metric_set(s->free_bytes, (int64_t)disk.free_bytes);
     if (state != s->state) {
         s->state = state;
-        report(state, free_bytes, limit);
+        report(state, disk.free_bytes, limit);
     }
 }
 

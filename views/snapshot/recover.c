@@ -19,6 +19,7 @@ struct recovery {
     struct snapshot_partition *sp;
     struct snapshot_fetch fetch;
     struct snapshot_loader *loader; /* NULL before the first chunk: the old state is still served */
+    bool paused;                    /* until the disk has caught up with the store */
 };
 
 static void recovery_free(struct recovery *r)
@@ -54,7 +55,12 @@ static int on_chunk(void *data, const uint8_t *chunk, size_t len, struct error *
             return rc;
         }
     }
-    return snapshot_load_chunk(r->loader, chunk, len, err);
+    int rc = snapshot_load_chunk(r->loader, chunk, len, err);
+    if (rc == 0 && !r->paused && view_store_congested(p->views->store)) {
+        r->paused = true;
+        weir_consumer_pause(r->fetch.consumer);
+    }
+    return rc;
 }
 
 static void note_failure(struct snapshot_partition *sp, int64_t offset, const struct error *error)
@@ -119,6 +125,10 @@ void recover_tick(struct snapshot_partition *sp)
 {
     struct snapshots *s = sp->s;
     struct error err = {0};
+    if (sp->recovery != NULL && sp->recovery->paused && !view_store_congested(s->views->store)) {
+        sp->recovery->paused = false;
+        weir_consumer_resume(sp->recovery->fetch.consumer);
+    }
     if (sp->recovery != NULL || s->n_recoveries == RECOVERIES_MAX ||
         env_now_ns(s->env) < sp->retry_ns) {
         return;

@@ -7,6 +7,7 @@
 
 #include "base/metrics.h"
 #include "nodes/common/condition.h"
+#include "nodes/common/disk_space.h"
 
 /* Three missed answers: /readyz uses the same limit. */
 #define SILENT_NS 3000000000u
@@ -75,11 +76,10 @@ static json_t *full_in_days(bool measured)
 
 json_t *nodes_state(const struct node *node)
 {
-    uint64_t total = 0, free_bytes = 0;
+    struct disk_space disk = {0};
     const char *version = argp_program_version; /* "weir 1.2 (commit)", of nodes/main.c */
     const char *number = version != NULL ? strchr(version, ' ') : NULL;
-    (void)env_dir_total_bytes(node->env, node->config->data_dir, &total, NULL);
-    (void)env_dir_free_bytes(node->env, node->config->data_dir, &free_bytes, NULL);
+    (void)disk_space_get(&disk);
     int64_t started_ms =
         metric_value(metric_gauge("weir_start_time_ms", "", "When this node started, Unix time."));
     int64_t load = metric_value(
@@ -95,6 +95,7 @@ json_t *nodes_state(const struct node *node)
                      measured ? json_integer((json_int_t)started_ms) : json_null(), "streams",
                      (json_int_t)streams, "viewers", (json_int_t)viewers, "load",
                      measured ? json_real((double)load / 1000) : json_null(), "disk_bytes",
-                     (json_int_t)total, "disk_free_bytes", (json_int_t)free_bytes, "full_in_days",
-                     full_in_days(measured), "problem", problem_json(node, free_bytes));
+                     (json_int_t)disk.total_bytes, "disk_free_bytes", (json_int_t)disk.free_bytes,
+                     "full_in_days", full_in_days(measured), "problem",
+                     problem_json(node, disk.free_bytes));
 }

@@ -28,6 +28,14 @@ struct edge_pages {
     uint64_t changes; /* of accounts, and ends of broadcasts */
     struct http_body *file;
     uint64_t file_until_ns;
+    unsigned n_reading;
+};
+
+/* A request that waits for index.html. */
+struct waiter {
+    struct edge *edge;
+    struct http_exchange *ex;
+    struct edge_address address;
 };
 
 /* --- State --- */
@@ -108,27 +116,16 @@ static void cut(struct http_body *file, const char *begin, const char *end)
     }
 }
 
-/* Reads index.html, if it was not read lately. Its own title and description give way to those of
- * the address. */
-static int file_refresh(struct edge_pages *p)
+/* The title and description of index.html give way to those of the address. */
+static void file_use(struct edge_pages *p, struct http_body *file)
 {
-    struct http_body *file = NULL;
-    uint64_t now_ns = env_now_ns(p->edge->node->env);
-    if (p->file != NULL && now_ns < p->file_until_ns) {
-        return 0;
-    }
-    int rc = edge_file_read(p->edge->files, "index.html", &file);
-    if (rc != 0) {
-        return rc;
-    }
     if (find((const char *)file->data, (const char *)file->data + file->len, HEAD_MARK) != NULL) {
         cut(file, "<title>", "</title>");
         cut(file, "<meta name=\"description\"", ">");
     }
     http_body_unref(p->file);
-    p->file = file;
-    p->file_until_ns = now_ns + FILE_NS;
-    return 0;
+    p->file = http_body_ref(file);
+    p->file_until_ns = env_now_ns(p->edge->node->env) + FILE_NS;
 }
 
 static void render(const struct http_body *file, const struct edge_subject *s, struct bytes *out)
@@ -197,18 +194,45 @@ const char *edge_page_headers(bool embed)
     return embed ? HEADERS("") : HEADERS("frame-ancestors 'self'; ");
 }
 
-void edge_page_send(struct edge *e, struct http_exchange *ex, const struct edge_address *a)
+static void send_page(struct edge *e, struct http_exchange *ex, const struct edge_address *a)
 {
     const char *headers = edge_page_headers(a->embed);
-    int rc = file_refresh(e->pages);
-    if (rc != 0) {
-        edge_error(ex, rc == WEIR_ENOMEM ? 500 : 404, "index.html: %s\n", error_name(rc));
-        return;
-    }
     struct http_body *body = page_get(e, ex, a, headers);
     if (body != NULL) {
         const struct http_entity entity = {
             .body = body, .content_type = EDGE_HTML, .headers = headers, .compress = true};
         http_respond_entity(ex, &entity);
     }
+}
+
+static void on_file(void *data, int status, struct http_body *file)
+{
+    struct waiter *w = data;
+    w->edge->pages->n_reading--;
+    if (status == 0) {
+        file_use(w->edge->pages, file);
+        send_page(w->edge, w->ex, &w->address);
+    } else {
+        edge_file_fail(w->ex, "index.html", status);
+    }
+    free(w);
+}
+
+/* One request waits while an old index.html is read again. The others get the old one. */
+void edge_page_send(struct edge *e, struct http_exchange *ex, const struct edge_address *a)
+{
+    struct edge_pages *p = e->pages;
+    if (p->file != NULL && (p->n_reading > 0 || env_now_ns(e->node->env) < p->file_until_ns)) {
+        send_page(e, ex, a);
+        return;
+    }
+    struct waiter *w = malloc(sizeof(*w));
+    int rc = w != NULL ? edge_file_read(e->files, "index.html", on_file, w) : WEIR_ENOMEM;
+    if (rc != 0) {
+        free(w);
+        edge_file_fail(ex, "index.html", rc);
+        return;
+    }
+    *w = (struct waiter){e, ex, *a};
+    p->n_reading++;
 }

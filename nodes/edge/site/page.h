@@ -20,6 +20,8 @@
 struct edge_pages;
 int edge_pages_new(struct edge *e, struct edge_pages **ret_pages);
 void edge_pages_free(struct edge_pages *pages); /* may be NULL */
+/* Answers after edge_file_read has failed. */
+void edge_file_fail(struct http_exchange *ex, const char *name, int status);
 /* Answers with the page for this address. */
 void edge_page_send(struct edge *e, struct http_exchange *ex, const struct edge_address *address);
 

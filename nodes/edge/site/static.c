@@ -5,12 +5,15 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/env_call.h"
 #include "nodes/edge/site/page.h"
 
 #define PATH_BYTES (CONFIG_PATH_MAX + 256)
 #define NAME_BYTES 200
 #define FILE_MAX   (16u << 20)
+#define READS_MAX  4096
 #define KEPT_MAX   256
+#define FILES_KEY  1 /* one read at a time, so that stored parts never wait for all io threads */
 #define ASSETS     "assets/"
 #define PAGE       "index.html"
 
@@ -20,10 +23,22 @@ struct kept_file {
     char name[NAME_BYTES];
 };
 
+struct file_read {
+    struct env_call call;
+    struct list link;
+    struct edge_files *files; /* NULL: they are freed */
+    struct env *env;
+    uint8_t *bytes;
+    size_t len;
+    store_get_cb cb;
+    void *data;
+    char name[NAME_BYTES], path[PATH_BYTES];
+};
+
 struct edge_files {
     struct env *env;
-    struct list kept;
-    unsigned n;
+    struct list kept, reads;
+    unsigned n, n_reads;
     char dir[CONFIG_PATH_MAX];
 };
 
@@ -35,6 +50,7 @@ int edge_files_new(struct env *env, const char *dir, struct edge_files **ret_fil
     }
     f->env = env;
     list_init(&f->kept);
+    list_init(&f->reads);
     (void)snprintf(f->dir, sizeof(f->dir), "%s", dir);
     *ret_files = f;
     return 0;
@@ -42,6 +58,11 @@ int edge_files_new(struct env *env, const char *dir, struct edge_files **ret_fil
 
 void edge_files_free(struct edge_files *f)
 {
+    while (f != NULL && !list_empty(&f->reads)) {
+        struct file_read *r = list_entry(list_pop(&f->reads), struct file_read, link);
+        r->files = NULL;
+        r->cb(r->data, WEIR_ECLOSED, NULL);
+    }
     while (f != NULL && !list_empty(&f->kept)) {
         struct kept_file *k = list_entry(list_pop(&f->kept), struct kept_file, link);
         http_body_unref(k->body);
@@ -156,47 +177,102 @@ static void keep(struct edge_files *f, const char *name, struct http_body *body)
     }
 }
 
-static int read_whole(struct env_file *file, struct http_body **ret_body, struct error *err)
+static int read_whole(struct file_read *r, struct env_file *file)
 {
     uint64_t size = 0;
-    size_t n = 0;
-    int rc = env_file_size(file, &size, err);
+    int rc = env_file_size(file, &size, NULL);
     if (rc != 0 || size > FILE_MAX) {
         return rc != 0 ? rc : WEIR_ETOOBIG;
     }
-    uint8_t *data = malloc(size + 1);
-    if (data == NULL) {
-        return WEIR_ENOMEM;
-    }
-    rc = env_file_pread(file, data, size, 0, &n, err);
-    if (rc != 0) {
-        free(data);
-        return rc;
-    }
-    *ret_body = http_body_new(data, n);
-    return *ret_body != NULL ? 0 : WEIR_ENOMEM;
+    r->bytes = malloc(size + 1);
+    return r->bytes != NULL ? env_file_pread(file, r->bytes, size, 0, &r->len, NULL) : WEIR_ENOMEM;
 }
 
-int edge_file_read(struct edge_files *f, const char *name, struct http_body **ret_body)
+static int run_read(struct env_call *call)
 {
-    char path[PATH_BYTES];
+    struct file_read *r = call->data;
     struct env_file *file = NULL;
-    struct error err;
-    *ret_body = kept_find(f, name);
-    if (*ret_body != NULL) {
-        return 0;
-    }
-    (void)snprintf(path, sizeof(path), "%s/%s", f->dir, name);
-    int rc = env_file_open(f->env, path, ENV_OPEN_READ, &file, &err);
-    if (rc != 0) {
-        return rc;
-    }
-    rc = read_whole(file, ret_body, &err);
+    int rc = env_file_open(r->env, r->path, ENV_OPEN_READ, &file, NULL);
+    rc = rc == 0 ? read_whole(r, file) : rc;
     env_file_close(file);
-    if (rc == 0 && starts_with(name, ASSETS)) {
-        keep(f, name, *ret_body);
-    }
     return rc;
+}
+
+/* The caller gets a reference. Of several reads of one asset, the first is kept. */
+static struct http_body *body_of(struct file_read *r)
+{
+    struct http_body *body = kept_find(r->files, r->name);
+    if (body == NULL) {
+        body = http_body_new(r->bytes, r->len);
+        r->bytes = NULL;
+        if (body != NULL && starts_with(r->name, ASSETS)) {
+            keep(r->files, r->name, body);
+        }
+    }
+    return body;
+}
+
+static void on_read(struct env_call *call, int status)
+{
+    struct file_read *r = call->data;
+    if (r->files != NULL) {
+        struct http_body *body = status == 0 ? body_of(r) : NULL;
+        list_remove(&r->link);
+        r->files->n_reads--;
+        r->cb(r->data, status == 0 && body == NULL ? WEIR_ENOMEM : status, body);
+        http_body_unref(body);
+    }
+    free(r->bytes);
+    free(r);
+}
+
+int edge_file_read(struct edge_files *f, const char *name, store_get_cb cb, void *data)
+{
+    if (f->n_reads == READS_MAX) {
+        return WEIR_EBUSY;
+    }
+    struct file_read *r = malloc(sizeof(*r));
+    if (r == NULL) {
+        return WEIR_ENOMEM;
+    }
+    *r = (struct file_read){.call.data = r, .files = f, .env = f->env, .cb = cb, .data = data};
+    (void)snprintf(r->name, sizeof(r->name), "%s", name);
+    (void)snprintf(r->path, sizeof(r->path), "%s/%s", f->dir, name);
+    list_push_back(&f->reads, &r->link);
+    f->n_reads++;
+    env_call_start(f->env, FILES_KEY, &r->call, run_read, on_read);
+    return 0;
+}
+
+void edge_file_fail(struct http_exchange *ex, const char *name, int status)
+{
+    if (status == WEIR_EBUSY || status == WEIR_ECLOSED) {
+        edge_fail(ex, status, name);
+    } else { /* a folder, or a name below a file, is not found either */
+        edge_error(ex, status == WEIR_ENOMEM ? 500 : 404, "%s: %s\n", name, error_name(status));
+    }
+}
+
+static void send_file(void *data, int status, struct http_body *body)
+{
+    struct http_exchange *ex = data;
+    char name[NAME_BYTES] = "";
+    (void)edge_static_file(http_path(ex), name, sizeof(name));
+    if (status != 0) {
+        edge_file_fail(ex, name, status);
+        return;
+    }
+    bool compress = false;
+    struct http_entity entity = {.body = http_body_ref(body),
+                                 .headers = "Cache-Control: no-cache\r\n" EDGE_PAGE_HEADERS};
+    entity.content_type = edge_static_type(name, &compress);
+    entity.compress = compress;
+    if (starts_with(name, ASSETS)) {
+        entity.headers = EDGE_IMMUTABLE EDGE_PAGE_HEADERS;
+    } else if (strcmp(entity.content_type, EDGE_HTML) == 0) {
+        entity.headers = edge_page_headers(false);
+    }
+    http_respond_entity(ex, &entity);
 }
 
 static void not_found(struct edge *e, struct http_exchange *ex)
@@ -218,7 +294,6 @@ void edge_static(void *data, struct http_exchange *ex)
 {
     struct edge *e = data;
     char name[NAME_BYTES];
-    struct http_body *body = NULL;
     struct edge_address address;
     if (e->files->dir[0] == 0 || !edge_static_file(http_path(ex), name, sizeof(name))) {
         not_found(e, ex);
@@ -229,21 +304,10 @@ void edge_static(void *data, struct http_exchange *ex)
         edge_page_send(e, ex, &address);
         return;
     }
-    int rc = edge_file_read(e->files, name, &body);
-    if (rc != 0) {
-        /* A folder, or a name below a file, is not found either. */
-        edge_error(ex, rc == WEIR_ENOMEM ? 500 : 404, "%s: %s\n", name, error_name(rc));
-        return;
+    struct http_body *kept = kept_find(e->files, name);
+    int rc = kept == NULL ? edge_file_read(e->files, name, send_file, ex) : 0;
+    if (kept != NULL || rc != 0) {
+        send_file(ex, rc, kept);
     }
-    bool compress = false;
-    struct http_entity entity = {.body = body,
-                                 .headers = "Cache-Control: no-cache\r\n" EDGE_PAGE_HEADERS};
-    entity.content_type = edge_static_type(name, &compress);
-    entity.compress = compress;
-    if (starts_with(name, ASSETS)) {
-        entity.headers = EDGE_IMMUTABLE EDGE_PAGE_HEADERS;
-    } else if (strcmp(entity.content_type, EDGE_HTML) == 0) {
-        entity.headers = edge_page_headers(false);
-    }
-    http_respond_entity(ex, &entity);
+    http_body_unref(kept);
 }

@@ -44,6 +44,23 @@ static void close_store(void)
     }
 }
 
+static inline void set_status(void *data, int status)
+{
+    *(int *)data = status;
+}
+
+/* Runs store_suspect, store_trust or store_remove to its end. */
+static inline int change(int (*start)(struct store *, const char *, store_put_cb, void *),
+                         const char *object)
+{
+    int status = 1;
+    int rc = start(store, object, set_status, &status);
+    while (rc == 0 && status == 1) {
+        uv_run(&loop, UV_RUN_ONCE);
+    }
+    return rc == 0 ? status : rc;
+}
+
 /* Opens the store with a cache of this size. */
 static void begin(uint64_t cache_bytes)
 {

@@ -178,6 +178,19 @@ static void get__from_memory_needs_no_disk(void **state)
     assert_null(store_cached(store, OBJECT, 0, 4));
 }
 
+static unsigned files_open(void)
+{
+    unsigned n_open = 0;
+    for (int fd = 0; fd < 1024; fd++) {
+        char link[64], target[256];
+        (void)snprintf(link, sizeof(link), "/proc/self/fd/%d", fd);
+        ssize_t n = readlink(link, target, sizeof(target) - 1);
+        target[n > 0 ? n : 0] = 0;
+        n_open += strncmp(target, dir, strlen(dir)) == 0 ? 1 : 0;
+    }
+    return n_open;
+}
+
 static void put__many_objects_keep_few_files_open(void **state)
 {
     (void)state;
@@ -193,15 +206,10 @@ static void put__many_objects_keep_few_files_open(void **state)
         wait_for(&results[i]);
         assert_int_equal(results[i].status, 0);
     }
-    unsigned n_open = 0;
-    for (int fd = 0; fd < 1024; fd++) {
-        char link[64], target[256];
-        (void)snprintf(link, sizeof(link), "/proc/self/fd/%d", fd);
-        ssize_t n = readlink(link, target, sizeof(target) - 1);
-        target[n > 0 ? n : 0] = 0;
-        n_open += strncmp(target, dir, strlen(dir)) == 0 ? 1 : 0;
+    while (files_open() > STORE_FILES_IDLE_MAX) { /* io threads close them */
+        uv_run(&loop, UV_RUN_ONCE);
     }
-    assert_int_equal(n_open, STORE_FILES_IDLE_MAX);
+    assert_int_equal(files_open(), STORE_FILES_IDLE_MAX);
     assert_get("0000000000000000/x", 0, 3, "abc");
 }
 
@@ -211,11 +219,10 @@ static void put__below_the_free_space_limit_is_refused(void **state)
     close_store();
     open_store(0, UINT64_MAX / 2);
     struct result r = {0};
-    struct http_body *body = http_body_copy("x", 1);
-    struct error err;
-    assert_int_equal(store_put(store, OBJECT, 0, body, put_done, &r, &err), WEIR_ENOSPC);
-    assert_non_null(strstr(err.text, "bytes free"));
-    http_body_unref(body);
+    assert_int_equal(put_start(OBJECT, 0, "x", &r), 0);
+    wait_for(&r);
+    assert_int_equal(r.status, WEIR_ENOSPC);
+    assert_get_fails(OBJECT, 0, 1, WEIR_ENOTFOUND);
 }
 
 static void put__limits_are_checked(void **state)
@@ -239,7 +246,9 @@ static void put__into_an_unusable_folder_is_an_error_and_later_works(void **stat
     assert_non_null(f);
     assert_int_equal(fclose(f), 0);
     struct result r = {0};
-    assert_true(put_start(OBJECT, 0, "x", &r) < 0);
+    assert_int_equal(put_start(OBJECT, 0, "x", &r), 0);
+    wait_for(&r);
+    assert_true(r.status < 0);
     assert_int_equal(unlink(path), 0);
     put(OBJECT, 0, "x");
     assert_get(OBJECT, 0, 1, "x");

@@ -117,7 +117,10 @@ static void put__after_a_gap_fails_or_works_at_every_allocation(void **state)
         assert_true(rc == 0 || rc == WEIR_ENOMEM);
         n_failed += rc != 0 ? 1 : 0;
         assert_int_equal(put(0, object, 3), 0);
-        assert_int_equal(store_trust(store, object, NULL), 0);
+        struct result trusted = {.done = false};
+        assert_int_equal(store_trust(store, object, put_done, &trusted), 0);
+        finish(&trusted);
+        assert_int_equal(trusted.status, 0);
     }
     assert_true(n_failed >= 3);
 }

@@ -120,9 +120,9 @@ static void put__after_the_end_leaves_the_object_suspect_until_trusted(void **st
     assert_scan(0, 7, true);
     put(3, "d"); /* only reading the object shows that the gap is closed */
     assert_scan(0, 7, true);
-    assert_int_equal(store_trust(store, OBJECT, NULL), 0);
+    assert_int_equal(change(store_trust, OBJECT), 0);
     assert_scan(0, 7, false);
-    assert_int_equal(store_trust(store, OBJECT, NULL), 0);
+    assert_int_equal(change(store_trust, OBJECT), 0);
 }
 
 static void put__without_the_start_of_an_object_leaves_it_suspect(void **state)
@@ -149,7 +149,7 @@ static void put__that_fails_leaves_the_object_suspect(void **state)
     char path[128];
     put(0, "abc");
     (void)snprintf(path, sizeof(path), "%s/00/" OBJECT, dir);
-    assert_int_equal(store_remove(store, OBJECT, NULL), 0);
+    assert_int_equal(change(store_remove, OBJECT), 0);
     assert_int_equal(symlink("/dev/full", path), 0);
     struct result r = {0};
     put_start(0, "abc", false, &r);
@@ -162,11 +162,11 @@ static void put__that_fails_leaves_the_object_suspect(void **state)
 static void suspect__comes_before_the_object(void **state)
 {
     (void)state;
-    assert_int_equal(store_suspect(store, OBJECT, NULL), 0);
+    assert_int_equal(change(store_suspect, OBJECT), 0);
     assert_scan(WEIR_ENOTFOUND, 0, true);
     put(0, "abc");
     assert_scan(0, 3, true);
-    assert_int_equal(store_suspect(store, OBJECT, NULL), 0);
+    assert_int_equal(change(store_suspect, OBJECT), 0);
 }
 
 static void quiet__reads_the_disk_and_caches_nothing(void **state)
@@ -193,11 +193,11 @@ static void remove__deletes_object_and_suspect_mark_unless_in_use(void **state)
 {
     (void)state;
     struct result r = {0};
-    assert_int_equal(store_remove(store, OBJECT, NULL), WEIR_ENOTFOUND);
+    assert_int_equal(change(store_remove, OBJECT), WEIR_ENOTFOUND);
     put_start(3, "def", false, &r);
-    assert_int_equal(store_remove(store, OBJECT, NULL), WEIR_EBUSY);
+    assert_int_equal(change(store_remove, OBJECT), WEIR_EBUSY);
     wait_for(&r);
-    assert_int_equal(store_remove(store, OBJECT, NULL), 0);
+    assert_int_equal(change(store_remove, OBJECT), 0);
     assert_scan(WEIR_ENOTFOUND, 0, false);
     put(0, "new");
     assert_scan(0, 3, false);

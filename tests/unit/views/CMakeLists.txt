@@ -18,6 +18,9 @@ weir_test(views_consume
   PKGS libuv
   LIBS -Wl,--wrap=weir_topic,--wrap=weir_produce,--wrap=weir_offsets,--wrap=weir_consume
     -Wl,--wrap=weir_consumer_close,--wrap=weir_consumer_pause,--wrap=view_store_write)
+weir_test(views_stuck_store SOURCES test_stuck_store.c feed.c fake_log.c DEPS ${views_deps} PKGS libuv
+  LIBS -Wl,--wrap=weir_topic,--wrap=weir_produce,--wrap=weir_offsets,--wrap=weir_consume
+    -Wl,--wrap=weir_consumer_close,--wrap=weir_consumer_pause)
 foreach(t accounts chat ledger private)
   weir_fuzz(views_${t} SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/views_fold.c DEPS ${views_deps})
   if(TARGET fuzz_views_${t})

@@ -306,6 +306,19 @@ void put(uint64_t msn, unsigned first, unsigned end)
     }
 }
 
+static void set_status(void *data, int status)
+{
+    *(int *)data = status;
+}
+
+int remove_object(uint64_t msn)
+{
+    int status = 1;
+    int rc = store_remove(node.store, object_of(msn), set_status, &status);
+    RUN_UNTIL(rc != 0 || status != 1);
+    return rc == 0 ? status : rc;
+}
+
 /* This node's replica exists and has the right bytes. */
 bool is_whole(uint64_t msn)
 {

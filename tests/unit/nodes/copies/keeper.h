@@ -50,6 +50,7 @@ uint8_t byte_of(const char *object, uint64_t at);
 void commit(uint64_t msn, const char *a, const char *b);
 /* Stores its parts [first, end) on this node's disk. */
 void put(uint64_t msn, unsigned first, unsigned end);
+int remove_object(uint64_t msn);
 /* Valid until the next call. */
 const char *object_of(uint64_t msn);
 const char *path_of(uint64_t msn, const char *end);

@@ -152,7 +152,7 @@ static void scan__ends_when_the_disk_becomes_full(void **state)
     (void)state;
     commit(0, "n1", "n2");
     put(0, 0, 1); /* creates the folder */
-    assert_int_equal(store_remove(node.store, object_of(0), NULL), 0);
+    assert_int_equal(remove_object(0), 0);
     assert_int_equal(symlink("/dev/full", path_of(0, "")), 0);
     start();
     run_scans(2);

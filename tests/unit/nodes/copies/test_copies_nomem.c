@@ -25,7 +25,7 @@ static void scan__recovers_from_every_failed_allocation(void **state)
     start();
     for (unsigned i = 1; i <= ALLOCATIONS; i++) {
         RUN_UNTIL(!copies->scan.running && !copies->scrub.running);
-        store_remove(node.store, object_of(0), NULL);
+        (void)remove_object(0);
         countdown = i;
         run_scans(1);
         countdown = 0;

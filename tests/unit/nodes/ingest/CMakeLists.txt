@@ -18,7 +18,7 @@ set(session_wraps)
 foreach(f rtmp_new rtmp_free rtmp_receive rtmp_output rtmp_encoder rtmp_publish_accept rtmp_publish_reject
         rtmp_publish_abort feed_new feed_free feed_config feed_video feed_audio feed_finish feed_is_watched
         views_submit views_ready lifecycle_live
-        accounts_by_stream_key lifecycle_broadcasts env_dir_free_bytes
+        accounts_by_stream_key lifecycle_broadcasts disk_space_get
         stream_settings_get outputs_tick standby_tick refusal_store refusal_clear)
   list(APPEND session_wraps -Wl,--wrap=${f})
 endforeach()

@@ -10,6 +10,7 @@
 
 #include "media/intake/still.h"
 #include "media/rtmp/rtmp.h"
+#include "nodes/common/disk_space.h"
 #include "nodes/common/refusal.h"
 #include "nodes/common/stream_settings.h"
 #include "nodes/ingest/feed.h"
@@ -227,16 +228,11 @@ int __wrap_accounts_by_stream_key(struct views *views, const char *key,
     return w.key_status;
 }
 
-int __wrap_env_dir_free_bytes(struct env *env, const char *path, uint64_t *ret_bytes,
-                              struct error *err);
-int __wrap_env_dir_free_bytes(struct env *env, const char *path, uint64_t *ret_bytes,
-                              struct error *err)
+bool __wrap_disk_space_get(struct disk_space *ret_space);
+bool __wrap_disk_space_get(struct disk_space *ret_space)
 {
-    (void)env;
-    (void)path;
-    (void)err;
-    *ret_bytes = w.free_bytes;
-    return 0;
+    ret_space->free_bytes = w.free_bytes;
+    return true;
 }
 
 int __wrap_lifecycle_broadcasts(struct views *views, const char *channel, lifecycle_broadcast_cb cb,

@@ -1,0 +1,28 @@
+#include "base/env_call.h"
+
+#include <assert.h>
+
+#include "base/env_ops.h"
+
+static void on_done(struct env_io *io, int status)
+{
+    struct env_call *call = io->data;
+    call->cb(call, status);
+}
+
+void env_call_start(struct env *env, uint64_t key, struct env_call *call, env_call_fn fn,
+                    env_call_cb cb)
+{
+    assert(env->ops->call_start != NULL);
+    call->fn = fn;
+    call->cb = cb;
+    call->io = (struct env_io){.data = call, .cb = on_done};
+    env->ops->call_start(env, key, &call->io);
+}
+
+void env_file_uncache(struct env_file *file, uint64_t end)
+{
+    if (file->env->ops->file_uncache != NULL) {
+        file->env->ops->file_uncache(file, end);
+    }
+}

@@ -1,0 +1,35 @@
+/* The disk's side of one object (store.h). Every function waits for the disk: call them on an io
+ * thread, one at a time for each object. */
+#ifndef STORE_FILE_H
+#define STORE_FILE_H
+
+#include "store/inner.h"
+
+struct store_file {
+    struct env *env;
+    const char *dir;         /* of the store */
+    struct env_file *handle; /* NULL: closed */
+    bool entry_synced;       /* a write only counts once the folder's entry is durable, too */
+    char name[STORE_OBJECT_NAME_MAX + 1];
+};
+
+/* What a change needs to know, and what it has done. */
+struct store_change {
+    uint64_t free_bytes_min;
+    bool folder_ready; /* in and out: the broadcast's folders exist, durably */
+    bool created;      /* out: a file may be new */
+};
+
+/* Durable. A failure, or a gap before `position`, leaves the object suspect. */
+int store_file_write(struct store_file *f, struct store_change *change, uint64_t position,
+                     const struct http_body *bytes);
+/* WEIR_ENOTFOUND: the object is absent, or shorter. */
+int store_file_read(struct store_file *f, uint64_t position, void *buf, size_t n);
+int store_file_size(struct store_file *f, uint64_t *ret_size);
+int store_file_suspect(struct store_file *f, struct store_change *change);
+int store_file_trust(struct store_file *f);
+/* Also removes the suspect mark of an absent object. WEIR_ENOTFOUND. */
+int store_file_remove(struct store_file *f);
+void store_file_close(struct store_file *f);
+
+#endif

@@ -1,0 +1,53 @@
+// The disk of a node's video hangs. Whatever does not need it goes on, and the rest ends after the
+// thaw.
+import assert from 'node:assert/strict';
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { Chat } from '../lib/chat.mjs';
+import { Cluster, until } from '../lib/cluster.mjs';
+import { Disk } from '../lib/disk.mjs';
+import { bytesOf, segments, SMALL, studio } from '../lib/recording.mjs';
+
+test('a node answers while files are made and removed on a frozen disk', async (t) => {
+  let disk;
+  const cluster = await Cluster.start(`${SMALL}media.ladder = none`, undefined, 1, {
+    plain: 'one node',
+    direct: 'it tests no address',
+    prepare(node) {
+      disk = Disk.make(join(node.dir, 'disk'), join(node.dir, 'data/store'), 64);
+    },
+  });
+  t.after(() => {
+    disk.thaw();
+    return cluster.stop(() => disk.close());
+  });
+  const [node] = cluster.nodes;
+  const mara = await studio(cluster, 'mara');
+  const one = await mara.record(6);
+  const [first] = await segments(node, one.playlist);
+  const video = await bytesOf(node, first.path);
+  const { token } = await cluster.user('teo');
+
+  disk.freeze();
+  let stored = false;
+  const put = node
+    .fetch('/internal/store/00000000000000ab/new.m4s?position=3', {
+      method: 'PUT',
+      headers: { 'X-Weir-Secret': cluster.secret },
+      body: 'behind a gap, in a new folder',
+    })
+    .finally(() => (stored = true));
+  await mara.must('POST', '/cut', { broadcast: one.broadcast, from_ms: 2500, to_ms: 3500 });
+  await until('the erasure has begun', () => node.metric('weir_erasure_pending'));
+  const chat = await Chat.open(node.ws, { token, room: 'mara' });
+  t.after(() => chat.close());
+  assert.equal((await chat.send('Still here')).type, 'ack');
+  assert.deepEqual(await bytesOf(node, first.path), video);
+  assert.deepEqual([stored, await node.metric('weir_erasure_pending')], [false, 1]);
+
+  disk.thaw();
+  assert.ok((await put).ok);
+  assert.ok(existsSync(join(disk.at, '00/00000000000000ab/new.m4s~')));
+  await until('the erasure', async () => (await node.metric('weir_erasure_pending')) === 0);
+});
