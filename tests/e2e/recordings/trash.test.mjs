@@ -139,7 +139,7 @@ test('a deleted channel comes back with its video, chat, key and subscribers', a
 });
 
 test('above its quota, a channel loses its trash before an older recording', async () => {
-  const newer = await mara.record(24, { rate: 24 });
+  const newer = await mara.record(32, { rate: 24 });
   const gone = await samples(n1, newer);
   await mara.must('PUT', `/trash/${newer.broadcast}`);
   const { bytes, trash_bytes: trashed } = await mara.must('GET', '/storage');
