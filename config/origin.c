@@ -5,6 +5,7 @@
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 /* Labels between dots. Bytes above ASCII belong to international names. */
 static bool host_name_valid(const char *host, size_t n)
@@ -53,4 +54,24 @@ int config_origin_check(const char *origin, struct error *err)
                          "'%.80s' has no valid port; expected 1 to 65535, or none", origin);
     }
     return 0;
+}
+
+bool config_origin_copy(const char *value, char out[CONFIG_URL_MAX])
+{
+    size_t n = strlen(value), scheme = 0;
+    if (strncasecmp(value, "https://", strlen("https://")) == 0) {
+        scheme = strlen("https://");
+    } else if (strncasecmp(value, "http://", strlen("http://")) == 0) {
+        scheme = strlen("http://");
+    }
+    n -= scheme != 0 && n > scheme && value[n - 1] == '/';
+    if (scheme == 0 || n == scheme || n >= CONFIG_URL_MAX ||
+        scheme + strcspn(value + scheme, "/?#@\\\"'<> ") != n) {
+        return false;
+    }
+    for (size_t i = 0; i < n; i++) {
+        out[i] = (char)tolower((unsigned char)value[i]);
+    }
+    out[n] = '\0';
+    return true;
 }

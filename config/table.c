@@ -477,31 +477,9 @@ static int set_signup(const char *value, uint32_t *ret_signup, struct error *err
     return error_set(err, WEIR_ECONFIG, "'%.40s' is none of them", value);
 }
 
-/* "https://host[:port]", with or without a slash at the end. Stored in lower case, as browsers
- * write an origin. */
-static bool copy_origin(const char *value, char out[CONFIG_URL_MAX])
-{
-    size_t n = strlen(value), scheme = 0;
-    if (strncasecmp(value, "https://", strlen("https://")) == 0) {
-        scheme = strlen("https://");
-    } else if (strncasecmp(value, "http://", strlen("http://")) == 0) {
-        scheme = strlen("http://");
-    }
-    n -= scheme != 0 && n > scheme && value[n - 1] == '/';
-    if (scheme == 0 || n == scheme || n >= CONFIG_URL_MAX ||
-        scheme + strcspn(value + scheme, "/?#@\\\"'<> ") != n) {
-        return false;
-    }
-    for (size_t i = 0; i < n; i++) {
-        out[i] = (char)tolower((unsigned char)value[i]);
-    }
-    out[n] = '\0';
-    return true;
-}
-
 static int set_public_url(const char *value, char out[CONFIG_URL_MAX], struct error *err)
 {
-    if (!copy_origin(value, out)) {
+    if (!config_origin_copy(value, out)) {
         return error_set(err, WEIR_ECONFIG,
                          "public=%.80s: expected a URL without a path, such as "
                          "https://n1.example.org",
@@ -513,7 +491,7 @@ static int set_public_url(const char *value, char out[CONFIG_URL_MAX], struct er
 static int set_site_url(const char *value, char out[CONFIG_URL_MAX], struct error *err)
 {
     out[0] = '\0';
-    if (value[0] != '\0' && !copy_origin(value, out)) {
+    if (value[0] != '\0' && !config_origin_copy(value, out)) {
         return error_set(err, WEIR_ECONFIG, "'%.80s' is not like https://live.example.org", value);
     }
     return out[0] != '\0' ? config_origin_check(out, err) : 0;
