@@ -6,11 +6,11 @@ add_subdirectory(founding)
 # The program. Its own files see all roles' starts, and the broker.
 set(main_root ${CMAKE_BINARY_DIR}/include/nodes_main)
 file(MAKE_DIRECTORY ${main_root}/nodes)
-foreach(h acme.h check.h data_access.h data_dir.h directory.h https.h migrator.h node.h ready.h rules.h services.h settings.h snapshots.h topics.h watch.h)
+foreach(h acme.h check.h data_access.h data_dir.h directory.h https.h migrator.h eraser.h node.h ready.h rules.h services.h settings.h snapshots.h topics.h watch.h)
   file(CREATE_LINK ${CMAKE_CURRENT_SOURCE_DIR}/${h} ${main_root}/nodes/${h} SYMBOLIC)
 endforeach()
 add_executable(weir main.c acme.c check.c node.c services.c data_access.c data_dir.c directory.c https.c ready.c rules.c
-  settings.c snapshots.c topics.c watch.c migrator.c)
+  settings.c snapshots.c topics.c watch.c migrator.c eraser.c)
 # `weir --version` names the commit where the sources are a checkout.
 execute_process(COMMAND git rev-parse --short=12 HEAD WORKING_DIRECTORY ${CMAKE_SOURCE_DIR}
   OUTPUT_VARIABLE commit OUTPUT_STRIP_TRAILING_WHITESPACE ERROR_QUIET)

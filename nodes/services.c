@@ -10,6 +10,7 @@
 #include "nodes/common/store_routes.h"
 #include "nodes/copies/copies.h"
 #include "nodes/directory.h"
+#include "nodes/eraser.h"
 #include "nodes/migrator.h"
 #include "nodes/recordings/recordings.h"
 #include "nodes/rules.h"
@@ -29,6 +30,7 @@ struct services {
     struct rules *rules;
     struct node_snapshots *snapshots;
     struct migrator *migrator;
+    struct eraser *eraser;
     struct settings *settings;
     struct config_node line; /* this node's, from the file */
     bool line_agreed;        /* with the cluster, since the start */
@@ -252,6 +254,21 @@ static void snapshots_step_stop(struct services *s, const struct step *step)
     stop_next(s);
 }
 
+/* --- Deleted chat text --- */
+
+static int eraser_step_start(struct services *s, const struct step *step, struct error *err)
+{
+    (void)step;
+    return eraser_start(s->node, &s->eraser, err);
+}
+
+static void eraser_step_stop(struct services *s, const struct step *step)
+{
+    (void)step;
+    eraser_stop(s->eraser);
+    stop_next(s);
+}
+
 /* --- Site-wide options --- */
 
 static int settings_step_start(struct services *s, const struct step *step, struct error *err)
@@ -320,6 +337,7 @@ static const struct step steps[] = {
     {"rules", FRONT, rules_step_start, rules_step_stop, NULL, 0},
     {"migrator", FRONT, migrator_step_start, migrator_step_stop, NULL, 0},
     {"snapshots", FRONT, snapshots_step_start, snapshots_step_stop, NULL, 0},
+    {"eraser", FRONT, eraser_step_start, eraser_step_stop, NULL, 0},
     {"settings", FRONT, settings_step_start, settings_step_stop, NULL, 0},
     {"copies", FRONT, copies_step_start, copies_step_stop, NULL, 0},
     {"recordings", FRONT, recordings_step_start, recordings_step_stop, NULL, 0},

@@ -16,6 +16,8 @@
 #define ANSWER_MAX   65536
 #define COMPLAIN_NS  600000000000ull
 
+#define CHAT_RETENTION "log.topic.chat.retain_ms"
+
 struct member {
     struct settings *settings;
     struct http_call *call;
@@ -45,15 +47,18 @@ static json_t *own_json(const struct config *c)
     if (c->roles == CONFIG_ROLE_LOG) {
         return json_object();
     }
-    return json_pack("{s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:s, s:s, s:I, s:s}", "media.retain_days",
-                     (json_int_t)c->media_retain_days, "media.retain_gib",
-                     (json_int_t)c->media_retain_gib, "media.quota_mib",
-                     (json_int_t)c->media_quota_mib, "trash.keep_ms", (json_int_t)c->trash_keep_ms,
-                     "s3.url", (json_int_t)site_limits_configured(c).bucket, "s3.after_ms",
-                     (json_int_t)c->s3_after_ms, "accounts.signup", (json_int_t)c->accounts_signup,
-                     "payments.provider", c->payments_provider, "payments.prices",
-                     c->payments_prices, "payments.share", (json_int_t)c->payments_share,
-                     "site.url", c->site_url);
+    json_t *own =
+        json_pack("{s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:s, s:s, s:I, s:s}", "media.retain_days",
+                  (json_int_t)c->media_retain_days, "media.retain_gib",
+                  (json_int_t)c->media_retain_gib, "media.quota_mib",
+                  (json_int_t)c->media_quota_mib, "trash.keep_ms", (json_int_t)c->trash_keep_ms,
+                  "s3.url", (json_int_t)site_limits_configured(c).bucket, "s3.after_ms",
+                  (json_int_t)c->s3_after_ms, "accounts.signup", (json_int_t)c->accounts_signup,
+                  "payments.provider", c->payments_provider, "payments.prices", c->payments_prices,
+                  "payments.share", (json_int_t)c->payments_share, "site.url", c->site_url);
+    (void)json_object_set_new(own, CHAT_RETENTION,
+                              json_integer(site_limits_configured(c).chat_retain_ms));
+    return own;
 }
 
 static void on_request(void *data, struct http_exchange *ex)
@@ -96,6 +101,7 @@ static void compare(struct member *m, const json_t *theirs)
     limits.quota_mib = number_of(theirs, "media.quota_mib");
     limits.trash_beyond_week_ms = number_of(theirs, "trash.keep_ms") - SITE_WEEK_MS;
     limits.bucket = number_of(theirs, "s3.url");
+    limits.chat_retain_ms = number_of(theirs, CHAT_RETENTION);
     site_limits_widen(&s->round.widest, &limits);
     for (void *it = json_object_iter(s->own); it != NULL; it = json_object_iter_next(s->own, it)) {
         const char *name = json_object_iter_key(it);
@@ -128,7 +134,8 @@ static bool store_limits(struct settings *s)
     }
     if (have.retain_days == want->retain_days && have.retain_gib == want->retain_gib &&
         have.quota_mib == want->quota_mib && have.bucket == want->bucket &&
-        have.trash_beyond_week_ms == want->trash_beyond_week_ms) {
+        have.trash_beyond_week_ms == want->trash_beyond_week_ms &&
+        have.chat_retain_ms == want->chat_retain_ms) {
         return true;
     }
     log_info("site_limits", "retain_days=%u retain_gib=%u quota_mib=%u bucket=%s",

@@ -404,9 +404,7 @@ static void views_on_tick(struct env_timer *timer)
         views->dirty = false;
         view_store_flush(views->store);
     }
-    if (views->ticks % VIEW_ERASE_TICKS == VIEW_FLUSH_TICKS && views->store != NULL) {
-        view_store_erase(views->store, &(uint8_t){VIEW_PRIVATE}, 1);
-    }
+    compact_tick(views);
 }
 
 int views_open(struct env *env, struct weir_client *client, const char *dir,

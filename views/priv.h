@@ -19,8 +19,7 @@
  * fold. A power of two. */
 #define VIEW_RESULTS       4096
 #define VIEW_TICK_US       500000
-#define VIEW_FLUSH_TICKS   120    /* flushed once a minute: a crash repeats the folds since */
-#define VIEW_ERASE_TICKS   172800 /* a day */
+#define VIEW_FLUSH_TICKS   120 /* flushed once a minute: a crash repeats the folds since */
 #define VIEW_RANGE_RETRIES 30
 
 struct fold_txn {
@@ -93,6 +92,10 @@ struct views {
     unsigned n_events;
     bool folding, dirty;
     uint64_t migration_steps;
+    struct {
+        int64_t retain_ms;     /* 0: the default */
+        enum view_topic topic; /* the last one that was checked */
+    } compaction;
     struct log_throttle complaints;
     bool damaged;       /* the store failed: the next tick reopens it */
     unsigned in_client; /* produce and topic requests in flight: they keep this memory alive */
@@ -154,6 +157,8 @@ void snapshots_on_mark(struct snapshots *s, struct view_partition *p, int64_t ma
 void snapshots_wake(struct snapshots *s);
 /* Ends everything that reads or writes the store. */
 void snapshots_release_store(struct snapshots *s);
+
+void compact_tick(struct views *views);
 
 void hash_fail_all(struct views *views, int status);
 /* Call it after each request of the client: the last one frees closed views. */

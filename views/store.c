@@ -174,6 +174,9 @@ static void *erase(void *data)
 
 static void store_free(struct view_store *s)
 {
+    if (s->erase.started) { /* a large view would delay the node's end by minutes */
+        rocksdb_disable_manual_compaction(s->db);
+    }
     erase_wait(s);
     if (s->db != NULL) {
         rocksdb_close(s->db);
@@ -493,6 +496,18 @@ void view_store_flush(struct view_store *s)
         log_warn("view_store_flush_failed", "error=\"%s\"", text);
         rocksdb_free(text);
     }
+}
+
+enum view_erasure view_store_erasure(struct view_store *s)
+{
+    if (!s->erase.started) {
+        return VIEW_ERASURE_NONE;
+    }
+    if (atomic_load(&s->erase.running)) {
+        return VIEW_ERASURE_RUNNING;
+    }
+    erase_wait(s);
+    return VIEW_ERASURE_DONE;
 }
 
 void view_store_erase(struct view_store *s, const void *prefix, size_t prefix_len)

@@ -57,6 +57,9 @@ void view_store_flush(struct view_store *s);
 /* Removes deleted values of keys with this prefix from the disk, on a thread of its own. Nothing
  * happens while that runs already. */
 void view_store_erase(struct view_store *s, const void *prefix, size_t prefix_len);
+/* VIEW_ERASURE_DONE is returned once for each. */
+enum view_erasure { VIEW_ERASURE_NONE, VIEW_ERASURE_RUNNING, VIEW_ERASURE_DONE };
+enum view_erasure view_store_erasure(struct view_store *s);
 
 /* Iterates over keys with a prefix, in a snapshot taken at creation; the prefix is copied. NULL:
  * out of memory. */

@@ -57,6 +57,15 @@ static int visit(void *data, const uint8_t *key, size_t key_len, const uint8_t *
     return cursor_ok(&c) ? w->cb(w->data, channel, number) : WEIR_ECORRUPT;
 }
 
+int user_index_scan(struct fold_txn *txn, enum user_index_kind kind, const char *user,
+                    user_index_cb cb, void *data)
+{
+    struct view_key k;
+    user_key(&k, kind, user);
+    struct walk w = {.prefix_len = k.len, .cb = cb, .data = data};
+    return fold_scan(txn, k.data, k.len, false, visit, &w);
+}
+
 static int visit_source(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
                         size_t len)
 {
@@ -70,14 +79,11 @@ static int visit_source(void *data, const uint8_t *key, size_t key_len, const ui
 static int walk_partition(struct walk *w)
 {
     const char *source = w->index->migration.prefix;
-    struct view_key k;
     int rc = migration_pending(w->txn, &w->index->migration);
     if (rc != WEIR_ENOTFOUND) {
         return rc == 0 ? fold_scan(w->txn, source, strlen(source), false, visit_source, w) : rc;
     }
-    user_key(&k, w->index->kind, w->user);
-    w->prefix_len = k.len;
-    return fold_scan(w->txn, k.data, k.len, false, visit, w);
+    return user_index_scan(w->txn, w->index->kind, w->user, w->cb, w->data);
 }
 
 int user_index_each(struct views *views, enum view_topic topic, const struct user_index *index,

@@ -16,6 +16,7 @@ enum user_index_kind {
     INDEX_BANS,
     INDEX_CLIPS,    /* number: the clip's id */
     INDEX_PAYMENTS, /* number: the entry's offset */
+    INDEX_WRITERS,  /* rooms that may have the user's words; from rules level 9 on */
 };
 
 struct user_index_entry {
@@ -42,6 +43,9 @@ int user_index_set(struct fold_txn *txn, enum user_index_kind kind, const char *
 
 /* A non-zero result ends the walk and is returned. */
 typedef int (*user_index_cb)(void *data, const char *channel, int64_t number);
+/* The entries of one partition, as they are. */
+int user_index_scan(struct fold_txn *txn, enum user_index_kind kind, const char *user,
+                    user_index_cb cb, void *data);
 /* Omits partitions below the level. Reads all keys of a partition whose migration is pending. */
 int user_index_each(struct views *views, enum view_topic topic, const struct user_index *index,
                     const char *user, user_index_cb cb, void *data);

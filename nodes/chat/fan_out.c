@@ -74,7 +74,8 @@ static void react(struct chat *chat, const Weir__ChatRecord *r, int64_t offset)
 static bool removes_text(const Weir__ChatRecord *r)
 {
     return r->body_case == CHAT_BODY(DELETE) || r->body_case == CHAT_BODY(PURGE) ||
-           r->body_case == CHAT_BODY(UNDO) || r->body_case == CHAT_BODY(ERASE);
+           r->body_case == CHAT_BODY(UNDO) || r->body_case == CHAT_BODY(ERASE) ||
+           r->body_case == CHAT_BODY(ERASE_USER);
 }
 
 void chat_on_event(void *data, const struct view_event *event)

@@ -138,7 +138,7 @@ static int list_message(void *data, const struct chat_item *item)
     struct page *p = data;
     item_begin(p, item);
     if (item->deleted_by != NULL && !chat_withdrawn(item) &&
-        !chat_author_is_hidden(p->views, item)) {
+        chat_field(item->record, "text")[0] != '\0' && !chat_author_is_hidden(p->views, item)) {
         json_put_member(&p->json, "deleted_text", chat_field(item->record, "text"));
     }
     bytes_put_u8(&p->json, '}');

@@ -198,7 +198,7 @@ const struct command commands_moderation[] = {
      .not_found = NO_MESSAGE, .fenced = "only moderators may delete the messages of others"},
     {"restore", NEEDS_MODERATOR, do_restore, VIEW_RULES_2, CHAT_BODY(RESTORE), "offset",
      .usage = "offset must be that of a deleted message", .exists = "this message is not deleted",
-     .not_found = "there is no deleted message at this offset",
+     .not_found = "there is no deleted message at this offset, or its text has expired",
      .fenced = "its author has deleted this message"},
     {"purge", NEEDS_MEMBER | NEEDS_PACE, do_purge, VIEW_RULES_6, CHAT_BODY(PURGE), "user",
      .usage = "user must be a user name", .not_found = "this user has no messages here",

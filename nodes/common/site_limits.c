@@ -4,6 +4,7 @@
 #include <sys/param.h>
 
 #include "base/crc32c.h"
+#include "views/chat/erasure.h"
 
 static uint32_t bucket_checksum(const struct config *config)
 {
@@ -16,6 +17,17 @@ static uint32_t bucket_checksum(const struct config *config)
     return crc32c(sum, config->s3_folder, strlen(config->s3_folder)) | 1;
 }
 
+static uint32_t short_chat_retention_ms(const struct config *config)
+{
+    for (uint32_t i = 0; i < config->n_topics; i++) {
+        const struct config_topic *t = &config->topics[i];
+        if (strcmp(t->name, view_topic_names[VIEW_CHAT]) == 0 && t->retain_ms < CHAT_DELETED_MS) {
+            return (uint32_t)t->retain_ms;
+        }
+    }
+    return 0;
+}
+
 Weir__SiteLimits site_limits_configured(const struct config *config)
 {
     Weir__SiteLimits limits = WEIR__SITE_LIMITS__INIT;
@@ -24,6 +36,7 @@ Weir__SiteLimits site_limits_configured(const struct config *config)
     limits.quota_mib = config->media_quota_mib;
     limits.bucket = bucket_checksum(config);
     limits.trash_beyond_week_ms = config->trash_keep_ms - SITE_WEEK_MS;
+    limits.chat_retain_ms = short_chat_retention_ms(config);
     return limits;
 }
 
@@ -38,6 +51,7 @@ void site_limits_widen(Weir__SiteLimits *limits, const Weir__SiteLimits *other)
     limits->retain_gib = wider(limits->retain_gib, other->retain_gib);
     limits->quota_mib = wider(limits->quota_mib, other->quota_mib);
     limits->trash_beyond_week_ms = MAX(limits->trash_beyond_week_ms, other->trash_beyond_week_ms);
+    limits->chat_retain_ms = wider(limits->chat_retain_ms, other->chat_retain_ms);
     if (limits->bucket != other->bucket) {
         limits->bucket = 0;
     }

@@ -159,11 +159,11 @@ int accounts_followers(struct views *views, const char *channel, uint64_t *ret_n
 bool accounts_followers_indexed(struct views *views);
 /* The next followers, at most `max`, in the same order on all nodes. `place` and the result are as
  * in private_slice. WEIR_EUNAVAILABLE: they are not indexed yet. */
-struct follower_place {
+struct user_place {
     uint32_t partition;
     char user[NAME_LEN_MAX + 1]; /* last visited; "": none in this partition yet */
 };
-int accounts_followers_slice(struct views *views, const char *channel, struct follower_place *place,
+int accounts_followers_slice(struct views *views, const char *channel, struct user_place *place,
                              unsigned max, accounts_name_cb cb, void *data);
 typedef int (*accounts_follow_cb)(void *data, const char *channel, int64_t since_ms);
 int accounts_follows(struct views *views, const char *user, accounts_follow_cb cb, void *data);

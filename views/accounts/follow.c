@@ -177,7 +177,7 @@ bool accounts_followers_indexed(struct views *views)
 }
 
 struct follower_slice {
-    struct follower_place *place;
+    struct user_place *place;
     size_t skip;
     unsigned left;
     accounts_name_cb cb;
@@ -205,7 +205,7 @@ static int slice_one(void *data, const uint8_t *key, size_t key_len, const uint8
     return rc;
 }
 
-int accounts_followers_slice(struct views *views, const char *channel, struct follower_place *place,
+int accounts_followers_slice(struct views *views, const char *channel, struct user_place *place,
                              unsigned max, accounts_name_cb cb, void *data)
 {
     if (!accounts_followers_indexed(views)) {
@@ -225,7 +225,7 @@ int accounts_followers_slice(struct views *views, const char *channel, struct fo
         if (rc != 0) {
             return rc;
         }
-        *place = (struct follower_place){.partition = place->partition + 1};
+        *place = (struct user_place){.partition = place->partition + 1};
     }
     return 0;
 }

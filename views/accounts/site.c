@@ -28,6 +28,7 @@ int accounts_site_limits(struct views *views, Weir__SiteLimits *ret_limits)
         ret_limits->quota_mib = stored->quota_mib;
         ret_limits->bucket = stored->bucket;
         ret_limits->trash_beyond_week_ms = stored->trash_beyond_week_ms;
+        ret_limits->chat_retain_ms = stored->chat_retain_ms;
     }
     views_read_end(txn);
     return rc;

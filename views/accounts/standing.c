@@ -152,6 +152,34 @@ bool accounts_hides_author(struct views *views, const char *user, int64_t writte
     return state == ACCOUNT_SUSPENDED || (u.reused && written_ms < u.created_ms);
 }
 
+static int take_name(void *user, const uint8_t *key, size_t key_len, const uint8_t *value,
+                     size_t len)
+{
+    (void)value;
+    (void)len;
+    (void)snprintf(user, NAME_LEN_MAX + 1, "%.*s", (int)key_len - 1, (const char *)key + 1);
+    return 1;
+}
+
+int accounts_next_deleted(struct views *views, struct user_place *place)
+{
+    while (place->partition < views_partitions(views, VIEW_ACCOUNTS)) {
+        struct fold_txn *txn = NULL;
+        struct view_key from = account_key('d', place->user);
+        view_key_u8(&from, 0); /* the lowest key above it */
+        int rc = views_read_begin(views, VIEW_ACCOUNTS, place->partition, &txn);
+        if (rc == 0) {
+            rc = fold_scan_from(txn, "d", 1, from.data, from.len, false, take_name, place->user);
+            views_read_end(txn);
+        }
+        if (rc != 0) {
+            return rc < 0 ? rc : 0;
+        }
+        *place = (struct user_place){.partition = place->partition + 1};
+    }
+    return WEIR_ENOTFOUND;
+}
+
 void accounts_suspension_reason(struct views *views, const char *name, bool of_channel,
                                 char ret_reason[ACCOUNT_REASON_MAX + 1])
 {

@@ -20,6 +20,8 @@ enum account_state accounts_channel_state_of(struct views *views, const char *na
 const char *accounts_channel_word(struct views *views, const char *name);
 /* True when nobody may see what this user wrote at that time. */
 bool accounts_hides_author(struct views *views, const char *user, int64_t written_ms);
+/* Advances to the next name that was ever deleted. WEIR_ENOTFOUND: that was the end. */
+int accounts_next_deleted(struct views *views, struct user_place *place);
 /* "": there is none. */
 void accounts_suspension_reason(struct views *views, const char *name, bool of_channel,
                                 char ret_reason[ACCOUNT_REASON_MAX + 1]);

@@ -28,7 +28,14 @@
  *   'a' room u64 offset             an item for replays that is no longer among the newest
  *   't' room u64 ms u64 offset      (empty) index of the items for replays
  *   'y' room user u64 offset        u64 offset: the same by user
- *   'v' room u64 step               u64: numbers of messages */
+ *   'v' room u64 step               u64: numbers of messages
+ *
+ * From rules level 9 on (erasure.c), 'a' and 'y' also have items that were pinned, 'y' also
+ * messages without a nonce, and:
+ *
+ *   'r' room user u64 offset        u64 offset: a log entry with the text of a rejected message
+ *   'E' u8 queue u64 ms room u64 offset   (empty) text that was deleted at that time
+ *   'N' u8 queue                    u64 ms of the queue's first entry */
 #include "views/chat/fold.h"
 
 #define X(body, name, message, level) RECORD_ROW(chat_fold_##name)
@@ -58,8 +65,6 @@ static int chat_fold(void *state, struct fold_txn *txn, const struct fold_record
     return rc < 0 ? rc : 0;
 }
 
-static const struct view_migration *const migrations[] = {&chat_bans_index.migration, NULL};
-
 const struct view_ops chat_view = {
     .topic = VIEW_CHAT,
     .version = 3,
@@ -69,5 +74,5 @@ const struct view_ops chat_view = {
     .types = types,
     .n_types = sizeof(types) / sizeof(types[0]),
     .fold = chat_fold,
-    .migrations = migrations,
+    .migrations = chat_migrations,
 };

@@ -58,7 +58,9 @@ enum {
     CHAT_GIFTER = 4,
     CHAT_DIGESTED = 8, /* written while messages had to be unique */
     CHAT_FOLLOWED = 16,
-    CHAT_REPLAYED = 32, /* kept permanently (replay.h) */
+    CHAT_REPLAYED = 32, /* kept for replays (replay.h) */
+    CHAT_WRITER = 64,   /* the member is in the index of writers (erasure.h) */
+    CHAT_PINNED = 128,  /* kept, because a pin refers to it */
 };
 
 /* Extra data for listeners of VIEW_CHAT. */

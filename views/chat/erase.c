@@ -7,7 +7,7 @@
 
 /* Kinds of keys (chat.c). A key goes before those that it refers to, because other records may come
  * between two erasures. */
-static const char kinds[] = "clqdytvambsuegpxw";
+static const char kinds[] = "rclqdytvambsuegpxw";
 
 struct erasure {
     struct chat_fold *f;
@@ -26,9 +26,11 @@ static int erase_key(void *data, const uint8_t *key, size_t key_len, const uint8
         return 1;
     }
     e->left--;
+    const char *user = (const char *)key + e->prefix_len;
     if (key[0] == 'b') {
-        const char *user = (const char *)key + e->prefix_len;
         rc = user_index_set(e->f->txn, INDEX_BANS, user, e->f->room, 0, false);
+    } else if (key[0] == 'u' && chat_erases(e->f)) {
+        rc = user_index_set(e->f->txn, INDEX_WRITERS, user, e->f->room, 0, false);
     }
     return rc == 0 ? fold_delete(e->f->txn, key, key_len) : rc;
 }

@@ -3,6 +3,7 @@
 #ifndef VIEWS_CHAT_FOLD_H
 #define VIEWS_CHAT_FOLD_H
 
+#include "views/chat/erasure.h"
 #include "views/chat/state.h"
 #include "views/text.h"
 
@@ -45,7 +46,10 @@ static inline int chat_refuse(struct chat_fold *f, enum verdict verdict, int64_t
     X(WATCH, watch, Weir__ChatWatch, VIEW_RULES_6)                                                 \
     X(RAID, raid, Weir__ChatRaid, VIEW_RULES_6)                                                    \
     X(COPY, copy, Weir__ChatCopy, VIEW_RULES_6)                                                    \
-    X(ERASE, erase, Weir__ChatErase, VIEW_RULES_8)
+    X(ERASE, erase, Weir__ChatErase, VIEW_RULES_8)                                                 \
+    X(ERASE_USER, erase_user, Weir__ChatEraseUser, VIEW_RULES_9)                                   \
+    X(EXPIRE, expire, Weir__ChatExpire, VIEW_RULES_9)                                              \
+    X(DROP_REPLAY, drop_replay, Weir__ChatDropReplay, VIEW_RULES_9)
 
 #define X(body, name, message, level) int chat_fold_##name(struct chat_fold *f, const message *m);
 CHAT_RECORD_MAP(X)
@@ -54,6 +58,34 @@ CHAT_RECORD_MAP(X)
 /* --- keep.c */
 /* Makes `r` the room's event at this offset, with the outcome's badge and flags. */
 int chat_show(struct chat_fold *f, const Weir__ChatRecord *r);
+
+/* --- erasure.c. Below its level, these do nothing. */
+#define CHAT_WRITES_MAX 1000 /* by one of its records */
+
+static inline bool chat_erases(const struct chat_fold *f)
+{
+    return fold_rules(f->txn) >= CHAT_ERASURE_RULES;
+}
+/* Adds the user to the index of writers. */
+int chat_note_writer(struct chat_fold *f, const char *user);
+/* True when only the index 'y' finds this item by its author. */
+bool chat_needs_author_index(const struct chat_fold *f, const struct chat_item *item);
+int chat_author_index(struct chat_fold *f, const struct chat_item *item, bool present);
+/* Keeps the item for a pin. */
+int chat_keep_pinned(struct chat_fold *f, const struct chat_item *item);
+/* Stores an item again, with its record packed anew. */
+int chat_item_rewrite(struct chat_fold *f, const struct chat_item *item);
+/* Removes the text of a deleted item. */
+int chat_blank(struct chat_fold *f, const struct chat_item *item);
+/* True for a deleted item whose text was removed. */
+bool chat_is_blank(const struct chat_fold *f, const struct chat_item *item);
+/* After a deletion: removes the item's text now, or lets it expire. */
+int chat_settle(struct chat_fold *f, int64_t offset);
+/* Lets the text in the log entry of a rejection expire. */
+int chat_note_rejection(struct chat_fold *f, const char *user, int64_t offset);
+
+/* --- migrate.c */
+extern const struct view_migration *const chat_migrations[];
 
 /* --- replay.c */
 /* Counts a shown record, and adds CHAT_REPLAYED if it stays. */

@@ -79,7 +79,11 @@ static int trim_one(void *data, const uint8_t *key, size_t key_len, const uint8_
     } else if (m->body_case == WEIR__CHAT_RECORD__BODY_NOTICE) {
         rc = trim_notice(t->f, m->notice);
     }
-    if (rc == 0 && (item.flags & CHAT_REPLAYED) != 0) {
+    bool stays = (item.flags & (CHAT_REPLAYED | CHAT_PINNED)) != 0;
+    if (rc == 0 && !stays && chat_needs_author_index(t->f, &item)) {
+        rc = chat_author_index(t->f, &item, false);
+    }
+    if (rc == 0 && stays) {
         struct view_key k;
         chat_key_numbered(&k, 'a', t->f->room, item.offset);
         rc = fold_put(t->f->txn, k.data, k.len, value, value_len);
@@ -108,8 +112,11 @@ int chat_show(struct chat_fold *f, const Weir__ChatRecord *r)
     struct chat_room room;
     struct view_key k;
     ProtobufCBinaryData packed = {f->record->len, (uint8_t *)(uintptr_t)f->record->value};
-    struct chat_item item = {
-        .append_ms = f->now_ms, .badge = f->outcome->badge, .flags = f->outcome->flags};
+    struct chat_item item = {.offset = f->record->offset,
+                             .record = r,
+                             .append_ms = f->now_ms,
+                             .badge = f->outcome->badge,
+                             .flags = f->outcome->flags};
     int rc = chat_room_get(f->txn, f->room, &room);
     f->outcome->shown = r;
     if (rc == 0 && r != f->record->message) { /* listeners need a copy that lasts */
@@ -121,6 +128,9 @@ int chat_show(struct chat_fold *f, const Weir__ChatRecord *r)
     rc = rc == 0 ? chat_replay_add(f, r, &item.flags) : rc;
     chat_key_item(&k, f->room, f->record->offset);
     rc = rc == 0 ? chat_item_put(f->txn, &k, &item, packed.data, packed.len) : rc;
+    if (rc == 0 && chat_needs_author_index(f, &item)) {
+        rc = chat_author_index(f, &item, true);
+    }
     room.kept++;
     if (rc == 0 && room.kept > CHAT_KEPT_MAX) {
         rc = room_trim(f, &room);

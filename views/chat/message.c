@@ -118,12 +118,16 @@ int chat_judge_modes(struct views *views, const char *room, const uint32_t setti
 }
 
 /* Stores the author and the nonce. */
-static int remember(struct chat_fold *f, const Weir__ChatMessage *m,
-                    const struct chat_member *member)
+static int remember(struct chat_fold *f, const Weir__ChatMessage *m, struct chat_member *member)
 {
     struct view_key k;
+    int rc = 0;
+    if (chat_erases(f) && (member->flags & CHAT_WRITER) == 0) {
+        member->flags |= CHAT_WRITER;
+        rc = chat_note_writer(f, m->user);
+    }
     chat_key_nonce(&k, f->room, m->user, m->nonce);
-    int rc = chat_member_put(f->txn, f->room, m->user, member);
+    rc = rc == 0 ? chat_member_put(f->txn, f->room, m->user, member) : rc;
     return rc == 0 && m->nonce[0] != '\0' ? value_put_number(f->txn, &k, f->record->offset) : rc;
 }
 
@@ -252,9 +256,12 @@ int chat_fold_review(struct chat_fold *f, const Weir__ChatReview *m)
     chat_draft(&d, f->room, CHAT_BODY(REVIEW));
     d.review = *m;
     f->outcome->reviewed = d.review.user = held->user;
-    d.review.text = held->text;
+    d.review.text = m->allow && chat_erases(f) ? message_text("") : held->text;
     rc = chat_log(f, &d.record, held->user);
-    return rc == 0 && m->allow ? allow(f, held, m->by) : rc;
+    if (rc != 0) {
+        return rc;
+    }
+    return m->allow ? allow(f, held, m->by) : chat_note_rejection(f, held->user, f->record->offset);
 }
 
 int chat_fold_message(struct chat_fold *f, const Weir__ChatMessage *m)

@@ -25,9 +25,11 @@ static bool may_delete(const struct chat_fold *f, const Weir__ChatRecord *r)
             strcmp(r->notice->kind, CHAT_NOTICE_TIP) == 0);
 }
 
-static int mark(struct chat_fold *f, int64_t offset, const char *by, bool deleted)
+/* `r` deletes or restores the message at this offset. */
+static int mark(struct chat_fold *f, const Weir__ChatRecord *r, int64_t offset)
 {
-    const Weir__ChatRecord *r = f->record->message;
+    const char *by = chat_field(r, "by");
+    bool deleted = r->body_case == CHAT_BODY(DELETE);
     struct chat_item item;
     int rc = name_valid(by) && offset >= 0 ? chat_item_get(f->txn, f->room, offset, &item)
                                            : VERDICT_MALFORMED;
@@ -37,23 +39,37 @@ static int mark(struct chat_fold *f, int64_t offset, const char *by, bool delete
     if ((item.deleted_by != NULL) == deleted) {
         return VERDICT_EXISTS;
     }
+    if (chat_is_blank(f, &item)) {
+        return chat_withdrawn(&item) ? VERDICT_FENCED : VERDICT_NOT_FOUND;
+    }
     const char *author = chat_field(item.record, "user");
     if (strcmp(author, by) == 0 && (deleted || chat_withdrawn(&item))) { /* no act of moderation */
         rc = chat_target_set(f, r, f->now_ms);
-        return rc == 0 ? chat_show(f, r) : rc;
+        rc = rc == 0 ? chat_show(f, r) : rc;
+    } else if (fold_rules(f->txn) >= VIEW_RULES_6 && chat_withdrawn(&item)) {
+        return VERDICT_FENCED;
+    } else {
+        rc = act(f, r, author);
     }
-    return fold_rules(f->txn) >= VIEW_RULES_6 && chat_withdrawn(&item) ? VERDICT_FENCED
-                                                                       : act(f, r, author);
+    return rc == 0 ? chat_settle(f, offset) : rc;
 }
 
 int chat_fold_delete(struct chat_fold *f, const Weir__ChatDelete *m)
 {
-    return mark(f, m->offset, m->by, true);
+    return mark(f, f->record->message, m->offset);
 }
 
 int chat_fold_restore(struct chat_fold *f, const Weir__ChatRestore *m)
 {
-    return chat_text_valid(m->text) ? mark(f, m->offset, m->by, false) : VERDICT_MALFORMED;
+    struct chat_draft d;
+    if (!chat_erases(f)) {
+        return chat_text_valid(m->text) ? mark(f, f->record->message, m->offset)
+                                        : VERDICT_MALFORMED;
+    }
+    chat_draft(&d, f->room, CHAT_BODY(RESTORE));
+    d.restore.offset = m->offset;
+    d.restore.by = m->by;
+    return mark(f, &d.record, m->offset);
 }
 
 #define PURGED_MAX 20000 /* by one record; more than a room's newest events */
@@ -93,7 +109,8 @@ static int purge_one(void *data, const uint8_t *key, size_t key_len, const uint8
         return rc;
     }
     p->n++;
-    return p->own ? chat_target_set(f, &d.record, f->now_ms) : chat_effect(f, &d.record);
+    rc = p->own ? chat_target_set(f, &d.record, f->now_ms) : chat_effect(f, &d.record);
+    return rc == 0 ? chat_settle(f, item.offset) : rc;
 }
 
 int chat_fold_purge(struct chat_fold *f, const Weir__ChatPurge *m)
@@ -138,7 +155,7 @@ int chat_fold_pin(struct chat_fold *f, const Weir__ChatPin *m)
             return VERDICT_NOT_FOUND;
         }
         d.pin.user = message_text(chat_field(item.record, "user"));
-        d.pin.text = message_text(chat_field(item.record, "text"));
+        d.pin.text = message_text(chat_erases(f) ? "" : chat_field(item.record, "text"));
     }
     return act(f, &d.record, "");
 }

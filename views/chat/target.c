@@ -93,6 +93,9 @@ static int pin_get(struct chat_fold *f, const Weir__ChatRecord *r, struct state 
     if (rc == 0 && x->pin != NULL) {
         s->d->pin = *x->pin;
     }
+    if (chat_erases(f)) {
+        s->d->pin.text = message_text("");
+    }
     return rc;
 }
 
@@ -106,8 +109,15 @@ static int pin_set(struct chat_fold *f, const Weir__ChatRecord *r, int64_t ms)
     if (rc != 0) {
         return rc;
     }
-    x->pin = r->pin->target >= 0 && item.deleted_by == NULL ? r->pin : NULL;
-    return chat_extras_put(f->txn, f->room, x);
+    Weir__ChatPin pin = *r->pin;
+    x->pin = pin.target >= 0 && item.deleted_by == NULL ? &pin : NULL;
+    if (chat_erases(f) && item.record == NULL) {
+        x->pin = NULL;
+    } else if (chat_erases(f)) {
+        pin.text = message_text("");
+        rc = chat_keep_pinned(f, &item);
+    }
+    return rc == 0 ? chat_extras_put(f->txn, f->room, x) : rc;
 }
 
 /* --- Deletions --- */

@@ -93,7 +93,7 @@ static int describe(struct undoing *u, const Weir__ChatRecord *r, const struct c
     int rc = chat_target_get(f, r, u->m->by, &d, &ms);
     if (d.record.body_case == CHAT_BODY(BAN) && d.ban.seconds > 0) {
         d.ban.seconds -= (uint32_t)((f->now_ms - ms) / 1000);
-    } else if (d.record.body_case == CHAT_BODY(RESTORE)) {
+    } else if (d.record.body_case == CHAT_BODY(RESTORE) && !chat_erases(f)) {
         d.restore.text = message_text(chat_field(item->record, "text"));
     }
     rc = rc == 0 ? value_pack(f->txn, &d.record.base, &u->changes[u->n_changes]) : rc;
@@ -109,12 +109,15 @@ static int apply_valid(struct undoing *u, const char *actor)
     if (deletes || r->body_case == CHAT_BODY(RESTORE)) {
         int rc = chat_item_get(u->f->txn, u->f->room,
                                deletes ? r->delete_->offset : r->restore->offset, &item);
-        if (rc != 0 || item.record == NULL ||
+        if (rc != 0 || item.record == NULL || chat_is_blank(u->f, &item) ||
             (chat_withdrawn(&item) && strcmp(item.deleted_by, actor) != 0)) {
             return rc;
         }
     }
     int rc = fault_on("undo_lost") ? 0 : chat_target_set(u->f, r, u->valid->time);
+    if (rc == 0 && deletes) {
+        rc = chat_settle(u->f, item.offset);
+    }
     return rc >= 0 ? describe(u, r, &item) : rc; /* a full policy stays as it is */
 }
 

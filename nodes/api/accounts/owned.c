@@ -2,10 +2,13 @@
 #include "nodes/api/accounts/owned.h"
 
 #include "nodes/api/channels/channels.h"
+#include "views/chat/erasure.h"
+#include "views/migrate.h"
 
 const char owned_by_nobody[] =
     "accounts/invite_create accounts/reservation accounts/site_limits lifecycle/task_step "
-    "accounts/restore_state lifecycle/recording_restore private/backup private/keys";
+    "accounts/restore_state lifecycle/recording_restore private/backup private/keys "
+    "chat/expire chat/drop_replay";
 
 struct owned_walk {
     const struct owned_kind *row; /* the next one; NULL: no table has begun */
@@ -97,6 +100,15 @@ void owned_erase_user(struct api_request *req)
 void owned_erase_channel(struct api_request *req)
 {
     walk(req, true, false);
+}
+
+bool owned_require_message_index(struct api_request *req)
+{
+    if (!views_migrated(req->views, VIEW_CHAT, CHAT_ERASURE_RULES)) {
+        api_error(req, 503, "unavailable",
+                  "the upgrade of the chat is not complete; try again when all nodes are upgraded");
+    }
+    return !req->answered;
 }
 
 void owned_suspend_user(struct api_request *req)

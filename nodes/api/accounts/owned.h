@@ -28,6 +28,10 @@ void owned_export(struct api_request *req, json_t *answer);
  * channel unreachable comes last, so a failed deletion can be repeated. */
 void owned_erase_user(struct api_request *req);
 void owned_erase_channel(struct api_request *req);
+/* Only the chat messages of req->user. */
+void owned_erase_messages(struct api_request *req);
+/* Answers 503 until the chat view has indexed all messages by user. */
+bool owned_require_message_index(struct api_request *req);
 void owned_suspend_user(struct api_request *req);
 void owned_suspend_channel(struct api_request *req);
 

@@ -12,6 +12,8 @@
 #include "nodes/api/notify/user.h"
 #include "nodes/api/payments/payments.h"
 #include "nodes/api/payments/stopper.h"
+#include "views/chat/erasure.h"
+#include "views/chat/record.h"
 #include "views/ledger/ledger.h"
 #include "views/recording/recording.h"
 
@@ -200,6 +202,25 @@ static void delete_user(struct api_request *req)
     api_submit(req, "account", VIEW_ACCOUNTS, m.user, &m.base, ACCEPT(NOT_FOUND));
 }
 
+static void erase_next_room(struct api_request *req)
+{
+    Weir__ChatEraseUser m = WEIR__CHAT_ERASE_USER__INIT;
+    char room[NAME_LEN_MAX + 1];
+    m.user = req->user.name;
+    int rc = chat_room_of_writer(req->views, m.user, room);
+    if (rc != WEIR_ENOTFOUND && api_check(req, rc, "messages")) {
+        API_STEPS(req, erase_next_room);
+        api_submit(req, "messages", VIEW_CHAT, room, &m.base, 0);
+    }
+}
+
+/* nodes/eraser.c finds what this misses: late messages, and those of a pending migration. */
+void owned_erase_messages(struct api_request *req)
+{
+    API_STEPS(req, erase_next_room);
+    api_catch_up(req, VIEW_CHAT, NULL);
+}
+
 static void end_late_plans(struct api_request *req)
 {
     API_STEPS(req, plans_end_of_user);
@@ -219,8 +240,6 @@ const struct owned_kind owned_by_user[] = {
     {"reports", "private/report", reports_of_user, .erase = reports_forget},
     {"bans", "chat/ban chat/unban private/address", bans_json,
      .exception = "they belong to the room; addresses expire"},
-    {"messages", "chat/message chat/notice chat/copy chat/vote chat/watch",
-     .exception = "they are not indexed by user, and are hidden once the account has ended"},
     {"chat", "private/chatter", chatter_json, .erase = erase_chatter},
     {"picture", "private/picture", picture_json, .erase = erase_picture},
     {"notified_devices", "private/device", devices_json, .erase = notify_erase},
@@ -240,6 +259,8 @@ const struct owned_kind owned_by_user[] = {
      .exception = "they are the staff's records"},
     {"account", "accounts/user_create accounts/user_delete", .erase = delete_user,
      .exception = IN_PROFILE},
+    {"messages", "chat/message chat/notice chat/copy chat/vote chat/watch chat/erase_user",
+     .erase = owned_erase_messages, .exception = "they are not exported"},
     {"late_subscriptions", "", .erase = end_late_plans,
      .exception = "they were paid during the deletion"},
     {0},

@@ -7,6 +7,8 @@
 
 #include "nodes/api/jobs.h"
 #include "nodes/api/moderation/staff.h"
+#include "views/accounts/standing.h"
+#include "views/text.h"
 
 static void check_deletion(struct api_request *req)
 {
@@ -70,10 +72,31 @@ static void run_deletion(struct api_request *req)
 
 const struct api_job job_delete_user = {.kind = TASK_DELETE_USER, .run = run_deletion};
 
+static void check_deleted(struct api_request *req)
+{
+    if (accounts_user_state(req->views, req->name) != ACCOUNT_CLOSED) {
+        api_error(req, 404, "not_found", "%s is not the name of a deleted user", req->name);
+    } else if (owned_require_message_index(req)) {
+        text_copy(req->user.name, sizeof(req->user.name), req->name);
+        api_prepare(req, 200, json_pack("{s:s}", "erased", req->name));
+        API_STEPS(req, owned_erase_messages);
+        staff_record(req, "erase_messages", req->name, "", "");
+    }
+}
+
+/* A deletion under older rules has left the messages, and they are still shown. */
+static void delete_messages(struct api_request *req)
+{
+    API_STEPS(req, check_deleted);
+    api_catch_up(req, VIEW_ACCOUNTS, req->name);
+}
+
 const struct endpoint api_removal[] = {
     API_ROW("DELETE", "/api/me", API_USER, delete_me, "channels?, password?",
             "deletes the account; its name stays reserved, and its channels are closed"),
     API_ROW("DELETE", "/api/admin/users/NAME", API_OPERATOR, delete_user, "channels?, reason?",
             "deletes an account in the same way"),
+    API_ROW("DELETE", "/api/admin/users/NAME/messages", API_OPERATOR, delete_messages, "reason?",
+            "erases the chat messages of an account that an older version has deleted"),
     {0},
 };

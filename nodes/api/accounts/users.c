@@ -65,7 +65,8 @@ static void post_users(struct api_request *req)
         api_error(req, 400, "malformed", "display_name: it may only differ in capitals");
     }
     API_STEPS(req, create_user);
-    if (m.reuse && api_require_rules(req, VIEW_ACCOUNTS, m.name, VIEW_RULES_8)) {
+    if (m.reuse && api_require_rules(req, VIEW_ACCOUNTS, m.name, VIEW_RULES_8) &&
+        owned_require_message_index(req)) {
         /* A deletion under older rules has left channels, roles and subscriptions. */
         text_copy(req->user.name, sizeof(req->user.name), m.name);
         API_STEPS(req, owned_erase_user, payments_reset_user);

@@ -171,7 +171,7 @@ static int visit_slice(struct task *t)
     if (w->pass == PASS_ALL_SETTINGS) {
         return private_slice(views, PRIVATE_BODY(NOTIFY), &w->place, SLICE_RECORDS, visit, t);
     }
-    struct follower_place place = {.partition = w->place.partition};
+    struct user_place place = {.partition = w->place.partition};
     memcpy(place.user, w->place.name, NAME_LEN_MAX);
     int rc = accounts_followers_slice(views, t->channel, &place, SLICE_RECORDS, visit_follower, t);
     w->place.partition = place.partition;

@@ -15,3 +15,7 @@ target_include_directories(test_own_topics PRIVATE ${CMAKE_BINARY_DIR}/include/n
 weir_two_nodes_test(task_queue common/test_task_queue.c)
 weir_test(data_access SOURCES test_data_access.c ${CMAKE_SOURCE_DIR}/nodes/data_access.c DEPS base)
 target_include_directories(test_data_access PRIVATE ${CMAKE_BINARY_DIR}/include/nodes_main)
+foreach(name eraser migrator)
+  weir_two_nodes_test(${name} "test_${name}.c;${CMAKE_SOURCE_DIR}/nodes/${name}.c")
+  target_include_directories(test_${name} PRIVATE ${CMAKE_BINARY_DIR}/include/nodes_main)
+endforeach()

@@ -14,7 +14,7 @@
 #include "views/views.h"
 
 #define TOPICS_MAX  5
-#define RECORDS_MAX 512
+#define RECORDS_MAX 2048
 #define WAITING_MAX 64
 
 struct stored {
@@ -225,7 +225,7 @@ int __wrap_weir_produce(struct weir_client *client, const char *topic, uint32_t 
 {
     struct topic *t = topic_of(topic);
     (void)client;
-    assert_int_equal(partition, WEIR_PARTITION_BY_KEY);
+    assert_true(partition == WEIR_PARTITION_BY_KEY || partition == 0);
     assert_true(key != NULL && key_len > 0);
     if (n_acks == WAITING_MAX) {
         return WEIR_EBUSY;
@@ -233,6 +233,8 @@ int __wrap_weir_produce(struct weir_client *client, const char *topic, uint32_t 
     req->cb = cb;
     req->partition = 0;
     req->offset = append(t, value, value_len);
+    t->records[req->offset].rules =
+        key_len == strlen(VIEW_RULES_KEY) && memcmp(key, VIEW_RULES_KEY, key_len) == 0;
     if (fake_log.twice) {
         req->offset = append(t, value, value_len);
     }

@@ -112,7 +112,7 @@ static const char *channels_of(const char *user)
 static const char *followers_of(const char *channel)
 {
     static char list[64];
-    struct follower_place place = {0};
+    struct user_place place = {0};
     int rc = 1;
     for (list[0] = '\0'; rc == 1;) {
         rc = accounts_followers_slice(f.views, channel, &place, 1, add_name, list);

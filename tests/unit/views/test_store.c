@@ -56,6 +56,10 @@ static void erase__removes_deleted_values_from_the_disk(void **state)
     assert_int_equal(view_store_write(s, NULL), 0);
     assert_true(disk_has(dir, secret));
     view_store_erase(s, "P", 1);
+    while (view_store_erasure(s) == VIEW_ERASURE_RUNNING) {
+        (void)usleep(1000);
+    }
+    assert_int_equal(view_store_erasure(s), VIEW_ERASURE_NONE);
     view_store_close(s);
     assert_false(disk_has(dir, secret));
     assert_true(disk_has(dir, "kept"));

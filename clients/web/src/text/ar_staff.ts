@@ -24,6 +24,7 @@ export const staff: typeof english = {
     set_password: 'تعيين كلمة المرور',
     reset_link: 'إنشاء رابط لكلمة مرور جديدة',
     reuse_name: 'إعادة استخدام اسم محذوف',
+    erase_messages: 'محو رسائل مستخدم محذوف',
     close_report: 'إغلاق البلاغ',
   },
   staffReason: 'السبب',

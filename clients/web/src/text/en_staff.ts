@@ -23,6 +23,7 @@ export const staff = {
     set_password: 'Set the password',
     reset_link: 'Make a link for a new password',
     reuse_name: 'Use a deleted name again',
+    erase_messages: 'Erase the messages of a deleted user',
     close_report: 'Close the report',
   } as Record<string, string>,
   staffReason: 'Reason',

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/env_uv.h"
+#include "base/map.h"
 #include "proto/accounts.pb-c.h"
 #include "records.h"
 #include "views/accounts/accounts.h"
@@ -19,6 +20,22 @@ struct http_client *http;
 static char dir[64];
 char tokens[3][ACCOUNT_SECRET_MAX];
 bool stopped, closed;
+unsigned n_map_steps;
+
+__typeof__(map_find) __real_map_find, __wrap_map_find;
+__typeof__(map_next) __real_map_next, __wrap_map_next;
+
+struct map_link *__wrap_map_find(const struct map *map, const struct map_link *link, uint32_t hash)
+{
+    n_map_steps++;
+    return __real_map_find(map, link, hash);
+}
+
+struct map_link *__wrap_map_next(const struct map *map, const struct map_link *link)
+{
+    n_map_steps++;
+    return __real_map_next(map, link);
+}
 
 struct pending pending[64];
 unsigned n_pending;

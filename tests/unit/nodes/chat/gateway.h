@@ -28,6 +28,7 @@ extern void *role;
 extern struct http_client *http;
 extern char tokens[3][ACCOUNT_SECRET_MAX]; /* owner, alice, bob */
 extern bool stopped, closed;
+extern unsigned n_map_steps; /* over rooms and connections */
 
 int gateway_setup(void **state);
 int gateway_teardown(void **state);

@@ -91,6 +91,25 @@ static void reader__is_logged_out_when_its_token_is_revoked(void **state)
     client_free(a);
 }
 
+static void revocation__visits_no_room_or_connection_of_others(void **state)
+{
+    uint8_t hash[ACCOUNT_HASH_SIZE] = {9};
+    struct client *others[8];
+    (void)state;
+    for (unsigned i = 0; i < 8; i++) {
+        others[i] = client_auth(2);
+        say(others[i], "{\"type\":\"join\",\"room\":\"room\"}");
+        (void)expect_message(others[i], "joined");
+    }
+    token_change(hash, false);
+    n_map_steps = 0;
+    token_change(hash, true);
+    assert_int_equal(n_map_steps, 1);
+    for (unsigned i = 0; i < 8; i++) {
+        client_free(others[i]);
+    }
+}
+
 static void send__is_refused_once_its_token_is_revoked(void **state)
 {
     (void)state;
@@ -551,6 +570,7 @@ int main(void)
         GATEWAY_TEST(room__shows_all_clients_the_same_events),
         GATEWAY_TEST(send__is_acknowledged_with_its_offset_and_shown),
         GATEWAY_TEST(reader__is_logged_out_when_its_token_is_revoked),
+        GATEWAY_TEST(revocation__visits_no_room_or_connection_of_others),
         GATEWAY_TEST(send__is_refused_once_its_token_is_revoked),
         GATEWAY_TEST(auth__waits_for_a_token_that_another_node_created),
         GATEWAY_TEST(auth__with_an_unknown_token_is_refused_once_the_node_has_caught_up),

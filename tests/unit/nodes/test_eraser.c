@@ -1,0 +1,99 @@
+/* The round of the eraser, on real views. Records are from years ago, a second apart. */
+#include <string.h>
+
+#include "nodes/eraser.h"
+#include "proto/accounts.pb-c.h"
+#include "proto/lifecycle.pb-c.h"
+#include "proto/messages.h"
+#include "two_nodes.h"
+#include "views/chat/record.h"
+#include "views/chat/replay.h"
+
+static void put(enum view_topic topic, const char *name, const ProtobufCMessage *body)
+{
+    assert_int_equal(two_nodes_submit(topic, name, body), VERDICT_OK);
+}
+
+static void create_user(const char *name, bool reuse)
+{
+    Weir__UserCreate m = WEIR__USER_CREATE__INIT;
+    m.name = m.display_name = message_text(name);
+    m.reuse = reuse;
+    put(VIEW_ACCOUNTS, name, &m.base);
+}
+
+static void come_and_go(const char *name)
+{
+    Weir__UserDelete m = WEIR__USER_DELETE__INIT;
+    m.user = message_text(name);
+    create_user(name, false);
+    put(VIEW_ACCOUNTS, name, &m.base);
+}
+
+static int64_t say(const char *room, const char *user)
+{
+    Weir__ChatMessage m = WEIR__CHAT_MESSAGE__INIT;
+    m.user = m.text = m.nonce = message_text(user);
+    put(VIEW_CHAT, room, &m.base);
+    return views_offset(nodes[0].views, VIEW_CHAT, 0) - 1;
+}
+
+static int is_readable(void *data, const struct chat_item *item)
+{
+    (void)data;
+    return chat_field(item->record, "text")[0] != '\0';
+}
+
+static bool has_text(const char *room, int64_t offset)
+{
+    return chat_at(nodes[0].views, room, offset, is_readable, NULL) == 1;
+}
+
+static bool has_replay(const char *room)
+{
+    struct chat_span all = {0, INT64_MAX};
+    return chat_replay_within(nodes[0].views, room, &all) == 0;
+}
+
+static void round__erases_deleted_users_and_unused_replays(void **state)
+{
+    static struct config config;
+    struct eraser *eraser = NULL;
+    Weir__SessionClaim claim = WEIR__SESSION_CLAIM__INIT;
+    (void)state;
+    two_nodes_open(VIEW_RULES_7);
+    fake_log.wall_clock = false;
+    come_and_go("early");
+    int64_t early = say("live", "early");
+    fake_log_rules("accounts", VIEW_RULES_9);
+    fake_log_rules("chat", VIEW_RULES_9);
+    come_and_go("gone");
+    come_and_go("reused");
+    create_user("reused", true);
+    claim.node = message_text("n1");
+    claim.broadcast_id = 1;
+    put(VIEW_LIFECYCLE, "live", &claim.base);
+    int64_t first = say("live", "gone"), second = say("offline", "gone");
+    int64_t reused = say("offline", "reused");
+    assert_true(has_replay("offline"));
+
+    struct node alone = nodes[0];
+    config = *alone.config;
+    config.n_nodes = config.n_topics = 1;
+    config.topics[0] = (struct config_topic){.name = "chat", .retain_ms = 100};
+    alone.config = &config;
+    assert_int_equal(eraser_start(&alone, &eraser, NULL), 0);
+    RUN_UNTIL(!has_replay("offline"));
+    assert_false(has_text("live", first) || has_text("offline", second));
+    assert_true(has_text("live", early) && has_text("offline", reused));
+    assert_true(has_replay("live"));
+    eraser_stop(eraser);
+    two_nodes_close();
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(round__erases_deleted_users_and_unused_replays)};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

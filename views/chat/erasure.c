@@ -1,0 +1,404 @@
+#include "views/chat/erasure.h"
+
+#include <string.h>
+#include <sys/param.h>
+
+#include "views/chat/fold.h"
+
+#define WRITES_PER_TEXT 10
+
+/* Stored: never renumber. */
+enum queue { QUEUE_AUTHORS, QUEUE_MODERATORS, QUEUES };
+
+/* The work of one record. */
+struct erasing {
+    struct chat_fold *f;
+    uint64_t writes_before;
+    const char *user;
+    int64_t until_ms, next_ms;
+};
+
+static bool is_full(const struct erasing *e)
+{
+    return fold_writes(e->f->txn) - e->writes_before + WRITES_PER_TEXT >= CHAT_WRITES_MAX;
+}
+
+/* --- Indexes by author --- */
+
+static void key_of_author(struct view_key *k, char kind, const char *room, const char *user,
+                          int64_t offset)
+{
+    chat_key_named(k, kind, room, user);
+    view_key_number(k, offset);
+}
+
+int chat_note_writer(struct chat_fold *f, const char *user)
+{
+    return chat_erases(f) ? user_index_set(f->txn, INDEX_WRITERS, user, f->room, 0, true) : 0;
+}
+
+bool chat_needs_author_index(const struct chat_fold *f, const struct chat_item *item)
+{
+    const Weir__ChatRecord *r = item->record;
+    return chat_erases(f) && r->body_case == CHAT_BODY(MESSAGE) && r->message->nonce[0] == '\0';
+}
+
+int chat_author_index(struct chat_fold *f, const struct chat_item *item, bool present)
+{
+    struct view_key k;
+    key_of_author(&k, 'y', f->room, chat_field(item->record, "user"), item->offset);
+    return present ? value_put_number(f->txn, &k, item->offset)
+                   : fold_delete(f->txn, k.data, k.len);
+}
+
+/* --- Items --- */
+
+int chat_item_rewrite(struct chat_fold *f, const struct chat_item *item)
+{
+    struct view_key k;
+    ProtobufCBinaryData packed;
+    const uint8_t *value = NULL;
+    size_t len = 0;
+    int rc = chat_item_read(f->txn, f->room, item->offset, &k, &value, &len);
+    if (rc != 0 && rc != WEIR_ENOTFOUND) { /* a new one is not among the newest */
+        return rc;
+    }
+    rc = value_pack(f->txn, item->record, &packed);
+    return rc == 0 ? chat_item_put(f->txn, &k, item, packed.data, packed.len) : rc;
+}
+
+int chat_keep_pinned(struct chat_fold *f, const struct chat_item *item)
+{
+    struct chat_item kept = *item;
+    if (!chat_erases(f) || (item->flags & CHAT_PINNED) != 0) {
+        return 0;
+    }
+    kept.flags |= CHAT_PINNED;
+    int rc = chat_item_rewrite(f, &kept);
+    return rc == 0 ? chat_author_index(f, &kept, true) : rc;
+}
+
+bool chat_is_blank(const struct chat_fold *f, const struct chat_item *item)
+{
+    return chat_erases(f) && item->deleted_by != NULL &&
+           chat_field(item->record, "text")[0] == '\0';
+}
+
+/* A short text can be guessed from its digest. */
+static int forget_digest(struct chat_fold *f, const struct chat_item *item, uint64_t digest)
+{
+    struct view_key k;
+    int64_t said_ms = -1;
+    if ((item->flags & CHAT_DIGESTED) == 0) {
+        return 0;
+    }
+    chat_key_numbered(&k, 'e', f->room, (int64_t)digest);
+    int rc = value_get_number(f->txn, &k, &said_ms);
+    return rc == 0 && said_ms == item->append_ms ? fold_delete(f->txn, k.data, k.len) : rc;
+}
+
+int chat_blank(struct chat_fold *f, const struct chat_item *item)
+{
+    struct chat_item blank = *item;
+    Weir__ChatRecord r = *(const Weir__ChatRecord *)item->record;
+    Weir__ChatMessage message;
+    Weir__ChatNotice notice;
+    int rc = 0;
+    if (r.body_case == CHAT_BODY(MESSAGE)) {
+        message = *r.message;
+        rc = forget_digest(f, item, message.digest);
+        message.text = message.hold_detail = message_text("");
+        message.n_emotes = 0;
+        message.digest = 0;
+        r.message = &message;
+    } else if (r.body_case == CHAT_BODY(NOTICE)) {
+        notice = *r.notice;
+        notice.text = message_text("");
+        r.notice = &notice;
+    }
+    blank.flags &= (uint8_t)~CHAT_DIGESTED;
+    blank.record = &r;
+    return rc == 0 ? chat_item_rewrite(f, &blank) : rc;
+}
+
+static int blank_rejection(struct chat_fold *f, int64_t offset)
+{
+    Weir__ChatAction *logged = NULL;
+    struct view_key k;
+    int rc = chat_action_get(f->txn, f->room, CHAT_LOG, offset, &logged);
+    if (rc != 0 || logged->record == NULL || logged->record->body_case != CHAT_BODY(REVIEW)) {
+        return rc;
+    }
+    logged->record->review->text = message_text("");
+    key_of_author(&k, 'r', f->room, logged->record->review->user, offset);
+    rc = chat_action_put(f->txn, CHAT_LOG, offset, logged);
+    return rc == 0 ? fold_delete(f->txn, k.data, k.len) : rc;
+}
+
+/* --- Expiry --- */
+
+static struct view_key queue_key(char kind, enum queue queue)
+{
+    struct view_key k;
+    view_key_init(&k, kind);
+    view_key_u8(&k, queue);
+    return k;
+}
+
+static int64_t queue_age_ms(enum queue queue, int64_t age_ms)
+{
+    return queue == QUEUE_AUTHORS ? MIN(age_ms, CHAT_UNDO_MS) : age_ms;
+}
+
+/* -1: it is empty. Scans begin there: before it are only deleted keys, which are slow to skip. */
+static int queue_start(struct fold_txn *txn, enum queue queue, int64_t *ret_ms)
+{
+    const struct view_key k = queue_key('N', queue);
+    return value_get_number(txn, &k, ret_ms);
+}
+
+static int enqueue(struct chat_fold *f, enum queue queue, int64_t offset)
+{
+    const struct view_key start = queue_key('N', queue);
+    struct view_key k = queue_key('E', queue);
+    int64_t start_ms = -1, now_ms = MAX(f->now_ms, 0);
+    view_key_number(&k, now_ms);
+    view_key_text(&k, f->room);
+    view_key_number(&k, offset);
+    int rc = queue_start(f->txn, queue, &start_ms);
+    if (rc == 0 && (start_ms < 0 || now_ms < start_ms)) {
+        rc = value_put_number(f->txn, &start, now_ms);
+    }
+    return rc == 0 ? fold_put(f->txn, k.data, k.len, "", 0) : rc;
+}
+
+int chat_settle(struct chat_fold *f, int64_t offset)
+{
+    struct chat_item item = {0};
+    int rc = chat_erases(f) ? chat_item_get(f->txn, f->room, offset, &item) : 0;
+    if (rc != 0 || item.deleted_by == NULL || chat_is_blank(f, &item)) {
+        return rc;
+    }
+    const Weir__ChatRecord *r = item.record;
+    if (!chat_withdrawn(&item)) {
+        return enqueue(f, QUEUE_MODERATORS, offset);
+    }
+    bool may_restore = r->body_case != CHAT_BODY(MESSAGE) || r->message->exempt;
+    return may_restore ? enqueue(f, QUEUE_AUTHORS, offset) : chat_blank(f, &item);
+}
+
+int chat_note_rejection(struct chat_fold *f, const char *user, int64_t offset)
+{
+    struct view_key k;
+    if (!chat_erases(f)) {
+        return 0;
+    }
+    key_of_author(&k, 'r', f->room, user, offset);
+    int rc = value_put_number(f->txn, &k, offset);
+    rc = rc == 0 ? chat_note_writer(f, user) : rc;
+    return rc == 0 ? enqueue(f, QUEUE_MODERATORS, offset) : rc;
+}
+
+/* The message may have been restored since. */
+static int expire_text(struct chat_fold *f, enum queue queue, int64_t offset)
+{
+    struct chat_item item;
+    int rc = chat_item_get(f->txn, f->room, offset, &item);
+    if (rc != 0 || item.record == NULL) {
+        return rc == 0 ? blank_rejection(f, offset) : rc;
+    }
+    bool is_due = queue == QUEUE_AUTHORS ? chat_withdrawn(&item) : item.deleted_by != NULL;
+    return is_due && !chat_is_blank(f, &item) ? chat_blank(f, &item) : 0;
+}
+
+static int expire_one(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
+                      size_t len)
+{
+    struct erasing *e = data;
+    struct chat_fold in_room = *e->f;
+    char room[NAME_LEN_MAX + 1];
+    struct cursor c;
+    (void)value;
+    (void)len;
+    cursor_init(&c, key + 1, key_len - 1);
+    enum queue queue = (enum queue)cursor_u8(&c);
+    int64_t ms = (int64_t)cursor_be64(&c);
+    text_take(&c, room, sizeof(room));
+    int64_t offset = (int64_t)cursor_be64(&c);
+    if (!cursor_ok(&c)) {
+        return WEIR_ECORRUPT;
+    }
+    if (ms > e->until_ms || is_full(e)) {
+        e->next_ms = ms;
+        return 1;
+    }
+    in_room.room = room;
+    int rc = expire_text(&in_room, queue, offset);
+    return rc == 0 ? fold_delete(e->f->txn, key, key_len) : rc;
+}
+
+static int expire_queue(struct erasing *e, enum queue queue, int64_t age_ms)
+{
+    struct fold_txn *txn = e->f->txn;
+    const struct view_key start = queue_key('N', queue);
+    struct view_key from = queue_key('E', queue);
+    size_t prefix_len = from.len;
+    int64_t start_ms = -1;
+    e->until_ms = MAX(e->f->now_ms, 0) - queue_age_ms(queue, age_ms);
+    int rc = queue_start(txn, queue, &start_ms);
+    if (rc != 0 || start_ms < 0 || start_ms > e->until_ms) {
+        return rc;
+    }
+    view_key_number(&from, start_ms);
+    rc = fold_scan_from(txn, from.data, prefix_len, from.data, from.len, false, expire_one, e);
+    if (rc <= 0) {
+        return rc == 0 ? fold_delete(txn, start.data, start.len) : rc;
+    }
+    return value_put_number(txn, &start, e->next_ms);
+}
+
+int chat_fold_expire(struct chat_fold *f, const Weir__ChatExpire *m)
+{
+    struct erasing e = {.f = f, .writes_before = fold_writes(f->txn)};
+    int rc = m->age_ms > 0 ? 0 : VERDICT_MALFORMED;
+    for (enum queue queue = 0; rc == 0 && queue < QUEUES; queue++) {
+        rc = expire_queue(&e, queue, m->age_ms);
+    }
+    return rc == 0 && fold_writes(f->txn) == e.writes_before ? VERDICT_NOT_FOUND : rc;
+}
+
+int chat_expiry_due(struct views *views, uint32_t partition, int64_t age_ms, int64_t *ret_ms)
+{
+    struct fold_txn *txn = NULL;
+    int64_t due_ms = INT64_MAX;
+    int rc = views_read_begin(views, VIEW_CHAT, partition, &txn);
+    if (rc != 0) {
+        return rc;
+    }
+    for (enum queue queue = 0; rc == 0 && queue < QUEUES; queue++) {
+        int64_t start_ms = -1;
+        rc = queue_start(txn, queue, &start_ms);
+        if (start_ms >= 0) {
+            due_ms = MIN(due_ms, start_ms + queue_age_ms(queue, age_ms));
+        }
+    }
+    views_read_end(txn);
+    if (rc != 0 || due_ms == INT64_MAX) {
+        return rc != 0 ? rc : WEIR_ENOTFOUND;
+    }
+    *ret_ms = due_ms;
+    return 0;
+}
+
+/* --- The words of a deleted user --- */
+
+static int release_held(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
+                        size_t len)
+{
+    struct erasing *e = data;
+    Weir__ChatAction *held = NULL;
+    Weir__ChatMessage *released = NULL;
+    int rc = value_unpack(e->f->txn, value, len, &weir__chat_action__descriptor, &held);
+    if (rc != 0 || strcmp(held->record->message->user, e->user) != 0) {
+        return rc;
+    }
+    rc = chat_release(e->f, (int64_t)load_be64(key + key_len - 8), &released);
+    return MIN(rc, 0);
+}
+
+/* Notices stay: the ledger has their text anyway. */
+static int erase_message(struct chat_fold *f, const char *user, int64_t offset)
+{
+    struct chat_item item;
+    struct chat_draft d;
+    int rc = chat_item_get(f->txn, f->room, offset, &item);
+    const Weir__ChatRecord *r = item.record;
+    if (rc != 0 || r == NULL || r->body_case != CHAT_BODY(MESSAGE) || chat_is_blank(f, &item)) {
+        return rc;
+    }
+    chat_draft(&d, f->room, CHAT_BODY(DELETE));
+    d.delete_.offset = offset;
+    item.deleted_by = d.delete_.by = message_text(user);
+    rc = chat_target_set(f, &d.record, f->now_ms); /* also ends its pin */
+    return rc == 0 ? chat_blank(f, &item) : rc;
+}
+
+/* For the keys of an index by author. Each one is deleted, so the next record continues here. */
+static int erase_indexed(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
+                         size_t len)
+{
+    struct erasing *e = data;
+    if (len != 8 || is_full(e)) {
+        return len != 8 ? WEIR_ECORRUPT : 1;
+    }
+    int64_t offset = (int64_t)load_be64(value);
+    int rc = key[0] == 'r' ? blank_rejection(e->f, offset) : erase_message(e->f, e->user, offset);
+    return rc == 0 ? fold_delete(e->f->txn, key, key_len) : rc;
+}
+
+static int forget_writer(struct chat_fold *f, const char *user)
+{
+    struct chat_member member;
+    int rc = chat_member_get(f->txn, f->room, user, &member);
+    if (rc == 0 && (member.flags & CHAT_WRITER) != 0) {
+        member.flags &= (uint8_t)~CHAT_WRITER;
+        rc = chat_member_put(f->txn, f->room, user, &member);
+    }
+    return rc == 0 ? user_index_set(f->txn, INDEX_WRITERS, user, f->room, 0, false) : rc;
+}
+
+int chat_fold_erase_user(struct chat_fold *f, const Weir__ChatEraseUser *m)
+{
+    struct erasing e = {.f = f, .writes_before = fold_writes(f->txn), .user = m->user};
+    struct chat_member member;
+    struct view_key k;
+    if (!name_valid(m->user)) {
+        return VERDICT_MALFORMED;
+    }
+    int rc = chat_member_get(f->txn, f->room, m->user, &member);
+    if (rc == 0 && member.held > 0) {
+        view_key_begin(&k, CHAT_HELD, f->room);
+        rc = fold_scan(f->txn, k.data, k.len, false, release_held, &e);
+    }
+    for (const char *kind = "dyr"; rc == 0 && *kind != '\0'; kind++) {
+        chat_key_named(&k, *kind, f->room, m->user);
+        rc = fold_scan(f->txn, k.data, k.len, false, erase_indexed, &e);
+    }
+    f->detail = rc > 0;
+    return rc == 0 ? forget_writer(f, m->user) : MIN(rc, 0);
+}
+
+struct room_search {
+    struct views *views;
+    uint32_t partition;
+    char *room;
+};
+
+/* A program can write a room's records to another partition. Nobody reads or reaches those. */
+static int take_room(void *data, const char *room, int64_t unused)
+{
+    const struct room_search *s = data;
+    (void)unused;
+    text_copy(s->room, NAME_LEN_MAX + 1, room);
+    return chat_partition(s->views, room) == s->partition;
+}
+
+int chat_room_of_writer(struct views *views, const char *user, char ret_room[NAME_LEN_MAX + 1])
+{
+    char room[NAME_LEN_MAX + 1];
+    struct room_search s = {.views = views, .room = room};
+    int rc = name_valid(user) ? 0 : WEIR_ENOTFOUND;
+    for (; rc == 0 && s.partition < views_partitions(views, VIEW_CHAT); s.partition++) {
+        struct fold_txn *txn = NULL;
+        rc = views_read_begin(views, VIEW_CHAT, s.partition, &txn);
+        if (rc == 0) {
+            rc = user_index_scan(txn, INDEX_WRITERS, user, take_room, &s);
+            views_read_end(txn);
+        }
+    }
+    if (rc <= 0) {
+        return rc == 0 ? WEIR_ENOTFOUND : rc;
+    }
+    memcpy(ret_room, room, sizeof(room));
+    return 0;
+}
