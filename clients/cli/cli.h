@@ -46,6 +46,8 @@ extern const struct cli_command cli_user_commands[], cli_channel_commands[], cli
     cli_ledger_commands[], cli_replay_commands[], cli_https_commands[], cli_broadcast_commands[];
 extern const struct cli_command cli_backup_commands[], cli_trash_commands[];
 
+extern const struct cli_command cli_restore_commands[];
+
 /* The whole command: argv as main got it. Returns the exit status. */
 int cli_main(int argc, char **argv);
 

@@ -13,6 +13,7 @@ const struct cli_group cli_groups[] = {
     {"ledger", "the books of payments", cli_ledger_commands},
     {"backup", "encrypted copies of a running cluster", cli_backup_commands},
     {"https", "a certificate for the page", cli_https_commands},
+    {"restore", "create a cluster from a backup", cli_restore_commands},
     {"replay", "fold the log again and compare", cli_replay_commands},
     {0},
 };

@@ -64,7 +64,8 @@ static void add_host(struct tls_cert_node *node, const char *host)
 }
 
 /* Existing files are kept, so the same command serves a node that joins or moves later. */
-static enum cli_exit make(const char *dir, const struct tls_cert_node *node, uint64_t days)
+static enum cli_exit make(const char *dir, const struct tls_cert_node *node, uint64_t days,
+                          FILE *out)
 {
     struct error err = {0};
     const char *outcome = "created";
@@ -77,11 +78,11 @@ static enum cli_exit make(const char *dir, const struct tls_cert_node *node, uin
     if (rv != 0) {
         return cli_fail(CLI_FAILED, "%s", err.text);
     }
-    printf("%s  %s/%s.pem %s/%s.key\n", outcome, dir, node->name, dir, node->name);
+    (void)fprintf(out, "%s  %s/%s.pem %s/%s.key\n", outcome, dir, node->name, dir, node->name);
     return CLI_OK;
 }
 
-static enum cli_exit make_all(const struct arguments *a, const struct config *config)
+static enum cli_exit make_all(const struct arguments *a, const struct config *config, FILE *out)
 {
     struct error err = {0};
     bool made = false;
@@ -91,8 +92,8 @@ static enum cli_exit make_all(const struct arguments *a, const struct config *co
     if (tls_certs_authority(a->dir, (unsigned)a->days, &made, &err) != 0) {
         return cli_fail(CLI_FAILED, "%s", err.text);
     }
-    printf("%s  %s/" AUTHORITY_NAME ".pem %s/" AUTHORITY_NAME ".key\n", made ? "created" : "kept",
-           a->dir, a->dir);
+    (void)fprintf(out, "%s  %s/" AUTHORITY_NAME ".pem %s/" AUTHORITY_NAME ".key\n",
+                  made ? "created" : "kept", a->dir, a->dir);
     enum cli_exit rv = CLI_OK;
     for (uint32_t i = 0; i < config->n_nodes && rv == CLI_OK; i++) {
         const struct config_node *n = &config->nodes[i];
@@ -101,10 +102,15 @@ static enum cli_exit make_all(const struct arguments *a, const struct config *co
         add_host(&node, n->broker.host);
         add_host(&node, n->internal.host);
         add_host(&node, n->http.host);
-        rv = make(a->dir, &node, a->days);
+        rv = make(a->dir, &node, a->days, out);
     }
     const struct tls_cert_node client = {.name = CLIENT_NAME};
-    return rv == CLI_OK ? make(a->dir, &client, a->days) : rv;
+    return rv == CLI_OK ? make(a->dir, &client, a->days, out) : rv;
+}
+
+enum cli_exit cluster_make_certs(const char *dir, const struct config *config, FILE *out)
+{
+    return make_all(&(struct arguments){.dir = dir, .days = DAYS_DEFAULT}, config, out);
 }
 
 int cluster_certs(int argc, char **argv)
@@ -133,7 +139,7 @@ int cluster_certs(int argc, char **argv)
     } else if (config_load(path, config, &err) != 0) {
         rv = cli_config_failed(a.config_path, path, &err);
     } else {
-        rv = make_all(&a, config);
+        rv = make_all(&a, config, stdout);
     }
     free(config);
     return (int)rv;

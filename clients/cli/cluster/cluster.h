@@ -6,6 +6,8 @@
 
 int cluster_certs(int argc, char **argv);
 int cluster_run_keys(int argc, char **argv);
+/* The work of that command. It lists the files on `out`. */
+enum cli_exit cluster_make_certs(const char *dir, const struct config *config, FILE *out);
 int cluster_run_recover(int argc, char **argv);
 
 /* change.c: add, drain, remove, balance. */

@@ -429,6 +429,37 @@ command('cluster keys', async (run) => {
   assert.match(await run('--wait'), /^n3 .* current\n[^]*can be removed/m);
 });
 
+const backupPath = (name) => join(cluster.dir, name);
+
+command('backup keygen', async (run) => {
+  await run(backupPath('backup.key'));
+  assert.match(readFileSync(backupPath('backup.key'), 'utf8'), /^weir-backup-private-1:/);
+});
+
+command('backup run', async (run) => {
+  assert.match(await run(backupPath('backup'), '--once'), /^complete up to/);
+});
+
+command('backup list', async (run) => {
+  assert.match(await run(backupPath('backup')), /^restorable +from/m);
+});
+
+command('backup verify', async (run) => {
+  const key = ['--key', backupPath('backup.key')];
+  assert.match(await run(backupPath('backup'), ...key), /The backup can be restored/);
+});
+
+command('restore', async (run) => {
+  const config = backupPath('restored.conf');
+  const [peer, broker, http, rtmp] = (await freePorts(4)).map((port) => `127.0.0.1:${port}`);
+  const line = `a id=1 peer=${peer} broker=${broker} http=${http} rtmp=${rtmp}`;
+  writeFileSync(config, `node.data = ${backupPath('restored-data')}\ncluster.node = ${line}\n`);
+  const key = ['--key', backupPath('backup.key')];
+  const output = await run(backupPath('backup'), ...key, { config: ['--config', config] });
+  assert.match(output, /has the site as of .*\n.*\nThe backup lacks \d+ media files: .* --media/);
+  assert.ok(readFileSync(config, 'utf8').includes(`cluster.secret = ${cluster.secret}\n`));
+});
+
 command('cluster add', async (run) => {
   n4 = await cluster.newNode('n4', CONFIG);
   n4.start();

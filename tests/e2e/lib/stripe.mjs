@@ -56,6 +56,8 @@ export class FakeStripe {
   charges = {};
   products = {};
   events = [];
+  /** All events, also the delivered ones. */
+  history = [];
   /** Every request, answer and event. */
   traffic = [];
   /** Returns an answer that replaces the usual one. */
@@ -152,6 +154,8 @@ export class FakeStripe {
       case 'POST products':
         if (this.products[form.id]) return refuse(400, 'It exists.', 'resource_already_exists');
         return [200, this.product({ ...form, active: true })];
+      case 'GET events':
+        return [200, this.listEvents(form)];
       case 'GET invoice_payments':
         return [200, this.invoicePayments(form.payment?.payment_intent)];
       case 'POST subscriptions/ID':
@@ -214,6 +218,16 @@ export class FakeStripe {
       return refuse(400, 'No such customer.', 'resource_missing');
     }
     return [200, { object: 'billing_portal.session', url: `${this.url}/portal/${customer}` }];
+  }
+
+  /** Newest first, in pages. */
+  listEvents({ created, types, limit = 10, starting_after: after }) {
+    const isWanted = (event) =>
+      event.created >= Number(created?.gte ?? 0) &&
+      (!types || Object.values(types).includes(event.type));
+    const all = this.history.filter(isWanted).reverse();
+    const rest = all.slice(all.findIndex(({ id }) => id === after) + 1);
+    return { ...list(rest.slice(0, Number(limit))), has_more: rest.length > Number(limit) };
   }
 
   invoicePayments(intent) {
@@ -411,6 +425,7 @@ export class FakeStripe {
       data: { object: render(object, version) },
     };
     this.events.push(event);
+    this.history.push(event);
     this.traffic.push({ version, event: structuredClone(event) });
   }
 

@@ -1,3 +1,5 @@
 weir_test(cli SOURCES test_cli.c DEPS clients/cli config base PKGS jansson)
 weir_test(commands SOURCES test_commands.c LIBS broker_harness
   DEPS clients/cli nodes/broker clients/log log proto config base PKGS libuv)
+weir_test(restore SOURCES test_restore.c ../../views/feed.c
+  DEPS clients/cli views clients/log log proto config base)

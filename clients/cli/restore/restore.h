@@ -1,0 +1,114 @@
+/* Makes a data folder from a backup. Shared by the files of this folder. Calls block.
+ *
+ * The log of a view keeps its offsets, so records that refer to others stay valid:
+ *
+ *   records up to T | the kept ones after T, with holes | 2^32 unused offsets | closing records
+ *
+ * It is an ordinary log. Nodes fold it, or start from one of the snapshots before T. */
+#ifndef CLIENTS_CLI_RESTORE_RESTORE_H
+#define CLIENTS_CLI_RESTORE_RESTORE_H
+
+#include "clients/backup/reader.h"
+#include "clients/cli/restore/rules.h"
+#include "nodes/founding/founding.h"
+#include "proto/messages.h"
+#include "views/snapshot/catalog.h"
+
+struct restore_totals {
+    uint64_t kept, undone; /* records after T */
+    uint64_t ended;        /* live broadcasts */
+    uint64_t media_files, media_missing;
+    uint64_t mails_dropped;
+};
+
+struct restore {
+    struct env *env;
+    const struct config *config;
+    struct backup *backup;
+    const struct backup_info *info;
+    bool ignores_gap, bucket_is_lost;
+    struct restore_facts facts; /* its time is BACKUP_NEWEST without --time */
+    struct restore_totals totals;
+    uint64_t cluster_id; /* the new one */
+
+    /* Internals */
+    struct founding *founding;
+    struct snapshot_catalog snapshots;  /* those before T */
+    struct views *views;                /* at T; `lifecycle` and `private` then get the rest */
+    struct views *original;             /* gets all records, for their verdicts; NULL without T */
+    struct names payers, paid_channels; /* with a plan after T */
+    uint64_t reported_ns;
+};
+
+/* Fails if the folder has the data of a node. */
+int restore_check_folder(const struct config *config, struct error *err);
+/* Continues an interrupted run with the same backup and options. */
+int restore_run(struct restore *r, struct error *err);
+/* A line on stderr, at most one a second. */
+void restore_progress(struct restore *r, const struct backup_partition *p);
+/* T, or the backup's end. */
+int64_t restore_time_ms(const struct restore *r);
+
+/* --- history.c: one partition of a topic with a view --- */
+
+struct history {
+    struct restore *restore;
+    enum view_topic topic;
+    const struct backup_partition *source;
+    int64_t start;                /* of the new log */
+    int64_t later_from;           /* the first offset after T */
+    struct bytes kept, kept_last; /* records after T, each as a batch */
+    uint32_t rules;               /* level behind them */
+    struct log_writer *writer;
+    int64_t last_ms; /* time of the newest written record */
+};
+int history_restore(struct restore *r, enum view_topic topic, const struct backup_partition *source,
+                    struct error *err);
+/* Where the new log of such a partition starts: behind the last gap before T. */
+int history_start(struct restore *r, const struct backup_partition *source, int64_t *ret_start,
+                  struct error *err);
+/* Adds a closing record (views/record.h). */
+int history_append(struct history *h, const char *name, const ProtobufCMessage *message,
+                   struct error *err);
+
+int history_append_packed(struct history *h, const char *key, const struct bytes *value,
+                          struct error *err);
+typedef int (*history_record_cb)(struct history *h, const struct batch_record *record,
+                                 struct error *err);
+/* Keeps a copy of the record in memory. Errors stick in `spool`. */
+void history_spool(struct bytes *spool, const struct batch_record *record);
+/* For each record of a spool, in order. */
+int history_each_kept(struct history *h, const struct bytes *spool, history_record_cb cb,
+                      struct error *err);
+/* `ret_message` is the address of a pointer of the type; the caller frees it. It is NULL for a
+ * malformed record, and for one of the fold rules. */
+int history_unpack(const struct batch_record *record, const ProtobufCMessageDescriptor *type,
+                   void *ret_message, struct error *err);
+
+/* --- closing.c: the records behind the gap --- */
+int closing_write(struct history *h, struct error *err);
+
+/* --- exempt.c --- */
+/* Finds the deleted users and channels, before any partition is restored. */
+int exempt_find_deletions(struct restore *r, struct error *err);
+/* Decides on the deleted channels of an accounts partition, once it is folded up to T. */
+int exempt_choose_channels(struct restore *r, uint32_t partition, struct error *err);
+/* Fails for a name that has matched nothing. */
+int exempt_check(const struct restore *r, struct error *err);
+
+/* --- snapshots.c --- */
+int snapshots_choose(struct restore *r, struct error *err);
+int snapshots_load(struct restore *r, struct views *views, const struct snapshot *snapshot,
+                   struct error *err);
+/* Writes a partition of `weir.snapshots`, with only the chosen ones. */
+int snapshots_restore(struct restore *r, const struct backup_partition *source, struct error *err);
+
+/* --- media.c: files and closing records of a lifecycle partition --- */
+int media_restore(struct history *h, struct error *err);
+
+/* --- topics.c: a partition without a view --- */
+int topic_restore(struct restore *r, const struct backup_partition *source, struct error *err);
+/* Finishes the writer if `rc` is 0, else abandons it. Returns the result. */
+int topic_end(struct log_writer *writer, int rc, struct error *err);
+
+#endif

@@ -1,0 +1,103 @@
+/* Topics without a view belong to outside programs. They keep their records and offsets, up to the
+ * backup's end. */
+#include <stdio.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "clients/cli/restore/restore.h"
+#include "proto/groups.pb-c.h"
+#include "proto/messages.h"
+
+#define GROUP_RECORD_MAX 4096
+/* More starts of a named producer than the original can have seen after the backup. */
+#define EPOCH_GAP 1024
+
+struct copy {
+    struct restore *restore;
+    const struct backup_partition *source;
+    struct log_writer *writer;
+    struct error *err;
+};
+
+int topic_end(struct log_writer *writer, int rc, struct error *err)
+{
+    if (rc != 0) {
+        log_writer_abandon(writer);
+        return rc;
+    }
+    return log_writer_finish(writer, err);
+}
+
+static int copy_batch(void *data, const uint8_t *batch, const struct batch_info *info)
+{
+    const struct copy *c = data;
+    restore_progress(c->restore, c->source);
+    return log_writer_batch(c->writer, batch, info->size, c->err);
+}
+
+/* Partitions are copied one after the other, so a group may have committed an offset that the
+ * backup lacks. It would then skip new records, or fail. False: it is unchanged. */
+static bool adjust(const struct copy *c, Weir__GroupsRecord *m)
+{
+    if (m->body_case == WEIR__GROUPS_RECORD__BODY_PRODUCER) {
+        m->producer->epoch = MIN(m->producer->epoch + EPOCH_GAP, (uint32_t)INT16_MAX);
+        return true;
+    }
+    if (m->body_case != WEIR__GROUPS_RECORD__BODY_OFFSET) {
+        return false;
+    }
+    const struct backup_partition *read =
+        backup_partition(c->restore->backup, m->offset->topic, m->offset->partition);
+    if (read == NULL || m->offset->offset <= read->end) {
+        return false;
+    }
+    m->offset->offset = read->end;
+    return true;
+}
+
+static int copy_group_record(const struct copy *c, const struct batch_record *record)
+{
+    Weir__GroupsRecord *m = NULL;
+    struct batch_record written = *record;
+    struct bytes value;
+    bytes_init(&value, GROUP_RECORD_MAX);
+    int rc = history_unpack(record, &weir__groups_record__descriptor, &m, c->err);
+    if (m != NULL && adjust(c, m)) {
+        message_pack(&value, &m->base);
+        written.value = value.data;
+        written.value_len = (int32_t)value.len;
+    }
+    if (bytes_error(&value) != 0) {
+        rc = error_set(c->err, bytes_error(&value), "no memory for the offset of a group");
+    }
+    rc = rc == 0 ? log_writer_record(c->writer, &written, c->err) : rc;
+    bytes_close(&value);
+    weir__groups_record__free_unpacked(m, NULL);
+    return rc;
+}
+
+static int copy_group_records(void *data, const struct batch_record *records, unsigned n)
+{
+    int rc = 0;
+    for (unsigned i = 0; rc == 0 && i < n; i++) {
+        rc = copy_group_record(data, &records[i]);
+    }
+    return rc;
+}
+
+int topic_restore(struct restore *r, const struct backup_partition *source, struct error *err)
+{
+    struct copy c = {.restore = r, .source = source, .err = err};
+    int rc = founding_partition(r->founding, source->topic, source->partition,
+                                LOG_OFFSET(source->start), &c.writer, err);
+    if (rc != 0) {
+        return rc;
+    }
+    if (strcmp(source->topic, CONFIG_TOPIC_GROUPS) == 0) {
+        rc = backup_records(r->backup, source, source->start, copy_group_records, &c, err);
+    } else {
+        rc = backup_batches(r->backup, source, source->start, copy_batch, &c, err);
+    }
+    rc = rc == 0 ? log_writer_skip_to(c.writer, LOG_OFFSET(source->end), err) : rc;
+    return topic_end(c.writer, rc, err);
+}

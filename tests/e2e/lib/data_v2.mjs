@@ -1,0 +1,283 @@
+// The data folders of format 2 (tests/golden/released/README.md), and the checks that a cluster
+// gives the answers of the release. Further records, list items and members are allowed.
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { createHmac } from 'node:crypto';
+import { once } from 'node:events';
+import { appendFileSync, mkdtempSync, readFileSync, symlinkSync } from 'node:fs';
+import { createServer } from 'node:http';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { Chat } from './chat.mjs';
+import { fakeClock } from './clock.mjs';
+import { Cluster, until } from './cluster.mjs';
+import { openIrc } from './irc.mjs';
+import { Person } from './people.mjs';
+import { goldenPath } from './released.mjs';
+import { publish } from './stream.mjs';
+import { totp } from './totp.mjs';
+import { sha256 } from './traffic.mjs';
+
+export const folder = mkdtempSync(join(process.env.WEIR_E2E_DIR ?? tmpdir(), 'weir-data-v2-'));
+execFileSync('tar', [
+  '--no-same-owner',
+  '--strip-components=1',
+  '-C',
+  folder,
+  '-xJf',
+  goldenPath('data-v2.tar.xz'),
+]);
+const read = (name) => readFileSync(join(folder, name), 'utf8');
+const facts = JSON.parse(read('facts.json'));
+const secrets = JSON.parse(read('secrets.json'));
+const config = read('n1/weir.conf');
+const option = (name) => new RegExp(`^${name} = (.*)$`, 'm').exec(config)[1];
+
+// Log-ins, subscriptions and invitations expire, so the nodes run a day after the data was made.
+const clockOffsetS = secrets.made + 86_400 - Math.round(Date.now() / 1000);
+export const clock = fakeClock({
+  FAKETIME: clockOffsetS < 0 ? `${clockOffsetS}` : `+${clockOffsetS}`,
+});
+const nodeTimeMs = () => Date.now() + clockOffsetS * 1000;
+
+/** The data contains the addresses of its nodes. */
+function portsOf(name) {
+  const line = new RegExp(`^cluster.node = ${name} .*$`, 'm').exec(config)[0];
+  const irc = /^listen.irc = .*:(\d+)$/m.exec(read(`${name}/weir.conf`))[1];
+  const ports = [...line.matchAll(/(\w+)=127.0.0.1:(\d+)/g)].map(([, use, port]) => [
+    use,
+    Number(port),
+  ]);
+  return { ...Object.fromEntries(ports), irc: Number(irc) };
+}
+
+export function startReleased() {
+  const shared = config.split('\n').filter((line) => !/^(node|cluster|listen)\./.test(line));
+  return Cluster.start(shared.join('\n'), folder, 3, {
+    secret: option('cluster.secret'),
+    portsOf,
+    prepare(node) {
+      symlinkSync(join(folder, node.name, 'data'), join(node.dir, 'data'));
+      appendFileSync(node.config, `listen.irc = 127.0.0.1:${node.ports.irc}\n`);
+      node.env = clock;
+    },
+  });
+}
+
+/** The search index is not stored: each node builds it after its start. */
+export async function awaitSearch({ nodes }) {
+  for (const node of nodes) {
+    const isFound = async () => (await node.json('/api/search?q=Boats')).broadcasts.length > 0;
+    await until('the search', isFound);
+  }
+}
+
+let cluster;
+const checks = [];
+const check = (name, run) => checks.push({ name, run });
+
+/** Adds the checks as tests. The later ones change the data. */
+export function testEverything(getCluster) {
+  for (const { name, run } of checks) {
+    test(name, (t) => {
+      cluster = getCluster();
+      return run(t);
+    });
+  }
+}
+
+// --- Facts: requests that change nothing ---
+
+/** `who` is 'operator', cookies or a token. */
+function credentials(who) {
+  if (who === undefined) return {};
+  if (who === 'operator') return { 'X-Weir-Secret': cluster.secret };
+  if (who.includes('=')) return { Cookie: who };
+  return { Authorization: `Bearer ${who}` };
+}
+
+/** For each kind of fact, its answer: { status, bytes, value }. */
+const ASK = {
+  async http({ http: [method, path], who }, node) {
+    const answer = await node.fetch(path, { method, headers: credentials(who) });
+    const bytes = Buffer.from(await answer.arrayBuffer());
+    const isJson = answer.headers.get('content-type')?.includes('json');
+    return { status: answer.status, bytes, value: isJson ? JSON.parse(bytes) : undefined };
+  },
+
+  async chat({ chat: { type, room, ...members }, who }, node) {
+    const chat = await Chat.open(node.ws, { token: who, room, history: 0 });
+    let event = chat.joined;
+    if (type === 'history') {
+      chat.say({ type, room, ...members });
+      event = await chat.answer((m) => m.type === 'history' && m.items.length > 0);
+    } else if (type !== 'join') {
+      event = await chat.ask(type, members);
+    }
+    await chat.close();
+    return { status: event.type, bytes: Buffer.from(JSON.stringify(event)), value: event };
+  },
+
+  async irc({ irc: line, who }, node) {
+    const irc = openIrc(node.ports.irc, who);
+    irc.say(line);
+    const [state] = await irc.sees(/^.*ROOMSTATE.*$/m).finally(irc.close);
+    return { status: 0, bytes: Buffer.from(state) };
+  },
+
+  async command({ command }) {
+    const output = await cluster.cli(...command);
+    const value = command.includes('--json') ? JSON.parse(output) : output.split('\n');
+    return { status: 0, bytes: Buffer.from(output), value };
+  },
+};
+
+/** The first part of `expected` that `actual` lacks, or undefined. Lists keep their order. */
+export function lack(actual, expected, at = '') {
+  if (Array.isArray(expected) && Array.isArray(actual)) {
+    let next = 0;
+    for (const item of expected) {
+      next = actual.findIndex((other, i) => i >= next && lack(other, item) === undefined) + 1;
+      if (next === 0) return `${at} lacks ${JSON.stringify(item)}`;
+    }
+    return undefined;
+  }
+  if (expected?.constructor === Object && actual?.constructor === Object) {
+    const lacks = Object.keys(expected).map((name) =>
+      lack(actual[name], expected[name], `${at}.${name}`),
+    );
+    return lacks.find(Boolean);
+  }
+  if (actual === expected) return undefined;
+  return `${at} is ${JSON.stringify(actual)}, not ${JSON.stringify(expected)}`;
+}
+
+/** What is wrong with the answer to a fact. */
+function faults(fact, { status, bytes, value }) {
+  const { words = [], never = [], size_min: sizeMin = 0 } = fact;
+  return [
+    status !== fact.status && `has the status ${status}: ${bytes.subarray(0, 200)}`,
+    'sha256' in fact && sha256(bytes) !== fact.sha256 && 'has other bytes',
+    'has' in fact && lack(value, fact.has),
+    bytes.length < sizeMin && `has only ${bytes.length} bytes`,
+    ...words.map((word) => !bytes.includes(word) && `lacks ${word}`),
+    ...never.map((word) => bytes.includes(word) && `contains ${word}`),
+  ].filter(Boolean);
+}
+
+check('every fact holds on every node', async (t) => {
+  const found = [];
+  let checks = 0;
+  for (const fact of facts) {
+    const kind = Object.keys(ASK).find((name) => name in fact);
+    const nodes = kind === 'command' ? cluster.nodes.slice(0, 1) : cluster.nodes;
+    const check = async (node) => {
+      const wrong = faults(fact, await ASK[kind](fact, node));
+      found.push(...wrong.map((fault) => `${fact.about} (${node.name}): ${fault}`));
+      checks++;
+    };
+    await Promise.all(nodes.map(check));
+  }
+  assert.deepEqual(found, []);
+  assert.equal(facts.length, 173);
+  t.diagnostic(`${checks} answers`);
+});
+
+// --- What shows only when it is used ---
+
+const post = (path, body) => new Person(cluster).ask('POST', path, body);
+const logIn = (name, more) =>
+  post('/api/login', { name, password: secrets.passwords[name], ...more });
+
+check('passwords and the second factor work; replaced and deleted ones do not', async () => {
+  for (const name of ['ottilie', 'mara', 'teo', 'yuki'])
+    assert.equal((await logIn(name)).status, 200, name);
+  assert.equal((await logIn('teo', { password: secrets['replaced password of teo'] })).status, 401);
+  assert.equal((await logIn('gone_gil')).status, 401);
+  await assert.rejects(cluster.user('gone_gil'), /409/, 'its name stays reserved');
+  assert.equal((await logIn('ines')).error, 'code_required');
+  assert.equal(
+    (await logIn('ines', { code: totp(secrets['factor of ines'], nodeTimeMs()) })).status,
+    200,
+  );
+});
+
+/** An OpenID provider for the person whom the data knows. The code of a log-in is its nonce. */
+async function startProvider() {
+  const issuer = option('oidc.issuer');
+  const encode = (value) => Buffer.from(JSON.stringify(value)).toString('base64url');
+  const idToken = (nonce) => {
+    const iat = Math.floor(nodeTimeMs() / 1000);
+    const claims = {
+      iss: issuer,
+      aud: option('oidc.client'),
+      sub: 'person-1',
+      nonce,
+      iat,
+      exp: iat + 600,
+    };
+    const signed = `${encode({ alg: 'HS256' })}.${encode(claims)}`;
+    const mac = createHmac('sha256', option('oidc.secret')).update(signed);
+    return `${signed}.${mac.digest('base64url')}`;
+  };
+  const server = createServer(async (request, response) => {
+    const form = new URLSearchParams(String(Buffer.concat(await request.toArray())));
+    let answer = {
+      issuer,
+      authorization_endpoint: `${issuer}/in`,
+      token_endpoint: `${issuer}/token`,
+    };
+    if (request.url === '/token') {
+      answer = { id_token: idToken(form.get('code')), access_token: 'none', token_type: 'Bearer' };
+    }
+    response.writeHead(200, { 'content-type': 'application/json', connection: 'close' });
+    response.end(JSON.stringify(answer));
+  });
+  await once(server.listen(new URL(issuer).port, '127.0.0.1'), 'listening');
+  return server;
+}
+
+check('the person of the OpenID provider logs in', async (t) => {
+  const provider = await startProvider();
+  t.after(() => provider.close());
+  const person = new Person(cluster);
+  const ask = (path) => person.askOf(cluster.nodes[0], 'GET', path);
+  const { searchParams: query } = new URL((await ask('/api/oidc/login')).headers.location);
+  const back = new URLSearchParams({ code: query.get('nonce'), state: query.get('state') });
+  await ask(`/api/oidc/return?${back}`);
+  assert.equal((await ask('/api/me')).user, 'oda');
+});
+
+check('the open invitation works, and the used one does not', async () => {
+  const signUp = (name, invitation) =>
+    post('/api/signup', { name, password: 'a new long password', invitation });
+  assert.equal((await signUp('late_one', secrets['used invitation'])).status, 403);
+  assert.equal((await signUp('late_two', secrets['open invitation'])).status, 201);
+});
+
+check('the key of a grant books nothing again', async () => {
+  const grant = { user: 'teo', channel: 'mara', key: 'order-4711', tier: 2, months: 12 };
+  assert.equal((await cluster.admin('POST', '/api/admin/subs', grant)).duplicate, true);
+});
+
+check('the ban and the word filter refuse messages', async () => {
+  for (const [user, text, code] of [
+    ['rex', 'hello again', 'banned'],
+    ['yuki', 'such Bilgewater', 'filtered'],
+  ]) {
+    const chat = await Chat.open(cluster.nodes[1].ws, {
+      room: 'mara',
+      token: secrets.tokens[user],
+    });
+    assert.equal((await chat.ask('send', { text })).code, code);
+    await chat.close();
+  }
+});
+
+check('the stream key works, and the replaced one does not', async () => {
+  const send = (key) => publish(`${cluster.nodes[0].rtmp}/${key}`, 1, 'testsrc2=size=96x54').done;
+  assert.match((await send(secrets['replaced stream key of mara'])).output, /Wrong stream key/);
+  const { code, output } = await send(secrets['stream keys'].mara);
+  assert.equal(code, 0, output);
+});
