@@ -408,6 +408,7 @@ static void broker_free(struct broker *b)
 static void on_transport_closed(void *data)
 {
     struct broker *b = data;
+    history_close(b);
     vote_log_close(b->votes);
     broker_close_cb cb = b->closed;
     void *cb_data = b->closed_data;
@@ -538,7 +539,8 @@ static int open_votes(struct broker *b, struct error *err)
     if (b->shard > 0) {
         (void)snprintf(dir + n, sizeof(dir) - (size_t)n, "-%u", b->shard);
     }
-    return vote_log_open(b->env, dir, &b->votes, err);
+    int rv = vote_log_open(b->env, dir, &b->votes, err);
+    return rv == 0 ? history_open(b, err) : rv;
 }
 
 static int open_transport(struct broker *b, struct error *err)

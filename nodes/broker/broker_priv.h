@@ -25,6 +25,7 @@
 #include "nodes/broker/bus.h"
 #include "nodes/broker/cluster/clocks.h"
 #include "nodes/broker/cluster/controller.h"
+#include "nodes/broker/cluster/history.h"
 #include "nodes/broker/cluster/own_line.h"
 #include "nodes/broker/cluster/reconcile.h"
 #include "nodes/broker/cluster/report.h"
@@ -113,6 +114,7 @@ struct broker {
     struct controller controller;
     struct space space;
     struct own_line own_line;
+    struct history history;
     struct topic_limits topic_limits;
     uint64_t led_ns; /* when `meta` last had a leader; 0: never */
     struct clocks clocks;

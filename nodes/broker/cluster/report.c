@@ -163,6 +163,7 @@ static void send_space(struct broker *b, uint32_t id)
     m.full = b->space.full;
     m.below = b->space.below;
     m.wall_ms = env_wall_ms(b->env);
+    history_tell(b, id, &m);
     send_message(b, id, REPORT_SPACE, &m.base);
 }
 
@@ -230,6 +231,7 @@ static int on_receive(void *data, uint32_t peer_id, uint16_t type, const void *b
         if (m == NULL) {
             return error_set(err, WEIR_EPROTO, "malformed Room message");
         }
+        history_take(b, peer_id, m);
         space_take(b, peer_id, m);
         topic_limits_take(b, peer_id, m);
         clocks_take(b, peer_id, m->wall_ms);
