@@ -213,7 +213,7 @@ describe('repairs', { concurrency: 3 }, () => {
     const headers = { Authorization: `Bearer ${token}` };
     const data = await (await n1.fetch('/api/me/export', { headers })).text();
     assert.match(data, /"encoder_refusal": ?\{\s*"reason": ?"[^"]*mpeg2video/);
-    await cluster.cli('channel', 'delete', 'erased', '--reason', 'Asked for it');
+    await cluster.cli('channel', 'delete', 'erased', '--now', '--reason', 'Asked for it');
     await cluster.cli('channel', 'owner', 'erased', 'erased', '--reason', 'Came back');
     assert.equal((await health('erased')).refusal, undefined);
   });
