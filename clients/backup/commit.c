@@ -6,6 +6,8 @@
 #include "base/grow.h"
 #include "clients/backup/writer_priv.h"
 
+#define COMMIT_ROOM_BYTES (256u << 10) /* for a manifest, and the growth of the index */
+
 /* --- Sets of files --- */
 
 static int ids_add(struct file_ids *ids, uint64_t file)
@@ -58,7 +60,12 @@ static int put_file(struct writer *w, uint64_t file, const struct bytes *content
     return target_put(w->o.target, files_data_name(file).text, contents->data, contents->len, err);
 }
 
-int writer_store(struct writer *w, const struct bytes *contents, struct extent *e,
+int writer_require_room(struct writer *w, size_t bytes, struct error *err)
+{
+    return target_require_room(w->o.target, bytes + w->m.index.size + COMMIT_ROOM_BYTES, err);
+}
+
+static int store(struct writer *w, const struct bytes *contents, struct extent *e,
                  struct error *err)
 {
     uint64_t file = new_file(w);
@@ -71,9 +78,22 @@ int writer_store(struct writer *w, const struct bytes *contents, struct extent *
     return rc;
 }
 
+int writer_store(struct writer *w, const struct bytes *contents, struct extent *e,
+                 struct error *err)
+{
+    int rc = writer_require_room(w, contents->len, err);
+    return rc == 0 ? store(w, contents, e, err) : rc;
+}
+
 static int flush_pack(struct writer *w, struct error *err)
 {
-    int rc = w->pack.len > 0 ? put_file(w, w->pack_file, &w->pack, err) : 0;
+    if (w->pack.len == 0) {
+        return 0;
+    }
+    int rc = writer_require_room(w, w->pack.len, err);
+    if (rc == 0) {
+        rc = put_file(w, w->pack_file, &w->pack, err);
+    }
     bytes_reset(&w->pack);
     return rc;
 }
@@ -135,7 +155,7 @@ static int store_index(struct writer *w, struct bytes *bytes, struct error *err)
         (bytes_error(bytes) == 0 && files_extent_matches(&w->m.index, bytes->data, bytes->len))) {
         return 0;
     }
-    return writer_store(w, bytes, &w->m.index, err);
+    return store(w, bytes, &w->m.index, err);
 }
 
 static int store_manifest(struct writer *w, struct bytes *bytes, struct error *err)

@@ -16,6 +16,7 @@
 #define PATH_TEXT_MAX  512
 #define QUICK_TRIES    2     /* a file may have been cut since it was listed */
 #define RETRY_MS       60000 /* grows with each further failure */
+#define CLEANING_MS    2000  /* after a commit: deleting a long recording must not delay a pass */
 #define RETRY_STEPS    60
 /* Listing a live recording takes longer as it grows. It gets at most this share of the time. */
 #define LISTING_SHARE 20
@@ -35,6 +36,7 @@ struct media_work {
     struct manifest_recording *visited;
     int64_t visit_stamp, listing_ms;
     bool changed; /* since the last commit */
+    bool cleaning_left;
     char failure[ERROR_TEXT_MAX];
 };
 
@@ -135,7 +137,7 @@ static void want(struct writer *w, struct manifest_recording *r, int64_t stamp)
 static void compare(struct writer *w, struct manifest_recording *r, int64_t stamp)
 {
     bool is_visited = r == w->media->visited && stamp == w->media->visit_stamp;
-    if (stamp == STAMP_LIVE || (!is_visited && (stamp != r->stamp || r->open))) {
+    if (stamp == STAMP_LIVE || (!is_visited && (stamp != r->stamp || r->open || w->o.repair))) {
         want(w, r, stamp);
     }
 }
@@ -215,7 +217,7 @@ static int begin_visit(struct writer *w, struct manifest_recording *r, struct er
 {
     struct media_work *work = w->media;
     int64_t start_ms = writer_now_ms(w);
-    r->work.wanted = r->work.cleanable = false;
+    r->work.wanted = false;
     work->visited = r;
     work->visit_stamp = r->work.stamp;
     int rc = visit_begin(w, r, &work->visit, err);
@@ -229,7 +231,7 @@ static void end_visit(struct writer *w)
     struct manifest_recording *r = work->visited;
     const char *failure = visit_failure(work->visit);
     int64_t now_ms = writer_now_ms(w);
-    r->work.cleanable = work->visit_stamp != STAMP_LIVE || visit_has_expired(work->visit);
+    r->work.cleanable |= work->visit_stamp != STAMP_LIVE || visit_has_expired(work->visit);
     r->work.failures = failure != NULL ? r->work.failures + 1 : 0;
     r->stamp = failure != NULL || visit_has_skipped(work->visit) ? STAMP_LIVE : work->visit_stamp;
     if (failure != NULL) {
@@ -264,28 +266,38 @@ static void take_stock(struct writer *w)
     }
 }
 
+static void close_if_done(struct writer *w, size_t i)
+{
+    struct manifest_recording *r = w->m.recordings[i];
+    r->work.cleanable = false;
+    if (r->work.wanted || r == w->media->visited || r->work.stamp == STAMP_LIVE) {
+        return;
+    }
+    r->open = false;
+    w->media->changed = true;
+    if (r->files == 0 && r->stamp == STAMP_GONE) {
+        manifest_drop_recording(&w->m, i);
+    }
+}
+
 /* Commits the lists. Only then may the files go that they no longer name. */
 static int commit_and_clean(struct writer *w, struct error *err)
 {
     take_stock(w);
     int rc = writer_commit(w, err);
+    int64_t until_ms = writer_now_ms(w) + CLEANING_MS;
     w->media->changed = false;
     for (size_t i = w->m.n_recordings; rc == 0 && i-- > 0;) {
-        struct manifest_recording *r = w->m.recordings[i];
-        if (!r->work.cleanable) {
+        if (!w->m.recordings[i]->work.cleanable) {
             continue;
         }
-        r->work.cleanable = false;
-        rc = visit_clean(w, r, err);
-        if (!r->work.wanted && r->work.stamp != STAMP_LIVE) {
-            r->open = false;
-            w->media->changed = true;
-        }
-        if (!r->open && r->files == 0 && r->stamp == STAMP_GONE) {
-            manifest_drop_recording(&w->m, i);
+        rc = writer_now_ms(w) < until_ms ? visit_clean(w, w->m.recordings[i], until_ms, err) : 1;
+        if (rc == 0) {
+            close_if_done(w, i);
         }
     }
-    return rc;
+    w->media->cleaning_left = rc == 1;
+    return rc == 1 ? 0 : rc;
 }
 
 /* 1: nothing is due. */
@@ -313,6 +325,22 @@ static int work_once(struct writer *w, int64_t until_ms, struct error *err)
     return writer_now_ms(w) - w->committed_ms >= WRITER_COMMIT_MS ? commit_and_clean(w, err) : 0;
 }
 
+static int finish_all(struct writer *w, struct error *err)
+{
+    const struct media_work *work = w->media;
+    do {
+        int rc = commit_and_clean(w, err);
+        if (rc != 0) {
+            return rc;
+        }
+    } while (work->changed || work->cleaning_left);
+    report_send(w);
+    if (work->failure[0] != '\0') {
+        return error_set(err, WEIR_EIO, "media is incomplete: %s", work->failure);
+    }
+    return 0;
+}
+
 int media_run(struct writer *w, int64_t until_ms, struct error *err)
 {
     if (w->media == NULL) {
@@ -332,20 +360,15 @@ int media_run(struct writer *w, int64_t until_ms, struct error *err)
     }
     while (rc == 0) {
         rc = work_once(w, until_ms, err);
-        rc = rc == 0 && writer_now_ms(w) >= until_ms ? 1 : rc;
+        if (writer_now_ms(w) >= until_ms) {
+            break;
+        }
     }
     if (rc < 0) {
         return rc;
     }
-    work->changed |= until_ms == INT64_MAX;
-    for (rc = 0; rc == 0 && work->changed;) {
-        rc = commit_and_clean(w, err);
+    if (until_ms != INT64_MAX) {
+        return work->changed || work->cleaning_left ? commit_and_clean(w, err) : 0;
     }
-    if (rc != 0 || until_ms != INT64_MAX) {
-        return rc;
-    }
-    report_send(w);
-    return work->failure[0] != '\0'
-               ? error_set(err, WEIR_EIO, "media is incomplete: %s", work->failure)
-               : 0;
+    return finish_all(w, err);
 }

@@ -133,7 +133,7 @@ int retain_checkpoint(struct writer *w, bool forced, struct error *err)
 static int64_t floor_time(const struct writer *w)
 {
     const struct stream *s = &w->m.streams[0];
-    int64_t horizon_ms = writer_now_ms(w) - w->o.keep_ms;
+    int64_t horizon_ms = MAX(writer_now_ms(w) - w->o.keep_ms, w->spoiled_ms + 1);
     size_t i = 0;
     while (i + 1 < s->n_points && s->points[i].time_ms < horizon_ms) {
         i++;

@@ -59,6 +59,11 @@ int target_list(struct target *t, const char *folder, target_list_cb cb, void *d
     return t->ops->list(t, folder, cb, data, err);
 }
 
+int target_require_room(struct target *t, uint64_t bytes, struct error *err)
+{
+    return t->ops->require_room != NULL ? t->ops->require_room(t, bytes, err) : 0;
+}
+
 void target_prune(struct target *t, const char *folder)
 {
     if (t->ops->prune != NULL) {

@@ -41,6 +41,8 @@ int target_delete(struct target *t, const char *name, struct error *err);
 typedef int (*target_list_cb)(void *data, const char *name);
 int target_list(struct target *t, const char *folder, target_list_cb cb, void *data,
                 struct error *err);
+/* WEIR_ENOSPC if the target is known to have less free space. */
+int target_require_room(struct target *t, uint64_t bytes, struct error *err);
 /* Removes a folder if it is empty. */
 void target_prune(struct target *t, const char *folder);
 /* Makes this process the only writer, and creates the folder. Call it again before each change of
@@ -55,7 +57,9 @@ struct target_ops {
     int (*remove)(struct target *t, const char *name, struct error *err);
     int (*list)(struct target *t, const char *folder, target_list_cb cb, void *data,
                 struct error *err);
-    void (*prune)(struct target *t, const char *folder); /* may be NULL */
+    /* These two may be NULL. */
+    int (*require_room)(struct target *t, uint64_t bytes, struct error *err);
+    void (*prune)(struct target *t, const char *folder);
     int (*lock)(struct target *t, struct error *err);
     void (*close)(struct target *t);
 };

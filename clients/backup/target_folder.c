@@ -148,6 +148,17 @@ static int folder_list(struct target *t, const char *folder, target_list_cb cb, 
     return failed(t, folder, rc, err);
 }
 
+/* Some network file systems report neither size nor free space. */
+static int folder_require_room(struct target *t, uint64_t bytes, struct error *err)
+{
+    uint64_t free_bytes = 0, total_bytes = 1;
+    if (env_dir_free_bytes(t->env, t->root, &free_bytes, NULL) != 0 || free_bytes >= bytes) {
+        return 0;
+    }
+    (void)env_dir_total_bytes(t->env, t->root, &total_bytes, NULL);
+    return total_bytes > 0 ? failed(t, "", WEIR_ENOSPC, err) : 0;
+}
+
 static void folder_prune(struct target *t, const char *folder)
 {
     (void)rmdir(target_path(t, folder));
@@ -197,6 +208,7 @@ static const struct target_ops folder_ops = {.get = folder_get,
                                              .put = folder_put,
                                              .remove = folder_remove,
                                              .list = folder_list,
+                                             .require_room = folder_require_room,
                                              .prune = folder_prune,
                                              .lock = folder_lock,
                                              .close = folder_close};

@@ -9,6 +9,7 @@
 #include "clients/backup/writer_priv.h"
 
 #define PATH_TEXT_MAX 1200
+#define UNLISTED_MAX  1000 /* files that one listing finds to delete */
 
 /* Bytes of a file on the nodes, or in the site's bucket. */
 struct range {
@@ -107,6 +108,32 @@ static int load_list(struct visit *v, struct error *err)
     return rc == 0 ? 0 : error_set(err, rc, "%s", why.text);
 }
 
+struct presence {
+    struct visit *v;
+    struct media_list present;
+    struct error *err;
+};
+
+static int note_present(void *data, const char *name)
+{
+    struct presence *p = data;
+    const struct media_file *file =
+        media_list_find(&p->v->list, p->v->list.n, name + strlen(FILES_MEDIA "/"));
+    return file == NULL || media_list_add(&p->present, file) == 0 ? 0 : writer_no_memory(p->err);
+}
+
+/* A file that is not in the list is copied. */
+static int forget_missing(struct visit *v, struct error *err)
+{
+    struct presence p = {.v = v, .err = err};
+    int rc = target_list(v->w->o.target, files_media_folder(v->r->id).text, note_present, &p, err);
+    v->list_changed |= p.present.n != v->list.n;
+    media_list_close(&v->list);
+    v->list = p.present;
+    media_list_sort(&v->list);
+    return rc;
+}
+
 int visit_begin(struct writer *w, struct manifest_recording *r, struct visit **ret_visit,
                 struct error *err)
 {
@@ -119,6 +146,9 @@ int visit_begin(struct writer *w, struct manifest_recording *r, struct visit **r
     v->r = r;
     (void)snprintf(path, sizeof(path), "/internal/recordings/%s/%016" PRIx64, r->channel, r->id);
     int rc = load_list(v, err);
+    if (rc == 0 && w->o.repair) {
+        rc = forget_missing(v, err);
+    }
     if (rc == 0) {
         rc = media_each_row(w, path, add_range, v, err);
     }
@@ -192,10 +222,12 @@ static int store_file(struct visit *v, const struct media_file *file, const uint
     struct bytes sealed;
     bytes_init(&sealed, FILE_BYTES_MAX);
     block_seal(w->o.env, w->m.public_key, &block, contents, file->size, &sealed);
-    int rc = bytes_error(&sealed) != 0
-                 ? writer_no_memory(err)
-                 : target_put(w->o.target, files_media_name(file->object).text, sealed.data,
-                              sealed.len, err);
+    int rc =
+        bytes_error(&sealed) != 0 ? writer_no_memory(err) : writer_require_room(w, sealed.len, err);
+    if (rc == 0) {
+        rc = target_put(w->o.target, files_media_name(file->object).text, sealed.data, sealed.len,
+                        err);
+    }
     bytes_close(&sealed);
     if (rc != 0) {
         return rc;
@@ -320,20 +352,28 @@ static int find_unlisted(void *data, const char *name)
         return 0;
     }
     (void)snprintf(file.object, sizeof(file.object), "%s", object);
-    return media_list_add(&c->unlisted, &file) == 0 ? 0 : writer_no_memory(c->err);
+    if (media_list_add(&c->unlisted, &file) != 0) {
+        return writer_no_memory(c->err);
+    }
+    return c->unlisted.n == UNLISTED_MAX;
 }
 
-int visit_clean(struct writer *w, const struct manifest_recording *r, struct error *err)
+int visit_clean(struct writer *w, const struct manifest_recording *r, int64_t until_ms,
+                struct error *err)
 {
     const struct file_name folder = files_media_folder(r->id);
     struct target *t = w->o.target;
     struct cleaning c = {.err = err};
+    size_t n = 0;
     int rc = files_load_list(t, r, &c.listed, err);
     if (rc == 0) {
         rc = target_list(t, folder.text, find_unlisted, &c, err);
     }
-    for (size_t i = 0; rc == 0 && i < c.unlisted.n; i++) {
-        rc = target_delete(t, files_media_name(c.unlisted.at[i].object).text, err);
+    while (rc >= 0 && n < c.unlisted.n && (n == 0 || writer_now_ms(w) < until_ms)) {
+        rc = target_delete(t, files_media_name(c.unlisted.at[n++].object).text, err);
+    }
+    if (rc >= 0) {
+        rc = n < c.unlisted.n || n == UNLISTED_MAX;
     }
     if (rc == 0 && c.listed.n == 0) {
         target_prune(t, folder.text);

@@ -114,28 +114,13 @@ static int find_bounds(struct writer *w, const struct source_cluster *cluster, s
 
 /* --- Checks after a start --- */
 
-static int mend_stream(struct writer *w, struct stream *s, struct error *err)
-{
-    int rc = 0;
-    for (size_t i = 0; rc == 0 && i < s->extents.n; i++) {
-        struct extent *e = &s->extents.at[i];
-        if (!e->lost && !writer_has_file(w, e->file)) {
-            rc = copy_again(w, s, e, err);
-        }
-    }
-    return rc;
-}
-
 static int check_streams(struct writer *w, struct error *err)
 {
     int rc = 0;
     for (size_t i = 0; rc == 0 && i < w->m.n_streams; i++) {
         rc = copy_check_history(w, &w->m.streams[i], err);
     }
-    for (size_t i = 0; rc == 0 && !w->checked && i < w->m.n_streams; i++) {
-        rc = mend_stream(w, &w->m.streams[i], err);
-    }
-    return rc;
+    return rc == 0 && !w->checked ? mend_all(w, err) : rc;
 }
 
 /* --- The configuration --- */
@@ -174,9 +159,6 @@ static int copy_settings(struct writer *w, int64_t now_ms, struct error *err)
     struct extents *list = &w->m.settings;
     struct error why;
     int64_t stamp = 0;
-    if (list->n > 0 && !writer_has_file(w, list->at[list->n - 1].file)) {
-        list->n--;
-    }
     if (list->n == 0) {
         return store_settings(w, now_ms, err);
     }
@@ -285,7 +267,8 @@ static int run_pass(struct writer *w, const struct source_cluster *cluster, stru
         rc = copy_all(w, time_ms, err);
     }
     if (rc == 0) {
-        rc = retain_checkpoint(w, w->m.gap_ms > w->m.checkpoint_ms, err);
+        bool forced = w->m.gap_ms > w->m.checkpoint_ms || w->spoiled_ms >= w->m.checkpoint_ms;
+        rc = retain_checkpoint(w, forced, err);
     }
     if (rc == 0) {
         rc = retain_expire(w, err);

@@ -27,6 +27,7 @@ struct writer_options {
     const char *config_path;
     int64_t keep_ms;
     bool media;
+    bool repair; /* reads all files once, and replaces the damaged ones */
     void *data;
     void (*progress)(void *data, const struct writer_progress *progress); /* runs often */
     void (*warn)(void *data, const char *text);

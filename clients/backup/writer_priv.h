@@ -25,7 +25,8 @@ struct writer {
     struct file_ids files; /* all in data/ */
     size_t n_committed;    /* so many of them are older than the last attempt to commit */
     int64_t committed_ms;
-    struct bytes pack; /* small extents of this pass, which share a file */
+    int64_t spoiled_ms; /* checkpoints up to it must expire now, for damage; 0: none */
+    struct bytes pack;  /* small extents of this pass, which share a file */
     uint64_t pack_file;
     bool report_failed, settings_failed; /* each is a warning only once */
     struct media_work *media;            /* media.c */
@@ -48,6 +49,8 @@ int writer_store(struct writer *w, const struct bytes *contents, struct extent *
                  struct error *err);
 int writer_store_shared(struct writer *w, const struct bytes *contents, struct extent *e,
                         struct error *err);
+/* WEIR_ENOSPC unless a commit still fits after that many bytes, so that old data can expire. */
+int writer_require_room(struct writer *w, size_t bytes, struct error *err);
 /* For a file that the stored manifest names. */
 bool writer_has_file(const struct writer *w, uint64_t file);
 
@@ -65,6 +68,10 @@ int copy_each_batch(struct writer *w, const struct stream *s, int64_t from, int6
                     backup_batch_cb cb, void *data, struct error *err);
 /* VIEW_TOPICS: the stream's topic has no view. */
 unsigned stream_view(const struct stream *s);
+
+/* --- mend.c --- */
+/* After loading: replaces or drops the files that are missing, or with `repair` damaged. */
+int mend_all(struct writer *w, struct error *err);
 
 /* --- merge.c --- */
 bool merge_is_due(const struct writer *w);
@@ -103,7 +110,9 @@ const char *visit_failure(const struct visit *v);
 bool visit_has_expired(const struct visit *v);
 bool visit_has_skipped(const struct visit *v);
 void visit_free(struct visit *v); /* NULL is allowed */
-/* Deletes the files of a recording that its committed list does not name. */
-int visit_clean(struct writer *w, const struct manifest_recording *r, struct error *err);
+/* Deletes files of a recording that its committed list does not name, at least one, until that
+ * time. 1: more may be left. */
+int visit_clean(struct writer *w, const struct manifest_recording *r, int64_t until_ms,
+                struct error *err);
 
 #endif

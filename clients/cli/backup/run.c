@@ -14,12 +14,12 @@
 #define RETRY_MS     2000  /* after a failed pass, unless the interval is shorter */
 #define COMPLAINT_MS 60000 /* between two reports of the same failure */
 
-enum { KEY_ONCE = 0x3000, KEY_MEDIA, KEY_PUBLIC };
+enum { KEY_ONCE = 0x3000, KEY_MEDIA, KEY_REPAIR, KEY_PUBLIC };
 
 struct run {
     struct cli_cluster cluster;
     const char *location, *given_public_path;
-    bool once, media;
+    bool once, media, repair;
     struct config *config;
     struct backup_key key;
     struct cli_loop loop;
@@ -35,6 +35,7 @@ struct run {
 static const struct argp_option options[] = {
     {"once", KEY_ONCE, 0, 0, "Make one pass, and exit", 0},
     {"media", KEY_MEDIA, 0, 0, "Copy recordings, too", 0},
+    {"repair", KEY_REPAIR, 0, 0, "Like --once, and copy damaged or missing files again", 0},
     {"public-key", KEY_PUBLIC, "FILE", 0,
      "Of `weir backup keygen` (default: backup.public_key, else backup.pub beside the "
      "configuration)",
@@ -54,6 +55,9 @@ static error_t parse(int key, char *arg, struct argp_state *state)
         return 0;
     case KEY_MEDIA:
         r->media = true;
+        return 0;
+    case KEY_REPAIR:
+        r->repair = r->once = true;
         return 0;
     case KEY_PUBLIC:
         r->given_public_path = arg;
@@ -250,6 +254,7 @@ static int open_parts(struct run *r, struct error *err)
                                           .config_path = config_path(c->config_path),
                                           .keep_ms = r->config->backup_keep_days * DAY_MS,
                                           .media = r->media,
+                                          .repair = r->repair,
                                           .data = r,
                                           .progress = on_progress,
                                           .warn = on_warning};

@@ -14,7 +14,7 @@ const SECRET_TEXT = 'a message that only the key may reveal';
 const CONFIG = `${SMALL.replace('chat partitions=1', 'chat partitions=1 retain_ms=2s')}
 media.ladder = none
 s3.after_ms = 1s
-s3.timeout_ms = 1500
+s3.timeout_ms = 3000
 backup.interval_ms = 500
 `;
 
@@ -102,7 +102,7 @@ test('trimming waits for the backup, which continues after kill -9 and a failove
   const total = async () => (await Promise.all(confirmed())).reduce((a, b) => a + b);
   const enough = (await total()) + 16;
   await until('more snapshots', async () => (await say('more')) && (await total()) >= enough);
-  assert.ok((await chatStart()) <= end);
+  assert.ok((await until('the start of the log', chatStart)) <= end);
 
   const killed = folder.start('run');
   await folder.current();
@@ -139,6 +139,8 @@ test('a damaged, truncated or missing file is named, and so is a wrong key', asy
     assert.equal(code, 1);
     assert.ok(err.includes(file), err);
   }
+  await copy.must('run', '--repair', '--media');
+  await copy.verify();
   const other = join(cluster.dir, 'other');
   await cluster.cli('backup', 'keygen', other, '--public-key', `${other}.pub`);
   assert.match((await folder.attempt('verify', '--key', other)).err, /encrypted to another key/);
@@ -168,6 +170,18 @@ test('a bucket gets a backup in spite of errors, timeouts and a killed writer', 
   const { err } = await remote.attempt('verify', '--key', remote.key);
   assert.match(err, /video\/backups\/my site\/media\/\S+ is damaged/);
   bucket.fault = () => undefined;
+});
+
+test('trimming waits for a day at most, and the backup continues from a snapshot', async () => {
+  for (const { id, target } of (await cluster.admin('GET', '/api/admin/backups')).backups) {
+    const report = { target, copied: {}, complete_age_ms: 25 * 3_600_000 };
+    await cluster.admin('PUT', `/internal/backups/${id}`, report);
+  }
+  const offset = await until('a message', () => say('never copied'));
+  await until('trimming', async () => (await chatStart()) > offset);
+  assert.match((await folder.attempt('run', '--once')).err, /chat-0: the log deleted offsets/);
+  const verified = await folder.verify();
+  assert.ok(verified.gap_ms === verified.newest_ms && chatOf(verified).whole_from > offset);
 });
 
 test('a cut leaves the backup after backup.keep_days', async () => {

@@ -209,6 +209,7 @@ static int start(void)
                                            .config_path = MODEL_CONFIG,
                                            .keep_ms = 14 * DAY_MS,
                                            .media = model.media,
+                                           .repair = model.repair,
                                            .progress = on_progress,
                                            .warn = on_warning};
     return rc == 0 && model.writer == NULL ? writer_new(&options, &model.writer, &model.err) : rc;

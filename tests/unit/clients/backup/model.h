@@ -51,7 +51,7 @@ struct model {
     int64_t fetch_ms;                     /* the time that a media file takes */
     unsigned fetches;
     const char *hidden_topic;
-    bool media;
+    bool media, repair;
     struct backup_key key;
     struct target *target;
     struct writer *writer;

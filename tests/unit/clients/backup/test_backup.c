@@ -237,6 +237,25 @@ static void damaged_and_missing_files__are_copied_again(void **state)
     assert_non_null(strstr(model.warning, "no longer has its records"));
 }
 
+static void full_target__still_deletes_what_has_expired(void **state)
+{
+    (void)state;
+    model_append(CHAT, "room", 1u << 20);
+    model_pass(0);
+    model.logs[CHAT].start = 1;
+    model_pass(DAY_MS);
+    fault_env_set_free(model.env, 100000);
+    append_everywhere();
+    expect_refusal(WEIR_ENOSPC, "/backup: the target is full");
+    assert_true(model_files("/data")->bytes > 1u << 20);
+    model.now_ms += 14 * DAY_MS;
+    expect_refusal(WEIR_ENOSPC, "/backup: the target is full");
+    assert_true(model_files("/data")->bytes < 10000);
+    fault_env_set_free(model.env, 1u << 20);
+    model_pass(0);
+    model_check_all();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -256,6 +275,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(cluster_from_old_folders__is_refused, model_setup,
                                         model_teardown),
         cmocka_unit_test_setup_teardown(damaged_and_missing_files__are_copied_again, model_setup,
+                                        model_teardown),
+        cmocka_unit_test_setup_teardown(full_target__still_deletes_what_has_expired, model_setup,
                                         model_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

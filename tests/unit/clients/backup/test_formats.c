@@ -190,6 +190,39 @@ static void bucket_address__takes_both_forms_and_names_mistakes(void **state)
     assert_string_equal(a.key, "other");
 }
 
+static void repair__replaces_any_file_but_the_table_of_contents(void **state)
+{
+    static struct model_files files;
+    unsigned refused = 0;
+    (void)state;
+    fill();
+    model_pass(13 * DAY_MS + 1); /* the oldest time now needs a fresh copy */
+    model_stop();
+    fault_env_remove(model.env, "/backup/lock");
+    struct fault_image *image = fault_env_save(model.env);
+    files = *model_files("");
+    model.repair = true;
+    for (unsigned i = 0; i < files.n; i++) {
+        size_t size = 0;
+        fault_env_restore(model.env, image);
+        uint8_t *data = fault_env_data(model.env, files.paths[i], &size);
+        data[size / 2] ^= 1;
+        if (strstr(files.paths[i], "/media/") != NULL) {
+            fault_env_remove(model.env, files.paths[i]);
+        }
+        if (model_try_pass() == 0) {
+            model_check_all();
+            assert_int_equal(model_media(1), 0x3);
+        } else {
+            assert_non_null(strstr(model.err.text, files.paths[i]));
+            refused++;
+        }
+        model_stop();
+    }
+    assert_int_equal(refused, 2);
+    fault_image_free(image);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -203,6 +236,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(key_text__survives_copying_and_shows_mistakes, model_setup,
                                         model_teardown),
         cmocka_unit_test_setup_teardown(bucket_address__takes_both_forms_and_names_mistakes,
+                                        model_setup, model_teardown),
+        cmocka_unit_test_setup_teardown(repair__replaces_any_file_but_the_table_of_contents,
                                         model_setup, model_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

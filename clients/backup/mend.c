@@ -1,0 +1,88 @@
+/* Damage that the writer can find without the private key. */
+#include <string.h>
+
+#include "clients/backup/writer_priv.h"
+
+/* 1: it is damaged or missing. */
+static int is_damaged(struct writer *w, const struct extent *e, struct error *err)
+{
+    struct bytes bytes;
+    if (!writer_has_file(w, e->file)) {
+        return 1;
+    }
+    if (!w->o.repair) {
+        return 0;
+    }
+    bytes_init(&bytes, FILE_BYTES_MAX);
+    int rc = files_load_extent(w->o.target, e, &bytes, err);
+    bytes_close(&bytes);
+    writer_show_progress(w);
+    return rc == WEIR_ECORRUPT || rc == WEIR_ENOTFOUND ? 1 : rc;
+}
+
+static void warn_of(struct writer *w, const struct extent *e, const char *consequence)
+{
+    writer_warn(w, "%s is damaged or missing; %s",
+                target_path(w->o.target, files_data_name(e->file).text), consequence);
+}
+
+/* An earlier copy and the records since replace a later one. The first one has no replacement. */
+static int mend_point(struct writer *w, struct stream *s, size_t i, struct error *err)
+{
+    struct point *point = &s->points[i];
+    for (size_t k = 0; k < point->copy.n; k++) {
+        int rc = is_damaged(w, &point->copy.at[k], err);
+        if (rc == 1 && i > 0) {
+            warn_of(w, &point->copy.at[k], "other files replace it");
+            extents_close(&point->copy);
+        } else if (rc == 1) {
+            warn_of(w, &point->copy.at[k], "only the newest state stays restorable");
+            w->spoiled_ms = w->m.checkpoint_ms;
+        } else if (rc < 0) {
+            return rc;
+        }
+    }
+    return 0;
+}
+
+static int mend_stream(struct writer *w, struct stream *s, struct error *err)
+{
+    int rc = 0;
+    for (size_t i = 0; rc == 0 && i < s->extents.n; i++) {
+        struct extent *e = &s->extents.at[i];
+        rc = e->lost ? 0 : is_damaged(w, e, err);
+        if (rc == 1) {
+            rc = copy_again(w, s, e, err);
+        }
+    }
+    for (size_t i = 0; rc == 0 && i < s->n_points; i++) {
+        rc = mend_point(w, s, i, err);
+    }
+    return rc;
+}
+
+/* The pass stores the present configuration if that was among them. */
+static int mend_settings(struct writer *w, struct error *err)
+{
+    struct extents *list = &w->m.settings;
+    for (size_t i = list->n; i-- > 0;) {
+        int rc = is_damaged(w, &list->at[i], err);
+        if (rc < 0) {
+            return rc;
+        }
+        if (rc == 1) {
+            warn_of(w, &list->at[i], "another version of the configuration replaces it");
+            memmove(list->at + i, list->at + i + 1, (--list->n - i) * sizeof(*list->at));
+        }
+    }
+    return 0;
+}
+
+int mend_all(struct writer *w, struct error *err)
+{
+    int rc = mend_settings(w, err);
+    for (size_t i = 0; rc == 0 && i < w->m.n_streams; i++) {
+        rc = mend_stream(w, &w->m.streams[i], err);
+    }
+    return rc;
+}
