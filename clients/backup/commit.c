@@ -170,9 +170,13 @@ static int store_manifest(struct writer *w, struct bytes *bytes, struct error *e
     if (rc != 0) {
         return rc;
     }
-    rc = target_put(w->o.target, MANIFEST_NAME, bytes->data, bytes->len, err);
+    rc = target_put(w->o.target, files_manifest_name(w->m.numbered, w->m.sequence).text,
+                    bytes->data, bytes->len, err);
     if (rc != WEIR_ENOSPC || w->o.target->remote) {
         w->n_committed = w->files.n; /* it may name them, also after an error */
+    }
+    if (rc == 0 && w->m.numbered) {
+        rc = target_delete(w->o.target, files_manifest_name(true, w->m.sequence - 1).text, err);
     }
     return rc;
 }
@@ -202,9 +206,32 @@ static int note_listed(void *data, const char *name)
     return file != 0 ? ids_add(&w->files, file) : 0;
 }
 
+static int note_numbered(void *ids, const char *name)
+{
+    uint64_t sequence = files_manifest_sequence(name);
+    return sequence != 0 ? ids_add(ids, sequence) : 0;
+}
+
+static int delete_earlier_manifests(struct writer *w, struct error *err)
+{
+    struct file_ids found = {0};
+    int rc = target_list(w->o.target, FILES_NUMBERED, note_numbered, &found, err);
+    for (size_t i = 0; rc == 0 && i < found.n; i++) {
+        if (found.at[i] < w->m.sequence) {
+            rc = target_delete(w->o.target, files_manifest_name(true, found.at[i]).text, err);
+        }
+    }
+    free(found.at);
+    if (rc == WEIR_ENOMEM) {
+        return writer_no_memory(err);
+    }
+    return rc == 0 ? target_delete(w->o.target, MANIFEST_NAME, err) : rc;
+}
+
 static int check_owner(struct writer *w, uint64_t cluster_id, struct error *err)
 {
-    const char *path = target_path(w->o.target, MANIFEST_NAME);
+    const char *path =
+        target_path(w->o.target, files_manifest_name(w->m.numbered, w->m.sequence).text);
     if (w->m.cluster_id != cluster_id) {
         return error_set(err, WEIR_ECONFIG,
                          "%s is of another cluster (%016" PRIx64 ", not %016" PRIx64
@@ -250,11 +277,16 @@ int writer_load(struct writer *w, uint64_t cluster_id, struct error *err)
     if (rc != 0) {
         return rc == WEIR_ENOMEM ? writer_no_memory(err) : rc;
     }
-    /* Before garbage goes, this commit settles one whose outcome is unknown. On a full target the
+    /* Before garbage goes, this commit overtakes one whose outcome is unknown. On a full target the
      * garbage may be what is in the way. */
+    w->m.numbered |= w->o.target->remote;
+    w->m.sequence += w->m.numbered;
     rc = writer_commit(w, err);
-    if (rc == WEIR_ENOSPC && w->m.sequence > 1) {
+    if (rc == WEIR_ENOSPC) {
         (void)collect(w, NULL);
+    }
+    if (rc == 0 && w->m.numbered) {
+        rc = delete_earlier_manifests(w, err);
     }
     w->loaded = rc == 0;
     return rc;

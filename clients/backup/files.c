@@ -20,6 +20,22 @@ uint64_t files_data_id(const char *name)
     return strcmp(files_data_name(file).text, name) == 0 ? file : 0;
 }
 
+struct file_name files_manifest_name(bool numbered, uint64_t sequence)
+{
+    struct file_name name = {MANIFEST_NAME};
+    if (numbered) {
+        (void)snprintf(name.text, sizeof(name.text), FILES_NUMBERED "/%016" PRIx64, sequence);
+    }
+    return name;
+}
+
+uint64_t files_manifest_sequence(const char *name)
+{
+    const char *slash = strchr(name, '/');
+    uint64_t sequence = slash != NULL ? strtoull(slash + 1, NULL, 16) : 0;
+    return strcmp(files_manifest_name(true, sequence).text, name) == 0 ? sequence : 0;
+}
+
 struct file_name files_media_name(const char *object)
 {
     struct file_name name;
@@ -107,13 +123,14 @@ static int is_data_file(void *data, const char *name)
 /* A manifest is written before any other file. */
 static int explain_absence(struct target *t, struct error *err)
 {
+    const char *name = t->remote ? FILES_NUMBERED "/*" : MANIFEST_NAME;
     int rc = target_list(t, FILES_DATA, is_data_file, NULL, err);
     if (rc == 1) {
-        return error_set(err, WEIR_ECORRUPT, "%s is missing", target_path(t, MANIFEST_NAME));
+        return error_set(err, WEIR_ECORRUPT, "%s is missing", target_path(t, name));
     }
     if (rc == 0) {
         return error_set(err, WEIR_ENOTFOUND, "there is no backup: %s does not exist",
-                         target_path(t, MANIFEST_NAME));
+                         target_path(t, name));
     }
     return rc;
 }
@@ -123,9 +140,9 @@ static int load_index(struct target *t, struct manifest *m, struct bytes *bytes,
     const struct file_name name = files_data_name(m->index.file);
     int rc = files_load_extent(t, &m->index, bytes, err);
     if (rc == WEIR_ENOTFOUND) {
-        return error_set(err, WEIR_ECORRUPT,
-                         "%s is missing, or the file " MANIFEST_NAME " is of another backup",
-                         target_path(t, name.text));
+        return error_set(err, WEIR_ECORRUPT, "%s is missing, or the file %s is of another backup",
+                         target_path(t, name.text),
+                         files_manifest_name(m->numbered, m->sequence).text);
     }
     if (rc == 0 && (rc = manifest_decode_index(m, bytes->data, bytes->len)) != 0) {
         return files_refuse(t, name.text, rc, err);
@@ -133,9 +150,23 @@ static int load_index(struct target *t, struct manifest *m, struct bytes *bytes,
     return rc;
 }
 
+static int keep_highest(void *data, const char *name)
+{
+    uint64_t *highest = data, sequence = files_manifest_sequence(name);
+    if (sequence > *highest) {
+        *highest = sequence;
+    }
+    return 0;
+}
+
 static int load_once(struct target *t, struct manifest *m, struct bytes *bytes, struct error *err)
 {
-    int rc = target_get(t, MANIFEST_NAME, 0, 0, bytes, err);
+    uint64_t highest = 0;
+    int rc = target_list(t, FILES_NUMBERED, keep_highest, &highest, err);
+    const struct file_name name = files_manifest_name(highest != 0, highest);
+    if (rc == 0) {
+        rc = target_get(t, name.text, 0, 0, bytes, err);
+    }
     if (rc == WEIR_ENOTFOUND) {
         return explain_absence(t, err);
     }
@@ -143,8 +174,12 @@ static int load_once(struct target *t, struct manifest *m, struct bytes *bytes, 
         return rc;
     }
     rc = manifest_decode(m, bytes->data, bytes->len);
+    m->numbered = highest != 0;
+    if (rc == 0 && m->numbered && m->sequence != highest) {
+        rc = WEIR_ECORRUPT;
+    }
     if (rc != 0) {
-        return files_refuse(t, MANIFEST_NAME, rc, err);
+        return files_refuse(t, name.text, rc, err);
     }
     return m->index.file != 0 ? load_index(t, m, bytes, err) : 0;
 }

@@ -7,6 +7,7 @@
 #include "clients/backup/media_list.h"
 
 #define FILES_DATA     "data"
+#define FILES_NUMBERED "manifests"
 #define FILES_MEDIA    "media"
 #define FILE_BYTES_MAX ((size_t)STORE_OBJECT_MAX + 4096)
 
@@ -16,6 +17,9 @@ struct file_name {
 struct file_name files_data_name(uint64_t file);
 /* 0: it is no such name. */
 uint64_t files_data_id(const char *name);
+struct file_name files_manifest_name(bool numbered, uint64_t sequence);
+/* 0: it is no name in manifests/. */
+uint64_t files_manifest_sequence(const char *name);
 struct file_name files_media_name(const char *object);
 struct file_name files_media_folder(uint64_t broadcast);
 

@@ -89,9 +89,15 @@ int lease_hold(struct lease *lease, struct target *t, struct error *err)
     if (ours && llabs(now_ms - lease->renewed_ms) < RENEW_MS) {
         return 0;
     }
-    /* Whoever has taken it from us may have changed the backup, even if it has ended since. */
-    if (!ours && (lease->renewed_ms != 0 || !has_ended(&h, now_ms))) {
+    if (!ours && !has_ended(&h, now_ms)) {
         return in_use(t, &h, err);
+    }
+    /* Whoever has had it meanwhile may have changed the backup, so the writer must load it
+     * again. */
+    if (!ours && lease->renewed_ms != 0) {
+        lease->renewed_ms = 0;
+        return error_set(err, WEIR_EUNAVAILABLE, "%s was replaced or deleted",
+                         target_path(t, NAME));
     }
     if (lease->owner == 0) {
         lease->owner = env_random_u64(t->env) | 1;

@@ -1,6 +1,8 @@
 /* The table of contents of a backup. It is not encrypted, because the writer must read it.
  *
  *   manifest             replaced by each commit; what it does not name is garbage
+ *   manifests/<16 hex>   the same in a bucket, named after its sequence; the highest one counts, so
+ *                        a request that arrives after its timeout replaces nothing
  *   data/<16 hex>        blocks (block.h), the index, and lists of media (media_list.h); immutable
  *   media/<object>       one block
  *
@@ -88,6 +90,7 @@ struct manifest_recording {
 
 struct manifest {
     uint64_t id, cluster_id, sequence;
+    bool numbered; /* its file is in manifests/; not stored */
     uint8_t public_key[BACKUP_KEY_BYTES];
     int64_t started_ms, oldest_ms, newest_ms, gap_ms; /* newest_ms 0: no pass is complete */
     int64_t media_ms;                                 /* the same for media */

@@ -497,7 +497,8 @@ static int load(struct backup *b, struct error *err)
     if (rc != 0) {
         return rc;
     }
-    const char *path = target_path(b->target, MANIFEST_NAME);
+    const char *path =
+        target_path(b->target, files_manifest_name(b->m.numbered, b->m.sequence).text);
     if (b->has_key && memcmp(b->key.public_key, b->m.public_key, BACKUP_KEY_BYTES) != 0) {
         return error_set(err, WEIR_EAUTH, "%s: this backup is encrypted to another key", path);
     }

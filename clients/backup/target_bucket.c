@@ -180,6 +180,11 @@ static int refusal(struct bucket_target *b, const struct request *r, struct erro
 static int ask(struct bucket_target *b, struct request *r, struct error *err)
 {
     int rc = exchange(b, r);
+    if (rc == 0 && r->error == WEIR_ETIMEOUT) { /* transfers repeat only other failures */
+        bytes_close(&r->answer);
+        r->done = false;
+        rc = exchange(b, r);
+    }
     if (rc != 0) {
         return error_set(err, rc, "%s: %s", target_path(&b->base, r->name), error_name(rc));
     }

@@ -256,6 +256,35 @@ static void full_target__still_deletes_what_has_expired(void **state)
     model_check_all();
 }
 
+/* A bucket may carry out a request long after its timeout. */
+static void manifest_that_arrives_late__replaces_nothing(void **state)
+{
+    struct bytes late;
+    (void)state;
+    model_pass(0);
+    model_stop();
+    const struct target_options options = {.location = "/backup", .env = model.env};
+    assert_int_equal(target_open(&options, &model.target, NULL), 0);
+    model.target->remote = true;
+    model_pass(10000);
+    struct manifest m = stored_manifest();
+    const struct file_name name = files_manifest_name(true, m.sequence);
+    manifest_close(&m);
+    bytes_init(&late, 65536);
+    assert_int_equal(target_get(model.target, name.text, 0, 0, &late, NULL), 0);
+    append_everywhere();
+    model_pass(DAY_MS);
+    assert_int_equal(model_files("/manifests")->n, 1);
+    assert_int_equal(target_put(model.target, name.text, late.data, late.len, NULL), 0);
+    bytes_close(&late);
+    model_check_all();
+    model_stop();
+    append_everywhere();
+    model_pass(10000);
+    model_check_all();
+    assert_int_equal(model_files("/manifests")->n, 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -277,6 +306,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(damaged_and_missing_files__are_copied_again, model_setup,
                                         model_teardown),
         cmocka_unit_test_setup_teardown(full_target__still_deletes_what_has_expired, model_setup,
+                                        model_teardown),
+        cmocka_unit_test_setup_teardown(manifest_that_arrives_late__replaces_nothing, model_setup,
                                         model_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
