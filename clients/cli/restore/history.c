@@ -137,7 +137,7 @@ int history_each_kept(struct history *h, const struct bytes *spool, history_reco
     int rc = 0;
     for (size_t at = 0; rc == 0 && at < spool->len;) {
         struct batch_iter it;
-        struct batch_record record;
+        struct batch_record record = {0};
         rc = batch_iter_init(&it, spool->data + at, spool->len - at, err);
         if (rc == 0) {
             at += it.info.size;

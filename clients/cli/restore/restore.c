@@ -248,6 +248,11 @@ int restore_run(struct restore *r, struct error *err)
     } else if (rc == 0) {
         rc = restore_all(r, err);
     }
+    if (rc == WEIR_ENOSPC) {
+        (void)error_set(
+            err, rc, "%.150s: the disk is full; make room, and run the command again to continue",
+            dir);
+    }
     founding_close(r->founding);
     r->founding = NULL;
     snapshot_catalog_close(&r->snapshots);
