@@ -107,13 +107,14 @@ static int wait_for_link(struct cluster_source *c, struct broker_link **ret_link
         if (*ret_link != NULL) {
             return 0;
         }
+        if (env_now_ns(c->env) < end_ns) {
+            continue; /* a node that dies in a handshake looks like one that refuses it */
+        }
         if (weir_client_trouble(c->client, &text) == WEIR_EAUTH) {
             return error_set(err, WEIR_EAUTH, "%s; compare cluster.secret with that of the nodes",
                              text);
         }
-        if (env_now_ns(c->env) >= end_ns) {
-            return error_set(err, WEIR_EUNAVAILABLE, "no broker can be reached: %s", text);
-        }
+        return error_set(err, WEIR_EUNAVAILABLE, "no broker can be reached: %s", text);
     }
 }
 

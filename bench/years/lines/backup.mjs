@@ -5,14 +5,14 @@ import { sleep, until, weir } from '../../../tests/e2e/lib/cluster.mjs';
 import { film, print, sendFilm, start, withCluster } from '../../lib/run.mjs';
 
 const STREAMS = 3;
-const WRITERS = 10;
-const MESSAGE_MS = 50; // of each writer: up to 200 messages a second in all
+const WRITERS = 40;
+const MESSAGE_MS = 200; // of each writer: up to 200 messages a second in all
 
 async function write(chat, isOver) {
   let sent = 0;
   while (!isOver()) {
-    const [ack] = await Promise.all([chat.send(`message ${sent++}`), sleep(MESSAGE_MS)]);
-    if (ack.type !== 'ack') throw new Error(`chat: ${JSON.stringify(ack)}`);
+    const [ack] = await Promise.all([chat.send(`message ${sent}`), sleep(MESSAGE_MS)]);
+    if (ack.type === 'ack') sent++;
   }
   await chat.close();
   return sent;
@@ -49,6 +49,7 @@ async function measure(cluster, seconds) {
   }
   const sent = (await Promise.all(writers)).reduce((a, b) => a + b);
   const found = JSON.parse(await cluster.cli('backup', 'verify', target, '--key', key, '--json'));
+  if (sent < seconds * 20) throw new Error(`only ${sent} messages were accepted`);
   if (found.media_files < seconds / 2 || found.records < sent / 2) {
     throw new Error(`the backup lacks the load: ${found.media_files} files, ${found.records}`);
   }

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "clients/backup/settings.h"
 #include "clients/backup/writer.h"
 #include "clients/cli/backup/backup.h"
 #include "clients/cli/json.h"
@@ -27,6 +28,7 @@ struct run {
     struct source *source;
     struct writer *writer;
     bool interrupted;
+    int64_t first_stamp; /* of the configuration and its files */
     uint64_t shown_ns;
     char complaint[ERROR_TEXT_MAX];
     int64_t complained_ms;
@@ -132,13 +134,23 @@ static void complain(struct run *r, const struct error *err)
 
 /* --- Passes --- */
 
-/* Other failures may pass by themselves. */
-static bool needs_operator(int code)
+/* 0: the configuration can't be read. */
+static int64_t settings_stamp(struct run *r)
+{
+    int64_t stamp = 0;
+    (void)settings_collect(r->cluster.config_path, NULL, on_warning, r, &stamp, NULL);
+    return stamp;
+}
+
+/* Other failures may pass by themselves. So may a refusal of credentials that have worked; but if
+ * they have changed, only a new start reads them. */
+static bool needs_operator(struct run *r, int code)
 {
     switch (code) {
+    case WEIR_EAUTH:
+        return writer_progress(r->writer)->newest_ms == 0 || settings_stamp(r) != r->first_stamp;
     case WEIR_ECONFIG:
     case WEIR_EBUSY:
-    case WEIR_EAUTH:
     case WEIR_ECORRUPT:
     case WEIR_EVERSION:
     case WEIR_EEXISTS:
@@ -184,12 +196,13 @@ static enum cli_exit run_once(struct run *r)
 static enum cli_exit run_always(struct run *r)
 {
     const int64_t interval_ms = r->config->backup_interval_ms;
+    r->first_stamp = settings_stamp(r);
     while (!r->interrupted) {
         struct error err;
         int64_t next_ms = env_wall_ms(r->loop.env) + interval_ms;
         int rc = pass(r, next_ms, &err);
         int64_t pause_ms = MIN(next_ms - env_wall_ms(r->loop.env), interval_ms);
-        if (needs_operator(rc)) {
+        if (needs_operator(r, rc)) {
             return failure(rc, &err);
         }
         if (rc != 0 && !r->interrupted) {
