@@ -28,4 +28,5 @@ weir_fuzz(log_state SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/log_state.c DEPS log 
 weir_fuzz(log_recovery SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/log_recovery.c
   fault_env.c fault_disk.c DEPS log base)
 weir_test(partition_random SOURCES test_partition_random.c LIBS log_harness DEPS log base)
-weir_test(log_writer SOURCES test_writer.c LIBS log_harness DEPS log base)
+weir_test(log_writer SOURCES test_writer.c
+  LIBS log_harness -Wl,--wrap=malloc -Wl,--wrap=calloc -Wl,--wrap=realloc DEPS log base)

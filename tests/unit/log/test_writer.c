@@ -6,6 +6,7 @@
 
 #include <cmocka.h>
 
+#include "../nomem_countdown.h"
 #include "fault_env.h"
 #include "log/partition.h"
 #include "log/writer.h"
@@ -218,6 +219,29 @@ static void writer__finishes_completely_or_not_at_all(void **state)
     }
 }
 
+static void writer__reports_every_failed_allocation(void **state)
+{
+    unsigned n = 1;
+    unsigned refused = 0;
+    (void)state;
+    for (bool failed = true; failed; n++) {
+        struct env *env = fault_env_new(n);
+        countdown = n;
+        int rc = write_log(env, 2000);
+        failed = countdown == 0;
+        countdown = 0;
+        assert_int_equal(log_writer_has_finished(env, DIR), rc == 0);
+        if (rc == 0) { /* the test's disk repeats its own allocations */
+            check_log(env, 2000);
+        } else {
+            assert_int_equal(rc, WEIR_ENOMEM);
+            refused++;
+        }
+        fault_env_free(env);
+    }
+    assert_true(refused > 3);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -225,6 +249,7 @@ int main(void)
         cmocka_unit_test(writer__makes_an_empty_log),
         cmocka_unit_test(writer__refuses_used_offsets_and_damaged_batches),
         cmocka_unit_test(writer__finishes_completely_or_not_at_all),
+        cmocka_unit_test(writer__reports_every_failed_allocation),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
