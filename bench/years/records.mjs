@@ -4,11 +4,14 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { sleep, until, weir } from '../../tests/e2e/lib/cluster.mjs';
 
-/** `weir log produce` reads lines. Two-byte varints below 1,280 never contain a line feed. */
+/** `weir log produce` reads lines. A varint that ends with a zero byte has no line feed. */
 function varint(n) {
-  if (n >= 1280) throw new RangeError(`${n} is too large`);
-  return String.fromCharCode(0x80 | (n & 0x7f), n >> 7);
+  if (n === 0) return '\0';
+  return String.fromCharCode(0x80 | (n % 128)) + varint(Math.floor(n / 128));
 }
+
+/** A field of the type fixed64, from eight characters. */
+export const fixed64 = (number, bytes) => varint((number << 3) | 1) + bytes;
 
 /** A protobuf field, as Latin-1 text. Several parts are the fields of a message. */
 export function field(number, ...parts) {
@@ -31,7 +34,8 @@ export function trimming(retainMs) {
   return ['chat', 'lifecycle', 'accounts'].map(line).join('\n');
 }
 
-async function folded(cluster, node, topic) {
+/** The sum of the topic's offsets in a node's views. */
+export async function folded(cluster, node, topic) {
   const { views } = await cluster.admin('GET', '/internal/views', undefined, node);
   return views.filter((view) => view.topic === topic).reduce((n, view) => n + view.offset, 0);
 }

@@ -1,12 +1,13 @@
 // The cost of a request and of an event, on one node that has much data of other people.
 import { readFileSync } from 'node:fs';
 import { Cluster, until } from '../../../tests/e2e/lib/cluster.mjs';
-import { publish } from '../../../tests/e2e/lib/stream.mjs';
-import { print } from '../../lib/run.mjs';
-import { field, fill, frontMs, idle, nameOf, userRecord } from '../records.mjs';
+import { print, start, words } from '../../lib/run.mjs';
+import { field, fill, fixed64, folded, frontMs, idle, nameOf, userRecord } from '../records.mjs';
 
 const OTHERS = 100_000;
 const DEVICE = 'x'.repeat(400); // a browser's sealed address and keys
+const ENCODER = `-v error -nostdin -re -f lavfi -i testsrc2=size=160x90:rate=30 -re -f lavfi -i sine
+  -c:v libx264 -preset ultrafast -tune zerolatency -g 30 -pix_fmt yuv420p -c:a aac -f flv`;
 
 function channelRecord(i) {
   const name = nameOf('c', i);
@@ -31,33 +32,67 @@ async function meMs(cluster, requests) {
   return (frontMs(node) - before) / requests;
 }
 
-/** From the encoder's connection to the end of the notifications, so its first video counts. */
-async function startMs(cluster, key) {
+function notified(node, channel) {
+  const line = new RegExp(`notified channel=${channel} .*end=complete`);
+  return until('the notifications', () => line.test(readFileSync(node.log, 'utf8')), 120_000, 20);
+}
+
+/** SessionClaim, TranscodeAssign, RenditionStart and PartCommitted, from this offset on. */
+function startRecords(channel, session) {
+  const folder = '61'.repeat(8);
+  const worker = field(1, session + 1);
+  const picture = [field(3, 'source'), field(4, 'avc1.64001f'), field(5, 160), field(6, 90)];
+  const init = [field(9, `${folder}/init.mp4`), field(10, 1000), field(11, 'n1')];
+  const part = [field(5, 500_000), field(7, 1000), field(9, 1), field(11, `${folder}/0.m4s`)];
+  return [
+    field(2, field(1, 'n1'), fixed64(2, 'a'.repeat(8))),
+    field(3, field(1, session), field(2, 'n1')),
+    field(4, worker, ...picture, field(8, 100_000), ...init, field(14, 500), field(15, 2000)),
+    field(5, worker, ...part, field(13, 'n1'), field(14, Date.now())),
+  ].map((body) => [channel, field(1, channel) + body]);
+}
+
+/** What the start causes on any node: from its records to the end of the notifications. */
+async function startMs(cluster, channel) {
+  const [node] = cluster.nodes;
+  const records = startRecords(channel, await folded(cluster, node, 'lifecycle'));
+  const before = frontMs(node);
+  await fill(cluster, 'lifecycle', records.length, (i) => records[i]);
+  await notified(node, channel);
+  return frontMs(node) - before;
+}
+
+/** The same on the node of the encoder, which also starts a worker and receives the first video. */
+async function encoderStartMs(cluster, { name, key }) {
   const [node] = cluster.nodes;
   const before = frontMs(node);
-  const encoder = publish(`${node.rtmp}/${key}`, undefined, 'testsrc2=size=160x90:rate=30');
+  const encoder = start('ffmpeg', [...words(ENCODER), `${node.rtmp}/${key}`]);
   try {
-    const isDone = () => /notified.*end=complete/.test(readFileSync(node.log, 'utf8'));
-    await until('the notifications', isDone, 120_000, 20);
+    await notified(node, name);
     return frontMs(node) - before;
   } finally {
-    await encoder.stop();
+    encoder.kill('SIGKILL');
+    await encoder.exited;
   }
 }
 
 async function measure(program, suffix, requests) {
   const prepare = (node) => Object.assign(node, { program });
-  const config = 'media.ladder = none\nlimits.request_ms_per_address = 0';
+  const config = `media.ladder = none
+    limits.request_ms_per_address = 0
+    log.topic = lifecycle partitions=1`;
   const cluster = await Cluster.startPlain(config, undefined, 1, { prepare });
   try {
-    const { key } = await cluster.channel('star');
+    const star = await cluster.channel('star');
+    await cluster.channel('moon');
     await fill(cluster, 'accounts', OTHERS, userRecord);
     await fill(cluster, 'accounts', OTHERS, channelRecord);
     await fill(cluster, 'private', OTHERS, deviceRecord);
     await cluster.nodes[0].get(`/api/channels/${nameOf('c', 0)}`); // the records were accepted
     await idle(cluster.nodes[0]);
     print(`years.me_ms${suffix}`, await meMs(cluster, requests), 'ms', 2);
-    print(`years.start_ms${suffix}`, await startMs(cluster, key), 'ms', 1);
+    print(`years.start_ms${suffix}`, await startMs(cluster, 'moon'), 'ms', 1);
+    print(`years.encoder_start_ms${suffix}`, await encoderStartMs(cluster, star), 'ms', 1);
   } finally {
     await cluster.stop();
   }

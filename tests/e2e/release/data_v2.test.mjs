@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
 import { after, before, test } from 'node:test';
+import { Chat } from '../lib/chat.mjs';
 import { awaitSearch, folder, lack, startReleased, testEverything } from '../lib/data_v2.mjs';
 
 let cluster;
@@ -28,3 +29,18 @@ test('the comparison allows additions, and nothing else', () => {
 });
 
 testEverything(() => cluster);
+
+test('an operator erases the messages of an account that the release has deleted', async () => {
+  const history = async () => {
+    const chat = await Chat.open(cluster.nodes[0].ws, { room: 'mara', history: 100 });
+    const { items } = await chat.sees('history');
+    await chat.close();
+    return JSON.stringify(items);
+  };
+  const erase = (name) => cluster.admin('DELETE', `/api/admin/users/${name}/messages`, {});
+  assert.match(await history(), /Gil was here/);
+  await assert.rejects(erase('mara'), /404/);
+  await erase('gone_gil');
+  assert.doesNotMatch(await history(), /Gil was here/);
+  assert.match(await history(), /the old mill/);
+});
