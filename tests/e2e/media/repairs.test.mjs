@@ -347,6 +347,31 @@ describe('repairs', { concurrency: 3 }, () => {
     );
   });
 
+  it('the player ends a clip whose last segment has little sound', async () => {
+    const { key } = await cluster.channel('hushed');
+    const [plain, delayed] = await Promise.all([
+      make('mpegts', `${H264} -bf 0 -c:a aac`, { seconds: 5 }),
+      // Its B-frames leave a hole, and its sound comes in large packets.
+      make('mpegts', `${H264} -c:a aac`),
+    ]);
+    const first = sendSrt(n1, key, plain);
+    await stored('hushed', 4);
+    first.kill();
+    await stored('hushed', 5);
+    const second = sendSrt(n1, key, delayed);
+    await stored('hushed', 7);
+    const one = await finish('hushed', second);
+    const [early] = (await (await n1.get(one.of('source'))).text()).split('#EXT-X-DISCONTINUITY');
+    const seconds = [...early.matchAll(/#EXTINF:([\d.]+)/g)].map((m) => Number(m[1]));
+    const clip = await cluster.admin('POST', '/api/channels/hushed/clips', {
+      title: 'Across',
+      broadcast: one.broadcast,
+      from_ms: 0,
+      to_ms: Math.round(1000 * seconds.reduce((sum, s) => sum + s)) + 500,
+    });
+    assert.deepEqual(await errorsUpToTheEnd(`/embed/hushed/clip-${clip.clip}`), []);
+  });
+
   it('a thumbnail has the colours of BT.709, and all pictures are turned alike', async () => {
     const picture =
       'color=c=0x20c040:s=160x96,format=rgb24,drawbox=w=40:h=40:c=white:t=fill,' +

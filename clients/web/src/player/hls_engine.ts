@@ -44,6 +44,7 @@ export class HlsEngine implements Playback {
   private hls: Hls | undefined;
   private timer: number | undefined;
   private recoveries = 0;
+  private newestBuffered: number | string | undefined; // a segment's number
   private lastTime = -1;
   private stalledSince = 0;
   private jumped = 0;
@@ -190,6 +191,9 @@ export class HlsEngine implements Playback {
     hls.on(Events.LEVEL_SWITCHED, () => this.events.qualities());
     hls.on(Events.ERROR, (_e, data) => this.onError(data));
     showCaptions(hls, this.video);
+    hls.on(Events.FRAG_BUFFERED, (_, { frag }) => {
+      if (String(frag.type) === 'main') this.newestBuffered = frag.sn;
+    });
     hls.attachMedia(this.video);
     hls.loadSource(this.url);
     this.hls = hls;
@@ -202,7 +206,11 @@ export class HlsEngine implements Playback {
     const details = hls.latestLevelDetails;
     const last = details?.fragments[details.fragments.length - 1];
     if (!last || details.live || hls.bufferedToEnd || this.video.currentTime < last.start - NEAR_END_S) return;
-    if (isBuffered(this.video, last.start + last.duration / 2)) hls.trigger(Events.BUFFER_EOS, { type: null });
+    // The sound of a clip's last segment can end before its middle.
+    const { buffered } = this.video;
+    const end = buffered.length > 0 ? buffered.end(buffered.length - 1) : -Infinity;
+    const isLoaded = this.newestBuffered === last.sn && end > last.start - NEAR_END_S;
+    if (isLoaded || isBuffered(this.video, last.start + last.duration / 2)) hls.trigger(Events.BUFFER_EOS, { type: null });
   }
 
   /** hls.js would only play faster with a whole second in the buffer, which is more than the target. */
