@@ -145,6 +145,8 @@ static void watch_certificate(struct env *env, struct watched_certificate *c, co
 
 /* --- Reasons to stop --- */
 
+#define MISFIT_TICKS 3 /* a view that still catches up may show a former key for a moment */
+
 /* Only the role `api` stops for a wrong key: other nodes may lack accounts.key. */
 static void watch_fatal(struct watch *w)
 {
@@ -156,7 +158,9 @@ static void watch_fatal(struct watch *w)
             log_error("file_not_written", "reason=" LOG_Q, err.text);
         }
         w->fatal(w->fatal_data, FOUNDING_REPLACED_TEXT);
-    } else if (keyring_problem(node, problem)) {
+    } else if (!keyring_problem(node, problem)) {
+        w->misfit_ticks = 0;
+    } else if (++w->misfit_ticks >= MISFIT_TICKS) {
         if ((node->config->roles & CONFIG_ROLE_API) != 0) {
             w->fatal(w->fatal_data, problem);
         } else if (log_throttle_pass(&w->key_warnings, env_now_ns(node->env),

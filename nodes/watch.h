@@ -23,6 +23,7 @@ struct watch {
     void (*fatal)(void *data, const char *reason);
     void *fatal_data;
     struct log_throttle key_warnings;
+    unsigned misfit_ticks; /* in a row */
 };
 
 /* Deletes or makes the reserve, and measures the space, before the data folder is opened. It waits

@@ -179,6 +179,7 @@ static void replica_open(struct replica *r)
         r->group = NULL;
         replica_fail(r, &err);
     }
+    history_replica_opened(r);
     topic_limits_apply(b);
 }
 

@@ -8,7 +8,7 @@ root_mounted "$@"
 cd "$(dirname "$(readlink -f "$0")")/../../tests/e2e"
 
 # The longest files begin first, so that the lanes end together.
-LONG=(page/site restore/restore restore/drill
+LONG=(page/site restore/restore restore/drill cluster/recover recordings/trash media/repairs
     release/upgrade recordings/rewind log/repair cluster/faults recordings/erasure
     release/packages cluster/cluster chat/moderation page/page accounts/notifications log/shards
     log/stuck_disk log/compaction release/install recordings/bucket cluster/commands log/power)

@@ -4,11 +4,13 @@
 #include "clients/cli/restore/restore.h"
 #include "proto/messages.h"
 #include "proto/rules.pb-c.h"
+#include "views/accounts/private.h"
 #include "views/accounts/restored.h"
 #include "views/recording/recording.h"
 
-#define BY     "operator"
-#define REASON "restored"
+#define KEYS_NAME "site" /* nodes/common/keyring.h */
+#define BY        "operator"
+#define REASON    "restored"
 
 static bool is_here(const struct history *h, const char *key)
 {
@@ -132,6 +134,25 @@ static int end_plans(struct history *h, const struct names *names, enum stop_job
     return rc;
 }
 
+/* --- private --- */
+
+/* An exempt user's values may be sealed with an earlier key, so the nodes must seal them again. */
+static int request_resealing(struct history *h, struct error *err)
+{
+    Weir__PrivateRecord *record = NULL;
+    if (h->restore->facts.exempt.map.n == 0 || !is_here(h, "keys/" KEYS_NAME)) {
+        return 0;
+    }
+    int rc = private_get(h->restore->views, PRIVATE_BODY(KEYS), KEYS_NAME, &record);
+    if (rc != 0) {
+        return rc == WEIR_ENOTFOUND ? 0 : error_set(err, rc, "the site's keys: %s", error_name(rc));
+    }
+    record->keys->complete = false;
+    rc = history_append(h, KEYS_NAME, &record->keys->base, err);
+    weir__private_record__free_unpacked(record, NULL);
+    return rc;
+}
+
 int closing_write(struct history *h, struct error *err)
 {
     int rc = raise_rules(h, err);
@@ -145,6 +166,8 @@ int closing_write(struct history *h, struct error *err)
         rc = rc == 0 ? end_plans(h, &h->restore->payers, END_OF_USER, err) : rc;
         rc = rc == 0 ? end_plans(h, &h->restore->paid_channels, END_OF_CHANNEL, err) : rc;
         rc = rc == 0 ? media_restore(h, err) : rc;
+    } else if (h->topic == VIEW_PRIVATE) {
+        rc = rc == 0 ? request_resealing(h, err) : rc;
     }
     return rc;
 }

@@ -275,6 +275,7 @@ static enum cli_exit print_summary(const struct command *c)
     if (r->cluster_id != 0) { /* else an earlier run has done the work */
         print_totals(r);
     }
+    const char *quote = strchr(c->setup.path, ' ') != NULL ? "'" : "";
     printf("\nNext:\n");
     if (r->config->n_nodes > 1) {
         printf("- Run this command with the configuration of each other node. It only completes "
@@ -282,8 +283,8 @@ static enum cli_exit print_summary(const struct command *c)
     }
     printf("- Start the nodes. The cluster is on hold: it writes to no outside service, bucket or "
            "backup.\n"
-           "- When the original is gone for good, run: weir restore --finish --config %s\n",
-           c->setup.path);
+           "- When the original is gone for good, run: weir restore --finish --config %s%s%s\n",
+           quote, c->setup.path, quote);
     return CLI_OK;
 }
 
@@ -357,7 +358,8 @@ static enum cli_exit restore_node(struct command *c)
     bool gets_data = founder == config_self(config) && !c->config_only;
     int rc = restore_check_folder(config, &err);
     if (rc == 0 && gets_data) {
-        rc = original_check_absent(&c->loop, config, &c->setup.was, &err);
+        rc = restore_check_origin(r, &err);
+        rc = rc == 0 ? original_check_absent(&c->loop, config, &c->setup.was, &err) : rc;
     }
     if (rc != 0 || setup_write(&c->setup, &err) != 0) {
         return failed(&err);

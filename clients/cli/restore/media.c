@@ -97,14 +97,18 @@ static int bring_back(struct copying *c, const struct named *n)
     Weir__BroadcastTrash untrash = WEIR__BROADCAST_TRASH__INIT;
     Weir__RecordingRestore m = WEIR__RECORDING_RESTORE__INIT;
     struct recording recording;
-    bool is_exempt = has_id(&r->facts.undeleted_recordings, n->text);
+    char id[ID_DIGITS + 1];
+    (void)snprintf(id, sizeof(id), "%.*s", ID_DIGITS, n->text);
+    const struct named *exempt = names_get(&r->facts.undeleted_recordings, id);
+    bool is_exempt = exempt != NULL;
     int rc = recording_open(r->views, channel_of(n), (uint64_t)n->number, &recording);
     recording_close(&recording);
     m.broadcast_id = untrash.broadcast_id = (uint64_t)n->number;
     m.from_bucket = recording.moved && (r->bucket_is_lost || is_exempt) && r->info->has_media;
     untrash.by = message_text("operator");
     untrash.restore = untrash.by_staff = true;
-    if (rc == 0 && is_exempt && recording.broadcast.trash.offset != 0) {
+    if (rc == 0 && is_exempt && exempt->number == UNDELETED_WHOLE &&
+        recording.broadcast.trash.offset != 0) {
         rc = append(c, n, &untrash.base);
     }
     return rc == 0 && m.from_bucket ? append(c, n, &m.base) : rc;

@@ -86,6 +86,12 @@ static bool has_origin(const struct restore *r, const char *dir)
     return file_equals(r->env, folder_path(path, dir, ORIGIN_NAME), origin, strlen(origin));
 }
 
+int restore_check_origin(const struct restore *r, struct error *err)
+{
+    const char *dir = r->config->data_dir;
+    return folder_has(dir, ORIGIN_NAME) && !has_origin(r, dir) ? refuse_folder(r->config, err) : 0;
+}
+
 static int begin(struct restore *r, struct error *err)
 {
     char path[FOLDER_PATH_SIZE];

@@ -42,6 +42,8 @@ struct restore {
 
 /* Fails if the folder has the data of a node. */
 int restore_check_folder(const struct config *config, struct error *err);
+/* Fails if the folder has the result of another restore. */
+int restore_check_origin(const struct restore *r, struct error *err);
 /* Continues an interrupted run with the same backup and options. */
 int restore_run(struct restore *r, struct error *err);
 /* A line on stderr, at most one a second. */

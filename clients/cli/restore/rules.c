@@ -119,7 +119,9 @@ static int channel_close(const struct later_record *l, const void *body)
 static int channel_trash(const struct later_record *l, const void *body)
 {
     const Weir__ChannelTrash *m = body;
-    return keep_if(!is_undeleted_channel(l, m->name));
+    /* A later transfer needs the channel out of the trash. */
+    return keep_if(m->step == WEIR__CHANNEL_TRASH__STEP__RESTORE ||
+                   !is_undeleted_channel(l, m->name));
 }
 
 /* A deletion begins with a key that nobody knows. */
@@ -198,7 +200,7 @@ static int remove_recording(const struct later_record *l, uint64_t broadcast, in
     char id[ID_SIZE];
     bool by_id = exempts(l, id_text(broadcast, id));
     if (exempts(l, channel_of(l)) || by_id || is_undeleted_channel(l, channel_of(l))) {
-        int rc = names_put(&l->facts->undeleted_recordings, id, 0);
+        int rc = names_put(&l->facts->undeleted_recordings, id, UNDELETED_WHOLE);
         return rc == 0 ? RESTORE_UNDO : rc;
     }
     return action;
@@ -230,7 +232,10 @@ static int clip_delete(const struct later_record *l, const void *body)
         !is_undeleted_user(l, clip.by)) {
         return RESTORE_KEEP;
     }
-    rc = names_put(&l->facts->undeleted_recordings, id_text(clip.broadcast, id), 0);
+    struct names *recordings = &l->facts->undeleted_recordings;
+    if (!names_have(recordings, id_text(clip.broadcast, id))) {
+        rc = names_put(recordings, id, UNDELETED_CLIP);
+    }
     return rc == 0 ? RESTORE_UNDO : rc;
 }
 

@@ -9,6 +9,9 @@
 #include "clients/cli/restore/names.h"
 #include "views/views.h"
 
+/* Of a recording: only a clip comes back, so the recording itself may stay in the trash. */
+enum undeleted { UNDELETED_CLIP, UNDELETED_WHOLE };
+
 enum restore_action {
     RESTORE_UNDO,
     RESTORE_KEEP,      /* at its offset */
@@ -22,10 +25,10 @@ struct restore_facts {
     /* Of --exempt, in lower case. The number is 1 once a deletion was found. */
     struct names exempt;
     struct names undeleted_users;
-    struct names deleters;           /* "USER BY" of these deletions */
-    struct names closed_channels;    /* after T; the number: offset of the key that locked it */
-    struct names undeleted_channels; /* those of them that are exempt */
-    struct names undeleted_recordings;
+    struct names deleters;             /* "USER BY" of these deletions */
+    struct names closed_channels;      /* after T; the number: offset of the key that locked it */
+    struct names undeleted_channels;   /* those of them that are exempt */
+    struct names undeleted_recordings; /* each with an enum undeleted */
 };
 void restore_facts_close(struct restore_facts *facts);
 

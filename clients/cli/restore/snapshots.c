@@ -19,6 +19,14 @@ struct reading {
 
 /* --- Choosing --- */
 
+static int note_base_offset(void *data, const uint8_t *batch, const struct batch_info *info)
+{
+    int64_t *base_offset = data;
+    (void)batch;
+    *base_offset = info->base_offset.v;
+    return STOP;
+}
+
 /* 1: the backup has its chunks, and the records that follow it. */
 static int is_usable(struct restore *r, const struct snapshot *s, struct error *err)
 {
@@ -33,6 +41,13 @@ static int is_usable(struct restore *r, const struct snapshot *s, struct error *
     int rc = history_start(r, source, &start, err);
     if (rc != 0) {
         return rc;
+    }
+    if (s->last_chunk >= chunks->start && s->last_chunk < chunks->whole_from) {
+        int64_t found = INT64_MAX; /* it may lie in a gap */
+        rc = backup_batches(r->backup, chunks, s->last_chunk, note_base_offset, &found, err);
+        if (rc < 0 || found > s->last_chunk) {
+            return rc < 0 ? rc : 0;
+        }
     }
     bool crosses_gap = s->first_chunk < chunks->whole_from && s->last_chunk >= chunks->whole_from;
     return s->offset >= start && s->offset <= source->end && s->first_chunk >= chunks->start &&

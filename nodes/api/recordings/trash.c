@@ -107,8 +107,16 @@ static void reply_restored(struct api_request *req)
 static void post_restore(struct api_request *req)
 {
     Weir__BroadcastTrash m = WEIR__BROADCAST_TRASH__INIT;
+    struct account_channel channel;
     m.restore = true;
-    (void)api_find_channel(req, NULL);
+    if (!api_find_channel(req, &channel)) {
+        return;
+    }
+    if (channel.trashed) {
+        api_error(req, 409, "deleted", "the channel %s is in the trash: restore it first",
+                  req->name);
+        return;
+    }
     API_STEPS(req, reply_restored);
     submit(req, &m, ACCEPT(EXISTS) | ACCEPT(FENCED) | ACCEPT(NOT_FOUND));
 }

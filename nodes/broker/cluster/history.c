@@ -110,6 +110,20 @@ static void remember(struct history_peer *p, uint32_t id, uint32_t lineage, uint
     vote_log_put(&p->slot, (uint64_t)id << 32U | step, (uint64_t)lineage << 32U | before);
 }
 
+/* An empty folder that has not rejoined has promised nothing, so the former one may still
+ * return. */
+static bool has_rejoined(const struct broker *b)
+{
+    for (uint32_t i = 0; i < b->n_replicas; i++) {
+        const struct group *g = b->replicas[i].group;
+        struct group_member member;
+        if (g != NULL && (group_recovering(g) || group_members(g, &member, 1) == 0)) {
+            return false;
+        }
+    }
+    return true;
+}
+
 /* Announces nothing before the peer's memory has agreed: that would overwrite the evidence. */
 void history_tell(struct broker *b, uint32_t peer_id, Weir__Room *m)
 {
@@ -122,7 +136,7 @@ void history_tell(struct broker *b, uint32_t peer_id, Weir__Room *m)
     m->your_lineage = known.lineage;
     m->your_step = known.step;
     m->your_lineage_before = known.lineage_before;
-    if (p->checked_id == peer_id && !h->is_old_copy) {
+    if (p->checked_id == peer_id && !h->is_old_copy && has_rejoined(b)) {
         m->lineage = h->lineage;
         m->step = h->step;
     }
@@ -139,19 +153,31 @@ static bool contradicts(const struct history *h, bool was_checked, const Weir__R
 }
 
 /* A group's only member has nobody to rejoin. */
-static bool forget_promises(struct broker *b)
+static bool forget_promises_of(const struct replica *r)
+{
+    struct group_member members[2];
+    if (r->group == NULL) {
+        return !r->wanted;
+    }
+    bool is_alone =
+        group_members(r->group, members, 2) == 1 && members[0].id == r->broker->self->id;
+    return is_alone || group_recover(r->group, NULL) == 0;
+}
+
+static bool forget_promises(const struct broker *b)
 {
     bool complete = true;
     for (uint32_t i = 0; i < b->n_replicas; i++) {
-        struct replica *r = &b->replicas[i];
-        struct group_member members[2];
-        if (r->group == NULL) {
-            complete = complete && !r->wanted;
-        } else if (group_members(r->group, members, 2) != 1 || members[0].id != b->self->id) {
-            complete = group_recover(r->group, NULL) == 0 && complete;
-        }
+        complete = forget_promises_of(&b->replicas[i]) && complete;
     }
     return complete;
+}
+
+void history_replica_opened(const struct replica *r)
+{
+    if (r->broker->history.is_old_copy) {
+        (void)forget_promises_of(r);
+    }
 }
 
 void history_take(struct broker *b, uint32_t peer_id, const Weir__Room *m)
@@ -163,7 +189,8 @@ void history_take(struct broker *b, uint32_t peer_id, const Weir__Room *m)
         return;
     }
     remember(p, peer_id, m->lineage, m->step);
-    if (contradicts(h, p->checked_id == peer_id, m)) {
+    /* Peers whose ids share a slot share this mark, so it only says that steps were announced. */
+    if (contradicts(h, p->checked_id != 0, m)) {
         log_error("old_copy",
                   "reported_by=%u reason=\"this data folder is older than what the node has done "
                   "since; its replicas rejoin as after a lost disk\"",

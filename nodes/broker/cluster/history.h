@@ -25,6 +25,7 @@
 #define HISTORY_STEP_NS 10000000000ULL
 
 struct broker;
+struct replica;
 
 struct history_peer {
     uint32_t group; /* 0: not in use */
@@ -45,6 +46,8 @@ struct history {
 int history_open(struct broker *b, struct error *err);
 /* Before it is closed. Also for a zeroed one. */
 void history_close(struct broker *b);
+/* Marks a replica that was closed when the old copy was detected. */
+void history_replica_opened(const struct replica *r);
 /* Adds what this node tells that peer. */
 void history_tell(struct broker *b, uint32_t peer_id, Weir__Room *m);
 void history_take(struct broker *b, uint32_t peer_id, const Weir__Room *m);

@@ -121,6 +121,7 @@ test('a deleted channel comes back with its video, chat, key and subscribers', a
   assert.equal((await owner.ask('POST', '/api/admin/trash/channels/mara/restore', {})).status, 403);
   await assert.rejects(cluster.cli('channel', 'restore', 'mara'), { stderr: /weir trash restore/ });
   await assert.rejects(cluster.cli('channel', 'owner', 'mara', 'olga'), { stderr: /in the trash/ });
+  await assert.rejects(cluster.cli('trash', 'restore', 'mara', one.broadcast), { stderr: /first/ });
 
   const page = await openAs(t, browser, n1, olga, '/-/admin/channels');
   await page
