@@ -75,6 +75,14 @@ static bool fill_node(struct node_memory *m, const struct cluster_node *n,
     return n->state != CLUSTER_REMOVED;
 }
 
+/* The cluster gets such a topic when its last node is upgraded. */
+static bool is_yet_to_come(const struct broker *b, const struct config_topic *topic)
+{
+    const struct cluster *cluster = &b->cluster_view.cluster;
+    return config_is_late_topic(topic->name) && cluster->id != 0 &&
+           cluster_topic(cluster, topic->name) == NULL;
+}
+
 static void send_metadata(struct conn *c, uint64_t correlation, Weir__BrokerLeader *leaders,
                           Weir__BrokerLeader **list)
 {
@@ -94,7 +102,7 @@ static void send_metadata(struct conn *c, uint64_t correlation, Weir__BrokerLead
     for (uint32_t i = 0; i < b->config->n_topics; i++) {
         const struct config_topic *t = &b->config->topics[i];
         bool absent = t->implicit && cluster->id != 0 && cluster_topic(cluster, t->name) == NULL;
-        if (!absent && !cluster_topic_differs(cluster, t)) {
+        if (!absent && !is_yet_to_come(b, t) && !cluster_topic_differs(cluster, t)) {
             weir__broker_topic__init(&topics[m.n_topics]);
             topics[m.n_topics].name = text(t->name);
             topics[m.n_topics].partitions = t->partitions;
@@ -267,7 +275,7 @@ static void send_status(struct conn *c, uint64_t correlation, struct status_memo
     (void)env_dir_free_bytes(b->env, b->config->data_dir, &free_bytes, NULL);
     for (uint32_t i = 0; i < b->n_replicas; i++) {
         struct status_memory *s = &memory[i];
-        if (b->replicas[i].foreign) {
+        if (b->replicas[i].foreign || is_yet_to_come(b, b->replicas[i].topic)) {
             continue;
         }
         fill_replica(&s->replica, &b->replicas[i]);

@@ -177,6 +177,9 @@ test('with two new nodes, mails and notifications arrive', LIMIT, async () => {
   await upgrade(cluster.nodes[1]);
   await Promise.all([newcomer('mixed').then(confirm), anotherBroadcast('lake', cluster.nodes[2])]);
   await assertOldRules();
+  const verified = await cluster.cli('log', 'verify').catch((failure) => failure.stdout);
+  assert.match(verified, /^chat-0: /m);
+  assert.doesNotMatch(verified, /weir\.snapshots/, 'the topic begins after the last node');
 });
 
 test('the newest rules apply after the last node, and mails of the old rules arrive', LIMIT, async (t) => {
