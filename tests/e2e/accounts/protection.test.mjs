@@ -183,7 +183,7 @@ test('limits hold for parallel requests to all nodes', async () => {
     20,
   );
   const { channels } = await otto.must('GET', '/api/me');
-  await cluster.admin('DELETE', `/api/admin/channels/${channels[0]}`, {});
+  await cluster.admin('DELETE', `/api/admin/channels/${channels[0]}`, { now: true });
   await until('the free place', () => otto.must('POST', '/api/channels', { name: 'one_more' }));
   const reports = await many(60, (i) =>
     otto.ask('POST', '/api/reports', { channel: 'one_more', user: `u${i}`, reason: 'dull' }),

@@ -179,9 +179,14 @@ test('trimming waits for a day at most, and the backup continues from a snapshot
   }
   const offset = await until('a message', () => say('never copied'));
   await until('trimming', async () => (await chatStart()) > offset);
-  assert.match((await folder.attempt('run', '--once')).err, /chat-0: the log deleted offsets/);
+  const began = Date.now();
+  const { code, err } = await folder.attempt('run', '--once');
+  assert.equal(code, 0, err);
+  assert.match(err, /chat-0: the log deleted offsets/);
+  // The command repeats its pass if the log is trimmed meanwhile, so the gap may end earlier.
   const verified = await folder.verify();
-  assert.ok(verified.gap_ms === verified.newest_ms && chatOf(verified).whole_from > offset);
+  assert.ok(verified.gap_ms >= began && verified.gap_ms <= verified.newest_ms);
+  assert.ok(chatOf(verified).whole_from > offset);
 });
 
 test('a cut leaves the backup after backup.keep_days', async () => {

@@ -43,9 +43,12 @@ test('playlists, media, page and API are the same over every protocol', async ()
   for (const path of [`/hls/alice/${segment}`, '/alice', '/api/channels/alice']) {
     // Links in the page have the port of the request.
     const get = async (...args) => (await curl(...args)).toString('latin1').replaceAll(/127\.0\.0\.1(:|%3A)\d+/gi, 'host');
-    const plain = await get('-H', 'X-Forwarded-Proto: https', node.http + path);
-    assert.ok(plain.length > 100, path);
-    for (const how of [['--http1.1'], ['--http2'], ['--tls-max', '1.2']]) assert.ok(await get(...how, node.https + path) === plain, `${path} ${how}`);
+    const plain = () => get('-H', 'X-Forwarded-Proto: https', node.http + path);
+    assert.ok((await plain()).length > 100, path);
+    // The broadcast's first picture and its viewers change the page between two requests.
+    for (const how of [['--http1.1'], ['--http2'], ['--tls-max', '1.2']]) {
+      await until(`equal ${path} ${how}`, async () => (await get(...how, node.https + path)) === (await plain()), 20_000);
+    }
   }
   assert.equal(String(await curl('-o', '/dev/null', '-w', '%{http_version}', `${node.https}/`)), '2');
 });
