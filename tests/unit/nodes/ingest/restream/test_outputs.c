@@ -11,6 +11,7 @@
 #include "nodes/common/stream_settings.h"
 #include "nodes/ingest/restream/outputs.h"
 #include "nodes/ingest/restream/sender.h"
+#include "views/accounts/restored.h"
 #include "virtual_env.h"
 
 static struct world {
@@ -30,6 +31,7 @@ static struct world {
 
 __typeof__(stream_settings_ready) __wrap_stream_settings_ready;
 __typeof__(stream_targets_get) __wrap_stream_targets_get;
+__typeof__(accounts_restore_holds) __wrap_accounts_restore_holds;
 __typeof__(sender_new) __wrap_sender_new;
 __typeof__(sender_free) __wrap_sender_free;
 __typeof__(sender_put) __wrap_sender_put;
@@ -48,6 +50,12 @@ int __wrap_stream_targets_get(const struct node *node, const char *channel,
     ret_targets[0] = (struct stream_target){.id = "a", .to.port = 1};
     ret_targets[1] = (struct stream_target){.id = "surplus", .to.port = 1};
     return 2;
+}
+
+bool __wrap_accounts_restore_holds(struct views *views)
+{
+    (void)views;
+    return false;
 }
 
 int __wrap_sender_new(const struct restream_target *target, const char *hosts, const char *ca,
