@@ -4,7 +4,8 @@ import { print } from '../../lib/run.mjs';
 import { field, fill, nameOf, trimming, userRecord } from '../records.mjs';
 
 const USERS = 20_000;
-const MESSAGES_PER_S = 2000;
+const JOINS = 3;
+const MESSAGES_PER_S = 5000; // a room's state grows for its first 50,000 messages
 
 async function replicas(cluster, topic) {
   return JSON.parse(await cluster.cli('log', 'describe', topic, '--json'));
@@ -16,7 +17,19 @@ function titleRecord(i) {
   return ['star', field(5, field(1, 'star'), field(2, nameOf('Title ', i)))];
 }
 
-/** From the start of its process until /readyz, with `records` that leave the state as it was. */
+/** From the start of its process until /readyz. */
+async function joinOnce(cluster, node) {
+  const words = [node.name, `id=${node.id}`, ...node.addresses()];
+  const began = performance.now();
+  node.start();
+  await until('its broker', () => cluster.cli('cluster', 'add', ...words), 60_000, 20);
+  await until('the new node', () => node.get('/readyz'), 600_000, 20);
+  const ms = performance.now() - began;
+  await cluster.admin('GET', `/api/admin/users/${nameOf('u', USERS - 1)}/tokens`, undefined, node);
+  return ms;
+}
+
+/** The median of some new nodes, after `records` that leave the state as it was. */
 async function joinMs(records, program) {
   const config = program ? '' : trimming(4000);
   const prepare = (node) => Object.assign(node, { program });
@@ -25,16 +38,13 @@ async function joinMs(records, program) {
     await cluster.channel('star');
     await fill(cluster, 'accounts', USERS, userRecord);
     await fill(cluster, 'accounts', records, titleRecord);
-    const isTrimmed = async () => (await replicas(cluster, 'accounts'))[0].start_offset > records;
-    if (!program) await until('the trimming', isTrimmed);
-    const node = prepare(await cluster.newNode('n4', config));
-    const began = performance.now();
-    node.start();
-    await cluster.cli('cluster', 'add', node.name, `id=${node.id}`, ...node.addresses());
-    await until('the new node', () => node.get('/readyz'), 600_000, 20);
-    const ms = performance.now() - began;
-    await cluster.admin('GET', `/api/admin/users/${nameOf('u', USERS - 1)}`, undefined, node);
-    return ms;
+    const start = async () => (await replicas(cluster, 'accounts'))[0].start_offset;
+    if (!program) await until('the trimming', async () => (await start()) > USERS + records);
+    const times = [];
+    for (let i = 0; i < JOINS; i++) {
+      times.push(await joinOnce(cluster, prepare(await cluster.newNode(`new${i}`, config))));
+    }
+    return times.sort((a, b) => a - b)[Math.floor(JOINS / 2)];
   } finally {
     await cluster.stop();
   }
