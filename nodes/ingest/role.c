@@ -401,7 +401,9 @@ static void on_reach_check(struct env_timer *timer)
                   in->reach.cut_off ? "ingest_cut_off" : "ingest_reaches_others", "sessions=%u",
                   in->n_seats);
     }
-    (void)reach_check(&in->majority, weir_client_no_majority_ns(in->node->client));
+    /* Two checks early, so that the metric is set when /readyz reports the same. */
+    uint64_t early_ns = 2 * (uint64_t)REACH_CHECK_MS * 1000000;
+    (void)reach_check(&in->majority, weir_client_no_majority_ns(in->node->client) + early_ns);
     metric_set(in->cut_off, in->majority.cut_off);
     for (unsigned i = in->n_seats; i-- > 0 && in->reach.cut_off;) {
         session_on_cut_off(in->seats[i]->session);
