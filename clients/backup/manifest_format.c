@@ -35,7 +35,14 @@ static void put_extent(struct bytes *out, const struct extent *e)
     bytes_put_le32(out, e->position);
     bytes_put_le32(out, e->size);
     PUT_NUMBERS(out, e->from, e->to);
-    bytes_put_u8(out, (uint8_t)((e->shared ? FLAG_SHARED : 0) | (e->lost ? FLAG_LOST : 0)));
+    uint8_t flags = 0;
+    if (e->shared) {
+        flags |= FLAG_SHARED;
+    }
+    if (e->lost) {
+        flags |= FLAG_LOST;
+    }
+    bytes_put_u8(out, flags);
     bytes_put(out, e->hash, sizeof(e->hash));
 }
 

@@ -31,8 +31,19 @@ static void channel_encode(struct bytes *b, const struct account_channel *ch)
     for (uint32_t i = 0; i < ch->n_tags; i++) {
         text_put(b, ch->tags[i]);
     }
-    unsigned flags = (ch->suspended ? CHANNEL_SUSPENDED : 0) | (ch->closed ? CHANNEL_CLOSED : 0) |
-                     (ch->trashed ? CHANNEL_TRASHED : 0) | (ch->erasing ? CHANNEL_ERASING : 0);
+    unsigned flags = 0;
+    if (ch->suspended) {
+        flags |= CHANNEL_SUSPENDED;
+    }
+    if (ch->closed) {
+        flags |= CHANNEL_CLOSED;
+    }
+    if (ch->trashed) {
+        flags |= CHANNEL_TRASHED;
+    }
+    if (ch->erasing) {
+        flags |= CHANNEL_ERASING;
+    }
     if (ch->description[0] != '\0' || flags != 0) {
         text_put(b, ch->description);
     }

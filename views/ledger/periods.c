@@ -271,8 +271,14 @@ int periods_put(struct fold_txn *txn, const struct periods *p, int64_t now_ms,
         bytes_put_be64(&b, p->all[i].plan);
         bytes_put_u8(&b, (uint8_t)p->all[i].tier);
         bool has_month = p->all[i].month != 0;
-        bytes_put_u8(
-            &b, (uint8_t)((p->all[i].gift ? PERIOD_GIFT : 0) | (has_month ? PERIOD_HAS_MONTH : 0)));
+        uint8_t flags = 0;
+        if (p->all[i].gift) {
+            flags |= PERIOD_GIFT;
+        }
+        if (has_month) {
+            flags |= PERIOD_HAS_MONTH;
+        }
+        bytes_put_u8(&b, flags);
         text_put(&b, p->all[i].by);
         if (has_month) {
             bytes_put_be64(&b, (uint64_t)p->all[i].month);

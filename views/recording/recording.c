@@ -64,8 +64,17 @@ int recording_save(const struct recording *r)
     struct view_key k;
     struct bytes b;
     bytes_init(&b, LIFECYCLE_VALUE_MAX);
-    bytes_put_u8(&b, (uint8_t)((r->in_bucket ? IN_BUCKET : 0) | (r->moved ? MOVED : 0) |
-                               (r->video_bytes > 0 ? CONVERTED : 0)));
+    uint8_t flags = 0;
+    if (r->in_bucket) {
+        flags |= IN_BUCKET;
+    }
+    if (r->moved) {
+        flags |= MOVED;
+    }
+    if (r->video_bytes > 0) {
+        flags |= CONVERTED;
+    }
+    bytes_put_u8(&b, flags);
     bytes_put_be64(&b, (uint64_t)r->version);
     bytes_put_be64(&b, (uint64_t)r->n_clips);
     bytes_put_be64(&b, (uint64_t)r->cut_bytes);
