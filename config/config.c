@@ -2,42 +2,28 @@
 
 #include <assert.h>
 #include <ctype.h>
-#include <errno.h>
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/address.h"
+#include "config/environment.h"
 #include "config/path.h"
 #include "config/shard.h"
 #include "config/table.h"
 #include "config/text.h"
 
-#define CONFIG_FILE_MAX (1024 * 1024)
-#define CONFIG_LINE_MAX 2048
-
 /* Position of the parser, for its errors. */
 struct parse {
-    const char *file;
+    const char *path;
+    const char *file;                 /* all sources, for errors across options */
+    char where[CONFIG_PATH_MAX + 16]; /* "path:line", or the name of a variable */
     unsigned line;
+    bool uses_environment;
+    const char *variable_warning; /* the first one; NULL: none */
     struct config *config;
     unsigned given[128]; /* line of each option of the table, 0: not set */
 };
-
-static const struct option_spec *option_find(const char *name)
-{
-    for (size_t i = 0; i < option_table_len; i++) {
-        if (strcmp(option_table[i].name, name) == 0) {
-            return &option_table[i];
-        }
-    }
-    return NULL;
-}
-
-static bool is_list(const struct option_spec *spec)
-{
-    return spec->type == OPTION_NODE || spec->type == OPTION_TOPIC;
-}
 
 /* The option whose name differs only in case and punctuation; NULL: none. */
 static const char *option_like(const char *name)
@@ -74,10 +60,9 @@ static int split_line(struct parse *p, char *line, char **ret_name, struct value
     if (equals == NULL) {
         char *words = config_text_trim(line, true);
         *ret_name = NULL;
-        return *words == '\0'
-                   ? 0
-                   : error_set(err, WEIR_ECONFIG, "%s:%u: '%.60s': expected name = value", p->file,
-                               p->line, words);
+        return *words == '\0' ? 0
+                              : error_set(err, WEIR_ECONFIG, "%s: '%.60s': expected name = value",
+                                          p->where, words);
     }
     *equals = '\0';
     const char *literal = config_text_trim(equals + 1, false);
@@ -90,7 +75,7 @@ static int split_line(struct parse *p, char *line, char **ret_name, struct value
 }
 
 #define WARN(p, name, fmt, ...)                                                                    \
-    config_warn((p)->config, "%s:%u: %s: " fmt, (p)->file, (p)->line, name, __VA_ARGS__)
+    config_warn((p)->config, "%s: %s: " fmt, (p)->where, name, __VA_ARGS__)
 
 /* Warns of a # without a space behind it, which may be a part of a path or secret. */
 static void warn_of_comment(struct parse *p, const char *name, const struct value *v)
@@ -125,7 +110,7 @@ static int set_option(struct parse *p, const struct option_spec *spec, struct va
     const char *why = NULL;
     char *chosen = v->plain;
     if (spec->type == OPTION_PATH) {
-        int rc = config_path_choose(p->file, v->literal, v->plain, path, &why, err);
+        int rc = config_path_choose(p->path, v->literal, v->plain, path, &why, err);
         if (rc != 0) {
             return rc;
         }
@@ -142,7 +127,9 @@ static int set_option(struct parse *p, const struct option_spec *spec, struct va
     return rc;
 }
 
-static int parse_line(struct parse *p, char *line, struct error *err)
+enum source { FROM_FILE, FROM_VARIABLE };
+
+static int parse_line(struct parse *p, enum source source, char *line, struct error *err)
 {
     struct value value;
     char *name = NULL;
@@ -153,13 +140,16 @@ static int parse_line(struct parse *p, char *line, struct error *err)
     const struct option_spec *spec = option_find(name);
     if (spec == NULL) {
         const char *like = option_like(name);
-        return error_set(err, WEIR_ECONFIG, "%s:%u: %.60s: no such option%s%s", p->file, p->line,
-                         name, like != NULL ? "; expected " : "", like != NULL ? like : "");
+        return error_set(err, WEIR_ECONFIG, "%s: %.60s: no such option%s%s", p->where, name,
+                         like != NULL ? "; expected " : "", like != NULL ? like : "");
+    }
+    if (source == FROM_FILE && p->uses_environment && config_environment_has(name)) {
+        return 0;
     }
     unsigned *given = &p->given[spec - option_table];
-    if (*given != 0 && !is_list(spec)) {
-        return error_set(err, WEIR_ECONFIG, "%s:%u: %s: already given on line %u", p->file, p->line,
-                         name, *given);
+    if (*given != 0 && !option_is_list(spec)) {
+        return error_set(err, WEIR_ECONFIG, "%s: %s: already given on line %u", p->where, name,
+                         *given);
     }
     *given = p->line;
     struct error why;
@@ -170,8 +160,7 @@ static int parse_line(struct parse *p, char *line, struct error *err)
     if (rc != 0) {
         char expects[160];
         option_expects(spec, expects, sizeof(expects));
-        return error_set(err, rc, "%s:%u: %s: %s; expected %s", p->file, p->line, name, why.text,
-                         expects);
+        return error_set(err, rc, "%s: %s: %s; expected %s", p->where, name, why.text, expects);
     }
     return 0;
 }
@@ -181,20 +170,28 @@ static int parse_lines(struct parse *p, const char *text, struct error *err)
     while (*text != '\0') {
         char line[CONFIG_LINE_MAX];
         size_t n = strcspn(text, "\n");
-        p->line++;
+        (void)snprintf(p->where, sizeof(p->where), "%.500s:%u", p->path, ++p->line);
         if (n >= sizeof(line)) {
-            return error_set(err, WEIR_ECONFIG, "%s:%u: longer than %d bytes", p->file, p->line,
+            return error_set(err, WEIR_ECONFIG, "%s: longer than %d bytes", p->where,
                              CONFIG_LINE_MAX - 1);
         }
         memcpy(line, text, n);
         line[n] = '\0';
         text += text[n] == '\n' ? n + 1 : n;
-        int rc = parse_line(p, line, err);
+        int rc = parse_line(p, FROM_FILE, line, err);
         if (rc != 0) {
             return rc;
         }
     }
     return 0;
+}
+
+static int parse_variable(void *data, const char *variable, char *line, struct error *err)
+{
+    struct parse *p = data;
+    (void)snprintf(p->where, sizeof(p->where), "%s", variable);
+    p->line++;
+    return parse_line(p, FROM_VARIABLE, line, err);
 }
 
 #define AT(member) offsetof(struct config_node, member)
@@ -243,8 +240,11 @@ static int check_given(const struct parse *p, struct error *err)
         if (option_table[i].initial == NULL && p->given[i] == 0) {
             char expects[160];
             option_expects(&option_table[i], expects, sizeof(expects));
-            return error_set(err, WEIR_ECONFIG, "%s: %s must be given; expected %s", p->file,
-                             option_table[i].name, expects);
+            /* A misspelt variable is a likely cause, and its warning would be lost. */
+            const char *warning = p->variable_warning;
+            return error_set(err, WEIR_ECONFIG, "%s: %s must be given; expected %s%s%s", p->file,
+                             option_table[i].name, expects, warning != NULL ? ". " : "",
+                             warning != NULL ? warning : "");
         }
     }
     return 0;
@@ -524,21 +524,29 @@ static void set_listen(struct config *config)
     *listen = own;
 }
 
-int config_parse(const char *name, const char *text, struct config *ret_config, struct error *err)
+static int parse_all(struct parse *p, const char *text, struct config *ret_config,
+                     struct error *err)
 {
+    const char *name = p->file;
     struct config *config = calloc(1, sizeof(*config));
     if (config == NULL) {
         return error_set(err, WEIR_ENOMEM, "%s: out of memory", name);
     }
-    struct parse p = {.file = name, .config = config};
-    assert(option_table_len <= sizeof(p.given) / sizeof(p.given[0]));
+    p->config = config;
+    assert(option_table_len <= sizeof(p->given) / sizeof(p->given[0]));
     set_defaults(config);
-    int rc = parse_lines(&p, text, err);
-    if (rc == 0) {
-        rc = check_given(&p, err);
+    int rc = parse_lines(p, text, err);
+    if (rc == 0 && p->uses_environment) {
+        uint32_t first = config->n_warnings;
+        config_environment_warn(config);
+        p->variable_warning = config->n_warnings > first ? config->warnings[first] : NULL;
+        rc = config_environment_each(parse_variable, p, err);
     }
     if (rc == 0) {
-        rc = check_whole(&p, err);
+        rc = check_given(p, err);
+    }
+    if (rc == 0) {
+        rc = check_whole(p, err);
     }
     if (rc == 0) {
         set_listen(config);
@@ -548,7 +556,7 @@ int config_parse(const char *name, const char *text, struct config *ret_config, 
         config_set_topics(config);
     }
     if (rc == 0) {
-        if (p.given[option_find("media.replicas") - option_table] == 0 &&
+        if (p->given[option_find("media.replicas") - option_table] == 0 &&
             config->media_replicas > config->n_nodes) {
             config->media_replicas = config->n_nodes;
         }
@@ -565,50 +573,26 @@ int config_parse(const char *name, const char *text, struct config *ret_config, 
     return rc;
 }
 
-/* Reads the whole file and adds a zero byte; the caller frees it. */
-static int read_file(const char *path, char **ret_text, size_t *ret_size, struct error *err)
+int config_parse(const char *name, const char *text, struct config *ret_config, struct error *err)
 {
-    FILE *f = fopen(path, "re");
-    if (f == NULL) {
-        return error_errno(err, "open %s", path);
-    }
-    char *text = malloc(CONFIG_FILE_MAX + 1);
-    if (text == NULL) {
-        (void)fclose(f);
-        return error_set(err, WEIR_ENOMEM, "%s: out of memory", path);
-    }
-    size_t n = fread(text, 1, CONFIG_FILE_MAX + 1, f);
-    int rc = 0;
-    if (ferror(f)) {
-        rc = error_errno(err, "read %s", path);
-    } else if (n > CONFIG_FILE_MAX) {
-        rc = error_set(err, WEIR_ECONFIG, "%s: larger than %d bytes", path, CONFIG_FILE_MAX);
-    }
-    (void)fclose(f);
-    if (rc != 0) {
-        free(text);
-        return rc;
-    }
-    text[n] = '\0';
-    *ret_text = text;
-    *ret_size = n;
-    return 0;
+    struct parse p = {.path = name, .file = name};
+    return parse_all(&p, text, ret_config, err);
 }
 
 int config_load(const char *path, struct config *ret_config, struct error *err)
 {
-    char *data = NULL, *text = NULL;
-    size_t n = 0;
-    int rc = read_file(path, &data, &n, err);
+    char *text = NULL, sources[CONFIG_PATH_MAX];
+    int rc = config_read_file(path, &text, err);
     if (rc != 0) {
         return rc;
     }
-    rc = config_text_decode(path, data, n, &text, err);
-    free(data);
-    if (rc == 0) {
-        rc = config_parse(path, text, ret_config, err);
-        free(text);
+    struct parse p = {.path = path, .file = path, .uses_environment = true};
+    if (config_environment_is_used()) {
+        (void)snprintf(sources, sizeof(sources), "%.400s with WEIR_* variables", path);
+        p.file = text[0] != '\0' ? sources : "WEIR_* variables";
     }
+    rc = parse_all(&p, text, ret_config, err);
+    free(text);
     return rc;
 }
 
@@ -702,7 +686,7 @@ void config_print_help(FILE *out)
         char expects[160];
         option_expects(spec, expects, sizeof(expects));
         (void)fprintf(out, "%s%s\n    %s\n    takes %s", spec->name,
-                      is_list(spec) ? " (repeated)" : "", spec->help, expects);
+                      option_is_list(spec) ? " (repeated)" : "", spec->help, expects);
         if (spec->initial == NULL) {
             (void)fprintf(out, "; must be given\n");
         } else if (spec->initial[0] != '\0') {

@@ -215,10 +215,10 @@ struct config {
     uint32_t n_warnings;
 };
 
-/* Defaults, then the file, then checks across options (own node present, ids and names unique,
- * ...). */
+/* Defaults, then the file, then the environment (config/environment.h), then checks across options
+ * (own node present, ids and names unique, ...). */
 int config_load(const char *path, struct config *ret_config, struct error *err);
-/* Same from memory; `name` stands for the path in errors. */
+/* Same from memory, without the environment; `name` stands for the path in errors. */
 int config_parse(const char *name, const char *text, struct config *ret_config, struct error *err);
 /* The file to read: `given` (may be NULL), else WEIR_CONFIG, else CONFIG_PATH_DEFAULT. */
 const char *config_path(const char *given);

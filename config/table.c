@@ -256,6 +256,16 @@ const struct option_spec option_table[] = {
 };
 const size_t option_table_len = sizeof(option_table) / sizeof(option_table[0]);
 
+const struct option_spec *option_find(const char *name)
+{
+    for (size_t i = 0; i < option_table_len; i++) {
+        if (strcmp(option_table[i].name, name) == 0) {
+            return &option_table[i];
+        }
+    }
+    return NULL;
+}
+
 const struct role_name role_names[] = {
     {"log", CONFIG_ROLE_LOG},
     {"ingest", CONFIG_ROLE_INGEST},

@@ -35,6 +35,14 @@ struct option_spec {
 extern const struct option_spec option_table[];
 extern const size_t option_table_len;
 
+/* NULL: no such option. */
+const struct option_spec *option_find(const char *name);
+
+static inline bool option_is_list(const struct option_spec *spec)
+{
+    return spec->type == OPTION_NODE || spec->type == OPTION_TOPIC;
+}
+
 struct role_name {
     const char *name;
     uint32_t bit;

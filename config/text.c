@@ -1,9 +1,12 @@
 #include "config/text.h"
 
 #include <iconv.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+
+#define CONFIG_FILE_MAX (1024 * 1024)
 
 #define SPACES       " \t\r"
 #define DIGITS       "0123456789"
@@ -69,6 +72,48 @@ int config_text_decode(const char *file, const char *data, size_t n, char **ret_
     }
     *ret_text = text;
     return 0;
+}
+
+/* Reads the whole file and adds a zero byte; the caller frees it. */
+static int read_file(const char *path, char **ret_text, size_t *ret_size, struct error *err)
+{
+    FILE *f = fopen(path, "re");
+    if (f == NULL) {
+        return error_errno(err, "open %s", path);
+    }
+    char *text = malloc(CONFIG_FILE_MAX + 1);
+    if (text == NULL) {
+        (void)fclose(f);
+        return error_set(err, WEIR_ENOMEM, "%s: out of memory", path);
+    }
+    size_t n = fread(text, 1, CONFIG_FILE_MAX + 1, f);
+    int rc = 0;
+    if (ferror(f)) {
+        rc = error_errno(err, "read %s", path);
+    } else if (n > CONFIG_FILE_MAX) {
+        rc = error_set(err, WEIR_ECONFIG, "%s: larger than %d bytes", path, CONFIG_FILE_MAX);
+    }
+    (void)fclose(f);
+    if (rc != 0) {
+        free(text);
+        return rc;
+    }
+    text[n] = '\0';
+    *ret_text = text;
+    *ret_size = n;
+    return 0;
+}
+
+int config_text_read(const char *path, char **ret_text, struct error *err)
+{
+    char *data = NULL;
+    size_t n = 0;
+    int rc = read_file(path, &data, &n, err);
+    if (rc == 0) {
+        rc = config_text_decode(path, data, n, ret_text, err);
+        free(data);
+    }
+    return rc;
 }
 
 /* --- Words --- */

@@ -8,11 +8,16 @@
 
 #include "base/error.h"
 
+#define CONFIG_LINE_MAX 2048
+
 /* Converts `n` bytes of a file, followed by a zero byte, to UTF-8 lines that end in \n. Decodes
  * UTF-16, skips a byte-order mark, turns lone carriage returns into line ends. The caller frees the
  * text. WEIR_ECONFIG: not a text. */
 int config_text_decode(const char *file, const char *data, size_t n, char **ret_text,
                        struct error *err);
+
+/* Reads a file of up to 1 MiB, and decodes it. */
+int config_text_read(const char *path, char **ret_text, struct error *err);
 
 /* Cuts white space off both ends, no-break and zero-width spaces too when `wide`. */
 char *config_text_trim(char *text, bool wide);

@@ -1,11 +1,13 @@
 #include "clients/backup/settings.h"
 
 #include <errno.h>
+#include <pthread.h>
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 
+#include "config/environment.h"
 #include "config/table.h"
 
 #define FILE_MAX (2u << 20)
@@ -65,6 +67,42 @@ static int add_file(struct collection *c, const char *option, const char *path)
     return rc;
 }
 
+static uint8_t process_salt[crypto_generichash_BYTES];
+
+static void make_process_salt(void)
+{
+    randombytes_buf(process_salt, sizeof(process_salt));
+}
+
+/* A variable has no time of change, so the text itself is stamped. The salt keeps the stamp from
+ * confirming a guessed secret. Each new process therefore stores the text once more. */
+static int add_configuration(struct collection *c, const char *path)
+{
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
+    char *text = NULL;
+    if (!config_environment_is_used()) {
+        return add_file(c, "", path);
+    }
+    int rc = config_read_merged(path, &text, NULL);
+    if (rc != 0) {
+        return rc;
+    }
+    size_t len = strlen(text);
+    (void)pthread_once(&once, make_process_salt);
+    (void)crypto_generichash_update(&c->stamp, process_salt, sizeof(process_salt));
+    (void)crypto_generichash_update(&c->stamp, (const uint8_t *)text, len);
+    if (c->out != NULL) {
+        bytes_put_u8(c->out, 0);
+        bytes_put(c->out, path, strlen(path) + 1);
+        bytes_put_le32(c->out, (uint32_t)len);
+        bytes_put(c->out, text, len + 1);
+        rc = bytes_error(c->out);
+    }
+    sodium_memzero(text, len);
+    free(text);
+    return rc;
+}
+
 static bool names_a_file(const struct option_spec *spec)
 {
     return spec->type == OPTION_PATH && spec->at != offsetof(struct config, data_dir) &&
@@ -103,7 +141,7 @@ int settings_collect(const char *config_path, struct bytes *out, settings_warn_c
     (void)crypto_generichash_init(&c.stamp, NULL, 0, sizeof(hash));
     int rc = config_load(config_path, config, err);
     if (rc == 0) {
-        rc = add_file(&c, "", config_path);
+        rc = add_configuration(&c, config_path);
         if (rc == 0) {
             rc = add_named_files(&c, config, warn, data);
         }

@@ -3,7 +3,7 @@
  *
  *   option, NUL, path, NUL, le32 length, bytes, NUL
  *
- * Any thread; no state. */
+ * Options from the environment are lines of the configuration. Any thread. */
 #ifndef CLIENTS_BACKUP_SETTINGS_H
 #define CLIENTS_BACKUP_SETTINGS_H
 

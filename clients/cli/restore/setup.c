@@ -10,6 +10,7 @@
 
 #include "clients/cli/backup/backup.h"
 #include "clients/cli/cluster/cluster.h"
+#include "config/environment.h"
 #include "config/table.h"
 #include "config/text.h"
 
@@ -41,6 +42,18 @@ static int read_own(struct setup *s, struct error *err)
         (void)fclose(file);
     }
     free(data);
+    return rc;
+}
+
+/* The node will start with these variables, so they count as its own lines. */
+static int add_environment(struct setup *s, struct error *err)
+{
+    char *merged = NULL;
+    int rc = config_environment_merge(s->own, &merged, err);
+    if (rc == 0) {
+        free(s->own);
+        s->own = merged;
+    }
     return rc;
 }
 
@@ -110,6 +123,7 @@ int setup_plan(struct setup *s, struct backup *backup, const char *path, int64_t
     s->backup = backup;
     s->path = path;
     int rc = read_own(s, err);
+    rc = rc == 0 && config_environment_is_used() ? add_environment(s, err) : rc;
     rc = rc == 0 ? find_folder(s, err) : rc;
     rc = rc == 0 ? backup_files(backup, BACKUP_NEWEST, note_file, &v, err) : rc;
     if (rc != 0) {
