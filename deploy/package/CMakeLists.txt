@@ -38,8 +38,14 @@ set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
 set(CPACK_STRIP_FILES ON)
 set(CPACK_DEBIAN_WEIR_PACKAGE_NAME weir)
 set(CPACK_DEBIAN_WEIR_PACKAGE_SECTION video)
-# libwebsockets loads its libuv support at run time, and `weir srt` its two libraries.
-set(CPACK_DEBIAN_WEIR_PACKAGE_DEPENDS "libwebsockets-evlib-uv, libsrt1.5-gnutls, libavformat59, passwd, openssl, ca-certificates")
+# libwebsockets loads its libuv support at run time. `weir srt` loads its two libraries, in the
+# versions whose headers it was compiled with.
+string(REGEX MATCH "^[0-9]+\\.[0-9]+" srt_abi "${srt_headers_srt_VERSION}")
+string(REGEX MATCH "^[0-9]+" avformat_abi "${srt_headers_libavformat_VERSION}")
+set(CPACK_DEBIAN_WEIR_PACKAGE_DEPENDS
+  "libwebsockets-evlib-uv, libsrt${srt_abi}-gnutls, libavformat${avformat_abi}, passwd, openssl, ca-certificates")
+# libraft is linked statically. Its licence asks for this notice.
+install(FILES ${WEIR_LIBRAFT_COPYRIGHT} DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/weir/libraft COMPONENT weir)
 set(CPACK_DEBIAN_WEIR_PACKAGE_RECOMMENDS "uacme")
 set(CPACK_DEBIAN_WEIR_PACKAGE_CONTROL_EXTRA "${CMAKE_CURRENT_SOURCE_DIR}/postinst;${CMAKE_CURRENT_SOURCE_DIR}/prerm")
 set(CPACK_COMPONENT_WEIR_DESCRIPTION "Live streaming platform\n Low-latency video, chat and subscriptions on your own machines.")

@@ -8,17 +8,22 @@ die() {
     exit 1
 }
 
-# Debian 12 packages by purpose: what an empty machine lacks for it.
+# The system and its release, such as debian-12.
+system_release() {
+    sed -nE 's/^(ID|VERSION_ID)="?([^"]*)"?$/\1 \2/p' /etc/os-release | sort | cut -d ' ' -f 2 | paste -sd -
+}
+
+# Packages by purpose: what an empty machine lacks for it. The names hold for Debian 12 and 13.
 declare -A PACKAGES=(
     [compiler]="gcc libc6-dev cmake ninja-build pkg-config
-        libuv1-dev libraft-dev libprotobuf-c-dev protobuf-c-compiler librocksdb-dev libwebsockets-dev
+        libuv1-dev libprotobuf-c-dev protobuf-c-compiler librocksdb-dev libwebsockets-dev
         libzstd-dev libssl-dev libnghttp2-dev libcurl4-openssl-dev zlib1g-dev libjansson-dev libsqlite3-dev libutf8proc-dev libpcre2-dev libsodium-dev libseccomp-dev libcmocka-dev
         libavformat-dev libavcodec-dev libavfilter-dev libavutil-dev libswscale-dev
         libswresample-dev libsrt-gnutls-dev"
     [run]="curl ffmpeg fonts-dejavu-core procps iproute2"
     [lint]="clang-format clang-tidy shellcheck git"
     [package]="dpkg-dev file"
-    [fuzz]="clang libclang-rt-14-dev"
+    [fuzz]="clang libclang-rt-dev"
     [analyse]="cppcheck"
     [e2e]="firefox-esr openssl uacme pebble nginx-light caddy curl ffmpeg fonts-dejavu-core procps iproute2 chromium-headless-shell e2fsprogs mount faketime xz-utils zstd git irssi"
     [jepsen]="iptables e2fsprogs iproute2 mount util-linux ffmpeg strace faketime libnetfilter-queue-dev"
@@ -26,6 +31,8 @@ declare -A PACKAGES=(
     [players]="mpv vlc-bin vlc-plugin-base streamlink"
     [bench]="iptables e2fsprogs iproute2 nginx libnginx-mod-rtmp libnginx-mod-nchan nats-server nghttp2-client wrk chromium"
 )
+# Other systems have a libraft that Weir can't use; consensus/libraft.cmake downloads this one there.
+[ "$(system_release)" != debian-12 ] || PACKAGES[compiler]+=" libraft-dev"
 PACKAGES[build]="${PACKAGES[compiler]} ca-certificates nodejs npm"
 
 # packages_need PURPOSE...: installs what dpkg does not know as installed; silent when there is nothing.
@@ -115,6 +122,11 @@ locked() {
     ) 8<"$1"
 }
 
+# forget_build DIR: the next build in DIR makes everything again. Other files stay, such as build/up.
+forget_build() {
+    rm -rf "$1/CMakeCache.txt" "$1/CMakeFiles" "$1/include" "$1"/.ninja_*
+}
+
 # configure_c DIR CMAKE_ARG...: makes a build folder.
 configure_c() {
     local dir=$1 cache=() made_for
@@ -123,8 +135,16 @@ configure_c() {
     made_for=$(sed -n 's/^CMAKE_HOME_DIRECTORY:INTERNAL=//p' "$dir/CMakeCache.txt" 2>/dev/null || true)
     if [ -n "$made_for" ] && [ "$made_for" != "$(pwd -P)" ] && [ "$made_for" != "$PWD" ]; then
         echo "dev: $dir was made for $made_for: building it again" >&2
-        rm -rf "$dir/CMakeCache.txt" "$dir/CMakeFiles" "$dir/include" "$dir"/.ninja_*
+        forget_build "$dir"
     fi
+    # The headers of an upgraded system can be older than the objects, so ninja would keep those.
+    made_for=$(cat "$dir/system" 2>/dev/null || system_release)
+    if [ "$made_for" != "$(system_release)" ]; then
+        echo "dev: $dir was made on $made_for: building it again" >&2
+        forget_build "$dir"
+    fi
+    mkdir -p "$dir"
+    system_release >"$dir/system"
     if command -v ccache >/dev/null; then cache=(-DCMAKE_C_COMPILER_LAUNCHER=ccache); fi
     cmake -S . -B "$dir" -G Ninja -DCMAKE_BUILD_TYPE=RelWithDebInfo -DWEIR_INSTALL=OFF "${cache[@]}" "$@" >/dev/null
 }
@@ -135,20 +155,47 @@ build_c() {
 }
 
 configure_and_build() {
-    local dir=$1 options=() log
+    local dir=$1 options=() log status=0
     while [ $# -gt 0 ] && [ "$1" != -- ]; do
         options+=("$1")
         shift
     done
     configure_c "${options[@]}" || die "$dir cannot be configured"
+    [ "${WEIR_WARNINGS:-}" != errors ] || remove_warned_objects "$dir"
     log=$(mktemp)
-    if ! reported "building $dir" "$log" ninja -C "$dir" -j "${WEIR_JOBS:-$(jobs_max)}" "${@:2}"; then
+    reported "building $dir" "$log" env -u NINJA_STATUS ninja -C "$dir" -j "${WEIR_JOBS:-$(jobs_max)}" "${@:2}" ||
+        status=$?
+    [[ " ${options[*]} " == *" -DWEIR_WERROR=OFF "* ]] || note_warnings "$dir" "$log"
+    if [ $status -ne 0 ]; then
         sed -n '/^FAILED/,$p' "$log" >&2
         grep -q '^FAILED' "$log" || tail -n 20 "$log" >&2
         rm -f "$log"
         die "$dir does not build"
     fi
     rm -f "$log"
+    if [ "${WEIR_WARNINGS:-}" = errors ] && [ -s "$dir/warned" ]; then
+        die "$dir has warnings, which are errors in tests"
+    fi
+}
+
+# Users and tests share the folder `build`, and adding -Werror would compile all of it again. So
+# DIR/warned lists the objects that had warnings. With WEIR_WARNINGS=errors, which ./dev test sets,
+# they are compiled again, and a warning fails the build.
+
+# note_warnings DIR LOG: prints the warnings in ninja's LOG, and adds their objects to the list.
+note_warnings() {
+    LIST=$1/warned awk '
+        /^\[[0-9]+\/[0-9]+\] / { object = /Building C object / ? $NF : ""; output = ""; warned = 0; next }
+        /^FAILED/ { object = "" }
+        object == "" { next }
+        !warned && /: warning: / { warned = 1; print object >>ENVIRON["LIST"]; printf "%s", output }
+        warned { print; next }
+        { output = output $0 "\n" }' "$2" >&2
+}
+
+remove_warned_objects() {
+    [ -f "$1/warned" ] || return 0
+    (cd "$1" && xargs -d '\n' rm -f -- <warned && rm warned)
 }
 
 # npm_ready DIR: its node_modules as package-lock.json says; npm only runs when the lock changed.
@@ -195,15 +242,21 @@ build_commit() {
 }
 
 build_archive() {
-    local commit=$1 dir=$2
-    if [ -x "$dir/weir" ] && [ "$(cat "$dir/commit" 2>/dev/null)" = "$commit" ]; then
+    local commit=$1 dir=$2 options=("${CHEAP_BUILD[@]}") libraft=consensus/libraft.cmake
+    # After an upgrade of the system, the libraries of the kept program are gone.
+    if [ -x "$dir/weir" ] && [ "$(cat "$dir/commit" 2>/dev/null)" = "$commit" ] &&
+        [[ $(ldd "$dir/weir") != *"not found"* ]]; then
         return
     fi
     rm -rf "$dir/commit" "$dir/weir" "$dir/source"
     mkdir "$dir/source"
     git archive "$commit" | tar -x -C "$dir/source" || die "cannot unpack the commit $commit"
+    # Earlier commits would link whichever libraft the system has.
+    if [ -d "$dir/source/consensus" ] && [ ! -f "$dir/source/$libraft" ]; then
+        options+=("-DCMAKE_PROJECT_INCLUDE=$PWD/$libraft")
+    fi
     # With a repository, the program's version would name this checkout's commit.
-    (cd "$dir/source" && GIT_DIR=/nonexistent build_c "build-${commit:0:7}" "${CHEAP_BUILD[@]}" -- weir) ||
+    (cd "$dir/source" && GIT_DIR=/nonexistent build_c "build-${commit:0:7}" "${options[@]}" -- weir) ||
         die "the commit $commit does not build"
     mv "$dir/source/build-${commit:0:7}/weir" "$dir/weir"
     rm -rf "$dir/source"

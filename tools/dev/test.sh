@@ -243,6 +243,7 @@ cmd_test() {
         die "the step jepsen needs root. Without root, name other steps: ./dev test lint unit fuzz"
     fi
 
+    export WEIR_WARNINGS=errors
     durations=() current='' current_start=0
     trap end_test EXIT
     [ $# -gt 0 ] || timed packages prepare_all_steps

@@ -70,3 +70,29 @@ test('build_commit__builds_each_commit_once', (t) => {
   assert.equal(statSync(program).mtimeMs, built);
   assertFails(build('1'.repeat(40)), /not in this checkout's history/);
 });
+
+test('build_c__warnings_stop_only_tests', (t) => {
+  const checkout = project(t);
+  const script = 'set -euo pipefail; . tools/dev/common.sh; build_c build';
+  const build = (warnings) => checkout.run('bash', ['-c', script], { WEIR_WARNINGS: warnings });
+  const compiled = () => statSync(join(checkout.folder, 'build/CMakeFiles/test_bad.dir/bad.c.o'));
+  checkout.write({ 'good.c': `#warning planted\n${exitWith(0)}` });
+
+  const forUser = build('');
+  assert.equal(forUser.status, 0, forUser.output);
+  assert.match(forUser.output, /warning: #warning planted/);
+  const before = compiled().mtimeMs;
+  assertFails(build('errors'), /planted[^]*build has warnings/);
+  assertFails(build('errors'), /planted[^]*build has warnings/);
+  assert.equal(build('').status, 0);
+  checkout.write({ 'good.c': exitWith(0) });
+  assert.equal(build('errors').status, 0);
+  assert.equal(compiled().mtimeMs, before);
+
+  checkout.write({ 'build/system': 'debian-11\n' });
+  assert.match(build('').output, /made on debian-11: building it again/);
+  assert.notEqual(compiled().mtimeMs, before);
+
+  checkout.write({ 'good.c': `#warning planted\n${exitWith(0)}` });
+  assertFails(checkout.run('./dev', ['test', 'unit/good'], { WEIR_WARNINGS: '' }), /has warnings/);
+});
