@@ -11,11 +11,14 @@ foreach(h acme.h check.h data_access.h data_dir.h directory.h https.h migrator.h
 endforeach()
 add_executable(weir main.c acme.c check.c node.c services.c data_access.c data_dir.c directory.c https.c ready.c rules.c
   settings.c snapshots.c topics.c watch.c migrator.c eraser.c)
-# `weir --version` names the commit where the sources are a checkout.
-execute_process(COMMAND git rev-parse --short=12 HEAD WORKING_DIRECTORY ${CMAKE_SOURCE_DIR}
-  OUTPUT_VARIABLE commit OUTPUT_STRIP_TRAILING_WHITESPACE ERROR_QUIET)
-set_property(SOURCE main.c APPEND PROPERTY COMPILE_DEFINITIONS WEIR_VERSION="${PROJECT_VERSION}"
-  $<$<BOOL:${commit}>:WEIR_COMMIT="${commit}">)
+# Runs in every build, and rewrites version.c only after a change. Another compiler or other flags
+# show in the lowest layer.
+add_custom_target(weir_version VERBATIM
+  COMMAND bash ${PROJECT_SOURCE_DIR}/tools/version.sh ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR}
+    ${PROJECT_VERSION} $<TARGET_FILE:weir_base>
+  BYPRODUCTS ${PROJECT_BINARY_DIR}/version.c)
+file(CREATE_LINK ${CMAKE_CURRENT_SOURCE_DIR}/version.h ${main_root}/nodes/version.h SYMBOLIC)
+target_sources(weir PRIVATE ${PROJECT_BINARY_DIR}/version.c)
 set_target_properties(weir PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 target_include_directories(weir PRIVATE ${main_root})
 target_link_libraries(weir PRIVATE weir_flags weir_nodes_common weir_nodes_broker weir_nodes_founding weir_clients_cli weir_media_srt

@@ -20,12 +20,6 @@
 #define WORKER_FD  3
 #define EXIT_USAGE 2
 
-#ifdef WEIR_COMMIT
-const char *argp_program_version = "weir " WEIR_VERSION " (" WEIR_COMMIT ")";
-#else
-const char *argp_program_version = "weir " WEIR_VERSION;
-#endif
-
 /* Otherwise the next file or socket would become a closed standard stream. The replacement fails
  * when it is used, as a closed stream does. */
 static void occupy_standard_streams(void)

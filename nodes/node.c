@@ -27,6 +27,7 @@
 #include "nodes/services.h"
 #include "nodes/settings.h"
 #include "nodes/topics.h"
+#include "nodes/version.h"
 #include "nodes/watch.h"
 #include "views/accounts/restored.h"
 
@@ -121,12 +122,20 @@ static void measure_restore(struct views *views)
     }
 }
 
+static void measure_version(void)
+{
+    char labels[160];
+    (void)snprintf(labels, sizeof(labels), "version=\"%s\"", program_version);
+    metric_set(metric_gauge("weir_build_info", labels, "Always 1; the label has the version."), 1);
+}
+
 static void on_metrics(void *data, struct http_exchange *ex)
 {
     const struct process *p = data;
     struct bytes out;
     measure_restore(p->phase == NODE_RUNNING ? p->node.views : NULL);
     bytes_init(&out, METRICS_BYTES_MAX);
+    measure_version();
     metrics_render(&out);
     if (bytes_error(&out) != 0) {
         http_respond_text(ex, 500, "metrics: %s\n", error_name(bytes_error(&out)));

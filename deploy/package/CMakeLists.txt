@@ -20,13 +20,9 @@ install(FILES ${PROJECT_SOURCE_DIR}/deploy/weir.conf ${PROJECT_SOURCE_DIR}/deplo
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/docs/ DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/weir COMPONENT weir
   FILES_MATCHING PATTERN "*.md")
 
-# apt replaces an installed package only by a higher version: the commit's time makes it so.
-execute_process(COMMAND git log -1 --format=%cd --date=format:%Y%m%d%H%M%S WORKING_DIRECTORY ${PROJECT_SOURCE_DIR}
-  OUTPUT_VARIABLE committed OUTPUT_STRIP_TRAILING_WHITESPACE ERROR_QUIET)
-set(CPACK_PACKAGE_VERSION ${PROJECT_VERSION})
-if(committed)
-  string(APPEND CPACK_PACKAGE_VERSION "+${committed}")
-endif()
+# The version is known only after the build.
+set(CPACK_PROJECT_CONFIG_FILE ${CMAKE_CURRENT_BINARY_DIR}/version.cmake)
+file(WRITE ${CPACK_PROJECT_CONFIG_FILE} "file(STRINGS [[${PROJECT_BINARY_DIR}/version]] CPACK_PACKAGE_VERSION)\n")
 set(CPACK_GENERATOR DEB)
 set(CPACK_PACKAGE_NAME weir)
 set(CPACK_PACKAGE_CONTACT "Weir <weir@localhost>")

@@ -281,6 +281,25 @@ build_page_if_old() {
     fi
 }
 
+# pack_debs DIR TO: the packages of a finished build. DIR/packages keeps those of its current version.
+pack_debs() {
+    local dir=$1 to=$2 version deb
+    version=$(cat "$dir/version")
+    if ! compgen -G "$dir/packages/weir_${version}_*.deb" >/dev/null; then
+        rm -rf "$dir/cpack"
+        (cd "$dir" && cpack -B cpack >cpack.log) || { tail -n 20 "$dir/cpack.log" >&2; die "cpack failed"; }
+        mkdir -p "$dir/packages"
+        rm -f "$dir"/packages/{weir,libweir-dev}_*.deb
+        mv "$dir"/cpack/*.deb "$dir/packages"
+        rm -rf "$dir/cpack"
+    fi
+    mkdir -p "$to"
+    for deb in "$dir"/packages/*_"$version"_*.deb; do
+        [ "$deb" -ef "$to/${deb##*/}" ] || cp "$deb" "$to"
+        echo "$to/${deb##*/}"
+    done
+}
+
 # Our C sources, in every folder: all that git tracks or would track.
 c_files() {
     local files file
