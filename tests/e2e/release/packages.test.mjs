@@ -2,16 +2,17 @@
 // finds its page. Programs of other projects use the log client, from the package and from git.
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { promisify } from 'node:util';
 import { Cluster, top, until } from '../lib/cluster.mjs';
-import { assertKept } from '../lib/released.mjs';
+import { assertKept, released } from '../lib/released.mjs';
 import { publish } from '../lib/stream.mjs';
 
 const run = promisify(execFile);
+const RELEASED_VERSION = '0.1.0+20261225131255';
 let folder, cluster;
 
 before(async () => {
@@ -45,34 +46,90 @@ test('the installed program serves a stream and its page', async () => {
   await stream.stop();
 });
 
-/** Builds `source` and makes it write and read a record. */
+test('the program, its packages and its metric have the same version, above that of the release', async () => {
+  const [, version] = /^weir (\S+)/.exec((await run(cluster.nodes[0].program, ['--version'])).stdout);
+  const packages = readdirSync(join(folder, 'packages'));
+  assert.equal(packages.length, 2);
+  for (const name of packages) {
+    assert.equal((await run('dpkg-deb', ['-f', join(folder, 'packages', name), 'Version'])).stdout.trim(), version);
+  }
+  const metrics = await (await cluster.nodes[0].get('/metrics')).text();
+  assert.ok(metrics.includes(`\nweir_build_info{version="${version}"} 1\n`), metrics);
+  await run('dpkg', ['--compare-versions', version, 'gt', RELEASED_VERSION]);
+});
+
+/** Makes the example `program` write and read a record. */
+async function writeAndRead(program, env) {
+  const files = ['ca', 'cert', 'key'].map((what) => cluster.pem(what, 'client'));
+  const { stdout } = await run(program, [`127.0.0.1:${cluster.nodes[0].ports.broker}`, cluster.secret, 'deeds', program, ...files],
+    { env: { ...process.env, ...env } });
+  assert.ok(stdout.trim().split('\n').at(-1).endsWith(` ${program}`), stdout);
+}
+
+/** Builds `source`, without optimisation, and runs it. */
 async function example(source, options, env = {}) {
   const build = join(source, 'build');
-  await run('cmake', ['-S', source, '-B', build, ...options]);
-  await run('cmake', ['--build', build, '-j2'], { maxBuffer: 1 << 26 });
-  const files = ['ca', 'cert', 'key'].map((what) => cluster.pem(what, 'client'));
-  const { stdout } = await run(join(build, 'example'), [`127.0.0.1:${cluster.nodes[0].ports.broker}`, cluster.secret, 'deeds', source, ...files],
-    { env: { ...process.env, ...env } });
-  assert.ok(stdout.trim().split('\n').at(-1).endsWith(` ${source}`), stdout);
+  await run('cmake', ['-S', source, '-B', build, '-G', 'Ninja', '-DCMAKE_BUILD_TYPE=Debug', '-DCMAKE_C_FLAGS_DEBUG=-O0', ...options]);
+  await run('cmake', ['--build', build, '-j2', '--target', 'example'], { maxBuffer: 1 << 26 });
+  await writeAndRead(join(build, 'example'), env);
 }
 
 test('another program uses the client of libweir-dev', async () => {
-  const root = join(folder, 'root/usr');
-  const [lib] = readdirSync(join(root, 'lib')).filter((n) => n.endsWith('-linux-gnu'));
   const source = join(folder, 'installed');
-  cpSync(join(root, 'share/doc/weir/example'), source, { recursive: true });
-  await example(source, [`-Dweir_DIR=${join(root, 'lib', lib, 'cmake/weir')}`], { LD_LIBRARY_PATH: join(root, 'lib', lib) });
+  cpSync(join(folder, 'root/usr/share/doc/weir/example'), source, { recursive: true });
+  await example(source, [`-Dweir_DIR=${join(libraryFolder(), 'cmake/weir')}`], { LD_LIBRARY_PATH: libraryFolder() });
 });
 
+/** The release exported these by accident. None of its installed headers declares them. */
+const NEVER_PUBLIC = ['env_loop_env', 'env_loop_free', 'env_loop_new', 'env_loop_on_hangup', 'env_loop_on_signals',
+  'env_loop_run_until', 'env_pair_new', 'env_run_deferred', 'env_uv_status', 'env_uv_stay_awake'];
+
+function libraryFolder() {
+  const lib = join(folder, 'root/usr/lib');
+  return join(lib, readdirSync(lib).find((n) => n.endsWith('-linux-gnu')));
+}
+
+async function exported() {
+  const { stdout } = await run('nm', ['-D', '--defined-only', '--just-symbols', join(libraryFolder(), 'libweir.so')]);
+  return stdout.trim().split('\n');
+}
+
+/** The functions that the headers in `include` declare, as GCC lists them. */
+async function declared(include) {
+  const { stdout: headers } = await run('find', [include, '-name', '*.h']);
+  const list = join(folder, 'declarations');
+  await run('gcc', ['-I', include, ...headers.trim().split('\n').flatMap((h) => ['-include', h]),
+    '-fsyntax-only', '-aux-info', list, '-xc', '/dev/null']);
+  return [...readFileSync(list, 'utf8').matchAll(/^\/\* (.*?):.*\*\/ extern [^(]*?(\w+) \(/gm)]
+    .filter(([, header]) => header.startsWith(include))
+    .map(([, , name]) => name);
+}
+
 test('the library has the headers, functions and error codes of the release', async () => {
-  const root = join(folder, 'root/usr');
-  const [lib] = readdirSync(join(root, 'lib')).filter((n) => n.endsWith('-linux-gnu'));
-  const { stdout: symbols } = await run('nm', ['-D', '--defined-only', join(root, 'lib', lib, 'libweir.so')]);
-  const errors = readFileSync(join(root, 'include/weir/base/error.h'), 'utf8');
-  assertKept('header', (name) => existsSync(join(root, 'include/weir', name)));
-  assertKept('function', (name) => new RegExp(` T ${name}\\b`).test(symbols));
-  assert.doesNotMatch(symbols, / weir__/);
+  const include = join(folder, 'root/usr/include/weir');
+  const symbols = await exported();
+  const errors = readFileSync(join(include, 'base/error.h'), 'utf8');
+  assertKept('header', (name) => existsSync(join(include, name)));
+  assertKept('function', (name) => symbols.includes(name) || NEVER_PUBLIC.includes(name));
   assertKept('error', (name) => new RegExp(`\\b${name}\\b`).test(errors));
+});
+
+test('the library exports only what its headers declare, and all of weir_log.h', async () => {
+  const symbols = await exported();
+  const functions = await declared(join(folder, 'root/usr/include/weir'));
+  assert.deepEqual(symbols.filter((name) => !functions.includes(name)), []);
+  assert.deepEqual(functions.filter((name) => name.startsWith('weir_') && !symbols.includes(name)), []);
+});
+
+test('a program that was compiled with the released headers works with this library', async () => {
+  const source = join(folder, 'released');
+  const main = 'clients/log/library/example/example.c';
+  mkdirSync(source);
+  await run('bash', ['-c', '. tools/dev/common.sh; git archive "$RELEASED" "$@" | tar -x -C "$0"', source, main,
+    ...released('header').map(({ name }) => name)], { cwd: top });
+  assert.deepEqual((await declared(source)).filter((name) => NEVER_PUBLIC.includes(name)), []);
+  await run('gcc', ['-I', source, join(source, main), '-L', libraryFolder(), '-lweir', '-luv', '-o', join(source, 'example')]);
+  await writeAndRead(join(source, 'example'), { LD_LIBRARY_PATH: libraryFolder() });
 });
 
 test('another project uses the client from git, without the libraries of the servers', async () => {
