@@ -63,6 +63,11 @@ else()
   string(APPEND CMAKE_EXE_LINKER_FLAGS " -pie")
   add_link_options(-Wl,-z,relro -Wl,-z,now -Wl,-z,noexecstack)
 endif()
+if(CMAKE_SYSTEM_PROCESSOR STREQUAL "aarch64")
+  # Nodes of both architectures must compute the same: `char` is signed on x86-64, which also has no
+  # fused multiply-add by default. Branch protection corresponds to -fcf-protection.
+  add_compile_options(-fsigned-char -ffp-contract=off -mbranch-protection=standard)
+endif()
 if(WEIR_FUZZ)
   add_compile_options(-fsanitize=fuzzer-no-link)
 endif()

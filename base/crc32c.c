@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "base/crc32c_priv.h"
+
 #define POLY 0x82f63b78u /* reversed Castagnoli polynomial */
 
 static uint32_t crc_byte(uint32_t crc, uint8_t byte)
@@ -66,10 +68,55 @@ __attribute__((constructor)) static void powers_init(void)
     }
 }
 
+/* The instructions are optional on both architectures. Only functions marked CRC_TARGET may use
+ * them. */
 #if defined(__x86_64__)
 #include <nmmintrin.h>
 
-/* The instruction takes three cycles, but one can start in each. So three stretches run side by
+#define CRC_TARGET          __attribute__((target("sse4.2")))
+#define CRC_U8(crc, byte)   _mm_crc32_u8((uint32_t)(crc), byte)
+#define CRC_U64(crc, bytes) _mm_crc32_u64(crc, bytes)
+
+bool crc32c_has_instructions(void)
+{
+    return __builtin_cpu_supports("sse4.2");
+}
+#elif defined(__aarch64__)
+#include <sys/auxv.h>
+
+/* Before version 16, clang's <arm_acle.h> declares them only if the whole file may use them. */
+#if defined(__clang__)
+#define CRC_TARGET          __attribute__((target("crc")))
+#define CRC_U8(crc, byte)   __builtin_arm_crc32cb((uint32_t)(crc), byte)
+#define CRC_U64(crc, bytes) __builtin_arm_crc32cd((uint32_t)(crc), bytes)
+#else
+#include <arm_acle.h>
+
+#define CRC_TARGET          __attribute__((target("+crc")))
+#define CRC_U8(crc, byte)   __crc32cb((uint32_t)(crc), byte)
+#define CRC_U64(crc, bytes) __crc32cd((uint32_t)(crc), bytes)
+#endif
+
+static bool has_instructions;
+
+__attribute__((constructor)) static void instructions_detect(void)
+{
+    has_instructions = (getauxval(AT_HWCAP) & HWCAP_CRC32) != 0;
+}
+
+bool crc32c_has_instructions(void)
+{
+    return has_instructions;
+}
+#else
+bool crc32c_has_instructions(void)
+{
+    return false;
+}
+#endif
+
+#ifdef CRC_TARGET
+/* The instruction takes up to three cycles, but one can start in each. So three stretches run side by
  * side, and are joined by multiplying with x^(8 n) (V. Gopal et al., "Fast CRC Computation for
  * iSCSI Polynomial Using CRC32 Instruction", Intel 2011). */
 #define LONG_BYTES  2048u
@@ -111,20 +158,19 @@ static uint64_t load64(const uint8_t *p)
 }
 
 /* Three stretches of `n` bytes each. */
-__attribute__((target("sse4.2"))) static uint64_t crc_three(uint64_t crc, const uint8_t *p,
-                                                            size_t n, uint32_t shift[4][256])
+CRC_TARGET static uint64_t crc_three(uint64_t crc, const uint8_t *p, size_t n,
+                                     uint32_t shift[4][256])
 {
     uint64_t b = 0, c = 0;
     for (size_t i = 0; i < n; i += 8) {
-        crc = _mm_crc32_u64(crc, load64(p + i));
-        b = _mm_crc32_u64(b, load64(p + n + i));
-        c = _mm_crc32_u64(c, load64(p + 2 * n + i));
+        crc = CRC_U64(crc, load64(p + i));
+        b = CRC_U64(b, load64(p + n + i));
+        c = CRC_U64(c, load64(p + 2 * n + i));
     }
     return shift_by(shift, shift_by(shift, crc) ^ b) ^ c;
 }
 
-__attribute__((target("sse4.2"))) static uint32_t crc_hardware(uint32_t crc, const uint8_t *p,
-                                                               size_t n)
+CRC_TARGET static uint32_t crc_hardware(uint32_t crc, const uint8_t *p, size_t n)
 {
     uint64_t c = crc;
     for (; n >= 3 * LONG_BYTES; n -= 3 * LONG_BYTES, p += 3 * LONG_BYTES) {
@@ -134,10 +180,10 @@ __attribute__((target("sse4.2"))) static uint32_t crc_hardware(uint32_t crc, con
         c = crc_three(c, p, SHORT_BYTES, shift_short);
     }
     for (; n >= 8; n -= 8, p += 8) {
-        c = _mm_crc32_u64(c, load64(p));
+        c = CRC_U64(c, load64(p));
     }
     while (n-- > 0) {
-        c = _mm_crc32_u8((uint32_t)c, *p++);
+        c = CRC_U8(c, *p++);
     }
     return (uint32_t)c;
 }
@@ -146,12 +192,17 @@ __attribute__((target("sse4.2"))) static uint32_t crc_hardware(uint32_t crc, con
 uint32_t crc32c(uint32_t crc, const void *data, size_t n)
 {
     crc = ~crc;
-#if defined(__x86_64__)
-    if (__builtin_cpu_supports("sse4.2")) {
+#ifdef CRC_TARGET
+    if (crc32c_has_instructions()) {
         return ~crc_hardware(crc, data, n);
     }
 #endif
     return ~crc_software(crc, data, n);
+}
+
+uint32_t crc32c_portable(uint32_t crc, const void *data, size_t n)
+{
+    return ~crc_software(~crc, data, n);
 }
 
 /* Appending n zero bytes multiplies by x^(8n); the ones' complements at both ends cancel out. */

@@ -1,5 +1,5 @@
-/* CRC-32C (Castagnoli, RFC 3720 appendix B.4), hardware SSE 4.2 where present. Any thread.
- * crc32c(0, data, n) starts; feed the result back in to continue. */
+/* CRC-32C (Castagnoli, RFC 3720 appendix B.4), with the processor's instructions where present.
+ * Any thread. crc32c(0, data, n) starts; feed the result back in to continue. */
 #ifndef BASE_CRC32C_H
 #define BASE_CRC32C_H
 

@@ -8,6 +8,7 @@
 
 #include "base/bytes.h"
 #include "base/crc32c.h"
+#include "base/crc32c_priv.h"
 #include "base/error.h"
 
 static void cursor__error_sticks_and_reads_zeros(void **state)
@@ -91,6 +92,7 @@ static void crc32c__is_that_of_the_definition_at_every_length(void **state)
     for (size_t n = 0; n < sizeof(data) - 8; n += n < 1600 ? 1 : 331) {
         const uint8_t *at = data + n % 8;
         assert_int_equal(crc32c(0, at, n), crc32c_bitwise(at, n));
+        assert_int_equal(crc32c_portable(0, at, n), crc32c(0, at, n));
         size_t cut = n / 3;
         assert_int_equal(crc32c(crc32c(0, at, cut), at + cut, n - cut), crc32c(0, at, n));
     }
@@ -105,6 +107,13 @@ static void crc32c__known_answer_and_continuation(void **state)
     assert_int_equal(crc32c_combine(0xe3069283U, 0, 0), 0xe3069283U);
 }
 
+/* Every processor that runs these tests has them; so has the one that `./dev arm64` emulates. */
+static void crc32c__uses_the_instructions_of_the_processor(void **state)
+{
+    (void)state;
+    assert_true(crc32c_has_instructions());
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -114,6 +123,7 @@ int main(void)
         cmocka_unit_test(bytes__overflow_sticks_until_reset),
         cmocka_unit_test(crc32c__known_answer_and_continuation),
         cmocka_unit_test(crc32c__is_that_of_the_definition_at_every_length),
+        cmocka_unit_test(crc32c__uses_the_instructions_of_the_processor),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
