@@ -4,10 +4,16 @@
 
 #include <libavcodec/avcodec.h>
 #include <libswscale/swscale.h>
+#include <stdbool.h>
 
 #include "base/error.h"
 
 /* Sets the text, and returns WEIR_ENOMEM or WEIR_EPROTO. */
 int ffmpeg_failed(struct error *err, int av, const char *what);
+
+/* Of a decoded picture. FFmpeg 6.1 replaced the members of AVFrame for these by flags. */
+bool ffmpeg_is_key(const AVFrame *picture);
+bool ffmpeg_is_interlaced(const AVFrame *picture);
+bool ffmpeg_is_top_field_first(const AVFrame *picture);
 
 #endif

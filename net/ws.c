@@ -572,8 +572,9 @@ static int context_new(struct ws_server *s, struct error *err)
         .protocols = s->protocols,
         .options = LWS_SERVER_OPTION_LIBUV,
         .foreign_loops = loops,
-        .gid = -1,
-        .uid = -1,
+        /* "No change". The members are signed in libwebsockets 4.1, and unsigned in 4.3. */
+        .gid = (__typeof__(info.gid))-1,
+        .uid = (__typeof__(info.uid))-1,
         .pt_serv_buf_size = 8192,
         .max_http_header_data = HEADER_MAX,
         .retry_and_idle_policy = &no_validity_timers,

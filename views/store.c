@@ -37,6 +37,8 @@
 #define OPEN_FREE_BYTES         (512u << 10)
 #define OPEN_FREE_INODES        16
 #define REWRITE_LAST_LEVEL      2
+/* RocksDB 9 would write a format that RocksDB 7 can't read. Data folders move between systems. */
+#define TABLE_FORMAT 5
 
 struct view_store {
     rocksdb_t *db;
@@ -106,6 +108,7 @@ static void store_set_table(rocksdb_options_t *o)
     rocksdb_cache_t *cache = rocksdb_cache_create_lru(block_cache_bytes);
     rocksdb_block_based_options_set_block_cache(t, cache);
     rocksdb_block_based_options_set_block_size(t, BLOCK_BYTES);
+    rocksdb_block_based_options_set_format_version(t, TABLE_FORMAT);
     rocksdb_block_based_options_set_filter_policy(
         t, rocksdb_filterpolicy_create_bloom_full(BLOOM_BITS_PER_KEY));
     rocksdb_options_set_block_based_table_factory(o, t);

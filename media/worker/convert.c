@@ -156,7 +156,7 @@ static int on_decoded(void *data, const AVFrame *picture, struct error *err)
         return 0;
     }
     c->encoded = picture->pts;
-    return encoder_push(c->encoder, picture, picture->pts, picture->key_frame != 0, NULL, err);
+    return encoder_push(c->encoder, picture, picture->pts, ffmpeg_is_key(picture), NULL, err);
 }
 
 static int encode_picture(struct convert *c, const struct wire_video *frame)

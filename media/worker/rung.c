@@ -2,6 +2,8 @@
 
 #include <libavutil/frame.h>
 
+#include "media/av.h"
+
 #define NEVER (INT64_MIN / 2)
 
 void rung_init(struct rung *r, const struct rendition *what, const struct codec_video *source,
@@ -96,7 +98,7 @@ int rung_picture(struct rung *r, const AVFrame *picture, struct error *err)
     if (side != NULL) {
         sei_captions_add(&r->captions, side->data, side->size);
     }
-    r->key_due = r->key_due || picture->key_frame != 0;
+    r->key_due = r->key_due || ffmpeg_is_key(picture);
     /* From four thirds of its frame rate on, pictures are left out. */
     int64_t step = picture->pts - r->encoded, least = CMAF_VIDEO_HZ * 3 / 4 / r->what.fps;
     bool wanted = r->key_due ? step > 0 : !r->thin && step > least;

@@ -77,8 +77,8 @@ static int open_context(struct scaler *s, const AVFrame *to)
 
 static int scale(struct scaler *s, const AVFrame *from, AVFrame *to)
 {
-    int fields = from->interlaced_frame != 0 && from->height >= 4 ? 2 : 1;
-    bool lower = fields == 2 && from->top_field_first == 0;
+    int fields = ffmpeg_is_interlaced(from) && from->height >= 4 ? 2 : 1;
+    bool lower = fields == 2 && !ffmpeg_is_top_field_first(from);
     const struct scaler_input input = {from->width, from->height / fields, from->format,
                                        from->color_range == AVCOL_RANGE_JPEG && !is_rgb(from),
                                        (int)from->colorspace};

@@ -10,6 +10,7 @@
 
 #include <libavutil/frame.h>
 
+#include "media/av.h"
 #include "media/worker/decoder.h"
 #include "media/worker/encoder.h"
 #include "media_golden.h"
@@ -23,7 +24,7 @@ struct run {
 static int on_picture(void *data, const AVFrame *picture, struct error *err)
 {
     const struct run *r = data;
-    return encoder_push(r->encoder, picture, picture->pts + r->shift, picture->key_frame != 0, NULL,
+    return encoder_push(r->encoder, picture, picture->pts + r->shift, ffmpeg_is_key(picture), NULL,
                         err);
 }
 
