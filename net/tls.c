@@ -600,6 +600,17 @@ int tls_net_suits(const struct tls_net *net, const char *host, struct error *err
     return rv;
 }
 
+bool tls_net_names(const struct tls_net *net, const char *host)
+{
+    X509 *cert = SSL_CTX_get0_certificate(net->ctx);
+    return X509_check_ip_asc(cert, host, 0) == 1 || X509_check_host(cert, host, 0, 0, NULL) == 1;
+}
+
+bool tls_net_is_self_signed(const struct tls_net *net)
+{
+    return X509_self_signed(SSL_CTX_get0_certificate(net->ctx), 1) == 1;
+}
+
 int64_t tls_net_ends_s(const struct tls_net *net)
 {
     struct tm end = {0};

@@ -38,6 +38,9 @@ int tls_net_use(struct tls_net *net, const struct tls_files *files, struct error
 /* Checks that other nodes will accept this node's certificate when they dial `host`. WEIR_ECONFIG,
  * with the reason, if not. */
 int tls_net_suits(const struct tls_net *net, const char *host, struct error *err);
+/* Whether the certificate is for this name or numeric address. */
+bool tls_net_names(const struct tls_net *net, const char *host);
+bool tls_net_is_self_signed(const struct tls_net *net);
 /* When the certificate expires, Unix time. */
 int64_t tls_net_ends_s(const struct tls_net *net);
 /* Records that a stream sends under one key, instead of TLS_KEY_RECORDS. */

@@ -38,7 +38,7 @@ struct transfers {
 static struct transfer_thread *thread_of(const struct transfer *t)
 {
     struct transfers *all = t->lane->transfers;
-    return t->recipients != NULL ? &all->smtp : &all->http;
+    return t->sender != NULL ? &all->smtp : &all->http;
 }
 
 static void on_smtp_ended(struct env_post *ended)
@@ -185,9 +185,11 @@ void transfer_header(struct transfer *t, const char *fmt, ...)
 void transfer_mail(struct transfer *t, const char *from, const char *to)
 {
     char line[HEADER_MAX];
-    (void)snprintf(line, sizeof(line), "<%s>", to);
     t->sender = from;
-    append_line(t, &t->recipients, line);
+    if (to != NULL) {
+        (void)snprintf(line, sizeof(line), "<%s>", to);
+        append_line(t, &t->recipients, line);
+    }
 }
 
 void transfers_hold_while(struct transfers *all, bool (*holds)(void *data), void *data)

@@ -86,7 +86,7 @@ struct transfer *transfer_new(struct transfer_lane *lane, size_t context_size);
 /* "Name: value". A header with a line break makes the transfer fail. */
 void transfer_header(struct transfer *transfer, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
-/* Makes the body a mail. `from` is not copied. */
+/* Makes the body a mail. `from` is not copied. `to` NULL: only connects and logs in. */
 void transfer_mail(struct transfer *transfer, const char *from, const char *to);
 /* cb runs once, later. Refused now: WEIR_EBUSY, WEIR_ECLOSED, WEIR_ENOMEM (also for NULL),
  * WEIR_ETOOBIG, WEIR_EUNAVAILABLE (held). */

@@ -68,12 +68,18 @@ static bool set_mail(struct transfer *t)
     (void)curl_easy_setopt(t->curl, CURLOPT_SERVER_RESPONSE_TIMEOUT, t->timeout_ms / 1000L + 1);
     (void)curl_easy_setopt(t->curl, CURLOPT_USE_SSL,
                            (long)(t->require_tls ? CURLUSESSL_ALL : CURLUSESSL_TRY));
+    if (curl_easy_setopt(t->curl, CURLOPT_PROTOCOLS_STR, "smtp,smtps") != CURLE_OK) {
+        return false;
+    }
+    if (t->recipients == NULL) {
+        (void)curl_easy_setopt(t->curl, CURLOPT_NOBODY, 1L);
+        return curl_easy_setopt(t->curl, CURLOPT_CUSTOMREQUEST, "NOOP") == CURLE_OK;
+    }
     (void)curl_easy_setopt(t->curl, CURLOPT_MAIL_RCPT, t->recipients);
     (void)curl_easy_setopt(t->curl, CURLOPT_READFUNCTION, give_mail);
     (void)curl_easy_setopt(t->curl, CURLOPT_READDATA, t);
     (void)curl_easy_setopt(t->curl, CURLOPT_UPLOAD, 1L);
-    return curl_easy_setopt(t->curl, CURLOPT_MAIL_FROM, t->sender) == CURLE_OK &&
-           curl_easy_setopt(t->curl, CURLOPT_PROTOCOLS_STR, "smtp,smtps") == CURLE_OK;
+    return curl_easy_setopt(t->curl, CURLOPT_MAIL_FROM, t->sender) == CURLE_OK;
 }
 
 static bool set_http(struct transfer *t)
@@ -113,7 +119,7 @@ static bool set_options(struct transfer *t)
     if (curl_easy_setopt(t->curl, CURLOPT_URL, t->url) != CURLE_OK) {
         return false;
     }
-    return t->recipients != NULL ? set_mail(t) : set_http(t);
+    return t->sender != NULL ? set_mail(t) : set_http(t);
 }
 
 bool transfer_curl_open(struct transfer *t)

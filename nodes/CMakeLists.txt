@@ -24,6 +24,7 @@ target_include_directories(weir PRIVATE ${main_root})
 target_link_libraries(weir PRIVATE weir_flags weir_nodes_common weir_nodes_broker weir_nodes_founding weir_clients_cli weir_media_srt
   weir_base weir_config weir_proto weir_net weir_log weir_clients_log weir_store weir_media weir_views PkgConfig::libuv PkgConfig::jansson
   Threads::Threads)
+add_subdirectory(doctor)
 foreach(service copies recordings)
   add_subdirectory(${service})
   target_link_libraries(weir PRIVATE weir_nodes_${service})

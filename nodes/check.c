@@ -209,6 +209,17 @@ static void check_listen(struct env *env, struct config *config)
     }
 }
 
+int check_options_and_data(struct env *env, struct config *config, struct error *err)
+{
+    int rv = check_start(env, config, DATA_ACCESS_ALL, err);
+    if (rv == 0 && (config->roles & CONFIG_ROLE_LOG) != 0) {
+        rv = topics_settle(env, config, err);
+        rv = rv == 0 ? broker_check(env, config, err) : rv;
+    }
+    check_web(config);
+    return rv;
+}
+
 static int check_all(struct config *config, struct error *err)
 {
     struct env_loop *loop = NULL;
@@ -218,13 +229,8 @@ static int check_all(struct config *config, struct error *err)
     }
     struct env *env = env_loop_env(loop);
     rv = check_tls(env, config, err);
-    rv = rv == 0 ? check_start(env, config, DATA_ACCESS_ALL, err) : rv;
+    rv = rv == 0 ? check_options_and_data(env, config, err) : rv;
     rv = rv == 0 ? check_https(env, config, err) : rv;
-    if (rv == 0 && (config->roles & CONFIG_ROLE_LOG) != 0) {
-        rv = topics_settle(env, config, err);
-        rv = rv == 0 ? broker_check(env, config, err) : rv;
-    }
-    check_web(config);
     check_listen(env, config);
     env_loop_free(loop);
     return rv;

@@ -16,6 +16,8 @@ bool node_check(const char *path, struct config *config);
  * here, so that node_check has them too. */
 int check_start(struct env *env, struct config *config, enum data_access_depth depth,
                 struct error *err);
+/* node_check without the certificates and the addresses. Adds warnings to `config`. */
+int check_options_and_data(struct env *env, struct config *config, struct error *err);
 /* Without node.web, uses the web page that was installed with this program, if there is one. */
 void node_find_page(struct config *config);
 

@@ -179,6 +179,15 @@ static void find_parent(const char *path, char parent[CONFIG_PATH_MAX])
     } while (strcmp(parent, "/") != 0 && access(parent, F_OK) != 0);
 }
 
+void data_dir_nearest(const struct config *config, char ret_path[CONFIG_PATH_MAX])
+{
+    if (access(config->data_dir, F_OK) != 0 && errno == ENOENT) {
+        find_parent(config->data_dir, ret_path);
+    } else {
+        memcpy(ret_path, config->data_dir, CONFIG_PATH_MAX);
+    }
+}
+
 static bool is_there(const struct config *config, const char *name)
 {
     char path[PATH_SIZE];

@@ -21,6 +21,8 @@ int data_dir_check(struct env *env, struct config *config, struct error *err);
  * folder. */
 int data_dir_take(struct env *env, const struct config *config, int *ret_lock_fd,
                   struct error *err);
+/* The data folder, or the nearest folder above it that exists. */
+void data_dir_nearest(const struct config *config, char ret_path[CONFIG_PATH_MAX]);
 /* No node has run in it, or it does not exist. */
 bool data_dir_is_new(const struct config *config);
 

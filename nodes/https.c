@@ -201,7 +201,7 @@ static bool redirect(void *data, struct http_exchange *ex)
 
 /* --- Start and end --- */
 
-static bool is_used(const struct config *config)
+bool https_is_used(const struct config *config)
 {
     return config->listen.https.port != 0 || config->listen.rtmps.port != 0 ||
            config->listen_ircs.port != 0;
@@ -212,7 +212,7 @@ int https_start(struct node *node, struct https **ret_https, struct error *err)
     const struct config *config = node->config;
     const struct config_address *https = &config->listen.https;
     *ret_https = NULL;
-    if (!is_used(config)) {
+    if (!https_is_used(config)) {
         return 0;
     }
     struct https *h = calloc(1, sizeof(*h));
@@ -259,7 +259,7 @@ int https_open_certificate(struct env *env, const struct config *config, struct 
 {
     struct pair pair;
     *ret_net = NULL;
-    if (!is_used(config) || !find_pair(config, &pair)) {
+    if (!https_is_used(config) || !find_pair(config, &pair)) {
         return 0;
     }
     const struct tls_files files = {NULL, pair.cert, pair.key};

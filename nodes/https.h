@@ -18,6 +18,8 @@ int https_start(struct node *node, struct https **ret_https, struct error *err);
 void https_reload(struct https *https); /* may be NULL */
 /* After the HTTP server and the roles have closed. May be NULL. */
 void https_free(struct https *https);
+/* The node has a port with TLS for viewers, encoders or IRC clients. */
+bool https_is_used(const struct config *config);
 /* NULL for NULL. */
 const struct tls_net *https_net(const struct https *h);
 /* Opens the certificate that https_start would use. *ret_net NULL: none, or it would make one. */

@@ -15,10 +15,19 @@
 #include "media/srt/receiver.h"
 #include "media/worker/worker.h"
 #include "nodes/api/accounts/hasher.h"
+#include "nodes/doctor/command.h"
 #include "nodes/node.h"
 
 #define WORKER_FD  3
 #define EXIT_USAGE 2
+
+static const struct cli_command node_commands[] = {{"", "--config FILE", node_main}, {0}};
+static const struct cli_command doctor_commands[] = {{"", "[SUBJECT...]", doctor_main}, {0}};
+static const struct cli_group program_groups[] = {
+    {"node", "run a node of the cluster", node_commands},
+    {"doctor", "check a node, its machine and the services that it uses", doctor_commands},
+    {0},
+};
 
 /* Otherwise the next file or socket would become a closed standard stream. The replacement fails
  * when it is used, as a closed stream does. */
@@ -41,12 +50,6 @@ int main(int argc, char **argv)
     }
 #endif
     cli_accept_h(argc, argv);
-    if (argc >= 2 && strcmp(argv[1], "node") == 0) {
-        static char name[] = "weir node";
-        argv[1] = name;
-        (void)on_exit(cli_on_exit, NULL);
-        return node_main(argc - 1, argv + 1);
-    }
     if (argc == 2 && strcmp(argv[1], "worker") == 0) {
         return media_worker_main(WORKER_FD, NULL);
     }
@@ -69,5 +72,6 @@ int main(int argc, char **argv)
         return srt_receiver_main();
     }
     (void)on_exit(cli_on_exit, NULL);
+    cli_set_program_groups(program_groups);
     return cli_main(argc, argv);
 }

@@ -26,6 +26,7 @@ struct bucket {
     unsigned n_calls;
     bool warned_of_versions;
     struct log_throttle complaints;
+    struct bucket_failure failure;
     struct metric *requests, *errors;
     void (*closed)(void *data);
     void *closed_data;
@@ -111,10 +112,13 @@ static int status_of(const struct transfer *t)
         return WEIR_ENOTFOUND;
     }
     metric_add(b->errors, 1);
+    b->failure.status = t->error == 0 ? t->status : 0;
+    (void)snprintf(b->failure.reason, sizeof(b->failure.reason), "%s",
+                   t->error == 0 ? code : t->reason);
     if (t->error != WEIR_ECLOSED &&
         log_throttle_pass(&b->complaints, env_now_ns(b->env), COMPLAIN_NS)) {
         log_warn("s3_failed", "method=%s object=%s status=%ld reason=\"%s\"", t->method, c->object,
-                 t->status, t->error == 0 ? code : t->reason);
+                 t->status, b->failure.reason);
     }
     return t->error == WEIR_ETIMEOUT ? WEIR_ETIMEOUT : WEIR_EUNAVAILABLE;
 }
@@ -173,6 +177,11 @@ int bucket_ask(struct bucket *b, const struct bucket_request *r, store_get_cb cb
     int rc = transfer_start(t, on_done);
     b->n_calls += rc == 0;
     return rc;
+}
+
+const struct bucket_failure *bucket_last_failure(const struct bucket *b)
+{
+    return &b->failure;
 }
 
 int bucket_open(struct env *env, struct transfers *transfers, const struct config *config,

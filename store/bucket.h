@@ -28,4 +28,11 @@ struct bucket_request {
  * that may pass are retried. Refused now: WEIR_ECLOSED, WEIR_ENOMEM. */
 int bucket_ask(struct bucket *b, const struct bucket_request *request, store_get_cb cb, void *data);
 
+struct bucket_failure {
+    long status;                      /* of HTTP; 0: no answer */
+    char reason[TRANSFER_REASON_MAX]; /* S3's error code, or why there was no answer */
+};
+/* Of the last request that has failed. */
+const struct bucket_failure *bucket_last_failure(const struct bucket *b);
+
 #endif

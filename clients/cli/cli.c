@@ -52,20 +52,39 @@ bool cli_parse_u64(const char *text, uint64_t min, uint64_t max, uint64_t *ret_v
     return true;
 }
 
-static bool is_command(const struct cli_group *g)
+static const struct cli_group *program_groups;
+
+void cli_set_program_groups(const struct cli_group *groups)
+{
+    program_groups = groups;
+}
+
+const struct cli_group *cli_group_at(size_t i)
+{
+    const struct cli_group *const tables[] = {program_groups, cli_groups};
+    for (size_t k = 0; k < sizeof(tables) / sizeof(tables[0]); k++) {
+        for (const struct cli_group *g = tables[k]; g != NULL && g->name != NULL; g++) {
+            if (i-- == 0) {
+                return g;
+            }
+        }
+    }
+    return NULL;
+}
+
+bool cli_group_is_command(const struct cli_group *g)
 {
     return g->commands->name != NULL && g->commands->name[0] == '\0';
 }
 
 static void print_usage(FILE *out)
 {
-    fputs("Usage: weir COMMAND ...\n\n"
-          "  weir node --config FILE        run a node of the cluster\n",
-          out);
-    for (const struct cli_group *g = cli_groups; g->name != NULL; g++) {
+    fputs("Usage: weir COMMAND ...\n\n", out);
+    for (size_t i = 0; cli_group_at(i) != NULL; i++) {
+        const struct cli_group *g = cli_group_at(i);
         char usage[64];
         (void)snprintf(usage, sizeof(usage), "weir %s %s", g->name,
-                       is_command(g) ? g->commands->summary : "COMMAND");
+                       cli_group_is_command(g) ? g->commands->summary : "COMMAND");
         fprintf(out, "  %-30s %s\n", usage, g->summary);
     }
     fputs("\nEvery command has --help. " CLI_EXIT_HELP "\n", out);
@@ -90,7 +109,7 @@ static bool is_help(const char *word)
 
 static int run_in_group(const struct cli_group *g, int argc, char **argv)
 {
-    if (is_command(g)) {
+    if (cli_group_is_command(g)) {
         char name[64];
         (void)snprintf(name, sizeof(name), "weir %s", g->name);
         argv[0] = name;
@@ -123,7 +142,8 @@ static int run_command(int argc, char **argv)
         print_usage(stderr);
         return CLI_USAGE;
     }
-    for (const struct cli_group *g = cli_groups; g->name != NULL; g++) {
+    for (size_t i = 0; cli_group_at(i) != NULL; i++) {
+        const struct cli_group *g = cli_group_at(i);
         if (strcmp(argv[1], g->name) == 0) {
             return run_in_group(g, argc - 1, argv + 1);
         }

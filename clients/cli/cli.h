@@ -3,7 +3,8 @@
  *
  * To add a group: a file with its commands, `const struct cli_command user_commands[]`, ended by an
  * empty one; its declaration below; a row in table.c. A command parses its own arguments with argp,
- * with cli_cluster_argp among its children, and returns a cli_exit. */
+ * with cli_cluster_argp among its children, and returns a cli_exit. It calls argp_parse before it
+ * does anything else: manual pages and completion are made from that call (help/syntax.h). */
 #ifndef CLIENTS_CLI_CLI_H
 #define CLIENTS_CLI_CLI_H
 
@@ -41,12 +42,22 @@ struct cli_group {
 };
 extern const struct cli_group cli_groups[]; /* ended by an empty one */
 
+extern const struct cli_command cli_manual_commands[], cli_completion_commands[];
+
 extern const struct cli_command cli_log_commands[], cli_cluster_commands[], cli_chat_commands[];
 extern const struct cli_command cli_user_commands[], cli_channel_commands[], cli_sub_commands[],
     cli_ledger_commands[], cli_replay_commands[], cli_https_commands[], cli_broadcast_commands[];
 extern const struct cli_command cli_backup_commands[], cli_trash_commands[];
 
 extern const struct cli_command cli_restore_commands[];
+
+/* Adds the groups that need the code of a node, which this layer can't include. They come first.
+ * Ended by an empty one; not copied. */
+void cli_set_program_groups(const struct cli_group *groups);
+/* The program's groups, then cli_groups. NULL behind the last one. */
+const struct cli_group *cli_group_at(size_t i);
+/* The group is itself the command, and has no second word. */
+bool cli_group_is_command(const struct cli_group *group);
 
 /* The whole command: argv as main got it. Returns the exit status. */
 int cli_main(int argc, char **argv);
@@ -78,6 +89,8 @@ extern const struct argp_child cli_cluster_children[];
 /* Reports why the configuration at `path` could not be read; `given`: the value of --config, or
  * NULL. */
 enum cli_exit cli_config_failed(const char *given, const char *path, const struct error *err);
+/* Takes the addresses, the secret and the certificates from a configuration. */
+void cli_cluster_fill(struct cli_cluster *cluster, const struct config *config);
 /* Reads the configuration or the lists. On failure the reason is on stderr. */
 enum cli_exit cli_cluster_resolve(struct cli_cluster *cluster);
 

@@ -15,5 +15,7 @@ const struct cli_group cli_groups[] = {
     {"https", "a certificate for the page", cli_https_commands},
     {"restore", "create a cluster from a backup", cli_restore_commands},
     {"replay", "fold the log again and compare", cli_replay_commands},
+    {"manual", "write the manual pages", cli_manual_commands},
+    {"completion", "print the completion script for bash", cli_completion_commands},
     {0},
 };

@@ -1,6 +1,7 @@
 # cmake --install, and the Debian packages `weir` and `libweir-dev` (./dev package).
 include(GNUInstallDirs)
 install(TARGETS weir RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR} COMPONENT weir)
+include(manual.cmake)
 # The page is built by npm, unless it is there: `./dev build` has built it. npm needs the network.
 set(page ${PROJECT_SOURCE_DIR}/clients/web)
 add_custom_target(page ALL WORKING_DIRECTORY ${page} VERBATIM

@@ -152,6 +152,19 @@ enum cli_exit cli_config_failed(const char *given, const char *path, const struc
                     err->code == -EACCES ? "; run this as root or as the user weir" : "");
 }
 
+void cli_cluster_fill(struct cli_cluster *c, const struct config *config)
+{
+    for (unsigned i = 0; i < config->n_nodes; i++) {
+        c->brokers[c->n_brokers++] = config->nodes[i].broker;
+        c->internal[c->n_http] = *config_internal(config, &config->nodes[i]);
+        c->http[c->n_http++] = config->nodes[i].http;
+    }
+    memcpy(c->secret, config->secret, sizeof(c->secret));
+    memcpy(c->tls_ca, config->tls_ca, sizeof(c->tls_ca));
+    memcpy(c->tls_cert, config->tls_cert, sizeof(c->tls_cert));
+    memcpy(c->tls_key, config->tls_key, sizeof(c->tls_key));
+}
+
 static enum cli_exit from_config(struct cli_cluster *c, const char *path)
 {
     struct error err = {0};
@@ -163,15 +176,7 @@ static enum cli_exit from_config(struct cli_cluster *c, const char *path)
         free(config);
         return cli_config_failed(c->config_path, path, &err);
     }
-    for (unsigned i = 0; i < config->n_nodes; i++) {
-        c->brokers[c->n_brokers++] = config->nodes[i].broker;
-        c->internal[c->n_http] = *config_internal(config, &config->nodes[i]);
-        c->http[c->n_http++] = config->nodes[i].http;
-    }
-    memcpy(c->secret, config->secret, sizeof(c->secret));
-    memcpy(c->tls_ca, config->tls_ca, sizeof(c->tls_ca));
-    memcpy(c->tls_cert, config->tls_cert, sizeof(c->tls_cert));
-    memcpy(c->tls_key, config->tls_key, sizeof(c->tls_key));
+    cli_cluster_fill(c, config);
     free(config);
     return CLI_OK;
 }

@@ -26,6 +26,8 @@ struct mail {
 /* NULL: out of memory. */
 struct transfer *smtp_transfer(const struct config *config, struct transfer_lane *lane,
                                const struct mail *mail);
+/* The same connection and log-in, without a mail. */
+struct transfer *smtp_probe(const struct config *config, struct transfer_lane *lane);
 
 /* --- push.c --- */
 

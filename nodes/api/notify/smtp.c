@@ -14,12 +14,10 @@ static const char *domain_of(const char *address)
     return at != NULL ? at + 1 : "weir.invalid";
 }
 
-struct transfer *smtp_transfer(const struct config *config, struct transfer_lane *lane,
-                               const struct mail *mail)
+/* Its context is the sender's address. */
+static struct transfer *server_transfer(const struct config *config, struct transfer_lane *lane,
+                                        const char *to)
 {
-    time_t created_s = (time_t)(mail->created_ms / 1000);
-    struct tm tm;
-    char date[64];
     struct mail_server server = {0};
     struct transfer *t = transfer_new(lane, CONFIG_URL_MAX);
     if (t == NULL) {
@@ -30,9 +28,27 @@ struct transfer *smtp_transfer(const struct config *config, struct transfer_lane
     t->require_tls = server.needs_tls;
     t->ca = config->mail_ca;
     t->timeout_ms = TRANSFER_MS;
-    char *from = t->context;
-    mail_sender_address(config->mail_from, from);
-    transfer_mail(t, from, mail->to);
+    mail_sender_address(config->mail_from, t->context);
+    transfer_mail(t, t->context, to);
+    return t;
+}
+
+struct transfer *smtp_probe(const struct config *config, struct transfer_lane *lane)
+{
+    return server_transfer(config, lane, NULL);
+}
+
+struct transfer *smtp_transfer(const struct config *config, struct transfer_lane *lane,
+                               const struct mail *mail)
+{
+    time_t created_s = (time_t)(mail->created_ms / 1000);
+    struct tm tm;
+    char date[64];
+    struct transfer *t = server_transfer(config, lane, mail->to);
+    if (t == NULL) {
+        return NULL;
+    }
+    const char *from = t->context;
     (void)gmtime_r(&created_s, &tm);
     (void)strftime(date, sizeof(date), "%a, %d %b %Y %H:%M:%S +0000", &tm);
     if (config->mail_from[0] != '<' && strchr(config->mail_from, '<') != NULL) {

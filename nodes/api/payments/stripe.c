@@ -50,6 +50,11 @@ static void address(const struct payments *p, struct transfer *t, const char *pa
     transfer_header(t, "Stripe-Version: " STRIPE_VERSION);
 }
 
+void stripe_list_webhooks(const struct payments *p, struct transfer *t)
+{
+    address(p, t, "webhook_endpoints?limit=100", "");
+}
+
 /* NULL: it was answered. */
 static struct transfer *stripe_transfer(struct api_request *req, const char *path, const char *id)
 {

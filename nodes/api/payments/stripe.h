@@ -11,6 +11,9 @@
 void stripe_get(struct api_request *req, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
 
+/* Makes the transfer a request for the account's webhook endpoints. */
+void stripe_list_webhooks(const struct payments *payments, struct transfer *transfer);
+
 /* A text member; "" when it is absent. */
 const char *stripe_text(const json_t *object, const char *name);
 /* The same for a number; 0. */

@@ -73,6 +73,19 @@ command('node', async (run) => {
   assert.match(await run('--check'), /: good, node n1 of 3$/m);
 });
 
+command('doctor', async (run) => {
+  assert.match(await run('ports'), /^good +ports +n3 accepts connections .* https \d+/m);
+});
+
+command('manual', async (run) => {
+  await run(join(cluster.dir, 'man'), { config: [] });
+  assert.match(readFileSync(join(cluster.dir, 'man/man1/weir.1'), 'utf8'), /^\.TH WEIR 1 /);
+});
+
+command('completion', async (run) => {
+  assert.match(await run({ config: [] }), /^complete -F _weir weir$/m);
+});
+
 // --- Users ---
 
 command('user create', async (run) => {

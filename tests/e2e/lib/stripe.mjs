@@ -55,6 +55,8 @@ export class FakeStripe {
   invoices = {};
   charges = {};
   products = {};
+  /** The endpoints that were made in the dashboard. */
+  webhooks = [];
   events = [];
   /** All events, also the delivered ones. */
   history = [];
@@ -156,6 +158,8 @@ export class FakeStripe {
         return [200, this.product({ ...form, active: true })];
       case 'GET events':
         return [200, this.listEvents(form)];
+      case 'GET webhook_endpoints':
+        return [200, list(this.webhooks)];
       case 'GET invoice_payments':
         return [200, this.invoicePayments(form.payment?.payment_intent)];
       case 'POST subscriptions/ID':

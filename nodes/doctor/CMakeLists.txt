@@ -1,0 +1,5 @@
+# `weir doctor` is part of the program, because it checks the options of all roles.
+weir_folder_sources(sources)
+target_sources(weir PRIVATE ${sources})
+file(CREATE_LINK ${CMAKE_CURRENT_SOURCE_DIR} ${main_root}/nodes/doctor SYMBOLIC)
+target_link_libraries(weir PRIVATE weir_clients_backup)

@@ -1,0 +1,114 @@
+/* The files of the certificate between nodes, and of the one for viewers. */
+#include <inttypes.h>
+#include <string.h>
+
+#include "nodes/check.h"
+#include "nodes/doctor/request.h"
+#include "nodes/https.h"
+#include "nodes/watch.h"
+
+#define DAY_S 86400
+
+#define RENEW_TLS "Create new files with `weir cluster certs`, then run `systemctl reload weir`."
+
+/* True: it is valid for more than two weeks, and nothing was reported. */
+static bool check_end(const struct doctor *d, const struct tls_net *net, const char *what,
+                      const char *remedy)
+{
+    int64_t left_s = tls_net_ends_s(net) - env_wall_ms(d->loop.env) / 1000;
+    if (left_s <= 0) {
+        doctor_report(d, FINDING_PROBLEM, remedy, "%s has expired", what);
+        return false;
+    }
+    if (watch_ends_soon(d->loop.env, net)) {
+        doctor_report(d, FINDING_WARNING, remedy, "%s expires in %" PRId64 " hours", what,
+                      left_s / 3600);
+        return false;
+    }
+    return true;
+}
+
+static void report_good(const struct doctor *d, const struct tls_net *net, const char *what)
+{
+    doctor_good(d, "%s is valid for %" PRId64 " more days", what,
+                (tls_net_ends_s(net) - env_wall_ms(d->loop.env) / 1000) / DAY_S);
+}
+
+static void report_unusable(const struct doctor *d, const struct error *err)
+{
+    doctor_report(d, FINDING_PROBLEM,
+                  doctor_text("Certificate and key must be PEM files that belong together, and "
+                              "that the user %s can read.",
+                              doctor_user_name().text)
+                      .text,
+                  "%s", err->text);
+}
+
+static void check_between_nodes(const struct doctor *d)
+{
+    static const char what[] = "the certificate between nodes";
+    struct config *config = d->config;
+    const struct tls_files files = {config->tls_ca, config->tls_cert, config->tls_key};
+    struct tls_net *net = NULL;
+    struct error err = {0};
+    if (!config_has_tls(config)) {
+        doctor_report(d, config->tls_plain != 0 ? FINDING_WARNING : FINDING_UNUSED,
+                      "For nodes on several machines, run `weir cluster certs`, and set tls.ca, "
+                      "tls.cert and tls.key.",
+                      "connections between nodes are not encrypted");
+        return;
+    }
+    if (tls_net_new(d->loop.env, &files, &net, &err) != 0) {
+        report_unusable(d, &err);
+        return;
+    }
+    config->n_warnings = 0;
+    check_certificate(net, config);
+    if (config->n_warnings > 0) {
+        doctor_report(d, FINDING_PROBLEM, RENEW_TLS, "%s", config->warnings[0]);
+    } else if (check_end(d, net, what, RENEW_TLS)) {
+        report_good(d, net, what);
+    }
+}
+
+/* Behind a proxy, viewers see the proxy's certificate. */
+static bool must_name_site(const struct config *config)
+{
+    return strncmp(config->site_url, "https:", strlen("https:")) == 0 &&
+           config->http_proxies[0] == '\0';
+}
+
+static void check_for_viewers(const struct doctor *d)
+{
+    static const char what[] = "the certificate for viewers";
+    const struct config *config = d->config;
+    const struct doctor_host site = doctor_host_of(config->site_url);
+    struct doctor_text remedy = {"Replace the files of https.cert and https.key."};
+    struct tls_net *net = NULL;
+    struct error err = {0};
+    if (config->https_cert[0] == '\0') {
+        remedy = doctor_text("Run `weir https %s`, or set https.cert and https.key.",
+                             site.name[0] != '\0' ? site.name : "NAME");
+    }
+    if (!https_is_used(config)) {
+        doctor_report(d, FINDING_UNUSED,
+                      "Log-ins need HTTPS. Unless a proxy provides it, add https=HOST:443 to the "
+                      "cluster.node lines.",
+                      "this node has no port with TLS for viewers");
+    } else if (https_open_certificate(d->loop.env, config, &net, &err) != 0) {
+        report_unusable(d, &err);
+    } else if (net == NULL || (config->https_cert[0] == '\0' && tls_net_is_self_signed(net))) {
+        doctor_report(d, FINDING_WARNING, remedy.text,
+                      "viewers get a self-signed certificate, which browsers warn about");
+    } else if (must_name_site(config) && !tls_net_names(net, site.name)) {
+        doctor_report(d, FINDING_PROBLEM, remedy.text, "%s is not for %s", what, site.name);
+    } else if (check_end(d, net, what, remedy.text)) {
+        report_good(d, net, what);
+    }
+}
+
+void doctor_check_certificates(struct doctor *d)
+{
+    check_between_nodes(d);
+    check_for_viewers(d);
+}

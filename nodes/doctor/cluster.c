@@ -1,0 +1,97 @@
+/* Whether the nodes run, are ready, and accept this node's secret and certificate. */
+#include <ctype.h>
+#include <string.h>
+
+#include "nodes/doctor/request.h"
+
+#define SEE_LOG "See its log, and `weir cluster status`."
+
+/* Nodes write "what is wrong; the remedy". Only the first line counts. */
+static void report_own_words(const struct doctor *d, enum finding_status status, const char *name,
+                             const char *words)
+{
+    size_t len = strcspn(words, ";\n");
+    struct doctor_text remedy = {SEE_LOG};
+    if (strncmp(words + len, "; ", 2) == 0) {
+        const char *rest = words + len + 2;
+        remedy = doctor_text("%.*s.", (int)strcspn(rest, "\n"), rest);
+        remedy.text[0] = (char)toupper((unsigned char)remedy.text[0]);
+    }
+    doctor_report(d, status, remedy.text, "%s: %.*s", name, (int)len, words);
+}
+
+static void check_internal(const struct doctor *d, const struct config_node *node)
+{
+    json_t *state = NULL;
+    int status = doctor_get_internal(d, node, "/internal/node", &state);
+    const char *problem = json_string_value(json_object_get(state, "problem"));
+    if (status == 401) {
+        doctor_report(d, FINDING_PROBLEM,
+                      "Give all nodes the same cluster.secret. A node reads it at its start.",
+                      "%s refuses the cluster secret", node->name);
+    } else if (status == WEIR_EAUTH) {
+        doctor_report(d, FINDING_PROBLEM,
+                      "Both nodes need certificates of one authority: see `weir cluster certs`. "
+                      "Run `weir doctor certificates` on each.",
+                      "%s: the TLS handshake between nodes fails", node->name);
+    } else if (status < 0) {
+        doctor_report(d, FINDING_UNKNOWN, "See the subjects ports and certificates.",
+                      "%s is ready, but can't be asked for its state: %s", node->name,
+                      error_name(status));
+    } else if (problem != NULL) {
+        report_own_words(d, FINDING_WARNING, node->name, problem);
+    } else {
+        doctor_good(d, "%s is ready", node->name);
+    }
+}
+
+void doctor_check_node(struct doctor *d)
+{
+    const struct config_node *node = &d->config->nodes[d->item];
+    if (node == config_self(d->config) &&
+        doctor_find_node(d->config).state == DOCTOR_NODE_STOPPED) {
+        doctor_report(d, FINDING_WARNING, "Start it: `systemctl start weir`, or `weir node`.",
+                      "%s, the node of this machine, does not run", node->name);
+        return;
+    }
+    struct doctor_answer ready = doctor_get(d, node, "/readyz");
+    if (ready.error != 0) {
+        doctor_report(d, FINDING_PROBLEM,
+                      "Start it, or open its ports. If it was removed from the cluster, delete its "
+                      "cluster.node line.",
+                      "%s does not answer: %s", node->name, ready.reason);
+    } else if (ready.status == 503) {
+        report_own_words(d, FINDING_PROBLEM, node->name, ready.body);
+    } else if (ready.status != 200) {
+        doctor_report(d, FINDING_PROBLEM,
+                      "Check that http= in its cluster.node line leads to the node.",
+                      "%s answers /readyz with status %ld", node->name, ready.status);
+    } else {
+        check_internal(d, node);
+    }
+}
+
+/* Nodes that have joined later are not in the configuration. The cluster reports on them. If no
+ * node answers, doctor_check_node says so. */
+void doctor_check_other_members(struct doctor *d)
+{
+    json_t *members = json_object_get(doctor_get_from_any(d, "/api/admin/nodes"), "nodes");
+    for (size_t i = 0; i < json_array_size(members); i++) {
+        const json_t *member = json_array_get(members, i);
+        const char *name = json_string_value(json_object_get(member, "name"));
+        const char *problem = json_string_value(json_object_get(member, "problem"));
+        if (name == NULL || config_node_by_name(d->config, name) != NULL) {
+            continue;
+        }
+        if (!json_is_true(json_object_get(member, "up"))) {
+            doctor_report(d, FINDING_PROBLEM,
+                          "Start it, or open its ports. If it is gone for good, run `weir cluster "
+                          "remove`.",
+                          "%s does not answer the other nodes", name);
+        } else if (problem != NULL) {
+            report_own_words(d, FINDING_WARNING, name, problem);
+        } else {
+            doctor_good(d, "%s answers the other nodes", name);
+        }
+    }
+}

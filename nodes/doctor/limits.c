@@ -1,0 +1,113 @@
+/* The limits of the node's process; for a stopped node, those that it would inherit from here. */
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/descriptors.h"
+#include "nodes/doctor/doctor.h"
+
+#define MIB           (1u << 20)
+#define FILES_MIN     1024
+#define FILES_OWN     4096 /* the log, the views, other nodes and encoders */
+#define PROCESSES_MIN 512  /* threads count, and each worker has several */
+#define BACKLOG_MIN   1024
+
+struct limit {
+    uint64_t soft, hard;
+};
+
+static uint64_t take_value(const char **at)
+{
+    const char *word = *at + strspn(*at, " ");
+    *at = word + strcspn(word, " ");
+    return word[0] >= '0' && word[0] <= '9' ? strtoull(word, NULL, 10) : UINT64_MAX;
+}
+
+/* `table` is the text of /proc/PID/limits. */
+static struct limit limit_of(const char *table, const char *name)
+{
+    struct limit limit = {UINT64_MAX, UINT64_MAX};
+    const char *at = strstr(table, name);
+    if (at != NULL) {
+        at += strlen(name);
+        limit.soft = take_value(&at);
+        limit.hard = take_value(&at);
+    }
+    return limit;
+}
+
+static bool read_text(const char *path, char *ret_text, size_t size)
+{
+    FILE *file = fopen(path, "re");
+    if (file == NULL) {
+        return false;
+    }
+    size_t len = fread(ret_text, 1, size - 1, file);
+    ret_text[len] = '\0';
+    (void)fclose(file);
+    return len > 0;
+}
+
+static void check_files(const struct doctor *d, const char *who, uint64_t files)
+{
+    uint64_t wanted = FILES_OWN;
+    if ((d->config->roles & CONFIG_ROLE_CHAT) != 0) {
+        wanted += d->config->chat_connections_max;
+    }
+    if (files >= wanted) {
+        doctor_good(d, "%s may open %" PRIu64 " files and connections", who, files);
+        return;
+    }
+    doctor_report(d, files < FILES_MIN ? FINDING_PROBLEM : FINDING_WARNING,
+                  "Raise the limit: LimitNOFILE of the service, --ulimit nofile of a container, or "
+                  "`ulimit -n`. Each viewer needs one.",
+                  "%s may open only %" PRIu64 " files and connections; its options need %" PRIu64,
+                  who, files, wanted);
+}
+
+static void check_process(const struct doctor *d, const char *who, const char *table)
+{
+    uint64_t file_bytes = limit_of(table, "Max file size").soft;
+    uint64_t processes = limit_of(table, "Max processes").soft;
+    if (file_bytes / MIB <= d->config->log_segment_mib) {
+        doctor_report(d, FINDING_PROBLEM,
+                      "Remove the limit: LimitFSIZE of the service, or `ulimit -f`.",
+                      "%s may write files of only %" PRIu64 " MiB, and a segment has %u MiB", who,
+                      file_bytes / MIB, d->config->log_segment_mib);
+    }
+    if (processes < PROCESSES_MIN) {
+        doctor_report(d, FINDING_WARNING,
+                      "Raise the limit: LimitNPROC of the service, or `ulimit -u`.",
+                      "%s may have only %" PRIu64 " processes and threads", who, processes);
+    }
+}
+
+static void check_backlog(const struct doctor *d)
+{
+    char text[32];
+    if (read_text("/proc/sys/net/core/somaxconn", text, sizeof(text)) &&
+        strtoul(text, NULL, 10) < BACKLOG_MIN) {
+        doctor_report(d, FINDING_WARNING, "Run `sysctl net.core.somaxconn=4096`.",
+                      "only %lu new connections may wait, so a rush of viewers is refused",
+                      strtoul(text, NULL, 10));
+    }
+}
+
+void doctor_check_limits(struct doctor *d)
+{
+    const struct doctor_node node = doctor_find_node(d->config);
+    bool running = node.state == DOCTOR_NODE_RUNNING;
+    const char *who = running ? "the node" : "a node that is started from here";
+    const struct doctor_text proc =
+        running ? doctor_text("/proc/%d", node.pid) : doctor_text("/proc/self");
+    char table[4096];
+    if (!read_text(doctor_text("%s/limits", proc.text).text, table, sizeof(table))) {
+        doctor_report(d, FINDING_UNKNOWN, "Mount /proc, and run `weir doctor` as root.",
+                      "%s/limits can't be read", proc.text);
+        return;
+    }
+    const struct limit files = limit_of(table, "Max open files");
+    check_files(d, who, running ? files.soft : descriptors_choose(files.soft, files.hard));
+    check_process(d, who, table);
+    check_backlog(d);
+}

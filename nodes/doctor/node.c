@@ -1,0 +1,101 @@
+/* The process and the user of the node on this machine. */
+#include <errno.h>
+#include <grp.h>
+#include <inttypes.h>
+#include <pwd.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
+#include <unistd.h>
+
+#include "nodes/doctor/doctor.h"
+
+static long read_pid(const char *path)
+{
+    char text[32] = "";
+    FILE *file = fopen(path, "re");
+    if (file != NULL) {
+        text[fread(text, 1, sizeof(text) - 1, file)] = '\0';
+        (void)fclose(file);
+    }
+    return strtol(text, NULL, 10);
+}
+
+/* `line` is like "1: FLOCK  ADVISORY  WRITE 6726 fe:00:5383042 0 EOF". btrfs and overlayfs show
+ * another device there than to stat, and a node in a container knows itself by another pid. So one
+ * of the two is enough. Returns the holder; 0: the line is about another file. */
+static long holder_of(const char *line, const struct stat *lock, long written_pid)
+{
+    const char *mode = strstr(line, " WRITE ");
+    char *rest = NULL;
+    if (mode == NULL || strstr(line, "FLOCK") == NULL) {
+        return 0;
+    }
+    long pid = strtol(mode + strlen(" WRITE "), &rest, 10);
+    struct doctor_text device =
+        doctor_text(" %02x:%02x:", major(lock->st_dev), minor(lock->st_dev));
+    if (strstr(rest, doctor_text(":%ju ", (uintmax_t)lock->st_ino).text) == NULL) {
+        return 0;
+    }
+    return pid == written_pid || strstr(rest, device.text) == rest ? pid : 0;
+}
+
+/* Trying the lock would make a node fail that starts at this moment. */
+struct doctor_node doctor_find_node(const struct config *config)
+{
+    struct doctor_text path = doctor_text("%s/lock", config->data_dir);
+    struct doctor_node node = {.state = DOCTOR_NODE_STOPPED};
+    struct stat lock;
+    char line[256];
+    if (stat(path.text, &lock) != 0) {
+        node.state = errno == ENOENT ? DOCTOR_NODE_STOPPED : DOCTOR_NODE_UNKNOWN;
+        return node;
+    }
+    FILE *locks = fopen("/proc/locks", "re");
+    if (locks == NULL) {
+        node.state = DOCTOR_NODE_UNKNOWN;
+        return node;
+    }
+    long written_pid = read_pid(path.text);
+    while (node.pid == 0 && fgets(line, sizeof(line), locks) != NULL) {
+        node.pid = (pid_t)holder_of(line, &lock, written_pid);
+    }
+    (void)fclose(locks);
+    if (node.pid != 0) {
+        node.state = DOCTOR_NODE_RUNNING;
+    }
+    return node;
+}
+
+void doctor_become_user(const struct doctor *d)
+{
+    struct stat folder = {0};
+    if (geteuid() != 0 || (d->user == NULL && stat(d->config->data_dir, &folder) != 0)) {
+        return;
+    }
+    const struct passwd *user = d->user != NULL ? getpwnam(d->user) : getpwuid(folder.st_uid);
+    /* The user of a container may have no entry. */
+    uid_t uid = user != NULL ? user->pw_uid : folder.st_uid;
+    gid_t gid = user != NULL ? user->pw_gid : folder.st_gid;
+    if (uid == 0) {
+        return;
+    }
+    int rc = user != NULL ? initgroups(user->pw_name, gid) : setgroups(0, NULL);
+    if (rc != 0 || setgid(gid) != 0 || setuid(uid) != 0) {
+        doctor_report(d, FINDING_UNKNOWN, "Run `weir doctor` as the node's user.",
+                      "can't change to the user %u: %m", uid);
+        _exit(CLI_OK);
+    }
+}
+
+struct doctor_text doctor_user_name(void)
+{
+    const struct passwd *user = getpwuid(geteuid());
+    return user != NULL ? doctor_text("%s", user->pw_name) : doctor_text("%u", geteuid());
+}
+
+unsigned doctor_count_nodes(const struct config *config)
+{
+    return config->n_nodes;
+}

@@ -1,0 +1,145 @@
+/* Stripe must accept the key, and must report payments to this site. */
+#include <string.h>
+
+#include "nodes/api/payments/stripe_events.h"
+#include "nodes/doctor/request.h"
+
+#define WEBHOOK_PATH "/api/payments/stripe"
+#define FORMER_EVENT "charge.refund.updated" /* refund.updated replaces it */
+
+static bool is_site(const char *url, const char *origin)
+{
+    return origin[0] != '\0' &&
+           strcasecmp(doctor_host_of(url).name, doctor_host_of(origin).name) == 0;
+}
+
+/* Sites may share an account. Without site.url, the site may have any name. */
+static bool leads_here(const struct config *config, const json_t *endpoint)
+{
+    const char *url = stripe_text(endpoint, "url");
+    if (strcmp(stripe_text(endpoint, "status"), "enabled") != 0 ||
+        strstr(url, WEBHOOK_PATH) == NULL) {
+        return false;
+    }
+    for (const struct config_node *n = config->nodes; n < config->nodes + config->n_nodes; n++) {
+        if (is_site(url, n->public_url) ||
+            strcasecmp(doctor_host_of(url).name, n->https.host) == 0) {
+            return true;
+        }
+    }
+    return config->site_url[0] == '\0' || is_site(url, config->site_url);
+}
+
+static bool is_selected(const json_t *endpoint, const char *type)
+{
+    const json_t *events = json_object_get(endpoint, "enabled_events");
+    for (size_t i = 0; i < json_array_size(events); i++) {
+        const char *event = json_string_value(json_array_get(events, i));
+        if (event != NULL && (strcmp(event, "*") == 0 || strcmp(event, type) == 0)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* `type` NULL: any. */
+static bool is_reported(const struct config *config, const json_t *endpoints, const char *type)
+{
+    for (size_t i = 0; i < json_array_size(endpoints); i++) {
+        const json_t *endpoint = json_array_get(endpoints, i);
+        if (leads_here(config, endpoint) && (type == NULL || is_selected(endpoint, type))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void check_webhooks(const struct doctor *d, const json_t *list)
+{
+    const json_t *endpoints = json_object_get(list, "data");
+    const char *site = d->config->site_url[0] != '\0' ? d->config->site_url : "https://SITE";
+    struct doctor_text missing = {""};
+    if (!is_reported(d->config, endpoints, NULL)) {
+        doctor_report(d, FINDING_PROBLEM,
+                      doctor_text("In Stripe's dashboard, create or enable a webhook endpoint for "
+                                  "%s" WEBHOOK_PATH ".",
+                                  site)
+                          .text,
+                      "Stripe has no webhook endpoint for this site, so no payment is booked");
+        return;
+    }
+    for (size_t i = 0; stripe_event_type(i) != NULL; i++) {
+        const char *type = stripe_event_type(i);
+        if (strcmp(type, FORMER_EVENT) != 0 && !is_reported(d->config, endpoints, type)) {
+            doctor_list_add(&missing, type);
+        }
+    }
+    if (missing.text[0] != '\0') {
+        doctor_report(d, FINDING_PROBLEM, "Select these events in Stripe's dashboard.",
+                      "the webhook endpoint lacks %s", missing.text);
+    } else {
+        doctor_good(d, "Stripe has a webhook endpoint for this site, with all events");
+    }
+}
+
+/* Stripe's messages are not quoted: they show a part of the key. */
+static void check_account(struct doctor *d, const struct payments *payments)
+{
+    struct transfer *t = doctor_new_transfer(d);
+    stripe_list_webhooks(payments, t);
+    const struct doctor_answer answer = doctor_transfer(d, t);
+    const json_t *list = json_loads(answer.body, 0, NULL);
+    if (answer.error != 0) {
+        doctor_report_unreachable(d, "payments.url", answer.reason);
+    } else if (answer.status == 401) {
+        doctor_report(d, FINDING_PROBLEM,
+                      "Put the account's secret key into the file payments.key, and restart the "
+                      "nodes.",
+                      "Stripe refuses the key");
+    } else if (answer.status == 403) {
+        doctor_report(d, FINDING_UNKNOWN,
+                      "Let the restricted key read webhook endpoints, or check them in Stripe's "
+                      "dashboard.",
+                      "the key may not list the webhook endpoints");
+    } else if (answer.status != 200 || !json_is_array(json_object_get(list, "data"))) {
+        doctor_report(d, FINDING_UNKNOWN, "Check payments.url, and try again later.",
+                      "Stripe answers with status %ld, and without a list", answer.status);
+    } else {
+        doctor_good(d, "Stripe accepts the key");
+        check_webhooks(d, list);
+    }
+}
+
+void doctor_check_payments(struct doctor *d)
+{
+    struct payments *payments = NULL;
+    struct error err = {0};
+    if (payments_new(d->config, &payments, &err) != 0) {
+        doctor_report(d, FINDING_PROBLEM,
+                      doctor_text("Correct the option. The user %s must be able to read its file.",
+                                  doctor_user_name().text)
+                          .text,
+                      "%s", err.text);
+        return;
+    }
+    if (payments == NULL) {
+        doctor_report(d, FINDING_UNUSED, "To sell subscriptions, set payments.provider.",
+                      "only operators grant subscriptions");
+        return;
+    }
+    if (payments->provider != &payments_stripe) {
+        doctor_report(d, FINDING_WARNING, "For a real site, set payments.provider = stripe.",
+                      "the provider `test` gives subscriptions without taking money");
+        return;
+    }
+    if (payments->mode == PAYMENTS_TRIAL) {
+        doctor_report(d, FINDING_WARNING, "For a real site, use the key of live mode.",
+                      "the key is for Stripe's test mode, so no money is taken");
+    }
+    if (strncmp(payments->signing, "whsec_", strlen("whsec_")) != 0) {
+        doctor_report(d, FINDING_PROBLEM,
+                      "Put the signing secret of the webhook endpoint into that file.",
+                      "the secret in payments.signing does not begin with whsec_");
+    }
+    check_account(d, payments);
+}

@@ -1,0 +1,246 @@
+/* The ports of a stopped node must be free. Those of all others must accept connections. */
+#include <errno.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/address.h"
+#include "base/process.h"
+#include "config/shard.h"
+#include "nodes/doctor/doctor.h"
+
+#define PORTS_MAX (NODE_ADDRESSES + 2 * SHARDS_MAX + 2)
+#define PENDING   1
+
+struct port {
+    const char *name;
+    struct config_address at;
+    bool udp;
+    bool optional; /* another node opens it only if it has the role */
+    int status;    /* of the connection: PENDING, 0, or an error */
+    struct ports *ports;
+};
+
+struct ports {
+    struct doctor *doctor;
+    struct port list[PORTS_MAX];
+    unsigned n, n_pending;
+};
+
+static struct doctor_text describe(const struct port *p)
+{
+    return doctor_text("%s %s", p->name, ADDRESS_TEXT(p->at.host, p->at.port));
+}
+
+/* --- Which ports a node has --- */
+
+static bool is_for_encoders(const struct node_address *kind)
+{
+    return kind->at == offsetof(struct config_node, rtmp) ||
+           kind->at == offsetof(struct config_node, rtmps) ||
+           kind->at == offsetof(struct config_node, srt);
+}
+
+static bool is_open(const struct config *config, const struct node_address *kind, uint32_t roles)
+{
+    if (kind->use == ADDRESS_WITH_TLS) {
+        return config_has_tls(config);
+    }
+    if (kind->sharded) {
+        return (roles & CONFIG_ROLE_LOG) != 0;
+    }
+    return !is_for_encoders(kind) || (roles & CONFIG_ROLE_INGEST) != 0;
+}
+
+static void add(struct ports *ports, struct port port)
+{
+    if (port.at.port != 0) {
+        port.ports = ports;
+        ports->list[ports->n++] = port;
+    }
+}
+
+/* `addresses` is the node's line, or what it listens on. */
+static void list_ports(struct ports *ports, const struct config_node *addresses, bool own)
+{
+    const struct config *config = ports->doctor->config;
+    uint32_t roles = own ? config->roles : CONFIG_ROLE_ALL;
+    if (addresses->no_log) {
+        roles &= ~(uint32_t)CONFIG_ROLE_LOG;
+    }
+    for (unsigned i = 0; i < NODE_ADDRESSES; i++) {
+        const struct node_address *kind = &node_addresses[i];
+        uint32_t shards = kind->sharded ? config->log_shards : 1;
+        for (uint32_t shard = 0; shard < shards && is_open(config, kind, roles); shard++) {
+            struct port port = {.name = kind->name,
+                                .at = *node_address(addresses, i),
+                                .udp = kind->udp,
+                                .optional = !own && is_for_encoders(kind)};
+            port.at.port = shard_port(port.at.port, shard);
+            add(ports, port);
+        }
+    }
+}
+
+/* --- A stopped node --- */
+
+static void on_accept(struct env_listener *listener, struct env_stream *stream)
+{
+    (void)listener;
+    env_stream_close(stream, NULL, NULL);
+}
+
+static int try_port(struct env *env, const struct port *p, struct error *err)
+{
+    struct env_listener *listener = NULL;
+    int fd = -1;
+    int rv = p->udp ? process_udp_socket(p->at.host, p->at.port, &fd, err)
+                    : env_listen(env, p->at.host, p->at.port, on_accept, NULL, &listener, err);
+    if (listener != NULL) {
+        env_listener_close(listener);
+    }
+    if (fd >= 0) {
+        (void)close(fd);
+    }
+    return rv;
+}
+
+static void report_not_free(const struct doctor *d, const struct port *p, const struct error *err)
+{
+    const struct doctor_text port = describe(p);
+    if (err->code == -EADDRINUSE) {
+        doctor_report(d, FINDING_PROBLEM,
+                      doctor_text("Stop the program that `ss -lp%cn sport = :%u` names, or give %s "
+                                  "another port.",
+                                  p->udp ? 'u' : 't', p->at.port, p->name)
+                          .text,
+                      "%s is in use by another program", port.text);
+    } else if (err->code == -EACCES) {
+        doctor_report(d, FINDING_UNKNOWN,
+                      "Run `weir doctor` as root. The service has the right to use such ports; in "
+                      "a container, use ports above 1023.",
+                      "%s: the user %s may not open this port", port.text, doctor_user_name().text);
+    } else {
+        doctor_report(d, FINDING_PROBLEM,
+                      doctor_text("Use an address of this machine. Behind NAT, set "
+                                  "`listen.%s = *:%u`.",
+                                  p->name, p->at.port)
+                          .text,
+                      "%s can't be opened: %s", port.text, err->text);
+    }
+}
+
+static void check_free(struct ports *ports)
+{
+    const struct doctor *d = ports->doctor;
+    struct doctor_text free_ports = {""};
+    list_ports(ports, &d->config->listen, true);
+    if ((d->config->roles & CONFIG_ROLE_CHAT) != 0) {
+        add(ports, (struct port){.name = "irc", .at = d->config->listen_irc});
+        add(ports, (struct port){.name = "ircs", .at = d->config->listen_ircs});
+    }
+    for (const struct port *p = ports->list; p < ports->list + ports->n; p++) {
+        struct error err = {0};
+        if (try_port(d->loop.env, p, &err) == 0) {
+            doctor_list_add(&free_ports, doctor_text("%s %u", p->name, p->at.port).text);
+        } else {
+            report_not_free(d, p, &err);
+        }
+    }
+    if (free_ports.text[0] != '\0') {
+        doctor_good(d, "free for %s: %s", d->config->node_name, free_ports.text);
+    }
+}
+
+/* --- Other nodes, and a running one --- */
+
+static void on_connected(struct env_stream *stream, int status)
+{
+    struct port *p = env_stream_data(stream);
+    p->status = status;
+    env_stream_close(stream, NULL, NULL);
+    if (--p->ports->n_pending == 0) {
+        cli_loop_stop(&p->ports->doctor->loop);
+    }
+}
+
+static void on_timeout(struct env_timer *timer)
+{
+    cli_loop_stop(timer->data);
+}
+
+/* UDP has no connection to try. */
+static void connect_all(struct ports *ports)
+{
+    struct doctor *d = ports->doctor;
+    struct env_timer timer = {0};
+    if (env_timer_init(d->loop.env, &timer) != 0) {
+        doctor_give_up(d, "out of memory");
+    }
+    for (struct port *p = ports->list; p < ports->list + ports->n; p++) {
+        struct env_stream *stream = NULL;
+        if (p->udp) {
+            continue;
+        }
+        int rc = env_connect(d->loop.env, p->at.host, p->at.port, on_connected, p, &stream, NULL);
+        p->status = rc == 0 ? PENDING : rc;
+        ports->n_pending += rc == 0;
+    }
+    if (ports->n_pending > 0) {
+        timer.data = &d->loop;
+        env_timer_start(&timer, (uint64_t)d->timeout_ms * 1000, on_timeout);
+        cli_loop_run(&d->loop, NULL, NULL);
+    }
+    env_timer_close(&timer);
+}
+
+static const char *failure_of(const struct port *p)
+{
+    return p->status == PENDING ? "no answer" : error_name(p->status);
+}
+
+static void report_closed(const struct doctor *d, const char *node, const struct port *p)
+{
+    struct doctor_text remedy = doctor_text(
+        "Open TCP port %u in the firewall. Check that %s listens on this address (listen.%s)%s.",
+        p->at.port, node, p->name, p->optional ? ", if it has the role ingest" : "");
+    doctor_report(d, p->optional ? FINDING_WARNING : FINDING_PROBLEM, remedy.text, "%s: %s: %s",
+                  node, describe(p).text, failure_of(p));
+}
+
+static void check_reachable(struct ports *ports, const struct config_node *node, bool own)
+{
+    const struct doctor *d = ports->doctor;
+    struct doctor_text reached = {""};
+    list_ports(ports, node, own);
+    connect_all(ports);
+    for (const struct port *p = ports->list; p < ports->list + ports->n; p++) {
+        if (!p->udp && p->status == 0) {
+            doctor_list_add(&reached, doctor_text("%s %u", p->name, p->at.port).text);
+        }
+    }
+    if (reached.text[0] == '\0') {
+        doctor_report(d, FINDING_PROBLEM,
+                      "Start the node. If it runs, check its cluster.node line and the firewall.",
+                      "%s: no port accepts connections (%s: %s)", node->name,
+                      describe(ports->list).text, failure_of(ports->list));
+        return;
+    }
+    doctor_good(d, "%s accepts connections from this machine: %s", node->name, reached.text);
+    for (const struct port *p = ports->list; p < ports->list + ports->n; p++) {
+        if (p->status != 0) {
+            report_closed(d, node->name, p);
+        }
+    }
+}
+
+void doctor_check_ports(struct doctor *d)
+{
+    struct ports ports = {.doctor = d};
+    const struct config_node *node = &d->config->nodes[d->item];
+    bool own = node == config_self(d->config);
+    if (own && doctor_find_node(d->config).state == DOCTOR_NODE_STOPPED) {
+        check_free(&ports);
+    } else {
+        check_reachable(&ports, node, own);
+    }
+}

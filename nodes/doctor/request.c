@@ -1,0 +1,156 @@
+#include "nodes/doctor/request.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "base/address.h"
+#include "clients/cli/web.h"
+
+#define ANSWER_MAX (8u << 20)
+
+/* --- Transfers --- */
+
+struct transfers *doctor_transfers(const struct doctor *d)
+{
+    struct transfers *transfers = NULL;
+    struct error err = {0};
+    if (transfers_new(d->loop.env, &transfers, &err) != 0) {
+        doctor_give_up(d, err.text);
+    }
+    return transfers;
+}
+
+struct transfer_lane *doctor_lane(const struct doctor *d)
+{
+    struct transfer_lane *lane = transfer_lane_new(doctor_transfers(d), 1, 1);
+    if (lane == NULL) {
+        doctor_give_up(d, "out of memory");
+    }
+    return lane;
+}
+
+struct transfer *doctor_new_transfer(const struct doctor *d)
+{
+    struct transfer *t = transfer_new(doctor_lane(d), 0);
+    if (t == NULL) {
+        doctor_give_up(d, "out of memory");
+    }
+    return t;
+}
+
+struct wait {
+    struct doctor *doctor;
+    struct doctor_answer answer;
+};
+
+static int64_t date_ms(const char *header)
+{
+    struct tm tm = {0};
+    return strptime(header, "%a, %d %b %Y %H:%M:%S GMT", &tm) != NULL ? timegm(&tm) * 1000 : 0;
+}
+
+static void on_done(struct transfer *t)
+{
+    struct wait *w = t->data;
+    w->answer = (struct doctor_answer){
+        .error = t->error,
+        .status = t->status,
+        .message_refused = t->message_refused,
+        .date_ms = date_ms(t->header),
+        .body = t->answer.len > 0 ? strndup((const char *)t->answer.data, t->answer.len) : "",
+    };
+    memcpy(w->answer.reason, t->reason, sizeof(t->reason));
+    cli_loop_stop(&w->doctor->loop);
+}
+
+struct doctor_answer doctor_transfer(struct doctor *d, struct transfer *t)
+{
+    struct wait w = {.doctor = d};
+    if (t != NULL) {
+        t->data = &w;
+        t->timeout_ms = d->timeout_ms;
+        t->wanted_header = "Date";
+        t->answer.max = ANSWER_MAX;
+    }
+    int rc = transfer_start(t, on_done);
+    if (rc != 0) {
+        doctor_give_up(d, error_name(rc));
+    }
+    cli_loop_run(&d->loop, NULL, NULL);
+    if (w.answer.body == NULL) {
+        doctor_give_up(d, "out of memory");
+    }
+    return w.answer;
+}
+
+/* --- Nodes --- */
+
+struct doctor_answer doctor_get(struct doctor *d, const struct config_node *node, const char *path)
+{
+    struct transfer *t = doctor_new_transfer(d);
+    (void)snprintf(t->url, sizeof(t->url), "http://%s%s",
+                   ADDRESS_TEXT(node->http.host, node->http.port), path);
+    t->direct = true;
+    return doctor_transfer(d, t);
+}
+
+int doctor_get_internal(const struct doctor *d, const struct config_node *node, const char *path,
+                        json_t **ret_answer)
+{
+    struct cli_cluster cluster = {.timeout_ms = d->timeout_ms};
+    cli_cluster_fill(&cluster, d->config);
+    return web_get(&cluster, config_internal(d->config, node), path, ret_answer);
+}
+
+json_t *doctor_get_from_any(const struct doctor *d, const char *path)
+{
+    const struct config *config = d->config;
+    size_t own = (size_t)(config_self(config) - config->nodes);
+    for (size_t i = 0; i < config->n_nodes; i++) {
+        json_t *answer = NULL;
+        const struct config_node *node = &config->nodes[(own + i) % config->n_nodes];
+        if (doctor_get_internal(d, node, path, &answer) == 200 && answer != NULL) {
+            return answer;
+        }
+        json_decref(answer);
+    }
+    return NULL;
+}
+
+/* --- Outside services --- */
+
+bool doctor_is_about_certificate(const char *reason)
+{
+    return strcasestr(reason, "certificate") != NULL;
+}
+
+void doctor_report_unreachable(const struct doctor *d, const char *option, const char *reason)
+{
+    struct doctor_text remedy = doctor_text(
+        "Check scheme, host and port of %s, and that no firewall blocks the connection.", option);
+    if (doctor_is_about_certificate(reason)) {
+        remedy = doctor_text("Give the server a valid certificate for the name in %s. Check that "
+                             "this machine has ca-certificates and the right time.",
+                             option);
+    }
+    doctor_report(d, FINDING_PROBLEM, remedy.text, "%s can't be reached: %s", option, reason);
+}
+
+struct doctor_host doctor_host_of(const char *url)
+{
+    struct doctor_host host;
+    const char *at = strrchr(url, '@'), *scheme_end = strstr(url, "://");
+    if (at != NULL) {
+        url = at + 1;
+    } else if (scheme_end != NULL) {
+        url = scheme_end + strlen("://");
+    }
+    const char *ends = ":/";
+    if (url[0] == '[') {
+        url++;
+        ends = "]";
+    }
+    (void)snprintf(host.name, sizeof(host.name), "%.*s", (int)strcspn(url, ends), url);
+    return host;
+}
