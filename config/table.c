@@ -86,7 +86,7 @@ const struct option_spec option_table[] = {
     {"log.replicas", OPTION_U32, AT(log_replicas), 1, 7, "3",
      "Replicas of a partition. Permanent."},
     {"log.segment_mib", OPTION_U32, AT(log_segment_mib), 1, 1024, "64",
-     "Size of a segment file, MiB; reserved on disk for each partition."},
+     "Largest size of a segment file, MiB. A partition starts with 4 MiB."},
     {"log.inflight_mib", OPTION_U32, AT(log_inflight_mib), 1, 1024, "16",
      "Uncommitted data of a partition, MiB; above it producers wait."},
     {"log.node_inflight_mib", OPTION_U32, AT(log_node_inflight_mib), 1, 16384, "256",

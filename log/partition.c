@@ -9,10 +9,11 @@
 #include "base/logging.h"
 #include "log/partition_recover.h"
 
-#define SEGMENT_BYTES_DEFAULT (64U << 20)
-#define SEGMENT_BYTES_MIN     (2U * SEGMENT_HEADER_SIZE)
-#define TAIL_BYTES_DEFAULT    (16U << 20)
-#define INDEX_BYTES_DEFAULT   (16U << 10)
+#define SEGMENT_BYTES_DEFAULT       (64U << 20)
+#define FIRST_SEGMENT_BYTES_DEFAULT (4U << 20)
+#define SEGMENT_BYTES_MIN           (2U * SEGMENT_HEADER_SIZE)
+#define TAIL_BYTES_DEFAULT          (16U << 20)
+#define INDEX_BYTES_DEFAULT         (16U << 10)
 
 static void set_options(struct partition *p, const struct partition_options *o)
 {
@@ -21,6 +22,11 @@ static void set_options(struct partition *p, const struct partition_options *o)
         p->options.segment_bytes = SEGMENT_BYTES_DEFAULT;
     } else if (o->segment_bytes < SEGMENT_BYTES_MIN) {
         p->options.segment_bytes = SEGMENT_BYTES_MIN;
+    }
+    if (o->first_segment_bytes == 0) {
+        p->options.first_segment_bytes = FIRST_SEGMENT_BYTES_DEFAULT;
+    } else if (o->first_segment_bytes < SEGMENT_BYTES_MIN) {
+        p->options.first_segment_bytes = SEGMENT_BYTES_MIN;
     }
     p->options.tail_bytes = o->tail_bytes == 0 ? TAIL_BYTES_DEFAULT : o->tail_bytes;
     p->options.index_bytes = o->index_bytes == 0 ? INDEX_BYTES_DEFAULT : o->index_bytes;

@@ -15,9 +15,11 @@
 
 struct partition;
 
-/* 0 selects the default: 64 MiB, 16 MiB, 16 KiB, unlimited. */
+/* 0 selects the default: 64 MiB, 4 MiB, 16 MiB, 16 KiB, unlimited. */
 struct partition_options {
-    uint64_t segment_bytes; /* size at which a segment is rolled; preallocated */
+    /* A segment is preallocated, and rolled when it is full. The first has the smaller size. Each
+     * further one has room for twice the contents of the one before, up to the larger size. */
+    uint64_t segment_bytes, first_segment_bytes;
     /* A segment is also rolled before a batch that is this much newer than its first one. So
      * retention can delete the file soon after its records. 0: never. */
     uint64_t segment_span_ms;

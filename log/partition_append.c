@@ -56,7 +56,7 @@ static int segment_for(struct partition *p, const struct log_entry *e, struct se
             }
         }
         if (SEGMENT_HEADER_SIZE + size > seg->size) { /* one entry larger than a segment */
-            seg->size = SEGMENT_HEADER_SIZE + size;
+            seg->size = segment_size_for(p, SEGMENT_HEADER_SIZE + size);
             seg->allocated = false;
         }
     }
@@ -284,7 +284,7 @@ static void group_done(struct partition *p)
     struct segment *seg = partition_active(p);
     /* Not while rolling: the file in use still has the name of the next one. */
     if (p->next_state == NEXT_NONE && !p->rolling && !p->failed && seg->s.end > seg->size / 2) {
-        next_prepare(p, p->options.segment_bytes);
+        next_prepare(p, segment_size_after(p, seg->size));
     }
     append_release(p);
 }

@@ -93,6 +93,24 @@ struct segment_close segment_state_at_first(const struct partition *p, uint32_t 
     return s;
 }
 
+uint64_t segment_size_for(const struct partition *p, uint64_t bytes)
+{
+    uint64_t size = p->options.first_segment_bytes, largest = p->options.segment_bytes;
+    if (bytes >= largest) {
+        return bytes;
+    }
+    while (size < bytes) {
+        size *= 2;
+    }
+    return size < largest ? size : largest;
+}
+
+uint64_t segment_size_after(const struct partition *p, uint64_t used)
+{
+    uint64_t largest = p->options.segment_bytes;
+    return segment_size_for(p, 2 * used < largest ? 2 * used : largest);
+}
+
 /* Starts a segment without entries and file. */
 static void segment_begin(struct partition *p, struct segment *seg,
                           const struct segment_close *state)
@@ -102,7 +120,7 @@ static void segment_begin(struct partition *p, struct segment *seg,
     seg->first_index = LOG_INDEX(seg->s.last_index.v + 1);
     seg->first_offset = seg->s.next_offset;
     seg->salt = env_random_u64(p->env);
-    seg->size = p->options.segment_bytes;
+    seg->size = segment_size_after(p, state->end);
     seg->planned = seg->loaded = true;
 }
 

@@ -207,6 +207,11 @@ void segment_pop(struct partition *p);
 void segments_shift(struct partition *p, uint32_t n);
 /* Turns the only descriptor into a planned segment of an empty log that starts at p->begin. */
 void segment_renew(struct partition *p);
+/* The smallest size of a file that holds `bytes`: first_segment_bytes times a power of two, or
+ * segment_bytes, or anything above that. */
+uint64_t segment_size_for(const struct partition *p, uint64_t bytes);
+/* The size of the segment that follows one with `used` bytes. */
+uint64_t segment_size_after(const struct partition *p, uint64_t used);
 /* State of the log before the first entry of segment i; `end` is SEGMENT_HEADER_SIZE. */
 struct segment_close segment_state_at_first(const struct partition *p, uint32_t i);
 /* Adds the next frame to the descriptor. WEIR_EPROTO, WEIR_ENOMEM: nothing is changed. */

@@ -306,7 +306,9 @@ static int tail_is_clean(struct partition *p, struct segment *seg, bool *ret_cle
 {
     uint8_t buf[4096];
     int rc = 0;
-    *ret_clean = seg->size >= p->options.segment_bytes;
+    /* A smaller file that is exactly full may be a larger one that was cut between two frames. */
+    *ret_clean = seg->size >= p->options.segment_bytes ||
+                 (seg->size == segment_size_for(p, seg->size) && seg->s.end < seg->size);
     for (uint64_t at = seg->s.end; rc == 0 && *ret_clean && at < seg->size;) {
         size_t n = 0;
         rc = env_file_pread(seg->file, buf, sizeof(buf), at, &n, err);
@@ -412,9 +414,7 @@ static int settle_last(struct partition *p, const struct recovery *rec, struct e
     if (rc == 0 && !rec->clean) {
         rc = rewrite_unsynced(p, seg, rec->known, err);
     }
-    if (seg->size < p->options.segment_bytes) {
-        seg->size = p->options.segment_bytes;
-    }
+    seg->size = segment_size_for(p, seg->size);
     if (rc == 0 && (!rec->clean || rec->has_close)) {
         rc = segment_cut_file(seg, seg->s.end, err);
     } else if (rc == 0) {

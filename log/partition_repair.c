@@ -317,8 +317,7 @@ static int repairing_commit(struct partition *p, struct segment *seg, struct err
     seg->salt = fresh->salt;
     seg->s = fresh->s;
     seg->clean = (struct segment_clean){0};
-    seg->size =
-        active && p->options.segment_bytes > seg->s.end ? p->options.segment_bytes : seg->s.end;
+    seg->size = active ? segment_size_for(p, seg->s.end) : seg->s.end;
     seg->allocated = !active;
     seg->lost = seg->header_bad = false;
     seg->loaded = true;

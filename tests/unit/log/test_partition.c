@@ -2,12 +2,14 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
 #include <string.h>
 
 #include <cmocka.h>
 
 #include "harness.h"
 #include "log/meta.h"
+#include "log/segment.h"
 
 static struct harness h;
 static struct error err;
@@ -152,6 +154,98 @@ static void append__gives_a_large_entry_its_own_segment(void **state)
     harness_check(&h);
     reopen();
     harness_check(&h);
+}
+
+/* Starts again with an empty disk. */
+static void begin_with_sizes(uint64_t first_segment_bytes, uint64_t segment_bytes)
+{
+    harness_close(&h);
+    harness_init(&h, 1, 0);
+    h.options.first_segment_bytes = first_segment_bytes;
+    h.options.segment_bytes = segment_bytes;
+    assert_int_equal(harness_open(&h, &err), 0);
+}
+
+/* NULL: no segment begins with this entry. */
+static const char *segment_at(uint64_t index, size_t *ret_size)
+{
+    static char path[64];
+    char name[SEGMENT_NAME_SIZE];
+    segment_name(index, name);
+    (void)snprintf(path, sizeof(path), HARNESS_DIR "/%s", name);
+    return fault_env_data(h.env, path, ret_size) != NULL ? path : NULL;
+}
+
+static void segments__double_up_to_their_limit(void **state)
+{
+    static const size_t sizes[] = {8192, 16384, 32768, 50000, 50000};
+    size_t n_segments = 0, size = 0;
+    (void)state;
+    begin_with_sizes(8192, 50000);
+    while (n_segments < sizeof(sizes) / sizeof(sizes[0])) {
+        harness_append(&h, 1, 1000);
+        harness_run(&h);
+        if (h.last % 7 == 0) {
+            reopen();
+        }
+        if (segment_at(h.last, &size) != NULL) {
+            assert_int_equal(size, sizes[n_segments++]);
+        }
+    }
+    assert_int_equal(h.n_errors, 0);
+    harness_check(&h);
+}
+
+static void segments__of_full_size_keep_it(void **state)
+{
+    size_t size = 0;
+    (void)state;
+    begin_with_sizes(65536, 65536);
+    append_many(3);
+    h.options.first_segment_bytes = 8192;
+    reopen();
+    harness_check(&h);
+    assert_non_null(segment_at(1, &size));
+    assert_int_equal(size, 65536);
+}
+
+static void segments__that_cannot_grow_refuse_appends_until_there_is_space(void **state)
+{
+    (void)state;
+    begin_with_sizes(8192, 65536);
+    fault_env_set_free(h.env, 10000);
+    while (h.n_errors == 0) {
+        harness_append(&h, 1, 1000);
+        harness_run(&h);
+    }
+    assert_int_equal(h.last_status, WEIR_ENOSPC);
+    assert_false(partition_failed(h.p));
+    reopen();
+    fault_env_set_free(h.env, 1 << 20);
+    harness_append(&h, 1, 1000);
+    harness_run(&h);
+    assert_int_equal(h.n_errors, 1);
+    harness_check(&h);
+}
+
+static void small_segment_without_mark__is_trusted_unless_it_was_cut(void **state)
+{
+    (void)state;
+    for (size_t cut = 0; cut <= 1000; cut += 1000) {
+        struct partition_meta meta;
+        size_t size = 0;
+        begin_with_sizes(8192, 65536);
+        harness_append(&h, 1, 1000);
+        harness_run(&h);
+        partition_close(h.p);
+        fault_env_run(h.env);
+        fault_env_remove(h.env, HARNESS_DIR "/mark");
+        const char *path = segment_at(1, &size);
+        fault_env_resize(h.env, path, size - cut);
+        assert_int_equal(harness_open(&h, &err), 0);
+        partition_meta(h.p, &meta);
+        assert_int_equal(meta.recovering, cut > 0);
+    }
 }
 
 static void append__batch_with_another_offset_is_refused_and_the_log_stays_usable(void **state)
@@ -394,6 +488,10 @@ int main(void)
         T(append__is_readable_before_it_is_durable),
         T(append__all_of_one_turn_share_one_write_and_one_sync),
         T(append__gives_a_large_entry_its_own_segment),
+        T(segments__double_up_to_their_limit),
+        T(segments__of_full_size_keep_it),
+        T(segments__that_cannot_grow_refuse_appends_until_there_is_space),
+        T(small_segment_without_mark__is_trusted_unless_it_was_cut),
         T(append__batch_with_another_offset_is_refused_and_the_log_stays_usable),
         T(truncate__at_every_index_keeps_the_prefix_and_accepts_new_entries),
         T(fetch__begins_inside_a_batch_and_ends_at_the_high_watermark),

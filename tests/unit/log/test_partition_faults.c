@@ -22,6 +22,7 @@ static struct error err;
 static void begin(uint64_t seed)
 {
     harness_init(&h, seed, 0);
+    h.options.first_segment_bytes = 8192;
     h.options.segment_bytes = 12288;
 }
 

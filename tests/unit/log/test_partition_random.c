@@ -145,6 +145,10 @@ static void live(void)
 {
     harness_init(&h, seed, 0);
     h.options.segment_bytes = 8192 + 4096 * draw(4);
+    if (seed % 2 == 0) {
+        h.options.first_segment_bytes = 8192;
+        h.options.segment_bytes *= 4;
+    }
     h.options.tail_bytes = draw(2) ? 1 : 1 << 20;
     h.options.index_bytes = 1 + draw(4000);
     h.no_commit = true;
