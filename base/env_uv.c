@@ -15,15 +15,8 @@ int env_uv_status(int uv_status)
     case UV_EOF:
     case UV_ECANCELED:
         return WEIR_ECLOSED;
-    case UV_EAI_AGAIN:
     case UV_EAI_NONAME:
-    case UV_EAI_NODATA:
-    case UV_EAI_FAIL:
-    case UV_EAI_FAMILY:
-    case UV_EAI_ADDRFAMILY:
         return WEIR_ENOTFOUND;
-    case UV_EAI_MEMORY:
-        return WEIR_ENOMEM;
     default:
         return uv_status >= 0 ? 0 : error_from_errno(-uv_status);
     }
@@ -215,6 +208,7 @@ static void on_async(uv_async_t *async)
 {
     struct env_uv *e = async->data;
     run_posted(e);
+    resolver_reap(&e->resolver);
     io_pool_reap(&e->pool);
 }
 
@@ -290,6 +284,7 @@ int env_uv_new(struct uv_loop_s *loop, struct env **ret_env, struct error *err)
     list_init(&e->posts);
     pthread_mutex_init(&e->post_lock, NULL);
     io_pool_init(&e->pool);
+    resolver_init(&e->resolver, &e->base, &e->async);
     /* A write to a closed connection must return an error, not end the process. */
     (void)signal(SIGPIPE, SIG_IGN);
     *ret_env = &e->base;
@@ -310,6 +305,7 @@ void env_uv_free(struct env *env)
     struct env_uv *e = env_uv_of(env);
     io_pool_close(&e->pool);
     io_pool_reap(&e->pool);
+    resolver_close(&e->resolver);
     uv_close((uv_handle_t *)&e->async, on_closed);
     uv_close((uv_handle_t *)&e->prepare, on_closed);
     uv_close((uv_handle_t *)&e->check, on_closed);

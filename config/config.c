@@ -7,7 +7,9 @@
 #include <string.h>
 
 #include "base/address.h"
+#include "base/system/resources.h"
 #include "config/environment.h"
+#include "config/memory.h"
 #include "config/path.h"
 #include "config/shard.h"
 #include "config/table.h"
@@ -20,6 +22,7 @@ struct parse {
     char where[CONFIG_PATH_MAX + 16]; /* "path:line", or the name of a variable */
     unsigned line;
     bool uses_environment;
+    uint64_t memory_limit_bytes;  /* 0: none */
     const char *variable_warning; /* the first one; NULL: none */
     struct config *config;
     unsigned given[128]; /* line of each option of the table, 0: not set */
@@ -546,6 +549,7 @@ static int parse_all(struct parse *p, const char *text, struct config *ret_confi
         rc = check_given(p, err);
     }
     if (rc == 0) {
+        config_fit_memory(config, p->given, p->memory_limit_bytes);
         rc = check_whole(p, err);
     }
     if (rc == 0) {
@@ -586,7 +590,12 @@ int config_load(const char *path, struct config *ret_config, struct error *err)
     if (rc != 0) {
         return rc;
     }
-    struct parse p = {.path = path, .file = path, .uses_environment = true};
+    struct resources resources;
+    resources_read(&resources);
+    struct parse p = {.path = path,
+                      .file = path,
+                      .uses_environment = true,
+                      .memory_limit_bytes = resources.memory_bytes};
     if (config_environment_is_used()) {
         (void)snprintf(sources, sizeof(sources), "%.400s with WEIR_* variables", path);
         p.file = text[0] != '\0' ? sources : "WEIR_* variables";

@@ -638,7 +638,9 @@ static void on_connected(struct env_stream *stream, int status)
         return;
     }
     if (status < 0) {
-        link_close(link, may_complain(link) ? error_name(status) : NULL);
+        const char *reason =
+            status == WEIR_ENOTFOUND ? "its host name does not resolve" : error_name(status);
+        link_close(link, may_complain(link) ? reason : NULL);
         return;
     }
     env_stream_read_start(stream, on_read);

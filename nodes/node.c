@@ -1,6 +1,7 @@
 #include "nodes/node.h"
 
 #include <argp.h>
+#include <inttypes.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,6 +14,7 @@
 #include "base/env_loop.h"
 #include "base/logging.h"
 #include "base/metrics.h"
+#include "base/system/resources.h"
 #include "net/tls.h"
 #include "nodes/acme.h"
 #include "nodes/broker/broker_thread.h"
@@ -22,6 +24,7 @@
 #include "nodes/data_dir.h"
 #include "nodes/founding/start.h"
 #include "nodes/https.h"
+#include "nodes/own_names.h"
 #include "nodes/ready.h"
 #include "nodes/rules.h"
 #include "nodes/services.h"
@@ -376,6 +379,34 @@ static int run(struct process *p)
     return rv == 0 && !p->failed ? EXIT_SUCCESS : EXIT_FAILURE;
 }
 
+static int resolve_and_run(struct process *p)
+{
+    struct error err = {0};
+    int rc = own_names_resolve(&p->config, &err);
+    if (rc == WEIR_ECLOSED) {
+        log_info("node_stopped", "name=%s", p->config.node_name);
+        return EXIT_SUCCESS;
+    }
+    if (rc != 0) {
+        log_error("node_failed", "reason=\"%s\"", err.text);
+        return EXIT_FAILURE;
+    }
+    return run(p);
+}
+
+/* The number of shards is permanent, so it can't follow the processors. */
+static void log_resources(const struct config *config)
+{
+    struct resources r;
+    resources_read(&r);
+    log_info("resources", "millicores=%u memory_limit_mib=%" PRIu64 " media_cache_mib=%u",
+             r.millicores, r.memory_bytes >> 20, config->media_cache_mib);
+    if ((config->roles & CONFIG_ROLE_LOG) != 0 && config->log_shards > resources_threads(&r)) {
+        log_warn("few_processors", "shards=%u processors=%u", config->log_shards,
+                 resources_threads(&r));
+    }
+}
+
 int node_main(int argc, char **argv)
 {
     static const struct argp argp = {
@@ -422,7 +453,8 @@ int node_main(int argc, char **argv)
         if (p->config.n_nodes < NODES_MIN) {
             log_warn("few_nodes", "nodes=%u enough_to_lose_one=%d", p->config.n_nodes, NODES_MIN);
         }
-        rv = run(p);
+        log_resources(&p->config);
+        rv = resolve_and_run(p);
     }
     free(p);
     return rv;

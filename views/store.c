@@ -10,12 +10,14 @@
 #include <rocksdb/c.h>
 
 #include "base/logging.h"
+#include "base/system/resources.h"
 #include "views/cache.h"
 
 /* Inserts are fastest in a small memtable, and compactions are cheapest with large files. So
  * several small ones are flushed into one file. */
-#define WRITE_BUFFER_BYTES   (4u << 20)
-#define WRITE_BUFFERS_MERGED 8
+#define WRITE_BUFFER_BYTES     (4u << 20)
+#define WRITE_BUFFER_BYTES_MIN (1u << 20)
+#define WRITE_BUFFERS_MERGED   8
 /* Limits of view_store_congested. */
 #define CONGESTED_BUFFERS       11
 #define CONGESTED_LEVEL_0_FILES 20
@@ -116,12 +118,24 @@ static void store_set_table(rocksdb_options_t *o)
     rocksdb_cache_destroy(cache);
 }
 
+/* Under a memory limit, the buffers of a congested store take about a twentieth of it. */
+static size_t write_buffer_bytes(void)
+{
+    struct resources resources;
+    resources_read(&resources);
+    uint64_t share = resources.memory_bytes / 20 / (CONGESTED_BUFFERS + 1);
+    if (resources.memory_bytes == 0 || share > WRITE_BUFFER_BYTES) {
+        return WRITE_BUFFER_BYTES;
+    }
+    return share > WRITE_BUFFER_BYTES_MIN ? (size_t)share : WRITE_BUFFER_BYTES_MIN;
+}
+
 static rocksdb_options_t *store_options(void)
 {
     rocksdb_options_t *o = rocksdb_options_create();
     rocksdb_options_set_create_if_missing(o, 1);
     rocksdb_options_set_paranoid_checks(o, 1);
-    rocksdb_options_set_write_buffer_size(o, WRITE_BUFFER_BYTES);
+    rocksdb_options_set_write_buffer_size(o, write_buffer_bytes());
     rocksdb_options_set_max_write_buffer_number(o, NEVER_STALL);
     rocksdb_options_set_level0_slowdown_writes_trigger(o, NEVER_STALL);
     rocksdb_options_set_level0_stop_writes_trigger(o, NEVER_STALL);

@@ -31,9 +31,9 @@ struct stream {
     struct env_stream base;
     uv_tcp_t tcp;
     uv_connect_t connect_req;
-    uv_getaddrinfo_t resolve_req;
+    struct resolver_request resolve_req;
     uint16_t port; /* to connect to once the name is resolved */
-    bool closing, closed, resolving;
+    bool closing;
     unsigned n_writes; /* sends that libuv holds */
     env_connect_cb connect_cb;
     env_read_cb read_cb;
@@ -73,42 +73,26 @@ static int numeric_address(const char *host, uint16_t port, struct sockaddr_stor
     return uv_ip6_addr(host[0] == '\0' ? "::" : host, port, (struct sockaddr_in6 *)ret_addr);
 }
 
-/* Prefers the first IPv4 address: names of one machine often have an IPv6 address without a
- * listener. */
-static const struct addrinfo *choose_address(const struct addrinfo *res)
+static void set_port(struct sockaddr_storage *addr, uint16_t port)
 {
-    for (const struct addrinfo *a = res; a != NULL; a = a->ai_next) {
-        if (a->ai_family == AF_INET) {
-            return a;
-        }
+    if (addr->ss_family == AF_INET6) {
+        ((struct sockaddr_in6 *)(void *)addr)->sin6_port = htons(port);
+    } else {
+        ((struct sockaddr_in *)(void *)addr)->sin_port = htons(port);
     }
-    return res;
-}
-
-static void resolve_hints(uint16_t port, char service[8], struct addrinfo *ret_hints)
-{
-    (void)snprintf(service, 8, "%u", port);
-    *ret_hints = (struct addrinfo){.ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICSERV};
 }
 
 /* A numeric address or, blocking, a name. */
-static int local_address(struct env_uv *e, const char *host, uint16_t port,
-                         struct sockaddr_storage *ret_addr)
+static int local_address(const char *host, uint16_t port, struct sockaddr_storage *ret_addr)
 {
-    char service[8];
-    struct addrinfo hints;
-    uv_getaddrinfo_t req;
     if (numeric_address(host, port, ret_addr) == 0) {
         return 0;
     }
-    resolve_hints(port, service, &hints);
-    int rc = uv_getaddrinfo(e->loop, &req, NULL, host, service, &hints);
-    if (rc == 0) {
-        const struct addrinfo *a = choose_address(req.addrinfo);
-        memcpy(ret_addr, a->ai_addr, a->ai_addrlen);
-        uv_freeaddrinfo(req.addrinfo);
+    if (resolver_look_up(host, ret_addr) != 0) {
+        return UV_EAI_NONAME;
     }
-    return rc;
+    set_port(ret_addr, port);
+    return 0;
 }
 
 static uint16_t port_of(const struct sockaddr_storage *addr)
@@ -240,7 +224,7 @@ static void on_connection(uv_stream_t *server, int status)
 static int listener_bind(struct listener *l, const char *host, uint16_t port)
 {
     struct sockaddr_storage addr;
-    int rc = local_address(env_uv_of(l->base.env), host, port, &addr);
+    int rc = local_address(host, port, &addr);
     if (rc == 0) {
         rc = uv_tcp_bind(&l->tcp, (struct sockaddr *)&addr, 0);
     }
@@ -291,27 +275,18 @@ void net_listener_close(struct env_listener *listener)
 
 /* --- Closing --- */
 
-/* Frees the stream when both libuv's handle and a name look-up are done with it. */
-static void release(struct stream *s)
+static void on_stream_closed(uv_handle_t *handle)
 {
-    if (!s->closed || s->resolving) {
-        return;
-    }
-    env_uv_of(s->base.env)->n_handles--;
+    struct stream *s = handle->data;
+    struct env_uv *e = env_uv_of(s->base.env);
+    env_run_deferred(&e->ended_sends); /* before the close callback */
+    e->n_handles--;
     env_close_cb cb = s->close_cb;
     void *data = s->close_data;
     free(s);
     if (cb != NULL) {
         cb(data);
     }
-}
-
-static void on_stream_closed(uv_handle_t *handle)
-{
-    struct stream *s = handle->data;
-    env_run_deferred(&env_uv_of(s->base.env)->ended_sends); /* before the close callback */
-    s->closed = true;
-    release(s);
 }
 
 void net_stream_close(struct env_stream *stream, env_close_cb cb, void *data)
@@ -321,9 +296,7 @@ void net_stream_close(struct env_stream *stream, env_close_cb cb, void *data)
     s->closing = true;
     s->close_cb = cb;
     s->close_data = data;
-    if (s->resolving) {
-        (void)uv_cancel((uv_req_t *)&s->resolve_req); /* too late: its callback comes anyway */
-    }
+    resolver_cancel(&s->resolve_req);
     uv_close((uv_handle_t *)&s->tcp, on_stream_closed);
 }
 
@@ -359,34 +332,18 @@ static void on_connect(uv_connect_t *req, int status)
     connected(req->data, status);
 }
 
-static void on_resolved(uv_getaddrinfo_t *req, int status, struct addrinfo *res)
+static void on_resolved(struct resolver_request *request, const struct sockaddr_storage *found)
 {
-    struct stream *s = req->data;
-    s->resolving = false;
-    if (s->closing) {
-        uv_freeaddrinfo(res);
-        release(s);
-        return;
+    struct stream *s = container_of(request, struct stream, resolve_req);
+    int rc = UV_EAI_NONAME;
+    if (found != NULL) {
+        struct sockaddr_storage addr = *found;
+        set_port(&addr, s->port);
+        rc = uv_tcp_connect(&s->connect_req, &s->tcp, (struct sockaddr *)&addr, on_connect);
     }
-    int rc = status;
-    if (rc == 0) {
-        rc = uv_tcp_connect(&s->connect_req, &s->tcp, choose_address(res)->ai_addr, on_connect);
-    }
-    uv_freeaddrinfo(res);
     if (rc != 0) {
         connected(s, rc);
     }
-}
-
-static int resolve(struct stream *s, const char *host, uint16_t port)
-{
-    char service[8];
-    struct addrinfo hints;
-    resolve_hints(port, service, &hints);
-    int rc = uv_getaddrinfo(env_uv_of(s->base.env)->loop, &s->resolve_req, on_resolved, host,
-                            service, &hints);
-    s->resolving = rc == 0;
-    return rc;
 }
 
 int net_connect(struct env *env, const char *host, uint16_t port, env_connect_cb cb, void *data,
@@ -399,12 +356,12 @@ int net_connect(struct env *env, const char *host, uint16_t port, env_connect_cb
     s->base.data = data;
     s->port = port;
     s->connect_cb = cb;
-    s->connect_req.data = s->resolve_req.data = s;
+    s->connect_req.data = s;
     (void)snprintf(s->base.peer, sizeof(s->base.peer), "%s", ADDRESS_TEXT(host, port));
     struct sockaddr_storage addr;
     int rc = numeric_address(host, port, &addr) == 0
                  ? uv_tcp_connect(&s->connect_req, &s->tcp, (struct sockaddr *)&addr, on_connect)
-                 : resolve(s, host, port);
+                 : resolver_start(&env_uv_of(env)->resolver, host, &s->resolve_req, on_resolved);
     if (rc != 0) {
         rc = error_set(err, env_uv_status(rc), "connect to %s: %s", ADDRESS_TEXT(host, port),
                        uv_strerror(rc));

@@ -1,5 +1,5 @@
 /* Private to the files of the real env: env_uv.c (loop, timers), disk.c (files),
- * direct.c (writes past the page cache), io.c (threads), net.c (sockets). */
+ * direct.c (writes past the page cache), io.c (threads), net.c (sockets), resolver.c (names). */
 #ifndef BASE_UV_PRIV_H
 #define BASE_UV_PRIV_H
 
@@ -10,9 +10,9 @@
 #include "base/env_ops.h"
 #include "base/env_uv.h"
 #include "base/uv/direct.h"
+#include "base/uv/resolver.h"
 
-/* Threads that write and sync; several, so that the partitions of a node sync in parallel. They are
- * separate from libuv's pool, because slow name look-ups use that. */
+/* Threads that write and sync; several, so that the partitions of a node sync in parallel. */
 #define IO_THREADS     4
 #define IO_CALL_QUEUES 61 /* calls are spread over them by their keys */
 
@@ -64,6 +64,7 @@ struct env_uv {
     pthread_mutex_t post_lock;
     struct list posts;
     struct io_pool pool;
+    struct resolver resolver;
     uint8_t read_buffer[READ_BUFFER_SIZE];
 };
 

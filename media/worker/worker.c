@@ -1,6 +1,7 @@
 #include "media/worker/worker.h"
 
 #include <errno.h>
+#include <libavutil/cpu.h>
 #include <malloc.h>
 #include <signal.h>
 #include <stdio.h>
@@ -9,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/bytes.h"
+#include "base/system/resources.h"
 #include "media/codec/aac.h"
 #include "media/codec/nal.h"
 #include "media/sandbox.h"
@@ -368,6 +370,14 @@ static void worker_close(struct worker *w)
     outlet_close(&w->outlet);
 }
 
+/* FFmpeg counts the processors of the affinity, but knows no quota. */
+static void limit_threads(void)
+{
+    struct resources resources;
+    resources_read(&resources);
+    av_cpu_force_count((int)resources_threads(&resources));
+}
+
 int media_worker_main(int fd, const char *hardware)
 {
     struct worker w = {.first_audio = -1};
@@ -378,6 +388,7 @@ int media_worker_main(int fd, const char *hardware)
     sound_init(&w.converted);
     signal(SIGPIPE, SIG_IGN);
     (void)mallopt(M_ARENA_MAX, ARENAS_MAX);
+    limit_threads();
     sandbox.driver = hardware != NULL && encoder_use_hardware(hardware, &err) == 0;
     if (hardware != NULL && !sandbox.driver) {
         outlet_warn(&w.outlet, WIRE_WARN_HARDWARE, "%s; x264 is used", err.text);

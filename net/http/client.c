@@ -27,6 +27,7 @@ struct peer {
     unsigned n_conns, n_opening;
     struct list idle, waiting, link;
     unsigned n_idle;
+    uint64_t n_reads; /* on all of its connections */
 };
 
 /* A request; lives until the call and the socket are done with it. */
@@ -51,7 +52,8 @@ struct conn {
     struct http_chunks chunks;
     int status;
     uint32_t idle_since;
-    struct list link; /* all of the client's */
+    uint64_t reads_before_call; /* the peer's n_reads */
+    struct list link;           /* all of the client's */
     struct list idle;
 };
 
@@ -235,6 +237,7 @@ static void conn_start(struct conn *c, struct http_call *call)
 {
     c->call = call;
     call->conn = c;
+    c->reads_before_call = c->peer->n_reads;
     c->scan = 0;
     c->in_body = false;
     bytes_reset(&c->in);
@@ -514,6 +517,7 @@ static void on_read(struct env_stream *stream, const uint8_t *data, size_t n, in
 {
     struct conn *c = env_stream_data(stream);
     if (status >= 0 && c->call != NULL) {
+        c->peer->n_reads++;
         conn_feed(c, data, n);
         return;
     }
@@ -528,11 +532,24 @@ static void on_read(struct env_stream *stream, const uint8_t *data, size_t n, in
 
 /* --- Time --- */
 
+/* A machine that has vanished or moved closes no connection. Each idle one would cost another
+ * timeout before a new connection finds the present address. */
+static void drop_idle_if_silent(struct conn *timed_out)
+{
+    struct peer *peer = timed_out->peer;
+    if (timed_out->reused && timed_out->reads_before_call == peer->n_reads) {
+        while (!list_empty(&peer->idle)) {
+            conn_drop(list_entry(peer->idle.next, struct conn, idle));
+        }
+    }
+}
+
 static void on_timer(struct env_timer *timer)
 {
     struct http_call *call = timer->data;
     int status = call->failure != 0 ? call->failure : WEIR_ETIMEOUT;
     if (call->conn != NULL) {
+        drop_idle_if_silent(call->conn);
         conn_fail(call->conn, status);
         return;
     }

@@ -3,17 +3,22 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
 
 #include "base/metrics.h"
+#include "base/system/resources.h"
 #include "nodes/common/disk_space.h"
 #include "nodes/ingest/disk_trend.h"
 
-#define SAMPLE_US 5000000u
+#define SAMPLE_US      5000000u
+#define STAT_LINE_SIZE 256
 
 struct machine {
     struct node *node;
     struct env_timer timer;
-    uint64_t busy, all; /* at the last sample */
+    struct resources resources;
+    struct machine_times processors, quota; /* at the last sample */
     struct disk_trend disk;
     struct metric *load, *full_hours;
 };
@@ -21,8 +26,9 @@ struct machine {
 bool machine_parse_stat(const char *text, uint64_t *ret_busy, uint64_t *ret_all)
 {
     uint64_t user, nice, system, idle, wait, irq, softirq, steal;
-    if (sscanf(text,
-               "cpu %" SCNu64 " %" SCNu64 " %" SCNu64 " %" SCNu64 " %" SCNu64 " %" SCNu64
+    if (strncmp(text, "cpu", strlen("cpu")) != 0 ||
+        sscanf(text,
+               "%*s %" SCNu64 " %" SCNu64 " %" SCNu64 " %" SCNu64 " %" SCNu64 " %" SCNu64
                " %" SCNu64 " %" SCNu64,
                &user, &nice, &system, &idle, &wait, &irq, &softirq, &steal) != 8) {
         return false;
@@ -32,26 +38,64 @@ bool machine_parse_stat(const char *text, uint64_t *ret_busy, uint64_t *ret_all)
     return true;
 }
 
+/* The first line is the sum of all processors. It counts if no line of an allowed one follows. */
+struct machine_times machine_read_stat(FILE *stat, const cpu_set_t *allowed)
+{
+    struct machine_times whole = {0}, own = {0}, t;
+    char line[STAT_LINE_SIZE];
+    while (fgets(line, sizeof(line), stat) != NULL && machine_parse_stat(line, &t.busy, &t.all)) {
+        const char *number = line + strlen("cpu");
+        if (number[0] == ' ') {
+            whole = t;
+        } else if (CPU_ISSET(strtoul(number, NULL, 10), allowed)) {
+            own.busy += t.busy;
+            own.all += t.all;
+        }
+    }
+    return own.all > 0 ? own : whole;
+}
+
+static struct machine_times read_processors(void)
+{
+    struct machine_times times = {0};
+    cpu_set_t allowed;
+    FILE *stat = fopen("/proc/stat", "re");
+    if (sched_getaffinity(0, sizeof(allowed), &allowed) != 0) {
+        CPU_ZERO(&allowed);
+    }
+    if (stat != NULL) {
+        times = machine_read_stat(stat, &allowed);
+        (void)fclose(stat);
+    }
+    return times;
+}
+
+static struct machine_times read_quota(const struct machine *m)
+{
+    struct machine_times times = {0};
+    if (resources_used_us(&m->resources, &times.busy)) {
+        times.all = env_now_ns(m->node->env) / 1000000 * m->resources.millicores;
+    }
+    return times;
+}
+
+/* Thousandths since *last, which becomes `now`. 0: unknown. */
+static uint64_t advance(struct machine_times *last, struct machine_times now)
+{
+    struct machine_times before = *last;
+    *last = now;
+    if (before.all == 0 || now.all <= before.all || now.busy < before.busy) {
+        return 0;
+    }
+    return MIN((now.busy - before.busy) * 1000 / (now.all - before.all), 1000);
+}
+
+/* Either can run out first: the processors, which others share, or the quota. */
 static void sample_processors(struct machine *m)
 {
-    char text[256];
-    size_t n = 0;
-    uint64_t busy = 0, all = 0;
-    struct env_file *file = NULL;
-    if (env_file_open(m->node->env, "/proc/stat", ENV_OPEN_READ, &file, NULL) != 0) {
-        return;
-    }
-    int rc = env_file_pread(file, text, sizeof(text) - 1, 0, &n, NULL);
-    env_file_close(file);
-    text[n] = '\0';
-    if (rc != 0 || !machine_parse_stat(text, &busy, &all)) {
-        return;
-    }
-    if (m->all > 0 && all > m->all && busy >= m->busy) {
-        metric_set(m->load, (int64_t)((busy - m->busy) * 1000 / (all - m->all)));
-    }
-    m->busy = busy;
-    m->all = all;
+    uint64_t of_processors = advance(&m->processors, read_processors());
+    uint64_t of_quota = advance(&m->quota, read_quota(m));
+    metric_set(m->load, (int64_t)MAX(of_processors, of_quota));
 }
 
 static void sample_disk(struct machine *m)
@@ -83,6 +127,7 @@ int machine_new(struct node *node, struct machine **ret_machine)
     }
     m->node = node;
     m->timer.data = m;
+    resources_read(&m->resources);
     m->load = metric_gauge("weir_machine_load_permille", "",
                            "Share of processor time in use on this machine, in thousandths.");
     m->full_hours =

@@ -1,7 +1,7 @@
 /* The transcode role: accepts streams from ingest nodes over upgraded HTTP connections.
  *
- *   GET /internal/transcode/load                {"load":N}: estimated, in thousandths of all
- *                                               processors
+ *   GET /internal/transcode/load                {"load":N}: estimated, in thousandths of the
+ *                                               processors that the node may use
  *   GET /internal/transcode/stream/<channel>    Upgrade: weir-flv; then frames of
  *                                               media/worker_wire.h both ways
  *   GET /internal/transcode/chunks              Upgrade: weir-chunks; then CHUNK frames
@@ -10,11 +10,11 @@
  * from 1 on, between commas (struct stream_options). Of the third: channel, epoch, rendition. */
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "base/list.h"
 #include "base/logging.h"
 #include "base/metrics.h"
+#include "base/system/resources.h"
 #include "media/package/rendition.h"
 #include "nodes/common/role.h"
 #include "nodes/transcode/commit.h"
@@ -28,7 +28,7 @@ struct transcode {
     struct node *node;
     struct stream *streams[STREAMS_MAX];
     unsigned n_streams;
-    long processors;
+    long millicores;
     struct hardware hardware;
     struct metric *gauge;
 };
@@ -50,7 +50,7 @@ static long load_of(const struct transcode *t)
             load += made ? rendition_cost(&r) / (o->hardware != NULL ? HARDWARE_GAIN : 1) : 0;
         }
     }
-    return (load + t->processors - 1) / t->processors;
+    return (load * 1000 + t->millicores - 1) / t->millicores;
 }
 
 static void on_load(void *data, struct http_exchange *ex)
@@ -214,7 +214,9 @@ static int transcode_start(struct node *node, void **ret_state, struct error *er
     }
     t->node = node;
     hardware_init(&t->hardware, node->env, node->config->media_encoder, "/dev");
-    t->processors = sysconf(_SC_NPROCESSORS_ONLN) > 0 ? sysconf(_SC_NPROCESSORS_ONLN) : 1;
+    struct resources resources;
+    resources_read(&resources);
+    t->millicores = resources.millicores;
     (void)commit_parts_metric(); /* an alert needs it before the first part */
     t->gauge = metric_gauge("weir_transcode_streams", "", "Streams transcoded on this node.");
     const struct http_route routes[] = {

@@ -4,3 +4,4 @@ weir_fuzz(config SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/config.c DEPS config bas
 weir_test(config_languages SOURCES test_languages.c DEPS config base)
 weir_test(config_ladder SOURCES test_ladder.c DEPS config base)
 weir_test(config_environment SOURCES test_environment.c DEPS config base)
+weir_test(config_memory SOURCES test_memory.c DEPS config base)

@@ -374,6 +374,34 @@ static void client__reports_errors(void **state)
     assert_int_equal(http_call(client, &o, on_answer, &a, NULL, NULL), WEIR_EINVAL);
 }
 
+static unsigned count_client_sockets(void)
+{
+    unsigned n = 0;
+    for (int fd = 0; fd < 1024; fd++) {
+        struct sockaddr_in to = {0};
+        socklen_t len = sizeof(to);
+        n += getpeername(fd, (struct sockaddr *)&to, &len) == 0 &&
+             ntohs(to.sin_port) == http_server_port(server);
+    }
+    return n;
+}
+
+static void client__drops_idle_connections_of_a_silent_server(void **state)
+{
+    (void)state;
+    struct answer a = {0}, b = {0};
+    struct http_call_options o = options("GET", "/hello");
+    assert_int_equal(http_call(client, &o, on_answer, &a, NULL, NULL), 0);
+    assert_int_equal(http_call(client, &o, on_answer, &b, NULL, NULL), 0);
+    RUN_UNTIL(a.done && b.done);
+    assert_int_equal(count_client_sockets(), 2);
+    o = options("GET", "/wait/");
+    o.timeout_ms = 1;
+    call(&o, &a);
+    assert_int_equal(a.status, WEIR_ETIMEOUT);
+    assert_int_equal(count_client_sockets(), 0);
+}
+
 static void client__forgets_a_cancelled_call(void **state)
 {
     (void)state;
@@ -563,6 +591,7 @@ int main(void)
         TEST(client__sends_get_post_and_head),
         TEST(client__queues_calls_beyond_its_connections),
         TEST(client__reports_errors),
+        TEST(client__drops_idle_connections_of_a_silent_server),
         TEST(client__forgets_a_cancelled_call),
         TEST(client__dials_an_upgrade),
         TEST(client__reads_every_kind_of_answer),

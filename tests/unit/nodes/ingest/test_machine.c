@@ -22,6 +22,24 @@ static void machine__adds_up_processor_times(void **state)
     assert_false(machine_parse_stat("intr 1 2 3 4 5 6 7 8", &busy, &all));
 }
 
+static void machine__counts_the_allowed_processors(void **state)
+{
+    char text[] = "cpu  111 0 0 222 0 0 0 0\ncpu0 1 0 0 2 0 0 0 0\ncpu1 10 0 0 20 0 0 0 0\n"
+                  "cpu12 100 0 0 200 0 0 0 0\nintr 1 2 3 4 5 6 7 8\n";
+    FILE *stat = fmemopen(text, sizeof(text) - 1, "r");
+    cpu_set_t allowed;
+    (void)state;
+    CPU_ZERO(&allowed);
+    assert_int_equal(machine_read_stat(stat, &allowed).busy, 111);
+    rewind(stat);
+    CPU_SET(0, &allowed);
+    CPU_SET(12, &allowed);
+    struct machine_times times = machine_read_stat(stat, &allowed);
+    assert_int_equal(times.busy, 101);
+    assert_int_equal(times.all, 303);
+    assert_int_equal(fclose(stat), 0);
+}
+
 static void disk_trend__needs_an_hour_and_growth(void **state)
 {
     struct disk_trend t = {0};
@@ -54,6 +72,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(machine__adds_up_processor_times),
+        cmocka_unit_test(machine__counts_the_allowed_processors),
         cmocka_unit_test(disk_trend__needs_an_hour_and_growth),
         cmocka_unit_test(disk_trend__looks_back_a_week),
     };

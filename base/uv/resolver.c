@@ -1,0 +1,251 @@
+#include "base/uv/resolver.h"
+
+#include <assert.h>
+#include <pthread.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define FRESH_NS   500000000U
+#define SLOW_US    500000U /* then a request gets the last known address */
+#define NAMES_KEPT 256
+
+/* Shared with its thread, under `lock`. */
+struct lookup {
+    uv_async_t *wake; /* NULL: abandoned, so the thread frees this */
+    bool ended;
+    int status;
+    struct sockaddr_storage address;
+    char host[];
+};
+
+struct resolver_name {
+    struct list link; /* the most recently used is last */
+    struct list requests;
+    struct lookup *lookup; /* NULL: none runs */
+    uint64_t fresh_until_ns;
+    bool is_known;
+    struct sockaddr_storage address;
+    char host[];
+};
+
+/* Static, because a thread may outlive its resolver. */
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+
+/* --- Look-ups --- */
+
+/* Prefers the first IPv4 address: names of one machine often have an IPv6 address without a
+ * listener. */
+static const struct addrinfo *choose_address(const struct addrinfo *all)
+{
+    for (const struct addrinfo *a = all; a != NULL; a = a->ai_next) {
+        if (a->ai_family == AF_INET) {
+            return a;
+        }
+    }
+    return all;
+}
+
+int resolver_look_up(const char *host, struct sockaddr_storage *ret_address)
+{
+    const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
+    struct addrinfo *all = NULL;
+    int rc = getaddrinfo(host, NULL, &hints, &all);
+    if (rc != 0 || all == NULL) {
+        return rc != 0 ? rc : EAI_NONAME;
+    }
+    const struct addrinfo *chosen = choose_address(all);
+    *ret_address = (struct sockaddr_storage){0};
+    memcpy(ret_address, chosen->ai_addr, chosen->ai_addrlen);
+    freeaddrinfo(all);
+    return 0;
+}
+
+static void *lookup_run(void *data)
+{
+    struct lookup *l = data;
+    l->status = resolver_look_up(l->host, &l->address);
+    pthread_mutex_lock(&lock);
+    l->ended = true;
+    if (l->wake != NULL) {
+        (void)uv_async_send(l->wake);
+    } else {
+        free(l);
+    }
+    pthread_mutex_unlock(&lock);
+    return NULL;
+}
+
+static int lookup_start(struct resolver *r, struct resolver_name *name)
+{
+    size_t size = strlen(name->host) + 1;
+    struct lookup *l = calloc(1, sizeof(*l) + size);
+    pthread_t thread;
+    if (l == NULL) {
+        return UV_ENOMEM;
+    }
+    l->wake = r->wake;
+    memcpy(l->host, name->host, size);
+    if (pthread_create(&thread, NULL, lookup_run, l) != 0) {
+        free(l);
+        return UV_EAGAIN;
+    }
+    (void)pthread_detach(thread);
+    name->lookup = l;
+    r->n_lookups++;
+    return 0;
+}
+
+static bool lookup_has_ended(const struct lookup *l)
+{
+    pthread_mutex_lock(&lock);
+    bool ended = l->ended;
+    pthread_mutex_unlock(&lock);
+    return ended;
+}
+
+static void lookup_abandon(struct lookup *l)
+{
+    pthread_mutex_lock(&lock);
+    l->wake = NULL;
+    if (l->ended) {
+        free(l);
+    }
+    pthread_mutex_unlock(&lock);
+}
+
+/* --- Names --- */
+
+static void forget_oldest(struct resolver *r)
+{
+    LIST_FOREACH(it, &r->names)
+    {
+        struct resolver_name *name = list_entry(it, struct resolver_name, link);
+        if (name->lookup == NULL && list_empty(&name->requests)) {
+            list_remove(&name->link);
+            free(name);
+            r->n_names--;
+            return;
+        }
+    }
+}
+
+/* NULL: out of memory. */
+static struct resolver_name *name_get(struct resolver *r, const char *host)
+{
+    LIST_FOREACH(it, &r->names)
+    {
+        struct resolver_name *name = list_entry(it, struct resolver_name, link);
+        if (strcmp(name->host, host) == 0) {
+            list_remove(&name->link);
+            list_push_back(&r->names, &name->link);
+            return name;
+        }
+    }
+    if (r->n_names >= NAMES_KEPT) {
+        forget_oldest(r);
+    }
+    size_t size = strlen(host) + 1;
+    struct resolver_name *name = calloc(1, sizeof(*name) + size);
+    if (name != NULL) {
+        memcpy(name->host, host, size);
+        list_init(&name->requests);
+        list_push_back(&r->names, &name->link);
+        r->n_names++;
+    }
+    return name;
+}
+
+/* --- Requests --- */
+
+void resolver_cancel(struct resolver_request *request)
+{
+    if (request->name != NULL) {
+        request->name = NULL;
+        list_remove(&request->link);
+        env_timer_close(&request->timer);
+    }
+}
+
+static void on_due(struct env_timer *timer)
+{
+    struct resolver_request *request = timer->data;
+    const struct sockaddr_storage address = request->name->address;
+    bool is_known = request->name->is_known;
+    resolver_cancel(request);
+    request->cb(request, is_known ? &address : NULL);
+}
+
+int resolver_start(struct resolver *r, const char *host, struct resolver_request *request,
+                   resolver_cb cb)
+{
+    struct resolver_name *name = name_get(r, host);
+    if (name == NULL) {
+        return UV_ENOMEM;
+    }
+    bool is_fresh = env_now_ns(r->env) < name->fresh_until_ns;
+    int rc = !is_fresh && name->lookup == NULL ? lookup_start(r, name) : 0;
+    if (rc != 0) {
+        return rc;
+    }
+    if (env_timer_init(r->env, &request->timer) != 0) {
+        return UV_ENOMEM;
+    }
+    request->cb = cb;
+    request->name = name;
+    request->timer.data = request;
+    list_push_back(&name->requests, &request->link);
+    if (is_fresh || name->is_known) {
+        env_timer_start(&request->timer, is_fresh ? 0 : SLOW_US, on_due);
+    }
+    return 0;
+}
+
+/* Only an answer that the name has no address removes the last one. */
+static void store_answer(struct resolver *r, struct resolver_name *name)
+{
+    struct lookup *l = name->lookup;
+    if (l->status == 0) {
+        name->address = l->address;
+        name->is_known = true;
+    } else if (l->status == EAI_NONAME || l->status == EAI_NODATA) {
+        name->is_known = false;
+    }
+    name->fresh_until_ns = env_now_ns(r->env) + FRESH_NS;
+    name->lookup = NULL;
+    r->n_lookups--;
+    free(l);
+}
+
+void resolver_reap(struct resolver *r)
+{
+    for (struct list *it = r->names.next; r->n_lookups > 0 && it != &r->names; it = it->next) {
+        struct resolver_name *name = list_entry(it, struct resolver_name, link);
+        if (name->lookup == NULL || !lookup_has_ended(name->lookup)) {
+            continue;
+        }
+        store_answer(r, name);
+        /* From their timers, because a callback may change both lists. */
+        LIST_FOREACH(waiting, &name->requests)
+        {
+            env_timer_start(&list_entry(waiting, struct resolver_request, link)->timer, 0, on_due);
+        }
+    }
+}
+
+void resolver_init(struct resolver *r, struct env *env, uv_async_t *wake)
+{
+    *r = (struct resolver){.env = env, .wake = wake};
+    list_init(&r->names);
+}
+
+void resolver_close(struct resolver *r)
+{
+    for (struct list *it; (it = list_pop(&r->names)) != NULL;) {
+        struct resolver_name *name = list_entry(it, struct resolver_name, link);
+        assert(list_empty(&name->requests));
+        if (name->lookup != NULL) {
+            lookup_abandon(name->lookup);
+        }
+        free(name);
+    }
+}
