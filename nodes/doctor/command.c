@@ -7,6 +7,7 @@
 #include <strings.h>
 #include <unistd.h>
 
+#include "clients/cli/config_file.h"
 #include "nodes/doctor/output.h"
 #include "nodes/doctor/run.h"
 
@@ -40,7 +41,7 @@ static const struct doctor_check checks[] = {
 
 /* --- Arguments --- */
 
-enum { KEY_CONFIG = 0x1000, KEY_JSON, KEY_TIMEOUT, KEY_MAIL_TO, KEY_USER };
+enum { KEY_JSON = 0x3000, KEY_TIMEOUT, KEY_MAIL_TO, KEY_USER };
 
 struct arguments {
     struct doctor doctor;
@@ -50,9 +51,6 @@ struct arguments {
 };
 
 static const struct argp_option options[] = {
-    {"config", KEY_CONFIG, "FILE", 0,
-     "Configuration of this machine's node (default: $WEIR_CONFIG, then " CONFIG_PATH_DEFAULT ")",
-     0},
     {"json", KEY_JSON, 0, 0, "Print JSON", 0},
     {"timeout", KEY_TIMEOUT, "MS", 0,
      "Longest wait for an answer, milliseconds (10000). The command ends after three times that",
@@ -111,8 +109,8 @@ static error_t parse(int key, char *arg, struct argp_state *state)
     struct arguments *a = state->input;
     uint64_t ms = 0;
     switch (key) {
-    case KEY_CONFIG:
-        a->given_path = arg;
+    case ARGP_KEY_INIT:
+        state->child_inputs[0] = &a->given_path;
         return 0;
     case KEY_JSON:
         a->json = true;
@@ -214,8 +212,11 @@ int doctor_main(int argc, char **argv)
         "Exit status: 0 no problem, 1 failed, 2 wrong usage, 3 problems were found, 4 none was "
         "found, but something could not be checked. Warnings don't count.",
         subject_names().text);
-    const struct argp argp = {
-        .options = options, .parser = parse, .args_doc = "[SUBJECT...]", .doc = doc.text};
+    const struct argp argp = {.options = options,
+                              .parser = parse,
+                              .children = cli_config_children,
+                              .args_doc = "[SUBJECT...]",
+                              .doc = doc.text};
     struct arguments a = {.doctor.timeout_ms = TIMEOUT_MS_DEFAULT};
     struct error err = {0};
     if (argp_parse(&argp, argc, argv, 0, NULL, &a) != 0) {

@@ -1,7 +1,7 @@
 #include "clients/cli/backup/backup.h"
 
+#include <errno.h>
 #include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
@@ -13,20 +13,17 @@ const struct cli_command cli_backup_commands[] = {
     {0},
 };
 
-struct config *backup_config_load(const char *given)
+error_t backup_parse_target(int key, const char *arg, struct argp_state *state, const char **target)
 {
-    const char *path = config_path(given);
-    struct config *config = calloc(1, sizeof(*config));
-    struct error err;
-    if (config == NULL) {
-        (void)cli_fail(CLI_FAILED, "out of memory");
-    } else if (config_load(path, config, &err) != 0) {
-        (void)cli_fail(CLI_USAGE, "%s%s", err.text,
-                       given == NULL ? "; name a node's configuration with --config FILE" : "");
-        free(config);
-        config = NULL;
+    switch (key) {
+    case ARGP_KEY_ARG:
+        return cli_take_word(state, "target", target, arg);
+    case ARGP_KEY_NO_ARGS:
+        argp_error(state, "name the target: a folder, or https://SERVER/BUCKET/FOLDER");
+        return EINVAL;
+    default:
+        return ARGP_ERR_UNKNOWN;
     }
-    return config;
 }
 
 void backup_public_key_path(const char *given, const struct config *config, const char *config_file,

@@ -15,8 +15,9 @@ int cli_backup_run(int argc, char **argv);
 int cli_backup_verify(int argc, char **argv);
 int cli_backup_list(int argc, char **argv);
 
-/* Free the result. NULL: the reason is on stderr. `given` is the value of --config, or NULL. */
-struct config *backup_config_load(const char *given);
+/* For the keys that a command's parser does not know: takes its one argument, TARGET. */
+error_t backup_parse_target(int key, const char *arg, struct argp_state *state,
+                            const char **target);
 /* `given` (may be NULL), else backup.public_key, else backup.pub beside the configuration. */
 void backup_public_key_path(const char *given, const struct config *config, const char *config_file,
                             char ret_path[CONFIG_PATH_MAX]);

@@ -10,9 +10,10 @@
 
 #include "clients/backup/verify.h"
 #include "clients/cli/backup/backup.h"
+#include "clients/cli/config_file.h"
 #include "clients/cli/json.h"
 
-enum { KEY_PRIVATE = 0x3000, KEY_CONFIG, KEY_JSON };
+enum { KEY_PRIVATE = 0x3000, KEY_JSON };
 
 struct inspection {
     const char *location, *key_path, *config_path;
@@ -25,7 +26,6 @@ struct inspection {
 static const struct argp_option options[] = {
     {"key", KEY_PRIVATE, "FILE", 0,
      "The private key of `weir backup keygen` (default: $WEIR_BACKUP_KEY); `list` needs none", 0},
-    {"config", KEY_CONFIG, "FILE", 0, "A node's configuration, for the credentials of a bucket", 0},
     {"json", KEY_JSON, 0, 0, "Print JSON", 0},
     {0},
 };
@@ -37,19 +37,14 @@ static error_t parse(int key, char *arg, struct argp_state *state)
     case KEY_PRIVATE:
         in->key_path = arg;
         return 0;
-    case KEY_CONFIG:
-        in->config_path = arg;
+    case ARGP_KEY_INIT:
+        state->child_inputs[0] = &in->config_path;
         return 0;
     case KEY_JSON:
         in->json = true;
         return 0;
-    case ARGP_KEY_ARG:
-        return cli_take_word(state, "target", &in->location, arg);
-    case ARGP_KEY_NO_ARGS:
-        argp_error(state, "name the target: a folder, or https://SERVER/BUCKET/FOLDER");
-        return EINVAL;
     default:
-        return ARGP_ERR_UNKNOWN;
+        return backup_parse_target(key, arg, state, &in->location);
     }
 }
 
@@ -162,6 +157,7 @@ int cli_backup_list(int argc, char **argv)
     const struct argp argp = {
         .options = options,
         .parser = parse,
+        .children = cli_config_children,
         .args_doc = "TARGET",
         .doc =
             "Show which times can be restored from a backup.\v" BACKUP_TARGET_HELP CLI_EXIT_HELP};
@@ -267,6 +263,7 @@ int cli_backup_verify(int argc, char **argv)
     const struct argp argp = {
         .options = options,
         .parser = parse,
+        .children = cli_config_children,
         .args_doc = "TARGET",
         .doc = "Prove that a backup can be restored: decrypt and check every file, then fold "
                "snapshots and records into views in $TMPDIR.\v" BACKUP_TARGET_HELP CLI_EXIT_HELP};

@@ -10,8 +10,9 @@
 #include <unistd.h>
 
 #include "clients/cli/backup/backup.h"
+#include "clients/cli/config_file.h"
 
-enum { KEY_CONFIG = 0x3000, KEY_PUBLIC };
+enum { KEY_PUBLIC = 0x3000 };
 
 struct keygen {
     const char *private_path, *config_path, *given_public_path;
@@ -19,8 +20,6 @@ struct keygen {
 };
 
 static const struct argp_option options[] = {
-    {"config", KEY_CONFIG, "FILE", 0,
-     "A node's configuration (default: $WEIR_CONFIG, then " CONFIG_PATH_DEFAULT ")", 0},
     {"public-key", KEY_PUBLIC, "FILE", 0,
      "For the public key (default: backup.public_key, else backup.pub beside the configuration)",
      0},
@@ -31,8 +30,8 @@ static error_t parse(int key, char *arg, struct argp_state *state)
 {
     struct keygen *k = state->input;
     switch (key) {
-    case KEY_CONFIG:
-        k->config_path = arg;
+    case ARGP_KEY_INIT:
+        state->child_inputs[0] = &k->config_path;
         return 0;
     case KEY_PUBLIC:
         k->given_public_path = arg;
@@ -108,6 +107,7 @@ int cli_backup_keygen(int argc, char **argv)
     const struct argp argp = {
         .options = options,
         .parser = parse,
+        .children = cli_config_children,
         .args_doc = "PRIVATE_KEY_FILE",
         .doc = "Make the key pair of backups. `weir backup run` needs only the public key. If the "
                "private key exists already, its public key is written again.\v" CLI_EXIT_HELP};
@@ -117,7 +117,7 @@ int cli_backup_keygen(int argc, char **argv)
     struct backup_key key;
     struct error err;
     if (argp_parse(&argp, argc, argv, 0, NULL, &k) != 0 ||
-        (k.given_public_path == NULL && (config = backup_config_load(k.config_path)) == NULL)) {
+        (k.given_public_path == NULL && cli_config_load(k.config_path, &config) != CLI_OK)) {
         return CLI_USAGE;
     }
     backup_public_key_path(k.given_public_path, config, config_path(k.config_path), k.public_path);

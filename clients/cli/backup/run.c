@@ -8,6 +8,7 @@
 #include "clients/backup/settings.h"
 #include "clients/backup/writer.h"
 #include "clients/cli/backup/backup.h"
+#include "clients/cli/config_file.h"
 #include "clients/cli/json.h"
 #include "clients/cli/restore/hold.h"
 
@@ -64,13 +65,8 @@ static error_t parse(int key, char *arg, struct argp_state *state)
     case KEY_PUBLIC:
         r->given_public_path = arg;
         return 0;
-    case ARGP_KEY_ARG:
-        return cli_take_word(state, "target", &r->location, arg);
-    case ARGP_KEY_NO_ARGS:
-        argp_error(state, "name the target: a folder, or https://SERVER/BUCKET/FOLDER");
-        return EINVAL;
     default:
-        return ARGP_ERR_UNKNOWN;
+        return backup_parse_target(key, arg, state, &r->location);
     }
 }
 
@@ -321,7 +317,7 @@ int cli_backup_run(int argc, char **argv)
     }
     enum cli_exit rv = CLI_USAGE;
     if (argp_parse(&argp, argc, argv, 0, NULL, r) == 0 &&
-        (r->config = backup_config_load(r->cluster.config_path)) != NULL) {
+        cli_config_load(r->cluster.config_path, &r->config) == CLI_OK) {
         r->cluster.config_path = config_path(r->cluster.config_path);
         rv = cli_cluster_resolve(&r->cluster);
     }

@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 
 #include "clients/cli/cluster/cluster.h"
+#include "clients/cli/config_file.h"
 #include "net/tls_certs.h"
 
 #define DAYS_DEFAULT   3650
@@ -12,13 +13,9 @@
 #define CLIENT_NAME    "client"
 #define AUTHORITY_NAME "ca"
 
-enum { KEY_CONFIG = 0x3000, KEY_DAYS };
+enum { KEY_DAYS = 0x3000 };
 
 static const struct argp_option options[] = {
-    {"config", KEY_CONFIG, "FILE", 0,
-     "Names the nodes and their hosts in cluster.node lines (default: $WEIR_CONFIG, "
-     "then " CONFIG_PATH_DEFAULT ")",
-     0},
     {"days", KEY_DAYS, "N", 0, "Days until the certificates expire (3650)", 0},
     {0},
 };
@@ -32,8 +29,8 @@ static error_t parse(int key, char *arg, struct argp_state *state)
 {
     struct arguments *a = state->input;
     switch (key) {
-    case KEY_CONFIG:
-        a->config_path = arg;
+    case ARGP_KEY_INIT:
+        state->child_inputs[0] = &a->config_path;
         return 0;
     case KEY_DAYS:
         if (!cli_parse_u64(arg, 1, DAYS_MAX, &a->days)) {
@@ -118,6 +115,7 @@ int cluster_certs(int argc, char **argv)
     static const struct argp argp = {
         .options = options,
         .parser = parse,
+        .children = cli_config_children,
         .args_doc = "DIR",
         .doc = "Create the files that nodes need for TLS: a CA of the cluster's own (ca), a "
                "certificate and key for each cluster.node line, and one for commands on other "
@@ -127,18 +125,12 @@ int cluster_certs(int argc, char **argv)
                "away from the nodes.\v" CLI_EXIT_HELP,
     };
     struct arguments a = {.days = DAYS_DEFAULT};
-    struct error err = {0};
+    struct config *config = NULL;
     if (argp_parse(&argp, argc, argv, 0, NULL, &a) != 0) {
         return CLI_USAGE;
     }
-    const char *path = config_path(a.config_path);
-    struct config *config = calloc(1, sizeof(*config));
-    enum cli_exit rv = CLI_OK;
-    if (config == NULL) {
-        rv = cli_fail(CLI_FAILED, "out of memory");
-    } else if (config_load(path, config, &err) != 0) {
-        rv = cli_config_failed(a.config_path, path, &err);
-    } else {
+    enum cli_exit rv = cli_config_load(a.config_path, &config);
+    if (rv == CLI_OK) {
         rv = make_all(&a, config, stdout);
     }
     free(config);

@@ -10,14 +10,13 @@
 #include <sys/stat.h>
 
 #include "clients/cli/cluster/cluster.h"
+#include "clients/cli/config_file.h"
 #include "nodes/founding/folder.h"
 #include "nodes/founding/start.h"
 
-enum { KEY_CONFIG = 0x3000, KEY_FROM, KEY_YES, KEY_JOIN };
+enum { KEY_FROM = 0x3000, KEY_YES, KEY_JOIN };
 
 static const struct argp_option options[] = {
-    {"config", KEY_CONFIG, "FILE", 0,
-     "Configuration of this node (default: $WEIR_CONFIG, then " CONFIG_PATH_DEFAULT ")", 0},
     {"from", KEY_FROM, "FOLDER", 0,
      "Also use this copy of another survivor's data folder; may be repeated", 0},
     {"yes", KEY_YES, 0, 0, "Confirm without a question that all other nodes are stopped", 0},
@@ -37,8 +36,8 @@ static error_t parse(int key, char *arg, struct argp_state *state)
 {
     struct arguments *a = state->input;
     switch (key) {
-    case KEY_CONFIG:
-        a->config_path = arg;
+    case ARGP_KEY_INIT:
+        state->child_inputs[0] = &a->config_path;
         return 0;
     case KEY_FROM:
         if (a->n_from == SURVIVORS_MAX - 1) {
@@ -252,6 +251,7 @@ int cluster_run_recover(int argc, char **argv)
     static const struct argp argp = {
         .options = options,
         .parser = parse,
+        .children = cli_config_children,
         .doc = "Continue with the data of this node, after most disks were lost for good. Stop all "
                "nodes, and run it on one survivor. It lists what may be lost, asks for a "
                "confirmation, and founds a cluster with a new id for the cluster.node lines. Then "
@@ -260,19 +260,16 @@ int cluster_run_recover(int argc, char **argv)
                "again. " CLI_EXIT_HELP,
     };
     struct arguments a = {0};
-    struct error err = {0};
+    struct config *config = NULL;
     if (argp_parse(&argp, argc, argv, 0, NULL, &a) != 0) {
         return CLI_USAGE;
     }
-    const char *path = config_path(a.config_path);
-    struct config *config = calloc(1, sizeof(*config));
     struct survivors *s = calloc(1, sizeof(*s));
-    enum cli_exit rv = CLI_OK;
-    if (config == NULL || s == NULL) {
-        rv = cli_fail(CLI_FAILED, "out of memory");
-    } else if (config_load(path, config, &err) != 0) {
-        rv = cli_config_failed(a.config_path, path, &err);
-    } else {
+    if (s == NULL) {
+        return cli_fail(CLI_FAILED, "out of memory");
+    }
+    enum cli_exit rv = cli_config_load(a.config_path, &config);
+    if (rv == CLI_OK) {
         s->config = config;
         rv = run(&a, s);
     }
