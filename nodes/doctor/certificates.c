@@ -9,7 +9,10 @@
 
 #define DAY_S 86400
 
-#define RENEW_TLS "Create new files with `weir cluster certs`, then run `systemctl reload weir`."
+#define RENEW_TLS                                                                                  \
+    "Where ca.key is, remove this node's files and run `weir cluster certs DIR`. If ca.pem "       \
+    "expires too, use an empty DIR, for all nodes. Install the files, and run `systemctl reload "  \
+    "weir`."
 
 /* True: it is valid for more than two weeks, and nothing was reported. */
 static bool check_end(const struct doctor *d, const struct tls_net *net, const char *what,

@@ -150,6 +150,16 @@ describe('without a node', () => {
     }
   });
 
+  test('a secret in the wrong place is not printed', async () => {
+    await finds(/weir.conf:5: '...': expected name/, stopped(`accounts.key ${SECRET}`), '');
+    await finds(/site.url: 'https:..\.\.\.@/, stopped(`site.url = https://a:${PASSWORD}@b/c`), '');
+    const stripe = `payments.provider = stripe
+payments.prices = eur 499 999 2499
+payments.url = http://127.0.0.1:${service}
+payments.key = ${STRIPE_KEY}`;
+    await finds(/^problem payments: payments.key: sk_live_\.\.\./, stopped(stripe), '');
+  });
+
   test('ports: in use, of another machine, or only for root', async (t) => {
     await listen(t, createServer(), http);
     const udp = createSocket('udp4').bind(rtmp, '127.0.0.1');
