@@ -74,6 +74,13 @@ async function example(source, options, env = {}) {
   await writeAndRead(join(build, 'example'), env);
 }
 
+test('the package has manual pages and completion', () => {
+  const read = (path) => readFileSync(join(folder, 'root/usr/share', path), 'utf8');
+  assert.match(read('man/man1/weir-doctor.1'), /^\.TH WEIR\\-DOCTOR 1 /);
+  assert.match(read('man/man5/weir.conf.5'), /^\.TH WEIR.CONF 5 /);
+  assert.match(read('bash-completion/completions/weir'), /^complete -F _weir weir$/m);
+});
+
 test('another program uses the client of libweir-dev', async () => {
   const source = join(folder, 'installed');
   cpSync(join(folder, 'root/usr/share/doc/weir/example'), source, { recursive: true });
