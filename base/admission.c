@@ -286,16 +286,27 @@ void admission_trust(struct admission *a, const char *peer)
 
 /* --- Setup --- */
 
-void admission_init(struct admission *a, struct env *env, const struct admission_options *options)
+static void get_counters(const char *port, struct metric **ret_evicted, struct metric **ret_refused)
 {
     char labels[64];
+    (void)snprintf(labels, sizeof(labels), "port=\"%s\"", port);
+    *ret_evicted = metric_counter("weir_connections_evicted_total", labels,
+                                  "Idle connections closed in favour of new ones.");
+    *ret_refused = metric_counter("weir_connections_refused_total", labels,
+                                  "Connections refused because of a limit.");
+}
+
+void admission_add_metrics(const char *port)
+{
+    struct metric *evicted, *refused;
+    get_counters(port, &evicted, &refused);
+}
+
+void admission_init(struct admission *a, struct env *env, const struct admission_options *options)
+{
     *a = (struct admission){.env = env, .options = *options, .seed = env_random_u64(env)};
     for (unsigned i = 0; i < ADMISSION_LEVELS; i++) {
         list_init(&a->levels[i]);
     }
-    (void)snprintf(labels, sizeof(labels), "port=\"%s\"", options->port);
-    a->evicted = metric_counter("weir_connections_evicted_total", labels,
-                                "Idle connections closed in favour of new ones.");
-    a->refused = metric_counter("weir_connections_refused_total", labels,
-                                "Connections refused because of a limit.");
+    get_counters(options->port, &a->evicted, &a->refused);
 }

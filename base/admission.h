@@ -58,6 +58,8 @@ struct admission {
 
 /* Needs no clean-up after the last entry has left. */
 void admission_init(struct admission *a, struct env *env, const struct admission_options *options);
+/* Lists the counters of a port that opens later. */
+void admission_add_metrics(const char *port);
 /* `peer` comes from env_stream_peer; `descriptor` 0: unknown. False: no space or no memory; the
  * entry is unchanged. */
 bool admission_enter(struct admission *a, struct admission_entry *entry, const char *peer,

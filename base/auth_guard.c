@@ -9,8 +9,20 @@
 
 #define LINES_PER_S 10
 
+static struct metric *failures_of(const char *port)
+{
+    char labels[64];
+    (void)snprintf(labels, sizeof(labels), "port=\"%s\"", port);
+    return metric_counter("weir_auth_failures_total", labels, "Failed attempts to authenticate.");
+}
+
 void auth_guard_init(struct auth_guard *g, struct env *env)
 {
+    static const char *const ports[] = {"peer", "broker", "http",  "chat",
+                                        "rtmp", "srt",    "login", "account"};
+    for (size_t i = 0; i < sizeof(ports) / sizeof(ports[0]); i++) {
+        (void)failures_of(ports[i]);
+    }
     *g = (struct auth_guard){.env = env, .seed = env_random_u64(env)};
 }
 
@@ -54,7 +66,6 @@ static bool may_log(struct auth_guard *g, uint32_t n, uint64_t now_ns)
 uint64_t auth_failed_as(struct auth_guard *g, const char *port, const char *counted,
                         const char *peer, const char *reason)
 {
-    char labels[64];
     bool loopback;
     if (g == NULL) {
         return 0;
@@ -67,9 +78,7 @@ uint64_t auth_failed_as(struct auth_guard *g, const char *port, const char *coun
     slot->key = key;
     slot->last_ns = now_ns;
     slot->n++;
-    (void)snprintf(labels, sizeof(labels), "port=\"%s\"", port);
-    metric_add(
-        metric_counter("weir_auth_failures_total", labels, "Failed attempts to authenticate."), 1);
+    metric_add(failures_of(port), 1);
     if (may_log(g, slot->n, now_ns)) {
         log_warn("authentication_failed", "port=%s peer=%s reason=\"%s\" failures=%u unlogged=%u",
                  port, peer, reason, slot->n, g->n_unlogged);

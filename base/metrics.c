@@ -7,7 +7,7 @@
 #include "base/list.h"
 #include "base/logging.h"
 
-enum kind { COUNTER, GAUGE, HISTOGRAM };
+enum kind { COUNTER, TIME_COUNTER, GAUGE, HISTOGRAM };
 
 /* All metrics of one name, kept together as the format requires. */
 struct family {
@@ -81,6 +81,11 @@ struct metric *metric_counter(const char *name, const char *labels, const char *
     return &member_get(COUNTER, name, labels, help)->metric;
 }
 
+struct metric *metric_time_counter(const char *name, const char *labels, const char *help)
+{
+    return &member_get(TIME_COUNTER, name, labels, help)->metric;
+}
+
 struct metric *metric_gauge(const char *name, const char *labels, const char *help)
 {
     return &member_get(GAUGE, name, labels, help)->metric;
@@ -132,13 +137,21 @@ static void render_member(struct bytes *out, const struct family *f, struct memb
         return;
     }
     const char *open = m->labels[0] != '\0' ? "{" : "", *close = m->labels[0] != '\0' ? "}" : "";
-    bytes_printf(out, "%s%s%s%s %lld\n", f->name, open, m->labels, close,
-                 (long long)atomic_load_explicit(&m->metric.value, memory_order_relaxed));
+    long long value = metric_value(&m->metric);
+    bytes_printf(out, "%s%s%s%s ", f->name, open, m->labels, close);
+    if (f->kind == TIME_COUNTER) {
+        bytes_printf(out, "%lld.%03lld\n", value / 1000, value % 1000);
+    } else {
+        bytes_printf(out, "%lld\n", value);
+    }
 }
 
 void metrics_render(struct bytes *out)
 {
-    static const char *const types[] = {"counter", "gauge", "histogram"};
+    static const char *const types[] = {[COUNTER] = "counter",
+                                        [TIME_COUNTER] = "counter",
+                                        [GAUGE] = "gauge",
+                                        [HISTOGRAM] = "histogram"};
     pthread_mutex_lock(&lock);
     LIST_FOREACH(it, &families)
     {

@@ -26,6 +26,35 @@ struct metric_histogram {
 struct metric *metric_counter(const char *name, const char *labels, const char *help);
 struct metric *metric_gauge(const char *name, const char *labels, const char *help);
 struct metric_histogram *metric_histogram(const char *name, const char *labels, const char *help);
+/* A counter to which milliseconds are added. It is rendered in seconds. */
+struct metric *metric_time_counter(const char *name, const char *labels, const char *help);
+
+/* A counter must exist before its first event: Prometheus sees no increase in a series that begins
+ * at 1. Register it when its role starts, or with these macros at file scope, before main().
+ *
+ *     METRIC_STATIC(counter, resets, "weir_resets_total", "Resets.");
+ *     METRIC_STATIC_ARRAY(counter, mails, "weir_mails_total", "Mails.",
+ *                         [SENT] = "result=\"sent\"", [REFUSED] = "result=\"refused\"");
+ *
+ * `kind` is counter, time_counter, gauge or histogram. */
+#define METRIC_STATIC(kind, variable, name, help)                                                  \
+    static __typeof__(metric_##kind("", "", "")) variable;                                         \
+    __attribute__((constructor)) static void register_##variable(void)                             \
+    {                                                                                              \
+        (variable) = metric_##kind(name, "", help);                                                \
+    }                                                                                              \
+    _Static_assert(sizeof(help) > 1, "a metric needs a description")
+#define METRIC_STATIC_ARRAY(kind, variable, name, help, ...)                                       \
+    static const char *const variable##_labels[] = {__VA_ARGS__};                                  \
+    static __typeof__(metric_##kind("", "", ""))(                                                  \
+        variable)[sizeof(variable##_labels) / sizeof(char *)];                                     \
+    __attribute__((constructor)) static void register_##variable(void)                             \
+    {                                                                                              \
+        for (size_t i = 0; i < sizeof(variable##_labels) / sizeof(char *); i++) {                  \
+            (variable)[i] = metric_##kind(name, variable##_labels[i], help);                       \
+        }                                                                                          \
+    }                                                                                              \
+    _Static_assert(sizeof(help) > 1, "a metric needs a description")
 
 static inline void metric_add(struct metric *m, int64_t n)
 {

@@ -6,6 +6,9 @@
 #include "base/logging.h"
 #include "base/metrics.h"
 
+METRIC_STATIC(counter, rejoins_total, "weir_raft_rejoins_total",
+              "Amnesiac replicas that rejoined.");
+
 #define BODY_MAX 8192
 /* A learner this close to the leader's last entry may become a voter. */
 #define NEAR_ENTRIES 1000
@@ -189,8 +192,7 @@ static int rejoin(struct group *g, const struct group_peer *leader, const struct
     if (rv != 0) {
         return rv;
     }
-    metric_add(metric_counter("weir_raft_rejoins_total", "", "Amnesiac replicas that rejoined."),
-               1);
+    metric_add(rejoins_total, 1);
     log_info("raft_rejoined", "group=%u leader=%u term=%llu last=%llu", g->options.id, leader->id,
              (unsigned long long)term, (unsigned long long)storage_last(g));
     return repair_start(g, err);

@@ -15,6 +15,12 @@
 #include "consensus/bootstrap.h"
 #include "consensus/entry_heap.h"
 
+METRIC_STATIC(counter, resets_total, "weir_raft_resets_total",
+              "Replicas that restarted with an empty log.");
+
+METRIC_STATIC(counter, catchups_total, "weir_raft_catchups_total",
+              "Followers served from segments");
+
 #define FETCH_UNDURABLE_MAX (8u << 20)
 #define RESET_STATE_MAX     (4u << 20)
 #define FETCH_REPEAT_NS     1000000000ull
@@ -53,7 +59,7 @@ void catchup_start(struct group *g, struct group_peer *from, const struct raft_i
         .next = g->raft.last_applied + 1, /* applied entries are committed, so they match */
         .target = s->last_index,
     };
-    metric_add(metric_counter("weir_raft_catchups_total", "", "Followers served from segments"), 1);
+    metric_add(catchups_total, 1);
     log_info("raft_catchup_started", "group=%u from=%u next=%llu target=%llu", g->options.id,
              from->id, (unsigned long long)c->next, (unsigned long long)c->target);
     catchup_next(g);
@@ -156,9 +162,7 @@ void catchup_reset(struct group *g, struct group_peer *from, const struct peer_r
         return; /* asked again when they are done */
     }
     struct catchup kept = *c;
-    metric_add(
-        metric_counter("weir_raft_resets_total", "", "Replicas that restarted with an empty log."),
-        1);
+    metric_add(resets_total, 1);
     log_warn("raft_reset", "group=%u from=%u last=%llu first=%llu", g->options.id, from->id,
              (unsigned long long)storage_last(g), (unsigned long long)prev + 1);
     group_stop_raft(g);

@@ -8,6 +8,9 @@
 #include "base/metrics.h"
 #include "consensus/group_impl.h"
 
+METRIC_STATIC(counter, contradictions_total, "weir_raft_contradictions_total",
+              "Messages dropped because no correct leader can have sent them.");
+
 #define COMPLAIN_NS 10000000000ull
 
 /* After a reload libraft starts again from its snapshot, so the partition may know more. */
@@ -62,9 +65,7 @@ bool guard_is_contradiction(struct group *g, const struct group_peer *from,
     if (why == NULL) {
         return false;
     }
-    metric_add(metric_counter("weir_raft_contradictions_total", "",
-                              "Messages dropped because no correct leader can have sent them."),
-               1);
+    metric_add(contradictions_total, 1);
     if (log_throttle_pass(&g->contradictions, env_now_ns(g->env), COMPLAIN_NS)) {
         log_error("raft_contradiction",
                   "group=%u peer=%u reason=\"%s; was it started from a copy of its data?\"",

@@ -10,6 +10,11 @@
 #include "consensus/bootstrap.h"
 #include "consensus/group_impl.h"
 
+METRIC_STATIC(counter, unavailable_total, "weir_raft_unavailable_total",
+              "Restarts of libraft after it became unavailable.");
+
+METRIC_STATIC(counter, elections_total, "weir_raft_elections_won_total", "Elections won here");
+
 /* A disk is stuck when it has completed none of its pending requests for this many election
  * timeouts (a second with 500 ms). A slow disk still completes one now and then, however long its
  * queue is. */
@@ -218,7 +223,7 @@ static void became_leader(struct group *g)
     g->may_propose = false;
     g->catchup.from = NULL;
     reads_new_leader(g);
-    metric_add(metric_counter("weir_raft_elections_won_total", "", "Elections won here"), 1);
+    metric_add(elections_total, 1);
     log_info("raft_leader_elected", "group=%u term=%llu last=%llu", g->options.id,
              (unsigned long long)g->raft.current_term, (unsigned long long)storage_last(g));
     if (!guard_on(GUARD_BARRIER)) {
@@ -340,9 +345,7 @@ static bool flush_held(struct group *g)
  * as an error; all of its state is on disk. */
 static void notice_unavailable(struct group *g)
 {
-    metric_add(metric_counter("weir_raft_unavailable_total", "",
-                              "Restarts of libraft after it became unavailable."),
-               1);
+    metric_add(unavailable_total, 1);
     log_error("raft_unavailable", "group=%u reason=\"%s\" reloads=%u", g->options.id,
               raft_errmsg(&g->raft), g->reloads);
     g->may_propose = false;

@@ -26,6 +26,9 @@
 #include "consensus/entry_heap.h"
 #include "log/damage.h"
 
+METRIC_STATIC(counter, repaired_total, "weir_raft_repaired_entries_total",
+              "Entries repaired from other replicas.");
+
 #define REPEAT_NS     1000000000ull /* a request without a reply; a round without success */
 #define COMPLAIN_NS   60000000000ull
 #define HAND_OVER_NS  1000000000ull /* a leader waits this long for its repair */
@@ -374,9 +377,7 @@ void repair_answered(struct group *g, struct group_peer *from, const struct peer
     r->asked = 0;
     r->next_ns = 0; /* at the next tick, which limits the rate */
     if (rv == 0) {
-        metric_add(metric_counter("weir_raft_repaired_entries_total", "",
-                                  "Entries repaired from other replicas."),
-                   n);
+        metric_add(repaired_total, n);
         r->unrepairable = false;
         for (unsigned i = 0; i < g->n_peers; i++) {
             g->peers[i]->no_repair = false;

@@ -8,6 +8,9 @@
 #include "base/metrics.h"
 #include "consensus/bootstrap.h"
 
+METRIC_STATIC(counter, resets_total, "weir_raft_resets_total",
+              "Replicas that restarted with an empty log.");
+
 #define DECIDE_MS    10000
 #define TOMBSTONE_MS 86400000 /* Kafka's delete.retention.ms */
 
@@ -76,9 +79,7 @@ void retain_reset(struct group *g)
 {
     struct error err = {0};
     struct partition_begin nothing = {.first_index = LOG_INDEX(1)};
-    metric_add(
-        metric_counter("weir_raft_resets_total", "", "Replicas that restarted with an empty log."),
-        1);
+    metric_add(resets_total, 1);
     log_warn("raft_log_stale",
              "group=%u last=%llu reason=\"not a member when tombstones were deleted\"",
              g->options.id, (unsigned long long)storage_last(g));

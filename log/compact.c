@@ -18,8 +18,12 @@
 #include <string.h>
 
 #include "base/logging.h"
+#include "base/metrics.h"
 #include "log/batch.h"
 #include "log/partition_priv.h"
+
+METRIC_STATIC(counter, compacted_total, "weir_log_compacted_records_total",
+              "Records that compaction removed.");
 
 #define MAP_BYTES_MAX (16u << 20)
 #define STEP_BYTES    (128u << 10) /* read per step, which blocks the loop */
@@ -398,9 +402,7 @@ static int copy_entry(struct partition *p, struct frame *f, const uint8_t *paylo
         }
         payload = thinned->data;
         f->len = (uint32_t)thinned->len;
-        metric_add(metric_counter("weir_log_compacted_records_total", "",
-                                  "Records that compaction removed."),
-                   removed);
+        metric_add(compacted_total, removed);
     }
     uint64_t size = frame_size(f->len);
     uint8_t *at = bytes_reserve(out, size);

@@ -9,7 +9,11 @@
 #include <string.h>
 
 #include "base/logging.h"
+#include "base/metrics.h"
 #include "log/partition_priv.h"
+
+METRIC_STATIC(counter, mended_total, "weir_log_holes_mended_total",
+              "Gaps in logs that were repaired.");
 
 /* --- Frames --- */
 
@@ -126,8 +130,7 @@ static void repaired(struct partition *p, uint64_t segment, const char *how)
 {
     state_repaired(p);
     compact_unmark(p, p->segments[partition_segment_at(p, segment)]);
-    metric_add(
-        metric_counter("weir_log_holes_mended_total", "", "Gaps in logs that were repaired."), 1);
+    metric_add(mended_total, 1);
     log_info("log_mended", "dir=" LOG_Q " segment=%" PRIu64 " how=" LOG_Q, p->dir, segment, how);
 }
 

@@ -41,7 +41,7 @@ int tls_net_suits(const struct tls_net *net, const char *host, struct error *err
 /* Whether the certificate is for this name or numeric address. */
 bool tls_net_names(const struct tls_net *net, const char *host);
 bool tls_net_is_self_signed(const struct tls_net *net);
-/* When the certificate expires, Unix time. */
+/* When the certificate expires, or its authority in `ca` if that is earlier; Unix time. */
 int64_t tls_net_ends_s(const struct tls_net *net);
 /* Records that a stream sends under one key, instead of TLS_KEY_RECORDS. */
 void tls_net_set_key_records(struct tls_net *net, uint32_t n);

@@ -16,6 +16,9 @@
 #include "base/metrics.h"
 #include "net/ws_pipe.h"
 
+METRIC_STATIC(counter, slow_closed_total, "weir_chat_slow_closed_total",
+              "Connections closed because of too many unread bytes.");
+
 #define TICK_US        1000000
 #define PROTOCOLS_MAX  8
 #define RX_BUFFER_SIZE 256
@@ -72,7 +75,6 @@ struct ws_server {
     uint32_t patience_ticks;
     int unsent_max;
     const char *raw_ping;
-    struct metric *slow_closed;
     struct list resting;
     struct origin *adopting; /* during lws_adopt_socket_vhost_readbuf */
     char peer[PEER_MAX];     /* the last result of ws_peer */
@@ -143,7 +145,7 @@ static void relieve(struct ws_server *s)
             s->unread_bytes / 2 <= s->unread_max) {
             return;
         }
-        metric_add(s->slow_closed, 1);
+        metric_add(slow_closed_total, 1);
         conn_kill(slowest);
         s->unread_bytes -= slowest->unsent + slowest->held;
         slowest->unsent = slowest->held = 0;
@@ -618,8 +620,6 @@ int ws_server_new(struct env *env, const struct ws_options *options, const struc
     s->patience_ticks = options->patience_s;
     s->unsent_max = options->unsent_max;
     s->raw_ping = options->raw_ping;
-    s->slow_closed = metric_counter("weir_chat_slow_closed_total", "",
-                                    "Connections closed because of too many unread bytes.");
     s->ping_ticks = options->ping_interval_ms < 1000 ? 1 : options->ping_interval_ms / 1000;
     s->timer.data = s;
     list_init(&s->conns);

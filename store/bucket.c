@@ -9,6 +9,10 @@
 #include "base/metrics.h"
 #include "store/s3.h"
 
+METRIC_STATIC(counter, errors_total, "weir_s3_errors_total", "Requests to the bucket that failed.");
+
+METRIC_STATIC(counter, requests_total, "weir_s3_requests_total", "Requests to the bucket.");
+
 #define TRIES           3
 #define CONNECTIONS_MAX 64
 #define BYTES_PER_MS    250
@@ -27,7 +31,6 @@ struct bucket {
     bool warned_of_versions;
     struct log_throttle complaints;
     struct bucket_failure failure;
-    struct metric *requests, *errors;
     void (*closed)(void *data);
     void *closed_data;
 };
@@ -99,8 +102,8 @@ static int status_of(const struct transfer *t)
     struct bucket *b = c->bucket;
     struct cursor xml;
     char code[64];
-    metric_add(b->requests, t->failures + 1);
-    metric_add(b->errors, t->failures);
+    metric_add(requests_total, t->failures + 1);
+    metric_add(errors_total, t->failures);
     if (t->error == 0 && t->status / 100 == 2) {
         warn_of_versions(b, t);
         return 0;
@@ -111,7 +114,7 @@ static int status_of(const struct transfer *t)
     if (t->status == 404 && strcmp(code, "NoSuchKey") == 0) {
         return WEIR_ENOTFOUND;
     }
-    metric_add(b->errors, 1);
+    metric_add(errors_total, 1);
     b->failure.status = t->error == 0 ? t->status : 0;
     (void)snprintf(b->failure.reason, sizeof(b->failure.reason), "%s",
                    t->error == 0 ? code : t->reason);
@@ -203,8 +206,6 @@ int bucket_open(struct env *env, struct transfers *transfers, const struct confi
     if (*path != '\0') {
         memcpy(b->path, path, strlen(path) - (url[strlen(url) - 1] == '/'));
     }
-    b->requests = metric_counter("weir_s3_requests_total", "", "Requests to the bucket.");
-    b->errors = metric_counter("weir_s3_errors_total", "", "Requests to the bucket that failed.");
     *ret_bucket = b;
     return 0;
 }

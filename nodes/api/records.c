@@ -1,5 +1,6 @@
 /* What requests read from the views and write to the log. */
 #include "base/logging.h"
+#include "base/metrics.h"
 #include "nodes/api/request.h"
 #include "views/record.h"
 
@@ -51,6 +52,7 @@ struct submission {
     const char *what;
     uint64_t accepted;
     bool beside;
+    struct metric *counter;
 };
 
 static void on_folded(struct view_submit *submit, int status, enum verdict verdict)
@@ -58,6 +60,9 @@ static void on_folded(struct view_submit *submit, int status, enum verdict verdi
     const struct submission *s = container_of(submit, struct submission, submit);
     struct api_request *req = submit->data;
     bool accepted = status == 0 && (s->accepted >> verdict & 1) != 0;
+    if (accepted && verdict == VERDICT_OK && s->counter != NULL) {
+        metric_add(s->counter, 1);
+    }
     if (!accepted || !s->beside) {
         req->verdict = verdict;
         req->detail = submit->detail;
@@ -91,6 +96,14 @@ void api_submit(struct api_request *req, const char *what, enum view_topic topic
                 const ProtobufCMessage *message, uint64_t accepted)
 {
     submit(req, &(struct submission){.what = what, .accepted = accepted}, topic, name, message);
+}
+
+void api_submit_counted(struct api_request *req, const char *what, enum view_topic topic,
+                        const char *name, const ProtobufCMessage *message, uint64_t accepted,
+                        struct metric *counter)
+{
+    const struct submission model = {.what = what, .accepted = accepted, .counter = counter};
+    submit(req, &model, topic, name, message);
 }
 
 void api_submit_beside(struct api_request *req, const char *what, enum view_topic topic,

@@ -4,7 +4,13 @@
 #include <stdio.h>
 
 #include "base/logging.h"
+#include "base/metrics.h"
 #include "nodes/api/request.h"
+
+METRIC_STATIC_ARRAY(
+    counter, payment_requests, "weir_payments_provider_requests_total",
+    "Requests to the payment provider. Failed: it is unavailable, or refuses the key.",
+    API_OUTCOME_LABELS(""));
 
 #define FETCH_MS       8000
 #define ASK_MS         1000 /* a node that takes longer counts as down: a person waits */
@@ -34,9 +40,24 @@ struct transfer *api_transfer(struct api_request *req, struct transfer_lane *lan
     return t;
 }
 
+void api_count_payment_request(const struct transfer *t)
+{
+    bool is_key_refused = t->status == 401 || t->status == 403;
+    enum api_outcome outcome = API_REFUSED;
+    if (t->error != 0 || is_key_refused || t->status == 429 || t->status >= 500) {
+        outcome = API_FAILED;
+    } else if (t->status == 200) {
+        outcome = API_SUCCEEDED;
+    }
+    metric_add(payment_requests[outcome], 1);
+}
+
 static void on_fetched(struct transfer *t)
 {
     struct api_request *req = t->data;
+    if (t->lane == req->api->payment_provider) {
+        api_count_payment_request(t);
+    }
     if (t->error != 0) {
         log_warn("fetch_failed", "url=\"%s\" reason=\"%s\"", t->url, t->reason);
     }

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/metrics.h"
 #include "nodes/api/request.h"
 
 #define HEADERS_MAX 16384
@@ -19,9 +20,26 @@ struct http_exchange *api_take_exchange(struct api_request *req)
     return ex;
 }
 
+void api_count(struct api_request *req, enum api_outcome outcome)
+{
+    if (req->counters != NULL && !req->answered) {
+        metric_add(req->counters[outcome], 1);
+    }
+    req->counters = NULL;
+}
+
+static enum api_outcome outcome_of(int status)
+{
+    if (status >= 500) {
+        return API_FAILED;
+    }
+    return status >= 400 ? API_REFUSED : API_SUCCEEDED;
+}
+
 static void reply(struct api_request *req, int status, json_t *json, const char *access,
                   const char *headers)
 {
+    api_count(req, outcome_of(status));
     struct http_exchange *ex = api_take_exchange(req);
     char *text = ex != NULL ? json_dumps(json, JSON_COMPACT) : NULL;
     char all[HEADERS_MAX];
@@ -87,6 +105,7 @@ void api_error(struct api_request *req, int status, const char *code, const char
     char text[512];
     va_list args;
     if (status >= 500 && req->error_page != NULL) {
+        api_count(req, API_FAILED);
         api_redirect(req, req->error_page, "");
         return;
     }

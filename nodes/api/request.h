@@ -39,6 +39,13 @@ struct api_who {
     uint8_t token[ACCOUNT_HASH_SIZE];
 };
 
+enum api_outcome { API_SUCCEEDED, API_REFUSED, API_FAILED };
+/* The labels of counters by outcome, for METRIC_STATIC_ARRAY. `others` is "" or ends in a comma. */
+#define API_OUTCOME_LABELS(others)                                                                 \
+    [API_SUCCEEDED] = others "result=\"succeeded\"", [API_REFUSED] = others "result=\"refused\"",  \
+    [API_FAILED] = others "result=\"failed\""
+
+struct metric;
 typedef void (*api_step)(struct api_request *req);
 struct api_request {
     struct api *api;
@@ -55,6 +62,8 @@ struct api_request {
     bool answered;
     const char *error_page; /* not NULL: a browser is sent there instead of getting status 5xx */
     bool tolerant;          /* the main change is made: errors of further records are only logged */
+
+    struct metric *const *counters; /* by outcome; not NULL: the answer is counted there */
 
     bool over_limit;          /* of a tolerant request (limits.h) */
     struct owned_walk *owned; /* accounts/owned.c */
@@ -118,6 +127,9 @@ void api_redirect(struct api_request *req, const char *location, const char *hea
 /* For other answers: the caller must answer the exchange. NULL: there is none any more. */
 struct http_exchange *api_take_exchange(struct api_request *req);
 
+/* Counts the request in req->counters, once. Answers do so by their status, except redirects. */
+void api_count(struct api_request *req, enum api_outcome outcome);
+
 /* False: the client's address has used up its time (http_within_budget), and was answered. */
 bool api_within_budget(struct api_request *req);
 
@@ -178,6 +190,10 @@ int64_t api_now_ms(const struct api_request *req);
 #define ACCEPT_ANY      UINT64_MAX
 void api_submit(struct api_request *req, const char *what, enum view_topic topic, const char *name,
                 const ProtobufCMessage *message, uint64_t accepted);
+/* The same, and adds 1 to `counter` if the verdict is OK. It may be NULL. */
+void api_submit_counted(struct api_request *req, const char *what, enum view_topic topic,
+                        const char *name, const ProtobufCMessage *message, uint64_t accepted,
+                        struct metric *counter);
 /* The same for a record beside the main one: it leaves req->verdict as it is. */
 void api_submit_beside(struct api_request *req, const char *what, enum view_topic topic,
                        const char *name, const ProtobufCMessage *message);
@@ -201,6 +217,8 @@ void api_erase_private(struct api_request *req, Weir__PrivateRecord__BodyCase ki
 struct transfer *api_transfer(struct api_request *req, struct transfer_lane *lane, const char *fmt,
                               ...) __attribute__((format(printf, 3, 4)));
 void api_fetch(struct api_request *req, struct transfer *transfer);
+/* Counts a finished transfer to the payment provider. api_fetch does so by itself. */
+void api_count_payment_request(const struct transfer *transfer);
 /* A GET at a node's /internal/. With `cb`, several may run at once; `json` may be NULL. */
 typedef void (*api_ask_cb)(void *data, int status, json_t *json);
 void api_ask(struct api_request *req, const struct config_node *node, const char *path,

@@ -521,9 +521,8 @@ static void metrics_init(struct broker *b)
                                       "Unreadable ranges in the logs on this node.");
     b->metrics.inflight_bytes = metric_gauge("weir_broker_inflight_bytes", shard,
                                              "Bytes of batches that are not committed yet.");
-    b->metrics.produce_us =
-        metric_histogram("weir_broker_produce_us", shard,
-                         "Time from receiving a batch to its commit, microseconds.");
+    b->metrics.produce_us = metric_histogram(
+        "weir_broker_produce_us", shard, "Time from receiving a batch to its commit, in seconds.");
 }
 
 /* Names the option of the listener that failed. */

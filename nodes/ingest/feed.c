@@ -13,6 +13,9 @@
 #include "nodes/ingest/position.h"
 #include "proto/lifecycle.pb-c.h"
 
+METRIC_STATIC(counter, assignments_total, "weir_ingest_assignments_total",
+              "Transcode workers assigned by this node.");
+
 #define LOAD_TIMEOUT_MS 300
 /* Two round trips to a node that has just answered: a slower one has died since. */
 #define DIAL_TIMEOUT_MS 1000
@@ -85,7 +88,6 @@ struct feed {
     struct env_defer flush;
     unsigned beats_missed; /* since the last byte from the link */
     struct bytes in;
-    struct metric *assigned;
 };
 
 /* The frames of one turn of the loop, which are sent in one write. */
@@ -129,8 +131,6 @@ int feed_new(struct node *node, const struct feed_options *options,
     f->timer.data = f->flush.data = f;
     backlog_init(&f->backlog);
     bytes_init(&f->in, FROM_WORKER_MAX);
-    f->assigned = metric_counter("weir_ingest_assignments_total", "",
-                                 "Transcode workers assigned by this node.");
     *ret_feed = f;
     return 0;
 }
@@ -547,7 +547,7 @@ static void on_dialled(void *data, int status, struct env_stream *stream, const 
     f->link = stream;
     f->state = FEED_RUNNING;
     env_stream_set_data(stream, f);
-    metric_add(f->assigned, 1);
+    metric_add(assignments_total, 1);
     log_info("transcode_assigned",
              "channel=%s node=%s epoch=%" PRId64 " msn=%" PRIu64 " part=%u rung=%d",
              f->options.channel, f->node->config->nodes[f->chosen].name, f->worker_epoch,

@@ -13,6 +13,11 @@
 #include "proto/lifecycle.pb-c.h"
 #include "views/accounts/accounts.h"
 
+METRIC_STATIC(gauge, sessions_gauge, "weir_ingest_sessions",
+              "Encoders connected or being finished.");
+
+METRIC_STATIC(counter, bytes_total, "weir_ingest_received_bytes_total", "Received from encoders.");
+
 #define HANDSHAKE_TICKS (15 * TICKS_PER_S) /* from the connection to `publish` */
 #define IDLE_TICKS      (15 * TICKS_PER_S) /* without a byte: the line is dead */
 #define KEY_TICKS       4 /* an unknown key is looked up again: this node's view may lag */
@@ -60,7 +65,7 @@ static void release(struct session *s)
     recent_close(&s->recent);
     s->publisher->ops->free(s->publisher);
     s->publisher = NULL;
-    metric_add(s->sessions, -1);
+    metric_add(sessions_gauge, -1);
     s->freed = true;
     if (!s->submitting) {
         free(s);
@@ -469,7 +474,7 @@ void session_publish(struct session *s, const char *key, bool named, enum rank r
 bool session_received(struct session *s, size_t n)
 {
     s->idle_ticks = 0;
-    metric_add(s->bytes, (int64_t)n);
+    metric_add(bytes_total, (int64_t)n);
     if (s->state == SESSION_LIVE) {
         health_received(&s->health, now_ms(s), n);
     }
@@ -668,9 +673,7 @@ int session_new(struct node *node, const struct session_owner *owner, struct pub
     s->timer.data = s;
     s->rank = RANK_PRIMARY;
     recent_init(&s->recent);
-    s->bytes = metric_counter("weir_ingest_received_bytes_total", "", "Received from encoders.");
-    s->sessions = metric_gauge("weir_ingest_sessions", "", "Encoders connected or being finished.");
-    metric_add(s->sessions, 1);
+    metric_add(sessions_gauge, 1);
     env_timer_start(&s->timer, TICK_US, on_tick);
     *ret_session = s;
     return 0;

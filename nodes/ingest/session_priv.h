@@ -61,7 +61,6 @@ struct session {
     struct feed *feed;                /* from LIVE on */
     const char *skipped[SKIPPED_MAX]; /* kinds of packets already logged */
     unsigned n_skipped;
-    struct metric *bytes, *sessions;
     struct health health;    /* from LIVE on */
     struct intake *intake;   /* the same */
     struct outputs *outputs; /* the same */

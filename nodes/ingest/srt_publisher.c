@@ -12,6 +12,8 @@
 #include "media/srt/wire.h"
 #include "nodes/ingest/stream_key.h"
 
+METRIC_STATIC(counter, restarts_total, "weir_srt_restarts_total", "Restarts of the SRT process.");
+
 #define PAUSE_US_MIN 100000u /* before a restart; doubles while the process keeps failing */
 #define PAUSE_US_MAX 6400000u
 #define UNREAD_MAX   (1u << 20)
@@ -27,7 +29,6 @@ struct srt_input {
     uint64_t started_ns, pause_us;
     struct list callers;
     unsigned n_callers;
-    struct metric *restarts;
 };
 
 struct srt_publisher {
@@ -240,7 +241,7 @@ static void restart(struct srt_input *in)
     in->pause_us = steady ? PAUSE_US_MIN : in->pause_us;
     env_timer_start(&in->timer, in->pause_us, spawn);
     in->pause_us *= in->pause_us < PAUSE_US_MAX ? 2 : 1;
-    metric_add(in->restarts, 1);
+    metric_add(restarts_total, 1);
 }
 
 static void on_read(void *data, const uint8_t *bytes, size_t n)
@@ -310,7 +311,6 @@ int srt_input_new(struct node *node, srt_caller_cb cb, void *data, struct srt_in
     in->data = data;
     in->pause_us = PAUSE_US_MIN;
     in->timer.data = in;
-    in->restarts = metric_counter("weir_srt_restarts_total", "", "Restarts of the SRT process.");
     list_init(&in->callers);
     spawn(&in->timer);
     *ret_input = in;

@@ -8,6 +8,9 @@
 #include "views/lifecycle/lifecycle.h"
 #include "views/record.h"
 
+METRIC_STATIC(histogram, commit_time, "weir_transcode_commit_us",
+              "Time from a part's last byte until this node lists it, in seconds.");
+
 /* A put that found too few nodes is retried: another worker would lose all progress, and meet the
  * same slow nodes. */
 #define STORE_TRIES 4
@@ -43,7 +46,6 @@ struct commits {
     bool freed, again_set;
     struct env_timer again;
     struct metric *parts;
-    struct metric_histogram *latency;
 };
 
 int commits_new(struct node *node, const char *channel, int64_t worker_epoch,
@@ -64,9 +66,6 @@ int commits_new(struct node *node, const char *channel, int64_t worker_epoch,
         list_init(&c->lanes[i]);
     }
     c->parts = commit_parts_metric();
-    c->latency =
-        metric_histogram("weir_transcode_commit_us", "",
-                         "Time from a part's last byte until this node lists it, microseconds.");
     *ret_commits = c;
     return 0;
 }
@@ -159,7 +158,7 @@ static void on_folded(struct view_submit *submit, int status, enum verdict verdi
     bool done = (status == 0 && verdict == VERDICT_OK) || folded_before(m);
     if (done && m->is_part) {
         metric_add(c->parts, 1);
-        metric_observe_us(c->latency, (env_now_ns(c->node->env) - m->started_ns) / 1000);
+        metric_observe_us(commit_time, (env_now_ns(c->node->env) - m->started_ns) / 1000);
     }
     commit_free(m);
     if (done) {

@@ -145,6 +145,7 @@ void factor_require(struct api_request *req)
         return;
     }
     if (api_text(req, "code", "")[0] == '\0') { /* the password is right, so this may be said */
+        req->counters = NULL; /* the log-in is counted when it comes with the code */
         api_error(req, req->endpoint->right == API_ANYONE ? 401 : 400, "code_required",
                   "enter the code of your authenticator app, or a recovery code");
         return;

@@ -7,9 +7,13 @@
 #include <string.h>
 
 #include "base/logging.h"
+#include "base/metrics.h"
 #include "nodes/api/accounts/password.h"
 #include "nodes/api/accounts/session.h"
 #include "nodes/api/site.h"
+
+METRIC_STATIC_ARRAY(counter, logins, "weir_logins_total", SESSION_LOGINS_HELP,
+                    API_OUTCOME_LABELS("method=\"oidc\","));
 
 #define VISIT_COOKIE    "weir_visit"
 #define PERSON_COOKIE   "weir_person"
@@ -114,6 +118,8 @@ static bool is_script(const struct api_request *req)
 static void fail(struct api_request *req, const char *problem, const char *reason)
 {
     char place[64];
+    bool is_outage = strcmp(problem, "provider") == 0 || strcmp(problem, "unavailable") == 0;
+    api_count(req, is_outage ? API_FAILED : API_REFUSED);
     log_warn("oidc_failed", "problem=%s reason=\"%s\"", problem, reason);
     (void)snprintf(place, sizeof(place), "/-/login?problem=%s", problem);
     if (is_script(req)) {
@@ -422,6 +428,7 @@ static void get_return(struct api_request *req)
     const char *state = api_query(req, "state"), *code = api_query(req, "code"),
                *why = api_query(req, "error");
     req->error_page = "/-/login?problem=unavailable";
+    req->counters = logins;
     if (req->api->oidc == NULL) {
         (void)api_check(req, WEIR_ENOTFOUND, "provider");
     } else if (cookie == NULL || state == NULL || strcmp(state, text_of(cookie, "state")) != 0) {

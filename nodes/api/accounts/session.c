@@ -5,11 +5,15 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "base/metrics.h"
 #include "nodes/api/accounts/factor.h"
 #include "nodes/api/accounts/mailboxes.h"
 #include "nodes/api/accounts/password.h"
 #include "nodes/api/accounts/tokens.h"
 #include "nodes/common/pass.h"
+
+METRIC_STATIC_ARRAY(counter, logins, "weir_logins_total", SESSION_LOGINS_HELP,
+                    API_OUTCOME_LABELS("method=\"password\","));
 
 #define DAY_S 86400
 
@@ -146,6 +150,7 @@ static void refuse_suspended(struct api_request *req, int status)
     char reason[ACCOUNT_REASON_MAX + 1];
     accounts_suspension_reason(req->views, req->user.name, false, reason);
     if (status == 303) {
+        api_count(req, API_REFUSED);
         api_redirect(req, "/-/login?problem=suspended", "");
     } else {
         api_error(req, 403, "suspended", "this account is suspended%s%s",
@@ -206,6 +211,7 @@ static void check_standing(struct api_request *req)
 
 static void post_login(struct api_request *req)
 {
+    req->counters = logins;
     (void)api_require_own_origin(req);
     (void)api_text(req, "name", NULL);
     (void)api_text(req, "password", NULL);

@@ -4,6 +4,8 @@
 
 #include "nodes/api/request.h"
 
+#define SESSION_LOGINS_HELP "Attempts to log in. Failed: the fault of this site or its provider."
+
 #define SESSION_DAYS 30
 
 /* Starts a log-in of req->user, and answers with the cookie. Status 303 shows the account. */

@@ -5,9 +5,16 @@
 #include <stdlib.h>
 
 #include "base/logging.h"
+#include "base/metrics.h"
 #include "nodes/api/notify/delivery.h"
 #include "nodes/api/notify/mail_server.h"
 #include "nodes/common/task_queue.h"
+
+enum mail_result { MAIL_SENT, MAIL_REFUSED, MAIL_DEFERRED, MAIL_DROPPED };
+METRIC_STATIC_ARRAY(counter, mails, "weir_mails_total",
+                    "Attempts to send mails about accounts. Deferred ones are repeated.",
+                    [MAIL_SENT] = "result=\"sent\"", [MAIL_REFUSED] = "result=\"refused\"",
+                    [MAIL_DEFERRED] = "result=\"deferred\"", [MAIL_DROPPED] = "result=\"dropped\"");
 
 #define CHANNEL     "mail" /* of the tasks */
 #define AT_ONCE     4      /* mail servers limit the connections of a client */
@@ -79,6 +86,7 @@ static void on_transferred(struct transfer *transfer)
     enum delivery delivery = delivery_of(transfer);
     s->transfer = NULL;
     if (delivery == DELIVERY_LATER) {
+        metric_add(mails[MAIL_DEFERRED], 1);
         /* Each mail is logged once, however long the server is down. */
         log_event(t->stored.failures == 0 ? LOG_WARN : LOG_DEBUG, "mail_waits",
                   "id=%s reply=%ld reason=\"%s\"", s->id, transfer->status, transfer->reason);
@@ -86,8 +94,10 @@ static void on_transferred(struct transfer *transfer)
         return;
     }
     if (delivery == DELIVERY_SENT) {
+        metric_add(mails[MAIL_SENT], 1);
         log_info("mail_sent", "id=%s reply=%ld", s->id, transfer->status);
     } else {
+        metric_add(mails[MAIL_REFUSED], 1);
         log_warn("mail_refused", "id=%s reply=%ld", s->id, transfer->status);
     }
     erase_mail(t);
@@ -120,10 +130,12 @@ static void send_mail(struct task *t)
     struct mail mail = {.id = s->id, .created_ms = r->mail->created_ms};
     json_t *content = seal_open_json(&m->api->seal, r->mail->content.data, r->mail->content.len);
     if (env_wall_ms(t->node->env) - mail.created_ms > GIVE_UP_MS) {
+        metric_add(mails[MAIL_DROPPED], 1);
         log_warn("mail_given_up", "id=%s", s->id);
         erase_mail(t);
     } else if (json_unpack(content, "{s:s, s:s, s:s}", "to", &mail.to, "subject", &mail.subject,
                            "text", &mail.text) != 0) {
+        metric_add(mails[MAIL_DROPPED], 1);
         log_warn("mail_unreadable", "id=%s reason=\"accounts.key has changed\"", s->id);
         erase_mail(t);
     } else {

@@ -5,11 +5,22 @@
 #include <string.h>
 
 #include "base/logging.h"
+#include "base/metrics.h"
 #include "nodes/api/accounts/email.h"
 #include "nodes/api/notify/notifier.h"
 #include "nodes/api/notify/unsubscribe.h"
 #include "nodes/api/notify/user.h"
 #include "nodes/api/site.h"
+
+#define NOTIFICATION_COUNTERS(variable, by)                                                        \
+    METRIC_STATIC_ARRAY(counter, variable, "weir_notifications_total",                             \
+                        "Attempts to notify a follower. Deferred ones are repeated.",              \
+                        [DELIVERY_SENT] = "transport=\"" by "\",result=\"sent\"",                  \
+                        [DELIVERY_GONE] = "transport=\"" by "\",result=\"gone\"",                  \
+                        [DELIVERY_REFUSED] = "transport=\"" by "\",result=\"refused\"",            \
+                        [DELIVERY_LATER] = "transport=\"" by "\",result=\"deferred\"")
+NOTIFICATION_COUNTERS(by_mail, "mail");
+NOTIFICATION_COUNTERS(by_push, "push");
 
 /* The text is JSON for the page's service worker. */
 static int make_push(struct notifier *n, const struct lifecycle_channel *live, const char *user,
@@ -103,6 +114,7 @@ enum delivery notify_sent(struct notifier *n, const char *recipient, const struc
     const char *device = notify_split(recipient, user);
     const Weir__PrivateDevice none = WEIR__PRIVATE_DEVICE__INIT;
     enum delivery delivery = delivery_of(t);
+    metric_add(device[0] == '\0' ? by_mail[delivery] : by_push[delivery], 1);
     if (delivery != DELIVERY_SENT) {
         log_info("notify_unsent", "%s=%ld reason=\"%s\"", device[0] == '\0' ? "smtp" : "http",
                  t->status, t->error == 0 ? "refused" : t->reason);

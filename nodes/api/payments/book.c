@@ -3,8 +3,15 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/metrics.h"
 #include "nodes/api/payments/payments.h"
 #include "views/record.h"
+
+enum booking { BOOKING_SUBSCRIPTION, BOOKING_TIP, BOOKING_REFUND };
+METRIC_STATIC_ARRAY(counter, bookings, "weir_payments_booked_total",
+                    "Payments and refunds that this node has added to the ledger.",
+                    [BOOKING_SUBSCRIPTION] = "kind=\"subscription\"",
+                    [BOOKING_TIP] = "kind=\"tip\"", [BOOKING_REFUND] = "kind=\"refund\"");
 
 #define REPEATED (ACCEPT(DUPLICATE) | ACCEPT(EXISTS))
 
@@ -43,6 +50,24 @@ static uint32_t level_of(const ProtobufCMessage *body)
     return VIEW_RULES_4;
 }
 
+/* NULL: the record is neither a payment nor a refund. */
+static struct metric *counter_of(const ProtobufCMessage *body)
+{
+    const ProtobufCMessageDescriptor *type = body->descriptor;
+    if (type == &weir__subscription_payment__descriptor) {
+        return bookings[BOOKING_SUBSCRIPTION];
+    }
+    if (type == &weir__tip__descriptor) {
+        return bookings[BOOKING_TIP];
+    }
+    if (type == &weir__subscription_refund__descriptor ||
+        (type == &weir__partial_refund__descriptor &&
+         !((const Weir__PartialRefund *)(const void *)body)->failed)) {
+        return bookings[BOOKING_REFUND];
+    }
+    return NULL;
+}
+
 void payments_submit(struct api_request *req, const char *channel, const char *key,
                      const ProtobufCMessage *body, struct postings *postings, uint64_t accepted)
 {
@@ -56,7 +81,7 @@ void payments_submit(struct api_request *req, const char *channel, const char *k
         r.n_postings = postings->n;
     }
     (void)api_require_rules(req, VIEW_LEDGER, channel, level_of(body));
-    api_submit(req, "payment", VIEW_LEDGER, channel, &r.base, accepted);
+    api_submit_counted(req, "payment", VIEW_LEDGER, channel, &r.base, accepted, counter_of(body));
 }
 
 /* Who gets what; what is free has no postings. Tax is not shared. */

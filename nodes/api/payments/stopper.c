@@ -147,6 +147,7 @@ static void on_answer(struct transfer *transfer)
                    (s->api->payments->mode != PAYMENTS_TRIAL || payments_is_trial(w->plan.id));
     bool is_outage = status < 0 || status == 429 || status >= 500;
     w->transfer = NULL;
+    api_count_payment_request(transfer);
     w->n_unanswered = is_outage ? w->n_unanswered + 1 : 0;
     if (status == 200 || is_gone) {
         book_stop(t);

@@ -12,8 +12,13 @@
 #include <sodium.h>
 
 #include "base/logging.h"
+#include "base/metrics.h"
 #include "nodes/api/payments/stopper.h"
 #include "views/text.h"
+
+METRIC_STATIC_ARRAY(counter, webhooks, "weir_payments_webhooks_total",
+                    "Webhook events. Refused: a wrong signature. Failed: the provider repeats it.",
+                    API_OUTCOME_LABELS(""));
 
 #define SIGNED_S    300
 #define TIME_TO_PAY (7 * 86400000LL) /* after the invoice; Stripe tries again meanwhile */
@@ -426,6 +431,7 @@ static void post_event(struct api_request *req)
         api_error(req, 404, "not_found", "payments.provider is not stripe");
         return;
     }
+    req->counters = webhooks;
     if (signature == NULL ||
         !stripe_is_signed(signature, body, n, p->signing, api_now_ms(req) / 1000)) {
         api_error(req, 400, "signature",

@@ -5,10 +5,16 @@
 #include <string.h>
 
 #include "base/map.h"
+#include "base/metrics.h"
 #include "media/package/rendition.h"
 #include "net/ws.h"
 #include "nodes/edge/instant/source.h"
 #include "nodes/edge/viewers.h"
+
+METRIC_STATIC(counter, skips_total, "weir_edge_instant_skips_total",
+              "Times that a late viewer was moved to the newest key frame.");
+
+METRIC_STATIC(gauge, viewers_gauge, "weir_edge_instant_viewers", "Viewers in instant mode.");
 
 #define POLL_US          50000
 #define LINGER_MS        3000 /* of a source without viewers */
@@ -26,8 +32,7 @@ struct instant {
     struct edge *edge;
     struct ws_server *ws;
     struct map audiences; /* by channel */
-    struct metric *viewers, *skips;
-    char peer[80]; /* of the connection that is handed over */
+    char peer[80];        /* of the connection that is handed over */
     void (*closed)(void *data);
     void *closed_data;
 };
@@ -59,7 +64,7 @@ static void viewer_write(struct viewer *v, int64_t now_ms)
     }
     uint64_t next = instant_source_next(s, v->cursor, now_ms);
     if (next != v->cursor && v->cursor != INSTANT_NO_KEY) {
-        metric_add(v->audience->instant->skips, 1);
+        metric_add(skips_total, 1);
     }
     v->cursor = next;
     while (v->cursor < s->ring.head && !ws_blocked(v->conn)) {
@@ -202,7 +207,7 @@ static int on_opened(void *data, struct ws_conn *c, const char *protocol)
         viewers_person(in->edge->viewers, ws_field(c, WS_COOKIE, text, sizeof(text)) ? text : NULL,
                        ws_field(c, WS_AGENT, agent, sizeof(agent)) ? agent : NULL, ws_peer(c));
     list_push_back(&v->audience->viewers, &v->link);
-    metric_add(in->viewers, 1);
+    metric_add(viewers_gauge, 1);
     ws_want_write(c);
     return 0;
 }
@@ -227,10 +232,10 @@ static void on_writable(void *data, struct ws_conn *c)
 
 static void on_closed(void *data, struct ws_conn *c)
 {
-    const struct instant *in = data;
     struct viewer *v = ws_user(c);
+    (void)data;
     list_remove(&v->link);
-    metric_add(in->viewers, -1);
+    metric_add(viewers_gauge, -1);
 }
 
 /* With the first viewer: a server has tables for all descriptors. */
@@ -247,7 +252,7 @@ static struct instant *instant_new(struct edge *e)
                                        .unread_max = UNREAD_MAX,
                                        .patience_s = PATIENCE_S,
                                        .unsent_max = UNSENT_BYTES,
-                                       .port = "instant"};
+                                       .port = INSTANT_PORT};
     const struct ws_events events = {in,         sizeof(struct viewer), on_opened,
                                      on_message, on_writable,           on_closed};
     if (in == NULL || ws_server_new(e->node->env, &options, &events, &in->ws, NULL) < 0) {
@@ -255,9 +260,6 @@ static struct instant *instant_new(struct edge *e)
         return NULL;
     }
     in->edge = e;
-    in->viewers = metric_gauge("weir_edge_instant_viewers", "", "Viewers in instant mode.");
-    in->skips = metric_counter("weir_edge_instant_skips_total", "",
-                               "Times that a late viewer was moved to the newest key frame.");
     return in;
 }
 

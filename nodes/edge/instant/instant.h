@@ -8,6 +8,8 @@
 
 #include "nodes/edge/edge.h"
 
+#define INSTANT_PORT "instant" /* in the log and in metrics */
+
 #define INSTANT_PROTOCOL "weir.instant.v1"
 
 void instant_request(struct edge *e, struct http_exchange *ex, const struct edge_path *path);

@@ -13,6 +13,11 @@
 #include "nodes/ingest/restream/sender.h"
 #include "views/accounts/restored.h"
 
+METRIC_STATIC(counter, failures_total, "weir_restream_failures_total",
+              "Connections to restream targets that failed or broke.");
+
+METRIC_STATIC(counter, bytes_total, "weir_restream_sent_bytes_total", "Sent to restream targets.");
+
 #define PAUSE_MS_MIN 1000
 #define PAUSE_MS_MAX 30000
 #define STUCK_MS     15000 /* to start publishing, or to take a byte */
@@ -41,7 +46,6 @@ struct outputs {
     struct output *all;
     unsigned n;
     bool loaded;
-    struct metric *bytes, *failures;
 };
 
 static int64_t now_ms(const struct outputs *o)
@@ -112,9 +116,6 @@ int outputs_new(struct node *node, const char *channel, const struct recent *rec
         return WEIR_ENOMEM;
     }
     *o = (struct outputs){.node = node, .channel = channel, .recent = recent, .health = health};
-    o->bytes = metric_counter("weir_restream_sent_bytes_total", "", "Sent to restream targets.");
-    o->failures = metric_counter("weir_restream_failures_total", "",
-                                 "Connections to restream targets that failed or broke.");
     recent_configs(recent, 0, show_filler, &o->filler);
     *ret_outputs = o;
     return 0;
@@ -144,7 +145,7 @@ static void fail(struct outputs *o, struct output *t, const char *problem)
     t->failures++;
     t->retries = steady ? 0 : t->retries;
     t->retry_ms = now_ms(o) + (int64_t)backoff(PAUSE_MS_MIN, t->retries++, PAUSE_MS_MAX);
-    metric_add(o->failures, 1);
+    metric_add(failures_total, 1);
 }
 
 static void watch(struct outputs *o, struct output *t)
@@ -158,7 +159,7 @@ static void watch(struct outputs *o, struct output *t)
     }
     t->status = status;
     t->sent_bytes += sent;
-    metric_add(o->bytes, (int64_t)sent);
+    metric_add(bytes_total, (int64_t)sent);
     t->progress_ms = status.publishing && (sent > 0 || !t->started) ? now_ms(o) : t->progress_ms;
     if (status.problem != NULL || now_ms(o) - t->progress_ms > STUCK_MS) {
         fail(o, t, status.problem != NULL ? status.problem : "timeout");

@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { Cluster, freePorts, until } from '../lib/cluster.mjs';
+import { counted } from '../lib/metrics.mjs';
 import { Mailbox } from '../lib/people.mjs';
 import { join as signUp } from '../lib/site.mjs';
 import { publish } from '../lib/stream.mjs';
@@ -54,6 +55,7 @@ test('the password waits until the server has TLS, and then the mail arrives', a
   vera = await signUp(cluster, 'vera', 'vera@example.org');
   await until('a refusal', () => /mail_waits .*STARTTLS/.test(readFileSync(node.log, 'utf8')));
   assert.deepEqual(logins, []);
+  await counted(cluster, 'weir_mails_total{result="deferred"}');
 
   await startMailServer({ disabledCommands: [], key: readFileSync(key), cert: readFileSync(cert) });
   const code = await mailbox.code('vera@example.org', 'verify');

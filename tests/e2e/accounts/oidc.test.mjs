@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { launch } from '../lib/browser.mjs';
 import { Cluster, freePorts, until } from '../lib/cluster.mjs';
+import { counted } from '../lib/metrics.mjs';
 import { Person, signUpReady } from '../lib/people.mjs';
 import { openProvider } from '../lib/provider.mjs';
 
@@ -57,6 +58,7 @@ test('a person of the provider signs up once, and logs in on any node', async ()
   await page.waitForURL(`${second.https}/-/account`);
   await page.getByText('ada, ada@example.org').waitFor();
   await context.close();
+  await counted(cluster, 'weir_logins_total{method="oidc",result="succeeded"}');
 });
 
 test('an account with a password connects, and then logs in with the provider', async () => {
@@ -96,6 +98,7 @@ test('without the provider nobody signs up; a forged return is refused', async (
   assert.equal((await person.ask('POST', '/api/signup', { name: 'eve' })).error, 'malformed');
   const answer = await person.askOf(node, 'GET', '/api/oidc/return?code=x&state=y');
   assert.deepEqual([answer.status, answer.headers.location], [303, '/-/login?problem=expired']);
+  await counted(cluster, 'weir_logins_total{method="oidc",result="refused"}');
 });
 
 test('while the provider is down, the page says so', async () => {
@@ -110,6 +113,7 @@ test('while the provider is down, the page says so', async () => {
   await page.getByRole('link', { name: 'Log in with Example' }).click();
   await page.getByText('The log-in service does not work').waitFor();
   await context.close();
+  await counted(cluster, 'weir_logins_total{method="oidc",result="failed"}');
 });
 
 test('a provider is asked only for the scopes that it lists', async () => {
