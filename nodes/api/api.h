@@ -52,9 +52,9 @@ extern const struct endpoint api_users[], api_tokens[], api_session[], api_signu
     api_factor[], api_email[], api_roles[], api_me[], api_oidc[], api_picture[], api_removal[],
     api_channels[], api_follow[], api_bans[], api_broadcasts[], api_ledger[], api_views[],
     api_openapi[], api_search[], api_notifications[], api_unsubscribe[], api_reports[],
-    api_health[], api_nodes[], api_payments[], api_payments_stripe[], api_earnings[], api_goal[],
-    api_settings[], api_restream[], api_emotes[], api_clips[], api_editing[], api_storage[],
-    api_payments_test[], api_site[], api_staff[], api_channel_trash[], api_recording_trash[],
-    api_restore[];
+    api_health[], api_playback[], api_nodes[], api_payments[], api_payments_stripe[],
+    api_earnings[], api_goal[], api_settings[], api_restream[], api_emotes[], api_clips[],
+    api_editing[], api_storage[], api_payments_test[], api_site[], api_staff[], api_channel_trash[],
+    api_recording_trash[], api_restore[];
 
 #endif

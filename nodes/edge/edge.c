@@ -13,6 +13,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/admission.h"
+#include "nodes/edge/playback/playback.h"
 #include "views/accounts/standing.h"
 
 #define ERROR_BYTES   512
@@ -155,6 +157,12 @@ static const struct endpoint endpoints[] = {
         "/api/oembed", edge_api_oembed, "url, maxwidth?, maxheight?, format?",
         "how to embed the channel, broadcast or clip at that address; format `json` or `xml`"),
     PUBLIC_GET("/NAME/feed.atom", edge_feed, "", "broadcasts of a channel as an Atom feed"),
+    {.method = "POST",
+     .path = "/api/playback",
+     .right = API_ANYONE,
+     .serve = playback_receive,
+     .takes = "channel, mode, viewing_ms?, stalled_ms?, stalls?, errors?, start_ms?",
+     .about = "an anonymous report of a player"},
     /* serve_hls */
     PUBLIC_GET("/hls/NAME/master.m3u8", NULL, "", "the live broadcast"),
     PUBLIC_GET("/hls/NAME/QUALITY.m3u8", NULL, "_HLS_msn?, _HLS_part?, _HLS_skip?",
@@ -199,6 +207,7 @@ static int add_routes(struct edge *e, struct error *err)
 
 static void add_metrics(struct edge *e)
 {
+    admission_add_metrics(INSTANT_PORT);
     e->renders = metric_counter("weir_edge_renders_total", "", "Live playlists rendered.");
     e->playlists = metric_counter("weir_edge_playlists_total", "", "Media playlists served.");
     e->media = metric_counter("weir_edge_media_total", "",
@@ -219,6 +228,7 @@ static void close_parts(struct edge *e)
     edge_timelines_free(e->timelines);
     edge_vod_free(e->vod);
     viewers_free(e->viewers);
+    playback_free(e->playback);
     edge_files_free(e->files);
     edge_pages_free(e->pages);
     edge_streams_free(e->streams);
@@ -239,6 +249,7 @@ static int edge_open(struct edge *e, struct error *err)
     int rc = env_timer_init(e->node->env, &e->timer);
     rc = rc == 0 ? edge_vod_new(&e->vod) : rc;
     rc = rc == 0 ? viewers_new(e->node, &e->viewers, err) : rc;
+    rc = rc == 0 ? playback_new(e->node, &e->playback, err) : rc;
     rc = rc == 0 ? edge_timelines_new(e, &e->timelines) : rc;
     rc = rc == 0 ? edge_movies_new(e, &e->movies) : rc;
     rc = rc == 0 ? edge_kept_new(&e->kept) : rc;

@@ -104,6 +104,7 @@ struct edge {
     struct edge_timelines *timelines;
     struct edge_files *files;
     struct viewers *viewers;
+    struct playback *playback;
     struct instant *instant; /* NULL: nobody has asked for it */
     struct edge_streams *streams;
     struct edge_profiles *profiles;

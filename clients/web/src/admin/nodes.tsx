@@ -3,6 +3,7 @@ import { useLoaded } from '../app/hooks';
 import { number } from '../app/format';
 import { ask } from '../net/api';
 import { Icon } from '../parts/icon';
+import { PlaybackFigures } from '../parts/playback';
 import { Problem } from '../parts/problem';
 import { t } from '../text';
 import { Backups } from './backups';
@@ -61,6 +62,7 @@ export function Nodes() {
         <span><strong>{isWell ? t.allWell : t.notWell}</strong> {t.clusterText(number(sum('streams')), number(sum('viewers')))}</span>
       </p>
       <div class="cols">{nodes.map((n) => <Card key={n.name} node={n} />)}</div>
+      <PlaybackFigures />
       <Backups />
     </div>
   );

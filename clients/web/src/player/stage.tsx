@@ -3,6 +3,7 @@ import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { t } from '../text';
 import { picture } from './picture';
 import { Player } from './player';
+import { Reporter } from './quality/reporter';
 import type { Timeline } from './timeline';
 
 const RESTART_MS = 1000;
@@ -23,6 +24,11 @@ export function Stage({ url, live, channel, thumbnail, start = 0, timeline, hasT
   const at = useRef(start);
   const [isLost, lose] = useState(false);
   const [turn, again] = useState(0);
+  const reporter = useRef<Reporter | null>(null); // outlives a failed player, so that the wait for the next one counts
+  useLayoutEffect(() => {
+    const own = reporter.current = new Reporter(channel, live);
+    return () => own.close();
+  }, [url]);
   useLayoutEffect(() => {
     let timer: number | undefined;
     const player = new Player({
@@ -33,10 +39,12 @@ export function Stage({ url, live, channel, thumbnail, start = 0, timeline, hasT
         if (timer !== undefined) return;
         at.current = player.video.currentTime || at.current;
         lose(true);
+        reporter.current!.countError();
         timer = window.setTimeout(() => again((n) => n + 1), RESTART_MS);
       },
     });
     host.current!.replaceChildren(player.element);
+    reporter.current!.follow(player.video);
     player.video.addEventListener('playing', () => lose(false));
     return () => {
       clearTimeout(timer);

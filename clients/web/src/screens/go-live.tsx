@@ -20,6 +20,7 @@ import { CardsLoading } from '../parts/cards';
 import { Chart } from '../parts/chart';
 import { Empty } from '../parts/empty';
 import { Icon } from '../parts/icon';
+import { PlaybackFigures } from '../parts/playback';
 import { explain } from '../parts/problem';
 import { Tabs } from '../parts/tabs';
 import { Stage, StageMessage } from '../player/stage';
@@ -92,6 +93,7 @@ function Studio({ name }: { name: string }) {
         <Health channel={name} />
         {live ? <Restream channel={name} /> : null}
         <Key channel={name} isLive={Boolean(live)} />
+        <PlaybackFigures channel={name} />
         <Activity channel={name} />
       </div>
     </div>

@@ -1,5 +1,6 @@
 // All texts of the interface in Arabic.
 import { chat } from './ar_chat';
+import { playback } from './ar_playback';
 import { recordings } from './ar_recordings';
 import { staff } from './ar_staff';
 import { viewers } from './ar_viewers';
@@ -244,6 +245,7 @@ export const ar: Texts = {
     too_big: 'هذا كبير جدًا.', malformed: 'أحد الحقول غير صالح أو طويل جدًا.', timeout: 'استغرق ذلك وقتًا طويلًا. حاول مجددًا.', last_operator: 'عيّن مديرًا آخر أولًا.', wrong_origin: 'أعد تحميل هذه الصفحة وحاول مجددًا.',
   },
   ...chat,
+  ...playback,
   ...recordings,
   ...staff,
   ...viewers,

@@ -1,5 +1,6 @@
 // All texts of the interface in English. Another language is a file like this one with the same members.
 import { chat } from './en_chat';
+import { playback } from './en_playback';
 import { recordings } from './en_recordings';
 import { staff } from './en_staff';
 import { viewers } from './en_viewers';
@@ -250,6 +251,7 @@ export const en = {
   } as Record<string, string>,
   /** Refusals of the chat, by code. */
   ...chat,
+  ...playback,
   ...recordings,
   ...staff,
   ...viewers,

@@ -1,0 +1,16 @@
+/* Receives the players' reports, and adds them to the metrics and to the sums of the last hour.
+ * GET /internal/playback gives the sums to nodes/api/channels/playback.c. Loop thread. */
+#ifndef NODES_EDGE_PLAYBACK_PLAYBACK_H
+#define NODES_EDGE_PLAYBACK_PLAYBACK_H
+
+#include "nodes/common/endpoint.h"
+
+struct playback;
+/* Free *ret_playback also after a failure. */
+int playback_new(struct node *node, struct playback **ret_playback, struct error *err);
+void playback_free(struct playback *playback); /* may be NULL */
+
+/* The endpoint for reports. */
+void playback_receive(const struct endpoint_call *call);
+
+#endif

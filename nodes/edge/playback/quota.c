@@ -1,0 +1,31 @@
+#include "nodes/edge/playback/quota.h"
+
+#include <sys/param.h>
+
+#define ADDRESS_PAUSE_MIN_S 30u
+
+static uint64_t cost_ms(const struct playback_figures *f)
+{
+    int64_t cost = f->viewing_ms / QUOTA_VIEWERS + f->stalled_ms * QUOTA_STALL_WEIGHT;
+    return (uint64_t)MAX(cost, QUOTA_COST_MIN_MS);
+}
+
+/* The decision ignores the report's own figures. Otherwise it would prefer those without stalls. */
+uint32_t playback_quota_charge(struct playback_quota *quota, uint32_t address_hash,
+                               const struct playback_figures *figures, uint64_t now_ms)
+{
+    uint64_t *paid_ms = &quota->paid_ms[address_hash % QUOTA_SLOTS];
+    if (*paid_ms > now_ms + QUOTA_DEBT_MAX_MS) {
+        return ADDRESS_PAUSE_MIN_S + (uint32_t)((*paid_ms - now_ms - QUOTA_DEBT_MAX_MS) / 1000);
+    }
+    if (quota->second != now_ms / 1000) {
+        quota->second = now_ms / 1000;
+        quota->n_reports = 0;
+    }
+    if (quota->n_reports == QUOTA_REPORTS_PER_S) {
+        return QUOTA_NODE_PAUSE_S;
+    }
+    quota->n_reports++;
+    *paid_ms = MAX(*paid_ms, now_ms) + cost_ms(figures);
+    return 0;
+}

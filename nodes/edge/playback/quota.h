@@ -1,0 +1,33 @@
+/* Limits the reports of one address, and those of the whole node.
+ *
+ * A report costs its address time: a quarter of the viewing time, ten times the stalled time, and
+ * at least QUOTA_COST_MIN_MS. Real time pays the debt. So an address counts as at most four
+ * viewers, and adds at most six minutes of stalls in an hour, after a first burst.
+ *
+ * No address is stored. Many addresses share a slot, which holds only a time. Pure. */
+#ifndef NODES_EDGE_PLAYBACK_QUOTA_H
+#define NODES_EDGE_PLAYBACK_QUOTA_H
+
+#include "nodes/edge/playback/report.h"
+
+#define QUOTA_SLOTS         65536
+#define QUOTA_VIEWERS       4
+#define QUOTA_STALL_WEIGHT  10
+#define QUOTA_COST_MIN_MS   5000
+#define QUOTA_DEBT_MAX_MS   300000
+#define QUOTA_REPORTS_PER_S 500
+/* For players beyond the node's limit. Those that go on reporting are a sample of all. */
+#define QUOTA_NODE_PAUSE_S 600
+
+/* Zeroed: nothing is used. */
+struct playback_quota {
+    uint64_t paid_ms[QUOTA_SLOTS]; /* when the debt ends */
+    uint64_t second;
+    uint32_t n_reports; /* accepted in that second */
+};
+
+/* 0: the report is accepted and charged. Otherwise the player's pause, in seconds. */
+uint32_t playback_quota_charge(struct playback_quota *quota, uint32_t address_hash,
+                               const struct playback_figures *figures, uint64_t now_ms);
+
+#endif

@@ -1,0 +1,36 @@
+/* What a player reports about some seconds of viewing (docs/operating/monitoring.md). Pure. */
+#ifndef NODES_EDGE_PLAYBACK_REPORT_H
+#define NODES_EDGE_PLAYBACK_REPORT_H
+
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/error.h"
+#include "views/name.h"
+
+/* clients/web/src/player/quality/meter.ts keeps to the same limits. */
+#define PLAYBACK_REPORT_BYTES_MAX 512
+#define PLAYBACK_TIME_MAX_MS      120000
+#define PLAYBACK_EVENTS_MAX       20
+
+enum playback_mode { PLAYBACK_INSTANT, PLAYBACK_HLS, PLAYBACK_RECORDING };
+
+struct playback_figures {
+    int64_t viewing_ms, stalled_ms; /* the first includes the second */
+    int64_t stalls, errors;
+    int64_t starts, start_ms; /* the time of all starts together */
+};
+
+struct playback_report {
+    char channel[NAME_LEN_MAX + 1];
+    enum playback_mode mode;
+    struct playback_figures figures;
+};
+
+/* Reads JSON, and ignores unknown members. WEIR_ETOOBIG, WEIR_EINVAL. */
+int playback_report_parse(const void *json, size_t len, struct playback_report *ret_report,
+                          struct error *err);
+
+void playback_figures_add(struct playback_figures *sum, const struct playback_figures *more);
+
+#endif

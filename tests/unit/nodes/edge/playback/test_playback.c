@@ -1,0 +1,172 @@
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "nodes/edge/playback/quota.h"
+#include "nodes/edge/playback/tally.h"
+
+#define HOUR_MS 3600000u
+#define HEAD    "{\"channel\":\"river\",\"mode\":\"hls\""
+
+static int parse(const char *text, struct playback_report *ret_report, struct error *err)
+{
+    return playback_report_parse(text, strlen(text), ret_report, err);
+}
+
+static void report__has_optional_figures(void **state)
+{
+    (void)state;
+    struct playback_report r;
+    assert_int_equal(parse(HEAD ",\"viewing_ms\":9,\"stalled_ms\":4,\"stalls\":2,\"errors\":1,"
+                                "\"start_ms\":0,\"later\":[]}",
+                           &r, NULL),
+                     0);
+    const struct playback_figures all = {
+        .viewing_ms = 9, .stalled_ms = 4, .stalls = 2, .errors = 1, .starts = 1};
+    assert_string_equal(r.channel, "river");
+    assert_int_equal(r.mode, PLAYBACK_HLS);
+    assert_memory_equal(&r.figures, &all, sizeof(all));
+    assert_int_equal(parse(HEAD "}", &r, NULL), 0);
+    assert_int_equal(r.figures.starts, 0);
+}
+
+static void report__names_what_is_wrong(void **state)
+{
+    (void)state;
+    static const char *const cases[][2] = {
+        {"", "JSON object"},
+        {"[]", "JSON object"},
+        {HEAD, "JSON object"},
+        {"{\"channel\":\"a\\\"b\",\"mode\":\"hls\"}", "channel"},
+        {"{\"channel\":7,\"mode\":\"hls\"}", "channel"},
+        {"{\"channel\":\"river\",\"mode\":\"dash\"}", "mode"},
+        {HEAD ",\"viewing_ms\":120001}", "viewing_ms"},
+        {HEAD ",\"viewing_ms\":-1}", "viewing_ms"},
+        {HEAD ",\"viewing_ms\":1.5}", "viewing_ms"},
+        {HEAD ",\"viewing_ms\":1,\"stalled_ms\":2}", "stalled_ms"},
+        {HEAD ",\"stalls\":21}", "stalls"},
+        {HEAD ",\"errors\":\"1\"}", "errors"},
+        {HEAD ",\"start_ms\":null}", "start_ms"},
+    };
+    struct playback_report r;
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        struct error err = {0};
+        assert_int_equal(parse(cases[i][0], &r, &err), WEIR_EINVAL);
+        assert_non_null(strstr(err.text, cases[i][1]));
+    }
+    const char large[PLAYBACK_REPORT_BYTES_MAX + 1] = HEAD "}";
+    assert_int_equal(playback_report_parse(large, sizeof(large), &r, NULL), WEIR_ETOOBIG);
+}
+
+/* What one address gets accepted in an hour, if it sends `figures` every `step_ms`. */
+static struct playback_figures accepted_of(struct playback_figures figures, uint64_t step_ms)
+{
+    struct playback_figures sum = {0};
+    struct playback_quota *quota = calloc(1, sizeof(*quota));
+    assert_non_null(quota);
+    for (uint64_t now_ms = 0; now_ms < HOUR_MS; now_ms += step_ms) {
+        if (playback_quota_charge(quota, 1, &figures, now_ms) == 0) {
+            playback_figures_add(&sum, &figures);
+        }
+    }
+    assert_int_equal(playback_quota_charge(quota, 2, &figures, HOUR_MS), 0);
+    free(quota);
+    return sum;
+}
+
+static void quota__limits_what_an_address_adds(void **state)
+{
+    (void)state;
+    const struct playback_figures smooth = {.viewing_ms = 30000},
+                                  stalled = {.viewing_ms = 10000, .stalled_ms = 10000},
+                                  errors = {.errors = 1};
+    assert_int_equal(accepted_of(smooth, 30000 / 4).viewing_ms, 4 * HOUR_MS);
+    assert_in_range(accepted_of(smooth, 100).viewing_ms, 4 * HOUR_MS, 4.4 * HOUR_MS);
+    assert_in_range(accepted_of(stalled, 100).stalled_ms, 6 * 60000, 7 * 60000);
+    assert_in_range(accepted_of(errors, 100).errors, 720, 800);
+}
+
+static void quota__limits_the_reports_of_a_second(void **state)
+{
+    (void)state;
+    const struct playback_figures figures = {.viewing_ms = 30000};
+    struct playback_quota *quota = calloc(1, sizeof(*quota));
+    assert_non_null(quota);
+    for (unsigned i = 0; i < 10 * QUOTA_REPORTS_PER_S; i++) { /* uses little of the node's limit */
+        (void)playback_quota_charge(quota, QUOTA_SLOTS - 1, &figures, 1000);
+    }
+    uint32_t address = 0;
+    while (playback_quota_charge(quota, address, &figures, 1999) == 0) {
+        address++;
+    }
+    assert_in_range(address, QUOTA_REPORTS_PER_S - 50, QUOTA_REPORTS_PER_S);
+    assert_int_equal(playback_quota_charge(quota, address, &figures, 1999), QUOTA_NODE_PAUSE_S);
+    assert_int_equal(playback_quota_charge(quota, address, &figures, 2000), 0);
+    free(quota);
+}
+
+static void add(struct playback_tally *tally, const char *channel, int64_t stalls, uint64_t now_ms)
+{
+    struct playback_report report = {.figures.stalls = stalls};
+    (void)snprintf(report.channel, sizeof(report.channel), "%s", channel);
+    playback_tally_add(tally, &report, now_ms);
+}
+
+static void tally__sums_the_last_hour(void **state)
+{
+    (void)state;
+    struct playback_tally tally;
+    playback_tally_init(&tally);
+    add(&tally, "river", 1, 0);
+    add(&tally, "river", 2, HOUR_MS / 2);
+    add(&tally, "lake", 4, HOUR_MS / 2);
+    assert_int_equal(playback_tally_sum(&tally, "river", HOUR_MS - 1).stalls, 3);
+    assert_int_equal(playback_tally_sum(&tally, NULL, HOUR_MS - 1).stalls, 7);
+    assert_int_equal(playback_tally_sum(&tally, "sea", HOUR_MS - 1).stalls, 0);
+    assert_int_equal(playback_tally_sum(&tally, "river", HOUR_MS).stalls, 2);
+    add(&tally, "river", 8, HOUR_MS);
+    assert_int_equal(playback_tally_sum(&tally, "river", HOUR_MS).stalls, 10);
+    assert_int_equal(playback_tally_sum(&tally, NULL, 2 * HOUR_MS).stalls, 0);
+    add(&tally, "sea", 16, 100 * HOUR_MS);
+    assert_int_equal(playback_tally_sum(&tally, NULL, 100 * HOUR_MS).stalls, 16);
+    assert_int_equal(tally.channels.n, 2);
+    playback_tally_close(&tally);
+}
+
+static void tally__replaces_the_channel_with_the_oldest_report(void **state)
+{
+    (void)state;
+    struct playback_tally tally;
+    playback_tally_init(&tally);
+    for (unsigned i = 0; i < TALLY_CHANNELS_MAX; i++) {
+        char name[16];
+        (void)snprintf(name, sizeof(name), "c%u", i);
+        add(&tally, name, 1, 0);
+    }
+    add(&tally, "c0", 1, 0);
+    add(&tally, "river", 1, 0);
+    assert_int_equal(tally.channels.n, TALLY_CHANNELS_MAX);
+    assert_int_equal(playback_tally_sum(&tally, "c0", 0).stalls, 2);
+    assert_int_equal(playback_tally_sum(&tally, "c1", 0).stalls, 0);
+    assert_int_equal(playback_tally_sum(&tally, NULL, 0).stalls, TALLY_CHANNELS_MAX + 2);
+    playback_tally_close(&tally);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(report__has_optional_figures),
+        cmocka_unit_test(report__names_what_is_wrong),
+        cmocka_unit_test(quota__limits_what_an_address_adds),
+        cmocka_unit_test(quota__limits_the_reports_of_a_second),
+        cmocka_unit_test(tally__sums_the_last_hour),
+        cmocka_unit_test(tally__replaces_the_channel_with_the_oldest_report),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
