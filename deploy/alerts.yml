@@ -1,5 +1,5 @@
-# Alert rules for Prometheus: name this file under rule_files. docs/operating/monitoring.md has the
-# remedies. The first rule expects the scrape job to be called weir.
+# Alert rules for Prometheus; prometheus.yml shows how to load them. docs/operating/monitoring.md has
+# the remedies. The first rule expects the scrape job to be called weir.
 groups:
   - name: weir
     rules:
@@ -38,6 +38,11 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations: {summary: "The backup has stopped. Raise the limit if it runs only daily."}
+      - alert: WeirNoBackup
+        expr: max by (job) (weir_backup_age_seconds) == -1
+        for: 1h
+        labels: {severity: warning}
+        annotations: {summary: "The site has no backup."}
       - alert: WeirReplicaFailed
         expr: weir_broker_replicas_failed > 0
         for: 1m
@@ -83,3 +88,105 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations: {summary: "The reader of standard error does not keep up."}
+      - alert: WeirBucketErrors
+        expr: increase(weir_s3_errors_total[15m]) > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations: {summary: "Requests to the bucket keep failing."}
+      - alert: WeirViewsLag
+        expr: weir_views_lag_records > 10000
+        for: 10m
+        labels: {severity: warning}
+        annotations: {summary: "The node can't follow the log."}
+      - alert: WeirSnapshotOld
+        expr: weir_snapshot_age_seconds > 6 * 86400
+        for: 1h
+        labels: {severity: warning}
+        annotations: {summary: "Snapshots fail, so the log is not trimmed."}
+      - alert: WeirSnapshotDiffers
+        expr: increase(weir_snapshots_different_total[1h]) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations: {summary: "A snapshot differs from this node's view."}
+      - alert: WeirSrtRestarts
+        expr: increase(weir_srt_restarts_total[15m]) > 2
+        for: 1m
+        labels: {severity: warning}
+        annotations: {summary: "The SRT process fails repeatedly."}
+      - alert: WeirRestoreHeld
+        expr: weir_restore_held == 1
+        for: 1h
+        labels: {severity: warning}
+        annotations: {summary: "This restored cluster sends nothing and takes no payments."}
+      - alert: WeirClockSkew
+        expr: abs(weir_cluster_clock_skew_ms) > 1000
+        for: 10m
+        labels: {severity: warning}
+        annotations: {summary: "The clock of {{ $labels.node }} is wrong."}
+
+  # These rules sum over all nodes, because any of them may get the next request.
+  - name: weir-site
+    rules:
+      # With fewer than ten viewers on average, one bad connection would decide.
+      - alert: WeirStalls
+        expr: >-
+          sum by (job) (rate(weir_player_stalled_seconds_total[1h]))
+          / sum by (job) (rate(weir_player_viewing_seconds_total[1h])) > 0.0001
+          and sum by (job) (rate(weir_player_viewing_seconds_total[1h])) >= 10
+        for: 10m
+        labels: {severity: warning}
+        annotations: {summary: "Less than 99.99 % of the viewing time is without stalls."}
+      - alert: WeirPlayerErrors
+        expr: >-
+          sum by (job) (increase(weir_player_errors_total[15m]))
+          > 0.2 * sum by (job) (increase(weir_player_start_seconds_count[15m])) + 200
+        for: 10m
+        labels: {severity: warning}
+        annotations: {summary: "Many players can't load or decode video."}
+      - alert: WeirPaymentWebhooksFail
+        expr: >-
+          sum by (job) (increase(weir_payments_webhooks_total{result!="succeeded"}[15m]))
+          > sum by (job) (increase(weir_payments_webhooks_total{result="succeeded"}[15m]))
+        for: 20m
+        labels: {severity: critical}
+        annotations: {summary: "Most webhook events are not accepted, so payments are not booked."}
+      - alert: WeirPaymentProviderFails
+        expr: >-
+          sum by (job) (increase(weir_payments_provider_requests_total{result="failed"}[15m]))
+          > sum by (job) (increase(weir_payments_provider_requests_total{result="succeeded"}[15m]))
+        for: 20m
+        labels: {severity: critical}
+        annotations: {summary: "The payment provider is unavailable, or refuses the site's key."}
+      - alert: WeirMailFails
+        expr: >-
+          sum by (job) (increase(weir_mails_total{result=~"deferred|refused"}[15m]))
+          > sum by (job) (increase(weir_mails_total{result="sent"}[15m]))
+        for: 20m
+        labels: {severity: warning}
+        annotations: {summary: "The mail server accepts few mails or none."}
+      - alert: WeirMailDropped
+        expr: sum by (job) (increase(weir_mails_total{result="dropped"}[1h])) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations: {summary: "A mail was given up."}
+      - alert: WeirNotificationsFail
+        expr: >-
+          sum by (job, transport) (increase(weir_notifications_total{result=~"deferred|refused"}[15m]))
+          > sum by (job, transport) (increase(weir_notifications_total{result="sent"}[15m]))
+        for: 10m
+        labels: {severity: warning}
+        annotations: {summary: "Most notifications by {{ $labels.transport }} are not delivered."}
+      - alert: WeirLoginsFail
+        expr: >-
+          sum by (job, method) (increase(weir_logins_total{result="failed"}[15m]))
+          > sum by (job, method) (increase(weir_logins_total{result="succeeded"}[15m]))
+        for: 20m
+        labels: {severity: critical}
+        annotations: {summary: "Most log-ins by {{ $labels.method }} fail through no fault of the users."}
+      - alert: WeirLoginsRefused
+        expr: >-
+          sum by (job) (increase(weir_logins_total{result="refused"}[15m]))
+          > sum by (job) (increase(weir_logins_total{result="succeeded"}[15m])) + 500
+        for: 5m
+        labels: {severity: warning}
+        annotations: {summary: "Many log-ins are refused. Somebody may be guessing passwords."}

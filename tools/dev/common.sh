@@ -25,7 +25,7 @@ declare -A PACKAGES=(
     [package]="dpkg-dev file"
     [fuzz]="clang libclang-rt-dev"
     [analyse]="cppcheck"
-    [e2e]="firefox-esr openssl uacme pebble nginx-light caddy curl ffmpeg fonts-dejavu-core procps iproute2 chromium-headless-shell e2fsprogs mount faketime xz-utils zstd git irssi
+    [e2e]="firefox-esr openssl uacme pebble nginx-light caddy curl ffmpeg fonts-dejavu-core procps iproute2 chromium-headless-shell e2fsprogs mount faketime xz-utils zstd git irssi prometheus
         groff-base strace"
     [jepsen]="iptables e2fsprogs iproute2 mount util-linux ffmpeg strace faketime libnetfilter-queue-dev"
     [obs]="obs-studio obs-plugins xvfb libgl1-mesa-dri"

@@ -1,0 +1,14 @@
+# A configuration for Prometheus. Copy it and alerts.yml to /etc/prometheus, or add these parts to
+# yours. docs/operating/monitoring.md describes the metrics.
+global:
+  scrape_interval: 15s
+  evaluation_interval: 15s
+
+rule_files:
+  - alerts.yml
+
+scrape_configs:
+  - job_name: weir
+    static_configs:
+      # The `http` address of every node. A proxy or load balancer would mix their figures.
+      - targets: ["10.0.0.1:8080", "10.0.0.2:8080", "10.0.0.3:8080"]
