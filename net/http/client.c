@@ -16,7 +16,7 @@
 #define CALLS_WAITING_MAX  4096
 #define IDLE_TICKS         6 /* of TICK_US: less than servers keep an idle connection */
 #define TICK_US            5000000
-#define CANCELLED_US       2000000
+#define ABANDONED_US       2000000
 #define TIMEOUT_DEFAULT_MS 10000
 #define IN_MAX             (4u << 20)
 
@@ -544,10 +544,36 @@ static void drop_idle_if_silent(struct conn *timed_out)
     }
 }
 
+static void ignore_answer(void *data, int status, struct http_body *body)
+{
+    (void)data;
+    (void)status;
+    (void)body;
+}
+
+/* Lets a call on a TLS connection continue for a while without its caller: a new handshake would
+ * cost more than the answer. In a long queue, each call also gets its connection just before its
+ * timeout, and no handshake would ever complete. False: the connection is not worth it. */
+static bool call_abandon(struct http_call *call)
+{
+    bool has_tls = call->client->sockets != call->client->env;
+    if (!has_tls || call->conn == NULL || call->dial_cb != NULL || call->cb == ignore_answer) {
+        return false;
+    }
+    call->cb = ignore_answer;
+    env_timer_start(&call->timer, ABANDONED_US, on_timer);
+    return true;
+}
+
 static void on_timer(struct env_timer *timer)
 {
     struct http_call *call = timer->data;
     int status = call->failure != 0 ? call->failure : WEIR_ETIMEOUT;
+    http_call_cb cb = call->cb;
+    if (call_abandon(call)) {
+        cb(call->data, status, NULL);
+        return;
+    }
     if (call->conn != NULL) {
         drop_idle_if_silent(call->conn);
         conn_fail(call->conn, status);
@@ -740,20 +766,10 @@ int http_dial_upgrade(struct http_client *client, const struct http_call_options
     return 0;
 }
 
-static void ignore_answer(void *data, int status, struct http_body *body)
-{
-    (void)data;
-    (void)status;
-    (void)body;
-}
-
 void http_call_cancel(struct http_call *call)
 {
     struct peer *peer = call->peer;
-    bool has_tls = call->client->sockets != call->client->env;
-    if (has_tls && call->conn != NULL && call->dial_cb == NULL) {
-        call->cb = ignore_answer; /* a new handshake would cost more than the answer */
-        env_timer_start(&call->timer, CANCELLED_US, on_timer);
+    if (call_abandon(call)) {
         return;
     }
     if (call->conn != NULL) {

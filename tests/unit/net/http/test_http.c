@@ -569,6 +569,31 @@ static void client__sends_again_when_a_kept_connection_was_closed(void **state)
     assert_int_equal(http_client_new_over(env, sockets, &client, NULL), 0);
 }
 
+#ifdef HTTP_OVER_TLS
+/* In a long queue, each call gets its connection just before its timeout. If that ended the
+ * handshake, no connection would ever open again. */
+static void client__completes_the_handshake_of_a_call_that_timed_out(void **state)
+{
+    (void)state;
+    struct canned c = {.answer = "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok"};
+    struct env_listener *listener;
+    assert_int_equal(env_listen(sockets, "127.0.0.1", 0, canned_accept, &c, &listener, NULL), 0);
+    struct http_call_options o = options("GET", "/");
+    struct answer a = {0};
+    o.port = env_listener_port(listener);
+    o.timeout_ms = 1;
+    assert_int_equal(http_call(client, &o, on_answer, &a, NULL, NULL), 0);
+    uv_sleep(5);
+    RUN_UNTIL(c.stream != NULL);
+    assert_int_equal(a.status, WEIR_ETIMEOUT);
+    assert_int_equal(c.accepted, 1);
+    env_listener_close(listener);
+    http_client_free(client);
+    env_stream_close(c.stream, NULL, NULL);
+    assert_int_equal(http_client_new_over(env, sockets, &client, NULL), 0);
+}
+#endif
+
 int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
@@ -596,6 +621,9 @@ int main(void)
         TEST(client__dials_an_upgrade),
         TEST(client__reads_every_kind_of_answer),
         TEST(client__sends_again_when_a_kept_connection_was_closed),
+#ifdef HTTP_OVER_TLS
+        TEST(client__completes_the_handshake_of_a_call_that_timed_out),
+#endif
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
