@@ -31,6 +31,11 @@ export function withoutInstantMode(page) {
   return page.addInitScript(() => localStorage.setItem('weir.instant', 'false'));
 }
 
+/** Presses a button of the player by keyboard. A click needs the controls shown, and they hide by time. */
+export function pressControl(page, name) {
+  return page.locator('.player').getByRole('button', { name }).press('Enter');
+}
+
 /** The present state of the page's player. */
 export function playerState(page) {
   return page.evaluate(() => {

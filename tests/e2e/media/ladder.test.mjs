@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, before, test } from 'node:test';
-import { launch, playerState, plays } from '../lib/browser.mjs';
+import { launch, playerState, plays, pressControl } from '../lib/browser.mjs';
 import { publishCaptioned } from '../lib/captions.mjs';
 import { Child } from '../lib/child.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
@@ -58,8 +58,7 @@ const rate = ({ times }) => Math.round(1 / steps(times).sort((a, b) => a - b)[ti
 const hasKeysOf = (video, source) => source.keys.every((key) => video.keys.some((own) => Math.abs(own - key) < 0.003));
 
 async function choose(page, name) {
-  await page.locator('.player').hover();
-  await page.getByLabel('Quality').click();
+  await pressControl(page, 'Quality');
   await page.getByRole('menuitemradio', { name, exact: true }).click({ timeout: 120_000 }); // it is offered once its transcoder keeps up
 }
 

@@ -5,7 +5,7 @@ import { mkdirSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { promisify } from 'node:util';
-import { enterToken, launch, playerState, withoutInstantMode } from '../lib/browser.mjs';
+import { enterToken, launch, playerState, pressControl, withoutInstantMode } from '../lib/browser.mjs';
 import { Chat } from '../lib/chat.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
 import { liveReady } from '../lib/hls.mjs';
@@ -213,8 +213,7 @@ test('an open menu follows the qualities, and its entries keep their buttons', a
   const variant = (height) => `#EXT-X-STREAM-INF:BANDWIDTH=1,CODECS="avc1.42c01e,mp4a.40.2",RESOLUTION=640x${height},FRAME-RATE=30\n${height}p.m3u8\n`;
   const { page } = await watch();
   await page.route('**/master.m3u8', (route) => route.fulfill({ body: `#EXTM3U\n${heights.map(variant).join('')}` }));
-  await page.locator('.player').hover();
-  await page.getByLabel('Quality').click();
+  await pressControl(page, 'Quality');
   const entry = (name) => page.getByRole('menuitemradio', { name, exact: true });
   const lowest = await entry('144p').elementHandle();
   heights.shift();
@@ -229,15 +228,11 @@ test('captions of the encoder can be switched on', async (t) => {
   t.after(() => stream.stop());
   await until('the stream', () => liveReady(node, 'spoken'));
   const { page } = await watch({ name: 'spoken' });
-  const button = page.getByRole('button', { name: 'Captions' });
-  await button.waitFor({ state: 'attached' });
-  await page.locator('.player').hover();
-  await button.click();
+  await pressControl(page, 'Captions');
   const isShown = () => page.evaluate(() => [...document.querySelector('video').textTracks]
     .some((track) => track.mode === 'showing' && [...track.activeCues ?? []].some((cue) => cue.text.includes('good evening'))));
   await until('the captions', isShown);
-  await page.locator('.player').hover();
-  await page.getByLabel('Quality').click();
+  await pressControl(page, 'Quality');
   await page.getByRole('menuitemcheckbox', { name: 'Lowest delay' }).click();
   await page.locator('video[data-mode=hls]').waitFor();
   await until('the captions of LL-HLS', isShown);
