@@ -1,7 +1,8 @@
 #!/bin/bash
 # e2e.sh [NAME...]: the end-to-end tests, or those of the files tests/e2e/*/NAME.test.mjs.
 # Several files run at once, as most tests wait for disks and timers; each file has its own loopback
-# and its own mounts. Prints the output of a file when it has ended, and at the end all durations.
+# and its own mounts. Prints the output of a file when it has ended, and at the end all durations
+# and the errors.
 set -euo pipefail
 . "$(dirname "$(readlink -f "$0")")/common.sh"
 root_mounted "$@"
@@ -27,26 +28,35 @@ export limit_s=900
 [ $# -eq 0 ] || limit_s=0
 
 results=$(mktemp)
-export results
-trap 'rm -f "$results"' EXIT
+errors=$(mktemp)
+export results errors
+trap 'rm -f "$results" "$errors"' EXIT
+
+# error_lines OUTPUT: the names and messages of the failed tests, and their lines in the test files.
+error_lines() {
+    sed -n '/failing tests:/,$p' "$1" |
+        grep -E -m 8 '^✖ .*ms\)$|Error|waiting for|at .*\.test\.mjs:[0-9:]*\)' | cut -c 1-200
+}
 
 # run_file COMMAND... FILE: adds a line to $results. A file that skips a test has failed.
 # The output and the nodes' logs of a failed file stay in build/e2e-logs.
 run_file() {
-    local file=${*: -1} start=$SECONDS verdict=passed logs
+    local file=${*: -1} start=$SECONDS verdict=passed logs TIMEFORMAT='%0U + %0S'
     logs=$(realpath -m "../../build/e2e-logs/$(basename "$file" .test.mjs)")
     rm -rf "$logs"
     mkdir -p "$logs"
-    if ! WEIR_E2E_LOGS=$logs timeout "$limit_s" "$@" >"$logs/output" 2>&1; then
+    if ! { time WEIR_E2E_LOGS=$logs timeout "$limit_s" "$@" >"$logs/output" 2>&1; } 2>"$logs/cpu"; then
         verdict=FAILED
+        error_lines "$logs/output" >>"$errors"
     elif grep -Eq 'ℹ (pass 0|(skipped|todo) [1-9])' "$logs/output"; then
         verdict=SKIPPED
     fi
     cat "$logs/output"
+    printf '%-7s %-36s %4d s %4d s of CPU\n' $verdict "$file" $((SECONDS - start)) \
+        $(($(tail -n 1 "$logs/cpu"))) >>"$results"
     [ $verdict != passed ] || rm -rf "$logs"
-    printf '%-7s %-36s %4d s\n' $verdict "$file" $((SECONDS - start)) >>"$results"
 }
-export -f run_file
+export -f run_file error_lines
 
 files=()
 for name in "$@"; do files+=(*/"$name".test.mjs); done
@@ -58,5 +68,6 @@ printf '%s\0' "${files[@]}" |
         "${place[@]}" node --test --test-reporter=spec {}
 
 sort -k1,1r -k3,3n "$results"
+cat "$errors"
 [ "$(grep -c '^passed' "$results")" -eq ${#files[@]} ] ||
     die "end-to-end tests failed; their logs are in build/e2e-logs"
