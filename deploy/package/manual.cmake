@@ -1,4 +1,4 @@
-# Manual pages and bash completion. The program writes them, from its tables of commands and options.
+# Manual pages and bash completion, which the program writes from its own tables.
 if(CMAKE_CROSSCOMPILING AND NOT CMAKE_CROSSCOMPILING_EMULATOR)
   message(WARNING "No manual pages and no completion: set CMAKE_CROSSCOMPILING_EMULATOR")
   return()

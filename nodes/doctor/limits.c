@@ -1,16 +1,20 @@
 /* The limits of the node's process; for a stopped node, those that it would inherit from here. */
 #include <inttypes.h>
+#include <sched.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/descriptors.h"
+#include "base/system/resources.h"
 #include "nodes/doctor/doctor.h"
 
-#define MIB           (1u << 20)
-#define FILES_MIN     1024
-#define FILES_OWN     4096 /* the log, the views, other nodes and encoders */
-#define PROCESSES_MIN 512  /* threads count, and each worker has several */
-#define BACKLOG_MIN   1024
+#define MIB            (1u << 20)
+#define FILES_MIN      1024
+#define FILES_OWN      4096 /* the log, the views, other nodes and encoders */
+#define PROCESSES_MIN  512  /* threads count, and each worker has several */
+#define BACKLOG_MIN    1024
+#define MEMORY_MIB_MIN 512
 
 struct limit {
     uint64_t soft, hard;
@@ -82,6 +86,36 @@ static void check_process(const struct doctor *d, const char *who, const char *t
     }
 }
 
+static void check_resources(const struct doctor *d, const char *who, pid_t pid)
+{
+    struct resources resources;
+    cpu_set_t allowed;
+    if (sched_getaffinity(pid, sizeof(allowed), &allowed) != 0) {
+        doctor_report(d, FINDING_UNKNOWN, "See the event `resources` in the node's log.",
+                      "the processors of %s are not known: %m", who);
+        return;
+    }
+    resources_read_from(doctor_text("/proc/%d", pid).text, (unsigned)CPU_COUNT(&allowed),
+                        &resources);
+    uint64_t memory_mib = (uint64_t)sysconf(_SC_PHYS_PAGES) * (uint64_t)sysconf(_SC_PAGESIZE) / MIB;
+    if (resources.memory_bytes != 0 && resources.memory_bytes / MIB < memory_mib) {
+        memory_mib = resources.memory_bytes / MIB;
+    }
+    const struct doctor_text text =
+        doctor_text("%s may use %.1f processors and %" PRIu64 " MiB of memory", who,
+                    resources.millicores / 1000.0, memory_mib);
+    if (memory_mib < MEMORY_MIB_MIN || resources.millicores < 1000 * d->config->log_shards) {
+        doctor_report(d, FINDING_WARNING,
+                      doctor_text("Give the machine, service or container at least %d MiB, and a "
+                                  "processor for each of log.shards. Transcoding needs more.",
+                                  MEMORY_MIB_MIN)
+                          .text,
+                      "%s", text.text);
+    } else {
+        doctor_good(d, "%s", text.text);
+    }
+}
+
 static void check_backlog(const struct doctor *d)
 {
     char text[32];
@@ -98,16 +132,17 @@ void doctor_check_limits(struct doctor *d)
     const struct doctor_node node = doctor_find_node(d->config);
     bool running = node.state == DOCTOR_NODE_RUNNING;
     const char *who = running ? "the node" : "a node that is started from here";
-    const struct doctor_text proc =
-        running ? doctor_text("/proc/%d", node.pid) : doctor_text("/proc/self");
+    pid_t pid = running ? node.pid : getppid(); /* of the command */
+    const struct doctor_text path = doctor_text("/proc/%d/limits", pid);
     char table[4096];
-    if (!read_text(doctor_text("%s/limits", proc.text).text, table, sizeof(table))) {
+    if (!read_text(path.text, table, sizeof(table))) {
         doctor_report(d, FINDING_UNKNOWN, "Mount /proc, and run `weir doctor` as root.",
-                      "%s/limits can't be read", proc.text);
+                      "%s can't be read", path.text);
         return;
     }
     const struct limit files = limit_of(table, "Max open files");
     check_files(d, who, running ? files.soft : descriptors_choose(files.soft, files.hard));
     check_process(d, who, table);
+    check_resources(d, who, pid);
     check_backlog(d);
 }

@@ -76,6 +76,10 @@ function asNobody() {
   return { wrapper, stdio: ['ignore', 'pipe', 'pipe', fs.openSync(weir)] };
 }
 
+function withMounts(mounts) {
+  return { wrapper: ['unshare', '-m', 'sh', '-ec', `${mounts.join('; ')}; exec "$@"`, 'sh'] };
+}
+
 /** The command sees these files in /etc, and so asks no name server of this machine. */
 function withNames(hosts, server) {
   const files = {
@@ -86,7 +90,7 @@ function withNames(hosts, server) {
   const mounts = Object.entries(files).map(([name, text]) => {
     return `mount --bind ${write(name, text, 0o644)} /etc/${name}`;
   });
-  return { wrapper: ['unshare', '-m', 'sh', '-ec', `${mounts.join('; ')}; exec "$@"`, 'sh'] };
+  return withMounts(mounts);
 }
 
 async function listen(t, server, port) {
@@ -203,7 +207,10 @@ tls.key = ${dir}/tls/${key}`;
     await check(/^good certificates: .*between nodes is valid for 36\d\d/, stopped(tls('n1.key')));
     await check(/^warning .*nodes expires in/, stopped(tls('n1.key')), inDays(3645));
     await check(/^problem .*expired -> .*cluster certs/, stopped(tls('n1.key')), inDays(3700));
-    await check(/^problem .*refuse it for 127.0.0.2/, stopped(tls('n1.key'), { host: '127.0.0.2' }));
+    await check(
+      /^problem .*refuse it for 127.0.0.2/,
+      stopped(tls('n1.key'), { host: '127.0.0.2' }),
+    );
     await check(/^problem .* belong together/, stopped(tls('client.key')));
     await check(/^warning .*not encrypted/, stopped('tls.plain = yes'));
   });
@@ -274,6 +281,21 @@ tls.key = ${dir}/tls/${key}`;
     const short = 'echo 128 >/proc/sys/net/core/somaxconn; exec "$@"';
     const wrapper = ['unshare', '-n', 'sh', '-ec', short, 'sh'];
     await finds(/^warning limits: only 128 new connections/, few, 'limits', { wrapper });
+  });
+
+  test('limits of a control group', async () => {
+    const check = (pattern, quota, bytes) => {
+      write('cpu.max', `${quota} 100000\n`);
+      write('memory.max', `${bytes}\n`);
+      const proc = { cgroup: '0::/', mountinfo: `1 1 0:1 / ${dir} rw - cgroup2 cgroup2 rw` };
+      const mounts = Object.entries(proc).map(([name, text]) => {
+        return `mount --bind ${write(name, `${text}\n`)} /proc/$$/${name}`;
+      });
+      return finds(pattern, stopped(), 'limits', withMounts(mounts));
+    };
+    await check(/^good limits: .* 1.0 processors and 600 MiB/, 100000, 600 << 20);
+    await check(/^warning limits: .* 0.5 processors and 600 MiB/, 50000, 600 << 20);
+    await check(/^warning limits: .* 1.0 processors and 200 MiB/, 100000, 200 << 20);
   });
 
   test('mail: connection, TLS, log-in and recipient; a mail only on request', async (t) => {
@@ -359,7 +381,11 @@ payments.signing = ${write('stripe.signing', signing)}`;
     bucket.fault = () => 403;
     await finds(/^problem bucket: .* AccessDenied -> Check s3.key/, config, 'bucket');
     bucket.fault = () => 'silence';
-    await finds(/^(problem|unknown) bucket: .*(timed out|no result)/, config, 'bucket --timeout 300');
+    await finds(
+      /^(problem|unknown) bucket: .*(timed out|no result)/,
+      config,
+      'bucket --timeout 300',
+    );
   });
 });
 
@@ -377,7 +403,8 @@ test('in a cluster', async (t) => {
   const changed = (from, to) => {
     return write('changed.conf', fs.readFileSync(n1.config, 'utf8').replace(from, to));
   };
-  const soon = (pattern, ...args) => until(String(pattern), () => finds(pattern, ...args), 60e3, 500);
+  const soon = (pattern, ...args) =>
+    until(String(pattern), () => finds(pattern, ...args), 60e3, 500);
 
   await t.test('nodes, ports and the limits of the process', async () => {
     execFileSync('prlimit', ['--pid', String(n1.process.pid), '--nofile=3000']);
@@ -387,7 +414,11 @@ test('in a cluster', async (t) => {
 
     const moved = changed(`:${n2.ports.peer} `, `:${service} `);
     await finds(/^problem ports: n2: peer .*refused -> Open TCP port/, moved, 'ports');
-    await soon(/^problem cluster: n2 refuses .* secret/, changed(cluster.secret, SECRET), 'cluster');
+    await soon(
+      /^problem cluster: n2 refuses .* secret/,
+      changed(cluster.secret, SECRET),
+      'cluster',
+    );
     const foreign = changed(new RegExp(`${cluster.dir}/tls`, 'g'), join(dir, 'tls'));
     await soon(/^problem cluster: n2: the TLS handshake/, foreign, 'cluster');
   });
@@ -404,7 +435,12 @@ test('in a cluster', async (t) => {
     await soon(wrong, n1.config, 'clocks');
     await soon(/^good clocks: the clock of n2 agrees/, n1.config, 'clocks');
     const ahead = { env: fakeClock({ FAKETIME: '+1h' }) };
-    await soon(/^problem clocks: .* n2 is [\d.]+ s behind this machine/, n1.config, 'clocks', ahead);
+    await soon(
+      /^problem clocks: .* n2 is [\d.]+ s behind this machine/,
+      n1.config,
+      'clocks',
+      ahead,
+    );
   });
 
   await t.test('backup', async () => {

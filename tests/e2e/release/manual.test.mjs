@@ -58,7 +58,9 @@ for command; do
   COMP_WORDS=(weir $command --); COMP_CWORD=$((\${#COMP_WORDS[@]} - 1))
   _weir weir -- "\${COMP_WORDS[-2]}"; echo "\${COMPREPLY[*]}"
 done`;
-  const lines = String(execFileSync('bash', ['-c', ask, 'bash', script, ...all.keys()])).split('\n');
+  const lines = String(execFileSync('bash', ['-c', ask, 'bash', script, ...all.keys()])).split(
+    '\n',
+  );
   [...all].forEach(([command, flags], i) => {
     assert.deepEqual(lines[i].split(' ').sort(), [...flags, '--help'].sort(), command);
   });
