@@ -100,7 +100,7 @@ static bool wait_once(struct doctor_run *runs, struct pollfd *fds, size_t n, int
 static enum cli_exit collect(struct doctor_run *runs, size_t n, uint32_t limit_ms)
 {
     struct cli_loop loop; /* for its clock */
-    struct pollfd *fds = calloc(n, sizeof(*fds));
+    struct pollfd *fds = calloc(n + 1, sizeof(*fds));
     if (fds == NULL || cli_loop_open(&loop) != CLI_OK) {
         free(fds);
         return cli_fail(CLI_FAILED, "can't wait for the checks");

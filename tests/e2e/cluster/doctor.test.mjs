@@ -248,7 +248,7 @@ tls.key = ${dir}/tls/${key}`;
     const found = await finds(/^problem disk: .* stores nothing/, config(500, 200), 'disk');
     assert.match(found, /^unknown disk: the speed was not measured/m);
     await finds(/^problem disk: .* below 500 MiB the node stores no video/, config(500), 'disk');
-    await finds(/^warning disk: .* below 90 MiB/, config(90), 'disk');
+    await finds(/^warning disk: .* below 70 MiB/, config(70), 'disk');
 
     const delayed = (ms, when) => {
       const inject = `inject=fdatasync:delay_exit=${ms * 1000}:when=${when}`;
