@@ -127,3 +127,18 @@ int user_setup_code(int argc, char **argv)
     rv = rv == CLI_OK ? admin_ask(&a, "GET", "/api/admin/setup", NULL, true, &answer) : rv;
     return print(rv, answer, "setup_code");
 }
+
+int user_setup_link(int argc, char **argv)
+{
+    struct admin_args a = {0};
+    json_t *answer = NULL;
+    enum cli_exit rv = admin_parse(
+        &a, NULL, "Print the link with which the first operator creates an account.", argc, argv);
+    rv = rv == CLI_OK ? admin_ask(&a, "GET", "/api/admin/setup", NULL, true, &answer) : rv;
+    if (json_is_true(json_object_get(answer, "used"))) {
+        json_decref(answer);
+        return cli_fail(CLI_FAILED, "the link has ended, because this site has had an operator; "
+                                    "appoint another one with: weir user role NAME operator");
+    }
+    return print(rv, answer, "link");
+}

@@ -1,4 +1,4 @@
-/* weir user password|reset|role|invite|setup-code. */
+/* weir user password|reset|role|invite|setup-code|setup-link. */
 #ifndef CLIENTS_CLI_ACCOUNT_H
 #define CLIENTS_CLI_ACCOUNT_H
 
@@ -7,5 +7,6 @@ int user_reset(int argc, char **argv);
 int user_role(int argc, char **argv);
 int user_invite(int argc, char **argv);
 int user_setup_code(int argc, char **argv);
+int user_setup_link(int argc, char **argv);
 
 #endif

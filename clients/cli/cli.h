@@ -50,6 +50,7 @@ extern const struct cli_command cli_user_commands[], cli_channel_commands[], cli
 extern const struct cli_command cli_backup_commands[], cli_trash_commands[];
 
 extern const struct cli_command cli_restore_commands[];
+extern const struct cli_command cli_init_commands[], cli_join_commands[];
 
 /* Adds the groups that need the code of a node, which this layer can't include. They come first.
  * Ended by an empty one; not copied. */

@@ -2,6 +2,7 @@
 #include "clients/cli/cli.h"
 
 const struct cli_group cli_groups[] = {
+    {"init", "create a site on this machine, and start it", cli_init_commands},
     {"log", "write to, read from and check the log", cli_log_commands},
     {"cluster", "nodes, leaders and replicas", cli_cluster_commands},
     {"chat", "read and write a chat room", cli_chat_commands},

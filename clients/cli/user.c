@@ -166,6 +166,7 @@ const struct cli_command cli_user_commands[] = {
     {"reset", "create a link for a new password", user_reset},
     {"role", "make a user staff or operator", user_role},
     {"invite", "create an invitation to sign up", user_invite},
+    {"setup-link", "show the link for the first operator", user_setup_link},
     {"setup-code", "show the code that makes the first operator", user_setup_code},
     {"suspend", "suspend a user", user_suspend},
     {"restore", "end the suspension of a user", user_restore},

@@ -31,9 +31,11 @@ struct api {
     struct notifier *notifier;
     struct rotation *rotation;
     struct search *search;
+    struct setup_announcer *setup_announcer;
     struct api_lists *lists;
     unsigned n_pictures;          /* being converted */
     int64_t reset_ms[API_RESETS]; /* accounts/password.c */
+    uint64_t rules_wait_end_ns;   /* api_await_rules; 0: no request has waited */
 
     bool stopping;
     unsigned n_holds; /* of parts that are still stopping */
@@ -47,7 +49,7 @@ void api_hold(struct api *api);
 void api_release(void *api);
 
 /* One table per file. */
-extern const struct endpoint api_backups[], api_backup_media[];
+extern const struct endpoint api_backups[], api_backup_media[], api_setup[];
 extern const struct endpoint api_users[], api_tokens[], api_session[], api_signup[], api_password[],
     api_factor[], api_email[], api_roles[], api_me[], api_oidc[], api_picture[], api_removal[],
     api_channels[], api_follow[], api_bans[], api_broadcasts[], api_ledger[], api_views[],

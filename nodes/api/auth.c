@@ -152,6 +152,9 @@ static void run_endpoint(struct api_request *req)
     }
     req->state = NULL;
     API_STEPS(req, check_channel_state, api_limit_endpoint, run_first_step);
+    if (strcmp(e->method, "GET") != 0) {
+        API_STEPS(req, api_await_rules);
+    }
 }
 
 static void check_right(struct api_request *req)

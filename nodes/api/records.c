@@ -4,7 +4,9 @@
 #include "nodes/api/request.h"
 #include "views/record.h"
 
-#define CATCH_UP_MS 850 /* without a quorum, a person gets an answer within a second */
+#define CATCH_UP_MS   850 /* without a quorum, a person gets an answer within a second */
+#define RULES_WAIT_NS 5000000000ull
+#define RULES_POLL_US 20000
 
 bool api_find_user(struct api_request *req, const char *name)
 {
@@ -33,6 +35,35 @@ bool api_require_rules(struct api_request *req, enum view_topic topic, const cha
         api_error(req, 503, "unavailable", "this works once all nodes run this version");
     }
     return !req->answered;
+}
+
+static bool has_first_rules(const struct views *views)
+{
+    for (unsigned t = 0; t < VIEW_TOPICS; t++) {
+        for (uint32_t i = 0; i < views_partitions(views, (enum view_topic)t); i++) {
+            if (views_rules(views, (enum view_topic)t, i) == VIEW_RULES_1) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* All requests share one deadline: beside a node of the first release, the level stays. */
+void api_await_rules(struct api_request *req)
+{
+    struct api *api = req->api;
+    uint64_t now_ns = env_now_ns(req->node->env);
+    if (req->ex == NULL || api->stopping || !has_first_rules(req->views)) {
+        return;
+    }
+    if (api->rules_wait_end_ns == 0) {
+        api->rules_wait_end_ns = now_ns + RULES_WAIT_NS;
+    }
+    if (now_ns < api->rules_wait_end_ns) {
+        API_STEPS(req, api_await_rules);
+        api_sleep(req, RULES_POLL_US);
+    }
 }
 
 char *api_author(struct api_request *req)

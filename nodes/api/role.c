@@ -3,6 +3,7 @@
 #include "nodes/api/accounts/hasher.h"
 #include "nodes/api/accounts/mailboxes.h"
 #include "nodes/api/accounts/oidc.h"
+#include "nodes/api/accounts/setup.h"
 #include "nodes/api/bridge/bridge.h"
 #include "nodes/api/cluster/backups.h"
 #include "nodes/api/jobs.h"
@@ -17,16 +18,52 @@
 /* Transfers to one provider, running and also waiting. Each holds one of API_WAITING_MAX places. */
 #define PROVIDER_MAX 16
 
-static const struct endpoint *const tables[] = {
-    api_site,          api_users,       api_tokens,       api_channels,        api_session,
-    api_signup,        api_me,          api_oidc,         api_picture,         api_removal,
-    api_password,      api_email,       api_factor,       api_roles,           api_follow,
-    api_bans,          api_broadcasts,  api_ledger,       api_views,           api_search,
-    api_notifications, api_unsubscribe, api_reports,      api_staff,           api_health,
-    api_playback,      api_nodes,       api_payments,     api_payments_stripe, api_payments_test,
-    api_earnings,      api_goal,        api_settings,     api_restream,        api_emotes,
-    api_clips,         api_editing,     api_storage,      api_channel_trash,   api_recording_trash,
-    api_restore,       api_backups,     api_backup_media, api_openapi,         NULL};
+static const struct endpoint *const tables[] = {api_site,
+                                                api_users,
+                                                api_tokens,
+                                                api_channels,
+                                                api_session,
+                                                api_signup,
+                                                api_setup,
+                                                api_me,
+                                                api_oidc,
+                                                api_picture,
+                                                api_removal,
+                                                api_password,
+                                                api_email,
+                                                api_factor,
+                                                api_roles,
+                                                api_follow,
+                                                api_bans,
+                                                api_broadcasts,
+                                                api_ledger,
+                                                api_views,
+                                                api_search,
+                                                api_notifications,
+                                                api_unsubscribe,
+                                                api_reports,
+                                                api_staff,
+                                                api_health,
+                                                api_playback,
+                                                api_nodes,
+                                                api_payments,
+                                                api_payments_stripe,
+                                                api_payments_test,
+                                                api_earnings,
+                                                api_goal,
+                                                api_settings,
+                                                api_restream,
+                                                api_emotes,
+                                                api_clips,
+                                                api_editing,
+                                                api_storage,
+                                                api_channel_trash,
+                                                api_recording_trash,
+                                                api_restore,
+                                                api_backups,
+                                                api_backup_media,
+                                                api_openapi,
+                                                NULL};
 
 static void on_stopped(struct env_defer *defer)
 {
@@ -76,6 +113,7 @@ static void api_stop(void *state, void (*cb)(void *data), void *data)
     api_jobs_free(api->jobs);
     hasher_free(api->hasher);
     mailbox_filler_free(api->mailboxes);
+    setup_announcer_free(api->setup_announcer);
     bridge_free(api->bridge);
     backup_gauge_free(api->backup_gauge);
     api_release(api);
@@ -100,6 +138,7 @@ static int start_parts(struct api *api, struct error *err)
     rc = rc == 0 ? mailer_new(api, &api->mailer, err) : rc;
     rc = rc == 0 ? notifier_new(api, &api->notifier, err) : rc;
     rc = rc == 0 ? rotation_new(api, &api->rotation, err) : rc;
+    rc = rc == 0 ? setup_announcer_new(api, &api->setup_announcer, err) : rc;
     rc = rc == 0 ? search_new(api, &api->search, err) : rc;
     rc = rc == 0 ? bridge_new(api, &api->bridge, err) : rc;
     return rc == 0 ? endpoints_add(node, tables, api, &api_runner, &api->routes, err) : rc;

@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "base/address.h"
+#include "nodes/api/accounts/setup.h"
 #include "nodes/api/payments/payments.h"
 
 /* NULL: the operator has named none. */
@@ -57,11 +58,12 @@ static void get_site(struct api_request *req)
                                          [CONFIG_SIGNUP_PROVIDER] = "provider"};
     const struct config *config = req->node->config;
     api_reply(req, 200,
-              json_pack("{s:s, s:s*, s:b, s:o, s:o*}", "signup", signup[config->accounts_signup],
-                        "provider", req->api->oidc != NULL ? config->oidc_name : NULL, "mail",
+              json_pack("{s:s, s:s*, s:b, s:o, s:o*, s:b}", "signup",
+                        signup[config->accounts_signup], "provider",
+                        req->api->oidc != NULL ? config->oidc_name : NULL, "mail",
                         config->mail_server[0] != '\0', "servers",
                         site_ingest_urls(req->node->self), "payments",
-                        payments_json(req->api->payments)));
+                        payments_json(req->api->payments), "setup_used", setup_is_used(req->api)));
 }
 
 const struct endpoint api_site[] = {

@@ -181,8 +181,10 @@ static void end_other_sessions(struct api_request *req)
 
 static void replace_password(struct api_request *req)
 {
-    API_STEPS(req, end_other_sessions);
-    password_store(req, api_text(req, "password", NULL));
+    if (api_require_rules(req, VIEW_ACCOUNTS, req->user.name, VIEW_RULES_3)) {
+        API_STEPS(req, end_other_sessions);
+        password_store(req, api_text(req, "password", NULL));
+    }
 }
 
 static void post_own(struct api_request *req)

@@ -9,9 +9,11 @@
 
 #include "base/logging.h"
 #include "nodes/api/accounts/oidc.h"
+#include "nodes/api/accounts/owned.h"
 #include "nodes/api/accounts/password.h"
 #include "nodes/api/accounts/reserved.h"
 #include "nodes/api/accounts/session.h"
+#include "nodes/api/accounts/setup.h"
 #include "nodes/api/limits.h"
 
 #define DAY_MS 86400000ll
@@ -71,6 +73,8 @@ static void check_created(struct api_request *req)
     if (accounts_user(req->views, req->user.name, &stored) != 0 ||
         strcmp(stored.credential, req->user.credential) != 0) {
         api_error(req, 409, "exists", "the name %s is taken", req->user.name);
+    } else {
+        req->user = stored;
     }
     req->tolerant = true;
 }
@@ -85,17 +89,42 @@ static void create_user(struct api_request *req)
     api_submit(req, "user", VIEW_ACCOUNTS, m.name, &m.base, ACCEPT(EXISTS));
 }
 
+static void refuse_used_code(struct api_request *req)
+{
+    api_error(req, 403, "setup_code", "the setup code was used; ask an operator");
+}
+
+/* EXISTS: the record was sent twice, or another person has used the code at the same time. The code
+ * admits one person, so the other one's account is deleted. */
+static void check_appointed(struct api_request *req)
+{
+    enum account_role role = ACCOUNT_NONE;
+    if (!api_check(req, accounts_role(req->views, "", req->user.name, &role), "role")) {
+        return;
+    }
+    req->tolerant = true;
+    if (role == ACCOUNT_OPERATOR) {
+        log_info("first_operator", "user=%s", req->user.name);
+    } else if (views_support_all(req->views, VIEW_ACCOUNTS, VIEW_RULES_8)) {
+        API_STEPS(req, owned_erase_user, refuse_used_code);
+    } else {
+        refuse_used_code(req);
+    }
+}
+
 static void appoint_founder(struct api_request *req)
 {
     const struct signup *s = req->state;
     Weir__RoleSet m = WEIR__ROLE_SET__INIT;
+    if (!s->founder) {
+        return;
+    }
     m.user = req->user.name;
     m.role = message_text("operator");
     m.by = message_text("setup");
-    if (s->founder) {
-        log_info("first_operator", "user=%s", m.user);
-        api_submit(req, "role", VIEW_ACCOUNTS, account_role_key(""), &m.base, 0);
-    }
+    req->tolerant = false;
+    API_STEPS(req, check_appointed);
+    api_submit(req, "role", VIEW_ACCOUNTS, account_role_key(""), &m.base, ACCEPT(EXISTS));
 }
 
 static void store_email(struct api_request *req)
@@ -152,17 +181,14 @@ static void check_admission(struct api_request *req)
     struct signup *s = req->state;
     const char *setup = api_text(req, "setup_code", "");
     uint32_t mode = req->node->config->accounts_signup;
-    char code[SEAL_CODE_SIZE];
-    seal_sign(&req->api->seal, "setup", "", code);
     setup += strspn(setup, " \t\r\n"); /* it is pasted */
-    s->founder =
-        strcspn(setup, " \t\r\n") == strlen(code) && sodium_memcmp(setup, code, strlen(code)) == 0;
+    s->founder = setup_code_is_right(req->api, setup);
     bool admitted = s->founder || s->invitation[0] != '\0' || mode == CONFIG_SIGNUP_OPEN ||
                     (s->from_provider && mode == CONFIG_SIGNUP_PROVIDER);
     if (setup[0] != '\0' && !s->founder) {
         session_refuse(req, "setup", "setup_code", "wrong setup code: see `weir user setup-code`");
     } else if (s->founder && accounts_founded(req->views) != WEIR_ENOTFOUND) {
-        api_error(req, 403, "setup_code", "the setup code was used; ask an operator");
+        refuse_used_code(req);
     } else if (!admitted) {
         api_error(req, 403, "closed", "%s", refusals[mode]);
     }
@@ -202,6 +228,9 @@ static void post_signup(struct api_request *req)
     email_check(req, api_text(req, "email", ""));
     API_STEPS(req, check_admission, check_name_is_free, store_credential, use_invitation,
               create_user, appoint_founder, store_email, log_in);
+    if (api_has(req, "setup_code")) {
+        api_catch_up(req, VIEW_ACCOUNTS, account_role_key(""));
+    }
 }
 
 /* --- Invitations --- */
@@ -228,13 +257,6 @@ static void post_invitation(struct api_request *req)
     api_submit(req, "invitation", VIEW_ACCOUNTS, key, &m.base, ACCEPT(EXISTS));
 }
 
-static void get_setup(struct api_request *req)
-{
-    char code[SEAL_CODE_SIZE];
-    seal_sign(&req->api->seal, "setup", "", code);
-    api_reply(req, 200, json_pack("{s:s}", "setup_code", code));
-}
-
 const struct endpoint api_signup[] = {
     API_ROW(
         "POST", "/api/signup", API_ANYONE, post_signup,
@@ -242,7 +264,5 @@ const struct endpoint api_signup[] = {
         "creates an account and logs in; with the setup code, the first one becomes the operator"),
     API_ROW("POST", "/api/admin/invitations", API_OPERATOR, post_invitation, "days?",
             "a code that lets one person sign up"),
-    API_ROW("GET", "/api/admin/setup", API_OPERATOR, get_setup, "",
-            "the setup code of a new cluster"),
     {0},
 };

@@ -14,6 +14,7 @@ import { liveReady } from '../lib/hls.mjs';
 import { recording } from '../lib/media.mjs';
 import { Person } from '../lib/people.mjs';
 import { SMALL } from '../lib/recording.mjs';
+import { Machine } from '../lib/setup.mjs';
 import { publish } from '../lib/stream.mjs';
 
 const CHANNEL = '/api/channels/river';
@@ -86,6 +87,12 @@ command('completion', async (run) => {
   assert.match(await run({ config: [] }), /^complete -F _weir weir$/m);
 });
 
+command('init', async (run, t) => {
+  const machine = await Machine.create(t);
+  await run('--no-start', { config: machine.options });
+  assert.match((await machine.cli(['node', '--check'])).out, /: good, node n1 of 1$/m);
+});
+
 // --- Users ---
 
 command('user create', async (run) => {
@@ -128,6 +135,11 @@ command('user reset', async (run) => {
   assert.equal((await fetch(link)).status, 200);
   await visit('/api/reset/confirm', { code: link.searchParams.get('code'), password: PASSWORD });
   assert.equal((await visit('/api/login', { name: 'bob', password: PASSWORD })).status, 200);
+});
+
+command('user setup-link', async (run) => {
+  const code = await cluster.cli('user', 'setup-code');
+  assert.equal(await run(), `${n1.public}/-/setup#${code}`);
 });
 
 command('user setup-code', async (run) => {

@@ -12,6 +12,12 @@ import { useSettings } from './settings';
 /** New keys stay readable until the page is closed. */
 const keys = signal<Record<string, string>>({});
 
+export async function createKey(channel: string): Promise<void> {
+  const answer = await ask<{ stream_key: string }>('POST', `/api/channels/${channel}/key`);
+  if (answer.ok) keys.value = { ...keys.value, [channel]: answer.value.stream_key };
+  else toast(explain(answer));
+}
+
 export function Key({ channel, isLive }: { channel: string; isLive: boolean }) {
   const server = useLoaded(site, 'site').value?.servers?.[0];
   const key = keys.value[channel];
@@ -20,9 +26,7 @@ export function Key({ channel, isLive }: { channel: string; isLive: boolean }) {
   const isFirst = key === undefined && settings?.ok === true && settings.value.has_key === false;
   const renew = async () => {
     if (!isFirst && !confirm(isLive ? t.newKeyLive : t.newKeySure)) return;
-    const answer = await ask<{ stream_key: string }>('POST', `/api/channels/${channel}/key`);
-    if (answer.ok) keys.value = { ...keys.value, [channel]: answer.value.stream_key };
-    else toast(explain(answer));
+    await createKey(channel);
   };
   return (
     <div class="box stack">

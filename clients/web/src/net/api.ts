@@ -100,7 +100,7 @@ export interface Me {
 /** Amounts are in the smallest unit of the currency; `share` is the streamer's, per cent. */
 export interface Payments { share: number; prices: { currency: string; digits: number; tiers: number[] }[] }
 
-export interface Site { signup: 'closed' | 'invitation' | 'provider' | 'open'; provider?: string; mail?: boolean; servers?: string[]; payments?: Payments }
+export interface Site { signup: 'closed' | 'invitation' | 'provider' | 'open'; provider?: string; mail?: boolean; servers?: string[]; payments?: Payments; setup_used?: boolean }
 
 export type Result<T> = { ok: true; value: T } | { ok: false; status: number; code: string; message: string };
 

@@ -100,6 +100,8 @@ export const ar: Texts = {
   logInWith: (site) => `تسجيل الدخول عبر ${site}`, createAccount: 'إنشاء حساب', haveAccount: 'لدي حساب', forgot: 'نسيت كلمة المرور؟',
   signUp: 'إنشاء الحساب', signUpTitle: 'إنشاء حساب', chooseName: 'اختر اسمك', nameHint: 'الحروف من a إلى z والأرقام و _', passwordHint: '8 أحرف على الأقل. الجملة مناسبة.',
   email: 'البريد الإلكتروني', emailHint: 'لاستعادة الدخول، وللإشعارات التي تطلبها', setupCode: 'رمز الإعداد', setupCodeHint: 'يطبعه الأمر', invitation: 'الدعوة',
+  setupTitle: 'إعداد هذا الموقع', setupText: 'أنشئ حساب المشغّل الأول. تعرض الصفحة التالية مفتاح البث لقناتك.',
+  setupUsed: 'تم إعداد هذا الموقع', setupUsedText: 'للموقع مشغّل، لذلك لم يعد الرابط يعمل.',
   newPassword: 'كلمة مرور جديدة', resetText: 'نرسل رابطًا إلى عنوان بريدك المؤكد.', sendLink: 'أرسل الرابط', linkSent: 'إن كان للحساب عنوان مؤكد، فالرابط في الطريق.',
   noEmailText: 'إن لم يكن لديك عنوان، فاطلب رابطًا ممن يديرون هذا الموقع.', confirmAddress: 'تأكيد العنوان', confirming: 'جارٍ التأكيد…',
   confirmed: 'تم تأكيد عنوانك', notConfirmed: 'لم ينجح ذلك',

@@ -106,6 +106,8 @@ export const en = {
   logInWith: (site: string) => `Log in with ${site}`, createAccount: 'Create an account', haveAccount: 'I have an account', forgot: 'Forgot your password?',
   signUp: 'Sign up', signUpTitle: 'Create an account', chooseName: 'Choose your name', nameHint: 'Letters a to z, digits and _', passwordHint: 'At least 8 characters. A sentence is fine.',
   email: 'E-mail', emailHint: 'To get back in, and for notifications that you ask for', setupCode: 'Setup code', setupCodeHint: 'Printed by', invitation: 'Invitation',
+  setupTitle: 'Set up this site', setupText: 'Create the account of the first operator. The next page shows the stream key of your channel.',
+  setupUsed: 'This site is set up', setupUsedText: 'It has an operator, so the link no longer works.',
   newPassword: 'New password', resetText: 'We send a link to your confirmed e-mail address.', sendLink: 'Send the link', linkSent: 'If the account has a confirmed address, a link is on its way.',
   noEmailText: 'Without an address, ask the people who run this site for a link.', confirmAddress: 'Confirm your address', confirming: 'Confirming…',
   confirmed: 'Your address is confirmed', notConfirmed: 'This did not work',

@@ -1,0 +1,31 @@
+/* A new node's configuration, before it is written. */
+#ifndef CLIENTS_CLI_SETUP_DRAFT_H
+#define CLIENTS_CLI_SETUP_DRAFT_H
+
+#include "base/bytes.h"
+#include "clients/cli/setup/machine.h"
+
+#define DRAFT_BYTES_MAX (1U << 20)
+
+struct draft {
+    const struct machine *machine;
+    struct bytes text;
+    struct config config; /* from draft_finish */
+};
+
+/* Begins with the lines that belong to this machine alone. `node` has a name, an id and the usual
+ * ports; this sets its hosts, and the ports of --port. The machine's host must be known. */
+void draft_begin(struct draft *d, const struct machine *m, struct config_node *node, bool with_tls);
+/* Adds a line, unless --set names the option. */
+void draft_put(struct draft *d, const char *option, const char *value);
+void draft_put_path(struct draft *d, const char *option, const char *path);
+/* Adds the lines of --set, and checks the whole. */
+int draft_finish(struct draft *d, struct error *err);
+/* Creates the data folder, the certificate and, last, the configuration. */
+int draft_write(const struct draft *d, struct error *err);
+void draft_close(struct draft *d);
+
+/* Appends a whole cluster.node line. */
+void draft_write_node(struct bytes *out, const struct config_node *node);
+
+#endif

@@ -1,0 +1,277 @@
+/* weir init: creates a site of one node, starts it, and prints the link for its first operator. */
+#include <sodium.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "clients/cli/admin.h"
+#include "clients/cli/setup/draft.h"
+#include "clients/cli/setup/local_host.h"
+#include "clients/cli/setup/service.h"
+#include "clients/cli/setup/site_address.h"
+
+#define SECRET_BYTES 24
+#define PORT_PEER    7101
+#define PORT_BROKER  7201
+#define PORT_RTMP    1935
+#define PORT_RTMPS   1936
+
+enum { KEY_URL = 0x1000, KEY_PROXY, KEY_ACME };
+
+struct init {
+    struct machine machine;
+    const char *proxy, *acme;
+    struct site_address site; /* url "": none was given */
+    struct draft draft;
+};
+
+/* --- Options and the question --- */
+
+static const struct argp_option options[] = {
+    {"url", KEY_URL, "ADDRESS", 0,
+     "The site's address: live.example.org for HTTPS, or http://HOST:PORT", 0},
+    {"proxy", KEY_PROXY, "ADDRESS", 0,
+     "A proxy at this IP address serves the site's address; the node serves port 8080", 0},
+    {"acme", KEY_ACME, "URL", 0, "Directory of the certificate authority (default: Let's Encrypt)",
+     0},
+    {0},
+};
+
+static error_t parse(int key, char *arg, struct argp_state *state)
+{
+    struct init *in = state->input;
+    struct error err = {0};
+    switch (key) {
+    case ARGP_KEY_INIT:
+        state->child_inputs[0] = &in->machine;
+        return 0;
+    case KEY_URL:
+        if (site_address_parse(arg, &in->site, &err) != 0) {
+            argp_error(state, "--url: %s", err.text);
+        }
+        return 0;
+    case KEY_PROXY:
+        if (arg[0] == '\0' || arg[strspn(arg, "0123456789abcdefABCDEF.:/, ")] != '\0') {
+            argp_error(state, "--proxy: expected an IP address or network, not '%s'", arg);
+        }
+        in->proxy = arg;
+        return 0;
+    case KEY_ACME:
+        in->acme = arg;
+        return 0;
+    case ARGP_KEY_ARG:
+        argp_error(state, "unexpected argument '%s'; the site's address follows --url", arg);
+        return 0;
+    default:
+        return ARGP_ERR_UNKNOWN;
+    }
+}
+
+/* False: the input has ended. */
+static bool ask_for_address(struct site_address *ret_site)
+{
+    struct config_address own = {0};
+    struct error err = {0};
+    char *line = NULL;
+    size_t size = 0;
+    int rc = WEIR_ECONFIG;
+    local_host_choose("", &own);
+    (void)fputs("Enter the site's address. A public name, such as live.example.org, gets a\n"
+                "certificate from Let's Encrypt, whose terms you accept with that.\n",
+                stderr);
+    while (rc != 0) {
+        (void)fprintf(stderr, "Address [%s]: ", own.host);
+        if (getline(&line, &size, stdin) < 0) {
+            break;
+        }
+        line[strcspn(line, "\r\n")] = '\0';
+        bool is_empty = line[strspn(line, " \t")] == '\0';
+        rc = site_address_parse(is_empty ? own.host : line, ret_site, &err);
+        if (rc != 0) {
+            (void)fprintf(stderr, "%s\n", err.text);
+        }
+    }
+    free(line);
+    return rc == 0;
+}
+
+/* --- The configuration --- */
+
+static bool serves_https(const struct init *in)
+{
+    return in->site.is_https && in->proxy == NULL;
+}
+
+static bool orders_certificate(const struct init *in)
+{
+    return serves_https(in) && !machine_sets(&in->machine, "https.cert") &&
+           (in->site.is_public_name || in->acme != NULL);
+}
+
+static void choose_hosts(struct init *in)
+{
+    struct machine *m = &in->machine;
+    if (m->host.host[0] == '\0') {
+        local_host_choose(in->site.at.host, &m->host);
+    }
+    if (m->public_host.host[0] == '\0' && in->proxy == NULL) {
+        m->public_host = in->site.at;
+    }
+}
+
+static void choose_ports(const struct init *in, struct config_node *node)
+{
+    node->peer.port = PORT_PEER;
+    node->broker.port = PORT_BROKER;
+    node->rtmp.port = PORT_RTMP;
+    node->http.port = SITE_PORT_PLAIN;
+    if (serves_https(in)) {
+        node->https.port = in->site.at.port;
+        node->http.port = in->site.at.port == SITE_PORT_HTTPS ? SITE_PORT_HTTP : SITE_PORT_PLAIN;
+    } else if (in->site.url[0] != '\0' && in->proxy == NULL) {
+        node->http.port = in->site.at.port;
+    }
+    /* Encoders refuse a self-signed certificate. */
+    if (orders_certificate(in) || machine_sets(&in->machine, "https.cert")) {
+        node->rtmps.port = PORT_RTMPS;
+    }
+}
+
+static void put_secret(struct draft *d, const char *option)
+{
+    uint8_t random[SECRET_BYTES];
+    char text[2 * SECRET_BYTES + 1];
+    randombytes_buf(random, sizeof(random));
+    draft_put(d, option, sodium_bin2hex(text, sizeof(text), random, sizeof(random)));
+}
+
+static int compose(struct init *in, struct error *err)
+{
+    struct draft *d = &in->draft;
+    struct config_node node = {.id = 1};
+    (void)snprintf(node.name, sizeof(node.name), "%s",
+                   in->machine.name != NULL ? in->machine.name : "n1");
+    choose_hosts(in);
+    choose_ports(in, &node);
+    draft_begin(d, &in->machine, &node, true);
+    draft_write_node(&d->text, &node);
+    bytes_printf(&d->text, "\n# The same on all nodes\n");
+    put_secret(d, "cluster.secret");
+    put_secret(d, "accounts.key");
+    if (in->site.url[0] != '\0') {
+        draft_put(d, "site.url", in->site.url);
+    }
+    if (serves_https(in)) {
+        draft_put(d, "https.redirect", "yes");
+    }
+    if (in->proxy != NULL) {
+        draft_put(d, "http.trusted_proxies", in->proxy);
+    }
+    return draft_finish(d, err);
+}
+
+/* --- The start --- */
+
+static void get_certificate(const struct init *in)
+{
+    const char *name = in->site.at.host;
+    if (!orders_certificate(in)) {
+        if (serves_https(in) && !machine_sets(&in->machine, "https.cert")) {
+            (void)fprintf(stderr, "%s is no public name, so its certificate is self-signed.\n",
+                          name);
+        }
+        return;
+    }
+    if (!service_order_certificate(&in->machine, name, in->acme)) {
+        (void)fprintf(stderr, "Browsers and encoders get a self-signed certificate for now.\n");
+    }
+    if (in->acme == NULL && service_renew_certificate(&in->machine, name)) {
+        (void)fprintf(stderr,
+                      "A daily timer orders the certificate when it is missing or due. To run it "
+                      "now: systemctl start weir-https@%s\n",
+                      name);
+    } else {
+        (void)fprintf(stderr,
+                      "To renew the certificate, run this daily as the node's user: weir https %s "
+                      "--config %s --dir %s/acme%s%s\n",
+                      name, in->machine.config, in->machine.data,
+                      in->acme != NULL ? " --acme " : "", in->acme != NULL ? in->acme : "");
+    }
+}
+
+static enum cli_exit start(const struct init *in)
+{
+    json_t *setup = NULL;
+    enum cli_exit rv = service_start(&in->machine, &in->draft.config, "/api/admin/setup", &setup);
+    if (rv != CLI_OK) {
+        return cli_fail(rv, "the files stay. Remove the cause, start the node, and run `weir user "
+                            "setup-link`");
+    }
+    get_certificate(in);
+    (void)fputs("\nOpen this link to create the first operator's account. It works once:\n\n",
+                stderr);
+    printf("%s\n", admin_text(setup, "link"));
+    json_decref(setup);
+    return CLI_OK;
+}
+
+static enum cli_exit create_site(struct init *in)
+{
+    const struct machine *m = &in->machine;
+    struct error err = {0};
+    if (machine_check_unused(m, &err) != 0) {
+        return cli_fail(CLI_FAILED, "%s", err.text);
+    }
+    if (in->site.url[0] == '\0' && isatty(STDIN_FILENO) && !ask_for_address(&in->site)) {
+        return cli_fail(CLI_USAGE, "no address was given");
+    }
+    if (compose(in, &err) != 0) {
+        return cli_fail(CLI_USAGE, "%s", err.text);
+    }
+    if (!m->no_start && service_check_ports(&in->draft.config) != CLI_OK) {
+        return CLI_FAILED;
+    }
+    (void)unlink(machine_path(m->folder, MACHINE_JOIN_KEY).text);
+    if (draft_write(&in->draft, &err) != 0) {
+        return cli_fail(CLI_FAILED, "%s", err.text);
+    }
+    (void)fprintf(stderr, "Wrote %s. Keep a copy: its accounts.key decrypts personal data.\n",
+                  m->config);
+    if (!m->no_start) {
+        return start(in);
+    }
+    (void)fprintf(stderr, "`weir node --config %s` logs the link for the first operator.\n",
+                  m->config);
+    return CLI_OK;
+}
+
+static int run_init(int argc, char **argv)
+{
+    static const struct argp argp = {
+        .options = options,
+        .parser = parse,
+        .children = machine_children,
+        .doc = "Create a site on this machine: its configuration, secrets and certificates. Start "
+               "its node, and print the link for the first operator. An existing site is never "
+               "changed. On a terminal, it asks for a missing --url. A public name gets a "
+               "certificate from Let's Encrypt, whose terms you accept with that.\v" CLI_EXIT_HELP,
+    };
+    struct error err = {0};
+    struct init *in = calloc(1, sizeof(*in));
+    enum cli_exit rv = CLI_USAGE;
+    if (in == NULL || sodium_init() < 0) {
+        rv = cli_fail(CLI_FAILED, "out of memory");
+    } else if (argp_parse(&argp, argc, argv, 0, NULL, in) != 0) {
+        rv = CLI_USAGE;
+    } else if (machine_open(&in->machine, &err) != 0) {
+        rv = cli_fail(CLI_FAILED, "%s", err.text);
+    } else {
+        rv = create_site(in);
+        draft_close(&in->draft);
+        machine_close(&in->machine);
+    }
+    free(in);
+    return (int)rv;
+}
+
+const struct cli_command cli_init_commands[] = {{"", "[--url ADDRESS]", run_init}, {0}};

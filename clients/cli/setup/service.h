@@ -1,0 +1,25 @@
+/* Starts a node that was just set up: with systemd if it is packaged and the machine has it,
+ * otherwise in the background. Calls block. On failure the reason is on stderr. */
+#ifndef CLIENTS_CLI_SETUP_SERVICE_H
+#define CLIENTS_CLI_SETUP_SERVICE_H
+
+#include <jansson.h>
+
+#include "clients/cli/setup/machine.h"
+
+/* Fails if the node could not listen on one of its TCP ports. */
+enum cli_exit service_check_ports(const struct config *config);
+/* Starts the node, and waits until it answers `path` with 200. Call json_decref on the answer. */
+enum cli_exit service_start(const struct machine *m, const struct config *config, const char *path,
+                            json_t **ret_answer);
+/* Stops the node that uses the machine's data folder, if there is one. */
+enum cli_exit service_stop(const struct machine *m);
+
+/* Runs `weir https` as the node's user. `acme`: the authority; NULL: the default. */
+bool service_order_certificate(const struct machine *m, const char *name, const char *acme);
+/* Enables the timer that renews it. False: there is no systemd, or it has failed. */
+bool service_renew_certificate(const struct machine *m, const char *name);
+/* True when this machine has that timer. */
+bool service_renews_certificate(const char *name);
+
+#endif

@@ -1,0 +1,108 @@
+#include "nodes/api/accounts/setup.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <sodium.h>
+
+#include "base/logging.h"
+#include "nodes/api/request.h"
+#include "nodes/api/site.h"
+
+#define POLL_US   250000
+#define LINK_SIZE (CONFIG_URL_MAX + SEAL_CODE_SIZE + 16)
+#define SPACE     " \t\r\n"
+
+static void make_code(const struct api *api, char ret_code[SEAL_CODE_SIZE])
+{
+    seal_sign(&api->seal, "setup", "", ret_code);
+}
+
+/* Browsers don't send a fragment, so the code is in no proxy's log. */
+static void make_link(const struct api *api, char ret_link[LINK_SIZE])
+{
+    char site[CONFIG_URL_MAX];
+    char code[SEAL_CODE_SIZE];
+    site_url(api->node, site);
+    make_code(api, code);
+    (void)snprintf(ret_link, LINK_SIZE, "%s/-/setup#%s", site, code);
+}
+
+bool setup_code_is_right(const struct api *api, const char *given)
+{
+    char code[SEAL_CODE_SIZE];
+    make_code(api, code);
+    given += strspn(given, SPACE);
+    return strcspn(given, SPACE) == strlen(code) && sodium_memcmp(given, code, strlen(code)) == 0;
+}
+
+bool setup_is_used(const struct api *api)
+{
+    return accounts_founded(api->node->views) == 0;
+}
+
+static void get_setup(struct api_request *req)
+{
+    char code[SEAL_CODE_SIZE];
+    char link[LINK_SIZE];
+    make_code(req->api, code);
+    make_link(req->api, link);
+    api_reply(req, 200,
+              json_pack("{s:s, s:s, s:b}", "setup_code", code, "link", link, "used",
+                        setup_is_used(req->api)));
+}
+
+static void catch_up_for_setup(struct api_request *req)
+{
+    API_STEPS(req, get_setup);
+    api_catch_up(req, VIEW_ACCOUNTS, account_role_key(""));
+}
+
+const struct endpoint api_setup[] = {
+    API_ROW("GET", "/api/admin/setup", API_OPERATOR, catch_up_for_setup, "",
+            "the setup code of a new cluster, its link, and whether it was used"),
+    {0},
+};
+
+/* --- The link in the node's log --- */
+
+struct setup_announcer {
+    struct api *api;
+    struct work work;
+};
+
+static void announce(struct work *work)
+{
+    const struct setup_announcer *announcer = work->data;
+    struct views *views = announcer->api->node->views;
+    char link[LINK_SIZE];
+    if (!views_current(views) || !views_support_all(views, VIEW_ACCOUNTS, VIEW_RULES_3)) {
+        work_start(work, POLL_US, announce);
+    } else if (accounts_founded(views) == WEIR_ENOTFOUND) {
+        make_link(announcer->api, link);
+        log_info("first_operator_link", "url=%s", link);
+    }
+}
+
+int setup_announcer_new(struct api *api, struct setup_announcer **ret_announcer, struct error *err)
+{
+    struct setup_announcer *announcer = calloc(1, sizeof(*announcer));
+    if (announcer == NULL || work_init(api->node->env, &announcer->work) != 0) {
+        free(announcer);
+        return error_set(err, WEIR_ENOMEM, "api: out of memory");
+    }
+    announcer->api = api;
+    announcer->work.data = announcer;
+    work_start(&announcer->work, POLL_US, announce);
+    *ret_announcer = announcer;
+    return 0;
+}
+
+void setup_announcer_free(struct setup_announcer *announcer)
+{
+    if (announcer != NULL) {
+        work_close(&announcer->work);
+        free(announcer);
+    }
+}
