@@ -129,16 +129,23 @@ static const int allowed[] = {
 #endif
 };
 
-/* Libraries probe for files and newer calls, and continue without them. */
+/* Libraries probe for files and newer calls, and continue without them. ARM64 has only the calls
+ * that take a folder: there, readlink() is readlinkat. libseccomp omits calls that don't exist. */
 static const struct {
     int call;
     uint16_t error;
 } refused[] = {
-    {SCMP_SYS(open), EACCES},       {SCMP_SYS(openat), EACCES},
-    {SCMP_SYS(newfstatat), EACCES}, {SCMP_SYS(stat), EACCES},
-    {SCMP_SYS(access), EACCES},     {SCMP_SYS(readlink), EACCES},
-    {SCMP_SYS(faccessat), EACCES},  {SCMP_SYS(ioctl), ENOTTY},
-    {SCMP_SYS(clone3), ENOSYS},     {SCMP_SYS(sched_setscheduler), EPERM},
+    {SCMP_SYS(open), EACCES},
+    {SCMP_SYS(openat), EACCES},
+    {SCMP_SYS(newfstatat), EACCES},
+    {SCMP_SYS(stat), EACCES},
+    {SCMP_SYS(access), EACCES},
+    {SCMP_SYS(readlink), EACCES},
+    {SCMP_SYS(faccessat), EACCES},
+    {SCMP_SYS(readlinkat), EACCES},
+    {SCMP_SYS(ioctl), ENOTTY},
+    {SCMP_SYS(clone3), ENOSYS},
+    {SCMP_SYS(sched_setscheduler), EPERM},
 #if !UNDER_ASAN
     {SCMP_SYS(prctl), EPERM},
 #endif

@@ -1,0 +1,118 @@
+/* The sandbox, seen through the C library: its functions use other system calls on each
+ * architecture. `./dev arm64` runs this with a kernel for ARM64. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <pthread.h>
+#include <signal.h>
+#include <stdbool.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "media/sandbox.h"
+
+#define MEMORY_BYTES (1ul << 30)
+#define OWN_FILE     "/proc/self/exe"
+
+enum { STEP_WORKED, STEP_FAILED, NO_SANDBOX };
+
+/* The wait status of a process that has entered the sandbox and run `step`. */
+static int run_confined(bool (*step)(void))
+{
+    pid_t pid = fork();
+    assert_true(pid >= 0);
+    if (pid == 0) {
+        if (sandbox_enter(STDERR_FILENO, MEMORY_BYTES, NULL) < 0) {
+            _exit(NO_SANDBOX);
+        }
+        _exit(step() ? STEP_WORKED : STEP_FAILED);
+    }
+    int status = 0;
+    assert_int_equal(waitpid(pid, &status, 0), pid);
+    return status;
+}
+
+static void assert_killed(bool (*step)(void))
+{
+    int status = run_confined(step);
+    assert_true(WIFSIGNALED(status));
+    assert_int_equal(WTERMSIG(status), SIGSYS);
+}
+
+static bool is_refused(long result)
+{
+    return result < 0 && errno == EACCES;
+}
+
+static bool probe_files(void)
+{
+    struct stat info;
+    char target[256];
+    return is_refused(open(OWN_FILE, O_RDONLY)) && is_refused(stat(OWN_FILE, &info)) &&
+           is_refused(access(OWN_FILE, R_OK)) &&
+           is_refused(readlink(OWN_FILE, target, sizeof(target))) &&
+           is_refused(readlinkat(AT_FDCWD, OWN_FILE, target, sizeof(target)));
+}
+
+static void sandbox__refuses_files_without_killing(void **state)
+{
+    (void)state;
+    assert_int_equal(run_confined(probe_files), 0);
+}
+
+static void *return_argument(void *argument)
+{
+    return argument;
+}
+
+static bool use_threads_and_time(void)
+{
+    pthread_t thread;
+    struct timespec now;
+    void *result = NULL;
+    return pthread_create(&thread, NULL, return_argument, &now) == 0 &&
+           pthread_join(thread, &result) == 0 && result == &now && poll(NULL, 0, 1) == 0 &&
+           usleep(1) == 0 && clock_gettime(CLOCK_MONOTONIC, &now) == 0;
+}
+
+static void sandbox__allows_threads_and_waiting(void **state)
+{
+    (void)state;
+    assert_int_equal(run_confined(use_threads_and_time), 0);
+}
+
+static bool make_socket(void)
+{
+    return socket(AF_UNIX, SOCK_STREAM, 0) >= 0;
+}
+
+static bool make_process(void)
+{
+    return fork() >= 0;
+}
+
+static void sandbox__kills_for_a_socket_or_a_process(void **state)
+{
+    (void)state;
+    assert_killed(make_socket);
+    assert_killed(make_process);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(sandbox__refuses_files_without_killing),
+        cmocka_unit_test(sandbox__allows_threads_and_waiting),
+        cmocka_unit_test(sandbox__kills_for_a_socket_or_a_process),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
