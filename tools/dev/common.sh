@@ -27,6 +27,8 @@ declare -A PACKAGES=(
     [analyse]="cppcheck"
     [e2e]="firefox-esr openssl uacme pebble nginx-light caddy curl ffmpeg fonts-dejavu-core procps iproute2 chromium-headless-shell e2fsprogs mount faketime xz-utils zstd git irssi prometheus
         groff-base strace"
+    [trial]="curl ffmpeg jq iproute2 git"
+    [arm64]="gcc-aarch64-linux-gnu libc6-dev-arm64-cross qemu-user qemu-system-arm e2fsprogs xz-utils"
     [jepsen]="iptables e2fsprogs iproute2 mount util-linux ffmpeg strace faketime libnetfilter-queue-dev"
     [obs]="obs-studio obs-plugins xvfb libgl1-mesa-dri"
     [players]="mpv vlc-bin vlc-plugin-base streamlink"
@@ -103,6 +105,14 @@ root_mounted() {
         exec "${own[@]}" sh -ec 'mount --make-rprivate /proc; mount --rbind --make-rprivate / /proc/fs; exec chroot /proc/fs "$@"' \
             root "$(readlink -f "$0")" "$@"
     fi
+}
+
+# in_own_network COMMAND...: with a loopback of its own, where all ports are free.
+in_own_network() {
+    local user=()
+    [ "$(id -u)" -eq 0 ] || user=(--map-root-user)
+    # shellcheck disable=SC2016 # the inner shell expands it
+    unshare "${user[@]}" --net sh -c 'ip link set lo up && exec "$@"' network "$@"
 }
 
 jobs_max() {
@@ -282,13 +292,13 @@ build_page_if_old() {
     fi
 }
 
-# pack_debs DIR TO: the packages of a finished build. DIR/packages keeps those of its current version.
+# pack_debs DIR TO [CPACK_ARG...]: the packages of a finished build. DIR/packages keeps those of its current version.
 pack_debs() {
     local dir=$1 to=$2 version deb
     version=$(cat "$dir/version")
     if ! compgen -G "$dir/packages/weir_${version}_*.deb" >/dev/null; then
         rm -rf "$dir/cpack"
-        (cd "$dir" && cpack -B cpack >cpack.log) || { tail -n 20 "$dir/cpack.log" >&2; die "cpack failed"; }
+        (cd "$dir" && cpack -B cpack "${@:3}" >cpack.log) || { tail -n 20 "$dir/cpack.log" >&2; die "cpack failed"; }
         mkdir -p "$dir/packages"
         rm -f "$dir"/packages/{weir,libweir-dev}_*.deb
         mv "$dir"/cpack/*.deb "$dir/packages"
