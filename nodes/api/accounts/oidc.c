@@ -255,6 +255,9 @@ static void send_to_provider(struct api_request *req)
  * provider as another person. */
 static void begin_visit(struct api_request *req)
 {
+    if (!is_script(req)) {
+        req->counters = logins; /* only a failure ends the log-in here */
+    }
     API_STEPS(req, load_metadata, send_to_provider);
 }
 

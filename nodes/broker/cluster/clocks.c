@@ -74,6 +74,7 @@ void clocks_tick(struct broker *b, uint64_t now_ns)
         return; /* all shards see the same clocks */
     }
     b->clocks.compared_ns = now_ns;
+    (void)clock_node(&b->clocks, b->self); /* its metric exists also without another clock */
     for (unsigned i = 0; i < cluster->n_nodes; i++) {
         uint32_t id = cluster->nodes[i].node.id;
         if (has_clock(&cluster->nodes[i]) &&

@@ -11,6 +11,7 @@ import { after, before, test } from 'node:test';
 import { runInNewContext } from 'node:vm';
 import { Chat } from '../lib/chat.mjs';
 import { Cluster, freePorts, sleep, top, until } from '../lib/cluster.mjs';
+import { counted } from '../lib/metrics.mjs';
 import { Mailbox, Person, signUpReady } from '../lib/people.mjs';
 import { publish, publishAnywhere } from '../lib/stream.mjs';
 
@@ -264,6 +265,9 @@ test('a gone subscription is removed, a busy service gets the notification later
   }
   assert.deepEqual([gone, busy, moved, elsewhere].map((b) => b.requests), [1, 2, 1, 0]);
   assert.equal(fan.mails().length, 1);
+  for (const result of ['sent', 'gone', 'deferred']) {
+    await counted(cluster, `weir_notifications_total{transport="push",result="${result}"}`);
+  }
 });
 
 test('another node continues when the one that notifies dies', async () => {

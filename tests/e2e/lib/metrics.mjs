@@ -23,6 +23,6 @@ export async function total(cluster, prefix) {
 }
 
 /** Waits until that sum is above `before`. */
-export function counted(cluster, prefix, before = 0) {
-  return until(prefix, async () => (await total(cluster, prefix)) > before, undefined, 300);
+export function counted(cluster, prefix, before = 0, limitMs = 60_000) {
+  return until(prefix, async () => (await total(cluster, prefix)) > before, limitMs, 300);
 }

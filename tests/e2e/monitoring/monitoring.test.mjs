@@ -162,25 +162,24 @@ for (const [mode, node] of [
     const requests = [];
     page.on('request', (r) => r.url().endsWith('/api/playback') && requests.push(r));
     await page.evaluate((on) => localStorage.setItem('weir.instant', on), mode === 'instant');
-    await page.goto(`${at.http}/mara`);
     // On a busy machine, the player may leave instant mode before the stall.
     const stalled = `weir_player_stalled_seconds_total{mode="${mode}"}`;
     const earlier = await total(cluster, stalled);
+    const starts = await total(cluster, 'weir_player_start_seconds_count');
     await until(
       'a reported stall',
       async () => {
+        await page.goto(`${at.http}/mara`);
         await plays(page);
         await stall(page);
         await plays(page, 0.3);
         await setHidden(page, true);
         await setHidden(page, false);
-        const done = () => Promise.all(requests.map((r) => r.response()));
-        await until('a report', async () => (await done()).length > 0);
-        return (await total(cluster, stalled)) > earlier;
+        return counted(cluster, stalled, earlier, 10_000);
       },
       300_000,
     );
-    await counted(cluster, 'weir_player_start_seconds_count', node - 1);
+    await counted(cluster, 'weir_player_start_seconds_count', starts);
     assert.ok((await figures()).stall_free < 0.9999);
 
     const members = /^(channel|mode|viewing_ms|stalled_ms|stalls|errors|start_ms)$/;
@@ -231,11 +230,13 @@ test('bad reports get a reason, and one address soon has to pause', async () => 
   assert.deepEqual([bad.status, (await bad.json()).error], [400, 'malformed']);
   assert.equal((await post({ channel: 'x'.repeat(600) })).status, 413);
 
+  const ignored = () => total(cluster, 'weir_player_reports_total{result="ignored"}');
+  const earlier = await ignored();
   const unknown = { channel: 'nobody', mode: 'recording' };
   for (const report of [unknown, { channel: 'vera', mode: 'hls' }]) {
     await until('an answer', async () => (await post(report)).ok, 300_000, 1000);
   }
-  assert.equal(await total(cluster, 'weir_player_reports_total{result="ignored"}'), 2);
+  assert.equal(await ignored(), earlier + 2);
 
   const worst = { channel: 'vera', mode: 'recording', viewing_ms: 120_000, stalled_ms: 120_000 };
   await until('an answer', async () => (await post(worst)).ok, 300_000, 1000);
