@@ -138,7 +138,9 @@ struct config {
     /* https.cert, https.key: both or none. None: see nodes/https.h. */
     char https_cert[CONFIG_PATH_MAX], https_key[CONFIG_PATH_MAX];
     uint32_t https_redirect, https_hsts_days;
-    char site_url[CONFIG_URL_MAX];      /* "": not set */
+    char site_url[CONFIG_URL_MAX]; /* "": not set */
+    /* site.rtmp, .rtmps, .srt. Port 0: not set. Host "": that of the site. */
+    struct config_address site_rtmp, site_rtmps, site_srt;
     char http_proxies[CONFIG_PATH_MAX]; /* http.trusted_proxies: net/http/networks.h */
     /* Addresses to listen on: those of this node's line, or listen.peer, .broker, .http, .rtmp,
      * .internal. Name and id as in its line. */

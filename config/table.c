@@ -45,6 +45,11 @@ const struct option_spec option_table[] = {
     {"site.url", OPTION_URL, AT(site_url), 0, 0, "",
      "The site's public address, for links in mails, previews, payments and OpenID. Empty: the "
      "address of each node."},
+    {"site.rtmp", OPTION_ADDRESS, AT(site_rtmp), 0, 0, "",
+     "RTMP address shown to streamers, if it differs from cluster.node. :PORT uses the site's "
+     "host."},
+    {"site.rtmps", OPTION_ADDRESS, AT(site_rtmps), 0, 0, "", "The same for RTMPS."},
+    {"site.srt", OPTION_ADDRESS, AT(site_srt), 0, 0, "", "The same for SRT."},
     {"https.cert", OPTION_PATH, AT(https_cert), 0, CONFIG_PATH_MAX - 1, "",
      "Certificate for viewers and encoders, with its chain (PEM). Empty: the one of `weir https`, "
      "else a self-signed one."},

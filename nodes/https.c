@@ -183,12 +183,17 @@ static bool redirect(void *data, struct http_exchange *ex)
         return true;
     }
     size_t n = host[0] == '[' ? strcspn(host, "]") + 1 : strcspn(host, ":");
-    if (self->https.port != HTTPS_PORT) {
-        (void)snprintf(port, sizeof(port), ":%u", self->https.port);
+    const struct config *config = h->node->config;
+    bool is_listed = self->https.port != 0; /* else only listen.https names the port */
+    uint16_t https_port = is_listed ? self->https.port : config->listen.https.port;
+    if (https_port != HTTPS_PORT) {
+        (void)snprintf(port, sizeof(port), ":%u", https_port);
     }
     int size = snprintf(headers, sizeof(headers), "Location: ");
     if (self->public_url[0] != '\0' && strncmp(self->public_url, "https:", 6) == 0) {
         size += snprintf(headers + size, sizeof(headers) - (size_t)size, "%s", self->public_url);
+    } else if (!is_listed && strncmp(config->site_url, "https:", 6) == 0) {
+        size += snprintf(headers + size, sizeof(headers) - (size_t)size, "%s", config->site_url);
     } else {
         size += snprintf(headers + size, sizeof(headers) - (size_t)size, "https://%.*s%s", (int)n,
                          host, port);

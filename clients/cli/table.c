@@ -1,5 +1,6 @@
 /* The one table of command groups. */
 #include "clients/cli/cli.h"
+#include "clients/cli/health.h"
 
 const struct cli_group cli_groups[] = {
     {"init", "create a site on this machine, and start it", cli_init_commands},
@@ -13,6 +14,7 @@ const struct cli_group cli_groups[] = {
     {"sub", "subscriptions", cli_sub_commands},
     {"ledger", "the books of payments", cli_ledger_commands},
     {"backup", "encrypted copies of a running cluster", cli_backup_commands},
+    {"health", "whether the node on this machine is ready", cli_health_commands},
     {"https", "a certificate for the page", cli_https_commands},
     {"restore", "create a cluster from a backup", cli_restore_commands},
     {"replay", "fold the log again and compare", cli_replay_commands},

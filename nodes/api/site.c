@@ -4,6 +4,7 @@
 
 #include "base/address.h"
 #include "nodes/api/accounts/setup.h"
+#include "nodes/api/encoder_urls.h"
 #include "nodes/api/payments/payments.h"
 
 /* NULL: the operator has named none. */
@@ -38,18 +39,6 @@ void site_return_url(const struct api_request *req, char ret_url[CONFIG_URL_MAX]
     }
 }
 
-json_t *site_ingest_urls(const struct config_node *self)
-{
-    json_t *list = json_array();
-    if (self->rtmps.port != 0) {
-        json_array_append_new(list, json_sprintf("rtmps://%s/live",
-                                                 ADDRESS_TEXT(self->rtmps.host, self->rtmps.port)));
-    }
-    json_array_append_new(
-        list, json_sprintf("rtmp://%s/live", ADDRESS_TEXT(self->rtmp.host, self->rtmp.port)));
-    return list;
-}
-
 static void get_site(struct api_request *req)
 {
     static const char *const signup[] = {[CONFIG_SIGNUP_CLOSED] = "closed",
@@ -61,8 +50,7 @@ static void get_site(struct api_request *req)
               json_pack("{s:s, s:s*, s:b, s:o, s:o*, s:b}", "signup",
                         signup[config->accounts_signup], "provider",
                         req->api->oidc != NULL ? config->oidc_name : NULL, "mail",
-                        config->mail_server[0] != '\0', "servers",
-                        site_ingest_urls(req->node->self), "payments",
+                        config->mail_server[0] != '\0', "servers", encoder_urls(req), "payments",
                         payments_json(req->api->payments), "setup_used", setup_is_used(req->api)));
 }
 

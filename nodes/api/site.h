@@ -11,7 +11,5 @@ void site_url(const struct node *node, char ret_url[CONFIG_URL_MAX]);
 /* Where a provider sends this request's browser back to. Without a configured address, it is the
  * one that a trusted proxy has reported. Never for links that others get. */
 void site_return_url(const struct api_request *req, char ret_url[CONFIG_URL_MAX]);
-/* For encoders, the encrypted one first. */
-json_t *site_ingest_urls(const struct config_node *self);
 
 #endif

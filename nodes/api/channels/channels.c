@@ -7,11 +7,11 @@
 #include <sys/param.h>
 
 #include "nodes/api/accounts/reserved.h"
+#include "nodes/api/encoder_urls.h"
 #include "nodes/api/limits.h"
 #include "nodes/api/list.h"
 #include "nodes/api/moderation/staff.h"
 #include "nodes/api/payments/payments.h"
-#include "nodes/api/site.h"
 #include "nodes/common/channel_settings.h"
 #include "views/ledger/ledger.h"
 
@@ -235,7 +235,7 @@ static void post_key(struct api_request *req)
         channel_replace_key(req, key);
         api_prepare(req, 201,
                     json_pack("{s:s, s:s, s:o}", "channel", req->name, "stream_key", key, "servers",
-                              site_ingest_urls(req->node->self)));
+                              encoder_urls(req)));
     }
 }
 

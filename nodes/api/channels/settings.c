@@ -1,8 +1,8 @@
 /* A channel's settings (nodes/common/channel_settings.h), and the addresses for its encoders. */
 #include <string.h>
 
-#include "base/address.h"
 #include "nodes/api/channels/channels.h"
+#include "nodes/api/encoder_urls.h"
 #include "nodes/common/channel_settings.h"
 #include "nodes/common/refusal.h"
 #include "nodes/common/stream_settings.h"
@@ -35,26 +35,13 @@ static void get_settings(struct api_request *req)
     }
 }
 
-/* Another node if there is one, so that the backup encoder survives this one. */
-static json_t *backup_url(const struct node *node)
+static json_t *srt_json(const struct api_request *req)
 {
-    const struct config_node *at = node->self;
-    for (uint32_t i = 0; i < node->config->n_nodes && at == node->self; i++) {
-        at = node->config->nodes[i].standing == CONFIG_NODE_IN ? &node->config->nodes[i] : at;
-    }
-    const struct config_address *a = at->rtmps.port != 0 ? &at->rtmps : &at->rtmp;
-    return json_sprintf("%s://%s/backup", a == &at->rtmps ? "rtmps" : "rtmp",
-                        ADDRESS_TEXT(a->host, a->port));
-}
-
-static json_t *srt_json(const struct node *node)
-{
-    const struct config_address *at = &node->self->srt;
-    if (at->port == 0) {
+    json_t *url = encoder_srt_url(req);
+    if (url == NULL) {
         return json_null();
     }
-    return json_pack("{s:s+, s:s}", "server", "srt://", ADDRESS_TEXT(at->host, at->port),
-                     "passphrase", node->config->srt_passphrase);
+    return json_pack("{s:o, s:s}", "server", url, "passphrase", req->node->config->srt_passphrase);
 }
 
 static void get_stream_settings(struct api_request *req)
@@ -73,7 +60,7 @@ static void get_stream_settings(struct api_request *req)
               json_pack("{s:s, s:s, s:s, s:b, s:i, s:o, s:o, s:b}", "languages", languages.text,
                         "ladder", s.ladder, "cluster_ladder", cluster, "placeholder", s.placeholder,
                         "grace_ms", (int)node->config->media_grace_ms, "backup_server",
-                        backup_url(node), "srt", srt_json(node), "has_key", channel.has_key));
+                        encoder_backup_url(req), "srt", srt_json(req), "has_key", channel.has_key));
 }
 
 /* --- Changing --- */

@@ -1,0 +1,102 @@
+/* weir health: whether the node of this configuration is ready. It is the health check of the
+ * container image, so it asks the address that the node listens on and never another node. */
+#include "clients/cli/health.h"
+
+#include <argp.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/address.h"
+#include "clients/cli/config_file.h"
+#include "net/http.h"
+
+#define TIMEOUT_MS 8000
+#define ANSWER_MAX 4096
+#define STATUS_OK  200
+
+struct probe {
+    struct cli_loop loop;
+    int status; /* HTTP, or negative */
+    char reason[ANSWER_MAX];
+};
+
+static void on_answer(void *data, int status, struct http_body *body)
+{
+    struct probe *probe = data;
+    probe->status = status;
+    if (body != NULL && body->len > 0) {
+        (void)snprintf(probe->reason, sizeof(probe->reason), "%.*s", (int)body->len,
+                       (const char *)body->data);
+        probe->reason[strcspn(probe->reason, "\n")] = '\0';
+    }
+    cli_loop_stop(&probe->loop);
+}
+
+static const char *reachable_host(const struct config_address *listener)
+{
+    if (strcmp(listener->host, "::") == 0) {
+        return "::1";
+    }
+    if (listener->host[0] == '\0' || strcmp(listener->host, "0.0.0.0") == 0) {
+        return "127.0.0.1";
+    }
+    return listener->host;
+}
+
+static enum cli_exit probe_node(const struct config_address *listener)
+{
+    const struct http_call_options request = {.method = "GET",
+                                              .host = reachable_host(listener),
+                                              .port = listener->port,
+                                              .path = "/readyz",
+                                              .headers = "",
+                                              .timeout_ms = TIMEOUT_MS,
+                                              .response_max = ANSWER_MAX};
+    struct probe probe = {0};
+    struct http_client *client = NULL;
+    struct http_call *call = NULL;
+    if (cli_loop_open(&probe.loop) != CLI_OK) {
+        return CLI_FAILED;
+    }
+    probe.status = http_client_new_over(probe.loop.env, probe.loop.env, &client, NULL);
+    if (probe.status == 0) {
+        probe.status = http_call(client, &request, on_answer, &probe, &call, NULL);
+        if (probe.status == 0) {
+            cli_loop_run(&probe.loop, NULL, NULL);
+        }
+        http_client_free(client);
+    }
+    cli_loop_close(&probe.loop);
+    if (probe.status < 0) {
+        return cli_fail(CLI_FAILED, "no answer from %s: %s",
+                        ADDRESS_TEXT(request.host, request.port), error_name(probe.status));
+    }
+    if (probe.status != STATUS_OK) {
+        return cli_fail(CLI_FAILED, "not ready: %s", probe.reason);
+    }
+    (void)puts("ready");
+    return CLI_OK;
+}
+
+static int cli_health(int argc, char **argv)
+{
+    static const struct argp argp = {
+        .children = cli_config_children,
+        .doc = "Ask the node on this machine whether it is ready for viewers and encoders.\v"
+               "Exit status: 0 ready, 1 not ready or no answer, 2 wrong usage or configuration.",
+    };
+    /* argp gives this to the first child of a command without a parser. */
+    const char *given_path = NULL;
+    if (argp_parse(&argp, argc, argv, 0, NULL, (void *)&given_path) != 0) {
+        return CLI_USAGE;
+    }
+    struct config *config = NULL;
+    enum cli_exit status = cli_config_load(given_path, &config);
+    if (status == CLI_OK) {
+        status = probe_node(&config->listen.http);
+    }
+    free(config);
+    return (int)status;
+}
+
+const struct cli_command cli_health_commands[] = {{"", "", cli_health}, {0}};

@@ -1,0 +1,105 @@
+#include "nodes/api/encoder_urls.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "base/address.h"
+
+/* The addresses of one protocol. */
+struct input {
+    const char *scheme;
+    const struct config_address *site, *line, *listener;
+};
+
+static struct input rtmp_input(const struct config *config, const struct config_node *node)
+{
+    return (struct input){"rtmp", &config->site_rtmp, &node->rtmp, &config->listen.rtmp};
+}
+
+static struct input rtmps_input(const struct config *config, const struct config_node *node)
+{
+    return (struct input){"rtmps", &config->site_rtmps, &node->rtmps, &config->listen.rtmps};
+}
+
+static bool is_offered(const struct input *input)
+{
+    return input->site->port != 0 || input->line->port != 0;
+}
+
+/* A node that knows itself only by loopback, but accepts connections from everywhere. */
+static bool has_no_own_name(const struct input *input)
+{
+    const char *listener = input->listener->host;
+    bool listens_everywhere =
+        listener[0] == '\0' || strcmp(listener, "0.0.0.0") == 0 || strcmp(listener, "::") == 0;
+    return listens_everywhere && strcmp(input->line->host, "127.0.0.1") == 0;
+}
+
+/* Like "https://live.example.org:8443". False: neither the configuration nor the request has it. */
+static bool find_site(const struct api_request *req, char ret_origin[CONFIG_URL_MAX])
+{
+    const char *configured = req->node->config->site_url;
+    if (configured[0] == '\0') {
+        return req->ex != NULL && http_origin(req->ex, ret_origin, CONFIG_URL_MAX);
+    }
+    (void)snprintf(ret_origin, CONFIG_URL_MAX, "%s", configured);
+    return true;
+}
+
+static json_t *url_of(const struct api_request *req, const struct input *input, const char *path)
+{
+    const struct config_address *at = input->site;
+    bool uses_site_host = at->host[0] == '\0';
+    if (at->port == 0) {
+        at = input->line;
+        uses_site_host = has_no_own_name(input);
+    }
+    if (!uses_site_host) {
+        return json_sprintf("%s://%s%s", input->scheme, ADDRESS_TEXT(at->host, at->port), path);
+    }
+    char origin[CONFIG_URL_MAX];
+    if (!find_site(req, origin)) {
+        return json_sprintf("%s://%s%s", input->scheme,
+                            ADDRESS_TEXT(req->node->self->rtmp.host, at->port), path);
+    }
+    const char *host = origin + strcspn(origin, ":") + strlen("://");
+    size_t length = host[0] == '[' ? strcspn(host, "]") + 1 : strcspn(host, ":");
+    return json_sprintf("%s://%.*s:%u%s", input->scheme, (int)length, host, at->port, path);
+}
+
+json_t *encoder_urls(const struct api_request *req)
+{
+    const struct node *node = req->node;
+    const struct input secure = rtmps_input(node->config, node->self);
+    const struct input plain = rtmp_input(node->config, node->self);
+    json_t *list = json_array();
+    if (is_offered(&secure)) {
+        json_array_append_new(list, url_of(req, &secure, "/live"));
+    }
+    json_array_append_new(list, url_of(req, &plain, "/live"));
+    return list;
+}
+
+json_t *encoder_backup_url(const struct api_request *req)
+{
+    const struct config *config = req->node->config;
+    const struct config_node *at = req->node->self;
+    for (uint32_t i = 0; i < config->n_nodes && at == req->node->self; i++) {
+        if (config->nodes[i].standing == CONFIG_NODE_IN) {
+            at = &config->nodes[i];
+        }
+    }
+    struct input input = rtmps_input(config, at);
+    if (!is_offered(&input)) {
+        input = rtmp_input(config, at);
+    }
+    return url_of(req, &input, "/backup");
+}
+
+json_t *encoder_srt_url(const struct api_request *req)
+{
+    const struct config *config = req->node->config;
+    const struct input input = {"srt", &config->site_srt, &req->node->self->srt,
+                                &config->listen.srt};
+    return is_offered(&input) ? url_of(req, &input, "") : NULL;
+}

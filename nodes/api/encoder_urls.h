@@ -1,0 +1,19 @@
+/* The addresses that streamers enter in their encoders. They are those of the cluster.node line,
+ * unless site.rtmp, site.rtmps or site.srt name others, as behind a load balancer or a container's
+ * published ports. Without a configured host they follow the request, so they are only for the
+ * answer to that request. The caller owns the results. */
+#ifndef NODES_API_ENCODER_URLS_H
+#define NODES_API_ENCODER_URLS_H
+
+#include <jansson.h>
+
+#include "nodes/api/request.h"
+
+/* A list, the encrypted one first. */
+json_t *encoder_urls(const struct api_request *req);
+/* For a backup encoder: of another node if there is one, so that it survives this node. */
+json_t *encoder_backup_url(const struct api_request *req);
+/* NULL: this node has no SRT. */
+json_t *encoder_srt_url(const struct api_request *req);
+
+#endif
