@@ -60,6 +60,10 @@ run_e2e() {
         build_released
         local -x WEIR_OTHER=$PWD/build/released/weir
     fi
+    if [ $# -eq 0 ] || [ "$1" = image ]; then
+        packages_need container
+        build_image docker
+    fi
     build_c build -DWEIR_ASAN=OFF -DWEIR_TESTS=OFF -- weir weir_names
     build_page
     npm_ready tests/e2e
@@ -198,7 +202,7 @@ in_idle_time() {
 prepare_all_steps() {
     packages_need compiler
     in_idle_time build_unit_tests
-    packages_need build lint fuzz e2e package jepsen
+    packages_need build lint fuzz e2e package image container jepsen
     in_idle_time work_ahead
 }
 

@@ -1,0 +1,92 @@
+#!/bin/bash
+# files.sh PACKAGE DIR DOWNLOADS: the contents of the container image, for the Containerfile.
+#
+#   DIR/root       Weir's Debian package and all that it depends on, from this machine's apt sources
+#   DIR/writable   the folders that belong to the image's user, sorted by their parent
+#
+# Packages are unpacked and not configured, which needs no privileges. DOWNLOADS keeps them for the
+# next run.
+set -euo pipefail
+umask 022
+here=$(dirname "$(readlink -f "$0")")
+package=$(realpath "$1")
+root=$(realpath -m "$2/root")
+writable=$(realpath -m "$2/writable")
+downloads=$(realpath -m "$3")
+
+# base-files comes first: it has the links from /lib and /bin to /usr.
+ADDED=(base-files busybox tini uacme)
+# Only the installation scripts of other packages need these, or parts of FFmpeg that draw.
+OMITTED=(adduser passwd debconf dpkg ucf init-system-helpers mawk fontconfig fontconfig-config
+    shared-mime-info libx11-data)
+
+# apt sees a system that has nothing but the omitted packages.
+apt_without_system() {
+    apt-get -o Dir::State::status="$downloads/status" -o Dir::Cache="$downloads" \
+        -o Dir::Cache::archives="$downloads" -o Dir::State::extended_states="$downloads/states" \
+        -o Debug::NoLocking=true -o APT::Sandbox::User="$(id -un)" \
+        -o APT::Keep-Downloaded-Packages=true --no-install-recommends -qq "$@"
+}
+
+declare_omitted() {
+    local name
+    for name in "${OMITTED[@]}"; do
+        printf 'Package: %s\nStatus: install ok installed\nVersion: 99:0\n' "$name"
+        printf 'Architecture: all\nProvides: awk, debconf-2.0\n\n'
+    done >"$downloads/status"
+}
+
+# Prints the files of all packages. Without the downloads, apt lists them all.
+needed_files() {
+    mkdir -p "$downloads/none/partial"
+    apt_without_system -o Dir::Cache::archives="$downloads/none" --print-uris \
+        install "${ADDED[@]}" "$package" |
+        awk -v folder="$downloads" '$2 !~ /^weir_/ { print folder "/" $2 }' | sort
+}
+
+# Left out: manuals, translations, and a driver for Intel's GPUs. Licences stay.
+# The record in status.d is what vulnerability scanners read.
+unpack() {
+    local file=$1 name
+    name=$(dpkg-deb --field "$file" Package)
+    dpkg-deb --fsys-tarfile "$file" |
+        tar -x -C "$root" --keep-directory-symlink --no-same-owner \
+            --exclude=./usr/share/{man,info,locale,lintian,bug,bash-completion} \
+            --exclude='./usr/lib/*/'{gconv,mfx,'libmfxhw*'}
+    dpkg-deb --field "$file" >"$root/var/lib/dpkg/status.d/$name"
+}
+
+# What the installation scripts would do.
+configure() {
+    local busybox applet
+    busybox=$(cd "$root" && find bin/ usr/bin/ -name busybox -print -quit)
+    for applet in $("$root/$busybox" --list); do
+        [ -e "$root/bin/$applet" ] || ln -s "/$busybox" "$root/bin/$applet"
+    done
+    [ -e "$root/usr/bin/env" ] || ln -s "/$busybox" "$root/usr/bin/env"
+    awk 1 "$root"/usr/share/ca-certificates/mozilla/*.crt >"$root/etc/ssl/certs/ca-certificates.crt"
+    printf '%s\n' root:x:0:0::/root:/bin/sh weir:x:10001:10001::/var/lib/weir:/bin/sh \
+        >"$root/etc/passwd"
+    printf '%s\n' root:x:0: weir:x:10001: >"$root/etc/group"
+    echo 'hosts: files dns' >"$root/etc/nsswitch.conf"
+    chmod 1777 "$root/tmp" "$root/var/tmp"
+    ln -sfn /run "$root/var/run"
+}
+
+rm -rf "$root" "$writable"
+mkdir -p "$root/var/lib/dpkg/status.d" "$root/etc/weir" "$downloads/partial"
+declare_omitted
+apt_without_system --download-only --yes install "${ADDED[@]}" "$package"
+files=$(needed_files)
+unpack "$(grep /base-files_ <<<"$files")"
+export -f unpack
+export root
+# shellcheck disable=SC2016 # the inner shell expands it
+grep -v /base-files_ <<<"$files" |
+    xargs -d '\n' -n 1 -P "$(nproc)" bash -eo pipefail -c 'unpack "$1"' unpack
+unpack "$package"
+find "$root/usr/share/doc" -type f ! -name copyright -delete
+configure
+install -D "$here/weir-entrypoint" "$root/usr/local/bin/weir-entrypoint"
+# Group 0 is that of a user whom the image does not know, as on OpenShift.
+install -d -m 770 "$writable/var-lib/weir" "$writable/etc-weir/secrets"
