@@ -1,0 +1,42 @@
+# One node with HTTPS: docs/operating/containers.md.
+#
+#   echo DOMAIN=live.example.org >.env
+#   docker compose up -d
+#
+# The name must lead to this machine, and port 80 must be open, or there is no certificate.
+name: weir
+
+services:
+  weir:
+    image: weir
+    pull_policy: never
+    environment:
+      WEIR_SITE_URL: https://${DOMAIN:?write DOMAIN=live.example.org into the file .env}
+      WEIR_ACME_NAMES: ${DOMAIN}
+      # Empty: Let's Encrypt. Using an authority means accepting its terms.
+      WEIR_ACME_URL: ${ACME_URL:-}
+      WEIR_HTTPS_REDIRECT: "yes"
+      WEIR_LISTEN_HTTPS: "*:8443"
+      WEIR_LISTEN_RTMPS: "*:1936"
+      WEIR_LISTEN_SRT: "*:1935"
+      # The published ports, which the page shows to streamers.
+      WEIR_SITE_RTMP: ":1935"
+      WEIR_SITE_RTMPS: ":1936"
+      WEIR_SITE_SRT: ":1935"
+    ports:
+      - "80:8080"
+      - "443:8443"
+      - "1935:1935"
+      - "1936:1936"
+      - "1935:1935/udp"
+    volumes:
+      - data:/var/lib/weir
+    read_only: true
+    tmpfs: [/tmp]
+    cap_drop: [ALL]
+    security_opt: [no-new-privileges]
+    restart: unless-stopped
+    stop_grace_period: 20s
+
+volumes:
+  data:
