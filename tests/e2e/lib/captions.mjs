@@ -60,6 +60,7 @@ export function publishCaptioned(url, text) {
       camera.kill('SIGTERM');
       await camera.ended;
       encoder.kill('SIGTERM');
+      encoder.stdin.end(); // FFmpeg 7 does not end while it waits for input
       await encoder.ended;
     },
   };

@@ -107,19 +107,21 @@ struct slices {
     unsigned n, n_before_post;
 };
 
-static void on_slice(struct env_timer *t)
-{
-    struct slices *s = t->data;
-    s->n++;
-    if (s->n < 1000 && s->n_before_post == 0) {
-        env_timer_start(t, 0, on_slice);
-    }
-}
-
 static void on_slices_post(struct env_post *post)
 {
     struct slices *s = post->data;
     s->n_before_post = s->n;
+}
+
+static void on_slice(struct env_timer *t)
+{
+    struct slices *s = t->data;
+    if (s->n++ == 0) { /* not earlier: from version 1.45 on, libuv polls before it runs timers */
+        env_post(env, &s->post, on_slices_post);
+    }
+    if (s->n < 1000 && s->n_before_post == 0) {
+        env_timer_start(t, 0, on_slice);
+    }
 }
 
 static void timer__restarted_by_itself_does_not_block_the_loop(void **state)
@@ -129,7 +131,6 @@ static void timer__restarted_by_itself_does_not_block_the_loop(void **state)
     s.timer.data = s.post.data = &s;
     assert_int_equal(env_timer_init(env, &s.timer), 0);
     env_timer_start(&s.timer, 0, on_slice);
-    env_post(env, &s.post, on_slices_post);
     run_until(&s.n_before_post, 1);
     assert_true(s.n_before_post < 10);
     env_timer_close(&s.timer);
