@@ -560,11 +560,9 @@ static int parse_all(struct parse *p, const char *text, struct config *ret_confi
         config_set_topics(config);
     }
     if (rc == 0) {
-        if (p->given[option_find("media.replicas") - option_table] == 0 &&
+        /* The default stays above the number of lines: nodes that join later get their copies. */
+        if (p->given[option_find("media.replicas") - option_table] != 0 &&
             config->media_replicas > config->n_nodes) {
-            config->media_replicas = config->n_nodes;
-        }
-        if (config->media_replicas > config->n_nodes) {
             rc = error_set(err, WEIR_ECONFIG,
                            "%s: media.replicas: %u is more than there are nodes; expected 1 to %u",
                            name, config->media_replicas, config->n_nodes);

@@ -123,7 +123,7 @@ static int check_new_folder(struct config *config, struct error *err)
         return 0;
     }
     int rv = data_access_mount(config->data_dir, "/etc/fstab", "/proc/self/mounts", err);
-    if (rv == 0 && config->n_nodes == 1) {
+    if (rv == 0 && config->n_nodes == 1 && config->cluster_join == 0) {
         config_warn(config,
                     "node.data: %.150s has no data, so this node founds a new, empty site; if it "
                     "had data, check that its disk is mounted",

@@ -8,6 +8,7 @@
 
 #include "base/env_call.h"
 #include "base/logging.h"
+#include "net/join_wire.h"
 #include "net/tls.h"
 #include "net/tls_certs.h"
 
@@ -163,8 +164,8 @@ void https_reload(struct https *h)
 static bool is_for_people(const char *path)
 {
     static const char *const others[] = {
-        "/internal/", "/api/admin/", "/.well-known/acme-challenge/",
-        "/healthz",   "/readyz",     "/metrics"};
+        "/internal/", "/api/admin/", "/.well-known/acme-challenge/", "/healthz", "/readyz",
+        "/metrics",   JOIN_PATH};
     for (unsigned i = 0; i < sizeof(others) / sizeof(others[0]); i++) {
         if (strncmp(path, others[i], strlen(others[i])) == 0) {
             return false;

@@ -24,6 +24,7 @@
 #include "nodes/data_dir.h"
 #include "nodes/founding/start.h"
 #include "nodes/https.h"
+#include "nodes/invitations.h"
 #include "nodes/own_names.h"
 #include "nodes/ready.h"
 #include "nodes/rules.h"
@@ -50,6 +51,7 @@ struct process {
     struct tls_net *tls; /* NULL: connections between nodes are not encrypted */
     struct https *https; /* NULL: plain ports only */
     struct acme *acme;
+    struct invitations *invitations;
     struct watch watch;
     struct auth_guard auth;
     int lock_fd;
@@ -207,6 +209,7 @@ static int http_start(struct process *p, struct error *err)
     if (rv == 0) {
         rv = ready_route(&p->node, err);
     }
+    rv = rv == 0 ? invitations_start(&p->node, &p->invitations, err) : rv;
     rv = rv == 0 ? keyring_route(&p->node, err) : rv;
     rv = rv == 0 ? settings_route(&p->node, err) : rv;
     return rv == 0 ? rules_route(&p->node, err) : rv;
@@ -368,6 +371,7 @@ static int run(struct process *p)
     if (p->broker != NULL) {
         broker_stop(p->broker);
     }
+    invitations_free(p->invitations);
     acme_free(p->acme);
     https_free(p->https);
     env_loop_free(p->loop);
@@ -450,7 +454,7 @@ int node_main(int argc, char **argv)
             log_warn("configuration", "what=\"%s\"", p->config.warnings[i]);
         }
         node_find_page(&p->config);
-        if (p->config.n_nodes < NODES_MIN) {
+        if (p->config.n_nodes < NODES_MIN && p->config.cluster_join == 0) {
             log_warn("few_nodes", "nodes=%u enough_to_lose_one=%d", p->config.n_nodes, NODES_MIN);
         }
         log_resources(&p->config);

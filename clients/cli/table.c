@@ -4,6 +4,7 @@
 
 const struct cli_group cli_groups[] = {
     {"init", "create a site on this machine, and start it", cli_init_commands},
+    {"join", "make this machine a node of a site", cli_join_commands},
     {"log", "write to, read from and check the log", cli_log_commands},
     {"cluster", "nodes, leaders and replicas", cli_cluster_commands},
     {"chat", "read and write a chat room", cli_chat_commands},

@@ -420,6 +420,63 @@ static enum cli_exit request(struct change_args *a, struct ask *ask)
     return rv != CLI_OK || status == 0 ? rv : cli_fail(CLI_UNAVAILABLE, "%s", node->text);
 }
 
+/* The controller would take that as a move of the member. */
+static enum cli_exit check_identity(const struct ask *ask, const struct config_node *node)
+{
+    const char *own = ADDRESS_TEXT(node->broker.host, node->broker.port);
+    for (unsigned i = 0; i < ask->n_nodes; i++) {
+        const struct ask_node *n = &ask->nodes[i];
+        if ((n->id == node->id || strcmp(n->name, node->name) == 0) &&
+            strcmp(n->address, own) != 0) {
+            return cli_fail(CLI_FAILED,
+                            "the member %s at %s has this node's name or id. Stop this node, "
+                            "remove its configuration and data, and use a new invitation",
+                            n->name, n->address);
+        }
+    }
+    return CLI_OK;
+}
+
+enum cli_exit cluster_add_new_node(const struct cli_cluster *cluster,
+                                   const struct config_node *node)
+{
+    char addresses[NODE_ADDRESSES][ADDRESS_TEXT_MAX];
+    struct change_args a = {.cluster = *cluster, .change = WEIR__CLUSTER_CHANGE__INIT};
+    struct ask ask;
+    a.change.action = WEIR__CLUSTER_CHANGE__ACTION__ADD;
+    a.change.id = node->id;
+    a.change.name = message_text(node->name);
+    for (unsigned i = 0; i < NODE_ADDRESSES; i++) {
+        const struct config_address *at = node_address(node, i);
+        if (at->port != 0) {
+            message_set_text(&a.change.base, node_addresses[i].name,
+                             address_write(addresses[i], at->host, at->port));
+        }
+    }
+    enum cli_exit rv = ask_open(&ask, cluster);
+    rv = rv == CLI_OK ? check_identity(&ask, node) : rv;
+    rv = rv == CLI_OK ? request(&a, &ask) : rv;
+    ask_close(&ask);
+    return rv;
+}
+
+enum cli_exit cluster_await_node(const struct cli_cluster *cluster, const char *name,
+                                 unsigned *ret_n_members)
+{
+    struct change_args a = {
+        .cluster = *cluster, .change = WEIR__CLUSTER_CHANGE__INIT, .by_name = true};
+    struct ask ask;
+    a.change.action = WEIR__CLUSTER_CHANGE__ACTION__ADD;
+    a.change.name = message_text(name);
+    enum cli_exit rv = ask_open(&ask, cluster);
+    rv = rv == CLI_OK ? wait_until_done(&a, &ask) : rv;
+    if (rv == CLI_OK) {
+        *ret_n_members = ask.n_nodes;
+    }
+    ask_close(&ask);
+    return rv;
+}
+
 static int run(struct change_args *a, const struct argp *argp, const char *verb, int argc,
                char **argv)
 {

@@ -318,6 +318,7 @@ static int run_status(int argc, char **argv)
 
 const struct cli_command cli_cluster_commands[] = {
     {"status", "nodes, roles, partitions, leaders, lag", run_status},
+    {"invite", "print the command with which another machine joins", cluster_run_invite},
     {"add", "make a node a member", cluster_run_add},
     {"drain", "move everything off a node", cluster_run_drain},
     {"remove", "remove a drained node, or a dead one", cluster_run_remove},

@@ -5,6 +5,7 @@
 #include "clients/cli/cli.h"
 
 int cluster_certs(int argc, char **argv);
+int cluster_run_invite(int argc, char **argv);
 int cluster_run_keys(int argc, char **argv);
 /* The work of that command. It lists the files on `out`. */
 enum cli_exit cluster_make_certs(const char *dir, const struct config *config, FILE *out);
@@ -15,6 +16,12 @@ int cluster_run_add(int argc, char **argv);
 int cluster_run_drain(int argc, char **argv);
 int cluster_run_remove(int argc, char **argv);
 int cluster_run_balance(int argc, char **argv);
+/* As `add`, but it refuses a name or an id that a member at another address has. */
+enum cli_exit cluster_add_new_node(const struct cli_cluster *cluster,
+                                   const struct config_node *node);
+/* Waits as `add --wait` does, and counts the members. */
+enum cli_exit cluster_await_node(const struct cli_cluster *cluster, const char *name,
+                                 unsigned *ret_n_members);
 
 /* media.c: do the other nodes have replicas of a drained node's media? */
 struct cluster_media {

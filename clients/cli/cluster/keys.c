@@ -6,6 +6,7 @@
 #include "clients/cli/admin.h"
 #include "clients/cli/cluster/cluster.h"
 #include "clients/cli/json.h"
+#include "clients/cli/pause.h"
 
 #define KEYS_PATH "/internal/keys"
 #define PAUSE_US  300000
@@ -121,29 +122,6 @@ static void print_text(const json_t *nodes, const char *reason)
     }
 }
 
-static void on_pause_over(struct env_timer *timer)
-{
-    cli_loop_stop(timer->data);
-}
-
-static enum cli_exit pause_briefly(void)
-{
-    struct cli_loop loop;
-    struct env_timer timer = {0};
-    enum cli_exit rv = cli_loop_open(&loop);
-    if (rv != CLI_OK) {
-        return rv;
-    }
-    if (env_timer_init(loop.env, &timer) == 0) {
-        timer.data = &loop;
-        env_timer_start(&timer, PAUSE_US, on_pause_over);
-        cli_loop_run(&loop, NULL, NULL);
-        env_timer_close(&timer);
-    }
-    cli_loop_close(&loop);
-    return CLI_OK;
-}
-
 int cluster_run_keys(int argc, char **argv)
 {
     static const struct argp argp = {
@@ -168,7 +146,7 @@ int cluster_run_keys(int argc, char **argv)
     }
     json_t *nodes = ask_nodes(&a.cluster);
     for (unsigned idle = 0;
-         a.wait && pending(nodes) != NULL && idle < IDLE_MAX && pause_briefly() == CLI_OK;) {
+         a.wait && pending(nodes) != NULL && idle < IDLE_MAX && cli_pause(PAUSE_US) == CLI_OK;) {
         json_decref(nodes);
         nodes = ask_nodes(&a.cluster);
         bool progresses = any_has_state(nodes, "encrypting") && !any_has_state(nodes, "down") &&

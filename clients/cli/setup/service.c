@@ -10,12 +10,12 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "base/address.h"
+#include "clients/cli/pause.h"
 #include "clients/cli/web.h"
 #include "proto/messages.h"
 
 #define WORDS_MAX    24
-#define POLL_MS      100
+#define POLL_US      100000
 #define START_S      120
 #define PACKAGED_LOG "/var/log/weir.log"
 #define TIMER_FORMAT "weir-https@%s.timer"
@@ -190,22 +190,6 @@ static bool start_unit(struct started *s)
     return systemctl(WORDS("enable", "--now", "weir"));
 }
 
-static void on_pause_over(struct env_timer *timer)
-{
-    cli_loop_stop(timer->data);
-}
-
-static void pause_briefly(struct cli_loop *loop)
-{
-    struct env_timer timer;
-    if (env_timer_init(loop->env, &timer) == 0) {
-        timer.data = loop;
-        env_timer_start(&timer, POLL_MS * UINT64_C(1000), on_pause_over);
-        cli_loop_run(loop, NULL, NULL);
-        env_timer_close(&timer);
-    }
-}
-
 static enum cli_exit await_answer(const struct cli_cluster *cluster,
                                   const struct config_address *at, const struct started *s,
                                   const char *path, json_t **ret_answer)
@@ -225,7 +209,7 @@ static enum cli_exit await_answer(const struct cli_cluster *cluster,
             rv = cli_fail(CLI_UNAVAILABLE, "the node is not ready after %d s; see %s", START_S,
                           s->log.text);
         } else {
-            pause_briefly(&loop);
+            rv = cli_pause(POLL_US);
         }
     }
     cli_loop_close(&loop);

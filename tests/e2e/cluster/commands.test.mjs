@@ -529,6 +529,22 @@ command('broadcast delete', async (run) => {
   assert.deepEqual((await get(`${CHANNEL}/broadcasts`)).broadcasts, []);
 });
 
+let invitation;
+
+command('cluster invite', async (run) => {
+  invitation = (await run('--valid', '5m')).trim().split(' ');
+  assert.deepEqual(invitation.slice(0, 3), ['weir', 'join', `127.0.0.1:${n1.ports.http}`]);
+});
+
+command('join', async (run, t) => {
+  const machine = await Machine.create(t, ['https', 'rtmps']);
+  const output = await run(...invitation.slice(2), '--no-start', { config: machine.options });
+  assert.match(output, /^weir cluster add n5 id=5 /);
+  assert.match((await machine.cli(['node', '--check'])).out, /: good, node n5 of 4$/m);
+  assert.match(machine.read('weir.conf'), /^log.topic = notes partitions=1$/m);
+  assert.equal((await machine.cli(['user', 'list'])).code, 0);
+});
+
 command('log dump', async (run) => {
   await n4.kill('SIGTERM');
   const output = await run(join(n4.dir, 'data/log/notes-0'), { config: [] });

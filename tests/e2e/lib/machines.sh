@@ -1,53 +1,117 @@
 #!/bin/bash
-# machines.sh FOLDER TOP: runs the commands of an installation guide (prepare.sh, install.sh and check.sh
-# in FOLDER) on three simulated machines. Each has this machine's file system with its own /etc,
-# /usr/local and /var, and an address in a private 10.0.0.0/24. Runs as root in new mount, network and
-# process namespaces.
+# machines.sh FOLDER: creates three simulated machines in FOLDER, prints "ready" and waits. Runs as
+# root in new mount, network and process namespaces, which reach no other network.
+#
+# Machine N has a network namespace with the address 10.0.0.N, and this machine's file system with
+# its own /etc, /usr/local and /var. Machine 3 has no systemd. `FOLDER/on N COMMAND` runs a command
+# on it. live.example.org leads to machine 1. Pebble, at 10.0.0.9, stands in for Let's Encrypt.
 set -euo pipefail
 cd "$1"
-top=$2
-ip link set lo up
-for n in 1 2 3; do ip addr add 10.0.0.$n/32 dev lo; done
 
-# Replacements for commands of the guide that a test can't run.
-mkdir shims
-cat >shims/scp <<'EOT'
-#!/bin/bash
-# scp -r FOLDER root@10.0.0.N:
-set -e
-n=${3#root@10.0.0.}
-cp -r "$2" "$MACHINES/m${n%:}/root/"
+make_network() {
+    mount -t tmpfs tmpfs /run
+    ip link set lo up
+    ip link add name switch type bridge
+    ip address add 10.0.0.9/24 dev switch
+    ip link set dev switch up
+    for n in 1 2 3; do
+        ip netns add "m$n"
+        ip link add name "port$n" type veth peer name eth0 netns "m$n"
+        ip link set dev "port$n" master switch up
+        ip -n "m$n" address add "10.0.0.$n/24" dev eth0
+        ip -n "m$n" link set dev eth0 up
+        ip -n "m$n" link set dev lo up
+    done
+}
+
+# Pebble has its directory at another path, so nginx is in front of it.
+start_authority() {
+    local name=acme-v02.api.letsencrypt.org
+    printf '%s\n' '127.0.0.1 localhost' '10.0.0.1 live.example.org' "10.0.0.9 $name" >hosts
+    openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2 -subj /CN=acme \
+        -addext "subjectAltName=DNS:$name" -keyout acme.key -out acme.pem 2>/dev/null
+    mount --bind hosts /etc/hosts
+    mount --bind acme.pem /etc/ssl/certs/ca-certificates.crt
+    cat >pebble.json <<EOT
+{"pebble": {"listenAddress": "127.0.0.1:14000", "managementListenAddress": "10.0.0.9:15000",
+  "certificate": "acme.pem", "privateKey": "acme.key", "httpPort": 80, "tlsPort": 1}}
 EOT
-cat >shims/apt-get <<'EOT'
+    cat >nginx.conf <<EOT
+pid nginx.pid;
+events {}
+http {
+    access_log off;
+    proxy_set_header Host \$host;
+    server {
+        listen 443 ssl;
+        ssl_certificate acme.pem;
+        ssl_certificate_key acme.key;
+        location = /directory { proxy_pass https://127.0.0.1:14000/dir; }
+        location / { proxy_pass https://127.0.0.1:14000; }
+    }
+}
+EOT
+    PEBBLE_VA_NOSLEEP=1 PEBBLE_WFE_NONCEREJECT=0 pebble -config pebble.json >pebble.log 2>&1 &
+    nginx -p "$PWD" -e stderr -c nginx.conf
+    until curl -fs -o root.pem "https://$name:15000/roots/0"; do sleep 0.1; done
+}
+
+# Replacements for programs that a test can't run.
+make_shims() {
+    mkdir shims
+    cat >shims/apt-get <<'EOT'
 #!/bin/bash
-# apt-get install ... FILE: unpacks the package into /usr/local, because all machines share /usr. Its
-# dependencies are there: this machine has built it.
+# apt-get install ... FILE: unpacks the package into /usr/local, because all machines share /usr.
+# Its dependencies are there: this machine has built it.
 set -eo pipefail
-[ "$*" != update ] || exit 0
 [ "$1" = install ]
 dpkg-deb -R "${*: -1}" /tmp/package
 cp -r /tmp/package/usr/. /usr/local/
-sed "s,/usr/,/usr/local/,g" /usr/local/lib/systemd/system/weir.service >/etc/systemd/system/weir.service
+sed "s,/usr/,/usr/local/,g" /usr/local/lib/systemd/system/weir.service \
+    >/etc/systemd/system/weir.service
 /tmp/package/DEBIAN/postinst configure
 EOT
-cat >shims/systemctl <<'EOT'
+    cat >shims/systemctl <<'EOT'
 #!/bin/bash
-# Runs the unit like systemd: with its user, folder and command.
+# Runs the unit like systemd: with its user, capability, folder and command.
 set -e
+[ -d /run/systemd/system ]
 of() { sed -n "s/^$1=//p" /etc/systemd/system/weir.service; }
 [ "$(of StartLimitIntervalSec)" = 0 ]
-[ "$*" = "enable --now weir" ] || exit 0
-install -d -m "$(of StateDirectoryMode)" -o "$(of User)" -g "$(of Group)" "/var/lib/$(of StateDirectory)"
-cd /
-setsid setpriv --reuid "$(of User)" --regid "$(of Group)" --init-groups --no-new-privs $(of ExecStart) </dev/null >/var/log/weir.log 2>&1 &
+case $* in
+"enable --now weir")
+    data=/var/lib/$(of StateDirectory)
+    capability=$(of AmbientCapabilities | sed 's/^CAP_/+/' | tr A-Z a-z)
+    install -d -m "$(of StateDirectoryMode)" -o "$(of User)" -g "$(of Group)" "$data"
+    cd /
+    setsid setpriv --reuid "$(of User)" --regid "$(of Group)" --init-groups --no-new-privs \
+        --inh-caps "$capability" --ambient-caps "$capability" $(of ExecStart) \
+        </dev/null >>/var/log/weir.log 2>&1 &
+    ;;
+"enable --now weir-https@"*.timer)
+    mkdir -p /etc/systemd/system/timers.target.wants
+    cp /usr/local/lib/systemd/system/weir-https@.timer "/etc/systemd/system/timers.target.wants/$3"
+    ;;
+"stop weir")
+    flock -n /var/lib/weir/lock true || kill "$(cat /var/lib/weir/lock)"
+    ;;
+daemon-reload | "try-restart "*) ;;
+*) exit 1 ;;
+esac
 EOT
-chmod +x shims/*
+    cat >on <<'EOT'
+#!/bin/bash
+exec env -i HOME=/root LANG=C.UTF-8 PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin \
+    nsenter --net="/run/netns/m$1" chroot "$(dirname "$0")/m$1" bash -eo pipefail -c "cd; $2"
+EOT
+    chmod +x shims/* on
+}
 
 make_machine() {
     local m=$1 d
     mkdir -p "$m"/{usr,proc,dev,run,tmp,root,local/bin,local/sbin,local/share,var/log,var/lib/dpkg}
     chmod 1777 "$m/tmp"
-    for d in bin sbin lib lib64; do cp -a "/$d" "$m/"; done
+    for d in bin sbin lib lib64; do [ ! -e "/$d" ] || cp -a "/$d" "$m/"; done
     cp -a /etc "$m/"
     sed -i '/^weir:/d' "$m"/etc/{passwd,shadow,group,gshadow}
     rm -rf "$m/etc/weir"
@@ -59,29 +123,11 @@ make_machine() {
     cp shims/apt-get shims/systemctl "$m/usr/local/sbin/"
 }
 
-on() { # MACHINE SCRIPT
-    env -i HOME=/root LANG=C.UTF-8 PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin \
-        chroot "$1" /bin/bash -euxo pipefail -c "$(cat "$2")"
-}
-
-healthy() {
-    local i
-    for i in $(seq 300); do
-        if curl -fs -m 2 -o /dev/null "http://10.0.0.$1:8080/healthz"; then return; fi
-        sleep 0.2
-    done
-    tail -n 20 "m$1/var/log/weir.log" >&2
-    return 1
-}
-
+make_network
+start_authority
+make_shims
 for n in 1 2 3; do make_machine "m$n"; done
-mkdir sources
-for d in dev build deploy; do ln -s "$top/$d" "sources/$d"; done
-(cd sources && MACHINES=$1 PATH=$1/shims:$PATH bash -euxo pipefail ../prepare.sh)
-for n in 1 2 3; do
-    echo 'log.segment_mib = 4' >>"m$n/root/kit/weir.conf" # each node reserves 26 of them
-    sed "s/^node=n1$/node=n$n/" install.sh >"install$n.sh"
-    on "m$n" "install$n.sh"
-done
-for n in 1 2 3; do healthy $n; done
-on m1 check.sh >check.out
+mkdir -p m{1,2}/run/systemd/system
+echo ready
+# As the first process of its namespace, it collects the nodes that end.
+while true; do sleep 1000 & wait $!; done
