@@ -18,7 +18,7 @@ static const char *replica_path(const char *folder, const char *topic, uint32_t 
     return folder_path(path, folder, name);
 }
 
-/* Damage shows as missing offsets. */
+/* Damage before a readable entry shows as missing offsets. */
 static void ignore_damage(void *data, const char *file, uint64_t at, uint64_t next,
                           const char *what)
 {
@@ -30,12 +30,18 @@ static void ignore_damage(void *data, const char *file, uint64_t at, uint64_t ne
 }
 
 /* An absent replica has no entries. */
+static int read_replica(struct env *env, const char *dir, const struct dump_events *events,
+                        struct error *err)
+{
+    return folder_has(dir, ".") ? log_dump(env, dir, 0, events, err) : WEIR_ENOTFOUND;
+}
+
 static int each_entry(struct env *env, const char *dir,
                       void (*entry)(void *data, const struct dump_entry *entry), void *data,
                       struct error *err)
 {
     const struct dump_events events = {.data = data, .entry = entry, .damage = ignore_damage};
-    return folder_has(dir, ".") ? log_dump(env, dir, 0, &events, err) : WEIR_ENOTFOUND;
+    return read_replica(env, dir, &events, err);
 }
 
 static bool is_good_batch(const struct dump_entry *e, struct batch_info *ret_info)
@@ -153,7 +159,19 @@ struct replica_summary {
     uint64_t term, index; /* of the last entry */
     int64_t start, end, newest_ms;
     int64_t missing;
+    bool has_damaged_end;
 };
+
+static void summarise_damage(void *data, const char *file, uint64_t at, uint64_t next,
+                             const char *what)
+{
+    struct replica_summary *r = data;
+    (void)file;
+    (void)at;
+    (void)next;
+    (void)what;
+    r->has_damaged_end = true; /* unless an entry follows */
+}
 
 static void summarise_entry(void *data, const struct dump_entry *e)
 {
@@ -161,13 +179,15 @@ static void summarise_entry(void *data, const struct dump_entry *e)
     struct batch_info info;
     struct control control;
     int64_t base = e->frame.base_offset.v;
+    bool is_good = is_good_batch(e, &info);
     r->term = e->frame.term.v;
     r->index = e->frame.index.v;
+    r->has_damaged_end = e->frame.type == LOG_ENTRY_BATCH && !is_good;
     if (base > r->end) {
         r->missing += base - r->end;
         r->end = base;
     }
-    if (is_good_batch(e, &info) && base + batch_offsets(&info) > r->end) {
+    if (is_good && base + batch_offsets(&info) > r->end) {
         r->end = base + batch_offsets(&info);
         r->newest_ms = info.record_count > 0 ? info.max_timestamp_ms : r->newest_ms;
     }
@@ -197,10 +217,12 @@ static int read_start(struct env *env, const char *dir, int64_t *ret_start, stru
 static int summarise(const struct survivors *s, const char *dir, struct replica_summary *r,
                      struct error *err)
 {
+    const struct dump_events events = {
+        .data = r, .entry = summarise_entry, .damage = summarise_damage};
     *r = (struct replica_summary){0};
     int rc = read_start(s->env, dir, &r->start, err);
     r->end = r->start;
-    rc = rc == 0 ? each_entry(s->env, dir, summarise_entry, r, err) : rc;
+    rc = rc == 0 ? read_replica(s->env, dir, &events, err) : rc;
     return rc == WEIR_ENOTFOUND ? 0 : rc;
 }
 
@@ -249,6 +271,7 @@ static int scan_partition(struct survivors *s, struct survivor_partition *p, str
     p->start = best.start;
     p->end = best.end;
     p->newest_ms = best.newest_ms;
+    p->has_damaged_end = best.has_damaged_end;
     if (best.missing == 0) {
         return 0;
     }
@@ -293,8 +316,10 @@ void survivors_close(struct survivors *s)
 struct reading {
     const struct survivors *survivors;
     const struct survivor_partition *partition;
-    int64_t next; /* first offset that was not delivered */
-    int64_t upto; /* end of the range that another replica fills */
+    int64_t next;         /* first offset that was not delivered */
+    int64_t upto;         /* end of the range that another replica fills */
+    struct log_term term; /* of the entry behind that range */
+    bool has_term;        /* the other replica has an entry of that term */
     survivors_batch_cb cb;
     void *data;
     int status;
@@ -311,24 +336,45 @@ static void fill_entry(void *data, const struct dump_entry *e)
 {
     struct reading *r = data;
     struct batch_info info;
-    if (r->status == 0 && e->frame.base_offset.v >= r->next && e->frame.base_offset.v < r->upto &&
+    if (r->status == 0 && e->frame.term.v <= r->term.v && e->frame.base_offset.v >= r->next &&
         is_good_batch(e, &info) && info.base_offset.v + batch_offsets(&info) <= r->upto) {
         deliver(r, e, &info);
     }
 }
 
-static void fill(struct reading *r, int64_t upto)
+static void find_term(void *data, const struct dump_entry *e)
+{
+    struct reading *r = data;
+    r->has_term = r->has_term || e->frame.term.v == r->term.v;
+}
+
+/* Two logs with entries of one term agree up to the last of those that both have. A log without one
+ * may have other records at the same offsets, which a deposed leader never committed. */
+static int fill_from(struct reading *r, const char *dir)
+{
+    struct env *env = r->survivors->env;
+    r->has_term = false;
+    int rc = each_entry(env, dir, find_term, r, r->err);
+    if (rc == 0 && r->has_term) {
+        rc = each_entry(env, dir, fill_entry, r, r->err);
+    }
+    return rc;
+}
+
+/* Fills the offsets that are missing before this entry of the newest replica. */
+static void fill(struct reading *r, const struct dump_entry *behind)
 {
     const struct survivors *s = r->survivors;
     const struct survivor_partition *p = r->partition;
-    r->upto = upto;
-    for (unsigned i = 0; r->status == 0 && r->next < upto && i < s->n_folders; i++) {
+    r->upto = behind->frame.base_offset.v;
+    r->term = behind->frame.term;
+    for (unsigned i = 0; r->status == 0 && r->next < r->upto && i < s->n_folders; i++) {
         char dir[FOLDER_PATH_SIZE];
         if (s->folders[i] == p->folder) {
             continue;
         }
         replica_path(s->folders[i], p->topic, p->partition, dir);
-        int rc = each_entry(s->env, dir, fill_entry, r, r->err);
+        int rc = fill_from(r, dir);
         r->status = r->status == 0 && rc != WEIR_ENOTFOUND ? rc : r->status;
     }
 }
@@ -337,12 +383,9 @@ static void read_entry(void *data, const struct dump_entry *e)
 {
     struct reading *r = data;
     struct batch_info info;
-    if (r->status != 0 || !is_good_batch(e, &info) ||
-        info.base_offset.v + batch_offsets(&info) <= r->next) {
-        return;
-    }
-    fill(r, info.base_offset.v);
-    if (r->status == 0) {
+    fill(r, e);
+    if (r->status == 0 && is_good_batch(e, &info) &&
+        info.base_offset.v + batch_offsets(&info) > r->next) {
         deliver(r, e, &info);
     }
 }
@@ -358,8 +401,5 @@ int survivors_read(const struct survivors *s, const struct survivor_partition *p
     }
     replica_path(p->folder, p->topic, p->partition, dir);
     int rc = each_entry(s->env, dir, read_entry, &r, err);
-    if (rc == 0) {
-        fill(&r, p->end);
-    }
     return r.status != 0 ? r.status : rc;
 }

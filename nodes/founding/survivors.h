@@ -1,6 +1,6 @@
 /* What is left of a cluster in the data folders of stopped nodes. For each partition, the replica
  * with the newest log counts, as in an election. All its entries count as committed, because
- * nothing shows which were acknowledged. Other replicas fill its damaged ranges.
+ * nothing shows which were acknowledged. Replicas that agree with it fill its damaged ranges.
  *
  * Changes nothing in the folders. Synchronous; one thread. */
 #ifndef NODES_FOUNDING_SURVIVORS_H
@@ -19,6 +19,7 @@ struct survivor_partition {
     int64_t start, end; /* offsets */
     int64_t missing;    /* offsets between them that no replica can read */
     int64_t first_missing;
+    bool has_damaged_end;   /* the replica had entries behind `end` */
     int64_t newest_ms;      /* time of the last record; 0: none */
     bool has_snapshot_only; /* set by the caller: a snapshot has its state, and no replica */
 };

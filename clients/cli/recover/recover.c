@@ -230,8 +230,12 @@ static enum cli_exit run(const struct arguments *a, struct survivors *s)
         return rv;
     }
     s->env = loop.env;
+    bool was_committed = folder_has(s->config->data_dir, FOLDER_COMMITTED);
     int rc = founding_begin(loop.env, s->config, &(struct founding_options){0}, &f, &err);
-    if (rc == 0) {
+    if (rc == 0 && was_committed) {
+        printf("The interrupted command is complete now. Start node %s.\n", s->config->node_name);
+        founding_discard(f);
+    } else if (rc == 0) {
         rv = run_locked(a, &loop, s, f);
         founding_discard(f);
     } else {

@@ -35,6 +35,9 @@ static void print_partition(const struct survivor_partition *p)
     if (p->missing > 0) {
         printf("  DAMAGED: up to %" PRId64 " earlier records are lost", p->missing);
     }
+    if (p->has_damaged_end) {
+        printf("  DAMAGED: its end can't be read, so later records are lost");
+    }
     printf("\n");
 }
 
@@ -62,7 +65,7 @@ void recover_report(const struct survivors *s)
         const struct survivor_partition *p = &s->partitions[i];
         print_partition(p);
         newest_ms = p->newest_ms > newest_ms ? p->newest_ms : newest_ms;
-        incomplete += p->folder == NULL || p->missing > 0;
+        incomplete += p->folder == NULL || p->missing > 0 || p->has_damaged_end;
     }
     printf(
         "\nWhat may be lost:\n"

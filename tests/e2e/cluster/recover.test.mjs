@@ -213,6 +213,11 @@ log.topic = meta partitions=1`;
   assert.match(report, new RegExp(`^notes-${lost} +LOST`, 'm'));
   assert.match(report, new RegExp(`^notes-${onN2} .*/n2/data$`, 'm'));
 
+  // The command is repeated after a crash behind its commit.
+  mkdirSync(data(n1, 'founded'));
+  for (const name of ['log', 'cluster']) renameSync(data(n1, name), data(n1, 'founded', name));
+  await recover(n1, ['--from', data(n2), '--yes'], 0, /interrupted command is complete/);
+
   // Empty nodes that meet first must not found partitions of their own.
   for (const node of others) node.start();
   for (const node of others) {
@@ -244,6 +249,54 @@ log.topic = meta partitions=1`;
     notes.map((p) => p.high_watermark > GAP),
     Array(5).fill(true),
   );
+});
+
+test('damage is reported, and never filled from a log of another leader', async (t) => {
+  const config = `node.roles = log
+log.own_topics = no
+log.free_mib_min = 1
+log.topic = notes partitions=1
+log.topic = groups partitions=1
+log.topic = meta partitions=1`;
+  const cluster = await Cluster.start(config, undefined, 1, { direct });
+  t.after(() => cluster.stop());
+  const [n1] = cluster.nodes;
+  const copy = (name) => {
+    cpSync(data(n1), join(cluster.dir, name), { recursive: true });
+    return join(cluster.dir, name);
+  };
+  /** Each start begins a term. */
+  async function lead(...texts) {
+    n1.start();
+    await cluster.settled();
+    for (const text of texts) await produce(n1, 0, [text]);
+    await stop(n1);
+  }
+  function damage(text) {
+    const folder = data(n1, 'log', 'notes-0');
+    const file = readdirSync(folder)
+      .map((name) => join(folder, name))
+      .find((path) => readFileSync(path).includes(text));
+    const content = readFileSync(file);
+    content[content.indexOf(text)] ^= 1;
+    writeFileSync(file, content);
+  }
+
+  await stop(n1);
+  const fork = copy('fork');
+  await lead('uncommitted');
+  const deposed = copy('deposed');
+  wipe(n1);
+  cpSync(fork, data(n1), { recursive: true });
+  await lead();
+  await lead('damaged record', 'last record');
+  const follower = copy('follower');
+
+  damage('damaged record');
+  await recover(n1, ['--from', deposed], 1, /^notes-0 .*DAMAGED: up to 1 earlier/m);
+  await recover(n1, ['--from', follower], 1, /^notes-0 +2 .*data$/m);
+  damage('last record');
+  await recover(n1, [], 1, /^notes-0 .*DAMAGED: its end/m);
 });
 
 test('trimmed logs continue from the snapshots that agree with them', async (t) => {
