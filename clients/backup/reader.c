@@ -10,6 +10,7 @@
 #include "clients/backup/block.h"
 #include "clients/backup/files.h"
 #include "clients/backup/settings.h"
+#include "config/text.h"
 
 #define RECORDS_CHUNK 256
 #define ALL_RECORDS   (-1) /* as the time of a fresh copy: the partition's own extents */
@@ -310,6 +311,32 @@ int backup_files(struct backup *b, int64_t time_ms, backup_file_cb cb, void *dat
     bytes_close(&file);
     bytes_close(&contents);
     return rc;
+}
+
+struct parsing {
+    struct config *config;
+    struct error *err;
+};
+
+static int parse_config(void *data, const struct backup_file *file)
+{
+    const struct parsing *p = data;
+    char *text = NULL;
+    if (file->option[0] != '\0') {
+        return 0;
+    }
+    int rc = config_text_decode(file->path, (const char *)file->data, file->len, &text, p->err);
+    if (rc == 0) {
+        rc = config_parse(file->path, text, p->config, p->err);
+    }
+    free(text);
+    return rc;
+}
+
+int backup_config(struct backup *b, int64_t time_ms, struct config *ret_config, struct error *err)
+{
+    struct parsing p = {ret_config, err};
+    return backup_files(b, time_ms, parse_config, &p, err);
 }
 
 /* --- Media --- */

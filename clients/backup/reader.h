@@ -81,6 +81,8 @@ struct backup_file {
 typedef int (*backup_file_cb)(void *data, const struct backup_file *file);
 int backup_files(struct backup *b, int64_t time_ms, backup_file_cb cb, void *data,
                  struct error *err);
+/* The parsed configuration of those. */
+int backup_config(struct backup *b, int64_t time_ms, struct config *ret_config, struct error *err);
 
 /* --- Media --- */
 

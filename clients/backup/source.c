@@ -140,13 +140,22 @@ static void take_topics(struct cluster_source *c, const Weir__BrokerMetadata *m)
     }
 }
 
+static void take_status(struct source_cluster *cluster, const Weir__BrokerStatus *m)
+{
+    cluster->id = m->cluster_id;
+    cluster->time_ms = m->time_ms;
+    if (m->time_ms != 0 && m->clock_known) {
+        cluster->time_ms -= m->clock_skew_ms;
+    }
+}
+
 static void on_reply(struct broker_request *req, int status, const struct frame *reply,
                      const ProtobufCMessage *head)
 {
     struct cluster_source *c = req->data;
     (void)reply;
     if (status == 0 && head->descriptor == &weir__broker_status__descriptor) {
-        c->cluster->id = ((const Weir__BrokerStatus *)head)->cluster_id;
+        take_status(c->cluster, (const Weir__BrokerStatus *)head);
     } else if (status == 0) {
         take_topics(c, (const Weir__BrokerMetadata *)head);
     }

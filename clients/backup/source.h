@@ -15,6 +15,7 @@ struct source_topic {
 };
 struct source_cluster {
     uint64_t id;
+    int64_t time_ms; /* 0: unknown */
     struct source_topic topics[CONFIG_TOPICS_MAX];
     unsigned n_topics;
 };

@@ -164,19 +164,25 @@ static void folder_prune(struct target *t, const char *folder)
     (void)rmdir(target_path(t, folder));
 }
 
-/* The folder may have been deleted, or its disk unmounted. */
+/* The folder may have been deleted, or a disk mounted or unmounted there. The path then leads to no
+ * lock file, or to one that is not held. */
 static int check_lock(struct folder *f, struct error *err)
 {
     struct target *t = &f->base;
     struct env_file *file = NULL;
-    int rc = env_file_open(t->env, target_path(t, LOCK_NAME), ENV_OPEN_READ, &file, NULL);
+    int rc = env_file_open(t->env, target_path(t, LOCK_NAME), ENV_OPEN_WRITE | ENV_OPEN_LOCK, &file,
+                           NULL);
     env_file_close(file);
-    if (rc != WEIR_ENOTFOUND) {
-        return rc == 0 ? 0 : failed(t, LOCK_NAME, rc, err);
+    if (rc == WEIR_EBUSY) {
+        return 0;
+    }
+    if (rc != 0 && rc != WEIR_ENOTFOUND) {
+        return failed(t, LOCK_NAME, rc, err);
     }
     env_file_close(f->lock);
     f->lock = NULL;
-    return error_set(err, WEIR_EIO, "%s has disappeared", target_path(t, LOCK_NAME));
+    return error_set(err, WEIR_EIO, "%s has disappeared or was replaced",
+                     target_path(t, LOCK_NAME));
 }
 
 static int folder_lock(struct target *t, struct error *err)

@@ -207,8 +207,9 @@ static int verify_partition(struct verify *v)
     return rc;
 }
 
-int verify_views(struct backup *b, const char *dir, verify_progress_cb progress, void *data,
-                 struct verify_result *ret_result, struct error *err)
+int verify_views(struct backup *b, const char *dir, verify_progress_cb progress,
+                 verify_folded_cb folded, void *data, struct verify_result *ret_result,
+                 struct error *err)
 {
     struct verify v = {.b = b, .progress = progress, .data = data, .err = err};
     uint32_t partitions[VIEW_TOPICS] = {0};
@@ -227,6 +228,9 @@ int verify_views(struct backup *b, const char *dir, verify_progress_cb progress,
             v.p = backup_partition(b, view_topic_names[t], i);
             rc = verify_partition(&v);
         }
+    }
+    if (rc == 0 && v.views != NULL) {
+        rc = folded(data, v.views, err);
     }
     if (v.views != NULL) {
         views_close(v.views, NULL, NULL);

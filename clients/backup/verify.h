@@ -7,6 +7,8 @@
 
 #include "clients/backup/reader.h"
 
+struct views;
+
 struct verify_result {
     uint64_t records;
     unsigned partitions, partitions_done;
@@ -15,8 +17,12 @@ struct verify_result {
 /* A non-zero result ends the work, and is returned. */
 typedef int (*verify_progress_cb)(void *data, const struct verify_result *so_far);
 
+/* Checks the complete views. */
+typedef int (*verify_folded_cb)(void *data, struct views *views, struct error *err);
+
 /* The caller deletes `dir`. WEIR_ECORRUPT: the backup can't be restored. */
-int verify_views(struct backup *b, const char *dir, verify_progress_cb progress, void *data,
-                 struct verify_result *ret_result, struct error *err);
+int verify_views(struct backup *b, const char *dir, verify_progress_cb progress,
+                 verify_folded_cb folded, void *data, struct verify_result *ret_result,
+                 struct error *err);
 
 #endif

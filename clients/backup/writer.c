@@ -10,7 +10,8 @@
 #include "clients/backup/writer_priv.h"
 #include "views/snapshot/format.h"
 
-#define PASS_TRIES 3 /* when the log is trimmed during a pass */
+#define PASS_TRIES         3 /* when the log is trimmed during a pass */
+#define CLOCK_AHEAD_MAX_MS (60 * 60 * 1000)
 
 int64_t writer_now_ms(const struct writer *w)
 {
@@ -253,9 +254,26 @@ static int prepare(struct writer *w, const struct source_cluster *cluster, struc
     return rc;
 }
 
+/* A clock that has jumped ahead would expire the history, and date the backup in the future. */
+static int check_clock(const struct writer *w, const struct source_cluster *cluster,
+                       struct error *err)
+{
+    int64_t ahead_ms = writer_now_ms(w) - cluster->time_ms;
+    if (cluster->time_ms == 0 || ahead_ms <= CLOCK_AHEAD_MAX_MS) {
+        return 0;
+    }
+    return error_set(err, WEIR_EUNAVAILABLE,
+                     "this machine's clock is %" PRId64
+                     " minutes ahead of the cluster's; set the wrong one",
+                     ahead_ms / 60000);
+}
+
 static int run_pass(struct writer *w, const struct source_cluster *cluster, struct error *err)
 {
-    int rc = writer_load(w, cluster->id, err);
+    int rc = check_clock(w, cluster, err);
+    if (rc == 0) {
+        rc = writer_load(w, cluster->id, err);
+    }
     int64_t time_ms = MAX(writer_now_ms(w), w->m.newest_ms + 1);
     if (rc == 0) {
         rc = prepare(w, cluster, err);

@@ -298,8 +298,9 @@ static void send_status(struct conn *c, uint64_t correlation, struct status_memo
     m.fetched_bytes = (uint64_t)b->metrics.fetched_bytes->value;
     m.connections = b->n_conns;
     m.cluster_id = b->cluster_view.cluster_id;
-    m.clock_known = cluster_clock_skew(&b->clocks.cluster, 0, env_wall_ms(b->env),
-                                       env_now_ns(b->env), &m.clock_skew_ms);
+    m.time_ms = env_wall_ms(b->env);
+    m.clock_known =
+        cluster_clock_skew(&b->clocks.cluster, 0, m.time_ms, env_now_ns(b->env), &m.clock_skew_ms);
     m.replicas = list;
     m.peers = peer_list;
     m.n_peers = fill_peers(b, NULL, false, peers, peer_list);

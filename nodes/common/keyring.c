@@ -56,22 +56,25 @@ static void take_record(struct keyring *k, const Weir__PrivateKeys *m)
     bytes_close(&opened);
 }
 
-void keyring_load(const struct node *node, struct keyring *k)
+void keyring_read(const struct config *config, struct views *views, struct keyring *k)
 {
-    const struct config *config = node->config;
     Weir__PrivateRecord *record = NULL;
     *k = (struct keyring){.state = KEYRING_UNKNOWN, .id = ID_UNRECORDED};
     seal_init(&k->seal, config);
     seal_derive(config->accounts_key[0] != '\0' ? config->accounts_key : config->secret, k->wanted);
-    int rc = node->views != NULL
-                 ? private_get(node->views, PRIVATE_BODY(KEYS), KEYRING_NAME, &record)
-                 : WEIR_EUNAVAILABLE;
+    int rc = views != NULL ? private_get(views, PRIVATE_BODY(KEYS), KEYRING_NAME, &record)
+                           : WEIR_EUNAVAILABLE;
     if (rc == 0) {
         take_record(k, record->keys);
         weir__private_record__free_unpacked(record, NULL);
     } else if (rc == WEIR_ENOTFOUND) {
         k->state = KEYRING_UNRECORDED;
     }
+}
+
+void keyring_load(const struct node *node, struct keyring *k)
+{
+    keyring_read(node->config, node->views, k);
 }
 
 void keyring_store(const struct node *node, const uint8_t hash_key[SEAL_KEY_SIZE],

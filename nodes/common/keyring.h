@@ -35,7 +35,9 @@ struct keyring {
 
 /* Reads one record. */
 void keyring_load(const struct node *node, struct keyring *ret_keyring);
-/* The same. Without the record, it also tries the keys on sealed records. */
+/* The same without a node. `views` may be NULL. */
+void keyring_read(const struct config *config, struct views *views, struct keyring *ret_keyring);
+/* Like keyring_load. Without the record, it also tries the keys on sealed records. */
 void keyring_check(const struct node *node, struct keyring *ret_keyring);
 /* True when this node's keys don't fit and the operator has not given the data up. The text names
  * the remedy. */

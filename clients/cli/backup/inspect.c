@@ -12,6 +12,7 @@
 #include "clients/cli/backup/backup.h"
 #include "clients/cli/config_file.h"
 #include "clients/cli/json.h"
+#include "nodes/common/keyring.h"
 
 enum { KEY_PRIVATE = 0x3000, KEY_JSON };
 
@@ -208,6 +209,30 @@ static int on_records(void *data, const struct verify_result *so_far)
     return interrupted ? WEIR_ECLOSED : 0;
 }
 
+/* The nodes may have got a new key that the backup's configuration lacks. */
+static int check_keys(void *data, struct views *views, struct error *err)
+{
+    const struct inspection *in = data;
+    struct keyring keyring = {0};
+    struct config *config = calloc(1, sizeof(*config));
+    if (config == NULL) {
+        return error_set(err, WEIR_ENOMEM, "out of memory");
+    }
+    int rc = backup_config(in->backup, BACKUP_NEWEST, config, err);
+    if (rc == 0) {
+        keyring_read(config, views, &keyring);
+    }
+    if (rc == 0 && keyring.state == KEYRING_MISFIT) {
+        rc = error_set(err, WEIR_ECORRUPT,
+                       "no key of the backup's configuration decrypts the personal data; give "
+                       "`weir backup run` the nodes' accounts.key, and restart it");
+    }
+    sodium_memzero(&keyring, sizeof(keyring));
+    sodium_memzero(config, sizeof(*config));
+    free(config);
+    return rc;
+}
+
 static int remove_one(const char *path, const struct stat *st, int type, struct FTW *ftw)
 {
     (void)st;
@@ -228,7 +253,7 @@ static int fold(struct inspection *in, struct verify_result *ret_result, struct 
     if (mkdtemp(dir) == NULL) {
         return error_errno(err, "TMPDIR: %s", dir);
     }
-    int rc = verify_views(in->backup, dir, on_records, in, ret_result, err);
+    int rc = verify_views(in->backup, dir, on_records, check_keys, in, ret_result, err);
     (void)nftw(dir, remove_one, 8, FTW_DEPTH | FTW_PHYS);
     return rc == WEIR_ECLOSED && interrupted ? error_set(err, WEIR_EIO, "interrupted") : rc;
 }

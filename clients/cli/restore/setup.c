@@ -102,19 +102,6 @@ static int find_folder(struct setup *s, struct error *err)
     return 0;
 }
 
-static int parse_earlier(void *data, const struct backup_file *file)
-{
-    const struct visit *v = data;
-    char *text = NULL;
-    if (file->option[0] != '\0') {
-        return 0;
-    }
-    int rc = config_text_decode(file->path, (const char *)file->data, file->len, &text, v->err);
-    rc = rc == 0 ? config_parse(file->path, text, &v->setup->earlier, v->err) : rc;
-    free(text);
-    return rc;
-}
-
 /* The newest files, because the newest keys open everything that is restored. */
 int setup_plan(struct setup *s, struct backup *backup, const char *path, int64_t undeleted_ms,
                struct error *err)
@@ -142,7 +129,7 @@ int setup_plan(struct setup *s, struct backup *backup, const char *path, int64_t
     bytes_init(&s->merge.left_out, TEXT_MAX);
     rc = config_parse("the backup's configuration", s->old, &s->was, err);
     if (rc == 0 && undeleted_ms != 0) {
-        rc = backup_files(backup, undeleted_ms, parse_earlier, &v, err);
+        rc = backup_config(backup, undeleted_ms, &s->earlier, err);
         s->merge.earlier = &s->earlier;
     }
     return rc == 0 ? merge_config(&s->merge, &s->config, err) : rc;

@@ -194,7 +194,15 @@ test('a cut leaves the backup after backup.keep_days', async () => {
   await mara.must('POST', '/cut', { broadcast: recorded.broadcast, from_ms: 0, to_ms: 4000 });
   await folder.once('--media');
   assert.equal((await folder.must('list')).media_files, all);
-  const later = new Backup(cluster, folder.target, fakeClock({ FAKETIME: '+15d' }));
+  const clock = fakeClock({ FAKETIME: '+15d' });
+  const later = new Backup(cluster, folder.target, clock);
+  assert.match((await later.attempt('run', '--once')).err, /minutes ahead of the cluster's/);
+  await Promise.all(cluster.nodes.map((node) => node.kill('SIGTERM')));
+  for (const node of cluster.nodes) {
+    node.env = clock;
+    node.start();
+  }
+  await cluster.settled();
   await later.once('--media');
   const { media_files: left, oldest_ms: oldest } = await later.verify();
   assert.ok(left > 0 && left <= all - 2 && oldest > Date.now());

@@ -1,7 +1,9 @@
 // The cluster secret and accounts.key change one node at a time, while the site is in use.
 import assert from 'node:assert/strict';
 import { createECDH, randomBytes } from 'node:crypto';
+import { join } from 'node:path';
 import { after, before, test } from 'node:test';
+import { Backup } from '../lib/backup.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
 import { Member, PASSWORD } from '../lib/members.mjs';
 import { SMALL } from '../lib/recording.mjs';
@@ -140,6 +142,17 @@ test('accounts.key is set, and changed node by node', async () => {
       return answer.status === 200;
     });
   }
+});
+
+test('a backup that has only the earlier key is not called restorable', async () => {
+  const backup = new Backup(cluster, join(cluster.dir, 'backup'));
+  await backup.keygen();
+  await new Backup(cluster, backup.target, { WEIR_ACCOUNTS_KEY: KEY_1 }).once();
+  const { code, err } = await backup.attempt('verify', '--key', backup.key);
+  assert.match(err, /no key of the backup's configuration decrypts/);
+  assert.equal(code, 1);
+  await backup.once();
+  await backup.verify();
 });
 
 test('a node whose key does not fit stops, and a lost key can be given up', async () => {

@@ -186,6 +186,22 @@ static void target_of_somebody_else__is_refused(void **state)
     assert_int_equal(model_files("/data")->bytes, bytes);
 }
 
+static void folder_that_was_replaced__is_loaded_again_before_a_commit(void **state)
+{
+    struct env_file *file = NULL;
+    (void)state;
+    append_everywhere();
+    model_pass(0);
+    fault_env_remove(model.env, "/backup/lock");
+    assert_int_equal(
+        env_file_open(model.env, "/backup/lock", ENV_OPEN_WRITE | ENV_OPEN_CREATE, &file, NULL), 0);
+    env_file_close(file);
+    append_everywhere();
+    expect_refusal(WEIR_EIO, "was replaced");
+    model_pass(1000);
+    model_check_all();
+}
+
 static void cluster_from_old_folders__is_refused(void **state)
 {
     (void)state;
@@ -301,6 +317,8 @@ int main(void)
                                         model_teardown),
         cmocka_unit_test_setup_teardown(target_of_somebody_else__is_refused, model_setup,
                                         model_teardown),
+        cmocka_unit_test_setup_teardown(folder_that_was_replaced__is_loaded_again_before_a_commit,
+                                        model_setup, model_teardown),
         cmocka_unit_test_setup_teardown(cluster_from_old_folders__is_refused, model_setup,
                                         model_teardown),
         cmocka_unit_test_setup_teardown(damaged_and_missing_files__are_copied_again, model_setup,
