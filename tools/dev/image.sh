@@ -21,16 +21,16 @@ image_archives() {
     mkdir -p "$work/empty"
     image_files "$work/build/image"
     sed -n '/^FROM scratch/,$p' Containerfile >"$work/Containerfile"
-    # Only Docker's format has a place for the health check.
-    "${buildah[@]}" build --quiet --format docker --isolation chroot --pull-never --tag weir \
-        --build-context build="$work/build" --file "$work/Containerfile" "$work/empty" >/dev/null
     for format in "$@"; do
-        archive=$IMAGE_DIR/weir.$format.tar
+        archive=$PWD/$IMAGE_DIR/weir.$format.tar
         rm -f "$archive"
-        "${buildah[@]}" push --quiet weir "$format-archive:$archive:weir:latest"
-        echo "$PWD/$archive"
+        # Only Docker's format has a health check; an OCI archive is converted from it. The image
+        # goes straight to the archive, because buildah can't store one in a chroot.
+        "${buildah[@]}" build --quiet --format docker --isolation chroot --pull-never \
+            --tag "$format-archive:$archive:weir:latest" --build-context build="$work/build" \
+            --file "$work/Containerfile" "$work/empty" >/dev/null
+        echo "$archive"
     done
-    "${buildah[@]}" rmi --all >/dev/null
     rm -rf "$work"
 }
 

@@ -58,7 +58,7 @@ test('streamers see the host name that they have used for the page', async () =>
   assert.deepEqual(servers, ['rtmp://127.0.0.2:1935/live']);
 });
 
-test('a worker transcodes in its sandbox, inside the container's seccomp profile', async () => {
+test('a worker transcodes in its sandbox, inside the default seccomp profile', async () => {
   stream = encode(`rtmp://127.0.0.1:11935/live/${owner.stream_key}`);
   await plays(SITE, 'alice');
   const log = await podman.logs('first');
