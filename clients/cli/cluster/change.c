@@ -17,6 +17,8 @@
 #define POLLS_DONE    2
 #define POLLS_DONE_V1 8
 
+#define JOIN_PROGRESS_NS UINT64_C(5000000000)
+
 enum { KEY_WAIT = 0x1000, KEY_DEAD };
 
 struct change_args {
@@ -24,6 +26,8 @@ struct change_args {
     Weir__ClusterChange change;
     bool wait, by_name;
     struct cluster_media media;
+    uint64_t progress_ns; /* least time between two lines of progress */
+    unsigned n_members;   /* when the wait has ended */
 };
 
 /* --- Arguments --- */
@@ -208,6 +212,15 @@ static const Weir__ClusterNode *node_named(const Weir__ClusterDescription *d, co
     return removed;
 }
 
+static unsigned count_members(const Weir__ClusterDescription *d)
+{
+    unsigned n = 0;
+    for (size_t i = 0; i < d->n_nodes; i++) {
+        n += d->nodes[i]->state != CLI_NODE_REMOVED;
+    }
+    return n;
+}
+
 static bool balanced(const Weir__ClusterDescription *d)
 {
     return d->moving == 0 && d->misplaced == 0 && d->leaderless == 0 && !d->replicas_uneven &&
@@ -321,11 +334,16 @@ static enum cli_exit wait_until_done(struct change_args *a, struct ask *ask)
     char last[256] = "";
     unsigned done = 0;
     uint64_t down_ns = 0;
+    uint64_t print_ns = env_now_ns(ask->loop.env) + a->progress_ns;
     for (uint64_t waited_ms = 0; waited_ms < WAIT_S * 1000u; waited_ms += POLL_MS) {
         struct ask_node *node = NULL;
         const Weir__ClusterDescription *d = describe(ask, &node);
-        if (d != NULL) {
+        if (d != NULL && env_now_ns(ask->loop.env) >= print_ns) {
             print_progress(a, d, last, sizeof(last));
+            print_ns = env_now_ns(ask->loop.env) + a->progress_ns;
+        }
+        if (d != NULL) {
+            a->n_members = count_members(d);
             done = is_done(a, d) && media_is_done(a, last, sizeof(last)) ? done + 1 : 0;
         }
         if (d != NULL && done >= (d->complete ? POLLS_DONE : POLLS_DONE_V1)) {
@@ -468,10 +486,11 @@ enum cli_exit cluster_await_node(const struct cli_cluster *cluster, const char *
     struct ask ask;
     a.change.action = WEIR__CLUSTER_CHANGE__ACTION__ADD;
     a.change.name = message_text(name);
+    a.progress_ns = JOIN_PROGRESS_NS;
     enum cli_exit rv = ask_open(&ask, cluster);
     rv = rv == CLI_OK ? wait_until_done(&a, &ask) : rv;
     if (rv == CLI_OK) {
-        *ret_n_members = ask.n_nodes;
+        *ret_n_members = a.n_members;
     }
     ask_close(&ask);
     return rv;
