@@ -6,6 +6,7 @@
 
 #define CATCH_UP_MS   850 /* without a quorum, a person gets an answer within a second */
 #define RULES_WAIT_NS 5000000000ull
+#define ALONE_WAIT_NS 60000000000ull /* no older node can hold the level down */
 #define RULES_POLL_US 20000
 
 bool api_find_user(struct api_request *req, const char *name)
@@ -58,7 +59,8 @@ void api_await_rules(struct api_request *req)
         return;
     }
     if (api->rules_wait_end_ns == 0) {
-        api->rules_wait_end_ns = now_ns + RULES_WAIT_NS;
+        api->rules_wait_end_ns =
+            now_ns + (req->node->config->n_nodes == 1 ? ALONE_WAIT_NS : RULES_WAIT_NS);
     }
     if (now_ns < api->rules_wait_end_ns) {
         API_STEPS(req, api_await_rules);

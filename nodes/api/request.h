@@ -181,7 +181,7 @@ bool api_find_channel(struct api_request *req, struct account_channel *ret_chann
 bool api_require_rules(struct api_request *req, enum view_topic topic, const char *key,
                        uint32_t level);
 /* A step. A new site raises its level of rules a moment after its start: this waits for that, for a
- * few seconds at most. */
+ * limited time. */
 void api_await_rules(struct api_request *req);
 /* The author for a record: the user, or "operator" for the cluster secret. */
 char *api_author(struct api_request *req);
