@@ -56,14 +56,20 @@ unpack() {
     dpkg-deb --field "$file" >"$root/var/lib/dpkg/status.d/$name"
 }
 
+# link_busybox PATH: unless a package has that program.
+link_busybox() {
+    if [ ! -e "$1" ] && [ ! -L "$1" ]; then
+        ln -s /bin/busybox "$1"
+    fi
+}
+
 # What the installation scripts would do.
 configure() {
-    local busybox applet
-    busybox=$(cd "$root" && find bin/ usr/bin/ -name busybox -print -quit)
-    for applet in $("$root/$busybox" --list); do
-        [ -e "$root/bin/$applet" ] || ln -s "/$busybox" "$root/bin/$applet"
+    local applet
+    for applet in $("$root/bin/busybox" --list); do
+        link_busybox "$root/bin/$applet"
     done
-    [ -e "$root/usr/bin/env" ] || ln -s "/$busybox" "$root/usr/bin/env"
+    link_busybox "$root/usr/bin/env"
     awk 1 "$root"/usr/share/ca-certificates/mozilla/*.crt >"$root/etc/ssl/certs/ca-certificates.crt"
     printf '%s\n' root:x:0:0::/root:/bin/sh weir:x:10001:10001::/var/lib/weir:/bin/sh \
         >"$root/etc/passwd"
@@ -76,7 +82,10 @@ configure() {
 rm -rf "$root" "$writable"
 mkdir -p "$root/var/lib/dpkg/status.d" "$root/etc/weir" "$downloads/partial"
 declare_omitted
-apt_without_system --download-only --yes install "${ADDED[@]}" "$package"
+apt_without_system --download-only --yes install "${ADDED[@]}" "$package" || {
+    echo "files.sh: apt can't fetch the packages of the image; run apt-get update first" >&2
+    exit 1
+}
 files=$(needed_files)
 unpack "$(grep /base-files_ <<<"$files")"
 export -f unpack

@@ -8,8 +8,7 @@ image_files() {
     local package
     package=$(./dev package | grep '/weir_[^/]*\.deb$')
     echo "dev: fetching and unpacking the packages of the image" >&2
-    deploy/container/files.sh "$package" "$1" $IMAGE_DIR/downloads ||
-        die "the packages of the image can't be fetched; run apt-get update first"
+    deploy/container/files.sh "$package" "$1" $IMAGE_DIR/downloads
 }
 
 # image_archives FORMAT...: builds the last stage of the Containerfile, which needs no registry.
