@@ -11,6 +11,7 @@
 #include "config/environment.h"
 #include "config/memory.h"
 #include "config/path.h"
+#include "config/redact.h"
 #include "config/shard.h"
 #include "config/table.h"
 #include "config/text.h"
@@ -63,6 +64,7 @@ static int split_line(struct parse *p, char *line, char **ret_name, struct value
     if (equals == NULL) {
         char *words = config_text_trim(line, true);
         *ret_name = NULL;
+        config_redact_line(words);
         return *words == '\0' ? 0
                               : error_set(err, WEIR_ECONFIG, "%s: '%.60s': expected name = value",
                                           p->where, words);
@@ -81,10 +83,12 @@ static int split_line(struct parse *p, char *line, char **ret_name, struct value
     config_warn((p)->config, "%s: %s: " fmt, (p)->where, name, __VA_ARGS__)
 
 /* Warns of a # without a space behind it, which may be a part of a path or secret. */
-static void warn_of_comment(struct parse *p, const char *name, const struct value *v)
+static void warn_of_comment(struct parse *p, const struct option_spec *spec, const struct value *v)
 {
+    const char *name = spec->name;
     if (v->comment != NULL && strcmp(v->literal, v->plain) == 0 && v->comment[0] > ' ') {
-        WARN(p, name, "'#%.40s' is read as a comment%s", v->comment,
+        bool is_hidden = spec->type == OPTION_SECRET && strlen(v->comment) > strlen("...");
+        WARN(p, name, "'#%.40s' is read as a comment%s", is_hidden ? "..." : v->comment,
              strcmp(name, "cluster.secret") == 0 ? ", not as a part of the secret"
                                                  : "; put the value in quotes if it belongs to it");
     }
@@ -143,6 +147,9 @@ static int parse_line(struct parse *p, enum source source, char *line, struct er
     const struct option_spec *spec = option_find(name);
     if (spec == NULL) {
         const char *like = option_like(name);
+        if (like == NULL) {
+            config_redact_line(name); /* a secret in base64 ends with = */
+        }
         return error_set(err, WEIR_ECONFIG, "%s: %.60s: no such option%s%s", p->where, name,
                          like != NULL ? "; expected " : "", like != NULL ? like : "");
     }
@@ -157,7 +164,7 @@ static int parse_line(struct parse *p, enum source source, char *line, struct er
     *given = p->line;
     struct error why;
     if (spec->type == OPTION_PATH || spec->type == OPTION_SECRET) {
-        warn_of_comment(p, name, &value);
+        warn_of_comment(p, spec, &value);
     }
     rc = set_option(p, spec, &value, &why);
     if (rc != 0) {
@@ -570,6 +577,8 @@ static int parse_all(struct parse *p, const char *text, struct config *ret_confi
     }
     if (rc == 0) {
         *ret_config = *config;
+    } else if (err != NULL) {
+        config_redact(err->text);
     }
     free(config);
     return rc;
@@ -613,9 +622,11 @@ void config_warn(struct config *config, const char *fmt, ...)
 {
     va_list args;
     if (config->n_warnings < CONFIG_WARNINGS_MAX) {
+        char *warning = config->warnings[config->n_warnings++];
         va_start(args, fmt);
-        (void)vsnprintf(config->warnings[config->n_warnings++], CONFIG_WARNING_TEXT_MAX, fmt, args);
+        (void)vsnprintf(warning, CONFIG_WARNING_TEXT_MAX, fmt, args);
         va_end(args);
+        config_redact(warning);
     }
 }
 

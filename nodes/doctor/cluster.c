@@ -38,6 +38,10 @@ static void check_internal(const struct doctor *d, const struct config_node *nod
         doctor_report(d, FINDING_UNKNOWN, "See the subjects ports and certificates.",
                       "%s is ready, but can't be asked for its state: %s", node->name,
                       error_name(status));
+    } else if (status != 200 && status != 404) { /* 404: it lacks the role api */
+        doctor_report(d, FINDING_UNKNOWN, SEE_LOG,
+                      "%s is ready, but answers a request for its state with status %d", node->name,
+                      status);
     } else if (problem != NULL) {
         report_own_words(d, FINDING_WARNING, node->name, problem);
     } else {

@@ -192,7 +192,7 @@ static enum cli_exit report_unusable_config(const struct arguments *a, const str
     if (err->code == -EACCES) {
         finding.status = FINDING_UNKNOWN;
         remedy = "Run `weir doctor` as root or as the node's user.";
-    } else if (access(a->doctor.config_path, F_OK) != 0) {
+    } else if (err->code == -ENOENT) {
         remedy =
             "Name the node's configuration with --config FILE, or create one with `weir init`.";
     }

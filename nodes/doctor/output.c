@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "clients/cli/json.h"
-#include "nodes/doctor/redact.h"
+#include "config/redact.h"
 
 static const char *const status_names[FINDING_STATUSES] = {
     [FINDING_GOOD] = "good",       [FINDING_UNUSED] = "unused",   [FINDING_UNKNOWN] = "unknown",
@@ -32,7 +32,7 @@ void doctor_output_add(struct doctor_output *out, const char *subject, struct fi
 {
     const char *status = status_names[finding.status];
     const char *remedy = finding.remedy[0] != '\0' ? finding.remedy : NULL;
-    doctor_redact(finding.text);
+    config_redact(finding.text);
     make_printable(finding.text);
     make_printable(finding.remedy);
     out->counts[finding.status]++;

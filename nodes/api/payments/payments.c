@@ -9,6 +9,7 @@
 
 #include <sodium.h>
 
+#include "config/redact.h"
 #include "views/accounts/restored.h"
 
 #define PRICE_MINOR_MIN 30 /* Stripe charges no less in any currency with cents */
@@ -128,6 +129,9 @@ int payments_new(const struct config *config, struct payments **ret_payments, st
     }
     p->config = config;
     int rc = configure(p, err);
+    if (rc != 0 && err != NULL) {
+        config_redact(err->text); /* it may quote a key that stands in place of its path */
+    }
     if (rc != 0) {
         payments_free(p);
         return rc;

@@ -155,13 +155,43 @@ describe('without a node', () => {
   });
 
   test('a secret in the wrong place is not printed', async () => {
-    await finds(/weir.conf:5: '...': expected name/, stopped(`accounts.key ${SECRET}`), '');
+    await finds(
+      /weir.conf:5: 'accounts.key ...': expected name/,
+      stopped(`accounts.key ${SECRET}`),
+      '',
+    );
     await finds(/site.url: 'https:..\.\.\.@/, stopped(`site.url = https://a:${PASSWORD}@b/c`), '');
     const stripe = `payments.provider = stripe
 payments.prices = eur 499 999 2499
 payments.url = http://127.0.0.1:${service}
 payments.key = ${STRIPE_KEY}`;
     await finds(/^problem payments: payments.key: sk_live_\.\.\./, stopped(stripe), '');
+
+    for (const mode of [['--check'], []]) {
+      const node = new Child(weir, ['node', '--config', stopped(stripe), ...mode]);
+      assert.notEqual((await node.ended).code, 0);
+      assert.match(node.err, /payments.key: sk_live_\.\.\. No such file/);
+      assert.ok(!node.err.includes(STRIPE_KEY), node.err);
+    }
+  });
+
+  test('a wrong variable is not taken for a missing file', async () => {
+    const env = { WEIR_CHAT_RATE_MS: 'soon' };
+    const options = { env, ...withMounts(['mount -t tmpfs none /etc']) };
+    await finds(/WEIR_CHAT_RATE_MS: .* -> Correct it/, '/etc/weir/weir.conf', '', options);
+  });
+
+  test('the form of a URL in a message is not taken for a secret', async () => {
+    const form = /expected smtp:..host:port or smtps:..user:password@host/;
+    await finds(form, stopped('mail.server = imap://localhost'), 'config');
+  });
+
+  test('a node that does not give its state is not good', async (t) => {
+    const answer = (req, res) => res.writeHead(req.url === '/readyz' ? 200 : 500).end();
+    await listen(t, createHttpServer(answer), service);
+    const ports = `peer=127.0.0.1:${https} broker=127.0.0.2:${https} rtmp=127.0.0.3:${https}`;
+    const config = stopped(`cluster.node = n2 id=2 ${ports} http=127.0.0.1:${service}`);
+    await finds(/^unknown cluster: n2 is ready, but .* status 500/, config, 'cluster');
   });
 
   test('ports: in use, of another machine, or only for root', async (t) => {

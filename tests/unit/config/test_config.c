@@ -399,6 +399,35 @@ static void load__reads_files_as_editors_save_them(void **state)
     assert_non_null(strstr(err.text, ": not a text file: byte 5 is zero"));
 }
 
+static void parse__does_not_quote_a_secret_in_the_wrong_place(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *line, *message;
+    } cases[] = {
+        {"0f3a9c41d07e5b68", "f:5: '...': expected name = value"},
+        {"the-secret-of-the-cluster", "f:5: '...': expected name = value"},
+        {"accounts.key open sesame", "f:5: 'accounts.key ...': expected name = value"},
+        {"q83vEjRWeJCrze8SNFZ4kA==", "f:5: ...: no such option"},
+        {"s3.secret: q83vEjRWeJCrze8SNFZ4kA==", "f:5: s3.secret: ...: no such option"},
+        {"limtis.chat_per_address = 1", "f:5: limtis.chat_per_address: no such option"},
+        {"site.url = https://ann:p@ss@b/c", "f:5: site.url: 'https://...@b/c' is not like https:"},
+        {"s3.secret = #open-sesame", "f:5: s3.secret: '#...' is read as a comment"},
+        {"payments.key = sk_live_123456", "f:5: payments.key: 'sk_live_...' is relative"},
+        {"tls.ca = disk_test_1/ca.pem\ntls.cert = /c\ntls.key = /k",
+         "f:5: tls.ca: 'disk_test_1/ca"},
+    };
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        char text[512];
+        (void)snprintf(text, sizeof(text), BASE NODE1 "%s\n", cases[i].line);
+        int rc = config_parse("f", text, &config, &err);
+        const char *message = rc != 0 ? err.text : config.warnings[0];
+        if (strstr(message, cases[i].message) != message) {
+            fail_msg("expected '%s' in '%s'", cases[i].message, message);
+        }
+    }
+}
+
 static void parse__explains_near_misses(void **state)
 {
     (void)state;
@@ -470,7 +499,7 @@ static void help__names_every_option(void **state)
     assert_non_null(f);
     config_print_help(f);
     assert_int_equal(fclose(f), 0);
-    assert_non_null(strstr(text, "log.segment_mib\n    Size of a segment"));
+    assert_non_null(strstr(text, "log.segment_mib\n    Largest size of a segment"));
     assert_non_null(strstr(text, "takes 1 to 1024; default 64"));
     free(text);
 }
@@ -524,6 +553,7 @@ int main(void)
         cmocka_unit_test(parse__accepts_quotes_units_and_common_words),
         cmocka_unit_test(parse__keeps_the_secret_that_was_read_before),
         cmocka_unit_test(parse__explains_near_misses),
+        cmocka_unit_test(parse__does_not_quote_a_secret_in_the_wrong_place),
         cmocka_unit_test_setup_teardown(load__uses_the_folder_that_an_earlier_version_made,
                                         in_folder, remove_folder),
         cmocka_unit_test(load__reads_files_as_editors_save_them),
