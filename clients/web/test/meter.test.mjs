@@ -83,6 +83,17 @@ test('a long stall is reported while it lasts, and counts once', () => {
   assert.deepEqual(times(meter), [[10_000, 10_000, 0]]);
 });
 
+test('attempts that fail in a row are one error in each report', () => {
+  const { meter, run } = newMeter();
+  const failTwice = () => [meter.countError(), run('still', 1000), meter.countError()];
+  failTwice();
+  assert.equal(meter.take()[0].errors, 1);
+  failTwice();
+  run('moving', 100);
+  failTwice();
+  assert.equal(meter.take()[0].errors, 2);
+});
+
 test('undelivered reports stay within the limits, and keep their share of stalls', () => {
   const { meter } = newMeter();
   const report = { mode: 'hls', viewing_ms: 100_000, stalled_ms: 25_000, stalls: 15, errors: 15 };

@@ -34,6 +34,7 @@ export class Meter {
   private state: State = 'starting';
   private since: number; // of the state, or of the stall's piece
   private mode: Mode = 'hls'; // a stall belongs to the mode in which it began
+  private hasFailed = false; // since the video last moved, and since the last report
   private readonly reports = new Map<Mode, Report>();
 
   /** Times are in ms, of a clock that never falls. */
@@ -67,7 +68,10 @@ export class Meter {
     this.enter('excused');
   }
 
+  /** A failed player tries again every second. Those attempts are one error in each report. */
   countError(): void {
+    if (this.hasFailed) return;
+    this.hasFailed = true;
     const report = this.report(this.mode);
     report.errors = Math.min(EVENTS_MAX, report.errors + 1);
   }
@@ -76,6 +80,7 @@ export class Meter {
   take(): Report[] {
     const all = [...this.reports.values()];
     this.reports.clear();
+    this.hasFailed = false;
     return all.map((r) => ({
       ...r,
       viewing_ms: Math.round(r.viewing_ms),
@@ -101,6 +106,7 @@ export class Meter {
     if (this.state === 'starting') {
       this.report(this.mode).start_ms = Math.min(TIME_MAX_MS, Math.round(this.last - this.since));
     }
+    this.hasFailed = false;
     this.bookStandstill();
     this.enter('playing');
   }
