@@ -143,10 +143,13 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations: {summary: "Many players can't load or decode video."}
+      # The second part is for sites with few payments, where no 20 minutes have steady events.
       - alert: WeirPaymentWebhooksFail
         expr: >-
           sum by (job) (increase(weir_payments_webhooks_total{result!="succeeded"}[15m]))
           > sum by (job) (increase(weir_payments_webhooks_total{result="succeeded"}[15m]))
+          or sum by (job) (increase(weir_payments_webhooks_total{result!="succeeded"}[6h])) > 2.5
+          and sum by (job) (increase(weir_payments_webhooks_total{result="succeeded"}[6h])) == 0
         for: 20m
         labels: {severity: critical}
         annotations: {summary: "Most webhook events are not accepted, so payments are not booked."}
@@ -169,10 +172,11 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations: {summary: "A mail was given up."}
+      # A few failures are the fault of single followers' addresses.
       - alert: WeirNotificationsFail
         expr: >-
           sum by (job, transport) (increase(weir_notifications_total{result=~"deferred|refused"}[15m]))
-          > sum by (job, transport) (increase(weir_notifications_total{result="sent"}[15m]))
+          > sum by (job, transport) (increase(weir_notifications_total{result="sent"}[15m])) + 3
         for: 10m
         labels: {severity: warning}
         annotations: {summary: "Most notifications by {{ $labels.transport }} are not delivered."}

@@ -242,6 +242,18 @@ tests:
         eval_time: 2h
         exp_samples: [{labels: '{alertname="WeirPaymentWebhooksFail",job="bad"}', value: 1}]
   - interval: 1m
+    input_series: # one purchase, and the repetition of its events an hour later
+      - {series: 'weir_payments_webhooks_total{job="bad",result="refused"}', values: 0+0x20 2+0x60 4+0x50}
+      - {series: 'weir_payments_webhooks_total{job="bad",result="succeeded"}', values: 0+0x130}
+      - {series: 'weir_payments_webhooks_total{job="good",result="refused"}', values: 0+0x20 2+0x60 4+0x50}
+      - {series: 'weir_payments_webhooks_total{job="good",result="succeeded"}', values: 0+0x90 2+0x40}
+      - {series: 'weir_payments_webhooks_total{job="stray",result="refused"}', values: 0+0x20 1+0x110}
+      - {series: 'weir_payments_webhooks_total{job="stray",result="succeeded"}', values: 0+0x130}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 2h
+        exp_samples: [{labels: '{alertname="WeirPaymentWebhooksFail",job="bad"}', value: 1}]
+  - interval: 1m
     input_series:
       - {series: 'weir_payments_provider_requests_total{job="bad",result="failed"}', values: 0+2x130}
       - {series: 'weir_payments_provider_requests_total{job="bad",result="succeeded"}', values: 0+1x130}
@@ -275,6 +287,8 @@ tests:
       - {series: 'weir_notifications_total{job="bad",transport="push",result="sent"}', values: 0+1x130}
       - {series: 'weir_notifications_total{job="good",transport="push",result="deferred"}', values: 0+1x130}
       - {series: 'weir_notifications_total{job="good",transport="push",result="sent"}', values: 0+2x130}
+      - {series: 'weir_notifications_total{job="one",transport="mail",result="refused"}', values: 0+0x107 1+0x22}
+      - {series: 'weir_notifications_total{job="one",transport="mail",result="sent"}', values: 0+0x130}
     promql_expr_test:
       - expr: *firing
         eval_time: 2h
