@@ -5,8 +5,9 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
+import { fakeClock } from '../lib/clock.mjs';
 import { Cluster, freePorts, until } from '../lib/cluster.mjs';
-import { counted } from '../lib/metrics.mjs';
+import { counted, total } from '../lib/metrics.mjs';
 import { Mailbox } from '../lib/people.mjs';
 import { join as signUp } from '../lib/site.mjs';
 import { publish } from '../lib/stream.mjs';
@@ -92,4 +93,17 @@ test('one click stops the mails about live channels, without a log-in', async ()
   assert.equal((await node.fetch(path, { method: 'POST', body })).status, 200);
   const { live_email: mail, live_push: push } = await settings();
   assert.deepEqual({ mail, push }, { mail: false, push: true });
+});
+
+test('a mail that has waited for three days is given up, and counted', async () => {
+  await encoder.stop();
+  await startMailServer({ allowInsecureAuth: true });
+  const deferred = 'weir_mails_total{result="deferred"}';
+  const earlier = await total(cluster, deferred);
+  await signUp(cluster, 'ben', 'ben@example.org');
+  await counted(cluster, deferred, earlier);
+  await node.kill('SIGTERM');
+  node.env = fakeClock({ FAKETIME: '+4d' });
+  node.start();
+  await counted(cluster, 'weir_mails_total{result="dropped"}', 0, 180_000);
 });

@@ -1,0 +1,34 @@
+/* Reports of players. */
+#include <stdlib.h>
+
+#include "nodes/edge/playback/report.h"
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+static void require_within(int64_t value, int64_t max)
+{
+    if (value < 0 || value > max) {
+        abort();
+    }
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    struct playback_report report;
+    struct error err = {0};
+    if (playback_report_parse(data, size, &report, &err) != 0) {
+        return 0;
+    }
+    if (!name_valid(report.channel)) {
+        abort();
+    }
+    const struct playback_figures *f = &report.figures;
+    require_within(report.mode, PLAYBACK_RECORDING);
+    require_within(f->viewing_ms, PLAYBACK_TIME_MAX_MS);
+    require_within(f->stalled_ms, f->viewing_ms);
+    require_within(f->stalls, PLAYBACK_EVENTS_MAX);
+    require_within(f->errors, PLAYBACK_EVENTS_MAX);
+    require_within(f->starts, 1);
+    require_within(f->start_ms, f->starts * PLAYBACK_TIME_MAX_MS);
+    return 0;
+}
