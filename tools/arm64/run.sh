@@ -12,7 +12,7 @@ GUEST=$PWD/build-arm64/guest
 BUILD=build-arm64/build
 
 # The tests that need a kernel for ARM64: they enter the sandbox, or start an ARM64 program.
-KERNEL_TESTS='sandbox|worker|process|commands|views_engine'
+KERNEL_TESTS='sandbox|worker|process|commands|views_engine|jepsen_check'
 
 prepare_sysroot() {
     local package libraries=()
@@ -49,7 +49,7 @@ kernel_tests() {
 run_kernel_tests() {
     local name program
     guest_prepare
-    cp -r --parents "$PWD/tests/golden" "$GUEST/root"
+    cp -r --parents "$PWD"/{tests/golden,jepsen/store/sample,"$BUILD"/jepsen/weir-check} "$GUEST/root"
     printf 'cd %q\nstatus=0\n' "$PWD" >"$GUEST/root/job.sh"
     while read -r name program; do
         cp --parents "$program" "$GUEST/root"
