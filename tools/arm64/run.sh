@@ -12,7 +12,8 @@ GUEST=$PWD/build-arm64/guest
 BUILD=build-arm64/build
 
 # The tests that need a kernel for ARM64: they enter the sandbox, or start an ARM64 program.
-KERNEL_TESTS='sandbox|worker|process|commands|views_engine|jepsen_check'
+LONG_KERNEL_TESTS=commands
+KERNEL_TESTS="sandbox|worker|process|views_engine|jepsen_check|$LONG_KERNEL_TESTS"
 
 prepare_sysroot() {
     local package libraries=()
@@ -39,13 +40,13 @@ arm64_package() {
     pack_debs $BUILD "$PWD/$BUILD/packages" -D "SHLIBDEPS_EXECUTABLE=$PWD/tools/arm64/shlibdeps.sh"
 }
 
-# Prints "NAME PROGRAM" for each of KERNEL_TESTS.
+# kernel_tests CTEST_ARG...: prints "NAME PROGRAM" for each.
 kernel_tests() {
-    ctest --test-dir $BUILD --show-only=json-v1 -R "^($KERNEL_TESTS)\$" |
+    ctest --test-dir $BUILD --show-only=json-v1 "$@" |
         jq -r '.tests[] | "\(.name) \(.command[-1])"'
 }
 
-# The programs and their data have the same paths in the guest as here.
+# run_kernel_tests CTEST_ARG...: programs and data have the same paths in the guest as here.
 run_kernel_tests() {
     local name program
     guest_prepare
@@ -54,7 +55,8 @@ run_kernel_tests() {
     while read -r name program; do
         cp --parents "$program" "$GUEST/root"
         printf 'echo == %q; %q || status=1\n' "$name" "$program" >>"$GUEST/root/job.sh"
-    done < <(kernel_tests)
+    done < <(kernel_tests "$@")
+    grep -q '^echo ==' "$GUEST/root/job.sh" || die "ctest lists no test for the guest"
     # shellcheck disable=SC2016 # the guest expands it
     echo 'exit $status' >>"$GUEST/root/job.sh"
     guest_start
@@ -67,12 +69,13 @@ run_kernel_tests() {
 arm64_unit() {
     cross_build -DWEIR_TESTS=ON
     run_ctest $BUILD -j "${WEIR_JOBS:-$(jobs_max)}" -E "^($KERNEL_TESTS|$LONG_TESTS)\$"
-    run_kernel_tests
+    run_kernel_tests -R "^($KERNEL_TESTS)\$" -E "^($LONG_TESTS)\$"
 }
 
 arm64_long() {
     cross_build -DWEIR_TESTS=ON
     run_ctest $BUILD -j "${WEIR_JOBS:-$(jobs_max)}" -R "^($LONG_TESTS)\$" -E "^($KERNEL_TESTS)\$"
+    run_kernel_tests -R "^($LONG_KERNEL_TESTS)\$"
 }
 
 arm64_stream() {
