@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/fault.h"
+#include "clients/cli/backup/keys.h"
 #include "clients/cli/cli.h"
 #include "media/image/emote.h"
 #include "media/image/picture.h"
@@ -15,6 +16,7 @@
 #include "media/srt/receiver.h"
 #include "media/worker/worker.h"
 #include "nodes/api/accounts/hasher.h"
+#include "nodes/common/keyring.h"
 #include "nodes/doctor/command.h"
 #include "nodes/node.h"
 
@@ -73,5 +75,6 @@ int main(int argc, char **argv)
     }
     (void)on_exit(cli_on_exit, NULL);
     cli_set_program_groups(program_groups);
+    cli_backup_set_key_check(keyring_misfits);
     return cli_main(argc, argv);
 }

@@ -1,4 +1,4 @@
 # A command group is one file here and one row in table.c.
 weir_layer(clients/cli
-  DEPS base config proto net log clients/log views clients/backup store nodes/common nodes/founding
+  DEPS base config proto net log clients/log views clients/backup store nodes/founding
   PKGS libuv jansson libsodium)

@@ -56,7 +56,7 @@ static void take_record(struct keyring *k, const Weir__PrivateKeys *m)
     bytes_close(&opened);
 }
 
-void keyring_read(const struct config *config, struct views *views, struct keyring *k)
+static void keyring_read(const struct config *config, struct views *views, struct keyring *k)
 {
     Weir__PrivateRecord *record = NULL;
     *k = (struct keyring){.state = KEYRING_UNKNOWN, .id = ID_UNRECORDED};
@@ -75,6 +75,13 @@ void keyring_read(const struct config *config, struct views *views, struct keyri
 void keyring_load(const struct node *node, struct keyring *k)
 {
     keyring_read(node->config, node->views, k);
+}
+
+bool keyring_misfits(const struct config *config, struct views *views)
+{
+    struct keyring k;
+    keyring_read(config, views, &k);
+    return k.state == KEYRING_MISFIT;
 }
 
 void keyring_store(const struct node *node, const uint8_t hash_key[SEAL_KEY_SIZE],

@@ -35,13 +35,13 @@ struct keyring {
 
 /* Reads one record. */
 void keyring_load(const struct node *node, struct keyring *ret_keyring);
-/* The same without a node. `views` may be NULL. */
-void keyring_read(const struct config *config, struct views *views, struct keyring *ret_keyring);
-/* Like keyring_load. Without the record, it also tries the keys on sealed records. */
+/* The same. Without the record, it also tries the keys on sealed records. */
 void keyring_check(const struct node *node, struct keyring *ret_keyring);
 /* True when this node's keys don't fit and the operator has not given the data up. The text names
  * the remedy. */
 bool keyring_problem(const struct node *node, char ret_text[KEYRING_PROBLEM_SIZE]);
+/* True when the views have the record, and no key of the configuration opens it. */
+bool keyring_misfits(const struct config *config, struct views *views);
 /* Writes the record: `key` is in use from then on. A failure shows in the next keyring_load. */
 void keyring_store(const struct node *node, const uint8_t hash_key[SEAL_KEY_SIZE],
                    const uint8_t key[SEAL_KEY_SIZE], bool complete);

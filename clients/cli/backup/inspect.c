@@ -10,9 +10,9 @@
 
 #include "clients/backup/verify.h"
 #include "clients/cli/backup/backup.h"
+#include "clients/cli/backup/keys.h"
 #include "clients/cli/config_file.h"
 #include "clients/cli/json.h"
-#include "nodes/common/keyring.h"
 
 enum { KEY_PRIVATE = 0x3000, KEY_JSON };
 
@@ -209,25 +209,27 @@ static int on_records(void *data, const struct verify_result *so_far)
     return interrupted ? WEIR_ECLOSED : 0;
 }
 
+static cli_key_check keys_misfit;
+
+void cli_backup_set_key_check(cli_key_check misfit)
+{
+    keys_misfit = misfit;
+}
+
 /* The nodes may have got a new key that the backup's configuration lacks. */
 static int check_keys(void *data, struct views *views, struct error *err)
 {
     const struct inspection *in = data;
-    struct keyring keyring = {0};
     struct config *config = calloc(1, sizeof(*config));
     if (config == NULL) {
         return error_set(err, WEIR_ENOMEM, "out of memory");
     }
     int rc = backup_config(in->backup, BACKUP_NEWEST, config, err);
-    if (rc == 0) {
-        keyring_read(config, views, &keyring);
-    }
-    if (rc == 0 && keyring.state == KEYRING_MISFIT) {
+    if (rc == 0 && keys_misfit(config, views)) {
         rc = error_set(err, WEIR_ECORRUPT,
                        "no key of the backup's configuration decrypts the personal data; give "
                        "`weir backup run` the nodes' accounts.key, and restart it");
     }
-    sodium_memzero(&keyring, sizeof(keyring));
     sodium_memzero(config, sizeof(*config));
     free(config);
     return rc;
