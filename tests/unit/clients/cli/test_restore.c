@@ -266,7 +266,7 @@ static int merge(const char *own, const char *left_out)
     bytes_init(&m.text, SIZE_MAX);
     bytes_init(&m.left_out, SIZE_MAX);
     int rc = merge_config(&m, &merged, &why);
-    assert_string_equal(m.left_out.data, left_out);
+    assert_string_equal((const char *)m.left_out.data, left_out);
     if (rc == 0) { /* a second run adds nothing */
         struct merge again = m;
         again.own = (const char *)m.text.data;
