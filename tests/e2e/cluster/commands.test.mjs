@@ -78,6 +78,10 @@ command('doctor', async (run) => {
   assert.match(await run('ports'), /^good +ports +n3 accepts connections .* https \d+/m);
 });
 
+command('health', async (run) => {
+  assert.equal(await until('a ready node', run), 'ready\n');
+});
+
 command('manual', async (run) => {
   await run(join(cluster.dir, 'man'), { config: [] });
   assert.match(readFileSync(join(cluster.dir, 'man/man1/weir.1'), 'utf8'), /^\.TH WEIR 1 /);
