@@ -50,7 +50,8 @@ kernel_tests() {
 run_kernel_tests() {
     local name program
     guest_prepare
-    cp -r --parents "$PWD"/{tests/golden,jepsen/store/sample,"$BUILD"/jepsen/weir-check} "$GUEST/root"
+    cp -r --parents "$PWD"/{tests/golden,jepsen/store/sample,"$BUILD"/jepsen/weir-check} \
+        "$GUEST/root"
     printf 'cd %q\nstatus=0\n' "$PWD" >"$GUEST/root/job.sh"
     while read -r name program; do
         cp --parents "$program" "$GUEST/root"
