@@ -12,8 +12,8 @@ GUEST=$PWD/build-arm64/guest
 BUILD=build-arm64/build
 
 # The tests that need a kernel for ARM64: they enter the sandbox, or start an ARM64 program.
-LONG_KERNEL_TESTS=commands
-KERNEL_TESTS="sandbox|worker|process|views_engine|jepsen_check|$LONG_KERNEL_TESTS"
+LONG_KERNEL_TESTS='commands|views_engine'
+KERNEL_TESTS="sandbox|worker|process|jepsen_check|$LONG_KERNEL_TESTS"
 
 prepare_sysroot() {
     local package libraries=()
@@ -70,7 +70,7 @@ run_kernel_tests() {
 arm64_unit() {
     cross_build -DWEIR_TESTS=ON
     run_ctest $BUILD -j "${WEIR_JOBS:-$(jobs_max)}" -E "^($KERNEL_TESTS|$LONG_TESTS)\$"
-    run_kernel_tests -R "^($KERNEL_TESTS)\$" -E "^($LONG_TESTS)\$"
+    run_kernel_tests -R "^($KERNEL_TESTS)\$" -E "^($LONG_KERNEL_TESTS)\$"
 }
 
 arm64_long() {
