@@ -15,9 +15,12 @@
 #define ACCEPTS_MAX    16 /* in one turn of the loop: a rush must not delay open connections */
 #define READS_MAX      32 /* in a row, so that one sender can't occupy the loop */
 
+#define LIBUV_1_45 0x012d00 /* as uv_version() returns it */
+
 struct listener {
     struct env_listener base;
     uv_tcp_t tcp;
+    uv_prepare_t before_poll;
     env_accept_cb cb;
     struct env_defer turn_end;
     unsigned n_accepts; /* in this turn; the last possible one waits for its end */
@@ -115,6 +118,12 @@ static void listener_release(struct listener *l)
 static void on_listener_closed(uv_handle_t *handle)
 {
     listener_release(handle->data);
+}
+
+static void listener_close_handles(struct listener *l)
+{
+    uv_close((uv_handle_t *)&l->tcp, on_listener_closed);
+    uv_close((uv_handle_t *)&l->before_poll, on_listener_closed);
 }
 
 static void name_peer(struct stream *s)
@@ -221,6 +230,17 @@ static void on_connection(uv_stream_t *server, int status)
     }
 }
 
+/* From version 1.45 on, libuv does not report that accept(2) lacks a descriptor. It refuses the
+ * waiting connections through a spare one. When another thread has taken that, they wait, and the
+ * loop never sleeps. */
+static void restore_spare_descriptor(uv_prepare_t *prepare)
+{
+    uv_loop_t *loop = prepare->loop;
+    if (loop->emfile_fd == -1) {
+        loop->emfile_fd = descriptors_open("/dev/null", O_RDONLY | O_CLOEXEC, 0);
+    }
+}
+
 static int listener_bind(struct listener *l, const char *host, uint16_t port)
 {
     struct sockaddr_storage addr;
@@ -251,14 +271,19 @@ int net_listen(struct env *env, const char *host, uint16_t port, env_accept_cb c
     l->cb = cb;
     (void)uv_tcp_init(e->loop, &l->tcp);
     l->tcp.data = l;
-    l->n_handles = 1;
-    e->n_handles++;
+    (void)uv_prepare_init(e->loop, &l->before_poll);
+    l->before_poll.data = l;
+    if (uv_version() >= LIBUV_1_45) {
+        (void)uv_prepare_start(&l->before_poll, restore_spare_descriptor);
+    }
+    l->n_handles = 2;
+    e->n_handles += 2;
     int rc = listener_bind(l, host, port);
     if (rc == UV_EAFNOSUPPORT && host[0] == '\0') {
         rc = listener_bind(l, "0.0.0.0", port); /* a machine without IPv6 */
     }
     if (rc != 0) {
-        uv_close((uv_handle_t *)&l->tcp, on_listener_closed);
+        listener_close_handles(l);
         return error_set(err, env_uv_status(rc), "listen on %s: %s",
                          ADDRESS_TEXT(host[0] == '\0' ? "*" : host, port), uv_strerror(rc));
     }
@@ -270,7 +295,7 @@ void net_listener_close(struct env_listener *listener)
 {
     struct listener *l = container_of(listener, struct listener, base);
     env_defer_cancel(&l->turn_end);
-    uv_close((uv_handle_t *)&l->tcp, on_listener_closed);
+    listener_close_handles(l);
 }
 
 /* --- Closing --- */
