@@ -439,24 +439,34 @@ static enum cli_exit request(struct change_args *a, struct ask *ask)
 }
 
 /* The controller would take that as a move of the member. */
-static enum cli_exit check_identity(const struct ask *ask, const struct config_node *node)
+static enum cli_exit check_identity(const struct ask *ask, const struct config_node *node,
+                                    bool *ret_is_taken)
 {
     const char *own = ADDRESS_TEXT(node->broker.host, node->broker.port);
     for (unsigned i = 0; i < ask->n_nodes; i++) {
         const struct ask_node *n = &ask->nodes[i];
         if ((n->id == node->id || strcmp(n->name, node->name) == 0) &&
             strcmp(n->address, own) != 0) {
-            return cli_fail(CLI_FAILED,
-                            "the member %s at %s has this node's name or id. Stop this node, "
-                            "remove its configuration and data, and use a new invitation",
-                            n->name, n->address);
+            *ret_is_taken = true;
+            return cli_fail(CLI_FAILED, "the member %s at %s has this node's name or id", n->name,
+                            n->address);
         }
     }
     return CLI_OK;
 }
 
+enum cli_exit cluster_check_new_node(const struct cli_cluster *cluster,
+                                     const struct config_node *node, bool *ret_is_taken)
+{
+    struct ask ask;
+    enum cli_exit rv = ask_open(&ask, cluster);
+    rv = rv == CLI_OK ? check_identity(&ask, node, ret_is_taken) : rv;
+    ask_close(&ask);
+    return rv;
+}
+
 enum cli_exit cluster_add_new_node(const struct cli_cluster *cluster,
-                                   const struct config_node *node)
+                                   const struct config_node *node, bool *ret_is_taken)
 {
     char addresses[NODE_ADDRESSES][ADDRESS_TEXT_MAX];
     struct change_args a = {.cluster = *cluster, .change = WEIR__CLUSTER_CHANGE__INIT};
@@ -472,7 +482,7 @@ enum cli_exit cluster_add_new_node(const struct cli_cluster *cluster,
         }
     }
     enum cli_exit rv = ask_open(&ask, cluster);
-    rv = rv == CLI_OK ? check_identity(&ask, node) : rv;
+    rv = rv == CLI_OK ? check_identity(&ask, node, ret_is_taken) : rv;
     rv = rv == CLI_OK ? request(&a, &ask) : rv;
     ask_close(&ask);
     return rv;

@@ -16,9 +16,12 @@ int cluster_run_add(int argc, char **argv);
 int cluster_run_drain(int argc, char **argv);
 int cluster_run_remove(int argc, char **argv);
 int cluster_run_balance(int argc, char **argv);
-/* As `add`, but it refuses a name or an id that a member at another address has. */
+/* Refuses a name or an id that a member at another address has, and sets *ret_is_taken then. */
+enum cli_exit cluster_check_new_node(const struct cli_cluster *cluster,
+                                     const struct config_node *node, bool *ret_is_taken);
+/* As `add`, after that check. */
 enum cli_exit cluster_add_new_node(const struct cli_cluster *cluster,
-                                   const struct config_node *node);
+                                   const struct config_node *node, bool *ret_is_taken);
 /* Waits as `add --wait` does, and counts the members. */
 enum cli_exit cluster_await_node(const struct cli_cluster *cluster, const char *name,
                                  unsigned *ret_n_members);

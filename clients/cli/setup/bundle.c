@@ -93,6 +93,25 @@ static void write_listener(struct bytes *out, const char *option, const struct c
     }
 }
 
+static void write_input(struct bytes *out, const char *option, const struct config_address *set,
+                        const struct config_address *own)
+{
+    if (set->port == 0 && own->port != 0) {
+        bytes_printf(out, "%s = :%u\n", option, own->port);
+    }
+}
+
+/* Encoders need the name of the site's certificate. Only one cluster.node line can have it. */
+static void write_inputs(struct bytes *out, const struct config *config)
+{
+    const struct config_node *self = config_self(config);
+    if (self->https.port != 0 && self->rtmps.port != 0 && config->site_url[0] != '\0') {
+        write_input(out, "site.rtmp", &config->site_rtmp, &self->rtmp);
+        write_input(out, "site.rtmps", &config->site_rtmps, &self->rtmps);
+        write_input(out, "site.srt", &config->site_srt, &self->srt);
+    }
+}
+
 static int put_options(json_t *bundle, const struct bundle_source *source, struct error *err)
 {
     struct bytes lines;
@@ -110,6 +129,7 @@ static int put_options(json_t *bundle, const struct bundle_source *source, struc
     }
     write_listener(&lines, "listen.irc", &source->config->listen_irc);
     write_listener(&lines, "listen.ircs", &source->config->listen_ircs);
+    write_inputs(&lines, source->config);
     free(text);
     return put_text(bundle, "options", &lines, source->config_path, err);
 }
@@ -255,12 +275,19 @@ static const json_t *file_of(const json_t *bundle, const struct option_spec *spe
                                  : NULL;
 }
 
+static bool is_replaced(const struct machine *m, const char *option)
+{
+    bool is_input = strcmp(option, "site.rtmp") == 0 || strcmp(option, "site.rtmps") == 0 ||
+                    strcmp(option, "site.srt") == 0;
+    return machine_sets(m, option) || (is_input && m->public_host.host[0] != '\0');
+}
+
 void bundle_put_options(const json_t *bundle, struct draft *d)
 {
     for (const char *line = admin_text(bundle, "options"); *line != '\0'; line = next_line(line)) {
         const struct option_spec *spec = option_of_line(line);
         /* An unknown option is kept, so that the check names it. */
-        if (spec == NULL || !machine_sets(d->machine, spec->name)) {
+        if (spec == NULL || !is_replaced(d->machine, spec->name)) {
             bytes_printf(&d->text, "%.*s\n", (int)strcspn(line, "\n"), line);
         }
     }

@@ -11,31 +11,49 @@
 
 #define CERTIFICATE_DAYS 3650
 
-static int set_access(const struct machine *m, const char *path, enum file_access access,
+/* By descriptor: in its own folders, the node could replace a name with a link to root's files. */
+static int set_access(const struct machine *m, int fd, const char *path, enum file_access access,
                       bool is_folder, struct error *err)
 {
     mode_t mode = is_folder ? 0700 : 0600;
     if (m->is_packaged && access != FILE_PRIVATE &&
-        chown(path, access == FILE_OF_NODE ? m->uid : 0, m->gid) != 0) {
+        fchown(fd, access == FILE_OF_NODE ? m->uid : 0, m->gid) != 0) {
         return error_errno(err, "give %s to the user " MACHINE_USER, path);
     }
     if (m->is_packaged && access == FILE_SHARED) {
         mode = is_folder ? 0750 : 0640;
     }
-    return chmod(path, mode) == 0 ? 0 : error_errno(err, "set the mode of %s", path);
+    return fchmod(fd, mode) == 0 ? 0 : error_errno(err, "set the mode of %s", path);
+}
+
+static int open_parent(const char *path, int flags)
+{
+    struct machine_path copy;
+    (void)snprintf(copy.text, sizeof(copy.text), "%s", path);
+    return open(dirname(copy.text), O_RDONLY | O_DIRECTORY | O_CLOEXEC | flags);
 }
 
 static int sync_parent(const char *path, struct error *err)
 {
-    struct machine_path copy;
-    (void)snprintf(copy.text, sizeof(copy.text), "%s", path);
-    int fd = open(dirname(copy.text), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    int fd = open_parent(path, 0);
     if (fd < 0) {
         return error_errno(err, "open the folder of %s", path);
     }
     int rc = fsync(fd) == 0 ? 0 : error_errno(err, "sync the folder of %s", path);
     (void)close(fd);
     return rc;
+}
+
+static int set_access_durably(const struct machine *m, const char *path, int flags,
+                              enum file_access access, struct error *err)
+{
+    int fd = open(path, O_RDONLY | O_CLOEXEC | flags);
+    if (fd < 0) {
+        return error_errno(err, "open %s", path);
+    }
+    int rc = set_access(m, fd, path, access, (flags & O_DIRECTORY) != 0, err);
+    (void)close(fd);
+    return rc == 0 ? sync_parent(path, err) : rc;
 }
 
 int files_make_folder(const struct machine *m, const char *path, enum file_access access,
@@ -46,35 +64,54 @@ int files_make_folder(const struct machine *m, const char *path, enum file_acces
         (void)snprintf(above.text, sizeof(above.text), "%.*s", (int)(slash - path), path);
         (void)mkdir(above.text, 0755); /* a failure shows below */
     }
-    if (mkdir(path, 0700) != 0) {
-        return errno == EEXIST ? 0 : error_errno(err, "create the folder %s", path);
+    if (mkdir(path, 0700) == 0) {
+        return set_access_durably(m, path, O_DIRECTORY | O_NOFOLLOW, access, err);
     }
-    int rc = set_access(m, path, access, true, err);
-    return rc == 0 ? sync_parent(path, err) : rc;
+    if (errno != EEXIST) {
+        return error_errno(err, "create the folder %s", path);
+    }
+    /* A disk that was mounted there belongs to root. Only root can put a link at this path. */
+    if (m->is_packaged && access == FILE_OF_NODE && strcmp(path, MACHINE_DATA) == 0) {
+        return set_access_durably(m, path, O_DIRECTORY, access, err);
+    }
+    return 0;
+}
+
+static int write_in_folder(const struct machine *m, int folder_fd, const char *path,
+                           const void *data, size_t len, enum file_access access, struct error *err)
+{
+    const char *name = strrchr(path, '/') + 1;
+    struct machine_path temporary;
+    (void)snprintf(temporary.text, sizeof(temporary.text), "%.1000s.new", name);
+    (void)unlinkat(folder_fd, temporary.text, 0);
+    int fd = openat(folder_fd, temporary.text, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    if (fd < 0) {
+        return error_errno(err, "write %s", path);
+    }
+    int rc = set_access(m, fd, path, access, false, err);
+    errno = ENOSPC; /* the cause of a short write */
+    if (rc == 0 &&
+        (write(fd, data, len) != (ssize_t)len || fsync(fd) != 0 ||
+         renameat(folder_fd, temporary.text, folder_fd, name) != 0 || fsync(folder_fd) != 0)) {
+        rc = error_errno(err, "write %s", path);
+    }
+    (void)close(fd);
+    if (rc != 0) {
+        (void)unlinkat(folder_fd, temporary.text, 0);
+    }
+    return rc;
 }
 
 int files_write(const struct machine *m, const char *path, const void *data, size_t len,
                 enum file_access access, struct error *err)
 {
-    struct machine_path temporary;
-    (void)snprintf(temporary.text, sizeof(temporary.text), "%.1000s.new", path);
-    (void)unlink(temporary.text);
-    int fd = open(temporary.text, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-    if (fd < 0) {
-        return error_errno(err, "write %s", path);
+    int folder_fd = open_parent(path, m->is_packaged && access == FILE_OF_NODE ? O_NOFOLLOW : 0);
+    if (folder_fd < 0) {
+        return error_errno(err, "open the folder of %s", path);
     }
-    int rc = set_access(m, temporary.text, access, false, err);
-    errno = ENOSPC; /* the cause of a short write */
-    if (rc == 0 && (write(fd, data, len) != (ssize_t)len || fsync(fd) != 0 ||
-                    rename(temporary.text, path) != 0)) {
-        rc = error_errno(err, "write %s", path);
-    }
-    (void)close(fd);
-    if (rc != 0) {
-        (void)unlink(temporary.text);
-        return rc;
-    }
-    return sync_parent(path, err);
+    int rc = write_in_folder(m, folder_fd, path, data, len, access, err);
+    (void)close(folder_fd);
+    return rc;
 }
 
 int files_read(const char *path, struct bytes *out, struct error *err)
@@ -103,9 +140,7 @@ static int share(const struct machine *m, const char *dir, const char *name, con
 {
     char file[CONFIG_NAME_MAX + 8];
     (void)snprintf(file, sizeof(file), "%s%s", name, ending);
-    const struct machine_path path = machine_path(dir, file);
-    int rc = set_access(m, path.text, FILE_SHARED, false, err);
-    return rc == 0 ? sync_parent(path.text, err) : rc;
+    return set_access_durably(m, machine_path(dir, file).text, 0, FILE_SHARED, err);
 }
 
 int files_make_certificate(const struct machine *m, const struct config_node *node,

@@ -14,10 +14,12 @@ enum file_access {
     FILE_OF_NODE,
 };
 
-/* Also creates the folders above it. An existing folder keeps its owner and mode. */
+/* Also creates the folders above it. An existing folder keeps its owner and mode, except a
+ * packaged node's MACHINE_DATA. */
 int files_make_folder(const struct machine *m, const char *path, enum file_access access,
                       struct error *err);
-/* Replaces the file as a whole, and durably. */
+/* Replaces the file as a whole, and durably. `path` is absolute. The folder of a packaged node's
+ * FILE_OF_NODE must not be a link. */
 int files_write(const struct machine *m, const char *path, const void *data, size_t len,
                 enum file_access access, struct error *err);
 /* Appends the file to `out`, and a zero byte that is not counted. */

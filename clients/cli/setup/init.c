@@ -6,6 +6,7 @@
 
 #include "clients/cli/admin.h"
 #include "clients/cli/setup/draft.h"
+#include "clients/cli/setup/files.h"
 #include "clients/cli/setup/local_host.h"
 #include "clients/cli/setup/service.h"
 #include "clients/cli/setup/site_address.h"
@@ -172,19 +173,10 @@ static int compose(struct init *in, struct error *err)
 
 /* --- The start --- */
 
-static void get_certificate(const struct init *in)
+/* Before the start, so that the site gets its certificate also if this command ends early. */
+static void arrange_renewal(const struct init *in)
 {
     const char *name = in->site.at.host;
-    if (!orders_certificate(in)) {
-        if (serves_https(in) && !machine_sets(&in->machine, "https.cert")) {
-            (void)fprintf(stderr, "%s is no public name, so its certificate is self-signed.\n",
-                          name);
-        }
-        return;
-    }
-    if (!service_order_certificate(&in->machine, name, in->acme)) {
-        (void)fprintf(stderr, "Browsers and encoders get a self-signed certificate for now.\n");
-    }
     if (in->acme == NULL && service_renew_certificate(&in->machine, name)) {
         (void)fprintf(stderr,
                       "A daily timer orders the certificate when it is missing or due. To run it "
@@ -199,13 +191,35 @@ static void get_certificate(const struct init *in)
     }
 }
 
+static void get_certificate(const struct init *in)
+{
+    const char *name = in->site.at.host;
+    if (!orders_certificate(in)) {
+        if (serves_https(in) && !machine_sets(&in->machine, "https.cert")) {
+            (void)fprintf(stderr, "%s is no public name, so its certificate is self-signed.\n",
+                          name);
+        }
+        return;
+    }
+    if (!service_order_certificate(&in->machine, name, in->acme)) {
+        (void)fprintf(stderr, "Browsers and encoders get a self-signed certificate for now.\n");
+    }
+}
+
 static enum cli_exit start(const struct init *in)
 {
+    const struct machine *m = &in->machine;
     json_t *setup = NULL;
-    enum cli_exit rv = service_start(&in->machine, &in->draft.config, "/api/admin/setup", &setup);
+    if (orders_certificate(in)) {
+        arrange_renewal(in);
+    }
+    enum cli_exit rv = service_start(m, &in->draft.config, "/api/admin/setup", &setup);
     if (rv != CLI_OK) {
-        return cli_fail(rv, "the files stay. Remove the cause, start the node, and run `weir user "
-                            "setup-link`");
+        return cli_fail(rv,
+                        "the files stay. Remove the cause, start the node with `%s`, and run "
+                        "`weir user setup-link`%s",
+                        service_start_command(m).text,
+                        orders_certificate(in) ? ". The command above orders the certificate" : "");
     }
     get_certificate(in);
     (void)fputs("\nOpen this link to create the first operator's account. It works once:\n\n",
@@ -215,12 +229,25 @@ static enum cli_exit start(const struct init *in)
     return CLI_OK;
 }
 
+/* A new site must not trust the certificates of the one that this machine tried to join. */
+static bool has_authority_of_join(const struct machine *m)
+{
+    return access(machine_path(m->folder, MACHINE_JOIN_KEY).text, F_OK) == 0 &&
+           access(machine_path(m->folder, FILES_TLS "/ca.key").text, F_OK) == 0;
+}
+
 static enum cli_exit create_site(struct init *in)
 {
     const struct machine *m = &in->machine;
     struct error err = {0};
     if (machine_check_unused(m, &err) != 0) {
         return cli_fail(CLI_FAILED, "%s", err.text);
+    }
+    if (has_authority_of_join(m)) {
+        return cli_fail(CLI_FAILED,
+                        "%s/" FILES_TLS " has the certificates of another site, from an unfinished "
+                        "join; move them away",
+                        m->folder);
     }
     if (in->site.url[0] == '\0' && isatty(STDIN_FILENO) && !ask_for_address(&in->site)) {
         return cli_fail(CLI_USAGE, "no address was given");
@@ -235,13 +262,17 @@ static enum cli_exit create_site(struct init *in)
     if (draft_write(&in->draft, &err) != 0) {
         return cli_fail(CLI_FAILED, "%s", err.text);
     }
+    if (!m->no_start && !service_passes_check(m)) {
+        (void)unlink(m->config);
+        return cli_fail(CLI_FAILED, "no site was created. Remove the cause, and run this again");
+    }
     (void)fprintf(stderr, "Wrote %s. Keep a copy: its accounts.key decrypts personal data.\n",
                   m->config);
     if (!m->no_start) {
         return start(in);
     }
-    (void)fprintf(stderr, "`weir node --config %s` logs the link for the first operator.\n",
-                  m->config);
+    (void)fprintf(stderr, "Start the node with `%s`. It logs the link for the first operator.\n",
+                  service_start_command(m).text);
     return CLI_OK;
 }
 

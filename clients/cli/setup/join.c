@@ -132,7 +132,7 @@ static int compose(struct join *j, struct error *err)
     choose_identity(j, &node);
     draft_begin(d, m, &node, json_object_get(j->bundle, "authority") != NULL);
     if (m->public_host.host[0] == '\0') {
-        node.rtmps.port = 0; /* not offered to encoders: the certificate is for the site's name */
+        node.rtmps.port = 0; /* the certificate is for the site's name, which site.rtmps offers */
     }
     draft_put(d, "cluster.join", "yes");
     draft_write_node(&d->text, &node);
@@ -188,8 +188,8 @@ static enum cli_exit print_next_steps(const struct join *j)
     draft_write_node(&line, config_self(&j->draft.config));
     bytes_put_u8(&line, 0);
     if (bytes_error(&line) == 0) {
-        (void)fprintf(stderr, "Start the node with `weir node --config %s`. Then add it:\n\n",
-                      j->machine.config);
+        (void)fprintf(stderr, "Start the node with `%s`. Then add it:\n\n",
+                      service_start_command(&j->machine).text);
         printf("weir cluster add%s", strchr((const char *)line.data, '=') + 1);
     }
     bytes_close(&line);
@@ -208,19 +208,39 @@ static void ask_only_members(const struct join *j, struct cli_cluster *cluster)
     }
 }
 
+/* A node with a member's id must not run: it could take over that member's connections. */
+static enum cli_exit start_and_add(const struct join *j, const struct cli_cluster *cluster,
+                                   bool *ret_is_taken)
+{
+    const struct config_node *self = config_self(&j->draft.config);
+    json_t *answer = NULL;
+    if (!service_passes_check(&j->machine)) {
+        return CLI_FAILED;
+    }
+    enum cli_exit rv = cluster_check_new_node(cluster, self, ret_is_taken);
+    if (rv == CLI_OK) {
+        rv = service_start(&j->machine, &j->draft.config, "/internal/version", &answer);
+    }
+    json_decref(answer);
+    return rv == CLI_OK ? cluster_add_new_node(cluster, self, ret_is_taken) : rv;
+}
+
 static enum cli_exit become_member(const struct join *j)
 {
     const struct machine *m = &j->machine;
     const struct config_node *self = config_self(&j->draft.config);
     const char *renewed_name = admin_text(j->bundle, "renewed_name");
     struct cli_cluster cluster = {.config_path = m->config};
-    json_t *answer = NULL;
     unsigned n_members = 0;
-    enum cli_exit rv = service_start(m, &j->draft.config, "/internal/version", &answer);
-    json_decref(answer);
-    rv = rv == CLI_OK ? cli_cluster_resolve(&cluster) : rv;
+    bool is_taken = false;
+    enum cli_exit rv = cli_cluster_resolve(&cluster);
     ask_only_members(j, &cluster);
-    rv = rv == CLI_OK ? cluster_add_new_node(&cluster, self) : rv;
+    rv = rv == CLI_OK ? start_and_add(j, &cluster, &is_taken) : rv;
+    if (is_taken) {
+        (void)service_disable(m);
+        return cli_fail(rv, "%s has not joined. Remove %s, empty %s, and use a new invitation",
+                        self->name, m->config, m->data);
+    }
     if (rv != CLI_OK) {
         return cli_fail(rv,
                         "%s has not joined. Nodes must reach each other at the ports %u, %u and "

@@ -37,14 +37,26 @@ static void add_words(struct command *c, const char *const *words)
     }
 }
 
-/* This program, with the user and the one capability that the unit gives it. */
+/* The user and the one capability that the unit gives a node. */
+static const char *const as_packaged_node[] = {
+    "setpriv",
+    "--reuid",
+    MACHINE_USER,
+    "--regid",
+    MACHINE_USER,
+    "--init-groups",
+    "--no-new-privs",
+    "--inh-caps=+net_bind_service",
+    "--ambient-caps=+net_bind_service",
+    NULL,
+};
+
+/* This program, as the node's user. */
 static void begin_as_node(struct command *c, const struct machine *m)
 {
     *c = (struct command){0};
     if (m->is_packaged) {
-        add_words(c, WORDS("setpriv", "--reuid", MACHINE_USER, "--regid", MACHINE_USER,
-                           "--init-groups", "--no-new-privs", "--inh-caps", "+net_bind_service",
-                           "--ambient-caps", "+net_bind_service"));
+        add_words(c, as_packaged_node);
     }
     if (readlink("/proc/self/exe", c->program, sizeof(c->program) - 1) < 0) {
         (void)snprintf(c->program, sizeof(c->program), "weir");
@@ -133,7 +145,7 @@ enum cli_exit service_check_ports(const struct config *config)
 }
 
 /* Shows the output only after a failure: it warns of every empty data folder. */
-static bool passes_check(const struct machine *m)
+bool service_passes_check(const struct machine *m)
 {
     struct command c;
     char line[1024];
@@ -153,6 +165,20 @@ static bool passes_check(const struct machine *m)
 }
 
 /* --- Starting and stopping --- */
+
+struct machine_path service_start_command(const struct machine *m)
+{
+    struct machine_path command = {"systemctl enable --now weir"};
+    size_t n = 0;
+    if (m->has_systemd) {
+        return command;
+    }
+    for (const char *const *word = as_packaged_node; m->is_packaged && *word != NULL; word++) {
+        n += (size_t)snprintf(command.text + n, sizeof(command.text) - n, "%s ", *word);
+    }
+    (void)snprintf(command.text + n, sizeof(command.text) - n, "weir node --config %s", m->config);
+    return command;
+}
 
 struct started {
     pid_t pid;               /* 0: systemd runs it */
@@ -178,8 +204,8 @@ static bool start_in_background(const struct machine *m, struct started *s)
     if (s->pid > 0) {
         (void)fprintf(stderr,
                       "The node runs as process %ld and logs to %s. After a reboot, start it with: "
-                      "weir node --config %s\n",
-                      (long)s->pid, s->log.text, m->config);
+                      "%s\n",
+                      (long)s->pid, s->log.text, service_start_command(m).text);
     }
     return s->pid > 0;
 }
@@ -225,9 +251,6 @@ enum cli_exit service_start(const struct machine *m, const struct config *config
     if (rv != CLI_OK) {
         return rv;
     }
-    if (!passes_check(m)) {
-        return CLI_FAILED;
-    }
     if (!(m->has_systemd ? start_unit(&s) : start_in_background(m, &s))) {
         return CLI_FAILED;
     }
@@ -255,6 +278,14 @@ enum cli_exit service_stop(const struct machine *m)
     }
     (void)close(fd);
     return is_stopped ? CLI_OK : cli_fail(CLI_FAILED, "stop the node that uses %s first", m->data);
+}
+
+enum cli_exit service_disable(const struct machine *m)
+{
+    if (m->has_systemd && !systemctl(WORDS("disable", "weir"))) {
+        return CLI_FAILED;
+    }
+    return service_stop(m);
 }
 
 /* --- The certificate for viewers --- */

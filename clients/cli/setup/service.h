@@ -9,11 +9,17 @@
 
 /* Fails if the node could not listen on one of its TCP ports. */
 enum cli_exit service_check_ports(const struct config *config);
+/* Runs `weir node --check` as the node's user. */
+bool service_passes_check(const struct machine *m);
+/* The command with which the caller starts the node as its user. */
+struct machine_path service_start_command(const struct machine *m);
 /* Starts the node, and waits until it answers `path` with 200. Call json_decref on the answer. */
 enum cli_exit service_start(const struct machine *m, const struct config *config, const char *path,
                             json_t **ret_answer);
 /* Stops the node that uses the machine's data folder, if there is one. */
 enum cli_exit service_stop(const struct machine *m);
+/* The same, and it does not start after a reboot. */
+enum cli_exit service_disable(const struct machine *m);
 
 /* Runs `weir https` as the node's user. `acme`: the authority; NULL: the default. */
 bool service_order_certificate(const struct machine *m, const char *name, const char *acme);

@@ -1,5 +1,6 @@
 #include "nodes/api/accounts/setup.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -9,30 +10,42 @@
 #include "base/logging.h"
 #include "nodes/api/request.h"
 #include "nodes/api/site.h"
+#include "views/accounts/restored.h"
 
 #define POLL_US   250000
 #define LINK_SIZE (CONFIG_URL_MAX + SEAL_CODE_SIZE + 16)
 #define SPACE     " \t\r\n"
 
-static void make_code(const struct api *api, char ret_code[SEAL_CODE_SIZE])
+/* A restore can go back to before the first operator, so each one changes the code. */
+static int make_code(const struct api *api, char ret_code[SEAL_CODE_SIZE])
 {
-    seal_sign(&api->seal, "setup", "", ret_code);
+    Weir__RestoreState restore;
+    char text[24] = "";
+    int rc = accounts_restore_state(api->node->views, &restore);
+    if (rc != 0) {
+        return rc;
+    }
+    if (restore.stage != RESTORE_NONE) {
+        (void)snprintf(text, sizeof(text), "%" PRId64, restore.restored_ms);
+    }
+    seal_sign(&api->seal, "setup", text, ret_code);
+    return 0;
 }
 
 /* Browsers don't send a fragment, so the code is in no proxy's log. */
-static void make_link(const struct api *api, char ret_link[LINK_SIZE])
+static void make_link(const struct api *api, const char *code, char ret_link[LINK_SIZE])
 {
     char site[CONFIG_URL_MAX];
-    char code[SEAL_CODE_SIZE];
     site_url(api->node, site);
-    make_code(api, code);
     (void)snprintf(ret_link, LINK_SIZE, "%s/-/setup#%s", site, code);
 }
 
 bool setup_code_is_right(const struct api *api, const char *given)
 {
     char code[SEAL_CODE_SIZE];
-    make_code(api, code);
+    if (make_code(api, code) != 0) {
+        return false;
+    }
     given += strspn(given, SPACE);
     return strcspn(given, SPACE) == strlen(code) && sodium_memcmp(given, code, strlen(code)) == 0;
 }
@@ -46,8 +59,12 @@ static void get_setup(struct api_request *req)
 {
     char code[SEAL_CODE_SIZE];
     char link[LINK_SIZE];
-    make_code(req->api, code);
-    make_link(req->api, link);
+    int rc = make_code(req->api, code);
+    if (rc != 0) {
+        (void)api_check(req, rc, "setup code");
+        return;
+    }
+    make_link(req->api, code, link);
     api_reply(req, 200,
               json_pack("{s:s, s:s, s:b}", "setup_code", code, "link", link, "used",
                         setup_is_used(req->api)));
@@ -76,11 +93,13 @@ static void announce(struct work *work)
 {
     const struct setup_announcer *announcer = work->data;
     struct views *views = announcer->api->node->views;
+    char code[SEAL_CODE_SIZE];
     char link[LINK_SIZE];
-    if (!views_current(views) || !views_support_all(views, VIEW_ACCOUNTS, VIEW_RULES_3)) {
+    if (!views_current(views) || !views_support_all(views, VIEW_ACCOUNTS, VIEW_RULES_3) ||
+        make_code(announcer->api, code) != 0) {
         work_start(work, POLL_US, announce);
     } else if (accounts_founded(views) == WEIR_ENOTFOUND) {
-        make_link(announcer->api, link);
+        make_link(announcer->api, code, link);
         log_info("first_operator_link", "url=%s", link);
     }
 }

@@ -95,7 +95,7 @@ case $* in
 "stop weir")
     flock -n /var/lib/weir/lock true || kill "$(cat /var/lib/weir/lock)"
     ;;
-daemon-reload | "try-restart "*) ;;
+daemon-reload | "disable weir" | "try-restart "*) ;;
 *) exit 1 ;;
 esac
 EOT

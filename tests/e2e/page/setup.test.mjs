@@ -20,6 +20,8 @@ async function post(machine, path, body, headers = {}) {
 
 test('the link of weir init leads to an operator with a stream key, once', async (t) => {
   const m = await Machine.create(t);
+  const mistyped = await m.setUp('init', '--proxy', '10.0.0');
+  assert.match(mistyped.err, /no site was created/);
   const { code, out, err } = await m.setUp('init', '--url', `127.0.0.1:${m.ports.http}/`);
   assert.equal(code, 0, err);
   const link = out.trim();

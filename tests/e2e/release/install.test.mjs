@@ -88,6 +88,7 @@ test('three commands lead from the package to a playing stream, with HTTPS', LON
   const [install, init, stream, ...more] = commands('One machine');
   assert.deepEqual(more, []);
   await on(1, install);
+  await on(1, 'install -d -o root -g root /var/lib/weir'); // like a newly mounted disk
   const link = new URL((await on(1, init)).trim());
   assert.equal(link.origin, `https://${NAME}`);
   assert.match(await request(1, link.pathname), /<script/);
@@ -109,6 +110,7 @@ test('an invitation and one command add each further machine, during the broadca
   await Promise.all([on(2, install), on(3, install)]);
   const second = (await on(1, invite)).trim();
   assert.equal(second.replace(/\w+$/, 'TOKEN'), example);
+  const outdated = (await on(1, invite)).trim(); // its list of members lacks n2
   assert.match(await on(2, second), /^n2 has joined. The site has 2 nodes/);
   assert.match(await refusal(2, second), /exists, so nothing was changed/);
 
@@ -119,8 +121,19 @@ test('an invitation and one command add each further machine, during the broadca
   const third = (await on(2, invite)).trim();
   assert.match(await refusal(3, third.slice(0, -1)), /mistyped or incomplete/);
   assert.match(await refusal(3, `${third} --host 10.0.0.4`), /--host must name an address of this machine/);
+  const twin = await refusal(3, `${outdated} --name n2`);
+  assert.match(twin, /the member n2 at .* has this node's name or id/);
+  assert.doesNotMatch(twin, /The node runs/);
+  assert.match(await refusal(3, 'rm /etc/weir/weir.conf; weir init'), /certificates of another site/);
+  await on(3, 'cd /var/lib/weir; rm -r https; ln -s /root https');
+  assert.match(await refusal(3, third), /open the folder of .*cert.key/);
+  await on(3, 'rm /var/lib/weir/https; test ! -e /root/cert.key');
   assert.match(await refusal(3, `${third} --set http.trusted_proxies=nonsense`), /n3 has not joined/);
-  assert.match(await on(3, third), /^n3 has joined. The site has 3 nodes/);
+  const joined = inside(join(dir, 'on'), '3', third);
+  assert.match(await output(joined), /^n3 has joined. The site has 3 nodes/);
+  assert.match(joined.err, /start it with: setpriv --reuid weir .* weir node /);
+  const { servers } = await json(1, '/api/site');
+  for (const n of [2, 3]) assert.deepEqual((await json(n, '/api/site')).servers, servers);
 
   assert.equal(await pidOf(1), first);
   assert.equal(encoder.process.exitCode, null, encoder.err);

@@ -261,6 +261,7 @@ async function history() {
 }
 
 test('the end of the backup needs no bucket, and the live broadcast ends', async () => {
+  keys.setup = (await original.cli('user', 'setup-code')).trim();
   await original.stop();
   rmSync(join(folder, 'stripe.key'));
   rmSync(join(folder, 'stripe.signing'));
@@ -328,6 +329,13 @@ test('later erasures and removals of rights stay', async () => {
     restored,
     video.cut.samples.filter(({ from }) => from > 3),
   );
+});
+
+test('the setup code of the original does not work', async () => {
+  assert.notEqual((await restored.cli('user', 'setup-code')).trim(), keys.setup);
+  const body = JSON.stringify({ name: 'late', password: PASSWORD, setup_code: keys.setup });
+  const answer = await fetch(`${restored.nodes[0].http}/api/signup`, { method: 'POST', body });
+  assert.match((await answer.json()).message, /wrong setup code/);
 });
 
 test('exempt deletions are undone', async () => {
