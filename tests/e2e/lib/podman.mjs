@@ -46,6 +46,8 @@ export class Podman {
     mkdirSync(join(dir, 'networks'));
     writeFileSync(join(dir, 'containers.conf'), settings(dir));
     writeFileSync(join(dir, 'storage.conf'), storage(dir));
+    // An overlay can't be on another one, such as the /tmp of a container.
+    execFileSync('mount', ['--mkdir', '-t', 'tmpfs', 'storage', join(dir, 'storage')]);
     execFileSync('mount', ['-t', 'tmpfs', 'run', '/run']);
     execFileSync('mount', ['-t', 'cgroup2', 'cgroup2', '/sys/fs/cgroup']);
     podman.dir = dir;
@@ -105,7 +107,7 @@ export class Podman {
       writeFileSync(join(process.env.WEIR_E2E_LOGS, `${name}.log`), await this.logs(name));
     }
     await this.command('rm', '--all', '--force', '--time', '0');
-    await run('umount', ['--recursive', join(this.dir, 'storage/overlay')]).catch(() => {});
+    await run('umount', ['--lazy', join(this.dir, 'storage')]);
     rmSync(this.dir, { recursive: true, force: true });
   }
 }

@@ -134,10 +134,17 @@ test('as any user, a node with new secrets waits for the others and is not healt
     `--env=WEIR_TLS_CERT=${secrets}/n1.pem`,
     `--env=WEIR_TLS_KEY=${secrets}/n1.key`,
   ];
-  await podman.command('run', '--rm', ...options, 'weir', 'secrets', secrets);
+  const makeSecrets = () => podman.command('run', '--rm', ...options, 'weir', 'secrets', secrets);
+  await makeSecrets();
   await podman.command('run', '--detach', '--name', 'member', ...PORTS, ...options, 'weir');
   // The probes of the StatefulSet rely on this.
   await until('metrics', async () => (await fetch(`${SITE}/metrics`)).ok, 180_000, 500);
   await assert.rejects(checkHealth('member'), { code: 1, stderr: /not ready: ./ });
   assert.doesNotMatch(await podman.exec('member', 'ls', secrets), /ca\.key/);
+
+  // As after a restore of the secrets alone.
+  await podman.exec('member', 'rm', '-r', '/var/lib/weir/authority');
+  assert.match(await makeSecrets(), /^kept /);
+  await podman.exec('member', 'rm', `${secrets}/n3.key`);
+  await assert.rejects(makeSecrets(), /is from another authority/);
 });
