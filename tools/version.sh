@@ -44,6 +44,10 @@ if [ -e .git ] && commit=$(git log -1 --no-show-signature --format='%ct %H' 2>/d
         origin+=', modified'
     fi
 else
+    if [ -e .git ]; then
+        echo "version.sh: git can't read $PWD, so the version has the time of the newest file." \
+            "Build as the owner of the checkout, with git installed." >&2
+    fi
     newest=${sources##*$'\n'}
     source_s=${newest%%.*}
 fi

@@ -22,6 +22,13 @@ install(FILES ${PROJECT_SOURCE_DIR}/deploy/weir.conf ${PROJECT_SOURCE_DIR}/deplo
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/docs/ DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/weir COMPONENT weir
   FILES_MATCHING PATTERN "*.md")
 
+install(FILES ${PROJECT_SOURCE_DIR}/LICENSE RENAME copyright DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/weir COMPONENT weir)
+# The page contains these npm packages. They are absent if the page was built elsewhere.
+foreach(module hls.js preact @preact/signals @preact/signals-core uplot)
+  install(FILES ${page}/node_modules/${module}/LICENSE RENAME copyright OPTIONAL
+    DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/weir/web/${module} COMPONENT weir)
+endforeach()
+
 # The version is known only after the build.
 set(CPACK_PROJECT_CONFIG_FILE ${CMAKE_CURRENT_BINARY_DIR}/version.cmake)
 file(WRITE ${CPACK_PROJECT_CONFIG_FILE} "file(STRINGS [[${PROJECT_BINARY_DIR}/version]] CPACK_PACKAGE_VERSION)\n")

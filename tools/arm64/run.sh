@@ -13,7 +13,8 @@ BUILD=build-arm64/build
 
 # The tests that need a kernel for ARM64: they enter the sandbox, or start an ARM64 program.
 LONG_KERNEL_TESTS='commands|views_engine'
-KERNEL_TESTS="sandbox|worker|process|jepsen_check|$LONG_KERNEL_TESTS"
+SHORT_KERNEL_TESTS='sandbox|worker|process|jepsen_check'
+KERNEL_TESTS="$SHORT_KERNEL_TESTS|$LONG_KERNEL_TESTS"
 
 prepare_sysroot() {
     local package libraries=()
@@ -46,9 +47,14 @@ kernel_tests() {
         jq -r '.tests[] | "\(.name) \(.command[-1])"'
 }
 
-# run_kernel_tests CTEST_ARG...: programs and data have the same paths in the guest as here.
+# run_kernel_tests 'NAME|...': programs and data have the same paths in the guest as here.
 run_kernel_tests() {
-    local name program
+    local name program list names
+    list=$(kernel_tests -R "^($1)\$")
+    IFS='|' read -r -a names <<<"$1"
+    for name in "${names[@]}"; do
+        grep -q "^$name " <<<"$list" || die "ctest has no test '$name'"
+    done
     guest_prepare
     cp -r --parents "$PWD"/{tests/golden,jepsen/store/sample,"$BUILD"/jepsen/weir-check} \
         "$GUEST/root"
@@ -56,8 +62,7 @@ run_kernel_tests() {
     while read -r name program; do
         cp --parents "$program" "$GUEST/root"
         printf 'echo == %q; %q || status=1\n' "$name" "$program" >>"$GUEST/root/job.sh"
-    done < <(kernel_tests "$@")
-    grep -q '^echo ==' "$GUEST/root/job.sh" || die "ctest lists no test for the guest"
+    done <<<"$list"
     # shellcheck disable=SC2016 # the guest expands it
     echo 'exit $status' >>"$GUEST/root/job.sh"
     guest_start
@@ -70,13 +75,13 @@ run_kernel_tests() {
 arm64_unit() {
     cross_build -DWEIR_TESTS=ON
     run_ctest $BUILD -j "${WEIR_JOBS:-$(jobs_max)}" -E "^($KERNEL_TESTS|$LONG_TESTS)\$"
-    run_kernel_tests -R "^($KERNEL_TESTS)\$" -E "^($LONG_KERNEL_TESTS)\$"
+    run_kernel_tests "$SHORT_KERNEL_TESTS"
 }
 
 arm64_long() {
     cross_build -DWEIR_TESTS=ON
     run_ctest $BUILD -j "${WEIR_JOBS:-$(jobs_max)}" -R "^($LONG_TESTS)\$" -E "^($KERNEL_TESTS)\$"
-    run_kernel_tests -R "^($LONG_KERNEL_TESTS)\$"
+    run_kernel_tests "$LONG_KERNEL_TESTS"
 }
 
 arm64_stream() {

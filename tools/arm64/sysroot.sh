@@ -58,21 +58,22 @@ sysroot_unpack() {
 
 # sysroot_need ROOT STATE PACKAGE...: ROOT has these packages and their dependencies.
 sysroot_need() {
-    local root=$1 state=$2 packages=("${@:3}") log=$2/log
-    if [ "$(cat "$root/packages" 2>/dev/null)" = "${packages[*]}" ]; then
+    local root=$1 state=$2 packages=("${@:3}") log=$2/log contents
+    contents="$(system_release) ${packages[*]}"
+    if [ "$(cat "$root/packages" 2>/dev/null)" = "$contents" ]; then
         return
     fi
     echo "dev: fetching arm64 packages into $root" >&2
+    rm -rf "$state" # all that it has downloaded is unpacked below
     apt_arm64_prepare "$state"
     : >"$log"
     reported "reading package lists" "$log" apt_arm64 "$state" update --error-on=any ||
         die "cannot read the lists of arm64 packages: see $log"
-    apt_arm64 "$state" autoclean >>"$log"
     reported downloading "$log" apt_arm64 "$state" install -y --download-only "${packages[@]}" ||
         die "cannot download the arm64 packages: see $log"
     rm -rf "$root"
     reported unpacking "$log" sysroot_unpack "$root" "$state"/archives/*.deb ||
         die "cannot unpack the arm64 packages: see $log"
     sysroot_make_links_relative "$root"
-    echo "${packages[*]}" >"$root/packages"
+    echo "$contents" >"$root/packages"
 }
