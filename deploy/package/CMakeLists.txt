@@ -24,7 +24,7 @@ install(DIRECTORY ${PROJECT_SOURCE_DIR}/docs/ DESTINATION ${CMAKE_INSTALL_DATADI
 
 install(FILES ${PROJECT_SOURCE_DIR}/LICENSE RENAME copyright DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/weir COMPONENT weir)
 # The page contains these npm packages. They are absent if the page was built elsewhere.
-foreach(module hls.js preact @preact/signals @preact/signals-core uplot)
+foreach(module hls.js preact @preact/signals @preact/signals-core unicode-emoji-json uplot uqr)
   install(FILES ${page}/node_modules/${module}/LICENSE RENAME copyright OPTIONAL
     DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/weir/web/${module} COMPONENT weir)
 endforeach()
