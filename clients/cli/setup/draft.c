@@ -82,6 +82,23 @@ void draft_begin(struct draft *d, const struct machine *m, struct config_node *n
     put_addresses(d, node);
 }
 
+/* Two hosts in the node's line can hide this from the parser. */
+static int check_ports_differ(const struct config *config, struct error *err)
+{
+    for (unsigned i = 0; i < NODE_ADDRESSES; i++) {
+        uint16_t port = node_address(&config->listen, i)->port;
+        for (unsigned k = 0; k < i && port != 0; k++) {
+            if (node_address(&config->listen, k)->port == port &&
+                node_addresses[k].udp == node_addresses[i].udp) {
+                return error_set(err, WEIR_ECONFIG,
+                                 "%s and %s would both use port %u; change one with --port",
+                                 node_addresses[k].name, node_addresses[i].name, port);
+            }
+        }
+    }
+    return 0;
+}
+
 int draft_finish(struct draft *d, struct error *err)
 {
     for (unsigned i = 0; i < d->machine->n_sets; i++) {
@@ -96,7 +113,8 @@ int draft_finish(struct draft *d, struct error *err)
                          error_name(bytes_error(&d->text)));
     }
     d->text.len--;
-    return config_parse("the new configuration", (const char *)d->text.data, &d->config, err);
+    int rc = config_parse("the new configuration", (const char *)d->text.data, &d->config, err);
+    return rc == 0 ? check_ports_differ(&d->config, err) : rc;
 }
 
 int draft_write(const struct draft *d, struct error *err)

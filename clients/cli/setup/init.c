@@ -171,6 +171,25 @@ static int compose(struct init *in, struct error *err)
     return draft_finish(d, err);
 }
 
+static void warn_of_address(const struct init *in)
+{
+    const struct site_address *site = &in->site;
+    struct config_address own = {0};
+    if (site->is_public_name && !site->is_https) {
+        (void)fprintf(stderr,
+                      "%s is plain HTTP: passwords travel unencrypted. For HTTPS, begin --url with "
+                      "https://, or see \"HTTPS\" in the installation guide.\n",
+                      site->url);
+    }
+    local_host_choose(site->at.host, &own);
+    if (site->is_numeric && in->proxy == NULL && strcmp(own.host, site->at.host) != 0) {
+        (void)fprintf(stderr,
+                      "%s is not an address of this machine, which has %s. Unless it is forwarded "
+                      "here, correct site.url and cluster.node in %s, and restart the node.\n",
+                      site->at.host, own.host, in->machine.config);
+    }
+}
+
 /* --- The start --- */
 
 /* Before the start, so that the site gets its certificate also if this command ends early. */
@@ -268,6 +287,7 @@ static enum cli_exit create_site(struct init *in)
     }
     (void)fprintf(stderr, "Wrote %s. Keep a copy: its accounts.key decrypts personal data.\n",
                   m->config);
+    warn_of_address(in);
     if (!m->no_start) {
         return start(in);
     }

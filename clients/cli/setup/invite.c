@@ -171,7 +171,9 @@ static void print_command(const struct invite *in)
     unsigned seconds = (unsigned)(in->valid_ms / 1000);
     join_token_write(&in->token, token);
     if (strncmp(self->peer.host, "127.", 4) == 0 || strcmp(self->peer.host, "::1") == 0) {
-        (void)fprintf(stderr, "%s has the address %s, which no other machine reaches.\n",
+        (void)fprintf(stderr,
+                      "%s has the address %s, which no other machine reaches. To change it, see "
+                      "\"Change addresses\" in the guide to operating. Then invite again.\n",
                       self->name, self->peer.host);
     }
     (void)fprintf(stderr,

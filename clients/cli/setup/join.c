@@ -20,6 +20,7 @@
 struct join {
     struct machine machine;
     struct config_address inviter;
+    char token_text[2 * JOIN_TOKEN_TEXT_SIZE]; /* its pieces, if a line break has split it */
     struct join_token token;
     bool is_repeated;      /* a failed attempt has written a configuration */
     struct config earlier; /* that one */
@@ -37,17 +38,18 @@ static error_t parse(int key, char *arg, struct argp_state *state)
         state->child_inputs[0] = &j->machine;
         return 0;
     case ARGP_KEY_ARG:
-        if (state->arg_num > 1) {
-            argp_error(state, "unexpected argument '%s'", arg);
-        } else if (state->arg_num == 0 && config_address_parse(arg, &j->inviter, NULL) != 0) {
+        if (state->arg_num > 0) {
+            size_t n = strlen(j->token_text);
+            (void)snprintf(j->token_text + n, sizeof(j->token_text) - n, "%s", arg);
+        } else if (config_address_parse(arg, &j->inviter, NULL) != 0) {
             argp_error(state, "expected the inviting node's HOST:PORT before the token");
-        } else if (state->arg_num == 1 && join_token_parse(arg, &j->token, &err) != 0) {
-            argp_error(state, "%s", err.text);
         }
         return 0;
     case ARGP_KEY_END:
         if (state->arg_num < 2) {
             argp_error(state, "expected HOST:PORT and TOKEN, from `weir cluster invite`");
+        } else if (join_token_parse(j->token_text, &j->token, &err) != 0) {
+            argp_error(state, "%s", err.text);
         }
         return 0;
     default:
@@ -78,6 +80,12 @@ static int begin(struct join *j, struct join_key *ret_key, struct error *err)
     j->is_repeated = has_key && access(m->config, F_OK) == 0 &&
                      config_load(m->config, &j->earlier, NULL) == 0 &&
                      j->earlier.cluster_join != 0 && strcmp(j->earlier.data_dir, m->data) == 0;
+    if (!j->is_repeated && access(m->config, F_OK) == 0) {
+        return error_set(err, WEIR_EEXISTS,
+                         "%.120s exists, so nothing was changed. This machine is a node of a site "
+                         "already: see `weir cluster status`",
+                         m->config);
+    }
     int rc = j->is_repeated ? 0 : machine_check_unused(m, err);
     if (rc != 0 || has_key) {
         return rc;

@@ -106,6 +106,19 @@ test('weir init asks on a terminal, and writes files that others cannot read', a
   }
 });
 
+test('weir init warns of plain HTTP at a public name, and of a foreign address', async (t) => {
+  const warnings = [
+    ['live.example.org:8443', /passwords travel unencrypted/],
+    ['192.0.2.7', /192.0.2.7 is not an address of this machine/],
+  ];
+  for (const [url, warning] of warnings) {
+    const m = await Machine.create(t);
+    const { code, err } = await m.setUp('init', '--no-start', '--url', url);
+    assert.equal(code, 0, err);
+    assert.match(err, warning);
+  }
+});
+
 test('weir init writes nothing after bad input, a port in use or beside old data', async (t) => {
   const m = await Machine.create(t);
   const server = createServer().listen(m.ports.rtmp, '127.0.0.1');
@@ -115,6 +128,7 @@ test('weir init writes nothing after bad input, a port in use or beside old data
     [['--host', '0.0.0.0'], /no name or address to connect to/],
     [['--name', '../x'], /--name: expected/],
     [['--port', 'web=80'], /--port: expected/],
+    [['--url', 'box.lan', '--port', `rtmp=${m.ports.http}`], /would both use port/],
     [['--set', 'accounts.signup=maybe'], /accounts.signup: .*expected/],
     [['--set', 'a=b\nnode.data=/'], /on one line/],
     [[], /choose another one with --port rtmp=PORT/],

@@ -111,8 +111,8 @@ test('an invitation and one command add each further machine, during the broadca
   const second = (await on(1, invite)).trim();
   assert.equal(second.replace(/\w+$/, 'TOKEN'), example);
   const outdated = (await on(1, invite)).trim(); // its list of members lacks n2
-  assert.match(await on(2, second), /^n2 has joined. The site has 2 nodes/);
-  assert.match(await refusal(2, second), /exists, so nothing was changed/);
+  assert.match(await on(2, second.replace(/\w{9}$/, ' $&')), /^n2 has joined. The site has 2 nodes/);
+  assert.match(await refusal(2, second), /nothing was changed. This machine is a node/);
 
   const brief = (await on(1, `${invite} --valid 1s`)).trim();
   await sleep(1000);
