@@ -222,7 +222,8 @@ static enum cli_exit obtain(struct https_args *a)
     }
     if (status != 0 && status != NOT_DUE) {
         return cli_fail(CLI_FAILED,
-                        "no certificate: http://%s/ must reach a node's `http` port from outside",
+                        "no certificate: this machine must reach the certificate authority, and "
+                        "http://%s/ must reach a node's `http` port from outside",
                         a->words[0]);
     }
     return install(a, status == 0);
