@@ -87,8 +87,8 @@ test('another program uses the client of libweir-dev', async () => {
   await example(source, [`-Dweir_DIR=${join(libraryFolder(), 'cmake/weir')}`], { LD_LIBRARY_PATH: libraryFolder() });
 });
 
-/** The release exported these by accident. None of its installed headers declares them. */
-const NEVER_PUBLIC = ['env_loop_env', 'env_loop_free', 'env_loop_new', 'env_loop_on_hangup', 'env_loop_on_signals',
+/** The release exported these, so they stay. No installed header declares them. */
+const UNDECLARED = ['env_loop_env', 'env_loop_free', 'env_loop_new', 'env_loop_on_hangup', 'env_loop_on_signals',
   'env_loop_run_until', 'env_pair_new', 'env_run_deferred', 'env_uv_status', 'env_uv_stay_awake'];
 
 function libraryFolder() {
@@ -117,14 +117,14 @@ test('the library has the headers, functions and error codes of the release', as
   const symbols = await exported();
   const errors = readFileSync(join(include, 'base/error.h'), 'utf8');
   assertKept('header', (name) => existsSync(join(include, name)));
-  assertKept('function', (name) => symbols.includes(name) || NEVER_PUBLIC.includes(name));
+  assertKept('function', (name) => symbols.includes(name));
   assertKept('error', (name) => new RegExp(`\\b${name}\\b`).test(errors));
 });
 
-test('the library exports only what its headers declare, and all of weir_log.h', async () => {
+test('the library exports no new function outside its headers, and all of weir_log.h', async () => {
   const symbols = await exported();
   const functions = await declared(join(folder, 'root/usr/include/weir'));
-  assert.deepEqual(symbols.filter((name) => !functions.includes(name)), []);
+  assert.deepEqual(symbols.filter((name) => !functions.includes(name)).sort(), UNDECLARED);
   assert.deepEqual(functions.filter((name) => name.startsWith('weir_') && !symbols.includes(name)), []);
 });
 
@@ -134,7 +134,6 @@ test('a program that was compiled with the released headers works with this libr
   mkdirSync(source);
   await run('bash', ['-c', '. tools/dev/common.sh; git archive "$RELEASED" "$@" | tar -x -C "$0"', source, main,
     ...released('header').map(({ name }) => name)], { cwd: top });
-  assert.deepEqual((await declared(source)).filter((name) => NEVER_PUBLIC.includes(name)), []);
   await run('gcc', ['-I', source, join(source, main), '-L', libraryFolder(), '-lweir', '-luv', '-o', join(source, 'example')]);
   await writeAndRead(join(source, 'example'), { LD_LIBRARY_PATH: libraryFolder() });
 });
