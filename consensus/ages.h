@@ -32,7 +32,7 @@ struct ages {
     struct age_mark {
         int64_t offset;
         uint64_t at_ms;
-    } * marks; /* NULL: none needed so far */
+    } *marks; /* NULL: none needed so far */
 };
 
 void ages_open(struct ages *a, uint64_t now_ns);

@@ -115,7 +115,7 @@ struct flow {
     struct flow_piece {
         raft_index end;
         uint32_t bytes;
-    } * pieces;
+    } *pieces;
 };
 
 struct group_peer {

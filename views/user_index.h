@@ -32,9 +32,7 @@ struct user_index {
     int (*describe)(const struct stored_key *stored, struct user_index_entry *ret_entry);
 };
 #define USER_INDEX(name, prefix, describe)                                                         \
-    {                                                                                              \
-        {MIGRATION_##name, USER_INDEX_RULES, prefix, user_index_add}, INDEX_##name, describe       \
-    }
+    {{MIGRATION_##name, USER_INDEX_RULES, prefix, user_index_add}, INDEX_##name, describe}
 int user_index_add(const struct view_migration *migration, const struct stored_key *stored);
 
 /* Does nothing below its level, or for the user "". */

@@ -204,7 +204,7 @@ static void sub_read(struct sub *s, uint8_t *buffer)
     }
     size_t n = (size_t)r;
     while (s->state == SUB_HANDSHAKE && n > 0) {
-        s->matched = *p == (uint8_t) "\r\n\r\n"[s->matched] ? s->matched + 1 : *p == '\r';
+        s->matched = *p == (uint8_t)"\r\n\r\n"[s->matched] ? s->matched + 1 : *p == '\r';
         p++;
         n--;
         if (s->matched == 4) {

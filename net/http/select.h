@@ -13,11 +13,7 @@
 struct http_accept {
     int gzip, identity, any;
 };
-#define HTTP_ACCEPT_INIT                                                                           \
-    (struct http_accept)                                                                           \
-    {                                                                                              \
-        -1, -1, -1                                                                                 \
-    }
+#define HTTP_ACCEPT_INIT (struct http_accept){-1, -1, -1}
 void http_accept_put(struct http_accept *accept, const char *value);
 bool http_accept_gzip(const struct http_accept *accept);     /* the client accepts it */
 bool http_accept_identity(const struct http_accept *accept); /* the same without a coding */

@@ -48,13 +48,8 @@ struct endpoint {
     void (*serve)(const struct endpoint_call *call);
 };
 #define API_ROW(method, path, right, run, takes, about)                                            \
-    {                                                                                              \
-        method, path, right, run, takes, about, NULL                                               \
-    }
-#define PUBLIC_GET(path, serve, takes, about)                                                      \
-    {                                                                                              \
-        "GET", path, API_ANYONE, NULL, takes, about, serve                                         \
-    }
+    {method, path, right, run, takes, about, NULL}
+#define PUBLIC_GET(path, serve, takes, about) {"GET", path, API_ANYONE, NULL, takes, about, serve}
 
 /* A table ends with an empty row, and a list of tables with NULL. */
 #define ENDPOINT_FOREACH(e, tables)                                                                \

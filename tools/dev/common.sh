@@ -21,7 +21,7 @@ declare -A PACKAGES=(
         libavformat-dev libavcodec-dev libavfilter-dev libavutil-dev libswscale-dev
         libswresample-dev libsrt-gnutls-dev"
     [run]="curl ffmpeg fonts-dejavu-core procps iproute2"
-    [lint]="clang-format clang-tidy shellcheck git"
+    [lint]="clang-format-19 clang-tidy shellcheck git"
     [package]="dpkg-dev file"
     [image]="buildah uidmap"
     [container]="podman crun netavark aardvark-dns iptables nftables"

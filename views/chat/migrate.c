@@ -144,11 +144,8 @@ static int in_room(const struct view_migration *migration, const struct stored_k
     return cursor_ok(&c) ? m->rewrite(&f, s) : WEIR_ECORRUPT;
 }
 
-#define MIGRATION(id, prefix)                                                                      \
-    {                                                                                              \
-        id, CHAT_ERASURE_RULES, prefix, in_room                                                    \
-    }
-#define EFFECTS "\377effect"
+#define MIGRATION(id, prefix) {id, CHAT_ERASURE_RULES, prefix, in_room}
+#define EFFECTS               "\377effect"
 
 static const struct chat_migration pin = {MIGRATION(MIGRATION_PIN, "x"), 1, rewrite_pin};
 static const struct chat_migration items = {MIGRATION(MIGRATION_ITEMS, "m"), 1, rewrite_item};

@@ -304,7 +304,7 @@ static int send_record(struct producer *p, const void *key, size_t key_len, cons
 static void write_number(uint8_t *out, uint64_t n)
 {
     for (unsigned i = VALUE_MIN; i-- > 0; n >>= 4) {
-        out[i] = (uint8_t) "0123456789abcdef"[n & 15];
+        out[i] = (uint8_t)"0123456789abcdef"[n & 15];
     }
 }
 

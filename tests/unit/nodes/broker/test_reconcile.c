@@ -9,15 +9,9 @@
 
 #include "nodes/broker/cluster/reconcile.h"
 
-#define V(n, m)                                                                                    \
-    {                                                                                              \
-        .id = (n), .role = GROUP_VOTER, .match = LOG_INDEX(m), .connected = true                   \
-    }
-#define S(n, m)                                                                                    \
-    {                                                                                              \
-        .id = (n), .role = GROUP_LEARNER, .match = LOG_INDEX(m), .connected = true                 \
-    }
-#define LAST 1000000u
+#define V(n, m) {.id = (n), .role = GROUP_VOTER, .match = LOG_INDEX(m), .connected = true}
+#define S(n, m) {.id = (n), .role = GROUP_LEARNER, .match = LOG_INDEX(m), .connected = true}
+#define LAST    1000000u
 
 static void assert_step(const struct reconcile_want *want, const struct group_member *members,
                         unsigned n, uint32_t self, enum reconcile_kind kind, uint32_t id,
