@@ -17,7 +17,8 @@ lint_fast() {
         format=(-i)
     fi
     # Versions format differently. Debian 12 and 13 both have this one.
-    xargs -P "$(jobs_max)" -n 100 clang-format-19 "${format[@]}" <<<"$files" || failed+=(clang-format)
+    xargs -P "$(jobs_max)" -n 100 clang-format-19 "${format[@]}" <<<"$files" ||
+        failed+=(clang-format)
     lint_new --skip clang-tidy "$@" || failed+=(tools/lint)
     node tools/tidy || failed+=(tools/tidy)
     (cd clients/web && npm run --silent check) || failed+=(tsc)
