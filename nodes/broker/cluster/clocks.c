@@ -76,11 +76,14 @@ void clocks_tick(struct broker *b, uint64_t now_ns)
     b->clocks.compared_ns = now_ns;
     (void)clock_node(&b->clocks, b->self); /* its metric exists also without another clock */
     for (unsigned i = 0; i < cluster->n_nodes; i++) {
-        uint32_t id = cluster->nodes[i].node.id;
-        if (has_clock(&cluster->nodes[i]) &&
-            cluster_clock_skew(&b->clocks.cluster, id == b->self->id ? 0 : id, wall_ms, now_ns,
-                               &skew_ms)) {
-            report(b, &cluster->nodes[i].node, skew_ms);
+        const struct config_node *node = &cluster->nodes[i].node;
+        if (!has_clock(&cluster->nodes[i])) {
+            continue;
+        }
+        (void)clock_node(&b->clocks, node); /* now, because a later lack of memory would abort */
+        if (cluster_clock_skew(&b->clocks.cluster, node->id == b->self->id ? 0 : node->id, wall_ms,
+                               now_ns, &skew_ms)) {
+            report(b, node, skew_ms);
         }
     }
 }
