@@ -25,7 +25,7 @@ wait_for() {
         kill -0 "$node_pid" 2>/dev/null || fail "the node has ended before $1"
         # An encoder gives up on a node that is too slow. Like OBS, it then connects again.
         [ -z "$encoder" ] || kill -0 "$encoder" 2>/dev/null || publish "${target[@]}"
-        [ $SECONDS -lt $end ] || fail "waited in vain for $1: $(cat "$folder/error")"
+        [ $SECONDS -lt $end ] || fail "timed out waiting for $1: $(cat "$folder/error")"
         sleep 1
     done
     echo "ok: $1"

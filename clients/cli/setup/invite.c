@@ -176,10 +176,16 @@ static void print_command(const struct invite *in)
                       "\"Change addresses\" in the guide to operating. Then invite again.\n",
                       self->name, self->peer.host);
     }
+    unsigned amount = seconds;
+    const char *unit = "s";
+    if (seconds >= 120) {
+        amount = seconds / 60;
+        unit = "minutes";
+    }
     (void)fprintf(stderr,
                   "Run this on the new machine within %u %s. It works once, and gives that machine "
                   "all secrets of the site:\n\n",
-                  seconds < 120 ? seconds : seconds / 60, seconds < 120 ? "s" : "minutes");
+                  amount, unit);
     printf("weir join %s%s%s %s\n", quote, ADDRESS_TEXT(self->http.host, self->http.port), quote,
            token);
 }
