@@ -399,6 +399,9 @@ static void client__drops_idle_connections_of_a_silent_server(void **state)
     o.timeout_ms = 1;
     call(&o, &a);
     assert_int_equal(a.status, WEIR_ETIMEOUT);
+#ifdef HTTP_OVER_TLS
+    RUN_UNTIL(count_client_sockets() < 2); /* the call continues for a while without its caller */
+#endif
     assert_int_equal(count_client_sockets(), 0);
 }
 
