@@ -24,7 +24,7 @@ function project(t) {
     'clients/web/test/good.test.mjs': nodeTest(''),
     'clients/web/test/skipped.test.mjs': nodeTest('t.skip();'),
   });
-  checkout.copy('dev', 'tools/dev/common.sh', 'tools/dev/lint.sh', 'tools/dev/test.sh');
+  checkout.copy('dev', ...['common', 'image', 'lint', 'test'].map((n) => `tools/dev/${n}.sh`));
   return checkout;
 }
 

@@ -84,6 +84,12 @@ static void on_done(void *data)
     *(bool *)data = true;
 }
 
+static void start_role(void)
+{
+    assert_int_equal(role_api.start(&node, &role, NULL), 0);
+    ((struct api *)role)->rules_wait_end_ns = 1; /* nothing raises the level of rules here */
+}
+
 static int setup(void **state)
 {
     (void)state;
@@ -100,7 +106,7 @@ static int setup(void **state)
     assert_int_equal(http_client_new(env, &node.http_client, NULL), 0);
     assert_int_equal(transfers_new(env, &node.transfers, NULL), 0);
     node.described = described;
-    assert_int_equal(role_api.start(&node, &role, NULL), 0);
+    start_role();
     RUN_UNTIL(views_ready(node.views));
     return 0;
 }
@@ -501,7 +507,7 @@ static void bridge__grants_the_badge_once(void **state)
     RUN_UNTIL(done);
     assert_int_equal(http_server_new(env, "127.0.0.1", 0, &node.http, NULL), 0);
     assert_int_equal(http_client_new(env, &node.http_client, NULL), 0);
-    assert_int_equal(role_api.start(&node, &role, NULL), 0);
+    start_role();
     assert_int_equal(ask("POST", "/api/admin/subs",
                          "{\"user\":\"alice\",\"channel\":\"demo\",\"tier\":2,\"key\":\"k2\"}"),
                      201);
