@@ -92,7 +92,8 @@ static bool set_http(struct transfer *t)
         (void)curl_easy_setopt(t->curl, CURLOPT_POSTFIELDS, body);
     }
     (void)curl_easy_setopt(t->curl, CURLOPT_HTTPHEADER, t->headers);
-    (void)curl_easy_setopt(t->curl, CURLOPT_PIPEWAIT, (long)secure);
+    /* No CURLOPT_PIPEWAIT: with it, libcurl 8 holds all requests to a host until the first one is
+     * answered. The lanes limit the connections. */
     return curl_easy_setopt(t->curl, CURLOPT_CUSTOMREQUEST, t->method) == CURLE_OK &&
            curl_easy_setopt(t->curl, CURLOPT_PROTOCOLS_STR, secure ? "https" : "http") == CURLE_OK;
 }
