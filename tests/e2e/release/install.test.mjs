@@ -26,7 +26,8 @@ let machines, encoder, encoderCommand, broadcast;
 /** Starts a program in the machines' network. All such processes end with `machines`. */
 function inside(...words) {
   const ns = `/proc/${machines.process.pid}/ns`;
-  return new Child('nsenter', [`--mount=${ns}/mnt`, `--net=${ns}/net`, `--pid=${ns}/pid_for_children`, 'env', '-C', dir, ...words]);
+  return new Child('nsenter', [`--mount=${ns}/mnt`, `--net=${ns}/net`, `--pid=${ns}/pid_for_children`,
+    `--root=/proc/${machines.process.pid}/root`, 'env', '-C', dir, ...words]);
 }
 
 async function output(child) {
