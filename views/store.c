@@ -38,6 +38,7 @@
 #define INFO_LOG_HEADER_ONLY    5
 #define OPEN_FREE_BYTES         (512u << 10)
 #define OPEN_FREE_INODES        16
+#define MANIFEST_STEP_BYTES     (64u << 10)
 #define REWRITE_LAST_LEVEL      2
 /* RocksDB 9 would write a format that RocksDB 7 can't read. Data folders move between systems. */
 #define TABLE_FORMAT 5
@@ -162,6 +163,8 @@ static rocksdb_options_t *store_options(void)
     rocksdb_options_set_info_log_level(o, INFO_LOG_HEADER_ONLY);
     rocksdb_options_set_stats_dump_period_sec(o, 0);
     rocksdb_options_set_stats_persist_period_sec(o, 0);
+    /* The default of 4 MiB would take all that a full disk has left, and the open would fail. */
+    rocksdb_options_set_manifest_preallocation_size(o, MANIFEST_STEP_BYTES);
     /* With a single writing thread the concurrent memtable only adds cost. */
     rocksdb_options_set_allow_concurrent_memtable_write(o, 0);
     store_set_table(o);
