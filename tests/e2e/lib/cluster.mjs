@@ -42,8 +42,8 @@ const listens = (port) => new Promise((done) => {
 });
 
 // Below the ports that the kernel gives to outgoing connections: one of those could take the port
-// of a node that is not running yet.
-let nextPort = randomInt(10_000, 19_000);
+// of a node that is not running yet. Above 10080, which fetch and browsers refuse.
+let nextPort = randomInt(10_100, 19_000);
 
 /** Free ports, none of which is returned twice. With `shards` the ports 1,000 higher are free as
  * well. */
