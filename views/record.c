@@ -49,7 +49,7 @@ ProtobufCMessage *record_body_init(union record_body *body, enum view_topic topi
         protobuf_c_message_descriptor_get_field(view_ops_all[topic]->message, body_case)
             ->descriptor;
     assert(type->sizeof_message <= sizeof(*body));
-    type->message_init(&body->base);
+    protobuf_c_message_init(type, &body->base);
     return &body->base;
 }
 
@@ -61,7 +61,7 @@ void record_pack(enum view_topic topic, const char *name, const ProtobufCMessage
     if (message->descriptor == type) {
         memcpy(&record, message, type->sizeof_message);
     } else {
-        type->message_init(&record.base);
+        protobuf_c_message_init(type, &record.base);
         record_set_body(&record.base, message);
     }
     if (name_fields[topic] != NULL) {

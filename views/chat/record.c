@@ -10,7 +10,7 @@ void chat_draft(struct chat_draft *d, const char *room, Weir__ChatRecord__BodyCa
     const ProtobufCMessageDescriptor *type =
         protobuf_c_message_descriptor_get_field(&weir__chat_record__descriptor, body)->descriptor;
     assert(offsetof(struct chat_draft, body) + type->sizeof_message <= sizeof(*d));
-    type->message_init(&d->body);
+    protobuf_c_message_init(type, &d->body);
     weir__chat_record__init(&d->record);
     d->record.room = message_text(room);
     d->record.body_case = body;

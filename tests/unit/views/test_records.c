@@ -62,7 +62,7 @@ static void put(const ProtobufCFieldDescriptor *field, void *at)
 static void *make(const ProtobufCMessageDescriptor *d, uint32_t body)
 {
     uint8_t *m = take(d->sizeof_message);
-    d->message_init((ProtobufCMessage *)(void *)m);
+    protobuf_c_message_init(d, m);
     for (unsigned i = 0; i < d->n_fields; i++) {
         const ProtobufCFieldDescriptor *field = &d->fields[i];
         if ((field->flags & PROTOBUF_C_FIELD_FLAG_ONEOF) != 0) {
