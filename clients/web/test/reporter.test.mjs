@@ -15,7 +15,7 @@ define('fetch', async (url, { body }) => {
   return answer();
 });
 const { Reporter } = await load('player/quality/reporter.ts');
-performance.now = () => now;
+Object.defineProperty(performance, 'now', { value: () => now }); // read-only in Node 18
 Object.assign(globalThis.window, { setInterval: (fn) => void (sample = fn), setTimeout() {} });
 
 const fire = (target, ...types) => types.forEach((type) => target.dispatchEvent(new Event(type)));
