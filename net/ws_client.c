@@ -7,6 +7,7 @@
 
 #define DIAL_TIMEOUT_MS 10000
 #define CONTROL_MAX     125
+#define HANDSHAKE_BYTES 256
 
 enum { OP_CONTINUATION = 0, OP_TEXT = 1, OP_BINARY = 2, OP_CLOSE = 8, OP_PING = 9, OP_PONG = 10 };
 
@@ -18,6 +19,8 @@ struct ws_client {
     struct bytes in;           /* read and not yet consumed */
     struct bytes message;      /* fragments */
     bool *is_freed;            /* set when a callback frees the client */
+    uint64_t received_bytes;
+    uint16_t close_code;
 };
 
 /* One frame being sent; frees itself. */
@@ -127,6 +130,7 @@ static bool on_frame(struct ws_client *c, uint8_t first, const uint8_t *payload,
     case OP_PONG:
         return true;
     case OP_CLOSE:
+        c->close_code = n < 2 ? 0 : load_be16(payload);
         (void)send_frame(c, OP_CLOSE, payload, n < 2 ? 0 : 2);
         client_end(c, 0);
         return false;
@@ -184,6 +188,7 @@ static void read_frames(struct ws_client *c)
 
 static void client_feed(struct ws_client *c, const uint8_t *data, size_t n)
 {
+    c->received_bytes += n;
     bytes_put(&c->in, data, n);
     if (bytes_error(&c->in) != 0) {
         client_end(c, bytes_error(&c->in));
@@ -247,40 +252,59 @@ static void make_key(struct env *env, char out[25])
     out[24] = '\0';
 }
 
-int ws_client_dial(struct http_client *http, const char *host, uint16_t port, const char *path,
-                   const char *protocol, const struct ws_client_events *events,
-                   struct ws_client **ret_client, struct error *err)
+int ws_client_dial_request(struct http_client *http, const struct http_call_options *request,
+                           const char *protocol, const struct ws_client_events *events,
+                           struct ws_client **ret_client, struct error *err)
 {
+    const char *more = request->headers != NULL ? request->headers : "";
+    size_t size = HANDSHAKE_BYTES + strlen(more);
+    char key[25], *headers = malloc(size);
     struct ws_client *c = calloc(1, sizeof(*c));
-    if (c == NULL) {
+    if (c == NULL || headers == NULL) {
+        free(headers);
+        free(c);
         return error_set(err, WEIR_ENOMEM, "websocket: out of memory");
     }
     c->env = http_client_env(http);
     c->events = *events;
     bytes_init(&c->in, WS_CLIENT_MESSAGE_MAX + (1u << 20));
     bytes_init(&c->message, WS_CLIENT_MESSAGE_MAX);
-    char key[25], headers[256];
     make_key(c->env, key);
-    (void)snprintf(headers, sizeof(headers),
+    (void)snprintf(headers, size,
                    "Sec-WebSocket-Key: %s\r\nSec-WebSocket-Version: 13\r\n"
-                   "Sec-WebSocket-Protocol: %.100s\r\n",
-                   key, protocol);
-    const struct http_call_options options = {
-        .method = "GET",
-        .host = host,
-        .port = port,
-        .path = path,
-        .headers = headers,
-        .timeout_ms = DIAL_TIMEOUT_MS,
-        .response_max = 4096,
-    };
+                   "Sec-WebSocket-Protocol: %.100s\r\n%s",
+                   key, protocol, more);
+    struct http_call_options options = *request;
+    options.method = "GET";
+    options.headers = headers;
+    options.response_max = 4096;
     int rv = http_dial_upgrade(http, &options, "websocket", on_dialled, c, &c->call, err);
+    free(headers);
     if (rv < 0) {
         client_free(c);
         return rv;
     }
     *ret_client = c;
     return 0;
+}
+
+int ws_client_dial(struct http_client *http, const char *host, uint16_t port, const char *path,
+                   const char *protocol, const struct ws_client_events *events,
+                   struct ws_client **ret_client, struct error *err)
+{
+    const struct http_call_options request = {
+        .host = host, .port = port, .path = path, .timeout_ms = DIAL_TIMEOUT_MS};
+    return ws_client_dial_request(http, &request, protocol, events, ret_client, err);
+}
+
+uint64_t ws_client_received_bytes(const struct ws_client *c)
+{
+    return c->received_bytes;
+}
+
+uint16_t ws_client_close_code(const struct ws_client *c)
+{
+    return c->close_code;
 }
 
 void ws_client_free(struct ws_client *c)

@@ -1,5 +1,5 @@
-/* A WebSocket client of text messages (RFC 6455) on env sockets: for the command line, tests and
- * benchmarks. No extensions. Loop thread only.
+/* A WebSocket client of text messages (RFC 6455) on env sockets: for relays, the command line,
+ * tests and benchmarks. No extensions. Loop thread only.
  *
  * The answer's Sec-WebSocket-Accept is not checked: it guards against caches between the two, not
  * against the server. */
@@ -24,6 +24,14 @@ struct ws_client_events {
 int ws_client_dial(struct http_client *http, const char *host, uint16_t port, const char *path,
                    const char *protocol, const struct ws_client_events *events,
                    struct ws_client **ret_client, struct error *err);
+/* The same with the host, port, path, headers and timeout of `request`. */
+int ws_client_dial_request(struct http_client *http, const struct http_call_options *request,
+                           const char *protocol, const struct ws_client_events *events,
+                           struct ws_client **ret_client, struct error *err);
+/* Bytes received so far. They show that a server is alive while a long message arrives. */
+uint64_t ws_client_received_bytes(const struct ws_client *c);
+/* During `closed`: the code of the server's close frame; 0: none. */
+uint16_t ws_client_close_code(const struct ws_client *c);
 /* Only after `opened`. WEIR_ENOMEM. */
 int ws_client_send(struct ws_client *c, const char *text, size_t n);
 /* Closes and frees the client; `closed` does not run. */
