@@ -12,6 +12,7 @@
 #include "config/memory.h"
 #include "config/path.h"
 #include "config/redact.h"
+#include "config/relay.h"
 #include "config/shard.h"
 #include "config/table.h"
 #include "config/text.h"
@@ -26,7 +27,7 @@ struct parse {
     uint64_t memory_limit_bytes;  /* 0: none */
     const char *variable_warning; /* the first one; NULL: none */
     struct config *config;
-    unsigned given[128]; /* line of each option of the table, 0: not set */
+    unsigned given[192]; /* line of each option of the table, 0: not set */
 };
 
 /* The option whose name differs only in case and punctuation; NULL: none. */
@@ -609,6 +610,49 @@ int config_load(const char *path, struct config *ret_config, struct error *err)
     }
     rc = parse_all(&p, text, ret_config, err);
     free(text);
+    return rc;
+}
+
+static int set_flag(struct parse *p, const struct config_flag *flag, struct error *err)
+{
+    const struct option_spec *spec = option_find(flag->option);
+    char value[CONFIG_LINE_MAX], expects[160];
+    struct error why = {0};
+    (void)snprintf(value, sizeof(value), "%s", flag->value);
+    p->given[spec - option_table] = ++p->line;
+    int rc = option_set(spec, value, p->config, &why);
+    option_expects(spec, expects, sizeof(expects));
+    return rc == 0 ? 0 : error_set(err, rc, "%s: %s; expected %s", flag->flag, why.text, expects);
+}
+
+int config_load_relay(const char *path, const struct config_flag *flags, unsigned n_flags,
+                      struct config *ret_config, struct error *err)
+{
+    char *text = NULL;
+    struct resources resources;
+    struct parse p = {.path = path != NULL ? path : "", .uses_environment = true};
+    p.config = memset(ret_config, 0, sizeof(*ret_config));
+    set_defaults(ret_config);
+    int rc = path != NULL ? config_text_read(path, &text, err) : 0;
+    if (rc == 0 && text != NULL) {
+        rc = parse_lines(&p, text, err);
+    }
+    free(text);
+    if (rc == 0) {
+        config_environment_warn(ret_config);
+        rc = config_environment_each(parse_variable, &p, err);
+    }
+    for (unsigned i = 0; i < n_flags && rc == 0; i++) {
+        rc = flags[i].value != NULL ? set_flag(&p, &flags[i], err) : 0;
+    }
+    if (rc == 0) {
+        resources_read(&resources);
+        config_fit_memory(ret_config, p.given, resources.memory_bytes);
+        rc = config_check_relay(ret_config, err);
+    }
+    if (rc != 0 && err != NULL) {
+        config_redact(err->text);
+    }
     return rc;
 }
 

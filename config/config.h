@@ -210,6 +210,10 @@ struct config {
     char payments_key[CONFIG_PATH_MAX], payments_signing[CONFIG_PATH_MAX];
     uint32_t payments_share;                                    /* per cent */
     char push_hosts[CONFIG_PATH_MAX], push_ca[CONFIG_PATH_MAX]; /* nodes/api/notify/push_host.h */
+    /* relays: config/relay.h */
+    char relay_cluster[1024], relay_token[256], relay_ca[CONFIG_PATH_MAX];
+    uint32_t relay_processes, relay_cache_mib, relay_children, relay_viewers_each, relay_steering;
+    char relay_networks[4096], relay_region_header[CONFIG_NAME_MAX];
     /* logging */
     uint32_t log_level; /* 0 error .. 3 debug */
     /* Accepted values that may be mistakes: "weir.conf:5: node.data: ...". */

@@ -257,6 +257,12 @@ const struct option_spec option_table[] = {
      "public address."},
     {"restream.ca", OPTION_PATH, AT(restream_ca), 0, CONFIG_PATH_MAX - 1, "",
      "CA certificates used to verify restream targets (PEM). Empty: those of the system."},
+    {"relay.cluster", OPTION_TEXT, AT(relay_cluster), 0, 1023, "",
+     "For `weir relay`: the address of the site, or the addresses of several nodes."},
+    {"relay.token", OPTION_SECRET, AT(relay_token), 0, 255, "",
+     "For `weir relay`: its token from `weir relays add`."},
+    {"relay.ca", OPTION_PATH, AT(relay_ca), 0, CONFIG_PATH_MAX - 1, "",
+     "Authorities with which a relay verifies nodes and other relays (PEM). Empty: the system's."},
     {"logging.level", OPTION_LEVEL, AT(log_level), 0, 0, "info", "Least severe events to log."},
 };
 const size_t option_table_len = sizeof(option_table) / sizeof(option_table[0]);

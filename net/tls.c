@@ -516,25 +516,46 @@ static const struct env_ops ops = {
     .stream_detach_fd = tls_detach_fd,
 };
 
+static struct tls_net *net_new(struct env *env)
+{
+    struct tls_net *net = calloc(1, sizeof(*net));
+    if (net != NULL) {
+        *net = (struct tls_net){.base = {.ops = &ops},
+                                .inner = env,
+                                .key_records = TLS_KEY_RECORDS,
+                                .key_updates = metric_counter("weir_tls_key_updates_total", "",
+                                                              "Keys replaced on open links.")};
+        bytes_init(&net->wire, WIRE_BYTES_MAX);
+    }
+    return net;
+}
+
 int tls_net_new(struct env *env, const struct tls_files *files, struct tls_net **ret_net,
                 struct error *err)
 {
-    struct tls_net *net = calloc(1, sizeof(*net));
+    struct tls_net *net = net_new(env);
     if (net == NULL) {
         return error_set(err, WEIR_ENOMEM, "tls: out of memory");
     }
-    *net = (struct tls_net){.base = {.ops = &ops},
-                            .inner = env,
-                            .key_records = TLS_KEY_RECORDS,
-                            .key_updates = metric_counter("weir_tls_key_updates_total", "",
-                                                          "Keys replaced on open links."),
-                            .ca = files->ca != NULL ? strdup(files->ca) : NULL,
-                            .cert = strdup(files->cert),
-                            .key = strdup(files->key)};
-    bytes_init(&net->wire, WIRE_BYTES_MAX);
+    net->ca = files->ca != NULL ? strdup(files->ca) : NULL;
+    net->cert = strdup(files->cert);
+    net->key = strdup(files->key);
     int rv = (net->ca == NULL) != (files->ca == NULL) || net->cert == NULL || net->key == NULL
                  ? error_set(err, WEIR_ENOMEM, "tls: out of memory")
                  : tls_context_new(files, &net->ctx, err);
+    if (rv != 0) {
+        tls_net_free(net);
+        return rv;
+    }
+    *ret_net = net;
+    return 0;
+}
+
+int tls_net_new_client(struct env *env, const char *ca, struct tls_net **ret_net, struct error *err)
+{
+    struct tls_net *net = net_new(env);
+    int rv = net == NULL ? error_set(err, WEIR_ENOMEM, "tls: out of memory")
+                         : tls_context_new_client(ca, &net->ctx, err);
     if (rv != 0) {
         tls_net_free(net);
         return rv;

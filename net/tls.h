@@ -30,6 +30,10 @@ struct tls_net;
 /* Reads the files; their names are copied. WEIR_ECONFIG: `err` names the file and the reason. */
 int tls_net_new(struct env *env, const struct tls_files *files, struct tls_net **ret_net,
                 struct error *err);
+/* For connections to public servers, without a certificate of one's own; it can't listen or reload.
+ * `ca` NULL: the system's authorities. WEIR_ECONFIG. */
+int tls_net_new_client(struct env *env, const char *ca, struct tls_net **ret_net,
+                       struct error *err);
 /* Reads the files again, for new handshakes; existing streams continue. On failure the old
  * certificates stay in force. */
 int tls_net_reload(struct tls_net *net, struct error *err);

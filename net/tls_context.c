@@ -125,3 +125,26 @@ int tls_context_new(const struct tls_files *files, SSL_CTX **ret_ctx, struct err
     *ret_ctx = ctx;
     return 0;
 }
+
+int tls_context_new_client(const char *ca, SSL_CTX **ret_ctx, struct error *err)
+{
+    SSL_CTX *ctx = SSL_CTX_new(TLS_client_method());
+    if (ctx == NULL || SSL_CTX_set_min_proto_version(ctx, TLS1_2_VERSION) != 1 ||
+        (ca == NULL && SSL_CTX_set_default_verify_paths(ctx) != 1)) {
+        SSL_CTX_free(ctx);
+        return error_set(err, WEIR_ENOMEM, "tls: out of memory");
+    }
+    int rv = ca != NULL ? try_file("relay.ca", ca, err) : 0;
+    if (rv == 0 && ca != NULL && SSL_CTX_load_verify_locations(ctx, ca, NULL) != 1) {
+        rv = error_set(err, WEIR_ECONFIG, "relay.ca %.150s: %s", ca, tls_error_text());
+    }
+    if (rv != 0) {
+        SSL_CTX_free(ctx);
+        return rv;
+    }
+    (void)SSL_CTX_set_mode(ctx, SSL_MODE_RELEASE_BUFFERS);
+    (void)SSL_CTX_set_options(ctx, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION);
+    SSL_CTX_set_verify(ctx, SSL_VERIFY_PEER, NULL);
+    *ret_ctx = ctx;
+    return 0;
+}

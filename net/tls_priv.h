@@ -27,6 +27,8 @@ struct tls_net {
 
 /* tls_context.c: certificates, and the protocols that are offered. */
 int tls_context_new(const struct tls_files *files, SSL_CTX **ret_ctx, struct error *err);
+/* `ca` may be NULL. */
+int tls_context_new_client(const char *ca, SSL_CTX **ret_ctx, struct error *err);
 /* The newest of OpenSSL's errors; clears all others. */
 const char *tls_error_text(void);
 

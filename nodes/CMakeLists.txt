@@ -1,4 +1,5 @@
 # A role is a folder and a layer; it never includes another one. Roles share nodes/common.
+add_subdirectory(upstream)
 add_subdirectory(common)
 add_subdirectory(broker)
 add_subdirectory(founding)
@@ -6,11 +7,11 @@ add_subdirectory(founding)
 # The program. Its own files see all roles' starts, and the broker.
 set(main_root ${CMAKE_BINARY_DIR}/include/nodes_main)
 file(MAKE_DIRECTORY ${main_root}/nodes)
-foreach(h acme.h check.h data_access.h data_dir.h directory.h https.h invitations.h migrator.h eraser.h node.h own_names.h ready.h rules.h services.h settings.h snapshots.h topics.h watch.h)
+foreach(h acme.h check.h data_access.h data_dir.h directory.h https.h invitations.h metrics_page.h migrator.h eraser.h node.h own_names.h ready.h rules.h services.h settings.h snapshots.h topics.h watch.h)
   file(CREATE_LINK ${CMAKE_CURRENT_SOURCE_DIR}/${h} ${main_root}/nodes/${h} SYMBOLIC)
 endforeach()
 add_executable(weir main.c acme.c check.c node.c own_names.c services.c data_access.c data_dir.c directory.c https.c ready.c rules.c
-  settings.c snapshots.c topics.c watch.c invitations.c migrator.c eraser.c)
+  settings.c snapshots.c topics.c watch.c invitations.c metrics_page.c migrator.c eraser.c)
 # Runs in every build, and rewrites version.c only after a change. Another compiler or other flags
 # show in the lowest layer.
 add_custom_target(weir_version VERBATIM
@@ -25,6 +26,7 @@ target_link_libraries(weir PRIVATE weir_flags weir_nodes_common weir_nodes_broke
   weir_base weir_config weir_proto weir_net weir_log weir_clients_log weir_store weir_media weir_views PkgConfig::libuv PkgConfig::jansson
   Threads::Threads)
 add_subdirectory(doctor)
+add_subdirectory(relay)
 foreach(service copies recordings)
   add_subdirectory(${service})
   target_link_libraries(weir PRIVATE weir_nodes_${service})

@@ -19,14 +19,18 @@
 #include "nodes/common/keyring.h"
 #include "nodes/doctor/command.h"
 #include "nodes/node.h"
+#include "nodes/relay/command.h"
 
 #define WORKER_FD  3
 #define EXIT_USAGE 2
 
 static const struct cli_command node_commands[] = {{"", "--config FILE", node_main}, {0}};
+static const struct cli_command relay_commands[] = {
+    {"", "--cluster URL --token-file FILE", relay_main}, {0}};
 static const struct cli_command doctor_commands[] = {{"", "[SUBJECT...]", doctor_main}, {0}};
 static const struct cli_group program_groups[] = {
     {"node", "run a node of the cluster", node_commands},
+    {"relay", "serve the viewers of a site, without its data", relay_commands},
     {"doctor", "check a node, its machine and the services that it uses", doctor_commands},
     {0},
 };

@@ -25,19 +25,18 @@
 #include "nodes/founding/start.h"
 #include "nodes/https.h"
 #include "nodes/invitations.h"
+#include "nodes/metrics_page.h"
 #include "nodes/own_names.h"
 #include "nodes/ready.h"
 #include "nodes/rules.h"
 #include "nodes/services.h"
 #include "nodes/settings.h"
 #include "nodes/topics.h"
-#include "nodes/version.h"
 #include "nodes/watch.h"
 #include "views/accounts/restored.h"
 
-#define METRICS_BYTES_MAX (4u << 20)
-#define EXIT_USAGE        2
-#define NODES_MIN         3 /* so that any one may fail */
+#define EXIT_USAGE 2
+#define NODES_MIN  3 /* so that any one may fail */
 
 enum node_phase { NODE_RUNNING, NODE_STOPPING_ROLES, NODE_STOPPING_HTTP };
 
@@ -127,33 +126,11 @@ static void measure_restore(struct views *views)
     }
 }
 
-static void measure_version(void)
-{
-    char labels[160];
-    (void)snprintf(labels, sizeof(labels), "version=\"%s\"", program_version);
-    metric_set(metric_gauge("weir_build_info", labels, "Always 1; the label has the version."), 1);
-}
-
 static void on_metrics(void *data, struct http_exchange *ex)
 {
     const struct process *p = data;
-    struct bytes out;
     measure_restore(p->phase == NODE_RUNNING ? p->node.views : NULL);
-    bytes_init(&out, METRICS_BYTES_MAX);
-    measure_version();
-    metrics_render(&out);
-    if (bytes_error(&out) != 0) {
-        http_respond_text(ex, 500, "metrics: %s\n", error_name(bytes_error(&out)));
-        bytes_close(&out);
-        return;
-    }
-    /* The body owns the buffer. */
-    struct http_body *body = http_body_new(out.data, out.len);
-    if (body == NULL) {
-        http_respond_text(ex, 500, "metrics: out of memory\n");
-        return;
-    }
-    http_respond(ex, 200, "text/plain; version=0.0.4", "", body);
+    metrics_page_respond(ex);
 }
 
 static int serve(struct process *p, const char *option, struct env *sockets,

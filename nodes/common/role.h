@@ -16,7 +16,10 @@
 #include "views/views.h"
 
 struct endpoint;
+struct node_relays;
 struct role;
+struct upstream;
+struct viewers;
 
 /* A stream that ingest hands to a transcode role (nodes/transcode/stream.h). */
 struct node_job {
@@ -36,8 +39,11 @@ struct node {
     struct auth_guard *auth;    /* NULL: failures are neither counted nor slowed */
     struct env *sockets;        /* for connections to nodes and brokers; NULL: env's own */
     struct env *public_sockets; /* TLS for viewers and encoders; NULL: not in use */
+    struct upstream *upstream;  /* of a relay, which has no client, views and store; else NULL */
     struct weir_client *client;
     struct views *views;
+    struct node_relays *relays; /* what a node knows about relays; NULL on a relay */
+    struct viewers *viewers;    /* NULL: this process counts none */
     struct store *store;
     struct store_cluster *store_cluster;
     struct bucket *bucket;               /* NULL: no s3.url */
@@ -93,6 +99,9 @@ bool node_same_origin(const char *origin, const char *host);
 
 /* The HTTP status for a WEIR_E code. */
 int node_http_status(int code);
+
+/* True when the request carries the valid token of a relay. */
+bool node_is_from_relay(const struct node *node, const struct http_exchange *ex);
 
 /* True when the request carries the cluster secret (header X-Weir-Secret), compared in constant
  * time. Otherwise answers 401, now or later. Every /internal/ and /api/admin/ handler calls it

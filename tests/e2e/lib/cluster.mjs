@@ -166,6 +166,8 @@ class Node {
 }
 
 export class Cluster {
+  relays = []; // relay.mjs
+
   /** Resolves when the cluster takes all requests. Options:
    * - `plain`: the reason why this test needs no TLS between nodes.
    * - `direct`: the reason why it needs no proxy and no public names.
@@ -325,7 +327,7 @@ export class Cluster {
   /** tools/dev/e2e.sh names a folder for them, which it keeps when a test has failed. */
   keepLogs() {
     if (!process.env.WEIR_E2E_LOGS) return;
-    const logs = Object.fromEntries(this.nodes.map(({ name, log }) => [name, log]));
+    const logs = Object.fromEntries([...this.nodes, ...this.relays].map(({ name, log }) => [name, log]));
     if (this.proxy) logs.nginx = this.proxy.log;
     for (const [name, log] of Object.entries(logs)) {
       if (existsSync(log)) copyFileSync(log, join(process.env.WEIR_E2E_LOGS, `${basename(this.dir)}-${name}.log`));
@@ -334,9 +336,10 @@ export class Cluster {
 
   /** `before` runs after all processes have ended, before their folders are deleted. */
   async stop(before = () => {}) {
-    for (const n of this.nodes) n.process?.kill('SIGTERM');
-    const patience = setTimeout(() => this.nodes.forEach((n) => n.process?.kill('SIGKILL')), 10_000);
-    await Promise.all(this.nodes.map((n) => n.exited));
+    const all = [...this.relays, ...this.nodes];
+    for (const n of all) n.process?.kill('SIGTERM');
+    const patience = setTimeout(() => all.forEach((n) => n.process?.kill('SIGKILL')), 10_000);
+    await Promise.all(all.map((n) => n.exited));
     clearTimeout(patience);
     await this.proxy?.stop();
     this.keepLogs();

@@ -1,0 +1,99 @@
+#include "config/relay.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "config/origin.h"
+
+#define SEPARATORS " ,\t"
+#define HTTP_PORT  80
+#define HTTPS_PORT 443
+
+int config_url_parse(const char *text, struct config_url *ret_url, struct error *err)
+{
+    char whole[CONFIG_URL_MAX + 16], origin[CONFIG_URL_MAX];
+    (void)snprintf(whole, sizeof(whole), "%s%s", strstr(text, "://") != NULL ? "" : "https://",
+                   text);
+    if (!config_origin_copy(whole, origin)) {
+        return error_set(err, WEIR_ECONFIG,
+                         "'%.80s' is no address of a site; expected a URL without a path, such as "
+                         "https://live.example.org",
+                         text);
+    }
+    int rc = config_origin_check(origin, err);
+    if (rc != 0) {
+        return rc;
+    }
+    const char *host = strstr(origin, "://") + strlen("://");
+    bool is_ipv6 = host[0] == '[';
+    host += is_ipv6;
+    size_t n = strcspn(host, is_ipv6 ? "]" : ":");
+    const char *port = strchr(host + n, ':');
+    if (n >= sizeof(ret_url->at.host)) {
+        return error_set(err, WEIR_ECONFIG, "'%.80s': the host name is too long", text);
+    }
+    *ret_url = (struct config_url){.secure = strncmp(origin, "https:", strlen("https:")) == 0};
+    memcpy(ret_url->at.host, host, n);
+    ret_url->at.port = ret_url->secure ? HTTPS_PORT : HTTP_PORT;
+    if (port != NULL) {
+        ret_url->at.port = (uint16_t)strtoul(port + 1, NULL, 10);
+    }
+    return 0;
+}
+
+int config_urls_parse(const char *text, struct config_url ret_urls[CONFIG_RELAY_URLS_MAX],
+                      unsigned *ret_n, struct error *err)
+{
+    *ret_n = 0;
+    for (text += strspn(text, SEPARATORS); *text != '\0'; text += strspn(text, SEPARATORS)) {
+        char word[CONFIG_URL_MAX + 1];
+        size_t n = strcspn(text, SEPARATORS);
+        if (*ret_n == CONFIG_RELAY_URLS_MAX) {
+            return error_set(err, WEIR_ECONFIG, "too many addresses; expected at most %d",
+                             CONFIG_RELAY_URLS_MAX);
+        }
+        (void)snprintf(word, sizeof(word), "%.*s", (int)n, text);
+        int rc = config_url_parse(word, &ret_urls[(*ret_n)++], err);
+        if (rc != 0) {
+            return rc;
+        }
+        text += n;
+    }
+    return *ret_n > 0 ? 0
+                      : error_set(err, WEIR_ECONFIG,
+                                  "it must be given; expected the site's address, such as "
+                                  "https://live.example.org");
+}
+
+static bool is_header_word(const char *text)
+{
+    for (; *text != '\0'; text++) {
+        if (*text <= ' ' || *text > '~') {
+            return false;
+        }
+    }
+    return true;
+}
+
+int config_check_relay(struct config *config, struct error *err)
+{
+    struct config_url urls[CONFIG_RELAY_URLS_MAX];
+    struct error why = {0};
+    unsigned n = 0;
+    if (config_urls_parse(config->relay_cluster, urls, &n, &why) != 0) {
+        return error_set(err, WEIR_ECONFIG, "--cluster (relay.cluster): %.200s", why.text);
+    }
+    if (config->relay_token[0] == '\0' || !is_header_word(config->relay_token)) {
+        return error_set(err, WEIR_ECONFIG,
+                         "--token-file (relay.token): expected the token that `weir relays add` "
+                         "has printed");
+    }
+    if ((config->https_cert[0] != '\0') != (config->https_key[0] != '\0')) {
+        return error_set(err, WEIR_ECONFIG,
+                         "https.cert and https.key: one is missing; expected both or none");
+    }
+    if (config->listen.http.port == 0) {
+        config->listen.http = (struct config_address){"0.0.0.0", HTTP_PORT};
+    }
+    return 0;
+}

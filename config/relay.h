@@ -1,0 +1,34 @@
+/* The options of `weir relay`. It has the table of options of a node, but needs no node.* and no
+ * cluster.*. Any thread. */
+#ifndef CONFIG_RELAY_H
+#define CONFIG_RELAY_H
+
+#include "config/config.h"
+
+#define CONFIG_RELAY_URLS_MAX 16
+/* Read when it exists, and neither --config nor WEIR_CONFIG names a file. */
+#define CONFIG_RELAY_PATH_DEFAULT "/etc/weir/relay.conf"
+
+/* An origin, as the address to connect to. */
+struct config_url {
+    struct config_address at;
+    bool secure;
+};
+/* "https://host[:port]"; without a scheme it is https. WEIR_ECONFIG. */
+int config_url_parse(const char *text, struct config_url *ret_url, struct error *err);
+/* At least one, between spaces or commas. WEIR_ECONFIG. */
+int config_urls_parse(const char *text, struct config_url ret_urls[CONFIG_RELAY_URLS_MAX],
+                      unsigned *ret_n, struct error *err);
+
+/* A value from the command line. It wins against the file and the environment. NULL: not given. */
+struct config_flag {
+    const char *flag, *option, *value;
+};
+/* Like config_load. `path` may be NULL: no file. */
+int config_load_relay(const char *path, const struct config_flag *flags, unsigned n_flags,
+                      struct config *ret_config, struct error *err);
+
+/* For config_load_relay: checks across options. */
+int config_check_relay(struct config *config, struct error *err);
+
+#endif

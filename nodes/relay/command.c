@@ -1,0 +1,124 @@
+#include "nodes/relay/command.h"
+
+#include <argp.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "base/logging.h"
+#include "config/relay.h"
+#include "nodes/relay/process.h"
+
+#define EXIT_USAGE 2
+
+enum { KEY_TOKEN_FILE = 0x1000, KEY_OPTION };
+
+/* Flags that set an option of the configuration. */
+static const struct {
+    const char *flag, *argument, *option, *help;
+} option_flags[] = {
+    {"--cluster", "URL", "relay.cluster", "Address of the site, or of several nodes with commas"},
+    {"--ca", "FILE", "relay.ca", "Authorities of those addresses and of other relays (PEM)"},
+    {"--http", "ADDRESS", "listen.http", "Address to listen on for HTTP (default: :80)"},
+    {"--https", "ADDRESS", "listen.https", "Address to listen on for HTTPS"},
+    {"--irc", "ADDRESS", "listen.irc", "Address to listen on for IRC"},
+    {"--ircs", "ADDRESS", "listen.ircs", "Address to listen on for IRC with TLS"},
+    {"--cert", "FILE", "https.cert", "Certificate for viewers, with its chain (PEM)"},
+    {"--key", "FILE", "https.key", "Its private key (PEM)"},
+    {"--data", "DIR", "node.data", "Folder for certificates"},
+};
+#define N_OPTION_FLAGS (sizeof(option_flags) / sizeof(option_flags[0]))
+
+static const struct argp_option own_options[] = {
+    {"config", 'c', "FILE", 0,
+     "Configuration of this relay (default: $WEIR_CONFIG, then " CONFIG_RELAY_PATH_DEFAULT ")", 0},
+    {"token-file", KEY_TOKEN_FILE, "FILE", 0, "File with the token from `weir relays add`", 0},
+};
+#define N_OWN_OPTIONS (sizeof(own_options) / sizeof(own_options[0]))
+
+struct arguments {
+    const char *config_path;
+    struct config_flag flags[N_OPTION_FLAGS];
+};
+
+static error_t parse(int key, char *arg, struct argp_state *state)
+{
+    struct arguments *a = state->input;
+    if (key >= KEY_OPTION && key < KEY_OPTION + (int)N_OPTION_FLAGS) {
+        unsigned i = (unsigned)(key - KEY_OPTION);
+        a->flags[i] = (struct config_flag){option_flags[i].flag, option_flags[i].option, arg};
+        return 0;
+    }
+    switch (key) {
+    case 'c':
+        a->config_path = arg;
+        return 0;
+    case KEY_TOKEN_FILE: /* the environment reads files of secrets as people save them */
+        (void)unsetenv("WEIR_RELAY_TOKEN");
+        return setenv("WEIR_RELAY_TOKEN_FILE", arg, 1) == 0 ? 0 : ENOMEM;
+    case ARGP_KEY_ARG:
+        argp_error(state, "unexpected argument '%s'; `weir relays` manages the relays of a site",
+                   arg);
+        return EINVAL;
+    default:
+        return ARGP_ERR_UNKNOWN;
+    }
+}
+
+static bool parse_arguments(int argc, char **argv, struct arguments *a)
+{
+    struct argp_option options[N_OWN_OPTIONS + N_OPTION_FLAGS + 1] = {0};
+    for (unsigned i = 0; i < N_OWN_OPTIONS; i++) {
+        options[i] = own_options[i];
+    }
+    for (unsigned i = 0; i < N_OPTION_FLAGS; i++) {
+        options[N_OWN_OPTIONS + i] = (struct argp_option){.name = option_flags[i].flag + 2,
+                                                          .key = KEY_OPTION + (int)i,
+                                                          .arg = option_flags[i].argument,
+                                                          .doc = option_flags[i].help};
+    }
+    const struct argp argp = {
+        .options = options,
+        .parser = parse,
+        .doc = "Serve the viewers of a site until SIGINT or SIGTERM.\v"
+               "Exit status: 0 stopped by a signal, 1 failed, 2 wrong usage or configuration.",
+    };
+    argp_err_exit_status = EXIT_USAGE;
+    return argp_parse(&argp, argc, argv, 0, NULL, a) == 0;
+}
+
+/* NULL: no file. */
+static const char *choose_file(const char *given)
+{
+    const char *path = given != NULL ? given : getenv("WEIR_CONFIG");
+    if (path != NULL && path[0] != '\0') {
+        return path;
+    }
+    return access(CONFIG_RELAY_PATH_DEFAULT, F_OK) == 0 ? CONFIG_RELAY_PATH_DEFAULT : NULL;
+}
+
+int relay_main(int argc, char **argv)
+{
+    struct arguments a = {0};
+    struct error err = {0};
+    if (!parse_arguments(argc, argv, &a)) {
+        return EXIT_USAGE;
+    }
+    struct config *config = calloc(1, sizeof(*config));
+    if (config == NULL) {
+        fputs("weir relay: out of memory\n", stderr);
+        return EXIT_FAILURE;
+    }
+    if (config_load_relay(choose_file(a.config_path), a.flags, N_OPTION_FLAGS, config, &err) != 0) {
+        fprintf(stderr, "weir relay: %s\n", err.text);
+        free(config);
+        return EXIT_USAGE;
+    }
+    log_never_wait();
+    log_set_level((enum log_level)config->log_level);
+    for (uint32_t i = 0; i < config->n_warnings; i++) {
+        log_warn("configuration", "what=\"%s\"", config->warnings[i]);
+    }
+    int status = relay_process_run(config);
+    free(config);
+    return status;
+}

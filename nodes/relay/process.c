@@ -1,0 +1,144 @@
+#include "nodes/relay/process.h"
+
+#include <signal.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "base/address.h"
+#include "base/descriptors.h"
+#include "base/env_loop.h"
+#include "base/logging.h"
+#include "nodes/https.h"
+#include "nodes/relay/status.h"
+#include "nodes/upstream/upstream.h"
+
+/* Started in this order, and stopped in the opposite one. */
+static const struct role *const parts[] = {
+    &relay_status,
+};
+#define N_PARTS (sizeof(parts) / sizeof(parts[0]))
+
+struct process {
+    struct env_loop *loop;
+    struct node node;
+    struct https *https; /* NULL: plain ports only */
+    void *states[N_PARTS];
+    unsigned n_started;
+    bool stopping, down;
+};
+
+/* --- Stopping: the parts, their links upstream, then HTTP --- */
+
+static void on_http_closed(void *data)
+{
+    struct process *p = data;
+    p->down = true;
+}
+
+static void stop_next(void *data)
+{
+    struct process *p = data;
+    if (p->n_started > 0) {
+        p->n_started--;
+        parts[p->n_started]->stop(p->states[p->n_started], stop_next, p);
+        return;
+    }
+    if (p->node.upstream != NULL) {
+        upstream_close(p->node.upstream);
+    }
+    if (p->node.http != NULL) {
+        http_server_close(p->node.http, on_http_closed, p);
+    } else {
+        on_http_closed(p);
+    }
+}
+
+static void begin_stop(struct process *p)
+{
+    p->stopping = true;
+    if (p->node.http != NULL) {
+        http_server_drain(p->node.http);
+    }
+    stop_next(p);
+}
+
+static void on_signal(void *data, int signum)
+{
+    struct process *p = data;
+    if (p->stopping) {
+        _exit(EXIT_FAILURE);
+    }
+    log_info("relay_stopping", "signal=%s", signum == SIGINT ? "INT" : "TERM");
+    begin_stop(p);
+}
+
+static void on_hangup(void *data, int signum)
+{
+    const struct process *p = data;
+    (void)signum;
+    https_reload(p->https);
+}
+
+/* --- Starting --- */
+
+static int http_start(struct process *p, struct error *err)
+{
+    const struct config *config = p->node.config;
+    const struct config_address *at = &config->listen.http;
+    struct error why = {0};
+    int rc = http_server_new(p->node.env, at->host, at->port, &p->node.http, &why);
+    if (rc != 0) {
+        return error_set(err, rc, "listen.http: %.200s", why.text);
+    }
+    const struct http_limits limits = {.port = "http",
+                                       .per_address_max = config->limits_http_per_address,
+                                       .bytes_max = (uint64_t)config->limits_http_mib << 20,
+                                       .patience_s = HTTP_PATIENCE_S};
+    http_server_limit(p->node.http, &limits);
+    rc = http_server_trust(p->node.http, config->http_proxies, err);
+    return rc != 0 ? rc : https_start(&p->node, &p->https, err);
+}
+
+static int start(struct process *p, struct error *err)
+{
+    int rc = upstream_new(p->node.env, p->node.config, &p->node.upstream, err);
+    if (rc == 0) {
+        rc = http_start(p, err);
+    }
+    while (rc == 0 && p->n_started < N_PARTS) {
+        rc = parts[p->n_started]->start(&p->node, &p->states[p->n_started], err);
+        p->n_started += rc == 0;
+    }
+    return rc;
+}
+
+int relay_process_run(struct config *config)
+{
+    struct process p = {.node = {.config = config, .directory = config, .self = &config->listen}};
+    struct error err = {0};
+    (void)signal(SIGPIPE, SIG_IGN);
+    descriptors_raise();
+    descriptors_reserve();
+    if (env_loop_new(&p.loop, &err) != 0) {
+        log_error("relay_failed", "reason=\"%s\"", err.text);
+        return EXIT_FAILURE;
+    }
+    p.node.env = env_loop_env(p.loop);
+    env_loop_measure_pauses(p.loop);
+    env_loop_on_signals(p.loop, on_signal, &p);
+    env_loop_on_hangup(p.loop, on_hangup, &p);
+    int rc = start(&p, &err);
+    if (rc != 0) {
+        log_error("relay_failed", "reason=\"%s\"", err.text);
+        begin_stop(&p);
+    } else {
+        log_info("relay_started", "pid=%ld http=%s", (long)getpid(),
+                 ADDRESS_TEXT(config->listen.http.host, config->listen.http.port));
+    }
+    env_loop_run_until(p.loop, &p.down);
+    https_free(p.https);
+    env_loop_free(p.loop);
+    upstream_free(p.node.upstream);
+    log_info("relay_stopped", "pid=%ld", (long)getpid());
+    return rc == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+}

@@ -1,0 +1,45 @@
+#include "nodes/relay/status.h"
+
+#include "nodes/metrics_page.h"
+#include "nodes/upstream/upstream.h"
+
+static void on_healthz(void *data, struct http_exchange *ex)
+{
+    (void)data;
+    http_respond_text(ex, 200, "ok\n");
+}
+
+static void on_readyz(void *data, struct http_exchange *ex)
+{
+    const struct node *node = data;
+    if (upstream_is_confirmed(node->upstream)) {
+        http_respond_text(ex, 200, "ready\n");
+    } else {
+        http_respond_text(ex, 503, "this relay does not reach the cluster\n");
+    }
+}
+
+static void on_metrics(void *data, struct http_exchange *ex)
+{
+    (void)data;
+    metrics_page_respond(ex);
+}
+
+static int status_start(struct node *node, void **ret_state, struct error *err)
+{
+    const struct http_route routes[] = {
+        {.method = "GET", .path = "/healthz", .handler = on_healthz},
+        {.method = "GET", .path = "/readyz", .handler = on_readyz, .data = node},
+        {.method = "GET", .path = "/metrics", .handler = on_metrics},
+    };
+    *ret_state = NULL;
+    return node_routes(node, routes, sizeof(routes) / sizeof(routes[0]), err);
+}
+
+static void status_stop(void *state, void (*cb)(void *data), void *data)
+{
+    (void)state;
+    cb(data);
+}
+
+const struct role relay_status = {.name = "status", .start = status_start, .stop = status_stop};

@@ -1,0 +1,9 @@
+/* /healthz, /readyz and /metrics of a relay. */
+#ifndef NODES_RELAY_STATUS_H
+#define NODES_RELAY_STATUS_H
+
+#include "nodes/common/role.h"
+
+extern const struct role relay_status;
+
+#endif

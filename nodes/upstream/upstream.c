@@ -1,0 +1,178 @@
+#include <assert.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/map.h"
+#include "nodes/upstream/upstream_priv.h"
+
+int upstream_new(struct env *env, const struct config *config, struct upstream **ret_upstream,
+                 struct error *err)
+{
+    struct upstream *u = calloc(1, sizeof(*u));
+    if (u == NULL) {
+        return error_set(err, WEIR_ENOMEM, "relay: out of memory");
+    }
+    u->env = env;
+    u->config = config;
+    list_init(&u->listeners);
+    const char *ca = config->relay_ca[0] != '\0' ? config->relay_ca : NULL;
+    int rc = upstream_nodes_init(u, err);
+    if (rc == 0) {
+        rc = tls_net_new_client(env, ca, &u->tls, err);
+    }
+    if (rc == 0) {
+        rc = http_client_new(env, &u->plain, err);
+    }
+    if (rc == 0) {
+        rc = http_client_new_over(env, tls_net_env(u->tls), &u->secure, err);
+    }
+    if (rc != 0) {
+        upstream_free(u);
+        return rc;
+    }
+    *ret_upstream = u;
+    return 0;
+}
+
+void upstream_close(struct upstream *u)
+{
+    if (u->plain != NULL) {
+        http_client_free(u->plain);
+    }
+    if (u->secure != NULL) {
+        http_client_free(u->secure);
+    }
+    u->plain = u->secure = NULL;
+}
+
+void upstream_free(struct upstream *u)
+{
+    if (u != NULL) {
+        upstream_close(u);
+        tls_net_free(u->tls);
+        free(u);
+    }
+}
+
+/* --- Hops --- */
+
+void upstream_hop_init(struct upstream *u, enum upstream_kind kind, const struct config_url *url,
+                       struct upstream_hop *ret_hop)
+{
+    ret_hop->kind = kind;
+    ret_hop->id = (uint64_t)map_hash_text(url->at.host) << 16 | url->at.port;
+    ret_hop->client = url->secure ? u->secure : u->plain;
+    ret_hop->at = url->at;
+    ret_hop->headers[0] = '\0';
+}
+
+void upstream_hop_add_header(struct upstream_hop *hop, const char *name, const char *value)
+{
+    size_t used = strlen(hop->headers), room = sizeof(hop->headers) - used;
+    int n = snprintf(hop->headers + used, room, "%s: %s\r\n", name, value);
+    assert(n > 0 && (size_t)n < room);
+    (void)n;
+}
+
+int upstream_choose(struct upstream *u, const char *key, struct upstream_hop *ret_hop)
+{
+    if (u->plain == NULL) {
+        return WEIR_EUNAVAILABLE;
+    }
+    upstream_nodes_choose(u, key, ret_hop);
+    return 0;
+}
+
+struct http_call_options upstream_request(const struct upstream_hop *hop, const char *path,
+                                          uint32_t timeout_ms, size_t response_max)
+{
+    return (struct http_call_options){.method = "GET",
+                                      .host = hop->at.host,
+                                      .port = hop->at.port,
+                                      .path = path,
+                                      .headers = hop->headers,
+                                      .timeout_ms = timeout_ms,
+                                      .response_max = response_max};
+}
+
+void upstream_failed(struct upstream *u, const struct upstream_hop *hop)
+{
+    if (hop->kind == UPSTREAM_NODE) {
+        upstream_nodes_failed(u, hop);
+    }
+}
+
+/* --- Who may be served --- */
+
+bool upstream_is_confirmed(const struct upstream *u)
+{
+    (void)u;
+    return true;
+}
+
+bool upstream_is_downstream(struct upstream *u, const struct http_exchange *ex)
+{
+    (void)u;
+    (void)ex;
+    return false;
+}
+
+/* Every channel that a node serves to a relay is public. */
+bool upstream_admits(const struct upstream *u, const char *channel, const char *cookies)
+{
+    (void)u;
+    (void)channel;
+    (void)cookies;
+    return true;
+}
+
+/* --- Listeners --- */
+
+void upstream_listen(struct upstream *u, struct upstream_listener *listener)
+{
+    list_push_back(&u->listeners, &listener->link);
+}
+
+void upstream_unlisten(struct upstream_listener *listener)
+{
+    list_remove(&listener->link);
+}
+
+/* `*at` moves on before the caller runs the listener, which may remove itself. */
+static struct upstream_listener *next_listener(struct upstream *u, struct list **at)
+{
+    struct list *link = *at;
+    *at = link->next;
+    return link != &u->listeners ? container_of(link, struct upstream_listener, link) : NULL;
+}
+
+void upstream_tell_purge(struct upstream *u, const char *channel)
+{
+    struct list *at = u->listeners.next;
+    for (struct upstream_listener *l; (l = next_listener(u, &at)) != NULL;) {
+        if (l->purge != NULL) {
+            l->purge(l->data, channel);
+        }
+    }
+}
+
+void upstream_tell_lease(struct upstream *u, bool confirmed)
+{
+    struct list *at = u->listeners.next;
+    for (struct upstream_listener *l; (l = next_listener(u, &at)) != NULL;) {
+        if (l->lease != NULL) {
+            l->lease(l->data, confirmed);
+        }
+    }
+}
+
+void upstream_tell_rerouted(struct upstream *u)
+{
+    struct list *at = u->listeners.next;
+    for (struct upstream_listener *l; (l = next_listener(u, &at)) != NULL;) {
+        if (l->rerouted != NULL) {
+            l->rerouted(l->data);
+        }
+    }
+}

@@ -1,0 +1,67 @@
+/* Where a relay gets what it serves (docs/internals/relays.md).
+ *
+ * A hop is a sibling process, a parent relay or a node. All of them speak the public protocols.
+ * Loop thread. */
+#ifndef NODES_UPSTREAM_UPSTREAM_H
+#define NODES_UPSTREAM_UPSTREAM_H
+
+#include "base/list.h"
+#include "config/config.h"
+#include "net/http.h"
+
+#define UPSTREAM_TOKEN_HEADER "X-Weir-Relay"
+#define UPSTREAM_HEADERS_MAX  768
+
+struct upstream;
+
+/* `config` is borrowed. WEIR_ECONFIG, WEIR_ENOMEM. */
+int upstream_new(struct env *env, const struct config *config, struct upstream **ret_upstream,
+                 struct error *err);
+/* Ends its connections. Open calls complete with WEIR_ECLOSED. */
+void upstream_close(struct upstream *u);
+/* After the loop has ended. May be NULL. */
+void upstream_free(struct upstream *u);
+
+enum upstream_kind { UPSTREAM_NODE, UPSTREAM_RELAY, UPSTREAM_SIBLING };
+
+/* The caller's copy; it stays valid. */
+struct upstream_hop {
+    enum upstream_kind kind;
+    uint64_t id; /* equal for equal hops */
+    struct http_client *client;
+    struct config_address at;
+    char headers[UPSTREAM_HEADERS_MAX]; /* complete lines for every request to this hop */
+};
+
+/* The next hop for public data about `key`: a channel's name, or the path of what belongs to no
+ * channel. With NULL it is a node: for everything with a log-in. WEIR_EUNAVAILABLE: there is
+ * none. */
+int upstream_choose(struct upstream *u, const char *key, struct upstream_hop *ret_hop);
+/* A GET request to the hop, with its headers. `hop` and `path` are borrowed. */
+struct http_call_options upstream_request(const struct upstream_hop *hop, const char *path,
+                                          uint32_t timeout_ms, size_t response_max);
+/* The hop refused a connection, broke it or was silent. It is avoided for a while. */
+void upstream_failed(struct upstream *u, const struct upstream_hop *hop);
+
+/* The lease: the cluster has recently confirmed that this relay has missed no purge. */
+bool upstream_is_confirmed(const struct upstream *u);
+/* The request comes from a child relay or a sibling, not from a viewer. */
+bool upstream_is_downstream(struct upstream *u, const struct http_exchange *ex);
+/* The access check of a channel. `cookies` may be NULL. */
+bool upstream_admits(const struct upstream *u, const char *channel, const char *cookies);
+
+/* Callbacks may be NULL. A callback may remove its own listener, but no other. */
+struct upstream_listener {
+    struct list link;
+    void *data;
+    /* Nothing fetched so far about this channel may be served. NULL: about any channel. */
+    void (*purge)(void *data, const char *channel);
+    /* upstream_is_confirmed has changed. */
+    void (*lease)(void *data, bool confirmed);
+    /* upstream_choose may give other hops now. */
+    void (*rerouted)(void *data);
+};
+void upstream_listen(struct upstream *u, struct upstream_listener *listener);
+void upstream_unlisten(struct upstream_listener *listener);
+
+#endif

@@ -1,0 +1,39 @@
+/* Internals of nodes/upstream. */
+#ifndef NODES_UPSTREAM_UPSTREAM_PRIV_H
+#define NODES_UPSTREAM_UPSTREAM_PRIV_H
+
+#include "config/relay.h"
+#include "net/tls.h"
+#include "nodes/upstream/upstream.h"
+
+struct upstream_node {
+    struct config_url url;
+    uint64_t avoid_until_ns;
+};
+
+struct upstream {
+    struct env *env;
+    const struct config *config;
+    struct tls_net *tls;
+    struct http_client *plain, *secure;
+    struct upstream_node nodes[CONFIG_RELAY_URLS_MAX];
+    unsigned n_nodes;
+    uint32_t own_choice; /* among the nodes, for requests without a key */
+    struct list listeners;
+};
+
+/* --- upstream.c */
+/* A hop without headers. */
+void upstream_hop_init(struct upstream *u, enum upstream_kind kind, const struct config_url *url,
+                       struct upstream_hop *ret_hop);
+void upstream_hop_add_header(struct upstream_hop *hop, const char *name, const char *value);
+void upstream_tell_purge(struct upstream *u, const char *channel);
+void upstream_tell_lease(struct upstream *u, bool confirmed);
+void upstream_tell_rerouted(struct upstream *u);
+
+/* --- nodes.c */
+int upstream_nodes_init(struct upstream *u, struct error *err);
+void upstream_nodes_choose(struct upstream *u, const char *key, struct upstream_hop *ret_hop);
+void upstream_nodes_failed(struct upstream *u, const struct upstream_hop *hop);
+
+#endif

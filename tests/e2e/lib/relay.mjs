@@ -1,0 +1,117 @@
+// Relays for a test cluster. A relay has the members of a node that viewers use, so the helpers for
+// chat, HLS and browsers take either.
+import { spawn } from 'node:child_process';
+import { closeSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { freePorts, until, weir } from './cluster.mjs';
+import { publicCertificate, publicName } from './names.mjs';
+
+export class Relay {
+  /** Resolves when the relay is ready. It ends with its cluster. Options:
+   * - `config`: more lines of its configuration.
+   * - `region`: its region.
+   * - `https`: viewers reach it at a public name, with TLS.
+   * - `cluster`: the URLs at which it reaches nodes; by default their own HTTP ports. */
+  static async start(cluster, options = {}) {
+    const relay = await Relay.create(cluster, options);
+    relay.start();
+    await relay.ready();
+    return relay;
+  }
+
+  static async startMany(cluster, n, options) {
+    const relays = [];
+    while (relays.length < n) relays.push(await Relay.create(cluster, options));
+    for (const relay of relays) relay.start();
+    for (const relay of relays) await relay.ready();
+    return relays;
+  }
+
+  /** Like start, without starting it. */
+  static async create(cluster, options = {}) {
+    const relay = new Relay();
+    relay.cluster = cluster;
+    relay.name = `r${cluster.relays.push(relay)}`;
+    relay.dir = join(cluster.dir, relay.name);
+    relay.config = join(relay.dir, 'relay.conf');
+    relay.log = join(relay.dir, 'log');
+    const [http, https, irc] = await freePorts(3);
+    relay.ports = { http, https, irc };
+    relay.inner = `http://127.0.0.1:${http}`;
+    relay.http = options.https ? `https://${publicName(relay.name)}:${https}` : relay.inner;
+    relay.ws = `${relay.http.replace('http', 'ws')}/chat`;
+    relay.token = 'none';
+    mkdirSync(relay.dir);
+    relay.writeConfig(options);
+    return relay;
+  }
+
+  writeConfig({ config = '', https = false, cluster = this.cluster.nodes.map((n) => n.inner) }) {
+    const lines = [
+      `relay.cluster = ${cluster.join(' ')}`,
+      `relay.token = ${this.token}`,
+      `node.data = ${join(this.dir, 'data')}`,
+      `listen.http = 127.0.0.1:${this.ports.http}`,
+      `listen.irc = 127.0.0.1:${this.ports.irc}`,
+    ];
+    if (https) {
+      const pem = join(this.dir, 'site.pem');
+      writeFileSync(pem, publicCertificate());
+      lines.push(`listen.https = 127.0.0.1:${this.ports.https}`);
+      lines.push(...['https.cert', 'https.key', 'relay.ca'].map((name) => `${name} = ${pem}`));
+    }
+    writeFileSync(this.config, [...lines, config, ''].join('\n'));
+  }
+
+  start() {
+    const out = openSync(this.log, 'a');
+    const options = { stdio: ['ignore', out, out], env: { ...process.env, ...this.env } };
+    this.process = spawn(weir, ['relay', '--config', this.config], options);
+    closeSync(out);
+    this.ended = undefined;
+    this.exited = new Promise((done) => {
+      this.process.once('exit', (code, signal) => {
+        this.ended = { code, signal };
+        done(this.ended);
+      });
+    });
+  }
+
+  ready() {
+    return until(`${this.name} ready`, async () => {
+      if (this.ended) throw new Error(`it ended:\n${readFileSync(this.log, 'utf8')}`);
+      return (await fetch(`${this.inner}/readyz`, { signal: AbortSignal.timeout(5000) })).ok;
+    });
+  }
+
+  async kill(signal = 'SIGKILL') {
+    if (this.process && !this.ended) {
+      this.process.kill(signal);
+      await this.exited;
+    }
+  }
+
+  fetch(path, options) {
+    return fetch((path === '/metrics' ? this.inner : this.http) + path, options);
+  }
+
+  async get(path) {
+    const answer = await this.fetch(path, { signal: AbortSignal.timeout(15_000) });
+    if (!answer.ok) {
+      throw new Error(`GET ${this.name} ${path}: ${answer.status} ${await answer.text()}`);
+    }
+    return answer;
+  }
+
+  async json(path) {
+    return (await this.get(path)).json();
+  }
+
+  /** The value of a metric, which must exist. `name` includes its labels. */
+  async metric(name) {
+    const lines = (await (await this.get('/metrics')).text()).split('\n');
+    const found = lines.find((line) => line.startsWith(`${name} `));
+    if (!found) throw new Error(`${this.name} has no metric ${name}`);
+    return Number(found.slice(name.length));
+  }
+}
