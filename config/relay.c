@@ -92,6 +92,7 @@ int config_check_relay(struct config *config, struct error *err)
         return error_set(err, WEIR_ECONFIG,
                          "https.cert and https.key: one is missing; expected both or none");
     }
+    (void)snprintf(config->listen.name, sizeof(config->listen.name), "relay");
     if (config->listen.http.port == 0) {
         config->listen.http = (struct config_address){"0.0.0.0", HTTP_PORT};
     }
