@@ -7,6 +7,10 @@
 
 #define ADDRESS_TEXT_MAX 160
 
+/* For env_listen and env_connect, a host that begins with '/' is the path of a Unix socket, and its
+ * port is 0. This is env_stream_peer of a connection that was accepted on one. */
+#define ENV_PEER_UNIX "unix:0"
+
 /* Writes to `out` and returns it. A host that is too long is cut. */
 char *address_write(char out[ADDRESS_TEXT_MAX], const char *host, uint16_t port);
 

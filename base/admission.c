@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/address.h"
 #include "base/bytes.h"
 #include "base/logging.h"
 #include "base/metrics.h"
@@ -42,7 +43,7 @@ uint64_t address_key(const char *peer, bool *ret_loopback)
     const char *colon = strrchr(peer, ':');
     size_t len = colon != NULL ? (size_t)(colon - peer) : strlen(peer);
     bool brackets = len >= 2 && peer[0] == '[' && peer[len - 1] == ']';
-    *ret_loopback = false;
+    *ret_loopback = strcmp(peer, ENV_PEER_UNIX) == 0;
     (void)snprintf(host, sizeof(host), "%.*s", (int)(brackets ? len - 2 : len), peer + brackets);
     if (inet_pton(AF_INET, host, ip) == 1) {
         *ret_loopback = ip[0] == 127;

@@ -7,7 +7,7 @@
 #include "base/env_uv.h"
 #include "base/loop_pause.h"
 
-static const int signal_numbers[] = {SIGINT, SIGTERM, SIGHUP};
+static const int signal_numbers[] = {SIGINT, SIGTERM, SIGHUP, SIGUSR2};
 #define N_SIGNALS (sizeof(signal_numbers) / sizeof(signal_numbers[0]))
 
 struct on_signal {
@@ -92,6 +92,11 @@ void env_loop_on_signals(struct env_loop *loop, env_signal_cb cb, void *data)
 void env_loop_on_hangup(struct env_loop *loop, env_signal_cb cb, void *data)
 {
     listen_for(loop, SIGHUP, cb, data);
+}
+
+void env_loop_on_restart(struct env_loop *loop, env_signal_cb cb, void *data)
+{
+    listen_for(loop, SIGUSR2, cb, data);
 }
 
 void env_loop_run_until(struct env_loop *loop, const bool *done)

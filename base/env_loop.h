@@ -18,6 +18,8 @@ typedef void (*env_signal_cb)(void *data, int signum);
 void env_loop_on_signals(struct env_loop *loop, env_signal_cb cb, void *data);
 /* The same for SIGHUP, which requests a reload. */
 void env_loop_on_hangup(struct env_loop *loop, env_signal_cb cb, void *data);
+/* The same for SIGUSR2, which requests that serving processes are replaced. */
+void env_loop_on_restart(struct env_loop *loop, env_signal_cb cb, void *data);
 /* Runs until *done, which a callback sets. */
 void env_loop_run_until(struct env_loop *loop, const bool *done);
 /* Everything that uses the env must be closed. */

@@ -114,16 +114,17 @@ int process_udp_socket(const char *host, uint16_t port, int *ret_fd, struct erro
     return rc;
 }
 
-int process_spawn_with(struct env *env, const char *verb, int socket_fd,
-                       const struct process_events *events, struct process **ret_process,
-                       struct error *err)
+/* `environment` NULL: that of this process, and its standard output too. */
+static int spawn(struct env *env, const struct process_program *program, char **environment,
+                 const struct process_events *events, struct process **ret_process,
+                 struct error *err)
 {
-    char name[] = "weir", argument[32];
-    char *args[] = {name, argument, NULL};
-    (void)snprintf(argument, sizeof(argument), "%s", verb);
-    char *environment[] = {NULL};
+    unsigned n_stdio = PROCESS_SOCKET_FD + program->n_fds;
     struct process *p = calloc(1, sizeof(*p));
-    if (p == NULL) {
+    uv_stdio_container_t *stdio = calloc(n_stdio, sizeof(*stdio)); /* 0 is UV_IGNORE */
+    if (p == NULL || stdio == NULL) {
+        free(p);
+        free(stdio);
         return error_set(err, WEIR_ENOMEM, "process");
     }
     p->events = *events;
@@ -131,22 +132,24 @@ int process_spawn_with(struct env *env, const char *verb, int socket_fd,
     uv_pipe_init(loop, &p->pipe, 0);
     p->pipe.data = p->handle.data = p;
     p->open_handles = 2;
-    uv_stdio_container_t stdio[PROCESS_SOCKET_FD + 1] = {
-        {.flags = UV_IGNORE},
-        {.flags = UV_IGNORE},
-        {.flags = UV_INHERIT_FD, .data.fd = 2},
-        {.flags = (uv_stdio_flags)(UV_CREATE_PIPE | UV_READABLE_PIPE | UV_WRITABLE_PIPE),
-         .data.stream = (uv_stream_t *)&p->pipe},
-        {.flags = UV_INHERIT_FD, .data.fd = socket_fd},
-    };
-    uv_process_options_t options = {.file = "/proc/self/exe",
-                                    .args = args,
+    for (int fd = environment == NULL ? STDOUT_FILENO : STDERR_FILENO; fd <= STDERR_FILENO; fd++) {
+        stdio[fd] = (uv_stdio_container_t){.flags = UV_INHERIT_FD, .data.fd = fd};
+    }
+    stdio[PROCESS_FD] = (uv_stdio_container_t){
+        .flags = (uv_stdio_flags)(UV_CREATE_PIPE | UV_READABLE_PIPE | UV_WRITABLE_PIPE),
+        .data.stream = (uv_stream_t *)&p->pipe};
+    for (unsigned i = 0; i < program->n_fds; i++) {
+        stdio[PROCESS_SOCKET_FD + i] =
+            (uv_stdio_container_t){.flags = UV_INHERIT_FD, .data.fd = program->fds[i]};
+    }
+    uv_process_options_t options = {.file = program->file,
+                                    .args = program->argv,
                                     .env = environment,
                                     .exit_cb = on_exit_status,
-                                    .stdio_count =
-                                        (socket_fd >= 0 ? PROCESS_SOCKET_FD : PROCESS_FD) + 1,
+                                    .stdio_count = (int)n_stdio,
                                     .stdio = stdio};
     int rc = uv_spawn(loop, &p->handle, &options);
+    free(stdio);
     if (rc == 0) {
         rc = uv_read_start((uv_stream_t *)&p->pipe, on_alloc, on_read);
     }
@@ -159,6 +162,33 @@ int process_spawn_with(struct env *env, const char *verb, int socket_fd,
     }
     *ret_process = p;
     return 0;
+}
+
+int process_spawn_with(struct env *env, const char *verb, int socket_fd,
+                       const struct process_events *events, struct process **ret_process,
+                       struct error *err)
+{
+    char name[] = "weir", argument[32];
+    char *args[] = {name, argument, NULL};
+    (void)snprintf(argument, sizeof(argument), "%s", verb);
+    char *environment[] = {NULL};
+    const struct process_program program = {
+        .file = "/proc/self/exe", .argv = args, .fds = &socket_fd, .n_fds = socket_fd >= 0};
+    return spawn(env, &program, environment, events, ret_process, err);
+}
+
+int process_spawn_program(struct env *env, const struct process_program *program,
+                          const struct process_events *events, struct process **ret_process,
+                          struct error *err)
+{
+    return spawn(env, program, NULL, events, ret_process, err);
+}
+
+void process_signal(struct process *p, int signum)
+{
+    if (!p->exited) {
+        (void)uv_process_kill(&p->handle, signum);
+    }
 }
 
 static void on_written(uv_write_t *req, int status)

@@ -33,6 +33,19 @@ int process_spawn(struct env *env, const char *verb, const struct process_events
 int process_spawn_with(struct env *env, const char *verb, int socket_fd,
                        const struct process_events *events, struct process **ret_process,
                        struct error *err);
+/* Another program, or this one with any arguments. It gets this process's environment and standard
+ * output, and `fds` as its descriptors from PROCESS_SOCKET_FD on. */
+struct process_program {
+    const char *file;
+    char **argv; /* ends with NULL */
+    const int *fds;
+    unsigned n_fds;
+};
+int process_spawn_program(struct env *env, const struct process_program *program,
+                          const struct process_events *events, struct process **ret_process,
+                          struct error *err);
+/* Has no effect after the exit. */
+void process_signal(struct process *p, int signum);
 /* A bound UDP socket for that; the caller closes it. `host` as for env_listen. */
 int process_udp_socket(const char *host, uint16_t port, int *ret_fd, struct error *err);
 /* Copies. WEIR_ENOMEM. Has no effect after the worker's exit. */

@@ -14,6 +14,7 @@
 #include "base/env_uv.h"
 #include "base/logging.h"
 #include "base/metrics.h"
+#include "base/shared_ports.h"
 #include "net/ws_pipe.h"
 
 METRIC_STATIC(counter, slow_closed_total, "weir_chat_slow_closed_total",
@@ -309,6 +310,14 @@ static void on_drained(void *data)
     }
 }
 
+static void count_conn(struct ws_server *s, struct ws_conn *c, int change)
+{
+    s->n_conns += (unsigned)change;
+    if (pipe_of(c) == NULL) { /* else its stream is still open, and is counted */
+        shared_ports_count(change);
+    }
+}
+
 static int on_established(struct ws_server *s, struct ws_conn *c, struct lws *wsi, bool raw)
 {
     const char *protocol = raw ? NULL
@@ -329,7 +338,7 @@ static int on_established(struct ws_server *s, struct ws_conn *c, struct lws *ws
         ws_pipe_listen(pipe_of(c), &events);
     }
     list_push_back(&s->conns, &c->ping);
-    s->n_conns++;
+    count_conn(s, c, 1);
     c->open = true;
     if (s->events.opened(s->events.data, c, protocol) == 0) {
         return 0;
@@ -338,7 +347,7 @@ static int on_established(struct ws_server *s, struct ws_conn *c, struct lws *ws
     c->closing = true;
     list_remove(&c->ping);
     forget(s, c);
-    s->n_conns--;
+    count_conn(s, c, -1);
     return -1;
 }
 
@@ -351,7 +360,7 @@ static void on_closed(struct ws_server *s, struct ws_conn *c)
     c->closing = true;
     list_remove(&c->ping);
     forget(s, c);
-    s->n_conns--;
+    count_conn(s, c, -1);
     s->events.closed(s->events.data, c);
     free(c->rx);
     c->rx = NULL;

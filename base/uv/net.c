@@ -6,37 +6,48 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/sendfile.h>
+#include <sys/un.h>
+#include <unistd.h>
 
 #include "base/address.h"
 #include "base/descriptors.h"
+#include "base/shared_ports.h"
 #include "base/uv/priv.h"
 
-#define LISTEN_BACKLOG 4096
-#define ACCEPTS_MAX    16 /* in one turn of the loop: a rush must not delay open connections */
-#define READS_MAX      32 /* in a row, so that one sender can't occupy the loop */
+#define ACCEPTS_MAX 16 /* in one turn of the loop: a rush must not delay open connections */
+#define READS_MAX   32 /* in a row, so that one sender can't occupy the loop */
 
 #define LIBUV_1_45 0x012d00 /* as uv_version() returns it */
 
+union socket {
+    uv_handle_t handle;
+    uv_stream_t stream;
+    uv_tcp_t tcp;
+    uv_pipe_t pipe; /* a Unix socket */
+};
+
 struct listener {
     struct env_listener base;
-    uv_tcp_t tcp;
+    union socket uv;
     uv_prepare_t before_poll;
     env_accept_cb cb;
     struct env_defer turn_end;
-    unsigned n_accepts; /* in this turn; the last possible one waits for its end */
-    uv_tcp_t refused;   /* a connection for which there was no memory, while it closes */
+    unsigned n_accepts;   /* in this turn; the last possible one waits for its end */
+    union socket refused; /* a connection for which there was no memory, while it closes */
     bool refusing, another_waits;
-    bool lent; /* the next connection may use a descriptor reserved for files */
+    bool lent;      /* the next connection may use a descriptor reserved for files */
+    bool is_shared; /* base/shared_ports.h */
     unsigned n_handles;
 };
 
 struct stream {
     struct env_stream base;
-    uv_tcp_t tcp;
+    union socket uv;
     uv_connect_t connect_req;
     struct resolver_request resolve_req;
     uint16_t port; /* to connect to once the name is resolved */
     bool closing;
+    bool is_shared;    /* from a shared port */
     unsigned n_writes; /* sends that libuv holds */
     env_connect_cb connect_cb;
     env_read_cb read_cb;
@@ -52,7 +63,34 @@ static struct stream *stream_of(struct env_stream *s)
     return container_of(s, struct stream, base);
 }
 
-static struct stream *stream_new(struct env *env)
+static bool is_path(const char *host)
+{
+    return host[0] == '/';
+}
+
+/* libuv would cut a longer one. */
+static bool path_fits(const char *path)
+{
+    return strlen(path) < sizeof(((struct sockaddr_un *)NULL)->sun_path);
+}
+
+/* Creates no socket yet, so it can't fail. */
+static void socket_init(uv_loop_t *loop, union socket *uv, bool is_unix, void *data)
+{
+    if (is_unix) {
+        (void)uv_pipe_init(loop, &uv->pipe, 0);
+    } else {
+        (void)uv_tcp_init(loop, &uv->tcp);
+    }
+    uv->handle.data = data;
+}
+
+static bool socket_is_unix(const union socket *uv)
+{
+    return uv->handle.type == UV_NAMED_PIPE;
+}
+
+static struct stream *stream_new(struct env *env, bool is_unix)
 {
     struct stream *s = calloc(1, sizeof(*s));
     if (s == NULL) {
@@ -60,8 +98,7 @@ static struct stream *stream_new(struct env *env)
     }
     struct env_uv *e = env_uv_of(env);
     s->base.env = env;
-    (void)uv_tcp_init(e->loop, &s->tcp); /* creates no socket yet, so it can't fail */
-    s->tcp.data = s;
+    socket_init(e->loop, &s->uv, is_unix, s);
     e->n_handles++;
     return s;
 }
@@ -86,7 +123,7 @@ static void set_port(struct sockaddr_storage *addr, uint16_t port)
 }
 
 /* A numeric address or, blocking, a name. */
-static int local_address(const char *host, uint16_t port, struct sockaddr_storage *ret_addr)
+int net_local_address(const char *host, uint16_t port, struct sockaddr_storage *ret_addr)
 {
     if (numeric_address(host, port, ret_addr) == 0) {
         return 0;
@@ -98,7 +135,7 @@ static int local_address(const char *host, uint16_t port, struct sockaddr_storag
     return 0;
 }
 
-static uint16_t port_of(const struct sockaddr_storage *addr)
+uint16_t net_port_of(const struct sockaddr_storage *addr)
 {
     return addr->ss_family == AF_INET6
                ? ntohs(((const struct sockaddr_in6 *)(const void *)addr)->sin6_port)
@@ -122,7 +159,10 @@ static void on_listener_closed(uv_handle_t *handle)
 
 static void listener_close_handles(struct listener *l)
 {
-    uv_close((uv_handle_t *)&l->tcp, on_listener_closed);
+    shared_ports_detach(&l->base);
+    if (!uv_is_closing(&l->uv.handle)) {
+        uv_close(&l->uv.handle, on_listener_closed);
+    }
     uv_close((uv_handle_t *)&l->before_poll, on_listener_closed);
 }
 
@@ -131,7 +171,7 @@ static void name_peer(struct stream *s)
     struct sockaddr_storage addr;
     int len = sizeof(addr);
     char host[INET6_ADDRSTRLEN] = "?";
-    if (uv_tcp_getpeername(&s->tcp, (struct sockaddr *)&addr, &len) != 0) {
+    if (uv_tcp_getpeername(&s->uv.tcp, (struct sockaddr *)&addr, &len) != 0) {
         (void)snprintf(s->base.peer, sizeof(s->base.peer), "?");
         return;
     }
@@ -142,7 +182,8 @@ static void name_peer(struct stream *s)
     }
     /* An IPv4 client on a dual-stack socket. */
     const char *shown = strncmp(host, "::ffff:", 7) == 0 ? host + 7 : host;
-    (void)snprintf(s->base.peer, sizeof(s->base.peer), "%s", ADDRESS_TEXT(shown, port_of(&addr)));
+    (void)snprintf(s->base.peer, sizeof(s->base.peer), "%s",
+                   ADDRESS_TEXT(shown, net_port_of(&addr)));
 }
 
 static void take_one(struct listener *l);
@@ -150,7 +191,7 @@ static void take_one(struct listener *l);
 static void on_refused_closed(uv_handle_t *handle)
 {
     struct listener *l = handle->data;
-    bool again = l->another_waits && !uv_is_closing((uv_handle_t *)&l->tcp);
+    bool again = l->another_waits && !uv_is_closing(&l->uv.handle);
     l->refusing = l->another_waits = false;
     if (again) {
         take_one(l);
@@ -166,33 +207,62 @@ static void refuse(struct listener *l)
         return;
     }
     struct env_uv *e = env_uv_of(l->base.env);
-    (void)uv_tcp_init(e->loop, &l->refused);
-    l->refused.data = l;
+    socket_init(e->loop, &l->refused, socket_is_unix(&l->uv), l);
     l->refusing = true;
     l->n_handles++;
     e->n_handles++;
-    (void)uv_accept((uv_stream_t *)&l->tcp, (uv_stream_t *)&l->refused);
-    uv_close((uv_handle_t *)&l->refused, on_refused_closed);
+    (void)uv_accept(&l->uv.stream, &l->refused.stream);
+    uv_close(&l->refused.handle, on_refused_closed);
     l->lent = l->lent && !descriptors_take_back();
+}
+
+static void pass_to_owner(struct listener *l, struct stream *s, int fd)
+{
+    s->base.descriptor = fd > 0 ? (uint32_t)fd : 0;
+    if (socket_is_unix(&s->uv)) {
+        (void)snprintf(s->base.peer, sizeof(s->base.peer), "%s", ENV_PEER_UNIX);
+    } else {
+        (void)uv_tcp_nodelay(&s->uv.tcp, 1);
+        name_peer(s);
+    }
+    s->is_shared = l->is_shared;
+    if (s->is_shared) {
+        shared_ports_count(1);
+    }
+    l->cb(&l->base, &s->base);
+}
+
+void net_listener_adopt(struct env_listener *listener, int fd)
+{
+    struct stream *s = stream_new(listener->env, false);
+    if (s != NULL && uv_tcp_open(&s->uv.tcp, fd) == 0) {
+        pass_to_owner(container_of(listener, struct listener, base), s, fd);
+        return;
+    }
+    (void)close(fd);
+    if (s != NULL) {
+        net_stream_close(&s->base, NULL, NULL);
+    }
 }
 
 static void accept_one(struct listener *l)
 {
-    struct stream *s = stream_new(l->base.env);
+    struct stream *s = stream_new(l->base.env, socket_is_unix(&l->uv));
     if (s == NULL) {
         refuse(l);
         return;
     }
-    if (uv_accept((uv_stream_t *)&l->tcp, (uv_stream_t *)&s->tcp) != 0) {
+    if (uv_accept(&l->uv.stream, &s->uv.stream) != 0) {
         net_stream_close(&s->base, NULL, NULL);
         return;
     }
     uv_os_fd_t fd = 0;
-    (void)uv_tcp_nodelay(&s->tcp, 1);
-    (void)uv_fileno((uv_handle_t *)&s->tcp, &fd);
-    s->base.descriptor = fd > 0 ? (uint32_t)fd : 0;
-    name_peer(s);
-    l->cb(&l->base, &s->base);
+    (void)uv_fileno(&s->uv.handle, &fd);
+    if (l->is_shared && shared_ports_give_away(l->base.port, fd)) {
+        net_stream_close(&s->base, NULL, NULL);
+        return;
+    }
+    pass_to_owner(l, s, fd);
 }
 
 static void take_one(struct listener *l)
@@ -244,17 +314,51 @@ static void restore_spare_descriptor(uv_prepare_t *prepare)
 static int listener_bind(struct listener *l, const char *host, uint16_t port)
 {
     struct sockaddr_storage addr;
-    int rc = local_address(host, port, &addr);
+    int rc = net_local_address(host, port, &addr);
     if (rc == 0) {
-        rc = uv_tcp_bind(&l->tcp, (struct sockaddr *)&addr, 0);
+        rc = uv_tcp_bind(&l->uv.tcp, (struct sockaddr *)&addr, 0);
     }
     if (rc == 0) {
-        rc = uv_listen((uv_stream_t *)&l->tcp, LISTEN_BACKLOG, on_connection);
+        rc = uv_listen(&l->uv.stream, LISTEN_BACKLOG, on_connection);
     }
     if (rc == 0) {
         int len = sizeof(addr);
-        rc = uv_tcp_getsockname(&l->tcp, (struct sockaddr *)&addr, &len);
-        l->base.port = port_of(&addr);
+        rc = uv_tcp_getsockname(&l->uv.tcp, (struct sockaddr *)&addr, &len);
+        l->base.port = net_port_of(&addr);
+    }
+    return rc;
+}
+
+static int listener_bind_path(struct listener *l, const char *path)
+{
+    int rc = path_fits(path) ? uv_pipe_bind(&l->uv.pipe, path) : UV_ENAMETOOLONG;
+    return rc == 0 ? uv_listen(&l->uv.stream, LISTEN_BACKLOG, on_connection) : rc;
+}
+
+static int listener_inherit(struct listener *l, int fd, uint16_t port)
+{
+    int copy = fcntl(fd, F_DUPFD_CLOEXEC, 0);
+    int rc = copy >= 0 ? uv_tcp_open(&l->uv.tcp, copy) : uv_translate_sys_error(errno);
+    if (rc != 0 && copy >= 0) {
+        (void)close(copy);
+    }
+    l->is_shared = true;
+    l->base.port = port;
+    return rc == 0 ? uv_listen(&l->uv.stream, LISTEN_BACKLOG, on_connection) : rc;
+}
+
+static int listener_open(struct listener *l, const char *host, uint16_t port)
+{
+    if (is_path(host)) {
+        return listener_bind_path(l, host);
+    }
+    int inherited = shared_ports_attach(port, &l->base);
+    if (inherited >= 0) {
+        return listener_inherit(l, inherited, port);
+    }
+    int rc = listener_bind(l, host, port);
+    if (rc == UV_EAFNOSUPPORT && host[0] == '\0') {
+        rc = listener_bind(l, "0.0.0.0", port); /* a machine without IPv6 */
     }
     return rc;
 }
@@ -269,8 +373,7 @@ int net_listen(struct env *env, const char *host, uint16_t port, env_accept_cb c
     }
     l->base = (struct env_listener){.env = env, .data = data};
     l->cb = cb;
-    (void)uv_tcp_init(e->loop, &l->tcp);
-    l->tcp.data = l;
+    socket_init(e->loop, &l->uv, is_path(host), l);
     (void)uv_prepare_init(e->loop, &l->before_poll);
     l->before_poll.data = l;
     if (uv_version() >= LIBUV_1_45) {
@@ -278,10 +381,7 @@ int net_listen(struct env *env, const char *host, uint16_t port, env_accept_cb c
     }
     l->n_handles = 2;
     e->n_handles += 2;
-    int rc = listener_bind(l, host, port);
-    if (rc == UV_EAFNOSUPPORT && host[0] == '\0') {
-        rc = listener_bind(l, "0.0.0.0", port); /* a machine without IPv6 */
-    }
+    int rc = listener_open(l, host, port);
     if (rc != 0) {
         listener_close_handles(l);
         return error_set(err, env_uv_status(rc), "listen on %s: %s",
@@ -289,6 +389,17 @@ int net_listen(struct env *env, const char *host, uint16_t port, env_accept_cb c
     }
     *ret_listener = &l->base;
     return 0;
+}
+
+void net_listener_stop(struct env_listener *listener)
+{
+    struct listener *l = container_of(listener, struct listener, base);
+    if (uv_is_closing(&l->uv.handle)) {
+        return;
+    }
+    env_defer_cancel(&l->turn_end);
+    on_turn_end(&l->turn_end); /* libuv would close a connection that it holds */
+    uv_close(&l->uv.handle, on_listener_closed);
 }
 
 void net_listener_close(struct env_listener *listener)
@@ -321,17 +432,20 @@ void net_stream_close(struct env_stream *stream, env_close_cb cb, void *data)
     s->closing = true;
     s->close_cb = cb;
     s->close_data = data;
+    if (s->is_shared) {
+        shared_ports_count(-1);
+    }
     resolver_cancel(&s->resolve_req);
-    uv_close((uv_handle_t *)&s->tcp, on_stream_closed);
+    uv_close(&s->uv.handle, on_stream_closed);
 }
 
 int net_detach_fd(struct env_stream *stream)
 {
     struct stream *s = stream_of(stream);
     uv_os_fd_t fd = -1;
-    assert(uv_stream_get_write_queue_size((uv_stream_t *)&s->tcp) == 0);
+    assert(uv_stream_get_write_queue_size(&s->uv.stream) == 0);
     /* libuv can't release a descriptor. It closes its own, and the caller gets a duplicate. */
-    int rc = uv_fileno((uv_handle_t *)&s->tcp, &fd);
+    int rc = uv_fileno(&s->uv.handle, &fd);
     int copy = rc == 0 ? fcntl(fd, F_DUPFD_CLOEXEC, 0) : -1;
     net_stream_close(stream, NULL, NULL);
     return copy;
@@ -344,8 +458,8 @@ static void connected(struct stream *s, int status)
     if (s->closing) {
         return;
     }
-    if (status == 0) {
-        (void)uv_tcp_nodelay(&s->tcp, 1);
+    if (status == 0 && !socket_is_unix(&s->uv)) {
+        (void)uv_tcp_nodelay(&s->uv.tcp, 1);
     }
     env_connect_cb cb = s->connect_cb;
     s->connect_cb = NULL;
@@ -364,17 +478,33 @@ static void on_resolved(struct resolver_request *request, const struct sockaddr_
     if (found != NULL) {
         struct sockaddr_storage addr = *found;
         set_port(&addr, s->port);
-        rc = uv_tcp_connect(&s->connect_req, &s->tcp, (struct sockaddr *)&addr, on_connect);
+        rc = uv_tcp_connect(&s->connect_req, &s->uv.tcp, (struct sockaddr *)&addr, on_connect);
     }
     if (rc != 0) {
         connected(s, rc);
     }
 }
 
+static int start_connecting(struct stream *s, const char *host)
+{
+    struct sockaddr_storage addr;
+    if (is_path(host) && !path_fits(host)) {
+        return UV_ENAMETOOLONG;
+    }
+    if (is_path(host)) {
+        uv_pipe_connect(&s->connect_req, &s->uv.pipe, host, on_connect);
+        return 0;
+    }
+    if (numeric_address(host, s->port, &addr) == 0) {
+        return uv_tcp_connect(&s->connect_req, &s->uv.tcp, (struct sockaddr *)&addr, on_connect);
+    }
+    return resolver_start(&env_uv_of(s->base.env)->resolver, host, &s->resolve_req, on_resolved);
+}
+
 int net_connect(struct env *env, const char *host, uint16_t port, env_connect_cb cb, void *data,
                 struct env_stream **ret_stream, struct error *err)
 {
-    struct stream *s = stream_new(env);
+    struct stream *s = stream_new(env, is_path(host));
     if (s == NULL) {
         return error_set(err, WEIR_ENOMEM, "connect: out of memory");
     }
@@ -383,10 +513,7 @@ int net_connect(struct env *env, const char *host, uint16_t port, env_connect_cb
     s->connect_cb = cb;
     s->connect_req.data = s;
     (void)snprintf(s->base.peer, sizeof(s->base.peer), "%s", ADDRESS_TEXT(host, port));
-    struct sockaddr_storage addr;
-    int rc = numeric_address(host, port, &addr) == 0
-                 ? uv_tcp_connect(&s->connect_req, &s->tcp, (struct sockaddr *)&addr, on_connect)
-                 : resolver_start(&env_uv_of(env)->resolver, host, &s->resolve_req, on_resolved);
+    int rc = start_connecting(s, host);
     if (rc != 0) {
         rc = error_set(err, env_uv_status(rc), "connect to %s: %s", ADDRESS_TEXT(host, port),
                        uv_strerror(rc));
@@ -431,14 +558,14 @@ void net_read_start(struct env_stream *stream, env_read_cb cb)
         return;
     }
     s->read_cb = cb;
-    int rc = uv_read_start((uv_stream_t *)&s->tcp, on_alloc, on_read);
+    int rc = uv_read_start(&s->uv.stream, on_alloc, on_read);
     assert(rc == 0 || rc == UV_EALREADY);
     (void)rc;
 }
 
 void net_read_stop(struct env_stream *stream)
 {
-    (void)uv_read_stop((uv_stream_t *)&stream_of(stream)->tcp);
+    (void)uv_read_stop(&stream_of(stream)->uv.stream);
 }
 
 void net_read_now(struct env_stream *stream, env_read_cb cb)
@@ -447,7 +574,7 @@ void net_read_now(struct env_stream *stream, env_read_cb cb)
     uint8_t *buffer = env_uv_of(stream->env)->read_buffer;
     uv_os_fd_t fd = -1;
     ssize_t n = READ_BUFFER_SIZE;
-    (void)uv_fileno((uv_handle_t *)&s->tcp, &fd);
+    (void)uv_fileno(&s->uv.handle, &fd);
     for (unsigned i = 0; i < READS_MAX && n == READ_BUFFER_SIZE && !s->closing; i++) {
         n = recv(fd, buffer, READ_BUFFER_SIZE, MSG_DONTWAIT);
         if (n > 0) {
@@ -511,7 +638,7 @@ void net_send(struct env_stream *stream, struct env_send *send, const struct iov
               unsigned n_iov)
 {
     struct stream *s = stream_of(stream);
-    uv_stream_t *tcp = (uv_stream_t *)&s->tcp;
+    uv_stream_t *tcp = &s->uv.stream;
     uv_write_t *req = (uv_write_t *)(void *)send->impl;
     uv_buf_t bufs[1024];
     for (unsigned i = 0; i < n_iov; i++) {
@@ -543,7 +670,7 @@ ssize_t net_try_send(struct env_stream *stream, const struct iovec *iov, unsigne
     for (unsigned i = 0; i < n; i++) {
         bufs[i] = uv_buf_init(iov[i].iov_base, (unsigned)iov[i].iov_len);
     }
-    int rc = uv_try_write((uv_stream_t *)&s->tcp, bufs, n);
+    int rc = uv_try_write(&s->uv.stream, bufs, n);
     if (rc == UV_EAGAIN) {
         return 0;
     }
@@ -558,8 +685,8 @@ size_t net_try_send_file(struct env_stream *stream, const struct iovec *head,
     off_t at = (off_t)part->from;
     uv_os_fd_t socket = -1;
     ssize_t n = 0;
-    if (s->closing || uv_stream_get_write_queue_size((uv_stream_t *)&s->tcp) > 0 ||
-        uv_fileno((uv_handle_t *)&s->tcp, &socket) != 0) {
+    if (s->closing || uv_stream_get_write_queue_size(&s->uv.stream) > 0 ||
+        uv_fileno(&s->uv.handle, &socket) != 0) {
         return 0;
     }
     if (head->iov_len > 0) {
@@ -575,5 +702,5 @@ size_t net_try_send_file(struct env_stream *stream, const struct iovec *head,
 size_t net_queued_bytes(const struct env_stream *stream)
 {
     const struct stream *s = (const struct stream *)(const void *)stream; /* base is first */
-    return uv_stream_get_write_queue_size((const uv_stream_t *)&s->tcp);
+    return uv_stream_get_write_queue_size(&s->uv.stream);
 }

@@ -112,7 +112,22 @@ void io_pool_wait(struct env_file *file);
 /* On the loop: runs the callbacks of completed requests. */
 void io_pool_reap(struct io_pool *pool);
 
+/* shared_ports.c */
+/* Makes `listener` the one of an inherited socket, and returns that; -1: the port has none. */
+int shared_ports_attach(uint16_t port, struct env_listener *listener);
+void shared_ports_detach(const struct env_listener *listener);
+/* True: another process serves the connection, and the caller closes its descriptor. */
+bool shared_ports_give_away(uint16_t port, int fd);
+
 /* net.c */
+#define LISTEN_BACKLOG 4096
+/* Returns a libuv status. */
+int net_local_address(const char *host, uint16_t port, struct sockaddr_storage *ret_addr);
+uint16_t net_port_of(const struct sockaddr_storage *addr);
+/* Takes a connection that another process has accepted. */
+void net_listener_adopt(struct env_listener *listener, int fd);
+/* Accepts no more. The listener must still be closed. */
+void net_listener_stop(struct env_listener *listener);
 int net_listen(struct env *env, const char *host, uint16_t port, env_accept_cb cb, void *data,
                struct env_listener **ret_listener, struct error *err);
 void net_listener_close(struct env_listener *listener);

@@ -1,0 +1,48 @@
+/* Ports that several processes serve. A parent opens them, and its children inherit the sockets.
+ *
+ * The state belongs to the process. Real env only; one loop thread. */
+#ifndef BASE_SHARED_PORTS_H
+#define BASE_SHARED_PORTS_H
+
+#include "base/env.h"
+
+#define SHARED_PORTS_MAX 4
+
+/* --- The parent --- */
+
+/* Opens n listening sockets on one port; the kernel divides new connections among them. The caller
+ * closes them. `host` as for env_listen. -EADDRINUSE also if the port's owner shares it. */
+int shared_port_open(const char *host, uint16_t port, unsigned n, int *ret_fds, struct error *err);
+/* The port of a listening TCP socket; 0: the descriptor is something else. */
+uint16_t shared_port_of(int fd);
+/* A queue of connections between processes. [0] receives, [1] sends. The caller closes both. */
+int shared_ports_queue_open(int ret_fds[2], struct error *err);
+
+/* --- A child --- */
+
+/* From now on, env_listen on the socket's port accepts from a duplicate of it. WEIR_EINVAL. */
+int shared_ports_inherit(int fd, struct error *err);
+
+/* Divides connections among the processes. */
+struct shared_ports_balancer {
+    void *data;
+    /* For each accepted connection: the sending end of the queue of the process that should serve
+     * it; -1: this process. */
+    int (*choose)(void *data);
+    /* The chosen queue has refused the connection, so this process serves it. */
+    void (*refused)(void *data);
+    /* A connection has arrived through this process's queue. */
+    void (*received)(void *data);
+    /* The number of open connections on shared ports has changed. */
+    void (*counted)(void *data, uint32_t n_connections);
+};
+/* Call it when all ports have listeners: they also get the connections from `queue_fd`. */
+int shared_ports_balance(struct env *env, int queue_fd,
+                         const struct shared_ports_balancer *balancer, struct error *err);
+/* Leaves new connections to other processes. Those that are accepted already go on, also in the
+ * middle of a TLS handshake. Call it before the env is freed. */
+void shared_ports_stop_accepting(void);
+/* Adds to the number of open connections. For a library that has taken over a descriptor. */
+void shared_ports_count(int change);
+
+#endif
