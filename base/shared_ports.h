@@ -20,7 +20,7 @@ int shared_ports_queue_open(int ret_fds[2], struct error *err);
 
 /* --- A child --- */
 
-/* From now on, env_listen on the socket's port accepts from a duplicate of it. WEIR_EINVAL. */
+/* From now on, env_listen on the socket's port uses a duplicate of it. WEIR_EINVAL. */
 int shared_ports_inherit(int fd, struct error *err);
 
 /* Divides connections among the processes. */
@@ -36,9 +36,9 @@ struct shared_ports_balancer {
     /* The number of open connections on shared ports has changed. */
     void (*counted)(void *data, uint32_t n_connections);
 };
-/* Call it when all ports have listeners: they also get the connections from `queue_fd`. */
-int shared_ports_balance(struct env *env, int queue_fd,
-                         const struct shared_ports_balancer *balancer, struct error *err);
+/* Until this call, connections wait. The listeners also get those from `queue_fd`. */
+int shared_ports_start_accepting(struct env *env, int queue_fd,
+                                 const struct shared_ports_balancer *balancer, struct error *err);
 /* Leaves new connections to other processes. Those that are accepted already go on, also in the
  * middle of a TLS handshake. Call it before the env is freed. */
 void shared_ports_stop_accepting(void);

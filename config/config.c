@@ -633,6 +633,7 @@ int config_load_relay(const char *path, const struct config_flag *flags, unsigne
     struct parse p = {.path = path != NULL ? path : "", .uses_environment = true};
     p.config = memset(ret_config, 0, sizeof(*ret_config));
     set_defaults(ret_config);
+    ret_config->relay_processes = CONFIG_PROCESSES_AUTO;
     int rc = path != NULL ? config_text_read(path, &text, err) : 0;
     if (rc == 0 && text != NULL) {
         rc = parse_lines(&p, text, err);

@@ -2,12 +2,42 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
+#include <sys/param.h>
 
+#include "base/system/resources.h"
 #include "config/origin.h"
+#include "config/text.h"
 
 #define SEPARATORS " ,\t"
 #define HTTP_PORT  80
 #define HTTPS_PORT 443
+
+int config_processes_parse(const char *text, uint32_t *ret_n, struct error *err)
+{
+    uint64_t n = 0;
+    int rc = 0;
+    if (strcasecmp(text, "auto") == 0) {
+        n = CONFIG_PROCESSES_AUTO;
+    } else if (strcasecmp(text, "none") != 0) {
+        rc = config_text_number(text, config_unit_of("relay.processes"), 0, CONFIG_PROCESSES_MAX,
+                                &n, err);
+    }
+    if (rc == 0) {
+        *ret_n = (uint32_t)n;
+    }
+    return rc;
+}
+
+unsigned config_processes(const struct config *config)
+{
+    struct resources resources;
+    if (config->relay_processes != CONFIG_PROCESSES_AUTO) {
+        return config->relay_processes;
+    }
+    resources_read(&resources);
+    return MIN(resources_threads(&resources), CONFIG_PROCESSES_MAX);
+}
 
 int config_url_parse(const char *text, struct config_url *ret_url, struct error *err)
 {
@@ -93,6 +123,9 @@ int config_check_relay(struct config *config, struct error *err)
                          "https.cert and https.key: one is missing; expected both or none");
     }
     (void)snprintf(config->listen.name, sizeof(config->listen.name), "relay");
+    if (config->data_dir[0] == '\0') {
+        (void)snprintf(config->data_dir, sizeof(config->data_dir), CONFIG_RELAY_DATA_DEFAULT);
+    }
     if (config->listen.http.port == 0) {
         config->listen.http = (struct config_address){"0.0.0.0", HTTP_PORT};
     }

@@ -9,6 +9,16 @@
 /* Read when it exists, and neither --config nor WEIR_CONFIG names a file. */
 #define CONFIG_RELAY_PATH_DEFAULT "/etc/weir/relay.conf"
 
+/* The folder for certificates, without node.data. */
+#define CONFIG_RELAY_DATA_DEFAULT "/var/lib/weir/relay"
+
+#define CONFIG_PROCESSES_MAX  128
+#define CONFIG_PROCESSES_AUTO UINT32_MAX
+/* A value of relay.processes; "none" is 0. WEIR_ECONFIG. */
+int config_processes_parse(const char *text, uint32_t *ret_n, struct error *err);
+/* The number of serving processes on this machine; 0: the command's own process serves. */
+unsigned config_processes(const struct config *config);
+
 /* An origin, as the address to connect to. */
 struct config_url {
     struct config_address at;

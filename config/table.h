@@ -7,20 +7,21 @@
 #include "config/config.h"
 
 enum option_type {
-    OPTION_TEXT,    /* min..max: length in bytes */
-    OPTION_PATH,    /* same; config/path.h */
-    OPTION_SECRET,  /* same; quotes are part of it */
-    OPTION_U32,     /* min..max: value; the option's name ends with its unit */
-    OPTION_ADDRESS, /* host:port; *:port and :port mean every address */
-    OPTION_ROLES,   /* names of roles, separated by spaces or commas */
-    OPTION_YES,     /* yes or no: 1 or 0 */
-    OPTION_LEVEL,   /* error, warn, info, debug */
-    OPTION_SIGNUP,  /* closed, invitation, provider, open */
-    OPTION_LADDER,  /* config/ladder.h */
-    OPTION_ENCODER, /* auto, or the name of an H.264 encoder in FFmpeg */
-    OPTION_URL,     /* scheme, host and port */
-    OPTION_NODE,    /* repeated */
-    OPTION_TOPIC,   /* repeated */
+    OPTION_TEXT,      /* min..max: length in bytes */
+    OPTION_PATH,      /* same; config/path.h */
+    OPTION_SECRET,    /* same; quotes are part of it */
+    OPTION_U32,       /* min..max: value; the option's name ends with its unit */
+    OPTION_ADDRESS,   /* host:port; *:port and :port mean every address */
+    OPTION_ROLES,     /* names of roles, separated by spaces or commas */
+    OPTION_YES,       /* yes or no: 1 or 0 */
+    OPTION_LEVEL,     /* error, warn, info, debug */
+    OPTION_SIGNUP,    /* closed, invitation, provider, open */
+    OPTION_LADDER,    /* config/ladder.h */
+    OPTION_ENCODER,   /* auto, or the name of an H.264 encoder in FFmpeg */
+    OPTION_PROCESSES, /* auto, none or a number: config/relay.h */
+    OPTION_URL,       /* scheme, host and port */
+    OPTION_NODE,      /* repeated */
+    OPTION_TOPIC,     /* repeated */
 };
 
 struct option_spec {

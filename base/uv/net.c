@@ -344,7 +344,7 @@ static int listener_inherit(struct listener *l, int fd, uint16_t port)
     }
     l->is_shared = true;
     l->base.port = port;
-    return rc == 0 ? uv_listen(&l->uv.stream, LISTEN_BACKLOG, on_connection) : rc;
+    return rc;
 }
 
 static int listener_open(struct listener *l, const char *host, uint16_t port)
@@ -389,6 +389,12 @@ int net_listen(struct env *env, const char *host, uint16_t port, env_accept_cb c
     }
     *ret_listener = &l->base;
     return 0;
+}
+
+int net_listener_start(struct env_listener *listener)
+{
+    struct listener *l = container_of(listener, struct listener, base);
+    return uv_listen(&l->uv.stream, LISTEN_BACKLOG, on_connection);
 }
 
 void net_listener_stop(struct env_listener *listener)

@@ -126,6 +126,8 @@ int net_local_address(const char *host, uint16_t port, struct sockaddr_storage *
 uint16_t net_port_of(const struct sockaddr_storage *addr);
 /* Takes a connection that another process has accepted. */
 void net_listener_adopt(struct env_listener *listener, int fd);
+/* For the listener of an inherited socket. Returns a libuv status. */
+int net_listener_start(struct env_listener *listener);
 /* Accepts no more. The listener must still be closed. */
 void net_listener_stop(struct env_listener *listener);
 int net_listen(struct env *env, const char *host, uint16_t port, env_accept_cb cb, void *data,

@@ -227,12 +227,18 @@ static void on_queue(uv_poll_t *poll, int status, int events)
     for (unsigned i = 0; i < RECEIVES_MAX && receive_one(); i++) {}
 }
 
-int shared_ports_balance(struct env *env, int queue_fd,
-                         const struct shared_ports_balancer *balancer, struct error *err)
+int shared_ports_start_accepting(struct env *env, int queue_fd,
+                                 const struct shared_ports_balancer *balancer, struct error *err)
 {
-    int rc = uv_poll_init(env_uv_of(env)->loop, &shared.queue, queue_fd);
+    int rc = 0;
+    for (unsigned i = 0; i < shared.n_ports && rc == 0; i++) {
+        if (shared.ports[i].listener != NULL) {
+            rc = net_listener_start(shared.ports[i].listener);
+        }
+    }
+    rc = rc == 0 ? uv_poll_init(env_uv_of(env)->loop, &shared.queue, queue_fd) : rc;
     if (rc != 0) {
-        return error_set(err, env_uv_status(rc), "queue of connections: %s", uv_strerror(rc));
+        return error_set(err, env_uv_status(rc), "accepting connections: %s", uv_strerror(rc));
     }
     (void)uv_poll_start(&shared.queue, UV_READABLE, on_queue);
     shared.queue_fd = queue_fd;

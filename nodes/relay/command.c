@@ -22,6 +22,7 @@ static const struct {
     {"--https", "ADDRESS", "listen.https", "Address to listen on for HTTPS"},
     {"--irc", "ADDRESS", "listen.irc", "Address to listen on for IRC"},
     {"--ircs", "ADDRESS", "listen.ircs", "Address to listen on for IRC with TLS"},
+    {"--processes", "N", "relay.processes", "Serving processes (default: one per core)"},
     {"--cert", "FILE", "https.cert", "Certificate for viewers, with its chain (PEM)"},
     {"--key", "FILE", "https.key", "Its private key (PEM)"},
     {"--data", "DIR", "node.data", "Folder for certificates"},

@@ -1,5 +1,6 @@
 /* Chooses among the addresses of the cluster. */
 #include "base/map.h"
+#include "nodes/upstream/siblings.h"
 #include "nodes/upstream/upstream_priv.h"
 
 #define AVOID_NS 3000000000u
@@ -7,6 +8,11 @@
 int upstream_nodes_init(struct upstream *u, struct error *err)
 {
     struct config_url urls[CONFIG_RELAY_URLS_MAX];
+    if (upstream_process()->is_front) { /* its node's Unix socket */
+        struct config_address *at = &u->nodes[u->n_nodes++].url.at;
+        (void)snprintf(at->host, sizeof(at->host), "%.127s", u->config->relay_cluster);
+        return 0;
+    }
     int rc = config_urls_parse(u->config->relay_cluster, urls, &u->n_nodes, err);
     for (unsigned i = 0; rc == 0 && i < u->n_nodes; i++) {
         u->nodes[i].url = urls[i];

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/map.h"
+#include "nodes/upstream/siblings.h"
 #include "nodes/upstream/upstream_priv.h"
 
 int upstream_new(struct env *env, const struct config *config, struct upstream **ret_upstream,
@@ -16,6 +17,7 @@ int upstream_new(struct env *env, const struct config *config, struct upstream *
     u->env = env;
     u->config = config;
     list_init(&u->listeners);
+    upstream_siblings_init(u);
     const char *ca = config->relay_ca[0] != '\0' ? config->relay_ca : NULL;
     int rc = upstream_nodes_init(u, err);
     if (rc == 0) {
@@ -80,7 +82,9 @@ int upstream_choose(struct upstream *u, const char *key, struct upstream_hop *re
     if (u->plain == NULL) {
         return WEIR_EUNAVAILABLE;
     }
-    upstream_nodes_choose(u, key, ret_hop);
+    if (!upstream_siblings_choose(u, key, ret_hop)) {
+        upstream_nodes_choose(u, key, ret_hop);
+    }
     return 0;
 }
 
@@ -100,6 +104,8 @@ void upstream_failed(struct upstream *u, const struct upstream_hop *hop)
 {
     if (hop->kind == UPSTREAM_NODE) {
         upstream_nodes_failed(u, hop);
+    } else if (hop->kind == UPSTREAM_SIBLING) {
+        upstream_siblings_failed(u, hop);
     }
 }
 
@@ -114,8 +120,7 @@ bool upstream_is_confirmed(const struct upstream *u)
 bool upstream_is_downstream(struct upstream *u, const struct http_exchange *ex)
 {
     (void)u;
-    (void)ex;
-    return false;
+    return upstream_is_from_sibling(ex);
 }
 
 /* Every channel that a node serves to a relay is public. */

@@ -11,6 +11,11 @@ struct upstream_node {
     uint64_t avoid_until_ns;
 };
 
+struct upstream_failure {
+    uint64_t id; /* of the hop */
+    uint64_t avoid_until_ns;
+};
+
 struct upstream {
     struct env *env;
     const struct config *config;
@@ -19,6 +24,7 @@ struct upstream {
     struct upstream_node nodes[CONFIG_RELAY_URLS_MAX];
     unsigned n_nodes;
     uint32_t own_choice; /* among the nodes, for requests without a key */
+    struct upstream_failure sibling_failures[CONFIG_PROCESSES_MAX];
     struct list listeners;
 };
 
@@ -30,6 +36,12 @@ void upstream_hop_add_header(struct upstream_hop *hop, const char *name, const c
 void upstream_tell_purge(struct upstream *u, const char *channel);
 void upstream_tell_lease(struct upstream *u, bool confirmed);
 void upstream_tell_rerouted(struct upstream *u);
+
+/* --- siblings.c */
+void upstream_siblings_init(struct upstream *u);
+/* False: this process fetches the key itself. `key` may be NULL. */
+bool upstream_siblings_choose(struct upstream *u, const char *key, struct upstream_hop *ret_hop);
+void upstream_siblings_failed(struct upstream *u, const struct upstream_hop *hop);
 
 /* --- nodes.c */
 int upstream_nodes_init(struct upstream *u, struct error *err);

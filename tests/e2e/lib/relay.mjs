@@ -9,6 +9,7 @@ import { publicCertificate, publicName } from './names.mjs';
 export class Relay {
   /** Resolves when the relay is ready. It ends with its cluster. Options:
    * - `config`: more lines of its configuration.
+   * - `processes`: its `relay.processes`; by default `process` itself serves.
    * - `region`: its region.
    * - `https`: viewers reach it at a public name, with TLS.
    * - `cluster`: the URLs at which it reaches nodes; by default their own HTTP ports. */
@@ -46,10 +47,13 @@ export class Relay {
     return relay;
   }
 
-  writeConfig({ config = '', https = false, cluster = this.cluster.nodes.map((n) => n.inner) }) {
+  writeConfig(options) {
+    const { config = '', https = false, processes = 'none' } = options;
+    const { cluster = this.cluster.nodes.map((n) => n.inner) } = options;
     const lines = [
       `relay.cluster = ${cluster.join(' ')}`,
       `relay.token = ${this.token}`,
+      `relay.processes = ${processes}`,
       `node.data = ${join(this.dir, 'data')}`,
       `listen.http = 127.0.0.1:${this.ports.http}`,
       `listen.irc = 127.0.0.1:${this.ports.irc}`,

@@ -123,7 +123,7 @@ static void shared_port__passes_connections_on_and_outlasts_a_listener(void **st
     assert_int_equal(shared_ports_inherit(fd, NULL), 0);
     uint16_t port = shared_port_of(fd);
     assert_int_equal(env_listen(env, "", port, on_accept, NULL, &listener, NULL), 0);
-    assert_int_equal(shared_ports_balance(env, queue[0], &balancer, NULL), 0);
+    assert_int_equal(shared_ports_start_accepting(env, queue[0], &balancer, NULL), 0);
 
     seen.queue_fd = queue[1];
     assert_int_equal(dial("127.0.0.1", port), 0);
@@ -133,12 +133,16 @@ static void shared_port__passes_connections_on_and_outlasts_a_listener(void **st
     assert_non_null(strstr(env_stream_peer(seen.accepted), "127.0.0.1:"));
 
     shared_ports_stop_accepting();
+    (void)uv_run(&loop, UV_RUN_NOWAIT);
     assert_int_equal(dial("127.0.0.1", port), 0);
     assert_int_equal(seen.n_accepted, 1);
     env_listener_close(listener);
     assert_int_equal(env_listen(env, "", port, on_accept, NULL, &listener, NULL), 0);
+    seen.queue_fd = -1;
+    assert_int_equal(shared_ports_start_accepting(env, queue[0], &balancer, NULL), 0);
     RUN_UNTIL(seen.n_accepted == 2);
     assert_int_equal(seen.n_counted, 2);
+    shared_ports_stop_accepting();
     env_listener_close(listener);
 }
 
