@@ -258,6 +258,18 @@ const struct option_spec option_table[] = {
      "For `weir relay`: its token from `weir relays add`."},
     {"relay.ca", OPTION_PATH, AT(relay_ca), 0, CONFIG_PATH_MAX - 1, "",
      "Authorities with which a relay verifies nodes and other relays (PEM). Empty: the system's."},
+    {"relay.children", OPTION_U32, AT(relay_children), 1, 1024, "32",
+     "Relays that fetch a channel from the same relay. Relays use the nodes' value."},
+    {"relay.steering", OPTION_YES, AT(relay_steering), 0, 0, "yes",
+     "Send viewers to the relays that have their channel. Relays use the nodes' value."},
+    {"relay.viewers_each", OPTION_U32, AT(relay_viewers_each), 1, 1000000, "2000",
+     "Viewers of a channel for which steering uses one more relay. Relays use the nodes' value."},
+    {"relay.networks", OPTION_TEXT, AT(relay_networks), 0, 2000, "",
+     "Regions of viewers, by network or by the value of relay.region_header: `eu = 192.0.2.0/24 "
+     "DE; "
+     "us = US`."},
+    {"relay.region_header", OPTION_TEXT, AT(relay_region_header), 0, CONFIG_NAME_MAX - 1, "",
+     "Header in which a proxy names a viewer's region, or a value from relay.networks."},
     {"logging.level", OPTION_LEVEL, AT(log_level), 0, 0, "info", "Least severe events to log."},
 };
 const size_t option_table_len = sizeof(option_table) / sizeof(option_table[0]);

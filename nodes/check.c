@@ -14,6 +14,7 @@
 #include "nodes/founding/start.h"
 #include "nodes/https.h"
 #include "nodes/topics.h"
+#include "nodes/upstream/regions.h"
 #include "nodes/watch.h"
 
 void check_certificate(const struct tls_net *tls, struct config *config)
@@ -116,6 +117,13 @@ static int check_proxies(const struct config *config, struct error *err)
     return rv == 0 ? 0 : error_set(err, rv, "http.trusted_proxies: %.200s", why.text);
 }
 
+static int check_regions(const struct config *config, struct error *err)
+{
+    struct error why = {0};
+    int rv = regions_check(config->relay_networks, &why);
+    return rv == 0 ? 0 : error_set(err, rv, "relay.networks: %.200s", why.text);
+}
+
 /* Other nodes refill an empty folder, but the only node of a cluster would found a new site. */
 static int check_new_folder(struct config *config, struct error *err)
 {
@@ -137,6 +145,7 @@ int check_start(struct env *env, struct config *config, enum data_access_depth d
 {
     int rv = check_ports(config, err);
     rv = rv == 0 ? check_proxies(config, err) : rv;
+    rv = rv == 0 ? check_regions(config, err) : rv;
     if (rv == 0 && (config->roles & CONFIG_ROLE_API) != 0) {
         rv = api_check_options(config, err);
     }

@@ -1,11 +1,11 @@
 #include "nodes/edge/edge.h"
 #include "nodes/common/pass.h"
+#include "nodes/common/viewers/viewers.h"
 #include "nodes/edge/instant/instant.h"
 #include "nodes/edge/listings/kept.h"
 #include "nodes/edge/listings/profiles.h"
 #include "nodes/edge/listings/streams.h"
 #include "nodes/edge/site/page.h"
-#include "nodes/edge/viewers.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
@@ -101,7 +101,7 @@ static void serve_hls(void *data, struct http_exchange *ex)
             path.target == EDGE_VOD_PLAYLIST ? lifecycle_live(e->node->views, path.channel) : NULL;
         if (path.target == EDGE_PLAYLIST ||
             (rewound != NULL && rewound->broadcast.id == path.broadcast)) {
-            viewers_see(e->viewers, path.channel, ex);
+            viewers_see(e->node, path.channel, ex);
         }
         handlers[path.target](e, ex, &path);
     }

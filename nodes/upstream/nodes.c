@@ -1,9 +1,8 @@
 /* Chooses among the addresses of the cluster. */
-#include "base/map.h"
+#include "nodes/upstream/order.h"
+#include "nodes/upstream/outages.h"
 #include "nodes/upstream/siblings.h"
 #include "nodes/upstream/upstream_priv.h"
-
-#define AVOID_NS 3000000000u
 
 int upstream_nodes_init(struct upstream *u, struct error *err)
 {
@@ -21,29 +20,33 @@ int upstream_nodes_init(struct upstream *u, struct error *err)
     return rc;
 }
 
-/* The first node from the key's own one on that has not failed; else the one that failed first. */
+/* The first node of the key's order that works; else the one whose last failure is the oldest. So
+ * a new root uses the same node as the last one. */
 void upstream_nodes_choose(struct upstream *u, const char *key, struct upstream_hop *ret_hop)
 {
-    uint32_t first = (key != NULL ? map_hash_text(key) : u->own_choice) % u->n_nodes;
-    uint64_t now = env_now_ns(u->env);
-    const struct upstream_node *best = &u->nodes[first];
-    for (unsigned i = 1; i < u->n_nodes && best->avoid_until_ns > now; i++) {
-        const struct upstream_node *other = &u->nodes[(first + i) % u->n_nodes];
-        if (other->avoid_until_ns < best->avoid_until_ns) {
-            best = other;
+    const struct upstream_node *best = &u->nodes[0];
+    uint64_t best_score = 0;
+    uint64_t best_failed_ns = UINT64_MAX;
+    for (unsigned i = 0; i < u->n_nodes; i++) {
+        uint64_t id = upstream_hop_id(&u->nodes[i].url.at);
+        uint64_t score = key != NULL ? order_hash(id, key) : order_hash(id + u->own_choice, "");
+        uint64_t failed_ns = outages_failed_ns(u->outages, id);
+        if (failed_ns < best_failed_ns || (failed_ns == best_failed_ns && score > best_score)) {
+            best = &u->nodes[i];
+            best_score = score;
+            best_failed_ns = failed_ns;
         }
     }
     upstream_hop_init(u, UPSTREAM_NODE, &best->url, ret_hop);
     upstream_hop_add_header(ret_hop, UPSTREAM_TOKEN_HEADER, u->config->relay_token);
 }
 
-void upstream_nodes_failed(struct upstream *u, const struct upstream_hop *hop)
+bool upstream_nodes_have(const struct upstream *u, uint64_t hop_id)
 {
     for (unsigned i = 0; i < u->n_nodes; i++) {
-        struct upstream_hop own;
-        upstream_hop_init(u, UPSTREAM_NODE, &u->nodes[i].url, &own);
-        if (own.id == hop->id) {
-            u->nodes[i].avoid_until_ns = env_now_ns(u->env) + AVOID_NS;
+        if (upstream_hop_id(&u->nodes[i].url.at) == hop_id) {
+            return true;
         }
     }
+    return false;
 }

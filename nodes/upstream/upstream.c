@@ -3,9 +3,45 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/map.h"
+#include "nodes/upstream/order.h"
+#include "nodes/upstream/outages.h"
 #include "nodes/upstream/siblings.h"
 #include "nodes/upstream/upstream_priv.h"
+
+static void on_reroute_due(struct env_timer *timer)
+{
+    upstream_tell_rerouted(timer->data);
+}
+
+/* Listeners run later, because one of them may be the caller. */
+static void reroute(void *data)
+{
+    struct upstream *u = data;
+    env_timer_start(&u->reroute, 0, on_reroute_due);
+}
+
+static bool is_hop_used(void *data, uint64_t hop_id)
+{
+    return upstream_nodes_have(data, hop_id);
+}
+
+static int routing_start(struct upstream *u, struct error *err)
+{
+    const struct outages_events events = {.data = u, .is_used = is_hop_used, .recovered = reroute};
+    u->outages = outages_new(u->env, &events);
+    if (u->outages == NULL || env_timer_init(u->env, &u->reroute) != 0) {
+        return error_set(err, WEIR_ENOMEM, "relay: out of memory");
+    }
+    u->reroute.data = u;
+    return 0;
+}
+
+static void routing_stop(struct upstream *u)
+{
+    env_timer_close(&u->reroute);
+    outages_free(u->outages);
+    u->outages = NULL;
+}
 
 int upstream_new(struct env *env, const struct config *config, struct upstream **ret_upstream,
                  struct error *err)
@@ -29,6 +65,9 @@ int upstream_new(struct env *env, const struct config *config, struct upstream *
     if (rc == 0) {
         rc = http_client_new_over(env, tls_net_env(u->tls), &u->secure, err);
     }
+    if (rc == 0) {
+        rc = routing_start(u, err);
+    }
     if (rc != 0) {
         upstream_free(u);
         return rc;
@@ -39,6 +78,7 @@ int upstream_new(struct env *env, const struct config *config, struct upstream *
 
 void upstream_close(struct upstream *u)
 {
+    routing_stop(u);
     if (u->plain != NULL) {
         http_client_free(u->plain);
     }
@@ -59,11 +99,16 @@ void upstream_free(struct upstream *u)
 
 /* --- Hops --- */
 
+uint64_t upstream_hop_id(const struct config_address *at)
+{
+    return order_hash((uint64_t)at->port << 32, at->host);
+}
+
 void upstream_hop_init(struct upstream *u, enum upstream_kind kind, const struct config_url *url,
                        struct upstream_hop *ret_hop)
 {
     ret_hop->kind = kind;
-    ret_hop->id = (uint64_t)map_hash_text(url->at.host) << 16 | url->at.port;
+    ret_hop->id = upstream_hop_id(&url->at);
     ret_hop->client = url->secure ? u->secure : u->plain;
     ret_hop->at = url->at;
     ret_hop->headers[0] = '\0';
@@ -79,7 +124,7 @@ void upstream_hop_add_header(struct upstream_hop *hop, const char *name, const c
 
 int upstream_choose(struct upstream *u, const char *key, struct upstream_hop *ret_hop)
 {
-    if (u->plain == NULL) {
+    if (u->outages == NULL) {
         return WEIR_EUNAVAILABLE;
     }
     if (!upstream_siblings_choose(u, key, ret_hop)) {
@@ -102,10 +147,10 @@ struct http_call_options upstream_request(const struct upstream_hop *hop, const 
 
 void upstream_failed(struct upstream *u, const struct upstream_hop *hop)
 {
-    if (hop->kind == UPSTREAM_NODE) {
-        upstream_nodes_failed(u, hop);
-    } else if (hop->kind == UPSTREAM_SIBLING) {
+    if (hop->kind == UPSTREAM_SIBLING) {
         upstream_siblings_failed(u, hop);
+    } else if (u->outages != NULL && outages_add(u->outages, hop)) {
+        reroute(u);
     }
 }
 

@@ -40,7 +40,7 @@ int upstream_choose(struct upstream *u, const char *key, struct upstream_hop *re
 /* A GET request to the hop, with its headers. `hop` and `path` are borrowed. */
 struct http_call_options upstream_request(const struct upstream_hop *hop, const char *path,
                                           uint32_t timeout_ms, size_t response_max);
-/* The hop refused a connection, broke it or was silent. It is avoided for a while. */
+/* The hop refused a connection, broke it or was silent. It is avoided until it is ready. */
 void upstream_failed(struct upstream *u, const struct upstream_hop *hop);
 
 /* The lease: the cluster has recently confirmed that this relay has missed no purge. */

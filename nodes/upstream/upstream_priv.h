@@ -8,7 +8,6 @@
 
 struct upstream_node {
     struct config_url url;
-    uint64_t avoid_until_ns;
 };
 
 struct upstream_failure {
@@ -26,9 +25,13 @@ struct upstream {
     uint32_t own_choice; /* among the nodes, for requests without a key */
     struct upstream_failure sibling_failures[CONFIG_PROCESSES_MAX];
     struct list listeners;
+    struct outages *outages;
+    struct env_timer reroute;
 };
 
 /* --- upstream.c */
+/* The same in all processes. */
+uint64_t upstream_hop_id(const struct config_address *at);
 /* A hop without headers. */
 void upstream_hop_init(struct upstream *u, enum upstream_kind kind, const struct config_url *url,
                        struct upstream_hop *ret_hop);
@@ -46,6 +49,6 @@ void upstream_siblings_failed(struct upstream *u, const struct upstream_hop *hop
 /* --- nodes.c */
 int upstream_nodes_init(struct upstream *u, struct error *err);
 void upstream_nodes_choose(struct upstream *u, const char *key, struct upstream_hop *ret_hop);
-void upstream_nodes_failed(struct upstream *u, const struct upstream_hop *hop);
+bool upstream_nodes_have(const struct upstream *u, uint64_t hop_id);
 
 #endif

@@ -8,8 +8,9 @@
 #include "base/metrics.h"
 #include "media/package/rendition.h"
 #include "net/ws.h"
+#include "nodes/common/viewers/person.h"
+#include "nodes/common/viewers/viewers.h"
 #include "nodes/edge/instant/source.h"
-#include "nodes/edge/viewers.h"
 
 METRIC_STATIC(counter, skips_total, "weir_edge_instant_skips_total",
               "Times that a late viewer was moved to the newest key frame.");
@@ -133,7 +134,7 @@ static void on_poll(struct env_timer *timer)
         a->counted_ms = now_ms;
         LIST_FOREACH(it, &a->viewers)
         {
-            viewers_see_person(a->instant->edge->viewers, a->source.channel,
+            viewers_see_person(a->instant->edge->node, a->source.channel,
                                list_entry(it, struct viewer, link)->person);
         }
     }
@@ -203,9 +204,10 @@ static int on_opened(void *data, struct ws_conn *c, const char *protocol)
     }
     v->conn = c;
     v->cursor = INSTANT_NO_KEY;
-    v->person =
-        viewers_person(in->edge->viewers, ws_field(c, WS_COOKIE, text, sizeof(text)) ? text : NULL,
-                       ws_field(c, WS_AGENT, agent, sizeof(agent)) ? agent : NULL, ws_peer(c));
+    v->person = person_of(
+        &(struct person_fields){.cookies = ws_field(c, WS_COOKIE, text, sizeof(text)) ? text : NULL,
+                                .agent = ws_field(c, WS_AGENT, agent, sizeof(agent)) ? agent : NULL,
+                                .peer = ws_peer(c)});
     list_push_back(&v->audience->viewers, &v->link);
     metric_add(viewers_gauge, 1);
     ws_want_write(c);

@@ -6,8 +6,8 @@
 
 #include "media/package/rendition.h"
 #include "nodes/common/channel_settings.h"
+#include "nodes/common/viewers/viewers.h"
 #include "nodes/edge/listings/profiles.h"
-#include "nodes/edge/viewers.h"
 #include "views/accounts/standing.h"
 #include "views/ledger/ledger.h"
 

@@ -6,10 +6,10 @@
 #include <string.h>
 #include <strings.h>
 
+#include "nodes/common/viewers/viewers.h"
 #include "nodes/edge/listings/json.h"
 #include "nodes/edge/listings/kept.h"
 #include "nodes/edge/listings/profiles.h"
-#include "nodes/edge/viewers.h"
 
 #define TEXT_MAX      (64u << 20)
 #define LIMIT_DEFAULT 100

@@ -1,4 +1,3 @@
-weir_test(sketch SOURCES test_sketch.c DEPS nodes/edge)
 weir_test(playback SOURCES playback/test_playback.c DEPS nodes/edge views config base PKGS jansson)
 weir_fuzz(playback SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/playback.c
   DEPS nodes/edge config base views proto)

@@ -1,33 +1,46 @@
-#include "nodes/edge/viewers.h"
+#include "nodes/common/viewers/viewers.h"
 
 #include <inttypes.h>
 #include <jansson.h>
+#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/map.h"
 #include "base/metrics.h"
-#include "nodes/edge/sketch.h"
+#include "nodes/common/viewers/person.h"
+#include "nodes/common/viewers/persons.h"
 #include "proto/accounts.pb-c.h"
 #include "proto/lifecycle.pb-c.h"
 #include "views/accounts/accounts.h"
 #include "views/lifecycle/lifecycle.h"
 
-#define TURNS      3 /* polls after which a window of recent viewers ends */
-#define WRITE_TURN 6 /* polls between two records of a broadcast */
-#define PATH       "/internal/viewers"
-#define ANSWER_MAX (32u << 20)
-#define TIMEOUT_MS 3000
+#define TURNS           3 /* polls after which a window of recent viewers ends */
+#define WRITE_TURN      6 /* polls between two records of a broadcast */
+#define PATH            "/internal/viewers"
+#define ANSWER_MAX      (32u << 20)
+#define TIMEOUT_MS      3000
+#define SAMPLED_WINDOWS 3   /* two are counted, and a relay learns a count a little later */
+#define NO_REGION       "-" /* of a node's own relay processes */
+
+/* The viewers at the relays of a region. */
+struct region {
+    struct region *next;
+    char name[CONFIG_NAME_MAX];
+    struct persons recent;
+    uint64_t now;
+};
 
 struct channel {
     struct map_link link;
     char name[NAME_LEN_MAX + 1];
     uint64_t broadcast;
-    struct sketch recent[2]; /* seen here: in this window, and in the last one */
-    struct sketch ever;      /* during the broadcast, on all nodes */
-    struct sketch others;    /* recent on other nodes, as they have answered */
+    struct persons recent;
+    struct sketch ever; /* during the broadcast, on all nodes */
+    struct region *regions;
     uint64_t now, peak;
+    uint64_t most[SAMPLED_WINDOWS]; /* the highest `now` of each window, the newest first */
     uint64_t written_now, written_peak, written_views;
 };
 
@@ -49,14 +62,16 @@ struct viewers {
     uint64_t seed; /* the same on all nodes: from the cluster's secret */
 };
 
-static uint64_t mix(uint64_t h, const char *text)
+static uint64_t derive_seed(const char *secret)
 {
-    for (; *text != '\0'; text++) {
-        h = (h ^ (unsigned char)*text) * 1099511628211u; /* FNV-1a */
-    }
-    h = (h ^ h >> 33) * 0xff51afd7ed558ccdu;
-    h = (h ^ h >> 33) * 0xc4ceb9fe1a85ec53u;
-    return h ^ h >> 33;
+    static const char purpose[] = "weir viewers";
+    uint8_t hash[crypto_generichash_BYTES_MIN];
+    crypto_generichash_state state;
+    crypto_generichash_init(&state, NULL, 0, sizeof(hash));
+    crypto_generichash_update(&state, (const uint8_t *)purpose, sizeof(purpose));
+    crypto_generichash_update(&state, (const uint8_t *)secret, strlen(secret));
+    crypto_generichash_final(&state, hash, sizeof(hash));
+    return load_le64(hash) >> 1; /* JSON has integers of 63 bits */
 }
 
 /* --- Channels --- */
@@ -68,10 +83,15 @@ static struct channel *find(const struct viewers *v, const char *name)
 
 static void channel_reset(struct channel *ch, uint64_t broadcast)
 {
-    sketch_close(&ch->recent[0]);
-    sketch_close(&ch->recent[1]);
+    while (ch->regions != NULL) {
+        struct region *region = ch->regions;
+        ch->regions = region->next;
+        persons_close(&region->recent);
+        free(region);
+    }
+    persons_close(&ch->recent);
     sketch_close(&ch->ever);
-    sketch_close(&ch->others);
+    memset(ch->most, 0, sizeof(ch->most));
     ch->broadcast = broadcast;
     ch->now = ch->peak = 0;
     ch->written_now = ch->written_peak = ch->written_views = 0;
@@ -106,52 +126,115 @@ static struct channel *channel_get(struct viewers *v, const char *name)
     return ch;
 }
 
-static void count(struct channel *ch)
+static struct region *region_find(const struct channel *ch, const char *name)
 {
-    struct sketch all = {0};
-    sketch_merge(&all, &ch->recent[0]);
-    sketch_merge(&all, &ch->recent[1]);
-    sketch_merge(&all, &ch->others);
-    ch->now = sketch_count(&all);
-    ch->peak = ch->now > ch->peak ? ch->now : ch->peak;
-    sketch_merge(&ch->ever, &all);
-    sketch_close(&all);
+    struct region *region = ch->regions;
+    while (region != NULL && strcmp(region->name, name) != 0) {
+        region = region->next;
+    }
+    return region;
 }
 
-/* --- Requests --- */
-
-/* The account's name in a token. A false one counts like one more browser. */
-uint64_t viewers_person(const struct viewers *v, const char *cookies, const char *agent,
-                        const char *peer)
+/* NULL: out of memory. */
+static struct region *region_get(struct channel *ch, const char *name)
 {
-    char token[ACCOUNT_SECRET_MAX], address[80];
-    if (node_cookie(cookies, NODE_COOKIE, token, sizeof(token))) {
-        char *end = strrchr(token, '_');
-        size_t n = strlen(token);
-        if (end != NULL && n > 44) { /* the random part may contain "_" */
-            token[n - 44] = '\0';
-            return mix(v->seed, token);
+    struct region *region = region_find(ch, name);
+    if (region == NULL && strlen(name) < sizeof(region->name)) {
+        region = calloc(1, sizeof(*region));
+        if (region != NULL) {
+            (void)snprintf(region->name, sizeof(region->name), "%s", name);
+            region->next = ch->regions;
+            ch->regions = region;
         }
     }
-    const char *port = strrchr(peer, ':');
-    (void)snprintf(address, sizeof(address), "%.*s",
-                   (int)(port != NULL ? port - peer : (long)strlen(peer)), peer);
-    return mix(mix(v->seed, address), agent != NULL ? agent : "");
+    return region;
 }
 
-void viewers_see_person(struct viewers *v, const char *name, uint64_t person)
+/* The lowest limit that relays may have applied to the hashes which are still counted. */
+static uint64_t sample_limit(const struct channel *ch)
 {
-    struct channel *ch = channel_get(v, name);
-    if (ch != NULL) {
-        sketch_add(&ch->recent[0], person & ~1ull); /* JSON has integers of 63 bits */
+    uint64_t most = 0;
+    for (unsigned i = 0; i < SAMPLED_WINDOWS && ch->regions != NULL; i++) {
+        most = ch->most[i] > most ? ch->most[i] : most;
+    }
+    return sketch_limit(most);
+}
+
+static void count(struct channel *ch)
+{
+    const uint64_t limit = sample_limit(ch);
+    struct sketch all = persons_everywhere(&ch->recent);
+    ch->now = sketch_count_sample(&all, limit);
+    ch->peak = ch->now > ch->peak ? ch->now : ch->peak;
+    ch->most[0] = ch->now > ch->most[0] ? ch->now : ch->most[0];
+    sketch_merge(&ch->ever, &all);
+    sketch_close(&all);
+    for (struct region *region = ch->regions; region != NULL; region = region->next) {
+        all = persons_everywhere(&region->recent);
+        region->now = sketch_count_sample(&all, limit);
+        sketch_close(&all);
     }
 }
 
-void viewers_see(struct viewers *v, const char *name, const struct http_exchange *ex)
+/* The answers that follow fill in the other nodes again. */
+static void end_window(struct channel *ch)
 {
-    viewers_see_person(
-        v, name,
-        viewers_person(v, http_header(ex, "cookie"), http_header(ex, "user-agent"), http_peer(ex)));
+    persons_end_window(&ch->recent);
+    for (struct region *region = ch->regions; region != NULL; region = region->next) {
+        persons_end_window(&region->recent);
+    }
+    memmove(ch->most + 1, ch->most, (SAMPLED_WINDOWS - 1) * sizeof(ch->most[0]));
+    ch->most[0] = 0;
+}
+
+/* --- Requests and reports --- */
+
+bool viewers_is_viewer(const struct node *node, const struct http_exchange *ex)
+{
+    (void)node;
+    (void)ex;
+    return true;
+}
+
+void viewers_see_person(const struct node *node, const char *name, uint64_t person)
+{
+    struct channel *ch = node->viewers != NULL ? channel_get(node->viewers, name) : NULL;
+    if (ch != NULL) {
+        sketch_add(&ch->recent.here[0], sketch_hash(node->viewers->seed, person));
+    }
+}
+
+void viewers_see(const struct node *node, const char *name, struct http_exchange *ex)
+{
+    if (viewers_is_viewer(node, ex)) {
+        viewers_see_person(node, name, person_of_request(ex));
+    }
+}
+
+uint64_t viewers_seed(const struct viewers *v)
+{
+    return v->seed;
+}
+
+void viewers_add_report(struct viewers *v, const char *name, const char *region_name,
+                        const json_t *hashes)
+{
+    struct channel *ch = json_array_size(hashes) > 0 ? channel_get(v, name) : NULL;
+    if (ch == NULL) {
+        return;
+    }
+    sketch_add_json(&ch->recent.here[0], hashes);
+    struct region *region = region_get(ch, region_name != NULL ? region_name : NO_REGION);
+    if (region != NULL) {
+        sketch_add_json(&region->recent.here[0], hashes);
+    }
+}
+
+uint64_t viewers_in_region(const struct viewers *v, const char *name, const char *region_name)
+{
+    const struct channel *ch = find(v, name);
+    const struct region *region = ch != NULL ? region_find(ch, region_name) : NULL;
+    return region != NULL ? region->now : 0;
 }
 
 uint64_t viewers_count(const struct viewers *v, const char *name)
@@ -160,25 +243,41 @@ uint64_t viewers_count(const struct viewers *v, const char *name)
     return ch != NULL ? ch->now : 0;
 }
 
-/* --- Exchange --- */
+/* --- Exchange: {"CHANNEL": [hashes], "CHANNEL@REGION": [hashes]} --- */
 
-static json_t *sketch_json(const struct sketch *s)
+static void put_recent(json_t *all, const char *key, const struct persons *recent)
 {
-    json_t *list = json_array();
-    for (uint32_t i = 0; i < s->n; i++) {
-        json_array_append_new(list, json_integer((json_int_t)(s->least[i] >> 1)));
-    }
-    return list;
+    struct sketch here = persons_here(recent);
+    json_object_set_new(all, key, sketch_to_json(&here, UINT64_MAX));
+    sketch_close(&here);
 }
 
-static void sketch_take(struct sketch *s, const json_t *list)
+/* Regions matter only when the channel needs several relays, or relays report samples. */
+static void put_channel(const struct viewers *v, json_t *all, const struct channel *ch)
 {
-    size_t i;
-    json_t *hash;
-    json_array_foreach(list, i, hash)
-    {
-        sketch_add(s, (uint64_t)json_integer_value(hash) << 1);
+    put_recent(all, ch->name, &ch->recent);
+    if (ch->now <= v->node->config->relay_viewers_each && ch->now <= SKETCH_SAMPLE) {
+        return;
     }
+    for (const struct region *region = ch->regions; region != NULL; region = region->next) {
+        char key[NAME_LEN_MAX + 1 + CONFIG_NAME_MAX];
+        (void)snprintf(key, sizeof(key), "%s@%s", ch->name, region->name);
+        put_recent(all, key, &region->recent);
+    }
+}
+
+/* NULL: it is not live. */
+static struct persons *recent_of_key(struct viewers *v, const char *key)
+{
+    char name[NAME_LEN_MAX + 1];
+    size_t len = strcspn(key, "@");
+    (void)snprintf(name, sizeof(name), "%.*s", (int)len, key);
+    struct channel *ch = channel_get(v, name);
+    if (ch == NULL || key[len] == '\0') {
+        return ch != NULL ? &ch->recent : NULL;
+    }
+    struct region *region = region_get(ch, key + len + 1);
+    return region != NULL ? &region->recent : NULL;
 }
 
 static void on_request(void *data, struct http_exchange *ex)
@@ -191,12 +290,7 @@ static void on_request(void *data, struct http_exchange *ex)
     }
     MAP_FOREACH(it, &v->channels)
     {
-        const struct channel *ch = container_of(it, struct channel, link);
-        struct sketch recent = {0};
-        sketch_merge(&recent, &ch->recent[0]);
-        sketch_merge(&recent, &ch->recent[1]);
-        json_object_set_new(all, ch->name, sketch_json(&recent));
-        sketch_close(&recent);
+        put_channel(v, all, container_of(it, struct channel, link));
     }
     char *text = json_dumps(all, JSON_COMPACT);
     json_decref(all);
@@ -210,9 +304,7 @@ static void count_own(const struct viewers *v)
     MAP_FOREACH(it, &v->channels)
     {
         const struct channel *ch = container_of(it, struct channel, link);
-        struct sketch recent = {0};
-        sketch_merge(&recent, &ch->recent[0]);
-        sketch_merge(&recent, &ch->recent[1]);
+        struct sketch recent = persons_here(&ch->recent);
         n += sketch_count(&recent);
         sketch_close(&recent);
     }
@@ -243,9 +335,9 @@ static void on_answer(void *data, int status, struct http_body *body)
     json_t *all = status == 200 ? json_loadb((const char *)body->data, body->len, 0, NULL) : NULL;
     json_object_foreach(all, name, list)
     {
-        struct channel *ch = channel_get(p->viewers, name);
-        if (ch != NULL) {
-            sketch_take(&ch->others, list);
+        struct persons *recent = recent_of_key(p->viewers, name);
+        if (recent != NULL) {
+            sketch_add_json(&recent->others, list);
         }
     }
     json_decref(all);
@@ -367,10 +459,7 @@ static void on_timer(struct env_timer *timer)
         if (over) {
             channel_free(v, ch);
         } else if (v->turn % TURNS == 0) {
-            sketch_close(&ch->recent[1]);
-            ch->recent[1] = ch->recent[0];
-            ch->recent[0] = (struct sketch){0};
-            sketch_close(&ch->others); /* the answers that follow fill it again */
+            end_window(ch);
         }
     }
     if (writer) { /* what a node that died has left out */
@@ -391,14 +480,16 @@ int viewers_new(struct node *node, struct viewers **ret_viewers, struct error *e
     }
     v->node = node;
     v->timer.data = v;
-    v->seed = mix(0, node->config->secret);
-    v->served = metric_gauge("weir_edge_viewers", "", "People who watch over this node.");
+    v->seed = derive_seed(node->config->secret);
+    v->served = metric_gauge("weir_edge_viewers", "",
+                             "People who watch over this node and the relays that report to it.");
     const struct http_route route = {
         .method = "GET", .path = PATH, .handler = on_request, .data = v};
     v->accounts = v->lifecycle = (struct view_listener){.data = v, .event = on_event};
     views_listen(node->views, VIEW_ACCOUNTS, &v->accounts);
     views_listen(node->views, VIEW_LIFECYCLE, &v->lifecycle);
     *ret_viewers = v;
+    node->viewers = v;
     env_timer_start(&v->timer, VIEWERS_POLL_US, on_timer);
     return node_routes(node, &route, 1, err);
 }
@@ -408,6 +499,7 @@ void viewers_free(struct viewers *v)
     if (v == NULL) {
         return;
     }
+    v->node->viewers = NULL;
     views_unlisten(&v->accounts);
     views_unlisten(&v->lifecycle);
     env_timer_close(&v->timer);

@@ -5,7 +5,7 @@
 
 #include <cmocka.h>
 
-#include "nodes/edge/sketch.h"
+#include "nodes/upstream/sketch.h"
 
 /* A well mixed number for i. */
 static uint64_t hash_of(uint64_t i)

@@ -1,0 +1,40 @@
+/* Counts the people who watch a channel now, each once, over all nodes and relays: with several
+ * tabs, devices of one account, or a player that changes nodes.
+ *
+ * Who requests live playlists is watching (person.h). Relays report their persons to a node
+ * (reports.h). Nodes exchange theirs every VIEWERS_POLL_US as sketches (nodes/upstream/sketch.h),
+ * and the first node that runs writes the broadcast's figures to the log. Loop thread. */
+#ifndef NODES_COMMON_VIEWERS_VIEWERS_H
+#define NODES_COMMON_VIEWERS_VIEWERS_H
+
+#include <jansson.h>
+
+#include "nodes/common/role.h"
+
+#define VIEWERS_POLL_US 5000000u
+
+/* --- On nodes and relays --- */
+
+/* False for a request of a relay, which counts its viewers itself. */
+bool viewers_is_viewer(const struct node *node, const struct http_exchange *ex);
+/* A request for a live playlist. */
+void viewers_see(const struct node *node, const char *channel, struct http_exchange *ex);
+/* The same for a connection that stays: see its person every few seconds. */
+void viewers_see_person(const struct node *node, const char *channel, uint64_t person);
+
+/* --- On nodes --- */
+
+/* Sets node->viewers. */
+int viewers_new(struct node *node, struct viewers **ret_viewers, struct error *err);
+void viewers_free(struct viewers *viewers); /* may be NULL */
+uint64_t viewers_count(const struct viewers *viewers, const char *channel);
+/* Those at the relays of a region. Other nodes' share is missing while one relay is enough. */
+uint64_t viewers_in_region(const struct viewers *viewers, const char *channel, const char *region);
+
+/* For sketch_hash. It does not reveal the cluster secret. */
+uint64_t viewers_seed(const struct viewers *viewers);
+/* Adds the hashes that a relay has reported. `region` may be NULL. */
+void viewers_add_report(struct viewers *viewers, const char *channel, const char *region,
+                        const json_t *hashes);
+
+#endif

@@ -1,0 +1,34 @@
+/* Chooses the relays for a viewer. A channel uses the first relays of its order (order.h) that are
+ * not overloaded, one for each `viewers_each` viewers. Pure; any thread. */
+#ifndef NODES_UPSTREAM_STEER_H
+#define NODES_UPSTREAM_STEER_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "nodes/upstream/relay_list.h"
+
+#define STEER_CHOICES 4
+
+struct steer_request {
+    const char *channel, *region;
+    uint64_t viewers;      /* of the channel in the region */
+    uint32_t viewers_each; /* at least 1 */
+    uint64_t viewer;       /* a hash; the same viewer gets the same relay */
+    bool secure;           /* only relays with https */
+    const char *asked;     /* a relay that is chosen if the channel uses it; may be NULL */
+};
+
+/* The viewer's relay, followed by substitutes. They point into the list. */
+struct steer_choice {
+    const struct relay_entry *relays[STEER_CHOICES];
+    unsigned n; /* 0: the region has no relay for this viewer */
+};
+
+struct steer_choice steer_choose(const struct relay_list *list,
+                                 const struct steer_request *request);
+
+/* The region with the most relays that a viewer can use; "" without any. */
+const char *steer_largest_region(const struct relay_list *list, bool secure);
+
+#endif
