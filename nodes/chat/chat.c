@@ -5,6 +5,8 @@
 
 #include "nodes/chat/evasion.h"
 #include "nodes/chat/irc/irc.h"
+#include "nodes/chat/link/forward.h"
+#include "nodes/chat/link/remote.h"
 #include "nodes/chat/policy.h"
 
 #define TICK_US          500000
@@ -35,6 +37,7 @@ static void on_tick(struct env_timer *timer)
         irc_reconnect_all(chat);
     }
     chat->draining = draining;
+    remote_check_links(chat);
     if (views_ready(chat->views)) {
         policies_tally(chat);
         if (++chat->ticks % SWEEP_TICKS == 0) {
@@ -149,6 +152,7 @@ static int chat_start(struct node *node, void **ret_state, struct error *err)
     list_init(&chat->contested);
     list_init(&chat->trials);
     list_init(&chat->ircs);
+    list_init(&chat->remote_links);
     chat_metrics(chat);
     const struct http_route routes[] = {
         {.method = "GET", .path = CHAT_PATH, .handler = on_request, .data = chat},
@@ -163,6 +167,8 @@ static int chat_start(struct node *node, void **ret_state, struct error *err)
     rv = rv == 0 ? node_routes(node, routes, sizeof(routes) / sizeof(routes[0]), err) : rv;
     rv = rv == 0 ? endpoints_add(node, tables, chat, NULL, &chat->routes, err) : rv;
     rv = rv == 0 ? irc_start(chat, err) : rv;
+    rv = rv == 0 ? remote_start(chat, err) : rv;
+    rv = rv == 0 ? forward_start(chat, err) : rv;
     if (rv < 0) {
         if (chat->ws != NULL) {
             ws_server_close(chat->ws, NULL, NULL);
@@ -196,6 +202,7 @@ static void on_ws_closed(void *data)
     bytes_close(&chat->scratch);
     bytes_close(&chat->frame);
     policies_sweep(chat, true);
+    forward_free(chat);
     free(chat->routes);
     free(chat);
     cb(cb_data);
@@ -212,6 +219,8 @@ static void chat_stop(void *state, void (*cb)(void *data), void *data)
     env_timer_close(&chat->tick);
     irc_stop(chat);
     arrivals_close(&chat->arrivals);
+    remote_close_links(chat);
+    forward_stop(chat);
     chat_forget_submissions(chat);
     ws_server_close(chat->ws, on_ws_closed, chat);
 }

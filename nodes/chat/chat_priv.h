@@ -49,6 +49,7 @@ enum {
     FORMAT_RAW = 4,  /* without frames */
     FORMAT_TAGS = 8, /* capabilities of IRC */
     FORMAT_COMMANDS = 16,
+    FORMAT_REMOTE = 128, /* no events: its members are at relays (link/remote.h) */
 };
 
 struct sub {
@@ -88,10 +89,13 @@ struct room {
 
 struct conn {
     struct chat *chat;
-    struct ws_conn *ws;
+    struct ws_conn *ws; /* NULL: the client is at a relay (link/remote.h) */
     struct sub *subs;
     struct bytes out;
-    struct map_link link;        /* in chat->users, once `token` is set */
+    union {
+        struct map_link link;    /* on a node: in chat->users, once `token` is set */
+        struct forward *forward; /* on a relay; NULL: no node knows this connection */
+    };
     struct list sends;           /* struct submission */
     struct delay *delay;         /* a request that waits for the view */
     struct irc *irc;             /* NULL: the client speaks JSON */
@@ -126,6 +130,9 @@ struct chat {
     struct map policies;   /* policy.h */
     struct list contested; /* policies that need tallies */
     struct list trials, ircs;
+    struct forwarder *forwarder; /* on a relay (link/forward.h); else NULL */
+    struct list remote_links;    /* on a node (link/remote.h) */
+    uint32_t n_remote_links, n_remote;
     struct env_listener *irc_ports[2];
     struct env_timer tick;
     uint32_t ticks;
@@ -167,6 +174,13 @@ void chat_stored_put(struct bytes *out, struct views *views, const struct chat_i
 bool chat_author_is_hidden(struct views *views, const struct chat_item *item);
 
 /* --- conn.c */
+/* For zeroed memory. */
+void conn_init(struct conn *conn, struct chat *chat, struct ws_conn *ws);
+void conn_release(struct conn *conn);
+/* As ws_peer, ws_rest and ws_close, but also for a client at a relay. */
+const char *conn_peer(const struct conn *conn);
+void conn_rest(struct conn *conn, uint64_t us);
+void conn_disconnect(struct conn *conn, uint16_t code, const char *reason);
 int conn_opened(void *data, struct ws_conn *ws, const char *protocol);
 void conn_closed(void *data, struct ws_conn *ws);
 void conn_writable(void *data, struct ws_conn *ws);
@@ -195,6 +209,8 @@ bool conn_flush(struct conn *conn);
 void conn_message(void *data, struct ws_conn *ws, const uint8_t *text, size_t n, bool binary);
 /* Runs a request. One answer follows, at once or later. */
 void conn_request(struct conn *conn, const json_t *json);
+/* The same, but a relay does not ask a node. */
+void conn_request_here(struct conn *conn, const json_t *json);
 /* The connection closes. */
 void conn_forget_delay(struct conn *conn);
 /* Counts a request; returns the number in this second. */

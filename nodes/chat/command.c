@@ -5,6 +5,8 @@
 #include <stdlib.h>
 
 #include "nodes/chat/irc/irc.h"
+#include "nodes/chat/link/forward.h"
+#include "nodes/chat/link/remote.h"
 #include "nodes/common/gate/text.h"
 
 static const struct command *const tables[] = {
@@ -168,7 +170,8 @@ static bool admit(struct conn *c, const struct command *command, struct request 
     return request_level(c, r, command->level);
 }
 
-static void run_request(struct conn *c, const json_t *json, enum request_view view)
+static void run_request(struct conn *c, const json_t *json, enum request_view view,
+                        bool may_forward)
 {
     struct request r = {.view = view,
                         .json = json,
@@ -182,8 +185,15 @@ static void run_request(struct conn *c, const json_t *json, enum request_view vi
                    CHAT_NONCE_MAX);
         return;
     }
+    if (may_forward && forward_request(c, &r)) {
+        return;
+    }
     if (command == NULL) {
         list_commands(c, r.nonce);
+        return;
+    }
+    if (conn_is_remote(c) && !command_is_forwarded(command)) {
+        conn_error(c, "bad_request", r.nonce, "this relay is too old for %s", command->name);
         return;
     }
     uint64_t began_ns = env_now_ns(c->chat->env);
@@ -197,13 +207,27 @@ static void run_request(struct conn *c, const json_t *json, enum request_view vi
 
 void conn_request(struct conn *c, const json_t *json)
 {
-    run_request(c, json, VIEW_AS_IT_IS);
+    run_request(c, json, VIEW_AS_IT_IS, c->chat->forwarder != NULL);
+}
+
+void conn_request_here(struct conn *c, const json_t *json)
+{
+    run_request(c, json, VIEW_AS_IT_IS, false);
+}
+
+/* A relay holds back the requests of its own clients. */
+static void set_paused(struct conn *c, bool paused)
+{
+    if (!conn_is_remote(c)) {
+        ws_pause(c->ws, paused);
+    }
 }
 
 struct delay {
     struct view_catch_up catch_up;
     struct conn *conn; /* NULL: it has closed */
     json_t *json;
+    uint32_t number;
 };
 
 static void on_caught_up(struct view_catch_up *catch_up, int status)
@@ -211,8 +235,10 @@ static void on_caught_up(struct view_catch_up *catch_up, int status)
     struct delay *d = catch_up->data;
     if (d->conn != NULL) {
         d->conn->delay = NULL;
-        ws_pause(d->conn->ws, false);
-        run_request(d->conn, d->json, status == 0 ? VIEW_CAUGHT_UP : VIEW_UNCONFIRMED);
+        set_paused(d->conn, false);
+        conn_set_request_number(d->conn, d->number);
+        run_request(d->conn, d->json, status == 0 ? VIEW_CAUGHT_UP : VIEW_UNCONFIRMED, false);
+        conn_set_request_number(d->conn, 0);
     }
     json_decref(d->json);
     free(d);
@@ -231,8 +257,9 @@ bool request_delay(struct conn *c, const struct request *r, enum view_topic topi
         free(d);
         return false;
     }
+    d->number = conn_request_number(c);
     c->delay = d;
-    ws_pause(c->ws, true);
+    set_paused(c, true);
     return true;
 }
 

@@ -17,6 +17,10 @@ enum {
     NEEDS_OWNER = NEEDS_MEMBER | 8,
     NEEDS_PACE = 16, /* one per chat.rate_ms and user, for moderators only in their own requests */
     NEEDS_TIME = 32, /* its time is charged to the client's address */
+    /* A relay forwards NEEDS_USER and these two to a node (link/forward.h). */
+    RUNS_ON_NODE = 64,
+    RUNS_ON_NODE_FOR_USERS = 128,
+    WRITES_NOTHING = 256, /* a relay may repeat it */
 };
 
 /* What is known about this node's view (request_delay). */
@@ -49,6 +53,11 @@ struct command {
 /* One table per file, each ended by an empty row. */
 extern const struct command commands_room[], commands_send[], commands_moderation[],
     commands_lists[], commands_community[], commands_person[], commands_trial[];
+
+static inline bool command_is_forwarded(const struct command *command)
+{
+    return (command->needs & (NEEDS_USER | RUNS_ON_NODE | RUNS_ON_NODE_FOR_USERS)) != 0;
+}
 
 /* --- command.c. Where they return false, the client got an error. */
 void request_wrong(struct conn *c, const struct request *r);

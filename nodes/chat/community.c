@@ -132,7 +132,7 @@ static void do_raid(struct conn *c, struct request *r)
 }
 
 const struct command commands_community[] = {
-    {"state", NEEDS_ROOM | NEEDS_TIME, .run = do_state},
+    {"state", NEEDS_ROOM | NEEDS_TIME | RUNS_ON_NODE_FOR_USERS | WRITES_NOTHING, .run = do_state},
     {"poll", NEEDS_MODERATOR, do_contest, VIEW_RULES_6, CHAT_BODY(CONTEST), "title options seconds",
      .usage = CONTEST_USAGE, .exists = "another poll is open"},
     {"prediction", NEEDS_MODERATOR, do_contest, VIEW_RULES_6, CHAT_BODY(CONTEST),

@@ -5,6 +5,8 @@
 
 #include "nodes/chat/irc/irc.h"
 #include "nodes/chat/json_out.h"
+#include "nodes/chat/link/forward.h"
+#include "nodes/chat/link/remote.h"
 
 #define REST_US 1000000
 
@@ -24,15 +26,20 @@ static void log_in_with_cookie(struct conn *c)
     }
 }
 
+void conn_init(struct conn *c, struct chat *chat, struct ws_conn *ws)
+{
+    c->chat = chat;
+    c->ws = ws;
+    bytes_init(&c->out, CHAT_OUT_MAX);
+    list_init(&c->sends);
+}
+
 int conn_opened(void *data, struct ws_conn *ws, const char *protocol)
 {
     struct chat *chat = data;
     struct conn *c = ws_user(ws);
     char path[sizeof(CHAT_PATH) + 1];
-    c->chat = chat;
-    c->ws = ws;
-    bytes_init(&c->out, CHAT_OUT_MAX);
-    list_init(&c->sends);
+    conn_init(c, chat, ws);
     if (protocol == NULL || !ws_field(ws, WS_PATH, path, sizeof(path)) ||
         strcmp(path, CHAT_PATH) != 0) {
         int rc = irc_open(c, protocol == NULL);
@@ -50,10 +57,11 @@ int conn_opened(void *data, struct ws_conn *ws, const char *protocol)
     return 0;
 }
 
-void conn_closed(void *data, struct ws_conn *ws)
+void conn_release(struct conn *c)
 {
-    struct chat *chat = data;
-    struct conn *c = ws_user(ws);
+    if (c->chat->forwarder != NULL) {
+        forward_forget(c);
+    }
     while (c->subs != NULL) {
         sub_free(c->subs);
     }
@@ -63,7 +71,36 @@ void conn_closed(void *data, struct ws_conn *ws)
     conn_forget_trials(c);
     irc_close(c);
     bytes_close(&c->out);
+}
+
+void conn_closed(void *data, struct ws_conn *ws)
+{
+    struct chat *chat = data;
+    conn_release(ws_user(ws));
     metric_add(chat->connections, -1);
+}
+
+const char *conn_peer(const struct conn *c)
+{
+    return conn_is_remote(c) ? remote_peer(c) : ws_peer(c->ws);
+}
+
+void conn_rest(struct conn *c, uint64_t us)
+{
+    if (conn_is_remote(c)) {
+        remote_rest(c, us);
+    } else {
+        ws_rest(c->ws, us);
+    }
+}
+
+void conn_disconnect(struct conn *c, uint16_t code, const char *reason)
+{
+    if (conn_is_remote(c)) {
+        remote_close(c, code);
+    } else {
+        ws_close(c->ws, code, reason);
+    }
 }
 
 bool conn_flush(struct conn *c)
@@ -146,7 +183,13 @@ void conn_send_text(struct conn *c, const struct bytes *text)
 
 void conn_send_json(struct conn *c, const struct bytes *json)
 {
-    (c->irc != NULL ? irc_answer : conn_send_text)(c, json);
+    if (conn_is_remote(c)) {
+        remote_send(c, json);
+    } else if (c->irc != NULL) {
+        irc_answer(c, json);
+    } else {
+        conn_send_text(c, json);
+    }
 }
 
 struct bytes answer_begin(const char *type, const char *room, const char *nonce)
@@ -213,11 +256,11 @@ void conn_error_wait(struct conn *c, const char *code, const char *nonce, int64_
 void conn_charge(struct conn *c, uint64_t began_ns)
 {
     struct http_budget *budget = &c->chat->history;
-    uint64_t address = http_budget_address(ws_peer(c->ws)), now_ns = env_now_ns(c->chat->env);
+    uint64_t address = http_budget_address(conn_peer(c)), now_ns = env_now_ns(c->chat->env);
     budget->ms_per_s = c->chat->node->config->limits_request_ms_per_address;
     http_budget_charge(budget, address, now_ns - began_ns, now_ns);
     if (!http_budget_left(budget, address, now_ns)) {
         metric_add(c->chat->rested, 1);
-        ws_rest(c->ws, REST_US);
+        conn_rest(c, REST_US);
     }
 }

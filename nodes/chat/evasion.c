@@ -16,7 +16,7 @@
 uint64_t evasion_address(const struct conn *c)
 {
     bool loopback = false;
-    uint64_t address = address_key(ws_peer(c->ws), &loopback);
+    uint64_t address = address_key(conn_peer(c), &loopback);
     return loopback ? 0 : address;
 }
 

@@ -100,7 +100,8 @@ void chat_on_event(void *data, const struct view_event *event)
         if (outcome->for_moderators) {
             tell_moderation(room, event->record, outcome->reviewed);
         }
-        if (item.record == NULL || (room->format == FORMAT_SAMPLED && !in_sample(room, &item))) {
+        if (item.record == NULL || room->format == FORMAT_REMOTE ||
+            (room->format == FORMAT_SAMPLED && !in_sample(room, &item))) {
             continue;
         }
         if (chat->scratch.len == 0) {

@@ -138,7 +138,7 @@ static void do_ping(struct conn *c, struct request *r)
 }
 
 const struct command commands_room[] = {
-    {"auth", .run = do_auth},
+    {"auth", RUNS_ON_NODE, .run = do_auth},
     {"join", NEEDS_ROOM, do_join, .usage = "after must be an offset, history 0 to 100"},
     {"leave", NEEDS_ROOM, .run = do_leave},
     {"history", NEEDS_ROOM, do_history, .usage = "before must be an offset, limit 1 to 100"},

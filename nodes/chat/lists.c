@@ -182,11 +182,12 @@ static void do_card(struct conn *c, struct request *r)
 }
 
 const struct command commands_lists[] = {
-    {"bans", NEEDS_MODERATOR, do_bans, .usage = "after must be a user name, limit 1 to 100"},
-    {"held", NEEDS_MODERATOR | NEEDS_TIME, do_held, .level = VIEW_RULES_6},
-    {"log", NEEDS_MODERATOR | NEEDS_TIME, do_log, .level = VIEW_RULES_6},
-    {"filters", NEEDS_MODERATOR | NEEDS_TIME, do_filters, .level = VIEW_RULES_6},
-    {"card", NEEDS_MODERATOR | NEEDS_TIME, do_card, VIEW_RULES_6,
+    {"bans", NEEDS_MODERATOR | WRITES_NOTHING, do_bans,
+     .usage = "after must be a user name, limit 1 to 100"},
+    {"held", NEEDS_MODERATOR | NEEDS_TIME | WRITES_NOTHING, do_held, .level = VIEW_RULES_6},
+    {"log", NEEDS_MODERATOR | NEEDS_TIME | WRITES_NOTHING, do_log, .level = VIEW_RULES_6},
+    {"filters", NEEDS_MODERATOR | NEEDS_TIME | WRITES_NOTHING, do_filters, .level = VIEW_RULES_6},
+    {"card", NEEDS_MODERATOR | NEEDS_TIME | WRITES_NOTHING, do_card, VIEW_RULES_6,
      .usage = "user must be a user name"},
     {0},
 };

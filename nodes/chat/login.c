@@ -14,8 +14,8 @@ bool conn_check_token(struct conn *c, const char *token, const char *nonce,
     }
     if (rv == WEIR_EAUTH) {
         c->user[0] = '\0';
+        conn_rest(c, auth_failed(c->chat->node->auth, "chat", conn_peer(c), "unknown token"));
         conn_error(c, "bad_token", nonce, "this token is unknown or has been revoked");
-        ws_rest(c->ws, auth_failed(c->chat->node->auth, "chat", ws_peer(c->ws), "unknown token"));
     } else if (rv < 0) {
         conn_error(c, "unavailable", nonce, "tokens cannot be checked now: %s", error_name(rv));
     }

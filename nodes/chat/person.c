@@ -2,11 +2,13 @@
 
 #include <stdio.h>
 
+#include "nodes/chat/link/forward.h"
 #include "proto/accounts.pb-c.h"
 #include "views/accounts/private.h"
 #include "views/record.h"
 
-#define MUTED_MAX 500
+#define MUTED_MAX   500
+#define HOLDERS_MAX 1000
 
 struct preferences {
     char name[ACCOUNT_PRIVATE_NAME];
@@ -56,6 +58,10 @@ const char *person_badge(enum account_role role)
 
 void person_put(struct bytes *out, struct conn *c, const char *room)
 {
+    if (c->chat->forwarder != NULL) {
+        forward_person_put(out, c);
+        return;
+    }
     struct views *views = c->chat->views;
     struct preferences p = {.values = WEIR__PRIVATE_CHATTER__INIT};
     struct account_user user;
@@ -151,7 +157,40 @@ static void do_role(struct conn *c, struct request *r)
     }
 }
 
+struct holders {
+    const char *badge;
+    struct bytes json;
+    unsigned n;
+};
+
+static int add_holder(void *data, const struct account_role_entry *entry)
+{
+    struct holders *h = data;
+    if (strcmp(person_badge(entry->role), h->badge) == 0) {
+        json_put_comma(&h->json);
+        json_put_string(&h->json, entry->user);
+        h->n++;
+    }
+    return h->n == HOLDERS_MAX;
+}
+
+static void do_holders(struct conn *c, struct request *r)
+{
+    const char *badge = member_text(r->json, "role");
+    if (badge == NULL || (strcmp(badge, "moderator") != 0 && strcmp(badge, "vip") != 0)) {
+        request_wrong(c, r);
+        return;
+    }
+    struct holders h = {.badge = badge, .json = answer_begin("holders", r->room, r->nonce)};
+    bytes_printf(&h.json, ",\"users\":[");
+    int rc = accounts_roles(c->chat->views, r->room, add_holder, &h);
+    bytes_put_u8(&h.json, ']');
+    request_answer(c, r, &h.json, rc);
+}
+
 const struct command commands_person[] = {
+    {"holders", NEEDS_ROOM | NEEDS_TIME | RUNS_ON_NODE | WRITES_NOTHING, do_holders,
+     .usage = "role must be moderator or vip"},
     {"color", NEEDS_USER | NEEDS_PACE, do_color,
      .usage = "color must look like #1e90ff, or be empty"},
     {"mute", NEEDS_USER | NEEDS_PACE, do_mute, .usage = "user must be the name of another user",

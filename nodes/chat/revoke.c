@@ -3,7 +3,7 @@
  * not logged out here: its token is checked at its next command. */
 #include <string.h>
 
-#include "nodes/chat/chat_priv.h"
+#include "nodes/chat/link/remote.h"
 #include "proto/accounts.pb-c.h"
 
 static void check_conn(struct conn *c, const Weir__AccountsRecord *m)
@@ -65,7 +65,9 @@ static void check_standing(struct room *room)
          n > 0; n--) {
         struct conn *c = room->subs[n - 1]->conn;
         sub_free(room->subs[n - 1]);
-        conn_error(c, "room_not_found", NULL, "%s is not available any more", ch.name);
+        if (!conn_is_remote(c)) { /* its relay tells it */
+            conn_error(c, "room_not_found", NULL, "%s is not available any more", ch.name);
+        }
     }
 }
 

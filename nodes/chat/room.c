@@ -5,6 +5,8 @@
 #include "base/logging.h"
 #include "nodes/chat/irc/events.h"
 #include "nodes/chat/json_out.h"
+#include "nodes/chat/link/forward.h"
+#include "nodes/chat/link/remote.h"
 #include "nodes/chat/policy.h"
 
 #define PUSH_CAP      (256u << 10) /* bytes for one connection in one pass */
@@ -234,6 +236,10 @@ bool conn_moderates(const struct conn *c, const char *room)
 
 void conn_check_sampling(struct conn *c)
 {
+    if (conn_is_remote(c)) {
+        remote_check_sampling(c);
+        return;
+    }
     for (struct sub *sub = c->subs; sub != NULL; sub = sub->next) {
         sub->promoted = sub->room->format == FORMAT_SAMPLED && conn_moderates(c, sub->room->name);
     }
@@ -261,6 +267,7 @@ int sub_new(struct conn *c, struct room *room, struct sub **ret_sub)
     room->subs[room->n_subs++] = sub;
     c->subs = sub;
     c->n_subs++;
+    forward_presence(c, room->name);
     *ret_sub = sub;
     return 0;
 }
@@ -281,6 +288,7 @@ void sub_free(struct sub *sub)
     }
     *link = sub->next;
     c->n_subs--;
+    forward_presence(c, room->name);
     uint32_t gap = sub->index, last = --room->n_subs;
     if (room->passing && gap < room->pass_at) {
         /* A served one fills the gap, or the pass would miss the last one. */

@@ -19,7 +19,7 @@ void chat_on_skipped(void *data, enum view_topic topic, uint32_t partition)
             room->ring.whole_from = next;
         }
         for (uint32_t i = 0; i < room->n_subs; i++) {
-            ws_close(room->subs[i]->conn->ws, CLOSE_SERVICE_RESTART, "this node was behind");
+            conn_disconnect(room->subs[i]->conn, CLOSE_SERVICE_RESTART, "this node was behind");
         }
     }
 }

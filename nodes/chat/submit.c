@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "nodes/chat/command.h"
+#include "nodes/chat/link/remote.h"
 #include "views/accounts/private.h"
 
 struct submission {
@@ -11,6 +12,7 @@ struct submission {
     struct conn *conn; /* NULL once it has closed */
     struct list link, by_conn;
     const struct command *command; /* NULL: the gateway's own */
+    uint32_t number;
     enum view_topic topic;
     char key[PRIVATE_KEY_MAX];
     char nonce[CHAT_NONCE_MAX + 1];
@@ -90,6 +92,7 @@ static void on_submitted(struct view_submit *req, int status, enum verdict verdi
     if (c != NULL) {
         list_remove(&s->by_conn);
         c->n_sends--;
+        conn_set_request_number(c, s->number);
     }
     if (s->chat != NULL) {
         list_remove(&s->link);
@@ -155,6 +158,7 @@ bool request_submit_to(struct conn *c, const struct request *r, enum view_topic 
         return false;
     }
     s->conn = c;
+    s->number = conn_request_number(c);
     s->command = r->command;
     memcpy(s->nonce, r->nonce, strnlen(r->nonce, CHAT_NONCE_MAX));
     list_push_back(&c->sends, &s->by_conn);

@@ -7,6 +7,7 @@
 #include "base/grow.h"
 #include "base/scheduler.h"
 #include "nodes/chat/command.h"
+#include "nodes/chat/link/remote.h"
 #include "nodes/common/gate/filter.h"
 #include "nodes/common/gate/words.h"
 #include "views/accounts/standing.h"
@@ -32,6 +33,7 @@ struct deletion {
 struct trial {
     struct list link;
     struct conn *conn;
+    uint32_t number; /* of its request */
     char room[NAME_LEN_MAX + 1];
     struct filter *filter;
     struct weir_consumer *consumer;
@@ -126,6 +128,7 @@ static void finish(struct trial *t, bool complete)
     bytes_printf(&t->json, "],\"complete\":%s", complete ? "true" : "false");
     json_put_number(&t->json, "checked", t->checked);
     json_put_number(&t->json, "matched", t->matched);
+    conn_set_request_number(t->conn, t->number);
     conn_answer(t->conn, &t->json);
     trial_free(t);
 }
@@ -309,6 +312,7 @@ static void do_try_filter(struct conn *c, struct request *r)
         return;
     }
     t->conn = c;
+    t->number = conn_request_number(c);
     t->filter = filter;
     t->first = erased;
     memcpy(t->room, r->channel.name, sizeof(t->room));
@@ -336,7 +340,7 @@ void conn_forget_trials(struct conn *c)
 }
 
 const struct command commands_trial[] = {
-    {"try_filter", NEEDS_MODERATOR, do_try_filter, VIEW_RULES_1, CHAT_BODY(FILTER),
+    {"try_filter", NEEDS_MODERATOR | WRITES_NOTHING, do_try_filter, VIEW_RULES_1, CHAT_BODY(FILTER),
      "pattern regex? exceptions?",
      .usage = "expected a pattern and up to 10 exceptions of at most 200 bytes"},
     {0},

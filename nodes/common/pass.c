@@ -42,9 +42,14 @@ bool pass_write(const struct config *config, const struct pass *pass, char ret_t
            snprintf(ret_text, PASS_TEXT_MAX, PREFIX "%s", sealed) < PASS_TEXT_MAX;
 }
 
+bool pass_has_prefix(const char *text)
+{
+    return strncmp(text, PREFIX, strlen(PREFIX)) == 0;
+}
+
 bool pass_read(const struct config *config, const char *text, int64_t now_ms, struct pass *ret_pass)
 {
-    if (strncmp(text, PREFIX, strlen(PREFIX)) != 0 || strlen(text) >= PASS_TEXT_MAX) {
+    if (!pass_has_prefix(text) || strlen(text) >= PASS_TEXT_MAX) {
         return false;
     }
     const struct seal seal = seal_of(config);

@@ -18,6 +18,8 @@ struct pass {
 
 /* False: out of memory. */
 bool pass_write(const struct config *config, const struct pass *pass, char ret_text[PASS_TEXT_MAX]);
+/* True for a text that is meant as a pass, not as a token. */
+bool pass_has_prefix(const char *text);
 /* False: the text is no pass of this cluster, or has expired. */
 bool pass_read(const struct config *config, const char *text, int64_t now_ms,
                struct pass *ret_pass);

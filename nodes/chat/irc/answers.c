@@ -2,9 +2,10 @@
 #include "nodes/chat/irc/irc.h"
 #include "nodes/chat/person.h"
 
-#define ATTEMPTS_MAX 10
-#define REPEAT_MS    500
-#define WAIT_MS_MAX  2000
+#define ATTEMPTS_MAX      10
+#define REPEAT_MS         500
+#define WAIT_MS_MAX       2000
+#define HOLDERS_BYTES_MAX 4000
 
 static void send_event(struct irc *irc, const struct bytes *json)
 {
@@ -99,6 +100,25 @@ static void on_error(struct irc *irc, const json_t *e)
     }
 }
 
+/* Clients expect a full stop only after the VIPs. */
+static void list_holders(struct irc *irc, const char *room, const json_t *users)
+{
+    char text[HOLDERS_BYTES_MAX + 64] = "Nobody has this role.";
+    struct bytes names;
+    bytes_init(&names, HOLDERS_BYTES_MAX);
+    for (size_t i = 0; i < json_array_size(users); i++) {
+        const char *user = json_string_value(json_array_get(users, i));
+        bytes_printf(&names, "%s%s", i > 0 ? ", " : "", user != NULL ? user : "");
+    }
+    if (names.len > 0) {
+        (void)snprintf(text, sizeof(text), "Users with this role: %.*s%s", (int)names.len,
+                       names.data,
+                       strcmp(member_text(irc->request, "role"), "vip") == 0 ? "." : "");
+    }
+    irc_notice(irc, room, names.len > 0 ? irc->slash->done : irc->slash->failed, text);
+    bytes_close(&names);
+}
+
 static void on_success(struct irc *irc, const char *type, const json_t *e, const struct bytes *json)
 {
     const char *room = member_text(irc->request, "room"), *n = irc->nick;
@@ -109,6 +129,8 @@ static void on_success(struct irc *irc, const char *type, const json_t *e, const
         irc_welcome(irc);
     } else if (irc->slash == NULL) {
         irc_say(irc, ":%s!%s@%s." IRC_SERVER " %s #%s", n, n, n, joined ? "JOIN" : "PART", room);
+    } else if (strcmp(type, "holders") == 0) {
+        list_holders(irc, room, json_object_get(e, "users"));
     } else if (irc->slash->done != NULL) {
         (void)snprintf(text, sizeof(text), "Done: /%s %s", irc->slash->name,
                        member_text(irc->request, "user"));

@@ -3,11 +3,10 @@
 #include <strings.h>
 
 #include "nodes/chat/irc/irc.h"
-#include "nodes/chat/person.h"
+#include "nodes/chat/members.h"
 
-#define CAPABILITIES      "twitch.tv/tags twitch.tv/commands twitch.tv/membership"
-#define ANONYMOUS         "justinfan"
-#define HOLDERS_BYTES_MAX 4000
+#define CAPABILITIES "twitch.tv/tags twitch.tv/commands twitch.tv/membership"
+#define ANONYMOUS    "justinfan"
 
 /* --- Log-in. Its commands come in any order. --- */
 
@@ -97,38 +96,6 @@ static void on_membership(struct irc *irc, struct irc_line *line)
     }
 }
 
-struct holders {
-    const char *badge;
-    struct bytes names;
-};
-
-static int add_holder(void *data, const struct account_role_entry *entry)
-{
-    struct holders *h = data;
-    if (strcmp(person_badge(entry->role), h->badge) == 0) {
-        bytes_printf(&h->names, "%s%s", h->names.len > 0 ? ", " : "", entry->user);
-    }
-    return bytes_error(&h->names);
-}
-
-/* Clients expect a full stop only after the VIPs. */
-static void list_holders(struct irc *irc, const char *room, const struct slash *slash,
-                         const char *badge)
-{
-    struct holders h = {.badge = badge};
-    char text[HOLDERS_BYTES_MAX + 64] = "Nobody has this role.";
-    bytes_init(&h.names, HOLDERS_BYTES_MAX);
-    if (name_valid(room)) {
-        (void)accounts_roles(irc->conn->chat->views, room, add_holder, &h);
-    }
-    if (h.names.len > 0) {
-        (void)snprintf(text, sizeof(text), "Users with this role: %.*s%s", (int)h.names.len,
-                       h.names.data, strcmp(badge, "vip") == 0 ? "." : "");
-    }
-    irc_notice(irc, room, h.names.len > 0 ? slash->done : slash->failed, text);
-    bytes_close(&h.names);
-}
-
 static void on_privmsg(struct irc *irc, struct irc_line *line)
 {
     const char *room = irc_name(line->params[0]);
@@ -144,8 +111,6 @@ static void on_privmsg(struct irc *irc, struct irc_line *line)
     } else if (request == NULL) {
         (void)snprintf(usage, sizeof(usage), "Usage: /%s %s", slash->name, slash->usage);
         irc_notice(irc, room, slash->failed, usage);
-    } else if (json_object_get(request, "holders") != NULL) {
-        list_holders(irc, room, slash, member_text(request, "holders"));
     } else {
         (void)json_object_set_new(request, "room", json_string(room));
         (void)json_object_set_new(request, "reply_to",

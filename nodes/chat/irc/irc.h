@@ -44,6 +44,8 @@ void irc_request(struct irc *irc, json_t *request, const struct slash *slash, co
 void irc_continue(struct irc *irc, int64_t repeat_ms);
 /* Call it before the message reaches the rings: its own connection does not get it. */
 void irc_skip_echo(struct chat *chat, const Weir__ChatRecord *message, int64_t offset);
+/* The same for this connection and the event at `offset`. */
+void irc_skip_event(struct conn *conn, const char *room, int64_t offset);
 
 /* --- commands.c */
 void irc_run_line(struct irc *irc, char *text);

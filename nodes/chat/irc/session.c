@@ -65,17 +65,24 @@ void irc_notice(struct irc *irc, const char *room, const char *id, const char *t
 }
 
 /* A client that is not reading gets its message after all. */
+void irc_skip_event(struct conn *c, const char *room, int64_t offset)
+{
+    struct sub *sub = conn_sub(c, room);
+    if (sub != NULL) {
+        sub_push(sub);
+        sub_push(sub); /* the frames may wrap around the ring's end */
+        sub->after = !sub->catching && sub->cursor == sub->room->ring.head ? offset : sub->after;
+    }
+}
+
 void irc_skip_echo(struct chat *chat, const Weir__ChatRecord *r, int64_t offset)
 {
     const Weir__ChatMessage *m = r->message;
     bool local_echo = strncmp(m->nonce, IRC_NONCE, strlen(IRC_NONCE)) == 0 &&
                       strcmp(m->style, "announcement") != 0;
     struct conn *c = local_echo ? chat_submitter(chat, m->user, m->nonce) : NULL;
-    struct sub *sub = c != NULL && c->irc != NULL ? conn_sub(c, r->room) : NULL;
-    if (sub != NULL) {
-        sub_push(sub);
-        sub_push(sub); /* the frames may wrap around the ring's end */
-        sub->after = !sub->catching && sub->cursor == sub->room->ring.head ? offset : sub->after;
+    if (c != NULL && c->irc != NULL) {
+        irc_skip_event(c, r->room, offset);
     }
 }
 

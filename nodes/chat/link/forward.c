@@ -1,0 +1,466 @@
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "nodes/chat/link/forward_priv.h"
+#include "nodes/common/pass.h"
+
+#define RESTORING_MAX         2048 /* log-ins on their way to a new node */
+#define RETRY_TICKS           10
+#define IDLE_TICKS_MAX        600 /* without viewers; then the link is closed */
+#define CLOSE_SERVICE_RESTART 1012
+
+METRIC_STATIC(gauge, viewers_open, "weir_relay_chat_logins",
+              "Chat connections that use the command link.");
+
+static struct forwarder *forwarder_of(const struct forward *f)
+{
+    return f->conn->chat->forwarder;
+}
+
+void forward_put(struct forward *f, struct link_message *m)
+{
+    m->viewer = f->id;
+    link_stream_put(forwarder_of(f)->uplink.stream, m);
+}
+
+/* --- Viewers --- */
+
+static uint32_t hash_of(uint32_t id)
+{
+    return map_hash(&id, sizeof(id));
+}
+
+static struct forward *find(const struct forwarder *fw, uint32_t id)
+{
+    MAP_FIND(it, &fw->viewers, hash_of(id))
+    {
+        struct forward *f = container_of(it, struct forward, link);
+        if (f->id == id) {
+            return f;
+        }
+    }
+    return NULL;
+}
+
+static void on_tick(struct env_timer *timer);
+
+static struct forward *forward_new(struct conn *c)
+{
+    struct forwarder *fw = c->chat->forwarder;
+    struct forward *f = calloc(1, sizeof(*f));
+    if (f == NULL) {
+        return NULL;
+    }
+    do {
+        f->id = ++fw->last_id;
+    } while (f->id == 0 || find(fw, f->id) != NULL);
+    f->conn = c;
+    list_init(&f->turn);
+    list_init(&f->pendings);
+    list_init(&f->echoes);
+    bytes_init(&f->person, CHAT_EVENT_MAX);
+    map_add(&fw->viewers, &f->link, hash_of(f->id));
+    metric_add(viewers_open, 1);
+    if (!fw->is_ticking) {
+        fw->is_ticking = true;
+        env_timer_start(&fw->tick, (uint64_t)UPLINK_TICK_MS * 1000, on_tick);
+    }
+    return f;
+}
+
+static void set_state(struct forward *f, enum forward_state state)
+{
+    struct forwarder *fw = forwarder_of(f);
+    if (f->state == FORWARD_RESTORING) {
+        fw->n_restoring--;
+    }
+    if (state == FORWARD_RESTORING) {
+        fw->n_restoring++;
+    }
+    f->state = state;
+    list_remove(&f->turn);
+}
+
+static void forget_token(struct forward *f)
+{
+    if (f->token != NULL) {
+        sodium_memzero(f->token, strlen(f->token));
+        free(f->token);
+        f->token = NULL;
+    }
+    f->conn->user[0] = '\0';
+}
+
+void forward_forget(struct conn *c)
+{
+    struct forward *f = c->forward;
+    if (f == NULL) {
+        return;
+    }
+    if (f->state != FORWARD_UNKNOWN && !c->chat->stopping) {
+        forward_put(f, &(struct link_message){.type = LINK_CLOSE});
+    }
+    set_state(f, FORWARD_UNKNOWN);
+    LIST_FOREACH_SAFE(it, next, &f->pendings)
+    {
+        forwarded_free(list_entry(it, struct forwarded, of_viewer));
+    }
+    echoes_forget(f);
+    forget_token(f);
+    bytes_close(&f->person);
+    map_remove(&c->chat->forwarder->viewers, &f->link);
+    metric_add(viewers_open, -1);
+    c->forward = NULL;
+    free(f);
+}
+
+void forward_release(struct forward *f)
+{
+    if (f->token == NULL && list_empty(&f->pendings)) {
+        forward_forget(f->conn);
+    }
+}
+
+/* --- Rooms and log-ins --- */
+
+static void tell_room(struct forward *f, const char *room, uint32_t flags)
+{
+    const struct sub *sub = conn_sub(f->conn, room);
+    struct link_message m = {.type = sub != NULL ? LINK_ENTER : LINK_LEAVE, .number = flags};
+    if (sub != NULL && sub->has_state) {
+        m.number |= LINK_WANTS_ROLE;
+    }
+    if (sub != NULL && sub->moderating) {
+        m.number |= LINK_WANTS_MODERATION;
+    }
+    link_set_name(&m, room);
+    forward_put(f, &m);
+}
+
+static void tell_rooms(struct forward *f, uint32_t flags)
+{
+    f->tells_rooms = true;
+    for (const struct sub *sub = f->conn->subs; sub != NULL; sub = sub->next) {
+        tell_room(f, sub->room->name, flags);
+    }
+}
+
+void forward_presence(struct conn *c, const char *room)
+{
+    if (c->chat->forwarder != NULL && c->forward != NULL && c->forward->tells_rooms &&
+        !c->chat->stopping) {
+        tell_room(c->forward, room, 0);
+    }
+}
+
+void forward_log_in(struct forward *f, const json_t *request, const json_t *authed)
+{
+    struct conn *c = f->conn;
+    const char *token = member_text(request, "token"), *user = member_text(authed, "user");
+    const char *display_name = member_text(authed, "display_name");
+    forget_token(f);
+    if (request != NULL && token != NULL && user != NULL && display_name != NULL) {
+        f->token = strdup(token);
+    }
+    if (f->token == NULL) {
+        conn_disconnect(c, 1011, "out of memory");
+        return;
+    }
+    (void)snprintf(c->user, sizeof(c->user), "%s", user);
+    (void)snprintf(c->display_name, sizeof(c->display_name), "%s", display_name);
+    tell_rooms(f, 0);
+}
+
+static void restore(struct forward *f)
+{
+    struct bytes json;
+    bytes_init(&json, LINK_REQUEST_MAX);
+    bytes_printf(&json, "{\"type\":\"auth\"");
+    json_put_member(&json, "token", f->token);
+    bytes_put_u8(&json, '}');
+    f->last_request = f->last_request % UINT32_MAX + 1;
+    f->restore_request = f->last_request;
+    forward_put(f, &(struct link_message){.type = LINK_REQUEST,
+                                          .request = f->restore_request,
+                                          .json = {json.data, json.len}});
+    bytes_close(&json);
+    set_state(f, FORWARD_RESTORING);
+}
+
+/* Sends what can be sent in the viewer's state. */
+static void advance(struct forward *f)
+{
+    struct uplink *uplink = &forwarder_of(f)->uplink;
+    if (uplink->stream == NULL) {
+        uplink_connect(uplink);
+        return;
+    }
+    if (f->state == FORWARD_UNKNOWN) {
+        struct link_message m = {.type = LINK_OPEN};
+        m.number = f->conn->irc != NULL ? LINK_IS_IRC : 0;
+        link_set_name(&m, conn_peer(f->conn));
+        forward_put(f, &m);
+        set_state(f, FORWARD_OPEN);
+    }
+    if (f->state == FORWARD_OPEN && f->token != NULL) {
+        restore(f);
+    } else if (f->state != FORWARD_RESTORING) {
+        set_state(f, FORWARD_READY);
+        forwarded_send_all(f);
+    }
+}
+
+static void restore_more(struct forwarder *fw)
+{
+    while (fw->uplink.stream != NULL && fw->n_restoring < RESTORING_MAX &&
+           !list_empty(&fw->to_restore)) {
+        advance(list_entry(list_pop(&fw->to_restore), struct forward, turn));
+    }
+}
+
+static void deliver(struct conn *c, const struct link_text *json)
+{
+    conn_send_json(c, &(struct bytes){.data = (uint8_t *)(uintptr_t)json->data, .len = json->len});
+}
+
+static void on_restored(struct forward *f, const struct link_message *m)
+{
+    json_t *answer = json_loadb((const char *)m->json.data, m->json.len, 0, NULL);
+    const char *code = member_text(answer, "code");
+    bool is_refused = code != NULL && strcmp(code, "bad_token") == 0;
+    json_decref(answer);
+    if ((m->number & LINK_IS_LOGGED_IN) != 0) {
+        set_state(f, FORWARD_READY);
+        tell_rooms(f, LINK_IS_RESTORED);
+        forwarded_send_all(f);
+        return;
+    }
+    set_state(f, FORWARD_OPEN);
+    if (!is_refused) {
+        list_push_back(&forwarder_of(f)->to_retry, &f->turn);
+        return;
+    }
+    if (pass_has_prefix(f->token)) { /* it may only have expired: the page has a newer one */
+        conn_disconnect(f->conn, CLOSE_SERVICE_RESTART, "log in again");
+        forward_forget(f->conn);
+        return;
+    }
+    forget_token(f);
+    deliver(f->conn, &m->json);
+    advance(f);
+    forward_release(f);
+}
+
+/* --- Messages of the node --- */
+
+static void keep_person(struct forward *f, const struct link_message *m)
+{
+    bytes_close(&f->person);
+    bytes_put(&f->person, m->person.data, m->person.len);
+}
+
+void forward_person_put(struct bytes *out, const struct conn *c)
+{
+    if (c->forward != NULL && c->forward->person.len > 0) {
+        bytes_put(out, c->forward->person.data, c->forward->person.len);
+    } else {
+        json_put_member(out, "user", c->user);
+        json_put_member(out, "display_name", c->display_name);
+    }
+}
+
+static void on_notice(struct forward *f, const struct link_message *m)
+{
+    /* A join that waits for the relay's room keeps the description that came for it. */
+    struct bytes kept = f->person;
+    bytes_init(&f->person, CHAT_EVENT_MAX);
+    keep_person(f, m);
+    deliver(f->conn, &m->json);
+    bytes_close(&f->person);
+    f->person = kept;
+    forward_release(f);
+}
+
+static void on_answer(struct forward *f, const struct link_message *m)
+{
+    struct forwarded *p = forwarded_find(f, m->request);
+    if (p != NULL && (p->kind == PENDING_JOIN) == (m->type == LINK_DESCRIPTION)) {
+        keep_person(f, m);
+        forwarded_answer(p, m);
+    }
+}
+
+static void on_output(struct forward *f, const struct link_message *m)
+{
+    if (f->state == FORWARD_RESTORING && m->request == f->restore_request) {
+        struct forwarder *fw = forwarder_of(f);
+        on_restored(f, m);
+        restore_more(fw);
+        return;
+    }
+    if (f->state != FORWARD_READY) {
+        return;
+    }
+    if ((m->number & LINK_IS_LOGGED_IN) == 0) {
+        forget_token(f);
+    }
+    if (m->request == 0) {
+        on_notice(f, m);
+    } else {
+        on_answer(f, m);
+    }
+}
+
+static void on_message(void *data, const struct link_message *m)
+{
+    struct forward *f = find(data, m->viewer);
+    if (f == NULL) {
+        return;
+    }
+    struct sub *sub = conn_sub(f->conn, m->name);
+    if (m->type == LINK_OUTPUT) {
+        on_output(f, m);
+    } else if (m->type == LINK_DESCRIPTION && m->request != 0) {
+        on_answer(f, m);
+    } else if (m->type == LINK_DESCRIPTION && sub != NULL) {
+        sub->promoted = sub->room->format == FORMAT_SAMPLED && (m->number & LINK_MODERATES) != 0;
+    } else if (m->type == LINK_WANTS && sub != NULL) {
+        sub->has_state = (m->number & LINK_WANTS_ROLE) != 0;
+        sub->moderating = (m->number & LINK_WANTS_MODERATION) != 0;
+    } else if (m->type == LINK_REST) {
+        conn_rest(f->conn, (uint64_t)m->number * 1000);
+    } else if (m->type == LINK_CLOSE) {
+        conn_disconnect(f->conn, (uint16_t)m->number, "closed by the node");
+    }
+}
+
+/* --- The link --- */
+
+/* Viewers that wait for an answer come first. */
+static void on_connected(void *data)
+{
+    struct forwarder *fw = data;
+    MAP_FOREACH(it, &fw->viewers)
+    {
+        struct forward *f = container_of(it, struct forward, link);
+        if (list_empty(&f->pendings)) {
+            list_push_back(&fw->to_restore, &f->turn);
+        } else {
+            advance(f);
+        }
+    }
+    restore_more(fw);
+}
+
+static void on_lost(void *data)
+{
+    struct forwarder *fw = data;
+    MAP_FOREACH(it, &fw->viewers)
+    {
+        struct forward *f = container_of(it, struct forward, link);
+        set_state(f, FORWARD_UNKNOWN);
+        f->tells_rooms = false;
+    }
+    forwarded_recall(fw);
+}
+
+static void on_unreachable(void *data)
+{
+    forwarded_expire(data, UINT64_MAX);
+}
+
+static void on_tick(struct env_timer *timer)
+{
+    struct forwarder *fw = timer->data;
+    fw->idle_ticks = fw->viewers.n == 0 ? fw->idle_ticks + 1 : 0;
+    if (fw->idle_ticks > IDLE_TICKS_MAX) {
+        uplink_close(&fw->uplink);
+        fw->is_ticking = false;
+        return;
+    }
+    uplink_tick(&fw->uplink);
+    forwarded_expire(fw, env_now_ns(timer->env));
+    if (++fw->ticks % RETRY_TICKS == 0) {
+        list_move_all(&fw->to_restore, &fw->to_retry);
+    }
+    restore_more(fw);
+    env_timer_start(timer, (uint64_t)UPLINK_TICK_MS * 1000, on_tick);
+}
+
+/* --- Requests --- */
+
+static bool needs_node(const struct conn *c, const struct request *r)
+{
+    if (r->command != NULL && (r->command->needs & RUNS_ON_NODE) != 0) {
+        return true;
+    }
+    if (c->user[0] == '\0') {
+        return false;
+    }
+    if (r->command == NULL) { /* a newer node may know it */
+        return true;
+    }
+    if (strcmp(r->command->name, "join") == 0) {
+        return c->irc != NULL || json_is_true(json_object_get(r->json, "sample"));
+    }
+    return command_is_forwarded(r->command);
+}
+
+bool forward_request(struct conn *c, const struct request *r)
+{
+    if (!needs_node(c, r)) {
+        return false;
+    }
+    if (c->forward == NULL && !c->chat->stopping) {
+        c->forward = forward_new(c);
+    }
+    struct forward *f = c->forward;
+    if (f == NULL || c->chat->stopping) {
+        conn_error(c, "unavailable", r->nonce, "this relay can't take requests now");
+        return true;
+    }
+    bytes_close(&f->person);
+    if (forwarded_add(f, r)) {
+        advance(f);
+    } else if (c->forward != NULL) {
+        forward_release(c->forward);
+    }
+    return true;
+}
+
+int forward_start(struct chat *chat, struct error *err)
+{
+    if (chat->node->upstream == NULL) {
+        return 0;
+    }
+    struct forwarder *fw = calloc(1, sizeof(*fw));
+    if (fw == NULL || env_timer_init(chat->env, &fw->tick) != 0) {
+        free(fw);
+        return error_set(err, WEIR_ENOMEM, "chat: out of memory");
+    }
+    const struct uplink_events events = {fw, on_connected, on_message, on_lost, on_unreachable};
+    uplink_init(&fw->uplink, chat->env, chat->node->upstream, &events);
+    fw->chat = chat;
+    fw->tick.data = fw;
+    list_init(&fw->to_restore);
+    list_init(&fw->to_retry);
+    list_init(&fw->joins);
+    list_init(&fw->requests);
+    chat->forwarder = fw;
+    return 0;
+}
+
+void forward_stop(struct chat *chat)
+{
+    if (chat->forwarder != NULL) {
+        env_timer_close(&chat->forwarder->tick);
+        uplink_close(&chat->forwarder->uplink);
+    }
+}
+
+void forward_free(struct chat *chat)
+{
+    free(chat->forwarder);
+    chat->forwarder = NULL;
+}

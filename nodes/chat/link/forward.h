@@ -1,0 +1,35 @@
+/* The relay's side of the command link: sends the requests that need a log-in to a node, and
+ * restores log-ins and rooms at the next node. Each request gets exactly one answer. */
+#ifndef NODES_CHAT_LINK_FORWARD_H
+#define NODES_CHAT_LINK_FORWARD_H
+
+#include "nodes/chat/chat_priv.h"
+
+struct request;
+
+/* Requests without an answer, in bytes with their bookkeeping. More get `busy`. */
+#define FORWARD_BYTES_PER_VIEWER_MAX (64u << 10)
+#define FORWARD_BYTES_MAX            (16u << 20)
+
+/* Sets chat->forwarder on a relay; does nothing on a node. WEIR_ENOMEM. */
+int forward_start(struct chat *chat, struct error *err);
+/* Ends the link. No request is answered afterwards. */
+void forward_stop(struct chat *chat);
+/* After all connections have closed. */
+void forward_free(struct chat *chat);
+
+/* The connection has entered or left the room. Does nothing on a node. */
+void forward_presence(struct conn *c, const char *room);
+
+/* --- On a relay only. */
+/* False: the relay runs this request itself, now. r->command may be NULL. */
+bool forward_request(struct conn *c, const struct request *r);
+/* The connection closes. */
+void forward_forget(struct conn *c);
+/* As person_put, from what the node has sent with the answer that is being delivered. */
+void forward_person_put(struct bytes *out, const struct conn *c);
+/* As irc_skip_echo. The message may arrive before or after its `ack`. */
+void forward_skip_echo(struct chat *chat, const char *room, const char *user, const char *nonce,
+                       int64_t offset);
+
+#endif

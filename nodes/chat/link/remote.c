@@ -1,0 +1,438 @@
+#include "nodes/chat/link/remote.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/logging.h"
+#include "nodes/chat/irc/irc.h"
+#include "nodes/chat/link/no_relays.h"
+#include "nodes/chat/link/stream.h"
+#include "nodes/chat/person.h"
+
+#define SILENT_CHECKS_MAX 30 /* 15 s */
+#define CLOSE_TRY_AGAIN   1013
+/* With this many unsent bytes, viewers that got more than their share in this second get `busy`. */
+#define CONGESTED_BYTES   (256u << 10)
+#define SHARE_BYTES_PER_S (64u << 10)
+#define OVERLOADED_BYTES  (8u << 20) /* with this many, all viewers do */
+
+METRIC_STATIC(gauge, links_open, "weir_chat_relay_links", "Open command links of relays.");
+METRIC_STATIC(gauge, viewers_open, "weir_chat_relay_viewers",
+              "Logged-in chat connections at relays that this node serves.");
+
+struct remote_link {
+    struct chat *chat;
+    struct list in_chat;
+    struct link_stream *stream;
+    struct relay_handle relay;
+    struct map viewers;
+    unsigned silent_checks;
+};
+
+struct remote {
+    struct conn conn;
+    struct remote_link *via;
+    struct map_link link;
+    uint32_t id;
+    uint32_t request; /* that the next output answers; 0: none */
+    uint32_t second, bytes_in_second;
+    bool is_irc;
+    char peer[LINK_NAME_MAX + 1];
+};
+
+static struct remote *remote_of(const struct conn *c)
+{
+    return container_of((uintptr_t)c, struct remote, conn);
+}
+
+static void put(struct remote *r, struct link_message *m)
+{
+    m->viewer = r->id;
+    link_stream_put(r->via->stream, m);
+}
+
+/* --- Output --- */
+
+uint32_t conn_request_number(const struct conn *c)
+{
+    return conn_is_remote(c) ? remote_of(c)->request : 0;
+}
+
+void conn_set_request_number(struct conn *c, uint32_t number)
+{
+    if (conn_is_remote(c)) {
+        remote_of(c)->request = number;
+    }
+}
+
+static struct link_text text_of(const struct bytes *b)
+{
+    return (struct link_text){b->data, bytes_error(b) == 0 ? b->len : 0};
+}
+
+/* IRC sends USERSTATE after these. */
+static void put_person_for(struct bytes *person, struct conn *c, const struct bytes *output)
+{
+    json_t *json = json_loadb((const char *)output->data, output->len, 0, NULL);
+    const char *type = member_text(json, "type");
+    if (strcmp(type, "authed") == 0 || strcmp(type, "ack") == 0 ||
+        strcmp(type, "role_changed") == 0) {
+        person_put(person, c, member_text(json, "room"));
+    }
+    json_decref(json);
+}
+
+static uint32_t *bytes_in_this_second(struct remote *r)
+{
+    uint32_t second = (uint32_t)(env_now_ns(r->conn.chat->env) / 1000000000u);
+    if (r->second != second) {
+        r->second = second;
+        r->bytes_in_second = 0;
+    }
+    return &r->bytes_in_second;
+}
+
+void remote_send(struct conn *c, const struct bytes *json)
+{
+    struct remote *r = remote_of(c);
+    struct bytes person;
+    if (bytes_error(json) != 0) {
+        remote_close(c, 1011);
+        return;
+    }
+    bytes_init(&person, CHAT_EVENT_MAX);
+    if (r->is_irc && c->user[0] != '\0') {
+        put_person_for(&person, c, json);
+    }
+    put(r, &(struct link_message){.type = LINK_OUTPUT,
+                                  .request = r->request,
+                                  .number = c->user[0] != '\0' ? LINK_IS_LOGGED_IN : 0,
+                                  .json = text_of(json),
+                                  .person = text_of(&person)});
+    *bytes_in_this_second(r) += (uint32_t)(json->len + person.len);
+    r->request = 0;
+    bytes_close(&person);
+}
+
+const char *remote_peer(const struct conn *c)
+{
+    return remote_of(c)->peer;
+}
+
+void remote_rest(struct conn *c, uint64_t us)
+{
+    if (us > 0) {
+        put(remote_of(c),
+            &(struct link_message){.type = LINK_REST, .number = (uint32_t)(us / 1000)});
+    }
+}
+
+void remote_close(struct conn *c, uint16_t code)
+{
+    remote_of(c)->request = 0;
+    put(remote_of(c), &(struct link_message){.type = LINK_CLOSE, .number = code});
+}
+
+static void describe(struct remote *r, const char *room, uint32_t request)
+{
+    struct link_message m = {.type = LINK_DESCRIPTION, .request = request};
+    struct bytes person;
+    bytes_init(&person, CHAT_EVENT_MAX);
+    if (name_valid(room) && r->conn.user[0] != '\0') {
+        m.number = conn_moderates(&r->conn, room) ? LINK_MODERATES : 0;
+        if (r->is_irc) {
+            person_put(&person, &r->conn, room);
+        }
+    }
+    link_set_name(&m, room);
+    m.person = text_of(&person);
+    put(r, &m);
+    bytes_close(&person);
+}
+
+static void check_sampling(struct remote *r, const char *room)
+{
+    if (!r->is_irc && conn_moderates(&r->conn, room)) {
+        describe(r, room, 0);
+    }
+}
+
+void remote_check_sampling(struct conn *c)
+{
+    for (const struct sub *sub = c->subs; sub != NULL; sub = sub->next) {
+        check_sampling(remote_of(c), sub->room->name);
+    }
+}
+
+/* --- Viewers --- */
+
+static uint32_t hash_of(uint32_t id)
+{
+    return map_hash(&id, sizeof(id));
+}
+
+static struct remote *find(const struct remote_link *l, uint32_t id)
+{
+    MAP_FIND(it, &l->viewers, hash_of(id))
+    {
+        struct remote *r = container_of(it, struct remote, link);
+        if (r->id == id) {
+            return r;
+        }
+    }
+    return NULL;
+}
+
+static void remote_free(struct remote *r)
+{
+    r->conn.chat->n_remote--;
+    metric_add(viewers_open, -1);
+    conn_release(&r->conn);
+    map_remove(&r->via->viewers, &r->link);
+    free(r);
+}
+
+static void on_open(struct remote_link *l, const struct link_message *m)
+{
+    bool has_room =
+        l->viewers.n < REMOTE_VIEWERS_PER_LINK_MAX && l->chat->n_remote < REMOTE_VIEWERS_MAX;
+    struct remote *r = has_room ? calloc(1, sizeof(*r)) : NULL;
+    if (r == NULL) {
+        const struct link_message refusal = {
+            .type = LINK_CLOSE, .viewer = m->viewer, .number = CLOSE_TRY_AGAIN};
+        link_stream_put(l->stream, &refusal);
+        return;
+    }
+    conn_init(&r->conn, l->chat, NULL);
+    r->via = l;
+    r->id = m->viewer;
+    r->is_irc = (m->number & LINK_IS_IRC) != 0;
+    memcpy(r->peer, m->name, sizeof(r->peer));
+    map_add(&l->viewers, &r->link, hash_of(r->id));
+    l->chat->n_remote++;
+    metric_add(viewers_open, 1);
+}
+
+static uint32_t wants_of(struct conn *c, const char *room)
+{
+    const struct sub *sub = room != NULL ? conn_sub(c, room) : NULL;
+    uint32_t wants = 0;
+    if (sub != NULL && sub->has_state) {
+        wants |= LINK_WANTS_ROLE;
+    }
+    if (sub != NULL && sub->moderating) {
+        wants |= LINK_WANTS_MODERATION;
+    }
+    return wants;
+}
+
+static bool must_wait(struct remote *r)
+{
+    size_t unsent = link_stream_unsent(r->via->stream);
+    return unsent > OVERLOADED_BYTES ||
+           (unsent > CONGESTED_BYTES && *bytes_in_this_second(r) > SHARE_BYTES_PER_S);
+}
+
+/* The relay remembers which notices a request has switched on, for its next link. */
+static void run(struct remote *r, const json_t *json)
+{
+    const char *room = member_text(json, "room");
+    uint32_t wanted = wants_of(&r->conn, room);
+    conn_request(&r->conn, json);
+    struct link_message wants = {.type = LINK_WANTS, .number = wants_of(&r->conn, room)};
+    if (wants.number != wanted) {
+        link_set_name(&wants, room);
+        put(r, &wants);
+    }
+}
+
+static void on_request(struct remote *r, const struct link_message *m)
+{
+    json_t *json =
+        json_loadb((const char *)m->json.data, m->json.len, JSON_REJECT_DUPLICATES, NULL);
+    r->request = m->request;
+    if (!json_is_object(json)) {
+        conn_error(&r->conn, "bad_json", NULL, "a message must be a JSON object");
+    } else if (must_wait(r)) {
+        const char *nonce = member_text(json, "nonce");
+        conn_error(&r->conn, "busy", nonce != NULL && strlen(nonce) <= CHAT_NONCE_MAX ? nonce : "",
+                   "the relay's connection to the cluster is full");
+    } else {
+        run(r, json);
+    }
+    r->request = 0;
+    json_decref(json);
+}
+
+static void on_enter(struct remote *r, const struct link_message *m)
+{
+    struct conn *c = &r->conn;
+    struct room *room = NULL;
+    struct sub *sub = NULL;
+    if (!name_valid(m->name) || conn_sub(c, m->name) != NULL || c->n_subs >= IRC_ROOMS_MAX ||
+        c->user[0] == '\0') {
+        return;
+    }
+    int rc = room_get(c->chat, m->name, FORMAT_REMOTE, &room);
+    if (rc == 0) {
+        rc = sub_new(c, room, &sub);
+    }
+    if (rc < 0) {
+        if (rc != WEIR_ENOTFOUND) {
+            remote_close(c, CLOSE_TRY_AGAIN);
+        }
+        return;
+    }
+    sub->has_state = r->is_irc || (m->number & LINK_WANTS_ROLE) != 0;
+    sub->moderating = (m->number & LINK_WANTS_MODERATION) != 0 && conn_moderates(c, m->name);
+    check_sampling(r, m->name);
+    if (sub->moderating && (m->number & LINK_IS_RESTORED) != 0) { /* it may have missed one */
+        struct bytes json = answer_begin("moderation", m->name, NULL);
+        conn_answer(c, &json);
+    }
+}
+
+static void on_leave(struct remote *r, const struct link_message *m)
+{
+    struct sub *sub = conn_sub(&r->conn, m->name);
+    if (sub != NULL) {
+        sub_free(sub);
+    }
+}
+
+/* --- Links --- */
+
+static bool is_fit(struct chat *chat)
+{
+    return relays_node_is_current(chat->node->relays) && views_ready(chat->views) &&
+           !chat->draining && !chat->stopping;
+}
+
+static void on_viewer_message(struct remote *r, const struct link_message *m)
+{
+    switch (m->type) {
+    case LINK_REQUEST:
+        on_request(r, m);
+        break;
+    case LINK_ENTER:
+        on_enter(r, m);
+        break;
+    case LINK_LEAVE:
+        on_leave(r, m);
+        break;
+    case LINK_DESCRIBE:
+        describe(r, m->name, m->request);
+        break;
+    case LINK_CLOSE:
+        remote_free(r);
+        break;
+    default:
+        break;
+    }
+}
+
+static void on_message(void *data, const struct link_message *m)
+{
+    struct remote_link *l = data;
+    struct remote *r = find(l, m->viewer);
+    l->silent_checks = 0;
+    if (m->type == LINK_PING) {
+        const struct link_message pong = {.type = LINK_PONG,
+                                          .number = is_fit(l->chat) ? 0 : LINK_IS_UNFIT};
+        link_stream_put(l->stream, &pong);
+    } else if (r != NULL) {
+        on_viewer_message(r, m);
+    } else if (m->type == LINK_OPEN) {
+        on_open(l, m);
+    }
+}
+
+static void link_free(struct remote_link *l)
+{
+    MAP_FOREACH(it, &l->viewers)
+    {
+        remote_free(container_of(it, struct remote, link));
+    }
+    link_stream_close(l->stream);
+    list_remove(&l->in_chat);
+    l->chat->n_remote_links--;
+    metric_add(links_open, -1);
+    free(l);
+}
+
+static void on_broken(void *data, int status)
+{
+    log_info("chat_link_closed", "reason=\"%s\"", error_name(status));
+    link_free(data);
+}
+
+struct arrival {
+    struct chat *chat;
+    struct relay_handle relay;
+};
+
+static void on_upgraded(void *data, struct env_stream *socket, const uint8_t *early, size_t n)
+{
+    const struct arrival *a = data;
+    struct remote_link *l = malloc(sizeof(*l));
+    if (l == NULL) {
+        env_stream_close(socket, NULL, NULL);
+        return;
+    }
+    *l = (struct remote_link){.chat = a->chat, .relay = a->relay};
+    const struct link_stream_events events = {l, on_message, on_broken};
+    l->stream = link_stream_new(a->chat->env, socket, LINK_FRAME_UP_MAX, &events);
+    if (l->stream == NULL) {
+        free(l);
+        return;
+    }
+    list_push_back(&a->chat->remote_links, &l->in_chat);
+    a->chat->n_remote_links++;
+    metric_add(links_open, 1);
+    link_stream_start(l->stream, early, n);
+}
+
+static void on_handshake(void *chat, struct http_exchange *ex)
+{
+    struct arrival a = {.chat = chat};
+    const char *protocol = http_header(ex, "upgrade");
+    if (!relays_identify_link(a.chat->node->relays, ex, &a.relay)) {
+        http_respond_text(ex, 401, "this address is for relays");
+    } else if (protocol == NULL || strcmp(protocol, LINK_PROTOCOL) != 0) {
+        static const char text[] = "this node speaks " LINK_PROTOCOL "\n";
+        http_respond(ex, 426, "text/plain; charset=utf-8", "Upgrade: " LINK_PROTOCOL "\r\n",
+                     http_body_copy(text, strlen(text)));
+    } else if (!is_fit(chat) || a.chat->n_remote_links >= REMOTE_LINKS_MAX) {
+        http_respond_text(ex, 503, "this node takes no command links now; use another node");
+    } else {
+        http_upgrade(ex, "Upgrade: " LINK_PROTOCOL "\r\nConnection: Upgrade\r\n", on_upgraded, &a);
+    }
+}
+
+int remote_start(struct chat *chat, struct error *err)
+{
+    const struct http_route route = {
+        .method = "GET", .path = LINK_PATH, .handler = on_handshake, .data = chat};
+    return chat->node->upstream == NULL ? node_routes(chat->node, &route, 1, err) : 0;
+}
+
+void remote_check_links(struct chat *chat)
+{
+    LIST_FOREACH_SAFE(it, next, &chat->remote_links)
+    {
+        struct remote_link *l = list_entry(it, struct remote_link, in_chat);
+        if (!relays_still_valid(chat->node->relays, &l->relay)) {
+            on_broken(l, WEIR_EAUTH);
+        } else if (++l->silent_checks > SILENT_CHECKS_MAX) {
+            on_broken(l, WEIR_ETIMEOUT);
+        }
+    }
+}
+
+void remote_close_links(struct chat *chat)
+{
+    LIST_FOREACH_SAFE(it, next, &chat->remote_links)
+    {
+        link_free(list_entry(it, struct remote_link, in_chat));
+    }
+}

@@ -1,0 +1,176 @@
+#include "nodes/chat/link/uplink.h"
+
+#include "base/backoff.h"
+#include "base/logging.h"
+#include "base/metrics.h"
+
+/* Silence is counted in ticks, so that a pause of this process is not taken for the node's. */
+#define PING_TICKS        2
+#define SUSPECT_TICKS     6
+#define UNREACHABLE_TICKS 30
+#define GIVE_UP_TICKS     100
+#define PAUSE_TICKS_MAX   5
+#define QUICK_ATTEMPTS    3
+#define DIAL_MS           750
+#define DIAL_MS_MAX       3000
+
+METRIC_STATIC(counter, links_total, "weir_relay_command_links_total",
+              "Command links that a node has accepted.");
+
+void uplink_init(struct uplink *u, struct env *env, struct upstream *upstream,
+                 const struct uplink_events *events)
+{
+    *u = (struct uplink){.env = env, .upstream = upstream, .events = *events};
+}
+
+static bool is_suspect(const struct uplink *u)
+{
+    return u->is_unfit || u->quiet_ticks >= SUSPECT_TICKS;
+}
+
+static void drop(struct uplink *u, const char *reason)
+{
+    log_warn("relay_command_link_lost", "node=%s:%u reason=\"%s\"", u->hop.at.host,
+             (unsigned)u->hop.at.port, reason);
+    link_stream_close(u->stream);
+    u->stream = NULL;
+    u->is_unfit = false;
+    u->events.lost(u->events.data);
+}
+
+static void on_message(void *data, const struct link_message *m)
+{
+    struct uplink *u = data;
+    u->quiet_ticks = 0;
+    if (m->type != LINK_PONG) {
+        u->events.message(u->events.data, m);
+        return;
+    }
+    u->is_unfit = (m->number & LINK_IS_UNFIT) != 0;
+    if (!u->is_unfit) {
+        u->failures = 0;
+        u->pause_ticks = 0;
+    }
+}
+
+static void count_failure(struct uplink *u)
+{
+    if (++u->failures >= QUICK_ATTEMPTS) {
+        u->pause_ticks = (unsigned)backoff(1, u->failures - QUICK_ATTEMPTS, PAUSE_TICKS_MAX);
+    }
+}
+
+static void on_broken(void *data, int status)
+{
+    struct uplink *u = data;
+    upstream_failed(u->upstream, &u->hop);
+    count_failure(u);
+    drop(u, error_name(status));
+    uplink_connect(u);
+}
+
+static void adopt(struct uplink *u, struct env_stream *socket, const uint8_t *early, size_t n)
+{
+    const struct link_stream_events events = {u, on_message, on_broken};
+    if (u->stream != NULL) {
+        drop(u, u->is_unfit ? "the node is drained or cut off" : "the node is silent");
+    }
+    u->stream = link_stream_new(u->env, socket, LINK_FRAME_DOWN_MAX, &events);
+    if (u->stream != NULL) {
+        u->hop = u->dialled;
+        u->quiet_ticks = 0;
+        metric_add(links_total, 1);
+        u->events.connected(u->events.data);
+        link_stream_start(u->stream, early, n);
+    }
+}
+
+static void on_dialled(void *data, int status, struct env_stream *socket, const uint8_t *early,
+                       size_t n)
+{
+    struct uplink *u = data;
+    u->call = NULL;
+    if (socket != NULL && u->stream != NULL && !is_suspect(u)) {
+        env_stream_close(socket, NULL, NULL); /* the old node has recovered */
+        return;
+    }
+    if (socket != NULL) {
+        adopt(u, socket, early, n);
+        return;
+    }
+    if (u->failures == QUICK_ATTEMPTS) {
+        log_warn("relay_command_link_refused", "node=%s:%u status=%d", u->dialled.at.host,
+                 (unsigned)u->dialled.at.port, status);
+    }
+    upstream_failed(u->upstream, &u->dialled);
+    count_failure(u);
+    if (u->stream == NULL && u->quiet_ticks >= UNREACHABLE_TICKS) {
+        u->events.unreachable(u->events.data);
+    }
+    uplink_connect(u);
+}
+
+static void dial(struct uplink *u)
+{
+    struct error err;
+    if (u->call != NULL || u->pause_ticks > 0) {
+        return;
+    }
+    if (u->stream != NULL) {
+        upstream_failed(u->upstream, &u->hop);
+    }
+    if (upstream_choose(u->upstream, NULL, &u->dialled) < 0 ||
+        (u->stream != NULL && u->dialled.id == u->hop.id)) {
+        return;
+    }
+    /* LINK HEADER */
+    uint32_t timeout_ms = (uint32_t)backoff(DIAL_MS, u->failures / 2, DIAL_MS_MAX);
+    const struct http_call_options options =
+        upstream_request(&u->dialled, LINK_PATH, timeout_ms, 4096);
+    if (http_dial_upgrade(u->dialled.client, &options, LINK_PROTOCOL, on_dialled, u, &u->call,
+                          &err) < 0) {
+        u->call = NULL;
+        upstream_failed(u->upstream, &u->dialled);
+        count_failure(u);
+    }
+}
+
+void uplink_connect(struct uplink *u)
+{
+    if (u->stream == NULL) {
+        dial(u);
+    }
+}
+
+void uplink_tick(struct uplink *u)
+{
+    u->quiet_ticks++;
+    if (u->pause_ticks > 0) {
+        u->pause_ticks--;
+    }
+    if (u->stream != NULL && u->quiet_ticks >= GIVE_UP_TICKS) {
+        upstream_failed(u->upstream, &u->hop);
+        drop(u, "the node is silent");
+    }
+    if (u->stream != NULL && ++u->ticks % PING_TICKS == 0) {
+        link_stream_put(u->stream, &(struct link_message){.type = LINK_PING});
+    }
+    if (u->stream == NULL || is_suspect(u)) {
+        dial(u);
+    }
+    if (u->stream == NULL && u->call == NULL && u->pause_ticks == 0 &&
+        u->quiet_ticks >= UNREACHABLE_TICKS) {
+        u->events.unreachable(u->events.data);
+    }
+}
+
+void uplink_close(struct uplink *u)
+{
+    if (u->call != NULL) {
+        http_call_cancel(u->call);
+    }
+    if (u->stream != NULL) {
+        link_stream_close(u->stream);
+    }
+    *u = (struct uplink){.env = u->env, .upstream = u->upstream, .events = u->events};
+}

@@ -1,0 +1,45 @@
+/* Keeps a relay's command link to one of the nodes.
+ *
+ * A silent node is left only once another one has accepted a link. So a lost packet or a busy node
+ * does not end a link that has no replacement. */
+#ifndef NODES_CHAT_LINK_UPLINK_H
+#define NODES_CHAT_LINK_UPLINK_H
+
+#include "nodes/chat/link/stream.h"
+#include "nodes/upstream/upstream.h"
+
+#define UPLINK_TICK_MS 100
+
+struct uplink_events {
+    void *data;
+    void (*connected)(void *data);
+    void (*message)(void *data, const struct link_message *m);
+    /* The node has forgotten all viewers. */
+    void (*lost)(void *data);
+    /* An attempt has failed after some seconds without a link. */
+    void (*unreachable)(void *data);
+};
+
+struct uplink {
+    struct env *env;
+    struct upstream *upstream;
+    struct uplink_events events;
+    struct link_stream *stream; /* NULL: no link */
+    struct upstream_hop hop;    /* of the stream */
+    struct http_call *call;     /* NULL: not dialling */
+    struct upstream_hop dialled;
+    bool is_unfit;        /* the node has said so */
+    unsigned quiet_ticks; /* since the last message, also without a link */
+    unsigned ticks, failures, pause_ticks;
+};
+
+void uplink_init(struct uplink *u, struct env *env, struct upstream *upstream,
+                 const struct uplink_events *events);
+/* Dials if there is no link and no attempt has just failed. No event runs inside it. */
+void uplink_connect(struct uplink *u);
+/* Call it every UPLINK_TICK_MS while the link is needed. */
+void uplink_tick(struct uplink *u);
+/* Without an event. It may connect again. */
+void uplink_close(struct uplink *u);
+
+#endif
