@@ -2,18 +2,18 @@ weir_layer(jepsen/history SOURCES history/history.c history/edn.c history/memory
 
 # The checker does not link any server code.
 weir_layer(jepsen/check SOURCES check/report.c check/table.c check/windows.c check/kafka.c check/linear.c check/bank.c
-  check/ledger.c check/set.c check/chat.c check/lifecycle.c check/archive.c check/removals.c check/stalls.c check/stats.c check/plot.c DEPS jepsen/history LIBS m)
+  check/ledger.c check/set.c check/chat.c check/lifecycle.c check/archive.c check/probes.c check/removals.c check/stalls.c check/stats.c check/plot.c DEPS jepsen/history LIBS m)
 add_executable(weir-check check/main.c)
 target_link_libraries(weir-check PRIVATE weir_flags weir_jepsen_check weir_jepsen_history)
 
 # The control program, with hosts, faults and workloads; and the program that delays packets.
-weir_layer(jepsen/hosts SOURCES hosts/backup.c hosts/hosts.c hosts/names.c DEPS base)
+weir_layer(jepsen/hosts SOURCES hosts/backup.c hosts/hosts.c hosts/names.c hosts/relays.c DEPS base)
 weir_layer(jepsen/nemesis SOURCES nemesis/nemesis.c nemesis/faults.c nemesis/faults_net.c nemesis/faults_node.c
   nemesis/faults_disk.c nemesis/faults_clock.c nemesis/faults_member.c nemesis/faults_vote.c nemesis/faults_deposed.c
-  nemesis/faults_clone.c
+  nemesis/faults_clone.c nemesis/faults_relay.c
   DEPS jepsen/hosts jepsen/history base)
 weir_layer(jepsen/workloads SOURCES workloads/clients.c workloads/near.c workloads/log.c workloads/registers.c workloads/web.c workloads/ledger.c workloads/chat.c workloads/chat_wire.c workloads/sessions.c
-  workloads/hls.c workloads/encoder.c workloads/stage.c workloads/publisher.c workloads/reader.c workloads/archive.c workloads/editor.c workloads/lifecycle.c workloads/player.c workloads/broadcast.c
+  workloads/hls.c workloads/encoder.c workloads/stage.c workloads/publisher.c workloads/reader.c workloads/archive.c workloads/editor.c workloads/lifecycle.c workloads/player.c workloads/prober.c workloads/broadcast.c
   DEPS jepsen/hosts jepsen/history clients/log log net proto config base PKGS jansson libsodium)
 weir_layer(jepsen/control SOURCES control/summary.c DEPS jepsen/history)
 add_executable(weir-jepsen control/main.c control/matrix.c control/proof.c control/run.c)

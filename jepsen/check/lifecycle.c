@@ -6,7 +6,7 @@
  *     sequence), :parts [[msn part crc session size] ..] in order, oldest first (nil where not
  *     known), :offset and :hash of its position; or :malformed "why"
  *   :view {:node "n1", :topic "chat", :partition 2} -> and :offset, :hash
- *   :play: stalls.c; :broadcasts, :vod: archive.c
+ *   :play: stalls.c; :broadcasts, :vod: archive.c; :probe: probes.c
  *
  *   inconsistent-part         one part, two contents
  *   nonmonotonic-playlist     the newest part or the media sequence of a reader's next playlist is
@@ -210,6 +210,7 @@ void check_lifecycle(const struct ops *ops, struct report *r)
     judge(&l);
     stalls_check(&l);
     removals_check(&l);
+    probes_check(&l);
     archive_check(&l);
     if (l.playlists + l.plays + l.segments == 0) {
         r->unknown = "no broadcast was read";

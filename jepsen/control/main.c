@@ -36,6 +36,7 @@ static int usage(void)
         "  --time S       duration of a run in seconds (60)\n"
         "  --seed N       of the schedule and the operations (from the clock)\n"
         "  --nodes N      in the cluster (5)\n"
+        "  --relays N     between the clients and the cluster, at most 5; for chat and broadcast\n"
         "  --processes N  clients\n"
         "  --pause MS     mean pause of a client between two operations\n"
         "  --quiet-ms N, --fault-ms N  mean times between faults and of one (4000)\n"
@@ -129,6 +130,7 @@ enum {
     OPT_TIME,
     OPT_SEED,
     OPT_NODES,
+    OPT_RELAYS,
     OPT_PROCESSES,
     OPT_PAUSE,
     OPT_QUIET,
@@ -157,6 +159,7 @@ static const struct option options[] = {{"workload", 1, NULL, OPT_WORKLOAD},
                                         {"time", 1, NULL, OPT_TIME},
                                         {"seed", 1, NULL, OPT_SEED},
                                         {"nodes", 1, NULL, OPT_NODES},
+                                        {"relays", 1, NULL, OPT_RELAYS},
                                         {"processes", 1, NULL, OPT_PROCESSES},
                                         {"pause", 1, NULL, OPT_PAUSE},
                                         {"runs", 1, NULL, OPT_RUNS},
@@ -204,7 +207,7 @@ struct asked {
 static int take_figure(struct matrix_options *o, int c)
 {
     static const int figures[] = {OPT_TIME, OPT_SEED,  OPT_NODES,    OPT_PROCESSES, OPT_RUNS,
-                                  OPT_FOR,  OPT_QUIET, OPT_DURATION, OPT_PAUSE};
+                                  OPT_FOR,  OPT_QUIET, OPT_DURATION, OPT_PAUSE,     OPT_RELAYS};
     uint64_t n = 0;
     bool is_one = false;
     for (size_t i = 0; i < sizeof(figures) / sizeof(figures[0]); i++) {
@@ -219,13 +222,14 @@ static int take_figure(struct matrix_options *o, int c)
     o->run.seed = c == OPT_SEED ? n : o->run.seed;
     o->run.seconds = c == OPT_TIME ? (uint32_t)n : o->run.seconds;
     o->run.nodes = c == OPT_NODES ? (unsigned)n : o->run.nodes;
+    o->run.relays = c == OPT_RELAYS ? (unsigned)n : o->run.relays;
     o->run.processes = c == OPT_PROCESSES ? (unsigned)n : o->run.processes;
     o->run.quiet_ms = c == OPT_QUIET ? (uint32_t)n : o->run.quiet_ms;
     o->run.fault_ms = c == OPT_DURATION ? (uint32_t)n : o->run.fault_ms;
     o->run.pause_ms = c == OPT_PAUSE ? (uint32_t)n : o->run.pause_ms;
     o->runs = c == OPT_RUNS ? (unsigned)n : o->runs;
     o->seconds = c == OPT_FOR ? (uint32_t)n : o->seconds;
-    return o->run.nodes == 3 || o->run.nodes == 5 ? 0 : -1;
+    return (o->run.nodes == 3 || o->run.nodes == 5) && o->run.relays <= RELAYS_MAX ? 0 : -1;
 }
 
 static int take_option(struct asked *asked, int c)
@@ -304,6 +308,19 @@ static bool find_means(struct run_options *o)
     return is_complete;
 }
 
+static bool can_use_relays(const struct matrix_options *o)
+{
+    for (unsigned i = 0; i < o->n_workloads; i++) {
+        if (!o->workloads[i]->relays) {
+            (void)fprintf(stderr,
+                          "jepsen: %s does not run through relays; add --workload chat,broadcast\n",
+                          o->workloads[i]->name);
+            return false;
+        }
+    }
+    return true;
+}
+
 static void set_signals(void)
 {
     struct sigaction act = {.sa_handler = on_signal};
@@ -357,6 +374,9 @@ int main(int argc, char **argv)
     }
     if (o->n_workloads == 0 && take_workloads(o, "log") != 0) {
         return usage();
+    }
+    if (o->run.relays > 0 && !can_use_relays(o)) {
+        return 2;
     }
     set_signals();
     log_set_level(LOG_ERROR); /* of our own clients: they report every broken connection */

@@ -103,7 +103,7 @@ static void run_cell(struct table *t, const struct workload *w, const char *neme
 static bool can_be(const struct run_options *o, const struct fault *f, const struct workload *w)
 {
     return nemesis_lacks(f, o->nodes, o->other != NULL, o->network, o->disks) == NULL &&
-           (!f->needs_media || w->media);
+           (!f->needs_media || w->media) && f->relays_min <= o->relays;
 }
 
 /* The runs in CI: every workload once, and every kind of fault. */

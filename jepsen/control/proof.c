@@ -7,8 +7,10 @@
 #include <sys/stat.h>
 #include <time.h>
 
-#define PATH_SIZE  512
-#define PATIENCE_S 30
+#define PATH_SIZE   512
+#define PATIENCE_S  30
+#define RELAY_FAULT "relay_" /* faults with this prefix run through relays */
+#define RELAYS      2
 
 struct line {
     const char *fault;
@@ -50,6 +52,7 @@ static const struct line lines[] = {
     {"removal_ignored", &workload_lifecycle, "none", 20, 0, 0, 3, 0, "cut-served deleted-listed",
      false},
     {"erasure_skipped", &workload_broadcast, "none", 12, 0, 0, 3, 0, "not-erased", false},
+    {"relay_ignores_cuts", &workload_broadcast, "none", 10, 0, 0, 3, 0, "cut-served-late", false},
     {"snapshot_wrong", &workload_session, "none", 10, 0, 0, 3, 0, "views-differ", false},
     {"trim_early", &workload_session, "none", 10, 0, 0, 3, 0, "views-differ", false},
     {"ledger_repeats", &workload_ledger, "none", 5, 0, 0, 3, 0, "double-booking wrong-balance",
@@ -155,6 +158,7 @@ static void run_seed(struct proof *p, const struct line *l, uint64_t seed, struc
     o.patience_s = PATIENCE_S;
     o.processes = o.processes != 0 ? o.processes : l->processes;
     o.nodes = l->nodes;
+    o.relays = strncmp(l->fault, RELAY_FAULT, strlen(RELAY_FAULT)) == 0 ? RELAYS : 0;
     o.seed = seed;
     o.dir = dir;
     o.environment = environment;

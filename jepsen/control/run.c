@@ -12,6 +12,7 @@
 
 #include "base/env_loop.h"
 #include "jepsen/hosts/backup.h"
+#include "jepsen/hosts/relays.h"
 #include "net/http.h"
 
 #define TICK_US         2000u
@@ -31,8 +32,9 @@
 #define COMPARE_PAUSE_MS 5000
 
 enum phase {
-    PHASE_READY, /* nodes start */
-    PHASE_START, /* the workload creates its accounts and clients */
+    PHASE_READY,  /* nodes start */
+    PHASE_RELAYS, /* relays start */
+    PHASE_START,  /* the workload creates its accounts and clients */
     PHASE_WORK,
     PHASE_DRAIN, /* no new operations; the nemesis heals */
     PHASE_HEAL,  /* nodes recover */
@@ -65,8 +67,8 @@ struct run {
     enum phase phase;
     uint64_t since_ns; /* this phase */
     uint64_t random;
-    struct health health[HOSTS_MAX];
-    uint64_t health_ns; /* time of the next health check */
+    struct health health[HOSTS_MAX + RELAYS_MAX]; /* by hosts_at */
+    uint64_t health_ns;                           /* time of the next health check */
     struct env_timer tick;
     bool started, final_done, stopped, over;
     char *edn; /* EDN_MAX */
@@ -228,15 +230,20 @@ static void on_health(void *data, int status, struct http_body *body)
     h->well = status == 200;
 }
 
+static unsigned n_started(const struct run *run)
+{
+    return run->hosts.n + (run->phase == PHASE_READY ? 0 : run->hosts.n_relays);
+}
+
 static void ask_health(struct run *run)
 {
-    for (unsigned i = 0; i < run->hosts.n; i++) {
+    for (unsigned i = 0; i < n_started(run); i++) {
         struct health *h = &run->health[i];
         struct error err = {0};
         h->run = run;
-        if (h->call == NULL && run->hosts.at[i].member) {
+        if (h->call == NULL && hosts_at(&run->hosts, i)->member) {
             struct http_call_options call = {.method = "GET",
-                                             .host = run->hosts.at[i].address,
+                                             .host = hosts_at(&run->hosts, i)->address,
                                              .port = HOST_PORT_HTTP,
                                              .path = "/healthz",
                                              .headers = "",
@@ -250,8 +257,8 @@ static void ask_health(struct run *run)
 static bool all_healthy(struct run *run, uint64_t now)
 {
     bool well = true;
-    for (unsigned i = 0; i < run->hosts.n; i++) {
-        well = well && (run->health[i].well || !run->hosts.at[i].member);
+    for (unsigned i = 0; i < n_started(run); i++) {
+        well = well && (run->health[i].well || !hosts_at(&run->hosts, i)->member);
     }
     if (!well && now >= run->health_ns) {
         run->health_ns = now + HEALTH_PAUSE_NS;
@@ -260,11 +267,11 @@ static bool all_healthy(struct run *run, uint64_t now)
     return well;
 }
 
-static const char *find_unhealthy(const struct run *run)
+static const char *find_unhealthy(struct run *run)
 {
-    for (unsigned i = 0; i < run->hosts.n; i++) {
-        if (run->hosts.at[i].member && !run->health[i].well) {
-            return run->hosts.at[i].name;
+    for (unsigned i = 0; i < n_started(run); i++) {
+        if (hosts_at(&run->hosts, i)->member && !run->health[i].well) {
+            return hosts_at(&run->hosts, i)->name;
         }
     }
     return "nobody";
@@ -312,6 +319,16 @@ static bool has_fault(struct run *run)
     }
     conclude(run, RUN_UNCHECKED, "this build of weir has no faults to switch on");
     return false;
+}
+
+static void begin_relays(struct run *run)
+{
+    struct error err = {0};
+    enter(run, PHASE_RELAYS);
+    if (relays_add(&run->hosts, &err) != 0) {
+        conclude(run, RUN_UNCHECKED, "%s", err.text);
+        abort_run(run);
+    }
 }
 
 static void begin_workload(struct run *run)
@@ -378,7 +395,7 @@ static void end_work(struct run *run)
         conclude(run, RUN_UNCHECKED, "the nemesis: %s", err.text);
     }
     run->nemesis = NULL;
-    for (unsigned i = 0; i < run->hosts.n; i++) {
+    for (unsigned i = 0; i < n_started(run); i++) {
         run->health[i].well = false;
     }
     enter(run, PHASE_HEAL);
@@ -389,15 +406,25 @@ static uint32_t patience(const struct run *run, uint32_t seconds)
     return run->options->patience_s != 0 ? run->options->patience_s : seconds;
 }
 
+static void await_hosts(struct run *run, uint64_t now)
+{
+    if (!all_healthy(run, now)) {
+        (void)too_long(run, now, READY_S, RUN_UNCHECKED,
+                       run->phase == PHASE_READY ? "the cluster does not serve"
+                                                 : "the relays do not serve");
+    } else if (run->phase == PHASE_READY) {
+        begin_relays(run);
+    } else {
+        begin_workload(run);
+    }
+}
+
 static void step(struct run *run, uint64_t now)
 {
     switch (run->phase) {
     case PHASE_READY:
-        if (all_healthy(run, now)) {
-            begin_workload(run);
-        } else {
-            (void)too_long(run, now, READY_S, RUN_UNCHECKED, "the cluster does not serve");
-        }
+    case PHASE_RELAYS:
+        await_hosts(run, now);
         return;
     case PHASE_START:
         if (run->started) {
@@ -471,6 +498,7 @@ static int raise_cluster(struct run *run, struct error *err)
         .environment_of_one = o->environment_of_one,
         .n = o->nodes + spare,
         .founders = o->nodes,
+        .relays = o->relays,
         .disk_mib = DISK_MIB,
         .fake_clock = nemesis_needs_clock(o->nemesis),
         .tls = !o->plain,
@@ -526,8 +554,8 @@ static void close_loop(struct run *run)
 /* An unexpected exit of a node is a finding, whatever the history says. */
 static void find_crashes(struct run *run)
 {
-    for (unsigned i = 0; i < run->hosts.n; i++) {
-        struct host *host = &run->hosts.at[i];
+    for (unsigned i = 0; hosts_at(&run->hosts, i) != NULL; i++) {
+        struct host *host = hosts_at(&run->hosts, i);
         (void)host_runs(host);
         if (host->crashes > 0) {
             find(run, "crashed");
@@ -642,9 +670,9 @@ static void write_outcome(const struct run *run)
     (void)fprintf(
         f,
         "{:outcome :%s, :workload :%s, :nemesis \"%s\", :seed %llu, :seconds %.1f, :nodes %u,\n"
-        " :operations %llu, :faults %u, :reason \"%s\"}\n",
+        " :relays %u, :operations %llu, :faults %u, :reason \"%s\"}\n",
         outcomes[run->result->outcome], o->workload->name, o->nemesis, (unsigned long long)o->seed,
-        run->result->seconds, o->nodes, (unsigned long long)run->result->operations,
+        run->result->seconds, o->nodes, o->relays, (unsigned long long)run->result->operations,
         run->result->faults, run->result->reason);
     (void)fclose(f);
 }

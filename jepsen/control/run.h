@@ -2,7 +2,7 @@
  * performs the final reads, and judges the history. All results are in one folder:
  *
  *   history.edn  verdict.edn  latency.svg  run.edn (options, outcome)  commands
- *   n<i>/node.conf  n<i>/output */
+ *   n<i>/node.conf  n<i>/output  r<i>/relay.conf  r<i>/output */
 #ifndef JEPSEN_CONTROL_RUN_H
 #define JEPSEN_CONTROL_RUN_H
 
@@ -19,6 +19,7 @@ struct run_options {
     uint32_t quiet_ms, fault_ms; /* means, between faults and of one; 0: 4000 */
     uint32_t patience_s;         /* for healthy nodes and the last reads afterwards; 0: no limit */
     unsigned nodes;              /* of the cluster: 3 or 5 */
+    unsigned relays;             /* between the clients and the cluster; may be 0 */
     unsigned processes;          /* 0: the workload's */
     uint32_t pause_ms;           /* of a process between two operations, mean; 0: the workload's */
     const char *dir;             /* results; created */

@@ -24,6 +24,7 @@
 #define MAPS_PAUSE_MS   50
 #define OUTPUT_MAX      256
 #define ENVIRONMENT_MAX 12
+#define RELAY_NUMBERS   100
 
 /* --- Programs --- */
 
@@ -128,6 +129,10 @@ static void put_environment(const struct hosts *h, const struct host *host, stru
     if (host->environment[0] != '\0') {
         ret_env[n++] = host->environment;
     }
+    if (host->relay) {
+        ret_env[n] = NULL;
+        return;
+    }
     names_environment(h, host, &e->names);
     (void)snprintf(e->clock, sizeof(e->clock), "FAKETIME_TIMESTAMP_FILE=%s/clock", host->dir);
     (void)snprintf(e->preload, sizeof(e->preload), "LD_PRELOAD=%s %s",
@@ -155,8 +160,9 @@ int host_start(struct hosts *h, struct host *host, struct error *err)
         return 0;
     }
     (void)snprintf(output, sizeof(output), "%s/output", host->dir);
-    (void)snprintf(config, sizeof(config), "%s/node.conf", host->dir);
-    const char *const argv[] = {host->program, "node", "--config", config, NULL};
+    const char *command = host->relay ? "relay" : "node";
+    (void)snprintf(config, sizeof(config), "%s/%s.conf", host->dir, command);
+    const char *const argv[] = {host->program, command, "--config", config, NULL};
     const char *env[ENVIRONMENT_MAX];
     struct environment environment;
     put_environment(h, host, &environment, env);
@@ -166,12 +172,18 @@ int host_start(struct hosts *h, struct host *host, struct error *err)
         if (h->network) {
             enter(host->netns);
         }
+        if (host->relay) {
+            (void)setpgid(0, 0); /* signals reach all of its processes */
+        }
         (void)execve(host->program, (char *const *)(uintptr_t)argv, (char *const *)(uintptr_t)env);
         (void)dprintf(2, "%s: %s\n", host->program, strerror(errno));
         _exit(127);
     }
     if (pid < 0) {
         return error_set(err, WEIR_EIO, "%s: can't start: %s", host->name, strerror(errno));
+    }
+    if (host->relay) {
+        (void)setpgid(pid, pid); /* the child may not have run yet */
     }
     host->pid = pid;
     host->paused = false;
@@ -210,13 +222,14 @@ void host_signal(struct host *host, int signal)
     if (host->pid == 0) {
         return;
     }
-    (void)kill(host->pid, signal);
+    pid_t target = host->relay ? -host->pid : host->pid;
+    (void)kill(target, signal);
     if (signal == SIGSTOP || signal == SIGCONT) {
         host->paused = signal == SIGSTOP;
         return;
     }
     if (host->paused && signal != SIGKILL) {
-        (void)kill(host->pid, SIGCONT);
+        (void)kill(target, SIGCONT);
     }
     while (waitpid(host->pid, NULL, 0) < 0 && errno == EINTR) {}
     host->pid = 0;
@@ -360,11 +373,11 @@ static int make_network(struct hosts *h, const struct host *host, struct error *
     return 0;
 }
 
-static void drop_network(const struct hosts *h)
+static void drop_network(struct hosts *h)
 {
-    for (unsigned i = 0; h->network && i < h->n; i++) {
-        (void)hosts_runf(h, "ip netns del %s", h->at[i].netns);
-        (void)hosts_runf(h, "ip link del %s", h->at[i].netns);
+    for (unsigned i = 0; h->network && hosts_at(h, i) != NULL; i++) {
+        (void)hosts_runf(h, "ip netns del %s", hosts_at(h, i)->netns);
+        (void)hosts_runf(h, "ip link del %s", hosts_at(h, i)->netns);
     }
     if (h->network) {
         (void)hosts_runf(h, "ip link del wj%u", h->run);
@@ -430,30 +443,68 @@ int host_configure(struct hosts *h, struct host *host, struct error *err)
     return rv == 0 && h->tls ? make_certs(h, host, err) : rv;
 }
 
-static int make_host(struct hosts *h, unsigned number, const struct hosts_options *o,
+/* The caller has set its number and its name. */
+static int make_host(struct hosts *h, struct host *host, const struct hosts_options *o,
+                     struct error *err)
+{
+    unsigned number = host->number;
+    (void)snprintf(host->address, sizeof(host->address), "%s.97.%u.%u", h->network ? "10" : "127",
+                   h->run, number);
+    (void)snprintf(host->netns, sizeof(host->netns), "wj%u-n%u", h->run, number);
+    (void)snprintf(host->dir, sizeof(host->dir), "%s/%s", h->work, host->name);
+    (void)snprintf(host->program, sizeof(host->program), "%s", o->program);
+    (void)snprintf(
+        host->environment, sizeof(host->environment), "%s",
+        o->environment != NULL && (number == 1 || !o->environment_of_one) ? o->environment : "");
+    if (mkdir(host->dir, 0755) != 0) {
+        return error_set(err, WEIR_EIO, "%s: %s", host->dir, strerror(errno));
+    }
+    return make_network(h, host, err);
+}
+
+static int make_node(struct hosts *h, unsigned number, const struct hosts_options *o,
                      struct error *err)
 {
     struct host *host = &h->at[h->n++];
     *host = (struct host){.number = number, .member = number <= h->founders};
     (void)snprintf(host->name, sizeof(host->name), "n%u", number);
-    (void)snprintf(host->address, sizeof(host->address), "%s.97.%u.%u", h->network ? "10" : "127",
-                   h->run, number);
-    (void)snprintf(host->netns, sizeof(host->netns), "wj%u-n%u", h->run, number);
-    (void)snprintf(host->dir, sizeof(host->dir), "%s/n%u", h->work, number);
     (void)snprintf(host->disk, sizeof(host->disk), "%s/n%u/disk", h->work, number);
     (void)snprintf(host->image, sizeof(host->image), "%s/n%u/image", h->work, number);
-    (void)snprintf(host->program, sizeof(host->program), "%s", o->program);
-    (void)snprintf(
-        host->environment, sizeof(host->environment), "%s",
-        o->environment != NULL && (number == 1 || !o->environment_of_one) ? o->environment : "");
-    if (mkdir(host->dir, 0755) != 0 || mkdir(host->disk, 0755) != 0) {
+    int rv = make_host(h, host, o, err);
+    if (rv == 0 && mkdir(host->disk, 0755) != 0) {
         return error_set(err, WEIR_EIO, "%s: %s", host->disk, strerror(errno));
     }
-    int rv = make_network(h, host, err);
     return rv == 0 ? make_disk(h, host, o->disk_mib, err) : rv;
 }
 
+static int make_relay(struct hosts *h, unsigned number, const struct hosts_options *o,
+                      struct error *err)
+{
+    struct host *host = &h->relays[h->n_relays++];
+    *host = (struct host){.number = RELAY_NUMBERS + number, .member = true, .relay = true};
+    (void)snprintf(host->name, sizeof(host->name), "r%u", number);
+    return make_host(h, host, o, err);
+}
+
 /* --- Hosts --- */
+
+unsigned hosts_n_edges(const struct hosts *h)
+{
+    return h->n_relays > 0 ? h->n_relays : h->founders;
+}
+
+const struct host *hosts_edge(const struct hosts *h, unsigned index)
+{
+    return h->n_relays > 0 ? &h->relays[index % h->n_relays] : &h->at[index % h->founders];
+}
+
+struct host *hosts_at(struct hosts *h, unsigned index)
+{
+    if (index < h->n) {
+        return &h->at[index];
+    }
+    return index - h->n < h->n_relays ? &h->relays[index - h->n] : NULL;
+}
 
 /* The first number without a living run. */
 static int take_run(struct hosts *h, struct error *err)
@@ -506,7 +557,10 @@ int hosts_open(struct hosts *h, const struct hosts_options *o, struct error *err
     int rv = take_run(h, err);
     rv = rv == 0 ? make_bridge(h, err) : rv;
     for (unsigned i = 1; rv == 0 && i <= o->n; i++) {
-        rv = make_host(h, i, o, err);
+        rv = make_node(h, i, o, err);
+    }
+    for (unsigned i = 1; rv == 0 && i <= o->relays; i++) {
+        rv = make_relay(h, i, o, err);
     }
     for (unsigned i = 0; rv == 0 && i < h->n; i++) {
         rv = host_configure(h, &h->at[i], err);
@@ -524,6 +578,9 @@ int hosts_open(struct hosts *h, const struct hosts_options *o, struct error *err
 
 void hosts_close(struct hosts *h)
 {
+    for (unsigned i = 0; i < h->n_relays; i++) {
+        host_signal(&h->relays[i], SIGKILL);
+    }
     for (unsigned i = 0; i < h->n; i++) {
         struct host *host = &h->at[i];
         host_delay_stop(host);
@@ -542,6 +599,7 @@ void hosts_close(struct hosts *h)
         h->lock_fd = -1;
     }
     h->n = 0;
+    h->n_relays = 0;
 }
 
 /* Tries a shell command, then undoes it; on failure `why` is the first line of its output. */

@@ -8,6 +8,8 @@
  *   disk        an ext4 image on a loop device, mounted at <work>/n<i>/disk
  *   clock       the file <work>/n<i>/clock, read by libfaketime; the monotonic clock stays true
  *
+ * Relay i has the host number 100 + i, the folder <work>/r<i> and no disk.
+ *
  * A node's program, configuration and output are outside of its disk. hosts_close removes
  * everything, also after a failure; hosts_sweep removes the remains of killed runs.
  *
@@ -26,6 +28,7 @@
 #include "base/error.h"
 
 #define HOSTS_MAX      8
+#define RELAYS_MAX     5
 #define HOST_PORT_PEER 7401
 #define HOST_PORT_LOG  7402
 #define HOST_PORT_HTTP 7480
@@ -42,7 +45,7 @@ struct host {
     char program[200];     /* the weir that it runs; an upgrade changes it */
     char environment[200]; /* NAME=VALUE for the node, or empty: fault builds */
     pid_t pid;             /* of the running node; 0: none */
-    bool paused, mounted, member;
+    bool paused, mounted, member, relay;
     unsigned starts, crashes; /* unexpected exits; the last with crash_status (waitpid's) */
     int crash_status;
     pid_t delay_pid; /* of the program that delays its incoming packets; 0: none */
@@ -61,6 +64,8 @@ struct hosts {
     struct host at[HOSTS_MAX];
     unsigned n;
     unsigned founders; /* the first ones; the others join when the nemesis adds them */
+    struct host relays[RELAYS_MAX];
+    unsigned n_relays;
 };
 
 struct hosts_options {
@@ -69,7 +74,7 @@ struct hosts_options {
     const char *tools;       /* folder of weir-jepsen-delay */
     const char *environment; /* NAME=VALUE, or NULL */
     bool environment_of_one; /* of the first host only */
-    unsigned n, founders;
+    unsigned n, founders, relays;
     uint32_t disk_mib;
     bool fake_clock, tls;
     bool network, disks; /* hosts_means */
@@ -90,7 +95,13 @@ void hosts_close(struct hosts *h);
 /* Removes the namespaces, bridges and mounts of killed runs. */
 void hosts_sweep(void);
 
-/* Starts the node. Returns when the process runs, not when it serves. */
+/* The hosts that viewers use: the relays, or without relays the founders. `index` wraps around. */
+unsigned hosts_n_edges(const struct hosts *h);
+const struct host *hosts_edge(const struct hosts *h, unsigned index);
+/* The nodes, then the relays; NULL after the last. */
+struct host *hosts_at(struct hosts *h, unsigned index);
+
+/* Starts the node or relay. Returns when the process runs, not when it serves. */
 int host_start(struct hosts *h, struct host *host, struct error *err);
 /* Waits for the process to end, unless the signal is SIGSTOP or SIGCONT. */
 void host_signal(struct host *host, int signal);

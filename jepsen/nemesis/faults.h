@@ -19,6 +19,9 @@ FAULT(net_delay);
 FAULT(net_heal);
 /* `to` receives nothing from `from` (indexes) until net_heal. */
 int net_cut_one_way(struct nemesis_world *w, unsigned from, unsigned to, struct error *err);
+/* In both directions, until net_heal. */
+int net_cut_hosts(struct nemesis_world *w, const struct host *a, const struct host *b,
+                  struct error *err);
 /* Cuts the hit nodes off from the others, in both directions, until net_heal. */
 int net_cut_hit(struct nemesis_world *w, struct error *err);
 
@@ -70,6 +73,17 @@ FAULT(clock_right);
 /* faults_clone.c */
 FAULT(clone_start);
 FAULT(clone_stop);
+
+/* faults_relay.c */
+FAULT(relay_kill_one);
+FAULT(relay_kill_all);
+FAULT(relay_pause);
+FAULT(relay_restore);
+FAULT(relay_isolate);
+FAULT(relay_cut_from_relays);
+FAULT(relay_cut_from_nodes);
+FAULT(relay_cut_all);
+FAULT(relay_heal_late);
 
 /* faults_member.c */
 FAULT(member_come);

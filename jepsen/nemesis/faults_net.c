@@ -5,19 +5,31 @@
 
 #include "jepsen/nemesis/faults.h"
 
-int net_cut_one_way(struct nemesis_world *w, unsigned from, unsigned to, struct error *err)
+/* `b` receives nothing from `a`. */
+static int drop(struct nemesis_world *w, const struct host *a, const struct host *b,
+                struct error *err)
 {
-    const struct host *a = &w->hosts->at[from], *b = &w->hosts->at[to];
     if (host_runf(w->hosts, b, "iptables -w -A INPUT -s %s -j DROP", a->address) != 0) {
         return error_set(err, WEIR_EIO, "iptables fails on %s (see commands)", b->name);
     }
     return 0;
 }
 
+int net_cut_one_way(struct nemesis_world *w, unsigned from, unsigned to, struct error *err)
+{
+    return drop(w, &w->hosts->at[from], &w->hosts->at[to], err);
+}
+
+int net_cut_hosts(struct nemesis_world *w, const struct host *a, const struct host *b,
+                  struct error *err)
+{
+    int rv = drop(w, a, b, err);
+    return rv == 0 ? drop(w, b, a, err) : rv;
+}
+
 static int cut(struct nemesis_world *w, unsigned a, unsigned b, struct error *err)
 {
-    int rv = net_cut_one_way(w, a, b, err);
-    return rv == 0 ? net_cut_one_way(w, b, a, err) : rv;
+    return net_cut_hosts(w, &w->hosts->at[a], &w->hosts->at[b], err);
 }
 
 /* Cuts the hit nodes off from the others; `except` (an index) stays connected to both. */
@@ -154,11 +166,11 @@ int net_delay(struct nemesis_world *w, char what[NEMESIS_WHAT_MAX], struct error
  * silences them. */
 static bool took_effect(struct nemesis_world *w)
 {
-    for (unsigned i = 0; i < w->hosts->n; i++) {
+    for (unsigned i = 0; hosts_at(w->hosts, i) != NULL; i++) {
         static const char *const argv[] = {
             "sh", "-c", "iptables -w -nvxL INPUT | awk 'NR > 2 { n += $1 } END { exit n == 0 }'",
             NULL};
-        if (host_run(w->hosts, &w->hosts->at[i], argv) == 0) {
+        if (host_run(w->hosts, hosts_at(w->hosts, i), argv) == 0) {
             return true;
         }
     }
@@ -172,16 +184,16 @@ int net_heal(struct nemesis_world *w, char what[NEMESIS_WHAT_MAX], struct error 
     if (w->alone && !took_effect(w)) {
         nemesis_missed(w, "the firewall rules matched no packets (see commands)");
     }
-    for (unsigned i = 0; i < w->hosts->n; i++) {
-        if (!host_delay_runs(&w->hosts->at[i])) {
+    for (unsigned i = 0; hosts_at(w->hosts, i) != NULL; i++) {
+        if (!host_delay_runs(hosts_at(w->hosts, i))) {
             nemesis_missed(w, "the program that delays packets ended on %s (see commands)",
-                           w->hosts->at[i].name);
+                           hosts_at(w->hosts, i)->name);
         }
-        if (host_runf(w->hosts, &w->hosts->at[i], "iptables -w -F INPUT") != 0) {
+        if (host_runf(w->hosts, hosts_at(w->hosts, i), "iptables -w -F INPUT") != 0) {
             rv = error_set(err, WEIR_EIO, "iptables fails on %s (see commands)",
-                           w->hosts->at[i].name);
+                           hosts_at(w->hosts, i)->name);
         }
-        host_delay_stop(&w->hosts->at[i]);
+        host_delay_stop(hosts_at(w->hosts, i));
     }
     return rv;
 }

@@ -28,6 +28,7 @@ struct nemesis_world {
     char missed[160];          /* nemesis_missed; "": the present fault takes effect */
     bool alone;                /* no other fault is active */
     uint64_t random;           /* state of nemesis_random */
+    unsigned relay_turn;       /* of faults that hit one relay */
     bool hit[HOSTS_MAX];       /* targets of the present fault, which others may share */
 };
 
@@ -37,7 +38,8 @@ enum {
     FAULT_PROCESS = 2, /* nodes stop and start */
     FAULT_DISK = 4, /* full, read-only, stalled, failing; damage to be repaired from other nodes */
     FAULT_CLOCK = 8,
-    FAULT_MEMBERS = 16
+    FAULT_MEMBERS = 16,
+    FAULT_RELAY = 32 /* relays stop and start */
 };
 
 struct fault {
@@ -45,6 +47,7 @@ struct fault {
     const char *about; /* one line */
     uint32_t kinds;
     bool needs_other, needs_spare, needs_clock, needs_media;
+    unsigned relays_min;
     bool loses_names;     /* unsynced ones: hosts/names.h */
     bool needs_disk;      /* the host's own; FAULT_NETWORK needs the host's own network */
     unsigned members_min; /* of the cluster */

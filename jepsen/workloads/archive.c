@@ -97,7 +97,7 @@ static void enter(struct archive *a, enum phase phase)
 
 static const char *edge_name(const struct chain *c)
 {
-    return stage_host(c->archive->stage, c->edge)->name;
+    return stage_edge(c->archive->stage, c->edge)->name;
 }
 
 static const char *channel_name(const struct chain *c)
@@ -107,7 +107,7 @@ static const char *channel_name(const struct chain *c)
 
 static void get(struct chain *c, const char *path, web_bytes_cb cb)
 {
-    web_get(c->archive->stage->web, stage_host(c->archive->stage, c->edge), path, ASK_MS, cb, c);
+    web_get(c->archive->stage->web, stage_edge(c->archive->stage, c->edge), path, ASK_MS, cb, c);
 }
 
 /* False: too many failures. */
@@ -318,7 +318,7 @@ static void ask_path(struct chain *c, unsigned channel, web_cb cb)
     struct stage *s = c->archive->stage;
     char path[64];
     (void)snprintf(path, sizeof(path), "/api/channels/%s/broadcasts", s->channels[channel].name);
-    web_ask(s->web, stage_host(s, c->edge), "GET", path, NULL, cb, c);
+    web_ask(s->web, stage_edge(s, c->edge), "GET", path, NULL, cb, c);
 }
 
 static void ask_broadcasts(struct chain *c)

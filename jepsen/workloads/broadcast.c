@@ -1,10 +1,11 @@
 /* Two channels that are always live, and players that watch them. After a broken connection a
  * publisher dials the next node two seconds later, as OBS does. A player whose edge fails asks the
  * next one (player.h, which also defines stalls). Readers, the third channel with short broadcasts
- * and the final reads are those of lifecycle. */
+ * and the final reads are those of lifecycle. With relays, the last process is a prober (prober.h). */
 #include <stdlib.h>
 
 #include "jepsen/workloads/player.h"
+#include "jepsen/workloads/prober.h"
 
 #define RECONNECT_MS 2000
 
@@ -12,6 +13,7 @@ struct broadcast {
     struct stage stage;
     struct player *players;
     unsigned n_players;
+    struct prober prober;
 };
 
 /* At the end nothing new is started, and parts that players wait for may never come. */
@@ -32,6 +34,14 @@ static int open_players(struct broadcast *b, struct run *run, struct error *err)
     const struct stage *s = &b->stage;
     unsigned first = s->n_readers + s->n_publishers;
     b->n_players = run_n_processes(run) - first;
+    if (run_hosts(run)->n_relays > 0) {
+        if (b->n_players == 0) {
+            return error_set(err, WEIR_EINVAL, "%u processes are needed", first + 1);
+        }
+        b->n_players--;
+        b->prober =
+            (struct prober){.stage = &b->stage, .p = run_process(run, first + b->n_players)};
+    }
     b->players = calloc(b->n_players + 1, sizeof(*b->players));
     if (b->players == NULL) {
         return error_set(err, WEIR_ENOMEM, "no memory");
@@ -71,6 +81,8 @@ static void next(void *state, struct process *p)
     unsigned first = b->stage.n_readers + b->stage.n_publishers;
     if (p->slot < first) {
         stage_next(&b->stage, p);
+    } else if (p == b->prober.p) {
+        prober_next(&b->prober);
     } else {
         player_next(&b->players[p->slot - first]);
     }
@@ -99,6 +111,7 @@ const struct workload workload_broadcast = {
     .config = WORKLOAD_TRIMMING("4") STAGE_CONFIG,
     .views = true,
     .media = true,
+    .relays = true,
     .processes = 12,
     .pause_us = 100000,
     .start = start,

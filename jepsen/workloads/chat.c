@@ -43,7 +43,7 @@ struct worker {
     struct chat *chat;
     struct process *p;
     enum role role;
-    unsigned gateway;     /* index of its host */
+    unsigned gateway;     /* for hosts_edge */
     unsigned user, token; /* token: how often the user had logged out when it connected */
     struct ws_client *ws;
     bool opened, authed, joined[ROOMS];
@@ -82,6 +82,11 @@ struct chat {
 static uint64_t now_of(const struct chat *chat)
 {
     return env_now_ns(run_env(chat->run));
+}
+
+static const struct host *host_of(const struct worker *w)
+{
+    return hosts_edge(run_hosts(w->chat->run), w->gateway);
 }
 
 static bool listens(const struct worker *w)
@@ -213,7 +218,7 @@ static void show(struct worker *w, unsigned room, const char *type, json_t *m)
 
 static const char *gateway_of(const struct worker *w)
 {
-    return run_hosts(w->chat->run)->at[w->gateway].name;
+    return host_of(w)->name;
 }
 
 static void recv_begin(struct worker *w)
@@ -330,9 +335,9 @@ static void on_opened(void *data, struct ws_client *c)
 static void move_on(struct worker *w)
 {
     const struct hosts *h = run_hosts(w->chat->run);
-    for (unsigned i = 0; i < h->founders; i++) {
-        w->gateway = (w->gateway + 1) % h->founders;
-        if (h->at[w->gateway].member) {
+    for (unsigned i = 0; i < hosts_n_edges(h); i++) {
+        w->gateway = (w->gateway + 1) % hosts_n_edges(h);
+        if (host_of(w)->member) {
             return;
         }
     }
@@ -344,7 +349,7 @@ static void lost(struct worker *w)
     w->opened = w->authed = false;
     memset(w->joined, 0, sizeof(w->joined));
     w->redial_ns = now_of(w->chat) + REDIAL_NS;
-    if (w->role != LISTENER || !run_hosts(w->chat->run)->at[w->gateway].member) {
+    if (w->role != LISTENER || !host_of(w)->member) {
         move_on(w);
     }
     if (w->open) {
@@ -374,8 +379,8 @@ static void dial(struct worker *w)
     struct error err = {0};
     w->redial_ns = NEVER;
     w->received_ns = now_of(w->chat);
-    if (ws_client_dial(w->chat->http, run_hosts(w->chat->run)->at[w->gateway].address,
-                       HOST_PORT_HTTP, "/chat", "weir.chat.v1", &events, &w->ws, &err) != 0) {
+    if (ws_client_dial(w->chat->http, host_of(w)->address, HOST_PORT_HTTP, "/chat", "weir.chat.v1",
+                       &events, &w->ws, &err) != 0) {
         lost(w);
     }
 }
@@ -481,8 +486,8 @@ static void on_fresh(void *data, int status, json_t *answer)
         return;
     }
     (void)snprintf(chat->fresh, sizeof(chat->fresh), "%s", token);
-    web_ask_as(chat->web, &run_hosts(chat->run)->at[w->gateway], chat->tokens[w->target], "POST",
-               "/api/logout", on_logged_out, w);
+    web_ask_as(chat->web, host_of(w), chat->tokens[w->target], "POST", "/api/logout", on_logged_out,
+               w);
 }
 
 static json_t *scopes(void)
@@ -496,8 +501,8 @@ static void log_out(struct worker *w)
     w->target = (unsigned)run_random(w->chat->run, w->chat->n_users);
     process_invoke(w->p, "logout", "{:user %u, :token %u}", w->target, w->chat->logouts[w->target]);
     (void)snprintf(path, sizeof(path), "/api/admin/users/u%u/tokens", w->target);
-    web_ask(w->chat->web, &run_hosts(w->chat->run)->at[w->gateway], "POST", path, scopes(),
-            on_fresh, w);
+    const struct hosts *h = run_hosts(w->chat->run);
+    web_ask(w->chat->web, &h->at[w->gateway % h->founders], "POST", path, scopes(), on_fresh, w);
 }
 
 static void next(void *state, struct process *p)
@@ -652,7 +657,7 @@ static void make_next(struct chat *chat)
 
 static void make_worker(struct chat *chat, unsigned i, unsigned listeners)
 {
-    unsigned gateways = run_hosts(chat->run)->founders;
+    unsigned gateways = hosts_n_edges(run_hosts(chat->run));
     struct worker *w = &chat->workers[i];
     assert(gateways > 0);
     w->chat = chat;
@@ -681,7 +686,7 @@ static void chat_free(struct chat *chat)
 
 static int start(struct run *run, void **ret_state, struct error *err)
 {
-    unsigned listeners = run_hosts(run)->founders + 1, n = run_n_processes(run);
+    unsigned listeners = hosts_n_edges(run_hosts(run)) + 1, n = run_n_processes(run);
     struct chat *chat = calloc(1, sizeof(*chat));
     if (chat == NULL || n < listeners + 3) {
         free(chat);
@@ -741,6 +746,7 @@ const struct workload workload_chat = {
     /* Gateways allow a higher rate than the fold: the log decides. */
     .config = WORKLOAD_TRIMMING("4") "log.segment_mib = 4\nlog.free_mib_min = 32\nchat.rate_ms = 0",
     .views = true,
+    .relays = true,
     .processes = 24,
     .pause_us = 50000,
     .start = start,

@@ -10,15 +10,14 @@
 
 #define PAUSE_NS     1000000000ull
 #define ASK_MS       2000
+#define CACHE_MS     500
 #define CLEARS       8 /* attempts to delete after the final reads */
 #define SAMPLES_MAX  4096
 #define SAMPLE_BYTES 256 /* a segment's start has its times and the sizes of its frames */
 #define FILE_MAX     (1u << 20)
 
 struct sample {
-    unsigned channel;
-    char broadcast[17];
-    uint64_t msn;
+    struct editor_removal of;
     uint8_t bytes[SAMPLE_BYTES];
 };
 
@@ -28,6 +27,7 @@ struct editor {
     uint64_t due_ns;
     bool deletes;
     unsigned clears;
+    unsigned n_caching; /* open requests to relays */
     json_int_t from_ms, to_ms;
     struct hls_playlist playlist;
     struct sample now, samples[SAMPLES_MAX];
@@ -43,6 +43,16 @@ struct editor *editor_new(struct stage *s)
     return e;
 }
 
+unsigned editor_n_removals(const struct editor *e)
+{
+    return e->n;
+}
+
+const struct editor_removal *editor_removal(const struct editor *e, unsigned index)
+{
+    return &e->samples[index].of;
+}
+
 static const struct host *edge_of(const struct editor *e)
 {
     return stage_host(e->stage, e->p->slot);
@@ -50,7 +60,7 @@ static const struct host *edge_of(const struct editor *e)
 
 static const char *name_of(const struct editor *e)
 {
-    return e->stage->channels[e->now.channel].name;
+    return e->stage->channels[e->now.of.channel].name;
 }
 
 static void end(struct editor *e, enum history_type type, const char *error)
@@ -61,7 +71,8 @@ static void end(struct editor *e, enum history_type type, const char *error)
     e->due_ns = stage_now_ns(e->stage) + PAUSE_NS / (type == HISTORY_FAIL ? 4 : 1);
     process_end(p, type, error,
                 "{:edge \"%s\", :channel %u, :broadcast \"%s\", :msn %" PRIu64 ", :%s true}", edge,
-                e->now.channel, e->now.broadcast, e->now.msn, e->deletes ? "delete" : "cut");
+                e->now.of.channel, e->now.of.broadcast, e->now.of.msn,
+                e->deletes ? "delete" : "cut");
 }
 
 static void on_removed(void *data, int status, json_t *answer)
@@ -75,21 +86,43 @@ static void on_removed(void *data, int status, json_t *answer)
     end(e, type, error);
 }
 
+static void ask_removal(struct editor *e)
+{
+    char path[128];
+    (void)snprintf(path, sizeof(path), "/api/admin/channels/%s/%s%s", name_of(e),
+                   e->deletes ? "broadcasts/" : "cut", e->deletes ? e->now.of.broadcast : "");
+    json_t *range = e->deletes ? NULL
+                               : json_pack("{s:s, s:I, s:I}", "broadcast", e->now.of.broadcast,
+                                           "from_ms", e->from_ms, "to_ms", e->to_ms);
+    web_ask(e->stage->web, edge_of(e), e->deletes ? "DELETE" : "POST", path, range, on_removed, e);
+}
+
+static void on_cached(void *data, int status, struct http_body *body)
+{
+    struct editor *e = data;
+    (void)status;
+    (void)body;
+    if (--e->n_caching == 0) {
+        ask_removal(e);
+    }
+}
+
 static void on_segment(void *data, int status, struct http_body *body)
 {
     struct editor *e = data;
-    char path[128];
+    const struct hosts *h = run_hosts(e->stage->run);
     if (status != 200 || body->len < SAMPLE_BYTES) {
         end(e, HISTORY_FAIL, NULL);
         return;
     }
     memcpy(e->now.bytes, body->data, SAMPLE_BYTES);
-    (void)snprintf(path, sizeof(path), "/api/admin/channels/%s/%s%s", name_of(e),
-                   e->deletes ? "broadcasts/" : "cut", e->deletes ? e->now.broadcast : "");
-    json_t *range = e->deletes ? NULL
-                               : json_pack("{s:s, s:I, s:I}", "broadcast", e->now.broadcast,
-                                           "from_ms", e->from_ms, "to_ms", e->to_ms);
-    web_ask(e->stage->web, edge_of(e), e->deletes ? "DELETE" : "POST", path, range, on_removed, e);
+    e->n_caching = h->n_relays;
+    for (unsigned i = 0; i < h->n_relays; i++) {
+        web_get(e->stage->web, &h->relays[i], e->now.of.path, CACHE_MS, on_cached, e);
+    }
+    if (h->n_relays == 0) {
+        ask_removal(e);
+    }
 }
 
 /* One segment; a cut of the newest one also touches the next, which may be growing. */
@@ -97,7 +130,6 @@ static void on_playlist(void *data, int status, struct http_body *body)
 {
     struct editor *e = data;
     const struct hls_playlist *p = &e->playlist;
-    char path[128];
     json_int_t us = 0;
     if (status != 200 || hls_parse(body->data, body->len, &e->playlist) != NULL ||
         p->n_segments < (p->ended ? 1 : 2)) {
@@ -110,16 +142,16 @@ static void on_playlist(void *data, int status, struct http_body *body)
         us += p->segments[i].duration_us;
     }
     e->deletes = e->clears > 0 || (p->ended && run_random(e->stage->run, 4) != 0);
-    if (e->now.channel == STAGE_BRIEF && !e->deletes) { /* a cut might leave nothing to sample */
+    if (e->now.of.channel == STAGE_BRIEF && !e->deletes) { /* a cut might leave nothing to sample */
         end(e, HISTORY_FAIL, NULL);
         return;
     }
     e->from_ms = us / 1000;
     e->to_ms = (us + p->segments[at].duration_us) / 1000 + (at + 1 == p->n_segments);
-    e->now.msn = p->segments[at].msn;
-    (void)snprintf(path, sizeof(path), "/hls/%s/%s/source/seg-%" PRIu64 ".m4s", name_of(e),
-                   e->now.broadcast, e->now.msn);
-    web_get(e->stage->web, edge_of(e), path, ASK_MS, on_segment, e);
+    e->now.of.msn = p->segments[at].msn;
+    (void)snprintf(e->now.of.path, sizeof(e->now.of.path), "/hls/%s/%s/source/seg-%" PRIu64 ".m4s",
+                   name_of(e), e->now.of.broadcast, e->now.of.msn);
+    web_get(e->stage->web, edge_of(e), e->now.of.path, ASK_MS, on_segment, e);
 }
 
 static void on_broadcasts(void *data, int status, json_t *answer)
@@ -127,15 +159,18 @@ static void on_broadcasts(void *data, int status, json_t *answer)
     struct editor *e = data;
     const json_t *list = json_object_get(answer, "broadcasts");
     size_t n = status == 200 ? json_array_size(list) : 0;
-    size_t at = n == 0 ? 0 : e->now.channel == STAGE_BRIEF ? n - 1 : run_random(e->stage->run, n);
+    size_t at = n == 0                             ? 0
+                : e->now.of.channel == STAGE_BRIEF ? n - 1
+                                                   : run_random(e->stage->run, n);
     const char *id = json_string_value(json_object_get(json_array_get(list, at), "broadcast"));
     char path[128];
     if (id == NULL) {
         end(e, HISTORY_FAIL, NULL);
         return;
     }
-    (void)snprintf(e->now.broadcast, sizeof(e->now.broadcast), "%s", id);
-    (void)snprintf(path, sizeof(path), "/hls/%s/vod/%s/source.m3u8", name_of(e), e->now.broadcast);
+    (void)snprintf(e->now.of.broadcast, sizeof(e->now.of.broadcast), "%s", id);
+    (void)snprintf(path, sizeof(path), "/hls/%s/vod/%s/source.m3u8", name_of(e),
+                   e->now.of.broadcast);
     web_get(e->stage->web, edge_of(e), path, ASK_MS, on_playlist, e);
 }
 
@@ -147,9 +182,9 @@ bool editor_next(struct editor *e, struct process *p)
     }
     e->p = p;
     unsigned channel = (unsigned)run_random(e->stage->run, 2 * STAGE_WATCHED);
-    e->now = (struct sample){.channel = channel < STAGE_WATCHED ? channel : STAGE_BRIEF};
+    e->now = (struct sample){.of.channel = channel < STAGE_WATCHED ? channel : STAGE_BRIEF};
     process_invoke(p, e->clears > 0 ? "clear" : "remove", "{:edge \"%s\", :channel %u}",
-                   edge_of(e)->name, e->now.channel);
+                   edge_of(e)->name, e->now.of.channel);
     (void)snprintf(path, sizeof(path), "/api/channels/%s/broadcasts", name_of(e));
     web_ask(e->stage->web, edge_of(e), "GET", path, NULL, on_broadcasts, e);
     return true;
@@ -163,8 +198,8 @@ static unsigned files_with(const struct host *host, const struct sample *s)
     static uint8_t content[FILE_MAX];
     char folder[256], path[512];
     unsigned found = 0;
-    (void)snprintf(folder, sizeof(folder), "%s/data/store/%.2s/%s", host->disk, s->broadcast,
-                   s->broadcast);
+    (void)snprintf(folder, sizeof(folder), "%s/data/store/%.2s/%s", host->disk, s->of.broadcast,
+                   s->of.broadcast);
     DIR *dir = opendir(folder);
     for (const struct dirent *entry; dir != NULL && (entry = readdir(dir)) != NULL;) {
         (void)snprintf(path, sizeof(path), "%s/%s", folder, entry->d_name);
@@ -205,7 +240,7 @@ bool editor_search(struct editor *e, struct process *p, bool patient)
                 process_end(p, HISTORY_OK, NULL,
                             "{:node \"%s\", :channel %u, :broadcast \"%s\", :msn %" PRIu64
                             ", :found %u}",
-                            host->name, s->channel, s->broadcast, s->msn, found);
+                            host->name, s->of.channel, s->of.broadcast, s->of.msn, found);
             }
         }
     }

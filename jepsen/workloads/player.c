@@ -97,7 +97,7 @@ static void played(struct player *pl, const struct http_body *body)
                 "{:player %u, :channel %u, :edge \"%s\", :rendition \"%s\", :broadcast \"%s\", "
                 ":msn %" PRIu64 ", :part %u, :crc %" PRIu32
                 ", :size %zu%s, :buffer :%s, :stall-ms %" PRIu64 "%s}",
-                pl->p->slot, pl->channel->number, stage_host(pl->stage, pl->edge)->name,
+                pl->p->slot, pl->channel->number, stage_edge(pl->stage, pl->edge)->name,
                 stage_renditions[pl->rendition], pl->broadcast, part.msn, part.part,
                 crc32c(0, body->data, body->len), body->len, session, pl->large ? "large" : "small",
                 stall_ms, jump ? ", :jump true" : "");
@@ -231,7 +231,7 @@ static void on_playlist(void *data, int status, struct http_body *body)
 static void ask(struct player *pl)
 {
     const char *channel = pl->channel->name, *rendition = stage_renditions[pl->rendition];
-    const struct host *edge = stage_host(pl->stage, pl->edge);
+    const struct host *edge = stage_edge(pl->stage, pl->edge);
     char path[PATH_SIZE], reload[64] = "";
     pl->asking = true;
     pl->again_ns = UINT64_MAX;

@@ -18,7 +18,7 @@ static struct reader_view *view_of(struct reader *r)
 
 static const char *edge_name(const struct reader *r)
 {
-    return stage_host(r->stage, r->edge)->name;
+    return stage_edge(r->stage, r->edge)->name;
 }
 
 static uint64_t number_of(const struct hls_part *part)
@@ -119,7 +119,7 @@ static void fetch_more(struct reader *r)
                    r->stage->channels[r->channel].name, p->broadcast,
                    stage_renditions[r->rendition], p->parts[r->fetched].msn,
                    p->parts[r->fetched].part);
-    web_get(r->stage->web, stage_host(r->stage, r->edge), path, PART_MS, on_part, r);
+    web_get(r->stage->web, stage_edge(r->stage, r->edge), path, PART_MS, on_part, r);
 }
 
 /* --- The playlist --- */
@@ -170,5 +170,5 @@ void reader_next(struct reader *r)
                    stage_renditions[r->rendition], reload);
     process_invoke(r->p, "playlist", "{:edge \"%s\", :channel %u, :rendition \"%s\"}", edge_name(r),
                    r->channel, stage_renditions[r->rendition]);
-    web_get(s->web, stage_host(s, r->edge), path, BLOCKING_MS, on_playlist, r);
+    web_get(s->web, stage_edge(s, r->edge), path, BLOCKING_MS, on_playlist, r);
 }

@@ -24,6 +24,11 @@ const struct host *stage_host(const struct stage *s, unsigned index)
     return &h->at[index % h->founders];
 }
 
+const struct host *stage_edge(const struct stage *s, unsigned index)
+{
+    return hosts_edge(run_hosts(s->run), index);
+}
+
 /* --- Setup: one user, channels, their keys --- */
 
 static void make_next(struct stage *s);
@@ -107,7 +112,7 @@ int stage_open(struct run *run, const struct stage_options *options, struct stag
 {
     s->run = run;
     s->n_channels = options->n_channels;
-    s->n_readers = run_hosts(run)->founders;
+    s->n_readers = hosts_n_edges(run_hosts(run));
     s->n_publishers = options->n_publishers;
     if (run_n_processes(run) < s->n_readers + s->n_publishers) {
         return error_set(err, WEIR_EINVAL, "%u processes are needed",

@@ -2,7 +2,7 @@
  * readers of every edge's playlists, and the final reads of all broadcasts from every edge. Loop
  * thread.
  *
- *   process 0 .. founders-1   readers, one per edge (reader.c, editor.c; at the end: archive.c)
+ *   process 0 .. edges-1      readers, one per edge (reader.c, editor.c; at the end: archive.c)
  *   the next ones             publishers (publisher.c)
  *   the rest                  the workload's: players */
 #ifndef JEPSEN_WORKLOADS_STAGE_H
@@ -76,5 +76,6 @@ void stage_final(struct stage *s);
 
 uint64_t stage_now_ns(const struct stage *s);
 const struct host *stage_host(const struct stage *s, unsigned index); /* modulo founders */
+const struct host *stage_edge(const struct stage *s, unsigned index); /* hosts_edge */
 
 #endif

@@ -126,7 +126,7 @@ void web_report(struct web *web, const struct host *host, const char *path, json
 void web_ask(struct web *web, const struct host *host, const char *method, const char *path,
              json_t *body, web_cb cb, void *data)
 {
-    ask(web, host, web->headers, method, path, body, cb, data);
+    ask(web, host, host->relay ? "" : web->headers, method, path, body, cb, data);
 }
 
 void web_ask_as(struct web *web, const struct host *host, const char *token, const char *method,

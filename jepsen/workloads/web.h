@@ -1,4 +1,4 @@
-/* Requests to the nodes' HTTP interface, with operator rights. Loop thread. */
+/* Requests to the nodes' HTTP interface, with operator rights. Relays get no secret. Loop thread. */
 #ifndef JEPSEN_WORKLOADS_WEB_H
 #define JEPSEN_WORKLOADS_WEB_H
 

@@ -41,6 +41,7 @@ struct workload {
     const char *config;  /* configuration lines for every node */
     bool views;          /* nodes have the roles that fold the log */
     bool media;          /* the workload broadcasts: nodes transcode */
+    bool relays;         /* its viewers can use relays: hosts_edge */
     unsigned processes;  /* default */
     uint32_t pause_us;   /* of a process between two operations, mean */
     /* Called when the cluster serves. Creates clients, accounts, channels. `started` may come

@@ -1,0 +1,12 @@
+/* Relays on hosts of their own, between the clients and the cluster. All calls block. */
+#ifndef JEPSEN_HOSTS_RELAYS_H
+#define JEPSEN_HOSTS_RELAYS_H
+
+#include "jepsen/hosts/hosts.h"
+
+/* Gets a token for each relay from the running cluster, and starts the relays. */
+int relays_add(struct hosts *h, struct error *err);
+/* Starts every relay that is down. */
+int relays_start(struct hosts *h, struct error *err);
+
+#endif
