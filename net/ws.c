@@ -97,6 +97,19 @@ bool ws_field(const struct ws_conn *c, enum ws_field field, char *ret_value, siz
     return lws_hdr_copy(c->wsi, ret_value, (int)size, tokens[field]) > 0;
 }
 
+bool ws_query(const struct ws_conn *c, const char *name, char *ret_value, size_t size)
+{
+    size_t n = strlen(name);
+    for (int i = 0; lws_hdr_fragment_length(c->wsi, WSI_TOKEN_HTTP_URI_ARGS, i) > 0; i++) {
+        int len = lws_hdr_copy_fragment(c->wsi, ret_value, (int)size, WSI_TOKEN_HTTP_URI_ARGS, i);
+        if (len > (int)n && memcmp(ret_value, name, n) == 0 && ret_value[n] == '=') {
+            memmove(ret_value, ret_value + n + 1, (size_t)len - n);
+            return true;
+        }
+    }
+    return false;
+}
+
 void *ws_user(struct ws_conn *c)
 {
     return c->user;

@@ -61,6 +61,8 @@ bool ws_protocol_offered(const char *offer, const char *protocol);
 /* A field of the client's request, only during `opened`. False: absent or longer than `size`. */
 enum ws_field { WS_COOKIE, WS_ORIGIN, WS_HOST, WS_AGENT, WS_PATH };
 bool ws_field(const struct ws_conn *c, enum ws_field field, char *ret_value, size_t size);
+/* The same for the decoded value of a query parameter. */
+bool ws_query(const struct ws_conn *c, const char *name, char *ret_value, size_t size);
 void *ws_user(struct ws_conn *c);
 /* True while writing is not allowed: closing, or an earlier write is still partly buffered. */
 bool ws_blocked(const struct ws_conn *c);

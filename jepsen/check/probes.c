@@ -57,7 +57,8 @@ static void judge_probe(struct probes *p, const struct op *probe, int64_t broadc
     p->n++;
     p->n_calm += calm;
     for (const struct edn *relay = served->first; relay != NULL; relay = relay->next) {
-        int64_t *n = table_put(&p->served, table_key(broadcast, 31, msn), lifecycle_name(relay, 0), 0);
+        int64_t *n =
+            table_put(&p->served, table_key(broadcast, 31, msn), lifecycle_name(relay, 0), 0);
         *n += calm;
         if (after_ns > LEASE_NS) {
             report(p, "cut-served-after-lease", probe, relay, after_ns);

@@ -155,14 +155,16 @@ static void put_environment(const struct hosts *h, const struct host *host, stru
 
 int host_start(struct hosts *h, struct host *host, struct error *err)
 {
-    char output[OUTPUT_MAX], config[OUTPUT_MAX];
+    char output[OUTPUT_MAX], config[OUTPUT_MAX], token[OUTPUT_MAX];
     if (host->pid != 0) {
         return 0;
     }
     (void)snprintf(output, sizeof(output), "%s/output", host->dir);
     const char *command = host->relay ? "relay" : "node";
     (void)snprintf(config, sizeof(config), "%s/%s.conf", host->dir, command);
-    const char *const argv[] = {host->program, command, "--config", config, NULL};
+    (void)snprintf(token, sizeof(token), "--token-file=%s/token", host->dir);
+    const char *const argv[] = {
+        host->program, command, "--config", config, host->relay ? token : NULL, NULL};
     const char *env[ENVIRONMENT_MAX];
     struct environment environment;
     put_environment(h, host, &environment, env);

@@ -11,8 +11,7 @@ static int write_token(const struct hosts *h, const struct host *relay, struct e
 {
     char line[LINE_SIZE];
     (void)snprintf(line, sizeof(line),
-                   "'%s' relays add %s --public http://%s:%d --config '%s/client.conf' |"
-                   " grep -Eom1 'weir_relay_[[:alnum:]_-]+' >'%s/token'",
+                   "'%s' relays add %s --public http://%s:%d --config '%s/client.conf' >'%s/token'",
                    relay->program, relay->name, relay->address, HOST_PORT_HTTP, h->work,
                    relay->dir);
     if (hosts_run(h, (const char *const[]){"sh", "-c", line, NULL}) != 0) {
@@ -34,7 +33,7 @@ static int write_config(const struct hosts *h, const struct host *relay, unsigne
     for (unsigned i = 0; i < h->founders; i++) {
         (void)fprintf(f, "%shttp://%s:%d", i > 0 ? "," : "", h->at[i].address, HOST_PORT_HTTP);
     }
-    (void)fprintf(f, "\nrelay.token_file = %s/token\nrelay.http = %s:%d\nrelay.processes = %u\n",
+    (void)fprintf(f, "\nnode.data = %s/data\nlisten.http = %s:%d\nrelay.processes = %u\n",
                   relay->dir, relay->address, HOST_PORT_HTTP, processes);
     int failed = ferror(f);
     failed |= fclose(f);

@@ -72,6 +72,15 @@ struct http_body *edge_body_of(struct http_exchange *ex, struct bytes *b)
 
 /* --- /hls/ --- */
 
+static void serve_instant(struct edge *e, struct http_exchange *ex, const struct edge_path *path)
+{
+    if (e->instant == NULL && (e->instant = instant_new(e->node)) == NULL) {
+        edge_fail(ex, WEIR_ENOMEM, "instant mode");
+    } else {
+        instant_request(e->instant, ex, path);
+    }
+}
+
 static void serve_hls(void *data, struct http_exchange *ex)
 {
     static void (*const handlers[EDGE_TARGETS])(struct edge *, struct http_exchange *,
@@ -80,7 +89,7 @@ static void serve_hls(void *data, struct http_exchange *ex)
         [EDGE_THUMB] = edge_media_thumb,         [EDGE_VOD_MASTER] = edge_vod_master,
         [EDGE_VOD_PLAYLIST] = edge_vod_playlist, [EDGE_VOD_THUMB] = edge_media_thumb,
         [EDGE_INIT] = edge_media_init,           [EDGE_SEGMENT] = edge_media_segment,
-        [EDGE_PART] = edge_media_part,           [EDGE_INSTANT] = instant_request,
+        [EDGE_PART] = edge_media_part,           [EDGE_INSTANT] = serve_instant,
         [EDGE_PREVIEW] = edge_media_preview,     [EDGE_EXPORT] = edge_export,
         [EDGE_CLIP_MASTER] = edge_clip_playlist, [EDGE_CLIP_PLAYLIST] = edge_clip_playlist,
         [EDGE_CLIP_THUMB] = edge_movie,          [EDGE_CLIP_VIDEO] = edge_movie,

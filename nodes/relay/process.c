@@ -8,6 +8,7 @@
 #include "base/descriptors.h"
 #include "base/env_loop.h"
 #include "base/logging.h"
+#include "nodes/edge/instant/instant.h"
 #include "nodes/https.h"
 #include "nodes/relay/status.h"
 #include "nodes/upstream/upstream.h"
@@ -15,6 +16,7 @@
 /* Started in this order, and stopped in the opposite one. */
 static const struct role *const parts[] = {
     &relay_status,
+    &relay_instant,
 };
 #define N_PARTS (sizeof(parts) / sizeof(parts[0]))
 

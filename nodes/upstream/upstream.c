@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/fault.h"
 #include "nodes/upstream/order.h"
 #include "nodes/upstream/outages.h"
 #include "nodes/upstream/siblings.h"
@@ -199,6 +200,9 @@ static struct upstream_listener *next_listener(struct upstream *u, struct list *
 
 void upstream_tell_purge(struct upstream *u, const char *channel)
 {
+    if (fault_on("relay_ignores_cuts")) {
+        return;
+    }
     struct list *at = u->listeners.next;
     for (struct upstream_listener *l; (l = next_listener(u, &at)) != NULL;) {
         if (l->purge != NULL) {

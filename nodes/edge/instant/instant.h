@@ -1,19 +1,23 @@
 /* Instant mode (docs/reference/instant.md): a WebSocket for each viewer, with a message for each
- * picture.
- *
- * Viewers of a rendition share a ring of prepared frames, and each has a cursor in it. A write costs
- * the same for one picture or three, so a node with many viewers writes less often. Loop thread. */
+ * picture. Nodes and relays serve it alike, to viewers and to the relays below them. Loop thread. */
 #ifndef NODES_EDGE_INSTANT_INSTANT_H
 #define NODES_EDGE_INSTANT_INSTANT_H
 
-#include "nodes/edge/edge.h"
+#include "nodes/common/role.h"
+#include "nodes/edge/hls/path.h"
 
 #define INSTANT_PORT "instant" /* in the log and in metrics */
 
-#define INSTANT_PROTOCOL "weir.instant.v1"
+struct instant;
 
-void instant_request(struct edge *e, struct http_exchange *ex, const struct edge_path *path);
+/* NULL: no memory. */
+struct instant *instant_new(struct node *node);
+/* The caller has checked that the client may see the channel. */
+void instant_request(struct instant *in, struct http_exchange *ex, const struct edge_path *path);
 /* Closes all connections, then calls cb. May be NULL. */
 void instant_free(struct instant *in, void (*cb)(void *data), void *data);
+
+/* A relay's part: the route of instant mode. */
+extern const struct role relay_instant;
 
 #endif

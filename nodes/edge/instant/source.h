@@ -1,39 +1,74 @@
-/* The chunks of one rendition at an edge: one link to the channel's worker, for any number of
- * viewers. It follows the view to each new worker. Loop thread. */
+/* The pictures of one rendition, for any number of viewers. One link fills a ring: on a node from
+ * the channel's worker (from_worker.c), on a relay from its next hop (from_upstream.c). Loop
+ * thread. */
 #ifndef NODES_EDGE_INSTANT_SOURCE_H
 #define NODES_EDGE_INSTANT_SOURCE_H
 
+#include "media/worker_wire.h"
 #include "net/ring.h"
 #include "nodes/common/role.h"
+#include "nodes/edge/hls/path.h"
 
-#define INSTANT_NO_KEY UINT64_MAX
+#define INSTANT_NO_KEY     UINT64_MAX
+#define INSTANT_RING_BYTES (32u << 20)
+#define INSTANT_POLL_MS    50
 
-struct instant_source {
-    struct node *node;
-    char channel[NAME_LEN_MAX + 1];
-    uint64_t broadcast;
-    uint32_t rendition;
-    /* WebSocket frames from the last key frame but one; their offset is the time of arrival, ms. */
-    struct ring ring;
-    uint64_t key; /* number of the newest key frame */
-    void (*arrived)(struct instant_source *s);
-    int64_t epoch; /* of the worker that is dialled or linked */
-    int64_t heard_ms;
-    struct http_call *dial;
-    struct env_stream *link;
-    struct bytes in;
+enum instant_state {
+    INSTANT_OPENING, /* the next hop has not said yet whether there is such a video */
+    INSTANT_LIVE,
+    INSTANT_UNREACHABLE, /* no hop has sent it for a while; the source keeps trying */
+    /* These are final. */
+    INSTANT_ENDED,      /* there is no such live video */
+    INSTANT_OFF,        /* the cluster does not offer it in instant mode */
+    INSTANT_UNCONFIRMED /* the relay has no lease */
 };
 
-/* The caller has set the members up to `rendition`, and `arrived`; the rest is zero. */
-void instant_source_init(struct instant_source *s);
-void instant_source_close(struct instant_source *s);
-/* Call it often: it dials, and replaces a link. False: the broadcast has ended. */
-bool instant_source_poll(struct instant_source *s);
+struct instant_source;
+
+struct instant_source_ops {
+    /* Call it every INSTANT_POLL_MS: it dials, and replaces a link. */
+    void (*poll)(struct instant_source *s);
+    enum instant_state (*state)(const struct instant_source *s);
+    /* True while the newest key frame may be in a cut: new viewers must wait. */
+    bool (*is_cut)(const struct instant_source *s);
+    void (*destroy)(struct instant_source *s);
+};
+
+struct instant_source {
+    const struct instant_source_ops *ops;
+    struct node *node;
+    char channel[NAME_LEN_MAX + 1];
+    char rendition[EDGE_RENDITION_MAX + 1];
+    /* WebSocket frames from the last key frame but one; their offset is the time of arrival, ms. */
+    struct ring ring;
+    uint64_t key;      /* number of the newest key frame */
+    uint64_t expected; /* number of the link's next picture; INSTANT_NO_KEY: it owes a key frame */
+    bool is_withdrawn; /* nobody may get what the ring holds */
+    /* The owner's. Pictures have arrived, or the state has changed. It must not destroy the source. */
+    void (*changed)(struct instant_source *s);
+    void *data;
+};
+
+/* NULL: no such live video, or no memory. */
+struct instant_source *instant_from_worker(struct node *node, const struct edge_path *path);
+/* NULL: no memory. */
+struct instant_source *instant_from_upstream(struct node *node, const struct edge_path *path);
+
 int64_t instant_source_now_ms(const struct instant_source *s);
-/* True while the newest key frame may be in a cut: new viewers must wait. */
-bool instant_source_is_cut(const struct instant_source *s);
 /* The frame for a viewer who has those before `cursor`: the newest key frame if that viewer is new
  * (INSTANT_NO_KEY) or late. INSTANT_NO_KEY: none yet. Pure. */
 uint64_t instant_source_next(const struct instant_source *s, uint64_t cursor, int64_t now_ms);
+
+/* --- For the two kinds of sources --- */
+
+void instant_source_init(struct instant_source *s, const struct edge_path *path);
+void instant_source_close(struct instant_source *s);
+/* A new link begins. It starts with a key frame, and may repeat pictures that the ring has. */
+void instant_source_relink(struct instant_source *s);
+/* The ring may hold cut pictures. Only those from the next link's first one on stay. */
+void instant_source_withdraw(struct instant_source *s);
+/* Stores a message of the link, unless the ring has it. WEIR_EPROTO, WEIR_ENOMEM. */
+int instant_source_take(struct instant_source *s, const struct wire_frame *frame,
+                        const uint8_t *bytes, int64_t now_ms);
 
 #endif

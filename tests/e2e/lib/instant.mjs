@@ -8,7 +8,7 @@ export function instantUrl(node, channel, rendition) {
 export function parseChunk(message) {
   let at = 40;
   const next = (lengthAt) => message.subarray(at, at += message.readUInt16LE(lengthAt));
-  return { isKey: message[13] !== 0, time: Number(message.readBigInt64LE(20)) / 90_000, epoch: Number(message.readBigInt64LE(32)),
+  return { message, isKey: message[13] !== 0, time: Number(message.readBigInt64LE(20)) / 90_000, epoch: Number(message.readBigInt64LE(32)),
     codecs: next(14).toString(), init: next(16), caption: next(18).toString(), fragment: message.subarray(at) };
 }
 

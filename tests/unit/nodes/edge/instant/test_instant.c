@@ -1,4 +1,4 @@
-/* Where a viewer in instant mode continues. */
+/* Where a viewer in instant mode continues, also after the source has changed its link. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -15,7 +15,7 @@ static void viewer__that_is_new_or_late_continues_at_the_newest_key_frame(void *
 {
     struct instant_source s = {0};
     (void)state;
-    instant_source_init(&s);
+    instant_source_init(&s, &(struct edge_path){0});
     assert_int_equal(instant_source_next(&s, INSTANT_NO_KEY, 0), INSTANT_NO_KEY);
     for (int64_t i = 0; i < 30; i++) {
         assert_int_equal(ring_append(&s.ring, i * 100, "h", 1, "p", 1), 0);
@@ -32,10 +32,120 @@ static void viewer__that_is_new_or_late_continues_at_the_newest_key_frame(void *
     instant_source_close(&s);
 }
 
+#define GROUP 10 /* pictures from one key frame to the next */
+
+/* The link sends these pictures. Each worker encodes other bytes. */
+static void receive(struct instant_source *s, char worker, int first, int last)
+{
+    for (int i = first; i <= last; i++) {
+        const struct wire_chunk chunk = {.key = i % GROUP == 0, .dts = i, .fragment = {&worker, 1}};
+        struct wire_frame frame;
+        struct bytes message;
+        bytes_init(&message, 1024);
+        wire_put_chunk(&message, &chunk);
+        assert_int_equal(wire_next(message.data, message.len, &frame, NULL), 1);
+        assert_int_equal(instant_source_take(s, &frame, message.data, 0), 0);
+        bytes_close(&message);
+    }
+}
+
+/* A viewer at `cursor` gets exactly these pictures. */
+static void assert_gets(const struct instant_source *s, uint64_t cursor, int first, int last)
+{
+    cursor = instant_source_next(s, cursor, 0);
+    for (int i = first; i <= last; i++) {
+        struct wire_frame frame;
+        struct wire_chunk chunk;
+        size_t n = 0;
+        assert_true(cursor < s->ring.head);
+        const uint8_t *bytes = ring_span(&s->ring, cursor, 0, &n, &cursor);
+        assert_int_equal(wire_next(bytes + 2, n - 2, &frame, NULL), 1);
+        assert_int_equal(wire_get_chunk(&frame, &chunk), 0);
+        assert_int_equal(chunk.dts, i);
+    }
+    assert_int_equal(cursor, s->ring.head);
+}
+
+/* The first link has sent the pictures 0 to 14. */
+static int with_pictures(void **state)
+{
+    static struct instant_source s;
+    s = (struct instant_source){0};
+    instant_source_init(&s, &(struct edge_path){0});
+    receive(&s, 'a', 0, 14);
+    instant_source_relink(&s);
+    *state = &s;
+    return 0;
+}
+
+static int close_source(void **state)
+{
+    instant_source_close(*state);
+    return 0;
+}
+
+static void link__that_repeats_pictures_continues_without_a_repeat_or_a_gap(void **state)
+{
+    receive(*state, 'a', 0, 12);
+    instant_source_relink(*state);
+    receive(*state, 'a', 10, 17);
+    assert_gets(*state, 15, 15, 17);
+    assert_gets(*state, INSTANT_NO_KEY, 10, 17);
+}
+
+static void link__after_a_gap_continues_at_a_key_frame(void **state)
+{
+    receive(*state, 'a', 17, 22);
+    assert_gets(*state, 15, 20, 22);
+}
+
+static void link__of_another_worker_repeats_from_its_key_frame(void **state)
+{
+    receive(*state, 'b', 10, 16);
+    assert_gets(*state, 15, 10, 16);
+}
+
+static void link__that_differs_after_a_known_key_frame_waits_for_the_next(void **state)
+{
+    receive(*state, 'a', 10, 11);
+    receive(*state, 'b', 12, 21);
+    assert_gets(*state, 15, 20, 21);
+}
+
+static void purge__drops_the_pictures_that_the_next_link_does_not_send(void **state)
+{
+    struct instant_source *s = *state;
+    instant_source_withdraw(s);
+    receive(s, 'a', 15, 19);
+    assert_true(s->is_withdrawn);
+    receive(s, 'a', 20, 21);
+    assert_false(s->is_withdrawn);
+    assert_gets(s, 12, 20, 21);
+    assert_gets(s, INSTANT_NO_KEY, 20, 21);
+}
+
+static void purge__of_older_video_costs_viewers_no_picture(void **state)
+{
+    struct instant_source *s = *state;
+    instant_source_withdraw(s);
+    receive(s, 'a', 10, 16);
+    assert_false(s->is_withdrawn);
+    assert_gets(s, 15, 15, 16);
+    assert_gets(s, 3, 10, 16);
+}
+
+#define WITH_PICTURES(test) cmocka_unit_test_setup_teardown(test, with_pictures, close_source)
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(viewer__that_is_new_or_late_continues_at_the_newest_key_frame),
+        WITH_PICTURES(link__that_repeats_pictures_continues_without_a_repeat_or_a_gap),
+        WITH_PICTURES(link__after_a_gap_continues_at_a_key_frame),
+        WITH_PICTURES(link__of_another_worker_repeats_from_its_key_frame),
+        WITH_PICTURES(link__that_differs_after_a_known_key_frame_waits_for_the_next),
+        WITH_PICTURES(purge__drops_the_pictures_that_the_next_link_does_not_send),
+        WITH_PICTURES(purge__of_older_video_costs_viewers_no_picture),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

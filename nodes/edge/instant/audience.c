@@ -1,0 +1,349 @@
+#include "nodes/edge/instant/audience.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/metrics.h"
+#include "nodes/common/viewers/viewers.h"
+#include "nodes/edge/instant/protocol.h"
+
+METRIC_STATIC(counter, skips_total, "weir_edge_instant_skips_total",
+              "Times that a late viewer was moved to the newest key frame.");
+
+METRIC_STATIC(gauge, viewers_gauge, "weir_edge_instant_viewers", "Viewers in instant mode.");
+
+METRIC_STATIC(gauge, relays_gauge, "weir_edge_instant_relays",
+              "Links of relays in instant mode, one for each relay and rendition.");
+
+#define LINGER_MS     3000 /* of a source without viewers */
+#define COUNT_MS      2000
+#define WRITES_PER_MS 8 /* of a process, until the pause reaches its limit */
+#define PAUSE_MS_MAX  125
+#define WRITE_BYTES   (128u << 10)
+#define UNKNOWN_MAX   256 /* each costs a connection upstream, and anybody can invent names */
+
+struct audience {
+    struct map_link link;
+    struct audiences *all;
+    struct instant_source *source;
+    struct list viewers, relays, waiting;
+    struct env_timer poll, write;
+    int64_t written_ms, counted_ms, used_ms, notified_ms;
+    enum instant_state notified; /* the state that relays know */
+    bool is_unknown;
+};
+
+struct waiting {
+    struct list link;
+    struct http_exchange *ex;
+};
+
+static enum instant_state state_of(const struct audience *a)
+{
+    return a->source->ops->state(a->source);
+}
+
+/* --- Writing --- */
+
+static void member_write(struct audience_member *m, int64_t now_ms)
+{
+    const struct instant_source *s = m->audience->source;
+    if (s->is_withdrawn || (m->cursor == INSTANT_NO_KEY && s->ops->is_cut(s))) {
+        return;
+    }
+    uint64_t next = instant_source_next(s, m->cursor, now_ms);
+    if (next != m->cursor && m->cursor != INSTANT_NO_KEY) {
+        metric_add(skips_total, 1);
+    }
+    m->cursor = next;
+    while (m->cursor < s->ring.head && !ws_blocked(m->conn)) {
+        size_t n = 0;
+        const uint8_t *frames = ring_span(&s->ring, m->cursor, WRITE_BYTES, &n, &m->cursor);
+        (void)ws_send_raw(m->conn, frames, n);
+    }
+    if (m->cursor < s->ring.head) {
+        ws_want_write(m->conn);
+    }
+}
+
+void audience_write(struct audience_member *m)
+{
+    if (m->audience != NULL) {
+        member_write(m, instant_source_now_ms(m->audience->source));
+    }
+}
+
+static void write_all(struct list *members, int64_t now_ms)
+{
+    LIST_FOREACH(it, members)
+    {
+        member_write(list_entry(it, struct audience_member, link), now_ms);
+    }
+}
+
+static void on_write(struct env_timer *timer)
+{
+    struct audience *a = timer->data;
+    a->written_ms = instant_source_now_ms(a->source);
+    write_all(&a->viewers, a->written_ms);
+}
+
+static void write_paced(struct audience *a, int64_t now_ms)
+{
+    int64_t pause_ms = a->all->n_viewers / WRITES_PER_MS;
+    int64_t wait_ms = a->written_ms + (pause_ms < PAUSE_MS_MAX ? pause_ms : PAUSE_MS_MAX) - now_ms;
+    if (wait_ms > 0) {
+        env_timer_start(&a->write, (uint64_t)wait_ms * 1000, on_write);
+    } else {
+        env_timer_stop(&a->write);
+        on_write(&a->write);
+    }
+}
+
+/* --- The source's state, for relays and for waiting requests --- */
+
+static void notify(struct ws_conn *conn, enum instant_state state)
+{
+    const char *text = state == INSTANT_LIVE ? INSTANT_NOTICE_LIVE : INSTANT_NOTICE_OPENING;
+    uint8_t frame[10 + INSTANT_NOTICE_MAX];
+    size_t n = strlen(text), n_header = ws_frame_header(frame, n, true);
+    memcpy(frame + n_header, text, n + 1);
+    if (state == INSTANT_UNREACHABLE) {
+        ws_close(conn, INSTANT_CLOSE_ELSEWHERE, "this relay does not receive the video");
+    } else if (!ws_blocked(conn)) {
+        (void)ws_send_raw(conn, frame, n_header + n);
+    }
+}
+
+static void notify_relays(struct audience *a, enum instant_state state, int64_t now_ms)
+{
+    if (state == a->notified && now_ms - a->notified_ms < INSTANT_NOTICE_MS) {
+        return;
+    }
+    a->notified = state;
+    a->notified_ms = now_ms;
+    LIST_FOREACH(it, &a->relays)
+    {
+        notify(list_entry(it, struct audience_member, link)->conn, state);
+    }
+}
+
+static void answer_waiting(struct audience *a, enum instant_state state)
+{
+    while (!list_empty(&a->waiting)) {
+        struct waiting *w = list_entry(list_pop(&a->waiting), struct waiting, link);
+        struct http_exchange *ex = w->ex;
+        free(w);
+        a->all->decided(a->all->data, ex, state);
+    }
+}
+
+static void on_abort(void *data, struct http_exchange *ex)
+{
+    struct waiting *w = data;
+    (void)ex;
+    list_remove(&w->link);
+    free(w);
+}
+
+void audience_await(struct audience *a, struct http_exchange *ex)
+{
+    enum instant_state state = state_of(a);
+    struct waiting *w = state == INSTANT_OPENING ? malloc(sizeof(*w)) : NULL;
+    if (w == NULL) {
+        a->all->decided(a->all->data, ex, state == INSTANT_OPENING ? INSTANT_UNREACHABLE : state);
+        return;
+    }
+    w->ex = ex;
+    list_push_back(&a->waiting, &w->link);
+    http_on_abort(ex, on_abort, w);
+}
+
+static void on_poll(struct env_timer *timer);
+
+static void on_changed(struct instant_source *s)
+{
+    struct audience *a = s->data;
+    enum instant_state state = state_of(a);
+    int64_t now_ms = instant_source_now_ms(s);
+    if (state >= INSTANT_ENDED) {
+        env_timer_start(&a->poll, 0, on_poll);
+        return;
+    }
+    if (state == INSTANT_LIVE && a->is_unknown) {
+        a->is_unknown = false;
+        a->all->n_unknown--;
+    }
+    write_all(&a->relays, now_ms);
+    notify_relays(a, state, now_ms);
+    write_paced(a, now_ms);
+    if (state != INSTANT_OPENING) {
+        answer_waiting(a, state);
+    }
+}
+
+/* --- Members --- */
+
+void audience_join(struct audience *a, struct audience_member *m)
+{
+    m->audience = a;
+    m->cursor = INSTANT_NO_KEY;
+    list_push_back(m->is_relay ? &a->relays : &a->viewers, &m->link);
+    metric_add(m->is_relay ? relays_gauge : viewers_gauge, 1);
+    a->all->n_viewers += !m->is_relay;
+    ws_want_write(m->conn);
+}
+
+void audience_leave(struct audiences *all, struct audience_member *m)
+{
+    list_remove(&m->link);
+    metric_add(m->is_relay ? relays_gauge : viewers_gauge, -1);
+    all->n_viewers -= !m->is_relay;
+}
+
+static void close_members(struct list *members, enum instant_state state)
+{
+    LIST_FOREACH(it, members)
+    {
+        struct ws_conn *conn = list_entry(it, struct audience_member, link)->conn;
+        if (state == INSTANT_ENDED) {
+            ws_close(conn, INSTANT_CLOSE_ENDED, "the broadcast has ended");
+        } else if (state == INSTANT_OFF) {
+            ws_close(conn, INSTANT_CLOSE_OFF, "this video has no instant mode; use the playlist");
+        } else {
+            ws_close(conn, INSTANT_CLOSE_ELSEWHERE, "this relay is cut off from the cluster");
+        }
+    }
+}
+
+static void release_members(struct list *members)
+{
+    while (!list_empty(members)) {
+        list_entry(list_pop(members), struct audience_member, link)->audience = NULL;
+    }
+}
+
+/* --- Audiences --- */
+
+static void audience_free(struct audience *a)
+{
+    release_members(&a->viewers);
+    release_members(&a->relays);
+    map_remove(&a->all->by_channel, &a->link);
+    a->all->n_unknown -= a->is_unknown;
+    env_timer_close(&a->poll);
+    env_timer_close(&a->write);
+    a->source->ops->destroy(a->source);
+    free(a);
+}
+
+static void audience_end(struct audience *a, enum instant_state state)
+{
+    answer_waiting(a, state);
+    close_members(&a->viewers, state);
+    close_members(&a->relays, state);
+    audience_free(a);
+}
+
+static void count_viewers(struct audience *a, int64_t now_ms)
+{
+    if (now_ms - a->counted_ms < COUNT_MS) {
+        return;
+    }
+    a->counted_ms = now_ms;
+    LIST_FOREACH(it, &a->viewers)
+    {
+        viewers_see_person(a->all->node, a->source->channel,
+                           list_entry(it, struct audience_member, link)->person);
+    }
+}
+
+static void on_poll(struct env_timer *timer)
+{
+    struct audience *a = timer->data;
+    int64_t now_ms = instant_source_now_ms(a->source);
+    if (!list_empty(&a->viewers) || !list_empty(&a->relays) || !list_empty(&a->waiting)) {
+        a->used_ms = now_ms;
+    }
+    a->source->ops->poll(a->source);
+    enum instant_state state = state_of(a);
+    if (state >= INSTANT_ENDED || now_ms - a->used_ms > LINGER_MS) {
+        audience_end(a, state);
+        return;
+    }
+    notify_relays(a, state, now_ms);
+    count_viewers(a, now_ms);
+    env_timer_start(timer, (uint64_t)INSTANT_POLL_MS * 1000, on_poll);
+}
+
+static struct audience *find(struct audiences *all, const struct edge_path *path)
+{
+    MAP_FIND(it, &all->by_channel, map_hash_text(path->channel))
+    {
+        struct audience *a = container_of(it, struct audience, link);
+        if (strcmp(a->source->channel, path->channel) == 0 &&
+            strcmp(a->source->rendition, path->rendition) == 0 && state_of(a) < INSTANT_ENDED) {
+            return a;
+        }
+    }
+    return NULL;
+}
+
+static int audience_new(struct audiences *all, struct instant_source *source,
+                        struct audience **ret_audience)
+{
+    struct audience *a = calloc(1, sizeof(*a));
+    if (a == NULL) {
+        source->ops->destroy(source);
+        return WEIR_ENOMEM;
+    }
+    a->all = all;
+    a->source = source;
+    source->changed = on_changed;
+    source->data = a;
+    a->used_ms = instant_source_now_ms(source);
+    a->is_unknown = state_of(a) != INSTANT_LIVE;
+    all->n_unknown += a->is_unknown;
+    list_init(&a->viewers);
+    list_init(&a->relays);
+    list_init(&a->waiting);
+    map_add(&all->by_channel, &a->link, map_hash_text(source->channel));
+    struct env *env = all->node->env;
+    if (env_timer_init(env, &a->poll) < 0 || env_timer_init(env, &a->write) < 0) {
+        audience_free(a);
+        return WEIR_ENOMEM;
+    }
+    a->poll.data = a->write.data = a;
+    env_timer_start(&a->poll, 0, on_poll);
+    *ret_audience = a;
+    return 0;
+}
+
+int audience_get(struct audiences *all, const struct edge_path *path,
+                 struct audience **ret_audience)
+{
+    struct audience *a = find(all, path);
+    if (a != NULL) {
+        *ret_audience = a;
+        return 0;
+    }
+    if (all->node->upstream == NULL) {
+        struct instant_source *source = instant_from_worker(all->node, path);
+        return source != NULL ? audience_new(all, source, ret_audience) : WEIR_ENOTFOUND;
+    }
+    if (all->n_unknown >= UNKNOWN_MAX) {
+        return WEIR_EBUSY;
+    }
+    struct instant_source *source = instant_from_upstream(all->node, path);
+    return source != NULL ? audience_new(all, source, ret_audience) : WEIR_ENOMEM;
+}
+
+void audiences_close(struct audiences *all)
+{
+    MAP_FOREACH(it, &all->by_channel)
+    {
+        struct audience *a = container_of(it, struct audience, link);
+        answer_waiting(a, INSTANT_UNREACHABLE);
+        audience_free(a);
+    }
+}

@@ -1,0 +1,49 @@
+/* The connections that receive one rendition. They share the source's ring of prepared frames, and
+ * each has a cursor in it.
+ *
+ * A write costs the same for one picture or three, so a process with many viewers writes to them
+ * less often. Relays below it get each picture at once, and are not counted. Loop thread. */
+#ifndef NODES_EDGE_INSTANT_AUDIENCE_H
+#define NODES_EDGE_INSTANT_AUDIENCE_H
+
+#include "base/map.h"
+#include "net/ws.h"
+#include "nodes/edge/instant/source.h"
+
+struct audience;
+
+/* All audiences of a process. The owner sets the members up to `data`; the rest is zero at first. */
+struct audiences {
+    struct node *node;
+    /* A waiting request's source has left INSTANT_OPENING. It must answer. */
+    void (*decided)(void *data, struct http_exchange *ex, enum instant_state state);
+    void *data;
+    struct map by_channel;
+    unsigned n_viewers;
+    unsigned n_unknown; /* audiences whose video has never been live */
+};
+
+/* A connection's memory (ws_user). The owner sets the members up to `person`. */
+struct audience_member {
+    struct ws_conn *conn;
+    bool is_relay;
+    uint64_t person;
+    struct list link;
+    struct audience *audience; /* NULL: it has ended */
+    uint64_t cursor;
+};
+
+/* Finds or opens it. It ends by itself. WEIR_ENOTFOUND: no such live video. WEIR_EBUSY: too many
+ * wait for their source. WEIR_ENOMEM. */
+int audience_get(struct audiences *all, const struct edge_path *path,
+                 struct audience **ret_audience);
+/* Calls `decided`, now or later. */
+void audience_await(struct audience *a, struct http_exchange *ex);
+void audience_join(struct audience *a, struct audience_member *m);
+void audience_leave(struct audiences *all, struct audience_member *m);
+/* The member's socket accepts bytes again. */
+void audience_write(struct audience_member *m);
+/* Answers waiting requests. The connections stay open. */
+void audiences_close(struct audiences *all);
+
+#endif

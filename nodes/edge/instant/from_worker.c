@@ -1,0 +1,156 @@
+/* A node's source: a link to the channel's worker. It follows the view to each new worker. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "media/package/rendition.h"
+#include "nodes/edge/instant/source.h"
+#include "views/lifecycle/lifecycle.h"
+
+#define DIAL_TIMEOUT_MS 1000
+#define SILENT_MS       3000
+
+struct from_worker {
+    struct instant_source source;
+    uint64_t broadcast;
+    uint32_t rendition;
+    int64_t epoch; /* of the worker that is dialled or linked */
+    int64_t heard_ms;
+    struct http_call *dial;
+    struct env_stream *link;
+    struct bytes in;
+};
+
+static void hang_up(struct from_worker *w)
+{
+    if (w->dial != NULL) {
+        http_call_cancel(w->dial);
+    }
+    if (w->link != NULL) {
+        env_stream_close(w->link, NULL, NULL);
+    }
+    w->dial = NULL;
+    w->link = NULL;
+    bytes_reset(&w->in);
+}
+
+static void on_read(struct env_stream *link, const uint8_t *data, size_t n, int status)
+{
+    struct from_worker *w = env_stream_data(link);
+    struct wire_frame frame;
+    size_t at = 0;
+    w->heard_ms = instant_source_now_ms(&w->source);
+    bytes_put(&w->in, data, n);
+    int rc = status < 0 ? status : bytes_error(&w->in);
+    while (rc == 0 && (rc = wire_next(w->in.data + at, w->in.len - at, &frame, NULL)) > 0) {
+        rc = instant_source_take(&w->source, &frame, w->in.data + at, w->heard_ms);
+        at += frame.size;
+    }
+    bytes_consume(&w->in, at);
+    if (rc < 0) {
+        hang_up(w);
+    }
+    if (at > 0) {
+        w->source.changed(&w->source);
+    }
+}
+
+static void on_dialled(void *data, int status, struct env_stream *stream, const uint8_t *early,
+                       size_t n_early)
+{
+    struct from_worker *w = data;
+    (void)status;
+    w->dial = NULL;
+    w->link = stream;
+    if (stream != NULL) {
+        env_stream_set_data(stream, w);
+        env_stream_read_start(stream, on_read);
+    }
+    if (stream != NULL && n_early > 0) {
+        on_read(stream, early, n_early, 0);
+    }
+}
+
+static void dial(struct from_worker *w, const struct config_node *worker)
+{
+    const struct node *node = w->source.node;
+    char path[160];
+    (void)snprintf(path, sizeof(path),
+                   "/internal/transcode/chunks?channel=%s&epoch=%" PRId64 "&rendition=%u",
+                   w->source.channel, w->epoch, w->rendition);
+    const struct http_call_options options =
+        node_request(node, worker, path, DIAL_TIMEOUT_MS, 1024);
+    w->heard_ms = instant_source_now_ms(&w->source);
+    instant_source_relink(&w->source);
+    (void)http_dial_upgrade(node->http_client, &options, "weir-chunks", on_dialled, w, &w->dial,
+                            NULL);
+}
+
+/* NULL: the broadcast has ended. */
+static const struct lifecycle_channel *channel_of(const struct from_worker *w)
+{
+    const struct lifecycle_channel *c = lifecycle_live(w->source.node->views, w->source.channel);
+    return c != NULL && c->broadcast.id == w->broadcast ? c : NULL;
+}
+
+static void poll_link(struct instant_source *s)
+{
+    struct from_worker *w = container_of(s, struct from_worker, source);
+    const struct config *config = s->node->config;
+    const struct lifecycle_channel *c = channel_of(w);
+    if (c == NULL) {
+        return;
+    }
+    if (w->epoch != c->worker_epoch || instant_source_now_ms(s) - w->heard_ms > SILENT_MS) {
+        hang_up(w);
+    }
+    w->epoch = c->worker_epoch;
+    for (unsigned i = 0; w->dial == NULL && w->link == NULL && i < config->n_nodes; i++) {
+        if (strcmp(config->nodes[i].name, c->worker_node) == 0) {
+            dial(w, &config->nodes[i]);
+        }
+    }
+}
+
+static enum instant_state state(const struct instant_source *s)
+{
+    return channel_of((const struct from_worker *)s) != NULL ? INSTANT_LIVE : INSTANT_ENDED;
+}
+
+static bool is_cut(const struct instant_source *s)
+{
+    const struct from_worker *w = (const struct from_worker *)s;
+    const struct lifecycle_channel *c = channel_of(w);
+    const struct lifecycle_rendition *r =
+        c != NULL ? lifecycle_rendition_by_id(c, w->rendition) : NULL;
+    return r != NULL && c->cut_us != 0 && r->end_us <= c->cut_us;
+}
+
+static void destroy(struct instant_source *s)
+{
+    struct from_worker *w = container_of(s, struct from_worker, source);
+    hang_up(w);
+    instant_source_close(s);
+    bytes_close(&w->in);
+    free(w);
+}
+
+struct instant_source *instant_from_worker(struct node *node, const struct edge_path *path)
+{
+    static const struct instant_source_ops ops = {poll_link, state, is_cut, destroy};
+    const struct lifecycle_channel *c = lifecycle_live(node->views, path->channel);
+    if (c == NULL || !rendition_has_video(path->rendition)) {
+        return NULL;
+    }
+    const struct lifecycle_rendition *r = lifecycle_rendition_find(c, path->rendition);
+    struct from_worker *w = r != NULL ? malloc(sizeof(*w)) : NULL;
+    if (w == NULL) {
+        return NULL;
+    }
+    *w = (struct from_worker){
+        .source = {.ops = &ops, .node = node}, .broadcast = c->broadcast.id, .rendition = r->id};
+    instant_source_init(&w->source, path);
+    bytes_init(&w->in, INSTANT_RING_BYTES);
+    return &w->source;
+}

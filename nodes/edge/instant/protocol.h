@@ -1,0 +1,23 @@
+/* The protocol of instant mode (docs/reference/instant.md), with the additions for relays
+ * (docs/internals/relays.md). */
+#ifndef NODES_EDGE_INSTANT_PROTOCOL_H
+#define NODES_EDGE_INSTANT_PROTOCOL_H
+
+#define INSTANT_PROTOCOL "weir.instant.v1"
+
+/* Text messages for relays only. They also show that the sender is alive. */
+#define INSTANT_NOTICE_OPENING "opening"
+#define INSTANT_NOTICE_LIVE    "live"
+#define INSTANT_NOTICE_MS      150
+#define INSTANT_NOTICE_MAX     32 /* bytes; every picture's message is longer */
+
+/* A node answers a relay so when `media.instant_max` is 0. After 503 it would try other hops. */
+#define INSTANT_STATUS_OFF 403
+
+enum instant_close_code {
+    INSTANT_CLOSE_ENDED = 1000,
+    INSTANT_CLOSE_ELSEWHERE = 1013, /* "try again later" in the registry of RFC 6455 */
+    INSTANT_CLOSE_OFF = 4000        /* other hops would refuse it, too */
+};
+
+#endif

@@ -1,0 +1,131 @@
+// Instant mode through a chain of three relays.
+import assert from 'node:assert/strict';
+import { after, before, test } from 'node:test';
+import { launch, playerState } from '../lib/browser.mjs';
+import { Cluster, until } from '../lib/cluster.mjs';
+import { instantUrl, watchInstant } from '../lib/instant.mjs';
+import { offers } from '../lib/media.mjs';
+import { SMALL } from '../lib/recording.mjs';
+import { Relay } from '../lib/relay.mjs';
+import { publish } from '../lib/stream.mjs';
+
+const PLACES = 2; // for viewers, in each process
+let cluster, node, relays, encoder, direct, viewers;
+
+const receives = (viewer, n) => until(`${n} chunks`, () => viewer.chunks.length >= n);
+const continues = (viewer) => receives(viewer, viewer.chunks.length + 30);
+const children = (hop) => hop.metric('weir_edge_instant_relays');
+
+/** On a busy machine, a relay may answer 503 at first. */
+function watch(hop) {
+  return until(`pictures at ${hop.name}`, async () => {
+    const viewer = watchInstant(instantUrl(hop, 'river', 'source'));
+    const first = new Promise((done) => viewer.socket.once('message', () => done(viewer)));
+    return Promise.race([first, viewer.closed.then(() => false)]);
+  });
+}
+
+function isRefused(hop, channel, rendition, status) {
+  return until(`${status} for ${channel}/${rendition} at ${hop.name}`, async () => {
+    const viewer = watchInstant(instantUrl(hop, channel, rendition));
+    viewer.socket.on('open', () => viewer.socket.close());
+    await viewer.closed;
+    return viewer.error?.includes(status);
+  });
+}
+
+/** Each picture is the node's, comes once, and follows the one that it depends on. */
+async function assertWhole(viewer) {
+  const chunks = [...viewer.chunks];
+  await until('the same at the node', () => direct.chunks.at(-1).time >= chunks.at(-1).time);
+  const places = new Map(direct.chunks.map(({ time }, i) => [time, i]));
+  let last = -2;
+  for (const { time, isKey, message } of chunks) {
+    const place = places.get(time) ?? last + 1; // the node's own viewer may have skipped it
+    if (places.has(time)) assert.deepEqual(message, direct.chunks[place].message);
+    if (places.has(time) && !isKey) assert.equal(place, last + 1);
+    last = place;
+  }
+  assert.ok(chunks[0].isKey);
+  assert.ok(chunks.every(({ time }, i) => i === 0 || time > chunks[i - 1].time));
+}
+
+/** Waits until each hop has one child, and returns the relay that has none. */
+function lastOfChain() {
+  return until('a chain', async () => {
+    const counts = await Promise.all(relays.map(children));
+    const isChain = (await children(node)) === 1 && [...counts].sort().join() === '0,1,1';
+    return isChain && relays[counts.indexOf(0)];
+  });
+}
+
+before(async () => {
+  const limits = `media.instant_max = ${PLACES}`;
+  const config = `${SMALL}media.rung_height = 0\nrelay.children = 1\n${limits}`;
+  cluster = await Cluster.start(config, undefined, 1);
+  [node] = cluster.nodes;
+  const { key } = await cluster.channel('river');
+  encoder = publish(`${node.rtmp}/${key}`, 0, 'testsrc2=size=160x90:rate=30');
+  relays = await Relay.startMany(cluster, 3, { config: limits });
+  await offers(node, 'river', ['source']);
+  direct = await watch(node);
+});
+after(async () => {
+  await encoder?.stop();
+  await cluster?.stop();
+});
+
+test('relays pass on the same messages, and take no place of a viewer', async () => {
+  const second = await watch(node);
+  await isRefused(node, 'river', 'source', 503);
+  viewers = await Promise.all(relays.map(watch));
+  await lastOfChain();
+  for (const viewer of viewers) {
+    await continues(viewer);
+    await assertWhole(viewer);
+  }
+  assert.equal(await node.metric('weir_edge_instant_viewers'), PLACES);
+  second.socket.close();
+});
+
+test('what is not live video is refused as on a node', async () => {
+  for (const relay of relays) {
+    await isRefused(relay, 'nobody', 'source', 404);
+    await isRefused(relay, 'river', '720p', 404);
+  }
+});
+
+test('the page plays in instant mode at the end of the chain', async (t) => {
+  const browser = await launch();
+  t.after(() => browser.close());
+  const page = await browser.newPage({ viewport: { width: 500, height: 400 } });
+  const relay = await lastOfChain();
+  await until('pictures in instant mode', async () => {
+    const sockets = [];
+    page.on('websocket', (socket) => sockets.push(socket.url()));
+    await page.goto(`${relay.http}/river`);
+    await until('pictures', async () => (await playerState(page)).frames > 30);
+    assert.equal(await page.locator('video').getAttribute('data-mode'), 'instant');
+    return sockets.some((url) => url.startsWith(instantUrl(relay, 'river', 'source')));
+  }, 200_000);
+});
+
+test('viewers stay connected while the relays above them are silent or dead', async () => {
+  const last = await lastOfChain();
+  const viewer = viewers[relays.indexOf(last)];
+  const [silent, dead] = relays.filter((relay) => relay !== last);
+  silent.process.kill('SIGSTOP');
+  await continues(viewer);
+  await dead.kill();
+  await continues(viewer);
+  await silent.kill();
+  await assertWhole(viewer);
+  relays = [last];
+  viewers = [viewer];
+});
+
+test('a suspension ends the broadcast for its viewers', async () => {
+  await cluster.cli('channel', 'suspend', 'river');
+  assert.equal(await viewers[0].closed, 1000);
+  await isRefused(relays[0], 'river', 'source', 404);
+});
