@@ -19,6 +19,8 @@ install(FILES ${PROJECT_SOURCE_DIR}/deploy/weir.conf ${PROJECT_SOURCE_DIR}/deplo
   ${PROJECT_SOURCE_DIR}/deploy/Caddyfile ${PROJECT_SOURCE_DIR}/deploy/alerts.yml
   ${PROJECT_SOURCE_DIR}/deploy/prometheus.yml ${PROJECT_SOURCE_DIR}/deploy/grafana.json
   DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/weir/examples COMPONENT weir)
+install(DIRECTORY ${PROJECT_SOURCE_DIR}/deploy/cdn
+  DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/weir/examples COMPONENT weir)
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/docs/ DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/weir COMPONENT weir
   FILES_MATCHING PATTERN "*.md")
 

@@ -27,7 +27,7 @@ declare -A PACKAGES=(
     [container]="podman crun netavark aardvark-dns iptables nftables"
     [fuzz]="clang libclang-rt-dev"
     [analyse]="cppcheck"
-    [e2e]="firefox-esr openssl uacme pebble nginx-light caddy curl ffmpeg fonts-dejavu-core procps iproute2 chromium-headless-shell e2fsprogs mount faketime xz-utils zstd git irssi prometheus
+    [e2e]="firefox-esr openssl uacme pebble nginx-light caddy varnish curl ffmpeg fonts-dejavu-core procps iproute2 chromium-headless-shell e2fsprogs mount faketime xz-utils zstd git irssi prometheus
         groff-base strace"
     [trial]="curl ffmpeg jq iproute2 git"
     [arm64]="gcc-aarch64-linux-gnu libc6-dev-arm64-cross qemu-user qemu-system-arm e2fsprogs xz-utils"
