@@ -1,5 +1,6 @@
 /* Short cuts of the real env: they are taken, and keep the order of bytes and callbacks. */
 #include <pthread.h>
+#include <sched.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -12,6 +13,7 @@
 #include <cmocka.h>
 
 #include "base/env_uv.h"
+#include "base/uv/priv.h"
 
 #define RUN_UNTIL(condition)                                                                       \
     while (!(condition)) {                                                                         \
@@ -202,16 +204,28 @@ static void write_file(size_t offset, size_t n, bool uncache)
     RUN_UNTIL(t.written);
 }
 
+static bool all_threads_sleep(void)
+{
+    struct io_pool *pool = &env_uv_of(env)->pool;
+    pthread_mutex_lock(&pool->lock);
+    bool all = pool->n_sleeping == IO_THREADS;
+    pthread_mutex_unlock(&pool->lock);
+    return all;
+}
+
 static void writes_in_turn__stay_on_one_thread(void **state)
 {
     (void)state;
-    unsigned changes = 0;
-    for (unsigned i = 0; i < 100; i++) {
-        pthread_t before = t.synced_by;
-        write_file(0, 10, false);
-        changes += !pthread_equal(before, t.synced_by);
+    write_file(0, 10, false);
+    while (!all_threads_sleep()) { /* one that is still starting would take a write */
+        (void)sched_yield();
     }
-    assert_in_range(changes, 1, 20); /* threads that are still starting take a few */
+    write_file(0, 10, false);
+    pthread_t first = t.synced_by;
+    for (unsigned i = 0; i < 100; i++) {
+        write_file(0, 10, false);
+        assert_true(pthread_equal(first, t.synced_by));
+    }
 }
 
 static void uncache__spares_an_incomplete_last_page(void **state)
