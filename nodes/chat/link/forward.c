@@ -18,10 +18,10 @@ static struct forwarder *forwarder_of(const struct forward *f)
     return f->conn->chat->forwarder;
 }
 
-void forward_put(struct forward *f, struct link_message *m)
+void forward_put(struct forward *f, struct chat_link_message *m)
 {
     m->viewer = f->id;
-    link_stream_put(forwarder_of(f)->uplink.stream, m);
+    chat_link_put(forwarder_of(f)->uplink.stream, m);
 }
 
 /* --- Viewers --- */
@@ -99,7 +99,7 @@ void forward_forget(struct conn *c)
         return;
     }
     if (f->state != FORWARD_UNKNOWN && !c->chat->stopping) {
-        forward_put(f, &(struct link_message){.type = LINK_CLOSE});
+        forward_put(f, &(struct chat_link_message){.type = CHAT_LINK_CLOSE});
     }
     set_state(f, FORWARD_UNKNOWN);
     LIST_FOREACH_SAFE(it, next, &f->pendings)
@@ -127,14 +127,15 @@ void forward_release(struct forward *f)
 static void tell_room(struct forward *f, const char *room, uint32_t flags)
 {
     const struct sub *sub = conn_sub(f->conn, room);
-    struct link_message m = {.type = sub != NULL ? LINK_ENTER : LINK_LEAVE, .number = flags};
+    struct chat_link_message m = {.type = sub != NULL ? CHAT_LINK_ENTER : CHAT_LINK_LEAVE,
+                                  .number = flags};
     if (sub != NULL && sub->has_state) {
-        m.number |= LINK_WANTS_ROLE;
+        m.number |= CHAT_LINK_WANTS_ROLE;
     }
     if (sub != NULL && sub->moderating) {
-        m.number |= LINK_WANTS_MODERATION;
+        m.number |= CHAT_LINK_WANTS_MODERATION;
     }
-    link_set_name(&m, room);
+    chat_link_set_name(&m, room);
     forward_put(f, &m);
 }
 
@@ -175,15 +176,15 @@ void forward_log_in(struct forward *f, const json_t *request, const json_t *auth
 static void restore(struct forward *f)
 {
     struct bytes json;
-    bytes_init(&json, LINK_REQUEST_MAX);
+    bytes_init(&json, CHAT_LINK_REQUEST_MAX);
     bytes_printf(&json, "{\"type\":\"auth\"");
     json_put_member(&json, "token", f->token);
     bytes_put_u8(&json, '}');
     f->last_request = f->last_request % UINT32_MAX + 1;
     f->restore_request = f->last_request;
-    forward_put(f, &(struct link_message){.type = LINK_REQUEST,
-                                          .request = f->restore_request,
-                                          .json = {json.data, json.len}});
+    forward_put(f, &(struct chat_link_message){.type = CHAT_LINK_REQUEST,
+                                               .request = f->restore_request,
+                                               .json = {json.data, json.len}});
     bytes_close(&json);
     set_state(f, FORWARD_RESTORING);
 }
@@ -197,9 +198,9 @@ static void advance(struct forward *f)
         return;
     }
     if (f->state == FORWARD_UNKNOWN) {
-        struct link_message m = {.type = LINK_OPEN};
-        m.number = f->conn->irc != NULL ? LINK_IS_IRC : 0;
-        link_set_name(&m, conn_peer(f->conn));
+        struct chat_link_message m = {.type = CHAT_LINK_OPEN};
+        m.number = f->conn->irc != NULL ? CHAT_LINK_IS_IRC : 0;
+        chat_link_set_name(&m, conn_peer(f->conn));
         forward_put(f, &m);
         set_state(f, FORWARD_OPEN);
     }
@@ -219,20 +220,20 @@ static void restore_more(struct forwarder *fw)
     }
 }
 
-static void deliver(struct conn *c, const struct link_text *json)
+static void deliver(struct conn *c, const struct chat_link_text *json)
 {
     conn_send_json(c, &(struct bytes){.data = (uint8_t *)(uintptr_t)json->data, .len = json->len});
 }
 
-static void on_restored(struct forward *f, const struct link_message *m)
+static void on_restored(struct forward *f, const struct chat_link_message *m)
 {
     json_t *answer = json_loadb((const char *)m->json.data, m->json.len, 0, NULL);
     const char *code = member_text(answer, "code");
     bool is_refused = code != NULL && strcmp(code, "bad_token") == 0;
     json_decref(answer);
-    if ((m->number & LINK_IS_LOGGED_IN) != 0) {
+    if ((m->number & CHAT_LINK_IS_LOGGED_IN) != 0) {
         set_state(f, FORWARD_READY);
-        tell_rooms(f, LINK_IS_RESTORED);
+        tell_rooms(f, CHAT_LINK_IS_RESTORED);
         forwarded_send_all(f);
         return;
     }
@@ -254,7 +255,7 @@ static void on_restored(struct forward *f, const struct link_message *m)
 
 /* --- Messages of the node --- */
 
-static void keep_person(struct forward *f, const struct link_message *m)
+static void keep_person(struct forward *f, const struct chat_link_message *m)
 {
     bytes_close(&f->person);
     bytes_put(&f->person, m->person.data, m->person.len);
@@ -270,7 +271,7 @@ void forward_person_put(struct bytes *out, const struct conn *c)
     }
 }
 
-static void on_notice(struct forward *f, const struct link_message *m)
+static void on_notice(struct forward *f, const struct chat_link_message *m)
 {
     /* A join that waits for the relay's room keeps the description that came for it. */
     struct bytes kept = f->person;
@@ -282,16 +283,16 @@ static void on_notice(struct forward *f, const struct link_message *m)
     forward_release(f);
 }
 
-static void on_answer(struct forward *f, const struct link_message *m)
+static void on_answer(struct forward *f, const struct chat_link_message *m)
 {
     struct forwarded *p = forwarded_find(f, m->request);
-    if (p != NULL && (p->kind == PENDING_JOIN) == (m->type == LINK_DESCRIPTION)) {
+    if (p != NULL && (p->kind == PENDING_JOIN) == (m->type == CHAT_LINK_DESCRIPTION)) {
         keep_person(f, m);
         forwarded_answer(p, m);
     }
 }
 
-static void on_output(struct forward *f, const struct link_message *m)
+static void on_output(struct forward *f, const struct chat_link_message *m)
 {
     if (f->state == FORWARD_RESTORING && m->request == f->restore_request) {
         struct forwarder *fw = forwarder_of(f);
@@ -302,7 +303,7 @@ static void on_output(struct forward *f, const struct link_message *m)
     if (f->state != FORWARD_READY) {
         return;
     }
-    if ((m->number & LINK_IS_LOGGED_IN) == 0) {
+    if ((m->number & CHAT_LINK_IS_LOGGED_IN) == 0) {
         forget_token(f);
     }
     if (m->request == 0) {
@@ -312,25 +313,26 @@ static void on_output(struct forward *f, const struct link_message *m)
     }
 }
 
-static void on_message(void *data, const struct link_message *m)
+static void on_message(void *data, const struct chat_link_message *m)
 {
     struct forward *f = find(data, m->viewer);
     if (f == NULL) {
         return;
     }
     struct sub *sub = conn_sub(f->conn, m->name);
-    if (m->type == LINK_OUTPUT) {
+    if (m->type == CHAT_LINK_OUTPUT) {
         on_output(f, m);
-    } else if (m->type == LINK_DESCRIPTION && m->request != 0) {
+    } else if (m->type == CHAT_LINK_DESCRIPTION && m->request != 0) {
         on_answer(f, m);
-    } else if (m->type == LINK_DESCRIPTION && sub != NULL) {
-        sub->promoted = sub->room->format == FORMAT_SAMPLED && (m->number & LINK_MODERATES) != 0;
-    } else if (m->type == LINK_WANTS && sub != NULL) {
-        sub->has_state = (m->number & LINK_WANTS_ROLE) != 0;
-        sub->moderating = (m->number & LINK_WANTS_MODERATION) != 0;
-    } else if (m->type == LINK_REST) {
+    } else if (m->type == CHAT_LINK_DESCRIPTION && sub != NULL) {
+        sub->promoted =
+            sub->room->format == FORMAT_SAMPLED && (m->number & CHAT_LINK_MODERATES) != 0;
+    } else if (m->type == CHAT_LINK_WANTS && sub != NULL) {
+        sub->has_state = (m->number & CHAT_LINK_WANTS_ROLE) != 0;
+        sub->moderating = (m->number & CHAT_LINK_WANTS_MODERATION) != 0;
+    } else if (m->type == CHAT_LINK_REST) {
         conn_rest(f->conn, (uint64_t)m->number * 1000);
-    } else if (m->type == LINK_CLOSE) {
+    } else if (m->type == CHAT_LINK_CLOSE) {
         conn_disconnect(f->conn, (uint16_t)m->number, "closed by the node");
     }
 }

@@ -70,7 +70,7 @@ struct forwarder {
 
 /* --- forward.c */
 /* Only while there is a link. */
-void forward_put(struct forward *f, struct link_message *m);
+void forward_put(struct forward *f, struct chat_link_message *m);
 void forward_log_in(struct forward *f, const json_t *request, const json_t *authed);
 /* Frees it if it is not logged in and waits for nothing. */
 void forward_release(struct forward *f);
@@ -81,7 +81,7 @@ bool forwarded_add(struct forward *f, const struct request *r);
 void forwarded_send_all(struct forward *f);
 /* NULL: it has been answered. */
 struct forwarded *forwarded_find(const struct forward *f, uint32_t id);
-void forwarded_answer(struct forwarded *p, const struct link_message *m);
+void forwarded_answer(struct forwarded *p, const struct chat_link_message *m);
 void forwarded_free(struct forwarded *p);
 /* The link is lost: keeps the requests that may be repeated, and answers the others. */
 void forwarded_recall(struct forwarder *fw);

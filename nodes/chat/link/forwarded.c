@@ -54,7 +54,7 @@ static void set_paused(struct conn *c, enum pending_kind kind, bool paused)
 static bool has_room(const struct forward *f, size_t size)
 {
     const struct forwarder *fw = forwarder_of(f);
-    size_t unsent = fw->uplink.stream != NULL ? link_stream_unsent(fw->uplink.stream) : 0;
+    size_t unsent = fw->uplink.stream != NULL ? chat_link_unsent(fw->uplink.stream) : 0;
     bool is_congested = unsent > CONGESTED_BYTES || fw->pending_bytes > FORWARD_BYTES_MAX / 2;
     if (is_congested && !list_empty(&f->pendings)) {
         return false;
@@ -82,7 +82,7 @@ bool forwarded_add(struct forward *f, const struct request *r)
     struct conn *c = f->conn;
     struct forwarder *fw = forwarder_of(f);
     enum pending_kind kind = kind_of(r);
-    char json[LINK_REQUEST_MAX];
+    char json[CHAT_LINK_REQUEST_MAX];
     size_t len = json_dumpb(r->json, json, sizeof(json), JSON_COMPACT);
     if (len > sizeof(json)) {
         conn_error(c, "bad_request", r->nonce, "this request is too long");
@@ -122,15 +122,15 @@ void forwarded_send_all(struct forward *f)
     LIST_FOREACH(it, &f->pendings)
     {
         struct forwarded *p = list_entry(it, struct forwarded, of_viewer);
-        struct link_message m = {.type = LINK_REQUEST, .request = p->id};
+        struct chat_link_message m = {.type = CHAT_LINK_REQUEST, .request = p->id};
         if (p->is_sent) {
             continue;
         }
         if (p->kind == PENDING_JOIN) {
-            m.type = LINK_DESCRIBE;
-            link_set_name(&m, p->room);
+            m.type = CHAT_LINK_DESCRIBE;
+            chat_link_set_name(&m, p->room);
         } else {
-            m.json = (struct link_text){p->json, p->len};
+            m.json = (struct chat_link_text){p->json, p->len};
             metric_add(forwarded_total, 1);
         }
         forward_put(f, &m);
@@ -212,7 +212,7 @@ static void fail(struct forwarded *p)
 }
 
 /* False: a repeated message was refused. Its first copy may count all the same. */
-static bool check_answer(struct forwarded *p, const struct link_message *m)
+static bool check_answer(struct forwarded *p, const struct chat_link_message *m)
 {
     json_t *answer = parse(m->json.data, m->json.len);
     const char *type = member_text(answer, "type"), *code = member_text(answer, "code");
@@ -233,11 +233,11 @@ static bool check_answer(struct forwarded *p, const struct link_message *m)
     return is_final;
 }
 
-void forwarded_answer(struct forwarded *p, const struct link_message *m)
+void forwarded_answer(struct forwarded *p, const struct chat_link_message *m)
 {
     struct conn *c = p->forward->conn;
     if (p->kind == PENDING_JOIN) {
-        run_join(p, (m->number & LINK_MODERATES) != 0);
+        run_join(p, (m->number & CHAT_LINK_MODERATES) != 0);
         return;
     }
     bool needs_check = p->kind == PENDING_LOG_IN || p->may_have_run || c->irc != NULL;

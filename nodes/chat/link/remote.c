@@ -23,7 +23,7 @@ METRIC_STATIC(gauge, viewers_open, "weir_chat_relay_viewers",
 struct remote_link {
     struct chat *chat;
     struct list in_chat;
-    struct link_stream *stream;
+    struct chat_link *stream;
     struct relay_handle relay;
     struct map viewers;
     unsigned silent_checks;
@@ -37,7 +37,7 @@ struct remote {
     uint32_t request; /* that the next output answers; 0: none */
     uint32_t second, bytes_in_second;
     bool is_irc;
-    char peer[LINK_NAME_MAX + 1];
+    char peer[CHAT_LINK_NAME_MAX + 1];
 };
 
 static struct remote *remote_of(const struct conn *c)
@@ -45,10 +45,10 @@ static struct remote *remote_of(const struct conn *c)
     return container_of((uintptr_t)c, struct remote, conn);
 }
 
-static void put(struct remote *r, struct link_message *m)
+static void put(struct remote *r, struct chat_link_message *m)
 {
     m->viewer = r->id;
-    link_stream_put(r->via->stream, m);
+    chat_link_put(r->via->stream, m);
 }
 
 /* --- Output --- */
@@ -65,9 +65,9 @@ void conn_set_request_number(struct conn *c, uint32_t number)
     }
 }
 
-static struct link_text text_of(const struct bytes *b)
+static struct chat_link_text text_of(const struct bytes *b)
 {
-    return (struct link_text){b->data, bytes_error(b) == 0 ? b->len : 0};
+    return (struct chat_link_text){b->data, bytes_error(b) == 0 ? b->len : 0};
 }
 
 /* IRC sends USERSTATE after these. */
@@ -104,11 +104,11 @@ void remote_send(struct conn *c, const struct bytes *json)
     if (r->is_irc && c->user[0] != '\0') {
         put_person_for(&person, c, json);
     }
-    put(r, &(struct link_message){.type = LINK_OUTPUT,
-                                  .request = r->request,
-                                  .number = c->user[0] != '\0' ? LINK_IS_LOGGED_IN : 0,
-                                  .json = text_of(json),
-                                  .person = text_of(&person)});
+    put(r, &(struct chat_link_message){.type = CHAT_LINK_OUTPUT,
+                                       .request = r->request,
+                                       .number = c->user[0] != '\0' ? CHAT_LINK_IS_LOGGED_IN : 0,
+                                       .json = text_of(json),
+                                       .person = text_of(&person)});
     *bytes_in_this_second(r) += (uint32_t)(json->len + person.len);
     r->request = 0;
     bytes_close(&person);
@@ -123,28 +123,28 @@ void remote_rest(struct conn *c, uint64_t us)
 {
     if (us > 0) {
         put(remote_of(c),
-            &(struct link_message){.type = LINK_REST, .number = (uint32_t)(us / 1000)});
+            &(struct chat_link_message){.type = CHAT_LINK_REST, .number = (uint32_t)(us / 1000)});
     }
 }
 
 void remote_close(struct conn *c, uint16_t code)
 {
     remote_of(c)->request = 0;
-    put(remote_of(c), &(struct link_message){.type = LINK_CLOSE, .number = code});
+    put(remote_of(c), &(struct chat_link_message){.type = CHAT_LINK_CLOSE, .number = code});
 }
 
 static void describe(struct remote *r, const char *room, uint32_t request)
 {
-    struct link_message m = {.type = LINK_DESCRIPTION, .request = request};
+    struct chat_link_message m = {.type = CHAT_LINK_DESCRIPTION, .request = request};
     struct bytes person;
     bytes_init(&person, CHAT_EVENT_MAX);
     if (name_valid(room) && r->conn.user[0] != '\0') {
-        m.number = conn_moderates(&r->conn, room) ? LINK_MODERATES : 0;
+        m.number = conn_moderates(&r->conn, room) ? CHAT_LINK_MODERATES : 0;
         if (r->is_irc) {
             person_put(&person, &r->conn, room);
         }
     }
-    link_set_name(&m, room);
+    chat_link_set_name(&m, room);
     m.person = text_of(&person);
     put(r, &m);
     bytes_close(&person);
@@ -192,21 +192,21 @@ static void remote_free(struct remote *r)
     free(r);
 }
 
-static void on_open(struct remote_link *l, const struct link_message *m)
+static void on_open(struct remote_link *l, const struct chat_link_message *m)
 {
     bool has_room =
         l->viewers.n < REMOTE_VIEWERS_PER_LINK_MAX && l->chat->n_remote < REMOTE_VIEWERS_MAX;
     struct remote *r = has_room ? calloc(1, sizeof(*r)) : NULL;
     if (r == NULL) {
-        const struct link_message refusal = {
-            .type = LINK_CLOSE, .viewer = m->viewer, .number = CLOSE_TRY_AGAIN};
-        link_stream_put(l->stream, &refusal);
+        const struct chat_link_message refusal = {
+            .type = CHAT_LINK_CLOSE, .viewer = m->viewer, .number = CLOSE_TRY_AGAIN};
+        chat_link_put(l->stream, &refusal);
         return;
     }
     conn_init(&r->conn, l->chat, NULL);
     r->via = l;
     r->id = m->viewer;
-    r->is_irc = (m->number & LINK_IS_IRC) != 0;
+    r->is_irc = (m->number & CHAT_LINK_IS_IRC) != 0;
     memcpy(r->peer, m->name, sizeof(r->peer));
     map_add(&l->viewers, &r->link, hash_of(r->id));
     l->chat->n_remote++;
@@ -218,17 +218,17 @@ static uint32_t wants_of(struct conn *c, const char *room)
     const struct sub *sub = room != NULL ? conn_sub(c, room) : NULL;
     uint32_t wants = 0;
     if (sub != NULL && sub->has_state) {
-        wants |= LINK_WANTS_ROLE;
+        wants |= CHAT_LINK_WANTS_ROLE;
     }
     if (sub != NULL && sub->moderating) {
-        wants |= LINK_WANTS_MODERATION;
+        wants |= CHAT_LINK_WANTS_MODERATION;
     }
     return wants;
 }
 
 static bool must_wait(struct remote *r)
 {
-    size_t unsent = link_stream_unsent(r->via->stream);
+    size_t unsent = chat_link_unsent(r->via->stream);
     return unsent > OVERLOADED_BYTES ||
            (unsent > CONGESTED_BYTES && *bytes_in_this_second(r) > SHARE_BYTES_PER_S);
 }
@@ -239,14 +239,14 @@ static void run(struct remote *r, const json_t *json)
     const char *room = member_text(json, "room");
     uint32_t wanted = wants_of(&r->conn, room);
     conn_request(&r->conn, json);
-    struct link_message wants = {.type = LINK_WANTS, .number = wants_of(&r->conn, room)};
+    struct chat_link_message wants = {.type = CHAT_LINK_WANTS, .number = wants_of(&r->conn, room)};
     if (wants.number != wanted) {
-        link_set_name(&wants, room);
+        chat_link_set_name(&wants, room);
         put(r, &wants);
     }
 }
 
-static void on_request(struct remote *r, const struct link_message *m)
+static void on_request(struct remote *r, const struct chat_link_message *m)
 {
     json_t *json =
         json_loadb((const char *)m->json.data, m->json.len, JSON_REJECT_DUPLICATES, NULL);
@@ -264,7 +264,7 @@ static void on_request(struct remote *r, const struct link_message *m)
     json_decref(json);
 }
 
-static void on_enter(struct remote *r, const struct link_message *m)
+static void on_enter(struct remote *r, const struct chat_link_message *m)
 {
     struct conn *c = &r->conn;
     struct room *room = NULL;
@@ -283,16 +283,16 @@ static void on_enter(struct remote *r, const struct link_message *m)
         }
         return;
     }
-    sub->has_state = r->is_irc || (m->number & LINK_WANTS_ROLE) != 0;
-    sub->moderating = (m->number & LINK_WANTS_MODERATION) != 0 && conn_moderates(c, m->name);
+    sub->has_state = r->is_irc || (m->number & CHAT_LINK_WANTS_ROLE) != 0;
+    sub->moderating = (m->number & CHAT_LINK_WANTS_MODERATION) != 0 && conn_moderates(c, m->name);
     check_sampling(r, m->name);
-    if (sub->moderating && (m->number & LINK_IS_RESTORED) != 0) { /* it may have missed one */
+    if (sub->moderating && (m->number & CHAT_LINK_IS_RESTORED) != 0) { /* it may have missed one */
         struct bytes json = answer_begin("moderation", m->name, NULL);
         conn_answer(c, &json);
     }
 }
 
-static void on_leave(struct remote *r, const struct link_message *m)
+static void on_leave(struct remote *r, const struct chat_link_message *m)
 {
     struct sub *sub = conn_sub(&r->conn, m->name);
     if (sub != NULL) {
@@ -308,22 +308,22 @@ static bool is_fit(struct chat *chat)
            !chat->draining && !chat->stopping;
 }
 
-static void on_viewer_message(struct remote *r, const struct link_message *m)
+static void on_viewer_message(struct remote *r, const struct chat_link_message *m)
 {
     switch (m->type) {
-    case LINK_REQUEST:
+    case CHAT_LINK_REQUEST:
         on_request(r, m);
         break;
-    case LINK_ENTER:
+    case CHAT_LINK_ENTER:
         on_enter(r, m);
         break;
-    case LINK_LEAVE:
+    case CHAT_LINK_LEAVE:
         on_leave(r, m);
         break;
-    case LINK_DESCRIBE:
+    case CHAT_LINK_DESCRIBE:
         describe(r, m->name, m->request);
         break;
-    case LINK_CLOSE:
+    case CHAT_LINK_CLOSE:
         remote_free(r);
         break;
     default:
@@ -331,18 +331,18 @@ static void on_viewer_message(struct remote *r, const struct link_message *m)
     }
 }
 
-static void on_message(void *data, const struct link_message *m)
+static void on_message(void *data, const struct chat_link_message *m)
 {
     struct remote_link *l = data;
     struct remote *r = find(l, m->viewer);
     l->silent_checks = 0;
-    if (m->type == LINK_PING) {
-        const struct link_message pong = {.type = LINK_PONG,
-                                          .number = is_fit(l->chat) ? 0 : LINK_IS_UNFIT};
-        link_stream_put(l->stream, &pong);
+    if (m->type == CHAT_LINK_PING) {
+        const struct chat_link_message pong = {.type = CHAT_LINK_PONG,
+                                               .number = is_fit(l->chat) ? 0 : CHAT_LINK_IS_UNFIT};
+        chat_link_put(l->stream, &pong);
     } else if (r != NULL) {
         on_viewer_message(r, m);
-    } else if (m->type == LINK_OPEN) {
+    } else if (m->type == CHAT_LINK_OPEN) {
         on_open(l, m);
     }
 }
@@ -353,7 +353,7 @@ static void link_free(struct remote_link *l)
     {
         remote_free(container_of(it, struct remote, link));
     }
-    link_stream_close(l->stream);
+    chat_link_close(l->stream);
     list_remove(&l->in_chat);
     l->chat->n_remote_links--;
     metric_add(links_open, -1);
@@ -380,8 +380,8 @@ static void on_upgraded(void *data, struct env_stream *socket, const uint8_t *ea
         return;
     }
     *l = (struct remote_link){.chat = a->chat, .relay = a->relay};
-    const struct link_stream_events events = {l, on_message, on_broken};
-    l->stream = link_stream_new(a->chat->env, socket, LINK_FRAME_UP_MAX, &events);
+    const struct chat_link_events events = {l, on_message, on_broken};
+    l->stream = chat_link_new(a->chat->env, socket, CHAT_LINK_FRAME_UP_MAX, &events);
     if (l->stream == NULL) {
         free(l);
         return;
@@ -389,7 +389,7 @@ static void on_upgraded(void *data, struct env_stream *socket, const uint8_t *ea
     list_push_back(&a->chat->remote_links, &l->in_chat);
     a->chat->n_remote_links++;
     metric_add(links_open, 1);
-    link_stream_start(l->stream, early, n);
+    chat_link_start(l->stream, early, n);
 }
 
 static void on_handshake(void *chat, struct http_exchange *ex)
@@ -398,21 +398,22 @@ static void on_handshake(void *chat, struct http_exchange *ex)
     const char *protocol = http_header(ex, "upgrade");
     if (!relays_identify_link(a.chat->node->relays, ex, &a.relay)) {
         http_respond_text(ex, 401, "this address is for relays");
-    } else if (protocol == NULL || strcmp(protocol, LINK_PROTOCOL) != 0) {
-        static const char text[] = "this node speaks " LINK_PROTOCOL "\n";
-        http_respond(ex, 426, "text/plain; charset=utf-8", "Upgrade: " LINK_PROTOCOL "\r\n",
+    } else if (protocol == NULL || strcmp(protocol, CHAT_LINK_PROTOCOL) != 0) {
+        static const char text[] = "this node speaks " CHAT_LINK_PROTOCOL "\n";
+        http_respond(ex, 426, "text/plain; charset=utf-8", "Upgrade: " CHAT_LINK_PROTOCOL "\r\n",
                      http_body_copy(text, strlen(text)));
     } else if (!is_fit(chat) || a.chat->n_remote_links >= REMOTE_LINKS_MAX) {
         http_respond_text(ex, 503, "this node takes no command links now; use another node");
     } else {
-        http_upgrade(ex, "Upgrade: " LINK_PROTOCOL "\r\nConnection: Upgrade\r\n", on_upgraded, &a);
+        http_upgrade(ex, "Upgrade: " CHAT_LINK_PROTOCOL "\r\nConnection: Upgrade\r\n", on_upgraded,
+                     &a);
     }
 }
 
 int remote_start(struct chat *chat, struct error *err)
 {
     const struct http_route route = {
-        .method = "GET", .path = LINK_PATH, .handler = on_handshake, .data = chat};
+        .method = "GET", .path = CHAT_LINK_PATH, .handler = on_handshake, .data = chat};
     return chat->node->upstream == NULL ? node_routes(chat->node, &route, 1, err) : 0;
 }
 

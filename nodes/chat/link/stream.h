@@ -5,26 +5,26 @@
 #include "base/env.h"
 #include "nodes/chat/link/wire.h"
 
-#define LINK_UNSENT_MAX (32u << 20) /* bytes; more break the link */
+#define CHAT_LINK_UNSENT_MAX (32u << 20) /* bytes; more break the link */
 
-struct link_stream;
+struct chat_link;
 
-struct link_stream_events {
+struct chat_link_events {
     void *data;
-    void (*message)(void *data, const struct link_message *m);
-    /* The owner must close the stream. Never runs inside link_stream_put. */
+    void (*message)(void *data, const struct chat_link_message *m);
+    /* The owner must close the stream. Never runs inside chat_link_put. */
     void (*broken)(void *data, int status);
 };
 
 /* Owns `socket`. NULL: out of memory, and the socket is closed. */
-struct link_stream *link_stream_new(struct env *env, struct env_stream *socket, uint32_t frame_max,
-                                    const struct link_stream_events *events);
+struct chat_link *chat_link_new(struct env *env, struct env_stream *socket, uint32_t frame_max,
+                                const struct chat_link_events *events);
 /* Starts to read, beginning with the bytes behind the handshake. Events may run inside it. */
-void link_stream_start(struct link_stream *s, const uint8_t *early, size_t n);
-void link_stream_put(struct link_stream *s, const struct link_message *m);
+void chat_link_start(struct chat_link *s, const uint8_t *early, size_t n);
+void chat_link_put(struct chat_link *s, const struct chat_link_message *m);
 /* Bytes that the socket has not accepted yet. */
-size_t link_stream_unsent(const struct link_stream *s);
+size_t chat_link_unsent(const struct chat_link *s);
 /* Also from inside an event. No event follows. */
-void link_stream_close(struct link_stream *s);
+void chat_link_close(struct chat_link *s);
 
 #endif

@@ -32,21 +32,21 @@ static void drop(struct uplink *u, const char *reason)
 {
     log_warn("relay_command_link_lost", "node=%s:%u reason=\"%s\"", u->hop.at.host,
              (unsigned)u->hop.at.port, reason);
-    link_stream_close(u->stream);
+    chat_link_close(u->stream);
     u->stream = NULL;
     u->is_unfit = false;
     u->events.lost(u->events.data);
 }
 
-static void on_message(void *data, const struct link_message *m)
+static void on_message(void *data, const struct chat_link_message *m)
 {
     struct uplink *u = data;
     u->quiet_ticks = 0;
-    if (m->type != LINK_PONG) {
+    if (m->type != CHAT_LINK_PONG) {
         u->events.message(u->events.data, m);
         return;
     }
-    u->is_unfit = (m->number & LINK_IS_UNFIT) != 0;
+    u->is_unfit = (m->number & CHAT_LINK_IS_UNFIT) != 0;
     if (!u->is_unfit) {
         u->failures = 0;
         u->pause_ticks = 0;
@@ -71,17 +71,17 @@ static void on_broken(void *data, int status)
 
 static void adopt(struct uplink *u, struct env_stream *socket, const uint8_t *early, size_t n)
 {
-    const struct link_stream_events events = {u, on_message, on_broken};
+    const struct chat_link_events events = {u, on_message, on_broken};
     if (u->stream != NULL) {
         drop(u, u->is_unfit ? "the node is drained or cut off" : "the node is silent");
     }
-    u->stream = link_stream_new(u->env, socket, LINK_FRAME_DOWN_MAX, &events);
+    u->stream = chat_link_new(u->env, socket, CHAT_LINK_FRAME_DOWN_MAX, &events);
     if (u->stream != NULL) {
         u->hop = u->dialled;
         u->quiet_ticks = 0;
         metric_add(links_total, 1);
         u->events.connected(u->events.data);
-        link_stream_start(u->stream, early, n);
+        chat_link_start(u->stream, early, n);
     }
 }
 
@@ -126,8 +126,8 @@ static void dial(struct uplink *u)
     /* LINK HEADER */
     uint32_t timeout_ms = (uint32_t)backoff(DIAL_MS, u->failures / 2, DIAL_MS_MAX);
     const struct http_call_options options =
-        upstream_request(&u->dialled, LINK_PATH, timeout_ms, 4096);
-    if (http_dial_upgrade(u->dialled.client, &options, LINK_PROTOCOL, on_dialled, u, &u->call,
+        upstream_request(&u->dialled, CHAT_LINK_PATH, timeout_ms, 4096);
+    if (http_dial_upgrade(u->dialled.client, &options, CHAT_LINK_PROTOCOL, on_dialled, u, &u->call,
                           &err) < 0) {
         u->call = NULL;
         upstream_failed(u->upstream, &u->dialled);
@@ -153,7 +153,7 @@ void uplink_tick(struct uplink *u)
         drop(u, "the node is silent");
     }
     if (u->stream != NULL && ++u->ticks % PING_TICKS == 0) {
-        link_stream_put(u->stream, &(struct link_message){.type = LINK_PING});
+        chat_link_put(u->stream, &(struct chat_link_message){.type = CHAT_LINK_PING});
     }
     if (u->stream == NULL || is_suspect(u)) {
         dial(u);
@@ -170,7 +170,7 @@ void uplink_close(struct uplink *u)
         http_call_cancel(u->call);
     }
     if (u->stream != NULL) {
-        link_stream_close(u->stream);
+        chat_link_close(u->stream);
     }
     *u = (struct uplink){.env = u->env, .upstream = u->upstream, .events = u->events};
 }

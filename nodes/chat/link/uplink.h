@@ -13,7 +13,7 @@
 struct uplink_events {
     void *data;
     void (*connected)(void *data);
-    void (*message)(void *data, const struct link_message *m);
+    void (*message)(void *data, const struct chat_link_message *m);
     /* The node has forgotten all viewers. */
     void (*lost)(void *data);
     /* An attempt has failed after some seconds without a link. */
@@ -24,9 +24,9 @@ struct uplink {
     struct env *env;
     struct upstream *upstream;
     struct uplink_events events;
-    struct link_stream *stream; /* NULL: no link */
-    struct upstream_hop hop;    /* of the stream */
-    struct http_call *call;     /* NULL: not dialling */
+    struct chat_link *stream; /* NULL: no link */
+    struct upstream_hop hop;  /* of the stream */
+    struct http_call *call;   /* NULL: not dialling */
     struct upstream_hop dialled;
     bool is_unfit;        /* the node has said so */
     unsigned quiet_ticks; /* since the last message, also without a link */

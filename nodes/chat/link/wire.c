@@ -5,12 +5,12 @@
 
 #define FIXED_SIZE 13
 
-void link_set_name(struct link_message *m, const char *name)
+void chat_link_set_name(struct chat_link_message *m, const char *name)
 {
     (void)snprintf(m->name, sizeof(m->name), "%s", name);
 }
 
-void link_put(struct bytes *out, const struct link_message *m)
+void chat_link_encode(struct bytes *out, const struct chat_link_message *m)
 {
     size_t start = out->len, name_len = strlen(m->name);
     const uint8_t no_header[FRAME_HEADER_SIZE] = {0};
@@ -35,11 +35,11 @@ void link_put(struct bytes *out, const struct link_message *m)
     out->error = frame_encode_header(&frame, out->data + start, &err);
 }
 
-bool link_parse(const struct frame *frame, struct link_message *ret_message)
+bool chat_link_parse(const struct frame *frame, struct chat_link_message *ret_message)
 {
-    struct link_message m = {.type = frame->type,
-                             .viewer = (uint32_t)(frame->correlation >> 32),
-                             .request = (uint32_t)frame->correlation};
+    struct chat_link_message m = {.type = frame->type,
+                                  .viewer = (uint32_t)(frame->correlation >> 32),
+                                  .request = (uint32_t)frame->correlation};
     struct cursor head;
     cursor_init(&head, frame->head, frame->head_len);
     m.number = cursor_le32(&head);
@@ -49,7 +49,7 @@ bool link_parse(const struct frame *frame, struct link_message *ret_message)
     const uint8_t *name = cursor_take(&head, name_len);
     m.json.data = cursor_take(&head, m.json.len);
     m.person.data = cursor_take(&head, m.person.len);
-    if (!cursor_ok(&head) || name_len > LINK_NAME_MAX) {
+    if (!cursor_ok(&head) || name_len > CHAT_LINK_NAME_MAX) {
         return false;
     }
     for (size_t i = 0; i < name_len; i++) {
