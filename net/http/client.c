@@ -2,13 +2,11 @@
  *
  * A call waits for a connection, sends, and reads the answer: CALL head -> body -> done. Failures
  * are always reported from its timer or a socket's callback, never from inside http_call. */
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/address.h"
-#include "net/http.h"
-#include "net/http/parse.h"
+#include "net/http/request.h"
+#include "net/http/streamed.h"
 
 #define CONNS_PER_PEER     64
 #define OPENING_PER_PEER   2
@@ -28,15 +26,6 @@ struct peer {
     struct list idle, waiting, link;
     unsigned n_idle;
     uint64_t n_reads; /* on all of its connections */
-};
-
-/* A request; lives until the call and the socket are done with it. */
-struct request {
-    struct env_send send;
-    unsigned refs;
-    struct http_body *body;
-    size_t head_len;
-    char head[];
 };
 
 struct conn {
@@ -61,12 +50,14 @@ struct http_call {
     struct http_client *client;
     struct peer *peer;
     struct conn *conn;
-    struct request *request;
+    struct http_request *request;
     http_call_cb cb;
     http_dial_cb dial_cb; /* of http_dial_upgrade */
     void *data;
+    const struct http_call_events *events; /* of http_call_streamed */
     size_t response_max;
-    bool head, idempotent, retried;
+    uint64_t timeout_us;
+    bool head, idempotent, retried, is_sent, is_paused;
     int failure;
     struct env_timer timer;
     struct list waiting, link;
@@ -75,6 +66,7 @@ struct http_call {
 struct http_client {
     struct env *env, *sockets;
     struct list peers, conns, calls;
+    struct http_client_limits limits;
     unsigned n_waiting;
     uint32_t tick;
     struct env_timer timer;
@@ -82,74 +74,6 @@ struct http_client {
 };
 
 static void peer_next(struct peer *peer);
-
-/* --- Requests --- */
-
-static void request_unref(struct request *request)
-{
-    if (--request->refs == 0) {
-        http_body_unref(request->body);
-        free(request);
-    }
-}
-
-static void on_request_sent(struct env_send *send, int status)
-{
-    (void)status; /* the reader detects a broken connection */
-    request_unref(send->data);
-}
-
-/* The fixed texts, the port, a protocol of 100 bytes and the body's length. */
-#define HEAD_EXTRA 256
-
-static struct request *request_new(const struct http_call_options *o, const char *protocol)
-{
-    const char *headers = o->headers != NULL ? o->headers : "";
-    size_t cap =
-        strlen(o->method) + strlen(o->path) + strlen(o->host) + strlen(headers) + HEAD_EXTRA;
-    cap += o->secret != NULL ? strlen(o->secret) : 0;
-    struct request *request = malloc(sizeof(*request) + cap);
-    if (request == NULL) {
-        return NULL;
-    }
-    *request = (struct request){.refs = 1};
-    /* A zone ("fe80::1%eth0") names an interface, valid only on this machine (RFC 6874, 4). */
-    char host[ADDRESS_TEXT_MAX];
-    (void)snprintf(host, sizeof(host), "%.*s", (int)strcspn(o->host, "%"), o->host);
-    int n = snprintf(request->head, cap, "%s %s HTTP/1.1\r\nHost: %s\r\n%s", o->method, o->path,
-                     ADDRESS_TEXT(host, o->port), headers);
-    if (o->secret != NULL) {
-        n += snprintf(request->head + n, cap - (size_t)n, "X-Weir-Secret: %s\r\n", o->secret);
-    }
-    if (protocol != NULL) {
-        n += snprintf(request->head + n, cap - (size_t)n,
-                      "Connection: Upgrade\r\nUpgrade: %.100s\r\n", protocol);
-    }
-    bool with_body =
-        o->body != NULL || strcmp(o->method, "POST") == 0 || strcmp(o->method, "PUT") == 0;
-    if (with_body) {
-        n += snprintf(request->head + n, cap - (size_t)n, "Content-Length: %zu\r\n",
-                      o->body != NULL ? o->body->len : 0);
-    }
-    n += snprintf(request->head + n, cap - (size_t)n, "\r\n");
-    request->head_len = (size_t)n;
-    if (o->body != NULL) {
-        request->body = http_body_ref(o->body);
-    }
-    return request;
-}
-
-static void request_send(struct request *request, struct env_stream *stream)
-{
-    struct iovec iov[2] = {{.iov_base = request->head, .iov_len = request->head_len}};
-    unsigned n = 1;
-    if (request->body != NULL && request->body->len > 0) {
-        iov[n++] = (struct iovec){.iov_base = request->body->data, .iov_len = request->body->len};
-    }
-    request->refs++;
-    request->send.data = request;
-    env_stream_send(stream, &request->send, iov, n, on_request_sent);
-}
 
 /* --- Calls --- */
 
@@ -161,7 +85,7 @@ static void call_free(struct http_call *call)
     }
     list_remove(&call->link);
     env_timer_close(&call->timer);
-    request_unref(call->request);
+    http_request_unref(call->request);
     free(call);
 }
 
@@ -170,9 +94,13 @@ static void call_finish(struct http_call *call, int status, struct http_body *bo
 {
     http_call_cb cb = call->cb;
     http_dial_cb dial_cb = call->dial_cb;
+    const struct http_call_events *events = call->events;
+    bool is_sent = call->is_sent;
     void *data = call->data;
     call_free(call);
-    if (dial_cb != NULL) {
+    if (events != NULL) {
+        events->done(data, status, is_sent);
+    } else if (dial_cb != NULL) {
         dial_cb(data, status, NULL, NULL, 0);
     } else {
         cb(data, status, body);
@@ -243,7 +171,8 @@ static void conn_start(struct conn *c, struct http_call *call)
     bytes_reset(&c->in);
     c->body = (struct bytes){0};
     bytes_init(&c->body, call->response_max);
-    request_send(call->request, c->stream);
+    call->is_sent = true;
+    http_request_send(call->request, c->stream);
 }
 
 static void on_connect(struct env_stream *stream, int status)
@@ -295,7 +224,8 @@ static void call_connect(struct http_call *call)
  * call, their handshakes would make all later calls time out. */
 static bool peer_has_room(const struct peer *p)
 {
-    return p->n_idle > 0 || (p->n_conns < CONNS_PER_PEER && p->n_opening < OPENING_PER_PEER);
+    const struct http_client_limits *limits = &p->client->limits;
+    return p->n_idle > 0 || (p->n_conns < limits->conns && p->n_opening < limits->opening);
 }
 
 static void call_assign(struct http_call *call)
@@ -341,8 +271,8 @@ static void conn_finish(struct conn *c)
         status = WEIR_ENOMEM;
     }
     c->call = NULL;
-    call->conn = NULL;
-    if (c->keep_alive && c->in.len == 0 && peer->n_idle < IDLE_PER_PEER) {
+    if (c->keep_alive && c->in.len == 0 && peer->n_idle < c->client->limits.idle) {
+        http_call_resume(call);
         bytes_close(&c->in);
         bytes_close(&c->body);
         c->idle_since = c->client->tick;
@@ -351,6 +281,7 @@ static void conn_finish(struct conn *c)
     } else {
         conn_drop(c);
     }
+    call->conn = NULL;
     peer_next(peer);
     call_finish(call, status, body);
     http_body_unref(body);
@@ -393,6 +324,12 @@ static enum step conn_head(struct conn *c)
         http_response_parse((char *)c->in.data, (size_t)n, c->call->head, &head, &why) != 0) {
         return conn_refuse(c, WEIR_EPROTO);
     }
+    if (c->call->events != NULL && (head.status >= 200 || head.status == 101)) {
+        c->call->events->head(c->call->data, &head);
+        if (c->stream == NULL) {
+            return STEP_GONE;
+        }
+    }
     bytes_consume(&c->in, (size_t)n);
     c->scan = 0;
     if (head.status == 101) {
@@ -415,7 +352,7 @@ static enum step conn_head(struct conn *c)
         conn_finish(c);
         return STEP_GONE;
     }
-    if (head.framing == HTTP_BODY_LENGTH) {
+    if (head.framing == HTTP_BODY_LENGTH && c->call->events == NULL) {
         if (head.content_length > c->call->response_max) {
             return conn_refuse(c, WEIR_ETOOBIG);
         }
@@ -440,8 +377,13 @@ static enum step conn_body(struct conn *c, const uint8_t *data, size_t n, size_t
     if (r == HTTP_CHUNK_BAD) {
         return conn_refuse(c, WEIR_EPROTO);
     }
-    if (len > 0) {
+    if (len > 0 && c->call->events != NULL) {
+        c->call->events->body(c->call->data, part, len);
+    } else if (len > 0) {
         bytes_put(&c->body, part, len);
+    }
+    if (c->stream == NULL) {
+        return STEP_GONE;
     }
     if (bytes_error(&c->body) != 0) {
         return conn_refuse(c, bytes_error(&c->body));
@@ -518,6 +460,9 @@ static void on_read(struct env_stream *stream, const uint8_t *data, size_t n, in
     struct conn *c = env_stream_data(stream);
     if (status >= 0 && c->call != NULL) {
         c->peer->n_reads++;
+        if (c->call->events != NULL && !c->call->is_paused) {
+            env_timer_start(&c->call->timer, c->call->timeout_us, on_timer);
+        }
         conn_feed(c, data, n);
         return;
     }
@@ -534,13 +479,17 @@ static void on_read(struct env_stream *stream, const uint8_t *data, size_t n, in
 
 /* A machine that has vanished or moved closes no connection. Each idle one would cost another
  * timeout before a new connection finds the present address. */
+static void drop_idle(struct peer *peer)
+{
+    while (!list_empty(&peer->idle)) {
+        conn_drop(list_entry(peer->idle.next, struct conn, idle));
+    }
+}
+
 static void drop_idle_if_silent(struct conn *timed_out)
 {
-    struct peer *peer = timed_out->peer;
-    if (timed_out->reused && timed_out->reads_before_call == peer->n_reads) {
-        while (!list_empty(&peer->idle)) {
-            conn_drop(list_entry(peer->idle.next, struct conn, idle));
-        }
+    if (timed_out->reused && timed_out->reads_before_call == timed_out->peer->n_reads) {
+        drop_idle(timed_out->peer);
     }
 }
 
@@ -557,7 +506,7 @@ static void ignore_answer(void *data, int status, struct http_body *body)
 static bool call_abandon(struct http_call *call)
 {
     bool has_tls = call->client->sockets != call->client->env;
-    if (!has_tls || call->conn == NULL || call->dial_cb != NULL || call->cb == ignore_answer) {
+    if (!has_tls || call->conn == NULL || call->cb == NULL || call->cb == ignore_answer) {
         return false;
     }
     call->cb = ignore_answer;
@@ -617,6 +566,7 @@ int http_client_new_over(struct env *env, struct env *sockets, struct http_clien
     }
     client->env = env;
     client->sockets = sockets;
+    client->limits = (struct http_client_limits){CONNS_PER_PEER, OPENING_PER_PEER, IDLE_PER_PEER};
     client->timer.data = client;
     list_init(&client->peers);
     list_init(&client->conns);
@@ -678,18 +628,10 @@ static struct peer *peer_get(struct http_client *client, const char *host, uint1
     return peer;
 }
 
-/* Rejects misplaced line breaks and spaces, which would start another request. */
-static bool options_valid(const struct http_call_options *o)
-{
-    return o->method[0] != '\0' && strpbrk(o->method, " \r\n") == NULL && o->path[0] == '/' &&
-           strpbrk(o->path, " \r\n\t") == NULL && strpbrk(o->host, " \r\n\t/") == NULL &&
-           o->port != 0;
-}
-
 static int call_new(struct http_client *client, const struct http_call_options *o,
                     const char *protocol, struct http_call **ret_call, struct error *err)
 {
-    if (!options_valid(o)) {
+    if (!http_request_is_valid(o)) {
         return error_set(err, WEIR_EINVAL, "http: bad method, host, port or path");
     }
     if (client->closing || client->n_waiting >= CALLS_WAITING_MAX) {
@@ -698,10 +640,11 @@ static int call_new(struct http_client *client, const struct http_call_options *
     }
     struct http_call *call = calloc(1, sizeof(*call));
     struct peer *peer = peer_get(client, o->host, o->port);
-    struct request *request = call != NULL && peer != NULL ? request_new(o, protocol) : NULL;
+    struct http_request *request =
+        call != NULL && peer != NULL ? http_request_new(o, protocol) : NULL;
     if (request == NULL || env_timer_init(client->env, &call->timer) < 0) {
         if (request != NULL) {
-            request_unref(request);
+            http_request_unref(request);
         }
         free(call);
         return error_set(err, WEIR_ENOMEM, "http: out of memory");
@@ -716,7 +659,8 @@ static int call_new(struct http_client *client, const struct http_call_options *
     list_init(&call->waiting);
     list_push_back(&client->calls, &call->link);
     uint32_t timeout_ms = o->timeout_ms != 0 ? o->timeout_ms : TIMEOUT_DEFAULT_MS;
-    env_timer_start(&call->timer, (uint64_t)timeout_ms * 1000, on_timer);
+    call->timeout_us = (uint64_t)timeout_ms * 1000;
+    env_timer_start(&call->timer, call->timeout_us, on_timer);
     *ret_call = call;
     return 0;
 }
@@ -777,4 +721,58 @@ void http_call_cancel(struct http_call *call)
     }
     call_free(call);
     peer_next(peer);
+}
+
+/* --- net/http/streamed.h --- */
+
+int http_call_streamed(struct http_client *client, const struct http_call_options *options,
+                       const struct http_call_events *events, void *data,
+                       struct http_call **ret_call)
+{
+    int rv = call_new(client, options, NULL, ret_call, NULL);
+    if (rv < 0) {
+        return rv;
+    }
+    (*ret_call)->idempotent = http_method_is_safe(options->method);
+    (*ret_call)->events = events;
+    (*ret_call)->dial_cb = events->upgraded;
+    (*ret_call)->data = data;
+    call_begin(*ret_call);
+    return 0;
+}
+
+void http_call_pause(struct http_call *call)
+{
+    if (!call->is_paused) {
+        call->is_paused = true;
+        env_stream_read_stop(call->conn->stream);
+        env_timer_stop(&call->timer);
+    }
+}
+
+void http_call_resume(struct http_call *call)
+{
+    if (call->is_paused) {
+        call->is_paused = false;
+        env_stream_read_start(call->conn->stream, on_read);
+        env_timer_start(&call->timer, call->timeout_us, on_timer);
+    }
+}
+
+bool http_call_is_sent(const struct http_call *call)
+{
+    return call->is_sent;
+}
+
+void http_client_limit(struct http_client *client, const struct http_client_limits *limits)
+{
+    client->limits = *limits;
+}
+
+void http_client_drop_idle(struct http_client *client, const char *host, uint16_t port)
+{
+    struct peer *peer = peer_get(client, host, port);
+    if (peer != NULL) {
+        drop_idle(peer);
+    }
 }

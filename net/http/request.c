@@ -1,0 +1,89 @@
+#include "net/http/request.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/address.h"
+
+struct http_request {
+    struct env_send send;
+    unsigned refs;
+    struct http_body *body;
+    size_t head_len;
+    char head[];
+};
+
+void http_request_unref(struct http_request *request)
+{
+    if (--request->refs == 0) {
+        http_body_unref(request->body);
+        free(request);
+    }
+}
+
+static void on_request_sent(struct env_send *send, int status)
+{
+    (void)status; /* the reader detects a broken connection */
+    http_request_unref(send->data);
+}
+
+/* The fixed texts, the port, a protocol of 100 bytes and the body's length. */
+#define HEAD_EXTRA 256
+
+struct http_request *http_request_new(const struct http_call_options *o, const char *protocol)
+{
+    const char *headers = o->headers != NULL ? o->headers : "";
+    size_t cap =
+        strlen(o->method) + strlen(o->path) + strlen(o->host) + strlen(headers) + HEAD_EXTRA;
+    cap += o->secret != NULL ? strlen(o->secret) : 0;
+    struct http_request *request = malloc(sizeof(*request) + cap);
+    if (request == NULL) {
+        return NULL;
+    }
+    *request = (struct http_request){.refs = 1};
+    /* A zone ("fe80::1%eth0") names an interface, valid only on this machine (RFC 6874, 4). */
+    char host[ADDRESS_TEXT_MAX];
+    (void)snprintf(host, sizeof(host), "%.*s", (int)strcspn(o->host, "%"), o->host);
+    int n = snprintf(request->head, cap, "%s %s HTTP/1.1\r\nHost: %s\r\n%s", o->method, o->path,
+                     ADDRESS_TEXT(host, o->port), headers);
+    if (o->secret != NULL) {
+        n += snprintf(request->head + n, cap - (size_t)n, "X-Weir-Secret: %s\r\n", o->secret);
+    }
+    if (protocol != NULL) {
+        n += snprintf(request->head + n, cap - (size_t)n,
+                      "Connection: Upgrade\r\nUpgrade: %.100s\r\n", protocol);
+    }
+    bool with_body =
+        o->body != NULL || strcmp(o->method, "POST") == 0 || strcmp(o->method, "PUT") == 0;
+    if (with_body) {
+        n += snprintf(request->head + n, cap - (size_t)n, "Content-Length: %zu\r\n",
+                      o->body != NULL ? o->body->len : 0);
+    }
+    n += snprintf(request->head + n, cap - (size_t)n, "\r\n");
+    request->head_len = (size_t)n;
+    if (o->body != NULL) {
+        request->body = http_body_ref(o->body);
+    }
+    return request;
+}
+
+void http_request_send(struct http_request *request, struct env_stream *stream)
+{
+    struct iovec iov[2] = {{.iov_base = request->head, .iov_len = request->head_len}};
+    unsigned n = 1;
+    if (request->body != NULL && request->body->len > 0) {
+        iov[n++] = (struct iovec){.iov_base = request->body->data, .iov_len = request->body->len};
+    }
+    request->refs++;
+    request->send.data = request;
+    env_stream_send(stream, &request->send, iov, n, on_request_sent);
+}
+
+/* Rejects misplaced line breaks and spaces, which would start another request. */
+bool http_request_is_valid(const struct http_call_options *o)
+{
+    return o->method[0] != '\0' && strpbrk(o->method, " \r\n") == NULL && o->path[0] == '/' &&
+           strpbrk(o->path, " \r\n\t") == NULL && strpbrk(o->host, " \r\n\t/") == NULL &&
+           o->port != 0;
+}
