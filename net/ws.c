@@ -670,6 +670,14 @@ bool ws_server_has_room(struct ws_server *s, const char *peer)
     return s->close_cb == NULL && admission_has_room(&s->admission, peer, 0);
 }
 
+void ws_server_close_all(struct ws_server *server, uint16_t code, const char *reason)
+{
+    LIST_FOREACH(it, &server->conns)
+    {
+        ws_close(list_entry(it, struct ws_conn, ping), code, reason);
+    }
+}
+
 unsigned ws_server_count(const struct ws_server *server)
 {
     return server->n_conns;

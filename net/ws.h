@@ -49,6 +49,8 @@ int ws_server_adopt(struct ws_server *server, struct env_stream *stream, const c
 
 /* True when a connection of `peer` (env_stream_peer) would be accepted. */
 bool ws_server_has_room(struct ws_server *server, const char *peer);
+/* ws_close for every connection. The server accepts new ones. */
+void ws_server_close_all(struct ws_server *server, uint16_t code, const char *reason);
 /* Open connections. */
 unsigned ws_server_count(const struct ws_server *server);
 /* NULL: these fields of a GET make a WebSocket handshake that libwebsockets accepts (RFC 6455

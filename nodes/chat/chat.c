@@ -3,14 +3,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "nodes/chat/evasion.h"
+#include "nodes/chat/feed/server.h"
 #include "nodes/chat/irc/irc.h"
 #include "nodes/chat/link/forward.h"
 #include "nodes/chat/link/remote.h"
 #include "nodes/chat/policy.h"
 
-#define TICK_US          500000
-#define SWEEP_TICKS      120
 #define PING_INTERVAL_MS 30000
 #define PATIENCE_S       10 /* a client that reads nothing for this long is slow */
 
@@ -26,26 +24,6 @@ uint64_t chat_hash(const struct chat *chat, const char *text)
 struct rate_slot *chat_rate_slot(struct chat *chat, uint64_t hash)
 {
     return &chat->rates[hash % CHAT_RATE_SLOTS];
-}
-
-static void on_tick(struct env_timer *timer)
-{
-    struct chat *chat = timer->data;
-    const struct config_node *self = chat->node->self;
-    bool draining = self != NULL && self->standing != CONFIG_NODE_IN;
-    if (draining && !chat->draining) {
-        irc_reconnect_all(chat);
-    }
-    chat->draining = draining;
-    remote_check_links(chat);
-    if (views_ready(chat->views)) {
-        policies_tally(chat);
-        if (++chat->ticks % SWEEP_TICKS == 0) {
-            policies_sweep(chat, false);
-            evasion_sweep(chat);
-        }
-    }
-    env_timer_start_aligned(timer, TICK_US, on_tick);
 }
 
 static void on_stream(void *data, struct env_stream *stream, const uint8_t *head, size_t n)
@@ -76,6 +54,8 @@ static void on_request(void *data, struct http_exchange *ex)
         http_respond_text(ex, 400,
                           json ? "the subprotocol here is " CHAT_PROTOCOL
                                : "the subprotocol here is " IRC_PROTOCOL);
+    } else if (!chat->source->serves_clients(chat)) {
+        http_respond_text(ex, 503, "this relay does not reach the cluster; use another one");
     } else if (chat->stopping || !ws_server_has_room(chat->ws, http_peer(ex))) {
         http_respond_text(ex, 503, "this node has no free chat connections; use another node");
     } else {
@@ -135,25 +115,9 @@ static const struct endpoint endpoints[] = {
 };
 static const struct endpoint *const tables[] = {endpoints, NULL};
 
-static int chat_start(struct node *node, void **ret_state, struct error *err)
+/* A relay forwards the endpoints like any other HTTP request. */
+static int add_routes(struct chat *chat, struct error *err)
 {
-    struct chat *chat = calloc(1, sizeof(*chat));
-    if (chat == NULL || env_timer_init(node->env, &chat->tick) != 0) {
-        free(chat);
-        return error_set(err, WEIR_ENOMEM, "chat: out of memory");
-    }
-    chat->node = node;
-    chat->env = node->env;
-    chat->views = node->views;
-    chat->hash_seed = env_random_u64(node->env);
-    bytes_init(&chat->scratch, CHAT_EVENT_MAX);
-    list_init(&chat->submissions);
-    bytes_init(&chat->frame, CHAT_OUT_MAX);
-    list_init(&chat->contested);
-    list_init(&chat->trials);
-    list_init(&chat->ircs);
-    list_init(&chat->remote_links);
-    chat_metrics(chat);
     const struct http_route routes[] = {
         {.method = "GET", .path = CHAT_PATH, .handler = on_request, .data = chat},
         {.method = "GET",
@@ -163,33 +127,50 @@ static int chat_start(struct node *node, void **ret_state, struct error *err)
          .handler = on_request,
          .data = chat},
     };
+    int rc = node_routes(chat->node, routes, sizeof(routes) / sizeof(routes[0]), err);
+    if (rc == 0 && chat->source == &source_views) {
+        rc = endpoints_add(chat->node, tables, chat, NULL, &chat->routes, err);
+    }
+    return rc;
+}
+
+static int chat_start(struct node *node, void **ret_state, struct error *err)
+{
+    struct chat *chat = calloc(1, sizeof(*chat));
+    if (chat == NULL) {
+        return error_set(err, WEIR_ENOMEM, "chat: out of memory");
+    }
+    chat->node = node;
+    chat->env = node->env;
+    chat->views = node->views;
+    chat->source = node->upstream != NULL ? &source_upstream : &source_views;
+    chat->hash_seed = env_random_u64(node->env);
+    bytes_init(&chat->scratch, CHAT_EVENT_MAX);
+    list_init(&chat->submissions);
+    bytes_init(&chat->frame, CHAT_OUT_MAX);
+    list_init(&chat->contested);
+    list_init(&chat->trials);
+    list_init(&chat->ircs);
+    list_init(&chat->remote_links);
+    chat_metrics(chat);
     int rv = start_ws(chat, err);
-    rv = rv == 0 ? node_routes(node, routes, sizeof(routes) / sizeof(routes[0]), err) : rv;
-    rv = rv == 0 ? endpoints_add(node, tables, chat, NULL, &chat->routes, err) : rv;
+    rv = rv == 0 ? add_routes(chat, err) : rv;
+    rv = rv == 0 ? feeds_start(chat, err) : rv;
     rv = rv == 0 ? irc_start(chat, err) : rv;
     rv = rv == 0 ? remote_start(chat, err) : rv;
     rv = rv == 0 ? forward_start(chat, err) : rv;
+    rv = rv == 0 ? chat->source->start(chat, err) : rv;
     if (rv < 0) {
         if (chat->ws != NULL) {
             ws_server_close(chat->ws, NULL, NULL);
         }
         irc_stop(chat);
-        env_timer_close(&chat->tick);
+        feeds_stop(chat);
         free(chat->routes);
         free(chat);
         return rv;
     }
     arrivals_init(&chat->arrivals, chat->env, chat->ws);
-    chat->tick.data = chat;
-    env_timer_start_aligned(&chat->tick, TICK_US, on_tick);
-    chat->listener.data = chat;
-    chat->listener.event = chat_on_event;
-    chat->listener.skipped = chat_on_skipped;
-    views_listen(node->views, VIEW_CHAT, &chat->listener);
-    chat->accounts.data = chat;
-    chat->accounts.event = chat_on_account;
-    chat->accounts.skipped = chat_on_skipped;
-    views_listen(node->views, VIEW_ACCOUNTS, &chat->accounts);
     *ret_state = chat;
     return 0;
 }
@@ -214,9 +195,8 @@ static void chat_stop(void *state, void (*cb)(void *data), void *data)
     chat->stopping = true;
     chat->stop_cb = cb;
     chat->stop_data = data;
-    views_unlisten(&chat->listener);
-    views_unlisten(&chat->accounts);
-    env_timer_close(&chat->tick);
+    feeds_stop(chat);
+    chat->source->stop(chat);
     irc_stop(chat);
     arrivals_close(&chat->arrivals);
     remote_close_links(chat);

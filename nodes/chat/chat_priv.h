@@ -2,7 +2,7 @@
  *
  * A connection (struct conn, the WebSocket's user memory) is in some rooms; each is a `struct sub`:
  * a cursor into the room's ring. A room exists here once for each format in which connections of
- * this node read it. All events of a room come from the chat view's listener, in partition order:
+ * this node read it. All events of a room come from the source (source.h), in partition order:
  * nothing is echoed. Answers and resumed events for one connection wait in its `out` while the
  * socket is full. Ring frames are pushed only when `out` is empty, which keeps the order. One
  * thread: the front loop. */
@@ -18,6 +18,7 @@
 #include "net/ws.h"
 #include "nodes/chat/arrivals.h"
 #include "nodes/chat/sample.h"
+#include "nodes/chat/source.h"
 #include "nodes/common/endpoint.h"
 #include "nodes/common/gate/gate.h"
 #include "nodes/common/role.h"
@@ -35,7 +36,6 @@
 #define CHAT_ABUSE_PER_S_MAX    500         /* more end the connection */
 #define CHAT_HISTORY_MAX        100         /* events of one answer */
 #define CHAT_EVENT_MAX          (32u << 10) /* bytes of one event as JSON */
-#define CHAT_PARTITIONS_MAX     1024
 #define CHAT_RATE_SLOTS         32768
 #define CHAT_CLOCK_BEHIND_MS    1000 /* with more lag, only the fold decides */
 
@@ -49,33 +49,36 @@ enum {
     FORMAT_RAW = 4,  /* without frames */
     FORMAT_TAGS = 8, /* capabilities of IRC */
     FORMAT_COMMANDS = 16,
+    FORMAT_FEED = 64,    /* no members, but followers (feed/server.h) */
     FORMAT_REMOTE = 128, /* no events: its members are at relays (link/remote.h) */
 };
 
 struct sub {
     struct conn *conn;
     struct room *room;
-    uint64_t cursor; /* number of the next ring frame */
-    int64_t after;   /* events at or below this offset are skipped */
-    uint32_t index;  /* in room->subs */
-    bool catching;   /* reading the view's history; not in the ring yet */
-    bool moderating; /* wants to know when the log or the held messages change */
-    bool has_state;  /* has asked for it, and wants to know when its role changes */
-    bool promoted;   /* must join again, without sampling */
+    uint64_t cursor;         /* number of the next ring frame */
+    int64_t after;           /* events at or below this offset are skipped */
+    uint32_t index;          /* in room->subs */
+    bool catching;           /* reading the source's history; not in the ring yet */
+    bool moderating;         /* wants to know when the log or the held messages change */
+    bool has_state;          /* has asked for it, and wants to know when its role changes */
+    bool promoted;           /* must join again, without sampling */
+    struct source_wait wait; /* while it is catching */
     struct sub *next;
 };
 
 struct room {
     struct chat *chat;
     char name[NAME_LEN_MAX + 1];
-    char owner[NAME_LEN_MAX + 1];
-    uint32_t partition;
+    char owner[NAME_LEN_MAX + 1]; /* on a node */
+    uint32_t partition;           /* on a node */
     uint8_t format;
     struct sample sample;
     struct ring ring;
     int64_t redacted; /* frames up to this offset may have text that was deleted since */
     struct sub **subs;
     uint32_t n_subs, cap_subs;
+    struct list followers;
     /* The pass that pushes frames to everyone, some at a time. */
     uint32_t pass_at; /* next of subs; those below have been served */
     bool passing;
@@ -118,14 +121,16 @@ struct chat {
     void *routes;
     struct node *node;
     struct env *env;
-    struct views *views;
+    struct views *views; /* NULL on a relay */
+    const struct source *source;
+    struct mirrors *mirrors; /* of source_upstream */
+    struct feeds *feeds;
     struct ws_server *ws;
     struct arrivals arrivals;
     struct view_listener listener, accounts;
     struct map rooms;
-    struct map users; /* connections, by the user of their last log-in */
-    /* By partition: frames below this offset may have the words of a user who is hidden now. */
-    int64_t hidden_before[CHAT_PARTITIONS_MAX];
+    struct map users;    /* connections, by the user of their last log-in */
+    struct map readings; /* requests that wait for the source, by connection */
     struct list submissions;
     struct map policies;   /* policy.h */
     struct list contested; /* policies that need tallies */
@@ -236,8 +241,14 @@ void chat_on_skipped(void *data, enum view_topic topic, uint32_t partition);
 /* --- room.c */
 /* The next format of this room after `previous`, which is NULL at first. */
 struct room *room_next(struct chat *chat, const char *name, struct room *previous);
+/* NULL: it does not exist in this format. */
+struct room *room_find(struct chat *chat, const char *name, uint8_t format);
 /* WEIR_ENOTFOUND: no such channel. */
 int room_get(struct chat *chat, const char *name, uint8_t format, struct room **ret_room);
+/* Frees the room unless it has members or followers. */
+void room_release(struct room *room);
+/* True when the ring has every event above `after`, as it reads now. `room` may be NULL. */
+bool room_holds(const struct room *room, int64_t after);
 void room_append(struct room *room, int64_t offset, const struct bytes *json);
 /* Also moves the connection to this format of its rooms. */
 int conn_set_format(struct conn *conn, uint8_t format);
@@ -254,16 +265,44 @@ int sub_new(struct conn *conn, struct room *room, struct sub **ret_sub);
 void sub_free(struct sub *sub);
 /* Sends events from now on. */
 void sub_begin(struct sub *sub);
-/* Sends every event above `after`. *ret_after is higher when older events are no longer kept. */
-int sub_resume(struct sub *sub, int64_t after, int64_t *ret_after);
+/* Sends every event above `after`. Without `reads_source`, the ring holds them. */
+void sub_resume(struct sub *sub, int64_t after, bool reads_source);
 /* Sends the next page of history; then the ring takes over. */
 void sub_catch_up(struct sub *sub);
-/* {"type":"history",...} */
-void conn_send_history(struct conn *conn, const char *room, const char *owner, int64_t before,
-                       unsigned limit, const char *nonce);
 
-/* --- fan_out.c: the listener of the chat view */
+/* --- history.c */
+struct history {
+    const char *room, *nonce; /* the nonce may be NULL */
+    int64_t before;
+    unsigned limit;
+    struct bytes answer; /* zeroed at first; the caller closes it */
+};
+/* Writes {"type":"history",...}, and charges the client's address. Results as in source.h. */
+int history_read(struct conn *conn, struct history *history, struct source_wait *wait);
+
+/* --- join.c */
+/* The connection closes. */
+void conn_forget_reading(struct conn *conn);
+
+/* --- community.c */
+/* The members of `state` that follow `now`. */
+int chat_state_put(struct bytes *out, struct conn *conn, const char *room);
+
+/* --- fan_out.c: what the source passes to all formats of a room */
+void rooms_publish(struct chat *chat, const char *name, const struct room_event *event);
+/* Events up to this offset read differently now. */
+void rooms_outdate(struct chat *chat, const char *name, int64_t offset);
+/* The same for all events so far, of all rooms. */
+void rooms_outdate_all(struct chat *chat);
+/* The channel was closed or suspended: everyone leaves. `reason` is for those who join again. */
+void rooms_end(struct chat *chat, const char *name, const char *reason);
+
+/* --- folded.c: the listener of the chat view */
 void chat_on_event(void *data, const struct view_event *event);
+
+/* --- source_views.c */
+/* Passes an accepted record to the rooms. */
+void source_views_publish(struct chat *chat, const struct view_event *folded);
 
 /* --- trial.c */
 void conn_forget_trials(struct conn *conn);

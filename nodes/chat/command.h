@@ -72,6 +72,9 @@ bool request_delay(struct conn *c, const struct request *r, enum view_topic topi
 /* Sends the answer, or an error if `rc` is negative. */
 void request_answer(struct conn *c, const struct request *r, struct bytes *json, int rc);
 
+/* --- join.c */
+void request_state(struct conn *c, struct request *r);
+
 /* --- moderation.c */
 struct filter;
 /* Compiles the draft's filter. False: the client got an error. */

@@ -9,13 +9,13 @@
 struct state_out {
     struct chat *chat;
     const char *room;
-    struct bytes json;
+    struct bytes *json;
 };
 
 static void put_item(struct state_out *o, const Weir__ChatRecord *r)
 {
-    json_put_comma(&o->json);
-    chat_event_put(&o->json, o->chat->views, &(struct chat_item){.offset = -1, .record = r}, "");
+    json_put_comma(o->json);
+    chat_event_put(o->json, o->chat->views, &(struct chat_item){.offset = -1, .record = r}, "");
 }
 
 static void put_state(void *data, const struct chat_state *state)
@@ -23,16 +23,16 @@ static void put_state(void *data, const struct chat_state *state)
     struct state_out *o = data;
     const Weir__ChatVote *votes[] = {state->standing->vote, state->standing->stake};
     struct chat_draft d;
-    json_put_number(&o->json, "points", state->standing->points);
-    bytes_printf(&o->json, ",\"votes\":[");
+    json_put_number(o->json, "points", state->standing->points);
+    bytes_printf(o->json, ",\"votes\":[");
     for (unsigned i = 0; i < 2; i++) {
         if (votes[i] != NULL) {
-            json_put_comma(&o->json);
-            bytes_printf(&o->json, "{\"id\":%lld,\"option\":%u,\"points\":%u}",
+            json_put_comma(o->json);
+            bytes_printf(o->json, "{\"id\":%lld,\"option\":%u,\"points\":%u}",
                          (long long)votes[i]->id, votes[i]->option, votes[i]->points);
         }
     }
-    bytes_printf(&o->json, "],\"items\":[");
+    bytes_printf(o->json, "],\"items\":[");
     if (state->pin != NULL) {
         chat_draft(&d, o->room, CHAT_BODY(PIN));
         d.pin = *state->pin;
@@ -47,25 +47,20 @@ static void put_state(void *data, const struct chat_state *state)
     }
 }
 
-static void do_state(struct conn *c, struct request *r)
+int chat_state_put(struct bytes *out, struct conn *c, const char *room)
 {
-    struct state_out o = {c->chat, r->room, answer_begin("state", r->room, r->nonce)};
+    struct state_out o = {c->chat, room, out};
     const struct gate_policy *policy = NULL;
-    struct sub *sub = conn_sub(c, r->room);
-    if (sub != NULL) {
-        sub->has_state = true;
-    }
-    json_put_number(&o.json, "now", env_wall_ms(c->chat->env));
-    person_put(&o.json, c, r->room);
-    int rc = chat_state(c->chat->views, r->room, c->user, put_state, &o);
-    rc = rc == 0 ? policy_get(c->chat, r->room, &policy) : rc;
+    person_put(out, c, room);
+    int rc = chat_state(c->chat->views, room, c->user, put_state, &o);
+    rc = rc == 0 ? policy_get(c->chat, room, &policy) : rc;
     for (size_t i = 0; rc == 0 && i < policy->stored->n_entries; i++) {
         if (policy->stored->entries[i]->body_case == CHAT_BODY(EMOTE)) {
             put_item(&o, policy->stored->entries[i]);
         }
     }
-    bytes_put_u8(&o.json, ']');
-    request_answer(c, r, &o.json, rc);
+    bytes_put_u8(out, ']');
+    return rc;
 }
 
 static void do_contest(struct conn *c, struct request *r)
@@ -132,7 +127,7 @@ static void do_raid(struct conn *c, struct request *r)
 }
 
 const struct command commands_community[] = {
-    {"state", NEEDS_ROOM | NEEDS_TIME | RUNS_ON_NODE_FOR_USERS | WRITES_NOTHING, .run = do_state},
+    {"state", NEEDS_TIME | RUNS_ON_NODE_FOR_USERS | WRITES_NOTHING, .run = request_state},
     {"poll", NEEDS_MODERATOR, do_contest, VIEW_RULES_6, CHAT_BODY(CONTEST), "title options seconds",
      .usage = CONTEST_USAGE, .exists = "another poll is open"},
     {"prediction", NEEDS_MODERATOR, do_contest, VIEW_RULES_6, CHAT_BODY(CONTEST),

@@ -39,6 +39,9 @@ int conn_opened(void *data, struct ws_conn *ws, const char *protocol)
     struct chat *chat = data;
     struct conn *c = ws_user(ws);
     char path[sizeof(CHAT_PATH) + 1];
+    if (!chat->source->serves_clients(chat)) {
+        return WEIR_EUNAVAILABLE;
+    }
     conn_init(c, chat, ws);
     if (protocol == NULL || !ws_field(ws, WS_PATH, path, sizeof(path)) ||
         strcmp(path, CHAT_PATH) != 0) {
@@ -67,6 +70,7 @@ void conn_release(struct conn *c)
     }
     conn_forget_submissions(c);
     conn_forget_delay(c);
+    conn_forget_reading(c);
     conn_forget_login(c);
     conn_forget_trials(c);
     irc_close(c);

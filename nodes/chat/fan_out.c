@@ -1,112 +1,94 @@
-/* Passes each folded record to the rooms of this node. */
-#include <string.h>
-
-#include "nodes/chat/evasion.h"
-#include "nodes/chat/irc/irc.h"
+/* Passes what the source reports about a room to all its formats. */
+#include "nodes/chat/feed/server.h"
 #include "nodes/chat/json_out.h"
-#include "nodes/chat/members.h"
-#include "nodes/chat/policy.h"
+#include "nodes/chat/link/remote.h"
 
 /* False: the room's viewers don't get this event. They may get the number of such messages
  * instead. */
-static bool in_sample(struct room *room, const struct chat_item *item)
+static bool in_sample(struct room *room, const struct room_event *event)
 {
-    const Weir__ChatRecord *r = item->record;
-    if (r->body_case != CHAT_BODY(MESSAGE) || r->message->exempt ||
-        sample_admit(&room->sample, room->chat->node->config->chat_sample_per_s, item->append_ms)) {
+    if ((event->flags & EVENT_SKIPPABLE) == 0 ||
+        sample_admit(&room->sample, room->chat->node->config->chat_sample_per_s, event->time_ms)) {
         return true;
     }
-    uint32_t skipped = sample_report(&room->sample, item->append_ms);
+    uint32_t skipped = sample_report(&room->sample, event->time_ms);
     if (skipped > 0) {
         struct bytes json = answer_begin("sampled", room->name, NULL);
-        json_put_number(&json, "offset", item->offset);
-        json_put_number(&json, "time", item->append_ms);
+        json_put_number(&json, "offset", event->offset);
+        json_put_number(&json, "time", event->time_ms);
         json_put_number(&json, "skipped", skipped);
         bytes_put_u8(&json, '}');
-        room_append(room, item->offset, &json);
+        room_append(room, event->offset, &json);
         bytes_close(&json);
     }
     return false;
 }
 
-/* These frames are no events of the room: they have no offset and are not resumed. */
-static void tell_moderation(struct room *room, const Weir__ChatRecord *r, const char *reviewed)
+static bool gets_event(struct room *room, const struct room_event *event)
 {
-    for (uint32_t i = 0; i < room->n_subs; i++) {
-        const struct sub *sub = room->subs[i];
-        if (sub->moderating) {
-            struct bytes json = answer_begin("moderation", room->name, NULL);
-            conn_answer(sub->conn, &json);
-        }
-        if (reviewed != NULL && strcmp(sub->conn->user, reviewed) == 0) {
-            struct bytes json = answer_begin("reviewed", room->name, NULL);
-            members_put(&json, "allow", chat_body(r));
-            conn_answer(sub->conn, &json);
-        }
+    if (room->format == FORMAT_SAMPLED) {
+        return in_sample(room, event);
     }
+    return room->format != FORMAT_FEED && room->format != FORMAT_REMOTE;
 }
 
-static void react(struct chat *chat, const Weir__ChatRecord *r, int64_t offset)
+/* Followers come first, so their write is deferred before the pass that serves viewers. */
+void rooms_publish(struct chat *chat, const char *name, const struct room_event *event)
 {
-    switch (r->body_case) {
-    case CHAT_BODY(MESSAGE):
-        irc_skip_echo(chat, r, offset);
-        break;
-    case CHAT_BODY(BAN):
-        evasion_on_ban(chat, r->room, r->ban->user);
-        break;
-    case CHAT_BODY(FILTER):
-    case CHAT_BODY(BAN_LIST):
-    case CHAT_BODY(EMOTE):
-    case CHAT_BODY(UNDO):
-    case CHAT_BODY(ERASE):
-        policy_changed(chat, r->room);
-        break;
-    case CHAT_BODY(CONTEST):
-    case CHAT_BODY(VOTE):
-        policy_contested(chat, r->room);
-        break;
-    default:
-        break;
+    struct room *followed = room_find(chat, name, FORMAT_FEED);
+    if (followed != NULL) {
+        followers_publish(followed, event);
     }
-}
-
-static bool removes_text(const Weir__ChatRecord *r)
-{
-    return r->body_case == CHAT_BODY(DELETE) || r->body_case == CHAT_BODY(PURGE) ||
-           r->body_case == CHAT_BODY(UNDO) || r->body_case == CHAT_BODY(ERASE) ||
-           r->body_case == CHAT_BODY(ERASE_USER);
-}
-
-void chat_on_event(void *data, const struct view_event *event)
-{
-    struct chat *chat = data;
-    const struct chat_outcome *outcome = event->outcome;
-    chat->log_ms = event->append_ms > chat->log_ms ? event->append_ms : chat->log_ms;
-    if (event->record == NULL || event->verdict != VERDICT_OK) {
-        return;
-    }
-    const struct chat_item item = {.offset = event->offset,
-                                   .append_ms = event->append_ms,
-                                   .record = outcome->shown,
-                                   .badge = outcome->badge,
-                                   .flags = outcome->flags};
-    react(chat, event->record, event->offset);
-    bytes_reset(&chat->scratch);
-    for (struct room *room = NULL; (room = room_next(chat, outcome->room, room)) != NULL;) {
-        if (removes_text(event->record)) {
+    for (struct room *room = NULL; (room = room_next(chat, name, room)) != NULL;) {
+        if ((event->flags & EVENT_OUTDATES) != 0) {
             room->redacted = event->offset;
         }
-        if (outcome->for_moderators) {
-            tell_moderation(room, event->record, outcome->reviewed);
+        if (gets_event(room, event)) {
+            room_append(room, event->offset, &event->json);
         }
-        if (item.record == NULL || room->format == FORMAT_REMOTE ||
-            (room->format == FORMAT_SAMPLED && !in_sample(room, &item))) {
-            continue;
+    }
+}
+
+void rooms_outdate(struct chat *chat, const char *name, int64_t offset)
+{
+    for (struct room *room = NULL; (room = room_next(chat, name, room)) != NULL;) {
+        room->redacted = offset;
+        if (room->format == FORMAT_FEED) {
+            followers_outdate(room);
         }
-        if (chat->scratch.len == 0) {
-            chat_event_put(&chat->scratch, chat->views, &item, room->owner);
+    }
+}
+
+void rooms_outdate_all(struct chat *chat)
+{
+    MAP_FOREACH(it, &chat->rooms)
+    {
+        struct room *room = container_of(it, struct room, link);
+        room->redacted = chat->source->position(room);
+    }
+    feeds_outdate(chat);
+}
+
+/* The room may end with its last member. */
+static void remove_members(struct room *room, const char *name)
+{
+    for (uint32_t n = room->n_subs; n > 0; n--) {
+        struct conn *c = room->subs[n - 1]->conn;
+        sub_free(room->subs[n - 1]);
+        if (!conn_is_remote(c)) { /* its relay tells it */
+            conn_error(c, "room_not_found", NULL, "%s is not available any more", name);
         }
-        room_append(room, event->offset, &chat->scratch);
+    }
+}
+
+void rooms_end(struct chat *chat, const char *name, const char *reason)
+{
+    for (struct room *room = room_next(chat, name, NULL), *next = NULL; room != NULL; room = next) {
+        next = room_next(chat, name, room);
+        if (room->format == FORMAT_FEED) {
+            followers_refuse(room, FEED_NOT_FOUND, reason);
+        } else {
+            remove_members(room, name);
+        }
     }
 }

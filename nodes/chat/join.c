@@ -1,9 +1,13 @@
-/* Requests to log in, and to enter and leave rooms. */
+/* Requests to log in, to enter and leave rooms, and to read them. */
+#include <stdlib.h>
+
 #include "nodes/chat/command.h"
 #include "nodes/chat/irc/irc.h"
 #include "nodes/common/pass.h"
 
 #define NO_OFFSET (-2)
+/* Charged to the address of a client that makes the source ask the cluster for older events. */
+#define FETCH_COST_NS 1000000
 
 /* A token unknown to this node may have been created on another node a moment ago. */
 static void do_auth(struct conn *c, struct request *r)
@@ -27,91 +31,234 @@ static void do_auth(struct conn *c, struct request *r)
     }
 }
 
-static void send_joined(struct conn *c, const char *room, int64_t offset, bool resumed,
-                        const uint32_t settings[CHAT_SETTINGS])
+/* --- Requests that read a room. They are repeated from their start while the source waits. --- */
+
+/* Answers the request, or returns SOURCE_WAITS without any effect. */
+typedef int (*read_cb)(struct conn *c, const struct request *r, const struct room_info *info,
+                       struct source_wait *wait);
+
+struct reading {
+    struct map_link link; /* once it waits, in chat->readings */
+    struct source_wait wait;
+    struct conn *conn;
+    const struct command *command;
+    read_cb read;
+    json_t *json; /* once it waits */
+};
+
+static uint32_t hash_of(const struct conn *c)
 {
-    struct bytes json = answer_begin("joined", room, NULL);
-    json_put_number(&json, "offset", offset);
-    json_put_number(&json, "slow", settings[CHAT_SLOW]);
-    bytes_printf(&json, ",\"resumed\":%s,\"settings\":{", resumed ? "true" : "false");
-    for (unsigned i = 0; i < CHAT_SETTINGS; i++) {
-        bytes_printf(&json, "%s\"%s\":%u", i > 0 ? "," : "", chat_setting_infos[i].name,
-                     settings[i]);
-    }
-    bytes_put_u8(&json, '}');
-    conn_answer(c, &json);
+    uintptr_t key = (uintptr_t)c;
+    return map_hash(&key, sizeof(key));
 }
 
-/* Joins after the request was checked. */
-static void join(struct conn *c, const struct request *r, int64_t after, unsigned history)
+/* The connection's waiting request, or NULL. It isn't read meanwhile, so it has at most one. */
+static struct reading *reading_of(const struct conn *c)
+{
+    MAP_FIND(it, &c->chat->readings, hash_of(c))
+    {
+        struct reading *reading = container_of(it, struct reading, link);
+        if (reading->conn == c) {
+            return reading;
+        }
+    }
+    return NULL;
+}
+
+static int try_reading(struct reading *reading, const struct request *r)
+{
+    struct conn *c = reading->conn;
+    struct room_info info;
+    int rc = c->chat->source->open(c->chat, r->room != NULL ? r->room : "", &reading->wait, &info);
+    if (rc < 0) {
+        conn_error(c, rc == WEIR_ENOTFOUND ? "room_not_found" : "unavailable", r->nonce, "%s",
+                   info.refusal);
+    }
+    return rc == 0 ? reading->read(c, r, &info, &reading->wait) : rc;
+}
+
+static void reading_free(struct reading *reading)
+{
+    source_wait_cancel(&reading->wait);
+    json_decref(reading->json);
+    free(reading);
+}
+
+static void on_readable(struct source_wait *wait)
+{
+    struct reading *reading = container_of(wait, struct reading, wait);
+    struct conn *c = reading->conn;
+    const struct request r = {.command = reading->command,
+                              .json = reading->json,
+                              .room = member_text(reading->json, "room"),
+                              .nonce = member_text(reading->json, "nonce")};
+    if (try_reading(reading, &r) != SOURCE_WAITS) {
+        conn_forget_reading(c);
+        ws_pause(c->ws, false);
+    }
+}
+
+static void read_room(struct conn *c, const struct request *r, read_cb read)
+{
+    struct reading *reading = reading_of(c) == NULL ? malloc(sizeof(*reading)) : NULL;
+    if (reading == NULL) {
+        conn_error(c, "busy", r->nonce, "an earlier request is still waiting");
+        return;
+    }
+    *reading = (struct reading){.conn = c, .command = r->command, .read = read};
+    source_wait_init(&reading->wait, on_readable);
+    if (try_reading(reading, r) != SOURCE_WAITS) {
+        reading_free(reading);
+        return;
+    }
+    reading->json = json_deep_copy(r->json);
+    if (reading->json == NULL) {
+        reading_free(reading);
+        conn_error(c, "unavailable", r->nonce, "out of memory");
+        return;
+    }
+    map_add(&c->chat->readings, &reading->link, hash_of(c));
+    ws_pause(c->ws, true);
+}
+
+void conn_forget_reading(struct conn *c)
+{
+    struct reading *reading = reading_of(c);
+    if (reading != NULL) {
+        map_remove(&c->chat->readings, &reading->link);
+        reading_free(reading);
+    }
+}
+
+/* --- Joining --- */
+
+struct joining {
+    uint8_t format;
+    int64_t after; /* NO_OFFSET: from now on */
+    int64_t kept_from;
+    bool reads_source; /* the ring lacks events above `after` */
+};
+
+/* The offset may be from a node that is ahead of this one, or from another cluster. */
+static int find_start(struct conn *c, const char *name, struct source_wait *wait,
+                      struct joining *joining)
+{
+    const struct source *source = c->chat->source;
+    int rc = source->reach(c->chat, name, joining->after, wait);
+    if (rc == SOURCE_WAITS) {
+        return rc;
+    }
+    if (rc == WEIR_ERANGE) {
+        joining->after = NO_OFFSET;
+        return 0;
+    }
+    if (room_holds(room_find(c->chat, name, joining->format), joining->after)) {
+        return 0;
+    }
+    struct source_page page = {.limit = 0};
+    rc = source->read_after(c->chat, name, joining->after, wait, &page);
+    joining->kept_from = page.kept_from;
+    joining->reads_source = true;
+    return rc;
+}
+
+static int enter(struct conn *c, const char *name, const struct joining *joining,
+                 const struct room_info *info)
 {
     struct room *room = NULL;
     struct sub *sub = NULL;
-    int64_t begins = -1;
-    uint32_t settings[CHAT_SETTINGS];
-    int rv = chat_settings(c->chat->views, r->room, settings);
-    if (rv == 0) {
-        bool sampled =
-            json_is_true(json_object_get(r->json, "sample")) && !conn_moderates(c, r->room);
-        rv = room_get(c->chat, r->room, sampled ? FORMAT_SAMPLED : c->format, &room);
+    int rc = room_get(c->chat, name, joining->format, &room);
+    rc = rc == 0 ? sub_new(c, room, &sub) : rc;
+    if (rc < 0) {
+        return rc;
     }
-    if (rv == 0) {
-        rv = sub_new(c, room, &sub);
-    }
-    if (rv == 0 && after >= -1) {
-        rv = sub_resume(sub, after, &begins);
-    } else if (rv == 0) {
+    if (joining->after == NO_OFFSET) {
         sub_begin(sub);
-        begins = sub->after;
+    } else {
+        bool is_kept = joining->after + 1 >= joining->kept_from;
+        sub_resume(sub, is_kept ? joining->after : joining->kept_from - 1, joining->reads_source);
     }
-    if (rv < 0) {
-        if (sub != NULL) {
-            sub_free(sub);
-        }
-        conn_error(c, "unavailable", r->nonce, "cannot join %s now: %s", r->room, error_name(rv));
-        return;
+    struct bytes json = answer_begin("joined", name, NULL);
+    json_put_number(&json, "offset", sub->after);
+    json_put_number(&json, "slow", info->slow);
+    bytes_printf(&json, ",\"resumed\":%s,\"settings\":%s",
+                 sub->after == joining->after ? "true" : "false", info->settings);
+    conn_answer(c, &json);
+    return 0;
+}
+
+/* False: the client got an error. */
+static bool may_join(struct conn *c, const struct request *r)
+{
+    int most = c->irc != NULL ? IRC_ROOMS_MAX : CHAT_ROOMS_PER_CONN_MAX;
+    if (conn_sub(c, r->room) != NULL) {
+        conn_error(c, "bad_request", r->nonce, "already in this room");
+        return false;
     }
-    send_joined(c, r->room, begins, after >= -1 && begins == after, settings);
-    if (history > 0) {
-        conn_send_history(c, r->room, r->channel.owner, begins + 1, history, NULL);
+    if (c->n_subs >= most) {
+        conn_error(c, "too_many_rooms", r->nonce, "at most %d rooms", most);
+        return false;
     }
-    if (after >= -1) {
+    return true;
+}
+
+static int join(struct conn *c, const struct request *r, const struct room_info *info,
+                struct source_wait *wait)
+{
+    struct joining joining = {.format = c->format};
+    struct history history = {.room = r->room, .before = SOURCE_NEWEST};
+    int64_t n_earlier;
+    if (!member_number(r->json, "after", -1, INT64_MAX - 1, NO_OFFSET, &joining.after) ||
+        !member_number(r->json, "history", 0, CHAT_HISTORY_MAX, 0, &n_earlier)) {
+        request_wrong(c, r);
+        return 0;
+    }
+    if (!may_join(c, r)) {
+        return 0;
+    }
+    if (json_is_true(json_object_get(r->json, "sample")) && !conn_moderates(c, r->room)) {
+        joining.format = FORMAT_SAMPLED;
+    }
+    int rc = 0;
+    if (joining.after != NO_OFFSET) {
+        rc = find_start(c, r->room, wait, &joining);
+    } else if (n_earlier > 0) {
+        history.limit = (unsigned)n_earlier;
+        rc = history_read(c, &history, wait);
+    }
+    rc = rc == 0 ? enter(c, r->room, &joining, info) : rc;
+    if (rc < 0) {
+        conn_error(c, "unavailable", r->nonce, "cannot join %s now: %s", r->room, error_name(rc));
+    } else if (rc == 0 && history.limit > 0) {
+        conn_send_json(c, &history.answer);
+    } else if (rc == 0 && joining.after != NO_OFFSET) {
         ws_want_write(c->ws); /* missed events follow */
     }
+    bytes_close(&history.answer);
+    return rc;
 }
 
 static void do_join(struct conn *c, struct request *r)
 {
-    int64_t after, history;
-    if (!member_number(r->json, "after", -1, INT64_MAX - 1, NO_OFFSET, &after) ||
-        !member_number(r->json, "history", 0, CHAT_HISTORY_MAX, 0, &history)) {
-        request_wrong(c, r);
-        return;
-    }
-    if (conn_sub(c, r->room) != NULL) {
-        conn_error(c, "bad_request", r->nonce, "already in this room");
-        return;
-    }
-    int most = c->irc != NULL ? IRC_ROOMS_MAX : CHAT_ROOMS_PER_CONN_MAX;
-    if (c->n_subs >= most) {
-        conn_error(c, "too_many_rooms", r->nonce, "at most %d rooms", most);
-        return;
-    }
-    /* The offset may be from a node that is ahead of this one, or from another cluster. */
-    struct views *views = c->chat->views;
-    bool is_unknown = after >= views_offset(views, VIEW_CHAT, chat_partition(views, r->room));
-    if (is_unknown && r->view == VIEW_AS_IT_IS && request_delay(c, r, VIEW_CHAT, r->room)) {
-        return;
-    }
-    unsigned n_history = after >= -1 ? 0 : (unsigned)history;
-    join(c, r, is_unknown && r->view == VIEW_CAUGHT_UP ? NO_OFFSET : after, n_history);
+    read_room(c, r, join);
+}
+
+/* --- Other requests --- */
+
+static int refuse_leave(struct conn *c, const struct request *r, const struct room_info *info,
+                        struct source_wait *wait)
+{
+    (void)info;
+    (void)wait;
+    conn_error(c, "bad_request", r->nonce, "not in this room");
+    return 0;
 }
 
 static void do_leave(struct conn *c, struct request *r)
 {
-    struct sub *sub = conn_sub(c, r->room);
+    struct sub *sub = r->room != NULL ? conn_sub(c, r->room) : NULL;
     if (sub == NULL) {
-        conn_error(c, "bad_request", r->nonce, "not in this room");
+        read_room(c, r, refuse_leave);
         return;
     }
     sub_free(sub);
@@ -119,16 +266,61 @@ static void do_leave(struct conn *c, struct request *r)
     conn_answer(c, &json);
 }
 
-static void do_history(struct conn *c, struct request *r)
+static int send_history(struct conn *c, const struct request *r, const struct room_info *info,
+                        struct source_wait *wait)
 {
-    int64_t before, limit;
-    if (!member_number(r->json, "before", 0, INT64_MAX, INT64_MAX, &before) ||
+    (void)info;
+    struct history history = {.room = r->room, .nonce = r->nonce[0] != '\0' ? r->nonce : NULL};
+    int64_t limit;
+    if (!member_number(r->json, "before", 0, INT64_MAX, SOURCE_NEWEST, &history.before) ||
         !member_number(r->json, "limit", 1, CHAT_HISTORY_MAX, 50, &limit)) {
         request_wrong(c, r);
-        return;
+        return 0;
     }
-    conn_send_history(c, r->room, r->channel.owner, before, (unsigned)limit,
-                      r->nonce[0] != '\0' ? r->nonce : NULL);
+    history.limit = (unsigned)limit;
+    int rc = history_read(c, &history, wait);
+    if (rc < 0) {
+        conn_error(c, "unavailable", r->nonce, "the history of %s cannot be read now: %s", r->room,
+                   error_name(rc));
+    } else if (rc == 0) {
+        conn_send_json(c, &history.answer);
+    } else if (reading_of(c) == NULL && history.before != SOURCE_NEWEST) {
+        conn_charge(c, env_now_ns(c->chat->env) - FETCH_COST_NS);
+    }
+    bytes_close(&history.answer);
+    return rc;
+}
+
+static void do_history(struct conn *c, struct request *r)
+{
+    read_room(c, r, send_history);
+}
+
+static int send_state(struct conn *c, const struct request *r, const struct room_info *info,
+                      struct source_wait *wait)
+{
+    (void)info;
+    struct bytes members;
+    int64_t now_ms = 0;
+    bytes_init(&members, CHAT_OUT_MAX);
+    int rc = c->chat->source->read_state(c->chat, r->room, c, wait, &now_ms, &members);
+    if (rc != SOURCE_WAITS) {
+        struct sub *sub = conn_sub(c, r->room);
+        if (sub != NULL) {
+            sub->has_state = true;
+        }
+        struct bytes json = answer_begin("state", r->room, r->nonce);
+        json_put_number(&json, "now", now_ms);
+        bytes_put(&json, members.data, members.len);
+        request_answer(c, r, &json, rc);
+    }
+    bytes_close(&members);
+    return rc;
+}
+
+void request_state(struct conn *c, struct request *r)
+{
+    read_room(c, r, send_state);
 }
 
 static void do_ping(struct conn *c, struct request *r)
@@ -139,9 +331,9 @@ static void do_ping(struct conn *c, struct request *r)
 
 const struct command commands_room[] = {
     {"auth", RUNS_ON_NODE, .run = do_auth},
-    {"join", NEEDS_ROOM, do_join, .usage = "after must be an offset, history 0 to 100"},
-    {"leave", NEEDS_ROOM, .run = do_leave},
-    {"history", NEEDS_ROOM, do_history, .usage = "before must be an offset, limit 1 to 100"},
+    {"join", .run = do_join, .usage = "after must be an offset, history 0 to 100"},
+    {"leave", .run = do_leave},
+    {"history", .run = do_history, .usage = "before must be an offset, limit 1 to 100"},
     {"ping", .run = do_ping},
     {0},
 };

@@ -3,7 +3,7 @@
  * not logged out here: its token is checked at its next command. */
 #include <string.h>
 
-#include "nodes/chat/link/remote.h"
+#include "nodes/chat/chat_priv.h"
 #include "proto/accounts.pb-c.h"
 
 static void check_conn(struct conn *c, const Weir__AccountsRecord *m)
@@ -52,40 +52,26 @@ static const char *whose_rights_change(const Weir__AccountsRecord *m)
     }
 }
 
-/* The room may end with its last member. */
-static void check_standing(struct room *room)
+static int check_channel(void *data, const char *name)
 {
-    struct views *views = room->chat->views;
-    struct account_channel ch;
-    if (accounts_channel(views, room->name, &ch) != 0) {
-        return;
+    struct chat *chat = data;
+    struct account_channel channel;
+    struct room_info info;
+    if (room_next(chat, name, NULL) == NULL || accounts_channel(chat->views, name, &channel) != 0) {
+        return 0;
     }
-    memcpy(room->owner, ch.owner, sizeof(room->owner));
-    for (uint32_t n = accounts_channel_state(views, &ch) != ACCOUNT_ACTIVE ? room->n_subs : 0;
-         n > 0; n--) {
-        struct conn *c = room->subs[n - 1]->conn;
-        sub_free(room->subs[n - 1]);
-        if (!conn_is_remote(c)) { /* its relay tells it */
-            conn_error(c, "room_not_found", NULL, "%s is not available any more", ch.name);
-        }
+    for (struct room *room = NULL; (room = room_next(chat, name, room)) != NULL;) {
+        memcpy(room->owner, channel.owner, sizeof(room->owner));
     }
-}
-
-static int check_channel(void *chat, const char *name)
-{
-    for (struct room *room = room_next(chat, name, NULL), *next = NULL; room != NULL; room = next) {
-        next = room_next(chat, name, room);
-        check_standing(room);
+    if (chat->source->open(chat, name, NULL, &info) == WEIR_ENOTFOUND) {
+        rooms_end(chat, name, info.refusal);
     }
     return 0;
 }
 
 static void on_standing(struct chat *chat, const struct account_outcome *outcome)
 {
-    uint32_t n = views_partitions(chat->views, VIEW_CHAT);
-    for (uint32_t i = 0; i < n && i < CHAT_PARTITIONS_MAX; i++) {
-        chat->hidden_before[i] = views_offset(chat->views, VIEW_CHAT, i);
-    }
+    rooms_outdate_all(chat); /* they may have the words of a user who is hidden now */
     if (outcome->channel != NULL) {
         (void)check_channel(chat, outcome->channel);
     } else if (outcome->user != NULL && chat->rooms.n > 0) {

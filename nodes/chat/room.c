@@ -7,13 +7,12 @@
 #include "nodes/chat/json_out.h"
 #include "nodes/chat/link/forward.h"
 #include "nodes/chat/link/remote.h"
-#include "nodes/chat/policy.h"
+#include "views/text.h"
 
-#define PUSH_CAP      (256u << 10) /* bytes for one connection in one pass */
-#define PASS_STEP     256          /* connections served before the loop continues */
-#define TICK_US_EACH  50    /* a pass waits this long per connection after the last one ... */
-#define TICK_US_MAX   50000 /* ... at most this: then one write carries many messages */
-#define HISTORY_BYTES (CHAT_OUT_MAX / 2)
+#define PUSH_CAP     (256u << 10) /* bytes for one connection in one pass */
+#define PASS_STEP    256          /* connections served before the loop continues */
+#define TICK_US_EACH 50           /* a pass waits this long per connection after the last one ... */
+#define TICK_US_MAX  50000        /* ... at most this: then one write carries many messages */
 
 struct room *room_next(struct chat *chat, const char *name, struct room *previous)
 {
@@ -28,41 +27,53 @@ struct room *room_next(struct chat *chat, const char *name, struct room *previou
     return NULL;
 }
 
-int room_get(struct chat *chat, const char *name, uint8_t format, struct room **ret_room)
+struct room *room_find(struct chat *chat, const char *name, uint8_t format)
 {
-    struct account_channel channel;
     struct room *room = room_next(chat, name, NULL);
     while (room != NULL && room->format != format) {
         room = room_next(chat, name, room);
     }
+    return room;
+}
+
+int room_get(struct chat *chat, const char *name, uint8_t format, struct room **ret_room)
+{
+    struct room *room = room_find(chat, name, format);
     if (room != NULL) {
         *ret_room = room;
         return 0;
     }
-    int rv = accounts_channel(chat->views, name, &channel);
-    if (rv < 0) {
-        return rv;
+    if (!name_valid(name)) {
+        return WEIR_ENOTFOUND;
     }
     room = calloc(1, sizeof(*room));
-    if (room == NULL || env_timer_init(chat->env, &room->timer) < 0) {
-        free(room);
+    if (room == NULL) {
         return WEIR_ENOMEM;
     }
     room->chat = chat;
+    text_copy(room->name, sizeof(room->name), name);
+    int rc = chat->source->attach(room);
+    rc = rc == 0 ? env_timer_init(chat->env, &room->timer) : rc;
+    if (rc < 0) {
+        free(room);
+        return rc;
+    }
     room->format = format;
     room->redacted = -1;
-    policy_contested(chat, name); /* it may have begun before this node started */
-    memcpy(room->name, channel.name, sizeof(room->name));
-    memcpy(room->owner, channel.owner, sizeof(room->owner));
-    room->partition = chat_partition(chat->views, name);
     room->timer.data = room;
     room->defer.data = room;
+    list_init(&room->followers);
     const struct config *config = chat->node->config;
     ring_init(&room->ring, config->chat_ring_messages, (size_t)config->chat_ring_kib << 10,
-              views_offset(chat->views, VIEW_CHAT, room->partition));
+              chat->source->position(room) + 1);
     map_add(&chat->rooms, &room->link, map_hash_text(name));
     *ret_room = room;
     return 0;
+}
+
+bool room_holds(const struct room *room, int64_t after)
+{
+    return room != NULL && after + 1 >= room->ring.whole_from && after >= room->redacted;
 }
 
 static void room_free(struct room *room)
@@ -73,6 +84,13 @@ static void room_free(struct room *room)
     ring_close(&room->ring);
     free(room->subs);
     free(room);
+}
+
+void room_release(struct room *room)
+{
+    if (room->n_subs == 0 && !room->passing && list_empty(&room->followers)) {
+        room_free(room);
+    }
 }
 
 /* --- The pass --- */
@@ -227,11 +245,12 @@ struct gate_request conn_gate(const struct conn *c, const char *room)
     return (struct gate_request){c->chat->env, c->chat->views, room, c->user};
 }
 
+/* A relay learns it from a node, which then takes `sample` out of the request. */
 bool conn_moderates(const struct conn *c, const char *room)
 {
     enum account_role role = ACCOUNT_NONE;
     const struct gate_request request = conn_gate(c, room);
-    return gate_role(&request, &role) == 0 && role >= ACCOUNT_MODERATOR;
+    return request.views != NULL && gate_role(&request, &role) == 0 && role >= ACCOUNT_MODERATOR;
 }
 
 void conn_check_sampling(struct conn *c)
@@ -243,6 +262,11 @@ void conn_check_sampling(struct conn *c)
     for (struct sub *sub = c->subs; sub != NULL; sub = sub->next) {
         sub->promoted = sub->room->format == FORMAT_SAMPLED && conn_moderates(c, sub->room->name);
     }
+}
+
+static void on_page_readable(struct source_wait *wait)
+{
+    sub_catch_up(container_of(wait, struct sub, wait));
 }
 
 int sub_new(struct conn *c, struct room *room, struct sub **ret_sub)
@@ -258,12 +282,11 @@ int sub_new(struct conn *c, struct room *room, struct sub **ret_sub)
     }
     if (sub == NULL || room->n_subs == room->cap_subs) {
         free(sub);
-        if (room->n_subs == 0 && !room->passing) {
-            room_free(room);
-        }
+        room_release(room);
         return WEIR_ENOMEM;
     }
     *sub = (struct sub){.conn = c, .room = room, .index = room->n_subs, .next = c->subs};
+    source_wait_init(&sub->wait, on_page_readable);
     room->subs[room->n_subs++] = sub;
     c->subs = sub;
     c->n_subs++;
@@ -296,35 +319,22 @@ void sub_free(struct sub *sub)
         gap = room->pass_at;
     }
     room_move(room, gap, last);
+    source_wait_cancel(&sub->wait);
     free(sub);
-    if (room->n_subs == 0 && !room->passing) {
-        room_free(room);
-    }
+    room_release(room);
 }
 
 void sub_begin(struct sub *sub)
 {
     sub->cursor = sub->room->ring.head;
-    sub->after = views_offset(sub->conn->chat->views, VIEW_CHAT, sub->room->partition) - 1;
+    sub->after = sub->conn->chat->source->position(sub->room);
 }
 
-int sub_resume(struct sub *sub, int64_t after, int64_t *ret_after)
+void sub_resume(struct sub *sub, int64_t after, bool reads_source)
 {
-    struct room *room = sub->room;
-    int64_t kept_from = 0;
-    if (after + 1 < room->ring.whole_from || after < room->redacted ||
-        after + 1 < room->chat->hidden_before[room->partition]) {
-        int rv = chat_kept_from(room->chat->views, room->name, &kept_from);
-        if (rv < 0) {
-            return rv;
-        }
-        sub->catching = true;
-    } else {
-        sub->cursor = ring_find(&room->ring, after);
-    }
-    sub->after = after + 1 < kept_from ? kept_from - 1 : after;
-    *ret_after = sub->after;
-    return 0;
+    sub->after = after;
+    sub->catching = reads_source;
+    sub->cursor = ring_find(&sub->room->ring, after);
 }
 
 int conn_set_format(struct conn *c, uint8_t format)
@@ -346,28 +356,22 @@ int conn_set_format(struct conn *c, uint8_t format)
     return rv;
 }
 
-/* --- History --- */
+/* --- Catching up --- */
 
-struct page {
-    struct bytes frames; /* or, of an answer, the items, newest first */
-    struct bytes json;
-    struct views *views;
+struct missed {
     const struct room *room;
-    const char *owner;
+    struct bytes frames;
     int64_t last;
     unsigned n;
-    size_t at[CHAT_HISTORY_MAX]; /* start of each item */
 };
 
-static int on_page_item(void *data, const struct chat_item *item)
+static bool on_missed(void *data, const struct room_event *event)
 {
-    struct page *page = data;
-    bytes_reset(&page->json);
-    chat_stored_put(&page->json, page->views, item, page->owner);
-    frame_put(&page->frames, page->room, &page->json);
-    page->last = item->offset;
-    page->n++;
-    return bytes_error(&page->frames) != 0 || bytes_error(&page->json) != 0;
+    struct missed *missed = data;
+    frame_put(&missed->frames, missed->room, &event->json);
+    missed->last = event->offset;
+    missed->n++;
+    return bytes_error(&missed->frames) == 0;
 }
 
 void sub_catch_up(struct sub *sub)
@@ -375,76 +379,25 @@ void sub_catch_up(struct sub *sub)
     struct conn *c = sub->conn;
     struct room *room = sub->room;
     if (!conn_flush(c)) {
+        sub->wait.deadline_ns = 0;
         return;
     }
-    struct page page = {
-        .views = room->chat->views, .room = room, .owner = room->owner, .last = sub->after};
-    bytes_init(&page.frames, CHAT_OUT_MAX);
-    bytes_init(&page.json, CHAT_EVENT_MAX);
-    int rv = chat_from(room->chat->views, room->name, sub->after + 1, CHAT_HISTORY_MAX,
-                       on_page_item, &page);
-    bytes_close(&page.json);
-    if (rv != 0) {
-        bytes_close(&page.frames);
+    struct missed missed = {.room = room, .last = sub->after};
+    struct source_page page = {.limit = SOURCE_PAGE_MAX, .cb = on_missed, .data = &missed};
+    bytes_init(&missed.frames, CHAT_OUT_MAX);
+    source_wait_cancel(&sub->wait);
+    int rc = c->chat->source->read_after(c->chat, room->name, sub->after, &sub->wait, &page);
+    if (rc < 0 || bytes_error(&missed.frames) != 0) {
         conn_error(c, "unavailable", NULL, "the history of %s cannot be read now; join again",
                    room->name);
         sub_free(sub);
-        return;
+    } else if (rc == 0) {
+        sub->wait.deadline_ns = 0;
+        /* After the last page, newer events are in the ring. */
+        sub_resume(sub, page.is_last ? missed.last : page.high, !page.is_last);
+        metric_add(c->chat->delivered, missed.n);
+        conn_send_frames(c, missed.frames.data, missed.frames.len);
+        ws_want_write(c->ws); /* for the next page, or for the ring */
     }
-    sub->after = page.last;
-    if (page.n < CHAT_HISTORY_MAX) { /* the page was the last one; newer events are in the ring */
-        sub->catching = false;
-        sub->cursor = ring_find(&room->ring, sub->after);
-    }
-    metric_add(c->chat->delivered, page.n);
-    conn_send_frames(c, page.frames.data, page.frames.len);
-    bytes_close(&page.frames);
-    ws_want_write(c->ws); /* for the next page, or for the ring */
-}
-
-static int on_answer_item(void *data, const struct chat_item *item)
-{
-    struct page *page = data;
-    size_t before = page->json.len;
-    page->at[page->n] = before;
-    chat_stored_put(&page->json, page->views, item, page->owner);
-    if (bytes_error(&page->json) != 0) {
-        return 1; /* as many as fit */
-    }
-    page->n++;
-    return 0;
-}
-
-void conn_send_history(struct conn *c, const char *room, const char *owner, int64_t before,
-                       unsigned limit, const char *nonce)
-{
-    uint64_t began_ns = env_now_ns(c->chat->env);
-    struct page page = {.views = c->chat->views, .owner = owner};
-    bytes_init(&page.json, HISTORY_BYTES);
-    bytes_init(&page.frames, CHAT_OUT_MAX);
-    int rv = chat_before(c->chat->views, room, before, limit, on_answer_item, &page);
-    if (rv < 0) {
-        conn_error(c, "unavailable", nonce, "the history of %s cannot be read now: %s", room,
-                   error_name(rv));
-    } else {
-        bytes_printf(&page.frames, "{\"type\":\"history\"");
-        json_put_member(&page.frames, "room", room);
-        if (nonce != NULL) {
-            json_put_member(&page.frames, "nonce", nonce);
-        }
-        bytes_printf(&page.frames, ",\"more\":%s,\"items\":[",
-                     page.n < limit && rv == 0 ? "false" : "true");
-        size_t end = page.n > 0 && rv == 0 ? page.json.len : 0;
-        end = rv != 0 ? page.at[page.n < CHAT_HISTORY_MAX ? page.n : 0] : end;
-        for (unsigned i = page.n; i > 0; i--) { /* oldest first */
-            bytes_put(&page.frames, page.json.data + page.at[i - 1], end - page.at[i - 1]);
-            end = page.at[i - 1];
-            bytes_printf(&page.frames, "%s", i > 1 ? "," : "");
-        }
-        bytes_printf(&page.frames, "]}");
-        conn_send_json(c, &page.frames);
-    }
-    bytes_close(&page.json);
-    bytes_close(&page.frames);
-    conn_charge(c, began_ns);
+    bytes_close(&missed.frames);
 }

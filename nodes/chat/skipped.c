@@ -1,5 +1,6 @@
 /* After a view has loaded a snapshot, rooms lack events, and their members may have lost rights. So
  * the connections are closed. Clients connect again, and resume from the view. */
+#include "nodes/chat/feed/server.h"
 #include "nodes/chat/policy.h"
 
 #define CLOSE_SERVICE_RESTART 1012
@@ -8,6 +9,7 @@ void chat_on_skipped(void *data, enum view_topic topic, uint32_t partition)
 {
     struct chat *chat = data;
     policies_sweep(chat, false);
+    feeds_close(chat);
     MAP_FOREACH(it, &chat->rooms)
     {
         struct room *room = container_of(it, struct room, link);

@@ -16,6 +16,7 @@
 /* Started in this order, and stopped in the opposite one. */
 static const struct role *const parts[] = {
     &relay_status,
+    &role_chat,
     &relay_instant,
 };
 #define N_PARTS (sizeof(parts) / sizeof(parts[0]))

@@ -81,19 +81,41 @@ static void on_cap(struct irc *irc, struct irc_line *line)
 
 /* --- Rooms --- */
 
-/* Joining and leaving are answered at once. */
+void irc_continue_memberships(struct irc *irc)
+{
+    while (irc->request == NULL && json_array_size(irc->memberships) > 0) {
+        json_t *request = json_incref(json_array_get(irc->memberships, 0));
+        (void)json_array_remove(irc->memberships, 0);
+        bool joins = strcmp(member_text(request, "type"), "join") == 0;
+        if (joins == (conn_sub(irc->conn, member_text(request, "room")) == NULL)) {
+            irc_request(irc, json_incref(request), NULL, "");
+        }
+        json_decref(request);
+    }
+    if (json_array_size(irc->memberships) == 0) {
+        json_decref(irc->memberships);
+        irc->memberships = NULL;
+    }
+}
+
+/* All rooms are opened first, so a relay waits for them in one round trip. */
 static void on_membership(struct irc *irc, struct irc_line *line)
 {
+    struct chat *chat = irc->conn->chat;
     bool joins = strcasecmp(line->command, "JOIN") == 0;
     char *rest = line->params[0];
+    irc->memberships = json_array();
     for (unsigned n = 0; rest != NULL && n <= IRC_ROOMS_MAX; n++) {
         const char *room = irc_name(strsep(&rest, ","));
-        if (joins == (conn_sub(irc->conn, room) == NULL)) {
-            irc_request(irc,
-                        json_pack("{s:s, s:s}", "type", joins ? "join" : "leave", "room", room),
-                        NULL, "");
+        struct room_info info;
+        if (joins && n > 0 && n + irc->conn->n_subs < IRC_ROOMS_MAX) {
+            (void)chat->source->open(chat, room, NULL, &info);
         }
+        (void)json_array_append_new(
+            irc->memberships,
+            json_pack("{s:s, s:s}", "type", joins ? "join" : "leave", "room", room));
     }
+    irc_continue_memberships(irc);
 }
 
 static void on_privmsg(struct irc *irc, struct irc_line *line)

@@ -18,6 +18,7 @@ struct irc {
     uint64_t opened_ns;
     struct bytes in;
     json_t *request;           /* in progress */
+    json_t *memberships;       /* further requests of one JOIN or PART */
     const struct slash *slash; /* its command; NULL: it is none */
     bool waiting;              /* for its answer */
     bool registered;
@@ -42,6 +43,8 @@ void irc_notice(struct irc *irc, const char *room, const char *id, const char *t
 void irc_request(struct irc *irc, json_t *request, const struct slash *slash, const char *nonce);
 /* After its answer: repeats it in so many ms, or with 0 goes on to the next line. */
 void irc_continue(struct irc *irc, int64_t repeat_ms);
+/* True when its author's client has shown the message itself. */
+bool irc_has_local_echo(const Weir__ChatMessage *message);
 /* Call it before the message reaches the rings: its own connection does not get it. */
 void irc_skip_echo(struct chat *chat, const Weir__ChatRecord *message, int64_t offset);
 /* The same for this connection and the event at `offset`. */
@@ -49,6 +52,8 @@ void irc_skip_event(struct conn *conn, const char *room, int64_t offset);
 
 /* --- commands.c */
 void irc_run_line(struct irc *irc, char *text);
+/* Runs the remaining requests of a JOIN or PART, until one has to wait. */
+void irc_continue_memberships(struct irc *irc);
 
 /* --- answers.c */
 void irc_answer(struct conn *conn, const struct bytes *json);

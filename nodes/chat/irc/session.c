@@ -37,6 +37,7 @@ void irc_close(struct conn *c)
         env_timer_close(&c->irc->timer);
         bytes_close(&c->irc->in);
         json_decref(c->irc->request);
+        json_decref(c->irc->memberships);
         free(c->irc);
     }
 }
@@ -64,6 +65,12 @@ void irc_notice(struct irc *irc, const char *room, const char *id, const char *t
     bytes_close(&line);
 }
 
+bool irc_has_local_echo(const Weir__ChatMessage *m)
+{
+    return strncmp(m->nonce, IRC_NONCE, strlen(IRC_NONCE)) == 0 &&
+           strcmp(m->style, "announcement") != 0;
+}
+
 /* A client that is not reading gets its message after all. */
 void irc_skip_event(struct conn *c, const char *room, int64_t offset)
 {
@@ -78,9 +85,7 @@ void irc_skip_event(struct conn *c, const char *room, int64_t offset)
 void irc_skip_echo(struct chat *chat, const Weir__ChatRecord *r, int64_t offset)
 {
     const Weir__ChatMessage *m = r->message;
-    bool local_echo = strncmp(m->nonce, IRC_NONCE, strlen(IRC_NONCE)) == 0 &&
-                      strcmp(m->style, "announcement") != 0;
-    struct conn *c = local_echo ? chat_submitter(chat, m->user, m->nonce) : NULL;
+    struct conn *c = irc_has_local_echo(m) ? chat_submitter(chat, m->user, m->nonce) : NULL;
     if (c != NULL && c->irc != NULL) {
         irc_skip_event(c, r->room, offset);
     }
@@ -149,6 +154,7 @@ static void run_text(struct irc *irc, char *text, size_t n)
 static void run_lines(struct irc *irc)
 {
     bool too_fast = false;
+    irc_continue_memberships(irc);
     while (irc->request == NULL && irc->in.len > 0 && !too_fast) {
         char text[LINE_BYTES_MAX];
         const uint8_t *end = memchr(irc->in.data, '\n', irc->in.len);

@@ -1,0 +1,49 @@
+/* A relay's feeds from the hops above it: one for each hop, shared by all rooms.
+ *
+ * A parent fails when it breaks, is silent or lags. Its hop is then reported with
+ * upstream_failed. */
+#ifndef NODES_CHAT_FEED_PARENT_H
+#define NODES_CHAT_FEED_PARENT_H
+
+#include "nodes/chat/feed/stream.h"
+#include "nodes/upstream/upstream.h"
+
+#define PARENT_TICK_MS 100
+
+struct parent {
+    struct parents *parents;
+    struct list link;
+    struct upstream_hop hop;
+    struct http_call *call;     /* while connecting */
+    struct feed_stream *stream; /* afterwards */
+    struct list users;          /* the owner's; a parent without any ends after a while */
+    bool has_beat;
+    int64_t least_delay_ms; /* of a beat, including the difference of the two clocks */
+    unsigned late_beats, silent_ticks, unused_ticks;
+};
+
+struct parents {
+    struct env *env;
+    struct upstream *upstream;
+    void *data;
+    /* `stream` is set. */
+    void (*opened)(void *data, struct parent *parent);
+    /* A negative result fails the parent. */
+    int (*frame)(void *data, struct parent *parent, const struct feed_frame *frame);
+    /* It is freed afterwards. Its `stream` is NULL, and parent_get no longer finds it. */
+    void (*ended)(void *data, struct parent *parent);
+    /* Private. */
+    struct list all;
+    unsigned ticks, timeouts;
+};
+
+/* The members above "Private" are set. */
+void parents_init(struct parents *parents);
+/* Call it every PARENT_TICK_MS while there are parents. */
+void parents_tick(struct parents *parents);
+/* Ends all parents without blaming their hops. */
+void parents_close(struct parents *parents);
+/* Connects if necessary. NULL: that is not possible now. */
+struct parent *parent_get(struct parents *parents, const struct upstream_hop *hop);
+
+#endif

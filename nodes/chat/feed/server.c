@@ -1,0 +1,524 @@
+#include "nodes/chat/feed/server.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#include "base/logging.h"
+#include "nodes/chat/feed/stream.h"
+#include "nodes/upstream/upstream.h"
+#include "views/text.h"
+
+METRIC_STATIC(gauge, feeds_open, "weir_relay_chat_feeds",
+              "Connections on which relays follow rooms of this process.");
+METRIC_STATIC(gauge, followers_open, "weir_relay_chat_followers",
+              "Subscriptions of relays to rooms of this process.");
+METRIC_STATIC(counter, events_sent, "weir_relay_chat_events_sent_total",
+              "Chat events sent to relays.");
+METRIC_STATIC(counter, answers_sent, "weir_relay_chat_answers_total",
+              "Pages of chat history and states sent to relays.");
+
+#define FEEDS_MAX       4096
+#define FOLLOWERS_MAX   65536 /* of one feed */
+#define QUESTIONS_MAX   8     /* of one follower */
+#define CONGESTED_BYTES (256u << 10)
+#define ALL_UNSENT_MAX  (128u << 20) /* above it, congested feeds are closed */
+#define SILENCE_BEATS   50
+/* A relay that can't find a room's events in this time lets its child try another hop. */
+#define FOLLOW_PATIENCE_NS 2000000000u
+
+struct feeds {
+    struct chat *chat;
+    struct list all;
+    unsigned n;
+    struct env_timer beat;
+};
+
+struct feed {
+    struct feeds *feeds;
+    struct list link;
+    struct feed_stream *stream;
+    struct map followers;
+    struct list congested; /* waits for the stream to drain */
+    unsigned silent_beats;
+};
+
+struct follower {
+    struct map_link link; /* in the feed */
+    struct feed *feed;
+    char name[NAME_LEN_MAX + 1];
+    uint32_t subscription;
+    int64_t after; /* the child has all events up to this offset */
+    struct source_wait wait;
+    struct room *room; /* NULL: it is catching up */
+    struct list in_room;
+    struct list questions;
+    unsigned n_questions;
+};
+
+struct question {
+    struct list link;
+    struct follower *follower;
+    struct source_wait wait;
+    uint8_t kind;
+    int64_t offset;
+};
+
+/* --- Followers --- */
+
+static struct chat *chat_of(const struct follower *f)
+{
+    return f->feed->feeds->chat;
+}
+
+static void question_free(struct question *q)
+{
+    source_wait_cancel(&q->wait);
+    list_remove(&q->link);
+    q->follower->n_questions--;
+    free(q);
+}
+
+static void follower_free(struct follower *f)
+{
+    LIST_FOREACH_SAFE(it, next, &f->questions)
+    {
+        question_free(list_entry(it, struct question, link));
+    }
+    source_wait_cancel(&f->wait);
+    map_remove(&f->feed->followers, &f->link);
+    if (f->room != NULL) {
+        list_remove(&f->in_room);
+        room_release(f->room);
+    }
+    metric_add(followers_open, -1);
+    free(f);
+}
+
+static void send_text(struct follower *f, struct feed_frame *frame, const char *text)
+{
+    frame->body = (const uint8_t *)text;
+    frame->body_len = strlen(text);
+    feed_stream_send(f->feed->stream, frame);
+}
+
+static void follower_refuse(struct follower *f, enum feed_refusal refusal, const char *text)
+{
+    struct feed_frame frame = feed_frame(FEED_REFUSED, f->name, f->subscription);
+    frame.detail = (uint8_t)refusal;
+    send_text(f, &frame, text);
+    follower_free(f);
+}
+
+static void send_info(struct follower *f, enum feed_type type, const struct room_info *info)
+{
+    struct feed_frame frame = feed_frame(type, f->name, f->subscription);
+    frame.offset = f->after;
+    frame.number = info->slow;
+    send_text(f, &frame, info->settings);
+}
+
+static bool send_event(void *data, const struct room_event *event)
+{
+    struct follower *f = data;
+    struct feed_frame frame = feed_frame(FEED_EVENT, f->name, f->subscription);
+    frame.detail = event->flags;
+    frame.offset = event->offset;
+    frame.number = event->time_ms;
+    frame.body = event->json.data;
+    frame.body_len = event->json.len;
+    feed_stream_send(f->feed->stream, &frame);
+    f->after = event->offset;
+    metric_add(events_sent, 1);
+    return true;
+}
+
+/* Opens the room for a step of a follower. SOURCE_WAITS: `wait` repeats the step. After an error
+ * the follower is freed. */
+static int begin_step(struct follower *f, struct source_wait *wait, struct room_info *ret_info)
+{
+    struct chat *chat = chat_of(f);
+    if (feed_stream_unsent(f->feed->stream) > CONGESTED_BYTES) {
+        wait->deadline_ns = 0;
+        list_push_back(&f->feed->congested, &wait->link);
+        return SOURCE_WAITS;
+    }
+    if (wait == &f->wait && wait->deadline_ns == 0) {
+        wait->deadline_ns = env_now_ns(chat->env) + FOLLOW_PATIENCE_NS;
+    }
+    int rc = chat->source->open(chat, f->name, wait, ret_info);
+    if (rc < 0) {
+        follower_refuse(f, rc == WEIR_ENOTFOUND ? FEED_NOT_FOUND : FEED_UNAVAILABLE,
+                        ret_info->refusal);
+    }
+    return rc;
+}
+
+/* Sends a page of missed events. WEIR_ERANGE: some of them are gone. */
+static int send_missed(struct follower *f, bool *ret_is_last)
+{
+    struct chat *chat = chat_of(f);
+    struct source_page start = {.limit = 0};
+    struct source_page page = {.limit = SOURCE_PAGE_MAX, .cb = send_event, .data = f};
+    int rc = chat->source->reach(chat, f->name, f->after, &f->wait);
+    rc = rc == 0 ? chat->source->read_after(chat, f->name, f->after, &f->wait, &start) : rc;
+    if (rc == 0 && start.kept_from > f->after + 1) {
+        rc = WEIR_ERANGE;
+    }
+    rc = rc == 0 ? chat->source->read_after(chat, f->name, f->after, &f->wait, &page) : rc;
+    if (rc == 0) {
+        f->after = page.high;
+        f->wait.deadline_ns = 0;
+        *ret_is_last = page.is_last;
+    }
+    return rc;
+}
+
+/* Sends what the child has missed. In the same turn as the last page, live events take over. */
+static void catch_up(struct source_wait *wait)
+{
+    struct follower *f = container_of(wait, struct follower, wait);
+    struct room_info info;
+    bool is_last = false;
+    int rc = 0;
+    while (rc == 0 && !is_last) {
+        if (begin_step(f, wait, &info) != 0) {
+            return;
+        }
+        if (f->after == FEED_NOW) {
+            f->after = info.position;
+        }
+        is_last = f->after == info.position;
+        rc = is_last ? 0 : send_missed(f, &is_last);
+    }
+    rc = rc == 0 ? room_get(chat_of(f), f->name, FORMAT_FEED, &f->room) : rc;
+    if (rc == 0) {
+        list_push_back(&f->room->followers, &f->in_room);
+        send_info(f, FEED_READY, &info);
+    } else if (rc < 0) {
+        follower_refuse(f, rc == WEIR_ERANGE ? FEED_LOST : FEED_UNAVAILABLE, "");
+    }
+}
+
+static int follow(struct feed *feed, const struct feed_frame *frame)
+{
+    if (frame->room[0] == '\0' || frame->offset == INT64_MAX ||
+        feed->followers.n >= FOLLOWERS_MAX) {
+        return WEIR_EPROTO;
+    }
+    struct follower *f = malloc(sizeof(*f));
+    if (f == NULL) {
+        return WEIR_ENOMEM;
+    }
+    *f = (struct follower){
+        .feed = feed, .subscription = frame->subscription, .after = frame->offset};
+    text_copy(f->name, sizeof(f->name), frame->room);
+    source_wait_init(&f->wait, catch_up);
+    list_init(&f->questions);
+    map_add(&feed->followers, &f->link, map_hash_text(f->name));
+    metric_add(followers_open, 1);
+    catch_up(&f->wait);
+    return 0;
+}
+
+/* --- Questions. An answer holds for its place among the room's events. --- */
+
+static bool put_item(void *body, const struct room_event *event)
+{
+    feed_item_put(body, event);
+    return true;
+}
+
+static int read_page(struct question *q, struct feed_frame *answer, struct bytes *body)
+{
+    struct chat *chat = chat_of(q->follower);
+    const char *name = q->follower->name;
+    struct source_page page = {.limit = SOURCE_PAGE_MAX, .cb = put_item, .data = body};
+    bytes_put_le64(body, 0);
+    int rc = q->kind == FEED_AFTER
+                 ? chat->source->read_after(chat, name, q->offset, &q->wait, &page)
+                 : chat->source->read_before(chat, name, q->offset, &q->wait, &page);
+    if (rc == 0 && bytes_error(body) == 0) {
+        store_le64(body->data, (uint64_t)page.kept_from);
+        answer->number = page.high;
+    }
+    return rc;
+}
+
+static int read_answer(struct question *q, struct feed_frame *answer, struct bytes *body)
+{
+    struct follower *f = q->follower;
+    struct chat *chat = chat_of(f);
+    if (q->kind == FEED_STATE) {
+        return chat->source->read_state(chat, f->name, NULL, &q->wait, &answer->number, body);
+    }
+    if (q->kind != FEED_REACH) {
+        return read_page(q, answer, body);
+    }
+    int rc = chat->source->reach(chat, f->name, q->offset, &q->wait);
+    answer->number = rc == WEIR_EUNAVAILABLE ? FEED_NOW : chat->source->position(f->room);
+    return rc == SOURCE_WAITS ? rc : 0;
+}
+
+static void answer_question(struct source_wait *wait)
+{
+    struct question *q = container_of(wait, struct question, wait);
+    struct follower *f = q->follower;
+    struct room_info info;
+    struct bytes body;
+    if (begin_step(f, wait, &info) != 0) {
+        return;
+    }
+    struct feed_frame answer = feed_frame(FEED_ANSWER, f->name, f->subscription);
+    bytes_init(&body, FEED_FRAME_MAX - sizeof(answer));
+    int rc = read_answer(q, &answer, &body);
+    rc = rc == 0 ? bytes_error(&body) : rc;
+    if (rc == 0) {
+        answer.detail = q->kind;
+        answer.offset = q->offset;
+        answer.body = body.data;
+        answer.body_len = body.len;
+        feed_stream_send(f->feed->stream, &answer);
+        metric_add(answers_sent, 1);
+        question_free(q);
+    } else if (rc < 0) {
+        follower_refuse(f, FEED_UNAVAILABLE, "");
+    }
+    bytes_close(&body);
+}
+
+static bool question_is_valid(const struct feed_frame *frame)
+{
+    if (frame->detail == FEED_AFTER || frame->detail == FEED_REACH) {
+        return frame->offset >= -1 && frame->offset < INT64_MAX;
+    }
+    return (frame->detail == FEED_BEFORE || frame->detail == FEED_STATE) && frame->offset >= 0;
+}
+
+static int ask(struct follower *f, const struct feed_frame *frame)
+{
+    if (f->room == NULL || f->n_questions == QUESTIONS_MAX || !question_is_valid(frame)) {
+        return WEIR_EPROTO;
+    }
+    struct question *q = malloc(sizeof(*q));
+    if (q == NULL) {
+        return WEIR_ENOMEM;
+    }
+    *q = (struct question){.follower = f, .kind = frame->detail, .offset = frame->offset};
+    source_wait_init(&q->wait, answer_question);
+    list_push_back(&f->questions, &q->link);
+    f->n_questions++;
+    answer_question(&q->wait);
+    return 0;
+}
+
+/* --- The followers of a room --- */
+
+/* The settings go before the event that changes them, so no `joined` has older ones than its
+ * offset. */
+static void send_settings(struct room *room)
+{
+    struct room_info info;
+    if (room->chat->source->open(room->chat, room->name, NULL, &info) != 0) {
+        return; /* a relay sends them when it has caught up */
+    }
+    LIST_FOREACH(it, &room->followers)
+    {
+        send_info(list_entry(it, struct follower, in_room), FEED_SETTINGS, &info);
+    }
+}
+
+void followers_publish(struct room *room, const struct room_event *event)
+{
+    if ((event->flags & EVENT_KEEPS_STATE) == 0) {
+        send_settings(room);
+    }
+    if (bytes_error(&event->json) != 0) {
+        return;
+    }
+    LIST_FOREACH(it, &room->followers)
+    {
+        (void)send_event(list_entry(it, struct follower, in_room), event);
+    }
+}
+
+void followers_outdate(struct room *room)
+{
+    send_settings(room);
+    LIST_FOREACH(it, &room->followers)
+    {
+        const struct follower *f = list_entry(it, struct follower, in_room);
+        const struct feed_frame frame = feed_frame(FEED_OUTDATED, f->name, f->subscription);
+        feed_stream_send(f->feed->stream, &frame);
+    }
+}
+
+void followers_refuse(struct room *room, enum feed_refusal refusal, const char *text)
+{
+    for (struct list *it; (it = list_pop(&room->followers)) != NULL;) {
+        struct follower *f = list_entry(it, struct follower, in_room);
+        f->room = NULL;
+        follower_refuse(f, refusal, text);
+    }
+    room_release(room);
+}
+
+/* --- Connections --- */
+
+static void feed_close(void *data, int status)
+{
+    struct feed *feed = data;
+    log_debug("chat_feed_closed", "reason=\"%s\"", error_name(status));
+    MAP_FOREACH(it, &feed->followers)
+    {
+        follower_free(container_of(it, struct follower, link));
+    }
+    feed_stream_close(feed->stream);
+    list_remove(&feed->link);
+    feed->feeds->n--;
+    metric_add(feeds_open, -1);
+    free(feed);
+}
+
+static void on_frame(void *data, const struct feed_frame *frame)
+{
+    struct feed *feed = data;
+    struct follower *f = MAP_GET(&feed->followers, frame->room, struct follower, name);
+    bool is_current = f != NULL && f->subscription == frame->subscription;
+    int rc = 0;
+    if (frame->type == FEED_FOLLOW) {
+        rc = f == NULL ? follow(feed, frame) : WEIR_EPROTO;
+    } else if (frame->type == FEED_UNFOLLOW && is_current) {
+        follower_free(f);
+    } else if (frame->type == FEED_QUESTION && is_current) {
+        rc = ask(f, frame);
+    }
+    if (rc < 0) {
+        feed_close(feed, rc);
+    }
+}
+
+static void on_drained(void *data)
+{
+    struct feed *feed = data;
+    source_wake(&feed->congested);
+}
+
+static void on_beat(struct env_timer *timer)
+{
+    struct feeds *feeds = timer->data;
+    bool serves = feeds->chat->source->serves_relays(feeds->chat);
+    size_t all_unsent = 0;
+    LIST_FOREACH_SAFE(it, next, &feeds->all)
+    {
+        struct feed *feed = list_entry(it, struct feed, link);
+        size_t unsent = feed_stream_unsent(feed->stream);
+        all_unsent += unsent;
+        feed->silent_beats = feed_stream_has_read(feed->stream) ? 0 : feed->silent_beats + 1;
+        if (!serves) {
+            feed_close(feed, WEIR_EUNAVAILABLE);
+        } else if (feed->silent_beats > SILENCE_BEATS) {
+            feed_close(feed, WEIR_ETIMEOUT);
+        } else if (all_unsent > ALL_UNSENT_MAX && unsent > CONGESTED_BYTES) {
+            feed_close(feed, WEIR_ETOOBIG);
+        } else {
+            feed_stream_beat(feed->stream);
+            on_drained(feed); /* a busy stream may never be empty */
+        }
+    }
+    if (feeds->n > 0) {
+        env_timer_start_aligned(timer, FEED_BEAT_MS * 1000ULL, on_beat);
+    }
+}
+
+static void on_upgraded(void *data, struct env_stream *socket, const uint8_t *early, size_t n)
+{
+    struct feeds *feeds = data;
+    struct feed *feed = calloc(1, sizeof(*feed));
+    if (feed == NULL) {
+        env_stream_close(socket, NULL, NULL);
+        return;
+    }
+    const struct feed_stream_events events = {feed, on_frame, on_drained, feed_close};
+    feed->stream = feed_stream_new(feeds->chat->env, socket, &events);
+    if (feed->stream == NULL) {
+        free(feed);
+        return;
+    }
+    feed->feeds = feeds;
+    list_init(&feed->congested);
+    list_push_back(&feeds->all, &feed->link);
+    if (feeds->n++ == 0) {
+        env_timer_start_aligned(&feeds->beat, FEED_BEAT_MS * 1000ULL, on_beat);
+    }
+    metric_add(feeds_open, 1);
+    feed_stream_beat(feed->stream);
+    feed_stream_start(feed->stream, early, n);
+}
+
+static bool is_from_relay(const struct node *node, struct http_exchange *ex)
+{
+    if (node->upstream != NULL) {
+        return upstream_is_downstream(node->upstream, ex);
+    }
+    return true; /* no relay has a token yet */
+}
+
+static void on_request(void *data, struct http_exchange *ex)
+{
+    struct chat *chat = data;
+    const char *upgrade = http_header(ex, "upgrade");
+    if (!is_from_relay(chat->node, ex)) {
+        http_respond_text(ex, 401, "only relays may follow rooms here; clients use " CHAT_PATH);
+    } else if (upgrade == NULL || strcasecmp(upgrade, FEED_PROTOCOL) != 0) {
+        http_respond(ex, 426, "text/plain", "Upgrade: " FEED_PROTOCOL "\r\n", NULL);
+    } else if (chat->feeds == NULL || chat->feeds->n >= FEEDS_MAX ||
+               !chat->source->serves_relays(chat)) {
+        http_respond_text(ex, 503, "rooms cannot be followed here now");
+    } else {
+        http_upgrade(ex, "Upgrade: " FEED_PROTOCOL "\r\n", on_upgraded, chat->feeds);
+    }
+}
+
+void feeds_outdate(struct chat *chat)
+{
+    const struct feed_frame frame = feed_frame(FEED_OUTDATED, "", 0);
+    LIST_FOREACH(it, &chat->feeds->all)
+    {
+        feed_stream_send(list_entry(it, struct feed, link)->stream, &frame);
+    }
+}
+
+void feeds_close(struct chat *chat)
+{
+    LIST_FOREACH_SAFE(it, next, &chat->feeds->all)
+    {
+        feed_close(list_entry(it, struct feed, link), WEIR_ECLOSED);
+    }
+}
+
+int feeds_start(struct chat *chat, struct error *err)
+{
+    struct feeds *feeds = calloc(1, sizeof(*feeds));
+    if (feeds == NULL || env_timer_init(chat->env, &feeds->beat) != 0) {
+        free(feeds);
+        return error_set(err, WEIR_ENOMEM, "chat: out of memory");
+    }
+    feeds->chat = chat;
+    feeds->beat.data = feeds;
+    list_init(&feeds->all);
+    chat->feeds = feeds;
+    const struct http_route route = {
+        .method = "GET", .path = FEED_PATH, .handler = on_request, .data = chat};
+    return node_routes(chat->node, &route, 1, err);
+}
+
+void feeds_stop(struct chat *chat)
+{
+    if (chat->feeds != NULL) {
+        feeds_close(chat);
+        env_timer_close(&chat->feeds->beat);
+        free(chat->feeds);
+        chat->feeds = NULL;
+    }
+}

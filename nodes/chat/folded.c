@@ -1,0 +1,65 @@
+/* What a node does for each folded record of the chat view. */
+#include <string.h>
+
+#include "nodes/chat/evasion.h"
+#include "nodes/chat/irc/irc.h"
+#include "nodes/chat/members.h"
+#include "nodes/chat/policy.h"
+
+/* These frames are no events of the room: they have no offset and are not resumed. */
+static void tell_moderation(struct room *room, const Weir__ChatRecord *r, const char *reviewed)
+{
+    for (uint32_t i = 0; i < room->n_subs; i++) {
+        const struct sub *sub = room->subs[i];
+        if (sub->moderating) {
+            struct bytes json = answer_begin("moderation", room->name, NULL);
+            conn_answer(sub->conn, &json);
+        }
+        if (reviewed != NULL && strcmp(sub->conn->user, reviewed) == 0) {
+            struct bytes json = answer_begin("reviewed", room->name, NULL);
+            members_put(&json, "allow", chat_body(r));
+            conn_answer(sub->conn, &json);
+        }
+    }
+}
+
+static void react(struct chat *chat, const Weir__ChatRecord *r, int64_t offset)
+{
+    switch (r->body_case) {
+    case CHAT_BODY(MESSAGE):
+        irc_skip_echo(chat, r, offset);
+        break;
+    case CHAT_BODY(BAN):
+        evasion_on_ban(chat, r->room, r->ban->user);
+        break;
+    case CHAT_BODY(FILTER):
+    case CHAT_BODY(BAN_LIST):
+    case CHAT_BODY(EMOTE):
+    case CHAT_BODY(UNDO):
+    case CHAT_BODY(ERASE):
+        policy_changed(chat, r->room);
+        break;
+    case CHAT_BODY(CONTEST):
+    case CHAT_BODY(VOTE):
+        policy_contested(chat, r->room);
+        break;
+    default:
+        break;
+    }
+}
+
+void chat_on_event(void *data, const struct view_event *event)
+{
+    struct chat *chat = data;
+    const struct chat_outcome *outcome = event->outcome;
+    chat->log_ms = event->append_ms > chat->log_ms ? event->append_ms : chat->log_ms;
+    if (event->record == NULL || event->verdict != VERDICT_OK) {
+        return;
+    }
+    react(chat, event->record, event->offset);
+    for (struct room *room = NULL;
+         outcome->for_moderators && (room = room_next(chat, outcome->room, room)) != NULL;) {
+        tell_moderation(room, event->record, outcome->reviewed);
+    }
+    source_views_publish(chat, event);
+}
