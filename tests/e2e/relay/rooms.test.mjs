@@ -1,0 +1,160 @@
+// Reading chat through a chain of three relays. The node's own answers are the reference.
+import assert from 'node:assert/strict';
+import { after, before, test } from 'node:test';
+import { Chat } from '../lib/chat.mjs';
+import { Cluster, until } from '../lib/cluster.mjs';
+import { Relay } from '../lib/relay.mjs';
+import { openRoom } from '../lib/room.mjs';
+
+let cluster, node, relays;
+before(async () => {
+  cluster = await Cluster.start('chat.rate_ms = 0', undefined, 1, { direct: 'no browser' });
+  [node] = cluster.nodes;
+  const config = 'relay.children = 1\nchat.ring_messages = 16';
+  relays = await Relay.startMany(cluster, 3, { config });
+});
+after(() => cluster?.stop());
+
+/** A reader. `texts` has the events of its rooms as they arrived. */
+async function reader(t, hop, room, options = {}) {
+  const chat = await Chat.open(hop.ws);
+  t.after(() => chat.socket.terminate());
+  Object.assign(chat, { room, texts: [] });
+  chat.socket.on('message', (data) => {
+    if (/^\{"type":"\w+","room":"\w+","offset":\d+,"time"/.test(data)) chat.texts.push(`${data}`);
+  });
+  if (options.join === false) return chat;
+  chat.say({ type: 'join', room, ...options });
+  chat.joined = await chat.answer((m) => m.type === 'joined');
+  return chat;
+}
+
+const readers = (t, room, options) => Promise.all(relays.map((r) => reader(t, r, room, options)));
+const visitor = (t, hop, room) => reader(t, hop, room, { join: false });
+const without = (message, ...names) =>
+  Object.fromEntries(Object.entries(message).filter(([name]) => !names.includes(name)));
+const contents = (answer) => without(answer, 'nonce', 'receivedAt', 'now');
+
+/** Makes events that have no rate limit. A connection may send 50 requests a second. */
+async function fill(t, { owner, enter }, n) {
+  const offsets = [];
+  while (offsets.length < n) {
+    const writer = await enter(owner);
+    for (let i = 0; i < 40 && offsets.length < n; i++) {
+      const nonce = `${offsets.length}`;
+      writer.say({ type: 'slow', room: owner.room, seconds: (n - 1 - offsets.length) % 2, nonce });
+      offsets.push((await writer.answer((m) => m.nonce === nonce)).offset);
+    }
+    await writer.close();
+  }
+  return offsets;
+}
+
+/** Waits until every relay answers the request as the node does. */
+async function agree(t, room, type, members) {
+  const direct = await visitor(t, node, room);
+  for (const relay of relays) {
+    const chat = await visitor(t, relay, room);
+    await until(`${type} ${JSON.stringify(members)} at ${relay.name}`, async () => {
+      const answers = await Promise.all([chat, direct].map((c) => c.ask(type, members)));
+      assert.deepEqual(...answers.map(contents));
+      return true;
+    });
+  }
+}
+
+test('events, settings, history and state are those of the node', async (t) => {
+  const { owner } = await openRoom(t, cluster, 'river');
+  const [direct, all] = [await reader(t, node, 'river'), await readers(t, 'river')];
+  await agree(t, 'river', 'state');
+  const { offset } = await owner.must('send', { text: 'a "quote" \\ 🌊' });
+  await owner.must('send', { text: 'a reply', reply_to: offset });
+  await owner.must('pin', { target: offset });
+  await owner.must('poll', { title: 'Which?', options: ['a', 'b'], seconds: 1800 });
+  await owner.must('set', { setting: 'no_links', value: 1 });
+  await owner.must('slow', { seconds: 7 });
+  await Promise.all([direct, ...all].map((chat) => chat.sees('slow')));
+  assert.equal(direct.texts.length, 6);
+  for (const chat of all) assert.deepEqual(chat.texts, direct.texts);
+
+  const late = await reader(t, node, 'river', { history: 4 });
+  for (const chat of await readers(t, 'river', { history: 4 })) {
+    assert.deepEqual(contents(chat.joined), contents(late.joined));
+    assert.deepEqual(contents(await chat.sees('history')), contents(await late.sees('history')));
+    assert.equal((await chat.must('state')).items.length, 2);
+  }
+  await agree(t, 'river', 'state');
+  await agree(t, 'river', 'history', { limit: 0 });
+  for (const room of ['nowhere', 'No name', 7]) await agree(t, room, 'join');
+  for (const room of ['nowhere', 'river']) await agree(t, room, 'leave');
+});
+
+test('a reader resumes at any offset, and a crowd asks the node nothing', async (t) => {
+  const room = await openRoom(t, cluster, 'lake');
+  const offsets = await fill(t, room, 330);
+  const direct = await reader(t, node, 'lake', { after: -1 });
+  await direct.sees('slow', { offset: offsets.at(-1) });
+  for (const from of [325, 250, 3]) {
+    for (const chat of await readers(t, 'lake', { after: offsets[from] })) {
+      assert.deepEqual([chat.joined.offset, chat.joined.resumed], [offsets[from], true]);
+      await chat.sees('slow', { offset: offsets.at(-1) });
+      assert.deepEqual(chat.texts, direct.texts.slice(from + 1));
+    }
+  }
+  for (const at of [0, 30, 200]) await agree(t, 'lake', 'history', { before: offsets[at] });
+  for (const chat of await readers(t, 'lake', { after: 2 ** 40 })) {
+    assert.equal(chat.joined.resumed, false);
+  }
+
+  // This record has an offset, but no event: only the node knows that the offset exists.
+  const { offset } = await room.owner.must('filter', { pattern: 'turnip', action: 'hold' });
+  for (const chat of await readers(t, 'lake', { after: offset })) {
+    assert.deepEqual([chat.joined.offset, chat.joined.resumed], [offset, true]);
+  }
+
+  await until('a crowd without a question', async () => {
+    await room.owner.must('send', { text: 'history grows' });
+    const answers = await node.metric('weir_relay_chat_answers_total');
+    for (const chat of await readers(t, 'lake', { history: 100 })) {
+      assert.equal((await chat.sees('history')).items.length, 100);
+      await chat.must('state');
+    }
+    return (await node.metric('weir_relay_chat_answers_total')) === answers;
+  });
+
+  const sampled = await readers(t, 'lake', { sample: true });
+  const guest = await room.guest('ann');
+  await guest.must('send', { text: 'within the sample' });
+  await Promise.all(sampled.map((chat) => chat.sees('message', { text: 'within the sample' })));
+});
+
+test('removed text leaves the rings and the history of relays', async (t) => {
+  const { owner, guest } = await openRoom(t, cluster, 'pond');
+  const all = await readers(t, 'pond', { history: 10 });
+  const [bob, eve] = [await guest('bob'), await guest('eve')];
+  const { offset } = await bob.must('send', { text: 'deleted words' });
+  await eve.must('send', { text: 'suspended words' });
+  const { offset: last } = await owner.must('send', { text: 'other words' });
+  await Promise.all(all.map((chat) => chat.sees('message', { offset: last })));
+  const shown = async (relay) => {
+    const chat = await reader(t, relay, 'pond', { after: offset - 1 });
+    await chat.sees('message', { offset: last });
+    return JSON.stringify([chat.texts, await chat.must('history')]);
+  };
+
+  await owner.must('delete', { offset });
+  await Promise.all(all.map((chat) => chat.sees('deleted')));
+  for (const relay of relays) assert.doesNotMatch(await shown(relay), /deleted words/);
+  await owner.must('restore', { offset });
+  await agree(t, 'pond', 'history');
+
+  for (const relay of relays) assert.match(await shown(relay), /suspended words/);
+  await cluster.cli('user', 'suspend', 'eve', '--reason', 'spam');
+  await owner.must('send', { text: 'afterwards' });
+  await Promise.all(all.map((chat) => chat.sees('message', { text: 'afterwards' })));
+  for (const relay of relays) assert.doesNotMatch(await shown(relay), /suspended words/);
+
+  await cluster.cli('channel', 'suspend', 'pond', '--reason', 'spam');
+  await Promise.all(all.map((chat) => chat.sees('error', { code: 'room_not_found' })));
+  for (const type of ['join', 'history', 'state']) await agree(t, 'pond', type);
+});
