@@ -583,6 +583,9 @@ static void lifecycle_close(void *data)
     {
         lifecycle_channel_free(state, container_of(it, struct lifecycle_channel, link));
     }
+    for (unsigned i = 0; i < LIFECYCLE_RECENT_SEGMENTS; i++) {
+        lifecycle_segment_free(state->recent[i].segment);
+    }
     free(state);
 }
 

@@ -26,9 +26,21 @@
 #define LIFECYCLE_MSN_MAX   (1ull << 53)
 #define LIFECYCLE_ID_MAX    255
 
+#define LIFECYCLE_RECENT_SEGMENTS 256
+
+/* A segment that was read from the store. It is valid until its partition folds another record. */
+struct lifecycle_recent {
+    struct lifecycle_segment *segment; /* NULL: none */
+    char channel[NAME_LEN_MAX + 1];
+    uint64_t broadcast;
+    uint32_t rendition;
+    int64_t offset; /* of the partition */
+};
+
 struct lifecycle_state {
     struct views *views;
     struct map live; /* struct lifecycle_channel */
+    struct lifecycle_recent recent[LIFECYCLE_RECENT_SEGMENTS];
 };
 
 struct lifecycle_fold {

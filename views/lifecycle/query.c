@@ -308,6 +308,29 @@ static const struct lifecycle_segment *ring_find(struct views *views, const char
     return r->segments[msn - r->segments[0]->msn]; /* numbers have no gaps */
 }
 
+static int read_served(struct views *views, const char *channel, uint64_t broadcast,
+                       uint32_t rendition, uint64_t msn, struct lifecycle_segment **ret_segment)
+{
+    struct recording r;
+    struct lifecycle_segment *s = NULL;
+    int rc = recording_open(views, channel, broadcast, &r);
+    rc = rc == 0 ? recording_read_segment(&r, rendition, (int64_t)msn, &s) : rc;
+    rc = rc == 0 ? recording_apply_served(&r, rendition, s) : rc;
+    recording_close(&r);
+    if (rc != 0) {
+        lifecycle_segment_free(s);
+        return rc;
+    }
+    *ret_segment = s;
+    return 0;
+}
+
+static bool is_same_source(const struct lifecycle_recent *a, const struct lifecycle_recent *b)
+{
+    return a->offset == b->offset && a->broadcast == b->broadcast && a->rendition == b->rendition &&
+           strcmp(a->channel, b->channel) == 0;
+}
+
 int lifecycle_segment(struct views *views, const char *channel, uint64_t broadcast,
                       uint32_t rendition, uint64_t msn, lifecycle_segment_cb cb, void *data)
 {
@@ -315,17 +338,31 @@ int lifecycle_segment(struct views *views, const char *channel, uint64_t broadca
     if (live != NULL) {
         return cb(data, live);
     }
-    if (!name_valid(channel) || rendition > LIFECYCLE_ID_MAX) {
+    struct lifecycle_state *state = views_state(views, VIEW_LIFECYCLE);
+    if (state == NULL || !name_valid(channel) || rendition > LIFECYCLE_ID_MAX) {
         return WEIR_ENOTFOUND;
     }
-    struct recording r;
-    struct lifecycle_segment *s = NULL;
-    int rc = recording_open(views, channel, broadcast, &r);
-    rc = rc == 0 ? recording_read_segment(&r, rendition, (int64_t)msn, &s) : rc;
-    rc = rc == 0 ? recording_apply_served(&r, rendition, s) : rc;
-    recording_close(&r);
-    rc = rc == 0 ? cb(data, s) : rc;
-    lifecycle_segment_free(s);
+    /* Reading the store costs as much as all the rest of a request for a part. */
+    struct lifecycle_recent *slot =
+        &state->recent[(broadcast + 37ull * rendition + msn) % LIFECYCLE_RECENT_SEGMENTS];
+    uint32_t partition = views_partition(views, VIEW_LIFECYCLE, channel);
+    struct lifecycle_recent used = {.broadcast = broadcast,
+                                    .rendition = rendition,
+                                    .offset = views_offset(views, VIEW_LIFECYCLE, partition)};
+    text_copy(used.channel, sizeof(used.channel), channel);
+    int rc = 0;
+    if (slot->segment != NULL && slot->segment->msn == msn && is_same_source(slot, &used)) {
+        used.segment = slot->segment;
+        slot->segment = NULL; /* cb may ask for another one of this slot */
+    } else {
+        rc = read_served(views, channel, broadcast, rendition, msn, &used.segment);
+    }
+    if (rc != 0) {
+        return rc;
+    }
+    rc = cb(data, used.segment);
+    lifecycle_segment_free(slot->segment);
+    *slot = used;
     return rc;
 }
 

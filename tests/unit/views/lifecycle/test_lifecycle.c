@@ -407,6 +407,34 @@ static void segment__is_found_in_the_ring_and_in_the_store(void **state)
         WEIR_ENOTFOUND);
 }
 
+static int keep_address(void *data, const struct lifecycle_segment *s)
+{
+    *(uintptr_t *)data = (uintptr_t)s;
+    return s->removed;
+}
+
+static int is_removed(uint64_t msn, uintptr_t *ret_address)
+{
+    return lifecycle_segment(f.views, FEED_CHANNEL, FEED_BROADCAST, 0, msn, keep_address,
+                             ret_address);
+}
+
+static void segment__from_the_store_is_kept_until_the_next_record(void **state)
+{
+    uintptr_t first = 0, other = 0, again = 0;
+    (void)state;
+    feed_rules(&f, VIEW_RULES_7);
+    feed_live(&f);
+    feed_segments(&f, 0, 0, LIFECYCLE_RING_SEGMENTS + 10);
+    assert_int_equal(is_removed(3, &first), 0);
+    assert_int_equal(is_removed(4, &other), 0);
+    assert_int_equal(is_removed(3, &again), 0);
+    assert_true(again == first && other != first);
+    assert_int_equal(feed_cut(&f, 6000, 8000), VERDICT_OK);
+    assert_int_equal(is_removed(3, &again), 1);
+    assert_int_equal(is_removed(4, &again), 0);
+}
+
 static void init__every_one_can_be_requested(void **state)
 {
     (void)state;
@@ -743,6 +771,7 @@ int main(void)
         TEST(part__a_segment_is_bounded),
         TEST(part__the_ring_keeps_the_newest_segments),
         TEST(segment__is_found_in_the_ring_and_in_the_store),
+        TEST(segment__from_the_store_is_kept_until_the_next_record),
         TEST(init__every_one_can_be_requested),
         TEST(thumbnail__the_newest_stays_with_the_broadcast),
         TEST(rendition__knows_the_peak_of_all_its_segments),
