@@ -19,6 +19,8 @@
 /* RFC 8446 section 5.5: one key may protect 2^24.5 records. A stream replaces its keys long before,
  * and asks the peer to do the same. */
 #define TLS_KEY_RECORDS (1u << 20)
+/* The most that one env_stream_try_send encrypts and writes. */
+#define TLS_PIECE_BYTES (128u << 10)
 
 struct tls_files {
     const char *ca;   /* trusted certificates, PEM; NULL: clients need none */

@@ -120,6 +120,8 @@ int tls_context_new(const struct tls_files *files, SSL_CTX **ret_ctx, struct err
         SSL_CTX_set_verify(ctx, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, NULL);
     } else {
         (void)SSL_CTX_set_num_tickets(ctx, 1);
+        /* The file holds the chain. OpenSSL would else search for one in each handshake. */
+        (void)SSL_CTX_set_mode(ctx, SSL_MODE_NO_AUTO_CHAIN);
         SSL_CTX_set_alpn_select_cb(ctx, choose_protocol, NULL);
     }
     *ret_ctx = ctx;

@@ -7,8 +7,7 @@
 
 #include "net/tls_priv.h"
 
-#define PIECE_BYTES (8 * TLS_RECORD_BYTES)
-#define OWN_IOV     8
+#define OWN_IOV 8
 
 /* A request, in the memory of its env_send. */
 struct request {
@@ -116,7 +115,7 @@ static bool encrypt_piece(struct tls_sender *t)
 {
     size_t before = t->n_waiting, gathered = 0;
     bool ok = true;
-    while (ok && !list_empty(&t->waiting) && before - t->n_waiting < PIECE_BYTES) {
+    while (ok && !list_empty(&t->waiting) && before - t->n_waiting < TLS_PIECE_BYTES) {
         struct request *r = list_entry(t->waiting.next, struct request, link);
         if (r->at < r->n_iov) {
             ok = encrypt_some(t, r, &gathered);
@@ -220,7 +219,7 @@ ssize_t tls_try_send(struct tls_sender *t, const struct iovec *iov, unsigned n_i
     if (tls_queued_bytes(t) > 0 || !list_empty(&t->waiting)) {
         return 0;
     }
-    n = n < PIECE_BYTES ? n : PIECE_BYTES;
+    n = n < TLS_PIECE_BYTES ? n : TLS_PIECE_BYTES;
     while (done < n) {
         size_t record = n - done < TLS_RECORD_BYTES ? n - done : TLS_RECORD_BYTES;
         if (!encrypt(t, (const uint8_t *)iov[0].iov_base + done, record)) {

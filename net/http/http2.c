@@ -5,9 +5,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "net/tls.h"
+
 #define STREAMS_MAX 128
-#define PIECE_BYTES (128u << 10) /* sent at once; more follows when the socket has accepted it */
-#define FIELDS_MAX  40           /* of an answer */
+#define PIECE_BYTES TLS_PIECE_BYTES /* one write; more follows when the socket has accepted it */
+#define FIELDS_MAX  40              /* of an answer */
 #define FRAME_HEAD  9
 
 static const char preface[] = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
@@ -142,7 +144,7 @@ static int send_body(nghttp2_session *session, nghttp2_frame *frame, const uint8
     struct bytes *out = &h->conn->server->out;
     (void)session;
     (void)frame;
-    if (out->len >= PIECE_BYTES) {
+    if (out->len + FRAME_HEAD + n > PIECE_BYTES) {
         return NGHTTP2_ERR_WOULDBLOCK;
     }
     bytes_put(out, head, FRAME_HEAD);
@@ -197,6 +199,7 @@ static void flush(struct http2 *h)
 {
     struct bytes *out = &h->conn->server->out;
     const uint8_t *data = NULL;
+    env_defer_cancel(&h->flush);
     while (h->rest == NULL && !is_gone(h)) {
         ssize_t n = 0;
         bytes_reset(out);
@@ -553,6 +556,8 @@ static int session_new(struct http2 *h)
     if (rv == 0) {
         /* Searching a table of earlier fields costs more time than it saves bytes. */
         nghttp2_option_set_max_deflate_dynamic_table_size(option, 0);
+        /* They would only serve priorities, and take 30 KB per connection. */
+        nghttp2_option_set_no_closed_streams(option, 1);
         rv = nghttp2_session_server_new2(&h->session, callbacks, h, option);
     }
     nghttp2_option_del(option);

@@ -32,6 +32,7 @@ enum conn_wait { WAIT_HEAD, WAIT_IDLE, WAIT_BODY, WAIT_SEND, WAIT_LINGER, WAIT_C
 struct route {
     struct http_route r;
     size_t path_len;
+    char initial; /* of all paths that it matches, behind the slash; NUL: they differ */
 };
 
 struct http2;

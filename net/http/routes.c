@@ -31,6 +31,9 @@ int http_server_route(struct http_server *server, const struct http_route *route
     *r = (struct route){.r = *route, .path_len = strlen(path)};
     r->r.method = method;
     r->r.path = path;
+    if (r->path_len > 1 && path[0] == '/' && path[1] != '*') {
+        r->initial = path[1];
+    }
     return 0;
 }
 
@@ -51,6 +54,9 @@ static bool pattern_matches(const char *pattern, const char *path)
 
 static bool route_matches(const struct route *r, const char *path)
 {
+    if (r->initial != '\0' && (path[0] != '/' || path[1] != r->initial)) {
+        return false;
+    }
     if (r->r.prefix && r->path_len > 0 && r->r.path[r->path_len - 1] == '/') {
         return strncmp(path, r->r.path, r->path_len) == 0;
     }
