@@ -20,6 +20,7 @@
 #define ERROR_BYTES   512
 #define HEADERS_BYTES 256
 #define PLAIN         "text/plain; charset=utf-8"
+#define ERROR_CACHING "Cache-Control: public, max-age=1, " EDGE_FRESH "\r\n"
 
 /* --- Answers --- */
 
@@ -30,9 +31,8 @@ void edge_error(struct http_exchange *ex, int status, const char *fmt, ...)
     va_start(args, fmt);
     (void)vsnprintf(text, sizeof(text), fmt, args);
     va_end(args);
-    const char *headers = status == 404 || status == 400
-                              ? "Cache-Control: public, max-age=1, " EDGE_FRESH "\r\n" EDGE_CORS
-                              : "Cache-Control: no-store\r\n" EDGE_CORS;
+    const char *headers = status == 404 || status == 400 ? ERROR_CACHING EDGE_CORS
+                                                         : "Cache-Control: no-store\r\n" EDGE_CORS;
     http_respond(ex, status, PLAIN, headers, http_body_copy(text, strlen(text)));
 }
 
@@ -81,6 +81,15 @@ static void serve_instant(struct edge *e, struct http_exchange *ex, const struct
     }
 }
 
+/* Staff get the video, so caches must not give this answer to a request with a log-in. */
+static void refuse_hidden(struct http_exchange *ex, const char *state)
+{
+    char text[ERROR_BYTES];
+    (void)snprintf(text, sizeof(text), "this channel is %s\n", state);
+    http_respond(ex, 404, PLAIN, ERROR_CACHING "Vary: Authorization, Cookie\r\n" EDGE_CORS,
+                 http_body_copy(text, strlen(text)));
+}
+
 static void serve_hls(void *data, struct http_exchange *ex)
 {
     static void (*const handlers[EDGE_TARGETS])(struct edge *, struct http_exchange *,
@@ -103,8 +112,7 @@ static void serve_hls(void *data, struct http_exchange *ex)
         /* It may lack a cut or a suspension. */
         edge_error(ex, 503, "this node has not caught up with the log yet\n");
     } else if (visibility_hides(&e->visibility, path.channel) && !pass_admits_staff(e->node, ex)) {
-        edge_error(ex, 404, "this channel is %s\n",
-                   accounts_channel_word(e->node->views, path.channel));
+        refuse_hidden(ex, accounts_channel_word(e->node->views, path.channel));
     } else {
         const struct lifecycle_channel *rewound =
             path.target == EDGE_VOD_PLAYLIST ? lifecycle_live(e->node->views, path.channel) : NULL;

@@ -10,6 +10,7 @@
 #include "base/logging.h"
 #include "nodes/edge/instant/instant.h"
 #include "nodes/https.h"
+#include "nodes/relay/serve.h"
 #include "nodes/relay/status.h"
 #include "nodes/upstream/upstream.h"
 
@@ -17,6 +18,7 @@
 static const struct role *const parts[] = {
     &relay_status,
     &role_chat,
+    &relay_serve,
     &relay_instant,
 };
 #define N_PARTS (sizeof(parts) / sizeof(parts[0]))

@@ -1,0 +1,325 @@
+/* Requests: hits, waiters and purges. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/metrics.h"
+#include "nodes/relay/cache/cache_priv.h"
+
+#define WAITER_BYTES 1024 /* about what the server keeps of a request, without its text */
+/* Fetches for one request from a hop that lags behind what this relay has served. */
+#define OUTDATED_MAX 8
+
+enum result { RESULT_HIT, RESULT_COMBINED, RESULT_MISS };
+
+METRIC_STATIC_ARRAY(counter, viewer_requests, "weir_relay_requests_total",
+                    "Viewers' requests for cacheable objects.", [RESULT_HIT] = "result=\"hit\"",
+                    [RESULT_COMBINED] = "result=\"combined\"", [RESULT_MISS] = "result=\"miss\"");
+METRIC_STATIC_ARRAY(
+    counter, relay_requests, "weir_relay_downstream_requests_total",
+    "Requests of child relays and of sibling processes.", [RESULT_HIT] = "result=\"hit\"",
+    [RESULT_COMBINED] = "result=\"combined\"", [RESULT_MISS] = "result=\"miss\"");
+METRIC_STATIC(gauge, waiting, "weir_relay_waiting_requests", "Requests that wait for a fetch.");
+
+struct client {
+    struct http_exchange *ex;
+    bool is_from_relay;
+    enum result result;
+    uint64_t arrived; /* the cache's sequence */
+    unsigned n_outdated;
+};
+
+struct waiter {
+    struct list link;
+    struct cache *cache;
+    struct client client;
+    size_t size;
+};
+
+static void count(const struct client *client, enum result result)
+{
+    metric_add(client->is_from_relay ? relay_requests[result] : viewer_requests[result], 1);
+}
+
+static void forward_client(struct cache *cache, const struct client *client)
+{
+    count(client, RESULT_MISS);
+    forward(cache->options.forwarder, client->ex);
+}
+
+static void refuse(struct cache *cache, const struct client *client, int code)
+{
+    if (code == WEIR_EINVAL) {
+        forward_client(cache, client);
+        return;
+    }
+    count(client, RESULT_MISS);
+    if (code == WEIR_ETOOBIG) {
+        forward_refuse(client->ex, 429, "too many requests wait for distant parts of this channel");
+    } else {
+        forward_refuse_failed(client->ex, code);
+    }
+}
+
+static void answer(struct cache *cache, const struct client *client,
+                   struct cache_response *response, uint64_t now_ns)
+{
+    if (response->is_for_anonymous && cache->options.has_login(client->ex)) {
+        forward_client(cache, client);
+        return;
+    }
+    count(client, client->result);
+    cache_response_send(response, client->ex, client->is_from_relay, now_ns);
+}
+
+/* --- Waiters --- */
+
+static struct client waiter_free(struct waiter *w)
+{
+    struct client client = w->client;
+    w->cache->waiting_bytes -= w->size;
+    metric_add(waiting, -1);
+    list_remove(&w->link);
+    free(w);
+    return client;
+}
+
+static struct client take_first(struct list *waiters)
+{
+    struct client client = waiter_free(list_entry(waiters->next, struct waiter, link));
+    http_on_abort(client.ex, NULL, NULL);
+    return client;
+}
+
+static void on_abort(void *data, struct http_exchange *ex)
+{
+    (void)ex;
+    (void)waiter_free(data);
+}
+
+static size_t size_of_request(const struct http_exchange *ex)
+{
+    const struct http_head *head = http_request_head(ex);
+    size_t last = head->n_fields > 0 ? head->fields[head->n_fields - 1].value : head->query;
+    return WAITER_BYTES + last + strlen(head->text + last) + strlen(http_path(ex));
+}
+
+static int start_filling(struct cache *cache, struct cache_entry *entry,
+                         const struct http_exchange *ex)
+{
+    if (cache_object_is(&entry->object, EDGE_SEGMENT) && cache_join_start(cache, entry)) {
+        return 0;
+    }
+    return cache_fetch_start(cache, entry, ex);
+}
+
+static int wait_for(struct cache *cache, struct client client, const struct cache_key *key)
+{
+    size_t size = size_of_request(client.ex);
+    if (cache->waiting_bytes + size > cache->options.waiting_max) {
+        return WEIR_EBUSY;
+    }
+    struct waiter *w = malloc(sizeof(*w));
+    struct cache_entry *entry = w != NULL ? cache_entry_get(cache, key) : NULL;
+    if (entry == NULL) {
+        free(w);
+        return WEIR_ENOMEM;
+    }
+    if (!cache_entry_is_filling(entry)) {
+        int rc = start_filling(cache, entry, client.ex);
+        if (rc != 0) {
+            cache_entry_release(cache, entry);
+            free(w);
+            return rc;
+        }
+        client.result = RESULT_MISS;
+    } else if (client.result == RESULT_HIT) {
+        client.result = RESULT_COMBINED;
+    }
+    *w = (struct waiter){.cache = cache, .client = client, .size = size};
+    cache->waiting_bytes += size;
+    metric_add(waiting, 1);
+    list_push_back(&entry->waiters, &w->link);
+    http_on_abort(client.ex, on_abort, w);
+    cache_live_note_use(entry, env_now_ns(cache->options.env));
+    return 0;
+}
+
+/* --- Serving --- */
+
+static struct cache_response *find_fresh(struct cache *cache, const struct cache_key *key,
+                                         uint64_t now_ns)
+{
+    struct cache_entry *entry = cache_entry_find(cache, key->text);
+    if (cache_object_is(&key->object, EDGE_PLAYLIST)) {
+        return cache_live_find(cache, key, entry, now_ns);
+    }
+    if (entry == NULL || entry->response == NULL ||
+        !cache_response_is_fresh(entry->response, now_ns)) {
+        return NULL;
+    }
+    cache_entry_touch(cache, entry);
+    cache_live_note_use(entry, now_ns);
+    return entry->response;
+}
+
+static void serve(struct cache *cache, const struct client *client, const struct cache_key *key)
+{
+    if (!upstream_is_confirmed(cache->options.upstream)) {
+        forward(cache->options.forwarder, client->ex); /* it refuses, unless the node is local */
+        return;
+    }
+    uint64_t now_ns = env_now_ns(cache->options.env);
+    struct cache_response *response = find_fresh(cache, key, now_ns);
+    if (response != NULL) {
+        (void)cache_response_ref(response);
+        answer(cache, client, response, now_ns);
+        cache_response_unref(response);
+        return;
+    }
+    int rc = wait_for(cache, *client, key);
+    if (rc != 0) {
+        refuse(cache, client, rc);
+    }
+}
+
+static void serve_again(struct cache *cache, const struct client *client)
+{
+    struct cache_key key;
+    if (cache_key_of(client->ex, &key)) {
+        serve(cache, client, &key);
+    } else {
+        forward_client(cache, client);
+    }
+}
+
+void cache_serve(struct cache *cache, struct http_exchange *ex, const struct cache_key *key,
+                 bool is_from_relay)
+{
+    const struct client client = {.ex = ex,
+                                  .is_from_relay = is_from_relay,
+                                  .result = RESULT_HIT,
+                                  .arrived = ++cache->sequence};
+    serve(cache, &client, key);
+}
+
+/* An answer that is not fresh only serves requests that are older than its fetch. Else a viewer
+ * could miss a change that was complete before the viewer's request. */
+static bool suits(const struct cache_response *response, const struct client *client,
+                  uint64_t started, uint64_t now_ns)
+{
+    return client->arrived < started || response->status >= 500 ||
+           cache_response_is_fresh(response, now_ns);
+}
+
+void cache_complete(struct cache *cache, struct cache_entry *entry, struct cache_response *response,
+                    int code, uint64_t started)
+{
+    uint64_t now_ns = env_now_ns(cache->options.env);
+    bool is_outdated = false;
+    struct list waiters;
+    list_init(&waiters);
+    list_move_all(&waiters, &entry->waiters);
+    if (response != NULL && response->status == 200 &&
+        cache_object_is(&entry->object, EDGE_PLAYLIST)) {
+        cache_live_note(cache, entry, response);
+        is_outdated = cache_live_is_outdated(entry, response);
+    } else if (cache_object_is(&entry->object, EDGE_PART)) {
+        cache_join_wake(cache, entry->channel);
+    }
+    cache_entry_store(cache, entry, response != NULL && response->is_storable ? response : NULL);
+    cache_entry_release(cache, entry);
+    while (!list_empty(&waiters)) {
+        struct client client = take_first(&waiters);
+        if (response == NULL) {
+            refuse(cache, &client, code);
+        } else if (is_outdated && client.n_outdated++ < OUTDATED_MAX) {
+            serve_again(cache, &client);
+        } else if (is_outdated) {
+            refuse(cache, &client, WEIR_EUNAVAILABLE);
+        } else if (suits(response, &client, started, now_ns)) {
+            answer(cache, &client, response, now_ns);
+        } else {
+            serve_again(cache, &client);
+        }
+    }
+}
+
+/* --- Purges --- */
+
+/* Frees the channel, and moves its waiters to `waiters`. */
+static void drop_channel(struct cache *cache, struct cache_channel *channel, struct list *waiters)
+{
+    for (bool is_last = false; !is_last;) {
+        struct cache_entry *entry =
+            list_entry(channel->entries.next, struct cache_entry, in_channel);
+        is_last = entry->in_channel.next == &channel->entries;
+        list_move_all(waiters, &entry->waiters);
+        list_remove(&entry->join);
+        cache_fetch_cancel(entry->fetch);
+        cache_entry_store(cache, entry, NULL);
+        cache_entry_release(cache, entry);
+    }
+}
+
+static void drop_all(struct cache *cache, struct list *waiters)
+{
+    MAP_FOREACH(it, &cache->channels)
+    {
+        drop_channel(cache, container_of(it, struct cache_channel, link), waiters);
+    }
+}
+
+static void on_purge(void *data, const char *name)
+{
+    struct cache *cache = data;
+    struct cache_channel *channel = name != NULL ? cache_channel_find(cache, name) : NULL;
+    struct list waiters;
+    list_init(&waiters);
+    if (name == NULL) {
+        drop_all(cache, &waiters);
+    } else if (channel != NULL) {
+        drop_channel(cache, channel, &waiters);
+    }
+    while (!list_empty(&waiters)) {
+        const struct client client = take_first(&waiters);
+        serve_again(cache, &client);
+    }
+}
+
+static void on_lease(void *data, bool is_confirmed)
+{
+    if (!is_confirmed) {
+        on_purge(data, NULL);
+    }
+}
+
+struct cache *cache_new(const struct cache_options *options)
+{
+    struct cache *cache = calloc(1, sizeof(*cache));
+    if (cache == NULL) {
+        return NULL;
+    }
+    cache->options = *options;
+    cache->listener =
+        (struct upstream_listener){.data = cache, .purge = on_purge, .lease = on_lease};
+    list_init(&cache->recent);
+    list_init(&cache->due_joins);
+    upstream_listen(options->upstream, &cache->listener);
+    return cache;
+}
+
+void cache_free(struct cache *cache)
+{
+    struct list waiters;
+    if (cache == NULL) {
+        return;
+    }
+    list_init(&waiters);
+    upstream_unlisten(&cache->listener);
+    env_defer_cancel(&cache->join_defer);
+    drop_all(cache, &waiters);
+    while (!list_empty(&waiters)) {
+        forward_refuse(take_first(&waiters).ex, 503, "this relay is stopping");
+    }
+    free(cache);
+}

@@ -1,0 +1,34 @@
+/* A relay's HTTP cache (docs/internals/relays.md). One upstream request serves all clients that
+ * wait for an object. It carries nothing of their log-ins. Loop thread. */
+#ifndef NODES_RELAY_CACHE_CACHE_H
+#define NODES_RELAY_CACHE_CACHE_H
+
+#include "nodes/relay/cache/key.h"
+#include "nodes/relay/forward/forward.h"
+
+#define CACHE_FETCHES_MAX 4096
+#define CACHE_WAITING_MAX (128u << 20) /* bytes; the usual value of `waiting_max` */
+
+struct cache;
+
+/* Pointers are borrowed. */
+struct cache_options {
+    struct env *env;
+    struct upstream *upstream;
+    struct outbounds *outbounds;
+    struct forwarder *forwarder; /* gets the requests that can't share an answer */
+    /* Stored and arriving answers. The latter may take a half, and a single one an eighth. */
+    size_t bytes_max;
+    size_t waiting_max; /* bytes of the requests that wait */
+    bool (*has_login)(const struct http_exchange *ex);
+};
+/* NULL: out of memory. */
+struct cache *cache_new(const struct cache_options *options);
+/* Answers all waiting requests with 503. May be NULL. */
+void cache_free(struct cache *cache);
+
+/* Answers `ex`, now or later. `is_from_relay`: as of upstream_is_downstream. */
+void cache_serve(struct cache *cache, struct http_exchange *ex, const struct cache_key *key,
+                 bool is_from_relay);
+
+#endif

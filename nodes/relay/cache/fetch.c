@@ -1,0 +1,272 @@
+/* One upstream request for an entry. It continues when its waiters leave. */
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "base/env_call.h"
+#include "nodes/relay/cache/cache_priv.h"
+#include "nodes/relay/forward/headers.h"
+
+#define TIMEOUT_MS 15000
+/* A node holds a blocking request for three target durations. */
+#define BLOCKING_TIMEOUT_MS 45000
+#define FAR_RELOADS_MAX     64
+/* The server compresses smaller texts itself, on the loop. */
+#define LARGE_TEXT_BYTES (128u << 10)
+#define COMPRESSION_KEY  2
+
+struct cache_fetch {
+    struct cache *cache;
+    struct cache_entry *entry;       /* NULL: cancelled during the compression */
+    struct outbound *outbound;       /* NULL: the answer is complete */
+    struct cache_response *earlier;  /* to be confirmed; NULL: none */
+    struct cache_response *response; /* NULL: no head yet */
+    struct bytes body;
+    size_t reserved;
+    uint64_t started, started_ns;
+    bool is_far, is_compressing;
+    struct env_call compression;
+    struct http_body *gzip;
+};
+
+static bool may_block(const struct cache_object *object)
+{
+    return object->reload.has_msn || cache_object_is(object, EDGE_PART);
+}
+
+static void fetch_free(struct cache_fetch *f)
+{
+    cache_response_unref(f->earlier);
+    cache_response_unref(f->response);
+    bytes_close(&f->body);
+    free(f);
+}
+
+static void unreserve(struct cache_fetch *f)
+{
+    cache_unreserve(f->cache, f->reserved);
+    f->reserved = 0;
+}
+
+void cache_fetch_cancel(struct cache_fetch *f)
+{
+    if (f == NULL) {
+        return;
+    }
+    if (f->outbound != NULL) {
+        outbound_cancel(f->outbound);
+    }
+    unreserve(f);
+    f->cache->n_fetches--;
+    f->entry->channel->n_far_reloads -= f->is_far;
+    f->entry->fetch = NULL;
+    f->entry = NULL;
+    if (!f->is_compressing) {
+        fetch_free(f);
+    }
+}
+
+static void finish(struct cache_fetch *f, int code)
+{
+    struct cache *cache = f->cache;
+    struct cache_entry *entry = f->entry;
+    struct cache_response *response = code == 0 ? cache_response_ref(f->response) : NULL;
+    uint64_t started = f->started;
+    cache_fetch_cancel(f);
+    cache_complete(cache, entry, response, code, started);
+    cache_response_unref(response);
+}
+
+/* An object that is too large for the cache is forwarded. */
+static int reserve(struct cache_fetch *f, uint64_t n)
+{
+    if (f->reserved + n > f->body.max) {
+        return WEIR_EINVAL;
+    }
+    if (!cache_reserve(f->cache, n)) {
+        return WEIR_EBUSY;
+    }
+    f->reserved += n;
+    return 0;
+}
+
+static void on_head(void *data, const struct http_head *head)
+{
+    struct cache_fetch *f = data;
+    const struct cache_object *object = &f->entry->object;
+    uint64_t since_ns = may_block(object) ? env_now_ns(f->cache->options.env) : f->started_ns;
+    cache_response_unref(f->response);
+    f->response = NULL;
+    bytes_close(&f->body);
+    bytes_init(&f->body, f->cache->options.bytes_max / CACHE_OBJECT_SHARE);
+    unreserve(f);
+    int rc = cache_response_new(object, head, f->earlier, since_ns, &f->response);
+    if (rc == 0 && head->framing == HTTP_BODY_LENGTH) {
+        rc = reserve(f, head->content_length);
+    }
+    if (rc != 0) {
+        finish(f, rc);
+    } else if (f->reserved > 0) {
+        bytes_expect(&f->body, f->reserved);
+    }
+}
+
+static void on_body(void *data, const uint8_t *bytes, size_t n)
+{
+    struct cache_fetch *f = data;
+    int rc = f->body.len + n > f->reserved ? reserve(f, n) : 0; /* without a length */
+    if (rc == 0) {
+        bytes_put(&f->body, bytes, n);
+        rc = bytes_error(&f->body);
+    }
+    if (rc != 0) {
+        finish(f, rc);
+    }
+}
+
+static int compress(struct env_call *call)
+{
+    struct cache_fetch *f = call->data;
+    f->gzip = http_gzip(f->response->body->data, f->response->body->len);
+    return 0;
+}
+
+static void on_compressed(struct env_call *call, int status)
+{
+    struct cache_fetch *f = call->data;
+    f->is_compressing = false;
+    http_body_set_gzip(f->response->body, f->gzip);
+    if (f->entry != NULL) {
+        finish(f, status);
+    } else {
+        fetch_free(f);
+    }
+}
+
+/* NULL: out of memory. */
+static struct http_body *take_body(struct cache_fetch *f)
+{
+    struct bytes taken = f->body;
+    if (taken.len == 0 || taken.len < taken.cap) {
+        return http_body_copy(taken.data, taken.len);
+    }
+    f->body = (struct bytes){0};
+    return http_body_new(taken.data, taken.len);
+}
+
+static void on_done(void *data, int status)
+{
+    struct cache_fetch *f = data;
+    struct cache_response *r = f->response;
+    f->outbound = NULL;
+    if (status < 0) {
+        finish(f, status == WEIR_ETIMEOUT ? status : WEIR_EUNAVAILABLE);
+        return;
+    }
+    if (r->body != NULL) { /* a 304 */
+        finish(f, 0);
+        return;
+    }
+    r->body = take_body(f);
+    if (r->body == NULL) {
+        finish(f, WEIR_ENOMEM);
+    } else if (r->is_text && r->body->len > LARGE_TEXT_BYTES) {
+        f->is_compressing = true;
+        f->compression.data = f;
+        env_call_start(f->cache->options.env, COMPRESSION_KEY, &f->compression, compress,
+                       on_compressed);
+    } else {
+        finish(f, 0);
+    }
+}
+
+static const char *routing_key_of(const struct cache_entry *entry)
+{
+    if (entry->object.kind == CACHE_PAGE) {
+        return NULL;
+    }
+    return entry->channel->name[0] != '\0' ? entry->channel->name : entry->text;
+}
+
+static void put_headers(const struct cache_fetch *f, const struct http_exchange *ex,
+                        struct bytes *out)
+{
+    if (f->entry->object.kind == CACHE_PAGE) {
+        headers_put_viewer(ex, out);
+    } else {
+        bytes_printf(out, "X-Forwarded-Proto: https\r\n"); /* else a node may redirect it */
+    }
+    if (f->earlier != NULL) {
+        bytes_printf(out, "If-None-Match: \"%016" PRIx64 "\"\r\n", f->earlier->tag);
+    }
+    bytes_put_u8(out, 0);
+}
+
+static struct outbound *send_request(struct cache_fetch *f, const struct http_exchange *ex)
+{
+    static const struct outbound_events events = {on_head, on_body, on_done, NULL};
+    const struct cache_entry *entry = f->entry;
+    struct outbound *outbound = NULL;
+    struct bytes headers;
+    bytes_init(&headers, HTTP_HEAD_MAX);
+    put_headers(f, ex, &headers);
+    const struct outbound_request request = {
+        .key = routing_key_of(entry),
+        .method = "GET",
+        .target = entry->text + entry->object.target_at,
+        .headers = (const char *)headers.data,
+        .timeout_ms = may_block(&entry->object) ? BLOCKING_TIMEOUT_MS : TIMEOUT_MS,
+        .is_fetch = true};
+    if (bytes_error(&headers) == 0) {
+        outbound = outbound_start(f->cache->options.outbounds, &request, &events, f);
+    }
+    bytes_close(&headers);
+    return outbound;
+}
+
+int cache_fetch_start(struct cache *cache, struct cache_entry *entry,
+                      const struct http_exchange *ex)
+{
+    bool is_far = cache_live_is_far(entry);
+    if (is_far && entry->channel->n_far_reloads == FAR_RELOADS_MAX) {
+        return WEIR_ETOOBIG;
+    }
+    if (cache->n_fetches == CACHE_FETCHES_MAX) {
+        return WEIR_EBUSY;
+    }
+    struct cache_fetch *f = malloc(sizeof(*f));
+    if (f == NULL) {
+        return WEIR_ENOMEM;
+    }
+    *f = (struct cache_fetch){.cache = cache,
+                              .entry = entry,
+                              .started = ++cache->sequence,
+                              .started_ns = env_now_ns(cache->options.env),
+                              .is_far = is_far};
+    struct cache_response *stale = entry->response;
+    /* The fetch keeps it in memory, also after an eviction. */
+    if (stale != NULL && stale->status == 200 && stale->tag != 0) {
+        f->earlier = cache_response_ref(stale);
+    }
+    f->outbound = send_request(f, ex);
+    if (f->outbound == NULL) {
+        fetch_free(f);
+        return WEIR_ENOMEM;
+    }
+    entry->fetch = f;
+    entry->channel->n_far_reloads += is_far;
+    cache->n_fetches++;
+    return 0;
+}
+
+void cache_prefetch(struct cache *cache, const char *path)
+{
+    struct cache_key key;
+    struct cache_entry *entry =
+        cache_key_of_video(path, &key) ? cache_entry_get(cache, &key) : NULL;
+    if (entry == NULL || entry->response != NULL || cache_entry_is_filling(entry)) {
+        return;
+    }
+    if (cache_fetch_start(cache, entry, NULL) != 0) {
+        cache_entry_release(cache, entry);
+    }
+}

@@ -1,0 +1,320 @@
+/* What the cache knows of live renditions, from the playlists that pass through it. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "nodes/relay/cache/cache_priv.h"
+
+#define PATH_BYTES     256
+#define SEGMENTS_KNOWN 32
+/* Parts are fetched ahead for so long after a request for the rendition's media. */
+#define READ_AHEAD_NS        10000000000u
+#define READ_AHEAD_PARTS_MAX 16
+/* A blocking answer also serves other reloads that it satisfies, while it is this young. */
+#define REUSE_NS   500000000u
+#define NEAR_PARTS 4
+
+struct rendition {
+    struct list link;
+    char name[EDGE_RENDITION_MAX + 1];
+    bool is_split;
+    struct cache_position newest;
+    /* Keys of the newest blocking answers, without and with _HLS_skip. */
+    char newest_keys[2][PATH_BYTES];
+    uint64_t read_ahead_until_ns;
+    struct {
+        uint64_t broadcast, msn;
+        unsigned n_parts;
+    } segments[SEGMENTS_KNOWN]; /* by msn, modulo their number */
+};
+
+static struct rendition *rendition_find(const struct cache_channel *channel, const char *text,
+                                        const struct cache_object *object)
+{
+    bool is_split = edge_path_is_split(text);
+    LIST_FOREACH(it, &channel->renditions)
+    {
+        struct rendition *r = list_entry(it, struct rendition, link);
+        if (r->is_split == is_split && strcmp(r->name, object->path.rendition) == 0) {
+            return r;
+        }
+    }
+    return NULL;
+}
+
+static struct rendition *rendition_of_entry(const struct cache_entry *entry)
+{
+    return rendition_find(entry->channel, entry->text, &entry->object);
+}
+
+/* NULL: out of memory. */
+static struct rendition *rendition_get(const struct cache_entry *entry)
+{
+    struct rendition *r = rendition_of_entry(entry);
+    if (r != NULL) {
+        return r;
+    }
+    r = calloc(1, sizeof(*r));
+    if (r != NULL) {
+        memcpy(r->name, entry->object.path.rendition, sizeof(r->name));
+        r->is_split = edge_path_is_split(entry->text);
+        list_push_back(&entry->channel->renditions, &r->link);
+    }
+    return r;
+}
+
+void cache_live_forget(struct cache_channel *channel)
+{
+    while (!list_empty(&channel->renditions)) {
+        free(list_entry(list_pop(&channel->renditions), struct rendition, link));
+    }
+}
+
+/* Broadcasts have no order: the one that was seen last counts as the newer. */
+static bool is_before(const struct cache_position *a, const struct cache_position *b)
+{
+    if (a->broadcast != b->broadcast) {
+        return true;
+    }
+    return a->msn != b->msn ? a->msn < b->msn : a->part < b->part;
+}
+
+/* --- Reading a playlist --- */
+
+struct reader {
+    struct cache *cache;
+    struct rendition *rendition;
+    const char *folder; /* of the playlist */
+    int folder_len;
+    bool reads_ahead;
+    unsigned n_read_ahead;
+    struct cache_position last_part, hint;
+};
+
+static bool has_tag(const char *line, size_t len, const char *tag)
+{
+    return len > strlen(tag) && memcmp(line, tag, strlen(tag)) == 0;
+}
+
+/* The line itself, or the attribute URI of a part or a hint. NULL: another line. */
+static const char *uri_of(const char *line, size_t len, size_t *ret_len)
+{
+    static const char attribute[] = "URI=\"";
+    if (line[0] != '#') {
+        *ret_len = len;
+        return line;
+    }
+    if (!has_tag(line, len, "#EXT-X-PART:") && !has_tag(line, len, "#EXT-X-PRELOAD-HINT:")) {
+        return NULL;
+    }
+    const char *uri = memmem(line, len, attribute, strlen(attribute));
+    if (uri == NULL) {
+        return NULL;
+    }
+    uri += strlen(attribute);
+    const char *end = memchr(uri, '"', (size_t)(line + len - uri));
+    *ret_len = end != NULL ? (size_t)(end - uri) : 0;
+    return uri;
+}
+
+/* A playlist lists all parts of a segment before it, or none. */
+static void note_segment(const struct reader *reader, const struct edge_path *segment)
+{
+    const struct cache_position *last = &reader->last_part;
+    if (last->broadcast == segment->broadcast && last->msn == segment->msn) {
+        unsigned i = segment->msn % SEGMENTS_KNOWN;
+        reader->rendition->segments[i].broadcast = segment->broadcast;
+        reader->rendition->segments[i].msn = segment->msn;
+        reader->rendition->segments[i].n_parts = last->part + 1;
+    }
+}
+
+static void read_line(struct reader *reader, const char *line, size_t len)
+{
+    char text[PATH_BYTES];
+    struct edge_path path;
+    size_t uri_len = 0;
+    const char *uri = uri_of(line, len, &uri_len);
+    if (uri == NULL || uri_len >= sizeof(text)) {
+        return;
+    }
+    (void)snprintf(text, sizeof(text), "%.*s%.*s", reader->folder_len, reader->folder, (int)uri_len,
+                   uri);
+    if (!edge_path_parse(text, &path)) {
+        return;
+    }
+    if (path.target == EDGE_SEGMENT) {
+        note_segment(reader, &path);
+    }
+    if (path.target != EDGE_PART) {
+        return;
+    }
+    const struct cache_position position = {path.broadcast, path.msn, path.part};
+    if (has_tag(line, len, "#EXT-X-PART:")) {
+        reader->last_part = position;
+    } else {
+        reader->hint = position;
+    }
+    if (reader->reads_ahead && reader->n_read_ahead < READ_AHEAD_PARTS_MAX &&
+        !is_before(&position, &reader->rendition->newest)) {
+        reader->n_read_ahead++;
+        cache_prefetch(reader->cache, text);
+    }
+}
+
+void cache_live_note(struct cache *cache, struct cache_entry *entry,
+                     struct cache_response *response)
+{
+    struct rendition *r = rendition_get(entry);
+    if (r == NULL) {
+        return;
+    }
+    struct reader reader = {.cache = cache,
+                            .rendition = r,
+                            .folder = entry->text,
+                            .folder_len = (int)(strrchr(entry->text, '/') + 1 - entry->text),
+                            .reads_ahead = env_now_ns(cache->options.env) < r->read_ahead_until_ns};
+    const char *line = (const char *)response->body->data, *end = line + response->body->len;
+    for (const char *next; (next = memchr(line, '\n', (size_t)(end - line))) != NULL;) {
+        read_line(&reader, line, (size_t)(next - line));
+        line = next + 1;
+    }
+    response->position = reader.hint;
+    if (is_before(&r->newest, &reader.hint)) {
+        r->newest = reader.hint;
+    }
+    const struct edge_reload *reload = &entry->object.reload;
+    if (reload->has_msn && !is_before(&reader.hint, &r->newest)) {
+        (void)snprintf(r->newest_keys[reload->skip], PATH_BYTES, "%s", entry->text);
+    }
+}
+
+void cache_live_note_use(const struct cache_entry *entry, uint64_t now_ns)
+{
+    const struct cache_object *object = &entry->object;
+    if (!cache_object_is(object, EDGE_PART) && !cache_object_is(object, EDGE_SEGMENT)) {
+        return;
+    }
+    struct rendition *r = rendition_of_entry(entry);
+    if (r != NULL && r->newest.broadcast == object->path.broadcast &&
+        object->path.msn + SEGMENTS_KNOWN > r->newest.msn) {
+        r->read_ahead_until_ns = now_ns + READ_AHEAD_NS;
+    }
+}
+
+/* --- Answering for a playlist --- */
+
+/* The blocking answer with the newest state; NULL: none. */
+static struct cache_response *find_newest(const struct cache *cache, const struct rendition *r,
+                                          bool skip)
+{
+    const struct cache_entry *entry = cache_entry_find(cache, r->newest_keys[skip]);
+    struct cache_response *response = entry != NULL ? entry->response : NULL;
+    if (response == NULL || response->status != 200 || is_before(&response->position, &r->newest)) {
+        return NULL;
+    }
+    return response;
+}
+
+/* A part past the last of its segment means part 0 of the next segment. */
+static bool satisfies(const struct cache_position *next, const struct edge_reload *want)
+{
+    if (!want->has_part) {
+        return next->msn > want->msn;
+    }
+    if (next->msn == want->msn) {
+        return next->part > want->part;
+    }
+    return next->msn > want->msn + 1 || (next->msn > want->msn && next->part > 0);
+}
+
+static struct cache_response *find_blocking(const struct cache *cache, const struct rendition *r,
+                                            const struct edge_reload *want,
+                                            struct cache_response *stored, uint64_t now_ns)
+{
+    /* Each broadcast counts its segments from the start. */
+    if (stored != NULL && stored->position.broadcast == r->newest.broadcast &&
+        cache_response_is_fresh(stored, now_ns)) {
+        return stored;
+    }
+    struct cache_response *newest = find_newest(cache, r, want->skip);
+    if (newest != NULL && now_ns - newest->born_ns < REUSE_NS &&
+        satisfies(&newest->position, want)) {
+        return newest;
+    }
+    return NULL;
+}
+
+/* The stored answer keeps its headers, and takes the text of a newer blocking one. */
+static struct cache_response *find_plain(struct cache *cache, const struct rendition *r,
+                                         struct cache_entry *entry, uint64_t now_ns)
+{
+    struct cache_response *stored = entry->response;
+    if (stored->status != 200) {
+        return cache_response_is_fresh(stored, now_ns) ? stored : NULL;
+    }
+    if (!is_before(&stored->position, &r->newest) && cache_response_is_fresh(stored, now_ns)) {
+        return stored;
+    }
+    const struct cache_response *newest = find_newest(cache, r, entry->object.reload.skip);
+    if (newest == NULL || now_ns - newest->born_ns >= stored->lifetime_ns) {
+        return NULL;
+    }
+    struct cache_response *updated = cache_response_with_state(stored, newest);
+    if (updated != NULL) {
+        cache_entry_store(cache, entry, updated);
+        cache_response_unref(updated);
+    }
+    return updated;
+}
+
+struct cache_response *cache_live_find(struct cache *cache, const struct cache_key *key,
+                                       struct cache_entry *entry, uint64_t now_ns)
+{
+    const struct cache_channel *channel =
+        entry != NULL ? entry->channel : cache_channel_find(cache, key->object.path.channel);
+    struct rendition *r = channel != NULL ? rendition_find(channel, key->text, &key->object) : NULL;
+    struct cache_response *stored = entry != NULL ? entry->response : NULL;
+    if (stored != NULL) {
+        cache_entry_touch(cache, entry);
+    }
+    if (r == NULL) {
+        return stored != NULL && cache_response_is_fresh(stored, now_ns) ? stored : NULL;
+    }
+    if (key->object.reload.has_msn) {
+        return find_blocking(cache, r, &key->object.reload, stored, now_ns);
+    }
+    return stored != NULL ? find_plain(cache, r, entry, now_ns) : NULL;
+}
+
+bool cache_live_is_outdated(const struct cache_entry *entry, const struct cache_response *response)
+{
+    const struct rendition *r = rendition_of_entry(entry);
+    return r != NULL && !entry->object.reload.has_msn && is_before(&response->position, &r->newest);
+}
+
+bool cache_live_is_far(const struct cache_entry *entry)
+{
+    const struct edge_reload *want = &entry->object.reload;
+    if (!want->has_msn) {
+        return false;
+    }
+    const struct rendition *r = rendition_of_entry(entry);
+    if (r == NULL) {
+        return true;
+    }
+    if (want->msn == r->newest.msn) {
+        return want->part > r->newest.part + NEAR_PARTS;
+    }
+    return want->msn != r->newest.msn + 1 || want->part > NEAR_PARTS;
+}
+
+unsigned cache_live_count_parts(const struct cache_entry *entry)
+{
+    const struct edge_path *path = &entry->object.path;
+    const struct rendition *r = rendition_of_entry(entry);
+    unsigned i = path->msn % SEGMENTS_KNOWN;
+    bool is_known =
+        r != NULL && r->segments[i].broadcast == path->broadcast && r->segments[i].msn == path->msn;
+    return is_known ? r->segments[i].n_parts : 0;
+}

@@ -1,0 +1,372 @@
+#include "nodes/relay/forward/forward.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/metrics.h"
+#include "nodes/relay/forward/headers.h"
+#include "nodes/relay/forward/tunnel.h"
+
+#define TIMEOUT_MS 60000
+/* Bodies up to this size are sent in one piece, and need no share of FORWARD_HELD_MAX. */
+#define SMALL_BYTES (16u << 10)
+/* A download stops reading with so many unsent bytes. */
+#define PAUSE_BYTES  (64u << 10)
+#define WHOLE_MAX    (32u << 20)
+#define TARGET_MAX   (3 * HTTP_LINE_MAX)
+#define REFUSAL_MAX  256
+#define REFUSAL_HEAD "Cache-Control: no-store\r\n" HTTP_OPEN
+#define BUSY         "this relay is busy; try again"
+
+METRIC_STATIC(counter, forwarded, "weir_relay_forwarded_total",
+              "Requests that were passed to a node, without the cache.");
+
+struct forwarder {
+    struct upstream *upstream;
+    struct outbounds *outbounds;
+    enum forward_scope scope;
+    struct list requests, tunnels;
+    unsigned n_requests, n_downloads;
+    size_t held_bytes;
+};
+
+enum stage {
+    STAGE_WAITING,  /* the viewer has received nothing yet */
+    STAGE_SENDING,  /* a download; the viewer is receiving a piece */
+    STAGE_STARVING, /* a download; the viewer waits for the next piece */
+};
+
+struct request {
+    struct list link;
+    struct forwarder *forwarder;
+    struct http_exchange *ex;
+    struct outbound *outbound; /* NULL: the answer is complete */
+    enum stage stage;
+    struct bytes headers; /* of the answer, NUL, its content type, NUL */
+    struct bytes body;    /* not passed on yet */
+    uint64_t length;      /* in the answer's head */
+    size_t held_bytes;
+};
+
+void forward_refuse(struct http_exchange *ex, int status, const char *message)
+{
+    char text[REFUSAL_MAX];
+    bool is_json = strncmp(http_path(ex), "/api/", strlen("/api/")) == 0;
+    if (is_json) {
+        (void)snprintf(text, sizeof(text), "{\"error\":\"%s\",\"message\":\"%s\"}",
+                       status == 404 ? "not_found" : "unavailable", message);
+    } else {
+        (void)snprintf(text, sizeof(text), "%s\n", message);
+    }
+    http_respond(ex, status, is_json ? "application/json" : "text/plain; charset=utf-8",
+                 REFUSAL_HEAD, http_body_copy(text, strlen(text)));
+}
+
+void forward_refuse_failed(struct http_exchange *ex, int code)
+{
+    if (code == WEIR_ETIMEOUT) {
+        forward_refuse(ex, 504, "the cluster has not answered this relay in time");
+    } else if (code == WEIR_EBUSY || code == WEIR_ENOMEM) {
+        forward_refuse(ex, 503, BUSY);
+    } else {
+        forward_refuse(ex, 503, "this relay can't reach the cluster");
+    }
+}
+
+/* Returns its exchange. */
+static struct http_exchange *request_free(struct request *r)
+{
+    struct http_exchange *ex = r->ex;
+    struct forwarder *f = r->forwarder;
+    if (r->outbound != NULL) {
+        outbound_cancel(r->outbound);
+    }
+    f->n_requests--;
+    f->n_downloads -= r->stage != STAGE_WAITING;
+    f->held_bytes -= r->held_bytes;
+    list_remove(&r->link);
+    bytes_close(&r->headers);
+    bytes_close(&r->body);
+    free(r);
+    return ex;
+}
+
+static void request_fail(struct request *r, int code)
+{
+    if (r->stage == STAGE_WAITING) {
+        forward_refuse_failed(request_free(r), code);
+    } else {
+        http_flow_break(r->ex); /* on_flow_done frees it */
+    }
+}
+
+static bool hold(struct request *r, size_t n)
+{
+    struct forwarder *f = r->forwarder;
+    if (n > FORWARD_HELD_MAX - f->held_bytes) {
+        return false;
+    }
+    f->held_bytes += n;
+    r->held_bytes += n;
+    return true;
+}
+
+static const char *content_type_of(const struct bytes *headers)
+{
+    const char *lines = (const char *)headers->data;
+    return lines + strlen(lines) + 1;
+}
+
+/* NULL: out of memory. */
+static struct http_body *take_body(struct request *r)
+{
+    struct bytes taken = r->body;
+    bytes_init(&r->body, WHOLE_MAX);
+    return http_body_new(taken.data, taken.len);
+}
+
+/* --- Downloads --- */
+
+/* The request may be gone afterwards. */
+static void send_piece(struct request *r)
+{
+    struct http_body *piece = take_body(r);
+    if (piece == NULL) {
+        request_fail(r, WEIR_ENOMEM);
+        return;
+    }
+    r->stage = STAGE_SENDING;
+    if (r->outbound != NULL) {
+        outbound_resume(r->outbound);
+    }
+    http_flow_write(r->ex, piece, 0);
+    http_body_unref(piece);
+}
+
+static void on_flow_more(void *data, uint64_t position)
+{
+    struct request *r = data;
+    (void)position;
+    if (r->body.len > 0) {
+        send_piece(r);
+    } else {
+        r->stage = STAGE_STARVING;
+    }
+}
+
+static void on_flow_done(void *data)
+{
+    (void)request_free(data);
+}
+
+static void begin_download(struct request *r, const struct http_head *head)
+{
+    struct forwarder *f = r->forwarder;
+    if (f->n_downloads == FORWARD_DOWNLOADS_MAX) {
+        request_fail(r, WEIR_EBUSY);
+        return;
+    }
+    const struct http_streamed_answer answer = {.status = head->status,
+                                                .content_type = content_type_of(&r->headers),
+                                                .headers = (const char *)r->headers.data,
+                                                .length = head->content_length};
+    const struct http_flow_events events = {r, on_flow_more, on_flow_done};
+    f->n_downloads++;
+    r->stage = STAGE_SENDING;
+    outbound_commit(r->outbound);
+    if (!http_respond_streamed(r->ex, &answer, &events)) {
+        (void)request_free(r);
+    }
+}
+
+/* --- The node's answer --- */
+
+static void on_head(void *data, const struct http_head *head)
+{
+    static const char *const none[] = {NULL};
+    struct request *r = data;
+    const char *type = http_head_field(head, "content-type");
+    const char *protocol = http_head_field(head, "upgrade");
+    bytes_reset(&r->headers);
+    bytes_reset(&r->body);
+    headers_put_answer(head, none, &r->headers);
+    if (head->status == 101 && protocol != NULL) {
+        bytes_printf(&r->headers, "Connection: Upgrade\r\nUpgrade: %s\r\n", protocol);
+    }
+    bytes_put_u8(&r->headers, 0);
+    bytes_printf(&r->headers, "%s", type != NULL ? type : "");
+    bytes_put_u8(&r->headers, 0);
+    if (bytes_error(&r->headers) != 0) {
+        request_fail(r, WEIR_ENOMEM);
+    } else if (head->framing == HTTP_BODY_LENGTH && head->content_length > SMALL_BYTES) {
+        begin_download(r, head);
+    } else {
+        r->length = head->content_length;
+    }
+}
+
+static void on_body(void *data, const uint8_t *bytes, size_t n)
+{
+    struct request *r = data;
+    bytes_put(&r->body, bytes, n);
+    bool needs_share = r->stage == STAGE_WAITING && r->body.len > SMALL_BYTES;
+    if (bytes_error(&r->body) != 0 || (needs_share && !hold(r, n))) {
+        request_fail(r, WEIR_EBUSY);
+    } else if (r->stage == STAGE_STARVING) {
+        send_piece(r);
+    } else if (r->stage == STAGE_SENDING && r->body.len >= PAUSE_BYTES) {
+        outbound_pause(r->outbound);
+    }
+}
+
+static void answer_whole(struct request *r, int status)
+{
+    struct bytes headers = r->headers;
+    const struct http_streamed_answer answer = {status, content_type_of(&headers),
+                                                (const char *)headers.data, r->length};
+    struct http_body *body = take_body(r);
+    r->headers = (struct bytes){0};
+    struct http_exchange *ex = request_free(r);
+    if (body == NULL) {
+        forward_refuse_failed(ex, WEIR_ENOMEM);
+    } else if (strcmp(http_method(ex), "HEAD") == 0) {
+        http_body_unref(body);
+        (void)http_respond_streamed(ex, &answer, NULL);
+    } else {
+        http_respond(ex, status, answer.content_type, answer.headers, body);
+    }
+    bytes_close(&headers);
+}
+
+static void on_done(void *data, int status)
+{
+    struct request *r = data;
+    r->outbound = NULL;
+    if (status < 0) {
+        request_fail(r, status);
+    } else if (r->stage == STAGE_WAITING) {
+        answer_whole(r, status);
+    }
+}
+
+static void on_upgraded(void *data, int status, struct env_stream *stream, const uint8_t *early,
+                        size_t n_early)
+{
+    struct request *r = data;
+    struct forwarder *f = r->forwarder;
+    struct bytes headers = r->headers;
+    (void)status;
+    r->outbound = NULL;
+    r->headers = (struct bytes){0};
+    tunnel_open(&f->tunnels, request_free(r), (const char *)headers.data, stream, early, n_early);
+    bytes_close(&headers);
+}
+
+/* --- The viewer's request --- */
+
+static void on_abort(void *data, struct http_exchange *ex)
+{
+    (void)ex;
+    (void)request_free(data);
+}
+
+static bool is_of_cluster(const char *path)
+{
+    static const char *const folders[] = {"/internal", "/metrics", "/.well-known/weir-join"};
+    for (size_t i = 0; i < sizeof(folders) / sizeof(folders[0]); i++) {
+        size_t n = strlen(folders[i]);
+        if (strncmp(path, folders[i], n) == 0 && (path[n] == '\0' || path[n] == '/')) {
+            return true;
+        }
+    }
+    return strncmp(path, "/api/relay/", strlen("/api/relay/")) == 0;
+}
+
+static int request_send(struct request *r)
+{
+    static const struct outbound_events plain = {on_head, on_body, on_done, NULL};
+    static const struct outbound_events upgrading = {on_head, on_body, on_done, on_upgraded};
+    const struct forwarder *f = r->forwarder;
+    bool upgrades = f->scope == FORWARD_ALL && http_request_head(r->ex)->upgrade;
+    char target[TARGET_MAX];
+    struct outbound_request request = {
+        .method = http_method(r->ex), .target = target, .timeout_ms = TIMEOUT_MS};
+    size_t body_len = 0;
+    (void)http_request_body(r->ex, &body_len);
+    if (body_len > SMALL_BYTES && !hold(r, body_len)) {
+        return WEIR_EBUSY;
+    }
+    (void)http_target(r->ex, target, sizeof(target));
+    struct bytes headers;
+    bytes_init(&headers, HTTP_HEAD_MAX);
+    headers_put_viewer(r->ex, &headers);
+    headers_put_request(r->ex, f->scope == FORWARD_ALL, &headers);
+    if (upgrades) {
+        bytes_printf(&headers, "Connection: Upgrade\r\nUpgrade: %s\r\n",
+                     http_header(r->ex, "upgrade"));
+    }
+    bytes_put_u8(&headers, 0);
+    request.headers = (const char *)headers.data;
+    request.body = body_len > 0 ? http_request_take_body(r->ex) : NULL;
+    if (bytes_error(&headers) == 0 && (body_len == 0 || request.body != NULL)) {
+        r->outbound = outbound_start(f->outbounds, &request, upgrades ? &upgrading : &plain, r);
+    }
+    http_body_unref(request.body);
+    bytes_close(&headers);
+    return r->outbound != NULL ? 0 : WEIR_ENOMEM;
+}
+
+void forward(struct forwarder *f, struct http_exchange *ex)
+{
+    if (f->scope == FORWARD_PUBLIC && is_of_cluster(http_path(ex))) {
+        forward_refuse(ex, 404, "a relay does not serve this path");
+        return;
+    }
+    if (f->scope == FORWARD_PUBLIC && !upstream_is_confirmed(f->upstream)) {
+        forward_refuse_failed(ex, WEIR_EUNAVAILABLE);
+        return;
+    }
+    struct request *r = f->n_requests < FORWARD_REQUESTS_MAX ? calloc(1, sizeof(*r)) : NULL;
+    if (r == NULL) {
+        forward_refuse_failed(ex, WEIR_EBUSY);
+        return;
+    }
+    r->forwarder = f;
+    r->ex = ex;
+    bytes_init(&r->headers, 2 * HTTP_HEAD_MAX);
+    bytes_init(&r->body, WHOLE_MAX);
+    list_push_back(&f->requests, &r->link);
+    f->n_requests++;
+    int rc = request_send(r);
+    if (rc != 0) {
+        request_fail(r, rc);
+        return;
+    }
+    metric_add(forwarded, 1);
+    http_on_abort(ex, on_abort, r);
+}
+
+struct forwarder *forwarder_new(struct upstream *upstream, struct outbounds *outbounds,
+                                enum forward_scope scope)
+{
+    struct forwarder *f = malloc(sizeof(*f));
+    if (f != NULL) {
+        *f = (struct forwarder){.upstream = upstream, .outbounds = outbounds, .scope = scope};
+        list_init(&f->requests);
+        list_init(&f->tunnels);
+    }
+    return f;
+}
+
+void forwarder_free(struct forwarder *f)
+{
+    if (f == NULL) {
+        return;
+    }
+    while (!list_empty(&f->requests)) {
+        request_fail(list_entry(f->requests.next, struct request, link), WEIR_ECLOSED);
+    }
+    tunnels_close(&f->tunnels);
+    free(f);
+}

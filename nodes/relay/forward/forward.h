@@ -1,0 +1,34 @@
+/* Passes a viewer's request to a node, and the node's answer to that viewer alone. Loop thread. */
+#ifndef NODES_RELAY_FORWARD_FORWARD_H
+#define NODES_RELAY_FORWARD_FORWARD_H
+
+#include "nodes/relay/forward/outbound.h"
+
+enum forward_scope {
+    /* A relay on a machine of its own: only with a lease, and without the cluster's own paths. */
+    FORWARD_PUBLIC,
+    /* A process in front of its own node: everything, also upgrades, and also without a lease. */
+    FORWARD_ALL,
+};
+
+#define FORWARD_REQUESTS_MAX  4096
+#define FORWARD_DOWNLOADS_MAX 512
+/* Of all uploads, and of answers without a length. */
+#define FORWARD_HELD_MAX (128u << 20)
+
+struct forwarder;
+
+/* Borrows its arguments. NULL: out of memory. */
+struct forwarder *forwarder_new(struct upstream *upstream, struct outbounds *outbounds,
+                                enum forward_scope scope);
+/* Ends all requests and tunnels. May be NULL. */
+void forwarder_free(struct forwarder *f);
+
+/* Answers `ex`, now or later. */
+void forward(struct forwarder *f, struct http_exchange *ex);
+/* An error of the relay itself: JSON below /api/, else text. `message` needs no escaping. */
+void forward_refuse(struct http_exchange *ex, int status, const char *message);
+/* The same for a failed outbound request. */
+void forward_refuse_failed(struct http_exchange *ex, int code);
+
+#endif

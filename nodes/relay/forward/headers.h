@@ -1,0 +1,22 @@
+/* Which header fields cross a relay (RFC 9110, section 7.6.1). Each function appends complete lines
+ * to `out`, without a NUL. */
+#ifndef NODES_RELAY_FORWARD_HEADERS_H
+#define NODES_RELAY_FORWARD_HEADERS_H
+
+#include "net/http/streamed.h"
+
+/* The viewer's address, scheme and host. */
+void headers_put_viewer(const struct http_exchange *ex, struct bytes *out);
+/* The fields of a viewer's request. `with_cluster_fields`: also the cluster's own, like its
+ * secret. */
+void headers_put_request(const struct http_exchange *ex, bool with_cluster_fields,
+                         struct bytes *out);
+/* The fields of an answer, except those that the server writes itself and those in `omitted`. That
+ * list ends with NULL. */
+void headers_put_answer(const struct http_head *head, const char *const *omitted,
+                        struct bytes *out);
+
+/* The next item of a list with commas, without blanks around it; NULL at the end. Moves `*at`. */
+const char *headers_next_item(const char **at, size_t *ret_len);
+
+#endif

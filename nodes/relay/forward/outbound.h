@@ -1,0 +1,50 @@
+/* A request to the next hop, which is repeated at another hop when that one fails.
+ *
+ * A hop has failed when it refuses or breaks the connection, answers 503, or is silent. A blocking
+ * reload may wait for seconds, so silence is measured for the hop, not for the request. Loop
+ * thread. */
+#ifndef NODES_RELAY_FORWARD_OUTBOUND_H
+#define NODES_RELAY_FORWARD_OUTBOUND_H
+
+#include "net/http/streamed.h"
+#include "nodes/upstream/upstream.h"
+
+/* On a 503 that a relay only passes on. That relay has not failed, and has tried its other hops. */
+#define OUTBOUND_PASSED_ON_HEADER "X-Weir-Passed-On"
+
+struct outbounds;
+struct outbound;
+
+/* NULL: out of memory. */
+struct outbounds *outbounds_new(struct env *env, struct upstream *upstream);
+/* No request may be open. May be NULL. */
+void outbounds_free(struct outbounds *all);
+
+struct outbound_request {
+    const char *key; /* of upstream_choose; may be NULL */
+    const char *method, *target, *headers;
+    struct http_body *body; /* may be NULL */
+    uint32_t timeout_ms;    /* of each wait for bytes */
+    bool is_fetch;          /* for the cache */
+};
+/* Callbacks never run from inside outbound_start. They may cancel the request. */
+struct outbound_events {
+    /* Runs again when another hop answers after a failure: earlier bytes are void then. */
+    void (*head)(void *data, const struct http_head *head);
+    void (*body)(void *data, const uint8_t *bytes, size_t n);
+    /* The request is gone. status: the HTTP status, or negative. */
+    void (*done)(void *data, int status);
+    /* As of http_call_events. The request is gone. */
+    http_dial_cb upgraded;
+};
+/* Copies the request, and borrows `events`. NULL: out of memory. */
+struct outbound *outbound_start(struct outbounds *all, const struct outbound_request *request,
+                                const struct outbound_events *events, void *data);
+void outbound_cancel(struct outbound *o);
+/* A part of the answer has been passed on, so the request can't be repeated. */
+void outbound_commit(struct outbound *o);
+/* After outbound_commit: back pressure, as of http_call_pause. */
+void outbound_pause(struct outbound *o);
+void outbound_resume(struct outbound *o);
+
+#endif

@@ -1,0 +1,129 @@
+#include "nodes/relay/serve.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "nodes/common/endpoint.h"
+#include "nodes/relay/cache/cache.h"
+
+struct serve {
+    struct node *node;
+    struct outbounds *outbounds;
+    struct forwarder *forwarder;
+    struct cache *cache;
+};
+
+static bool has_login(const struct http_exchange *ex)
+{
+    const char *cookies = http_header(ex, "cookie");
+    return http_header(ex, "authorization") != NULL ||
+           (cookies != NULL && strstr(cookies, NODE_COOKIE "=") != NULL);
+}
+
+/* Every request of a viewer for a channel's video passes here. False: it has been answered. */
+static bool admit_viewer(struct serve *s, struct http_exchange *ex, const struct edge_path *path)
+{
+    if (!upstream_admits(s->node->upstream, path->channel, http_header(ex, "cookie"))) {
+        forward_refuse(ex, 403, "you have no access to this channel");
+        return false;
+    }
+    return true;
+}
+
+static void on_get(void *data, struct http_exchange *ex)
+{
+    struct serve *s = data;
+    struct cache_key key;
+    if (!cache_key_of(ex, &key)) {
+        forward(s->forwarder, ex);
+        return;
+    }
+    bool is_from_relay = upstream_is_downstream(s->node->upstream, ex);
+    if (is_from_relay || key.object.kind != CACHE_VIDEO || admit_viewer(s, ex, &key.object.path)) {
+        cache_serve(s->cache, ex, &key, is_from_relay);
+    }
+}
+
+static void on_other(void *data, struct http_exchange *ex)
+{
+    struct serve *s = data;
+    forward(s->forwarder, ex);
+}
+
+static int add_routes(struct serve *s, enum forward_scope scope, struct error *err)
+{
+    static const char *const methods[] = {"GET", "POST", "PUT", "DELETE", "PATCH", "OPTIONS"};
+    size_t body_max = scope == FORWARD_ALL ? STORE_PUT_MAX : ENDPOINT_FILE_MAX;
+    int rc = 0;
+    for (size_t i = 0; rc == 0 && i < sizeof(methods) / sizeof(methods[0]); i++) {
+        bool is_get = strcmp(methods[i], "GET") == 0;
+        const struct http_route route = {.method = methods[i],
+                                         .path = "/",
+                                         .prefix = true,
+                                         .body_max = is_get ? 0 : body_max,
+                                         .handler = is_get ? on_get : on_other,
+                                         .data = s};
+        rc = node_routes(s->node, &route, 1, err);
+    }
+    return rc;
+}
+
+static void serve_free(struct serve *s)
+{
+    cache_free(s->cache);
+    forwarder_free(s->forwarder);
+    outbounds_free(s->outbounds);
+    free(s);
+}
+
+static bool open_parts(struct serve *s, enum forward_scope scope)
+{
+    const struct node *node = s->node;
+    s->outbounds = outbounds_new(node->env, node->upstream);
+    s->forwarder = forwarder_new(node->upstream, s->outbounds, scope);
+    const struct cache_options options = {.env = node->env,
+                                          .upstream = node->upstream,
+                                          .outbounds = s->outbounds,
+                                          .forwarder = s->forwarder,
+                                          .bytes_max = (size_t)node->config->relay_cache_mib << 20,
+                                          .waiting_max = CACHE_WAITING_MAX,
+                                          .has_login = has_login};
+    s->cache = cache_new(&options);
+    return s->outbounds != NULL && s->forwarder != NULL && s->cache != NULL;
+}
+
+static int start(struct node *node, enum forward_scope scope, void **ret_state, struct error *err)
+{
+    struct serve *s = calloc(1, sizeof(*s));
+    if (s == NULL) {
+        return error_set(err, WEIR_ENOMEM, "relay: out of memory");
+    }
+    s->node = node;
+    int rc = open_parts(s, scope) ? add_routes(s, scope, err)
+                                  : error_set(err, WEIR_ENOMEM, "relay: out of memory");
+    if (rc != 0) {
+        serve_free(s);
+        return rc;
+    }
+    *ret_state = s;
+    return 0;
+}
+
+static int start_public(struct node *node, void **ret_state, struct error *err)
+{
+    return start(node, FORWARD_PUBLIC, ret_state, err);
+}
+
+static int start_front(struct node *node, void **ret_state, struct error *err)
+{
+    return start(node, FORWARD_ALL, ret_state, err);
+}
+
+static void stop(void *state, void (*cb)(void *data), void *data)
+{
+    serve_free(state);
+    cb(data);
+}
+
+const struct role relay_serve = {.name = "serve", .start = start_public, .stop = stop};
+const struct role relay_serve_front = {.name = "serve", .start = start_front, .stop = stop};

@@ -1,0 +1,11 @@
+/* The HTTP routes of a relay: the cache where answers can be shared, else forwarding. */
+#ifndef NODES_RELAY_SERVE_H
+#define NODES_RELAY_SERVE_H
+
+#include "nodes/common/role.h"
+
+extern const struct role relay_serve;
+/* The same for a process in front of its own node (FORWARD_ALL). */
+extern const struct role relay_serve_front;
+
+#endif
