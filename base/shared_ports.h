@@ -20,8 +20,9 @@ int shared_ports_queue_open(int ret_fds[2], struct error *err);
 
 /* --- A child --- */
 
-/* From now on, env_listen on the socket's port uses a duplicate of it. WEIR_EINVAL. */
-int shared_ports_inherit(int fd, struct error *err);
+/* From now on, env_listen with this host and the socket's port uses a duplicate of the socket.
+ * WEIR_EINVAL. */
+int shared_ports_inherit(int fd, const char *host, struct error *err);
 
 /* Divides connections among the processes. */
 struct shared_ports_balancer {

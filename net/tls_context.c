@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "net/tls_priv.h"
+#include "net/tls_tickets.h"
 
 const char *tls_error_text(void)
 {
@@ -122,6 +123,7 @@ int tls_context_new(const struct tls_files *files, SSL_CTX **ret_ctx, struct err
         (void)SSL_CTX_set_num_tickets(ctx, 1);
         /* The file holds the chain. OpenSSL would else search for one in each handshake. */
         (void)SSL_CTX_set_mode(ctx, SSL_MODE_NO_AUTO_CHAIN);
+        tls_tickets_set_keys(ctx);
         SSL_CTX_set_alpn_select_cb(ctx, choose_protocol, NULL);
     }
     *ret_ctx = ctx;

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "base/address.h"
 #include "base/env_call.h"
 #include "base/logging.h"
 #include "net/join_wire.h"
@@ -180,7 +181,8 @@ static bool redirect(void *data, struct http_exchange *ex)
     const struct config_node *self = h->node->self;
     const char *host = http_header(ex, "host");
     char headers[LOCATION_SIZE], port[8] = "";
-    if (http_is_secure(ex) || !is_for_people(http_path(ex)) || host == NULL) {
+    bool is_own_process = strcmp(http_peer(ex), ENV_PEER_UNIX) == 0;
+    if (http_is_secure(ex) || is_own_process || !is_for_people(http_path(ex)) || host == NULL) {
         return true;
     }
     size_t n = host[0] == '[' ? strcspn(host, "]") + 1 : strcspn(host, ":");

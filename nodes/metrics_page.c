@@ -5,21 +5,19 @@
 #include "base/metrics.h"
 #include "nodes/version.h"
 
-#define METRICS_BYTES_MAX (4u << 20)
-
-static void measure_version(void)
+void metrics_page_render(struct bytes *out)
 {
     char labels[160];
     (void)snprintf(labels, sizeof(labels), "version=\"%s\"", program_version);
     metric_set(metric_gauge("weir_build_info", labels, "Always 1; the label has the version."), 1);
+    metrics_render(out);
 }
 
 void metrics_page_respond(struct http_exchange *ex)
 {
     struct bytes out;
-    bytes_init(&out, METRICS_BYTES_MAX);
-    measure_version();
-    metrics_render(&out);
+    bytes_init(&out, METRICS_PAGE_BYTES_MAX);
+    metrics_page_render(&out);
     if (bytes_error(&out) != 0) {
         http_respond_text(ex, 500, "metrics: %s\n", error_name(bytes_error(&out)));
         bytes_close(&out);
@@ -31,5 +29,5 @@ void metrics_page_respond(struct http_exchange *ex)
         http_respond_text(ex, 500, "metrics: out of memory\n");
         return;
     }
-    http_respond(ex, 200, "text/plain; version=0.0.4", "", body);
+    http_respond(ex, 200, METRICS_PAGE_TYPE, "", body);
 }

@@ -4,6 +4,11 @@
 
 #include "net/http.h"
 
+#define METRICS_PAGE_BYTES_MAX (4U << 20)
+#define METRICS_PAGE_TYPE      "text/plain; version=0.0.4"
+
+/* Appends the metrics of this process. */
+void metrics_page_render(struct bytes *out);
 void metrics_page_respond(struct http_exchange *ex);
 
 #endif

@@ -352,7 +352,7 @@ static int listener_open(struct listener *l, const char *host, uint16_t port)
     if (is_path(host)) {
         return listener_bind_path(l, host);
     }
-    int inherited = shared_ports_attach(port, &l->base);
+    int inherited = shared_ports_attach(host, port, &l->base);
     if (inherited >= 0) {
         return listener_inherit(l, inherited, port);
     }

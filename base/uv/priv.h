@@ -114,7 +114,7 @@ void io_pool_reap(struct io_pool *pool);
 
 /* shared_ports.c */
 /* Makes `listener` the one of an inherited socket, and returns that; -1: the port has none. */
-int shared_ports_attach(uint16_t port, struct env_listener *listener);
+int shared_ports_attach(const char *host, uint16_t port, struct env_listener *listener);
 void shared_ports_detach(const struct env_listener *listener);
 /* True: another process serves the connection, and the caller closes its descriptor. */
 bool shared_ports_give_away(uint16_t port, int fd);

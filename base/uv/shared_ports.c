@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <netinet/in.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -14,6 +15,7 @@
 
 struct inherited {
     int fd;
+    char host[ADDRESS_TEXT_MAX];
     uint16_t port;
     struct env_listener *listener; /* NULL: none */
 };
@@ -127,21 +129,23 @@ static struct inherited *find(uint16_t port)
     return NULL;
 }
 
-int shared_ports_inherit(int fd, struct error *err)
+int shared_ports_inherit(int fd, const char *host, struct error *err)
 {
     uint16_t port = shared_port_of(fd);
     if (port == 0 || shared.n_ports == SHARED_PORTS_MAX) {
         return error_set(err, WEIR_EINVAL, "descriptor %d is not a listening socket", fd);
     }
     (void)fcntl(fd, F_SETFD, FD_CLOEXEC);
-    shared.ports[shared.n_ports++] = (struct inherited){.fd = fd, .port = port};
+    struct inherited *inherited = &shared.ports[shared.n_ports++];
+    *inherited = (struct inherited){.fd = fd, .port = port};
+    (void)snprintf(inherited->host, sizeof(inherited->host), "%s", host);
     return 0;
 }
 
-int shared_ports_attach(uint16_t port, struct env_listener *listener)
+int shared_ports_attach(const char *host, uint16_t port, struct env_listener *listener)
 {
     struct inherited *inherited = find(port);
-    if (inherited == NULL || inherited->listener != NULL) {
+    if (inherited == NULL || strcmp(inherited->host, host) != 0 || inherited->listener != NULL) {
         return -1;
     }
     inherited->listener = listener;

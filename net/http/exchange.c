@@ -430,7 +430,7 @@ static void send_answer(struct http_exchange *ex, const struct http_answer *a)
         http2_answer(ex, a);
         return;
     }
-    bool close = !ex->head.keep_alive || conn->server->draining || conn->server->closing;
+    bool close = !ex->head.keep_alive || conn->server->is_leaving;
     struct http_reply *reply = reply_new(conn, a, close);
     if (reply == NULL) {
         http_body_unref(a->body);

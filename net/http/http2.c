@@ -307,7 +307,7 @@ void http2_answer(struct http_exchange *ex, const struct http_answer *a)
         reply->len = a->len;
         reply_hold(s, reply);
     }
-    if ((server->draining || server->closing) && !h->leaving) {
+    if (server->is_leaving && !h->leaving) {
         h->leaving = true;
         /* Clients repeat the requests above this one (RFC 9113, section 6.8). */
         int32_t last = nghttp2_session_get_last_proc_stream_id(h->session);

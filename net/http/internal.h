@@ -64,7 +64,7 @@ struct http_conn {
     uint32_t sending_since; /* tick */
 };
 
-#define HTTP_PORTS_MAX 2
+#define HTTP_PORTS_MAX 3
 struct http_port {
     struct http_server *server;
     struct env_listener *listener;
@@ -95,6 +95,7 @@ struct http_server {
     struct metric *slow_closed;
     struct env_timer timer;
     bool ticking, draining, closing;
+    bool is_leaving; /* each answer ends its connection */
     struct env_defer finish;
     void (*close_cb)(void *data);
     void *close_data;

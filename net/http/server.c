@@ -6,6 +6,7 @@
 
 #include "base/descriptors.h"
 #include "net/http/internal.h"
+#include "net/http/retire.h"
 
 #define TICK_US         1000000
 #define CONNECTIONS_MAX 60000
@@ -229,14 +230,21 @@ void server_maybe_finish(struct http_server *server)
     }
 }
 
+void http_server_retire(struct http_server *server)
+{
+    server->is_leaving = true;
+}
+
 void http_server_drain(struct http_server *server)
 {
     server->draining = true;
+    server->is_leaving = true;
 }
 
 void http_server_close(struct http_server *server, void (*cb)(void *data), void *data)
 {
     server->closing = true;
+    server->is_leaving = true;
     server->close_cb = cb;
     server->close_data = data;
     for (unsigned i = 0; i < server->n_ports; i++) {

@@ -6,11 +6,14 @@
 
 #include "base/logging.h"
 #include "config/relay.h"
+#include "nodes/relay/cores/child.h"
+#include "nodes/relay/cores/parent.h"
+#include "nodes/relay/cores/shared.h"
 #include "nodes/relay/process.h"
 
 #define EXIT_USAGE 2
 
-enum { KEY_TOKEN_FILE = 0x1000, KEY_OPTION };
+enum { KEY_TOKEN_FILE = 0x1000, KEY_ROW, KEY_OPTION };
 
 /* Flags that set an option of the configuration. */
 static const struct {
@@ -33,11 +36,13 @@ static const struct argp_option own_options[] = {
     {"config", 'c', "FILE", 0,
      "Configuration of this relay (default: $WEIR_CONFIG, then " CONFIG_RELAY_PATH_DEFAULT ")", 0},
     {"token-file", KEY_TOKEN_FILE, "FILE", 0, "File with the token from `weir relays add`", 0},
+    {SHARED_OPTION, KEY_ROW, "ROW", OPTION_HIDDEN, NULL, 0},
 };
 #define N_OWN_OPTIONS (sizeof(own_options) / sizeof(own_options[0]))
 
 struct arguments {
     const char *config_path;
+    const char *row; /* NULL: not a serving process of a parent */
     struct config_flag flags[N_OPTION_FLAGS];
 };
 
@@ -52,6 +57,9 @@ static error_t parse(int key, char *arg, struct argp_state *state)
     switch (key) {
     case 'c':
         a->config_path = arg;
+        return 0;
+    case KEY_ROW:
+        a->row = arg;
         return 0;
     case KEY_TOKEN_FILE: /* the environment reads files of secrets as people save them */
         (void)unsetenv("WEIR_RELAY_TOKEN");
@@ -97,6 +105,15 @@ static const char *choose_file(const char *given)
     return access(CONFIG_RELAY_PATH_DEFAULT, F_OK) == 0 ? CONFIG_RELAY_PATH_DEFAULT : NULL;
 }
 
+static int configure(const struct arguments *a, struct config *config, struct error *err)
+{
+    int rc = a->row != NULL ? child_open(a->row, err) : 0;
+    if (rc == 0 && !child_copy_config(config)) {
+        rc = config_load_relay(choose_file(a->config_path), a->flags, N_OPTION_FLAGS, config, err);
+    }
+    return rc == 0 && child_is_open() ? child_fit_config(config, err) : rc;
+}
+
 int relay_main(int argc, char **argv)
 {
     struct arguments a = {0};
@@ -109,7 +126,7 @@ int relay_main(int argc, char **argv)
         fputs("weir relay: out of memory\n", stderr);
         return EXIT_FAILURE;
     }
-    if (config_load_relay(choose_file(a.config_path), a.flags, N_OPTION_FLAGS, config, &err) != 0) {
+    if (configure(&a, config, &err) != 0) {
         fprintf(stderr, "weir relay: %s\n", err.text);
         free(config);
         return EXIT_USAGE;
@@ -119,7 +136,8 @@ int relay_main(int argc, char **argv)
     for (uint32_t i = 0; i < config->n_warnings; i++) {
         log_warn("configuration", "what=\"%s\"", config->warnings[i]);
     }
-    int status = relay_process_run(config);
+    bool is_parent = !child_is_open() && config->relay_processes != 0;
+    int status = is_parent ? parent_run(config, argv + 1) : relay_process_run(config);
     free(config);
     return status;
 }

@@ -10,16 +10,14 @@
 #include "base/logging.h"
 #include "nodes/edge/instant/instant.h"
 #include "nodes/https.h"
+#include "nodes/relay/cores/child.h"
 #include "nodes/relay/serve.h"
 #include "nodes/relay/status.h"
 #include "nodes/upstream/upstream.h"
 
-/* Started in this order, and stopped in the opposite one. */
+/* Started in this order, and stopped in the opposite one. relay_child is the last. */
 static const struct role *const parts[] = {
-    &relay_status,
-    &role_chat,
-    &relay_serve,
-    &relay_instant,
+    &relay_status, &role_chat, &relay_serve, &relay_instant, &relay_child,
 };
 #define N_PARTS (sizeof(parts) / sizeof(parts[0]))
 
@@ -70,6 +68,9 @@ static void begin_stop(struct process *p)
 static void on_signal(void *data, int signum)
 {
     struct process *p = data;
+    if (p->stopping && child_is_open()) {
+        return; /* a terminal signals all processes, and then the parent does */
+    }
     if (p->stopping) {
         _exit(EXIT_FAILURE);
     }
@@ -82,6 +83,22 @@ static void on_hangup(void *data, int signum)
     const struct process *p = data;
     (void)signum;
     https_reload(p->https);
+}
+
+static void on_retired(void *data)
+{
+    begin_stop(data);
+}
+
+static void on_restart(void *data, int signum)
+{
+    struct process *p = data;
+    (void)signum;
+    if (!child_is_open()) {
+        log_warn("relay_replace_ignored", "reason=" LOG_Q, "relay.processes is none");
+    } else if (!p->stopping) {
+        child_retire(on_retired, p);
+    }
 }
 
 /* --- Starting --- */
@@ -132,11 +149,12 @@ int relay_process_run(struct config *config)
     env_loop_measure_pauses(p.loop);
     env_loop_on_signals(p.loop, on_signal, &p);
     env_loop_on_hangup(p.loop, on_hangup, &p);
+    env_loop_on_restart(p.loop, on_restart, &p);
     int rc = start(&p, &err);
     if (rc != 0) {
         log_error("relay_failed", "reason=\"%s\"", err.text);
         begin_stop(&p);
-    } else {
+    } else if (!child_is_open()) {
         log_info("relay_started", "pid=%ld http=%s", (long)getpid(),
                  ADDRESS_TEXT(config->listen.http.host, config->listen.http.port));
     }
@@ -144,6 +162,7 @@ int relay_process_run(struct config *config)
     https_free(p.https);
     env_loop_free(p.loop);
     upstream_free(p.node.upstream);
-    log_info("relay_stopped", "pid=%ld", (long)getpid());
+    log_info(child_is_open() ? "relay_process_stopped" : "relay_stopped", "pid=%ld",
+             (long)getpid());
     return rc == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,6 +1,7 @@
 #include "nodes/relay/status.h"
 
 #include "nodes/metrics_page.h"
+#include "nodes/relay/cores/child.h"
 #include "nodes/upstream/upstream.h"
 
 static void on_healthz(void *data, struct http_exchange *ex)
@@ -22,7 +23,11 @@ static void on_readyz(void *data, struct http_exchange *ex)
 static void on_metrics(void *data, struct http_exchange *ex)
 {
     (void)data;
-    metrics_page_respond(ex);
+    if (child_is_open()) {
+        child_respond_metrics(ex);
+    } else {
+        metrics_page_respond(ex);
+    }
 }
 
 static int status_start(struct node *node, void **ret_state, struct error *err)

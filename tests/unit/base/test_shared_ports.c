@@ -119,8 +119,8 @@ static void shared_port__passes_connections_on_and_outlasts_a_listener(void **st
     (void)state;
     assert_int_equal(shared_port_open("127.0.0.1", 0, 1, &fd, NULL), 0);
     assert_int_equal(shared_ports_queue_open(queue, NULL), 0);
-    assert_int_equal(shared_ports_inherit(queue[0], NULL), WEIR_EINVAL);
-    assert_int_equal(shared_ports_inherit(fd, NULL), 0);
+    assert_int_equal(shared_ports_inherit(queue[0], "", NULL), WEIR_EINVAL);
+    assert_int_equal(shared_ports_inherit(fd, "", NULL), 0);
     uint16_t port = shared_port_of(fd);
     assert_int_equal(env_listen(env, "", port, on_accept, NULL, &listener, NULL), 0);
     assert_int_equal(shared_ports_start_accepting(env, queue[0], &balancer, NULL), 0);

@@ -1,0 +1,172 @@
+// Serving processes: of a relay, and in front of a node.
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { once } from 'node:events';
+import { appendFileSync, existsSync, readFileSync, readdirSync, renameSync } from 'node:fs';
+import { writeFileSync, mkdirSync } from 'node:fs';
+import { connect } from 'node:net';
+import { join } from 'node:path';
+import { after, before, test } from 'node:test';
+import tls from 'node:tls';
+import { certificateAt } from '../lib/acme.mjs';
+import { Child } from '../lib/child.mjs';
+import { Cluster, until, weir } from '../lib/cluster.mjs';
+import { Relay } from '../lib/relay.mjs';
+
+const REQUEST = 'GET /healthz HTTP/1.1\r\nHost: relay\r\n';
+let cluster, relay, temporary;
+
+const logOf = (server) => readFileSync(server.log, 'utf8');
+const logged = (server, event) => logOf(server).split(` ${event} `).length - 1;
+
+/** The newest process of each index. */
+function pids(server) {
+  const found = [];
+  for (const [, index, pid] of logOf(server).matchAll(/process_serving index=(\d+) pid=(\d+)/g)) {
+    found[index] = Number(pid);
+  }
+  return found;
+}
+
+function runs(pid) {
+  try {
+    return !/\) Z /.test(readFileSync(`/proc/${pid}/stat`, 'utf8'));
+  } catch {
+    return false;
+  }
+}
+
+/** A connection that stays open after its answer. */
+async function hold(open = () => connect(relay.ports.http, '127.0.0.1')) {
+  const socket = open();
+  socket.write(`${REQUEST}\r\n`);
+  await once(socket, 'data');
+  return socket.on('error', () => {});
+}
+
+function connectTls(options) {
+  const at = { host: '127.0.0.1', port: relay.ports.https, rejectUnauthorized: false };
+  return tls.connect({ ...at, ...options });
+}
+
+/** Connects again and again, with and without TLS. `stop` returns what has failed. */
+function keepConnecting() {
+  const client = { served: 0, failures: [], running: true };
+  const loop = async (open) => {
+    while (client.running) {
+      try {
+        const socket = open();
+        socket.write(`${REQUEST}Connection: close\r\n\r\n`);
+        assert.match(Buffer.concat(await socket.toArray()).toString(), /^HTTP\/1.1 200/);
+        client.served++;
+      } catch (error) {
+        client.failures.push(error.code);
+      }
+    }
+  };
+  const loops = [() => connect(relay.ports.http, '127.0.0.1'), connectTls].map(loop);
+  client.stop = async () => {
+    client.running = false;
+    await Promise.all(loops);
+    assert.ok(client.served > 0);
+    return client.failures;
+  };
+  return client;
+}
+
+before(async () => {
+  cluster = await Cluster.start('', undefined, 1, { direct: 'relays are in front' });
+  temporary = join(cluster.dir, 't');
+  mkdirSync(temporary);
+  relay = await Relay.create(cluster, { processes: 2, https: true });
+  relay.env = { TMPDIR: temporary };
+  relay.start();
+  await until('two processes', () => logged(relay, 'relay_process_serving') === 2);
+  await relay.ready();
+});
+after(() => cluster?.stop());
+
+test('a second relay on the same port fails', async () => {
+  const second = new Child(weir, ['relay', '--config', relay.config]);
+  assert.equal((await second.ended).code, 1);
+  assert.match(second.err, /listen\.http: .* address already in use/);
+});
+
+test('a process that is killed returns, and gets the new connections', async () => {
+  const load = (index) => relay.metric(`weir_relay_process_connections{process="${index}"}`);
+  const cpu = () => relay.metric('weir_relay_process_cpu_seconds_total{process="1"}');
+  const sockets = [];
+  /** Returns how many more connections it took. */
+  const balance = async () => {
+    for (let n = 0; ; n++) {
+      const loads = [await load(0), await load(1)];
+      if (Math.max(...loads) <= 0.6 * (loads[0] + loads[1])) return n;
+      sockets.push(await hold());
+    }
+  };
+  while (sockets.length < 60) sockets.push(await hold());
+  await balance();
+  const before = await cpu();
+
+  const client = keepConnecting();
+  process.kill(pids(relay)[1], 'SIGKILL');
+  await until('its successor', () => logged(relay, 'relay_process_serving') === 3);
+  assert.ok(!(await client.stop()).includes('ECONNREFUSED'));
+  assert.equal(await relay.metric('weir_relay_process_restarts_total'), 1);
+  assert.ok((await cpu()) > before, 'the counters of the old process stay in the sum');
+  assert.equal(await relay.metric(/^weir_build_info\S*/m.exec(await metrics())[0]), 1);
+  // A hash would need twice as many as the other process has.
+  const kept = await load(0);
+  assert.ok((await balance()) <= kept);
+  for (const socket of sockets) socket.destroy();
+});
+
+const metrics = async () => (await relay.get('/metrics')).text();
+
+test('each process resumes the TLS sessions of the other', async () => {
+  const first = connectTls().resume();
+  const [session] = await once(first, 'session');
+  const sockets = [first];
+  while (sockets.length < 12) {
+    sockets.push(await hold(() => connectTls({ session })));
+    assert.ok(sockets.at(-1).isSessionReused());
+  }
+  for (const socket of sockets) socket.destroy();
+});
+
+test('a new certificate and new processes drop no connection', async () => {
+  const client = keepConnecting();
+  const pem = join(relay.dir, 'site.pem');
+  const original = readFileSync(pem);
+  const key = '-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout -';
+  const command = `req -x509 ${key} -subj /CN=renewed`.split(' ');
+  writeFileSync(`${pem}.new`, execFileSync('openssl', command, { stdio: 'pipe' }));
+  renameSync(`${pem}.new`, pem);
+  relay.process.kill('SIGHUP');
+  await until('both have it', () => logged(relay, 'https_certificate') === 2);
+  assert.equal((await certificateAt(relay.ports.https, 'relay')).subject.CN, 'renewed');
+  writeFileSync(`${pem}.new`, original);
+  renameSync(`${pem}.new`, pem);
+
+  const old = pids(relay);
+  const config = readFileSync(relay.config, 'utf8');
+  appendFileSync(relay.config, 'https.hsts_days = many\n');
+  relay.process.kill('SIGUSR2');
+  await until('the refusal', () => logged(relay, 'relay_replace_failed'));
+  assert.deepEqual(pids(relay).filter(runs), old);
+
+  writeFileSync(relay.config, `${config}https.hsts_days = 1\n`);
+  relay.process.kill('SIGUSR2');
+  await until('new processes', () => logged(relay, 'relay_replaced') && !old.some(runs));
+  assert.deepEqual(await client.stop(), []);
+  const { headers } = await relay.get('/healthz');
+  assert.equal(headers.get('strict-transport-security'), 'max-age=86400');
+});
+
+test('the processes end with their parent, and remove their sockets', async () => {
+  const children = pids(relay);
+  const [folder] = readdirSync(temporary);
+  await relay.kill();
+  await until('their end', () => !children.some(runs));
+  assert.ok(!existsSync(join(temporary, folder)));
+});
