@@ -46,7 +46,7 @@ struct http_request *http_request_new(const struct http_call_options *o, const c
     char host[ADDRESS_TEXT_MAX];
     (void)snprintf(host, sizeof(host), "%.*s", (int)strcspn(o->host, "%"), o->host);
     int n = snprintf(request->head, cap, "%s %s HTTP/1.1\r\nHost: %s\r\n%s", o->method, o->path,
-                     ADDRESS_TEXT(host, o->port), headers);
+                     host[0] == '/' ? "localhost" : ADDRESS_TEXT(host, o->port), headers);
     if (o->secret != NULL) {
         n += snprintf(request->head + n, cap - (size_t)n, "X-Weir-Secret: %s\r\n", o->secret);
     }
@@ -83,7 +83,8 @@ void http_request_send(struct http_request *request, struct env_stream *stream)
 /* Rejects misplaced line breaks and spaces, which would start another request. */
 bool http_request_is_valid(const struct http_call_options *o)
 {
+    bool is_unix = o->host[0] == '/';
     return o->method[0] != '\0' && strpbrk(o->method, " \r\n") == NULL && o->path[0] == '/' &&
-           strpbrk(o->path, " \r\n\t") == NULL && strpbrk(o->host, " \r\n\t/") == NULL &&
-           o->port != 0;
+           strpbrk(o->path, " \r\n\t") == NULL &&
+           (is_unix || (strpbrk(o->host, " \r\n\t/") == NULL && o->port != 0));
 }
