@@ -77,7 +77,7 @@ static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *buf)
 static void on_read(uv_stream_t *pipe, ssize_t n, const uv_buf_t *buf)
 {
     struct process *p = pipe->data;
-    if (n > 0 && !p->freed) {
+    if (n > 0 && !p->freed && p->events.read != NULL) {
         p->events.read(p->events.data, (const uint8_t *)buf->base, (size_t)n);
     } else if (n < 0) {
         close_pipe(p);
@@ -143,7 +143,7 @@ static int spawn(struct env *env, const struct process_program *program, char **
             (uv_stdio_container_t){.flags = UV_INHERIT_FD, .data.fd = program->fds[i]};
     }
     uv_process_options_t options = {.file = program->file,
-                                    .args = program->argv,
+                                    .args = (char **)(uintptr_t)program->argv,
                                     .env = environment,
                                     .exit_cb = on_exit_status,
                                     .stdio_count = (int)n_stdio,
@@ -168,9 +168,7 @@ int process_spawn_with(struct env *env, const char *verb, int socket_fd,
                        const struct process_events *events, struct process **ret_process,
                        struct error *err)
 {
-    char name[] = "weir", argument[32];
-    char *args[] = {name, argument, NULL};
-    (void)snprintf(argument, sizeof(argument), "%s", verb);
+    const char *args[] = {"weir", verb, NULL};
     char *environment[] = {NULL};
     const struct process_program program = {
         .file = "/proc/self/exe", .argv = args, .fds = &socket_fd, .n_fds = socket_fd >= 0};

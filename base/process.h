@@ -18,7 +18,7 @@ struct process;
 
 struct process_events {
     void *data;
-    /* Data from the worker; valid during the call. */
+    /* Data from the worker; valid during the call. NULL: it is discarded. */
     void (*read)(void *data, const uint8_t *bytes, size_t n);
     /* All that was queued has been written. */
     void (*drained)(void *data); /* bytes that had to be queued are written */
@@ -37,7 +37,7 @@ int process_spawn_with(struct env *env, const char *verb, int socket_fd,
  * output, and `fds` as its descriptors from PROCESS_SOCKET_FD on. */
 struct process_program {
     const char *file;
-    char **argv; /* ends with NULL */
+    const char *const *argv; /* ends with NULL */
     const int *fds;
     unsigned n_fds;
 };

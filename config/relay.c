@@ -127,7 +127,7 @@ int config_check_relay(struct config *config, struct error *err)
         (void)snprintf(config->data_dir, sizeof(config->data_dir), CONFIG_RELAY_DATA_DEFAULT);
     }
     if (config->listen.http.port == 0) {
-        config->listen.http = (struct config_address){"0.0.0.0", HTTP_PORT};
+        config->listen.http = (struct config_address){.port = HTTP_PORT};
     }
     return 0;
 }

@@ -87,11 +87,10 @@ static int choose(struct node *node, struct pair *ret, struct error *err)
     }
     (void)snprintf(dir, sizeof(dir), "%s/https", config->data_dir);
     const struct config_node *self = node->self;
-    const struct tls_cert_node subject = {
-        .name = "self-signed",
-        .hosts = {self->https.port != 0 ? self->https.host : self->http.host, self->name,
-                  "localhost"},
-        .n_hosts = 3};
+    const char *host = self->https.port != 0 ? self->https.host : self->http.host;
+    const struct tls_cert_node subject = {.name = "self-signed",
+                                          .hosts = {self->name, "localhost", host},
+                                          .n_hosts = host[0] != '\0' ? 3 : 2};
     int rv = env_dir_make(node->env, dir, err);
     return rv == 0 ? tls_certs_self(dir, &subject, SELF_DAYS, err) : rv;
 }

@@ -1,16 +1,22 @@
 /* weir https NAME: gets a certificate for the page with an ACME client, uacme, and gives it to all
  * nodes. The certificate authority asks http://NAME/ for an answer, at any node: this program is
  * the client's hook, too, and tells all of them. */
+#include "clients/cli/https.h"
+
 #include <argp.h>
 #include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "clients/cli/restore/hold.h"
+#include "clients/cli/setup/files.h"
 
 #define PATH_SIZE   1024
 #define FILE_MAX    60000
@@ -18,11 +24,12 @@
 #define NOT_DUE     1 /* exit status of uacme: the present certificate is still good */
 #define DIR_DEFAULT "/var/lib/weir/acme"
 
-enum { KEY_ACME = 0x1000, KEY_DIR, KEY_HOOK };
+enum { KEY_ACME = 0x1000, KEY_DIR, KEY_HOOK, KEY_RELAY };
 
 struct https_args {
     struct cli_cluster cluster;
     const char *acme, *dir;
+    const char *relay; /* its data folder; NULL: the certificate is for the nodes */
     bool hook;
     const char *words[NAMES_MAX];
     unsigned n_words;
@@ -33,6 +40,7 @@ static const struct argp_option options[] = {
      0},
     {"dir", KEY_DIR, "DIR", 0, "Folder for keys and certificates (default: " DIR_DEFAULT ")", 0},
     {"hook", KEY_HOOK, NULL, OPTION_HIDDEN, NULL, 0},
+    {"for-relay", KEY_RELAY, "FOLDER", OPTION_HIDDEN, NULL, 0},
     {0},
 };
 
@@ -51,6 +59,9 @@ static error_t parse(int key, char *arg, struct argp_state *state)
         return 0;
     case KEY_HOOK:
         a->hook = true;
+        return 0;
+    case KEY_RELAY:
+        a->relay = arg;
         return 0;
     case ARGP_KEY_ARG:
         if (a->n_words == NAMES_MAX) {
@@ -81,11 +92,46 @@ static unsigned tell_all(const struct cli_cluster *cluster, const char *path, js
     return n;
 }
 
+bool https_is_token(const char *text)
+{
+    size_t n = strspn(text, "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_");
+    return n > 0 && n <= HTTPS_TOKEN_MAX && text[n] == '\0';
+}
+
+/* `folder` is absolute. */
+static enum cli_exit write_for_relay(const char *folder, const char *name, const char *text)
+{
+    static const struct machine own; /* the files belong to the caller */
+    struct error err = {0};
+    if (files_make_folder(&own, folder, FILE_PRIVATE, &err) != 0 ||
+        files_write(&own, machine_path(folder, name).text, text, strlen(text), FILE_PRIVATE,
+                    &err) != 0) {
+        return cli_fail(CLI_FAILED, "%s", err.text);
+    }
+    return CLI_OK;
+}
+
+static enum cli_exit run_relay_hook(const struct https_args *a)
+{
+    const struct machine_path folder = machine_path(a->relay, HTTPS_RELAY_ANSWERS);
+    if (strcmp(a->words[1], "http-01") != 0 || !https_is_token(a->words[3])) {
+        return CLI_FAILED;
+    }
+    if (strcmp(a->words[0], "begin") == 0) {
+        return write_for_relay(folder.text, a->words[3], a->words[4]);
+    }
+    (void)unlink(machine_path(folder.text, a->words[3]).text);
+    return CLI_OK;
+}
+
 /* METHOD TYPE NAME TOKEN ANSWER, from uacme. */
 static enum cli_exit run_hook(const struct https_args *a)
 {
     if (a->n_words != 5) {
         return CLI_USAGE;
+    }
+    if (a->relay != NULL) {
+        return run_relay_hook(a);
     }
     if (strcmp(a->words[0], "begin") != 0) {
         return CLI_OK;
@@ -98,7 +144,7 @@ static enum cli_exit run_hook(const struct https_args *a)
 }
 
 /* A script: the client's hook takes no arguments of its own. */
-static enum cli_exit write_hook(const char *path, const struct cli_cluster *cluster)
+static enum cli_exit write_hook(const char *path, const struct https_args *a)
 {
     char program[PATH_SIZE];
     ssize_t n = readlink("/proc/self/exe", program, sizeof(program) - 1);
@@ -107,11 +153,17 @@ static enum cli_exit write_hook(const char *path, const struct cli_cluster *clus
         return cli_fail(CLI_FAILED, "%s: %s", path, strerror(errno));
     }
     program[n] = '\0';
-    if (cluster->config_path != NULL) {
-        (void)setenv("WEIR_CONFIG", cluster->config_path, 1);
+    if (access(program, X_OK) != 0) { /* an upgrade has replaced the file of a running relay */
+        (void)snprintf(program, sizeof(program), "/proc/%ld/exe", (long)getpid());
+    }
+    if (a->relay != NULL) {
+        (void)setenv("RELAY_FOLDER", a->relay, 1);
+    } else if (a->cluster.config_path != NULL) {
+        (void)setenv("WEIR_CONFIG", a->cluster.config_path, 1);
     }
     (void)setenv("WEIR_PROGRAM", program, 1);
-    (void)fputs("#!/bin/sh\nexec \"$WEIR_PROGRAM\" https --hook -- \"$@\"\n", f);
+    (void)fprintf(f, "#!/bin/sh\nexec \"$WEIR_PROGRAM\" https --hook%s -- \"$@\"\n",
+                  a->relay != NULL ? " --for-relay \"$RELAY_FOLDER\"" : "");
     return fclose(f) == 0 && chmod(path, 0700) == 0
                ? CLI_OK
                : cli_fail(CLI_FAILED, "%s: %s", path, strerror(errno));
@@ -134,20 +186,20 @@ static int run_client(const struct https_args *a, const char *hook, bool account
 {
     char *argv[NAMES_MAX + 12];
     unsigned n = 0;
-    argv[n++] = (char *)(uintptr_t)"uacme";
-    argv[n++] = (char *)(uintptr_t)"-y";
-    argv[n++] = (char *)(uintptr_t)"-c";
+    argv[n++] = (char *)(uintptr_t) "uacme";
+    argv[n++] = (char *)(uintptr_t) "-y";
+    argv[n++] = (char *)(uintptr_t) "-c";
     argv[n++] = (char *)(uintptr_t)a->dir;
     if (a->acme != NULL) {
-        argv[n++] = (char *)(uintptr_t)"-a";
+        argv[n++] = (char *)(uintptr_t) "-a";
         argv[n++] = (char *)(uintptr_t)a->acme;
     }
     if (account) {
-        argv[n++] = (char *)(uintptr_t)"new";
+        argv[n++] = (char *)(uintptr_t) "new";
     } else {
-        argv[n++] = (char *)(uintptr_t)"-h";
+        argv[n++] = (char *)(uintptr_t) "-h";
         argv[n++] = (char *)(uintptr_t)hook;
-        argv[n++] = (char *)(uintptr_t)"issue";
+        argv[n++] = (char *)(uintptr_t) "issue";
         for (unsigned i = 0; i < a->n_words; i++) {
             argv[n++] = (char *)(uintptr_t)a->words[i];
         }
@@ -184,6 +236,22 @@ static json_t *read_text(const char *path)
     return n > 0 ? json_string(text) : NULL;
 }
 
+static enum cli_exit install_for_relay(const struct https_args *a, json_t *pair, bool renewed)
+{
+    const struct machine_path folder = machine_path(a->relay, "https");
+    enum cli_exit rv =
+        write_for_relay(folder.text, "cert.key", json_string_value(json_object_get(pair, "key")));
+    if (rv == CLI_OK) {
+        rv = write_for_relay(folder.text, "cert.pem",
+                             json_string_value(json_object_get(pair, "cert")));
+    }
+    if (rv == CLI_OK) {
+        printf("%s: %s certificate\n", a->words[0], renewed ? "new" : "present");
+    }
+    json_decref(pair);
+    return rv;
+}
+
 static enum cli_exit install(const struct https_args *a, bool renewed)
 {
     char cert[PATH_SIZE], key[PATH_SIZE];
@@ -192,6 +260,9 @@ static enum cli_exit install(const struct https_args *a, bool renewed)
     json_t *body = json_pack("{s:o, s:o}", "cert", read_text(cert), "key", read_text(key));
     if (body == NULL) {
         return cli_fail(CLI_FAILED, "%s or %s: can't be read", cert, key);
+    }
+    if (a->relay != NULL) {
+        return install_for_relay(a, body, renewed);
     }
     unsigned n = tell_all(&a->cluster, "/internal/https/certificate", body);
     printf("%s: %s certificate, used by %u of %u nodes\n", a->words[0], renewed ? "new" : "present",
@@ -205,14 +276,10 @@ static enum cli_exit obtain(struct https_args *a)
     char hook[PATH_SIZE];
     a->dir = a->dir != NULL ? a->dir : DIR_DEFAULT;
     (void)snprintf(hook, sizeof(hook), "%s/hook", a->dir);
-    enum cli_exit rv = restore_refuse_if_held(&a->cluster, "order certificates");
-    if (rv != CLI_OK) {
-        return rv;
-    }
     if (mkdir(a->dir, 0700) != 0 && errno != EEXIST) {
         return cli_fail(CLI_FAILED, "%s: %s", a->dir, strerror(errno));
     }
-    rv = write_hook(hook, &a->cluster);
+    enum cli_exit rv = write_hook(hook, a);
     if (rv != CLI_OK) {
         return rv;
     }
@@ -223,10 +290,31 @@ static enum cli_exit obtain(struct https_args *a)
     if (status != 0 && status != NOT_DUE) {
         return cli_fail(CLI_FAILED,
                         "no certificate: this machine must reach the certificate authority, and "
-                        "http://%s/ must reach a node's `http` port from outside",
-                        a->words[0]);
+                        "http://%s/ must reach %s `http` port from outside",
+                        a->words[0], a->relay != NULL ? "this relay's" : "a node's");
     }
     return install(a, status == 0);
+}
+
+/* A replaced process of the relay may have left a client running. That one inherited the lock. */
+static enum cli_exit obtain_for_relay(struct https_args *a)
+{
+    static char folder[PATH_MAX];
+    static struct machine_path dir;
+    int lock = open(a->relay, O_RDONLY | O_DIRECTORY);
+    if (lock < 0 || flock(lock, LOCK_EX) != 0 || realpath(a->relay, folder) == NULL) {
+        return cli_fail(CLI_FAILED, "%s: %s", a->relay, strerror(errno));
+    }
+    dir = machine_path(folder, "acme");
+    a->relay = folder;
+    a->dir = dir.text;
+    return obtain(a);
+}
+
+static enum cli_exit obtain_for_nodes(struct https_args *a)
+{
+    enum cli_exit rv = restore_refuse_if_held(&a->cluster, "order certificates");
+    return rv != CLI_OK ? rv : obtain(a);
 }
 
 static int cli_https(int argc, char **argv)
@@ -243,8 +331,14 @@ static int cli_https(int argc, char **argv)
     if (argp_parse(&argp, argc, argv, 0, NULL, &a) != 0) {
         return CLI_USAGE;
     }
-    enum cli_exit rv = cli_cluster_resolve(&a.cluster);
-    return (int)(rv != CLI_OK ? rv : a.hook ? run_hook(&a) : obtain(&a));
+    enum cli_exit rv = a.relay != NULL ? CLI_OK : cli_cluster_resolve(&a.cluster);
+    if (rv != CLI_OK) {
+        return (int)rv;
+    }
+    if (a.hook) {
+        return (int)run_hook(&a);
+    }
+    return (int)(a.relay != NULL ? obtain_for_relay(&a) : obtain_for_nodes(&a));
 }
 
 const struct cli_command cli_https_commands[] = {{"", "NAME", cli_https}, {0}};

@@ -6,6 +6,7 @@
 
 #include "base/logging.h"
 #include "config/relay.h"
+#include "nodes/relay/cores/certificate.h"
 #include "nodes/relay/cores/child.h"
 #include "nodes/relay/cores/parent.h"
 #include "nodes/relay/cores/shared.h"
@@ -13,7 +14,7 @@
 
 #define EXIT_USAGE 2
 
-enum { KEY_TOKEN_FILE = 0x1000, KEY_ROW, KEY_OPTION };
+enum { KEY_TOKEN_FILE = 0x1000, KEY_ACME, KEY_ACME_URL, KEY_ROW, KEY_OPTION };
 
 /* Flags that set an option of the configuration. */
 static const struct {
@@ -28,7 +29,8 @@ static const struct {
     {"--processes", "N", "relay.processes", "Serving processes (default: one per core)"},
     {"--cert", "FILE", "https.cert", "Certificate for viewers, with its chain (PEM)"},
     {"--key", "FILE", "https.key", "Its private key (PEM)"},
-    {"--data", "DIR", "node.data", "Folder for certificates"},
+    {"--data", "DIR", "node.data",
+     "Folder for certificates (default: " CONFIG_RELAY_DATA_DEFAULT ")"},
 };
 #define N_OPTION_FLAGS (sizeof(option_flags) / sizeof(option_flags[0]))
 
@@ -36,12 +38,17 @@ static const struct argp_option own_options[] = {
     {"config", 'c', "FILE", 0,
      "Configuration of this relay (default: $WEIR_CONFIG, then " CONFIG_RELAY_PATH_DEFAULT ")", 0},
     {"token-file", KEY_TOKEN_FILE, "FILE", 0, "File with the token from `weir relays add`", 0},
+    {"acme", KEY_ACME, "NAME", 0, "Get and renew a certificate for this host name, and serve HTTPS",
+     0},
+    {"acme-url", KEY_ACME_URL, "URL", 0,
+     "Directory of the certificate authority (default: Let's Encrypt)", 0},
     {SHARED_OPTION, KEY_ROW, "ROW", OPTION_HIDDEN, NULL, 0},
 };
 #define N_OWN_OPTIONS (sizeof(own_options) / sizeof(own_options[0]))
 
 struct arguments {
     const char *config_path;
+    const char *acme_name, *acme_url;
     const char *row; /* NULL: not a serving process of a parent */
     struct config_flag flags[N_OPTION_FLAGS];
 };
@@ -57,6 +64,12 @@ static error_t parse(int key, char *arg, struct argp_state *state)
     switch (key) {
     case 'c':
         a->config_path = arg;
+        return 0;
+    case KEY_ACME:
+        a->acme_name = arg;
+        return 0;
+    case KEY_ACME_URL:
+        a->acme_url = arg;
         return 0;
     case KEY_ROW:
         a->row = arg;
@@ -88,7 +101,8 @@ static bool parse_arguments(int argc, char **argv, struct arguments *a)
     const struct argp argp = {
         .options = options,
         .parser = parse,
-        .doc = "Serve the viewers of a site until SIGINT or SIGTERM.\v"
+        .doc = "Serve the viewers of a site until SIGINT or SIGTERM. SIGHUP reloads the "
+               "certificate. SIGUSR2 replaces the serving processes.\v"
                "Exit status: 0 stopped by a signal, 1 failed, 2 wrong usage or configuration.",
     };
     argp_err_exit_status = EXIT_USAGE;
@@ -111,6 +125,7 @@ static int configure(const struct arguments *a, struct config *config, struct er
     if (rc == 0 && !child_copy_config(config)) {
         rc = config_load_relay(choose_file(a->config_path), a->flags, N_OPTION_FLAGS, config, err);
     }
+    rc = rc == 0 ? certificate_configure(config, a->acme_name, a->acme_url, err) : rc;
     return rc == 0 && child_is_open() ? child_fit_config(config, err) : rc;
 }
 

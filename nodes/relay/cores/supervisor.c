@@ -162,23 +162,17 @@ static void on_exited(void *data, int status, int signal)
     advance_soon(s);
 }
 
-static void on_drained(void *data)
-{
-    (void)data;
-}
-
 /* `is_new`: from the program file, with the configuration as it is now. */
 static void child_start(struct child *c, bool is_new)
 {
     struct supervisor *s = c->supervisor;
-    char name[] = "weir";
-    char command[] = "relay";
     char option[sizeof("--" SHARED_OPTION "=4294967295")];
-    char *argv[ARGUMENTS_MAX] = {name, command, option};
+    const char *argv[ARGUMENTS_MAX] = {"weir", "relay", option};
     int fds[1 + SOCKETS_INHERITED_MAX] = {s->shared_fd};
     (void)snprintf(option, sizeof(option), "--" SHARED_OPTION "=%u", c->row);
-    for (unsigned i = 0; is_new && s->options.arguments[i] != NULL && i + 4 < ARGUMENTS_MAX; i++) {
-        argv[i + 3] = s->options.arguments[i];
+    char **more = s->options.arguments;
+    for (unsigned i = 0; more != NULL && more[i] != NULL && i + 4 < ARGUMENTS_MAX; i++) {
+        argv[i + 3] = more[i];
     }
     struct shared_row *row = &s->shared->rows[c->row];
     row->n_connections = 0;
@@ -189,7 +183,7 @@ static void child_start(struct child *c, bool is_new)
                                             .fds = fds,
                                             .n_fds =
                                                 1 + sockets_list(&s->sockets, c->row / 2, fds + 1)};
-    const struct process_events events = {c, on_ready, on_drained, on_exited};
+    const struct process_events events = {.data = c, .read = on_ready, .exited = on_exited};
     struct error err = {0};
     if (process_spawn_program(s->env, &program, &events, &c->process, &err) != 0) {
         log_error("relay_process_failed", "program=" LOG_Q " reason=" LOG_Q, program.file,

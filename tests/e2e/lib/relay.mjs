@@ -67,10 +67,12 @@ export class Relay {
     writeFileSync(this.config, [...lines, config, ''].join('\n'));
   }
 
-  start() {
+  /** `wrapper` are words before the program, `more` are words behind its arguments. */
+  start({ wrapper = [], more = [] } = {}) {
     const out = openSync(this.log, 'a');
     const options = { stdio: ['ignore', out, out], env: { ...process.env, ...this.env } };
-    this.process = spawn(weir, ['relay', '--config', this.config], options);
+    const [program, ...args] = [...wrapper, weir, 'relay', '--config', this.config, ...more];
+    this.process = spawn(program, args, options);
     closeSync(out);
     this.ended = undefined;
     this.exited = new Promise((done) => {

@@ -8,7 +8,7 @@ import { connect } from 'node:net';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import tls from 'node:tls';
-import { certificateAt } from '../lib/acme.mjs';
+import { certificateAt, startAuthority } from '../lib/acme.mjs';
 import { Child } from '../lib/child.mjs';
 import { Cluster, until, weir } from '../lib/cluster.mjs';
 import { Relay } from '../lib/relay.mjs';
@@ -161,6 +161,31 @@ test('a new certificate and new processes drop no connection', async () => {
   assert.deepEqual(await client.stop(), []);
   const { headers } = await relay.get('/healthz');
   assert.equal(headers.get('strict-transport-security'), 'max-age=86400');
+});
+
+test('a relay gets its certificate from an authority, and keeps it', async () => {
+  const name = 'relay.example.test';
+  const rented = await Relay.create(cluster, { processes: 2 });
+  const authority = await startAuthority(rented, name);
+  const https = `127.0.0.1:${rented.ports.https}`;
+  const more = ['--acme', name, '--acme-url', authority.options[1], '--https', https];
+  try {
+    rented.start({ more });
+    await until('a failure: the authority is not trusted', () => logged(rented, 'acme_failed'));
+    assert.equal(await rented.metric('weir_relay_acme_failing'), 1);
+    for (const outcome of ['new', 'present']) {
+      await rented.kill('SIGTERM');
+      assert.deepEqual(rented.ended, { code: 0, signal: null });
+      rented.start({ wrapper: authority.wrapper, more });
+      await until(outcome, () => logOf(rented).includes(`${name}: ${outcome} certificate`));
+      await until('its use', async () => {
+        return /Pebble/.test((await certificateAt(rented.ports.https, name)).issuer.CN);
+      });
+    }
+  } finally {
+    authority.stop();
+    await rented.kill('SIGTERM');
+  }
 });
 
 test('the processes end with their parent, and remove their sockets', async () => {
