@@ -19,7 +19,7 @@ struct admission_address {
     struct admission_address *next; /* in its bucket */
     uint64_t key;
     uint32_t n, n_idle;
-    bool loopback;
+    bool loopback, exempt;
     struct list idle;  /* struct admission_entry */
     struct list level; /* in admission.levels while n_idle > 0 */
 };
@@ -203,7 +203,8 @@ static enum room find_room(struct admission *a, const char *peer, uint32_t descr
     uint64_t key = address_key(peer, &loopback);
     const struct admission_address *own = address_find(a, key), *most = heaviest(a);
     uint32_t n_own = own != NULL ? own->n : 0;
-    bool limited = o->per_address_max > 0 && !loopback && !is_member(a, key);
+    bool exempt = loopback || (own != NULL && own->exempt) || is_member(a, key);
+    bool limited = o->per_address_max > 0 && !exempt;
     if (limited && n_own >= o->per_address_max) {
         return own->n_idle == 0 || o->fair_only ? ROOM_NONE : ROOM_OF_ADDRESS;
     }
@@ -276,12 +277,26 @@ void admission_leave(struct admission *a, struct admission_entry *entry)
     }
 }
 
+static void add_member(struct admission *a, uint64_t key, bool loopback)
+{
+    if (!loopback && !is_member(a, key)) {
+        a->members[a->n_members++ % ADMISSION_MEMBERS] = key;
+    }
+}
+
 void admission_trust(struct admission *a, const char *peer)
 {
     bool loopback;
     uint64_t key = address_key(peer, &loopback);
-    if (!loopback && !is_member(a, key)) {
-        a->members[a->n_members++ % ADMISSION_MEMBERS] = key;
+    add_member(a, key, loopback);
+}
+
+void admission_exempt(struct admission *a, struct admission_entry *entry)
+{
+    struct admission_address *address = entry->address;
+    if (address != NULL && !address->exempt) {
+        address->exempt = true;
+        add_member(a, address->key, address->loopback);
     }
 }
 

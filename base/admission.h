@@ -73,6 +73,9 @@ void admission_set_busy(struct admission *a, struct admission_entry *entry, bool
 void admission_leave(struct admission *a, struct admission_entry *entry);
 /* Removes the limit of an address after a connection has proven that it belongs to the cluster. */
 void admission_trust(struct admission *a, const char *peer);
+/* The same for the address of an entry, which may have left. Any number of addresses stay exempt
+ * while they have entries. */
+void admission_exempt(struct admission *a, struct admission_entry *entry);
 /* Closes the next idle connection; false: there is none. */
 bool admission_evict(struct admission *a);
 

@@ -43,6 +43,11 @@ groups:
         for: 1h
         labels: {severity: warning}
         annotations: {summary: "The site has no backup."}
+      - alert: WeirRelayDown
+        expr: max by (job, relay) (weir_relays_up) == 0
+        for: 2m
+        labels: {severity: warning}
+        annotations: {summary: "No node has a link to this relay."}
       - alert: WeirReplicaFailed
         expr: weir_broker_replicas_failed > 0
         for: 1m

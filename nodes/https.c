@@ -9,6 +9,7 @@
 #include "base/address.h"
 #include "base/env_call.h"
 #include "base/logging.h"
+#include "net/http/relayed.h"
 #include "net/join_wire.h"
 #include "net/tls.h"
 #include "net/tls_certs.h"
@@ -180,8 +181,8 @@ static bool redirect(void *data, struct http_exchange *ex)
     const struct config_node *self = h->node->self;
     const char *host = http_header(ex, "host");
     char headers[LOCATION_SIZE], port[8] = "";
-    bool is_own_process = strcmp(http_peer(ex), ENV_PEER_UNIX) == 0;
-    if (http_is_secure(ex) || is_own_process || !is_for_people(http_path(ex)) || host == NULL) {
+    bool is_forwarded = http_is_relayed(ex) || strcmp(http_peer(ex), ENV_PEER_UNIX) == 0;
+    if (http_is_secure(ex) || is_forwarded || !is_for_people(http_path(ex)) || host == NULL) {
         return true;
     }
     size_t n = host[0] == '[' ? strcspn(host, "]") + 1 : strcspn(host, ":");

@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "base/metrics.h"
+#include "nodes/common/relays/relays.h"
 #include "nodes/version.h"
 
 void metrics_page_render(struct bytes *out)
@@ -13,11 +14,14 @@ void metrics_page_render(struct bytes *out)
     metrics_render(out);
 }
 
-void metrics_page_respond(struct http_exchange *ex)
+void metrics_page_respond(struct http_exchange *ex, const struct node_relays *relays)
 {
     struct bytes out;
     bytes_init(&out, METRICS_PAGE_BYTES_MAX);
     metrics_page_render(&out);
+    if (relays != NULL) {
+        relays_render_metrics(relays, &out);
+    }
     if (bytes_error(&out) != 0) {
         http_respond_text(ex, 500, "metrics: %s\n", error_name(bytes_error(&out)));
         bytes_close(&out);

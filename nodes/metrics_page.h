@@ -9,6 +9,8 @@
 
 /* Appends the metrics of this process. */
 void metrics_page_render(struct bytes *out);
-void metrics_page_respond(struct http_exchange *ex);
+struct node_relays;
+/* `relays` may be NULL. */
+void metrics_page_respond(struct http_exchange *ex, const struct node_relays *relays);
 
 #endif

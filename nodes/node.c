@@ -130,7 +130,7 @@ static void on_metrics(void *data, struct http_exchange *ex)
 {
     const struct process *p = data;
     measure_restore(p->phase == NODE_RUNNING ? p->node.views : NULL);
-    metrics_page_respond(ex);
+    metrics_page_respond(ex, p->node.relays);
 }
 
 static int serve(struct process *p, const char *option, struct env *sockets,

@@ -7,6 +7,7 @@
 #include "base/fault.h"
 #include "base/logging.h"
 #include "nodes/common/condition.h"
+#include "nodes/common/relays/relays.h"
 #include "nodes/common/store_routes.h"
 #include "nodes/copies/copies.h"
 #include "nodes/directory.h"
@@ -209,6 +210,22 @@ static void views_stop(struct services *s, const struct step *step)
     views_close(s->node->views, stopped, s);
 }
 
+/* --- Relays --- */
+
+static int relays_step_start(struct services *s, const struct step *step, struct error *err)
+{
+    (void)step;
+    return relays_start(s->node, &s->node->relays, err);
+}
+
+static void relays_step_stop(struct services *s, const struct step *step)
+{
+    (void)step;
+    relays_stop(s->node->relays);
+    s->node->relays = NULL;
+    stop_next(s);
+}
+
 /* --- Level of fold rules --- */
 
 static int rules_step_start(struct services *s, const struct step *step, struct error *err)
@@ -334,6 +351,7 @@ static const struct step steps[] = {
     {"http_client", FRONT, http_client_start, http_client_stop, NULL, 0},
     {"store_cluster", FRONT, store_cluster_start, store_cluster_stop, NULL, 0},
     {"views", FRONT, views_start, views_stop, NULL, 0},
+    {"relays", FRONT, relays_step_start, relays_step_stop, NULL, 0},
     {"rules", FRONT, rules_step_start, rules_step_stop, NULL, 0},
     {"migrator", FRONT, migrator_step_start, migrator_step_stop, NULL, 0},
     {"snapshots", FRONT, snapshots_step_start, snapshots_step_stop, NULL, 0},

@@ -26,6 +26,10 @@ static const struct {
     {ADMIN_USER, "user", "USER", "Only of this user"},
     {ADMIN_REASON, "reason", "TEXT", "Why; it is recorded with the action"},
     {ADMIN_NOW, "now", NULL, "Erase at once, without the trash. Nobody can undo this"},
+    {ADMIN_PUBLIC, "public", "URL", "Address at which viewers and other relays reach it"},
+    {ADMIN_REGION, "region", "NAME", "Relays of one region fetch from each other"},
+    {ADMIN_UPSTREAM_REGION, "upstream-region", "NAME",
+     "Region from which its region fetches (default: the nodes)"},
 };
 #define N_OPTIONS (sizeof(options) / sizeof(options[0]))
 
@@ -48,6 +52,12 @@ static const char **text_of(struct admin_args *a, unsigned bit)
         return &a->reason;
     case ADMIN_BY:
         return &a->by;
+    case ADMIN_PUBLIC:
+        return &a->public_url;
+    case ADMIN_REGION:
+        return &a->region;
+    case ADMIN_UPSTREAM_REGION:
+        return &a->upstream_region;
     default:
         return NULL;
     }
@@ -179,6 +189,12 @@ enum cli_exit admin_ask(const struct admin_args *args, const char *method, const
 enum cli_exit admin_ask_secret(const struct admin_args *args, const char *path, json_t *body,
                                const char *member)
 {
+    return admin_ask_secret_with(args, path, body, member, NULL);
+}
+
+enum cli_exit admin_ask_secret_with(const struct admin_args *args, const char *path, json_t *body,
+                                    const char *member, void (*explain)(const json_t *answer))
+{
     const struct web_ask ask = {.method = "POST", .path = path, .body = body, .node = -1};
     json_t *answer = NULL;
     enum cli_exit rv = cli_output_ready() ? web_ask(&args->cluster, &ask, &answer)
@@ -198,6 +214,9 @@ enum cli_exit admin_ask_secret(const struct admin_args *args, const char *path, 
             cli_fail(CLI_FAILED,
                      "can't write to standard output; this is the %s, which is shown only once: %s",
                      member, secret);
+    }
+    if (explain != NULL && !args->cluster.json) {
+        explain(answer);
     }
     json_decref(answer);
     return rv;

@@ -17,6 +17,9 @@ enum admin_option {
     ADMIN_DAYS = 512,
     ADMIN_REASON = 1024,
     ADMIN_NOW = 2048,
+    ADMIN_PUBLIC = 4096,
+    ADMIN_REGION = 8192,
+    ADMIN_UPSTREAM_REGION = 16384,
 };
 
 struct admin_args {
@@ -24,6 +27,7 @@ struct admin_args {
     const char *words[3];
     unsigned n_words;
     const char *display_name, *owner, *title, *key, *channel, *user, *by, *reason;
+    const char *public_url, *region, *upstream_region;
     uint32_t tier, months, days;
     bool now;
     /* Set by the command. */
@@ -43,6 +47,9 @@ enum cli_exit admin_ask(const struct admin_args *args, const char *method, const
  * output is lost anyway, the secret goes to stderr. */
 enum cli_exit admin_ask_secret(const struct admin_args *args, const char *path, json_t *body,
                                const char *member);
+/* The same; without --json, `explain` then gets the answer. */
+enum cli_exit admin_ask_secret_with(const struct admin_args *args, const char *path, json_t *body,
+                                    const char *member, void (*explain)(const json_t *answer));
 /* A string member, "" when absent. */
 const char *admin_text(const json_t *object, const char *name);
 json_int_t admin_number(const json_t *object, const char *name);

@@ -47,7 +47,7 @@ extern const struct cli_command cli_manual_commands[], cli_completion_commands[]
 extern const struct cli_command cli_log_commands[], cli_cluster_commands[], cli_chat_commands[];
 extern const struct cli_command cli_user_commands[], cli_channel_commands[], cli_sub_commands[],
     cli_ledger_commands[], cli_replay_commands[], cli_https_commands[], cli_broadcast_commands[];
-extern const struct cli_command cli_backup_commands[], cli_trash_commands[];
+extern const struct cli_command cli_backup_commands[], cli_trash_commands[], cli_relays_commands[];
 
 extern const struct cli_command cli_restore_commands[];
 extern const struct cli_command cli_init_commands[], cli_join_commands[];

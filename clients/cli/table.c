@@ -7,6 +7,7 @@ const struct cli_group cli_groups[] = {
     {"join", "make this machine a node of a site", cli_join_commands},
     {"log", "write to, read from and check the log", cli_log_commands},
     {"cluster", "nodes, leaders and replicas", cli_cluster_commands},
+    {"relays", "machines that serve viewers, and their tokens", cli_relays_commands},
     {"chat", "read and write a chat room", cli_chat_commands},
     {"user", "users and their tokens", cli_user_commands},
     {"channel", "channels and their stream keys", cli_channel_commands},

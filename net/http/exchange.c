@@ -28,6 +28,9 @@ struct http_exchange *exchange_new(struct http_conn *conn, const void *head, siz
     if (*ret_status == 0 && conn->proxy) {
         ex->client = http_networks_client(&conn->server->proxies, &ex->head);
     }
+    if (*ret_status == 0) {
+        http_check_token(ex);
+    }
     return ex;
 }
 
@@ -109,9 +112,8 @@ const char *http_peer(const struct http_exchange *ex)
 
 bool http_is_secure(const struct http_exchange *ex)
 {
-    const char *proto = ex->conn != NULL && ex->conn->proxy
-                            ? http_head_field(&ex->head, "x-forwarded-proto")
-                            : NULL;
+    bool believed = ex->relayed || (ex->conn != NULL && ex->conn->proxy);
+    const char *proto = believed ? http_head_field(&ex->head, "x-forwarded-proto") : NULL;
     return proto != NULL ? strcasecmp(proto, "https") == 0 : ex->conn != NULL && ex->conn->secure;
 }
 
@@ -158,8 +160,10 @@ void http_charge(const struct http_exchange *ex, uint64_t took_ns)
 bool http_within_budget(struct http_exchange *ex)
 {
     struct http_conn *conn = ex->conn;
-    if (conn == NULL || http_budget_left(&conn->server->budget, exchange_address(ex),
-                                         env_now_ns(conn->server->env))) {
+    if (conn == NULL || (ex->relayed && ex->client == NULL)) {
+        return true;
+    }
+    if (http_budget_left(&conn->server->budget, exchange_address(ex), env_now_ns(ex->env))) {
         return true;
     }
     static const char text[] = "429 Too Many Requests: requests of this address exceed "

@@ -16,6 +16,7 @@
 #include "net/http/file.h"
 #include "net/http/networks.h"
 #include "net/http/parse.h"
+#include "net/http/relayed.h"
 
 enum conn_state {
     CONN_HEAD,
@@ -79,6 +80,7 @@ struct http_server {
     struct http_files files;
     bool (*filter)(void *data, struct http_exchange *ex);
     void *filter_data;
+    struct http_gate gate;
     const char *secure_headers;
     struct bytes out; /* scratch memory of net/http/http2.c */
     struct route *routes;
@@ -129,6 +131,7 @@ struct http_exchange {
     size_t raw_len;
     bool unread;     /* refused before its body was read: the answer ends the connection */
     bool is_private; /* http_keep_private */
+    bool relayed;    /* net/http/relayed.h */
     struct http_head head;
     char text[];
 };

@@ -94,6 +94,12 @@ static char *write_peer(const uint8_t ip[16])
     return out;
 }
 
+char *http_networks_first(const char *addresses)
+{
+    uint8_t ip[16];
+    return parse_ip(addresses, strcspn(addresses, SEPARATORS), ip) ? write_peer(ip) : NULL;
+}
+
 char *http_networks_client(const struct http_networks *networks, const struct http_head *head)
 {
     uint8_t ip[16], last[16];

@@ -22,5 +22,7 @@ bool http_networks_have(const struct http_networks *networks, const char *peer);
 /* The last address of the request's X-Forwarded-For fields that is no trusted proxy, with port 0 as
  * in env_stream_peer. The caller frees it. NULL: there is none. */
 char *http_networks_client(const struct http_networks *networks, const struct http_head *head);
+/* The first address of a list, in the same form. NULL: it is no address. */
+char *http_networks_first(const char *addresses);
 
 #endif

@@ -161,6 +161,15 @@ void exchange_answer_early(struct http_exchange *ex, const struct route_answer *
 
 void exchange_dispatch(struct http_exchange *ex)
 {
+    const struct http_server *server = ex->conn->server;
+    const struct http_gate *gate = &server->gate;
+    if (server->draining || gate->admit == NULL || gate->admit(gate->data, ex)) {
+        http_continue(ex);
+    }
+}
+
+void http_continue(struct http_exchange *ex)
+{
     struct http_server *server = ex->conn->server;
     const struct http_route *route = ex->route;
     if (server->draining) {

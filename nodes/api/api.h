@@ -49,7 +49,7 @@ void api_hold(struct api *api);
 void api_release(void *api);
 
 /* One table per file. */
-extern const struct endpoint api_backups[], api_backup_media[], api_setup[];
+extern const struct endpoint api_backups[], api_backup_media[], api_setup[], api_relays[];
 extern const struct endpoint api_users[], api_tokens[], api_session[], api_signup[], api_password[],
     api_factor[], api_email[], api_roles[], api_me[], api_oidc[], api_picture[], api_removal[],
     api_channels[], api_follow[], api_bans[], api_broadcasts[], api_ledger[], api_views[],

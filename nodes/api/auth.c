@@ -9,6 +9,7 @@
 #include "nodes/api/limits.h"
 #include "nodes/api/request.h"
 #include "nodes/common/pass.h"
+#include "nodes/common/relays/relays.h"
 
 #define BEARER "Bearer "
 
@@ -90,8 +91,9 @@ bool api_is_from_elsewhere(const struct api_request *req)
 
 bool api_require_own_origin(struct api_request *req)
 {
-    if (api_is_from_elsewhere(req) &&
-        !pass_origin_is_known(req->node->config, api_header(req, "origin"))) {
+    const char *origin = api_header(req, "origin");
+    if (api_is_from_elsewhere(req) && !pass_origin_is_known(req->node->config, origin) &&
+        !relays_any_url(req->node->relays, pass_origin_is, origin)) {
         api_error(req, 403, "wrong_origin", "this request must come from this site");
     }
     return !req->answered;

@@ -62,6 +62,7 @@ static const struct endpoint *const tables[] = {api_site,
                                                 api_restore,
                                                 api_backups,
                                                 api_backup_media,
+                                                api_relays,
                                                 api_openapi,
                                                 NULL};
 

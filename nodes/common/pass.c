@@ -87,7 +87,7 @@ static void write_origin(const char *url, char ret[ORIGIN_MAX])
     }
 }
 
-static bool is_url(const char *origin, const char *url)
+bool pass_origin_is(const char *origin, const char *url)
 {
     char a[ORIGIN_MAX], b[ORIGIN_MAX];
     write_origin(origin, a);
@@ -99,7 +99,7 @@ static bool is_address(const char *origin, const char *scheme, const struct conf
 {
     char url[ORIGIN_MAX];
     (void)snprintf(url, sizeof(url), "%s://%s", scheme, ADDRESS_TEXT(at->host, at->port));
-    return at->port != 0 && is_url(origin, url);
+    return at->port != 0 && pass_origin_is(origin, url);
 }
 
 bool pass_origin_is_known(const struct config *config, const char *origin)
@@ -107,13 +107,13 @@ bool pass_origin_is_known(const struct config *config, const char *origin)
     if (origin == NULL) {
         return false;
     }
-    if (is_url(origin, config->site_url)) {
+    if (pass_origin_is(origin, config->site_url)) {
         return true;
     }
     for (uint32_t i = 0; i < config->n_nodes; i++) {
         const struct config_node *n = &config->nodes[i];
         if (n->standing != CONFIG_NODE_GONE &&
-            (is_url(origin, n->public_url) || is_address(origin, "http", &n->http) ||
+            (pass_origin_is(origin, n->public_url) || is_address(origin, "http", &n->http) ||
              is_address(origin, "https", &n->https))) {
             return true;
         }

@@ -1,6 +1,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "net/http/relayed.h"
 #include "nodes/common/role.h"
 
 static bool below(const char *path, const char *folder)
@@ -43,6 +44,11 @@ int node_routes(const struct node *node, const struct http_route *routes, unsign
         }
     }
     return rv;
+}
+
+bool node_is_from_relay(const struct node *node, const struct http_exchange *ex)
+{
+    return node->relays != NULL && http_is_relayed(ex);
 }
 
 int node_http_status(int code)

@@ -10,6 +10,7 @@
 #include "base/logging.h"
 #include "nodes/edge/instant/instant.h"
 #include "nodes/https.h"
+#include "nodes/relay/control.h"
 #include "nodes/relay/cores/certificate.h"
 #include "nodes/relay/cores/child.h"
 #include "nodes/relay/serve.h"
@@ -18,7 +19,8 @@
 
 /* Started in this order, and stopped in the opposite one. relay_child is the last. */
 static const struct role *const parts[] = {
-    &relay_status, &role_chat, &relay_serve, &relay_instant, &relay_certificate, &relay_child,
+    &relay_status,      &role_chat,     &relay_serve, &relay_instant,
+    &relay_certificate, &relay_control, &relay_child,
 };
 #define N_PARTS (sizeof(parts) / sizeof(parts[0]))
 

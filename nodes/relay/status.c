@@ -2,7 +2,7 @@
 
 #include "nodes/metrics_page.h"
 #include "nodes/relay/cores/child.h"
-#include "nodes/upstream/upstream.h"
+#include "nodes/upstream/control.h"
 
 static void on_healthz(void *data, struct http_exchange *ex)
 {
@@ -16,7 +16,7 @@ static void on_readyz(void *data, struct http_exchange *ex)
     if (upstream_is_confirmed(node->upstream)) {
         http_respond_text(ex, 200, "ready\n");
     } else {
-        http_respond_text(ex, 503, "this relay does not reach the cluster\n");
+        http_respond_text(ex, 503, "%s\n", control_trouble(upstream_control(node->upstream)));
     }
 }
 
@@ -26,7 +26,7 @@ static void on_metrics(void *data, struct http_exchange *ex)
     if (child_is_open()) {
         child_respond_metrics(ex);
     } else {
-        metrics_page_respond(ex);
+        metrics_page_respond(ex, NULL);
     }
 }
 

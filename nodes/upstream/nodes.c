@@ -30,6 +30,7 @@ void upstream_nodes_choose(struct upstream *u, const char *key, struct upstream_
     for (unsigned i = 0; i < u->n_nodes; i++) {
         uint64_t id = upstream_hop_id(&u->nodes[i].url.at);
         uint64_t score = key != NULL ? order_hash(id, key) : order_hash(id + u->own_choice, "");
+        score = score >> 1 | (uint64_t)!u->nodes[i].learned << 63;
         uint64_t failed_ns = outages_failed_ns(u->outages, id);
         if (failed_ns < best_failed_ns || (failed_ns == best_failed_ns && score > best_score)) {
             best = &u->nodes[i];
@@ -37,7 +38,12 @@ void upstream_nodes_choose(struct upstream *u, const char *key, struct upstream_
             best_failed_ns = failed_ns;
         }
     }
-    upstream_hop_init(u, UPSTREAM_NODE, &best->url, ret_hop);
+    upstream_nodes_hop(u, (unsigned)(best - u->nodes), ret_hop);
+}
+
+void upstream_nodes_hop(struct upstream *u, unsigned index, struct upstream_hop *ret_hop)
+{
+    upstream_hop_init(u, UPSTREAM_NODE, &u->nodes[index].url, ret_hop);
     upstream_hop_add_header(ret_hop, UPSTREAM_TOKEN_HEADER, u->config->relay_token);
 }
 
@@ -49,4 +55,22 @@ bool upstream_nodes_have(const struct upstream *u, uint64_t hop_id)
         }
     }
     return false;
+}
+
+/* The token never leaves TLS because of an address that a node has named. */
+void upstream_nodes_learn(struct upstream *u, const struct config_url *urls, unsigned n)
+{
+    bool needs_tls = false;
+    while (u->nodes[u->n_nodes - 1].learned) {
+        u->n_nodes--;
+    }
+    for (unsigned i = 0; i < u->n_nodes; i++) {
+        needs_tls |= u->nodes[i].url.secure;
+    }
+    for (unsigned i = 0; i < n; i++) {
+        if ((urls[i].secure || !needs_tls) &&
+            !upstream_nodes_have(u, upstream_hop_id(&urls[i].at))) {
+            u->nodes[u->n_nodes++] = (struct upstream_node){.url = urls[i], .learned = true};
+        }
+    }
 }

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/fault.h"
+#include "nodes/upstream/control.h"
 #include "nodes/upstream/order.h"
 #include "nodes/upstream/outages.h"
 #include "nodes/upstream/siblings.h"
@@ -58,6 +59,9 @@ int upstream_new(struct env *env, const struct config *config, struct upstream *
     const char *ca = config->relay_ca[0] != '\0' ? config->relay_ca : NULL;
     int rc = upstream_nodes_init(u, err);
     if (rc == 0) {
+        rc = control_new(u, &u->control, err);
+    }
+    if (rc == 0) {
         rc = tls_net_new_client(env, ca, &u->tls, err);
     }
     if (rc == 0) {
@@ -79,6 +83,9 @@ int upstream_new(struct env *env, const struct config *config, struct upstream *
 
 void upstream_close(struct upstream *u)
 {
+    if (u->control != NULL) {
+        control_stop(u->control);
+    }
     routing_stop(u);
     if (u->plain != NULL) {
         http_client_free(u->plain);
@@ -93,6 +100,7 @@ void upstream_free(struct upstream *u)
 {
     if (u != NULL) {
         upstream_close(u);
+        control_free(u->control);
         tls_net_free(u->tls);
         free(u);
     }
@@ -131,7 +139,14 @@ int upstream_choose(struct upstream *u, const char *key, struct upstream_hop *re
     if (!upstream_siblings_choose(u, key, ret_hop)) {
         upstream_nodes_choose(u, key, ret_hop);
     }
+    control_stamp(u->control, key, ret_hop);
     return 0;
+}
+
+void upstream_hop_add_link_header(const struct upstream *u, struct upstream_hop *hop)
+{
+    assert(hop->kind == UPSTREAM_NODE);
+    upstream_hop_add_header(hop, LINK_TOKEN_HEADER, u->config->relay_token);
 }
 
 struct http_call_options upstream_request(const struct upstream_hop *hop, const char *path,
@@ -159,8 +174,7 @@ void upstream_failed(struct upstream *u, const struct upstream_hop *hop)
 
 bool upstream_is_confirmed(const struct upstream *u)
 {
-    (void)u;
-    return true;
+    return control_is_confirmed(u->control);
 }
 
 bool upstream_is_downstream(struct upstream *u, const struct http_exchange *ex)

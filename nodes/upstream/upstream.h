@@ -37,6 +37,8 @@ struct upstream_hop {
  * channel. With NULL it is a node: for everything with a log-in. WEIR_EUNAVAILABLE: there is
  * none. */
 int upstream_choose(struct upstream *u, const char *key, struct upstream_hop *ret_hop);
+/* For a link to a node on which the relay speaks for itself. Never for a viewer's request. */
+void upstream_hop_add_link_header(const struct upstream *u, struct upstream_hop *hop);
 /* A GET request to the hop, with its headers. `hop` and `path` are borrowed. */
 struct http_call_options upstream_request(const struct upstream_hop *hop, const char *path,
                                           uint32_t timeout_ms, size_t response_max);

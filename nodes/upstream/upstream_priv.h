@@ -8,6 +8,7 @@
 
 struct upstream_node {
     struct config_url url;
+    bool learned; /* from a node; it is used only while the given ones fail */
 };
 
 struct upstream_failure {
@@ -20,11 +21,12 @@ struct upstream {
     const struct config *config;
     struct tls_net *tls;
     struct http_client *plain, *secure;
-    struct upstream_node nodes[CONFIG_RELAY_URLS_MAX];
+    struct upstream_node nodes[CONFIG_RELAY_URLS_MAX + CONFIG_NODES_MAX];
     unsigned n_nodes;
     uint32_t own_choice; /* among the nodes, for requests without a key */
     struct upstream_failure sibling_failures[CONFIG_PROCESSES_MAX];
     struct list listeners;
+    struct control *control;
     struct outages *outages;
     struct env_timer reroute;
 };
@@ -50,5 +52,13 @@ void upstream_siblings_failed(struct upstream *u, const struct upstream_hop *hop
 int upstream_nodes_init(struct upstream *u, struct error *err);
 void upstream_nodes_choose(struct upstream *u, const char *key, struct upstream_hop *ret_hop);
 bool upstream_nodes_have(const struct upstream *u, uint64_t hop_id);
+void upstream_nodes_hop(struct upstream *u, unsigned index, struct upstream_hop *ret_hop);
+/* Replaces the learned ones. At most CONFIG_NODES_MAX. */
+void upstream_nodes_learn(struct upstream *u, const struct config_url *urls, unsigned n);
+
+/* --- control/ */
+int control_new(struct upstream *u, struct control **ret_control, struct error *err);
+void control_free(struct control *control); /* may be NULL */
+bool control_is_confirmed(const struct control *control);
 
 #endif

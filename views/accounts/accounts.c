@@ -26,6 +26,9 @@
  * From rules level 9 on:
  *
  *   'w' channel 00 user 00        (empty) index of 'f' by channel
+ *   'R' relay 00                  RelayAdd
+ *   'N'                           be64: number of relays
+ *   'X' hash[32]                  (empty) the token of a relay that was revoked
  *
  * Users and channels are in the partition of their name, a token in its user's. The producer of a
  * channel's record checks that the owner exists: the owner may be in another partition, in another
@@ -198,6 +201,8 @@ RECORD_ROW(account_fold_staff_action)
 RECORD_ROW(account_fold_reservation)
 RECORD_ROW(account_fold_site_limits)
 RECORD_ROW(account_fold_restore_state)
+RECORD_ROW(account_fold_relay_add)
+RECORD_ROW(account_fold_relay_revoke)
 
 static const struct record_type types[] = {
     {WEIR__ACCOUNTS_RECORD__BODY_USER_CREATE, VIEW_RULES_1, fold_user_create_row},
@@ -220,6 +225,8 @@ static const struct record_type types[] = {
     {WEIR__ACCOUNTS_RECORD__BODY_RESERVATION, VIEW_RULES_8, account_fold_reservation_row},
     {WEIR__ACCOUNTS_RECORD__BODY_SITE_LIMITS, VIEW_RULES_8, account_fold_site_limits_row},
     {WEIR__ACCOUNTS_RECORD__BODY_RESTORE_STATE, VIEW_RULES_9, account_fold_restore_state_row},
+    {WEIR__ACCOUNTS_RECORD__BODY_RELAY_ADD, VIEW_RULES_9, account_fold_relay_add_row},
+    {WEIR__ACCOUNTS_RECORD__BODY_RELAY_REVOKE, VIEW_RULES_9, account_fold_relay_revoke_row},
 };
 
 static const struct view_migration *const migrations[] = {

@@ -65,6 +65,10 @@ int account_fold_site_limits(struct account_fold *f, const Weir__SiteLimits *m);
 /* --- restored.c --- */
 int account_fold_restore_state(struct account_fold *f, const Weir__RestoreState *m);
 
+/* --- relays.c --- */
+int account_fold_relay_add(struct account_fold *f, const Weir__RelayAdd *m);
+int account_fold_relay_revoke(struct account_fold *f, const Weir__RelayRevoke *m);
+
 /* --- tokens.c --- */
 int account_fold_token_issue(struct account_fold *f, const Weir__TokenIssue *m);
 int account_fold_token_revoke(struct account_fold *f, const Weir__TokenRevoke *m);

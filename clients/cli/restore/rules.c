@@ -471,6 +471,8 @@ static const struct {
     {VIEW_ACCOUNTS, "reservation", reservation},
     {VIEW_ACCOUNTS, "site_limits", undo}, /* the nodes write their own */
     {VIEW_ACCOUNTS, "restore_state", undo},
+    {VIEW_ACCOUNTS, "relay_add", undo},
+    {VIEW_ACCOUNTS, "relay_revoke", keep},
 
     {VIEW_LIFECYCLE, "session_claim", session},
     {VIEW_LIFECYCLE, "transcode_assign", undo},

@@ -5,9 +5,9 @@
 
 #include "base/logging.h"
 #include "nodes/chat/irc/irc.h"
-#include "nodes/chat/link/no_relays.h"
 #include "nodes/chat/link/stream.h"
 #include "nodes/chat/person.h"
+#include "nodes/common/relays/relays.h"
 
 #define SILENT_CHECKS_MAX 30 /* 15 s */
 #define CLOSE_TRY_AGAIN   1013
@@ -347,7 +347,7 @@ static void on_message(void *data, const struct chat_link_message *m)
     }
 }
 
-static void link_free(struct remote_link *l)
+static void remote_link_free(struct remote_link *l)
 {
     MAP_FOREACH(it, &l->viewers)
     {
@@ -363,7 +363,7 @@ static void link_free(struct remote_link *l)
 static void on_broken(void *data, int status)
 {
     log_info("chat_link_closed", "reason=\"%s\"", error_name(status));
-    link_free(data);
+    remote_link_free(data);
 }
 
 struct arrival {
@@ -434,6 +434,6 @@ void remote_close_links(struct chat *chat)
 {
     LIST_FOREACH_SAFE(it, next, &chat->remote_links)
     {
-        link_free(list_entry(it, struct remote_link, in_chat));
+        remote_link_free(list_entry(it, struct remote_link, in_chat));
     }
 }

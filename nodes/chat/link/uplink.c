@@ -123,7 +123,7 @@ static void dial(struct uplink *u)
         (u->stream != NULL && u->dialled.id == u->hop.id)) {
         return;
     }
-    /* LINK HEADER */
+    upstream_hop_add_link_header(u->upstream, &u->dialled);
     uint32_t timeout_ms = (uint32_t)backoff(DIAL_MS, u->failures / 2, DIAL_MS_MAX);
     const struct http_call_options options =
         upstream_request(&u->dialled, CHAT_LINK_PATH, timeout_ms, 4096);

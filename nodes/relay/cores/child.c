@@ -261,7 +261,7 @@ static void on_own_metrics(void *data, struct http_exchange *ex)
                                   (usage.ru_utime.tv_usec + usage.ru_stime.tv_usec) / 1000);
     }
     metric_set(child.connections, child.own->n_connections);
-    metrics_page_respond(ex);
+    metrics_page_respond(ex, NULL);
 }
 
 static void on_sum(void *data, int status, struct http_body *body)

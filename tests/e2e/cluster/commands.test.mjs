@@ -256,6 +256,22 @@ for (const [name, state] of [
   });
 }
 
+command('relays add', async (run) => {
+  const token = await run('Fra-1', '--public', 'Relay.Example.org:443/', '--region', 'eu');
+  assert.match(token, /^wr_fra-1_[\w-]{43}\n$/);
+});
+
+command('relays list', async (run) => {
+  assert.match(lines(await run())[1], /^fra-1 +down +eu +0% .* https:..relay.example.org$/);
+});
+
+command('relays revoke', async (run) => {
+  assert.equal(await run('FRA-1', '--reason', 'Too far'), 'relay fra-1 revoked\n');
+  const { action, target, reason } = await newest();
+  assert.deepEqual([action, target, reason], ['revoke_relay', 'fra-1', 'Too far']);
+  assert.deepEqual((await get('/api/admin/relays')).relays, []);
+});
+
 command('trash list', async (run) => {
   assert.match(await run(), /^spam +\(the channel\) +until 2.* UTC +spam\n$/);
   assert.equal(await run('river'), '');

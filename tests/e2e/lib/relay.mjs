@@ -10,7 +10,7 @@ export class Relay {
   /** Resolves when the relay is ready. It ends with its cluster. Options:
    * - `config`: more lines of its configuration.
    * - `processes`: its `relay.processes`; by default `process` itself serves.
-   * - `region`: its region.
+   * - `region`, `upstreamRegion`: as for `weir relays add`.
    * - `https`: viewers reach it at a public name, with TLS.
    * - `cluster`: the URLs at which it reaches nodes; by default their own HTTP ports. */
   static async start(cluster, options = {}) {
@@ -41,10 +41,21 @@ export class Relay {
     relay.inner = `http://127.0.0.1:${http}`;
     relay.http = options.https ? `https://${publicName(relay.name)}:${https}` : relay.inner;
     relay.ws = `${relay.http.replace('http', 'ws')}/chat`;
-    relay.token = 'none';
+    relay.token = await relay.add(options);
     mkdirSync(relay.dir);
     relay.writeConfig(options);
     return relay;
+  }
+
+  /** Adds it to the site, and returns its token. */
+  async add({ region, upstreamRegion }) {
+    const body = { name: this.name, public: this.http, region, upstream_region: upstreamRegion };
+    const added = await this.cluster.admin('POST', '/api/admin/relays', body);
+    return added.token;
+  }
+
+  revoke() {
+    return this.cluster.admin('DELETE', `/api/admin/relays/${this.name}`);
   }
 
   writeConfig(options) {

@@ -71,6 +71,15 @@ tests:
         exp_samples: [{labels: '{alertname="WeirNoBackup",job="bad"}', value: 1}]
   - interval: 1m
     input_series:
+      - {series: 'weir_relays_up{job="bad",relay="r1",instance="n1"}', values: 0+0x130}
+      - {series: 'weir_relays_up{job="good",relay="r1",instance="n1"}', values: 0+0x130}
+      - {series: 'weir_relays_up{job="good",relay="r1",instance="n2"}', values: 1+0x130}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 2h
+        exp_samples: [{labels: '{alertname="WeirRelayDown",job="bad"}', value: 1}]
+  - interval: 1m
+    input_series:
       - {series: 'weir_broker_replicas_failed{job="bad"}', values: 1+0x130}
       - {series: 'weir_broker_replicas_failed{job="good"}', values: 0+0x130}
     promql_expr_test:

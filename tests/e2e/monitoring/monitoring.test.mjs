@@ -279,6 +279,7 @@ test('a busy node has no counter that it lacked at its start', async () => {
 });
 
 test('promtool accepts the metrics, and each alert passes its cases', async () => {
+  await cluster.admin('POST', '/api/admin/relays', { name: 'r1', public: 'http://127.0.0.1:9' });
   const page = await (await cluster.nodes[0].get('/metrics')).text();
   const findings = promtool(['check', 'metrics'], page).stderr.trim().split('\n');
   const isAboutUnit = (line) => OTHER_UNITS.includes(line.split(' ')[0]) && /unit/.test(line);

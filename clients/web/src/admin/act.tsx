@@ -21,6 +21,7 @@ const ACTIONS = {
   delete_channel: ['DELETE', 'channels/NAME'],
   undelete_channel: ['POST', 'trash/channels/NAME/restore'],
   erase_channel: ['DELETE', 'trash/channels/NAME'],
+  revoke_relay: ['DELETE', 'relays/NAME'],
 } as const;
 
 type Action = keyof typeof ACTIONS;
@@ -44,7 +45,8 @@ function ActionDialog({ chosen, close, done }: { chosen: Chosen; close(): void; 
     <Dialog title={`${title}: ${name}`} close={close}>
       {action === 'delete_user' && <p>{t.deleteUserText}</p>}
       {action === 'delete_channel' && <p>{t.deleteChannelText}</p>}
-      {/^(?:delete_user|erase_|remove_)/.test(action) && <p>{t.staffFinal}</p>}
+      {action === 'revoke_relay' && <p>{t.revokeRelayText}</p>}
+      {/^(?:delete_user|erase_|remove_|revoke_)/.test(action) && <p>{t.staffFinal}</p>}
       <Form
         method={method}
         path={`/api/admin/${pattern.replace('NAME', name).replace('ID', id)}`}

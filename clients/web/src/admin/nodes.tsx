@@ -23,7 +23,7 @@ interface Node {
   problem?: string | null;
 }
 
-function Bar({ label, part }: { label: string; part: number }) {
+export function Bar({ label, part }: { label: string; part: number }) {
   const percent = `${Math.round(part * 100)} %`;
   return (
     <div class="stack tight">

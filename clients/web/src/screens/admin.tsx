@@ -7,6 +7,7 @@ import { Channels } from '../admin/channels';
 import { Invitations } from '../admin/invitations';
 import { Nodes } from '../admin/nodes';
 import { Payouts } from '../admin/payouts';
+import { Relays } from '../admin/relays';
 import { Reports } from '../admin/reports';
 import { RestoreWarning } from '../admin/restore';
 import { Users } from '../admin/users';
@@ -30,6 +31,7 @@ export default function Admin({ name: tab }: Place) {
   ];
   const tabs = role !== 'operator' ? ofStaff : [
     { id: 'nodes', title: t.nodes, content: <Nodes /> },
+    { id: 'relays', title: t.relays, content: <Relays /> },
     { id: 'users', title: t.users, content: <Users /> },
     ...ofStaff,
     { id: 'payouts', title: t.payouts, content: <Payouts /> },

@@ -1,0 +1,58 @@
+#include "net/http/relayed.h"
+
+#include <stdlib.h>
+#include <strings.h>
+
+#include "net/http/internal.h"
+
+void http_server_set_gate(struct http_server *server, const struct http_gate *gate)
+{
+    server->gate = gate != NULL ? *gate : (struct http_gate){0};
+}
+
+unsigned http_server_connections(const struct http_server *server)
+{
+    return server->n_conns;
+}
+
+bool http_is_relayed(const struct http_exchange *ex)
+{
+    return ex->relayed;
+}
+
+static struct http_field *find_field(struct http_head *head, const char *name)
+{
+    for (unsigned i = 0; i < head->n_fields; i++) {
+        if (strcasecmp(head->text + head->fields[i].name, name) == 0) {
+            return &head->fields[i];
+        }
+    }
+    return NULL;
+}
+
+static void believe_forwarded_fields(struct http_exchange *ex)
+{
+    struct http_field *host = find_field(&ex->head, "host");
+    const struct http_field *forwarded = find_field(&ex->head, "x-forwarded-host");
+    const char *addresses = http_head_field(&ex->head, "x-forwarded-for");
+    if (host != NULL && forwarded != NULL) {
+        host->value = forwarded->value;
+    }
+    free(ex->client);
+    ex->client = addresses != NULL ? http_networks_first(addresses) : NULL;
+}
+
+void http_check_token(struct http_exchange *ex)
+{
+    struct http_conn *conn = ex->conn;
+    const struct http_gate *gate = &conn->server->gate;
+    if (gate->token_header == NULL) {
+        return;
+    }
+    const char *token = http_head_field(&ex->head, gate->token_header);
+    ex->relayed = token != NULL && gate->is_valid(gate->data, token);
+    if (ex->relayed) {
+        believe_forwarded_fields(ex);
+        admission_exempt(&conn->server->admission, &conn->admission_entry);
+    }
+}

@@ -1,0 +1,30 @@
+/* Requests that a relay forwards, and requests that wait before their handler. Loop thread.
+ *
+ * A request with a valid token is relayed. Its client is the first address in X-Forwarded-For, and
+ * X-Forwarded-Proto and X-Forwarded-Host replace its scheme and its Host. Without X-Forwarded-For
+ * it is the relay's own, and has no budget. The relay's address has no limit of connections. */
+#ifndef NET_HTTP_RELAYED_H
+#define NET_HTTP_RELAYED_H
+
+#include "net/http.h"
+
+struct http_gate {
+    void *data;
+    const char *token_header; /* static; NULL: no request is relayed */
+    bool (*is_valid)(void *data, const char *token);
+    /* Runs before the filter and the handler. False: it answers, or calls http_continue. */
+    bool (*admit)(void *data, struct http_exchange *ex);
+};
+/* The gate is copied. NULL removes it. */
+void http_server_set_gate(struct http_server *server, const struct http_gate *gate);
+/* Passes a request that the gate has held to its handler. */
+void http_continue(struct http_exchange *ex);
+
+/* Without those that were handed over. */
+unsigned http_server_connections(const struct http_server *server);
+
+bool http_is_relayed(const struct http_exchange *ex);
+/* Checks the token of a held request again. */
+void http_check_token(struct http_exchange *ex);
+
+#endif

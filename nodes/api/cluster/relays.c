@@ -1,0 +1,240 @@
+/* Operators add, list and revoke relays. */
+#include <ctype.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/address.h"
+#include "config/relay.h"
+#include "nodes/api/moderation/staff.h"
+#include "nodes/api/request.h"
+#include "nodes/common/relays/relays.h"
+#include "views/accounts/relays.h"
+
+#define COMMAND_MAX (CONFIG_NODES_MAX * (CONFIG_URL_MAX + 1) + 256)
+
+struct addition {
+    char name[ACCOUNT_RELAY_NAME_MAX + 1], region[ACCOUNT_RELAY_NAME_MAX + 1];
+    char upstream_region[ACCOUNT_RELAY_NAME_MAX + 1];
+    char public_url[CONFIG_URL_MAX], token[ACCOUNT_RELAY_TOKEN_SIZE];
+    struct config_url url;
+};
+
+/* --- The list --- */
+
+static void reply_list(struct api_request *req)
+{
+    api_reply(req, 200, json_pack("{s:o}", "relays", relays_json(req->node->relays)));
+}
+
+static void get_relays(struct api_request *req)
+{
+    API_STEPS(req, reply_list);
+    api_catch_up(req, VIEW_ACCOUNTS, ACCOUNT_RELAYS_KEY);
+}
+
+/* --- Adding --- */
+
+/* Without blanks around it. It belongs to the request. */
+static char *trimmed_text(struct api_request *req, const char *member, const char *otherwise)
+{
+    const char *given = api_text(req, member, otherwise);
+    char *text = api_alloc(req, strlen(given) + 1);
+    if (text == NULL) {
+        return message_text("");
+    }
+    api_one_line(given, text);
+    return text;
+}
+
+static void parse_name(struct api_request *req, const char *member, const char *otherwise,
+                       char ret_name[ACCOUNT_RELAY_NAME_MAX + 1])
+{
+    char *name = trimmed_text(req, member, otherwise);
+    for (char *c = name; *c != '\0'; c++) {
+        *c = (char)tolower((unsigned char)*c);
+    }
+    if (account_relay_name_valid(name)) {
+        memcpy(ret_name, name, strlen(name) + 1);
+    } else if (name[0] != '\0' || otherwise == NULL) {
+        api_error(req, 400, "malformed",
+                  "%s: expected a letter or a digit, then also '-', '_' and '.'; at most %d in all",
+                  member, ACCOUNT_RELAY_NAME_MAX);
+    }
+}
+
+static bool is_ascii(const char *text)
+{
+    while (*text >= ' ' && *text <= '~') {
+        text++;
+    }
+    return *text == '\0';
+}
+
+/* Stores the address as browsers write an origin. */
+static void parse_url(struct api_request *req, struct addition *a)
+{
+    const char *given = trimmed_text(req, "public", NULL);
+    struct error why = {0};
+    if (!is_ascii(given)) {
+        api_error(req, 400, "malformed", "public: write an international name as xn--...");
+        return;
+    }
+    if (config_url_parse(given, &a->url, &why) != 0) {
+        api_error(req, 400, "malformed", "public: %s", why.text);
+        return;
+    }
+    (void)snprintf(a->public_url, sizeof(a->public_url), "%s://%.160s",
+                   a->url.secure ? "https" : "http", ADDRESS_TEXT(a->url.at.host, a->url.at.port));
+    char *port = strrchr(a->public_url, ':');
+    if (strcmp(port, a->url.secure ? ":443" : ":80") == 0) {
+        *port = '\0';
+    }
+}
+
+static void put_node_url(struct bytes *out, const struct config_node *n)
+{
+    if (n->public_url[0] != '\0') {
+        bytes_printf(out, "%s", n->public_url);
+    } else if (n->https.port != 0) {
+        bytes_printf(out, "https://%s", ADDRESS_TEXT(n->https.host, n->https.port));
+    } else {
+        bytes_printf(out, "http://%s", ADDRESS_TEXT(n->http.host, n->http.port));
+    }
+}
+
+static void put_cluster_urls(struct bytes *out, const struct config *config)
+{
+    const char *separator = "";
+    if (config->site_url[0] != '\0') {
+        bytes_printf(out, "%s", config->site_url);
+        return;
+    }
+    for (uint32_t i = 0; i < config->n_nodes; i++) {
+        if (config->nodes[i].standing == CONFIG_NODE_IN) {
+            bytes_printf(out, "%s", separator);
+            put_node_url(out, &config->nodes[i]);
+            separator = ",";
+        }
+    }
+}
+
+/* For the relay's machine. */
+static json_t *start_command(const struct api_request *req, const struct addition *a)
+{
+    struct bytes out;
+    bytes_init(&out, COMMAND_MAX);
+    bytes_printf(&out, "weir relay --cluster ");
+    put_cluster_urls(&out, req->node->config);
+    bytes_printf(&out, " --token-file relay.token --%s :%u", a->url.secure ? "https" : "http",
+                 a->url.at.port);
+    json_t *command = bytes_error(&out) == 0 ? json_stringn((const char *)out.data, out.len) : NULL;
+    bytes_close(&out);
+    return command;
+}
+
+static void finish_addition(struct api_request *req)
+{
+    const struct addition *a = req->state;
+    if (req->verdict == VERDICT_EXISTS) {
+        api_error(req, 409, "exists", "there is a relay named %s; revoke it first", a->name);
+        return;
+    }
+    if (req->verdict == VERDICT_LIMIT) {
+        api_error(req, 409, "limit", "a site has at most %d relays", ACCOUNT_RELAYS_MAX);
+        return;
+    }
+    api_prepare(req, 201,
+                json_pack("{s:s, s:s, s:s, s:s, s:o}", "name", a->name, "public", a->public_url,
+                          "region", a->region, "token", a->token, "command",
+                          start_command(req, a)));
+    req->tolerant = true; /* the token must reach the operator */
+    staff_record(req, "add_relay", "", "", a->name);
+}
+
+/* A relay that has the address of another would be its own parent. */
+static int refuse_same_url(void *data, const Weir__RelayAdd *other)
+{
+    struct api_request *req = data;
+    const struct addition *a = req->state;
+    if (strcmp(other->public_url, a->public_url) == 0 && strcmp(other->name, a->name) != 0) {
+        api_error(req, 409, "exists", "the relay %s has this address; each needs its own",
+                  other->name);
+    }
+    return 0;
+}
+
+static void submit_addition(struct api_request *req)
+{
+    struct addition *a = req->state;
+    Weir__RelayAdd m = WEIR__RELAY_ADD__INIT;
+    uint8_t random[ACCOUNT_RANDOM_SIZE];
+    uint8_t hash[ACCOUNT_HASH_SIZE];
+    if (!api_require_rules(req, VIEW_ACCOUNTS, ACCOUNT_RELAYS_KEY, VIEW_RULES_9) ||
+        !api_check(req, accounts_relays(req->views, refuse_same_url, req), "relays")) {
+        return;
+    }
+    env_random(req->node->env, random, sizeof(random));
+    account_relay_token_make(a->name, random, a->token, hash);
+    m.name = a->name;
+    m.token_hash = (ProtobufCBinaryData){.len = sizeof(hash), .data = hash};
+    m.public_url = a->public_url;
+    m.region = a->region;
+    m.upstream_region = a->upstream_region;
+    API_STEPS(req, finish_addition);
+    api_submit(req, "relay", VIEW_ACCOUNTS, ACCOUNT_RELAYS_KEY, &m.base,
+               ACCEPT(EXISTS) | ACCEPT(LIMIT));
+}
+
+static void post_relay(struct api_request *req)
+{
+    struct addition *a = api_state(req, sizeof(*a));
+    if (a == NULL) {
+        return;
+    }
+    parse_name(req, "name", NULL, a->name);
+    parse_name(req, "region", "", a->region);
+    parse_name(req, "upstream_region", "", a->upstream_region);
+    parse_url(req, a);
+    staff_check_reason(req);
+    if (a->region[0] != '\0' && strcmp(a->region, a->upstream_region) == 0) {
+        api_error(req, 400, "malformed", "upstream_region: a region can't fetch from itself");
+    }
+    API_STEPS(req, submit_addition);
+    api_catch_up(req, VIEW_ACCOUNTS, ACCOUNT_RELAYS_KEY);
+}
+
+/* --- Revoking --- */
+
+static void finish_revocation(struct api_request *req)
+{
+    if (req->verdict != VERDICT_OK) {
+        api_error(req, 404, "not_found", "there is no such relay; `weir relays list` names them");
+        return;
+    }
+    api_prepare(req, 200, json_pack("{s:s, s:b}", "name", req->id, "revoked", true));
+    req->tolerant = true;
+    staff_record(req, "revoke_relay", "", "", req->id);
+}
+
+static void delete_relay(struct api_request *req)
+{
+    Weir__RelayRevoke m = WEIR__RELAY_REVOKE__INIT;
+    m.name = req->id;
+    staff_check_reason(req);
+    if (api_require_rules(req, VIEW_ACCOUNTS, ACCOUNT_RELAYS_KEY, VIEW_RULES_9)) {
+        API_STEPS(req, finish_revocation);
+        api_submit(req, "relay", VIEW_ACCOUNTS, ACCOUNT_RELAYS_KEY, &m.base,
+                   ACCEPT(NOT_FOUND) | ACCEPT(MALFORMED));
+    }
+}
+
+const struct endpoint api_relays[] = {
+    API_ROW("GET", "/api/admin/relays", API_OPERATOR, get_relays, "",
+            "the relays with their state, load and hit ratio"),
+    API_ROW("POST", "/api/admin/relays", API_OPERATOR, post_relay,
+            "name, public, region?, upstream_region?",
+            "adds a relay; the answer has its token, and the command that starts it"),
+    API_ROW("DELETE", "/api/admin/relays/ID", API_OPERATOR, delete_relay, "reason?",
+            "revokes the token of the relay named ID"),
+    {0},
+};

@@ -1,0 +1,294 @@
+/* The node's end of the control links. */
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <sys/param.h>
+
+#include "base/logging.h"
+#include "nodes/common/relays/priv.h"
+#include "nodes/upstream/settings.h"
+
+#define SILENCE_US       5000000
+#define CONFIRMED_AGO_US 250000 /* at most, for a renewal that need not be fresh */
+#define CONNS_PER_RELAY  1024   /* two for each process, during a restart */
+
+/* --- Sending --- */
+
+const char *relay_conn_name(const struct relay_conn *conn)
+{
+    return conn->handle.name;
+}
+
+int relay_conn_send(struct relay_conn *conn, enum link_type type, const json_t *head,
+                    const void *attachment, size_t n)
+{
+    struct http_body *frame = link_encode(type, head, attachment, n);
+    if (frame == NULL) {
+        return WEIR_ETOOBIG;
+    }
+    link_send_frame(conn->link, frame);
+    http_body_unref(frame);
+    return 0;
+}
+
+/* The processes in front of a node are in no tree. */
+static bool gets(const struct relay_conn *conn, enum link_type type)
+{
+    return conn->greeted && (type != LINK_RELAYS || conn->handle.name[0] != '\0');
+}
+
+/* Takes the reference. */
+static void send_to_all(struct node_relays *r, enum link_type type, struct http_body *frame)
+{
+    LIST_FOREACH(it, &r->conns)
+    {
+        const struct relay_conn *conn = list_entry(it, struct relay_conn, in_relays);
+        if (gets(conn, type)) {
+            link_send_frame(conn->link, frame);
+        }
+    }
+    http_body_unref(frame);
+}
+
+int relays_broadcast(struct node_relays *r, enum link_type type, const json_t *head,
+                     const void *attachment, size_t n)
+{
+    struct http_body *frame = link_encode(type, head, attachment, n);
+    if (frame == NULL) {
+        return WEIR_ETOOBIG;
+    }
+    send_to_all(r, type, frame);
+    return 0;
+}
+
+void conns_tell_all(struct node_relays *r, enum link_type type, json_t *head)
+{
+    send_to_all(r, type, head != NULL ? link_encode(type, head, NULL, 0) : NULL);
+    json_decref(head);
+}
+
+/* --- Closing --- */
+
+/* NULL: it is revoked, or a process in front of this node. */
+static struct relay *relay_of(struct node_relays *r, const struct relay_handle *handle)
+{
+    return relays_still_valid(r, handle) ? tokens_find(r, handle->name) : NULL;
+}
+
+static void conn_close(struct relay_conn *conn, const char *reason)
+{
+    struct relay *relay = relay_of(conn->relays, &conn->handle);
+    if (relay != NULL) {
+        relay->n_conns--;
+    }
+    if (conn->renewing) {
+        confirmation_cancel(&conn->renewal);
+    }
+    log_debug("relay_unlinked", "name=%s reason=\"%s\"", conn->handle.name, reason);
+    list_remove(&conn->in_relays);
+    link_free(conn->link);
+    free(conn);
+}
+
+static void on_closed(void *data, int status)
+{
+    conn_close(data, error_name(status));
+}
+
+void conns_check(struct node_relays *r)
+{
+    int64_t now_us = relays_now_us(r);
+    LIST_FOREACH_SAFE(it, next, &r->conns)
+    {
+        struct relay_conn *conn = list_entry(it, struct relay_conn, in_relays);
+        if (!relays_still_valid(r, &conn->handle)) {
+            link_send(conn->link, LINK_REVOKED, json_object());
+            conn_close(conn, "revoked");
+        } else if (now_us - conn->heard_us > SILENCE_US) {
+            conn_close(conn, "silent");
+        }
+    }
+}
+
+void conns_close_all(struct node_relays *r)
+{
+    LIST_FOREACH_SAFE(it, next, &r->conns)
+    {
+        conn_close(list_entry(it, struct relay_conn, in_relays), "stopping");
+    }
+}
+
+/* --- Messages --- */
+
+static json_t *public_nodes(const struct config *config)
+{
+    json_t *urls = json_array();
+    for (uint32_t i = 0; i < config->n_nodes; i++) {
+        const struct config_node *n = &config->nodes[i];
+        if (n->standing == CONFIG_NODE_IN && n->public_url[0] != '\0') {
+            (void)json_array_append_new(urls, json_string(n->public_url));
+        }
+    }
+    return urls;
+}
+
+/* NULL: out of memory. */
+static json_t *welcome_of(const struct relay_conn *conn)
+{
+    struct node_relays *r = conn->relays;
+    const struct config *config = r->node->config;
+    const struct relay *relay = relay_of(r, &conn->handle);
+    json_t *welcome = NULL;
+    if (relay != NULL) {
+        welcome = json_pack("{s:o, s:o, s:o}", "relay", relay_entry_json(&relay->entry), "nodes",
+                            public_nodes(config), "settings", site_settings_json(config));
+    } else {
+        welcome = json_object();
+    }
+    if (!purges_describe(r, welcome)) {
+        json_decref(welcome);
+        return NULL;
+    }
+    return welcome;
+}
+
+static void on_hello(struct relay_conn *conn, const json_t *hello)
+{
+    struct node_relays *r = conn->relays;
+    struct relay_figures *f = &conn->figures;
+    const struct relay *relay = relay_of(r, &conn->handle);
+    (void)link_text(hello, "version", f->version, sizeof(f->version));
+    (void)link_text(hello, "announcement", f->announcement, sizeof(f->announcement));
+    f->processes = 1;
+    if (relay != NULL && !presence_runs(r, relay)) {
+        presence_update(r); /* so that its first list has itself */
+    }
+    conn->greeted = true;
+    link_send(conn->link, LINK_WELCOME, welcome_of(conn));
+    if (relay != NULL) {
+        presence_send_list(conn);
+    }
+    LIST_FOREACH(it, &r->listeners)
+    {
+        const struct relays_listener *l = list_entry(it, struct relays_listener, link);
+        if (l->linked != NULL) {
+            l->linked(l->data, conn);
+        }
+    }
+}
+
+/* Every purge up to the confirmation is already in the link. */
+static void send_lease(struct relay_conn *conn)
+{
+    int64_t age_us = MAX(conn->renewal_asked_us - conn->relays->confirmation.at_us, 0);
+    link_send(conn->link, LINK_LEASE,
+              json_pack("{s:I}", "age_ms", (json_int_t)((age_us + 999) / 1000)));
+}
+
+static void on_confirmed(struct confirmation_waiter *waiter, bool confirmed)
+{
+    struct relay_conn *conn = container_of(waiter, struct relay_conn, renewal);
+    conn->renewing = false;
+    if (confirmed) {
+        send_lease(conn);
+    } else {
+        conn_close(conn, "no quorum");
+    }
+}
+
+static void on_renew(struct relay_conn *conn, const json_t *request)
+{
+    struct confirmation *confirmation = &conn->relays->confirmation;
+    bool fresh = json_is_true(json_object_get(request, "fresh"));
+    if (conn->renewing) {
+        conn_close(conn, "two renewals at once");
+        return;
+    }
+    conn->renewal_asked_us = conn->heard_us;
+    int64_t need_us = conn->renewal_asked_us - (fresh ? 0 : CONFIRMED_AGO_US);
+    if (need_us <= confirmation->at_us) {
+        send_lease(conn);
+    } else {
+        conn->renewing = true;
+        confirmation_wait(confirmation, &conn->renewal, need_us, on_confirmed);
+    }
+}
+
+static void on_report(struct relay_conn *conn, const json_t *report)
+{
+    figures_parse(report, &conn->figures);
+    conn->figures.load = MIN(conn->figures.load, 100);
+    conn->figures.overloaded = json_is_true(json_object_get(report, "overloaded"));
+}
+
+static void pass_to_listeners(struct relay_conn *conn, const struct link_message *message)
+{
+    LIST_FOREACH(it, &conn->relays->listeners)
+    {
+        const struct relays_listener *l = list_entry(it, struct relays_listener, link);
+        if (l->message != NULL) {
+            l->message(l->data, conn, message);
+        }
+    }
+}
+
+static void on_message(void *data, const struct link_message *message)
+{
+    struct relay_conn *conn = data;
+    conn->heard_us = relays_now_us(conn->relays);
+    if (conn->greeted == (message->type == LINK_HELLO)) {
+        conn_close(conn, "a message out of order");
+    } else if (message->type == LINK_HELLO) {
+        on_hello(conn, message->head);
+    } else if (message->type == LINK_RENEW) {
+        on_renew(conn, message->head);
+    } else if (message->type == LINK_REPORT) {
+        on_report(conn, message->head);
+    } else {
+        pass_to_listeners(conn, message);
+    }
+}
+
+/* --- Opening --- */
+
+static void on_upgraded(void *data, struct env_stream *stream, const uint8_t *early, size_t n_early)
+{
+    const struct relay_conn *model = data;
+    struct relay_conn *conn = malloc(sizeof(*conn));
+    if (conn == NULL) {
+        env_stream_close(stream, NULL, NULL);
+        return;
+    }
+    const struct link_events events = {.data = conn, .message = on_message, .closed = on_closed};
+    *conn = *model;
+    conn->link = link_open(stream, early, n_early, &events);
+    if (conn->link == NULL) {
+        free(conn);
+        return;
+    }
+    struct relay *relay = relay_of(conn->relays, &conn->handle);
+    if (relay != NULL) {
+        relay->n_conns++;
+    }
+    list_push_back(&conn->relays->conns, &conn->in_relays);
+}
+
+void conns_on_request(void *relays, struct http_exchange *ex)
+{
+    struct node_relays *r = relays;
+    struct relay_conn model = {.relays = r, .heard_us = relays_now_us(r)};
+    const char *protocol = http_header(ex, "upgrade");
+    if (!relays_identify_link(r, ex, &model.handle)) {
+        http_respond_text(ex, 401, "only a relay may open this link");
+        return;
+    }
+    const struct relay *relay = relay_of(r, &model.handle);
+    if (protocol == NULL || strcasecmp(protocol, LINK_PROTOCOL) != 0) {
+        http_respond(ex, 426, "", "Upgrade: " LINK_PROTOCOL "\r\n", NULL);
+    } else if (relay != NULL && relay->n_conns >= CONNS_PER_RELAY) {
+        http_respond_text(ex, 429, "this relay has too many links");
+    } else {
+        http_upgrade(ex, "Upgrade: " LINK_PROTOCOL "\r\nConnection: Upgrade\r\n", on_upgraded,
+                     &model);
+    }
+}

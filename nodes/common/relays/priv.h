@@ -1,0 +1,127 @@
+/* Internals of the node's side of relays. */
+#ifndef NODES_COMMON_RELAYS_PRIV_H
+#define NODES_COMMON_RELAYS_PRIV_H
+
+#include "nodes/common/relays/relays.h"
+#include "nodes/upstream/confirmation.h"
+
+#define RELAY_VERSION_MAX 48
+#define PURGES_KEPT       1024
+#define PRESENCE_PATH     "/internal/relays"
+
+/* Of one process, or the sums of several. */
+struct relay_figures {
+    int64_t processes, overloaded, load, connections, viewers;
+    double requests, hits; /* of about the last minute */
+    char version[RELAY_VERSION_MAX + 1], announcement[RELAY_ANNOUNCEMENT_MAX + 1];
+};
+
+/* A relay that is not revoked. */
+struct relay {
+    struct relay_entry entry;
+    uint8_t hash[RELAY_HASH_SIZE];
+    int64_t added_ms;
+    struct relay_figures figures; /* from all nodes */
+    int64_t seen_us;              /* when it last had a link */
+    unsigned n_conns;             /* to this node */
+};
+
+struct relay_conn {
+    struct list in_relays;
+    struct node_relays *relays;
+    struct relay_handle handle;
+    struct link *link;
+    struct relay_figures figures;
+    struct confirmation_waiter renewal;
+    int64_t heard_us, renewal_asked_us;
+    bool greeted, renewing;
+};
+
+struct purge {
+    char channel[NAME_LEN_MAX + 1]; /* "": all */
+    int64_t at_us;
+};
+
+/* What another node has said about its links. */
+struct presence_peer {
+    struct node_relays *relays;
+    struct http_call *call;
+    json_t *figures; /* by name; NULL: none */
+    int64_t at_us;
+};
+
+struct node_relays {
+    struct node *node;
+    struct env_timer tick;
+    struct list listeners;
+
+    /* tokens.c */
+    struct relay *all; /* by name */
+    size_t n;
+    const char *front_token; /* NULL: none */
+    bool outdated;           /* `all` differs from the view */
+
+    /* rounds.c */
+    struct confirmation confirmation;
+    struct env_timer next_round;
+    struct round *round; /* NULL: none runs */
+    int64_t round_began_us;
+    bool round_due; /* `next_round` runs */
+
+    /* purges.c */
+    struct view_listener accounts, lifecycle, private;
+    struct purge purges[PURGES_KEPT]; /* a ring */
+    uint64_t n_purges;
+    int64_t purges_known_us; /* the ring has all from then on */
+
+    /* conn.c */
+    struct list conns;
+
+    /* presence.c */
+    struct presence_peer peers[CONFIG_NODES_MAX];
+    struct relay_list running;
+    struct http_body *running_frame; /* the whole list; NULL: not made yet */
+};
+
+static inline int64_t relays_now_us(const struct node_relays *relays)
+{
+    return confirmation_now_us(&relays->confirmation);
+}
+
+/* --- tokens.c */
+/* Reads the relays from the view if they are outdated. */
+void tokens_refresh(struct node_relays *relays);
+struct relay *tokens_find(const struct node_relays *relays, const char *name);
+void tokens_set_gate(struct node_relays *relays);
+
+/* --- rounds.c */
+/* Confirms this node soon. */
+void rounds_request(void *relays);
+void rounds_stop(struct node_relays *relays);
+
+/* --- purges.c */
+void purges_start(struct node_relays *relays);
+void purges_stop(struct node_relays *relays);
+/* Adds the recent ones to the head of LINK_WELCOME. False: out of memory. */
+bool purges_describe(const struct node_relays *relays, json_t *welcome);
+
+/* --- conn.c */
+void conns_on_request(void *relays, struct http_exchange *ex);
+/* Closes the links that are silent or revoked. */
+void conns_check(struct node_relays *relays);
+void conns_close_all(struct node_relays *relays);
+/* Takes ownership of `head`. NULL (out of memory) closes all links, so no relay misses it. */
+void conns_tell_all(struct node_relays *relays, enum link_type type, json_t *head);
+
+/* --- presence.c */
+void presence_on_request(void *relays, struct http_exchange *ex);
+void presence_poll(struct node_relays *relays);
+/* Updates the figures and the list, and sends its changes. */
+void presence_update(struct node_relays *relays);
+void presence_send_list(struct relay_conn *conn);
+void presence_stop(struct node_relays *relays);
+bool presence_runs(const struct node_relays *relays, const struct relay *relay);
+/* Reads the numbers of a report. */
+void figures_parse(const json_t *json, struct relay_figures *figures);
+
+#endif

@@ -1,0 +1,130 @@
+/* Turns the records that remove something into purges. The recent ones are kept for relays that
+ * come from another node. */
+#include <stdio.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "nodes/common/relays/priv.h"
+#include "proto/lifecycle.pb-c.h"
+#include "views/accounts/private.h"
+#include "views/accounts/relays.h"
+#include "views/lifecycle/lifecycle.h"
+
+/* A relay that has missed older ones has lost its lease too. */
+#define KEEP_US ((int64_t)CONFIRMATION_LEASE_US * 3 / 2)
+
+/* `name` is a channel or a user, and ends at a dot. "": all. */
+static void purge(struct node_relays *r, const char *name)
+{
+    struct purge *p = &r->purges[r->n_purges % PURGES_KEPT];
+    if (r->n_purges++ >= PURGES_KEPT) {
+        r->purges_known_us = p->at_us + 1;
+    }
+    p->at_us = relays_now_us(r);
+    (void)snprintf(p->channel, sizeof(p->channel), "%.*s", (int)strcspn(name, "."), name);
+    if (!list_empty(&r->conns)) {
+        conns_tell_all(r, LINK_PURGE, json_pack("{s:s}", "channel", p->channel));
+    }
+}
+
+bool purges_describe(const struct node_relays *r, json_t *welcome)
+{
+    int64_t now_us = relays_now_us(r);
+    int64_t known_us = MIN(now_us - r->purges_known_us, KEEP_US);
+    json_t *list = json_array();
+    bool failed = false;
+    for (uint64_t i = 0; i < MIN(r->n_purges, PURGES_KEPT); i++) {
+        const struct purge *p = &r->purges[i];
+        if (now_us - p->at_us <= known_us) {
+            json_t *item = json_pack("{s:s, s:I}", "channel", p->channel, "age_ms",
+                                     (json_int_t)((now_us - p->at_us) / 1000));
+            failed |= json_array_append_new(list, item) != 0;
+        }
+    }
+    failed |= json_object_set_new(welcome, "purges", list) != 0;
+    failed |= json_object_set_new(welcome, "known_ms", json_integer(known_us / 1000)) != 0;
+    return !failed;
+}
+
+/* --- Records --- */
+
+static void on_lifecycle(void *data, const struct view_event *event)
+{
+    const struct lifecycle_outcome *outcome = event->outcome;
+    const Weir__LifecycleRecord *record = event->record;
+    if (event->verdict == VERDICT_OK &&
+        (outcome->removed || record->body_case == WEIR__LIFECYCLE_RECORD__BODY_CLIP_DELETE ||
+         record->body_case == WEIR__LIFECYCLE_RECORD__BODY_BROADCAST_DELETE)) {
+        purge(data, record->channel);
+    }
+}
+
+static int purge_channel(void *data, const char *channel)
+{
+    purge(data, channel);
+    return 0;
+}
+
+static void reload_relays(struct node_relays *r)
+{
+    r->outdated = true;
+    tokens_refresh(r);
+}
+
+static void on_account(void *data, const struct view_event *event)
+{
+    struct node_relays *r = data;
+    const struct account_outcome *outcome = event->outcome;
+    const Weir__AccountsRecord *record = event->record;
+    if (event->verdict != VERDICT_OK) {
+        return;
+    }
+    if (record->body_case == WEIR__ACCOUNTS_RECORD__BODY_RELAY_ADD ||
+        record->body_case == WEIR__ACCOUNTS_RECORD__BODY_RELAY_REVOKE) {
+        reload_relays(r);
+    } else if (outcome->standing_changed && outcome->channel != NULL) {
+        purge(r, outcome->channel);
+    } else if (outcome->standing_changed && outcome->user != NULL) {
+        purge(r, outcome->user);
+        if (accounts_channels_of(r->node->views, outcome->user, purge_channel, r) != 0) {
+            purge(r, "");
+        }
+    }
+}
+
+static void on_private(void *data, const struct view_event *event)
+{
+    const Weir__PrivateRecord *record = event->record;
+    if (event->verdict == VERDICT_OK &&
+        (record->body_case == PRIVATE_BODY(PICTURE) || record->body_case == PRIVATE_BODY(EMOTE)) &&
+        private_is_erased(record)) {
+        purge(data, record->name);
+    }
+}
+
+static void on_skipped(void *data, enum view_topic topic, uint32_t partition)
+{
+    (void)partition;
+    purge(data, "");
+    if (topic == VIEW_ACCOUNTS) {
+        reload_relays(data);
+    }
+}
+
+void purges_start(struct node_relays *r)
+{
+    r->purges_known_us = relays_now_us(r);
+    r->accounts = (struct view_listener){.data = r, .event = on_account, .skipped = on_skipped};
+    r->lifecycle = (struct view_listener){.data = r, .event = on_lifecycle, .skipped = on_skipped};
+    r->private = (struct view_listener){.data = r, .event = on_private, .skipped = on_skipped};
+    views_listen(r->node->views, VIEW_ACCOUNTS, &r->accounts);
+    views_listen(r->node->views, VIEW_LIFECYCLE, &r->lifecycle);
+    views_listen(r->node->views, VIEW_PRIVATE, &r->private);
+}
+
+void purges_stop(struct node_relays *r)
+{
+    views_unlisten(&r->accounts);
+    views_unlisten(&r->lifecycle);
+    views_unlisten(&r->private);
+}

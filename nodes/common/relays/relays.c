@@ -1,0 +1,78 @@
+#include <stdlib.h>
+
+#include "net/http/relayed.h"
+#include "nodes/common/relays/priv.h"
+
+#define TICK_US 500000
+
+static void on_tick(struct env_timer *timer)
+{
+    struct node_relays *r = timer->data;
+    tokens_refresh(r);
+    conns_check(r);
+    if (r->n > 0) {
+        presence_poll(r);
+        presence_update(r);
+    }
+    env_timer_start_aligned(timer, TICK_US, on_tick);
+}
+
+int relays_start(struct node *node, struct node_relays **ret_relays, struct error *err)
+{
+    struct node_relays *r = calloc(1, sizeof(*r));
+    if (r == NULL) {
+        return error_set(err, WEIR_ENOMEM, "relays: out of memory");
+    }
+    const struct http_route routes[] = {
+        {.method = "GET", .path = LINK_PATH, .handler = conns_on_request, .data = r},
+        {.method = "GET", .path = PRESENCE_PATH, .handler = presence_on_request, .data = r},
+    };
+    r->node = node;
+    r->outdated = true;
+    r->round_began_us = CONFIRMATION_NEVER;
+    list_init(&r->listeners);
+    list_init(&r->conns);
+    int rc = confirmation_init(&r->confirmation, node->env, rounds_request, r);
+    purges_start(r);
+    if (rc != 0 || env_timer_init(node->env, &r->tick) != 0 ||
+        env_timer_init(node->env, &r->next_round) != 0) {
+        rc = error_set(err, WEIR_ENOMEM, "relays: out of memory");
+    } else {
+        rc = node_routes(node, routes, sizeof(routes) / sizeof(routes[0]), err);
+    }
+    if (rc != 0) {
+        relays_stop(r);
+        return rc;
+    }
+    r->tick.data = r->next_round.data = r;
+    tokens_set_gate(r);
+    env_timer_start_aligned(&r->tick, TICK_US, on_tick);
+    *ret_relays = r;
+    return 0;
+}
+
+void relays_stop(struct node_relays *r)
+{
+    if (r == NULL) {
+        return;
+    }
+    http_server_set_gate(r->node->http, NULL);
+    conns_close_all(r);
+    confirmation_close(&r->confirmation);
+    rounds_stop(r);
+    purges_stop(r);
+    presence_stop(r);
+    env_timer_close(&r->tick);
+    free(r->all);
+    free(r);
+}
+
+void relays_listen(struct node_relays *r, struct relays_listener *listener)
+{
+    list_push_back(&r->listeners, &listener->link);
+}
+
+void relays_unlisten(struct relays_listener *listener)
+{
+    list_remove(&listener->link);
+}

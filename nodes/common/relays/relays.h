@@ -1,0 +1,78 @@
+/* The node's side of relays: their tokens, their control links, and the list of those that run
+ * (docs/internals/relays.md). Every node with a front role has one as `node->relays`. Loop
+ * thread. */
+#ifndef NODES_COMMON_RELAYS_RELAYS_H
+#define NODES_COMMON_RELAYS_RELAYS_H
+
+#include "nodes/common/role.h"
+#include "nodes/upstream/link.h"
+#include "nodes/upstream/relay_list.h"
+
+#define RELAY_HASH_SIZE 32
+
+struct node_relays;
+/* Start it right after the views, so that it misses no purge. It adds routes, and a gate to
+ * `node->http`. */
+int relays_start(struct node *node, struct node_relays **ret_relays, struct error *err);
+void relays_stop(struct node_relays *relays); /* may be NULL */
+
+/* --- Who sends a request --- */
+
+/* Accepts this token for the processes in front of this node. They get leases and purges, but are
+ * in no list. The text is borrowed. */
+void relays_set_front_token(struct node_relays *relays, const char *token);
+
+/* NULL: no relay, or a process in front of this node. Valid until the loop's next turn. */
+const struct relay_entry *relays_sender(struct node_relays *relays, const struct http_exchange *ex);
+
+/* A token that was valid. */
+struct relay_handle {
+    char name[RELAY_NAME_MAX + 1]; /* "": a process in front of this node */
+    uint8_t hash[RELAY_HASH_SIZE];
+};
+/* For routes that allow more than a viewer may do. False unless the relay itself asks: it adds its
+ * token to the requests of viewers too, but never LINK_TOKEN_HEADER. */
+bool relays_identify_link(struct node_relays *relays, const struct http_exchange *ex,
+                          struct relay_handle *ret_handle);
+/* False once it is revoked. */
+bool relays_still_valid(struct node_relays *relays, const struct relay_handle *handle);
+/* True while a quorum has confirmed this node within the lease. Regular calls keep that fresh. */
+bool relays_node_is_current(struct node_relays *relays);
+
+/* --- Lists --- */
+
+/* The same on all nodes, about a second after a change. */
+const struct relay_list *relays_running(const struct node_relays *relays);
+/* Calls `test` with the public address of each relay that is not revoked, until it returns true. */
+bool relays_any_url(const struct node_relays *relays,
+                    bool (*test)(const char *arg, const char *url), const char *arg);
+/* All relays with their state and figures, for operators. NULL: out of memory. */
+json_t *relays_json(struct node_relays *relays);
+/* The same in Prometheus's text format. */
+void relays_render_metrics(const struct node_relays *relays, struct bytes *out);
+
+/* --- Messages of other parts --- */
+
+/* A link to one process of a relay. It is valid during a callback only. */
+struct relay_conn;
+/* Callbacks may be NULL. They add and remove no listener. */
+struct relays_listener {
+    struct list link;
+    void *data;
+    /* Of a type that the link does not handle itself. Its contents are not trustworthy. */
+    void (*message)(void *data, struct relay_conn *from, const struct link_message *message);
+    void (*linked)(void *data, struct relay_conn *conn);
+};
+void relays_listen(struct node_relays *relays, struct relays_listener *listener);
+void relays_unlisten(struct relays_listener *listener);
+
+/* "": a process in front of this node. */
+const char *relay_conn_name(const struct relay_conn *conn);
+/* `head` is borrowed, and may be NULL. WEIR_ETOOBIG. */
+int relay_conn_send(struct relay_conn *conn, enum link_type type, const json_t *head,
+                    const void *attachment, size_t n);
+/* To all links of this node. */
+int relays_broadcast(struct node_relays *relays, enum link_type type, const json_t *head,
+                     const void *attachment, size_t n);
+
+#endif

@@ -1,0 +1,103 @@
+/* Confirms this node (nodes/upstream/confirmation.h). A round asks the leader of each partition
+ * that can have a purge for its end, and waits until this node has folded up to there. Leaders
+ * answer only with a quorum. Rounds run only while relays ask. */
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "nodes/common/relays/priv.h"
+
+#define ROUND_GAP_US     50000 /* from one start to the next */
+#define ROUND_TIMEOUT_MS 1000
+#define REFRESH_US       1000000
+
+/* A node must be complete in these to serve relays. */
+static const enum view_topic topics[] = {VIEW_ACCOUNTS, VIEW_LIFECYCLE, VIEW_PRIVATE};
+#define N_TOPICS (sizeof(topics) / sizeof(topics[0]))
+
+/* Its requests can't be cancelled, so it can outlive its owner. */
+struct round {
+    struct node_relays *relays; /* NULL: they have stopped */
+    unsigned n_open;
+    bool failed;
+    struct view_catch_up requests[];
+};
+
+static void round_end(struct round *round)
+{
+    struct node_relays *r = round->relays;
+    bool failed = round->failed;
+    free(round);
+    if (r != NULL) {
+        r->round = NULL;
+        /* Also a failed round, which starts the next one for those that wait. */
+        confirmation_advance(&r->confirmation, failed ? CONFIRMATION_NEVER : r->round_began_us);
+    }
+}
+
+static void on_caught_up(struct view_catch_up *request, int status)
+{
+    struct round *round = request->data;
+    round->failed |= status != 0;
+    if (--round->n_open == 0) {
+        round_end(round);
+    }
+}
+
+static void round_begin(struct env_timer *timer)
+{
+    struct node_relays *r = timer->data;
+    struct views *views = r->node->views;
+    size_t total = 0;
+    for (size_t t = 0; t < N_TOPICS; t++) {
+        total += views_partitions(views, topics[t]);
+    }
+    r->round_due = false;
+    r->round_began_us = relays_now_us(r);
+    struct round *round = calloc(1, sizeof(*round) + total * sizeof(round->requests[0]));
+    if (round == NULL) {
+        return;
+    }
+    r->round = round;
+    round->relays = r;
+    /* `private` may be absent: it is added after an upgrade. */
+    round->failed =
+        views_partitions(views, VIEW_ACCOUNTS) == 0 || views_partitions(views, VIEW_LIFECYCLE) == 0;
+    struct view_catch_up *request = round->requests;
+    for (size_t t = 0; t < N_TOPICS; t++) {
+        for (uint32_t p = 0; p < views_partitions(views, topics[t]); p++, request++) {
+            *request = (struct view_catch_up){.data = round, .patience_ms = ROUND_TIMEOUT_MS};
+            int rc = views_catch_up_partition(views, topics[t], p, request, on_caught_up);
+            round->n_open += rc == 0;
+            round->failed |= rc != 0;
+        }
+    }
+    if (round->n_open == 0) {
+        round_end(round);
+    }
+}
+
+void rounds_request(void *relays)
+{
+    struct node_relays *r = relays;
+    if (r->round == NULL && !r->round_due) {
+        int64_t wait_us = r->round_began_us + ROUND_GAP_US - relays_now_us(r);
+        r->round_due = true;
+        env_timer_start(&r->next_round, (uint64_t)MAX(wait_us, 0), round_begin);
+    }
+}
+
+void rounds_stop(struct node_relays *r)
+{
+    if (r->round != NULL) {
+        r->round->relays = NULL;
+    }
+    env_timer_close(&r->next_round);
+}
+
+bool relays_node_is_current(struct node_relays *r)
+{
+    if (relays_now_us(r) - r->confirmation.at_us > REFRESH_US) {
+        rounds_request(r);
+    }
+    return confirmation_is_current(&r->confirmation);
+}

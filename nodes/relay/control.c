@@ -1,0 +1,55 @@
+#include "nodes/relay/control.h"
+
+#include <sys/resource.h>
+
+#include "base/metrics.h"
+#include "net/http/relayed.h"
+#include "nodes/upstream/control.h"
+#include "nodes/version.h"
+
+/* Other parts register these metrics, with their descriptions, before the link starts. */
+static uint64_t gauge(const char *name)
+{
+    return (uint64_t)metric_value(metric_gauge(name, "", "Open connections."));
+}
+
+static uint64_t requests(const char *labels)
+{
+    return (uint64_t)metric_value(metric_counter("weir_relay_requests_total", labels, "Requests."));
+}
+
+static uint64_t us_of(struct timeval t)
+{
+    return (uint64_t)t.tv_sec * 1000000 + (uint64_t)t.tv_usec;
+}
+
+static void measure(void *data, struct control_figures *ret)
+{
+    const struct node *node = data;
+    struct rusage usage = {0};
+    (void)getrusage(RUSAGE_SELF, &usage);
+    ret->cpu_us = us_of(usage.ru_utime) + us_of(usage.ru_stime);
+    ret->hits = requests("result=\"hit\"") + requests("result=\"combined\"");
+    ret->requests = ret->hits + requests("result=\"miss\"");
+    ret->connections = http_server_connections(node->http) + gauge("weir_chat_connections") +
+                       gauge("weir_edge_instant_viewers");
+}
+
+static int start(struct node *node, void **ret_state, struct error *err)
+{
+    const struct control_options options = {.version = program_version,
+                                            .config = node->directory,
+                                            .http = node->http,
+                                            .measure = measure,
+                                            .data = node};
+    *ret_state = upstream_control(node->upstream);
+    return control_start(*ret_state, &options, err);
+}
+
+static void stop(void *state, void (*cb)(void *data), void *data)
+{
+    control_stop(state);
+    cb(data);
+}
+
+const struct role relay_control = {.name = "control", .start = start, .stop = stop};

@@ -1,0 +1,59 @@
+/* How current a node or a relay is, and the requests that wait until it is current enough.
+ *
+ * A process is confirmed at time T when it has applied every purge that was committed before T.
+ * Times are microseconds of the own monotonic clock. Between processes they travel as ages, so no
+ * clocks are compared. A delay in the network only makes a stamp stricter. Loop thread. */
+#ifndef NODES_UPSTREAM_CONFIRMATION_H
+#define NODES_UPSTREAM_CONFIRMATION_H
+
+#include "base/list.h"
+#include "net/http.h"
+
+/* Nothing is served to or by a relay with a confirmation older than this. */
+#define CONFIRMATION_LEASE_US 10000000
+#define CONFIRMATION_WAIT_US  2000000
+#define CONFIRMATION_NEVER    (INT64_MIN / 2)
+/* The milliseconds since the sender applied its last purge of the requested channel. */
+#define CONFIRMATION_STAMP_HEADER "X-Weir-Purged"
+
+struct confirmation {
+    struct env *env;
+    int64_t at_us;
+    struct list waiters; /* oldest first */
+    struct env_timer timer;
+    /* Somebody waits for a newer one. It must not advance the confirmation before it returns. */
+    void (*renew)(void *data);
+    void *data;
+};
+/* WEIR_ENOMEM. */
+int confirmation_init(struct confirmation *c, struct env *env, void (*renew)(void *data),
+                      void *data);
+/* Ends all waits. Also for a zeroed one. */
+void confirmation_close(struct confirmation *c);
+
+int64_t confirmation_now_us(const struct confirmation *c);
+/* Within the lease. */
+bool confirmation_is_current(const struct confirmation *c);
+/* Ends the waits that it satisfies. An earlier time than the present one changes nothing. */
+void confirmation_advance(struct confirmation *c, int64_t at_us);
+
+struct confirmation_waiter {
+    struct list link;
+    int64_t need_us, deadline_us;
+    /* Runs once, later. False: not within CONFIRMATION_WAIT_US. */
+    void (*cb)(struct confirmation_waiter *waiter, bool confirmed);
+};
+void confirmation_wait(struct confirmation *c, struct confirmation_waiter *waiter, int64_t need_us,
+                       void (*cb)(struct confirmation_waiter *waiter, bool confirmed));
+void confirmation_cancel(struct confirmation_waiter *waiter);
+
+/* The time at which the request's stamp requires a confirmation; CONFIRMATION_NEVER: it has
+ * none. */
+int64_t confirmation_stamp(const struct confirmation *c, const struct http_exchange *ex);
+/* Holds a request of the gate (net/http/relayed.h). It then goes to `resume`, or gets 503. */
+void confirmation_hold(struct confirmation *c, struct http_exchange *ex, int64_t need_us,
+                       void (*resume)(void *data, struct http_exchange *ex));
+/* For the gate. False: the request is held, and continues when it is confirmed at `need_us`. */
+bool confirmation_admit(struct confirmation *c, struct http_exchange *ex, int64_t need_us);
+
+#endif

@@ -1,0 +1,65 @@
+/* The relay's end of the control link (docs/internals/relays.md). Each serving process keeps one
+ * link to a node. It holds the lease, and receives purges and the list of relays. Loop thread. */
+#ifndef NODES_UPSTREAM_CONTROL_H
+#define NODES_UPSTREAM_CONTROL_H
+
+#include "nodes/upstream/link.h"
+#include "nodes/upstream/relay_list.h"
+#include "nodes/upstream/upstream.h"
+
+struct control;
+struct control *upstream_control(const struct upstream *u);
+
+/* Of this process. The first three are totals since its start. */
+struct control_figures {
+    uint64_t cpu_us, requests, hits;
+    uint64_t connections;
+};
+struct control_options {
+    const char *version;      /* static */
+    struct config *config;    /* gets the site's settings (settings.h) */
+    struct http_server *http; /* gets a gate for stamps */
+    void (*measure)(void *data, struct control_figures *ret_figures);
+    void *data;
+};
+/* Starts the link. From then on, upstream_is_confirmed requires a lease. */
+int control_start(struct control *control, const struct control_options *options,
+                  struct error *err);
+/* Also after a failed start, and more than once. */
+void control_stop(struct control *control);
+/* Why there is no lease, for people. */
+const char *control_trouble(const struct control *control);
+
+/* Changes of these two are `rerouted` events of upstream_listen. */
+const struct relay_list *control_relays(const struct control *control);
+/* NULL before the first link, and for the processes in front of a node. */
+const struct relay_entry *control_self(const struct control *control);
+
+/* Sets this relay's `announcement` in all lists, from the next link on. It must be the same in all
+ * of its processes, and fit link_text. */
+void control_announce(struct control *control, const char *text);
+/* These two are of this process, and are reported once a second. */
+void control_set_viewers(struct control *control, uint64_t n);
+void control_set_overloaded(struct control *control, bool overloaded);
+/* Per cent of a processor. */
+unsigned control_load(const struct control *control);
+
+/* Adds the stamp for a request about `key` (upstream_choose), if it needs one. */
+void control_stamp(const struct control *control, const char *key, struct upstream_hop *hop);
+
+/* `head` is borrowed, and may be NULL. WEIR_EUNAVAILABLE: there is no link. WEIR_ETOOBIG. */
+int control_send(struct control *control, enum link_type type, const json_t *head,
+                 const void *attachment, size_t n);
+/* Callbacks may be NULL. They add and remove no listener. */
+struct control_listener {
+    struct list link;
+    void *data;
+    /* Of a type that the link does not handle itself. */
+    void (*message)(void *data, const struct link_message *message);
+    /* A node has accepted a new link. */
+    void (*linked)(void *data);
+};
+void control_listen(struct control *control, struct control_listener *listener);
+void control_unlisten(struct control_listener *listener);
+
+#endif

@@ -1,0 +1,185 @@
+/* The start and the end of the control link, and what it tells a relay about the site. */
+#include <assert.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "net/http/relayed.h"
+#include "nodes/upstream/control/priv.h"
+#include "nodes/upstream/settings.h"
+
+int control_new(struct upstream *u, struct control **ret_control, struct error *err)
+{
+    struct control *c = calloc(1, sizeof(*c));
+    if (c == NULL) {
+        return error_set(err, WEIR_ENOMEM, "relay: out of memory");
+    }
+    *ret_control = c;
+    c->upstream = u;
+    list_init(&c->listeners);
+    c->all_purged_us = CONFIRMATION_NEVER;
+    for (unsigned i = 0; i < CONTROL_STAMP_SLOTS; i++) {
+        c->purged_us[i] = CONFIRMATION_NEVER;
+    }
+    return 0;
+}
+
+static bool admit(void *data, struct http_exchange *ex)
+{
+    struct confirmation *confirmation = data;
+    return confirmation_admit(confirmation, ex, confirmation_stamp(confirmation, ex));
+}
+
+int control_start(struct control *c, const struct control_options *options, struct error *err)
+{
+    struct env *env = c->upstream->env;
+    if (confirmation_init(&c->confirmation, env, control_renew_now, c) != 0 ||
+        env_timer_init(env, &c->timer) != 0 || env_timer_init(env, &c->expiry) != 0 ||
+        env_timer_init(env, &c->reporter) != 0) {
+        return error_set(err, WEIR_ENOMEM, "relay: out of memory");
+    }
+    c->timer.data = c->expiry.data = c->reporter.data = c;
+    c->options = *options;
+    http_server_set_gate(options->http,
+                         &(struct http_gate){.data = &c->confirmation, .admit = admit});
+    (void)snprintf(c->trouble, sizeof(c->trouble), "no node has confirmed this relay yet");
+    control_report_start(c);
+    c->node = c->upstream->own_choice % c->upstream->n_nodes;
+    control_dial(c);
+    return 0;
+}
+
+void control_stop(struct control *c)
+{
+    control_hang_up(c);
+    if (c->options.http != NULL) {
+        http_server_set_gate(c->options.http, NULL);
+        c->options.http = NULL;
+    }
+    confirmation_close(&c->confirmation);
+    env_timer_close(&c->timer);
+    env_timer_close(&c->expiry);
+    env_timer_close(&c->reporter);
+    c->timer = c->expiry = c->reporter = (struct env_timer){0};
+}
+
+void control_free(struct control *c)
+{
+    if (c != NULL) {
+        relay_list_close(&c->relays);
+        free(c);
+    }
+}
+
+struct control *upstream_control(const struct upstream *u)
+{
+    return u->control;
+}
+
+const char *control_trouble(const struct control *c)
+{
+    return c->trouble;
+}
+
+const struct relay_list *control_relays(const struct control *c)
+{
+    return &c->relays;
+}
+
+const struct relay_entry *control_self(const struct control *c)
+{
+    return c->self.name[0] != '\0' ? &c->self : NULL;
+}
+
+void control_announce(struct control *c, const char *text)
+{
+    assert(strlen(text) < sizeof(c->announcement));
+    (void)snprintf(c->announcement, sizeof(c->announcement), "%s", text);
+}
+
+/* --- Messages --- */
+
+int control_send(struct control *c, enum link_type type, const json_t *head, const void *attachment,
+                 size_t n)
+{
+    if (c->state != CONTROL_LINKED && c->state != CONTROL_RENEWING) {
+        return WEIR_EUNAVAILABLE;
+    }
+    struct http_body *frame = link_encode(type, head, attachment, n);
+    if (frame == NULL) {
+        return WEIR_ETOOBIG;
+    }
+    link_send_frame(c->link, frame);
+    http_body_unref(frame);
+    return 0;
+}
+
+void control_listen(struct control *c, struct control_listener *listener)
+{
+    list_push_back(&c->listeners, &listener->link);
+}
+
+void control_unlisten(struct control_listener *listener)
+{
+    list_remove(&listener->link);
+}
+
+static void learn_nodes(struct control *c, const json_t *nodes)
+{
+    struct config_url urls[CONFIG_NODES_MAX];
+    unsigned n = 0;
+    for (size_t i = 0; i < json_array_size(nodes) && n < CONFIG_NODES_MAX; i++) {
+        const char *url = json_string_value(json_array_get(nodes, i));
+        n += url != NULL && config_url_parse(url, &urls[n], NULL) == 0;
+    }
+    upstream_nodes_learn(c->upstream, urls, n);
+}
+
+int control_welcome(struct control *c, const json_t *welcome)
+{
+    const json_t *self = json_object_get(welcome, "relay");
+    if (self != NULL && !relay_entry_parse(self, &c->self)) {
+        return WEIR_EPROTO;
+    }
+    site_settings_apply(json_object_get(welcome, "settings"), c->options.config);
+    learn_nodes(c, json_object_get(welcome, "nodes"));
+    lease_catch_up(c, welcome);
+    control_report(c);
+    LIST_FOREACH(it, &c->listeners)
+    {
+        const struct control_listener *l = list_entry(it, struct control_listener, link);
+        if (l->linked != NULL) {
+            l->linked(l->data);
+        }
+    }
+    return 0;
+}
+
+static int change_relays(struct control *c, const json_t *changes)
+{
+    uint64_t generation = c->relays.generation;
+    int rc = relay_list_apply(&c->relays, changes);
+    if (c->relays.generation != generation) {
+        upstream_tell_rerouted(c->upstream);
+    }
+    return rc;
+}
+
+int control_receive(struct control *c, const struct link_message *message)
+{
+    if (message->type == LINK_PURGE) {
+        lease_purge(c, json_string_value(json_object_get(message->head, "channel")));
+        return 0;
+    }
+    if (message->type == LINK_RELAYS) {
+        return change_relays(c, message->head);
+    }
+    LIST_FOREACH(it, &c->listeners)
+    {
+        const struct control_listener *l = list_entry(it, struct control_listener, link);
+        if (l->message != NULL) {
+            l->message(l->data, message);
+        }
+    }
+    return 0;
+}

@@ -1,0 +1,119 @@
+/* The lease of a relay's process, its purges, and the stamps that they put on its requests. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <sys/param.h>
+
+#include "base/map.h"
+#include "base/metrics.h"
+#include "nodes/upstream/control/priv.h"
+
+METRIC_STATIC(gauge, confirmed, "weir_relay_confirmed", "1 while this relay has a lease.");
+METRIC_STATIC_ARRAY(
+    counter, purges, "weir_relay_purges_total",
+    "Purges that this relay applied.", [false] = "scope=\"channel\"", [true] = "scope=\"all\"");
+
+/* --- The lease --- */
+
+bool control_is_confirmed(const struct control *c)
+{
+    bool started = c->options.config != NULL;
+    return !started || (c->has_lease && confirmation_is_current(&c->confirmation));
+}
+
+void lease_end(struct control *c)
+{
+    if (!c->has_lease) {
+        return;
+    }
+    c->has_lease = false;
+    c->confirmation.at_us = CONFIRMATION_NEVER;
+    env_timer_stop(&c->expiry);
+    metric_set(confirmed, 0);
+    log_warn("relay_unconfirmed", "reason=\"%s\"", c->trouble);
+    upstream_tell_lease(c->upstream, false);
+    lease_purge(c, NULL);
+}
+
+static void on_expired(struct env_timer *timer)
+{
+    lease_end(timer->data);
+}
+
+void lease_extend(struct control *c, int64_t confirmed_us)
+{
+    if (!confirmation_is_current(&c->confirmation)) {
+        lease_end(c); /* after a pause of the process, the timer may not have run yet */
+    }
+    int64_t left_us = MAX(confirmed_us, c->confirmation.at_us) + CONFIRMATION_LEASE_US -
+                      confirmation_now_us(&c->confirmation);
+    if (left_us <= 0) {
+        return;
+    }
+    bool begins = !c->has_lease;
+    c->has_lease = true;
+    env_timer_start(&c->expiry, (uint64_t)left_us, on_expired);
+    if (begins) {
+        /* A parent may still lack a purge that was committed before this lease. */
+        c->all_purged_us = confirmation_now_us(&c->confirmation);
+    }
+    confirmation_advance(&c->confirmation, confirmed_us);
+    if (begins) {
+        (void)snprintf(c->trouble, sizeof(c->trouble), "its lease has ended");
+        metric_set(confirmed, 1);
+        log_info("relay_confirmed", "name=%s", c->self.name);
+        upstream_tell_lease(c->upstream, true);
+    }
+}
+
+/* --- Purges --- */
+
+static unsigned slot_of(const char *channel)
+{
+    return map_hash_text(channel) % CONTROL_STAMP_SLOTS;
+}
+
+void lease_purge(struct control *c, const char *channel)
+{
+    bool all = channel == NULL || channel[0] == '\0';
+    int64_t *stamp_us = all ? &c->all_purged_us : &c->purged_us[slot_of(channel)];
+    *stamp_us = confirmation_now_us(&c->confirmation); /* first: a listener may fetch again */
+    metric_add(purges[all], 1);
+    upstream_tell_purge(c->upstream, all ? NULL : channel);
+}
+
+/* Whatever the node folded before this process was confirmed has been applied here. The message's
+ * delay makes every fold look later, which errs towards purging. */
+void lease_catch_up(struct control *c, const json_t *welcome)
+{
+    const json_t *recent = json_object_get(welcome, "purges");
+    int64_t gap_us = confirmation_now_us(&c->confirmation) - c->confirmation.at_us;
+    if (!c->has_lease) {
+        return; /* nothing is kept */
+    }
+    if (link_number(welcome, "known_ms", INT32_MAX) * 1000 < gap_us) {
+        lease_purge(c, NULL);
+        return;
+    }
+    for (size_t i = 0; i < json_array_size(recent); i++) {
+        const json_t *purge = json_array_get(recent, i);
+        if (link_number(purge, "age_ms", INT32_MAX) * 1000 <= gap_us) {
+            lease_purge(c, json_string_value(json_object_get(purge, "channel")));
+        }
+    }
+}
+
+/* A server whose confirmation is older than the lease serves nothing, so older purges need no
+ * stamp. */
+void control_stamp(const struct control *c, const char *key, struct upstream_hop *hop)
+{
+    if (key == NULL || !c->has_lease) {
+        return;
+    }
+    int64_t purged_us = MAX(c->all_purged_us, c->purged_us[slot_of(key)]);
+    int64_t age_us = confirmation_now_us(&c->confirmation) - purged_us;
+    if (age_us < CONFIRMATION_LEASE_US) {
+        char age_ms[24];
+        (void)snprintf(age_ms, sizeof(age_ms), "%" PRId64, age_us / 1000);
+        upstream_hop_add_header(hop, CONFIRMATION_STAMP_HEADER, age_ms);
+    }
+}

@@ -1,0 +1,85 @@
+/* Internals of the relay's end of the control link. */
+#ifndef NODES_UPSTREAM_CONTROL_PRIV_H
+#define NODES_UPSTREAM_CONTROL_PRIV_H
+
+#include "base/logging.h"
+#include "nodes/upstream/confirmation.h"
+#include "nodes/upstream/control.h"
+#include "nodes/upstream/upstream_priv.h"
+
+/* Channels share these slots. A collision only adds a stamp to other requests. */
+#define CONTROL_STAMP_SLOTS 1024
+
+enum control_state {
+    CONTROL_IDLE, /* before the start, after the end, and after a revocation */
+    CONTROL_PAUSED,
+    CONTROL_DIALLING,
+    CONTROL_GREETING,
+    CONTROL_LINKED,
+    CONTROL_RENEWING,
+};
+
+struct control {
+    struct upstream *upstream;
+    struct control_options options;
+    struct list listeners;
+
+    /* dial.c */
+    enum control_state state;
+    struct env_timer timer; /* of the state */
+    unsigned node;          /* in upstream->nodes */
+    struct upstream_hop hop;
+    struct http_call *call;
+    struct link *link;
+    unsigned failures;       /* since the last lease */
+    int64_t renewal_sent_us; /* of the last one */
+    int64_t renewal_took_us;
+    char trouble[320];
+    bool token_refused; /* `trouble` says so */
+    struct log_throttle complaints;
+
+    /* lease.c */
+    struct confirmation confirmation;
+    struct env_timer expiry;
+    bool has_lease; /* as the listeners were told */
+    int64_t all_purged_us, purged_us[CONTROL_STAMP_SLOTS];
+
+    /* control.c */
+    struct relay_list relays;
+    struct relay_entry self; /* without a name: unknown */
+    char announcement[RELAY_ANNOUNCEMENT_MAX + 1];
+
+    /* report.c */
+    struct env_timer reporter;
+    struct control_figures measured;
+    int64_t measured_us;
+    double recent_requests, recent_hits;
+    uint64_t viewers;
+    unsigned load;
+    bool busy, overloaded;
+};
+
+/* --- control.c */
+/* WEIR_EPROTO. */
+int control_welcome(struct control *c, const json_t *welcome);
+int control_receive(struct control *c, const struct link_message *message);
+
+/* --- dial.c */
+void control_dial(struct control *c);
+void control_hang_up(struct control *c);
+/* Asks for a lease that is newer than this moment. */
+void control_renew_now(void *control);
+
+/* --- lease.c */
+void lease_extend(struct control *c, int64_t confirmed_us);
+void lease_end(struct control *c);
+/* NULL or "": all channels. */
+void lease_purge(struct control *c, const char *channel);
+/* Applies the purges that were missed before this link. */
+void lease_catch_up(struct control *c, const json_t *welcome);
+
+/* --- report.c */
+void control_report_start(struct control *c);
+void control_report(struct control *c);
+
+#endif

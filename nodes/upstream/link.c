@@ -1,0 +1,214 @@
+#include "nodes/upstream/link.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "proto/frame.h"
+
+struct link {
+    struct env_stream *stream;
+    struct link_events events;
+    struct frame_parser parser;
+    struct env_defer defer; /* the start, then the report of a failure */
+    int failure;            /* 0: none */
+    bool delivering, freed;
+};
+
+struct link_write {
+    struct env_send send;
+    struct http_body *frame;
+};
+
+void link_free(struct link *link)
+{
+    if (link == NULL) {
+        return;
+    }
+    if (!link->freed) {
+        link->freed = true;
+        env_defer_cancel(&link->defer);
+        env_stream_close(link->stream, NULL, NULL);
+    }
+    if (!link->delivering) {
+        frame_parser_close(&link->parser);
+        free(link);
+    }
+}
+
+static void report_failure(struct env_defer *defer)
+{
+    struct link *link = defer->data;
+    link->events.closed(link->events.data, link->failure);
+}
+
+/* The owner learns of it later, because it may be sending to a list of links now. */
+static void fail(struct link *link, int status)
+{
+    if (link->failure == 0 && !link->freed) {
+        link->failure = status;
+        env_stream_read_stop(link->stream);
+        env_defer_cancel(&link->defer);
+        env_defer(env_stream_env(link->stream), &link->defer, report_failure);
+    }
+}
+
+/* --- Receiving --- */
+
+static void deliver(struct link *link, const struct frame *frame)
+{
+    const struct link_message message = {
+        .type = (enum link_type)frame->type,
+        .head = json_loadb((const char *)frame->head, frame->head_len, 0, NULL),
+        .attachment = frame->attachment,
+        .n = frame->attachment_len};
+    if (json_is_object(message.head)) {
+        link->events.message(link->events.data, &message);
+    } else {
+        fail(link, WEIR_EPROTO);
+    }
+    json_decref(message.head);
+}
+
+static void deliver_all(struct link *link)
+{
+    struct frame frame;
+    int rc = 0;
+    link->delivering = true;
+    while (!link->freed && link->failure == 0 &&
+           (rc = frame_parser_next(&link->parser, &frame, NULL)) == 1) {
+        deliver(link, &frame);
+    }
+    link->delivering = false;
+    if (link->freed) {
+        link_free(link);
+    } else if (rc < 0) {
+        fail(link, rc);
+    }
+}
+
+static void on_read(struct env_stream *stream, const uint8_t *data, size_t n, int status)
+{
+    struct link *link = env_stream_data(stream);
+    int rc = status < 0 ? status : frame_parser_feed(&link->parser, data, n);
+    if (rc != 0) {
+        fail(link, rc);
+    } else {
+        deliver_all(link);
+    }
+}
+
+static void start_reading(struct env_defer *defer)
+{
+    struct link *link = defer->data;
+    env_stream_read_start(link->stream, on_read);
+    deliver_all(link);
+}
+
+struct link *link_open(struct env_stream *stream, const uint8_t *early, size_t n_early,
+                       const struct link_events *events)
+{
+    struct link *link = calloc(1, sizeof(*link));
+    if (link == NULL) {
+        env_stream_close(stream, NULL, NULL);
+        return NULL;
+    }
+    link->stream = stream;
+    link->events = *events;
+    link->defer.data = link;
+    frame_parser_init(&link->parser, LINK_FRAME_MAX);
+    env_stream_set_data(stream, link);
+    if (n_early > 0 && (frame_parser_feed(&link->parser, early, n_early) != 0 ||
+                        frame_parser_keep(&link->parser) != 0)) {
+        link_free(link);
+        return NULL;
+    }
+    env_defer(env_stream_env(stream), &link->defer, start_reading);
+    return link;
+}
+
+/* --- Sending --- */
+
+struct http_body *link_encode(enum link_type type, const json_t *head, const void *attachment,
+                              size_t n)
+{
+    char *text = head != NULL ? json_dumps(head, JSON_COMPACT) : strdup("{}");
+    if (text == NULL || n > LINK_FRAME_MAX) {
+        free(text);
+        return NULL;
+    }
+    const struct frame frame = {.type = (uint16_t)type,
+                                .head = (const uint8_t *)text,
+                                .head_len = (uint32_t)strlen(text),
+                                .attachment = attachment,
+                                .attachment_len = (uint32_t)n};
+    struct bytes out;
+    bytes_init(&out, LINK_FRAME_MAX);
+    frame_put(&out, &frame);
+    free(text);
+    if (bytes_error(&out) != 0) {
+        bytes_close(&out);
+        return NULL;
+    }
+    return http_body_new(out.data, out.len);
+}
+
+/* The reader detects a broken connection. */
+static void on_sent(struct env_send *send, int status)
+{
+    struct link_write *write = send->data;
+    (void)status;
+    http_body_unref(write->frame);
+    free(write);
+}
+
+void link_send_frame(struct link *link, struct http_body *frame)
+{
+    if (link->failure != 0) {
+        return;
+    }
+    if (env_stream_queued_bytes(link->stream) > LINK_UNSENT_MAX) {
+        fail(link, WEIR_EBUSY);
+        return;
+    }
+    struct link_write *write = frame != NULL ? calloc(1, sizeof(*write)) : NULL;
+    if (write == NULL) {
+        fail(link, WEIR_ENOMEM);
+        return;
+    }
+    write->send.data = write;
+    write->frame = http_body_ref(frame);
+    const struct iovec iov = {.iov_base = frame->data, .iov_len = frame->len};
+    env_stream_send(link->stream, &write->send, &iov, 1, on_sent);
+}
+
+void link_send(struct link *link, enum link_type type, json_t *head)
+{
+    struct http_body *frame = head != NULL ? link_encode(type, head, NULL, 0) : NULL;
+    link_send_frame(link, frame);
+    http_body_unref(frame);
+    json_decref(head);
+}
+
+/* --- Members --- */
+
+int64_t link_number(const json_t *object, const char *name, int64_t max)
+{
+    json_int_t value = json_integer_value(json_object_get(object, name));
+    return value >= 0 && value <= max ? value : 0;
+}
+
+bool link_text(const json_t *object, const char *name, char *ret_text, size_t size)
+{
+    const char *text = json_string_value(json_object_get(object, name));
+    ret_text[0] = '\0';
+    if (text == NULL || strlen(text) >= size) {
+        return false;
+    }
+    for (const char *c = text; *c != '\0'; c++) {
+        if (*c < ' ' || *c > '~' || *c == '"' || *c == '\\') {
+            return false;
+        }
+    }
+    memcpy(ret_text, text, strlen(text) + 1);
+    return true;
+}

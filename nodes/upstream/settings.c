@@ -1,0 +1,55 @@
+#include "nodes/upstream/settings.h"
+
+#include <assert.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "config/table.h"
+
+/* Numbers and addresses that viewers may know. The limits of a machine are the relay's own. */
+static const char *const names[] = {
+    "site.url",
+    "chat.rate_ms",
+    "chat.sample_per_s",
+};
+#define N_NAMES (sizeof(names) / sizeof(names[0]))
+
+static const struct option_spec *spec_of(const char *name)
+{
+    const struct option_spec *spec = option_find(name);
+    assert(spec != NULL && (spec->type == OPTION_U32 || spec->type == OPTION_URL));
+    return spec;
+}
+
+static json_t *value_of(const struct option_spec *spec, const struct config *config)
+{
+    const char *member = (const char *)config + spec->at;
+    uint32_t number = 0;
+    if (spec->type == OPTION_URL) {
+        return json_string(member);
+    }
+    memcpy(&number, member, sizeof(number));
+    return json_sprintf("%u", number);
+}
+
+json_t *site_settings_json(const struct config *config)
+{
+    json_t *settings = json_object();
+    for (size_t i = 0; i < N_NAMES; i++) {
+        (void)json_object_set_new(settings, names[i], value_of(spec_of(names[i]), config));
+    }
+    return settings;
+}
+
+void site_settings_apply(const json_t *settings, struct config *config)
+{
+    for (size_t i = 0; i < N_NAMES; i++) {
+        const char *given = json_string_value(json_object_get(settings, names[i]));
+        char value[CONFIG_URL_MAX];
+        struct error ignored = {0};
+        if (given != NULL && given[0] != '\0' && strlen(given) < sizeof(value)) {
+            (void)snprintf(value, sizeof(value), "%s", given);
+            (void)option_set(spec_of(names[i]), value, config, &ignored);
+        }
+    }
+}

@@ -1,0 +1,187 @@
+#include "views/accounts/relays.h"
+
+#include <assert.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include <sodium.h>
+
+#include "views/accounts/priv.h"
+#include "views/text.h"
+
+#define TOKEN_PREFIX "wr_"
+#define RANDOM_CHARS 43
+
+/* --- Names and tokens --- */
+
+bool account_relay_name_valid(const char *name)
+{
+    size_t n = strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789-_.");
+    return n > 0 && n <= ACCOUNT_RELAY_NAME_MAX && name[n] == '\0' &&
+           strchr("-_.", name[0]) == NULL;
+}
+
+void account_relay_token_make(const char *name, const uint8_t random[ACCOUNT_RANDOM_SIZE],
+                              char ret_token[ACCOUNT_RELAY_TOKEN_SIZE],
+                              uint8_t ret_hash[ACCOUNT_HASH_SIZE])
+{
+    assert(account_relay_name_valid(name));
+    int n = snprintf(ret_token, ACCOUNT_RELAY_TOKEN_SIZE, TOKEN_PREFIX "%s_", name);
+    sodium_bin2base64(ret_token + n, RANDOM_CHARS + 1, random, ACCOUNT_RANDOM_SIZE,
+                      sodium_base64_VARIANT_URLSAFE_NO_PADDING);
+    account_secret_hash(ret_token, ret_hash);
+}
+
+bool account_relay_token_name(const char *token, char ret_name[ACCOUNT_RELAY_NAME_MAX + 1])
+{
+    const size_t skip = strlen(TOKEN_PREFIX);
+    size_t len = strnlen(token, ACCOUNT_RELAY_TOKEN_SIZE);
+    if (len == ACCOUNT_RELAY_TOKEN_SIZE || len <= skip + 1 + RANDOM_CHARS ||
+        strncmp(token, TOKEN_PREFIX, skip) != 0) {
+        return false;
+    }
+    size_t n = len - skip - 1 - RANDOM_CHARS;
+    memcpy(ret_name, token + skip, n);
+    ret_name[n] = '\0';
+    return token[skip + n] == '_' && account_relay_name_valid(ret_name);
+}
+
+/* --- The fold --- */
+
+/* An absent relay has no token. */
+static int relay_get(struct fold_txn *txn, const char *name, struct view_key *ret_key,
+                     Weir__RelayAdd **ret_relay)
+{
+    view_key_begin(ret_key, 'R', name);
+    return value_get(txn, ret_key, &weir__relay_add__descriptor, ret_relay);
+}
+
+/* Sets the verdict if there would be too many. */
+static int change_count(struct account_fold *f, int change)
+{
+    struct view_key k;
+    int64_t n = 0;
+    view_key_init(&k, 'N');
+    int rc = value_get_number(f->txn, &k, &n);
+    if (rc != 0) {
+        return rc;
+    }
+    n = MAX(n, 0) + change;
+    if (n > ACCOUNT_RELAYS_MAX) {
+        return account_refuse(f, VERDICT_LIMIT);
+    }
+    return value_put_number(f->txn, &k, n);
+}
+
+static bool is_region(const char *name)
+{
+    return name[0] == '\0' || account_relay_name_valid(name);
+}
+
+static bool is_valid(const Weir__RelayAdd *m)
+{
+    return account_relay_name_valid(m->name) && m->token_hash.len == ACCOUNT_HASH_SIZE &&
+           m->public_url[0] != '\0' && text_valid_within(m->public_url, ACCOUNT_RELAY_URL_MAX) &&
+           is_region(m->region) && is_region(m->upstream_region);
+}
+
+int account_fold_relay_add(struct account_fold *f, const Weir__RelayAdd *m)
+{
+    Weir__RelayAdd *known = NULL;
+    struct view_key k;
+    if (!is_valid(m)) {
+        return account_refuse(f, VERDICT_MALFORMED);
+    }
+    int rc = relay_get(f->txn, m->name, &k, &known);
+    if (rc != 0) {
+        return rc;
+    }
+    if (known->token_hash.len != 0) {
+        return account_refuse(f, VERDICT_EXISTS);
+    }
+    rc = change_count(f, 1);
+    if (rc != 0 || f->verdict != VERDICT_OK) {
+        return rc;
+    }
+    Weir__RelayAdd stored = *m;
+    stored.time = f->record->append_ms;
+    return value_put(f->txn, &k, &stored.base);
+}
+
+int account_fold_relay_revoke(struct account_fold *f, const Weir__RelayRevoke *m)
+{
+    Weir__RelayAdd *known = NULL;
+    struct view_key k;
+    if (!account_relay_name_valid(m->name)) {
+        return account_refuse(f, VERDICT_MALFORMED);
+    }
+    int rc = relay_get(f->txn, m->name, &k, &known);
+    if (rc != 0) {
+        return rc;
+    }
+    if (known->token_hash.len != ACCOUNT_HASH_SIZE) {
+        return account_refuse(f, VERDICT_NOT_FOUND);
+    }
+    const struct view_key revoked = view_key_of('X', known->token_hash.data, ACCOUNT_HASH_SIZE);
+    rc = fold_put(f->txn, revoked.data, revoked.len, "", 0);
+    if (rc == 0) {
+        rc = fold_delete(f->txn, k.data, k.len);
+    }
+    return rc == 0 ? change_count(f, -1) : rc;
+}
+
+/* --- Queries --- */
+
+static int read_begin(struct views *views, struct fold_txn **ret_txn)
+{
+    uint32_t partition = views_partition(views, VIEW_ACCOUNTS, ACCOUNT_RELAYS_KEY);
+    return views_read_begin(views, VIEW_ACCOUNTS, partition, ret_txn);
+}
+
+struct relay_walk {
+    struct fold_txn *txn;
+    accounts_relay_cb cb;
+    void *data;
+};
+
+static int walk_one(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
+                    size_t len)
+{
+    const struct relay_walk *w = data;
+    Weir__RelayAdd *relay = NULL;
+    (void)key;
+    (void)key_len;
+    int rc = value_unpack(w->txn, value, len, &weir__relay_add__descriptor, &relay);
+    if (rc != 0) {
+        return rc;
+    }
+    return is_valid(relay) ? w->cb(w->data, relay) : WEIR_ECORRUPT;
+}
+
+int accounts_relays(struct views *views, accounts_relay_cb cb, void *data)
+{
+    struct relay_walk w = {.cb = cb, .data = data};
+    int rc = read_begin(views, &w.txn);
+    if (rc == 0) {
+        rc = fold_scan(w.txn, "R", 1, false, walk_one, &w);
+        views_read_end(w.txn);
+    }
+    return rc;
+}
+
+bool accounts_relay_was_revoked(struct views *views, const char *token)
+{
+    struct fold_txn *txn = NULL;
+    uint8_t hash[ACCOUNT_HASH_SIZE];
+    const uint8_t *value = NULL;
+    size_t len = 0;
+    if (read_begin(views, &txn) != 0) {
+        return false;
+    }
+    account_secret_hash(token, hash);
+    const struct view_key k = view_key_of('X', hash, sizeof(hash));
+    int rc = fold_read(txn, k.data, k.len, &value, &len);
+    views_read_end(txn);
+    return rc == 0;
+}
