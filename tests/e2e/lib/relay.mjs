@@ -54,6 +54,12 @@ export class Relay {
     return added.token;
   }
 
+  /** The port of the node to which it last opened its control link. */
+  linkedPort() {
+    const links = [...readFileSync(this.log, 'utf8').matchAll(/relay_linked node=.*:(\d+)/g)];
+    return Number(links.at(-1)?.[1]);
+  }
+
   revoke() {
     return this.cluster.admin('DELETE', `/api/admin/relays/${this.name}`);
   }
