@@ -2,31 +2,13 @@
 import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
-import { join } from 'node:path';
-import { createInterface } from 'node:readline';
-import { sleep, top } from '../../tests/e2e/lib/cluster.mjs';
-import { cpuSeconds, print, residentMb, start, withCluster } from '../lib/run.mjs';
+import { sleep } from '../../tests/e2e/lib/cluster.mjs';
+import { CONNECTIONS_PER_PROCESS, crowd, printReaders, writers } from '../lib/crowd.mjs';
+import { cpuSeconds, print, range, residentMb, sum, withCluster } from '../lib/run.mjs';
 
-const PER_GATEWAY = 18_000;
 const RULES_MS = 4000; // a new cluster then has the newest fold rules
 const SECONDS = Number(process.env.BENCH_SECONDS ?? 15);
 const CONFIG = 'chat.rate_ms = 0\nlog.segment_mib = 64';
-const sum = (all, of) => all.reduce((n, x) => n + of(x), 0);
-const range = (n) => [...Array(n).keys()];
-
-async function crowd(connections, rooms, node, { spare = node, tokens = [], firstRoom = 0 } = {}) {
-  const child = start(join(top, 'build/bench/crowd/crowd'), [connections, rooms, firstRoom, node.ports.http, spare.ports.http, ...tokens], { stdio: ['pipe', 'pipe', 'inherit'] });
-  const lines = createInterface(child.stdout)[Symbol.asyncIterator]();
-  const answer = async () => JSON.parse((await lines.next()).value);
-  await answer();
-  return { pid: child.pid, ask: (rate = 0) => child.stdin.write(`${rate}\n`) && answer() };
-}
-
-async function writers(cluster, node, users, rooms) {
-  const tokens = [];
-  for (const i of range(users)) tokens.push((await cluster.user(`${node.name}_${i}`)).token);
-  return crowd(users, rooms, node, { tokens });
-}
 
 /** Adds nodes that only serve chat, until there are so many. */
 async function grow(cluster, n) {
@@ -37,15 +19,6 @@ async function grow(cluster, n) {
     node.start();
   }
   await cluster.ready();
-}
-
-async function printReaders(name, readers) {
-  const reports = await Promise.all(readers.map((r) => r.ask()));
-  const longest = new Map();
-  for (const [message, ns] of reports.flatMap((r) => r.longest)) longest.set(message, Math.max(ns, longest.get(message) ?? 0));
-  const sorted = Float64Array.from(longest.values()).sort();
-  for (const p of [50, 90, 99, 100]) print(`crowd.${name}.p${p}`, sorted[Math.ceil(sorted.length * p / 100) - 1] / 1e6, 'ms');
-  for (const what of ['messages', 'repeats', 'different', 'moved', 'errors']) print(`crowd.${name}.${what}`, sum(reports, (r) => r[what]), 'in all');
 }
 
 async function write(cluster, senders, rate, readers, meanwhile = () => {}) {
@@ -64,7 +37,7 @@ async function write(cluster, senders, rate, readers, meanwhile = () => {}) {
 
 const modes = {
   async room(cluster, connections = 20_000, rate = 20) {
-    const gateways = Math.ceil(connections / PER_GATEWAY);
+    const gateways = Math.ceil(connections / CONNECTIONS_PER_PROCESS);
     await grow(cluster, gateways);
     const senders = [await writers(cluster, cluster.nodes[2], 2 * rate, 1)];
     const readers = await Promise.all(range(gateways).map((i) => crowd(Math.ceil(connections / gateways), 1, cluster.nodes[i])));
@@ -72,7 +45,7 @@ const modes = {
       for (const { pid } of [readers[i], cluster.nodes[i].process]) execFileSync('taskset', ['-cp', i % availableParallelism(), pid]);
     }
     await write(cluster, senders, rate, readers);
-    await printReaders('readers', readers);
+    await printReaders('crowd.readers', readers);
   },
   async rate(cluster, rate = 17_000, gateways = 3) {
     await sleep(RULES_MS);
@@ -88,9 +61,9 @@ const modes = {
     const each = Math.ceil(rooms / gateways);
     const readers = await Promise.all(range(gateways).map((i) => crowd(each, rooms, cluster.nodes[i], { firstRoom: i * each })));
     await write(cluster, senders, rate, readers);
-    await printReaders('readers', readers);
+    await printReaders('crowd.readers', readers);
   },
-  async failover(cluster, connections = PER_GATEWAY, number = 4) {
+  async failover(cluster, connections = CONNECTIONS_PER_PROCESS, number = 4) {
     await grow(cluster, number);
     const [[a, b], victim] = [cluster.nodes, cluster.nodes[number - 1]];
     const senders = [await writers(cluster, a, 10, 1)];
@@ -98,8 +71,8 @@ const modes = {
     const moved = await Promise.all([a, b].map((node) => crowd(connections / 2, 1, victim, { spare: node })));
     for (const [name, meanwhile] of [['before'], ['after', () => victim.kill()]]) {
       await write(cluster, senders, 5, [...others, ...moved], meanwhile);
-      await printReaders(`${name}.others`, others);
-      await printReaders(`${name}.affected`, moved);
+      await printReaders(`crowd.${name}.others`, others);
+      await printReaders(`crowd.${name}.affected`, moved);
     }
   },
 };

@@ -5,28 +5,20 @@ import { sleep, until } from '../../tests/e2e/lib/cluster.mjs';
 import { liveReady, parseStrictly } from '../../tests/e2e/lib/hls.mjs';
 import { instantUrl, watchInstant } from '../../tests/e2e/lib/instant.mjs';
 import { workerOf } from '../../tests/e2e/lib/media.mjs';
+import { Playback } from '../lib/playback.mjs';
 import { film, print, sendFilm, stops, withCluster } from '../lib/run.mjs';
 
 const rounds = Number(process.argv[2] ?? 2);
 const PLAYERS = 50;
 const CALM_MS = 12_000;
-const CATCH_UP = 0.1; // faster than the clock, while more than the margin is buffered
 const playlists = new Set();
 const refused = [];
 let isOver = false;
 
-class Player {
+class Player extends Playback {
   constructor(mode, margin) {
-    Object.assign(this, { mode, margin, stalls: [], dry: undefined });
-  }
-
-  /** That many seconds of new media have come. */
-  got(seconds) {
-    const now = performance.now() / 1000;
-    if (now > this.dry) this.stalls.push(now - this.dry);
-    if (!(now <= this.dry)) this.dry = now + this.margin;
-    else this.dry += seconds - Math.min(CATCH_UP * seconds, Math.max(0, this.dry + seconds - now - this.margin));
-    if (this.dry > now + 3 * this.margin) this.dry = now + this.margin; // it jumps
+    super(margin);
+    this.mode = mode;
   }
 
   async instant(node, rendition) {

@@ -5,6 +5,14 @@ import { Cluster } from '../../tests/e2e/lib/cluster.mjs';
 
 export const stops = [];
 export const words = (text) => text.trim().split(/\s+/);
+export const sum = (all, of) => all.reduce((n, x) => n + of(x), 0);
+export const range = (n) => [...Array(n).keys()];
+
+/** NaN without values. */
+export function percentile(values, p) {
+  const sorted = Float64Array.from(values).sort();
+  return sorted[Math.ceil((sorted.length * p) / 100) - 1] ?? NaN;
+}
 
 export function start(command, args, options = {}) {
   const child = spawn(command, args, { stdio: ['ignore', 'ignore', 'inherit'], ...options });
@@ -22,7 +30,7 @@ export async function withCluster(config, measure) {
   try {
     await measure(cluster);
   } finally {
-    for (const stop of stops.reverse()) await stop();
+    for (const stop of stops.splice(0).reverse()) await stop();
     await cluster.stop();
   }
 }

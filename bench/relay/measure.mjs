@@ -1,0 +1,52 @@
+// Each part has a cluster of its own. One that fails does not stop the others.
+import { withCluster } from '../lib/run.mjs';
+import { apply } from './apply.mjs';
+import { cpuVersusNginx, homeCpu, share } from './cpu.mjs';
+import { far } from './far.mjs';
+import { room } from './room.mjs';
+import { hop, kill, originFetches } from './tree.mjs';
+
+const PART_LIMIT_MS = 300_000;
+const CONFIG = 'media.ladder = none\nchat.rate_ms = 0\nlog.segment_mib = 64';
+const QUICK_LINES = {
+  origin_fetches: originFetches,
+  hit_ratio: originFetches,
+  cpu_vs_nginx: cpuVersusNginx,
+  hop_ms: hop,
+  kill_stall_ms: kill,
+  share,
+  home_cpu_ratio: homeCpu,
+};
+const LINES = { ...QUICK_LINES, apply, far, room };
+
+function chosenParts(names, isQuick) {
+  const unknown = names.find((name) => !Object.hasOwn(LINES, name));
+  if (unknown !== undefined) {
+    console.error(`no line '${unknown}'; there is: ${Object.keys(LINES).join(' ')}`);
+    process.exit(2);
+  }
+  if (names.length > 0) return new Set(names.map((name) => LINES[name]));
+  return new Set(Object.values(isQuick ? QUICK_LINES : LINES));
+}
+
+function withinLimit(work) {
+  const late = new Promise((_, fail) => {
+    setTimeout(() => fail(new Error('it takes too long')), PART_LIMIT_MS).unref();
+  });
+  return Promise.race([work, late]);
+}
+
+const args = process.argv.slice(2);
+const isQuick = args.includes('--quick');
+const names = args.filter((arg) => arg !== '--quick').map((arg) => arg.replace(/^relay\./, ''));
+const effort = isQuick ? { seconds: 8, rounds: 1 } : { seconds: 20, rounds: 3 };
+let status = 0;
+for (const part of chosenParts(names, isQuick)) {
+  try {
+    await withCluster(CONFIG, (cluster) => withinLimit(part(cluster, effort)));
+  } catch (e) {
+    console.error(`${part.name} has failed:`, e);
+    status = 1;
+  }
+}
+process.exit(status);
