@@ -416,6 +416,9 @@ static int write_config(const struct hosts *h, const char *path, const struct ho
         put_node(f, host);
     }
     (void)fprintf(f, "%s\n", h->config);
+    if (h->n_relays > 0) {
+        (void)fputs("relay.children = 1\n", f); /* a chain has the most levels */
+    }
     if (h->tls) {
         (void)fprintf(
             f, "tls.ca = %s/certs/ca.pem\ntls.cert = %s/certs/%s.pem\ntls.key = %s/certs/%s.key\n",
