@@ -27,6 +27,12 @@ static void on_sweep(void *data)
             player_sweep(&b->players[i]);
         }
     }
+    /* The last cuts need their probes, too. */
+    const struct process *p = b->prober.p;
+    if (p != NULL && run_ending(b->stage.run) && !p->busy &&
+        stage_now_ns(&b->stage) >= p->next_ns) {
+        prober_next(&b->prober);
+    }
 }
 
 static int open_players(struct broadcast *b, struct run *run, struct error *err)
