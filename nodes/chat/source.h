@@ -87,14 +87,20 @@ struct source_page {
     bool is_last;      /* of read_after: all later events are still to come */
 };
 
+enum source_health {
+    SOURCE_CURRENT,
+    SOURCE_BEHIND,  /* relays should use another hop if there is a better one */
+    SOURCE_CUT_OFF, /* they must */
+};
+
 struct source {
     int (*start)(struct chat *chat, struct error *err);
     /* No connection reads afterwards. */
     void (*stop)(struct chat *chat);
     /* False: clients must go elsewhere. */
     bool (*serves_clients)(struct chat *chat);
-    /* False: relays must go elsewhere. */
-    bool (*serves_relays)(struct chat *chat);
+    /* For relays. Call it several times a second while there are any. */
+    enum source_health (*health)(struct chat *chat);
 
     /* The calls below need a successful `open` in the same turn of the loop, or an existing room.
      * WEIR_ENOTFOUND: unknown, closed or suspended. With `wait` NULL, nobody is called back. */

@@ -8,6 +8,12 @@ static bool has_lease(struct chat *chat)
     return upstream_is_confirmed(chat->node->upstream);
 }
 
+/* A mirror that is behind sends its own followers away. */
+static enum source_health health(struct chat *chat)
+{
+    return has_lease(chat) ? SOURCE_CURRENT : SOURCE_CUT_OFF;
+}
+
 /* 0: the mirror can be read. */
 static int await_live(struct mirror *m, struct source_wait *wait)
 {
@@ -129,7 +135,7 @@ const struct source source_upstream = {
     .start = mirrors_start,
     .stop = mirrors_stop,
     .serves_clients = has_lease,
-    .serves_relays = has_lease,
+    .health = health,
     .open = open_room,
     .attach = attach,
     .position = position,

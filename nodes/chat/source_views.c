@@ -306,16 +306,16 @@ static bool serves_clients(struct chat *chat)
     return true;
 }
 
-static bool serves_relays(struct chat *chat)
+static enum source_health health(struct chat *chat)
 {
-    return views_current(chat->views);
+    return views_current(chat->views) ? SOURCE_CURRENT : SOURCE_CUT_OFF;
 }
 
 const struct source source_views = {
     .start = start,
     .stop = stop,
     .serves_clients = serves_clients,
-    .serves_relays = serves_relays,
+    .health = health,
     .open = open_room,
     .attach = attach,
     .position = position,

@@ -43,7 +43,8 @@ struct mirrors {
     struct env_timer tick;
     bool is_ticking;
     unsigned ticks;
-    uint32_t subscriptions;
+    uint64_t subscriptions;
+    uint64_t routes; /* grows when upstream_choose may give other hops */
 };
 
 static uint64_t now_ns(const struct mirror *m)
@@ -64,14 +65,14 @@ static void send_follow(struct mirror *m)
 {
     struct feed_frame frame = feed_frame(FEED_FOLLOW, m->name, m->subscription);
     frame.offset = m->has_position ? kept_position(&m->kept) : FEED_NOW;
-    feed_stream_send(m->parent->stream, &frame);
+    feed_send(m->parent->stream, &frame);
 }
 
 static void unlink_mirror(struct mirror *m)
 {
     if (m->parent != NULL && m->parent->stream != NULL) {
         const struct feed_frame frame = feed_frame(FEED_UNFOLLOW, m->name, m->subscription);
-        feed_stream_send(m->parent->stream, &frame);
+        feed_send(m->parent->stream, &frame);
     }
     if (m->state == MIRROR_LIVE) {
         m->state = MIRROR_CONNECTING;
@@ -87,6 +88,7 @@ static void unlink_mirror(struct mirror *m)
 static void link_mirror(struct mirror *m, struct parent *parent)
 {
     m->parent = parent;
+    m->routes = m->mirrors->routes;
     m->subscription = ++m->mirrors->subscriptions;
     list_remove(&m->in_parent);
     list_push_back(&parent->users, &m->in_parent);
@@ -95,18 +97,14 @@ static void link_mirror(struct mirror *m, struct parent *parent)
     }
 }
 
-static struct parent *choose_parent(const struct mirror *m)
-{
-    struct upstream_hop hop;
-    if (upstream_choose(m->mirrors->parents.upstream, m->name, &hop) != 0) {
-        return NULL;
-    }
-    return parent_get(&m->mirrors->parents, &hop);
-}
-
 static void connect_mirror(struct mirror *m)
 {
-    struct parent *parent = choose_parent(m);
+    struct parents *parents = &m->mirrors->parents;
+    struct upstream_hop hop;
+    if (upstream_choose(parents->upstream, m->name, &hop) != 0) {
+        return;
+    }
+    struct parent *parent = parent_get(parents, &hop);
     if (parent != NULL) {
         link_mirror(m, parent);
     }
@@ -123,11 +121,40 @@ static void reconnect(struct mirror *m)
 /* The old hop serves until the new one has answered, so a dead one causes no stall. */
 static void check_route(struct mirror *m)
 {
-    struct parent *parent = choose_parent(m);
-    if (parent != NULL && parent != m->parent && parent->has_beat) {
+    struct parents *parents = &m->mirrors->parents;
+    struct upstream_hop hop;
+    if (upstream_choose(parents->upstream, m->name, &hop) != 0) {
+        return;
+    }
+    if (hop.id == m->parent->hop.id) {
+        m->routes = m->mirrors->routes;
+        return;
+    }
+    struct parent *parent = parents_distrust(parents, hop.id) ? NULL : parent_get(parents, &hop);
+    if (parent != NULL && parent->has_beat && !parent->is_behind) {
         unlink_mirror(m);
         link_mirror(m, parent);
     }
+}
+
+static void on_rerouted(void *data)
+{
+    struct mirrors *mirrors = data;
+    mirrors->routes++;
+}
+
+/* Those that can't move yet go to the end, so all get their turn. */
+static void on_parent_behind(void *data, struct parent *parent)
+{
+    (void)data;
+    struct list staying;
+    list_init(&staying);
+    for (unsigned i = 0; i < ROUND_STEP_MAX && !list_empty(&parent->users); i++) {
+        struct list *it = list_pop(&parent->users);
+        list_push_back(&staying, it);
+        check_route(list_entry(it, struct mirror, in_parent));
+    }
+    list_move_all(&parent->users, &staying);
 }
 
 static void on_parent_opened(void *data, struct parent *parent)
@@ -266,7 +293,7 @@ void mirror_ask(struct mirror *m, enum feed_question kind, int64_t offset)
     struct feed_frame frame = feed_frame(FEED_QUESTION, m->name, m->subscription);
     frame.detail = (uint8_t)kind;
     frame.offset = offset;
-    feed_stream_send(m->parent->stream, &frame);
+    feed_send(m->parent->stream, &frame);
     metric_add(questions_sent, 1);
 }
 
@@ -411,7 +438,7 @@ static int on_refused(struct mirror *m, const struct feed_frame *frame)
         return 0;
     }
     if (frame->detail != FEED_NOT_FOUND) {
-        upstream_failed(m->mirrors->parents.upstream, &m->parent->hop);
+        parent_report(m->parent);
         reconnect(m);
         return 0;
     }
@@ -486,7 +513,7 @@ static void continue_round(struct mirrors *mirrors)
         list_push_back(&mirrors->rounds, &m->in_rounds);
         if (!is_used(m)) {
             mirror_end(m, MIRROR_ENDED);
-        } else if (m->parent != NULL) {
+        } else if (m->parent != NULL && m->routes != mirrors->routes) {
             check_route(m);
         }
     }
@@ -551,9 +578,11 @@ int mirrors_start(struct chat *chat, struct error *err)
                                         .data = mirrors,
                                         .opened = on_parent_opened,
                                         .frame = on_frame,
+                                        .behind = on_parent_behind,
                                         .ended = on_parent_ended};
     parents_init(&mirrors->parents);
-    mirrors->listener = (struct upstream_listener){.data = mirrors, .lease = on_lease};
+    mirrors->listener =
+        (struct upstream_listener){.data = mirrors, .lease = on_lease, .rerouted = on_rerouted};
     upstream_listen(chat->node->upstream, &mirrors->listener);
     chat->mirrors = mirrors;
     return 0;

@@ -29,7 +29,8 @@ struct mirror {
     struct parent *parent; /* NULL: it is in mirrors->unlinked */
     struct list in_parent;
     struct list in_rounds, in_troubled;
-    uint32_t subscription;
+    uint64_t subscription;
+    uint64_t routes;    /* the version of the routes for which its hop was chosen */
     unsigned failures;  /* since it was live */
     bool has_position;  /* it has been live */
     uint64_t used_ns;   /* by a reader */

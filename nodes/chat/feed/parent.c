@@ -10,13 +10,44 @@
 METRIC_STATIC(counter, failures_total, "weir_relay_chat_feed_failures_total",
               "Feeds of chat events that were refused, broke, were silent or lagged.");
 
-#define DIAL_MS      1000
-#define DIAL_MS_MAX  8000
-#define ANSWER_MAX   4096
-#define SILENT_TICKS 8
-#define UNUSED_TICKS 300
-#define LATE_MS      1000
-#define LATE_BEATS   2 /* in a row */
+#define DIAL_MS            1000
+#define DIAL_MS_MAX        8000
+#define ANSWER_MAX         4096
+#define SILENT_TICKS       8
+#define UNUSED_TICKS       300
+#define DISTRUST_S         3
+#define DISTRUST_UNKNOWN_S 60 /* the hop has no feeds: it is older, or lacks the role `chat` */
+#define LATE_MS            1000
+#define LATE_BEATS         2 /* in a row */
+
+/* Uses the hop's own entry, or else the one that ends first. */
+static void report(struct parent *p, uint64_t distrust_s)
+{
+    struct distrust *all = p->parents->distrusted;
+    struct distrust *entry = &all[0];
+    for (unsigned i = 1; i < PARENTS_DISTRUSTED_MAX && entry->hop_id != p->hop.id; i++) {
+        if (all[i].hop_id == p->hop.id || all[i].until_ns < entry->until_ns) {
+            entry = &all[i];
+        }
+    }
+    *entry = (struct distrust){p->hop.id, env_now_ns(p->parents->env) + distrust_s * 1000000000};
+    upstream_failed(p->parents->upstream, &p->hop);
+}
+
+void parent_report(struct parent *parent)
+{
+    report(parent, DISTRUST_S);
+}
+
+bool parents_distrust(const struct parents *parents, uint64_t hop_id)
+{
+    for (unsigned i = 0; i < PARENTS_DISTRUSTED_MAX; i++) {
+        if (parents->distrusted[i].hop_id == hop_id) {
+            return env_now_ns(parents->env) < parents->distrusted[i].until_ns;
+        }
+    }
+    return false;
+}
 
 static void parent_end(struct parent *p)
 {
@@ -25,7 +56,7 @@ static void parent_end(struct parent *p)
         http_call_cancel(p->call);
     }
     if (p->stream != NULL) {
-        feed_stream_close(p->stream);
+        frame_stream_close(p->stream);
         p->stream = NULL;
     }
     p->parents->ended(p->parents->data, p);
@@ -44,7 +75,7 @@ static void parent_fail(void *data, int status)
                   ADDRESS_TEXT(p->hop.at.host, p->hop.at.port), status);
     }
     metric_add(failures_total, 1);
-    upstream_failed(p->parents->upstream, &p->hop);
+    report(p, status == 404 ? DISTRUST_UNKNOWN_S : DISTRUST_S);
     parent_end(p);
 }
 
@@ -52,7 +83,7 @@ static void parent_fail(void *data, int status)
  * The least one grows slowly, because the clocks drift apart. */
 static int check_lag(struct parent *p, int64_t sent_ms)
 {
-    if (sent_ms < 0) {
+    if (sent_ms < 0 || sent_ms > INT64_MAX / 2) {
         return WEIR_EPROTO;
     }
     int64_t delay_ms = (int64_t)(env_now_ns(p->parents->env) / 1000000) - sent_ms;
@@ -66,14 +97,18 @@ static int check_lag(struct parent *p, int64_t sent_ms)
     return 0;
 }
 
-static void on_frame(void *data, const struct feed_frame *frame)
+static int on_frame(void *data, const struct frame *outer)
 {
     struct parent *p = data;
-    int rc = frame->type == FEED_BEAT ? check_lag(p, frame->number)
-                                      : p->parents->frame(p->parents->data, p, frame);
-    if (rc < 0) {
-        parent_fail(p, rc);
+    struct feed_frame frame;
+    if (!feed_frame_parse(outer, &frame)) {
+        return WEIR_EPROTO;
     }
+    if (frame.type != FEED_BEAT) {
+        return p->parents->frame(p->parents->data, p, &frame);
+    }
+    p->is_behind = (frame.detail & FEED_IS_BEHIND) != 0;
+    return check_lag(p, frame.number);
 }
 
 static void on_dialled(void *data, int status, struct env_stream *socket, const uint8_t *early,
@@ -87,14 +122,18 @@ static void on_dialled(void *data, int status, struct env_stream *socket, const 
         return;
     }
     p->parents->timeouts = 0;
-    const struct feed_stream_events events = {.data = p, .frame = on_frame, .failed = parent_fail};
-    p->stream = feed_stream_new(p->parents->env, socket, &events);
+    const struct frame_stream_options options = {.frame_max = FEED_FRAME_MAX,
+                                                 .unsent_max = FEED_UNSENT_MAX,
+                                                 .data = p,
+                                                 .frame = on_frame,
+                                                 .broken = parent_fail};
+    p->stream = frame_stream_new(p->parents->env, socket, &options);
     if (p->stream == NULL) {
         parent_fail(p, WEIR_ENOMEM);
         return;
     }
     p->parents->opened(p->parents->data, p);
-    feed_stream_start(p->stream, early, n);
+    frame_stream_start(p->stream, early, n);
 }
 
 struct parent *parent_get(struct parents *parents, const struct upstream_hop *hop)
@@ -129,13 +168,21 @@ struct parent *parent_get(struct parents *parents, const struct upstream_hop *ho
 static void parent_tick(struct parent *p)
 {
     p->unused_ticks = list_empty(&p->users) ? p->unused_ticks + 1 : 0;
-    p->silent_ticks = feed_stream_has_read(p->stream) ? 0 : p->silent_ticks + 1;
+    p->silent_ticks = frame_stream_has_read(p->stream) ? 0 : p->silent_ticks + 1;
     if (p->silent_ticks >= SILENT_TICKS || p->late_beats >= LATE_BEATS) {
         parent_fail(p, WEIR_ETIMEOUT);
-    } else if (p->unused_ticks > UNUSED_TICKS) {
+        return;
+    }
+    if (p->unused_ticks > UNUSED_TICKS) {
         parent_end(p);
-    } else if (p->parents->ticks % (1000 / PARENT_TICK_MS) == 0) {
-        feed_stream_beat(p->stream);
+        return;
+    }
+    if (p->is_behind && !list_empty(&p->users)) {
+        parent_report(p);
+        p->parents->behind(p->parents->data, p);
+    }
+    if (p->parents->ticks % (1000 / PARENT_TICK_MS) == 0) {
+        feed_send_beat(p->stream, p->parents->env, 0);
     }
 }
 

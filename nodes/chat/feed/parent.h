@@ -1,23 +1,26 @@
 /* A relay's feeds from the hops above it: one for each hop, shared by all rooms.
  *
  * A parent fails when it breaks, is silent or lags. Its hop is then reported with
- * upstream_failed. */
+ * upstream_failed. A hop can pass the probe that ends its outage and still fail again, so it is
+ * also distrusted for a while. */
 #ifndef NODES_CHAT_FEED_PARENT_H
 #define NODES_CHAT_FEED_PARENT_H
 
 #include "nodes/chat/feed/stream.h"
 #include "nodes/upstream/upstream.h"
 
-#define PARENT_TICK_MS 100
+#define PARENT_TICK_MS         100
+#define PARENTS_DISTRUSTED_MAX 32
 
 struct parent {
     struct parents *parents;
     struct list link;
     struct upstream_hop hop;
-    struct http_call *call;     /* while connecting */
-    struct feed_stream *stream; /* afterwards */
-    struct list users;          /* the owner's; a parent without any ends after a while */
+    struct http_call *call;      /* while connecting */
+    struct frame_stream *stream; /* afterwards */
+    struct list users;           /* the owner's; a parent without any ends after a while */
     bool has_beat;
+    bool is_behind;         /* its last beat has said so */
     int64_t least_delay_ms; /* of a beat, including the difference of the two clocks */
     unsigned late_beats, silent_ticks, unused_ticks;
 };
@@ -30,11 +33,16 @@ struct parents {
     void (*opened)(void *data, struct parent *parent);
     /* A negative result fails the parent. */
     int (*frame)(void *data, struct parent *parent, const struct feed_frame *frame);
+    /* At each tick while it is behind and has users. Its hop has just been reported. */
+    void (*behind)(void *data, struct parent *parent);
     /* It is freed afterwards. Its `stream` is NULL, and parent_get no longer finds it. */
     void (*ended)(void *data, struct parent *parent);
     /* Private. */
     struct list all;
     unsigned ticks, timeouts;
+    struct distrust {
+        uint64_t hop_id, until_ns;
+    } distrusted[PARENTS_DISTRUSTED_MAX];
 };
 
 /* The members above "Private" are set. */
@@ -45,5 +53,9 @@ void parents_tick(struct parents *parents);
 void parents_close(struct parents *parents);
 /* Connects if necessary. NULL: that is not possible now. */
 struct parent *parent_get(struct parents *parents, const struct upstream_hop *hop);
+/* The hop has refused a room, or is behind. Its feed stays open. */
+void parent_report(struct parent *parent);
+/* True when a subscription that works should not move to this hop yet. */
+bool parents_distrust(const struct parents *parents, uint64_t hop_id);
 
 #endif

@@ -21,8 +21,10 @@ METRIC_STATIC(counter, answers_sent, "weir_relay_chat_answers_total",
 #define FEEDS_MAX       4096
 #define FOLLOWERS_MAX   65536 /* of one feed */
 #define QUESTIONS_MAX   8     /* of one follower */
+#define REQUEST_MAX     4096  /* bytes of a frame from a child */
 #define CONGESTED_BYTES (256u << 10)
 #define ALL_UNSENT_MAX  (128u << 20) /* above it, congested feeds are closed */
+#define BEAT_US         200000
 #define SILENCE_BEATS   50
 /* A relay that can't find a room's events in this time lets its child try another hop. */
 #define FOLLOW_PATIENCE_NS 2000000000u
@@ -37,7 +39,7 @@ struct feeds {
 struct feed {
     struct feeds *feeds;
     struct list link;
-    struct feed_stream *stream;
+    struct frame_stream *stream;
     struct map followers;
     struct list congested; /* waits for the stream to drain */
     unsigned silent_beats;
@@ -47,7 +49,7 @@ struct follower {
     struct map_link link; /* in the feed */
     struct feed *feed;
     char name[NAME_LEN_MAX + 1];
-    uint32_t subscription;
+    uint64_t subscription;
     int64_t after; /* the child has all events up to this offset */
     struct source_wait wait;
     struct room *room; /* NULL: it is catching up */
@@ -99,7 +101,7 @@ static void send_text(struct follower *f, struct feed_frame *frame, const char *
 {
     frame->body = (const uint8_t *)text;
     frame->body_len = strlen(text);
-    feed_stream_send(f->feed->stream, frame);
+    feed_send(f->feed->stream, frame);
 }
 
 static void follower_refuse(struct follower *f, enum feed_refusal refusal, const char *text)
@@ -127,7 +129,7 @@ static bool send_event(void *data, const struct room_event *event)
     frame.number = event->time_ms;
     frame.body = event->json.data;
     frame.body_len = event->json.len;
-    feed_stream_send(f->feed->stream, &frame);
+    feed_send(f->feed->stream, &frame);
     f->after = event->offset;
     metric_add(events_sent, 1);
     return true;
@@ -138,7 +140,7 @@ static bool send_event(void *data, const struct room_event *event)
 static int begin_step(struct follower *f, struct source_wait *wait, struct room_info *ret_info)
 {
     struct chat *chat = chat_of(f);
-    if (feed_stream_unsent(f->feed->stream) > CONGESTED_BYTES) {
+    if (frame_stream_unsent(f->feed->stream) > CONGESTED_BYTES) {
         wait->deadline_ns = 0;
         list_push_back(&f->feed->congested, &wait->link);
         return SOURCE_WAITS;
@@ -270,7 +272,7 @@ static void answer_question(struct source_wait *wait)
         return;
     }
     struct feed_frame answer = feed_frame(FEED_ANSWER, f->name, f->subscription);
-    bytes_init(&body, FEED_FRAME_MAX - sizeof(answer));
+    bytes_init(&body, FEED_BODY_MAX);
     int rc = read_answer(q, &answer, &body);
     rc = rc == 0 ? bytes_error(&body) : rc;
     if (rc == 0) {
@@ -278,7 +280,7 @@ static void answer_question(struct source_wait *wait)
         answer.offset = q->offset;
         answer.body = body.data;
         answer.body_len = body.len;
-        feed_stream_send(f->feed->stream, &answer);
+        feed_send(f->feed->stream, &answer);
         metric_add(answers_sent, 1);
         question_free(q);
     } else if (rc < 0) {
@@ -349,7 +351,7 @@ void followers_outdate(struct room *room)
     {
         const struct follower *f = list_entry(it, struct follower, in_room);
         const struct feed_frame frame = feed_frame(FEED_OUTDATED, f->name, f->subscription);
-        feed_stream_send(f->feed->stream, &frame);
+        feed_send(f->feed->stream, &frame);
     }
 }
 
@@ -373,29 +375,32 @@ static void feed_close(void *data, int status)
     {
         follower_free(container_of(it, struct follower, link));
     }
-    feed_stream_close(feed->stream);
+    frame_stream_close(feed->stream);
     list_remove(&feed->link);
     feed->feeds->n--;
     metric_add(feeds_open, -1);
     free(feed);
 }
 
-static void on_frame(void *data, const struct feed_frame *frame)
+static int on_frame(void *data, const struct frame *outer)
 {
     struct feed *feed = data;
-    struct follower *f = MAP_GET(&feed->followers, frame->room, struct follower, name);
-    bool is_current = f != NULL && f->subscription == frame->subscription;
-    int rc = 0;
-    if (frame->type == FEED_FOLLOW) {
-        rc = f == NULL ? follow(feed, frame) : WEIR_EPROTO;
-    } else if (frame->type == FEED_UNFOLLOW && is_current) {
+    struct feed_frame frame;
+    if (!feed_frame_parse(outer, &frame)) {
+        return WEIR_EPROTO;
+    }
+    struct follower *f = MAP_GET(&feed->followers, frame.room, struct follower, name);
+    if (frame.type == FEED_FOLLOW) {
+        return f == NULL ? follow(feed, &frame) : WEIR_EPROTO;
+    }
+    if (f == NULL || f->subscription != frame.subscription) {
+        return 0; /* it was refused meanwhile */
+    }
+    if (frame.type == FEED_UNFOLLOW) {
         follower_free(f);
-    } else if (frame->type == FEED_QUESTION && is_current) {
-        rc = ask(f, frame);
+        return 0;
     }
-    if (rc < 0) {
-        feed_close(feed, rc);
-    }
+    return frame.type == FEED_QUESTION ? ask(f, &frame) : 0;
 }
 
 static void on_drained(void *data)
@@ -407,27 +412,27 @@ static void on_drained(void *data)
 static void on_beat(struct env_timer *timer)
 {
     struct feeds *feeds = timer->data;
-    bool serves = feeds->chat->source->serves_relays(feeds->chat);
+    enum source_health health = feeds->chat->source->health(feeds->chat);
     size_t all_unsent = 0;
     LIST_FOREACH_SAFE(it, next, &feeds->all)
     {
         struct feed *feed = list_entry(it, struct feed, link);
-        size_t unsent = feed_stream_unsent(feed->stream);
+        size_t unsent = frame_stream_unsent(feed->stream);
         all_unsent += unsent;
-        feed->silent_beats = feed_stream_has_read(feed->stream) ? 0 : feed->silent_beats + 1;
-        if (!serves) {
+        feed->silent_beats = frame_stream_has_read(feed->stream) ? 0 : feed->silent_beats + 1;
+        if (health == SOURCE_CUT_OFF) {
             feed_close(feed, WEIR_EUNAVAILABLE);
         } else if (feed->silent_beats > SILENCE_BEATS) {
             feed_close(feed, WEIR_ETIMEOUT);
         } else if (all_unsent > ALL_UNSENT_MAX && unsent > CONGESTED_BYTES) {
             feed_close(feed, WEIR_ETOOBIG);
         } else {
-            feed_stream_beat(feed->stream);
+            feed_send_beat(feed->stream, timer->env, health == SOURCE_BEHIND ? FEED_IS_BEHIND : 0);
             on_drained(feed); /* a busy stream may never be empty */
         }
     }
     if (feeds->n > 0) {
-        env_timer_start_aligned(timer, FEED_BEAT_MS * 1000ULL, on_beat);
+        env_timer_start_aligned(timer, BEAT_US, on_beat);
     }
 }
 
@@ -439,8 +444,13 @@ static void on_upgraded(void *data, struct env_stream *socket, const uint8_t *ea
         env_stream_close(socket, NULL, NULL);
         return;
     }
-    const struct feed_stream_events events = {feed, on_frame, on_drained, feed_close};
-    feed->stream = feed_stream_new(feeds->chat->env, socket, &events);
+    const struct frame_stream_options options = {.frame_max = REQUEST_MAX,
+                                                 .unsent_max = FEED_UNSENT_MAX,
+                                                 .data = feed,
+                                                 .frame = on_frame,
+                                                 .drained = on_drained,
+                                                 .broken = feed_close};
+    feed->stream = frame_stream_new(feeds->chat->env, socket, &options);
     if (feed->stream == NULL) {
         free(feed);
         return;
@@ -449,11 +459,12 @@ static void on_upgraded(void *data, struct env_stream *socket, const uint8_t *ea
     list_init(&feed->congested);
     list_push_back(&feeds->all, &feed->link);
     if (feeds->n++ == 0) {
-        env_timer_start_aligned(&feeds->beat, FEED_BEAT_MS * 1000ULL, on_beat);
+        env_timer_start_aligned(&feeds->beat, BEAT_US, on_beat);
     }
     metric_add(feeds_open, 1);
-    feed_stream_beat(feed->stream);
-    feed_stream_start(feed->stream, early, n);
+    bool is_behind = feeds->chat->source->health(feeds->chat) != SOURCE_CURRENT;
+    feed_send_beat(feed->stream, feeds->chat->env, is_behind ? FEED_IS_BEHIND : 0);
+    frame_stream_start(feed->stream, early, n);
 }
 
 static bool is_from_relay(const struct node *node, struct http_exchange *ex)
@@ -473,7 +484,7 @@ static void on_request(void *data, struct http_exchange *ex)
     } else if (upgrade == NULL || strcasecmp(upgrade, FEED_PROTOCOL) != 0) {
         http_respond(ex, 426, "text/plain", "Upgrade: " FEED_PROTOCOL "\r\n", NULL);
     } else if (chat->feeds == NULL || chat->feeds->n >= FEEDS_MAX ||
-               !chat->source->serves_relays(chat)) {
+               chat->source->health(chat) == SOURCE_CUT_OFF) {
         http_respond_text(ex, 503, "rooms cannot be followed here now");
     } else {
         http_upgrade(ex, "Upgrade: " FEED_PROTOCOL "\r\n", on_upgraded, chat->feeds);
@@ -485,7 +496,7 @@ void feeds_outdate(struct chat *chat)
     const struct feed_frame frame = feed_frame(FEED_OUTDATED, "", 0);
     LIST_FOREACH(it, &chat->feeds->all)
     {
-        feed_stream_send(list_entry(it, struct feed, link)->stream, &frame);
+        feed_send(list_entry(it, struct feed, link)->stream, &frame);
     }
 }
 

@@ -2,14 +2,11 @@
 
 #include <string.h>
 
-#include "base/crc32c.h"
 #include "views/text.h"
 
-#define PREFIX_SIZE 8 /* size and CRC */
-
-struct feed_frame feed_frame(enum feed_type type, const char *room, uint32_t subscription)
+struct feed_frame feed_frame(enum feed_type type, const char *room, uint64_t subscription)
 {
-    struct feed_frame frame = {.type = (uint8_t)type, .subscription = subscription};
+    struct feed_frame frame = {.type = (uint16_t)type, .subscription = subscription};
     text_copy(frame.room, sizeof(frame.room), room);
     return frame;
 }
@@ -18,59 +15,46 @@ void feed_frame_put(struct bytes *out, const struct feed_frame *frame)
 {
     size_t start = out->len;
     size_t name_len = strlen(frame->room);
-    bytes_put_le64(out, 0);
-    bytes_put_u8(out, frame->type);
+    const uint8_t no_header[FRAME_HEADER_SIZE] = {0};
+    bytes_put(out, no_header, sizeof(no_header));
     bytes_put_u8(out, frame->detail);
-    bytes_put_le32(out, frame->subscription);
     bytes_put_le64(out, (uint64_t)frame->offset);
     bytes_put_le64(out, (uint64_t)frame->number);
     bytes_put_u8(out, (uint8_t)name_len);
     bytes_put(out, frame->room, name_len);
     bytes_put(out, frame->body, frame->body_len);
     if (bytes_error(out) == 0) {
-        uint8_t *prefix = out->data + start;
-        size_t size = out->len - start - PREFIX_SIZE;
-        store_le32(prefix, (uint32_t)size);
-        store_le32(prefix + 4, crc32c(0, prefix + PREFIX_SIZE, size));
+        size_t head_at = start + FRAME_HEADER_SIZE;
+        const struct frame outer = {.type = frame->type,
+                                    .correlation = frame->subscription,
+                                    .head = out->data + head_at,
+                                    .head_len = (uint32_t)(out->len - head_at)};
+        struct error err;
+        out->error = frame_encode_header(&outer, out->data + start, &err);
     }
 }
 
-int64_t feed_frame_take(const uint8_t *data, size_t n, struct feed_frame *ret_frame)
+bool feed_frame_parse(const struct frame *outer, struct feed_frame *ret_frame)
 {
-    if (n < PREFIX_SIZE) {
-        return 0;
-    }
-    uint32_t size = load_le32(data);
-    if (size > FEED_FRAME_MAX) {
-        return WEIR_EPROTO;
-    }
-    if (n - PREFIX_SIZE < size) {
-        return 0;
-    }
-    if (crc32c(0, data + PREFIX_SIZE, size) != load_le32(data + 4)) {
-        return WEIR_ECORRUPT;
-    }
     struct cursor in;
-    struct feed_frame frame = {0};
-    cursor_init(&in, data + PREFIX_SIZE, size);
-    frame.type = cursor_u8(&in);
+    struct feed_frame frame = {.type = outer->type, .subscription = outer->correlation};
+    cursor_init(&in, outer->head, outer->head_len);
     frame.detail = cursor_u8(&in);
-    frame.subscription = cursor_le32(&in);
     frame.offset = (int64_t)cursor_le64(&in);
     frame.number = (int64_t)cursor_le64(&in);
     size_t name_len = cursor_u8(&in);
     const uint8_t *name = cursor_take(&in, name_len);
     if (!cursor_ok(&in) || name_len > NAME_LEN_MAX || frame.offset < FEED_NOW) {
-        return WEIR_EPROTO;
+        return false;
     }
     memcpy(frame.room, name, name_len);
     if (strlen(frame.room) != name_len || (name_len > 0 && !name_valid(frame.room))) {
-        return WEIR_EPROTO;
+        return false;
     }
     frame.body_len = cursor_left(&in);
     frame.body = cursor_take(&in, frame.body_len);
     *ret_frame = frame;
-    return (int64_t)size + PREFIX_SIZE;
+    return true;
 }
 
 void feed_item_put(struct bytes *out, const struct room_event *event)

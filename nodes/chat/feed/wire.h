@@ -1,26 +1,28 @@
 /* Frames of a feed: the connection on which a relay follows rooms (docs/internals/relays.md). Pure.
  *
- *   bytes   field                                 An item of a page:
- *   4       size of all that follows the CRC
- *   4       CRC-32C of all that follows it        8       offset
- *   1       type                                  8       time in ms
- *   1       detail                                1       flags
- *   4       subscription                          4       size of the JSON
- *   8       offset                                ...     JSON
- *   8       number
- *   1       size of the room's name               A page is `kept_from` in 8 bytes, then its items.
- *   ...     the name, then the body
+ * proto/frame.h gives them a version and a checksum. The correlation is the subscription. Numbers
+ * are little endian. Receivers ignore unknown types.
  *
- * Numbers are little-endian. The version is in FEED_PROTOCOL. Unknown types are ignored. */
+ *   size  field of the head              size  field of an item
+ *    1    detail                          8    offset
+ *    8    offset                          8    time in ms
+ *    8    number                          1    flags
+ *    1    length of the room's name       4    length of the JSON
+ *   ..    the name, then the body        ..    JSON
+ *
+ * A page is `kept_from` in 8 bytes, then its items. */
 #ifndef NODES_CHAT_FEED_WIRE_H
 #define NODES_CHAT_FEED_WIRE_H
 
 #include "nodes/chat/source.h"
+#include "proto/frame.h"
 #include "views/views.h"
 
 #define FEED_PATH      "/api/relay/rooms"
-#define FEED_PROTOCOL  "weir.rooms.v1"
+#define FEED_PROTOCOL  "weir-rooms-1"
 #define FEED_FRAME_MAX (4u << 20)
+#define FEED_BODY_MAX  (FEED_FRAME_MAX - 256)
+#define FEED_IS_BEHIND 1    /* as the detail of FEED_BEAT: the node may be cut off */
 #define FEED_NOW       (-2) /* as the offset of FEED_FOLLOW */
 
 enum feed_type {
@@ -52,8 +54,9 @@ enum feed_refusal {
 };
 
 struct feed_frame {
-    uint8_t type, detail;
-    uint32_t subscription;
+    uint16_t type;
+    uint8_t detail;
+    uint64_t subscription;
     int64_t offset, number;
     char room[NAME_LEN_MAX + 1];
     const uint8_t *body; /* borrowed */
@@ -61,11 +64,11 @@ struct feed_frame {
 };
 
 /* A frame about a subscription. */
-struct feed_frame feed_frame(enum feed_type type, const char *room, uint32_t subscription);
+struct feed_frame feed_frame(enum feed_type type, const char *room, uint64_t subscription);
 /* Errors stick in `out`. */
 void feed_frame_put(struct bytes *out, const struct feed_frame *frame);
-/* The size of the frame at `data`; 0: more bytes are needed. WEIR_EPROTO, WEIR_ECORRUPT. */
-int64_t feed_frame_take(const uint8_t *data, size_t n, struct feed_frame *ret_frame);
+/* False: the head is malformed. */
+bool feed_frame_parse(const struct frame *outer, struct feed_frame *ret_frame);
 
 /* Borrowed memory as the JSON of an event. */
 struct bytes feed_text(const uint8_t *text, size_t len);
