@@ -89,7 +89,7 @@ struct source_page {
 
 enum source_health {
     SOURCE_CURRENT,
-    SOURCE_BEHIND,  /* relays should use another hop if there is a better one */
+    SOURCE_BEHIND,  /* if this lasts, relays should look for another hop */
     SOURCE_CUT_OFF, /* they must */
 };
 

@@ -8,6 +8,7 @@
 #include "nodes/chat/irc/irc.h"
 #include "nodes/chat/link/remote.h"
 #include "nodes/chat/policy.h"
+#include "nodes/common/relays/relays.h"
 
 /* --- Events --- */
 
@@ -308,7 +309,11 @@ static bool serves_clients(struct chat *chat)
 
 static enum source_health health(struct chat *chat)
 {
-    return views_current(chat->views) ? SOURCE_CURRENT : SOURCE_CUT_OFF;
+    struct node_relays *relays = chat->node->relays;
+    if (!relays_node_is_current(relays) || !views_current(chat->views)) {
+        return SOURCE_CUT_OFF;
+    }
+    return relays_node_is_fresh(relays) ? SOURCE_CURRENT : SOURCE_BEHIND;
 }
 
 const struct source source_views = {

@@ -151,6 +151,9 @@ struct parent *parent_get(struct parents *parents, const struct upstream_hop *ho
     }
     *p = (struct parent){.parents = parents, .hop = *hop};
     list_init(&p->users);
+    if (hop->kind == UPSTREAM_NODE) {
+        upstream_hop_add_link_header(parents->upstream, &p->hop);
+    }
     uint32_t timeout_ms = (uint32_t)backoff(DIAL_MS, parents->timeouts, DIAL_MS_MAX);
     const struct http_call_options request =
         upstream_request(&p->hop, FEED_PATH, timeout_ms, ANSWER_MAX);

@@ -6,6 +6,7 @@
 
 #include "base/logging.h"
 #include "nodes/chat/feed/stream.h"
+#include "nodes/common/relays/relays.h"
 #include "nodes/upstream/upstream.h"
 #include "views/text.h"
 
@@ -25,6 +26,7 @@ METRIC_STATIC(counter, answers_sent, "weir_relay_chat_answers_total",
 #define CONGESTED_BYTES (256u << 10)
 #define ALL_UNSENT_MAX  (128u << 20) /* above it, congested feeds are closed */
 #define BEAT_US         200000
+#define BEHIND_BEATS    4 /* in a row, before children are told */
 #define SILENCE_BEATS   50
 /* A relay that can't find a room's events in this time lets its child try another hop. */
 #define FOLLOW_PATIENCE_NS 2000000000u
@@ -34,6 +36,8 @@ struct feeds {
     struct list all;
     unsigned n;
     struct env_timer beat;
+    unsigned behind_beats;
+    struct relay_handle arriving; /* of the connection that is handed over */
 };
 
 struct feed {
@@ -43,6 +47,7 @@ struct feed {
     struct map followers;
     struct list congested; /* waits for the stream to drain */
     unsigned silent_beats;
+    struct relay_handle relay; /* on a node */
 };
 
 struct follower {
@@ -409,25 +414,40 @@ static void on_drained(void *data)
     source_wake(&feed->congested);
 }
 
+static void send_beat(struct feed *feed)
+{
+    const struct feeds *feeds = feed->feeds;
+    feed_send_beat(feed->stream, feeds->chat->env,
+                   feeds->behind_beats >= BEHIND_BEATS ? FEED_IS_BEHIND : 0);
+}
+
+/* A relay does not ask: it has only public events, and a revoked child loses its lease. */
+static bool is_revoked(const struct feed *feed)
+{
+    const struct node *node = feed->feeds->chat->node;
+    return node->upstream == NULL && !relays_still_valid(node->relays, &feed->relay);
+}
+
 static void on_beat(struct env_timer *timer)
 {
     struct feeds *feeds = timer->data;
     enum source_health health = feeds->chat->source->health(feeds->chat);
     size_t all_unsent = 0;
+    feeds->behind_beats = health == SOURCE_BEHIND ? feeds->behind_beats + 1 : 0;
     LIST_FOREACH_SAFE(it, next, &feeds->all)
     {
         struct feed *feed = list_entry(it, struct feed, link);
         size_t unsent = frame_stream_unsent(feed->stream);
         all_unsent += unsent;
         feed->silent_beats = frame_stream_has_read(feed->stream) ? 0 : feed->silent_beats + 1;
-        if (health == SOURCE_CUT_OFF) {
+        if (health == SOURCE_CUT_OFF || is_revoked(feed)) {
             feed_close(feed, WEIR_EUNAVAILABLE);
         } else if (feed->silent_beats > SILENCE_BEATS) {
             feed_close(feed, WEIR_ETIMEOUT);
         } else if (all_unsent > ALL_UNSENT_MAX && unsent > CONGESTED_BYTES) {
             feed_close(feed, WEIR_ETOOBIG);
         } else {
-            feed_send_beat(feed->stream, timer->env, health == SOURCE_BEHIND ? FEED_IS_BEHIND : 0);
+            send_beat(feed);
             on_drained(feed); /* a busy stream may never be empty */
         }
     }
@@ -456,30 +476,33 @@ static void on_upgraded(void *data, struct env_stream *socket, const uint8_t *ea
         return;
     }
     feed->feeds = feeds;
+    feed->relay = feeds->arriving;
     list_init(&feed->congested);
     list_push_back(&feeds->all, &feed->link);
     if (feeds->n++ == 0) {
+        feeds->behind_beats = 0;
         env_timer_start_aligned(&feeds->beat, BEAT_US, on_beat);
     }
     metric_add(feeds_open, 1);
-    bool is_behind = feeds->chat->source->health(feeds->chat) != SOURCE_CURRENT;
-    feed_send_beat(feed->stream, feeds->chat->env, is_behind ? FEED_IS_BEHIND : 0);
+    send_beat(feed);
     frame_stream_start(feed->stream, early, n);
 }
 
-static bool is_from_relay(const struct node *node, struct http_exchange *ex)
+static bool is_from_relay(const struct node *node, struct http_exchange *ex,
+                          struct relay_handle *ret_relay)
 {
     if (node->upstream != NULL) {
         return upstream_is_downstream(node->upstream, ex);
     }
-    return true; /* no relay has a token yet */
+    return relays_identify_link(node->relays, ex, ret_relay);
 }
 
 static void on_request(void *data, struct http_exchange *ex)
 {
     struct chat *chat = data;
     const char *upgrade = http_header(ex, "upgrade");
-    if (!is_from_relay(chat->node, ex)) {
+    struct relay_handle relay = {0};
+    if (!is_from_relay(chat->node, ex, &relay)) {
         http_respond_text(ex, 401, "only relays may follow rooms here; clients use " CHAT_PATH);
     } else if (upgrade == NULL || strcasecmp(upgrade, FEED_PROTOCOL) != 0) {
         http_respond(ex, 426, "text/plain", "Upgrade: " FEED_PROTOCOL "\r\n", NULL);
@@ -487,6 +510,7 @@ static void on_request(void *data, struct http_exchange *ex)
                chat->source->health(chat) == SOURCE_CUT_OFF) {
         http_respond_text(ex, 503, "rooms cannot be followed here now");
     } else {
+        chat->feeds->arriving = relay;
         http_upgrade(ex, "Upgrade: " FEED_PROTOCOL "\r\n", on_upgraded, chat->feeds);
     }
 }

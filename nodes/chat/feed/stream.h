@@ -7,16 +7,7 @@
 
 #define FEED_UNSENT_MAX (8U << 20) /* bytes; more end the connection */
 
-static inline void feed_send(struct frame_stream *stream, const struct feed_frame *frame)
-{
-    feed_frame_put(frame_stream_out(stream), frame);
-}
-
-static inline void feed_send_beat(struct frame_stream *stream, struct env *env, uint8_t flags)
-{
-    const struct feed_frame beat = {
-        .type = FEED_BEAT, .detail = flags, .number = (int64_t)(env_now_ns(env) / 1000000)};
-    feed_send(stream, &beat);
-}
+void feed_send(struct frame_stream *stream, const struct feed_frame *frame);
+void feed_send_beat(struct frame_stream *stream, struct env *env, uint8_t flags);
 
 #endif

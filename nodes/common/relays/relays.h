@@ -38,6 +38,9 @@ bool relays_identify_link(struct node_relays *relays, const struct http_exchange
 bool relays_still_valid(struct node_relays *relays, const struct relay_handle *handle);
 /* True while a quorum has confirmed this node within the lease. Regular calls keep that fresh. */
 bool relays_node_is_current(struct node_relays *relays);
+/* False when the confirmation is due for renewal. With regular calls of the function above, that
+ * lasts for one round trip to the leaders. */
+bool relays_node_is_fresh(struct node_relays *relays);
 
 /* --- Lists --- */
 

@@ -94,9 +94,14 @@ void rounds_stop(struct node_relays *r)
     env_timer_close(&r->next_round);
 }
 
+bool relays_node_is_fresh(struct node_relays *r)
+{
+    return relays_now_us(r) - r->confirmation.at_us <= REFRESH_US;
+}
+
 bool relays_node_is_current(struct node_relays *r)
 {
-    if (relays_now_us(r) - r->confirmation.at_us > REFRESH_US) {
+    if (!relays_node_is_fresh(r)) {
         rounds_request(r);
     }
     return confirmation_is_current(&r->confirmation);

@@ -89,6 +89,12 @@ test('events, settings, history and state are those of the node', async (t) => {
   for (const room of ['nowhere', 'river']) await agree(t, room, 'leave');
 });
 
+test('only relays may follow rooms', async () => {
+  for (const hop of [node, ...relays]) {
+    assert.equal((await hop.fetch('/api/relay/rooms')).status, 401);
+  }
+});
+
 test('a reader resumes at any offset, and a crowd asks the node nothing', async (t) => {
   const room = await openRoom(t, cluster, 'lake');
   const offsets = await fill(t, room, 330);

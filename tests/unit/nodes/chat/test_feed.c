@@ -6,6 +6,7 @@
 
 #include "nodes/chat/feed/mirror.h"
 #include "nodes/chat/feed/server.h"
+#include "nodes/common/relays/relays.h"
 #include "proto/accounts.pb-c.h"
 #include "records.h"
 
@@ -25,9 +26,14 @@ struct relay {
 
 static struct relay upper, lower;
 static uint16_t node_port;
+static bool is_revoked, is_fresh;
 
-/* --- In place of nodes/upstream --- */
+/* --- In place of nodes/common/relays and nodes/upstream --- */
 
+__typeof__(relays_identify_link) __wrap_relays_identify_link;
+__typeof__(relays_still_valid) __wrap_relays_still_valid;
+__typeof__(relays_node_is_current) __wrap_relays_node_is_current;
+__typeof__(relays_node_is_fresh) __wrap_relays_node_is_fresh;
 __typeof__(upstream_choose) __wrap_upstream_choose;
 __typeof__(upstream_failed) __wrap_upstream_failed;
 __typeof__(upstream_is_confirmed) __wrap_upstream_is_confirmed;
@@ -35,10 +41,38 @@ __typeof__(upstream_is_downstream) __wrap_upstream_is_downstream;
 __typeof__(upstream_admits) __wrap_upstream_admits;
 __typeof__(upstream_listen) __wrap_upstream_listen;
 
+bool __wrap_relays_identify_link(struct node_relays *relays, const struct http_exchange *ex,
+                                 struct relay_handle *ret_handle)
+{
+    (void)relays;
+    *ret_handle = (struct relay_handle){0};
+    return !is_revoked && http_header(ex, "x-test") != NULL;
+}
+
+bool __wrap_relays_still_valid(struct node_relays *relays, const struct relay_handle *handle)
+{
+    (void)relays;
+    (void)handle;
+    return !is_revoked;
+}
+
+bool __wrap_relays_node_is_current(struct node_relays *relays)
+{
+    (void)relays;
+    return true;
+}
+
+bool __wrap_relays_node_is_fresh(struct node_relays *relays)
+{
+    (void)relays;
+    return is_fresh;
+}
+
 int __wrap_upstream_choose(struct upstream *u, const char *key, struct upstream_hop *ret_hop)
 {
     (void)key;
-    *ret_hop = (struct upstream_hop){.id = u->port,
+    *ret_hop = (struct upstream_hop){.kind = UPSTREAM_RELAY,
+                                     .id = u->port,
                                      .client = http,
                                      .at = {.host = "127.0.0.1", .port = u->port},
                                      .headers = "X-Test: relay\r\n"};
@@ -127,6 +161,8 @@ static int setup(void **state)
 {
     (void)gateway_setup(state);
     config.chat_sample_per_s = 2;
+    is_revoked = false;
+    is_fresh = true;
     feed_rules(VIEW_ACCOUNTS, VIEW_RULES_NEWEST);
     node_port = http_server_port(node.http);
     relay_start(&upper, node_port);
@@ -236,10 +272,11 @@ static void reader__misses_nothing_when_the_tree_changes(void **state)
     const uint16_t ports[] = {node_port, upper.port};
     for (unsigned i = 0; i < 2; i++) {
         set_route(&lower, ports[i]);
-        while (!follows(&lower, ports[i])) {
-            expect_messages(c, feed_messages(2));
-            (void)uv_run(&loop, UV_RUN_ONCE);
-        }
+        int64_t first = feed_messages(2);
+        RUN_UNTIL(mirror_at(&lower)->parent != NULL &&
+                  mirror_at(&lower)->parent->hop.id == ports[i]);
+        (void)feed_messages(2);
+        expect_messages(c, first);
     }
     expect_messages(c, feed_messages(2));
     client_free(c);
@@ -336,7 +373,7 @@ static void leave_faulty_hop(bool lags)
     bool is_closed = false;
     faulty.n = 0;
     assert_int_equal(http_server_new(env, "127.0.0.1", 0, &faulty.http, NULL), 0);
-    assert_int_equal(http_server_route(faulty.http, &route, NULL), 0);
+    assert_int_equal(http_server_route(faulty.http, &route), 0);
     lower.upstream.port = http_server_port(faulty.http);
     lower.upstream.fallback = node_port;
     struct client *c = join_at(&lower, "");
@@ -381,7 +418,28 @@ static void relay__leaves_a_parent_that_has_lost_the_room(void **state)
     client_free(c);
 }
 
+static void relay__leaves_a_node_that_is_behind(void **state)
+{
+    (void)state;
+    lower.upstream.port = node_port;
+    struct client *c = reader_at(&lower);
+    lower.upstream.fallback = upper.port;
+    is_fresh = false;
+    RUN_UNTIL(follows(&lower, upper.port));
+    expect_messages(c, feed_messages(2));
+    client_free(c);
+}
+
 /* --- Guards --- */
+
+static void feed__of_a_revoked_relay_is_closed(void **state)
+{
+    (void)state;
+    struct client *c = reader_at(&upper);
+    is_revoked = true;
+    RUN_UNTIL(room_find(role, "room", FORMAT_FEED) == NULL);
+    client_free(c);
+}
 
 static void relay__without_a_lease_closes_its_connections_and_accepts_none(void **state)
 {
@@ -573,6 +631,8 @@ int main(void)
         RELAY_TEST(relay__leaves_a_silent_hop),
         RELAY_TEST(relay__leaves_a_hop_that_lags),
         RELAY_TEST(relay__leaves_a_parent_that_has_lost_the_room),
+        RELAY_TEST(relay__leaves_a_node_that_is_behind),
+        RELAY_TEST(feed__of_a_revoked_relay_is_closed),
         RELAY_TEST(relay__without_a_lease_closes_its_connections_and_accepts_none),
         RELAY_TEST(room__that_the_access_check_refuses_does_not_exist),
         RELAY_TEST(sample__is_the_same_as_at_the_node),
