@@ -42,6 +42,11 @@ static void believe_forwarded_fields(struct http_exchange *ex)
     ex->client = addresses != NULL ? http_networks_first(addresses) : NULL;
 }
 
+void http_exempt_address(struct http_exchange *ex)
+{
+    admission_exempt(&ex->conn->server->admission, &ex->conn->admission_entry);
+}
+
 void http_check_token(struct http_exchange *ex)
 {
     struct http_conn *conn = ex->conn;
@@ -53,6 +58,6 @@ void http_check_token(struct http_exchange *ex)
     ex->relayed = token != NULL && gate->is_valid(gate->data, token);
     if (ex->relayed) {
         believe_forwarded_fields(ex);
-        admission_exempt(&conn->server->admission, &conn->admission_entry);
+        http_exempt_address(ex);
     }
 }

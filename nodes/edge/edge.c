@@ -114,11 +114,10 @@ static void serve_hls(void *data, struct http_exchange *ex)
     } else if (visibility_hides(&e->visibility, path.channel) && !pass_admits_staff(e->node, ex)) {
         refuse_hidden(ex, accounts_channel_word(e->node->views, path.channel));
     } else {
-        const struct lifecycle_channel *rewound =
-            path.target == EDGE_VOD_PLAYLIST ? lifecycle_live(e->node->views, path.channel) : NULL;
-        if (path.target == EDGE_PLAYLIST ||
-            (rewound != NULL && rewound->broadcast.id == path.broadcast)) {
+        if (path.target == EDGE_PLAYLIST) {
             viewers_see(e->node, path.channel, ex);
+        } else if (path.target == EDGE_VOD_PLAYLIST) {
+            viewers_see_recording(e->node, path.channel, path.broadcast, ex);
         }
         handlers[path.target](e, ex, &path);
     }

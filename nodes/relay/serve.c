@@ -4,6 +4,8 @@
 #include <string.h>
 
 #include "nodes/common/endpoint.h"
+#include "nodes/common/viewers/steering.h"
+#include "nodes/common/viewers/viewers.h"
 #include "nodes/relay/cache/cache.h"
 
 struct serve {
@@ -27,7 +29,12 @@ static bool admit_viewer(struct serve *s, struct http_exchange *ex, const struct
         forward_refuse(ex, 403, "you have no access to this channel");
         return false;
     }
-    return true;
+    if (path->target == EDGE_PLAYLIST) {
+        viewers_see(s->node, path->channel, ex);
+    } else if (path->target == EDGE_VOD_PLAYLIST) {
+        viewers_see_recording(s->node, path->channel, path->broadcast, ex);
+    }
+    return path->target != EDGE_MASTER || !steering_redirect(s->node, ex, path->channel);
 }
 
 static void on_get(void *data, struct http_exchange *ex)

@@ -10,11 +10,14 @@ static void on_healthz(void *data, struct http_exchange *ex)
     http_respond_text(ex, 200, "ok\n");
 }
 
+/* Pages of other origins ask it before they use this relay. */
 static void on_readyz(void *data, struct http_exchange *ex)
 {
     const struct node *node = data;
     if (upstream_is_confirmed(node->upstream)) {
-        http_respond_text(ex, 200, "ready\n");
+        static const char ready[] = "ready\n";
+        http_respond(ex, 200, "text/plain; charset=utf-8", "Cache-Control: no-store\r\n" HTTP_OPEN,
+                     http_body_copy(ready, sizeof(ready) - 1));
     } else {
         http_respond_text(ex, 503, "%s\n", control_trouble(upstream_control(node->upstream)));
     }

@@ -8,16 +8,16 @@
 
 /* Numbers and addresses that viewers may know. The limits of a machine are the relay's own. */
 static const char *const names[] = {
-    "site.url",
-    "chat.rate_ms",
-    "chat.sample_per_s",
+    "site.url",       "chat.rate_ms",   "chat.sample_per_s",
+    "relay.children", "relay.steering", "relay.viewers_each",
 };
 #define N_NAMES (sizeof(names) / sizeof(names[0]))
 
 static const struct option_spec *spec_of(const char *name)
 {
     const struct option_spec *spec = option_find(name);
-    assert(spec != NULL && (spec->type == OPTION_U32 || spec->type == OPTION_URL));
+    assert(spec != NULL);
+    assert(spec->type == OPTION_U32 || spec->type == OPTION_YES || spec->type == OPTION_URL);
     return spec;
 }
 
@@ -29,6 +29,9 @@ static json_t *value_of(const struct option_spec *spec, const struct config *con
         return json_string(member);
     }
     memcpy(&number, member, sizeof(number));
+    if (spec->type == OPTION_YES) {
+        return json_string(number != 0 ? "yes" : "no");
+    }
     return json_sprintf("%u", number);
 }
 

@@ -4,10 +4,13 @@
 #include <string.h>
 
 #include "base/fault.h"
+#include "nodes/upstream/audience.h"
 #include "nodes/upstream/control.h"
 #include "nodes/upstream/order.h"
 #include "nodes/upstream/outages.h"
+#include "nodes/upstream/parents.h"
 #include "nodes/upstream/siblings.h"
+#include "nodes/upstream/ticket.h"
 #include "nodes/upstream/upstream_priv.h"
 
 static void on_reroute_due(struct env_timer *timer)
@@ -19,19 +22,24 @@ static void on_reroute_due(struct env_timer *timer)
 static void reroute(void *data)
 {
     struct upstream *u = data;
+    parents_reconsider(u->parents);
     env_timer_start(&u->reroute, 0, on_reroute_due);
 }
 
 static bool is_hop_used(void *data, uint64_t hop_id)
 {
-    return upstream_nodes_have(data, hop_id);
+    const struct upstream *u = data;
+    return upstream_nodes_have(u, hop_id) || parents_is_listed(u->parents, hop_id);
 }
 
 static int routing_start(struct upstream *u, struct error *err)
 {
     const struct outages_events events = {.data = u, .is_used = is_hop_used, .recovered = reroute};
     u->outages = outages_new(u->env, &events);
-    if (u->outages == NULL || env_timer_init(u->env, &u->reroute) != 0) {
+    u->parents = parents_new(u);
+    u->audience = relay_audience_new(u->env, u->control);
+    if (u->outages == NULL || u->parents == NULL || u->audience == NULL ||
+        env_timer_init(u->env, &u->reroute) != 0) {
         return error_set(err, WEIR_ENOMEM, "relay: out of memory");
     }
     u->reroute.data = u;
@@ -43,6 +51,8 @@ static void routing_stop(struct upstream *u)
     env_timer_close(&u->reroute);
     outages_free(u->outages);
     u->outages = NULL;
+    relay_audience_free(u->audience);
+    u->audience = NULL;
 }
 
 int upstream_new(struct env *env, const struct config *config, struct upstream **ret_upstream,
@@ -100,6 +110,7 @@ void upstream_free(struct upstream *u)
 {
     if (u != NULL) {
         upstream_close(u);
+        parents_free(u->parents);
         control_free(u->control);
         tls_net_free(u->tls);
         free(u);
@@ -136,7 +147,8 @@ int upstream_choose(struct upstream *u, const char *key, struct upstream_hop *re
     if (u->outages == NULL) {
         return WEIR_EUNAVAILABLE;
     }
-    if (!upstream_siblings_choose(u, key, ret_hop)) {
+    if (key == NULL ||
+        (!upstream_siblings_choose(u, key, ret_hop) && !parents_choose(u->parents, key, ret_hop))) {
         upstream_nodes_choose(u, key, ret_hop);
     }
     control_stamp(u->control, key, ret_hop);
@@ -170,6 +182,16 @@ void upstream_failed(struct upstream *u, const struct upstream_hop *hop)
     }
 }
 
+bool upstream_relay_has_failed(const struct upstream *u, const struct relay_entry *relay)
+{
+    return u->outages != NULL && parents_has_failed(u->parents, relay);
+}
+
+struct relay_audience *upstream_audience(const struct upstream *u)
+{
+    return u->audience;
+}
+
 /* --- Who may be served --- */
 
 bool upstream_is_confirmed(const struct upstream *u)
@@ -179,8 +201,8 @@ bool upstream_is_confirmed(const struct upstream *u)
 
 bool upstream_is_downstream(struct upstream *u, const struct http_exchange *ex)
 {
-    (void)u;
-    return upstream_is_from_sibling(ex);
+    return upstream_is_from_sibling(ex) ||
+           parents_accepts(u->parents, http_header(ex, TICKET_HEADER));
 }
 
 /* Every channel that a node serves to a relay is public. */

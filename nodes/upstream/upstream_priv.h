@@ -28,6 +28,8 @@ struct upstream {
     struct list listeners;
     struct control *control;
     struct outages *outages;
+    struct parents *parents;
+    struct relay_audience *audience;
     struct env_timer reroute;
 };
 

@@ -10,6 +10,7 @@
 
 #include "base/address.h"
 #include "nodes/api/request.h"
+#include "nodes/common/viewers/steering.h"
 
 static void on_hash(struct view_hash *hash, int status)
 {
@@ -93,11 +94,13 @@ static void get_nodes(struct api_request *req)
                                         ADDRESS_TEXT(n->http.host, n->http.port), "https", https,
                                         "public", n->public_url[0] ? n->public_url : NULL));
     }
-    api_reply(req, 200, json_pack("{s:o}", "nodes", list));
+    json_t *relays = steering_relays_json(req->node, req->ex, api_query(req, "channel"));
+    api_reply(req, 200, json_pack("{s:o, s:o*}", "nodes", list, "relays", relays));
 }
 
 const struct endpoint api_views[] = {
-    API_ROW("GET", "/api/nodes", API_ANYONE, get_nodes, "", "addresses of all nodes"),
+    API_ROW("GET", "/api/nodes", API_ANYONE, get_nodes, "channel?",
+            "addresses of all nodes, and of the viewer's relays"),
     API_ROW("GET", "/internal/views", API_OPERATOR, get_views, "topic?, partition?",
             "offsets of this node's views; with a partition also its hash"),
     {0},

@@ -11,6 +11,10 @@
 #include "base/metrics.h"
 #include "nodes/common/viewers/person.h"
 #include "nodes/common/viewers/persons.h"
+#include "nodes/common/viewers/reports.h"
+#include "nodes/upstream/audience.h"
+#include "nodes/upstream/ticket.h"
+#include "nodes/upstream/upstream.h"
 #include "proto/accounts.pb-c.h"
 #include "proto/lifecycle.pb-c.h"
 #include "views/accounts/accounts.h"
@@ -55,6 +59,7 @@ struct viewers {
     struct node *node;
     struct env_timer timer;
     struct view_listener accounts, lifecycle;
+    struct viewer_reports *reports; /* NULL: the node serves no relays */
     struct map channels;
     struct poll polls[CONFIG_NODES_MAX];
     unsigned turn;
@@ -71,7 +76,7 @@ static uint64_t derive_seed(const char *secret)
     crypto_generichash_update(&state, (const uint8_t *)purpose, sizeof(purpose));
     crypto_generichash_update(&state, (const uint8_t *)secret, strlen(secret));
     crypto_generichash_final(&state, hash, sizeof(hash));
-    return load_le64(hash) >> 1; /* JSON has integers of 63 bits */
+    return load_le64(hash) >> 1 | 1; /* JSON has integers of 63 bits */
 }
 
 /* --- Channels --- */
@@ -191,23 +196,45 @@ static void end_window(struct channel *ch)
 
 bool viewers_is_viewer(const struct node *node, const struct http_exchange *ex)
 {
-    (void)node;
-    (void)ex;
-    return true;
+    return node->upstream != NULL ? !upstream_is_downstream(node->upstream, ex)
+                                  : !node_is_from_relay(node, ex);
 }
 
 void viewers_see_person(const struct node *node, const char *name, uint64_t person)
 {
+    if (node->upstream != NULL) {
+        relay_audience_see(upstream_audience(node->upstream), name, person);
+        return;
+    }
     struct channel *ch = node->viewers != NULL ? channel_get(node->viewers, name) : NULL;
     if (ch != NULL) {
         sketch_add(&ch->recent.here[0], sketch_hash(node->viewers->seed, person));
     }
 }
 
+/* Any ticket is enough here: a new child is not yet in its parent's list. */
 void viewers_see(const struct node *node, const char *name, struct http_exchange *ex)
 {
-    if (viewers_is_viewer(node, ex)) {
+    if (viewers_is_viewer(node, ex) && http_header(ex, TICKET_HEADER) == NULL) {
         viewers_see_person(node, name, person_of_request(ex));
+    }
+}
+
+bool viewers_is_live(const struct node *node, const char *name, uint64_t broadcast)
+{
+    const struct lifecycle_channel *live = lifecycle_live(node->views, name);
+    return live != NULL && live->broadcast.id == broadcast;
+}
+
+void viewers_see_recording(const struct node *node, const char *name, uint64_t broadcast,
+                           struct http_exchange *ex)
+{
+    if (node->upstream != NULL) {
+        char key[CONFIG_NAME_MAX];
+        (void)snprintf(key, sizeof(key), "%s/%016" PRIx64, name, broadcast);
+        viewers_see(node, key, ex);
+    } else if (viewers_is_live(node, name, broadcast)) {
+        viewers_see(node, name, ex);
     }
 }
 
@@ -491,6 +518,12 @@ int viewers_new(struct node *node, struct viewers **ret_viewers, struct error *e
     *ret_viewers = v;
     node->viewers = v;
     env_timer_start(&v->timer, VIEWERS_POLL_US, on_timer);
+    if (node->relays != NULL) {
+        v->reports = viewer_reports_new(node);
+        if (v->reports == NULL) {
+            return error_set(err, WEIR_ENOMEM, "viewers: out of memory");
+        }
+    }
     return node_routes(node, &route, 1, err);
 }
 
@@ -499,6 +532,7 @@ void viewers_free(struct viewers *v)
     if (v == NULL) {
         return;
     }
+    viewer_reports_free(v->reports);
     v->node->viewers = NULL;
     views_unlisten(&v->accounts);
     views_unlisten(&v->lifecycle);

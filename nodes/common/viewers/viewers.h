@@ -19,7 +19,10 @@
 bool viewers_is_viewer(const struct node *node, const struct http_exchange *ex);
 /* A request for a live playlist. */
 void viewers_see(const struct node *node, const char *channel, struct http_exchange *ex);
-/* The same for a connection that stays: see its person every few seconds. */
+/* A request for the playlist of a recording. It counts while that broadcast is live. */
+void viewers_see_recording(const struct node *node, const char *channel, uint64_t broadcast,
+                           struct http_exchange *ex);
+/* For a connection that stays: see its person every few seconds. */
 void viewers_see_person(const struct node *node, const char *channel, uint64_t person);
 
 /* --- On nodes --- */
@@ -31,6 +34,9 @@ uint64_t viewers_count(const struct viewers *viewers, const char *channel);
 /* Those at the relays of a region. Other nodes' share is missing while one relay is enough. */
 uint64_t viewers_in_region(const struct viewers *viewers, const char *channel, const char *region);
 
+/* --- For reports.c --- */
+
+bool viewers_is_live(const struct node *node, const char *channel, uint64_t broadcast);
 /* For sketch_hash. It does not reveal the cluster secret. */
 uint64_t viewers_seed(const struct viewers *viewers);
 /* Adds the hashes that a relay has reported. `region` may be NULL. */

@@ -6,6 +6,7 @@
 
 #include "base/fault.h"
 #include "media/package/rendition.h"
+#include "nodes/common/viewers/steering.h"
 #include "nodes/edge/edge.h"
 
 #define URI_BYTES    64
@@ -298,6 +299,9 @@ void edge_live_master(struct edge *e, struct http_exchange *ex, const struct edg
     }
     if (!edge_live_ready(c)) {
         edge_error(ex, 404, "%s is starting: no complete segment yet\n", path->channel);
+        return;
+    }
+    if (steering_redirect(e->node, ex, path->channel)) {
         return;
     }
     struct edge_channel *ch = channel_get(e, c);

@@ -26,8 +26,11 @@ int control_new(struct upstream *u, struct control **ret_control, struct error *
 
 static bool admit(void *data, struct http_exchange *ex)
 {
-    struct confirmation *confirmation = data;
-    return confirmation_admit(confirmation, ex, confirmation_stamp(confirmation, ex));
+    struct control *c = data;
+    if (upstream_is_downstream(c->upstream, ex)) {
+        http_exempt_address(ex);
+    }
+    return confirmation_admit(&c->confirmation, ex, confirmation_stamp(&c->confirmation, ex));
 }
 
 int control_start(struct control *c, const struct control_options *options, struct error *err)
@@ -40,8 +43,7 @@ int control_start(struct control *c, const struct control_options *options, stru
     }
     c->timer.data = c->expiry.data = c->reporter.data = c;
     c->options = *options;
-    http_server_set_gate(options->http,
-                         &(struct http_gate){.data = &c->confirmation, .admit = admit});
+    http_server_set_gate(options->http, &(struct http_gate){.data = c, .admit = admit});
     (void)snprintf(c->trouble, sizeof(c->trouble), "no node has confirmed this relay yet");
     control_report_start(c);
     c->node = c->upstream->own_choice % c->upstream->n_nodes;

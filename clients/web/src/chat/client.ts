@@ -1,9 +1,10 @@
 // One room over WebSocket (docs/reference/chat.md). A connection that breaks is made again, at the next node when this one is gone, and goes on
 // behind the last offset seen: nothing is missed, nothing comes twice. What was not acknowledged is sent again under its nonce,
 // which the room counts once.
+import * as delivery from '../net/delivery';
 import { Heartbeat } from '../net/heartbeat';
 import * as nodes from '../net/nodes';
-import { pass, passFor } from '../net/pass';
+import { cookieUser, pass, passFor } from '../net/pass';
 import type { Hint, RoomEvent } from './events';
 import { Outbox, type Command, type Entry, type Refusal } from './outbox';
 import { Questions, type Outcome } from './questions';
@@ -61,6 +62,8 @@ export class ChatClient {
   private isAuthed = false; // on this connection
   private hasCredential = false; // this connection has sent a token or a pass
   private readonly unwatchPass: () => void;
+  private readonly unfollow: () => void;
+  private isRouted = false; // this connection follows the channel's route
   private closed = false;
   private node = '';
   private readonly outbox: Outbox;
@@ -87,7 +90,10 @@ export class ChatClient {
     document.addEventListener('visibilitychange', this.onWake);
     window.addEventListener('beforeunload', this.onUnload);
     this.unwatchPass = pass.subscribe(() => this.usePass());
-    this.open();
+    this.unfollow = delivery.follow(room, () => this.move());
+    const steering = delivery.steering(room);
+    if (steering) void steering.then(() => { if (!this.closed && !this.socket) this.open(); });
+    else this.open();
   }
 
   /** Leaves the room, as soon as what was typed or decided has been sent. */
@@ -105,6 +111,7 @@ export class ChatClient {
     document.removeEventListener('visibilitychange', this.onWake);
     window.removeEventListener('beforeunload', this.onUnload);
     this.unwatchPass();
+    this.unfollow();
     this.beat?.stop();
     clearTimeout(this.retry);
     this.outbox.pause();
@@ -129,6 +136,18 @@ export class ChatClient {
   private usePass(): void {
     const { socket } = this;
     if (socket?.readyState === WebSocket.OPEN && !this.hasCredential && passFor(this.from) !== undefined) this.drop(socket, false);
+    else if (!this.isRouted) this.move();
+  }
+
+  /** A relay gets no cookie, so a user stays at the node until the pass has arrived. */
+  private mayUseRelay(): boolean {
+    return this.token !== null || cookieUser() === undefined || pass.peek() !== undefined;
+  }
+
+  private move(): void {
+    if (!this.socket || !nodes.hasRelays.peek() || !this.mayUseRelay()) return;
+    if (delivery.origin(this.room) === this.from) this.isRouted = true;
+    else this.drop(this.socket, false);
   }
 
   /** Logs in with another token, or out with null: a new connection, the same place in the room. */
@@ -164,7 +183,8 @@ export class ChatClient {
   private open(): void {
     clearTimeout(this.retry);
     this.events.state('connecting', this.node);
-    this.from = nodes.origin();
+    this.isRouted = this.mayUseRelay();
+    this.from = this.isRouted ? delivery.origin(this.room) : nodes.origin();
     const socket = new WebSocket(`${this.from.replace(/^http/, 'ws')}/chat`, PROTOCOL);
     this.socket = socket;
     this.joined = false;
@@ -202,8 +222,9 @@ export class ChatClient {
       clearTimeout(this.retry);
       this.retry = window.setTimeout(() => this.open(), wait * (0.5 + Math.random() / 2));
     };
-    if (isNodesFault) void nodes.failed(this.from).then(reopen);
-    else reopen();
+    if (!isNodesFault) reopen();
+    else if (this.isRouted) void delivery.failed(this.from, this.room).then(reopen);
+    else void nodes.failed(this.from).then(reopen);
   }
 
   private join(): void {

@@ -10,7 +10,7 @@ import Hls, {
   type LoaderResponse,
   type LoaderStats,
 } from 'hls.js';
-import * as nodes from './nodes';
+import * as delivery from './delivery';
 
 type Context = LoaderContext;
 type Inner = Loader<Context>;
@@ -88,7 +88,7 @@ export class ClusterLoader implements Loader<Context> {
   }
 
   private attempt(context: Context, config: LoaderConfiguration, cb: LoaderCallbacks<Context>): void {
-    const url = nodes.onCurrent(context.url);
+    const url = delivery.onCurrent(context.url);
     const again = (delay: number, next = context) => {
       this.inner.destroy();
       this.inner = this.fresh();
@@ -98,11 +98,11 @@ export class ClusterLoader implements Loader<Context> {
     };
     /** At once on another node; after a pause when there is none. */
     const elsewhere = (pause: number) => {
-      void nodes.failed(url).then((found) => { if (!this.gone) again(found ? 0 : pause); });
+      void delivery.failed(url).then((found) => { if (!this.gone) again(found ? 0 : pause); });
     };
     /** No new part in time: the stream pauses or the node hangs. */
     const unblock = () => {
-      void nodes.suspect(url).then(() => {
+      void delivery.suspect(url).then(() => {
         if (!this.gone) again(0, { ...context, url: withoutBlocking(context.url) });
       });
     };
@@ -116,20 +116,21 @@ export class ClusterLoader implements Loader<Context> {
         cb.onSuccess(response, stats, context, details);
       },
       onError: (error, _context, details, stats) => {
-        if (error.code === 0 && this.mayGoOn()) return elsewhere(ROUND_DELAY_MS);
+        if (error.code === 0 && this.mayGoOn(url)) return elsewhere(ROUND_DELAY_MS);
         if (error.code >= 500 && isBlocking(url)) return unblock();
+        if (error.code >= 500 && delivery.isAtRelay(url) && this.mayGoOn(url)) return elsewhere(ROUND_DELAY_MS);
         if (mayBeLag(url, error.code) && this.lags++ < LAG_RETRIES) return again(LAG_DELAY_MS);
         cb.onError(error, context, details, stats);
       },
       onTimeout: (stats, _context, details) => {
         if (isBlocking(url)) return unblock();
-        if (this.mayGoOn()) return elsewhere(0);
+        if (this.mayGoOn(url)) return elsewhere(0);
         cb.onTimeout(stats, context, details);
       },
     });
   }
 
-  private mayGoOn(): boolean {
-    return !this.gone && ++this.failures < nodes.count() * ROUNDS;
+  private mayGoOn(url: string): boolean {
+    return !this.gone && ++this.failures < delivery.count(delivery.channelOf(url)) * ROUNDS;
   }
 }

@@ -1,16 +1,24 @@
 // The node that this page talks to (origins.ts chooses it), and requests to it.
 import { signal } from '@preact/signals';
-import { Origins, otherOrigins, type NodeAddress } from './origins';
+import { Origins, otherOrigins, type NodeAddress, type Probe, type RelayAddress } from './origins';
 
 const REFRESH_MS = 60_000;
 const FETCH_TIMEOUT_MS = 5000;
 
 // The answer itself does not matter, so it need not be readable from another origin.
-const origins = new Origins(location.origin, (origin, abort) =>
-  fetch(`${origin}/healthz`, { signal: abort, mode: 'no-cors', cache: 'no-store' }));
+export const probe: Probe = (origin, abort) =>
+  fetch(`${origin}/healthz`, { signal: abort, mode: 'no-cors', cache: 'no-store' });
 
-/** The page knows other nodes that it can reach. */
+const origins = new Origins(location.origin, probe);
+
+/** The page knows other nodes or relays that it can reach. */
 export const hasOthers = signal(false);
+/** The site steers viewers to relays (delivery.ts). */
+export const hasRelays = signal(false);
+
+export function all(): string[] {
+  return origins.list();
+}
 
 export function origin(): string {
   return origins.current;
@@ -44,18 +52,23 @@ export function sleep(ms: number): Promise<void> {
 }
 
 /** GET of a path from whichever node answers; each is tried before giving up. An HTTP error is an answer. */
-export async function get(path: string): Promise<Response> {
+export function get(path: string): Promise<Response> {
+  return getFrom(() => origin() + path, failed, origins.count);
+}
+
+/** The same among `servers` others: `current` gives the URL to ask now, and `replace` is told of failures. */
+export async function getFrom(current: () => string, replace: (from: string) => Promise<boolean>, servers: number): Promise<Response> {
   let error: unknown;
-  for (let i = 0; i < Math.max(2, origins.count); i++) {
-    const from = origin();
+  for (let i = 0; i < Math.max(2, servers); i++) {
+    const from = current();
     try {
-      const answer = await fetch(from + path, { signal: AbortSignal.timeout(FETCH_TIMEOUT_MS) });
+      const answer = await fetch(from, { signal: AbortSignal.timeout(FETCH_TIMEOUT_MS) });
       if (answer.status < 500) return answer;
-      error = new Error(`${path}: HTTP ${answer.status}`);
+      error = new Error(`${from}: HTTP ${answer.status}`);
     } catch (e) {
       error = e;
     }
-    await failed(from);
+    await replace(from);
   }
   throw error;
 }
@@ -69,9 +82,10 @@ export async function answers(at: string): Promise<boolean> {
 async function learn(): Promise<void> {
   const answer = await get('/api/nodes');
   if (!answer.ok) return;
-  const { nodes } = (await answer.json()) as { nodes: NodeAddress[] };
-  origins.learn(otherOrigins(location.origin, nodes));
-  hasOthers.value = origins.count > 1;
+  const { nodes, relays = [] } = (await answer.json()) as { nodes: NodeAddress[]; relays?: RelayAddress[] };
+  origins.learn(otherOrigins(location.origin, nodes, relays));
+  hasOthers.value = origins.count > 1 || relays.length > 0;
+  hasRelays.value = relays.length > 0;
 }
 
 /** Learns the other nodes now and again from time to time. */

@@ -9,6 +9,13 @@ export interface NodeAddress {
   public?: string | null;
 }
 
+/** A relay as GET /api/nodes lists it. */
+export interface RelayAddress {
+  name: string;
+  region: string;
+  public: string;
+}
+
 /** Resolves when `origin` answers; rejects when it does not. */
 export type Probe = (origin: string, signal: AbortSignal) => Promise<unknown>;
 
@@ -31,21 +38,35 @@ function isSame(a: URL, b: URL): boolean {
   return host && a.port === b.port && a.protocol === b.protocol;
 }
 
+function isUsable(u: URL | undefined, own: URL): u is URL {
+  return u !== undefined && /^https?:$/.test(u.protocol) && !UNSPECIFIED.has(u.hostname) &&
+    (own.protocol !== 'https:' || u.protocol === 'https:');
+}
+
+/** Origins at which the page may reach these relays, in their order. One may be the page's own. */
+export function relayOrigins(page: string, relays: RelayAddress[]): string[] {
+  const own = new URL(page);
+  const usable = relays.map((r) => parse(r.public)).filter((u): u is URL => isUsable(u, own));
+  return usable.map((u) => (isSame(u, own) ? own.origin : u.origin));
+}
+
 /**
  * Origins other than the page's own at which the page may reach nodes.
  *
  * `http` and `https` are addresses inside the cluster. A browser can reach it only if it loaded the page from such an address. Behind a proxy the
  * page uses public addresses. An https page leaves out http addresses, because browsers block them there.
+ *
+ * A page that was loaded from a relay may also use other relays, and nodes on that relay's host.
  */
-export function otherOrigins(page: string, nodes: NodeAddress[]): string[] {
+export function otherOrigins(page: string, nodes: NodeAddress[], relays: RelayAddress[] = []): string[] {
   const own = new URL(page);
   const inner = nodes.map((n) => (own.protocol === 'https:' ? parse(n.https ? `https://${n.https}` : '') : parse(`http://${n.http}`)));
-  const isDirect = inner.some((u) => u && isSame(u, own));
-  const others = new Set<string>();
+  const listed = relayOrigins(page, relays);
+  const isAtRelay = listed.includes(own.origin);
+  const isDirect = inner.some((u) => u && (isSame(u, own) || (isAtRelay && u.hostname === own.hostname)));
+  const others = new Set(isAtRelay ? listed.filter((origin) => origin !== own.origin) : []);
   nodes.forEach((n, i) => {
-    const usable = [isDirect ? inner[i] : undefined, parse(n.public ?? '')].find((u) =>
-      u && /^https?:$/.test(u.protocol) && !UNSPECIFIED.has(u.hostname) &&
-      (own.protocol !== 'https:' || u.protocol === 'https:'));
+    const usable = [isDirect ? inner[i] : undefined, parse(n.public ?? '')].find((u) => isUsable(u, own));
     if (usable && !isSame(usable, own)) others.add(usable.origin);
   });
   return [...others];
@@ -64,6 +85,11 @@ export class Origins {
 
   get count(): number {
     return this.all.length;
+  }
+
+  /** The one in use is first. */
+  list(): string[] {
+    return [this.current, ...this.others(this.current)];
   }
 
   has(origin: string): boolean {

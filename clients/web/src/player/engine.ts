@@ -2,7 +2,7 @@
 // back, and for sound that is not in the picture's file. Instant mode returns when a second connection has been calm for a while.
 import { languageName } from '../app/format';
 import { recall, remember } from '../app/store';
-import * as nodes from '../net/nodes';
+import * as delivery from '../net/delivery';
 import { t } from '../text';
 import { clearCaptions } from './captions';
 import { HlsEngine, type EngineEvents } from './hls_engine';
@@ -47,6 +47,7 @@ export class Engine {
   constructor(private readonly video: HTMLVideoElement, private url: string, public live: boolean, private readonly events: EngineEvents, start = 0) {
     this.liveUrl = url;
     const { signal } = this.listeners;
+    signal.addEventListener('abort', delivery.follow(delivery.channelOf(url)));
     this.recovery = new Recovery(video, signal);
     video.addEventListener('error', () => this.onError(), { signal });
     video.addEventListener('pause', () => this.onPause(), { signal });
@@ -124,7 +125,7 @@ export class Engine {
   /** Renditions come and go during a broadcast. */
   async learn(): Promise<void> {
     const { url } = this;
-    const text = await nodes.get(url).then((answer) => (answer.ok ? answer.text() : '')).catch(() => '');
+    const text = await delivery.get(url).then((answer) => (answer.ok ? answer.text() : '')).catch(() => '');
     if (text === '' || url !== this.url) return;
     const { videos, sounds } = parseMaster(text, new URL(this.url, location.origin).href);
     this.offer = { videos: videos.filter((v) => Source?.isTypeSupported(mimeType(v.codecs)) ?? true), sounds };

@@ -1,8 +1,8 @@
 // A playlist in a <video>: hls.js with its settings, recovery, and what the controls want to know. hls.js goes first: Chromium
 // says "maybe" to native HLS and then does not play it.
 import Hls, { ErrorTypes, Events, type ErrorData } from 'hls.js';
+import * as delivery from '../net/delivery';
 import { ClusterLoader } from '../net/loader';
-import * as nodes from '../net/nodes';
 import { showCaptions, timelineController } from './captions';
 import { empty, play, type Playback } from './playback';
 import { renditionOf } from './variants';
@@ -141,12 +141,12 @@ export class HlsEngine implements Playback {
 
   /** Browsers without MediaSource, such as older iPhones, play HLS themselves. */
   private startNative(): void {
-    this.video.src = nodes.onCurrent(this.url) + (this.live ? '' : `#t=${this.beginning.start}`);
+    this.video.src = delivery.onCurrent(this.url) + (this.live ? '' : `#t=${this.beginning.start}`);
     this.video.addEventListener('error', this.onNative);
     play(this.video);
   }
 
-  private readonly onNative = () => void nodes.failed(this.video.src).then(() => this.events.lost('the browser cannot load the stream'));
+  private readonly onNative = () => void delivery.failed(this.video.src).then(() => this.events.lost('the browser cannot load the stream'));
 
   /** Of a live stream up to the place that `goLive` goes to. */
   window(): { start: number; end: number } {

@@ -49,10 +49,44 @@ static void merge__counts_persons_of_both_once(void **state)
     sketch_close(&b);
 }
 
+/* As a node counts what a relay has reported while the channel had `known` viewers. */
+static uint64_t count_reported(uint64_t persons, uint64_t known, size_t *ret_sent)
+{
+    enum { RELAYS = 20 };
+    struct sketch node = {0};
+    *ret_sent = 0;
+    for (uint64_t relay = 0; relay < RELAYS; relay++) {
+        struct sketch seen = {0};
+        for (uint64_t person = relay; person < persons; person += RELAYS) {
+            sketch_add(&seen, sketch_hash(7, person));
+        }
+        json_t *report = sketch_to_json(&seen, sketch_limit(known));
+        *ret_sent += json_array_size(report);
+        sketch_add_json(&node, report);
+        json_decref(report);
+        sketch_close(&seen);
+    }
+    uint64_t count = sketch_count_sample(&node, sketch_limit(known));
+    sketch_close(&node);
+    return count;
+}
+
+static void sample__keeps_reports_small_and_counts_close(void **state)
+{
+    (void)state;
+    size_t sent = 0;
+    assert_int_equal(count_reported(900, 900, &sent), 900);
+    assert_in_range(count_reported(200000, 200000, &sent), 180000, 220000);
+    assert_in_range(sent, SKETCH_SAMPLE * 9 / 10, SKETCH_SAMPLE * 11 / 10);
+    assert_in_range(count_reported(20000, 200000, &sent), 17000, 23000); /* most have left */
+    assert_true(sent < SKETCH_MAX);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(count__is_exact_for_few_and_close_for_many),
+        cmocka_unit_test(sample__keeps_reports_small_and_counts_close),
         cmocka_unit_test(merge__counts_persons_of_both_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

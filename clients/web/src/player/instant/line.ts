@@ -1,5 +1,5 @@
-// The chunks of one rendition, from whichever node answers.
-import * as nodes from '../../net/nodes';
+// The chunks of one rendition, from whichever node or relay answers.
+import * as delivery from '../../net/delivery';
 import { parseChunk, type Chunk } from './chunk';
 import { Margin } from './margin';
 
@@ -24,13 +24,16 @@ export class Line {
   private silent = 0; // counts timer calls, so that a page that slept is not mistaken for a silent node
   private patience = FIRST_WATCHES;
   private tries = 0;
+  private readonly unfollow: () => void;
 
   constructor(private readonly playlist: string, private readonly events: LineEvents) {
+    this.unfollow = delivery.follow(delivery.channelOf(playlist), () => this.move());
     this.open();
   }
 
   close(): void {
     clearInterval(this.timer);
+    this.unfollow();
     this.hangUp();
   }
 
@@ -46,15 +49,23 @@ export class Line {
     this.events.closed(why);
   }
 
+  private address(): string {
+    return delivery.onCurrent(this.playlist.replace(/\.m3u8$/, '.ws'));
+  }
+
+  private move(): void {
+    if (this.socket && new URL(this.address()).origin !== new URL(this.from).origin) this.open();
+  }
+
   private open(): void {
     this.hangUp();
-    this.from = nodes.onCurrent(this.playlist);
-    const socket = new WebSocket(this.from.replace(/^http/, 'ws').replace(/\.m3u8$/, '.ws'), PROTOCOL);
+    this.from = this.address();
+    const socket = new WebSocket(this.from.replace(/^http/, 'ws'), PROTOCOL);
     socket.binaryType = 'arraybuffer';
     socket.onmessage = (e: MessageEvent<ArrayBuffer>) => this.take(parseChunk(e.data));
     socket.onclose = ({ code }) => {
       if (code === ENDED || this.tries-- === 0) return this.end(code === ENDED ? 'ended' : 'failed');
-      void nodes.failed(this.from).then(() => { if (this.socket === socket) this.open(); });
+      void delivery.failed(this.from).then(() => { if (this.socket === socket) this.open(); });
     };
     this.socket = socket;
   }
@@ -71,6 +82,6 @@ export class Line {
   private watch(): void {
     const { socket } = this;
     if (++this.silent > this.patience || this.margin.isHopeless) this.end('failed');
-    else if (this.silent % 2 === 0) void nodes.suspect(this.from).then((moved) => { if (moved && this.socket === socket) this.open(); });
+    else if (this.silent % 2 === 0) void delivery.suspect(this.from).then((moved) => { if (moved && this.socket === socket) this.open(); });
   }
 }

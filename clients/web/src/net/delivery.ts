@@ -1,0 +1,132 @@
+// Where the page gets a channel's video and chat. On a site with relays, that is the relay to which
+// /api/nodes steers it. Otherwise it is the node in use. The API never follows a channel.
+import * as nodes from './nodes';
+import { relayOrigins, type RelayAddress } from './origins';
+import { cookieUser } from './pass';
+import { Route } from './route';
+
+const REFRESH_MS = 60_000;
+const FIRST_WAIT_MS = 1500;
+
+interface Followed {
+  route: Route;
+  listeners: Set<() => void>;
+  timer: number;
+  /** The first answer, while it is awaited. */
+  first?: Promise<unknown>;
+}
+
+const followed = new Map<string, Followed>();
+
+/** A relay that is cut off from the cluster answers with 503. */
+async function probe(origin: string, signal: AbortSignal): Promise<void> {
+  if (nodes.all().includes(origin) && origin !== location.origin) {
+    await nodes.probe(origin, signal);
+    return;
+  }
+  const answer = await fetch(`${origin}/readyz`, { signal, cache: 'no-store' });
+  if (!answer.ok) throw new Error(`${origin}: HTTP ${answer.status}`);
+}
+
+/** After a failure the route stays as it is. */
+async function steer(channel: string, route: Route): Promise<void> {
+  try {
+    let relays: RelayAddress[] | undefined;
+    if (nodes.hasRelays.peek()) {
+      const answer = await nodes.get(`/api/nodes?${new URLSearchParams({ channel })}`);
+      if (!answer.ok) return;
+      ({ relays } = (await answer.json()) as { relays?: RelayAddress[] });
+    }
+    await route.steer(relayOrigins(location.origin, relays ?? []), nodes.all());
+  } catch {
+    // The next refresh asks again.
+  }
+}
+
+nodes.hasRelays.subscribe(() => {
+  for (const [channel, { route }] of followed) void steer(channel, route);
+});
+
+function startFollowing(channel: string): Followed {
+  const listeners = new Set<() => void>();
+  const route = new Route(probe, () => [...listeners].forEach((moved) => moved()));
+  const timer = window.setInterval(() => void steer(channel, route), REFRESH_MS);
+  const entry: Followed = { route, listeners, timer };
+  if (nodes.hasRelays.peek()) {
+    const steered = Promise.race([steer(channel, route), nodes.sleep(FIRST_WAIT_MS)]);
+    entry.first = steered.then(() => (entry.first = undefined));
+  }
+  followed.set(channel, entry);
+  return entry;
+}
+
+/** Keeps a route for the channel until the result is called. `moved`: its server may differ now. */
+export function follow(channel: string, moved: () => void = () => undefined): () => void {
+  const entry = followed.get(channel) ?? startFollowing(channel);
+  entry.listeners.add(moved);
+  return () => {
+    if (!entry.listeners.delete(moved) || entry.listeners.size > 0) return;
+    clearInterval(entry.timer);
+    followed.delete(channel);
+  };
+}
+
+/** Resolves when the relay of a followed channel is known. undefined: there is no need to wait. */
+export function steering(channel: string): Promise<unknown> | undefined {
+  return followed.get(channel)?.first;
+}
+
+/** The channel of an address below /hls/, else ''. */
+export function channelOf(url: string): string {
+  return /^\/hls\/([^/]+)\//.exec(new URL(url, location.origin).pathname)?.[1] ?? '';
+}
+
+function routeOf(channel: string): Route | undefined {
+  const route = followed.get(channel)?.route;
+  return route?.origins ? route : undefined;
+}
+
+export function origin(channel: string): string {
+  return routeOf(channel)?.origins?.current ?? nodes.origin();
+}
+
+export function count(channel: string): number {
+  return routeOf(channel)?.origins?.count ?? nodes.count();
+}
+
+export function isAtRelay(url: string): boolean {
+  return routeOf(channelOf(url))?.isRelay(new URL(url, location.origin).origin) ?? false;
+}
+
+/** An address below /hls/, on the server that delivers its channel now. */
+export function onCurrent(url: string): string {
+  if (!nodes.hasRelays.peek()) return nodes.onCurrent(url);
+  const { pathname, search } = new URL(url, location.origin);
+  const target = new URL(origin(channelOf(url)) + pathname + search);
+  const user = cookieUser();
+  if (pathname.endsWith('/master.m3u8')) {
+    target.searchParams.set('steered', '1');
+  } else if (user !== undefined && /\.(m3u8|ws)$/.test(pathname) && isAtRelay(target.href)) {
+    target.searchParams.set('viewer', user); // a relay gets no cookie to count the person by
+  }
+  return target.href;
+}
+
+/** As nodes.failed. */
+export function failed(from: string, channel = channelOf(from)): Promise<boolean> {
+  const at = new URL(from, location.origin).origin;
+  return routeOf(channel)?.replace((origins) => origins.failed(at)) ?? nodes.failed(from);
+}
+
+/** As nodes.suspect. */
+export function suspect(from: string): Promise<boolean> {
+  const at = new URL(from, location.origin).origin;
+  return routeOf(channelOf(from))?.replace((origins) => origins.suspect(at)) ?? nodes.suspect(from);
+}
+
+/** As nodes.get, for a path below /hls/. */
+export async function get(path: string): Promise<Response> {
+  const channel = channelOf(path);
+  await steering(channel);
+  return nodes.getFrom(() => onCurrent(path), failed, count(channel));
+}

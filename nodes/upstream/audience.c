@@ -1,0 +1,186 @@
+#include "nodes/upstream/audience.h"
+
+#include <jansson.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/map.h"
+#include "base/metrics.h"
+#include "nodes/upstream/control.h"
+#include "nodes/upstream/sketch.h"
+
+#define CHANNELS_MAX   65536
+#define IDLE_REPORTS   6     /* a channel that is unused for this many reports is forgotten */
+#define MESSAGE_VALUES 16384 /* hashes and channels in one message: about 0.5 MB */
+
+METRIC_STATIC(gauge, watching, "weir_relay_viewers", "People who watch over this relay process.");
+
+struct channel {
+    struct map_link link;
+    char name[CONFIG_NAME_MAX];
+    struct sketch seen, seen_before; /* since the last report, and in the period before */
+    uint64_t viewers, in_region;     /* from the nodes */
+    unsigned idle_reports;
+};
+
+struct relay_audience {
+    struct control *control;
+    struct control_listener listener;
+    struct env_timer timer;
+    uint64_t seed; /* of sketch_hash; 0: no node has answered yet */
+    struct map channels;
+};
+
+/* NULL: no room. */
+static struct channel *channel_use(struct relay_audience *a, const char *name)
+{
+    struct channel *ch = MAP_GET(&a->channels, name, struct channel, name);
+    if (ch == NULL && a->channels.n < CHANNELS_MAX && strlen(name) < CONFIG_NAME_MAX) {
+        ch = calloc(1, sizeof(*ch));
+        if (ch != NULL) {
+            (void)snprintf(ch->name, sizeof(ch->name), "%s", name);
+            map_add(&a->channels, &ch->link, map_hash_text(ch->name));
+        }
+    }
+    if (ch != NULL) {
+        ch->idle_reports = 0;
+    }
+    return ch;
+}
+
+static void channel_free(struct relay_audience *a, struct channel *ch)
+{
+    sketch_close(&ch->seen);
+    sketch_close(&ch->seen_before);
+    map_remove(&a->channels, &ch->link);
+    free(ch);
+}
+
+void relay_audience_see(struct relay_audience *a, const char *channel, uint64_t person)
+{
+    struct channel *ch = a->seed != 0 ? channel_use(a, channel) : NULL;
+    if (ch != NULL) {
+        sketch_add(&ch->seen, sketch_hash(a->seed, person));
+    }
+}
+
+uint64_t relay_audience_in_region(struct relay_audience *a, const char *channel)
+{
+    const struct channel *ch = channel_use(a, channel);
+    return ch != NULL ? ch->in_region : 0;
+}
+
+/* --- Reports --- */
+
+/* Takes `channels`. A lost report does no harm: the next one has the same persons. */
+static void send_report(const struct relay_audience *a, json_t *channels)
+{
+    json_t *head = json_pack("{s:o}", "channels", channels);
+    if (head != NULL) {
+        (void)control_send(a->control, LINK_VIEWERS, head, NULL, 0);
+    }
+    json_decref(head);
+}
+
+/* Returns the number of persons in the last two periods. */
+static uint64_t end_period(struct channel *ch)
+{
+    sketch_merge(&ch->seen_before, &ch->seen);
+    uint64_t persons = sketch_count(&ch->seen_before);
+    sketch_close(&ch->seen_before);
+    ch->seen_before = ch->seen;
+    ch->seen = (struct sketch){0};
+    return persons;
+}
+
+static void on_report_due(struct env_timer *timer)
+{
+    struct relay_audience *a = timer->data;
+    json_t *channels = json_object();
+    size_t values = 0;
+    uint64_t persons = 0;
+    MAP_FOREACH(it, &a->channels)
+    {
+        struct channel *ch = container_of(it, struct channel, link);
+        if (++ch->idle_reports > IDLE_REPORTS) {
+            channel_free(a, ch);
+            continue;
+        }
+        json_t *hashes = sketch_to_json(&ch->seen, sketch_limit(ch->viewers));
+        values += 2 + json_array_size(hashes);
+        (void)json_object_set_new(channels, ch->name, hashes);
+        persons += end_period(ch);
+        if (values >= MESSAGE_VALUES) {
+            send_report(a, channels);
+            channels = json_object();
+            values = 0;
+        }
+    }
+    send_report(a, channels);
+    metric_set(watching, (int64_t)persons);
+    control_set_viewers(a->control, persons);
+    env_timer_start(timer, AUDIENCE_REPORT_US, on_report_due);
+}
+
+/* An empty report fetches the seed. */
+static void on_linked(void *data)
+{
+    send_report(data, json_object());
+}
+
+/* --- Answers --- */
+
+static uint64_t count_at(const json_t *figures, size_t i)
+{
+    json_int_t n = json_integer_value(json_array_get(figures, i));
+    return n > 0 ? (uint64_t)n : 0;
+}
+
+static void on_message(void *data, const struct link_message *m)
+{
+    struct relay_audience *a = data;
+    const char *name = NULL;
+    json_t *figures = NULL;
+    if (m->type != LINK_AUDIENCE) {
+        return;
+    }
+    a->seed = (uint64_t)link_number(m->head, "seed", INT64_MAX);
+    json_object_foreach(json_object_get(m->head, "channels"), name, figures)
+    {
+        struct channel *ch = MAP_GET(&a->channels, name, struct channel, name);
+        if (ch != NULL) {
+            ch->viewers = count_at(figures, 0);
+            ch->in_region = count_at(figures, 1);
+        }
+    }
+}
+
+struct relay_audience *relay_audience_new(struct env *env, struct control *control)
+{
+    struct relay_audience *a = calloc(1, sizeof(*a));
+    if (a == NULL || env_timer_init(env, &a->timer) != 0) {
+        free(a);
+        return NULL;
+    }
+    a->control = control;
+    a->timer.data = a;
+    a->listener = (struct control_listener){.data = a, .message = on_message, .linked = on_linked};
+    control_listen(control, &a->listener);
+    env_timer_start(&a->timer, AUDIENCE_REPORT_US, on_report_due);
+    return a;
+}
+
+void relay_audience_free(struct relay_audience *a)
+{
+    if (a == NULL) {
+        return;
+    }
+    control_unlisten(&a->listener);
+    env_timer_close(&a->timer);
+    MAP_FOREACH(it, &a->channels)
+    {
+        channel_free(a, container_of(it, struct channel, link));
+    }
+    free(a);
+}

@@ -1,0 +1,31 @@
+/* A relay's viewers, and what the nodes know about the audience of its channels.
+ *
+ * The relay reports the persons that it has seen every AUDIENCE_REPORT_US, as one sketch for each
+ * channel. The node answers with those channels' figures, and with the seed of the hashes.
+ * docs/internals/relays.md has the messages. Loop thread. */
+#ifndef NODES_UPSTREAM_AUDIENCE_H
+#define NODES_UPSTREAM_AUDIENCE_H
+
+#include <stdint.h>
+
+#include "base/env.h"
+
+#define AUDIENCE_REPORT_US 5000000U
+
+struct control;
+struct relay_audience;
+struct upstream;
+/* NULL after upstream_close. */
+struct relay_audience *upstream_audience(const struct upstream *u);
+
+/* NULL: out of memory. */
+struct relay_audience *relay_audience_new(struct env *env, struct control *control);
+void relay_audience_free(struct relay_audience *audience); /* may be NULL */
+
+/* `person` is from nodes/common/viewers/person.h. `channel` may be "CHANNEL/BROADCAST": the person
+ * then counts only if that broadcast is live. */
+void relay_audience_see(struct relay_audience *audience, const char *channel, uint64_t person);
+/* The channel's viewers in this region. The first call gives 0, and asks with the next report. */
+uint64_t relay_audience_in_region(struct relay_audience *audience, const char *channel);
+
+#endif

@@ -1,0 +1,28 @@
+/* A relay's place in the trees (tree.h): its parent for each key, and the tickets (ticket.h) that it
+ * shows to parents and expects from children. Loop thread. */
+#ifndef NODES_UPSTREAM_PARENTS_H
+#define NODES_UPSTREAM_PARENTS_H
+
+#include "nodes/upstream/relay_list.h"
+#include "nodes/upstream/upstream.h"
+
+/* The relay has failed as a parent, and has not recovered yet. */
+bool upstream_relay_has_failed(const struct upstream *u, const struct relay_entry *relay);
+
+/* --- For upstream.c --- */
+
+struct parents;
+/* Announces the relay's public key. NULL: out of memory. */
+struct parents *parents_new(struct upstream *u);
+void parents_free(struct parents *parents); /* may be NULL */
+
+/* False: the next hop is a node. */
+bool parents_choose(struct parents *parents, const char *key, struct upstream_hop *ret_hop);
+/* A hop has failed or recovered. */
+void parents_reconsider(struct parents *parents);
+bool parents_has_failed(const struct parents *parents, const struct relay_entry *relay);
+bool parents_is_listed(const struct parents *parents, uint64_t hop_id);
+/* `ticket` may be NULL. */
+bool parents_accepts(struct parents *parents, const char *ticket);
+
+#endif

@@ -1,0 +1,152 @@
+// Relays form a tree, viewers are steered and counted once, and the page survives its relay.
+import assert from 'node:assert/strict';
+import { after, before, test } from 'node:test';
+import { launch, openAs, playerState } from '../lib/browser.mjs';
+import { Cluster, until } from '../lib/cluster.mjs';
+import { Person, signUpReady } from '../lib/people.mjs';
+import { Relay } from '../lib/relay.mjs';
+import { publish } from '../lib/stream.mjs';
+
+const MASTER = '/hls/alice/master.m3u8';
+const PLAYLIST = '/hls/alice/source.m3u8';
+const CONFIG = `accounts.signup = open
+chat.rate_ms = 0
+relay.children = 1
+relay.viewers_each = 2
+relay.region_header = X-Country
+relay.networks = far = NZ`;
+
+let cluster, stream, browser, bob, far;
+let order; // of the channel, in the region "near"
+
+const asGuest = (name, headers) => ({ headers: { 'user-agent': name, ...headers } });
+
+async function relaysFor(server, options) {
+  const { relays = [] } = await (await server.fetch('/api/nodes?channel=alice', options)).json();
+  return relays.map(({ name }) => cluster.relays.find((relay) => relay.name === name));
+}
+
+/** The address to which the server redirects; null: it serves the master playlist itself. */
+async function redirectOf(server, options, query = '') {
+  const answer = await server.fetch(MASTER + query, { redirect: 'manual', ...options });
+  await answer.arrayBuffer();
+  assert.ok([200, 302].includes(answer.status), `${server.name}: ${answer.status}`);
+  return answer.headers.get('location');
+}
+
+async function servedByNodes() {
+  const counts = await Promise.all(cluster.nodes.map((n) => n.metric('weir_edge_media_total')));
+  return counts.reduce((sum, n) => sum + n);
+}
+
+/** A slow hop is replaced, so a busy machine may need several parts for this. */
+function untilFetchedOnce(relays) {
+  const tried = new Set();
+  return until('a part that leaves the cluster once', async () => {
+    const playlist = await (await relays[0].fetch(PLAYLIST, asGuest('guest one'))).text();
+    const part = [...playlist.matchAll(/#EXT-X-PART:.*URI="([^"]+)"/g)].at(-1)[1];
+    if (tried.has(part)) return false;
+    tried.add(part);
+    const before = await servedByNodes();
+    const path = new URL(part, `http://any${PLAYLIST}`).pathname;
+    const read = async (relay) => Buffer.from(await (await relay.get(path)).arrayBuffer());
+    const [first, ...others] = await Promise.all(relays.map(read));
+    return others.every((bytes) => bytes.equals(first)) && (await servedByNodes()) === before + 1;
+  });
+}
+
+before(async () => {
+  cluster = await Cluster.start(CONFIG);
+  await signUpReady(cluster);
+  const { key } = await cluster.channel('alice', 'A quiet evening');
+  stream = publish(`${cluster.nodes[0].rtmp}/${key}`, undefined, 'testsrc2=size=160x90:rate=15');
+  bob = new Person(cluster);
+  await bob.must('POST', '/api/signup', { name: 'bob', password: 'correct horse' });
+  await Relay.startMany(cluster, 3, { region: 'near', https: true });
+  far = await Relay.start(cluster, { region: 'far', upstreamRegion: 'near', https: true });
+  order = await until('three relays', async () => {
+    const relays = await relaysFor(cluster.nodes[0]);
+    return relays.length === 3 && relays;
+  });
+  await until('a playlist', () => order[0].get(MASTER));
+});
+after(async () => {
+  await browser?.close();
+  await stream?.stop();
+  await cluster?.stop();
+});
+
+test('master playlists lead to the first relay of the region', async () => {
+  const first = `${order[0].http}${MASTER}?steered=1`;
+  for (const server of [...cluster.nodes, order[1], order[2]]) {
+    await until(`${server.name} redirects`, async () => (await redirectOf(server)) === first);
+    await until('no second redirect', async () => !(await redirectOf(server, {}, '?steered=1')));
+  }
+  for (const relay of [order[0], far]) {
+    await until(`${relay.name} serves`, async () => (await redirectOf(relay)) === null);
+  }
+  await until('the region of the header', async () => {
+    const location = await redirectOf(cluster.nodes[1], asGuest('kiwi', { 'x-country': 'NZ' }));
+    return location?.startsWith(`${far.http}/`);
+  });
+  await until('the region of the relay', async () => (await relaysFor(far))[0] === far);
+  const offline = await cluster.nodes[0].fetch('/hls/nobody/master.m3u8', { redirect: 'manual' });
+  assert.equal(offline.status, 404);
+});
+
+test('a part leaves the cluster once for two regions', () => untilFetchedOnce(cluster.relays));
+
+test('a person counts once, on any relay or node, and more viewers get more relays', async () => {
+  const counts = await until('three viewers on all nodes', async () => {
+    for (const server of [...cluster.relays, cluster.nodes[1]]) {
+      await (await server.fetch(PLAYLIST, asGuest('guest one'))).text();
+      await (await server.fetch(PLAYLIST, asGuest('laptop', { cookie: bob.cookie }))).text();
+    }
+    await (await order[1].fetch(`${PLAYLIST}?viewer=bob`, asGuest('phone'))).text();
+    await (await order[2].fetch(PLAYLIST, asGuest('guest two'))).text();
+    const targets = new Set();
+    for (let i = 0; i < 30; i++) {
+      targets.add((await relaysFor(cluster.nodes[2], asGuest(`guest ${i}`)))[0]);
+    }
+    const lists = await Promise.all(cluster.nodes.map((n) => n.json('/api/streams')));
+    const all = lists.map(({ streams }) => streams[0].viewers);
+    const isWide = targets.size === 2 && (await redirectOf(order[1])) === null;
+    return isWide && all.every((n) => n >= 3) && all;
+  }, undefined, 1000);
+  assert.deepEqual(counts, [3, 3, 3]);
+});
+
+test('the page plays and chats through its relay, and through another one after it', async (t) => {
+  browser = await launch();
+  const user = { name: 'bob', token: bob.cookie.split('=')[1] };
+  const page = await openAs(t, browser, cluster.nodes[0], user, '/healthz');
+  const latest = {}; // the origins of the last video and chat that arrived
+  const arrived = (kind, url) => (latest[kind] = new URL(url.replace(/^ws/, 'http')).origin);
+  page.on('response', (r) => r.url().endsWith('.m4s') && arrived('video', r.url()));
+  page.on('websocket', (socket) => {
+    const kind = socket.url().endsWith('/chat') ? 'chat' : 'video';
+    socket.on('framereceived', () => arrived(kind, socket.url()));
+  });
+  await page.goto(`${cluster.nodes[0].http}/alice`);
+
+  async function watchAndSay(text, relays) {
+    const relay = await until('video and chat at one relay', () =>
+      relays.find(({ http }) => latest.video === http && latest.chat === http));
+    const { time } = await playerState(page);
+    await until('more video', async () => Math.abs((await playerState(page)).time - time) > 1);
+    await page.getByLabel('Message', { exact: true }).fill(text);
+    await page.keyboard.press('Enter');
+    await page.locator('.message', { hasText: text }).waitFor();
+    return relay;
+  }
+  const victim = await watchAndSay('before', order);
+  await victim.kill();
+  await watchAndSay('after', order.filter((relay) => relay !== victim));
+  assert.equal(await page.locator('.message', { hasText: 'before' }).count(), 1);
+});
+
+test("after the root's death, a part still leaves the cluster once", async () => {
+  await browser.close();
+  await order[0].kill();
+  await untilFetchedOnce(cluster.relays.filter((relay) => !relay.ended));
+});
