@@ -4,6 +4,7 @@
 #include <string.h>
 #include <strings.h>
 #include <sys/param.h>
+#include <unistd.h>
 
 #include "base/system/resources.h"
 #include "config/origin.h"
@@ -12,6 +13,15 @@
 #define SEPARATORS " ,\t"
 #define HTTP_PORT  80
 #define HTTPS_PORT 443
+
+const char *config_relay_path(const char *given)
+{
+    const char *path = given != NULL ? given : getenv("WEIR_CONFIG");
+    if (path != NULL && path[0] != '\0') {
+        return path;
+    }
+    return access(CONFIG_RELAY_PATH_DEFAULT, F_OK) == 0 ? CONFIG_RELAY_PATH_DEFAULT : NULL;
+}
 
 int config_processes_parse(const char *text, uint32_t *ret_n, struct error *err)
 {

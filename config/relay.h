@@ -34,6 +34,8 @@ int config_urls_parse(const char *text, struct config_url ret_urls[CONFIG_RELAY_
 struct config_flag {
     const char *flag, *option, *value;
 };
+/* The file to read: `given` (may be NULL), else WEIR_CONFIG, else the default. NULL: none. */
+const char *config_relay_path(const char *given);
 /* Like config_load. `path` may be NULL: no file. */
 int config_load_relay(const char *path, const struct config_flag *flags, unsigned n_flags,
                       struct config *ret_config, struct error *err);

@@ -8,6 +8,8 @@
 
 #include "base/address.h"
 #include "clients/cli/config_file.h"
+#include "config/environment.h"
+#include "config/relay.h"
 #include "net/http.h"
 
 #define TIMEOUT_MS 8000
@@ -78,6 +80,23 @@ static enum cli_exit probe_node(const struct config_address *listener)
     return CLI_OK;
 }
 
+/* A container that runs a relay has WEIR_RELAY_CLUSTER. */
+static enum cli_exit load(const char *given_path, struct config **ret_config)
+{
+    struct error err = {0};
+    if (!config_environment_has("relay.cluster")) {
+        return cli_config_load(given_path, ret_config);
+    }
+    *ret_config = malloc(sizeof(**ret_config));
+    if (*ret_config == NULL) {
+        return cli_fail(CLI_FAILED, "out of memory");
+    }
+    if (config_load_relay(config_relay_path(given_path), NULL, 0, *ret_config, &err) != 0) {
+        return cli_fail(CLI_USAGE, "%s", err.text);
+    }
+    return CLI_OK;
+}
+
 static int cli_health(int argc, char **argv)
 {
     static const struct argp argp = {
@@ -91,7 +110,7 @@ static int cli_health(int argc, char **argv)
         return CLI_USAGE;
     }
     struct config *config = NULL;
-    enum cli_exit status = cli_config_load(given_path, &config);
+    enum cli_exit status = load(given_path, &config);
     if (status == CLI_OK) {
         status = probe_node(&config->listen.http);
     }

@@ -12,7 +12,7 @@ string(REPLACE /usr/local/bin ${CMAKE_INSTALL_FULL_BINDIR} unit "${unit}")
 string(REPLACE /usr/local/share/doc ${CMAKE_INSTALL_FULL_DATADIR}/doc unit "${unit}")
 file(GENERATE OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/weir.service CONTENT "${unit}")
 install(FILES ${CMAKE_CURRENT_SOURCE_DIR}/weir-https@.service ${CMAKE_CURRENT_SOURCE_DIR}/weir-https@.timer
-  ${CMAKE_CURRENT_SOURCE_DIR}/weir-backup.service
+  ${CMAKE_CURRENT_SOURCE_DIR}/weir-backup.service ${CMAKE_CURRENT_SOURCE_DIR}/weir-relay.service
   DESTINATION lib/systemd/system COMPONENT weir)
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/weir.service DESTINATION lib/systemd/system COMPONENT weir)
 install(FILES ${PROJECT_SOURCE_DIR}/deploy/weir.conf ${PROJECT_SOURCE_DIR}/deploy/nginx.conf

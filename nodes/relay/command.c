@@ -2,7 +2,6 @@
 
 #include <argp.h>
 #include <stdlib.h>
-#include <unistd.h>
 
 #include "base/logging.h"
 #include "config/relay.h"
@@ -109,21 +108,11 @@ static bool parse_arguments(int argc, char **argv, struct arguments *a)
     return argp_parse(&argp, argc, argv, 0, NULL, a) == 0;
 }
 
-/* NULL: no file. */
-static const char *choose_file(const char *given)
-{
-    const char *path = given != NULL ? given : getenv("WEIR_CONFIG");
-    if (path != NULL && path[0] != '\0') {
-        return path;
-    }
-    return access(CONFIG_RELAY_PATH_DEFAULT, F_OK) == 0 ? CONFIG_RELAY_PATH_DEFAULT : NULL;
-}
-
 static int configure(const struct arguments *a, struct config *config, struct error *err)
 {
     int rc = a->row != NULL ? child_open(a->row, err) : 0;
     if (rc == 0 && !child_copy_config(config)) {
-        rc = config_load_relay(choose_file(a->config_path), a->flags, N_OPTION_FLAGS, config, err);
+        rc = config_load_relay(config_relay_path(a->config_path), a->flags, N_OPTION_FLAGS, config, err);
     }
     rc = rc == 0 ? certificate_configure(config, a->acme_name, a->acme_url, err) : rc;
     return rc == 0 && child_is_open() ? child_fit_config(config, err) : rc;

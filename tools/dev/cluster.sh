@@ -212,8 +212,8 @@ write_up_json() {
         nodes+=("$(printf '{"name":"%s","pid":%s,"http":"http://127.0.0.1:%s","https":"https://127.0.0.1:%s","rtmp":"rtmp://127.0.0.1:%s/live","srt":"srt://127.0.0.1:%s","broker":"127.0.0.1:%s"}' \
             "$n" "$(pid_of "$n")" "$(port HTTP "$n")" "$(port HTTPS "$n")" "$(port RTMP "$n")" "$(port RTMP "$n")" "$(port BROKER "$n")")")
     done
-    (umask 077 && printf '{"nodes":[%s],"demo":{"channel":"%s","stream_key":"%s","user":"%s","token":"%s","password":"%s"}}\n' \
-        "$(IFS=,; echo "${nodes[*]}")" $DEMO_CHANNEL "$KEY" $DEMO_USER "$TOKEN" "$PASSWORD" >$UP_JSON)
+    (umask 077 && printf '{"nodes":[%s],"relays":[%s],"demo":{"channel":"%s","stream_key":"%s","user":"%s","token":"%s","password":"%s"}}\n' \
+        "$(IFS=,; echo "${nodes[*]}")" "$(relays_json)" $DEMO_CHANNEL "$KEY" $DEMO_USER "$TOKEN" "$PASSWORD" >$UP_JSON)
 }
 
 print_addresses() {
@@ -225,6 +225,9 @@ print_addresses() {
     echo
     for n in $NODES; do
         echo "  page on $n    http://127.0.0.1:$(port HTTP "$n")/   (watch: /$DEMO_CHANNEL)"
+    done
+    for n in $(relay_names); do
+        echo "  relay $n      $(relay_url "$n")/   (IRC: $(relay_option "$n" listen.irc))"
     done
     echo
     echo "  OBS server    rtmp://127.0.0.1:$RTMP/live   ($((RTMP + 1)) and $((RTMP + 2)) too)"

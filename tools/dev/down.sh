@@ -1,12 +1,13 @@
 #!/bin/bash
-# down.sh: ends the demo stream and the nodes that up.sh started, by their pid files. The data stay in build/up.
+# down.sh: ends the demo stream, the relays and the nodes that up.sh started, by their pid files. The data stay in build/up.
 set -euo pipefail
 cd "$(dirname "$(readlink -f "$0")")/../.."
 . tools/dev/common.sh
 . tools/dev/cluster.sh
+. tools/dev/relays.sh
 
 stopped=0
-for what in demo-stream $NODES; do
+for what in demo-stream $(relay_names) $NODES; do
     if runs "$what"; then
         stop "$what"
         stopped=$((stopped + 1))

@@ -11,13 +11,13 @@
 #define FOLDER_NAME "/weir-XXXXXX"
 #define MEMORY_SIZE (sizeof(struct shared) + sizeof(struct config))
 
-/* systemd sets the first variable. */
+/* systemd sets the first variable. A read-only container can still write to /dev/shm. */
 static const char *temporary_folder(void)
 {
-    static const char *const variables[] = {"RUNTIME_DIRECTORY", "TMPDIR"};
-    for (size_t i = 0; i < sizeof(variables) / sizeof(variables[0]); i++) {
-        const char *path = getenv(variables[i]);
-        if (path != NULL && path[0] == '/' &&
+    const char *paths[] = {getenv("RUNTIME_DIRECTORY"), getenv("TMPDIR"), "/tmp", "/dev/shm"};
+    for (size_t i = 0; i < sizeof(paths) / sizeof(paths[0]); i++) {
+        const char *path = paths[i];
+        if (path != NULL && path[0] == '/' && access(path, W_OK) == 0 &&
             strlen(path) + sizeof(FOLDER_NAME) <= SHARED_FOLDER_MAX) {
             return path;
         }
