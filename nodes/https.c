@@ -40,6 +40,8 @@ struct https {
     uint64_t version;  /* of the files in use */
     uint64_t rejected; /* of files that could not be read, so that this is said once */
     char hsts[80];
+    void (*changed)(void *data); /* may be NULL */
+    void *changed_data;
 };
 
 /* --- The certificate --- */
@@ -112,6 +114,9 @@ static void use_newest(struct https *h)
         h->version = version;
         h->in_use = pair;
         log_info("https_certificate", "file=%s", pair.cert);
+        if (h->changed != NULL) {
+            h->changed(h->changed_data);
+        }
     } else {
         h->rejected = version;
         log_error("https_certificate_failed", "reason=\"%s\" still_used=%s", err.text,
@@ -148,6 +153,14 @@ static void on_timer(struct env_timer *timer)
     if (h->look == NULL && (h->look = malloc(sizeof(*h->look))) != NULL) {
         *h->look = (struct look){.call.data = h->look, .https = h, .config = h->node->config};
         env_call_start(h->node->env, 0, &h->look->call, look_run, on_looked);
+    }
+}
+
+void https_on_change(struct https *h, void (*cb)(void *data), void *data)
+{
+    if (h != NULL) {
+        h->changed = cb;
+        h->changed_data = data;
     }
 }
 

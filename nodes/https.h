@@ -15,6 +15,8 @@ struct https;
 /* Opens the port for viewers and sets node->public_sockets. Without https= and rtmps= in the
  * node's line, *ret_https is NULL. */
 int https_start(struct node *node, struct https **ret_https, struct error *err);
+/* cb runs whenever another certificate is in use. May be NULL. */
+void https_on_change(struct https *https, void (*cb)(void *data), void *data);
 void https_reload(struct https *https); /* may be NULL */
 /* After the HTTP server and the roles have closed. May be NULL. */
 void https_free(struct https *https);

@@ -21,6 +21,7 @@
 #include "nodes/check.h"
 #include "nodes/common/endpoint.h"
 #include "nodes/common/keyring.h"
+#include "nodes/common/relays/relays.h"
 #include "nodes/data_dir.h"
 #include "nodes/founding/start.h"
 #include "nodes/https.h"
@@ -28,6 +29,7 @@
 #include "nodes/metrics_page.h"
 #include "nodes/own_names.h"
 #include "nodes/ready.h"
+#include "nodes/relay/cores/supervisor.h"
 #include "nodes/rules.h"
 #include "nodes/services.h"
 #include "nodes/settings.h"
@@ -47,8 +49,9 @@ struct process {
     struct node node;
     struct services *services;
     struct broker_threads *broker;
-    struct tls_net *tls; /* NULL: connections between nodes are not encrypted */
-    struct https *https; /* NULL: plain ports only */
+    struct tls_net *tls;          /* NULL: connections between nodes are not encrypted */
+    struct https *https;          /* NULL: plain ports only */
+    struct supervisor *processes; /* in front of the public ports; NULL: none */
     struct acme *acme;
     struct invitations *invitations;
     struct watch watch;
@@ -130,7 +133,11 @@ static void on_metrics(void *data, struct http_exchange *ex)
 {
     const struct process *p = data;
     measure_restore(p->phase == NODE_RUNNING ? p->node.views : NULL);
-    metrics_page_respond(ex, p->node.relays);
+    if (p->processes != NULL) {
+        supervisor_respond_metrics(p->processes, ex);
+    } else {
+        metrics_page_respond(ex, p->node.relays);
+    }
 }
 
 static int serve(struct process *p, const char *option, struct env *sockets,
@@ -210,15 +217,25 @@ static void on_http_closed(void *data)
     }
 }
 
+static void on_processes_stopped(void *data)
+{
+    struct process *p = data;
+    if (p->node.http != NULL) {
+        http_server_close(p->node.http, on_http_closed, p);
+    } else {
+        on_http_closed(p);
+    }
+}
+
 static void on_services_stopped(void *data)
 {
     struct process *p = data;
     p->services = NULL;
     p->phase = NODE_STOPPING_HTTP;
-    if (p->node.http != NULL) {
-        http_server_close(p->node.http, on_http_closed, p);
+    if (p->processes != NULL) {
+        supervisor_stop(p->processes, on_processes_stopped, p);
     } else {
-        on_http_closed(p);
+        on_processes_stopped(p);
     }
 }
 
@@ -251,7 +268,9 @@ static void on_fatal(void *data, const char *reason)
     struct process *p = data;
     log_error("node_failed", "reason=\"%s\"", reason);
     p->failed = true;
-    begin_stop(p);
+    if (p->phase == NODE_RUNNING) {
+        begin_stop(p);
+    }
 }
 
 /* SIGHUP: reloads renewed certificates. Open connections stay. */
@@ -272,6 +291,50 @@ static void on_hangup(void *data, int signum)
     } else {
         log_error("tls_reload_failed", "links=http reason=\"%s\"", err.text);
     }
+}
+
+/* --- Serving processes --- */
+
+static void render_metrics(void *data, struct bytes *out)
+{
+    const struct process *p = data;
+    metrics_page_render(out);
+    if (p->node.relays != NULL) {
+        relays_render_metrics(p->node.relays, out);
+    }
+}
+
+static void on_new_certificate(void *data)
+{
+    supervisor_reload(data);
+}
+
+static int processes_open(struct process *p, struct error *err)
+{
+    const uint32_t roles = CONFIG_ROLE_EDGE | CONFIG_ROLE_CHAT;
+    const struct supervisor_options front = {
+        .config = &p->config, .data = p, .failed = on_fatal, .render_metrics = render_metrics};
+    if (p->config.relay_processes == 0) {
+        return 0;
+    }
+    if ((p->config.roles & roles) != roles) {
+        log_warn("configuration", "what=\"%s\"",
+                 "relay.processes is ignored: it needs the roles edge and chat");
+        return 0;
+    }
+    return supervisor_new(p->node.env, &front, &p->processes, err);
+}
+
+static int processes_start(struct process *p, struct error *err)
+{
+    int rv = http_server_listen(p->node.http, p->node.env, supervisor_socket(p->processes).host, 0,
+                                false, err);
+    if (rv == 0) {
+        relays_set_front_token(p->node.relays, supervisor_token(p->processes));
+        https_on_change(p->https, on_new_certificate, p->processes);
+        supervisor_start(p->processes);
+    }
+    return rv;
 }
 
 /* --- Starting --- */
@@ -301,10 +364,16 @@ static int start(struct process *p, struct error *err)
         rv = broker_start(&p->config, &p->broker, err);
     }
     if (rv == 0) {
+        rv = processes_open(p, err);
+    }
+    if (rv == 0) {
         rv = http_start(p, err);
     }
     if (rv == 0) {
         rv = services_start(&p->node, &p->services, err);
+    }
+    if (rv == 0 && p->processes != NULL) {
+        rv = processes_start(p, err);
     }
     if (rv == 0) {
         rv = watch_start(&p->watch, &p->node, p->tls, https_net(p->https), err);
@@ -351,6 +420,7 @@ static int run(struct process *p)
     invitations_free(p->invitations);
     acme_free(p->acme);
     https_free(p->https);
+    supervisor_free(p->processes);
     env_loop_free(p->loop);
     tls_net_free(p->tls);
     if (p->lock_fd >= 0) {

@@ -15,7 +15,7 @@
 #include "nodes/relay/cores/child.h"
 #include "nodes/relay/serve.h"
 #include "nodes/relay/status.h"
-#include "nodes/upstream/upstream.h"
+#include "nodes/upstream/siblings.h"
 
 /* Started in this order, and stopped in the opposite one. relay_child is the last. */
 static const struct role *const parts[] = {
@@ -141,6 +141,9 @@ int relay_process_run(struct config *config)
 {
     struct process p = {.node = {.config = config, .directory = config, .self = &config->listen}};
     struct error err = {0};
+    if (upstream_process()->is_front) {
+        p.node.self = config_self(config);
+    }
     (void)signal(SIGPIPE, SIG_IGN);
     descriptors_raise();
     descriptors_reserve();

@@ -7,6 +7,7 @@
 #include "nodes/common/viewers/steering.h"
 #include "nodes/common/viewers/viewers.h"
 #include "nodes/relay/cache/cache.h"
+#include "nodes/upstream/siblings.h"
 
 struct serve {
     struct node *node;
@@ -57,6 +58,23 @@ static void on_other(void *data, struct http_exchange *ex)
     forward(s->forwarder, ex);
 }
 
+/* In front of a node, that node answers relays, redirects to HTTPS, and decides what can be served
+ * without a lease. False: the request was forwarded. */
+static bool filter_for_node(void *data, struct http_exchange *ex)
+{
+    struct serve *s = data;
+    const struct config *config = s->node->config;
+    bool may_be_redirected =
+        config->https_redirect != 0 && config->listen.https.port != 0 && !http_is_secure(ex);
+    bool is_for_node = may_be_redirected || http_header(ex, UPSTREAM_TOKEN_HEADER) != NULL ||
+                       !upstream_is_confirmed(s->node->upstream);
+    if (!is_for_node || upstream_is_from_sibling(ex)) {
+        return true;
+    }
+    forward(s->forwarder, ex);
+    return false;
+}
+
 static int add_routes(struct serve *s, enum forward_scope scope, struct error *err)
 {
     static const char *const methods[] = {"GET", "POST", "PUT", "DELETE", "PATCH", "OPTIONS"};
@@ -99,8 +117,9 @@ static bool open_parts(struct serve *s, enum forward_scope scope)
     return s->outbounds != NULL && s->forwarder != NULL && s->cache != NULL;
 }
 
-static int start(struct node *node, enum forward_scope scope, void **ret_state, struct error *err)
+static int start(struct node *node, void **ret_state, struct error *err)
 {
+    enum forward_scope scope = upstream_process()->is_front ? FORWARD_ALL : FORWARD_PUBLIC;
     struct serve *s = calloc(1, sizeof(*s));
     if (s == NULL) {
         return error_set(err, WEIR_ENOMEM, "relay: out of memory");
@@ -112,18 +131,11 @@ static int start(struct node *node, enum forward_scope scope, void **ret_state, 
         serve_free(s);
         return rc;
     }
+    if (scope == FORWARD_ALL) {
+        http_server_set_filter(node->http, filter_for_node, s);
+    }
     *ret_state = s;
     return 0;
-}
-
-static int start_public(struct node *node, void **ret_state, struct error *err)
-{
-    return start(node, FORWARD_PUBLIC, ret_state, err);
-}
-
-static int start_front(struct node *node, void **ret_state, struct error *err)
-{
-    return start(node, FORWARD_ALL, ret_state, err);
 }
 
 static void stop(void *state, void (*cb)(void *data), void *data)
@@ -132,5 +144,4 @@ static void stop(void *state, void (*cb)(void *data), void *data)
     cb(data);
 }
 
-const struct role relay_serve = {.name = "serve", .start = start_public, .stop = stop};
-const struct role relay_serve_front = {.name = "serve", .start = start_front, .stop = stop};
+const struct role relay_serve = {.name = "serve", .start = start, .stop = stop};

@@ -5,7 +5,5 @@
 #include "nodes/common/role.h"
 
 extern const struct role relay_serve;
-/* The same for a process in front of its own node (FORWARD_ALL). */
-extern const struct role relay_serve_front;
 
 #endif

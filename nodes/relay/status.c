@@ -3,6 +3,7 @@
 #include "nodes/metrics_page.h"
 #include "nodes/relay/cores/child.h"
 #include "nodes/upstream/control.h"
+#include "nodes/upstream/siblings.h"
 
 static void on_healthz(void *data, struct http_exchange *ex)
 {
@@ -41,6 +42,9 @@ static int status_start(struct node *node, void **ret_state, struct error *err)
         {.method = "GET", .path = "/metrics", .handler = on_metrics},
     };
     *ret_state = NULL;
+    if (upstream_process()->is_front) {
+        return 0; /* its node answers */
+    }
     return node_routes(node, routes, sizeof(routes) / sizeof(routes[0]), err);
 }
 

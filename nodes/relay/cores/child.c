@@ -4,6 +4,7 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <unistd.h>
@@ -22,6 +23,7 @@
 #define LEASE_WAIT_NS      1000000000ULL
 #define RETIRE_NS          10000000000ULL
 #define METRICS_TIMEOUT_MS 10000
+#define CACHE_MIB_MIN      32 /* a smaller cache would take no whole segment */
 #define ORPHAN_SIGNAL      SIGUSR1
 
 enum state { STATE_WAITING, STATE_ACCEPTING, STATE_RETIRING };
@@ -121,13 +123,12 @@ static void divide_limits(struct config *config)
                                           "chat.connections_max",   "limits.http_per_address",
                                           "limits.chat_per_address"};
     uint32_t n = child.shared->n_processes;
+    uint32_t least_cache_mib = MIN(config->relay_cache_mib, CACHE_MIB_MIN);
     for (size_t i = 0; i < sizeof(divided) / sizeof(divided[0]); i++) {
-        const struct option_spec *spec = option_find(divided[i]);
-        if (spec != NULL) {
-            uint32_t *value = (void *)((char *)config + spec->at);
-            *value = (*value + n - 1) / n;
-        }
+        uint32_t *value = (void *)((char *)config + option_find(divided[i])->at);
+        *value = (*value + n - 1) / n;
     }
+    config->relay_cache_mib = MAX(config->relay_cache_mib, least_cache_mib);
 }
 
 int child_fit_config(struct config *config, struct error *err)

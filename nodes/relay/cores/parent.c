@@ -9,6 +9,7 @@
 #include "base/env_loop.h"
 #include "base/logging.h"
 #include "config/relay.h"
+#include "nodes/metrics_page.h"
 #include "nodes/relay/cores/supervisor.h"
 
 struct parent {
@@ -72,6 +73,12 @@ static void on_metrics(void *data, struct http_exchange *ex)
     supervisor_respond_metrics(p->supervisor, ex);
 }
 
+static void render_metrics(void *data, struct bytes *out)
+{
+    (void)data;
+    metrics_page_render(out);
+}
+
 static int start(struct parent *p, struct env *env, const struct supervisor_options *options,
                  struct error *err)
 {
@@ -95,8 +102,11 @@ int parent_run(const struct config *config, char **arguments)
     struct parent p = {0};
     struct env_loop *loop = NULL;
     struct error err = {0};
-    const struct supervisor_options options = {
-        .config = config, .arguments = arguments, .data = &p, .failed = on_failed};
+    const struct supervisor_options options = {.config = config,
+                                               .arguments = arguments,
+                                               .data = &p,
+                                               .failed = on_failed,
+                                               .render_metrics = render_metrics};
     (void)signal(SIGPIPE, SIG_IGN);
     descriptors_raise();
     if (env_loop_new(&loop, &err) != 0) {

@@ -20,6 +20,8 @@ struct source {
 
 struct scrape {
     struct http_client *client;
+    scrape_render_fn render_own;
+    void *data;
     json_t *ended; /* the counters of processes that have ended */
     unsigned n_calls;
     /* One round runs at a time, for the first n_in_round requests. Later ones need newer values. */
@@ -40,7 +42,7 @@ static struct http_body *render(const struct scrape *scrape)
     json_t *sum = json_object();
     struct bytes text;
     bytes_init(&text, METRICS_PAGE_BYTES_MAX);
-    metrics_page_render(&text);
+    scrape->render_own(scrape->data, &text);
     add_rendered(sum, &text);
     metrics_sum_render(scrape->ended, &text);
     add_rendered(sum, &text);
@@ -163,10 +165,13 @@ void scrape_remove(struct scrape *scrape, unsigned row)
     advance(scrape);
 }
 
-int scrape_new(struct env *env, struct scrape **ret_scrape, struct error *err)
+int scrape_new(struct env *env, scrape_render_fn render_own, void *data, struct scrape **ret_scrape,
+               struct error *err)
 {
     struct scrape *scrape = calloc(1, sizeof(*scrape));
     if (scrape != NULL) {
+        scrape->render_own = render_own;
+        scrape->data = data;
         scrape->ended = json_object();
     }
     if (scrape == NULL || scrape->ended == NULL ||

@@ -7,7 +7,10 @@
 #include "net/http.h"
 
 struct scrape;
-int scrape_new(struct env *env, struct scrape **ret_scrape, struct error *err);
+/* Appends the metrics of the parent. */
+typedef void (*scrape_render_fn)(void *data, struct bytes *out);
+int scrape_new(struct env *env, scrape_render_fn render_own, void *data, struct scrape **ret_scrape,
+               struct error *err);
 /* A process serves, in a row of nodes/relay/cores/shared.h. */
 void scrape_add(struct scrape *scrape, unsigned row, const struct config_address *socket);
 /* No effect on a row that was not added. */

@@ -76,6 +76,18 @@ int sockets_open(struct sockets *sockets, struct shared *shared, struct error *e
     return rc;
 }
 
+int sockets_use_here(const struct sockets *sockets, struct shared *shared, struct error *err)
+{
+    int rc = 0;
+    for (unsigned port = 0; port < SHARED_PORTS_MAX && rc == 0; port++) {
+        if (sockets->ports[port].n > 0) {
+            const struct config_address *at = shared_address(shared_config(shared), port);
+            rc = shared_ports_inherit(sockets->ports[port].fds[0], at->host, err);
+        }
+    }
+    return rc;
+}
+
 void sockets_close(struct sockets *sockets)
 {
     while (sockets->n_queues > 0) {

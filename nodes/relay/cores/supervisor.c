@@ -295,7 +295,13 @@ static int open_all(struct supervisor *s, struct error *err)
         configure_front(s);
     }
     rc = sockets_open(&s->sockets, s->shared, err);
-    return rc != 0 ? rc : scrape_new(s->env, &s->scrape, err);
+    if (rc == 0 && s->shared->is_front) {
+        rc = sockets_use_here(&s->sockets, s->shared, err);
+    }
+    if (rc == 0) {
+        rc = scrape_new(s->env, s->options.render_metrics, s->options.data, &s->scrape, err);
+    }
+    return rc;
 }
 
 int supervisor_new(struct env *env, const struct supervisor_options *options,

@@ -15,9 +15,12 @@ struct supervisor_options {
     void *data;
     /* The first process could not start, and has logged why. */
     void (*failed)(void *data, const char *reason);
+    /* Appends the metrics of the parent. */
+    void (*render_metrics)(void *data, struct bytes *out);
 };
 
-/* Opens the ports. No process runs yet. */
+/* Opens the ports. No process runs yet. A node still listens on these ports as without processes,
+ * but its listeners get no connection. */
 int supervisor_new(struct env *env, const struct supervisor_options *options,
                    struct supervisor **ret_supervisor, struct error *err);
 /* The Unix socket on which the parent must answer GET /metrics, and a node everything. */

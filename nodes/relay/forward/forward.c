@@ -300,8 +300,14 @@ static int request_send(struct request *r)
     (void)http_target(r->ex, target, sizeof(target));
     struct bytes headers;
     bytes_init(&headers, HTTP_HEAD_MAX);
-    headers_put_viewer(r->ex, &headers);
-    headers_put_request(r->ex, f->scope == FORWARD_ALL, &headers);
+    request.has_token =
+        f->scope == FORWARD_ALL && http_header(r->ex, UPSTREAM_TOKEN_HEADER) != NULL;
+    if (request.has_token) {
+        headers_put_unchanged(r->ex, &headers);
+    } else {
+        headers_put_viewer(r->ex, &headers);
+        headers_put_request(r->ex, f->scope == FORWARD_ALL, &headers);
+    }
     if (upgrades) {
         bytes_printf(&headers, "Connection: Upgrade\r\nUpgrade: %s\r\n",
                      http_header(r->ex, "upgrade"));

@@ -89,6 +89,18 @@ void headers_put_request(const struct http_exchange *ex, bool with_cluster_field
     }
 }
 
+void headers_put_unchanged(const struct http_exchange *ex, struct bytes *out)
+{
+    static const char *const replaced[] = {"host", "expect", NULL};
+    const struct http_head *head = http_request_head(ex);
+    for (unsigned i = 0; i < head->n_fields; i++) {
+        const char *name = head->text + head->fields[i].name;
+        if (!is_hop_by_hop(head, name) && !is_listed(name, replaced)) {
+            put_field(head, i, out);
+        }
+    }
+}
+
 void headers_put_answer(const struct http_head *head, const char *const *omitted, struct bytes *out)
 {
     /* The last two describe the host that sends them. */

@@ -11,6 +11,8 @@ void headers_put_viewer(const struct http_exchange *ex, struct bytes *out);
  * secret. */
 void headers_put_request(const struct http_exchange *ex, bool with_cluster_fields,
                          struct bytes *out);
+/* The fields of a relay's request to a node, which checks its token. */
+void headers_put_unchanged(const struct http_exchange *ex, struct bytes *out);
 /* The fields of an answer, except those that the server writes itself and those in `omitted`. That
  * list ends with NULL. */
 void headers_put_answer(const struct http_head *head, const char *const *omitted,

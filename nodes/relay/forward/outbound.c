@@ -222,7 +222,9 @@ static int start_call(struct outbound *o, const struct upstream_hop *hop)
         upstream_request(hop, o->request.target, o->request.timeout_ms, 0);
     struct bytes headers;
     bytes_init(&headers, HTTP_HEAD_MAX + UPSTREAM_HEADERS_MAX);
-    bytes_put(&headers, hop->headers, strlen(hop->headers));
+    if (!o->request.has_token) {
+        bytes_put(&headers, hop->headers, strlen(hop->headers));
+    }
     bytes_put(&headers, o->request.headers, strlen(o->request.headers) + 1);
     options.method = o->request.method;
     options.headers = (const char *)headers.data;

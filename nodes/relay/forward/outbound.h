@@ -26,6 +26,7 @@ struct outbound_request {
     struct http_body *body; /* may be NULL */
     uint32_t timeout_ms;    /* of each wait for bytes */
     bool is_fetch;          /* for the cache */
+    bool has_token;         /* of another relay: the hop's own headers are left out */
 };
 /* Callbacks never run from inside outbound_start. They may cancel the request. */
 struct outbound_events {

@@ -2,19 +2,23 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
-import { appendFileSync, existsSync, readFileSync, readdirSync, renameSync } from 'node:fs';
-import { writeFileSync, mkdirSync } from 'node:fs';
+import {
+  appendFileSync, existsSync, mkdirSync, readFileSync, readdirSync, renameSync, writeFileSync,
+} from 'node:fs';
+import { get } from 'node:http';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import tls from 'node:tls';
 import { certificateAt, startAuthority } from '../lib/acme.mjs';
+import { Chat } from '../lib/chat.mjs';
 import { Child } from '../lib/child.mjs';
-import { Cluster, until, weir } from '../lib/cluster.mjs';
+import { Cluster, freePorts, top, until, weir } from '../lib/cluster.mjs';
+import { openIrc } from '../lib/irc.mjs';
 import { Relay } from '../lib/relay.mjs';
 
 const REQUEST = 'GET /healthz HTTP/1.1\r\nHost: relay\r\n';
-let cluster, relay, temporary;
+let cluster, node, ircPort, relay, temporary;
 
 const logOf = (server) => readFileSync(server.log, 'utf8');
 const logged = (server, event) => logOf(server).split(` ${event} `).length - 1;
@@ -75,7 +79,12 @@ function keepConnecting() {
 }
 
 before(async () => {
-  cluster = await Cluster.start('', undefined, 1, { direct: 'relays are in front' });
+  [ircPort] = await freePorts(1);
+  const config = `relay.processes = 2\nlisten.irc = 127.0.0.1:${ircPort}\nhttps.redirect = no`;
+  const reason = 'all requests pass the processes of the node';
+  const options = { plain: reason, direct: reason, https: true };
+  cluster = await Cluster.start(config, undefined, 1, options);
+  [node] = cluster.nodes;
   temporary = join(cluster.dir, 't');
   mkdirSync(temporary);
   relay = await Relay.create(cluster, { processes: 2, https: true });
@@ -85,6 +94,53 @@ before(async () => {
   await relay.ready();
 });
 after(() => cluster?.stop());
+
+/** A GET request on a connection of its own, from an address of the loopback network. */
+async function request(server, path, { from = '127.0.0.1', headers } = {}) {
+  const options = { agent: false, localAddress: from, headers };
+  const [answer] = await once(get(server.inner + path, options), 'response');
+  return { status: answer.statusCode, text: Buffer.concat(await answer.toArray()).toString() };
+}
+
+test('a machine fetches an object once', async () => {
+  const fetches = (to) => relay.metric(`weir_relay_fetches_total{to="${to}"}`);
+  const files = readdirSync(join(top, 'clients/web/dist/assets'));
+  // A process of a busy machine may find its sibling silent, so each try has a new object.
+  await until('one fetch for both processes', async () => {
+    const before = [await fetches('node'), await fetches('sibling')];
+    const path = `/assets/${files.pop()}`;
+    const answers = await Promise.all(Array.from({ length: 8 }, () => request(relay, path)));
+    assert.ok(answers.every(({ status }) => status === 200));
+    return (await fetches('node')) === before[0] + 1 && (await fetches('sibling')) > before[1];
+  });
+});
+
+test("a node's processes serve its chat, and pass on its own paths", async () => {
+  const { name, owner } = await cluster.channel('river');
+  const open = (server, token) => until('chat', () => Chat.open(server.ws, { room: name, token }));
+  const [writer, reader] = [await open(node, owner.token), await open(relay)];
+  await writer.send('hello');
+  await reader.wait((message) => message.text === 'hello');
+  for (const chat of [writer, reader]) chat.socket.close();
+  const irc = openIrc(ircPort, owner.token);
+  await irc.sees(/ 001 river /);
+  irc.close();
+
+  assert.ok(await node.newestRules());
+  assert.ok(await certificateAt(node.ports.https, 'n1'));
+  assert.match((await request(node, '/metrics')).text, /process_connections\{process="1"\}/);
+  const { relays } = await cluster.admin('GET', '/api/admin/relays');
+  assert.deepEqual(relays.map((each) => each.name), [relay.name]);
+  const headers = { 'X-Weir-Relay': 'mistyped' };
+  assert.equal((await request(node, '/api/site', { headers })).status, 401);
+});
+
+test("a node sees the viewer's address through its processes", async () => {
+  const headers = { 'X-Weir-Secret': 'mistyped', 'X-Forwarded-For': '127.0.0.9' };
+  const { status } = await request(node, '/api/admin/relays', { from: '127.0.0.7', headers });
+  assert.equal(status, 401);
+  await until('its address in the log', () => logOf(node).includes('127.0.0.7'));
+});
 
 test('a second relay on the same port fails', async () => {
   const second = new Child(weir, ['relay', '--config', relay.config]);
