@@ -22,30 +22,40 @@ const RELAY_GROUP = 4242; // tells its connections from those between nodes
 
 const iptables = (text) => execFileSync('iptables', words(text), { encoding: 'utf8' });
 
-/** The queue splits large packets, so each loss hits one packet of an Ethernet's size. */
+/** The queue splits large packets, so each loss hits one packet of an Ethernet's size. It is on
+ * the receiving side: on the other, TCP would count the delayed packets as not sent yet. */
 function shapeLine(nodes) {
   const ports = nodes.map((node) => node.ports.http).join();
   const onLine = '-p tcp -m connmark --mark 1';
   start(join(top, 'build/jepsen/weir-jepsen-delay'), [ROUND_TRIP_MS / 2, 1]);
-  stops.push(() => iptables('-F'));
+  stops.push(() => ['-F', '-t mangle -F'].forEach(iptables));
   iptables(`-A OUTPUT -p tcp -m owner --gid-owner ${RELAY_GROUP} -m multiport --dports ${ports}
     -j CONNMARK --set-mark 1`);
   iptables(`-A OUTPUT ${onLine} --tcp-flags SYN SYN -j TCPMSS --set-mss 1460`);
-  iptables(`-A OUTPUT ${onLine} -j NFQUEUE`);
+  iptables(`-t mangle -A PREROUTING ${onLine} -j NFQUEUE`);
   iptables(`-A INPUT ${onLine}`);
   iptables(`-A INPUT ${onLine} -m statistic --mode random --probability ${LOSS} -j DROP`);
 }
 
-function printLine() {
+/** For new connections of this network namespace. Debian's default is CUBIC. */
+function useCongestionControl(algorithm) {
+  const route = 'route change local 127.0.0.1 dev lo table local';
+  execFileSync('ip', words(`${route} congctl ${algorithm}`));
+  stops.push(() => execFileSync('ip', words(route)));
+}
+
+function printLine(name) {
   const [all, lost] = iptables('-nvxL INPUT')
     .match(/^ *\d+/gm)
     .map(Number);
-  print('relay.far.packets', all, 'packets');
-  print('relay.far.loss', (100 * lost) / all, '%', 2);
+  print(`${name}.packets`, all, 'packets');
+  print(`${name}.loss`, (100 * lost) / all, '%', 2);
 }
 
-export async function far(cluster, { seconds, rounds }) {
+async function far(cluster, { seconds, rounds }, algorithm) {
+  const name = `relay.far_${algorithm}`;
   await broadcast(cluster, LARGE);
+  useCongestionControl(algorithm);
   shapeLine(cluster.nodes);
   const relay = await Relay.create(cluster);
   relay.start({ wrapper: ['setpriv', `--regid=${RELAY_GROUP}`, '--keep-groups'] });
@@ -61,15 +71,18 @@ export async function far(cluster, { seconds, rounds }) {
   takeStalls(Object.values(players).flat());
   const since = performance.now();
   await sleep(1000 * seconds * rounds);
-  printLine();
+  printLine(name);
   for (const [mode, viewers] of Object.entries(players)) {
     const stalls = takeStalls(viewers);
-    print(`relay.far.${mode}.stalls`, stalls.length / viewers.length, 'per viewer', 1);
-    print(`relay.far.${mode}.longest_stall`, Math.max(0, ...stalls), 'ms');
+    print(`${name}.${mode}.stalls`, stalls.length / viewers.length, 'per viewer', 1);
+    print(`${name}.${mode}.longest_stall`, Math.max(0, ...stalls), 'ms');
   }
   for (const p of [50, 99]) {
-    print(`relay.far.chat.p${p}`, percentile(delays(reference, chat, since), p), 'ms');
+    print(`${name}.chat.p${p}`, percentile(delays(reference, chat, since), p), 'ms');
   }
   const failures = sum([...Object.values(players).flat(), chat], (viewer) => viewer.failures);
-  print('relay.far.lost_connections', failures, 'in all');
+  print(`${name}.lost_connections`, failures, 'in all');
 }
+
+export const farWithBbr = (cluster, effort) => far(cluster, effort, 'bbr');
+export const farWithCubic = (cluster, effort) => far(cluster, effort, 'cubic');

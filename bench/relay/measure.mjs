@@ -2,7 +2,7 @@
 import { withCluster } from '../lib/run.mjs';
 import { apply } from './apply.mjs';
 import { cpuVersusNginx, homeCpu, share } from './cpu.mjs';
-import { far } from './far.mjs';
+import { farWithBbr, farWithCubic } from './far.mjs';
 import { room } from './room.mjs';
 import { hop, kill, originFetches } from './tree.mjs';
 
@@ -17,7 +17,7 @@ const QUICK_LINES = {
   share,
   home_cpu_ratio: homeCpu,
 };
-const LINES = { ...QUICK_LINES, apply, far, room };
+const LINES = { ...QUICK_LINES, apply, far_bbr: farWithBbr, far_cubic: farWithCubic, room };
 
 function chosenParts(names, isQuick) {
   const unknown = names.find((name) => !Object.hasOwn(LINES, name));
