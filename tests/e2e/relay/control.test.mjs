@@ -1,0 +1,211 @@
+// Tokens of relays, their control link, the lease and purges.
+import assert from 'node:assert/strict';
+import { createServer, request } from 'node:http';
+import { after, before, test } from 'node:test';
+import { Cluster, until } from '../lib/cluster.mjs';
+import { segments, SMALL, statusOf, studio } from '../lib/recording.mjs';
+import { Relay } from '../lib/relay.mjs';
+import { picture } from '../lib/room.mjs';
+
+const CONFIG = `${SMALL}media.ladder = none\naccounts.signup = open`;
+const LINK = { Connection: 'Upgrade', Upgrade: 'weir-control/1' };
+let cluster, n1, older, near, far, river;
+
+/** A request with any headers, also those that fetch refuses. */
+function ask(at, method, path, headers = {}, body = undefined) {
+  return new Promise((done, fail) => {
+    const asking = request(at.inner + path, { method, headers, agent: false }, (answer) => {
+      let text = '';
+      answer.on('data', (piece) => (text += piece));
+      answer.on('end', () => done({ status: answer.statusCode, headers: answer.headers, text }));
+    });
+    asking.on('upgrade', (answer, socket) => {
+      socket.destroy();
+      done({ status: answer.statusCode });
+    });
+    asking.on('error', fail).end(body && JSON.stringify(body));
+  });
+}
+
+/** On a busy machine, a server may fail to confirm itself at first. */
+function answer(...what) {
+  return until(`an answer to ${what[2]}`, async () => {
+    const got = await ask(...what);
+    return got.status !== 503 && got;
+  });
+}
+
+const listed = async (node) =>
+  (await cluster.admin('GET', '/api/admin/relays', undefined, node)).relays;
+const states = async (node) => (await listed(node)).map((r) => `${r.name} ${r.state}`).join();
+const answers = (at, path, status) =>
+  until(`${status} for ${path} at ${at.name}`, async () => (await statusOf(at, path)) === status);
+const isNotReady = (relay, reason) =>
+  until(`${relay.name} not ready: ${reason}`, async () => {
+    const { status, text } = await ask(relay, 'GET', '/readyz');
+    return status === 503 && reason.test(text);
+  });
+
+before(async () => {
+  cluster = await Cluster.start(CONFIG, undefined, 3, { direct: 'relays reach the nodes' });
+  [n1] = cluster.nodes;
+  river = await studio(cluster, 'river');
+  near = await Relay.start(cluster, { region: 'eu' });
+  far = await Relay.start(cluster, { region: 'asia' });
+});
+after(async () => {
+  older?.close();
+  await cluster?.stop();
+});
+
+test('all nodes list the same relays, and refuse bad ones', async () => {
+  for (const node of cluster.nodes) {
+    await until('both relays', async () => (await states(node)) === 'r1 up,r2 up');
+    await until('the metric', () => node.metric('weir_relays_up{relay="r1",region="eu"}'));
+  }
+  const [first] = await listed(n1);
+  assert.deepEqual([first.public, first.region], [near.http, 'eu']);
+  assert.match(first.version, /^\d+\.\d+/);
+  for (const [body, reason] of [
+    [{ name: 'R1', public: 'https://a.example.org' }, /409.*there is a relay named r1/],
+    [{ name: 'r9', public: `${near.http}/` }, /409.*r1 has this address/],
+    [{ name: 'r 9', public: 'https://a.example.org' }, /400.*name: expected/],
+    [{ name: 'r9', public: 'https://a.example.org/live' }, /400.*without a path/],
+    [{ name: 'r9', public: 'a.org', region: 'eu', upstream_region: 'EU' }, /400.*from itself/],
+  ]) {
+    await assert.rejects(cluster.admin('POST', '/api/admin/relays', body), reason);
+  }
+  await assert.rejects(cluster.admin('DELETE', '/api/admin/relays/r9'), /404.*no such relay/);
+});
+
+test('a token gives the rights of a viewer, and only the relay itself gets a link', async () => {
+  const token = { 'X-Weir-Relay': near.token };
+  const wrong = { 'X-Weir-Relay': `${near.token.slice(0, -8)}00000000` };
+  const own = { 'X-Weir-Relay-Link': near.token };
+  const status = async (...what) => (await answer(...what)).status;
+  assert.equal(await status(n1, 'GET', '/api/channels/river', token), 200);
+  assert.equal(await status(n1, 'GET', '/api/channels/river', wrong), 401);
+  assert.equal(await status(n1, 'GET', '/api/admin/relays', token), 401);
+  assert.equal(await status(n1, 'GET', '/api/me', { Authorization: `Bearer ${near.token}` }), 401);
+  assert.equal(await status(n1, 'GET', '/api/relay/control', { ...LINK, ...token }), 401);
+  assert.equal(await status(n1, 'GET', '/api/relay/control', { ...LINK, ...token, ...own }), 101);
+  assert.equal(await status(n1, 'GET', '/api/relay/control', { ...token, ...own }), 426);
+  assert.notEqual(await status(near, 'GET', '/api/relay/control', LINK), 101);
+});
+
+test('a log-in works on the origin of a relay; its headers count only with a token', async () => {
+  const person = { name: 'lou', password: 'nine yellow ferries' };
+  const joined = await answer(near, 'POST', '/api/signup', { Origin: near.http }, person);
+  assert.equal(joined.status, 201, joined.text);
+  const [Cookie] = joined.headers['set-cookie'][0].split(';');
+  const follow = async (at, headers) =>
+    (await answer(at, 'PUT', '/api/channels/river/follow', { Cookie, ...headers })).status;
+  assert.equal(await follow(near, { Origin: near.http }), 200);
+  assert.equal(await follow(near, { Origin: 'https://other.example.org' }), 403);
+  const forwarded = { Origin: 'https://a.example.org', 'X-Forwarded-Host': 'a.example.org' };
+  assert.equal(await follow(n1, forwarded), 403);
+  assert.equal(await follow(n1, { ...forwarded, 'X-Weir-Relay': near.token }), 200);
+
+  // A page that was loaded from a relay logs in elsewhere after that relay has failed.
+  const logIn = async (Origin) =>
+    (await answer(n1, 'POST', '/api/login', { Origin }, person)).status;
+  assert.equal(await logIn(far.http), 200);
+  assert.equal(await logIn('https://other.example.org'), 403);
+});
+
+test('whatever is removed leaves the caches', async () => {
+  const recording = await river.record(12);
+  const { broadcast, playlist } = recording;
+  const all = await segments(n1, playlist);
+  const clip = await river.must('POST', '/clips', {
+    title: 'Start',
+    broadcast,
+    from_ms: 0,
+    to_ms: 5500,
+  });
+  const cut = all.find(({ from }) => from >= 7).path;
+  const portrait = '/api/users/river/picture';
+  await river.owner.api('PUT', '/api/me/picture', picture(1));
+
+  /** These answers are kept for minutes or a year, so only a purge removes them in time. */
+  async function disappears(path, remove) {
+    await answers(near, path, 200);
+    await remove();
+    await until(`the end of ${path}`, async () => [404, 410].includes(await statusOf(near, path)));
+  }
+  await disappears(cut, () => river.must('POST', '/cut', { broadcast, from_ms: 7000, to_ms: 11e3 }));
+  await disappears(portrait, () => cluster.admin('DELETE', '/api/admin/users/river/picture', {}));
+  for (const whose of ['channels', 'users']) {
+    const suspension = `/api/admin/${whose}/river/suspension`;
+    await disappears(all[0].path, () => cluster.admin('PUT', suspension, { reason: 'Test' }));
+    await cluster.admin('DELETE', suspension, {});
+  }
+  await disappears(`/hls/river/${broadcast}/clip-${clip.clip}/video.mp4`, () =>
+    river.must('DELETE', `/clips/${clip.clip}`),
+  );
+  await disappears(all[0].path, () => cluster.admin('DELETE', '/api/admin/channels/river', {}));
+  await cluster.admin('POST', '/api/admin/trash/channels/river/restore', {});
+  await disappears(all[0].path, () => river.must('DELETE', `/broadcasts/${broadcast}`));
+});
+
+test('a relay names a wrong token and an older node, and skips that node', async () => {
+  older = createServer((_, response) => response.writeHead(404).end());
+  await new Promise((done) => older.listen(0, '127.0.0.1', done));
+  const url = `http://127.0.0.1:${older.address().port}`;
+  const relay = await Relay.create(cluster, { cluster: [url] });
+  const { token } = relay;
+  async function restart(options) {
+    await relay.kill();
+    relay.writeConfig(options);
+    relay.start();
+  }
+  relay.start();
+  await isNotReady(relay, /older version/);
+  relay.token = `${token.slice(0, -8)}00000000`;
+  await restart({ cluster: [url, n1.inner] });
+  await isNotReady(relay, /does not know this relay's token/);
+  relay.token = token;
+  await restart({ cluster: [url, n1.inner] });
+  await relay.ready();
+  await relay.kill();
+  await until('its end', async () => (await states(n1)) === 'r1 up,r2 up,r3 down');
+});
+
+test('a revoked relay stops serving', async () => {
+  await far.revoke();
+  await isNotReady(far, /token was revoked/);
+  await answers(far, '/api/channels/river', 503);
+  await until('401', async () => {
+    const { status, text } = await ask(n1, 'GET', '/api/site', { 'X-Weir-Relay': far.token });
+    return status === 401 && text.includes('revoked');
+  });
+  await far.kill('SIGTERM');
+  far.start();
+  await isNotReady(far, /token was revoked/);
+  await until('its removal', async () => (await states(n1)) === 'r1 up,r3 down');
+});
+
+test('a relay moves to another node, and stops without a quorum', async () => {
+  const linked = cluster.nodes.find((n) => n.ports.http === near.linkedPort());
+  const [second, last] = cluster.nodes.filter((n) => n !== linked);
+  await linked.kill();
+  await until('another link', () => near.linkedPort() !== linked.ports.http);
+  await near.ready();
+  await until('the list', async () => (await states(last)).startsWith('r1 up'));
+
+  // Neither hop can prove that it has seen a purge of this moment.
+  await second.kill();
+  const stamped = { 'X-Weir-Purged': '0', 'X-Weir-Relay': near.token };
+  for (const hop of [last, near]) {
+    const { status, text } = await ask(hop, 'GET', '/healthz', stamped);
+    assert.equal(status, 503);
+    assert.match(text, /not confirmed/);
+  }
+  await isNotReady(near, /the node at/);
+  await answers(near, '/api/channels/river', 503);
+  assert.equal(await near.metric('weir_relay_confirmed'), 0);
+
+  second.start();
+  await near.ready();
+  await answers(near, '/api/channels/river', 200);
+});
