@@ -6,6 +6,7 @@
 #include "proto/frame.h"
 
 struct link {
+    struct env *env;
     struct env_stream *stream;
     struct link_events events;
     struct frame_parser parser;
@@ -48,7 +49,7 @@ static void fail(struct link *link, int status)
         link->failure = status;
         env_stream_read_stop(link->stream);
         env_defer_cancel(&link->defer);
-        env_defer(env_stream_env(link->stream), &link->defer, report_failure);
+        env_defer(link->env, &link->defer, report_failure);
     }
 }
 
@@ -104,14 +105,15 @@ static void start_reading(struct env_defer *defer)
     deliver_all(link);
 }
 
-struct link *link_open(struct env_stream *stream, const uint8_t *early, size_t n_early,
-                       const struct link_events *events)
+struct link *link_open(struct env *env, struct env_stream *stream, const uint8_t *early,
+                       size_t n_early, const struct link_events *events)
 {
     struct link *link = calloc(1, sizeof(*link));
     if (link == NULL) {
         env_stream_close(stream, NULL, NULL);
         return NULL;
     }
+    link->env = env;
     link->stream = stream;
     link->events = *events;
     link->defer.data = link;
@@ -122,7 +124,7 @@ struct link *link_open(struct env_stream *stream, const uint8_t *early, size_t n
         link_free(link);
         return NULL;
     }
-    env_defer(env_stream_env(stream), &link->defer, start_reading);
+    env_defer(env, &link->defer, start_reading);
     return link;
 }
 

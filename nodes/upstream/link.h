@@ -48,8 +48,8 @@ struct link_events {
 };
 /* Takes ownership of the stream, also on failure. `early` are its first bytes. Events follow later.
  * NULL: out of memory. */
-struct link *link_open(struct env_stream *stream, const uint8_t *early, size_t n_early,
-                       const struct link_events *events);
+struct link *link_open(struct env *env, struct env_stream *stream, const uint8_t *early,
+                       size_t n_early, const struct link_events *events);
 /* Also from an event. May be NULL. */
 void link_free(struct link *link);
 

@@ -118,6 +118,11 @@ static void put_cluster_urls(struct bytes *out, const struct config *config)
     }
 }
 
+static bool is_numeric(const char *host)
+{
+    return strchr(host, ':') != NULL || host[strspn(host, "0123456789.")] == '\0';
+}
+
 /* For the relay's machine. */
 static json_t *start_command(const struct api_request *req, const struct addition *a)
 {
@@ -127,6 +132,9 @@ static json_t *start_command(const struct api_request *req, const struct additio
     put_cluster_urls(&out, req->node->config);
     bytes_printf(&out, " --token-file relay.token --%s :%u", a->url.secure ? "https" : "http",
                  a->url.at.port);
+    if (a->url.secure && !is_numeric(a->url.at.host)) {
+        bytes_printf(&out, " --acme %s", a->url.at.host);
+    }
     json_t *command = bytes_error(&out) == 0 ? json_stringn((const char *)out.data, out.len) : NULL;
     bytes_close(&out);
     return command;

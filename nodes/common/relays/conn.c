@@ -5,12 +5,13 @@
 #include <sys/param.h>
 
 #include "base/logging.h"
+#include "config/relay.h"
 #include "nodes/common/relays/priv.h"
 #include "nodes/upstream/settings.h"
 
 #define SILENCE_US       5000000
 #define CONFIRMED_AGO_US 250000 /* at most, for a renewal that need not be fresh */
-#define CONNS_PER_RELAY  1024   /* two for each process, during a restart */
+#define CONNS_PER_RELAY  (2 * CONFIG_PROCESSES_MAX) /* during a restart */
 
 /* --- Sending --- */
 
@@ -261,7 +262,7 @@ static void on_upgraded(void *data, struct env_stream *stream, const uint8_t *ea
     }
     const struct link_events events = {.data = conn, .message = on_message, .closed = on_closed};
     *conn = *model;
-    conn->link = link_open(stream, early, n_early, &events);
+    conn->link = link_open(conn->relays->node->env, stream, early, n_early, &events);
     if (conn->link == NULL) {
         free(conn);
         return;

@@ -205,7 +205,7 @@ static void on_dialled(void *data, int status, struct env_stream *stream, const 
         end_revoked(c);
         return;
     }
-    c->link = stream != NULL ? link_open(stream, early, n_early, &events) : NULL;
+    c->link = stream != NULL ? link_open(c->upstream->env, stream, early, n_early, &events) : NULL;
     if (c->link == NULL) {
         fail(c, stream != NULL ? WEIR_ENOMEM : status);
         return;

@@ -150,6 +150,30 @@ test('the staff keeps the rights in its own channels, and has no others', async 
   }
 });
 
+test('an operator adds and revokes a relay on the page; the staff may not', async (t) => {
+  const body = { name: 'mine', public: 'relay.example.org' };
+  assert.equal((await sam.ask('POST', '/api/admin/relays', body)).status, 403);
+  const otto = await Member.join(cluster, 'otto');
+  await cluster.admin('PUT', '/api/admin/users/otto/role', { role: 'operator' });
+  const page = await openAs(t, browser, cluster.nodes[0], otto, '/-/admin/relays');
+  const dialog = page.getByRole('dialog');
+  await page.getByRole('button', { name: 'Add a relay' }).click();
+  await dialog.getByLabel('Name').fill('Fra-1');
+  await dialog.getByLabel('Public address').fill('fra-1.example.org');
+  await dialog.getByLabel('Public address').press('Enter');
+  assert.match(await dialog.getByLabel('Token', { exact: true }).inputValue(), /^wr_fra-1_/);
+  assert.match(
+    await dialog.getByLabel('Command', { exact: true }).inputValue(),
+    /^weir relay --cluster https:\S+ --token-file relay.token --https :443 --acme fra-1.example.org$/,
+  );
+  await page.keyboard.press('Escape');
+  const card = page.getByRole('article').filter({ hasText: 'https://fra-1.example.org' });
+  await card.getByText('Down').waitFor();
+  await inspect(page, 'relays');
+  await act(page, card.getByRole('button', { name: 'Revoke the relay' }), 'A trial');
+  await page.getByText('There is no relay.').waitFor();
+});
+
 test('bans, filters and modes apply to tips and clips, before and after the payment', async (t) => {
   const [nia, rook] = [await Member.streamer(cluster, 'nia'), await Member.join(cluster, 'rook')];
   const rooms = await Promise.all(cluster.nodes.map((node) => nia.chat(t, 'nia', node)));

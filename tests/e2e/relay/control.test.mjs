@@ -47,11 +47,12 @@ const isNotReady = (relay, reason) =>
   });
 
 before(async () => {
-  cluster = await Cluster.start(CONFIG, undefined, 3, { direct: 'relays reach the nodes' });
+  cluster = await Cluster.start(CONFIG);
   [n1] = cluster.nodes;
   river = await studio(cluster, 'river');
   near = await Relay.start(cluster, { region: 'eu' });
-  far = await Relay.start(cluster, { region: 'asia' });
+  // Over TLS, and through the proxy in front of the nodes.
+  far = await Relay.start(cluster, { region: 'asia', https: true, cluster: [n1.http] });
 });
 after(async () => {
   older?.close();

@@ -103,7 +103,11 @@ async function record(name) {
 
 const setRole = (user, role) => mara.must('PUT', `/roles/${user}`, { role });
 
+const addRelay = (name) =>
+  original.admin('POST', '/api/admin/relays', { name, public: `${name}.example.org` });
+
 async function beforeTheTime() {
+  for (const name of ['kept', 'revoked']) await addRelay(name);
   mara = await studio(original, 'mara');
   keys.old = mara.key;
   for (const name of ['vera', 'troll', 'mod', 'gone', 'oops']) {
@@ -129,6 +133,8 @@ async function beforeTheTime() {
 }
 
 async function afterTheTime() {
+  await original.admin('DELETE', '/api/admin/relays/revoked');
+  await addRelay('late');
   await mara.must('POST', '', { title: 'Later' });
   await setRole('mod', '');
   await setRole('vera', 'moderator');
@@ -318,6 +324,11 @@ test('later erasures and removals of rights stay', async () => {
   );
   assert.deepEqual([await logIn('vera', PASSWORD), await logIn('vera', NEW_PASSWORD)], [401, 200]);
   assert.equal(await logIn('gone', PASSWORD), 401);
+  const { relays } = await restored.admin('GET', '/api/admin/relays');
+  assert.deepEqual(
+    relays.map(({ name }) => name),
+    ['kept'],
+  );
 
   const erased = [
     { path: 'the picture', bytes: video.face },

@@ -4,6 +4,7 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
 #include <string.h>
 
 #include <cmocka.h>
@@ -134,6 +135,24 @@ static void admission__has_no_limit_for_loopback_and_members(void **state)
     close_port();
 }
 
+static void admission__has_no_limit_for_an_exempt_address_among_many(void **state)
+{
+    (void)state;
+    open_port(0, 2, false);
+    assert_true(enter(0, "192.0.2.1:1"));
+    admission_exempt(&port, &conns[0]);
+    for (unsigned i = 0; i < ADMISSION_MEMBERS; i++) {
+        char peer[32];
+        (void)snprintf(peer, sizeof(peer), "198.51.100.%u:1", i);
+        admission_trust(&port, peer);
+    }
+    for (unsigned i = 1; i < 10; i++) {
+        assert_true(enter(i, "192.0.2.1:1"));
+    }
+    assert_int_equal(port.n, 10);
+    close_port();
+}
+
 static void admission__frees_a_connection_of_the_address_with_the_most(void **state)
 {
     (void)state;
@@ -237,6 +256,7 @@ int main(void)
         TEST(address_key__is_one_for_an_ipv4_address_or_an_ipv6_64),
         TEST(admission__closes_the_oldest_of_an_address_with_too_many),
         TEST(admission__has_no_limit_for_loopback_and_members),
+        TEST(admission__has_no_limit_for_an_exempt_address_among_many),
         TEST(admission__frees_a_connection_of_the_address_with_the_most),
         TEST(admission__frees_a_connection_when_descriptors_are_scarce),
         TEST(fair_port__does_not_close_a_connection_for_an_equal_one),

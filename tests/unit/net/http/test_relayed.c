@@ -1,0 +1,88 @@
+/* Requests with the token of a relay. */
+#include "http_fixture.h"
+
+#include "net/http/relayed.h"
+
+#define ASK(path, fields)                                                                          \
+    "GET " path " HTTP/1.1\r\nHost: node\r\nConnection: close\r\n" fields "\r\n"
+#define TOKEN           "X-Token: good\r\n"
+#define VIEWER(address) "X-Forwarded-For: " address ", 10.0.0.1\r\n"
+#define SITE            "X-Forwarded-Host: relay.example.org\r\nX-Forwarded-Proto: https\r\n"
+
+static bool is_valid(void *data, const char *token)
+{
+    (void)data;
+    return strcmp(token, "good") == 0;
+}
+
+static void on_who(void *data, struct http_exchange *ex)
+{
+    char origin[64];
+    (void)data;
+    assert_true(http_origin(ex, origin, sizeof(origin)));
+    http_respond_text(ex, 200, "%s from %s", origin, http_peer(ex));
+}
+
+/* Uses the budget of many hours. */
+static void on_costly(void *data, struct http_exchange *ex)
+{
+    (void)data;
+    http_charge(ex, UINT64_C(1000000000) * 3600);
+    http_respond_text(ex, 200, "done");
+}
+
+static void assert_answer(const char *request, const char *expected)
+{
+    struct raw r;
+    raw_open(&r);
+    raw_expect(&r, request, "\r\n\r\n");
+    RUN_UNTIL(r.ended);
+    assert_int_equal(count(&r, expected), 1);
+    raw_close(&r);
+}
+
+static int start(void **state)
+{
+    const struct http_route who = {.method = "GET", .path = "/who", .handler = on_who};
+    const struct http_route costly = {
+        .method = "GET", .path = "/costly", .handler = on_costly, .metered = true};
+    (void)setup(state);
+    assert_int_equal(http_server_route(server, &who), 0);
+    assert_int_equal(http_server_route(server, &costly), 0);
+    http_server_set_gate(server,
+                         &(struct http_gate){.token_header = "X-Token", .is_valid = is_valid});
+    return 0;
+}
+
+static void forwarded_fields__count_only_with_a_valid_token(void **state)
+{
+    (void)state;
+    assert_answer(ASK("/who", TOKEN SITE VIEWER("192.0.2.7")),
+                  "https://relay.example.org from 192.0.2.7:0");
+    assert_answer(ASK("/who", TOKEN VIEWER("2001:db8::7")), "http://node from [2001:db8::7]:0");
+    assert_answer(ASK("/who", TOKEN VIEWER("nobody")), "http://node from 127.0.0.1:");
+    assert_answer(ASK("/who", "X-Token: bad\r\n" SITE VIEWER("192.0.2.7")),
+                  "http://node from 127.0.0.1:");
+    assert_answer(ASK("/who", SITE VIEWER("192.0.2.7")), "http://node from 127.0.0.1:");
+}
+
+static void budget__is_the_viewers_and_the_relay_has_none(void **state)
+{
+    (void)state;
+    http_server_set_budget(server, 1);
+    assert_answer(ASK("/costly", TOKEN VIEWER("192.0.2.7")), "done");
+    assert_answer(ASK("/costly", TOKEN VIEWER("192.0.2.7")), "HTTP/1.1 429");
+    assert_answer(ASK("/costly", TOKEN), "done");
+    assert_answer(ASK("/costly", TOKEN), "done");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(forwarded_fields__count_only_with_a_valid_token, start,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(budget__is_the_viewers_and_the_relay_has_none, start,
+                                        teardown),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,323 @@
+/* The relay's end of the control link without a node: lease, missed purges, stamps, the list of
+ * relays and damaged links. The clock moves only when a test moves it. */
+#include "../../net/http/http_fixture.h"
+
+#include "base/env_pair.h"
+#include "base/logging.h"
+#include "nodes/upstream/control/priv.h"
+
+#define SECOND_US INT64_C(1000000)
+
+static int64_t now_us;
+static struct config config;
+static struct upstream *upstream;
+static struct control *control;
+static struct upstream_listener listener;
+static char events[256];
+
+// NOLINTNEXTLINE(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): the linker's name
+uint64_t __wrap_env_now_ns(struct env *e);
+// NOLINTNEXTLINE(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): the linker's name
+uint64_t __wrap_env_now_ns(struct env *e)
+{
+    (void)e;
+    return (uint64_t)now_us * 1000;
+}
+
+static void note(const char *event)
+{
+    size_t n = strlen(events);
+    (void)snprintf(events + n, sizeof(events) - n, "%s ", event);
+}
+
+static void assert_events(const char *expected)
+{
+    assert_string_equal(events, expected);
+    events[0] = '\0';
+}
+
+static void on_purge(void *data, const char *channel)
+{
+    (void)data;
+    note(channel != NULL ? channel : "all");
+}
+
+static void on_lease(void *data, bool confirmed)
+{
+    (void)data;
+    note(confirmed ? "begins" : "ends");
+}
+
+static void measure(void *data, struct control_figures *ret_figures)
+{
+    (void)data;
+    *ret_figures = (struct control_figures){0};
+}
+
+/* Its node is the test's server, which knows no relays. */
+static int start(void **state)
+{
+    now_us = 100 * SECOND_US;
+    events[0] = '\0';
+    (void)setup(state);
+    (void)snprintf(config.relay_cluster, sizeof(config.relay_cluster), "http://127.0.0.1:%u",
+                   http_server_port(server));
+    (void)snprintf(config.relay_token, sizeof(config.relay_token), "token");
+    assert_int_equal(upstream_new(env, &config, &upstream, NULL), 0);
+    listener = (struct upstream_listener){.purge = on_purge, .lease = on_lease};
+    upstream_listen(upstream, &listener);
+    control = upstream_control(upstream);
+    const struct control_options options = {
+        .version = "1", .config = &config, .http = server, .measure = measure};
+    assert_int_equal(control_start(control, &options, NULL), 0);
+    return 0;
+}
+
+static int stop(void **state)
+{
+    upstream_close(upstream);
+    (void)teardown(state);
+    upstream_free(upstream);
+    return 0;
+}
+
+static void lease__counts_from_the_confirmation(void **state)
+{
+    (void)state;
+    assert_false(upstream_is_confirmed(upstream));
+    lease_extend(control, now_us - CONFIRMATION_LEASE_US);
+    assert_false(upstream_is_confirmed(upstream));
+    lease_extend(control, now_us - 4 * SECOND_US);
+    assert_events("begins ");
+    now_us += 6 * SECOND_US - 1;
+    assert_true(upstream_is_confirmed(upstream));
+    now_us++;
+    assert_false(upstream_is_confirmed(upstream));
+    lease_extend(control, now_us); /* its timer has not run, as after a pause of the process */
+    assert_events("ends all begins ");
+}
+
+static void welcome(const char *text)
+{
+    json_t *json = json_loads(text, 0, NULL);
+    assert_int_equal(control_welcome(control, json), 0);
+    json_decref(json);
+}
+
+static void new_link__applies_the_missed_purges_or_purges_all(void **state)
+{
+    (void)state;
+    lease_extend(control, now_us);
+    now_us += 2 * SECOND_US;
+    welcome("{\"known_ms\": 9000, \"purges\": [{\"channel\": \"seen\", \"age_ms\": 2001},"
+            "{\"channel\": \"missed\", \"age_ms\": 1999}]}");
+    assert_events("begins missed ");
+    welcome("{\"known_ms\": 1999, \"purges\": []}");
+    assert_events("all ");
+}
+
+static void welcome__sets_only_the_sites_options(void **state)
+{
+    (void)state;
+    config.chat_sample_per_s = 20;
+    welcome("{\"settings\": {\"chat.rate_ms\": \"7\", \"chat.sample_per_s\": \"0\","
+            "\"relay.token\": \"other\", \"site.url\": \"https://a.example.org\"}}");
+    assert_int_equal(config.chat_rate_ms, 7);
+    assert_int_equal(config.chat_sample_per_s, 20);
+    assert_string_equal(config.relay_token, "token");
+    assert_string_equal(config.site_url, "https://a.example.org");
+}
+
+static void learned_nodes__are_used_when_the_given_ones_fail(void **state)
+{
+    struct upstream_hop hop;
+    (void)state;
+    welcome("{\"nodes\": [\"http://127.0.0.1:1\", 5, \"no/url\"]}");
+    for (char key[2] = "a"; key[0] <= 'z'; key[0]++) {
+        assert_int_equal(upstream_choose(upstream, key, &hop), 0);
+        assert_int_equal(hop.at.port, http_server_port(server));
+    }
+    upstream_failed(upstream, &hop);
+    assert_int_equal(upstream_choose(upstream, "a", &hop), 0);
+    assert_int_equal(hop.at.port, 1);
+}
+
+/* "": none. */
+static const char *stamp_of(const char *key)
+{
+    static struct upstream_hop hop;
+    assert_int_equal(upstream_choose(upstream, key, &hop), 0);
+    const char *line = strstr(hop.headers, CONFIRMATION_STAMP_HEADER);
+    return line != NULL ? line + strlen(CONFIRMATION_STAMP_HEADER ": ") : "";
+}
+
+static void pass_seconds(int n)
+{
+    for (int i = 0; i < n; i++) {
+        now_us += SECOND_US;
+        lease_extend(control, now_us);
+    }
+}
+
+static void stamps__follow_a_purge_and_a_new_lease(void **state)
+{
+    (void)state;
+    lease_extend(control, now_us);
+    pass_seconds(1);
+    assert_string_equal(stamp_of("river"), "1000\r\n");
+    pass_seconds(9);
+    assert_string_equal(stamp_of("river"), "");
+    lease_purge(control, "river");
+    pass_seconds(2);
+    assert_string_equal(stamp_of("river"), "2000\r\n");
+    assert_string_equal(stamp_of(NULL), "");
+    pass_seconds(8);
+    assert_string_equal(stamp_of("river"), "");
+}
+
+#define STAMPED(age_ms) "GET /hello HTTP/1.1\r\nHost: h\r\nX-Weir-Purged: " age_ms "\r\n\r\n"
+
+static bool is_holding(void)
+{
+    return !list_empty(&control->confirmation.waiters);
+}
+
+static void stamped_request__waits_for_a_confirmation_after_the_purge(void **state)
+{
+    struct raw child;
+    (void)state;
+    lease_extend(control, now_us - SECOND_US);
+    raw_open(&child);
+    raw_expect(&child, STAMPED("1000"), "hello");
+
+    raw_send(&child, STAMPED("500"));
+    RUN_UNTIL(is_holding());
+    lease_extend(control, now_us - SECOND_US / 2 - 1);
+    assert_true(is_holding());
+    lease_extend(control, now_us - SECOND_US / 2);
+    RUN_UNTIL(count(&child, "hello") == 2);
+
+    raw_send(&child, STAMPED("soon"));
+    RUN_UNTIL(is_holding());
+    now_us += CONFIRMATION_WAIT_US;
+    confirmation_advance(&control->confirmation, CONFIRMATION_NEVER);
+    RUN_UNTIL(count(&child, " 503 ") == 1);
+
+    raw_send(&child, STAMPED("0"));
+    RUN_UNTIL(is_holding());
+    raw_close(&child);
+    RUN_UNTIL(!is_holding());
+}
+
+/* --- The list --- */
+
+static void list__sends_only_its_changes(void **state)
+{
+    enum { N = 700 };
+    static struct relay_entry before[N];
+    static struct relay_entry after[N];
+    const struct relay_list old = {.entries = before, .n = N};
+    const struct relay_list list = {.entries = after, .n = N};
+    struct relay_list copy = {0};
+    (void)state;
+    for (unsigned i = 0; i < N; i++) {
+        (void)snprintf(before[i].name, sizeof(before[i].name), "r%03u", i);
+        after[i] = before[i];
+    }
+    after[5].load = 40;
+    (void)snprintf(after[9].name, sizeof(after[9].name), "r009-new");
+    json_t *whole = relay_list_changes(NULL, &old);
+    json_t *changes = relay_list_changes(&old, &list);
+    json_t *bad = json_loads("{\"gone\": [\"r001\"], \"relays\": [{\"name\": 5}]}", 0, NULL);
+    assert_int_equal(json_array_size(json_object_get(changes, "relays")), 2);
+    assert_int_equal(relay_list_apply(&copy, whole), 0);
+    assert_int_equal(relay_list_apply(&copy, changes), 0);
+    assert_int_equal(relay_list_apply(&copy, changes), 0);
+    assert_int_equal(relay_list_apply(&copy, bad), WEIR_EPROTO);
+    assert_true(relay_list_equal(&copy, &list));
+    assert_int_equal(copy.generation, 2);
+    assert_int_equal(relay_list_apply(&copy, whole), 0);
+    assert_true(relay_list_equal(&copy, &old));
+    relay_list_close(&copy);
+    json_decref(whole);
+    json_decref(changes);
+    json_decref(bad);
+}
+
+/* --- Links --- */
+
+static int link_status;
+
+static void on_message(void *data, const struct link_message *message)
+{
+    (void)data;
+    note(json_string_value(json_object_get(message->head, "channel")));
+}
+
+static void on_link_closed(void *data, int status)
+{
+    (void)data;
+    link_status = status;
+}
+
+static struct link *link_with(const uint8_t *bytes, size_t n, struct env_stream **ret_other)
+{
+    const struct link_events handlers = {.message = on_message, .closed = on_link_closed};
+    struct env_stream *ends[2];
+    link_status = 0;
+    assert_int_equal(env_pair_new(env, ends), 0);
+    *ret_other = ends[1];
+    return link_open(env, ends[0], bytes, n, &handlers);
+}
+
+static void link_ends(struct link *link, struct env_stream *other, int status)
+{
+    RUN_UNTIL(link_status != 0);
+    assert_int_equal(link_status, status);
+    link_free(link);
+    env_stream_close(other, NULL, NULL);
+}
+
+static void link__ends_at_damage_and_when_nobody_reads(void **state)
+{
+    struct env_stream *other = NULL;
+    json_t *head = json_pack("{s:s}", "channel", "river");
+    struct http_body *frame = link_encode(LINK_PURGE, head, NULL, 0);
+    uint8_t twice[128];
+    (void)state;
+    memcpy(twice, frame->data, frame->len);
+    memcpy(twice + frame->len, frame->data, frame->len);
+    twice[2 * frame->len - 3] ^= 1;
+    struct link *link = link_with(twice, 2 * frame->len, &other);
+    link_ends(link, other, WEIR_ECORRUPT);
+    assert_events("river ");
+
+    struct http_body *large = link_encode(LINK_AUDIENCE, NULL, big->data, LINK_FRAME_MAX / 2);
+    link = link_with(NULL, 0, &other);
+    for (size_t sent = 0; sent <= 2 * (size_t)LINK_UNSENT_MAX; sent += large->len) {
+        link_send_frame(link, large);
+    }
+    link_ends(link, other, WEIR_EBUSY);
+    assert_null(link_encode(LINK_AUDIENCE, NULL, big->data, LINK_FRAME_MAX));
+    http_body_unref(large);
+    http_body_unref(frame);
+    json_decref(head);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, start, stop)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(lease__counts_from_the_confirmation),
+        TEST(new_link__applies_the_missed_purges_or_purges_all),
+        TEST(welcome__sets_only_the_sites_options),
+        TEST(learned_nodes__are_used_when_the_given_ones_fail),
+        TEST(stamps__follow_a_purge_and_a_new_lease),
+        TEST(stamped_request__waits_for_a_confirmation_after_the_purge),
+        cmocka_unit_test(list__sends_only_its_changes),
+        TEST(link__ends_at_damage_and_when_nobody_reads),
+    };
+    log_set_level(LOG_ERROR);
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
