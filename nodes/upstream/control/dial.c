@@ -69,6 +69,10 @@ static const char *describe(int status)
         return "does not answer, or has no quorum";
     case WEIR_ECLOSED:
         return "has closed the connection";
+    case WEIR_ENOTFOUND:
+        return "has a host name that was not found";
+    case WEIR_EAUTH:
+        return "has no certificate that this relay trusts; check its name, and relay.ca";
     case 401:
         return "does not know this relay's token; check the token and --cluster, or get a new "
                "token with `weir relays add`";
@@ -81,7 +85,7 @@ static const char *describe(int status)
     case 503:
         return "has no quorum, or is starting or stopping";
     default:
-        return status > 0 ? "answers, but not as a node of Weir" : error_name(status);
+        return status > 0 ? "answers, but not as a node of Weir" : "can't be reached";
     }
 }
 
@@ -92,12 +96,18 @@ static void note_trouble(struct control *c, int status)
     if (c->token_refused && !refused) {
         return;
     }
-    (void)snprintf(c->trouble, sizeof(c->trouble), "the node at %.140s: %s",
-                   ADDRESS_TEXT(c->hop.at.host, c->hop.at.port), describe(status));
+    char code[48];
+    if (status > 0) {
+        (void)snprintf(code, sizeof(code), "status %d", status);
+    } else {
+        (void)snprintf(code, sizeof(code), "%s", error_name(status));
+    }
+    (void)snprintf(c->trouble, sizeof(c->trouble), "the node at %.140s %s (%.40s)",
+                   ADDRESS_TEXT(c->hop.at.host, c->hop.at.port), describe(status), code);
     bool is_news = refused && !c->token_refused;
     c->token_refused = refused;
     if (log_throttle_pass(&c->complaints, env_now_ns(c->upstream->env), COMPLAIN_NS) || is_news) {
-        log_warn("relay_link_failed", "status=%d reason=\"%s\"", status, c->trouble);
+        log_warn("relay_link_failed", "reason=\"%s\"", c->trouble);
     }
 }
 

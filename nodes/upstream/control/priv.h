@@ -34,7 +34,7 @@ struct control {
     unsigned failures;       /* since the last lease */
     int64_t renewal_sent_us; /* of the last one */
     int64_t renewal_took_us;
-    char trouble[320];
+    char trouble[384];
     bool token_refused; /* `trouble` says so */
     struct log_throttle complaints;
 

@@ -1,15 +1,20 @@
 // Tokens of relays, their control link, the lease and purges.
 import assert from 'node:assert/strict';
+import { X509Certificate } from 'node:crypto';
+import { writeFileSync } from 'node:fs';
 import { createServer, request } from 'node:http';
+import { join } from 'node:path';
 import { after, before, test } from 'node:test';
+import { certificateAt } from '../lib/acme.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
+import { proxy } from '../lib/proxy.mjs';
 import { segments, SMALL, statusOf, studio } from '../lib/recording.mjs';
 import { Relay } from '../lib/relay.mjs';
 import { picture } from '../lib/room.mjs';
 
 const CONFIG = `${SMALL}media.ladder = none\naccounts.signup = open`;
 const LINK = { Connection: 'Upgrade', Upgrade: 'weir-control/1' };
-let cluster, n1, older, near, far, river;
+let cluster, n1, older, near, far, river, recording;
 
 /** A request with any headers, also those that fetch refuses. */
 function ask(at, method, path, headers = {}, body = undefined) {
@@ -47,12 +52,17 @@ const isNotReady = (relay, reason) =>
   });
 
 before(async () => {
-  cluster = await Cluster.start(CONFIG);
+  cluster = await Cluster.start(CONFIG, undefined, 3, {
+    direct: 'relays must not learn of other addresses',
+    https: true,
+  });
   [n1] = cluster.nodes;
   river = await studio(cluster, 'river');
   near = await Relay.start(cluster, { region: 'eu' });
-  // Over TLS, and through the proxy in front of the nodes.
-  far = await Relay.start(cluster, { region: 'asia', https: true, cluster: [n1.http] });
+  const trusted = join(cluster.dir, 'n1.pem');
+  writeFileSync(trusted, new X509Certificate((await certificateAt(n1.ports.https)).raw).toString());
+  const config = `relay.ca = ${trusted}`;
+  far = await Relay.start(cluster, { region: 'asia', cluster: [n1.https], config });
 });
 after(async () => {
   older?.close();
@@ -114,8 +124,30 @@ test('a log-in works on the origin of a relay; its headers count only with a tok
   assert.equal(await logIn('https://other.example.org'), 403);
 });
 
+const isGone = (relay, path) =>
+  until(`the end of ${path}`, async () => [404, 410].includes(await statusOf(relay, path)));
+
+test('a purged relay does not refill from a parent that has missed the cut', async (t) => {
+  recording = await river.record(14);
+  const way = await proxy(n1);
+  t.after(way.stop);
+  // This name comes before r1 in the order of the channel.
+  const parent = await Relay.start(cluster, { region: 'eu', cluster: [way.http] });
+  const { path } = (await segments(n1, recording.playlist)).find(({ from }) => from >= 11);
+  await until('the parent', async () => {
+    await statusOf(near, recording.playlist);
+    return parent.metric('weir_relay_downstream_requests_total{result="miss"}');
+  });
+  await answers(parent, path, 200);
+  await answers(near, path, 200);
+  await way.stop();
+  await river.must('POST', '/cut', { broadcast: recording.broadcast, from_ms: 11e3, to_ms: 14e3 });
+  await isGone(near, path);
+  await parent.kill();
+  await parent.revoke();
+});
+
 test('whatever is removed leaves the caches', async () => {
-  const recording = await river.record(12);
   const { broadcast, playlist } = recording;
   const all = await segments(n1, playlist);
   const clip = await river.must('POST', '/clips', {
@@ -124,7 +156,6 @@ test('whatever is removed leaves the caches', async () => {
     from_ms: 0,
     to_ms: 5500,
   });
-  const cut = all.find(({ from }) => from >= 7).path;
   const portrait = '/api/users/river/picture';
   await river.owner.api('PUT', '/api/me/picture', picture(1));
 
@@ -132,9 +163,8 @@ test('whatever is removed leaves the caches', async () => {
   async function disappears(path, remove) {
     await answers(near, path, 200);
     await remove();
-    await until(`the end of ${path}`, async () => [404, 410].includes(await statusOf(near, path)));
+    await isGone(near, path);
   }
-  await disappears(cut, () => river.must('POST', '/cut', { broadcast, from_ms: 7000, to_ms: 11e3 }));
   await disappears(portrait, () => cluster.admin('DELETE', '/api/admin/users/river/picture', {}));
   for (const whose of ['channels', 'users']) {
     const suspension = `/api/admin/${whose}/river/suspension`;
@@ -169,7 +199,7 @@ test('a relay names a wrong token and an older node, and skips that node', async
   await restart({ cluster: [url, n1.inner] });
   await relay.ready();
   await relay.kill();
-  await until('its end', async () => (await states(n1)) === 'r1 up,r2 up,r3 down');
+  await until('its end', async () => (await states(n1)) === 'r1 up,r2 up,r4 down');
 });
 
 test('a revoked relay stops serving', async () => {
@@ -183,7 +213,7 @@ test('a revoked relay stops serving', async () => {
   await far.kill('SIGTERM');
   far.start();
   await isNotReady(far, /token was revoked/);
-  await until('its removal', async () => (await states(n1)) === 'r1 up,r3 down');
+  await until('its removal', async () => (await states(n1)) === 'r1 up,r4 down');
 });
 
 test('a relay moves to another node, and stops without a quorum', async () => {
