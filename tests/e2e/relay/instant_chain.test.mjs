@@ -61,7 +61,8 @@ function lastOfChain() {
 
 before(async () => {
   const limits = `media.instant_max = ${PLACES}`;
-  const config = `${SMALL}media.rung_height = 0\nrelay.children = 1\n${limits}`;
+  const chain = 'relay.children = 1\nrelay.steering = no';
+  const config = `${SMALL}media.rung_height = 0\n${chain}\n${limits}`;
   cluster = await Cluster.start(config, undefined, 1);
   [node] = cluster.nodes;
   const { key } = await cluster.channel('river');
@@ -100,14 +101,16 @@ test('the page plays in instant mode at the end of the chain', async (t) => {
   t.after(() => browser.close());
   const page = await browser.newPage({ viewport: { width: 500, height: 400 } });
   const relay = await lastOfChain();
-  await until('pictures in instant mode', async () => {
-    const sockets = [];
-    page.on('websocket', (socket) => sockets.push(socket.url()));
+  let last;
+  page.on('websocket', (socket) => (last = socket.url().includes('.ws') ? socket.url() : last));
+  // On a busy machine, the page may change to LL-HLS or to another relay. Then it is loaded again.
+  const playsHere = async () => {
     await page.goto(`${relay.http}/river`);
     await until('pictures', async () => (await playerState(page)).frames > 30);
     assert.equal(await page.locator('video').getAttribute('data-mode'), 'instant');
-    return sockets.some((url) => url.startsWith(instantUrl(relay, 'river', 'source')));
-  }, 200_000);
+    return last.startsWith(instantUrl(relay, 'river', 'source'));
+  };
+  await until('pictures in instant mode', playsHere, 200_000);
 });
 
 test('viewers stay connected while the relays above them are silent or dead', async () => {
