@@ -45,7 +45,7 @@ test('tmi.js performs all its actions', { timeout: 90_000 }, async (t) => {
   const { owner, guest } = await openRoom(t, cluster, 'river');
   const ann = await guest('ann');
   // Not through the proxy: with TLS, tmi.js uses only port 443.
-  const client = new tmi.Client({ connection: { server: HOST, port: node.ports.http, secure: false, reconnect: false },
+  const client = new tmi.Client({ connection: { server: HOST, port: (node.relay ?? node).ports.http, secure: false, reconnect: false },
     options: { skipUpdatingEmotesets: true }, identity: { username: 'river', password: `oauth:${owner.token}` } });
   client._getPromiseDelay = () => 10_000; // its own 600 ms would be a timing assertion
   const next = (event) => new Promise((done) => client.once(event, (...args) => done(args)));
@@ -90,7 +90,7 @@ test('tmi.js performs all its actions', { timeout: 90_000 }, async (t) => {
 test('twurple chats, replies and gets events', { timeout: 90_000 }, async (t) => {
   const { owner, guest } = await openRoom(t, cluster, 'lake');
   const [bot, raider] = [await guest('bot'), await openRoom(t, cluster, 'pirate')];
-  process.env.TWURPLE_MOCK_API_PORT = String(node.ports.http);
+  process.env.TWURPLE_MOCK_API_PORT = String((node.relay ?? node).ports.http);
   const client = new ChatClient({ authProvider: new StaticAuthProvider('weir', bot.token), hostName: `${new URL(node.http).host}/irc`, isAlwaysMod: true });
   const upon = async (event, cause) => (await Promise.all([new Promise((done) => client[event]((...args) => done(args))), cause()]))[0];
   t.after(() => client.quit());

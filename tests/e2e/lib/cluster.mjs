@@ -124,7 +124,7 @@ class Node {
   fetch(path, options) {
     if (path.startsWith('/internal/') && this.cluster.tls) return this.fetchInternal(path, options);
     if (path.startsWith('/internal/') || path === '/metrics') return fetch(this.inner + path, options);
-    return fetch(this.http + path, options);
+    return fetch((this.own ?? this.http) + path, options);
   }
 
   async fetchInternal(path, { body, ...options } = {}) {
@@ -189,9 +189,11 @@ export class Cluster {
         prepare(n);
       }
       if (c.tls) await c.certificates();
+      const startRelays = process.env.WEIR_E2E_RELAYS && (await import('./relay.mjs')).relaysInFront(c);
       for (const n of c.nodes) n.start();
       await c.ready();
       await c.settled();
+      if (startRelays) await startRelays();
     } catch (e) {
       await c.stop();
       throw e;

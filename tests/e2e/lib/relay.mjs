@@ -5,6 +5,7 @@ import { closeSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'nod
 import { join } from 'node:path';
 import { freePorts, until, weir } from './cluster.mjs';
 import { publicCertificate, publicName } from './names.mjs';
+import { PROXY_ADDRESS } from './nginx.mjs';
 
 export class Relay {
   /** Resolves when the relay is ready. It ends with its cluster. Options:
@@ -137,4 +138,30 @@ export class Relay {
     if (!found) throw new Error(`${this.name} has no metric ${name}`);
     return Number(found.slice(name.length));
   }
+}
+
+/** With WEIR_E2E_RELAYS set, each node gets a relay of its own, and viewers use that. Call it
+ * before the nodes start, because the relays take over their IRC ports. Returns the function that
+ * starts the relays. */
+export function relaysInFront(cluster) {
+  const ircLines = /^listen\.ircs? = .*\n/gm;
+  const taken = cluster.nodes.map((node) => {
+    const config = readFileSync(node.config, 'utf8');
+    writeFileSync(node.config, config.replace(ircLines, ''));
+    return config.match(ircLines) ?? [];
+  });
+  return async () => {
+    for (const [i, node] of cluster.nodes.entries()) {
+      const config = `http.trusted_proxies = ${PROXY_ADDRESS}`;
+      const relay = await Relay.create(cluster, { cluster: [node.inner], https: true, config });
+      if (taken[i].length > 0) {
+        const own = readFileSync(relay.config, 'utf8').replace(ircLines, '');
+        writeFileSync(relay.config, own + taken[i].join(''));
+      }
+      relay.start();
+      await relay.ready();
+      const { http, ws } = relay;
+      Object.assign(node, { relay, own: node.http, http, https: http, ws, wss: ws });
+    }
+  };
 }

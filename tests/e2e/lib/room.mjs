@@ -14,7 +14,7 @@ export async function account(cluster, name) {
 export async function openRoom(t, cluster, name) {
   let turn = 0;
   const enter = async (person = {}, options = {}, node = cluster.nodes[turn++ % cluster.nodes.length]) => {
-    const url = options.inner ? `${node.inner.replace('http', 'ws')}/chat` : node.ws;
+    const url = options.inner ? `${(node.relay ?? node).inner.replace('http', 'ws')}/chat` : node.ws;
     const chat = await until('the room', () => Chat.open(url, { room: name, token: person.token, ...options }));
     t.after(() => chat.close());
     return Object.assign(chat, { name: person.name, token: person.token, api: person.api });
