@@ -10,6 +10,7 @@
 #include "nodes/common/relays/relays.h"
 
 #define SILENT_CHECKS_MAX 30 /* 15 s */
+#define STALE_PINGS_MAX   3
 #define CLOSE_TRY_AGAIN   1013
 /* With this many unsent bytes, viewers that got more than their share in this second get `busy`. */
 #define CONGESTED_BYTES   (256u << 10)
@@ -26,7 +27,7 @@ struct remote_link {
     struct chat_link *stream;
     struct relay_handle relay;
     struct map viewers;
-    unsigned silent_checks;
+    unsigned silent_checks, stale_pings;
 };
 
 struct remote {
@@ -302,10 +303,18 @@ static void on_leave(struct remote *r, const struct chat_link_message *m)
 
 /* --- Links --- */
 
-static bool is_fit(struct chat *chat)
+static bool can_serve(struct chat *chat)
 {
     return relays_node_is_current(chat->node->relays) && views_ready(chat->views) &&
            !chat->draining && !chat->stopping;
+}
+
+/* A node that is cut off applies no revocations, so relays leave it long before its lease ends. */
+static bool is_fit(struct remote_link *l)
+{
+    bool is_fresh = relays_node_is_fresh(l->chat->node->relays);
+    l->stale_pings = is_fresh ? 0 : l->stale_pings + 1;
+    return can_serve(l->chat) && l->stale_pings <= STALE_PINGS_MAX;
 }
 
 static void on_viewer_message(struct remote *r, const struct chat_link_message *m)
@@ -338,7 +347,7 @@ static void on_message(void *data, const struct chat_link_message *m)
     l->silent_checks = 0;
     if (m->type == CHAT_LINK_PING) {
         const struct chat_link_message pong = {.type = CHAT_LINK_PONG,
-                                               .number = is_fit(l->chat) ? 0 : CHAT_LINK_IS_UNFIT};
+                                               .number = is_fit(l) ? 0 : CHAT_LINK_IS_UNFIT};
         chat_link_put(l->stream, &pong);
     } else if (r != NULL) {
         on_viewer_message(r, m);
@@ -396,13 +405,15 @@ static void on_handshake(void *chat, struct http_exchange *ex)
 {
     struct arrival a = {.chat = chat};
     const char *protocol = http_header(ex, "upgrade");
+    bool is_fresh_enough =
+        http_query(ex, CHAT_LINK_FRESH) == NULL || relays_node_is_fresh(a.chat->node->relays);
     if (!relays_identify_link(a.chat->node->relays, ex, &a.relay)) {
         http_respond_text(ex, 401, "this address is for relays");
     } else if (protocol == NULL || strcmp(protocol, CHAT_LINK_PROTOCOL) != 0) {
         static const char text[] = "this node speaks " CHAT_LINK_PROTOCOL "\n";
         http_respond(ex, 426, "text/plain; charset=utf-8", "Upgrade: " CHAT_LINK_PROTOCOL "\r\n",
                      http_body_copy(text, strlen(text)));
-    } else if (!is_fit(chat) || a.chat->n_remote_links >= REMOTE_LINKS_MAX) {
+    } else if (!can_serve(chat) || !is_fresh_enough || a.chat->n_remote_links >= REMOTE_LINKS_MAX) {
         http_respond_text(ex, 503, "this node takes no command links now; use another node");
     } else {
         http_upgrade(ex, "Upgrade: " CHAT_LINK_PROTOCOL "\r\nConnection: Upgrade\r\n", on_upgraded,

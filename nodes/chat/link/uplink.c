@@ -124,9 +124,10 @@ static void dial(struct uplink *u)
         return;
     }
     upstream_hop_add_link_header(u->upstream, &u->dialled);
+    /* When the whole cluster lacks leaders, no other node is better. */
+    const char *path = u->is_unfit ? CHAT_LINK_PATH "?" CHAT_LINK_FRESH : CHAT_LINK_PATH;
     uint32_t timeout_ms = (uint32_t)backoff(DIAL_MS, u->failures / 2, DIAL_MS_MAX);
-    const struct http_call_options options =
-        upstream_request(&u->dialled, CHAT_LINK_PATH, timeout_ms, 4096);
+    const struct http_call_options options = upstream_request(&u->dialled, path, timeout_ms, 4096);
     if (http_dial_upgrade(u->dialled.client, &options, CHAT_LINK_PROTOCOL, on_dialled, u, &u->call,
                           &err) < 0) {
         u->call = NULL;

@@ -160,7 +160,8 @@ test('wrong input is named, and a node that leaves says RECONNECT', async (t) =>
   const readers = [false, true].map((withTls) => dial(t, withTls, 'NICK justinfan1', '', 'join #SEA', 'PRIVMSG #sea :hi'));
   readers[0].socket.write(Buffer.from('PRIVMSG #sea :caf\xe9\nPING\n', 'latin1'));
   await Promise.all([readers[0].has(/UTF-8.*\r\nPONG\r\n/), readers[1].has(/can only read/)]);
-  await node.kill('SIGTERM');
+  const server = node.relay ?? node;
+  await server.kill('SIGTERM');
   await Promise.all(readers.map((r) => r.has(/:tmi.twitch.tv RECONNECT\r\n/)));
-  assert.equal(node.ended.code, 0);
+  assert.equal(server.ended.code, 0);
 });

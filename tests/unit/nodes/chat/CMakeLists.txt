@@ -14,4 +14,7 @@ set(wrapped views_submit views_catch_up map_find map_next upstream_choose upstre
 list(TRANSFORM wrapped PREPEND -Wl,--wrap=)
 weir_test(chat_feed SOURCES test_feed.c gateway.c records.c DEPS ${chat_deps} media
   PKGS libuv jansson libprotobuf-c LIBS ${wrapped})
+list(FILTER wrapped EXCLUDE REGEX upstream_)
+weir_test(chat_link SOURCES test_link.c gateway.c records.c DEPS ${chat_deps} media
+  PKGS libuv jansson libprotobuf-c LIBS ${wrapped})
 weir_fuzz(chat_feed SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/chat_feed.c DEPS ${chat_deps})
