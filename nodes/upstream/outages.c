@@ -65,13 +65,25 @@ static void on_forget(struct env_timer *timer)
 
 static void on_probe_due(struct env_timer *timer);
 
+static void log_unready(const struct outage *o, int status)
+{
+    const char *hop = ADDRESS_TEXT(o->hop.at.host, o->hop.at.port);
+    if (status < 0) {
+        log_warn("relay_hop_unready", "hop=%s reason=\"%s\"", hop, error_name(status));
+    } else {
+        log_warn("relay_hop_unready", "hop=%s status=%d", hop, status);
+    }
+}
+
 static void on_probed(void *data, int status, struct http_body *body)
 {
     struct outage *o = data;
     (void)body;
     o->probe = NULL;
     if (status != 200) {
-        o->failed_probes++;
+        if (o->failed_probes++ == 0) {
+            log_unready(o, status);
+        }
         env_timer_start(&o->timer, backoff(PROBE_FIRST_US, o->failed_probes, PROBE_MAX_US),
                         on_probe_due);
         return;

@@ -8,6 +8,7 @@
 #include "nodes/edge/edge.h"
 #include "nodes/edge/instant/audience.h"
 #include "nodes/edge/instant/protocol.h"
+#include "nodes/upstream/ticket.h"
 
 #define UNSENT_BYTES     (64 << 10)
 #define UNREAD_MAX       (256u << 20)
@@ -187,6 +188,9 @@ void instant_request(struct instant *in, struct http_exchange *ex, const struct 
         refuse_full(ex);
     } else if (!viewers_is_viewer(in->audiences.node, ex)) {
         accept_relay(in, ex);
+    } else if (http_header(ex, TICKET_HEADER) != NULL) {
+        /* A new child would stay a viewer for as long as its connection lasts. */
+        edge_error(ex, 503, "this ticket names no relay that is known here\n");
     } else {
         audience_await(a, ex);
     }

@@ -1,9 +1,10 @@
 // Relays form a tree, viewers are steered and counted once, and the page survives its relay.
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { createServer } from 'node:http';
 import { after, before, test } from 'node:test';
 import { launch, openAs, playerState } from '../lib/browser.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
-import { Person, signUpReady } from '../lib/people.mjs';
 import { Relay } from '../lib/relay.mjs';
 import { publish } from '../lib/stream.mjs';
 
@@ -20,6 +21,14 @@ let cluster, stream, browser, bob, far;
 let order; // of the channel, in the region "near"
 
 const asGuest = (name, headers) => ({ headers: { 'user-agent': name, ...headers } });
+
+async function signUp(name) {
+  const [node] = cluster.nodes;
+  const body = JSON.stringify({ name, password: 'correct horse' });
+  const answer = await node.fetch('/api/signup', { method: 'POST', body });
+  const [cookie, token] = /weir_session=([^;]+)/.exec(answer.headers.get('set-cookie'));
+  return { name, cookie, token };
+}
 
 async function relaysFor(server, options) {
   const { relays = [] } = await (await server.fetch('/api/nodes?channel=alice', options)).json();
@@ -56,14 +65,12 @@ function untilFetchedOnce(relays) {
 }
 
 before(async () => {
-  cluster = await Cluster.start(CONFIG);
-  await signUpReady(cluster);
+  cluster = await Cluster.start(CONFIG, undefined, 3, { direct: 'relays resolve no test names' });
   const { key } = await cluster.channel('alice', 'A quiet evening');
   stream = publish(`${cluster.nodes[0].rtmp}/${key}`, undefined, 'testsrc2=size=160x90:rate=15');
-  bob = new Person(cluster);
-  await bob.must('POST', '/api/signup', { name: 'bob', password: 'correct horse' });
-  await Relay.startMany(cluster, 3, { region: 'near', https: true });
-  far = await Relay.start(cluster, { region: 'far', upstreamRegion: 'near', https: true });
+  bob = await until('an account', () => signUp('bob'));
+  await Relay.startMany(cluster, 3, { region: 'near' });
+  far = await Relay.start(cluster, { region: 'far', upstreamRegion: 'near' });
   order = await until('three relays', async () => {
     const relays = await relaysFor(cluster.nodes[0]);
     return relays.length === 3 && relays;
@@ -118,8 +125,7 @@ test('a person counts once, on any relay or node, and more viewers get more rela
 
 test('the page plays and chats through its relay, and through another one after it', async (t) => {
   browser = await launch();
-  const user = { name: 'bob', token: bob.cookie.split('=')[1] };
-  const page = await openAs(t, browser, cluster.nodes[0], user, '/healthz');
+  const page = await openAs(t, browser, cluster.nodes[0], bob, '/healthz');
   const latest = {}; // the origins of the last video and chat that arrived
   const arrived = (kind, url) => (latest[kind] = new URL(url.replace(/^ws/, 'http')).origin);
   page.on('response', (r) => r.url().endsWith('.m4s') && arrived('video', r.url()));
@@ -149,4 +155,37 @@ test("after the root's death, a part still leaves the cluster once", async () =>
   await browser.close();
   await order[0].kill();
   await untilFetchedOnce(cluster.relays.filter((relay) => !relay.ended));
+});
+
+test('a ticket holds at one parent until the revocation, and the token stays secret', async (t) => {
+  let sent;
+  const recorder = createServer((request, response) => {
+    if (request.headers['x-weir-ticket']) sent = request.headers;
+    response.writeHead(404).end();
+  });
+  await once(recorder.listen(0, '127.0.0.1'), 'listening');
+  t.after(() => recorder.close().closeAllConnections());
+  const parent = await Relay.create(cluster);
+  parent.name = 'recorded';
+  parent.http = `http://127.0.0.1:${recorder.address().port}`;
+  parent.token = await parent.add({ region: 'above' });
+  parent.http = parent.inner;
+  parent.writeConfig({});
+  parent.start();
+  await parent.ready();
+  const child = await Relay.start(cluster, { region: 'below', upstreamRegion: 'above' });
+  await until('a ticket', async () => (await child.fetch(PLAYLIST)).text().then(() => sent));
+  assert.ok(!JSON.stringify(sent).includes(child.token));
+
+  const headers = { 'x-weir-ticket': sent['x-weir-ticket'] };
+  async function isAcceptedBy(relay) {
+    const answer = await relay.fetch('/api/relay/rooms', { headers });
+    await answer.text();
+    assert.ok([401, 426].includes(answer.status), `${relay.name}: ${answer.status}`);
+    return answer.status === 426;
+  }
+  await until('its acceptance', () => isAcceptedBy(parent));
+  assert.equal(await isAcceptedBy(far), false);
+  await child.revoke();
+  await until('its end', async () => !(await isAcceptedBy(parent)));
 });
