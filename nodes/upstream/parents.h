@@ -1,5 +1,5 @@
-/* A relay's place in the trees (tree.h): its parent for each key, and the tickets (ticket.h) that it
- * shows to parents and expects from children. Loop thread. */
+/* A relay's place in the trees (tree.h): its parent for each key, and the tickets (ticket.h) that
+ * it shows to parents and expects from children. Loop thread. */
 #ifndef NODES_UPSTREAM_PARENTS_H
 #define NODES_UPSTREAM_PARENTS_H
 

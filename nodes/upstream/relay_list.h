@@ -20,6 +20,7 @@ struct relay_entry {
     char announcement[RELAY_ANNOUNCEMENT_MAX + 1];
     uint8_t load; /* per cent, in steps of RELAY_LOAD_STEP */
     bool overloaded;
+    bool unlinked; /* it has just lost its links, and may be dead: it gets no new viewers */
 };
 
 /* A zeroed one is empty. */

@@ -9,7 +9,8 @@
 
 static bool is_reachable(const struct relay_entry *relay, bool secure)
 {
-    return !secure || strncasecmp(relay->public_url, "https:", strlen("https:")) == 0;
+    bool has_tls = strncasecmp(relay->public_url, "https:", strlen("https:")) == 0;
+    return !relay->unlinked && (has_tls || !secure);
 }
 
 /* Leaves the relays that may take the viewer, and returns how many of them the channel uses. When

@@ -212,6 +212,7 @@ void presence_update(struct node_relays *r)
             set_figures(relay, &sums[i]);
             relay->seen_us = now_us;
         }
+        relay->entry.unlinked = sums[i].processes == 0;
         bool runs = now_us - relay->seen_us < GRACE_US;
         if (runs) {
             list.entries[list.n++] = relay->entry;

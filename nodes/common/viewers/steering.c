@@ -55,7 +55,7 @@ static struct steer_choice choose_in(const struct node *node, const struct relay
     return steer_choose(list, request);
 }
 
-/* `ret_asked` is the relay that the viewer has asked; NULL: a node, or a process in front of one. */
+/* `ret_asked` is the relay that the viewer has asked; NULL: a node, or one of its processes. */
 static const struct relay_list *relays_of(const struct node *node, const struct http_exchange *ex,
                                           const struct relay_entry **ret_asked)
 {

@@ -104,22 +104,27 @@ test('master playlists lead to the first relay of the region', async () => {
 test('a part leaves the cluster once for two regions', () => untilFetchedOnce(cluster.relays));
 
 test('a person counts once, on any relay or node, and more viewers get more relays', async () => {
-  const counts = await until('three viewers on all nodes', async () => {
-    for (const server of [...cluster.relays, cluster.nodes[1]]) {
-      await (await server.fetch(PLAYLIST, asGuest('guest one'))).text();
-      await (await server.fetch(PLAYLIST, asGuest('laptop', { cookie: bob.cookie }))).text();
-    }
-    await (await order[1].fetch(`${PLAYLIST}?viewer=bob`, asGuest('phone'))).text();
-    await (await order[2].fetch(PLAYLIST, asGuest('guest two'))).text();
-    const targets = new Set();
-    for (let i = 0; i < 30; i++) {
-      targets.add((await relaysFor(cluster.nodes[2], asGuest(`guest ${i}`)))[0]);
-    }
-    const lists = await Promise.all(cluster.nodes.map((n) => n.json('/api/streams')));
-    const all = lists.map(({ streams }) => streams[0].viewers);
-    const isWide = targets.size === 2 && (await redirectOf(order[1])) === null;
-    return isWide && all.every((n) => n >= 3) && all;
-  }, undefined, 1000);
+  const counts = await until(
+    'three viewers on all nodes',
+    async () => {
+      for (const server of [...cluster.relays, cluster.nodes[1]]) {
+        await (await server.fetch(PLAYLIST, asGuest('guest one'))).text();
+        await (await server.fetch(PLAYLIST, asGuest('laptop', { cookie: bob.cookie }))).text();
+      }
+      await (await order[1].fetch(`${PLAYLIST}?viewer=bob`, asGuest('phone'))).text();
+      await (await order[2].fetch(PLAYLIST, asGuest('guest two'))).text();
+      const targets = new Set();
+      for (let i = 0; i < 30; i++) {
+        targets.add((await relaysFor(cluster.nodes[2], asGuest(`guest ${i}`)))[0]);
+      }
+      const lists = await Promise.all(cluster.nodes.map((n) => n.json('/api/streams')));
+      const all = lists.map(({ streams }) => streams[0].viewers);
+      const isWide = targets.size === 2 && (await redirectOf(order[1])) === null;
+      return isWide && all.every((n) => n >= 3) && all;
+    },
+    undefined,
+    1000,
+  );
   assert.deepEqual(counts, [3, 3, 3]);
 });
 
@@ -137,7 +142,8 @@ test('the page plays and chats through its relay, and through another one after 
 
   async function watchAndSay(text, relays) {
     const relay = await until('video and chat at one relay', () =>
-      relays.find(({ http }) => latest.video === http && latest.chat === http));
+      relays.find(({ http }) => latest.video === http && latest.chat === http),
+    );
     const { time } = await playerState(page);
     await until('more video', async () => Math.abs((await playerState(page)).time - time) > 1);
     await page.getByLabel('Message', { exact: true }).fill(text);
@@ -147,7 +153,10 @@ test('the page plays and chats through its relay, and through another one after 
   }
   const victim = await watchAndSay('before', order);
   await victim.kill();
-  await watchAndSay('after', order.filter((relay) => relay !== victim));
+  await watchAndSay(
+    'after',
+    order.filter((relay) => relay !== victim),
+  );
   assert.equal(await page.locator('.message', { hasText: 'before' }).count(), 1);
 });
 

@@ -186,6 +186,11 @@ static void tree__gives_up_on_relays_after_several_failures(void **state)
 
 /* --- Steering --- */
 
+static void remove_tls(struct relay_entry *relay)
+{
+    (void)snprintf(relay->public_url, sizeof(relay->public_url), "http://plain.test");
+}
+
 static int steered(const struct relay_list *list, uint64_t viewers, uint64_t viewer)
 {
     const struct steer_request request = {"alice", "a", viewers, 2000, viewer, true, NULL};
@@ -216,7 +221,7 @@ static void steer__skips_overloaded_and_unencrypted_relays(void **state)
     const struct relay_list list = list_of(3, "a");
     const int plain = at_place(&list, "a", 1);
     entries[at_place(&list, "a", 0)].overloaded = true;
-    strcpy(entries[plain].public_url, "http://plain.test");
+    remove_tls(&entries[plain]);
     assert_int_equal(steered(&list, 1, 7), at_place(&list, "a", 2));
     entries[at_place(&list, "a", 2)].overloaded = true;
     unsigned got[3] = {0};
@@ -225,6 +230,9 @@ static void steer__skips_overloaded_and_unencrypted_relays(void **state)
     }
     assert_int_equal(got[plain], 0);
     assert_in_range(got[at_place(&list, "a", 0)], 30, 70);
+    entries[at_place(&list, "a", 0)].unlinked = true;
+    entries[at_place(&list, "a", 2)].unlinked = true;
+    assert_int_equal(steered(&list, 1, 7), NODE);
 }
 
 static void steer__keeps_a_viewer_at_a_used_relay(void **state)
@@ -245,8 +253,8 @@ static void steer__finds_the_largest_region(void **state)
     (void)state;
     const struct relay_list list = list_of(3, "abb");
     assert_string_equal(steer_largest_region(&list, true), "b");
-    strcpy(entries[1].public_url, "http://one.test");
-    strcpy(entries[2].public_url, "http://two.test");
+    remove_tls(&entries[1]);
+    remove_tls(&entries[2]);
     assert_string_equal(steer_largest_region(&list, true), "a");
     assert_string_equal(steer_largest_region(&list, false), "b");
     assert_string_equal(steer_largest_region(&(struct relay_list){0}, false), "");
