@@ -1,10 +1,34 @@
-/* Any bytes as changes of the list of relays: it stays sorted, and can be sent on. */
+/* Any bytes as changes of the list of relays: it stays sorted, and can be sent on. The same
+ * bytes as a report of viewers, a ticket and the option relay.networks. */
 #include <assert.h>
+#include <stdlib.h>
 #include <string.h>
 
+#include "nodes/upstream/regions.h"
 #include "nodes/upstream/relay_list.h"
+#include "nodes/upstream/sketch.h"
+#include "nodes/upstream/ticket.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+static void read_as_hashes(const json_t *json)
+{
+    struct sketch sketch = {0};
+    sketch_add_json(&sketch, json);
+    assert(sketch_count_sample(&sketch, sketch_limit(UINT32_MAX)) >= sketch.n / 2);
+    sketch_close(&sketch);
+}
+
+static void read_as_text(const uint8_t *data, size_t size)
+{
+    char name[CONFIG_NAME_MAX];
+    char *text = strndup((const char *)data, size);
+    assert(text != NULL);
+    (void)ticket_child(text, name);
+    (void)regions_check(text, NULL);
+    (void)regions_find(text, "192.0.2.1:1", text, name);
+    free(text);
+}
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
@@ -18,6 +42,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     }
     json_t *whole = relay_list_changes(NULL, &list);
     assert(relay_list_apply(&copy, whole) == 0 && relay_list_equal(&copy, &list));
+    read_as_hashes(changes);
+    read_as_text(data, size);
     json_decref(whole);
     json_decref(changes);
     relay_list_close(&copy);

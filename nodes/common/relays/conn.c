@@ -166,9 +166,7 @@ static void on_hello(struct relay_conn *conn, const json_t *hello)
     }
     conn->greeted = true;
     link_send(conn->link, LINK_WELCOME, welcome_of(conn));
-    if (relay != NULL) {
-        presence_send_list(conn);
-    }
+    presence_send_list(conn); /* processes in front of this node steer viewers by it */
     LIST_FOREACH(it, &r->listeners)
     {
         const struct relays_listener *l = list_entry(it, struct relays_listener, link);

@@ -2,4 +2,5 @@ weir_test(sketch SOURCES test_sketch.c DEPS nodes/upstream PKGS jansson)
 weir_test(relay_tree SOURCES test_tree.c DEPS nodes/upstream config base PKGS jansson)
 weir_test(relay_control SOURCES test_control.c DEPS nodes/upstream net config base
   PKGS jansson libuv LIBS -Wl,--wrap=env_now_ns)
-weir_fuzz(relay_list SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/relay_list.c DEPS nodes/upstream config base)
+weir_fuzz(relay_list SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/relay_list.c
+  DEPS nodes/upstream config base)
