@@ -21,7 +21,7 @@ struct cache_fetch {
     struct cache_response *earlier;  /* to be confirmed; NULL: none */
     struct cache_response *response; /* NULL: no head yet */
     struct bytes body;
-    size_t reserved;
+    size_t reserved, earlier_size; /* its shares of arriving_bytes */
     uint64_t started, started_ns;
     bool is_far, is_compressing;
     struct env_call compression;
@@ -41,12 +41,6 @@ static void fetch_free(struct cache_fetch *f)
     free(f);
 }
 
-static void unreserve(struct cache_fetch *f)
-{
-    cache_unreserve(f->cache, f->reserved);
-    f->reserved = 0;
-}
-
 void cache_fetch_cancel(struct cache_fetch *f)
 {
     if (f == NULL) {
@@ -55,7 +49,7 @@ void cache_fetch_cancel(struct cache_fetch *f)
     if (f->outbound != NULL) {
         outbound_cancel(f->outbound);
     }
-    unreserve(f);
+    cache_unreserve(f->cache, f->reserved + f->earlier_size);
     f->cache->n_fetches--;
     f->entry->channel->n_far_reloads -= f->is_far;
     f->entry->fetch = NULL;
@@ -98,7 +92,8 @@ static void on_head(void *data, const struct http_head *head)
     f->response = NULL;
     bytes_close(&f->body);
     bytes_init(&f->body, f->cache->options.bytes_max / CACHE_OBJECT_SHARE);
-    unreserve(f);
+    cache_unreserve(f->cache, f->reserved);
+    f->reserved = 0;
     int rc = cache_response_new(object, head, f->earlier, since_ns, &f->response);
     if (rc == 0 && head->framing == HTTP_BODY_LENGTH) {
         rc = reserve(f, head->content_length);
@@ -223,6 +218,24 @@ static struct outbound *send_request(struct cache_fetch *f, const struct http_ex
     return outbound;
 }
 
+/* The stale answer moves into the fetch, where no eviction can remove it before a 304. */
+static void take_earlier(struct cache_fetch *f)
+{
+    struct cache_response *stale = f->entry->response;
+    if (stale == NULL || stale->status != 200 || stale->tag == 0) {
+        return;
+    }
+    size_t size = cache_response_size(stale);
+    (void)cache_response_ref(stale);
+    cache_entry_store(f->cache, f->entry, NULL);
+    if (cache_reserve(f->cache, size)) {
+        f->earlier = stale;
+        f->earlier_size = size;
+    } else {
+        cache_response_unref(stale);
+    }
+}
+
 int cache_fetch_start(struct cache *cache, struct cache_entry *entry,
                       const struct http_exchange *ex)
 {
@@ -242,19 +255,15 @@ int cache_fetch_start(struct cache *cache, struct cache_entry *entry,
                               .started = ++cache->sequence,
                               .started_ns = env_now_ns(cache->options.env),
                               .is_far = is_far};
-    struct cache_response *stale = entry->response;
-    /* The fetch keeps it in memory, also after an eviction. */
-    if (stale != NULL && stale->status == 200 && stale->tag != 0) {
-        f->earlier = cache_response_ref(stale);
-    }
-    f->outbound = send_request(f, ex);
-    if (f->outbound == NULL) {
-        fetch_free(f);
-        return WEIR_ENOMEM;
-    }
     entry->fetch = f;
     entry->channel->n_far_reloads += is_far;
     cache->n_fetches++;
+    take_earlier(f);
+    f->outbound = send_request(f, ex);
+    if (f->outbound == NULL) {
+        cache_fetch_cancel(f);
+        return WEIR_ENOMEM;
+    }
     return 0;
 }
 

@@ -216,16 +216,27 @@ static struct cache_response *find_newest(const struct cache *cache, const struc
     return response;
 }
 
-/* A part past the last of its segment means part 0 of the next segment. */
-static bool satisfies(const struct cache_position *next, const struct edge_reload *want)
+static unsigned count_parts(const struct rendition *r, uint64_t broadcast, uint64_t msn)
 {
+    unsigned i = msn % SEGMENTS_KNOWN;
+    bool is_known = r->segments[i].broadcast == broadcast && r->segments[i].msn == msn;
+    return is_known ? r->segments[i].n_parts : 0;
+}
+
+/* A part past the last of its segment means part 0 of the next segment. */
+static bool is_reached(const struct rendition *r, const struct edge_reload *want)
+{
+    const struct cache_position *next = &r->newest;
     if (!want->has_part) {
         return next->msn > want->msn;
     }
     if (next->msn == want->msn) {
         return next->part > want->part;
     }
-    return next->msn > want->msn + 1 || (next->msn > want->msn && next->part > 0);
+    if (next->msn == want->msn + 1) {
+        return next->part > 0 || want->part < count_parts(r, next->broadcast, want->msn);
+    }
+    return next->msn > want->msn;
 }
 
 static struct cache_response *find_blocking(const struct cache *cache, const struct rendition *r,
@@ -238,8 +249,7 @@ static struct cache_response *find_blocking(const struct cache *cache, const str
         return stored;
     }
     struct cache_response *newest = find_newest(cache, r, want->skip);
-    if (newest != NULL && now_ns - newest->born_ns < REUSE_NS &&
-        satisfies(&newest->position, want)) {
+    if (newest != NULL && now_ns - newest->born_ns < REUSE_NS && is_reached(r, want)) {
         return newest;
     }
     return NULL;
@@ -313,8 +323,5 @@ unsigned cache_live_count_parts(const struct cache_entry *entry)
 {
     const struct edge_path *path = &entry->object.path;
     const struct rendition *r = rendition_of_entry(entry);
-    unsigned i = path->msn % SEGMENTS_KNOWN;
-    bool is_known =
-        r != NULL && r->segments[i].broadcast == path->broadcast && r->segments[i].msn == path->msn;
-    return is_known ? r->segments[i].n_parts : 0;
+    return r != NULL ? count_parts(r, path->broadcast, path->msn) : 0;
 }

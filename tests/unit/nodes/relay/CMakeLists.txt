@@ -1,0 +1,9 @@
+# The program's own files have no library. The tests stand in for nodes/upstream.
+file(GLOB relay_sources CONFIGURE_DEPENDS
+  ${PROJECT_SOURCE_DIR}/nodes/relay/cache/*.c ${PROJECT_SOURCE_DIR}/nodes/relay/forward/*.c)
+weir_test(relay_http
+  SOURCES test_http.c test_cache.c test_live.c test_forward.c hops.c ${relay_sources}
+    ${PROJECT_SOURCE_DIR}/nodes/edge/hls/path.c ${PROJECT_SOURCE_DIR}/media/package/rendition.c
+  DEPS net base PKGS libuv
+  LIBS -Wl,--wrap=env_now_ns -Wl,--wrap=env_timer_start)
+target_include_directories(test_relay_http PRIVATE ${PROJECT_SOURCE_DIR})

@@ -1,0 +1,329 @@
+#include "hops.h"
+
+#define MEDIA   "/hls/river/00000000000000a1/source/"
+#define PART    MEDIA "part-7.0.m4s"
+#define OTHER   "/hls/lake/00000000000000b2/source/part-7.0.m4s"
+#define MASTER  "/hls/river/master.m3u8"
+#define SECOND  "Cache-Control: public, max-age=1\r\n"
+#define CONFIRM "Cache-Control: no-cache\r\n"
+#define COOKIE  "Cookie: weir_session=secret\r\n"
+
+static void fill(const char *target, const char *headers, const char *body)
+{
+    struct viewer *v = get(target);
+    reply(target, 200, headers, body);
+    expect(v, 200, body);
+}
+
+static const char *segment(unsigned number)
+{
+    static char path[128];
+    (void)snprintf(path, sizeof(path), MEDIA "seg-%u.m4s", number);
+    return path;
+}
+
+static void cache__fetches_once_for_all_viewers_without_their_logins(void **state)
+{
+    (void)state;
+    struct viewer *first =
+        request("GET", PART "?junk=1", COOKIE "Authorization: Bearer x\r\n", NULL);
+    struct viewer *leaving = get(PART),
+                  *ranged = request("GET", PART, "Range: bytes=1-2\r\n", NULL);
+    http_call_cancel(leaving->call);
+    RUN_UNTIL(gauge("weir_relay_waiting_requests") == 2);
+    const struct http_exchange *ex = await_asked(PART)->ex;
+    assert_null(http_header(ex, "cookie"));
+    assert_null(http_header(ex, "authorization"));
+    assert_null(http_header(ex, "x-forwarded-for"));
+    assert_string_equal(http_header(ex, "x-key"), "river");
+    reply_entity(PART, IMMUTABLE, "video", 0xabc);
+    expect(first, 200, "video");
+    assert_true(has_line(first, "ETag: \"0000000000000abc\""));
+    expect(ranged, 206, "id");
+    expect(request("GET", PART, "If-None-Match: \"0000000000000abc\"\r\n", NULL), 304, NULL);
+    expect(request("HEAD", PART, "", NULL), 200, NULL);
+    assert_int_equal(n_fetches(), 1);
+    assert_int_equal(n_results("miss"), 1);
+    assert_int_equal(n_results("combined"), 1);
+    assert_int_equal(n_results("hit"), 2);
+}
+
+static void cache__subtracts_the_upstream_age(void **state)
+{
+    (void)state;
+    fill(MASTER, SECOND "Age: 0\r\nX-Weir-Age-Ms: 700\r\n", "old");
+    clock_ms += 299;
+    is_from_relay = true;
+    struct viewer *child = get(MASTER);
+    expect(child, 200, "old");
+    assert_true(has_line(child, "X-Weir-Age-Ms: 999"));
+    is_from_relay = false;
+    clock_ms += 1;
+    fill(MASTER, "Cache-Control: max-age=60, s-maxage=5\r\nAge: 3\r\n", "new");
+    clock_ms += 1999;
+    struct viewer *v = get(MASTER);
+    expect(v, 200, "new");
+    assert_true(has_line(v, "Age: 4"));
+    assert_null(strstr(v->head, "X-Weir"));
+    clock_ms += 1;
+    fill(MASTER, SECOND, "newest");
+}
+
+static void cache__confirms_lists_after_each_request_has_arrived(void **state)
+{
+    (void)state;
+    const char *target = "/api/streams?channel=a&limit=5";
+    struct viewer *early = get("/api/streams?limit=5&channel=a");
+    struct viewer *late = get(target), *later = get(target);
+    assert_string_equal(http_header(await_asked(target)->ex, "x-key"), "node");
+    assert_string_equal(http_header(await_asked(target)->ex, "x-forwarded-for"), "127.0.0.1");
+    reply_entity(target, CONFIRM, "before", 0);
+    expect(early, 200, "before");
+    reply_entity(target, CONFIRM, "after", 0);
+    expect(late, 200, "after");
+    expect(later, 200, "after");
+    struct viewer *again = get(target);
+    assert_non_null(http_header(await_asked(target)->ex, "if-none-match"));
+    reply_entity(target, CONFIRM, "after", 0);
+    expect(again, 200, "after");
+    assert_true(has_line(again, "Content-Type: text/plain"));
+    assert_int_equal(n_fetches(), 3);
+
+    struct viewer *unknown = get("/api/streams?limit=5&newer=1");
+    reply("/api/streams?limit=5&newer=1", 200, CONFIRM, "own");
+    expect(unknown, 200, "own");
+    assert_int_equal(n_fetches(), 3);
+}
+
+static void cache__never_shares_what_is_private(void **state)
+{
+    static const char *const heads[] = {
+        "Cache-Control: private, max-age=60\r\n",
+        "Cache-Control: max-age=60\r\nCache-Control: No-Store\r\n",
+        IMMUTABLE "Set-Cookie: a=b\r\n",
+        IMMUTABLE "Vary: Accept-Encoding, Accept-Language\r\n",
+        IMMUTABLE "Vary: *\r\n",
+        "",
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof(heads) / sizeof(heads[0]); i++) {
+        struct viewer *a = get("/assets/a.js?a"), *b = get("/assets/a.js?b");
+        reply("/assets/a.js", 200, heads[i], "nobody's");
+        reply("/assets/a.js?a", 200, heads[i], "for a");
+        reply("/assets/a.js?b", 200, heads[i], "for b");
+        expect(a, 200, "for a");
+        expect(b, 200, "for b");
+        assert_int_equal(gauge("weir_relay_cache_bytes"), 0);
+    }
+}
+
+static void cache__sends_staff_to_a_node_for_a_suspended_channel(void **state)
+{
+    (void)state;
+    struct viewer *anybody = get(MASTER);
+    reply(MASTER, 404, SECOND "Vary: Authorization, Cookie\r\n", "suspended");
+    expect(anybody, 404, "suspended");
+    struct viewer *staff = request("GET", MASTER, COOKIE, NULL);
+    assert_string_equal(http_header(await_asked(MASTER)->ex, "x-key"), "node");
+    assert_non_null(http_header(await_asked(MASTER)->ex, "cookie"));
+    reply(MASTER, 200, "Cache-Control: private, no-store\r\n", "video");
+    expect(staff, 200, "video");
+    expect(get(MASTER), 404, "suspended");
+}
+
+static void cache__keeps_no_error_for_a_part_that_was_requested_early(void **state)
+{
+    (void)state;
+    struct viewer *early = get(PART);
+    reply(PART, 404, SECOND, "not yet");
+    expect(early, 404, "not yet");
+    fill(PART, IMMUTABLE, "video");
+}
+
+static void cache__compresses_large_texts(void **state)
+{
+    (void)state;
+    struct viewer *v = request("GET", "/assets/a.js", "Accept-Encoding: gzip\r\n", NULL);
+    RUN_UNTIL(n_asked == 1);
+    http_respond(take(&asked[0]), 200, "text/javascript", IMMUTABLE "Vary: Accept-Encoding\r\n",
+                 filled(CACHE_BYTES / 8));
+    expect(v, 200, NULL);
+    assert_true(has_line(v, "Content-Encoding: gzip"));
+    assert_true(v->body.len < CACHE_BYTES / 16);
+}
+
+static void purge__drops_one_channel_and_repeats_its_fetches(void **state)
+{
+    (void)state;
+    fill(PART, IMMUTABLE, "cut");
+    fill(OTHER, IMMUTABLE, "kept");
+    fill("/api/users/River/picture", IMMUTABLE, "face");
+    struct viewer *waiting = get(segment(1));
+    struct asked *before = await_asked(segment(1));
+    purge("river");
+    RUN_UNTIL(before->ex == NULL);
+    reply(segment(1), 410, "Cache-Control: no-store\r\n", "removed");
+    expect(waiting, 410, "removed");
+    expect(get(OTHER), 200, "kept");
+    fill(PART, IMMUTABLE, "again");
+    fill("/api/users/River/picture", IMMUTABLE, "none");
+    purge(NULL);
+    assert_int_equal(gauge("weir_relay_cache_bytes"), 0);
+}
+
+static void lease__its_end_refuses_everything(void **state)
+{
+    (void)state;
+    fill(PART, IMMUTABLE, "video");
+    struct viewer *waiting = get(OTHER);
+    lose_lease();
+    expect(waiting, 503, NULL);
+    expect(get(PART), 503, NULL);
+    expect(get("/api/me"), 503, NULL);
+    is_confirmed = true;
+    fill(PART, IMMUTABLE, "again");
+}
+
+static void memory__evicts_the_least_recently_used(void **state)
+{
+    (void)state;
+    for (unsigned i = 0; i < 20; i++) {
+        struct viewer *v = get(segment(i));
+        http_respond(take(await_asked(segment(i))), 200, "", IMMUTABLE, filled(CACHE_BYTES / 10));
+        expect(v, 200, NULL);
+        expect(get(segment(0)), 200, NULL);
+        assert_true(gauge("weir_relay_cache_bytes") <= CACHE_BYTES);
+    }
+    assert_int_equal(n_fetches(), 20);
+    fill(segment(1), IMMUTABLE, "again");
+}
+
+static void memory__forwards_an_object_that_is_too_large(void **state)
+{
+    (void)state;
+    struct viewer *v = get(PART);
+    for (unsigned i = 0; i < 2; i++) {
+        http_respond(take(await_asked(PART)), 200, "", IMMUTABLE, filled(CACHE_BYTES));
+    }
+    expect(v, 200, NULL);
+    assert_int_equal(v->body.len, CACHE_BYTES);
+    assert_int_equal(gauge("weir_relay_cache_bytes"), 0);
+}
+
+static void never_continue(void *data, uint64_t position)
+{
+    (void)data;
+    (void)position;
+}
+
+static void ignore_end(void *data)
+{
+    (void)data;
+}
+
+static void memory__a_slow_upstream_takes_half_of_the_cache_at_most(void **state)
+{
+    static const struct http_streamed_answer head = {200, "", IMMUTABLE, CACHE_BYTES / 8};
+    static const struct http_flow_events events = {NULL, never_continue, ignore_end};
+    (void)state;
+    for (unsigned i = 0; i < 8; i++) {
+        struct viewer *v = get(segment(i));
+        assert_true(http_respond_streamed(take(await_asked(segment(i))), &head, &events));
+        if (i < 4) {
+            RUN_UNTIL(gauge("weir_relay_cache_bytes") == (i + 1) * (CACHE_BYTES / 8));
+        } else {
+            expect(v, 503, NULL);
+        }
+    }
+    assert_int_equal(gauge("weir_relay_cache_bytes"), CACHE_BYTES / 2);
+}
+
+static void memory__limits_the_waiting_requests(void **state)
+{
+    (void)state;
+    struct viewer *first = get(PART), *last = NULL;
+    for (unsigned i = 0; i < WAITING_BYTES / 1024; i++) {
+        last = get(PART);
+    }
+    expect(last, 503, NULL);
+    assert_in_range(gauge("weir_relay_waiting_requests"), 2, WAITING_BYTES / 1024);
+    reply(PART, 200, IMMUTABLE, "video");
+    expect(first, 200, "video");
+}
+
+static void failure__a_broken_answer_is_fetched_from_the_next_hop(void **state)
+{
+    static const struct http_streamed_answer head = {200, "", IMMUTABLE, 1000};
+    static const struct http_flow_events events = {NULL, never_continue, ignore_end};
+    (void)state;
+    struct viewer *v = get(PART);
+    assert_true(http_respond_streamed(take(await_asked(PART)), &head, &events));
+    RUN_UNTIL(gauge("weir_relay_cache_bytes") == 1000);
+    close_hop(0);
+    reply(PART, 200, IMMUTABLE, "video");
+    expect(v, 200, "video");
+}
+
+static void failure__a_silent_hop_is_left(void **state)
+{
+    (void)state;
+    ticks_run = true;
+    struct viewer *v = get(PART);
+    RUN_UNTIL(asked[0].hop == 1 || asked[1].hop == 1);
+    RUN_UNTIL(n_hop_failures > 2); /* the last hop is silent too, and keeps the request */
+    http_respond(take(&asked[asked[0].hop == 1 ? 0 : 1]), 200, "", IMMUTABLE, http_body_copy("video", 5));
+    expect(v, 200, "video");
+}
+
+static void failure__only_a_hops_own_early_503_counts(void **state)
+{
+    (void)state;
+    struct viewer *v = get(PART);
+    (void)await_asked(PART);
+    clock_ms += 6000;
+    reply(PART, 503, "", "no new part");
+    expect(v, 503, "no new part");
+    assert_true(has_line(v, OUTBOUND_PASSED_ON_HEADER ": 1"));
+    v = get(PART);
+    reply(PART, 503, OUTBOUND_PASSED_ON_HEADER ": 1\r\n", "no new part");
+    expect(v, 503, "no new part");
+    assert_int_equal(n_hop_failures, 0);
+    v = get(PART);
+    reply(PART, 503, "", "not caught up");
+    assert_int_equal(await_asked(PART)->hop, 1);
+    reply(PART, 200, IMMUTABLE, "video");
+    expect(v, 200, "video");
+}
+
+static void failure__without_any_hop_viewers_get_503(void **state)
+{
+    (void)state;
+    ticks_run = true;
+    close_hop(0);
+    close_hop(1);
+    expect(get(PART), 503, "this relay can't reach the cluster\n");
+}
+
+int run_cache_tests(void)
+{
+    const struct CMUnitTest tests[] = {
+        HOPS_TEST(cache__fetches_once_for_all_viewers_without_their_logins),
+        HOPS_TEST(cache__subtracts_the_upstream_age),
+        HOPS_TEST(cache__confirms_lists_after_each_request_has_arrived),
+        HOPS_TEST(cache__never_shares_what_is_private),
+        HOPS_TEST(cache__sends_staff_to_a_node_for_a_suspended_channel),
+        HOPS_TEST(cache__keeps_no_error_for_a_part_that_was_requested_early),
+        HOPS_TEST(cache__compresses_large_texts),
+        HOPS_TEST(purge__drops_one_channel_and_repeats_its_fetches),
+        HOPS_TEST(lease__its_end_refuses_everything),
+        HOPS_TEST(memory__evicts_the_least_recently_used),
+        HOPS_TEST(memory__forwards_an_object_that_is_too_large),
+        HOPS_TEST(memory__a_slow_upstream_takes_half_of_the_cache_at_most),
+        HOPS_TEST(memory__limits_the_waiting_requests),
+        HOPS_TEST(failure__a_broken_answer_is_fetched_from_the_next_hop),
+        HOPS_TEST(failure__a_silent_hop_is_left),
+        HOPS_TEST(failure__only_a_hops_own_early_503_counts),
+        HOPS_TEST(failure__without_any_hop_viewers_get_503),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,258 @@
+#include <strings.h>
+
+#include "hops.h"
+
+#define EXPORT     "/hls/river/00000000000000a1/video.mp4"
+#define PIECE      (256u << 10)
+#define ENDLESS    (1ull << 40)
+#define SOCKETS    (128u << 20) /* more than the kernel's buffers of two connections */
+#define IDLE_TURNS 2000
+
+static unsigned count_fields(const struct http_exchange *ex, const char *name)
+{
+    const struct http_head *head = http_request_head(ex);
+    unsigned n = 0;
+    for (unsigned i = 0; i < head->n_fields; i++) {
+        n += strcasecmp(head->text + head->fields[i].name, name) == 0;
+    }
+    return n;
+}
+
+static void forward__passes_the_request_with_the_viewers_address(void **state)
+{
+    static const char *const dropped[] = {"x-weir-relay-link", "x-weir-secret", "x-own", "te",
+                                          "forwarded"};
+    (void)state;
+    struct viewer *v =
+        request("PUT", "/api/me/a%20b?x=%26",
+                "Cookie: a=b\r\nX-Forwarded-For: 192.0.2.1\r\nx-weir-relay: stolen\r\n"
+                "X-Weir-Relay-Link: stolen\r\nX-Weir-Secret: s\r\nTE: trailers\r\n"
+                "Connection: x-own\r\nX-Own: 1\r\nForwarded: for=192.0.2.1\r\n",
+                filled(500000));
+    const struct http_exchange *ex = await_asked("/api/me/a%20b?x=%26")->ex;
+    size_t len = 0;
+    (void)http_request_body(ex, &len);
+    assert_int_equal(len, 500000);
+    assert_string_equal(http_header(ex, "cookie"), "a=b");
+    assert_string_equal(http_header(ex, "x-forwarded-for"), "127.0.0.1");
+    assert_string_equal(http_header(ex, "x-forwarded-proto"), "http");
+    assert_non_null(http_header(ex, "x-forwarded-host"));
+    assert_int_equal(count_fields(ex, "x-forwarded-for") + count_fields(ex, "x-weir-relay"), 2);
+    for (size_t i = 0; i < sizeof(dropped) / sizeof(dropped[0]); i++) {
+        assert_null(http_header(ex, dropped[i]));
+    }
+    reply("/api/me/a%20b?x=%26", 302, "Location: /x\r\nSet-Cookie: a=1\r\nSet-Cookie: b=2\r\n", "");
+    expect(v, 302, NULL);
+    assert_true(has_line(v, "Location: /x"));
+    assert_true(has_line(v, "Set-Cookie: a=1") && has_line(v, "Set-Cookie: b=2"));
+}
+
+static void forward__hides_the_clusters_own_paths(void **state)
+{
+    static const char *const paths[] = {"/internal/views", "//internal/./views", "/%69nternal/x",
+                                        "/metrics", "/api/relay/commands"};
+    (void)state;
+    for (size_t i = 0; i < sizeof(paths) / sizeof(paths[0]); i++) {
+        expect(get(paths[i]), 404, NULL);
+        expect(request("POST", paths[i], "", NULL), 404, NULL);
+    }
+    assert_int_equal(n_asked, 0);
+}
+
+static void forward__repeats_only_what_is_safe(void **state)
+{
+    (void)state;
+    struct viewer *reading = get("/api/me"), *writing = request("PUT", "/api/tip", "", NULL);
+    RUN_UNTIL(n_asked == 2);
+    close_hop(0);
+    reply("/api/me", 200, "", "me");
+    expect(reading, 200, "me");
+    expect(writing, 503, NULL);
+    assert_int_equal(n_asked, 3);
+}
+
+static void forward__moves_a_write_that_was_not_sent(void **state)
+{
+    (void)state;
+    close_hop(0);
+    struct viewer *v = request("POST", "/api/tip", "", filled(10));
+    reply("/api/tip", 201, "", "paid");
+    expect(v, 201, "paid");
+}
+
+static void forward__passes_ranges_and_lengths(void **state)
+{
+    (void)state;
+    struct http_body *file = filled(3u << 20);
+    struct http_entity entity = {.content_type = "video/mp4", .headers = ""};
+    struct viewer *v = request("GET", EXPORT, "Range: bytes=1000-\r\n", NULL);
+    entity.body = http_body_ref(file);
+    http_respond_entity(take(await_asked(EXPORT)), &entity);
+    expect(v, 206, NULL);
+    assert_true(has_line(v, "Content-Range: bytes 1000-3145727/3145728"));
+    assert_int_equal(v->body.len, file->len - 1000);
+    assert_memory_equal(v->body.data, file->data + 1000, v->body.len);
+    v = request("HEAD", EXPORT, "", NULL);
+    entity.body = file;
+    http_respond_entity(take(await_asked(EXPORT)), &entity);
+    expect(v, 200, NULL);
+    assert_true(has_line(v, "Content-Length: 3145728"));
+}
+
+static struct {
+    struct http_exchange *ex; /* NULL: it has ended */
+    struct http_body *piece;
+    uint64_t position;
+} source;
+
+static void on_more(void *data, uint64_t position)
+{
+    (void)data;
+    source.position = position;
+    http_flow_write(source.ex, source.piece, 0);
+}
+
+static void on_source_done(void *data)
+{
+    (void)data;
+    source.ex = NULL;
+    http_body_unref(source.piece);
+}
+
+static struct viewer *begin_paused_download(void)
+{
+    static const struct http_streamed_answer head = {200, "video/mp4", "", ENDLESS};
+    static const struct http_flow_events events = {NULL, on_more, on_source_done};
+    struct viewer *v = get(EXPORT);
+    v->pauses = true;
+    source.ex = take(await_asked(EXPORT));
+    source.piece = filled(PIECE);
+    assert_true(http_respond_streamed(source.ex, &head, &events));
+    RUN_UNTIL(v->head[0] != '\0');
+    return v;
+}
+
+static void download__stops_with_its_viewer(void **state)
+{
+    (void)state;
+    struct viewer *v = begin_paused_download();
+    /* Without back pressure, each turn would move 64 KiB or more. */
+    for (unsigned i = 0; i < IDLE_TURNS; i++) {
+        (void)uv_run(&loop, UV_RUN_NOWAIT);
+        assert_true(source.position < SOCKETS);
+    }
+    assert_non_null(source.ex);
+    uint64_t stopped_at = source.position;
+    http_call_resume(v->call);
+    RUN_UNTIL(v->body.len > stopped_at + PIECE);
+    http_call_cancel(v->call);
+    RUN_UNTIL(source.ex == NULL);
+}
+
+static void download__breaks_with_its_source(void **state)
+{
+    (void)state;
+    struct viewer *v = begin_paused_download();
+    http_flow_break(source.ex);
+    http_call_resume(v->call);
+    RUN_UNTIL(v->status != 0);
+    assert_true(v->status < 0);
+    assert_int_equal(n_asked, 1);
+}
+
+/* --- In front of a node --- */
+
+static void front__forwards_everything_without_a_lease(void **state)
+{
+    static const char *const paths[] = {"/internal/views", "/metrics", "/hls/river/master.m3u8"};
+    (void)state;
+    lose_lease();
+    for (size_t i = 0; i < sizeof(paths) / sizeof(paths[0]); i++) {
+        struct viewer *v =
+            request("GET", paths[i], "X-Weir-Secret: s\r\nX-Weir-Relay-Link: x\r\n", NULL);
+        assert_string_equal(http_header(await_asked(paths[i])->ex, "x-weir-secret"), "s");
+        assert_null(http_header(await_asked(paths[i])->ex, "x-weir-relay-link"));
+        reply(paths[i], 200, "", "node");
+        expect(v, 200, "node");
+    }
+}
+
+static struct end {
+    struct env_stream *stream;
+    size_t n_read;
+    bool is_closed;
+} client_end, node_end;
+
+static void on_end_read(struct env_stream *stream, const uint8_t *bytes, size_t n, int status)
+{
+    struct end *end = env_stream_data(stream);
+    for (size_t i = 0; i < n; i++) {
+        assert_int_equal(bytes[i], 'a' + end->n_read++ % 23);
+    }
+    end->is_closed = status < 0;
+}
+
+static void on_end(void *data, struct env_stream *stream, const uint8_t *early, size_t n_early)
+{
+    struct end *end = data;
+    (void)early;
+    *end = (struct end){.stream = stream, .n_read = n_early};
+    env_stream_set_data(stream, end);
+    env_stream_read_start(stream, on_end_read);
+}
+
+static void on_dialled(void *data, int status, struct env_stream *stream, const uint8_t *early,
+                       size_t n_early)
+{
+    (void)data;
+    assert_int_equal(status, 101);
+    on_end(&client_end, stream, early, n_early);
+}
+
+static void on_sent(struct env_send *send, int status)
+{
+    assert_int_equal(status, 0);
+    http_body_unref(send->data);
+}
+
+static void send_megabyte(struct end *end, struct env_send *send)
+{
+    struct http_body *body = filled(1u << 20);
+    const struct iovec iov = {.iov_base = body->data, .iov_len = body->len};
+    send->data = body;
+    env_stream_send(end->stream, send, &iov, 1, on_sent);
+}
+
+static void front__tunnels_an_upgrade(void **state)
+{
+    static struct env_send sends[2];
+    (void)state;
+    dial("/internal/stream", on_dialled);
+    struct http_exchange *ex = take(await_asked("/internal/stream"));
+    assert_string_equal(http_header(ex, "upgrade"), "test");
+    http_upgrade(ex, "Connection: Upgrade\r\nUpgrade: test\r\n", on_end, &node_end);
+    send_megabyte(&node_end, &sends[0]);
+    RUN_UNTIL(client_end.stream != NULL);
+    send_megabyte(&client_end, &sends[1]);
+    RUN_UNTIL(client_end.n_read == 1u << 20 && node_end.n_read == 1u << 20);
+    env_stream_close(node_end.stream, NULL, NULL);
+    RUN_UNTIL(client_end.is_closed);
+    env_stream_close(client_end.stream, NULL, NULL);
+}
+
+int run_forward_tests(void)
+{
+    const struct CMUnitTest tests[] = {
+        HOPS_TEST(forward__passes_the_request_with_the_viewers_address),
+        HOPS_TEST(forward__hides_the_clusters_own_paths),
+        HOPS_TEST(forward__repeats_only_what_is_safe),
+        HOPS_TEST(forward__moves_a_write_that_was_not_sent),
+        HOPS_TEST(forward__passes_ranges_and_lengths),
+        HOPS_TEST(download__stops_with_its_viewer),
+        HOPS_TEST(download__breaks_with_its_source),
+        cmocka_unit_test_setup_teardown(front__forwards_everything_without_a_lease,
+                                        hops_setup_front, hops_teardown),
+        cmocka_unit_test_setup_teardown(front__tunnels_an_upgrade, hops_setup_front, hops_teardown),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

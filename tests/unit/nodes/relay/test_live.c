@@ -1,0 +1,170 @@
+#include "base/crc32c.h"
+#include "hops.h"
+
+#define PLAIN           "/hls/river/source.m3u8"
+#define RELOAD(m, p)    PLAIN "?_HLS_msn=" #m "&_HLS_part=" #p
+#define FOLDER          "00000000000000a1/source/"
+#define MEDIA           "/hls/river/" FOLDER
+#define PART(name)      "#EXT-X-PART:DURATION=0.5,URI=\"" FOLDER "part-" #name ".m4s\"\n"
+#define HINT(name)      "#EXT-X-PRELOAD-HINT:TYPE=PART,URI=\"" FOLDER "part-" #name ".m4s\"\n"
+#define SEGMENT(number) "#EXTINF:1.0,\n" FOLDER "seg-" #number ".m4s\n"
+#define SHORT           "Cache-Control: public, max-age=1"
+#define LONG            "Cache-Control: public, max-age=12"
+
+static const char one[] = "#EXTM3U\n" PART(7.0) HINT(7.1);
+static const char two[] = "#EXTM3U\n" PART(7.0) PART(7.1) SEGMENT(7) HINT(8.0);
+static const char four[] = "#EXTM3U\n" PART(7.0) PART(7.1) SEGMENT(7) PART(8.0) PART(8.1) HINT(8.2);
+
+static void fill(const char *target, const char *text)
+{
+    struct viewer *v = get(target);
+    reply_entity(target, strchr(target, '?') != NULL ? LONG "\r\n" : SHORT "\r\n", text, 0);
+    expect(v, 200, text);
+}
+
+static uint64_t tag_of(const char *bytes)
+{
+    return (uint64_t)crc32c(0, bytes, strlen(bytes)) << 32 | strlen(bytes);
+}
+
+static void reply_media(const char *target, const char *bytes)
+{
+    reply_entity(target, IMMUTABLE, bytes, tag_of(bytes));
+}
+
+static void reload__is_combined_whatever_its_query_looks_like(void **state)
+{
+    (void)state;
+    struct viewer *a = get(PLAIN "?_HLS_part=1&viewer=x&_HLS_skip=v2&_HLS_msn=7");
+    struct viewer *b = get(PLAIN "?_HLS_msn=%37&_HLS_part=1&_HLS_skip=YES&_HLS_msn=9");
+    reply_entity(RELOAD(7, 1) "&_HLS_skip=YES", LONG "\r\n", two, 0);
+    expect(a, 200, two);
+    expect(b, 200, two);
+    expect(get(RELOAD(7, 0) "&_HLS_skip=YES"), 200, two);
+    assert_int_equal(n_fetches(), 1);
+    fill(RELOAD(7, 1), two);
+    fill(RELOAD(8, 0), four);
+}
+
+static void reload__of_an_earlier_broadcast_is_not_served(void **state)
+{
+    (void)state;
+    static const char next[] =
+        "#EXT-X-PRELOAD-HINT:TYPE=PART,URI=\"0000000000000002/source/part-7.1.m4s\"\n";
+    fill(RELOAD(7, 0), one);
+    fill(PLAIN, next);
+    fill(RELOAD(7, 0), next);
+}
+
+static void plain__follows_the_newest_blocking_answer(void **state)
+{
+    (void)state;
+    fill(PLAIN, one);
+    clock_ms += 900;
+    fill(RELOAD(7, 1), two);
+    clock_ms += 900;
+    struct viewer *v = get(PLAIN);
+    expect(v, 200, two);
+    assert_true(has_line(v, SHORT));
+    assert_int_equal(n_fetches(), 2);
+    fill(RELOAD(8, 0) "&_HLS_skip=YES", four); /* another text, so the plain one is fetched */
+    fill(PLAIN, four);
+    clock_ms += 1000;
+    fill(PLAIN, four);
+}
+
+static void plain__is_not_taken_from_a_hop_that_lags(void **state)
+{
+    (void)state;
+    fill(RELOAD(7, 1), two);
+    struct viewer *v = get(PLAIN);
+    reply_entity(PLAIN, SHORT "\r\n", one, 0);
+    expect(v, 200, two);
+}
+
+static void parts__are_fetched_ahead_while_they_are_watched(void **state)
+{
+    (void)state;
+    fill(PLAIN, one);
+    assert_int_equal(n_fetches(), 1);
+    struct viewer *v = get(MEDIA "part-7.0.m4s");
+    reply_media(MEDIA "part-7.0.m4s", "a");
+    expect(v, 200, "a");
+    fill(RELOAD(7, 1), two);
+    reply_media(MEDIA "part-7.1.m4s", "b");
+    reply_media(MEDIA "part-8.0.m4s", "c");
+    expect(get(MEDIA "part-7.1.m4s"), 200, "b");
+    expect(get(MEDIA "part-8.0.m4s"), 200, "c");
+    clock_ms += 10000;
+    fill(RELOAD(8, 1), four);
+    assert_int_equal(n_fetches(), 6);
+}
+
+static void segment__is_made_of_its_parts(void **state)
+{
+    (void)state;
+    char tag[64];
+    fill(PLAIN, two);
+    struct viewer *v = get(MEDIA "seg-7.m4s");
+    reply_media(MEDIA "part-7.1.m4s", "second");
+    reply_media(MEDIA "part-7.0.m4s", "first ");
+    expect(v, 200, "first second");
+    (void)snprintf(tag, sizeof(tag), "ETag: \"%016llx\"",
+                   (unsigned long long)tag_of("first second"));
+    assert_true(has_line(v, tag));
+    assert_int_equal(n_fetches(), 3);
+}
+
+static void segment__is_fetched_when_a_part_is_missing(void **state)
+{
+    (void)state;
+    fill(PLAIN, two);
+    struct viewer *v = get(MEDIA "seg-7.m4s");
+    reply_media(MEDIA "part-7.0.m4s", "first ");
+    reply(MEDIA "part-7.1.m4s", 404, SHORT "\r\n", "no such part");
+    reply_media(MEDIA "seg-7.m4s", "whole");
+    expect(v, 200, "whole");
+}
+
+static void segment__is_not_made_of_parts_from_before_a_purge(void **state)
+{
+    (void)state;
+    fill(PLAIN, two);
+    struct viewer *v = get(MEDIA "seg-7.m4s");
+    purge("river");
+    reply(MEDIA "seg-7.m4s", 410, "", "removed");
+    expect(v, 410, "removed");
+}
+
+static void reload__distant_ones_leave_room_for_players(void **state)
+{
+    (void)state;
+    struct viewer *last = NULL;
+    fill(PLAIN, one);
+    for (unsigned part = 100; part <= 164; part++) {
+        char target[128];
+        (void)snprintf(target, sizeof(target), PLAIN "?_HLS_msn=8&_HLS_part=%u", part);
+        if (last != NULL) {
+            http_call_cancel(last->call);
+        }
+        last = get(target);
+    }
+    expect(last, 429, NULL);
+    fill(RELOAD(7, 1), two);
+}
+
+int run_live_tests(void)
+{
+    const struct CMUnitTest tests[] = {
+        HOPS_TEST(reload__is_combined_whatever_its_query_looks_like),
+        HOPS_TEST(reload__of_an_earlier_broadcast_is_not_served),
+        HOPS_TEST(reload__distant_ones_leave_room_for_players),
+        HOPS_TEST(plain__follows_the_newest_blocking_answer),
+        HOPS_TEST(plain__is_not_taken_from_a_hop_that_lags),
+        HOPS_TEST(parts__are_fetched_ahead_while_they_are_watched),
+        HOPS_TEST(segment__is_made_of_its_parts),
+        HOPS_TEST(segment__is_fetched_when_a_part_is_missing),
+        HOPS_TEST(segment__is_not_made_of_parts_from_before_a_purge),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
