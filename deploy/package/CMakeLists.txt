@@ -14,6 +14,8 @@ file(GENERATE OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/weir.service CONTENT "${unit}")
 install(FILES ${CMAKE_CURRENT_SOURCE_DIR}/weir-https@.service ${CMAKE_CURRENT_SOURCE_DIR}/weir-https@.timer
   ${CMAKE_CURRENT_SOURCE_DIR}/weir-backup.service ${CMAKE_CURRENT_SOURCE_DIR}/weir-relay.service
   DESTINATION lib/systemd/system COMPONENT weir)
+install(FILES ${CMAKE_CURRENT_SOURCE_DIR}/modules.conf RENAME weir.conf DESTINATION lib/modules-load.d
+  COMPONENT weir)
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/weir.service DESTINATION lib/systemd/system COMPONENT weir)
 install(FILES ${PROJECT_SOURCE_DIR}/deploy/weir.conf ${PROJECT_SOURCE_DIR}/deploy/nginx.conf
   ${PROJECT_SOURCE_DIR}/deploy/Caddyfile ${PROJECT_SOURCE_DIR}/deploy/alerts.yml

@@ -50,8 +50,9 @@ struct http_conn {
     struct http_chunks chunks;
     uint8_t state, wait;
     bool running, paused, eof, close_after, handed_over, used;
-    bool secure; /* over TLS */
-    bool proxy;  /* forwards requests of others */
+    bool secure;      /* over TLS */
+    bool proxy;       /* forwards requests of others */
+    bool is_of_relay; /* http_exempt_address has run */
     unsigned n_replies;
     size_t unsent;    /* bytes of a reply that were not given to the stream yet */
     uint64_t address; /* of http_budget_address; 0: not computed yet */

@@ -1,7 +1,10 @@
 #include "net/http/relayed.h"
 
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <stdlib.h>
 #include <strings.h>
+#include <sys/socket.h>
 
 #include "net/http/internal.h"
 
@@ -42,8 +45,23 @@ static void believe_forwarded_fields(struct http_exchange *ex)
     ex->client = addresses != NULL ? http_networks_first(addresses) : NULL;
 }
 
+/* CUBIC takes each loss for congestion. With a round trip of 80 ms and 1 % loss, a connection then
+ * carries less than one stream. Without the kernel module tcp_bbr, this changes nothing. */
+static void use_bbr(const struct env_stream *stream)
+{
+    static const char name[] = "bbr";
+    int fd = (int)env_stream_descriptor(stream);
+    if (fd != 0) {
+        (void)setsockopt(fd, IPPROTO_TCP, TCP_CONGESTION, name, sizeof(name) - 1);
+    }
+}
+
 void http_exempt_address(struct http_exchange *ex)
 {
+    if (!ex->conn->is_of_relay) {
+        ex->conn->is_of_relay = true;
+        use_bbr(ex->conn->stream);
+    }
     admission_exempt(&ex->conn->server->admission, &ex->conn->admission_entry);
 }
 

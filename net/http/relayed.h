@@ -24,7 +24,8 @@ void http_continue(struct http_exchange *ex);
 unsigned http_server_connections(const struct http_server *server);
 
 bool http_is_relayed(const struct http_exchange *ex);
-/* Lifts the limit of connections of the sender's address. No forwarded field is believed. */
+/* For a request of a relay. Lifts the limit of connections of its address, and prepares the
+ * connection for a long line. No forwarded field is believed. */
 void http_exempt_address(struct http_exchange *ex);
 /* Checks the token of a held request again. */
 void http_check_token(struct http_exchange *ex);

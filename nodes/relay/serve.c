@@ -23,7 +23,8 @@ static bool has_login(const struct http_exchange *ex)
            (cookies != NULL && strstr(cookies, NODE_COOKIE "=") != NULL);
 }
 
-/* Every request of a viewer for a channel's video passes here. False: it has been answered. */
+/* Every request of a viewer for a channel's video passes here, also a download. False: it has been
+ * answered. */
 static bool admit_viewer(struct serve *s, struct http_exchange *ex, const struct edge_path *path)
 {
     if (!upstream_admits(s->node->upstream, path->channel, http_header(ex, "cookie"))) {
@@ -43,7 +44,10 @@ static void on_get(void *data, struct http_exchange *ex)
     struct serve *s = data;
     struct cache_key key;
     if (!cache_key_of(ex, &key)) {
-        forward(s->forwarder, ex);
+        struct edge_path path;
+        if (!edge_path_parse(http_path(ex), &path) || admit_viewer(s, ex, &path)) {
+            forward(s->forwarder, ex);
+        }
         return;
     }
     bool is_from_relay = upstream_is_downstream(s->node->upstream, ex);

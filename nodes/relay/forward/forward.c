@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/metrics.h"
+#include "net/http/relayed.h"
 #include "nodes/relay/forward/headers.h"
 #include "nodes/relay/forward/tunnel.h"
 
@@ -43,6 +44,7 @@ struct request {
     struct http_exchange *ex;
     struct outbound *outbound; /* NULL: the answer is complete */
     enum stage stage;
+    bool has_token;       /* of a relay, which the node checks */
     struct bytes headers; /* of the answer, NUL, its content type, NUL */
     struct bytes body;    /* not passed on yet */
     uint64_t length;      /* in the answer's head */
@@ -188,6 +190,9 @@ static void on_head(void *data, const struct http_head *head)
     struct request *r = data;
     const char *type = http_head_field(head, "content-type");
     const char *protocol = http_head_field(head, "upgrade");
+    if (r->has_token && head->status < 400) {
+        http_exempt_address(r->ex);
+    }
     bytes_reset(&r->headers);
     bytes_reset(&r->body);
     headers_put_answer(head, none, &r->headers);
@@ -300,8 +305,8 @@ static int request_send(struct request *r)
     (void)http_target(r->ex, target, sizeof(target));
     struct bytes headers;
     bytes_init(&headers, HTTP_HEAD_MAX);
-    request.has_token =
-        f->scope == FORWARD_ALL && http_header(r->ex, UPSTREAM_TOKEN_HEADER) != NULL;
+    r->has_token = f->scope == FORWARD_ALL && http_header(r->ex, UPSTREAM_TOKEN_HEADER) != NULL;
+    request.has_token = r->has_token;
     if (request.has_token) {
         headers_put_unchanged(r->ex, &headers);
     } else {
