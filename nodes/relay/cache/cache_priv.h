@@ -63,7 +63,7 @@ void cache_unreserve(struct cache *cache, size_t n);
 
 /* --- cache.c --- */
 
-/* The entry's fetch or join has ended with `response`, or else with `code`. WEIR_EINVAL: each waiter
+/* The entry's fetch or join has ended with `response` or `code`. WEIR_EINVAL: each waiter
  * must be forwarded. `started`: the sequence at its start. The entry may be gone afterwards. */
 void cache_complete(struct cache *cache, struct cache_entry *entry, struct cache_response *response,
                     int code, uint64_t started);

@@ -35,7 +35,7 @@ int cache_response_new(const struct cache_object *object, const struct http_head
                        struct cache_response **ret_response);
 /* The segment that consists of these parts, with the node's tag. NULL: it can't be made. */
 struct cache_response *cache_response_join(struct cache_response *const *parts, unsigned n);
-/* The headers and the lifetime of `r`, with the body and the age of `newer`. NULL: out of memory. */
+/* The headers and lifetime of `r`, with the body and age of `newer`. NULL: out of memory. */
 struct cache_response *cache_response_with_state(const struct cache_response *r,
                                                  const struct cache_response *newer);
 struct cache_response *cache_response_ref(struct cache_response *r);

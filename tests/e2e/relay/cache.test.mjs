@@ -36,7 +36,8 @@ const hasStatus = (path, status, headers) =>
 
 before(async () => {
   const config = `${SMALL}media.rung_height = 0\naccounts.signup = open`;
-  cluster = await Cluster.start(config, undefined, 1, { plain: true, direct: true }); // no public address
+  // Without a public address, the page takes that of the request.
+  cluster = await Cluster.start(config, undefined, 1, { plain: true, direct: true });
   [node] = cluster.nodes;
   relay = await Relay.start(cluster);
   river = await studio(cluster, 'river');

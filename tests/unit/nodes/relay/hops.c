@@ -348,7 +348,7 @@ static void on_wake_up(uv_timer_t *timer)
     (void)timer;
 }
 
-static int setup(enum forward_scope scope)
+static int setup(enum forward_scope scope, size_t cache_bytes)
 {
     static const struct http_client_limits limits = {VIEWERS_MAX, 1, 1};
     clock_ms = 1000;
@@ -377,7 +377,7 @@ static int setup(enum forward_scope scope)
     cache = cache_new(&(struct cache_options){.env = env,
                                               .outbounds = outbounds,
                                               .forwarder = forwarder,
-                                              .bytes_max = CACHE_BYTES,
+                                              .bytes_max = cache_bytes,
                                               .waiting_max = WAITING_BYTES,
                                               .has_login = has_login});
     return 0;
@@ -386,13 +386,23 @@ static int setup(enum forward_scope scope)
 int hops_setup(void **state)
 {
     (void)state;
-    return setup(FORWARD_PUBLIC);
+    return setup(FORWARD_PUBLIC, CACHE_BYTES);
 }
 
 int hops_setup_front(void **state)
 {
     (void)state;
-    return setup(FORWARD_ALL);
+    return setup(FORWARD_ALL, CACHE_BYTES);
+}
+
+int hops_setup_large(void **state)
+{
+    static const struct http_limits limits = {
+        .port = "http", .bytes_max = LARGE_BYTES, .patience_s = HTTP_PATIENCE_S};
+    (void)state;
+    int rc = setup(FORWARD_PUBLIC, 8 * LARGE_BYTES);
+    http_server_limit(relay, &limits);
+    return rc;
 }
 
 int hops_teardown(void **state)

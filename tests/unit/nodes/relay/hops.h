@@ -10,6 +10,7 @@
 
 #define CACHE_BYTES   (2u << 20)
 #define WAITING_BYTES (64u << 10)
+#define LARGE_BYTES   (16u << 20)
 #define ASKED_MAX     1024
 #define IMMUTABLE     "Cache-Control: public, max-age=31536000, immutable\r\n"
 
@@ -37,6 +38,8 @@ struct viewer {
 
 int hops_setup(void **state);
 int hops_setup_front(void **state);
+/* With a cache for objects of LARGE_BYTES, and a server that may hold one of them. */
+int hops_setup_large(void **state);
 int hops_teardown(void **state);
 #define HOPS_TEST(name) cmocka_unit_test_setup_teardown(name, hops_setup, hops_teardown)
 

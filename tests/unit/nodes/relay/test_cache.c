@@ -251,6 +251,25 @@ static void memory__limits_the_waiting_requests(void **state)
     expect(first, 200, "video");
 }
 
+static void memory__slow_viewers_keep_few_removed_bodies(void **state)
+{
+    struct viewer *slow[3];
+    (void)state;
+    for (unsigned i = 0; i < 3; i++) {
+        slow[i] = get(segment(i));
+        slow[i]->pauses = true;
+        http_respond(take(await_asked(segment(i))), 200, "", IMMUTABLE,
+                     http_body_new(calloc(1, LARGE_BYTES), LARGE_BYTES));
+        RUN_UNTIL(slow[i]->head[0] != '\0');
+        purge("river");
+    }
+    http_call_resume(slow[2]->call);
+    expect(slow[2], 200, NULL);
+    http_call_resume(slow[0]->call);
+    RUN_UNTIL(slow[0]->status != 0);
+    assert_true(slow[0]->status < 0);
+}
+
 static void failure__a_broken_answer_is_fetched_from_the_next_hop(void **state)
 {
     static const struct http_streamed_answer head = {200, "", IMMUTABLE, 1000};
@@ -271,7 +290,8 @@ static void failure__a_silent_hop_is_left(void **state)
     struct viewer *v = get(PART);
     RUN_UNTIL(asked[0].hop == 1 || asked[1].hop == 1);
     RUN_UNTIL(n_hop_failures > 2); /* the last hop is silent too, and keeps the request */
-    http_respond(take(&asked[asked[0].hop == 1 ? 0 : 1]), 200, "", IMMUTABLE, http_body_copy("video", 5));
+    http_respond(take(&asked[asked[0].hop == 1 ? 0 : 1]), 200, "", IMMUTABLE,
+                 http_body_copy("video", 5));
     expect(v, 200, "video");
 }
 
@@ -320,6 +340,8 @@ int run_cache_tests(void)
         HOPS_TEST(memory__forwards_an_object_that_is_too_large),
         HOPS_TEST(memory__a_slow_upstream_takes_half_of_the_cache_at_most),
         HOPS_TEST(memory__limits_the_waiting_requests),
+        cmocka_unit_test_setup_teardown(memory__slow_viewers_keep_few_removed_bodies,
+                                        hops_setup_large, hops_teardown),
         HOPS_TEST(failure__a_broken_answer_is_fetched_from_the_next_hop),
         HOPS_TEST(failure__a_silent_hop_is_left),
         HOPS_TEST(failure__only_a_hops_own_early_503_counts),
