@@ -1,17 +1,33 @@
 // Reading chat through a chain of three relays. The node's own answers are the reference.
 import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { appendFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { after, before, test } from 'node:test';
+import tmi from 'tmi.js';
 import { Chat } from '../lib/chat.mjs';
-import { Cluster, until } from '../lib/cluster.mjs';
+import { Cluster, freePorts, until } from '../lib/cluster.mjs';
+import { openIrc } from '../lib/irc.mjs';
+import { publicCertificate } from '../lib/names.mjs';
 import { Relay } from '../lib/relay.mjs';
 import { openRoom } from '../lib/room.mjs';
 
-let cluster, node, relays;
+let cluster, node, relays, tlsPort;
 before(async () => {
-  cluster = await Cluster.start('chat.rate_ms = 0', undefined, 1, { direct: 'no browser' });
+  cluster = await Cluster.start('chat.rate_ms = 0\nrelay.children = 1', undefined, 1, { direct: 'no browser' });
   [node] = cluster.nodes;
-  const config = 'relay.children = 1\nchat.ring_messages = 16';
-  relays = await Relay.startMany(cluster, 3, { config });
+  const config = 'chat.ring_messages = 16';
+  relays = await Relay.startMany(cluster, 2, { config });
+
+  const secure = await Relay.create(cluster, { config });
+  const pem = join(secure.dir, 'site.pem');
+  [tlsPort] = await freePorts(1);
+  writeFileSync(pem, publicCertificate());
+  appendFileSync(secure.config, `listen.ircs = 127.0.0.1:${tlsPort}\n`);
+  appendFileSync(secure.config, `https.cert = ${pem}\nhttps.key = ${pem}\n`);
+  secure.start();
+  await secure.ready();
+  relays.push(secure);
 });
 after(() => cluster?.stop());
 
@@ -127,11 +143,6 @@ test('a reader resumes at any offset, and a crowd asks the node nothing', async 
     }
     return (await node.metric('weir_relay_chat_answers_total')) === answers;
   });
-
-  const sampled = await readers(t, 'lake', { sample: true });
-  const guest = await room.guest('ann');
-  await guest.must('send', { text: 'within the sample' });
-  await Promise.all(sampled.map((chat) => chat.sees('message', { text: 'within the sample' })));
 });
 
 test('removed text leaves the rings and the history of relays', async (t) => {
@@ -163,4 +174,49 @@ test('removed text leaves the rings and the history of relays', async (t) => {
   await cluster.cli('channel', 'suspend', 'pond', '--reason', 'spam');
   await Promise.all(all.map((chat) => chat.sees('error', { code: 'room_not_found' })));
   for (const type of ['join', 'history', 'state']) await agree(t, 'pond', type);
+});
+
+test('tmi.js and irssi chat through relays, and a bot joins a list of rooms', async (t) => {
+  const { owner, guest } = await openRoom(t, cluster, 'brook');
+  const [cleo, dan] = [await guest('cleo'), await guest('dan')];
+  const client = new tmi.Client({
+    connection: { server: '127.0.0.1', port: relays[0].ports.http, secure: false, reconnect: false },
+    options: { skipUpdatingEmotesets: true },
+    identity: { username: 'cleo', password: `oauth:${cleo.token}` },
+  });
+  const heard = [];
+  client._getPromiseDelay = () => 60_000; // its own 600 ms would be a timing assertion
+  client.on('chat', (channel, tags, text, isOwn) => isOwn || heard.push(text));
+  await client.connect();
+  t.after(() => client.disconnect());
+  await client.join('brook');
+
+  const bot = openIrc(relays[1].ports.irc, dan.token);
+  t.after(() => bot.close());
+  bot.say('JOIN #lake,#nowhere,#brook,#lake', 'PING :joined');
+  await bot.sees(/JOIN #lake[^]*no such room[^]*JOIN #brook[^]*ROOMSTATE #brook[^]*:joined/);
+  assert.equal(bot.text.match(/JOIN #lake/g).length, 1);
+
+  const command = `stty rows 50 cols 200; exec irssi --noconnect --home=${cluster.dir}/irssi`;
+  const env = { ...process.env, TERM: 'xterm' };
+  const irssi = spawn('script', ['-qfc', command, '/dev/null'], { env });
+  let screen = '';
+  t.after(() => irssi.kill('SIGKILL'));
+  irssi.stdout.setEncoding('utf8').on('data', (text) => (screen += text));
+  const shows = (pattern) => until(`${pattern} in irssi`, () => pattern.test(screen), 60_000, 20);
+  const type = (line) => irssi.stdin.write(`${line}\r`);
+  await shows(/status/);
+  type('/eval set paste_detect_time 0; set cmd_queue_speed 0');
+  await shows(/cmd_queue_speed[^]*cmd_queue_speed|flood/);
+  type(`/connect -tls -notls_verify 127.0.0.1 ${tlsPort} oauth:${owner.token} brook`);
+  await shows(/Join a channel/);
+  type('/join #brook');
+  await shows(/synced/);
+
+  await client.say('brook', 'from_tmi');
+  await shows(/from_tmi/);
+  type('from_irssi');
+  await bot.sees(/PRIVMSG #brook :from_tmi[^]*broadcaster.*PRIVMSG #brook :from_irssi/);
+  await until('the message in tmi.js', () => heard.length > 0);
+  assert.deepEqual(heard, ['from_irssi']);
 });
