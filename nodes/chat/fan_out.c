@@ -49,12 +49,20 @@ void rooms_publish(struct chat *chat, const char *name, const struct room_event 
     }
 }
 
+static void room_outdate(struct room *room, int64_t offset)
+{
+    room->redacted = offset;
+    if (room->format == FORMAT_FEED) {
+        followers_outdate(room);
+    }
+}
+
 void rooms_outdate(struct chat *chat, const char *name, int64_t offset)
 {
     for (struct room *room = NULL; (room = room_next(chat, name, room)) != NULL;) {
-        room->redacted = offset;
+        room_outdate(room, offset);
         if (room->format == FORMAT_FEED) {
-            followers_outdate(room);
+            followers_update_settings(room);
         }
     }
 }
@@ -64,9 +72,8 @@ void rooms_outdate_all(struct chat *chat)
     MAP_FOREACH(it, &chat->rooms)
     {
         struct room *room = container_of(it, struct room, link);
-        room->redacted = chat->source->position(room);
+        room_outdate(room, chat->source->position(room));
     }
-    feeds_outdate(chat);
 }
 
 /* The room may end with its last member. */

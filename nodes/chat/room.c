@@ -95,11 +95,18 @@ void room_release(struct room *room)
 
 /* --- The pass --- */
 
+/* The reader had everything at the last pass, so it is not slow. Catching up is not sampled. */
+static bool is_overtaken_by_burst(const struct sub *sub)
+{
+    const struct room *room = sub->room;
+    return room->has_bursts && room->format != FORMAT_SAMPLED && sub->cursor >= room->done;
+}
+
 /* The reader lags: it is sent its last offset and leaves the room. */
 static void sub_lag(struct sub *sub)
 {
     struct conn *c = sub->conn;
-    if (c->irc != NULL) { /* it can't resume by itself */
+    if (c->irc != NULL || is_overtaken_by_burst(sub)) { /* IRC can't resume by itself */
         sub->catching = true;
         ws_want_write(c->ws);
         return;

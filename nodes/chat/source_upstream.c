@@ -64,6 +64,7 @@ static int open_room(struct chat *chat, const char *name, struct source_wait *wa
 static int attach(struct room *room)
 {
     const struct mirror *m = mirror_find(room->chat, room->name);
+    room->has_bursts = true;
     return m != NULL && m->has_position ? 0 : WEIR_EUNAVAILABLE;
 }
 

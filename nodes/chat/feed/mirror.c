@@ -354,15 +354,6 @@ static void outdate(struct mirror *m)
     rooms_outdate(m->mirrors->chat, m->name, kept_position(&m->kept));
 }
 
-static void outdate_all(struct mirrors *mirrors)
-{
-    LIST_FOREACH(it, &mirrors->rounds)
-    {
-        kept_clear(&list_entry(it, struct mirror, in_rounds)->kept);
-    }
-    rooms_outdate_all(mirrors->chat);
-}
-
 /* Between two subscriptions, text may have been removed without an event. */
 static int on_ready(struct mirror *m, const struct feed_frame *frame)
 {
@@ -453,10 +444,6 @@ static int on_refused(struct mirror *m, const struct feed_frame *frame)
 static int on_frame(void *data, struct parent *parent, const struct feed_frame *frame)
 {
     struct mirrors *mirrors = data;
-    if (frame->type == FEED_OUTDATED && frame->room[0] == '\0') {
-        outdate_all(mirrors);
-        return 0;
-    }
     struct mirror *m = mirror_find(mirrors->chat, frame->room);
     if (m == NULL || m->parent != parent || m->subscription != frame->subscription) {
         return 0; /* of a subscription that has ended */

@@ -55,7 +55,9 @@ struct follower {
     struct feed *feed;
     char name[NAME_LEN_MAX + 1];
     uint64_t subscription;
-    int64_t after; /* the child has all events up to this offset */
+    int64_t after;     /* the child has all events up to this offset */
+    bool has_contents; /* it has got events or answers since it last dropped them */
+    uint64_t settings; /* a hash of those that it has */
     struct source_wait wait;
     struct room *room; /* NULL: it is catching up */
     struct list in_room;
@@ -122,6 +124,7 @@ static void send_info(struct follower *f, enum feed_type type, const struct room
     struct feed_frame frame = feed_frame(type, f->name, f->subscription);
     frame.offset = f->after;
     frame.number = info->slow;
+    f->settings = chat_hash(chat_of(f), info->settings);
     send_text(f, &frame, info->settings);
 }
 
@@ -136,6 +139,7 @@ static bool send_event(void *data, const struct room_event *event)
     frame.body_len = event->json.len;
     feed_send(f->feed->stream, &frame);
     f->after = event->offset;
+    f->has_contents = true;
     metric_add(events_sent, 1);
     return true;
 }
@@ -286,6 +290,7 @@ static void answer_question(struct source_wait *wait)
         answer.body = body.data;
         answer.body_len = body.len;
         feed_send(f->feed->stream, &answer);
+        f->has_contents = true;
         metric_add(answers_sent, 1);
         question_free(q);
     } else if (rc < 0) {
@@ -321,24 +326,27 @@ static int ask(struct follower *f, const struct feed_frame *frame)
 
 /* --- The followers of a room --- */
 
-/* The settings go before the event that changes them, so no `joined` has older ones than its
- * offset. */
-static void send_settings(struct room *room)
+void followers_update_settings(struct room *room)
 {
     struct room_info info;
     if (room->chat->source->open(room->chat, room->name, NULL, &info) != 0) {
         return; /* a relay sends them when it has caught up */
     }
+    uint64_t settings = chat_hash(room->chat, info.settings);
     LIST_FOREACH(it, &room->followers)
     {
-        send_info(list_entry(it, struct follower, in_room), FEED_SETTINGS, &info);
+        struct follower *f = list_entry(it, struct follower, in_room);
+        if (f->settings != settings) {
+            send_info(f, FEED_SETTINGS, &info);
+        }
     }
 }
 
+/* Settings go before the event that changes them, so no `joined` has older ones than its offset. */
 void followers_publish(struct room *room, const struct room_event *event)
 {
     if ((event->flags & EVENT_KEEPS_STATE) == 0) {
-        send_settings(room);
+        followers_update_settings(room);
     }
     if (bytes_error(&event->json) != 0) {
         return;
@@ -349,14 +357,17 @@ void followers_publish(struct room *room, const struct room_event *event)
     }
 }
 
+/* A notice for all rooms would circle: two relays can be each other's parents in different rooms. */
 void followers_outdate(struct room *room)
 {
-    send_settings(room);
     LIST_FOREACH(it, &room->followers)
     {
-        const struct follower *f = list_entry(it, struct follower, in_room);
-        const struct feed_frame frame = feed_frame(FEED_OUTDATED, f->name, f->subscription);
-        feed_send(f->feed->stream, &frame);
+        struct follower *f = list_entry(it, struct follower, in_room);
+        if (f->has_contents) {
+            const struct feed_frame frame = feed_frame(FEED_OUTDATED, f->name, f->subscription);
+            feed_send(f->feed->stream, &frame);
+            f->has_contents = false;
+        }
     }
 }
 
@@ -375,7 +386,9 @@ void followers_refuse(struct room *room, enum feed_refusal refusal, const char *
 static void feed_close(void *data, int status)
 {
     struct feed *feed = data;
-    log_debug("chat_feed_closed", "reason=\"%s\"", error_name(status));
+    if (status != WEIR_ECLOSED) {
+        log_info("chat_feed_closed", "reason=\"%s\"", error_name(status));
+    }
     MAP_FOREACH(it, &feed->followers)
     {
         follower_free(container_of(it, struct follower, link));
@@ -512,15 +525,6 @@ static void on_request(void *data, struct http_exchange *ex)
     } else {
         chat->feeds->arriving = relay;
         http_upgrade(ex, "Upgrade: " FEED_PROTOCOL "\r\n", on_upgraded, chat->feeds);
-    }
-}
-
-void feeds_outdate(struct chat *chat)
-{
-    const struct feed_frame frame = feed_frame(FEED_OUTDATED, "", 0);
-    LIST_FOREACH(it, &chat->feeds->all)
-    {
-        feed_send(list_entry(it, struct feed, link)->stream, &frame);
     }
 }
 

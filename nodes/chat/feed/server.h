@@ -14,12 +14,12 @@ int feeds_start(struct chat *chat, struct error *err);
 void feeds_stop(struct chat *chat);
 /* Ends all feeds. Their relays resume, here or elsewhere. */
 void feeds_close(struct chat *chat);
-/* Earlier events of any room may read differently now. */
-void feeds_outdate(struct chat *chat);
 
 /* For a room of FORMAT_FEED. */
 void followers_publish(struct room *room, const struct room_event *event);
 void followers_outdate(struct room *room);
+/* Sends the settings if they have changed. */
+void followers_update_settings(struct room *room);
 /* Frees the room. */
 void followers_refuse(struct room *room, enum feed_refusal refusal, const char *text);
 

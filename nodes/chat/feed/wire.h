@@ -35,7 +35,7 @@ enum feed_type {
     FEED_EVENT = 5,    /* detail: flags; offset; number: time; body: JSON */
     FEED_READY = 6,    /* all missed events were sent. offset: position; else as FEED_SETTINGS */
     FEED_SETTINGS = 7, /* number: slow; body: JSON */
-    FEED_OUTDATED = 8, /* earlier events read differently now; without a name: in all rooms */
+    FEED_OUTDATED = 8, /* earlier events read differently now */
     FEED_ANSWER = 9,   /* detail and offset of the question */
     FEED_REFUSED = 10, /* ends the subscription. detail: enum feed_refusal; body: for clients */
 };

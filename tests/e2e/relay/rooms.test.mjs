@@ -1,6 +1,7 @@
 // Reading chat through a chain of three relays. The node's own answers are the reference.
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { appendFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
@@ -16,7 +17,7 @@ let cluster, node, relays, tlsPort;
 before(async () => {
   cluster = await Cluster.start('chat.rate_ms = 0\nrelay.children = 1', undefined, 1, { direct: 'no browser' });
   [node] = cluster.nodes;
-  const config = 'chat.ring_messages = 16';
+  const config = 'chat.ring_messages = 16\nrelay.children = 1';
   relays = await Relay.startMany(cluster, 2, { config });
 
   const secure = await Relay.create(cluster, { config });
@@ -185,11 +186,11 @@ test('tmi.js and irssi chat through relays, and a bot joins a list of rooms', as
     identity: { username: 'cleo', password: `oauth:${cleo.token}` },
   });
   const heard = [];
-  client._getPromiseDelay = () => 60_000; // its own 600 ms would be a timing assertion
   client.on('chat', (channel, tags, text, isOwn) => isOwn || heard.push(text));
   await client.connect();
   t.after(() => client.disconnect());
-  await client.join('brook');
+  client.join('brook').catch(() => undefined); // its 600 ms would be a timing assertion
+  await once(client, 'roomstate');
 
   const bot = openIrc(relays[1].ports.irc, dan.token);
   t.after(() => bot.close());
@@ -219,4 +220,35 @@ test('tmi.js and irssi chat through relays, and a bot joins a list of rooms', as
   await bot.sees(/PRIVMSG #brook :from_tmi[^]*broadcaster.*PRIVMSG #brook :from_irssi/);
   await until('the message in tmi.js', () => heard.length > 0);
   assert.deepEqual(heard, ['from_irssi']);
+});
+
+/** Waits until each event of the room leaves the node once. `last` is the relay without a child. */
+function chainOf(room, readersOfRoom) {
+  const sent = (hop) => hop.metric('weir_relay_chat_events_sent_total');
+  const hops = [node, ...relays];
+  return until('a chain', async () => {
+    const earlier = await Promise.all(hops.map(sent));
+    const { offset } = await room.owner.must('slow', { seconds: 0 });
+    await Promise.all(readersOfRoom.map((chat) => chat.sees('slow', { offset })));
+    const copies = (await Promise.all(hops.map(sent))).map((n, i) => n - earlier[i]);
+    const last = copies.indexOf(0);
+    const isChain = last > 0 && copies.every((n, i) => n === (i === last ? 0 : 1));
+    return isChain && { last: hops[last], inner: relays.filter((hop) => hop !== hops[last]) };
+  });
+}
+
+test('an event leaves the node once, and readers miss none when relays die', async (t) => {
+  const room = await openRoom(t, cluster, 'delta');
+  const [direct, all] = [await reader(t, node, 'delta'), await readers(t, 'delta')];
+  const { last, inner } = await chainOf(room, all);
+  const chat = all[relays.indexOf(last)];
+  for (const relay of inner) {
+    const filling = fill(t, room, 60);
+    const seen = chat.texts.length;
+    await until('some events', () => chat.texts.length > seen, 60_000, 10);
+    await relay.kill();
+    const offset = (await filling).at(-1);
+    await Promise.all([chat, direct].map((each) => each.sees('slow', { offset })));
+    assert.deepEqual(chat.texts, direct.texts);
+  }
 });

@@ -247,7 +247,7 @@ static void reader__misses_nothing_when_the_parent_ends(void **state)
     expect_messages(c, feed_messages(3));
     int64_t first = feed_messages(5); /* these are on their way */
     cut_off_lower();
-    (void)feed_messages(30);
+    (void)feed_messages(330); /* several pages, and more than the ring holds */
     set_route(&lower, node_port);
     expect_messages(c, first);
     expect_messages(c, feed_messages(3));
