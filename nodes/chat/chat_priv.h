@@ -79,8 +79,7 @@ struct room {
     struct sub **subs;
     uint32_t n_subs, cap_subs;
     struct list followers;
-    bool
-        has_bursts; /* after a change of hops, it may get more events at once than its ring holds */
+    bool has_bursts; /* a new hop may send more events at once than the ring holds */
     /* The pass that pushes frames to everyone, some at a time. */
     uint32_t pass_at; /* next of subs; those below have been served */
     bool passing;

@@ -17,7 +17,7 @@ let cluster, node, relays, tlsPort;
 before(async () => {
   cluster = await Cluster.start('chat.rate_ms = 0\nrelay.children = 1', undefined, 1, { direct: 'no browser' });
   [node] = cluster.nodes;
-  const config = 'chat.ring_messages = 16\nrelay.children = 1';
+  const config = 'chat.ring_messages = 16';
   relays = await Relay.startMany(cluster, 2, { config });
 
   const secure = await Relay.create(cluster, { config });
