@@ -103,7 +103,7 @@ const lastActions = {
 
 export async function apply(cluster, { rounds }) {
   const [relays, { owner }] = await Promise.all([
-    startRelays(cluster, 3, 1),
+    startRelays(cluster, 3),
     broadcast(cluster, SMALL),
   ]);
   const site = { cluster, relays, owner };

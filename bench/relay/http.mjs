@@ -1,6 +1,6 @@
 // A viewer's HTTP connection, with the headers, the cipher and the windows of Chromium.
-import { Agent, get } from 'node:http';
 import http2 from 'node:http2';
+import net from 'node:net';
 import tls from 'node:tls';
 
 const STREAM_WINDOW = 6 << 20;
@@ -12,7 +12,12 @@ const HEADERS = {
   'accept-encoding': 'gzip, deflate, br',
   'accept-language': 'en-US,en;q=0.9',
 };
+const HEADER_LINES = Object.entries(HEADERS)
+  .map(([name, value]) => `${name}: ${value}\r\n`)
+  .join('');
 const BROKEN = { status: 0 };
+const HEAD_END = '\r\n\r\n';
+const scratch = Buffer.alloc(1 << 18);
 
 /** Only the bytes of playlists are kept. */
 function read(stream, status, headers, done) {
@@ -30,14 +35,67 @@ function read(stream, status, headers, done) {
   stream.on('error', () => done(BROKEN)).on('close', () => done(BROKEN));
 }
 
-function connectPlain(port, localAddress) {
-  const agent = new Agent({ keepAlive: true, localAddress });
-  const request = (path, done) => {
-    get({ host: '127.0.0.1', port, path, agent, headers: HEADERS }, (answer) =>
-      read(answer, answer.statusCode, answer.headers, done),
-    ).on('error', () => done(BROKEN));
+/** `received` begins with a complete head. Undefined: the body is not complete yet. */
+function parseAnswer(received) {
+  const start = received.indexOf(HEAD_END) + HEAD_END.length;
+  const head = received.latin1Slice(0, start);
+  const size = Number(/^content-length: (\d+)/im.exec(head)?.[1]);
+  if (received.length < start + size) return undefined;
+  const headers = {
+    etag: /^etag: (.*)/im.exec(head)?.[1],
+    'content-encoding': /^content-encoding: (.*)/im.exec(head)?.[1],
   };
-  return { request, close: () => agent.destroy() };
+  const status = Number.isNaN(size) ? BROKEN.status : Number(head.split(' ', 2)[1]);
+  return { status, headers, size, body: received.subarray(start) };
+}
+
+/** HTTP/1.1 with one request at a time. With node:http, 600 viewers would need a whole core. */
+class PlainSocket {
+  constructor(port, localAddress) {
+    const onread = { buffer: scratch, callback: (n) => this.take(scratch.subarray(0, n)) };
+    this.socket = net.connect({ host: '127.0.0.1', port, localAddress, onread, noDelay: true });
+    this.socket.on('error', () => undefined).on('close', () => this.answer(BROKEN));
+    this.host = `127.0.0.1:${port}`;
+  }
+
+  isIdle() {
+    return this.done === undefined && !this.socket.destroyed;
+  }
+
+  request(path, done) {
+    this.done = done;
+    this.received = Buffer.alloc(0);
+    this.socket.write(`GET ${path} HTTP/1.1\r\nhost: ${this.host}\r\n${HEADER_LINES}\r\n`);
+  }
+
+  take(bytes) {
+    this.received = Buffer.concat([this.received, bytes]);
+    const answer = this.received.includes(HEAD_END) && parseAnswer(this.received);
+    if (answer) this.answer(answer);
+  }
+
+  answer(answer) {
+    this.done?.(answer);
+    this.done = undefined;
+  }
+}
+
+function connectPlain(port, localAddress) {
+  const sockets = [];
+  let isClosed = false;
+  const request = (path, done) => {
+    if (isClosed) {
+      done(BROKEN);
+      return;
+    }
+    if (!sockets.some((each) => each.isIdle())) sockets.push(new PlainSocket(port, localAddress));
+    sockets.find((each) => each.isIdle()).request(path, done);
+  };
+  const close = () => {
+    isClosed = true;
+    sockets.forEach(({ socket }) => socket.destroy());
+  };
+  return { request, close };
 }
 
 function connectHttp2(origin, port, localAddress) {

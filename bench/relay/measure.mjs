@@ -8,6 +8,13 @@ import { hop, kill, originFetches } from './tree.mjs';
 
 const PART_LIMIT_MS = 300_000;
 const CONFIG = 'media.ladder = none\nchat.rate_ms = 0\nlog.segment_mib = 64';
+/** Children of one relay in a part's tree; the nodes tell the relays. */
+const CHILDREN = new Map([
+  [originFetches, 3],
+  [hop, 1],
+  [kill, 2],
+  [apply, 1],
+]);
 const QUICK_LINES = {
   origin_fetches: originFetches,
   hit_ratio: originFetches,
@@ -43,7 +50,8 @@ const effort = isQuick ? { seconds: 8, rounds: 1 } : { seconds: 20, rounds: 3 };
 let status = 0;
 for (const part of chosenParts(names, isQuick)) {
   try {
-    await withCluster(CONFIG, (cluster) => withinLimit(part(cluster, effort)));
+    const children = CHILDREN.has(part) ? `relay.children = ${CHILDREN.get(part)}` : '';
+    await withCluster(`${CONFIG}\n${children}`, (cluster) => withinLimit(part(cluster, effort)));
   } catch (e) {
     console.error(`${part.name} has failed:`, e);
     status = 1;

@@ -34,9 +34,8 @@ export async function chatter(cluster, perSecond) {
 }
 
 /** One region, with one process for each relay. */
-export async function startRelays(cluster, n, children = 32) {
-  const config = `relay.children = ${children}`;
-  const relays = await Relay.startMany(cluster, n, { config });
+export async function startRelays(cluster, n) {
+  const relays = await Relay.startMany(cluster, n);
   await sleep(LISTS_AGREE_MS);
   return relays;
 }

@@ -47,15 +47,17 @@ async function counts(cluster, relays, viewers) {
 }
 
 export async function originFetches(cluster, { seconds }) {
-  const [relays] = await Promise.all([startRelays(cluster, 12, 3), broadcast(cluster, SMALL)]);
+  const [relays] = await Promise.all([startRelays(cluster, 12), broadcast(cluster, SMALL)]);
   const viewers = await watch(HlsViewer, relays, 50);
   printShape(await parentsOf(cluster, relays));
   const before = await counts(cluster, relays, viewers);
+  takeStalls(viewers);
   await sleep(1000 * seconds);
   const after = await counts(cluster, relays, viewers);
   expectNoFailures(viewers);
   const added = (name) => after[name] - before[name];
   const percentWithout = (n) => 100 * (1 - n / added('requests'));
+  print('relay.tree.stalls', takeStalls(viewers).length, 'in all');
   print('relay.own_hit_ratio', percentWithout(added('misses')), '%', 2);
   print('relay.origin_playlists', added('playlists') / added('parts'), 'per part', 2);
   print('relay.origin_fetches', added('media') / added('parts'), 'per part', 2);
@@ -64,7 +66,7 @@ export async function originFetches(cluster, { seconds }) {
 
 /** A chain of three relays, with a viewer at each relay and each node. One clock times them all. */
 export async function hop(cluster, { seconds }) {
-  const [relays] = await Promise.all([startRelays(cluster, 3, 1), broadcast(cluster, SMALL)]);
+  const [relays] = await Promise.all([startRelays(cluster, 3), broadcast(cluster, SMALL)]);
   const sites = [...cluster.nodes, ...relays];
   const modes = {
     instant: await watch(InstantViewer, sites, 1),
@@ -72,6 +74,7 @@ export async function hop(cluster, { seconds }) {
   };
   await chatter(cluster, MESSAGES_PER_S);
   const parents = await parentsOf(cluster, relays);
+  print('relay.hop.levels', Math.max(...relays.map((relay) => levelOf(parents, relay))), 'levels');
   const since = performance.now();
   await sleep(1000 * seconds);
   const worst = Object.entries(modes).map(([mode, viewers]) => {
@@ -108,7 +111,7 @@ function relayInRole(parents, role) {
 
 /** A killed relay starts again, and the change of the tree at its return counts too. */
 export async function kill(cluster, { rounds }) {
-  const [relays] = await Promise.all([startRelays(cluster, 5, 2), broadcast(cluster, SMALL)]);
+  const [relays] = await Promise.all([startRelays(cluster, 5), broadcast(cluster, SMALL)]);
   const [reference] = await watch(ChatViewer, cluster.nodes.slice(0, 1), 1);
   const audience = { hls: [], instant: [], chat: [] };
   await Promise.all(relays.map((relay) => fill(audience, relay, relays)));

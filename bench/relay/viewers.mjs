@@ -13,7 +13,8 @@ export const PICTURES_PER_S = 30;
 export const MARGINS = { instant: 0.15, instantMax: 0.5, hls: 0.85, holdBack: 1.5 };
 const FOLDER = `/hls/${CHANNEL}/`;
 const RETRY_MS = 20;
-const JOIN_EVERY_MS = 3;
+const JOIN_AT_ONCE = 25;
+const JOIN_EVERY_MS = 50;
 
 /** Uses the first of its sites, and the next one whenever a connection fails. */
 class Viewer {
@@ -182,7 +183,7 @@ export async function watch(Kind, sites, each, { margin, spare = [] } = {}) {
     const viewer = new Kind([sites[i % sites.length], ...spare], margin);
     void viewer.run();
     viewers.push(viewer);
-    await sleep(JOIN_EVERY_MS);
+    if (viewers.length % JOIN_AT_ONCE === 0) await sleep(JOIN_EVERY_MS);
   }
   await until(`every ${Kind.name}`, () => {
     const waiting = viewers.find((viewer) => !viewer.hasBegun);
