@@ -34,8 +34,8 @@ function printShape(parents) {
  * when nothing is on its way. */
 async function counts(cluster, relays, viewers) {
   const [first] = viewers;
-  await until('the end of a segment', () => !first.beginsSegment(), 10_000, 5);
-  await until('a new segment', () => first.beginsSegment(), 10_000, 5);
+  const segment = first.segment();
+  await until('a new segment', () => first.segment() > segment, 30_000, 5);
   await sleep(HALF_PART_MS);
   const [parts, requests] = [first.parts, sum(viewers, (viewer) => viewer.requests)];
   const [media, playlists, misses] = await Promise.all([

@@ -12,6 +12,7 @@ export const PICTURES_PER_S = 30;
 /** Seconds in the buffer. The page's instant mode has between the two values. */
 export const MARGINS = { instant: 0.15, instantMax: 0.5, hls: 0.85, holdBack: 1.5 };
 const FOLDER = `/hls/${CHANNEL}/`;
+const PARTS_MAX = 1000; // of a segment
 const RETRY_MS = 20;
 const JOIN_AT_ONCE = 25;
 const JOIN_EVERY_MS = 50;
@@ -59,7 +60,7 @@ function parsePlaylist({ headers, body }) {
       parts: [...parts].map((found) => ({
         seconds: Number(found[1]),
         uri: found[2],
-        number: 1000 * found[3] + Number(found[4]),
+        number: PARTS_MAX * found[3] + Number(found[4]),
       })),
       hint,
       reload: `source.m3u8?_HLS_msn=${msn}&_HLS_part=${part}&_HLS_skip=YES`,
@@ -113,9 +114,9 @@ export class HlsViewer extends Viewer {
     }
   }
 
-  /** Its newest part is the first of a segment. */
-  beginsSegment() {
-    return this.newest % 1000 === 0;
+  /** The number of its newest segment. */
+  segment() {
+    return Math.floor(this.newest / PARTS_MAX);
   }
 }
 
