@@ -303,17 +303,22 @@ static void on_leave(struct remote *r, const struct chat_link_message *m)
 
 /* --- Links --- */
 
-static bool can_serve(struct chat *chat)
+static bool can_serve(const struct chat *chat)
 {
-    return relays_node_is_current(chat->node->relays) && views_ready(chat->views) &&
-           !chat->draining && !chat->stopping;
+    return views_ready(chat->views) && !chat->draining && !chat->stopping;
+}
+
+/* Also starts the next confirmation when one is due. */
+static bool is_fresh(struct chat *chat)
+{
+    struct node_relays *relays = chat->node->relays;
+    return relays_node_is_current(relays) && relays_node_is_fresh(relays);
 }
 
 /* A node that is cut off applies no revocations, so relays leave it long before its lease ends. */
 static bool is_fit(struct remote_link *l)
 {
-    bool is_fresh = relays_node_is_fresh(l->chat->node->relays);
-    l->stale_pings = is_fresh ? 0 : l->stale_pings + 1;
+    l->stale_pings = is_fresh(l->chat) ? 0 : l->stale_pings + 1;
     return can_serve(l->chat) && l->stale_pings <= STALE_PINGS_MAX;
 }
 
@@ -405,15 +410,15 @@ static void on_handshake(void *chat, struct http_exchange *ex)
 {
     struct arrival a = {.chat = chat};
     const char *protocol = http_header(ex, "upgrade");
-    bool is_fresh_enough =
-        http_query(ex, CHAT_LINK_FRESH) == NULL || relays_node_is_fresh(a.chat->node->relays);
+    bool must_be_fresh = http_query(ex, CHAT_LINK_FRESH) != NULL;
     if (!relays_identify_link(a.chat->node->relays, ex, &a.relay)) {
         http_respond_text(ex, 401, "this address is for relays");
     } else if (protocol == NULL || strcmp(protocol, CHAT_LINK_PROTOCOL) != 0) {
         static const char text[] = "this node speaks " CHAT_LINK_PROTOCOL "\n";
         http_respond(ex, 426, "text/plain; charset=utf-8", "Upgrade: " CHAT_LINK_PROTOCOL "\r\n",
                      http_body_copy(text, strlen(text)));
-    } else if (!can_serve(chat) || !is_fresh_enough || a.chat->n_remote_links >= REMOTE_LINKS_MAX) {
+    } else if (!can_serve(chat) || (must_be_fresh && !is_fresh(chat)) ||
+               a.chat->n_remote_links >= REMOTE_LINKS_MAX) {
         http_respond_text(ex, 503, "this node takes no command links now; use another node");
     } else {
         http_upgrade(ex, "Upgrade: " CHAT_LINK_PROTOCOL "\r\nConnection: Upgrade\r\n", on_upgraded,

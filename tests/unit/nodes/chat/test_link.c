@@ -92,12 +92,14 @@ static void on_dialled(void *data, int status, struct env_stream *socket, const 
     }
 }
 
-static int dial(const char *headers, const char *protocol)
+static int dial(const char *query, const char *headers, const char *protocol)
 {
+    char path[64];
+    (void)snprintf(path, sizeof(path), CHAT_LINK_PATH "%s", query);
     const struct http_call_options options = {.method = "GET",
                                               .host = "127.0.0.1",
                                               .port = http_server_port(node.http),
-                                              .path = CHAT_LINK_PATH,
+                                              .path = path,
                                               .headers = headers,
                                               .timeout_ms = 600000,
                                               .response_max = 4096};
@@ -215,15 +217,15 @@ static void wire__reads_and_writes_the_golden_file(void **state)
     bytes_close(&out);
 }
 
-static void link__needs_a_valid_relay_and_a_current_node(void **state)
+static void link__needs_a_valid_relay_and_reports_a_stale_node(void **state)
 {
     (void)state;
-    assert_int_equal(dial("", CHAT_LINK_PROTOCOL), 401);
-    assert_int_equal(dial(RELAY, "weir-commands-2"), 426);
+    assert_int_equal(dial("", "", CHAT_LINK_PROTOCOL), 401);
+    assert_int_equal(dial("", RELAY, "weir-commands-2"), 426);
     is_cut_off = true;
-    assert_int_equal(dial(RELAY, CHAT_LINK_PROTOCOL), 503);
+    assert_int_equal(dial("?" CHAT_LINK_FRESH, RELAY, CHAT_LINK_PROTOCOL), 503);
     is_cut_off = false;
-    assert_int_equal(dial(RELAY, CHAT_LINK_PROTOCOL), 101);
+    assert_int_equal(dial("", RELAY, CHAT_LINK_PROTOCOL), 101);
     ping();
     assert_int_equal(relay.pong, 0);
     is_stale = true;
@@ -243,7 +245,7 @@ static void link__needs_a_valid_relay_and_a_current_node(void **state)
 static void answers__name_their_request_in_any_order(void **state)
 {
     (void)state;
-    assert_int_equal(dial(RELAY, CHAT_LINK_PROTOCOL), 101);
+    assert_int_equal(dial("", RELAY, CHAT_LINK_PROTOCOL), 101);
     log_in(5, 1);
     log_in(6, 2);
     tell(CHAT_LINK_ENTER, 5, 0, "room");
@@ -270,7 +272,7 @@ static void answers__name_their_request_in_any_order(void **state)
 static void notices__reach_only_moderators(void **state)
 {
     (void)state;
-    assert_int_equal(dial(RELAY, CHAT_LINK_PROTOCOL), 101);
+    assert_int_equal(dial("", RELAY, CHAT_LINK_PROTOCOL), 101);
     log_in(1, 0);
     log_in(2, 1);
     tell(CHAT_LINK_ENTER, 2, CHAT_LINK_WANTS_MODERATION | CHAT_LINK_IS_RESTORED, "room");
@@ -299,7 +301,7 @@ static void bad_messages__harm_no_other_viewer(void **state)
         "{\"type\":\"bans\",\"room\":\"room\"}",
         "{\"type\":\"auth\",\"token\":\"x\"}",
     };
-    assert_int_equal(dial(RELAY, CHAT_LINK_PROTOCOL), 101);
+    assert_int_equal(dial("", RELAY, CHAT_LINK_PROTOCOL), 101);
     log_in(100, 2);
     uint64_t random = 1;
     for (unsigned i = 1; i <= 20000; i++) {
@@ -328,7 +330,7 @@ static void damaged_frame__ends_only_its_link(void **state)
 {
     (void)state;
     struct client *direct = client_auth(2);
-    assert_int_equal(dial(RELAY, CHAT_LINK_PROTOCOL), 101);
+    assert_int_equal(dial("", RELAY, CHAT_LINK_PROTOCOL), 101);
     log_in(1, 1);
     hold = true;
     ask(1, 2, "{\"type\":\"send\",\"room\":\"room\",\"text\":\"a\"}");
@@ -345,7 +347,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(wire__reads_and_writes_the_golden_file),
-        LINK_TEST(link__needs_a_valid_relay_and_a_current_node),
+        LINK_TEST(link__needs_a_valid_relay_and_reports_a_stale_node),
         LINK_TEST(answers__name_their_request_in_any_order),
         LINK_TEST(notices__reach_only_moderators),
         LINK_TEST(bad_messages__harm_no_other_viewer),
