@@ -188,10 +188,13 @@ static bool is_for_people(const char *path)
     return true;
 }
 
-static bool redirect(void *data, struct http_exchange *ex)
+bool https_redirect(const struct node *node, struct http_exchange *ex)
 {
-    const struct https *h = data;
-    const struct config_node *self = h->node->self;
+    const struct config *config = node->config;
+    const struct config_node *self = node->self;
+    if (config->https_redirect == 0 || config->listen.https.port == 0) {
+        return true;
+    }
     const char *host = http_header(ex, "host");
     char headers[LOCATION_SIZE], port[8] = "";
     bool is_forwarded = http_is_relayed(ex) || strcmp(http_peer(ex), ENV_PEER_UNIX) == 0;
@@ -199,7 +202,6 @@ static bool redirect(void *data, struct http_exchange *ex)
         return true;
     }
     size_t n = host[0] == '[' ? strcspn(host, "]") + 1 : strcspn(host, ":");
-    const struct config *config = h->node->config;
     bool is_listed = self->https.port != 0; /* else only listen.https names the port */
     uint16_t https_port = is_listed ? self->https.port : config->listen.https.port;
     if (https_port != HTTPS_PORT) {
@@ -218,6 +220,11 @@ static bool redirect(void *data, struct http_exchange *ex)
     memcpy(headers + size, "\r\n", 3);
     http_respond(ex, 308, "", headers, NULL);
     return false;
+}
+
+static bool redirect(void *data, struct http_exchange *ex)
+{
+    return https_redirect(data, ex);
 }
 
 /* --- Start and end --- */
@@ -263,7 +270,7 @@ int https_start(struct node *node, struct https **ret_https, struct error *err)
                                 &why);
         rv = rv == 0 ? 0 : error_set(err, rv, "listen.https: %.200s", why.text);
         if (config->https_redirect != 0) {
-            http_server_set_filter(node->http, redirect, h);
+            http_server_set_filter(node->http, redirect, node);
         }
     }
     env_timer_start(&h->timer, HTTPS_CHECK_US, on_timer);

@@ -18,6 +18,8 @@ int https_start(struct node *node, struct https **ret_https, struct error *err);
 /* cb runs whenever another certificate is in use. May be NULL. */
 void https_on_change(struct https *https, void (*cb)(void *data), void *data);
 void https_reload(struct https *https); /* may be NULL */
+/* The filter that https_start sets for https.redirect. False: it has answered. */
+bool https_redirect(const struct node *node, struct http_exchange *ex);
 /* After the HTTP server and the roles have closed. May be NULL. */
 void https_free(struct https *https);
 /* The node has a port with TLS for viewers, encoders or IRC clients. */

@@ -186,20 +186,20 @@ static int run_client(const struct https_args *a, const char *hook, bool account
 {
     char *argv[NAMES_MAX + 12];
     unsigned n = 0;
-    argv[n++] = (char *)(uintptr_t) "uacme";
-    argv[n++] = (char *)(uintptr_t) "-y";
-    argv[n++] = (char *)(uintptr_t) "-c";
+    argv[n++] = (char *)(uintptr_t)"uacme";
+    argv[n++] = (char *)(uintptr_t)"-y";
+    argv[n++] = (char *)(uintptr_t)"-c";
     argv[n++] = (char *)(uintptr_t)a->dir;
     if (a->acme != NULL) {
-        argv[n++] = (char *)(uintptr_t) "-a";
+        argv[n++] = (char *)(uintptr_t)"-a";
         argv[n++] = (char *)(uintptr_t)a->acme;
     }
     if (account) {
-        argv[n++] = (char *)(uintptr_t) "new";
+        argv[n++] = (char *)(uintptr_t)"new";
     } else {
-        argv[n++] = (char *)(uintptr_t) "-h";
+        argv[n++] = (char *)(uintptr_t)"-h";
         argv[n++] = (char *)(uintptr_t)hook;
-        argv[n++] = (char *)(uintptr_t) "issue";
+        argv[n++] = (char *)(uintptr_t)"issue";
         for (unsigned i = 0; i < a->n_words; i++) {
             argv[n++] = (char *)(uintptr_t)a->words[i];
         }

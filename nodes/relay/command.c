@@ -112,7 +112,8 @@ static int configure(const struct arguments *a, struct config *config, struct er
 {
     int rc = a->row != NULL ? child_open(a->row, err) : 0;
     if (rc == 0 && !child_copy_config(config)) {
-        rc = config_load_relay(config_relay_path(a->config_path), a->flags, N_OPTION_FLAGS, config, err);
+        rc = config_load_relay(config_relay_path(a->config_path), a->flags, N_OPTION_FLAGS, config,
+                               err);
     }
     rc = rc == 0 ? certificate_configure(config, a->acme_name, a->acme_url, err) : rc;
     return rc == 0 && child_is_open() ? child_fit_config(config, err) : rc;

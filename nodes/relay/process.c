@@ -8,6 +8,7 @@
 #include "base/descriptors.h"
 #include "base/env_loop.h"
 #include "base/logging.h"
+#include "base/metrics.h"
 #include "nodes/edge/instant/instant.h"
 #include "nodes/https.h"
 #include "nodes/relay/control.h"
@@ -24,11 +25,14 @@ static const struct role *const parts[] = {
 };
 #define N_PARTS (sizeof(parts) / sizeof(parts[0]))
 
+#define FLUSH_US 20000 /* HTTP/2 sends the last answers at the end of the loop's turn */
+
 struct process {
     struct env_loop *loop;
     struct node node;
     struct https *https; /* NULL: plain ports only */
     void *states[N_PARTS];
+    struct env_timer closing;
     unsigned n_started;
     bool stopping, down;
 };
@@ -39,6 +43,16 @@ static void on_http_closed(void *data)
 {
     struct process *p = data;
     p->down = true;
+}
+
+static void close_http(struct env_timer *timer)
+{
+    struct process *p = timer->data;
+    if (p->node.http != NULL) {
+        http_server_close(p->node.http, on_http_closed, p);
+    } else {
+        on_http_closed(p);
+    }
 }
 
 static void stop_next(void *data)
@@ -52,11 +66,7 @@ static void stop_next(void *data)
     if (p->node.upstream != NULL) {
         upstream_close(p->node.upstream);
     }
-    if (p->node.http != NULL) {
-        http_server_close(p->node.http, on_http_closed, p);
-    } else {
-        on_http_closed(p);
-    }
+    env_timer_start(&p->closing, FLUSH_US, close_http);
 }
 
 static void begin_stop(struct process *p)
@@ -106,6 +116,13 @@ static void on_restart(void *data, int signum)
 
 /* --- Starting --- */
 
+static void measure_certificate(void *data)
+{
+    metric_set(metric_gauge("weir_tls_certificate_end_seconds", "use=\"viewers\"",
+                            "When the certificate expires, Unix time."),
+               tls_net_ends_s(https_net(data)));
+}
+
 static int http_start(struct process *p, struct error *err)
 {
     const struct config *config = p->node.config;
@@ -121,7 +138,12 @@ static int http_start(struct process *p, struct error *err)
                                        .patience_s = HTTP_PATIENCE_S};
     http_server_limit(p->node.http, &limits);
     rc = http_server_trust(p->node.http, config->http_proxies, err);
-    return rc != 0 ? rc : https_start(&p->node, &p->https, err);
+    rc = rc == 0 ? https_start(&p->node, &p->https, err) : rc;
+    if (rc == 0 && p->https != NULL) {
+        measure_certificate(p->https);
+        https_on_change(p->https, measure_certificate, p->https);
+    }
+    return rc;
 }
 
 static int start(struct process *p, struct error *err)
@@ -152,6 +174,12 @@ int relay_process_run(struct config *config)
         return EXIT_FAILURE;
     }
     p.node.env = env_loop_env(p.loop);
+    if (env_timer_init(p.node.env, &p.closing) != 0) {
+        log_error("relay_failed", "reason=" LOG_Q, "out of memory");
+        env_loop_free(p.loop);
+        return EXIT_FAILURE;
+    }
+    p.closing.data = &p;
     env_loop_measure_pauses(p.loop);
     env_loop_on_signals(p.loop, on_signal, &p);
     env_loop_on_hangup(p.loop, on_hangup, &p);
@@ -165,6 +193,7 @@ int relay_process_run(struct config *config)
                  ADDRESS_TEXT(config->listen.http.host, config->listen.http.port));
     }
     env_loop_run_until(p.loop, &p.down);
+    env_timer_close(&p.closing);
     https_free(p.https);
     env_loop_free(p.loop);
     upstream_free(p.node.upstream);

@@ -6,6 +6,7 @@
 #include "nodes/common/endpoint.h"
 #include "nodes/common/viewers/steering.h"
 #include "nodes/common/viewers/viewers.h"
+#include "nodes/https.h"
 #include "nodes/relay/cache/cache.h"
 #include "nodes/upstream/siblings.h"
 
@@ -62,21 +63,23 @@ static void on_other(void *data, struct http_exchange *ex)
     forward(s->forwarder, ex);
 }
 
-/* In front of a node, that node answers relays, redirects to HTTPS, and decides what can be served
- * without a lease. False: the request was forwarded. */
+/* In front of a node, that node answers relays, and decides what can be served without a lease.
+ * False: the request was forwarded or redirected. */
 static bool filter_for_node(void *data, struct http_exchange *ex)
 {
     struct serve *s = data;
-    const struct config *config = s->node->config;
-    bool may_be_redirected =
-        config->https_redirect != 0 && config->listen.https.port != 0 && !http_is_secure(ex);
-    bool is_for_node = may_be_redirected || http_header(ex, UPSTREAM_TOKEN_HEADER) != NULL ||
-                       !upstream_is_confirmed(s->node->upstream);
-    if (!is_for_node || upstream_is_from_sibling(ex)) {
+    bool is_from_relay = http_header(ex, UPSTREAM_TOKEN_HEADER) != NULL;
+    if (upstream_is_from_sibling(ex)) {
         return true;
     }
-    forward(s->forwarder, ex);
-    return false;
+    if (!is_from_relay && !https_redirect(s->node, ex)) {
+        return false;
+    }
+    if (is_from_relay || !upstream_is_confirmed(s->node->upstream)) {
+        forward(s->forwarder, ex);
+        return false;
+    }
+    return true;
 }
 
 static int add_routes(struct serve *s, enum forward_scope scope, struct error *err)

@@ -10,7 +10,7 @@
 
 #define AVOID_NS 3000000000U
 
-static struct upstream_process own;
+static struct upstream_process own = {.count = 1};
 
 void upstream_process_set(const struct upstream_process *process)
 {
@@ -20,14 +20,6 @@ void upstream_process_set(const struct upstream_process *process)
 const struct upstream_process *upstream_process(void)
 {
     return &own;
-}
-
-void upstream_siblings_init(struct upstream *u)
-{
-    if (own.count == 0) {
-        own.count = 1;
-        env_random(u->env, own.secret, sizeof(own.secret));
-    }
 }
 
 /* Differs for all indexes. */

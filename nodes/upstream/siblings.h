@@ -5,12 +5,9 @@
 
 #include "nodes/upstream/upstream.h"
 
-#define UPSTREAM_SECRET_BYTES 32
-
 struct upstream_process {
     unsigned index, count;
-    uint8_t secret[UPSTREAM_SECRET_BYTES]; /* random; the same in all processes of a relay */
-    bool is_front;                         /* it serves the ports of a node */
+    bool is_front; /* it serves the ports of a node */
     /* The Unix socket of a sibling, which changes with each restart. False: it does not run. */
     bool (*find)(void *data, unsigned index, struct config_address *ret_address);
     void *data;
@@ -18,7 +15,7 @@ struct upstream_process {
 
 /* Call it before upstream_new. Without it, this process is the only one. */
 void upstream_process_set(const struct upstream_process *process);
-/* Never NULL. The secret is there after upstream_new. */
+/* Never NULL. */
 const struct upstream_process *upstream_process(void);
 /* A sibling has started or ended. */
 void upstream_siblings_changed(struct upstream *u);

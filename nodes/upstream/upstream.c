@@ -65,7 +65,6 @@ int upstream_new(struct env *env, const struct config *config, struct upstream *
     u->env = env;
     u->config = config;
     list_init(&u->listeners);
-    upstream_siblings_init(u);
     const char *ca = config->relay_ca[0] != '\0' ? config->relay_ca : NULL;
     int rc = upstream_nodes_init(u, err);
     if (rc == 0) {

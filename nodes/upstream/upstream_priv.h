@@ -45,7 +45,6 @@ void upstream_tell_lease(struct upstream *u, bool confirmed);
 void upstream_tell_rerouted(struct upstream *u);
 
 /* --- siblings.c */
-void upstream_siblings_init(struct upstream *u);
 /* False: this process fetches the key itself. `key` may be NULL. */
 bool upstream_siblings_choose(struct upstream *u, const char *key, struct upstream_hop *ret_hop);
 void upstream_siblings_failed(struct upstream *u, const struct upstream_hop *hop);

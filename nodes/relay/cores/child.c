@@ -3,7 +3,6 @@
 #include <fcntl.h>
 #include <signal.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/param.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
@@ -14,9 +13,9 @@
 #include "config/table.h"
 #include "config/text.h"
 #include "net/http/retire.h"
-#include "net/tls_tickets.h"
 #include "nodes/metrics_page.h"
 #include "nodes/relay/cores/balance.h"
+#include "nodes/upstream/siblings.h"
 
 #define TICK_US            250000
 #define WAITING_TICK_US    10000
@@ -95,7 +94,6 @@ int child_open(const char *row, struct error *err)
                                        .count = shared->n_processes,
                                        .is_front = shared->is_front,
                                        .find = find_sibling};
-    memcpy(process.secret, shared->secret, sizeof(process.secret));
     upstream_process_set(&process);
     tls_tickets_share(shared->secret);
     return 0;

@@ -10,7 +10,7 @@
 #include "base/process.h"
 #include "base/shared_ports.h"
 #include "config/relay.h"
-#include "nodes/upstream/siblings.h"
+#include "net/tls_tickets.h"
 
 /* Raise it with every change to this file. */
 #define SHARED_VERSION 1
@@ -50,7 +50,7 @@ struct shared {
     int32_t parent_pid;
     uint32_t n_processes;
     bool is_front; /* the parent is a node */
-    uint8_t secret[UPSTREAM_SECRET_BYTES];
+    uint8_t secret[TLS_TICKETS_SECRET_BYTES];
     char folder[SHARED_FOLDER_MAX];   /* of the Unix sockets; only its owner can enter it */
     uint16_t ports[SHARED_PORTS_MAX]; /* as in shared_address; 0: not open */
     struct shared_slot slots[CONFIG_PROCESSES_MAX];

@@ -3,7 +3,13 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import {
-  appendFileSync, existsSync, mkdirSync, readFileSync, readdirSync, renameSync, writeFileSync,
+  appendFileSync,
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  readdirSync,
+  renameSync,
+  writeFileSync,
 } from 'node:fs';
 import { get } from 'node:http';
 import { connect } from 'node:net';
@@ -80,7 +86,7 @@ function keepConnecting() {
 
 before(async () => {
   [ircPort] = await freePorts(1);
-  const config = `relay.processes = 2\nlisten.irc = 127.0.0.1:${ircPort}\nhttps.redirect = no`;
+  const config = `relay.processes = 2\nlisten.irc = 127.0.0.1:${ircPort}\nhttps.redirect = yes`;
   const reason = 'all requests pass the processes of the node';
   const options = { plain: reason, direct: reason, https: true };
   cluster = await Cluster.start(config, undefined, 1, options);
@@ -117,8 +123,9 @@ test('a machine fetches an object once', async () => {
 
 test("a node's processes serve its chat, and pass on its own paths", async () => {
   const { name, owner } = await cluster.channel('river');
-  const open = (server, token) => until('chat', () => Chat.open(server.ws, { room: name, token }));
-  const [writer, reader] = [await open(node, owner.token), await open(relay)];
+  const open = (url, options) => until('chat', () => Chat.open(url, { room: name, ...options }));
+  const writer = await open(node.wss, { token: owner.token, tls: { rejectUnauthorized: false } });
+  const reader = await open(relay.ws);
   await writer.send('hello');
   await reader.wait((message) => message.text === 'hello');
   for (const chat of [writer, reader]) chat.socket.close();
@@ -127,10 +134,13 @@ test("a node's processes serve its chat, and pass on its own paths", async () =>
   irc.close();
 
   assert.ok(await node.newestRules());
-  assert.ok(await certificateAt(node.ports.https, 'n1'));
+  assert.equal((await request(node, '/river')).status, 308);
   assert.match((await request(node, '/metrics')).text, /process_connections\{process="1"\}/);
   const { relays } = await cluster.admin('GET', '/api/admin/relays');
-  assert.deepEqual(relays.map((each) => each.name), [relay.name]);
+  assert.deepEqual(
+    relays.map((each) => each.name),
+    [relay.name],
+  );
   const headers = { 'X-Weir-Relay': 'mistyped' };
   assert.equal((await request(node, '/api/site', { headers })).status, 401);
 });
