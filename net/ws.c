@@ -14,7 +14,7 @@
 #include "base/env_uv.h"
 #include "base/logging.h"
 #include "base/metrics.h"
-#include "base/shared_ports.h"
+#include "base/system/shared_ports.h"
 #include "net/ws_pipe.h"
 
 METRIC_STATIC(counter, slow_closed_total, "weir_chat_slow_closed_total",

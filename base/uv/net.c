@@ -11,7 +11,7 @@
 
 #include "base/address.h"
 #include "base/descriptors.h"
-#include "base/shared_ports.h"
+#include "base/system/shared_ports.h"
 #include "base/uv/priv.h"
 
 #define ACCEPTS_MAX 16 /* in one turn of the loop: a rush must not delay open connections */
@@ -36,7 +36,7 @@ struct listener {
     union socket refused; /* a connection for which there was no memory, while it closes */
     bool refusing, another_waits;
     bool lent;      /* the next connection may use a descriptor reserved for files */
-    bool is_shared; /* base/shared_ports.h */
+    bool is_shared; /* base/system/shared_ports.h */
     unsigned n_handles;
 };
 

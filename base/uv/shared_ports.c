@@ -1,4 +1,4 @@
-#include "base/shared_ports.h"
+#include "base/system/shared_ports.h"
 
 #include <errno.h>
 #include <fcntl.h>

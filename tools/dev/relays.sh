@@ -36,10 +36,8 @@ relay_start() {
     for node in $NODES; do urls+=("http://127.0.0.1:$(port HTTP "$node")"); done
     mkdir -p "$UP/$name"
     cli relays revoke "$name" >/dev/null 2>&1 || true
-    if ! token=$(cli relays add "$name" --public "http://127.0.0.1:$http" 2>"$UP/$name/add.log"); then
-        cat "$UP/$name/add.log" >&2
-        die "no token for relay $name"
-    fi
+    token=$(cli relays add "$name" --public "http://127.0.0.1:$http" 2>"$UP/$name/add.log") ||
+        die "no token for relay $name: $(cat "$UP/$name/add.log")"
     (
         umask 077
         printf '%s\n' "# Written by ./dev up." "relay.cluster = ${urls[*]}" "relay.token = $token" \

@@ -8,7 +8,7 @@
 #include <stdatomic.h>
 
 #include "base/process.h"
-#include "base/shared_ports.h"
+#include "base/system/shared_ports.h"
 #include "config/relay.h"
 #include "net/tls_tickets.h"
 

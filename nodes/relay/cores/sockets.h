@@ -20,7 +20,7 @@ struct sockets {
 /* Opens the ports of the shared configuration, or takes them from systemd (sd_listen_fds(3)). Call
  * sockets_close also after a failure. */
 int sockets_open(struct sockets *sockets, struct shared *shared, struct error *err);
-/* Lets env_listen succeed on the ports in this process (base/shared_ports.h). */
+/* Lets env_listen succeed on the ports in this process (base/system/shared_ports.h). */
 int sockets_use_here(const struct sockets *sockets, struct shared *shared, struct error *err);
 void sockets_close(struct sockets *sockets);
 /* The descriptors of a process, from SHARED_OWN_QUEUE_FD on. Returns their number. */

@@ -6,7 +6,7 @@
 #include "../run_until.h"
 #include "base/address.h"
 #include "base/env_uv.h"
-#include "base/shared_ports.h"
+#include "base/system/shared_ports.h"
 
 #define STREAMS_MAX 8
 

@@ -1,8 +1,8 @@
 /* Ports that several processes serve. A parent opens them, and its children inherit the sockets.
  *
  * The state belongs to the process. Real env only; one loop thread. */
-#ifndef BASE_SHARED_PORTS_H
-#define BASE_SHARED_PORTS_H
+#ifndef BASE_SYSTEM_SHARED_PORTS_H
+#define BASE_SYSTEM_SHARED_PORTS_H
 
 #include "base/env.h"
 
