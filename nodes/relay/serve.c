@@ -82,11 +82,30 @@ static bool filter_for_node(void *data, struct http_exchange *ex)
     return true;
 }
 
+/* The member `relays` of /api/nodes, without a request to the cluster. */
+static void on_steer(void *data, struct http_exchange *ex)
+{
+    const struct serve *s = data;
+    if (!upstream_is_confirmed(s->node->upstream)) {
+        forward_refuse(ex, 503, "this relay does not reach the cluster");
+        return;
+    }
+    json_t *answer =
+        json_pack("{s:o*}", "relays", steering_relays_json(s->node, ex, http_query(ex, "channel")));
+    char *text = json_dumps(answer, JSON_COMPACT);
+    struct http_body *body = text != NULL ? http_body_new((uint8_t *)text, strlen(text)) : NULL;
+    json_decref(answer);
+    http_respond(ex, body != NULL ? 200 : 503, "application/json",
+                 "Cache-Control: no-store\r\n" HTTP_OPEN, body);
+}
+
 static int add_routes(struct serve *s, enum forward_scope scope, struct error *err)
 {
     static const char *const methods[] = {"GET", "POST", "PUT", "DELETE", "PATCH", "OPTIONS"};
     size_t body_max = scope == FORWARD_ALL ? STORE_PUT_MAX : ENDPOINT_FILE_MAX;
-    int rc = 0;
+    const struct http_route steer = {
+        .method = "GET", .path = "/api/relay/steer", .handler = on_steer, .data = s};
+    int rc = node_routes(s->node, &steer, 1, err);
     for (size_t i = 0; rc == 0 && i < sizeof(methods) / sizeof(methods[0]); i++) {
         bool is_get = strcmp(methods[i], "GET") == 0;
         const struct http_route route = {.method = methods[i],

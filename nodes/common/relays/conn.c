@@ -32,19 +32,13 @@ int relay_conn_send(struct relay_conn *conn, enum link_type type, const json_t *
     return 0;
 }
 
-/* The processes in front of a node are in no tree. */
-static bool gets(const struct relay_conn *conn, enum link_type type)
-{
-    return conn->greeted && (type != LINK_RELAYS || conn->handle.name[0] != '\0');
-}
-
 /* Takes the reference. */
-static void send_to_all(struct node_relays *r, enum link_type type, struct http_body *frame)
+static void send_to_all(struct node_relays *r, struct http_body *frame)
 {
     LIST_FOREACH(it, &r->conns)
     {
         const struct relay_conn *conn = list_entry(it, struct relay_conn, in_relays);
-        if (gets(conn, type)) {
+        if (conn->greeted) {
             link_send_frame(conn->link, frame);
         }
     }
@@ -58,13 +52,13 @@ int relays_broadcast(struct node_relays *r, enum link_type type, const json_t *h
     if (frame == NULL) {
         return WEIR_ETOOBIG;
     }
-    send_to_all(r, type, frame);
+    send_to_all(r, frame);
     return 0;
 }
 
 void conns_tell_all(struct node_relays *r, enum link_type type, json_t *head)
 {
-    send_to_all(r, type, head != NULL ? link_encode(type, head, NULL, 0) : NULL);
+    send_to_all(r, head != NULL ? link_encode(type, head, NULL, 0) : NULL);
     json_decref(head);
 }
 

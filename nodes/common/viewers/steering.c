@@ -71,7 +71,8 @@ static const struct relay_list *relays_of(const struct node *node, const struct 
 }
 
 static struct steer_choice choose(const struct node *node, const struct http_exchange *ex,
-                                  const char *channel, const struct relay_entry **ret_asked)
+                                  const char *channel, bool prefers_asked,
+                                  const struct relay_entry **ret_asked)
 {
     const struct config *config = node->config;
     const struct relay_list *list = relays_of(node, ex, ret_asked);
@@ -87,7 +88,7 @@ static struct steer_choice choose(const struct node *node, const struct http_exc
                                     .viewer = viewer_of(ex),
                                     .secure = http_is_secure(ex) || is_https(own_url)};
     if (asked != NULL) {
-        request.asked = asked->name;
+        request.asked = prefers_asked ? asked->name : NULL;
         return choose_in(node, list, &request, asked->region);
     }
     char region[CONFIG_NAME_MAX];
@@ -105,7 +106,7 @@ static const struct relay_entry *
 redirect_target(const struct node *node, const struct http_exchange *ex, const char *channel)
 {
     const struct relay_entry *self = NULL;
-    const struct steer_choice choice = choose(node, ex, channel, &self);
+    const struct steer_choice choice = choose(node, ex, channel, true, &self);
     for (unsigned i = 0; i < choice.n; i++) {
         const struct relay_entry *relay = choice.relays[i];
         if (self != NULL && strcmp(relay->name, self->name) == 0) {
@@ -147,9 +148,11 @@ bool steering_redirect(const struct node *node, struct http_exchange *ex, const 
 json_t *steering_relays_json(const struct node *node, struct http_exchange *ex, const char *channel)
 {
     const struct relay_entry *asked = NULL;
+    /* A page starts at the relay that has served it. Later it spreads with the audience. */
+    bool prefers_asked = node->upstream == NULL;
     /* Without a channel, the address spreads viewers over all relays. */
     const struct steer_choice choice =
-        choose(node, ex, channel != NULL ? channel : http_peer(ex), &asked);
+        choose(node, ex, channel != NULL ? channel : http_peer(ex), prefers_asked, &asked);
     json_t *list = choice.n > 0 ? json_array() : NULL;
     for (unsigned i = 0; i < choice.n; i++) {
         const struct relay_entry *relay = choice.relays[i];

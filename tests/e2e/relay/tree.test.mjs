@@ -1,6 +1,7 @@
 // Relays form a tree, viewers are steered and counted once, and the page survives its relay.
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
+import { appendFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { after, before, test } from 'node:test';
 import { launch, openAs, playerState } from '../lib/browser.mjs';
@@ -10,6 +11,7 @@ import { publish } from '../lib/stream.mjs';
 
 const MASTER = '/hls/alice/master.m3u8';
 const PLAYLIST = '/hls/alice/source.m3u8';
+const RETURN_MS = 150_000; // a page that a slow relay has sent to a node asks again in a minute
 const CONFIG = `accounts.signup = open
 chat.rate_ms = 0
 relay.children = 1
@@ -65,7 +67,10 @@ function untilFetchedOnce(relays) {
 }
 
 before(async () => {
-  cluster = await Cluster.start(CONFIG, undefined, 3, { direct: 'relays resolve no test names' });
+  cluster = await Cluster.start(CONFIG, undefined, 3, {
+    direct: 'relays resolve no test names',
+    prepare: (node) => node.name === 'n3' && appendFileSync(node.config, '\nrelay.processes = 1\n'),
+  });
   const { key } = await cluster.channel('alice', 'A quiet evening');
   stream = publish(`${cluster.nodes[0].rtmp}/${key}`, undefined, 'testsrc2=size=160x90:rate=15');
   bob = await until('an account', () => signUp('bob'));
@@ -97,6 +102,10 @@ test('master playlists lead to the first relay of the region', async () => {
     return location?.startsWith(`${far.http}/`);
   });
   await until('the region of the relay', async () => (await relaysFor(far))[0] === far);
+  await until('the same list from a relay', async () => {
+    const { relays } = await order[2].json('/api/relay/steer?channel=alice');
+    return order.every((relay, i) => relays[i].name === relay.name);
+  });
   const offline = await cluster.nodes[0].fetch('/hls/nobody/master.m3u8', { redirect: 'manual' });
   assert.equal(offline.status, 404);
 });
@@ -141,9 +150,8 @@ test('the page plays and chats through its relay, and through another one after 
   await page.goto(`${cluster.nodes[0].http}/alice`);
 
   async function watchAndSay(text, relays) {
-    const relay = await until('video and chat at one relay', () =>
-      relays.find(({ http }) => latest.video === http && latest.chat === http),
-    );
+    const isUsed = ({ http }) => latest.video === http && latest.chat === http;
+    const relay = await until('video and chat at one relay', () => relays.find(isUsed), RETURN_MS);
     const { time } = await playerState(page);
     await until('more video', async () => Math.abs((await playerState(page)).time - time) > 1);
     await page.getByLabel('Message', { exact: true }).fill(text);
@@ -173,7 +181,10 @@ test('a ticket holds at one parent until the revocation, and the token stays sec
     response.writeHead(404).end();
   });
   await once(recorder.listen(0, '127.0.0.1'), 'listening');
-  t.after(() => recorder.close().closeAllConnections());
+  t.after(() => {
+    recorder.close();
+    recorder.closeAllConnections();
+  });
   const parent = await Relay.create(cluster);
   parent.name = 'recorded';
   parent.http = `http://127.0.0.1:${recorder.address().port}`;

@@ -6,6 +6,7 @@ import { cookieUser } from './pass';
 import { Route } from './route';
 
 const REFRESH_MS = 60_000;
+const ANSWER_MS = 5000;
 const FIRST_WAIT_MS = 1500;
 
 interface Followed {
@@ -28,12 +29,24 @@ async function probe(origin: string, signal: AbortSignal): Promise<void> {
   if (!answer.ok) throw new Error(`${origin}: HTTP ${answer.status}`);
 }
 
+/** The relay in use answers this itself, so the cluster's load does not grow with the audience. */
+async function askForRelays(channel: string, route: Route): Promise<Response> {
+  const query = new URLSearchParams({ channel }).toString();
+  const at = route.origins?.current;
+  if (at !== undefined && route.isRelay(at)) {
+    const signal = AbortSignal.timeout(ANSWER_MS);
+    const answer = await fetch(`${at}/api/relay/steer?${query}`, { signal }).catch(() => undefined);
+    if (answer?.ok) return answer;
+  }
+  return nodes.get(`/api/nodes?${query}`);
+}
+
 /** After a failure the route stays as it is. */
 async function steer(channel: string, route: Route): Promise<void> {
   try {
     let relays: RelayAddress[] | undefined;
     if (nodes.hasRelays.peek()) {
-      const answer = await nodes.get(`/api/nodes?${new URLSearchParams({ channel })}`);
+      const answer = await askForRelays(channel, route);
       if (!answer.ok) return;
       ({ relays } = (await answer.json()) as { relays?: RelayAddress[] });
     }

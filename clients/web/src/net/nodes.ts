@@ -3,6 +3,7 @@ import { signal } from '@preact/signals';
 import { Origins, otherOrigins, type NodeAddress, type Probe, type RelayAddress } from './origins';
 
 const REFRESH_MS = 60_000;
+const RELAYED_REFRESH_MS = 600_000; // sites with relays have far more viewers per node
 const FETCH_TIMEOUT_MS = 5000;
 
 // The answer itself does not matter, so it need not be readable from another origin.
@@ -90,7 +91,5 @@ async function learn(): Promise<void> {
 
 /** Learns the other nodes now and again from time to time. */
 export function watch(): void {
-  const again = () => void learn().catch(() => undefined);
-  again();
-  setInterval(again, REFRESH_MS);
+  void learn().catch(() => undefined).then(() => setTimeout(watch, hasRelays.peek() ? RELAYED_REFRESH_MS : REFRESH_MS));
 }

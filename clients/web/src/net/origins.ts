@@ -116,6 +116,13 @@ export class Origins {
     return this.replace(from, [from, ...this.others(from)]);
   }
 
+  /** Uses the first one that answers. False: none does. */
+  async confirm(): Promise<boolean> {
+    const found = await this.find(this.list());
+    this.current = found ?? this.current;
+    return found !== undefined;
+  }
+
   private replace(from: string, candidates: string[]): Promise<boolean> {
     if (from !== this.current) return Promise.resolve(true); // already replaced
     if (this.all.length === 1) return Promise.resolve(false);

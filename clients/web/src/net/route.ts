@@ -16,20 +16,24 @@ export class Route {
     return this.relays.includes(origin);
   }
 
-  /** Changes to the first of these servers that answers. Without relays, the route is not used. */
+  /** Changes to the first of these relays that answers. Without one, the route is not used. */
   async steer(relays: string[], nodes: string[]): Promise<void> {
-    const before = this.origins?.current;
-    const [first, ...others] = new Set([...relays, ...nodes]);
-    let origins: Origins | undefined;
-    if (first !== undefined && relays.length > 0) {
-      origins = new Origins(first, this.probe);
-      origins.learn(others);
-      if (first !== before) await origins.suspect(first);
-    }
+    const origins = await this.choose(relays, nodes);
     const latest = this.origins?.current;
     this.origins = origins;
     this.relays = relays;
     if (origins?.current !== latest) this.moved();
+  }
+
+  /** Nodes are not asked: their open connections would win against a relay's handshake. */
+  private async choose(relays: string[], nodes: string[]): Promise<Origins | undefined> {
+    const [first, ...others] = relays;
+    if (first === undefined) return undefined;
+    const origins = new Origins(first, this.probe);
+    origins.learn(others);
+    if (first !== this.origins?.current && !(await origins.confirm())) return undefined;
+    origins.learn([...others, ...nodes.filter((node) => !relays.includes(node))]);
+    return origins;
   }
 
   /** Runs Origins.failed or Origins.suspect. */
