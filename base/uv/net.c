@@ -650,9 +650,14 @@ void net_send(struct env_stream *stream, struct env_send *send, const struct iov
     for (unsigned i = 0; i < n_iov; i++) {
         bufs[i] = uv_buf_init(iov[i].iov_base, (unsigned)iov[i].iov_len);
     }
-    int rc = s->closing        ? UV_ECANCELED
-             : s->n_writes > 0 ? UV_EAGAIN
-                               : uv_try_write(tcp, bufs, n_iov);
+    int rc = 0;
+    if (s->closing) {
+        rc = UV_ECANCELED;
+    } else if (s->n_writes > 0) {
+        rc = UV_EAGAIN;
+    } else if (n_iov != 1 || bufs[0].len > 0) { /* an empty send only waits for earlier ones */
+        rc = uv_try_write(tcp, bufs, n_iov);
+    }
     unsigned first = rc >= 0 ? skip_written(bufs, n_iov, (size_t)rc) : 0;
     if (rc == UV_EAGAIN || (rc >= 0 && first < n_iov)) {
         req->data = send;
