@@ -82,6 +82,13 @@ struct edge_channel {
 #endif
 };
 
+/* The checksum of a complete segment, which never changes. */
+struct edge_checksum {
+    uint64_t broadcast, msn, size; /* size 0: none */
+    uint32_t rendition, crc32c;
+};
+#define EDGE_CHECKSUMS 256
+
 struct edge_vod; /* rendered playlists */
 struct edge_timelines;
 struct edge_files;
@@ -113,6 +120,7 @@ struct edge {
     struct edge_movies *movies;
     struct list downloads;
     struct visibility visibility;
+    struct edge_checksum checksums[EDGE_CHECKSUMS];
     /* Memory for rendering, used inside one call. */
     struct playlist_segment segments[LIFECYCLE_RING_SEGMENTS];
     struct playlist_part parts[LIFECYCLE_PARTS_MAX * 4];

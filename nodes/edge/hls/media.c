@@ -177,6 +177,24 @@ void edge_media_init(struct edge *e, struct http_exchange *ex, const struct edge
 
 /* --- Segments --- */
 
+/* Combining those of the parts takes microseconds, so the result is kept. */
+static uint32_t checksum_of(const struct wanted *w, const struct lifecycle_segment *s)
+{
+    const uint64_t broadcast = w->path->broadcast;
+    struct edge_checksum *c =
+        &w->e->checksums[(broadcast + 37ull * w->id + s->msn) % EDGE_CHECKSUMS];
+    if (c->broadcast == broadcast && c->rendition == w->id && c->msn == s->msn &&
+        c->size == s->size) {
+        return c->crc32c;
+    }
+    *c = (struct edge_checksum){
+        .broadcast = broadcast, .msn = s->msn, .size = s->size, .rendition = w->id};
+    for (unsigned i = 0; i < s->n_parts; i++) {
+        c->crc32c = crc32c_combine(c->crc32c, s->parts[i].crc32c, s->parts[i].size);
+    }
+    return c->crc32c;
+}
+
 static int send_segment(void *data, const struct lifecycle_segment *s)
 {
     const struct wanted *w = data;
@@ -186,9 +204,7 @@ static int send_segment(void *data, const struct lifecycle_segment *s)
         edge_error(w->ex, 404, "segment %" PRIu64 " is not complete yet\n", s->msn);
     } else if (!refuse_removed(w->ex, s)) {
         lifecycle_part_object(s, 0, &all);
-        for (unsigned i = 1; i < s->n_parts; i++) {
-            all.crc32c = crc32c_combine(all.crc32c, s->parts[i].crc32c, s->parts[i].size);
-        }
+        all.crc32c = checksum_of(w, s);
         all.size = s->size;
         send_stored(w->e, (struct answer){w->ex, text ? VTT : MP4, EDGE_IMMUTABLE EDGE_CORS, 0},
                     &all, s);
