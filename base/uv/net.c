@@ -655,7 +655,7 @@ void net_send(struct env_stream *stream, struct env_send *send, const struct iov
         rc = UV_ECANCELED;
     } else if (s->n_writes > 0) {
         rc = UV_EAGAIN;
-    } else if (n_iov != 1 || bufs[0].len > 0) { /* an empty send only waits for earlier ones */
+    } else if (n_iov > 1 || (n_iov == 1 && iov[0].iov_len > 0)) { /* else it is complete */
         rc = uv_try_write(tcp, bufs, n_iov);
     }
     unsigned first = rc >= 0 ? skip_written(bufs, n_iov, (size_t)rc) : 0;
