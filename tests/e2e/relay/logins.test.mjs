@@ -64,8 +64,8 @@ test('a pass logs in; a wrong token counts for the address of the viewer', async
   };
   await cluster.user('pat');
   const password = 'long enough';
-  await cluster.admin('POST', '/api/admin/users/pat/password', { password });
   const pass = await until('a pass', async () => {
+    await cluster.admin('POST', '/api/admin/users/pat/password', { password });
     const login = await post('/api/login', { name: 'pat', password });
     const [cookie] = login.headers.get('set-cookie').split(';');
     return (await (await post('/api/me/pass', {}, { Cookie: cookie })).json()).pass;
