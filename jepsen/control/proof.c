@@ -52,7 +52,7 @@ static const struct line lines[] = {
     {"removal_ignored", &workload_lifecycle, "none", 20, 0, 0, 3, 0, "cut-served deleted-listed",
      false},
     {"erasure_skipped", &workload_broadcast, "none", 12, 0, 0, 3, 0, "not-erased", false},
-    {"relay_ignores_cuts", &workload_broadcast, "none", 10, 0, 0, 3, 0, "cut-served-late", false},
+    {"relay_ignores_cuts", &workload_broadcast, "none", 8, 0, 0, 3, 0, "cut-served-late", false},
     {"snapshot_wrong", &workload_session, "none", 10, 0, 0, 3, 0, "views-differ", false},
     {"trim_early", &workload_session, "none", 10, 0, 0, 3, 0, "views-differ", false},
     {"ledger_repeats", &workload_ledger, "none", 5, 0, 0, 3, 0, "double-booking wrong-balance",

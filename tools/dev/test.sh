@@ -98,6 +98,9 @@ step_jepsen() {
     WEIR_JEPSEN_BUILD=build jepsen/run --faults --fault report_repeats
     WEIR_JEPSEN_BUILD=build jepsen/run --faults --fault snapshot_wrong
     WEIR_JEPSEN_BUILD=build jepsen/run --faults --fault trim_early
+    WEIR_JEPSEN_BUILD=build jepsen/run --workload chat --relays 2 --nodes 3 --time 7 --seed 1 \
+        --nemesis kill-relay,partition-relay --quiet-ms 1000 --fault-ms 1500
+    WEIR_JEPSEN_BUILD=build jepsen/run --faults --fault relay_ignores_cuts
 }
 
 # --- Single tests ---
