@@ -8,7 +8,7 @@
 #include "jepsen/hosts/relays.h"
 #include "jepsen/nemesis/faults.h"
 
-#define LONG_MS 18000 /* longer than a lease, and than the checker's margin (check/probes.c) */
+#define LONG_MS 22000 /* longer than a lease, and than the checker's margin (check/probes.c) */
 
 static struct host *choose(struct nemesis_world *w, char what[NEMESIS_WHAT_MAX])
 {
