@@ -45,11 +45,11 @@ static void print_relay(const json_t *relay)
     if (json_is_number(hit_ratio)) {
         (void)snprintf(hits, sizeof(hits), "%.1f%%", 100 * json_number_value(hit_ratio));
     }
-    printf("%-16s %-10s %-10s %3lld%% %11lld %8lld %6s  %-12s %s\n", admin_text(relay, "name"),
+    printf("%-16s %-10s %-10s %3lld%% %11lld %8lld %6s  %-32s %s\n", admin_text(relay, "name"),
            admin_text(relay, "state"), or_dash(admin_text(relay, "region")),
            admin_number(relay, "load_percent"), admin_number(relay, "connections"),
-           admin_number(relay, "viewers"), hits, or_dash(admin_text(relay, "version")),
-           admin_text(relay, "public"));
+           admin_number(relay, "viewers"), hits, admin_text(relay, "public"),
+           or_dash(admin_text(relay, "version")));
 }
 
 static int relays_list(int argc, char **argv)
@@ -65,8 +65,8 @@ static int relays_list(int argc, char **argv)
         return (int)rv;
     }
     const json_t *relays = json_object_get(answer, "relays");
-    printf("%-16s %-10s %-10s %4s %11s %8s %6s  %-12s %s\n", "RELAY", "STATE", "REGION", "LOAD",
-           "CONNECTIONS", "VIEWERS", "HITS", "VERSION", "ADDRESS");
+    printf("%-16s %-10s %-10s %4s %11s %8s %6s  %-32s %s\n", "RELAY", "STATE", "REGION", "LOAD",
+           "CONNECTIONS", "VIEWERS", "HITS", "ADDRESS", "VERSION");
     for (size_t i = 0; i < json_array_size(relays); i++) {
         print_relay(json_array_get(relays, i));
     }

@@ -121,7 +121,7 @@ int64_t confirmation_stamp(const struct confirmation *c, const struct http_excha
     return confirmation_now_us(c) - strtoll(age_ms, NULL, 10) * 1000;
 }
 
-static void refuse(struct http_exchange *ex)
+void confirmation_refuse(struct http_exchange *ex)
 {
     static const char text[] = "the cluster has not confirmed that this server is up to date\n";
     http_respond(ex, 503, "text/plain; charset=utf-8", "Cache-Control: no-store\r\n" HTTP_OPEN,
@@ -135,7 +135,7 @@ static void on_hold_ended(struct confirmation_waiter *waiter, bool confirmed)
     if (confirmed) {
         held->resume(held->data, held->ex);
     } else {
-        refuse(held->ex);
+        confirmation_refuse(held->ex);
     }
     free(held);
 }
@@ -153,7 +153,7 @@ void confirmation_hold(struct confirmation *c, struct http_exchange *ex, int64_t
 {
     struct held_request *held = calloc(1, sizeof(*held));
     if (held == NULL) {
-        refuse(ex);
+        confirmation_refuse(ex);
         return;
     }
     held->ex = ex;

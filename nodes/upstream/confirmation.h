@@ -11,8 +11,9 @@
 
 /* Nothing is served to or by a relay with a confirmation older than this. */
 #define CONFIRMATION_LEASE_US 10000000
-#define CONFIRMATION_WAIT_US  2000000
-#define CONFIRMATION_NEVER    (INT64_MIN / 2)
+/* Short, because a child tries its next hop only after the refusal. */
+#define CONFIRMATION_WAIT_US 750000
+#define CONFIRMATION_NEVER   (INT64_MIN / 2)
 /* The milliseconds since the sender applied its last purge of the requested channel. */
 #define CONFIRMATION_STAMP_HEADER "X-Weir-Purged"
 
@@ -50,6 +51,8 @@ void confirmation_cancel(struct confirmation_waiter *waiter);
 /* The time at which the request's stamp requires a confirmation; CONFIRMATION_NEVER: it has
  * none. */
 int64_t confirmation_stamp(const struct confirmation *c, const struct http_exchange *ex);
+/* Answers with 503. */
+void confirmation_refuse(struct http_exchange *ex);
 /* Holds a request of the gate (net/http/relayed.h). It then goes to `resume`, or gets 503. */
 void confirmation_hold(struct confirmation *c, struct http_exchange *ex, int64_t need_us,
                        void (*resume)(void *data, struct http_exchange *ex));

@@ -181,11 +181,11 @@ static void send_lease(struct relay_conn *conn)
 static void on_confirmed(struct confirmation_waiter *waiter, bool confirmed)
 {
     struct relay_conn *conn = container_of(waiter, struct relay_conn, renewal);
-    conn->renewing = false;
     if (confirmed) {
+        conn->renewing = false;
         send_lease(conn);
-    } else {
-        conn_close(conn, "no quorum");
+    } else { /* the relay decides when to give up */
+        confirmation_wait(&conn->relays->confirmation, waiter, waiter->need_us, on_confirmed);
     }
 }
 

@@ -5,7 +5,7 @@
 #include "nodes/common/relays/relays.h"
 #include "nodes/upstream/confirmation.h"
 
-#define RELAY_VERSION_MAX 48
+#define RELAY_VERSION_MAX 96
 #define PURGES_KEPT       1024
 #define PRESENCE_PATH     "/internal/relays"
 

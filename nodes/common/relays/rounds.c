@@ -7,7 +7,7 @@
 #include "nodes/common/relays/priv.h"
 
 #define ROUND_GAP_US     50000 /* from one start to the next */
-#define ROUND_TIMEOUT_MS 1000
+#define ROUND_TIMEOUT_MS 2000
 #define REFRESH_US       1000000
 
 /* A node must be complete in these to serve relays. */

@@ -30,7 +30,12 @@ static bool admit(void *data, struct http_exchange *ex)
     if (upstream_is_downstream(c->upstream, ex)) {
         http_exempt_address(ex);
     }
-    return confirmation_admit(&c->confirmation, ex, confirmation_stamp(&c->confirmation, ex));
+    int64_t need_us = confirmation_stamp(&c->confirmation, ex);
+    if (need_us > c->confirmation.at_us && c->failures >= c->upstream->n_nodes) {
+        confirmation_refuse(ex); /* all nodes have failed, so waiting would only delay the child */
+        return false;
+    }
+    return confirmation_admit(&c->confirmation, ex, need_us);
 }
 
 int control_start(struct control *c, const struct control_options *options, struct error *err)

@@ -262,7 +262,7 @@ command('relays add', async (run) => {
 });
 
 command('relays list', async (run) => {
-  assert.match(lines(await run())[1], /^fra-1 +down +eu +0% .* https:..relay.example.org$/);
+  assert.match(lines(await run())[1], /^fra-1 +down +eu +0% .* https:..relay.example.org +-$/);
 });
 
 command('relays revoke', async (run) => {

@@ -140,6 +140,10 @@ test('a purged relay does not refill from a parent that has missed the cut', asy
   });
   await answers(parent, path, 200);
   await answers(near, path, 200);
+  await until('a hit in the list', async () => {
+    await statusOf(near, path);
+    return (await listed(n1))[0].hit_ratio > 0;
+  });
   await way.stop();
   await river.must('POST', '/cut', { broadcast: recording.broadcast, from_ms: 11e3, to_ms: 14e3 });
   await isGone(near, path);

@@ -186,6 +186,7 @@ static void stamped_request__waits_for_a_confirmation_after_the_purge(void **sta
 {
     struct raw child;
     (void)state;
+    control_hang_up(control); /* so that no node fails */
     lease_extend(control, now_us - SECOND_US);
     raw_open(&child);
     raw_expect(&child, STAMPED("1000"), "hello");
@@ -207,6 +208,18 @@ static void stamped_request__waits_for_a_confirmation_after_the_purge(void **sta
     RUN_UNTIL(is_holding());
     raw_close(&child);
     RUN_UNTIL(!is_holding());
+}
+
+static void stamped_request__is_refused_at_once_when_all_nodes_fail(void **state)
+{
+    struct raw child;
+    (void)state;
+    lease_extend(control, now_us - SECOND_US);
+    RUN_UNTIL(control->failures > 0);
+    raw_open(&child);
+    raw_expect(&child, STAMPED("0"), " 503 ");
+    raw_expect(&child, STAMPED("1000"), "hello");
+    raw_close(&child);
 }
 
 /* --- The list --- */
@@ -315,6 +328,7 @@ int main(void)
         TEST(learned_nodes__are_used_when_the_given_ones_fail),
         TEST(stamps__follow_a_purge_and_a_new_lease),
         TEST(stamped_request__waits_for_a_confirmation_after_the_purge),
+        TEST(stamped_request__is_refused_at_once_when_all_nodes_fail),
         cmocka_unit_test(list__sends_only_its_changes),
         TEST(link__ends_at_damage_and_when_nobody_reads),
     };
