@@ -109,7 +109,11 @@ static int start_filling(struct cache *cache, struct cache_entry *entry,
     if (cache_object_is(&entry->object, EDGE_SEGMENT) && cache_join_start(cache, entry)) {
         return 0;
     }
-    return cache_fetch_start(cache, entry, ex);
+    int rc = cache_fetch_start(cache, entry, ex);
+    if (rc == 0 && cache_object_is(&entry->object, EDGE_PART)) {
+        cache_live_catch_up(cache, entry);
+    }
+    return rc;
 }
 
 static int wait_for(struct cache *cache, struct client client, const struct cache_key *key)
@@ -232,11 +236,9 @@ void cache_complete(struct cache *cache, struct cache_entry *entry, struct cache
         struct client client = take_first(&waiters);
         if (response == NULL) {
             refuse(cache, &client, code);
-        } else if (is_outdated && client.n_outdated++ < OUTDATED_MAX) {
-            serve_again(cache, &client);
-        } else if (is_outdated) {
+        } else if (is_outdated && client.n_outdated++ == OUTDATED_MAX) {
             refuse(cache, &client, WEIR_EUNAVAILABLE);
-        } else if (suits(response, &client, started, now_ns)) {
+        } else if (!is_outdated && suits(response, &client, started, now_ns)) {
             answer(cache, &client, response, now_ns);
         } else {
             serve_again(cache, &client);

@@ -9,6 +9,7 @@
 #include "nodes/relay/cache/cache.h"
 #include "nodes/relay/cache/response.h"
 
+#define CACHE_PATH_BYTES   256
 #define CACHE_OBJECT_SHARE 8 /* an answer may take this fraction of the cache */
 
 struct cache {
@@ -49,6 +50,9 @@ struct cache_entry {
 struct cache_entry *cache_entry_find(const struct cache *cache, const char *text);
 /* Finds or adds it. NULL: out of memory. */
 struct cache_entry *cache_entry_get(struct cache *cache, const struct cache_key *key);
+/* The path of a part of the same rendition as this segment or part. */
+void cache_entry_part_path(const struct cache_entry *entry, uint64_t msn, unsigned part,
+                           char ret_path[CACHE_PATH_BYTES]);
 bool cache_entry_is_filling(const struct cache_entry *entry);
 /* Frees an entry that has no reason to exist. */
 void cache_entry_release(struct cache *cache, struct cache_entry *entry);
@@ -85,6 +89,8 @@ void cache_live_note(struct cache *cache, struct cache_entry *entry,
                      struct cache_response *response);
 /* A client has asked for a part or a segment. */
 void cache_live_note_use(const struct cache_entry *entry, uint64_t now_ns);
+/* A part is missing. Fetches those from it to the live edge too, which its viewer needs next. */
+void cache_live_catch_up(struct cache *cache, const struct cache_entry *entry);
 /* What a request for this live playlist can get without a fetch; NULL: nothing. Borrowed. */
 struct cache_response *cache_live_find(struct cache *cache, const struct cache_key *key,
                                        struct cache_entry *entry, uint64_t now_ns);

@@ -1,5 +1,7 @@
 /* The table of entries, and its memory. */
 #include <assert.h>
+#include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -62,6 +64,14 @@ struct cache_entry *cache_entry_get(struct cache *cache, const struct cache_key 
     list_push_back(&channel->entries, &entry->in_channel);
     map_add(&cache->entries, &entry->link, map_hash_text(entry->text));
     return entry;
+}
+
+void cache_entry_part_path(const struct cache_entry *entry, uint64_t msn, unsigned part,
+                           char ret_path[CACHE_PATH_BYTES])
+{
+    int folder_len = (int)(strrchr(entry->text, '/') - entry->text);
+    (void)snprintf(ret_path, CACHE_PATH_BYTES, "%.*s/part-%" PRIu64 ".%u.m4s", folder_len,
+                   entry->text, msn, part);
 }
 
 bool cache_entry_is_filling(const struct cache_entry *entry)

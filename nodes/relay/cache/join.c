@@ -1,21 +1,8 @@
 /* Makes a live segment of its parts. Its bytes then leave the cluster once, also when some players
  * load parts and others segments. Over a lossy link, the parts also arrive in parallel. */
-#include <inttypes.h>
-#include <stdio.h>
-#include <string.h>
-
 #include "nodes/relay/cache/cache_priv.h"
 
-#define PARTS_MAX  64
-#define PATH_BYTES 256
-
-static void write_part_path(const struct cache_entry *segment, unsigned part,
-                            char ret_path[PATH_BYTES])
-{
-    int folder_len = (int)(strrchr(segment->text, '/') - segment->text);
-    (void)snprintf(ret_path, PATH_BYTES, "%.*s/part-%" PRIu64 ".%u.m4s", folder_len, segment->text,
-                   segment->object.path.msn, part);
-}
+#define PARTS_MAX 64
 
 /* WEIR_EBUSY: a part is still arriving. WEIR_ENOTFOUND: the segment must be fetched. */
 static int collect_parts(const struct cache *cache, const struct cache_entry *segment, unsigned n,
@@ -26,8 +13,8 @@ static int collect_parts(const struct cache *cache, const struct cache_entry *se
         return WEIR_ENOTFOUND;
     }
     for (unsigned i = 0; i < n; i++) {
-        char path[PATH_BYTES];
-        write_part_path(segment, i, path);
+        char path[CACHE_PATH_BYTES];
+        cache_entry_part_path(segment, segment->object.path.msn, i, path);
         const struct cache_entry *part = cache_entry_find(cache, path);
         if (part == NULL) {
             return WEIR_ENOTFOUND;
@@ -87,8 +74,8 @@ bool cache_join_start(struct cache *cache, struct cache_entry *entry)
     }
     list_push_back(&entry->channel->joins, &entry->join);
     for (unsigned i = 0; i < n; i++) {
-        char path[PATH_BYTES];
-        write_part_path(entry, i, path);
+        char path[CACHE_PATH_BYTES];
+        cache_entry_part_path(entry, entry->object.path.msn, i, path);
         cache_prefetch(cache, path);
     }
     cache_join_wake(cache, entry->channel);

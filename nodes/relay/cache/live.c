@@ -5,7 +5,6 @@
 
 #include "nodes/relay/cache/cache_priv.h"
 
-#define PATH_BYTES     256
 #define SEGMENTS_KNOWN 32
 /* Parts are fetched ahead for so long after a request for the rendition's media. */
 #define READ_AHEAD_NS        10000000000u
@@ -20,7 +19,7 @@ struct rendition {
     bool is_split;
     struct cache_position newest;
     /* Keys of the newest blocking answers, without and with _HLS_skip. */
-    char newest_keys[2][PATH_BYTES];
+    char newest_keys[2][CACHE_PATH_BYTES];
     uint64_t read_ahead_until_ns;
     struct {
         uint64_t broadcast, msn;
@@ -79,6 +78,13 @@ static bool is_before(const struct cache_position *a, const struct cache_positio
     return a->msn != b->msn ? a->msn < b->msn : a->part < b->part;
 }
 
+static unsigned count_parts(const struct rendition *r, uint64_t broadcast, uint64_t msn)
+{
+    unsigned i = msn % SEGMENTS_KNOWN;
+    bool is_known = r->segments[i].broadcast == broadcast && r->segments[i].msn == msn;
+    return is_known ? r->segments[i].n_parts : 0;
+}
+
 /* --- Reading a playlist --- */
 
 struct reader {
@@ -131,7 +137,7 @@ static void note_segment(const struct reader *reader, const struct edge_path *se
 
 static void read_line(struct reader *reader, const char *line, size_t len)
 {
-    char text[PATH_BYTES];
+    char text[CACHE_PATH_BYTES];
     struct edge_path path;
     size_t uri_len = 0;
     const char *uri = uri_of(line, len, &uri_len);
@@ -185,7 +191,7 @@ void cache_live_note(struct cache *cache, struct cache_entry *entry,
     }
     const struct edge_reload *reload = &entry->object.reload;
     if (reload->has_msn && !is_before(&reader.hint, &r->newest)) {
-        (void)snprintf(r->newest_keys[reload->skip], PATH_BYTES, "%s", entry->text);
+        (void)snprintf(r->newest_keys[reload->skip], CACHE_PATH_BYTES, "%s", entry->text);
     }
 }
 
@@ -202,6 +208,29 @@ void cache_live_note_use(const struct cache_entry *entry, uint64_t now_ns)
     }
 }
 
+void cache_live_catch_up(struct cache *cache, const struct cache_entry *entry)
+{
+    const struct edge_path *path = &entry->object.path;
+    const struct rendition *r = rendition_of_entry(entry);
+    if (r == NULL || r->newest.broadcast != path->broadcast) {
+        return;
+    }
+    struct cache_position at = {path->broadcast, path->msn, path->part};
+    for (unsigned n = 0; n < READ_AHEAD_PARTS_MAX && is_before(&at, &r->newest); n++) {
+        unsigned n_parts = count_parts(r, at.broadcast, at.msn);
+        if (n_parts == 0 && at.msn != r->newest.msn) {
+            return;
+        }
+        at.part++;
+        if (n_parts > 0 && at.part >= n_parts) {
+            at = (struct cache_position){at.broadcast, at.msn + 1, 0};
+        }
+        char text[CACHE_PATH_BYTES];
+        cache_entry_part_path(entry, at.msn, at.part, text);
+        cache_prefetch(cache, text);
+    }
+}
+
 /* --- Answering for a playlist --- */
 
 /* The blocking answer with the newest state; NULL: none. */
@@ -214,13 +243,6 @@ static struct cache_response *find_newest(const struct cache *cache, const struc
         return NULL;
     }
     return response;
-}
-
-static unsigned count_parts(const struct rendition *r, uint64_t broadcast, uint64_t msn)
-{
-    unsigned i = msn % SEGMENTS_KNOWN;
-    bool is_known = r->segments[i].broadcast == broadcast && r->segments[i].msn == msn;
-    return is_known ? r->segments[i].n_parts : 0;
 }
 
 /* A part past the last of its segment means part 0 of the next segment. */

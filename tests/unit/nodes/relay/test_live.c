@@ -100,6 +100,17 @@ static void parts__are_fetched_ahead_while_they_are_watched(void **state)
     assert_int_equal(n_fetches(), 6);
 }
 
+static void parts__after_a_missing_one_are_fetched_with_it(void **state)
+{
+    (void)state;
+    fill(PLAIN, four);
+    (void)get(MEDIA "part-7.1.m4s");
+    assert_int_equal(n_fetches(), 5);
+    (void)await_asked(MEDIA "part-8.0.m4s");
+    (void)await_asked(MEDIA "part-8.1.m4s");
+    (void)await_asked(MEDIA "part-8.2.m4s");
+}
+
 static void segment__is_made_of_its_parts(void **state)
 {
     (void)state;
@@ -162,6 +173,7 @@ int run_live_tests(void)
         HOPS_TEST(plain__follows_the_newest_blocking_answer),
         HOPS_TEST(plain__is_not_taken_from_a_hop_that_lags),
         HOPS_TEST(parts__are_fetched_ahead_while_they_are_watched),
+        HOPS_TEST(parts__after_a_missing_one_are_fetched_with_it),
         HOPS_TEST(segment__is_made_of_its_parts),
         HOPS_TEST(segment__is_fetched_when_a_part_is_missing),
         HOPS_TEST(segment__is_not_made_of_parts_from_before_a_purge),
