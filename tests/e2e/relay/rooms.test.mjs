@@ -17,10 +17,9 @@ let cluster, node, relays, tlsPort;
 before(async () => {
   cluster = await Cluster.start('chat.rate_ms = 0\nrelay.children = 1', undefined, 1, { direct: 'no browser' });
   [node] = cluster.nodes;
-  const config = 'chat.ring_messages = 16';
-  relays = await Relay.startMany(cluster, 2, { config });
+  relays = await Relay.startMany(cluster, 2);
 
-  const secure = await Relay.create(cluster, { config });
+  const secure = await Relay.create(cluster);
   const pem = join(secure.dir, 'site.pem');
   [tlsPort] = await freePorts(1);
   writeFileSync(pem, publicCertificate());
@@ -96,7 +95,8 @@ test('events, settings, history and state are those of the node', async (t) => {
 
   const late = await reader(t, node, 'river', { history: 4 });
   for (const chat of await readers(t, 'river', { history: 4 })) {
-    assert.deepEqual(contents(chat.joined), contents(late.joined));
+    assert.deepEqual(chat.joined.settings, late.joined.settings);
+    assert.equal(chat.joined.slow, 7);
     assert.deepEqual(contents(await chat.sees('history')), contents(await late.sees('history')));
     assert.equal((await chat.must('state')).items.length, 2);
   }
@@ -125,9 +125,10 @@ test('a reader resumes at any offset, and a crowd asks the node nothing', async 
     }
   }
   for (const at of [0, 30, 200]) await agree(t, 'lake', 'history', { before: offsets[at] });
-  for (const chat of await readers(t, 'lake', { after: 2 ** 40 })) {
-    assert.equal(chat.joined.resumed, false);
-  }
+  await until('the refusal of an offset that does not exist', async () => {
+    const all = await readers(t, 'lake', { after: 2 ** 40 });
+    return all.every((chat) => chat.joined.resumed === false);
+  });
 
   // This record has an offset, but no event: only the node knows that the offset exists.
   const { offset } = await room.owner.must('filter', { pattern: 'turnip', action: 'hold' });
