@@ -342,7 +342,7 @@ void followers_update_settings(struct room *room)
     }
 }
 
-/* Settings go before the event that changes them, so no `joined` has older ones than its offset. */
+/* Settings precede the event that changes them, so no `joined` has older ones than its offset. */
 void followers_publish(struct room *room, const struct room_event *event)
 {
     if ((event->flags & EVENT_KEEPS_STATE) == 0) {

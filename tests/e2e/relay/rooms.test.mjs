@@ -15,7 +15,9 @@ import { openRoom } from '../lib/room.mjs';
 
 let cluster, node, relays, tlsPort;
 before(async () => {
-  cluster = await Cluster.start('chat.rate_ms = 0\nrelay.children = 1', undefined, 1, { direct: 'no browser' });
+  cluster = await Cluster.start('chat.rate_ms = 0\nrelay.children = 1', undefined, 1, {
+    direct: 'no browser',
+  });
   [node] = cluster.nodes;
   relays = await Relay.startMany(cluster, 2);
 
@@ -182,7 +184,12 @@ test('tmi.js and irssi chat through relays, and a bot joins a list of rooms', as
   const { owner, guest } = await openRoom(t, cluster, 'brook');
   const [cleo, dan] = [await guest('cleo'), await guest('dan')];
   const client = new tmi.Client({
-    connection: { server: '127.0.0.1', port: relays[0].ports.http, secure: false, reconnect: false },
+    connection: {
+      server: '127.0.0.1',
+      port: relays[0].ports.http,
+      secure: false,
+      reconnect: false,
+    },
     options: { skipUpdatingEmotesets: true },
     identity: { username: 'cleo', password: `oauth:${cleo.token}` },
   });
