@@ -51,7 +51,7 @@ static void span_empty(struct span *span)
 
 static int span_push(struct span *span, const struct room_event *event)
 {
-    if (span->n == span->cap) {
+    if (span->events == NULL || span->n == span->cap) {
         unsigned cap = span->cap == 0 ? EVENTS_FIRST : 2 * span->cap;
         struct room_event *events = realloc(span->events, cap * sizeof(events[0]));
         if (events == NULL) {

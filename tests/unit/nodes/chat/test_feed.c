@@ -316,11 +316,12 @@ static void reader__is_disconnected_when_missed_events_are_gone(void **state)
 static void words__that_were_hidden_between_two_subscriptions_are_not_served(void **state)
 {
     (void)state;
-    Weir__Suspension suspension = WEIR__SUSPENSION__INIT;
+    Weir__Suspension suspension;
     Weir__AccountsRecord record = WEIR__ACCOUNTS_RECORD__INIT;
     struct client *c = reader_at(&lower);
     expect_messages(c, feed_messages(1));
     cut_off_lower();
+    weir__suspension__init(&suspension);
     suspension.name = mutable("alice");
     suspension.on = true;
     record.body_case = WEIR__ACCOUNTS_RECORD__BODY_SUSPENSION;
