@@ -16,6 +16,8 @@ METRIC_STATIC(gauge, links_gauge, "weir_relay_instant_links",
               "Renditions that this relay receives in instant mode.");
 METRIC_STATIC(counter, failures_total, "weir_relay_instant_failures_total",
               "Links of instant mode that were refused, broken or silent.");
+METRIC_STATIC(counter, purges_total, "weir_relay_instant_purges_total",
+              "Times that the stored pictures of a rendition were withdrawn after a purge.");
 
 #define SILENT_POLLS      (600 / INSTANT_POLL_MS)
 #define UNREACHABLE_POLLS (2000 / INSTANT_POLL_MS)
@@ -192,6 +194,7 @@ static void on_purge(void *data, const char *channel)
     if (is_final(u) || (channel != NULL && strcmp(channel, u->source.channel) != 0)) {
         return;
     }
+    metric_add(purges_total, 1);
     hang_up(u);
     instant_source_withdraw(&u->source);
     if (u->state == INSTANT_LIVE) {

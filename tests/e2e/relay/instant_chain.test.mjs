@@ -113,6 +113,19 @@ test('the page plays in instant mode at the end of the chain', async (t) => {
   await until('pictures in instant mode', playsHere, 200_000);
 });
 
+test('a cut withdraws the stored pictures, and viewers continue after it', async () => {
+  const purges = (relay) => relay.metric('weir_relay_instant_purges_total');
+  const earlier = await Promise.all(relays.map(purges));
+  await cluster.cli('broadcast', 'cut', 'river', 'live', '1');
+  for (const [i, relay] of relays.entries()) {
+    await until('the purge', async () => (await purges(relay)) > earlier[i]);
+  }
+  for (const viewer of viewers) {
+    await receives(viewer, viewer.chunks.length + 5);
+    await assertWhole(viewer);
+  }
+});
+
 test('viewers stay connected while the relays above them are silent or dead', async () => {
   const last = await lastOfChain();
   const viewer = viewers[relays.indexOf(last)];
