@@ -12,7 +12,7 @@
 
 struct audience;
 
-/* All audiences of a process. The owner sets the members up to `data`; the rest is zero at first. */
+/* All audiences of a process. The owner sets the members up to `data`; the rest is zero. */
 struct audiences {
     struct node *node;
     /* A waiting request's source has left INSTANT_OPENING. It must answer. */

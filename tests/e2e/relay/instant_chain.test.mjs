@@ -126,7 +126,7 @@ test('a cut withdraws the stored pictures, and viewers continue after it', async
   }
 });
 
-test('viewers stay connected while the relays above them are silent or dead', async () => {
+test("viewers outlive silent and dead relays above them, but not their relay's lease", async () => {
   const last = await lastOfChain();
   const viewer = viewers[relays.indexOf(last)];
   const [silent, dead] = relays.filter((relay) => relay !== last);
@@ -134,8 +134,11 @@ test('viewers stay connected while the relays above them are silent or dead', as
   await continues(viewer);
   await dead.kill();
   await continues(viewer);
-  await silent.kill();
   await assertWhole(viewer);
+  await cluster.cli('relays', 'revoke', silent.name);
+  silent.process.kill('SIGCONT');
+  assert.equal(await viewers[relays.indexOf(silent)].closed, 1013);
+  await isRefused(silent, 'river', 'source', 503);
   relays = [last];
   viewers = [viewer];
 });
