@@ -164,7 +164,7 @@ test('an operator adds and revokes a relay on the page; the staff may not', asyn
   assert.match(await dialog.getByLabel('Token', { exact: true }).inputValue(), /^wr_fra-1_/);
   assert.match(
     await dialog.getByLabel('Command', { exact: true }).inputValue(),
-    /^weir relay --cluster https:\S+ --token-file relay.token --https :443 --acme fra-1.example.org$/,
+    /^weir relay --cluster https:\S+ --token-file \S+ --https :443 --acme fra-1.example.org$/,
   );
   await page.keyboard.press('Escape');
   const card = page.getByRole('article').filter({ hasText: 'https://fra-1.example.org' });

@@ -83,7 +83,7 @@ export const staff = {
   upstreamRegion: 'Upstream region',
   upstreamRegionHint: 'Optional. Its region fetches from there, instead of from the nodes.',
   relayAdded:
-    'The token is shown only now. Save it as relay.token on the machine, and run the command there.',
+    'The token is shown only now. Save it as relay.token on the machine, and run the command.',
   relayToken: 'Token',
   relayCommand: 'Command',
   revokeRelayText: 'The relay stops serving at once. Its viewers move to other relays or nodes.',

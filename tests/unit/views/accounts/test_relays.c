@@ -96,7 +96,8 @@ static void relays__have_a_limit_that_a_revocation_frees(void **state)
 
 static void tokens__name_their_relay(void **state)
 {
-    static const char *const names[] = {"a", "fra_1.example-org", "abcdefghijklmnopqrstuvwxyz012345"};
+    static const char *const names[] = {"a", "fra_1.example-org",
+                                        "abcdefghijklmnopqrstuvwxyz012345"};
     const uint8_t random[ACCOUNT_RANDOM_SIZE] = {0xff, 0xff, 0xff};
     uint8_t hash[ACCOUNT_HASH_SIZE];
     char token[ACCOUNT_RELAY_TOKEN_SIZE];
