@@ -272,6 +272,23 @@ command('relays revoke', async (run) => {
   assert.deepEqual((await get('/api/admin/relays')).relays, []);
 });
 
+command('relay', async (run) => {
+  const [port] = await freePorts(1);
+  const url = `http://127.0.0.1:${port}`;
+  const file = join(cluster.dir, 'relay.token');
+  writeFileSync(file, await cluster.cli('relays', 'add', 'own', '--public', url));
+  const options = ['--cluster', n1.inner, '--token-file', file, '--http', `127.0.0.1:${port}`];
+  const pidFile = join(cluster.dir, 'relay.pid');
+  const wrapper = ['sh', '-c', 'echo $$ >"$0" && exec "$@"', pidFile];
+  const running = run(...options, '--processes', '1', { wrapper, config: [] });
+  const isReady = until('the relay', async () => (await fetch(`${url}/readyz`)).ok);
+  await Promise.all([
+    running,
+    isReady.finally(() => process.kill(Number(readFileSync(pidFile, 'utf8')))),
+  ]);
+  await cluster.cli('relays', 'revoke', 'own');
+});
+
 command('trash list', async (run) => {
   assert.match(await run(), /^spam +\(the channel\) +until 2.* UTC +spam\n$/);
   assert.equal(await run('river'), '');
