@@ -1,5 +1,6 @@
 #include "nodes/relay/cores/child.h"
 
+#include <assert.h>
 #include <fcntl.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -121,6 +122,7 @@ static void divide_limits(struct config *config)
                                           "chat.connections_max",   "limits.http_per_address",
                                           "limits.chat_per_address"};
     uint32_t n = child.shared->n_processes;
+    assert(n > 0);
     uint32_t least_cache_mib = MIN(config->relay_cache_mib, CACHE_MIB_MIN);
     for (size_t i = 0; i < sizeof(divided) / sizeof(divided[0]); i++) {
         uint32_t *value = (void *)((char *)config + option_find(divided[i])->at);

@@ -23,10 +23,12 @@ import { Cluster, freePorts, top, until, weir } from '../lib/cluster.mjs';
 import { openIrc } from '../lib/irc.mjs';
 import { Relay } from '../lib/relay.mjs';
 
+const ACME_LIMIT_MS = 300_000; // uacme makes RSA keys, and pauses between its requests
 const REQUEST = 'GET /healthz HTTP/1.1\r\nHost: relay\r\n';
 let cluster, node, ircPort, relay, temporary;
 
 const logOf = (server) => readFileSync(server.log, 'utf8');
+const metrics = async () => (await relay.get('/metrics')).text();
 const logged = (server, event) => logOf(server).split(` ${event} `).length - 1;
 
 /** The newest process of each index. */
@@ -170,6 +172,7 @@ test('a process that is killed returns, and gets the new connections', async () 
       sockets.push(await hold());
     }
   };
+  await until('metrics of both', async () => (await load(0)) + (await load(1)) > 0);
   while (sockets.length < 60) sockets.push(await hold());
   await balance();
   const before = await cpu();
@@ -179,6 +182,7 @@ test('a process that is killed returns, and gets the new connections', async () 
   await until('its successor', () => logged(relay, 'relay_process_serving') === 3);
   assert.ok(!(await client.stop()).includes('ECONNREFUSED'));
   assert.equal(await relay.metric('weir_relay_process_restarts_total'), 1);
+  await until('its metrics', async () => (await load(1)) >= 0);
   assert.ok((await cpu()) > before, 'the counters of the old process stay in the sum');
   assert.equal(await relay.metric(/^weir_build_info\S*/m.exec(await metrics())[0]), 1);
   // A hash would need twice as many as the other process has.
@@ -186,8 +190,6 @@ test('a process that is killed returns, and gets the new connections', async () 
   assert.ok((await balance()) <= kept);
   for (const socket of sockets) socket.destroy();
 });
-
-const metrics = async () => (await relay.get('/metrics')).text();
 
 test('each process resumes the TLS sessions of the other', async () => {
   const first = connectTls().resume();
@@ -237,13 +239,14 @@ test('a relay gets its certificate from an authority, and keeps it', async () =>
   const more = ['--acme', name, '--acme-url', authority.options[1], '--https', https];
   try {
     rented.start({ more });
-    await until('a failure: the authority is not trusted', () => logged(rented, 'acme_failed'));
+    await until('an untrusted authority', () => logged(rented, 'acme_failed'), ACME_LIMIT_MS);
     assert.equal(await rented.metric('weir_relay_acme_failing'), 1);
     for (const outcome of ['new', 'present']) {
       await rented.kill('SIGTERM');
       assert.deepEqual(rented.ended, { code: 0, signal: null });
       rented.start({ wrapper: authority.wrapper, more });
-      await until(outcome, () => logOf(rented).includes(`${name}: ${outcome} certificate`));
+      const isDone = () => logOf(rented).includes(`${name}: ${outcome} certificate`);
+      await until(outcome, isDone, ACME_LIMIT_MS);
       await until('its use', async () => {
         return /Pebble/.test((await certificateAt(rented.ports.https, name)).issuer.CN);
       });
