@@ -153,7 +153,9 @@ export function relaysInFront(cluster) {
   return async () => {
     for (const [i, node] of cluster.nodes.entries()) {
       const config = `http.trusted_proxies = ${PROXY_ADDRESS}`;
-      const relay = await Relay.create(cluster, { cluster: [node.inner], https: true, config });
+      // In one region they would look up each other's public names, which no resolver knows.
+      const options = { cluster: [node.inner], region: node.name, https: true, config };
+      const relay = await Relay.create(cluster, options);
       if (taken[i].length > 0) {
         const own = readFileSync(relay.config, 'utf8').replace(ircLines, '');
         writeFileSync(relay.config, own + taken[i].join(''));
