@@ -278,7 +278,7 @@ static void on_enter(struct remote *r, const struct chat_link_message *m)
     if (rc == 0) {
         rc = sub_new(c, room, &sub);
     }
-    if (rc < 0) {
+    if (rc != 0) {
         if (rc != WEIR_ENOTFOUND) {
             remote_close(c, CLOSE_TRY_AGAIN);
         }
