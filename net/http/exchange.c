@@ -113,7 +113,10 @@ const char *http_peer(const struct http_exchange *ex)
 bool http_is_secure(const struct http_exchange *ex)
 {
     bool believed = ex->relayed || (ex->conn != NULL && ex->conn->proxy);
-    const char *proto = believed ? http_head_field(&ex->head, "x-forwarded-proto") : NULL;
+    const char *proto = ex->relayed ? http_head_field(&ex->head, HTTP_RELAYED_PROTO) : NULL;
+    if (proto == NULL && believed) {
+        proto = http_head_field(&ex->head, "x-forwarded-proto");
+    }
     return proto != NULL ? strcasecmp(proto, "https") == 0 : ex->conn != NULL && ex->conn->secure;
 }
 

@@ -33,16 +33,24 @@ static struct http_field *find_field(struct http_head *head, const char *name)
     return NULL;
 }
 
+/* Behind a trusted proxy, the usual field describes the relay instead of its viewer. */
+static const struct http_field *viewer_field(struct http_exchange *ex, const char *own,
+                                             const char *usual)
+{
+    const struct http_field *field = find_field(&ex->head, own);
+    return field != NULL || ex->conn->proxy ? field : find_field(&ex->head, usual);
+}
+
 static void believe_forwarded_fields(struct http_exchange *ex)
 {
     struct http_field *host = find_field(&ex->head, "host");
-    const struct http_field *forwarded = find_field(&ex->head, "x-forwarded-host");
-    const char *addresses = http_head_field(&ex->head, "x-forwarded-for");
+    const struct http_field *forwarded = viewer_field(ex, HTTP_RELAYED_HOST, "x-forwarded-host");
+    const struct http_field *client = viewer_field(ex, HTTP_RELAYED_FOR, "x-forwarded-for");
     if (host != NULL && forwarded != NULL) {
         host->value = forwarded->value;
     }
     free(ex->client);
-    ex->client = addresses != NULL ? http_networks_first(addresses) : NULL;
+    ex->client = client != NULL ? http_networks_first(ex->head.text + client->value) : NULL;
 }
 
 /* CUBIC takes each loss for congestion. With a round trip of 80 ms and 1 % loss, a connection then

@@ -8,6 +8,11 @@
 
 #include "net/http.h"
 
+/* These replace the three fields above. A proxy between relay and node leaves them alone. */
+#define HTTP_RELAYED_FOR   "X-Weir-Relay-For"
+#define HTTP_RELAYED_PROTO "X-Weir-Relay-Proto"
+#define HTTP_RELAYED_HOST  "X-Weir-Relay-Host"
+
 struct http_gate {
     void *data;
     const char *token_header; /* static; NULL: no request is relayed */

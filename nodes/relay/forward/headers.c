@@ -3,6 +3,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "net/http/relayed.h"
 #include "nodes/upstream/upstream.h"
 
 #define CLUSTER_PREFIX "X-Weir-"
@@ -63,14 +64,20 @@ static void put_field(const struct http_head *head, unsigned i, struct bytes *ou
 
 void headers_put_viewer(const struct http_exchange *ex, struct bytes *out)
 {
+    static const struct {
+        const char *address, *scheme, *host;
+    } names[] = {{"X-Forwarded-For", "X-Forwarded-Proto", "X-Forwarded-Host"},
+                 {HTTP_RELAYED_FOR, HTTP_RELAYED_PROTO, HTTP_RELAYED_HOST}};
     const char *peer = http_peer(ex), *port = strrchr(peer, ':');
     const char *host = http_header(ex, "host");
     int len = port != NULL ? (int)(port - peer) : (int)strlen(peer);
     int brackets = peer[0] == '[';
-    bytes_printf(out, "X-Forwarded-For: %.*s\r\nX-Forwarded-Proto: %s\r\n", len - 2 * brackets,
-                 peer + brackets, http_is_secure(ex) ? "https" : "http");
-    if (host != NULL) {
-        bytes_printf(out, "X-Forwarded-Host: %s\r\n", host);
+    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+        bytes_printf(out, "%s: %.*s\r\n%s: %s\r\n", names[i].address, len - 2 * brackets,
+                     peer + brackets, names[i].scheme, http_is_secure(ex) ? "https" : "http");
+        if (host != NULL) {
+            bytes_printf(out, "%s: %s\r\n", names[i].host, host);
+        }
     }
 }
 

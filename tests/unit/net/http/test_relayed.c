@@ -66,6 +66,19 @@ static void forwarded_fields__count_only_with_a_valid_token(void **state)
     assert_answer(ASK("/who", SITE VIEWER("192.0.2.7")), "http://node from 127.0.0.1:");
 }
 
+#define BEHIND_PROXY                                                                               \
+    "X-Weir-Relay-For: 192.0.2.8\r\nX-Weir-Relay-Proto: http\r\nX-Weir-Relay-Host: r\r\n"
+
+static void proxy__does_not_replace_the_viewer_by_the_relay(void **state)
+{
+    (void)state;
+    assert_int_equal(http_server_trust(server, "127.0.0.1", NULL), 0);
+    assert_answer(ASK("/who", TOKEN BEHIND_PROXY SITE VIEWER("192.0.2.7")),
+                  "http://r from 192.0.2.8:0");
+    assert_answer(ASK("/who", TOKEN SITE VIEWER("192.0.2.7")), "https://node from 127.0.0.1:");
+    assert_answer(ASK("/who", BEHIND_PROXY), "http://node from 127.0.0.1:");
+}
+
 static void budget__is_the_viewers_and_the_relay_has_none(void **state)
 {
     (void)state;
@@ -80,6 +93,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(forwarded_fields__count_only_with_a_valid_token, start,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(proxy__does_not_replace_the_viewer_by_the_relay, start,
                                         teardown),
         cmocka_unit_test_setup_teardown(budget__is_the_viewers_and_the_relay_has_none, start,
                                         teardown),

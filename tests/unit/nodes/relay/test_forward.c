@@ -26,6 +26,7 @@ static void forward__passes_the_request_with_the_viewers_address(void **state)
     struct viewer *v =
         request("PUT", "/api/me/a%20b?x=%26",
                 "Cookie: a=b\r\nX-Forwarded-For: 192.0.2.1\r\nx-weir-relay: stolen\r\n"
+                "X-Weir-Relay-For: 192.0.2.1\r\n"
                 "X-Weir-Relay-Link: stolen\r\nX-Weir-Secret: s\r\nTE: trailers\r\n"
                 "Connection: x-own\r\nX-Own: 1\r\nForwarded: for=192.0.2.1\r\n",
                 filled(500000));
@@ -35,6 +36,8 @@ static void forward__passes_the_request_with_the_viewers_address(void **state)
     assert_int_equal(len, 500000);
     assert_string_equal(http_header(ex, "cookie"), "a=b");
     assert_string_equal(http_header(ex, "x-forwarded-for"), "127.0.0.1");
+    assert_string_equal(http_header(ex, "x-weir-relay-for"), "127.0.0.1");
+    assert_int_equal(count_fields(ex, "x-weir-relay-for"), 1);
     assert_string_equal(http_header(ex, "x-forwarded-proto"), "http");
     assert_non_null(http_header(ex, "x-forwarded-host"));
     assert_int_equal(count_fields(ex, "x-forwarded-for") + count_fields(ex, "x-weir-relay"), 2);
