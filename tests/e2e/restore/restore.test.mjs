@@ -374,9 +374,13 @@ test('the ledger is complete, later names stay taken, and the log verifies', asy
 
 // --- The hold ---
 
+/** The command fails while a partition changes its leader. */
+const statusText = (...more) =>
+  until('the status', () => restored.cli('cluster', 'status', ...more));
+
 test('the hold is shown, and nothing is written outside', async (t) => {
-  assert.match(await restored.cli('cluster', 'status'), /^ON HOLD: .*weir restore --finish/);
-  const status = JSON.parse(await restored.cli('cluster', 'status', '--json'));
+  assert.match(await statusText(), /^ON HOLD: .*weir restore --finish/);
+  const status = JSON.parse(await statusText('--json'));
   assert.deepEqual([status.restore.stage, status.restore.time_ms], ['held', time.getTime()]);
 
   await restored.admin('PUT', '/api/admin/users/vera/role', { role: 'operator' });
@@ -409,12 +413,12 @@ test('the hold is shown, and nothing is written outside', async (t) => {
 test('--finish books the missed payments, also at the second try, and ends the hold', async () => {
   stripe.intercept = () => [500, {}];
   await assert.rejects(restored.cli('restore', '--finish'), /are not all booked/);
-  assert.match(await restored.cli('cluster', 'status'), /^UNFINISHED/);
+  assert.match(await statusText(), /^UNFINISHED/);
   stripe.intercept = () => undefined;
   await restored.cli('restore', '--finish');
   assert.deepEqual(await balances(restored), original.balances);
   await assert.rejects(restored.user('unknown'), /409/, 'nobody inherits the tip');
-  assert.doesNotMatch(await restored.cli('cluster', 'status'), /HOLD|UNFINISHED/);
+  assert.doesNotMatch(await statusText(), /HOLD|UNFINISHED/);
 
   await until('the plan of a later user ends', () => people.late.plan.ended_at);
   await until('the restream', () => outside.restreams > quiet.restreams);
