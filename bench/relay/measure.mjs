@@ -46,7 +46,7 @@ function withinLimit(work) {
 const args = process.argv.slice(2);
 const isQuick = args.includes('--quick');
 const names = args.filter((arg) => arg !== '--quick').map((arg) => arg.replace(/^relay\./, ''));
-const effort = isQuick ? { seconds: 8, rounds: 1 } : { seconds: 20, rounds: 3 };
+const effort = isQuick ? { seconds: 6, rounds: 1 } : { seconds: 20, rounds: 3 };
 let status = 0;
 for (const part of chosenParts(names, isQuick)) {
   try {

@@ -8,6 +8,7 @@ import {
   expectNoFailures,
   HlsViewer,
   InstantViewer,
+  newestPart,
   takeStalls,
   watch,
 } from './viewers.mjs';
@@ -32,28 +33,40 @@ function printShape(parents) {
 
 /** The nodes count their answers, and the viewers their requests. They are read between two parts,
  * when nothing is on its way. */
-async function counts(cluster, relays, viewers) {
+async function counts(cluster, relays, viewers, own) {
   const [first] = viewers;
-  const segment = first.segment();
-  await until('a new segment', () => first.segment() > segment, 30_000, 5);
-  await sleep(HALF_PART_MS);
-  const [parts, requests] = [first.parts, sum(viewers, (viewer) => viewer.requests)];
-  const [media, playlists, misses] = await Promise.all([
-    total(cluster.nodes, 'weir_edge_media_total'),
-    total(cluster.nodes, 'weir_edge_playlists_total'),
-    total(relays, 'weir_relay_requests_total{result="miss"}'),
-  ]);
-  return { parts, requests, media, playlists, misses };
+  const newest = () => {
+    own.playlists++;
+    return newestPart(cluster.nodes[0]);
+  };
+  for (;;) {
+    const segment = first.segment();
+    await until('a new segment', () => first.segment() > segment, 30_000, 5);
+    await sleep(HALF_PART_MS);
+    const part = await newest();
+    const requests = sum(viewers, (viewer) => viewer.requests);
+    const [media, served, misses] = await Promise.all([
+      total(cluster.nodes, 'weir_edge_media_total'),
+      total(cluster.nodes, 'weir_edge_playlists_total'),
+      total(relays, 'weir_relay_requests_total{result="miss"}'),
+    ]);
+    const playlists = served - own.playlists;
+    if ((await newest()) === part) {
+      await until('that part', () => first.newest >= part);
+      return { parts: first.played.indexOf(part), requests, media, playlists, misses };
+    }
+  }
 }
 
 export async function originFetches(cluster, { seconds }) {
   const [relays] = await Promise.all([startRelays(cluster, 12), broadcast(cluster, SMALL)]);
   const viewers = await watch(HlsViewer, relays, 50);
   printShape(await parentsOf(cluster, relays));
-  const before = await counts(cluster, relays, viewers);
+  const own = { playlists: 0 }; // requests of the benchmark itself
+  const before = await counts(cluster, relays, viewers, own);
   takeStalls(viewers);
   await sleep(1000 * seconds);
-  const after = await counts(cluster, relays, viewers);
+  const after = await counts(cluster, relays, viewers, own);
   expectNoFailures(viewers);
   const added = (name) => after[name] - before[name];
   const percentWithout = (n) => 100 * (1 - n / added('requests'));

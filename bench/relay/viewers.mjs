@@ -74,6 +74,13 @@ function expectOk(answer) {
   return answer;
 }
 
+/** The number of the newest part at a node. */
+export async function newestPart(node) {
+  const answer = await node.get(`${FOLDER}source.m3u8`);
+  const headers = { etag: answer.headers.get('etag') };
+  return parsePlaylist({ headers, body: await answer.text() }).parts.at(-1).number;
+}
+
 let addresses = 0;
 
 /** As Safari does, it always has a blocking reload and a request for the hinted part open. */
@@ -84,7 +91,7 @@ export class HlsViewer extends Viewer {
     this.address = `127.1.${Math.floor(addresses / 250)}.${1 + (addresses++ % 250)}`;
     this.requests = 0;
     this.bytes = 0;
-    this.parts = 0;
+    this.played = []; // numbers of parts
   }
 
   async watch(site) {
@@ -106,7 +113,7 @@ export class HlsViewer extends Viewer {
         const { size } = early?.status === 200 ? early : expectOk(await get(uri));
         hinted.delete(uri);
         this.bytes += size;
-        this.parts++;
+        this.played.push(number);
         this.newest = number;
         this.playback.got(seconds);
         this.hasBegun = true;
