@@ -10,9 +10,11 @@
 #include "config/origin.h"
 #include "config/text.h"
 
-#define SEPARATORS " ,\t"
-#define HTTP_PORT  80
-#define HTTPS_PORT 443
+#define SEPARATORS   " ,\t"
+#define HTTP_PORT    80
+#define HTTPS_PORT   443
+#define BLANKS       " \t\r\n"
+#define TOKEN_PREFIX "wr_"
 
 const char *config_relay_path(const char *given)
 {
@@ -113,6 +115,34 @@ static bool is_header_word(const char *text)
         }
     }
     return true;
+}
+
+int config_relay_read_token(const char *path, char *ret_token, size_t size, struct error *err)
+{
+    char *text = NULL;
+    if (strstr(path, TOKEN_PREFIX) != NULL && access(path, F_OK) != 0) {
+        return error_set(err, WEIR_ECONFIG,
+                         "no such file; expected the path of a file, not the token itself");
+    }
+    int rc = config_text_read(path, &text, err);
+    if (rc != 0) {
+        return rc;
+    }
+    char *rest = text + strspn(text, BLANKS);
+    char *trimmed = config_text_trim(strsep(&rest, "\r\n"), true);
+    bool is_one_line = rest == NULL || rest[strspn(rest, BLANKS)] == '\0';
+    const char *unquoted = config_text_unquote(trimmed);
+    const char *token = unquoted != NULL ? unquoted : trimmed;
+    if (token[0] == '\0') {
+        rc = error_set(err, WEIR_ECONFIG, "%.100s is empty; expected the relay's token", path);
+    } else if (!is_one_line || !is_header_word(token) || strlen(token) >= size) {
+        rc = error_set(err, WEIR_ECONFIG,
+                       "%.100s: expected only the token, which begins with " TOKEN_PREFIX, path);
+    } else {
+        memcpy(ret_token, token, strlen(token) + 1);
+    }
+    free(text);
+    return rc;
 }
 
 int config_check_relay(struct config *config, struct error *err)

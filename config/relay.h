@@ -36,6 +36,8 @@ struct config_flag {
 };
 /* The file to read: `given` (may be NULL), else WEIR_CONFIG, else the default. NULL: none. */
 const char *config_relay_path(const char *given);
+/* Reads the token from a file as people save it, also in quotes. Errors never contain a token. */
+int config_relay_read_token(const char *path, char *ret_token, size_t size, struct error *err);
 /* Like config_load. `path` may be NULL: no file. */
 int config_load_relay(const char *path, const struct config_flag *flags, unsigned n_flags,
                       struct config *ret_config, struct error *err);

@@ -94,8 +94,13 @@ static int choose(struct node *node, struct pair *ret, struct error *err)
     const struct tls_cert_node subject = {.name = "self-signed",
                                           .hosts = {self->name, "localhost", host},
                                           .n_hosts = host[0] != '\0' ? 3 : 2};
-    int rv = env_dir_make(node->env, dir, err);
-    return rv == 0 ? tls_certs_self(dir, &subject, SELF_DAYS, err) : rv;
+    struct error why = {0};
+    int rv = env_dir_make(node->env, dir, &why);
+    if (rv != 0) {
+        return error_set(err, rv, "no folder for certificates in node.data (--data): %.180s",
+                         why.text);
+    }
+    return tls_certs_self(dir, &subject, SELF_DAYS, err);
 }
 
 static void use_newest(struct https *h)

@@ -2,6 +2,7 @@
 
 #include <argp.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/logging.h"
 #include "config/relay.h"
@@ -22,7 +23,7 @@ static const struct {
     {"--cluster", "URL", "relay.cluster", "Address of the site, or of several nodes with commas"},
     {"--ca", "FILE", "relay.ca", "Authorities of those addresses and of other relays (PEM)"},
     {"--http", "ADDRESS", "listen.http", "Address to listen on for HTTP (default: :80)"},
-    {"--https", "ADDRESS", "listen.https", "Address to listen on for HTTPS"},
+    {"--https", "ADDRESS", "listen.https", "Address to listen on for HTTPS, such as :443"},
     {"--irc", "ADDRESS", "listen.irc", "Address to listen on for IRC"},
     {"--ircs", "ADDRESS", "listen.ircs", "Address to listen on for IRC with TLS"},
     {"--processes", "N", "relay.processes", "Serving processes (default: one per core)"},
@@ -46,7 +47,7 @@ static const struct argp_option own_options[] = {
 #define N_OWN_OPTIONS (sizeof(own_options) / sizeof(own_options[0]))
 
 struct arguments {
-    const char *config_path;
+    const char *config_path, *token_path;
     const char *acme_name, *acme_url;
     const char *row; /* NULL: not a serving process of a parent */
     struct config_flag flags[N_OPTION_FLAGS];
@@ -73,9 +74,9 @@ static error_t parse(int key, char *arg, struct argp_state *state)
     case KEY_ROW:
         a->row = arg;
         return 0;
-    case KEY_TOKEN_FILE: /* the environment reads files of secrets as people save them */
-        (void)unsetenv("WEIR_RELAY_TOKEN");
-        return setenv("WEIR_RELAY_TOKEN_FILE", arg, 1) == 0 ? 0 : ENOMEM;
+    case KEY_TOKEN_FILE:
+        a->token_path = arg;
+        return 0;
     case ARGP_KEY_ARG:
         argp_error(state, "unexpected argument '%s'; `weir relays` manages the relays of a site",
                    arg);
@@ -108,12 +109,27 @@ static bool parse_arguments(int argc, char **argv, struct arguments *a)
     return argp_parse(&argp, argc, argv, 0, NULL, a) == 0;
 }
 
+static int load(const struct arguments *a, struct config *config, struct error *err)
+{
+    char token[sizeof(config->relay_token)];
+    struct config_flag flags[N_OPTION_FLAGS + 1] = {0};
+    struct error why = {0};
+    memcpy(flags, a->flags, sizeof(a->flags));
+    if (a->token_path != NULL) {
+        if (config_relay_read_token(a->token_path, token, sizeof(token), &why) != 0) {
+            return error_set(err, WEIR_ECONFIG, "--token-file: %.200s", why.text);
+        }
+        flags[N_OPTION_FLAGS] = (struct config_flag){"--token-file", "relay.token", token};
+    }
+    return config_load_relay(config_relay_path(a->config_path), flags, N_OPTION_FLAGS + 1, config,
+                             err);
+}
+
 static int configure(const struct arguments *a, struct config *config, struct error *err)
 {
     int rc = a->row != NULL ? child_open(a->row, err) : 0;
     if (rc == 0 && !child_copy_config(config)) {
-        rc = config_load_relay(config_relay_path(a->config_path), a->flags, N_OPTION_FLAGS, config,
-                               err);
+        rc = load(a, config, err);
     }
     rc = rc == 0 ? certificate_configure(config, a->acme_name, a->acme_url, err) : rc;
     return rc == 0 && child_is_open() ? child_fit_config(config, err) : rc;

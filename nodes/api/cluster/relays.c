@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/address.h"
+#include "base/admission.h"
 #include "config/relay.h"
 #include "nodes/api/moderation/staff.h"
 #include "nodes/api/request.h"
@@ -83,6 +84,12 @@ static void parse_url(struct api_request *req, struct addition *a)
         api_error(req, 400, "malformed", "public: %s", why.text);
         return;
     }
+    if (strcmp(a->url.at.host, "0.0.0.0") == 0 || strcmp(a->url.at.host, "::") == 0) {
+        api_error(req, 400, "malformed",
+                  "public: viewers can't reach %s; expected the machine's name or address",
+                  a->url.at.host);
+        return;
+    }
     (void)snprintf(a->public_url, sizeof(a->public_url), "%s://%.160s",
                    a->url.secure ? "https" : "http", ADDRESS_TEXT(a->url.at.host, a->url.at.port));
     char *port = strrchr(a->public_url, ':');
@@ -91,11 +98,19 @@ static void parse_url(struct api_request *req, struct addition *a)
     }
 }
 
+static bool is_loopback(const struct config_address *at)
+{
+    bool loopback = false;
+    (void)address_key(ADDRESS_TEXT(at->host, at->port), &loopback);
+    return loopback;
+}
+
+/* On loopback, plain HTTP is safe, and the certificate is usually self-signed. */
 static void put_node_url(struct bytes *out, const struct config_node *n)
 {
     if (n->public_url[0] != '\0') {
         bytes_printf(out, "%s", n->public_url);
-    } else if (n->https.port != 0) {
+    } else if (n->https.port != 0 && !(is_loopback(&n->https) && is_loopback(&n->http))) {
         bytes_printf(out, "https://%s", ADDRESS_TEXT(n->https.host, n->https.port));
     } else {
         bytes_printf(out, "http://%s", ADDRESS_TEXT(n->http.host, n->http.port));

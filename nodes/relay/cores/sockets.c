@@ -52,7 +52,9 @@ static int open_port(struct sockets *sockets, struct shared *shared, unsigned po
         rc = shared_port_open(at->host, at->port, shared->n_processes, p->fds, &why);
     }
     if (rc != 0) {
-        return error_set(err, rc, "%s: %.200s", shared_port_option(port), why.text);
+        const char *advice = "; run as root, or choose a port from 1024 on";
+        return error_set(err, rc, "%s: %.160s%s", shared_port_option(port), why.text,
+                         rc == -EACCES ? advice : "");
     }
     p->n = shared->n_processes;
     return 0;

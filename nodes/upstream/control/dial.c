@@ -72,7 +72,7 @@ static const char *describe(int status)
     case WEIR_ENOTFOUND:
         return "has a host name that was not found";
     case WEIR_EAUTH:
-        return "has no certificate that this relay trusts; check its name, and relay.ca";
+        return "has no certificate that this relay trusts, or no HTTPS; check --cluster and --ca";
     case 401:
         return "does not know this relay's token; check the token and --cluster, or get a new "
                "token with `weir relays add`";

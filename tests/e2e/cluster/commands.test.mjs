@@ -276,7 +276,20 @@ command('relay', async (run) => {
   const [port] = await freePorts(1);
   const url = `http://127.0.0.1:${port}`;
   const file = join(cluster.dir, 'relay.token');
-  writeFileSync(file, await cluster.cli('relays', 'add', 'own', '--public', url));
+  const own = (await cluster.cli('relays', 'add', 'own', '--public', url)).trim();
+  for (const [path, text, reason] of [
+    [file, '\n', /--token-file: .*relay.token is empty/],
+    [file, `Save this token:\n${own}\n`, /--token-file: .*relay.token: expected only the token/],
+    [`${file}.gone`, own, /--token-file: .*relay.token.gone/],
+    [own, own, /--token-file: .*not the token itself/],
+  ]) {
+    writeFileSync(file, text);
+    const child = new Child(weir, ['relay', '--token-file', path], { stdio: 'pipe' });
+    assert.equal((await child.ended).code, 2);
+    assert.match(child.err, reason);
+    assert.ok(!child.err.includes(own));
+  }
+  writeFileSync(file, `\ufeff"${own}"\r\n`);
   const options = ['--cluster', n1.inner, '--token-file', file, '--http', `127.0.0.1:${port}`];
   const pidFile = join(cluster.dir, 'relay.pid');
   const wrapper = ['sh', '-c', 'echo $$ >"$0" && exec "$@"', pidFile];

@@ -82,11 +82,20 @@ test('all nodes list the same relays, and refuse bad ones', async () => {
     [{ name: 'r9', public: `${near.http}/` }, /409.*r1 has this address/],
     [{ name: 'r 9', public: 'https://a.example.org' }, /400.*name: expected/],
     [{ name: 'r9', public: 'https://a.example.org/live' }, /400.*without a path/],
+    [{ name: 'r9', public: 'http://0.0.0.0:8080' }, /400.*viewers can't reach 0.0.0.0/],
     [{ name: 'r9', public: 'a.org', region: 'eu', upstream_region: 'EU' }, /400.*from itself/],
   ]) {
     await assert.rejects(cluster.admin('POST', '/api/admin/relays', body), reason);
   }
   await assert.rejects(cluster.admin('DELETE', '/api/admin/relays/r9'), /404.*no such relay/);
+});
+
+test('the command for a relay avoids self-signed certificates on loopback', async () => {
+  const body = { name: 'local', public: 'http://localhost:8610' };
+  const { command } = await cluster.admin('POST', '/api/admin/relays', body);
+  await cluster.admin('DELETE', '/api/admin/relays/local');
+  const urls = cluster.nodes.map((node) => node.inner).join();
+  assert.equal(command, `weir relay --cluster ${urls} --token-file relay.token --http :8610`);
 });
 
 test('a token gives the rights of a viewer, and only the relay itself gets a link', async () => {
