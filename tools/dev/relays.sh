@@ -47,6 +47,8 @@ relay_start() {
     spawn "$name" "$WEIR" relay --config "$UP/$name/relay.conf"
 }
 
+relay_is_revoked() { [[ $(curl -s -m 2 "$(relay_url "$1")/readyz") == *revoked* ]]; }
+
 relay_wait() {
     for _ in $(seq 300); do
         if curl -fs -m 2 -o /dev/null "$(relay_url "$1")/readyz"; then return; fi
@@ -69,7 +71,10 @@ relays_up() {
             rm "$UP/$name.pid"
         fi
     done
-    for i in $(seq "$1"); do runs "r$i" || relay_start "r$i"; done
+    for i in $(seq "$1"); do
+        if runs "r$i" && relay_is_revoked "r$i"; then stop "r$i"; fi
+        runs "r$i" || relay_start "r$i"
+    done
     for i in $(seq "$1"); do relay_wait "r$i"; done
 }
 
