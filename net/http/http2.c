@@ -233,6 +233,16 @@ static void flush_later(struct http2 *h)
     env_defer(h->conn->server->env, &h->flush, on_flush);
 }
 
+/* Clients repeat the requests above the one that it names (RFC 9113, section 6.8). */
+static void submit_goaway(struct http2 *h)
+{
+    if (!h->leaving) {
+        h->leaving = true;
+        int32_t last = nghttp2_session_get_last_proc_stream_id(h->session);
+        (void)nghttp2_submit_goaway(h->session, 0, last, NGHTTP2_NO_ERROR, NULL, 0);
+    }
+}
+
 static void reply_hold(struct http2_stream *s, struct http_reply *reply)
 {
     struct http2 *h = s->h2;
@@ -307,11 +317,8 @@ void http2_answer(struct http_exchange *ex, const struct http_answer *a)
         reply->len = a->len;
         reply_hold(s, reply);
     }
-    if (server->is_leaving && !h->leaving) {
-        h->leaving = true;
-        /* Clients repeat the requests above this one (RFC 9113, section 6.8). */
-        int32_t last = nghttp2_session_get_last_proc_stream_id(h->session);
-        (void)nghttp2_submit_goaway(h->session, 0, last, NGHTTP2_NO_ERROR, NULL, 0);
+    if (server->is_leaving) {
+        submit_goaway(h);
     }
     if (ex->flow == NULL) {
         answered(s, ex);
@@ -597,6 +604,14 @@ void http2_read(struct http2 *h, const uint8_t *data, size_t n)
         (void)nghttp2_session_terminate_session(h->session, NGHTTP2_PROTOCOL_ERROR);
     }
     flush(h);
+}
+
+void http2_leave(struct http2 *h)
+{
+    if (!is_gone(h)) {
+        submit_goaway(h);
+        flush(h);
+    }
 }
 
 void http2_abort(struct http2 *h)

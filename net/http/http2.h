@@ -11,6 +11,9 @@ enum http2_preface http2_preface(const uint8_t *data, size_t n);
 /* Takes over the connection and its bytes so far; on failure it is closed. */
 void http2_begin(struct http_conn *conn);
 void http2_read(struct http2 *h, const uint8_t *data, size_t n);
+/* Before the connection is closed: sends GOAWAY, if the socket accepts it at once. Not from a
+ * handler. */
+void http2_leave(struct http2 *h);
 /* The connection is closed: tells the handlers of open requests. */
 void http2_abort(struct http2 *h);
 /* After http2_abort, outside of http2_read. May be NULL. */

@@ -5,6 +5,7 @@
 #include <time.h>
 
 #include "base/descriptors.h"
+#include "net/http/http2.h"
 #include "net/http/internal.h"
 #include "net/http/retire.h"
 
@@ -253,7 +254,11 @@ void http_server_close(struct http_server *server, void (*cb)(void *data), void 
     env_timer_stop(&server->timer);
     LIST_FOREACH(it, &server->conns)
     {
-        conn_close(list_entry(it, struct http_conn, all)); /* freed later, in a callback */
+        struct http_conn *c = list_entry(it, struct http_conn, all);
+        if (c->h2 != NULL) {
+            http2_leave(c->h2);
+        }
+        conn_close(c); /* freed later, in a callback */
     }
     server_maybe_finish(server);
 }

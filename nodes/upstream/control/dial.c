@@ -11,6 +11,7 @@
 #include "base/backoff.h"
 #include "base/metrics.h"
 #include "nodes/upstream/control/priv.h"
+#include "nodes/upstream/siblings.h"
 
 #define RENEW_US       250000
 #define TIMEOUT_MIN_US 750000
@@ -106,6 +107,9 @@ static void note_trouble(struct control *c, int status)
                    ADDRESS_TEXT(c->hop.at.host, c->hop.at.port), describe(status), code);
     bool is_news = refused && !c->token_refused;
     c->token_refused = refused;
+    if (upstream_process()->is_front) {
+        return; /* the log is the node's, which says itself that it stops or has no quorum */
+    }
     if (log_throttle_pass(&c->complaints, env_now_ns(c->upstream->env), COMPLAIN_NS) || is_news) {
         log_warn("relay_link_failed", "reason=\"%s\"", c->trouble);
     }
