@@ -1,29 +1,13 @@
 #include "nodes/relay/cores/shared.h"
 
-#include <stdlib.h>
-#include <string.h>
+#include <stdio.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "config/table.h"
 
-#define FOLDER_NAME "/weir-XXXXXX"
 #define MEMORY_SIZE (sizeof(struct shared) + sizeof(struct config))
-
-/* systemd sets the first variable. A read-only container can still write to /dev/shm. */
-static const char *temporary_folder(void)
-{
-    const char *paths[] = {getenv("RUNTIME_DIRECTORY"), getenv("TMPDIR"), "/tmp", "/dev/shm"};
-    for (size_t i = 0; i < sizeof(paths) / sizeof(paths[0]); i++) {
-        const char *path = paths[i];
-        if (path != NULL && path[0] == '/' && access(path, W_OK) == 0 &&
-            strlen(path) + sizeof(FOLDER_NAME) <= SHARED_FOLDER_MAX) {
-            return path;
-        }
-    }
-    return "/tmp";
-}
 
 int shared_create(struct env *env, struct shared **ret_shared, int *ret_fd, struct error *err)
 {
@@ -34,14 +18,6 @@ int shared_create(struct env *env, struct shared **ret_shared, int *ret_fd, stru
     }
     if (shared == MAP_FAILED) {
         int rc = error_errno(err, "relay.processes: shared memory");
-        (void)close(fd);
-        return rc;
-    }
-    (void)snprintf(shared->folder, sizeof(shared->folder), "%s" FOLDER_NAME, temporary_folder());
-    if (mkdtemp(shared->folder) == NULL) {
-        int rc = error_errno(err, "relay.processes needs a writable folder; set TMPDIR: %s",
-                             temporary_folder());
-        (void)munmap(shared, MEMORY_SIZE);
         (void)close(fd);
         return rc;
     }
@@ -59,7 +35,6 @@ int shared_create(struct env *env, struct shared **ret_shared, int *ret_fd, stru
 void shared_destroy(struct shared *shared)
 {
     if (shared != NULL) {
-        (void)rmdir(shared->folder);
         (void)munmap(shared, MEMORY_SIZE);
     }
 }

@@ -58,9 +58,9 @@ struct shared {
     /* The parent's `struct config` follows. Only processes of the same program read it. */
 };
 
-/* Creates the memory and the folder. The caller closes `ret_fd`. */
+/* Creates the memory, without a folder. The caller closes `ret_fd`. */
 int shared_create(struct env *env, struct shared **ret_shared, int *ret_fd, struct error *err);
-/* Removes the folder, which must be empty. May be NULL. */
+/* May be NULL. */
 void shared_destroy(struct shared *shared);
 /* In a serving process. WEIR_EVERSION. */
 int shared_map(struct shared **ret_shared, struct error *err);

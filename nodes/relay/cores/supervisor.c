@@ -11,6 +11,7 @@
 #include "base/logging.h"
 #include "base/metrics.h"
 #include "nodes/relay/cores/scrape.h"
+#include "nodes/relay/cores/socket_folder.h"
 #include "nodes/relay/cores/sockets.h"
 
 #define OWN_PROGRAM    "/proc/self/exe"
@@ -50,6 +51,7 @@ struct supervisor {
     struct supervisor_options options;
     struct shared *shared;
     int shared_fd;
+    struct socket_folder folder;
     struct sockets sockets;
     struct scrape *scrape;
     struct env_timer tick, advance;
@@ -286,9 +288,11 @@ static int open_all(struct supervisor *s, struct error *err)
         return error_errno(err, "relay.processes: " OWN_PROGRAM);
     }
     int rc = shared_create(s->env, &s->shared, &s->shared_fd, err);
+    rc = rc == 0 ? socket_folder_create(&s->folder, err) : rc;
     if (rc != 0) {
         return rc;
     }
+    memcpy(s->shared->folder, s->folder.path, sizeof(s->shared->folder));
     *shared_config(s->shared) = *s->options.config;
     s->shared->n_processes = config_processes(s->options.config);
     if (s->options.arguments == NULL) {
@@ -398,5 +402,6 @@ void supervisor_free(struct supervisor *s)
         (void)close(s->shared_fd);
     }
     shared_destroy(s->shared);
+    socket_folder_remove(&s->folder);
     free(s);
 }

@@ -12,6 +12,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { get } from 'node:http';
+import { connect as connectHttp2 } from 'node:http2';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
@@ -263,4 +264,46 @@ test('the processes end with their parent, and remove their sockets', async () =
   await relay.kill();
   await until('their end', () => !children.some(runs));
   assert.ok(!existsSync(join(temporary, folder)));
+});
+
+test('a start removes the sockets of a relay that was killed whole, and no others', async () => {
+  const start = async (server) => {
+    const before = logged(server, 'relay_process_serving');
+    server.start();
+    await until('two processes', () => logged(server, 'relay_process_serving') === before + 2);
+  };
+  await start(relay);
+  const [left] = readdirSync(temporary);
+  const children = pids(relay);
+  for (const pid of [relay.process.pid, ...children]) process.kill(pid, 'SIGSTOP');
+  for (const pid of children) process.kill(pid, 'SIGKILL');
+  await relay.kill();
+  await until('their end', () => !children.some(runs));
+  assert.deepEqual(readdirSync(temporary), [left]);
+
+  await start(relay);
+  const folders = readdirSync(temporary);
+  assert.ok(folders.length === 1 && folders[0] !== left);
+  const second = new Child(weir, ['relay', '--config', relay.config], {
+    env: { ...process.env, ...relay.env },
+  });
+  await second.ended;
+  assert.deepEqual(readdirSync(temporary), folders);
+});
+
+test('a relay and a node that stop send GOAWAY on idle connections', async () => {
+  for (const server of [relay, node]) {
+    const url = `https://127.0.0.1:${server.ports.https}`;
+    const session = connectHttp2(url, { rejectUnauthorized: false }).on('error', () => {});
+    const end = new Promise((done) => {
+      session.on('goaway', (code, last) => done({ code, last })).on('close', done);
+    });
+    const stream = session.request({ ':path': '/healthz' }).resume();
+    await once(stream, 'close');
+    await server.kill('SIGTERM');
+    assert.deepEqual(await end, { code: 0, last: stream.id });
+    session.destroy();
+  }
+  assert.equal(logged(node, 'relay_link_failed'), 0);
+  assert.deepEqual(readdirSync(temporary), []);
 });
