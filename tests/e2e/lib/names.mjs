@@ -8,7 +8,7 @@ const DOMAIN = 'weir.test';
 export const PUBLIC_ADDRESS = '127.0.0.1';
 
 export const publicName = (label) => `${label}.${DOMAIN}`;
-const isPublicName = (host) => typeof host === 'string' && host.endsWith(`.${DOMAIN}`);
+export const isPublicName = (host) => typeof host === 'string' && host.endsWith(`.${DOMAIN}`);
 
 let pem;
 

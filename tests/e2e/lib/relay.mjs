@@ -1,18 +1,36 @@
 // Relays for a test cluster. A relay has the members of a node that viewers use, so the helpers for
 // chat, HLS and browsers take either.
 import { spawn } from 'node:child_process';
-import { closeSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs';
+import {
+  appendFileSync,
+  closeSync,
+  existsSync,
+  mkdirSync,
+  openSync,
+  readFileSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { freePorts, until, weir } from './cluster.mjs';
-import { publicCertificate, publicName } from './names.mjs';
+import { isPublicName, PUBLIC_ADDRESS, publicCertificate, publicName } from './names.mjs';
 import { PROXY_ADDRESS } from './nginx.mjs';
+
+/** Adds the names to the hosts file that the cluster's relays share. Returns the words behind which
+ * a program uses that file. They need root. */
+function resolving(cluster, names) {
+  const hosts = join(cluster.dir, 'relay-hosts');
+  if (!existsSync(hosts)) writeFileSync(hosts, `${readFileSync('/etc/hosts', 'utf8')}\n`);
+  appendFileSync(hosts, `${PUBLIC_ADDRESS} ${names.join(' ')}\n`);
+  return ['unshare', '--mount', 'sh', '-c', 'mount --bind "$0" /etc/hosts && exec "$@"', hosts];
+}
 
 export class Relay {
   /** Resolves when the relay is ready. It ends with its cluster. Options:
    * - `config`: more lines of its configuration.
    * - `processes`: its `relay.processes`; by default `process` itself serves.
    * - `region`, `upstreamRegion`: as for `weir relays add`.
-   * - `https`: viewers reach it at a public name, with TLS.
+   * - `https`: viewers and other such relays reach it at a public name, with TLS.
+   * - `address`: they reach it at this address of the machine, without TLS.
    * - `cluster`: the URLs at which it reaches nodes; by default their own HTTP ports. */
   static async start(cluster, options = {}) {
     const relay = await Relay.create(cluster, options);
@@ -40,7 +58,12 @@ export class Relay {
     const [http, https, irc] = await freePorts(3);
     relay.ports = { http, https, irc };
     relay.inner = `http://127.0.0.1:${http}`;
-    relay.http = options.https ? `https://${publicName(relay.name)}:${https}` : relay.inner;
+    relay.http = `http://${options.address ?? '127.0.0.1'}:${http}`;
+    if (options.https) {
+      relay.http = `https://${publicName(relay.name)}:${https}`;
+      const names = [relay.http, ...(options.cluster ?? [])].map((url) => new URL(url).hostname);
+      relay.wrapper = resolving(cluster, names.filter(isPublicName));
+    }
     relay.ws = `${relay.http.replace('http', 'ws')}/chat`;
     relay.token = await relay.add(options);
     mkdirSync(relay.dir);
@@ -73,7 +96,7 @@ export class Relay {
       `relay.token = ${this.token}`,
       `relay.processes = ${processes}`,
       `node.data = ${join(this.dir, 'data')}`,
-      `listen.http = 127.0.0.1:${this.ports.http}`,
+      `listen.http = ${options.address ? '0.0.0.0' : '127.0.0.1'}:${this.ports.http}`,
       `listen.irc = 127.0.0.1:${this.ports.irc}`,
     ];
     if (https) {
@@ -86,7 +109,7 @@ export class Relay {
   }
 
   /** `wrapper` are words before the program, `more` are words behind its arguments. */
-  start({ wrapper = [], more = [] } = {}) {
+  start({ wrapper = this.wrapper ?? [], more = [] } = {}) {
     const out = openSync(this.log, 'a');
     const options = { stdio: ['ignore', out, out], env: { ...process.env, ...this.env } };
     const [program, ...args] = [...wrapper, weir, 'relay', '--config', this.config, ...more];
@@ -153,7 +176,7 @@ export function relaysInFront(cluster) {
   return async () => {
     for (const [i, node] of cluster.nodes.entries()) {
       const config = `http.trusted_proxies = ${PROXY_ADDRESS}`;
-      // In one region they would look up each other's public names, which no resolver knows.
+      // In one region they would steer viewers to each other, and fetch from each other's node.
       const options = { cluster: [node.inner], region: node.name, https: true, config };
       const relay = await Relay.create(cluster, options);
       if (taken[i].length > 0) {

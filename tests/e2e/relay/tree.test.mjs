@@ -1,4 +1,5 @@
-// Relays form a tree, viewers are steered and counted once, and the page survives its relay.
+// Relays form a tree over TLS, viewers are steered and counted once, and the page survives its
+// relay.
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { appendFileSync } from 'node:fs';
@@ -68,14 +69,14 @@ function untilFetchedOnce(relays) {
 
 before(async () => {
   cluster = await Cluster.start(CONFIG, undefined, 3, {
-    direct: 'relays resolve no test names',
+    direct: 'relays resolve no test names of nodes',
     prepare: (node) => node.name === 'n3' && appendFileSync(node.config, '\nrelay.processes = 1\n'),
   });
   const { key } = await cluster.channel('alice', 'A quiet evening');
   stream = publish(`${cluster.nodes[0].rtmp}/${key}`, undefined, 'testsrc2=size=160x90:rate=15');
   bob = await until('an account', () => signUp('bob'));
-  await Relay.startMany(cluster, 3, { region: 'near' });
-  far = await Relay.start(cluster, { region: 'far', upstreamRegion: 'near' });
+  await Relay.startMany(cluster, 3, { region: 'near', https: true });
+  far = await Relay.start(cluster, { region: 'far', upstreamRegion: 'near', https: true });
   order = await until('three relays', async () => {
     const relays = await relaysFor(cluster.nodes[0]);
     return relays.length === 3 && relays;
