@@ -8,6 +8,7 @@
 
 #include "base/logging.h"
 #include "base/metrics.h"
+#include "net/http/relayed.h"
 #include "nodes/api/accounts/password.h"
 #include "nodes/api/accounts/session.h"
 #include "nodes/api/site.h"
@@ -251,13 +252,36 @@ static void send_to_provider(struct api_request *req)
     bytes_close(&place);
 }
 
+/* A cookie of a relay's host would not reach the address to which the provider returns. So the
+ * browser begins again there, once. False: it begins here. */
+static bool move_from_relay(struct api_request *req)
+{
+    char site[CONFIG_URL_MAX], asked[CONFIG_URL_MAX], place[LOCATION_MAX];
+    if (req->api->oidc == NULL || req->ex == NULL || !http_is_relayed(req->ex) ||
+        api_query(req, "moved") != NULL || !http_origin(req->ex, asked, sizeof(asked))) {
+        return false;
+    }
+    site_return_url(req, site);
+    if (strcmp(site, asked) == 0) {
+        return false;
+    }
+    (void)snprintf(place, sizeof(place), "%s/api/oidc/login?moved=1", site);
+    api_redirect(req, place, "");
+    return true;
+}
+
+static void get_login(struct api_request *req)
+{
+    if (!move_from_relay(req)) {
+        req->counters = logins; /* only a failure ends the log-in here */
+        API_STEPS(req, load_metadata, send_to_provider);
+    }
+}
+
 /* Connecting an account is no GET: another site could send a user here while logged in to the
  * provider as another person. */
 static void begin_visit(struct api_request *req)
 {
-    if (!is_script(req)) {
-        req->counters = logins; /* only a failure ends the log-in here */
-    }
     API_STEPS(req, load_metadata, send_to_provider);
 }
 
@@ -466,7 +490,7 @@ static void delete_connection(struct api_request *req)
 }
 
 const struct endpoint api_oidc[] = {
-    API_ROW("GET", "/api/oidc/login", API_ANYONE, begin_visit, "",
+    API_ROW("GET", "/api/oidc/login", API_ANYONE, get_login, "moved?",
             "sends the browser to the provider"),
     API_ROW("GET", "/api/oidc/return", API_ANYONE, get_return, "code, state",
             "where the provider sends it back"),

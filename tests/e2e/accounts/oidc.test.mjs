@@ -6,6 +6,7 @@ import { Cluster, freePorts, until } from '../lib/cluster.mjs';
 import { counted } from '../lib/metrics.mjs';
 import { Person, signUpReady } from '../lib/people.mjs';
 import { openProvider } from '../lib/provider.mjs';
+import { Relay } from '../lib/relay.mjs';
 
 let cluster, provider, browser, port;
 const client = { client_id: 'weir', client_secret: 'a secret: with / and +' };
@@ -59,6 +60,21 @@ test('a person of the provider signs up once, and logs in on any node', async ()
   await page.getByText('ada, ada@example.org').waitFor();
   await context.close();
   await counted(cluster, 'weir_logins_total{method="oidc",result="succeeded"}');
+});
+
+test('a log-in that begins at a relay ends at the address that the provider knows', async () => {
+  const [node] = cluster.nodes;
+  const relay = await Relay.start(cluster, { https: true, cluster: [node.inner] });
+  const follow = async (url) => (await fetch(url, { redirect: 'manual' })).headers.get('location');
+  const moved = `${node.https}/api/oidc/login?moved=1`;
+  await until('the move', async () => await follow(`${relay.http}/api/oidc/login`) === moved);
+  await until('no second move', async () =>
+    (await follow(`${relay.http}/api/oidc/login?moved=1`)).startsWith(`http://127.0.0.1:${port}/`));
+  const answer = await fetch(moved, { redirect: 'manual' });
+  assert.match(answer.headers.get('set-cookie'), /^weir_visit=/);
+  const { searchParams } = new URL(answer.headers.get('location'));
+  assert.equal(searchParams.get('redirect_uri'), `${node.https}/api/oidc/return`);
+  await relay.kill();
 });
 
 test('an account with a password connects, and then logs in with the provider', async () => {
