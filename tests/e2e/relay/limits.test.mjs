@@ -72,7 +72,7 @@ test('a node and a parent lift their limits for the address of a relay only', as
   for (const server of [node, parent, child]) assert.equal(await isExempt(server, ANN), false);
 });
 
-test("a relay limits a viewer's chat connections; the node does not limit the relay's", async () => {
+test("a relay limits a viewer's chat connections, and a node not a relay's", async () => {
   await until('two viewers who are logged in, and a refusal', async () => {
     const chats = [];
     const open = async (localAddress, token) => {
