@@ -51,6 +51,18 @@ void ring_trim(struct ring *r, uint64_t number)
     }
 }
 
+void ring_release(struct ring *r)
+{
+    ring_trim(r, r->head);
+    free(r->data);
+    free(r->frames);
+    r->data = NULL;
+    r->frames = NULL;
+    r->size = 0;
+    r->n_frames = 0;
+    r->end = 0;
+}
+
 static int grow_frames(struct ring *r)
 {
     uint32_t n = r->n_frames == 0 ? FRAMES_FIRST : 2 * r->n_frames;

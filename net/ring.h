@@ -33,6 +33,13 @@ int ring_append(struct ring *ring, int64_t offset, const void *header, size_t he
                 const void *payload, size_t payload_len);
 /* Drops the frames below `number`, so that the ring need not grow. */
 void ring_trim(struct ring *ring, uint64_t number);
+/* Drops all frames and frees their memory. Numbers continue. */
+void ring_release(struct ring *ring);
+/* Bytes that it has allocated. */
+static inline size_t ring_memory(const struct ring *ring)
+{
+    return ring->size + ring->n_frames * sizeof(struct ring_frame);
+}
 /* Number of the first frame with an offset above `after`; head when there is none. */
 uint64_t ring_find(const struct ring *ring, int64_t after);
 /* Bytes of whole frames from `number` (tail <= number < head), contiguous, at most `cap` or one

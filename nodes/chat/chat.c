@@ -2,6 +2,7 @@
  * and ports. */
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "nodes/chat/feed/server.h"
 #include "nodes/chat/irc/irc.h"
@@ -10,7 +11,9 @@
 #include "nodes/chat/policy.h"
 
 #define PING_INTERVAL_MS 30000
-#define PATIENCE_S       10 /* a client that reads nothing for this long is slow */
+#define PATIENCE_S       10                  /* a client that reads nothing for this long is slow */
+#define RING_BYTES_MAX   ((size_t)256 << 20) /* of all rooms, ... */
+#define FULL_RINGS_MIN   16                  /* ... unless so many full rings need more */
 
 uint64_t chat_hash(const struct chat *chat, const char *text)
 {
@@ -148,6 +151,9 @@ static int chat_start(struct node *node, void **ret_state, struct error *err)
     bytes_init(&chat->scratch, CHAT_EVENT_MAX);
     list_init(&chat->submissions);
     bytes_init(&chat->frame, CHAT_OUT_MAX);
+    list_init(&chat->rings);
+    chat->ring_bytes_max =
+        MAX(RING_BYTES_MAX, FULL_RINGS_MIN * ((size_t)node->config->chat_ring_kib << 10));
     list_init(&chat->contested);
     list_init(&chat->trials);
     list_init(&chat->ircs);

@@ -75,7 +75,8 @@ struct room {
     uint8_t format;
     struct sample sample;
     struct ring ring;
-    int64_t redacted; /* frames up to this offset may have text that was deleted since */
+    struct list in_rings; /* while the ring has memory */
+    int64_t redacted;     /* frames up to this offset may have text that was deleted since */
     struct sub **subs;
     uint32_t n_subs, cap_subs;
     struct list followers;
@@ -130,6 +131,8 @@ struct chat {
     struct arrivals arrivals;
     struct view_listener listener, accounts;
     struct map rooms;
+    struct list rings; /* rooms; the one with the oldest last event first */
+    size_t ring_bytes, ring_bytes_max;
     struct map users;    /* connections, by the user of their last log-in */
     struct map readings; /* requests that wait for the source, by connection */
     struct list submissions;
@@ -250,6 +253,9 @@ int room_get(struct chat *chat, const char *name, uint8_t format, struct room **
 void room_release(struct room *room);
 /* True when the ring has every event above `after`, as it reads now. `room` may be NULL. */
 bool room_holds(const struct room *room, int64_t after);
+/* Frees the ring's frames. Readers that lack some of them lag. */
+void room_release_ring(struct room *room);
+/* May release the rings of other rooms. */
 void room_append(struct room *room, int64_t offset, const struct bytes *json);
 /* Also moves the connection to this format of its rooms. */
 int conn_set_format(struct conn *conn, uint8_t format);
@@ -295,6 +301,8 @@ void rooms_publish(struct chat *chat, const char *name, const struct room_event 
 void rooms_outdate(struct chat *chat, const char *name, int64_t offset);
 /* The same for all events so far, of all rooms. */
 void rooms_outdate_all(struct chat *chat);
+/* The source continues at this position, which may be before or behind the rings' events. */
+void rooms_restart(struct chat *chat, const char *name, int64_t position);
 /* The channel was closed or suspended: everyone leaves. `reason` is for those who join again. */
 void rooms_end(struct chat *chat, const char *name, const char *reason);
 

@@ -76,6 +76,14 @@ void rooms_outdate_all(struct chat *chat)
     }
 }
 
+void rooms_restart(struct chat *chat, const char *name, int64_t position)
+{
+    for (struct room *room = NULL; (room = room_next(chat, name, room)) != NULL;) {
+        room_release_ring(room);
+        room->ring.whole_from = position + 1;
+    }
+}
+
 /* The room may end with its last member. */
 static void remove_members(struct room *room, const char *name)
 {

@@ -63,6 +63,7 @@ int room_get(struct chat *chat, const char *name, uint8_t format, struct room **
     room->timer.data = room;
     room->defer.data = room;
     list_init(&room->followers);
+    list_init(&room->in_rings);
     const struct config *config = chat->node->config;
     ring_init(&room->ring, config->chat_ring_messages, (size_t)config->chat_ring_kib << 10,
               chat->source->position(room) + 1);
@@ -76,12 +77,19 @@ bool room_holds(const struct room *room, int64_t after)
     return room != NULL && after + 1 >= room->ring.whole_from && after >= room->redacted;
 }
 
+void room_release_ring(struct room *room)
+{
+    room->chat->ring_bytes -= ring_memory(&room->ring);
+    ring_release(&room->ring);
+    list_remove(&room->in_rings);
+}
+
 static void room_free(struct room *room)
 {
     env_timer_close(&room->timer);
     env_defer_cancel(&room->defer);
     map_remove(&room->chat->rooms, &room->link);
-    ring_close(&room->ring);
+    room_release_ring(room);
     free(room->subs);
     free(room);
 }
@@ -219,6 +227,22 @@ static void frame_put(struct bytes *out, const struct room *room, const struct b
     bytes_close(&lines);
 }
 
+/* Above the limit for all rings, those of the quietest rooms go. Their readers usually have all
+ * frames already, and those who resume read the source. */
+static int store_frame(struct room *room, int64_t offset, const struct bytes *frame)
+{
+    struct chat *chat = room->chat;
+    chat->ring_bytes -= ring_memory(&room->ring);
+    int rc = ring_append(&room->ring, offset, "", 0, frame->data, frame->len);
+    chat->ring_bytes += ring_memory(&room->ring);
+    list_remove(&room->in_rings);
+    while (chat->ring_bytes > chat->ring_bytes_max && !list_empty(&chat->rings)) {
+        room_release_ring(list_entry(list_next(&chat->rings), struct room, in_rings));
+    }
+    list_push_back(&chat->rings, &room->in_rings);
+    return rc;
+}
+
 void room_append(struct room *room, int64_t offset, const struct bytes *json)
 {
     struct bytes *frame = &room->chat->frame;
@@ -226,7 +250,7 @@ void room_append(struct room *room, int64_t offset, const struct bytes *json)
     frame_put(frame, room, json);
     int rv = bytes_error(frame);
     if (rv == 0 && frame->len > 0) {
-        rv = ring_append(&room->ring, offset, "", 0, frame->data, frame->len);
+        rv = store_frame(room, offset, frame);
     }
     if (rv < 0) {
         log_error("chat_ring_append_failed", "room=%s offset=%lld error=\"%s\"", room->name,

@@ -28,6 +28,7 @@ METRIC_STATIC(counter, questions_sent, "weir_relay_chat_questions_total",
 #define ROUND_TICKS        10  /* a round checks the use and the route of every mirror, ... */
 #define ROUND_STEP_MAX     200 /* ... but at most so many in a tick */
 #define RESERVED_QUESTIONS 2   /* for the newest page and the state, which every crowd needs */
+#define TIME_MS_MAX        (INT64_MAX / 2000) /* sampling counts in microseconds */
 #define CLOSE_RESTART      1012
 #define CLOSE_TRY_AGAIN    1013
 
@@ -365,6 +366,9 @@ static int on_ready(struct mirror *m, const struct feed_frame *frame)
     if (rc < 0) {
         return rc;
     }
+    if (!m->has_position) { /* closing connections may keep the rooms of an earlier mirror */
+        rooms_restart(m->mirrors->chat, m->name, frame->offset);
+    }
     m->state = MIRROR_LIVE;
     m->has_position = true;
     m->failures = 0;
@@ -390,7 +394,8 @@ static int on_event(struct mirror *m, const struct feed_frame *frame)
     const struct room_event event = {frame->offset, frame->number, frame->detail,
                                      feed_text(frame->body, frame->body_len)};
     if (!m->has_position || event.offset <= kept_position(&m->kept) || event.offset == INT64_MAX ||
-        event.json.len == 0 || event.json.len > CHAT_EVENT_MAX) {
+        event.json.len == 0 || event.json.len > CHAT_EVENT_MAX || event.time_ms < 0 ||
+        event.time_ms > TIME_MS_MAX) {
         return WEIR_EPROTO;
     }
     metric_add(events_received, 1);

@@ -19,9 +19,16 @@ static int64_t number(const json_t *e, const char *name)
     return json_integer_value(json_object_get(e, name));
 }
 
+/* A relay's events come from another machine, so any member may have the wrong type. */
+static const char *text_of(const json_t *e, const char *name)
+{
+    const char *text = member_text(e, name);
+    return text != NULL ? text : "";
+}
+
 static bool is(const json_t *e, const char *name, const char *value)
 {
-    return strcmp(member_text(e, name), value) == 0;
+    return strcmp(text_of(e, name), value) == 0;
 }
 
 /* --- Lines: tags are written first, and dropped if the client has not asked for them --- */
@@ -71,7 +78,7 @@ static void put_place(struct writer *w, const json_t *e)
 
 static void put_user(struct writer *w, const json_t *e, const char *user)
 {
-    const char *role = member_text(e, "role"), *name = member_text(e, "display_name");
+    const char *role = text_of(e, "role"), *name = text_of(e, "display_name");
     const json_t *badges = json_object_get(e, "badges"),
                  *sub = is(e, "user", user) && number(e, "tier") > 0 ? e : NULL;
     char subscriber[40] = "", all[128];
@@ -83,7 +90,7 @@ static void put_user(struct writer *w, const json_t *e, const char *user)
         } else if (is(b, "kind", "gifter")) {
             gifter = true;
         } else {
-            role = member_text(b, "kind");
+            role = text_of(b, "kind");
         }
     }
     if (sub != NULL) {
@@ -96,7 +103,7 @@ static void put_user(struct writer *w, const json_t *e, const char *user)
     bool moderator = strcmp(role, "moderator") == 0 || strcmp(role, "staff") == 0;
     irc_put_tag(w->out, "badge-info", subscriber + 1);
     irc_put_tag(w->out, "badges", all + (all[0] == ','));
-    irc_put_tag(w->out, "color", member_text(e, "color"));
+    irc_put_tag(w->out, "color", text_of(e, "color"));
     irc_put_tag(w->out, "display-name", name[0] != '\0' ? name : user);
     irc_put_number(w->out, "mod", moderator);
     irc_put_number(w->out, "subscriber", sub != NULL);
@@ -115,8 +122,11 @@ static void put_emotes(struct writer *w, const json_t *e)
     irc_put_tag(w->out, "emotes", "");
     for (size_t i = 0; i < json_array_size(names); i++) {
         const char *name = json_string_value(json_array_get(names, i));
+        if (name == NULL) {
+            continue;
+        }
         size_t n = strlen(name), at = 0, found = 0;
-        for (const char *p = member_text(e, "text"); *p != '\0'; at += (*p++ & 0xc0) != 0x80) {
+        for (const char *p = text_of(e, "text"); *p != '\0'; at += (*p++ & 0xc0) != 0x80) {
             if (words_emote_len(p) != n + 2 || strncasecmp(p + 1, name, n) != 0) {
                 continue;
             }
@@ -145,7 +155,7 @@ static void put_message_tags(struct writer *w, const json_t *e, const char *user
 static void user_notice(struct writer *w, const json_t *e, const char *user, const char *id,
                         const char *system)
 {
-    const char *text = system[0] == '\0' ? member_text(e, "text") : "";
+    const char *text = system[0] == '\0' ? text_of(e, "text") : "";
     put_message_tags(w, e, user);
     irc_put_tag(w->out, "login", user);
     irc_put_tag(w->out, "msg-id", id);
@@ -156,8 +166,8 @@ static void user_notice(struct writer *w, const json_t *e, const char *user, con
 static void on_message(struct writer *w, const json_t *e)
 {
     const json_t *reply = json_object_get(e, "reply");
-    const char *user = member_text(e, "user"), *nonce = member_text(e, "nonce"),
-               *parent = member_text(reply, "user");
+    const char *user = text_of(e, "user"), *nonce = text_of(e, "nonce"),
+               *parent = text_of(reply, "user");
     bool action = is(e, "style", "action");
     if (is(e, "text", "")) {
         return;
@@ -178,17 +188,16 @@ static void on_message(struct writer *w, const json_t *e)
         irc_put_number(w->out, "reply-parent-user-id", irc_id(parent));
         irc_put_tag(w->out, "reply-parent-user-login", parent);
         irc_put_tag(w->out, "reply-parent-display-name", parent);
-        irc_put_tag(w->out, "reply-parent-msg-body", member_text(reply, "text"));
+        irc_put_tag(w->out, "reply-parent-msg-body", text_of(reply, "text"));
     }
     end_tags(w);
     bytes_printf(w->out, ":%s!%s@%s." IRC_SERVER " PRIVMSG #%s :%s%s%s\r\n", user, user, user,
-                 w->room, action ? "\001ACTION " : "", member_text(e, "text"),
-                 action ? "\001" : "");
+                 w->room, action ? "\001ACTION " : "", text_of(e, "text"), action ? "\001" : "");
 }
 
 static const char *giver_of(const json_t *e)
 {
-    return is(e, "by", "") ? "ananonymousgifter" : member_text(e, "by");
+    return is(e, "by", "") ? "ananonymousgifter" : text_of(e, "by");
 }
 
 /* It comes before the single gifts of a purchase for the room, with an id of its own. */
@@ -196,9 +205,8 @@ static void announce_gifts(struct writer *w, const json_t *e)
 {
     char text[128], scope[64];
     (void)snprintf(text, sizeof(text), "%s is gifting %lld tier %lld subscription%s to the room",
-                   is(e, "by", "") ? "Somebody" : member_text(e, "by"),
-                   (long long)number(e, "count"), (long long)number(e, "tier"),
-                   number(e, "count") == 1 ? "" : "s");
+                   is(e, "by", "") ? "Somebody" : text_of(e, "by"), (long long)number(e, "count"),
+                   (long long)number(e, "tier"), number(e, "count") == 1 ? "" : "s");
     (void)snprintf(scope, sizeof(scope), "%s gifts", w->room);
     put_user(w, e, giver_of(e));
     irc_put_tag(w->out, "emotes", "");
@@ -216,12 +224,12 @@ static void announce_gifts(struct writer *w, const json_t *e)
 
 static void on_notice(struct writer *w, const json_t *e)
 {
-    const char *user = member_text(e, "user"), *text = member_text(e, "text");
+    const char *user = text_of(e, "user"), *text = text_of(e, "text");
     if (text[0] == '\0') {
         return;
     }
     if (!is(e, "kind", "sub")) {
-        irc_notice_put(w->out, w->format, w->room, member_text(e, "kind"), text);
+        irc_notice_put(w->out, w->format, w->room, text_of(e, "kind"), text);
         return;
     }
     if (number(e, "count") > 0 && number(e, "index") == 0) {
@@ -245,7 +253,7 @@ static void on_notice(struct writer *w, const json_t *e)
 
 static void on_raided(struct writer *w, const json_t *e)
 {
-    const char *channel = member_text(e, "channel");
+    const char *channel = text_of(e, "channel");
     char text[96];
     (void)snprintf(text, sizeof(text), "%s raids with %lld viewers", channel,
                    (long long)number(e, "viewers"));
@@ -263,15 +271,15 @@ static void on_clear(struct writer *w, const json_t *e)
         irc_put_number(w->out, "ban-duration", seconds);
     }
     if (!is(e, "user", "")) {
-        irc_put_number(w->out, "target-user-id", irc_id(member_text(e, "user")));
+        irc_put_number(w->out, "target-user-id", irc_id(text_of(e, "user")));
     }
     put_place(w, e);
-    end_line(w, "CLEARCHAT", member_text(e, "user"), NULL);
+    end_line(w, "CLEARCHAT", text_of(e, "user"), NULL);
 }
 
 static void on_deleted(struct writer *w, const json_t *e)
 {
-    irc_put_tag(w->out, "login", member_text(e, "user"));
+    irc_put_tag(w->out, "login", text_of(e, "user"));
     irc_put_message_id(w->out, "target-msg-id", w->room, number(e, "target"));
     put_place(w, e);
     end_line(w, "CLEARMSG", "<deleted>", NULL);
@@ -323,7 +331,7 @@ static void on_setting(struct writer *w, const json_t *e)
 
 static void on_userstate(struct writer *w, const json_t *e)
 {
-    put_user(w, e, member_text(e, "user"));
+    put_user(w, e, text_of(e, "user"));
     irc_put_tag(w->out, "emote-sets", "0");
     if (number(e, "offset") >= 0) {
         irc_put_message_id(w->out, "id", w->room, number(e, "offset"));
@@ -342,7 +350,7 @@ static void put_event(struct bytes *out, const json_t *e, uint8_t format)
         {"joined", on_joined},       {"slow", on_setting},  {"setting", on_setting},
         {"userstate", on_userstate},
     };
-    struct writer w = {out, format, member_text(e, "room"), out->len};
+    struct writer w = {out, format, text_of(e, "room"), out->len};
     for (size_t i = 0; i < sizeof(events) / sizeof(events[0]); i++) {
         if (is(e, "type", events[i].type)) {
             events[i].put(&w, e);

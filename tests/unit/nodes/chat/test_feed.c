@@ -6,6 +6,7 @@
 
 #include "nodes/chat/feed/mirror.h"
 #include "nodes/chat/feed/server.h"
+#include "nodes/chat/irc/events.h"
 #include "nodes/common/relays/relays.h"
 #include "proto/accounts.pb-c.h"
 #include "records.h"
@@ -378,11 +379,11 @@ static void leave_faulty_hop(bool lags)
     lower.upstream.port = http_server_port(faulty.http);
     lower.upstream.fallback = node_port;
     struct client *c = join_at(&lower, "");
-    /* The first beat is recent, and each later one seems five seconds old. */
-    for (int64_t age_ms = 0; lags && lower.upstream.port != node_port;) {
+    /* Each beat seems five seconds later than the last. A relay would get used to a constant lag. */
+    for (int64_t clock_ms = INT64_MAX / 4; lags && lower.upstream.port != node_port;) {
         if (faulty.n > 0) {
-            faulty_beat((int64_t)(env_now_ns(env) / 1000000) + 5000 - age_ms);
-            age_ms = 5000;
+            faulty_beat(clock_ms);
+            clock_ms -= 5000;
         }
         (void)uv_run(&loop, UV_RUN_ONCE);
     }
@@ -539,7 +540,79 @@ static void child__that_reads_nothing_is_disconnected(void **state)
     env_stream_close(socket, NULL, NULL);
 }
 
+static void event__with_members_of_wrong_types_is_translated_for_irc(void **state)
+{
+    (void)state;
+    static const char *const events[] = {"{\"type\":7}",
+                                         "{\"type\":\"ban\",\"room\":[],\"user\":1}",
+                                         "{\"type\":\"message\",\"text\":\"a\",\"nonce\":1,"
+                                         "\"emotes\":[1],\"badges\":[{\"kind\":1}]}"};
+    struct bytes lines;
+    bytes_init(&lines, CHAT_OUT_MAX);
+    for (size_t i = 0; i < sizeof(events) / sizeof(events[0]); i++) {
+        const struct bytes json = feed_text((const uint8_t *)events[i], strlen(events[i]));
+        irc_event_put(&lines, &json, FORMAT_IRC | FORMAT_TAGS | FORMAT_COMMANDS);
+    }
+    bytes_put_u8(&lines, 0);
+    assert_int_equal(bytes_error(&lines), 0);
+    assert_non_null(strstr((const char *)lines.data, "PRIVMSG # :a\r\n"));
+    bytes_close(&lines);
+}
+
+/* As after a restore of the cluster. The member stands for a connection that is still closing. */
+static void ring__of_an_ended_mirror_is_not_resumed(void **state)
+{
+    (void)state;
+    static const char text[] = "{\"type\":\"message\",\"offset\":1000}";
+    const struct bytes json = feed_text((const uint8_t *)text, strlen(text));
+    struct conn closing = {.chat = upper.role};
+    struct sub *sub = NULL;
+    struct client *c = reader_at(&upper);
+    struct room *room = room_find(upper.role, "room", 0);
+    assert_int_equal(sub_new(&closing, room, &sub), 0);
+    sub->catching = true;
+    room_append(room, 1000, &json);
+    set_lease(&upper, false);
+    RUN_UNTIL(c->closed);
+    client_free(c);
+    set_lease(&upper, true);
+    c = join_at(&upper, ",\"after\":-1");
+    (void)expect_message(c, "joined");
+    expect_messages(c, feed_messages(2));
+    sub_free(sub);
+    client_free(c);
+}
+
 /* --- Memory and format --- */
+
+static void rings__of_quiet_rooms_are_freed_at_the_limit(void **state)
+{
+    (void)state;
+    struct chat *chat = upper.role;
+    feed_channel("other", "owner");
+    struct client *quiet = reader_at(&upper);
+    struct client *busy = reader_at(&upper);
+    say(busy, "{\"type\":\"leave\",\"room\":\"room\"}");
+    (void)expect_message(busy, "left");
+    say(busy, "{\"type\":\"join\",\"room\":\"other\"}");
+    (void)expect_message(busy, "joined");
+    int64_t first = feed_messages(2);
+    expect_messages(quiet, first);
+    chat->ring_bytes_max = chat->ring_bytes;
+    (void)feed_message("other", "alice", "words", "");
+    (void)expect_message(busy, "message");
+    assert_int_equal(ring_memory(&room_find(chat, "room", 0)->ring), 0);
+    assert_int_equal(chat->ring_bytes, chat->ring_bytes_max);
+
+    struct client *late = join_at(&upper, ",\"after\":-1");
+    (void)expect_message(late, "joined");
+    assert_int_equal(number(expect_message(late, "message"), "offset"), first);
+    expect_messages(quiet, feed_messages(2));
+    client_free(late);
+    client_free(busy);
+    client_free(quiet);
+    RUN_UNTIL(chat->ring_bytes == 0);
+}
 
 static bool count_event(void *n, const struct room_event *event)
 {
@@ -638,6 +711,9 @@ int main(void)
         RELAY_TEST(room__that_the_access_check_refuses_does_not_exist),
         RELAY_TEST(sample__is_the_same_as_at_the_node),
         RELAY_TEST(child__that_reads_nothing_is_disconnected),
+        RELAY_TEST(ring__of_an_ended_mirror_is_not_resumed),
+        RELAY_TEST(rings__of_quiet_rooms_are_freed_at_the_limit),
+        cmocka_unit_test(event__with_members_of_wrong_types_is_translated_for_irc),
         cmocka_unit_test(kept__drops_the_least_recently_used_room_at_the_limit),
         cmocka_unit_test(wire__reads_and_writes_the_golden_file),
     };
