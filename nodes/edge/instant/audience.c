@@ -45,10 +45,16 @@ static enum instant_state state_of(const struct audience *a)
 
 /* --- Writing --- */
 
+/* The ring of an unreachable source is old. A child would pass it on as new pictures. */
+static bool may_begin(const struct instant_source *s)
+{
+    return s->ops->state(s) == INSTANT_LIVE && !s->ops->is_cut(s);
+}
+
 static void member_write(struct audience_member *m, int64_t now_ms)
 {
     const struct instant_source *s = m->audience->source;
-    if (s->is_withdrawn || (m->cursor == INSTANT_NO_KEY && s->ops->is_cut(s))) {
+    if (s->is_withdrawn || (m->cursor == INSTANT_NO_KEY && !may_begin(s))) {
         return;
     }
     uint64_t next = instant_source_next(s, m->cursor, now_ms);
