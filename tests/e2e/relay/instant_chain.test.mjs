@@ -10,6 +10,7 @@ import { Relay } from '../lib/relay.mjs';
 import { publish } from '../lib/stream.mjs';
 
 const PLACES = 2; // for viewers, in each process
+const OUTAGES_MS = 200_000; // a relay avoids a parent that was slow for up to a minute
 let cluster, node, relays, encoder, direct, viewers;
 
 const receives = (viewer, n) => until(`${n} chunks`, () => viewer.chunks.length >= n);
@@ -52,11 +53,12 @@ async function assertWhole(viewer) {
 
 /** Waits until each hop has one child, and returns the relay that has none. */
 function lastOfChain() {
-  return until('a chain', async () => {
+  const findLast = async () => {
     const counts = await Promise.all(relays.map(children));
     const isChain = (await children(node)) === 1 && [...counts].sort().join() === '0,1,1';
     return isChain && relays[counts.indexOf(0)];
-  });
+  };
+  return until('a chain', findLast, OUTAGES_MS);
 }
 
 before(async () => {

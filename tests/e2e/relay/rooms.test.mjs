@@ -10,8 +10,11 @@ import { Chat } from '../lib/chat.mjs';
 import { Cluster, freePorts, until } from '../lib/cluster.mjs';
 import { openIrc } from '../lib/irc.mjs';
 import { publicCertificate } from '../lib/names.mjs';
+import { PROXY_ADDRESS } from '../lib/nginx.mjs';
 import { Relay } from '../lib/relay.mjs';
 import { openRoom } from '../lib/room.mjs';
+
+const OUTAGES_MS = 200_000; // a relay avoids a parent that was slow for up to a minute
 
 let cluster, node, relays, tlsPort;
 before(async () => {
@@ -19,7 +22,8 @@ before(async () => {
     direct: 'no browser',
   });
   [node] = cluster.nodes;
-  relays = await Relay.startMany(cluster, 2);
+  const config = `limits.chat_per_address = 2\nhttp.trusted_proxies = ${PROXY_ADDRESS}`;
+  relays = await Relay.startMany(cluster, 2, { config });
 
   const secure = await Relay.create(cluster);
   const pem = join(secure.dir, 'site.pem');
@@ -112,6 +116,21 @@ test('only relays may follow rooms', async () => {
   for (const hop of [node, ...relays]) {
     assert.equal((await hop.fetch('/api/relay/rooms')).status, 401);
   }
+});
+
+test("a relay limits the connections of each viewer's address", async (t) => {
+  const open = async (address) => {
+    const tls = { localAddress: PROXY_ADDRESS, headers: { 'X-Forwarded-For': address } };
+    const chat = await Chat.open(relays[0].ws, { tls });
+    t.after(() => chat.socket.terminate());
+    return chat;
+  };
+  const first = await open('192.0.2.1');
+  await open('192.0.2.1');
+  await assert.rejects(open('192.0.2.1'), /closed/);
+  await open('192.0.2.2');
+  await first.close();
+  await until('the free place', () => open('192.0.2.1'));
 });
 
 test('a reader resumes at any offset, and a crowd asks the node nothing', async (t) => {
@@ -234,7 +253,7 @@ test('tmi.js and irssi chat through relays, and a bot joins a list of rooms', as
 function chainOf(room, readersOfRoom) {
   const sent = (hop) => hop.metric('weir_relay_chat_events_sent_total');
   const hops = [node, ...relays];
-  return until('a chain', async () => {
+  const findChain = async () => {
     const earlier = await Promise.all(hops.map(sent));
     const { offset } = await room.owner.must('slow', { seconds: 0 });
     await Promise.all(readersOfRoom.map((chat) => chat.sees('slow', { offset })));
@@ -242,7 +261,8 @@ function chainOf(room, readersOfRoom) {
     const last = copies.indexOf(0);
     const isChain = last > 0 && copies.every((n, i) => n === (i === last ? 0 : 1));
     return isChain && { last: hops[last], inner: relays.filter((hop) => hop !== hops[last]) };
-  });
+  };
+  return until('a chain', findChain, OUTAGES_MS);
 }
 
 test('an event leaves the node once, and readers miss none when relays die', async (t) => {
