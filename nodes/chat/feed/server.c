@@ -357,7 +357,7 @@ void followers_publish(struct room *room, const struct room_event *event)
     }
 }
 
-/* A notice for all rooms would circle: two relays can be each other's parents in different rooms. */
+/* A notice for all rooms would circle: relays can be each other's parents in different rooms. */
 void followers_outdate(struct room *room)
 {
     LIST_FOREACH(it, &room->followers)

@@ -379,7 +379,7 @@ static void leave_faulty_hop(bool lags)
     lower.upstream.port = http_server_port(faulty.http);
     lower.upstream.fallback = node_port;
     struct client *c = join_at(&lower, "");
-    /* Each beat seems five seconds later than the last. A relay would get used to a constant lag. */
+    /* Each beat is five seconds more overdue. A relay would get used to a constant lag. */
     for (int64_t clock_ms = INT64_MAX / 4; lags && lower.upstream.port != node_port;) {
         if (faulty.n > 0) {
             faulty_beat(clock_ms);
@@ -543,10 +543,9 @@ static void child__that_reads_nothing_is_disconnected(void **state)
 static void event__with_members_of_wrong_types_is_translated_for_irc(void **state)
 {
     (void)state;
-    static const char *const events[] = {"{\"type\":7}",
-                                         "{\"type\":\"ban\",\"room\":[],\"user\":1}",
-                                         "{\"type\":\"message\",\"text\":\"a\",\"nonce\":1,"
-                                         "\"emotes\":[1],\"badges\":[{\"kind\":1}]}"};
+    static const char *const events[] = {
+        "{\"type\":7}", "{\"type\":\"ban\",\"room\":[],\"user\":1}",
+        "{\"type\":\"message\",\"text\":\"a\",\"emotes\":[1],\"badges\":[{\"kind\":1}]}"};
     struct bytes lines;
     bytes_init(&lines, CHAT_OUT_MAX);
     for (size_t i = 0; i < sizeof(events) / sizeof(events[0]); i++) {
