@@ -2,7 +2,8 @@
 if(NOT TARGET PkgConfig::openssl)
   pkg_check_modules(openssl REQUIRED IMPORTED_TARGET GLOBAL openssl)
 endif()
-set(sources ${PROJECT_SOURCE_DIR}/net/tls.c ${PROJECT_SOURCE_DIR}/net/tls_context.c ${PROJECT_SOURCE_DIR}/net/tls_send.c)
+set(sources tls.c tls_context.c tls_send.c tls_tickets.c)
+list(TRANSFORM sources PREPEND ${PROJECT_SOURCE_DIR}/net/)
 foreach(layer base config proto log clients_log)
   get_target_property(list weir_${layer} SOURCES)
   get_target_property(dir weir_${layer} SOURCE_DIR)
@@ -17,7 +18,7 @@ list(FILTER generated INCLUDE REGEX "\\.c$")
 
 set(root ${PROJECT_BINARY_DIR}/include/net_tls)
 file(MAKE_DIRECTORY ${root}/net)
-foreach(h tls.h tls_priv.h)
+foreach(h tls.h tls_priv.h tls_tickets.h)
   file(CREATE_LINK ${PROJECT_SOURCE_DIR}/net/${h} ${root}/net/${h} SYMBOLIC)
 endforeach()
 
