@@ -34,7 +34,7 @@ export async function loadMe(): Promise<void> {
 }
 
 export async function loggedIn({ user, pass: given }: LoggedIn): Promise<void> {
-  pass.value = given === undefined ? undefined : { user, pass: given, replacesCookie: true };
+  pass.value = given === undefined ? undefined : { user, pass: given, replacesCookie: true, suitsRelays: false };
   await loadMe();
 }
 
@@ -56,7 +56,7 @@ async function renewPass(): Promise<void> {
   const answer = await askAt<Required<LoggedIn>>(location.origin, 'POST', '/api/me/pass').catch(() => undefined);
   isRenewing = false;
   if (answer?.ok && answer.value.user === me.peek()?.user) {
-    pass.value = { ...answer.value, replacesCookie: false };
+    pass.value = { ...answer.value, replacesCookie: false, suitsRelays: me.peek()?.role === '' };
     renewedAt = Date.now();
   }
 }

@@ -135,13 +135,15 @@ export class ChatClient {
   /** The pass may arrive after the page has moved to another node. */
   private usePass(): void {
     const { socket } = this;
-    if (socket?.readyState === WebSocket.OPEN && !this.hasCredential && passFor(this.from) !== undefined) this.drop(socket, false);
+    const lacksPass = socket?.readyState === WebSocket.OPEN && !this.hasCredential && passFor(this.from) !== undefined;
+    const mustLeaveRelay = this.isRouted && nodes.hasRelays.peek() && !this.mayUseRelay();
+    if (socket && (lacksPass || mustLeaveRelay)) this.drop(socket, false);
     else if (!this.isRouted) this.move();
   }
 
-  /** A relay gets no cookie, so a user stays at the node until the pass has arrived. */
+  /** A relay gets no cookie, so a user stays at the node until there is a pass for relays. */
   private mayUseRelay(): boolean {
-    return this.token !== null || cookieUser() === undefined || pass.peek() !== undefined;
+    return this.token !== null || (pass.peek()?.suitsRelays ?? cookieUser() === undefined);
   }
 
   private move(): void {

@@ -7,6 +7,8 @@ export interface Pass {
   pass: string;
   /** The log-in was made at another node, and has no cookie yet. */
   replacesCookie: boolean;
+  /** False for the staff and operators, and while the role is unknown. A relay could use their rights. */
+  suitsRelays: boolean;
 }
 
 export const pass = signal<Pass | undefined>(undefined);
