@@ -146,8 +146,9 @@ int upstream_choose(struct upstream *u, const char *key, struct upstream_hop *re
     if (u->outages == NULL) {
         return WEIR_EUNAVAILABLE;
     }
-    if (key == NULL ||
-        (!upstream_siblings_choose(u, key, ret_hop) && !parents_choose(u->parents, key, ret_hop))) {
+    bool is_of_channel = key != NULL && key[0] != '/';
+    if (!upstream_siblings_choose(u, key, ret_hop) &&
+        !(is_of_channel && parents_choose(u->parents, key, ret_hop))) {
         upstream_nodes_choose(u, key, ret_hop);
     }
     control_stamp(u->control, key, ret_hop);

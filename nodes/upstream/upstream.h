@@ -34,8 +34,8 @@ struct upstream_hop {
 };
 
 /* The next hop for public data about `key`: a channel's name, or the path of what belongs to no
- * channel. With NULL it is a node: for everything with a log-in. WEIR_EUNAVAILABLE: there is
- * none. */
+ * channel. A path never goes to another relay, which could change the page's scripts. With NULL it
+ * is a node: for everything with a log-in. WEIR_EUNAVAILABLE: there is none. */
 int upstream_choose(struct upstream *u, const char *key, struct upstream_hop *ret_hop);
 /* For a link to a node on which the relay speaks for itself. Never for a viewer's request. */
 void upstream_hop_add_link_header(const struct upstream *u, struct upstream_hop *hop);

@@ -97,6 +97,33 @@ static bool is_shareable(const struct cache_object *object, int status, const st
     return (status == 200 || status == 204) && rules->is_stated && !rules->no_store;
 }
 
+static bool is_harmless(const char *type)
+{
+    static const char *const harmless[] = {"application/json", "application/vnd.apple.mpegurl",
+                                           "image/jpeg",       "image/webp",
+                                           "text/plain",       "text/vtt",
+                                           "video/mp4"};
+    size_t len = strcspn(type, ";");
+    for (size_t i = 0; i < sizeof(harmless) / sizeof(harmless[0]); i++) {
+        if (len == strlen(harmless[i]) && strncmp(type, harmless[i], len) == 0) {
+            return strchr(type, ',') == NULL; /* browsers take the last of a list */
+        }
+    }
+    return false;
+}
+
+/* A channel's object may come from a parent relay. As HTML or SVG, or without a type, it could run
+ * scripts at this relay's origin, where viewers log in. NULL: none. */
+static const char *content_type_of(const struct cache_object *object, const struct http_head *head)
+{
+    const char *type = http_head_field(head, "content-type");
+    bool is_from_tree = object->kind != CACHE_PAGE && object->path.channel[0] != '\0';
+    if (!is_from_tree || head->status == 204 || (type != NULL && is_harmless(type))) {
+        return type;
+    }
+    return "application/octet-stream";
+}
+
 /* Anybody can ask for the next part too early. The error would be wrong a moment later. */
 static bool may_appear_soon(const struct cache_object *object)
 {
@@ -178,7 +205,7 @@ int cache_response_new(const struct cache_object *object, const struct http_head
         return WEIR_EINVAL;
     }
     struct cache_response *r = allocate_for(
-        head, &rules, confirms ? earlier->content_type : http_head_field(head, "content-type"));
+        head, &rules, confirms ? earlier->content_type : content_type_of(object, head));
     if (r == NULL) {
         return WEIR_ENOMEM;
     }

@@ -167,6 +167,27 @@ test('the page plays and chats through its relay, and through another one after 
     order.filter((relay) => relay !== victim),
   );
   assert.equal(await page.locator('.message', { hasText: 'before' }).count(), 1);
+
+  // No relay gets the pass of a member of the staff.
+  await cluster.admin('PUT', '/api/admin/users/bob/role', { role: 'staff' });
+  for (const node of cluster.nodes) {
+    await until('the role', async () => {
+      const me = await node.fetch('/api/me', { headers: { cookie: bob.cookie } });
+      return (await me.json()).role === 'staff';
+    });
+  }
+  await page.goto(`${cluster.nodes[0].http}/healthz`);
+  const chats = [];
+  page.on('websocket', (socket) => socket.url().endsWith('/chat') && chats.push(socket.url()));
+  let hasPass = false;
+  page.on('requestfinished', (request) => (hasPass ||= request.url().endsWith('/api/me/pass')));
+  await page.goto(`${cluster.nodes[0].http}/alice`);
+  await until('the pass', () => hasPass);
+  await page.getByLabel('Message', { exact: true }).fill('as staff');
+  await page.keyboard.press('Enter');
+  await page.locator('.message', { hasText: 'as staff' }).waitFor();
+  const atRelays = chats.filter((url) => cluster.relays.some(({ ws }) => url.startsWith(ws)));
+  assert.deepEqual(atRelays, []);
 });
 
 test("after the root's death, a part still leaves the cluster once", async () => {
@@ -177,7 +198,9 @@ test("after the root's death, a part still leaves the cluster once", async () =>
 
 test('a ticket holds at one parent until the revocation, and the token stays secret', async (t) => {
   let sent;
+  const askedPaths = [];
   const recorder = createServer((request, response) => {
+    askedPaths.push(request.url);
     if (request.headers['x-weir-ticket']) sent = request.headers;
     response.writeHead(404).end();
   });
@@ -197,6 +220,11 @@ test('a ticket holds at one parent until the revocation, and the token stays sec
   const child = await Relay.start(cluster, { region: 'below', upstreamRegion: 'above' });
   await until('a ticket', async () => (await child.fetch(PLAYLIST)).text().then(() => sent));
   assert.ok(!JSON.stringify(sent).includes(child.token));
+  // The recorder has no script, and a parent must not be able to change one.
+  const page = await until('the page', () => child.get('/alice'));
+  const [script] = /\/assets\/[^"]+\.js/.exec(await page.text());
+  await until('the script', () => child.get(script));
+  assert.ok(!askedPaths.includes(script));
 
   const headers = { 'x-weir-ticket': sent['x-weir-ticket'] };
   async function isAcceptedBy(relay) {

@@ -95,6 +95,18 @@ static void cache__confirms_lists_after_each_request_has_arrived(void **state)
     assert_int_equal(n_fetches(), 3);
 }
 
+static void cache__takes_no_document_from_a_parent(void **state)
+{
+    static const char *const types[] = {"text/html", "image/svg+xml", "video/mp4;, text/html", ""};
+    (void)state;
+    for (size_t i = 0; i < sizeof(types) / sizeof(types[0]); i++) {
+        struct viewer *v = get(segment((unsigned)i));
+        http_respond(take(await_asked(segment((unsigned)i))), 200, types[i], IMMUTABLE, filled(10));
+        expect(v, 200, NULL);
+        assert_true(has_line(v, "Content-Type: application/octet-stream"));
+    }
+}
+
 static void cache__never_shares_what_is_private(void **state)
 {
     static const char *const heads[] = {
@@ -189,7 +201,8 @@ static void memory__evicts_the_least_recently_used(void **state)
     (void)state;
     for (unsigned i = 0; i < 20; i++) {
         struct viewer *v = get(segment(i));
-        http_respond(take(await_asked(segment(i))), 200, "", IMMUTABLE, filled(CACHE_BYTES / 10));
+        http_respond(take(await_asked(segment(i))), 200, "video/mp4", IMMUTABLE,
+                     filled(CACHE_BYTES / 10));
         expect(v, 200, NULL);
         expect(get(segment(0)), 200, NULL);
         assert_true(gauge("weir_relay_cache_bytes") <= CACHE_BYTES);
@@ -203,7 +216,7 @@ static void memory__forwards_an_object_that_is_too_large(void **state)
     (void)state;
     struct viewer *v = get(PART);
     for (unsigned i = 0; i < 2; i++) {
-        http_respond(take(await_asked(PART)), 200, "", IMMUTABLE, filled(CACHE_BYTES));
+        http_respond(take(await_asked(PART)), 200, "video/mp4", IMMUTABLE, filled(CACHE_BYTES));
     }
     expect(v, 200, NULL);
     assert_int_equal(v->body.len, CACHE_BYTES);
@@ -223,7 +236,7 @@ static void ignore_end(void *data)
 
 static void memory__a_slow_upstream_takes_half_of_the_cache_at_most(void **state)
 {
-    static const struct http_streamed_answer head = {200, "", IMMUTABLE, CACHE_BYTES / 8};
+    static const struct http_streamed_answer head = {200, "video/mp4", IMMUTABLE, CACHE_BYTES / 8};
     static const struct http_flow_events events = {NULL, never_continue, ignore_end};
     (void)state;
     for (unsigned i = 0; i < 8; i++) {
@@ -258,7 +271,7 @@ static void memory__slow_viewers_keep_few_removed_bodies(void **state)
     for (unsigned i = 0; i < 3; i++) {
         slow[i] = get(segment(i));
         slow[i]->pauses = true;
-        http_respond(take(await_asked(segment(i))), 200, "", IMMUTABLE,
+        http_respond(take(await_asked(segment(i))), 200, "video/mp4", IMMUTABLE,
                      http_body_new(calloc(1, LARGE_BYTES), LARGE_BYTES));
         RUN_UNTIL(slow[i]->head[0] != '\0');
         purge("river");
@@ -272,7 +285,7 @@ static void memory__slow_viewers_keep_few_removed_bodies(void **state)
 
 static void failure__a_broken_answer_is_fetched_from_the_next_hop(void **state)
 {
-    static const struct http_streamed_answer head = {200, "", IMMUTABLE, 1000};
+    static const struct http_streamed_answer head = {200, "video/mp4", IMMUTABLE, 1000};
     static const struct http_flow_events events = {NULL, never_continue, ignore_end};
     (void)state;
     struct viewer *v = get(PART);
@@ -290,7 +303,7 @@ static void failure__a_silent_hop_is_left(void **state)
     struct viewer *v = get(PART);
     RUN_UNTIL(asked[0].hop == 1 || asked[1].hop == 1);
     RUN_UNTIL(n_hop_failures > 2); /* the last hop is silent too, and keeps the request */
-    http_respond(take(&asked[asked[0].hop == 1 ? 0 : 1]), 200, "", IMMUTABLE,
+    http_respond(take(&asked[asked[0].hop == 1 ? 0 : 1]), 200, "video/mp4", IMMUTABLE,
                  http_body_copy("video", 5));
     expect(v, 200, "video");
 }
@@ -330,6 +343,7 @@ int run_cache_tests(void)
         HOPS_TEST(cache__fetches_once_for_all_viewers_without_their_logins),
         HOPS_TEST(cache__subtracts_the_upstream_age),
         HOPS_TEST(cache__confirms_lists_after_each_request_has_arrived),
+        HOPS_TEST(cache__takes_no_document_from_a_parent),
         HOPS_TEST(cache__never_shares_what_is_private),
         HOPS_TEST(cache__sends_staff_to_a_node_for_a_suspended_channel),
         HOPS_TEST(cache__keeps_no_error_for_a_part_that_was_requested_early),
