@@ -129,9 +129,11 @@ static void serve_free(struct serve *s)
 
 static bool open_parts(struct serve *s, enum forward_scope scope)
 {
+    static const struct forward_limits limits = {
+        .requests = 4096, .downloads = 512, .held_bytes = 128u << 20};
     const struct node *node = s->node;
     s->outbounds = outbounds_new(node->env, node->upstream);
-    s->forwarder = forwarder_new(node->upstream, s->outbounds, scope);
+    s->forwarder = forwarder_new(node->upstream, s->outbounds, scope, &limits);
     const struct cache_options options = {.env = node->env,
                                           .upstream = node->upstream,
                                           .outbounds = s->outbounds,

@@ -4,13 +4,15 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/admission.h"
+#include "base/map.h"
 #include "base/metrics.h"
 #include "net/http/relayed.h"
 #include "nodes/relay/forward/headers.h"
 #include "nodes/relay/forward/tunnel.h"
 
 #define TIMEOUT_MS 60000
-/* Bodies up to this size are sent in one piece, and need no share of FORWARD_HELD_MAX. */
+/* Bodies up to this size are sent in one piece, and need no share of `held_max`. */
 #define SMALL_BYTES (16u << 10)
 /* A download stops reading with so many unsent bytes. */
 #define PAUSE_BYTES  (64u << 10)
@@ -20,16 +22,25 @@
 #define REFUSAL_HEAD "Cache-Control: no-store\r\n" HTTP_OPEN
 #define BUSY         "this relay is busy; try again"
 
+#define ADDRESS_SLOTS 4096
+#define ADDRESS_SHARE 16 /* the fraction of the places that one address gets when half are used */
+
 METRIC_STATIC(counter, forwarded, "weir_relay_forwarded_total",
               "Requests that were passed to a node, without the cache.");
+
+/* Places for requests or for downloads, of which no single address can take all. */
+struct places {
+    unsigned max, n_used;
+    unsigned n_used_by[ADDRESS_SLOTS]; /* by a hash of the address */
+};
 
 struct forwarder {
     struct upstream *upstream;
     struct outbounds *outbounds;
     enum forward_scope scope;
     struct list requests, tunnels;
-    unsigned n_requests, n_downloads;
-    size_t held_bytes;
+    struct places request_places, download_places;
+    size_t held_bytes, held_max;
 };
 
 enum stage {
@@ -44,6 +55,7 @@ struct request {
     struct http_exchange *ex;
     struct outbound *outbound; /* NULL: the answer is complete */
     enum stage stage;
+    unsigned address_slot;
     bool has_token;       /* of a relay, which the node checks */
     struct bytes headers; /* of the answer, NUL, its content type, NUL */
     struct bytes body;    /* not passed on yet */
@@ -76,6 +88,30 @@ void forward_refuse_failed(struct http_exchange *ex, int code)
     }
 }
 
+static unsigned address_slot_of(const struct http_exchange *ex)
+{
+    bool is_loopback = false;
+    uint64_t key = address_key(http_peer(ex), &is_loopback);
+    return map_hash(&key, sizeof(key)) % ADDRESS_SLOTS;
+}
+
+static bool places_take(struct places *p, unsigned slot)
+{
+    bool has_its_share = p->n_used >= p->max / 2 && p->n_used_by[slot] >= p->max / ADDRESS_SHARE;
+    if (p->n_used == p->max || has_its_share) {
+        return false;
+    }
+    p->n_used++;
+    p->n_used_by[slot]++;
+    return true;
+}
+
+static void places_release(struct places *p, unsigned slot)
+{
+    p->n_used--;
+    p->n_used_by[slot]--;
+}
+
 /* Returns its exchange. */
 static struct http_exchange *request_free(struct request *r)
 {
@@ -84,8 +120,10 @@ static struct http_exchange *request_free(struct request *r)
     if (r->outbound != NULL) {
         outbound_cancel(r->outbound);
     }
-    f->n_requests--;
-    f->n_downloads -= r->stage != STAGE_WAITING;
+    places_release(&f->request_places, r->address_slot);
+    if (r->stage != STAGE_WAITING) {
+        places_release(&f->download_places, r->address_slot);
+    }
     f->held_bytes -= r->held_bytes;
     list_remove(&r->link);
     bytes_close(&r->headers);
@@ -106,7 +144,7 @@ static void request_fail(struct request *r, int code)
 static bool hold(struct request *r, size_t n)
 {
     struct forwarder *f = r->forwarder;
-    if (n > FORWARD_HELD_MAX - f->held_bytes) {
+    if (n > f->held_max - f->held_bytes) {
         return false;
     }
     f->held_bytes += n;
@@ -164,8 +202,7 @@ static void on_flow_done(void *data)
 
 static void begin_download(struct request *r, const struct http_head *head)
 {
-    struct forwarder *f = r->forwarder;
-    if (f->n_downloads == FORWARD_DOWNLOADS_MAX) {
+    if (!places_take(&r->forwarder->download_places, r->address_slot)) {
         request_fail(r, WEIR_EBUSY);
         return;
     }
@@ -174,7 +211,6 @@ static void begin_download(struct request *r, const struct http_head *head)
                                                 .headers = (const char *)r->headers.data,
                                                 .length = head->content_length};
     const struct http_flow_events events = {r, on_flow_more, on_flow_done};
-    f->n_downloads++;
     r->stage = STAGE_SENDING;
     outbound_commit(r->outbound);
     if (!http_respond_streamed(r->ex, &answer, &events)) {
@@ -184,13 +220,19 @@ static void begin_download(struct request *r, const struct http_head *head)
 
 /* --- The node's answer --- */
 
+/* A node answers OPTIONS, and refuses some requests, before it checks their token. */
+static bool proves_token(const struct request *r, int status)
+{
+    return r->has_token && status < 400 && strcmp(http_method(r->ex), "OPTIONS") != 0;
+}
+
 static void on_head(void *data, const struct http_head *head)
 {
     static const char *const none[] = {NULL};
     struct request *r = data;
     const char *type = http_head_field(head, "content-type");
     const char *protocol = http_head_field(head, "upgrade");
-    if (r->has_token && head->status < 400) {
+    if (proves_token(r, head->status)) {
         http_exempt_address(r->ex);
     }
     bytes_reset(&r->headers);
@@ -338,17 +380,19 @@ void forward(struct forwarder *f, struct http_exchange *ex)
         forward_refuse_failed(ex, WEIR_EUNAVAILABLE);
         return;
     }
-    struct request *r = f->n_requests < FORWARD_REQUESTS_MAX ? calloc(1, sizeof(*r)) : NULL;
-    if (r == NULL) {
+    unsigned address_slot = address_slot_of(ex);
+    struct request *r = calloc(1, sizeof(*r));
+    if (r == NULL || !places_take(&f->request_places, address_slot)) {
+        free(r);
         forward_refuse_failed(ex, WEIR_EBUSY);
         return;
     }
     r->forwarder = f;
     r->ex = ex;
+    r->address_slot = address_slot;
     bytes_init(&r->headers, 2 * HTTP_HEAD_MAX);
     bytes_init(&r->body, WHOLE_MAX);
     list_push_back(&f->requests, &r->link);
-    f->n_requests++;
     int rc = request_send(r);
     if (rc != 0) {
         request_fail(r, rc);
@@ -359,11 +403,16 @@ void forward(struct forwarder *f, struct http_exchange *ex)
 }
 
 struct forwarder *forwarder_new(struct upstream *upstream, struct outbounds *outbounds,
-                                enum forward_scope scope)
+                                enum forward_scope scope, const struct forward_limits *limits)
 {
-    struct forwarder *f = malloc(sizeof(*f));
+    struct forwarder *f = calloc(1, sizeof(*f));
     if (f != NULL) {
-        *f = (struct forwarder){.upstream = upstream, .outbounds = outbounds, .scope = scope};
+        f->upstream = upstream;
+        f->outbounds = outbounds;
+        f->scope = scope;
+        f->request_places.max = limits->requests;
+        f->download_places.max = limits->downloads;
+        f->held_max = limits->held_bytes;
         list_init(&f->requests);
         list_init(&f->tunnels);
     }

@@ -11,16 +11,17 @@ enum forward_scope {
     FORWARD_ALL,
 };
 
-#define FORWARD_REQUESTS_MAX  4096
-#define FORWARD_DOWNLOADS_MAX 512
-/* Of all uploads, and of answers without a length. */
-#define FORWARD_HELD_MAX (128u << 20)
+struct forward_limits {
+    /* At least 16 each. When half are used, an address that has a sixteenth gets no more. */
+    unsigned requests, downloads;
+    size_t held_bytes; /* of all uploads, and of answers without a length */
+};
 
 struct forwarder;
 
-/* Borrows its arguments. NULL: out of memory. */
+/* Copies `limits`, and borrows the others. NULL: out of memory. */
 struct forwarder *forwarder_new(struct upstream *upstream, struct outbounds *outbounds,
-                                enum forward_scope scope);
+                                enum forward_scope scope, const struct forward_limits *limits);
 /* Ends all requests and tunnels. May be NULL. */
 void forwarder_free(struct forwarder *f);
 

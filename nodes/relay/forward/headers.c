@@ -102,7 +102,9 @@ void headers_put_unchanged(const struct http_exchange *ex, struct bytes *out)
     const struct http_head *head = http_request_head(ex);
     for (unsigned i = 0; i < head->n_fields; i++) {
         const char *name = head->text + head->fields[i].name;
-        if (!is_hop_by_hop(head, name) && !is_listed(name, replaced)) {
+        /* `Connection` may name the token. Without it, a node would see a local client. */
+        bool is_token = strcasecmp(name, UPSTREAM_TOKEN_HEADER) == 0;
+        if (is_token || (!is_hop_by_hop(head, name) && !is_listed(name, replaced))) {
             put_field(head, i, out);
         }
     }

@@ -11,7 +11,7 @@
 uv_loop_t loop;
 uint64_t clock_ms;
 bool is_confirmed, ticks_run, is_from_relay;
-unsigned n_hop_failures, n_asked;
+unsigned n_hop_failures, n_exemptions, n_asked;
 struct asked asked[ASKED_MAX];
 
 static struct env *env;
@@ -107,6 +107,13 @@ void lose_lease(void)
 {
     is_confirmed = false;
     listener->lease(listener->data, false);
+}
+
+void __wrap_http_exempt_address(struct http_exchange *ex);
+void __wrap_http_exempt_address(struct http_exchange *ex)
+{
+    (void)ex;
+    n_exemptions++;
 }
 
 /* --- Hops --- */
@@ -326,7 +333,7 @@ static void on_relay_request(void *data, struct http_exchange *ex)
 
 static struct http_server *server_new(http_handler handler, void *data)
 {
-    static const char *const methods[] = {"GET", "POST", "PUT"};
+    static const char *const methods[] = {"GET", "POST", "PUT", "OPTIONS"};
     struct http_server *server = NULL;
     assert_int_equal(http_server_new(env, "127.0.0.1", 0, &server, NULL), 0);
     for (size_t i = 0; i < sizeof(methods) / sizeof(methods[0]); i++) {
@@ -348,13 +355,15 @@ static void on_wake_up(uv_timer_t *timer)
     (void)timer;
 }
 
-static int setup(enum forward_scope scope, size_t cache_bytes)
+static const struct forward_limits plenty = {VIEWERS_MAX, VIEWERS_MAX, LARGE_BYTES};
+
+static int setup(enum forward_scope scope, size_t cache_bytes, const struct forward_limits *places)
 {
     static const struct http_client_limits limits = {VIEWERS_MAX, 1, 1};
     clock_ms = 1000;
     is_confirmed = true;
     ticks_run = is_from_relay = false;
-    n_hop_failures = n_asked = chosen_hop = 0;
+    n_hop_failures = n_exemptions = n_asked = chosen_hop = 0;
     memset(asked, 0, sizeof(asked));
     metric_set(fetch_counter(), 0);
     metric_set(result_counter("hit"), 0);
@@ -373,7 +382,7 @@ static int setup(enum forward_scope scope, size_t cache_bytes)
         hop_ports[i] = http_server_port(hops[i]);
     }
     outbounds = outbounds_new(env, NULL);
-    forwarder = forwarder_new(NULL, outbounds, scope);
+    forwarder = forwarder_new(NULL, outbounds, scope, places);
     cache = cache_new(&(struct cache_options){.env = env,
                                               .outbounds = outbounds,
                                               .forwarder = forwarder,
@@ -386,13 +395,13 @@ static int setup(enum forward_scope scope, size_t cache_bytes)
 int hops_setup(void **state)
 {
     (void)state;
-    return setup(FORWARD_PUBLIC, CACHE_BYTES);
+    return setup(FORWARD_PUBLIC, CACHE_BYTES, &plenty);
 }
 
 int hops_setup_front(void **state)
 {
     (void)state;
-    return setup(FORWARD_ALL, CACHE_BYTES);
+    return setup(FORWARD_ALL, CACHE_BYTES, &plenty);
 }
 
 int hops_setup_large(void **state)
@@ -400,9 +409,17 @@ int hops_setup_large(void **state)
     static const struct http_limits limits = {
         .port = "http", .bytes_max = LARGE_BYTES, .patience_s = HTTP_PATIENCE_S};
     (void)state;
-    int rc = setup(FORWARD_PUBLIC, 8 * LARGE_BYTES);
+    int rc = setup(FORWARD_PUBLIC, 8 * LARGE_BYTES, &plenty);
     http_server_limit(relay, &limits);
     return rc;
+}
+
+int hops_setup_scarce(void **state)
+{
+    static const struct forward_limits scarce = {PLACES, PLACES / 2, HELD_BYTES};
+    (void)state;
+    int rc = setup(FORWARD_PUBLIC, CACHE_BYTES, &scarce);
+    return rc == 0 ? http_server_trust(relay, "127.0.0.1", NULL) : rc;
 }
 
 int hops_teardown(void **state)

@@ -11,13 +11,15 @@
 #define CACHE_BYTES   (2u << 20)
 #define WAITING_BYTES (64u << 10)
 #define LARGE_BYTES   (16u << 20)
+#define PLACES        32 /* for requests; half as many for downloads */
+#define HELD_BYTES    600000
 #define ASKED_MAX     1024
 #define IMMUTABLE     "Cache-Control: public, max-age=31536000, immutable\r\n"
 
 extern uv_loop_t loop;
 extern uint64_t clock_ms;
 extern bool is_confirmed, ticks_run, is_from_relay;
-extern unsigned n_hop_failures;
+extern unsigned n_hop_failures, n_exemptions;
 
 /* A request at a hop. Probes are not listed, and get no answer. */
 struct asked {
@@ -40,6 +42,8 @@ int hops_setup(void **state);
 int hops_setup_front(void **state);
 /* With a cache for objects of LARGE_BYTES, and a server that may hold one of them. */
 int hops_setup_large(void **state);
+/* With PLACES and HELD_BYTES. X-Forwarded-For names the viewer. */
+int hops_setup_scarce(void **state);
 int hops_teardown(void **state);
 #define HOPS_TEST(name) cmocka_unit_test_setup_teardown(name, hops_setup, hops_teardown)
 

@@ -163,7 +163,132 @@ static void download__breaks_with_its_source(void **state)
     assert_int_equal(n_asked, 1);
 }
 
+/* --- Limits --- */
+
+#define SCARCE_TEST(name) cmocka_unit_test_setup_teardown(name, hops_setup_scarce, hops_teardown)
+
+/* A request of the viewer with this number. */
+static struct viewer *get_as(unsigned number, const char *target)
+{
+    char headers[64];
+    (void)snprintf(headers, sizeof(headers), "X-Forwarded-For: 192.0.2.%u\r\n", number);
+    return request("GET", target, headers, NULL);
+}
+
+/* Tries further addresses until one has a place: two may have the same hash. */
+static void hold_for_another_address(unsigned *number, bool (*try_as)(unsigned number))
+{
+    while (!try_as(++*number)) {
+        assert_true(*number < 2 * PLACES);
+    }
+}
+
+static struct viewer *holders[PLACES + 1];
+
+/* False: the relay has refused it. Else a hop has it, and does not answer. */
+static bool try_request_as(unsigned number)
+{
+    unsigned n_before = n_asked;
+    struct viewer *v = get_as(number, "/api/me");
+    holders[n_before] = v;
+    RUN_UNTIL(v->status != 0 || n_asked > n_before);
+    assert_true(v->status == 0 || v->status == 503);
+    return v->status == 0;
+}
+
+static void limits__leave_requests_for_other_addresses(void **state)
+{
+    unsigned number = 1;
+    (void)state;
+    for (unsigned i = 0; i < PLACES; i++) {
+        assert_int_equal(try_request_as(1), i < PLACES / 2);
+    }
+    while (n_asked < PLACES) {
+        hold_for_another_address(&number, try_request_as);
+    }
+    assert_false(try_request_as(++number));
+    for (unsigned i = 0; i < PLACES; i++) {
+        reply("/api/me", 200, "", "me");
+    }
+    for (unsigned i = 0; i < PLACES; i++) {
+        expect(holders[i], 200, "me");
+    }
+    assert_true(try_request_as(1));
+}
+
+static void send_nothing(void *data, uint64_t position)
+{
+    (void)data;
+    (void)position;
+}
+
+static void ignore_end(void *data)
+{
+    (void)data;
+}
+
+/* False: the relay has refused it. Else it has begun, and never ends. */
+static bool try_download_as(unsigned number)
+{
+    static const struct http_streamed_answer head = {200, "video/mp4", "", ENDLESS};
+    static const struct http_flow_events events = {NULL, send_nothing, ignore_end};
+    const struct viewer *v = get_as(number, EXPORT);
+    assert_true(http_respond_streamed(take(await_asked(EXPORT)), &head, &events));
+    RUN_UNTIL(v->status != 0 || has_line(v, "Content-Type: video/mp4"));
+    assert_true(v->status == 0 || v->status == 503);
+    return v->status == 0;
+}
+
+static void limits__leave_downloads_for_other_addresses(void **state)
+{
+    unsigned number = 1;
+    (void)state;
+    for (unsigned i = 0; i < PLACES / 2; i++) {
+        assert_int_equal(try_download_as(1), i < PLACES / 4);
+    }
+    for (unsigned i = 0; i < PLACES / 4; i++) {
+        hold_for_another_address(&number, try_download_as);
+    }
+    assert_false(try_download_as(++number));
+}
+
+static void limits__bound_the_bytes_of_uploads(void **state)
+{
+    (void)state;
+    struct viewer *first = request("PUT", "/api/first", "", filled(HELD_BYTES));
+    expect(request("PUT", "/api/second", "", filled(HELD_BYTES / 2)), 503, NULL);
+    struct viewer *small = request("PUT", "/api/small", "", filled(100));
+    reply("/api/small", 200, "", "small");
+    expect(small, 200, "small");
+    reply("/api/first", 200, "", "first");
+    expect(first, 200, "first");
+    struct viewer *second = request("PUT", "/api/second", "", filled(HELD_BYTES));
+    reply("/api/second", 200, "", "second");
+    expect(second, 200, "second");
+}
+
 /* --- In front of a node --- */
+
+#define WRONG_TOKEN "X-Weir-Relay: wrong\r\n"
+
+static void front__lets_the_node_check_every_token(void **state)
+{
+    (void)state;
+    struct viewer *v = request("GET", "/api/me", WRONG_TOKEN "Connection: x-weir-relay\r\n", NULL);
+    const struct http_exchange *ex = await_asked("/api/me")->ex;
+    assert_int_equal(count_fields(ex, "x-weir-relay"), 1);
+    assert_string_equal(http_header(ex, "x-weir-relay"), "wrong");
+    reply("/api/me", 401, "", "");
+    expect(v, 401, NULL);
+    v = request("OPTIONS", "/api/me", WRONG_TOKEN, NULL);
+    reply("/api/me", 204, "", "");
+    expect(v, 204, NULL);
+    assert_int_equal(n_exemptions, 0);
+    v = request("GET", "/api/me", "X-Weir-Relay: right\r\n", NULL);
+    reply("/api/me", 200, "", "");
+    expect(v, 200, NULL);
+    assert_int_equal(n_exemptions, 1);
+}
 
 static void front__forwards_everything_without_a_lease(void **state)
 {
@@ -253,6 +378,11 @@ int run_forward_tests(void)
         HOPS_TEST(forward__passes_ranges_and_lengths),
         HOPS_TEST(download__stops_with_its_viewer),
         HOPS_TEST(download__breaks_with_its_source),
+        SCARCE_TEST(limits__leave_requests_for_other_addresses),
+        SCARCE_TEST(limits__leave_downloads_for_other_addresses),
+        SCARCE_TEST(limits__bound_the_bytes_of_uploads),
+        cmocka_unit_test_setup_teardown(front__lets_the_node_check_every_token, hops_setup_front,
+                                        hops_teardown),
         cmocka_unit_test_setup_teardown(front__forwards_everything_without_a_lease,
                                         hops_setup_front, hops_teardown),
         cmocka_unit_test_setup_teardown(front__tunnels_an_upgrade, hops_setup_front, hops_teardown),
