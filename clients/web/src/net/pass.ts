@@ -7,7 +7,7 @@ export interface Pass {
   pass: string;
   /** The log-in was made at another node, and has no cookie yet. */
   replacesCookie: boolean;
-  /** False for the staff and operators, and while the role is unknown. A relay could use their rights. */
+  /** False for staff and operators, whose rights a relay could use, and for an unknown role. */
   suitsRelays: boolean;
 }
 
