@@ -18,6 +18,7 @@ METRIC_STATIC(gauge, watching, "weir_relay_viewers", "People who watch over this
 
 struct channel {
     struct map_link link;
+    struct list use;
     char name[CONFIG_NAME_MAX];
     struct sketch seen, seen_before; /* since the last report, and in the period before */
     uint64_t viewers, in_region;     /* from the nodes */
@@ -30,31 +31,47 @@ struct relay_audience {
     struct env_timer timer;
     uint64_t seed; /* of sketch_hash; 0: no node has answered yet */
     struct map channels;
+    struct list by_use; /* the least recently used first */
 };
-
-/* NULL: no room. */
-static struct channel *channel_use(struct relay_audience *a, const char *name)
-{
-    struct channel *ch = MAP_GET(&a->channels, name, struct channel, name);
-    if (ch == NULL && a->channels.n < CHANNELS_MAX && strlen(name) < CONFIG_NAME_MAX) {
-        ch = calloc(1, sizeof(*ch));
-        if (ch != NULL) {
-            (void)snprintf(ch->name, sizeof(ch->name), "%s", name);
-            map_add(&a->channels, &ch->link, map_hash_text(ch->name));
-        }
-    }
-    if (ch != NULL) {
-        ch->idle_reports = 0;
-    }
-    return ch;
-}
 
 static void channel_free(struct relay_audience *a, struct channel *ch)
 {
     sketch_close(&ch->seen);
     sketch_close(&ch->seen_before);
     map_remove(&a->channels, &ch->link);
+    list_remove(&ch->use);
     free(ch);
+}
+
+/* Anybody can invent names. They push each other out, but no channel whose players keep asking. */
+static struct channel *channel_new(struct relay_audience *a, const char *name)
+{
+    struct channel *ch = strlen(name) < CONFIG_NAME_MAX ? calloc(1, sizeof(*ch)) : NULL;
+    if (ch == NULL) {
+        return NULL;
+    }
+    if (a->channels.n == CHANNELS_MAX) {
+        channel_free(a, list_entry(list_next(&a->by_use), struct channel, use));
+    }
+    (void)snprintf(ch->name, sizeof(ch->name), "%s", name);
+    map_add(&a->channels, &ch->link, map_hash_text(ch->name));
+    return ch;
+}
+
+/* NULL: out of memory, or the name is too long. */
+static struct channel *channel_use(struct relay_audience *a, const char *name)
+{
+    struct channel *ch = MAP_GET(&a->channels, name, struct channel, name);
+    if (ch != NULL) {
+        list_remove(&ch->use);
+    } else {
+        ch = channel_new(a, name);
+    }
+    if (ch != NULL) {
+        ch->idle_reports = 0;
+        list_push_back(&a->by_use, &ch->use);
+    }
+    return ch;
 }
 
 void relay_audience_see(struct relay_audience *a, const char *channel, uint64_t person)
@@ -163,6 +180,7 @@ struct relay_audience *relay_audience_new(struct env *env, struct control *contr
         free(a);
         return NULL;
     }
+    list_init(&a->by_use);
     a->control = control;
     a->timer.data = a;
     a->listener = (struct control_listener){.data = a, .message = on_message, .linked = on_linked};

@@ -115,7 +115,11 @@ test('a token gives the rights of a viewer, and only the relay itself gets a lin
 
 test('a log-in works on the origin of a relay; its headers count only with a token', async () => {
   const person = { name: 'lou', password: 'nine yellow ferries' };
-  const joined = await answer(near, 'POST', '/api/signup', { Origin: near.http }, person);
+  const joined = await until('an account', async () => {
+    person.name += 'u'; // a try that has timed out may have taken its name
+    const got = await ask(near, 'POST', '/api/signup', { Origin: near.http }, person);
+    return got.status !== 503 && got;
+  });
   assert.equal(joined.status, 201, joined.text);
   const [Cookie] = joined.headers['set-cookie'][0].split(';');
   const follow = async (at, headers) =>

@@ -74,7 +74,8 @@ before(async () => {
   });
   const { key } = await cluster.channel('alice', 'A quiet evening');
   stream = publish(`${cluster.nodes[0].rtmp}/${key}`, undefined, 'testsrc2=size=160x90:rate=15');
-  bob = await until('an account', () => signUp('bob'));
+  let name = 'bob'; // a try that has timed out may have taken its name
+  bob = await until('an account', () => signUp((name += 'b')));
   await Relay.startMany(cluster, 3, { region: 'near', https: true });
   far = await Relay.start(cluster, { region: 'far', upstreamRegion: 'near', https: true });
   order = await until('three relays', async () => {
@@ -169,7 +170,7 @@ test('the page plays and chats through its relay, and through another one after 
   assert.equal(await page.locator('.message', { hasText: 'before' }).count(), 1);
 
   // No relay gets the pass of a member of the staff.
-  await cluster.admin('PUT', '/api/admin/users/bob/role', { role: 'staff' });
+  await cluster.admin('PUT', `/api/admin/users/${bob.name}/role`, { role: 'staff' });
   for (const node of cluster.nodes) {
     await until('the role', async () => {
       const me = await node.fetch('/api/me', { headers: { cookie: bob.cookie } });
