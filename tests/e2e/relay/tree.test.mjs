@@ -122,7 +122,7 @@ test('a person counts once, on any relay or node, and more viewers get more rela
         await (await server.fetch(PLAYLIST, asGuest('guest one'))).text();
         await (await server.fetch(PLAYLIST, asGuest('laptop', { cookie: bob.cookie }))).text();
       }
-      await (await order[1].fetch(`${PLAYLIST}?viewer=bob`, asGuest('phone'))).text();
+      await (await order[1].fetch(`${PLAYLIST}?viewer=${bob.name}`, asGuest('phone'))).text();
       await (await order[2].fetch(PLAYLIST, asGuest('guest two'))).text();
       const targets = new Set();
       for (let i = 0; i < 30; i++) {
