@@ -65,7 +65,8 @@ static void scan_ended(struct round *r)
     metric_add(c->scans, 1);
 }
 
-static uint64_t rest_us(const struct round *r)
+/* `is_new_loss`: other objects are missing than after the scan before. */
+static uint64_t rest_us(const struct round *r, bool is_new_loss)
 {
     const struct copies *c = r->copies;
     if (r->kind == ROUND_SCRUB) {
@@ -74,14 +75,16 @@ static uint64_t rest_us(const struct round *r)
     if (c->members.hash != r->members_hash) {
         return 0;
     }
-    /* With much to repair the view may lag far behind the log, too. */
-    uint64_t us = r->n_made > 0 ? 0 : SCAN_RESTS * since_us(r, r->started_ns);
+    /* With much to repair the view may lag far behind the log, too. And fetches that time out make
+     * a scan long, though their peers may be back soon. */
+    uint64_t us = r->n_made > 0 || is_new_loss ? 0 : SCAN_RESTS * since_us(r, r->started_ns);
     return backoff(us > SCAN_REST_US ? us : SCAN_REST_US, r->rest_doublings, REST_US_MAX);
 }
 
 static void round_end(struct round *r)
 {
     struct copies *c = r->copies;
+    bool is_new_loss = r->n_missing > 0 && r->n_missing != c->n_missing;
     r->running = false;
     /* Permanent losses are logged once. */
     if (r->n_made + r->n_bad > 0 || r->n_missing != c->n_missing || r->kind == ROUND_SCRUB) {
@@ -96,7 +99,7 @@ static void round_end(struct round *r)
     } else {
         metric_add(c->scrubs, 1);
     }
-    work_start(&r->work, rest_us(r), on_slice);
+    work_start(&r->work, rest_us(r, is_new_loss), on_slice);
 }
 
 /* --- Pages --- */

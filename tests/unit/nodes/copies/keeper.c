@@ -28,12 +28,17 @@ static char dir[64];
 static bool starts;
 bool scrubs, notices_silence;
 void __real_env_timer_start(struct env_timer *timer, uint64_t delay_us, env_timer_cb cb);
+uint64_t scan_rest_us;
+
 void __wrap_env_timer_start(struct env_timer *timer, uint64_t delay_us, env_timer_cb cb);
 void __wrap_env_timer_start(struct env_timer *timer, uint64_t delay_us, env_timer_cb cb)
 {
     bool scan =
         copies != NULL && (timer == &copies->scan.work.delay || timer == &copies->members.timer);
     bool scrub = copies != NULL && timer == &copies->scrub.work.delay;
+    if (scan && timer == &copies->scan.work.delay && !copies->scan.running) {
+        scan_rest_us = delay_us;
+    }
     if (starts || scan || scrub) {
         __real_env_timer_start(timer, delay_us < 1000 ? delay_us : 1000, cb);
     } else {

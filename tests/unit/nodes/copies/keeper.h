@@ -32,6 +32,7 @@ extern struct lifecycle_feed feed;
 extern struct copies *copies; /* NULL: not started */
 /* Set before start(): whether to scrub, and whether timeouts fire. */
 extern bool scrubs, notices_silence;
+extern uint64_t scan_rest_us; /* what the newest scan has asked for at its end */
 
 int keeper_setup(void **state);
 int keeper_teardown(void **state);

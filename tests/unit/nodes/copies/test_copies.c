@@ -115,6 +115,30 @@ static void scan__retries_failing_peers(void **state)
     assert_true(is_whole(0));
 }
 
+/* Runs the next scan, which seems to take a minute. */
+static void run_slow_scan(void)
+{
+    while (!copies->scan.running) {
+        (void)uv_run(&loop, UV_RUN_ONCE);
+    }
+    copies->scan.started_ns -= 60000000000U;
+    while (copies->scan.running) {
+        (void)uv_run(&loop, UV_RUN_ONCE);
+    }
+}
+
+static void scan__looks_again_soon_after_a_new_loss(void **state)
+{
+    (void)state;
+    commit(0, "n1", "n2");
+    peers[1].mode = peers[2].mode = PEER_FAILS;
+    start();
+    run_slow_scan();
+    assert_int_equal(scan_rest_us, 2000000);
+    run_slow_scan();
+    assert_true(scan_rest_us >= 20 * 60000000ULL);
+}
+
 static void scan__survives_a_peer_that_disconnects(void **state)
 {
     (void)state;
@@ -345,6 +369,7 @@ int main(void)
         TEST(scan__fills_a_gap_inside_an_object_of_the_right_size),
         TEST(scan__rejects_bytes_that_fail_their_crc),
         TEST(scan__retries_failing_peers),
+        TEST(scan__looks_again_soon_after_a_new_loss),
         TEST(scan__survives_a_peer_that_disconnects),
         TEST(scan__without_disk_space_reports_it_and_fetches_nothing),
         TEST(scan__ends_when_the_disk_becomes_full),
