@@ -41,7 +41,7 @@ const OWN_RIGHTS = ['user', 'vip', 'moderator', 'editor'];
 /** These show nothing to anybody. */
 const WHILE_BANNED = ['PUT /api/channels/{name}/follow', 'DELETE /api/channels/{name}/follow'];
 const WITHOUT_ROOM = ['auth', 'ping', 'color', 'mute'];
-const READING = ['join', 'leave', 'history', 'state'];
+const READING = ['join', 'leave', 'history', 'state', 'holders'];
 
 let cluster,
   operations,
