@@ -13,6 +13,8 @@ import { publish } from '../lib/stream.mjs';
 const MASTER = '/hls/alice/master.m3u8';
 const PLAYLIST = '/hls/alice/source.m3u8';
 const RETURN_MS = 150_000; // a page that a slow relay has sent to a node asks again in a minute
+const PARTS = 6; // a second fetch of each would exceed the next number
+const FETCHED_AHEAD = 2; // parts that a relay has before its playlist lists them
 const CONFIG = `accounts.signup = open
 chat.rate_ms = 0
 relay.children = 1
@@ -51,20 +53,38 @@ async function servedByNodes() {
   return counts.reduce((sum, n) => sum + n);
 }
 
-/** A slow hop is replaced, so a busy machine may need several parts for this. */
-function untilFetchedOnce(relays) {
-  const tried = new Set();
-  return until('a part that leaves the cluster once', async () => {
-    const playlist = await (await relays[0].fetch(PLAYLIST, asGuest('guest one'))).text();
-    const part = [...playlist.matchAll(/#EXT-X-PART:.*URI="([^"]+)"/g)].at(-1)[1];
-    if (tried.has(part)) return false;
-    tried.add(part);
-    const before = await servedByNodes();
-    const path = new URL(part, `http://any${PLAYLIST}`).pathname;
-    const read = async (relay) => Buffer.from(await (await relay.get(path)).arrayBuffer());
-    const [first, ...others] = await Promise.all(relays.map(read));
-    return others.every((bytes) => bytes.equals(first)) && (await servedByNodes()) === before + 1;
+async function listedParts(relay) {
+  const playlist = await (await relay.fetch(PLAYLIST, asGuest('guest one'))).text();
+  const names = [...playlist.matchAll(/#EXT-X-PART:.*URI="([^"]+)"/g)];
+  assert.ok(names.length > 0, playlist);
+  return names.map(([, name]) => new URL(name, `http://any${PLAYLIST}`).pathname);
+}
+
+/** Reads the next parts at all relays. Returns the relays' copies of each. */
+async function readNewParts(relays) {
+  const old = new Set(await listedParts(relays[0]));
+  const copies = new Map();
+  await until('new parts', async () => {
+    for (const path of await listedParts(relays[0])) {
+      if (old.has(path) || copies.has(path)) continue;
+      const read = async (relay) => Buffer.from(await (await relay.get(path)).arrayBuffer());
+      copies.set(path, await Promise.all(relays.map(read)));
+    }
+    return copies.size >= PARTS;
   });
+  return [...copies.values()];
+}
+
+/** A slow hop is replaced, so a busy machine may need several tries. */
+async function untilFetchedOnce(relays) {
+  const tryOnce = async () => {
+    const before = await servedByNodes();
+    const parts = await readNewParts(relays);
+    return (await servedByNodes()) - before <= parts.length + FETCHED_AHEAD && parts;
+  };
+  for (const [first, ...others] of await until('one fetch per part', tryOnce, RETURN_MS)) {
+    assert.ok(others.every((bytes) => bytes.equals(first)));
+  }
 }
 
 before(async () => {
