@@ -23,6 +23,8 @@
 #define CONFIG_PATH_MAX   512
 #define CONFIG_URL_MAX    192
 
+#define CONFIG_PARTITIONS_MAX 1024 /* of a topic */
+
 #define CONFIG_TARGETS_MAX 8 /* restream.targets_max */
 
 #define CONFIG_WARNINGS_MAX     16
@@ -148,6 +150,11 @@ struct config {
     struct config_node nodes[CONFIG_NODES_MAX];
     uint32_t n_nodes;
     uint32_t cluster_join; /* this node joins a running cluster instead of creating one */
+    /* homes: nodes/homes/homes.h */
+    char node_zone[CONFIG_NAME_MAX]; /* "": the host of this node's `http` address */
+    uint32_t node_home;              /* this node may be a home */
+    uint32_t homes_divide;           /* the controller may divide the partitions */
+    uint32_t homes_lost_ms;          /* silence of a home until it is replaced */
     struct config_topic topics[CONFIG_TOPICS_MAX];
     uint32_t n_topics;
     uint32_t log_own_topics; /* 0: a new cluster gets only topics with a log.topic line */

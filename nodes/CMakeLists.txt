@@ -1,4 +1,5 @@
 # A role is a folder and a layer; it never includes another one. Roles share nodes/common.
+add_subdirectory(homes)
 add_subdirectory(upstream)
 add_subdirectory(common)
 add_subdirectory(broker)
@@ -7,11 +8,11 @@ add_subdirectory(founding)
 # The program. Its own files see all roles' starts, and the broker.
 set(main_root ${CMAKE_BINARY_DIR}/include/nodes_main)
 file(MAKE_DIRECTORY ${main_root}/nodes)
-foreach(h acme.h check.h data_access.h data_dir.h directory.h https.h invitations.h metrics_page.h migrator.h eraser.h node.h own_names.h ready.h rules.h services.h settings.h snapshots.h topics.h watch.h)
+foreach(h acme.h check.h data_access.h data_dir.h directory.h holding.h verdicts.h https.h invitations.h metrics_page.h migrator.h eraser.h node.h own_names.h ready.h rules.h services.h settings.h snapshots.h topics.h watch.h)
   file(CREATE_LINK ${CMAKE_CURRENT_SOURCE_DIR}/${h} ${main_root}/nodes/${h} SYMBOLIC)
 endforeach()
 add_executable(weir main.c acme.c check.c node.c own_names.c services.c data_access.c data_dir.c directory.c https.c ready.c rules.c
-  settings.c snapshots.c topics.c watch.c invitations.c metrics_page.c migrator.c eraser.c)
+  settings.c snapshots.c topics.c watch.c invitations.c metrics_page.c migrator.c eraser.c holding.c verdicts.c)
 # Runs in every build, and rewrites version.c only after a change. Another compiler or other flags
 # show in the lowest layer.
 add_custom_target(weir_version VERBATIM
@@ -22,7 +23,7 @@ file(CREATE_LINK ${CMAKE_CURRENT_SOURCE_DIR}/version.h ${main_root}/nodes/versio
 target_sources(weir PRIVATE ${PROJECT_BINARY_DIR}/version.c)
 set_target_properties(weir PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 target_include_directories(weir PRIVATE ${main_root})
-target_link_libraries(weir PRIVATE weir_flags weir_nodes_common weir_nodes_broker weir_nodes_founding weir_clients_cli weir_media_srt
+target_link_libraries(weir PRIVATE weir_flags weir_nodes_homes weir_nodes_common weir_nodes_broker weir_nodes_founding weir_clients_cli weir_media_srt
   weir_base weir_config weir_proto weir_net weir_log weir_clients_log weir_store weir_media weir_views PkgConfig::libuv PkgConfig::jansson
   Threads::Threads)
 add_subdirectory(doctor)

@@ -12,6 +12,8 @@
 #include "nodes/copies/copies.h"
 #include "nodes/directory.h"
 #include "nodes/eraser.h"
+#include "nodes/holding.h"
+#include "nodes/homes/homes.h"
 #include "nodes/migrator.h"
 #include "nodes/recordings/recordings.h"
 #include "nodes/rules.h"
@@ -27,6 +29,7 @@ struct services {
     struct node *node;
     unsigned n_started; /* steps */
     void *role_state[8];
+    struct holding *holding;
     struct copies *copies;
     struct rules *rules;
     struct node_snapshots *snapshots;
@@ -106,6 +109,22 @@ static void client_stop(struct services *s, const struct step *step)
 {
     (void)step;
     weir_client_free(s->node->client, stopped, s);
+}
+
+/* --- Homes --- */
+
+static int homes_step_start(struct services *s, const struct step *step, struct error *err)
+{
+    (void)step;
+    return homes_new(s->node->env, s->node->config, s->node->client, &s->node->homes, err);
+}
+
+static void homes_step_stop(struct services *s, const struct step *step)
+{
+    (void)step;
+    homes_free(s->node->homes);
+    s->node->homes = NULL;
+    stop_next(s);
 }
 
 /* --- Segment store --- */
@@ -208,6 +227,19 @@ static void views_stop(struct services *s, const struct step *step)
 {
     (void)step;
     views_close(s->node->views, stopped, s);
+}
+
+static int holding_step_start(struct services *s, const struct step *step, struct error *err)
+{
+    (void)step;
+    return holding_start(s->node, &s->holding, err);
+}
+
+static void holding_step_stop(struct services *s, const struct step *step)
+{
+    (void)step;
+    holding_stop(s->holding);
+    stop_next(s);
 }
 
 /* --- Relays --- */
@@ -345,12 +377,14 @@ static void role_stop(struct services *s, const struct step *step)
 
 static const struct step steps[] = {
     {"client", FRONT, client_start, client_stop, NULL, 0},
+    {"homes", FRONT, homes_step_start, homes_step_stop, NULL, 0},
     {"store", FRONT, store_start, store_stop, NULL, 0},
     {"transfers", FRONT, transfers_start, transfers_stop, NULL, 0},
     {"bucket", FRONT, bucket_start, bucket_stop, NULL, 0},
     {"http_client", FRONT, http_client_start, http_client_stop, NULL, 0},
     {"store_cluster", FRONT, store_cluster_start, store_cluster_stop, NULL, 0},
     {"views", FRONT, views_start, views_stop, NULL, 0},
+    {"holding", FRONT, holding_step_start, holding_step_stop, NULL, 0},
     {"relays", FRONT, relays_step_start, relays_step_stop, NULL, 0},
     {"rules", FRONT, rules_step_start, rules_step_stop, NULL, 0},
     {"migrator", FRONT, migrator_step_start, migrator_step_stop, NULL, 0},

@@ -14,10 +14,11 @@ struct node_snapshots {
     struct snapshots *snapshots;
 };
 
-static uint32_t rank(void *data, uint64_t turn)
+static uint32_t rank(void *data, enum view_topic topic, uint32_t partition, uint64_t turn)
 {
     const struct node_snapshots *n = data;
-    return node_rank(n->node, turn);
+    uint32_t place = node_rank_in(n->node, topic, partition, turn);
+    return place == NODE_RANK_NEVER ? SNAPSHOTS_NO_RANK : place;
 }
 
 static bool is_alone(void *data)

@@ -88,7 +88,7 @@ int views_catch_up_partition(struct views *views, enum view_topic topic, uint32_
     if (views->client == NULL || views->closing) {
         return WEIR_ECLOSED;
     }
-    if (views_partitions(views, topic) == 0) {
+    if (!views_hold(views, topic, partition)) {
         return WEIR_EUNAVAILABLE;
     }
     struct catch_up *c = calloc(1, sizeof(*c));

@@ -113,10 +113,13 @@ static void ask_end(struct view_partition *p)
     }
 }
 
-static void consume_topic(struct views *views, enum view_topic topic)
+void consume_topic(struct views *views, enum view_topic topic)
 {
     for (uint32_t i = 0; i < views->view[topic].n_partitions; i++) {
         struct view_partition *p = &views->view[topic].partitions[i];
+        if (!view_is_held(p)) {
+            continue;
+        }
         ask_end(p);
         if (p->consumer == NULL && !p->loading && !is_congested(views)) {
             consume_start_partition(p);
@@ -139,6 +142,7 @@ static void on_topic(struct weir_topic_req *req, int status, uint32_t n)
         status = view_set_partitions(views, topic, n, &err);
         if (status == 0) {
             v->topic_known = true;
+            division_apply(views, topic);
             consume_topic(views, topic);
         } else if (!v->logged) {
             log_error("view_topic_failed", "topic=%s error=\"%s\"", view_topic_names[topic],
@@ -264,13 +268,17 @@ void consume_tick(struct views *views)
     for (unsigned t = 0; t < VIEW_TOPICS; t++) {
         topic_tick(views, (enum view_topic)t);
     }
-    if (views->damaged && views_reopen(views, &err) != 0) {
+    bool was_damaged = views->damaged;
+    if (was_damaged && views_reopen(views, &err) != 0) {
         if (log_throttle_pass(&views->complaints, env_now_ns(views->env), COMPLAIN_NS)) {
             log_error("views_reopen_failed", "dir=%s error=\"%s\"", views->dir, err.text);
         }
         return;
     }
     for (unsigned t = 0; t < VIEW_TOPICS; t++) {
+        if (was_damaged) {
+            division_apply(views, (enum view_topic)t);
+        }
         if (views->view[t].topic_known) {
             consume_topic(views, (enum view_topic)t);
         }

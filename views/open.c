@@ -13,8 +13,6 @@ const struct view_ops *const view_ops_all[VIEW_TOPICS] = {
     [VIEW_PRIVATE] = &private_view,
 };
 
-#define PARTITIONS_MAX 1024
-
 /* --- Topics in the store: 0xff "topic" u8 -> le32 version, le32 partitions --- */
 
 #define META_KEY_SIZE 7
@@ -68,8 +66,7 @@ int view_wipe(struct view_partition *p, struct error *err)
 
 /* --- Loading --- */
 
-/* A view that begins again is ready when it has reached the log's present end. */
-static void forget_target(struct view_partition *p)
+void view_forget_target(struct view_partition *p)
 {
     p->target = -1;
     if (p->end_known) {
@@ -106,7 +103,7 @@ int view_partition_load(struct view_partition *p, struct error *err)
     if (rc == 0 || rc == WEIR_ENOTFOUND) {
         p->next = rc == 0 ? (int64_t)load_le64(b.data) : 0;
         if (p->next != was_next || p->next == 0) {
-            forget_target(p);
+            view_forget_target(p);
         }
         p->results_from = p->next;
         rc = rc == 0 ? 0 : wipe_leftovers(p, prefix, err);
@@ -114,7 +111,7 @@ int view_partition_load(struct view_partition *p, struct error *err)
     bytes_close(&b);
     struct fold_txn *txn = NULL;
     if (rc == 0) {
-        rc = views_read_begin(p->views, p->topic, p->partition, &txn);
+        rc = view_read_begin(p, &txn);
     }
     if (rc != 0) {
         return rc;
@@ -188,7 +185,7 @@ int view_set_partitions(struct views *views, enum view_topic topic, uint32_t n, 
     if (v->n_partitions == n) {
         return 0;
     }
-    if (n == 0 || n > PARTITIONS_MAX) {
+    if (n == 0 || n > VIEW_PARTITIONS_MAX) {
         return error_set(err, WEIR_EINVAL, "views: topic %s with %u partitions",
                          view_topic_names[topic], n);
     }
@@ -227,7 +224,7 @@ static int topic_load(struct views *views, enum view_topic topic, struct error *
         return rc;
     }
     bool known = v->n_partitions != 0;
-    if (n > PARTITIONS_MAX || (known && n != v->n_partitions)) {
+    if (n > VIEW_PARTITIONS_MAX || (known && n != v->n_partitions)) {
         n = 0; /* the store was rebuilt */
     }
     if (n != 0 && version != v->ops->version) {

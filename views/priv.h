@@ -12,6 +12,7 @@
 #include "views/overlay.h"
 #include "views/store.h"
 
+#define VIEW_PARTITIONS_MAX 1024
 /* A batch is written when it has this many records or this much memory. */
 #define VIEW_BATCH_RECORDS_MAX 4096
 #define VIEW_BATCH_BYTES_MAX   (2u << 20)
@@ -43,6 +44,7 @@ struct view_partition {
     struct views *views;
     enum view_topic topic;
     uint32_t partition;
+    enum view_hold hold;
     int64_t next;         /* offset to fold next */
     uint32_t rules;       /* level of fold rules at `next` */
     int64_t results_from; /* lowest offset whose result is in the ring */
@@ -81,7 +83,8 @@ struct views {
     struct env *env;
     struct weir_client *client; /* NULL: detached */
     struct view_store *store;
-    struct snapshots *snapshots; /* NULL: not started (views/snapshot/snapshots.h) */
+    struct snapshots *snapshots;          /* NULL: not started (views/snapshot/snapshots.h) */
+    const struct view_division *division; /* NULL: all are held */
     char *dir;
     struct view view[VIEW_TOPICS];
     /* The batch being folded */
@@ -124,6 +127,14 @@ int view_set_partitions(struct views *views, enum view_topic topic, uint32_t n, 
 int view_wipe(struct view_partition *p, struct error *err);
 /* Reads the partition's offset, level and memory side from the store. */
 int view_partition_load(struct view_partition *p, struct error *err);
+/* A view that begins again is ready when it has reached the log's present end. */
+void view_forget_target(struct view_partition *p);
+/* As views_read_begin, also for a partition that is not held. */
+int view_read_begin(struct view_partition *p, struct fold_txn **ret_txn);
+/* It is folded here. */
+bool view_is_held(const struct view_partition *p);
+/* Asks the division about each partition of the topic. */
+void division_apply(struct views *views, enum view_topic topic);
 /* After a load: informs listeners and waiting requests. */
 void view_partition_skipped(struct view_partition *p);
 /* After a store error: closes and opens the store and loads everything again. If the store was
@@ -136,6 +147,8 @@ int record_fold(const struct view_ops *ops, void *state, struct fold_txn *txn,
 
 /* Completes the submits below p->next. */
 void submit_folded(struct view_partition *p);
+/* The partition is no longer held, so its waiting submits need another node. */
+void submit_ask_others(struct view_partition *p);
 void submit_tick(struct views *views);
 void submit_fail_all(struct views *views, int status);
 
@@ -144,6 +157,8 @@ void catch_up_folded(struct views *views);
 void catch_up_fail_all(struct views *views, int status);
 
 void consume_start(struct views *views);
+/* Starts the consumers that are missing. */
+void consume_topic(struct views *views, enum view_topic topic);
 void consume_tick(struct views *views);
 void consume_stop(struct views *views);
 /* Around the load of a snapshot. */
@@ -157,6 +172,8 @@ void snapshots_on_mark(struct snapshots *s, struct view_partition *p, int64_t ma
 void snapshots_wake(struct snapshots *s);
 /* Ends everything that reads or writes the store. */
 void snapshots_release_store(struct snapshots *s);
+/* The same for one partition. The running write and check end too. */
+void snapshots_release_partition(struct snapshots *s, const struct view_partition *p);
 
 void compact_tick(struct views *views);
 

@@ -36,6 +36,60 @@ void submit_folded(struct view_partition *p)
     }
 }
 
+void views_submit_decided(struct view_submit *req, int status, enum verdict verdict, int64_t detail)
+{
+    req->detail = detail;
+    req->cb(req, status, verdict);
+}
+
+static void ask_others(struct view_submit *req)
+{
+    const struct view_division *division = req->views->division;
+    if (division == NULL || division->ask_verdict(division->data, req) != 0) {
+        req->cb(req, WEIR_EUNKNOWN, VERDICT_OK);
+    }
+}
+
+void submit_ask_others(struct view_partition *p)
+{
+    for (struct list *it = list_pop(&p->waiting); it != NULL; it = list_pop(&p->waiting)) {
+        ask_others(submit_of(it));
+    }
+}
+
+static void await_fold(struct view_submit *req, struct view_partition *p)
+{
+    if (req->offset < p->next) {
+        submit_finish(req, p);
+        return;
+    }
+    req->deadline_ns = env_now_ns(p->views->env) + VIEWS_SUBMIT_FOLD_MS * 1000000ull;
+    list_push_back(&p->waiting, &req->link);
+}
+
+int views_await(struct views *views, enum view_topic topic, uint32_t partition, int64_t offset,
+                struct view_submit *req, view_submit_cb cb)
+{
+    if (views->closing || !views_hold(views, topic, partition)) {
+        return WEIR_EUNAVAILABLE;
+    }
+    *req = (struct view_submit){.data = req->data,
+                                .cb = cb,
+                                .partition = partition,
+                                .offset = offset,
+                                .views = views,
+                                .topic = topic};
+    list_init(&req->link);
+    await_fold(req, view_partition_get(views, topic, partition));
+    return 0;
+}
+
+/* A partition that is set aside may be far behind. */
+static bool folds_soon(const struct view_partition *p)
+{
+    return p->hold == VIEW_HELD || views_partition_caught_up(p->views, p->topic, p->partition);
+}
+
 static void submit_on_produced(struct weir_produce *produce, int status)
 {
     struct view_submit *req = produce->data;
@@ -47,11 +101,10 @@ static void submit_on_produced(struct weir_produce *produce, int status)
     req->offset = produce->offset;
     if (p == NULL || views->closing) {
         req->cb(req, status == 0 ? WEIR_EUNKNOWN : status, VERDICT_OK);
-    } else if (req->offset < p->next) {
-        submit_finish(req, p);
+    } else if (folds_soon(p)) {
+        await_fold(req, p);
     } else {
-        req->deadline_ns = env_now_ns(views->env) + VIEWS_SUBMIT_FOLD_MS * 1000000ull;
-        list_push_back(&p->waiting, &req->link);
+        ask_others(req);
     }
     views_client_done(views);
 }

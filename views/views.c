@@ -245,7 +245,10 @@ uint32_t views_partitions(const struct views *views, enum view_topic topic)
 uint32_t views_rules(const struct views *views, enum view_topic topic, uint32_t partition)
 {
     const struct view_partition *p = view_partition_get(views, topic, partition);
-    return p == NULL ? 0 : p->rules;
+    if (p == NULL) {
+        return 0;
+    }
+    return p->hold == VIEW_NOT_HELD ? VIEW_RULES_DIVIDED : p->rules;
 }
 
 int64_t views_offset(const struct views *views, enum view_topic topic, uint32_t partition)
@@ -261,7 +264,7 @@ void *views_state(struct views *views, enum view_topic topic)
 
 static bool partition_caught_up(const struct views *views, const struct view_partition *p)
 {
-    if (p->loading) {
+    if (p->loading || !view_is_held(p)) {
         return false;
     }
     bool needs_leader = p->topic == VIEW_LIFECYCLE || p->topic == VIEW_ACCOUNTS;
@@ -269,19 +272,27 @@ static bool partition_caught_up(const struct views *views, const struct view_par
     return views->client == NULL || (confirmed && p->target >= 0 && p->next >= p->target);
 }
 
+bool views_partition_caught_up(const struct views *views, enum view_topic topic, uint32_t partition)
+{
+    const struct view_partition *p = view_partition_get(views, topic, partition);
+    return p != NULL && partition_caught_up(views, p);
+}
+
 bool views_caught_up(const struct views *views, enum view_topic topic, const char *key)
 {
-    const struct view *v = &views->view[topic];
-    return v->n_partitions > 0 &&
-           partition_caught_up(views, &v->partitions[views_partition(views, topic, key)]);
+    return views_partition_caught_up(views, topic, views_partition(views, topic, key));
 }
 
 /* Nodes with the first rules lack the topic `private`, so it may have no majority during an
  * upgrade. It is empty then. A new cluster has those rules for a moment too, and does wait for
  * it. */
-static bool is_awaited(const struct views *views, unsigned topic)
+static bool is_awaited(const struct view_partition *p)
 {
-    return topic != VIEW_PRIVATE || views->ticks < PRIVATE_WAIT_US / VIEW_TICK_US ||
+    const struct views *views = p->views;
+    if (p->hold == VIEW_HELD_ASIDE || p->hold == VIEW_NOT_HELD) {
+        return false;
+    }
+    return p->topic != VIEW_PRIVATE || views->ticks < PRIVATE_WAIT_US / VIEW_TICK_US ||
            views_partitions(views, VIEW_ACCOUNTS) == 0 ||
            views_rules(views, VIEW_ACCOUNTS, 0) > VIEW_RULES_1;
 }
@@ -294,7 +305,7 @@ bool views_ready(const struct views *views)
             return false;
         }
         for (uint32_t i = 0; i < v->n_partitions; i++) {
-            if (!partition_caught_up(views, &v->partitions[i]) && is_awaited(views, t)) {
+            if (!partition_caught_up(views, &v->partitions[i]) && is_awaited(&v->partitions[i])) {
                 return false;
             }
         }
@@ -308,7 +319,7 @@ bool views_current(const struct views *views)
     for (unsigned t = 0; t < VIEW_TOPICS; t++) {
         for (uint32_t i = 0; i < views->view[t].n_partitions; i++) {
             if (views->ticks - views->view[t].partitions[i].mark_ticks > ticks_max &&
-                is_awaited(views, t)) {
+                is_awaited(&views->view[t].partitions[i])) {
                 return false;
             }
         }
@@ -326,16 +337,21 @@ bool views_support(const struct views *views, enum view_topic topic, const char 
 int views_read_begin(struct views *views, enum view_topic topic, uint32_t partition,
                      struct fold_txn **ret_txn)
 {
-    const struct view_partition *p = view_partition_get(views, topic, partition);
-    if (p == NULL || p->loading || views->store == NULL) {
+    struct view_partition *p = view_partition_get(views, topic, partition);
+    return p != NULL && view_is_held(p) ? view_read_begin(p, ret_txn) : WEIR_EUNAVAILABLE;
+}
+
+int view_read_begin(struct view_partition *p, struct fold_txn **ret_txn)
+{
+    if (p->loading || p->views->store == NULL) {
         return WEIR_EUNAVAILABLE;
     }
     struct fold_txn *txn = calloc(1, sizeof(*txn));
     if (txn == NULL) {
         return WEIR_ENOMEM;
     }
-    txn_init(txn, views, topic, partition);
-    txn->rules = views_rules(views, topic, partition);
+    txn_init(txn, p->views, p->topic, p->partition);
+    txn->rules = p->rules;
     arena_init(&txn->own);
     txn->arena = &txn->own;
     *ret_txn = txn;

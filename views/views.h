@@ -78,6 +78,35 @@ bool views_current(const struct views *views);
  * this node before its restart. */
 bool views_caught_up(const struct views *views, enum view_topic topic, const char *key);
 
+/* --- Partitions that this node holds ---
+ *
+ * A node holds all partitions, unless it is told otherwise. One that it does not hold has no state
+ * here and no events. Its reads fail with WEIR_EUNAVAILABLE, and it is never caught up. It does not
+ * count for views_ready and views_current. */
+enum view_hold {
+    VIEW_HELD,
+    VIEW_HELD_ASIDE, /* folded and readable, but it does not count for those two either */
+    VIEW_NOT_HELD,   /* its stored state is deleted; listeners get `skipped` */
+    VIEW_UNDECIDED, /* its stored state stays, and is not folded further; the views are not ready */
+};
+struct view_submit;
+struct view_division {
+    void *data;
+    enum view_hold (*hold)(void *data, enum view_topic topic, uint32_t partition);
+    /* Gets the verdict of a stored record from a node that holds its partition. It ends with
+     * views_submit_decided, in a later turn of the loop. A negative result: it has not begun. */
+    int (*ask_verdict)(void *data, struct view_submit *req);
+};
+/* Call it in the turn of the loop that opens the views, and whenever `hold` may give other results.
+ * NULL: they stay as they are. */
+void views_divide(struct views *views, const struct view_division *division);
+/* True for the topics that are keyed by channel. */
+bool views_topic_is_divided(enum view_topic topic);
+bool views_hold(const struct views *views, enum view_topic topic, uint32_t partition);
+bool views_hold_key(const struct views *views, enum view_topic topic, const char *key);
+bool views_partition_caught_up(const struct views *views, enum view_topic topic,
+                               uint32_t partition);
+
 struct view_event {
     enum view_topic topic;
     uint32_t partition;
@@ -108,9 +137,9 @@ void views_unlisten(struct view_listener *listener);
 /* Produces `value` (a packed record) under `key` and waits until this node's view has folded it:
  * read your own writes, with the verdict. status 0: verdict, partition, offset and detail are
  * valid. WEIR_EUNKNOWN: the outcome is unknown, or it was stored but not folded here within
- * VIEWS_SUBMIT_FOLD_MS. Other values: as in weir_produce. */
+ * VIEWS_SUBMIT_FOLD_MS. Other values: as in weir_produce. In a partition that this node does not
+ * hold, another node has folded it. */
 #define VIEWS_SUBMIT_FOLD_MS 10000
-struct view_submit;
 typedef void (*view_submit_cb)(struct view_submit *req, int status, enum verdict verdict);
 struct view_submit {
     void *data;
@@ -126,6 +155,14 @@ struct view_submit {
 };
 int views_submit(struct views *views, enum view_topic topic, const char *key, const void *value,
                  size_t len, struct view_submit *req, view_submit_cb cb);
+
+/* For view_division. */
+void views_submit_decided(struct view_submit *req, int status, enum verdict verdict,
+                          int64_t detail);
+/* Completes like views_submit, for a record that somebody has stored. cb may run at once.
+ * WEIR_EUNAVAILABLE: this node does not hold the partition. */
+int views_await(struct views *views, enum view_topic topic, uint32_t partition, int64_t offset,
+                struct view_submit *req, view_submit_cb cb);
 
 /* The same for a message: a whole record of the topic, or the body of one (views/record.h). */
 struct ProtobufCMessage;
@@ -152,18 +189,20 @@ int views_catch_up_partition(struct views *views, enum view_topic topic, uint32_
 
 /* Levels of fold rules (views/rules.h). A record that older programs do not understand may only be
  * produced to a partition at its level or above. */
-#define VIEW_RULES_1      1u /* of the first release: partitions start with it */
-#define VIEW_RULES_2      2u /* tokens that expire; deleting broadcasts */
-#define VIEW_RULES_3      3u /* log-ins, roles, follows, invitations; titles of broadcasts */
-#define VIEW_RULES_4      4u /* payments, plans, tips, payouts and goals */
-#define VIEW_RULES_5      5u /* partial refunds and reversals; stream settings */
-#define VIEW_RULES_6      6u /* moderation, community features and outboxes */
-#define VIEW_RULES_7      7u /* cuts, clips, limits and tasks of recordings */
-#define VIEW_RULES_8      8u /* tasks, settings, suspensions, limits and indexes by user */
-#define VIEW_RULES_9      9u /* snapshots, migrations, erasure of text, the trash */
-#define VIEW_RULES_NEWEST VIEW_RULES_9
-#define VIEW_RULES_KEY    "weir.rules"
-/* The level after the last record folded here; 0: the partition is still unknown. */
+#define VIEW_RULES_1       1u /* of the first release: partitions start with it */
+#define VIEW_RULES_2       2u /* tokens that expire; deleting broadcasts */
+#define VIEW_RULES_3       3u /* log-ins, roles, follows, invitations; titles of broadcasts */
+#define VIEW_RULES_4       4u /* payments, plans, tips, payouts and goals */
+#define VIEW_RULES_5       5u /* partial refunds and reversals; stream settings */
+#define VIEW_RULES_6       6u /* moderation, community features and outboxes */
+#define VIEW_RULES_7       7u /* cuts, clips, limits and tasks of recordings */
+#define VIEW_RULES_8       8u /* tasks, settings, suspensions, limits and indexes by user */
+#define VIEW_RULES_9       9u /* snapshots, migrations, erasure of text, the trash */
+#define VIEW_RULES_NEWEST  VIEW_RULES_9
+#define VIEW_RULES_KEY     "weir.rules"
+#define VIEW_RULES_DIVIDED VIEW_RULES_9 /* all partitions have it before any node drops one */
+/* The level after the last record folded here; 0: the partition is still unknown.
+ * VIEW_RULES_DIVIDED for a partition that this node does not hold. */
 uint32_t views_rules(const struct views *views, enum view_topic topic, uint32_t partition);
 
 /* True once the partition of this key accepts the records of that level. */

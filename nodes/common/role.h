@@ -16,6 +16,9 @@
 #include "views/views.h"
 
 struct endpoint;
+struct homes;
+struct node_directory;
+struct node_forwarding;
 struct node_relays;
 struct role;
 struct upstream;
@@ -42,8 +45,12 @@ struct node {
     struct upstream *upstream;  /* of a relay, which has no client, views and store; else NULL */
     struct weir_client *client;
     struct views *views;
-    struct node_relays *relays; /* what a node knows about relays; NULL on a relay */
-    struct viewers *viewers;    /* NULL: this process counts none */
+    struct homes *homes;                  /* NULL on a relay */
+    struct upstream *to_homes;            /* for channels that this node does not serve */
+    struct node_forwarding *forwarding;   /* of requests for those */
+    struct node_directory *live_channels; /* of all partitions */
+    struct node_relays *relays;           /* what a node knows about relays; NULL on a relay */
+    struct viewers *viewers;              /* NULL: this process counts none */
     struct store *store;
     struct store_cluster *store_cluster;
     struct bucket *bucket;               /* NULL: no s3.url */
@@ -82,6 +89,17 @@ struct http_call_options node_request(const struct node *node, const struct conf
 /* This node's place among the members, for work that one of them should do: later ones wait longer.
  * Each `turn` starts with another node. */
 uint32_t node_rank(const struct node *node, uint64_t turn);
+/* The same among the nodes that serve a partition of a topic. NODE_RANK_NEVER: this node is not
+ * among them. In a divided cluster, only the homes of the directory have a rank for other topics. */
+#define NODE_RANK_NEVER UINT32_MAX
+uint32_t node_rank_in(const struct node *node, enum view_topic topic, uint32_t partition,
+                      uint64_t turn);
+/* This node answers for that partition of a topic, and runs its jobs (nodes/homes/homes.h). */
+bool node_serves(const struct node *node, enum view_topic topic, uint32_t partition);
+bool node_serves_channel(const struct node *node, const char *channel);
+/* Any front node or member of the cluster. NULL: unknown. */
+const struct config_node *node_named(const struct node *node, const char *name);
+
 /* Produces a record (views_submit_message) whose loss does no harm. */
 void node_submit_detached(const struct node *node, enum view_topic topic, const char *name,
                           const struct ProtobufCMessage *message);

@@ -1,1 +1,1 @@
-weir_layer(nodes/upstream DEPS base config net proto PKGS jansson libsodium libprotobuf-c)
+weir_layer(nodes/upstream DEPS base config net proto nodes/homes PKGS jansson libsodium libprotobuf-c)

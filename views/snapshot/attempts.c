@@ -8,6 +8,7 @@
 #define FIRST_MS_MAX         3600000 /* from the node's start to a partition's first snapshot */
 #define RECORD_BYTES_ASSUMED 200
 #define NOTES_PER_ABANDON    4
+#define RANK_MAX             16
 
 void attempt_release(struct snapshot_partition *sp)
 {
@@ -21,11 +22,17 @@ static bool is_confirmed(const struct snapshot_partition *sp)
 }
 
 /* Spreads the partitions over the nodes. After a failure another node is first. */
+static uint32_t rank_of(const struct snapshot_partition *sp)
+{
+    const struct snapshots_options *options = &sp->s->options;
+    const struct view_partition *p = sp->view;
+    uint64_t turn = (uint64_t)p->topic + p->partition + sp->attempt.unconfirmed;
+    return options->rank(options->data, p->topic, p->partition, turn);
+}
+
 static uint64_t delay_ns(const struct snapshot_partition *sp)
 {
-    const struct snapshots *s = sp->s;
-    uint64_t turn = (uint64_t)sp->view->topic + sp->view->partition + sp->attempt.unconfirmed;
-    return s->options.rank(s->options.data, turn) * s->rank_ns;
+    return MIN(rank_of(sp), RANK_MAX) * sp->s->rank_ns;
 }
 
 void snapshots_on_mark(struct snapshots *s, struct view_partition *p, int64_t mark_ms,
@@ -169,7 +176,7 @@ void attempts_tick(struct snapshots *s)
     for (struct snapshot_partition *sp = NULL; (sp = snapshots_next(s, sp)) != NULL;) {
         struct attempt *a = &sp->attempt;
         tend_attempt(sp, now_ns);
-        if (!may_mark || !is_due(sp, now_ns, crowded_below)) {
+        if (!may_mark || !is_due(sp, now_ns, crowded_below) || rank_of(sp) == SNAPSHOTS_NO_RANK) {
             a->due_ns = 0;
             continue;
         }

@@ -67,7 +67,7 @@ struct snapshots {
 /* NULL: unknown, or without snapshots. */
 struct snapshot_partition *snapshots_partition(struct snapshots *s, enum view_topic topic,
                                                uint32_t partition);
-/* Walks all known partitions: the first for NULL; NULL behind the last. */
+/* Walks the partitions that this node holds: the first for NULL; NULL behind the last. */
 struct snapshot_partition *snapshots_next(struct snapshots *s, const struct snapshot_partition *sp);
 const struct snapshots_kept *snapshots_kept_of(const struct snapshot_partition *sp);
 

@@ -35,9 +35,11 @@ struct snapshot_partition *snapshots_next(struct snapshots *s, const struct snap
     unsigned topic = sp != NULL ? sp->view->topic : 0;
     uint32_t partition = sp != NULL ? sp->view->partition + 1 : 0;
     for (; topic < VIEW_TOPICS; topic++, partition = 0) {
-        struct snapshot_partition *next = snapshots_partition(s, topic, partition);
-        if (next != NULL) {
-            return next;
+        for (struct snapshot_partition *next;
+             (next = snapshots_partition(s, topic, partition)) != NULL; partition++) {
+            if (view_is_held(next->view)) {
+                return next;
+            }
         }
     }
     return NULL;
@@ -139,6 +141,18 @@ void snapshots_release_store(struct snapshots *s)
         attempt_release(sp);
         recover_stop(sp);
         sp->compared = false;
+    }
+}
+
+void snapshots_release_partition(struct snapshots *s, const struct view_partition *p)
+{
+    struct snapshot_partition *sp = snapshots_partition(s, p->topic, p->partition);
+    if (sp != NULL) {
+        write_stop(s);
+        check_stop(s);
+        attempt_release(sp);
+        recover_stop(sp);
+        *sp = (struct snapshot_partition){.s = s, .view = sp->view};
     }
 }
 

@@ -13,6 +13,8 @@
 
 #include "views/snapshot/catalog.h"
 
+#define SNAPSHOTS_NO_RANK UINT32_MAX /* the node writes none of the partition, and checks last */
+
 struct snapshots;
 
 struct snapshots_options {
@@ -20,8 +22,9 @@ struct snapshots_options {
     uint64_t every_ms;         /* a snapshot is due after this time */
     uint64_t growth_bytes_min; /* or after its own size in records, and at least this */
     void *data;
-    /* This node's place among the nodes, from 0. `turn` rotates the order. */
-    uint32_t (*rank)(void *data, uint64_t turn);
+    /* This node's place among the nodes that hold the partition, from 0. `turn` rotates the order.
+     */
+    uint32_t (*rank)(void *data, enum view_topic topic, uint32_t partition, uint64_t turn);
     /* True: no other node has views, so this one confirms its own snapshots. */
     bool (*is_alone)(void *data);
     /* The first offset of a partition that must stay for other reasons; INT64_MAX: none. */

@@ -1,5 +1,5 @@
 /* Tells the leaders how far their logs may be trimmed. Each leader then applies the topic's
- * retention (nodes/broker/trim.c). Every node does this; a node that lags only allows less. */
+ * retention (nodes/broker/trim.c). Each home does this; a node that lags only allows less. */
 #include <sys/param.h>
 
 #include "clients/log/trim.h"
@@ -16,6 +16,11 @@ static void allow(struct snapshots *s, const char *topic, uint32_t partition, in
     }
 }
 
+static bool has_rank(const struct snapshots *s, enum view_topic topic, uint32_t partition)
+{
+    return s->options.rank(s->options.data, topic, partition, 0) != SNAPSHOTS_NO_RANK;
+}
+
 void trim_tick(struct snapshots *s)
 {
     uint64_t now_ns = env_now_ns(s->env);
@@ -29,10 +34,12 @@ void trim_tick(struct snapshots *s)
     for (enum view_topic t = 0; t < VIEW_TOPICS; t++) {
         partitions[t] = views_partitions(s->views, t);
         for (uint32_t i = 0; snapshot_is_for(t) && t != VIEW_LEDGER && i < partitions[t]; i++) {
-            allow(s, view_topic_names[t], i, snapshot_catalog_source_limit(&s->catalog, t, i));
+            if (has_rank(s, t, i)) {
+                allow(s, view_topic_names[t], i, snapshot_catalog_source_limit(&s->catalog, t, i));
+            }
         }
     }
-    for (uint32_t i = 0; i < s->n_partitions; i++) {
+    for (uint32_t i = 0; i < s->n_partitions && has_rank(s, VIEW_ACCOUNTS, 0); i++) {
         allow(s, SNAPSHOT_TOPIC, i, snapshot_catalog_own_limit(&s->catalog, partitions, i));
     }
 }

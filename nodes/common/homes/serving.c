@@ -1,0 +1,60 @@
+/* What this node answers for, by topic and by channel. */
+#include "nodes/common/role.h"
+#include "nodes/homes/homes.h"
+
+/* The first partition of the homes that this node serves and that covers the topic's partition. */
+static bool find_served(const struct node *node, enum view_topic topic, uint32_t partition,
+                        uint32_t *ret_served)
+{
+    uint32_t step = views_partitions(node->views, topic);
+    for (uint32_t p = partition; step > 0 && p < homes_partitions(node->homes); p += step) {
+        if (homes_serves(node->homes, p)) {
+            *ret_served = p;
+            return true;
+        }
+    }
+    return false;
+}
+
+bool node_serves(const struct node *node, enum view_topic topic, uint32_t partition)
+{
+    uint32_t served;
+    if (!views_topic_is_divided(topic)) {
+        return true;
+    }
+    if (!homes_are_divided(node->homes)) {
+        return homes_are_known(node->homes);
+    }
+    return find_served(node, topic, partition, &served);
+}
+
+bool node_serves_channel(const struct node *node, const char *channel)
+{
+    return homes_serves_channel(node->homes, channel);
+}
+
+/* Topics that every node folds are led by the homes of the directory. A topic with fewer partitions
+ * has several sets of homes for each. */
+uint32_t node_rank_in(const struct node *node, enum view_topic topic, uint32_t partition,
+                      uint64_t turn)
+{
+    uint32_t served = HOMES_DIRECTORY;
+    if (!homes_are_divided(node->homes)) {
+        return node_rank(node, turn);
+    }
+    if (views_topic_is_divided(topic) && !find_served(node, topic, partition, &served)) {
+        return NODE_RANK_NEVER;
+    }
+    if (!homes_serves(node->homes, served)) {
+        return NODE_RANK_NEVER;
+    }
+    bool is_first_set = served == HOMES_DIRECTORY || served == partition;
+    return homes_rank(node->homes, served, turn) + (is_first_set ? 0 : HOMES_EACH);
+}
+
+const struct config_node *node_named(const struct node *node, const char *name)
+{
+    const struct config_node *member = config_node_by_name(node->config, name);
+    const struct front_node *front = member == NULL ? homes_front_named(node->homes, name) : NULL;
+    return front != NULL ? &front->node : member;
+}
