@@ -92,6 +92,9 @@ int user_index_each(struct views *views, enum view_topic topic, const struct use
     struct walk w = {.index = index, .user = user, .cb = cb, .data = data};
     int rc = name_valid(user) ? 0 : WEIR_ENOTFOUND;
     for (uint32_t i = 0; rc == 0 && i < views_partitions(views, topic); i++) {
+        if (!views_hold(views, topic, i)) {
+            continue;
+        }
         rc = views_read_begin(views, topic, i, &w.txn);
         if (rc == 0) {
             rc = walk_partition(&w);

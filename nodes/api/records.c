@@ -176,8 +176,15 @@ void api_catch_up(struct api_request *req, enum view_topic topic, const char *ke
         catch_up_partition(req, topic, views_partition(req->views, topic, key));
         return;
     }
-    for (uint32_t i = 0; i < views_partitions(req->views, topic); i++) {
-        catch_up_partition(req, topic, i);
+    uint32_t n = views_partitions(req->views, topic);
+    if (req->home_step != NULL && views_topic_is_divided(topic) && n > 0) {
+        catch_up_partition(req, topic, req->partition % n);
+        return;
+    }
+    for (uint32_t i = 0; i < n; i++) {
+        if (node_serves(req->node, topic, i)) {
+            catch_up_partition(req, topic, i);
+        }
     }
 }
 

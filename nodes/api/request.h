@@ -45,6 +45,7 @@ enum api_outcome { API_SUCCEEDED, API_REFUSED, API_FAILED };
     [API_SUCCEEDED] = others "result=\"succeeded\"", [API_REFUSED] = others "result=\"refused\"",  \
     [API_FAILED] = others "result=\"failed\""
 
+struct api_home_step;
 struct metric;
 typedef void (*api_step)(struct api_request *req);
 struct api_request {
@@ -65,9 +66,12 @@ struct api_request {
 
     struct metric *const *counters; /* by outcome; not NULL: the answer is counted there */
 
-    bool over_limit;          /* of a tolerant request (limits.h) */
-    struct owned_walk *owned; /* accounts/owned.c */
-    struct task *task;        /* jobs.h; NULL: it has a client */
+    bool over_limit;                       /* of a tolerant request (limits.h) */
+    struct owned_walk *owned;              /* accounts/owned.c */
+    struct task *task;                     /* jobs.h; NULL: it has a client */
+    const struct api_home_step *home_step; /* homes.h; NULL: no other node has asked for it */
+    uint32_t partition;                    /* of that step */
+    bool is_incomplete;                    /* its answer leaves out a partition */
 
     enum verdict verdict; /* of the last record */
     int64_t detail;       /* of its event */
@@ -200,7 +204,8 @@ void api_submit_counted(struct api_request *req, const char *what, enum view_top
 /* The same for a record beside the main one: it leaves req->verdict as it is. */
 void api_submit_beside(struct api_request *req, const char *what, enum view_topic topic,
                        const char *name, const ProtobufCMessage *message);
-/* Waits until this node has everything that was acknowledged under the key; NULL: in the topic. */
+/* Waits until this node has everything that was acknowledged under the key; NULL: in the topic,
+ * as far as this node serves it, or the partition of a home's request. */
 void api_catch_up(struct api_request *req, enum view_topic topic, const char *key);
 
 /* The personal data of req->user. The record belongs to the request; NULL: none, or it was

@@ -6,6 +6,7 @@
 #include "nodes/api/accounts/setup.h"
 #include "nodes/api/bridge/bridge.h"
 #include "nodes/api/cluster/backups.h"
+#include "nodes/api/homes.h"
 #include "nodes/api/jobs.h"
 #include "nodes/api/keys/rotation.h"
 #include "nodes/api/list.h"
@@ -142,6 +143,7 @@ static int start_parts(struct api *api, struct error *err)
     rc = rc == 0 ? setup_announcer_new(api, &api->setup_announcer, err) : rc;
     rc = rc == 0 ? search_new(api, &api->search, err) : rc;
     rc = rc == 0 ? bridge_new(api, &api->bridge, err) : rc;
+    rc = rc == 0 ? api_homes_route(api, err) : rc;
     return rc == 0 ? endpoints_add(node, tables, api, &api_runner, &api->routes, err) : rc;
 }
 

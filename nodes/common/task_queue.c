@@ -7,6 +7,7 @@
 #include <sys/param.h>
 
 #include "base/backoff.h"
+#include "nodes/homes/homes.h"
 #include "proto/messages.h"
 #include "views/accounts/restored.h"
 
@@ -25,6 +26,8 @@ struct task_queue {
     struct list ready;
     unsigned n_running; /* from the claim to the report of the end */
     struct view_listener listener;
+    struct homes_listener homes_listener;
+    bool served[CONFIG_PARTITIONS_MAX]; /* partitions of the homes, at their last change */
     struct env_timer timer;
     bool loaded;
     void (*freed)(void *data); /* not NULL: it closes */
@@ -44,9 +47,18 @@ static uint64_t since_ms(const struct task *t, uint64_t then_ns)
     return (now_ns(t) - then_ns) / 1000000;
 }
 
+static bool is_served(const struct task *t)
+{
+    return node_serves_channel(t->node, t->channel);
+}
+
 static uint64_t rank_of(const struct task *t)
 {
-    return node_rank(t->node, t->id);
+    const struct homes *homes = t->node->homes;
+    if (!homes_are_divided(homes)) {
+        return node_rank(t->node, t->id);
+    }
+    return is_served(t) ? homes_rank(homes, homes_partition(homes, t->channel), t->id) : 0;
 }
 
 static bool needs_claim(const struct task *t)
@@ -108,6 +120,10 @@ static int64_t ms_until_due(const struct task *t)
 static bool is_due(struct task *t)
 {
     const struct task_work *work = t->queue->work;
+    if (!is_served(t)) {
+        task_free(t);
+        return false;
+    }
     if (!views_current(t->node->views) || read_stored(t) != 0) {
         wait_for(t, RETRY_MS);
         return false;
@@ -227,7 +243,7 @@ void task_fill_step(const struct task *t, enum task_step what, Weir__TaskStep *s
 
 static void on_claimed(struct task *t, bool accepted)
 {
-    if (accepted && t->queue->freed == NULL) {
+    if (accepted && t->queue->freed == NULL && is_served(t)) {
         (void)read_stored(t); /* another node may have ended it before this claim */
         run(t, t->report.offset);
     } else {
@@ -240,7 +256,7 @@ static void on_end_reported(struct task *t, int status, enum verdict verdict)
     /* Uploads after the end of a lease may have overtaken an erasure: ask for another one. */
     bool late =
         status == 0 && verdict != VERDICT_OK && !t->late && t->queue->work->kind == TASK_BUCKET;
-    if (t->queue->freed != NULL || (status == 0 && !late)) {
+    if (t->queue->freed != NULL || (status == 0 && !late) || (status != 0 && !is_served(t))) {
         leave(t, 0);
         return;
     }
@@ -314,7 +330,8 @@ static void renew(struct task *t)
     uint64_t age_ms = since_ms(t, t->reported_ns), interval_ms = renewal_ms(t);
     uint64_t next_ms = age_ms < interval_ms ? interval_ms - age_ms : interval_ms;
     env_timer_start(&t->timer, next_ms * 1000, on_task_timer);
-    if (read_stored(t) == 0 && (t->stored.epoch != t->epoch || t->stored.again)) {
+    if (!is_served(t) ||
+        (read_stored(t) == 0 && (t->stored.epoch != t->epoch || t->stored.again))) {
         abort_run(t);
     }
     if (t->phase == TASK_RUNNING && !t->reporting && age_ms >= interval_ms &&
@@ -473,6 +490,9 @@ static struct task *find(const struct task_queue *q, const char *channel, uint64
 
 static int offer(struct task_queue *q, const char *channel, uint64_t id, bool postpone)
 {
+    if (!node_serves_channel(q->node, channel)) {
+        return 0;
+    }
     uint32_t hash = map_hash(&id, sizeof(id));
     struct task *t = find(q, channel, id, hash);
     if (t == NULL) {
@@ -542,6 +562,30 @@ static void on_skipped(void *data, enum view_topic topic, uint32_t partition)
     env_timer_start(&q->timer, 0, on_queue_timer);
 }
 
+/* The tasks of a partition that this node has gained are loaded. Those of a lost one end. */
+static void on_homes_changed(void *data)
+{
+    struct task_queue *q = data;
+    const struct homes *homes = q->node->homes;
+    bool has_changed = false;
+    for (uint32_t p = 0; homes_are_divided(homes) && p < homes_partitions(homes); p++) {
+        has_changed = has_changed || q->served[p] != homes_serves(homes, p);
+        q->served[p] = homes_serves(homes, p);
+    }
+    if (!has_changed) {
+        return;
+    }
+    MAP_FOREACH(it, &q->tasks)
+    {
+        struct task *t = container_of(it, struct task, in_map);
+        if (t->phase == TASK_RUNNING && !is_served(t)) {
+            abort_run(t);
+        }
+    }
+    q->loaded = false;
+    env_timer_start(&q->timer, 0, on_queue_timer);
+}
+
 static void on_record(void *data, const struct view_event *event)
 {
     struct task_queue *q = data;
@@ -569,6 +613,9 @@ int task_queue_new(const struct node *node, const struct task_work *work, void *
     list_init(&q->ready);
     q->listener = (struct view_listener){.data = q, .event = on_record, .skipped = on_skipped};
     views_listen(node->views, VIEW_LIFECYCLE, &q->listener);
+    q->homes_listener = (struct homes_listener){.data = q, .changed = on_homes_changed};
+    homes_listen(node->homes, &q->homes_listener);
+    on_homes_changed(q);
     env_timer_start(&q->timer, 0, on_queue_timer);
     *ret_queue = q;
     return 0;
@@ -583,6 +630,7 @@ void task_queue_free(struct task_queue *q, void (*cb)(void *data), void *data)
     q->freed = cb;
     q->freed_data = data;
     views_unlisten(&q->listener);
+    homes_unlisten(&q->homes_listener);
     env_timer_close(&q->timer);
     MAP_FOREACH(it, &q->tasks)
     {

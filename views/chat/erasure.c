@@ -383,22 +383,32 @@ static int take_room(void *data, const char *room, int64_t unused)
     return chat_partition(s->views, room) == s->partition;
 }
 
-int chat_room_of_writer(struct views *views, const char *user, char ret_room[NAME_LEN_MAX + 1])
+int chat_room_of_writer_in(struct views *views, uint32_t partition, const char *user,
+                           char ret_room[NAME_LEN_MAX + 1])
 {
     char room[NAME_LEN_MAX + 1];
-    struct room_search s = {.views = views, .room = room};
-    int rc = name_valid(user) ? 0 : WEIR_ENOTFOUND;
-    for (; rc == 0 && s.partition < views_partitions(views, VIEW_CHAT); s.partition++) {
-        struct fold_txn *txn = NULL;
-        rc = views_read_begin(views, VIEW_CHAT, s.partition, &txn);
-        if (rc == 0) {
-            rc = user_index_scan(txn, INDEX_WRITERS, user, take_room, &s);
-            views_read_end(txn);
-        }
+    struct room_search s = {.views = views, .partition = partition, .room = room};
+    struct fold_txn *txn = NULL;
+    int rc =
+        name_valid(user) ? views_read_begin(views, VIEW_CHAT, partition, &txn) : WEIR_ENOTFOUND;
+    if (rc == 0) {
+        rc = user_index_scan(txn, INDEX_WRITERS, user, take_room, &s);
+        views_read_end(txn);
     }
     if (rc <= 0) {
         return rc == 0 ? WEIR_ENOTFOUND : rc;
     }
     memcpy(ret_room, room, sizeof(room));
     return 0;
+}
+
+int chat_room_of_writer(struct views *views, const char *user, char ret_room[NAME_LEN_MAX + 1])
+{
+    int rc = WEIR_ENOTFOUND;
+    for (uint32_t i = 0; rc == WEIR_ENOTFOUND && i < views_partitions(views, VIEW_CHAT); i++) {
+        if (views_hold(views, VIEW_CHAT, i)) {
+            rc = chat_room_of_writer_in(views, i, user, ret_room);
+        }
+    }
+    return rc;
 }

@@ -168,6 +168,10 @@ int ledger_subs_by_user_after(struct views *views, const char *user, const char 
     int rc = n == 0 ? WEIR_EUNAVAILABLE : 0;
     uint32_t i = n == 0 || after[0] == '\0' ? 0 : views_partition(views, VIEW_LEDGER, after);
     for (; i < n && rc == 0; i++) {
+        if (!views_hold(views, VIEW_LEDGER, i)) {
+            w.after = "";
+            continue;
+        }
         rc = views_read_begin(views, VIEW_LEDGER, i, &w.txn);
         if (rc == 0) {
             rc = walk_subs(&w);

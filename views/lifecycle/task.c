@@ -197,6 +197,9 @@ int tasks_each(struct views *views, enum task_kind kind, task_cb cb, void *data)
     int rc = 0;
     kind_key(&k, kind);
     for (uint32_t i = 0; rc == 0 && i < views_partitions(views, VIEW_LIFECYCLE); i++) {
+        if (!views_hold(views, VIEW_LIFECYCLE, i)) {
+            continue;
+        }
         rc = views_read_begin(views, VIEW_LIFECYCLE, i, &w.txn);
         if (rc == 0) {
             rc = fold_scan(w.txn, k.data, k.len, false, visit_task, &w);

@@ -134,6 +134,10 @@ int recordings_in_trash(struct views *views, const char *after_channel, uint64_t
     }
     int rc = 0;
     for (uint32_t i = first; rc == 0 && i < end; i++) {
+        if (!only && !views_hold(views, VIEW_LIFECYCLE, i)) {
+            from.len = prefix_len;
+            continue;
+        }
         rc = views_read_begin(views, VIEW_LIFECYCLE, i, &w.txn);
         if (rc == 0) {
             rc =

@@ -1,0 +1,425 @@
+#include "nodes/api/homes.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "nodes/common/homes/call.h"
+#include "nodes/homes/homes.h"
+#include "views/text.h"
+
+#define PREFIX       "/internal/api/"
+#define TARGET_MAX   8192
+#define QUESTION_MAX (1U << 20)
+#define ANSWER_MAX   (256U << 20)
+#define QUICK_MS     2000
+#define SLOW_MS      60000
+#define AT_ONCE      8 /* partitions of one request */
+
+static const struct api_home_step *const steps[] = {
+    &home_reach,
+};
+
+static const struct endpoint at_home = {
+    .method = "POST", .path = PREFIX, .right = API_OPERATOR, .takes = ""};
+
+bool api_is_divided(const struct api_request *req)
+{
+    return homes_are_divided(req->node->homes) || !homes_are_known(req->node->homes);
+}
+
+static uint32_t count_partitions(const struct api_request *req, const struct api_home_step *step)
+{
+    return step->is_of_ledger ? views_partitions(req->views, VIEW_LEDGER)
+                              : homes_partitions(req->node->homes);
+}
+
+static uint32_t partition_of(const struct api_request *req, const struct api_home_step *step,
+                             const char *channel)
+{
+    return step->is_of_ledger ? views_partition(req->views, VIEW_LEDGER, channel)
+                              : homes_partition(req->node->homes, channel);
+}
+
+bool api_covers(const struct api_request *req, const char *channel)
+{
+    return req->home_step == NULL || partition_of(req, req->home_step, channel) == req->partition;
+}
+
+void api_name_in_partition(const struct node *node, const char *prefix, uint32_t partition,
+                           char ret_name[NAME_LEN_MAX + 1])
+{
+    uint32_t suffix = 0;
+    do {
+        (void)snprintf(ret_name, NAME_LEN_MAX + 1, "%.16s_%x", prefix, suffix++);
+    } while (homes_partition(node->homes, ret_name) != partition % homes_partitions(node->homes));
+}
+
+/* --- At the home --- */
+
+static void do_nothing(struct api_request *req)
+{
+    (void)req;
+}
+
+const struct api_home_step home_reach = {.name = "reach", .run = do_nothing};
+
+static void require_home(struct api_request *req)
+{
+    const struct node *node = req->node;
+    bool serves = req->home_step->is_of_ledger ? node_serves(node, VIEW_LEDGER, req->partition)
+                                               : homes_serves(node->homes, req->partition);
+    if (!serves) {
+        api_error(req, HOME_MISDIRECTED, "misdirected", "this node is no home of partition %u",
+                  req->partition);
+    } else if (!views_ready(req->views)) {
+        api_error(req, 503, "unavailable", "this node is starting");
+    }
+}
+
+static void catch_up(struct api_request *req)
+{
+    const struct api_home_step *step = req->home_step;
+    if (step->freshness == FRESH_AS_IT_IS) {
+        return;
+    }
+    api_catch_up(req, VIEW_LEDGER, NULL);
+    if (!step->is_of_ledger) {
+        api_catch_up(req, VIEW_LIFECYCLE, NULL);
+        api_catch_up(req, VIEW_CHAT, NULL);
+    }
+    if (step->freshness == FRESH_ACCOUNTS) {
+        api_catch_up(req, VIEW_ACCOUNTS, NULL);
+    }
+}
+
+static void run_step(struct api_request *req)
+{
+    if (req->ex != NULL) { /* else nothing has begun, and the caller asks another home */
+        req->home_step->run(req);
+    }
+}
+
+static const struct api_home_step *step_named(const char *name)
+{
+    for (size_t i = 0; i < sizeof(steps) / sizeof(steps[0]); i++) {
+        if (strcmp(steps[i]->name, name) == 0) {
+            return steps[i];
+        }
+    }
+    return NULL;
+}
+
+static void begin_at_home(struct api_request *req)
+{
+    req->home_step = step_named(http_path(req->ex) + strlen(PREFIX));
+    if (req->home_step == NULL) {
+        api_error(req, 503, "unavailable", "this works once all nodes run this version");
+        return;
+    }
+    api_parse_body(req);
+    api_name_parse(api_text(req, "name", NULL), req->name);
+    api_name_parse(api_text(req, "user", NULL), req->user.name);
+    api_name_parse(api_text(req, "who", NULL), req->who.user);
+    req->partition = api_number(req, "partition", 0);
+    req->who.role = (enum account_role)api_number(req, "role", ACCOUNT_NONE);
+    req->user.reused = api_flag(req, "reused", false);
+    req->user.created_ms = json_integer_value(json_object_get(req->body, "created_ms"));
+    req->body = json_object_get(req->body, "body");
+    api_prepare(req, 200, json_object());
+    API_STEPS(req, require_home, catch_up, require_home, run_step, require_home);
+}
+
+static bool admit(void *data, struct http_exchange *ex)
+{
+    const struct api *api = data;
+    return node_authorised(api->node, ex);
+}
+
+static void handle(void *api, struct http_exchange *ex)
+{
+    const struct endpoint_call call = {.role = api, .endpoint = &at_home, .ex = ex};
+    if (admit(api, ex)) {
+        api_request_run(&call, begin_at_home);
+    }
+}
+
+int api_homes_route(struct api *api, struct error *err)
+{
+    const struct http_route route = {.method = "POST",
+                                     .path = PREFIX,
+                                     .prefix = true,
+                                     .body_max = QUESTION_MAX,
+                                     .handler = handle,
+                                     .data = api,
+                                     .admit = admit};
+    return node_routes(api->node, &route, 1, err);
+}
+
+/* --- Asking --- */
+
+enum use { USE_ONE, USE_AS_ANSWER, USE_ALL, USE_REACHABLE };
+
+struct survey;
+
+/* One partition. */
+struct question {
+    struct survey *survey;
+    uint32_t partition;
+    uint32_t first_home, home; /* partitions of the homes: the first one asked, and the present */
+    struct home_call *call;
+};
+
+struct survey {
+    struct api_request *req;
+    const struct api_home_step *step;
+    enum use use;
+    char name[NAME_LEN_MAX + 1];
+    char path[TARGET_MAX];
+    uint32_t next, end; /* partitions that are left */
+    unsigned n_open;
+    struct question questions[AT_ONCE];
+    json_t *answers;
+    /* Of the first failure, or else of the last answer */
+    uint32_t partition;
+    int status;
+    json_t *answer;
+};
+
+static bool is_success(int status)
+{
+    return status >= 200 && status < 300;
+}
+
+static struct http_body *pack_question(const struct question *q)
+{
+    const struct api_request *req = q->survey->req;
+    json_t *json =
+        json_pack("{s:i, s:s, s:s, s:I, s:b, s:s, s:i, s:O*}", "partition", (int)q->partition,
+                  "name", q->survey->name, "user", req->user.name, "created_ms",
+                  (json_int_t)req->user.created_ms, "reused", req->user.reused, "who",
+                  req->who.user, "role", (int)req->who.role, "body", req->body);
+    char *text = json_dumps(json, JSON_COMPACT);
+    json_decref(json);
+    return text != NULL ? http_body_new((uint8_t *)text, strlen(text)) : NULL;
+}
+
+static void on_answer(void *data, int status, struct http_body *body);
+
+static int send_question(struct question *q)
+{
+    const struct survey *s = q->survey;
+    const struct home_request request = {.partition = q->home,
+                                         .method = "POST",
+                                         .path = s->path,
+                                         .body = pack_question(q),
+                                         .is_repeatable = !s->step->calls_provider,
+                                         .try_ms = s->step->is_slow ? SLOW_MS : QUICK_MS,
+                                         .response_max = ANSWER_MAX};
+    if (request.body == NULL) {
+        return WEIR_ENOMEM;
+    }
+    int rc = home_call(s->req->node, &request, on_answer, q, &q->call);
+    http_body_unref(request.body);
+    return rc;
+}
+
+/* A partition of the ledger has several sets of homes. After the last one, the first one follows. */
+static uint32_t next_home(const struct question *q, uint32_t home)
+{
+    const struct api_request *req = q->survey->req;
+    return (home + count_partitions(req, q->survey->step)) % homes_partitions(req->node->homes);
+}
+
+static uint32_t nearest_home(const struct question *q)
+{
+    const struct homes *homes = q->survey->req->node->homes;
+    uint32_t step = count_partitions(q->survey->req, q->survey->step);
+    for (uint32_t p = q->partition; p < homes_partitions(homes); p += step) {
+        if (homes_serves(homes, p)) {
+            return p;
+        }
+    }
+    return q->partition % homes_partitions(homes);
+}
+
+static void note_answer(struct question *q, int status, json_t *json)
+{
+    struct survey *s = q->survey;
+    if (is_success(status)) {
+        (void)json_array_set(s->answers, q->partition, json);
+    } else if (status < 0 && s->use == USE_REACHABLE) {
+        s->req->is_incomplete = true;
+        return;
+    }
+    if (is_success(s->status)) {
+        s->partition = q->partition;
+        s->status = status;
+        s->answer = json;
+    }
+}
+
+static void ask_next(struct question *q)
+{
+    struct survey *s = q->survey;
+    while (s->next < s->end && !s->req->answered && !s->req->api->stopping) {
+        q->partition = s->next++;
+        q->home = q->first_home = nearest_home(q);
+        int rc = send_question(q);
+        if (rc == 0) {
+            s->n_open++;
+            return;
+        }
+        note_answer(q, rc, NULL);
+    }
+}
+
+static void conclude(struct survey *s)
+{
+    struct api_request *req = s->req;
+    req->remote = s->use == USE_ONE ? s->answer : s->answers;
+    if (s->next < s->end) {
+        (void)api_check(req, WEIR_ECLOSED, "request");
+    } else if (s->status < 0) {
+        api_error(req, 503, "unavailable",
+                  "no home of partition %u answers (%s); `weir cluster` shows its nodes",
+                  s->partition, error_name(s->status));
+    } else if (!is_success(s->status) || s->use == USE_AS_ANSWER) {
+        api_reply(req, s->status, json_incref(s->answer));
+    }
+    api_resume(req);
+}
+
+static void on_answer(void *data, int status, struct http_body *body)
+{
+    struct question *q = data;
+    struct survey *s = q->survey;
+    json_t *json = NULL;
+    q->call = NULL;
+    if (status < 0 && next_home(q, q->home) != q->first_home && !s->req->api->stopping) {
+        q->home = next_home(q, q->home);
+        if (send_question(q) == 0) {
+            return;
+        }
+    }
+    if (status > 0 && body != NULL) {
+        json = api_own_json(s->req, json_loadb((const char *)body->data, body->len, 0, NULL));
+    }
+    note_answer(q, status > 0 && json == NULL ? WEIR_EPROTO : status, json);
+    s->n_open--;
+    ask_next(q);
+    if (s->n_open == 0) {
+        conclude(s);
+    }
+}
+
+static void make_path(struct survey *s)
+{
+    char target[TARGET_MAX] = "";
+    if (s->req->ex != NULL) {
+        (void)http_target(s->req->ex, target, sizeof(target));
+    }
+    (void)snprintf(s->path, sizeof(s->path), PREFIX "%s%s", s->step->name,
+                   target + strcspn(target, "?"));
+}
+
+static void start_survey(struct api_request *req, const struct api_home_step *step, enum use use,
+                         const char *name, uint32_t first, uint32_t end)
+{
+    struct survey *s = api_alloc(req, sizeof(*s));
+    json_t *answers = api_own_json(req, json_array());
+    bool is_known = homes_are_divided(req->node->homes) && count_partitions(req, step) > 0;
+    int rc = is_known ? 0 : WEIR_EUNAVAILABLE;
+    for (uint32_t i = 0; rc == 0 && use >= USE_ALL && i < end; i++) {
+        rc = json_array_append_new(answers, json_null()) == 0 ? 0 : WEIR_ENOMEM;
+    }
+    if (!api_check(req, rc, "homes") || !api_wait(req)) {
+        return;
+    }
+    *s = (struct survey){.req = req,
+                         .step = step,
+                         .use = use,
+                         .next = first,
+                         .end = end,
+                         .answers = answers,
+                         .status = 200};
+    text_copy(s->name, sizeof(s->name), name);
+    make_path(s);
+    for (unsigned i = 0; i < AT_ONCE; i++) {
+        s->questions[i].survey = s;
+        ask_next(&s->questions[i]);
+    }
+    if (s->n_open == 0) {
+        conclude(s);
+    }
+}
+
+void api_ask_home(struct api_request *req, const struct api_home_step *step, const char *channel)
+{
+    uint32_t partition = partition_of(req, step, channel);
+    start_survey(req, step, USE_ONE, channel, partition, partition + 1);
+}
+
+/* A home's request is never handed on: the caller has the next home. */
+static void hand_over(struct api_request *req, const struct api_home_step *step, const char *name,
+                      uint32_t partition)
+{
+    if (req->home_step != NULL) {
+        api_error(req, HOME_MISDIRECTED, "misdirected", "this node is no home of partition %u",
+                  partition);
+    } else {
+        start_survey(req, step, USE_AS_ANSWER, name, partition, partition + 1);
+    }
+}
+
+bool api_hand_to_home(struct api_request *req, const struct api_home_step *step,
+                      const char *channel)
+{
+    if (!name_valid(channel) || node_serves_channel(req->node, channel)) {
+        return false;
+    }
+    hand_over(req, step, channel, partition_of(req, step, channel));
+    return true;
+}
+
+bool api_hand_to_partition(struct api_request *req, const struct api_home_step *step,
+                           uint32_t partition)
+{
+    if (!api_is_divided(req) || partition >= count_partitions(req, step) ||
+        node_serves(req->node, VIEW_LEDGER, partition)) {
+        return false;
+    }
+    hand_over(req, step, req->name, partition);
+    return true;
+}
+
+static bool ask_each(struct api_request *req, const struct api_home_step *step, enum use use)
+{
+    if (!api_is_divided(req) || req->home_step != NULL) {
+        return false;
+    }
+    start_survey(req, step, use, req->name, 0, count_partitions(req, step));
+    return true;
+}
+
+bool api_ask_partitions(struct api_request *req, const struct api_home_step *step)
+{
+    return ask_each(req, step, USE_ALL);
+}
+
+bool api_ask_reachable(struct api_request *req, const struct api_home_step *step)
+{
+    return ask_each(req, step, USE_REACHABLE);
+}
+
+json_t *api_joined(const struct api_request *req, const char *member)
+{
+    json_t *all = json_array();
+    for (size_t i = 0; all != NULL && i < json_array_size(req->remote); i++) {
+        json_t *part = json_object_get(json_array_get(req->remote, i), member);
+        if (part != NULL && json_array_extend(all, part) != 0) {
+            json_decref(all);
+            return NULL;
+        }
+    }
+    return all;
+}
