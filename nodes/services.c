@@ -16,6 +16,7 @@
 #include "nodes/homes/homes.h"
 #include "nodes/migrator.h"
 #include "nodes/recordings/recordings.h"
+#include "nodes/relay/in_node.h"
 #include "nodes/rules.h"
 #include "nodes/settings.h"
 #include "nodes/snapshots.h"
@@ -258,6 +259,19 @@ static void relays_step_stop(struct services *s, const struct step *step)
     stop_next(s);
 }
 
+static int forwarding_start(struct services *s, const struct step *step, struct error *err)
+{
+    (void)step;
+    return in_node_start(s->node, err);
+}
+
+static void forwarding_stop(struct services *s, const struct step *step)
+{
+    (void)step;
+    in_node_stop(s->node);
+    stop_next(s);
+}
+
 /* --- Level of fold rules --- */
 
 static int rules_step_start(struct services *s, const struct step *step, struct error *err)
@@ -386,6 +400,7 @@ static const struct step steps[] = {
     {"views", FRONT, views_start, views_stop, NULL, 0},
     {"holding", FRONT, holding_step_start, holding_step_stop, NULL, 0},
     {"relays", FRONT, relays_step_start, relays_step_stop, NULL, 0},
+    {"forwarding", FRONT, forwarding_start, forwarding_stop, NULL, 0},
     {"rules", FRONT, rules_step_start, rules_step_stop, NULL, 0},
     {"migrator", FRONT, migrator_step_start, migrator_step_stop, NULL, 0},
     {"snapshots", FRONT, snapshots_step_start, snapshots_step_stop, NULL, 0},

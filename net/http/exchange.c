@@ -52,6 +52,7 @@ void exchange_free(struct http_exchange *ex)
     bytes_close(&ex->body);
     free(ex->query);
     free(ex->raw);
+    free(ex->destination);
     free(ex);
 }
 
@@ -274,6 +275,7 @@ const char *http_reason(int status)
         {414, "URI Too Long"},
         {416, "Range Not Satisfiable"},
         {417, "Expectation Failed"},
+        {421, "Misdirected Request"},
         {426, "Upgrade Required"},
         {429, "Too Many Requests"},
         {431, "Request Header Fields Too Large"},

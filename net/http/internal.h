@@ -130,9 +130,10 @@ struct http_exchange {
     size_t query_len;
     uint8_t *raw; /* of a request with Upgrade: its head as it came */
     size_t raw_len;
-    bool unread;     /* refused before its body was read: the answer ends the connection */
-    bool is_private; /* http_keep_private */
-    bool relayed;    /* net/http/relayed.h */
+    char *destination; /* net/http/relayed.h */
+    bool unread;       /* refused before its body was read: the answer ends the connection */
+    bool is_private;   /* http_keep_private */
+    bool relayed;      /* net/http/relayed.h */
     struct http_head head;
     char text[];
 };

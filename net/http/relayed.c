@@ -3,6 +3,7 @@
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <stdlib.h>
+#include <string.h>
 #include <strings.h>
 #include <sys/socket.h>
 
@@ -21,6 +22,18 @@ unsigned http_server_connections(const struct http_server *server)
 bool http_is_relayed(const struct http_exchange *ex)
 {
     return ex->relayed;
+}
+
+bool http_set_destination(struct http_exchange *ex, const char *destination)
+{
+    free(ex->destination);
+    ex->destination = strdup(destination);
+    return ex->destination != NULL;
+}
+
+const char *http_destination(const struct http_exchange *ex)
+{
+    return ex->destination;
 }
 
 static struct http_field *find_field(struct http_head *head, const char *name)

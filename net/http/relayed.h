@@ -35,4 +35,9 @@ void http_exempt_address(struct http_exchange *ex);
 /* Checks the token of a held request again. */
 void http_check_token(struct http_exchange *ex);
 
+/* What decides where a request is forwarded to. The text is copied. False: out of memory. */
+bool http_set_destination(struct http_exchange *ex, const char *destination);
+/* NULL: none is set. */
+const char *http_destination(const struct http_exchange *ex);
+
 #endif

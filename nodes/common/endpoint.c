@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "nodes/common/homes/forward.h"
 #include "nodes/common/pass.h"
 #include "views/accounts/standing.h"
 
@@ -16,6 +17,7 @@ struct route {
     void *role;
     const struct endpoint *endpoint;
     const struct endpoint_runner *runner;
+    bool needs_home;
 };
 
 const char *api_right_name(enum api_right right)
@@ -73,6 +75,20 @@ bool endpoint_is_of_channel(const struct endpoint *e)
            strncmp(e->path, prefixes[1], strlen(prefixes[1])) == 0;
 }
 
+/* True when NAME is a channel. Only its homes answer such a row. */
+static bool needs_home(const struct endpoint *e)
+{
+    static const char *const prefixes[] = {
+        "/api/admin/channels/NAME", "/api/admin/trash/channels/NAME", "/api/me/clips/NAME",
+        "/api/me/subscriptions/NAME", "/internal/recordings/NAME"};
+    for (size_t i = 0; i < sizeof(prefixes) / sizeof(prefixes[0]); i++) {
+        if (strncmp(e->path, prefixes[i], strlen(prefixes[i])) == 0) {
+            return true;
+        }
+    }
+    return endpoint_is_of_channel(e);
+}
+
 static void respond_not_found(struct http_exchange *ex, const char *json)
 {
     http_respond(ex, 404, "application/json", "Cache-Control: no-store\r\n" HTTP_OPEN,
@@ -100,9 +116,14 @@ static void handle(void *data, struct http_exchange *ex)
     }
     if (!parse_arguments(http_path(ex), &call)) {
         respond_not_found(ex, unknown);
-    } else if (route->endpoint->right == API_ANYONE && endpoint_is_of_channel(route->endpoint) &&
-               accounts_channel_state_of(route->node->views, call.name) == ACCOUNT_SUSPENDED &&
-               !pass_admits_staff(route->node, ex)) {
+        return;
+    }
+    if (route->needs_home && home_forward_channel(route->node, ex, call.name)) {
+        return;
+    }
+    if (route->endpoint->right == API_ANYONE && endpoint_is_of_channel(route->endpoint) &&
+        accounts_channel_state_of(route->node->views, call.name) == ACCOUNT_SUSPENDED &&
+        !pass_admits_staff(route->node, ex)) {
         respond_hidden(ex, accounts_channel_word(route->node->views, call.name));
     } else if (route->endpoint->serve != NULL) {
         route->endpoint->serve(&call);
@@ -177,7 +198,11 @@ int endpoints_add(const struct node *node, const struct endpoint *const *tables,
     ENDPOINT_FOREACH(e, tables)
     {
         if (rc == 0 && (e->run != NULL || e->serve != NULL)) {
-            *route = (struct route){.node = node, .role = role, .endpoint = e, .runner = runner};
+            *route = (struct route){.node = node,
+                                    .role = role,
+                                    .endpoint = e,
+                                    .runner = runner,
+                                    .needs_home = needs_home(e)};
             rc = add_route(node, route++, err);
         }
     }

@@ -17,29 +17,15 @@ static int add(struct http_server *server, const struct http_route *route, struc
                : error_set(err, rv, "route %s %s: %s", route->method, route->path, error_name(rv));
 }
 
-/* Commands send all their requests to the internal server. */
-static bool is_for_commands(const struct http_route *route)
-{
-    if (below(route->path, "/api/admin/")) {
-        return true;
-    }
-    if (strcmp(route->method, "GET") != 0) {
-        return false;
-    }
-    return strcmp(route->path, "/api/channels") == 0 ||
-           strcmp(route->path, "/api/channels/*/broadcasts") == 0;
-}
-
 int node_routes(const struct node *node, const struct http_route *routes, unsigned n,
                 struct error *err)
 {
     int rv = 0;
     for (unsigned i = 0; i < n && rv == 0; i++) {
         const struct http_route *route = &routes[i];
-        bool internal = node->internal != NULL && below(route->path, "/internal/");
-        bool both = node->internal != NULL && is_for_commands(route);
-        rv = internal ? 0 : add(node->http, route, err);
-        if (rv == 0 && (internal || both)) {
+        bool is_public = node->internal == NULL || !below(route->path, "/internal/");
+        rv = is_public ? add(node->http, route, err) : 0;
+        if (rv == 0 && node->internal != NULL) {
             rv = add(node->internal, route, err);
         }
     }

@@ -1,5 +1,7 @@
 #include "nodes/edge/edge.h"
+#include "nodes/common/homes/forward.h"
 #include "nodes/common/pass.h"
+#include "nodes/common/viewers/steering.h"
 #include "nodes/common/viewers/viewers.h"
 #include "nodes/edge/instant/instant.h"
 #include "nodes/edge/listings/kept.h"
@@ -90,6 +92,29 @@ static void refuse_hidden(struct http_exchange *ex, const char *state)
                  http_body_copy(text, strlen(text)));
 }
 
+/* False: the request waits, or a home answers it. Viewers are counted and steered where they
+ * arrive, and instant mode has a link of its own to a home. */
+static bool stays_here(struct edge *e, struct http_exchange *ex, const struct edge_path *path)
+{
+    if (!node_serves_channel(e->node, path->channel) && !home_is_forwarded(e->node, ex)) {
+        if (path->target == EDGE_INSTANT) {
+            return true;
+        }
+        if (path->target == EDGE_MASTER && steering_redirect(e->node, ex, path->channel)) {
+            return false;
+        }
+    }
+    return !home_forward_channel(e->node, ex, path->channel);
+}
+
+/* Before that, it may lack a cut or a suspension. */
+static bool has_caught_up(const struct node *node, const char *channel)
+{
+    return views_caught_up(node->views, VIEW_ACCOUNTS, channel) &&
+           (views_caught_up(node->views, VIEW_LIFECYCLE, channel) ||
+            !node_serves_channel(node, channel));
+}
+
 static void serve_hls(void *data, struct http_exchange *ex)
 {
     static void (*const handlers[EDGE_TARGETS])(struct edge *, struct http_exchange *,
@@ -107,9 +132,7 @@ static void serve_hls(void *data, struct http_exchange *ex)
     struct edge_path path;
     if (!edge_path_parse(http_path(ex), &path)) {
         edge_error(ex, 404, "no such resource\n");
-    } else if (!views_caught_up(e->node->views, VIEW_LIFECYCLE, path.channel) ||
-               !views_caught_up(e->node->views, VIEW_ACCOUNTS, path.channel)) {
-        /* It may lack a cut or a suspension. */
+    } else if (!has_caught_up(e->node, path.channel)) {
         edge_error(ex, 503, "this node has not caught up with the log yet\n");
     } else if (visibility_hides(&e->visibility, path.channel) && !pass_admits_staff(e->node, ex)) {
         refuse_hidden(ex, accounts_channel_word(e->node->views, path.channel));
@@ -119,7 +142,9 @@ static void serve_hls(void *data, struct http_exchange *ex)
         } else if (path.target == EDGE_VOD_PLAYLIST) {
             viewers_see_recording(e->node, path.channel, path.broadcast, ex);
         }
-        handlers[path.target](e, ex, &path);
+        if (stays_here(e, ex, &path)) {
+            handlers[path.target](e, ex, &path);
+        }
     }
 }
 

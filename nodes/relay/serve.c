@@ -17,13 +17,6 @@ struct serve {
     struct cache *cache;
 };
 
-static bool has_login(const struct http_exchange *ex)
-{
-    const char *cookies = http_header(ex, "cookie");
-    return http_header(ex, "authorization") != NULL ||
-           (cookies != NULL && strstr(cookies, NODE_COOKIE "=") != NULL);
-}
-
 /* Every request of a viewer for a channel's video passes here, also a download. False: it has been
  * answered. */
 static bool admit_viewer(struct serve *s, struct http_exchange *ex, const struct edge_path *path)
@@ -129,8 +122,7 @@ static void serve_free(struct serve *s)
 
 static bool open_parts(struct serve *s, enum forward_scope scope)
 {
-    static const struct forward_limits limits = {
-        .requests = 4096, .downloads = 512, .held_bytes = 128u << 20};
+    static const struct forward_limits limits = FORWARD_LIMITS;
     const struct node *node = s->node;
     s->outbounds = outbounds_new(node->env, node->upstream);
     s->forwarder = forwarder_new(node->upstream, s->outbounds, scope, &limits);
@@ -140,7 +132,7 @@ static bool open_parts(struct serve *s, enum forward_scope scope)
                                           .forwarder = s->forwarder,
                                           .bytes_max = (size_t)node->config->relay_cache_mib << 20,
                                           .waiting_max = CACHE_WAITING_MAX,
-                                          .has_login = has_login};
+                                          .has_login = forward_has_login};
     s->cache = cache_new(&options);
     return s->outbounds != NULL && s->forwarder != NULL && s->cache != NULL;
 }

@@ -11,7 +11,9 @@
 struct held_request {
     struct confirmation_waiter waiter;
     struct http_exchange *ex;
+    /* One of them is NULL. */
     void (*resume)(void *data, struct http_exchange *ex);
+    void (*ended)(void *data, struct http_exchange *ex, bool confirmed);
     void *data;
 };
 
@@ -132,7 +134,9 @@ static void on_hold_ended(struct confirmation_waiter *waiter, bool confirmed)
 {
     struct held_request *held = container_of(waiter, struct held_request, waiter);
     http_on_abort(held->ex, NULL, NULL);
-    if (confirmed) {
+    if (held->ended != NULL) {
+        held->ended(held->data, held->ex, confirmed);
+    } else if (confirmed) {
         held->resume(held->data, held->ex);
     } else {
         confirmation_refuse(held->ex);
@@ -148,19 +152,28 @@ static void on_client_gone(void *data, struct http_exchange *ex)
     free(held);
 }
 
+static void hold(struct confirmation *c, const struct held_request *model, int64_t need_us)
+{
+    struct held_request *held = malloc(sizeof(*held));
+    if (held == NULL) {
+        confirmation_refuse(model->ex);
+        return;
+    }
+    *held = *model;
+    http_on_abort(held->ex, on_client_gone, held);
+    confirmation_wait(c, &held->waiter, need_us, on_hold_ended);
+}
+
 void confirmation_hold(struct confirmation *c, struct http_exchange *ex, int64_t need_us,
                        void (*resume)(void *data, struct http_exchange *ex))
 {
-    struct held_request *held = calloc(1, sizeof(*held));
-    if (held == NULL) {
-        confirmation_refuse(ex);
-        return;
-    }
-    held->ex = ex;
-    held->resume = resume;
-    held->data = c->data;
-    http_on_abort(ex, on_client_gone, held);
-    confirmation_wait(c, &held->waiter, need_us, on_hold_ended);
+    hold(c, &(struct held_request){.ex = ex, .resume = resume, .data = c->data}, need_us);
+}
+
+void confirmation_await(struct confirmation *c, struct http_exchange *ex, int64_t need_us,
+                        void (*ended)(void *data, struct http_exchange *ex, bool confirmed))
+{
+    hold(c, &(struct held_request){.ex = ex, .ended = ended, .data = c->data}, need_us);
 }
 
 static void resume_with_handler(void *data, struct http_exchange *ex)

@@ -18,11 +18,12 @@ static void on_reroute_due(struct env_timer *timer)
     upstream_tell_rerouted(timer->data);
 }
 
-/* Listeners run later, because one of them may be the caller. */
-static void reroute(void *data)
+void upstream_reroute(void *upstream)
 {
-    struct upstream *u = data;
-    parents_reconsider(u->parents);
+    struct upstream *u = upstream;
+    if (u->to_homes == NULL) {
+        parents_reconsider(u->parents);
+    }
     env_timer_start(&u->reroute, 0, on_reroute_due);
 }
 
@@ -34,7 +35,8 @@ static bool is_hop_used(void *data, uint64_t hop_id)
 
 static int routing_start(struct upstream *u, struct error *err)
 {
-    const struct outages_events events = {.data = u, .is_used = is_hop_used, .recovered = reroute};
+    const struct outages_events events = {
+        .data = u, .is_used = is_hop_used, .recovered = upstream_reroute};
     u->outages = outages_new(u->env, &events);
     u->parents = parents_new(u);
     u->audience = relay_audience_new(u->env, u->control);
@@ -95,6 +97,8 @@ void upstream_close(struct upstream *u)
     if (u->control != NULL) {
         control_stop(u->control);
     }
+    to_homes_free(u->to_homes);
+    u->to_homes = NULL;
     routing_stop(u);
     if (u->plain != NULL) {
         http_client_free(u->plain);
@@ -127,6 +131,7 @@ void upstream_hop_init(struct upstream *u, enum upstream_kind kind, const struct
                        struct upstream_hop *ret_hop)
 {
     ret_hop->kind = kind;
+    ret_hop->is_home = false;
     ret_hop->id = upstream_hop_id(&url->at);
     ret_hop->client = url->secure ? u->secure : u->plain;
     ret_hop->at = url->at;
@@ -146,6 +151,9 @@ int upstream_choose(struct upstream *u, const char *key, struct upstream_hop *re
     if (u->outages == NULL) {
         return WEIR_EUNAVAILABLE;
     }
+    if (u->to_homes != NULL) {
+        return to_homes_choose(u, key, NULL, 0, ret_hop) ? 0 : WEIR_EUNAVAILABLE;
+    }
     bool is_of_channel = key != NULL && key[0] != '/';
     if (!upstream_siblings_choose(u, key, ret_hop) &&
         !(is_of_channel && parents_choose(u->parents, key, ret_hop))) {
@@ -158,7 +166,11 @@ int upstream_choose(struct upstream *u, const char *key, struct upstream_hop *re
 void upstream_hop_add_link_header(const struct upstream *u, struct upstream_hop *hop)
 {
     assert(hop->kind == UPSTREAM_NODE);
-    upstream_hop_add_header(hop, LINK_TOKEN_HEADER, u->config->relay_token);
+    if (hop->is_home) {
+        to_homes_add_token(u, hop, LINK_TOKEN_HEADER);
+    } else {
+        upstream_hop_add_header(hop, LINK_TOKEN_HEADER, u->config->relay_token);
+    }
 }
 
 struct http_call_options upstream_request(const struct upstream_hop *hop, const char *path,
@@ -178,7 +190,7 @@ void upstream_failed(struct upstream *u, const struct upstream_hop *hop)
     if (hop->kind == UPSTREAM_SIBLING) {
         upstream_siblings_failed(u, hop);
     } else if (u->outages != NULL && outages_add(u->outages, hop)) {
-        reroute(u);
+        upstream_reroute(u);
     }
 }
 
@@ -196,7 +208,7 @@ struct relay_audience *upstream_audience(const struct upstream *u)
 
 bool upstream_is_confirmed(const struct upstream *u)
 {
-    return control_is_confirmed(u->control);
+    return u->to_homes != NULL || control_is_confirmed(u->control);
 }
 
 bool upstream_is_downstream(struct upstream *u, const struct http_exchange *ex)

@@ -27,7 +27,8 @@ enum upstream_kind { UPSTREAM_NODE, UPSTREAM_RELAY, UPSTREAM_SIBLING };
 /* The caller's copy; it stays valid. */
 struct upstream_hop {
     enum upstream_kind kind;
-    uint64_t id; /* equal for equal hops */
+    bool is_home; /* of a node's upstream (to_homes.h): it may answer 421 */
+    uint64_t id;  /* equal for equal hops */
     struct http_client *client;
     struct config_address at;
     char headers[UPSTREAM_HEADERS_MAX]; /* complete lines for every request to this hop */
@@ -45,7 +46,8 @@ struct http_call_options upstream_request(const struct upstream_hop *hop, const 
 /* The hop refused a connection, broke it or was silent. It is avoided until it is ready. */
 void upstream_failed(struct upstream *u, const struct upstream_hop *hop);
 
-/* The lease: the cluster has recently confirmed that this relay has missed no purge. */
+/* The lease: the cluster has recently confirmed that this relay has missed no purge. Always true in
+ * a node. */
 bool upstream_is_confirmed(const struct upstream *u);
 /* The request comes from a child relay or a sibling, not from a viewer. */
 bool upstream_is_downstream(struct upstream *u, const struct http_exchange *ex);

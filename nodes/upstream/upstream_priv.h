@@ -26,6 +26,7 @@ struct upstream {
     uint32_t own_choice; /* among the nodes, for requests without a key */
     struct upstream_failure sibling_failures[CONFIG_PROCESSES_MAX];
     struct list listeners;
+    struct to_homes *to_homes; /* in a node; then it has no control, parents and audience */
     struct control *control;
     struct outages *outages;
     struct parents *parents;
@@ -40,6 +41,8 @@ uint64_t upstream_hop_id(const struct config_address *at);
 void upstream_hop_init(struct upstream *u, enum upstream_kind kind, const struct config_url *url,
                        struct upstream_hop *ret_hop);
 void upstream_hop_add_header(struct upstream_hop *hop, const char *name, const char *value);
+/* Tells the listeners later, because one of them may be the caller. */
+void upstream_reroute(void *upstream);
 void upstream_tell_purge(struct upstream *u, const char *channel);
 void upstream_tell_lease(struct upstream *u, bool confirmed);
 void upstream_tell_rerouted(struct upstream *u);
@@ -56,6 +59,14 @@ bool upstream_nodes_have(const struct upstream *u, uint64_t hop_id);
 void upstream_nodes_hop(struct upstream *u, unsigned index, struct upstream_hop *ret_hop);
 /* Replaces the learned ones. At most CONFIG_NODES_MAX. */
 void upstream_nodes_learn(struct upstream *u, const struct config_url *urls, unsigned n);
+
+/* --- to_homes.c */
+/* The first home that works and is not in `tried`; else the one whose last failure is the oldest.
+ * False: there is none. */
+bool to_homes_choose(struct upstream *u, const char *key, const struct upstream_hop *tried,
+                     unsigned n_tried, struct upstream_hop *ret_hop);
+void to_homes_add_token(const struct upstream *u, struct upstream_hop *hop, const char *header);
+void to_homes_free(struct to_homes *t); /* may be NULL */
 
 /* --- control/ */
 int control_new(struct upstream *u, struct control **ret_control, struct error *err);

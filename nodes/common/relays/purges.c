@@ -5,6 +5,7 @@
 #include <sys/param.h>
 
 #include "nodes/common/relays/priv.h"
+#include "nodes/upstream/to_homes.h"
 #include "proto/lifecycle.pb-c.h"
 #include "views/accounts/private.h"
 #include "views/accounts/relays.h"
@@ -24,6 +25,9 @@ static void purge(struct node_relays *r, const char *name)
     (void)snprintf(p->channel, sizeof(p->channel), "%.*s", (int)strcspn(name, "."), name);
     if (!list_empty(&r->conns)) {
         conns_tell_all(r, LINK_PURGE, json_pack("{s:s}", "channel", p->channel));
+    }
+    if (r->node->to_homes != NULL) {
+        upstream_purge(r->node->to_homes, p->channel[0] != '\0' ? p->channel : NULL);
     }
 }
 

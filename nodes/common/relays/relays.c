@@ -57,6 +57,9 @@ void relays_stop(struct node_relays *r)
         return;
     }
     http_server_set_gate(r->node->http, NULL);
+    if (r->node->internal != NULL) {
+        http_server_set_gate(r->node->internal, NULL);
+    }
     conns_close_all(r);
     confirmation_close(&r->confirmation);
     rounds_stop(r);

@@ -10,6 +10,7 @@
 
 #define RELAY_HASH_SIZE 32
 
+struct confirmation;
 struct node_relays;
 /* Start it right after the views, so that it misses no purge. It adds routes, and a gate to
  * `node->http`. */
@@ -27,7 +28,7 @@ const struct relay_entry *relays_sender(struct node_relays *relays, const struct
 
 /* A token that was valid. */
 struct relay_handle {
-    char name[RELAY_NAME_MAX + 1]; /* "": a process in front of this node */
+    char name[RELAY_NAME_MAX + 1]; /* "": a process in front of this node, or a node */
     uint8_t hash[RELAY_HASH_SIZE];
 };
 /* For routes that allow more than a viewer may do. False unless the relay itself asks: it adds its
@@ -41,6 +42,9 @@ bool relays_node_is_current(struct node_relays *relays);
 /* False when the confirmation is due for renewal. With regular calls of the function above, that
  * lasts for one round trip to the leaders. */
 bool relays_node_is_fresh(struct node_relays *relays);
+
+/* For those who wait until this node is more current. */
+struct confirmation *relays_confirmation(struct node_relays *relays);
 
 /* --- Lists --- */
 

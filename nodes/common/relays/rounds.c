@@ -1,6 +1,6 @@
 /* Confirms this node (nodes/upstream/confirmation.h). A round asks the leader of each partition
  * that can have a purge for its end, and waits until this node has folded up to there. Leaders
- * answer only with a quorum. Rounds run only while relays ask. */
+ * answer only with a quorum. Rounds run only while relays ask, or while requests are forwarded. */
 #include <stdlib.h>
 #include <sys/param.h>
 
@@ -65,6 +65,9 @@ static void round_begin(struct env_timer *timer)
     struct view_catch_up *request = round->requests;
     for (size_t t = 0; t < N_TOPICS; t++) {
         for (uint32_t p = 0; p < views_partitions(views, topics[t]); p++, request++) {
+            if (!node_serves(r->node, topics[t], p)) {
+                continue;
+            }
             *request = (struct view_catch_up){.data = round, .patience_ms = ROUND_TIMEOUT_MS};
             int rc = views_catch_up_partition(views, topics[t], p, request, on_caught_up);
             round->n_open += rc == 0;
@@ -92,6 +95,11 @@ void rounds_stop(struct node_relays *r)
         r->round->relays = NULL;
     }
     env_timer_close(&r->next_round);
+}
+
+struct confirmation *relays_confirmation(struct node_relays *r)
+{
+    return &r->confirmation;
 }
 
 bool relays_node_is_fresh(struct node_relays *r)

@@ -8,7 +8,9 @@
 
 #include "base/grow.h"
 #include "net/http/relayed.h"
+#include "nodes/common/homes/forward.h"
 #include "nodes/common/relays/priv.h"
+#include "nodes/upstream/to_homes.h"
 #include "nodes/upstream/upstream.h"
 #include "views/accounts/relays.h"
 
@@ -123,7 +125,7 @@ static bool identify(struct node_relays *r, const char *token, struct relay_hand
         return true;
     }
     ret_handle->name[0] = '\0';
-    return is_front_token(r, ret_handle->hash);
+    return is_front_token(r, ret_handle->hash) || upstream_is_node_token(r->node->config, token);
 }
 
 bool relays_identify_link(struct node_relays *r, const struct http_exchange *ex,
@@ -189,6 +191,30 @@ static void check_again(void *data, struct http_exchange *ex)
     }
 }
 
+static void on_node_held(void *data, struct http_exchange *ex, bool is_confirmed)
+{
+    (void)data;
+    if (is_confirmed) {
+        http_continue(ex);
+    } else {
+        home_refuse_misdirected(ex);
+    }
+}
+
+/* Its stamp says how current the node needs this home to be. */
+static bool admit_node(struct node_relays *r, struct http_exchange *ex)
+{
+    int64_t need_us = confirmation_stamp(&r->confirmation, ex);
+    if (need_us != CONFIRMATION_NEVER && !relays_node_is_fresh(r)) {
+        rounds_request(r);
+    }
+    if (need_us <= r->confirmation.at_us) {
+        return true;
+    }
+    confirmation_await(&r->confirmation, ex, need_us, on_node_held);
+    return false;
+}
+
 /* A relay keeps what it gets, so a node that may have missed a purge gives it nothing. The
  * processes in front of a node carry all its traffic, also without a quorum. */
 static bool admit(void *data, struct http_exchange *ex)
@@ -203,6 +229,9 @@ static bool admit(void *data, struct http_exchange *ex)
         }
         return false;
     }
+    if (home_is_forwarded(r->node, ex)) {
+        return admit_node(r, ex);
+    }
     int64_t need_us = confirmation_stamp(&r->confirmation, ex);
     if (relays_sender(r, ex) != NULL && !relays_node_is_current(r)) {
         need_us = MAX(need_us, relays_now_us(r) - CONFIRMATION_LEASE_US);
@@ -215,4 +244,7 @@ void tokens_set_gate(struct node_relays *r)
     const struct http_gate gate = {
         .data = r, .token_header = UPSTREAM_TOKEN_HEADER, .is_valid = is_valid, .admit = admit};
     http_server_set_gate(r->node->http, &gate);
+    if (r->node->internal != NULL) {
+        http_server_set_gate(r->node->internal, &gate);
+    }
 }

@@ -6,6 +6,7 @@
 
 #include "base/fault.h"
 #include "media/package/rendition.h"
+#include "nodes/common/homes/forward.h"
 #include "nodes/common/viewers/steering.h"
 #include "nodes/edge/edge.h"
 
@@ -561,9 +562,25 @@ static void channel_release_all(struct edge_channel *ch)
     }
 }
 
+/* A former home would answer them with newer playlists than its next requests get. */
+static void channel_forward_all(struct edge_channel *ch)
+{
+    for (unsigned i = 0; i < LIFECYCLE_RENDITIONS_MAX; i++) {
+        while (!list_empty(&ch->waiters[i])) {
+            struct edge_waiter *w = list_entry(ch->waiters[i].next, struct edge_waiter, link);
+            struct http_exchange *ex = w->ex;
+            waiter_free(w);
+            (void)home_forward_channel(ch->edge->node, ex, ch->name);
+        }
+    }
+}
+
 static void channel_wake(struct env_defer *defer)
 {
     struct edge_channel *ch = defer->data;
+    if (!node_serves_channel(ch->edge->node, ch->name)) {
+        channel_forward_all(ch);
+    }
     const struct lifecycle_channel *c = lifecycle_live(ch->edge->node->views, ch->name);
     if (c == NULL) {
         channel_release_all(ch);

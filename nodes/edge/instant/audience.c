@@ -264,12 +264,31 @@ static void count_viewers(struct audience *a, int64_t now_ms)
     }
 }
 
+/* This node has become a home of the channel, or is none any more. */
+static void replace_source(struct audience *a)
+{
+    struct instant_source *old = a->source;
+    struct edge_path path = {.target = EDGE_INSTANT};
+    memcpy(path.channel, old->channel, sizeof(path.channel));
+    memcpy(path.rendition, old->rendition, sizeof(path.rendition));
+    struct instant_source *s = old->is_from_worker ? instant_from_upstream(old->node, &path)
+                                                   : instant_from_worker(old->node, &path);
+    if (s != NULL) {
+        instant_source_succeed(s, old);
+        old->ops->destroy(old);
+        a->source = s;
+    }
+}
+
 static void on_poll(struct env_timer *timer)
 {
     struct audience *a = timer->data;
     int64_t now_ms = instant_source_now_ms(a->source);
     if (!list_empty(&a->viewers) || !list_empty(&a->relays) || !list_empty(&a->waiting)) {
         a->used_ms = now_ms;
+    }
+    if (a->source->is_from_worker != instant_is_home(a->all->node, a->source->channel)) {
+        replace_source(a);
     }
     a->source->ops->poll(a->source);
     enum instant_state state = state_of(a);
@@ -333,7 +352,7 @@ int audience_get(struct audiences *all, const struct edge_path *path,
         *ret_audience = a;
         return 0;
     }
-    if (all->node->upstream == NULL) {
+    if (instant_is_home(all->node, path->channel)) {
         struct instant_source *source = instant_from_worker(all->node, path);
         return source != NULL ? audience_new(all, source, ret_audience) : WEIR_ENOTFOUND;
     }

@@ -1,4 +1,4 @@
-/* A relay's source: a WebSocket to the next hop of the channel. It moves to another hop when that
+/* The source of a relay, or of a node that is no home: a WebSocket to the next hop of the channel. It moves to another hop when that
  * one fails or the tree changes. Viewers keep their cursors.
  *
  * Times are counted in polls, so that a pause of this process is not taken for the hop's. */
@@ -244,15 +244,16 @@ static void destroy(struct instant_source *s)
 struct instant_source *instant_from_upstream(struct node *node, const struct edge_path *path)
 {
     static const struct instant_source_ops ops = {poll_link, state, is_cut, destroy};
+    struct upstream *upstream = node->upstream != NULL ? node->upstream : node->to_homes;
     struct from_upstream *u = malloc(sizeof(*u));
     if (u == NULL) {
         return NULL;
     }
     *u = (struct from_upstream){
         .source = {.ops = &ops, .node = node},
-        .upstream = node->upstream,
+        .upstream = upstream,
         .listener = {.data = u, .purge = on_purge, .lease = on_lease, .rerouted = on_rerouted},
-        .state = upstream_is_confirmed(node->upstream) ? INSTANT_OPENING : INSTANT_UNCONFIRMED};
+        .state = upstream_is_confirmed(upstream) ? INSTANT_OPENING : INSTANT_UNCONFIRMED};
     instant_source_init(&u->source, path);
     upstream_listen(u->upstream, &u->listener);
     metric_add(links_gauge, 1);

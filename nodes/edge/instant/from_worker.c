@@ -1,4 +1,4 @@
-/* A node's source: a link to the channel's worker. It follows the view to each new worker. */
+/* A home's source: a link to the channel's worker. It follows the view to each new worker. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -97,7 +97,6 @@ static const struct lifecycle_channel *channel_of(const struct from_worker *w)
 static void poll_link(struct instant_source *s)
 {
     struct from_worker *w = container_of(s, struct from_worker, source);
-    const struct config *config = s->node->config;
     const struct lifecycle_channel *c = channel_of(w);
     if (c == NULL) {
         return;
@@ -106,10 +105,10 @@ static void poll_link(struct instant_source *s)
         hang_up(w);
     }
     w->epoch = c->worker_epoch;
-    for (unsigned i = 0; w->dial == NULL && w->link == NULL && i < config->n_nodes; i++) {
-        if (strcmp(config->nodes[i].name, c->worker_node) == 0) {
-            dial(w, &config->nodes[i]);
-        }
+    const struct config_node *worker =
+        w->dial == NULL && w->link == NULL ? node_named(s->node, c->worker_node) : NULL;
+    if (worker != NULL) {
+        dial(w, worker);
     }
 }
 
@@ -148,8 +147,9 @@ struct instant_source *instant_from_worker(struct node *node, const struct edge_
     if (w == NULL) {
         return NULL;
     }
-    *w = (struct from_worker){
-        .source = {.ops = &ops, .node = node}, .broadcast = c->broadcast.id, .rendition = r->id};
+    *w = (struct from_worker){.source = {.ops = &ops, .node = node, .is_from_worker = true},
+                              .broadcast = c->broadcast.id,
+                              .rendition = r->id};
     instant_source_init(&w->source, path);
     bytes_init(&w->in, INSTANT_RING_BYTES);
     return &w->source;

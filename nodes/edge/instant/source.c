@@ -21,6 +21,22 @@ void instant_source_close(struct instant_source *s)
     ring_close(&s->ring);
 }
 
+bool instant_is_home(const struct node *node, const char *channel)
+{
+    return node->upstream == NULL && node_serves_channel(node, channel);
+}
+
+void instant_source_succeed(struct instant_source *s, struct instant_source *old)
+{
+    const struct ring empty = s->ring;
+    s->ring = old->ring;
+    old->ring = empty;
+    s->key = old->key;
+    s->is_withdrawn = old->is_withdrawn || old->ops->is_cut(old);
+    s->changed = old->changed;
+    s->data = old->data;
+}
+
 int64_t instant_source_now_ms(const struct instant_source *s)
 {
     return (int64_t)(env_now_ns(s->node->env) / 1000000);

@@ -1,5 +1,5 @@
-/* The pictures of one rendition, for any number of viewers. One link fills a ring: on a node from
- * the channel's worker (from_worker.c), on a relay from its next hop (from_upstream.c). Loop
+/* The pictures of one rendition, for any number of viewers. One link fills a ring: on a home from
+ * the channel's worker (from_worker.c), elsewhere from the next hop (from_upstream.c). Loop
  * thread. */
 #ifndef NODES_EDGE_INSTANT_SOURCE_H
 #define NODES_EDGE_INSTANT_SOURCE_H
@@ -43,16 +43,22 @@ struct instant_source {
     struct ring ring;
     uint64_t key;      /* number of the newest key frame */
     uint64_t expected; /* number of the link's next picture; INSTANT_NO_KEY: it owes a key frame */
+    bool is_from_worker;
     bool is_withdrawn; /* nobody may get what the ring holds */
     /* The owner's. Pictures have arrived, or the state has changed. It must not destroy the source. */
     void (*changed)(struct instant_source *s);
     void *data;
 };
 
+/* True where the channel's pictures come from its worker. */
+bool instant_is_home(const struct node *node, const char *channel);
 /* NULL: no such live video, or no memory. */
 struct instant_source *instant_from_worker(struct node *node, const struct edge_path *path);
 /* NULL: no memory. */
 struct instant_source *instant_from_upstream(struct node *node, const struct edge_path *path);
+
+/* A new source takes the pictures and the owner of an old one, so viewers keep their cursors. */
+void instant_source_succeed(struct instant_source *s, struct instant_source *old);
 
 int64_t instant_source_now_ms(const struct instant_source *s);
 /* The frame for a viewer who has those before `cursor`: the newest key frame if that viewer is new

@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "nodes/common/homes/forward.h"
 #include "nodes/edge/listings/json.h"
 #include "nodes/edge/site/page.h"
 #include "nodes/edge/site/text.h"
@@ -162,6 +163,9 @@ void edge_api_oembed(const struct endpoint_call *call)
     edge_site_url(e->node, ex, site);
     if (!address_of(e, site, url, &address)) {
         edge_error(ex, 404, "this is no address of a channel or broadcast here\n");
+        return;
+    }
+    if (home_forward_channel(e->node, ex, address.channel)) {
         return;
     }
     edge_subject_read(e, &address, site, &subject);

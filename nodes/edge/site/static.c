@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/env_call.h"
+#include "nodes/common/homes/forward.h"
 #include "nodes/edge/site/page.h"
 
 #define PATH_BYTES (CONFIG_PATH_MAX + 256)
@@ -301,7 +302,9 @@ void edge_static(void *data, struct http_exchange *ex)
     }
     if (strcmp(name, PAGE) == 0) {
         edge_address_parse(strcmp(http_path(ex), "/" PAGE) == 0 ? "/" : http_path(ex), &address);
-        edge_page_send(e, ex, &address);
+        if (address.place != EDGE_CHANNEL || !home_forward_channel(e->node, ex, address.channel)) {
+            edge_page_send(e, ex, &address);
+        }
         return;
     }
     struct http_body *kept = kept_find(e->files, name);

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/env_call.h"
+#include "net/http/relayed.h"
 #include "nodes/relay/cache/cache_priv.h"
 #include "nodes/relay/forward/headers.h"
 
@@ -174,10 +175,10 @@ static void on_done(void *data, int status)
     }
 }
 
-static const char *routing_key_of(const struct cache_entry *entry)
+static const char *routing_key_of(const struct cache_entry *entry, const struct http_exchange *ex)
 {
     if (entry->object.kind == CACHE_PAGE) {
-        return NULL;
+        return http_destination(ex);
     }
     return entry->channel->name[0] != '\0' ? entry->channel->name : entry->text;
 }
@@ -205,7 +206,7 @@ static struct outbound *send_request(struct cache_fetch *f, const struct http_ex
     bytes_init(&headers, HTTP_HEAD_MAX);
     put_headers(f, ex, &headers);
     const struct outbound_request request = {
-        .key = routing_key_of(entry),
+        .key = routing_key_of(entry, ex),
         .method = "GET",
         .target = entry->text + entry->object.target_at,
         .headers = (const char *)headers.data,

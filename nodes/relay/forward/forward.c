@@ -8,6 +8,7 @@
 #include "base/map.h"
 #include "base/metrics.h"
 #include "net/http/relayed.h"
+#include "nodes/common/role.h"
 #include "nodes/relay/forward/headers.h"
 #include "nodes/relay/forward/tunnel.h"
 
@@ -41,6 +42,8 @@ struct forwarder {
     struct list requests, tunnels;
     struct places request_places, download_places;
     size_t held_bytes, held_max;
+    forward_change_cb on_change; /* NULL: none */
+    void *change_data;
 };
 
 enum stage {
@@ -63,6 +66,13 @@ struct request {
     size_t held_bytes;
 };
 
+bool forward_has_login(const struct http_exchange *ex)
+{
+    const char *cookies = http_header(ex, "cookie");
+    return http_header(ex, "authorization") != NULL ||
+           (cookies != NULL && strstr(cookies, NODE_COOKIE "=") != NULL);
+}
+
 void forward_refuse(struct http_exchange *ex, int status, const char *message)
 {
     char text[REFUSAL_MAX];
@@ -77,9 +87,22 @@ void forward_refuse(struct http_exchange *ex, int status, const char *message)
                  REFUSAL_HEAD, http_body_copy(text, strlen(text)));
 }
 
-void forward_refuse_failed(struct http_exchange *ex, int code)
+static void refuse_at_node(struct http_exchange *ex, int code)
 {
     if (code == WEIR_ETIMEOUT) {
+        forward_refuse(ex, 504, "the home of this request has not answered in time");
+    } else if (code == WEIR_EBUSY || code == WEIR_ENOMEM) {
+        forward_refuse(ex, 503, "this node is busy; try again");
+    } else {
+        forward_refuse(ex, 503, "this node reaches no home that can answer this request");
+    }
+}
+
+void forward_refuse_failed(struct http_exchange *ex, int code)
+{
+    if (http_destination(ex) != NULL) {
+        refuse_at_node(ex, code);
+    } else if (code == WEIR_ETIMEOUT) {
         forward_refuse(ex, 504, "the cluster has not answered this relay in time");
     } else if (code == WEIR_EBUSY || code == WEIR_ENOMEM) {
         forward_refuse(ex, 503, BUSY);
@@ -269,6 +292,7 @@ static void on_body(void *data, const uint8_t *bytes, size_t n)
 
 static void answer_whole(struct request *r, int status)
 {
+    const struct forwarder *f = r->forwarder;
     struct bytes headers = r->headers;
     const struct http_streamed_answer answer = {status, content_type_of(&headers),
                                                 (const char *)headers.data, r->length};
@@ -280,6 +304,8 @@ static void answer_whole(struct request *r, int status)
     } else if (strcmp(http_method(ex), "HEAD") == 0) {
         http_body_unref(body);
         (void)http_respond_streamed(ex, &answer, NULL);
+    } else if (f->on_change != NULL && status < 400 && !http_method_is_safe(http_method(ex))) {
+        f->on_change(f->change_data, ex, &answer, body);
     } else {
         http_respond(ex, status, answer.content_type, answer.headers, body);
     }
@@ -337,8 +363,10 @@ static int request_send(struct request *r)
     const struct forwarder *f = r->forwarder;
     bool upgrades = f->scope == FORWARD_ALL && http_request_head(r->ex)->upgrade;
     char target[TARGET_MAX];
-    struct outbound_request request = {
-        .method = http_method(r->ex), .target = target, .timeout_ms = TIMEOUT_MS};
+    struct outbound_request request = {.key = http_destination(r->ex),
+                                       .method = http_method(r->ex),
+                                       .target = target,
+                                       .timeout_ms = TIMEOUT_MS};
     size_t body_len = 0;
     (void)http_request_body(r->ex, &body_len);
     if (body_len > SMALL_BYTES && !hold(r, body_len)) {
@@ -353,7 +381,7 @@ static int request_send(struct request *r)
         headers_put_unchanged(r->ex, &headers);
     } else {
         headers_put_viewer(r->ex, &headers);
-        headers_put_request(r->ex, f->scope == FORWARD_ALL, &headers);
+        headers_put_request(r->ex, f->scope != FORWARD_PUBLIC, &headers);
     }
     if (upgrades) {
         bytes_printf(&headers, "Connection: Upgrade\r\nUpgrade: %s\r\n",
@@ -417,6 +445,12 @@ struct forwarder *forwarder_new(struct upstream *upstream, struct outbounds *out
         list_init(&f->tunnels);
     }
     return f;
+}
+
+void forwarder_on_change(struct forwarder *f, forward_change_cb cb, void *data)
+{
+    f->on_change = cb;
+    f->change_data = data;
 }
 
 void forwarder_free(struct forwarder *f)

@@ -9,6 +9,8 @@ enum forward_scope {
     FORWARD_PUBLIC,
     /* A process in front of its own node: everything, also upgrades, and also without a lease. */
     FORWARD_ALL,
+    /* A node: to the homes of the request's http_destination, with the secret if it has one. */
+    FORWARD_TO_HOMES,
 };
 
 struct forward_limits {
@@ -16,6 +18,11 @@ struct forward_limits {
     unsigned requests, downloads;
     size_t held_bytes; /* of all uploads, and of answers without a length */
 };
+
+#define FORWARD_LIMITS                                                                             \
+    {                                                                                              \
+        .requests = 4096, .downloads = 512, .held_bytes = 128U << 20                               \
+    }
 
 struct forwarder;
 
@@ -25,6 +32,15 @@ struct forwarder *forwarder_new(struct upstream *upstream, struct outbounds *out
 /* Ends all requests and tunnels. May be NULL. */
 void forwarder_free(struct forwarder *f);
 
+/* From now on, `cb` gives the short answers to successful changes. It owns the reference to `body`.
+ */
+typedef void (*forward_change_cb)(void *data, struct http_exchange *ex,
+                                  const struct http_streamed_answer *answer,
+                                  struct http_body *body);
+void forwarder_on_change(struct forwarder *f, forward_change_cb cb, void *data);
+
+/* The request has a token or the cookie of a log-in. */
+bool forward_has_login(const struct http_exchange *ex);
 /* Answers `ex`, now or later. */
 void forward(struct forwarder *f, struct http_exchange *ex);
 /* An error of the relay itself: JSON below /api/, else text. `message` needs no escaping. */

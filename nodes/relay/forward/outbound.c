@@ -13,6 +13,7 @@
 #define PROBE_PATH   "/healthz"
 #define PROBE_MAX    4096
 #define TRIES_MAX    8
+#define MISDIRECTED  421
 /* A later 503 ends a blocking request for which the encoder has sent nothing. */
 #define REFUSAL_NS 2000000000u
 
@@ -163,10 +164,23 @@ static bool is_refusal(const struct outbound *o, const struct http_head *head)
     return o->request.is_fetch && env_now_ns(o->all->env) - o->sent_ns < REFUSAL_NS;
 }
 
+/* It has done nothing, so any request may be repeated. */
+static void leave_former_home(struct outbound *o)
+{
+    upstream_failed(o->all->upstream, &o->watch->hop);
+    if (o->n_tries >= TRIES_MAX || !move_to_other_hop(o)) {
+        delay(o);
+    }
+}
+
 static void on_head(void *data, const struct http_head *head)
 {
     struct outbound *o = data;
     o->watch->quiet_ticks = 0;
+    if (head->status == MISDIRECTED && o->watch->hop.is_home) {
+        leave_former_home(o);
+        return;
+    }
     if (is_refusal(o, head)) {
         upstream_failed(o->all->upstream, &o->watch->hop);
         if (is_repeatable(o, true) && move_to_other_hop(o)) {

@@ -85,7 +85,7 @@ static int get(const struct http_server *server, const char *path)
     return answer;
 }
 
-static void node_routes__splits_them_between_two_servers(void **state)
+static void node_routes__keeps_internal_ones_off_the_public_server(void **state)
 {
     (void)state;
     const struct node node = {.http = servers[0], .internal = servers[1]};
@@ -98,7 +98,7 @@ static void node_routes__splits_them_between_two_servers(void **state)
     assert_int_equal(get(servers[1], "/internal/store/x"), 200);
     assert_int_equal(get(servers[1], "/internal/views"), 200);
     assert_int_equal(get(servers[1], "/api/admin/users"), 200);
-    assert_int_equal(get(servers[1], "/api/streams"), 404);
+    assert_int_equal(get(servers[1], "/api/streams"), 200);
 }
 
 static void node_routes__adds_all_to_a_single_server(void **state)
@@ -125,7 +125,7 @@ int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
     const struct CMUnitTest tests[] = {
-        TEST(node_routes__splits_them_between_two_servers),
+        TEST(node_routes__keeps_internal_ones_off_the_public_server),
         TEST(node_routes__adds_all_to_a_single_server),
         TEST(node_routes__names_a_duplicate),
     };

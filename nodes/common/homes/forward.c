@@ -1,0 +1,89 @@
+#include "nodes/common/homes/forward.h"
+
+#include <string.h>
+
+#include "base/metrics.h"
+#include "net/http/relayed.h"
+#include "nodes/common/homes/call.h"
+#include "nodes/common/relays/relays.h"
+#include "nodes/upstream/confirmation.h"
+#include "nodes/upstream/to_homes.h"
+
+METRIC_STATIC(counter, passed, "weir_homes_forwarded_total",
+              "Requests that this node answered from a home, or from its cache of the homes.");
+METRIC_STATIC(counter, misdirected, "weir_homes_misdirected_total",
+              "Requests of other nodes that this node sent back, for another home.");
+
+bool home_is_forwarded(const struct node *node, const struct http_exchange *ex)
+{
+    return node_is_from_relay(node, ex) &&
+           upstream_token_names_node(http_header(ex, UPSTREAM_TOKEN_HEADER));
+}
+
+void home_refuse_misdirected(struct http_exchange *ex)
+{
+    static const char text[] = "this node can't answer as a home now; ask another one\n";
+    metric_add(misdirected, 1);
+    http_respond(ex, HOME_MISDIRECTED, "text/plain; charset=utf-8", "Cache-Control: no-store\r\n",
+                 http_body_copy(text, strlen(text)));
+}
+
+static void run_again(void *data, struct http_exchange *ex, bool is_confirmed)
+{
+    (void)data;
+    (void)is_confirmed;
+    http_continue(ex);
+}
+
+/* A new home may be a moment behind the one whose answers it has just passed on. Its playlists
+ * would go back. */
+static bool waits_for_views(const struct node *node, struct http_exchange *ex)
+{
+    if (!homes_are_divided(node->homes)) {
+        return false;
+    }
+    struct confirmation *confirmation = relays_confirmation(node->relays);
+    int64_t gained_us = node->forwarding->gained_us;
+    if (confirmation->at_us >= gained_us ||
+        confirmation_now_us(confirmation) - gained_us >= CONFIRMATION_WAIT_US) {
+        return false;
+    }
+    confirmation_await(confirmation, ex, gained_us, run_again);
+    return true;
+}
+
+static void pass(const struct node *node, struct http_exchange *ex, const char *key)
+{
+    http_on_abort(ex, NULL, NULL);
+    if (home_is_forwarded(node, ex)) {
+        home_refuse_misdirected(ex);
+    } else if (!http_set_destination(ex, key)) {
+        http_respond_text(ex, 503, "out of memory");
+    } else {
+        metric_add(passed, 1);
+        node->forwarding->pass(node->forwarding, ex);
+    }
+}
+
+bool home_forward_channel(const struct node *node, struct http_exchange *ex, const char *channel)
+{
+    if (node_serves_channel(node, channel)) {
+        return waits_for_views(node, ex);
+    }
+    if (!name_valid(channel)) {
+        return false; /* no node has anything under that name */
+    }
+    pass(node, ex, channel);
+    return true;
+}
+
+bool home_forward(const struct node *node, struct http_exchange *ex, uint32_t partition)
+{
+    char key[UPSTREAM_PARTITION_KEY_SIZE];
+    if (homes_serves(node->homes, partition)) {
+        return waits_for_views(node, ex);
+    }
+    upstream_partition_key(partition, key);
+    pass(node, ex, key);
+    return true;
+}

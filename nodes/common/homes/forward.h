@@ -1,0 +1,31 @@
+/* Forwards a request to the homes of what this node does not serve (docs/internals/homes.md).
+ * Front loop. */
+#ifndef NODES_COMMON_HOMES_FORWARD_H
+#define NODES_COMMON_HOMES_FORWARD_H
+
+#include "nodes/common/role.h"
+#include "nodes/homes/homes.h"
+
+/* False: this node serves the channel, and the caller goes on. True: the exchange is no longer the
+ * caller's, and its abort callback is replaced. The request runs again from its beginning, so
+ * nothing may have been changed or counted for it. Its body must not have been taken.
+ *
+ * The home sees the viewer's address, scheme, host and log-in. It sees the cluster secret only if
+ * the request has it. A request from another node gets HOME_MISDIRECTED instead. */
+bool home_forward_channel(const struct node *node, struct http_exchange *ex, const char *channel);
+/* The same for a partition of the homes, or for HOMES_DIRECTORY. */
+bool home_forward(const struct node *node, struct http_exchange *ex, uint32_t partition);
+
+/* True for a request that another node has forwarded, or has made through its `to_homes`. */
+bool home_is_forwarded(const struct node *node, const struct http_exchange *ex);
+/* Answers with HOME_MISDIRECTED. */
+void home_refuse_misdirected(struct http_exchange *ex);
+
+/* The relay's cache and forwarder in a node. The program sets it up (nodes/relay/in_node.h). */
+struct node_forwarding {
+    /* Answers `ex`, now or later, from the homes of its http_destination. */
+    void (*pass)(struct node_forwarding *forwarding, struct http_exchange *ex);
+    int64_t gained_us; /* when this node last began to serve a partition */
+};
+
+#endif

@@ -1,0 +1,212 @@
+#include "nodes/upstream/to_homes.h"
+
+#include <inttypes.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "base/map.h"
+#include "nodes/homes/homes.h"
+#include "nodes/upstream/confirmation.h"
+#include "nodes/upstream/outages.h"
+#include "nodes/upstream/upstream_priv.h"
+
+#define TOKEN_PREFIX   "wn_"
+#define PARTITION_MARK '#' /* no channel's name has it */
+#define STAMP_SLOTS    256
+
+struct to_homes {
+    struct to_homes_options options;
+    struct homes_listener listener;
+    int64_t all_stamped_us;
+    int64_t stamped_us[STAMP_SLOTS]; /* by a hash of the channel */
+};
+
+/* --- The token --- */
+
+static void derive_token(const char *secret, char ret_token[UPSTREAM_NODE_TOKEN_SIZE])
+{
+    static const char purpose[] = "weir node token";
+    const size_t skip = strlen(TOKEN_PREFIX);
+    uint8_t hash[crypto_generichash_BYTES];
+    crypto_generichash_state state;
+    crypto_generichash_init(&state, NULL, 0, sizeof(hash));
+    crypto_generichash_update(&state, (const uint8_t *)purpose, sizeof(purpose));
+    crypto_generichash_update(&state, (const uint8_t *)secret, strlen(secret));
+    crypto_generichash_final(&state, hash, sizeof(hash));
+    memcpy(ret_token, TOKEN_PREFIX, sizeof(TOKEN_PREFIX));
+    sodium_bin2hex(ret_token + skip, UPSTREAM_NODE_TOKEN_SIZE - skip, hash, sizeof(hash));
+}
+
+static bool is_derived_from(const char *secret, const char *token)
+{
+    char wanted[UPSTREAM_NODE_TOKEN_SIZE];
+    derive_token(secret, wanted);
+    return secret[0] != '\0' && sodium_memcmp(wanted, token, sizeof(wanted)) == 0;
+}
+
+bool upstream_token_names_node(const char *token)
+{
+    return token != NULL && strncmp(token, TOKEN_PREFIX, strlen(TOKEN_PREFIX)) == 0;
+}
+
+bool upstream_is_node_token(const struct config *config, const char *token)
+{
+    return upstream_token_names_node(token) && strlen(token) + 1 == UPSTREAM_NODE_TOKEN_SIZE &&
+           (is_derived_from(config->secret, token) || is_derived_from(config->other_secret, token));
+}
+
+void to_homes_add_token(const struct upstream *u, struct upstream_hop *hop, const char *header)
+{
+    char token[UPSTREAM_NODE_TOKEN_SIZE];
+    derive_token(u->config->secret, token);
+    upstream_hop_add_header(hop, header, token);
+}
+
+/* --- Purges and stamps --- */
+
+static int64_t now_us(const struct to_homes *t)
+{
+    return (int64_t)(env_now_ns(t->options.env) / 1000);
+}
+
+void upstream_stamp_all(struct upstream *u)
+{
+    u->to_homes->all_stamped_us = now_us(u->to_homes);
+}
+
+void upstream_purge(struct upstream *u, const char *channel)
+{
+    if (channel != NULL) {
+        u->to_homes->stamped_us[map_hash_text(channel) % STAMP_SLOTS] = now_us(u->to_homes);
+    } else {
+        upstream_stamp_all(u);
+    }
+    upstream_tell_purge(u, channel);
+}
+
+/* A node that is current keeps what it gets, so its homes must be current too. While the cluster
+ * has no quorum, it keeps nothing, and any home may answer. */
+static void add_stamp(const struct to_homes *t, const char *key, struct upstream_hop *hop)
+{
+    int64_t stamped_us = MAX(t->all_stamped_us, t->stamped_us[map_hash_text(key) % STAMP_SLOTS]);
+    int64_t age_us = MIN(now_us(t) - stamped_us, CONFIRMATION_LEASE_US);
+    if (age_us < CONFIRMATION_LEASE_US || t->options.is_current(t->options.data)) {
+        char age_ms[24];
+        (void)snprintf(age_ms, sizeof(age_ms), "%" PRId64, age_us / 1000);
+        upstream_hop_add_header(hop, CONFIRMATION_STAMP_HEADER, age_ms);
+    }
+}
+
+/* --- Hops --- */
+
+void upstream_partition_key(uint32_t partition, char ret_key[UPSTREAM_PARTITION_KEY_SIZE])
+{
+    (void)snprintf(ret_key, UPSTREAM_PARTITION_KEY_SIZE, "%c%" PRIu32, PARTITION_MARK, partition);
+}
+
+static uint32_t partition_of(const struct to_homes *t, const char *key)
+{
+    return key[0] == PARTITION_MARK ? (uint32_t)strtoul(key + 1, NULL, 10)
+                                    : homes_partition(t->options.homes, key);
+}
+
+static bool was_tried(uint64_t id, const struct upstream_hop *tried, unsigned n)
+{
+    for (unsigned i = 0; i < n; i++) {
+        if (tried[i].id == id) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The order is this node's own. So the nodes spread over the homes, and each reads from the home
+ * that has made its changes. */
+bool to_homes_choose(struct upstream *u, const char *key, const struct upstream_hop *tried,
+                     unsigned n_tried, struct upstream_hop *ret_hop)
+{
+    const struct to_homes *t = u->to_homes;
+    const struct config_address *best = NULL;
+    uint64_t best_failed_ns = UINT64_MAX;
+    struct home_list homes = {0};
+    if (key != NULL) {
+        homes_route(t->options.homes, partition_of(t, key), NULL, &homes);
+    }
+    for (unsigned i = 0; i < homes.n; i++) {
+        const struct config_address *at = config_internal(u->config, homes.at[i]);
+        uint64_t id = upstream_hop_id(at);
+        uint64_t failed_ns = outages_failed_ns(u->outages, id);
+        if (failed_ns < best_failed_ns && !was_tried(id, tried, n_tried)) {
+            best = at;
+            best_failed_ns = failed_ns;
+        }
+    }
+    if (best == NULL) {
+        return false;
+    }
+    upstream_hop_init(u, UPSTREAM_NODE, &(struct config_url){.at = *best}, ret_hop);
+    ret_hop->is_home = true;
+    to_homes_add_token(u, ret_hop, UPSTREAM_TOKEN_HEADER);
+    add_stamp(t, key, ret_hop);
+    return true;
+}
+
+static bool is_hop_used(void *data, uint64_t hop_id)
+{
+    const struct upstream *u = data;
+    const struct homes *homes = u->to_homes->options.homes;
+    for (uint32_t i = 0; i < homes_fronts(homes); i++) {
+        const struct front_node *front = homes_front_at(homes, i);
+        if (front != NULL && upstream_hop_id(config_internal(u->config, &front->node)) == hop_id) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* --- Start and stop --- */
+
+int upstream_new_to_homes(const struct to_homes_options *options, struct upstream **ret_upstream,
+                          struct error *err)
+{
+    struct upstream *u = calloc(1, sizeof(*u));
+    struct to_homes *t = malloc(sizeof(*t));
+    if (u == NULL || t == NULL) {
+        free(u);
+        free(t);
+        return error_set(err, WEIR_ENOMEM, "homes: out of memory");
+    }
+    *t = (struct to_homes){.options = *options,
+                           .listener = {.data = u, .changed = upstream_reroute},
+                           .all_stamped_us = CONFIRMATION_NEVER};
+    for (unsigned i = 0; i < STAMP_SLOTS; i++) {
+        t->stamped_us[i] = CONFIRMATION_NEVER;
+    }
+    u->env = options->env;
+    u->config = options->config;
+    u->to_homes = t;
+    list_init(&u->listeners);
+    homes_listen(options->homes, &t->listener);
+    const struct outages_events events = {
+        .data = u, .is_used = is_hop_used, .recovered = upstream_reroute};
+    u->outages = outages_new(u->env, &events);
+    if (u->outages == NULL || env_timer_init(u->env, &u->reroute) != 0 ||
+        http_client_new_over(u->env, options->sockets, &u->plain, NULL) != 0) {
+        upstream_free(u);
+        return error_set(err, WEIR_ENOMEM, "homes: out of memory");
+    }
+    u->reroute.data = u;
+    *ret_upstream = u;
+    return 0;
+}
+
+void to_homes_free(struct to_homes *t)
+{
+    if (t != NULL) {
+        homes_unlisten(&t->listener);
+        free(t);
+    }
+}

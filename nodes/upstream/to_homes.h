@@ -1,0 +1,42 @@
+/* The upstream of a node. Its hops are the homes of what that node does not serve
+ * (docs/internals/homes.md). It has no control link, no parents and no audience. Loop thread. */
+#ifndef NODES_UPSTREAM_TO_HOMES_H
+#define NODES_UPSTREAM_TO_HOMES_H
+
+#include "nodes/upstream/upstream.h"
+
+#define UPSTREAM_NODE_TOKEN_SIZE    68
+#define UPSTREAM_PARTITION_KEY_SIZE 12
+
+struct homes;
+
+/* Pointers are borrowed. */
+struct to_homes_options {
+    struct env *env;
+    struct env *sockets; /* for connections to nodes */
+    const struct config *config;
+    struct homes *homes;
+    /* True while this node's own confirmation is within the lease. */
+    bool (*is_current)(void *data);
+    void *data;
+};
+/* Its keys are channels and those of upstream_partition_key. upstream_free may follow
+ * upstream_close at once. WEIR_ENOMEM. */
+int upstream_new_to_homes(const struct to_homes_options *options, struct upstream **ret_upstream,
+                          struct error *err);
+
+/* The key for a partition of the homes, or for HOMES_DIRECTORY. */
+void upstream_partition_key(uint32_t partition, char ret_key[UPSTREAM_PARTITION_KEY_SIZE]);
+
+/* Tells the listeners, and stamps the following requests about the channel. NULL: all. */
+void upstream_purge(struct upstream *u, const char *channel);
+/* The following requests get no answer from a home that is behind this node's present views. */
+void upstream_stamp_all(struct upstream *u);
+
+/* True for the token with which nodes forward requests. It is derived from the cluster secret, and
+ * has only the rights of a relay. `token` may be NULL. */
+bool upstream_is_node_token(const struct config *config, const char *token);
+/* The same without a check, for a token that is known to be valid. */
+bool upstream_token_names_node(const char *token);
+
+#endif
