@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/address.h"
+#include "nodes/homes/homes.h"
 
 /* The addresses of one protocol. */
 struct input {
@@ -84,6 +85,11 @@ json_t *encoder_backup_url(const struct api_request *req)
 {
     const struct config *config = req->node->config;
     const struct config_node *at = req->node->self;
+    struct home_list homes;
+    homes_route(req->node->homes, homes_partition(req->node->homes, req->name), req->name, &homes);
+    if (homes.n > 0) {
+        at = homes.at[0];
+    }
     for (uint32_t i = 0; i < config->n_nodes && at == req->node->self; i++) {
         if (config->nodes[i].standing == CONFIG_NODE_IN) {
             at = &config->nodes[i];

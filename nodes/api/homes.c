@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "nodes/api/list.h"
 #include "nodes/common/homes/call.h"
 #include "nodes/homes/homes.h"
 #include "views/text.h"
@@ -16,7 +17,14 @@
 #define AT_ONCE      8 /* partitions of one request */
 
 static const struct api_home_step *const steps[] = {
-    &home_reach,
+    &home_reach,          &home_export_user,     &home_export_channel,
+    &home_erase_channel,  &home_suspend_channel, &home_erase_messages,
+    &home_erase_clips,    &home_trash,           &home_purges,
+    &home_report,         &home_grant,           &home_refund,
+    &home_subs,           &home_balances,        &home_check,
+    &home_entries,        &home_own_subs,        &home_reset_user,
+    &home_end_plans,      &home_stop_plans,      &home_stripe_event,
+    &home_restored_event, &home_test_payment,    &home_copy_event,
 };
 
 static const struct endpoint at_home = {
@@ -43,15 +51,6 @@ static uint32_t partition_of(const struct api_request *req, const struct api_hom
 bool api_covers(const struct api_request *req, const char *channel)
 {
     return req->home_step == NULL || partition_of(req, req->home_step, channel) == req->partition;
-}
-
-void api_name_in_partition(const struct node *node, const char *prefix, uint32_t partition,
-                           char ret_name[NAME_LEN_MAX + 1])
-{
-    uint32_t suffix = 0;
-    do {
-        (void)snprintf(ret_name, NAME_LEN_MAX + 1, "%.16s_%x", prefix, suffix++);
-    } while (homes_partition(node->homes, ret_name) != partition % homes_partitions(node->homes));
 }
 
 /* --- At the home --- */
@@ -89,6 +88,7 @@ static void catch_up(struct api_request *req)
     }
     if (step->freshness == FRESH_ACCOUNTS) {
         api_catch_up(req, VIEW_ACCOUNTS, NULL);
+        api_catch_up(req, VIEW_PRIVATE, NULL);
     }
 }
 
@@ -159,17 +159,17 @@ int api_homes_route(struct api *api, struct error *err)
 
 enum use { USE_ONE, USE_AS_ANSWER, USE_ALL, USE_REACHABLE };
 
-struct survey;
+struct api_survey;
 
 /* One partition. */
 struct question {
-    struct survey *survey;
+    struct api_survey *survey;
     uint32_t partition;
     uint32_t first_home, home; /* partitions of the homes: the first one asked, and the present */
     struct home_call *call;
 };
 
-struct survey {
+struct api_survey {
     struct api_request *req;
     const struct api_home_step *step;
     enum use use;
@@ -207,7 +207,7 @@ static void on_answer(void *data, int status, struct http_body *body);
 
 static int send_question(struct question *q)
 {
-    const struct survey *s = q->survey;
+    const struct api_survey *s = q->survey;
     const struct home_request request = {.partition = q->home,
                                          .method = "POST",
                                          .path = s->path,
@@ -244,7 +244,7 @@ static uint32_t nearest_home(const struct question *q)
 
 static void note_answer(struct question *q, int status, json_t *json)
 {
-    struct survey *s = q->survey;
+    struct api_survey *s = q->survey;
     if (is_success(status)) {
         (void)json_array_set(s->answers, q->partition, json);
     } else if (status < 0 && s->use == USE_REACHABLE) {
@@ -260,8 +260,8 @@ static void note_answer(struct question *q, int status, json_t *json)
 
 static void ask_next(struct question *q)
 {
-    struct survey *s = q->survey;
-    while (s->next < s->end && !s->req->answered && !s->req->api->stopping) {
+    struct api_survey *s = q->survey;
+    while (s->next < s->end && !s->req->answered) {
         q->partition = s->next++;
         q->home = q->first_home = nearest_home(q);
         int rc = send_question(q);
@@ -273,11 +273,12 @@ static void ask_next(struct question *q)
     }
 }
 
-static void conclude(struct survey *s)
+static void conclude(struct api_survey *s)
 {
     struct api_request *req = s->req;
+    req->survey = NULL;
     req->remote = s->use == USE_ONE ? s->answer : s->answers;
-    if (s->next < s->end) {
+    if (req->api->stopping) {
         (void)api_check(req, WEIR_ECLOSED, "request");
     } else if (s->status < 0) {
         api_error(req, 503, "unavailable",
@@ -292,10 +293,10 @@ static void conclude(struct survey *s)
 static void on_answer(void *data, int status, struct http_body *body)
 {
     struct question *q = data;
-    struct survey *s = q->survey;
+    struct api_survey *s = q->survey;
     json_t *json = NULL;
     q->call = NULL;
-    if (status < 0 && next_home(q, q->home) != q->first_home && !s->req->api->stopping) {
+    if (status < 0 && next_home(q, q->home) != q->first_home) {
         q->home = next_home(q, q->home);
         if (send_question(q) == 0) {
             return;
@@ -312,7 +313,18 @@ static void on_answer(void *data, int status, struct http_body *body)
     }
 }
 
-static void make_path(struct survey *s)
+void api_cancel_asking(struct api_request *req)
+{
+    if (req->survey == NULL) {
+        return;
+    }
+    for (unsigned i = 0; i < AT_ONCE; i++) {
+        home_call_cancel(req->survey->questions[i].call);
+    }
+    conclude(req->survey);
+}
+
+static void make_path(struct api_survey *s)
 {
     char target[TARGET_MAX] = "";
     if (s->req->ex != NULL) {
@@ -325,7 +337,7 @@ static void make_path(struct survey *s)
 static void start_survey(struct api_request *req, const struct api_home_step *step, enum use use,
                          const char *name, uint32_t first, uint32_t end)
 {
-    struct survey *s = api_alloc(req, sizeof(*s));
+    struct api_survey *s = api_alloc(req, sizeof(*s));
     json_t *answers = api_own_json(req, json_array());
     bool is_known = homes_are_divided(req->node->homes) && count_partitions(req, step) > 0;
     int rc = is_known ? 0 : WEIR_EUNAVAILABLE;
@@ -335,13 +347,14 @@ static void start_survey(struct api_request *req, const struct api_home_step *st
     if (!api_check(req, rc, "homes") || !api_wait(req)) {
         return;
     }
-    *s = (struct survey){.req = req,
-                         .step = step,
-                         .use = use,
-                         .next = first,
-                         .end = end,
-                         .answers = answers,
-                         .status = 200};
+    *s = (struct api_survey){.req = req,
+                             .step = step,
+                             .use = use,
+                             .next = first,
+                             .end = end,
+                             .answers = answers,
+                             .status = 200};
+    req->survey = s;
     text_copy(s->name, sizeof(s->name), name);
     make_path(s);
     for (unsigned i = 0; i < AT_ONCE; i++) {
@@ -375,6 +388,10 @@ bool api_hand_to_home(struct api_request *req, const struct api_home_step *step,
                       const char *channel)
 {
     if (!name_valid(channel) || node_serves_channel(req->node, channel)) {
+        return false;
+    }
+    if (step->is_of_ledger &&
+        node_serves(req->node, VIEW_LEDGER, partition_of(req, step, channel))) {
         return false;
     }
     hand_over(req, step, channel, partition_of(req, step, channel));
@@ -422,4 +439,71 @@ json_t *api_joined(const struct api_request *req, const char *member)
         }
     }
     return all;
+}
+
+/* --- Lists: by partition, then in the order of the home --- */
+
+struct joined_list {
+    json_t *items;
+    const char *second;
+    bool has_more;
+};
+
+static int add_joined(struct api_list *list)
+{
+    const struct joined_list *joined = list->state;
+    while ((size_t)list->from < json_array_size(joined->items)) {
+        json_t *item = json_array_get(joined->items, (size_t)list->from++);
+        const char *channel = json_string_value(json_object_get(item, "channel"));
+        const char *second = json_string_value(json_object_get(item, joined->second));
+        char cursor[API_CURSOR_MAX];
+        (void)snprintf(cursor, sizeof(cursor), "%s%s%s", channel != NULL ? channel : "",
+                       second != NULL ? "/" : "", second != NULL ? second : "");
+        int rc = api_list_add(list, json_incref(item), cursor);
+        if (rc != 0) {
+            return rc;
+        }
+    }
+    list->more = joined->has_more;
+    return 0;
+}
+
+/* A partition with more items has sent a whole page, so no item of a later one is listed. */
+void api_list_answers(struct api_request *req, const char *what, const char *second)
+{
+    struct joined_list *joined = api_alloc(req, sizeof(*joined));
+    json_t *items = api_own_json(req, api_joined(req, what));
+    (void)api_check(req, items != NULL ? 0 : WEIR_ENOMEM, what);
+    struct api_list *list = api_list_paged(req, what, add_joined);
+    if (list == NULL) {
+        return;
+    }
+    *joined = (struct joined_list){.items = items, .second = second};
+    for (size_t i = 0; i < json_array_size(req->remote); i++) {
+        const json_t *next = json_object_get(json_array_get(req->remote, i), "next");
+        joined->has_more = joined->has_more || json_is_string(next);
+    }
+    list->state = joined;
+}
+
+static int add_nothing(struct api_list *list)
+{
+    (void)list;
+    return 0;
+}
+
+void api_list_in_partition(struct api_list *list)
+{
+    const struct api_request *req = list->req;
+    char channel[API_CURSOR_MAX];
+    if (req->home_step == NULL || list->cursor[0] == '\0') {
+        return;
+    }
+    (void)snprintf(channel, sizeof(channel), "%.*s", (int)strcspn(list->cursor, "/"), list->cursor);
+    uint32_t partition = partition_of(req, req->home_step, channel);
+    if (partition < req->partition) {
+        list->cursor[0] = '\0';
+    } else if (partition > req->partition) {
+        list->step = add_nothing;
+    }
 }

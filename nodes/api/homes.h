@@ -12,7 +12,7 @@
 enum api_freshness {
     FRESH_AS_IT_IS,
     FRESH_PARTITION, /* the home first catches up with the partition */
-    FRESH_ACCOUNTS,  /* and with `accounts` */
+    FRESH_ACCOUNTS,  /* and with `accounts` and `private` */
 };
 
 /* Each is a row of the table in homes.c. */
@@ -27,7 +27,7 @@ struct api_home_step {
 extern const struct api_home_step home_reach, home_export_user, home_export_channel;
 extern const struct api_home_step home_erase_channel, home_suspend_channel, home_erase_messages;
 extern const struct api_home_step home_erase_clips, home_trash, home_purges, home_report;
-extern const struct api_home_step home_grant, home_refund, home_channel_subs, home_subs;
+extern const struct api_home_step home_grant, home_refund, home_subs;
 extern const struct api_home_step home_balances, home_check, home_entries, home_own_subs;
 extern const struct api_home_step home_reset_user, home_end_plans, home_stop_plans;
 extern const struct api_home_step home_stripe_event, home_restored_event, home_test_payment;
@@ -60,11 +60,16 @@ bool api_hand_to_partition(struct api_request *req, const struct api_home_step *
 bool api_ask_partitions(struct api_request *req, const struct api_home_step *step);
 /* A partition without a home that answers is null, and sets req->is_incomplete. */
 bool api_ask_reachable(struct api_request *req, const struct api_home_step *step);
+/* The same for a paged list whose cursor is the member `channel` of an item, and then "/" and the
+ * member `second`, unless that is NULL. The first call is for the next step. The step at the homes
+ * makes its list as usual, calls the second, and leaves out what it does not cover. */
+struct api_list;
+void api_list_answers(struct api_request *req, const char *what, const char *second);
+void api_list_in_partition(struct api_list *list);
 /* The arrays `member` of those answers as one. NULL: out of memory. */
 json_t *api_joined(const struct api_request *req, const char *member);
 
-/* A name with this prefix in a partition of the homes, for a task that its homes must run. */
-void api_name_in_partition(const struct node *node, const char *prefix, uint32_t partition,
-                           char ret_name[NAME_LEN_MAX + 1]);
+/* Stops waiting for homes, for the end of the role. The request may be freed. */
+void api_cancel_asking(struct api_request *req);
 
 #endif

@@ -5,8 +5,8 @@
 
 #define AT_ONCE 2 /* of each kind */
 
-static const struct api_job *const all[] = {&job_delete_user, &job_refund_trial,
-                                            &job_erase_channel};
+static const struct api_job *const all[] = {&job_delete_user, &job_refund_trial, &job_erase_channel,
+                                            &job_stop_plans_of_user};
 #define N_JOBS (sizeof(all) / sizeof(all[0]))
 
 static const struct endpoint no_route = {

@@ -14,7 +14,8 @@ struct api_job {
     int (*offer)(struct api *api, struct task_queue *queue);
     bool (*is_needed)(struct api *api, const struct task *task);
 };
-extern const struct api_job job_delete_user, job_refund_trial, job_erase_channel;
+extern const struct api_job job_delete_user, job_refund_trial, job_erase_channel,
+    job_stop_plans_of_user;
 
 int api_jobs_new(struct api *api, struct api_jobs **ret_jobs, struct error *err);
 void api_jobs_free(struct api_jobs *jobs); /* may be NULL */

@@ -97,6 +97,9 @@ static void close_text(struct api_list *l)
     } else if (l->limit != 0) {
         bytes_printf(&l->out, ",\"next\":null");
     }
+    if (l->req->is_incomplete) {
+        bytes_printf(&l->out, ",\"incomplete\":true");
+    }
     bytes_put_u8(&l->out, '}');
     list_pack(l, 1);
 }

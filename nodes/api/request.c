@@ -1,5 +1,6 @@
 /* Runs the steps of a request, and owns its waits and its memory. */
 #include "nodes/api/request.h"
+#include "nodes/api/homes.h"
 
 #include <assert.h>
 #include <sodium.h>
@@ -222,6 +223,8 @@ void api_requests_wake(struct api *api)
 {
     LIST_FOREACH(it, &api->waiting)
     {
-        api_wake(list_entry(it, struct api_request, link));
+        struct api_request *req = list_entry(it, struct api_request, link);
+        api_wake(req);
+        api_cancel_asking(req);
     }
 }

@@ -84,6 +84,7 @@ struct api_request {
     bool running, sleeping;
     struct list link, possessions;
     struct work sleep;
+    struct api_survey *survey; /* homes.c; NULL: it waits for no home */
     int prepared_status;
 };
 
@@ -97,7 +98,7 @@ void api_request_run(const struct endpoint_call *call, api_step first);
 /* The same in two parts, for a request without a client. NULL: out of memory. */
 struct api_request *api_request_new(struct api *api, const struct endpoint *endpoint);
 void api_request_start(struct api_request *req, api_step first);
-/* Ends all sleeps, for the end of the role. */
+/* Ends all sleeps and all waits for homes, for the end of the role. */
 void api_requests_wake(struct api *api);
 
 /* Begins a wait, which api_resume ends. False: the request was answered, now or before. */

@@ -44,19 +44,24 @@ static void get_me(struct api_request *req)
     }
 }
 
+static void reply_export(struct api_request *req)
+{
+    api_reply_with(req, 200, json_incref(req->state),
+                   "Content-Disposition: attachment; filename=\"weir-account.json\"\r\n");
+}
+
 static void get_export(struct api_request *req)
 {
     uint64_t began_ns = env_now_ns(req->node->env);
     if (!api_find_self(req) || !api_within_budget(req)) {
         return;
     }
-    json_t *answer = profile_json(req);
-    owned_export(req, answer);
+    req->state = api_own_json(req, profile_json(req));
+    API_STEPS(req, reply_export);
+    owned_export(req, req->state);
     if (req->ex != NULL) {
         http_charge(req->ex, env_now_ns(req->node->env) - began_ns);
     }
-    api_reply_with(req, 200, answer,
-                   "Content-Disposition: attachment; filename=\"weir-account.json\"\r\n");
 }
 
 static void get_roles(struct api_request *req)

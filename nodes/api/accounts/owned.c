@@ -2,6 +2,7 @@
 #include "nodes/api/accounts/owned.h"
 
 #include "nodes/api/channels/channels.h"
+#include "nodes/api/homes.h"
 #include "views/chat/erasure.h"
 #include "views/migrate.h"
 
@@ -13,38 +14,116 @@ const char owned_by_nobody[] =
 struct owned_walk {
     const struct owned_kind *row; /* the next one; NULL: no table has begun */
     json_t *channels;             /* that are left */
+    json_t *answer;               /* of an export */
     bool erases, with_user;
 };
 
-static void export_rows(struct api_request *req, const struct owned_kind *row, json_t *answer)
+static void export_rows(struct api_request *req, const struct owned_kind *row, json_t *answer,
+                        bool in_channels)
 {
     for (; row->name != NULL; row++) {
-        if (row->export != NULL && json_object_set_new(answer, row->name, row->export(req)) != 0) {
+        if (row->export != NULL && row->is_in_channels == in_channels &&
+            json_object_set_new(answer, row->name, row->export(req)) != 0) {
             (void)api_check(req, WEIR_ENOMEM, row->name);
         }
     }
 }
 
+/* Sets req->name. False: none is left. */
+static bool take_channel(struct api_request *req, struct owned_walk *w)
+{
+    if (json_array_size(w->channels) == 0) {
+        return false;
+    }
+    api_name_parse(json_string_value(json_array_get(w->channels, 0)), req->name);
+    (void)json_array_remove(w->channels, 0);
+    return true;
+}
+
+/* --- The export in a divided cluster --- */
+
+static void export_user_at_home(struct api_request *req)
+{
+    export_rows(req, owned_by_user, req->prepared, true);
+}
+
+static void export_channel_at_home(struct api_request *req)
+{
+    export_rows(req, owned_by_channel, req->prepared, false);
+}
+
+const struct api_home_step home_export_user = {
+    .name = "export_user", .run = export_user_at_home, .freshness = FRESH_PARTITION};
+const struct api_home_step home_export_channel = {.name = "export_channel",
+                                                  .run = export_channel_at_home,
+                                                  .freshness = FRESH_ACCOUNTS,
+                                                  .is_slow = true};
+
+static void join_partitions(struct api_request *req)
+{
+    for (const struct owned_kind *row = owned_by_user; row->name != NULL; row++) {
+        if (row->is_in_channels &&
+            json_object_set_new(req->owned->answer, row->name, api_joined(req, row->name)) != 0) {
+            (void)api_check(req, WEIR_ENOMEM, row->name);
+        }
+    }
+}
+
+static void add_channel(struct api_request *req)
+{
+    json_t *all = json_object_get(req->owned->answer, "channel_data");
+    (void)api_check(req, json_object_set(all, req->name, req->remote) == 0 ? 0 : WEIR_ENOMEM,
+                    "export");
+}
+
+static void ask_next_channel(struct api_request *req)
+{
+    if (take_channel(req, req->owned)) {
+        API_STEPS(req, add_channel, ask_next_channel);
+        api_ask_home(req, &home_export_channel, req->name);
+    }
+}
+
+static void export_from_homes(struct api_request *req, json_t *channels, json_t *answer)
+{
+    req->owned = api_alloc(req, sizeof(*req->owned));
+    if (req->owned != NULL) {
+        *req->owned = (struct owned_walk){.channels = channels, .answer = answer};
+        API_STEPS(req, join_partitions, ask_next_channel);
+        (void)api_ask_partitions(req, &home_export_user);
+    }
+}
+
 void owned_export(struct api_request *req, json_t *answer)
 {
-    json_t *channels = api_own_json(req, json_array()), *all = json_object();
-    export_rows(req, owned_by_user, answer);
+    json_t *channels = api_own_json(req, json_array()), *all = api_own_json(req, json_object());
+    export_rows(req, owned_by_user, answer, false);
     channels_owned(req, channels);
+    (void)json_object_set(answer, "channel_data", all);
+    if (api_is_divided(req)) {
+        export_from_homes(req, channels, answer);
+        return;
+    }
+    export_rows(req, owned_by_user, answer, true);
     for (size_t i = 0; i < json_array_size(channels); i++) {
         json_t *data = json_object();
         api_name_parse(json_string_value(json_array_get(channels, i)), req->name);
-        export_rows(req, owned_by_channel, data);
+        export_rows(req, owned_by_channel, data, false);
         (void)json_object_set_new(all, req->name, data);
     }
-    (void)json_object_set_new(answer, "channel_data", all);
 }
+
+/* --- Erasing and suspending --- */
+
+const struct api_home_step home_erase_channel = {
+    .name = "erase_channel", .run = owned_erase_channel, .is_slow = true};
+const struct api_home_step home_suspend_channel = {.name = "suspend_channel",
+                                                   .run = owned_suspend_channel};
 
 /* False: there is none. */
 static bool begin_table(struct api_request *req, struct owned_walk *w)
 {
-    if (json_array_size(w->channels) > 0) {
-        api_name_parse(json_string_value(json_array_get(w->channels, 0)), req->name);
-        (void)json_array_remove(w->channels, 0);
+    if (take_channel(req, w)) {
         w->row = owned_by_channel;
         return true;
     }
@@ -57,6 +136,12 @@ static void run_row(struct api_request *req)
 {
     struct owned_walk *w = req->owned;
     if ((w->row == NULL || w->row->name == NULL) && !begin_table(req, w)) {
+        return;
+    }
+    if (w->row == owned_by_channel && api_is_divided(req) && req->home_step == NULL) {
+        w->row = NULL;
+        API_STEPS(req, run_row);
+        api_ask_home(req, w->erases ? &home_erase_channel : &home_suspend_channel, req->name);
         return;
     }
     api_step step = w->erases ? w->row->erase : w->row->suspend;
@@ -92,9 +177,11 @@ static void walk(struct api_request *req, bool erases, bool with_user)
     }
 }
 
+/* Nothing is erased unless all partitions can be reached. */
 void owned_erase_user(struct api_request *req)
 {
     walk(req, true, true);
+    (void)api_ask_partitions(req, &home_reach);
 }
 
 void owned_erase_channel(struct api_request *req)

@@ -14,6 +14,8 @@ struct owned_kind {
     json_t *(*export)(struct api_request *req);
     api_step erase, suspend;
     const char *exception; /* why it is not exported or not erased */
+    bool
+        is_in_channels; /* of a user: its export is an array, to which the homes of each partition add */
 };
 /* In the order of their erasure; each ends with an empty row. */
 extern const struct owned_kind owned_by_user[], owned_by_channel[];
@@ -22,7 +24,8 @@ extern const char owned_by_nobody[];
 
 /* The channels in which req->user was given a role. */
 json_t *owned_roles_json(struct api_request *req);
-/* Adds the members for req->user, and `channel_data` for the user's channels. */
+/* Adds the members for req->user, and `channel_data` for the user's channels. The answer is
+ * complete in the next step. */
 void owned_export(struct api_request *req, json_t *answer);
 /* Steps, for req->user with all channels, or for the channel req->name. What makes the user or the
  * channel unreachable comes last, so a failed deletion can be repeated. */

@@ -180,14 +180,14 @@ static void end_late_plans(struct api_request *req)
 
 const struct owned_kind owned_by_channel[] = {
     {"subscribers", "", NULL, plans_end_of_channel, plans_stop_of_channel,
-     "their subscriptions are their own data"},
+     .exception = "their subscriptions are their own data"},
     {"key", "accounts/stream_key_set", .erase = lock_channel, .exception = "it is secret"},
     {"broadcasts",
      "lifecycle/session_claim lifecycle/transcode_assign lifecycle/rendition_start "
      "lifecycle/part_committed lifecycle/broadcast_end lifecycle/thumbnail "
      "lifecycle/broadcast_delete lifecycle/broadcast_info lifecycle/broadcast_cut "
      "lifecycle/channel_limits",
-     broadcasts_json, channel_erase_broadcasts, channel_end_broadcast, NULL},
+     broadcasts_json, channel_erase_broadcasts, .suspend = channel_end_broadcast},
     {"trash", "lifecycle/broadcast_trash accounts/channel_trash", editing_trash_json,
      .exception = "it is erased with the broadcasts"},
     {"earnings", "ledger/payout ledger/handover",

@@ -7,6 +7,7 @@
 #include "nodes/api/accounts/owned.h"
 #include "nodes/api/accounts/tokens.h"
 #include "nodes/api/channels/channels.h"
+#include "nodes/api/homes.h"
 #include "nodes/api/jobs.h"
 #include "nodes/api/moderation/report_store.h"
 #include "nodes/api/notify/user.h"
@@ -52,6 +53,9 @@ static json_t *follows_json(struct api_request *req)
 static int add_sub(void *data, const struct ledger_sub *s)
 {
     const struct listing *l = data;
+    if (!api_covers(l->req, s->channel)) {
+        return 0;
+    }
     uint32_t tier = ledger_sub_at(l->req->views, s, api_now_ms(l->req)).tier;
     return json_array_append_new(
         l->list, json_pack("{s:s, s:i, s:i, s:I, s:I}", "channel", s->channel, "tier", (int)tier,
@@ -85,7 +89,8 @@ static int add_ban(void *data, const char *room, int64_t unused)
     const struct listing *l = data;
     struct chat_ban ban;
     (void)unused;
-    if (chat_ban_of(l->req->views, room, l->req->user.name, api_now_ms(l->req), &ban) != 0) {
+    if (!api_covers(l->req, room) ||
+        chat_ban_of(l->req->views, room, l->req->user.name, api_now_ms(l->req), &ban) != 0) {
         return 0;
     }
     return json_array_append_new(l->list,
@@ -104,6 +109,9 @@ static int add_clip(void *data, const char *channel, int64_t id)
 {
     const struct listing *l = data;
     struct clip clip;
+    if (!api_covers(l->req, channel)) {
+        return 0;
+    }
     int rc = clip_get(l->req->views, channel, (uint64_t)id, &clip);
     if (rc != 0) {
         return rc;
@@ -207,7 +215,11 @@ static void erase_next_room(struct api_request *req)
     Weir__ChatEraseUser m = WEIR__CHAT_ERASE_USER__INIT;
     char room[NAME_LEN_MAX + 1];
     m.user = req->user.name;
-    int rc = chat_room_of_writer(req->views, m.user, room);
+    int rc = req->home_step == NULL
+                 ? chat_room_of_writer(req->views, m.user, room)
+                 : chat_room_of_writer_in(req->views,
+                                          req->partition % views_partitions(req->views, VIEW_CHAT),
+                                          m.user, room);
     if (rc != WEIR_ENOTFOUND && api_check(req, rc, "messages")) {
         API_STEPS(req, erase_next_room);
         api_submit(req, "messages", VIEW_CHAT, room, &m.base, 0);
@@ -217,9 +229,14 @@ static void erase_next_room(struct api_request *req)
 /* nodes/eraser.c finds what this misses: late messages, and those of a pending migration. */
 void owned_erase_messages(struct api_request *req)
 {
-    API_STEPS(req, erase_next_room);
-    api_catch_up(req, VIEW_CHAT, NULL);
+    if (!api_ask_partitions(req, &home_erase_messages)) {
+        API_STEPS(req, erase_next_room);
+        api_catch_up(req, VIEW_CHAT, NULL);
+    }
 }
+
+const struct api_home_step home_erase_messages = {
+    .name = "erase_messages", .run = owned_erase_messages, .is_slow = true};
 
 static void end_late_plans(struct api_request *req)
 {
@@ -233,13 +250,14 @@ static void end_late_plans(struct api_request *req)
 const struct owned_kind owned_by_user[] = {
     {"subscriptions", "ledger/grant ledger/payment ledger/plan ledger/subscription_reset",
      subscriptions_json, plans_end_of_user, plans_stop_of_user,
-     "they end, but the ledger is permanent"},
+     "they end, but the ledger is permanent", true},
     {"payments", "ledger/tip ledger/refund ledger/partial_refund ledger/reversal", payments_of_user,
-     .exception = "the ledger is permanent"},
-    {"clips", "lifecycle/clip_create lifecycle/clip_delete", clips_json, .erase = user_erase_clips},
+     .exception = "the ledger is permanent", .is_in_channels = true},
+    {"clips", "lifecycle/clip_create lifecycle/clip_delete", clips_json, .erase = user_erase_clips,
+     .is_in_channels = true},
     {"reports", "private/report", reports_of_user, .erase = reports_forget},
     {"bans", "chat/ban chat/unban private/address", bans_json,
-     .exception = "they belong to the room; addresses expire"},
+     .exception = "they belong to the room; addresses expire", .is_in_channels = true},
     {"chat", "private/chatter", chatter_json, .erase = erase_chatter},
     {"picture", "private/picture", picture_json, .erase = erase_picture},
     {"notified_devices", "private/device", devices_json, .erase = notify_erase},

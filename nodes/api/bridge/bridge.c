@@ -3,7 +3,11 @@
  * fold counts each event once.
  *
  * No position is stored. After a restart the walk starts at the beginning: a few local reads for
- * each event, in slices. */
+ * each event, in slices.
+ *
+ * In a divided cluster, a node copies only into the rooms that it serves: it has a lane for each
+ * source and each of its partitions of the homes. Their sources are all here, except raids
+ * (raids.h). */
 #include "nodes/api/bridge/bridge.h"
 
 #include <stdio.h>
@@ -11,8 +15,11 @@
 
 #include "base/logging.h"
 #include "base/scheduler.h"
+#include "nodes/api/bridge/raids.h"
 #include "nodes/api/bridge/source.h"
+#include "nodes/common/homes/call.h"
 #include "nodes/common/task_queue.h"
+#include "nodes/homes/homes.h"
 
 #define TOPICS       VIEW_PRIVATE /* all before it */
 #define AT_ONCE      64
@@ -22,9 +29,11 @@
 
 /* One partition. */
 struct lane {
+    uint64_t id; /* of its task: the number of the source + 1, and above it `home` + 1 if divided */
     enum view_topic topic;
     uint32_t partition;
-    int64_t next; /* events below are bridged */
+    uint32_t home; /* the partition of the homes that has its rooms */
+    int64_t next;  /* events below are bridged */
     enum { LANE_UNCHECKED, LANE_IDLE, LANE_OFFERED } state;
 };
 
@@ -34,8 +43,11 @@ struct bridge {
     struct task_queue *queue;
     struct work work;
     struct view_listener listeners[TOPICS];
-    uint32_t first_lane[TOPICS], n_lanes;
-    struct lane *lanes; /* the id of a task is its index + 1 */
+    uint32_t first_source[TOPICS], n_sources,
+        n_lanes;          /* the sources are the partitions of all topics */
+    uint32_t *first_lane; /* of each source, and behind the last one */
+    struct lane *lanes;
+    struct raids *raids; /* NULL: the cluster is not divided */
 };
 
 enum finding { FOUND_NOTHING, FOUND_MISSING, FOUND_NOT_YET };
@@ -45,6 +57,7 @@ enum finding { FOUND_NOTHING, FOUND_MISSING, FOUND_NOT_YET };
 static int find_missing(const struct bridge *b, struct lane *lane, struct bridge_event *event)
 {
     bytes_init(&event->record, RECORD_BYTES_MAX);
+    event->home = lane->home;
     for (unsigned i = 0; i < SLICE_EVENTS; i++) {
         event->number = lane->next;
         int rc = bridge_source_next(b->api->node, lane->topic, lane->partition, event);
@@ -83,8 +96,12 @@ static void check_lane(struct bridge *b, struct lane *lane)
 static int offer(struct bridge *b, const struct lane *lane)
 {
     char name[NAME_LEN_MAX + 1];
-    (void)snprintf(name, sizeof(name), "bridge_%u_%u", lane->topic, lane->partition);
-    return task_offer(b->queue, name, (uint64_t)(lane - b->lanes) + 1);
+    if (b->raids != NULL) {
+        home_name_in(b->api->node, "bridge", lane->home, name);
+    } else {
+        (void)snprintf(name, sizeof(name), "bridge_%u_%u", lane->topic, lane->partition);
+    }
+    return task_offer(b->queue, name, lane->id);
 }
 
 static void watch(struct work *work)
@@ -111,10 +128,15 @@ static void check_soon(void *data, enum view_topic topic, uint32_t partition)
     if (b->lanes == NULL) {
         return;
     }
-    struct lane *lane = &b->lanes[b->first_lane[topic] + partition];
-    if (lane->state == LANE_IDLE) {
-        lane->state = LANE_UNCHECKED;
-        work_start(&b->work, 0, watch);
+    if (topic == VIEW_CHAT && b->raids != NULL) {
+        raids_check(b->raids, partition);
+    }
+    const uint32_t *first = &b->first_lane[b->first_source[topic] + partition];
+    for (struct lane *lane = b->lanes + first[0]; lane < b->lanes + first[1]; lane++) {
+        if (lane->state == LANE_IDLE) {
+            lane->state = LANE_UNCHECKED;
+            work_start(&b->work, 0, watch);
+        }
     }
 }
 
@@ -125,26 +147,76 @@ static void on_record(void *data, const struct view_event *event)
     }
 }
 
+/* Counts the lanes of a source, and fills them in unless `lanes` is NULL. */
+static void add_lanes(struct bridge *b, enum view_topic topic, uint32_t partition)
+{
+    const struct homes *homes = b->api->node->homes;
+    uint64_t source = b->first_source[topic] + partition;
+    bool is_divided = b->raids != NULL;
+    bool is_by_channel = is_divided && views_topic_is_divided(topic);
+    uint32_t step = is_by_channel ? views_partitions(b->views, topic) : 1;
+    b->first_lane[source] = b->n_lanes;
+    for (uint32_t p = is_by_channel ? partition : 0; p < homes_partitions(homes); p += step) {
+        if (is_divided && (topic == VIEW_CHAT || !homes_serves(homes, p))) {
+            continue;
+        }
+        if (b->lanes != NULL) {
+            uint64_t id = source + 1 + (is_divided ? ((uint64_t)p + 1) << 32 : 0);
+            b->lanes[b->n_lanes] =
+                (struct lane){.id = id, .topic = topic, .partition = partition, .home = p};
+        }
+        b->n_lanes++;
+    }
+    b->first_lane[source + 1] = b->n_lanes;
+}
+
+static void add_all_lanes(struct bridge *b)
+{
+    b->n_lanes = 0;
+    for (enum view_topic t = 0; t < TOPICS; t++) {
+        for (uint32_t i = 0; i < views_partitions(b->views, t); i++) {
+            add_lanes(b, t, i);
+        }
+    }
+}
+
+static int make_lanes(struct bridge *b)
+{
+    free(b->lanes);
+    free(b->first_lane);
+    b->lanes = NULL;
+    b->n_sources = 0;
+    for (enum view_topic t = 0; t < TOPICS; t++) {
+        b->first_source[t] = b->n_sources;
+        b->n_sources += views_partitions(b->views, t);
+    }
+    b->first_lane = calloc(b->n_sources + 1, sizeof(*b->first_lane));
+    if (b->first_lane != NULL) {
+        add_all_lanes(b);
+        b->lanes = calloc(b->n_lanes + 1, sizeof(*b->lanes));
+    }
+    if (b->lanes == NULL) {
+        b->n_lanes = 0;
+        return WEIR_ENOMEM;
+    }
+    add_all_lanes(b);
+    return 0;
+}
+
 /* The views are ready: before that, an event may only seem to be missing. */
 static int load(void *owner)
 {
     struct bridge *b = owner;
-    uint32_t n = 0;
-    for (enum view_topic t = 0; t < TOPICS; t++) {
-        b->first_lane[t] = n;
-        n += views_partitions(b->views, t);
+    bool is_divided = homes_are_divided(b->api->node->homes);
+    if (is_divided && b->raids == NULL) {
+        b->raids = raids_new(b->api);
     }
-    if (b->lanes == NULL) {
-        b->lanes = calloc(n + 1, sizeof(*b->lanes));
+    int rc = is_divided && b->raids == NULL ? WEIR_ENOMEM : make_lanes(b);
+    if (rc != 0) {
+        return rc;
     }
-    if (b->lanes == NULL) {
-        return WEIR_ENOMEM;
-    }
-    b->n_lanes = n;
-    for (enum view_topic t = 0; t < TOPICS; t++) {
-        for (uint32_t i = 0; i < views_partitions(b->views, t); i++) {
-            b->lanes[b->first_lane[t] + i] = (struct lane){.topic = t, .partition = i};
-        }
+    for (uint32_t i = 0; is_divided && i < views_partitions(b->views, VIEW_CHAT); i++) {
+        raids_check(b->raids, i);
     }
     work_start(&b->work, 0, watch);
     return 0;
@@ -152,10 +224,20 @@ static int load(void *owner)
 
 /* --- The task of a partition --- */
 
+/* NULL: the task is from before the division, or this node no longer serves its rooms. */
 static struct lane *lane_of(const struct task *t)
 {
     const struct bridge *b = t->owner;
-    return t->id <= b->n_lanes ? &b->lanes[t->id - 1] : NULL;
+    uint32_t source = (uint32_t)t->id - 1;
+    if (b->lanes == NULL || source >= b->n_sources) {
+        return NULL;
+    }
+    for (uint32_t i = b->first_lane[source]; i < b->first_lane[source + 1]; i++) {
+        if (b->lanes[i].id == t->id) {
+            return &b->lanes[i];
+        }
+    }
+    return NULL;
 }
 
 static bool is_wanted(const struct task *t)
@@ -164,7 +246,7 @@ static bool is_wanted(const struct task *t)
     if (lane != NULL && !t->stored.exists) {
         check_lane(t->owner, lane);
     }
-    return lane != NULL && (t->stored.exists || lane->state == LANE_OFFERED);
+    return t->stored.exists || (lane != NULL && lane->state == LANE_OFFERED);
 }
 
 static void copy_next(struct task *t);
@@ -173,6 +255,10 @@ static void on_copied(struct task *t)
 {
     struct lane *lane = lane_of(t);
     const int64_t *number = t->state;
+    if (lane == NULL) {
+        task_end(t, 0);
+        return;
+    }
     if (t->write_verdict != VERDICT_OK && t->write_verdict != VERDICT_DUPLICATE) {
         /* It stays rejected: an entry stays booked, without a notice. */
         log_warn("bridge_rejected", "topic=%s partition=%u number=%lld verdict=%s",
@@ -188,7 +274,12 @@ static void on_copied(struct task *t)
 static void copy_next(struct task *t)
 {
     struct bridge_event event;
-    int found = find_missing(t->owner, lane_of(t), &event);
+    struct lane *lane = lane_of(t);
+    if (lane == NULL) {
+        task_end(t, 0);
+        return;
+    }
+    int found = find_missing(t->owner, lane, &event);
     if (found == FOUND_MISSING) {
         *(int64_t *)t->state = event.number;
         task_write_packed(t, VIEW_CHAT, event.room, &event.record, on_copied);
@@ -230,6 +321,7 @@ static void on_queue_freed(void *data)
     struct bridge *b = data;
     api_release(b->api);
     free(b->lanes);
+    free(b->first_lane);
     free(b);
 }
 
@@ -242,6 +334,7 @@ void bridge_free(struct bridge *b)
         views_unlisten(&b->listeners[t]);
     }
     work_close(&b->work);
+    raids_free(b->raids);
     api_hold(b->api);
     task_queue_free(b->queue, on_queue_freed, b);
 }

@@ -5,6 +5,7 @@
 
 #include "nodes/api/payments/payments.h"
 #include "nodes/common/gate/gate.h"
+#include "nodes/homes/homes.h"
 #include "proto/lifecycle.pb-c.h"
 #include "views/chat/room.h"
 #include "views/ledger/ledger.h"
@@ -149,6 +150,12 @@ static int notice_pack(const struct node *node, const struct ledger_entry *e, st
     return rc;
 }
 
+static bool is_for_home(const struct node *node, const struct bridge_event *event)
+{
+    return !homes_are_divided(node->homes) ||
+           homes_partition(node->homes, event->room) == event->home;
+}
+
 static int next_entry(const struct node *node, uint32_t partition, struct bridge_event *event)
 {
     struct ledger_entry e;
@@ -163,28 +170,44 @@ static int next_entry(const struct node *node, uint32_t partition, struct bridge
         return 0;
     }
     memcpy(event->room, e.after.channel, sizeof(event->room));
+    if (!is_for_home(node, event)) {
+        return 0;
+    }
     rc = chat_notice_seen(node->views, event->room, "ledger", partition, e.offset, &seen);
     return rc == 0 && !seen ? notice_pack(node, &e, &event->record) : rc;
+}
+
+int bridge_source_prepare(const struct node *node, Weir__ChatRecord *r, bool *ret_is_missing)
+{
+    bool seen = false;
+    int rc =
+        views_rules(node->views, VIEW_CHAT, chat_partition(node->views, r->room)) >= VIEW_RULES_6
+            ? chat_copy_seen(node->views, r, &seen)
+            : WEIR_EUNAVAILABLE;
+    if (rc == 0 && !seen) {
+        const char *actor = r->copy->user[0] != '\0' ? r->copy->user : r->copy->channel;
+        r->copy->hidden = !may_announce(node, r->room, actor) ||
+                          accounts_channel_state_of(node->views, r->room) == ACCOUNT_CLOSED;
+    }
+    *ret_is_missing = rc == 0 && !seen;
+    return rc;
 }
 
 static int next_copy(const struct node *node, enum view_topic topic, uint32_t partition,
                      struct bridge_event *event)
 {
     Weir__ChatRecord *r = NULL;
-    bool seen = false;
+    bool is_missing = false;
     int rc = outbox_from(node->views, topic, partition, event->number, &r);
     if (rc != 0) {
         return rc;
     }
     event->number = r->copy->number;
     (void)snprintf(event->room, sizeof(event->room), "%s", r->room);
-    rc = views_rules(node->views, VIEW_CHAT, chat_partition(node->views, r->room)) >= VIEW_RULES_6
-             ? chat_copy_seen(node->views, r, &seen)
-             : WEIR_EUNAVAILABLE;
-    if (rc == 0 && !seen) {
-        const char *actor = r->copy->user[0] != '\0' ? r->copy->user : r->copy->channel;
-        r->copy->hidden = !may_announce(node, r->room, actor) ||
-                          accounts_channel_state_of(node->views, r->room) == ACCOUNT_CLOSED;
+    if (is_for_home(node, event)) {
+        rc = bridge_source_prepare(node, r, &is_missing);
+    }
+    if (is_missing) {
         message_pack(&event->record, &r->base);
     }
     weir__chat_record__free_unpacked(r, NULL);

@@ -14,8 +14,7 @@
 void channel_ask_ingest(struct api_request *req)
 {
     const struct lifecycle_channel *live = lifecycle_live(req->views, req->name);
-    const struct config_node *at =
-        live != NULL ? config_node_by_name(req->node->config, live->session_node) : NULL;
+    const struct config_node *at = live != NULL ? node_named(req->node, live->session_node) : NULL;
     char path[64];
     (void)snprintf(path, sizeof(path), "/internal/health?channel=%s", req->name);
     req->remote_status = WEIR_ENOTFOUND;

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/logging.h"
+#include "nodes/api/homes.h"
 #include "nodes/api/payments/stopper.h"
 #include "nodes/api/payments/stripe_events.h"
 #include "views/accounts/restored.h"
@@ -180,13 +181,24 @@ static void stop_plan_of_reserved(struct api_request *req)
     }
 }
 
+static void book_event(struct api_request *req)
+{
+    stripe_book_event(req, &home_restored_event);
+}
+
 static void post_event(struct api_request *req)
 {
     Weir__RestoreState s;
     if (require_fetching(req, &s)) {
-        API_STEPS(req, stripe_book_event, reserve_payer, reserve_channel, stop_plan_of_reserved);
+        API_STEPS(req, book_event, reserve_payer, reserve_channel, stop_plan_of_reserved);
     }
 }
+
+const struct api_home_step home_restored_event = {.name = "restored_event",
+                                                  .run = post_event,
+                                                  .freshness = FRESH_ACCOUNTS,
+                                                  .is_slow = true,
+                                                  .calls_provider = true};
 
 const struct endpoint api_restore[] = {
     API_ROW("GET", "/api/admin/restore", API_OPERATOR, get_state, "",

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "nodes/api/homes.h"
 #include "nodes/api/limits.h"
 #include "nodes/api/list.h"
 #include "nodes/api/moderation/report_store.h"
@@ -77,6 +78,10 @@ static void post_reports(struct api_request *req)
 {
     struct report r = {.created_ms = api_now_ms(req)};
     parse_report(req, &r);
+    bool needs_home = r.offset != REPORT_NONE || r.broadcast != 0 || r.clip != 0;
+    if (needs_home && api_hand_to_home(req, &home_report, r.channel)) {
+        return;
+    }
     memcpy(req->name, r.channel, sizeof(req->name));
     memcpy(r.by, req->who.user, sizeof(r.by));
     if (api_find_channel(req, NULL) && r.offset != REPORT_NONE) {
@@ -98,6 +103,9 @@ static void post_reports(struct api_request *req)
         api_limit_rate(req, LIMIT_REPORTS, r.by, r.id);
     }
 }
+
+const struct api_home_step home_report = {
+    .name = "report", .run = post_reports, .freshness = FRESH_ACCOUNTS, .is_slow = true};
 
 /* --- For the staff --- */
 

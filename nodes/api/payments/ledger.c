@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "nodes/api/homes.h"
 #include "nodes/api/list.h"
 #include "nodes/api/payments/payments.h"
 #include "proto/ledger.pb-c.h"
@@ -102,6 +103,9 @@ static void post_subs(struct api_request *req)
     struct account_user giver;
     struct account_channel ch;
     const char *channel = api_text(req, "channel", NULL), *key = parse_key(req, "key");
+    if (api_hand_to_home(req, &home_grant, channel)) {
+        return;
+    }
     m.user = message_text(api_text(req, "user", NULL));
     m.by = message_text(api_text(req, "by", ""));
     m.tier = api_number(req, "tier", 1);
@@ -134,6 +138,9 @@ static void post_refund(struct api_request *req)
                *of = parse_key(req, "of");
     const struct refund refund = {.by = api_text(req, "by", ""),
                                   .reason = api_text(req, "reason", "")};
+    if (api_hand_to_home(req, &home_refund, channel)) {
+        return;
+    }
     req->state = message_text(of);
     API_STEPS(req, reply_entry);
     if (!req->answered) {
@@ -141,6 +148,17 @@ static void post_refund(struct api_request *req)
                         "payment to refund");
     }
 }
+
+const struct api_home_step home_grant = {.name = "grant",
+                                         .run = post_subs,
+                                         .freshness = FRESH_ACCOUNTS,
+                                         .is_of_ledger = true,
+                                         .is_slow = true};
+const struct api_home_step home_refund = {.name = "refund",
+                                          .run = post_refund,
+                                          .freshness = FRESH_PARTITION,
+                                          .is_of_ledger = true,
+                                          .is_slow = true};
 
 /* --- Reading --- */
 
@@ -156,7 +174,10 @@ static int channel_subs_step(struct api_list *l)
 
 static int list_sub_by_channel(void *data, const struct ledger_sub *sub)
 {
-    return api_list_add(data, present_sub_json(data, sub), sub->channel);
+    struct api_list *l = data;
+    return api_covers(l->req, sub->channel)
+               ? api_list_add(l, present_sub_json(l, sub), sub->channel)
+               : 0;
 }
 
 static int user_subs_step(struct api_list *l)
@@ -188,7 +209,7 @@ static int all_subs_step(struct api_list *l)
     struct views *views = l->views;
     int rc = 0;
     while (rc == 0) {
-        if (l->channel[0] != '\0') {
+        if (l->channel[0] != '\0' && api_covers(l->req, l->channel)) {
             rc = ledger_subs_by_channel_after(views, l->channel, l->user, list_any_sub, l);
         }
         if (rc == 0) {
@@ -210,25 +231,51 @@ static void name_copy(char out[NAME_LEN_MAX + 1], const char *name, size_t n)
     out[n] = '\0';
 }
 
+static void list_answers(struct api_request *req)
+{
+    api_list_answers(req, "subs", api_query(req, "user") != NULL ? NULL : "user");
+}
+
 static void get_subs(struct api_request *req)
 {
+    const char *channel = api_query(req, "channel"), *user = api_query(req, "user");
+    if (channel != NULL && api_hand_to_home(req, &home_subs, channel)) {
+        return;
+    }
+    if (channel == NULL && api_ask_reachable(req, &home_subs)) {
+        API_STEPS(req, list_answers);
+        return;
+    }
     struct api_list *list = api_list_paged(req, "subs", all_subs_step);
     if (list == NULL) {
         return;
     }
-    const char *channel = api_query(req, "channel"), *user = api_query(req, "user");
     if (channel != NULL) {
         list->step = channel_subs_step;
         name_copy(list->channel, channel, strlen(channel));
     } else if (user != NULL) {
         list->step = user_subs_step;
         name_copy(list->user, user, strlen(user));
+        api_list_in_partition(list);
     } else {
+        api_list_in_partition(list);
         size_t n = strcspn(list->cursor, "/");
         const char *after = list->cursor + n + (list->cursor[n] == '/');
         name_copy(list->channel, list->cursor, n);
         name_copy(list->user, after, strlen(after));
     }
+}
+
+const struct api_home_step home_subs = {.name = "subs",
+                                        .run = get_subs,
+                                        .freshness = FRESH_ACCOUNTS,
+                                        .is_of_ledger = true,
+                                        .is_slow = true};
+
+/* A home's request is about one partition. */
+static uint32_t end_partition(const struct api_request *req)
+{
+    return req->home_step != NULL ? req->partition + 1 : views_partitions(req->views, VIEW_LEDGER);
 }
 
 /* An account may have balances in several partitions: they are summed first, then listed. */
@@ -280,7 +327,7 @@ static void balances_end(struct api_list *l)
 static int balances_step(struct api_list *l)
 {
     struct balances *b = l->state;
-    uint32_t n = views_partitions(l->views, VIEW_LEDGER);
+    uint32_t n = end_partition(l->req);
     b->list = l;
     for (; b->at == NULL && l->partition < n; l->partition++) {
         int rc = ledger_balances_after(l->views, l->partition, b->after, add_balance, b);
@@ -302,7 +349,8 @@ static int balances_step(struct api_list *l)
     return n == 0 ? WEIR_EUNAVAILABLE : 0;
 }
 
-static void get_balances(struct api_request *req)
+/* NULL: it was answered. */
+static struct api_list *list_balances(struct api_request *req)
 {
     struct balances *b = api_alloc(req, sizeof(*b));
     struct api_list *list = api_list(req, "balances_minor", '{', balances_step);
@@ -311,8 +359,62 @@ static void get_balances(struct api_request *req)
         b->others = api_own_json(req, json_object());
         list->end = balances_end;
         list->state = b;
+        list->partition = req->partition;
+    }
+    return list;
+}
+
+static int add_sums(json_t *sums, json_t *more)
+{
+    const char *account = NULL;
+    json_t *minor = NULL;
+    json_object_foreach(more, account, minor)
+    {
+        json_int_t sum =
+            json_integer_value(json_object_get(sums, account)) + json_integer_value(minor);
+        if (json_object_set_new(sums, account, json_integer(sum)) != 0) {
+            return WEIR_ENOMEM;
+        }
+    }
+    return 0;
+}
+
+static void add_partition(struct api_request *req, const struct balances *b, const json_t *answer)
+{
+    json_t *others = json_object_get(answer, "other_currencies"), *more = NULL;
+    const char *currency = NULL;
+    (void)api_check(req, add_sums(b->sums, json_object_get(answer, "balances_minor")), "balances");
+    json_object_foreach(others, currency, more)
+    {
+        if (json_object_get(b->others, currency) == NULL) {
+            (void)json_object_set_new(b->others, currency, json_object());
+        }
+        (void)api_check(req, add_sums(json_object_get(b->others, currency), more), "balances");
     }
 }
+
+static void join_balances(struct api_request *req)
+{
+    struct api_list *list = list_balances(req);
+    while (list != NULL && list->partition < json_array_size(req->remote)) {
+        add_partition(req, list->state, json_array_get(req->remote, list->partition++));
+    }
+}
+
+static void get_balances(struct api_request *req)
+{
+    if (api_ask_partitions(req, &home_balances)) {
+        API_STEPS(req, join_balances);
+    } else {
+        (void)list_balances(req);
+    }
+}
+
+const struct api_home_step home_balances = {.name = "balances",
+                                            .run = get_balances,
+                                            .freshness = FRESH_PARTITION,
+                                            .is_of_ledger = true,
+                                            .is_slow = true};
 
 /* Recomputes every balance of this node's view from the entries. */
 static void check_free(void *list)
@@ -325,7 +427,7 @@ static int check_step(struct api_list *l)
     struct views *views = l->views;
     uint64_t entries = 0;
     struct error err = {0};
-    if (l->partition == views_partitions(views, VIEW_LEDGER)) {
+    if (l->partition == end_partition(l->req)) {
         return 0;
     }
     struct ledger_audit *audit = l->state;
@@ -349,13 +451,33 @@ static void check_end(struct api_list *l)
     bytes_printf(&l->out, "true,\"entries\":%lld", (long long)l->from);
 }
 
+static void join_checks(struct api_request *req)
+{
+    json_int_t entries = 0;
+    for (size_t i = 0; i < json_array_size(req->remote); i++) {
+        entries += json_integer_value(json_object_get(json_array_get(req->remote, i), "entries"));
+    }
+    api_reply(req, 200, json_pack("{s:b, s:I}", "balanced", 1, "entries", entries));
+}
+
 static void get_check(struct api_request *req)
 {
+    if (api_ask_partitions(req, &home_check)) {
+        API_STEPS(req, join_checks);
+        return;
+    }
     struct api_list *list = api_own(req, api_list(req, "balanced", 0, check_step), check_free);
     if (list != NULL) {
         list->end = check_end;
+        list->partition = req->partition;
     }
 }
+
+const struct api_home_step home_check = {.name = "check",
+                                         .run = get_check,
+                                         .freshness = FRESH_PARTITION,
+                                         .is_of_ledger = true,
+                                         .is_slow = true};
 
 static int list_posting(void *data, const char *account, int64_t amount_minor)
 {
@@ -415,14 +537,21 @@ static void entries_end(struct api_list *l)
 
 static void get_entries(struct api_request *req)
 {
+    uint32_t partition = (uint32_t)api_query_number(req, "partition", 0, UINT32_MAX);
+    if (api_hand_to_partition(req, &home_entries, partition)) {
+        return;
+    }
     struct api_list *list = api_list(req, "entries", '[', entries_step);
     if (list != NULL) {
         list->end = entries_end;
-        list->partition = (uint32_t)api_query_number(req, "partition", 0, UINT32_MAX);
+        list->partition = partition;
         list->from = (int64_t)api_query_number(req, "from", 0, INT64_MAX);
         list->limit = api_query_number(req, "limit", ENTRIES_MAX, ENTRIES_MAX);
     }
 }
+
+const struct api_home_step home_entries = {
+    .name = "entries", .run = get_entries, .freshness = FRESH_PARTITION, .is_of_ledger = true};
 
 const struct endpoint api_ledger[] = {
     API_ROW("GET", "/api/admin/subs", API_OPERATOR, get_subs, "channel?, user?, limit?, after?",

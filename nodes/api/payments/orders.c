@@ -2,6 +2,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "nodes/api/homes.h"
 #include "nodes/api/payments/payments.h"
 
 #define TIP_MIN 100
@@ -131,6 +132,7 @@ static void post_tip(struct api_request *req)
 /* --- The user's own subscriptions --- */
 
 struct own_subs {
+    const struct api_request *req;
     struct views *views;
     json_t *list;
     const struct payments *payments; /* may be NULL */
@@ -166,6 +168,9 @@ static json_t *tiers_json(const struct own_subs *own, const struct ledger_sub *s
 static int add_sub(void *data, const struct ledger_sub *stored)
 {
     const struct own_subs *own = data;
+    if (!api_covers(own->req, stored->channel)) {
+        return 0;
+    }
     const struct ledger_sub s = ledger_sub_at(own->views, stored, own->now_ms);
     struct ledger_plan plan = {0};
     int rc = ledger_plan_of(own->views, s.channel, s.user, &plan);
@@ -181,13 +186,28 @@ static int add_sub(void *data, const struct ledger_sub *stored)
                   price_json(own->payments, &plan), "tiers", tiers_json(own, stored)));
 }
 
+static void join_subs(struct api_request *req)
+{
+    api_reply_with(req, 200,
+                   json_pack("{s:o, s:o*}", "subscriptions", api_joined(req, "subscriptions"),
+                             "incomplete", req->is_incomplete ? json_true() : NULL),
+                   "");
+}
+
 static void get_subs(struct api_request *req)
 {
-    struct own_subs own = {req->views, json_array(), req->api->payments, api_now_ms(req)};
+    if (api_ask_reachable(req, &home_own_subs)) {
+        API_STEPS(req, join_subs);
+        return;
+    }
+    struct own_subs own = {req, req->views, json_array(), req->api->payments, api_now_ms(req)};
     (void)api_check(req, ledger_subs_by_user(own.views, req->who.user, add_sub, &own),
                     "subscriptions");
     api_reply_with(req, 200, json_pack("{s:o}", "subscriptions", own.list), "");
 }
+
+const struct api_home_step home_own_subs = {
+    .name = "own_subs", .run = get_subs, .freshness = FRESH_PARTITION, .is_of_ledger = true};
 
 /* The user's plan in the channel, as the request's state. NULL: it was answered. */
 static struct ledger_plan *find_plan(struct api_request *req, bool to_stop)
@@ -265,10 +285,16 @@ static void post_manage(struct api_request *req)
 
 /* --- Another person with the same name --- */
 
+struct first_sub {
+    const struct api_request *req;
+    struct ledger_sub *sub;
+};
+
 static int take_first(void *data, const struct ledger_sub *sub)
 {
-    *(struct ledger_sub *)data = *sub;
-    return 1;
+    const struct first_sub *first = data;
+    *first->sub = *sub;
+    return api_covers(first->req, sub->channel);
 }
 
 /* A plan that is charged stays listed, so that stopper.h finds it. */
@@ -278,7 +304,11 @@ void payments_reset_user(struct api_request *req)
     struct ledger_sub sub = {0};
     struct ledger_plan plan;
     Weir__SubscriptionReset m = WEIR__SUBSCRIPTION_RESET__INIT;
-    int rc = ledger_subs_by_user(req->views, req->user.name, take_first, &sub);
+    if (api_ask_partitions(req, &home_reset_user)) {
+        return;
+    }
+    int rc =
+        ledger_subs_by_user(req->views, req->user.name, take_first, &(struct first_sub){req, &sub});
     if (rc == 0 || !api_check(req, MIN(rc, 0), "subscriptions")) {
         return;
     }
@@ -297,9 +327,16 @@ void payments_reset_user(struct api_request *req)
     payments_submit(req, sub.channel, key, &m.base, NULL, ACCEPT(DUPLICATE));
 }
 
+const struct api_home_step home_reset_user = {.name = "reset_user",
+                                              .run = payments_reset_user,
+                                              .freshness = FRESH_PARTITION,
+                                              .is_of_ledger = true,
+                                              .is_slow = true};
+
 /* --- The export --- */
 
 struct paid {
+    const struct api_request *req;
     json_t *list;
     int64_t since_ms; /* earlier entries are those of a deleted user with this name */
 };
@@ -307,7 +344,7 @@ struct paid {
 static int add_payment(void *data, const struct ledger_entry *e, const Weir__LedgerRecord *m)
 {
     const struct paid *paid = data;
-    if (e->append_ms < paid->since_ms) {
+    if (e->append_ms < paid->since_ms || !api_covers(paid->req, m->channel)) {
         return 0;
     }
     json_t *json = payments_amount_json(ledger_record_minor(m), m->currency);
@@ -328,7 +365,7 @@ static int add_payment(void *data, const struct ledger_entry *e, const Weir__Led
 
 json_t *payments_of_user(struct api_request *req)
 {
-    struct paid paid = {json_array(), req->user.reused ? req->user.created_ms : 0};
+    struct paid paid = {req, json_array(), req->user.reused ? req->user.created_ms : 0};
     (void)api_check(req, ledger_entries_paid_by(req->views, req->user.name, add_payment, &paid),
                     "export");
     return paid.list;

@@ -1,17 +1,22 @@
 #include "nodes/api/payments/stopper.h"
 
+#include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 
 #include "base/logging.h"
+#include "nodes/api/homes.h"
+#include "nodes/api/jobs.h"
 #include "nodes/api/payments/payments.h"
 #include "nodes/common/task_queue.h"
+#include "nodes/homes/homes.h"
 #include "views/record.h"
 
 #define AT_ONCE    4
 #define TIMEOUT_MS 8000
-#define OUTAGE_MAX 3 /* requests in a row without an answer; then the task pauses */
+#define JOB_MASK   7U /* of the id of a task: enum stop_job */
+#define OUTAGE_MAX 3  /* requests in a row without an answer; then the task pauses */
 
 struct plan_stopper {
     struct api *api;
@@ -36,9 +41,15 @@ static bool is_of_user(uint64_t job)
     return job == END_OF_USER || job == STOP_OF_USER;
 }
 
-static bool ends_at_once(uint64_t job)
+/* A task for one subscription: its subject is the user. */
+static bool is_of_one(uint64_t id)
 {
-    return job == END_OF_USER || job == END_OF_CHANNEL;
+    return id > JOB_MASK;
+}
+
+static bool ends_at_once(uint64_t id)
+{
+    return (id & JOB_MASK) == END_OF_USER || (id & JOB_MASK) == END_OF_CHANNEL;
 }
 
 enum account_state plan_standing(struct views *views, const char *channel, const char *user)
@@ -61,8 +72,12 @@ static void request_job(struct api_request *req, enum stop_job job)
 {
     Weir__TaskStep m = WEIR__TASK_STEP__INIT;
     const char *name = is_of_user(job) ? req->user.name : req->name;
-    int rc = is_of_user(job) ? ledger_subs_by_user(req->views, name, find_any, NULL)
-                             : ledger_subs_by_channel(req->views, name, find_any, NULL);
+    int rc = 1; /* only the homes know a user's subscriptions */
+    if (!is_of_user(job)) {
+        rc = ledger_subs_by_channel(req->views, name, find_any, NULL);
+    } else if (!api_is_divided(req)) {
+        rc = ledger_subs_by_user(req->views, name, find_any, NULL);
+    }
     if (rc == 0 || req->api->payments == NULL || !api_check(req, MIN(rc, 0), "subscriptions") ||
         !api_require_rules(req, VIEW_LIFECYCLE, name, task_level(TASK_STOP_PLANS))) {
         return;
@@ -73,9 +88,12 @@ static void request_job(struct api_request *req, enum stop_job job)
     api_submit(req, "subscriptions", VIEW_LIFECYCLE, name, &m.base, ACCEPT(EXISTS));
 }
 
+/* A task that waits for a partition could end the plans of the next person with this name. */
 void plans_end_of_user(struct api_request *req)
 {
-    request_job(req, END_OF_USER);
+    if (req->api->payments == NULL || !api_ask_partitions(req, &home_end_plans)) {
+        request_job(req, END_OF_USER);
+    }
 }
 
 void plans_end_of_channel(struct api_request *req)
@@ -92,6 +110,67 @@ void plans_stop_of_channel(struct api_request *req)
 {
     request_job(req, STOP_OF_CHANNEL);
 }
+
+/* --- A user's plans in a divided cluster: each becomes a task of its channel's homes --- */
+
+static int request_one(void *data, const struct ledger_sub *sub)
+{
+    struct api_request *req = data;
+    enum stop_job job = req->home_step == &home_end_plans ? END_OF_USER : STOP_OF_USER;
+    Weir__TaskStep m = WEIR__TASK_STEP__INIT;
+    uint8_t hash[crypto_generichash_BYTES_MIN];
+    struct ledger_plan plan;
+    int rc = api_covers(req, sub->channel)
+                 ? ledger_plan_of(req->views, sub->channel, sub->user, &plan)
+                 : WEIR_ENOTFOUND;
+    if (rc != 0 || (job == END_OF_USER ? plan.ended_ms != 0 : !plan.renews)) {
+        return rc == WEIR_ENOTFOUND ? 0 : rc;
+    }
+    crypto_generichash(hash, sizeof(hash), (const uint8_t *)sub->user, strlen(sub->user), NULL, 0);
+    m.broadcast_id = (load_be64(hash) | 1) * (JOB_MASK + 1) + job;
+    m.kind = TASK_STOP_PLANS;
+    m.step = TASK_REQUEST;
+    m.subject = message_text(sub->user);
+    api_submit(req, "subscriptions", VIEW_LIFECYCLE, sub->channel, &m.base, ACCEPT(EXISTS));
+    return 0;
+}
+
+static void request_each(struct api_request *req)
+{
+    (void)api_check(req, ledger_subs_by_user(req->views, req->user.name, request_one, req),
+                    "subscriptions");
+}
+
+const struct api_home_step home_end_plans = {
+    .name = "end_plans", .run = request_each, .freshness = FRESH_PARTITION, .is_of_ledger = true};
+const struct api_home_step home_stop_plans = {
+    .name = "stop_plans", .run = request_each, .freshness = FRESH_PARTITION, .is_of_ledger = true};
+
+static bool needs_homes(const struct task *t)
+{
+    return is_of_user(t->id) && homes_are_divided(t->node->homes);
+}
+
+static void ask_homes(struct api_request *req)
+{
+    const struct task *t = req->task;
+    bool is_lifted =
+        t->stored.failures > 0 && accounts_user_state(req->views, req->name) == ACCOUNT_ACTIVE;
+    memcpy(req->user.name, req->name, sizeof(req->user.name));
+    if (ends_at_once(t->id)) {
+        (void)api_ask_partitions(req, &home_end_plans);
+    } else if (!is_lifted) {
+        (void)api_ask_partitions(req, &home_stop_plans);
+    }
+}
+
+static bool is_needed(struct api *api, const struct task *t)
+{
+    return api->payments != NULL && t->stored.exists && needs_homes(t);
+}
+
+const struct api_job job_stop_plans_of_user = {
+    .kind = TASK_STOP_PLANS, .run = ask_homes, .is_needed = is_needed};
 
 /* --- One plan --- */
 
@@ -210,15 +289,41 @@ static int visit_sub(void *data, const struct ledger_sub *sub)
     return w->has_plan || !work_has_time(&w->work);
 }
 
+static int visit_one(struct walk *w)
+{
+    const struct task *t = w->task;
+    struct ledger_sub sub;
+    if (w->sub.user[0] != '\0') {
+        return 0;
+    }
+    int rc = ledger_sub_of(t->node->views, t->channel, t->stored.subject, &sub);
+    if (rc != 0) {
+        return rc == WEIR_ENOTFOUND ? 0 : rc;
+    }
+    return visit_sub(w, &sub);
+}
+
+/* 0: no subscription is left. */
+static int visit_next(struct walk *w)
+{
+    const struct task *t = w->task;
+    const struct ledger_sub last = w->sub;
+    if (is_of_one(t->id)) {
+        return visit_one(w);
+    }
+    if (needs_homes(t)) {
+        return WEIR_EUNAVAILABLE; /* the cluster was divided during the walk */
+    }
+    return is_of_user(t->id)
+               ? ledger_subs_by_user_after(t->node->views, t->channel, last.channel, visit_sub, w)
+               : ledger_subs_by_channel_after(t->node->views, t->channel, last.user, visit_sub, w);
+}
+
 static void find_plan(struct work *work)
 {
     struct walk *w = work->data;
     struct task *t = w->task;
-    struct views *views = t->node->views;
-    const struct ledger_sub last = w->sub;
-    int rc = is_of_user(t->id)
-                 ? ledger_subs_by_user_after(views, t->channel, last.channel, visit_sub, w)
-                 : ledger_subs_by_channel_after(views, t->channel, last.user, visit_sub, w);
+    int rc = visit_next(w);
     if (rc <= 0) {
         task_end(t, rc < 0 ? rc : w->status);
     } else if (w->has_plan) {
@@ -261,10 +366,16 @@ static void cleanup(struct task *t)
     work_close(&w->work);
 }
 
+static bool is_wanted(const struct task *t)
+{
+    return t->stored.exists && !needs_homes(t);
+}
+
 static const struct task_work stop_work = {.kind = TASK_STOP_PLANS,
                                            .running_max = AT_ONCE,
                                            .writes_outside = true,
                                            .state_size = sizeof(struct walk),
+                                           .wanted = is_wanted,
                                            .start = start,
                                            .cleanup = cleanup};
 

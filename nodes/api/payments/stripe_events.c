@@ -13,6 +13,7 @@
 
 #include "base/logging.h"
 #include "base/metrics.h"
+#include "nodes/api/homes.h"
 #include "nodes/api/payments/stopper.h"
 #include "views/text.h"
 
@@ -104,6 +105,13 @@ static bool accept_order(struct stripe_event *e, const json_t *metadata,
     return true;
 }
 
+/* Only a home knows what is in the books. */
+static bool hand_on(struct stripe_event *e, const char *channel)
+{
+    e->is_handed_on = api_hand_to_home(e->req, e->at_home, channel);
+    return e->is_handed_on;
+}
+
 static bool has_plan(const struct stripe_event *e, const char *channel)
 {
     struct ledger_plan plan;
@@ -114,7 +122,7 @@ static bool has_plan(const struct stripe_event *e, const char *channel)
 static bool parse_plan(struct stripe_event *e, const json_t *metadata, const char *id)
 {
     struct payment_order o = {.kind = PAYMENT_SUB, .count = 1};
-    if (!parse_metadata(metadata, &o) || id[0] == '\0') {
+    if (!parse_metadata(metadata, &o) || id[0] == '\0' || hand_on(e, o.channel)) {
         return false;
     }
     (void)snprintf(e->plan, sizeof(e->plan), STRIPE_PREFIX "%s", id);
@@ -149,7 +157,8 @@ bool stripe_parse_one_time(struct stripe_event *e, const json_t *object)
     char first[LEDGER_KEY_MAX + 1];
     struct ledger_entry entry;
     o.count = (uint32_t)strtoul(stripe_text(metadata, "weir_count"), NULL, 10);
-    if (!parse_metadata(metadata, &o) || o.count < 1 || o.count > PAYMENTS_GIFTS_MAX) {
+    if (!parse_metadata(metadata, &o) || o.count < 1 || o.count > PAYMENTS_GIFTS_MAX ||
+        hand_on(e, o.channel)) {
         return false;
     }
     stripe_key(o.key, "", stripe_text(object, "payment_intent"));
@@ -395,16 +404,20 @@ const char *stripe_event_type(size_t i)
     return i < sizeof(events) / sizeof(events[0]) ? events[i].type : NULL;
 }
 
-void stripe_book_event(struct api_request *req)
+void stripe_book_event(struct api_request *req, const struct api_home_step *at_home)
 {
-    size_t n = 0;
-    const uint8_t *body = http_request_body(req->ex, &n);
-    const json_t *json = api_own_json(req, json_loadb((const char *)body, n, 0, NULL));
+    if (req->home_step == NULL) {
+        size_t n = 0;
+        const uint8_t *body = http_request_body(req->ex, &n);
+        req->body = api_own_json(req, json_loadb((const char *)body, n, 0, NULL));
+    }
+    const json_t *json = req->body;
     struct stripe_event *e = api_state(req, sizeof(*e));
     if (req->answered) {
         return;
     }
     *e = (struct stripe_event){.req = req,
+                               .at_home = at_home,
                                .id = stripe_text(json, "id"),
                                .created_s = (uint64_t)stripe_number(json, "created"),
                                .is_test = json_is_false(json_object_get(json, "livemode")),
@@ -420,6 +433,24 @@ void stripe_book_event(struct api_request *req)
         }
     }
 }
+
+static void book_trusted_event(struct api_request *req)
+{
+    if (req->api->payments == NULL || req->api->payments->provider != &payments_stripe) {
+        api_error(req, 503, "provider", "payments.provider is not stripe on a home of the channel");
+        return;
+    }
+    /* An event that this copy acknowledges would not be repeated to the original. */
+    if (payments_require_no_hold(req)) {
+        stripe_book_event(req, &home_stripe_event);
+    }
+}
+
+const struct api_home_step home_stripe_event = {.name = "stripe_event",
+                                                .run = book_trusted_event,
+                                                .freshness = FRESH_ACCOUNTS,
+                                                .is_slow = true,
+                                                .calls_provider = true};
 
 static void post_event(struct api_request *req)
 {
@@ -443,10 +474,7 @@ static void post_event(struct api_request *req)
         api_error(req, 503, "unavailable", "this node is starting; try again");
         return;
     }
-    /* An event that this copy acknowledges would not be repeated to the original. */
-    if (payments_require_no_hold(req)) {
-        stripe_book_event(req);
-    }
+    book_trusted_event(req);
 }
 
 const struct endpoint api_payments_stripe[] = {

@@ -54,7 +54,7 @@ static void parse_charge(struct api_request *req)
     const char *invoice = stripe_text(charge, "invoice"),
                *payment = stripe_text(charge, "payment_intent");
     e->refunded_minor = refunded_minor(charge);
-    if (stripe_parse_one_time(e, charge)) {
+    if (stripe_parse_one_time(e, charge) || e->is_handed_on) {
         return;
     }
     if (invoice[0] != '\0') {

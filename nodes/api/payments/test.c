@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "nodes/api/homes.h"
 #include "nodes/api/payments/payments.h"
 #include "nodes/api/request.h"
 #include "nodes/api/site.h"
@@ -57,7 +58,7 @@ static void show_thanks(struct api_request *req)
     api_redirect(req, place, "");
 }
 
-static void get_test(struct api_request *req)
+static void pay(struct api_request *req)
 {
     const struct payments *p = req->api->payments;
     const char *text = api_query(req, "order");
@@ -68,12 +69,22 @@ static void get_test(struct api_request *req)
         return;
     }
     memcpy(req->name, o.channel, sizeof(req->name));
-    API_STEPS(req, show_thanks);
-    if (o.kind == PAYMENT_SUB) {
+    if (req->home_step == NULL && !node_serves_channel(req->node, o.channel)) {
+        api_ask_home(req, &home_test_payment, o.channel);
+    } else if (o.kind == PAYMENT_SUB) {
         book_month(req, &o);
     } else {
         payments_once(req, &o);
     }
+}
+
+const struct api_home_step home_test_payment = {
+    .name = "test_payment", .run = pay, .freshness = FRESH_ACCOUNTS, .is_slow = true};
+
+static void get_test(struct api_request *req)
+{
+    API_STEPS(req, show_thanks);
+    pay(req);
 }
 
 const struct endpoint api_payments_test[] = {

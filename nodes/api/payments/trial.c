@@ -8,6 +8,8 @@
 #include "base/logging.h"
 #include "nodes/api/jobs.h"
 #include "nodes/api/payments/payments.h"
+#include "nodes/common/homes/call.h"
+#include "nodes/homes/homes.h"
 
 #define TASK_CHANNEL "trial"
 #define TEST_ACCOUNT "provider:test"
@@ -131,6 +133,9 @@ static void find_payment(struct api_request *req)
 
 static void run(struct api_request *req)
 {
+    if (!node_serves(req->node, VIEW_LEDGER, partition_of(req->task))) {
+        return; /* it was claimed before the division, and its homes have a task of their own */
+    }
     /* Without a claim, all nodes would walk at once. */
     if (api_require_rules(req, VIEW_LIFECYCLE, TASK_CHANNEL, VIEW_RULES_9) &&
         api_state(req, sizeof(struct walk)) != NULL) {
@@ -144,7 +149,14 @@ static int offer(struct api *api, struct task_queue *queue)
     uint32_t n = has_real_provider(api) ? views_partitions(api->node->views, VIEW_LEDGER) : 0;
     int rc = 0;
     for (uint32_t i = 0; rc == 0 && i < n; i++) {
-        rc = task_offer(queue, TASK_CHANNEL, i + 1);
+        char name[NAME_LEN_MAX + 1] = TASK_CHANNEL;
+        if (!homes_serves(api->node->homes, i % homes_partitions(api->node->homes))) {
+            continue;
+        }
+        if (homes_are_divided(api->node->homes)) {
+            home_name_in(api->node, TASK_CHANNEL, i, name);
+        }
+        rc = task_offer(queue, name, i + 1);
     }
     return rc;
 }

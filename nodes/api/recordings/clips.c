@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "nodes/api/channels/channels.h"
+#include "nodes/api/homes.h"
 #include "nodes/api/moderation/staff.h"
 #include "nodes/api/recordings/editing.h"
 #include "nodes/common/site_limits.h"
@@ -106,6 +107,9 @@ void channel_erase_clips(struct api_request *req)
 static int take_place(void *data, const char *channel, int64_t id)
 {
     struct api_request *req = data;
+    if (!api_covers(req, channel)) {
+        return 0;
+    }
     (void)snprintf(req->name, sizeof(req->name), "%s", channel);
     API_STEPS(req, user_erase_clips);
     submit_deletion(req, (uint64_t)id);
@@ -114,8 +118,13 @@ static int take_place(void *data, const char *channel, int64_t id)
 
 void user_erase_clips(struct api_request *req)
 {
-    (void)api_check(req, clips_of_user(req->views, req->user.name, take_place, req), "clips");
+    if (!api_ask_partitions(req, &home_erase_clips)) {
+        (void)api_check(req, clips_of_user(req->views, req->user.name, take_place, req), "clips");
+    }
 }
+
+const struct api_home_step home_erase_clips = {
+    .name = "erase_clips", .run = user_erase_clips, .freshness = FRESH_PARTITION, .is_slow = true};
 
 const struct endpoint api_clips[] = {
     API_ROW("POST", "/api/channels/NAME/clips", API_USER, post_clip,

@@ -1,6 +1,7 @@
 /* What a channel stores and may store, and what caches must drop. */
 #include <inttypes.h>
 
+#include "nodes/api/homes.h"
 #include "nodes/api/recordings/editing.h"
 #include "nodes/common/site_limits.h"
 
@@ -103,20 +104,47 @@ static int add_purge(void *data, int64_t ms, const char *channel, uint64_t broad
     return json_array_append_new(p->list, one) == 0 ? 0 : WEIR_ENOMEM;
 }
 
+static void reply_purges(struct api_request *req, int rc, json_t *removals, int64_t next_ms)
+{
+    api_reply_query(req, rc, "purges",
+                    json_pack("{s:o, s:o}", "removals", removals, "next_ms",
+                              next_ms == INT64_MAX ? json_null() : json_integer(next_ms)));
+}
+
+static void join_purges(struct api_request *req)
+{
+    int64_t next_ms = INT64_MAX;
+    for (size_t i = 0; i < json_array_size(req->remote); i++) {
+        const json_t *next = json_object_get(json_array_get(req->remote, i), "next_ms");
+        if (json_is_integer(next) && json_integer_value(next) < next_ms) {
+            next_ms = json_integer_value(next);
+        }
+    }
+    reply_purges(req, 0, api_joined(req, "removals"), next_ms);
+}
+
+/* No partition may be left out: the next request would begin behind its purges. */
 static void get_purges(struct api_request *req)
 {
+    if (api_ask_partitions(req, &home_purges)) {
+        API_STEPS(req, join_purges);
+        return;
+    }
     struct purges p = {.list = json_array(),
                        .from_ms = (int64_t)api_query_number(req, "since_ms", 0, INT64_MAX),
                        .next_ms = INT64_MAX};
     int rc = views_current(req->views) ? 0 : WEIR_EUNAVAILABLE;
     for (uint32_t i = 0; rc >= 0 && i < views_partitions(req->views, VIEW_LIFECYCLE); i++) {
-        p.n = 0;
-        rc = recording_removals(req->views, i, p.from_ms, add_purge, &p);
+        if (req->home_step == NULL || i == req->partition) {
+            p.n = 0;
+            rc = recording_removals(req->views, i, p.from_ms, add_purge, &p);
+        }
     }
-    api_reply_query(req, rc, "purges",
-                    json_pack("{s:o, s:o}", "removals", p.list, "next_ms",
-                              p.next_ms == INT64_MAX ? json_null() : json_integer(p.next_ms)));
+    reply_purges(req, rc, p.list, p.next_ms);
 }
+
+const struct api_home_step home_purges = {
+    .name = "purges", .run = get_purges, .freshness = FRESH_PARTITION};
 
 const struct endpoint api_storage[] = {
     API_ROW("GET", "/api/channels/NAME/storage", API_EDITOR, get_storage, "",

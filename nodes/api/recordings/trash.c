@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "nodes/api/homes.h"
 #include "nodes/api/list.h"
 #include "nodes/api/moderation/staff.h"
 #include "nodes/api/recordings/editing.h"
@@ -168,6 +169,9 @@ static int list_one(void *data, const char *channel, const struct lifecycle_broa
 {
     struct api_list *l = data;
     char cursor[API_CURSOR_MAX];
+    if (!api_covers(l->req, channel)) {
+        return 0;
+    }
     (void)snprintf(cursor, sizeof(cursor), "%s/%016" PRIx64, channel, b->id);
     (void)api_list_spend(l, ITEM_WORK);
     return api_list_add(l, trashed_json(l->views, channel, b), cursor);
@@ -183,16 +187,29 @@ static int list_step(struct api_list *l)
     return recordings_in_trash(l->views, only ? l->channel : channel, id, only, list_one, l);
 }
 
+static void list_answers(struct api_request *req)
+{
+    api_list_answers(req, "broadcasts", "broadcast");
+}
+
 static void get_trash(struct api_request *req)
 {
     if (req->name[0] != '\0' && !api_find_channel(req, NULL)) {
         return;
     }
+    if (req->name[0] == '\0' && api_ask_reachable(req, &home_trash)) {
+        API_STEPS(req, list_answers);
+        return;
+    }
     struct api_list *list = api_list_paged(req, "broadcasts", list_step);
     if (list != NULL) {
         memcpy(list->channel, req->name, sizeof(list->channel));
+        api_list_in_partition(list);
     }
 }
+
+const struct api_home_step home_trash = {
+    .name = "trash", .run = get_trash, .freshness = FRESH_PARTITION, .is_slow = true};
 
 struct export
 {

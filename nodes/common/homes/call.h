@@ -32,4 +32,9 @@ void home_call_cancel(struct home_call *call);
  * has answered. */
 bool home_admits(const struct node *node, struct http_exchange *ex, uint32_t partition);
 
+/* A name with this prefix (at most 16 characters) in a partition of the homes: a task of that name
+ * is run by its homes. */
+void home_name_in(const struct node *node, const char *prefix, uint32_t partition,
+                  char ret_name[NAME_LEN_MAX + 1]);
+
 #endif

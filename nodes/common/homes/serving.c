@@ -1,4 +1,7 @@
 /* What this node answers for, by topic and by channel. */
+#include <stdio.h>
+
+#include "nodes/common/homes/call.h"
 #include "nodes/common/role.h"
 #include "nodes/homes/homes.h"
 
@@ -57,4 +60,13 @@ const struct config_node *node_named(const struct node *node, const char *name)
     const struct config_node *member = config_node_by_name(node->config, name);
     const struct front_node *front = member == NULL ? homes_front_named(node->homes, name) : NULL;
     return front != NULL ? &front->node : member;
+}
+
+void home_name_in(const struct node *node, const char *prefix, uint32_t partition,
+                  char ret_name[NAME_LEN_MAX + 1])
+{
+    uint32_t suffix = 0;
+    do {
+        (void)snprintf(ret_name, NAME_LEN_MAX + 1, "%.16s_%x", prefix, suffix++);
+    } while (homes_partition(node->homes, ret_name) != partition % homes_partitions(node->homes));
 }
