@@ -12,7 +12,7 @@
 #define TARGET_MAX   8192
 #define QUESTION_MAX (1U << 20)
 #define ANSWER_MAX   (256U << 20)
-#define QUICK_MS     2000
+#define QUICK_MS     4000
 #define SLOW_MS      60000
 #define AT_ONCE      8 /* partitions of one request */
 
@@ -230,10 +230,14 @@ static uint32_t next_home(const struct question *q, uint32_t home)
     return (home + count_partitions(req, q->survey->step)) % homes_partitions(req->node->homes);
 }
 
+/* For a channel, its own homes: they get the next requests about it, and have its changes first. */
 static uint32_t nearest_home(const struct question *q)
 {
     const struct homes *homes = q->survey->req->node->homes;
     uint32_t step = count_partitions(q->survey->req, q->survey->step);
+    if (q->survey->use < USE_ALL && q->survey->name[0] != '\0') {
+        return homes_partition(homes, q->survey->name);
+    }
     for (uint32_t p = q->partition; p < homes_partitions(homes); p += step) {
         if (homes_serves(homes, p)) {
             return p;
@@ -390,7 +394,7 @@ bool api_hand_to_home(struct api_request *req, const struct api_home_step *step,
     if (!name_valid(channel) || node_serves_channel(req->node, channel)) {
         return false;
     }
-    if (step->is_of_ledger &&
+    if (req->home_step != NULL && step->is_of_ledger &&
         node_serves(req->node, VIEW_LEDGER, partition_of(req, step, channel))) {
         return false;
     }
@@ -405,7 +409,7 @@ bool api_hand_to_partition(struct api_request *req, const struct api_home_step *
         node_serves(req->node, VIEW_LEDGER, partition)) {
         return false;
     }
-    hand_over(req, step, req->name, partition);
+    hand_over(req, step, "", partition);
     return true;
 }
 
@@ -506,4 +510,27 @@ void api_list_in_partition(struct api_list *list)
     } else if (partition > req->partition) {
         list->step = add_nothing;
     }
+}
+
+/* --- All nodes --- */
+
+uint32_t api_nodes_end(const struct node *node)
+{
+    return node->config->n_nodes + homes_fronts(node->homes);
+}
+
+const struct config_node *api_node_at(const struct node *node, uint32_t index)
+{
+    const struct config *config = node->config;
+    if (index < config->n_nodes) {
+        return config->nodes[index].standing != CONFIG_NODE_GONE ? &config->nodes[index] : NULL;
+    }
+    const struct front_node *front = homes_front_at(node->homes, index - config->n_nodes);
+    for (uint32_t i = 0; front != NULL && i < config->n_nodes; i++) {
+        if (config->nodes[i].id == front->node.id &&
+            config->nodes[i].standing != CONFIG_NODE_GONE) {
+            return NULL;
+        }
+    }
+    return front != NULL ? &front->node : NULL;
 }

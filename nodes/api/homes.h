@@ -69,6 +69,12 @@ void api_list_in_partition(struct api_list *list);
 /* The arrays `member` of those answers as one. NULL: out of memory. */
 json_t *api_joined(const struct api_request *req, const char *member);
 
+/* --- All nodes, for a rare job of one of them: the members, then the other front nodes --- */
+
+uint32_t api_nodes_end(const struct node *node);
+/* NULL: none has this index. */
+const struct config_node *api_node_at(const struct node *node, uint32_t index);
+
 /* Stops waiting for homes, for the end of the role. The request may be freed. */
 void api_cancel_asking(struct api_request *req);
 

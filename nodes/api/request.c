@@ -221,7 +221,7 @@ void api_wake(struct api_request *req)
 
 void api_requests_wake(struct api *api)
 {
-    LIST_FOREACH(it, &api->waiting)
+    LIST_FOREACH_SAFE(it, next, &api->waiting)
     {
         struct api_request *req = list_entry(it, struct api_request, link);
         api_wake(req);

@@ -28,6 +28,7 @@ struct task_queue {
     struct view_listener listener;
     struct homes_listener homes_listener;
     bool served[CONFIG_PARTITIONS_MAX]; /* partitions of the homes, at their last change */
+    bool was_divided;
     struct env_timer timer;
     bool loaded;
     void (*freed)(void *data); /* not NULL: it closes */
@@ -567,7 +568,8 @@ static void on_homes_changed(void *data)
 {
     struct task_queue *q = data;
     const struct homes *homes = q->node->homes;
-    bool has_changed = false;
+    bool has_changed = q->was_divided != homes_are_divided(homes);
+    q->was_divided = homes_are_divided(homes);
     for (uint32_t p = 0; homes_are_divided(homes) && p < homes_partitions(homes); p++) {
         has_changed = has_changed || q->served[p] != homes_serves(homes, p);
         q->served[p] = homes_serves(homes, p);

@@ -132,6 +132,12 @@ static bool begin_table(struct api_request *req, struct owned_walk *w)
     return w->row != NULL;
 }
 
+static void see_changes_of_home(struct api_request *req)
+{
+    api_catch_up(req, VIEW_ACCOUNTS, NULL);
+    api_catch_up(req, VIEW_PRIVATE, NULL);
+}
+
 static void run_row(struct api_request *req)
 {
     struct owned_walk *w = req->owned;
@@ -140,7 +146,7 @@ static void run_row(struct api_request *req)
     }
     if (w->row == owned_by_channel && api_is_divided(req) && req->home_step == NULL) {
         w->row = NULL;
-        API_STEPS(req, run_row);
+        API_STEPS(req, see_changes_of_home, run_row);
         api_ask_home(req, w->erases ? &home_erase_channel : &home_suspend_channel, req->name);
         return;
     }

@@ -5,7 +5,7 @@
 
 #include "base/bytes.h"
 #include "nodes/common/role.h"
-#include "proto/messages.h"
+#include "proto/chat.pb-c.h"
 #include "views/views.h"
 
 struct bridge_event {

@@ -1,13 +1,18 @@
-/* What players have reported in the last hour, summed over all nodes (nodes/edge/playback). */
+/* What players have reported in the last hour, summed over all nodes (nodes/edge/playback). In a
+ * divided cluster, the homes of a channel have its reports. */
 #include <stdio.h>
 
+#include "nodes/api/homes.h"
 #include "nodes/api/request.h"
+#include "nodes/homes/homes.h"
 
 enum figure { VIEWING_MS, STALLED_MS, STALLS, ERRORS, STARTS, START_MS, FIGURES };
 
 struct sums {
     json_int_t figures[FIGURES];
     int n_missing;
+    uint32_t next; /* index of the next node */
+    char path[NAME_LEN_MAX + 32];
 };
 
 static void on_figures(void *data, int status, json_t *json)
@@ -43,29 +48,44 @@ static void reply_sums(struct api_request *req)
                         start_ms, "nodes_missing", sums->n_missing));
 }
 
-static void ask_all_nodes(struct api_request *req, const char *path)
+static void ask_next_nodes(struct api_request *req)
 {
-    const struct config *config = req->node->config;
-    struct sums *sums = api_state(req, sizeof(*sums));
-    API_STEPS(req, reply_sums);
-    for (uint32_t i = 0; i < config->n_nodes && sums != NULL; i++) {
-        if (config->nodes[i].standing != CONFIG_NODE_GONE) {
-            api_ask(req, &config->nodes[i], path, on_figures, sums);
+    struct sums *sums = req->state;
+    for (unsigned n = 0; n < CONFIG_NODES_MAX && sums->next < api_nodes_end(req->node); n++) {
+        const struct config_node *at = api_node_at(req->node, sums->next++);
+        if (at != NULL) {
+            api_ask(req, at, sums->path, on_figures, sums);
         }
+    }
+    API_STEPS(req, sums->next < api_nodes_end(req->node) ? ask_next_nodes : reply_sums);
+}
+
+static void ask_homes(struct api_request *req)
+{
+    struct sums *sums = req->state;
+    struct home_list homes;
+    homes_holders(req->node->homes, homes_partition(req->node->homes, req->name), &homes);
+    API_STEPS(req, reply_sums);
+    for (unsigned i = 0; i < homes.n; i++) {
+        api_ask(req, homes.at[i], sums->path, on_figures, sums);
     }
 }
 
 static void get_of_site(struct api_request *req)
 {
-    ask_all_nodes(req, "/internal/playback");
+    struct sums *sums = api_state(req, sizeof(*sums));
+    if (sums != NULL) {
+        (void)snprintf(sums->path, sizeof(sums->path), "/internal/playback");
+        ask_next_nodes(req);
+    }
 }
 
 static void get_of_channel(struct api_request *req)
 {
-    char path[NAME_LEN_MAX + 32];
-    if (api_find_channel(req, NULL)) {
-        (void)snprintf(path, sizeof(path), "/internal/playback?channel=%s", req->name);
-        ask_all_nodes(req, path);
+    struct sums *sums = api_state(req, sizeof(*sums));
+    if (sums != NULL && api_find_channel(req, NULL)) {
+        (void)snprintf(sums->path, sizeof(sums->path), "/internal/playback?channel=%s", req->name);
+        API_STEPS(req, api_is_divided(req) ? ask_homes : ask_next_nodes);
     }
 }
 

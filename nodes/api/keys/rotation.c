@@ -4,10 +4,12 @@
 #include <string.h>
 
 #include "base/logging.h"
+#include "nodes/api/homes.h"
 #include "nodes/api/keys/reseal.h"
 #include "nodes/api/notify/notifier.h"
 #include "nodes/api/payments/payments.h"
 #include "nodes/common/keyring.h"
+#include "nodes/homes/homes.h"
 
 #define POLL_US    1000000
 #define WRITING_US 5000
@@ -30,6 +32,7 @@ struct rotation {
     /* A survey of the members: */
     struct keyring keyring; /* at its start */
     json_t *own;
+    uint32_t next; /* index of the next node */
     unsigned n_waiting;
     bool may_act;
 };
@@ -128,13 +131,15 @@ static bool allows_step(const struct member *m, const json_t *theirs)
     if (!has_api && (has_state(theirs, "unused") || has_state(theirs, "misfit"))) {
         return true;
     }
-    if (has_api && m->id < r->api->node->self->id) {
+    if (has_api && m->id < r->api->node->self->id && !homes_are_divided(r->api->node->homes)) {
         return false;
     }
     /* The state shows that both have the same key in use, or both wait. */
     return json_equal(json_object_get(theirs, "key"), json_object_get(r->own, "key")) &&
            json_equal(json_object_get(theirs, "state"), json_object_get(r->own, "state"));
 }
+
+static void ask_next(struct member *m);
 
 static void on_answer(void *data, int status, struct http_body *body)
 {
@@ -147,8 +152,30 @@ static void on_answer(void *data, int status, struct http_body *body)
     }
     r->may_act = r->may_act && allows_step(m, theirs);
     json_decref(theirs);
-    if (--r->n_waiting == 0) {
+    r->n_waiting--;
+    ask_next(m);
+    if (r->n_waiting == 0) {
         end_survey(r);
+    }
+}
+
+static void ask_next(struct member *m)
+{
+    struct rotation *r = m->rotation;
+    const struct node *node = r->api->node;
+    while (r->may_act && r->next < api_nodes_end(node)) {
+        const struct config_node *n = api_node_at(node, r->next++);
+        if (n == NULL || n->id == node->self->id) {
+            continue;
+        }
+        const struct http_call_options options =
+            node_request(node, n, KEYRING_PATH, TIMEOUT_MS, ANSWER_MAX);
+        m->id = n->id;
+        if (http_call(node->http_client, &options, on_answer, m, &m->call, NULL) == 0) {
+            r->n_waiting++;
+            return;
+        }
+        r->may_act = false;
     }
 }
 
@@ -156,21 +183,12 @@ static void survey(struct rotation *r)
 {
     const struct node *node = r->api->node;
     r->own = keyring_report(node);
-    r->may_act = true;
-    for (uint32_t i = 0; i < node->config->n_nodes; i++) {
-        const struct config_node *n = &node->config->nodes[i];
-        struct member *m = &r->members[i];
-        if (n->standing == CONFIG_NODE_GONE || n->id == node->self->id) {
-            continue;
-        }
-        const struct http_call_options options =
-            node_request(node, n, KEYRING_PATH, TIMEOUT_MS, ANSWER_MAX);
-        *m = (struct member){.rotation = r, .id = n->id};
-        if (http_call(node->http_client, &options, on_answer, m, &m->call, NULL) == 0) {
-            r->n_waiting++;
-        } else {
-            r->may_act = false;
-        }
+    r->may_act = homes_are_known(node->homes) &&
+                 (!homes_are_divided(node->homes) || node_rank_in(node, VIEW_PRIVATE, 0, 0) == 0);
+    r->next = 0;
+    for (unsigned i = 0; i < CONFIG_NODES_MAX; i++) {
+        r->members[i] = (struct member){.rotation = r};
+        ask_next(&r->members[i]);
     }
     if (r->n_waiting == 0) {
         end_survey(r);

@@ -7,6 +7,7 @@
 
 #include "base/admission.h"
 #include "base/metrics.h"
+#include "nodes/common/homes/forward.h"
 #include "nodes/edge/edge.h"
 #include "nodes/edge/playback/quota.h"
 #include "nodes/edge/playback/tally.h"
@@ -28,7 +29,7 @@ METRIC_STATIC_ARRAY(counter, errors, "weir_player_errors_total",
 METRIC_STATIC_ARRAY(histogram, start_time, "weir_player_start_seconds",
                     "Time from opening a player until its video moves.", BY_MODE);
 
-enum result { RESULT_COUNTED, RESULT_IGNORED, RESULT_LIMITED, RESULT_MALFORMED };
+enum result { RESULT_COUNTED, RESULT_IGNORED, RESULT_LIMITED, RESULT_MALFORMED, RESULT_FORWARDED };
 METRIC_STATIC_ARRAY(
     counter, reports, "weir_player_reports_total", "Reports of players.",
     [RESULT_COUNTED] = "result=\"counted\"", [RESULT_IGNORED] = "result=\"ignored\"",
@@ -98,6 +99,9 @@ static enum result receive(struct edge *e, struct http_exchange *ex)
         respond(ex, node_http_status(rc), HEADERS, error_json(code, err.text));
         return RESULT_MALFORMED;
     }
+    if (home_forward_channel(e->node, ex, report.channel)) {
+        return RESULT_FORWARDED;
+    }
     bool loopback;
     uint64_t address = address_key(http_peer(ex), &loopback);
     uint32_t pause_s =
@@ -120,7 +124,10 @@ static enum result receive(struct edge *e, struct http_exchange *ex)
 
 void playback_receive(const struct endpoint_call *call)
 {
-    metric_add(reports[receive(call->role, call->ex)], 1);
+    enum result result = receive(call->role, call->ex);
+    if (result != RESULT_FORWARDED) {
+        metric_add(reports[result], 1);
+    }
 }
 
 /* --- Sums --- */
