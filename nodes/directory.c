@@ -55,6 +55,8 @@ void directory_update(struct config *config, const struct weir_node *nodes, unsi
         for (unsigned k = 0; k < n; k++) {
             found |= nodes[k].id == config->nodes[i].id;
         }
+        /* A front node that has joined by itself is no member of the log. */
+        found |= config->nodes[i].no_log && &config->nodes[i] == config_self(config);
         if (!found && config->nodes[i].standing != CONFIG_NODE_GONE) {
             config->nodes[i].standing = CONFIG_NODE_GONE;
             log_info("node_gone", "name=%s id=%u", config->nodes[i].name, config->nodes[i].id);

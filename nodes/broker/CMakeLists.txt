@@ -1,7 +1,8 @@
-# One layer: the three parts share a loop and struct broker.
+# One layer: the four parts share a loop and struct broker.
 #   .         the server: connections, requests, records
 #   cluster/  members, placement, leaders, disk space
+#   homes/    front nodes, and the homes of channel partitions
 #   groups/   consumer groups and named producers
 weir_layer(nodes/broker
-  DEPS base config net proto log consensus
+  DEPS base config net proto log consensus nodes/homes
   PKGS libuv)

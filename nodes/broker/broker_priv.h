@@ -13,6 +13,7 @@
  *   cluster/report.c      reports from brokers to the controller
  *   cluster/view.c        applies the nodes and placements of `meta` on this node
  *   cluster/clocks.c      the other nodes' clocks, and this one's
+ *   homes/                the controller's front nodes and homes
  *   groups/               consumer groups and named producers */
 #ifndef NODES_BROKER_BROKER_PRIV_H
 #define NODES_BROKER_BROKER_PRIV_H
@@ -36,7 +37,7 @@
 #include "proto/auth.h"
 #include "proto/messages.h"
 
-#define BROKER_CONNECTIONS_MAX   1024u
+#define BROKER_CONNECTIONS_MAX   (1024u + 4096u) /* programs, and one of each front node */
 #define BROKER_FETCHES_MAX       2048u       /* waiting, per connection */
 #define BROKER_PRODUCES_MAX      4096u       /* in flight, per connection */
 #define BROKER_READS_MAX         1024u       /* linearizable, waiting, per connection */

@@ -179,6 +179,7 @@ static void copy(struct cluster *to, const struct cluster *from)
     memcpy(placements, from->placements, from->n_placements * sizeof(*placements));
     *to = *from;
     to->placements = placements;
+    to->homes = NULL; /* only the first shard needs them */
 }
 
 int bus_publish(struct bus *bus, const struct cluster *c, uint64_t cluster_id)

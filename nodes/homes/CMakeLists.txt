@@ -1,1 +1,1 @@
-weir_layer(nodes/homes DEPS base config net proto log clients/log PKGS libprotobuf-c jansson)
+weir_layer(nodes/homes DEPS base config proto log clients/log PKGS libprotobuf-c)

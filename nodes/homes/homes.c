@@ -1,127 +1,126 @@
 #include "nodes/homes/homes.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
-#include "clients/log/weir_log.h"
+#include "base/crc32c.h"
+#include "base/logging.h"
+#include "base/metrics.h"
+#include "nodes/homes/priv.h"
+#include "nodes/homes/refusal.h"
 
-struct homes {
-    struct list listeners;
-};
+#define FAILED_NS UINT64_C(5000000000)
 
-int homes_new(struct env *env, const struct config *config, struct weir_client *client,
-              struct homes **ret_homes, struct error *err)
+METRIC_STATIC(gauge, served_gauge, "weir_homes_served",
+              "Partitions that this node serves as a home, the directory included.");
+METRIC_STATIC(gauge, moving_gauge, "weir_homes_moving", "Partitions whose homes move.");
+METRIC_STATIC(gauge, short_gauge, "weir_homes_short", "Partitions of which a home is down.");
+METRIC_STATIC(gauge, unserved_gauge, "weir_homes_unserved",
+              "Partitions of which all homes are down.");
+METRIC_STATIC(gauge, fronts_gauge, "weir_homes_front_nodes", "Front nodes of a divided cluster.");
+
+static uint32_t self_id(const struct homes *h)
 {
-    (void)env, (void)config, (void)client;
-    struct homes *h = calloc(1, sizeof(*h));
-    if (h == NULL) {
-        return error_set(err, WEIR_ENOMEM, "homes: out of memory");
+    return h->self.front.node.id;
+}
+
+/* NULL: not divided, or no such partition. */
+static const struct home_partition *partition_of(const struct homes *h, uint32_t partition)
+{
+    if (!homes_are_divided(h)) {
+        return NULL;
     }
-    list_init(&h->listeners);
-    *ret_homes = h;
-    return 0;
+    if (partition == HOMES_DIRECTORY) {
+        return &h->table->partitions[h->table->n_partitions];
+    }
+    return partition < h->table->n_partitions ? &h->table->partitions[partition] : NULL;
 }
 
-void homes_free(struct homes *h)
+static bool is_live(const struct homes *h, uint32_t id)
 {
-    free(h);
+    const struct front_node *front = homes_front(h, id);
+    return id == self_id(h) || (front != NULL && front->is_live);
 }
-bool homes_are_known(const struct homes *h)
+
+/* --- Changes --- */
+
+static void on_notify(struct env_defer *defer)
 {
-    (void)h;
-    return true;
+    struct homes *h = defer->data;
+    struct list waiting;
+    list_init(&waiting);
+    list_move_all(&waiting, &h->listeners);
+    for (struct list *link = list_pop(&waiting); link != NULL; link = list_pop(&waiting)) {
+        const struct homes_listener *listener = list_entry(link, struct homes_listener, link);
+        list_push_back(&h->listeners, link);
+        listener->changed(listener->data);
+    }
 }
-bool homes_are_divided(const struct homes *h)
+
+static void notify(struct homes *h)
 {
-    (void)h;
-    return false;
+    h->notify.data = h;
+    env_defer(h->env, &h->notify, on_notify);
 }
-uint32_t homes_partitions(const struct homes *h)
+
+static void count_partitions(const struct homes *h)
 {
-    (void)h;
-    return 1;
+    int64_t served = 0;
+    int64_t moving = 0;
+    int64_t n_short = 0;
+    int64_t unserved = 0;
+    for (uint32_t i = 0; i < home_table_size(h->table); i++) {
+        const struct home_partition *partition = &h->table->partitions[i];
+        unsigned wanted = 0;
+        unsigned live = 0;
+        for (unsigned k = 0; k < partition->n_places; k++) {
+            const struct home_place *place = &partition->places[k];
+            bool serves = place->state != HOME_JOINING;
+            wanted += place->state != HOME_LEAVING;
+            live += serves && is_live(h, place->id);
+            served += serves && place->id == self_id(h);
+        }
+        moving += home_partition_moves(partition);
+        n_short += live < wanted;
+        unserved += live == 0;
+    }
+    metric_set(served_gauge, served);
+    metric_set(moving_gauge, moving);
+    metric_set(short_gauge, n_short);
+    metric_set(unserved_gauge, unserved);
 }
-uint32_t homes_partition(const struct homes *h, const char *channel)
+
+static void count_fronts(struct homes *h)
 {
-    return weir_partition_for_key(channel, strlen(channel), homes_partitions(h));
+    int64_t n = 0;
+    uint32_t rules = UINT32_MAX;
+    for (uint32_t slot = 0; slot < homes_fronts(h); slot++) {
+        if (homes_front_at(h, slot) != NULL) {
+            rules = MIN(rules, h->table->fronts[slot]->rules);
+            n++;
+        }
+    }
+    h->rules_known = n > 0 ? rules : 0;
+    metric_set(fronts_gauge, n);
 }
-enum home_state homes_state(const struct homes *h, uint32_t partition)
+
+void homes_changed(struct homes *h)
 {
-    (void)h, (void)partition;
-    return HOME_SERVING;
+    unsigned n_places = home_table_places_of(h->table, self_id(h));
+    if (n_places != h->n_places) {
+        log_info("homes_changed", "partitions=%u of=%u", n_places, home_table_size(h->table));
+    }
+    if (n_places < h->n_places) {
+        h->left_ns = env_now_ns(h->env);
+    }
+    h->n_places = n_places;
+    count_partitions(h);
+    count_fronts(h);
+    notify(h);
 }
-bool homes_serves(const struct homes *h, uint32_t partition)
-{
-    enum home_state state = homes_state(h, partition);
-    return state == HOME_SERVING || state == HOME_LEAVING;
-}
-bool homes_serves_channel(const struct homes *h, const char *channel)
-{
-    return (homes_are_known(h) && !homes_are_divided(h)) ||
-           homes_serves(h, homes_partition(h, channel));
-}
-uint32_t homes_rank(const struct homes *h, uint32_t partition, uint64_t turn)
-{
-    (void)h, (void)partition, (void)turn;
-    return 0;
-}
-uint64_t homes_epoch(const struct homes *h, uint32_t partition)
-{
-    (void)h, (void)partition;
-    return 0;
-}
-void homes_report_ready(struct homes *h, uint32_t partition, enum home_duty duty, uint64_t epoch)
-{
-    (void)h, (void)partition, (void)duty, (void)epoch;
-}
-void homes_report_kept(struct homes *h, uint32_t n_partitions)
-{
-    (void)h, (void)n_partitions;
-}
-void homes_route(const struct homes *h, uint32_t partition, const char *key, struct home_list *ret)
-{
-    (void)h, (void)partition, (void)key;
-    ret->n = 0;
-}
-void homes_failed(struct homes *h, uint32_t node_id)
-{
-    (void)h, (void)node_id;
-}
-void homes_targets(const struct homes *h, uint32_t partition, struct home_list *ret)
-{
-    (void)h, (void)partition;
-    ret->n = 0;
-}
-void homes_holders(const struct homes *h, uint32_t partition, struct home_list *ret)
-{
-    (void)h, (void)partition;
-    ret->n = 0;
-}
-uint32_t homes_fronts(const struct homes *h)
-{
-    (void)h;
-    return 0;
-}
-const struct front_node *homes_front_at(const struct homes *h, uint32_t index)
-{
-    (void)h, (void)index;
-    return NULL;
-}
-const struct front_node *homes_front(const struct homes *h, uint32_t node_id)
-{
-    (void)h, (void)node_id;
-    return NULL;
-}
-const struct front_node *homes_front_named(const struct homes *h, const char *name)
-{
-    (void)h, (void)name;
-    return NULL;
-}
-uint32_t homes_rules_known(const struct homes *h)
-{
-    (void)h;
-    return 0;
-}
+
 void homes_listen(struct homes *h, struct homes_listener *listener)
 {
     list_init(&listener->link);
@@ -129,11 +128,270 @@ void homes_listen(struct homes *h, struct homes_listener *listener)
         list_push_back(&h->listeners, &listener->link);
     }
 }
+
 void homes_unlisten(struct homes_listener *listener)
 {
     list_remove(&listener->link);
 }
+
+/* --- Start and end --- */
+
+static void describe_self(const struct config *config, struct home_front *ret)
+{
+    *ret = (struct home_front){
+        .front = {.node = *config_self(config), .roles = config->roles},
+        .may_be_home = config->node_home != 0 && (config->roles & HOME_ROLES) == HOME_ROLES};
+    (void)snprintf(ret->front.zone, sizeof(ret->front.zone), "%s", config->node_zone);
+}
+
+int homes_new(struct env *env, const struct config *config, struct weir_client *client,
+              struct homes **ret_homes, struct error *err)
+{
+    struct homes *h = calloc(1, sizeof(*h));
+    struct home_table *table = home_table_new();
+    if (h != NULL && table != NULL) {
+        h->env = env;
+        h->config = config;
+        h->client = client;
+        h->table = table;
+        list_init(&h->listeners);
+        describe_self(config, &h->self);
+        if (homes_report_start(h) == 0) {
+            homes_changed(h);
+            *ret_homes = h;
+            return 0;
+        }
+    }
+    home_table_free(table);
+    free(h);
+    return error_set(err, WEIR_ENOMEM, "homes: out of memory");
+}
+
+void homes_free(struct homes *h)
+{
+    if (h != NULL) {
+        homes_report_stop(h);
+        env_defer_cancel(&h->notify);
+        home_table_free(h->table);
+        free(h);
+    }
+}
+
+/* --- The cluster --- */
+
+bool homes_are_known(const struct homes *h)
+{
+    return h == NULL || h->is_known;
+}
+
+bool homes_are_divided(const struct homes *h)
+{
+    return h != NULL && h->table->n_partitions > 0;
+}
+
+uint32_t homes_partitions(const struct homes *h)
+{
+    return homes_are_divided(h) ? h->table->n_partitions : 1;
+}
+
+uint32_t homes_partition(const struct homes *h, const char *channel)
+{
+    return weir_partition_for_key(channel, strlen(channel), homes_partitions(h));
+}
+
+const char *homes_refusal(const struct homes *h)
+{
+    return h != NULL && h->refusal[0] != '\0' ? h->refusal : NULL;
+}
+
+/* --- This node --- */
+
+enum home_state homes_state(const struct homes *h, uint32_t partition)
+{
+    if (!homes_are_divided(h)) {
+        return homes_are_known(h) ? HOME_SERVING : HOME_NONE;
+    }
+    const struct home_partition *of = partition_of(h, partition);
+    const struct home_place *place = of != NULL ? home_partition_place(of, self_id(h)) : NULL;
+    return place != NULL ? place->state : HOME_NONE;
+}
+
+bool homes_serves(const struct homes *h, uint32_t partition)
+{
+    enum home_state state = homes_state(h, partition);
+    return state == HOME_SERVING || state == HOME_LEAVING;
+}
+
+bool homes_serves_channel(const struct homes *h, const char *channel)
+{
+    if (!homes_are_divided(h)) {
+        return homes_are_known(h);
+    }
+    return homes_serves(h, homes_partition(h, channel));
+}
+
+uint32_t homes_rank(const struct homes *h, uint32_t partition, uint64_t turn)
+{
+    const struct home_partition *of = partition_of(h, partition);
+    uint32_t n = 0;
+    uint32_t own = UINT32_MAX;
+    for (unsigned i = 0; of != NULL && i < of->n_places; i++) {
+        if (of->places[i].state != HOME_JOINING && is_live(h, of->places[i].id)) {
+            own = of->places[i].id == self_id(h) ? n : own;
+            n++;
+        }
+    }
+    return own < n ? (own + n - (uint32_t)(turn % n)) % n : n;
+}
+
+uint64_t homes_epoch(const struct homes *h, uint32_t partition)
+{
+    const struct home_partition *of = partition_of(h, partition);
+    return of != NULL ? of->epoch : 0;
+}
+
+void homes_report_ready(struct homes *h, uint32_t partition, enum home_duty duty, uint64_t epoch)
+{
+    const struct home_partition *of = partition_of(h, partition);
+    if (of == NULL || epoch != of->epoch || h->ready_epochs[of->index][duty] == epoch) {
+        return;
+    }
+    h->ready_epochs[of->index][duty] = epoch;
+    if (home_partition_place(of, self_id(h)) != NULL && home_partition_moves(of)) {
+        homes_report_soon(h);
+    }
+}
+
+void homes_report_kept(struct homes *h, uint32_t n_partitions)
+{
+    if (h != NULL) {
+        h->kept = n_partitions;
+    }
+}
+
 void homes_report_rules(struct homes *h, uint32_t newest, bool may_divide)
 {
-    (void)h, (void)newest, (void)may_divide;
+    if (h != NULL && (h->self.rules != newest || h->may_divide != may_divide)) {
+        h->self.rules = newest;
+        h->may_divide = may_divide;
+        homes_report_soon(h);
+    }
+}
+
+/* --- Other nodes --- */
+
+static bool has_failed(const struct homes *h, uint32_t id)
+{
+    for (unsigned i = 0; i < h->n_failed; i++) {
+        if (h->failed[i].id == id) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void homes_failed(struct homes *h, uint32_t node_id)
+{
+    if (homes_are_divided(h) && !has_failed(h, node_id) && h->n_failed < HOMES_FAILED_MAX) {
+        h->failed[h->n_failed++] = (struct failed_node){node_id, env_now_ns(h->env) + FAILED_NS};
+        notify(h);
+    }
+}
+
+void homes_expire_failures(struct homes *h, uint64_t now_ns)
+{
+    for (unsigned i = h->n_failed; i-- > 0;) {
+        if (now_ns >= h->failed[i].until_ns) {
+            h->failed[i] = h->failed[--h->n_failed];
+            notify(h);
+        }
+    }
+}
+
+/* Rendezvous hashing within each class of nodes; the lowest comes first. */
+static uint64_t route_cost(const struct homes *h, const struct home_place *place, uint32_t key_hash)
+{
+    uint64_t mixed = ((uint64_t)key_hash << 32 | place->id) * UINT64_C(0x9e3779b97f4a7c15);
+    mixed = (mixed ^ mixed >> 32) * UINT64_C(0xd6e8feb86659fd93);
+    return (uint64_t)!is_live(h, place->id) << 34 | (uint64_t)has_failed(h, place->id) << 33 |
+           (uint64_t)(place->state == HOME_LEAVING) << 32 | mixed >> 32;
+}
+
+void homes_route(const struct homes *h, uint32_t partition, const char *key, struct home_list *ret)
+{
+    const struct home_partition *of = partition_of(h, partition);
+    uint64_t costs[HOMES_LIST_MAX];
+    ret->n = 0;
+    if (of == NULL) {
+        return;
+    }
+    uint32_t key_hash = key != NULL ? crc32c(0, key, strlen(key)) : self_id(h);
+    for (unsigned i = 0; i < of->n_places; i++) {
+        const struct home_place *place = &of->places[i];
+        const struct front_node *front = homes_front(h, place->id);
+        if (front == NULL || place->state == HOME_JOINING || place->id == self_id(h)) {
+            continue;
+        }
+        uint64_t cost = route_cost(h, place, key_hash);
+        unsigned at = ret->n++;
+        for (; at > 0 && costs[at - 1] > cost; at--) {
+            costs[at] = costs[at - 1];
+            ret->at[at] = ret->at[at - 1];
+        }
+        costs[at] = cost;
+        ret->at[at] = &front->node;
+    }
+}
+
+static void list_homes(const struct homes *h, uint32_t partition, bool with_leaving,
+                       struct home_list *ret)
+{
+    const struct home_partition *of = partition_of(h, partition);
+    ret->n = 0;
+    for (unsigned i = 0; of != NULL && i < of->n_places; i++) {
+        const struct front_node *front = homes_front(h, of->places[i].id);
+        if (front != NULL && (with_leaving || of->places[i].state != HOME_LEAVING)) {
+            ret->at[ret->n++] = &front->node;
+        }
+    }
+}
+
+void homes_targets(const struct homes *h, uint32_t partition, struct home_list *ret)
+{
+    list_homes(h, partition, false, ret);
+}
+
+void homes_holders(const struct homes *h, uint32_t partition, struct home_list *ret)
+{
+    list_homes(h, partition, true, ret);
+}
+
+static const struct front_node *unless_removed(const struct home_front *front)
+{
+    return front != NULL && front->state != FRONT_REMOVED ? &front->front : NULL;
+}
+
+uint32_t homes_fronts(const struct homes *h)
+{
+    return homes_are_divided(h) ? h->table->n_slots : 0;
+}
+
+const struct front_node *homes_front_at(const struct homes *h, uint32_t index)
+{
+    return index < homes_fronts(h) ? unless_removed(h->table->fronts[index]) : NULL;
+}
+
+const struct front_node *homes_front(const struct homes *h, uint32_t node_id)
+{
+    return homes_are_divided(h) ? unless_removed(home_table_front(h->table, node_id)) : NULL;
+}
+
+const struct front_node *homes_front_named(const struct homes *h, const char *name)
+{
+    return homes_are_divided(h) ? unless_removed(home_table_named(h->table, name)) : NULL;
+}
+
+uint32_t homes_rules_known(const struct homes *h)
+{
+    return homes_are_divided(h) ? h->rules_known : 0;
 }

@@ -8,6 +8,7 @@
 #include "base/logging.h"
 #include "config/shard.h"
 #include "nodes/broker/broker_priv.h"
+#include "nodes/broker/homes/fronts.h"
 
 static bool is_controller(struct conn *c, uint64_t correlation)
 {
@@ -252,6 +253,29 @@ static int plan(const struct broker *b, const Weir__ClusterChange *m, struct clu
     }
 }
 
+/* A member's record, or that of a front node that has joined by itself. */
+static int plan_record(const struct broker *b, const Weir__ClusterChange *m,
+                       struct cluster_node *ret_node, struct cluster_record *ret_record,
+                       struct error *err)
+{
+    const struct fronts *fronts = b->controller.fronts;
+    struct home_front front;
+    if (fronts_is_own_change(fronts, m)) {
+        int rv = fronts_plan_change(fronts, m, &front, err);
+        if (rv == 0) {
+            *ret_node = (struct cluster_node){front.front.node, (enum cluster_state)front.state};
+            cluster_put_front(ret_record, &front);
+        }
+        return rv;
+    }
+    int rv = plan(b, m, ret_node, err);
+    rv = rv == 0 ? fronts_check_member_change(fronts, m, &ret_node->node, err) : rv;
+    if (rv == 0) {
+        cluster_put_node(ret_record, ret_node);
+    }
+    return rv;
+}
+
 int broker_handle_cluster_change(struct conn *c, const struct frame *frame,
                                  const ProtobufCMessage *head, struct error *err)
 {
@@ -269,16 +293,15 @@ int broker_handle_cluster_change(struct conn *c, const struct frame *frame,
         broker_conn_reply(c, BROKER_CLUSTER_CHANGED, frame->correlation, &reply.base);
         return 0;
     }
-    int rv = plan(b, m, &node, &why);
+    struct cluster_record record;
+    cluster_record_init(&record);
+    int rv = plan_record(b, m, &node, &record, &why);
     if (rv == 0) {
-        struct cluster_record record;
         struct controller_reply reply = {.conn = c, .correlation = frame->correlation};
-        cluster_record_init(&record);
-        cluster_put_node(&record, &node);
         rv = controller_write(&b->controller, &record, &reply);
-        cluster_record_close(&record);
         (void)error_set(&why, rv, "%s", error_name(rv));
     }
+    cluster_record_close(&record);
     if (rv != 0) {
         broker_conn_reply_error(c, frame->correlation, rv, why.text, b->cluster_view.meta);
     } else {
@@ -360,6 +383,9 @@ int broker_handle_cluster_describe(struct conn *c, const struct frame *frame,
     (void)head;
     if (!is_controller(c, frame->correlation)) {
         return 0;
+    }
+    if (frame->attachment_len > 0) {
+        return fronts_handle_request(c->broker->controller.fronts, c, frame, err);
     }
     struct description_memory *memory = calloc(1, sizeof(*memory));
     if (memory == NULL) {

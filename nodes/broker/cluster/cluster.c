@@ -8,6 +8,7 @@
 #include "base/address.h"
 #include "config/shard.h"
 #include "nodes/broker/cluster/placement.h"
+#include "nodes/homes/wire.h"
 #include "proto/messages.h"
 #include "proto/meta.pb-c.h"
 
@@ -216,6 +217,8 @@ void cluster_close(struct cluster *c)
     free(c->placements);
     c->placements = NULL;
     c->n_placements = 0;
+    home_table_free(c->homes);
+    c->homes = NULL;
 }
 
 /* --- The fold --- */
@@ -346,6 +349,32 @@ static bool fold_placement(struct cluster *c, const char *where, const uint8_t *
     return good;
 }
 
+static bool is_of_homes(const char *key)
+{
+    return strncmp(key, "front/", 6) == 0 || strncmp(key, "homes/", 6) == 0;
+}
+
+static bool fold_homes(struct cluster *c, const char *key, const uint8_t *value, size_t len)
+{
+    char expected[CLUSTER_KEY_MAX];
+    bool good = false;
+    if (c->homes == NULL && (c->homes = home_table_new()) == NULL) {
+        return false;
+    }
+    if (key[0] == 'f') {
+        Weir__HomesFront *m = weir__homes_front__unpack(NULL, len, value);
+        (void)snprintf(expected, sizeof(expected), "front/%u", m != NULL ? m->slot : 0);
+        good = m != NULL && strcmp(key, expected) == 0 && home_fold_front(c->homes, m) == 0;
+        weir__homes_front__free_unpacked(m, NULL);
+    } else {
+        Weir__HomesPartition *m = weir__homes_partition__unpack(NULL, len, value);
+        (void)snprintf(expected, sizeof(expected), "homes/%u", m != NULL ? m->index : 0);
+        good = m != NULL && strcmp(key, expected) == 0 && home_fold_partition(c->homes, m) == 0;
+        weir__homes_partition__free_unpacked(m, NULL);
+    }
+    return good;
+}
+
 static bool fold_keyed(struct cluster *c, const char *key, const uint8_t *value, size_t len)
 {
     char *end;
@@ -359,7 +388,7 @@ static bool fold_keyed(struct cluster *c, const char *key, const uint8_t *value,
     if (strncmp(key, "placement/", 10) == 0) {
         return fold_placement(c, key + 10, value, len);
     }
-    return false;
+    return is_of_homes(key) && fold_homes(c, key, value, len);
 }
 
 bool cluster_fold(struct cluster *c, const struct batch_record *r)
@@ -376,7 +405,7 @@ bool cluster_fold(struct cluster *c, const struct batch_record *r)
     if (r->offset.v >= c->next) {
         c->next = r->offset.v + 1;
     }
-    c->changes += good;
+    c->changes += good && !is_of_homes(key);
     c->n_rejected += !good;
     return good;
 }
@@ -489,4 +518,43 @@ void cluster_put_placement(struct cluster_record *r, const char *topic, uint32_t
     (void)snprintf(key, sizeof(key), "placement/%s/%u", topic, partition);
     put_key(r, key);
     message_pack(&r->value, &m.base);
+}
+
+void cluster_put_front(struct cluster_record *r, const struct home_front *front)
+{
+    char key[CLUSTER_KEY_MAX];
+    struct home_front_message m;
+    home_front_to_message(front, &m);
+    (void)snprintf(key, sizeof(key), "front/%u", front->slot);
+    put_key(r, key);
+    message_pack(&r->value, &m.front.base);
+}
+
+void cluster_put_homes(struct cluster_record *r, const struct home_partition *partition)
+{
+    char key[CLUSTER_KEY_MAX];
+    struct home_partition_message m;
+    home_partition_to_message(partition, &m);
+    (void)snprintf(key, sizeof(key), "homes/%u", partition->index);
+    put_key(r, key);
+    message_pack(&r->value, &m.partition.base);
+}
+
+int cluster_each_homes_record(const struct home_table *table, struct cluster_record *r,
+                              int (*put)(void *data, const struct cluster_record *r), void *data)
+{
+    int rc = 0;
+    for (uint32_t slot = 0; table != NULL && slot < table->n_slots && rc == 0; slot++) {
+        if (table->fronts[slot] != NULL) {
+            cluster_put_front(r, table->fronts[slot]);
+            rc = put(data, r);
+        }
+    }
+    for (uint32_t i = 0; i < home_table_size(table) && rc == 0; i++) {
+        if (table->partitions[i].version != 0) {
+            cluster_put_homes(r, &table->partitions[i]);
+            rc = put(data, r);
+        }
+    }
+    return rc;
 }

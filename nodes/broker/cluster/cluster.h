@@ -21,6 +21,10 @@
 #define CLUSTER_KEY_MAX      128
 #define CLUSTER_VALUE_MAX    4096
 
+struct home_front;
+struct home_partition;
+struct home_table;
+
 enum cluster_state { CLUSTER_ACTIVE = 1, CLUSTER_DRAINING = 2, CLUSTER_REMOVED = 3 };
 
 struct cluster_node {
@@ -60,6 +64,8 @@ struct cluster {
     unsigned n_topics;
     struct cluster_placement *placements; /* in the order of the configuration's topics */
     uint32_t n_placements;
+    /* nodes/homes/table.h. NULL: no such record. Has its own version instead of `changes`. */
+    struct home_table *homes;
     int64_t next;     /* offset in `meta` of the first record that is not folded */
     uint64_t changes; /* counts the records that changed something */
     uint64_t n_rejected;
@@ -112,5 +118,11 @@ void cluster_put_cluster(struct cluster_record *r, const struct cluster *c, uint
 void cluster_put_node(struct cluster_record *r, const struct cluster_node *n);
 void cluster_put_placement(struct cluster_record *r, const char *topic, uint32_t partition,
                            const struct cluster_placement *p);
+void cluster_put_front(struct cluster_record *r, const struct home_front *front);
+void cluster_put_homes(struct cluster_record *r, const struct home_partition *partition);
+/* Fills `r` with each record of the table in turn, and calls `put`. The table may be NULL. Ends at
+ * the first failure, and returns it. */
+int cluster_each_homes_record(const struct home_table *table, struct cluster_record *r,
+                              int (*put)(void *data, const struct cluster_record *r), void *data);
 
 #endif

@@ -6,6 +6,7 @@
 #include "base/logging.h"
 #include "config/shard.h"
 #include "nodes/broker/broker_priv.h"
+#include "nodes/broker/homes/fronts.h"
 
 #define TICK_NS         200000000u
 #define LIVE_NS         3000000000u  /* a node without a report for this long is dead */
@@ -24,6 +25,8 @@ void controller_close(struct controller *k)
 {
     free(k->parts);
     k->parts = NULL;
+    fronts_free(k->fronts);
+    k->fronts = NULL;
     bytes_close(&k->batch);
 }
 
@@ -97,6 +100,8 @@ void controller_take(struct controller *k, uint32_t node_id, uint32_t shard, con
     n->n_behind[shard] = m->n_behind;
     n->knows_private = m->knows_private != 0;
     n->knows_snapshots = m->knows_snapshots != 0;
+    n->knows_homes = m->knows_homes != 0;
+    n->has_front = m->has_front != 0;
     if (shard == 0) {
         n->lines = m->lines;
         n->displaced = m->displaced != 0;
@@ -198,7 +203,8 @@ bool controller_part_is_placed(const struct controller *k, uint32_t index)
 bool controller_ready(const struct controller *k)
 {
     const struct cluster_view *cluster_view = &k->broker->cluster_view;
-    return k->leading && k->parts != NULL && cluster_view->meta->group != NULL &&
+    return k->leading && k->parts != NULL && k->fronts != NULL &&
+           cluster_view->meta->group != NULL &&
            group_is_leader(cluster_view->meta->group) && cluster_view_current(cluster_view);
 }
 
@@ -294,6 +300,30 @@ int controller_write_nodes(struct controller *k, const struct cluster_node *node
     begin(k, &builder);
     for (unsigned i = 0; i < n; i++) {
         cluster_put_node(&r, &nodes[i]);
+        put(k, &builder, &r);
+    }
+    cluster_record_close(&r);
+    return propose(k, &builder);
+}
+
+int controller_write_homes(struct controller *k, const struct home_records *records)
+{
+    struct batch_builder builder;
+    struct cluster_record r;
+    if (!controller_ready(k)) {
+        return WEIR_ENOTLEADER;
+    }
+    if (k->proposing) {
+        return WEIR_EBUSY;
+    }
+    cluster_record_init(&r);
+    begin(k, &builder);
+    for (unsigned i = 0; i < records->n_fronts; i++) {
+        cluster_put_front(&r, &records->fronts[i]);
+        put(k, &builder, &r);
+    }
+    for (unsigned i = 0; i < records->n_partitions; i++) {
+        cluster_put_homes(&r, &records->partitions[i]);
         put(k, &builder, &r);
     }
     cluster_record_close(&r);
@@ -587,6 +617,8 @@ static void change_leading(struct controller *k, bool leading, uint64_t now_ns)
 {
     free(k->parts);
     k->parts = NULL;
+    fronts_free(k->fronts);
+    k->fronts = NULL;
     k->n_nodes = 0;
     k->bootstrap_id = 0;
     k->bootstrap_next = 0;
@@ -616,7 +648,15 @@ void controller_tick(struct controller *k, uint64_t now_ns)
     if (k->parts == NULL) {
         k->parts = calloc(b->n_replicas, sizeof(*k->parts));
     }
+    if (k->fronts == NULL) {
+        k->fronts = fronts_new(k);
+    }
     if (!controller_ready(k) || k->proposing) {
+        return;
+    }
+    /* Takes at most every second turn from the moves of replicas. */
+    k->homes_wrote = !k->homes_wrote && cluster_view->known && fronts_tick(k->fronts, now_ns);
+    if (k->homes_wrote) {
         return;
     }
     if (!cluster_view->known) {

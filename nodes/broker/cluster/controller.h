@@ -10,7 +10,8 @@
  *   first leader    is reported: the placement loses its founders
  *   move            placement with the new replica in and the old one leaving, a few at a time
  *   end of a move   the leader reports exactly the wanted members: no replica is leaving
- *   balance         nodes differ by one replica and one leader at most; one step at a time */
+ *   balance         nodes differ by one replica and one leader at most; one step at a time
+ *   homes           see nodes/broker/homes/fronts.h */
 #ifndef NODES_BROKER_CLUSTER_CONTROLLER_H
 #define NODES_BROKER_CLUSTER_CONTROLLER_H
 
@@ -24,6 +25,8 @@
 
 struct broker;
 struct conn;
+struct fronts;
+struct home_records;
 
 /* A node's last report. */
 struct node_seen {
@@ -32,7 +35,7 @@ struct node_seen {
     uint64_t disk_free_bytes;
     uint32_t disk_bad, disk_full; /* a bit for each shard */
     uint32_t n_behind[SHARDS_MAX];
-    bool knows_private, knows_snapshots;
+    bool knows_private, knows_snapshots, knows_homes, has_front;
     uint32_t lines; /* own_line.h */
     bool displaced;
 };
@@ -72,6 +75,8 @@ struct controller {
     bool proposing;
     struct controller_reply reply;
     uint64_t next_ns, balance_ns;
+    struct fronts *fronts; /* NULL: not leading */
+    bool homes_wrote;      /* in the last tick */
 };
 
 void controller_open(struct controller *k, struct broker *b);
@@ -100,6 +105,8 @@ int controller_write(struct controller *k, const struct cluster_record *record,
                      const struct controller_reply *reply);
 /* Writes the records of these nodes in one batch. Same errors. */
 int controller_write_nodes(struct controller *k, const struct cluster_node *nodes, unsigned n);
+/* Writes these records of homes in one batch. Same errors. */
+int controller_write_homes(struct controller *k, const struct home_records *records);
 /* The last report of a live node; NULL: none. */
 const struct node_seen *controller_node(const struct controller *k, uint32_t node_id);
 /* Starts the next transfer of a leader without waiting. */

@@ -25,6 +25,12 @@ static void put_record(struct bytes *out, const struct cluster_record *r)
     bytes_put(out, r->value.data, r->value.len);
 }
 
+static int put_homes_record(void *out, const struct cluster_record *r)
+{
+    put_record(out, r);
+    return bytes_error(out);
+}
+
 static void put_records(const struct cluster *c, struct bytes *out)
 {
     struct cluster_record r;
@@ -47,6 +53,7 @@ static void put_records(const struct cluster *c, struct bytes *out)
         cluster_put_cluster(&r, c, c->id, NULL);
         put_record(out, &r);
     }
+    (void)cluster_each_homes_record(c->homes, &r, put_homes_record, out); /* the error sticks */
     cluster_record_close(&r);
 }
 
@@ -137,12 +144,13 @@ int cluster_decode(struct cluster *c, const void *data, size_t len, uint64_t *re
     if (len > HEADER_SIZE) {
         copy.n_nodes = copy.n_topics = 0; /* the file has all */
     }
+    copy.homes = NULL;
     rv = fold_records(&copy, &in, err);
     if (rv != 0 || next < 0) {
-        free(copy.placements);
+        cluster_close(&copy);
         return rv != 0 ? rv : error_set(err, WEIR_ECORRUPT, "cluster file: negative offset");
     }
-    free(c->placements);
+    cluster_close(c);
     *c = copy;
     c->next = next;
     *ret_cluster_id = id;

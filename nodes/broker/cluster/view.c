@@ -9,9 +9,11 @@
 #include "nodes/broker/broker_priv.h"
 #include "nodes/broker/cluster/file.h"
 #include "nodes/broker/cluster/placement.h"
+#include "nodes/homes/table.h"
 
 #define FOLD_BYTES    (1u << 20) /* in one turn of the loop */
 #define FORGET_NS     3000000000u
+#define SAVE_HOMES_NS 2000000000u /* between two writes of the file for homes alone */
 #define FILE_NAME_MAX 64
 #define DELETE_FILES  4 /* at once */
 
@@ -351,6 +353,8 @@ static void save(struct cluster_view *m)
         log_error("cluster_file_not_written", "reason=\"%s\"", err.text);
     }
     m->unsaved = rv != 0;
+    m->saved_homes = home_table_version(m->cluster.homes);
+    m->saved_ns = env_now_ns(b->env);
     if (rv == 0) {
         (void)publish(m, NULL); /* the next tick retries */
     }
@@ -456,6 +460,10 @@ void cluster_view_tick(struct cluster_view *m, uint64_t now_ns)
             update_replicas(m);
         }
     }
+    if (home_table_version(m->cluster.homes) != m->saved_homes &&
+        now_ns > m->saved_ns + SAVE_HOMES_NS && m->done_changes == m->cluster.changes) {
+        save(m);
+    }
     if (m->unpublished) {
         (void)publish(m, NULL);
     }
@@ -557,7 +565,9 @@ static void on_fold(struct env_defer *defer)
     if (m->reread != NULL && m->reread->next >= m->cluster.next) {
         reread_merge(m);
     }
-    if (m->cluster.changes != m->done_changes) {
+    /* New metadata tells front nodes of the division: until then they report rarely. */
+    bool is_newly_divided = m->saved_homes == 0 && home_table_version(m->cluster.homes) != 0;
+    if (m->cluster.changes != m->done_changes || is_newly_divided) {
         act(m);
     }
 }

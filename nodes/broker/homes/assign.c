@@ -1,0 +1,482 @@
+#include "nodes/broker/homes/assign.h"
+
+#include <limits.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "base/crc32c.h"
+
+#define ALL_DUTIES ((1U << HOME_DUTIES) - 1)
+
+struct planned_node {
+    uint32_t id;
+    uint32_t zone; /* checksum of its name */
+    enum front_health health;
+    bool is_removed;
+    bool is_allowed; /* may be a home, and is not drained */
+    unsigned load;   /* channel partitions that it serves or joins */
+    unsigned joins;
+};
+
+struct plan {
+    const struct assign_input *input;
+    uint32_t n_partitions;
+    struct home_partition partitions[HOME_INDEXES_MAX];
+    struct planned_node nodes[HOMES_NODES_MAX]; /* by slot */
+    struct planned_node unknown;
+    struct planned_node *candidates[HOMES_NODES_MAX]; /* allowed and up */
+    unsigned n_candidates;
+    unsigned n_zones; /* of the candidates; counted up to HOMES_EACH */
+    unsigned moves_left;
+};
+
+/* --- Nodes and places --- */
+
+static struct planned_node *node_of(struct plan *plan, uint32_t id)
+{
+    const struct home_front *front = home_table_front(plan->input->table, id);
+    return front != NULL ? &plan->nodes[front->slot] : &plan->unknown;
+}
+
+static bool is_target(const struct home_place *place)
+{
+    return place->state == HOME_JOINING || place->state == HOME_SERVING;
+}
+
+static unsigned count_targets(const struct home_partition *p)
+{
+    unsigned n = 0;
+    for (unsigned i = 0; i < p->n_places; i++) {
+        n += is_target(&p->places[i]);
+    }
+    return n;
+}
+
+/* `sign` is 1 or -1. */
+static void count_place(struct plan *plan, const struct home_partition *p,
+                        const struct home_place *place, int sign)
+{
+    struct planned_node *node = node_of(plan, place->id);
+    if (is_target(place) && p->index < plan->n_partitions) {
+        node->load += (unsigned)sign;
+    }
+    if (place->state == HOME_JOINING) {
+        node->joins += (unsigned)sign;
+    }
+}
+
+/* Adds the node's place, changes it, or with HOME_NONE drops it. */
+static void set_place(struct plan *plan, struct home_partition *p, uint32_t id,
+                      enum home_state state)
+{
+    unsigned at = 0;
+    while (at < p->n_places && p->places[at].id != id) {
+        at++;
+    }
+    if (at == p->n_places) {
+        p->places[p->n_places++] = (struct home_place){.id = id};
+    }
+    struct home_place *place = &p->places[at];
+    bool was_target = is_target(place);
+    count_place(plan, p, place, -1);
+    place->state = state;
+    count_place(plan, p, place, 1);
+    p->version = plan->input->table->version + 1;
+    if (was_target != is_target(place)) {
+        p->epoch = p->version;
+    }
+    if (state == HOME_NONE) {
+        memmove(place, place + 1, (--p->n_places - at) * sizeof(*place));
+    }
+}
+
+/* --- Choosing a node --- */
+
+/* The zones of a partition's joining and serving homes, without one of them. */
+struct zones {
+    uint32_t at[HOMES_LIST_MAX];
+    unsigned n;
+};
+
+static struct zones zones_without(struct plan *plan, const struct home_partition *p, uint32_t id)
+{
+    struct zones zones = {.n = 0};
+    for (unsigned i = 0; i < p->n_places; i++) {
+        if (is_target(&p->places[i]) && p->places[i].id != id) {
+            zones.at[zones.n++] = node_of(plan, p->places[i].id)->zone;
+        }
+    }
+    return zones;
+}
+
+static unsigned zones_count(const struct zones *zones, uint32_t zone)
+{
+    unsigned n = 0;
+    for (unsigned i = 0; i < zones->n; i++) {
+        n += zones->at[i] == zone;
+    }
+    return n;
+}
+
+/* The best further home, in place of `former_id` (0: none). NULL: there is no other node. */
+static struct planned_node *choose(struct plan *plan, const struct home_partition *p,
+                                   uint32_t former_id)
+{
+    const struct zones zones = zones_without(plan, p, former_id);
+    struct planned_node *best = NULL;
+    uint64_t best_cost = UINT64_MAX;
+    for (unsigned i = 0; i < plan->n_candidates; i++) {
+        struct planned_node *node = plan->candidates[i];
+        const struct home_place *place = home_partition_place(p, node->id);
+        if (place != NULL ? is_target(place) : p->n_places == HOMES_LIST_MAX) {
+            continue;
+        }
+        /* The last term keeps partitions from sharing all their homes. */
+        uint32_t spread = (node->id * 2654435761U ^ p->index * 2246822519U) * 3266489917U >> 16;
+        uint64_t cost = (uint64_t)zones_count(&zones, node->zone) << 48 |
+                        (uint64_t)(place == NULL) << 47 | (uint64_t)node->load << 32 |
+                        (uint64_t)node->joins << 16 | spread;
+        if (cost < best_cost) {
+            best = node;
+            best_cost = cost;
+        }
+    }
+    return best;
+}
+
+/* A leaving home just stays. False: too many moves are running. */
+static bool add_home(struct plan *plan, struct home_partition *p, const struct planned_node *node)
+{
+    if (home_partition_place(p, node->id) != NULL) {
+        set_place(plan, p, node->id, HOME_SERVING);
+        return true;
+    }
+    bool is_new_move = !home_partition_moves(p);
+    if (node->joins >= ASSIGN_JOINS_MAX || (is_new_move && plan->moves_left == 0)) {
+        return false;
+    }
+    plan->moves_left -= is_new_move;
+    set_place(plan, p, node->id, HOME_JOINING);
+    return true;
+}
+
+/* --- Ending moves --- */
+
+static uint32_t duties_done(struct plan *plan, const struct home_partition *p, uint32_t id)
+{
+    const struct home_readiness *readiness = &plan->input->readiness[p->index];
+    for (unsigned i = 0; i < HOMES_LIST_MAX; i++) {
+        const struct home_ready *ready = &readiness->of[i];
+        if (ready->id == id && ready->epoch == p->epoch && node_of(plan, id)->health == FRONT_UP) {
+            return ready->duties;
+        }
+    }
+    return 0;
+}
+
+struct sources {
+    bool has_server;       /* a home that serves is up */
+    bool is_media_missing; /* all homes that have the media are down */
+};
+
+static struct sources find_sources(struct plan *plan, const struct home_partition *p)
+{
+    unsigned servers = 0;
+    unsigned holders = 0;
+    unsigned holders_up = 0;
+    for (unsigned i = 0; i < p->n_places; i++) {
+        const struct home_place *place = &p->places[i];
+        bool is_up = node_of(plan, place->id)->health == FRONT_UP;
+        if (place->state != HOME_JOINING) {
+            servers += is_up;
+            holders += !place->lacks_media && p->index < plan->n_partitions;
+            holders_up += !place->lacks_media && is_up;
+        }
+    }
+    return (struct sources){servers > 0, holders > 0 && holders_up == 0};
+}
+
+static void advance(struct plan *plan, struct home_partition *p)
+{
+    const struct sources sources = find_sources(plan, p);
+    unsigned n_ready = 0;
+    unsigned n_awaited = 0;
+    for (unsigned i = 0; i < p->n_places; i++) {
+        struct home_place *place = &p->places[i];
+        if (!is_target(place)) {
+            continue;
+        }
+        uint32_t duties = duties_done(plan, p, place->id);
+        bool is_ready = duties == ALL_DUTIES && !sources.is_media_missing;
+        bool is_needed = !sources.has_server && (duties & 1U << HOME_VIEWS) != 0;
+        if (place->state == HOME_JOINING ? is_ready || is_needed : is_ready && place->lacks_media) {
+            set_place(plan, p, place->id, HOME_SERVING);
+            place->lacks_media = !is_ready;
+        }
+        n_ready += is_ready;
+        n_awaited += !is_ready && node_of(plan, place->id)->health != FRONT_LOST;
+    }
+    for (unsigned i = p->n_places; n_ready > 0 && n_awaited == 0 && i-- > 0;) {
+        if (p->places[i].state == HOME_LEAVING) {
+            set_place(plan, p, p->places[i].id, HOME_NONE);
+        }
+    }
+}
+
+/* --- Repairs --- */
+
+/* Drops the places that hold nothing of value. */
+static void drop_useless(struct plan *plan, struct home_partition *p)
+{
+    for (unsigned i = p->n_places; i-- > 0;) {
+        const struct home_place *place = &p->places[i];
+        const struct planned_node *node = node_of(plan, place->id);
+        bool stops_joining =
+            place->state == HOME_JOINING && (!node->is_allowed || node->health >= FRONT_DOWN);
+        if (node->is_removed || stops_joining ||
+            (place->lacks_media && node->health == FRONT_LOST)) {
+            set_place(plan, p, place->id, HOME_NONE);
+        }
+    }
+}
+
+static void repair(struct plan *plan, struct home_partition *p)
+{
+    drop_useless(plan, p);
+    while (count_targets(p) < HOMES_EACH) {
+        const struct planned_node *next = choose(plan, p, 0);
+        if (next == NULL || !add_home(plan, p, next)) {
+            break;
+        }
+    }
+    for (unsigned i = 0; i < p->n_places; i++) {
+        const struct planned_node *node = node_of(plan, p->places[i].id);
+        bool must_go = !node->is_allowed || node->health == FRONT_LOST;
+        if (p->places[i].state != HOME_SERVING || !must_go ||
+            (plan->moves_left == 0 && !home_partition_moves(p))) {
+            continue;
+        }
+        const struct planned_node *next = choose(plan, p, node->id);
+        if (next != NULL && add_home(plan, p, next)) {
+            set_place(plan, p, node->id, HOME_LEAVING);
+        }
+    }
+}
+
+/* --- Zones and load --- */
+
+static bool is_at_rest(struct plan *plan, const struct home_partition *p)
+{
+    for (unsigned i = 0; i < p->n_places; i++) {
+        if (node_of(plan, p->places[i].id)->health != FRONT_UP) {
+            return false;
+        }
+    }
+    return !home_partition_moves(p);
+}
+
+/* True: another node would be better, though the move may have to wait. */
+static bool improve(struct plan *plan, struct home_partition *p, const struct planned_node *from)
+{
+    const struct zones zones = zones_without(plan, p, from->id);
+    const struct planned_node *to = choose(plan, p, from->id);
+    if (to == NULL) {
+        return false;
+    }
+    unsigned shared_before = zones_count(&zones, from->zone);
+    unsigned shared_after = zones_count(&zones, to->zone);
+    bool is_more_even = p->index < plan->n_partitions && from->load > to->load + 1;
+    if (shared_after > shared_before || (shared_after == shared_before && !is_more_even)) {
+        return false;
+    }
+    if (add_home(plan, p, to)) {
+        set_place(plan, p, from->id, HOME_LEAVING);
+    }
+    return true;
+}
+
+static void spread_zones(struct plan *plan, struct home_partition *p)
+{
+    const struct planned_node *from = NULL;
+    unsigned n_zones = 0;
+    struct zones seen = {.n = 0};
+    const struct zones all = zones_without(plan, p, 0);
+    for (unsigned i = 0; i < p->n_places; i++) {
+        const struct planned_node *node = node_of(plan, p->places[i].id);
+        n_zones += zones_count(&seen, node->zone) == 0;
+        seen.at[seen.n++] = node->zone;
+        if (zones_count(&all, node->zone) > 1 && (from == NULL || node->load > from->load)) {
+            from = node;
+        }
+    }
+    if (from != NULL && n_zones < plan->n_zones) {
+        (void)improve(plan, p, from);
+    }
+}
+
+/* Relieves the nodes with this load. True: one of them has to wait. */
+static bool relieve(struct plan *plan, unsigned load)
+{
+    for (uint32_t i = 0; i < plan->n_partitions && plan->moves_left > 0; i++) {
+        struct home_partition *p = &plan->partitions[i];
+        for (unsigned k = 0; k < p->n_places && !home_partition_moves(p); k++) {
+            const struct planned_node *node = node_of(plan, p->places[k].id);
+            if (node->load == load && is_at_rest(plan, p) && improve(plan, p, node) &&
+                !home_partition_moves(p)) {
+                return true;
+            }
+        }
+    }
+    return plan->moves_left == 0;
+}
+
+static bool has_load(const struct plan *plan, unsigned load)
+{
+    for (unsigned i = 0; i < plan->n_candidates; i++) {
+        if (plan->candidates[i]->load == load) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The fullest nodes come first, so that no home moves twice. */
+static void balance(struct plan *plan, bool was_moving)
+{
+    unsigned least = UINT_MAX - 1;
+    unsigned most = 0;
+    unsigned moves_left = plan->moves_left;
+    for (unsigned i = 0; i < plan->n_candidates; i++) {
+        least = MIN(least, plan->candidates[i]->load);
+        most = MAX(most, plan->candidates[i]->load);
+    }
+    for (unsigned load = most; load > least + 1; load--) {
+        if (!has_load(plan, load)) {
+            continue;
+        }
+        bool must_wait = relieve(plan, load);
+        if (must_wait || ((was_moving || plan->moves_left < moves_left) && has_load(plan, load))) {
+            return;
+        }
+    }
+}
+
+/* --- Plans --- */
+
+static void take_nodes(struct plan *plan)
+{
+    const struct home_table *table = plan->input->table;
+    struct zones zones = {.n = 0};
+    plan->unknown = (struct planned_node){.health = FRONT_LOST, .is_removed = true};
+    for (uint32_t slot = 0; slot < table->n_slots; slot++) {
+        const struct home_front *front = table->fronts[slot];
+        struct planned_node *node = &plan->nodes[slot];
+        if (front == NULL) {
+            continue;
+        }
+        *node =
+            (struct planned_node){.id = front->front.node.id,
+                                  .zone = crc32c(0, front->front.zone, strlen(front->front.zone)),
+                                  .health = plan->input->health[slot],
+                                  .is_removed = front->state == FRONT_REMOVED,
+                                  .is_allowed = front->may_be_home && front->state == FRONT_ACTIVE};
+        if (node->is_allowed && node->health == FRONT_UP) {
+            plan->candidates[plan->n_candidates++] = node;
+            if (zones.n < HOMES_EACH && zones_count(&zones, node->zone) == 0) {
+                zones.at[zones.n++] = node->zone;
+            }
+        }
+    }
+    plan->n_zones = zones.n;
+}
+
+static struct plan *plan_new(const struct assign_input *input, uint32_t n_partitions)
+{
+    struct plan *plan = calloc(1, sizeof(*plan));
+    if (plan == NULL) {
+        return NULL;
+    }
+    plan->input = input;
+    plan->n_partitions = n_partitions;
+    take_nodes(plan);
+    plan->moves_left = MAX(ASSIGN_MOVES_MIN, plan->n_candidates / 4);
+    for (uint32_t i = 0; i <= n_partitions; i++) {
+        struct home_partition *p = &plan->partitions[i];
+        *p = input->table->partitions[i];
+        p->index = i;
+        p->n_partitions = n_partitions;
+        for (unsigned k = 0; k < p->n_places; k++) {
+            count_place(plan, p, &p->places[k], 1);
+        }
+    }
+    return plan;
+}
+
+static void plan_finish(struct plan *plan, struct assignment *ret)
+{
+    ret->n_changed = 0;
+    for (uint32_t i = 0; i <= plan->n_partitions; i++) {
+        if (plan->partitions[i].version > plan->input->table->version) {
+            ret->changed[ret->n_changed++] = plan->partitions[i];
+        }
+    }
+    free(plan);
+}
+
+int assign_first(const struct assign_input *input, uint32_t n_partitions, struct assignment *ret)
+{
+    struct plan *plan = plan_new(input, n_partitions);
+    if (plan == NULL) {
+        return WEIR_ENOMEM;
+    }
+    for (uint32_t i = 0; i <= n_partitions; i++) {
+        for (unsigned k = 0; k < HOMES_EACH; k++) {
+            const struct planned_node *node = choose(plan, &plan->partitions[i], 0);
+            if (node != NULL) {
+                set_place(plan, &plan->partitions[i], node->id, HOME_SERVING);
+            }
+        }
+    }
+    plan_finish(plan, ret);
+    return 0;
+}
+
+/* A move that waits for a node that is down takes no resources. */
+static bool is_copying(struct plan *plan, const struct home_partition *p)
+{
+    for (unsigned i = 0; i < p->n_places; i++) {
+        if (p->places[i].state == HOME_JOINING) {
+            return node_of(plan, p->places[i].id)->health == FRONT_UP;
+        }
+    }
+    return false;
+}
+
+int assign_next(const struct assign_input *input, struct assignment *ret)
+{
+    struct plan *plan = plan_new(input, input->table->n_partitions);
+    unsigned n_copying = 0;
+    if (plan == NULL) {
+        return WEIR_ENOMEM;
+    }
+    struct home_partition *end = plan->partitions + plan->n_partitions + 1;
+    for (struct home_partition *p = plan->partitions; p < end; p++) {
+        if (home_partition_moves(p)) {
+            advance(plan, p);
+            n_copying += is_copying(plan, p);
+        }
+    }
+    plan->moves_left -= MIN(plan->moves_left, n_copying);
+    for (struct home_partition *p = plan->partitions; p < end; p++) {
+        repair(plan, p);
+    }
+    for (struct home_partition *p = plan->partitions; p < end && plan->moves_left > 0; p++) {
+        if (is_at_rest(plan, p)) {
+            spread_zones(plan, p);
+        }
+    }
+    balance(plan, n_copying > 0);
+    plan_finish(plan, ret);
+    return 0;
+}

@@ -1,0 +1,52 @@
+/* Decides the homes of each partition. Pure: the same input gives the same changes.
+ *
+ * A partition has three homes, in as many zones as possible. Within that rule, the numbers of
+ * partitions of two nodes differ by one at most. A home moves only for one of these reasons:
+ *
+ *   repair    it is drained, removed, lost, or no longer allowed; or the partition lacks one
+ *   zone      another node is in a zone that the partition lacks
+ *   balance   another node has at least two partitions fewer
+ *
+ * The new home joins, and serves once it is ready. The old one leaves when all others are ready. */
+#ifndef NODES_BROKER_HOMES_ASSIGN_H
+#define NODES_BROKER_HOMES_ASSIGN_H
+
+#include "nodes/homes/table.h"
+
+#define ASSIGN_JOINS_MAX 4 /* partitions that one node joins at a time */
+#define ASSIGN_MOVES_MIN 8 /* at a time; or a quarter of the nodes, if that is more */
+
+enum front_health {
+    FRONT_UP,
+    FRONT_SILENT, /* gets no partition */
+    FRONT_DOWN,   /* also loses the partitions that it joins */
+    FRONT_LOST,   /* is replaced */
+};
+
+/* What the homes of a partition have reported. */
+struct home_readiness {
+    struct home_ready {
+        uint32_t id;
+        uint32_t duties; /* a bit for each enum home_duty */
+        uint64_t epoch;
+    } of[HOMES_LIST_MAX];
+};
+
+struct assign_input {
+    const struct home_table *table;
+    const enum front_health *health;        /* by slot */
+    const struct home_readiness *readiness; /* by index */
+};
+
+/* The partitions that change, with the table's next version. */
+struct assignment {
+    struct home_partition changed[HOME_INDEXES_MAX];
+    unsigned n_changed;
+};
+
+/* The first homes, which serve at once. The table has only front nodes. WEIR_ENOMEM. */
+int assign_first(const struct assign_input *input, uint32_t n_partitions, struct assignment *ret);
+/* The next step of all moves. WEIR_ENOMEM. */
+int assign_next(const struct assign_input *input, struct assignment *ret);
+
+#endif

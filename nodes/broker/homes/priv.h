@@ -1,0 +1,65 @@
+#ifndef NODES_BROKER_HOMES_PRIV_H
+#define NODES_BROKER_HOMES_PRIV_H
+
+#include "nodes/broker/broker_priv.h"
+#include "nodes/broker/homes/assign.h"
+#include "nodes/broker/homes/fronts.h"
+
+#define FRONTS_PENDING_MAX 256 /* records that wait for one batch */
+#define FRONTS_REPORT_MS   1000
+#define FRONTS_RARE_MS     20000 /* between reports, while the cluster is not divided */
+#define FRONTS_UP_NS       UINT64_C(4000000000)
+
+/* The last report of a node in the table. */
+struct front_seen {
+    uint32_t id;
+    uint64_t received_ns;
+    uint64_t version; /* of its table */
+    uint32_t kept;
+};
+
+/* A reported node whose record is missing or differs. */
+struct front_pending {
+    struct home_front front;
+    uint64_t received_ns;
+    bool may_divide;
+};
+
+struct fronts {
+    struct controller *controller;
+    const struct cluster *cluster;
+    const struct config *config;
+    struct front_pending *pending; /* before the division: all that have reported */
+    unsigned n_pending;
+    /* The rest is for a divided cluster. */
+    uint64_t since_ns; /* silence counts from here; 0: not divided yet */
+    struct front_seen seen[HOMES_NODES_MAX];
+    enum front_health health[HOMES_NODES_MAX];
+    struct home_readiness readiness[HOME_INDEXES_MAX];
+    uint32_t down[HOMES_NODES_MAX]; /* ids */
+    uint32_t n_down, down_checksum;
+    bool knows_health;        /* every node has had the time to report */
+    uint64_t planned_version; /* the table needs no change; 0: something has happened since */
+    uint64_t planned_changes; /* of the members */
+    /* A packed HomesChanges, which most nodes ask for after a change. */
+    struct {
+        struct bytes packed;
+        uint64_t since, version;
+    } cached;
+};
+
+/* fronts.c */
+bool fronts_are_divided(const struct fronts *f);
+/* Why the cluster can never be divided as it is configured; NULL: it can. */
+const char *fronts_obstacle(const struct fronts *f);
+/* Why it is not divided now; NULL: it is due. */
+const char *fronts_why_undivided(const struct fronts *f);
+/* NULL: the node is no member of the log, or was removed. */
+const struct cluster_node *fronts_member(const struct fronts *f, uint32_t id);
+/* NULL: it has not reported within FRONTS_UP_NS. */
+const struct front_seen *fronts_seen(const struct fronts *f, const struct home_front *front);
+
+/* changes.c. It has not reported that it is without media of partitions that it has left. */
+bool fronts_may_keep_media(const struct fronts *f, const struct home_front *front);
+
+#endif

@@ -1,0 +1,70 @@
+/* A front node's side of the homes:
+ *
+ *   homes.c    the queries of homes.h, and its listeners
+ *   report.c   reports to the controller, and its replies
+ *   stored.c   the copy in the data folder */
+#ifndef NODES_HOMES_PRIV_H
+#define NODES_HOMES_PRIV_H
+
+#include "clients/log/controller.h"
+#include "nodes/homes/table.h"
+
+#define HOMES_FAILED_MAX 64
+
+struct homes_saving;
+
+struct homes {
+    struct env *env;
+    const struct config *config;
+    struct weir_client *client;
+    struct home_front self; /* as it is reported */
+    struct home_table *table;
+    uint64_t cluster_id; /* of the table; 0: not known */
+    bool is_known;
+    uint32_t rules_known;
+    struct list listeners;
+    struct env_defer notify;
+    struct failed_node {
+        uint32_t id;
+        uint64_t until_ns;
+    } failed[HOMES_FAILED_MAX];
+    unsigned n_failed;
+
+    /* What the next report says */
+    uint64_t ready_epochs[HOME_INDEXES_MAX][HOME_DUTIES];
+    bool may_divide;
+    uint32_t kept;
+    unsigned n_places; /* of this node in the table */
+    uint64_t left_ns;  /* when that number last fell */
+    uint32_t down_checksum;
+
+    /* report.c */
+    struct env_timer timer;
+    struct broker_request request;
+    struct client_controller asked;
+    uint64_t asked_ns, due_ns;
+    char refusal[ERROR_TEXT_MAX]; /* the controller's last one; "": none */
+
+    /* stored.c */
+    struct homes_saving *saving; /* NULL: no write runs */
+    bool is_unsaved;
+    uint64_t saved_ns;
+};
+
+/* homes.c. After a change of the table or of an order. */
+void homes_changed(struct homes *h);
+void homes_expire_failures(struct homes *h, uint64_t now_ns);
+
+/* report.c. WEIR_ENOMEM. */
+int homes_report_start(struct homes *h);
+void homes_report_soon(struct homes *h);
+void homes_report_stop(struct homes *h);
+
+/* stored.c. False: there is no usable file. */
+bool homes_load(struct homes *h);
+/* Starts a write if one is due. */
+void homes_save(struct homes *h, uint64_t now_ns);
+/* A running write goes on without `h`. */
+void homes_save_detach(struct homes *h);
+
+#endif
