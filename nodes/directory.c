@@ -55,8 +55,8 @@ void directory_update(struct config *config, const struct weir_node *nodes, unsi
         for (unsigned k = 0; k < n; k++) {
             found |= nodes[k].id == config->nodes[i].id;
         }
-        /* A front node that has joined by itself is no member of the log. */
-        found |= config->nodes[i].no_log && &config->nodes[i] == config_self(config);
+        /* A front node may have joined by itself: see directory_set_standing. */
+        found |= config->nodes[i].no_log && strcmp(config->nodes[i].name, config->node_name) == 0;
         if (!found && config->nodes[i].standing != CONFIG_NODE_GONE) {
             config->nodes[i].standing = CONFIG_NODE_GONE;
             log_info("node_gone", "name=%s id=%u", config->nodes[i].name, config->nodes[i].id);
@@ -68,6 +68,15 @@ void directory_update(struct config *config, const struct weir_node *nodes, unsi
             take(place, &nodes[k]);
         }
     }
+}
+
+void directory_set_standing(struct config *config, enum config_standing standing)
+{
+    struct config_node *self = place_of(config, config_self(config)->id);
+    if (standing == CONFIG_NODE_GONE && self->standing != CONFIG_NODE_GONE) {
+        log_info("node_gone", "name=%s id=%u", self->name, self->id);
+    }
+    self->standing = standing;
 }
 
 static bool agrees(const struct config_address *line, const struct config_address *known)

@@ -12,5 +12,7 @@
 void directory_update(struct config *config, const struct weir_node *nodes, unsigned n);
 /* Whether the directory has the addresses of this cluster.node line. */
 bool directory_has_line(const struct config *config, const struct config_node *line);
+/* For a node without the log that the brokers do not list: the homes say whether it is in. */
+void directory_set_standing(struct config *config, enum config_standing standing);
 
 #endif

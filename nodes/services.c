@@ -39,6 +39,8 @@ struct services {
     struct settings *settings;
     struct config_node line; /* this node's, from the file */
     bool line_agreed;        /* with the cluster, since the start */
+    enum { LISTING_UNKNOWN, LISTING_MEMBER, LISTING_ABSENT } listing; /* by the brokers */
+    struct homes_listener homes_listener;
     struct recordings *recordings;
     void (*cb)(void *data);
     void *data;
@@ -64,13 +66,29 @@ static void stopped(void *data)
 
 /* --- The log's client --- */
 
+static void follow_homes(void *data)
+{
+    const struct services *s = data;
+    const struct homes *homes = s->node->homes;
+    const struct front_node *self = homes_front(homes, s->line.id);
+    if (s->line.no_log && s->listing == LISTING_ABSENT && homes != NULL && homes_are_known(homes)) {
+        directory_set_standing(s->node->directory,
+                               self != NULL ? self->node.standing : CONFIG_NODE_GONE);
+    }
+}
+
 static void on_nodes(void *data, const struct weir_node *nodes, unsigned n)
 {
     struct services *s = data;
     const struct config *config = s->node->config;
     directory_update(s->node->directory, nodes, n);
+    s->listing = LISTING_ABSENT;
+    for (unsigned i = 0; i < n; i++) {
+        s->listing = nodes[i].id == s->line.id ? LISTING_MEMBER : s->listing;
+    }
+    follow_homes(s);
     /* A broker has its node's line written to the cluster; other nodes can only report it. */
-    if (s->line.no_log && !s->line_agreed && s->node->self->standing != CONFIG_NODE_GONE) {
+    if (s->line.no_log && !s->line_agreed && s->listing == LISTING_MEMBER) {
         s->line_agreed = directory_has_line(config, &s->line);
         metric_set(condition_gauge(CONDITION_LINE_DIFFERS), !s->line_agreed);
     }
@@ -117,12 +135,18 @@ static void client_stop(struct services *s, const struct step *step)
 static int homes_step_start(struct services *s, const struct step *step, struct error *err)
 {
     (void)step;
-    return homes_new(s->node->env, s->node->config, s->node->client, &s->node->homes, err);
+    int rc = homes_new(s->node->env, s->node->config, s->node->client, &s->node->homes, err);
+    if (rc == 0) {
+        s->homes_listener = (struct homes_listener){.data = s, .changed = follow_homes};
+        homes_listen(s->node->homes, &s->homes_listener);
+    }
+    return rc;
 }
 
 static void homes_step_stop(struct services *s, const struct step *step)
 {
     (void)step;
+    homes_unlisten(&s->homes_listener);
     homes_free(s->node->homes);
     s->node->homes = NULL;
     stop_next(s);

@@ -201,6 +201,10 @@ uint32_t homes_partition(const struct homes *h, const char *channel)
 
 const char *homes_refusal(const struct homes *h)
 {
+    const struct home_front *own = h != NULL ? home_table_front(h->table, self_id(h)) : NULL;
+    if (own != NULL && own->state == FRONT_REMOVED) {
+        return "the cluster has removed this node: stop it, or give it a new id";
+    }
     return h != NULL && h->refusal[0] != '\0' ? h->refusal : NULL;
 }
 

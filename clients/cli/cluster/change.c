@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "clients/cli/ask.h"
+#include "clients/cli/cluster/homes.h"
 #include "clients/cli/json.h"
 
 #define POLL_MS 300
@@ -27,6 +28,7 @@ struct change_args {
     bool wait, by_name;
     struct cluster_media media;
     uint64_t progress_ns; /* least time between two lines of progress */
+    char homes_line[256]; /* the last one of progress */
     unsigned n_members;   /* when the wait has ended */
 };
 
@@ -275,6 +277,9 @@ static void print_progress(const struct change_args *a, const Weir__ClusterDescr
     char line[256];
     const Weir__ClusterNode *n = a->by_name ? node_named(d, a->change.name) : NULL;
     const Weir__ClusterNode *down = first_failing(d, is_up), *behind = first_failing(d, in_step);
+    if (a->by_name && n == NULL) {
+        return; /* a front node without the log */
+    }
     if (d->complete && !d->settled) {
         return; /* a new controller lacks reports from some nodes */
     }
@@ -313,6 +318,52 @@ static bool media_is_done(struct change_args *a, char *last, size_t size)
     return false;
 }
 
+/* What is left to do for the homes of a divided cluster; "": nothing. */
+static void describe_homes_left(const struct change_args *a, const struct cluster_homes *homes,
+                                char *text, size_t size)
+{
+    const char *name = a->change.name;
+    const struct home_front *front = home_table_named(homes->table, name);
+    text[0] = '\0';
+    if (a->change.action != WEIR__CLUSTER_CHANGE__ACTION__DRAIN) {
+        (void)snprintf(text, size, "%s", homes->reply->is_settled ? "" : "homes are moving");
+        return;
+    }
+    if (front == NULL) {
+        return; /* it has only the log */
+    }
+    unsigned n = home_table_places_of(homes->table, front->front.node.id);
+    if (n > 0 || front->state != FRONT_DRAINING) {
+        (void)snprintf(text, size, "%s: %s, home of %u partitions", name,
+                       front->front.is_live ? "up" : "unreachable", n);
+    } else if (front->front.is_live && cluster_homes_keeps_media(homes, front->front.node.id)) {
+        (void)snprintf(text, size, "%s: home of nothing, but keeps media for its successors", name);
+    }
+}
+
+/* The log, the homes and the media have followed the change. */
+static bool all_is_done(struct change_args *a, struct ask *ask, const Weir__ClusterDescription *d,
+                        char *last, size_t size)
+{
+    char line[256];
+    struct cluster_homes homes = {0};
+    bool is_member = !a->by_name || node_named(d, a->change.name) != NULL;
+    if ((is_member && !is_done(a, d)) || cluster_homes_ask(ask, &homes) != 0) {
+        return false;
+    }
+    if (!cluster_homes_are_divided(&homes)) {
+        cluster_homes_close(&homes);
+        return is_member && media_is_done(a, last, size);
+    }
+    describe_homes_left(a, &homes, line, sizeof(line));
+    cluster_homes_close(&homes);
+    if (line[0] != '\0' && strcmp(line, a->homes_line) != 0) {
+        fprintf(stderr, "%s\n", line);
+        (void)snprintf(a->homes_line, sizeof(a->homes_line), "%s", line);
+    }
+    return line[0] == '\0';
+}
+
 /* A rolling restart must stop while a member is down. */
 static enum cli_exit check_members(const struct change_args *a, const Weir__ClusterDescription *d,
                                    uint64_t now_ns, uint64_t *down_ns)
@@ -344,7 +395,7 @@ static enum cli_exit wait_until_done(struct change_args *a, struct ask *ask)
         }
         if (d != NULL) {
             a->n_members = count_members(d);
-            done = is_done(a, d) && media_is_done(a, last, sizeof(last)) ? done + 1 : 0;
+            done = all_is_done(a, ask, d, last, sizeof(last)) ? done + 1 : 0;
         }
         if (d != NULL && done >= (d->complete ? POLLS_DONE : POLLS_DONE_V1)) {
             return CLI_OK;
@@ -392,6 +443,12 @@ static enum cli_exit check_media(struct change_args *a, struct ask *ask)
         node_named((const Weir__ClusterDescription *)node->answer, a->change.name);
     if (n == NULL || n->state != CLI_NODE_DRAINING) {
         return CLI_OK;
+    }
+    struct cluster_homes homes = {0};
+    bool is_divided = cluster_homes_ask(ask, &homes) == 0 && cluster_homes_are_divided(&homes);
+    cluster_homes_close(&homes);
+    if (is_divided) {
+        return CLI_OK; /* the controller knows what media the node keeps */
     }
     /* A running broadcast always has new objects that no scan has seen yet. */
     for (uint32_t waited = 0; waited <= a->cluster.timeout_ms; waited += POLL_MS) {
@@ -546,7 +603,7 @@ int cluster_run_drain(int argc, char **argv)
         .args_doc = "NAME",
         .children = cli_cluster_children,
         .doc =
-            "Move everything off a node: leaders first, then replicas and media. --wait waits "
+            "Move everything off a node: leaders first, then replicas, homes and media. --wait waits "
             "for the media too. The node stays a member until it is removed. Refused when too few "
             "nodes would be left.\v" CLI_EXIT_HELP,
     };

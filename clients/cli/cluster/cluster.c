@@ -5,6 +5,7 @@
 
 #include "clients/cli/ask.h"
 #include "clients/cli/cluster/cluster.h"
+#include "clients/cli/cluster/homes.h"
 #include "clients/cli/json.h"
 #include "clients/cli/replicas.h"
 #include "clients/cli/restore/hold.h"
@@ -238,7 +239,7 @@ static json_t *partition_json(const struct replicas *r, size_t i)
                      (json_int_t)(leader != NULL ? lag_of(leader) : 0), "replicas", replicas);
 }
 
-static enum cli_exit print_json(const struct replicas *r, json_t *restore)
+static enum cli_exit print_json(const struct replicas *r, json_t *restore, const struct cluster_homes *homes)
 {
     json_t *nodes = json_array(), *partitions = json_array();
     for (unsigned k = 0; k < r->ask->n_nodes; k++) {
@@ -253,8 +254,8 @@ static enum cli_exit print_json(const struct replicas *r, json_t *restore)
     for (size_t i = 0; i < r->n_partitions; i++) {
         json_array_append_new(partitions, partition_json(r, i));
     }
-    return cli_print_json(json_pack("{s:o, s:o, s:O*}", "nodes", nodes, "partitions", partitions,
-                                    "restore", restore));
+    return cli_print_json(json_pack("{s:o, s:o, s:O*, s:o*}", "nodes", nodes, "partitions", partitions,
+                                    "restore", restore, "homes", cluster_homes_are_divided(homes) ? cluster_homes_json(homes) : NULL));
 }
 
 static bool all_is_well(const struct replicas *r)
@@ -285,9 +286,9 @@ static int run_status(int argc, char **argv)
         .parser = parse,
         .children = cli_cluster_children,
         .doc =
-            "Nodes up and down, roles, clocks, partitions, leaders, and how far replicas lag.\v"
+            "Nodes up and down, roles, clocks, partitions, leaders, how far replicas lag, and homes.\v"
             "Fails when a node is down, rejected by the others or cut off from them, a partition "
-            "has no leader or a replica failed. " CLI_EXIT_HELP,
+            "has no leader or no home, or a replica failed. " CLI_EXIT_HELP,
     };
     struct cli_cluster cluster = {0};
     struct ask a;
@@ -297,18 +298,28 @@ static int run_status(int argc, char **argv)
     }
     struct replicas r;
     json_t *restore = NULL;
+    struct cluster_homes homes = {0};
     int status = replicas_check(&r, &a);
     if (status == 0) {
         (void)restore_state_ask(&cluster, &restore); /* the nodes' own lines show what is wrong */
+        (void)cluster_homes_ask(&a, &homes);         /* without a controller, `meta` shows that */
     }
     if (status != 0) {
         rv = status == WEIR_ENOMEM ? cli_fail(CLI_FAILED, "out of memory")
                                    : cli_fail(CLI_UNAVAILABLE, "no node answered");
     } else if (cluster.json) {
-        rv = print_json(&r, restore);
+        rv = print_json(&r, restore, &homes);
     } else {
         print_text(&r, restore);
     }
+    if (cluster_homes_are_divided(&homes)) {
+        if (!cluster.json) {
+            printf("\n");
+            cluster_homes_print(&homes, false);
+        }
+        rv = rv == CLI_OK && !cluster_homes_are_well(&homes) ? CLI_FAILED : rv;
+    }
+    cluster_homes_close(&homes);
     rv = rv == CLI_OK && !all_is_well(&r) ? CLI_FAILED : rv;
     json_decref(restore);
     replicas_close(&r);
@@ -318,6 +329,7 @@ static int run_status(int argc, char **argv)
 
 const struct cli_command cli_cluster_commands[] = {
     {"status", "nodes, roles, partitions, leaders, lag", run_status},
+    {"homes", "front nodes, and the homes of each partition or of a channel", cluster_run_homes},
     {"invite", "print the command with which another machine joins", cluster_run_invite},
     {"add", "make a node a member", cluster_run_add},
     {"drain", "move everything off a node", cluster_run_drain},

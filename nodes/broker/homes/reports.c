@@ -75,19 +75,11 @@ static int check_against_members(const struct fronts *f, const struct config_nod
     if (by_name != NULL && by_name->state != CLUSTER_REMOVED) {
         return check_identity(node, &by_name->node, err);
     }
-    if (!node->no_log) {
-        return error_set(err, WEIR_EBUSY, "node %s waits for `weir cluster add`", node->name);
-    }
     if (strcmp(node->http.host, "0.0.0.0") == 0 || strcmp(node->http.host, "::") == 0) {
         return error_set(err, WEIR_EINVAL,
                          "other nodes can't reach %s: write this machine's address into its "
                          "cluster.node line, and use listen.http",
                          node->http.host);
-    }
-    const char *obstacle = fronts_are_divided(f) ? NULL : fronts_obstacle(f);
-    if (obstacle != NULL) {
-        return error_set(err, WEIR_EINVAL, "add this node with `weir cluster add`, because %s",
-                         obstacle);
     }
     return 0;
 }
@@ -191,6 +183,17 @@ static void take_ready(struct fronts *f, uint32_t id, const Weir__HomesReady *m)
     }
 }
 
+/* It gets the table, but no record. A removed node learns from the table that it serves nothing. */
+static bool stays_outside(const struct fronts *f, const struct config_node *node)
+{
+    const struct home_front *known = home_table_front(f->cluster->homes, node->id);
+    if (known != NULL && known->state == FRONT_REMOVED) {
+        return strcmp(known->front.node.name, node->name) == 0;
+    }
+    bool needs_adding = !node->no_log || (!fronts_are_divided(f) && fronts_obstacle(f) != NULL);
+    return known == NULL && fronts_member(f, node->id) == NULL && needs_adding;
+}
+
 static int take_report(struct fronts *f, const Weir__HomesRequest *m, Weir__HomesReply *reply,
                        struct error *err)
 {
@@ -199,6 +202,10 @@ static int take_report(struct fronts *f, const Weir__HomesRequest *m, Weir__Home
     const struct config_node *node = &next.front.front.node;
     if (home_front_from_message(m->front, &next.front) != 0) {
         return error_set(err, WEIR_EINVAL, "the node's name, zone or addresses are invalid");
+    }
+    if (stays_outside(f, node)) {
+        reply->report_ms = FRONTS_REPORT_MS;
+        return 0;
     }
     complete(f, &next.front);
     int rc = check_against_members(f, node, err);

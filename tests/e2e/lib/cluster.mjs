@@ -167,6 +167,7 @@ class Node {
 
 export class Cluster {
   relays = []; // relay.mjs
+  fronts = []; // homes.mjs
 
   /** Resolves when the cluster takes all requests. Options:
    * - `plain`: the reason why this test needs no TLS between nodes.
@@ -174,12 +175,16 @@ export class Cluster {
    * - `https`, `srt`: nodes have their own listeners for HTTPS and RTMPS, or for SRT.
    * - `shards`, as in the configuration: leaves ports for them.
    * - `secret`, `portsOf(name)`: for data folders that exist already.
+   * - `fronts`, `divided`, `configOf(name)`: see homes.mjs.
    * - `prepare(node)` runs before a node's first start, when its folder exists. */
   static async start(extraConfig = '', folder = process.env.WEIR_E2E_DIR ?? tmpdir(), nodes = 3, options = {}) {
     const { plain, direct, https = false, srt = false, shards = 1, prepare = () => {} } = options;
     const c = Object.assign(new Cluster(), { tls: !plain, https, srt, shards, nodes: [] });
     c.dir = mkdtempSync(join(folder, 'weir-e2e-'));
     c.secret = options.secret ?? randomBytes(18).toString('hex');
+    const away = Boolean(process.env.WEIR_E2E_AWAY) && !options.fronts && !options.divided;
+    const fronts = away ? 3 : (options.fronts ?? 0);
+    Object.assign(c, { extraConfig, away, divided: fronts > 0 || options.divided, linesOf: options.configOf });
     if (!direct) [c.proxyPort] = await freePorts(1);
     for (let id = 1; id <= nodes; id++) await c.addNode(`n${id}`, c.proxyPort, options.portsOf?.(`n${id}`));
     try {
@@ -190,7 +195,9 @@ export class Cluster {
       }
       if (c.tls) await c.certificates();
       const startRelays = process.env.WEIR_E2E_RELAYS && (await import('./relay.mjs')).relaysInFront(c);
+      const startFronts = c.divided && (await (await import('./homes.mjs')).prepareHomes(c, fronts, prepare));
       for (const n of c.nodes) n.start();
+      if (startFronts) await startFronts();
       await c.ready();
       await c.settled();
       if (startRelays) await startRelays();
@@ -207,9 +214,12 @@ export class Cluster {
     return Cluster.start(extraConfig, folder, nodes, { ...options, plain: reason, direct: reason });
   }
 
+  async makeNode(name, proxyPort, ports) {
+    return new Node(this, name, ports ?? byName(await freePorts(PORTS.length, this.shards)), proxyPort);
+  }
+
   async addNode(name, proxyPort, ports) {
-    ports ??= byName(await freePorts(PORTS.length, this.shards));
-    const node = new Node(this, name, ports, proxyPort);
+    const node = await this.makeNode(name, proxyPort, ports);
     this.nodes.push(node);
     node.id = this.nodes.length;
     mkdirSync(node.dir);
@@ -235,6 +245,9 @@ export class Cluster {
     }
     if (this.tls) lines.push(...TLS_FILES.map((what) => `tls.${what} = ${this.pem(what, node.name)}`));
     if (this.proxy) lines.push(`http.trusted_proxies = ${PROXY_ADDRESS}`);
+    if (this.divided && !extra.includes('homes.divide')) lines.push('homes.divide = yes');
+    if (this.away && this.nodes.includes(node)) lines.push('node.home = no');
+    if (this.linesOf) lines.push(this.linesOf(node.name) ?? '');
     return [...lines, extra, ''].join('\n');
   }
 
@@ -257,8 +270,8 @@ export class Cluster {
   }
 
   /** Creates the missing certificates. */
-  certificates() {
-    return this.run(this.nodes.at(-1), 'cluster', 'certs', join(this.dir, 'tls'));
+  certificates(node = this.nodes.at(-1)) {
+    return this.run(node, 'cluster', 'certs', join(this.dir, 'tls'));
   }
 
   /** Creates, but does not start, a node that will join: its configuration lists all present
@@ -329,7 +342,7 @@ export class Cluster {
   /** tools/dev/e2e.sh names a folder for them, which it keeps when a test has failed. */
   keepLogs() {
     if (!process.env.WEIR_E2E_LOGS) return;
-    const logs = Object.fromEntries([...this.nodes, ...this.relays].map(({ name, log }) => [name, log]));
+    const logs = Object.fromEntries([...this.nodes, ...this.fronts, ...this.relays].map(({ name, log }) => [name, log]));
     if (this.proxy) logs.nginx = this.proxy.log;
     for (const [name, log] of Object.entries(logs)) {
       if (existsSync(log)) copyFileSync(log, join(process.env.WEIR_E2E_LOGS, `${basename(this.dir)}-${name}.log`));
@@ -338,7 +351,7 @@ export class Cluster {
 
   /** `before` runs after all processes have ended, before their folders are deleted. */
   async stop(before = () => {}) {
-    const all = [...this.relays, ...this.nodes];
+    const all = [...this.relays, ...this.fronts, ...this.nodes];
     for (const n of all) n.process?.kill('SIGTERM');
     const patience = setTimeout(() => all.forEach((n) => n.process?.kill('SIGKILL')), 10_000);
     await Promise.all(all.map((n) => n.exited));

@@ -1,0 +1,35 @@
+/* What the controller knows about front nodes and homes. */
+#ifndef CLIENTS_CLI_CLUSTER_HOMES_H
+#define CLIENTS_CLI_CLUSTER_HOMES_H
+
+#include <jansson.h>
+
+#include "clients/cli/ask.h"
+#include "nodes/homes/wire.h"
+
+struct cluster_homes {
+    struct home_table *table; /* with is_live; empty if the cluster is not divided */
+    Weir__HomesReply *reply;  /* NULL: the controller runs an older version */
+};
+
+/* Asks each node once. WEIR_EUNAVAILABLE: none is the controller now. WEIR_ENOMEM. */
+int cluster_homes_ask(struct ask *a, struct cluster_homes *ret_homes);
+/* Connects, and waits for a controller. Prints its errors. */
+enum cli_exit cluster_homes_fetch(const struct cli_cluster *cluster,
+                                  struct cluster_homes *ret_homes);
+/* Also for a zeroed one. */
+void cluster_homes_close(struct cluster_homes *homes);
+
+bool cluster_homes_are_divided(const struct cluster_homes *homes);
+/* For a node that is being drained. */
+bool cluster_homes_keeps_media(const struct cluster_homes *homes, uint32_t id);
+
+/* homes_show.c. All are for a divided cluster. */
+json_t *cluster_homes_json(const struct cluster_homes *homes);
+/* Without `in_full`, a large cluster shows only its zones and what is not at rest. */
+void cluster_homes_print(const struct cluster_homes *homes, bool in_full);
+/* Every front node is up, and every partition has a home that serves. */
+bool cluster_homes_are_well(const struct cluster_homes *homes);
+int cluster_run_homes(int argc, char **argv);
+
+#endif

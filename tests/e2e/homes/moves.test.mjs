@@ -1,0 +1,74 @@
+// Front nodes join, are drained and die; the homes follow.
+import assert from 'node:assert/strict';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { after, before, test } from 'node:test';
+import { Cluster, until } from '../lib/cluster.mjs';
+import * as homes from '../lib/homes.mjs';
+
+let cluster;
+before(async () => {
+  const options = { fronts: 2, direct: 'no viewer takes part' };
+  cluster = await Cluster.start('homes.lost_ms = 15000', undefined, 3, options);
+});
+after(() => cluster?.stop());
+
+const partitionsOf = (all, node) =>
+  all.partitions.filter((p) => p.serving.includes(node.name)).map((p) => p.partition);
+
+/** Waits until the node folds exactly the chat partitions of which it is a home. */
+function foldsItsOwn(node) {
+  const isExact = async () => {
+    const { views } = await cluster.admin('GET', '/internal/views', undefined, node);
+    const folded = views.filter((view) => view.topic === 'chat' && view.next > 0);
+    const own = partitionsOf(await homes.homes(cluster), node);
+    assert.deepEqual(
+      folded.map((view) => view.partition),
+      own,
+    );
+    return true;
+  };
+  return until(`the views of ${node.name}`, isExact, 60_000, 1000);
+}
+
+test('front nodes join by themselves, and each node folds only its partitions', async () => {
+  const all = await homes.homesSettled(cluster);
+  for (const { serving } of [...all.partitions, all.directory]) assert.equal(serving.length, 3);
+  const loads = homes.allNodes(cluster).map((node) => partitionsOf(all, node).length);
+  assert.deepEqual(loads.sort(), [4, 5, 5, 5, 5]);
+  await foldsItsOwn(cluster.nodes[0]);
+  await foldsItsOwn(cluster.fronts[0]);
+  assert.equal((await homes.homesOf(cluster, 'Alice')).length, 3);
+  assert.match(await cluster.cli('cluster', 'status'), /^5 front nodes, 0 down; 8 partitions/m);
+});
+
+test('a node with the id of another one is refused', async () => {
+  const twin = await homes.newFront(cluster, '', 'twin');
+  const config = readFileSync(twin.config, 'utf8');
+  writeFileSync(twin.config, config.replace(`id=${twin.id}`, `id=${cluster.fronts[0].id}`));
+  twin.start();
+  const reason = async () => (await twin.fetch('/readyz')).text();
+  await until('the refusal', async () => /id 101 is already that of node f1/.test(await reason()));
+  await twin.kill();
+});
+
+test('a drained front node is home of nothing, and can be removed', async () => {
+  const [front] = cluster.fronts;
+  await assert.rejects(cluster.cli('cluster', 'remove', front.name), /not drained yet/);
+  await homes.drain(cluster, front);
+  assert.deepEqual(partitionsOf(await homes.homes(cluster), front), []);
+  await cluster.cli('cluster', 'remove', front.name);
+  const reason = async () => (await front.fetch('/readyz')).text();
+  await until('its removal', async () => /has removed this node/.test(await reason()));
+  await front.kill('SIGTERM');
+});
+
+test('a dead home is replaced, and a node knows its homes without a controller', async () => {
+  const [node] = cluster.nodes;
+  await homes.kill(cluster, cluster.fronts[1]);
+  await until('all partitions', async () => (await node.metric('weir_homes_served')) === 9);
+  await homes.homesSettled(cluster);
+  await foldsItsOwn(node);
+  for (const each of cluster.nodes) await each.kill('SIGTERM');
+  node.start();
+  await until('the stored homes', async () => (await node.metric('weir_homes_served')) === 9);
+});

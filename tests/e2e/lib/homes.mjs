@@ -1,0 +1,91 @@
+// Front nodes without the log, and the homes of a divided cluster. Cluster.start takes these options:
+// - `fronts`: so many nodes f1, f2, ... join by themselves. They are in `cluster.fronts`.
+// - `configOf(name)`: further lines for one node, such as node.zone or node.home.
+// - `divided`: waits for a division without `fronts`.
+// With WEIR_E2E_AWAY=1 no node of `cluster.nodes` is a home; three such fronts are.
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { until } from './cluster.mjs';
+
+const FIRST_ID = 101;
+
+export const allNodes = (cluster) => [...cluster.nodes, ...cluster.fronts];
+
+/** Creates a front node and its configuration, but does not start it. */
+export async function newFront(cluster, extra = '', name = `f${cluster.fronts.length + 1}`) {
+  const front = await cluster.makeNode(name);
+  front.id = FIRST_ID + cluster.fronts.length;
+  cluster.fronts.push(front);
+  mkdirSync(front.dir, { recursive: true });
+  const shared = cluster.extraConfig.replace(/^(listen\.ircs?|node\.roles) = .*$/gm, '');
+  const lines = [
+    `cluster.node = ${name} id=${front.id} ${front.addresses().join(' ')} log=no`,
+    extra.includes('node.roles') ? '' : 'node.roles = ingest transcode edge chat api',
+    shared,
+    extra,
+  ];
+  writeFileSync(front.config, cluster.configOf(front, lines.join('\n')));
+  if (cluster.tls) await cluster.certificates(front);
+  return front;
+}
+
+/** Starts a front node, and waits until it takes requests. Homes may still move to it. */
+export async function addFront(cluster, extra, name) {
+  const front = await newFront(cluster, extra, name);
+  front.start();
+  await until(`${front.name} ready`, () => front.get('/readyz'));
+  return front;
+}
+
+/** The answer of `weir cluster homes [CHANNEL] --json`. */
+export async function homes(cluster, ...channel) {
+  return JSON.parse(await cluster.cli('cluster', 'homes', ...channel, '--json'));
+}
+
+/** Waits until each running node is known, no home moves, and all nodes know that. */
+export function homesSettled(cluster, limitMs = 120_000) {
+  const running = allNodes(cluster).filter((node) => node.process && !node.ended && !node.removed);
+  const isSettled = async () => {
+    const all = await homes(cluster);
+    if (!all.divided) throw new Error(all.reason);
+    const isUp = (node) => all.nodes.some(({ name, up }) => name === node.name && up);
+    return all.settled && running.every(isUp) && all;
+  };
+  return until('settled homes', isSettled, limitMs, 300);
+}
+
+/** The nodes that serve the channel. */
+export async function homesOf(cluster, channel) {
+  const { serving, leaving } = await homes(cluster, channel);
+  return allNodes(cluster).filter(({ name }) => [...serving, ...leaving].includes(name));
+}
+
+/** A running node that has no part in the channel. */
+export async function nonHomeOf(cluster, channel) {
+  const { serving, joining, leaving } = await homes(cluster, channel);
+  const taken = [...serving, ...joining, ...leaving];
+  const node = allNodes(cluster).find(({ name, ended }) => !ended && !taken.includes(name));
+  if (!node) throw new Error(`every running node is a home of ${channel}`);
+  return node;
+}
+
+/** Ends when the node is home of nothing and keeps no media. It keeps running. */
+export function drain(cluster, node) {
+  return cluster.cli('cluster', 'drain', node.name, '--wait');
+}
+
+/** Kills the node, and waits until the controller has noticed. Its homes move after homes.lost_ms. */
+export async function kill(cluster, node) {
+  await node.kill();
+  const isDown = async () => (await homes(cluster)).nodes.some((n) => n.name === node.name && !n.up);
+  await until(`${node.name} down`, isDown, 60_000, 300);
+}
+
+/** For Cluster.start, before the nodes start. Returns what starts the fronts and waits. */
+export async function prepareHomes(cluster, count, prepare) {
+  for (let i = 0; i < count; i++) prepare(await newFront(cluster));
+  return async () => {
+    for (const front of cluster.fronts) front.start();
+    await homesSettled(cluster);
+    for (const node of allNodes(cluster)) await until(`${node.name} ready`, () => node.get('/readyz'));
+  };
+}
