@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "nodes/common/condition.h"
+#include "nodes/homes/refusal.h"
 
 #define TEXT_BYTES 1024
 
@@ -35,11 +36,12 @@ void ready_reasons(const struct ready_state *s, char *out, size_t size)
 
 static void reasons_of(const struct node *node, char text[TEXT_BYTES])
 {
+    const char *refusal = homes_refusal(node->homes);
     const struct ready_state state = {
         .has_views = node->views != NULL,
         .views_current = node->views != NULL && views_current(node->views),
         .silent_ns = node->client != NULL ? weir_client_silent_ns(node->client) : 0,
-        .hindrance = condition_hindrance(node),
+        .hindrance = refusal != NULL ? refusal : condition_hindrance(node),
         .replicas_failed = condition_of_log(node->config, "weir_broker_replicas_failed"),
         .disk_full = condition_of_log(node->config, "weir_broker_disk_full") > 0,
     };

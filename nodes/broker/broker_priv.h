@@ -38,10 +38,10 @@
 #include "proto/messages.h"
 
 #define BROKER_CONNECTIONS_MAX   (1024u + 4096u) /* programs, and one of each front node */
-#define BROKER_FETCHES_MAX       2048u       /* waiting, per connection */
-#define BROKER_PRODUCES_MAX      4096u       /* in flight, per connection */
-#define BROKER_READS_MAX         1024u       /* linearizable, waiting, per connection */
-#define BROKER_CONN_INFLIGHT_MAX (64u << 20) /* bytes of batches in flight, per connection */
+#define BROKER_FETCHES_MAX       2048u           /* waiting, per connection */
+#define BROKER_PRODUCES_MAX      4096u           /* in flight, per connection */
+#define BROKER_READS_MAX         1024u           /* linearizable, waiting, per connection */
+#define BROKER_CONN_INFLIGHT_MAX (64u << 20)     /* bytes of batches in flight, per connection */
 /* Output queued for a slow peer: above HIGH its input pauses, above MAX it is closed. */
 #define BROKER_OUT_HIGH          (8u << 20)
 #define BROKER_OUT_MAX           (64u << 20)

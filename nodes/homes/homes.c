@@ -138,9 +138,9 @@ void homes_unlisten(struct homes_listener *listener)
 
 static void describe_self(const struct config *config, struct home_front *ret)
 {
-    *ret = (struct home_front){
-        .front = {.node = *config_self(config), .roles = config->roles},
-        .may_be_home = config->node_home != 0 && (config->roles & HOME_ROLES) == HOME_ROLES};
+    *ret = (struct home_front){.front = {.node = *config_self(config), .roles = config->roles},
+                               .may_be_home = config->node_home != 0 &&
+                                              (config->roles & HOME_ROLES) == HOME_ROLES};
     (void)snprintf(ret->front.zone, sizeof(ret->front.zone), "%s", config->node_zone);
 }
 

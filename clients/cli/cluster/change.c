@@ -603,7 +603,8 @@ int cluster_run_drain(int argc, char **argv)
         .args_doc = "NAME",
         .children = cli_cluster_children,
         .doc =
-            "Move everything off a node: leaders first, then replicas, homes and media. --wait waits "
+            "Move everything off a node: leaders first, then replicas, homes and media. --wait "
+            "waits "
             "for the media too. The node stays a member until it is removed. Refused when too few "
             "nodes would be left.\v" CLI_EXIT_HELP,
     };

@@ -239,7 +239,8 @@ static json_t *partition_json(const struct replicas *r, size_t i)
                      (json_int_t)(leader != NULL ? lag_of(leader) : 0), "replicas", replicas);
 }
 
-static enum cli_exit print_json(const struct replicas *r, json_t *restore, const struct cluster_homes *homes)
+static enum cli_exit print_json(const struct replicas *r, json_t *restore,
+                                const struct cluster_homes *homes)
 {
     json_t *nodes = json_array(), *partitions = json_array();
     for (unsigned k = 0; k < r->ask->n_nodes; k++) {
@@ -254,8 +255,9 @@ static enum cli_exit print_json(const struct replicas *r, json_t *restore, const
     for (size_t i = 0; i < r->n_partitions; i++) {
         json_array_append_new(partitions, partition_json(r, i));
     }
-    return cli_print_json(json_pack("{s:o, s:o, s:O*, s:o*}", "nodes", nodes, "partitions", partitions,
-                                    "restore", restore, "homes", cluster_homes_are_divided(homes) ? cluster_homes_json(homes) : NULL));
+    return cli_print_json(json_pack(
+        "{s:o, s:o, s:O*, s:o*}", "nodes", nodes, "partitions", partitions, "restore", restore,
+        "homes", cluster_homes_are_divided(homes) ? cluster_homes_json(homes) : NULL));
 }
 
 static bool all_is_well(const struct replicas *r)
@@ -286,7 +288,8 @@ static int run_status(int argc, char **argv)
         .parser = parse,
         .children = cli_cluster_children,
         .doc =
-            "Nodes up and down, roles, clocks, partitions, leaders, how far replicas lag, and homes.\v"
+            "Nodes up and down, roles, clocks, partitions, leaders, how far replicas lag, and "
+            "homes.\v"
             "Fails when a node is down, rejected by the others or cut off from them, a partition "
             "has no leader or no home, or a replica failed. " CLI_EXIT_HELP,
     };

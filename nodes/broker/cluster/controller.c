@@ -204,8 +204,8 @@ bool controller_ready(const struct controller *k)
 {
     const struct cluster_view *cluster_view = &k->broker->cluster_view;
     return k->leading && k->parts != NULL && k->fronts != NULL &&
-           cluster_view->meta->group != NULL &&
-           group_is_leader(cluster_view->meta->group) && cluster_view_current(cluster_view);
+           cluster_view->meta->group != NULL && group_is_leader(cluster_view->meta->group) &&
+           cluster_view_current(cluster_view);
 }
 
 /* --- Writing --- */

@@ -30,7 +30,7 @@ struct cluster_view {
     uint64_t done_ns;
     bool unsaved;
     uint64_t saved_homes, saved_ns; /* version of the homes in the file, and when it was written */
-    bool unpublished; /* the other shards lack the newest view */
+    bool unpublished;               /* the other shards lack the newest view */
     /* Not NULL: a second fold, from the start of `meta`. This node's configuration has new topics,
      * and their records are older than the file. */
     struct cluster *reread;

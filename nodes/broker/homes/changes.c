@@ -49,9 +49,9 @@ static int check_removal(const struct fronts *f, const struct home_front *front,
                          "up; try again");
     }
     if (is_dead) {
-        return is_up ? error_set(err, WEIR_EINVAL, "node %s is alive: drain it, then remove it",
-                                 name)
-                     : 0;
+        return is_up
+                   ? error_set(err, WEIR_EINVAL, "node %s is alive: drain it, then remove it", name)
+                   : 0;
     }
     if (is_up && (is_home || fronts_may_keep_media(f, front))) {
         return error_set(err, WEIR_EBUSY,

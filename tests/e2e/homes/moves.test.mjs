@@ -19,7 +19,7 @@ const partitionsOf = (all, node) =>
 function foldsItsOwn(node) {
   const isExact = async () => {
     const { views } = await cluster.admin('GET', '/internal/views', undefined, node);
-    const folded = views.filter((view) => view.topic === 'chat' && view.next > 0);
+    const folded = views.filter((view) => view.topic === 'chat' && view.offset > 0);
     const own = partitionsOf(await homes.homes(cluster), node);
     assert.deepEqual(
       folded.map((view) => view.partition),

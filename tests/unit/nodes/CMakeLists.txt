@@ -8,7 +8,7 @@ target_include_directories(test_data_dir PRIVATE ${CMAKE_BINARY_DIR}/include/nod
 weir_test(directory SOURCES test_directory.c ${CMAKE_SOURCE_DIR}/nodes/directory.c DEPS clients/log log config base)
 target_include_directories(test_directory PRIVATE ${CMAKE_BINARY_DIR}/include/nodes_main)
 weir_test(ready SOURCES test_ready.c ${CMAKE_SOURCE_DIR}/nodes/ready.c
-  DEPS nodes/common store media views net clients/log log config base)
+  DEPS nodes/common nodes/homes store media views net clients/log log config base)
 target_include_directories(test_ready PRIVATE ${CMAKE_BINARY_DIR}/include/nodes_main)
 weir_test(own_topics SOURCES test_topics.c ${CMAKE_SOURCE_DIR}/nodes/topics.c DEPS nodes/broker log config base PKGS libuv)
 target_include_directories(test_own_topics PRIVATE ${CMAKE_BINARY_DIR}/include/nodes_main)
