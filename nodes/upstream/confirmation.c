@@ -171,9 +171,10 @@ void confirmation_hold(struct confirmation *c, struct http_exchange *ex, int64_t
 }
 
 void confirmation_await(struct confirmation *c, struct http_exchange *ex, int64_t need_us,
-                        void (*ended)(void *data, struct http_exchange *ex, bool confirmed))
+                        void (*ended)(void *data, struct http_exchange *ex, bool confirmed),
+                        void *data)
 {
-    hold(c, &(struct held_request){.ex = ex, .ended = ended, .data = c->data}, need_us);
+    hold(c, &(struct held_request){.ex = ex, .ended = ended, .data = data}, need_us);
 }
 
 static void resume_with_handler(void *data, struct http_exchange *ex)

@@ -58,7 +58,8 @@ void confirmation_hold(struct confirmation *c, struct http_exchange *ex, int64_t
                        void (*resume)(void *data, struct http_exchange *ex));
 /* The same, but `ended` decides about a request without a confirmation too. */
 void confirmation_await(struct confirmation *c, struct http_exchange *ex, int64_t need_us,
-                        void (*ended)(void *data, struct http_exchange *ex, bool confirmed));
+                        void (*ended)(void *data, struct http_exchange *ex, bool confirmed),
+                        void *data);
 /* For the gate. False: the request is held, and continues when it is confirmed at `need_us`. */
 bool confirmation_admit(struct confirmation *c, struct http_exchange *ex, int64_t need_us);
 

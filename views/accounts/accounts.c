@@ -203,6 +203,7 @@ RECORD_ROW(account_fold_site_limits)
 RECORD_ROW(account_fold_restore_state)
 RECORD_ROW(account_fold_relay_add)
 RECORD_ROW(account_fold_relay_revoke)
+RECORD_ROW(account_fold_cache_purge)
 
 static const struct record_type types[] = {
     {WEIR__ACCOUNTS_RECORD__BODY_USER_CREATE, VIEW_RULES_1, fold_user_create_row},
@@ -227,6 +228,7 @@ static const struct record_type types[] = {
     {WEIR__ACCOUNTS_RECORD__BODY_RESTORE_STATE, VIEW_RULES_9, account_fold_restore_state_row},
     {WEIR__ACCOUNTS_RECORD__BODY_RELAY_ADD, VIEW_RULES_9, account_fold_relay_add_row},
     {WEIR__ACCOUNTS_RECORD__BODY_RELAY_REVOKE, VIEW_RULES_9, account_fold_relay_revoke_row},
+    {WEIR__ACCOUNTS_RECORD__BODY_CACHE_PURGE, VIEW_RULES_9, account_fold_cache_purge_row},
 };
 
 static const struct view_migration *const migrations[] = {

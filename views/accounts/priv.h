@@ -67,6 +67,7 @@ int account_fold_restore_state(struct account_fold *f, const Weir__RestoreState 
 
 /* --- relays.c --- */
 int account_fold_relay_add(struct account_fold *f, const Weir__RelayAdd *m);
+int account_fold_cache_purge(struct account_fold *f, const Weir__CachePurge *m);
 int account_fold_relay_revoke(struct account_fold *f, const Weir__RelayRevoke *m);
 
 /* --- tokens.c --- */

@@ -131,6 +131,12 @@ int account_fold_relay_revoke(struct account_fold *f, const Weir__RelayRevoke *m
     return rc == 0 ? change_count(f, -1) : rc;
 }
 
+int account_fold_cache_purge(struct account_fold *f, const Weir__CachePurge *m)
+{
+    bool is_wrong = m->channel[0] != '\0' && !name_valid(m->channel);
+    return is_wrong ? account_refuse(f, VERDICT_MALFORMED) : 0;
+}
+
 /* --- Queries --- */
 
 static int read_begin(struct views *views, struct fold_txn **ret_txn)

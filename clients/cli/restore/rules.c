@@ -473,6 +473,7 @@ static const struct {
     {VIEW_ACCOUNTS, "restore_state", undo},
     {VIEW_ACCOUNTS, "relay_add", undo},
     {VIEW_ACCOUNTS, "relay_revoke", keep},
+    {VIEW_ACCOUNTS, "cache_purge", undo},
 
     {VIEW_LIFECYCLE, "session_claim", session},
     {VIEW_LIFECYCLE, "transcode_assign", undo},

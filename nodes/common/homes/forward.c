@@ -48,7 +48,7 @@ static bool waits_for_views(const struct node *node, struct http_exchange *ex)
         confirmation_now_us(confirmation) - gained_us >= CONFIRMATION_WAIT_US) {
         return false;
     }
-    confirmation_await(confirmation, ex, gained_us, run_again);
+    confirmation_await(confirmation, ex, gained_us, run_again, NULL);
     return true;
 }
 

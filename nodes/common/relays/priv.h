@@ -40,6 +40,7 @@ struct relay_conn {
 struct purge {
     char channel[NAME_LEN_MAX + 1]; /* "": all */
     int64_t at_us;
+    int64_t offset; /* of a CachePurge record; else negative */
 };
 
 /* What another node has said about its links. */
@@ -72,6 +73,7 @@ struct node_relays {
     struct view_listener accounts, lifecycle, private;
     struct purge purges[PURGES_KEPT]; /* a ring */
     uint64_t n_purges;
+    struct purge_copies *copies;
     int64_t purges_known_us; /* the ring has all from then on */
 
     /* conn.c */
@@ -100,7 +102,9 @@ void rounds_request(void *relays);
 void rounds_stop(struct node_relays *relays);
 
 /* --- purges.c */
-void purges_start(struct node_relays *relays);
+/* Call purges_stop also after a failure. */
+int purges_start(struct node_relays *relays, struct error *err);
+void purges_tend(struct node_relays *relays);
 void purges_stop(struct node_relays *relays);
 /* Adds the recent ones to the head of LINK_WELCOME. False: out of memory. */
 bool purges_describe(const struct node_relays *relays, json_t *welcome);

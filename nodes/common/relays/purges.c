@@ -5,6 +5,8 @@
 #include <sys/param.h>
 
 #include "nodes/common/relays/priv.h"
+#include "nodes/common/relays/purge_copies.h"
+#include "nodes/homes/homes.h"
 #include "nodes/upstream/to_homes.h"
 #include "proto/lifecycle.pb-c.h"
 #include "views/accounts/private.h"
@@ -15,13 +17,14 @@
 #define KEEP_US ((int64_t)CONFIRMATION_LEASE_US * 3 / 2)
 
 /* `name` is a channel or a user, and ends at a dot. "": all. */
-static void purge(struct node_relays *r, const char *name)
+static void purge_at(struct node_relays *r, const char *name, int64_t offset)
 {
     struct purge *p = &r->purges[r->n_purges % PURGES_KEPT];
     if (r->n_purges++ >= PURGES_KEPT) {
         r->purges_known_us = p->at_us + 1;
     }
     p->at_us = relays_now_us(r);
+    p->offset = offset;
     (void)snprintf(p->channel, sizeof(p->channel), "%.*s", (int)strcspn(name, "."), name);
     if (!list_empty(&r->conns)) {
         conns_tell_all(r, LINK_PURGE, json_pack("{s:s}", "channel", p->channel));
@@ -29,6 +32,11 @@ static void purge(struct node_relays *r, const char *name)
     if (r->node->to_homes != NULL) {
         upstream_purge(r->node->to_homes, p->channel[0] != '\0' ? p->channel : NULL);
     }
+}
+
+static void purge(struct node_relays *r, const char *name)
+{
+    purge_at(r, name, -1);
 }
 
 bool purges_describe(const struct node_relays *r, json_t *welcome)
@@ -52,15 +60,34 @@ bool purges_describe(const struct node_relays *r, json_t *welcome)
 
 /* --- Records --- */
 
+/* A home waits for the copy too. Its relays would otherwise refill from a node that is confirmed,
+ * but does not know the purge yet. */
 static void on_lifecycle(void *data, const struct view_event *event)
 {
+    struct node_relays *r = data;
     const struct lifecycle_outcome *outcome = event->outcome;
     const Weir__LifecycleRecord *record = event->record;
     if (event->verdict == VERDICT_OK &&
         (outcome->removed || record->body_case == WEIR__LIFECYCLE_RECORD__BODY_CLIP_DELETE ||
          record->body_case == WEIR__LIFECYCLE_RECORD__BODY_BROADCAST_DELETE)) {
-        purge(data, record->channel);
+        if (homes_are_divided(r->node->homes)) {
+            purge_copies_add(r->copies, event, record->channel);
+        } else {
+            purge(r, record->channel);
+        }
     }
+}
+
+/* Only the first copy of a removal counts. */
+static void on_copy(struct node_relays *r, const Weir__CachePurge *copy)
+{
+    for (uint64_t i = 0; copy->channel[0] != '\0' && i < MIN(r->n_purges, PURGES_KEPT); i++) {
+        const struct purge *p = &r->purges[i];
+        if (p->offset == copy->offset && strcmp(p->channel, copy->channel) == 0) {
+            return;
+        }
+    }
+    purge_at(r, copy->channel, copy->offset);
 }
 
 static int purge_channel(void *data, const char *channel)
@@ -86,6 +113,8 @@ static void on_account(void *data, const struct view_event *event)
     if (record->body_case == WEIR__ACCOUNTS_RECORD__BODY_RELAY_ADD ||
         record->body_case == WEIR__ACCOUNTS_RECORD__BODY_RELAY_REVOKE) {
         reload_relays(r);
+    } else if (record->body_case == WEIR__ACCOUNTS_RECORD__BODY_CACHE_PURGE) {
+        on_copy(r, record->cache_purge);
     } else if (outcome->standing_changed && outcome->channel != NULL) {
         purge(r, outcome->channel);
     } else if (outcome->standing_changed && outcome->user != NULL) {
@@ -108,14 +137,25 @@ static void on_private(void *data, const struct view_event *event)
 
 static void on_skipped(void *data, enum view_topic topic, uint32_t partition)
 {
-    (void)partition;
-    purge(data, "");
+    struct node_relays *r = data;
+    if (topic == VIEW_LIFECYCLE && homes_are_divided(r->node->homes)) {
+        purge_copies_skip(r->copies, partition);
+        return;
+    }
+    purge(r, "");
     if (topic == VIEW_ACCOUNTS) {
-        reload_relays(data);
+        reload_relays(r);
     }
 }
 
-void purges_start(struct node_relays *r)
+void purges_tend(struct node_relays *r)
+{
+    if (homes_are_divided(r->node->homes)) {
+        purge_copies_tend(r->copies);
+    }
+}
+
+int purges_start(struct node_relays *r, struct error *err)
 {
     r->purges_known_us = relays_now_us(r);
     r->accounts = (struct view_listener){.data = r, .event = on_account, .skipped = on_skipped};
@@ -124,6 +164,7 @@ void purges_start(struct node_relays *r)
     views_listen(r->node->views, VIEW_ACCOUNTS, &r->accounts);
     views_listen(r->node->views, VIEW_LIFECYCLE, &r->lifecycle);
     views_listen(r->node->views, VIEW_PRIVATE, &r->private);
+    return purge_copies_new(r->node, &r->confirmation, &r->copies, err);
 }
 
 void purges_stop(struct node_relays *r)
@@ -131,4 +172,5 @@ void purges_stop(struct node_relays *r)
     views_unlisten(&r->accounts);
     views_unlisten(&r->lifecycle);
     views_unlisten(&r->private);
+    purge_copies_free(r->copies);
 }

@@ -10,6 +10,7 @@ static void on_tick(struct env_timer *timer)
     struct node_relays *r = timer->data;
     tokens_refresh(r);
     conns_check(r);
+    purges_tend(r);
     if (r->n > 0) {
         presence_poll(r);
         presence_update(r);
@@ -33,10 +34,12 @@ int relays_start(struct node *node, struct node_relays **ret_relays, struct erro
     list_init(&r->listeners);
     list_init(&r->conns);
     int rc = confirmation_init(&r->confirmation, node->env, rounds_request, r);
-    purges_start(r);
+    int purges_rc = purges_start(r, err);
     if (rc != 0 || env_timer_init(node->env, &r->tick) != 0 ||
         env_timer_init(node->env, &r->next_round) != 0) {
         rc = error_set(err, WEIR_ENOMEM, "relays: out of memory");
+    } else if (purges_rc != 0) {
+        rc = purges_rc;
     } else {
         rc = node_routes(node, routes, sizeof(routes) / sizeof(routes[0]), err);
     }

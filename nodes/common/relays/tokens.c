@@ -211,7 +211,7 @@ static bool admit_node(struct node_relays *r, struct http_exchange *ex)
     if (need_us <= r->confirmation.at_us) {
         return true;
     }
-    confirmation_await(&r->confirmation, ex, need_us, on_node_held);
+    confirmation_await(&r->confirmation, ex, need_us, on_node_held, NULL);
     return false;
 }
 

@@ -4,45 +4,39 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "nodes/common/homes/call.h"
 #include "nodes/common/relays/relays.h"
+#include "nodes/common/viewers/away.h"
 #include "nodes/common/viewers/viewers.h"
-#include "views/name.h"
+#include "nodes/homes/homes.h"
 
 struct viewer_reports {
     const struct node *node;
     struct relays_listener listener;
 };
 
-/* False: the key names no channel, or a broadcast that is not live. */
-static bool channel_of_key(const struct node *node, const char *key,
-                           char ret_name[NAME_LEN_MAX + 1])
+/* NULL: the key counts for nothing. */
+static json_t *count_key(const struct node *node, const char *key, const char *region,
+                         const json_t *hashes)
 {
-    size_t len = strcspn(key, "/");
-    (void)snprintf(ret_name, NAME_LEN_MAX + 1, "%.*s", (int)len, key);
-    if (len > NAME_LEN_MAX || !name_valid(ret_name)) {
-        return false;
+    struct viewer_figures figures;
+    if (!viewers_take_report(node->viewers, key, region, hashes, &figures)) {
+        return NULL;
     }
-    return key[len] == '\0' || viewers_is_live(node, ret_name, node_id_parse(key + len + 1));
+    return json_pack("[I, I]", (json_int_t)figures.all, (json_int_t)figures.in_region);
 }
+
+/* --- From relays --- */
 
 /* Returns the channels' figures. `region` is NULL for a process in front of this node. */
 static json_t *count_channels(const struct node *node, const char *region, json_t *channels)
 {
-    struct viewers *viewers = node->viewers;
     json_t *figures = json_object();
     const char *key = NULL;
     json_t *hashes = NULL;
     json_object_foreach(channels, key, hashes)
     {
-        char name[NAME_LEN_MAX + 1];
-        if (!channel_of_key(node, key, name)) {
-            continue;
-        }
-        viewers_add_report(viewers, name, region, hashes);
-        uint64_t all = viewers_count(viewers, name);
-        uint64_t near = region != NULL ? viewers_in_region(viewers, name, region) : all;
-        (void)json_object_set_new(figures, key,
-                                  json_pack("[I, I]", (json_int_t)all, (json_int_t)near));
+        (void)json_object_set_new(figures, key, count_key(node, key, region, hashes));
     }
     return figures;
 }
@@ -65,15 +59,71 @@ static void on_message(void *data, struct relay_conn *from, const struct link_me
     json_decref(answer);
 }
 
-struct viewer_reports *viewer_reports_new(const struct node *node)
+/* --- From nodes that are no homes of the channels --- */
+
+static json_t *count_groups(const struct node *node, json_t *groups)
+{
+    json_t *figures = json_object();
+    const char *name = NULL;
+    json_t *hashes = NULL;
+    json_object_foreach(groups, name, hashes)
+    {
+        char key[CONFIG_NAME_MAX];
+        size_t len = strcspn(name, "@");
+        const char *region = name[len] != '\0' ? name + len + 1 : NULL;
+        (void)snprintf(key, sizeof(key), "%.*s", (int)len, name);
+        (void)json_object_set_new(figures, name, count_key(node, key, region, hashes));
+    }
+    return figures;
+}
+
+static bool admit(void *data, struct http_exchange *ex)
+{
+    return node_authorised(((const struct viewer_reports *)data)->node, ex);
+}
+
+static void on_request(void *data, struct http_exchange *ex)
+{
+    const struct node *node = ((const struct viewer_reports *)data)->node;
+    uint64_t partition = 0;
+    size_t len = 0;
+    (void)http_query_number(ex, "partition", 10, homes_partitions(node->homes) - 1, &partition);
+    if (!home_admits(node, ex, (uint32_t)partition)) {
+        return;
+    }
+    const uint8_t *body = http_request_body(ex, &len);
+    json_t *groups = json_loadb((const char *)body, len, 0, NULL);
+    json_t *figures = count_groups(node, groups);
+    char *text = json_dumps(figures, JSON_COMPACT);
+    http_respond_json(ex, 200, text != NULL ? text : "{}");
+    free(text);
+    json_decref(figures);
+    json_decref(groups);
+}
+
+int viewer_reports_new(const struct node *node, struct viewer_reports **ret_reports,
+                       struct error *err)
 {
     struct viewer_reports *reports = calloc(1, sizeof(*reports));
-    if (reports != NULL) {
-        reports->node = node;
-        reports->listener = (struct relays_listener){.data = reports, .message = on_message};
-        relays_listen(node->relays, &reports->listener);
+    if (reports == NULL) {
+        return error_set(err, WEIR_ENOMEM, "viewers: out of memory");
     }
-    return reports;
+    const struct http_route route = {.method = "POST",
+                                     .path = AWAY_REPORT_PATH,
+                                     .body_max = AWAY_REPORT_MAX,
+                                     .handler = on_request,
+                                     .data = reports,
+                                     .admit = admit};
+    int rc = node_routes(node, &route, 1, err);
+    if (rc != 0) {
+        free(reports);
+        return rc;
+    }
+    reports->node = node;
+    reports->listener = (struct relays_listener){.data = reports, .message = on_message};
+    relays_listen(node->relays, &reports->listener);
+    *ret_reports = reports;
+    return 0;
 }
 
 void viewer_reports_free(struct viewer_reports *reports)

@@ -9,9 +9,12 @@
 
 #include "base/map.h"
 #include "base/metrics.h"
+#include "nodes/common/viewers/away.h"
+#include "nodes/common/viewers/peers.h"
 #include "nodes/common/viewers/person.h"
 #include "nodes/common/viewers/persons.h"
 #include "nodes/common/viewers/reports.h"
+#include "nodes/homes/homes.h"
 #include "nodes/upstream/audience.h"
 #include "nodes/upstream/ticket.h"
 #include "nodes/upstream/upstream.h"
@@ -20,11 +23,8 @@
 #include "views/accounts/accounts.h"
 #include "views/lifecycle/lifecycle.h"
 
-#define TURNS           3 /* polls after which a window of recent viewers ends */
-#define WRITE_TURN      6 /* polls between two records of a broadcast */
-#define PATH            "/internal/viewers"
-#define ANSWER_MAX      (32u << 20)
-#define TIMEOUT_MS      3000
+#define TURNS           3   /* polls after which a window of recent viewers ends */
+#define WRITE_TURN      6   /* polls between two records of a broadcast */
 #define SAMPLED_WINDOWS 3   /* two are counted, and a relay learns a count a little later */
 #define NO_REGION       "-" /* of a node's own relay processes */
 
@@ -48,20 +48,14 @@ struct channel {
     uint64_t written_now, written_peak, written_views;
 };
 
-struct poll {
-    struct viewers *viewers;
-    struct http_call *call;
-    uint32_t id;
-    bool answered;
-};
-
 struct viewers {
     struct node *node;
     struct env_timer timer;
     struct view_listener accounts, lifecycle;
     struct viewer_reports *reports; /* NULL: the node serves no relays */
     struct map channels;
-    struct poll polls[CONFIG_NODES_MAX];
+    struct viewer_peers peers;
+    struct away_viewers *away;
     unsigned turn;
     struct metric *served;
     uint64_t seed; /* the same on all nodes: from the cluster's secret */
@@ -200,15 +194,32 @@ bool viewers_is_viewer(const struct node *node, const struct http_exchange *ex)
                                   : !node_is_from_relay(node, ex);
 }
 
+static bool serves_key(const struct node *node, const char *key)
+{
+    char channel[NAME_LEN_MAX + 1];
+    if (!homes_are_divided(node->homes)) {
+        return true;
+    }
+    return viewers_channel_of_key(key, channel) && node_serves_channel(node, channel);
+}
+
 void viewers_see_person(const struct node *node, const char *name, uint64_t person)
 {
     if (node->upstream != NULL) {
         relay_audience_see(upstream_audience(node->upstream), name, person);
         return;
     }
-    struct channel *ch = node->viewers != NULL ? channel_get(node->viewers, name) : NULL;
+    struct viewers *v = node->viewers;
+    if (v == NULL) {
+        return;
+    }
+    if (!serves_key(node, name)) {
+        away_viewers_add(v->away, name, sketch_hash(v->seed, person));
+        return;
+    }
+    struct channel *ch = channel_get(v, name);
     if (ch != NULL) {
-        sketch_add(&ch->recent.here[0], sketch_hash(node->viewers->seed, person));
+        sketch_add(&ch->recent.here[0], sketch_hash(v->seed, person));
     }
 }
 
@@ -220,7 +231,7 @@ void viewers_see(const struct node *node, const char *name, struct http_exchange
     }
 }
 
-bool viewers_is_live(const struct node *node, const char *name, uint64_t broadcast)
+static bool is_live(const struct node *node, const char *name, uint64_t broadcast)
 {
     const struct lifecycle_channel *live = lifecycle_live(node->views, name);
     return live != NULL && live->broadcast.id == broadcast;
@@ -229,11 +240,11 @@ bool viewers_is_live(const struct node *node, const char *name, uint64_t broadca
 void viewers_see_recording(const struct node *node, const char *name, uint64_t broadcast,
                            struct http_exchange *ex)
 {
-    if (node->upstream != NULL) {
+    if (node->upstream != NULL || !serves_key(node, name)) {
         char key[CONFIG_NAME_MAX];
         (void)snprintf(key, sizeof(key), "%s/%016" PRIx64, name, broadcast);
         viewers_see(node, key, ex);
-    } else if (viewers_is_live(node, name, broadcast)) {
+    } else if (is_live(node, name, broadcast)) {
         viewers_see(node, name, ex);
     }
 }
@@ -243,8 +254,8 @@ uint64_t viewers_seed(const struct viewers *v)
     return v->seed;
 }
 
-void viewers_add_report(struct viewers *v, const char *name, const char *region_name,
-                        const json_t *hashes)
+static void add_report(struct viewers *v, const char *name, const char *region_name,
+                       const json_t *hashes)
 {
     struct channel *ch = json_array_size(hashes) > 0 ? channel_get(v, name) : NULL;
     if (ch == NULL) {
@@ -259,6 +270,9 @@ void viewers_add_report(struct viewers *v, const char *name, const char *region_
 
 uint64_t viewers_in_region(const struct viewers *v, const char *name, const char *region_name)
 {
+    if (!serves_key(v->node, name)) {
+        return away_viewers_figures(v->away, name, region_name).in_region;
+    }
     const struct channel *ch = find(v, name);
     const struct region *region = ch != NULL ? region_find(ch, region_name) : NULL;
     return region != NULL ? region->now : 0;
@@ -268,6 +282,28 @@ uint64_t viewers_count(const struct viewers *v, const char *name)
 {
     const struct channel *ch = find(v, name);
     return ch != NULL ? ch->now : 0;
+}
+
+bool viewers_take_report(struct viewers *v, const char *key, const char *region,
+                         const json_t *hashes, struct viewer_figures *ret_figures)
+{
+    char name[NAME_LEN_MAX + 1];
+    if (!viewers_channel_of_key(key, name)) {
+        return false;
+    }
+    if (!serves_key(v->node, name)) {
+        away_viewers_add_report(v->away, key, region, hashes);
+        *ret_figures = away_viewers_figures(v->away, key, region);
+        return true;
+    }
+    const char *broadcast = key + strlen(name);
+    if (broadcast[0] != '\0' && !is_live(v->node, name, node_id_parse(broadcast + 1))) {
+        return false;
+    }
+    add_report(v, name, region, hashes);
+    ret_figures->all = viewers_count(v, name);
+    ret_figures->in_region = region != NULL ? viewers_in_region(v, name, region) : ret_figures->all;
+    return true;
 }
 
 /* --- Exchange: {"CHANNEL": [hashes], "CHANNEL@REGION": [hashes]} --- */
@@ -317,7 +353,10 @@ static void on_request(void *data, struct http_exchange *ex)
     }
     MAP_FOREACH(it, &v->channels)
     {
-        put_channel(v, all, container_of(it, struct channel, link));
+        const struct channel *ch = container_of(it, struct channel, link);
+        if (viewer_peers_asks_for(v->node, ex, ch->name)) {
+            put_channel(v, all, ch);
+        }
     }
     char *text = json_dumps(all, JSON_COMPACT);
     json_decref(all);
@@ -341,10 +380,8 @@ static void count_own(const struct viewers *v)
 /* Once per poll, when every node has answered or failed. */
 static void count_all(struct viewers *v)
 {
-    for (unsigned i = 0; i < CONFIG_NODES_MAX; i++) {
-        if (v->polls[i].call != NULL) {
-            return;
-        }
+    if (v->peers.n_open > 0) {
+        return;
     }
     MAP_FOREACH(it, &v->channels)
     {
@@ -352,54 +389,24 @@ static void count_all(struct viewers *v)
     }
 }
 
-static void on_answer(void *data, int status, struct http_body *body)
+static void on_answer(void *data, const struct http_body *body)
 {
-    struct poll *p = data;
+    struct viewers *v = data;
     const char *name;
     json_t *list;
-    p->call = NULL;
-    p->answered = status == 200;
-    json_t *all = status == 200 ? json_loadb((const char *)body->data, body->len, 0, NULL) : NULL;
+    json_t *all = body != NULL ? json_loadb((const char *)body->data, body->len, 0, NULL) : NULL;
     json_object_foreach(all, name, list)
     {
-        struct persons *recent = recent_of_key(p->viewers, name);
+        struct persons *recent = recent_of_key(v, name);
         if (recent != NULL) {
             sketch_add_json(&recent->others, list);
         }
     }
     json_decref(all);
-    count_all(p->viewers);
-}
-
-static void ask_others(struct viewers *v)
-{
-    const struct config *config = v->node->config;
-    for (uint32_t i = 0; i < config->n_nodes; i++) {
-        const struct config_node *n = &config->nodes[i];
-        struct poll *p = &v->polls[i];
-        if (n->standing == CONFIG_NODE_GONE || n->id == v->node->self->id || p->call != NULL) {
-            continue;
-        }
-        const struct http_call_options options =
-            node_request(v->node, n, PATH, TIMEOUT_MS, ANSWER_MAX);
-        p->viewers = v;
-        p->id = n->id;
-        (void)http_call(v->node->http_client, &options, on_answer, p, &p->call, NULL);
-    }
+    count_all(v);
 }
 
 /* --- The broadcast's figures --- */
-
-/* True on the first node that runs: the others have the same figures. */
-static bool is_writer(const struct viewers *v)
-{
-    for (unsigned i = 0; i < CONFIG_NODES_MAX; i++) {
-        if (v->polls[i].answered && v->polls[i].id < v->node->self->id) {
-            return false;
-        }
-    }
-    return true;
-}
 
 static bool is_renamed(const struct viewers *v, const struct account_channel *a, uint64_t broadcast)
 {
@@ -440,8 +447,9 @@ static int write_chapter(void *data, const struct lifecycle_channel *live)
 {
     struct viewers *v = data;
     struct account_channel a;
-    if (live != NULL && accounts_channel(v->node->views, live->name, &a) == 0 &&
-        is_renamed(v, &a, live->broadcast.id) && is_writer(v) && views_current(v->node->views)) {
+    if (live != NULL && viewer_peers_is_first(&v->peers, live->name) &&
+        accounts_channel(v->node->views, live->name, &a) == 0 &&
+        is_renamed(v, &a, live->broadcast.id) && views_current(v->node->views)) {
         struct channel *ch = channel_get(v, live->name);
         if (ch != NULL) {
             write_info(v, ch);
@@ -470,7 +478,6 @@ static void on_event(void *data, const struct view_event *event)
 static void on_timer(struct env_timer *timer)
 {
     struct viewers *v = timer->data;
-    bool writer = is_writer(v);
     v->turn++;
     MAP_FOREACH(it, &v->channels)
     {
@@ -480,7 +487,7 @@ static void on_timer(struct env_timer *timer)
         if (over) {
             count(ch); /* since the last poll */
         }
-        if (writer && (over || v->turn % WRITE_TURN == 0)) {
+        if ((over || v->turn % WRITE_TURN == 0) && viewer_peers_is_first(&v->peers, ch->name)) {
             write_info(v, ch);
         }
         if (over) {
@@ -489,11 +496,11 @@ static void on_timer(struct env_timer *timer)
             end_window(ch);
         }
     }
-    if (writer) { /* what a node that died has left out */
-        (void)lifecycle_live_each(v->node->views, write_chapter, v);
-    }
+    /* What a node that died has left out. */
+    (void)lifecycle_live_each(v->node->views, write_chapter, v);
     count_own(v);
-    ask_others(v);
+    away_viewers_report(v->away);
+    viewer_peers_ask(&v->peers);
     count_all(v); /* there may be no other node */
     env_timer_start(timer, VIEWERS_POLL_US, on_timer);
 }
@@ -507,24 +514,24 @@ int viewers_new(struct node *node, struct viewers **ret_viewers, struct error *e
     }
     v->node = node;
     v->timer.data = v;
+    v->peers = (struct viewer_peers){.node = node, .answered = on_answer, .data = v};
+    v->away = away_viewers_new(node);
     v->seed = derive_seed(node->config->secret);
     v->served = metric_gauge("weir_edge_viewers", "",
                              "People who watch over this node and the relays that report to it.");
     const struct http_route route = {
-        .method = "GET", .path = PATH, .handler = on_request, .data = v};
+        .method = "GET", .path = VIEWER_PEERS_PATH, .handler = on_request, .data = v};
     v->accounts = v->lifecycle = (struct view_listener){.data = v, .event = on_event};
     views_listen(node->views, VIEW_ACCOUNTS, &v->accounts);
     views_listen(node->views, VIEW_LIFECYCLE, &v->lifecycle);
     *ret_viewers = v;
     node->viewers = v;
     env_timer_start(&v->timer, VIEWERS_POLL_US, on_timer);
-    if (node->relays != NULL) {
-        v->reports = viewer_reports_new(node);
-        if (v->reports == NULL) {
-            return error_set(err, WEIR_ENOMEM, "viewers: out of memory");
-        }
+    if (v->away == NULL) {
+        return error_set(err, WEIR_ENOMEM, "viewers: out of memory");
     }
-    return node_routes(node, &route, 1, err);
+    int rc = node->relays != NULL ? viewer_reports_new(node, &v->reports, err) : 0;
+    return rc != 0 ? rc : node_routes(node, &route, 1, err);
 }
 
 void viewers_free(struct viewers *v)
@@ -537,11 +544,8 @@ void viewers_free(struct viewers *v)
     views_unlisten(&v->accounts);
     views_unlisten(&v->lifecycle);
     env_timer_close(&v->timer);
-    for (unsigned i = 0; i < CONFIG_NODES_MAX; i++) {
-        if (v->polls[i].call != NULL) {
-            http_call_cancel(v->polls[i].call);
-        }
-    }
+    viewer_peers_close(&v->peers);
+    away_viewers_free(v->away);
     MAP_FOREACH(it, &v->channels)
     {
         channel_free(v, container_of(it, struct channel, link));

@@ -3,7 +3,8 @@
  *
  * Who requests live playlists is watching (person.h). Relays report their persons to a node
  * (reports.h). Nodes exchange theirs every VIEWERS_POLL_US as sketches (nodes/upstream/sketch.h),
- * and the first node that runs writes the broadcast's figures to the log. Loop thread. */
+ * and the first node that runs writes the broadcast's figures to the log. In a divided cluster
+ * only the homes of a channel do so, and other nodes report to them (away.h). Loop thread. */
 #ifndef NODES_COMMON_VIEWERS_VIEWERS_H
 #define NODES_COMMON_VIEWERS_VIEWERS_H
 
@@ -36,11 +37,12 @@ uint64_t viewers_in_region(const struct viewers *viewers, const char *channel, c
 
 /* --- For reports.c --- */
 
-bool viewers_is_live(const struct node *node, const char *channel, uint64_t broadcast);
 /* For sketch_hash. It does not reveal the cluster secret. */
 uint64_t viewers_seed(const struct viewers *viewers);
-/* Adds the hashes that a relay has reported. `region` may be NULL. */
-void viewers_add_report(struct viewers *viewers, const char *channel, const char *region,
-                        const json_t *hashes);
+/* Adds the hashes that a relay or a node has reported under a key (away.h). `region` may be NULL.
+ * False: the key names no channel, or a broadcast that is not live. */
+struct viewer_figures;
+bool viewers_take_report(struct viewers *viewers, const char *key, const char *region,
+                         const json_t *hashes, struct viewer_figures *ret_figures);
 
 #endif

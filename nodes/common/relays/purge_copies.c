@@ -1,0 +1,240 @@
+#include "nodes/common/relays/purge_copies.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/metrics.h"
+#include "nodes/common/homes/call.h"
+#include "nodes/upstream/confirmation.h"
+#include "views/accounts/relays.h"
+
+#define PATH       "/internal/purges"
+#define COPIES_MAX 4096
+#define ASK_MS     2000
+#define ANSWER_MAX 1024
+
+METRIC_STATIC_ARRAY(counter, copied, "weir_homes_purges_total",
+                    "Purges that this home has written for the other nodes.",
+                    [false] = "scope=\"channel\"", [true] = "scope=\"all\"");
+
+/* A record that is not stored yet. Its write can't be cancelled, so it can outlive its owner. */
+struct copy {
+    struct list link;
+    struct purge_copies *owner; /* NULL: it is freed */
+    struct view_submit submit;
+    bool is_writing;
+    char channel[NAME_LEN_MAX + 1]; /* "": all */
+    int64_t offset;
+};
+
+struct purge_copies {
+    const struct node *node;
+    struct confirmation *confirmation;
+    struct list copies;
+    unsigned n_copies;
+    /* By partition of `lifecycle`: all its removals so far are copied, or are among `copies`. */
+    bool is_covered[CONFIG_PARTITIONS_MAX];
+    struct home_call *question; /* NULL: none is open */
+    uint32_t asked_partition;
+    bool is_answer_void; /* records were left out after the question */
+};
+
+/* A home leaves out the history that it folds after its start. */
+static bool is_copying(const struct purge_copies *c, uint32_t partition)
+{
+    return node_serves(c->node, VIEW_LIFECYCLE, partition) &&
+           views_partition_caught_up(c->node->views, VIEW_LIFECYCLE, partition);
+}
+
+/* --- Writing --- */
+
+static void on_written(struct view_submit *submit, int status, enum verdict verdict)
+{
+    struct copy *copy = submit->data;
+    (void)verdict;
+    copy->is_writing = false;
+    if (copy->owner == NULL) {
+        free(copy);
+    } else if (status == 0) {
+        metric_add(copied[copy->channel[0] == '\0'], 1);
+        copy->owner->n_copies--;
+        list_remove(&copy->link);
+        free(copy);
+    }
+}
+
+static void copy_write(struct copy *copy)
+{
+    Weir__CachePurge m = WEIR__CACHE_PURGE__INIT;
+    m.channel = copy->channel;
+    m.offset = copy->offset;
+    copy->submit = (struct view_submit){.data = copy};
+    copy->is_writing =
+        views_submit_message(copy->owner->node->views, VIEW_ACCOUNTS, ACCOUNT_RELAYS_KEY, &m.base,
+                             &copy->submit, on_written) == 0;
+}
+
+static bool copy_start(struct purge_copies *c, const char *channel, int64_t offset)
+{
+    struct copy *copy = c->n_copies < COPIES_MAX ? malloc(sizeof(*copy)) : NULL;
+    if (copy == NULL) {
+        return false;
+    }
+    *copy = (struct copy){.owner = c, .offset = offset};
+    (void)snprintf(copy->channel, sizeof(copy->channel), "%s", channel);
+    list_push_back(&c->copies, &copy->link);
+    c->n_copies++;
+    copy_write(copy);
+    return true;
+}
+
+void purge_copies_skip(struct purge_copies *c, uint32_t partition)
+{
+    c->is_covered[partition] = false;
+    c->is_answer_void |= partition == c->asked_partition;
+}
+
+void purge_copies_add(struct purge_copies *c, const struct view_event *event, const char *channel)
+{
+    if (!is_copying(c, event->partition) || !copy_start(c, channel, event->offset)) {
+        purge_copies_skip(c, event->partition);
+    }
+}
+
+/* --- Answering a new home --- */
+
+static bool partition_of(struct http_exchange *ex, uint64_t *ret_partition)
+{
+    return http_query_number(ex, "partition", 10, CONFIG_PARTITIONS_MAX - 1, ret_partition) == 0;
+}
+
+static void refuse(struct http_exchange *ex)
+{
+    http_respond_text(ex, 503, "this node may lack purges of the partition");
+}
+
+static void answer(void *data, struct http_exchange *ex, bool is_confirmed)
+{
+    const struct purge_copies *c = data;
+    uint64_t partition = 0;
+    if (is_confirmed && partition_of(ex, &partition) && c->is_covered[partition] &&
+        is_copying(c, (uint32_t)partition) && c->n_copies == 0) {
+        http_respond(ex, 204, "", "", NULL);
+    } else {
+        refuse(ex);
+    }
+}
+
+/* It first folds all that the other home may have left out. */
+static void on_request(void *data, struct http_exchange *ex)
+{
+    struct purge_copies *c = data;
+    uint64_t partition = 0;
+    if (!node_authorised(c->node, ex)) {
+        return;
+    }
+    if (!partition_of(ex, &partition)) {
+        http_respond_text(ex, 400, "partition: a number was expected");
+    } else if (!c->is_covered[partition]) {
+        refuse(ex);
+    } else {
+        confirmation_await(c->confirmation, ex, confirmation_now_us(c->confirmation), answer, c);
+    }
+}
+
+/* --- Beginning as a home --- */
+
+static void purge_everything(struct purge_copies *c)
+{
+    if (!copy_start(c, "", 0)) {
+        return;
+    }
+    for (uint32_t p = 0; p < views_partitions(c->node->views, VIEW_LIFECYCLE); p++) {
+        c->is_covered[p] = is_copying(c, p);
+    }
+}
+
+static void ask_about_next(struct purge_copies *c);
+
+static void on_answer(void *data, int status, struct http_body *body)
+{
+    struct purge_copies *c = data;
+    (void)body;
+    c->question = NULL;
+    if (status != 204) {
+        purge_everything(c);
+    } else if (!c->is_answer_void) {
+        c->is_covered[c->asked_partition] = true;
+        ask_about_next(c);
+    }
+}
+
+static void ask_about_next(struct purge_copies *c)
+{
+    for (uint32_t p = 0; p < views_partitions(c->node->views, VIEW_LIFECYCLE); p++) {
+        if (!is_copying(c, p)) {
+            purge_copies_skip(c, p);
+        } else if (!c->is_covered[p] && c->question == NULL) {
+            char path[sizeof(PATH) + 24];
+            (void)snprintf(path, sizeof(path), PATH "?partition=%" PRIu32, p);
+            const struct home_request request = {
+                .partition = p, .path = path, .try_ms = ASK_MS, .response_max = ANSWER_MAX};
+            c->asked_partition = p;
+            c->is_answer_void = false;
+            (void)home_call(c->node, &request, on_answer, c, &c->question);
+        }
+    }
+}
+
+void purge_copies_tend(struct purge_copies *c)
+{
+    LIST_FOREACH(it, &c->copies)
+    {
+        struct copy *copy = list_entry(it, struct copy, link);
+        if (!copy->is_writing) {
+            copy_write(copy);
+        }
+    }
+    ask_about_next(c);
+}
+
+/* --- Start and stop --- */
+
+int purge_copies_new(const struct node *node, struct confirmation *confirmation,
+                     struct purge_copies **ret_copies, struct error *err)
+{
+    struct purge_copies *c = calloc(1, sizeof(*c));
+    if (c == NULL) {
+        return error_set(err, WEIR_ENOMEM, "purges: out of memory");
+    }
+    c->node = node;
+    c->confirmation = confirmation;
+    list_init(&c->copies);
+    const struct http_route route = {
+        .method = "GET", .path = PATH, .handler = on_request, .data = c};
+    int rc = node_routes(node, &route, 1, err);
+    if (rc != 0) {
+        free(c);
+        return rc;
+    }
+    *ret_copies = c;
+    return 0;
+}
+
+void purge_copies_free(struct purge_copies *c)
+{
+    if (c == NULL) {
+        return;
+    }
+    home_call_cancel(c->question);
+    while (!list_empty(&c->copies)) {
+        struct copy *copy = list_entry(list_pop(&c->copies), struct copy, link);
+        copy->owner = NULL;
+        if (!copy->is_writing) {
+            free(copy);
+        }
+    }
+    free(c);
+}
