@@ -48,6 +48,16 @@ groups:
         for: 2m
         labels: {severity: warning}
         annotations: {summary: "No node has a link to this relay."}
+      - alert: WeirHomesShort
+        expr: max by (job) (weir_homes_short) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations: {summary: "A partition has too few homes that are up."}
+      - alert: WeirHomesDown
+        expr: max by (job) (weir_homes_unserved) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations: {summary: "All homes of a partition are down, and so are its channels."}
       - alert: WeirReplicaFailed
         expr: weir_broker_replicas_failed > 0
         for: 1m

@@ -102,10 +102,11 @@ static int client_start(struct services *s, const struct step *step, struct erro
     const char *seeds[CONFIG_NODES_MAX];
     unsigned n = 0;
     (void)step;
-    /* This node's own broker first: consumers read from it. */
+    /* This node's own broker first: consumers read from it. Without one, the id decides. */
+    uint32_t first = node->self->no_log ? node->self->id : 0;
     for (unsigned pass = 0; pass < 2; pass++) {
         for (uint32_t i = 0; i < config->n_nodes; i++) {
-            const struct config_node *other = &config->nodes[i];
+            const struct config_node *other = &config->nodes[(first + i) % config->n_nodes];
             bool own = other->id == node->self->id && (config->roles & CONFIG_ROLE_LOG) != 0;
             if (own == (pass == 0) && !other->no_log) {
                 seeds[n] = address_write(addresses[n], other->broker.host, other->broker.port);

@@ -18,6 +18,7 @@
 #define INFLIGHT_BYTES_DEFAULT   (64u << 20)
 #define BATCH_BYTES_DEFAULT      (256u << 10)
 #define INFLIGHT_BATCHES_DEFAULT 4
+#define MANY_BACKOFF_MAX_US      1000000u
 #define NODE_DRAINING            2 /* MetaNodeState */
 
 static void dial(struct client_broker *b);
@@ -100,7 +101,8 @@ static void redial_later(struct client_broker *b)
     if (b->retired) {
         return;
     }
-    uint64_t pause_us = backoff(CLIENT_BACKOFF_MIN_US, b->failures++, CLIENT_BACKOFF_MAX_US);
+    uint64_t max_us = b->client->is_one_of_many ? MANY_BACKOFF_MAX_US : CLIENT_BACKOFF_MAX_US;
+    uint64_t pause_us = backoff(CLIENT_BACKOFF_MIN_US, b->failures++, max_us);
     env_timer_start(&b->redial, pause_us, on_redial);
 }
 
@@ -120,7 +122,9 @@ static void on_link_closed(void *data, struct broker_link *link, const struct er
     }
     redial_later(b);
     /* Requests that waited for this broker try another one. */
-    client_refresh(b->client);
+    if (!b->client->is_one_of_many) {
+        client_refresh(b->client);
+    }
     consumers_kick(b->client);
     offsets_kick(b->client);
     groups_kick(b->client);

@@ -19,3 +19,8 @@ int client_find_controller(struct weir_client *client, struct client_controller 
         .link = leader->link, .term = meta->partitions[0].term, .meta_offset = client->meta_offset};
     return 0;
 }
+
+void client_be_one_of_many(struct weir_client *client)
+{
+    client->is_one_of_many = true;
+}

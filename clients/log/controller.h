@@ -14,5 +14,8 @@ struct client_controller {
 /* The leader of `meta`. WEIR_EUNAVAILABLE: not known or not connected now. WEIR_ENOTFOUND: the
  * cluster has no such topic. */
 int client_find_controller(struct weir_client *client, struct client_controller *ret_controller);
+/* For thousands of clients of the same brokers. A broker that is down is dialled once a second
+ * instead of ten times, and its loss causes no requests for metadata: the others push it. */
+void client_be_one_of_many(struct weir_client *client);
 
 #endif

@@ -269,6 +269,12 @@ static int put_placements(struct meta_writer *m, const struct config_topic *t, u
     return rc;
 }
 
+static int put_homes_record(void *data, const struct cluster_record *record)
+{
+    (void)record; /* the writer's own */
+    return put_record(data, NULL);
+}
+
 static int put_cluster(struct meta_writer *m, const struct config *config, uint64_t id,
                        struct error *err)
 {
@@ -306,6 +312,10 @@ static int write_meta(struct founding *f, const struct founding_cluster *former,
     rc = rc == 0 ? founding_partition(f, CONFIG_TOPIC_META, 0, former->meta_offset, &m->log, err)
                  : rc;
     rc = rc == 0 ? put_cluster(m, &f->config, id, err) : rc;
+    if (rc == 0) {
+        rc = cluster_each_homes_record(former->homes, &m->record, put_homes_record, m);
+        rc = rc == 0 ? 0 : error_set(err, rc, "the homes can't be written: %s", error_name(rc));
+    }
     if (rc == 0) {
         rc = log_writer_finish(m->log, err);
     } else {

@@ -24,6 +24,7 @@
 #define FOUNDING_PARTITIONS_MAX 1024 /* of a topic */
 
 struct founding;
+struct home_table;
 
 struct founding_options {
     /* Keeps the finished partitions of an interrupted founding of the same node. */
@@ -63,6 +64,8 @@ struct founding_cluster {
     uint64_t id;       /* its nodes stop when they meet the new cluster; 0: leave them alone */
     uint32_t replicas; /* 0: log.replicas */
     struct log_offset meta_offset; /* of the first record in `meta` */
+    /* Borrowed. NULL: the new cluster is not divided at first. */
+    const struct home_table *homes;
 };
 /* Writes `meta`, and commits. Partitions that were not written, and topics that only the
  * configuration has, are empty. */

@@ -3,10 +3,12 @@
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/env_loop.h"
 #include "nodes/broker/cluster/file.h"
 #include "nodes/founding/folder.h"
+#include "nodes/homes/table.h"
 
 static_assert(MEMBERS_REMOVED_MAX >= CLUSTER_NODES_MAX, "all nodes fit");
 
@@ -32,6 +34,18 @@ static bool is_at_its_address(const struct config_node *line, const struct clust
            strcmp(stored->node.peer.host, line->peer.host) == 0;
 }
 
+static uint32_t highest_id(const struct cluster *cluster)
+{
+    const struct home_table *homes = cluster->homes;
+    uint32_t id = cluster->nodes[cluster->n_nodes - 1].node.id;
+    for (uint32_t slot = 0; homes != NULL && slot < homes->n_slots; slot++) {
+        if (homes->fronts[slot] != NULL) {
+            id = MAX(id, homes->fronts[slot]->front.node.id);
+        }
+    }
+    return id;
+}
+
 bool members_read(const struct config *config, struct members *ret_members)
 {
     struct cluster *cluster = calloc(1, sizeof(*cluster));
@@ -41,7 +55,7 @@ bool members_read(const struct config *config, struct members *ret_members)
     bool is_known = load(config, cluster) && is_at_its_address(config_self(config), cluster);
     if (is_known) {
         ret_members->n = ret_members->n_removed = 0;
-        ret_members->highest_id = cluster->nodes[cluster->n_nodes - 1].node.id;
+        ret_members->highest_id = highest_id(cluster);
     }
     for (unsigned i = 0; is_known && i < cluster->n_nodes; i++) {
         if (cluster->nodes[i].state == CLUSTER_REMOVED) {

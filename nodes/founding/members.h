@@ -12,7 +12,7 @@ struct members {
     unsigned n;
     uint32_t removed_ids[MEMBERS_REMOVED_MAX];
     unsigned n_removed;
-    uint32_t highest_id; /* removed nodes included */
+    uint32_t highest_id; /* removed nodes and front nodes included */
 };
 
 /* False: the folder has no readable list, or lists this node at another address. It may then be a

@@ -9,6 +9,7 @@
 #include "log/dump.h"
 #include "nodes/broker/cluster/file.h"
 #include "nodes/founding/folder.h"
+#include "nodes/homes/table.h"
 
 static const char *replica_path(const char *folder, const char *topic, uint32_t partition,
                                 char path[FOLDER_PATH_SIZE])
@@ -100,13 +101,17 @@ static int add_topic(struct survivors *s, const char *name, uint32_t partitions,
     return 0;
 }
 
-static int take_cluster(struct survivors *s, const struct cluster *c, struct error *err)
+static int take_cluster(struct survivors *s, struct cluster *c, struct error *err)
 {
     int rc = 0;
+    home_table_free(s->homes);
+    s->homes = c->homes;
+    c->homes = NULL;
     s->cluster = (struct founding_cluster){.id = c->id,
                                            .trims = c->trims,
                                            .replicas = c->replicas,
-                                           .meta_offset = LOG_OFFSET(c->next)};
+                                           .meta_offset = LOG_OFFSET(c->next),
+                                           .homes = s->homes};
     s->former_id = c->former_id;
     s->n_members = 0;
     s->n_topics = 0;
@@ -306,6 +311,8 @@ int survivors_scan(struct survivors *s, struct error *err)
 
 void survivors_close(struct survivors *s)
 {
+    home_table_free(s->homes);
+    s->cluster.homes = s->homes = NULL;
     free(s->partitions);
     s->partitions = NULL;
     s->n_partitions = 0;

@@ -32,6 +32,7 @@ struct survivors {
 
     /* From survivors_identify: */
     struct founding_cluster cluster; /* id 0: unknown */
+    struct home_table *homes;        /* that of `cluster` */
     uint64_t former_id;              /* of the cluster that it has replaced itself */
     struct config_node members[CONFIG_NODES_MAX];
     unsigned n_members;

@@ -116,6 +116,9 @@ void homes_changed(struct homes *h)
         h->left_ns = env_now_ns(h->env);
     }
     h->n_places = n_places;
+    if (homes_are_divided(h) && h->self.front.node.no_log) {
+        client_be_one_of_many(h->client);
+    }
     count_partitions(h);
     count_fronts(h);
     notify(h);

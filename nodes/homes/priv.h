@@ -44,6 +44,7 @@ struct homes {
     struct client_controller asked;
     uint64_t asked_ns, due_ns;
     char refusal[ERROR_TEXT_MAX]; /* the controller's last one; "": none */
+    bool has_logged_outside;
 
     /* stored.c */
     struct homes_saving *saving; /* NULL: no write runs */

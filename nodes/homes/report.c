@@ -3,7 +3,6 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "base/crc32c.h"
 #include "base/logging.h"
 #include "nodes/homes/priv.h"
 #include "nodes/homes/wire.h"
@@ -73,7 +72,7 @@ static void take_down(struct homes *h, const Weir__HomesReply *m)
             front->front.is_live = false;
         }
     }
-    h->down_checksum = m->n_down > 0 ? crc32c(0, m->down, m->n_down * sizeof(m->down[0])) : 0;
+    h->down_checksum = home_down_checksum(m->down, m->n_down);
     homes_changed(h);
 }
 
@@ -91,6 +90,11 @@ static void take_reply(struct homes *h, const struct frame *reply)
         return;
     }
     report_after(h, m->report_ms);
+    if (m->undivided[0] != '\0' && !h->has_logged_outside) {
+        h->has_logged_outside = true;
+        log_warn("front_outside", "reason=\"%s, so this node needs `weir cluster add`\"",
+                 m->undivided);
+    }
     if (m->changes != NULL && !m->is_pending) {
         take_changes(h, m->changes);
     }
@@ -138,16 +142,11 @@ static void put_readiness(const struct homes *h, struct bytes *out)
             !home_partition_moves(partition)) {
             continue;
         }
-        Weir__HomesRequest one = WEIR__HOMES_REQUEST__INIT;
-        Weir__HomesReady ready = WEIR__HOMES_READY__INIT;
-        ready.index = i;
-        ready.epoch = partition->epoch;
+        uint32_t duties = 0;
         for (unsigned duty = 0; duty < HOME_DUTIES; duty++) {
-            ready.duties |= (uint32_t)(h->ready_epochs[i][duty] == partition->epoch) << duty;
+            duties |= (uint32_t)(h->ready_epochs[i][duty] == partition->epoch) << duty;
         }
-        one.ready = (Weir__HomesReady *[]){&ready};
-        one.n_ready = 1;
-        message_pack(out, &one.base);
+        home_ready_put(partition, duties, out);
     }
 }
 

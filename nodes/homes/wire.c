@@ -176,6 +176,25 @@ int home_changes_apply(struct home_table *table, const Weir__HomesChanges *m)
     return rc;
 }
 
+/* --- Reports --- */
+
+void home_ready_put(const struct home_partition *partition, uint32_t duties, struct bytes *out)
+{
+    Weir__HomesRequest one = WEIR__HOMES_REQUEST__INIT;
+    Weir__HomesReady ready = WEIR__HOMES_READY__INIT;
+    ready.index = partition->index;
+    ready.epoch = partition->epoch;
+    ready.duties = duties;
+    one.ready = (Weir__HomesReady *[]){&ready};
+    one.n_ready = 1;
+    message_pack(out, &one.base);
+}
+
+uint32_t home_down_checksum(const uint32_t *ids, size_t n)
+{
+    return n > 0 ? crc32c(0, ids, n * sizeof(ids[0])) : 0;
+}
+
 /* --- The file --- */
 
 void home_file_encode(const struct home_table *table, uint64_t cluster_id, struct bytes *out)

@@ -45,6 +45,11 @@ void home_changes_put(const struct home_table *table, uint64_t cluster_id, uint6
 /* After a failure, some records may be applied, and the table's version is 0. */
 int home_changes_apply(struct home_table *table, const Weir__HomesChanges *m);
 
+/* Appends a partition's HomesReady to a packed HomesRequest. Errors stick. */
+void home_ready_put(const struct home_partition *partition, uint32_t duties, struct bytes *out);
+/* Of the ids in HomesReply.down; 0 for none. */
+uint32_t home_down_checksum(const uint32_t *ids, size_t n);
+
 /* Appends; errors stick. */
 void home_file_encode(const struct home_table *table, uint64_t cluster_id, struct bytes *out);
 /* WEIR_ECORRUPT, WEIR_EVERSION, WEIR_ENOMEM: the table is empty. */

@@ -1,8 +1,8 @@
 # The real broker and the real client on simulated machines (docs/internals/testing.md).
 set(sim_sources main.c world.c env.c disk.c disk_ops.c net.c cluster.c workload.c nemesis.c check.c
-  operator.c compaction.c members.c check_groups.c clone.c trim.c)
+  operator.c compaction.c members.c check_groups.c clone.c trim.c homes.c)
 add_executable(sim ${sim_sources})
-target_link_libraries(sim PRIVATE weir_flags weir_nodes_broker weir_clients_log weir_consensus
+target_link_libraries(sim PRIVATE weir_flags weir_nodes_broker weir_nodes_homes weir_clients_log weir_consensus
   weir_log weir_proto weir_config weir_base PkgConfig::raft)
 
 # The same, with faults and guards that can be switched. All sources with such switches are compiled
@@ -18,6 +18,8 @@ foreach(layer base config log consensus clients_log nodes_broker)
   endforeach()
   target_include_directories(sim_faults PRIVATE ${CMAKE_BINARY_DIR}/include/${layer})
 endforeach()
+target_sources(sim_faults PRIVATE ${PROJECT_SOURCE_DIR}/nodes/homes/table.c ${PROJECT_SOURCE_DIR}/nodes/homes/wire.c)
+target_include_directories(sim_faults PRIVATE ${CMAKE_BINARY_DIR}/include/nodes_homes)
 target_compile_definitions(sim_faults PRIVATE WEIR_FAULTS WEIR_RAFT_FAULTS)
 target_link_libraries(sim_faults PRIVATE weir_flags weir_proto PkgConfig::raft PkgConfig::libsodium
   PkgConfig::libuv Threads::Threads)
@@ -27,6 +29,7 @@ add_test(NAME sim COMMAND sim --seeds 1..12)
 add_test(NAME sim_small_limits COMMAND sim_faults --seeds 1..10)
 add_test(NAME sim_clone COMMAND sim --seeds 1..3 --clone)
 add_test(NAME sim_trim COMMAND sim --seeds 1..4 --trim)
+add_test(NAME sim_homes COMMAND sim --seed 1 --fronts 100)
 add_test(NAME sim_same_seed_same_trace COMMAND sim --seeds 41..42 --twice)
 
 # The simulator must find every fault that is switched on. The first violation ends the test, so

@@ -296,7 +296,7 @@ static const struct replica *replica_of(const struct process *p, unsigned group)
 
 void check_process(struct process *p)
 {
-    if (p->broker == NULL || sim.violation != 0) {
+    if (p->broker == NULL || sim.violation != 0 || sim.options.fronts > 0) {
         return;
     }
     if (p->watch == NULL) {

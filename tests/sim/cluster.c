@@ -97,6 +97,19 @@ static void network_init(unsigned n)
     }
 }
 
+void machines_init(void)
+{
+    network_init(sim.n_nodes + sim.n_clients);
+    for (unsigned i = 1; i <= sim.n_nodes + sim.n_clients; i++) {
+        struct machine *m = &sim.machines[i];
+        m->id = i;
+        m->client = i > sim.n_nodes;
+        m->offset_ns = sim_between(1, 1000000) * SIM_MS;
+        (void)snprintf(m->host, sizeof(m->host), "10.0.0.%u", i);
+        disk_init(&m->disk, DISK_BYTES);
+    }
+}
+
 void cluster_init(void)
 {
     unsigned heartbeat_ms = (unsigned)sim_between(20, 60);
@@ -123,15 +136,7 @@ void cluster_init(void)
     /* Without a random number, so that older seeds keep their runs. */
     sim.n_shards = sim.options.shards != 0 ? sim.options.shards : 1 + (sim.seed % 4 == 3);
     unsigned replicas = sim_one_in(2) ? sim.n_founders : 3;
-    network_init(sim.n_nodes + sim.n_clients);
-    for (unsigned i = 1; i <= sim.n_nodes + sim.n_clients; i++) {
-        struct machine *m = &sim.machines[i];
-        m->id = i;
-        m->client = i > sim.n_nodes;
-        m->offset_ns = sim_between(1, 1000000) * SIM_MS;
-        (void)snprintf(m->host, sizeof(m->host), "10.0.0.%u", i);
-        disk_init(&m->disk, DISK_BYTES);
-    }
+    machines_init();
     for (unsigned i = 1; i <= sim.n_nodes; i++) {
         configure(i, n_topics, replicas, heartbeat_ms, election_ms);
     }

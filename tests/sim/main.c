@@ -72,9 +72,8 @@ static void run_heal(void)
                 missing != NULL ? missing : why);
 }
 
-static void run(const struct sim_options *options, struct report *ret_report)
+static void run_faults(const struct sim_options *options)
 {
-    sim_init(options);
     cluster_init();
     check_init();
     nemesis_init();
@@ -92,6 +91,16 @@ static void run(const struct sim_options *options, struct report *ret_report)
     }
     if (sim.violation == 0) {
         run_heal();
+    }
+}
+
+static void run(const struct sim_options *options, struct report *ret_report)
+{
+    sim_init(options);
+    if (options->fronts > 0) {
+        homes_run();
+    } else {
+        run_faults(options);
     }
     *ret_report = (struct report){
         .trace = sim.trace,
@@ -175,6 +184,9 @@ static void say_options(const struct sim_options *o)
     }
     if (o->clone) {
         printf(" --clone");
+    }
+    if (o->fronts != 0) {
+        printf(" --fronts %u", o->fronts);
     }
     if (o->seconds != 0) {
         printf(" --trouble %u", o->seconds);
@@ -260,6 +272,7 @@ static void usage(void)
                     "  --named          all clients share one producer name\n"
                     "  --trim           one topic is trimmed on request, like those of the views\n"
                     "  --clone          a second process starts from a copy of a node's disk\n"
+                    "  --fronts N       N front nodes, 8 to 4096, lose one of four zones\n"
                     "  --trouble S      simulated seconds with faults; default: by seed\n"
                     "  --without BITS   disable faults (enum sim_fault in tests/sim/sim.h)\n"
                     "  --twice          run every seed twice and compare the traces\n"
@@ -366,6 +379,12 @@ static void take_option(struct options *o, int c)
     case 'c':
         o->run.clone = true;
         break;
+    case 'H':
+        o->run.fronts = (unsigned)whole_number(optarg);
+        if (o->run.fronts < 8 || o->run.fronts > 4096) {
+            usage();
+        }
+        break;
     case 't':
         o->run.seconds = (unsigned)whole_number(optarg);
         break;
@@ -402,6 +421,7 @@ static void parse(int argc, char **argv, struct options *o)
         {"named", no_argument, NULL, 'N'},
         {"trim", no_argument, NULL, 'T'},
         {"clone", no_argument, NULL, 'c'},
+        {"fronts", required_argument, NULL, 'H'},
         {"trouble", required_argument, NULL, 't'},
         {"without", required_argument, NULL, 'w'},
         {"twice", no_argument, NULL, '2'},

@@ -157,6 +157,7 @@ struct sim_options {
     bool named;       /* all clients share one producer name; else, in half of the seeds, some do */
     bool clone;
     bool trim;
+    unsigned fronts; /* not 0: the run of homes.c, with so many front nodes */
     bool verbose;
 };
 
@@ -260,6 +261,8 @@ uint64_t machine_now_ns(const struct machine *m);
 
 /* cluster.c */
 void cluster_init(void);
+/* Machines and their network, for sim.n_nodes and sim.n_clients. */
+void machines_init(void);
 /* The process's shard that has the group; NULL: none is open. */
 struct broker *process_shard(const struct process *p, unsigned group);
 void node_boot(struct machine *m);
@@ -300,6 +303,9 @@ const char *trim_missing(void);
 #define SIM_CLONE_SECONDS 22
 void clone_init(void);
 void clone_check_end(void);
+
+/* homes.c: a whole run, instead of the workload and the nemesis. */
+void homes_run(void);
 
 /* compaction.c */
 struct group;

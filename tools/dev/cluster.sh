@@ -128,6 +128,7 @@ write_configs() {
             echo "log.segment_mib = 8"
             # One to try things on: build/weir log produce bench
             echo "log.topic = bench partitions=16"
+            echo "homes.divide = yes"
             echo "accounts.signup = open"
             echo "listen.irc = 127.0.0.1:$(port IRC "$n")"
             echo "media.ladder = 360p30 160p30 audio"
@@ -212,8 +213,8 @@ write_up_json() {
         nodes+=("$(printf '{"name":"%s","pid":%s,"http":"http://127.0.0.1:%s","https":"https://127.0.0.1:%s","rtmp":"rtmp://127.0.0.1:%s/live","srt":"srt://127.0.0.1:%s","broker":"127.0.0.1:%s"}' \
             "$n" "$(pid_of "$n")" "$(port HTTP "$n")" "$(port HTTPS "$n")" "$(port RTMP "$n")" "$(port RTMP "$n")" "$(port BROKER "$n")")")
     done
-    (umask 077 && printf '{"nodes":[%s],"relays":[%s],"demo":{"channel":"%s","stream_key":"%s","user":"%s","token":"%s","password":"%s"}}\n' \
-        "$(IFS=,; echo "${nodes[*]}")" "$(relays_json)" $DEMO_CHANNEL "$KEY" $DEMO_USER "$TOKEN" "$PASSWORD" >$UP_JSON)
+    (umask 077 && printf '{"nodes":[%s],"fronts":[%s],"relays":[%s],"demo":{"channel":"%s","stream_key":"%s","user":"%s","token":"%s","password":"%s"}}\n' \
+        "$(IFS=,; echo "${nodes[*]}")" "$(fronts_json)" "$(relays_json)" $DEMO_CHANNEL "$KEY" $DEMO_USER "$TOKEN" "$PASSWORD" >$UP_JSON)
 }
 
 print_addresses() {
@@ -221,10 +222,13 @@ print_addresses() {
     . "$UP/demo$SET"
     local n
     echo
-    echo "Weir is up: three nodes, one cluster."
+    echo "Weir is up: $(nodes_in_words) nodes, one cluster."
     echo
     for n in $NODES; do
         echo "  page on $n    http://127.0.0.1:$(port HTTP "$n")/   (watch: /$DEMO_CHANNEL)"
+    done
+    for n in $(front_names); do
+        echo "  page on $n    $(front_url "$n")/   (a front node)"
     done
     for n in $(relay_names); do
         echo "  relay $n      $(relay_url "$n")/   (IRC: $(relay_option "$n" listen.irc))"

@@ -5,9 +5,10 @@ cd "$(dirname "$(readlink -f "$0")")/../.."
 . tools/dev/common.sh
 . tools/dev/cluster.sh
 . tools/dev/relays.sh
+. tools/dev/fronts.sh
 
 stopped=0
-for what in demo-stream $(relay_names) $NODES; do
+for what in demo-stream $(relay_names) $(front_names) $NODES; do
     if runs "$what"; then
         stop "$what"
         stopped=$((stopped + 1))

@@ -325,6 +325,10 @@ static void describe_homes_left(const struct change_args *a, const struct cluste
     const char *name = a->change.name;
     const struct home_front *front = home_table_named(homes->table, name);
     text[0] = '\0';
+    if (a->change.action == WEIR__CLUSTER_CHANGE__ACTION__BALANCE && homes->reply->n_down > 0) {
+        (void)snprintf(text, size, "%zu front nodes are down", homes->reply->n_down);
+        return;
+    }
     if (a->change.action != WEIR__CLUSTER_CHANGE__ACTION__DRAIN) {
         (void)snprintf(text, size, "%s", homes->reply->is_settled ? "" : "homes are moving");
         return;

@@ -1,6 +1,10 @@
 #include "clients/cli/cluster/homes.h"
 
-#define POLL_MS 300
+#include <string.h>
+#include <unistd.h>
+
+#define POLL_MS    300
+#define JOIN_POLLS 200
 
 struct question {
     struct ask *ask;
@@ -107,6 +111,33 @@ enum cli_exit cluster_homes_fetch(const struct cli_cluster *cluster,
         }
     }
     return cli_fail(CLI_UNAVAILABLE, "topic meta has no leader now");
+}
+
+enum cli_exit cluster_homes_await_front(const struct cli_cluster *cluster,
+                                        const struct config_node *node, bool *ret_is_taken)
+{
+    for (unsigned poll = 1;; poll++) {
+        struct cluster_homes homes = {0};
+        enum cli_exit rv = cluster_homes_fetch(cluster, &homes);
+        const struct home_front *by_id = home_table_front(homes.table, node->id);
+        const struct home_front *by_name = home_table_named(homes.table, node->name);
+        bool is_listed = by_id != NULL || by_name != NULL;
+        if (by_id != by_name ||
+            (is_listed && (by_id->front.node.http.port != node->http.port ||
+                           strcmp(by_id->front.node.http.host, node->http.host) != 0))) {
+            *ret_is_taken = true;
+            rv = cli_fail(CLI_FAILED, "another front node has this node's name or id");
+        } else if (rv == CLI_OK && !is_listed && poll == JOIN_POLLS) {
+            const char *why = homes.reply != NULL ? homes.reply->undivided : "it is too old";
+            rv = cli_fail(CLI_UNAVAILABLE, "the controller has not accepted the node: %s",
+                          why[0] != '\0' ? why : "see the node's log");
+        }
+        cluster_homes_close(&homes);
+        if (rv != CLI_OK || is_listed) {
+            return rv;
+        }
+        (void)usleep(POLL_MS * 1000);
+    }
 }
 
 void cluster_homes_close(struct cluster_homes *homes)

@@ -17,6 +17,10 @@ int cluster_homes_ask(struct ask *a, struct cluster_homes *ret_homes);
 /* Connects, and waits for a controller. Prints its errors. */
 enum cli_exit cluster_homes_fetch(const struct cli_cluster *cluster,
                                   struct cluster_homes *ret_homes);
+/* Waits until the controller lists the running front node. Sets *ret_is_taken if another node has
+ * its name or id. Prints its errors. */
+enum cli_exit cluster_homes_await_front(const struct cli_cluster *cluster,
+                                        const struct config_node *node, bool *ret_is_taken);
 /* Also for a zeroed one. */
 void cluster_homes_close(struct cluster_homes *homes);
 

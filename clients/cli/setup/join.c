@@ -9,6 +9,7 @@
 
 #include "clients/cli/admin.h"
 #include "clients/cli/cluster/cluster.h"
+#include "clients/cli/cluster/homes.h"
 #include "clients/cli/setup/bundle.h"
 #include "clients/cli/setup/fetch.h"
 #include "clients/cli/setup/files.h"
@@ -16,12 +17,21 @@
 #include "clients/cli/setup/service.h"
 
 #define NODES_TO_LOSE_ONE 3
+#define FRONT_ROLES       "ingest transcode edge chat api"
+
+enum { KEY_FRONT = 0x1000 };
+
+static const struct argp_option options[] = {
+    {"front", KEY_FRONT, 0, 0, "Set up a front node: it has no copy of the log", 0},
+    {0},
+};
 
 struct join {
     struct machine machine;
     struct config_address inviter;
     char token_text[2 * JOIN_TOKEN_TEXT_SIZE]; /* its pieces, if a line break has split it */
     struct join_token token;
+    bool is_front;
     bool is_repeated;      /* a failed attempt has written a configuration */
     struct config earlier; /* that one */
     json_t *bundle;
@@ -36,6 +46,9 @@ static error_t parse(int key, char *arg, struct argp_state *state)
     switch (key) {
     case ARGP_KEY_INIT:
         state->child_inputs[0] = &j->machine;
+        return 0;
+    case KEY_FRONT:
+        j->is_front = true;
         return 0;
     case ARGP_KEY_ARG:
         if (state->arg_num > 0) {
@@ -101,7 +114,7 @@ static const struct config_node *replaced_member(const struct join *j, uint16_t 
 {
     const struct machine *m = &j->machine;
     uint16_t port = m->ports.peer.port != 0 ? m->ports.peer.port : peer_port;
-    for (uint32_t i = 0; i < j->site.n_nodes; i++) {
+    for (uint32_t i = 0; i < j->site.n_nodes && !j->is_front; i++) {
         const struct config_node *node = &j->site.nodes[i];
         if (node->peer.port == port && strcmp(node->peer.host, m->host.host) == 0) {
             return node;
@@ -128,7 +141,7 @@ static int compose(struct join *j, struct error *err)
 {
     struct machine *m = &j->machine;
     struct draft *d = &j->draft;
-    struct config_node node = {0};
+    struct config_node node = {.no_log = j->is_front};
     int rc = bundle_members(j->bundle, &j->site, err);
     if (rc != 0) {
         return rc;
@@ -143,11 +156,15 @@ static int compose(struct join *j, struct error *err)
         node.rtmps.port = 0; /* the certificate is for the site's name, which site.rtmps offers */
     }
     draft_put(d, "cluster.join", "yes");
+    if (j->is_front) {
+        draft_put(d, "node.roles", FRONT_ROLES);
+    }
     draft_write_node(&d->text, &node);
     bytes_printf(&d->text, "\n# The nodes to contact first\n");
-    for (uint32_t i = 0; i < j->site.n_nodes; i++) {
+    for (uint32_t i = 0, n_lines = 1; i < j->site.n_nodes && n_lines < CONFIG_NODES_MAX; i++) {
         if (j->site.nodes[i].id != node.id) {
             draft_write_node(&d->text, &j->site.nodes[i]);
+            n_lines++;
         }
     }
     bytes_printf(&d->text, "\n# The same on all nodes\n");
@@ -161,6 +178,10 @@ static enum cli_exit write_files(struct join *j)
     struct error err = {0};
     if (compose(j, &err) != 0) {
         return cli_fail(CLI_FAILED, "%s", err.text);
+    }
+    if (j->is_front && j->draft.config.homes_divide == 0) {
+        return cli_fail(CLI_FAILED, "--front: the site has homes.divide = no; set it to yes on its "
+                                    "nodes, restart them, and invite again");
     }
     if (j->is_repeated && strcmp(j->earlier.secret, j->draft.config.secret) != 0) {
         return cli_fail(CLI_FAILED,
@@ -195,7 +216,10 @@ static enum cli_exit print_next_steps(const struct join *j)
     bytes_init(&line, DRAFT_BYTES_MAX);
     draft_write_node(&line, config_self(&j->draft.config));
     bytes_put_u8(&line, 0);
-    if (bytes_error(&line) == 0) {
+    if (j->is_front) {
+        printf("Start the node with `%s`. It joins by itself.\n",
+               service_start_command(&j->machine).text);
+    } else if (bytes_error(&line) == 0) {
         (void)fprintf(stderr, "Start the node with `%s`. Then add it:\n\n",
                       service_start_command(&j->machine).text);
         printf("weir cluster add%s", strchr((const char *)line.data, '=') + 1);
@@ -230,7 +254,11 @@ static enum cli_exit start_and_add(const struct join *j, const struct cli_cluste
         rv = service_start(&j->machine, &j->draft.config, "/internal/version", &answer);
     }
     json_decref(answer);
-    return rv == CLI_OK ? cluster_add_new_node(cluster, self, ret_is_taken) : rv;
+    if (rv != CLI_OK) {
+        return rv;
+    }
+    return j->is_front ? cluster_homes_await_front(cluster, self, ret_is_taken)
+                       : cluster_add_new_node(cluster, self, ret_is_taken);
 }
 
 static enum cli_exit become_member(const struct join *j)
@@ -258,6 +286,11 @@ static enum cli_exit become_member(const struct join *j)
     end_attempts(m);
     if (renewed_name[0] != '\0') {
         (void)service_renew_certificate(m, renewed_name);
+    }
+    if (j->is_front) {
+        printf("%s has joined as a front node. `weir cluster homes` shows its partitions.\n",
+               self->name);
+        return CLI_OK;
     }
     (void)fprintf(stderr, "%s is a member, and copies the log. Ctrl-C ends only this wait.\n",
                   self->name);
@@ -288,6 +321,7 @@ static enum cli_exit join(struct join *j)
 static int run_join(int argc, char **argv)
 {
     static const struct argp argp = {
+        .options = options,
         .parser = parse,
         .args_doc = "HOST:PORT TOKEN",
         .children = machine_children,

@@ -4,7 +4,6 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "base/crc32c.h"
 #include "base/logging.h"
 #include "nodes/broker/homes/priv.h"
 #include "nodes/homes/wire.h"
@@ -245,7 +244,7 @@ static void judge_health(struct fronts *f, uint64_t now_ns)
             f->planned_version = 0;
         }
     }
-    f->down_checksum = f->n_down > 0 ? crc32c(0, f->down, f->n_down * sizeof(f->down[0])) : 0;
+    f->down_checksum = home_down_checksum(f->down, f->n_down);
     f->knows_health = true;
     for (uint32_t slot = 0; slot < table->n_slots && now_ns < f->since_ns + FRONTS_UP_NS; slot++) {
         const struct home_front *front = table->fronts[slot];
@@ -296,16 +295,18 @@ static void add_pending(struct fronts *f, struct homes_batch *batch)
     f->n_pending = 0;
 }
 
-/* Members are drained and removed by their own records. */
+/* Members are drained and removed by their own records. A recovery can rename them. */
 static void follow_members(const struct fronts *f, struct homes_batch *batch)
 {
     const struct home_table *table = f->cluster->homes;
     for (unsigned i = 0; i < f->cluster->n_nodes; i++) {
         const struct cluster_node *member = &f->cluster->nodes[i];
         const struct home_front *front = home_table_front(table, member->node.id);
-        if (front != NULL && front->state != (enum front_state)member->state) {
+        if (front != NULL && (front->state != (enum front_state)member->state ||
+                              strcmp(front->front.node.name, member->node.name) != 0)) {
             struct home_front *next = &batch->fronts[batch->n_fronts++];
             *next = *front;
+            memcpy(next->front.node.name, member->node.name, sizeof(member->node.name));
             next->state = (enum front_state)member->state;
             next->version = table->version + 1;
         }

@@ -204,6 +204,9 @@ static int take_report(struct fronts *f, const Weir__HomesRequest *m, Weir__Home
         return error_set(err, WEIR_EINVAL, "the node's name, zone or addresses are invalid");
     }
     if (stays_outside(f, node)) {
+        if (node->no_log && !fronts_are_divided(f)) {
+            reply->undivided = message_text(fronts_obstacle(f));
+        }
         reply->report_ms = FRONTS_REPORT_MS;
         return 0;
     }

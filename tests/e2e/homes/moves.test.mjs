@@ -4,11 +4,12 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { after, before, test } from 'node:test';
 import { Cluster, until } from '../lib/cluster.mjs';
 import * as homes from '../lib/homes.mjs';
+import { Machine } from '../lib/setup.mjs';
 
 let cluster;
 before(async () => {
   const options = { fronts: 2, direct: 'no viewer takes part' };
-  cluster = await Cluster.start('homes.lost_ms = 15000', undefined, 3, options);
+  cluster = await Cluster.start('homes.lost_ms = 10000', undefined, 3, options);
 });
 after(() => cluster?.stop());
 
@@ -62,6 +63,19 @@ test('a drained front node is home of nothing, and can be removed', async () => 
   await front.kill('SIGTERM');
 });
 
+test('weir join --front sets up a node that becomes a home', async (t) => {
+  const machine = await Machine.create(t);
+  const invitation = (await cluster.cli('cluster', 'invite')).trim().split(' ').slice(2);
+  const { code, out, err } = await machine.setUp('join', '--front', ...invitation);
+  assert.equal(code, 0, err);
+  assert.match(out, /^n103 has joined as a front node/);
+  const isHome = async () => partitionsOf(await homes.homes(cluster), { name: 'n103' }).length > 0;
+  await until('its homes', isHome, 60_000, 500);
+  await machine.stop();
+  const remove = () => cluster.cli('cluster', 'remove', 'n103', '--dead');
+  await until('its removal', remove, 60_000, 1000);
+});
+
 test('a dead home is replaced, and a node knows its homes without a controller', async () => {
   const [node] = cluster.nodes;
   await homes.kill(cluster, cluster.fronts[1]);
@@ -71,4 +85,17 @@ test('a dead home is replaced, and a node knows its homes without a controller',
   for (const each of cluster.nodes) await each.kill('SIGTERM');
   node.start();
   await until('the stored homes', async () => (await node.metric('weir_homes_served')) === 9);
+});
+
+test('a recovered cluster keeps its homes', async () => {
+  const [node] = cluster.nodes;
+  await node.kill('SIGTERM');
+  await cluster.run(node, 'cluster', 'recover', '--yes');
+  node.start();
+  const all = await until('a controller', () => homes.homes(cluster));
+  assert.deepEqual(
+    all.nodes.map(({ name }) => name).sort(),
+    ['f2', 'n1', 'n2', 'n3'],
+  );
+  assert.equal(partitionsOf(all, node).length, 8);
 });

@@ -80,6 +80,22 @@ tests:
         exp_samples: [{labels: '{alertname="WeirRelayDown",job="bad"}', value: 1}]
   - interval: 1m
     input_series:
+      - {series: 'weir_homes_short{job="bad",instance="n1"}', values: 1+0x130}
+      - {series: 'weir_homes_short{job="good",instance="n1"}', values: 0+0x130}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 2h
+        exp_samples: [{labels: '{alertname="WeirHomesShort",job="bad"}', value: 1}]
+  - interval: 1m
+    input_series:
+      - {series: 'weir_homes_unserved{job="bad",instance="n1"}', values: 1+0x130}
+      - {series: 'weir_homes_unserved{job="good",instance="n1"}', values: 0+0x130}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 2h
+        exp_samples: [{labels: '{alertname="WeirHomesDown",job="bad"}', value: 1}]
+  - interval: 1m
+    input_series:
       - {series: 'weir_broker_replicas_failed{job="bad"}', values: 1+0x130}
       - {series: 'weir_broker_replicas_failed{job="good"}', values: 0+0x130}
     promql_expr_test:

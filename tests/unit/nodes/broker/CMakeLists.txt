@@ -23,3 +23,6 @@ weir_test(compacted_folds SOURCES test_compacted_folds.c LIBS log_harness
   DEPS nodes/broker log proto config base)
 weir_test(reconcile SOURCES test_reconcile.c DEPS nodes/broker consensus proto log config base)
 weir_fuzz(cluster_file SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/cluster_file.c DEPS nodes/broker log config base)
+weir_test(homes_assign SOURCES test_homes_assign.c DEPS nodes/broker nodes/homes config base)
+weir_test(homes_table SOURCES test_homes_table.c DEPS nodes/broker nodes/homes proto log config base)
+weir_fuzz(homes_file SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/homes_file.c DEPS nodes/homes proto config base)

@@ -1,0 +1,288 @@
+/* Which nodes are the homes of each partition, and how homes move. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "nodes/broker/homes/assign.h"
+
+#define VIEWS (1U << HOME_VIEWS)
+#define BOTH  (VIEWS | 1U << HOME_MEDIA)
+
+static struct home_table *table;
+static enum front_health health[HOMES_NODES_MAX];
+static struct home_readiness readiness[HOME_INDEXES_MAX];
+static struct assignment assignment;
+static unsigned n_joined;
+
+static int setup(void **state)
+{
+    (void)state;
+    table = home_table_new();
+    memset(health, 0, sizeof(health));
+    memset(readiness, 0, sizeof(readiness));
+    return table == NULL;
+}
+
+static int teardown(void **state)
+{
+    (void)state;
+    home_table_free(table);
+    return 0;
+}
+
+/* Node k has the slot k - 1. */
+static void add_nodes(unsigned n, unsigned n_zones)
+{
+    for (unsigned i = 0; i < n; i++) {
+        struct home_front front = {
+            .slot = table->n_slots, .version = 1, .state = FRONT_ACTIVE, .may_be_home = true};
+        front.front.node.id = front.slot + 1;
+        (void)snprintf(front.front.node.name, CONFIG_NAME_MAX, "n%u", front.slot + 1);
+        (void)snprintf(front.front.zone, CONFIG_NAME_MAX, "z%u", front.slot % n_zones);
+        assert_int_equal(home_table_set_front(table, &front), 0);
+    }
+}
+
+static void apply(void)
+{
+    for (unsigned i = 0; i < assignment.n_changed; i++) {
+        const struct home_partition *p = &assignment.changed[i];
+        for (unsigned k = 0; k < p->n_places; k++) {
+            n_joined += home_partition_place(&table->partitions[p->index], p->places[k].id) == NULL;
+        }
+        home_table_set_partition(table, p);
+    }
+}
+
+static void divide(uint32_t n_partitions)
+{
+    const struct assign_input input = {table, health, readiness};
+    assert_int_equal(assign_first(&input, n_partitions, &assignment), 0);
+    apply();
+    n_joined = 0;
+}
+
+/* All homes report these duties, and the controller decides once. */
+static bool step(uint32_t duties)
+{
+    const struct assign_input input = {table, health, readiness};
+    for (uint32_t i = 0; i < home_table_size(table); i++) {
+        const struct home_partition *p = &table->partitions[i];
+        for (unsigned k = 0; k < HOMES_LIST_MAX; k++) {
+            uint32_t id = k < p->n_places ? p->places[k].id : 0;
+            readiness[i].of[k] = (struct home_ready){id, duties, p->epoch};
+        }
+    }
+    assert_int_equal(assign_next(&input, &assignment), 0);
+    apply();
+    return assignment.n_changed > 0;
+}
+
+static void settle(uint32_t duties)
+{
+    for (unsigned i = 0; step(duties); i++) {
+        assert_true(i < 1000);
+    }
+}
+
+static unsigned count(uint32_t id, enum home_state state)
+{
+    unsigned n = 0;
+    for (uint32_t i = 0; i < table->n_partitions; i++) {
+        const struct home_partition *p = &table->partitions[i];
+        for (unsigned k = 0; k < p->n_places; k++) {
+            n += (id == 0 || p->places[k].id == id) && p->places[k].state == state;
+        }
+    }
+    return n;
+}
+
+static void assert_in_three_zones(void)
+{
+    for (uint32_t i = 0; i < home_table_size(table); i++) {
+        const struct home_partition *p = &table->partitions[i];
+        assert_int_equal(p->n_places, 3);
+        assert_false(home_partition_moves(p));
+        for (unsigned k = 0; k < 3; k++) {
+            assert_string_not_equal(home_table_front(table, p->places[k].id)->front.zone,
+                                    home_table_front(table, p->places[(k + 1) % 3].id)->front.zone);
+        }
+    }
+}
+
+static void first_homes__are_even_and_in_three_zones(void **state)
+{
+    (void)state;
+    add_nodes(24, 3);
+    divide(8);
+    assert_in_three_zones();
+    for (uint32_t id = 1; id <= 24; id++) {
+        assert_int_equal(count(id, HOME_SERVING), 1);
+    }
+    assert_false(step(BOTH));
+}
+
+static void added_nodes__get_their_share_with_the_fewest_moves(void **state)
+{
+    (void)state;
+    add_nodes(3, 24);
+    divide(8);
+    add_nodes(21, 24);
+    settle(BOTH);
+    assert_in_three_zones();
+    for (uint32_t id = 1; id <= 24; id++) {
+        assert_int_equal(count(id, HOME_SERVING), 1);
+    }
+    assert_int_equal(n_joined, 21);
+}
+
+static void new_zones__get_a_home_of_each_partition(void **state)
+{
+    (void)state;
+    add_nodes(4, 1);
+    divide(8);
+    add_nodes(2, 3);
+    settle(BOTH);
+    assert_in_three_zones();
+}
+
+static void moves__are_limited_and_wait_for_the_media(void **state)
+{
+    (void)state;
+    add_nodes(3, 9);
+    divide(64);
+    add_nodes(1, 9);
+    settle(VIEWS);
+    assert_int_equal(count(4, HOME_JOINING), ASSIGN_JOINS_MAX);
+    add_nodes(5, 9);
+    settle(VIEWS);
+    assert_int_equal(count(0, HOME_JOINING), ASSIGN_MOVES_MIN);
+    assert_int_equal(count(0, HOME_LEAVING), ASSIGN_MOVES_MIN);
+    settle(BOTH);
+    for (uint32_t id = 1; id <= 9; id++) {
+        assert_in_range(count(id, HOME_SERVING), 21, 22);
+    }
+}
+
+static void readiness__of_an_older_epoch_does_not_count(void **state)
+{
+    (void)state;
+    add_nodes(3, 4);
+    divide(1);
+    add_nodes(1, 4);
+    table->fronts[0]->state = FRONT_DRAINING;
+    assert_true(step(BOTH));
+    readiness[0].of[3] = (struct home_ready){4, BOTH, readiness[0].of[0].epoch};
+    assert_int_equal(assign_next(&(struct assign_input){table, health, readiness}, &assignment), 0);
+    assert_int_equal(assignment.n_changed, 0);
+}
+
+static void silent_home__is_replaced_only_when_it_is_lost(void **state)
+{
+    (void)state;
+    add_nodes(6, 6);
+    divide(8);
+    unsigned had = home_table_places_of(table, 1);
+    health[0] = FRONT_DOWN;
+    assert_false(step(BOTH));
+    health[0] = FRONT_LOST;
+    settle(BOTH);
+    assert_in_three_zones();
+    assert_int_equal(home_table_places_of(table, 1), 0);
+    assert_int_equal(n_joined, had);
+}
+
+static void lost_home__stays_if_no_other_node_is_left(void **state)
+{
+    (void)state;
+    add_nodes(3, 3);
+    divide(8);
+    health[0] = FRONT_LOST;
+    assert_false(step(BOTH));
+}
+
+static void dead_successor__ends_the_move(void **state)
+{
+    (void)state;
+    add_nodes(3, 4);
+    divide(8);
+    add_nodes(1, 4);
+    settle(0);
+    assert_true(count(4, HOME_JOINING) > 0);
+    health[3] = FRONT_DOWN;
+    settle(0);
+    assert_in_three_zones();
+    assert_int_equal(home_table_places_of(table, 4), 0);
+}
+
+static void drain__does_not_wait_for_a_lost_node(void **state)
+{
+    (void)state;
+    add_nodes(3, 4);
+    divide(1);
+    add_nodes(1, 4);
+    table->fronts[0]->state = FRONT_DRAINING;
+    assert_true(step(0));
+    health[1] = FRONT_DOWN;
+    settle(BOTH);
+    assert_int_equal(count(1, HOME_LEAVING), 1);
+    health[1] = FRONT_LOST;
+    settle(BOTH);
+    assert_int_equal(home_table_places_of(table, 1), 0);
+}
+
+static void last_homes_with_the_media__are_kept_while_others_serve(void **state)
+{
+    (void)state;
+    add_nodes(3, 6);
+    divide(1);
+    add_nodes(3, 6);
+    health[0] = health[1] = health[2] = FRONT_LOST;
+    settle(BOTH);
+    assert_int_equal(count(0, HOME_SERVING), 3);
+    assert_int_equal(count(0, HOME_LEAVING), 3);
+    health[0] = FRONT_UP;
+    settle(VIEWS);
+    assert_int_equal(count(0, HOME_LEAVING), 3);
+    settle(BOTH);
+    assert_in_three_zones();
+}
+
+static void removed_homes__are_not_waited_for(void **state)
+{
+    (void)state;
+    add_nodes(3, 6);
+    divide(4);
+    add_nodes(3, 6);
+    for (unsigned slot = 0; slot < 3; slot++) {
+        table->fronts[slot]->state = FRONT_REMOVED;
+    }
+    settle(BOTH);
+    assert_in_three_zones();
+    assert_int_equal(count(4, HOME_SERVING), 4);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(first_homes__are_even_and_in_three_zones),
+        TEST(added_nodes__get_their_share_with_the_fewest_moves),
+        TEST(new_zones__get_a_home_of_each_partition),
+        TEST(moves__are_limited_and_wait_for_the_media),
+        TEST(readiness__of_an_older_epoch_does_not_count),
+        TEST(silent_home__is_replaced_only_when_it_is_lost),
+        TEST(lost_home__stays_if_no_other_node_is_left),
+        TEST(dead_successor__ends_the_move),
+        TEST(drain__does_not_wait_for_a_lost_node),
+        TEST(last_homes_with_the_media__are_kept_while_others_serve),
+        TEST(removed_homes__are_not_waited_for),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
