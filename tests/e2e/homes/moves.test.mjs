@@ -93,9 +93,6 @@ test('a recovered cluster keeps its homes', async () => {
   await cluster.run(node, 'cluster', 'recover', '--yes');
   node.start();
   const all = await until('a controller', () => homes.homes(cluster));
-  assert.deepEqual(
-    all.nodes.map(({ name }) => name).sort(),
-    ['f2', 'n1', 'n2', 'n3'],
-  );
+  assert.deepEqual(all.nodes.map(({ name }) => name).sort(), ['f2', 'n1', 'n2', 'n3']);
   assert.equal(partitionsOf(all, node).length, 8);
 });

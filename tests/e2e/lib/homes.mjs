@@ -76,7 +76,8 @@ export function drain(cluster, node) {
 /** Kills the node, and waits until the controller has noticed. Its homes move after homes.lost_ms. */
 export async function kill(cluster, node) {
   await node.kill();
-  const isDown = async () => (await homes(cluster)).nodes.some((n) => n.name === node.name && !n.up);
+  const isDown = async () =>
+    (await homes(cluster)).nodes.some((n) => n.name === node.name && !n.up);
   await until(`${node.name} down`, isDown, 60_000, 300);
 }
 
@@ -86,6 +87,7 @@ export async function prepareHomes(cluster, count, prepare) {
   return async () => {
     for (const front of cluster.fronts) front.start();
     await homesSettled(cluster);
-    for (const node of allNodes(cluster)) await until(`${node.name} ready`, () => node.get('/readyz'));
+    for (const node of allNodes(cluster))
+      await until(`${node.name} ready`, () => node.get('/readyz'));
   };
 }
