@@ -35,7 +35,7 @@ struct homes {
     bool may_divide;
     uint32_t kept;
     unsigned n_places; /* of this node in the table */
-    uint64_t left_ns;  /* when that number last fell */
+    uint64_t left_ns;  /* when that number last fell, or the start */
     uint32_t down_checksum;
 
     /* report.c */

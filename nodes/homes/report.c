@@ -14,7 +14,7 @@
 #define TIMEOUT_NS      (5000 * NS_PER_MS)
 #define REFUSED_MS      2000
 #define OLDER_REPORT_MS 30000 /* to a controller that knows no homes */
-/* After this node has left a partition, until its media counts as kept or gone. */
+/* After this node has started or left a partition, until its media counts as kept or gone. */
 #define RECOUNT_NS       (2000 * NS_PER_MS)
 #define REPORT_BYTES_MAX (64U << 10)
 
@@ -162,7 +162,7 @@ static void send_report(struct homes *h, const struct client_controller *to, uin
     m.down_checksum = h->down_checksum;
     m.front = &self.front;
     m.may_divide = h->may_divide;
-    m.kept = MAX(h->kept, h->left_ns != 0 && now_ns < h->left_ns + RECOUNT_NS);
+    m.kept = MAX(h->kept, now_ns < h->left_ns + RECOUNT_NS);
     bytes_init(&body, REPORT_BYTES_MAX);
     message_pack(&body, &m.base);
     put_readiness(h, &body);
@@ -206,6 +206,7 @@ static void on_tick(struct env_timer *timer)
 int homes_report_start(struct homes *h)
 {
     h->is_known = homes_load(h) || is_founding_member(h);
+    h->left_ns = env_now_ns(h->env);
     int rc = env_timer_init(h->env, &h->timer);
     if (rc == 0) {
         h->timer.data = h;

@@ -1,7 +1,8 @@
 #include "clients/cli/cluster/homes.h"
 
 #include <string.h>
-#include <unistd.h>
+
+#include "clients/cli/pause.h"
 
 #define POLL_MS    300
 #define JOIN_POLLS 200
@@ -136,7 +137,7 @@ enum cli_exit cluster_homes_await_front(const struct cli_cluster *cluster,
         if (rv != CLI_OK || is_listed) {
             return rv;
         }
-        (void)usleep(POLL_MS * 1000);
+        (void)cli_pause(POLL_MS * UINT64_C(1000));
     }
 }
 
