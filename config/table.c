@@ -267,7 +267,8 @@ const struct option_spec option_table[] = {
     {"relay.ca", OPTION_PATH, AT(relay_ca), 0, CONFIG_PATH_MAX - 1, "",
      "Authorities with which a relay verifies nodes and other relays (PEM). Empty: the system's."},
     {"relay.cache_mib", OPTION_U32, AT(relay_cache_mib), 16, 1048576, "512",
-     "Memory for a relay's cache, MiB. Its processes share it equally."},
+     "Memory for a relay's cache, MiB. Its processes share it equally. A node uses as much for the "
+     "channels of other homes."},
     {"relay.children", OPTION_U32, AT(relay_children), 1, 1024, "32",
      "Relays that fetch a channel from the same relay. Relays use the nodes' value."},
     {"relay.steering", OPTION_YES, AT(relay_steering), 0, 0, "yes",
