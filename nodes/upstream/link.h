@@ -19,16 +19,17 @@
 
 /* The numbers are permanent. Both ends skip types and members that they do not know. */
 enum link_type {
-    LINK_HELLO = 1,    /* up */
-    LINK_WELCOME = 2,  /* down */
-    LINK_RENEW = 3,    /* up */
-    LINK_LEASE = 4,    /* down */
-    LINK_PURGE = 5,    /* down */
-    LINK_RELAYS = 6,   /* down */
-    LINK_REPORT = 7,   /* up */
-    LINK_REVOKED = 8,  /* down */
-    LINK_VIEWERS = 9,  /* up */
-    LINK_AUDIENCE = 10 /* down */
+    LINK_HELLO = 1,     /* up */
+    LINK_WELCOME = 2,   /* down */
+    LINK_RENEW = 3,     /* up */
+    LINK_LEASE = 4,     /* down */
+    LINK_PURGE = 5,     /* down */
+    LINK_RELAYS = 6,    /* down */
+    LINK_REPORT = 7,    /* up */
+    LINK_REVOKED = 8,   /* down */
+    LINK_VIEWERS = 9,   /* up */
+    LINK_AUDIENCE = 10, /* down */
+    LINK_HOMES = 11     /* down */
 };
 
 /* Borrowed. */

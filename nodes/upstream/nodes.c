@@ -20,10 +20,40 @@ int upstream_nodes_init(struct upstream *u, struct error *err)
     return rc;
 }
 
+static void make_hop(struct upstream *u, const struct config_url *url, struct upstream_hop *ret_hop)
+{
+    upstream_hop_init(u, UPSTREAM_NODE, url, ret_hop);
+    upstream_hop_add_header(ret_hop, UPSTREAM_TOKEN_HEADER, u->config->relay_token);
+}
+
+/* False: the key is no channel, or none of its homes works. */
+static bool choose_home(struct upstream *u, const char *key, struct upstream_hop *ret_hop)
+{
+    const struct config_url *homes[HOMES_LIST_MAX];
+    const struct config_url *best = NULL;
+    uint64_t best_score = 0;
+    unsigned n = key != NULL && key[0] != '/' ? home_table_find(&u->homes, key, homes) : 0;
+    for (unsigned i = 0; i < n; i++) {
+        uint64_t id = upstream_hop_id(&homes[i]->at);
+        uint64_t score = order_hash(id, key);
+        if (score >= best_score && outages_failed_ns(u->outages, id) == 0) {
+            best = homes[i];
+            best_score = score;
+        }
+    }
+    if (best != NULL) {
+        make_hop(u, best, ret_hop);
+    }
+    return best != NULL;
+}
+
 /* The first node of the key's order that works; else the one whose last failure is the oldest. So
  * a new root uses the same node as the last one. */
 void upstream_nodes_choose(struct upstream *u, const char *key, struct upstream_hop *ret_hop)
 {
+    if (choose_home(u, key, ret_hop)) {
+        return;
+    }
     const struct upstream_node *best = &u->nodes[0];
     uint64_t best_score = 0;
     uint64_t best_failed_ns = UINT64_MAX;
@@ -43,8 +73,7 @@ void upstream_nodes_choose(struct upstream *u, const char *key, struct upstream_
 
 void upstream_nodes_hop(struct upstream *u, unsigned index, struct upstream_hop *ret_hop)
 {
-    upstream_hop_init(u, UPSTREAM_NODE, &u->nodes[index].url, ret_hop);
-    upstream_hop_add_header(ret_hop, UPSTREAM_TOKEN_HEADER, u->config->relay_token);
+    make_hop(u, &u->nodes[index].url, ret_hop);
 }
 
 bool upstream_nodes_have(const struct upstream *u, uint64_t hop_id)
@@ -58,17 +87,41 @@ bool upstream_nodes_have(const struct upstream *u, uint64_t hop_id)
 }
 
 /* The token never leaves TLS because of an address that a node has named. */
+static bool needs_tls(const struct upstream *u)
+{
+    for (unsigned i = 0; i < u->n_nodes; i++) {
+        if (!u->nodes[i].learned && u->nodes[i].url.secure) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void upstream_nodes_learn_homes(struct upstream *u, const json_t *table)
+{
+    if (!upstream_process()->is_front) {
+        home_table_set(&u->homes, table, needs_tls(u));
+        upstream_reroute(u);
+    }
+}
+
+bool upstream_nodes_have_home(const struct upstream *u, uint64_t hop_id)
+{
+    for (unsigned i = 0; i < u->homes.n_urls; i++) {
+        if (upstream_hop_id(&u->homes.urls[i].at) == hop_id) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void upstream_nodes_learn(struct upstream *u, const struct config_url *urls, unsigned n)
 {
-    bool needs_tls = false;
     while (u->nodes[u->n_nodes - 1].learned) {
         u->n_nodes--;
     }
-    for (unsigned i = 0; i < u->n_nodes; i++) {
-        needs_tls |= u->nodes[i].url.secure;
-    }
     for (unsigned i = 0; i < n; i++) {
-        if ((urls[i].secure || !needs_tls) &&
+        if ((urls[i].secure || !needs_tls(u)) &&
             !upstream_nodes_have(u, upstream_hop_id(&urls[i].at))) {
             u->nodes[u->n_nodes++] = (struct upstream_node){.url = urls[i], .learned = true};
         }

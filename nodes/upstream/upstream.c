@@ -30,7 +30,8 @@ void upstream_reroute(void *upstream)
 static bool is_hop_used(void *data, uint64_t hop_id)
 {
     const struct upstream *u = data;
-    return upstream_nodes_have(u, hop_id) || parents_is_listed(u->parents, hop_id);
+    return upstream_nodes_have(u, hop_id) || upstream_nodes_have_home(u, hop_id) ||
+           parents_is_listed(u->parents, hop_id);
 }
 
 static int routing_start(struct upstream *u, struct error *err)
@@ -114,6 +115,7 @@ void upstream_free(struct upstream *u)
     if (u != NULL) {
         upstream_close(u);
         parents_free(u->parents);
+        home_table_close(&u->homes);
         control_free(u->control);
         tls_net_free(u->tls);
         free(u);

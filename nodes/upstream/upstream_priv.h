@@ -4,6 +4,7 @@
 
 #include "config/relay.h"
 #include "net/tls.h"
+#include "nodes/upstream/home_table.h"
 #include "nodes/upstream/upstream.h"
 
 struct upstream_node {
@@ -23,6 +24,7 @@ struct upstream {
     struct http_client *plain, *secure;
     struct upstream_node nodes[CONFIG_RELAY_URLS_MAX + CONFIG_NODES_MAX];
     unsigned n_nodes;
+    struct home_table homes;
     uint32_t own_choice; /* among the nodes, for requests without a key */
     struct upstream_failure sibling_failures[CONFIG_PROCESSES_MAX];
     struct list listeners;
@@ -59,6 +61,9 @@ bool upstream_nodes_have(const struct upstream *u, uint64_t hop_id);
 void upstream_nodes_hop(struct upstream *u, unsigned index, struct upstream_hop *ret_hop);
 /* Replaces the learned ones. At most CONFIG_NODES_MAX. */
 void upstream_nodes_learn(struct upstream *u, const struct config_url *urls, unsigned n);
+/* From LINK_HOMES. A channel's requests then go to its homes while one of them works. */
+void upstream_nodes_learn_homes(struct upstream *u, const json_t *table);
+bool upstream_nodes_have_home(const struct upstream *u, uint64_t hop_id);
 
 /* --- to_homes.c */
 /* The first home that works and is not in `tried`; else the one whose last failure is the oldest.

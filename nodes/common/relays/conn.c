@@ -161,6 +161,7 @@ static void on_hello(struct relay_conn *conn, const json_t *hello)
     conn->greeted = true;
     link_send(conn->link, LINK_WELCOME, welcome_of(conn));
     presence_send_list(conn); /* processes in front of this node steer viewers by it */
+    home_urls_send(conn);
     LIST_FOREACH(it, &r->listeners)
     {
         const struct relays_listener *l = list_entry(it, struct relays_listener, link);

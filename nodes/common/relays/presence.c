@@ -1,4 +1,5 @@
-/* Which relays run. Each node asks the others for the figures of their links, and adds its own. */
+/* Which relays run. Each node asks the others for the figures of their links, and adds its own.
+ * In a divided cluster only the homes of the directory do so (presence_reports.c). */
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -7,8 +8,6 @@
 #include "nodes/common/relays/priv.h"
 
 #define POLL_TIMEOUT_MS 2000
-#define ANSWER_MAX      (2u << 20)
-#define ANSWER_AGE_US   3000000
 /* A relay that moves to another node stays listed meanwhile, so the trees do not change. */
 #define GRACE_US   2000000
 #define FIGURE_MAX 1000000000000
@@ -85,19 +84,47 @@ static struct relay_figures *own_sums(const struct node_relays *r)
 
 /* --- Other nodes --- */
 
+/* Frees `sums`, which may be NULL. */
+static json_t *all_sums_json(const struct node_relays *r, struct relay_figures *sums)
+{
+    json_t *all = sums != NULL ? json_object() : NULL;
+    for (size_t i = 0; all != NULL && i < r->n; i++) {
+        if (sums[i].processes > 0) {
+            (void)json_object_set_new(all, r->all[i].entry.name, sums_json(&sums[i]));
+        }
+    }
+    free(sums);
+    return all;
+}
+
+json_t *presence_own_json(const struct node_relays *r)
+{
+    return all_sums_json(r, own_sums(r));
+}
+
+json_t *presence_totals_json(const struct node_relays *r)
+{
+    json_t *all = json_object();
+    for (size_t i = 0; i < r->n; i++) {
+        const struct relay *relay = &r->all[i];
+        if (!relay->entry.unlinked && relay->figures.processes > 0) {
+            (void)json_object_set_new(all, relay->entry.name, sums_json(&relay->figures));
+        }
+    }
+    return all;
+}
+
 void presence_on_request(void *relays, struct http_exchange *ex)
 {
-    const struct node_relays *r = relays;
+    struct node_relays *r = relays;
     if (!node_authorised(r->node, ex)) {
         return;
     }
     struct relay_figures *sums = own_sums(r);
-    json_t *answer = sums != NULL ? json_object() : NULL;
-    for (size_t i = 0; answer != NULL && i < r->n; i++) {
-        if (sums[i].processes > 0) {
-            (void)json_object_set_new(answer, r->all[i].entry.name, sums_json(&sums[i]));
-        }
+    if (sums != NULL) {
+        presence_reports_add(r, sums);
     }
+    json_t *answer = all_sums_json(r, sums);
     char *text = json_dumps(answer, JSON_COMPACT | JSON_REAL_PRECISION(9));
     if (text != NULL) {
         http_respond_json(ex, 200, text);
@@ -106,7 +133,6 @@ void presence_on_request(void *relays, struct http_exchange *ex)
     }
     free(text);
     json_decref(answer);
-    free(sums);
 }
 
 static void on_polled(void *data, int status, struct http_body *body)
@@ -120,34 +146,80 @@ static void on_polled(void *data, int status, struct http_body *body)
     }
 }
 
-void presence_poll(struct node_relays *r)
+static void poll_peer(struct node_relays *r, const struct config_node *other,
+                      struct presence_peer *peer)
+{
+    if (peer->call == NULL) {
+        const struct http_call_options options =
+            node_request(r->node, other, PRESENCE_PATH, POLL_TIMEOUT_MS, PRESENCE_BYTES_MAX);
+        peer->relays = r;
+        (void)http_call(r->node->http_client, &options, on_polled, peer, &peer->call, NULL);
+    }
+}
+
+static void poll_members(struct node_relays *r)
 {
     const struct node *node = r->node;
     for (uint32_t i = 0; i < node->config->n_nodes; i++) {
         const struct config_node *other = &node->config->nodes[i];
-        struct presence_peer *peer = &r->peers[i];
-        if (other->id != node->self->id && other->standing != CONFIG_NODE_GONE &&
-            peer->call == NULL) {
-            const struct http_call_options options =
-                node_request(node, other, PRESENCE_PATH, POLL_TIMEOUT_MS, ANSWER_MAX);
-            peer->relays = r;
-            (void)http_call(node->http_client, &options, on_polled, peer, &peer->call, NULL);
+        if (other->id != node->self->id && other->standing != CONFIG_NODE_GONE) {
+            poll_peer(r, other, &r->peers[i]);
         }
     }
 }
 
-static void add_peer(const struct node_relays *r, const struct presence_peer *peer,
-                     struct relay_figures *sums)
+static void poll_directory(struct node_relays *r)
+{
+    struct home_list others;
+    homes_route(r->node->homes, HOMES_DIRECTORY, NULL, &others);
+    for (unsigned i = 0; i < others.n; i++) {
+        poll_peer(r, others.at[i], &r->peers[i]);
+    }
+}
+
+void presence_poll(struct node_relays *r)
+{
+    if (homes_are_known(r->node->homes) && !homes_are_divided(r->node->homes)) {
+        poll_members(r);
+    } else if (homes_serves(r->node->homes, HOMES_DIRECTORY)) {
+        poll_directory(r);
+    } else {
+        presence_reports_send(r);
+    }
+}
+
+void presence_add_json(const struct node_relays *r, json_t *all, struct relay_figures *sums)
 {
     const char *name = NULL;
     json_t *json = NULL;
-    json_object_foreach(peer->figures, name, json)
+    json_object_foreach(all, name, json)
     {
         const struct relay *relay = tokens_find(r, name);
         if (relay != NULL) {
             struct relay_figures figures;
             sums_parse(json, &figures);
             figures_add(&sums[relay - r->all], &figures);
+        }
+    }
+}
+
+/* The directory's totals replace this node's own figures, which are part of them. */
+static void add_other_nodes(struct node_relays *r, struct relay_figures *sums)
+{
+    json_t *totals = presence_reports_totals(r);
+    if (totals != NULL) {
+        for (size_t i = 0; i < r->n; i++) {
+            const json_t *figures = json_object_get(totals, r->all[i].entry.name);
+            if (figures != NULL) {
+                sums_parse(figures, &sums[i]);
+            }
+        }
+        return;
+    }
+    presence_reports_add(r, sums);
+    for (unsigned i = 0; i < CONFIG_NODES_MAX; i++) {
+        if (relays_now_us(r) - r->peers[i].at_us < PRESENCE_AGE_US) {
+            presence_add_json(r, r->peers[i].figures, sums);
         }
     }
 }
@@ -201,11 +273,9 @@ void presence_update(struct node_relays *r)
         relay_list_close(&list);
         return;
     }
-    for (unsigned i = 0; i < CONFIG_NODES_MAX; i++) {
-        if (now_us - r->peers[i].at_us < ANSWER_AGE_US) {
-            add_peer(r, &r->peers[i], sums);
-        }
-    }
+    add_other_nodes(r, sums);
+    http_body_unref(r->reports.answer);
+    r->reports.answer = NULL;
     for (size_t i = 0; i < r->n; i++) {
         struct relay *relay = &r->all[i];
         if (sums[i].processes > 0) {
@@ -244,6 +314,7 @@ void presence_stop(struct node_relays *r)
         }
         json_decref(r->peers[i].figures);
     }
+    presence_reports_stop(r);
     relay_list_close(&r->running);
     http_body_unref(r->running_frame);
 }

@@ -2,12 +2,16 @@
 #ifndef NODES_COMMON_RELAYS_PRIV_H
 #define NODES_COMMON_RELAYS_PRIV_H
 
+#include "base/map.h"
 #include "nodes/common/relays/relays.h"
+#include "nodes/homes/homes.h"
 #include "nodes/upstream/confirmation.h"
 
-#define RELAY_VERSION_MAX 96
-#define PURGES_KEPT       1024
-#define PRESENCE_PATH     "/internal/relays"
+#define RELAY_VERSION_MAX  96
+#define PURGES_KEPT        1024
+#define PRESENCE_PATH      "/internal/relays"
+#define PRESENCE_BYTES_MAX (2U << 20)
+#define PRESENCE_AGE_US    3000000 /* of what another node has said */
 
 /* Of one process, or the sums of several. */
 struct relay_figures {
@@ -51,6 +55,16 @@ struct presence_peer {
     int64_t at_us;
 };
 
+struct presence_reports {
+    /* On a home of the directory. */
+    struct map by_node;
+    struct http_body *answer; /* NULL: not made since the last update */
+    /* On other nodes. */
+    struct home_call *call; /* NULL: none is open */
+    json_t *totals;         /* the last answer; NULL: none */
+    int64_t totals_us;
+};
+
 struct node_relays {
     struct node *node;
     struct env_timer tick;
@@ -83,6 +97,12 @@ struct node_relays {
     struct presence_peer peers[CONFIG_NODES_MAX];
     struct relay_list running;
     struct http_body *running_frame; /* the whole list; NULL: not made yet */
+    struct presence_reports reports;
+
+    /* home_urls.c */
+    struct homes_listener homes_listener;
+    json_t *home_urls; /* NULL: the cluster is not divided */
+    bool are_homes_changed;
 };
 
 static inline int64_t relays_now_us(const struct node_relays *relays)
@@ -127,5 +147,28 @@ void presence_stop(struct node_relays *relays);
 bool presence_runs(const struct node_relays *relays, const struct relay *relay);
 /* Reads the numbers of a report. */
 void figures_parse(const json_t *json, struct relay_figures *figures);
+/* {"RELAY": FIGURES, ...} of this node's links, and of all nodes. NULL: out of memory. */
+json_t *presence_own_json(const struct node_relays *relays);
+json_t *presence_totals_json(const struct node_relays *relays);
+/* Adds such an object, which may be NULL, to sums that are parallel to `all`. */
+void presence_add_json(const struct node_relays *relays, json_t *figures,
+                       struct relay_figures *sums);
+
+/* --- presence_reports.c */
+bool presence_reports_admit(void *relays, struct http_exchange *ex);
+void presence_reports_on_request(void *relays, struct http_exchange *ex);
+/* Adds what other nodes have reported to this one. */
+void presence_reports_add(struct node_relays *relays, struct relay_figures *sums);
+void presence_reports_send(struct node_relays *relays);
+/* The directory's figures, this node's included. Borrowed. NULL: none. */
+json_t *presence_reports_totals(const struct node_relays *relays);
+void presence_reports_stop(struct node_relays *relays);
+
+/* --- home_urls.c */
+void home_urls_start(struct node_relays *relays);
+void home_urls_stop(struct node_relays *relays);
+/* Sends the table to all links if it has changed. */
+void home_urls_update(struct node_relays *relays);
+void home_urls_send(struct relay_conn *conn);
 
 #endif

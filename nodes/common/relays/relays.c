@@ -14,6 +14,7 @@ static void on_tick(struct env_timer *timer)
     if (r->n > 0) {
         presence_poll(r);
         presence_update(r);
+        home_urls_update(r);
     }
     env_timer_start_aligned(timer, TICK_US, on_tick);
 }
@@ -27,12 +28,19 @@ int relays_start(struct node *node, struct node_relays **ret_relays, struct erro
     const struct http_route routes[] = {
         {.method = "GET", .path = LINK_PATH, .handler = conns_on_request, .data = r},
         {.method = "GET", .path = PRESENCE_PATH, .handler = presence_on_request, .data = r},
+        {.method = "POST",
+         .path = PRESENCE_PATH,
+         .body_max = PRESENCE_BYTES_MAX,
+         .handler = presence_reports_on_request,
+         .data = r,
+         .admit = presence_reports_admit},
     };
     r->node = node;
     r->outdated = true;
     r->round_began_us = CONFIRMATION_NEVER;
     list_init(&r->listeners);
     list_init(&r->conns);
+    home_urls_start(r);
     int rc = confirmation_init(&r->confirmation, node->env, rounds_request, r);
     int purges_rc = purges_start(r, err);
     if (rc != 0 || env_timer_init(node->env, &r->tick) != 0 ||
@@ -68,6 +76,7 @@ void relays_stop(struct node_relays *r)
     rounds_stop(r);
     purges_stop(r);
     presence_stop(r);
+    home_urls_stop(r);
     env_timer_close(&r->tick);
     free(r->all);
     free(r);

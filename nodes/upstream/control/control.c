@@ -178,6 +178,10 @@ int control_receive(struct control *c, const struct link_message *message)
         lease_purge(c, json_string_value(json_object_get(message->head, "channel")));
         return 0;
     }
+    if (message->type == LINK_HOMES) {
+        upstream_nodes_learn_homes(c->upstream, message->head);
+        return 0;
+    }
     if (message->type == LINK_RELAYS) {
         return change_relays(c, message->head);
     }

@@ -8,6 +8,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/murmur2.h"
+#include "nodes/upstream/home_table.h"
 #include "nodes/upstream/order.h"
 #include "nodes/upstream/regions.h"
 #include "nodes/upstream/steer.h"
@@ -319,6 +321,26 @@ static void ticket__is_valid_for_one_child_at_one_parent(void **state)
     }
 }
 
+static void home_table__keeps_the_usable_addresses_of_a_partition(void **state)
+{
+    (void)state;
+    const struct config_url *urls[HOMES_LIST_MAX];
+    struct home_table table = {0};
+    json_t *message = json_pack("{s:[s, s, s], s:[[], []]}", "urls", "https://n1.test",
+                                "http://n2.test", "nonsense", "partitions");
+    json_array_set_new(json_object_get(message, "partitions"), murmur2_partition("alice", 5, 2),
+                       json_pack("[i, i, i, i, i, s]", 0, 1, 2, 3, -1, "0"));
+    assert_int_equal(home_table_find(&table, "alice", urls), 0);
+    home_table_set(&table, message, false);
+    assert_int_equal(home_table_find(&table, "alice", urls), 2);
+    home_table_set(&table, message, true);
+    assert_int_equal(home_table_find(&table, "alice", urls), 1);
+    assert_string_equal(urls[0]->at.host, "n1.test");
+    home_table_set(&table, NULL, true);
+    assert_int_equal(home_table_find(&table, "alice", urls), 0);
+    json_decref(message);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -333,6 +355,7 @@ int main(void)
         cmocka_unit_test(steer__keeps_a_viewer_at_a_used_relay),
         cmocka_unit_test(steer__finds_the_largest_region),
         cmocka_unit_test(regions__are_found_by_network_or_header),
+        cmocka_unit_test(home_table__keeps_the_usable_addresses_of_a_partition),
         cmocka_unit_test(ticket__is_valid_for_one_child_at_one_parent),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
