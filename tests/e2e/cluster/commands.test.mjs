@@ -581,6 +581,10 @@ command('broadcast delete', async (run) => {
 
 let invitation;
 
+command('cluster homes', async (run) => {
+  assert.match(await run(), /^Every node serves every channel. The cluster is not divided: /);
+});
+
 command('cluster invite', async (run) => {
   invitation = (await run('--valid', '5m')).trim().split(' ');
   assert.deepEqual(invitation.slice(0, 3), ['weir', 'join', `127.0.0.1:${n1.ports.http}`]);
