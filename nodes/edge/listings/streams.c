@@ -6,6 +6,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "nodes/common/homes/forward.h"
 #include "nodes/common/viewers/viewers.h"
 #include "nodes/edge/listings/json.h"
 #include "nodes/edge/listings/kept.h"
@@ -326,6 +327,9 @@ void edge_api_streams(const struct endpoint_call *call)
     uint64_t version = 0;
     bool given = false;
     if (!query_read(ex, &query, &given)) {
+        return;
+    }
+    if (query.channel != NULL && home_forward_channel(s->edge->node, ex, query.channel)) {
         return;
     }
     int rc = edge_streams_refresh(s, &version);

@@ -8,6 +8,7 @@
 
 #include "base/address.h"
 #include "nodes/edge/hls/path.h"
+#include "nodes/homes/homes.h"
 
 #define CATEGORY "/category/"
 
@@ -144,6 +145,13 @@ static bool is_at(const char *host, size_t n, const char *name)
     return strlen(name) == n && strncasecmp(host, name, n) == 0;
 }
 
+static bool is_of_node(const char *host, size_t n, const struct config_node *node)
+{
+    return (node->public_url[0] != '\0' && is_at(host, n, without_scheme(node->public_url))) ||
+           is_at(host, n, ADDRESS_TEXT(node->http.host, node->http.port)) ||
+           is_at(host, n, ADDRESS_TEXT(node->https.host, node->https.port));
+}
+
 const char *edge_site_path(const struct node *node, const char *site, const char *url)
 {
     const struct config *config = node->config;
@@ -154,11 +162,11 @@ const char *edge_site_path(const struct node *node, const char *site, const char
     size_t n = strcspn(host, "/?#");
     bool found = is_at(host, n, without_scheme(site));
     for (uint32_t i = 0; i < config->n_nodes && !found; i++) {
-        const struct config_node *other = &config->nodes[i];
-        found =
-            (other->public_url[0] != '\0' && is_at(host, n, without_scheme(other->public_url))) ||
-            is_at(host, n, ADDRESS_TEXT(other->http.host, other->http.port)) ||
-            is_at(host, n, ADDRESS_TEXT(other->https.host, other->https.port));
+        found = is_of_node(host, n, &config->nodes[i]);
+    }
+    for (uint32_t i = 0; i < homes_fronts(node->homes) && !found; i++) {
+        const struct front_node *front = homes_front_at(node->homes, i);
+        found = front != NULL && is_of_node(host, n, &front->node);
     }
     return found ? host + n : NULL;
 }

@@ -40,6 +40,8 @@ test('a home sees the rights and the host of a forwarded request, and no more', 
   assert.ok(page.includes(`${away.http}/hls/${name}/`));
   const { broadcasts } = await away.json(`/api/channels/${name}/broadcasts`);
   assert.equal(broadcasts[0].broadcast, broadcast);
+  const isListed = async () => (await away.json(`/api/streams?channel=${name}`)).streams[0];
+  await until('the live channel', isListed);
 });
 
 test('a cut at a home reaches the caches of other nodes and of their relays', async () => {
@@ -108,7 +110,7 @@ test('viewers of a former, a new and no home go on during a move, and are counte
     for (const viewer of ['ann', 'bob', 'cleo']) {
       await leaver.get(`/hls/${name}/source.m3u8?viewer=${viewer}`);
     }
-    return (await home.json('/api/streams')).streams[0].viewers >= 3;
+    return (await home.json(`/api/streams?channel=${name}`)).streams[0].viewers >= 3;
   };
   await until('their count', isCounted, 60_000, 500);
 });
