@@ -229,6 +229,7 @@ void homes_report_stop(struct homes *h)
         broker_link_cancel(h->asked.link, &h->request);
     }
     env_timer_close(&h->timer);
+    homes_save_detach(h); /* the last write follows a running one */
     h->saved_ns = 0;
     homes_save(h, env_now_ns(h->env));
     homes_save_detach(h);

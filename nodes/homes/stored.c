@@ -118,5 +118,6 @@ void homes_save_detach(struct homes *h)
 {
     if (h->saving != NULL) {
         h->saving->homes = NULL;
+        h->saving = NULL;
     }
 }
