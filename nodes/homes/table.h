@@ -8,7 +8,8 @@
 #include "nodes/homes/homes.h"
 
 #define HOME_INDEXES_MAX (CONFIG_PARTITIONS_MAX + 1) /* the partitions, then the directory */
-#define HOME_ROLES       (CONFIG_ROLE_INGEST | CONFIG_ROLE_EDGE | CONFIG_ROLE_CHAT | CONFIG_ROLE_API)
+
+#define HOME_ROLES (CONFIG_ROLE_INGEST | CONFIG_ROLE_EDGE | CONFIG_ROLE_CHAT | CONFIG_ROLE_API)
 
 /* The numbers of MetaNodeState. */
 enum front_state { FRONT_ACTIVE = 1, FRONT_DRAINING = 2, FRONT_REMOVED = 3 };

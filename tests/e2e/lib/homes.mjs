@@ -1,4 +1,4 @@
-// Front nodes without the log, and the homes of a divided cluster. Cluster.start takes these options:
+// Front nodes without the log, and the homes of a divided cluster. Options of Cluster.start:
 // - `fronts`: so many nodes f1, f2, ... join by themselves. They are in `cluster.fronts`.
 // - `configOf(name)`: further lines for one node, such as node.zone or node.home.
 // - `divided`: waits for a division without `fronts`.
@@ -73,7 +73,7 @@ export function drain(cluster, node) {
   return cluster.cli('cluster', 'drain', node.name, '--wait');
 }
 
-/** Kills the node, and waits until the controller has noticed. Its homes move after homes.lost_ms. */
+/** Kills the node, and waits until the controller knows. Its homes move after homes.lost_ms. */
 export async function kill(cluster, node) {
   await node.kill();
   const isDown = async () =>
