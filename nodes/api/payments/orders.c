@@ -194,15 +194,27 @@ static void join_subs(struct api_request *req)
                    "");
 }
 
+static int add_subs(struct own_subs *own, const char *channel)
+{
+    const char *user = own->req->who.user;
+    struct ledger_sub sub;
+    if (channel == NULL) { return ledger_subs_by_user(own->views, user, add_sub, own); }
+    int rc = ledger_sub_of(own->views, channel, user, &sub);
+    if (rc != 0) { return rc == WEIR_ENOTFOUND ? 0 : rc; }
+    return add_sub(own, &sub);
+}
+
+/* A channel's page names the channel, so that its cost does not follow the number of partitions. */
 static void get_subs(struct api_request *req)
 {
-    if (api_ask_reachable(req, &home_own_subs)) {
+    const char *channel = api_query(req, "channel");
+    if (channel != NULL && api_hand_to_home(req, &home_own_subs, channel)) { return; }
+    if (channel == NULL && api_ask_reachable(req, &home_own_subs)) {
         API_STEPS(req, join_subs);
         return;
     }
     struct own_subs own = {req, req->views, json_array(), req->api->payments, api_now_ms(req)};
-    (void)api_check(req, ledger_subs_by_user(own.views, req->who.user, add_sub, &own),
-                    "subscriptions");
+    (void)api_check(req, add_subs(&own, channel), "subscriptions");
     api_reply_with(req, 200, json_pack("{s:o}", "subscriptions", own.list), "");
 }
 
@@ -379,7 +391,7 @@ const struct endpoint api_payments[] = {
             "provider's page"),
     API_ROW("POST", "/api/channels/NAME/tip", API_USER, post_tip,
             "minor, key, currency?, text?, anonymous?", "the same for a tip"),
-    API_ROW("GET", "/api/me/subscriptions", API_USER, get_subs, "",
+    API_ROW("GET", "/api/me/subscriptions", API_USER, get_subs, "channel?",
             "the user's subscriptions, and whether they renew themselves"),
     API_ROW("PUT", "/api/me/subscriptions/NAME", API_USER, put_sub, "renews?, tier?",
             "lets one end with the paid time or go on, or changes its tier"),

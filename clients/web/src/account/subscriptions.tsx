@@ -11,14 +11,17 @@ import { t } from '../text';
 export interface Subscription { channel: string; tier: number; by: string; months_total: number; expires_ms: number; paid_until_ms: number; plan: boolean; renews: boolean; card: boolean;
   price?: { minor: number; currency: string; digits: number } }
 
-export async function subscriptions(): Promise<Subscription[]> {
-  const answer = await ask<{ subscriptions: Subscription[] }>('GET', '/api/me/subscriptions');
+/** `incomplete`: the nodes of some channels are down. */
+interface Listed { subscriptions: Subscription[]; incomplete?: boolean }
+
+export async function subscriptions(channel?: string): Promise<Listed> {
+  const answer = await ask<Listed>('GET', `/api/me/subscriptions${channel === undefined ? '' : `?channel=${channel}`}`);
   if (!answer.ok) throw new Error(answer.message);
-  return answer.value.subscriptions.filter((s) => s.renews || s.expires_ms > Date.now());
+  return { ...answer.value, subscriptions: answer.value.subscriptions.filter((s) => s.renews || s.expires_ms > Date.now()) };
 }
 
 export function Subscriptions({ user }: { user: string }) {
-  const { value, again } = useLoaded(subscriptions, 'subscriptions');
+  const { value, again } = useLoaded(() => subscriptions(), 'subscriptions');
   const renew = async (s: Subscription) => {
     const answer = await ask('PUT', `/api/me/subscriptions/${s.channel}`, { renews: !s.renews });
     toast(answer.ok ? t.saved : explain(answer));
@@ -38,9 +41,10 @@ export function Subscriptions({ user }: { user: string }) {
   return (
     <div class="box">
       <h2>{t.youSupport}</h2>
-      {value.length === 0 && <p class="muted">{t.supportNobody}</p>}
+      {value.incomplete && <p class="muted">{t.supportIncomplete}</p>}
+      {!value.incomplete && value.subscriptions.length === 0 && <p class="muted">{t.supportNobody}</p>}
       <ul class="list">
-        {value.map((s) => (
+        {value.subscriptions.map((s) => (
           <li key={s.channel} class="wrap">
             <Pebble user={s.channel} text={s.channel} size="s" />
             <div class="grow">

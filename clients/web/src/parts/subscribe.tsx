@@ -152,8 +152,8 @@ function useOwn(channel: string, isOpen: boolean): Subscription | undefined {
     return () => clearTimeout(timer);
   }, []);
   const user = isSelling ? me.value?.user : undefined;
-  const load = async () => (user === undefined ? [] : subscriptions());
-  const all = useLoaded(load, `${user} ${isOpen} ${isAwaited}`, isAwaited ? AWAITED_STEP_MS : 0, undefined, true).value;
+  const load = async () => (user === undefined ? [] : (await subscriptions(channel)).subscriptions);
+  const all = useLoaded(load, `${user} ${channel} ${isOpen} ${isAwaited}`, isAwaited ? AWAITED_STEP_MS : 0, undefined, true).value;
   return all?.find((s) => s.channel === channel && s.expires_ms > Date.now());
 }
 

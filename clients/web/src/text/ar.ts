@@ -51,6 +51,7 @@ export const ar: Texts = {
   tierOf: (x) => `المستوى ${number('ar', x)}`, currency: 'العملة', toWhom: 'اسم المستخدم', payMonthly: (x) => `ادفع ${x} شهريًا`, payOnce: (x) => `ادفع ${x}`,
   monthlyText: 'كل شهر حتى توقفه من حسابك.', giftText: 'شهر واحد، ينتهي من تلقاء نفسه.', shareText: (x, who) => `${number('ar', x)}٪ تذهب إلى ${who}.`,
   thanks: 'شكرًا لدعمك', subscriptions: 'الاشتراكات', youSupport: 'أنت تدعم', supportNobody: 'ليست لديك اشتراكات.',
+  supportIncomplete: 'قد لا تظهر بعض الاشتراكات هنا. حاول مرة أخرى لاحقًا.',
   monthsLong: (x) => n(x, { zero: '# شهر', one: 'شهر واحد', two: 'شهران', few: '# أشهر', many: '# شهرًا', other: '# شهر' }), giftFrom: (who) => `هدية من ${who}`,
   renewsAt: (when) => `يتجدد قبل ${when}`, endsAt: (when) => `ينتهي ${when}`, stopPaying: 'إيقاف', keepPaying: 'متابعة',
   tierFor: (channel) => `مستوى ${channel}`, card: 'البطاقة والفواتير', goal: 'الهدف', ofGoal: (paid, all) => `${paid} من ${all}`, nobodyNamed: 'مجهول',

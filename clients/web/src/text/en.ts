@@ -52,6 +52,7 @@ export const en = {
   tierOf: (x: number) => `Tier ${x}`, currency: 'Currency', toWhom: 'Name of the user', payMonthly: (x: string) => `Pay ${x} a month`, payOnce: (x: string) => `Pay ${x}`,
   monthlyText: 'Each month until you stop it in your account.', giftText: 'One month. It ends by itself.', shareText: (x: number, who: string) => `${x}% goes to ${who}.`,
   thanks: 'Thank you for your support', subscriptions: 'Subscriptions', youSupport: 'You support', supportNobody: 'You have no subscriptions.',
+  supportIncomplete: 'Some subscriptions may be missing here. Try again later.',
   monthsLong: (x: number) => n(x, '# month', '# months'), giftFrom: (who: string) => `a gift from ${who}`, renewsAt: (when: string) => `renews by ${when}`,
   endsAt: (when: string) => `ends ${when}`, stopPaying: 'Stop', keepPaying: 'Keep it',
   tierFor: (channel: string) => `Tier of ${channel}`, card: 'Card and invoices', goal: 'Goal', ofGoal: (paid: string, all: string) => `${paid} of ${all}`, nobodyNamed: 'Anonymous',

@@ -1,0 +1,156 @@
+// What spans channels in a divided cluster: payments, lists, totals, exports, deletions and the
+// events that rooms get. All requests go to a node that is no home.
+import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, before, test } from 'node:test';
+import { Cluster, freePorts, until } from '../lib/cluster.mjs';
+import { allNodes, homesOf, homesSettled, kill } from '../lib/homes.mjs';
+import { Member, PASSWORD } from '../lib/members.mjs';
+import { FakeStripe } from '../lib/stripe.mjs';
+
+const folder = mkdtempSync(join(tmpdir(), 'weir-homes-'));
+let cluster, stripe, survivor, vera, otto;
+// Channels with their owners. Only `kept` has the survivor among its homes.
+let kept, lost;
+
+async function streamerAt(isAtSurvivor) {
+  for (let i = 0; ; i++) {
+    const name = `${isAtSurvivor ? 'kept' : 'lost'}${i}`;
+    const homes = await homesOf(cluster, name);
+    if (homes.includes(survivor) === isAtSurvivor) {
+      return Object.assign(await Member.streamer(cluster, name), { homes });
+    }
+  }
+}
+
+before(async () => {
+  let turn = 0;
+  const random = () => (turn++ * 0.618) % 1;
+  stripe = new FakeStripe({ key: 'sk_live_weir', signing: 'whsec_weir', random });
+  await stripe.open((await freePorts(1))[0]);
+  writeFileSync(join(folder, 'key'), stripe.key);
+  writeFileSync(join(folder, 'signing'), stripe.signing);
+  const config = `accounts.signup = open
+limits.request_ms_per_address = 0
+log.topic = ledger partitions=8
+homes.lost_ms = 1h
+payments.provider = stripe
+payments.prices = eur 500 1000 2500
+payments.url = ${stripe.url}
+payments.key = ${join(folder, 'key')}
+payments.signing = ${join(folder, 'signing')}`;
+  const configOf = (name) => (name === 'n1' ? 'node.home = no' : '');
+  cluster = await Cluster.start(config, undefined, 1, { fronts: 4, configOf });
+  [survivor] = cluster.fronts;
+  [kept, lost] = [await streamerAt(true), await streamerAt(false)];
+  [vera, otto] = [await Member.join(cluster, 'vera'), await Member.join(cluster, 'otto')];
+});
+after(async () => {
+  await cluster?.stop();
+  await stripe?.close();
+  rmSync(folder, { recursive: true });
+});
+
+/** Returns Stripe's subscription or charge. Its events are not delivered yet. */
+async function pay(member, channel, order = {}) {
+  const begun = await member.order(channel.name, order.minor ? 'tip' : 'subscribe', order);
+  assert.ok(begun.location, begun.message);
+  return stripe.pay(stripe.sessions[begun.location.split('/').at(-1)]);
+}
+
+async function received() {
+  const { other_currencies: others } = await cluster.admin('GET', '/api/admin/ledger/balances');
+  return others.eur['provider:stripe'];
+}
+
+async function inPagesOfOne(query) {
+  const all = [];
+  for (let after = ''; after !== null; ) {
+    const page = await cluster.admin('GET', `/api/admin/subs?limit=1&after=${after}${query}`);
+    all.push(...page.subs.map(({ channel, user }) => `${channel}/${user}`));
+    after = page.next;
+  }
+  return all.sort();
+}
+
+const channelsOf = (list) => list.map(({ channel }) => channel).sort();
+const plans = {};
+
+test('payments at any node count once, and are found by user and in the totals', async (t) => {
+  const room = await lost.chat(t, lost.name, lost.homes[0]);
+  const both = [kept.name, lost.name];
+  for (const member of [vera, otto]) {
+    plans[member.name] = [await pay(member, kept), await pay(member, lost)];
+  }
+  stripe.refund(await pay(vera, lost, { minor: 700 }), 300);
+  await stripe.deliver(allNodes(cluster));
+  await room.sees('notice', { user: 'otto' });
+
+  assert.equal(await received(), 4 * 500 + 700 - 300);
+  let entries = 0;
+  for (let i = 0; i < 8; i++) {
+    entries += (await cluster.admin('GET', `/api/admin/ledger/entries?partition=${i}`)).entries.length;
+  }
+  assert.deepEqual(await cluster.admin('GET', '/api/admin/ledger/check'), { balanced: true, entries });
+
+  const all = both.flatMap((channel) => [`${channel}/otto`, `${channel}/vera`]);
+  assert.deepEqual(await inPagesOfOne(''), all);
+  assert.deepEqual(await inPagesOfOne('&user=vera'), [all[1], all[3]]);
+  assert.deepEqual(await inPagesOfOne(`&channel=${lost.name}`), all.slice(2));
+  const own = async (query) => (await vera.must('GET', `/api/me/subscriptions${query}`)).subscriptions;
+  assert.deepEqual(channelsOf(await own('')), both);
+  assert.deepEqual(channelsOf(await own(`?channel=${lost.name}`)), [lost.name]);
+
+  await lost.must('PUT', `/api/channels/${lost.name}/bans/vera`, {});
+  await lost.must('PUT', `/api/channels/${lost.name}/goal`, { title: 'A boat', minor: 900 });
+  const exported = await vera.must('GET', '/api/me/export');
+  assert.deepEqual(channelsOf(exported.subscriptions), both);
+  assert.deepEqual(channelsOf(exported.payments), [...both, lost.name]);
+  assert.deepEqual(channelsOf(exported.bans), [lost.name]);
+  const { channel_data: data } = await lost.must('GET', '/api/me/export');
+  assert.equal(data[lost.name].goal.title, 'A boat');
+});
+
+test('without the homes of a partition, the rest works, and nothing is lost', async (t) => {
+  await pay(otto, lost, { minor: 1100 });
+  const [tipEvent] = stripe.events;
+  for (const home of lost.homes) await kill(cluster, home);
+
+  assert.equal(await stripe.send(tipEvent, cluster.nodes[0]), 503);
+  await vera.must('POST', '/api/login', { name: 'vera', password: PASSWORD });
+  assert.equal((await vera.must('GET', '/api/me')).user, 'vera');
+  const { subscriptions, incomplete } = await vera.must('GET', '/api/me/subscriptions');
+  assert.deepEqual([channelsOf(subscriptions), incomplete], [[kept.name], true]);
+  const unreached = /no home of partition \d+ answers/;
+  await assert.rejects(received(), unreached);
+  await assert.rejects(cluster.admin('DELETE', '/api/admin/users/vera'), unreached);
+  const room = await kept.chat(t, kept.name, survivor);
+  await otto.must('PUT', `/api/channels/${lost.name}/follow`);
+  await otto.must('PUT', `/api/channels/${kept.name}/follow`);
+  await room.sees('follow', { user: 'otto' });
+  await room.must('raid', { channel: lost.name });
+
+  for (const home of lost.homes) home.start();
+  await homesSettled(cluster);
+  await stripe.deliver(cluster.nodes);
+  assert.equal(await received(), 4 * 500 + 700 - 300 + 1100);
+  await lost.homes[0].healthy();
+  const other = await until('the room', () => lost.chat(t, lost.name, lost.homes[0]));
+  await until('the events', async () => {
+    const types = (await other.must('history')).items.map(({ type }) => type);
+    return types.includes('raided') && types.includes('follow');
+  });
+});
+
+test('a suspension stops the plans in all partitions, and a deletion ends them', async () => {
+  await cluster.admin('PUT', '/api/admin/users/otto/suspension', {});
+  await vera.must('DELETE', '/api/me', { password: PASSWORD });
+  await until('stopped plans', () => plans.otto.every((plan) => plan.cancel_at_period_end));
+  await until('ended plans', () => plans.vera.every((plan) => plan.status === 'canceled'));
+
+  await lost.must('DELETE', '/api/me', { password: PASSWORD, channels: true });
+  await until("the channel's plans", () => plans.otto[1].status === 'canceled');
+  assert.equal(plans.otto[0].status, 'active');
+});
