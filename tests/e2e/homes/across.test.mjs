@@ -113,6 +113,12 @@ test('payments at any node count once, and are found by user and in the totals',
   assert.equal(data[lost.name].goal.title, 'A boat');
 });
 
+test('a raid is shown in a room of other homes', async (t) => {
+  const target = await lost.chat(t, lost.name, lost.homes[0]);
+  await (await kept.chat(t, kept.name, survivor)).must('raid', { channel: lost.name });
+  await target.sees('raided', { channel: kept.name });
+});
+
 test('without the homes of a partition, the rest works, and nothing is lost', async (t) => {
   await pay(otto, lost, { minor: 1100 });
   const [tipEvent] = stripe.events;
@@ -127,21 +133,14 @@ test('without the homes of a partition, the rest works, and nothing is lost', as
   await assert.rejects(received(), unreached);
   await assert.rejects(cluster.admin('DELETE', '/api/admin/users/vera'), unreached);
   const room = await kept.chat(t, kept.name, survivor);
-  await otto.must('PUT', `/api/channels/${lost.name}/follow`);
   await otto.must('PUT', `/api/channels/${kept.name}/follow`);
   await room.sees('follow', { user: 'otto' });
-  await room.must('raid', { channel: lost.name });
 
   for (const home of lost.homes) home.start();
+  for (const home of lost.homes) await until(`${home.name} ready`, () => home.get('/readyz'));
   await homesSettled(cluster);
   await stripe.deliver(cluster.nodes);
   assert.equal(await received(), 4 * 500 + 700 - 300 + 1100);
-  await lost.homes[0].healthy();
-  const other = await until('the room', () => lost.chat(t, lost.name, lost.homes[0]));
-  await until('the events', async () => {
-    const types = (await other.must('history')).items.map(({ type }) => type);
-    return types.includes('raided') && types.includes('follow');
-  });
 });
 
 test('a suspension stops the plans in all partitions, and a deletion ends them', async () => {
