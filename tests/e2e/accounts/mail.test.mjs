@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { fakeClock } from '../lib/clock.mjs';
 import { Cluster, freePorts, until } from '../lib/cluster.mjs';
+import { allLogs, restartAll } from '../lib/homes.mjs';
 import { counted, total } from '../lib/metrics.mjs';
 import { Mailbox } from '../lib/people.mjs';
 import { join as signUp } from '../lib/site.mjs';
@@ -54,7 +55,7 @@ after(async () => {
 test('the password waits until the server has TLS, and then the mail arrives', async () => {
   await startMailServer({ allowInsecureAuth: true });
   vera = await signUp(cluster, 'vera', 'vera@example.org');
-  await until('a refusal', () => /mail_waits .*STARTTLS/.test(readFileSync(node.log, 'utf8')));
+  await until('a refusal', () => /mail_waits .*STARTTLS/.test(allLogs(cluster)));
   assert.deepEqual(logins, []);
   await counted(cluster, 'weir_mails_total{result="deferred"}');
 
@@ -102,8 +103,6 @@ test('a mail that has waited for three days is given up, and counted', async () 
   const earlier = await total(cluster, deferred);
   await signUp(cluster, 'ben', 'ben@example.org');
   await counted(cluster, deferred, earlier);
-  await node.kill('SIGTERM');
-  node.env = fakeClock({ FAKETIME: '+4d' });
-  node.start();
+  await restartAll(cluster, { env: fakeClock({ FAKETIME: '+4d' }) });
   await counted(cluster, 'weir_mails_total{result="dropped"}', 0, 180_000);
 });

@@ -11,6 +11,7 @@ import { after, before, test } from 'node:test';
 import { runInNewContext } from 'node:vm';
 import { Chat } from '../lib/chat.mjs';
 import { Cluster, freePorts, sleep, top, until } from '../lib/cluster.mjs';
+import { allNodes } from '../lib/homes.mjs';
 import { counted } from '../lib/metrics.mjs';
 import { Mailbox, Person, signUpReady } from '../lib/people.mjs';
 import { publish, publishAnywhere } from '../lib/stream.mjs';
@@ -173,7 +174,7 @@ async function cable(node) {
 
 const isLive = async (person, channel) => (await person.must('GET', '/api/me/news')).news.some((c) => c.channel === channel);
 /** Nodes that have written this log event about a channel, with repetitions. */
-const logged = (event, channel) => cluster.nodes.flatMap((n) => n.logTail(100_000).split('\n').filter((l) => l.includes(event) && l.includes(`channel=${channel} `)).map(() => n));
+const logged = (event, channel) => allNodes(cluster).flatMap((n) => n.logTail(100_000).split('\n').filter((l) => l.includes(event) && l.includes(`channel=${channel} `)).map(() => n));
 
 test('settings and browsers are the same on every node', async () => {
   const ann = await signUp('ann');

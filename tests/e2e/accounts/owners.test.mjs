@@ -5,6 +5,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { Cluster, freePorts, until } from '../lib/cluster.mjs';
+import { restartAll } from '../lib/homes.mjs';
 import { Member, OPEN_SITE, PASSWORD } from '../lib/members.mjs';
 
 let cluster, node, vera;
@@ -15,12 +16,7 @@ before(async () => {
 });
 after(() => cluster?.stop());
 
-async function restart(config) {
-  await node.kill('SIGTERM');
-  cluster.rewrite(node, config);
-  node.start();
-  await cluster.ready();
-}
+const restart = (config) => restartAll(cluster, { config });
 
 const balances = async () =>
   (await cluster.admin('GET', '/api/admin/ledger/balances')).other_currencies.eur;

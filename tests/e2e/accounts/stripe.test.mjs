@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { Cluster, freePorts, until } from '../lib/cluster.mjs';
+import { restartAll } from '../lib/homes.mjs';
 import { Member, PASSWORD } from '../lib/members.mjs';
 import { CURRENT, FakeStripe, OLD } from '../lib/stripe.mjs';
 import { typeProblems } from '../lib/stripe_types.mjs';
@@ -267,11 +268,7 @@ test('test money is owed to nobody, and does not hinder a real subscription', as
   assert.deepEqual(await balances(other), { ...testMoney, 'test:platform': -750 });
   assert.equal((await change(tom, { tier: 2 })).status, 200);
 
-  const [node] = other.nodes;
-  await node.kill('SIGTERM');
-  other.rewrite(node, stripe.config);
-  node.start();
-  await other.ready();
+  await restartAll(other, { config: stripe.config });
   await other.settled();
   assert.equal((await ownSub(tom)).renews, false);
   assert.equal((await change(tom, { renews: false })).status, 200);

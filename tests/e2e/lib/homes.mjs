@@ -3,12 +3,23 @@
 // - `configOf(name)`: further lines for one node, such as node.zone or node.home.
 // - `divided`: waits for a division without `fronts`.
 // With WEIR_E2E_AWAY=1 no node of `cluster.nodes` is a home; three such fronts are.
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { until } from './cluster.mjs';
 
 const FIRST_ID = 101;
 
 export const allNodes = (cluster) => [...cluster.nodes, ...cluster.fronts];
+
+function configureFront(cluster, front, extra) {
+  const shared = cluster.extraConfig.replace(/^(listen\.ircs?|node\.roles) = .*$/gm, '');
+  const lines = [
+    `cluster.node = ${front.name} id=${front.id} ${front.addresses().join(' ')} log=no`,
+    extra.includes('node.roles') ? '' : 'node.roles = ingest transcode edge chat api',
+    shared,
+    extra,
+  ];
+  writeFileSync(front.config, cluster.configOf(front, lines.join('\n')));
+}
 
 /** Creates a front node and its configuration, but does not start it. */
 export async function newFront(cluster, extra = '', name = `f${cluster.fronts.length + 1}`) {
@@ -16,14 +27,7 @@ export async function newFront(cluster, extra = '', name = `f${cluster.fronts.le
   front.id = FIRST_ID + cluster.fronts.length;
   cluster.fronts.push(front);
   mkdirSync(front.dir, { recursive: true });
-  const shared = cluster.extraConfig.replace(/^(listen\.ircs?|node\.roles) = .*$/gm, '');
-  const lines = [
-    `cluster.node = ${name} id=${front.id} ${front.addresses().join(' ')} log=no`,
-    extra.includes('node.roles') ? '' : 'node.roles = ingest transcode edge chat api',
-    shared,
-    extra,
-  ];
-  writeFileSync(front.config, cluster.configOf(front, lines.join('\n')));
+  configureFront(cluster, front, extra);
   if (cluster.tls) await cluster.certificates(front);
   return front;
 }
@@ -90,4 +94,24 @@ export async function prepareHomes(cluster, count, prepare) {
     for (const node of allNodes(cluster))
       await until(`${node.name} ready`, () => node.get('/readyz'));
   };
+}
+
+/** What all nodes have logged. */
+export function allLogs(cluster) {
+  return allNodes(cluster)
+    .map(({ log }) => readFileSync(log, 'utf8'))
+    .join('');
+}
+
+/** Stops all nodes, and starts them with another `config` or `env`. */
+export async function restartAll(cluster, { config = cluster.extraConfig, env }) {
+  for (const node of allNodes(cluster).reverse()) await node.kill('SIGTERM');
+  cluster.extraConfig = config;
+  for (const node of cluster.nodes) cluster.rewrite(node, config);
+  for (const front of cluster.fronts) configureFront(cluster, front, '');
+  for (const node of allNodes(cluster)) Object.assign(node, { env }).start();
+  await cluster.ready();
+  for (const { name, inner } of cluster.fronts) {
+    await until(`${name} ready`, async () => (await fetch(`${inner}/readyz`)).ok);
+  }
 }

@@ -15,7 +15,7 @@ export async function samplesOf(node) {
 
 /** The sum of the series that begin with `prefix`, over the nodes that run. One must exist. */
 export async function total(cluster, prefix) {
-  const running = cluster.nodes.filter((node) => !node.ended);
+  const running = [...cluster.nodes, ...(cluster.fronts ?? [])].filter((node) => !node.ended);
   const samples = (await Promise.all(running.map(samplesOf))).flat();
   const found = samples.filter(({ series }) => series.startsWith(prefix));
   if (found.length === 0) throw new Error(`no metric begins with ${prefix}`);
