@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/murmur2.h"
+#include "nodes/homes/homes.h"
 
 void home_table_close(struct home_table *table)
 {
@@ -23,7 +24,7 @@ static void read_url(const json_t *json, bool needs_tls, struct config_url *url)
 
 static void read_row(const struct home_table *table, const json_t *json, struct home_table_row *row)
 {
-    for (size_t i = 0; i < json_array_size(json) && row->n < HOMES_LIST_MAX; i++) {
+    for (size_t i = 0; i < json_array_size(json) && row->n < HOME_TABLE_EACH; i++) {
         const json_t *item = json_array_get(json, i);
         json_int_t index = json_is_integer(item) ? json_integer_value(item) : -1;
         if (index >= 0 && index < table->n_urls && table->urls[index].at.host[0] != '\0') {
@@ -59,7 +60,7 @@ void home_table_set(struct home_table *table, const json_t *message, bool needs_
 }
 
 unsigned home_table_find(const struct home_table *table, const char *channel,
-                         const struct config_url *ret_urls[HOMES_LIST_MAX])
+                         const struct config_url *ret_urls[HOME_TABLE_EACH])
 {
     if (table->n_rows == 0) {
         return 0;

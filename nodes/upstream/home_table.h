@@ -8,15 +8,17 @@
 
 #include <jansson.h>
 
+#include "config/config.h"
 #include "config/relay.h"
-#include "nodes/homes/homes.h"
+
+#define HOME_TABLE_EACH 6 /* homes of a partition; further ones are left out */
 
 /* Zeroed: empty. */
 struct home_table {
     struct config_url *urls;
     unsigned n_urls;
     struct home_table_row {
-        uint16_t urls[HOMES_LIST_MAX]; /* indexes */
+        uint16_t urls[HOME_TABLE_EACH]; /* indexes */
         unsigned n;
     } * rows;
     uint32_t n_rows;
@@ -28,6 +30,6 @@ void home_table_set(struct home_table *table, const json_t *message, bool needs_
 void home_table_close(struct home_table *table);
 /* Returns the number of homes. The addresses are borrowed. */
 unsigned home_table_find(const struct home_table *table, const char *channel,
-                         const struct config_url *ret_urls[HOMES_LIST_MAX]);
+                         const struct config_url *ret_urls[HOME_TABLE_EACH]);
 
 #endif

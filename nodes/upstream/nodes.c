@@ -29,7 +29,7 @@ static void make_hop(struct upstream *u, const struct config_url *url, struct up
 /* False: the key is no channel, or none of its homes works. */
 static bool choose_home(struct upstream *u, const char *key, struct upstream_hop *ret_hop)
 {
-    const struct config_url *homes[HOMES_LIST_MAX];
+    const struct config_url *homes[HOME_TABLE_EACH];
     const struct config_url *best = NULL;
     uint64_t best_score = 0;
     unsigned n = key != NULL && key[0] != '/' ? home_table_find(&u->homes, key, homes) : 0;

@@ -1,9 +1,10 @@
 /* Any bytes as changes of the list of relays: it stays sorted, and can be sent on. The same
- * bytes as a report of viewers, a ticket and the option relay.networks. */
+ * bytes as a report of viewers, a table of homes, a ticket and the option relay.networks. */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "nodes/upstream/home_table.h"
 #include "nodes/upstream/regions.h"
 #include "nodes/upstream/relay_list.h"
 #include "nodes/upstream/sketch.h"
@@ -17,6 +18,17 @@ static void read_as_hashes(const json_t *json)
     sketch_add_json(&sketch, json);
     assert(sketch_count_sample(&sketch, sketch_limit(UINT32_MAX)) >= sketch.n / 2);
     sketch_close(&sketch);
+}
+
+static void read_as_homes(const json_t *json)
+{
+    const struct config_url *urls[HOME_TABLE_EACH];
+    struct home_table table = {0};
+    home_table_set(&table, json, false);
+    for (unsigned n = home_table_find(&table, "alice", urls); n > 0; n--) {
+        assert(urls[n - 1]->at.host[0] != '\0');
+    }
+    home_table_close(&table);
 }
 
 static void read_as_text(const uint8_t *data, size_t size)
@@ -43,6 +55,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     json_t *whole = relay_list_changes(NULL, &list);
     assert(relay_list_apply(&copy, whole) == 0 && relay_list_equal(&copy, &list));
     read_as_hashes(changes);
+    read_as_homes(changes);
     read_as_text(data, size);
     json_decref(whole);
     json_decref(changes);

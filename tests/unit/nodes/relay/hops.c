@@ -13,6 +13,7 @@ uint64_t clock_ms;
 bool is_confirmed, ticks_run, is_from_relay;
 unsigned n_hop_failures, n_exemptions, n_asked;
 struct asked asked[ASKED_MAX];
+bool are_hops_homes;
 
 static struct env *env;
 static uv_timer_t wake_up;
@@ -57,6 +58,7 @@ int upstream_choose(struct upstream *u, const char *key, struct upstream_hop *re
                                      .at = {.host = "127.0.0.1", .port = hop_ports[chosen_hop]}};
     (void)snprintf(ret_hop->headers, sizeof(ret_hop->headers), "X-Key: %s\r\nX-Weir-Relay: own\r\n",
                    key != NULL ? key : "node");
+    ret_hop->is_home = are_hops_homes;
     return 0;
 }
 
@@ -365,6 +367,7 @@ static int setup(enum forward_scope scope, size_t cache_bytes, const struct forw
     ticks_run = is_from_relay = false;
     n_hop_failures = n_exemptions = n_asked = chosen_hop = 0;
     memset(asked, 0, sizeof(asked));
+    are_hops_homes = false;
     metric_set(fetch_counter(), 0);
     metric_set(result_counter("hit"), 0);
     metric_set(result_counter("combined"), 0);

@@ -21,6 +21,9 @@ extern uint64_t clock_ms;
 extern bool is_confirmed, ticks_run, is_from_relay;
 extern unsigned n_hop_failures, n_exemptions;
 
+/* The hops are those of a node's upstream. */
+extern bool are_hops_homes;
+
 /* A request at a hop. Probes are not listed, and get no answer. */
 struct asked {
     struct http_exchange *ex; /* NULL: answered, or its connection has ended */

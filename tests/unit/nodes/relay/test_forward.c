@@ -83,6 +83,21 @@ static void forward__moves_a_write_that_was_not_sent(void **state)
     expect(v, 201, "paid");
 }
 
+static void forward__moves_any_request_from_a_former_home(void **state)
+{
+    (void)state;
+    are_hops_homes = true;
+    struct viewer *v = request("POST", "/api/tip", "", filled(10));
+    reply("/api/tip", 421, "", "");
+    struct asked *again = await_asked("/api/tip");
+    size_t len = 0;
+    (void)http_request_body(again->ex, &len);
+    assert_int_equal(again->hop, 1);
+    assert_int_equal(len, 10);
+    reply("/api/tip", 201, "", "paid");
+    expect(v, 201, "paid");
+}
+
 static void forward__passes_ranges_and_lengths(void **state)
 {
     (void)state;
@@ -375,6 +390,7 @@ int run_forward_tests(void)
         HOPS_TEST(forward__hides_the_clusters_own_paths),
         HOPS_TEST(forward__repeats_only_what_is_safe),
         HOPS_TEST(forward__moves_a_write_that_was_not_sent),
+        HOPS_TEST(forward__moves_any_request_from_a_former_home),
         HOPS_TEST(forward__passes_ranges_and_lengths),
         HOPS_TEST(download__stops_with_its_viewer),
         HOPS_TEST(download__breaks_with_its_source),

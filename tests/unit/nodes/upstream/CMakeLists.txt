@@ -1,5 +1,5 @@
 weir_test(sketch SOURCES test_sketch.c DEPS nodes/upstream PKGS jansson)
-weir_test(relay_tree SOURCES test_tree.c DEPS nodes/upstream nodes/homes config base PKGS jansson)
+weir_test(relay_tree SOURCES test_tree.c DEPS nodes/upstream config base PKGS jansson)
 weir_test(relay_control SOURCES test_control.c DEPS nodes/upstream net config base
   PKGS jansson libuv LIBS -Wl,--wrap=env_now_ns)
 weir_test(relay_audience SOURCES test_audience.c DEPS nodes/upstream net config base

@@ -324,10 +324,10 @@ static void ticket__is_valid_for_one_child_at_one_parent(void **state)
 static void home_table__keeps_the_usable_addresses_of_a_partition(void **state)
 {
     (void)state;
-    const struct config_url *urls[HOMES_LIST_MAX];
+    const struct config_url *urls[HOME_TABLE_EACH];
     struct home_table table = {0};
     json_t *message = json_pack("{s:[s, s, s], s:[[], []]}", "urls", "https://n1.test",
-                                "http://n2.test", "nonsense", "partitions");
+                                "http://n2.test", "ftp://n3.test", "partitions");
     json_array_set_new(json_object_get(message, "partitions"), murmur2_partition("alice", 5, 2),
                        json_pack("[i, i, i, i, i, s]", 0, 1, 2, 3, -1, "0"));
     assert_int_equal(home_table_find(&table, "alice", urls), 0);
