@@ -57,8 +57,10 @@ static struct stream *stream_of(const struct env_stream *s)
 
 static int bio_write(BIO *bio, const char *data, size_t n, size_t *ret_n)
 {
-    const struct stream *s = BIO_get_data(bio);
-    bytes_put(&s->sender.net->wire, data, n);
+    struct stream *s = BIO_get_data(bio);
+    if (!tls_take_output(&s->sender, data, n)) {
+        return 0;
+    }
     *ret_n = n;
     return 1;
 }

@@ -38,10 +38,11 @@ struct tls_sender {
     struct env_stream *inner;
     SSL *ssl;
     struct tls_net *net;
-    uint32_t records;   /* sent under the current key */
-    unsigned n_sending; /* encrypted pieces that the socket has not accepted yet */
-    int error;          /* nothing more can be sent */
-    size_t n_waiting;   /* bytes that are not encrypted yet */
+    uint32_t records;    /* sent under the current key */
+    unsigned n_sending;  /* encrypted pieces that the socket has not accepted yet */
+    int error;           /* nothing more can be sent */
+    bool is_last_record; /* of a write, while OpenSSL encrypts it */
+    size_t n_waiting;    /* bytes that are not encrypted yet */
     struct list waiting, sent,
         due; /* requests: not encrypted; in the last piece; to be completed */
     struct env_defer complete;
@@ -50,6 +51,8 @@ void tls_sender_init(struct tls_sender *t, struct tls_net *net, SSL *ssl);
 void tls_send(struct tls_sender *t, struct env_send *send, const struct iovec *iov, unsigned n_iov);
 ssize_t tls_try_send(struct tls_sender *t, const struct iovec *iov, unsigned n_iov);
 size_t tls_queued_bytes(const struct tls_sender *t);
+/* Takes bytes that OpenSSL writes. False: out of memory. */
+bool tls_take_output(struct tls_sender *t, const void *data, size_t n);
 /* Sends what OpenSSL has written: call it after each of its functions. */
 int tls_flush(struct tls_sender *t);
 /* After the inner stream has closed: completes every request. */

@@ -83,6 +83,15 @@ static bool encrypt(struct tls_sender *t, const void *data, size_t n)
     return ok && bytes_error(&t->net->wire) == 0;
 }
 
+/* The last record of a write goes to the socket from OpenSSL's buffer, without a copy. */
+static bool encrypt_last(struct tls_sender *t, const void *data, size_t n)
+{
+    t->is_last_record = true;
+    bool ok = encrypt(t, data, n);
+    t->is_last_record = false;
+    return ok;
+}
+
 /* Takes at most one record's bytes of a request. Small pieces are gathered: each record has some 22
  * bytes of overhead. */
 static bool encrypt_some(struct tls_sender *t, struct request *r, size_t *gathered)
@@ -124,7 +133,7 @@ static bool encrypt_piece(struct tls_sender *t)
             list_push_back(&t->sent, &r->link);
         }
     }
-    return ok && encrypt(t, t->net->gathered, gathered);
+    return ok && encrypt_last(t, t->net->gathered, gathered);
 }
 
 /* --- Sending --- */
@@ -133,6 +142,7 @@ static void pump(struct tls_sender *t)
 {
     while (t->error == 0 && t->n_sending == 0 && !list_empty(&t->waiting)) {
         if (!encrypt_piece(t) || tls_flush(t) != 0) {
+            bytes_reset(&t->net->wire); /* other streams use it next */
             fail(t, WEIR_ENOMEM);
         } else if (t->n_sending == 0) {
             complete_later(t, &t->sent);
@@ -154,30 +164,63 @@ static void on_piece_sent(struct env_send *send, int status)
     }
 }
 
-int tls_flush(struct tls_sender *t)
+/* Queues what follows the first `sent` bytes. */
+static int queue_rest(struct tls_sender *t, const struct iovec iov[2], size_t sent)
+{
+    struct piece *p = malloc(sizeof(*p) + iov[0].iov_len + iov[1].iov_len - sent);
+    if (p == NULL) {
+        return WEIR_ENOMEM;
+    }
+    *p = (struct piece){.sender = t};
+    struct iovec rest = {.iov_base = p->data};
+    for (unsigned i = 0; i < 2; i++) {
+        if (sent >= iov[i].iov_len) {
+            sent -= iov[i].iov_len;
+            continue;
+        }
+        size_t n = iov[i].iov_len - sent;
+        memcpy(p->data + rest.iov_len, (const uint8_t *)iov[i].iov_base + sent, n);
+        rest.iov_len += n;
+        sent = 0;
+    }
+    t->n_sending++;
+    env_stream_send(t->inner, &p->send, &rest, 1, on_piece_sent);
+    return 0;
+}
+
+/* Sends `wire`, then these bytes, in one write. */
+static int flush_with(struct tls_sender *t, const void *data, size_t n)
 {
     struct bytes *wire = &t->net->wire;
+    const struct iovec iov[2] = {{.iov_base = wire->data, .iov_len = wire->len},
+                                 {.iov_base = (void *)(uintptr_t)data, .iov_len = n}};
+    const size_t total = wire->len + n;
     int rv = bytes_error(wire);
     size_t sent = 0;
-    if (rv == 0 && wire->len > 0 && t->n_sending == 0) {
-        const struct iovec iov = {.iov_base = wire->data, .iov_len = wire->len};
-        ssize_t n = env_stream_try_send(t->inner, &iov, 1);
-        sent = n > 0 ? (size_t)n : 0; /* errors come with the next request */
+    if (rv == 0 && total > 0 && t->n_sending == 0) {
+        unsigned first = wire->len == 0, end = n > 0 ? 2 : 1;
+        ssize_t written = env_stream_try_send(t->inner, iov + first, end - first);
+        sent = written > 0 ? (size_t)written : 0; /* errors come with the next request */
     }
-    size_t rest = rv == 0 ? wire->len - sent : 0;
-    if (rest > 0) {
-        struct piece *p = malloc(sizeof(*p) + rest);
-        if (p != NULL) {
-            *p = (struct piece){.sender = t};
-            memcpy(p->data, wire->data + sent, rest);
-            const struct iovec iov = {.iov_base = p->data, .iov_len = rest};
-            t->n_sending++;
-            env_stream_send(t->inner, &p->send, &iov, 1, on_piece_sent);
-        }
-        rv = p != NULL ? 0 : WEIR_ENOMEM;
+    if (rv == 0 && sent < total) {
+        rv = queue_rest(t, iov, sent);
     }
     bytes_reset(wire);
     return rv;
+}
+
+int tls_flush(struct tls_sender *t)
+{
+    return flush_with(t, NULL, 0);
+}
+
+bool tls_take_output(struct tls_sender *t, const void *data, size_t n)
+{
+    if (t->is_last_record) {
+        return flush_with(t, data, n) == 0;
+    }
+    bytes_put(&t->net->wire, data, n);
+    return true;
 }
 
 void tls_sender_init(struct tls_sender *t, struct tls_net *net, SSL *ssl)
@@ -212,7 +255,7 @@ void tls_send(struct tls_sender *t, struct env_send *send, const struct iovec *i
 
 ssize_t tls_try_send(struct tls_sender *t, const struct iovec *iov, unsigned n_iov)
 {
-    size_t n = n_iov > 0 ? iov[0].iov_len : 0, done = 0;
+    size_t n = n_iov > 0 ? iov[0].iov_len : 0;
     if (t->error != 0) {
         return t->error;
     }
@@ -220,15 +263,15 @@ ssize_t tls_try_send(struct tls_sender *t, const struct iovec *iov, unsigned n_i
         return 0;
     }
     n = n < TLS_PIECE_BYTES ? n : TLS_PIECE_BYTES;
-    while (done < n) {
-        size_t record = n - done < TLS_RECORD_BYTES ? n - done : TLS_RECORD_BYTES;
-        if (!encrypt(t, (const uint8_t *)iov[0].iov_base + done, record)) {
-            fail(t, WEIR_ENOMEM);
-            return WEIR_ENOMEM;
-        }
-        done += record;
+    const uint8_t *from = n > 0 ? iov[0].iov_base : NULL;
+    size_t left = n;
+    bool ok = true;
+    for (; ok && left > TLS_RECORD_BYTES; left -= TLS_RECORD_BYTES, from += TLS_RECORD_BYTES) {
+        ok = encrypt(t, from, TLS_RECORD_BYTES);
     }
-    if (tls_flush(t) != 0) {
+    ok = ok && encrypt_last(t, from, left);
+    if (!ok) {
+        bytes_reset(&t->net->wire); /* other streams use it next */
         fail(t, WEIR_ENOMEM);
         return WEIR_ENOMEM;
     }

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "net/http/digits.h"
 #include "net/http/internal.h"
 #include "net/http/select.h"
 
@@ -70,6 +71,20 @@ struct form {
     char tag[TAG_BYTES];
 };
 
+static void form_set_tag(struct form *form, uint64_t tag)
+{
+    http_hex(tag, form->tag);
+    (void)stpcpy(form->tag + HTTP_HEX_DIGITS, form->gzip ? "-gz" : "");
+}
+
+/* Writes the first header lines of an answer, and returns their end. */
+static char *form_put_lines(const struct form *form, char more[MORE_BYTES])
+{
+    char *end = stpcpy(more, "ETag: \"");
+    end = stpcpy(end, form->tag);
+    return stpcpy(end, "\"\r\nAccept-Ranges: bytes\r\n");
+}
+
 /* False: the client accepts none. */
 static bool form_select(const struct http_entity *e, const struct selectors *w, struct form *ret)
 {
@@ -83,8 +98,7 @@ static bool form_select(const struct http_entity *e, const struct selectors *w, 
     ret->gzip = gzip != NULL;
     ret->body = ret->gzip ? gzip : e->body;
     ret->size = ret->body->len;
-    (void)snprintf(ret->tag, sizeof(ret->tag), "%016" PRIx64 "%s",
-                   e->tag != 0 ? e->tag : http_body_tag(e->body), ret->gzip ? "-gz" : "");
+    form_set_tag(ret, e->tag != 0 ? e->tag : http_body_tag(e->body));
     return identity || ret->gzip;
 }
 
@@ -206,9 +220,13 @@ void http_respond_entity(struct http_exchange *ex, const struct http_entity *e)
         return;
     }
     bool has_it = w.if_none_match && field_has_tag(&ex->head, "if-none-match", form.tag, false);
-    (void)snprintf(more, sizeof(more), "ETag: \"%s\"\r\nAccept-Ranges: bytes\r\n%s%s", form.tag,
-                   e->compress ? "Vary: Accept-Encoding\r\n" : "",
-                   form.gzip && !has_it ? "Content-Encoding: gzip\r\n" : "");
+    char *end = form_put_lines(&form, more);
+    if (e->compress) {
+        end = stpcpy(end, "Vary: Accept-Encoding\r\n");
+    }
+    if (form.gzip && !has_it) {
+        (void)stpcpy(end, "Content-Encoding: gzip\r\n");
+    }
     struct http_answer a = {.status = 200,
                             .content_type = e->content_type,
                             .headers = e->headers,
@@ -249,8 +267,8 @@ bool http_respond_flow(struct http_exchange *ex, const struct http_entity *e, ui
                             .more = more,
                             .len = size};
     selectors_read(&ex->head, &w);
-    (void)snprintf(form.tag, sizeof(form.tag), "%016" PRIx64, e->tag);
-    (void)snprintf(more, sizeof(more), "ETag: \"%s\"\r\nAccept-Ranges: bytes\r\n", form.tag);
+    form_set_tag(&form, e->tag);
+    (void)form_put_lines(&form, more);
     if (w.if_match && !field_has_tag(&ex->head, "if-match", form.tag, true)) {
         refuse(ex, e, 412, "", PRECONDITION_FAILED);
         return false;

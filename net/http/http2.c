@@ -1,10 +1,10 @@
 #include "net/http/http2.h"
 
 #include <nghttp2/nghttp2.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "net/http/digits.h"
 #include "net/tls.h"
 
 #define STREAMS_MAX 128
@@ -105,8 +105,11 @@ static void add_field(struct field_list *f, const char *name, size_t n_name, con
 static void add_lines(struct field_list *f, const char *lines)
 {
     while (*lines != '\0') {
-        size_t n = strcspn(lines, "\r"), name = strcspn(lines, ":");
-        size_t value = name + 1 + strspn(lines + name + 1, " ");
+        size_t n = (size_t)(strchrnul(lines, '\r') - lines);
+        size_t name = (size_t)(strchrnul(lines, ':') - lines), value = name + 1;
+        while (lines[value] == ' ') {
+            value++;
+        }
         add_field(f, lines, name, lines + value, n - value);
         lines += n + 2;
     }
@@ -282,17 +285,16 @@ void http2_answer(struct http_exchange *ex, const struct http_answer *a)
     struct http2_stream *s = ex->stream;
     struct http2 *h = s->h2;
     struct http_server *server = h->conn->server;
-    struct http_reply *reply = calloc(1, sizeof(*reply));
+    struct http_reply *reply = malloc(sizeof(*reply)); /* calloc bypasses glibc's thread cache */
     bool bodiless = exchange_is_bodiless(ex, a->status);
-    struct field_list f = {.n = 0};
-    char status[8], length[24];
-    int n_status = snprintf(status, sizeof(status), "%d", a->status);
-    int n_length = snprintf(length, sizeof(length), "%zu", a->len);
+    struct field_list f;
+    char status[HTTP_DECIMAL_MAX], length[HTTP_DECIMAL_MAX];
     const char *date = server_date(server);
-    add_field(&f, ":status", 7, status, (size_t)n_status);
+    f.n = 0;
+    add_field(&f, ":status", 7, status, http_decimal((uint64_t)a->status, status));
     add_field(&f, "date", 4, date, strlen(date));
     if (a->status != 204 && a->status != 304) {
-        add_field(&f, "content-length", 14, length, (size_t)n_length);
+        add_field(&f, "content-length", 14, length, http_decimal(a->len, length));
     }
     if (a->content_type[0] != '\0' && a->status != 304) {
         add_field(&f, "content-type", 12, a->content_type, strlen(a->content_type));
@@ -312,9 +314,7 @@ void http2_answer(struct http_exchange *ex, const struct http_answer *a)
         http_body_unref(a->body);
         free(reply);
     } else {
-        reply->body = a->body;
-        reply->from = a->from;
-        reply->len = a->len;
+        *reply = (struct http_reply){.body = a->body, .from = a->from, .len = a->len};
         reply_hold(s, reply);
     }
     if (server->is_leaving) {
@@ -334,13 +334,11 @@ static int on_begin_headers(nghttp2_session *session, const nghttp2_frame *frame
     if (frame->hd.type != NGHTTP2_HEADERS || frame->headers.cat != NGHTTP2_HCAT_REQUEST) {
         return 0;
     }
-    struct http2_stream *s = calloc(1, sizeof(*s));
+    struct http2_stream *s = malloc(sizeof(*s));
     if (s == NULL) {
         return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;
     }
-    s->h2 = h;
-    s->id = frame->hd.stream_id;
-    s->receiving = true;
+    *s = (struct http2_stream){.h2 = h, .id = frame->hd.stream_id, .receiving = true};
     h->n_receiving++;
     h->method[0] = '\0';
     bytes_reset(&h->path);
@@ -370,7 +368,9 @@ static int on_header(nghttp2_session *session, const nghttp2_frame *frame, const
         return 0; /* trailers */
     }
     if (n_name == 7 && memcmp(name, ":method", 7) == 0) {
-        (void)snprintf(h->method, sizeof(h->method), "%.*s", (int)n_value, value);
+        size_t n = n_value < sizeof(h->method) ? n_value : sizeof(h->method) - 1;
+        memcpy(h->method, value, n);
+        h->method[n] = '\0';
     } else if (n_name == 5 && memcmp(name, ":path", 5) == 0) {
         bytes_put(&h->path, value, n_value);
     } else if (n_name == 10 && memcmp(name, ":authority", 10) == 0) {
@@ -388,9 +388,8 @@ static int on_header(nghttp2_session *session, const nghttp2_frame *frame, const
 static void refuse(struct http2_stream *s, int status)
 {
     struct field_list f = {.n = 0};
-    char text[8];
-    int n = snprintf(text, sizeof(text), "%d", status);
-    add_field(&f, ":status", 7, text, (size_t)n);
+    char text[HTTP_DECIMAL_MAX];
+    add_field(&f, ":status", 7, text, http_decimal((uint64_t)status, text));
     (void)nghttp2_submit_response(s->h2->session, s->id, f.list, f.n, NULL);
 }
 

@@ -33,7 +33,6 @@ enum conn_wait { WAIT_HEAD, WAIT_IDLE, WAIT_BODY, WAIT_SEND, WAIT_LINGER, WAIT_C
 struct route {
     struct http_route r;
     size_t path_len;
-    char initial; /* of all paths that it matches, behind the slash; NUL: they differ */
 };
 
 struct http2;
@@ -85,6 +84,9 @@ struct http_server {
     const char *secure_headers;
     struct bytes out; /* scratch memory of net/http/http2.c */
     struct route *routes;
+    /* For each route, the letter behind the slash of all paths that it matches; NUL: they differ.
+     * A search reads these few cache lines instead of one for each route. */
+    char *route_initials;
     unsigned n_routes;
     unsigned n_conns;
     uint32_t tick; /* seconds of timer, not of clock */

@@ -6,6 +6,14 @@
 
 #include "net/http/internal.h"
 
+static char initial_of(const char *path)
+{
+    if (path[0] != '/' || path[1] == '*') {
+        return '\0';
+    }
+    return path[1];
+}
+
 int http_server_route(struct http_server *server, const struct http_route *route)
 {
     for (unsigned i = 0; i < server->n_routes; i++) {
@@ -21,19 +29,22 @@ int http_server_route(struct http_server *server, const struct http_route *route
         return WEIR_ENOMEM;
     }
     server->routes = routes;
+    char *initials = realloc(server->route_initials, server->n_routes + 1);
+    if (initials == NULL) {
+        return WEIR_ENOMEM;
+    }
+    server->route_initials = initials;
     char *method = strdup(route->method), *path = strdup(route->path);
     if (method == NULL || path == NULL) {
         free(method);
         free(path);
         return WEIR_ENOMEM;
     }
+    initials[server->n_routes] = initial_of(path);
     struct route *r = &routes[server->n_routes++];
     *r = (struct route){.r = *route, .path_len = strlen(path)};
     r->r.method = method;
     r->r.path = path;
-    if (r->path_len > 1 && path[0] == '/' && path[1] != '*') {
-        r->initial = path[1];
-    }
     return 0;
 }
 
@@ -54,9 +65,6 @@ static bool pattern_matches(const char *pattern, const char *path)
 
 static bool route_matches(const struct route *r, const char *path)
 {
-    if (r->initial != '\0' && (path[0] != '/' || path[1] != r->initial)) {
-        return false;
-    }
     if (r->r.prefix && r->path_len > 0 && r->r.path[r->path_len - 1] == '/') {
         return strncmp(path, r->r.path, r->path_len) == 0;
     }
@@ -76,7 +84,11 @@ const struct http_route *route_find(const struct http_server *server, const stru
     const char *path = head->text + head->path, *method = head->text + head->method;
     const char *want = strcmp(method, "HEAD") == 0 ? "GET" : method;
     const struct route *best = NULL, *any = NULL;
+    const char *initials = server->route_initials, initial = initial_of(path);
     for (unsigned i = 0; i < server->n_routes; i++) {
+        if (initials[i] != initial && initials[i] != '\0') {
+            continue;
+        }
         const struct route *r = &server->routes[i];
         if (!route_matches(r, path) || (r->r.websocket && !is_websocket(head))) {
             continue;

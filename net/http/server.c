@@ -215,6 +215,7 @@ static void on_finish(struct env_defer *defer)
         free((void *)(uintptr_t)server->routes[i].r.path);
     }
     free(server->routes);
+    free(server->route_initials);
     bytes_close(&server->out);
     http_files_close(&server->files);
     free(server);
