@@ -1,6 +1,6 @@
 // What the benchmarks of media share: programs that end with the run, and their CPU time and memory.
 import { execFileSync, spawn } from 'node:child_process';
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { Cluster } from '../../tests/e2e/lib/cluster.mjs';
 
 export const stops = [];
@@ -51,6 +51,13 @@ export function sendFilm(path, url) {
 export function cpuSeconds(pid) {
   const fields = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1].split(' ');
   return (Number(fields[11]) + Number(fields[12])) / 100;
+}
+
+/** Of all threads. It is exact, while /proc/PID/stat counts in steps of 10 ms. */
+export function cpuMs(pid) {
+  const threads = readdirSync(`/proc/${pid}/task`);
+  const ns = (thread) => parseInt(readFileSync(`/proc/${pid}/task/${thread}/schedstat`, 'utf8'));
+  return sum(threads, ns) / 1e6;
 }
 
 export function residentMb(pid) {

@@ -1,13 +1,13 @@
 // The broadcast, the chat and the relays of a part, and what the kernel says about their processes.
 import { execFile } from 'node:child_process';
-import { readdirSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { sleep, until } from '../../tests/e2e/lib/cluster.mjs';
 import { liveReady } from '../../tests/e2e/lib/hls.mjs';
 import { Relay } from '../../tests/e2e/lib/relay.mjs';
 import { writers } from '../lib/crowd.mjs';
-import { film, sendFilm, sum } from '../lib/run.mjs';
+import { cpuMs, film, sendFilm, sum } from '../lib/run.mjs';
 import { CHANNEL, PICTURES_PER_S } from './viewers.mjs';
 
 /** Where only requests and times count, a small stream leaves the cores to the servers. */
@@ -43,13 +43,6 @@ export async function startRelays(cluster, n) {
 export function childrenOf(pid) {
   const text = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8');
   return text.split(' ').filter(Boolean).map(Number);
-}
-
-/** Of all threads. It is exact, while /proc/PID/stat counts in steps of 10 ms. */
-function cpuMs(pid) {
-  const threads = readdirSync(`/proc/${pid}/task`);
-  const ns = (thread) => parseInt(readFileSync(`/proc/${pid}/task/${thread}/schedstat`, 'utf8'));
-  return sum(threads, ns) / 1e6;
 }
 
 /** For each list of processes: its CPU time in ms per second, during the next seconds. */
