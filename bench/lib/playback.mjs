@@ -1,7 +1,7 @@
 // A player's buffer without a decoder: a clock plays it.
-const CATCH_UP = 0.1; // faster than the clock, while more than the margin is buffered
+const CATCH_UP_RATE = 1.1;
 
-const nowSeconds = () => performance.now() / 1000;
+export const nowSeconds = () => performance.now() / 1000;
 
 export class Playback {
   /** The player tries to have `margin` seconds in its buffer when new media has come. */
@@ -16,12 +16,18 @@ export class Playback {
     const now = nowSeconds();
     if (now > this.dry) this.stalls.push(now - this.dry);
     if (now <= this.dry) {
-      const surplus = Math.max(0, this.dry + seconds - now - this.margin);
-      this.dry += seconds - Math.min(CATCH_UP * seconds, surplus);
+      const surplus = this.dry + seconds - now - this.margin;
+      const gained = (this.rate(surplus) - 1) * seconds;
+      this.dry += seconds - Math.min(gained, Math.max(0, surplus));
     } else {
       this.dry = now + this.margin;
     }
     if (this.dry > now + 3 * this.margin) this.dry = now + this.margin; // it jumps
+  }
+
+  /** The playback rate, with `surplus` more than the margin in the buffer. */
+  rate(surplus) {
+    return surplus > 0 ? CATCH_UP_RATE : 1;
   }
 
   /** The stalls since the last call, with one that still lasts. */

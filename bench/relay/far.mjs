@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { sleep, top } from '../../tests/e2e/lib/cluster.mjs';
 import { Relay } from '../../tests/e2e/lib/relay.mjs';
 import { percentile, print, start, stops, sum, words } from '../lib/run.mjs';
+import { PageViewer } from './page_viewer.mjs';
 import { broadcast, chatter, LARGE } from './site.mjs';
 import {
   ChatViewer,
@@ -60,9 +61,11 @@ async function far(cluster, { seconds, rounds }, algorithm) {
   const relay = await Relay.create(cluster);
   relay.start({ wrapper: ['setpriv', `--regid=${RELAY_GROUP}`, '--keep-groups'] });
   await relay.ready();
+  const near = await Relay.start(cluster, { region: 'near' }); // its line is not shaped
   const players = {
     hls: await watch(HlsViewer, [relay], 10, { margin: MARGINS.holdBack }),
-    page_hls: await watch(HlsViewer, [relay], 10),
+    page_hls: await watch(PageViewer, [relay], 10),
+    near_page_hls: await watch(PageViewer, [near], 1),
     instant: await watch(InstantViewer, [relay], 10, { margin: MARGINS.instantMax }),
   };
   const [reference, chat] = await watch(ChatViewer, [cluster.nodes[0], relay], 1);
@@ -76,6 +79,9 @@ async function far(cluster, { seconds, rounds }, algorithm) {
     const stalls = takeStalls(viewers);
     print(`${name}.${mode}.stalls`, stalls.length / viewers.length, 'per viewer', 1);
     print(`${name}.${mode}.longest_stall`, Math.max(0, ...stalls), 'ms');
+  }
+  for (const mode of ['page_hls', 'near_page_hls']) {
+    print(`${name}.${mode}.hold_back`, 1000 * players[mode][0].playback.margin, 'ms');
   }
   for (const p of [50, 99]) {
     print(`${name}.chat.p${p}`, percentile(delays(reference, chat, since), p), 'ms');

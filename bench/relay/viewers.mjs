@@ -62,6 +62,10 @@ function parsePlaylist({ headers, body }) {
         uri: found[2],
         number: PARTS_MAX * found[3] + Number(found[4]),
       })),
+      times: {
+        partTarget: Number(/PART-TARGET=([\d.]+)/.exec(text)[1]),
+        partHoldBack: Number(/PART-HOLD-BACK=([\d.]+)/.exec(text)[1]),
+      },
       hint,
       reload: `source.m3u8?_HLS_msn=${msn}&_HLS_part=${part}&_HLS_skip=YES`,
     });
@@ -115,7 +119,7 @@ export class HlsViewer extends Viewer {
         this.bytes += size;
         this.played.push(number);
         this.newest = number;
-        this.playback.got(seconds);
+        this.playback.got(seconds, playlist.times);
         this.hasBegun = true;
       }
     }

@@ -1,9 +1,10 @@
 // A playlist in a <video>: hls.js with its settings, recovery, and what the controls want to know. hls.js goes first: Chromium
 // says "maybe" to native HLS and then does not play it.
-import Hls, { ErrorTypes, Events, type ErrorData } from 'hls.js';
+import Hls, { ErrorTypes, Events, type ErrorData, type FragLoadedData } from 'hls.js';
 import * as delivery from '../net/delivery';
 import { ClusterLoader } from '../net/loader';
 import { showCaptions, timelineController } from './captions';
+import { HoldBack, playbackRate } from './hold_back';
 import { empty, play, type Playback } from './playback';
 import { renditionOf } from './variants';
 
@@ -35,14 +36,11 @@ const BEHIND_S = 4;
 // hls.js keeps this much more distance for each stall, for good. Its own choice, a whole second, would make one hiccup cost
 // more than the rest of the way from the camera.
 const STALL_PENALTY_S = 0.2;
-// Behind the newest part. The playlist asks for three parts; a line that needs them gets there by its stalls.
-const HOLD_BACK_PARTS = 1.7;
-const CATCH_UP_RATE = 1.1;
-const ON_TIME_S = 0.04;
 
 export class HlsEngine implements Playback {
   private hls: Hls | undefined;
   private timer: number | undefined;
+  private holdBack: HoldBack | undefined; // of a playlist with parts
   private recoveries = 0;
   private newestBuffered: number | string | undefined; // a segment's number
   private lastTime = -1;
@@ -187,7 +185,12 @@ export class HlsEngine implements Playback {
       this.events.qualities();
       play(this.video);
     });
-    hls.once(Events.LEVEL_UPDATED, (_e, { details }) => { if (details.partTarget) hls.targetLatency = HOLD_BACK_PARTS * details.partTarget; });
+    hls.once(Events.LEVEL_UPDATED, (_e, { details }) => {
+      if (!details.partTarget) return;
+      this.holdBack = new HoldBack(details, this.isAtRelay);
+      hls.targetLatency = this.holdBack.target;
+    });
+    hls.on(Events.FRAG_LOADED, (_e, loaded) => this.onLoaded(hls, loaded));
     hls.on(Events.LEVEL_SWITCHED, () => this.events.qualities());
     hls.on(Events.ERROR, (_e, data) => this.onError(data));
     showCaptions(hls, this.video);
@@ -199,6 +202,16 @@ export class HlsEngine implements Playback {
     this.hls = hls;
     if (this.live) this.timer = window.setInterval(() => { this.catchUp(hls); this.watch(); }, WATCH_MS);
     else this.timer = window.setInterval(() => this.markEnd(hls), WATCH_MS);
+  }
+
+  private get isAtRelay(): boolean {
+    return delivery.isAtRelay(delivery.onCurrent(this.url));
+  }
+
+  private onLoaded(hls: Hls, { frag, part }: FragLoadedData): void {
+    if (!this.holdBack || !this.follows || String(frag.type) !== 'main' || frag.sn === 'initSegment') return;
+    this.holdBack.arrived((part ?? frag).duration, performance.now() / 1000, this.isAtRelay);
+    hls.config.liveSyncDuration = this.holdBack.target; // setting targetLatency would forget the stalls
   }
 
   /** hls.js never ends a recording whose buffer has a small hole, as a discontinuity can leave. */
@@ -218,8 +231,8 @@ export class HlsEngine implements Playback {
     const { video } = this;
     const target = hls.targetLatency ?? Infinity;
     const spare = target - (hls.latestLevelDetails?.partTarget ?? 0);
-    const isLate = this.follows && hls.latency - target > ON_TIME_S && isBuffered(video, video.currentTime + spare);
-    video.playbackRate = isLate ? CATCH_UP_RATE : 1;
+    const rate = this.follows ? playbackRate(hls.latency - target, this.holdBack?.isRaised ?? false) : 1;
+    video.playbackRate = rate < 1 || isBuffered(video, video.currentTime + spare) ? rate : 1;
   }
 
   private onError(data: ErrorData): void {
