@@ -1,6 +1,7 @@
 // Starts the page: texts, then the screen of the address.
 import { effect, signal } from '@preact/signals';
 import { render } from 'preact';
+import { useLayoutEffect } from 'preact/hooks';
 import './style/tokens.css';
 import './style/base.css';
 import './style/parts.css';
@@ -20,7 +21,8 @@ const BARE = new Set(['embed', 'dock', 'alerts', 'login', 'signup', 'reset', 've
 const OFF_SITE = new Set(['embed', 'alerts']);
 const PREPARE_MS = 2000; // after the first picture
 
-const shown = signal<{ place: Place; View: Screen } | undefined>(undefined);
+/** `changes` counts how often one screen has replaced another. */
+const shown = signal<{ place: Place; View: Screen; changes: number } | undefined>(undefined);
 
 /** Screens with the same key stay when the address changes: the tabs of an account, for example. */
 function keyOf(place: Place): string {
@@ -34,11 +36,16 @@ async function show(href: string): Promise<void> {
   if (href !== address.value) return;
   const before = shown.value?.place;
   const isSame = before !== undefined && keyOf(before) === keyOf(place) && (before.id === place.id || place.screen === 'go-live');
-  shown.value = { place, View };
+  const changes = (shown.value?.changes ?? 0) + (before && !isSame ? 1 : 0);
+  shown.value = { place, View, changes };
   if (['home', 'category', 'search'].includes(place.screen)) prepare('channel');
-  if (isSame) return;
-  window.scrollTo(0, 0);
-  if (before) requestAnimationFrame(() => (document.querySelector<HTMLElement>('#main [autofocus]') ?? document.getElementById('main'))?.focus({ preventScroll: true }));
+  if (place.screen === 'login') prepare('signup');
+  if (!isSame) window.scrollTo(0, 0);
+}
+
+function focusScreen(): void {
+  const first = document.querySelector<HTMLElement>('#main [autofocus]') ?? document.getElementById('main');
+  first?.focus({ preventScroll: true });
 }
 
 /** The screen could not be loaded: after an upgrade its file has another name, which a new page knows. */
@@ -50,6 +57,8 @@ async function reload(href: string): Promise<void> {
 
 function App() {
   const now = shown.value;
+  // A later change of the focus could send a password into the field for the name.
+  useLayoutEffect(() => { if (now?.changes) focusScreen(); }, [now?.changes]);
   return (
     <>
       {!BARE.has(now?.place.screen ?? placeOf(address.value).screen) && <Header />}

@@ -43,7 +43,7 @@ export function useLoaded<T>(load: () => Promise<T>, key: string, everyMs = 0, f
     };
   }, [key, turn]);
   const isCurrent = state.key === key;
-  return { value: isCurrent || keeps ? state.value : undefined, failed: isCurrent && state.failed, again: () => again(turn + 1) };
+  return { value: isCurrent || keeps ? state.value : undefined, failed: isCurrent && state.failed, again: () => again((n) => n + 1) };
 }
 
 /** A list that is loaded again keeps the order in which it was first shown: what people look at does not jump. New items follow. */

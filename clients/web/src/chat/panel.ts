@@ -136,6 +136,7 @@ export class ChatPanel {
     const isModerator = this.user !== undefined && (this.user === owner || this.state.moderates.peek());
     this.element.classList.toggle('moderator', isModerator);
     this.element.classList.toggle('reader', !isModerator && this.user !== undefined);
+    this.element.classList.toggle('loaded', you !== undefined);
     this.shield.hidden = !isModerator;
     this.lines.setUser(this.user);
     this.compose.setStanding(isModerator || you?.role === 'vip', you?.points ?? 0);

@@ -1,5 +1,6 @@
 // Follows a channel, or ends that.
-import { useEffect, useState } from 'preact/hooks';
+import { useLayoutEffect, useState } from 'preact/hooks';
+import { useLoaded } from '../app/hooks';
 import { go } from '../app/router';
 import { logInPath, me } from '../app/session';
 import { toast } from '../app/toast';
@@ -10,8 +11,10 @@ import { Icon } from './icon';
 import { explain } from './problem';
 
 export function FollowButton({ channel, isMain = true }: { channel: string; isMain?: boolean }) {
-  const [isFollowed, show] = useState(false);
+  const [chosen, show] = useState<boolean>(); // a click counts more than a list that arrives after it
   const user = me.value === null ? null : me.value?.user;
+  const names = useLoaded<string[]>(async () => (user ? follows() : []), user ?? '').value;
+  const isFollowed = chosen ?? names?.includes(channel) ?? false;
   const set = async (isWanted: boolean) => {
     show(isWanted);
     const answer = await ask(isWanted ? 'PUT' : 'DELETE', `/api/channels/${channel}/follow`);
@@ -20,12 +23,11 @@ export function FollowButton({ channel, isMain = true }: { channel: string; isMa
       toast(explain(answer));
     }
   };
-  useEffect(() => {
+  useLayoutEffect(() => {
     if (user === undefined) return;
     const wasWanted = takeWish('follow') === channel; // a visitor who returns has given up
-    if (user === null) show(false);
+    if (user === null) show(undefined);
     else if (wasWanted) void set(true);
-    else void follows().then((names) => show(names.includes(channel)), () => undefined);
   }, [channel, user]);
   const change = () => {
     if (user !== null) return void set(!isFollowed);

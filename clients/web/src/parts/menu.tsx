@@ -1,6 +1,6 @@
 // A button that opens a list of links and actions, for mouse, touch and keyboard.
 import type { ComponentChildren } from 'preact';
-import { useEffect, useId, useRef, useState } from 'preact/hooks';
+import { useId, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { Icon } from './icon';
 import type { IconName } from './icons';
 
@@ -21,7 +21,7 @@ export function Menu({ label, icon, face, class: extra = 'ib', opened, children 
   const button = useRef<HTMLButtonElement>(null);
   const list = useRef<HTMLSpanElement>(null);
   const items = () => [...list.current!.querySelectorAll<HTMLElement>('a, button')];
-  useEffect(() => {
+  useLayoutEffect(() => {
     if (!isOpen) return undefined;
     opened?.();
     items()[0]?.focus();

@@ -1,5 +1,5 @@
 // The chat with room to work: held messages, modes, filters, a user's card, and the log.
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { useLoaded, useTitle } from '../app/hooks';
 import type { Place } from '../app/router';
 import { Card } from '../chat/card';
@@ -20,7 +20,7 @@ function Person({ panel }: { panel: ChatPanel }) {
   const room = panel.state;
   const card = room.card.value;
   const title = useRef<HTMLHeadingElement>(null);
-  useEffect(() => title.current?.focus(), [card]);
+  useLayoutEffect(() => title.current?.focus(), [card]);
   return (
     <section class="box stack">
       <form class="inline" onSubmit={submitted(({ user }) => { room.card.value = { user: nameOf(user) }; })}>
