@@ -35,7 +35,6 @@ async function pay(member, what, order) {
 
 async function open(t, path) {
   const context = await browser.newContext({ locale: 'en-GB' });
-  context.setDefaultTimeout(60_000);
   t.after(() => context.close());
   await logInAs(context, mara, cluster.nodes[0]);
   const page = await context.newPage();
@@ -100,7 +99,7 @@ test('each gifted month has its tier and its giver', async (t) => {
 test('the recent activity has one entry for each purchase, with who paid', async (t) => {
   const page = await open(t, '/-/go-live');
   const lines = page.locator('.box', { hasText: 'Recent activity' }).locator('bdi');
-  await lines.first().waitFor();
+  await lines.getByText('otto gifted').waitFor(); // the last purchase
   const purchases = (await lines.allTextContents()).filter((line) => !line.includes('banned'));
   assert.deepEqual(purchases.sort(), [
     'Somebody tipped €20.00',

@@ -1,7 +1,7 @@
 // Log-in with an OpenID provider, in a browser.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { launch } from '../lib/browser.mjs';
+import { launch, openTab } from '../lib/browser.mjs';
 import { Cluster, freePorts, until } from '../lib/cluster.mjs';
 import { counted } from '../lib/metrics.mjs';
 import { Person, signUpReady } from '../lib/people.mjs';
@@ -25,11 +25,7 @@ after(async () => {
   await cluster?.stop();
 });
 
-const open = async () => {
-  const context = await browser.newContext();
-  context.setDefaultTimeout(10_000);
-  return context;
-};
+const open = () => browser.newContext();
 
 /** At the provider: says who it is, and agrees. */
 async function logInAs(page, name) {
@@ -87,7 +83,7 @@ test('an account with a password connects, and then logs in with the provider', 
   await page.getByLabel('Name').fill('bob');
   await page.getByLabel('Password').fill('correct horse');
   await page.getByRole('button', { name: 'Log in' }).click();
-  await page.getByRole('tab', { name: 'Security' }).click();
+  await openTab(page, 'Security');
   await page.getByRole('button', { name: 'Connect with Example' }).click();
   await page.locator('[name=login]').fill('robert');
   await page.locator('[name=password]').fill('any');
@@ -100,7 +96,7 @@ test('an account with a password connects, and then logs in with the provider', 
   await again.goto(`${node.https}/login`);
   await logInAs(again, 'robert');
   await again.locator('.panel').getByText('bob', { exact: true }).waitFor();
-  await again.getByRole('tab', { name: 'Security' }).click();
+  await openTab(again, 'Security');
   await again.getByRole('button', { name: 'Disconnect from Example' }).click();
   await again.getByRole('button', { name: 'Connect with Example' }).waitFor();
   await other.close();
@@ -122,7 +118,7 @@ test('while the provider is down, the page says so', async () => {
   const [, , node] = cluster.nodes;
   await node.kill();
   node.start();
-  await until('the node', () => node.healthy());
+  await cluster.settled();
   const context = await open();
   const page = await context.newPage();
   await page.goto(`${node.https}/login`);

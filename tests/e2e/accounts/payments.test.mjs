@@ -4,7 +4,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { launch } from '../lib/browser.mjs';
+import { clickTool, launch } from '../lib/browser.mjs';
 import { Chat } from '../lib/chat.mjs';
 import { Cluster, freePorts, sleep, until } from '../lib/cluster.mjs';
 import { Person, signUpReady } from '../lib/people.mjs';
@@ -70,7 +70,6 @@ test('a viewer buys a subscription on the page; each report comes three times, t
   const viewer = await signUp('vera');
   const chat = await Chat.open(cluster.nodes[1].ws, { room: 'mara' });
   const context = await browser.newContext({ viewport: { width: 1300, height: 850 }, locale: 'en-GB' });
-  context.setDefaultTimeout(20_000);
   t.after(() => context.close());
   await logInAs(context, viewer, cluster.nodes[0]);
   const page = await context.newPage();
@@ -78,7 +77,7 @@ test('a viewer buys a subscription on the page; each report comes three times, t
   await page.getByRole('button', { name: 'Subscribe' }).click();
   await page.getByText('Tier 2').click();
   await page.getByRole('button', { name: 'Pay €9.99 a month' }).click();
-  await page.getByRole('button', { name: 'Pay' }).click();
+  await page.getByRole('button', { name: 'Pay', exact: true }).click(); // at Stripe
   await page.getByText('Thank you for your support').waitFor();
 
   const victim = cluster.nodes[2];
@@ -206,7 +205,6 @@ test('gifts to the room reach those who chat; tips show their text, which the st
     assert.deepEqual([sub.gift, sub.by, sub.months_total], [true, '', 1]);
   }
   const context = await browser.newContext({ viewport: { width: 1300, height: 850 }, locale: 'en-GB' });
-  context.setDefaultTimeout(20_000);
   t.after(() => context.close());
   await logInAs(context, mara, node);
   const page = await context.newPage();
@@ -214,8 +212,7 @@ test('gifts to the room reach those who chat; tips show their text, which the st
   await page.getByText('€5.00 of €20.00').waitFor();
   await page.getByText('Somebody gifted 2 tier 1 subscriptions to the room').waitFor();
   const line = page.locator('.message', { hasText: 'jane tipped 5.00 EUR: for <b>tea</b>' });
-  await line.hover();
-  await line.getByRole('button', { name: 'Delete' }).click();
+  await clickTool(line, 'Delete');
   await page.getByText('message deleted').waitFor();
   await page.reload();
   await page.getByText('message deleted').waitFor();
@@ -257,7 +254,6 @@ test('reports with a wrong signature, and purchases of what is not sold, are ref
 test('the streamer sees a statement that matches the ledger, and the operator notes a payout', async (t) => {
   const [node] = cluster.nodes;
   const context = await browser.newContext({ viewport: { width: 1300, height: 850 }, locale: 'en-GB' });
-  context.setDefaultTimeout(20_000);
   t.after(() => context.close());
   await logInAs(context, mara, node);
   const page = await context.newPage();

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, before, test } from 'node:test';
-import { inspect, launch, openAs } from '../lib/browser.mjs';
+import { inspect, launch, openAs, openTab } from '../lib/browser.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
 import { Member, OPEN_SITE, PASSWORD } from '../lib/members.mjs';
 import { statusOf, stream } from '../lib/recording.mjs';
@@ -105,16 +105,16 @@ test('from a report, the staff removes video and suspends its owner', async (t) 
   );
   await appeal.close();
 
-  await page.getByRole('tab', { name: 'Actions' }).click();
+  await openTab(page, 'Actions');
   await page.getByText('Again <b>and</b> again').waitFor();
   await inspect(page, 'actions');
   await act(page, page.getByRole('button', { name: 'Restore the user' }), 'An appeal');
   for (const path of paths) await everywhere(path, 200);
   await mara.must('GET', '/api/me');
-  await page.getByRole('tab', { name: 'Reports' }).click();
+  await openTab(page, 'Reports');
   await act(page, report.getByRole('button', { name: 'Remove the recording' }), 'Copyright');
   await everywhere(`/hls/mara/vod/${broadcast}.m3u8`, 404);
-  await page.getByRole('tab', { name: 'Channels' }).click();
+  await openTab(page, 'Channels');
   await page.getByRole('button', { name: 'More for mara' }).waitFor();
   await inspect(page, 'channels');
   const { actions } = await sam.must('GET', '/api/admin/actions');
@@ -280,6 +280,10 @@ test('what a user owns is exported and deleted; the channel is given away empty'
     return wanted.every((word) => text.includes(word));
   });
 
+  await until('the tip', async () => {
+    const { owed } = await dora.askOf(cluster.nodes[0], 'GET', '/api/channels/dora/earnings');
+    return owed.eur.minor > 0;
+  });
   const page = await openAs(t, browser, cluster.nodes[0], dora, '/-/account');
   await page.use('Delete the account');
   await page.getByRole('dialog').getByText('owes you €70.00').waitFor();

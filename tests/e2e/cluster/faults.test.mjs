@@ -205,7 +205,7 @@ test('a page whose node dies continues through another', async (t) => {
   await until('the picture continues', async () => (await playerState(page)).frames > at.frames + 90);
   t.diagnostic(`page of a killed node: longest stall ${await longestStall(page)} ms`);
   const chat = await Chat.open(other.ws, { room: CHANNEL, token: owner.token });
-  assert.equal((await chat.send('across')).type, 'ack');
+  assert.equal((await chat.ask('send', { text: 'across' })).type, 'ack');
   await page.getByText('across').waitFor();
   await chat.close();
   await page.close();

@@ -4,18 +4,30 @@ import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { chromium } from 'playwright-core';
 import { until } from './cluster.mjs';
+import { addDelays } from './delays.mjs';
 import { chromiumArguments } from './names.mjs';
 
 /** The whole browser, for benchmarks. Tests use its headless shell, which needs a third less CPU time. */
 export const FULL_CHROMIUM = '/usr/bin/chromium';
 
-export function launch(program = '/usr/bin/chromium-headless-shell') {
-  return chromium.launch({
+/** It only ends a wait that hangs. */
+export const WAIT_LIMIT_MS = 90_000;
+
+export async function launch(program = '/usr/bin/chromium-headless-shell') {
+  const browser = await chromium.launch({
     executablePath: process.env.CHROMIUM ?? program,
     args: ['--no-sandbox', '--disable-gpu', '--disable-background-networking', '--disable-sync',
       '--disable-component-update', '--disable-dev-shm-usage', '--no-first-run',
       '--autoplay-policy=no-user-gesture-required', '--no-proxy-server', ...chromiumArguments()],
   });
+  const newContext = browser.newContext.bind(browser); // newPage uses it, too
+  browser.newContext = async (options) => {
+    const context = await newContext(options);
+    context.setDefaultTimeout(WAIT_LIMIT_MS);
+    if (process.env.WEIR_E2E_DELAY_MS) await addDelays(context, Number(process.env.WEIR_E2E_DELAY_MS));
+    return context;
+  };
+  return browser;
 }
 
 /** Logs in to a page's chat with a token. */
@@ -31,9 +43,41 @@ export function withoutInstantMode(page) {
   return page.addInitScript(() => localStorage.setItem('weir.instant', 'false'));
 }
 
+/** Playwright's `focus` and `press` also act on what is hidden, disabled or behind a dialog. */
+export function focusOn(locator) {
+  const tryFocus = (element) => {
+    element.focus();
+    return element === document.activeElement && element.ariaDisabled !== 'true';
+  };
+  return until(`the focus on ${locator}`, () => locator.evaluate(tryFocus), WAIT_LIMIT_MS);
+}
+
+/** Presses a key on an element, once that accepts it. */
+export async function pressOn(locator, key = 'Enter') {
+  await focusOn(locator);
+  await locator.press(key);
+}
+
+/** Clicks a tool of a chat line. The focus keeps it visible if the line moves from under the pointer. */
+export async function clickTool(line, name) {
+  await focusOn(line);
+  await line.getByRole('button', { name, exact: true }).click();
+}
+
+/** The content of the old tab stays for a moment after the click. */
+export async function openTab(page, name) {
+  await page.getByRole('tab', { name }).click();
+  await page.getByRole('tab', { name, selected: true }).waitFor();
+}
+
+/** Waits until the chat knows its user, with role and emotes. */
+export function chatLoaded(page) {
+  return page.locator('.chat.loaded').waitFor({ state: 'attached' });
+}
+
 /** Presses a button of the player by keyboard. A click needs the controls shown, and they hide by time. */
 export function pressControl(page, name) {
-  return page.locator('.player').getByRole('button', { name }).press('Enter');
+  return pressOn(page.locator('.player').getByRole('button', { name }));
 }
 
 /** The present state of the page's player. */
@@ -110,7 +154,7 @@ export async function openAs(t, browser, node, person, path, options = {}) {
   if (person) await context.addCookies([{ name: 'weir_session', value: person.token, url: node.http }, { name: 'weir_user', value: person.name, url: node.http }]);
   const page = await context.newPage();
   page.on('pageerror', (e) => errors.push(e.message)).on('dialog', (d) => d.accept());
-  page.use = (name) => page.getByRole('button', { name }).press('Enter');
+  page.use = (name) => pressOn(page.getByRole('button', { name }));
   await page.goto(node.http + path);
   return page;
 }

@@ -1,5 +1,6 @@
 // Debian's Firefox, headless. Puppeteer speaks its WebDriver BiDi.
 import puppeteer from 'puppeteer-core';
+import { WAIT_LIMIT_MS } from './browser.mjs';
 import { publicName } from './names.mjs';
 
 export function startFirefox() {
@@ -7,6 +8,7 @@ export function startFirefox() {
     browser: 'firefox',
     executablePath: process.env.FIREFOX ?? '/usr/bin/firefox-esr',
     headless: true,
+    timeout: WAIT_LIMIT_MS,
     acceptInsecureCerts: true,
     extraPrefsFirefox: { 'media.autoplay.default': 0, 'app.update.enabled': false, 'datareporting.policy.dataSubmissionEnabled': false,
       'network.dns.localDomains': publicName('live') },

@@ -37,7 +37,12 @@ export async function populate(cluster) {
     streams.push(publish(`${cluster.nodes[streams.length % cluster.nodes.length].rtmp}/${key}`, undefined, `${source},${REPEAT}`));
     owners[name] = owner;
   }
-  for (const { name } of CHANNELS) await until(`${name} is live`, () => liveReady(cluster.nodes[0], name));
+  for (const node of cluster.nodes) {
+    for (const { name, category } of CHANNELS) {
+      await until(`${name} is live on ${node.name}`, () => liveReady(node, name));
+      await until(`${category} is found`, async () => (await node.json(`/api/search?q=${category}`)).categories.length);
+    }
+  }
   for (const [i, text] of LINES.entries()) {
     const user = await join(cluster, `guest${i}`);
     people[user.name] = user;

@@ -122,7 +122,7 @@ test('Enhanced RTMP', { concurrency: true }, (t) => Promise.all([
       await until('the languages', async () => /"en",DEFAULT[^]*"de",AUTOSELECT/.test(await (await node.get('/hls/tracks/master.m3u8')).text()));
       const page = await browser.newPage();
       await page.goto(`${node.http}/tracks`);
-      await Promise.all([page.waitForResponse(/audio1\/(part|seg)/), choose(page, 'Deutsch')]);
+      await Promise.all([page.waitForResponse(/audio1\/(part|seg)/, { timeout: 200_000 }), choose(page, 'Deutsch')]);
       await until('picture and sound', async () => (await playerState(page)).frames > 30 && page.evaluate(() => document.querySelector('video').webkitAudioDecodedByteCount));
       await page.close();
     });

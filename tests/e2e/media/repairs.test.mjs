@@ -196,7 +196,7 @@ describe('repairs', { concurrency: 3 }, () => {
     };
     sendSrt(n1, key, await make('mpegts', '-c:v mpeg2video -c:a aac', { seconds: 1 }));
     const page = await openAs(t, browser, n1, owner, '/-/go-live/refused');
-    await page.getByText('The codec mpeg2video is not supported').waitFor({ timeout: 60_000 });
+    await page.getByText('The codec mpeg2video is not supported').waitFor();
     assert.match((await health('refused')).refusal.reason, /mpeg2video/);
     const encoder = sendSrt(n1, key, await make('mpegts', `${H264} -c:a aac`));
     await until('the refusal is solved', async () => !(await health('refused')).refusal);

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { after, before, test } from 'node:test';
-import { launch } from '../lib/browser.mjs';
+import { chatLoaded, clickTool, launch } from '../lib/browser.mjs';
 import { Chat } from '../lib/chat.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
 
@@ -46,7 +46,7 @@ async function open(token, prepare = () => {}) {
   };
   await prepare(page);
   await page.goto(`${node.http}/${ROOM}`);
-  await page.locator('.chat-status.joined').waitFor();
+  await chatLoaded(page);
   await page.getByLabel('Message', { exact: true }).waitFor();
   return page;
 }
@@ -118,8 +118,7 @@ test('lines under the pointer of a moderator do not move, and actions can be und
   await line.getByText('3: words').waitFor();
   await page.mouse.move(0, 0); // where the button was, there may be a line now
   await page.getByText('1 new').waitFor({ state: 'hidden' });
-  await line.hover();
-  await line.getByText('Delete').click();
+  await clickTool(line, 'Delete');
   await line.getByText('message deleted').waitFor();
   await page.getByRole('status').getByText('Undo').click();
   await witness.wait((m) => m.type === 'restored' && m.target === offsets[3]);

@@ -1,7 +1,7 @@
 // A channel setting from the form and the command to a viewer, with the chat rules as the example.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { inspect, launch, openAs } from '../lib/browser.mjs';
+import { chatLoaded, inspect, launch, openAs } from '../lib/browser.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
 import { account, openRoom } from '../lib/room.mjs';
 
@@ -42,7 +42,7 @@ test('a viewer sees the rules before the first message, and again after a change
   const page = await openAs(t, browser, second, await guest('teo'), '/mara');
   const box = page.getByLabel('Message', { exact: true });
   const shown = page.getByRole('region', { name: 'Chat rules' });
-  await page.getByText('Points:').waitFor();
+  await chatLoaded(page);
   await box.pressSequentially('Hello');
   assert.equal(await shown.locator('p').innerText(), rules);
   await inspect(page, 'chat-rules');

@@ -1,7 +1,7 @@
 // Community features and the moderators' page in a browser. WEIR_SHOTS names a folder for screenshots.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { inspect, launch, openAs } from '../lib/browser.mjs';
+import { chatLoaded, focusOn, inspect, launch, openAs, pressOn } from '../lib/browser.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
 import { openRoom, picture } from '../lib/room.mjs';
 import { publish } from '../lib/stream.mjs';
@@ -22,8 +22,8 @@ async function open(t, person, path, options = {}) {
   page.box = page.getByLabel('Message', { exact: true });
   page.line = (text) => page.locator('.message', { has: page.locator('.text', { hasText: text }) });
   page.tool = async (text, name) => {
-    await page.line(text).focus();
-    await page.line(text).getByRole('button', { name }).press('Enter');
+    await focusOn(page.line(text));
+    await pressOn(page.line(text).getByRole('button', { name }));
   };
   return page;
 }
@@ -46,6 +46,7 @@ test('a viewer replies, completes, picks emotes, stakes points, mutes and follow
   await yuki.must('send', { text: 'The lantern is on the left pier, @Teo' });
   const page = await open(t, teo, '/mara');
   await page.locator('.to-me .mention').waitFor();
+  await chatLoaded(page);
   await page.tool('left pier', 'Reply to yuki');
   await page.keyboard.type('Thanks @y');
   await page.keyboard.press('Tab');
@@ -70,6 +71,7 @@ test('a viewer replies, completes, picks emotes, stakes points, mutes and follow
   await page.getByText('Points: 10').waitFor();
   await page.use(/^Yes/);
   await page.use('Confirm');
+  await page.getByText('Your stake: 10').waitFor();
   await yuki.must('watch');
   await yuki.must('vote', { id: (await yuki.sees('prediction')).id, option: 1, points: 5 });
   await page.getByRole('button', { name: 'No 5' }).waitFor();
@@ -89,7 +91,7 @@ test('a viewer replies, completes, picks emotes, stakes points, mutes and follow
   await page.tool('Thanks', 'Delete');
   await owner.sees('deleted', { by: 'teo' });
   await page.tool('left pier', 'More about yuki');
-  await page.getByLabel('Mute for me').press('Space');
+  await pressOn(page.getByLabel('Mute for me'), 'Space');
   await page.line('left pier').waitFor({ state: 'hidden' });
   await owner.must('raid', { channel: 'friend' });
   await page.waitForURL('**/friend');
@@ -102,7 +104,7 @@ test('a moderator reviews, filters, times out and undoes by keyboard', async (t)
   await owner.must('send', { text: 'Good evening' });
   await spam.must('send', { text: 'FREE BOATS <b>here</b>' });
   const page = await open(t, await guest('otto', 'moderator'), '/-/moderate/harbour');
-  await page.getByLabel('First messages wait').press('Space');
+  await pressOn(page.getByLabel('First messages wait'), 'Space');
   await ola.sees('setting');
   await ola.ask('send', { text: 'Is this the game with the cat?' });
   await page.getByLabel('Word or pattern').fill('boat*');
@@ -158,7 +160,7 @@ test('a viewer of a busy room is told so, and sees what they wrote', async (t) =
   const { guest } = await openRoom(t, cluster, 'rush');
   const crowd = await Promise.all(Array.from({ length: 40 }, (_, i) => guest(`rusher${i}`)));
   const page = await open(t, await guest('ida'), '/dock/rush');
-  await page.locator('.chat-status.joined').waitFor();
+  await chatLoaded(page);
   await page.box.fill('mine');
   await Promise.all(crowd.map((c) => c.send('go')));
   await page.box.press('Enter');

@@ -1,7 +1,7 @@
 // What viewers, streamers and moderators do every day, where two of them or two features meet.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { inspect, launch, openAs, playerState } from '../lib/browser.mjs';
+import { chatLoaded, inspect, launch, openAs, playerState } from '../lib/browser.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
 import { account, openRoom, picture } from '../lib/room.mjs';
 import { publish } from '../lib/stream.mjs';
@@ -44,7 +44,7 @@ test('a click bans the person that was pointed at, whatever arrives meanwhile', 
   for (let i = 0; i < 12; i++) await vera.must('send', { text: `line ${i}` });
   const { offset } = await otto.must('send', { text: 'cheap viewers' });
   const page = await open(t, owner, '/dock/pier', { viewport: { width: 320, height: 400 } });
-  await page.locator('.chat.moderator').waitFor();
+  await chatLoaded(page);
   const line = page.locator(`[data-offset="${offset}"]`);
   await line.hover();
   const ban = await line.getByText('Ban', { exact: true }).boundingBox();
@@ -186,6 +186,7 @@ test('a broadcast from its category to its deletion', async (t) => {
   const clip = () => lou.api('POST', '/api/channels/mara/clips', { title: 'The rock' });
   await until('a clip', async () => (await clip()).ok);
   const { broadcast } = await cluster.admin('POST', '/api/admin/channels/mara/end', {});
+  await until('the end', async () => !(await node.json('/api/channels/mara/broadcasts')).broadcasts[0].live);
   await page.goto(`${node.http}/embed/mara/${broadcast}?autoplay=false&muted=1`);
   await page.locator('.poster').waitFor();
   assert.equal(await page.locator('video').count(), 0);

@@ -19,6 +19,7 @@ async function start(t, options) {
     await cluster.admin('POST', `/api/admin/users/${name}/password`, { password: PASSWORD });
   }
   await cluster.admin('POST', '/api/admin/channels', { name: 'mara', owner: 'mara' });
+  for (const node of cluster.nodes) await until('the channel', () => node.get('/api/channels/mara'));
   return cluster;
 }
 
@@ -65,6 +66,7 @@ for (const [name, options] of Object.entries(SETUPS)) {
     await mara.use('Save');
     await until('the title', async () => (await other.json('/api/channels/mara')).title);
     victim.start();
+    await cluster.settled();
     await until('the cookie', () => mara.evaluate(() => document.cookie.includes('=mara')));
     await mara.reload();
     await mara.getByLabel('Title').waitFor();

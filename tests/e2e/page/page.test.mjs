@@ -5,7 +5,7 @@ import { mkdirSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { promisify } from 'node:util';
-import { enterToken, launch, playerState, pressControl, withoutInstantMode } from '../lib/browser.mjs';
+import { enterToken, focusOn, launch, playerState, pressControl, withoutInstantMode } from '../lib/browser.mjs';
 import { Chat } from '../lib/chat.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
 import { liveReady } from '../lib/hls.mjs';
@@ -90,7 +90,7 @@ test('mouse and keyboard', async (t) => {
     assert.equal(await page.evaluate(() => document.activeElement.tagName), 'TEXTAREA');
     const { muted, pauses } = await media(page);
     const press = async (...keys) => { for (const k of keys) await page.keyboard.press(k); };
-    await page.getByLabel('Slow mode').focus();
+    await focusOn(page.getByLabel('Slow mode'));
     await press('m', 'k', 'f');
     await page.getByLabel('Quality').focus();
     await press('Enter');
@@ -111,7 +111,7 @@ const newestInSight = (page) => until('the newest message is visible', () => pag
   const list = document.querySelector('.lines').getBoundingClientRect();
   const line = document.querySelector('.lines > :last-child').getBoundingClientRect();
   return line.bottom <= list.bottom + 2 && list.height > 80;
-}), 5000);
+}));
 
 test('touch: a tap shows the controls, an on-screen keyboard leaves the newest message visible', async () => {
   const { page } = await watch({ options: PHONE });
@@ -150,15 +150,19 @@ test('touch: a tap shows the controls, an on-screen keyboard leaves the newest m
 test('tabs: logging out in one affects all, and a throttled one keeps its connection', async () => {
   const context = await browser.newContext();
   const { page: first } = await watch({ context, name: 'quiet' });
-  const { page: second, asked } = await watch({ context, name: 'quiet', prepare: (page) => page.clock.install() });
+  let pongs = 0;
+  const { page: second, asked } = await watch({ context, name: 'quiet', prepare: (page) => {
+    page.on('websocket', (socket) => socket.on('framereceived', ({ payload }) => payload.includes('"pong"') && pongs++));
+    return page.clock.install();
+  } });
   await enterToken(first, channel.owner.token);
   await second.getByLabel('Message', { exact: true }).waitFor();
   const sockets = () => asked.filter((u) => u.startsWith('ws')).length;
   const opened = sockets();
   for (let minute = 0; minute < 3; minute++) {
-    const ponged = second.waitForEvent('websocket', { timeout: 700 }).catch(() => undefined);
+    const earlier = pongs;
     await second.clock.fastForward(60_000); // browsers run the timers of a hidden tab once a minute
-    await ponged;
+    await until('the answer to a ping', () => pongs > earlier);
   }
   assert.equal(sockets(), opened);
   await first.getByText('Log out').click();
@@ -179,9 +183,12 @@ test('behind a proxy the page stays at its address, and uses public addresses wh
   assert.deepEqual(asked.filter((u) => !new URL(u).host.startsWith(new URL(front.http).host)), []);
   await page.context().close();
 
-  const { page: other, asked: tried } = await watch({ base: front.http });
+  // On a busy machine the proxy is slow, and the page would rightly take an address that answers sooner.
+  const probe = `${node.http}/healthz`;
+  const { page: other, asked: tried } = await watch({ base: front.http, prepare: (p) => p.route(probe, (route) => route.abort()) });
   await enterToken(other, channel.owner.token);
   assert.deepEqual(tried.filter((u) => u.startsWith('ws') && new URL(u).host !== new URL(front.http).host), []);
+  await other.unroute(probe);
   await front.stop();
   const at = await playerState(other);
   await until('the picture continues', async () => (await playerState(other)).frames > at.frames + 90);

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { after, before, test } from 'node:test';
-import { launch, playerState } from '../lib/browser.mjs';
+import { clickTool, launch, openTab, playerState, WAIT_LIMIT_MS } from '../lib/browser.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
 import { startFirefox } from '../lib/firefox.mjs';
 import { CHANNELS, logInAs, populate } from '../lib/site.mjs';
@@ -27,7 +27,6 @@ after(async () => {
 /** A browser window. Errors of its scripts fail the test. */
 async function open(t, { person, ...options } = {}) {
   const context = await browser.newContext({ viewport: { width: 1300, height: 850 }, locale: 'en-GB', ...options });
-  context.setDefaultTimeout(20_000);
   if (person) await logInAs(context, person, { http: front });
   const page = await context.newPage();
   const errors = [];
@@ -40,6 +39,8 @@ async function open(t, { person, ...options } = {}) {
 }
 
 async function signUp(page, name) {
+  // The log-in screen has the same fields, and stays until this one is loaded.
+  await page.getByRole('heading', { name: 'Create an account' }).waitFor();
   await page.getByLabel('Name').fill(name);
   await page.getByLabel('Password').fill(PASSWORD);
   await page.getByRole('button', { name: 'Sign up' }).click();
@@ -57,9 +58,12 @@ test('a viewer finds a channel, watches, signs up, follows and chats while a nod
   await until('the picture', () => frames(page));
   await page.getByRole('button', { name: 'Follow' }).click(); // needs a log-in, which leads back
   await page.getByRole('link', { name: 'Create an account' }).click();
+  const issued = page.waitForResponse((r) => r.url().endsWith('/api/me/pass') && r.ok());
   await signUp(page, 'vera');
   await page.waitForURL('**/mara');
   await page.getByRole('button', { name: 'Following' }).waitFor();
+  await issued; // the log-in at other nodes
+  for (const node of cluster.nodes) await until('the follower', async () => (await node.json('/api/channels/mara')).followers);
   const victim = cluster.nodes[2];
   await victim.kill();
   await page.getByLabel('Message', { exact: true }).fill('still here');
@@ -70,7 +74,7 @@ test('a viewer finds a channel, watches, signs up, follows and chats while a nod
   await page.reload();
   await page.getByRole('button', { name: 'Following' }).waitFor();
   victim.start();
-  await until('the node', () => victim.healthy());
+  await cluster.settled();
 });
 
 test('a streamer signs up, goes live, changes the title and appoints a moderator, who bans somebody', async (t) => {
@@ -79,15 +83,19 @@ test('a streamer signs up, goes live, changes the title and appoints a moderator
   await signUp(page, 'rita');
   await page.getByRole('button', { name: 'Create your channel' }).click();
   await page.getByText('Waiting for your picture').waitFor();
+  await page.getByText('You have no stream key yet').waitFor(); // until then, the button asks first
   await page.getByRole('button', { name: 'New stream key' }).click();
   const key = await page.getByLabel('Stream key', { exact: true }).inputValue();
   const encoder = publish(`${cluster.nodes[1].rtmp}/${key}`);
-  t.after(() => encoder.stop());
+  t.after(async () => { // a broadcast that ends later would move the home page of another test
+    await cluster.admin('POST', '/api/admin/channels/rita/end', {}).finally(() => encoder.stop());
+    for (const node of cluster.nodes) await until('the end', async () => !(await node.json('/api/streams?channel=rita')).streams.length);
+  });
   await page.getByText('You are live').waitFor();
   await page.getByLabel('Title').fill('Rivers <b>& boats</b>');
   await page.getByLabel('Tags').fill('Calm, #rivers');
   await page.getByRole('button', { name: 'Save' }).click();
-  await page.getByRole('tab', { name: 'Team' }).click();
+  await openTab(page, 'Team');
   await page.getByLabel('Name').fill('Guest0');
   await page.getByRole('button', { name: 'Add' }).click();
   await page.getByText('Moderator ·').waitFor();
@@ -99,9 +107,7 @@ test('a streamer signs up, goes live, changes the title and appoints a moderator
   await viewer.getByRole('heading', { name: 'Rivers <b>& boats</b>' }).waitFor();
   await viewer.getByLabel('Message', { exact: true }).fill('buy boats');
   await viewer.keyboard.press('Enter');
-  const line = moderator.locator('.message', { hasText: 'buy boats' });
-  await line.hover();
-  await line.getByText('Ban', { exact: true }).click();
+  await clickTool(moderator.locator('.message', { hasText: 'buy boats' }), 'Ban');
   await viewer.getByText('guest1 was banned').waitFor();
   await moderator.getByRole('button', { name: 'Undo: guest1 was banned' }).click();
   await viewer.getByText('guest1 may write again').waitFor();
@@ -111,9 +117,7 @@ test('an operator sees the nodes, handles a report and gives a role', async (t) 
   await cluster.admin('PUT', '/api/admin/users/layla/role', { role: 'operator' });
   const reader = await open(t, { person: site.people.guest2 });
   await reader.goto(`${front}/mara`);
-  const line = reader.locator('.message', { hasText: 'こんばんは' });
-  await line.hover();
-  await line.getByText('Report').click();
+  await clickTool(reader.locator('.message', { hasText: 'こんばんは' }), 'Report');
   await reader.getByText('Reported to the staff').waitFor();
   const page = await open(t, { person: site.owners.layla });
   await page.goto(`${front}/-/admin`);
@@ -121,11 +125,11 @@ test('an operator sees the nodes, handles a report and gives a role', async (t) 
   await page.getByText('There is no backup').waitFor();
   await cluster.admin('PUT', '/internal/backups/00000000000000b1', { target: '/mnt/far', complete_age_ms: 3 * 3_600_000, copied: {} });
   await page.getByText('Newest backup: 3 hours ago').waitFor();
-  await page.getByRole('tab', { name: 'Reports' }).click();
+  await openTab(page, 'Reports');
   await page.getByText('こんばんは').waitFor();
   await page.getByRole('button', { name: 'Done' }).click();
   await page.getByText('No open reports').waitFor();
-  await page.getByRole('tab', { name: 'Users' }).click();
+  await openTab(page, 'Users');
   await page.getByLabel('Find a user').fill('guest3');
   await page.getByLabel('Role of guest3').selectOption('staff');
   await until('the role', async () => (await cluster.admin('GET', '/api/admin/roles')).roles.some((r) => r.user === 'guest3' && r.role === 'staff'));
@@ -169,6 +173,7 @@ test('Firefox: home, a channel, its picture and its chat', async (t) => {
   const firefox = await startFirefox();
   t.after(() => firefox.close());
   const page = await firefox.newPage();
+  page.setDefaultTimeout(WAIT_LIMIT_MS);
   await page.goto(front);
   await page.waitForSelector('a[href="/layla"]');
   await page.$eval('a[href="/layla"]', (link) => link.click());

@@ -1,7 +1,7 @@
 // A stream from the encoder to the screen, on every node, live and afterwards.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { enterToken, launch, plays } from '../lib/browser.mjs';
+import { clickTool, enterToken, launch, plays } from '../lib/browser.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
 import { liveReady, masterPlaylist, mediaPlaylist } from '../lib/hls.mjs';
 import { publish } from '../lib/stream.mjs';
@@ -38,6 +38,7 @@ test('a stream plays in a browser on each node, and as a past broadcast once it 
     const renditions = await masterPlaylist(cluster.nodes[0], '/hls/river/master.m3u8');
     assert.ok(renditions.length >= 1);
     for (const r of renditions) {
+      for (const n of cluster.nodes) await until(`two segments of ${r}`, async () => (await mediaPlaylist(n, `/hls/river/${r}`)).uris.length >= 2);
       const lists = await Promise.all(cluster.nodes.map((n) => mediaPlaylist(n, `/hls/river/${r}`)));
       // The requests come at slightly different times, so compare only the common part.
       const common = lists[0].uris.filter((u) => lists.every((l) => l.uris.includes(u)));
@@ -108,13 +109,9 @@ test('users log in on the page and chat across nodes, and the owner deletes and 
   await visitor.getByText('Slow mode is off').waitFor();
   await visitor.getByPlaceholder('Say something').waitFor();
   assert.equal(await visitor.getByText('too soon').count(), 0);
-  const line = owner.locator('.message', { hasText: 'first' });
-  await line.hover();
-  await line.getByText('Delete').click();
+  await clickTool(owner.locator('.message', { hasText: 'first' }), 'Delete');
   await visitor.getByText('message deleted').waitFor();
-  const again = owner.locator('.message[data-user=guest]');
-  await again.hover();
-  await again.getByText('Ban', { exact: true }).click();
+  await clickTool(owner.locator('.message[data-user=guest]'), 'Ban');
   await visitor.getByText('guest was banned').waitFor();
   await say(visitor, 'let me in');
   await visitor.getByRole('alert').getByText('banned').waitFor();

@@ -24,7 +24,8 @@ const playsAt = (page, from, to = from + 8) => until(`video at ${from}`, async (
   const at = await timeOf(page);
   assert.ok(at > from && at < to, `at ${at}`);
   return true;
-}, 30_000);
+});
+const positionOf = (page) => page.locator('video').evaluate((v) => v.currentTime);
 const replayed = (page) => page.locator('.replay .message .text').allTextContents();
 
 async function point(page, seconds, action) {
@@ -32,7 +33,9 @@ async function point(page, seconds, action) {
   await page.locator('.water').waitFor({ state: 'attached' });
   await page.locator('.player').hover();
   const [{ x, y, width, height }, end] = [await bar.boundingBox(), Number(await bar.getAttribute('max'))];
-  await page.mouse[action](x + 8 + (width - 16) * seconds / end, y + height / 2);
+  const place = [x + 8 + (width - 16) * seconds / end, y + height / 2];
+  await page.mouse.move(place[0], place[1] - 1); // the controls may have hidden meanwhile
+  await page.mouse[action](...place);
 }
 
 test('a broadcast is rewound, clipped, cut, replayed, exported and deleted', async (t) => {
@@ -88,17 +91,21 @@ test('a broadcast is rewound, clipped, cut, replayed, exported and deleted', asy
     await point(page, earlyAt - 4, 'click');
     await until('an empty replay', async () => (await replayed(page)).length === 0);
     await until('the first message', async () => (await replayed(page)).includes('early'));
-    assert.ok(await timeOf(page) >= earlyAt - 0.01);
+    assert.ok(await positionOf(page) >= earlyAt - 0.01);
     assert.ok(!(await replayed(page)).includes('wow'));
   });
 
   await t.test('a returning viewer sees what was missed, catches up, and returns to live', async () => {
     await page.locator('a[href="/"]').first().click();
-    await page.getByRole('link', { name: 'First storm' }).first().click();
+    const card = page.getByRole('link', { name: 'First storm' }).first();
+    await card.waitFor();
+    const left = Number(await page.evaluate(() => localStorage.getItem('weir.seen.mara').split(' ')[1]));
+    assert.ok(left > earlyAt - 1, `left at ${left}`);
+    await card.click();
     await page.locator('.missed', { hasText: /You were away.*First storm/ }).waitFor();
     await inspect(page, 'missed');
     await page.use('Catch up');
-    await playsAt(page, earlyAt - 1);
+    await playsAt(page, left - 1);
     await page.waitForFunction(() => document.querySelector('video').playbackRate > 1);
     await page.locator('.live-button').dispatchEvent('click');
     await page.locator('.player:not(.behind)').waitFor();
@@ -132,12 +139,14 @@ test('a broadcast is rewound, clipped, cut, replayed, exported and deleted', asy
     await inspect(desk, 'cut');
     await desk.use('Cut it everywhere, now');
     await desk.getByText('It is cut.').waitFor();
-    await playsAt(page, await page.locator('video').evaluate((v) => v.currentTime) + 6, Infinity);
+    await playsAt(page, await positionOf(page) + 6, Infinity);
     await point(page, 36, 'click');
     await playsAt(page, 35);
     await mara.must('POST', '/cut', { from_ms: 40_000, to_ms: 96_000 });
     await playsAt(page, 96);
     await point(page, 2, 'click');
+    await playsAt(page, 1);
+    await page.locator('video').evaluate((v) => v.pause()); // the end may take any time
   });
 
   await t.test('after the end the viewer continues in the recording, and the owner edits it', async () => {
