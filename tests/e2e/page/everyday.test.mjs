@@ -186,7 +186,10 @@ test('a broadcast from its category to its deletion', async (t) => {
   const clip = () => lou.api('POST', '/api/channels/mara/clips', { title: 'The rock' });
   await until('a clip', async () => (await clip()).ok);
   const { broadcast } = await cluster.admin('POST', '/api/admin/channels/mara/end', {});
-  await until('the end', async () => !(await node.json('/api/channels/mara/broadcasts')).broadcasts[0].live);
+  await until(
+    'the end',
+    async () => !(await node.json('/api/channels/mara/broadcasts')).broadcasts[0].live,
+  );
   await page.goto(`${node.http}/embed/mara/${broadcast}?autoplay=false&muted=1`);
   await page.locator('.poster').waitFor();
   assert.equal(await page.locator('video').count(), 0);

@@ -19,7 +19,8 @@ async function start(t, options) {
     await cluster.admin('POST', `/api/admin/users/${name}/password`, { password: PASSWORD });
   }
   await cluster.admin('POST', '/api/admin/channels', { name: 'mara', owner: 'mara' });
-  for (const node of cluster.nodes) await until('the channel', () => node.get('/api/channels/mara'));
+  for (const node of cluster.nodes)
+    await until('the channel', () => node.get('/api/channels/mara'));
   return cluster;
 }
 
