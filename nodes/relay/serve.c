@@ -8,6 +8,7 @@
 #include "nodes/common/viewers/viewers.h"
 #include "nodes/https.h"
 #include "nodes/relay/cache/cache.h"
+#include "nodes/relay/cores/child.h"
 #include "nodes/upstream/siblings.h"
 
 struct serve {
@@ -138,6 +139,7 @@ static bool open_parts(struct serve *s, enum forward_scope scope)
                                           .upstream = node->upstream,
                                           .outbounds = s->outbounds,
                                           .forwarder = s->forwarder,
+                                          .positions = child_positions(),
                                           .bytes_max = (size_t)node->config->relay_cache_mib << 20,
                                           .waiting_max = CACHE_WAITING_MAX,
                                           .has_login = has_login};

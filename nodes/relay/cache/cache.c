@@ -6,7 +6,7 @@
 #include "nodes/relay/cache/cache_priv.h"
 
 #define WAITER_BYTES 1024 /* about what the server keeps of a request, without its text */
-/* Fetches for one request from a hop that lags behind what this relay has served. */
+/* Outdated playlists that one request waits out. */
 #define OUTDATED_MAX 8
 
 enum result { RESULT_HIT, RESULT_COMBINED, RESULT_MISS };
@@ -26,6 +26,7 @@ struct client {
     enum result result;
     uint64_t arrived; /* the cache's sequence */
     unsigned n_outdated;
+    bool awaits_hop; /* it wants a plain playlist, and first waits for a blocking one */
 };
 
 struct waiter {
@@ -180,7 +181,11 @@ static void serve(struct cache *cache, const struct client *client, const struct
         cache_response_unref(response);
         return;
     }
-    int rc = wait_for(cache, *client, key);
+    /* A hop that lags would answer the same plain request with the same playlist at once. */
+    struct cache_key reload;
+    struct client next = *client;
+    next.awaits_hop = client->awaits_hop && cache_live_reload_key(cache, key, now_ns, &reload);
+    int rc = wait_for(cache, next, next.awaits_hop ? &reload : key);
     if (rc != 0) {
         refuse(cache, client, rc);
     }
@@ -215,6 +220,16 @@ static bool suits(const struct cache_response *response, const struct client *cl
            cache_response_is_fresh(response, now_ns);
 }
 
+static void await_hop(struct cache *cache, struct client *client)
+{
+    if (client->n_outdated++ == OUTDATED_MAX) {
+        refuse(cache, client, WEIR_EUNAVAILABLE);
+        return;
+    }
+    client->awaits_hop = true;
+    serve_again(cache, client);
+}
+
 void cache_complete(struct cache *cache, struct cache_entry *entry, struct cache_response *response,
                     int code, uint64_t started)
 {
@@ -226,7 +241,7 @@ void cache_complete(struct cache *cache, struct cache_entry *entry, struct cache
     if (response != NULL && response->status == 200 &&
         cache_object_is(&entry->object, EDGE_PLAYLIST)) {
         cache_live_note(cache, entry, response);
-        is_outdated = cache_live_is_outdated(entry, response);
+        is_outdated = cache_live_is_outdated(cache, entry, response, now_ns);
     } else if (cache_object_is(&entry->object, EDGE_PART)) {
         cache_join_wake(cache, entry->channel);
     }
@@ -236,9 +251,12 @@ void cache_complete(struct cache *cache, struct cache_entry *entry, struct cache
         struct client client = take_first(&waiters);
         if (response == NULL) {
             refuse(cache, &client, code);
-        } else if (is_outdated && client.n_outdated++ == OUTDATED_MAX) {
-            refuse(cache, &client, WEIR_EUNAVAILABLE);
-        } else if (!is_outdated && suits(response, &client, started, now_ns)) {
+        } else if (is_outdated) {
+            await_hop(cache, &client);
+        } else if (client.awaits_hop && response->status < 500) {
+            client.awaits_hop = false;
+            serve_again(cache, &client);
+        } else if (suits(response, &client, started, now_ns)) {
             answer(cache, &client, response, now_ns);
         } else {
             serve_again(cache, &client);

@@ -4,6 +4,7 @@
 #define NODES_RELAY_CACHE_CACHE_H
 
 #include "nodes/relay/cache/key.h"
+#include "nodes/relay/cache/positions.h"
 #include "nodes/relay/forward/forward.h"
 
 #define CACHE_FETCHES_MAX 4096
@@ -17,6 +18,7 @@ struct cache_options {
     struct upstream *upstream;
     struct outbounds *outbounds;
     struct forwarder *forwarder; /* gets the requests that can't share an answer */
+    struct positions *positions; /* shared with the relay's other processes */
     /* Stored and arriving answers. The latter may take a half, and a single one an eighth. */
     size_t bytes_max;
     size_t waiting_max; /* bytes of the requests that wait */

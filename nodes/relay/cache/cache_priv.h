@@ -94,8 +94,13 @@ void cache_live_catch_up(struct cache *cache, const struct cache_entry *entry);
 /* What a request for this live playlist can get without a fetch; NULL: nothing. Borrowed. */
 struct cache_response *cache_live_find(struct cache *cache, const struct cache_key *key,
                                        struct cache_entry *entry, uint64_t now_ns);
-/* True when a client has been given a newer playlist of that rendition. */
-bool cache_live_is_outdated(const struct cache_entry *entry, const struct cache_response *response);
+/* True for a plain playlist when a client of any process may have been given a newer one. */
+bool cache_live_is_outdated(const struct cache *cache, const struct cache_entry *entry,
+                            const struct cache_response *response, uint64_t now_ns);
+/* The blocking reload that waits until the hop has the newest state of this plain playlist. False:
+ * none is known. */
+bool cache_live_reload_key(const struct cache *cache, const struct cache_key *plain,
+                           uint64_t now_ns, struct cache_key *ret_key);
 /* True for a blocking reload that no player at the live edge sends. */
 bool cache_live_is_far(const struct cache_entry *entry);
 /* Of a segment; 0: unknown. */

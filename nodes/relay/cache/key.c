@@ -61,27 +61,35 @@ bool cache_key_of_video(const char *path, struct cache_key *ret_key)
     return target != EDGE_INSTANT && target != EDGE_EXPORT && target != EDGE_CLIP_VIDEO;
 }
 
+bool cache_key_set_reload(struct cache_key *key, const struct edge_reload *reload)
+{
+    key->object.reload = *reload;
+    key->text[strcspn(key->text, "?")] = '\0';
+    const char *skip = reload->skip ? "&_HLS_skip=YES" : "";
+    if (reload->has_part) {
+        return append(key, "?_HLS_msn=%" PRIu64 "&_HLS_part=%" PRIu32 "%s", reload->msn,
+                      reload->part, skip);
+    }
+    if (reload->has_msn) {
+        return append(key, "?_HLS_msn=%" PRIu64 "%s", reload->msn, skip);
+    }
+    return !reload->skip || append(key, "?_HLS_skip=YES");
+}
+
 /* Nodes ignore all other parameters. */
 static bool add_directives(struct http_exchange *ex, struct cache_key *key)
 {
-    struct edge_reload *r = &key->object.reload;
+    struct edge_reload reload = {0};
     bool is_live = key->object.path.target == EDGE_PLAYLIST;
     if (!is_live && key->object.path.target != EDGE_VOD_PLAYLIST) {
         return true;
     }
     if (edge_reload_parse(is_live ? http_query(ex, "_HLS_msn") : NULL,
                           is_live ? http_query(ex, "_HLS_part") : NULL, http_query(ex, "_HLS_skip"),
-                          r) != NULL) {
+                          &reload) != NULL) {
         return false;
     }
-    const char *skip = r->skip ? "&_HLS_skip=YES" : "";
-    if (r->has_part) {
-        return append(key, "?_HLS_msn=%" PRIu64 "&_HLS_part=%" PRIu32 "%s", r->msn, r->part, skip);
-    }
-    if (r->has_msn) {
-        return append(key, "?_HLS_msn=%" PRIu64 "%s", r->msn, skip);
-    }
-    return !r->skip || append(key, "?_HLS_skip=YES");
+    return cache_key_set_reload(key, &reload);
 }
 
 /* --- The page and the API --- */

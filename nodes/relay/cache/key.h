@@ -33,6 +33,8 @@ struct cache_key {
 bool cache_key_of(struct http_exchange *ex, struct cache_key *ret_key);
 /* For a path below /hls/, without a query. */
 bool cache_key_of_video(const char *path, struct cache_key *ret_key);
+/* Replaces the directives in the key of a playlist. False: the key is too long. */
+bool cache_key_set_reload(struct cache_key *key, const struct edge_reload *reload);
 
 static inline bool cache_object_is(const struct cache_object *object, enum edge_target target)
 {

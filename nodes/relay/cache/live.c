@@ -1,9 +1,11 @@
 /* What the cache knows of live renditions, from the playlists that pass through it. */
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "nodes/relay/cache/cache_priv.h"
+#include "nodes/upstream/order.h"
 
 #define SEGMENTS_KNOWN 32
 /* Parts are fetched ahead for so long after a request for the rendition's media. */
@@ -17,7 +19,8 @@ struct rendition {
     struct list link;
     char name[EDGE_RENDITION_MAX + 1];
     bool is_split;
-    struct cache_position newest;
+    uint64_t hash;                /* its name among the shared positions */
+    struct cache_position newest; /* that this process has received */
     /* Keys of the newest blocking answers, without and with _HLS_skip. */
     char newest_keys[2][CACHE_PATH_BYTES];
     uint64_t read_ahead_until_ns;
@@ -57,6 +60,7 @@ static struct rendition *rendition_get(const struct cache_entry *entry)
     if (r != NULL) {
         memcpy(r->name, entry->object.path.rendition, sizeof(r->name));
         r->is_split = edge_path_is_split(entry->text);
+        r->hash = order_hash(order_hash(r->is_split, entry->channel->name), r->name);
         list_push_back(&entry->channel->renditions, &r->link);
     }
     return r;
@@ -78,6 +82,18 @@ static bool is_before(const struct cache_position *a, const struct cache_positio
     return a->msn != b->msn ? a->msn < b->msn : a->part < b->part;
 }
 
+/* The newest position of any process. It also outlasts a purge. */
+static struct cache_position newest_of_relay(const struct cache *cache, const struct rendition *r,
+                                             uint64_t now_ns)
+{
+    if (r->newest.broadcast == 0) {
+        return r->newest;
+    }
+    struct cache_position shared =
+        positions_find(cache->options.positions, r->hash, r->newest.broadcast, now_ns);
+    return is_before(&r->newest, &shared) ? shared : r->newest;
+}
+
 static unsigned count_parts(const struct rendition *r, uint64_t broadcast, uint64_t msn)
 {
     unsigned i = msn % SEGMENTS_KNOWN;
@@ -95,6 +111,7 @@ struct reader {
     bool reads_ahead;
     unsigned n_read_ahead;
     struct cache_position last_part, hint;
+    struct cache_position after_segments;
 };
 
 static bool has_tag(const char *line, size_t len, const char *tag)
@@ -151,6 +168,7 @@ static void read_line(struct reader *reader, const char *line, size_t len)
     }
     if (path.target == EDGE_SEGMENT) {
         note_segment(reader, &path);
+        reader->after_segments = (struct cache_position){path.broadcast, path.msn + 1, 0};
     }
     if (path.target != EDGE_PART) {
         return;
@@ -175,11 +193,12 @@ void cache_live_note(struct cache *cache, struct cache_entry *entry,
     if (r == NULL) {
         return;
     }
+    uint64_t now_ns = env_now_ns(cache->options.env);
     struct reader reader = {.cache = cache,
                             .rendition = r,
                             .folder = entry->text,
                             .folder_len = (int)(strrchr(entry->text, '/') + 1 - entry->text),
-                            .reads_ahead = env_now_ns(cache->options.env) < r->read_ahead_until_ns};
+                            .reads_ahead = now_ns < r->read_ahead_until_ns};
     const char *line = (const char *)response->body->data, *end = line + response->body->len;
     for (const char *next; (next = memchr(line, '\n', (size_t)(end - line))) != NULL;) {
         read_line(&reader, line, (size_t)(next - line));
@@ -189,6 +208,9 @@ void cache_live_note(struct cache *cache, struct cache_entry *entry,
     if (is_before(&r->newest, &reader.hint)) {
         r->newest = reader.hint;
     }
+    /* An ended playlist has no hint, and outdates the live ones of other processes too. */
+    positions_advance(cache->options.positions, r->hash,
+                      reader.hint.broadcast != 0 ? &reader.hint : &reader.after_segments, now_ns);
     const struct edge_reload *reload = &entry->object.reload;
     if (reload->has_msn && !is_before(&reader.hint, &r->newest)) {
         (void)snprintf(r->newest_keys[reload->skip], CACHE_PATH_BYTES, "%s", entry->text);
@@ -285,11 +307,13 @@ static struct cache_response *find_plain(struct cache *cache, const struct rendi
     if (stored->status != 200) {
         return cache_response_is_fresh(stored, now_ns) ? stored : NULL;
     }
-    if (!is_before(&stored->position, &r->newest) && cache_response_is_fresh(stored, now_ns)) {
+    const struct cache_position least = newest_of_relay(cache, r, now_ns);
+    if (!is_before(&stored->position, &least) && cache_response_is_fresh(stored, now_ns)) {
         return stored;
     }
     const struct cache_response *newest = find_newest(cache, r, entry->object.reload.skip);
-    if (newest == NULL || now_ns - newest->born_ns >= stored->lifetime_ns) {
+    if (newest == NULL || is_before(&newest->position, &least) ||
+        now_ns - newest->born_ns >= stored->lifetime_ns) {
         return NULL;
     }
     struct cache_response *updated = cache_response_with_state(stored, newest);
@@ -319,10 +343,39 @@ struct cache_response *cache_live_find(struct cache *cache, const struct cache_k
     return stored != NULL ? find_plain(cache, r, entry, now_ns) : NULL;
 }
 
-bool cache_live_is_outdated(const struct cache_entry *entry, const struct cache_response *response)
+bool cache_live_is_outdated(const struct cache *cache, const struct cache_entry *entry,
+                            const struct cache_response *response, uint64_t now_ns)
 {
     const struct rendition *r = rendition_of_entry(entry);
-    return r != NULL && !entry->object.reload.has_msn && is_before(&response->position, &r->newest);
+    if (r == NULL || entry->object.reload.has_msn) {
+        return false;
+    }
+    const struct cache_position least = newest_of_relay(cache, r, now_ns);
+    return is_before(&response->position, &least);
+}
+
+bool cache_live_reload_key(const struct cache *cache, const struct cache_key *plain,
+                           uint64_t now_ns, struct cache_key *ret_key)
+{
+    const struct cache_channel *channel = cache_channel_find(cache, plain->object.path.channel);
+    const struct rendition *r =
+        channel != NULL ? rendition_find(channel, plain->text, &plain->object) : NULL;
+    if (r == NULL) {
+        return false;
+    }
+    const struct cache_position next = newest_of_relay(cache, r, now_ns);
+    struct edge_reload reload = {.has_msn = true, .skip = plain->object.reload.skip};
+    if (next.part > 0) {
+        reload.msn = next.msn;
+        reload.has_part = true;
+        reload.part = next.part - 1;
+    } else if (next.msn > 0) {
+        reload.msn = next.msn - 1;
+    } else {
+        return false;
+    }
+    *ret_key = *plain;
+    return cache_key_set_reload(ret_key, &reload);
 }
 
 bool cache_live_is_far(const struct cache_entry *entry)

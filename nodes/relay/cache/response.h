@@ -4,12 +4,7 @@
 
 #include "net/http/streamed.h"
 #include "nodes/relay/cache/key.h"
-
-/* The next part of a live playlist. All 0: it names none. */
-struct cache_position {
-    uint64_t broadcast, msn;
-    uint32_t part;
-};
+#include "nodes/relay/cache/positions.h"
 
 struct cache_response {
     unsigned refs;

@@ -105,6 +105,12 @@ bool child_is_open(void)
     return child.shared != NULL;
 }
 
+struct positions *child_positions(void)
+{
+    static struct positions own;
+    return child_is_open() ? &child.shared->positions : &own;
+}
+
 bool child_copy_config(struct config *ret_config)
 {
     if (!child_is_open() || child.own->reads_config) {

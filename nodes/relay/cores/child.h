@@ -6,6 +6,7 @@
 #define NODES_RELAY_CORES_CHILD_H
 
 #include "nodes/common/role.h"
+#include "nodes/relay/cache/positions.h"
 
 /* Connects to the parent. `row` is the value of SHARED_OPTION. */
 int child_open(const char *row, struct error *err);
@@ -15,6 +16,8 @@ bool child_is_open(void);
 bool child_copy_config(struct config *ret_config);
 /* Takes over the parent's ports, and sets this process's share of the machine's limits. */
 int child_fit_config(struct config *config, struct error *err);
+/* The table of all processes. Without a parent, it is this process's own. */
+struct positions *child_positions(void);
 
 /* The last part of a process; without a parent it does nothing. */
 extern const struct role relay_child;

@@ -11,9 +11,10 @@
 #include "base/system/shared_ports.h"
 #include "config/relay.h"
 #include "net/tls_tickets.h"
+#include "nodes/relay/cache/positions.h"
 
 /* Raise it with every change to this file. */
-#define SHARED_VERSION 1
+#define SHARED_VERSION 2
 
 /* The hidden option of `weir relay` that makes it a serving process. Its value is the row. */
 #define SHARED_OPTION "serving-process"
@@ -55,6 +56,7 @@ struct shared {
     uint16_t ports[SHARED_PORTS_MAX]; /* as in shared_address; 0: not open */
     struct shared_slot slots[CONFIG_PROCESSES_MAX];
     struct shared_row rows[2 * CONFIG_PROCESSES_MAX];
+    struct positions positions;
     /* The parent's `struct config` follows. Only processes of the same program read it. */
 };
 

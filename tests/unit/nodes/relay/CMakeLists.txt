@@ -4,6 +4,7 @@ file(GLOB relay_sources CONFIGURE_DEPENDS
 weir_test(relay_http
   SOURCES test_http.c test_cache.c test_live.c test_forward.c hops.c ${relay_sources}
     ${PROJECT_SOURCE_DIR}/nodes/edge/hls/path.c ${PROJECT_SOURCE_DIR}/media/package/rendition.c
-  DEPS net base PKGS libuv
+    ${PROJECT_SOURCE_DIR}/nodes/upstream/order.c
+  DEPS net base PKGS libuv jansson
   LIBS -Wl,--wrap=env_now_ns -Wl,--wrap=env_timer_start -Wl,--wrap=http_exempt_address)
 target_include_directories(test_relay_http PRIVATE ${PROJECT_SOURCE_DIR})

@@ -10,7 +10,7 @@
 
 uv_loop_t loop;
 uint64_t clock_ms;
-bool is_confirmed, ticks_run, is_from_relay;
+bool is_confirmed, ticks_run, is_from_relay, is_at_sibling;
 unsigned n_hop_failures, n_exemptions, n_asked;
 struct asked asked[ASKED_MAX];
 
@@ -23,7 +23,8 @@ static struct http_client *upstream_client, *viewer_client;
 static struct upstream_listener *listener;
 static struct outbounds *outbounds;
 static struct forwarder *forwarder;
-static struct cache *cache;
+static struct cache *cache, *sibling;
+static struct positions positions;
 static struct viewer *viewers[VIEWERS_MAX];
 
 /* --- Time --- */
@@ -94,7 +95,7 @@ void upstream_listen(struct upstream *u, struct upstream_listener *l)
 
 void upstream_unlisten(struct upstream_listener *l)
 {
-    assert_ptr_equal(l, listener);
+    assert_true(listener == NULL || l == listener);
     listener = NULL;
 }
 
@@ -325,7 +326,7 @@ static void on_relay_request(void *data, struct http_exchange *ex)
     (void)data;
     n_handled++;
     if (http_method_is_safe(http_method(ex)) && cache_key_of(ex, &key)) {
-        cache_serve(cache, ex, &key, is_from_relay);
+        cache_serve(is_at_sibling ? sibling : cache, ex, &key, is_from_relay);
     } else {
         forward(forwarder, ex);
     }
@@ -362,7 +363,8 @@ static int setup(enum forward_scope scope, size_t cache_bytes, const struct forw
     static const struct http_client_limits limits = {VIEWERS_MAX, 1, 1};
     clock_ms = 1000;
     is_confirmed = true;
-    ticks_run = is_from_relay = false;
+    ticks_run = is_from_relay = is_at_sibling = false;
+    memset(&positions, 0, sizeof(positions));
     n_hop_failures = n_exemptions = n_asked = chosen_hop = 0;
     memset(asked, 0, sizeof(asked));
     metric_set(fetch_counter(), 0);
@@ -383,12 +385,15 @@ static int setup(enum forward_scope scope, size_t cache_bytes, const struct forw
     }
     outbounds = outbounds_new(env, NULL);
     forwarder = forwarder_new(NULL, outbounds, scope, places);
-    cache = cache_new(&(struct cache_options){.env = env,
-                                              .outbounds = outbounds,
-                                              .forwarder = forwarder,
-                                              .bytes_max = cache_bytes,
-                                              .waiting_max = WAITING_BYTES,
-                                              .has_login = has_login});
+    const struct cache_options options = {.env = env,
+                                          .positions = &positions,
+                                          .outbounds = outbounds,
+                                          .forwarder = forwarder,
+                                          .bytes_max = cache_bytes,
+                                          .waiting_max = WAITING_BYTES,
+                                          .has_login = has_login};
+    sibling = cache_new(&options);
+    cache = cache_new(&options); /* the last listener gets the purges */
     return 0;
 }
 
@@ -427,6 +432,7 @@ int hops_teardown(void **state)
     (void)state;
     http_server_drain(relay);
     cache_free(cache);
+    cache_free(sibling);
     forwarder_free(forwarder);
     outbounds_free(outbounds);
     assert_int_equal(gauge("weir_relay_cache_bytes"), 0);

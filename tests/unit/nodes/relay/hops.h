@@ -19,6 +19,8 @@
 extern uv_loop_t loop;
 extern uint64_t clock_ms;
 extern bool is_confirmed, ticks_run, is_from_relay;
+/* Requests go to a second cache, which shares only the positions with the first. */
+extern bool is_at_sibling;
 extern unsigned n_hop_failures, n_exemptions;
 
 /* A request at a hop. Probes are not listed, and get no answer. */

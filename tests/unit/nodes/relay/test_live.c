@@ -82,6 +82,60 @@ static void plain__is_not_taken_from_a_hop_that_lags(void **state)
     expect(v, 200, two);
 }
 
+static void plain__is_not_older_than_an_answer_of_another_process(void **state)
+{
+    (void)state;
+    fill(PLAIN, one);
+    fill(RELOAD(7, 1), two);
+    is_at_sibling = true;
+    fill(RELOAD(8, 1), four);
+    is_at_sibling = false;
+    struct viewer *v = get(PLAIN);
+    assert_int_equal(n_results("hit"), 0);
+    reply_entity(PLAIN, SHORT "\r\n", four, 0);
+    expect(v, 200, four);
+    expect(get(PLAIN), 200, four);
+    assert_int_equal(n_fetches(), 4);
+}
+
+static void plain__is_not_live_after_another_process_has_served_its_end(void **state)
+{
+    static const char ended[] = "#EXTM3U\n" SEGMENT(7) "#EXT-X-ENDLIST\n";
+    (void)state;
+    fill(PLAIN, one);
+    is_at_sibling = true;
+    fill(PLAIN, ended);
+    is_at_sibling = false;
+    fill(PLAIN, ended);
+}
+
+static void plain__waits_for_a_hop_that_lags_also_after_a_purge(void **state)
+{
+    (void)state;
+    fill(PLAIN, four);
+    purge("river");
+    struct viewer *v = get(PLAIN);
+    reply_entity(PLAIN, SHORT "\r\n", one, 0);
+    reply_entity(RELOAD(8, 1), LONG "\r\n", four, 0);
+    expect(v, 200, four);
+    assert_true(has_line(v, SHORT));
+    assert_int_equal(n_fetches(), 3);
+}
+
+static void plain__fails_while_the_hop_stays_behind(void **state)
+{
+    (void)state;
+    is_at_sibling = true;
+    fill(PLAIN, two);
+    is_at_sibling = false;
+    struct viewer *v = get(PLAIN);
+    reply_entity(PLAIN, SHORT "\r\n", one, 0);
+    reply(PLAIN "?_HLS_msn=7", 503, OUTBOUND_PASSED_ON_HEADER ": 1\r\n", "no new part");
+    expect(v, 503, "no new part");
+    clock_ms += POSITIONS_KEPT_S * 1000;
+    fill(PLAIN, one);
+}
+
 static void parts__are_fetched_ahead_while_they_are_watched(void **state)
 {
     (void)state;
@@ -172,6 +226,10 @@ int run_live_tests(void)
         HOPS_TEST(reload__distant_ones_leave_room_for_players),
         HOPS_TEST(plain__follows_the_newest_blocking_answer),
         HOPS_TEST(plain__is_not_taken_from_a_hop_that_lags),
+        HOPS_TEST(plain__is_not_older_than_an_answer_of_another_process),
+        HOPS_TEST(plain__is_not_live_after_another_process_has_served_its_end),
+        HOPS_TEST(plain__waits_for_a_hop_that_lags_also_after_a_purge),
+        HOPS_TEST(plain__fails_while_the_hop_stays_behind),
         HOPS_TEST(parts__are_fetched_ahead_while_they_are_watched),
         HOPS_TEST(parts__after_a_missing_one_are_fetched_with_it),
         HOPS_TEST(segment__is_made_of_its_parts),
