@@ -264,6 +264,8 @@ const struct option_spec option_table[] = {
      "Relays that fetch a channel from the same relay. Relays use the nodes' value."},
     {"relay.steering", OPTION_YES, AT(relay_steering), 0, 0, "yes",
      "Send viewers to the relays that have their channel. Relays use the nodes' value."},
+    {"relay.check_address", OPTION_YES, AT(relay_check_address), 0, 0, "yes",
+     "Nodes check the public address of each relay, and send no viewers to an unreachable one."},
     {"relay.viewers_each", OPTION_U32, AT(relay_viewers_each), 1, 1000000, "2000",
      "Viewers of a channel for which steering uses one more relay. Relays use the nodes' value."},
     {"relay.networks", OPTION_TEXT, AT(relay_networks), 0, 2000, "",

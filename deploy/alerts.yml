@@ -47,7 +47,7 @@ groups:
         expr: max by (job, relay) (weir_relays_up) == 0
         for: 2m
         labels: {severity: warning}
-        annotations: {summary: "No node has a link to this relay."}
+        annotations: {summary: "This relay has no link to a node, or is unreachable."}
       - alert: WeirReplicaFailed
         expr: weir_broker_replicas_failed > 0
         for: 1m

@@ -44,12 +44,13 @@ struct transfer {
     const char *ca;                /* file of authorities; NULL or "": the system's */
     bool public_only;              /* a user has named the host: private addresses are refused */
     bool direct;                   /* ignores the proxy of the environment */
-    bool changes_nothing;          /* although it is no GET: see transfers_hold_while */
-    bool require_tls;              /* SMTP: fails if the server has no STARTTLS */
-    const char *wanted_header;     /* its value in the answer becomes `header`; may be NULL */
-    uint32_t timeout_ms;           /* of each try */
-    uint32_t queue_ms;             /* longest wait for a place in the lane; 0: no limit */
-    unsigned tries;                /* after 429, 5xx and broken connections; HTTP only */
+    bool is_probe;        /* has no secret: uses a new connection, and accepts any certificate */
+    bool changes_nothing; /* although it is no GET: see transfers_hold_while */
+    bool require_tls;     /* SMTP: fails if the server has no STARTTLS */
+    const char *wanted_header; /* its value in the answer becomes `header`; may be NULL */
+    uint32_t timeout_ms;       /* of each try */
+    uint32_t queue_ms;         /* longest wait for a place in the lane; 0: no limit */
+    unsigned tries;            /* after 429, 5xx and broken connections; HTTP only */
     /* Runs once on the transfers' thread, for signing and encryption. It may add headers and write
      * the body, and may read only the transfer. False: the transfer fails with WEIR_EINVAL. */
     bool (*prepare)(struct transfer *transfer);

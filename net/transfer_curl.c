@@ -107,6 +107,11 @@ static bool set_options(struct transfer *t)
     (void)curl_easy_setopt(t->curl, CURLOPT_ERRORBUFFER, t->reason);
     (void)curl_easy_setopt(t->curl, CURLOPT_WRITEFUNCTION, take_answer);
     (void)curl_easy_setopt(t->curl, CURLOPT_WRITEDATA, t);
+    if (t->is_probe) {
+        (void)curl_easy_setopt(t->curl, CURLOPT_FORBID_REUSE, 1L);
+        (void)curl_easy_setopt(t->curl, CURLOPT_SSL_VERIFYPEER, 0L);
+        (void)curl_easy_setopt(t->curl, CURLOPT_SSL_VERIFYHOST, 0L);
+    }
     if (t->public_only || t->direct) { /* a proxy would connect without a check */
         (void)curl_easy_setopt(t->curl, CURLOPT_PROXY, "");
     }

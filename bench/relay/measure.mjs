@@ -1,4 +1,5 @@
 // Each part has a cluster of its own. One that fails does not stop the others.
+import { UNCHECKED } from '../../tests/e2e/lib/relay.mjs';
 import { withCluster } from '../lib/run.mjs';
 import { apply } from './apply.mjs';
 import { cpuVersusNginx, homeCpu, share } from './cpu.mjs';
@@ -7,7 +8,7 @@ import { room } from './room.mjs';
 import { hop, kill, originFetches } from './tree.mjs';
 
 const PART_LIMIT_MS = 300_000;
-const CONFIG = 'media.ladder = none\nchat.rate_ms = 0\nlog.segment_mib = 64';
+const CONFIG = `media.ladder = none\nchat.rate_ms = 0\nlog.segment_mib = 64\n${UNCHECKED}`;
 /** Children of one relay in a part's tree; the nodes tell the relays. */
 const CHILDREN = new Map([
   [originFetches, 3],

@@ -1,5 +1,7 @@
 #include "nodes/relay/status.h"
 
+#include <string.h>
+
 #include "nodes/metrics_page.h"
 #include "nodes/relay/cores/child.h"
 #include "nodes/upstream/control.h"
@@ -24,6 +26,19 @@ static void on_readyz(void *data, struct http_exchange *ex)
     }
 }
 
+/* Nodes check the relay's public address with it. */
+static void on_name(void *data, struct http_exchange *ex)
+{
+    const struct node *node = data;
+    const struct relay_entry *self = control_self(upstream_control(node->upstream));
+    if (self == NULL) {
+        http_respond_text(ex, 503, "this relay has not reached the cluster yet\n");
+        return;
+    }
+    http_respond(ex, 200, "text/plain; charset=utf-8", "Cache-Control: no-store\r\n",
+                 http_body_copy(self->name, strlen(self->name)));
+}
+
 static void on_metrics(void *data, struct http_exchange *ex)
 {
     (void)data;
@@ -39,6 +54,7 @@ static int status_start(struct node *node, void **ret_state, struct error *err)
     const struct http_route routes[] = {
         {.method = "GET", .path = "/healthz", .handler = on_healthz},
         {.method = "GET", .path = "/readyz", .handler = on_readyz, .data = node},
+        {.method = "GET", .path = RELAY_NAME_PATH, .handler = on_name, .data = node},
         {.method = "GET", .path = "/metrics", .handler = on_metrics},
     };
     *ret_state = NULL;

@@ -5,6 +5,8 @@
 
 #include "proto/frame.h"
 
+#define WRITE_BYTES 512 /* about the memory of a queued write, without its frame */
+
 struct link {
     struct env *env;
     struct env_stream *stream;
@@ -12,11 +14,13 @@ struct link {
     struct frame_parser parser;
     struct env_defer defer; /* the start, then the report of a failure */
     int failure;            /* 0: none */
+    size_t n_writes;        /* the link stays until they have ended */
     bool delivering, freed;
 };
 
 struct link_write {
     struct env_send send;
+    struct link *link;
     struct http_body *frame;
 };
 
@@ -30,7 +34,7 @@ void link_free(struct link *link)
         env_defer_cancel(&link->defer);
         env_stream_close(link->stream, NULL, NULL);
     }
-    if (!link->delivering) {
+    if (!link->delivering && link->n_writes == 0) {
         frame_parser_close(&link->parser);
         free(link);
     }
@@ -158,9 +162,24 @@ struct http_body *link_encode(enum link_type type, const json_t *head, const voi
 static void on_sent(struct env_send *send, int status)
 {
     struct link_write *write = send->data;
+    struct link *link = write->link;
     (void)status;
     http_body_unref(write->frame);
     free(write);
+    link->n_writes--;
+    if (link->freed) {
+        link_free(link);
+    }
+}
+
+static size_t unsent_bytes(const struct link *link)
+{
+    return env_stream_queued_bytes(link->stream) + link->n_writes * WRITE_BYTES;
+}
+
+size_t link_held_bytes(const struct link *link)
+{
+    return link->parser.kept.cap + unsent_bytes(link);
 }
 
 void link_send_frame(struct link *link, struct http_body *frame)
@@ -177,6 +196,8 @@ void link_send_frame(struct link *link, struct http_body *frame)
         fail(link, WEIR_ENOMEM);
         return;
     }
+    link->n_writes++;
+    write->link = link;
     write->send.data = write;
     write->frame = http_body_ref(frame);
     const struct iovec iov = {.iov_base = frame->data, .iov_len = frame->len};

@@ -61,6 +61,8 @@ struct http_body *link_encode(enum link_type type, const json_t *head, const voi
 void link_send_frame(struct link *link, struct http_body *frame);
 /* Takes ownership of `head`. NULL (out of memory) breaks the link. */
 void link_send(struct link *link, enum link_type type, json_t *head);
+/* About the memory of its incomplete and unsent messages. */
+size_t link_held_bytes(const struct link *link);
 
 /* A member from 0 to `max`; anything else is 0. */
 int64_t link_number(const json_t *object, const char *name, int64_t max);

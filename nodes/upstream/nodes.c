@@ -20,6 +20,15 @@ int upstream_nodes_init(struct upstream *u, struct error *err)
     return rc;
 }
 
+/* Higher is earlier in the key's order. */
+static uint64_t score_of(const struct upstream *u, const struct upstream_node *node,
+                         const char *key)
+{
+    uint64_t id = upstream_hop_id(&node->url.at);
+    uint64_t score = key != NULL ? order_hash(id, key) : order_hash(id + u->own_choice, "");
+    return score >> 1 | (uint64_t)!node->learned << 63;
+}
+
 /* The first node of the key's order that works; else the one whose last failure is the oldest. So
  * a new root uses the same node as the last one. */
 void upstream_nodes_choose(struct upstream *u, const char *key, struct upstream_hop *ret_hop)
@@ -29,8 +38,7 @@ void upstream_nodes_choose(struct upstream *u, const char *key, struct upstream_
     uint64_t best_failed_ns = UINT64_MAX;
     for (unsigned i = 0; i < u->n_nodes; i++) {
         uint64_t id = upstream_hop_id(&u->nodes[i].url.at);
-        uint64_t score = key != NULL ? order_hash(id, key) : order_hash(id + u->own_choice, "");
-        score = score >> 1 | (uint64_t)!u->nodes[i].learned << 63;
+        uint64_t score = score_of(u, &u->nodes[i], key);
         uint64_t failed_ns = outages_failed_ns(u->outages, id);
         if (failed_ns < best_failed_ns || (failed_ns == best_failed_ns && score > best_score)) {
             best = &u->nodes[i];
@@ -39,6 +47,37 @@ void upstream_nodes_choose(struct upstream *u, const char *key, struct upstream_
         }
     }
     upstream_nodes_hop(u, (unsigned)(best - u->nodes), ret_hop);
+}
+
+static bool is_among(uint64_t id, const struct upstream_hop *hops, unsigned n)
+{
+    for (unsigned i = 0; i < n; i++) {
+        if (hops[i].id == id) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool upstream_nodes_choose_other(struct upstream *u, const char *key,
+                                 const struct upstream_hop *tried, unsigned n,
+                                 struct upstream_hop *ret_hop)
+{
+    const struct upstream_node *best = NULL;
+    for (unsigned i = 0; i < u->n_nodes; i++) {
+        const struct upstream_node *node = &u->nodes[i];
+        uint64_t id = upstream_hop_id(&node->url.at);
+        if (is_among(id, tried, n) || outages_failed_ns(u->outages, id) != 0) {
+            continue;
+        }
+        if (best == NULL || score_of(u, node, key) > score_of(u, best, key)) {
+            best = node;
+        }
+    }
+    if (best != NULL) {
+        upstream_nodes_hop(u, (unsigned)(best - u->nodes), ret_hop);
+    }
+    return best != NULL;
 }
 
 void upstream_nodes_hop(struct upstream *u, unsigned index, struct upstream_hop *ret_hop)

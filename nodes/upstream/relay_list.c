@@ -9,17 +9,19 @@
 
 json_t *relay_entry_json(const struct relay_entry *e)
 {
-    return json_pack("{s:s, s:s, s:s, s:s, s:s, s:i, s:b, s:o*}", "name", e->name, "region",
+    return json_pack("{s:s, s:s, s:s, s:s, s:s, s:i, s:b, s:o*, s:o*}", "name", e->name, "region",
                      e->region, "upstream_region", e->upstream_region, "public", e->public_url,
                      "announcement", e->announcement, "load", e->load, "overloaded", e->overloaded,
-                     "unlinked", e->unlinked ? json_true() : NULL);
+                     "unlinked", e->unlinked ? json_true() : NULL, "unreachable",
+                     e->unreachable ? json_true() : NULL);
 }
 
 bool relay_entry_parse(const json_t *json, struct relay_entry *ret_entry)
 {
     struct relay_entry e = {.load = (uint8_t)link_number(json, "load", 100),
                             .overloaded = json_is_true(json_object_get(json, "overloaded")),
-                            .unlinked = json_is_true(json_object_get(json, "unlinked"))};
+                            .unlinked = json_is_true(json_object_get(json, "unlinked")),
+                            .unreachable = json_is_true(json_object_get(json, "unreachable"))};
     bool valid = link_text(json, "name", e.name, sizeof(e.name)) && e.name[0] != '\0' &&
                  link_text(json, "region", e.region, sizeof(e.region)) &&
                  link_text(json, "upstream_region", e.upstream_region, sizeof(e.upstream_region)) &&
@@ -37,7 +39,8 @@ static bool entry_equal(const struct relay_entry *a, const struct relay_entry *b
            strcmp(a->upstream_region, b->upstream_region) == 0 &&
            strcmp(a->public_url, b->public_url) == 0 &&
            strcmp(a->announcement, b->announcement) == 0 && a->load == b->load &&
-           a->overloaded == b->overloaded && a->unlinked == b->unlinked;
+           a->overloaded == b->overloaded && a->unlinked == b->unlinked &&
+           a->unreachable == b->unreachable;
 }
 
 static int compare_with_name(const void *name, const void *entry)

@@ -11,6 +11,8 @@
 #define RELAY_ANNOUNCEMENT_MAX 128
 #define RELAY_LIST_MAX         2000
 #define RELAY_LOAD_STEP        10
+/* A relay answers it with its name. */
+#define RELAY_NAME_PATH "/api/relay/name"
 
 struct relay_entry {
     char name[RELAY_NAME_MAX + 1], region[RELAY_NAME_MAX + 1];
@@ -20,7 +22,8 @@ struct relay_entry {
     char announcement[RELAY_ANNOUNCEMENT_MAX + 1];
     uint8_t load; /* per cent, in steps of RELAY_LOAD_STEP */
     bool overloaded;
-    bool unlinked; /* it has just lost its links, and may be dead: it gets no new viewers */
+    bool unlinked;    /* it has just lost its links, and may be dead: it gets no new viewers */
+    bool unreachable; /* nodes don't find it at `public_url`: it gets no viewers and no children */
 };
 
 /* A zeroed one is empty. */

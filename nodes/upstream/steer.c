@@ -10,7 +10,7 @@
 static bool is_reachable(const struct relay_entry *relay, bool secure)
 {
     bool has_tls = strncasecmp(relay->public_url, "https:", strlen("https:")) == 0;
-    return !relay->unlinked && (has_tls || !secure);
+    return !relay->unlinked && !relay->unreachable && (has_tls || !secure);
 }
 
 /* Leaves the relays that may take the viewer, and returns how many of them the channel uses. When

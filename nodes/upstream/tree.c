@@ -15,6 +15,9 @@ static bool working_before_self(const struct tree_view *view, const char *region
     unsigned working = 0;
     unsigned failed = 0;
     for (unsigned i = 0; i < order.n && strcmp(order.places[i].relay->name, view->self) != 0; i++) {
+        if (order.places[i].relay->unreachable) {
+            continue;
+        }
         if (view->has_failed(view->data, order.places[i].relay)) {
             failed++;
         } else {

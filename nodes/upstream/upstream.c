@@ -155,6 +155,17 @@ int upstream_choose(struct upstream *u, const char *key, struct upstream_hop *re
     return 0;
 }
 
+int upstream_choose_other_node(struct upstream *u, const char *key,
+                               const struct upstream_hop *tried, unsigned n,
+                               struct upstream_hop *ret_hop)
+{
+    if (u->outages == NULL || !upstream_nodes_choose_other(u, key, tried, n, ret_hop)) {
+        return WEIR_EUNAVAILABLE;
+    }
+    control_stamp(u->control, key, ret_hop);
+    return 0;
+}
+
 void upstream_hop_add_link_header(const struct upstream *u, struct upstream_hop *hop)
 {
     assert(hop->kind == UPSTREAM_NODE);

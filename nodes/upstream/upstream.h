@@ -37,6 +37,10 @@ struct upstream_hop {
  * channel. A path never goes to another relay, which could change the page's scripts. With NULL it
  * is a node: for everything with a log-in. WEIR_EUNAVAILABLE: there is none. */
 int upstream_choose(struct upstream *u, const char *key, struct upstream_hop *ret_hop);
+/* A node that works and is none of the `n` hops in `tried`. WEIR_EUNAVAILABLE: there is none. */
+int upstream_choose_other_node(struct upstream *u, const char *key,
+                               const struct upstream_hop *tried, unsigned n,
+                               struct upstream_hop *ret_hop);
 /* For a link to a node on which the relay speaks for itself. Never for a viewer's request. */
 void upstream_hop_add_link_header(const struct upstream *u, struct upstream_hop *hop);
 /* A GET request to the hop, with its headers. `hop` and `path` are borrowed. */

@@ -52,6 +52,9 @@ void upstream_siblings_failed(struct upstream *u, const struct upstream_hop *hop
 /* --- nodes.c */
 int upstream_nodes_init(struct upstream *u, struct error *err);
 void upstream_nodes_choose(struct upstream *u, const char *key, struct upstream_hop *ret_hop);
+bool upstream_nodes_choose_other(struct upstream *u, const char *key,
+                                 const struct upstream_hop *tried, unsigned n,
+                                 struct upstream_hop *ret_hop);
 bool upstream_nodes_have(const struct upstream *u, uint64_t hop_id);
 void upstream_nodes_hop(struct upstream *u, unsigned index, struct upstream_hop *ret_hop);
 /* Replaces the learned ones. At most CONFIG_NODES_MAX. */

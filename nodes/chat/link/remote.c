@@ -15,7 +15,8 @@
 /* With this many unsent bytes, viewers that got more than their share in this second get `busy`. */
 #define CONGESTED_BYTES   (256u << 10)
 #define SHARE_BYTES_PER_S (64u << 10)
-#define OVERLOADED_BYTES  (8u << 20) /* with this many, all viewers do */
+#define OVERLOADED_BYTES  (8u << 20)   /* with this many, all viewers do */
+#define ALL_UNSENT_MAX    (128u << 20) /* of all links; congested ones beyond it are closed */
 
 METRIC_STATIC(gauge, links_open, "weir_chat_relay_links", "Open command links of relays.");
 METRIC_STATIC(gauge, viewers_open, "weir_chat_relay_viewers",
@@ -406,6 +407,17 @@ static void on_upgraded(void *data, struct env_stream *socket, const uint8_t *ea
     chat_link_start(l->stream, early, n);
 }
 
+static unsigned count_links_of(struct chat *chat, const struct relay_handle *relay)
+{
+    unsigned n = 0;
+    LIST_FOREACH(it, &chat->remote_links)
+    {
+        const struct remote_link *l = list_entry(it, struct remote_link, in_chat);
+        n += strcmp(l->relay.name, relay->name) == 0;
+    }
+    return n;
+}
+
 static void on_handshake(void *chat, struct http_exchange *ex)
 {
     struct arrival a = {.chat = chat};
@@ -420,6 +432,8 @@ static void on_handshake(void *chat, struct http_exchange *ex)
     } else if (!can_serve(chat) || (must_be_fresh && !is_fresh(chat)) ||
                a.chat->n_remote_links >= REMOTE_LINKS_MAX) {
         http_respond_text(ex, 503, "this node takes no command links now; use another node");
+    } else if (count_links_of(chat, &a.relay) >= RELAY_LINKS_MAX) {
+        http_respond_text(ex, 429, "this relay has too many links");
     } else {
         http_upgrade(ex, "Upgrade: " CHAT_LINK_PROTOCOL "\r\nConnection: Upgrade\r\n", on_upgraded,
                      &a);
@@ -435,13 +449,19 @@ int remote_start(struct chat *chat, struct error *err)
 
 void remote_check_links(struct chat *chat)
 {
+    size_t all_unsent = 0;
     LIST_FOREACH_SAFE(it, next, &chat->remote_links)
     {
         struct remote_link *l = list_entry(it, struct remote_link, in_chat);
+        size_t unsent = chat_link_unsent(l->stream);
         if (!relays_still_valid(chat->node->relays, &l->relay)) {
             on_broken(l, WEIR_EAUTH);
         } else if (++l->silent_checks > SILENT_CHECKS_MAX) {
             on_broken(l, WEIR_ETIMEOUT);
+        } else if (unsent > CONGESTED_BYTES && all_unsent + unsent > ALL_UNSENT_MAX) {
+            on_broken(l, WEIR_EBUSY);
+        } else {
+            all_unsent += unsent;
         }
     }
 }

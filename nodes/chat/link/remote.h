@@ -12,7 +12,8 @@
 
 /* Adds the route of the links; does nothing on a relay. */
 int remote_start(struct chat *chat, struct error *err);
-/* Twice a second. Closes the links of revoked and of silent relays. */
+/* Twice a second. Closes the links of revoked and of silent relays, and those with too much
+ * unsent output. */
 void remote_check_links(struct chat *chat);
 void remote_close_links(struct chat *chat);
 

@@ -5,13 +5,12 @@
 #include <sys/param.h>
 
 #include "base/logging.h"
-#include "config/relay.h"
 #include "nodes/common/relays/priv.h"
 #include "nodes/upstream/settings.h"
 
 #define SILENCE_US       5000000
 #define CONFIRMED_AGO_US 250000 /* at most, for a renewal that need not be fresh */
-#define CONNS_PER_RELAY  (2 * CONFIG_PROCESSES_MAX) /* during a restart */
+#define BYTES_PER_RELAY  (64u << 20)
 
 /* --- Sending --- */
 
@@ -64,15 +63,9 @@ void conns_tell_all(struct node_relays *r, enum link_type type, json_t *head)
 
 /* --- Closing --- */
 
-/* NULL: it is revoked, or a process in front of this node. */
-static struct relay *relay_of(struct node_relays *r, const struct relay_handle *handle)
-{
-    return relays_still_valid(r, handle) ? tokens_find(r, handle->name) : NULL;
-}
-
 static void conn_close(struct relay_conn *conn, const char *reason)
 {
-    struct relay *relay = relay_of(conn->relays, &conn->handle);
+    struct relay *relay = tokens_find_valid(conn->relays, &conn->handle);
     if (relay != NULL) {
         relay->n_conns--;
     }
@@ -90,9 +83,27 @@ static void on_closed(void *data, int status)
     conn_close(data, error_name(status));
 }
 
+/* Adds the link to its relay's memory. False: it does not fit. */
+static bool count_memory(struct relay_conn *conn)
+{
+    struct relay *relay = tokens_find_valid(conn->relays, &conn->handle);
+    if (relay == NULL) {
+        return true;
+    }
+    size_t bytes = relay->held_bytes + link_held_bytes(conn->link);
+    if (bytes > BYTES_PER_RELAY) {
+        return false;
+    }
+    relay->held_bytes = bytes;
+    return true;
+}
+
 void conns_check(struct node_relays *r)
 {
     int64_t now_us = relays_now_us(r);
+    for (size_t i = 0; i < r->n; i++) {
+        r->all[i].held_bytes = 0;
+    }
     LIST_FOREACH_SAFE(it, next, &r->conns)
     {
         struct relay_conn *conn = list_entry(it, struct relay_conn, in_relays);
@@ -101,6 +112,9 @@ void conns_check(struct node_relays *r)
             conn_close(conn, "revoked");
         } else if (now_us - conn->heard_us > SILENCE_US) {
             conn_close(conn, "silent");
+        } else if (!count_memory(conn)) {
+            log_warn("relay_link_too_large", "name=%s", conn->handle.name);
+            conn_close(conn, "too much memory");
         }
     }
 }
@@ -132,7 +146,7 @@ static json_t *welcome_of(const struct relay_conn *conn)
 {
     struct node_relays *r = conn->relays;
     const struct config *config = r->node->config;
-    const struct relay *relay = relay_of(r, &conn->handle);
+    const struct relay *relay = tokens_find_valid(r, &conn->handle);
     json_t *welcome = NULL;
     if (relay != NULL) {
         welcome = json_pack("{s:o, s:o, s:o}", "relay", relay_entry_json(&relay->entry), "nodes",
@@ -151,7 +165,7 @@ static void on_hello(struct relay_conn *conn, const json_t *hello)
 {
     struct node_relays *r = conn->relays;
     struct relay_figures *f = &conn->figures;
-    const struct relay *relay = relay_of(r, &conn->handle);
+    const struct relay *relay = tokens_find_valid(r, &conn->handle);
     (void)link_text(hello, "version", f->version, sizeof(f->version));
     (void)link_text(hello, "announcement", f->announcement, sizeof(f->announcement));
     f->processes = 1;
@@ -259,7 +273,7 @@ static void on_upgraded(void *data, struct env_stream *stream, const uint8_t *ea
         free(conn);
         return;
     }
-    struct relay *relay = relay_of(conn->relays, &conn->handle);
+    struct relay *relay = tokens_find_valid(conn->relays, &conn->handle);
     if (relay != NULL) {
         relay->n_conns++;
     }
@@ -275,10 +289,10 @@ void conns_on_request(void *relays, struct http_exchange *ex)
         http_respond_text(ex, 401, "only a relay may open this link");
         return;
     }
-    const struct relay *relay = relay_of(r, &model.handle);
+    const struct relay *relay = tokens_find_valid(r, &model.handle);
     if (protocol == NULL || strcasecmp(protocol, LINK_PROTOCOL) != 0) {
         http_respond(ex, 426, "", "Upgrade: " LINK_PROTOCOL "\r\n", NULL);
-    } else if (relay != NULL && relay->n_conns >= CONNS_PER_RELAY) {
+    } else if (relay != NULL && relay->n_conns >= RELAY_LINKS_MAX) {
         http_respond_text(ex, 429, "this relay has too many links");
     } else {
         http_upgrade(ex, "Upgrade: " LINK_PROTOCOL "\r\nConnection: Upgrade\r\n", on_upgraded,

@@ -35,17 +35,20 @@ static void sums_parse(const json_t *json, struct relay_figures *ret)
     figures_parse(json, ret);
     ret->processes = link_number(json, "processes", FIGURE_MAX);
     ret->overloaded = link_number(json, "overloaded", FIGURE_MAX);
+    ret->n_reached = link_number(json, "reached", FIGURE_MAX);
+    ret->n_unreached = link_number(json, "unreached", FIGURE_MAX);
     (void)link_text(json, "version", ret->version, sizeof(ret->version));
     (void)link_text(json, "announcement", ret->announcement, sizeof(ret->announcement));
 }
 
 static json_t *sums_json(const struct relay_figures *f)
 {
-    return json_pack("{s:I, s:I, s:I, s:I, s:I, s:f, s:f, s:s, s:s}", "processes",
+    return json_pack("{s:I, s:I, s:I, s:I, s:I, s:f, s:f, s:s, s:s, s:I, s:I}", "processes",
                      (json_int_t)f->processes, "overloaded", (json_int_t)f->overloaded, "load",
                      (json_int_t)f->load, "connections", (json_int_t)f->connections, "viewers",
                      (json_int_t)f->viewers, "requests", f->requests, "hits", f->hits, "version",
-                     f->version, "announcement", f->announcement);
+                     f->version, "announcement", f->announcement, "reached",
+                     (json_int_t)f->n_reached, "unreached", (json_int_t)f->n_unreached);
 }
 
 /* Where processes differ, the greater text wins, so that all nodes agree. */
@@ -53,6 +56,8 @@ static void figures_add(struct relay_figures *sum, const struct relay_figures *f
 {
     sum->processes += f->processes;
     sum->overloaded += f->overloaded;
+    sum->n_reached += f->n_reached;
+    sum->n_unreached += f->n_unreached;
     sum->load += f->load;
     sum->connections += f->connections;
     sum->viewers += f->viewers;
@@ -77,7 +82,10 @@ static struct relay_figures *own_sums(const struct node_relays *r)
         const struct relay_conn *conn = list_entry(it, struct relay_conn, in_relays);
         const struct relay *relay = tokens_find(r, conn->handle.name);
         if (relay != NULL) {
-            figures_add(&sums[relay - r->all], &conn->figures);
+            struct relay_figures *sum = &sums[relay - r->all];
+            figures_add(sum, &conn->figures);
+            sum->n_reached = relay->reach == REACH_WORKS;
+            sum->n_unreached = relay->reach == REACH_FAILS;
         }
     }
     return sums;
@@ -172,6 +180,9 @@ static void set_figures(struct relay *relay, const struct relay_figures *f)
     relay->figures = *f;
     memcpy(e->announcement, f->announcement, sizeof(e->announcement));
     e->overloaded = 2 * f->overloaded >= f->processes;
+    if (f->n_reached + f->n_unreached > 0) { /* else the last result holds */
+        e->unreachable = f->n_reached == 0;
+    }
     if (abs(load - e->load) >= RELAY_LOAD_STEP) {
         e->load = (uint8_t)((load + RELAY_LOAD_STEP / 2) / RELAY_LOAD_STEP * RELAY_LOAD_STEP);
     }

@@ -12,9 +12,12 @@
 /* Of one process, or the sums of several. */
 struct relay_figures {
     int64_t processes, overloaded, load, connections, viewers;
-    double requests, hits; /* of about the last minute */
+    int64_t n_reached, n_unreached; /* nodes that have checked its public address */
+    double requests, hits;          /* of about the last minute */
     char version[RELAY_VERSION_MAX + 1], announcement[RELAY_ANNOUNCEMENT_MAX + 1];
 };
+
+enum reach { REACH_UNKNOWN, REACH_WORKS, REACH_FAILS };
 
 /* A relay that is not revoked. */
 struct relay {
@@ -24,6 +27,13 @@ struct relay {
     struct relay_figures figures; /* from all nodes */
     int64_t seen_us;              /* when it last had a link */
     unsigned n_conns;             /* to this node */
+    size_t held_bytes;            /* by those links, at the last check */
+
+    /* reach.c: this node's checks of its public address */
+    enum reach reach;
+    unsigned n_failed_checks;
+    int64_t check_at_us;
+    bool is_being_checked;
 };
 
 struct relay_conn {
@@ -77,6 +87,10 @@ struct node_relays {
     /* conn.c */
     struct list conns;
 
+    /* reach.c */
+    struct transfer_lane *lane; /* NULL: not used yet */
+    struct list checks;
+
     /* presence.c */
     struct presence_peer peers[CONFIG_NODES_MAX];
     struct relay_list running;
@@ -92,6 +106,8 @@ static inline int64_t relays_now_us(const struct node_relays *relays)
 /* Reads the relays from the view if they are outdated. */
 void tokens_refresh(struct node_relays *relays);
 struct relay *tokens_find(const struct node_relays *relays, const char *name);
+/* NULL: it is revoked, or a process in front of this node. */
+struct relay *tokens_find_valid(struct node_relays *relays, const struct relay_handle *handle);
 void tokens_set_gate(struct node_relays *relays);
 
 /* --- rounds.c */
@@ -107,11 +123,15 @@ bool purges_describe(const struct node_relays *relays, json_t *welcome);
 
 /* --- conn.c */
 void conns_on_request(void *relays, struct http_exchange *ex);
-/* Closes the links that are silent or revoked. */
+/* Closes the links that are silent, revoked, or beyond their relay's memory. */
 void conns_check(struct node_relays *relays);
 void conns_close_all(struct node_relays *relays);
 /* Takes ownership of `head`. NULL (out of memory) closes all links, so no relay misses it. */
 void conns_tell_all(struct node_relays *relays, enum link_type type, json_t *head);
+
+/* --- reach.c */
+void reach_check_due(struct node_relays *relays);
+void reach_stop(struct node_relays *relays);
 
 /* --- presence.c */
 void presence_on_request(void *relays, struct http_exchange *ex);

@@ -11,6 +11,7 @@ static void on_tick(struct env_timer *timer)
     tokens_refresh(r);
     conns_check(r);
     if (r->n > 0) {
+        reach_check_due(r);
         presence_poll(r);
         presence_update(r);
     }
@@ -32,6 +33,7 @@ int relays_start(struct node *node, struct node_relays **ret_relays, struct erro
     r->round_began_us = CONFIRMATION_NEVER;
     list_init(&r->listeners);
     list_init(&r->conns);
+    list_init(&r->checks);
     int rc = confirmation_init(&r->confirmation, node->env, rounds_request, r);
     purges_start(r);
     if (rc != 0 || env_timer_init(node->env, &r->tick) != 0 ||
@@ -61,6 +63,7 @@ void relays_stop(struct node_relays *r)
     confirmation_close(&r->confirmation);
     rounds_stop(r);
     purges_stop(r);
+    reach_stop(r);
     presence_stop(r);
     env_timer_close(&r->tick);
     free(r->all);

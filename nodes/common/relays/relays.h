@@ -4,11 +4,14 @@
 #ifndef NODES_COMMON_RELAYS_RELAYS_H
 #define NODES_COMMON_RELAYS_RELAYS_H
 
+#include "config/relay.h"
 #include "nodes/common/role.h"
 #include "nodes/upstream/link.h"
 #include "nodes/upstream/relay_list.h"
 
 #define RELAY_HASH_SIZE 32
+/* Of one kind, from one relay to one node. A process and its successor each have one. */
+#define RELAY_LINKS_MAX (2 * CONFIG_PROCESSES_MAX)
 
 struct node_relays;
 /* Start it right after the views, so that it misses no purge. It adds routes, and a gate to

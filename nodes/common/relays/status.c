@@ -9,7 +9,7 @@ enum gauge { GAUGE_UP, GAUGE_LOAD, GAUGE_CONNECTIONS, GAUGE_VIEWERS, GAUGE_HIT_R
 static const struct {
     const char *name, *help;
 } gauges[GAUGES] = {
-    [GAUGE_UP] = {"weir_relays_up", "1 while the relay has a link to a node."},
+    [GAUGE_UP] = {"weir_relays_up", "1 while the relay has a link to a node, and is reachable."},
     [GAUGE_LOAD] = {"weir_relays_load_ratio", "Processor time that the relay's processes use."},
     [GAUGE_CONNECTIONS] = {"weir_relays_connections", "Connections to the relay."},
     [GAUGE_VIEWERS] = {"weir_relays_viewers", "Viewers of the relay."},
@@ -22,7 +22,7 @@ static void measure(const struct node_relays *r, const struct relay *relay, doub
     const struct relay_figures none = {0};
     bool runs = presence_runs(r, relay);
     const struct relay_figures *f = runs ? &relay->figures : &none;
-    ret[GAUGE_UP] = runs;
+    ret[GAUGE_UP] = runs && !relay->entry.unreachable;
     ret[GAUGE_LOAD] = (double)f->load / (double)MAX(f->processes, 1) / 100;
     ret[GAUGE_CONNECTIONS] = (double)f->connections;
     ret[GAUGE_VIEWERS] = (double)f->viewers;
@@ -51,6 +51,9 @@ static const char *state_of(const struct node_relays *r, const struct relay *rel
 {
     if (!presence_runs(r, relay)) {
         return "down";
+    }
+    if (relay->entry.unreachable) {
+        return "unreachable";
     }
     return relay->entry.overloaded ? "overloaded" : "up";
 }

@@ -113,6 +113,11 @@ bool relays_still_valid(struct node_relays *r, const struct relay_handle *handle
     return relay != NULL && sodium_memcmp(relay->hash, handle->hash, RELAY_HASH_SIZE) == 0;
 }
 
+struct relay *tokens_find_valid(struct node_relays *r, const struct relay_handle *handle)
+{
+    return relays_still_valid(r, handle) ? tokens_find(r, handle->name) : NULL;
+}
+
 static bool identify(struct node_relays *r, const char *token, struct relay_handle *ret_handle)
 {
     if (token == NULL) {

@@ -15,7 +15,8 @@
 #include "nodes/relay/cores/sockets.h"
 
 #define OWN_PROGRAM    "/proc/self/exe"
-#define ARGUMENTS_MAX  64
+#define OWN_ARGUMENTS  3
+#define ARGUMENTS_MAX  256
 #define TICK_US        1000000
 #define HUNG_TICKS     30 /* without a sign of life, or in a state that should have ended */
 #define STOP_TICKS     10
@@ -58,6 +59,7 @@ struct supervisor {
     enum phase phase;
     unsigned replacing; /* the index, in PHASE_REPLACING */
     uint32_t last_serial;
+    uint32_t outdated_serial; /* the last one before the signal to replace */
     char program[PATH_MAX];
     struct metric *restarts;
     struct slot slots[CONFIG_PROCESSES_MAX];
@@ -92,6 +94,13 @@ static void child_end(struct child *c, int signum, unsigned ticks)
     process_signal(c->process, signum);
 }
 
+/* One that was starting when the signal came may run the earlier program. */
+static bool is_up_to_date(const struct child *c)
+{
+    const struct shared_row *row = &c->supervisor->shared->rows[c->row];
+    return row->reads_config && row->serial > c->supervisor->outdated_serial;
+}
+
 /* A process writes one byte when it accepts connections. */
 static void on_ready(void *data, const uint8_t *bytes, size_t n)
 {
@@ -116,8 +125,7 @@ static void on_ready(void *data, const uint8_t *bytes, size_t n)
     }
     if (s->phase == PHASE_FIRST) {
         s->phase = PHASE_RUNNING;
-    } else if (s->phase == PHASE_REPLACING && index == s->replacing &&
-               s->shared->rows[c->row].reads_config) {
+    } else if (s->phase == PHASE_REPLACING && index == s->replacing && is_up_to_date(c)) {
         s->slots[index].is_replaced = true;
         s->replacing++;
     }
@@ -169,12 +177,12 @@ static void child_start(struct child *c, bool is_new)
 {
     struct supervisor *s = c->supervisor;
     char option[sizeof("--" SHARED_OPTION "=4294967295")];
-    const char *argv[ARGUMENTS_MAX] = {"weir", "relay", option};
+    const char *argv[OWN_ARGUMENTS + ARGUMENTS_MAX + 1] = {"weir", "relay", option};
     int fds[1 + SOCKETS_INHERITED_MAX] = {s->shared_fd};
     (void)snprintf(option, sizeof(option), "--" SHARED_OPTION "=%u", c->row);
     char **more = s->options.arguments;
-    for (unsigned i = 0; more != NULL && more[i] != NULL && i + 4 < ARGUMENTS_MAX; i++) {
-        argv[i + 3] = more[i];
+    for (unsigned i = 0; more != NULL && more[i] != NULL; i++) {
+        argv[OWN_ARGUMENTS + i] = more[i];
     }
     struct shared_row *row = &s->shared->rows[c->row];
     row->n_connections = 0;
@@ -279,8 +287,21 @@ static void configure_front(struct supervisor *s)
     s->shared->is_front = true;
 }
 
+static unsigned count_arguments(char *const *arguments)
+{
+    unsigned n = 0;
+    while (arguments != NULL && arguments[n] != NULL) {
+        n++;
+    }
+    return n;
+}
+
 static int open_all(struct supervisor *s, struct error *err)
 {
+    if (count_arguments(s->options.arguments) > ARGUMENTS_MAX) {
+        return error_set(err, WEIR_ECONFIG, "more than %d arguments; put the options into a file",
+                         ARGUMENTS_MAX);
+    }
     if (env_timer_init(s->env, &s->tick) != 0 || env_timer_init(s->env, &s->advance) != 0) {
         return error_set(err, WEIR_ENOMEM, "relay.processes: out of memory");
     }
@@ -367,6 +388,7 @@ void supervisor_replace(struct supervisor *s)
     log_info("relay_replacing", "program=" LOG_Q, s->program);
     s->phase = PHASE_REPLACING;
     s->replacing = 0;
+    s->outdated_serial = s->last_serial;
     advance_soon(s);
 }
 

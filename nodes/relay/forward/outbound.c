@@ -14,7 +14,8 @@
 #define PROBE_MAX    4096
 #define TRIES_MAX    8
 /* A later 503 ends a blocking request for which the encoder has sent nothing. */
-#define REFUSAL_NS 2000000000u
+#define REFUSAL_NS   2000000000u
+#define SUSPECTS_MAX 3
 
 /* HTTP/1.1 needs a connection for each waiting request. */
 static const struct http_client_limits client_limits = {.conns = 16384, .opening = 32, .idle = 256};
@@ -53,6 +54,9 @@ struct outbound {
     void *data;
     uint64_t sent_ns;
     unsigned n_tries;
+    /* Nodes that have answered it with 503; NULL: none. */
+    struct upstream_hop *suspects;
+    unsigned n_suspects;
     bool is_committed;
     char texts[];
 };
@@ -130,6 +134,13 @@ static bool is_repeatable(const struct outbound *o, bool is_sent)
            (!is_sent || http_method_is_safe(o->request.method));
 }
 
+static void move_to(struct outbound *o, const struct upstream_hop *hop)
+{
+    end_try(o);
+    metric_add(retries, 1);
+    send_to(o, hop);
+}
+
 /* False: there is no other hop, and the request is unchanged. */
 static bool move_to_other_hop(struct outbound *o)
 {
@@ -138,9 +149,7 @@ static bool move_to_other_hop(struct outbound *o)
         hop.id == o->watch->hop.id) {
         return false;
     }
-    end_try(o);
-    metric_add(retries, 1);
-    send_to(o, &hop);
+    move_to(o, &hop);
     return true;
 }
 
@@ -163,15 +172,55 @@ static bool is_refusal(const struct outbound *o, const struct http_head *head)
     return o->request.is_fetch && env_now_ns(o->all->env) - o->sent_ns < REFUSAL_NS;
 }
 
+/* A node's 503 may be about the object. The node has failed only if another one serves it. False:
+ * there is no other node, and the request is unchanged. */
+static bool ask_other_node(struct outbound *o)
+{
+    struct upstream_hop hop;
+    if (o->suspects == NULL) {
+        o->suspects = malloc(SUSPECTS_MAX * sizeof(*o->suspects));
+    }
+    if (o->suspects == NULL || o->n_suspects == SUSPECTS_MAX || !is_repeatable(o, true)) {
+        return false;
+    }
+    o->suspects[o->n_suspects++] = o->watch->hop;
+    if (upstream_choose_other_node(o->all->upstream, o->request.key, o->suspects, o->n_suspects,
+                                   &hop) != 0) {
+        return false;
+    }
+    move_to(o, &hop);
+    return true;
+}
+
+/* False: the answer stands. */
+static bool move_after_refusal(struct outbound *o, const struct http_head *head)
+{
+    if (o->watch->hop.kind == UPSTREAM_NODE && head->keep_alive) {
+        return ask_other_node(o);
+    }
+    upstream_failed(o->all->upstream, &o->watch->hop);
+    return is_repeatable(o, true) && move_to_other_hop(o);
+}
+
+static void report_suspects(struct outbound *o)
+{
+    while (o->n_suspects > 0) {
+        const struct upstream_hop *suspect = &o->suspects[--o->n_suspects];
+        if (suspect->id != o->watch->hop.id) {
+            upstream_failed(o->all->upstream, suspect);
+        }
+    }
+}
+
 static void on_head(void *data, const struct http_head *head)
 {
     struct outbound *o = data;
     o->watch->quiet_ticks = 0;
-    if (is_refusal(o, head)) {
-        upstream_failed(o->all->upstream, &o->watch->hop);
-        if (is_repeatable(o, true) && move_to_other_hop(o)) {
-            return;
-        }
+    if (is_refusal(o, head) && move_after_refusal(o, head)) {
+        return;
+    }
+    if (head->status < 500) {
+        report_suspects(o);
     }
     o->events->head(o->data, head);
 }
@@ -412,6 +461,7 @@ void outbound_cancel(struct outbound *o)
 {
     end_try(o);
     http_body_unref(o->request.body);
+    free(o->suspects);
     free(o);
 }
 

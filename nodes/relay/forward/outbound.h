@@ -1,8 +1,8 @@
 /* A request to the next hop, which is repeated at another hop when that one fails.
  *
- * A hop has failed when it refuses or breaks the connection, answers 503, or is silent. A blocking
- * reload may wait for seconds, so silence is measured for the hop, not for the request. Loop
- * thread. */
+ * A hop has failed when it refuses or breaks the connection, is silent, or answers 503; a node,
+ * only if another one does not. A blocking reload may wait for seconds, so silence is measured for
+ * the hop, not for the request. Loop thread. */
 #ifndef NODES_RELAY_FORWARD_OUTBOUND_H
 #define NODES_RELAY_FORWARD_OUTBOUND_H
 

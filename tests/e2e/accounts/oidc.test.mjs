@@ -6,7 +6,7 @@ import { Cluster, freePorts, until } from '../lib/cluster.mjs';
 import { counted } from '../lib/metrics.mjs';
 import { Person, signUpReady } from '../lib/people.mjs';
 import { openProvider } from '../lib/provider.mjs';
-import { Relay } from '../lib/relay.mjs';
+import { Relay, UNCHECKED } from '../lib/relay.mjs';
 
 let cluster, provider, browser, port;
 const client = { client_id: 'weir', client_secret: 'a secret: with / and +' };
@@ -14,7 +14,7 @@ const client = { client_id: 'weir', client_secret: 'a secret: with / and +' };
 before(async () => {
   [port] = await freePorts(1);
   cluster = await Cluster.start(['accounts.signup = provider', `oidc.issuer = http://127.0.0.1:${port}`, 'oidc.client = weir',
-    `oidc.secret = ${client.client_secret}`, 'oidc.name = Example'].join('\n'));
+    `oidc.secret = ${client.client_secret}`, 'oidc.name = Example', UNCHECKED].join('\n'));
   provider = await openProvider(port, { ...client, redirect_uris: cluster.nodes.map((n) => `${n.https}/api/oidc/return`) });
   browser = await launch();
   await signUpReady(cluster);

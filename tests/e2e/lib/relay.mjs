@@ -15,6 +15,9 @@ import { freePorts, until, weir } from './cluster.mjs';
 import { isPublicName, PUBLIC_ADDRESS, publicCertificate, publicName } from './names.mjs';
 import { PROXY_ADDRESS } from './nginx.mjs';
 
+/** For the nodes of a cluster whose relays have `https`: only relays resolve those names. */
+export const UNCHECKED = 'relay.check_address = no';
+
 /** Adds the names to the hosts file that the cluster's relays share. Returns the words behind which
  * a program uses that file. They need root. */
 function resolving(cluster, names) {
@@ -170,7 +173,7 @@ export function relaysInFront(cluster) {
   const ircLines = /^listen\.ircs? = .*\n/gm;
   const taken = cluster.nodes.map((node) => {
     const config = readFileSync(node.config, 'utf8');
-    writeFileSync(node.config, config.replace(ircLines, ''));
+    writeFileSync(node.config, `${config.replace(ircLines, '')}\n${UNCHECKED}\n`);
     return config.match(ircLines) ?? [];
   });
   return async () => {

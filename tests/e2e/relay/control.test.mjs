@@ -1,7 +1,7 @@
 // Tokens of relays, their control link, the lease and purges.
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { createServer, request } from 'node:http';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
@@ -217,6 +217,73 @@ test('a relay names a wrong token and an older node, and skips that node', async
   await relay.ready();
   await relay.kill();
   await until('its end', async () => (await states(n1)) === 'r1 up,r2 up,r4 down');
+});
+
+test('a relay whose address leads elsewhere gets no viewers', async (t) => {
+  const relay = await Relay.create(cluster);
+  await relay.revoke();
+  // The proxy stands for the relay's address. At first it leads to a node.
+  let target = n1;
+  const address = createServer((asked, response) => {
+    const passed = request(target.inner + asked.url, { agent: false }, (got) => {
+      got.pipe(response.writeHead(got.statusCode));
+    });
+    passed.on('error', () => response.destroy()).end();
+  });
+  await new Promise((done) => address.listen(0, '127.0.0.1', done));
+  t.after(() => address.close());
+  relay.http = `http://127.0.0.1:${address.address().port}`;
+  relay.token = await relay.add({ region: 'eu' });
+  relay.writeConfig({});
+  relay.start();
+  const becomes = (state, getsViewers) =>
+    until(`the state ${state}`, async () => {
+      for (const node of cluster.nodes) {
+        const { relays = [] } = await node.json('/api/nodes?channel=river');
+        const isOffered = relays.some(({ name }) => name === relay.name);
+        const isListed = (await states(node)).includes(`${relay.name} ${state}`);
+        if (!isListed || isOffered !== getsViewers) return false;
+      }
+      return true;
+    });
+  await becomes('unreachable', false);
+  target = relay;
+  await becomes('up', true);
+  await relay.kill();
+  await relay.revoke();
+});
+
+test("the links of a relay share a limit of a node's memory", async (t) => {
+  const body = { name: 'greedy', public: n1.inner.replace('127.0.0.1', 'localhost') };
+  const { token } = await cluster.admin('POST', '/api/admin/relays', body);
+  const headers = { ...LINK, 'X-Weir-Relay': token, 'X-Weir-Relay-Link': token };
+  const incomplete = Buffer.alloc(2_000_000);
+  incomplete.writeUInt32LE(incomplete.length + 1, 4);
+  incomplete[8] = 1; // the version
+  const sockets = [];
+  t.after(() => sockets.forEach((socket) => socket.destroy()));
+  const openLink = () =>
+    new Promise((done) => {
+      const asking = request(`${n1.inner}/api/relay/control`, { headers, agent: false });
+      asking.on('upgrade', (_, socket) => {
+        sockets.push(
+          socket
+            .on('error', done)
+            .on('end', () => socket.destroy())
+            .resume(),
+        );
+        socket.write(incomplete, done);
+      });
+      asking.on('response', done).on('error', done).end();
+    });
+  await until('a closed link', async () => {
+    if (readFileSync(n1.log, 'utf8').includes('relay_link_too_large name=greedy')) return true;
+    sockets.splice(0).forEach((socket) => socket.destroy());
+    await Promise.all(Array.from({ length: 40 }, openLink));
+    await until('an end', () => sockets.length === 0 || sockets.some((s) => s.destroyed));
+    return false;
+  });
+  await cluster.admin('DELETE', '/api/admin/relays/greedy');
 });
 
 test('a revoked relay stops serving', async () => {

@@ -22,7 +22,7 @@ import { Chat } from '../lib/chat.mjs';
 import { Child } from '../lib/child.mjs';
 import { Cluster, freePorts, top, until, weir } from '../lib/cluster.mjs';
 import { openIrc } from '../lib/irc.mjs';
-import { Relay } from '../lib/relay.mjs';
+import { Relay, UNCHECKED } from '../lib/relay.mjs';
 
 const ACME_LIMIT_MS = 300_000; // uacme makes RSA keys, and pauses between its requests
 const REQUEST = 'GET /healthz HTTP/1.1\r\nHost: relay\r\n';
@@ -92,7 +92,7 @@ before(async () => {
   const config = `relay.processes = 2\nlisten.irc = 127.0.0.1:${ircPort}\nhttps.redirect = yes`;
   const reason = 'all requests pass the processes of the node';
   const options = { plain: reason, direct: reason, https: true };
-  cluster = await Cluster.start(config, undefined, 1, options);
+  cluster = await Cluster.start(`${config}\n${UNCHECKED}`, undefined, 1, options);
   [node] = cluster.nodes;
   temporary = join(cluster.dir, 't');
   mkdirSync(temporary);

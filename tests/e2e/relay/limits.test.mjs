@@ -10,7 +10,7 @@ import { networkInterfaces } from 'node:os';
 import { after, before, test } from 'node:test';
 import { Chat } from '../lib/chat.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
-import { Relay } from '../lib/relay.mjs';
+import { Relay, UNCHECKED } from '../lib/relay.mjs';
 
 // A connection to an address of this machine also comes from that address.
 const CHILD = '192.0.2.1';
@@ -25,7 +25,7 @@ before(async () => {
   for (const address of [CHILD, ANN, BOB]) {
     execFileSync('ip', ['address', 'add', `${address}/32`, 'dev', 'lo']);
   }
-  cluster = await Cluster.start(LIMITS, undefined, 1, {
+  cluster = await Cluster.start(`${LIMITS}\n${UNCHECKED}`, undefined, 1, {
     plain: 'it has one node',
     prepare: ({ config, ports }) => appendFileSync(config, `listen.http = 0.0.0.0:${ports.http}\n`),
   });

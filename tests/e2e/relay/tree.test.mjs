@@ -7,7 +7,7 @@ import { createServer } from 'node:http';
 import { after, before, test } from 'node:test';
 import { launch, openAs, playerState } from '../lib/browser.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
-import { Relay } from '../lib/relay.mjs';
+import { Relay, UNCHECKED } from '../lib/relay.mjs';
 import { publish } from '../lib/stream.mjs';
 
 const MASTER = '/hls/alice/master.m3u8';
@@ -17,6 +17,7 @@ const PARTS = 6; // a second fetch of each would exceed the next number
 const FETCHED_AHEAD = 2; // parts that a relay has before its playlist lists them
 const CONFIG = `accounts.signup = open
 chat.rate_ms = 0
+${UNCHECKED}
 relay.children = 1
 relay.viewers_each = 2
 relay.region_header = X-Country

@@ -17,8 +17,8 @@ const PATH = '/api/admin/relays';
 const REFRESH_MS = 5000;
 const SHOWN_MAX = 60;
 /** Relays that need attention come first. */
-const ORDER = ['down', 'overloaded', 'up'];
-const LOOKS = { up: 'good', overloaded: 'warm', down: 'bad' };
+const ORDER = ['down', 'unreachable', 'overloaded', 'up'];
+const LOOKS = { up: 'good', overloaded: 'warm', unreachable: 'bad', down: 'bad' };
 
 interface Relay {
   name: string;

@@ -67,7 +67,12 @@ export const staff: typeof english = {
   relays: 'المُرحِّلات',
   noRelays: 'لا يوجد مُرحِّل. يخدم المُرحِّل المشاهدين من جهاز آخر.',
   relaysRunning: (running, all) => `قيد التشغيل: ${running} من ${all}.`,
-  relayStates: { up: 'يعمل', overloaded: 'حِمل زائد', down: 'متوقف' },
+  relayStates: {
+    up: 'يعمل',
+    overloaded: 'حِمل زائد',
+    unreachable: 'يتعذّر الوصول إليه',
+    down: 'متوقف',
+  },
   relayText: (viewers, connections) => `المشاهدون: ${viewers}. الاتصالات: ${connections}.`,
   hitRatio: 'يُقدَّم من ذاكرته المؤقتة',
   findRelay: 'الاسم أو المنطقة',

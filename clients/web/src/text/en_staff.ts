@@ -69,7 +69,7 @@ export const staff = {
   relays: 'Relays',
   noRelays: 'There is no relay. A relay serves viewers from another machine.',
   relaysRunning: (running: string, all: string) => `Running: ${running} of ${all}.`,
-  relayStates: { up: 'Works', overloaded: 'Overloaded', down: 'Down' },
+  relayStates: { up: 'Works', overloaded: 'Overloaded', unreachable: 'Unreachable', down: 'Down' },
   relayText: (viewers: string, connections: string) =>
     `Viewers: ${viewers}. Connections: ${connections}.`,
   hitRatio: 'Served from its cache',

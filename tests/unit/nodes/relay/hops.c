@@ -50,15 +50,28 @@ void __wrap_env_timer_start(struct env_timer *timer, uint64_t delay_us, env_time
 
 /* --- nodes/upstream: the first hop until it fails, then the second --- */
 
-int upstream_choose(struct upstream *u, const char *key, struct upstream_hop *ret_hop)
+static int make_hop(unsigned number, const char *key, struct upstream_hop *ret_hop)
 {
-    (void)u;
-    *ret_hop = (struct upstream_hop){.id = chosen_hop,
+    *ret_hop = (struct upstream_hop){.id = number,
                                      .client = upstream_client,
-                                     .at = {.host = "127.0.0.1", .port = hop_ports[chosen_hop]}};
+                                     .at = {.host = "127.0.0.1", .port = hop_ports[number]}};
     (void)snprintf(ret_hop->headers, sizeof(ret_hop->headers), "X-Key: %s\r\nX-Weir-Relay: own\r\n",
                    key != NULL ? key : "node");
     return 0;
+}
+
+int upstream_choose(struct upstream *u, const char *key, struct upstream_hop *ret_hop)
+{
+    (void)u;
+    return make_hop(chosen_hop, key, ret_hop);
+}
+
+int upstream_choose_other_node(struct upstream *u, const char *key,
+                               const struct upstream_hop *tried, unsigned n,
+                               struct upstream_hop *ret_hop)
+{
+    (void)u;
+    return n == 1 && tried[0].id == 0 ? make_hop(1, key, ret_hop) : WEIR_EUNAVAILABLE;
 }
 
 struct http_call_options upstream_request(const struct upstream_hop *hop, const char *path,

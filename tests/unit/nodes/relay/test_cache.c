@@ -326,6 +326,20 @@ static void failure__only_a_hops_own_early_503_counts(void **state)
     assert_int_equal(await_asked(PART)->hop, 1);
     reply(PART, 200, IMMUTABLE, "video");
     expect(v, 200, "video");
+    assert_int_equal(n_hop_failures, 1);
+}
+
+static void failure__an_object_that_no_node_serves_moves_nothing_else(void **state)
+{
+    (void)state;
+    struct viewer *v = get(PART);
+    reply(PART, 503, "", "no copy");
+    assert_int_equal(await_asked(PART)->hop, 1);
+    reply(PART, 503, "", "no copy");
+    expect(v, 503, "no copy");
+    assert_int_equal(n_hop_failures, 0);
+    (void)get(OTHER);
+    assert_int_equal(await_asked(OTHER)->hop, 0);
 }
 
 static void failure__without_any_hop_viewers_get_503(void **state)
@@ -359,6 +373,7 @@ int run_cache_tests(void)
         HOPS_TEST(failure__a_broken_answer_is_fetched_from_the_next_hop),
         HOPS_TEST(failure__a_silent_hop_is_left),
         HOPS_TEST(failure__only_a_hops_own_early_503_counts),
+        HOPS_TEST(failure__an_object_that_no_node_serves_moves_nothing_else),
         HOPS_TEST(failure__without_any_hop_viewers_get_503),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -235,6 +235,19 @@ static void steer__skips_overloaded_and_unencrypted_relays(void **state)
     assert_int_equal(steered(&list, 1, 7), NODE);
 }
 
+static void unreachable__gets_no_viewers_and_no_children(void **state)
+{
+    (void)state;
+    const struct relay_list list = list_of(TREE_FAILED_MAX + 2, "a");
+    for (unsigned place = 0; place < TREE_FAILED_MAX; place++) {
+        entries[at_place(&list, "a", place)].unreachable = true;
+    }
+    int root = at_place(&list, "a", TREE_FAILED_MAX);
+    assert_int_equal(steered(&list, 1, 7), root);
+    assert_int_equal(parent_of(&list, root, 2, NULL), NODE);
+    assert_int_equal(parent_of(&list, at_place(&list, "a", TREE_FAILED_MAX + 1), 2, NULL), root);
+}
+
 static void steer__keeps_a_viewer_at_a_used_relay(void **state)
 {
     (void)state;
@@ -330,6 +343,7 @@ int main(void)
         cmocka_unit_test(tree__gives_up_on_relays_after_several_failures),
         cmocka_unit_test(steer__uses_one_relay_for_each_share),
         cmocka_unit_test(steer__skips_overloaded_and_unencrypted_relays),
+        cmocka_unit_test(unreachable__gets_no_viewers_and_no_children),
         cmocka_unit_test(steer__keeps_a_viewer_at_a_used_relay),
         cmocka_unit_test(steer__finds_the_largest_region),
         cmocka_unit_test(regions__are_found_by_network_or_header),
