@@ -498,3 +498,23 @@ void ask_all(struct ask *a, enum message_type type, const ProtobufCMessage *ques
         take(&a->nodes[i]);
     }
 }
+
+const Weir__BrokerOffsets *ask_offsets(struct ask *a, const Weir__BrokerOffsetsRequest *question,
+                                       uint32_t patience_ms)
+{
+    Weir__BrokerOffsetsRequest m = *question;
+    uint64_t end_ns = env_now_ns(a->loop.env) + (uint64_t)patience_ms * 1000000u;
+    m.linearizable = true; /* a new leader does not know yet what is committed */
+    for (;;) {
+        ask_all(a, BROKER_OFFSETS_REQUEST, &m.base, BROKER_OFFSETS);
+        for (unsigned i = 0; i < a->n_nodes; i++) {
+            if (a->nodes[i].status == 0) {
+                return (const Weir__BrokerOffsets *)a->nodes[i].answer;
+            }
+        }
+        if (env_now_ns(a->loop.env) >= end_ns) {
+            return NULL;
+        }
+        ask_pause(a, ASK_RETRY_MS);
+    }
+}

@@ -13,6 +13,10 @@
 #define ASK_NODES_MAX     (CONFIG_NODES_MAX + 1) /* plus a node that is joining */
 #define CLI_NODE_DRAINING 2                      /* MetaNodeState */
 #define CLI_NODE_REMOVED  3
+/* How long a command that shows the state waits for a leader. Leaders also change in a healthy
+ * cluster, which balances them. */
+#define ASK_ELECTION_MS 5000
+#define ASK_RETRY_MS    200
 
 /* One shard of a node. */
 struct ask_link {
@@ -80,6 +84,10 @@ int ask_node(struct ask *a, unsigned i, enum message_type type, const ProtobufCM
 /* Sends the request to all ready nodes and waits for all: see nodes[i].status and .answer. */
 void ask_all(struct ask *a, enum message_type type, const ProtobufCMessage *question,
              enum message_type expected);
+/* Asks the partition's leader, and waits up to `patience_ms` while there is none. NULL: no answer.
+ * Borrowed until the next request. */
+const Weir__BrokerOffsets *ask_offsets(struct ask *a, const Weir__BrokerOffsetsRequest *question,
+                                       uint32_t patience_ms);
 /* Connects to one more broker. Its entry is ready or has the error in .trouble. NULL: too many. */
 struct ask_node *ask_add(struct ask *a, const struct config_address *address);
 /* Runs the loop for `ms`. */

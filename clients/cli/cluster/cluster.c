@@ -2,6 +2,7 @@
 #include <errno.h>
 #include <jansson.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "clients/cli/ask.h"
 #include "clients/cli/cluster/cluster.h"
@@ -279,6 +280,34 @@ static bool all_is_well(const struct replicas *r)
     return r->ask->strangers.n == 0;
 }
 
+/* All nodes work, but a partition has no leader. */
+static bool is_electing(const struct replicas *r)
+{
+    for (unsigned k = 0; k < r->ask->n_nodes; k++) {
+        if (failure_of(r, k) != NULL) {
+            return false;
+        }
+    }
+    for (size_t i = 0; i < r->n_partitions; i++) {
+        const struct ask_node *node = NULL;
+        if (leader_of(r, i, &node) == NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static int await_leaders(struct replicas *r)
+{
+    uint32_t patience_ms = MIN(r->ask->cluster->timeout_ms, ASK_ELECTION_MS);
+    int rv = 0;
+    for (uint32_t ms = 0; rv == 0 && ms < patience_ms && is_electing(r); ms += ASK_RETRY_MS) {
+        ask_pause(r->ask, ASK_RETRY_MS);
+        rv = replicas_check_again(r);
+    }
+    return rv;
+}
+
 static int run_status(int argc, char **argv)
 {
     static const struct argp argp = {
@@ -287,7 +316,8 @@ static int run_status(int argc, char **argv)
         .doc =
             "Nodes up and down, roles, clocks, partitions, leaders, and how far replicas lag.\v"
             "Fails when a node is down, rejected by the others or cut off from them, a partition "
-            "has no leader or a replica failed. " CLI_EXIT_HELP,
+            "has no leader or a replica failed. While all nodes are up, it waits up to 5 s for "
+            "an election. " CLI_EXIT_HELP,
     };
     struct cli_cluster cluster = {0};
     struct ask a;
@@ -298,6 +328,9 @@ static int run_status(int argc, char **argv)
     struct replicas r;
     json_t *restore = NULL;
     int status = replicas_check(&r, &a);
+    if (status == 0) {
+        status = await_leaders(&r);
+    }
     if (status == 0) {
         (void)restore_state_ask(&cluster, &restore); /* the nodes' own lines show what is wrong */
     }

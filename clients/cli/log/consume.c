@@ -255,15 +255,12 @@ static enum cli_exit find_start(struct ask *a, const struct consume_arguments *a
     m.partition = partition;
     m.by_time = true;
     m.time_ms = args->from_ms;
-    ask_all(a, BROKER_OFFSETS_REQUEST, &m.base, BROKER_OFFSETS);
-    for (unsigned i = 0; i < a->n_nodes; i++) {
-        const Weir__BrokerOffsets *o = (const Weir__BrokerOffsets *)a->nodes[i].answer;
-        if (a->nodes[i].status == 0 && o->leader) {
-            *ret_offset = o->by_time;
-            return CLI_OK;
-        }
+    const Weir__BrokerOffsets *offsets = ask_offsets(a, &m, args->cluster.timeout_ms);
+    if (offsets == NULL) {
+        return cli_fail(CLI_UNAVAILABLE, "no leader of %s-%u answers", args->topic, partition);
     }
-    return cli_fail(CLI_UNAVAILABLE, "no leader of %s-%u answers", args->topic, partition);
+    *ret_offset = offsets->by_time;
+    return CLI_OK;
 }
 
 static enum cli_exit find_starts(struct reader *r)

@@ -2,6 +2,7 @@
 #include <jansson.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/murmur2.h"
 #include "clients/cli/json.h"
@@ -92,17 +93,15 @@ static enum cli_exit describe(struct ask *ask, char *group, uint32_t partition,
     Weir__BrokerGroupDescribeRequest m = WEIR__BROKER_GROUP_DESCRIBE_REQUEST__INIT;
     m.group = group;
     m.partition = partition;
-    ask_all(ask, BROKER_GROUP_DESCRIBE_REQUEST, &m.base, BROKER_GROUPS);
-    for (unsigned i = 0; i < ask->n_nodes; i++) {
-        if (ask->nodes[i].status == 0) {
-            *ret_groups = (const Weir__BrokerGroups *)ask->nodes[i].answer;
-            return CLI_OK;
-        }
+    const struct ask_node *node = NULL;
+    int status =
+        group_ask_coordinator(ask, BROKER_GROUP_DESCRIBE_REQUEST, &m.base, BROKER_GROUPS, &node);
+    if (status == 0) {
+        *ret_groups = (const Weir__BrokerGroups *)node->answer;
+        return CLI_OK;
     }
-    for (unsigned i = 0; i < ask->n_nodes; i++) {
-        if (ask->nodes[i].status == WEIR_ENOTFOUND || ask->nodes[i].status == WEIR_EINVAL) {
-            return cli_fail(CLI_FAILED, "group '%s': %s", group, ask->nodes[i].text);
-        }
+    if (status == WEIR_ENOTFOUND || status == WEIR_EINVAL) {
+        return cli_fail(CLI_FAILED, "group '%s': %s", group, node->text);
     }
     return cli_fail(CLI_UNAVAILABLE, "partition %u of topic groups has no coordinator now",
                     partition);
@@ -212,17 +211,19 @@ static enum cli_exit collect(struct lines *l, const Weir__BrokerGroupDescription
     return CLI_OK;
 }
 
-static void find_end(struct ask *ask, struct line *line)
+/* Waits in vain for one leader at most. */
+static void find_ends(struct ask *ask, struct lines *l)
 {
-    Weir__BrokerOffsetsRequest m = WEIR__BROKER_OFFSETS_REQUEST__INIT;
-    m.topic = line->topic;
-    m.partition = line->partition;
-    m.linearizable = true; /* a new leader does not know yet what is committed */
-    ask_all(ask, BROKER_OFFSETS_REQUEST, &m.base, BROKER_OFFSETS);
-    for (unsigned i = 0; i < ask->n_nodes; i++) {
-        const Weir__BrokerOffsets *o = (const Weir__BrokerOffsets *)ask->nodes[i].answer;
-        if (ask->nodes[i].status == 0 && o->leader) {
-            line->end = o->high_watermark;
+    uint32_t patience_ms = MIN(ask->cluster->timeout_ms, ASK_ELECTION_MS);
+    for (struct line *line = l->lines; line < l->lines + l->n; line++) {
+        Weir__BrokerOffsetsRequest m = WEIR__BROKER_OFFSETS_REQUEST__INIT;
+        m.topic = line->topic;
+        m.partition = line->partition;
+        const Weir__BrokerOffsets *offsets = ask_offsets(ask, &m, patience_ms);
+        if (offsets != NULL) {
+            line->end = offsets->high_watermark;
+        } else {
+            patience_ms = 0;
         }
     }
 }
@@ -296,10 +297,8 @@ static enum cli_exit print_one(struct ask *ask, char *group, json_t *out)
     if (rv == CLI_OK) {
         rv = collect(&l, groups->groups[0]);
     }
-    for (size_t i = 0; i < l.n && rv == CLI_OK; i++) {
-        find_end(ask, &l.lines[i]);
-    }
     if (rv == CLI_OK) {
+        find_ends(ask, &l);
         qsort(l.lines, l.n, sizeof(*l.lines), compare);
         print_lines(&l, out);
     }

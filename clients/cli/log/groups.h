@@ -33,5 +33,10 @@ enum cli_exit group_set(struct ask *ask, char *group, const struct group_setting
                         unsigned n_settings, json_t *out);
 /* Deletes all committed offsets of the group. */
 enum cli_exit group_delete(struct ask *ask, char *group, json_t *out);
+/* Sends a request to the coordinator, which answers 0 or refuses; both are final. Retries transient
+ * errors (no leader now, a new one that waits for members), then returns WEIR_EUNAVAILABLE.
+ * *ret_node: the node that answered, NULL when there is no coordinator. */
+int group_ask_coordinator(struct ask *ask, enum message_type type, const ProtobufCMessage *question,
+                          enum message_type expected, const struct ask_node **ret_node);
 
 #endif

@@ -6,8 +6,6 @@
 #include "base/grow.h"
 #include "clients/cli/log/groups.h"
 
-#define RETRY_MS 200
-
 struct change {
     char topic[CONFIG_NAME_MAX];
     uint32_t partition;
@@ -98,20 +96,14 @@ static enum cli_exit ask_bounds(struct ask *ask, const struct group_setting *s, 
     (void)snprintf(topic, sizeof(topic), "%s", s->topic);
     m.topic = topic;
     m.partition = partition;
-    m.linearizable = true;
     m.by_time = s->where == GROUP_AT_TIME;
     m.time_ms = s->value;
-    for (uint32_t waited = 0; waited < ask->cluster->timeout_ms; waited += RETRY_MS) {
-        ask_all(ask, BROKER_OFFSETS_REQUEST, &m.base, BROKER_OFFSETS);
-        for (unsigned i = 0; i < ask->n_nodes; i++) {
-            if (ask->nodes[i].status == 0) {
-                *ret_bounds = *(const Weir__BrokerOffsets *)ask->nodes[i].answer;
-                return CLI_OK;
-            }
-        }
-        ask_pause(ask, RETRY_MS);
+    const Weir__BrokerOffsets *bounds = ask_offsets(ask, &m, ask->cluster->timeout_ms);
+    if (bounds == NULL) {
+        return cli_fail(CLI_UNAVAILABLE, "no leader of %s-%u answers", s->topic, partition);
     }
-    return cli_fail(CLI_UNAVAILABLE, "no leader of %s-%u answers", s->topic, partition);
+    *ret_bounds = *bounds;
+    return CLI_OK;
 }
 
 static enum cli_exit plan_one(struct ask *ask, const struct group_setting *s, uint32_t partition,
@@ -162,15 +154,11 @@ static enum cli_exit plan(struct ask *ask, const struct group_setting *s, struct
 
 /* --- The coordinator --- */
 
-/* Sends a request to the coordinator, which answers 0 or refuses; both are final. Retries transient
- * errors (no leader now, a new one that waits for members). *ret_node: the node that answered, NULL
- * when there is no coordinator. */
-static int ask_coordinator(struct ask *ask, enum message_type type,
-                           const ProtobufCMessage *question, enum message_type expected,
-                           const struct ask_node **ret_node)
+int group_ask_coordinator(struct ask *ask, enum message_type type, const ProtobufCMessage *question,
+                          enum message_type expected, const struct ask_node **ret_node)
 {
     *ret_node = NULL;
-    for (uint32_t waited = 0; waited < ask->cluster->timeout_ms; waited += RETRY_MS) {
+    for (uint32_t waited = 0; waited < ask->cluster->timeout_ms; waited += ASK_RETRY_MS) {
         ask_all(ask, type, question, expected);
         for (unsigned i = 0; i < ask->n_nodes; i++) {
             const struct ask_node *n = &ask->nodes[i];
@@ -181,7 +169,7 @@ static int ask_coordinator(struct ask *ask, enum message_type type,
             }
             *ret_node = n->ready && n->status != WEIR_ENOTLEADER ? n : *ret_node;
         }
-        ask_pause(ask, RETRY_MS);
+        ask_pause(ask, ASK_RETRY_MS);
     }
     return WEIR_EUNAVAILABLE;
 }
@@ -235,7 +223,7 @@ static enum cli_exit commit_some(struct ask *ask, char *group, struct change *ch
         m.offsets = list;
         m.n_offsets = n;
         int status =
-            ask_coordinator(ask, BROKER_GROUP_COMMIT, &m.base, BROKER_GROUP_COMMITTED, &node);
+            group_ask_coordinator(ask, BROKER_GROUP_COMMIT, &m.base, BROKER_GROUP_COMMITTED, &node);
         rv = status == 0 ? CLI_OK : refused(group, status, node);
     }
     free(topics);
@@ -307,7 +295,8 @@ static enum cli_exit ask_committed(struct ask *ask, char *group, struct changes 
     Weir__BrokerGroupDescribeRequest m = WEIR__BROKER_GROUP_DESCRIBE_REQUEST__INIT;
     const struct ask_node *node = NULL;
     m.group = group;
-    int status = ask_coordinator(ask, BROKER_GROUP_DESCRIBE_REQUEST, &m.base, BROKER_GROUPS, &node);
+    int status =
+        group_ask_coordinator(ask, BROKER_GROUP_DESCRIBE_REQUEST, &m.base, BROKER_GROUPS, &node);
     if (status == WEIR_ENOTFOUND && !all) {
         return CLI_OK; /* a new group */
     }
