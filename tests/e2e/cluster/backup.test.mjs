@@ -27,7 +27,7 @@ let writer;
 
 async function say(text) {
   const chat = await Chat.open(cluster.nodes[0].ws, { token: writer.token, room: 'mara' });
-  const { offset } = await chat.send(text);
+  const { offset } = await chat.must('send', { text });
   await chat.close();
   return offset;
 }

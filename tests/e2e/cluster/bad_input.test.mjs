@@ -113,8 +113,8 @@ test('an invalid batch, an unknown topic and a wrong secret have clear errors', 
   await assert.rejects(cluster.cli('log', 'consume', 'nosuch', '--timeout', '4000'), /nosuch/);
   writeFileSync(secret, `${cluster.secret}\n`);
   const { http } = cluster.nodes[0].ports;
-  const ask = (...args) => promisify(execFile)(weir, [...args, '--secret-file', secret, '--timeout', '500']);
-  await assert.rejects(ask('log', 'topics', '--brokers', `127.0.0.1:${http}`), new RegExp(`broker 127.0.0.1:${http}: .*the port of broker=`));
+  const ask = (...args) => promisify(execFile)(weir, [...args, '--secret-file', secret]);
+  await assert.rejects(ask('log', 'topics', '--brokers', `127.0.0.1:${http}`, '--timeout', '500'), new RegExp(`broker 127.0.0.1:${http}: .*the port of broker=`));
   await assert.rejects(ask('user', 'list', '--http', `127.0.0.1:${broker}`), new RegExp(`127.0.0.1:${broker}: .*the port of http=`));
   // A record above the limit of a batch.
   const produce = execFile(weir, ['log', 'produce', 'meta', '--config', cluster.nodes[0].config]);

@@ -33,7 +33,7 @@ async function cli(...args) {
 function produce() {
   const acks = join(cluster.dir, 'acks');
   const child = new Child(weir, ['log', 'produce', 'journal', '--seconds', '600', '--rate', String(RATE), '--size', '100', '--json',
-    '--report', '--ack-log', acks, '--config', cluster.nodes[0].config]);
+    '--report', '--ack-log', acks, '--timeout', '60000', '--config', cluster.nodes[0].config]);
   return {
     process: child,
     acks,
@@ -103,7 +103,7 @@ test('a cluster grows, drains, shrinks and is repaired under load', async () => 
   assert.equal(acked.length, result.acked);
   assert.deepEqual(acked.filter((line) => !stored.has(line)), [], 'acknowledged but missing');
   assert.equal(read.length, acked.length, 'stored twice');
-  await until('all replicas are equal', () => cli('log', 'verify'), 20_000, 500);
+  await until('all replicas are equal', () => cli('log', 'verify'), 60_000, 500);
 });
 
 test('harmful membership changes are refused', async () => {

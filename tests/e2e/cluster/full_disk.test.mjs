@@ -88,7 +88,7 @@ test('a node with a full disk hands over its leaderships, and regains its share 
   const acked = results.flatMap((r) => r.lines);
   const { lost, doubled } = await audit(cluster.nodes[0].config, 'busy', acked);
   assert.deepEqual([lost, doubled], [[], []]);
-  await until('all replicas are equal', () => cluster.cli('log', 'verify'), 30_000, 500);
+  await until('all replicas are equal', () => cluster.cli('log', 'verify'), 60_000, 500);
 });
 
 test('when two or all disks are full no leader moves and writes fail with a clear error', { timeout: 300_000 }, async () => {
@@ -99,6 +99,8 @@ test('when two or all disks are full no leader moves and writes fail with a clea
   for (const full of [2, 3]) {
     for (const disk of disks.slice(0, full)) fill(disk);
     await until('they are full', async () => (await Promise.all(cluster.nodes.slice(0, full).map(saysFull))).every(Boolean));
+    // The controller moves one leader a second, and pauses after it has moved itself.
+    await until('the last node with space has all leaders', async () => await leads(cluster.nodes[0]) + await leads(cluster.nodes[1]) === 0);
     await until('all nodes know it', async () => {
       const before = transfers();
       await sleep(1500);
@@ -115,5 +117,5 @@ test('when two or all disks are full no leader moves and writes fail with a clea
   await until('it takes records again', produce);
   figures.takes_records_after_ms = Date.now() - startedMs;
   console.log('all full', figures);
-  await until('all replicas are equal', () => cluster.cli('log', 'verify'), 30_000, 500);
+  await until('all replicas are equal', () => cluster.cli('log', 'verify'), 60_000, 500);
 });

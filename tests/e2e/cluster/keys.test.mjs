@@ -60,6 +60,14 @@ async function restart(node, lines) {
   node.start();
 }
 
+/** A restarted node changes leaders, and meanwhile every node may answer 503. */
+function read(node, path) {
+  return until(path, async () => {
+    const answer = await ann.askOf(node, 'GET', path);
+    return answer.status !== 503 && answer;
+  });
+}
+
 /** What `node` encrypts now, every node can read; and every node can read the older data. */
 async function checkData(node) {
   const name = `user${++users}`;
@@ -75,15 +83,15 @@ async function checkData(node) {
     return answer.status < 300 && answer;
   });
   for (const other of cluster.nodes) {
-    assert.equal((await ann.askOf(other, 'GET', '/api/me')).email, 'ann@example.org');
-    const notifications = await ann.askOf(other, 'GET', '/api/me/notifications');
+    assert.equal((await read(other, '/api/me')).email, 'ann@example.org');
+    const notifications = await read(other, '/api/me/notifications');
     assert.deepEqual([notifications.push_key, notifications.devices.length], [pushKey, 1]);
     await until('the targets', async () => {
       const { targets } = await ann.askOf(other, 'GET', '/api/channels/ann/restream');
       return targets.some((t) => t.id === added.id) && targets.every((t) => t.server);
     });
   }
-  const { targets } = await ann.askOf(node, 'GET', '/api/channels/ann/restream');
+  const { targets } = await read(node, '/api/channels/ann/restream');
   for (const { id } of targets.filter((t) => t.server.includes('user'))) {
     await ann.must('DELETE', `/api/channels/ann/restream/${id}`);
   }
@@ -129,7 +137,13 @@ test('accounts.key is set, and changed node by node', async () => {
   await Promise.all(cluster.nodes.map((node) => restart(node, [`accounts.key = ${KEY_1}`])));
   assert.equal((await keys('--wait')).removable, true);
   await roll([`accounts.key = ${KEY_2}`, `accounts.old_key = ${KEY_1}`], async (node) => {
-    if (node === n1) assert.match((await keys()).reason, /when all nodes have it/);
+    if (node === n1) {
+      const { reason } = await until('the end of the start', async () => {
+        const report = await keys();
+        return !/is starting/.test(report.reason) && report;
+      });
+      assert.match(reason, /when all nodes have it/);
+    }
   });
   assert.equal((await keys('--wait')).removable, true);
   await restart(n1, [`accounts.key = ${KEY_2}`]);

@@ -103,16 +103,17 @@ test('a group with members is not changed, even by a new coordinator that does n
   try {
     await until('it has all partitions', async () => {
       const g = await group('busy');
-      return g.lag === 0 && g.partitions.length === 3 && g.partitions.every((p) => p.member && p.committed >= 0);
+      return g.lag === 0 && g.partitions.length === 3 && g.partitions.every((p) => p.member && p.lag === 0);
     });
     const refused = () => assert.rejects(cluster.cli('log', 'groups', 'busy', '--set', 'events=begin'),
       (e) => e.code === 1 && /has members/.test(e.stderr));
     await refused();
     await assert.rejects(cluster.cli('log', 'groups', 'busy', '--delete'), /has members/);
-    const replicas = JSON.parse(await cluster.cli('log', 'describe', 'groups', '--json'));
-    const coordinator = cluster.nodes.find((n) => n.name === replicas.find((r) => r.leading).node);
+    const coordinator = await cluster.leaderOf('groups');
     await coordinator.kill();
-    await refused();
+    // Commands that only read wait for the elections too.
+    const [, other, lines] = await Promise.all([refused(), group('new'), consume('events', '--from-time', '2020-01-01T00:00:00Z')]);
+    assert.deepEqual([other.partitions.length, lines.length], [4, 300]);
     coordinator.start();
     await until('it has recovered', () => coordinator.healthy());
   } finally {

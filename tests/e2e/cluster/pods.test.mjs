@@ -62,9 +62,11 @@ test('nodes form a cluster when their names resolve', async () => {
   assert.doesNotMatch(n1.log, /is ignored/);
 });
 
-test('an empty node takes at most 200 MB', (t) => {
+test('an empty node takes at most 200 MB', async (t) => {
   for (const { data } of network.pods) {
-    const bytes = parseInt(execFileSync('du', ['-s', '--block-size=1', data]));
+    // du fails if the node renames a file meanwhile.
+    const usage = await until('the size', () => execFileSync('du', ['-s', '--block-size=1', data]));
+    const bytes = parseInt(usage);
     t.diagnostic(`${bytes} bytes`);
     assert.ok(bytes > 0 && bytes <= 200e6, `${bytes} bytes`);
   }

@@ -11,7 +11,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import { Chat, nonce } from '../lib/chat.mjs';
+import { Chat } from '../lib/chat.mjs';
 import { Child } from '../lib/child.mjs';
 import { Cluster, until, weir } from '../lib/cluster.mjs';
 import { kept, samples, SMALL, stream } from '../lib/recording.mjs';
@@ -71,8 +71,8 @@ media.replicas = 3`;
 
   async function say(node, text) {
     const chat = await Chat.open(node.ws, { token: ann.owner.token, room: 'ann' });
-    chat.say({ type: 'send', room: 'ann', text, nonce: nonce() });
-    const { offset } = await chat.answer((m) => m.type === 'message' && m.text === text);
+    const { offset } = await chat.must('send', { text });
+    await chat.sees('message', { text, offset });
     chat.socket.close();
     return offset;
   }
@@ -243,8 +243,11 @@ log.topic = meta partitions=1`;
     await produce(n2, p, ['new']);
     assert.deepEqual(await consume(cluster, p), left.includes(p) ? [`old ${p}`, 'new'] : ['new']);
   }
-  const status = JSON.parse((await command(n2, ['cluster', 'status', '--json'])).text);
-  const notes = status.partitions.filter(({ topic }) => topic === 'notes');
+  const notes = await until('leaders', async () => {
+    const status = JSON.parse((await command(n2, ['cluster', 'status', '--json'])).text);
+    const all = status.partitions.filter(({ topic }) => topic === 'notes');
+    return all.every((p) => p.leader) && all;
+  });
   assert.deepEqual(
     notes.map((p) => p.high_watermark > GAP),
     Array(5).fill(true),
@@ -269,6 +272,7 @@ log.topic = meta partitions=1`;
   async function lead(...texts) {
     n1.start();
     await cluster.settled();
+    await consume(cluster, 0); // waits for the leader
     for (const text of texts) await produce(n1, 0, [text]);
     await stop(n1);
   }
@@ -282,6 +286,7 @@ log.topic = meta partitions=1`;
     writeFileSync(file, content);
   }
 
+  await until('the founding', () => readdirSync(data(n1)).includes('cluster'));
   await stop(n1);
   const fork = copy('fork');
   await lead('uncommitted');

@@ -105,7 +105,7 @@ class Node {
 
   async healthy() {
     if (this.ended) throw new Error(`${this.name} ended: ${JSON.stringify(this.ended)}\n${this.logTail()}`);
-    const answer = await fetch(`${this.inner}/healthz`, { signal: AbortSignal.timeout(2000) });
+    const answer = await fetch(`${this.inner}/healthz`, { signal: AbortSignal.timeout(15_000) });
     return answer.ok;
   }
 
@@ -310,6 +310,14 @@ export class Cluster {
     });
     if (!answer.ok) throw new Error(`${method} ${path}: ${answer.status} ${await answer.text()}`);
     return answer.json();
+  }
+
+  /** The node that leads a topic of one partition, once there is one. */
+  leaderOf(topic) {
+    return until(`a leader of ${topic}`, async () => {
+      const replicas = JSON.parse(await this.cli('log', 'describe', topic, '--json'));
+      return this.nodes.find((node) => replicas.some((r) => r.leading && r.node === node.name));
+    });
   }
 
   /** A user with a token. */

@@ -101,15 +101,13 @@ test('exactly the newest value of each key is kept, despite killed nodes', async
   assert.ok(!verdicts.has('differs') && !verdicts.has('corrupt'), [...verdicts].join());
 
   const done = await until('all replicas have finished compaction', async () => {
+    for (const n of cluster.nodes) assert.ok(bytesOf(n) < bytes / 2, `${n.name} has ${bytesOf(n)} of ${bytes} bytes on its disk`);
     const all = await replicas();
     return all.length === 3 && all.every((r) => !r.compacting && r.compacted_offset > RECORDS / 2 &&
       r.compacted_offset === all[0].compacted_offset && r.size_bytes < bytes / 2) && all;
   }, 90_000, 500);
   await cluster.cli('log', 'verify');
-  for (const n of cluster.nodes) {
-    assert.ok(bytesOf(n) < bytes / 2, `${n.name} has ${bytesOf(n)} of ${bytes} bytes on its disk`);
-    await check(n, done[0].compacted_offset);
-  }
+  for (const n of cluster.nodes) await check(n, done[0].compacted_offset);
   console.log({ written: bytes, kept: done.map((r) => r.size_bytes), below: done[0].compacted_offset });
 });
 
@@ -127,16 +125,31 @@ test('tombstones are removed eventually, and their keys stay deleted', async () 
   }
 });
 
-test('a flipped bit in a compacted segment is detected and repaired', async () => {
-  const [n1] = cluster.nodes;
-  const name = segmentsOf(n1).find((n) => statSync(join(dirOf(n1), n)).size > 50_000);
-  const fd = openSync(join(dirOf(n1), name), 'r+');
+function flipInSegment(node, at) {
+  const name = segmentsOf(node).find((n) => statSync(join(dirOf(node), n)).size > 50_000);
+  const fd = openSync(join(dirOf(node), name), 'r+');
   const byte = Buffer.alloc(1);
-  readSync(fd, byte, 0, 1, 40_000);
+  readSync(fd, byte, 0, 1, at);
   byte[0] ^= 4;
-  writeSync(fd, byte, 0, 1, 40_000);
+  writeSync(fd, byte, 0, 1, at);
   closeSync(fd);
-  assert.ok((await verify()).some((r) => r.node === 'n1' && r.result === 'corrupt'));
+}
+
+test('a flipped bit in a compacted segment is detected and repaired', async () => {
+  const marks = async () => {
+    const own = (await replicas()).find((r) => r.node === 'n1');
+    return !own.compacting && `${own.compacted_offset} ${own.tombstones_ms}`;
+  };
+  let at = 40_000;
+  let isFound;
+  await until('damage that no compaction has replaced', async () => {
+    const before = await marks();
+    if (!before) return false;
+    flipInSegment(cluster.nodes[0], at++);
+    isFound = (await verify()).some((r) => r.node === 'n1' && r.result === 'corrupt');
+    return isFound || (await marks()) === before;
+  });
+  assert.ok(isFound);
   await until('repaired and equal', () => cluster.cli('log', 'verify').then(() => true), 60_000, 500);
 });
 

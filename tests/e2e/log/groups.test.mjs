@@ -92,8 +92,7 @@ test('a group consumes every record although a consumer and the coordinator are 
     await until('a third is consumed', async () => (await produced()) > RECORDS / 3, patienceMs);
     consumers[0].child.kill('SIGKILL');
     await until('half is consumed', async () => (await produced()) > RECORDS / 2, patienceMs);
-    const replicas = JSON.parse(await cluster.cli('log', 'describe', 'groups', '--json'));
-    const coordinator = cluster.nodes.find((n) => n.name === replicas.find((r) => r.leading).node);
+    const coordinator = await cluster.leaderOf('groups');
     await coordinator.kill();
     const failover = Date.now();
     await producer;
@@ -101,7 +100,7 @@ test('a group consumes every record although a consumer and the coordinator are 
     await until('all is back', () => coordinator.healthy());
     const last = await until('nothing is left', async () => {
       const g = await group();
-      return g.lag === 0 && g.members === 2 && g.partitions.every((p) => p.member && p.end >= 0) && g;
+      return g.lag === 0 && g.members === 2 && g.partitions.every((p) => p.member && p.lag === 0) && g;
     }, patienceMs, 500);
     t.diagnostic(`${RECORDS} records in ${(Date.now() - startedMs) / 1000} s, ${(Date.now() - failover) / 1000} s after the coordinator's death`);
     for (const c of consumers.slice(1)) {

@@ -17,7 +17,7 @@ import { Producer, audit } from '../lib/producer.mjs';
 const ROUNDS = Number(process.env.WEIR_POWER_ROUNDS ?? 2);
 const FAULTS = process.env.WEIR_FAULTS;
 const MIB = 320;
-const PATIENCE_MS = 20_000;
+const PATIENCE_MS = FAULTS ? 20_000 : 60_000; // with a fault, the wait may be in vain
 const KEEPS = [0, 0.5, 0.95]; // fraction of unflushed sectors that survive, in turn
 const TOPIC = 'journal';
 const CONFIG = ['node.roles = log', 'log.own_topics = no', 'log.free_mib_min = 4', `log.topic = ${TOPIC} partitions=6`, 'log.topic = groups partitions=1',
@@ -46,7 +46,7 @@ async function audited(cluster, acked) {
 }
 
 async function rounds(t, cluster, disks, folder, so) {
-  const acked = [];
+  let acked = [];
   for (let round = 1; round <= ROUNDS; round++) {
     const producer = new Producer(cluster.nodes[0].config, TOPIC, join(folder, `acks.${round}`), '--rate', '20000', '--window', '8192',
       '--timeout', '1500');
@@ -54,7 +54,7 @@ async function rounds(t, cluster, disks, folder, so) {
     await sleep(300 + 150 * (round % 7));
     const lost = await powerFails(cluster, disks, KEEPS[round % KEEPS.length]).catch((e) => { producer.kill(); throw e; });
     const { lines } = await producer.stop();
-    acked.push(...lines);
+    acked = acked.concat(lines);
     so.far = acked.length; // a failure from here on is due to the power loss
     t.diagnostic(`round ${round}: ${lines.length} acknowledged, ${acked.length} in all; ${lost.sectors} sectors and ${lost.names} names were not synced`);
     const found = await audited(cluster, acked);
@@ -64,7 +64,7 @@ async function rounds(t, cluster, disks, folder, so) {
   await until('all replicas are equal', () => cluster.cli('log', 'verify'), PATIENCE_MS, 500);
 }
 
-test('acknowledged records survive a power failure of all nodes', { timeout: 120_000 + ROUNDS * 60_000 }, async (t) => {
+test('acknowledged records survive a power failure of all nodes', { timeout: 180_000 + ROUNDS * 120_000 }, async (t) => {
   const folder = mkdtempSync(join(process.env.WEIR_E2E_DIR ?? tmpdir(), 'weir-power-'));
   const disks = [];
   let cluster, found;

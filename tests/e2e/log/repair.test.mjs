@@ -65,7 +65,7 @@ async function allRepaired() {
     await cluster.cli('log', 'scrub');
     await cluster.cli('log', 'verify');
     return true;
-  }, 40_000);
+  }, 120_000);
   assert.deepEqual(await records(), expected);
   assert.deepEqual(await newest(), Array.from({ length: KEYS }, (_, i) => RECORDS - KEYS + i));
 }

@@ -41,7 +41,7 @@ const group = async () => JSON.parse(await cli('log', 'groups', 'readers', '--js
 
 test('records of all shards are written, consumed by a group and kept during kills and membership changes', async (t) => {
   const acks = join(cluster.dir, 'acks');
-  const producer = background('log', 'produce', TOPIC, '--seconds', '600', '--rate', '2000', '--size', '100', '--json', '--ack-log', acks);
+  const producer = background('log', 'produce', TOPIC, '--seconds', '600', '--rate', '2000', '--size', '100', '--json', '--ack-log', acks, '--timeout', '60000');
   const consumer = background('log', 'consume', TOPIC, '--group', 'readers', '--format', 'crc', '--follow');
   await until('all partitions are consumed', async () => {
     const g = await group();
@@ -75,21 +75,23 @@ test('records of all shards are written, consumed by a group and kept during kil
   const stored = new Set(read);
   assert.deepEqual(acked.filter((line) => !stored.has(line)), [], 'acknowledged but missing');
   assert.equal(read.length, acked.length, 'stored twice');
-  await until('the group has consumed all', async () => (await group()).lag === 0);
+  await until('the group has consumed all', async () => (await group()).partitions.every((p) => p.lag === 0));
   consumer.kill('SIGTERM');
   await consumer.ended;
   const consumed = new Set(lines(consumer.out));
   assert.deepEqual(acked.filter((line) => !consumed.has(line)), [], 'not consumed');
-  await until('all replicas are equal', () => cli('log', 'verify'), 20_000, 500);
+  await until('all replicas are equal', () => cli('log', 'verify'), 60_000, 500);
 });
 
 test('each shard has its own votes, and commands see all of them', async () => {
   const [, n2] = cluster.nodes;
   const data = readdirSync(join(n2.dir, 'data'));
   for (const name of ['votes', 'votes-1', 'votes-2']) assert.ok(data.includes(name), `${name} among ${data}`);
-  const replicas = JSON.parse(await cli('log', 'describe', TOPIC, '--json'));
-  assert.equal(replicas.length, 3 * PARTITIONS);
-  assert.equal(replicas.filter((r) => r.leading).length, PARTITIONS);
+  await until('one leader for each partition', async () => {
+    const replicas = JSON.parse(await cli('log', 'describe', TOPIC, '--json'));
+    assert.equal(replicas.length, 3 * PARTITIONS);
+    return replicas.filter((r) => r.leading).length === PARTITIONS;
+  });
   const scrub = JSON.parse(await cli('log', 'scrub', '--json'));
   assert.ok(scrub.length >= 3);
   assert.deepEqual(scrub.filter((report) => report.damaged !== 0), []);

@@ -17,8 +17,11 @@ let troll;
 
 async function offsets(topic) {
   const args = ['log', 'describe', topic, '--json', '--timeout', '1000'];
-  const { stdout } = await cluster.run(cluster.nodes[0], ...args).catch((failure) => failure);
-  const replicas = JSON.parse(stdout);
+  const replicas = await until(`the leader of ${topic}`, async () => {
+    const { stdout } = await cluster.run(cluster.nodes[0], ...args).catch((failure) => failure);
+    const found = JSON.parse(stdout);
+    return found.some((replica) => replica.leading) && found;
+  });
   const highest = (name) => Math.max(...replicas.map((replica) => replica[name] ?? 0));
   return { start: highest('start_offset'), end: highest('high_watermark') };
 }
@@ -33,7 +36,7 @@ async function trimmed(...topics) {
 
 async function say(text) {
   const chat = await Chat.open(cluster.nodes[0].ws, { token: owner.token, room: 'mara' });
-  const ack = await chat.send(text);
+  const ack = await chat.ask('send', { text });
   assert.equal(ack.type, 'ack');
   await chat.close();
   return ack.offset;

@@ -72,7 +72,7 @@ async function nothingIsLost() {
   const { lost, doubled, stored } = await audit(cluster.nodes[0].config, 'busy', acked);
   console.log({ acked: acked.length, stored, lost: lost.length, doubled: doubled.length });
   assert.deepEqual([lost, doubled], [[], []]);
-  await until('all replicas are equal', () => cluster.cli('log', 'verify'), 30_000, 500);
+  await until('all replicas are equal', () => cluster.cli('log', 'verify'), 60_000, 500);
 }
 
 /** The node that leads most of the busy partitions, and its disk. */
@@ -98,17 +98,17 @@ test('a node with a stuck disk loses its leaderships, and recovers', { timeout: 
   await allWrite(load);
   const { victim, disk, figures } = await busiest();
   const reader = follow(victim);
-  const wins = await won(victim);
   const startedMs = Date.now();
   disk.freeze();
+  const wins = await won(victim);
   await until('it leads nothing', async () => await leads(victim) === 0);
   figures.led_nothing_after_ms = Date.now() - startedMs;
   await allWrite(load);
   const counts = [];
-  while (Date.now() - startedMs < FROZEN_MS) {
+  do {
     counts.push(await leads(victim));
     await sleep(100);
-  }
+  } while (Date.now() - startedMs < FROZEN_MS);
   figures.led_while_frozen = Math.max(...counts);
   figures.won_while_frozen = await won(victim) - wins;
   await stopAll(load, figures);

@@ -33,11 +33,11 @@ test('a topic is added by a rolling restart', { timeout: 240_000 }, async () => 
       await until(`${n.name} is back`, () => n.healthy());
     }
     await load;
-    const replicas = await until('the topic has leaders', async () => {
+    await until('the topic has leaders', async () => {
       const all = JSON.parse(await cluster.cli('log', 'describe', 'new', '--json'));
-      return all.filter((r) => r.leading).length === 4 && all;
+      assert.ok(all.some((r) => r.node === 'n4'), 'the joined node has a share');
+      return all.filter((r) => r.leading).length === 4;
     });
-    assert.ok(replicas.some((r) => r.node === 'n4'), 'the joined node has a share');
     await produce('new', 1000);
     await cluster.cli('cluster', 'balance', '--wait', '--timeout', '60000');
     assert.equal(await lines('new'), 1000);

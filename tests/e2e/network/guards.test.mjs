@@ -91,6 +91,7 @@ function firstFree(node) {
 }
 
 test('a replica without descriptors uses the reserved ones, refuses records, and recovers', async () => {
+  await cluster.cli('cluster', 'balance', '--wait'); // the leader must stay
   const leader = /^orders-0 +leader (n\d)/m.exec(await until('a complete cluster', () => cluster.cli('cluster', 'status')))[1];
   const [node, writer] = [cluster.nodes.find((n) => n.name !== leader), cluster.nodes.find((n) => n.name === leader)];
   const before = /Max open files\s+(\d+)/.exec(readFileSync(`/proc/${node.process.pid}/limits`, 'utf8'))[1];

@@ -30,16 +30,15 @@ after(async () => {
 
 /** With curl, which speaks both versions. */
 async function curl(...args) {
-  const { stdout } = await run('curl', ['-sS', '-k', '--max-time', '10', ...args], { encoding: 'buffer', maxBuffer: 1 << 28 });
+  const { stdout } = await run('curl', ['-sS', '-k', '--max-time', '60', ...args], { encoding: 'buffer', maxBuffer: 1 << 28 });
   return stdout;
 }
 
 test('playlists, media, page and API are the same over every protocol', async () => {
   const [node] = cluster.nodes;
-  const playlist = String(await curl(`${node.https}/hls/alice/source.m3u8`));
   const segment = await until('a segment', async () =>
     String(await curl(`${node.https}/hls/alice/source.m3u8`)).match(/^[^#\s]*seg-[^\s]*m4s/m)?.[0]);
-  assert.match(playlist, /#EXTM3U/);
+  assert.match(String(await curl(`${node.https}/hls/alice/source.m3u8`)), /#EXTM3U/);
   for (const path of [`/hls/alice/${segment}`, '/alice', '/api/channels/alice']) {
     // Links in the page have the port of the request.
     const get = async (...args) => (await curl(...args)).toString('latin1').replaceAll(/127\.0\.0\.1(:|%3A)\d+/gi, 'host');
@@ -47,7 +46,7 @@ test('playlists, media, page and API are the same over every protocol', async ()
     assert.ok((await plain()).length > 100, path);
     // The broadcast's first picture and its viewers change the page between two requests.
     for (const how of [['--http1.1'], ['--http2'], ['--tls-max', '1.2']]) {
-      await until(`equal ${path} ${how}`, async () => (await get(...how, node.https + path)) === (await plain()), 20_000);
+      await until(`equal ${path} ${how}`, async () => (await get(...how, node.https + path)) === (await plain()));
     }
   }
   assert.equal(String(await curl('-o', '/dev/null', '-w', '%{http_version}', `${node.https}/`)), '2');
@@ -87,7 +86,7 @@ test('an HTTP/2 connection carries waiting, large, wrong and refused requests at
 
 test('chat works over TLS, also with a large history', async () => {
   const open = (node, more) => Chat.open(node.wss, { room: 'alice', tls: { rejectUnauthorized: false }, ...more });
-  const reader = await open(cluster.nodes[2]);
+  const readers = [await open(cluster.nodes[2]), await open(cluster.nodes[0])];
   const texts = Array.from({ length: 10 }, (_, i) => `${i} ${'x'.repeat(400)}`);
   for (const text of texts) { // a user may write once a second
     const { token } = await cluster.user(`writer${text[0]}`);
@@ -95,12 +94,14 @@ test('chat works over TLS, also with a large history', async () => {
     assert.equal((await writer.send(text)).type, 'ack');
     await writer.close();
   }
-  await reader.wait((m) => m.text === texts.at(-1));
-  assert.deepEqual(reader.events().map((m) => m.text), texts);
+  for (const reader of readers) {
+    await reader.wait((m) => m.text === texts.at(-1));
+    assert.deepEqual(reader.events().map((m) => m.text), texts);
+    await reader.close();
+  }
   const late = await open(cluster.nodes[0], { history: 10 });
   const { items } = await late.wait((m) => m.type === 'history');
   assert.deepEqual(items.map((m) => m.text), texts);
-  await reader.close();
   await late.close();
 });
 

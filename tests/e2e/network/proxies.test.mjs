@@ -65,7 +65,7 @@ test('viewers reach a node through nginx and through Caddy', { timeout: 120_000 
         }
         assert.equal((await fetch(`${http}/api/admin/users`)).status, 401, 'for operators');
         const chat = await Chat.open(`ws://127.0.0.1:${port}/chat`, { token: alice.owner.token, room: 'alice' });
-        assert.equal((await chat.send(`through ${name}`)).type, 'ack');
+        assert.equal((await chat.ask('send', { text: `through ${name}` })).type, 'ack');
         await chat.close();
       });
     }

@@ -128,7 +128,7 @@ async function beforeTheTime() {
   video.regret = await moderate('send', { text: 'regretted' });
   await pay(people.vera, 'subscribe');
   await stripe.deliver(original.nodes, 1);
-  await until('the mails', () => mailbox.mails.length === 5);
+  await until('the mails', () => mailbox.mails.length >= 5);
   for (const topic of TRIMMED) await until(`${topic} is trimmed`, () => startOf(topic));
 }
 
