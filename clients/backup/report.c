@@ -2,6 +2,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "clients/backup/writer_priv.h"
 #include "views/snapshot/format.h"
@@ -33,7 +34,7 @@ static char *report_text(struct writer *w)
     json_t *report =
         json_pack("{s:o, s:b, s:{}}", "target", target != NULL ? target : json_string(""), "media",
                   w->o.media, "copied");
-    int rc = set_age(report, "started_age_ms", m->started_ms, now_ms);
+    int rc = set_age(report, "started_age_ms", MAX(m->started_ms, w->overtaken_ms), now_ms);
     rc |= set_age(report, "complete_age_ms", m->newest_ms, now_ms);
     rc |= set_age(report, "media_age_ms", m->media_ms, now_ms);
     for (size_t i = 0; rc == 0 && i < m->n_streams; i++) {

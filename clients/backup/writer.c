@@ -10,7 +10,7 @@
 #include "clients/backup/writer_priv.h"
 #include "views/snapshot/format.h"
 
-#define PASS_TRIES         3 /* when the log is trimmed during a pass */
+#define PASS_TRIES         10 /* when the log is trimmed during a pass */
 #define CLOCK_AHEAD_MAX_MS (60 * 60 * 1000)
 
 int64_t writer_now_ms(const struct writer *w)
@@ -230,6 +230,7 @@ static int copy_all(struct writer *w, int64_t time_ms, struct error *err)
     rc = writer_commit(w, err);
     if (rc == 0) {
         w->progress.newest_ms = time_ms;
+        w->overtaken_ms = 0;
         report_send(w);
     }
     return rc;
@@ -241,8 +242,8 @@ static int prepare(struct writer *w, const struct source_cluster *cluster, struc
     for (unsigned i = 0; rc == 0 && i < cluster->n_topics; i++) {
         rc = add_topic(&w->m, &cluster->topics[i], err);
     }
-    if (rc == 0 && !w->checked && w->m.newest_ms == 0) {
-        report_send(w); /* trimming waits for the first pass, too */
+    if (rc == 0 && !w->checked && (w->m.newest_ms == 0 || w->overtaken_ms != 0)) {
+        report_send(w); /* trimming waits for the first pass, and for one that it has overtaken */
     }
     if (rc == 0) {
         rc = find_bounds(w, cluster, err);
@@ -302,6 +303,9 @@ int writer_pass(struct writer *w, struct error *err)
         rc = w->o.source->ops->describe(w->o.source, &cluster, err);
         if (rc == 0 && (rc = run_pass(w, &cluster, err)) != 0) {
             writer_unload(w);
+        }
+        if (rc == WEIR_ERANGE && w->overtaken_ms == 0) {
+            w->overtaken_ms = writer_now_ms(w);
         }
     }
     return rc;

@@ -26,7 +26,9 @@ struct writer {
     size_t n_committed;    /* so many of them are older than the last attempt to commit */
     int64_t committed_ms;
     int64_t spoiled_ms; /* checkpoints up to it must expire now, for damage; 0: none */
-    struct bytes pack;  /* small extents of this pass, which share a file */
+    /* When trimming first overtook a pass; 0: not since the last complete one. */
+    int64_t overtaken_ms;
+    struct bytes pack; /* small extents of this pass, which share a file */
     uint64_t pack_file;
     bool report_failed, settings_failed; /* each is a warning only once */
     struct media_work *media;            /* media.c */

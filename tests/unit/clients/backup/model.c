@@ -62,6 +62,9 @@ static int bounds(struct source *s, struct source_range *ranges, size_t n, struc
         ranges[i].start = log_of(ranges[i].topic)->start;
         ranges[i].end = log_of(ranges[i].topic)->end;
     }
+    if (model.trims && strstr(model.report, "\"started_age_ms\":0,") == NULL) {
+        model.logs[CHAT].start++;
+    }
     return 0;
 }
 
@@ -70,6 +73,9 @@ static int read_batches(struct source *s, const struct source_range *range, stru
 {
     const struct model_log *log = log_of(range->topic);
     (void)s;
+    if (model.trims && range->start < log->start) {
+        return error_set(err, WEIR_ERANGE, "trimmed");
+    }
     assert_true(range->start >= log->start && range->start < range->end && range->end <= log->end);
     bytes_reset(out);
     for (int64_t i = range->start; i < range->end && out->len < SOURCE_READ_BYTES; i++) {

@@ -51,6 +51,7 @@ struct model {
     int64_t fetch_ms;                     /* the time that a media file takes */
     unsigned fetches;
     const char *hidden_topic;
+    bool trims; /* `chat`, after each request for bounds, unless the report has a new start */
     bool media, repair;
     struct backup_key key;
     struct target *target;

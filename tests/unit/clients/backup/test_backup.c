@@ -138,6 +138,24 @@ static void log_trimmed_past_the_backup__is_a_gap_until_it_expires(void **state)
     backup_close(b);
 }
 
+static void pass_that_trimming_overtakes__makes_it_wait(void **state)
+{
+    (void)state;
+    append_everywhere();
+    model_pass(0);
+    for (unsigned i = 0; i < 50; i++) {
+        append_everywhere();
+    }
+    model.report[0] = '\0';
+    model.trims = true;
+    model_pass(2 * DAY_MS);
+    assert_non_null(strstr(model.report, "\"chat\":[51]"));
+    assert_null(strstr(model.report, "\"started_age_ms\":0,"));
+    struct backup *b = model_open();
+    assert_int_equal(backup_partition(b, "chat", 0)->whole_from, model.logs[CHAT].start);
+    backup_close(b);
+}
+
 static void reader__survives_a_merge_beside_it(void **state)
 {
     (void)state;
@@ -313,6 +331,8 @@ int main(void)
                                         model_teardown),
         cmocka_unit_test_setup_teardown(log_trimmed_past_the_backup__is_a_gap_until_it_expires,
                                         model_setup, model_teardown),
+        cmocka_unit_test_setup_teardown(pass_that_trimming_overtakes__makes_it_wait, model_setup,
+                                        model_teardown),
         cmocka_unit_test_setup_teardown(reader__survives_a_merge_beside_it, model_setup,
                                         model_teardown),
         cmocka_unit_test_setup_teardown(target_of_somebody_else__is_refused, model_setup,
