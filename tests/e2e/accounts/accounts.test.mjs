@@ -68,8 +68,11 @@ async function evening(n) {
   }
   assert.equal((await streamer.ask('DELETE', '/api/me', { password })).error, 'channels');
   await streamer.must('DELETE', '/api/me', { channels: true, password });
-  assert.deepEqual((await node.json(`/api/channels/${streamer.name}/broadcasts`)).broadcasts, []);
-  assert.equal((await node.json(`/api/channels/${streamer.name}`)).title, '');
+  await until('the deletion on this node', async () => {
+    assert.deepEqual((await node.json(`/api/channels/${streamer.name}/broadcasts`)).broadcasts, []);
+    assert.equal((await node.json(`/api/channels/${streamer.name}`)).title, '');
+    return true;
+  });
   assert.notEqual((await publish(`${node.rtmps}/${key}`, 5).done).code, 0);
 }
 

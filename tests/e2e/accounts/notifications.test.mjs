@@ -175,6 +175,15 @@ const isLive = async (person, channel) => (await person.must('GET', '/api/me/new
 /** Nodes that have written this log event about a channel, with repetitions. */
 const logged = (event, channel) => cluster.nodes.flatMap((n) => n.logTail(100_000).split('\n').filter((l) => l.includes(event) && l.includes(`channel=${channel} `)).map(() => n));
 
+/** How many recipients of that user the newest record PrivateLive has; undefined until it has visited all followers. */
+async function remainingRecipients(channel, user) {
+  const PASS_NONE = '\x28\x02'; // its field `kind`
+  const lines = (await cluster.cli('log', 'consume', '--format=json', 'private')).trim().split('\n');
+  const { value, value_hex: hex } = lines.map((line) => JSON.parse(line)).findLast(({ key }) => key === `live/${channel}`);
+  const record = value ?? Buffer.from(hex, 'hex').toString('latin1');
+  return record.includes(PASS_NONE) ? record.split(user).length - 1 : undefined;
+}
+
 test('settings and browsers are the same on every node', async () => {
   const ann = await signUp('ann');
   const settings = () => ann.must('GET', '/api/me/notifications');
@@ -278,7 +287,7 @@ test('another node continues when the one that notifies dies', async () => {
   const stream = publishAnywhere(streamer.urls);
   try {
     await until('a request without an answer, and the rest', () => held.requests === 1 && done.messages.length === 1 && fan.mails().length === 1);
-    await sleep(500); // the node's next record
+    await until('a record with only that device', async () => await remainingRecipients('phoenix', 'phoenix_fan') === 1);
     const [sender] = logged('notifying', 'phoenix');
     await sender.kill();
     await until('the notification from another node', () => held.messages.length === 1);

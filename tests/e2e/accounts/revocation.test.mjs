@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { Chat } from '../lib/chat.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
+import { knownEverywhere } from '../lib/room.mjs';
 import { publish } from '../lib/stream.mjs';
 
 let cluster;
@@ -14,6 +15,7 @@ const live = async (name) => (await cluster.nodes[1].json('/api/streams')).strea
 
 test('a revoked token logs its user out on every node', async () => {
   const { owner } = await cluster.channel('alice');
+  await knownEverywhere(cluster, 'alice');
   const kept = (await cluster.admin('POST', '/api/admin/users/alice/tokens', {})).token;
   const clients = await Promise.all(cluster.nodes.map((n) => Chat.open(n.ws, { room: 'alice', token: owner.token })));
   const other = await Chat.open(cluster.nodes[1].ws, { room: 'alice', token: kept });

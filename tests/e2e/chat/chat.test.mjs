@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { Chat } from '../lib/chat.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
+import { knownEverywhere } from '../lib/room.mjs';
 
 const PER_NODE = 100;
 const ROOM = 'harbour';
@@ -11,6 +12,7 @@ let cluster, owner;
 before(async () => {
   cluster = await Cluster.start();
   ({ owner } = await cluster.channel(ROOM));
+  await knownEverywhere(cluster, ROOM);
 });
 after(() => cluster?.stop());
 
@@ -87,6 +89,7 @@ test('after a ban no node shows new messages of the banned user', async () => {
   await weir(0, '--unban', 'Loud');
   for (const r of readers) await r.wait((m) => m.type === 'unban' && m.user === 'loud');
   await weir(1, '--ban', 'loud', '--for', '10m', '--reason', 'one\ttwo');
+  for (const r of readers) await r.wait((m) => m.type === 'ban' && m.seconds === 600);
   const [row] = (await weir(2, '--bans', '--json')).trim().split('\n').map((line) => JSON.parse(line));
   assert.deepEqual([row.user, row.by, row.reason, row.until - row.time], ['loud', owner.name, 'one two', 600_000]);
   for (const [setting, seconds] of [['slow=5s', 5], ['Slow=off', 0]]) {

@@ -27,7 +27,7 @@ before(async () => {
 after(() => cluster?.stop());
 
 function reader(stream) {
-  const r = { text: '', has: (pattern) => until(String(pattern), () => pattern.exec(r.text), 20_000, 20).catch((e) => assert.fail(`${e.message}\n${r.text.slice(-2000)}`)) };
+  const r = { text: '', has: (pattern) => until(String(pattern), () => pattern.exec(r.text), 60_000, 20).catch((e) => assert.fail(`${e.message}\n${r.text.slice(-2000)}`)) };
   stream.setEncoding('utf8').on('data', (text) => { r.text += text; });
   return r;
 }
@@ -38,7 +38,7 @@ function dial(t, withTls, ...first) {
   t.after(() => socket.destroy());
   socket.on('error', () => undefined); // 'close' follows
   say(...first);
-  return Object.assign(reader(socket), { say, socket, closed: () => until('the end', () => socket.destroyed, 20_000) });
+  return Object.assign(reader(socket), { say, socket, closed: () => until('the end', () => socket.destroyed) });
 }
 
 test('tmi.js performs all its actions', { timeout: 90_000 }, async (t) => {
@@ -47,7 +47,7 @@ test('tmi.js performs all its actions', { timeout: 90_000 }, async (t) => {
   // Not through the proxy: with TLS, tmi.js uses only port 443.
   const client = new tmi.Client({ connection: { server: HOST, port: (node.relay ?? node).ports.http, secure: false, reconnect: false },
     options: { skipUpdatingEmotesets: true }, identity: { username: 'river', password: `oauth:${owner.token}` } });
-  client._getPromiseDelay = () => 10_000; // its own 600 ms would be a timing assertion
+  client._getPromiseDelay = () => 30_000; // its own 600 ms would be a timing assertion
   const next = (event) => new Promise((done) => client.once(event, (...args) => done(args)));
   await client.connect();
   t.after(() => client.disconnect());

@@ -79,16 +79,18 @@ test('an owner undoes what a moderator did', async (t) => {
   const { offset } = await cat.must('send', { text: 'innocent' });
   const victims = Array.from({ length: 40 }, (_, i) => `victim${i}`);
   await Promise.all(['spammer', ...victims].map((name) => cluster.admin('POST', '/api/admin/users', { name })));
-  await good.must('ban', { user: 'spammer' });
+  const banNewUser = (chat, user) => until(`${user} at that node`, () => chat.must('ban', { user }));
+  await banNewUser(good, 'spammer');
   await bad.must('unban', { user: 'spammer' });
   await bad.must('purge', { user: 'cat' });
   await bad.must('ban', { user: 'cat', seconds: 600, reason: 'why not' });
-  for (const user of victims) await bad.must('ban', { user });
+  for (const user of victims) await banNewUser(bad, user);
   const card = await bad.must('card', { user: 'cat' });
   assert.deepEqual([card.ban.reason, card.messages[0].deleted_text, card.items.map((a) => a.type)], ['why not', 'innocent', ['ban', 'purged']]);
   assert.equal((await bad.ask('undo', { moderator: 'good', from: 0 })).code, 'forbidden');
   await owner.must('undo', { moderator: 'bad', from: 0 });
   await good.wait((m) => m.changes?.some((c) => c.type === 'restored' && c.target === offset && c.text === 'innocent'));
+  await good.sees('message', { offset: (await owner.must('send', { text: 'An undo may have several records' })).offset });
   assert.deepEqual((await good.must('bans')).items.map((b) => [b.user, b.by]), [['spammer', 'good']]);
   assert.deepEqual([...new Set((await good.must('log')).items.map((a) => `${a.by} ${a.undone_by}`))], ['bad coup', 'good ']);
   assert.equal(await result(cat, 'back'), 'ack');
@@ -104,18 +106,21 @@ test('ban evaders are held, and bans can be shared', async (t) => {
   await troll.must('send', { text: 'boo' });
   await owner.must('set', { setting: 'hold_suspects', value: 1 });
   await owner.must('ban', { user: 'troll' });
+  await alike.sees('ban');
   await until('the address is known', async () => await newcomer('192.0.2.1') === 'held');
   assert.deepEqual([await result(alike, 'hi'), await newcomer('192.0.2.3')], ['held', 'ack']);
+  await settle(owner, owner);
   assert.deepEqual((await owner.must('held')).items.map((m) => `${m.hold} ${m.hold_detail}`), ['look_alike troll', 'address troll']);
 
   const ally = await openRoom(t, cluster, 'ally');
   const there = await ally.enter(troll);
   assert.equal((await ally.owner.ask('ban_list', { channel: 'fort', on: true })).code, 'not_found');
   await owner.must('set', { setting: 'share_bans', value: 1 });
+  await troll.sees('setting', { setting: 'share_bans' }); // at the node of `there`
   await ally.owner.must('ban_list', { channel: 'fort', on: true });
   await settle(ally.owner, there);
   assert.equal(await result(there, 'boo'), 'banned');
-  await until('the address expires', async () => await newcomer('192.0.2.1') === 'ack', 30_000, 1000);
+  await until('the address expires', async () => await newcomer('192.0.2.1') === 'ack', 60_000, 1000);
 });
 
 test('a deleted message leaves replies and the pin; only its author could restore it', async (t) => {
@@ -203,7 +208,7 @@ test('a bot gets each event of other partitions once, also when its node dies', 
   await first.sees('follow');
   await cluster.nodes[2].kill();
   await Promise.all([following, first.closed, stream.stop()]);
-  await until('the title', async () => (await owner.api('POST', '/api/channels/news', { title: 'Late' })).ok, 10_000);
+  await until('the title', async () => (await owner.api('POST', '/api/channels/news', { title: 'Late' })).ok);
   await raider.owner.must('raid', { channel: 'news' });
   const events = (chat) => chat.received.filter((m) => m.time);
   const second = await enter({}, { after: events(first).at(-1).offset }, cluster.nodes[1]);

@@ -96,7 +96,7 @@ export class Chat {
 
   /** The first message, past or future, that has these members. */
   sees(type, members = {}) {
-    return this.wait((m) => m.type === type && Object.entries(members).every(([name, value]) => isDeepStrictEqual(m[name], value)), 30_000);
+    return this.wait((m) => m.type === type && Object.entries(members).every(([name, value]) => isDeepStrictEqual(m[name], value)));
   }
 
   /** The room's events in order of arrival. */

@@ -1,8 +1,8 @@
 // Signed-up people with a browser's cookie, who can also chat and pay with the test provider.
 import { randomUUID } from 'node:crypto';
 import { Chat } from './chat.mjs';
-import { until } from './cluster.mjs';
 import { Person } from './people.mjs';
+import { knownEverywhere } from './room.mjs';
 
 export const PASSWORD = 'nine yellow ferries';
 export const OPEN_SITE = `accounts.signup = open
@@ -22,8 +22,7 @@ export class Member extends Person {
   static async streamer(cluster, name) {
     const member = await Member.join(cluster, name);
     await member.must('POST', '/api/channels', {});
-    for (const node of cluster.nodes)
-      await until('the channel', () => node.get(`/api/channels/${name}`));
+    await knownEverywhere(cluster, name);
     return member;
   }
 

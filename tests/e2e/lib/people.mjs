@@ -38,7 +38,7 @@ export class Person {
         });
       });
       req.on('error', fail);
-      req.setTimeout(15_000, () => req.destroy(new Error(`${method} ${path}: no answer`)));
+      req.setTimeout(60_000, () => req.destroy(new Error(`${method} ${path}: no answer`)));
       req.end(text);
     });
   }

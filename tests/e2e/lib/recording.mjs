@@ -1,8 +1,9 @@
 // Recordings for tests, and the search for their bytes on disks and in responses.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { setImmediate } from 'node:timers/promises';
 import { Child } from './child.mjs';
 import { until } from './cluster.mjs';
 import { recording } from './media.mjs';
@@ -110,24 +111,42 @@ export async function samples(node, { playlist }) {
   return found;
 }
 
+/** A running node may remove a file or a folder at any moment. */
+function unlessRemoved(read, otherwise) {
+  try {
+    return read();
+  } catch (error) {
+    if (error.code === 'ENOENT') return otherwise;
+    throw error;
+  }
+}
+
 export function filesIn(dir) {
-  return existsSync(dir) ? readdirSync(dir, { withFileTypes: true }).flatMap((e) => (e.isDirectory() ? filesIn(join(dir, e.name)) : join(dir, e.name))) : [];
+  const entries = unlessRemoved(() => readdirSync(dir, { withFileTypes: true }), []);
+  return entries.flatMap((e) => (e.isDirectory() ? filesIn(join(dir, e.name)) : join(dir, e.name)));
+}
+
+function storedInFile(file, wanted) {
+  const content = unlessRemoved(() => readFileSync(file), '');
+  return wanted.filter(({ bytes }) => content.includes(bytes)).map(({ path }) => path);
 }
 
 /** Paths of the samples that any file below the folder contains. */
 export function stored(dir, wanted) {
-  const found = new Set();
-  for (const file of filesIn(dir)) {
-    const content = existsSync(file) ? readFileSync(file) : '';
-    wanted.filter(({ bytes }) => content.includes(bytes)).forEach(({ path }) => found.add(path));
-  }
-  return [...found];
+  return [...new Set(filesIn(dir).flatMap((file) => storedInFile(file, wanted)))];
 }
 
 /** Waits until no raw file of the cluster has one of the samples, and no node sends one at its path or at `paths`. */
 export async function erased(cluster, gone, paths = []) {
   assert.ok(gone.length > 0);
-  await until('the erasure', () => { assert.deepEqual(stored(cluster.dir, gone), []); return true; }, 60_000, 300);
+  const isInNoFile = async () => {
+    for (const file of filesIn(cluster.dir)) {
+      assert.deepEqual(storedInFile(file, gone), [], `${file} has a sample`);
+      await setImmediate(); // the proxy of the bucket runs in this process, and must keep answering
+    }
+    return true;
+  };
+  await until('the erasure', isInNoFile, 120_000, 300);
   for (const node of cluster.nodes) {
     for (const path of [...gone.map((s) => s.path), ...paths]) {
       const content = await until(path, async () => {

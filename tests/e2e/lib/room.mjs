@@ -11,6 +11,11 @@ export async function account(cluster, name) {
   return { name, token, api };
 }
 
+/** Waits until every node knows a new channel. Before that, a node may refuse its room. */
+export async function knownEverywhere(cluster, name) {
+  for (const node of cluster.nodes) await until('the channel', () => node.get(`/api/channels/${name}`));
+}
+
 export async function openRoom(t, cluster, name) {
   let turn = 0;
   const enter = async (person = {}, options = {}, node = cluster.nodes[turn++ % cluster.nodes.length]) => {
@@ -21,7 +26,7 @@ export async function openRoom(t, cluster, name) {
   };
   const first = await account(cluster, name);
   await cluster.admin('POST', '/api/admin/channels', { name, owner: name });
-  for (const node of cluster.nodes) await until('the channel', () => node.get(`/api/channels/${name}`));
+  await knownEverywhere(cluster, name);
   const owner = await enter(first);
   await owner.must('log');
   await owner.must('color', { color: '' }); // both wait for the newest rules

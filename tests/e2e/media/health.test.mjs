@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { Child } from '../lib/child.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
+import { knownEverywhere } from '../lib/room.mjs';
 import { publish } from '../lib/stream.mjs';
 
 let cluster, good, rare, activity;
@@ -35,6 +36,7 @@ after(async () => {
 
 test('a channel that is not live has no figures; an unknown one is not found', async () => {
   await cluster.channel('carol');
+  await knownEverywhere(cluster, 'carol');
   const health = await ask('/api/channels/carol/health', cluster.nodes[1]);
   assert.deepEqual([health.live, health.video, health.advice], [false, null, []]);
   await assert.rejects(ask('/api/channels/nobody/health', cluster.nodes[1]), /404/);

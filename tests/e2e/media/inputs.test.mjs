@@ -73,8 +73,8 @@ describe('inputs', () => {
         assert.notEqual((await send(clip, `${n1.srt}?${query}`).ended).code, 0, query);
       }
       assert.equal((await health('wrong')).live, false);
-      await send(await makeClip(join(cluster.dir, 'mpeg2.ts'), ['-c:a', 'aac']), `${n1.srt}?${PASSPHRASE}&streamid=${key}`).ended;
-      assert.match(readFileSync(n1.log, 'utf8'), /The codec mpeg2video is not supported/);
+      await send(await makeClip(join(cluster.dir, 'mpeg2.ts'), ['-c:a', 'aac']), `${n1.srt}?${PASSPHRASE}&connect_timeout=30000&streamid=${key}`).ended;
+      await until('the reason', () => readFileSync(n1.log, 'utf8').includes('The codec mpeg2video is not supported'));
       assert.ok(!readFileSync(n1.log, 'utf8').includes(key));
     });
 
@@ -133,7 +133,7 @@ describe('inputs', () => {
     const start = (node) => Object.values(keys).forEach((key) => send(clip, `${node.rtmp}/${key}`));
     const both = (backed, held) => Promise.all([shows('backed', backed), shows('held', held)]);
     start(n3);
-    send(clip, `${n2.srt}?${PASSPHRASE}&streamid=${keys.backed},backup`);
+    send(clip, `${n2.srt}?${PASSPHRASE}&connect_timeout=30000&streamid=${keys.backed},backup`);
     const broadcasts = await both('primary', 'primary');
     await backupReady('backed');
     await n3.kill();

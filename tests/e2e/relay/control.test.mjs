@@ -174,7 +174,8 @@ test('whatever is removed leaves the caches', async () => {
     to_ms: 5500,
   });
   const portrait = '/api/users/river/picture';
-  await river.owner.api('PUT', '/api/me/picture', picture(1));
+  const face = picture(1);
+  await until('a picture', async () => (await river.owner.api('PUT', '/api/me/picture', face)).ok);
 
   /** These answers are kept for minutes or a year, so only a purge removes them in time. */
   async function disappears(path, remove) {

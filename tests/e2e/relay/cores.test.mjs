@@ -94,6 +94,7 @@ before(async () => {
   const options = { plain: reason, direct: reason, https: true };
   cluster = await Cluster.start(`${config}\n${UNCHECKED}`, undefined, 1, options);
   [node] = cluster.nodes;
+  await until("the node's processes", () => logged(node, 'relay_process_serving') === 2);
   temporary = join(cluster.dir, 't');
   mkdirSync(temporary);
   relay = await Relay.create(cluster, { processes: 2, https: true });
@@ -115,13 +116,14 @@ test('a machine fetches an object once', async () => {
   const fetches = (to) => relay.metric(`weir_relay_fetches_total{to="${to}"}`);
   const files = readdirSync(join(top, 'clients/web/dist/assets'));
   // A process of a busy machine may find its sibling silent, so each try has a new object.
-  await until('one fetch for both processes', async () => {
+  const fetchesOnce = async () => {
     const before = [await fetches('node'), await fetches('sibling')];
     const path = `/assets/${files.pop()}`;
     const answers = await Promise.all(Array.from({ length: 8 }, () => request(relay, path)));
     assert.ok(answers.every(({ status }) => status === 200));
     return (await fetches('node')) === before[0] + 1 && (await fetches('sibling')) > before[1];
-  });
+  };
+  await until('one fetch for both processes', fetchesOnce, 60_000, 1000);
 });
 
 test("a node's processes serve its chat, and pass on its own paths", async () => {
@@ -129,7 +131,7 @@ test("a node's processes serve its chat, and pass on its own paths", async () =>
   const open = (url, options) => until('chat', () => Chat.open(url, { room: name, ...options }));
   const writer = await open(node.wss, { token: owner.token, tls: { rejectUnauthorized: false } });
   const reader = await open(relay.ws);
-  await writer.send('hello');
+  await writer.must('send', { text: 'hello' });
   await reader.wait((message) => message.text === 'hello');
   for (const chat of [writer, reader]) chat.socket.close();
   const irc = openIrc(ircPort, owner.token);
@@ -241,7 +243,7 @@ test('a relay gets its certificate from an authority, and keeps it', async () =>
   try {
     rented.start({ more });
     await until('an untrusted authority', () => logged(rented, 'acme_failed'), ACME_LIMIT_MS);
-    assert.equal(await rented.metric('weir_relay_acme_failing'), 1);
+    await until('its metric', async () => (await rented.metric('weir_relay_acme_failing')) === 1);
     for (const outcome of ['new', 'present']) {
       await rented.kill('SIGTERM');
       assert.deepEqual(rented.ended, { code: 0, signal: null });

@@ -104,6 +104,16 @@ static void replica_with_an_empty_disk__rejoins_and_regains_acknowledged_records
     assert_int_equal(rejoins->value, before + 3);
 }
 
+static bool one_is_recovering(struct cluster *cl)
+{
+    for (uint32_t id = 1; id <= CLUSTER_NODES; id++) {
+        if (cl->nodes[id].group != NULL && group_recovering(cl->nodes[id].group)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void replica_with_an_empty_disk__does_not_vote(void **state)
 {
     (void)state;
@@ -116,6 +126,7 @@ static void replica_with_an_empty_disk__does_not_vote(void **state)
     cluster_propose_many(&c, 50, 10, 100);
     cluster_stop(&c, leader);
     assert_int_equal(cluster_start(&c, victim, &err), 0);
+    assert_true(cluster_run_until(&c, one_is_recovering));
     /* The third may lack entries that the leader and the victim's earlier run acknowledged. */
     assert_true(cluster_run_until(&c, some_time_has_passed));
     assert_int_equal(cluster_leader(&c), 0);
