@@ -13,7 +13,8 @@ import { ffmpegInput } from '../lib/names.mjs';
 const PASSPHRASE = 'passphrase=0123456789abcdef';
 let cluster, n1, n2, n3, clip;
 
-const health = (name) => cluster.admin('GET', `/api/channels/${name}/health`);
+/** It is 503 while the node that receives the stream is slow. */
+const health = (name) => until(`the health of ${name}`, () => cluster.admin('GET', `/api/channels/${name}/health`));
 const ends = (name) => until(`the end of ${name}`, async () => !(await health(name)).live);
 const backupReady = (name) => until(`the backup of ${name}`, async () => (await health(name)).backup_ready);
 const srtPid = (node) => Number([...readFileSync(node.log, 'utf8').matchAll(/srt_listening.* pid=(\d+)/g)].at(-1)[1]);
