@@ -33,10 +33,10 @@ test('at a node the distance is the least one, also with late parts', () => {
 
 test("a relay begins with the playlist's hold-back, and regular parts lower it", () => {
   const { holdBack, play } = player(true);
-  const byAPicture = (i) => (i % 2) / 30;
+  const paced = (i) => (i % 2) * 0.07;
   assert.equal(holdBack.target, MOST);
-  assert.equal(play(9, byAPicture), MOST);
-  assert.equal(play(1, byAPicture), LEAST);
+  assert.equal(play(9, paced), MOST);
+  assert.equal(play(1, paced), LEAST);
 });
 
 test('a lossy line keeps the hold-back until it has been regular for a minute', () => {
@@ -51,7 +51,7 @@ test('delays that the buffer still hides raise the distance, but a single one do
   const once = (delay) => (i) => (i === 0 ? delay : 0);
   play(20, regular);
   assert.equal(play(5, once(0.3)), LEAST);
-  assert.equal(play(5, once(0.1)), 1.15);
+  assert.equal(play(5, once(0.14)), 1.17);
   assert.deepEqual(rates(holdBack, [-0.3, -0.1]), [0.95, 1]);
 });
 

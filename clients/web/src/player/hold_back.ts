@@ -7,8 +7,8 @@
 const LEAST_PARTS = 1.7;
 const TRIAL = 10; // a relay's line is unknown until it has delivered this much video
 const MEMORY = 60;
-const REGULAR = 0.05; // a part ends with a whole picture, so it can be this late on any line
-const DELAY_FACTOR = 6;
+const REGULAR = 0.1; // the encoder's pacing alone makes parts up to 0.07 late
+const DELAY_FACTOR = 8;
 const ON_TIME = 0.04;
 const TOO_CLOSE = 0.2;
 const CATCH_UP_RATE = 1.1;
