@@ -44,38 +44,12 @@ async function signUp(page, name) {
   await page.getByLabel('Name').fill(name);
   await page.getByLabel('Password').fill(PASSWORD);
   await page.getByRole('button', { name: 'Sign up' }).click();
+  const problem = page.locator('.quay [role=alert]');
+  await problem.or(page.getByRole('searchbox')).waitFor();
+  assert.deepEqual(await problem.allTextContents(), []);
 }
 
 const frames = async (page) => (await playerState(page)).frames;
-
-test('a viewer finds a channel, watches, signs up, follows and chats while a node is killed', async (t) => {
-  const page = await open(t);
-  await page.goto(front);
-  await page.getByRole('searchbox').fill('lant');
-  await page.getByRole('link', { name: 'Lantern Tides category' }).click();
-  await page.getByRole('heading', { name: 'Lantern Tides' }).waitFor();
-  await page.getByRole('link', { name: CHANNELS[0].title }).click();
-  await until('the picture', () => frames(page));
-  await page.getByRole('button', { name: 'Follow' }).click(); // needs a log-in, which leads back
-  await page.getByRole('link', { name: 'Create an account' }).click();
-  const issued = page.waitForResponse((r) => r.url().endsWith('/api/me/pass') && r.ok());
-  await signUp(page, 'vera');
-  await page.waitForURL('**/mara');
-  await page.getByRole('button', { name: 'Following' }).waitFor();
-  await issued; // the log-in at other nodes
-  for (const node of cluster.nodes) await until('the follower', async () => (await node.json('/api/channels/mara')).followers);
-  const victim = cluster.nodes[2];
-  await victim.kill();
-  await page.getByLabel('Message', { exact: true }).fill('still here');
-  await page.keyboard.press('Enter');
-  await page.locator('.message', { hasText: 'still here' }).waitFor();
-  const seen = await frames(page);
-  await until('the picture goes on', async () => (await frames(page)) > seen + 20);
-  await page.reload();
-  await page.getByRole('button', { name: 'Following' }).waitFor();
-  victim.start();
-  await cluster.settled();
-});
 
 test('a streamer signs up, goes live, changes the title and appoints a moderator, who bans somebody', async (t) => {
   const page = await open(t);
@@ -179,4 +153,34 @@ test('Firefox: home, a channel, its picture and its chat', async (t) => {
   await page.$eval('a[href="/layla"]', (link) => link.click());
   await until('the picture', () => page.evaluate(() => document.querySelector('video')?.currentTime > 1));
   await page.waitForSelector('.chat-status.joined');
+});
+
+// It is the last test: while leaders move back to the node, a sign-up may get no certain answer.
+test('a viewer finds a channel, watches, signs up, follows and chats while a node is killed', async (t) => {
+  const page = await open(t);
+  await page.goto(front);
+  await page.getByRole('searchbox').fill('lant');
+  await page.getByRole('link', { name: 'Lantern Tides category' }).click();
+  await page.getByRole('heading', { name: 'Lantern Tides' }).waitFor();
+  await page.getByRole('link', { name: CHANNELS[0].title }).click();
+  await until('the picture', () => frames(page));
+  await page.getByRole('button', { name: 'Follow' }).click(); // needs a log-in, which leads back
+  await page.getByRole('link', { name: 'Create an account' }).click();
+  const issued = page.waitForResponse((r) => r.url().endsWith('/api/me/pass') && r.ok());
+  await signUp(page, 'vera');
+  await page.waitForURL('**/mara');
+  await page.getByRole('button', { name: 'Following' }).waitFor();
+  await issued; // the log-in at other nodes
+  for (const node of cluster.nodes) await until('the follower', async () => (await node.json('/api/channels/mara')).followers);
+  const victim = cluster.nodes[2];
+  await victim.kill();
+  await page.getByLabel('Message', { exact: true }).fill('still here');
+  await page.keyboard.press('Enter');
+  await page.locator('.message', { hasText: 'still here' }).waitFor();
+  const seen = await frames(page);
+  await until('the picture goes on', async () => (await frames(page)) > seen + 20);
+  await page.reload();
+  await page.getByRole('button', { name: 'Following' }).waitFor();
+  victim.start();
+  await cluster.settled();
 });
