@@ -47,7 +47,7 @@ groups:
         expr: max by (job, relay) (weir_relays_up) == 0
         for: 2m
         labels: {severity: warning}
-        annotations: {summary: "No node has a link to this relay."}
+        annotations: {summary: "This relay has no link to a node, or is unreachable."}
       - alert: WeirHomesShort
         expr: max by (job) (weir_homes_short) > 0
         for: 15m

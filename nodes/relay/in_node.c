@@ -8,6 +8,7 @@
 #include "nodes/common/homes/forward.h"
 #include "nodes/common/relays/relays.h"
 #include "nodes/relay/cache/cache.h"
+#include "nodes/relay/cores/child.h"
 #include "nodes/upstream/confirmation.h"
 #include "nodes/upstream/to_homes.h"
 
@@ -126,6 +127,7 @@ static bool open_parts(struct in_node *in)
                                           .forwarder = in->forwarder,
                                           .bytes_max = (size_t)node->config->relay_cache_mib << 20,
                                           .waiting_max = CACHE_WAITING_MAX,
+                                          .positions = child_positions(),
                                           .has_login = has_login};
     in->cache = cache_new(&options);
     if (in->outbounds == NULL || in->forwarder == NULL || in->cache == NULL) {

@@ -12,6 +12,7 @@ static void on_tick(struct env_timer *timer)
     conns_check(r);
     purges_tend(r);
     if (r->n > 0) {
+        reach_check_due(r);
         presence_poll(r);
         presence_update(r);
         home_urls_update(r);
@@ -40,6 +41,7 @@ int relays_start(struct node *node, struct node_relays **ret_relays, struct erro
     r->round_began_us = CONFIRMATION_NEVER;
     list_init(&r->listeners);
     list_init(&r->conns);
+    list_init(&r->checks);
     home_urls_start(r);
     int rc = confirmation_init(&r->confirmation, node->env, rounds_request, r);
     int purges_rc = purges_start(r, err);
@@ -75,6 +77,7 @@ void relays_stop(struct node_relays *r)
     confirmation_close(&r->confirmation);
     rounds_stop(r);
     purges_stop(r);
+    reach_stop(r);
     presence_stop(r);
     home_urls_stop(r);
     env_timer_close(&r->tick);

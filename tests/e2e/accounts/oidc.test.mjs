@@ -1,12 +1,12 @@
 // Log-in with an OpenID provider, in a browser.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { launch } from '../lib/browser.mjs';
+import { launch, openTab } from '../lib/browser.mjs';
 import { Cluster, freePorts, until } from '../lib/cluster.mjs';
 import { counted } from '../lib/metrics.mjs';
 import { Person, signUpReady } from '../lib/people.mjs';
 import { openProvider } from '../lib/provider.mjs';
-import { Relay } from '../lib/relay.mjs';
+import { Relay, UNCHECKED } from '../lib/relay.mjs';
 
 let cluster, provider, browser, port;
 const client = { client_id: 'weir', client_secret: 'a secret: with / and +' };
@@ -14,7 +14,7 @@ const client = { client_id: 'weir', client_secret: 'a secret: with / and +' };
 before(async () => {
   [port] = await freePorts(1);
   cluster = await Cluster.start(['accounts.signup = provider', `oidc.issuer = http://127.0.0.1:${port}`, 'oidc.client = weir',
-    `oidc.secret = ${client.client_secret}`, 'oidc.name = Example'].join('\n'));
+    `oidc.secret = ${client.client_secret}`, 'oidc.name = Example', UNCHECKED].join('\n'));
   provider = await openProvider(port, { ...client, redirect_uris: cluster.nodes.map((n) => `${n.https}/api/oidc/return`) });
   browser = await launch();
   await signUpReady(cluster);
@@ -25,11 +25,7 @@ after(async () => {
   await cluster?.stop();
 });
 
-const open = async () => {
-  const context = await browser.newContext();
-  context.setDefaultTimeout(10_000);
-  return context;
-};
+const open = () => browser.newContext();
 
 /** At the provider: says who it is, and agrees. */
 async function logInAs(page, name) {
@@ -87,7 +83,7 @@ test('an account with a password connects, and then logs in with the provider', 
   await page.getByLabel('Name').fill('bob');
   await page.getByLabel('Password').fill('correct horse');
   await page.getByRole('button', { name: 'Log in' }).click();
-  await page.getByRole('tab', { name: 'Security' }).click();
+  await openTab(page, 'Security');
   await page.getByRole('button', { name: 'Connect with Example' }).click();
   await page.locator('[name=login]').fill('robert');
   await page.locator('[name=password]').fill('any');
@@ -100,7 +96,7 @@ test('an account with a password connects, and then logs in with the provider', 
   await again.goto(`${node.https}/login`);
   await logInAs(again, 'robert');
   await again.locator('.panel').getByText('bob', { exact: true }).waitFor();
-  await again.getByRole('tab', { name: 'Security' }).click();
+  await openTab(again, 'Security');
   await again.getByRole('button', { name: 'Disconnect from Example' }).click();
   await again.getByRole('button', { name: 'Connect with Example' }).waitFor();
   await other.close();
@@ -122,7 +118,7 @@ test('while the provider is down, the page says so', async () => {
   const [, , node] = cluster.nodes;
   await node.kill();
   node.start();
-  await until('the node', () => node.healthy());
+  await cluster.settled();
   const context = await open();
   const page = await context.newPage();
   await page.goto(`${node.https}/login`);

@@ -10,7 +10,7 @@
 
 uv_loop_t loop;
 uint64_t clock_ms;
-bool is_confirmed, ticks_run, is_from_relay;
+bool is_confirmed, ticks_run, is_from_relay, is_at_sibling;
 unsigned n_hop_failures, n_exemptions, n_asked;
 struct asked asked[ASKED_MAX];
 bool are_hops_homes;
@@ -24,7 +24,8 @@ static struct http_client *upstream_client, *viewer_client;
 static struct upstream_listener *listener;
 static struct outbounds *outbounds;
 static struct forwarder *forwarder;
-static struct cache *cache;
+static struct cache *cache, *sibling;
+static struct positions positions;
 static struct viewer *viewers[VIEWERS_MAX];
 
 /* --- Time --- */
@@ -50,16 +51,29 @@ void __wrap_env_timer_start(struct env_timer *timer, uint64_t delay_us, env_time
 
 /* --- nodes/upstream: the first hop until it fails, then the second --- */
 
-int upstream_choose(struct upstream *u, const char *key, struct upstream_hop *ret_hop)
+static int make_hop(unsigned number, const char *key, struct upstream_hop *ret_hop)
 {
-    (void)u;
-    *ret_hop = (struct upstream_hop){.id = chosen_hop,
+    *ret_hop = (struct upstream_hop){.id = number,
                                      .client = upstream_client,
-                                     .at = {.host = "127.0.0.1", .port = hop_ports[chosen_hop]}};
+                                     .at = {.host = "127.0.0.1", .port = hop_ports[number]}};
     (void)snprintf(ret_hop->headers, sizeof(ret_hop->headers), "X-Key: %s\r\nX-Weir-Relay: own\r\n",
                    key != NULL ? key : "node");
     ret_hop->is_home = are_hops_homes;
     return 0;
+}
+
+int upstream_choose(struct upstream *u, const char *key, struct upstream_hop *ret_hop)
+{
+    (void)u;
+    return make_hop(chosen_hop, key, ret_hop);
+}
+
+int upstream_choose_other_node(struct upstream *u, const char *key,
+                               const struct upstream_hop *tried, unsigned n,
+                               struct upstream_hop *ret_hop)
+{
+    (void)u;
+    return n == 1 && tried[0].id == 0 ? make_hop(1, key, ret_hop) : WEIR_EUNAVAILABLE;
 }
 
 struct http_call_options upstream_request(const struct upstream_hop *hop, const char *path,
@@ -96,7 +110,7 @@ void upstream_listen(struct upstream *u, struct upstream_listener *l)
 
 void upstream_unlisten(struct upstream_listener *l)
 {
-    assert_ptr_equal(l, listener);
+    assert_true(listener == NULL || l == listener);
     listener = NULL;
 }
 
@@ -327,7 +341,7 @@ static void on_relay_request(void *data, struct http_exchange *ex)
     (void)data;
     n_handled++;
     if (http_method_is_safe(http_method(ex)) && cache_key_of(ex, &key)) {
-        cache_serve(cache, ex, &key, is_from_relay);
+        cache_serve(is_at_sibling ? sibling : cache, ex, &key, is_from_relay);
     } else {
         forward(forwarder, ex);
     }
@@ -364,7 +378,8 @@ static int setup(enum forward_scope scope, size_t cache_bytes, const struct forw
     static const struct http_client_limits limits = {VIEWERS_MAX, 1, 1};
     clock_ms = 1000;
     is_confirmed = true;
-    ticks_run = is_from_relay = false;
+    ticks_run = is_from_relay = is_at_sibling = false;
+    memset(&positions, 0, sizeof(positions));
     n_hop_failures = n_exemptions = n_asked = chosen_hop = 0;
     memset(asked, 0, sizeof(asked));
     are_hops_homes = false;
@@ -386,12 +401,15 @@ static int setup(enum forward_scope scope, size_t cache_bytes, const struct forw
     }
     outbounds = outbounds_new(env, NULL);
     forwarder = forwarder_new(NULL, outbounds, scope, places);
-    cache = cache_new(&(struct cache_options){.env = env,
-                                              .outbounds = outbounds,
-                                              .forwarder = forwarder,
-                                              .bytes_max = cache_bytes,
-                                              .waiting_max = WAITING_BYTES,
-                                              .has_login = has_login});
+    const struct cache_options options = {.env = env,
+                                          .positions = &positions,
+                                          .outbounds = outbounds,
+                                          .forwarder = forwarder,
+                                          .bytes_max = cache_bytes,
+                                          .waiting_max = WAITING_BYTES,
+                                          .has_login = has_login};
+    sibling = cache_new(&options);
+    cache = cache_new(&options); /* the last listener gets the purges */
     return 0;
 }
 
@@ -430,6 +448,7 @@ int hops_teardown(void **state)
     (void)state;
     http_server_drain(relay);
     cache_free(cache);
+    cache_free(sibling);
     forwarder_free(forwarder);
     outbounds_free(outbounds);
     assert_int_equal(gauge("weir_relay_cache_bytes"), 0);
