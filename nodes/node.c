@@ -20,6 +20,7 @@
 #include "nodes/broker/broker_thread.h"
 #include "nodes/check.h"
 #include "nodes/common/endpoint.h"
+#include "nodes/common/homes/forward.h"
 #include "nodes/common/keyring.h"
 #include "nodes/common/relays/relays.h"
 #include "nodes/data_dir.h"
@@ -182,6 +183,9 @@ static int http_start(struct process *p, struct error *err)
     if (rv == 0 && p->node.sockets != NULL) {
         rv =
             serve(p, "listen.internal", p->node.sockets, &listen->internal, &p->node.internal, err);
+    }
+    if (rv == 0 && p->node.internal != NULL) {
+        http_server_set_filter(p->node.internal, home_filter_internal, &p->node);
     }
     /* Routes come last: node_routes must know whether there is an internal server. */
     if (rv == 0) {

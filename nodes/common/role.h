@@ -77,8 +77,8 @@ struct role {
 extern const struct role role_ingest, role_transcode, role_edge, role_chat, role_api;
 
 /* Adds routes. With TLS, only the internal server has /internal/, both servers have /api/admin/
- * and the lists that commands show, and the public one has the rest. Without TLS, one server has
- * them all. */
+ * and the lists that commands show, and the public one has the rest; forwarded requests find all
+ * on the internal one. Without TLS, one server has them all. */
 int node_routes(const struct node *node, const struct http_route *routes, unsigned n,
                 struct error *err);
 

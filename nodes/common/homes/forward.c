@@ -1,5 +1,6 @@
 #include "nodes/common/homes/forward.h"
 
+#include <fnmatch.h>
 #include <string.h>
 
 #include "base/metrics.h"
@@ -18,6 +19,30 @@ bool home_is_forwarded(const struct node *node, const struct http_exchange *ex)
 {
     return node_is_from_relay(node, ex) &&
            upstream_token_names_node(http_header(ex, UPSTREAM_TOKEN_HEADER));
+}
+
+/* Commands send all their requests to the internal server, and nodes probe it without a token. */
+static bool is_for_cluster(const char *path)
+{
+    static const char *const patterns[] = {"/internal/*",   "/api/admin/*",
+                                           "/api/channels", "/api/channels/*/broadcasts",
+                                           "/healthz",      "/readyz"};
+    for (size_t i = 0; i < sizeof(patterns) / sizeof(patterns[0]); i++) {
+        if (fnmatch(patterns[i], path, 0) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool home_filter_internal(void *node, struct http_exchange *ex)
+{
+    if (is_for_cluster(http_path(ex)) || home_is_forwarded(node, ex)) {
+        return true;
+    }
+    http_respond_json(ex, 404,
+                      "{\"error\":\"not_found\",\"message\":\"nothing is served at this path\"}");
+    return false;
 }
 
 void home_refuse_misdirected(struct http_exchange *ex)

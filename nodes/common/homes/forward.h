@@ -18,6 +18,8 @@ bool home_forward(const struct node *node, struct http_exchange *ex, uint32_t pa
 
 /* True for a request that another node has forwarded, or has made through its `to_homes`. */
 bool home_is_forwarded(const struct node *node, const struct http_exchange *ex);
+/* The filter of `node->internal`. Only other nodes get its routes for viewers. */
+bool home_filter_internal(void *node, struct http_exchange *ex);
 /* Answers with HOME_MISDIRECTED. */
 void home_refuse_misdirected(struct http_exchange *ex);
 
