@@ -7,6 +7,7 @@
 #include "base/fault.h"
 #include "base/logging.h"
 #include "nodes/common/condition.h"
+#include "nodes/common/homes/media.h"
 #include "nodes/common/relays/relays.h"
 #include "nodes/common/store_routes.h"
 #include "nodes/copies/copies.h"
@@ -226,9 +227,14 @@ static int store_cluster_start(struct services *s, const struct step *step, stru
     struct node *node = s->node;
     (void)step;
     int rc = store_routes_add(node, err);
-    return rc != 0 ? rc
-                   : store_cluster_new(node->env, node->store, node->http_client, node->config,
-                                       &node->store_cluster, err);
+    if (rc == 0) {
+        rc = store_cluster_new(node->env, node->store, node->http_client, node->config,
+                               &node->store_cluster, err);
+    }
+    if (rc == 0) {
+        home_media_follow(node);
+    }
+    return rc;
 }
 
 static void store_cluster_stop(struct services *s, const struct step *step)

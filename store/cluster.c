@@ -51,7 +51,9 @@ void store_candidates_add(struct store_candidates *list, unsigned peer)
             return;
         }
     }
-    list->peer[list->n++] = (uint8_t)peer;
+    if (list->n < CONFIG_NODES_MAX) {
+        list->peer[list->n++] = (uint16_t)peer;
+    }
 }
 
 /* Places in the configuration's list are stable: new nodes come after the known ones. */
@@ -142,7 +144,7 @@ struct replicate {
     struct env_defer defer;
     struct store_candidates candidates;
     struct attempt attempts[CONFIG_NODES_MAX]; /* by candidate */
-    unsigned n_stored;
+    unsigned n_stored, n_wanted;
     bool local_running; /* its callback is still to come */
     bool finished;      /* answered; waits only for the local put */
     bool decided;       /* the answer is scheduled */
@@ -153,6 +155,7 @@ struct replicate {
     store_replicate_cb cb;
     void *data;
     char object[STORE_OBJECT_NAME_MAX + 1];
+    char channel[CONFIG_NAME_MAX]; /* "": the cluster is not divided */
 };
 
 static void replicate_free(struct replicate *r)
@@ -227,11 +230,11 @@ static bool replicate_start_next(struct replicate *r);
 /* Called after an attempt ends: finishes, or starts another candidate. */
 static void replicate_check(struct replicate *r)
 {
-    if (r->n_stored >= r->cluster->copies) {
+    if (r->n_stored >= r->n_wanted) {
         replicate_finish_later(r, 0);
         return;
     }
-    while (r->n_stored + replicate_running(r) < r->cluster->copies) {
+    while (r->n_stored + replicate_running(r) < r->n_wanted) {
         if (!replicate_start_next(r)) {
             break;
         }
@@ -295,8 +298,8 @@ static int attempt_start(struct replicate *r, struct attempt *a)
         return rc;
     }
     char path[STORE_PATH_BYTES];
-    (void)snprintf(path, sizeof(path), "/internal/store/%s?position=%" PRIu64, r->object,
-                   r->position);
+    (void)snprintf(path, sizeof(path), "/internal/store/%s?position=%" PRIu64 "%s%s", r->object,
+                   r->position, r->channel[0] != '\0' ? "&channel=" : "", r->channel);
     return store_call_peer(c, a->peer, "PUT", path, r->bytes, STORE_ERROR_BODY_MAX, remote_put_done,
                            a, &a->call);
 }
@@ -336,6 +339,7 @@ static void replicate_candidates(struct replicate *r)
     struct store_cluster *c = r->cluster;
     uint32_t first = crc32c(0, r->object, strlen(r->object));
     store_follow_nodes(c);
+    r->n_wanted = c->copies;
     unsigned n_others = c->n_peers - 1;
     for (unsigned suspect = 0; suspect < 2; suspect++) {
         if (store_peer_suspect(c, 0) == (suspect == 1)) {
@@ -353,6 +357,13 @@ static void replicate_candidates(struct replicate *r)
 
 int store_replicate(struct store_cluster *c, const char *object, uint64_t position,
                     struct http_body *bytes, store_replicate_cb cb, void *data, struct error *err)
+{
+    return store_replicate_of(c, NULL, object, position, bytes, cb, data, err);
+}
+
+int store_replicate_of(struct store_cluster *c, const char *channel, const char *object,
+                       uint64_t position, struct http_body *bytes, store_replicate_cb cb,
+                       void *data, struct error *err)
 {
     if (c->closing) {
         return error_set(err, WEIR_ECLOSED, "store: closing");
@@ -380,7 +391,12 @@ int store_replicate(struct store_cluster *c, const char *object, uint64_t positi
     memcpy(r->object, object, strlen(object) + 1);
     list_push_back(&c->replicates, &r->link);
     c->n_replicates++;
-    replicate_candidates(r);
+    if (channel != NULL && store_is_divided(c)) {
+        (void)snprintf(r->channel, sizeof(r->channel), "%s", channel);
+        r->n_wanted = store_homes_for_put(c, channel, object, &r->candidates);
+    } else {
+        replicate_candidates(r);
+    }
     env_timer_start(&r->hedge, HEDGE_US, replicate_hedge);
     replicate_check(r);
     return 0;

@@ -5,10 +5,11 @@
 #include "base/map.h"
 #include "base/metrics.h"
 #include "config/config.h"
-#include "store/store.h"
+#include "store/homes.h"
 
 #define STORE_ERROR_BODY_MAX 1024
 #define STORE_PATH_BYTES     256
+#define STORE_PEERS_MAX      (CONFIG_NODES_MAX + 4096)
 
 struct store_peer {
     const struct config_node *node; /* NULL: this node */
@@ -18,7 +19,7 @@ struct store_peer {
 /* Peers in the order in which they are tried. */
 struct store_candidates {
     unsigned n, next;
-    uint8_t peer[CONFIG_NODES_MAX];
+    uint16_t peer[CONFIG_NODES_MAX];
 };
 
 struct store_cluster {
@@ -27,8 +28,11 @@ struct store_cluster {
     struct http_client *http;
     unsigned copies;             /* nodes for each object */
     const struct config *config; /* its list of nodes changes */
-    unsigned n_peers;
-    struct store_peer peers[CONFIG_NODES_MAX]; /* [0] is this node */
+    struct store_homes homes;
+    /* [0] is this node, and the members follow. The front nodes that were asked in a divided
+     * cluster begin at CONFIG_NODES_MAX. */
+    unsigned n_peers, n_fronts;
+    struct store_peer peers[STORE_PEERS_MAX];
     const char *self_name;
     struct list replicates;
     unsigned n_replicates;
@@ -47,12 +51,24 @@ bool store_peer_is_eligible(const struct store_cluster *c, unsigned peer,
                             enum config_standing worst);
 /* Applies changes of the configuration's list. */
 void store_follow_nodes(struct store_cluster *c);
-/* Adds a peer once. */
+/* Adds a peer once, if there is room. */
 void store_candidates_add(struct store_candidates *list, unsigned peer);
 int store_call_peer(struct store_cluster *c, unsigned peer, const char *method, const char *path,
                     struct http_body *body, size_t response_max, http_call_cb cb, void *data,
                     struct http_call **ret_call);
 /* Completes all fetches with WEIR_ECLOSED. */
 void store_fetch_close(struct store_cluster *c);
+
+/* --- homes.c --- */
+
+bool store_is_divided(const struct store_cluster *c);
+/* The rest is only for a divided cluster. */
+bool store_peer_is_down(const struct store_cluster *c, unsigned peer);
+bool store_is_home(const struct store_cluster *c, const char *channel);
+/* Returns how many of them must store it. */
+unsigned store_homes_for_put(struct store_cluster *c, const char *channel, const char *object,
+                             struct store_candidates *ret);
+void store_homes_for_get(struct store_cluster *c, const char *channel,
+                         const struct store_range *range, struct store_candidates *ret);
 
 #endif

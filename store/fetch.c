@@ -32,6 +32,8 @@ struct fetch {
     bool own_missing; /* and does not */
     bool own_damaged; /* it has other bytes there */
     bool has_crc, quiet;
+    bool is_exact;      /* quiet, in a divided cluster */
+    bool is_unanswered; /* by a node that is up */
     uint32_t crc32c;
     char object[STORE_OBJECT_NAME_MAX + 1];
 };
@@ -193,6 +195,9 @@ static void remote_get_done(void *data, int status, struct http_body *body)
     if (status < 0) {
         store_peer_failed(f->cluster, f->peer, "get", status);
     }
+    if (f->is_exact && (status < 0 || status == 503) && !store_peer_is_down(f->cluster, f->peer)) {
+        f->is_unanswered = true;
+    }
     bool found = status == 200 || status == 206;
     fetch_answered(f, found ? 0 : WEIR_ENOTFOUND, body);
 }
@@ -206,8 +211,8 @@ static int fetch_from_peer(struct fetch *f)
         return rc;
     }
     char path[STORE_PATH_BYTES];
-    (void)snprintf(path, sizeof(path), "/internal/store/%s?position=%" PRIu64 "&size=%" PRIu64,
-                   f->object, f->position, f->size);
+    (void)snprintf(path, sizeof(path), "/internal/store/%s?position=%" PRIu64 "&size=%" PRIu64 "%s",
+                   f->object, f->position, f->size, f->is_exact ? "&disk=1" : "");
     metric_add(c->remote_gets, 1);
     return store_call_peer(c, f->peer, "GET", path, NULL, f->size + STORE_ERROR_BODY_MAX,
                            remote_get_done, f, &f->call);
@@ -230,8 +235,10 @@ static void fetch_next(struct fetch *f)
             return;
         }
         f->status = rc;
+        f->is_unanswered = f->is_exact;
     }
-    fetch_finish_later(f, f->status == WEIR_ECORRUPT ? WEIR_ECORRUPT : WEIR_ENOTFOUND, NULL);
+    int status = f->status == WEIR_ECORRUPT ? WEIR_ECORRUPT : WEIR_ENOTFOUND;
+    fetch_finish_later(f, f->is_unanswered ? WEIR_EUNAVAILABLE : status, NULL);
 }
 
 static bool listed(const struct store_cluster *c, const struct store_range *range, unsigned peer)
@@ -283,7 +290,8 @@ static struct fetch *fetch_find(struct store_cluster *c, const struct store_rang
     return NULL;
 }
 
-static struct fetch *fetch_new(struct store_cluster *c, const struct store_range *range)
+static struct fetch *fetch_new(struct store_cluster *c, const char *channel,
+                               const struct store_range *range)
 {
     struct fetch *f = calloc(1, sizeof(*f));
     if (f == NULL) {
@@ -300,7 +308,14 @@ static struct fetch *fetch_new(struct store_cluster *c, const struct store_range
     f->own_named = listed(c, range, 0);
     f->quiet = range->quiet;
     f->once = range->once;
-    fetch_candidates(f, range);
+    if (store_is_divided(c)) {
+        f->is_exact = range->quiet;
+        store_homes_for_get(c, channel, range, &f->candidates);
+        /* A former home does not write it again. */
+        f->own_named = f->own_named && channel != NULL && store_is_home(c, channel);
+    } else {
+        fetch_candidates(f, range);
+    }
     return f;
 }
 
@@ -326,6 +341,12 @@ static int fetch_check(const struct store_cluster *c, const struct store_range *
 int store_fetch(struct store_cluster *c, const struct store_range *range, store_get_cb cb,
                 void *data, struct error *err)
 {
+    return store_fetch_of(c, NULL, range, cb, data, err);
+}
+
+int store_fetch_of(struct store_cluster *c, const char *channel, const struct store_range *range,
+                   store_get_cb cb, void *data, struct error *err)
+{
     int rc = fetch_check(c, range, err);
     if (rc != 0) {
         return rc;
@@ -333,7 +354,7 @@ int store_fetch(struct store_cluster *c, const struct store_range *range, store_
     struct waiter *w = malloc(sizeof(*w));
     struct fetch *f = w != NULL && !range->quiet ? fetch_find(c, range) : NULL;
     bool joined = f != NULL;
-    f = joined || w == NULL ? f : fetch_new(c, range);
+    f = joined || w == NULL ? f : fetch_new(c, channel, range);
     if (f == NULL) {
         free(w);
         return error_set(err, WEIR_ENOMEM, "object %s: out of memory", range->object);

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/crc32c.h"
+#include "store/homes.h"
 
 struct reading {
     struct reader reader;
@@ -80,7 +81,8 @@ static void fetch(struct reading *r, const struct lifecycle_object *o)
                                       .once = r->reader.once};
     struct piece *p = &r->pieces[r->n++];
     p->reading = r;
-    r->status = store_fetch(r->reader.node->store_cluster, &range, on_piece, p, NULL);
+    r->status =
+        store_fetch_of(r->reader.node->store_cluster, r->reader.channel, &range, on_piece, p, NULL);
     r->n_missing += r->status == 0;
 }
 

@@ -14,6 +14,7 @@ struct reader {
     bool once; /* the bytes are not kept in memory */
     store_get_cb cb;
     void *data;
+    const char *channel; /* used only during the call; NULL: its homes are not asked */
 };
 int reading_object(const struct reader *reader, const struct lifecycle_object *object);
 /* The segment's parts joined; with `object`, only those in it. WEIR_ENOTFOUND: it is removed. */

@@ -2,6 +2,9 @@
 
 #include <string.h>
 
+#include "nodes/common/homes/call.h"
+#include "nodes/homes/homes.h"
+
 #define PREFIX "/internal/store/"
 
 static void fail(struct http_exchange *ex, int code, const char *what)
@@ -56,6 +59,14 @@ static bool put_admit(void *data, struct http_exchange *ex)
     return node_authorised(data, ex);
 }
 
+/* A node that is no home would not learn of the object's erasure. */
+static bool is_misdirected(const struct node *node, struct http_exchange *ex)
+{
+    const char *channel = http_query(ex, "channel");
+    return channel != NULL &&
+           homes_state(node->homes, homes_partition(node->homes, channel)) == HOME_NONE;
+}
+
 static void put(void *data, struct http_exchange *ex)
 {
     const struct node *node = data;
@@ -67,6 +78,10 @@ static void put(void *data, struct http_exchange *ex)
     }
     if (!get_number(ex, "position", &position)) {
         http_respond_text(ex, 400, "position: not a number\n");
+        return;
+    }
+    if (is_misdirected(node, ex)) {
+        http_respond_text(ex, HOME_MISDIRECTED, "this node is no home of the channel\n");
         return;
     }
     struct http_body *body = http_request_take_body(ex);
@@ -90,7 +105,9 @@ static void get(void *data, struct http_exchange *ex)
         http_respond_text(ex, 400, "position and size: not a number\n");
         return;
     }
-    int rc = store_get(node->store, object, position, size, get_done, ex, NULL);
+    int rc = http_query(ex, "disk") != NULL
+                 ? store_get_quiet(node->store, object, position, size, get_done, ex, NULL)
+                 : store_get(node->store, object, position, size, get_done, ex, NULL);
     if (rc != 0) {
         fail(ex, rc, "get");
     }

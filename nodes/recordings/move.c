@@ -142,7 +142,7 @@ static int upload(struct move *m, const struct lifecycle_stored *stored, const c
         return 0;
     }
     const struct reader reader = {m->node, true, on_read,
-                                  object_new(m, name, size, stored->optional)};
+                                  object_new(m, name, size, stored->optional), m->task->channel};
     int rc = reader.data == NULL       ? WEIR_ENOMEM
              : stored->segment != NULL ? reading_segment(&reader, stored->segment, name)
                                        : reading_object(&reader, stored->object);

@@ -7,6 +7,7 @@
 
 #include "nodes/api/request.h"
 #include "nodes/common/reading.h"
+#include "nodes/homes/homes.h"
 #include "views/recording/stored.h"
 
 #define RECORDINGS_PAGE 64
@@ -117,8 +118,13 @@ static void get_recordings(struct api_request *req)
 
 /* --- Files --- */
 
+struct file_rows {
+    json_t *rows;
+    const char *channel; /* NULL: the cluster is not divided */
+};
+
 /* A row is a range of a file. The ranges of one file follow each other. */
-static int add_range(json_t *rows, const struct lifecycle_object *o, bool optional)
+static int add_range(const struct file_rows *files, const struct lifecycle_object *o, bool optional)
 {
     struct bytes query;
     bytes_init(&query, RANGE_TEXT_MAX);
@@ -127,6 +133,9 @@ static int add_range(json_t *rows, const struct lifecycle_object *o, bool option
         bytes_printf(&query, "&crc=%" PRIu32, o->crc32c);
     }
     transfer_form_add(&query, "object", o->name);
+    if (files->channel != NULL) {
+        transfer_form_add(&query, "channel", files->channel);
+    }
     for (unsigned i = 0; i < o->n_nodes; i++) {
         char name[16];
         (void)snprintf(name, sizeof(name), "node%u", i);
@@ -137,23 +146,23 @@ static int add_range(json_t *rows, const struct lifecycle_object *o, bool option
         json_t *row = json_pack("{s:s, s:I, s:I, s:b, s:s%}", "object", o->name, "position",
                                 (json_int_t)o->position, "size", (json_int_t)o->size, "optional",
                                 optional, "query", (const char *)query.data, query.len);
-        rc = json_array_append_new(rows, row) == 0 ? 0 : WEIR_ENOMEM;
+        rc = json_array_append_new(files->rows, row) == 0 ? 0 : WEIR_ENOMEM;
     }
     bytes_close(&query);
     return rc;
 }
 
-static int add_stored(void *rows, const struct lifecycle_stored *stored)
+static int add_stored(void *files, const struct lifecycle_stored *stored)
 {
     const struct lifecycle_segment *s = stored->segment;
     if (s == NULL) {
-        return add_range(rows, stored->object, stored->optional);
+        return add_range(files, stored->object, stored->optional);
     }
     int rc = 0;
     for (unsigned i = 0; rc == 0 && s->complete && i < s->n_parts;) {
         struct lifecycle_object range;
         i = reading_range(s, i, &range);
-        rc = add_range(rows, &range, false);
+        rc = add_range(files, &range, false);
     }
     return rc;
 }
@@ -163,8 +172,9 @@ static void list_files(struct api_request *req)
     struct lifecycle_place place;
     if (place_parse(req, &place)) {
         json_t *rows = json_array();
+        struct file_rows files = {rows, homes_are_divided(req->node->homes) ? req->name : NULL};
         int rc = lifecycle_walk_whole(req->views, req->name, node_id_parse(req->id), &place,
-                                      FILES_PAGE, add_stored, rows);
+                                      FILES_PAGE, add_stored, &files);
         reply_page(req, rc, rows, &place);
     }
 }
@@ -188,7 +198,7 @@ static void on_bytes(void *data, int status, struct http_body *body)
 
 static void get_bytes(struct api_request *req)
 {
-    const struct reader reader = {req->node, true, on_bytes, req};
+    const struct reader reader = {req->node, true, on_bytes, req, api_query(req, "channel")};
     struct lifecycle_object o = {.has_crc = api_query(req, "crc") != NULL};
     o.position = api_query_number(req, "position", 0, STORE_OBJECT_MAX);
     o.size = api_query_number(req, "size", 0, STORE_OBJECT_MAX);
@@ -224,6 +234,6 @@ const struct endpoint api_backup_media[] = {
     API_ROW("GET", "/internal/recordings/NAME/ID", API_OPERATOR, get_files, "after?",
             "the finished files of one"),
     API_ROW("GET", "/internal/recorded", API_OPERATOR, get_bytes,
-            "object, size, position?, crc?, node0?", "bytes of such a file, checked"),
+            "object, size, position?, crc?, channel?, node0?", "bytes of such a file, checked"),
     {0},
 };

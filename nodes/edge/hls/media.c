@@ -70,7 +70,9 @@ static void send_stored(struct edge *e, struct answer answer, const struct lifec
         return;
     }
     struct answer *a = malloc(sizeof(*a));
-    const struct reader reader = {e->node, false, on_read, a};
+    struct edge_path path;
+    const char *channel = edge_path_parse(http_path(answer.ex), &path) ? path.channel : NULL;
+    const struct reader reader = {e->node, false, on_read, a, channel};
     int rc = a == NULL         ? WEIR_ENOMEM
              : segment != NULL ? reading_segment(&reader, segment, NULL)
                                : reading_object(&reader, o);

@@ -4,6 +4,6 @@ weir_test(transcode_stream SOURCES test_stream.c
     -Wl,--wrap=process_pid,--wrap=process_unread_bytes,--wrap=process_free
   DEPS nodes/transcode nodes/common views store media net clients/log proto log config base)
 weir_test(transcode_commit SOURCES test_commit.c
-  LIBS virtual_env -Wl,--wrap=store_replicate,--wrap=views_submit
+  LIBS virtual_env -Wl,--wrap=store_replicate_of,--wrap=views_submit
   DEPS nodes/transcode nodes/common views store media net clients/log proto log config base)
 weir_test(transcode_hardware SOURCES test_hardware.c LIBS -Wl,--wrap=env_dir_list DEPS nodes/transcode base)

@@ -1,0 +1,137 @@
+/* Chooses the nodes for puts and reads in a divided cluster. */
+#include "store/homes.h"
+
+#include <string.h>
+
+#include "base/crc32c.h"
+#include "store/cluster_priv.h"
+
+void store_cluster_follow_homes(struct store_cluster *c, const struct store_homes *homes)
+{
+    c->homes = *homes;
+}
+
+bool store_is_divided(const struct store_cluster *c)
+{
+    return c->homes.is_divided != NULL && c->homes.is_divided(c->homes.data);
+}
+
+bool store_peer_is_down(const struct store_cluster *c, unsigned peer)
+{
+    return peer != 0 && c->homes.is_down(c->homes.data, c->peers[peer].node->id);
+}
+
+bool store_is_home(const struct store_cluster *c, const char *channel)
+{
+    struct store_group group = {0};
+    c->homes.of_channel(c->homes.data, channel, true, &group);
+    for (unsigned i = 0; i < group.n; i++) {
+        if (strcmp(group.at[i]->name, c->self_name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void add_node(struct store_cluster *c, struct store_candidates *list,
+                     const struct config_node *node)
+{
+    unsigned peer = CONFIG_NODES_MAX, end = CONFIG_NODES_MAX + c->n_fronts;
+    if (strcmp(node->name, c->self_name) == 0) {
+        store_candidates_add(list, 0);
+        return;
+    }
+    while (peer < end && c->peers[peer].node->id != node->id) {
+        peer++;
+    }
+    if (peer < STORE_PEERS_MAX) {
+        c->n_fronts += peer == end;
+        c->peers[peer].node = node;
+        store_candidates_add(list, peer);
+    }
+}
+
+static bool has(const struct store_candidates *list, unsigned peer)
+{
+    for (unsigned i = 0; i < list->n; i++) {
+        if (list->peer[i] == peer) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* This node first, then the others from one that the object's name selects. So the parts of a
+ * segment are on the same nodes. */
+static void list_homes(struct store_cluster *c, const char *channel, bool with_leaving,
+                       const char *object, struct store_candidates *ret)
+{
+    struct store_group group = {0};
+    struct store_candidates others = {0};
+    uint32_t hash = crc32c(0, object, strlen(object));
+    c->homes.of_channel(c->homes.data, channel, with_leaving, &group);
+    for (unsigned i = 0; i < group.n; i++) {
+        bool is_self = strcmp(group.at[i]->name, c->self_name) == 0;
+        add_node(c, is_self ? ret : &others, group.at[i]);
+    }
+    for (unsigned i = 0; i < others.n; i++) {
+        store_candidates_add(ret, others.peer[(hash % others.n + i) % others.n]);
+    }
+}
+
+static void healthy_first(const struct store_cluster *c, const struct store_candidates *all,
+                          struct store_candidates *ret)
+{
+    for (unsigned i = 0; i < all->n; i++) {
+        if (!store_peer_suspect(c, all->peer[i]) && !store_peer_is_down(c, all->peer[i])) {
+            store_candidates_add(ret, all->peer[i]);
+        }
+    }
+    for (unsigned i = 0; i < all->n; i++) {
+        store_candidates_add(ret, all->peer[i]);
+    }
+}
+
+unsigned store_homes_for_put(struct store_cluster *c, const char *channel, const char *object,
+                             struct store_candidates *ret)
+{
+    struct store_candidates targets = {0};
+    list_homes(c, channel, false, object, &targets);
+    healthy_first(c, &targets, ret);
+    unsigned copies = c->config->media_replicas < ret->n ? c->config->media_replicas : ret->n;
+    return copies > 0 ? copies : 1;
+}
+
+/* Named homes, the other homes, then named nodes that are no homes: those have usually handed the
+ * object over. */
+void store_homes_for_get(struct store_cluster *c, const char *channel,
+                         const struct store_range *range, struct store_candidates *ret)
+{
+    struct store_candidates homes = {0}, named = {0}, all = {0};
+    const char *const *names = range->only != NULL ? &range->only : range->nodes;
+    unsigned n_names = range->only != NULL ? 1 : range->n_nodes;
+    for (unsigned i = 0; i < n_names; i++) {
+        const struct config_node *node = c->homes.named(c->homes.data, names[i]);
+        if (node != NULL) {
+            add_node(c, &named, node);
+        }
+    }
+    if (channel != NULL && range->only == NULL) {
+        list_homes(c, channel, true, range->object, &homes);
+    }
+    for (unsigned i = 0; i < homes.n; i++) {
+        if (has(&named, homes.peer[i]) && (homes.peer[i] != 0 || !range->quiet)) {
+            store_candidates_add(&all, homes.peer[i]);
+        }
+    }
+    if (!range->quiet) {
+        store_candidates_add(&all, 0);
+    }
+    for (unsigned i = 0; i < homes.n + named.n; i++) {
+        unsigned peer = i < homes.n ? homes.peer[i] : named.peer[i - homes.n];
+        if (peer != 0) {
+            store_candidates_add(&all, peer);
+        }
+    }
+    healthy_first(c, &all, ret);
+}
