@@ -197,6 +197,7 @@ static int verify_partition(struct verify *v)
         first = v->next++;
     }
     int rc = first != NULL ? load(v, first) : 0;
+    rc = rc == 0 ? compare(v) : rc; /* two nodes may have confirmed the same snapshot */
     if (rc == 0) {
         rc = backup_records(v->b, v->p, first != NULL ? first->offset : 0, fold, v, v->err);
     }

@@ -4,4 +4,6 @@ weir_test(backup_media SOURCES test_media.c model.c LIBS log_harness DEPS ${back
 weir_test(backup_faults SOURCES test_faults.c model.c
   LIBS log_harness -Wl,--wrap=malloc -Wl,--wrap=calloc -Wl,--wrap=realloc DEPS ${backup_deps})
 weir_test(backup_formats SOURCES test_formats.c model.c LIBS log_harness DEPS ${backup_deps})
+weir_test(backup_verify SOURCES test_verify.c model.c ../../views/feed.c
+  LIBS log_harness DEPS ${backup_deps})
 weir_fuzz(backup SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/backup.c DEPS ${backup_deps})
