@@ -7,6 +7,7 @@
 #include <strings.h>
 
 #include "nodes/api/limits.h"
+#include "nodes/api/moderation/shared_bans.h"
 #include "nodes/api/request.h"
 #include "nodes/common/pass.h"
 #include "nodes/common/relays/relays.h"
@@ -101,7 +102,8 @@ bool api_require_own_origin(struct api_request *req)
 
 static struct gate_request gate_of(const struct api_request *req)
 {
-    return (struct gate_request){req->node->env, req->views, req->name, req->who.user};
+    return (struct gate_request){req->node->env, req->views, req->name, req->who.user,
+                                 req->shared_ban};
 }
 
 bool api_gate(struct api_request *req, enum gate_kind kind, const char *text)
@@ -153,7 +155,7 @@ static void run_endpoint(struct api_request *req)
         api_parse_body(req);
     }
     req->state = NULL;
-    API_STEPS(req, check_channel_state, api_limit_endpoint, run_first_step);
+    API_STEPS(req, check_channel_state, api_limit_endpoint, shared_bans_ask, run_first_step);
     if (strcmp(e->method, "GET") != 0) {
         API_STEPS(req, api_await_rules);
     }

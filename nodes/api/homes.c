@@ -25,6 +25,7 @@ static const struct api_home_step *const steps[] = {
     &home_entries,        &home_own_subs,        &home_reset_user,
     &home_end_plans,      &home_stop_plans,      &home_stripe_event,
     &home_restored_event, &home_test_payment,    &home_copy_event,
+    &home_shared_ban,     &home_message_index,
 };
 
 static const struct endpoint at_home = {
@@ -157,7 +158,7 @@ int api_homes_route(struct api *api, struct error *err)
 
 /* --- Asking --- */
 
-enum use { USE_ONE, USE_AS_ANSWER, USE_ALL, USE_REACHABLE };
+enum use { USE_ONE, USE_ONE_IF_REACHED, USE_AS_ANSWER, USE_ALL, USE_REACHABLE };
 
 struct api_survey;
 
@@ -254,6 +255,8 @@ static void note_answer(struct question *q, int status, json_t *json)
     } else if (status < 0 && s->use == USE_REACHABLE) {
         s->req->is_incomplete = true;
         return;
+    } else if (status < 0 && s->use == USE_ONE_IF_REACHED) {
+        return;
     }
     if (is_success(s->status)) {
         s->partition = q->partition;
@@ -281,7 +284,7 @@ static void conclude(struct api_survey *s)
 {
     struct api_request *req = s->req;
     req->survey = NULL;
-    req->remote = s->use == USE_ONE ? s->answer : s->answers;
+    req->remote = s->use < USE_ALL ? s->answer : s->answers;
     if (req->api->stopping) {
         (void)api_check(req, WEIR_ECLOSED, "request");
     } else if (s->status < 0) {
@@ -374,6 +377,12 @@ void api_ask_home(struct api_request *req, const struct api_home_step *step, con
 {
     uint32_t partition = partition_of(req, step, channel);
     start_survey(req, step, USE_ONE, channel, partition, partition + 1);
+}
+
+void api_try_home(struct api_request *req, const struct api_home_step *step, const char *channel)
+{
+    uint32_t partition = partition_of(req, step, channel);
+    start_survey(req, step, USE_ONE_IF_REACHED, channel, partition, partition + 1);
 }
 
 /* A home's request is never handed on: the caller has the next home. */

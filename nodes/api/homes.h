@@ -31,7 +31,7 @@ extern const struct api_home_step home_grant, home_refund, home_subs;
 extern const struct api_home_step home_balances, home_check, home_entries, home_own_subs;
 extern const struct api_home_step home_reset_user, home_end_plans, home_stop_plans;
 extern const struct api_home_step home_stripe_event, home_restored_event, home_test_payment;
-extern const struct api_home_step home_copy_event;
+extern const struct api_home_step home_copy_event, home_shared_ban, home_message_index;
 
 int api_homes_route(struct api *api, struct error *err);
 
@@ -44,6 +44,8 @@ bool api_covers(const struct api_request *req, const char *channel);
 
 /* The next step finds the answer in req->remote. At the home, req->name is the channel. */
 void api_ask_home(struct api_request *req, const struct api_home_step *step, const char *channel);
+/* The same, but if none is reached, the request goes on, and req->remote is NULL. */
+void api_try_home(struct api_request *req, const struct api_home_step *step, const char *channel);
 /* True: this node does not serve the channel, and the step at a home answers the request. */
 bool api_hand_to_home(struct api_request *req, const struct api_home_step *step,
                       const char *channel);

@@ -273,7 +273,7 @@ struct sub *conn_sub(struct conn *c, const char *room)
 
 struct gate_request conn_gate(const struct conn *c, const char *room)
 {
-    return (struct gate_request){c->chat->env, c->chat->views, room, c->user};
+    return (struct gate_request){c->chat->env, c->chat->views, room, c->user, NULL};
 }
 
 /* A relay learns it from a node, which then takes `sample` out of the request. */

@@ -197,12 +197,21 @@ void owned_erase_channel(struct api_request *req)
 
 bool owned_require_message_index(struct api_request *req)
 {
-    if (!views_migrated(req->views, VIEW_CHAT, CHAT_ERASURE_RULES)) {
+    if (!api_ask_partitions(req, &home_message_index) &&
+        !views_migrated(req->views, VIEW_CHAT, CHAT_ERASURE_RULES)) {
         api_error(req, 503, "unavailable",
                   "the upgrade of the chat is not complete; try again when all nodes are upgraded");
     }
     return !req->answered;
 }
+
+static void require_message_index(struct api_request *req)
+{
+    (void)owned_require_message_index(req);
+}
+
+const struct api_home_step home_message_index = {.name = "message_index",
+                                                 .run = require_message_index};
 
 void owned_suspend_user(struct api_request *req)
 {

@@ -19,7 +19,7 @@
 static bool passes(const struct node *node, const char *room, const char *user, enum gate_kind kind,
                    const char *text)
 {
-    const struct gate_request request = {node->env, node->views, room, user};
+    const struct gate_request request = {node->env, node->views, room, user, NULL};
     struct gate_answer answer;
     return gate_check(&request, kind, text, &answer) == 0 && answer.verdict == VERDICT_OK;
 }

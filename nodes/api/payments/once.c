@@ -87,7 +87,7 @@ static bool subscribes(const struct room *r, const char *user)
 
 static bool can_receive(const struct room *r, const char *user)
 {
-    const struct gate_request request = {r->node->env, r->node->views, r->channel, user};
+    const struct gate_request request = {r->node->env, r->node->views, r->channel, user, NULL};
     struct gate_answer answer;
     return gate_check(&request, GATE_PURCHASE, "", &answer) == 0 && answer.verdict == VERDICT_OK;
 }

@@ -65,7 +65,7 @@ static bool is_subscribed(struct api_request *req)
 /* False: it was answered. */
 static bool can_receive(struct api_request *req, const char *user)
 {
-    const struct gate_request request = {req->node->env, req->views, req->name, user};
+    const struct gate_request request = {req->node->env, req->views, req->name, user, NULL};
     struct gate_answer answer;
     if (api_check(req, gate_check(&request, GATE_PURCHASE, "", &answer), "to") &&
         answer.verdict != VERDICT_OK) {
@@ -198,9 +198,13 @@ static int add_subs(struct own_subs *own, const char *channel)
 {
     const char *user = own->req->who.user;
     struct ledger_sub sub;
-    if (channel == NULL) { return ledger_subs_by_user(own->views, user, add_sub, own); }
+    if (channel == NULL) {
+        return ledger_subs_by_user(own->views, user, add_sub, own);
+    }
     int rc = ledger_sub_of(own->views, channel, user, &sub);
-    if (rc != 0) { return rc == WEIR_ENOTFOUND ? 0 : rc; }
+    if (rc != 0) {
+        return rc == WEIR_ENOTFOUND ? 0 : rc;
+    }
     return add_sub(own, &sub);
 }
 
@@ -208,7 +212,9 @@ static int add_subs(struct own_subs *own, const char *channel)
 static void get_subs(struct api_request *req)
 {
     const char *channel = api_query(req, "channel");
-    if (channel != NULL && api_hand_to_home(req, &home_own_subs, channel)) { return; }
+    if (channel != NULL && api_hand_to_home(req, &home_own_subs, channel)) {
+        return;
+    }
     if (channel == NULL && api_ask_reachable(req, &home_own_subs)) {
         API_STEPS(req, join_subs);
         return;

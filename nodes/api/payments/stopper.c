@@ -101,9 +101,20 @@ void plans_end_of_channel(struct api_request *req)
     request_job(req, END_OF_CHANNEL);
 }
 
+static void stop_rest_later(struct api_request *req)
+{
+    if (req->is_incomplete) {
+        request_job(req, STOP_OF_USER);
+    }
+}
+
 void plans_stop_of_user(struct api_request *req)
 {
-    request_job(req, STOP_OF_USER);
+    if (req->api->payments != NULL && api_ask_reachable(req, &home_stop_plans)) {
+        API_STEPS(req, stop_rest_later);
+    } else {
+        request_job(req, STOP_OF_USER);
+    }
 }
 
 void plans_stop_of_channel(struct api_request *req)

@@ -58,13 +58,20 @@ int gate_policy_load(struct views *views, const char *room, struct gate_policy *
     return rc;
 }
 
-static void check_shared_ban(const struct gate_request *r, const char *list,
-                             struct gate_answer *answer)
+bool gate_is_on_ban_list(const struct gate_request *r, const char *list)
 {
     struct chat_ban ban;
     uint32_t settings[CHAT_SETTINGS];
-    if (chat_ban_of(r->views, list, r->user, env_wall_ms(r->env), &ban) == 0 && ban.until_ms == 0 &&
-        chat_settings(r->views, list, settings) == 0 && settings[CHAT_SHARE_BANS] != 0) {
+    return chat_ban_of(r->views, list, r->user, env_wall_ms(r->env), &ban) == 0 &&
+           ban.until_ms == 0 && chat_settings(r->views, list, settings) == 0 &&
+           settings[CHAT_SHARE_BANS] != 0;
+}
+
+static void check_shared_ban(const struct gate_request *r, const char *list,
+                             struct gate_answer *answer)
+{
+    if ((r->shared_ban != NULL && strcmp(r->shared_ban, list) == 0) ||
+        gate_is_on_ban_list(r, list)) {
         refuse(answer, VERDICT_BANNED, "you are banned from %s, and %s applies its bans", list,
                r->channel);
     }

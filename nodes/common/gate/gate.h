@@ -31,6 +31,7 @@ struct gate_request {
     struct env *env;
     struct views *views;
     const char *channel, *user;
+    const char *shared_ban; /* a ban list whose homes have said that it has the user; may be NULL */
 };
 
 struct gate_answer {
@@ -47,6 +48,10 @@ int gate_check(const struct gate_request *request, enum gate_kind kind, const ch
 /* Applies shared bans and filters to a normal text (words.h). */
 void gate_screen(const struct gate_request *request, const struct gate_policy *policy,
                  enum account_role role, const char *normal, struct gate_answer *answer);
+/* True if the channel `list` shares a permanent ban of the user. False if this node does not hold
+ * that channel. */
+bool gate_is_on_ban_list(const struct gate_request *request, const char *list);
+
 /* As accounts_role, but a ban suspends a role that was given in the channel. */
 int gate_role(const struct gate_request *request, enum account_role *ret_role);
 

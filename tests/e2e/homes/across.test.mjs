@@ -1,6 +1,7 @@
 // What spans channels in a divided cluster: payments, lists, totals, exports, deletions and the
 // events that rooms get. All requests go to a node that is no home.
 import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -113,10 +114,18 @@ test('payments at any node count once, and are found by user and in the totals',
   assert.equal(data[lost.name].goal.title, 'A boat');
 });
 
-test('a raid is shown in a room of other homes', async (t) => {
+test('a raid and a shared ban reach a room of other homes', async (t) => {
   const target = await lost.chat(t, lost.name, lost.homes[0]);
-  await (await kept.chat(t, kept.name, survivor)).must('raid', { channel: lost.name });
+  const both = kept.homes.find((home) => lost.homes.includes(home));
+  const room = await kept.chat(t, kept.name, both);
+  await room.must('raid', { channel: lost.name });
   await target.sees('raided', { channel: kept.name });
+
+  await target.must('set', { setting: 'share_bans', value: 1 });
+  await room.must('ban_list', { channel: lost.name, on: true });
+  const tip = { key: randomUUID(), minor: 500 };
+  const tipAtSurvivor = () => vera.askOf(survivor, 'POST', `/api/channels/${kept.name}/tip`, tip);
+  await until('the refusal', async () => (await tipAtSurvivor()).error === 'banned');
 });
 
 test('without the homes of a partition, the rest works, and nothing is lost', async (t) => {
