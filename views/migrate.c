@@ -151,7 +151,7 @@ bool views_migrated(struct views *views, enum view_topic topic, uint32_t level)
 {
     bool done = views_support_all(views, topic, level);
     for (uint32_t i = 0; done && i < views_partitions(views, topic); i++) {
-        done = any_pending(views, topic, i) == WEIR_ENOTFOUND;
+        done = !views_hold(views, topic, i) || any_pending(views, topic, i) == WEIR_ENOTFOUND;
     }
     return done;
 }

@@ -8,6 +8,7 @@
 #include "nodes/common/gate/gate.h"
 #include "views/chat/record.h"
 #include "views/text.h"
+#include "views/chat/room.h"
 
 struct search {
     Weir__ChatPolicy *policy;

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { Cluster, freePorts, until } from '../lib/cluster.mjs';
-import { allNodes, homesOf, homesSettled, kill } from '../lib/homes.mjs';
+import { allNodes, homesOf, homesSettled, kill, viewsDropped } from '../lib/homes.mjs';
 import { Member, PASSWORD } from '../lib/members.mjs';
 import { FakeStripe } from '../lib/stripe.mjs';
 
@@ -44,6 +44,7 @@ payments.key = ${join(folder, 'key')}
 payments.signing = ${join(folder, 'signing')}`;
   const configOf = (name) => (name === 'n1' ? 'node.home = no' : '');
   cluster = await Cluster.start(config, undefined, 1, { fronts: 4, configOf });
+  await viewsDropped(cluster.nodes[0]);
   [survivor] = cluster.fronts;
   [kept, lost] = [await streamerAt(true), await streamerAt(false)];
   [vera, otto] = [await Member.join(cluster, 'vera'), await Member.join(cluster, 'otto')];
@@ -123,9 +124,15 @@ test('a raid and a shared ban reach a room of other homes', async (t) => {
 
   await target.must('set', { setting: 'share_bans', value: 1 });
   await room.must('ban_list', { channel: lost.name, on: true });
-  const tip = { key: randomUUID(), minor: 500 };
-  const tipAtSurvivor = () => vera.askOf(survivor, 'POST', `/api/channels/${kept.name}/tip`, tip);
-  await until('the refusal', async () => (await tipAtSurvivor()).error === 'banned');
+  const tip = {
+    method: 'POST',
+    headers: { authorization: `Bearer ${vera.token}` },
+    body: JSON.stringify({ key: randomUUID(), minor: 500 }),
+  };
+  await until('the refusal', async () => {
+    const answer = await fetch(`${survivor.inner}/api/channels/${kept.name}/tip`, tip);
+    return (await answer.json()).error === 'banned';
+  });
 });
 
 test('without the homes of a partition, the rest works, and nothing is lost', async (t) => {
@@ -161,4 +168,8 @@ test('a suspension stops the plans in all partitions, and a deletion ends them',
   await lost.must('DELETE', '/api/me', { password: PASSWORD, channels: true });
   await until("the channel's plans", () => plans.otto[1].status === 'canceled');
   assert.equal(plans.otto[0].status, 'active');
+
+  const reuse = () => cluster.admin('POST', '/api/admin/users', { name: 'vera', reuse: true });
+  await until('the name for another person', reuse);
+  assert.deepEqual(await inPagesOfOne('&user=vera'), []);
 });

@@ -85,12 +85,18 @@ export async function kill(cluster, node) {
   await until(`${node.name} down`, isDown, 60_000, 300);
 }
 
+/** A former home folds on for some seconds, which would hide a read that is not forwarded. */
+export function viewsDropped(node) {
+  return until(`${node.name} without views`, () => /view_dropped/.test(node.logTail(100_000)));
+}
+
 /** For Cluster.start, before the nodes start. Returns what starts the fronts and waits. */
 export async function prepareHomes(cluster, count, prepare) {
   for (let i = 0; i < count; i++) prepare(await newFront(cluster));
   return async () => {
     for (const front of cluster.fronts) front.start();
     await homesSettled(cluster);
+    if (cluster.away) await Promise.all(cluster.nodes.map(viewsDropped));
     for (const node of allNodes(cluster))
       await until(`${node.name} ready`, () => node.get('/readyz'));
   };
