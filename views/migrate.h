@@ -60,7 +60,7 @@ int migration_pending(struct fold_txn *txn, const struct view_migration *migrati
 
 /* True while the partition needs a Migrate record. */
 bool views_migrating(struct views *views, enum view_topic topic, uint32_t partition);
-/* True when all partitions have this level, and no migration is pending. */
+/* True when all partitions have this level, and none that this node holds is being migrated. */
 bool views_migrated(struct views *views, enum view_topic topic, uint32_t level);
 /* Grows with each step that this process folds. */
 uint64_t views_migration_steps(const struct views *views);

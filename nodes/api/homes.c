@@ -224,7 +224,7 @@ static int send_question(struct question *q)
     return rc;
 }
 
-/* A partition of the ledger has several sets of homes. After the last one, the first one follows. */
+/* A partition of the ledger has several sets of homes. The first follows the last. */
 static uint32_t next_home(const struct question *q, uint32_t home)
 {
     const struct api_request *req = q->survey->req;

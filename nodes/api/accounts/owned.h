@@ -15,7 +15,7 @@ struct owned_kind {
     api_step erase, suspend;
     const char *exception; /* why it is not exported or not erased */
     bool
-        is_in_channels; /* of a user: its export is an array, to which the homes of each partition add */
+        is_in_channels; /* of a user: its export is an array with a part from each partition */
 };
 /* In the order of their erasure; each ends with an empty row. */
 extern const struct owned_kind owned_by_user[], owned_by_channel[];

@@ -1,5 +1,5 @@
-/* A room needs its events in order. After a failure, a pass therefore leaves out all events for that
- * partition, and a later pass begins with the first of them. Other rooms do not wait. */
+/* A room needs its events in order. After a failure, a pass therefore leaves out all events for
+ * that partition, and a later pass begins with the first of them. Other rooms do not wait. */
 #include "nodes/api/bridge/raids.h"
 
 #include <sodium.h>
@@ -54,7 +54,8 @@ static Weir__ChatRecord *parse_event(struct api_request *req)
         r = api_own(req, weir__chat_record__unpack(NULL, n, packed), release_record);
     }
     bool is_copy = r != NULL && r->body_case == WEIR__CHAT_RECORD__BODY_COPY;
-    return api_check(req, is_copy ? 0 : WEIR_EINVAL, "record") ? r : NULL;
+    (void)api_check(req, is_copy ? 0 : WEIR_EINVAL, "record");
+    return req->answered ? NULL : r;
 }
 
 static void copy_event(struct api_request *req)

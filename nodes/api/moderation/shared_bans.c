@@ -7,8 +7,8 @@
 #include "nodes/api/homes.h"
 #include "nodes/common/gate/gate.h"
 #include "views/chat/record.h"
-#include "views/text.h"
 #include "views/chat/room.h"
+#include "views/text.h"
 
 struct search {
     Weir__ChatPolicy *policy;

@@ -26,8 +26,8 @@ struct stripe_event {
 
 /* The types of events that are booked; NULL behind the last one. */
 const char *stripe_event_type(size_t i);
-/* Books the event in the request's body, which the caller trusts. Sets req->state. If this node does
- * not serve its channel, `at_home` answers the request, and no further step runs here. */
+/* Books the event in the request's body, which the caller trusts. Sets req->state. If this node
+ * does not serve its channel, `at_home` answers the request, and no further step runs here. */
 void stripe_book_event(struct api_request *req, const struct api_home_step *at_home);
 /* A step behind it: ends the event's plan if its user or channel is gone. */
 void stripe_stop_unwanted_plan(struct api_request *req);

@@ -69,7 +69,7 @@ async function received() {
 
 async function inPagesOfOne(query) {
   const all = [];
-  for (let after = ''; after !== null; ) {
+  for (let after = ''; after !== null;) {
     const page = await cluster.admin('GET', `/api/admin/subs?limit=1&after=${after}${query}`);
     all.push(...page.subs.map(({ channel, user }) => `${channel}/${user}`));
     after = page.next;
@@ -93,15 +93,20 @@ test('payments at any node count once, and are found by user and in the totals',
   assert.equal(await received(), 4 * 500 + 700 - 300);
   let entries = 0;
   for (let i = 0; i < 8; i++) {
-    entries += (await cluster.admin('GET', `/api/admin/ledger/entries?partition=${i}`)).entries.length;
+    entries += (await cluster.admin('GET', `/api/admin/ledger/entries?partition=${i}`)).entries
+      .length;
   }
-  assert.deepEqual(await cluster.admin('GET', '/api/admin/ledger/check'), { balanced: true, entries });
+  assert.deepEqual(await cluster.admin('GET', '/api/admin/ledger/check'), {
+    balanced: true,
+    entries,
+  });
 
   const all = both.flatMap((channel) => [`${channel}/otto`, `${channel}/vera`]);
   assert.deepEqual(await inPagesOfOne(''), all);
   assert.deepEqual(await inPagesOfOne('&user=vera'), [all[1], all[3]]);
   assert.deepEqual(await inPagesOfOne(`&channel=${lost.name}`), all.slice(2));
-  const own = async (query) => (await vera.must('GET', `/api/me/subscriptions${query}`)).subscriptions;
+  const own = async (query) =>
+    (await vera.must('GET', `/api/me/subscriptions${query}`)).subscriptions;
   assert.deepEqual(channelsOf(await own('')), both);
   assert.deepEqual(channelsOf(await own(`?channel=${lost.name}`)), [lost.name]);
 
