@@ -10,6 +10,8 @@
 #include "base/metrics.h"
 #include "media/intake/timeline.h"
 #include "media/package/rendition.h"
+#include "nodes/homes/homes.h"
+#include "nodes/ingest/homes/candidates.h"
 #include "nodes/ingest/position.h"
 #include "proto/lifecycle.pb-c.h"
 
@@ -36,13 +38,16 @@ METRIC_STATIC(counter, assignments_total, "weir_ingest_assignments_total",
 #define UPGRADE_FRAMES   300 /* that a new codec waits for all nodes to know it */
 /* A stream that is only packaged stays here unless this node has so much more load: that saves a hop. */
 #define OWN_NODE_BONUS 300
-#define SENDING_MAX    64
+/* A node that is no home is chosen when it has so much less load: each part makes more hops. */
+#define AWAY_PENALTY 300
+#define SENDING_MAX  64
 
 /* States:
  *   EMPTY      the first key frame has come          -> CHOOSING
  *   WAITING    the retry timer fires                 -> CHOOSING
  *   CHOOSING   all nodes have answered               -> ASSIGNING
- *   ASSIGNING  the assignment is folded              -> DIALLING; fenced: OVER
+ *   ASSIGNING  the assignment is folded              -> ASSIGNED; fenced: OVER
+ *   ASSIGNED   the tracker has the assignment        -> DIALLING
  *   DIALLING   the link is open and fed              -> RUNNING
  *   RUNNING    the link is lost or silent            -> CHOOSING; END has come: OVER
  * Any other failure leads to WAITING. */
@@ -51,6 +56,7 @@ enum feed_state {
     FEED_WAITING,
     FEED_CHOOSING,
     FEED_ASSIGNING,
+    FEED_ASSIGNED,
     FEED_DIALLING,
     FEED_RUNNING,
     FEED_OVER
@@ -60,6 +66,11 @@ struct load_query {
     struct feed *feed;
     struct http_call *call; /* NULL: none open */
     uint32_t load;
+};
+
+struct avoided {
+    uint32_t node_id;
+    uint64_t until_ns;
 };
 
 struct feed {
@@ -75,9 +86,11 @@ struct feed {
     struct wire_start start;   /* of the present worker */
     unsigned n_frames;
     struct env_timer timer;
-    struct load_query queries[CONFIG_NODES_MAX];
-    uint64_t avoid_until_ns[CONFIG_NODES_MAX];
-    unsigned chosen;
+    struct candidates candidates;
+    struct load_query queries[CANDIDATES_MAX]; /* one for each */
+    struct avoided avoided[CANDIDATES_MAX];
+    unsigned n_failures; /* of chosen nodes, and of rounds without one */
+    struct config_node chosen;
     struct view_submit submit;
     bool submitting; /* its callback will come */
     int64_t worker_epoch;
@@ -137,7 +150,7 @@ int feed_new(struct node *node, const struct feed_options *options,
 
 static void cancel_queries(struct feed *f)
 {
-    for (unsigned i = 0; i < CONFIG_NODES_MAX; i++) {
+    for (unsigned i = 0; i < f->candidates.n; i++) {
         if (f->queries[i].call != NULL) {
             http_call_cancel(f->queries[i].call);
             f->queries[i].call = NULL;
@@ -203,12 +216,24 @@ static void retry(struct feed *f)
 
 static void avoid_chosen(struct feed *f)
 {
-    f->avoid_until_ns[f->chosen] = env_now_ns(f->node->env) + AVOID_NS;
+    f->avoided[f->n_failures++ % CANDIDATES_MAX] =
+        (struct avoided){f->chosen.id, env_now_ns(f->node->env) + AVOID_NS};
+}
+
+static bool is_avoided(const struct feed *f, const struct config_node *node)
+{
+    uint64_t now_ns = env_now_ns(f->node->env);
+    for (unsigned i = 0; i < CANDIDATES_MAX; i++) {
+        if (f->avoided[i].node_id == node->id && f->avoided[i].until_ns > now_ns) {
+            return true;
+        }
+    }
+    return false;
 }
 
 static const struct lifecycle_channel *own_channel(const struct feed *f)
 {
-    const struct lifecycle_channel *c = lifecycle_live(f->node->views, f->options.channel);
+    const struct lifecycle_channel *c = tracker_live(f->options.tracker);
     return c != NULL && c->session_epoch == f->options.session_epoch ? c : NULL;
 }
 
@@ -217,7 +242,8 @@ static const struct lifecycle_channel *own_channel(const struct feed *f)
 /* Nodes of earlier versions know one lower rendition, one track, H.264 and AAC. */
 static bool all_know_plans(const struct feed *f, const struct lifecycle_channel *c)
 {
-    return views_rules(f->node->views, VIEW_LIFECYCLE, c->partition) >= VIEW_RULES_5;
+    return homes_are_divided(f->node->homes) ||
+           views_rules(f->node->views, VIEW_LIFECYCLE, c->partition) >= VIEW_RULES_5;
 }
 
 /* Updates f->wanted. True: the present worker lacks something of it. */
@@ -376,30 +402,39 @@ static void push(struct feed *f, struct backlog_frame *frame)
 
 static void assign(struct feed *f);
 
+static int64_t weighted_load(const struct feed *f, unsigned candidate)
+{
+    int64_t load = f->queries[candidate].load;
+    if (candidate >= f->candidates.n_homes) {
+        return load + AWAY_PENALTY;
+    }
+    if (f->candidates.at[candidate]->id != f->node->self->id) {
+        return load;
+    }
+    return load - (encodes(&f->wanted) ? 1 : OWN_NODE_BONUS);
+}
+
 static void choose_best(struct feed *f)
 {
-    const struct config *config = f->node->config;
-    unsigned best = CONFIG_NODES_MAX;
+    const struct config_node *best = NULL;
     int64_t least = INT64_MAX;
     env_timer_stop(&f->timer);
     cancel_queries(f);
-    for (unsigned i = 0; i < config->n_nodes; i++) {
-        bool own = config->nodes[i].id == f->node->self->id;
-        int64_t load = (int64_t)f->queries[i].load - (!own                  ? 0
-                                                      : encodes(&f->wanted) ? 1
-                                                                            : OWN_NODE_BONUS);
+    for (unsigned i = 0; i < f->candidates.n; i++) {
+        int64_t load = weighted_load(f, i);
         if (f->queries[i].load != LOAD_UNKNOWN && load < least) {
             least = load;
-            best = i;
+            best = f->candidates.at[i];
         }
     }
-    if (best == CONFIG_NODES_MAX) {
+    if (best == NULL) {
         log_warn("no_transcode_node", "channel=%s", f->options.channel);
-        memset(f->avoid_until_ns, 0, sizeof(f->avoid_until_ns));
+        memset(f->avoided, 0, sizeof(f->avoided));
+        f->n_failures++;
         retry(f);
         return;
     }
-    f->chosen = best;
+    f->chosen = *best;
     assign(f);
 }
 
@@ -421,7 +456,7 @@ static void on_load(void *data, int status, struct http_body *body)
             q->load = (uint32_t)strtoul(text + sizeof(key) - 1, NULL, 10);
         }
     }
-    for (unsigned i = 0; i < f->node->config->n_nodes; i++) {
+    for (unsigned i = 0; i < f->candidates.n; i++) {
         if (f->queries[i].call != NULL) {
             return;
         }
@@ -431,19 +466,18 @@ static void on_load(void *data, int status, struct http_body *body)
 
 static void choose(struct feed *f)
 {
-    const struct config *config = f->node->config;
-    uint64_t now = env_now_ns(f->node->env);
     unsigned n_requests = 0;
     env_timer_stop(&f->timer);
     f->state = FEED_CHOOSING;
-    for (unsigned i = 0; i < config->n_nodes; i++) {
+    candidates_find(f->node, f->options.channel, f->n_failures, &f->candidates);
+    for (unsigned i = 0; i < f->candidates.n; i++) {
         struct load_query *q = &f->queries[i];
         *q = (struct load_query){.feed = f, .load = LOAD_UNKNOWN};
-        if (f->avoid_until_ns[i] > now || config->nodes[i].standing != CONFIG_NODE_IN) {
+        if (is_avoided(f, f->candidates.at[i])) {
             continue;
         }
         struct http_call_options options = node_request(
-            f->node, &config->nodes[i], "/internal/transcode/load", LOAD_TIMEOUT_MS, 1024);
+            f->node, f->candidates.at[i], "/internal/transcode/load", LOAD_TIMEOUT_MS, 1024);
         n_requests += http_call(f->node->http_client, &options, on_load, q, &q->call, NULL) == 0;
     }
     env_timer_start(&f->timer, n_requests > 0 ? LOAD_TIMEOUT_MS * 1000 : RETRY_US,
@@ -473,21 +507,40 @@ static void on_assigned(struct view_submit *submit, int status, enum verdict ver
         retry(f);
     } else {
         f->worker_epoch = submit->offset;
+        f->state = FEED_ASSIGNED;
+        tracker_require(f->options.tracker, submit->offset);
+        feed_on_state(f);
+    }
+}
+
+static void on_state_due(struct env_timer *timer)
+{
+    feed_on_state(timer->data);
+}
+
+/* An older state could lack the last parts of the previous worker. */
+void feed_on_state(struct feed *f)
+{
+    if (f->state != FEED_ASSIGNED) {
+        return;
+    }
+    if (tracker_is_current(f->options.tracker)) {
+        env_timer_stop(&f->timer);
         dial(f);
+    } else {
+        env_timer_start(&f->timer, RETRY_US, on_state_due);
     }
 }
 
 static void assign(struct feed *f)
 {
     Weir__TranscodeAssign assign = WEIR__TRANSCODE_ASSIGN__INIT;
-    char name[CONFIG_NAME_MAX];
     if (f->submitting) { /* a submit of an earlier round is pending */
         retry(f);
         return;
     }
-    (void)snprintf(name, sizeof(name), "%s", f->node->config->nodes[f->chosen].name);
     assign.session_epoch = f->options.session_epoch;
-    assign.node = name;
+    assign.node = f->chosen.name;
     f->state = FEED_ASSIGNING;
     f->submit.data = f;
     /* The client does not retry it: a second copy would fence the first one's worker. */
@@ -505,8 +558,7 @@ static void assign(struct feed *f)
 static void lost(struct feed *f, int status)
 {
     log_warn("transcode_lost", "channel=%s node=%s epoch=%" PRId64 " error=\"%s\"",
-             f->options.channel, f->node->config->nodes[f->chosen].name, f->worker_epoch,
-             error_name(status));
+             f->options.channel, f->chosen.name, f->worker_epoch, error_name(status));
     detach(f);
     choose(f); /* at once: viewers wait */
 }
@@ -539,7 +591,7 @@ static void on_dialled(void *data, int status, struct env_stream *stream, const 
     f->dial = NULL;
     if (stream == NULL) {
         log_warn("transcode_dial_failed", "channel=%s node=%s status=%d", f->options.channel,
-                 f->node->config->nodes[f->chosen].name, status);
+                 f->chosen.name, status);
         avoid_chosen(f);
         retry(f);
         return;
@@ -550,8 +602,8 @@ static void on_dialled(void *data, int status, struct env_stream *stream, const 
     metric_add(assignments_total, 1);
     log_info("transcode_assigned",
              "channel=%s node=%s epoch=%" PRId64 " msn=%" PRIu64 " part=%u rung=%d",
-             f->options.channel, f->node->config->nodes[f->chosen].name, f->worker_epoch,
-             f->position.next[0].msn, f->position.next[0].part, encodes(&f->wanted));
+             f->options.channel, f->chosen.name, f->worker_epoch, f->position.next[0].msn,
+             f->position.next[0].part, encodes(&f->wanted));
     if (!replay(f)) {
         retry(f);
         return;
@@ -575,7 +627,7 @@ static bool dial_here(struct feed *f, uint64_t broadcast, const char *names)
                                  .broadcast = broadcast,
                                  .discontinuity = f->position.discontinuity};
     struct env_stream *ends[2];
-    if (node->transcode == NULL || node->config->nodes[f->chosen].id != node->self->id ||
+    if (node->transcode == NULL || f->chosen.id != node->self->id ||
         env_pair_new(node->env, ends) != 0) {
         return false;
     }
@@ -586,7 +638,6 @@ static bool dial_here(struct feed *f, uint64_t broadcast, const char *names)
 
 static void dial(struct feed *f)
 {
-    const struct config *config = f->node->config;
     const struct lifecycle_channel *c = own_channel(f);
     struct position *p = &f->position;
     char path[PATH_SIZE];
@@ -621,7 +672,7 @@ static void dial(struct feed *f)
         return;
     }
     struct http_call_options options =
-        node_request(f->node, &config->nodes[f->chosen], path, DIAL_TIMEOUT_MS, 1024);
+        node_request(f->node, &f->chosen, path, DIAL_TIMEOUT_MS, 1024);
     f->state = FEED_DIALLING;
     if (http_dial_upgrade(f->node->http_client, &options, "weir-flv", on_dialled, f, &f->dial,
                           NULL) < 0) {

@@ -1,6 +1,6 @@
 /* Delivers a publisher's frames to a transcode worker, and replaces workers that fail.
  *
- * Picks the least loaded transcode node, commits a TranscodeAssign (its offset is the worker's
+ * Picks the least loaded candidate (homes/candidates.h), commits a TranscodeAssign (its offset is the worker's
  * epoch), opens the link and replays the backlog from the log's position. Repeats this when the
  * link breaks or is silent for 1,500 ms, and when the stream needs more renditions (media/intake/plan.h).
  * States: see the table in feed.c. Loop thread. */
@@ -9,11 +9,13 @@
 
 #include "nodes/common/role.h"
 #include "nodes/ingest/backlog.h"
+#include "nodes/ingest/homes/tracker.h"
 
 struct feed;
 
 struct feed_options {
     char channel[NAME_LEN_MAX + 1];
+    struct tracker *tracker; /* of the channel; borrowed */
     int64_t session_epoch;
     int64_t wall_ms; /* start of the timeline */
     char
@@ -36,6 +38,8 @@ int feed_new(struct node *node, const struct feed_options *options,
 void feed_free(struct feed *f); /* may be NULL */
 /* The session has a newer epoch, because its claim was stored twice: it needs a new worker. */
 void feed_set_epoch(struct feed *f, int64_t session_epoch);
+/* The tracker may have a newer state. The feed's callbacks may run. */
+void feed_on_state(struct feed *f);
 
 void feed_config(struct feed *f, enum wire_type type, const uint8_t *config, size_t len);
 void feed_video(struct feed *f, const struct wire_video *frame);

@@ -1,6 +1,6 @@
 /* The ingest role: encoders' connections, and the end of abandoned broadcasts.
  *
- * Every ingest node watches all live channels. It ends a channel that has had neither a claim nor a
+ * Every ingest node watches the live channels that it serves. It ends a channel that has had neither a claim nor a
  * part for media.grace_ms, by this node's clock (silence.h). The record names the epoch and the
  * last activity seen: the fold counts it once, and ignores it when this node's view was behind. */
 #include <stdlib.h>
@@ -13,7 +13,9 @@
 #include "base/logging.h"
 #include "base/metrics.h"
 #include "nodes/common/stream_settings.h"
+#include "nodes/homes/homes.h"
 #include "nodes/ingest/health_report.h"
+#include "nodes/ingest/homes/answers.h"
 #include "nodes/ingest/machine.h"
 #include "nodes/ingest/placeholder.h"
 #include "nodes/ingest/reach.h"
@@ -60,6 +62,7 @@ struct ingest {
     struct metric *cut_off;
     struct silence *silence;
     struct machine *machine;
+    struct answers answers;
     struct view_listener views, accounts, settings;
     struct srt_input *srt; /* NULL: no srt= address */
     struct seat *seats[SESSIONS_MAX];
@@ -182,7 +185,9 @@ static void on_view_event(void *data, const struct view_event *event)
     /* Backwards: a session that ends moves the last one into its place. */
     for (unsigned i = in->n_seats; i-- > 0;) {
         struct session *s = in->seats[i]->session;
-        if (claim) {
+        if (homes_are_divided(in->node->homes)) {
+            session_on_record(s, m->channel);
+        } else if (claim) {
             session_on_claim(s, m->channel, event->offset, m->session_claim->broadcast_id,
                              rank_of_label(m->session_claim->encoder));
         } else {
@@ -321,13 +326,16 @@ static int submit_end(struct ingest *in, struct ending *e, const struct lifecycl
 }
 
 /* The silence after which this node ends a channel. */
-static uint64_t patience_ms(const struct ingest *in)
+static uint64_t patience_ms(const struct ingest *in, const char *channel)
 {
-    const struct config *config = in->node->config;
-    return config->media_grace_ms + (uint64_t)(in->node->self - config->nodes) * STAGGER_MS;
+    const struct node *node = in->node;
+    uint64_t rank = homes_are_divided(node->homes)
+                        ? homes_rank(node->homes, homes_partition(node->homes, channel), 0)
+                        : (uint64_t)(node->self - node->config->nodes);
+    return node->config->media_grace_ms + rank * STAGGER_MS;
 }
 
-/* Every node offers one, and the first claim wins. A placeholder is never replaced by another one:
+/* Every home offers one, and the first claim wins. A placeholder is never replaced by another one:
  * that would start the grace time again. */
 static void offer_placeholder(struct ingest *in, const struct lifecycle_channel *c,
                               uint64_t silent_ms)
@@ -356,9 +364,12 @@ static void offer_placeholder(struct ingest *in, const struct lifecycle_channel 
 static int on_live(void *data, const struct lifecycle_channel *channel)
 {
     struct ingest *in = data;
+    if (!node_serves_channel(in->node, channel->name)) {
+        return 0;
+    }
     uint64_t silent_ms =
         silence_ms(in->silence, channel->name, channel->session_epoch, channel->end_us);
-    if (silent_ms <= patience_ms(in)) {
+    if (silent_ms <= patience_ms(in, channel->name)) {
         offer_placeholder(in, channel, silent_ms);
         return 0;
     }
@@ -440,6 +451,16 @@ static int open_ports(struct ingest *in, struct error *err)
     return rc;
 }
 
+static int add_routes(struct ingest *in, struct error *err)
+{
+    const struct http_route routes[] = {
+        {.method = "GET", .path = HEALTH_PATH, .handler = on_health, .data = in},
+        {.method = "GET", .path = STANDBY_PATH, .handler = on_standby, .data = in},
+    };
+    int rc = answers_start(&in->answers, in->node, &in->reach, err);
+    return rc == 0 ? node_routes(in->node, routes, 2, err) : rc;
+}
+
 static int ingest_start(struct node *node, void **ret_state, struct error *err)
 {
     struct ingest *in = calloc(1, sizeof(*in));
@@ -482,14 +503,10 @@ static int ingest_start(struct node *node, void **ret_state, struct error *err)
                                "1 while a majority of the nodes is down or can't be reached.");
     in->reach_timer.data = in;
     env_timer_start(&in->reach_timer, REACH_CHECK_MS * 1000, on_reach_check);
-    const struct http_route routes[] = {
-        {.method = "GET", .path = HEALTH_PATH, .handler = on_health, .data = in},
-        {.method = "GET", .path = STANDBY_PATH, .handler = on_standby, .data = in},
-    };
     log_info("ingest_listening", "rtmp=%s", ADDRESS_TEXT(at->host, at->port));
     *ret_state = in;
     rc = machine_new(node, &in->machine);
-    return rc != 0 ? error_set(err, rc, "ingest role") : node_routes(node, routes, 2, err);
+    return rc != 0 ? error_set(err, rc, "ingest role") : add_routes(in, err);
 }
 
 static void ingest_stop(void *state, void (*cb)(void *data), void *data)
@@ -502,6 +519,7 @@ static void ingest_stop(void *state, void (*cb)(void *data), void *data)
     env_timer_close(&in->watch);
     env_timer_close(&in->reach_timer);
     machine_free(in->machine);
+    answers_stop(&in->answers);
     views_unlisten(&in->views);
     views_unlisten(&in->accounts);
     views_unlisten(&in->settings);

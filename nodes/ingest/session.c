@@ -31,6 +31,7 @@ METRIC_STATIC(counter, bytes_total, "weir_ingest_received_bytes_total", "Receive
 #define DISK_MARGIN     (16u << 20)        /* a part that did not fit may have been this large */
 #define START_MS        1000 /* of a new broadcast's timeline: times may step back a little */
 #define HOLD_OFF_MS     60000
+#define LIVE_AGE_MS     1000 /* of the state that a live session reads from a home */
 #define NAME_BYTES      128
 #define WRONG_KEY                                                                                  \
     "Wrong stream key. Copy the channel's current key into the encoder's stream key field."
@@ -61,6 +62,7 @@ static void release(struct session *s)
 {
     env_timer_close(&s->timer);
     stop_delivery(s);
+    tracker_close(&s->tracker);
     intake_free(s->intake);
     recent_close(&s->recent);
     s->publisher->ops->free(s->publisher);
@@ -172,14 +174,14 @@ static void claim(struct session *s)
     m.node = node;
     m.broadcast_id = s->broadcast_id;
     m.encoder = encoder;
-    m.follows = s->accepted ? s->follows
-                            : lifecycle_claim_follows(lifecycle_live(s->node->views, s->channel));
+    m.follows = s->accepted ? s->follows : lifecycle_claim_follows(tracker_live(&s->tracker));
     (void)submit_record(s, &m.base); /* the next tick tries again */
 }
 
 static void start_claim(struct session *s)
 {
     s->broadcast_id = env_random_u64(s->node->env) | 1; /* never 0 */
+    s->claimed = LIFECYCLE_NO_EPOCH;
     enter(s, SESSION_CLAIMING);
     claim(s);
 }
@@ -307,7 +309,8 @@ static int start_delivery(struct session *s, const struct lifecycle_channel *c)
     struct stream_settings settings;
     int64_t start_ms = c->end_us > 0 ? (c->end_us + 999) / 1000 : START_MS;
     int64_t kept_ms = recent_span_ms(&s->recent) > 0 ? recent_span_ms(&s->recent) : 0;
-    struct feed_options options = {.session_epoch = c->session_epoch,
+    struct feed_options options = {.tracker = &s->tracker,
+                                   .session_epoch = c->session_epoch,
                                    .wall_ms = env_wall_ms(s->node->env) - start_ms - kept_ms};
     stream_settings_get(s->node, s->channel, &settings);
     memcpy(options.ladder, settings.ladder, sizeof(options.ladder));
@@ -323,7 +326,7 @@ static int start_delivery(struct session *s, const struct lifecycle_channel *c)
 
 static void go_live(struct session *s, int64_t epoch)
 {
-    const struct lifecycle_channel *c = lifecycle_live(s->node->views, s->channel);
+    const struct lifecycle_channel *c = tracker_live(&s->tracker);
     struct publisher *p = s->publisher;
     struct error err = {0};
     uint64_t declared_bps = s->health.declared_bps;
@@ -340,6 +343,7 @@ static void go_live(struct session *s, int64_t epoch)
         return;
     }
     s->epoch = epoch;
+    session_mark_state(s);
     s->unstored_ticks = s->successor_ticks = 0;
     health_init(&s->health, now_ms(s));
     s->health.declared_bps = declared_bps;
@@ -355,7 +359,9 @@ static void go_live(struct session *s, int64_t epoch)
 static void on_claimed(struct session *s, int status, enum verdict verdict)
 {
     if (status == 0 && verdict == VERDICT_OK) {
-        go_live(s, s->submit.offset);
+        s->claimed = s->submit.offset;
+        tracker_require(&s->tracker, s->claimed);
+        session_proceed(s);
     } else if (status == 0 && verdict == VERDICT_FENCED && s->accepted) {
         session_stand_by(s);
     } else if (status == 0 && verdict == VERDICT_FENCED) {
@@ -382,22 +388,16 @@ static void on_folded(struct view_submit *submit, int status, enum verdict verdi
 
 /* --- From the encoder --- */
 
-static int newest_broadcast(void *data, const struct lifecycle_broadcast *b)
-{
-    *(struct lifecycle_broadcast *)data = *b;
-    return 1;
-}
-
 /* Encoders reconnect by themselves. After an operator ended the broadcast, they are refused long
  * enough to give up. */
-static bool is_held_off(const struct session *s, const char *channel)
+static bool is_held_off(const struct session *s)
 {
-    struct lifecycle_broadcast b = {0};
-    if (lifecycle_broadcasts(s->node->views, channel, newest_broadcast, &b) != 1 ||
-        strcmp(b.reason, LIFECYCLE_REASON_OPERATOR) != 0) {
+    struct channel_end end;
+    tracker_end(&s->tracker, &end);
+    if (strcmp(end.reason, LIFECYCLE_REASON_OPERATOR) != 0) {
         return false;
     }
-    int64_t ago_ms = env_wall_ms(s->node->env) - b.ended_ms;
+    int64_t ago_ms = env_wall_ms(s->node->env) - end.at_ms;
     return ago_ms < HOLD_OFF_MS && ago_ms > -HOLD_OFF_MS;
 }
 
@@ -412,6 +412,39 @@ static void refuse_key(struct session *s)
     }
     if (s->ticks + 1 >= s->refuse_ticks) {
         session_dismiss(s, WRONG_KEY);
+    }
+}
+
+static void track(struct session *s)
+{
+    if (s->channel[0] != '\0' && s->state != SESSION_LINGERING) {
+        tracker_tick(&s->tracker, s->state == SESSION_STANDBY ? STANDBY_TICK_MS : LIVE_AGE_MS);
+    }
+}
+
+static void on_good_key(struct session *s, const char *channel)
+{
+    (void)snprintf(s->channel, sizeof(s->channel), "%s", channel);
+    track(s);
+    if (!tracker_is_current(&s->tracker)) {
+        if (s->ticks > VIEW_TICKS) {
+            session_dismiss(s, "The servers that keep this channel do not answer, try again.");
+        }
+        return;
+    }
+    if (is_held_off(s)) {
+        session_dismiss(
+            s, "An operator has ended this broadcast. Wait a minute, then start streaming again.");
+        return;
+    }
+    if (s->owner.authenticated != NULL) {
+        s->owner.authenticated(s->owner.data);
+    }
+    session_mark_state(s);
+    if (s->rank == RANK_PRIMARY) {
+        start_claim(s);
+    } else {
+        session_stand_by(s);
     }
 }
 
@@ -432,19 +465,8 @@ static void check_key(struct session *s)
     int rc = accounts_by_stream_key(s->node->views, s->key, &channel);
     if (channel.suspended) {
         session_dismiss(s, session_suspension_text(&channel));
-    } else if (rc == 0 && is_held_off(s, channel.name)) {
-        session_dismiss(
-            s, "An operator has ended this broadcast. Wait a minute, then start streaming again.");
     } else if (rc == 0) {
-        (void)snprintf(s->channel, sizeof(s->channel), "%s", channel.name);
-        if (s->owner.authenticated != NULL) {
-            s->owner.authenticated(s->owner.data);
-        }
-        if (s->rank == RANK_PRIMARY) {
-            start_claim(s);
-        } else {
-            session_stand_by(s);
-        }
+        on_good_key(s, channel.name);
     } else if (rc == WEIR_EUNAVAILABLE || !views_ready(s->node->views)) {
         if (s->ticks > VIEW_TICKS) {
             session_dismiss(s, "This server is not ready yet, try again.");
@@ -454,11 +476,25 @@ static void check_key(struct session *s)
     }
 }
 
+void session_proceed(struct session *s)
+{
+    if (s->state == SESSION_CHECKING) {
+        check_key(s);
+    } else if (s->state == SESSION_CLAIMING && s->claimed != LIFECYCLE_NO_EPOCH) {
+        if (tracker_is_current(&s->tracker)) {
+            go_live(s, s->claimed);
+        }
+    } else if (s->feed != NULL) {
+        feed_on_state(s->feed);
+    }
+}
+
 void session_stand_in(struct session *s, const struct lifecycle_channel *channel)
 {
     (void)snprintf(s->channel, sizeof(s->channel), "%s", channel->name);
     s->rank = RANK_PLACEHOLDER;
     s->stored_us = channel->end_us;
+    session_mark_state(s);
     session_stand_by(s);
 }
 
@@ -558,7 +594,7 @@ static bool is_disk_full(const struct session *s)
 /* Parts may be slow, and the first ones are held back for up to 20 s. */
 static void check_stored(struct session *s)
 {
-    const struct lifecycle_channel *c = lifecycle_live(s->node->views, s->channel);
+    const struct lifecycle_channel *c = tracker_live(&s->tracker);
     if (c != NULL && c->end_us != s->stored_us) {
         s->stored_us = c->end_us;
         s->unstored_ticks = 0;
@@ -582,7 +618,10 @@ static void check_stored(struct session *s)
 /* Only an encoder that sends, and that can start with a key frame, takes a channel. */
 static void check_turn(struct session *s)
 {
-    const struct lifecycle_channel *c = lifecycle_live(s->node->views, s->channel);
+    if (!tracker_is_current(&s->tracker)) {
+        return;
+    }
+    const struct lifecycle_channel *c = tracker_live(&s->tracker);
     /* An encoder that yields adds its open part. With more, it has returned. */
     int64_t tail_us = INT64_C(2000) * s->node->config->media_part_ms;
     if (s->rank == RANK_PLACEHOLDER && (c == NULL || llabs(c->end_us - s->stored_us) > tail_us)) {
@@ -609,6 +648,8 @@ static void on_state_timeout(struct session *s)
     case SESSION_CLAIMING:
         if (s->ticks > CLAIM_TICKS) {
             session_dismiss(s, "This server can't take the stream now, try again.");
+        } else if (s->claimed != LIFECYCLE_NO_EPOCH) {
+            session_proceed(s);
         } else if (!s->submitting) {
             claim(s);
         }
@@ -651,7 +692,15 @@ static void on_tick(struct env_timer *timer)
     s->idle_ticks++;
     s->successor_ticks -= s->successor_ticks > 0;
     env_timer_start(timer, TICK_US, on_tick);
-    on_state_timeout(s); /* may end it */
+    track(s);
+    if (!session_compare_state(s)) {
+        on_state_timeout(s); /* may end it */
+    }
+}
+
+static void on_home_answered(void *data)
+{
+    session_on_state(data);
 }
 
 /* --- Start and stop --- */
@@ -670,6 +719,8 @@ int session_new(struct node *node, const struct session_owner *owner, struct pub
     s->publisher = publisher;
     publisher->session = s;
     s->epoch = LIFECYCLE_NO_EPOCH;
+    s->tracker = (struct tracker){
+        .node = node, .channel = s->channel, .data = s, .answered = on_home_answered};
     s->timer.data = s;
     s->rank = RANK_PRIMARY;
     recent_init(&s->recent);

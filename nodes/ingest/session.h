@@ -24,10 +24,13 @@ struct session_owner {
 
 /* Ends it at once; `closed` does not run. */
 void session_kill(struct session *s);
-/* Call these for every accepted claim and every end of a broadcast. */
+/* Call these for every accepted claim and every end of a broadcast, unless the cluster is divided. */
 void session_on_claim(struct session *s, const char *channel, int64_t offset, uint64_t broadcast_id,
                       enum rank rank);
 void session_on_end(struct session *s, const char *channel, const char *reason);
+/* If it is, call this instead. A node may then have only a part of the records, so the session
+ * compares states. */
+void session_on_record(struct session *s, const char *channel);
 /* A restream target has changed; `name` is that of its record. */
 void session_on_target(struct session *s, const char *name);
 /* A waiting session asks (standby.h). True: this one holds the channel, and the other must wait. */

@@ -1,6 +1,7 @@
 /* What a session does on records of the log and on questions of other nodes. */
 #include <string.h>
 
+#include "nodes/homes/homes.h"
 #include "nodes/ingest/health_report.h"
 #include "nodes/ingest/session_priv.h"
 
@@ -31,24 +32,29 @@ bool session_is_placeholder(const struct session *s, const char *channel)
     return s->rank == RANK_PLACEHOLDER && is_of(s, channel);
 }
 
-void session_on_claim(struct session *s, const char *channel, int64_t offset, uint64_t broadcast_id,
-                      enum rank rank)
+static void on_other_claim(struct session *s, enum rank rank)
 {
     bool live = s->state == SESSION_LIVE;
-    if (!is_of(s, channel) || offset <= s->epoch) {
-        return;
-    }
-    if (broadcast_id == s->broadcast_id) {
-        if (s->feed != NULL) {
-            s->epoch = offset; /* this session's claim, stored a second time */
-            feed_set_epoch(s->feed, offset);
-        }
-    } else if (is_over(s) || s->rank == RANK_PLACEHOLDER) {
+    if (is_over(s) || s->rank == RANK_PLACEHOLDER) {
         session_end(s);
     } else if ((live || is_waiting(s)) && rank == RANK_PRIMARY && s->rank == RANK_PRIMARY) {
         session_dismiss(s, TAKEN_OVER);
     } else if (live) {
         session_stand_by(s);
+    }
+}
+
+void session_on_claim(struct session *s, const char *channel, int64_t offset, uint64_t broadcast_id,
+                      enum rank rank)
+{
+    if (!is_of(s, channel) || offset <= s->epoch) {
+        return;
+    }
+    if (broadcast_id != s->broadcast_id) {
+        on_other_claim(s, rank);
+    } else if (s->feed != NULL) {
+        s->epoch = offset; /* this session's claim, stored a second time */
+        feed_set_epoch(s->feed, offset);
     }
 }
 
@@ -82,7 +88,8 @@ void session_on_skipped(struct session *s, enum view_topic topic, uint32_t parti
 {
     if (topic == VIEW_ACCOUNTS) {
         session_on_key(s, NULL);
-    } else if (views_partition(s->node->views, topic, s->channel) == partition) {
+    } else if (!homes_are_divided(s->node->homes) &&
+               views_partition(s->node->views, topic, s->channel) == partition) {
         session_on_cut_off(s);
     }
 }
@@ -100,6 +107,62 @@ void session_on_end(struct session *s, const char *channel, const char *reason)
     } else if (s->state == SESSION_LIVE || (is_waiting(s) && !may_restart)) {
         session_send_off(
             s, "The broadcast was ended on the server. Start the stream again for a new one.");
+    }
+}
+
+void session_mark_state(struct session *s)
+{
+    const struct lifecycle_channel *c = tracker_live(&s->tracker);
+    s->seen_broadcast = c != NULL ? c->broadcast.id : 0;
+    s->seen_epoch = c != NULL ? c->session_epoch : LIFECYCLE_NO_EPOCH;
+}
+
+static void on_seen_ended(struct session *s)
+{
+    struct channel_end end;
+    tracker_end(&s->tracker, &end);
+    const char *reason = end.broadcast == s->seen_broadcast ? end.reason : "";
+    s->seen_broadcast = 0;
+    session_on_end(s, s->channel, reason);
+}
+
+bool session_compare_state(struct session *s)
+{
+    if (s->state < SESSION_STANDBY || s->state == SESSION_LINGERING ||
+        !tracker_is_current(&s->tracker)) {
+        return false;
+    }
+    if (!homes_are_divided(s->node->homes)) {
+        session_mark_state(s); /* for the moment of the division */
+        return false;
+    }
+    const struct lifecycle_channel *c = tracker_live(&s->tracker);
+    if (s->seen_broadcast != 0 && (c == NULL || c->broadcast.id != s->seen_broadcast)) {
+        on_seen_ended(s);
+        return true;
+    }
+    if (c == NULL || c->session_epoch <= s->seen_epoch) {
+        return false;
+    }
+    session_mark_state(s);
+    if (s->state == SESSION_CLAIMING && strcmp(c->session_node, s->node->self->name) == 0) {
+        return false; /* the verdict tells whether the claim is its own */
+    }
+    on_other_claim(s, rank_of_label(c->encoder));
+    return true;
+}
+
+void session_on_state(struct session *s)
+{
+    if (!session_compare_state(s)) {
+        session_proceed(s);
+    }
+}
+
+void session_on_record(struct session *s, const char *channel)
+{
+    if (is_of(s, channel)) {
+        session_on_state(s);
     }
 }
 

@@ -52,6 +52,10 @@ struct session {
     char channel[NAME_LEN_MAX + 1];
     uint64_t broadcast_id; /* proposed; distinguishes this session's claim from others */
     int64_t epoch;
+    int64_t claimed; /* offset of its accepted claim, until the tracker has it; else NO_EPOCH */
+    struct tracker tracker;  /* from a good key on */
+    uint64_t seen_broadcast; /* in the last state that it has acted on; 0: not live */
+    int64_t seen_epoch;
     struct view_submit submit;
     bool submitting, freed, proper_end;
     bool shown;                       /* a key frame has come */
@@ -84,5 +88,14 @@ void session_dismiss(struct session *s, const char *text);
 void session_send_off(struct session *s, const char *text);
 /* Gives up the channel and keeps the encoder. */
 void session_stand_by(struct session *s);
+/* Continues what has waited for the tracker. The session may be freed. */
+void session_proceed(struct session *s);
+
+/* Takes the channel's present state as known. */
+void session_mark_state(struct session *s);
+/* Acts on the next difference to that state. True: there was one, and the session may be freed. */
+bool session_compare_state(struct session *s);
+/* Both steps, for a state that may be newer. */
+void session_on_state(struct session *s);
 
 #endif

@@ -15,7 +15,7 @@ static int ask(struct standby *w, const struct node *node, const struct lifecycl
                enum rank rank)
 {
     char path[128];
-    const struct config_node *holder = config_node_by_name(node->config, c->session_node);
+    const struct config_node *holder = node_named(node, c->session_node);
     if (holder == NULL) {
         return WEIR_ENOTFOUND;
     }

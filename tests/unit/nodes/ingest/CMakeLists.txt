@@ -5,7 +5,8 @@ weir_test(ingest_reach SOURCES test_reach.c DEPS nodes/ingest config base)
 weir_test(ingest_pace SOURCES test_pace.c LIBS virtual_env DEPS nodes/ingest base)
 weir_test(ingest_health SOURCES test_health.c DEPS nodes/ingest media base)
 weir_test(ingest_machine SOURCES test_machine.c DEPS nodes/ingest nodes/common views store media net clients/log log config base)
-weir_test(ingest_position SOURCES test_position.c DEPS nodes/ingest store media views clients/log log config base)
+weir_test(ingest_position SOURCES test_position.c
+  DEPS nodes/ingest store media views clients/log log config base PKGS jansson)
 
 add_library(virtual_env STATIC virtual_env.c)
 target_include_directories(virtual_env PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})

@@ -24,6 +24,7 @@ static struct world {
     struct config config;
     struct node node;
     struct lifecycle_channel channel;
+    struct tracker tracker;
     struct feed *feed;
     int64_t epochs;
     struct view_submit *submit;
@@ -181,7 +182,9 @@ static int setup(void **state)
     w.config.media_segment_ms = 2000;
     w.node = (struct node){.config = &w.config, .self = &w.config.nodes[1], .env = &w.env.base};
     w.channel.session_epoch = EPOCH;
-    struct feed_options options = {.channel = "alice", .session_epoch = EPOCH};
+    w.tracker = (struct tracker){.node = &w.node, .channel = "alice"};
+    struct feed_options options = {
+        .channel = "alice", .tracker = &w.tracker, .session_epoch = EPOCH};
     struct feed_events events = {.failed = on_failed};
     assert_int_equal(feed_new(&w.node, &options, &events, &w.feed), 0);
     struct wire_video v = {90000, 0, true, frame, sizeof(frame)};

@@ -2,10 +2,12 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include <cmocka.h>
 
+#include "nodes/ingest/homes/channel_copy.h"
 #include "nodes/ingest/position.h"
 
 #define SECOND 90000ll
@@ -56,13 +58,39 @@ static void has(struct world *w, unsigned id, int64_t epoch, uint64_t first, uns
     w->channel.end_us = r->end_us > w->channel.end_us ? r->end_us : w->channel.end_us;
 }
 
+/* A node that is no home must find the same position in its copy of the channel. */
+static void find(const struct world *w, uint32_t renditions, struct position *ret)
+{
+    struct channel_copy copy;
+    struct position away;
+    json_t *sent = channel_copy_json(&(struct channel_copy){.live = &w->channel});
+    char *text = json_dumps(sent, JSON_COMPACT);
+    assert_non_null(text);
+    assert_int_equal(channel_copy_parse((uint8_t *)text, strlen(text) - 1, &copy), WEIR_EPROTO);
+    assert_int_equal(channel_copy_parse((uint8_t *)text, strlen(text), &copy), 0);
+    position_find(&w->channel, &w->backlog, renditions, ret);
+    position_find(copy.live, &w->backlog, renditions, &away);
+    assert_int_equal(away.from_us, ret->from_us);
+    assert_int_equal(away.renditions, ret->renditions);
+    assert_int_equal(away.discontinuity, ret->discontinuity);
+    assert_int_equal(away.target_duration_ms, ret->target_duration_ms);
+    for (unsigned i = 0; i < WIRE_RENDITIONS; i++) {
+        assert_int_equal(away.first_msn[i], ret->first_msn[i]);
+        assert_int_equal(away.next[i].msn, ret->next[i].msn);
+        assert_int_equal(away.next[i].part, ret->next[i].part);
+    }
+    channel_copy_close(&copy);
+    free(text);
+    json_decref(sent);
+}
+
 static void new_broadcast__starts_at_the_first_key_frame(void **state)
 {
     struct world w;
     struct position p;
     (void)state;
     world_init(&w);
-    position_find(&w.channel, &w.backlog, LOWER, &p);
+    find(&w, LOWER, &p);
     assert_int_equal(p.from_us, 1000000);
     assert_true(p.renditions == LOWER && !p.discontinuity);
     assert_int_equal(p.first_msn[0], 0);
@@ -78,7 +106,7 @@ static void position__is_missing_without_a_key_frame(void **state)
     memset(&w, 0, sizeof(w));
     w.channel.session_epoch = EPOCH;
     backlog_init(&w.backlog);
-    position_find(&w.channel, &w.backlog, LOWER, &p);
+    find(&w, LOWER, &p);
     assert_true(p.from_us == BACKLOG_NONE);
     backlog_close(&w.backlog);
 }
@@ -91,7 +119,7 @@ static void new_worker__continues_the_open_segment(void **state)
     world_init(&w);
     has(&w, 0, EPOCH, 0, 3, 2);
     has(&w, 1, EPOCH, 0, 3, 1);
-    position_find(&w.channel, &w.backlog, LOWER, &p);
+    find(&w, LOWER, &p);
     assert_int_equal(p.from_us, 7000000);
     assert_true(p.first_msn[0] == 3 && p.first_msn[1] == 3);
     assert_true(p.next[0].msn == 3 && p.next[0].part == 2);
@@ -113,7 +141,7 @@ static void position__goes_back_to_the_last_segment_with_a_key_frame(void **stat
     for (unsigned i = 0; i < 4; i++) {
         w.segments[0][i].parts = i < 2 ? &key : &other;
     }
-    position_find(&w.channel, &w.backlog, 0, &p);
+    find(&w, 0, &p);
     assert_int_equal(p.from_us, 3000000);
     assert_true(p.first_msn[0] == 1 && p.next[0].msn == 3 && p.next[0].part == 2);
     /* No segment is open, and the next one has no key frame at its start either. */
@@ -124,7 +152,7 @@ static void position__goes_back_to_the_last_segment_with_a_key_frame(void **stat
     w.renditions[0].next_part = 0;
     w.renditions[0].end_us = 7000000;
     w.renditions[0].n_segments = 3;
-    position_find(&w.channel, &w.backlog, 0, &p);
+    find(&w, 0, &p);
     assert_int_equal(p.from_us, 3000000);
     assert_true(p.first_msn[0] == 1 && p.next[0].msn == 3 && p.next[0].part == 0);
     assert_false(p.discontinuity);
@@ -139,7 +167,7 @@ static void low_rendition__that_lags_is_fed_from_its_position(void **state)
     world_init(&w);
     has(&w, 0, EPOCH, 10, 4, 1);
     has(&w, 1, EPOCH, 7, 3, 0); /* has other numbers, and is a segment behind */
-    position_find(&w.channel, &w.backlog, LOWER, &p);
+    find(&w, LOWER, &p);
     assert_int_equal(p.from_us, 7000000);
     assert_true(p.first_msn[0] == 13 && p.first_msn[1] == 10);
     assert_true(p.next[0].msn == 14 && p.next[0].part == 1);
@@ -158,7 +186,7 @@ static void low_rendition__without_input_is_abandoned(void **state)
     has(&w, 0, EPOCH, 0, 4, 1);
     has(&w, 1, EPOCH, 0, 1, 0);
     backlog_trim(&w.backlog, 9000000);
-    position_find(&w.channel, &w.backlog, LOWER, &p);
+    find(&w, LOWER, &p);
     assert_int_equal(p.from_us, 9000000);
     assert_int_equal(p.renditions, 0);
     assert_true(p.next[0].msn == 4 && p.next[0].part == 1);
@@ -173,7 +201,7 @@ static void missing_input__is_a_discontinuity_after_the_open_segment(void **stat
     world_init(&w);
     has(&w, 0, EPOCH, 0, 2, 3);
     backlog_trim(&w.backlog, 11000000);
-    position_find(&w.channel, &w.backlog, 0, &p);
+    find(&w, 0, &p);
     assert_int_equal(p.from_us, 11000000);
     assert_true(p.discontinuity);
     assert_true(p.first_msn[0] == 3 && p.next[0].msn == 3 && p.next[0].part == 0);
@@ -188,7 +216,7 @@ static void new_session__continues_the_numbers_of_each_rendition(void **state)
     world_init(&w);
     has(&w, 0, EPOCH - 1, 0, 5, 0);
     has(&w, 1, EPOCH - 1, 0, 4, 0);
-    position_find(&w.channel, &w.backlog, LOWER, &p);
+    find(&w, LOWER, &p);
     assert_int_equal(p.from_us, 1000000);
     assert_true(p.first_msn[0] == 5 && p.first_msn[1] == 4);
     assert_true(p.next[0].msn == 5 && p.next[1].msn == 4);
@@ -208,7 +236,7 @@ static void late_rendition__keeps_its_numbers_when_the_replay_begins_before_it(v
     has(&w, 2, EPOCH, 4, 0, 1);
     w.segments[2][0].start_us = 9000000;
     w.renditions[2].end_us = 9500000;
-    position_find(&w.channel, &w.backlog, 0xe, &p);
+    find(&w, 0xe, &p);
     assert_true(p.from_us == 7000000 && p.renditions == 0xe);
     assert_true(p.first_msn[2] == 3 && p.next[2].msn == 4 && p.next[2].part == 1);
     assert_true(p.first_msn[3] == 3 && p.next[3].msn == 3); /* a new one */

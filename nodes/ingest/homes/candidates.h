@@ -1,0 +1,22 @@
+/* The nodes that are asked to run a channel's worker. Loop thread.
+ *
+ * In a cluster that is not divided, these are all members. Otherwise they are the channel's homes,
+ * which store its parts, and two other transcode nodes that depend on the channel's name. */
+#ifndef NODES_INGEST_HOMES_CANDIDATES_H
+#define NODES_INGEST_HOMES_CANDIDATES_H
+
+#include "nodes/common/role.h"
+
+#define CANDIDATES_MAX CONFIG_NODES_MAX
+
+struct candidates {
+    const struct config_node *at[CANDIDATES_MAX];
+    unsigned n;
+    unsigned n_homes; /* they come first */
+};
+
+/* Leaves out draining nodes. Each `round` takes other nodes beside the homes. */
+void candidates_find(const struct node *node, const char *channel, uint32_t round,
+                     struct candidates *ret);
+
+#endif

@@ -1,0 +1,36 @@
+/* What ingest reads of one channel in the view `lifecycle`, as a home sends it to another node.
+ *
+ * It is JSON. Of `live`, only the members that channel_copy.c names are set. Renditions have the
+ * segments of their last minute, and those only their first part. Pure but for reading the view. */
+#ifndef NODES_INGEST_HOMES_CHANNEL_COPY_H
+#define NODES_INGEST_HOMES_CHANNEL_COPY_H
+
+#include <jansson.h>
+
+#include "views/lifecycle/lifecycle.h"
+
+#define CHANNEL_COPY_BYTES_MAX (256u << 10)
+
+/* How a channel's newest broadcast has ended. All zero: it runs, or there is none. */
+struct channel_end {
+    uint64_t broadcast;
+    int64_t at_ms;
+    char reason[LIFECYCLE_REASON_MAX + 1];
+};
+void channel_end_read(struct views *views, const char *channel, struct channel_end *ret_end);
+
+struct channel_copy {
+    int64_t offset;                       /* of the view: the next one to fold */
+    const struct lifecycle_channel *live; /* NULL: not live */
+    struct channel_end end;
+    struct channel_memory *memory; /* of `live`, after channel_copy_parse */
+};
+
+/* Takes any state of the view. NULL: out of memory. */
+json_t *channel_copy_json(const struct channel_copy *copy);
+/* WEIR_EPROTO, WEIR_ENOMEM. */
+int channel_copy_parse(const uint8_t *text, size_t len, struct channel_copy *ret_copy);
+/* Frees what channel_copy_parse has allocated, and zeroes the copy. */
+void channel_copy_close(struct channel_copy *copy);
+
+#endif
