@@ -19,7 +19,7 @@ static bool is_here(const struct history *h, const char *key)
 
 /* Every node of the new cluster runs this program or a newer one. A view also needs a record behind
  * the gap to reach the log's end. */
-static int raise_rules(struct history *h, struct error *err)
+int closing_raise_rules(struct history *h, struct error *err)
 {
     Weir__ViewRules m = WEIR__VIEW_RULES__INIT;
     struct bytes value;
@@ -155,7 +155,7 @@ static int request_resealing(struct history *h, struct error *err)
 
 int closing_write(struct history *h, struct error *err)
 {
-    int rc = raise_rules(h, err);
+    int rc = closing_raise_rules(h, err);
     if (h->topic == VIEW_ACCOUNTS) {
         rc = rc == 0 ? start_hold(h, err) : rc;
         rc = rc == 0 ? delete_later_names(h, err) : rc;

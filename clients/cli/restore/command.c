@@ -20,6 +20,7 @@ enum {
     KEY_EXEMPT,
     KEY_IGNORE_GAP,
     KEY_BUCKET_LOST,
+    KEY_PARTITIONS,
     KEY_CONFIG_ONLY,
     KEY_FINISH,
     KEY_SKIP_PAYMENTS,
@@ -49,6 +50,10 @@ static const struct argp_option options[] = {
      "Allow a time before a gap in the backup; what was erased during the gap comes back", 0},
     {"bucket-lost", KEY_BUCKET_LOST, 0, 0,
      "Also take the recordings that were in the site's bucket from the backup", 0},
+    {"partitions", KEY_PARTITIONS, "N", 0,
+     "Give the topics chat and lifecycle N partitions: a multiple of their present number, and of "
+     "that of ledger",
+     0},
     {"config-only", KEY_CONFIG_ONLY, 0, 0, "Write only the configuration and its key files", 0},
     {"finish", KEY_FINISH, 0, 0,
      "Confirm that the original is gone for good: end the hold of the running restored cluster, "
@@ -82,12 +87,23 @@ static void take_exempt(struct argp_state *state, struct names *exempt, const ch
     }
 }
 
+static void take_partitions(struct argp_state *state, struct command *c, const char *text)
+{
+    uint64_t n = 0;
+    if (!cli_parse_u64(text, 1, FOUNDING_PARTITIONS_MAX, &n)) {
+        argp_error(state, "--partitions: '%s' is not a number from 1 to %d", text,
+                   FOUNDING_PARTITIONS_MAX);
+    }
+    c->restore.partitions = c->setup.partitions = (uint32_t)n;
+}
+
 static void check_arguments(struct argp_state *state, struct command *c)
 {
     const struct restore *r = &c->restore;
     bool needs_time = r->facts.exempt.map.n > 0 || r->ignores_gap;
     if (c->finish) {
-        if (c->time != NULL || needs_time || r->bucket_is_lost || c->config_only) {
+        if (c->time != NULL || needs_time || r->bucket_is_lost || r->partitions != 0 ||
+            c->config_only) {
             argp_error(state,
                        "--finish is a step of its own: restore, start the nodes, then run it");
         }
@@ -128,6 +144,9 @@ static error_t parse(int key, char *arg, struct argp_state *state)
         return 0;
     case KEY_BUCKET_LOST:
         c->restore.bucket_is_lost = true;
+        return 0;
+    case KEY_PARTITIONS:
+        take_partitions(state, c, arg);
         return 0;
     case KEY_CONFIG_ONLY:
         c->config_only = true;
@@ -255,6 +274,9 @@ static void print_totals(const struct restore *r)
                when_text(r->info->newest_ms, end), r->facts.later_users.map.n,
                r->facts.later_channels.map.n);
     }
+    if (r->splits) {
+        printf("The topics chat and lifecycle have %u partitions now.\n", r->partitions);
+    }
     printf("%" PRIu64 " media files were restored, and %" PRIu64 " live broadcasts ended.\n",
            t->media_files, t->ended);
     if (t->media_missing > 0) {
@@ -348,7 +370,9 @@ static enum cli_exit restore_node(struct command *c)
     r->env = c->loop.env;
     r->config = config;
     if (open_backup(c, path, &err) != 0 || check_time(r, &err) != 0 ||
-        setup_plan(&c->setup, r->backup, path, undeleted_ms, &err) != 0) {
+        partitions_check(r, &err) != 0 ||
+        setup_plan(&c->setup, r->backup, path, undeleted_ms, &err) != 0 ||
+        partitions_check_config(r, path, &err) != 0) {
         return failed(&err);
     }
     const struct config_node *founder = merge_founder(config);

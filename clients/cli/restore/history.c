@@ -225,10 +225,11 @@ static int feed_record(struct history *h, const struct batch_record *record, str
     return views_feed(h->restore->views, h->topic, h->source->partition, record, 1, err);
 }
 
-/* The restore needs the final state of these. */
+/* The restore needs the final state of these. The new partitions of a split have no source. */
 static bool is_followed(const struct history *h)
 {
-    return h->topic == VIEW_LIFECYCLE || h->topic == VIEW_PRIVATE;
+    return h->source != NULL && (h->topic == VIEW_LIFECYCLE || h->topic == VIEW_PRIVATE ||
+                                 partitions_splits(h->restore, h->topic));
 }
 
 static int judge_rest(struct history *h, struct error *err)
@@ -248,7 +249,7 @@ static int judge_rest(struct history *h, struct error *err)
 static int write_record(struct history *h, const struct batch_record *record, struct error *err)
 {
     h->last_ms = MAX(h->last_ms, record->timestamp_ms);
-    return log_writer_record(h->writer, record, err);
+    return h->writer != NULL ? log_writer_record(h->writer, record, err) : 0;
 }
 
 static int note_failures(void *failures, const Weir__Task *task)
@@ -363,20 +364,16 @@ static int copy_batch(void *data, const uint8_t *batch, const struct batch_info 
     p->next = info->base_offset.v + batch_offsets(info);
     h->last_ms = MAX(h->last_ms, info->max_timestamp_ms);
     restore_progress(h->restore, h->source);
-    return log_writer_batch(h->writer, batch, info->size, p->err);
+    return h->writer != NULL ? log_writer_batch(h->writer, batch, info->size, p->err) : 0;
 }
 
-static int write_all(struct history *h, struct error *err)
+static int write_records(struct history *h, struct error *err)
 {
     struct restore *r = h->restore;
     const struct backup_partition *s = h->source;
     struct pass p = {.h = h, .err = err, .next = h->start};
     bool is_private = h->topic == VIEW_PRIVATE;
-    int rc = founding_partition(r->founding, s->topic, s->partition, LOG_OFFSET(h->start),
-                                &h->writer, err);
-    if (rc != 0) {
-        return rc;
-    }
+    int rc = 0;
     if (is_private) {
         rc = walk_records(&p, h->start, copy_private);
     } else {
@@ -386,16 +383,31 @@ static int write_all(struct history *h, struct error *err)
         rc = history_each_kept(h, &h->kept, is_private ? write_private : write_record, err);
     }
     h->last_ms = MAX(h->last_ms, restore_time_ms(r));
-    if (rc == 0) {
-        rc = log_writer_skip_to(h->writer, LOG_OFFSET(s->end + FOUNDING_OFFSET_GAP), err);
+    h->next = s->end + FOUNDING_OFFSET_GAP;
+    if (rc == 0 && h->writer != NULL) {
+        rc = log_writer_skip_to(h->writer, LOG_OFFSET(h->next), err);
     }
-    return topic_end(h->writer, rc == 0 ? closing_write(h, err) : rc, err);
+    return rc == 0 ? closing_write(h, err) : rc;
+}
+
+static int write_all(struct history *h, struct error *err)
+{
+    struct restore *r = h->restore;
+    const struct backup_partition *s = h->source;
+    if (partitions_splits(r, h->topic)) {
+        int rc = write_records(h, err);
+        r->last_ms = MAX(r->last_ms, h->last_ms);
+        return rc;
+    }
+    int rc = founding_partition(r->founding, s->topic, s->partition, LOG_OFFSET(h->start),
+                                &h->writer, err);
+    return rc == 0 ? topic_end(h->writer, write_records(h, err), err) : rc;
 }
 
 int history_append_packed(struct history *h, const char *key, const struct bytes *value,
                           struct error *err)
 {
-    const struct batch_record record = {.offset = log_writer_next(h->writer),
+    const struct batch_record record = {.offset = LOG_OFFSET(h->next),
                                         .timestamp_ms = h->last_ms,
                                         .key = (const uint8_t *)key,
                                         .key_len = (int32_t)strlen(key),
@@ -404,6 +416,7 @@ int history_append_packed(struct history *h, const char *key, const struct bytes
     if (bytes_error(value) != 0) {
         return error_set(err, bytes_error(value), "no memory for a record");
     }
+    h->next++;
     int rc = write_record(h, &record, err);
     return rc == 0 && is_followed(h) ? feed_record(h, &record, err) : rc;
 }

@@ -161,6 +161,24 @@ static bool is_replaced(const struct merge *m, const struct line *l)
            (begins_with(l->name, "tls.") && !is_named(l, "tls.plain"));
 }
 
+/* With the new number of partitions, if it is the line of such a topic. */
+static void add_old_line(struct merge *m, const struct line *l)
+{
+    static const char word[] = "partitions=";
+    char option[NAMES_TEXT_MAX + 1];
+    char value[LINE_SIZE];
+    const char *count = strstr(l->value, word);
+    option_of(l, option);
+    if (m->partitions == 0 || count == NULL ||
+        (strcmp(option, TOPIC " chat") != 0 && strcmp(option, TOPIC " lifecycle") != 0)) {
+        add_line(m, l->raw, l->len);
+        return;
+    }
+    (void)snprintf(value, sizeof(value), "%.*s%s%u%s", (int)(count - l->value), l->value, word,
+                   m->partitions, count + strcspn(count, " \t"));
+    add_option(m, TOPIC, value);
+}
+
 static void add_old_lines(struct merge *m, const struct own *own)
 {
     char option[NAMES_TEXT_MAX + 1];
@@ -172,7 +190,7 @@ static void add_old_lines(struct merge *m, const struct own *own)
             continue;
         }
         if (fits(m, own, &l)) {
-            add_line(m, l.raw, l.len);
+            add_old_line(m, &l);
         } else {
             bytes_printf(&m->left_out, " %s", l.name);
         }

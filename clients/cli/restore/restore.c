@@ -15,6 +15,7 @@
 #define ORIGIN_SIZE   192
 #define VIEWS_NAME    "views-then"
 #define ORIGINAL_NAME "views-original"
+#define SPLIT_NAME    "views-split"
 #define META_KEY      "cluster" /* proto/meta.proto */
 #define PROGRESS_NS   1000000000U
 
@@ -73,9 +74,10 @@ static void describe_origin(const struct restore *r, char ret_text[ORIGIN_SIZE])
     }
     (void)snprintf(ret_text, ORIGIN_SIZE,
                    "weir-restored 1 cluster=%016" PRIx64 " end=%" PRId64 " time=%" PRId64
-                   " exempt=%08x options=%d%d node=%u\n",
+                   " exempt=%08x options=%d%d node=%u partitions=%u\n",
                    r->info->cluster_id, r->info->newest_ms, restore_time_ms(r), exempt,
-                   r->ignores_gap, r->bucket_is_lost, config_self(c)->id);
+                   r->ignores_gap, r->bucket_is_lost, config_self(c)->id,
+                   r->splits ? r->partitions : 0);
 }
 
 static bool has_origin(const struct restore *r, const char *dir)
@@ -113,15 +115,10 @@ static int begin(struct restore *r, struct error *err)
 
 /* --- Views --- */
 
-static int open_views(struct restore *r, const char *name, struct views **ret_views,
-                      struct error *err)
+static int open_views(struct restore *r, const char *name, const uint32_t partitions[VIEW_TOPICS],
+                      struct views **ret_views, struct error *err)
 {
     char path[FOLDER_PATH_SIZE];
-    uint32_t partitions[VIEW_TOPICS] = {0};
-    for (unsigned t = 0; t < VIEW_TOPICS; t++) {
-        const struct backup_partition *p = backup_partition(r->backup, view_topic_names[t], 0);
-        partitions[t] = p != NULL ? p->n_partitions : 0;
-    }
     int rc = folder_remove(folder_path(path, founding_dir(r->founding), name), err);
     return rc == 0 ? views_open_detached(NULL, path, partitions, ret_views, err) : rc;
 }
@@ -140,20 +137,42 @@ static int restore_view(struct restore *r, enum view_topic topic, struct error *
 {
     const char *name = view_topic_names[topic];
     bool informs_others = topic != VIEW_CHAT && topic != VIEW_PRIVATE;
+    bool is_needed = informs_others || partitions_splits(r, topic);
     int rc = 0;
     for (uint32_t i = 0; rc == 0 && backup_partition(r->backup, name, i) != NULL; i++) {
-        if (informs_others || !founding_has(r->founding, name, i)) {
+        if (is_needed || !founding_has(r->founding, name, i)) {
             rc = history_restore(r, topic, backup_partition(r->backup, name, i), err);
         }
     }
     return rc;
 }
 
+/* Also writes `weir.snapshots`. Its catalog is partition 0, and comes last. */
+static int split_views(struct restore *r, struct error *err)
+{
+    const uint32_t partitions[VIEW_TOPICS] = {
+        [VIEW_LIFECYCLE] = r->partitions, [VIEW_CHAT] = r->partitions};
+    int rc = open_views(r, SPLIT_NAME, partitions, &r->split, err);
+    rc = rc == 0 ? partitions_split(r, VIEW_LIFECYCLE, err) : rc;
+    rc = rc == 0 ? partitions_split(r, VIEW_CHAT, err) : rc;
+    uint32_t left = backup_partition(r->backup, SNAPSHOT_TOPIC, 0)->n_partitions;
+    while (rc == 0 && left > 0) {
+        rc = snapshots_restore(r, backup_partition(r->backup, SNAPSHOT_TOPIC, --left), err);
+    }
+    int closed = close_views(r, SPLIT_NAME, &r->split, rc == 0 ? err : NULL);
+    return rc == 0 ? closed : rc;
+}
+
 static int restore_views(struct restore *r, struct error *err)
 {
-    int rc = open_views(r, VIEWS_NAME, &r->views, err);
+    uint32_t partitions[VIEW_TOPICS] = {0};
+    for (unsigned t = 0; t < VIEW_TOPICS; t++) {
+        const struct backup_partition *p = backup_partition(r->backup, view_topic_names[t], 0);
+        partitions[t] = p != NULL ? p->n_partitions : 0;
+    }
+    int rc = open_views(r, VIEWS_NAME, partitions, &r->views, err);
     if (rc == 0 && r->facts.time_ms != BACKUP_NEWEST) {
-        rc = open_views(r, ORIGINAL_NAME, &r->original, err);
+        rc = open_views(r, ORIGINAL_NAME, partitions, &r->original, err);
     }
     rc = rc == 0 ? exempt_find_deletions(r, err) : rc;
     for (unsigned i = 0; rc == 0 && i < VIEW_TOPICS; i++) {
@@ -162,6 +181,7 @@ static int restore_views(struct restore *r, struct error *err)
             rc = exempt_check(r, err);
         }
     }
+    rc = rc == 0 && r->splits ? split_views(r, err) : rc;
     int closed = close_views(r, VIEWS_NAME, &r->views, rc == 0 ? err : NULL);
     rc = rc == 0 ? closed : rc;
     closed = close_views(r, ORIGINAL_NAME, &r->original, rc == 0 ? err : NULL);
@@ -170,14 +190,14 @@ static int restore_views(struct restore *r, struct error *err)
 
 /* --- All topics --- */
 
-static bool has_view(const char *topic)
+/* VIEW_TOPICS: it has none. */
+static enum view_topic view_of(const char *topic)
 {
-    for (unsigned t = 0; t < VIEW_TOPICS; t++) {
-        if (strcmp(topic, view_topic_names[t]) == 0) {
-            return true;
-        }
+    enum view_topic t = 0;
+    while (t < VIEW_TOPICS && strcmp(topic, view_topic_names[t]) != 0) {
+        t++;
     }
-    return false;
+    return t;
 }
 
 static int restore_others(struct restore *r, struct error *err)
@@ -185,7 +205,7 @@ static int restore_others(struct restore *r, struct error *err)
     int rc = 0;
     for (unsigned i = 0; rc == 0 && i < r->info->n_partitions; i++) {
         const struct backup_partition *p = &r->info->partitions[i];
-        if (has_view(p->topic) || strcmp(p->topic, CONFIG_TOPIC_META) == 0 ||
+        if (view_of(p->topic) != VIEW_TOPICS || strcmp(p->topic, CONFIG_TOPIC_META) == 0 ||
             founding_has(r->founding, p->topic, p->partition)) {
             continue;
         }
@@ -236,7 +256,8 @@ static int restore_all(struct restore *r, struct error *err)
     int rc = inherit(r, &inherited);
     for (unsigned i = 0; rc == 0 && i < r->info->n_partitions; i++) {
         const struct backup_partition *p = &r->info->partitions[i];
-        rc = founding_topic(r->founding, p->topic, p->n_partitions, err);
+        uint32_t n = partitions_splits(r, view_of(p->topic)) ? r->partitions : p->n_partitions;
+        rc = founding_topic(r->founding, p->topic, n, err);
     }
     rc = rc == 0 ? snapshots_choose(r, err) : rc;
     rc = rc == 0 ? restore_views(r, err) : rc;

@@ -27,6 +27,7 @@ struct restore {
     struct backup *backup;
     const struct backup_info *info;
     bool ignores_gap, bucket_is_lost;
+    uint32_t partitions;        /* of `chat` and `lifecycle`; 0: as in the backup */
     struct restore_facts facts; /* its time is BACKUP_NEWEST without --time */
     struct restore_totals totals;
     uint64_t cluster_id; /* the new one */
@@ -38,6 +39,9 @@ struct restore {
     struct views *original;             /* gets all records, for their verdicts; NULL without T */
     struct names payers, paid_channels; /* with a plan after T */
     uint64_t reported_ns;
+    bool splits;         /* `partitions` differs from the backup */
+    struct views *split; /* the new partitions */
+    int64_t last_ms;     /* time of the newest record in those that are split */
 };
 
 /* Fails if the folder has the data of a node. */
@@ -61,8 +65,9 @@ struct history {
     int64_t later_from;           /* the first offset after T */
     struct bytes kept, kept_last; /* records after T, each as a batch */
     uint32_t rules;               /* level behind them */
-    struct log_writer *writer;
-    int64_t last_ms; /* time of the newest written record */
+    struct log_writer *writer;    /* NULL: the partition is split, and only folded */
+    int64_t next;                 /* offset of the next closing record */
+    int64_t last_ms;              /* time of the newest written record */
 };
 int history_restore(struct restore *r, enum view_topic topic, const struct backup_partition *source,
                     struct error *err);
@@ -89,6 +94,20 @@ int history_unpack(const struct batch_record *record, const ProtobufCMessageDesc
 
 /* --- closing.c: the records behind the gap --- */
 int closing_write(struct history *h, struct error *err);
+/* The first one of them. It is also a snapshot's mark. */
+int closing_raise_rules(struct history *h, struct error *err);
+
+/* --- partitions.c --- */
+/* Sets r->splits. WEIR_ECONFIG: the backup can't get r->partitions. */
+int partitions_check(struct restore *r, struct error *err);
+/* WEIR_ECONFIG: a log.topic line in the file has another count. */
+int partitions_check_config(const struct restore *r, const char *path, struct error *err);
+bool partitions_splits(const struct restore *r, enum view_topic topic);
+/* Fills r->split from r->views, and writes the topic's new logs. */
+int partitions_split(struct restore *r, enum view_topic topic, struct error *err);
+/* Writes the new snapshots that belong into this partition of `weir.snapshots`, and chooses them. */
+int partitions_write_snapshots(struct restore *r, const struct backup_partition *chunks,
+                               struct log_writer *writer, struct error *err);
 
 /* --- exempt.c --- */
 /* Finds the deleted users and channels, before any partition is restored. */

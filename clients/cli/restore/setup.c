@@ -124,6 +124,7 @@ int setup_plan(struct setup *s, struct backup *backup, const char *path, int64_t
                               .old = s->old,
                               .was = &s->was,
                               .files = &s->files,
+                              .partitions = s->partitions,
                               .folder = s->folder};
     bytes_init(&s->merge.text, 2 * TEXT_MAX);
     bytes_init(&s->merge.left_out, TEXT_MAX);

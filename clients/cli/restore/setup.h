@@ -12,6 +12,7 @@ struct setup {
     struct config was;    /* of the node that the backup ran with */
 
     char public_key[BACKUP_KEY_TEXT_MAX]; /* of the backup; set by the caller */
+    uint32_t partitions;                  /* as in struct merge; set by the caller */
 
     /* Internals */
     struct config earlier;

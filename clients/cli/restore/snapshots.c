@@ -215,6 +215,7 @@ int snapshots_restore(struct restore *r, const struct backup_partition *source, 
     } else {
         rc = backup_records(r->backup, source, source->start, write_chunks, &rd, err);
         rc = rc == 0 ? log_writer_skip_to(rd.writer, behind_gap, err) : rc;
+        rc = rc == 0 ? partitions_write_snapshots(r, source, rd.writer, err) : rc;
     }
     return topic_end(rd.writer, rc, err);
 }
