@@ -130,7 +130,7 @@ bool to_homes_choose(struct upstream *u, const char *key, const struct upstream_
 {
     const struct to_homes *t = u->to_homes;
     const struct config_address *best = NULL;
-    uint64_t best_failed_ns = UINT64_MAX;
+    uint64_t best_failed_ns = n_tried > 0 ? 1 : UINT64_MAX;
     struct home_list homes = {0};
     if (key != NULL) {
         homes_route(t->options.homes, partition_of(t, key), NULL, &homes);

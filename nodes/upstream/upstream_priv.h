@@ -69,8 +69,8 @@ void upstream_nodes_learn_homes(struct upstream *u, const json_t *table);
 bool upstream_nodes_have_home(const struct upstream *u, uint64_t hop_id);
 
 /* --- to_homes.c */
-/* The first home that works and is not in `tried`; else the one whose last failure is the oldest.
- * False: there is none. */
+/* The first home that works and is not in `tried`. If none was tried, also the one whose last
+ * failure is the oldest. False: there is none. */
 bool to_homes_choose(struct upstream *u, const char *key, const struct upstream_hop *tried,
                      unsigned n_tried, struct upstream_hop *ret_hop);
 void to_homes_add_token(const struct upstream *u, struct upstream_hop *hop, const char *header);
