@@ -92,6 +92,12 @@ static void refuse_hidden(struct http_exchange *ex, const char *state)
                  http_body_copy(text, strlen(text)));
 }
 
+static bool exists(const struct node *node, const char *name)
+{
+    struct account_channel channel;
+    return accounts_channel(node->views, name, &channel) == 0;
+}
+
 /* False: the request waits, or a home answers it. Viewers are counted and steered where they
  * arrive, and instant mode has a link of its own to a home. */
 static bool stays_here(struct edge *e, struct http_exchange *ex, const struct edge_path *path)
@@ -100,7 +106,8 @@ static bool stays_here(struct edge *e, struct http_exchange *ex, const struct ed
         if (path->target == EDGE_INSTANT) {
             return true;
         }
-        if (path->target == EDGE_MASTER && steering_redirect(e->node, ex, path->channel)) {
+        if (path->target == EDGE_MASTER && exists(e->node, path->channel) &&
+            steering_redirect(e->node, ex, path->channel)) {
             return false;
         }
     }

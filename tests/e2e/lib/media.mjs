@@ -12,7 +12,7 @@ const run = promisify(execFile);
 /** The newest worker of a channel: { node, epoch, pid }. */
 export function workerOf(cluster, channel) {
   const started = new RegExp(`transcode_started channel=${channel} epoch=(\\d+) worker_pid=(\\d+)`, 'g');
-  return cluster.nodes.flatMap((node) => [...readFileSync(node.log, 'utf8').matchAll(started)]
+  return [...cluster.nodes, ...cluster.fronts].flatMap((node) => [...readFileSync(node.log, 'utf8').matchAll(started)]
     .map(([, epoch, pid]) => ({ node, epoch: Number(epoch), pid: Number(pid) }))).sort((a, b) => a.epoch - b.epoch).at(-1);
 }
 
