@@ -1,1 +1,2 @@
-weir_layer(nodes/upstream DEPS base config net proto nodes/homes PKGS jansson libsodium libprotobuf-c)
+weir_layer(nodes/upstream DEPS base config net proto nodes/homes
+  PKGS jansson libsodium libprotobuf-c)

@@ -20,7 +20,7 @@ struct home_table {
     struct home_table_row {
         uint16_t urls[HOME_TABLE_EACH]; /* indexes */
         unsigned n;
-    } * rows;
+    } *rows;
     uint32_t n_rows;
 };
 

@@ -61,7 +61,7 @@ static void run_again(void *data, struct http_exchange *ex, bool is_confirmed)
 }
 
 /* A new home may be a moment behind the one whose answers it has just passed on. Its playlists
- * would go back. */
+ * would go back, so these wait longer than other requests. */
 static bool waits_for_views(const struct node *node, struct http_exchange *ex)
 {
     if (!homes_are_divided(node->homes)) {
@@ -69,12 +69,17 @@ static bool waits_for_views(const struct node *node, struct http_exchange *ex)
     }
     struct confirmation *confirmation = relays_confirmation(node->relays);
     int64_t gained_us = node->forwarding->gained_us;
-    if (confirmation->at_us >= gained_us ||
-        confirmation_now_us(confirmation) - gained_us >= CONFIRMATION_WAIT_US) {
+    int64_t age_us = confirmation_now_us(confirmation) - gained_us;
+    if (confirmation->at_us >= gained_us || age_us >= CONFIRMATION_LEASE_US) {
         return false;
     }
-    confirmation_await(confirmation, ex, gained_us, run_again, NULL);
-    return true;
+    if (fnmatch("/hls/*.m3u8", http_path(ex), 0) == 0) {
+        return !confirmation_admit(confirmation, ex, gained_us);
+    }
+    if (age_us < CONFIRMATION_WAIT_US) {
+        confirmation_await(confirmation, ex, gained_us, run_again, NULL);
+    }
+    return age_us < CONFIRMATION_WAIT_US;
 }
 
 static void pass(const struct node *node, struct http_exchange *ex, const char *key)

@@ -1,5 +1,5 @@
-/* In a divided cluster, only the homes of a channel fold its cuts and deletions. Each of them copies
- * these into `accounts` as CachePurge records, which every node folds.
+/* In a divided cluster, only the homes of a channel fold its cuts and deletions. Each of them
+ * copies these into `accounts` as CachePurge records, which every node folds.
  *
  * A home that begins to serve a partition does not know what has been copied. It asks the other
  * homes, and purges everything unless one of them has served without a gap. Loop thread. */

@@ -1,5 +1,5 @@
-/* Counts the viewers that relays (nodes/upstream/audience.h) and other nodes (away.h) report, and answers
- * each report. Loop thread. */
+/* Counts the viewers that relays (nodes/upstream/audience.h) and other nodes (away.h) report, and
+ * answers each report. Loop thread. */
 #ifndef NODES_COMMON_VIEWERS_REPORTS_H
 #define NODES_COMMON_VIEWERS_REPORTS_H
 

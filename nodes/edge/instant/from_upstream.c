@@ -1,5 +1,5 @@
-/* The source of a relay, or of a node that is no home: a WebSocket to the next hop of the channel. It moves to another hop when that
- * one fails or the tree changes. Viewers keep their cursors.
+/* The source of a relay, or of a node that is no home: a WebSocket to the next hop of the channel.
+ * It moves to another hop when that one fails or the tree changes. Viewers keep their cursors.
  *
  * Times are counted in polls, so that a pause of this process is not taken for the hop's. */
 #include <stdio.h>

@@ -19,10 +19,7 @@ struct forward_limits {
     size_t held_bytes; /* of all uploads, and of answers without a length */
 };
 
-#define FORWARD_LIMITS                                                                             \
-    {                                                                                              \
-        .requests = 4096, .downloads = 512, .held_bytes = 128U << 20                               \
-    }
+#define FORWARD_LIMITS {.requests = 4096, .downloads = 512, .held_bytes = 128U << 20}
 
 struct forwarder;
 

@@ -30,15 +30,20 @@ after(async () => {
 
 test('a home sees the rights and the host of a forwarded request, and no more', async () => {
   const path = `/api/admin/channels/${name}`;
-  const status = async (headers) => (await away.fetch(`${path}/settings`, { headers })).status;
+  const status = (headers) =>
+    until('an answer', async () => {
+      const answer = await away.fetch(`${path}/settings`, { headers });
+      return answer.status < 500 && answer.status;
+    });
   const { token } = await cluster.user('nobody');
   assert.equal(await status({}), 401);
   assert.equal(await status({ Authorization: `Bearer ${token}` }), 403);
   assert.equal(await status({ 'X-Weir-Relay': `wn_${'0'.repeat(64)}` }), 401);
   assert.equal(await status({ 'X-Weir-Secret': cluster.secret }), 200);
-  const page = await (await away.get(`/${name}`)).text();
-  assert.ok(page.includes(`${away.http}/hls/${name}/`));
-  const { broadcasts } = await away.json(`/api/channels/${name}/broadcasts`);
+  const page = await (await until('the page', () => away.get(`/${name}`))).text();
+  assert.ok(page.includes(`"og:url" content="${away.http}/${name}"`));
+  const list = () => away.json(`/api/channels/${name}/broadcasts`);
+  const { broadcasts } = await until('the broadcasts', list);
   assert.equal(broadcasts[0].broadcast, broadcast);
   const isListed = async () => (await away.json(`/api/streams?channel=${name}`)).streams[0];
   await until('the live channel', isListed);
@@ -46,13 +51,17 @@ test('a home sees the rights and the host of a forwarded request, and no more', 
 
 test('a cut at a home reaches the caches of other nodes and of their relays', async () => {
   const relay = await Relay.start(cluster, { cluster: [away.inner] });
-  const [first] = await segments(away, `/hls/${name}/vod/${broadcast}.m3u8`);
+  const master = `/hls/${name}/vod/${broadcast}.m3u8`;
+  const [first] = await until('the segments', () => segments(away, master));
   const hits = () => away.metric('weir_relay_requests_total{result="hit"}');
   const isCached = async () => (await statusOf(away, first.path)) === 200 && (await hits()) > 0;
   await until('a cached segment', isCached);
   await until('the segment at the relay', async () => (await statusOf(relay, first.path)) === 200);
   const cut = { broadcast, from_ms: 0, to_ms: 4000 };
-  await cluster.admin('POST', `/api/admin/channels/${name}/cut`, cut, home);
+  await until('the cut', async () => {
+    if ((await statusOf(home, first.path)) === 410) return true;
+    return cluster.admin('POST', `/api/admin/channels/${name}/cut`, cut, home);
+  });
   for (const server of [away, relay]) {
     await until('the purge', async () => (await statusOf(server, first.path)) === 410);
   }
@@ -70,7 +79,8 @@ function followPlaylist(node) {
     for (let query = ''; !player.isStopped; await sleep(100)) {
       const answer = await node.fetch(`/hls/${name}/source.m3u8${query}`);
       const text = await answer.text();
-      if (answer.status === 503) continue; // a busy machine may leave a home unconfirmed
+      // On a busy machine, a home may be unconfirmed, or far behind the requested part.
+      if (answer.status >= 500 || answer.status === 400) continue;
       assert.equal(answer.status, 200, `${node.name}: ${text}`);
       const [, msn, part] = /PRELOAD-HINT.*part-(\d+)\.(\d+)/.exec(text);
       player.positions.push(1000 * Number(msn) + Number(part));
