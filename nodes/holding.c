@@ -4,6 +4,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "nodes/copies/copies.h"
 #include "nodes/homes/homes.h"
 #include "nodes/verdicts.h"
 
@@ -18,6 +19,8 @@ struct holding {
     struct homes_listener listener;
     struct env_timer timer;
     uint8_t grace[CONFIG_PARTITIONS_MAX]; /* ticks left, for each partition of the homes */
+    const struct copies *copies;
+    bool is_handed_over[CONFIG_PARTITIONS_MAX];
 };
 
 static enum view_hold hold_of(void *data, enum view_topic topic, uint32_t partition)
@@ -31,8 +34,11 @@ static enum view_hold hold_of(void *data, enum view_topic topic, uint32_t partit
     if (node_serves(h->node, topic, partition)) {
         return VIEW_HELD;
     }
+    bool names_media =
+        topic == VIEW_LIFECYCLE && views_offset(h->node->views, topic, partition) > 0;
     for (uint32_t p = partition; p < homes_partitions(homes); p += step) {
-        if (homes_state(homes, p) == HOME_JOINING || h->grace[p] > 0) {
+        if (homes_state(homes, p) == HOME_JOINING || h->grace[p] > 0 ||
+            (names_media && !copies_has_handed_over(h->copies, p))) {
             return VIEW_HELD_ASIDE;
         }
     }
@@ -69,12 +75,15 @@ static uint32_t rules_in_force(const struct views *views)
     return level;
 }
 
-/* True: the grace of a partition has ended. */
+/* True: the grace or the handover of a partition has ended. */
 static bool tend_partitions(struct holding *h)
 {
     struct homes *homes = h->node->homes;
     bool has_ended = false;
     for (uint32_t p = 0; p < homes_partitions(homes); p++) {
+        bool is_handed_over = copies_has_handed_over(h->copies, p);
+        has_ended = has_ended || (is_handed_over && !h->is_handed_over[p]);
+        h->is_handed_over[p] = is_handed_over;
         if (homes_state(homes, p) == HOME_NONE) {
             if (h->grace[p] > 0 && --h->grace[p] == 0) {
                 has_ended = true;
@@ -84,7 +93,6 @@ static bool tend_partitions(struct holding *h)
         h->grace[p] = GRACE_TICKS;
         if (has_caught_up(h->node->views, p)) {
             homes_report_ready(homes, p, HOME_VIEWS, homes_epoch(homes, p));
-            homes_report_ready(homes, p, HOME_MEDIA, homes_epoch(homes, p)); /* TEMPORARY */
         }
     }
     /* TEMPORARY */
@@ -137,6 +145,11 @@ int holding_start(struct node *node, struct holding **ret_holding, struct error 
     views_divide(node->views, &h->division);
     *ret_holding = h;
     return 0;
+}
+
+void holding_follow_copies(struct holding *holding, const struct copies *copies)
+{
+    holding->copies = copies;
 }
 
 void holding_stop(struct holding *holding)

@@ -383,12 +383,15 @@ static void settings_step_stop(struct services *s, const struct step *step)
 static int copies_step_start(struct services *s, const struct step *step, struct error *err)
 {
     (void)step;
-    return copies_start(s->node, &s->copies, err);
+    int rc = copies_start(s->node, &s->copies, err);
+    holding_follow_copies(s->holding, s->copies);
+    return rc;
 }
 
 static void copies_step_stop(struct services *s, const struct step *step)
 {
     (void)step;
+    holding_follow_copies(s->holding, NULL);
     copies_stop(s->copies, stopped, s);
 }
 

@@ -23,14 +23,14 @@ static bool is_named(const char *name, const char *const *named, unsigned n_name
     return false;
 }
 
-store_nodes store_place(const struct config *config, store_nodes able, unsigned copies,
+store_nodes store_place(const struct store_group *group, store_nodes able, unsigned copies,
                         const char *object, const char *const *named, unsigned n_named)
 {
     uint32_t hash = crc32c(0, object, strlen(object));
     store_nodes holders = 0;
     unsigned n = 0;
-    for (uint32_t i = 0; i < config->n_nodes; i++) {
-        if ((able >> i & 1) != 0 && is_named(config->nodes[i].name, named, n_named)) {
+    for (uint32_t i = 0; i < group->n; i++) {
+        if ((able >> i & 1) != 0 && is_named(group->at[i]->name, named, n_named)) {
             holders |= (store_nodes)1 << i;
             n++;
         }
@@ -38,8 +38,8 @@ store_nodes store_place(const struct config *config, store_nodes able, unsigned 
     for (; n < copies; n++) {
         uint64_t best_rank = 0;
         int best = -1;
-        for (uint32_t i = 0; i < config->n_nodes; i++) {
-            uint64_t rank = rank_of(hash, config->nodes[i].id);
+        for (uint32_t i = 0; i < group->n; i++) {
+            uint64_t rank = rank_of(hash, group->at[i]->id);
             bool free = (able >> i & 1) != 0 && (holders >> i & 1) == 0;
             if (free && (best < 0 || rank > best_rank)) {
                 best = (int)i;

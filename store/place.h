@@ -13,14 +13,14 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "config/config.h"
+#include "store/homes.h"
 
-/* Bit i: config->nodes[i]. */
+/* Bit i: node i of a group. */
 typedef uint32_t store_nodes;
 static_assert(CONFIG_NODES_MAX <= 32, "one bit a node");
 
 /* `able`: nodes that are members, are not drained and can store. `copies`: media.replicas. */
-store_nodes store_place(const struct config *config, store_nodes able, unsigned copies,
+store_nodes store_place(const struct store_group *group, store_nodes able, unsigned copies,
                         const char *object, const char *const *named, unsigned n_named);
 
 #endif

@@ -1,3 +1,3 @@
 weir_layer(nodes/copies
-  DEPS base config net log clients/log store media views nodes/homes nodes/common
-  PKGS jansson)
+  DEPS base config proto net log clients/log store media views nodes/homes nodes/common
+  PKGS jansson libprotobuf-c)

@@ -11,6 +11,15 @@
 int64_t copies_offset(const struct copies *c)
 {
     int64_t sum = 0;
+    if (homes_are_divided(c->node->homes)) {
+        for (uint32_t p = 0; p < homes_partitions(c->node->homes); p++) {
+            const struct share *s = &c->shares[p];
+            if (s->duty == SHARE_OWN) {
+                sum += views_offset(c->node->views, VIEW_LIFECYCLE, share_view(c, s));
+            }
+        }
+        return sum;
+    }
     for (uint32_t i = 0; i < views_partitions(c->node->views, VIEW_LIFECYCLE); i++) {
         sum += views_offset(c->node->views, VIEW_LIFECYCLE, i);
     }
@@ -19,12 +28,12 @@ int64_t copies_offset(const struct copies *c)
 
 /* --- Status --- */
 
-/* The counted members, in the order of the configuration. */
+/* The counted members, in the order of the configuration. A divided cluster counts none. */
 static json_t *members_json(const struct copies *c)
 {
     json_t *list = json_array();
     for (uint32_t i = 0; i < c->config->n_nodes; i++) {
-        if ((c->members.able >> i & 1) != 0) {
+        if ((c->members.able >> i & 1) != 0 && !homes_are_divided(c->node->homes)) {
             (void)json_array_append_new(list, json_string(c->config->nodes[i].name));
         }
     }
@@ -61,9 +70,11 @@ static void get_copies(void *data, struct http_exchange *ex)
     /* A client waiting for `offset` does not wait for the end of a rest. */
     const char *min_offset = http_query(ex, "offset");
     if (min_offset != NULL && strtoll(min_offset, NULL, 10) > c->scanned_offset) {
+        shares_hurry(c);
         round_hurry(&c->scan);
     }
-    bool whole = c->scanned && c->n_missing == 0 && c->scanned_hash == c->members.hash;
+    bool whole = c->scanned && c->n_missing == 0 &&
+                 (homes_are_divided(c->node->homes) || c->scanned_hash == c->members.hash);
     json_t *o =
         json_pack("{s:s, s:o, s:o, s:b, s:I, s:I, s:I, s:I, s:I}", "node", c->node->self->name,
                   "nodes", nodes_json(c), "members", members_json(c), "whole", whole, "offset",
@@ -95,16 +106,30 @@ static void add_metrics(struct copies *c)
         metric_counter("weir_copies_read_bytes_total", "", "Bytes of media checked by scrubbing.");
     c->removed = metric_counter("weir_copies_removed_total", "", "Surplus media objects removed.");
     c->scans = metric_counter("weir_copies_looks_total", "", "Completed scans for missing media.");
+    c->kept = metric_gauge("weir_homes_media_kept", "",
+                           "Partitions whose media this node has yet to hand over.");
+    c->offered = metric_counter("weir_homes_media_offered_total", "",
+                                "Parts sent to homes that lacked them.");
     c->scrubs = metric_counter("weir_copies_scrubs_total", "", "Completed scrubs of media.");
 }
 
 /* --- Start and stop --- */
 
+static void on_homes_changed(void *data)
+{
+    struct copies *c = data;
+    if (homes_are_divided(c->node->homes)) {
+        shares_follow(c);
+    }
+}
+
 static void close_parts(struct copies *c)
 {
+    homes_unlisten(&c->homes_listener);
     members_stop(c);
     round_close(&c->scan);
     round_close(&c->scrub);
+    round_close(&c->handover);
 }
 
 int copies_start(struct node *node, struct copies **ret_copies, struct error *err)
@@ -121,18 +146,24 @@ int copies_start(struct node *node, struct copies **ret_copies, struct error *er
     list_init(&c->scan.jobs);
     list_init(&c->scrub.queue);
     list_init(&c->scrub.jobs);
+    list_init(&c->handover.queue);
+    list_init(&c->handover.jobs);
+    c->homes_listener = (struct homes_listener){.data = c, .changed = on_homes_changed};
+    homes_listen(node->homes, &c->homes_listener);
     add_metrics(c);
     const struct http_route route = {
         .method = "GET", .path = "/internal/copies", .handler = get_copies, .data = c};
     int rc = members_start(c, err);
     rc = rc == 0 ? round_open(c, &c->scan, ROUND_SCAN, err) : rc;
     rc = rc == 0 ? round_open(c, &c->scrub, ROUND_SCRUB, err) : rc;
+    rc = rc == 0 ? round_open(c, &c->handover, ROUND_HANDOVER, err) : rc;
     rc = rc == 0 ? node_routes(node, &route, 1, err) : rc;
     if (rc != 0) {
         close_parts(c);
         free(c);
         return rc;
     }
+    on_homes_changed(c);
     *ret_copies = c;
     return 0;
 }
@@ -142,13 +173,14 @@ static void stopped(struct env_defer *defer)
     struct copies *c = defer->data;
     void (*cb)(void *data) = c->stop_cb;
     void *data = c->stop_data;
+    free(c->sweep.broadcasts);
     free(c);
     cb(data);
 }
 
 void copies_stop_when_done(struct copies *c)
 {
-    if (c->stop_cb != NULL && c->scan.n_running + c->scrub.n_running == 0) {
+    if (c->stop_cb != NULL && c->scan.n_running + c->scrub.n_running + c->handover.n_running == 0) {
         c->stop_defer.data = c;
         env_defer(c->node->env, &c->stop_defer, stopped);
     }

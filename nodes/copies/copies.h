@@ -10,7 +10,11 @@
  *
  * A member that has not answered for media.lost_ms, or that can't store (it has only the log role), is
  * not counted: others replace it. GET /internal/copies reports the progress;
- * docs/reference/media.md has the overview. Front loop only. */
+ * docs/reference/media.md has the overview.
+ *
+ * In a divided cluster, each round covers one partition, and its homes take the place of the
+ * members. A third round hands over the partitions of which this node is no home any more.
+ * Front loop only. */
 #ifndef NODES_COPIES_H
 #define NODES_COPIES_H
 
@@ -22,5 +26,7 @@ struct copies;
 int copies_start(struct node *node, struct copies **ret_copies, struct error *err);
 /* Cancels fetches; cb once the disk has answered. NULL: cb at once. */
 void copies_stop(struct copies *copies, void (*cb)(void *data), void *data);
+/* True once this node, which is no home of the partition, has none of its media. NULL: false. */
+bool copies_has_handed_over(const struct copies *copies, uint32_t partition);
 
 #endif

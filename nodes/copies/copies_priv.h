@@ -1,5 +1,6 @@
 /* Internals of nodes/copies: copies.c (start, stop, status), members.c (counted members), round.c
- * (a walk over all objects), job.c (one object). */
+ * (a walk over all objects), job.c (one object). For a divided cluster: shares.c
+ * (partitions), offer.c (one object of a former home), sweep.c (its remaining files). */
 #ifndef NODES_COPIES_PRIV_H
 #define NODES_COPIES_PRIV_H
 
@@ -7,6 +8,7 @@
 #include "base/metrics.h"
 #include "base/scheduler.h"
 #include "nodes/copies/copies.h"
+#include "nodes/homes/homes.h"
 #include "store/place.h"
 #include "views/lifecycle/lifecycle.h"
 
@@ -14,6 +16,8 @@
 
 struct copies;
 struct round;
+
+enum round_kind { ROUND_SCAN, ROUND_SCRUB, ROUND_HANDOVER, ROUND_KINDS };
 
 /* --- members.c --- */
 
@@ -40,15 +44,54 @@ bool members_changed(struct copies *c);
 /* The same, and starts the scan. */
 void members_follow(struct copies *c);
 
+/* --- shares.c: the partitions of a divided cluster --- */
+
+enum share_duty {
+    SHARE_NONE,
+    SHARE_OWN,  /* this node serves or joins it */
+    SHARE_KEPT, /* this node is no home, but may have its media */
+};
+
+struct share {
+    uint32_t partition;
+    enum share_duty duty;
+    uint64_t epoch;
+    struct share_home {
+        uint32_t id;
+        uint64_t live_ns;    /* when it was last up */
+    } homes[HOMES_LIST_MAX]; /* as homes_targets */
+    store_nodes able;        /* the counted ones */
+    uint32_t hash;           /* of the duty, the epoch and these */
+    uint64_t since_ns;       /* last change of `hash` */
+    uint64_t due_ns[ROUND_KINDS];
+    bool is_handed_over;
+    /* Result of the last scan. */
+    uint32_t scanned_hash;
+    int64_t scanned_offset;
+    uint64_t n_missing;
+    unsigned rest_doublings;
+};
+/* Applies changes of the homes, and reports how many partitions are kept. */
+void shares_follow(struct copies *c);
+/* Makes all scans due. */
+void shares_hurry(struct copies *c);
+/* The share whose round of that kind is due first; NULL: none. */
+struct share *shares_next(struct copies *c, enum round_kind kind);
+/* Its partition of `lifecycle`. */
+uint32_t share_view(const struct copies *c, const struct share *s);
+/* Notes the result of a share's round, and plans its next one. */
+void share_round_ended(struct round *r);
+
 /* --- job.c: repairs one object --- */
 
 struct piece {
     uint64_t position;
     uint32_t size, crc32c;
     bool has_crc;
-    bool wanted;  /* should be here */
-    bool missing; /* according to the last check */
-    store_nodes named, holders;
+    bool wanted;                /* should be here */
+    bool missing;               /* according to the last check */
+    bool lost;                  /* no node that is up has it */
+    store_nodes named, holders; /* in the job's group */
 };
 
 struct job {
@@ -63,6 +106,8 @@ struct job {
     bool grows;          /* an open segment */
     bool surplus;        /* this node should store none of it */
     bool filled, failed, damaged;
+    struct store_group group;       /* the round's, and other nodes that the log names */
+    char channel[NAME_LEN_MAX + 1]; /* "": the cluster is not divided */
     unsigned n_pieces;
     struct piece *pieces;
     char object[STORE_OBJECT_NAME_MAX + 1];
@@ -78,13 +123,47 @@ void job_start(struct job *j);
  * node stops. */
 bool job_cancel(struct job *j);
 
-/* --- round.c --- */
+/* Waits until `pace` allows a transfer of `bytes`. */
+void job_pace(struct job *j, struct bandwidth *pace, uint32_t bytes, env_timer_cb cb);
+void job_end_later(struct job *j, bool failed);
+/* Parts are usually small, but may have 64 MiB. False: waits until other jobs release memory. */
+bool job_reserve(struct job *j, uint32_t bytes, env_timer_cb again);
+void job_release(struct job *j);
+/* `only`: NULL, or the name of the one node to ask. */
+int job_fetch(struct job *j, const struct piece *p, store_nodes nodes, const char *only,
+              store_get_cb cb);
+uint64_t piece_end(const struct piece *p);
+bool piece_good(const struct piece *p, const struct http_body *body);
 
-enum round_kind { ROUND_SCAN, ROUND_SCRUB };
+/* --- offer.c --- */
+
+/* Continues a scanned job of a handover. It fails unless the object can be removed. */
+void offer_next(struct job *j);
+
+/* --- sweep.c --- */
+
+struct sweep {
+    struct lifecycle_place place;
+    uint64_t *broadcasts;
+    size_t n, cap;
+    struct store_erase erase;
+    struct env_io sync;
+    char parent[1024];
+};
+/* Erases all folders of the round's share, then calls round_end. */
+void sweep_start(struct round *r);
+
+/* --- round.c --- */
 
 struct round {
     struct copies *copies;
     enum round_kind kind;
+    struct share *share; /* NULL: all objects of a cluster that is not divided */
+    struct view_catch_up catch_up;
+    /* Of this page. */
+    struct store_group group;
+    store_nodes able, self;
+    char channel[NAME_LEN_MAX + 1];
     struct work work;
     struct lifecycle_place place;
     struct list queue; /* waiting jobs of this page */
@@ -98,6 +177,7 @@ struct round {
     uint32_t members_hash;
     int64_t offset;
     uint64_t n_objects, n_missing, n_made, n_bad;
+    uint64_t n_pending; /* of the missing ones, those that may still be fetched */
     uint64_t page_made; /* n_made at the start of this page */
 };
 int round_open(struct copies *c, struct round *r, enum round_kind kind, struct error *err);
@@ -106,6 +186,9 @@ void round_hurry(struct round *r);
 /* Drops waiting jobs; n_running counts those still in flight. */
 void round_close(struct round *r);
 void round_job_done(struct job *j);
+/* True when the members or the homes have changed since it began. */
+bool round_is_stale(const struct round *r);
+void round_end(struct round *r);
 
 /* --- copies.c --- */
 
@@ -114,7 +197,11 @@ struct copies {
     const struct config *config;
     uint32_t self; /* place of this node in the configuration's list */
     struct members members;
-    struct round scan, scrub;
+    struct round scan, scrub, handover;
+    struct sweep sweep;
+    struct homes_listener homes_listener;
+    struct share shares[CONFIG_PARTITIONS_MAX];
+    unsigned n_own;
     uint64_t bytes_held;
     struct bandwidth repair_pace;
     bool stopping;
@@ -127,9 +214,9 @@ struct copies {
     int64_t scanned_offset;
     uint64_t n_missing;
     struct metric *whole, *missing, *made, *made_bytes, *bad, *scrubbed_bytes, *removed, *scans,
-        *scrubs;
+        *scrubs, *kept, *offered;
 };
-/* Sum of the offsets of the `lifecycle` view. */
+/* Sum of the offsets of the `lifecycle` view, in the partitions that this node repairs. */
 int64_t copies_offset(const struct copies *c);
 /* The rounds' last step when the node stops. */
 void copies_stop_when_done(struct copies *c);

@@ -35,6 +35,8 @@ static struct job *job_new(struct round *r, const char *object, unsigned n_piece
     }
     j->round = r;
     j->timer.data = j;
+    j->group = r->group;
+    memcpy(j->channel, r->channel, sizeof(j->channel));
     memcpy(j->object, object, strlen(object) + 1);
     return j;
 }
@@ -48,24 +50,32 @@ void job_free(struct job *j)
     free(j);
 }
 
-static store_nodes nodes_named(const struct config *config, const char *const *names, unsigned n)
+/* Adds former homes to the job's group. 0: the node is gone. */
+static store_nodes node_bit(struct job *j, const char *name)
 {
-    store_nodes named = 0;
-    for (uint32_t i = 0; i < config->n_nodes; i++) {
-        for (unsigned k = 0; k < n; k++) {
-            named |= strcmp(config->nodes[i].name, names[k]) == 0 ? (store_nodes)1 << i : 0;
+    struct store_group *group = &j->group;
+    for (unsigned i = 0; i < group->n; i++) {
+        if (strcmp(group->at[i]->name, name) == 0) {
+            return (store_nodes)1 << i;
         }
     }
-    return named;
+    const struct front_node *front = homes_front_named(copies_of(j)->node->homes, name);
+    if (front == NULL || group->n == CONFIG_NODES_MAX) {
+        return 0;
+    }
+    group->at[group->n] = &front->node;
+    return (store_nodes)1 << group->n++;
 }
 
 static void place_piece(struct job *j, struct piece *p, const char *const *nodes, unsigned n)
 {
-    const struct copies *c = copies_of(j);
-    p->named = nodes_named(c->config, nodes, n);
+    const struct round *r = j->round;
+    for (unsigned i = 0; i < n; i++) {
+        p->named |= node_bit(j, nodes[i]);
+    }
     p->holders =
-        store_place(c->config, c->members.able, c->config->media_replicas, j->object, nodes, n);
-    p->wanted = (p->holders >> c->self & 1) != 0;
+        store_place(&r->group, r->able, r->copies->config->media_replicas, j->object, nodes, n);
+    p->wanted = (p->holders & r->self) != 0;
 }
 
 /* Every part up to the last one assigned to this node is wanted. */
@@ -144,15 +154,14 @@ static void job_wait(struct job *j, uint64_t us, env_timer_cb cb)
     env_timer_start(&j->timer, us, cb);
 }
 
-/* Waits until `pace` allows a transfer of `bytes`. */
-static void job_pace(struct job *j, struct bandwidth *pace, uint32_t bytes, env_timer_cb cb)
+void job_pace(struct job *j, struct bandwidth *pace, uint32_t bytes, env_timer_cb cb)
 {
     uint64_t now_ns = env_now_ns(copies_of(j)->node->env);
     job_wait(j, bandwidth_wait_ns(pace, now_ns) / 1000, cb);
     bandwidth_charge(pace, bytes, now_ns);
 }
 
-static void job_end_later(struct job *j, bool failed)
+void job_end_later(struct job *j, bool failed)
 {
     j->failed = j->failed || failed;
     job_wait(j, 0, job_end);
@@ -167,8 +176,7 @@ bool job_cancel(struct job *j)
     return false;
 }
 
-/* Parts are usually small, but may have 64 MiB. False: waits until other jobs release memory. */
-static bool job_reserve(struct job *j, uint32_t bytes, env_timer_cb again)
+bool job_reserve(struct job *j, uint32_t bytes, env_timer_cb again)
 {
     struct copies *c = copies_of(j);
     if (c->bytes_held > 0 && c->bytes_held + bytes > COPIES_BYTES_MAX) {
@@ -180,18 +188,18 @@ static bool job_reserve(struct job *j, uint32_t bytes, env_timer_cb again)
     return true;
 }
 
-static void job_release(struct job *j)
+void job_release(struct job *j)
 {
     copies_of(j)->bytes_held -= j->bytes_held;
     j->bytes_held = 0;
 }
 
-static uint64_t piece_end(const struct piece *p)
+uint64_t piece_end(const struct piece *p)
 {
     return p->position + p->size;
 }
 
-static bool piece_good(const struct piece *p, const struct http_body *body)
+bool piece_good(const struct piece *p, const struct http_body *body)
 {
     return body != NULL && body->len == p->size &&
            (!p->has_crc || crc32c(0, body->data, body->len) == p->crc32c);
@@ -242,6 +250,10 @@ static void on_scanned(struct store_scan *scan, int status)
     bool scrub = j->round->kind == ROUND_SCRUB;
     if (copies_of(j)->stopping || (status != 0 && status != WEIR_ENOTFOUND)) {
         job_end_later(j, true);
+        return;
+    }
+    if (j->round->kind == ROUND_HANDOVER && scan->size > 0) {
+        offer_next(j);
         return;
     }
     if (j->surplus && (!scrub || scan->size == 0)) {
@@ -350,6 +362,7 @@ static void on_fetched(void *data, int status, struct http_body *body)
     }
     if (status != 0) {
         job_release(j);
+        p->lost = status == WEIR_ENOTFOUND || status == WEIR_ECORRUPT;
         j->at++; /* a holder may be back in the next round */
         fill_next(j);
         return;
@@ -362,15 +375,14 @@ static void on_fetched(void *data, int status, struct http_body *body)
     }
 }
 
-static int fetch_piece(struct job *j, const struct piece *p, store_nodes nodes, const char *only,
-                       store_get_cb cb)
+int job_fetch(struct job *j, const struct piece *p, store_nodes nodes, const char *only,
+              store_get_cb cb)
 {
-    const struct config *config = copies_of(j)->config;
     const char *names[CONFIG_NODES_MAX];
     unsigned n = 0;
-    for (uint32_t i = 0; i < config->n_nodes; i++) {
+    for (uint32_t i = 0; i < j->group.n; i++) {
         if ((nodes >> i & 1) != 0) {
-            names[n++] = config->nodes[i].name;
+            names[n++] = j->group.at[i]->name;
         }
     }
     const struct store_range range = {.object = j->object,
@@ -382,7 +394,8 @@ static int fetch_piece(struct job *j, const struct piece *p, store_nodes nodes, 
                                       .n_nodes = n,
                                       .quiet = true,
                                       .only = only};
-    return store_fetch(copies_of(j)->node->store_cluster, &range, cb, j, NULL);
+    const char *channel = j->channel[0] != '\0' ? j->channel : NULL;
+    return store_fetch_of(copies_of(j)->node->store_cluster, channel, &range, cb, j, NULL);
 }
 
 static void on_marked(void *data, int status)
@@ -391,7 +404,7 @@ static void on_marked(void *data, int status)
     const struct piece *p = &j->pieces[j->at];
     j->scan.suspect = status == 0;
     if (copies_of(j)->stopping || status != 0 ||
-        fetch_piece(j, p, p->named | p->holders, NULL, on_fetched) != 0) {
+        job_fetch(j, p, p->named | p->holders, NULL, on_fetched) != 0) {
         job_end_later(j, true);
     }
 }
@@ -436,10 +449,13 @@ static void fill_next(struct job *j)
 static bool may_remove(const struct job *j)
 {
     const struct copies *c = copies_of(j);
-    uint64_t steady_ns = env_now_ns(c->node->env) - c->members.since_ns;
-    unsigned n_able = (unsigned)__builtin_popcount(c->members.able);
+    const struct round *r = j->round;
+    uint64_t since_ns = r->share != NULL ? r->share->since_ns : c->members.since_ns;
+    uint64_t steady_ns = env_now_ns(c->node->env) - since_ns;
+    store_nodes able = r->share != NULL ? r->share->able : c->members.able;
+    unsigned n_able = (unsigned)__builtin_popcount(able);
     unsigned copies = c->config->media_replicas < n_able ? c->config->media_replicas : n_able;
-    bool may = !j->grows && !j->failed && (c->members.able >> c->self & 1) != 0 &&
+    bool may = !j->grows && !j->failed && (able & r->self) != 0 && !round_is_stale(r) &&
                steady_ns >= c->config->media_lost_ms * 1000000ull;
     for (unsigned i = 0; i < j->n_pieces; i++) {
         const struct piece *p = &j->pieces[i];
@@ -465,14 +481,13 @@ static void on_compared(void *data, int status, struct http_body *body)
 static void compare_now(struct env_timer *timer)
 {
     struct job *j = timer->data;
-    const struct config *config = copies_of(j)->config;
     const struct piece *p = &j->pieces[j->at / CONFIG_NODES_MAX];
     if (!job_reserve(j, p->size, compare_now)) {
         return;
     }
     j->waits = false;
-    const char *only = config->nodes[j->at % CONFIG_NODES_MAX].name;
-    if (fetch_piece(j, p, p->holders, only, on_compared) != 0) {
+    const char *only = j->group.at[j->at % CONFIG_NODES_MAX]->name;
+    if (job_fetch(j, p, p->holders, only, on_compared) != 0) {
         job_end_later(j, false);
     }
 }

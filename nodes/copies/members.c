@@ -1,5 +1,5 @@
 /* Counted members: not drained, able to store, and answering. Every few seconds all are asked; only
- * the status of an answer matters. */
+ * the status of an answer matters. In a divided cluster, shares.c does this instead. */
 #include <string.h>
 
 #include "base/crc32c.h"
@@ -86,7 +86,9 @@ bool members_changed(struct copies *c)
 
 void members_follow(struct copies *c)
 {
-    if (members_changed(c)) {
+    if (homes_are_divided(c->node->homes)) {
+        shares_follow(c);
+    } else if (members_changed(c)) {
         log_info("copies_members", "able=%u", (unsigned)__builtin_popcount(c->members.able));
         metric_set(c->whole, 0);
         round_hurry(&c->scan);
@@ -96,7 +98,7 @@ void members_follow(struct copies *c)
 static void on_timer(struct env_timer *timer)
 {
     struct copies *c = timer->data;
-    for (uint32_t i = 0; i < c->config->n_nodes; i++) {
+    for (uint32_t i = 0; i < c->config->n_nodes && !homes_are_divided(c->node->homes); i++) {
         bool member = c->config->nodes[i].standing != CONFIG_NODE_GONE;
         if (i != c->self && member && c->members.at[i].call == NULL) {
             probe(c, &c->members.at[i], &c->config->nodes[i]);

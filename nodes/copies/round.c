@@ -5,6 +5,7 @@
 #include "base/backoff.h"
 #include "base/logging.h"
 #include "nodes/copies/copies_priv.h"
+#include "views/lifecycle/walk.h"
 
 #define PAGE_KEYS   32
 #define SCAN_JOBS   4 /* live parts need env's io threads, too */
@@ -16,6 +17,7 @@
 #define PAGE_REST     3
 #define SCAN_RESTS    20
 #define SCAN_REST_US  2000000u
+#define RETRY_US      1000000u
 #define DOUBLINGS_MAX 3
 #define REST_US_MAX   3600000000ull
 
@@ -39,16 +41,37 @@ static struct lifecycle_place anywhere(const struct copies *c)
 static void round_begin(struct round *r)
 {
     struct copies *c = r->copies;
-    (void)members_changed(c);
-    bool first = r->started_ns == 0;
-    r->place = first && r->kind == ROUND_SCRUB ? anywhere(c) : (struct lifecycle_place){0};
+    if (r->share != NULL) {
+        r->place = (struct lifecycle_place){.partition = share_view(c, r->share)};
+        r->members_hash = r->share->hash;
+        r->offset = views_offset(c->node->views, VIEW_LIFECYCLE, r->place.partition);
+    } else {
+        (void)members_changed(c);
+        bool first = r->started_ns == 0;
+        r->place = first && r->kind == ROUND_SCRUB ? anywhere(c) : (struct lifecycle_place){0};
+        r->members_hash = c->members.hash;
+        r->offset = copies_offset(c);
+    }
     r->running = true;
     r->more = true;
     r->no_space = false;
     r->started_ns = env_now_ns(c->node->env);
-    r->members_hash = c->members.hash;
-    r->offset = copies_offset(c);
-    r->n_objects = r->n_missing = r->n_made = r->n_bad = 0;
+    r->n_objects = r->n_missing = r->n_pending = r->n_made = r->n_bad = 0;
+}
+
+/* A scrub takes too long to start again. */
+bool round_is_stale(const struct round *r)
+{
+    const struct copies *c = r->copies;
+    if (r->share == NULL) {
+        return homes_are_divided(c->node->homes) ||
+               (r->kind == ROUND_SCAN && c->members.hash != r->members_hash);
+    }
+    if (r->kind == ROUND_SCRUB) {
+        return r->share->duty != SHARE_OWN;
+    }
+    return r->share->hash != r->members_hash ||
+           homes_epoch(c->node->homes, r->share->partition) != r->share->epoch;
 }
 
 static void scan_ended(struct round *r)
@@ -81,19 +104,39 @@ static uint64_t rest_us(const struct round *r, bool is_new_loss)
     return backoff(us > SCAN_REST_US ? us : SCAN_REST_US, r->rest_doublings, REST_US_MAX);
 }
 
-static void round_end(struct round *r)
+/* Permanent losses are logged once. */
+static void log_round(const struct round *r, uint64_t n_missing_before)
 {
-    struct copies *c = r->copies;
-    bool is_new_loss = r->n_missing > 0 && r->n_missing != c->n_missing;
-    r->running = false;
-    /* Permanent losses are logged once. */
-    if (r->n_made + r->n_bad > 0 || r->n_missing != c->n_missing || r->kind == ROUND_SCRUB) {
+    if (r->n_made + r->n_bad > 0 || r->n_missing != n_missing_before || r->kind == ROUND_SCRUB) {
         log_event(r->n_missing + r->n_bad > 0 ? LOG_WARN : LOG_INFO,
                   r->kind == ROUND_SCAN ? "copies_looked" : "copies_scrubbed",
                   "objects=%" PRIu64 " made=%" PRIu64 " bad=%" PRIu64 " missing=%" PRIu64 "%s",
                   r->n_objects, r->n_made, r->n_bad, r->n_missing,
                   r->no_space ? " reason=\"no space left\"" : "");
     }
+}
+
+static void round_end_divided(struct round *r)
+{
+    if (r->share != NULL) {
+        if (r->kind != ROUND_HANDOVER && !round_is_stale(r)) {
+            log_round(r, r->share->n_missing);
+        }
+        share_round_ended(r);
+    }
+    work_start(&r->work, 0, on_slice);
+}
+
+void round_end(struct round *r)
+{
+    struct copies *c = r->copies;
+    bool is_new_loss = r->n_missing > 0 && r->n_missing != c->n_missing;
+    r->running = false;
+    if (homes_are_divided(c->node->homes)) {
+        round_end_divided(r);
+        return;
+    }
+    log_round(r, c->n_missing);
     if (r->kind == ROUND_SCAN) {
         scan_ended(r);
     } else {
@@ -141,17 +184,53 @@ static void drop_queue(struct round *r)
     }
 }
 
+static bool is_in_share(void *data, const char *channel)
+{
+    struct round *r = data;
+    memcpy(r->channel, channel, strlen(channel) + 1);
+    return homes_partition(r->copies->node->homes, channel) == r->share->partition;
+}
+
+static int walk_share(struct round *r)
+{
+    const struct node *node = r->copies->node;
+    const struct lifecycle_selection selection = {is_in_share, r->kind == ROUND_HANDOVER};
+    struct home_list targets;
+    homes_targets(node->homes, r->share->partition, &targets);
+    r->group.n = targets.n;
+    r->able = r->share->able;
+    r->self = 0;
+    for (unsigned i = 0; i < targets.n; i++) {
+        r->group.at[i] = targets.at[i];
+        r->self |= (store_nodes)(targets.at[i]->id == node->self->id) << i;
+    }
+    return lifecycle_walk_selected(node->views, &selection, &r->place, PAGE_KEYS, add_stored, r);
+}
+
+static int walk_all(struct round *r)
+{
+    const struct copies *c = r->copies;
+    r->group.n = c->config->n_nodes;
+    r->able = c->members.able;
+    r->self = (store_nodes)1 << c->self;
+    for (unsigned i = 0; i < r->group.n; i++) {
+        r->group.at[i] = &c->config->nodes[i];
+    }
+    return lifecycle_walk(c->node->views, &r->place, PAGE_KEYS, add_stored, r);
+}
+
 static void page_begin(struct round *r)
 {
     struct copies *c = r->copies;
     r->page_ns = env_now_ns(c->node->env);
     r->page_made = r->n_made;
-    int rc = lifecycle_walk(c->node->views, &r->place, PAGE_KEYS, add_stored, r);
+    int rc = r->share != NULL ? walk_share(r) : walk_all(r);
     r->more = rc == 1;
     if (rc < 0) {
         /* The next round covers the rest. */
         log_warn("copies_walk_failed", "error=\"%s\"", error_name(rc));
         r->n_missing++;
+        r->n_pending++;
     }
 }
 
@@ -167,20 +246,82 @@ static void advance(struct round *r)
     if (r->n_running > 0) {
         return;
     }
-    bool stale = r->kind == ROUND_SCAN && r->copies->members.hash != r->members_hash;
-    if (r->more && !r->no_space && !stale) {
+    if (r->more && !r->no_space && !round_is_stale(r)) {
         bool rests = r->kind == ROUND_SCAN && r->n_made == r->page_made;
         uint64_t us = rests ? PAGE_REST * since_us(r, r->page_ns) : 0;
         work_start(&r->work, us, on_slice);
+    } else if (r->kind == ROUND_HANDOVER && !r->more && r->n_missing == 0) {
+        sweep_start(r);
     } else {
         r->n_missing += r->more;
+        r->n_pending += r->more;
         round_end(r);
     }
+}
+
+/* --- The next share --- */
+
+static void retry_share(struct round *r)
+{
+    r->share->due_ns[r->kind] = env_now_ns(r->copies->node->env) + RETRY_US * 1000ull;
+    work_start(&r->work, 0, on_slice);
+}
+
+static void on_caught_up(struct view_catch_up *catch_up, int status)
+{
+    struct round *r = catch_up->data;
+    r->n_running--;
+    r->running = false;
+    if (r->copies->stopping) {
+        copies_stop_when_done(r->copies);
+    } else if (status != 0 || r->share->hash != r->members_hash) {
+        retry_share(r);
+    } else {
+        round_begin(r);
+        work_start(&r->work, 0, on_slice);
+    }
+}
+
+/* Only a view with all acknowledged parts can tell that a share is complete. */
+static void begin_next_share(struct round *r)
+{
+    struct copies *c = r->copies;
+    uint64_t now_ns = env_now_ns(c->node->env);
+    r->share = shares_next(c, r->kind);
+    if (r->share == NULL) {
+        return; /* until round_hurry */
+    }
+    if (r->share->due_ns[r->kind] > now_ns) {
+        work_start(&r->work, (r->share->due_ns[r->kind] - now_ns) / 1000 + 1, on_slice);
+        return;
+    }
+    r->members_hash = r->share->hash;
+    r->catch_up = (struct view_catch_up){.data = r};
+    if (views_catch_up_partition(c->node->views, VIEW_LIFECYCLE, share_view(c, r->share),
+                                 &r->catch_up, on_caught_up) != 0) {
+        retry_share(r);
+        return;
+    }
+    r->running = true;
+    r->n_running++;
 }
 
 static void on_slice(struct work *work)
 {
     struct round *r = work->data;
+    const struct homes *homes = r->copies->node->homes;
+    if (!homes_are_known(homes)) {
+        work_start(work, RETRY_US, on_slice);
+        return;
+    }
+    if (homes_are_divided(homes) && !r->running) {
+        begin_next_share(r);
+        return;
+    }
+    if (homes_are_divided(homes) && round_is_stale(r)) {
+        round_end(r);
+        return;
+    }
     if (!r->running) {
         round_begin(r);
     }
@@ -192,15 +333,17 @@ void round_job_done(struct job *j)
 {
     struct round *r = j->round;
     struct copies *c = r->copies;
-    unsigned n_missing = 0;
+    unsigned n_missing = 0, n_lost = 0;
     for (unsigned i = 0; i < j->n_pieces; i++) {
         n_missing += j->pieces[i].wanted && j->pieces[i].missing;
+        n_lost += j->pieces[i].lost;
     }
     if (j->filled || n_missing > 0) {
         metric_set(c->whole, 0); /* there may be more, until a scan is complete */
     }
     r->n_objects++;
     r->n_missing += n_missing > 0 || j->failed;
+    r->n_pending += n_missing > n_lost || j->failed;
     r->n_made += j->filled;
     r->n_bad += j->damaged;
     r->n_running--;
@@ -217,7 +360,7 @@ int round_open(struct copies *c, struct round *r, enum round_kind kind, struct e
 {
     r->copies = c;
     r->kind = kind;
-    r->n_running_max = kind == ROUND_SCAN ? SCAN_JOBS : 1;
+    r->n_running_max = kind == ROUND_SCRUB ? 1 : SCAN_JOBS;
     r->read_pace.bytes_per_s = (uint64_t)c->config->media_scrub_mib_s << 20;
     list_init(&r->queue);
     list_init(&r->jobs);
@@ -227,7 +370,7 @@ int round_open(struct copies *c, struct round *r, enum round_kind kind, struct e
     r->work.data = r;
     if (kind == ROUND_SCAN) {
         work_start(&r->work, SCAN_FIRST, on_slice);
-    } else if (c->config->media_scrub_mib_s > 0) {
+    } else if (kind == ROUND_SCRUB && c->config->media_scrub_mib_s > 0) {
         work_start(&r->work, SCRUB_FIRST, on_slice);
     }
     return 0;

@@ -1,3 +1,3 @@
 weir_layer(nodes/recordings
   DEPS base config proto log net store media clients/log views nodes/homes nodes/common
-  PKGS libprotobuf-c)
+  PKGS jansson libprotobuf-c)

@@ -92,6 +92,9 @@ static bool load(struct erase *e)
     struct views *views = e->recordings->node->views;
     int rc = views_ready(views) ? 0 : WEIR_EUNAVAILABLE;
     for (uint32_t i = 0; rc == 0 && i < views_partitions(views, VIEW_LIFECYCLE); i++) {
+        if (!views_hold(views, VIEW_LIFECYCLE, i)) {
+            continue;
+        }
         rc = recordings_edited(views, i, enqueue, e);
         rc = rc == 0 ? lifecycle_deleted(views, i, 0, enqueue_deleted, e) : rc;
     }
@@ -104,7 +107,7 @@ static void on_new_file(void *data, const char *object)
     struct views *views = e->recordings->node->views;
     const struct folder *f = find(e, strtoull(object, NULL, 16));
     struct recording r;
-    if (f == NULL) {
+    if (f == NULL || !views_hold_key(views, VIEW_LIFECYCLE, f->channel)) {
         return;
     }
     if (recording_open(views, f->channel, f->broadcast, &r) != 0 ||
@@ -120,7 +123,7 @@ static void on_new_file(void *data, const char *object)
 static void note(struct erase *e, int status)
 {
     e->failed = e->failed || status < 0;
-    if (status < 0 && status != WEIR_EBUSY && !e->now->complained) {
+    if (status < 0 && status != WEIR_EBUSY && status != WEIR_EUNAVAILABLE && !e->now->complained) {
         e->now->complained = true;
         log_warn("recording_not_removed", "broadcast=%016" PRIx64 " error=\"%s\"",
                  e->now->broadcast, error_name(status));
@@ -221,6 +224,9 @@ static void on_slice(struct work *work)
             work_start(work, 0, on_slice);
         }
     } else if (e->now != NULL) {
+        /* A view is dropped only after all its files (nodes/copies/sweep.c). */
+        e->failed = e->failed &&
+                    views_hold_key(e->recordings->node->views, VIEW_LIFECYCLE, e->now->channel);
         if (e->failed && list_empty(&e->now->link)) {
             list_push_back(&e->queue, &e->now->link);
         }

@@ -5,7 +5,9 @@
 #include "base/metrics.h"
 #include "base/scheduler.h"
 #include "nodes/common/task_queue.h"
+#include "nodes/homes/homes.h"
 #include "nodes/recordings/recordings.h"
+#include "proto/accounts.pb-c.h"
 #include "store/store.h"
 #include "views/recording/recording.h"
 
@@ -61,11 +63,49 @@ struct retention {
     uint64_t allowed_ns; /* the earliest time for it */
     bool wanted;         /* a round is due */
     bool left;           /* a long broadcast may be deleted in part only */
+    /* In a divided cluster. */
+    bool wanted_in[CONFIG_PARTITIONS_MAX], served[CONFIG_PARTITIONS_MAX];
+    struct homes_listener homes;
+    struct list listings; /* of sizes.c */
 };
 int retention_open(struct recordings *r, struct error *err);
 /* For every accepted record of `lifecycle`. */
 void retention_event(struct recordings *r, const struct view_event *event);
+/* The next round is due in `us` at the latest. */
+void retention_plan(struct retention *r, uint64_t us);
 void retention_close(struct recordings *r);
+
+/* --- survey.c: chooses the recordings --- */
+
+#define SURVEY_ALL UINT32_MAX
+struct survey {
+    struct retention *retention;
+    const struct node *node;
+    uint32_t partition; /* of the homes, or SURVEY_ALL */
+    Weir__SiteLimits site;
+    struct lifecycle_place place;
+    struct old *list; /* the caller frees it */
+    size_t n, cap;
+};
+void survey_init(struct survey *s, struct retention *r, uint32_t partition);
+/* Lists some recordings. 1: there are more; 0: that was the end. */
+int survey_page(struct survey *s);
+/* NULL: out of memory. */
+struct old *survey_add(struct survey *s);
+/* Applies all limits; the site's size only to SURVEY_ALL. */
+void survey_choose(struct survey *s);
+void survey_choose_by_size(struct survey *s);
+
+/* --- sizes.c: the recordings of a partition, for the site's size limit --- */
+
+/* Adds the route. */
+int sizes_open(struct retention *r, struct error *err);
+void sizes_close(struct retention *r);
+struct home_call;
+int sizes_ask(const struct node *node, uint32_t partition, http_call_cb cb, void *data,
+              struct home_call **ret_call);
+/* Adds the recordings of an answer. WEIR_EPROTO, WEIR_ENOMEM. */
+int sizes_parse(struct survey *s, const struct http_body *body);
 
 /* --- space.c: warns before the disk is full --- */
 

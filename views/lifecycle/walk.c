@@ -1,4 +1,6 @@
 /* Lists all objects that the view names in the segment store, in pages. */
+#include "views/lifecycle/walk.h"
+
 #include <assert.h>
 #include <string.h>
 
@@ -8,6 +10,7 @@ static const char kinds[] = {'b', 'd', 'h', 'p', 's'};
 
 struct page {
     struct fold_txn *txn;
+    struct lifecycle_selection selection;
     const char *only_channel; /* with only_broadcast: for the bucket; NULL: for the disks */
     uint64_t only_broadcast;
     bool anywhere; /* with only_channel: its objects on the disks and in the bucket */
@@ -44,7 +47,7 @@ static int visit_object(const struct page *p, char kind, const uint8_t *value, s
         t.object.n_nodes = 0;
     }
     bool skipped = t.object.size == 0 || (kind == 'p' && t.msn == newest->msn) ||
-                   (stored.optional && p->only_channel == NULL);
+                   (stored.optional && p->only_channel == NULL && !p->selection.with_optional);
     return rc != 0 || skipped ? rc : p->cb(p->data, &stored);
 }
 
@@ -63,6 +66,9 @@ static int counts(struct page *p, const uint8_t *key, size_t key_len)
         if (rc != 0 && rc != WEIR_ENOTFOUND) {
             return rc;
         }
+    }
+    if (p->selection.wants != NULL && !p->selection.wants(p->data, p->channel)) {
+        return 0;
     }
     if (key[0] == 'h') {
         return p->only_channel == NULL || p->anywhere;
@@ -146,6 +152,14 @@ int lifecycle_walk(struct views *views, struct lifecycle_place *place, unsigned 
         place->partition++;
     }
     return 0;
+}
+
+int lifecycle_walk_selected(struct views *views, const struct lifecycle_selection *selection,
+                            struct lifecycle_place *place, unsigned max, lifecycle_stored_cb cb,
+                            void *data)
+{
+    struct page p = {.selection = *selection, .place = place, .left = max, .cb = cb, .data = data};
+    return walk_partition(views, &p);
 }
 
 int lifecycle_walk_one(struct views *views, const char *channel, uint64_t broadcast,

@@ -31,7 +31,11 @@ static store_nodes place(store_nodes able, unsigned copies, unsigned object, con
     const char *const named[] = {a, b};
     char name[32];
     (void)snprintf(name, sizeof(name), "%016x/s.m4s", object);
-    return store_place(&config, able, copies, name, named, 2);
+    struct store_group group = {.n = N};
+    for (unsigned i = 0; i < N; i++) {
+        group.at[i] = &config.nodes[i];
+    }
+    return store_place(&group, able, copies, name, named, 2);
 }
 
 static void place__follows_the_log_while_its_nodes_can_store(void **state)
