@@ -112,8 +112,12 @@ static enum progress confirm(struct eraser *e, enum view_topic topic)
 static enum progress expire(struct eraser *e)
 {
     struct views *views = e->node->views;
-    int64_t now_ms = env_wall_ms(e->node->env) - (int64_t)node_rank(e->node, 0) * RANK_MS;
     for (uint32_t i = 0; i < views_partitions(views, VIEW_CHAT); i++) {
+        uint32_t rank = node_rank_in(e->node, VIEW_CHAT, i, 0);
+        if (rank == NODE_RANK_NEVER) {
+            continue;
+        }
+        int64_t now_ms = env_wall_ms(e->node->env) - (int64_t)rank * RANK_MS;
         Weir__ChatExpire m = WEIR__CHAT_EXPIRE__INIT;
         char room[NAME_LEN_MAX + 1];
         int64_t due_ms = 0;
@@ -133,6 +137,19 @@ static enum progress expire(struct eraser *e)
 
 /* --- The round --- */
 
+/* A room in a served partition in which the user has written. */
+static bool find_room(const struct eraser *e, const char *user, char ret_room[NAME_LEN_MAX + 1])
+{
+    struct views *views = e->node->views;
+    for (uint32_t i = 0; i < views_partitions(views, VIEW_CHAT); i++) {
+        if (node_serves(e->node, VIEW_CHAT, i) &&
+            chat_room_of_writer_in(views, i, user, ret_room) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Accounts that were deleted under older rules keep their messages. */
 static enum progress visit_user(struct eraser *e)
 {
@@ -141,7 +158,7 @@ static enum progress visit_user(struct eraser *e)
     char room[NAME_LEN_MAX + 1];
     m.user = e->place.user;
     if (accounts_user_state(views, m.user) != ACCOUNT_CLOSED ||
-        !accounts_hides_author(views, m.user, 0) || chat_room_of_writer(views, m.user, room) != 0) {
+        !accounts_hides_author(views, m.user, 0) || !find_room(e, m.user, room)) {
         e->has_subject = false;
         return PROGRESS_MORE;
     }
@@ -154,6 +171,10 @@ static enum progress visit_room(struct eraser *e)
     Weir__ChatDropReplay m = WEIR__CHAT_DROP_REPLAY__INIT;
     const char *room = e->place.user;
     struct chat_span span = e->span;
+    if (!node_serves_channel(e->node, room)) { /* its recordings are unknown here */
+        e->has_subject = false;
+        return PROGRESS_MORE;
+    }
     if (span.to_ms == 0 || chat_replay_within(views, room, &span) != 0) {
         if (chat_replay_unused(views, room, env_wall_ms(e->node->env) - REPLAY_AGE_MS, &span) !=
             0) {
@@ -189,7 +210,8 @@ static void next_subject(struct eraser *e)
             enter(e, PHASE_REPLAYS);
         }
     } else if (e->place.partition < views_partitions(views, VIEW_CHAT)) {
-        e->has_subject = chat_replay_next_room(views, e->place.partition, e->place.user) == 0;
+        e->has_subject = node_serves(e->node, VIEW_CHAT, e->place.partition) &&
+                         chat_replay_next_room(views, e->place.partition, e->place.user) == 0;
         if (!e->has_subject) {
             e->place = (struct user_place){.partition = e->place.partition + 1};
         }
@@ -198,10 +220,25 @@ static void next_subject(struct eraser *e)
     }
 }
 
+/* In the first partition that this node serves. */
+static uint32_t rank_for_rounds(const struct eraser *e)
+{
+    uint32_t rank = NODE_RANK_NEVER;
+    uint32_t n = views_partitions(e->node->views, VIEW_CHAT);
+    for (uint32_t i = 0; i < n && rank == NODE_RANK_NEVER; i++) {
+        rank = node_rank_in(e->node, VIEW_CHAT, i, 0);
+    }
+    return rank;
+}
+
 static bool round_is_due(const struct eraser *e)
 {
+    uint32_t rank = rank_for_rounds(e);
+    if (rank == NODE_RANK_NEVER) {
+        return false;
+    }
     int64_t rest_ms = MIN(e->had_round ? ROUND_MS : FIRST_MS, e->age_ms);
-    uint64_t rest_ns = (uint64_t)(rest_ms + (int64_t)node_rank(e->node, 0) * RANK_MS) * 1000000;
+    uint64_t rest_ns = (uint64_t)(rest_ms + (int64_t)rank * RANK_MS) * 1000000;
     return env_now_ns(e->node->env) - e->rest_began_ns >= MAX(rest_ns, RESTS * e->busy_ns) &&
            views_migrated(e->node->views, VIEW_CHAT, CHAT_ERASURE_RULES);
 }

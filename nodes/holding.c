@@ -95,9 +95,6 @@ static bool tend_partitions(struct holding *h)
             homes_report_ready(homes, p, HOME_VIEWS, homes_epoch(homes, p));
         }
     }
-    /* TEMPORARY */
-    homes_report_ready(homes, HOMES_DIRECTORY, HOME_VIEWS, homes_epoch(homes, HOMES_DIRECTORY));
-    homes_report_ready(homes, HOMES_DIRECTORY, HOME_MEDIA, homes_epoch(homes, HOMES_DIRECTORY));
     return has_ended;
 }
 

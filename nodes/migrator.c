@@ -4,12 +4,14 @@
 #include <string.h>
 
 #include "base/logging.h"
+#include "nodes/homes/homes.h"
 #include "proto/rules.pb-c.h"
 #include "views/migrate.h"
 
 #define POLL_US      500000u
 #define PAUSE_US     20000u /* between steps: the loops of all nodes have other work */
 #define POLLS_A_RANK 4
+#define DONE_US      30000000u /* a home may gain a partition that is not migrated */
 
 struct migrator {
     struct node *node;
@@ -65,7 +67,8 @@ static bool find_pending(struct migrator *m)
     for (m->topic = 0; m->topic < VIEW_TOPICS; m->topic++) {
         uint32_t n = views_partitions(m->node->views, m->topic);
         for (m->partition = 0; m->partition < n; m->partition++) {
-            if (views_migrating(m->node->views, m->topic, m->partition)) {
+            if (node_rank_in(m->node, m->topic, m->partition, 0) != NODE_RANK_NEVER &&
+                views_migrating(m->node->views, m->topic, m->partition)) {
                 return true;
             }
         }
@@ -88,7 +91,7 @@ static bool takes_over(struct migrator *m)
     uint64_t steps = views_migration_steps(m->node->views);
     m->quiet_polls = steps == m->steps ? m->quiet_polls + 1 : 0;
     m->steps = steps;
-    return m->quiet_polls >= node_rank(m->node, 0) * POLLS_A_RANK;
+    return m->quiet_polls >= node_rank_in(m->node, m->topic, m->partition, 0) * POLLS_A_RANK;
 }
 
 static void on_timer(struct env_timer *timer)
@@ -108,7 +111,12 @@ static void on_timer(struct env_timer *timer)
             log_info("views_migrated", "level=%u", views_rules(views, VIEW_ACCOUNTS, 0));
         }
         m->is_writer = false;
-        if (all_done(views)) {
+        if (!all_done(views)) {
+            return;
+        }
+        if (homes_are_divided(m->node->homes)) {
+            env_timer_start(timer, DONE_US, on_timer);
+        } else {
             env_timer_stop(timer);
         }
         return;

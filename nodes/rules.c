@@ -7,6 +7,7 @@
 #include <sys/param.h>
 
 #include "base/logging.h"
+#include "nodes/homes/homes.h"
 #include "proto/messages.h"
 #include "proto/rules.pb-c.h"
 
@@ -14,7 +15,8 @@
 #define VIEWS_KNOWN_NS 10000000000u
 #define PATH           "/internal/version"
 #define TICK_US        250000u
-#define TICKS_A_RANK   4 /* delay for each node in front of this one */
+#define DONE_US        30000000u /* a home may gain a partition with a lower level */
+#define TICKS_A_RANK   4         /* delay for each node in front of this one */
 #define RANK_MAX       8
 #define TIMEOUT_MS     3000
 #define ANSWER_MAX     65536
@@ -97,6 +99,9 @@ static uint32_t members_level(struct rules *r, const char **ret_missing)
     const struct config *config = r->node->config;
     uint32_t level = VIEW_RULES_NEWEST;
     *ret_missing = NULL;
+    if (homes_are_divided(r->node->homes)) {
+        return MIN(level, homes_rules_known(r->node->homes));
+    }
     for (uint32_t i = 0; i < config->n_nodes; i++) {
         const struct config_node *n = &config->nodes[i];
         struct member *m = &r->members[i];
@@ -124,6 +129,11 @@ bool rules_no_other_views(struct rules *r)
     const struct config *config = r->node->config;
     unsigned others = 0;
     unsigned counts[VIEWS_ABSENT + 1] = {0};
+    if (homes_are_divided(r->node->homes)) { /* every partition has as many homes as this one */
+        struct home_list holders;
+        homes_holders(r->node->homes, HOMES_DIRECTORY, &holders);
+        return holders.n == 1;
+    }
     for (uint32_t i = 0; i < config->n_nodes; i++) {
         const struct config_node *n = &config->nodes[i];
         struct member *m = &r->members[i];
@@ -165,18 +175,24 @@ static void partition_raise(struct rules *r, enum view_topic topic, uint32_t par
     bytes_close(&value);
 }
 
-/* The number of partitions below `level`. With `raise`, writes the record to them. */
+/* The number of served partitions below `level`. With `raise`, only those for which it is this
+ * node's turn, and it writes the record to them. */
 static unsigned partitions_below(struct rules *r, uint32_t level, bool raise)
 {
     unsigned n = 0;
     for (unsigned t = 0; t < VIEW_TOPICS; t++) {
         uint32_t partitions = views_partitions(r->node->views, (enum view_topic)t);
         for (uint32_t i = 0; i < partitions; i++) {
-            if (views_rules(r->node->views, (enum view_topic)t, i) < level) {
+            uint32_t rank = node_rank_in(r->node, (enum view_topic)t, i, 0);
+            if (rank == NODE_RANK_NEVER ||
+                views_rules(r->node->views, (enum view_topic)t, i) >= level) {
+                continue;
+            }
+            if (!raise) {
                 n++;
-                if (raise) {
-                    partition_raise(r, (enum view_topic)t, i, level);
-                }
+            } else if (r->ticks > MIN(rank, RANK_MAX) * TICKS_A_RANK) {
+                n++;
+                partition_raise(r, (enum view_topic)t, i, level);
             }
         }
     }
@@ -191,12 +207,17 @@ static void on_timer(struct env_timer *timer)
     if (!views_ready(r->node->views)) {
         return;
     }
+    bool is_divided = homes_are_divided(r->node->homes);
     if (partitions_below(r, VIEW_RULES_NEWEST, false) == 0) {
-        env_timer_stop(timer);
+        if (is_divided) {
+            env_timer_start(timer, DONE_US, on_timer);
+        } else {
+            env_timer_stop(timer);
+        }
         return;
     }
     uint32_t tick = r->ticks++;
-    if (tick < MIN(node_rank(r->node, 0), RANK_MAX) * TICKS_A_RANK) {
+    if (!is_divided && tick < MIN(node_rank(r->node, 0), RANK_MAX) * TICKS_A_RANK) {
         return;
     }
     uint32_t level = members_level(r, &missing);

@@ -7,6 +7,7 @@
 #include "base/fault.h"
 #include "base/logging.h"
 #include "nodes/common/condition.h"
+#include "nodes/common/directory/directory.h"
 #include "nodes/common/homes/media.h"
 #include "nodes/common/relays/relays.h"
 #include "nodes/common/store_routes.h"
@@ -303,6 +304,21 @@ static void forwarding_stop(struct services *s, const struct step *step)
     stop_next(s);
 }
 
+/* --- Live channels of all partitions --- */
+
+static int directory_step_start(struct services *s, const struct step *step, struct error *err)
+{
+    (void)step;
+    return directory_start(s->node, err);
+}
+
+static void directory_step_stop(struct services *s, const struct step *step)
+{
+    (void)step;
+    directory_stop(s->node);
+    stop_next(s);
+}
+
 /* --- Level of fold rules --- */
 
 static int rules_step_start(struct services *s, const struct step *step, struct error *err)
@@ -435,6 +451,7 @@ static const struct step steps[] = {
     {"holding", FRONT, holding_step_start, holding_step_stop, NULL, 0},
     {"relays", FRONT, relays_step_start, relays_step_stop, NULL, 0},
     {"forwarding", FRONT, forwarding_start, forwarding_stop, NULL, 0},
+    {"directory", FRONT, directory_step_start, directory_step_stop, NULL, 0},
     {"rules", FRONT, rules_step_start, rules_step_stop, NULL, 0},
     {"migrator", FRONT, migrator_step_start, migrator_step_stop, NULL, 0},
     {"snapshots", FRONT, snapshots_step_start, snapshots_step_stop, NULL, 0},

@@ -7,11 +7,13 @@
 #include "base/logging.h"
 #include "nodes/common/condition.h"
 #include "nodes/common/site_limits.h"
+#include "nodes/homes/homes.h"
 
 #define PATH         "/internal/settings"
 #define FIRST_US     250000u /* between rounds, until the log is known to have the limits */
 #define FIRST_ROUNDS 120
 #define ROUND_US     5000000u
+#define BATCH_US     250000u /* between the questions to as many front nodes as there are members */
 #define TIMEOUT_MS   3000
 #define ANSWER_MAX   65536
 #define COMPLAIN_NS  600000000000ull
@@ -34,7 +36,8 @@ struct settings {
     bool settled;
     struct round {
         unsigned n_waiting, n_silent, n_differing;
-        bool complains;
+        uint32_t next_front; /* index */
+        bool asks_all, asks_fronts, complains;
         Weir__SiteLimits widest;
     } round;
 };
@@ -148,14 +151,25 @@ static bool store_limits(struct settings *s)
 /* --- Rounds --- */
 
 static void round_begin(struct env_timer *timer);
+static void ask_fronts(struct env_timer *timer);
+
+/* In a divided cluster, the homes of the directory ask all front nodes, and write the limits. */
+static bool asks_all(const struct settings *s)
+{
+    return !homes_are_divided(s->node->homes) || homes_serves(s->node->homes, HOMES_DIRECTORY);
+}
 
 static void round_end(struct settings *s)
 {
+    if (s->round.asks_fronts && s->round.next_front < homes_fronts(s->node->homes)) {
+        env_timer_start(&s->timer, BATCH_US, ask_fronts);
+        return;
+    }
     metric_set(condition_gauge(CONDITION_SETTINGS_DIFFER), s->round.n_differing);
     if (s->round.n_differing == 0 && s->round.n_silent == 0) {
         s->complaints = (struct log_throttle){0};
     }
-    if (s->round.n_silent == 0 && store_limits(s)) {
+    if (!s->round.asks_all || (s->round.n_silent == 0 && store_limits(s))) {
         s->settled = true;
     }
     bool hurries = !s->settled && s->rounds++ < FIRST_ROUNDS;
@@ -194,20 +208,59 @@ static void ask(struct settings *s, struct member *m, const struct config_node *
     }
 }
 
-static void round_begin(struct env_timer *timer)
+static void ask_fronts(struct env_timer *timer)
 {
     struct settings *s = timer->data;
-    const struct config *config = s->node->config;
-    if (!views_ready(s->node->views)) { /* the members may not be known yet */
-        env_timer_start(timer, FIRST_US, round_begin);
-        return;
+    const struct homes *homes = s->node->homes;
+    unsigned n = 0;
+    while (n < CONFIG_NODES_MAX && s->round.next_front < homes_fronts(homes)) {
+        const struct front_node *front = homes_front_at(homes, s->round.next_front++);
+        if (front != NULL && front->node.id != s->node->self->id) {
+            ask(s, &s->members[n++], &front->node);
+        }
     }
-    s->round = (struct round){.widest = site_limits_configured(config)};
+    if (s->round.n_waiting == 0) {
+        round_end(s);
+    }
+}
+
+static void ask_directory(struct settings *s)
+{
+    struct home_list homes;
+    homes_route(s->node->homes, HOMES_DIRECTORY, NULL, &homes);
+    if (homes.n > 0) {
+        ask(s, &s->members[0], homes.at[0]);
+    }
+}
+
+static void ask_members(struct settings *s)
+{
+    const struct config *config = s->node->config;
     for (uint32_t i = 0; i < config->n_nodes; i++) {
         const struct config_node *n = &config->nodes[i];
         if (n->standing != CONFIG_NODE_GONE && n->id != s->node->self->id) {
             ask(s, &s->members[i], n);
         }
+    }
+}
+
+static void round_begin(struct env_timer *timer)
+{
+    struct settings *s = timer->data;
+    if (!views_ready(s->node->views)) { /* the members may not be known yet */
+        env_timer_start(timer, FIRST_US, round_begin);
+        return;
+    }
+    s->round =
+        (struct round){.widest = site_limits_configured(s->node->config), .asks_all = asks_all(s)};
+    if (!homes_are_divided(s->node->homes)) {
+        ask_members(s);
+    } else if (s->round.asks_all) {
+        s->round.asks_fronts = true;
+        ask_fronts(timer);
+        return;
+    } else {
+        ask_directory(s);
     }
     if (s->round.n_waiting == 0) {
         round_end(s);

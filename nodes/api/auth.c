@@ -94,6 +94,7 @@ bool api_require_own_origin(struct api_request *req)
 {
     const char *origin = api_header(req, "origin");
     if (api_is_from_elsewhere(req) && !pass_origin_is_known(req->node->config, origin) &&
+        !pass_origin_is_front(req->node->homes, origin) &&
         !relays_any_url(req->node->relays, pass_origin_is, origin)) {
         api_error(req, 403, "wrong_origin", "this request must come from this site");
     }

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "nodes/api/list.h"
+#include "nodes/common/directory/directory.h"
 #include "nodes/common/homes/call.h"
 #include "nodes/homes/homes.h"
 #include "views/text.h"
@@ -419,6 +420,16 @@ bool api_hand_to_partition(struct api_request *req, const struct api_home_step *
         return false;
     }
     hand_over(req, step, "", partition);
+    return true;
+}
+
+bool api_hand_to_directory(struct api_request *req)
+{
+    if (req->ex != NULL && !directory_forward(req->node, req->ex)) {
+        return false;
+    }
+    req->ex = NULL;
+    req->answered = true;
     return true;
 }
 

@@ -53,6 +53,9 @@ bool api_hand_to_home(struct api_request *req, const struct api_home_step *step,
 bool api_hand_to_partition(struct api_request *req, const struct api_home_step *step,
                            uint32_t partition);
 
+/* True: the directory answers the whole request, which has changed nothing so far. */
+bool api_hand_to_directory(struct api_request *req);
+
 /* --- One home of each partition ---
  *
  * False: the cluster is not divided, or this is a home's request already. The caller does the work.

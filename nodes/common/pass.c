@@ -7,6 +7,7 @@
 
 #include "base/address.h"
 #include "nodes/common/role.h"
+#include "nodes/homes/homes.h"
 
 #define PREFIX     "wp_"
 #define ORIGIN_MAX (ADDRESS_TEXT_MAX + 16)
@@ -102,6 +103,12 @@ static bool is_address(const char *origin, const char *scheme, const struct conf
     return at->port != 0 && pass_origin_is(origin, url);
 }
 
+static bool is_of_node(const char *origin, const struct config_node *n)
+{
+    return pass_origin_is(origin, n->public_url) || is_address(origin, "http", &n->http) ||
+           is_address(origin, "https", &n->https);
+}
+
 bool pass_origin_is_known(const struct config *config, const char *origin)
 {
     if (origin == NULL) {
@@ -112,9 +119,18 @@ bool pass_origin_is_known(const struct config *config, const char *origin)
     }
     for (uint32_t i = 0; i < config->n_nodes; i++) {
         const struct config_node *n = &config->nodes[i];
-        if (n->standing != CONFIG_NODE_GONE &&
-            (pass_origin_is(origin, n->public_url) || is_address(origin, "http", &n->http) ||
-             is_address(origin, "https", &n->https))) {
+        if (n->standing != CONFIG_NODE_GONE && is_of_node(origin, n)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool pass_origin_is_front(const struct homes *homes, const char *origin)
+{
+    for (uint32_t i = 0; origin != NULL && i < homes_fronts(homes); i++) {
+        const struct front_node *front = homes_front_at(homes, i);
+        if (front != NULL && is_of_node(origin, &front->node)) {
             return true;
         }
     }

@@ -4,6 +4,7 @@
 #include <sys/param.h>
 
 #include "base/crc32c.h"
+#include "nodes/homes/homes.h"
 #include "views/chat/erasure.h"
 
 static uint32_t bucket_checksum(const struct config *config)
@@ -60,7 +61,8 @@ void site_limits_widen(Weir__SiteLimits *limits, const Weir__SiteLimits *other)
 /* The members are known once the views are ready. */
 static bool is_only_node(const struct node *node)
 {
-    return node->config->n_nodes == 1 && views_ready(node->views);
+    return node->config->n_nodes == 1 && !homes_are_divided(node->homes) &&
+           views_ready(node->views);
 }
 
 Weir__SiteLimits site_limits(const struct node *node)

@@ -1,4 +1,5 @@
 #include "nodes/edge/edge.h"
+#include "nodes/common/directory/directory.h"
 #include "nodes/common/homes/forward.h"
 #include "nodes/common/pass.h"
 #include "nodes/common/viewers/steering.h"
@@ -6,6 +7,7 @@
 #include "nodes/edge/instant/instant.h"
 #include "nodes/edge/listings/kept.h"
 #include "nodes/edge/listings/profiles.h"
+#include "nodes/edge/listings/publish.h"
 #include "nodes/edge/listings/streams.h"
 #include "nodes/edge/site/page.h"
 
@@ -280,12 +282,14 @@ static void close_parts(struct edge *e)
     edge_files_free(e->files);
     edge_pages_free(e->pages);
     edge_streams_free(e->streams);
+    edge_streams_free(e->directory_streams);
     edge_profiles_free(e->profiles);
     edge_kept_free(e->kept);
     e->timelines = NULL;
     e->vod = NULL;
     e->files = NULL;
     e->streams = NULL;
+    e->directory_streams = NULL;
     e->kept = NULL;
     e->pages = NULL;
     e->profiles = NULL;
@@ -302,7 +306,8 @@ static int edge_open(struct edge *e, struct error *err)
     rc = rc == 0 ? edge_movies_new(e, &e->movies) : rc;
     rc = rc == 0 ? edge_kept_new(&e->kept) : rc;
     rc = rc == 0 ? edge_profiles_new(e->node->views, &e->profiles) : rc;
-    rc = rc == 0 ? edge_streams_new(e, &e->streams) : rc;
+    rc = rc == 0 ? edge_streams_new(e, EDGE_OWN_VIEW, &e->streams) : rc;
+    rc = rc == 0 ? edge_streams_new(e, EDGE_DIRECTORY, &e->directory_streams) : rc;
     rc = rc == 0 ? edge_pages_new(e, &e->pages) : rc;
     rc = rc == 0 ? edge_files_new(e->node->env, e->node->config->web_dir, &e->files) : rc;
     if (rc != 0) {
@@ -330,6 +335,7 @@ static int edge_start(struct node *node, void **ret_state, struct error *err)
     e->listener.event = on_event;
     e->listener.skipped = on_skipped;
     views_listen(node->views, VIEW_LIFECYCLE, &e->listener);
+    directory_set_lister(node->live_channels, edge_publish_live, e);
     e->timer.data = e;
     env_timer_start(&e->timer, EDGE_TICK_US, on_tick);
     *ret_state = e;
@@ -339,6 +345,7 @@ static int edge_start(struct node *node, void **ret_state, struct error *err)
 static void edge_stop(void *state, void (*cb)(void *data), void *data)
 {
     struct edge *e = state;
+    directory_set_lister(e->node->live_channels, NULL, NULL);
     views_unlisten(&e->listener);
     edge_live_close(e);
     close_parts(e);

@@ -20,6 +20,7 @@
  *   listings/broadcasts.c  /api/channels/<channel>/broadcasts
  *   listings/json.c        objects of these answers
  *   listings/profiles.c    what accounts say about live channels
+ *   listings/publish.c     the live channels of this node, for the directory
  *   listings/kept.c        rendered answers
  *   site/static.c          files of the page
  *   site/address.c         addresses of the page, and the site's URL
@@ -113,7 +114,7 @@ struct edge {
     struct viewers *viewers;
     struct playback *playback;
     struct instant *instant; /* NULL: nobody has asked for it */
-    struct edge_streams *streams;
+    struct edge_streams *streams, *directory_streams;
     struct edge_profiles *profiles;
     struct edge_kept *kept; /* rendered pages and answers */
     struct edge_pages *pages;

@@ -8,6 +8,7 @@
 #include "base/metrics.h"
 #include "nodes/common/condition.h"
 #include "nodes/common/disk_space.h"
+#include "nodes/homes/refusal.h"
 
 /* Three missed answers: /readyz uses the same limit. */
 #define SILENT_NS 3000000000u
@@ -51,9 +52,10 @@ bool nodes_problem(const struct nodes_signs *s, char *ret_text, size_t size)
 static json_t *problem_json(const struct node *node, uint64_t free_bytes)
 {
     char text[200];
+    const char *refusal = homes_refusal(node->homes);
     const struct nodes_signs signs = {
         .silent_ns = weir_client_silent_ns(node->client),
-        .hindrance = condition_hindrance(node),
+        .hindrance = refusal != NULL ? refusal : condition_hindrance(node),
         .replicas_failed = condition_of_log(node->config, "weir_broker_replicas_failed"),
         .log_full = condition_of_log(node->config, "weir_broker_disk_full"),
         .settings_differ = condition_settings_differ(node),

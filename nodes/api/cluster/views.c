@@ -11,6 +11,7 @@
 #include "base/address.h"
 #include "nodes/api/request.h"
 #include "nodes/common/viewers/steering.h"
+#include "nodes/homes/homes.h"
 
 static void on_hash(struct view_hash *hash, int status)
 {
@@ -77,22 +78,51 @@ static void get_views(struct api_request *req)
     api_error(req, 404, "not_found", "no such topic and partition");
 }
 
-/* GET /api/nodes: addresses of all nodes, so that a page can switch when its node fails. `http` is
- * an address inside the cluster, and `https` one or null; `public` is a public URL or null. */
+static void add_node(json_t *list, const struct config_node *n)
+{
+    const char *https = n->https.port != 0 ? ADDRESS_TEXT(n->https.host, n->https.port) : NULL;
+    json_array_append_new(list, json_pack("{s:s, s:s, s:s?, s:s?}", "name", n->name, "http",
+                                          ADDRESS_TEXT(n->http.host, n->http.port), "https", https,
+                                          "public", n->public_url[0] ? n->public_url : NULL));
+}
+
+static bool takes_viewers(const struct front_node *front)
+{
+    const uint32_t roles = CONFIG_ROLE_EDGE | CONFIG_ROLE_API | CONFIG_ROLE_CHAT;
+    return front != NULL && front->is_live && (front->roles & roles) == roles;
+}
+
+/* This node first. Each node lists other ones, so that the viewers of a lost node spread. */
+static void add_fronts(json_t *list, const struct node *node)
+{
+    uint32_t n = homes_fronts(node->homes);
+    add_node(list, node->self);
+    for (uint32_t i = 0; i < n && json_array_size(list) < CONFIG_NODES_MAX; i++) {
+        const struct front_node *front = homes_front_at(node->homes, (node->self->id + i) % n);
+        if (takes_viewers(front) && front->node.id != node->self->id) {
+            add_node(list, &front->node);
+        }
+    }
+}
+
+static void add_members(json_t *list, const struct config *config)
+{
+    for (uint32_t i = 0; i < config->n_nodes; i++) {
+        if (config->nodes[i].standing != CONFIG_NODE_GONE) {
+            add_node(list, &config->nodes[i]);
+        }
+    }
+}
+
+/* GET /api/nodes: addresses of nodes, so that a page can switch when its node fails. `http` is an
+ * address inside the cluster, and `https` one or null; `public` is a public URL or null. */
 static void get_nodes(struct api_request *req)
 {
-    const struct config *config = req->node->config;
     json_t *list = json_array();
-    for (uint32_t i = 0; i < config->n_nodes; i++) {
-        const struct config_node *n = &config->nodes[i];
-        if (n->standing == CONFIG_NODE_GONE) {
-            continue;
-        }
-        const char *https = n->https.port != 0 ? ADDRESS_TEXT(n->https.host, n->https.port) : NULL;
-        json_array_append_new(list,
-                              json_pack("{s:s, s:s, s:s?, s:s?}", "name", n->name, "http",
-                                        ADDRESS_TEXT(n->http.host, n->http.port), "https", https,
-                                        "public", n->public_url[0] ? n->public_url : NULL));
+    if (homes_are_divided(req->node->homes)) {
+        add_fronts(list, req->node);
+    } else {
+        add_members(list, req->node->config);
     }
     json_t *relays = steering_relays_json(req->node, req->ex, api_query(req, "channel"));
     api_reply(req, 200, json_pack("{s:o, s:o*}", "nodes", list, "relays", relays));

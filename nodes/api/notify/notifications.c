@@ -5,9 +5,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "nodes/api/homes.h"
 #include "nodes/api/limits.h"
 #include "nodes/api/notify/notifier.h"
 #include "nodes/api/notify/user.h"
+#include "nodes/common/directory/directory.h"
+#include "nodes/homes/homes.h"
 #include "views/chat/chat.h"
 
 /* --- Settings --- */
@@ -117,55 +120,78 @@ static void delete_push(struct api_request *req)
 
 /* --- News --- */
 
+struct news_item {
+    const char *channel;
+    uint64_t broadcast;
+    int64_t started_ms;
+};
+
 struct news {
-    struct views *views;
-    const struct lifecycle_channel *live[ACCOUNT_FOLLOWS_MAX];
+    const struct node *node;
+    struct news_item live[ACCOUNT_FOLLOWS_MAX];
     size_t n;
 };
+
+/* False: the channel has no video now. */
+static bool find_live(const struct node *node, const char *channel, struct news_item *ret_item)
+{
+    if (homes_are_divided(node->homes)) {
+        const Weir__DirectoryEntry *entry = directory_live(node->live_channels, channel);
+        if (entry == NULL || !entry->has_video) {
+            return false;
+        }
+        *ret_item = (struct news_item){entry->channel, entry->broadcast, entry->started_ms};
+        return true;
+    }
+    const struct lifecycle_channel *live = notifier_live(node->views, channel);
+    if (live != NULL) {
+        *ret_item = (struct news_item){live->name, live->broadcast.id, live->broadcast.started_ms};
+    }
+    return live != NULL;
+}
 
 static int add_live(void *data, const char *channel, int64_t since_ms)
 {
     struct news *n = data;
-    const struct lifecycle_channel *live = notifier_live(n->views, channel);
     (void)since_ms;
-    if (live != NULL && n->n < ACCOUNT_FOLLOWS_MAX) {
-        n->live[n->n++] = live;
+    if (n->n < ACCOUNT_FOLLOWS_MAX && find_live(n->node, channel, &n->live[n->n])) {
+        n->n++;
     }
     return 0;
 }
 
 static int by_start(const void *a, const void *b)
 {
-    const struct lifecycle_channel *x = *(const struct lifecycle_channel *const *)a,
-                                   *y = *(const struct lifecycle_channel *const *)b;
-    int64_t more = y->broadcast.started_ms - x->broadcast.started_ms;
-    return more != 0 ? (more > 0) - (more < 0) : strcmp(x->name, y->name);
+    const struct news_item *x = a;
+    const struct news_item *y = b;
+    int64_t more = y->started_ms - x->started_ms;
+    return more != 0 ? (more > 0) - (more < 0) : strcmp(x->channel, y->channel);
 }
 
-static json_t *news_json(struct api *api, const struct lifecycle_channel *c)
+static json_t *news_json(struct api *api, const struct news_item *item)
 {
     struct notify_channel ch;
     char id[17];
-    notifier_channel(api, c->name, &ch);
-    (void)snprintf(id, sizeof(id), "%016llx", (unsigned long long)c->broadcast.id);
-    return json_pack("{s:s, s:s, s:s, s:s, s:s, s:I}", "channel", c->name, "display_name",
+    notifier_channel(api, item->channel, &ch);
+    (void)snprintf(id, sizeof(id), "%016llx", (unsigned long long)item->broadcast);
+    return json_pack("{s:s, s:s, s:s, s:s, s:s, s:I}", "channel", item->channel, "display_name",
                      ch.display_name, "title", ch.title, "category", ch.category, "broadcast", id,
-                     "started_ms", (json_int_t)c->broadcast.started_ms);
+                     "started_ms", (json_int_t)item->started_ms);
 }
 
 /* One walk over the user's follows; live channels are in memory. */
 static void get_news(struct api_request *req)
 {
-    struct news *n = api_alloc(req, sizeof(*n));
+    struct news *n = api_hand_to_directory(req) ? NULL : api_alloc(req, sizeof(*n));
     if (n == NULL) {
         return;
     }
     json_t *list = json_array();
-    n->views = req->views;
+    n->node = req->node;
     int rc = accounts_follows(req->views, req->who.user, add_live, n);
     qsort(n->live, n->n, sizeof(n->live[0]), by_start);
     for (size_t i = 0; rc == 0 && i < n->n; i++) {
-        rc = json_array_append_new(list, news_json(req->api, n->live[i])) == 0 ? 0 : WEIR_ENOMEM;
+        rc = json_array_append_new(list, news_json(req->api, &n->live[i])) == 0 ? 0 : WEIR_ENOMEM;
     }
     api_reply_query(req, rc, "news", json_pack("{s:o}", "news", list));
 }

@@ -6,8 +6,10 @@
 #include "base/backoff.h"
 #include "base/logging.h"
 #include "base/scheduler.h"
-#include "nodes/api/request.h"
+#include "nodes/api/homes.h"
 #include "nodes/api/search/worker.h"
+#include "nodes/common/directory/directory.h"
+#include "nodes/common/homes/forward.h"
 #include "proto/accounts.pb-c.h"
 #include "proto/lifecycle.pb-c.h"
 #include "views/accounts/standing.h"
@@ -35,6 +37,11 @@ struct search {
     struct search_worker *worker;
     struct work work;
     struct view_listener accounts, lifecycle;
+    struct node_directory *directory;
+    struct directory_reader reader;
+    struct homes_listener homes;
+    bool is_divided;
+    bool has_index;
     enum { WAITING, CHANNELS, BROADCASTS, FOLLOWING } stage;
     unsigned left; /* of this slice */
     char channel[NAME_LEN_MAX + 1];
@@ -116,7 +123,8 @@ static int send_channel(struct search *s, const struct account_channel *channel)
         return rc;
     }
     c->channel = *channel;
-    c->live = lifecycle_live(s->views, channel->name) != NULL;
+    c->live = s->is_divided ? directory_live(s->directory, channel->name) != NULL
+                            : lifecycle_live(s->views, channel->name) != NULL;
     search_worker_change(s->worker, c);
     return 0;
 }
@@ -210,6 +218,40 @@ static int events_read(struct search *s)
     return rc != 0 ? rc : s->n_events > 0;
 }
 
+static int on_entry(void *data, const Weir__DirectoryEntry *entry)
+{
+    struct search *s = data;
+    if (!entry->is_past) {
+        struct search_event changed = {.kind = CHANNEL_CHANGED};
+        (void)snprintf(changed.name, sizeof(changed.name), "%s", entry->channel);
+        return event_read(s, &changed);
+    }
+    struct search_change *c =
+        change_new(entry->is_gone ? SEARCH_DELETE_BROADCAST : SEARCH_SET_BROADCAST);
+    if (c == NULL) {
+        return WEIR_ENOMEM;
+    }
+    struct search_broadcast *b = &c->broadcast;
+    *b = (struct search_broadcast){.id = entry->broadcast,
+                                   .started_ms = entry->started_ms,
+                                   .duration_ms = entry->duration_ms,
+                                   .has_thumbnail = entry->has_thumbnail != 0};
+    (void)snprintf(b->channel, sizeof(b->channel), "%s", entry->channel);
+    (void)snprintf(b->title, sizeof(b->title), "%s", entry->title);
+    (void)snprintf(b->category, sizeof(b->category), "%s", entry->category);
+    search_worker_change(s->worker, c);
+    return 0;
+}
+
+static int entries_read(struct search *s)
+{
+    int rc = 1;
+    for (; s->left > 0 && rc == 1; s->left--) {
+        rc = directory_read(s->directory, on_entry, s);
+    }
+    return rc;
+}
+
 /* 1: there is more to read; 0: events will tell; negative: failed. */
 static int slice(struct search *s)
 {
@@ -218,8 +260,12 @@ static int slice(struct search *s)
     switch (s->stage) {
     case WAITING:
         s->stage = CHANNELS;
+        s->has_index = true;
         s->channel[0] = '\0';
         s->place = (struct lifecycle_place){.partition = 0};
+        if (s->is_divided) {
+            directory_rewind(s->directory);
+        }
         rc = send_mark(s, SEARCH_RESET);
         return rc == 0 ? 1 : rc;
     case CHANNELS:
@@ -227,7 +273,8 @@ static int slice(struct search *s)
         s->stage = rc == 0 ? BROADCASTS : CHANNELS;
         return rc == 0 ? 1 : rc;
     case BROADCASTS:
-        rc = lifecycle_listed(s->views, &s->place, SLICE_ITEMS, on_broadcast, s);
+        rc = s->is_divided ? entries_read(s)
+                           : lifecycle_listed(s->views, &s->place, SLICE_ITEMS, on_broadcast, s);
         if (rc == 0) {
             s->stage = FOLLOWING;
             rc = send_mark(s, SEARCH_COMPLETE);
@@ -238,7 +285,8 @@ static int slice(struct search *s)
         if (search_worker_ready(s->worker)) {
             s->failures = 0;
         }
-        return events_read(s);
+        rc = events_read(s);
+        return rc == 0 && s->is_divided ? entries_read(s) : rc;
     }
     return rc;
 }
@@ -246,7 +294,15 @@ static int slice(struct search *s)
 static void on_slice(struct work *work)
 {
     struct search *s = work->data;
-    if (!views_ready(s->views)) {
+    if (s->is_divided && !directory_is_kept(s->directory)) {
+        if (s->has_index && send_mark(s, SEARCH_RESET) == 0) {
+            s->has_index = false;
+        }
+        events_clear(s);
+        s->stage = WAITING;
+        return;
+    }
+    if (!views_ready(s->views) || (s->is_divided && !directory_is_filled(s->directory))) {
         work_start(work, POLL_US, on_slice);
         return;
     }
@@ -284,14 +340,45 @@ static void event_add(struct search *s, int kind, const char *name, uint64_t bro
     }
 }
 
-static void on_skipped(void *data, enum view_topic topic, uint32_t partition)
+static void fill_again(struct search *s)
 {
-    struct search *s = data;
-    (void)topic;
-    (void)partition;
     events_clear(s);
     s->stage = WAITING;
     work_start(&s->work, 0, on_slice);
+}
+
+static void on_skipped(void *data, enum view_topic topic, uint32_t partition)
+{
+    struct search *s = data;
+    (void)partition;
+    if (topic == VIEW_ACCOUNTS || !s->is_divided) {
+        fill_again(s);
+    }
+}
+
+static void on_homes_changed(void *data)
+{
+    struct search *s = data;
+    if (!s->is_divided && homes_are_divided(s->api->node->homes)) {
+        s->is_divided = true;
+        directory_set_reader(s->directory, &s->reader);
+        fill_again(s);
+    }
+}
+
+/* The pause after a failure stays. */
+static void on_directory_changed(void *data)
+{
+    struct search *s = data;
+    if (s->stage != WAITING || !s->has_index || !directory_is_kept(s->directory)) {
+        work_start(&s->work, 0, on_slice);
+    }
+}
+
+static bool is_filling(void *data)
+{
+    struct search *s = data;
+    return s->failures == 0 && !search_worker_ready(s->worker);
 }
 
 static void on_accounts(void *data, const struct view_event *event)
@@ -318,7 +405,8 @@ static void on_lifecycle(void *data, const struct view_event *event)
 {
     const Weir__LifecycleRecord *record = event->record;
     const struct lifecycle_outcome *outcome = event->outcome;
-    if (event->verdict != VERDICT_OK || record == NULL || outcome == NULL) {
+    const struct search *s = data;
+    if (event->verdict != VERDICT_OK || record == NULL || outcome == NULL || s->is_divided) {
         return;
     }
     bool claim = record->body_case == WEIR__LIFECYCLE_RECORD__BODY_SESSION_CLAIM;
@@ -359,6 +447,12 @@ int search_new(struct api *api, struct search **ret_search, struct error *err)
     s->lifecycle = (struct view_listener){.data = s, .event = on_lifecycle, .skipped = on_skipped};
     views_listen(s->views, VIEW_ACCOUNTS, &s->accounts);
     views_listen(s->views, VIEW_LIFECYCLE, &s->lifecycle);
+    s->directory = api->node->live_channels;
+    s->reader = (struct directory_reader){
+        .data = s, .wake = on_directory_changed, .is_filling = is_filling};
+    s->homes = (struct homes_listener){.data = s, .changed = on_homes_changed};
+    homes_listen(api->node->homes, &s->homes);
+    on_homes_changed(s);
     work_start(&s->work, 0, on_slice);
     *ret_search = s;
     return 0;
@@ -376,6 +470,10 @@ void search_free(struct search *s)
     if (s == NULL) {
         return;
     }
+    if (s->is_divided) {
+        directory_set_reader(s->directory, NULL);
+    }
+    homes_unlisten(&s->homes);
     views_unlisten(&s->accounts);
     views_unlisten(&s->lifecycle);
     work_close(&s->work);
@@ -416,6 +514,19 @@ static void on_answer(struct search_job *job)
     api_resume(req);
 }
 
+/* True: another node answers. A home of the directory may still fill its index. */
+static bool hand_over(struct api_request *req)
+{
+    const struct search *s = req->api->search;
+    struct home_list others;
+    homes_route(req->node->homes, HOMES_DIRECTORY, NULL, &others);
+    if (others.n == 0 || req->ex == NULL || (s != NULL && search_worker_ready(s->worker))) {
+        return api_hand_to_directory(req);
+    }
+    home_forward_to_other(req->node, api_take_exchange(req), HOMES_DIRECTORY);
+    return true;
+}
+
 static void get_search(struct api_request *req)
 {
     const char *query = api_query(req, "q");
@@ -429,7 +540,7 @@ static void get_search(struct api_request *req)
         api_error(req, 400, "malformed", "limit: a whole number from 1 to %d was expected",
                   SEARCH_RESULTS_MAX);
     }
-    struct search_job *job = api_alloc(req, sizeof(*job));
+    struct search_job *job = req->answered || hand_over(req) ? NULL : api_alloc(req, sizeof(*job));
     if (job == NULL || !api_wait(req)) {
         return;
     }

@@ -15,6 +15,19 @@ METRIC_STATIC(counter, passed, "weir_homes_forwarded_total",
 METRIC_STATIC(counter, misdirected, "weir_homes_misdirected_total",
               "Requests of other nodes that this node sent back, for another home.");
 
+bool home_is_running(const struct node *node, uint32_t partition)
+{
+    struct home_list others;
+    homes_route(node->homes, partition, NULL, &others);
+    for (unsigned i = 0; i < others.n; i++) {
+        const struct front_node *front = homes_front(node->homes, others.at[i]->id);
+        if (front != NULL && front->is_live) {
+            return true;
+        }
+    }
+    return homes_serves(node->homes, partition);
+}
+
 bool home_is_forwarded(const struct node *node, const struct http_exchange *ex)
 {
     return node_is_from_relay(node, ex) &&
@@ -107,13 +120,18 @@ bool home_forward_channel(const struct node *node, struct http_exchange *ex, con
     return true;
 }
 
-bool home_forward(const struct node *node, struct http_exchange *ex, uint32_t partition)
+void home_forward_to_other(const struct node *node, struct http_exchange *ex, uint32_t partition)
 {
     char key[UPSTREAM_PARTITION_KEY_SIZE];
+    upstream_partition_key(partition, key);
+    pass(node, ex, key);
+}
+
+bool home_forward(const struct node *node, struct http_exchange *ex, uint32_t partition)
+{
     if (homes_serves(node->homes, partition)) {
         return waits_for_views(node, ex);
     }
-    upstream_partition_key(partition, key);
-    pass(node, ex, key);
+    home_forward_to_other(node, ex, partition);
     return true;
 }

@@ -15,6 +15,11 @@
 bool home_forward_channel(const struct node *node, struct http_exchange *ex, const char *channel);
 /* The same for a partition of the homes, or for HOMES_DIRECTORY. */
 bool home_forward(const struct node *node, struct http_exchange *ex, uint32_t partition);
+/* Forwards it even if this node serves the partition. */
+void home_forward_to_other(const struct node *node, struct http_exchange *ex, uint32_t partition);
+
+/* This node serves the partition, or one that reports to the controller does. */
+bool home_is_running(const struct node *node, uint32_t partition);
 
 /* True for a request that another node has forwarded, or has made through its `to_homes`. */
 bool home_is_forwarded(const struct node *node, const struct http_exchange *ex);

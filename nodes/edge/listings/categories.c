@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "nodes/common/directory/directory.h"
 #include "nodes/edge/listings/json.h"
 #include "nodes/edge/listings/kept.h"
 #include "nodes/edge/listings/streams.h"
@@ -21,8 +22,8 @@ static int by_popularity(const void *a, const void *b)
 
 static void add_to(json_t *category, const char *name, uint64_t n)
 {
-    json_int_t before = json_integer_value(json_object_get(category, name));
-    (void)json_object_set_new(category, name, json_integer(before + (json_int_t)n));
+    json_t *sum = json_object_get(category, name);
+    (void)json_integer_set(sum, json_integer_value(sum) + (json_int_t)n);
 }
 
 /* Streams come with the most watched first: a category has the spelling of its first stream, and
@@ -85,11 +86,15 @@ void edge_api_categories(const struct endpoint_call *call)
     struct edge *e = call->role;
     char state[EDGE_STATE_MAX];
     uint64_t version = 0;
-    int rc = edge_streams_refresh(e->streams, &version);
+    if (directory_forward(e->node, ex)) {
+        return;
+    }
+    struct edge_streams *streams = edge_streams_of_site(e);
+    int rc = edge_streams_refresh(streams, &version);
     (void)snprintf(state, sizeof(state), "%" PRIu64, version);
     struct http_body *body = rc == 0 ? edge_kept_find(e->kept, "categories", state) : NULL;
     if (rc == 0 && body == NULL) {
-        body = edge_json_body(categories_json(e->streams));
+        body = edge_json_body(categories_json(streams));
         if (body != NULL) {
             edge_kept_add(e->kept, "categories", state, body);
         }

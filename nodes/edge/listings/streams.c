@@ -6,6 +6,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "nodes/common/directory/directory.h"
 #include "nodes/common/homes/forward.h"
 #include "nodes/common/viewers/viewers.h"
 #include "nodes/edge/listings/json.h"
@@ -14,24 +15,31 @@
 
 #define TEXT_MAX      (64u << 20)
 #define LIMIT_DEFAULT 100
+/* Kept answers name the version of their list, so the two lists must not share one. */
+#define DIRECTORY_VERSIONS (1ull << 63)
 
 struct edge_streams {
     struct edge *edge;
+    enum edge_streams_source source;
     struct edge_stream *all;
     size_t n, cap;
     const struct edge_stream **by[2]; /* EDGE_NEWEST, EDGE_VIEWERS */
     struct bytes text;
     struct http_body *whole; /* of /api/streams without parameters; NULL: not rendered yet */
     uint64_t version, until_ns;
+    uint64_t directory_version; /* that the list was made from */
 };
 
-int edge_streams_new(struct edge *e, struct edge_streams **ret_streams)
+int edge_streams_new(struct edge *e, enum edge_streams_source source,
+                     struct edge_streams **ret_streams)
 {
     struct edge_streams *s = calloc(1, sizeof(*s));
     if (s == NULL) {
         return WEIR_ENOMEM;
     }
     s->edge = e;
+    s->source = source;
+    s->version = source == EDGE_DIRECTORY ? DIRECTORY_VERSIONS : 0;
     bytes_init(&s->text, TEXT_MAX);
     *ret_streams = s;
     return 0;
@@ -50,11 +58,15 @@ void edge_streams_free(struct edge_streams *s)
     free(s);
 }
 
+struct edge_streams *edge_streams_of_site(const struct edge *e)
+{
+    return homes_are_divided(e->node->homes) ? e->directory_streams : e->streams;
+}
+
 /* --- The list --- */
 
-static int add_stream(void *data, const struct lifecycle_channel *c)
+static int make_room(struct edge_streams *s)
 {
-    struct edge_streams *s = data;
     if (s->n == s->cap) {
         size_t cap = s->cap == 0 ? 64 : 2 * s->cap;
         struct edge_stream *all = realloc(s->all, cap * sizeof(*all));
@@ -64,11 +76,41 @@ static int add_stream(void *data, const struct lifecycle_channel *c)
         s->all = all;
         s->cap = cap;
     }
-    const struct edge_profile *profile = edge_profile(s->edge->profiles, c->name);
-    struct edge_stream *stream = &s->all[s->n];
-    if (profile == NULL) {
+    return 0;
+}
+
+/* The target is zeroed. */
+static void copy_text(char *to, size_t size, const char *from)
+{
+    memcpy(to, from, strnlen(from, size - 1));
+}
+
+static int add_entry(void *data, const Weir__DirectoryEntry *entry)
+{
+    struct edge_streams *s = data;
+    if (make_room(s) != 0) {
         return WEIR_ENOMEM;
     }
+    struct edge_stream *stream = &s->all[s->n++];
+    *stream = (struct edge_stream){.broadcast = entry->broadcast,
+                                   .viewers = entry->viewers,
+                                   .category_key = entry->category_key,
+                                   .started_ms = entry->started_ms,
+                                   .has_thumbnail = entry->has_thumbnail != 0};
+    copy_text(stream->channel, sizeof(stream->channel), entry->channel);
+    copy_text(stream->category, sizeof(stream->category), entry->category);
+    copy_text(stream->language, sizeof(stream->language), entry->language);
+    return 0;
+}
+
+static int add_stream(void *data, const struct lifecycle_channel *c)
+{
+    struct edge_streams *s = data;
+    const struct edge_profile *profile = edge_profile(s->edge->profiles, c->name);
+    if (profile == NULL || make_room(s) != 0) {
+        return WEIR_ENOMEM;
+    }
+    struct edge_stream *stream = &s->all[s->n];
     *stream = (struct edge_stream){.broadcast = c->broadcast.id,
                                    .viewers = viewers_count(s->edge->viewers, c->name),
                                    .category_key = profile->category_key,
@@ -131,16 +173,38 @@ static int sort(struct edge_streams *s)
     return 0;
 }
 
+static int collect(struct edge_streams *s)
+{
+    const struct node *node = s->edge->node;
+    if (s->source == EDGE_DIRECTORY) {
+        s->directory_version = directory_live_version(node->live_channels);
+        return directory_live_each(node->live_channels, add_entry, s);
+    }
+    int rc = lifecycle_live_each(node->views, add_stream, s);
+    edge_profiles_trim(s->edge->profiles, s->n);
+    return rc;
+}
+
+static bool is_outdated(const struct edge_streams *s, uint64_t now_ns)
+{
+    if (s->until_ns == 0) {
+        return true;
+    }
+    return now_ns >= s->until_ns &&
+           (s->source == EDGE_OWN_VIEW ||
+            s->directory_version != directory_live_version(s->edge->node->live_channels));
+}
+
 int edge_streams_refresh(struct edge_streams *s, uint64_t *ret_version)
 {
     struct env *env = s->edge->node->env;
     uint64_t now_ns = env_now_ns(env);
-    if (s->version == 0 || now_ns >= s->until_ns) {
+    if (is_outdated(s, now_ns)) {
         s->n = 0;
         bytes_reset(&s->text);
         http_body_unref(s->whole);
         s->whole = NULL;
-        int rc = lifecycle_live_each(s->edge->node->views, add_stream, s);
+        int rc = collect(s);
         rc = rc == 0 ? sort(s) : rc;
         if (rc != 0) {
             s->n = 0;
@@ -148,7 +212,6 @@ int edge_streams_refresh(struct edge_streams *s, uint64_t *ret_version)
             return rc;
         }
         s->version++;
-        edge_profiles_trim(s->edge->profiles, s->n);
         /* Many channels take a while: rendering uses at most a twentieth of the time. */
         s->until_ns = now_ns + EDGE_STREAMS_NS + 20 * (env_now_ns(env) - now_ns);
     }
@@ -194,11 +257,22 @@ static bool after_parse(const char *after, uint64_t *ret_value, const char **ret
     return edge_number_parse(number, INT64_MAX, ret_value);
 }
 
-static void put_stream(const struct edge_streams *s, struct bytes *out,
+/* False: it has left the directory since the list was made. */
+static bool put_stream(const struct edge_streams *s, struct bytes *out,
                        const struct edge_stream *stream, bool first)
 {
-    bytes_put(out, ",", first ? 0 : 1);
-    bytes_put(out, s->text.data + stream->at, stream->len);
+    if (s->source == EDGE_OWN_VIEW) {
+        bytes_put(out, ",", first ? 0 : 1);
+        bytes_put(out, s->text.data + stream->at, stream->len);
+        return true;
+    }
+    const Weir__DirectoryEntry *entry =
+        directory_live(s->edge->node->live_channels, stream->channel);
+    if (entry != NULL) {
+        bytes_put(out, ",", first ? 0 : 1);
+        bytes_put(out, entry->json.data, entry->json.len);
+    }
+    return entry != NULL;
 }
 
 static int render(const struct edge_streams *s, const struct edge_streams_query *q,
@@ -224,7 +298,7 @@ static int render(const struct edge_streams *s, const struct edge_streams_query 
         more = more || n == q->limit;
         if (n < q->limit && (q->after == NULL || place_compare(q->order, value_in(q->order, one),
                                                                one->channel, value, name) > 0)) {
-            put_stream(s, out, one, n++ == 0);
+            n += put_stream(s, out, one, n == 0) ? 1 : 0;
             last = one;
         }
     }
@@ -283,8 +357,8 @@ static int render_whole(struct edge_streams *s)
     struct bytes out;
     bytes_init(&out, TEXT_MAX);
     bytes_printf(&out, "{\"streams\":[");
-    for (size_t i = 0; i < s->n; i++) {
-        put_stream(s, &out, s->by[EDGE_NEWEST][i], i == 0);
+    for (size_t i = 0, n = 0; i < s->n; i++) {
+        n += put_stream(s, &out, s->by[EDGE_NEWEST][i], n == 0) ? 1 : 0;
     }
     bytes_printf(&out, "]}");
     return finish(&out, 0, &s->whole);
@@ -321,7 +395,7 @@ static bool query_read(struct http_exchange *ex, struct edge_streams_query *ret,
 void edge_api_streams(const struct endpoint_call *call)
 {
     struct http_exchange *ex = call->ex;
-    struct edge_streams *s = ((struct edge *)call->role)->streams;
+    const struct edge *e = call->role;
     struct edge_streams_query query;
     struct http_body *body = NULL;
     uint64_t version = 0;
@@ -329,10 +403,16 @@ void edge_api_streams(const struct endpoint_call *call)
     if (!query_read(ex, &query, &given)) {
         return;
     }
-    if (query.channel != NULL && home_forward_channel(s->edge->node, ex, query.channel)) {
+    if (query.channel != NULL ? home_forward_channel(e->node, ex, query.channel)
+                              : directory_forward(e->node, ex)) {
         return;
     }
+    struct edge_streams *s = query.channel != NULL ? e->streams : edge_streams_of_site(e);
     int rc = edge_streams_refresh(s, &version);
+    if (!given && s->source == EDGE_DIRECTORY && s->n > EDGE_STREAMS_MAX) {
+        query.limit = EDGE_STREAMS_MAX; /* all of them could be 100 MB */
+        given = true;
+    }
     if (rc == 0 && given) {
         rc = edge_streams_page(s, &query, &body);
     } else if (rc == 0) {

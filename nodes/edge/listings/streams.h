@@ -15,7 +15,7 @@ struct edge_stream {
     uint64_t broadcast, viewers, category_key;
     int64_t started_ms;
     bool has_thumbnail;
-    size_t at, len; /* its JSON in the list's text */
+    size_t at, len; /* its JSON in the list's text, unless the directory has it */
 };
 
 enum edge_order { EDGE_NEWEST, EDGE_VIEWERS, EDGE_SMALL, EDGE_ORDERS };
@@ -29,7 +29,11 @@ struct edge_streams_query {
     const char *after;     /* `next` of the page before; NULL: the first page */
 };
 
-int edge_streams_new(struct edge *e, struct edge_streams **ret_streams);
+enum edge_streams_source { EDGE_OWN_VIEW, EDGE_DIRECTORY };
+int edge_streams_new(struct edge *e, enum edge_streams_source source,
+                     struct edge_streams **ret_streams);
+/* The list of all channels. In a divided cluster, only the homes of the directory have any. */
+struct edge_streams *edge_streams_of_site(const struct edge *e);
 void edge_streams_free(struct edge_streams *streams); /* may be NULL */
 /* Renders the list if it is too old; *ret_version changes with it. */
 int edge_streams_refresh(struct edge_streams *streams, uint64_t *ret_version);

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/env_call.h"
+#include "nodes/common/directory/directory.h"
 #include "nodes/common/homes/forward.h"
 #include "nodes/edge/site/page.h"
 
@@ -291,6 +292,17 @@ static void not_found(struct edge *e, struct http_exchange *ex)
     }
 }
 
+/* Without the directory, the first page still loads, and lists nothing. */
+static bool forward_page(const struct node *node, struct http_exchange *ex,
+                         const struct edge_address *address)
+{
+    if (address->place == EDGE_CHANNEL) {
+        return home_forward_channel(node, ex, address->channel);
+    }
+    return address->place == EDGE_HOME && home_is_running(node, HOMES_DIRECTORY) &&
+           directory_forward(node, ex);
+}
+
 void edge_static(void *data, struct http_exchange *ex)
 {
     struct edge *e = data;
@@ -302,7 +314,7 @@ void edge_static(void *data, struct http_exchange *ex)
     }
     if (strcmp(name, PAGE) == 0) {
         edge_address_parse(strcmp(http_path(ex), "/" PAGE) == 0 ? "/" : http_path(ex), &address);
-        if (address.place != EDGE_CHANNEL || !home_forward_channel(e->node, ex, address.channel)) {
+        if (!forward_page(e->node, ex, &address)) {
             edge_page_send(e, ex, &address);
         }
         return;
