@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { Cluster, until } from '../lib/cluster.mjs';
 import * as homes from '../lib/homes.mjs';
-import { stream, studio } from '../lib/recording.mjs';
+import { stream } from '../lib/recording.mjs';
 
-let cluster, away, victim, viewer;
+let cluster, away, victim, headers;
 const live = []; // { name, encoder }
 
 /** Two channels in different partitions that `away` does not serve, each with a home that stays. */
@@ -27,11 +27,13 @@ before(async () => {
   const { serving } = (await homes.homes(cluster)).directory;
   away = homes.allNodes(cluster).find(({ name }) => !serving.includes(name));
   victim = homes.allNodes(cluster).reverse().find(({ name }) => serving.includes(name));
+  const { token } = await cluster.user('fan');
+  headers = { Authorization: `Bearer ${token}` };
   for (const { name, home } of await chooseChannels()) {
-    const channel = await studio(cluster, name);
-    await channel.must('PATCH', '', { title: `Rafting with ${name}`, category: 'Boats' });
-    viewer ??= await cluster.user('fan');
-    assert.ok((await viewer.api('PUT', `/api/me/follows/${name}`)).ok);
+    const channel = await cluster.channel(name, `Rafting with ${name}`);
+    await cluster.admin('POST', `/api/admin/channels/${name}`, { category: 'Boats' });
+    const follow = () => home.fetch(`/api/channels/${name}/follow`, { method: 'PUT', headers });
+    await until('the follow', async () => (await follow()).ok);
     live.push({ name, encoder: stream(home, channel.key, 240, { rate: 1, burst: 4, size: '96x54' }) });
   }
 });
@@ -48,7 +50,6 @@ function showsEverywhere(node, names) {
     assert.deepEqual(categories.map(({ name, channels }) => [name, channels]), [['Boats', names.length]]);
     const { channels } = await node.json('/api/search?q=rafting');
     assertNames(channels.filter((channel) => channel.live), 'name');
-    const headers = { Authorization: `Bearer ${viewer.token}` };
     assertNames((await (await node.fetch('/api/me/news', { headers })).json()).news, 'channel');
     const page = await (await node.get('/')).text();
     return names.every((name) => page.includes(`<a href="/${name}">`));

@@ -21,6 +21,8 @@ interface Node {
   disk_free_bytes?: number;
   full_in_days?: number | null;
   problem?: string | null;
+  zone?: string;
+  home_of?: number;
 }
 
 export function Bar({ label, part }: { label: string; part: number }) {
@@ -35,14 +37,16 @@ export function Bar({ label, part }: { label: string; part: number }) {
 
 function Card({ node: n }: { node: Node }) {
   const used = n.disk_bytes ? 1 - (n.disk_free_bytes ?? 0) / n.disk_bytes : 0;
+  const hasFigures = n.up && (n.home_of === undefined || Boolean(n.version));
   const state = !n.up ? ['bad', t.down] : n.problem ? ['warm', t.problem] : ['good', t.works];
   return (
     <article class="box stack">
       <div class="row"><Icon name="server" class={state[0]} /><h2 class="grow">{n.name}</h2><strong class={state[0]}>{state[1]}</strong></div>
       {n.problem && <p class={state[0]}>{n.problem}</p>}
-      {n.up && <p class="muted">{t.nodeText(n.streams ?? 0, n.viewers ?? 0)}</p>}
-      {n.up && <Bar label={t.load} part={n.load ?? 0} />}
-      {n.up && <Bar label={n.full_in_days != null ? t.diskFull(n.full_in_days) : t.disk} part={used} />}
+      {n.home_of !== undefined && <p class="muted">{t.homeOf(n.home_of)} {n.zone && t.zone(n.zone)}</p>}
+      {hasFigures && <p class="muted">{t.nodeText(n.streams ?? 0, n.viewers ?? 0)}</p>}
+      {hasFigures && <Bar label={t.load} part={n.load ?? 0} />}
+      {hasFigures && <Bar label={n.full_in_days != null ? t.diskFull(n.full_in_days) : t.disk} part={used} />}
       {n.version && <p class="muted small">{n.version}</p>}
     </article>
   );

@@ -224,6 +224,8 @@ export const ar: Texts = {
   restoreHeld: 'استُعيد هذا الموقع من نسخة احتياطية. لا يرسل بريدًا ولا إشعارات ولا بثًا، ولا يقبل مدفوعات، ولا يكتب في أي حاوية أو نسخة احتياطية. بعد زوال الموقع الأصلي، شغّل:',
   restoreUnfinished: 'استُعيد هذا الموقع من نسخة احتياطية. المدفوعات منذ ذلك الحين لم تُسجَّل بعد. شغّل:',
   allWell: 'كل شيء على ما يرام.', notWell: 'أمر ما يحتاج إلى انتباه.', clusterText: (streams, viewers) => `البثوث: ${streams}. المشاهدون: ${viewers}.`,
+  homeOf: (count) => `الأقسام التي تستضيفها: ${number('ar', count)}.`,
+  zone: (name) => `المنطقة: ${name}.`,
   nodeText: (streams, viewers) => `البثوث الواردة هنا: ${number('ar', streams)}. المشاهدون من هنا: ${number('ar', viewers)}.`,
   works: 'تعمل', down: 'لا تستجيب', problem: 'تحتاج إلى انتباه', load: 'الحمل', disk: 'القرص', diskFull: (x) => `القرص، يمتلئ خلال ${n(Math.round(x), days)}`,
   findUser: 'ابحث عن مستخدم', roleOf: (user) => `دور ${user}`, moreFor: (user) => `المزيد لـ ${user}`,

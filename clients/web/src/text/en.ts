@@ -233,6 +233,8 @@ export const en = {
   restoreHeld: 'This site was restored from a backup. It sends no mails, notifications or streams, takes no payments, and writes to no bucket or backup. When the original is gone, run:',
   restoreUnfinished: 'This site was restored from a backup. The payments since then are not booked yet. Run:',
   allWell: 'All is well.', notWell: 'Something needs attention.', clusterText: (streams: string, viewers: string) => `Streams: ${streams}. Viewers: ${viewers}.`,
+  homeOf: (count: number) => `Home of ${n(count, '# partition', '# partitions')}.`,
+  zone: (name: string) => `Zone: ${name}.`,
   nodeText: (streams: number, viewers: number) => `${n(streams, '# stream comes', '# streams come')} in here, ${n(viewers, '# person watches', '# people watch')} from here.`,
   works: 'works', down: 'does not answer', problem: 'needs attention', load: 'Load', disk: 'Disk', diskFull: (x: number) => `Disk, full in ${n(Math.round(x), '# day', '# days')}`,
   findUser: 'Find a user', roleOf: (user: string) => `Role of ${user}`, moreFor: (user: string) => `More for ${user}`,
