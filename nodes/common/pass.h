@@ -32,6 +32,7 @@ bool pass_admits_staff(const struct node *node, struct http_exchange *ex);
 
 /* True when the Origin field, which may be NULL, is the site's address or that of a node. */
 bool pass_origin_is_known(const struct config *config, const char *origin);
+struct homes;
 /* The same for the front nodes of a divided cluster. */
 bool pass_origin_is_front(const struct homes *homes, const char *origin);
 /* True when it is the origin of this URL. */

@@ -4,6 +4,7 @@ import { after, before, test } from 'node:test';
 import { Cluster, until } from '../lib/cluster.mjs';
 import * as homes from '../lib/homes.mjs';
 import { stream } from '../lib/recording.mjs';
+import { account } from '../lib/room.mjs';
 
 let cluster, away, victim, headers;
 const live = []; // { name, encoder }
@@ -27,7 +28,7 @@ before(async () => {
   const { serving } = (await homes.homes(cluster)).directory;
   away = homes.allNodes(cluster).find(({ name }) => !serving.includes(name));
   victim = homes.allNodes(cluster).reverse().find(({ name }) => serving.includes(name));
-  const { token } = await cluster.user('fan');
+  const { token } = await account(cluster, 'fan');
   headers = { Authorization: `Bearer ${token}` };
   for (const { name, home } of await chooseChannels()) {
     const channel = await cluster.channel(name, `Rafting with ${name}`);
