@@ -8,6 +8,7 @@
 #include "nodes/chat/irc/irc.h"
 #include "nodes/chat/link/forward.h"
 #include "nodes/chat/link/remote.h"
+#include "nodes/chat/other_room.h"
 #include "nodes/chat/policy.h"
 
 #define PING_INTERVAL_MS 30000
@@ -22,6 +23,16 @@ uint64_t chat_hash(const struct chat *chat, const char *text)
         h = (h ^ (unsigned char)*p) * 1099511628211u;
     }
     return h ^ h >> 32;
+}
+
+struct upstream *chat_upstream(const struct chat *chat)
+{
+    return chat->node->upstream != NULL ? chat->node->upstream : chat->node->to_homes;
+}
+
+bool chat_is_away(const struct chat *chat, const char *room)
+{
+    return homes_are_divided(chat->node->homes) && !node_serves_channel(chat->node, room);
 }
 
 struct rate_slot *chat_rate_slot(struct chat *chat, uint64_t hash)
@@ -131,10 +142,18 @@ static int add_routes(struct chat *chat, struct error *err)
          .data = chat},
     };
     int rc = node_routes(chat->node, routes, sizeof(routes) / sizeof(routes[0]), err);
-    if (rc == 0 && chat->source == &source_views) {
+    if (rc == 0 && chat->node->upstream == NULL) {
         rc = endpoints_add(chat->node, tables, chat, NULL, &chat->routes, err);
     }
     return rc;
+}
+
+static const struct source *source_for(const struct node *node)
+{
+    if (node->upstream != NULL) {
+        return &source_upstream;
+    }
+    return node->to_homes != NULL ? &source_node : &source_views;
 }
 
 static int chat_start(struct node *node, void **ret_state, struct error *err)
@@ -146,7 +165,7 @@ static int chat_start(struct node *node, void **ret_state, struct error *err)
     chat->node = node;
     chat->env = node->env;
     chat->views = node->views;
-    chat->source = node->upstream != NULL ? &source_upstream : &source_views;
+    chat->source = source_for(node);
     chat->hash_seed = env_random_u64(node->env);
     bytes_init(&chat->scratch, CHAT_EVENT_MAX);
     list_init(&chat->submissions);
@@ -164,6 +183,7 @@ static int chat_start(struct node *node, void **ret_state, struct error *err)
     rv = rv == 0 ? feeds_start(chat, err) : rv;
     rv = rv == 0 ? irc_start(chat, err) : rv;
     rv = rv == 0 ? remote_start(chat, err) : rv;
+    rv = rv == 0 ? other_rooms_start(chat, err) : rv;
     rv = rv == 0 ? forward_start(chat, err) : rv;
     rv = rv == 0 ? chat->source->start(chat, err) : rv;
     if (rv < 0) {

@@ -22,6 +22,7 @@
 #include "nodes/common/endpoint.h"
 #include "nodes/common/gate/gate.h"
 #include "nodes/common/role.h"
+#include "nodes/homes/homes.h"
 #include "views/accounts/accounts.h"
 #include "views/chat/room.h"
 #include "views/chat/settings.h"
@@ -37,6 +38,7 @@
 #define CHAT_HISTORY_MAX        100         /* events of one answer */
 #define CHAT_EVENT_MAX          (32u << 10) /* bytes of one event as JSON */
 #define CHAT_RATE_SLOTS         32768
+#define CHAT_SHARED_BAN_SLOTS   4096
 #define CHAT_CLOCK_BEHIND_MS    1000 /* with more lag, only the fold decides */
 
 struct conn;
@@ -80,7 +82,9 @@ struct room {
     struct sub **subs;
     uint32_t n_subs, cap_subs;
     struct list followers;
-    bool has_bursts; /* a new hop may send more events at once than the ring holds */
+    bool is_away;     /* this node does not serve it */
+    bool is_mirrored; /* on a node: its source is not the views */
+    bool has_bursts;  /* a new hop may send more events at once than the ring holds */
     /* The pass that pushes frames to everyone, some at a time. */
     uint32_t pass_at; /* next of subs; those below have been served */
     bool passing;
@@ -97,10 +101,7 @@ struct conn {
     struct ws_conn *ws; /* NULL: the client is at a relay (link/remote.h) */
     struct sub *subs;
     struct bytes out;
-    union {
-        struct map_link link;    /* on a node: in chat->users, once `token` is set */
-        struct forward *forward; /* on a relay; NULL: no node knows this connection */
-    };
+    struct map_link link;        /* on a node: in chat->users, once `token` is set */
     struct list sends;           /* struct submission */
     struct delay *delay;         /* a request that waits for the view */
     struct irc *irc;             /* NULL: the client speaks JSON */
@@ -117,6 +118,13 @@ struct rate_slot {
     uint64_t user; /* hash */
     uint64_t next_ns;
     uint64_t room, address; /* of the last message: a hash, and as in the connection */
+};
+
+/* What the home of another room has said (other_room.h). */
+struct shared_ban_slot {
+    uint64_t hash; /* of that room and the user */
+    uint64_t until_ns;
+    bool is_banned;
 };
 
 struct chat {
@@ -140,7 +148,12 @@ struct chat {
     struct list contested; /* policies that need tallies */
     struct list trials, ircs;
     struct forwarder *forwarder; /* on a relay (link/forward.h); else NULL */
-    struct list remote_links;    /* on a node (link/remote.h) */
+    struct forwarder *home_links[CONFIG_PARTITIONS_MAX]; /* on a node, once they are needed */
+    struct map forwards, echoes;                         /* of all forwarders */
+    struct map lookups;                                  /* other_room.h */
+    struct shared_ban_slot shared_bans[CHAT_SHARED_BAN_SLOTS];
+    struct homes_listener homes;
+    struct list remote_links; /* on a node (link/remote.h) */
     uint32_t n_remote_links, n_remote;
     struct env_listener *irc_ports[2];
     struct env_timer tick;
@@ -161,6 +174,11 @@ struct chat {
 
 /* --- chat.c */
 uint64_t chat_hash(const struct chat *chat, const char *text);
+
+/* Where mirrors and command links lead. */
+struct upstream *chat_upstream(const struct chat *chat);
+/* True when the cluster is divided, and this node does not serve the room. */
+bool chat_is_away(const struct chat *chat, const char *room);
 
 /* The slot of a user, who may share it: the fold decides anyway. */
 struct rate_slot *chat_rate_slot(struct chat *chat, uint64_t hash);
@@ -186,6 +204,8 @@ bool chat_author_is_hidden(struct views *views, const struct chat_item *item);
 /* For zeroed memory. */
 void conn_init(struct conn *conn, struct chat *chat, struct ws_conn *ws);
 void conn_release(struct conn *conn);
+/* For maps by connection. */
+uint32_t conn_hash(const struct conn *conn);
 /* As ws_peer, ws_rest and ws_close, but also for a client at a relay. */
 const char *conn_peer(const struct conn *conn);
 void conn_rest(struct conn *conn, uint64_t us);
@@ -209,6 +229,8 @@ void conn_error_wait(struct conn *conn, const char *code, const char *nonce, int
  * it. */
 struct bytes answer_begin(const char *type, const char *room, const char *nonce);
 void conn_answer(struct conn *conn, struct bytes *json);
+/* As ws_pause. A relay holds back the requests of its own clients. */
+void conn_pause(struct conn *conn, bool paused);
 /* Charges the loop's time since began_ns to the client's address, which may have to wait then. */
 void conn_charge(struct conn *conn, uint64_t began_ns);
 /* Writes what waits in `out`. True when nothing is left and more may be written. */
@@ -247,6 +269,8 @@ void chat_on_skipped(void *data, enum view_topic topic, uint32_t partition);
 struct room *room_next(struct chat *chat, const char *name, struct room *previous);
 /* NULL: it does not exist in this format. */
 struct room *room_find(struct chat *chat, const char *name, uint8_t format);
+/* Any format that gets the room's events, or NULL. */
+struct room *room_with_events(struct chat *chat, const char *name);
 /* WEIR_ENOTFOUND: no such channel. */
 int room_get(struct chat *chat, const char *name, uint8_t format, struct room **ret_room);
 /* Frees the room unless it has members or followers. */
@@ -303,6 +327,8 @@ void rooms_outdate(struct chat *chat, const char *name, int64_t offset);
 void rooms_outdate_all(struct chat *chat);
 /* The source continues at this position, which may be before or behind the rings' events. */
 void rooms_restart(struct chat *chat, const char *name, int64_t position);
+/* The cluster no longer has events that the rooms lack: their connections are closed. */
+void rooms_lose_events(struct chat *chat, const char *name);
 /* The channel was closed or suspended: everyone leaves. `reason` is for those who join again. */
 void rooms_end(struct chat *chat, const char *name, const char *reason);
 
@@ -312,6 +338,15 @@ void chat_on_event(void *data, const struct view_event *event);
 /* --- source_views.c */
 /* Passes an accepted record to the rooms. */
 void source_views_publish(struct chat *chat, const struct view_event *folded);
+/* The part of `open` that needs only `accounts`. */
+int source_views_check_channel(struct chat *chat, const char *name, struct room_info *ret_info);
+/* Wakes `wait` when this node has all that was acknowledged under the key. False: it can't wait. */
+bool source_views_catch_up(struct chat *chat, enum view_topic topic, const char *key,
+                           struct source_wait *wait);
+
+/* --- source_node.c */
+/* Twice a second. Ends the mirrors of rooms that this node has begun to serve. */
+void source_node_settle(struct chat *chat);
 
 /* --- trial.c */
 void conn_forget_trials(struct conn *conn);

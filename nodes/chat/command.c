@@ -7,6 +7,7 @@
 #include "nodes/chat/irc/irc.h"
 #include "nodes/chat/link/forward.h"
 #include "nodes/chat/link/remote.h"
+#include "nodes/chat/other_room.h"
 #include "nodes/common/gate/text.h"
 
 static const struct command *const tables[] = {
@@ -151,6 +152,11 @@ static bool admit(struct conn *c, const struct command *command, struct request 
                    rv == WEIR_ENOTFOUND ? "there is no such room" : "this node is still starting");
         return false;
     }
+    if ((command->needs & NEEDS_USER) != 0 && chat_is_away(c->chat, r->room) &&
+        !views_caught_up(c->chat->views, VIEW_CHAT, r->room)) {
+        conn_error(c, "unavailable", r->nonce, "the room has just moved to other nodes");
+        return false;
+    }
     if (!is_open(c, r)) {
         return false;
     }
@@ -185,7 +191,7 @@ static void run_request(struct conn *c, const json_t *json, enum request_view vi
                    CHAT_NONCE_MAX);
         return;
     }
-    if (may_forward && forward_request(c, &r)) {
+    if (may_forward && (other_room_holds(c, &r) || forward_request(c, &r))) {
         return;
     }
     if (command == NULL) {
@@ -207,20 +213,13 @@ static void run_request(struct conn *c, const json_t *json, enum request_view vi
 
 void conn_request(struct conn *c, const json_t *json)
 {
-    run_request(c, json, VIEW_AS_IT_IS, c->chat->forwarder != NULL);
+    run_request(c, json, VIEW_AS_IT_IS,
+                c->chat->forwarder != NULL || homes_are_divided(c->chat->node->homes));
 }
 
 void conn_request_here(struct conn *c, const json_t *json)
 {
     run_request(c, json, VIEW_AS_IT_IS, false);
-}
-
-/* A relay holds back the requests of its own clients. */
-static void set_paused(struct conn *c, bool paused)
-{
-    if (!conn_is_remote(c)) {
-        ws_pause(c->ws, paused);
-    }
 }
 
 struct delay {
@@ -235,7 +234,7 @@ static void on_caught_up(struct view_catch_up *catch_up, int status)
     struct delay *d = catch_up->data;
     if (d->conn != NULL) {
         d->conn->delay = NULL;
-        set_paused(d->conn, false);
+        conn_pause(d->conn, false);
         conn_set_request_number(d->conn, d->number);
         run_request(d->conn, d->json, status == 0 ? VIEW_CAUGHT_UP : VIEW_UNCONFIRMED, false);
         conn_set_request_number(d->conn, 0);
@@ -259,7 +258,7 @@ bool request_delay(struct conn *c, const struct request *r, enum view_topic topi
     }
     d->number = conn_request_number(c);
     c->delay = d;
-    set_paused(c, true);
+    conn_pause(c, true);
     return true;
 }
 

@@ -1,4 +1,5 @@
 /* Requests for polls, predictions, points and raids, and for a room's present state. */
+#include "nodes/chat/other_room.h"
 #include "nodes/chat/person.h"
 #include "nodes/chat/policy.h"
 #include "views/lifecycle/lifecycle.h"
@@ -109,14 +110,13 @@ static void do_raid(struct conn *c, struct request *r)
     const struct lifecycle_channel *live = lifecycle_live(views, r->room);
     struct lifecycle_viewers viewers;
     struct account_channel target;
-    struct chat_ban ban;
-    uint32_t settings[CHAT_SETTINGS];
-    if (!request_read(c, r, accounts_channel(views, r->draft.raid.channel, &target)) ||
-        !request_read(c, r, chat_settings(views, target.name, settings))) {
+    struct other_room other = {0};
+    int rc = accounts_channel(views, r->draft.raid.channel, &target);
+    rc = rc == 0 ? other_room_read(c, r, target.name, r->channel.owner, &other) : rc;
+    if (rc == SOURCE_WAITS || !request_read(c, r, rc)) {
         return;
     }
-    if (settings[CHAT_NO_RAIDS] != 0 ||
-        chat_ban_of(views, target.name, r->channel.owner, env_wall_ms(c->chat->env), &ban) == 0) {
+    if (other.refuses_raids || other.is_banned) {
         request_refuse(c, r, VERDICT_FENCED, 0);
         return;
     }

@@ -7,6 +7,7 @@
 #include "nodes/chat/json_out.h"
 #include "nodes/chat/link/forward.h"
 #include "nodes/chat/link/remote.h"
+#include "nodes/chat/other_room.h"
 
 #define REST_US 1000000
 
@@ -62,9 +63,8 @@ int conn_opened(void *data, struct ws_conn *ws, const char *protocol)
 
 void conn_release(struct conn *c)
 {
-    if (c->chat->forwarder != NULL) {
-        forward_forget(c);
-    }
+    forward_forget(c);
+    other_room_forget(c);
     while (c->subs != NULL) {
         sub_free(c->subs);
     }
@@ -87,6 +87,19 @@ void conn_closed(void *data, struct ws_conn *ws)
 const char *conn_peer(const struct conn *c)
 {
     return conn_is_remote(c) ? remote_peer(c) : ws_peer(c->ws);
+}
+
+uint32_t conn_hash(const struct conn *c)
+{
+    uintptr_t key = (uintptr_t)c;
+    return map_hash(&key, sizeof(key));
+}
+
+void conn_pause(struct conn *c, bool paused)
+{
+    if (!conn_is_remote(c)) {
+        ws_pause(c->ws, paused);
+    }
 }
 
 void conn_rest(struct conn *c, uint64_t us)

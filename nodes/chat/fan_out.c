@@ -3,6 +3,8 @@
 #include "nodes/chat/json_out.h"
 #include "nodes/chat/link/remote.h"
 
+#define CLOSE_RESTART 1012
+
 /* False: the room's viewers don't get this event. They may get the number of such messages
  * instead. */
 static bool in_sample(struct room *room, const struct room_event *event)
@@ -81,6 +83,20 @@ void rooms_restart(struct chat *chat, const char *name, int64_t position)
     for (struct room *room = NULL; (room = room_next(chat, name, room)) != NULL;) {
         room_release_ring(room);
         room->ring.whole_from = position + 1;
+    }
+}
+
+/* Clients learn at their next join that they have missed events. */
+void rooms_lose_events(struct chat *chat, const char *name)
+{
+    struct room *followed = room_find(chat, name, FORMAT_FEED);
+    if (followed != NULL) {
+        followers_refuse(followed, FEED_LOST, "");
+    }
+    for (struct room *room = NULL; (room = room_next(chat, name, room)) != NULL;) {
+        for (uint32_t i = 0; room->format != FORMAT_REMOTE && i < room->n_subs; i++) {
+            ws_close(room->subs[i]->conn->ws, CLOSE_RESTART, "this server was behind");
+        }
     }
 }
 

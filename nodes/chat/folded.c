@@ -59,7 +59,9 @@ void chat_on_event(void *data, const struct view_event *event)
     react(chat, event->record, event->offset);
     for (struct room *room = NULL;
          outcome->for_moderators && (room = room_next(chat, outcome->room, room)) != NULL;) {
-        tell_moderation(room, event->record, outcome->reviewed);
+        if (!room->is_away) { /* else a home tells them */
+            tell_moderation(room, event->record, outcome->reviewed);
+        }
     }
     source_views_publish(chat, event);
 }

@@ -3,6 +3,7 @@
 
 #include "nodes/chat/command.h"
 #include "nodes/chat/irc/irc.h"
+#include "nodes/chat/link/remote.h"
 #include "nodes/common/pass.h"
 
 #define NO_OFFSET (-2)
@@ -44,18 +45,13 @@ struct reading {
     const struct command *command;
     read_cb read;
     json_t *json; /* once it waits */
+    uint32_t number;
 };
-
-static uint32_t hash_of(const struct conn *c)
-{
-    uintptr_t key = (uintptr_t)c;
-    return map_hash(&key, sizeof(key));
-}
 
 /* The connection's waiting request, or NULL. It isn't read meanwhile, so it has at most one. */
 static struct reading *reading_of(const struct conn *c)
 {
-    MAP_FIND(it, &c->chat->readings, hash_of(c))
+    MAP_FIND(it, &c->chat->readings, conn_hash(c))
     {
         struct reading *reading = container_of(it, struct reading, link);
         if (reading->conn == c) {
@@ -92,9 +88,12 @@ static void on_readable(struct source_wait *wait)
                               .json = reading->json,
                               .room = member_text(reading->json, "room"),
                               .nonce = member_text(reading->json, "nonce")};
-    if (try_reading(reading, &r) != SOURCE_WAITS) {
+    conn_set_request_number(c, reading->number);
+    int rc = try_reading(reading, &r);
+    conn_set_request_number(c, 0);
+    if (rc != SOURCE_WAITS) {
         conn_forget_reading(c);
-        ws_pause(c->ws, false);
+        conn_pause(c, false);
     }
 }
 
@@ -117,8 +116,9 @@ static void read_room(struct conn *c, const struct request *r, read_cb read)
         conn_error(c, "unavailable", r->nonce, "out of memory");
         return;
     }
-    map_add(&c->chat->readings, &reading->link, hash_of(c));
-    ws_pause(c->ws, true);
+    reading->number = conn_request_number(c);
+    map_add(&c->chat->readings, &reading->link, conn_hash(c));
+    conn_pause(c, true);
 }
 
 void conn_forget_reading(struct conn *c)

@@ -4,6 +4,7 @@
 
 #include "nodes/chat/evasion.h"
 #include "nodes/chat/json_out.h"
+#include "nodes/chat/link/forward.h"
 
 bool conn_check_token(struct conn *c, const char *token, const char *nonce,
                       struct account_identity *ret_id)
@@ -65,6 +66,9 @@ void conn_log_in(struct conn *c, const char *token, const char *nonce)
     memcpy(c->display_name, id.user.display_name, sizeof(c->display_name));
     c->address = evasion_address(c);
     conn_check_sampling(c);
+    for (const struct sub *sub = c->subs; sub != NULL; sub = sub->next) {
+        forward_presence(c, sub->room->name);
+    }
     struct bytes json = answer_begin("authed", NULL, NULL);
     json_put_member(&json, "user", c->user);
     json_put_member(&json, "display_name", c->display_name);

@@ -2,6 +2,7 @@
 #include <stdio.h>
 
 #include "nodes/chat/command.h"
+#include "nodes/chat/other_room.h"
 #include "nodes/common/gate/filter.h"
 #include "nodes/common/gate/text.h"
 
@@ -160,12 +161,13 @@ bool request_filter(struct conn *c, const struct request *r, struct filter **ret
 
 static void do_ban_list(struct conn *c, struct request *r)
 {
-    uint32_t settings[CHAT_SETTINGS];
-    int rc = chat_settings(c->chat->views, r->draft.ban_list.channel, settings);
-    if (request_read(c, r,
-                     rc == 0 && r->draft.ban_list.on && settings[CHAT_SHARE_BANS] == 0
-                         ? WEIR_ENOTFOUND
-                         : rc)) {
+    const Weir__ChatBanList *m = &r->draft.ban_list;
+    struct other_room other = {.shares_bans = true};
+    int rc = 0;
+    if (m->on || !name_valid(m->channel)) {
+        rc = other_room_read(c, r, m->channel, c->user, &other);
+    }
+    if (rc != SOURCE_WAITS && request_read(c, r, other.shares_bans ? rc : WEIR_ENOTFOUND)) {
         request_submit(c, r);
     }
 }

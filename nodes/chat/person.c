@@ -58,8 +58,7 @@ const char *person_badge(enum account_role role)
 
 void person_put(struct bytes *out, struct conn *c, const char *room)
 {
-    if (c->chat->forwarder != NULL) {
-        forward_person_put(out, c);
+    if (forward_person_put(out, c, room)) {
         return;
     }
     struct views *views = c->chat->views;

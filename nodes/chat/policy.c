@@ -90,6 +90,10 @@ void policies_tally(struct chat *chat)
     LIST_FOREACH_SAFE(it, next, &chat->contested)
     {
         struct tallying t = {chat, list_entry(it, struct policy, contested)};
-        (void)chat_state(chat->views, t.policy->room, "", tally, &t);
+        if (chat_is_away(chat, t.policy->room)) {
+            list_remove(it);
+        } else {
+            (void)chat_state(chat->views, t.policy->room, "", tally, &t);
+        }
     }
 }

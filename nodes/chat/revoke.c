@@ -22,7 +22,7 @@ static void check_conn(struct conn *c, const Weir__AccountsRecord *m)
     }
     conn_check_sampling(c);
     for (const struct sub *sub = c->subs; sub != NULL; sub = sub->next) {
-        if (sub->has_state || c->irc != NULL) {
+        if (!sub->room->is_away && (sub->has_state || c->irc != NULL)) {
             struct bytes json = answer_begin("role_changed", sub->room->name, NULL);
             conn_answer(c, &json);
         }

@@ -36,6 +36,15 @@ struct room *room_find(struct chat *chat, const char *name, uint8_t format)
     return room;
 }
 
+struct room *room_with_events(struct chat *chat, const char *name)
+{
+    struct room *room = room_next(chat, name, NULL);
+    while (room != NULL && room->format == FORMAT_REMOTE) {
+        room = room_next(chat, name, room);
+    }
+    return room;
+}
+
 int room_get(struct chat *chat, const char *name, uint8_t format, struct room **ret_room)
 {
     struct room *room = room_find(chat, name, format);
@@ -51,6 +60,7 @@ int room_get(struct chat *chat, const char *name, uint8_t format, struct room **
         return WEIR_ENOMEM;
     }
     room->chat = chat;
+    room->format = format;
     text_copy(room->name, sizeof(room->name), name);
     int rc = chat->source->attach(room);
     rc = rc == 0 ? env_timer_init(chat->env, &room->timer) : rc;
@@ -58,7 +68,6 @@ int room_get(struct chat *chat, const char *name, uint8_t format, struct room **
         free(room);
         return rc;
     }
-    room->format = format;
     room->redacted = -1;
     room->timer.data = room;
     room->defer.data = room;

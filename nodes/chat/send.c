@@ -5,6 +5,7 @@
 #include <strings.h>
 
 #include "nodes/chat/evasion.h"
+#include "nodes/chat/other_room.h"
 #include "nodes/chat/person.h"
 #include "nodes/chat/policy.h"
 #include "nodes/common/gate/text.h"
@@ -115,6 +116,30 @@ static bool passes_policy(struct sending *s)
     return answer.verdict == VERDICT_OK;
 }
 
+/* The lists of rooms that this node does not serve. False also while the request waits. */
+static bool passes_other_bans(struct sending *s)
+{
+    for (size_t i = 0; s->r->role < ACCOUNT_VIP && i < s->policy->stored->n_entries; i++) {
+        const Weir__ChatRecord *e = s->policy->stored->entries[i];
+        bool is_banned = false;
+        if (e->body_case != CHAT_BODY(BAN_LIST) ||
+            !chat_is_away(s->c->chat, e->ban_list->channel)) {
+            continue;
+        }
+        int rc = other_room_bans(s->c, s->r, e->ban_list->channel, &is_banned);
+        if (rc == SOURCE_WAITS || !request_read(s->c, s->r, rc)) {
+            return false;
+        }
+        if (is_banned) {
+            conn_error(s->c, "banned", s->r->nonce,
+                       "you are banned from %s, and %s applies its bans", e->ban_list->channel,
+                       s->r->room);
+            return false;
+        }
+    }
+    return true;
+}
+
 static bool passes(struct sending *s)
 {
     struct chat *chat = s->c->chat;
@@ -146,7 +171,7 @@ static bool passes(struct sending *s)
         s->m->hold = message_text(suspicion);
         s->m->hold_detail = s->other;
     }
-    return s->policy->stored->n_entries == 0 || passes_policy(s);
+    return s->policy->stored->n_entries == 0 || (passes_other_bans(s) && passes_policy(s));
 }
 
 static bool send_message(struct sending *s)

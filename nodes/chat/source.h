@@ -1,4 +1,5 @@
-/* What rooms read from: the views on a node, and the hops above on a relay.
+/* What rooms read from: the views on a node, and the hops above on a relay. A node also has hops:
+ * the homes of the channels that it does not serve.
  *
  * A call that can't be answered yet returns SOURCE_WAITS and registers its `wait`. The source later
  * runs the wait's callback, and the caller repeats the call. Other results are 0 or a negative
@@ -45,6 +46,7 @@ struct source_wait {
     uint64_t deadline_ns; /* calls fail after it; 0: the source sets it at the first wait */
     int64_t offset;       /* of `reach` */
     enum source_reach reach;
+    bool has_asked_accounts; /* for an unknown room */
 };
 
 static inline void source_wait_init(struct source_wait *wait, void (*cb)(struct source_wait *wait))
@@ -124,6 +126,6 @@ struct source {
                       struct source_wait *wait, int64_t *ret_now_ms, struct bytes *out);
 };
 
-extern const struct source source_views, source_upstream;
+extern const struct source source_views, source_upstream, source_node;
 
 #endif

@@ -1,11 +1,11 @@
-/* The source of a relay's rooms: its mirrors. */
+/* The source of a relay's rooms, and of those that a node does not serve: mirrors. */
 #include <stdio.h>
 
 #include "nodes/chat/feed/mirror.h"
 
 static bool has_lease(struct chat *chat)
 {
-    return upstream_is_confirmed(chat->node->upstream);
+    return upstream_is_confirmed(chat_upstream(chat));
 }
 
 /* A mirror that is behind sends its own followers away. */
@@ -44,7 +44,7 @@ static int ask(struct mirror *m, enum feed_question kind, int64_t offset, struct
 static int open_room(struct chat *chat, const char *name, struct source_wait *wait,
                      struct room_info *ret_info)
 {
-    if (!name_valid(name) || !upstream_admits(chat->node->upstream, name, NULL)) {
+    if (!name_valid(name) || !upstream_admits(chat_upstream(chat), name, NULL)) {
         (void)snprintf(ret_info->refusal, SOURCE_REFUSAL_MAX, "there is no such room");
         return WEIR_ENOTFOUND;
     }
@@ -56,7 +56,7 @@ static int open_room(struct chat *chat, const char *name, struct source_wait *wa
         (void)snprintf(ret_info->settings, SOURCE_SETTINGS_MAX, "%s", m->text);
     } else if (rc < 0) {
         (void)snprintf(ret_info->refusal, SOURCE_REFUSAL_MAX, "%s",
-                       rc == WEIR_ENOTFOUND ? m->text : "this relay cannot follow the room now");
+                       rc == WEIR_ENOTFOUND ? m->text : "the room cannot be followed now");
     }
     return rc;
 }

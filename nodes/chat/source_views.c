@@ -38,13 +38,13 @@ static uint8_t flags_of(const Weir__ChatRecord *r)
 void source_views_publish(struct chat *chat, const struct view_event *folded)
 {
     const struct chat_outcome *outcome = folded->outcome;
-    const struct room *room = room_next(chat, outcome->room, NULL);
+    const struct room *room = room_with_events(chat, outcome->room);
     const struct chat_item item = {.offset = folded->offset,
                                    .append_ms = folded->append_ms,
                                    .record = outcome->shown,
                                    .badge = outcome->badge,
                                    .flags = outcome->flags};
-    if (room == NULL) {
+    if (room == NULL || room->is_mirrored) {
         return;
     }
     if (item.record == NULL) {
@@ -99,10 +99,14 @@ static int read_settings(struct views *views, const char *name, struct room_info
     return rc;
 }
 
-static int open_room(struct chat *chat, const char *name, struct source_wait *wait,
-                     struct room_info *ret_info)
+static int refuse_while_starting(struct room_info *info)
 {
-    (void)wait;
+    (void)snprintf(info->refusal, SOURCE_REFUSAL_MAX, "this node is still starting");
+    return WEIR_EUNAVAILABLE;
+}
+
+int source_views_check_channel(struct chat *chat, const char *name, struct room_info *ret_info)
+{
     struct views *views = chat->views;
     struct account_channel channel;
     char *refusal = ret_info->refusal;
@@ -116,11 +120,21 @@ static int open_room(struct chat *chat, const char *name, struct source_wait *wa
                        accounts_channel_word(views, name));
         return WEIR_ENOTFOUND;
     }
-    if (rc < 0 || read_settings(views, name, ret_info) < 0) {
-        (void)snprintf(refusal, SOURCE_REFUSAL_MAX, "this node is still starting");
-        return WEIR_EUNAVAILABLE;
+    return rc < 0 ? refuse_while_starting(ret_info) : 0;
+}
+
+static int open_room(struct chat *chat, const char *name, struct source_wait *wait,
+                     struct room_info *ret_info)
+{
+    (void)wait;
+    int rc = source_views_check_channel(chat, name, ret_info);
+    if (rc < 0) {
+        return rc;
     }
-    ret_info->position = position_of(views, name);
+    if (read_settings(chat->views, name, ret_info) < 0) {
+        return refuse_while_starting(ret_info);
+    }
+    ret_info->position = position_of(chat->views, name);
     return 0;
 }
 
@@ -141,6 +155,7 @@ static int attach(struct room *room)
 struct catching_up {
     struct view_catch_up request;
     struct list waits;
+    enum view_topic topic;
 };
 
 static void on_caught_up(struct view_catch_up *request, int status)
@@ -148,11 +163,31 @@ static void on_caught_up(struct view_catch_up *request, int status)
     struct catching_up *catching = request->data;
     LIST_FOREACH(it, &catching->waits)
     {
-        list_entry(it, struct source_wait, link)->reach =
-            status == 0 ? REACH_CONFIRMED : REACH_UNCONFIRMED;
+        if (catching->topic == VIEW_CHAT) {
+            list_entry(it, struct source_wait, link)->reach =
+                status == 0 ? REACH_CONFIRMED : REACH_UNCONFIRMED;
+        }
     }
     source_wake(&catching->waits);
     free(catching);
+}
+
+bool source_views_catch_up(struct chat *chat, enum view_topic topic, const char *key,
+                           struct source_wait *wait)
+{
+    struct catching_up *catching = calloc(1, sizeof(*catching));
+    if (catching == NULL) {
+        return false;
+    }
+    catching->request.data = catching;
+    catching->topic = topic;
+    if (views_catch_up(chat->views, topic, key, &catching->request, on_caught_up) != 0) {
+        free(catching);
+        return false;
+    }
+    list_init(&catching->waits);
+    list_push_back(&catching->waits, &wait->link);
+    return true;
 }
 
 static int reach(struct chat *chat, const char *name, int64_t offset, struct source_wait *wait)
@@ -163,18 +198,7 @@ static int reach(struct chat *chat, const char *name, int64_t offset, struct sou
     if (wait->reach != REACH_UNASKED) {
         return wait->reach == REACH_CONFIRMED ? WEIR_ERANGE : WEIR_EUNAVAILABLE;
     }
-    struct catching_up *catching = calloc(1, sizeof(*catching));
-    if (catching == NULL) {
-        return WEIR_EUNAVAILABLE;
-    }
-    catching->request.data = catching;
-    if (views_catch_up(chat->views, VIEW_CHAT, name, &catching->request, on_caught_up) != 0) {
-        free(catching);
-        return WEIR_EUNAVAILABLE;
-    }
-    list_init(&catching->waits);
-    list_push_back(&catching->waits, &wait->link);
-    return SOURCE_WAITS;
+    return source_views_catch_up(chat, VIEW_CHAT, name, wait) ? SOURCE_WAITS : WEIR_EUNAVAILABLE;
 }
 
 /* --- Pages --- */
@@ -268,6 +292,7 @@ static void on_tick(struct env_timer *timer)
     }
     chat->draining = draining;
     remote_check_links(chat);
+    source_node_settle(chat);
     if (views_ready(chat->views)) {
         policies_tally(chat);
         if (++chat->ticks % SWEEP_TICKS == 0) {

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "nodes/chat/command.h"
+#include "nodes/chat/link/forward.h"
 #include "nodes/chat/link/remote.h"
 #include "views/accounts/private.h"
 
@@ -102,6 +103,9 @@ static void on_submitted(struct view_submit *req, int status, enum verdict verdi
     } else if (c != NULL) {
         conn_error(c, status == WEIR_EUNKNOWN ? "unknown_outcome" : "unavailable", s->nonce,
                    "%s; sending it again with this nonce is safe", error_name(status));
+    }
+    if (c != NULL && c->n_sends == 0) {
+        forward_continue(c);
     }
     free(s);
 }

@@ -29,7 +29,6 @@ METRIC_STATIC(counter, questions_sent, "weir_relay_chat_questions_total",
 #define ROUND_STEP_MAX     200 /* ... but at most so many in a tick */
 #define RESERVED_QUESTIONS 2   /* for the newest page and the state, which every crowd needs */
 #define TIME_MS_MAX        (INT64_MAX / 2000) /* sampling counts in microseconds */
-#define CLOSE_RESTART      1012
 #define CLOSE_TRY_AGAIN    1013
 
 struct mirrors {
@@ -207,7 +206,6 @@ static struct mirror *mirror_new(struct mirrors *mirrors, const char *name)
         mirrors->is_ticking = true;
         env_timer_start_aligned(&mirrors->tick, PARENT_TICK_MS * 1000ULL, on_tick);
     }
-    connect_mirror(m);
     return m;
 }
 
@@ -216,6 +214,9 @@ struct mirror *mirror_get(struct chat *chat, const char *name)
     struct mirror *m = mirror_find(chat, name);
     if (m == NULL && chat->mirrors != NULL) {
         m = mirror_new(chat->mirrors, name);
+        if (m != NULL) {
+            connect_mirror(m);
+        }
     }
     if (m != NULL) {
         m->used_ns = now_ns(m);
@@ -236,6 +237,36 @@ static void mirror_end(struct mirror *m, enum mirror_state state)
     metric_add(mirrors_open, -1);
     free(m->text);
     free(m);
+}
+
+bool mirror_continue(struct chat *chat, const char *name, int64_t position)
+{
+    struct mirror *m = chat->mirrors != NULL ? mirror_new(chat->mirrors, name) : NULL;
+    if (m == NULL) {
+        return false;
+    }
+    m->has_position = true;
+    m->used_ns = m->broken_ns = now_ns(m);
+    kept_advance(&m->kept, position);
+    connect_mirror(m);
+    return true;
+}
+
+void mirror_give_up(struct mirror *m, struct list *ret_waits)
+{
+    list_move_all(ret_waits, &m->waits);
+    mirror_end(m, MIRROR_ENDED);
+}
+
+void mirrors_each(struct chat *chat, void (*cb)(struct chat *chat, struct mirror *mirror))
+{
+    if (chat->mirrors == NULL) {
+        return;
+    }
+    LIST_FOREACH_SAFE(it, next, &chat->mirrors->rounds)
+    {
+        cb(chat, list_entry(it, struct mirror, in_rounds));
+    }
 }
 
 /* --- Waits and questions --- */
@@ -378,15 +409,23 @@ static int on_ready(struct mirror *m, const struct feed_frame *frame)
     return 0;
 }
 
-static void skip_echo(struct mirror *m, const struct room_event *event)
+static void skip_echo(struct chat *chat, const char *room, const struct room_event *event)
 {
     json_t *json = json_loadb((const char *)event->json.data, event->json.len, 0, NULL);
     const char *user = member_text(json, "user");
     const char *nonce = member_text(json, "nonce");
     if (user != NULL && nonce != NULL) {
-        forward_skip_echo(m->mirrors->chat, m->name, user, nonce, event->offset);
+        forward_skip_echo(chat, room, user, nonce, event->offset);
     }
     json_decref(json);
+}
+
+void mirror_publish(struct chat *chat, const char *name, const struct room_event *event)
+{
+    if ((event->flags & EVENT_FROM_IRC) != 0 && !list_empty(&chat->ircs)) {
+        skip_echo(chat, name, event);
+    }
+    rooms_publish(chat, name, event);
 }
 
 static int on_event(struct mirror *m, const struct feed_frame *frame)
@@ -400,10 +439,7 @@ static int on_event(struct mirror *m, const struct feed_frame *frame)
     }
     metric_add(events_received, 1);
     kept_append(&m->kept, &event);
-    if ((event.flags & EVENT_FROM_IRC) != 0 && !list_empty(&m->mirrors->chat->ircs)) {
-        skip_echo(m, &event);
-    }
-    rooms_publish(m->mirrors->chat, m->name, &event);
+    mirror_publish(m->mirrors->chat, m->name, &event);
     return 0;
 }
 
@@ -415,22 +451,11 @@ static void refuse_followers(struct mirror *m, enum feed_refusal refusal)
     }
 }
 
-/* Clients learn at their next join that they have missed events. */
-static void on_lost(struct mirror *m)
-{
-    refuse_followers(m, FEED_LOST);
-    for (struct room *room = NULL; (room = room_next(m->mirrors->chat, m->name, room)) != NULL;) {
-        for (uint32_t i = 0; i < room->n_subs; i++) {
-            ws_close(room->subs[i]->conn->ws, CLOSE_RESTART, "this relay was behind");
-        }
-    }
-    mirror_end(m, MIRROR_ENDED);
-}
-
 static int on_refused(struct mirror *m, const struct feed_frame *frame)
 {
     if (frame->detail == FEED_LOST) {
-        on_lost(m);
+        rooms_lose_events(m->mirrors->chat, m->name);
+        mirror_end(m, MIRROR_ENDED);
         return 0;
     }
     if (frame->detail != FEED_NOT_FOUND) {
@@ -566,7 +591,7 @@ int mirrors_start(struct chat *chat, struct error *err)
     list_init(&mirrors->troubled);
     kept_pool_init(&mirrors->pool, KEPT_BYTES_MAX);
     mirrors->parents = (struct parents){.env = chat->env,
-                                        .upstream = chat->node->upstream,
+                                        .upstream = chat_upstream(chat),
                                         .data = mirrors,
                                         .opened = on_parent_opened,
                                         .frame = on_frame,
@@ -575,7 +600,7 @@ int mirrors_start(struct chat *chat, struct error *err)
     parents_init(&mirrors->parents);
     mirrors->listener =
         (struct upstream_listener){.data = mirrors, .lease = on_lease, .rerouted = on_rerouted};
-    upstream_listen(chat->node->upstream, &mirrors->listener);
+    upstream_listen(chat_upstream(chat), &mirrors->listener);
     chat->mirrors = mirrors;
     return 0;
 }

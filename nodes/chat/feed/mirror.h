@@ -51,6 +51,14 @@ void mirrors_stop(struct chat *chat);
 struct mirror *mirror_find(struct chat *chat, const char *name);
 /* Subscribes if necessary. NULL: there are too many. */
 struct mirror *mirror_get(struct chat *chat, const char *name);
+/* A new mirror for rooms that have all events up to `position`. False: there are too many. */
+bool mirror_continue(struct chat *chat, const char *name, int64_t position);
+/* Frees the mirror; its rooms stay. The caller wakes its waits, which are moved to `ret_waits`. */
+void mirror_give_up(struct mirror *mirror, struct list *ret_waits);
+/* `cb` may give up the mirror that it gets. */
+void mirrors_each(struct chat *chat, void (*cb)(struct chat *chat, struct mirror *mirror));
+/* As rooms_publish, for an event that does not come from the fold. */
+void mirror_publish(struct chat *chat, const char *name, const struct room_event *event);
 /* The wait ends when the mirror has become live, has an answer, or ends. Returns SOURCE_WAITS, or
  * WEIR_EUNAVAILABLE after the deadline. `wait` may be NULL. */
 int mirror_wait(struct mirror *mirror, struct source_wait *wait);

@@ -3,7 +3,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "nodes/chat/feed/mirror.h"
 #include "nodes/chat/irc/irc.h"
+#include "nodes/chat/link/forward.h"
 #include "views/text.h"
 
 #define LINE_BYTES_MAX 4096
@@ -88,6 +90,8 @@ void irc_skip_echo(struct chat *chat, const Weir__ChatRecord *r, int64_t offset)
     struct conn *c = irc_has_local_echo(m) ? chat_submitter(chat, m->user, m->nonce) : NULL;
     if (c != NULL && c->irc != NULL) {
         irc_skip_event(c, r->room, offset);
+    } else if (chat->echoes.n > 0 && mirror_find(chat, r->room) == NULL) {
+        forward_skip_echo(chat, r->room, m->user, m->nonce, offset);
     }
 }
 

@@ -26,12 +26,12 @@ static struct echo *find(struct chat *chat, const char *room, const char *user, 
 {
     char key[KEY_SIZE];
     write_key(key, room, user, nonce);
-    return MAP_GET(&chat->forwarder->echoes, key, struct echo, key);
+    return MAP_GET(&chat->echoes, key, struct echo, key);
 }
 
 static void echo_free(struct echo *e)
 {
-    map_remove(&e->forward->conn->chat->forwarder->echoes, &e->link);
+    map_remove(&e->forward->conn->chat->echoes, &e->link);
     list_remove(&e->of_viewer);
     e->forward->n_echoes--;
     free(e);
@@ -57,7 +57,7 @@ void echo_expect(struct forward *f, const char *room, const char *nonce)
     }
     e->forward = f;
     write_key(e->key, room, f->conn->user, nonce);
-    map_add(&f->conn->chat->forwarder->echoes, &e->link, map_hash_text(e->key));
+    map_add(&f->conn->chat->echoes, &e->link, map_hash_text(e->key));
     list_push_back(&f->echoes, &e->of_viewer);
     f->n_echoes++;
 }

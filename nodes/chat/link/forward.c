@@ -3,25 +3,27 @@
 #include <stdlib.h>
 
 #include "nodes/chat/link/forward_priv.h"
+#include "nodes/chat/link/remote.h"
 #include "nodes/common/pass.h"
 
 #define RESTORING_MAX         2048 /* log-ins on their way to a new node */
 #define RETRY_TICKS           10
+#define SWEEP_TICKS           300
 #define IDLE_TICKS_MAX        600 /* without viewers; then the link is closed */
 #define CLOSE_SERVICE_RESTART 1012
 
 METRIC_STATIC(gauge, viewers_open, "weir_relay_chat_logins",
               "Chat connections that use the command link.");
 
-static struct forwarder *forwarder_of(const struct forward *f)
+static bool is_on_node(const struct forward *f)
 {
-    return f->conn->chat->forwarder;
+    return f->conn->chat->forwarder == NULL;
 }
 
 void forward_put(struct forward *f, struct chat_link_message *m)
 {
     m->viewer = f->id;
-    chat_link_put(forwarder_of(f)->uplink.stream, m);
+    chat_link_put(f->forwarder->uplink.stream, m);
 }
 
 /* --- Viewers --- */
@@ -43,11 +45,58 @@ static struct forward *find(const struct forwarder *fw, uint32_t id)
     return NULL;
 }
 
+/* The connection's next one after `previous`, which is NULL at first. */
+static struct forward *next_of(const struct conn *c, const struct forward *previous)
+{
+    if (c->chat->forwards.n == 0) {
+        return NULL;
+    }
+    uint32_t hash = previous != NULL ? previous->of_conn.hash : conn_hash(c);
+    const struct map_link *it = previous != NULL ? &previous->of_conn : NULL;
+    for (struct map_link *next; (next = map_find(&c->chat->forwards, it, hash)) != NULL;
+         it = next) {
+        struct forward *f = container_of(next, struct forward, of_conn);
+        if (f->conn == c) {
+            return f;
+        }
+    }
+    return NULL;
+}
+
+/* False: it belongs to an earlier log-in at this node, and only waits for its answers. */
+static bool is_current(const struct forward *f)
+{
+    return !is_on_node(f) ||
+           (f->token != NULL && f->conn->user[0] != '\0' && strcmp(f->token, f->conn->token) == 0);
+}
+
+/* This node has become a home of its rooms. */
+static bool is_served_here(const struct forward *f)
+{
+    return is_on_node(f) &&
+           homes_serves(f->conn->chat->node->homes, f->forwarder->uplink.partition);
+}
+
+static bool covers(const struct forward *f, const char *room)
+{
+    return !is_on_node(f) ||
+           homes_partition(f->conn->chat->node->homes, room) == f->forwarder->uplink.partition;
+}
+
+/* NULL: there is none. On a relay, `room` may be NULL. */
+static struct forward *forward_of(const struct conn *c, const char *room)
+{
+    struct forward *f = next_of(c, NULL);
+    while (f != NULL && !(is_current(f) && covers(f, room))) {
+        f = next_of(c, f);
+    }
+    return f;
+}
+
 static void on_tick(struct env_timer *timer);
 
-static struct forward *forward_new(struct conn *c)
+static struct forward *forward_new(struct conn *c, struct forwarder *fw)
 {
-    struct forwarder *fw = c->chat->forwarder;
     struct forward *f = calloc(1, sizeof(*f));
     if (f == NULL) {
         return NULL;
@@ -56,11 +105,13 @@ static struct forward *forward_new(struct conn *c)
         f->id = ++fw->last_id;
     } while (f->id == 0 || find(fw, f->id) != NULL);
     f->conn = c;
+    f->forwarder = fw;
     list_init(&f->turn);
     list_init(&f->pendings);
     list_init(&f->echoes);
     bytes_init(&f->person, CHAT_EVENT_MAX);
     map_add(&fw->viewers, &f->link, hash_of(f->id));
+    map_add(&c->chat->forwards, &f->of_conn, conn_hash(c));
     metric_add(viewers_open, 1);
     if (!fw->is_ticking) {
         fw->is_ticking = true;
@@ -71,7 +122,7 @@ static struct forward *forward_new(struct conn *c)
 
 static void set_state(struct forward *f, enum forward_state state)
 {
-    struct forwarder *fw = forwarder_of(f);
+    struct forwarder *fw = f->forwarder;
     if (f->state == FORWARD_RESTORING) {
         fw->n_restoring--;
     }
@@ -89,15 +140,19 @@ static void forget_token(struct forward *f)
         free(f->token);
         f->token = NULL;
     }
-    f->conn->user[0] = '\0';
 }
 
-void forward_forget(struct conn *c)
+static void log_out(struct forward *f)
 {
-    struct forward *f = c->forward;
-    if (f == NULL) {
-        return;
+    if (is_current(f)) {
+        f->conn->user[0] = '\0';
     }
+    forget_token(f);
+}
+
+static void forward_delete(struct forward *f)
+{
+    struct conn *c = f->conn;
     if (f->state != FORWARD_UNKNOWN && !c->chat->stopping) {
         forward_put(f, &(struct chat_link_message){.type = CHAT_LINK_CLOSE});
     }
@@ -107,18 +162,28 @@ void forward_forget(struct conn *c)
         forwarded_free(list_entry(it, struct forwarded, of_viewer));
     }
     echoes_forget(f);
+    if (!is_on_node(f)) {
+        log_out(f);
+    }
     forget_token(f);
     bytes_close(&f->person);
-    map_remove(&c->chat->forwarder->viewers, &f->link);
+    map_remove(&f->forwarder->viewers, &f->link);
+    map_remove(&c->chat->forwards, &f->of_conn);
     metric_add(viewers_open, -1);
-    c->forward = NULL;
     free(f);
+}
+
+void forward_forget(struct conn *c)
+{
+    for (struct forward *f; (f = next_of(c, NULL)) != NULL;) {
+        forward_delete(f);
+    }
 }
 
 void forward_release(struct forward *f)
 {
-    if (f->token == NULL && list_empty(&f->pendings)) {
-        forward_forget(f->conn);
+    if (list_empty(&f->pendings) && (f->token == NULL || !is_current(f) || is_served_here(f))) {
+        forward_delete(f);
     }
 }
 
@@ -143,15 +208,9 @@ static void tell_rooms(struct forward *f, uint32_t flags)
 {
     f->tells_rooms = true;
     for (const struct sub *sub = f->conn->subs; sub != NULL; sub = sub->next) {
-        tell_room(f, sub->room->name, flags);
-    }
-}
-
-void forward_presence(struct conn *c, const char *room)
-{
-    if (c->chat->forwarder != NULL && c->forward != NULL && c->forward->tells_rooms &&
-        !c->chat->stopping) {
-        tell_room(c->forward, room, 0);
+        if (covers(f, sub->room->name)) {
+            tell_room(f, sub->room->name, flags);
+        }
     }
 }
 
@@ -160,7 +219,7 @@ void forward_log_in(struct forward *f, const json_t *request, const json_t *auth
     struct conn *c = f->conn;
     const char *token = member_text(request, "token"), *user = member_text(authed, "user");
     const char *display_name = member_text(authed, "display_name");
-    forget_token(f);
+    log_out(f);
     if (request != NULL && token != NULL && user != NULL && display_name != NULL) {
         f->token = strdup(token);
     }
@@ -192,14 +251,14 @@ static void restore(struct forward *f)
 /* Sends what can be sent in the viewer's state. */
 static void advance(struct forward *f)
 {
-    struct uplink *uplink = &forwarder_of(f)->uplink;
+    struct uplink *uplink = &f->forwarder->uplink;
     if (uplink->stream == NULL) {
         uplink_connect(uplink);
         return;
     }
     if (f->state == FORWARD_UNKNOWN) {
         struct chat_link_message m = {.type = CHAT_LINK_OPEN};
-        m.number = f->conn->irc != NULL ? CHAT_LINK_IS_IRC : 0;
+        m.number = conn_speaks_irc(f->conn) ? CHAT_LINK_IS_IRC : 0;
         chat_link_set_name(&m, conn_peer(f->conn));
         forward_put(f, &m);
         set_state(f, FORWARD_OPEN);
@@ -239,16 +298,19 @@ static void on_restored(struct forward *f, const struct chat_link_message *m)
     }
     set_state(f, FORWARD_OPEN);
     if (!is_refused) {
-        list_push_back(&forwarder_of(f)->to_retry, &f->turn);
+        list_push_back(&f->forwarder->to_retry, &f->turn);
         return;
     }
     if (pass_has_prefix(f->token)) { /* it may only have expired: the page has a newer one */
         conn_disconnect(f->conn, CLOSE_SERVICE_RESTART, "log in again");
-        forward_forget(f->conn);
+        forward_delete(f);
         return;
     }
-    forget_token(f);
-    deliver(f->conn, &m->json);
+    bool was_current = is_current(f);
+    log_out(f);
+    if (was_current) {
+        deliver(f->conn, &m->json);
+    }
     advance(f);
     forward_release(f);
 }
@@ -261,14 +323,21 @@ static void keep_person(struct forward *f, const struct chat_link_message *m)
     bytes_put(&f->person, m->person.data, m->person.len);
 }
 
-void forward_person_put(struct bytes *out, const struct conn *c)
+bool forward_person_put(struct bytes *out, const struct conn *c, const char *room)
 {
-    if (c->forward != NULL && c->forward->person.len > 0) {
-        bytes_put(out, c->forward->person.data, c->forward->person.len);
-    } else {
+    bool is_relay = c->chat->forwarder != NULL;
+    bool is_forwarded =
+        is_relay || (room != NULL && room[0] != '\0' && chat_is_away(c->chat, room));
+    const struct forward *f = is_forwarded ? forward_of(c, room) : NULL;
+    if (f != NULL && f->person.len > 0) {
+        bytes_put(out, f->person.data, f->person.len);
+        return true;
+    }
+    if (is_relay) {
         json_put_member(out, "user", c->user);
         json_put_member(out, "display_name", c->display_name);
     }
+    return is_relay;
 }
 
 static void on_notice(struct forward *f, const struct chat_link_message *m)
@@ -295,7 +364,7 @@ static void on_answer(struct forward *f, const struct chat_link_message *m)
 static void on_output(struct forward *f, const struct chat_link_message *m)
 {
     if (f->state == FORWARD_RESTORING && m->request == f->restore_request) {
-        struct forwarder *fw = forwarder_of(f);
+        struct forwarder *fw = f->forwarder;
         on_restored(f, m);
         restore_more(fw);
         return;
@@ -303,8 +372,12 @@ static void on_output(struct forward *f, const struct chat_link_message *m)
     if (f->state != FORWARD_READY) {
         return;
     }
+    if (m->request == 0 && (!is_current(f) || is_served_here(f))) {
+        forward_release(f); /* this node has the same notice */
+        return;
+    }
     if ((m->number & CHAT_LINK_IS_LOGGED_IN) == 0) {
-        forget_token(f);
+        log_out(f);
     }
     if (m->request == 0) {
         on_notice(f, m);
@@ -330,6 +403,9 @@ static void on_message(void *data, const struct chat_link_message *m)
     } else if (m->type == CHAT_LINK_WANTS && sub != NULL) {
         sub->has_state = (m->number & CHAT_LINK_WANTS_ROLE) != 0;
         sub->moderating = (m->number & CHAT_LINK_WANTS_MODERATION) != 0;
+        if (conn_is_remote(f->conn)) {
+            remote_tell_wants(f->conn, m->name);
+        }
     } else if (m->type == CHAT_LINK_REST) {
         conn_rest(f->conn, (uint64_t)m->number * 1000);
     } else if (m->type == CHAT_LINK_CLOSE) {
@@ -372,6 +448,29 @@ static void on_unreachable(void *data)
     forwarded_expire(data, UINT64_MAX);
 }
 
+static bool is_in_rooms(const struct forward *f)
+{
+    const struct sub *sub = f->conn->subs;
+    while (sub != NULL && !covers(f, sub->room->name)) {
+        sub = sub->next;
+    }
+    return sub != NULL;
+}
+
+/* A node can log in again at any time. */
+static void sweep(struct forwarder *fw)
+{
+    MAP_FOREACH(it, &fw->viewers)
+    {
+        struct forward *f = container_of(it, struct forward, link);
+        if (list_empty(&f->pendings) && !is_in_rooms(f)) {
+            forward_delete(f);
+        } else {
+            forward_release(f);
+        }
+    }
+}
+
 static void on_tick(struct env_timer *timer)
 {
     struct forwarder *fw = timer->data;
@@ -386,11 +485,121 @@ static void on_tick(struct env_timer *timer)
     if (++fw->ticks % RETRY_TICKS == 0) {
         list_move_all(&fw->to_restore, &fw->to_retry);
     }
+    if (fw->chat->forwarder == NULL && fw->ticks % SWEEP_TICKS == 0) {
+        sweep(fw);
+    }
     restore_more(fw);
     env_timer_start(timer, (uint64_t)UPLINK_TICK_MS * 1000, on_tick);
 }
 
+static struct forwarder *forwarder_new(struct chat *chat, uint32_t partition)
+{
+    struct forwarder *fw = calloc(1, sizeof(*fw));
+    if (fw == NULL || env_timer_init(chat->env, &fw->tick) != 0) {
+        free(fw);
+        return NULL;
+    }
+    const struct uplink_events events = {fw, on_connected, on_message, on_lost, on_unreachable};
+    uplink_init(&fw->uplink, chat->env, chat_upstream(chat), partition, &events);
+    fw->chat = chat;
+    fw->tick.data = fw;
+    list_init(&fw->to_restore);
+    list_init(&fw->to_retry);
+    list_init(&fw->joins);
+    list_init(&fw->requests);
+    return fw;
+}
+
+/* --- On a node --- */
+
+static bool may_use_homes(const struct conn *c)
+{
+    return homes_are_divided(c->chat->node->homes) && c->user[0] != '\0' && !conn_is_from_node(c);
+}
+
+/* It begins with the connection's log-in. NULL: out of memory. */
+static struct forward *forward_to_home(struct conn *c, const char *room)
+{
+    uint32_t partition = homes_partition(c->chat->node->homes, room);
+    struct forwarder **fw = &c->chat->home_links[partition];
+    if (*fw == NULL) {
+        *fw = forwarder_new(c->chat, partition);
+    }
+    char *token = *fw != NULL ? strdup(c->token) : NULL;
+    struct forward *f = token != NULL ? forward_new(c, *fw) : NULL;
+    if (f == NULL) {
+        free(token);
+        return NULL;
+    }
+    f->token = token;
+    return f;
+}
+
+/* The room whose home runs the request; NULL: this node does. A change of preferences goes the way
+ * of the connection's messages, so that the next one shows it. */
+static const char *room_at_home(const struct conn *c, const struct request *r)
+{
+    if (r->command == NULL || !may_use_homes(c)) {
+        return NULL;
+    }
+    unsigned needs = r->command->needs;
+    bool is_irc_join = c->irc != NULL && strcmp(r->command->name, "join") == 0;
+    const char *room = r->room;
+    if ((needs & NEEDS_MEMBER) == NEEDS_USER && c->subs != NULL &&
+        (room == NULL || !name_valid(room))) {
+        room = c->subs->room->name;
+    }
+    if ((!is_irc_join && (needs & (NEEDS_USER | RUNS_ON_NODE_FOR_USERS)) == 0) || room == NULL ||
+        !name_valid(room)) {
+        return NULL;
+    }
+    if (chat_is_away(c->chat, room)) {
+        return room;
+    }
+    const struct forward *f = forward_of(c, room); /* from before the move: nothing overtakes it */
+    return f != NULL && !list_empty(&f->pendings) ? room : NULL;
+}
+
+void forward_wants(struct conn *c, const char *room)
+{
+    struct forward *f = forward_of(c, room);
+    if (f != NULL && f->tells_rooms && !c->chat->stopping) {
+        struct chat_link_message leave = {.type = CHAT_LINK_LEAVE};
+        chat_link_set_name(&leave, room);
+        forward_put(f, &leave);
+        tell_room(f, room, CHAT_LINK_IS_RESTORED);
+    }
+}
+
+void forward_continue(struct conn *c)
+{
+    for (struct forward *f = NULL; !c->chat->stopping && (f = next_of(c, f)) != NULL;) {
+        if (f->state == FORWARD_READY) {
+            forwarded_send_all(f);
+        }
+    }
+}
+
 /* --- Requests --- */
+
+void forward_presence(struct conn *c, const char *room)
+{
+    if (c->chat->stopping) {
+        return;
+    }
+    struct forward *f = forward_of(c, room);
+    if (f != NULL && f->tells_rooms) {
+        tell_room(f, room, 0);
+    }
+    if (f != NULL || !may_use_homes(c) || !chat_is_away(c->chat, room) ||
+        conn_sub(c, room) == NULL) {
+        return;
+    }
+    f = forward_to_home(c, room);
+    if (f != NULL) {
+        advance(f);
+    }
+}
 
 static bool needs_node(const struct conn *c, const struct request *r)
 {
@@ -409,55 +618,67 @@ static bool needs_node(const struct conn *c, const struct request *r)
     return command_is_forwarded(r->command);
 }
 
-bool forward_request(struct conn *c, const struct request *r)
+static void send_request(struct conn *c, const struct request *r, const char *room)
 {
-    if (!needs_node(c, r)) {
-        return false;
+    struct forwarder *of_relay = c->chat->forwarder;
+    struct forward *f = forward_of(c, room);
+    if (f == NULL && !c->chat->stopping) {
+        f = of_relay != NULL ? forward_new(c, of_relay) : forward_to_home(c, room);
     }
-    if (c->forward == NULL && !c->chat->stopping) {
-        c->forward = forward_new(c);
-    }
-    struct forward *f = c->forward;
     if (f == NULL || c->chat->stopping) {
-        conn_error(c, "unavailable", r->nonce, "this relay can't take requests now");
-        return true;
+        conn_error(c, "unavailable", r->nonce, "this server can't take requests now");
+        return;
     }
     bytes_close(&f->person);
     if (forwarded_add(f, r)) {
         advance(f);
-    } else if (c->forward != NULL) {
-        forward_release(c->forward);
+    } else if ((f = forward_of(c, room)) != NULL) {
+        forward_release(f);
     }
-    return true;
 }
+
+bool forward_request(struct conn *c, const struct request *r)
+{
+    if (c->chat->forwarder != NULL) {
+        bool is_forwarded = needs_node(c, r);
+        if (is_forwarded) {
+            send_request(c, r, NULL);
+        }
+        return is_forwarded;
+    }
+    struct account_identity identity;
+    const char *room = room_at_home(c, r);
+    if (room != NULL && ((r->command->needs & NEEDS_USER) == 0 ||
+                         conn_check_token(c, c->token, r->nonce, &identity))) {
+        send_request(c, r, room);
+    }
+    return room != NULL;
+}
+
+/* --- Start and end --- */
 
 int forward_start(struct chat *chat, struct error *err)
 {
     if (chat->node->upstream == NULL) {
         return 0;
     }
-    struct forwarder *fw = calloc(1, sizeof(*fw));
-    if (fw == NULL || env_timer_init(chat->env, &fw->tick) != 0) {
-        free(fw);
-        return error_set(err, WEIR_ENOMEM, "chat: out of memory");
+    chat->forwarder = forwarder_new(chat, UPLINK_ANY_NODE);
+    return chat->forwarder != NULL ? 0 : error_set(err, WEIR_ENOMEM, "chat: out of memory");
+}
+
+static void forwarder_stop(struct forwarder *fw)
+{
+    if (fw != NULL) {
+        env_timer_close(&fw->tick);
+        uplink_close(&fw->uplink);
     }
-    const struct uplink_events events = {fw, on_connected, on_message, on_lost, on_unreachable};
-    uplink_init(&fw->uplink, chat->env, chat->node->upstream, &events);
-    fw->chat = chat;
-    fw->tick.data = fw;
-    list_init(&fw->to_restore);
-    list_init(&fw->to_retry);
-    list_init(&fw->joins);
-    list_init(&fw->requests);
-    chat->forwarder = fw;
-    return 0;
 }
 
 void forward_stop(struct chat *chat)
 {
-    if (chat->forwarder != NULL) {
-        env_timer_close(&chat->forwarder->tick);
-        uplink_close(&chat->forwarder->uplink);
+    forwarder_stop(chat->forwarder);
+    for (unsigned i = 0; i < CONFIG_PARTITIONS_MAX; i++) {
+        forwarder_stop(chat->home_links[i]);
     }
 }
 
@@ -465,4 +686,8 @@ void forward_free(struct chat *chat)
 {
     free(chat->forwarder);
     chat->forwarder = NULL;
+    for (unsigned i = 0; i < CONFIG_PARTITIONS_MAX; i++) {
+        free(chat->home_links[i]);
+        chat->home_links[i] = NULL;
+    }
 }

@@ -1,5 +1,8 @@
 /* The relay's side of the command link: sends the requests that need a log-in to a node, and
- * restores log-ins and rooms at the next node. Each request gets exactly one answer. */
+ * restores log-ins and rooms at the next node. Each request gets exactly one answer.
+ *
+ * A node does the same for the rooms that it does not serve. It has a link for each partition of
+ * the homes, and checks log-ins itself. */
 #ifndef NODES_CHAT_LINK_FORWARD_H
 #define NODES_CHAT_LINK_FORWARD_H
 
@@ -18,16 +21,21 @@ void forward_stop(struct chat *chat);
 /* After all connections have closed. */
 void forward_free(struct chat *chat);
 
-/* The connection has entered or left the room. Does nothing on a node. */
+/* The connection has entered or left the room. On a node also: it has logged in, or the room has
+ * moved away. */
 void forward_presence(struct conn *c, const char *room);
+/* On a node: the notices that the connection wants in the room have changed. */
+void forward_wants(struct conn *c, const char *room);
+/* On a node: requests wait behind the connection's own submissions, which have ended now. */
+void forward_continue(struct conn *c);
 
-/* --- On a relay only. */
-/* False: the relay runs this request itself, now. r->command may be NULL. */
+/* False: this process runs this request itself, now. r->command may be NULL. */
 bool forward_request(struct conn *c, const struct request *r);
 /* The connection closes. */
 void forward_forget(struct conn *c);
-/* As person_put, from what the node has sent with the answer that is being delivered. */
-void forward_person_put(struct bytes *out, const struct conn *c);
+/* As person_put, from what the node has sent with the answer that is being delivered. False:
+ * this node reads its own views. */
+bool forward_person_put(struct bytes *out, const struct conn *c, const char *room);
 /* As irc_skip_echo. The message may arrive before or after its `ack`. */
 void forward_skip_echo(struct chat *chat, const char *room, const char *user, const char *nonce,
                        int64_t offset);

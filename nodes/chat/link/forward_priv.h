@@ -17,8 +17,10 @@ enum forward_state {
 /* A connection that is logged in, or has requests without an answer. */
 struct forward {
     struct conn *conn;
+    struct forwarder *forwarder;
     struct map_link link;
-    struct list turn; /* in forwarder->to_restore or ->to_retry */
+    struct map_link of_conn; /* in chat->forwards */
+    struct list turn;        /* in forwarder->to_restore or ->to_retry */
     uint32_t id;
     enum forward_state state;
     uint32_t last_request;
@@ -45,6 +47,7 @@ struct forwarded {
     struct list of_viewer, by_age;
     enum pending_kind kind;
     uint32_t id;
+    uint32_t number;     /* of the request on a relay's link to this node */
     bool is_sent;        /* over the present link */
     bool may_have_run;   /* at an earlier node */
     uint64_t expires_ns; /* ascending in each list by age */
@@ -65,7 +68,6 @@ struct forwarder {
     unsigned n_restoring;
     struct list joins, requests; /* struct forwarded, by age */
     size_t pending_bytes;
-    struct map echoes;
 };
 
 /* --- forward.c */

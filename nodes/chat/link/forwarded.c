@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "nodes/chat/link/forward_priv.h"
+#include "nodes/chat/link/remote.h"
 
 #define JOIN_WAIT_NS    1000000000u /* reading must not depend on the link */
 #define REQUEST_WAIT_NS 60000000000u
@@ -15,11 +16,6 @@ METRIC_STATIC(counter, forwarded_total, "weir_relay_commands_total",
               "Chat requests sent to a node, with repetitions.");
 METRIC_STATIC(gauge, pending_bytes, "weir_relay_commands_pending_bytes",
               "Memory of chat requests that wait for a node's answer.");
-
-static struct forwarder *forwarder_of(const struct forward *f)
-{
-    return f->conn->chat->forwarder;
-}
 
 static bool is_command(const struct request *r, const char *name)
 {
@@ -53,7 +49,7 @@ static void set_paused(struct conn *c, enum pending_kind kind, bool paused)
 
 static bool has_room(const struct forward *f, size_t size)
 {
-    const struct forwarder *fw = forwarder_of(f);
+    const struct forwarder *fw = f->forwarder;
     size_t unsent = fw->uplink.stream != NULL ? chat_link_unsent(fw->uplink.stream) : 0;
     bool is_congested = unsent > CONGESTED_BYTES || fw->pending_bytes > FORWARD_BYTES_MAX / 2;
     if (is_congested && !list_empty(&f->pendings)) {
@@ -67,7 +63,7 @@ static void count_bytes(struct forwarded *p, int64_t sign)
 {
     int64_t bytes = sign * (int64_t)(sizeof(*p) + p->len);
     p->forward->pending_bytes += (size_t)bytes;
-    forwarder_of(p->forward)->pending_bytes += (size_t)bytes;
+    p->forward->forwarder->pending_bytes += (size_t)bytes;
     metric_add(pending_bytes, bytes);
 }
 
@@ -80,7 +76,7 @@ static bool has_echo(const struct conn *c, const struct request *r)
 bool forwarded_add(struct forward *f, const struct request *r)
 {
     struct conn *c = f->conn;
-    struct forwarder *fw = forwarder_of(f);
+    struct forwarder *fw = f->forwarder;
     enum pending_kind kind = kind_of(r);
     char json[CHAT_LINK_REQUEST_MAX];
     size_t len = json_dumpb(r->json, json, sizeof(json), JSON_COMPACT);
@@ -100,6 +96,7 @@ bool forwarded_add(struct forward *f, const struct request *r)
     }
     f->last_request = f->last_request % UINT32_MAX + 1;
     *p = (struct forwarded){.forward = f, .kind = kind, .id = f->last_request, .len = len};
+    p->number = conn_request_number(c);
     p->expires_ns =
         env_now_ns(c->chat->env) + (kind == PENDING_JOIN ? JOIN_WAIT_NS : REQUEST_WAIT_NS);
     memcpy(p->json, json, len);
@@ -119,6 +116,9 @@ bool forwarded_add(struct forward *f, const struct request *r)
 
 void forwarded_send_all(struct forward *f)
 {
+    if (f->conn->n_sends > 0) {
+        return; /* they would overtake what this node has submitted: see forward_continue */
+    }
     LIST_FOREACH(it, &f->pendings)
     {
         struct forwarded *p = list_entry(it, struct forwarded, of_viewer);
@@ -199,11 +199,14 @@ static void fail(struct forwarded *p)
         return;
     }
     set_paused(c, p->kind, false);
+    conn_set_request_number(c, p->number);
     if (writes && (p->is_sent || p->may_have_run)) {
         conn_error(c, "unknown_outcome", p->nonce,
                    "the node did not answer; sending it again with this nonce is safe");
     } else {
-        conn_error(c, "unavailable", p->nonce, "this relay does not reach the cluster");
+        conn_error(c, "unavailable", p->nonce, "%s",
+                   c->chat->forwarder != NULL ? "this relay does not reach the cluster"
+                                              : "no home of this room answers");
     }
     if (p->kind == PENDING_LOG_IN && p->is_sent) { /* the node may still change the user */
         conn_disconnect(c, CLOSE_TRY_AGAIN, "the node did not answer");
@@ -246,8 +249,12 @@ void forwarded_answer(struct forwarded *p, const struct chat_link_message *m)
         return;
     }
     set_paused(c, p->kind, false);
+    conn_set_request_number(c, p->number);
     conn_send_json(c,
                    &(struct bytes){.data = (uint8_t *)(uintptr_t)m->json.data, .len = m->json.len});
+    if (conn_is_remote(c)) {
+        bytes_close(&p->forward->person); /* its relay may ask about another room next */
+    }
     finish(p);
 }
 

@@ -5,11 +5,14 @@
 
 #include "base/logging.h"
 #include "nodes/chat/irc/irc.h"
+#include "nodes/chat/link/forward.h"
 #include "nodes/chat/link/stream.h"
 #include "nodes/chat/person.h"
+#include "nodes/common/homes/forward.h"
 #include "nodes/common/relays/relays.h"
 
 #define SILENT_CHECKS_MAX 30 /* 15 s */
+#define NO_PARTITION      UINT32_MAX
 #define STALE_PINGS_MAX   3
 #define CLOSE_TRY_AGAIN   1013
 /* With this many unsent bytes, viewers that got more than their share in this second get `busy`. */
@@ -27,6 +30,7 @@ struct remote_link {
     struct list in_chat;
     struct chat_link *stream;
     struct relay_handle relay;
+    uint32_t partition; /* of a node's link; else NO_PARTITION */
     struct map viewers;
     unsigned silent_checks, stale_pings;
 };
@@ -51,6 +55,16 @@ static void put(struct remote *r, struct chat_link_message *m)
 {
     m->viewer = r->id;
     chat_link_put(r->via->stream, m);
+}
+
+bool conn_speaks_irc(const struct conn *c)
+{
+    return conn_is_remote(c) ? remote_of(c)->is_irc : c->irc != NULL;
+}
+
+bool conn_is_from_node(const struct conn *c)
+{
+    return conn_is_remote(c) && remote_of(c)->via->partition != NO_PARTITION;
 }
 
 /* --- Output --- */
@@ -235,16 +249,21 @@ static bool must_wait(struct remote *r)
            (unsent > CONGESTED_BYTES && *bytes_in_this_second(r) > SHARE_BYTES_PER_S);
 }
 
+void remote_tell_wants(struct conn *c, const char *room)
+{
+    struct chat_link_message wants = {.type = CHAT_LINK_WANTS, .number = wants_of(c, room)};
+    chat_link_set_name(&wants, room);
+    put(remote_of(c), &wants);
+}
+
 /* The relay remembers which notices a request has switched on, for its next link. */
 static void run(struct remote *r, const json_t *json)
 {
     const char *room = member_text(json, "room");
     uint32_t wanted = wants_of(&r->conn, room);
     conn_request(&r->conn, json);
-    struct chat_link_message wants = {.type = CHAT_LINK_WANTS, .number = wants_of(&r->conn, room)};
-    if (wants.number != wanted) {
-        chat_link_set_name(&wants, room);
-        put(r, &wants);
+    if (wants_of(&r->conn, room) != wanted) {
+        remote_tell_wants(&r->conn, room);
     }
 }
 
@@ -288,6 +307,9 @@ static void on_enter(struct remote *r, const struct chat_link_message *m)
     sub->has_state = r->is_irc || (m->number & CHAT_LINK_WANTS_ROLE) != 0;
     sub->moderating = (m->number & CHAT_LINK_WANTS_MODERATION) != 0 && conn_moderates(c, m->name);
     check_sampling(r, m->name);
+    if (sub->has_state || sub->moderating) {
+        forward_wants(c, m->name);
+    }
     if (sub->moderating && (m->number & CHAT_LINK_IS_RESTORED) != 0) { /* it may have missed one */
         struct bytes json = answer_begin("moderation", m->name, NULL);
         conn_answer(c, &json);
@@ -309,6 +331,13 @@ static bool can_serve(const struct chat *chat)
     return views_ready(chat->views) && !chat->draining && !chat->stopping;
 }
 
+static bool is_misdirected(const struct chat *chat, uint32_t partition)
+{
+    const struct homes *homes = chat->node->homes;
+    return partition != NO_PARTITION &&
+           (partition >= homes_partitions(homes) || !homes_serves(homes, partition));
+}
+
 /* Also starts the next confirmation when one is due. */
 static bool is_fresh(struct chat *chat)
 {
@@ -320,7 +349,8 @@ static bool is_fresh(struct chat *chat)
 static bool is_fit(struct remote_link *l)
 {
     l->stale_pings = is_fresh(l->chat) ? 0 : l->stale_pings + 1;
-    return can_serve(l->chat) && l->stale_pings <= STALE_PINGS_MAX;
+    return can_serve(l->chat) && !is_misdirected(l->chat, l->partition) &&
+           l->stale_pings <= STALE_PINGS_MAX;
 }
 
 static void on_viewer_message(struct remote *r, const struct chat_link_message *m)
@@ -384,6 +414,7 @@ static void on_broken(void *data, int status)
 struct arrival {
     struct chat *chat;
     struct relay_handle relay;
+    uint32_t partition;
 };
 
 static void on_upgraded(void *data, struct env_stream *socket, const uint8_t *early, size_t n)
@@ -394,7 +425,7 @@ static void on_upgraded(void *data, struct env_stream *socket, const uint8_t *ea
         env_stream_close(socket, NULL, NULL);
         return;
     }
-    *l = (struct remote_link){.chat = a->chat, .relay = a->relay};
+    *l = (struct remote_link){.chat = a->chat, .relay = a->relay, .partition = a->partition};
     const struct chat_link_events events = {l, on_message, on_broken};
     l->stream = chat_link_new(a->chat->env, socket, CHAT_LINK_FRAME_UP_MAX, &events);
     if (l->stream == NULL) {
@@ -413,14 +444,19 @@ static unsigned count_links_of(struct chat *chat, const struct relay_handle *rel
     LIST_FOREACH(it, &chat->remote_links)
     {
         const struct remote_link *l = list_entry(it, struct remote_link, in_chat);
-        n += strcmp(l->relay.name, relay->name) == 0;
+        n += l->partition == NO_PARTITION && strcmp(l->relay.name, relay->name) == 0;
     }
     return n;
 }
 
 static void on_handshake(void *chat, struct http_exchange *ex)
 {
-    struct arrival a = {.chat = chat};
+    struct arrival a = {.chat = chat, .partition = NO_PARTITION};
+    uint64_t partition = 0;
+    if (http_query_number(ex, CHAT_LINK_PARTITION, 10, CONFIG_PARTITIONS_MAX, &partition) == 0 &&
+        home_is_forwarded(a.chat->node, ex)) {
+        a.partition = (uint32_t)partition;
+    }
     const char *protocol = http_header(ex, "upgrade");
     bool must_be_fresh = http_query(ex, CHAT_LINK_FRESH) != NULL;
     if (!relays_identify_link(a.chat->node->relays, ex, &a.relay)) {
@@ -429,10 +465,12 @@ static void on_handshake(void *chat, struct http_exchange *ex)
         static const char text[] = "this node speaks " CHAT_LINK_PROTOCOL "\n";
         http_respond(ex, 426, "text/plain; charset=utf-8", "Upgrade: " CHAT_LINK_PROTOCOL "\r\n",
                      http_body_copy(text, strlen(text)));
+    } else if (is_misdirected(chat, a.partition)) {
+        home_refuse_misdirected(ex);
     } else if (!can_serve(chat) || (must_be_fresh && !is_fresh(chat)) ||
                a.chat->n_remote_links >= REMOTE_LINKS_MAX) {
         http_respond_text(ex, 503, "this node takes no command links now; use another node");
-    } else if (count_links_of(chat, &a.relay) >= RELAY_LINKS_MAX) {
+    } else if (a.partition == NO_PARTITION && count_links_of(chat, &a.relay) >= RELAY_LINKS_MAX) {
         http_respond_text(ex, 429, "this relay has too many links");
     } else {
         http_upgrade(ex, "Upgrade: " CHAT_LINK_PROTOCOL "\r\nConnection: Upgrade\r\n", on_upgraded,

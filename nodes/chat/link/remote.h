@@ -31,7 +31,14 @@ void remote_close(struct conn *c, uint16_t code);
 /* Tells the relay of the rooms in which the user must not be sampled. */
 void remote_check_sampling(struct conn *c);
 
-/* --- For all connections. A request that is answered later keeps its number, and sets it again
+/* Tells the relay which notices of the room are switched on. */
+void remote_tell_wants(struct conn *c, const char *room);
+
+/* --- For all connections. */
+bool conn_speaks_irc(const struct conn *c);
+/* True when another node has sent it here, as to a home. It is never forwarded again. */
+bool conn_is_from_node(const struct conn *c);
+/* A request that is answered later keeps its number, and sets it again
  * just before the answer. */
 uint32_t conn_request_number(const struct conn *c);
 void conn_set_request_number(struct conn *c, uint32_t number);

@@ -1,8 +1,11 @@
 #include "nodes/chat/link/uplink.h"
 
+#include <stdio.h>
+
 #include "base/backoff.h"
 #include "base/logging.h"
 #include "base/metrics.h"
+#include "nodes/upstream/to_homes.h"
 
 /* Silence is counted in ticks, so that a pause of this process is not taken for the node's. */
 #define PING_TICKS        2
@@ -17,10 +20,11 @@
 METRIC_STATIC(counter, links_total, "weir_relay_command_links_total",
               "Command links that a node has accepted.");
 
-void uplink_init(struct uplink *u, struct env *env, struct upstream *upstream,
+void uplink_init(struct uplink *u, struct env *env, struct upstream *upstream, uint32_t partition,
                  const struct uplink_events *events)
 {
-    *u = (struct uplink){.env = env, .upstream = upstream, .events = *events};
+    *u = (struct uplink){
+        .env = env, .upstream = upstream, .partition = partition, .events = *events};
 }
 
 static bool is_suspect(const struct uplink *u)
@@ -110,6 +114,25 @@ static void on_dialled(void *data, int status, struct env_stream *socket, const 
     uplink_connect(u);
 }
 
+static int choose(struct uplink *u)
+{
+    char key[UPSTREAM_PARTITION_KEY_SIZE];
+    upstream_partition_key(u->partition, key);
+    return upstream_choose(u->upstream, u->partition != UPLINK_ANY_NODE ? key : NULL, &u->dialled);
+}
+
+/* When the whole cluster lacks leaders, no other node is better: so only a fresh one replaces an
+ * unfit one. */
+static void write_path(const struct uplink *u, char *ret_path, size_t size)
+{
+    if (u->partition == UPLINK_ANY_NODE) {
+        (void)snprintf(ret_path, size, CHAT_LINK_PATH "%s", u->is_unfit ? "?" CHAT_LINK_FRESH : "");
+    } else {
+        (void)snprintf(ret_path, size, CHAT_LINK_PATH "?" CHAT_LINK_PARTITION "=%u%s", u->partition,
+                       u->is_unfit ? "&" CHAT_LINK_FRESH : "");
+    }
+}
+
 static void dial(struct uplink *u)
 {
     struct error err;
@@ -119,13 +142,12 @@ static void dial(struct uplink *u)
     if (u->stream != NULL) {
         upstream_failed(u->upstream, &u->hop);
     }
-    if (upstream_choose(u->upstream, NULL, &u->dialled) < 0 ||
-        (u->stream != NULL && u->dialled.id == u->hop.id)) {
+    if (choose(u) < 0 || (u->stream != NULL && u->dialled.id == u->hop.id)) {
         return;
     }
     upstream_hop_add_link_header(u->upstream, &u->dialled);
-    /* When the whole cluster lacks leaders, no other node is better. */
-    const char *path = u->is_unfit ? CHAT_LINK_PATH "?" CHAT_LINK_FRESH : CHAT_LINK_PATH;
+    char path[64];
+    write_path(u, path, sizeof(path));
     uint32_t timeout_ms = (uint32_t)backoff(DIAL_MS, u->failures / 2, DIAL_MS_MAX);
     const struct http_call_options options = upstream_request(&u->dialled, path, timeout_ms, 4096);
     if (http_dial_upgrade(u->dialled.client, &options, CHAT_LINK_PROTOCOL, on_dialled, u, &u->call,
@@ -173,5 +195,6 @@ void uplink_close(struct uplink *u)
     if (u->stream != NULL) {
         chat_link_close(u->stream);
     }
-    *u = (struct uplink){.env = u->env, .upstream = u->upstream, .events = u->events};
+    *u = (struct uplink){
+        .env = u->env, .upstream = u->upstream, .partition = u->partition, .events = u->events};
 }

@@ -8,7 +8,8 @@
 #include "nodes/chat/link/stream.h"
 #include "nodes/upstream/upstream.h"
 
-#define UPLINK_TICK_MS 100
+#define UPLINK_TICK_MS  100
+#define UPLINK_ANY_NODE UINT32_MAX /* as the partition */
 
 struct uplink_events {
     void *data;
@@ -23,6 +24,7 @@ struct uplink_events {
 struct uplink {
     struct env *env;
     struct upstream *upstream;
+    uint32_t partition; /* the link of a node leads to one of its homes */
     struct uplink_events events;
     struct chat_link *stream; /* NULL: no link */
     struct upstream_hop hop;  /* of the stream */
@@ -33,7 +35,7 @@ struct uplink {
     unsigned ticks, failures, pause_ticks;
 };
 
-void uplink_init(struct uplink *u, struct env *env, struct upstream *upstream,
+void uplink_init(struct uplink *u, struct env *env, struct upstream *upstream, uint32_t partition,
                  const struct uplink_events *events);
 /* Dials if there is no link and no attempt has just failed. No event runs inside it. */
 void uplink_connect(struct uplink *u);

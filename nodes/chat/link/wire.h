@@ -19,6 +19,8 @@
 #define CHAT_LINK_PATH "/api/relay/commands"
 #define CHAT_LINK_FRESH                                                                            \
     "fresh" /* in the query: refuse unless a quorum has just confirmed the node */
+/* In the query of a node: all its requests are for this partition of the homes. */
+#define CHAT_LINK_PARTITION      "partition"
 #define CHAT_LINK_PROTOCOL       "weir-commands-1"
 #define CHAT_LINK_NAME_MAX       63
 #define CHAT_LINK_REQUEST_MAX    (32u << 10) /* bytes of JSON */

@@ -6,6 +6,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { Cluster, until } from '../lib/cluster.mjs';
+import { allNodes } from '../lib/homes.mjs';
 import { openRoom } from '../lib/room.mjs';
 
 const CONFIG = [
@@ -104,15 +105,17 @@ test('text that was deleted in any way leaves all files; other text stays', asyn
   await say(closing.owner, 'in a deleted channel');
   await say(ann, 'kept');
 
-  const isStored = (node, names) => {
-    const found = search(node, texts).join('\n');
+  // A front node has the views, but not the log.
+  const [first] = cluster.nodes;
+  const keepers = [first, ...cluster.fronts.slice(0, 1)];
+  const isStored = (nodes, names) => {
+    const found = nodes.flatMap((node) => search(node, texts)).join('\n');
     const places = (name) => [`^${name} in .*/views/`, `^${name} in .*/weir.snapshots`];
     return names.flatMap(places).every((place) => new RegExp(place, 'm').test(found));
   };
-  const [first] = cluster.nodes;
   await until(
     'the texts in all kinds of files',
-    () => isStored(first, Object.keys(texts)),
+    () => isStored(keepers, Object.keys(texts)),
     60_000,
     500,
   );
@@ -128,14 +131,14 @@ test('text that was deleted in any way leaves all files; other text stays', asyn
   await cluster.admin('DELETE', '/api/admin/channels/closing', { now: true });
 
   const { kept, ...deleted } = texts;
-  for (const node of cluster.nodes) {
+  for (const node of allNodes(cluster)) {
     const isClean = () => {
       assert.deepEqual(search(node, deleted), []);
       return true;
     };
     await until(`no deleted text on ${node.name}`, isClean, 120_000, 1000);
   }
-  await until('the other text', () => isStored(first, ['kept']));
+  await until('the other text', () => isStored(keepers, ['kept']));
   assert.equal((await owner.ask('restore', { offset: moderated })).code, 'not_found');
   const { items } = await owner.must('history');
   const shown = items.filter((item) => item.type === 'message' && item.text !== '');

@@ -1,0 +1,98 @@
+// Chatters in a divided cluster while the homes of their room die and move.
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { after, before, test } from 'node:test';
+import { Cluster, until } from '../lib/cluster.mjs';
+import { drain, homesOf, homesSettled, kill } from '../lib/homes.mjs';
+import { account, openRoom } from '../lib/room.mjs';
+
+let cluster;
+before(async () => {
+  const configOf = (name) => (name === 'n1' ? 'node.home = no' : '');
+  const config = 'chat.rate_ms = 0\nhomes.lost_ms = 1h';
+  cluster = await Cluster.start(config, undefined, 1, { fronts: 4, configOf });
+});
+after(() => cluster?.stop());
+
+async function nameWhere(prefix, fits) {
+  for (let i = 0; ; i++) {
+    if (fits(await homesOf(cluster, `${prefix}${i}`))) return `${prefix}${i}`;
+  }
+}
+
+test('bans are shared with, and raids refused by, a room of other homes', async (t) => {
+  const source = await openRoom(t, cluster, 'source');
+  const [sourceHomes, bad] = [await homesOf(cluster, 'source'), await account(cluster, 'bad')];
+  const name = await nameWhere('ally', (homes) => homes.some((h) => !sourceHomes.includes(h)));
+  const home = (await homesOf(cluster, name)).find((h) => !sourceHomes.includes(h));
+  const ally = await openRoom(t, cluster, name);
+  const owner = await ally.enter(ally.owner, {}, home);
+  assert.equal((await owner.ask('ban_list', { channel: 'source', on: true })).code, 'not_found');
+  await source.owner.must('ban', { user: 'bad' });
+  await source.owner.must('set', { setting: 'share_bans', value: 1 });
+  await source.owner.must('set', { setting: 'no_raids', value: 1 });
+  await owner.must('ban_list', { channel: 'source', on: true });
+  assert.equal((await owner.ask('raid', { channel: 'source' })).code, 'forbidden');
+  const banned = await ally.enter(bad, {}, home);
+  await until('the ban', async () => (await banned.ask('send', { text: 'boo' })).code === 'banned');
+  const clip = await fetch(`${home.inner}/api/channels/${name}/clips`, {
+    method: 'POST',
+    headers: { Authorization: `Bearer ${bad.token}` },
+    body: JSON.stringify({ title: 'boo' }),
+  });
+  assert.equal((await clip.json()).error, 'banned');
+
+  const good = await ally.enter(await account(cluster, 'good'), {}, home);
+  const acks = await Promise.all(['a', 'b', 'c'].map((text) => good.send(text)));
+  assert.ok(acks[0].offset < acks[1].offset && acks[1].offset < acks[2].offset);
+});
+
+test('chatters go on while one home is drained and another is killed', async (t) => {
+  const { owner, guest, enter } = await openRoom(t, cluster, 'plaza');
+  const [drained, killed] = await homesOf(cluster, 'plaza');
+  const homes = await homesOf(cluster, 'plaza');
+  const successor = cluster.fronts.find((front) => !homes.includes(front));
+  const writers = [await guest('ann')];
+  for (const node of [drained, successor]) {
+    writers.push(await enter(await account(cluster, `at_${node.name}`), {}, node));
+  }
+  const acked = [];
+  let isOver = false;
+  const writing = writers.map(async (writer) => {
+    for (let i = 0; !isOver; i++) {
+      const text = `${writer.name} ${i}`;
+      acked.push({ text, offset: (await writer.must('send', { text })).offset });
+    }
+  });
+  const goOn = (n = acked.length + 15) => until('more messages', () => acked.length >= n);
+  t.after(() => (isOver = true));
+
+  await goOn();
+  await drain(cluster, drained);
+  await homesSettled(cluster);
+  assert.ok((await homesOf(cluster, 'plaza')).includes(successor));
+  await goOn();
+  await until('the end of its views', () => /view_dropped/.test(readFileSync(drained.log, 'utf8')));
+  await kill(cluster, killed);
+  await goOn();
+  isOver = true;
+  await Promise.all(writing);
+
+  acked.sort((a, b) => a.offset - b.offset);
+  for (const reader of [owner, ...writers]) {
+    await reader.sees('message', acked.at(-1));
+    const got = reader.received.filter((m) => m.type === 'message');
+    assert.deepEqual(got.map(({ text, offset }) => ({ text, offset })), acked);
+  }
+  const seen = owner.received.length;
+  await owner.must('set', { setting: 'hold_links', value: 1 });
+  for (const writer of writers) {
+    await writer.sees('setting');
+    await until('a held message', async () => (await writer.ask('send', { text: 'example.org' })).code === 'held');
+  }
+  await owner.wait((m, i) => i >= seen && m.type === 'moderation');
+  for (const { offset } of (await owner.must('held')).items) {
+    await owner.must('review', { target: offset, allow: false });
+  }
+  for (const writer of writers) await writer.sees('reviewed', { allow: false });
+});
