@@ -2,6 +2,7 @@
 #include "base/logging.h"
 #include "base/metrics.h"
 #include "nodes/api/request.h"
+#include "nodes/common/homes/forward.h"
 #include "views/record.h"
 
 #define CATCH_UP_MS   850 /* without a quorum, a person gets an answer within a second */
@@ -93,6 +94,9 @@ static void on_folded(struct view_submit *submit, int status, enum verdict verdi
     const struct submission *s = container_of(submit, struct submission, submit);
     struct api_request *req = submit->data;
     bool accepted = status == 0 && (s->accepted >> verdict & 1) != 0;
+    if (status == 0) {
+        home_note_change(req->node, (enum view_topic)submit->topic);
+    }
     if (accepted && verdict == VERDICT_OK && s->counter != NULL) {
         metric_add(s->counter, 1);
     }

@@ -82,6 +82,7 @@ static void on_changed(void *data, struct http_exchange *ex,
     struct confirmation *confirmation = relays_confirmation(in->node->relays);
     size_t headers_size = strlen(answer->headers) + 1;
     size_t type_size = strlen(answer->content_type) + 1;
+    upstream_stamp_change(in->node->to_homes); /* for the homes of other channels */
     if (outdates_cache(http_path(ex))) {
         upstream_purge(in->node->to_homes, http_destination(ex));
     }

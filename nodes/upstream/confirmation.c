@@ -112,7 +112,11 @@ void confirmation_cancel(struct confirmation_waiter *waiter)
 
 int64_t confirmation_stamp(const struct confirmation *c, const struct http_exchange *ex)
 {
-    const char *age_ms = http_header(ex, CONFIRMATION_STAMP_HEADER);
+    return confirmation_time_of(c, http_header(ex, CONFIRMATION_STAMP_HEADER));
+}
+
+int64_t confirmation_time_of(const struct confirmation *c, const char *age_ms)
+{
     if (age_ms == NULL) {
         return CONFIRMATION_NEVER;
     }

@@ -51,6 +51,8 @@ void confirmation_cancel(struct confirmation_waiter *waiter);
 /* The time at which the request's stamp requires a confirmation; CONFIRMATION_NEVER: it has
  * none. */
 int64_t confirmation_stamp(const struct confirmation *c, const struct http_exchange *ex);
+/* The same for the text of a stamp, which may be NULL. */
+int64_t confirmation_time_of(const struct confirmation *c, const char *age_ms);
 /* Answers with 503. */
 void confirmation_refuse(struct http_exchange *ex);
 /* Holds a request of the gate (net/http/relayed.h). It then goes to `resume`, or gets 503. */

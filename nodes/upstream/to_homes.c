@@ -20,7 +20,7 @@
 struct to_homes {
     struct to_homes_options options;
     struct homes_listener listener;
-    int64_t all_stamped_us;
+    int64_t changed_us, all_stamped_us;
     int64_t stamped_us[STAMP_SLOTS]; /* by a hash of the channel */
 };
 
@@ -77,6 +77,11 @@ void upstream_stamp_all(struct upstream *u)
     u->to_homes->all_stamped_us = now_us(u->to_homes);
 }
 
+void upstream_stamp_change(struct upstream *u)
+{
+    u->to_homes->changed_us = now_us(u->to_homes);
+}
+
 void upstream_purge(struct upstream *u, const char *channel)
 {
     if (channel != NULL) {
@@ -87,6 +92,13 @@ void upstream_purge(struct upstream *u, const char *channel)
     upstream_tell_purge(u, channel);
 }
 
+static void add_age(struct upstream_hop *hop, const char *header, int64_t age_us)
+{
+    char age_ms[24];
+    (void)snprintf(age_ms, sizeof(age_ms), "%" PRId64, age_us / 1000);
+    upstream_hop_add_header(hop, header, age_ms);
+}
+
 /* A node that is current keeps what it gets, so its homes must be current too. While the cluster
  * has no quorum, it keeps nothing, and any home may answer. */
 static void add_stamp(const struct to_homes *t, const char *key, struct upstream_hop *hop)
@@ -94,9 +106,10 @@ static void add_stamp(const struct to_homes *t, const char *key, struct upstream
     int64_t stamped_us = MAX(t->all_stamped_us, t->stamped_us[map_hash_text(key) % STAMP_SLOTS]);
     int64_t age_us = MIN(now_us(t) - stamped_us, CONFIRMATION_LEASE_US);
     if (age_us < CONFIRMATION_LEASE_US || t->options.is_current(t->options.data)) {
-        char age_ms[24];
-        (void)snprintf(age_ms, sizeof(age_ms), "%" PRId64, age_us / 1000);
-        upstream_hop_add_header(hop, CONFIRMATION_STAMP_HEADER, age_ms);
+        add_age(hop, CONFIRMATION_STAMP_HEADER, age_us);
+    }
+    if (now_us(t) - t->changed_us < CONFIRMATION_LEASE_US) {
+        add_age(hop, UPSTREAM_CHANGE_HEADER, now_us(t) - t->changed_us);
     }
 }
 
@@ -181,6 +194,7 @@ int upstream_new_to_homes(const struct to_homes_options *options, struct upstrea
     }
     *t = (struct to_homes){.options = *options,
                            .listener = {.data = u, .changed = upstream_reroute},
+                           .changed_us = CONFIRMATION_NEVER,
                            .all_stamped_us = CONFIRMATION_NEVER};
     for (unsigned i = 0; i < STAMP_SLOTS; i++) {
         t->stamped_us[i] = CONFIRMATION_NEVER;

@@ -5,6 +5,7 @@
 
 #include "nodes/upstream/upstream.h"
 
+#define UPSTREAM_CHANGE_HEADER      "X-Weir-Changed"
 #define UPSTREAM_NODE_TOKEN_SIZE    68
 #define UPSTREAM_PARTITION_KEY_SIZE 12
 
@@ -32,6 +33,9 @@ void upstream_partition_key(uint32_t partition, char ret_key[UPSTREAM_PARTITION_
 void upstream_purge(struct upstream *u, const char *channel);
 /* The following requests get no answer from a home that is behind this node's present views. */
 void upstream_stamp_all(struct upstream *u);
+/* This node has answered a change. The following requests carry its age in UPSTREAM_CHANGE_HEADER.
+ * Only those that are not about video wait for it. */
+void upstream_stamp_change(struct upstream *u);
 
 /* True for the token with which nodes forward requests. It is derived from the cluster secret, and
  * has only the rights of a relay. `token` may be NULL. */

@@ -28,6 +28,13 @@ bool home_is_running(const struct node *node, uint32_t partition)
     return homes_serves(node->homes, partition);
 }
 
+void home_note_change(const struct node *node, enum view_topic topic)
+{
+    if (node->to_homes != NULL && !views_topic_is_divided(topic)) {
+        upstream_stamp_change(node->to_homes);
+    }
+}
+
 bool home_is_forwarded(const struct node *node, const struct http_exchange *ex)
 {
     return node_is_from_relay(node, ex) &&

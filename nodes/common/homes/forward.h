@@ -21,6 +21,9 @@ void home_forward_to_other(const struct node *node, struct http_exchange *ex, ui
 /* This node serves the partition, or one that reports to the controller does. */
 bool home_is_running(const struct node *node, uint32_t partition);
 
+/* This node has written a record to `topic`. The requests that it forwards from now on see it. */
+void home_note_change(const struct node *node, enum view_topic topic);
+
 /* True for a request that another node has forwarded, or has made through its `to_homes`. */
 bool home_is_forwarded(const struct node *node, const struct http_exchange *ex);
 /* The filter of `node->internal`. Only other nodes get its routes for viewers. */

@@ -206,10 +206,14 @@ static void on_node_held(void *data, struct http_exchange *ex, bool is_confirmed
     }
 }
 
-/* Its stamp says how current the node needs this home to be. */
+/* Its stamps say how current the node needs this home to be. */
 static bool admit_node(struct node_relays *r, struct http_exchange *ex)
 {
     int64_t need_us = confirmation_stamp(&r->confirmation, ex);
+    if (strncmp(http_path(ex), "/hls/", strlen("/hls/")) != 0) {
+        const char *changed = http_header(ex, UPSTREAM_CHANGE_HEADER);
+        need_us = MAX(need_us, confirmation_time_of(&r->confirmation, changed));
+    }
     if (need_us != CONFIRMATION_NEVER && !relays_node_is_fresh(r)) {
         rounds_request(r);
     }
