@@ -80,3 +80,12 @@ int recordings_stored(struct views *views, const char *channel, struct lifecycle
     }
     return 0;
 }
+
+int recordings_stored_in(struct views *views, struct lifecycle_place *place, unsigned max,
+                         recording_stored_cb cb, void *data)
+{
+    struct stored_page p = {.place = place, .left = max, .cb = cb, .data = data};
+    struct view_key prefix;
+    view_key_init(&prefix, 'd');
+    return walk_partition(views, &prefix, &p);
+}

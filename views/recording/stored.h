@@ -11,5 +11,8 @@
 typedef int (*recording_stored_cb)(void *data, const struct recording *r);
 int recordings_stored(struct views *views, const char *channel, struct lifecycle_place *place,
                       unsigned max, recording_stored_cb cb, void *data);
+/* The same for all channels, but it ends with the place's partition. */
+int recordings_stored_in(struct views *views, struct lifecycle_place *place, unsigned max,
+                         recording_stored_cb cb, void *data);
 
 #endif

@@ -257,7 +257,7 @@ static int fold_records(struct fold *f)
     const struct weir_consumer_events events = {
         .data = f, .records = on_records, .failed = on_failed};
     if (c->n_targets > 0 && c->targets[0].offset < c->from) {
-        const struct config_address *at = &f->r->cluster.http[c->targets[0].node];
+        const struct config_address *at = &f->r->nodes[c->targets[0].node].http;
         return error_set(&f->error, WEIR_ERANGE, "node %s is behind the older snapshot",
                          ADDRESS_TEXT(at->host, at->port));
     }

@@ -71,7 +71,7 @@ static const char *target_name(const struct replay *r, const struct replay_targe
     if (t->node == REPLAY_SNAPSHOT) {
         return "snapshot";
     }
-    return address_write(text, r->cluster.http[t->node].host, r->cluster.http[t->node].port);
+    return address_write(text, r->nodes[t->node].http.host, r->nodes[t->node].http.port);
 }
 
 static void print_check(const struct replay *r, const struct replay_check *c)
@@ -109,8 +109,31 @@ static enum cli_exit print_json(const struct replay *r)
         json_array_append_new(list, check_json(r, &r->checks[i]));
     }
     return cli_print_json(json_pack("{s:I, s:i, s:i, s:o}", "records", (json_int_t)r->records,
-                                    "nodes", __builtin_popcount(r->nodes), "different",
+                                    "nodes", (int)replay_count_nodes(r), "different",
                                     (int)count_different(r), "partitions", list));
+}
+
+static bool has_node(const struct replay_check *c)
+{
+    for (unsigned i = 0; i < c->n_targets; i++) {
+        if (c->targets[i].node != REPLAY_SNAPSHOT) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* With --http, only those nodes were meant. */
+static enum cli_exit require_homes(const struct replay *r)
+{
+    for (size_t i = 0; r->is_divided && r->cluster.http_text == NULL && i < r->n_checks; i++) {
+        const struct replay_check *c = &r->checks[i];
+        if (!has_node(c)) {
+            return cli_fail(CLI_UNAVAILABLE, "%s-%u: none of its homes has answered",
+                            view_topic_names[c->topic], c->partition);
+        }
+    }
+    return CLI_OK;
 }
 
 static enum cli_exit print_result(const struct replay *r)
@@ -124,11 +147,11 @@ static enum cli_exit print_result(const struct replay *r)
         for (size_t i = 0; i < r->n_checks; i++) {
             print_check(r, &r->checks[i]);
         }
-        printf("%llu records folded, %zu partitions of %d nodes compared, %u different\n",
-               (unsigned long long)r->records, r->n_checks, __builtin_popcount(r->nodes),
+        printf("%llu records folded, %zu partitions of %u nodes compared, %u different\n",
+               (unsigned long long)r->records, r->n_checks, replay_count_nodes(r),
                count_different(r));
     }
-    return count_different(r) == 0 ? CLI_OK : CLI_DIFFERENT;
+    return count_different(r) == 0 ? require_homes(r) : CLI_DIFFERENT;
 }
 
 static int remove_one(const char *path, const struct stat *st, int type, struct FTW *ftw)
@@ -176,7 +199,7 @@ static int cli_replay(int argc, char **argv)
     if (rv == CLI_OK) {
         rv = verify(r);
     }
-    free(r->checks);
+    replay_close_checks(r);
     free(r);
     return (int)rv;
 }

@@ -5,7 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "nodes/api/request.h"
+#include "nodes/api/homes.h"
+#include "nodes/common/homes/call.h"
 #include "nodes/common/reading.h"
 #include "nodes/homes/homes.h"
 #include "views/recording/stored.h"
@@ -111,9 +112,51 @@ static void catch_up_then(struct api_request *req, api_step step)
     }
 }
 
+/* A page ends with its partition, because the next one has other homes. */
+static void list_partition(struct api_request *req)
+{
+    struct lifecycle_place place;
+    if (!place_parse(req, &place)) {
+        return;
+    }
+    json_t *rows = json_array();
+    int rc = recordings_stored_in(req->views, &place, RECORDINGS_PAGE, add_recording, rows);
+    if (rc == 0 && place.partition + 1 < views_partitions(req->views, VIEW_LIFECYCLE)) {
+        place = (struct lifecycle_place){.partition = place.partition + 1};
+        rc = 1;
+    }
+    reply_page(req, rc, rows, &place);
+}
+
+const struct api_home_step home_recordings = {
+    .name = "recordings", .run = list_partition, .freshness = FRESH_PARTITION};
+
+static void list_at_home(struct api_request *req)
+{
+    char name[NAME_LEN_MAX + 1];
+    struct lifecycle_place place;
+    if (!place_parse(req, &place)) {
+        return;
+    }
+    if (!homes_are_known(req->node->homes) ||
+        place.partition >= views_partitions(req->views, VIEW_LIFECYCLE)) {
+        (void)api_check(req, WEIR_EUNAVAILABLE, "recordings");
+        return;
+    }
+    home_name_in(req->node, "backup", place.partition, name);
+    if (!api_hand_to_home(req, &home_recordings, name)) {
+        API_STEPS(req, list_partition);
+        api_catch_up(req, VIEW_LIFECYCLE, name);
+    }
+}
+
 static void get_recordings(struct api_request *req)
 {
-    catch_up_then(req, list_recordings);
+    if (channel_of(req) == NULL && api_is_divided(req)) {
+        list_at_home(req);
+    } else {
+        catch_up_then(req, list_recordings);
+    }
 }
 
 /* --- Files --- */

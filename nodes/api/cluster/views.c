@@ -49,14 +49,16 @@ static void reply_offsets(struct api_request *req)
         for (uint32_t i = 0; i < n; i++) {
             int64_t offset = views_offset(req->views, (enum view_topic)t, i);
             json_array_append_new(
-                list, json_pack("{s:s, s:i, s:I, s:i}", "topic", view_topic_names[t], "partition",
-                                (int)i, "offset", (json_int_t)offset, "rules",
-                                (int)views_rules(req->views, (enum view_topic)t, i)));
+                list, json_pack("{s:s, s:i, s:I, s:i, s:b}", "topic", view_topic_names[t],
+                                "partition", (int)i, "offset", (json_int_t)offset, "rules",
+                                (int)views_rules(req->views, (enum view_topic)t, i), "serves",
+                                node_serves(req->node, (enum view_topic)t, i)));
         }
     }
     api_reply(req, 200,
-              json_pack("{s:s, s:b, s:o}", "node", req->node->self->name, "ready",
-                        views_ready(req->views), "views", list));
+              json_pack("{s:s, s:b, s:b, s:o}", "node", req->node->self->name, "ready",
+                        views_ready(req->views), "divided", homes_are_divided(req->node->homes),
+                        "views", list));
 }
 
 static void get_views(struct api_request *req)

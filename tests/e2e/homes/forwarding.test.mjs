@@ -4,8 +4,9 @@ import { after, before, test } from 'node:test';
 import { Cluster, sleep, until } from '../lib/cluster.mjs';
 import * as homes from '../lib/homes.mjs';
 import { instantUrl, watchInstant } from '../lib/instant.mjs';
-import { segments, statusOf, stream, studio } from '../lib/recording.mjs';
+import { filesIn, segments, statusOf, stream, studio } from '../lib/recording.mjs';
 import { Relay } from '../lib/relay.mjs';
+import { Backup } from '../lib/restore.mjs';
 
 let cluster, name, channel, encoder, broadcast, home, leaver, away;
 before(async () => {
@@ -123,4 +124,34 @@ test('viewers of a former, a new and no home go on during a move, and are counte
     return (await home.json(`/api/streams?channel=${name}`)).streams[0].viewers >= 3;
   };
   await until('their count', isCounted, 60_000, 500);
+});
+
+test('weir replay compares each partition with its homes', async () => {
+  const nameOf = ({ node }) => homes.allNodes(cluster).find((n) => n.http.endsWith(node)).name;
+  // A node learns of the end of a move a little later than the controller.
+  await until('a comparison with exactly the homes', async () => {
+    const all = await homes.homesSettled(cluster);
+    const out = await cluster.cli('replay', '--verify', '--topic', 'lifecycle', '--json');
+    assert.deepEqual(
+      JSON.parse(out).partitions.map((check) => check.nodes.map(nameOf).sort()),
+      all.partitions.map(({ serving }) => [...serving].sort()),
+    );
+    return true;
+  });
+});
+
+test('a backup finds the recordings of all homes, and their media', async () => {
+  for (const node of [home, leaver]) {
+    const found = [];
+    for (let query = ''; query !== '?after=null'; ) {
+      const ask = () => cluster.admin('GET', `/internal/recordings${query}`, undefined, node);
+      const page = await until('a page of recordings', ask);
+      found.push(...page.rows.map(({ id }) => id));
+      query = `?after=${page.next}`;
+    }
+    assert.deepEqual(found, [broadcast]);
+  }
+  const backup = await Backup.make(cluster, cluster.dir);
+  await backup.pass();
+  assert.ok(filesIn(backup.target).some((file) => file.includes(broadcast)));
 });
