@@ -214,12 +214,26 @@ static void add_tls(struct merge *m, const struct own *own)
     }
 }
 
+/* A node with an empty folder would take the default number of partitions. */
+static void add_missing_topic(struct merge *m, const struct own *own, const char *topic)
+{
+    char text[LINE_SIZE];
+    const struct config_topic *old = config_topic_named(m->was, topic);
+    (void)snprintf(text, sizeof(text), TOPIC " %s", topic);
+    if (m->partitions != 0 && (old == NULL || old->implicit) && !names_have(&own->options, text)) {
+        (void)snprintf(text, sizeof(text), "%s partitions=%u", topic, m->partitions);
+        add_option(m, TOPIC, text);
+    }
+}
+
 static void add_all(struct merge *m, const struct own *own)
 {
     if (!names_have(&own->options, "node.name")) {
         add_option(m, "node.name", own->node);
     }
     add_old_lines(m, own);
+    add_missing_topic(m, own, "chat");
+    add_missing_topic(m, own, "lifecycle");
     for (const struct named *n = NULL; (n = names_next(m->files, n)) != NULL;) {
         if (!names_have(&own->options, n->text) && !begins_with(n->text, "tls.")) {
             add_path(m, n->text, n->text, "");

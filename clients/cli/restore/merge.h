@@ -18,7 +18,7 @@ struct merge {
     const struct config *earlier; /* the one at --time, if erased data comes back; else NULL */
     const struct names *files;    /* options whose file the backup has */
     const char *folder;           /* the full path of MERGE_FOLDER */
-    uint32_t partitions;          /* for old lines of `chat` and `lifecycle`; 0: unchanged */
+    uint32_t partitions;          /* for the lines of `chat` and `lifecycle`; 0: unchanged */
 
     /* Results; the caller initialises the buffers */
     struct bytes text;     /* ends with a NUL */

@@ -254,12 +254,18 @@ static const char old[] = "node.name = n2\nnode.data = /var/lib/weir\ncluster.jo
 
 static struct config was, merged;
 static struct error why;
+static uint32_t partitions;
 
 static int merge(const char *own, const char *left_out)
 {
     struct names files = {0};
-    struct merge m = {
-        .name = "new.conf", .own = own, .old = old, .was = &was, .files = &files, .folder = "/new"};
+    struct merge m = {.name = "new.conf",
+                      .own = own,
+                      .old = old,
+                      .was = &was,
+                      .files = &files,
+                      .folder = "/new",
+                      .partitions = partitions};
     assert_int_equal(config_parse("old.conf", old, &was, &why), 0);
     assert_int_equal(names_put(&files, "payments.key", 0), 0);
     assert_int_equal(names_put(&files, "tls.key", 0), 0);
@@ -323,6 +329,18 @@ static void own_lines__win_and_the_key_of_personal_data_survives(void **state)
     assert_non_null(strstr(why.text, "accounts.key is not that of the backup"));
 }
 
+static void more_partitions__are_named_with_or_without_an_old_line(void **state)
+{
+    (void)state;
+    partitions = 16;
+    assert_int_equal(merge("", " listen.http"), 0);
+    partitions = 0;
+    assert_int_equal(config_topic_named(&merged, "chat")->partitions, 16);
+    assert_non_null(config_topic_named(&merged, "lifecycle"));
+    assert_int_equal(config_topic_named(&merged, "lifecycle")->partitions, 16);
+    assert_int_equal(config_topic_named(&merged, "notes")->partitions, 3);
+}
+
 #define WITH_VIEWS(name) cmocka_unit_test_setup_teardown(name, open_then, close_then)
 
 int main(void)
@@ -337,6 +355,7 @@ int main(void)
         cmocka_unit_test(time__is_refused_if_it_could_mean_another),
         cmocka_unit_test(absent_configuration__is_that_of_the_first_node),
         cmocka_unit_test(own_lines__win_and_the_key_of_personal_data_survives),
+        cmocka_unit_test(more_partitions__are_named_with_or_without_an_old_line),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
