@@ -4,6 +4,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
+import { isDeepStrictEqual } from 'node:util';
 import { Chat } from '../lib/chat.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
 import { kept, samples, stream, studio } from '../lib/recording.mjs';
@@ -89,9 +90,13 @@ before(async () => {
     await until('the raid', () => count(name, 'raided'));
     await until('the notice', () => count(name, 'notice'));
   }
-  shown = await everything();
   backup = await Backup.make(site, folder);
-  await backup.pass();
+  let earlier;
+  do {
+    earlier = await everything();
+    await backup.pass();
+    shown = await everything();
+  } while (!isDeepStrictEqual(earlier, shown));
   await site.stop();
 });
 
