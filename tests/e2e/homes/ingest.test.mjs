@@ -29,8 +29,8 @@ async function channelOfFronts(prefix) {
   }
 }
 
-function publish(node, channel) {
-  encoders.push(stream(node, channel.key, 300, { rate: 1, size: '64x36' }));
+function publish(node, channel, seconds) {
+  encoders.push(stream(node, channel.key, seconds, { rate: 1, size: '48x28' }));
   return encoders.at(-1);
 }
 
@@ -43,23 +43,27 @@ async function goesOn(channel) {
   await channel.live(before / 1000 + 2);
 }
 
-test('an encoder at a node that is no home learns that another one took over', async () => {
+test('an encoder at a node that is no home learns of a successor and of the end', async () => {
   const channel = await channelOfFronts('lake');
   const away = await homes.nonHomeOf(cluster, channel.name);
-  const first = publish(away, channel);
+  const first = publish(away, channel, 90);
   await channel.live(1);
-  const second = publish(cluster.fronts[0], channel);
+  const second = publish(away, channel, 90);
   await first.done;
   assert.match(logged('publish_cut_off', channel)[0], /Another encoder took over/);
   await goesOn(channel);
-  await second.stop();
+  await cluster.cli('broadcast', 'end', channel.name);
+  await second.done;
+  assert.match(logged('publish_cut_off', channel)[1], /ended on the server/);
+  await publish(away, channel, 2).done;
+  assert.match(logged('publish_refused', channel)[0], /An operator has ended/);
 });
 
 test('encoders stay connected while one home dies and another is drained', async () => {
   const [drained, killed] = cluster.fronts;
   const channels = [await channelOfFronts('river'), await channelOfFronts('brook')];
   const away = await homes.nonHomeOf(cluster, channels[0].name);
-  const running = [publish(away, channels[0]), publish(drained, channels[1])];
+  const running = [publish(away, channels[0], 240), publish(drained, channels[1], 240)];
   await Promise.all(channels.map(goesOn));
   await homes.kill(cluster, killed);
   await Promise.all(channels.map(goesOn));

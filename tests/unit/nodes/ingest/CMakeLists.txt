@@ -27,3 +27,11 @@ weir_test(ingest_session SOURCES test_session.c LIBS virtual_env ${session_wraps
   DEPS nodes/ingest nodes/common views store media net clients/log log proto config base PKGS libprotobuf-c)
 weir_test(ingest_standby SOURCES test_standby.c LIBS -Wl,--wrap=http_call
   DEPS nodes/ingest nodes/common views store media net clients/log log config base)
+set(tracker_wraps)
+foreach(f homes_are_known homes_are_divided node_serves_channel views_caught_up views_partition
+        views_offset lifecycle_live home_call home_call_cancel)
+  list(APPEND tracker_wraps -Wl,--wrap=${f})
+endforeach()
+weir_test(ingest_tracker SOURCES test_tracker.c LIBS ${tracker_wraps}
+  DEPS nodes/ingest nodes/common nodes/homes views store media net clients/log log config base
+  PKGS jansson)

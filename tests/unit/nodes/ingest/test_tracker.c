@@ -1,0 +1,195 @@
+/* A tracker in a divided cluster, with a simulated view and simulated homes. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "nodes/homes/homes.h"
+#include "nodes/ingest/homes/tracker.h"
+
+#define AGE_MS 1000
+
+static struct world {
+    struct node node;
+    struct tracker tracker;
+    bool serves;
+    int64_t view_offset; /* 0: the partition is not held */
+    struct lifecycle_channel in_view;
+    http_call_cb answer; /* NULL: no question is open */
+    char path[256];
+} w;
+
+__typeof__(homes_are_known) __wrap_homes_are_known;
+bool __wrap_homes_are_known(const struct homes *h)
+{
+    (void)h;
+    return true;
+}
+
+__typeof__(homes_are_divided) __wrap_homes_are_divided;
+bool __wrap_homes_are_divided(const struct homes *h)
+{
+    (void)h;
+    return true;
+}
+
+__typeof__(node_serves_channel) __wrap_node_serves_channel;
+bool __wrap_node_serves_channel(const struct node *node, const char *channel)
+{
+    (void)node;
+    (void)channel;
+    return w.serves;
+}
+
+__typeof__(views_caught_up) __wrap_views_caught_up;
+bool __wrap_views_caught_up(const struct views *views, enum view_topic topic, const char *key)
+{
+    (void)views;
+    (void)topic;
+    (void)key;
+    return w.view_offset > 0;
+}
+
+__typeof__(views_partition) __wrap_views_partition;
+uint32_t __wrap_views_partition(const struct views *views, enum view_topic topic, const char *key)
+{
+    (void)views;
+    (void)topic;
+    (void)key;
+    return 0;
+}
+
+__typeof__(views_offset) __wrap_views_offset;
+int64_t __wrap_views_offset(const struct views *views, enum view_topic topic, uint32_t partition)
+{
+    (void)views;
+    (void)topic;
+    (void)partition;
+    return w.view_offset;
+}
+
+__typeof__(lifecycle_live) __wrap_lifecycle_live;
+const struct lifecycle_channel *__wrap_lifecycle_live(struct views *views, const char *channel)
+{
+    (void)views;
+    (void)channel;
+    return &w.in_view;
+}
+
+__typeof__(home_call) __wrap_home_call;
+int __wrap_home_call(const struct node *node, const struct home_request *request, http_call_cb cb,
+                     void *data, struct home_call **ret_call)
+{
+    (void)node;
+    (void)snprintf(w.path, sizeof(w.path), "%s", request->path);
+    w.answer = cb;
+    *ret_call = data;
+    return 0;
+}
+
+__typeof__(home_call_cancel) __wrap_home_call_cancel;
+void __wrap_home_call_cancel(struct home_call *call)
+{
+    (void)call;
+}
+
+static void on_answered(void *data)
+{
+    (void)data;
+}
+
+static void home_answers(int64_t offset, int64_t session_epoch)
+{
+    const struct lifecycle_channel live = {.session_epoch = session_epoch};
+    json_t *o = channel_copy_json(&(struct channel_copy){.offset = offset, .live = &live});
+    char *text = json_dumps(o, JSON_COMPACT);
+    struct http_body *body = http_body_new((uint8_t *)text, strlen(text));
+    http_call_cb answer = w.answer;
+    w.answer = NULL;
+    assert_non_null(answer);
+    answer(&w.tracker, 200, body);
+    http_body_unref(body);
+    json_decref(o);
+}
+
+static int setup(void **state)
+{
+    (void)state;
+    memset(&w, 0, sizeof(w));
+    w.tracker = (struct tracker){.node = &w.node, .channel = "alice", .answered = on_answered};
+    return 0;
+}
+
+static int teardown(void **state)
+{
+    (void)state;
+    tracker_close(&w.tracker);
+    return 0;
+}
+
+static void tracker__waits_for_a_state_with_the_required_record(void **state)
+{
+    (void)state;
+    tracker_tick(&w.tracker, AGE_MS);
+    assert_false(tracker_is_current(&w.tracker));
+    home_answers(10, 7);
+    assert_true(tracker_is_current(&w.tracker));
+    assert_non_null(strstr(w.path, "from=10&wait_ms=1000&epoch=8"));
+    tracker_require(&w.tracker, 12);
+    home_answers(12, 7);
+    assert_false(tracker_is_current(&w.tracker));
+    assert_non_null(strstr(w.path, "from=13&"));
+    assert_null(strstr(w.path, "epoch"));
+    home_answers(13, 12);
+    assert_true(tracker_is_current(&w.tracker));
+    assert_int_equal(tracker_live(&w.tracker)->session_epoch, 12);
+}
+
+static void former_home__does_not_go_back_to_an_older_copy(void **state)
+{
+    (void)state;
+    w.serves = true;
+    w.view_offset = 20;
+    tracker_tick(&w.tracker, AGE_MS);
+    assert_null(w.answer);
+    w.serves = false;
+    tracker_tick(&w.tracker, AGE_MS);
+    w.view_offset = 30;
+    home_answers(25, 7);
+    assert_ptr_equal(tracker_live(&w.tracker), &w.in_view);
+    w.view_offset = 0;
+    assert_false(tracker_is_current(&w.tracker));
+    home_answers(30, 7);
+    assert_true(tracker_is_current(&w.tracker));
+}
+
+static void new_home__asks_until_its_view_is_as_new_as_the_copy(void **state)
+{
+    (void)state;
+    tracker_tick(&w.tracker, AGE_MS);
+    w.serves = true;
+    w.view_offset = 20;
+    home_answers(25, 7);
+    assert_int_equal(tracker_live(&w.tracker)->session_epoch, 7);
+    w.view_offset = 30;
+    home_answers(30, 7);
+    assert_ptr_equal(tracker_live(&w.tracker), &w.in_view);
+    assert_null(w.answer);
+}
+
+#define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(tracker__waits_for_a_state_with_the_required_record),
+        TEST(former_home__does_not_go_back_to_an_older_copy),
+        TEST(new_home__asks_until_its_view_is_as_new_as_the_copy),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
