@@ -4,6 +4,7 @@ import { execFileSync } from 'node:child_process';
 import { after, before, test } from 'node:test';
 import { Chat } from '../lib/chat.mjs';
 import { Cluster, freePorts, until } from '../lib/cluster.mjs';
+import { allLogs } from '../lib/homes.mjs';
 import { Mailbox, Person, signUpReady } from '../lib/people.mjs';
 import { publish } from '../lib/stream.mjs';
 import { totp, TOTP_STEP_MS } from '../lib/totp.mjs';
@@ -122,7 +123,7 @@ test('sign-up works while the mail server is down; the mail is sent once, later'
   await mails.close();
   const carol = await signUp('carol', { email: 'carol@example.org' });
   assert.equal((await carol.must('GET', '/api/me')).verified, false);
-  await until('a failed attempt', () => cluster.nodes.some((n) => n.logTail(200).includes('mail_waits')));
+  await until('a failed attempt', () => allLogs(cluster).includes('mail_waits'));
   mails = await Mailbox.open(mailPort);
   await carol.must('POST', '/api/verify', { code: await mails.code('carol@example.org', 'verify') });
   assert.equal(mails.mails.filter((m) => m.to.includes('carol@example.org')).length, 1);

@@ -233,7 +233,7 @@ test('followers get one notification for each broadcast, on every device and by 
   publish(`${way.rtmp}/${streamer.key}`);
   const first = await until('the first push', () => fan.browsers[0].messages[0]);
   assert.deepEqual(first, { channel: 'streamer', display_name: 'Streamer', title, started_ms: first.started_ms, url: '/streamer' });
-  const { news: [news] } = await fan.must('GET', '/api/me/news');
+  const news = await until('the news', async () => (await fan.must('GET', '/api/me/news')).news[0]);
   assert.deepEqual(news, { channel: 'streamer', display_name: 'Streamer', title, category: '', broadcast: news.broadcast, started_ms: first.started_ms });
   const { text } = await until('the mail', () => fan.mails()[0]);
   assert.match(text, /^Subject: Streamer is live\r$/m);
