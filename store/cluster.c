@@ -155,7 +155,7 @@ struct replicate {
     store_replicate_cb cb;
     void *data;
     char object[STORE_OBJECT_NAME_MAX + 1];
-    char channel[CONFIG_NAME_MAX]; /* "": the cluster is not divided */
+    char channel[CONFIG_NAME_MAX]; /* may be "" */
 };
 
 static void replicate_free(struct replicate *r)
@@ -391,8 +391,9 @@ int store_replicate_of(struct store_cluster *c, const char *channel, const char 
     memcpy(r->object, object, strlen(object) + 1);
     list_push_back(&c->replicates, &r->link);
     c->n_replicates++;
+    /* The receiver may already know of a division. */
+    (void)snprintf(r->channel, sizeof(r->channel), "%s", channel != NULL ? channel : "");
     if (channel != NULL && store_is_divided(c)) {
-        (void)snprintf(r->channel, sizeof(r->channel), "%s", channel);
         r->n_wanted = store_homes_for_put(c, channel, object, &r->candidates);
     } else {
         replicate_candidates(r);

@@ -1,11 +1,11 @@
 // Recordings move to S3, play from there and are erased there, while the server fails and nodes die.
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
 import { connect } from 'node:http2';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { startBucket } from '../lib/bucket.mjs';
 import { Cluster, sleep, until } from '../lib/cluster.mjs';
+import { allLogs, allNodes } from '../lib/homes.mjs';
 import { probe } from '../lib/media.mjs';
 import { erased, filesIn, FPS, kept, samples, SMALL, statusOf, stored, studio } from '../lib/recording.mjs';
 
@@ -21,13 +21,13 @@ after(async () => {
   await cluster.stop();
 });
 
-const logs = () => cluster.nodes.map((n) => readFileSync(n.log, 'utf8')).join('');
-const onNodes = () => cluster.nodes.flatMap((n) => filesIn(join(n.dir, 'data/store')));
+const logs = () => allLogs(cluster);
+const onNodes = () => allNodes(cluster).flatMap((n) => filesIn(join(n.dir, 'data/store')));
 const healthy = () => { bucket.fault = () => undefined; };
 
 async function restartAll() {
-  await Promise.all(cluster.nodes.map((n) => n.kill()));
-  cluster.nodes.forEach((n) => n.start());
+  await Promise.all(allNodes(cluster).map((n) => n.kill()));
+  allNodes(cluster).forEach((n) => n.start());
   for (const n of cluster.nodes) await until('the recording', () => n.get(one.playlist));
 }
 

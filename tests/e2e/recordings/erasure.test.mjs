@@ -80,7 +80,8 @@ test('a live cut takes the growing segment and files of a dead worker, and the b
   const all = await samples(n2, one);
   const thumbnail = await sampleOf(n3, '/hls/yuki/thumb.jpg');
   const { pid, epoch } = workerOf(cluster, 'yuki');
-  const upload = (name, body) => n3.fetch(`/internal/store/${one.broadcast}/${name}`, { method: 'PUT', headers: { 'X-Weir-Secret': cluster.secret }, body });
+  const home = cluster.away ? cluster.fronts[2] : n3;
+  const upload = (name, body) => home.fetch(`/internal/store/${one.broadcast}/${name}`, { method: 'PUT', headers: { 'X-Weir-Secret': cluster.secret }, body });
   const ninth = await bytesOf(n1, all[9].path);
   assert.equal((await upload(`source-${epoch - 1}-9.m4s`, ninth)).status, 204); // as from a worker that could not commit it
   const { duration_ms: length } = await yuki.timeline(one.broadcast);

@@ -13,19 +13,20 @@ const files = (node, id) => (existsSync(folder(node, id)) ? readdirSync(folder(n
 test('a deleted recording leaves no playlist and no file', async () => {
   const cluster = await Cluster.start('log.free_mib_min = 1\nmedia.replicas = 3');
   try {
-    const [n1, n2, n3] = cluster.nodes;
+    const homes = cluster.away ? cluster.fronts : cluster.nodes;
+    const [n1, n2, n3] = homes;
     const { key } = await cluster.channel('alice');
-    await publish(`${n1.rtmp}/${key}`, 5).done;
+    await publish(`${cluster.nodes[0].rtmp}/${key}`, 5).done;
     const past = async (node) => (await node.json('/api/channels/alice/broadcasts')).broadcasts;
     const [{ broadcast, playlist }] = await until('a recording', async () => {
-      const list = await past(n2);
+      const list = await past(cluster.nodes[1]);
       return list.length === 1 && !list[0].live && list;
     });
-    for (const n of cluster.nodes) await until(`its files on ${n.name}`, () => files(n, broadcast) > 0);
+    for (const n of homes) await until(`its files on ${n.name}`, () => files(n, broadcast) > 0);
     await n3.kill();
     assert.match(await cluster.cli('broadcast', 'delete', 'alice', broadcast), /deleted/);
-    for (const n of [n1, n2]) {
-      await until(`no files on ${n.name}`, () => !existsSync(folder(n, broadcast)));
+    for (const n of [n1, n2]) await until(`no files on ${n.name}`, () => !existsSync(folder(n, broadcast)));
+    for (const n of cluster.nodes.slice(0, 2)) {
       assert.equal((await fetch(n.http + playlist)).status, 404);
       assert.deepEqual(await past(n), []);
     }

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { inspect, launch, openAs } from '../lib/browser.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
+import * as homes from '../lib/homes.mjs';
 import { Member, OPEN_SITE, PASSWORD } from '../lib/members.mjs';
 import { erased, kept, samples, SMALL, statusOf, studio } from '../lib/recording.mjs';
 
@@ -47,12 +48,13 @@ const listed = async (name = 'mara') =>
 const inTrash = async () => JSON.parse(await cluster.cli('trash', 'list', '--json'));
 
 async function restartAll(config) {
+  if (cluster.away) return homes.restartAll(cluster, { config });
   await Promise.all(cluster.nodes.map((node) => node.kill('SIGTERM')));
   for (const node of cluster.nodes) {
     cluster.rewrite(node, config);
     node.start();
   }
-  await cluster.settled();
+  return cluster.settled();
 }
 
 test('the page moves a recording to the trash, and brings it back with its export', async (t) => {
