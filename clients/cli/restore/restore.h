@@ -105,7 +105,7 @@ int partitions_check_config(const struct restore *r, const char *path, struct er
 bool partitions_splits(const struct restore *r, enum view_topic topic);
 /* Fills r->split from r->views, and writes the topic's new logs. */
 int partitions_split(struct restore *r, enum view_topic topic, struct error *err);
-/* Writes the new snapshots that belong into this partition of `weir.snapshots`, and chooses them. */
+/* Writes the new snapshots for this partition of `weir.snapshots`, and chooses them. */
 int partitions_write_snapshots(struct restore *r, const struct backup_partition *chunks,
                                struct log_writer *writer, struct error *err);
 

@@ -143,7 +143,7 @@ test('weir replay compares each partition with its homes', async () => {
 test('a backup finds the recordings of all homes, and their media', async () => {
   for (const node of [home, leaver]) {
     const found = [];
-    for (let query = ''; query !== '?after=null'; ) {
+    for (let query = ''; query !== '?after=null';) {
       const ask = () => cluster.admin('GET', `/internal/recordings${query}`, undefined, node);
       const page = await until('a page of recordings', ask);
       found.push(...page.rows.map(({ id }) => id));
