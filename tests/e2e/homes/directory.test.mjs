@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { Cluster, until } from '../lib/cluster.mjs';
 import * as homes from '../lib/homes.mjs';
-import { stream } from '../lib/recording.mjs';
+import { makeClip, send } from '../lib/inputs.mjs';
 import { account } from '../lib/room.mjs';
 
 let cluster, away, victim, headers;
@@ -28,6 +28,7 @@ before(async () => {
   const { serving } = (await homes.homes(cluster)).directory;
   away = homes.allNodes(cluster).find(({ name }) => !serving.includes(name));
   victim = homes.allNodes(cluster).reverse().find(({ name }) => serving.includes(name));
+  const clip = await makeClip(`${cluster.dir}/clip.mp4`);
   const { token } = await account(cluster, 'fan');
   headers = { Authorization: `Bearer ${token}` };
   for (const { name, home } of await chooseChannels()) {
@@ -35,11 +36,11 @@ before(async () => {
     await cluster.admin('POST', `/api/admin/channels/${name}`, { category: 'Boats' });
     const follow = () => home.fetch(`/api/channels/${name}/follow`, { method: 'PUT', headers });
     await until('the follow', async () => (await follow()).ok);
-    live.push({ name, encoder: stream(home, channel.key, 240, { rate: 1, burst: 4, size: '96x54' }) });
+    live.push({ name, encoder: send(clip, `${home.rtmp}/${channel.key}`) });
   }
 });
 after(async () => {
-  for (const { encoder } of live) encoder.kill();
+  for (const { encoder } of live) encoder.kill('SIGKILL');
   await cluster?.stop();
 });
 
@@ -74,7 +75,7 @@ test('the lists of nodes include front nodes', async () => {
 test('an ended broadcast leaves the lists, and is found', async () => {
   const { name, encoder } = live.pop();
   await cluster.admin('POST', `/api/admin/channels/${name}/end`, {});
-  encoder.kill();
+  encoder.kill('SIGKILL');
   await showsEverywhere(away, liveNames());
   const found = async () => (await away.json('/api/search?q=rafting')).broadcasts[0];
   assert.equal((await until('the past broadcast', found)).channel, name);
