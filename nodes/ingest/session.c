@@ -382,6 +382,9 @@ static void on_folded(struct view_submit *submit, int status, enum verdict verdi
     } else if (s->state == SESSION_CLAIMING) {
         on_claimed(s, status, verdict);
     } else if (s->state == SESSION_ENDING && status == 0) {
+        /* Away from the homes, the verdict may come before the state that shows the end. */
+        outputs_free(s->outputs, verdict == VERDICT_OK || verdict == VERDICT_NOT_FOUND);
+        s->outputs = NULL;
         session_end(s);
     }
 }

@@ -285,7 +285,8 @@ export class Cluster {
 
   /** Writes its configuration again, with the present nodes. */
   rewrite(node, extra = '') {
-    writeFileSync(node.config, this.configOf(node, extra));
+    if (node.configure) node.configure(extra); // a front node
+    else writeFileSync(node.config, this.configOf(node, extra));
   }
 
   async ready() {

@@ -27,7 +27,8 @@ export async function newFront(cluster, extra = '', name = `f${cluster.fronts.le
   front.id = FIRST_ID + cluster.fronts.length;
   cluster.fronts.push(front);
   mkdirSync(front.dir, { recursive: true });
-  configureFront(cluster, front, extra);
+  front.configure = (lines) => configureFront(cluster, front, lines);
+  front.configure(extra);
   if (cluster.tls) await cluster.certificates(front);
   return front;
 }
