@@ -54,7 +54,7 @@ static void on_answer(void *data, int status, struct http_body *body)
     struct node_directory *d = f->directory;
     int rc = status < 0 ? status : WEIR_EPROTO;
     f->call = NULL;
-    if (status == 200) {
+    if (status == 200 && body != NULL) {
         rc = directory_part_update(&d->copy, &f->part, body->data, body->len);
     }
     f->has_failed = rc < 0;
