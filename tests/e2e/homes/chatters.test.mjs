@@ -82,13 +82,19 @@ test('chatters go on while one home is drained and another is killed', async (t)
   for (const reader of [owner, ...writers]) {
     await reader.sees('message', acked.at(-1));
     const got = reader.received.filter((m) => m.type === 'message');
-    assert.deepEqual(got.map(({ text, offset }) => ({ text, offset })), acked);
+    assert.deepEqual(
+      got.map(({ text, offset }) => ({ text, offset })),
+      acked,
+    );
   }
   const seen = owner.received.length;
   await owner.must('set', { setting: 'hold_links', value: 1 });
   for (const writer of writers) {
     await writer.sees('setting');
-    await until('a held message', async () => (await writer.ask('send', { text: 'example.org' })).code === 'held');
+    await until(
+      'a held message',
+      async () => (await writer.ask('send', { text: 'example.org' })).code === 'held',
+    );
   }
   await owner.wait((m, i) => i >= seen && m.type === 'moderation');
   for (const { offset } of (await owner.must('held')).items) {

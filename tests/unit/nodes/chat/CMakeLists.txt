@@ -1,11 +1,11 @@
 weir_test(chat_ring SOURCES test_ring.c DEPS nodes/chat config net base)
 foreach(name chat chat_rules)
   weir_test(${name} SOURCES test_${name}.c gateway.c records.c
-    DEPS nodes/chat nodes/common nodes/upstream views net store media clients/log proto log config base
+    DEPS nodes/chat nodes/common nodes/homes nodes/upstream views net store media clients/log proto log config base
     PKGS libuv jansson libprotobuf-c
     LIBS -Wl,--wrap=views_submit,--wrap=views_catch_up,--wrap=map_find,--wrap=map_next)
 endforeach()
-set(chat_deps nodes/chat nodes/common nodes/upstream views net store clients/log proto log config base)
+set(chat_deps nodes/chat nodes/common nodes/homes nodes/upstream views net store clients/log proto log config base)
 weir_fuzz(irc SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/irc.c DEPS ${chat_deps})
 weir_fuzz(chat_link SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/chat_link.c DEPS nodes/chat proto base)
 set(wrapped views_submit views_catch_up map_find map_next upstream_choose upstream_failed
