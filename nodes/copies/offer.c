@@ -61,7 +61,9 @@ static void on_read(void *data, int status, struct http_body *body)
     const struct piece *p = piece_at(j);
     if (j->round->copies->stopping || (status != 0 && status != WEIR_EIO)) {
         piece_done(j, true);
-    } else if (!piece_good(p, body) || (j->scan.suspect && !p->has_crc)) {
+        return;
+    }
+    if (!piece_good(p, body) || (j->scan.suspect && !p->has_crc)) {
         piece_done(j, false); /* this node lacks it, too */
     } else if (put(j, body) != 0) {
         piece_done(j, true);
