@@ -41,6 +41,7 @@ test('a replaced stream key and an ended broadcast disconnect the encoder, which
   await until('live again', async () => (await cluster.nodes[0].json('/api/streams')).streams.some((s) => s.channel === 'bob' && s.ready));
   assert.match(await cluster.cli('broadcast', 'end', 'bob'), /ended/);
   await second.done;
+  if (cluster.divided) await until('the directory', async () => !(await live('bob')));
   assert.equal(await live('bob'), false);
   assert.match((await publish(`${cluster.nodes[2].rtmp}/${fresh}`, 5).done).output, /operator has ended/);
 });
