@@ -24,10 +24,18 @@ async function chooseChannels() {
 
 before(async () => {
   const options = { fronts: 2, direct: 'front nodes have no public name' };
-  cluster = await Cluster.start('media.rung_height = 0\nhomes.lost_ms = 10000', undefined, 3, options);
+  cluster = await Cluster.start(
+    'media.rung_height = 0\nhomes.lost_ms = 10000',
+    undefined,
+    3,
+    options,
+  );
   const { serving } = (await homes.homes(cluster)).directory;
   away = homes.allNodes(cluster).find(({ name }) => !serving.includes(name));
-  victim = homes.allNodes(cluster).reverse().find(({ name }) => serving.includes(name));
+  victim = homes
+    .allNodes(cluster)
+    .reverse()
+    .find(({ name }) => serving.includes(name));
   const clip = await makeClip(`${cluster.dir}/clip.mp4`);
   const { token } = await account(cluster, 'fan');
   headers = { Authorization: `Bearer ${token}` };
@@ -45,13 +53,20 @@ after(async () => {
 });
 
 function showsEverywhere(node, names) {
-  const assertNames = (rows, member) => assert.deepEqual(rows.map((row) => row[member]).sort(), [...names].sort());
+  const assertNames = (rows, member) =>
+    assert.deepEqual(rows.map((row) => row[member]).sort(), [...names].sort());
   return until(`the lists of ${node.name}`, async () => {
     assertNames((await node.json('/api/streams?category=boats')).streams, 'channel');
     const { categories } = await node.json('/api/categories');
-    assert.deepEqual(categories.map(({ name, channels }) => [name, channels]), [['Boats', names.length]]);
+    assert.deepEqual(
+      categories.map(({ name, channels }) => [name, channels]),
+      [['Boats', names.length]],
+    );
     const { channels } = await node.json('/api/search?q=rafting');
-    assertNames(channels.filter((channel) => channel.live), 'name');
+    assertNames(
+      channels.filter((channel) => channel.live),
+      'name',
+    );
     assertNames((await (await node.fetch('/api/me/news', { headers })).json()).news, 'channel');
     const page = await (await node.get('/')).text();
     return names.every((name) => page.includes(`<a href="/${name}">`));
@@ -65,11 +80,17 @@ test('a node lists the live channels of partitions that it does not serve', asyn
 });
 
 test('the lists of nodes include front nodes', async () => {
-  const all = homes.allNodes(cluster).map(({ name }) => name).sort();
+  const all = homes
+    .allNodes(cluster)
+    .map(({ name }) => name)
+    .sort();
   const { nodes } = await cluster.admin('GET', '/api/admin/nodes', undefined, cluster.fronts[0]);
   assert.deepEqual(nodes.map(({ name }) => name).sort(), all);
   assert.ok(nodes.every((node) => node.home_of > 0));
-  await until('all addresses', async () => (await away.json('/api/nodes')).nodes.length === all.length);
+  await until(
+    'all addresses',
+    async () => (await away.json('/api/nodes')).nodes.length === all.length,
+  );
 });
 
 test('an ended broadcast leaves the lists, and is found', async () => {
@@ -84,13 +105,24 @@ test('an ended broadcast leaves the lists, and is found', async () => {
 test('the lists survive a home of the directory, and its successor has them', async () => {
   await victim.kill();
   await showsEverywhere(away, liveNames());
-  const serving = await until('a new home of the directory', async () => {
-    const { serving } = (await homes.homes(cluster)).directory;
-    return serving.length === 3 && !serving.includes(victim.name) && serving;
-  }, 120_000, 500);
+  const serving = await until(
+    'a new home of the directory',
+    async () => {
+      const { serving } = (await homes.homes(cluster)).directory;
+      return serving.length === 3 && !serving.includes(victim.name) && serving;
+    },
+    120_000,
+    500,
+  );
   for (const node of homes.allNodes(cluster).filter(({ name }) => serving.includes(name))) {
-    await until(`the copy of ${node.name}`, async () => (await node.metric('weir_homes_directory_live')) === 1);
+    await until(
+      `the copy of ${node.name}`,
+      async () => (await node.metric('weir_homes_directory_live')) === 1,
+    );
     await showsEverywhere(node, liveNames());
-    await until('the past broadcast', async () => (await node.json('/api/search?q=rafting')).broadcasts[0]);
+    await until(
+      'the past broadcast',
+      async () => (await node.json('/api/search?q=rafting')).broadcasts[0],
+    );
   }
 });
