@@ -141,6 +141,9 @@ static int open_account(struct chat *chat, const char *name, struct source_wait 
 static int open_room(struct chat *chat, const char *name, struct source_wait *wait,
                      struct room_info *ret_info)
 {
+    if (!homes_are_divided(chat->node->homes)) {
+        return source_views.open(chat, name, wait, ret_info);
+    }
     int rc = open_account(chat, name, wait, ret_info);
     return rc == 0 ? source_of(chat, name)->open(chat, name, wait, ret_info) : rc;
 }
