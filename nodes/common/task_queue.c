@@ -48,9 +48,15 @@ static uint64_t since_ms(const struct task *t, uint64_t then_ns)
     return (now_ns(t) - then_ns) / 1000000;
 }
 
+/* While the homes are unknown, a task stays and waits for the views. */
+static bool may_serve(const struct node *node, const char *channel)
+{
+    return !homes_are_divided(node->homes) || node_serves_channel(node, channel);
+}
+
 static bool is_served(const struct task *t)
 {
-    return node_serves_channel(t->node, t->channel);
+    return may_serve(t->node, t->channel);
 }
 
 static uint64_t rank_of(const struct task *t)
@@ -491,7 +497,7 @@ static struct task *find(const struct task_queue *q, const char *channel, uint64
 
 static int offer(struct task_queue *q, const char *channel, uint64_t id, bool postpone)
 {
-    if (!node_serves_channel(q->node, channel)) {
+    if (!may_serve(q->node, channel)) {
         return 0;
     }
     uint32_t hash = map_hash(&id, sizeof(id));
