@@ -210,6 +210,11 @@ static int take_report(struct fronts *f, const Weir__HomesRequest *m, Weir__Home
         reply->report_ms = FRONTS_REPORT_MS;
         return 0;
     }
+    /* No division can come, so nothing about a member is a reason to refuse it. */
+    if (!fronts_are_divided(f) && fronts_obstacle(f) != NULL) {
+        reply->report_ms = FRONTS_RARE_MS;
+        return 0;
+    }
     complete(f, &next.front);
     int rc = check_against_members(f, node, err);
     rc = rc == 0 ? check_against_table(f, node, err) : rc;
