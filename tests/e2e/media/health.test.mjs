@@ -127,7 +127,8 @@ test('the administration page shows the state of each node, one that is down as 
     return all.every((p) => p.partitions.total > 0 && p.partitions.with_quorum === p.partitions.total) && all;
   });
   for (const { nodes } of pages) {
-    assert.deepEqual(nodes.map((n) => [n.name, n.up]), [['n1', true], ['n2', false], ['n3', true]]);
+    assert.deepEqual(nodes.slice(0, 3).map((n) => [n.name, n.up]), [['n1', true], ['n2', false], ['n3', true]]);
+    assert.deepEqual(nodes.slice(3).map((n) => [n.name, n.up]).sort(), cluster.fronts.map((f) => [f.name, true]));
     assert.match(nodes[1].problem, /does not run there/);
     for (const n of [nodes[0], nodes[2]]) {
       assert.equal(n.streams, 1);
@@ -164,7 +165,7 @@ test('a broadcast keeps its viewers over time, also for a node that was down', a
 });
 
 test('a node without the others names the cause', async () => {
-  const [alone, ...others] = cluster.nodes;
+  const [alone, ...others] = [...cluster.nodes, ...cluster.fronts];
   others.forEach((n) => n.process.kill('SIGSTOP'));
   const page = await until('the problem', async () => {
     const answer = await ask('/api/admin/nodes', alone);
@@ -172,6 +173,6 @@ test('a node without the others names the cause', async () => {
   });
   others.forEach((n) => n.process.kill('SIGCONT'));
   assert.match(page.nodes[0].problem, /^cut off: /);
-  assert.deepEqual(page.nodes.map((n) => n.up), [true, false, false]);
+  assert.deepEqual(page.nodes.map((n) => n.up), [true, ...others.map(() => false)]);
   assert.equal(page.partitions.with_quorum, 0);
 });
