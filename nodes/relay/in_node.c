@@ -106,6 +106,16 @@ static bool has_login(const struct http_exchange *ex)
     return forward_has_login(ex) || http_header(ex, "x-weir-secret") != NULL;
 }
 
+/* A reload that was forwarded before this node became a home can bring a later playlist. */
+static void on_answer(void *data, const struct outbound_request *request)
+{
+    struct in_node *in = data;
+    if (request->key != NULL && name_valid(request->key) &&
+        node_serves_channel(in->node, request->key) && strstr(request->target, ".m3u8") != NULL) {
+        in->forwarding.gained_us = confirmation_now_us(relays_confirmation(in->node->relays));
+    }
+}
+
 static void close_parts(struct in_node *in)
 {
     cache_free(in->cache);
@@ -136,6 +146,7 @@ static bool open_parts(struct in_node *in)
         return false;
     }
     forwarder_on_change(in->forwarder, on_changed, in);
+    outbounds_on_answer(in->outbounds, on_answer, in);
     return true;
 }
 

@@ -35,7 +35,8 @@ void home_refuse_misdirected(struct http_exchange *ex);
 struct node_forwarding {
     /* Answers `ex`, now or later, from the homes of its http_destination. */
     void (*pass)(struct node_forwarding *forwarding, struct http_exchange *ex);
-    int64_t gained_us; /* when this node last began to serve a partition */
+    /* When this node last began to serve a partition, or passed on a playlist of a served one. */
+    int64_t gained_us;
 };
 
 #endif

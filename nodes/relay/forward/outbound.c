@@ -43,6 +43,8 @@ struct outbounds {
     struct list delayed; /* until the next tick */
     struct env_timer timer;
     bool is_ticking;
+    outbound_answer_cb on_answer; /* NULL: none */
+    void *answer_data;
 };
 
 struct outbound {
@@ -236,6 +238,9 @@ static void on_head(void *data, const struct http_head *head)
     if (head->status < 500) {
         report_suspects(o);
     }
+    if (o->all->on_answer != NULL) {
+        o->all->on_answer(o->all->answer_data, &o->request);
+    }
     o->events->head(o->data, head);
 }
 
@@ -427,6 +432,12 @@ struct outbounds *outbounds_new(struct env *env, struct upstream *upstream)
     all->timer.data = all;
     list_init(&all->delayed);
     return all;
+}
+
+void outbounds_on_answer(struct outbounds *all, outbound_answer_cb cb, void *data)
+{
+    all->on_answer = cb;
+    all->answer_data = data;
 }
 
 void outbounds_free(struct outbounds *all)

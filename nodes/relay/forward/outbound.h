@@ -28,6 +28,10 @@ struct outbound_request {
     bool is_fetch;          /* for the cache */
     bool has_token;         /* of another relay: the hop's own headers are left out */
 };
+/* `cb` runs for each answer, before the request's own events. It must not cancel the request. */
+typedef void (*outbound_answer_cb)(void *data, const struct outbound_request *request);
+void outbounds_on_answer(struct outbounds *all, outbound_answer_cb cb, void *data);
+
 /* Callbacks never run from inside outbound_start. They may cancel the request. */
 struct outbound_events {
     /* Runs again when another hop answers after a failure: earlier bytes are void then. */
