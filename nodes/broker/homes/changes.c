@@ -6,6 +6,9 @@
 bool fronts_may_keep_media(const struct fronts *f, const struct home_front *front)
 {
     const struct front_seen *seen = fronts_seen(f, front);
+    if (seen != NULL && seen->is_drained) {
+        return seen->kept > 0;
+    }
     /* It has not seen the record that ended its last move. */
     for (uint32_t i = 0; seen != NULL && i < home_table_size(f->cluster->homes); i++) {
         if (f->cluster->homes->partitions[i].version > seen->version) {

@@ -16,6 +16,7 @@ struct front_seen {
     uint64_t received_ns;
     uint64_t version; /* of its table */
     uint32_t kept;
+    bool is_drained; /* it has known that it is home of nothing; later moves do not concern it */
 };
 
 /* A reported node whose record is missing or differs. */

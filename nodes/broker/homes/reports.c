@@ -194,6 +194,15 @@ static bool stays_outside(const struct fronts *f, const struct config_node *node
     return known == NULL && fronts_member(f, node->id) == NULL && needs_adding;
 }
 
+static bool is_drained(const struct fronts *f, const struct home_front *front, uint64_t version)
+{
+    const struct home_table *table = f->cluster->homes;
+    const struct front_seen *before = &f->seen[front->slot];
+    uint32_t id = front->front.node.id;
+    return front->state == FRONT_DRAINING && home_table_places_of(table, id) == 0 &&
+           (version == table->version || (before->id == id && before->is_drained));
+}
+
 static int take_report(struct fronts *f, const Weir__HomesRequest *m, Weir__HomesReply *reply,
                        struct error *err)
 {
@@ -225,7 +234,11 @@ static int take_report(struct fronts *f, const Weir__HomesRequest *m, Weir__Home
     bool is_member = fronts_member(f, node->id) != NULL;
     if (known != NULL) {
         uint64_t version = m->cluster_id == f->cluster->id ? m->version : 0;
-        f->seen[known->slot] = (struct front_seen){node->id, next.received_ns, version, m->kept};
+        f->seen[known->slot] = (struct front_seen){.id = node->id,
+                                                   .received_ns = next.received_ns,
+                                                   .version = version,
+                                                   .kept = m->kept,
+                                                   .is_drained = is_drained(f, known, version)};
         for (size_t i = 0; i < m->n_ready && version != 0; i++) {
             take_ready(f, node->id, m->ready[i]);
         }
