@@ -128,7 +128,8 @@ test('a raid and a shared ban reach a room of other homes', async (t) => {
   await target.sees('raided', { channel: kept.name });
 
   await target.must('set', { setting: 'share_bans', value: 1 });
-  await room.must('ban_list', { channel: lost.name, on: true });
+  // This node reads the setting from its own view.
+  await until('the setting', () => room.must('ban_list', { channel: lost.name, on: true }));
   const tip = {
     method: 'POST',
     headers: { authorization: `Bearer ${vera.token}` },
@@ -148,7 +149,10 @@ test('without the homes of a partition, the rest works, and nothing is lost', as
   assert.equal(await stripe.send(tipEvent, cluster.nodes[0]), 503);
   await vera.must('POST', '/api/login', { name: 'vera', password: PASSWORD });
   assert.equal((await vera.must('GET', '/api/me')).user, 'vera');
-  const { subscriptions, incomplete } = await vera.must('GET', '/api/me/subscriptions');
+  const { subscriptions, incomplete } = await until("the survivor's part", async () => {
+    const list = await vera.must('GET', '/api/me/subscriptions');
+    return list.subscriptions.length > 0 && list;
+  });
   assert.deepEqual([channelsOf(subscriptions), incomplete], [[kept.name], true]);
   const unreached = /no home of partition \d+ answers/;
   await assert.rejects(received(), unreached);

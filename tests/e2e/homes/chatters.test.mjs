@@ -97,7 +97,11 @@ test('chatters go on while one home is drained and another is killed', async (t)
     );
   }
   await owner.wait((m, i) => i >= seen && m.type === 'moderation');
-  for (const { offset } of (await owner.must('held')).items) {
+  const held = await until("all held messages at the owner's home", async () => {
+    const { items } = await owner.must('held');
+    return items.length >= writers.length && items;
+  });
+  for (const { offset } of held) {
     await owner.must('review', { target: offset, allow: false });
   }
   for (const writer of writers) await writer.sees('reviewed', { allow: false });

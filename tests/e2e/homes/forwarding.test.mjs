@@ -43,9 +43,8 @@ test('a home sees the rights and the host of a forwarded request, and no more', 
   assert.equal(await status({ 'X-Weir-Secret': cluster.secret }), 200);
   const page = await (await until('the page', () => away.get(`/${name}`))).text();
   assert.ok(page.includes(`"og:url" content="${away.http}/${name}"`));
-  const list = () => away.json(`/api/channels/${name}/broadcasts`);
-  const { broadcasts } = await until('the broadcasts', list);
-  assert.equal(broadcasts[0].broadcast, broadcast);
+  const newest = async () => (await away.json(`/api/channels/${name}/broadcasts`)).broadcasts[0];
+  assert.equal((await until('the broadcast', newest)).broadcast, broadcast);
   const isListed = async () => (await away.json(`/api/streams?channel=${name}`)).streams[0];
   await until('the live channel', isListed);
 });
@@ -53,7 +52,7 @@ test('a home sees the rights and the host of a forwarded request, and no more', 
 test('a cut at a home reaches the caches of other nodes and of their relays', async () => {
   const relay = await Relay.start(cluster, { cluster: [away.inner] });
   const master = `/hls/${name}/vod/${broadcast}.m3u8`;
-  const [first] = await until('the segments', () => segments(away, master));
+  const first = await until('a segment', async () => (await segments(away, master))[0]);
   const hits = () => away.metric('weir_relay_requests_total{result="hit"}');
   const isCached = async () => (await statusOf(away, first.path)) === 200 && (await hits()) > 0;
   await until('a cached segment', isCached);
@@ -92,9 +91,20 @@ function followPlaylist(node) {
   return player;
 }
 
+/** A node refuses the connection if its source takes long to open. */
+function connectViewer(node) {
+  let viewer;
+  return until(`a first picture from ${node.name}`, () => {
+    if (!viewer || viewer.socket.readyState === viewer.socket.CLOSED) {
+      viewer = watchInstant(instantUrl(node, name, 'source'));
+    }
+    return viewer.chunks.length > 0 && viewer;
+  });
+}
+
 test('viewers of a former, a new and no home go on during a move, and are counted', async () => {
   const others = homes.allNodes(cluster).filter((node) => node !== home);
-  const viewers = others.map((node) => watchInstant(instantUrl(node, name, 'source')));
+  const viewers = await Promise.all(others.map(connectViewer));
   const players = others.map(followPlaylist);
   const allGoOn = async () => {
     const lengths = viewers.map(({ chunks }) => chunks.length);

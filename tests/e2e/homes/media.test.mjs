@@ -24,7 +24,7 @@ before(async () => {
     direct: 'only the disks matter',
   });
   recording = await (await studio(cluster, 'alice')).record(6);
-  expected = await content(cluster.nodes[0]);
+  expected = await until('the recording', () => content(cluster.nodes[0]));
   assert.ok(expected.size >= 3);
 });
 after(() => cluster?.stop());

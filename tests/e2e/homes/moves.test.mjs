@@ -39,7 +39,8 @@ test('front nodes join by themselves, and each node folds only its partitions', 
   await foldsItsOwn(cluster.nodes[0]);
   await foldsItsOwn(cluster.fronts[0]);
   assert.equal((await homes.homesOf(cluster, 'Alice')).length, 3);
-  assert.match(await cluster.cli('cluster', 'status'), /^5 front nodes, 0 down; 8 partitions/m);
+  const status = await until('a healthy cluster', () => cluster.cli('cluster', 'status'));
+  assert.match(status, /^5 front nodes, 0 down; 8 partitions/m);
 });
 
 test('a node with the id of another one is refused', async () => {
@@ -52,12 +53,20 @@ test('a node with the id of another one is refused', async () => {
   await twin.kill();
 });
 
+/** The output or the refusal. A new controller, or one that misses the node, decides nothing. */
+function removal(node) {
+  return until(`a decision about ${node.name}`, async () => {
+    const text = await cluster.cli('cluster', 'remove', node.name).catch((e) => e.stderr);
+    return !/try again|does not answer|has no leader/.test(text) && text;
+  });
+}
+
 test('a drained front node is home of nothing, and can be removed', async () => {
   const [front] = cluster.fronts;
-  await assert.rejects(cluster.cli('cluster', 'remove', front.name), /not drained yet/);
+  assert.match(await removal(front), /not drained yet/);
   await homes.drain(cluster, front);
   assert.deepEqual(partitionsOf(await homes.homes(cluster), front), []);
-  await cluster.cli('cluster', 'remove', front.name);
+  assert.match(await removal(front), /^removed f1/);
   const reason = async () => (await front.fetch('/readyz')).text();
   await until('its removal', async () => /has removed this node/.test(await reason()));
   await front.kill('SIGTERM');
@@ -79,12 +88,13 @@ test('weir join --front sets up a node that becomes a home', async (t) => {
 test('a dead home is replaced, and a node knows its homes without a controller', async () => {
   const [node] = cluster.nodes;
   await homes.kill(cluster, cluster.fronts[1]);
-  await until('all partitions', async () => (await node.metric('weir_homes_served')) === 9);
+  const servesAll = async () => (await node.metric('weir_homes_served')) === 9;
+  await until('all partitions', servesAll, 120_000);
   await homes.homesSettled(cluster);
   await foldsItsOwn(node);
   for (const each of cluster.nodes) await each.kill('SIGTERM');
   node.start();
-  await until('the stored homes', async () => (await node.metric('weir_homes_served')) === 9);
+  await until('the stored homes', servesAll);
 });
 
 test('a recovered cluster keeps its homes', async () => {
@@ -92,7 +102,11 @@ test('a recovered cluster keeps its homes', async () => {
   await node.kill('SIGTERM');
   await cluster.run(node, 'cluster', 'recover', '--yes');
   node.start();
-  const all = await until('a controller', () => homes.homes(cluster));
+  // The stored table may lack the end of the last moves.
+  const all = await until('the end of its moves', async () => {
+    const now = await homes.homes(cluster);
+    return now.divided && !now.partitions.some((p) => p.joining.includes(node.name)) && now;
+  });
   assert.deepEqual(all.nodes.map(({ name }) => name).sort(), ['f2', 'n1', 'n2', 'n3']);
   assert.equal(partitionsOf(all, node).length, 8);
 });

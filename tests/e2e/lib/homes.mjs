@@ -43,7 +43,8 @@ export async function addFront(cluster, extra, name) {
 
 /** The answer of `weir cluster homes [CHANNEL] --json`. */
 export async function homes(cluster, ...channel) {
-  return JSON.parse(await cluster.cli('cluster', 'homes', ...channel, '--json'));
+  const ask = () => cluster.cli('cluster', 'homes', ...channel, '--json');
+  return JSON.parse(await until('a controller', ask));
 }
 
 /** Waits until each running node is known, no home moves, and all nodes know that. */

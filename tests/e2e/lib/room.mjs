@@ -13,7 +13,8 @@ export async function account(cluster, name) {
 
 /** Waits until every node knows a new channel. Before that, a node may refuse its room. */
 export async function knownEverywhere(cluster, name) {
-  for (const node of cluster.nodes) await until('the channel', () => node.get(`/api/channels/${name}`));
+  const fronts = cluster.fronts?.filter((front) => front.process && !front.ended) ?? [];
+  for (const node of [...cluster.nodes, ...fronts]) await until('the channel', () => node.get(`/api/channels/${name}`));
 }
 
 export async function openRoom(t, cluster, name) {
