@@ -14,8 +14,7 @@ struct owned_kind {
     json_t *(*export)(struct api_request *req);
     api_step erase, suspend;
     const char *exception; /* why it is not exported or not erased */
-    bool
-        is_in_channels; /* of a user: its export is an array with a part from each partition */
+    bool is_in_channels;   /* of a user: its export is an array with a part from each partition */
 };
 /* In the order of their erasure; each ends with an empty row. */
 extern const struct owned_kind owned_by_user[], owned_by_channel[];

@@ -1,6 +1,7 @@
 weir_test(data_dir SOURCES test_data_dir.c ${CMAKE_SOURCE_DIR}/nodes/data_dir.c DEPS config base PKGS libuv)
 weir_test(node_rules SOURCES test_node_rules.c ${CMAKE_SOURCE_DIR}/nodes/rules.c
-  DEPS nodes/common store media views proto net clients/log log config base PKGS libuv LIBS -Wl,--wrap=weir_produce)
+  DEPS nodes/common nodes/homes store media views proto net clients/log log config base
+  PKGS libuv LIBS -Wl,--wrap=weir_produce)
 target_include_directories(test_node_rules PRIVATE ${CMAKE_BINARY_DIR}/include/nodes_main)
 weir_test(routes SOURCES common/test_routes.c DEPS nodes/common store media views net clients/log log config base)
 weir_test(pass SOURCES common/test_pass.c DEPS nodes/common store media views net clients/log log config base)

@@ -1,7 +1,8 @@
 foreach(name copies copies_scrub)
   weir_test(${name} SOURCES test_${name}.c keeper.c ../../views/lifecycle/lifecycle_feed.c
     LIBS -Wl,--wrap=env_timer_start
-    DEPS nodes/copies nodes/common nodes/homes store media views net clients/log log proto config base
+    DEPS nodes/copies nodes/common nodes/homes store media views net
+      clients/log log proto config base
     PKGS libuv jansson)
 endforeach()
 weir_test(copies_nomem SOURCES test_copies_nomem.c keeper.c ../../views/lifecycle/lifecycle_feed.c
