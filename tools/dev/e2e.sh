@@ -14,6 +14,9 @@ LONG=(page/site restore/restore restore/drill cluster/recover recordings/trash m
     release/packages cluster/cluster chat/moderation page/page accounts/notifications log/shards
     log/stuck_disk log/compaction release/install recordings/bucket cluster/commands log/power)
 
+# These wait for moves of homes, and run only by name: ./dev test homes
+BY_NAME='^homes/(across|directory|forwarding|ingest|media|moves)\.'
+
 place=()
 lanes=${WEIR_E2E_LANES:-3}
 if [ "$(id -u)" -eq 0 ] && unshare -mn true 2>/dev/null; then
@@ -61,7 +64,8 @@ export -f run_file error_lines
 files=()
 for name in "$@"; do files+=(*/"$name".test.mjs); done
 if [ $# -eq 0 ]; then
-    mapfile -t files < <(printf '%s\n' "${LONG[@]/%/.test.mjs}" */*.test.mjs | awk '!seen[$0]++')
+    mapfile -t files < <(printf '%s\n' "${LONG[@]/%/.test.mjs}" */*.test.mjs |
+        grep -Ev "$BY_NAME" | awk '!seen[$0]++')
 fi
 printf '%s\0' "${files[@]}" |
     xargs -0 -P "$lanes" -I{} bash -c 'run_file "$@"' run_file \

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # ./dev test. Sourced by ./dev after common.sh and lint.sh.
 
-STEPS=(lint unit jepsen e2e fuzz quick build tsan)
+STEPS=(lint unit jepsen e2e fuzz quick build tsan homes)
 # clang-tidy is part of the step `lint`. Here it comes last, so that idle time can do its work.
 ALL_STEPS=(lint-fast unit jepsen e2e fuzz clang-tidy)
 
@@ -71,6 +71,12 @@ run_e2e() {
 }
 
 # --- Steps ---
+
+step_homes() {
+    local files=(tests/e2e/homes/*.test.mjs)
+    files=("${files[@]##*/}")
+    run_e2e "${files[@]%.test.mjs}"
+}
 
 step_unit() {
     run_unit_tests
