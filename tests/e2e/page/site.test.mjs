@@ -119,6 +119,25 @@ const watchShifts = () => {
   new PerformanceObserver((list) => list.getEntries().filter((e) => e.value > 0.0005).forEach((e) => { window.moved.push(...e.sources.map(name)); })).observe({ type: 'layout-shift', buffered: true });
 };
 
+/** Nothing may move on these screens. */
+const STEADY = ['/', '/mara'];
+
+/** The answer to /api/me arrives after the screen has been drawn. */
+async function showBeforeLogIn(page, path) {
+  const drawn = () => page.evaluate(() => new Promise((done) => { requestAnimationFrame(() => requestAnimationFrame(done)); }));
+  let release;
+  const released = new Promise((done) => { release = done; });
+  await page.route('**/api/me', (route) => released.then(() => route.fallback()));
+  await page.goto(front + path);
+  await page.locator('#main :is(h1, h2)').first().waitFor({ state: 'attached' });
+  await drawn();
+  const answered = page.waitForResponse('**/api/me');
+  release();
+  await (await answered).finished();
+  await drawn();
+  await page.unroute('**/api/me');
+}
+
 for (const [name, options] of Object.entries({
   'on a desktop, dark': { colorScheme: 'dark' },
   'on a phone, light, in Arabic': { colorScheme: 'light', locale: 'ar', viewport: { width: 390, height: 844 }, hasTouch: true, isMobile: true },
@@ -127,7 +146,8 @@ for (const [name, options] of Object.entries({
     const page = await open(t, { person: site.owners.layla, ...options });
     await page.addInitScript(watchShifts);
     for (const path of SCREENS) {
-      await page.goto(front + path);
+      if (STEADY.includes(path)) await showBeforeLogIn(page, path);
+      else await page.goto(front + path);
       await page.locator('#main :is(h1, h2)').first().waitFor({ state: 'attached' });
       await until(`${path} is complete`, () => page.evaluate(() => document.querySelector('[aria-busy=true]') === null));
       await page.evaluate(axe);
@@ -138,7 +158,7 @@ for (const [name, options] of Object.entries({
         moved: window.moved,
       }));
       assert.deepEqual({ path, ...found }, { path, violations: [], isWide: false, dir: options.locale === 'ar' ? 'rtl' : 'ltr',
-        moved: ['/', '/mara'].includes(path) ? [] : found.moved });
+        moved: STEADY.includes(path) ? [] : found.moved });
     }
   });
 }

@@ -21,6 +21,11 @@ export function userName(): string | undefined {
 /** undefined: not known yet; null: nobody. */
 export const me = signal<Me | null | undefined>(userName() ? undefined : null);
 
+/** The cookie names the user before a node has confirmed it, so buttons need not move later. */
+export function expectedUser(): string | undefined {
+  return me.value === undefined ? userName() : me.value?.user;
+}
+
 export async function loadMe(): Promise<void> {
   if (pass.peek()?.user !== userName()) pass.value = undefined;
   if (!userName()) {

@@ -2,7 +2,7 @@
 import { useLoaded, useTitle } from '../app/hooks';
 import { clock, day, hue } from '../app/format';
 import { categoryPath, type Place } from '../app/router';
-import { me } from '../app/session';
+import { expectedUser } from '../app/session';
 import * as api from '../net/api';
 import { Empty, NoAnswer } from '../parts/empty';
 import { FollowButton } from '../parts/follow';
@@ -66,7 +66,7 @@ export default function PastBroadcast({ name, id, query }: Place) {
           <div class="row acts">
             {isEditor ? <CutButton channel={name} broadcast={id} timeline={timeline} /> : <FollowButton channel={name} />}
             <ClipButton timeline={timeline} />
-            {me.value && <ReportButton channel={name} broadcast={id} />}
+            {expectedUser() !== undefined && <ReportButton channel={name} broadcast={id} />}
             <ShareButton path={`/${name}/vod/${id}`} embed={`/embed/${name}/${id}`} title={title} position={() => timeline.position.peek()} />
           </div>
         </div>

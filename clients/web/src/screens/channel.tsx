@@ -3,7 +3,7 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import { useLoaded, useTitle } from '../app/hooks';
 import { ago, hue, languageName, since } from '../app/format';
 import { categoryPath, go, pageNamed, type Place } from '../app/router';
-import { me } from '../app/session';
+import { expectedUser } from '../app/session';
 import { takeFirst } from '../app/state';
 import { toast } from '../app/toast';
 import { pieces } from '../chat/text';
@@ -36,12 +36,13 @@ interface Roles { roles: { channel: string; role: string }[] }
 
 /** Owners and editors manage the channel. */
 export function useEditor(name: string, owner: string | undefined): boolean {
-  const user = me.value?.user;
+  const user = expectedUser();
   const roles = useLoaded(async () => (user && user !== owner ? api.ask<Roles>('GET', '/api/me/roles') : null), `${user} ${user === owner}`).value;
   return user !== undefined && (user === owner || (roles?.ok === true && roles.value.roles.some((r) => r.channel === name && r.role === 'editor')));
 }
 
 function Info({ name, channel, stream, timeline }: { name: string; channel?: api.Channel; stream?: api.Stream; timeline?: Timeline }) {
+  const user = expectedUser();
   const isEditor = useEditor(name, channel?.owner);
   const who = channel?.owner_display_name ?? stream?.display_name ?? name;
   const category = stream?.category || channel?.category;
@@ -61,7 +62,7 @@ function Info({ name, channel, stream, timeline }: { name: string; channel?: api
         {!isEditor && <SupportButtons channel={name} title={who} />}
         {isEditor && timeline && <CutButton channel={name} broadcast={timeline.broadcast} timeline={timeline.isRewound.value ? timeline : undefined} />}
         {timeline && <ClipButton timeline={timeline} />}
-        {me.value && me.value.user !== channel?.owner && <ReportButton channel={name} broadcast={stream?.broadcast} />}
+        {user !== undefined && user !== channel?.owner && <ReportButton channel={name} broadcast={stream?.broadcast} />}
         <ShareButton path={`/${name}`} embed={`/embed/${name}`} title={who} />
       </div>
     </div>
