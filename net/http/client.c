@@ -41,6 +41,7 @@ struct conn {
     struct http_chunks chunks;
     int status;
     uint32_t idle_since;
+    uint32_t kind;              /* of its last call */
     uint64_t reads_before_call; /* the peer's n_reads */
     struct list link;           /* all of the client's */
     struct list idle;
@@ -58,6 +59,7 @@ struct http_call {
     size_t response_max;
     uint64_t timeout_us;
     bool head, idempotent, retried, is_sent, is_paused;
+    uint32_t kind; /* see http_call_streamed */
     int failure;
     struct env_timer timer;
     struct list waiting, link;
@@ -216,27 +218,51 @@ static void call_connect(struct http_call *call)
     list_init(&c->idle);
     list_push_back(&c->client->conns, &c->link);
     peer->n_conns++;
+    c->kind = call->kind;
     c->opening = true;
     peer->n_opening++;
 }
 
 /* A TLS handshake takes milliseconds of both loops. If a slow moment opened a connection for each
  * call, their handshakes would make all later calls time out. */
-static bool peer_has_room(const struct peer *p)
+static bool peer_may_open(const struct peer *p)
 {
     const struct http_client_limits *limits = &p->client->limits;
-    return p->n_idle > 0 || (p->n_conns < limits->conns && p->n_opening < limits->opening);
+    return p->n_conns < limits->conns && p->n_opening < limits->opening;
+}
+
+static bool peer_has_room(const struct peer *p)
+{
+    return p->n_idle > 0 || peer_may_open(p);
+}
+
+/* NULL: the call gets a new connection. With many idle ones, that would only replace another. */
+static struct conn *choose_idle(const struct http_call *call)
+{
+    const struct peer *p = call->peer;
+    LIST_FOREACH(it, &p->idle)
+    {
+        struct conn *c = list_entry(it, struct conn, idle);
+        if (c->kind == call->kind) {
+            return c;
+        }
+    }
+    if (p->n_idle == 0 || (peer_may_open(p) && p->n_idle < p->client->limits.idle / 2)) {
+        return NULL;
+    }
+    return list_entry(p->idle.next, struct conn, idle);
 }
 
 static void call_assign(struct http_call *call)
 {
-    struct list *el = list_pop(&call->peer->idle);
-    if (el == NULL) {
+    struct conn *c = choose_idle(call);
+    if (c == NULL) {
         call_connect(call);
         return;
     }
-    struct conn *c = list_entry(el, struct conn, idle);
+    list_remove(&c->idle);
     call->peer->n_idle--;
+    c->kind = call->kind;
     c->reused = true;
     conn_start(c, call);
 }
@@ -726,7 +752,7 @@ void http_call_cancel(struct http_call *call)
 /* --- net/http/streamed.h --- */
 
 int http_call_streamed(struct http_client *client, const struct http_call_options *options,
-                       const struct http_call_events *events, void *data,
+                       uint32_t kind, const struct http_call_events *events, void *data,
                        struct http_call **ret_call)
 {
     int rv = call_new(client, options, NULL, ret_call, NULL);
@@ -734,6 +760,7 @@ int http_call_streamed(struct http_client *client, const struct http_call_option
         return rv;
     }
     (*ret_call)->idempotent = http_method_is_safe(options->method);
+    (*ret_call)->kind = kind;
     (*ret_call)->events = events;
     (*ret_call)->dial_cb = events->upgraded;
     (*ret_call)->data = data;

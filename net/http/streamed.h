@@ -30,9 +30,13 @@ struct http_call_events {
     http_dial_cb upgraded;
 };
 /* `timeout_ms` limits each wait for bytes, and `response_max` does not apply. `events` is borrowed.
- * Only a safe request is sent again when a kept connection turns out to be closed. */
+ * Only a safe request is sent again when a kept connection turns out to be closed.
+ *
+ * Calls of different `kind` avoid each other's connections; other calls have kind 0. After a loss,
+ * BBR takes the rate of small answers for that of the line. A large answer on the same connection
+ * would then take seconds. */
 int http_call_streamed(struct http_client *client, const struct http_call_options *options,
-                       const struct http_call_events *events, void *data,
+                       uint32_t kind, const struct http_call_events *events, void *data,
                        struct http_call **ret_call);
 /* From `head` on: stops reading and the timeout. Bytes that were read already still follow, and
  * possibly `done`. */

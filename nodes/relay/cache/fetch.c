@@ -1,8 +1,10 @@
 /* One upstream request for an entry. It continues when its waiters leave. */
 #include <inttypes.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/env_call.h"
+#include "base/map.h"
 #include "net/http/relayed.h"
 #include "nodes/relay/cache/cache_priv.h"
 #include "nodes/relay/forward/headers.h"
@@ -197,6 +199,15 @@ static void put_headers(const struct cache_fetch *f, const struct http_exchange 
     bytes_put_u8(out, 0);
 }
 
+/* The media of one quality has about the same size in all channels. */
+static uint32_t kind_of(const struct cache_object *object)
+{
+    if (!cache_object_is(object, EDGE_PART) && !cache_object_is(object, EDGE_SEGMENT)) {
+        return 0;
+    }
+    return map_hash(object->path.rendition, strlen(object->path.rendition)) | 1;
+}
+
 static struct outbound *send_request(struct cache_fetch *f, const struct http_exchange *ex)
 {
     static const struct outbound_events events = {on_head, on_body, on_done, NULL};
@@ -211,6 +222,7 @@ static struct outbound *send_request(struct cache_fetch *f, const struct http_ex
         .target = entry->text + entry->object.target_at,
         .headers = (const char *)headers.data,
         .timeout_ms = may_block(&entry->object) ? BLOCKING_TIMEOUT_MS : TIMEOUT_MS,
+        .kind = kind_of(&entry->object),
         .is_fetch = true};
     if (bytes_error(&headers) == 0) {
         outbound = outbound_start(f->cache->options.outbounds, &request, &events, f);

@@ -299,7 +299,7 @@ static int start_call(struct outbound *o, const struct upstream_hop *hop)
     options.body = o->request.body;
     int rc = bytes_error(&headers);
     if (rc == 0) {
-        rc = http_call_streamed(hop->client, &options,
+        rc = http_call_streamed(hop->client, &options, o->request.kind,
                                 o->events->upgraded != NULL ? &upgrading : &plain, o, &o->call);
     }
     bytes_close(&headers);

@@ -25,6 +25,7 @@ struct outbound_request {
     const char *method, *target, *headers;
     struct http_body *body; /* may be NULL */
     uint32_t timeout_ms;    /* of each wait for bytes */
+    uint32_t kind;          /* see http_call_streamed */
     bool is_fetch;          /* for the cache */
     bool has_token;         /* of another relay: the hop's own headers are left out */
 };

@@ -2,6 +2,7 @@
 
 #include "base/env_uv.h"
 #include "base/metrics.h"
+#include "net/http/relayed.h"
 
 #define HOPS        2
 #define VIEWERS_MAX 1024
@@ -133,6 +134,11 @@ void __wrap_http_exempt_address(struct http_exchange *ex)
 }
 
 /* --- Hops --- */
+
+unsigned hop_connections(unsigned hop)
+{
+    return http_server_connections(hops[hop]);
+}
 
 static void on_asked_abort(void *data, struct http_exchange *ex)
 {
@@ -267,7 +273,7 @@ struct viewer *request(const char *method, const char *target, const char *heade
     bytes_init(&v->body, SIZE_MAX / 2);
     options.headers = headers;
     options.body = body;
-    assert_int_equal(http_call_streamed(viewer_client, &options, &events, v, &v->call), 0);
+    assert_int_equal(http_call_streamed(viewer_client, &options, 0, &events, v, &v->call), 0);
     http_body_unref(body);
     RUN_UNTIL(n_handled > n_before);
     return v;

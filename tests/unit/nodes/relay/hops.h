@@ -34,6 +34,7 @@ struct asked {
 };
 extern struct asked asked[ASKED_MAX];
 extern unsigned n_asked;
+unsigned hop_connections(unsigned hop);
 
 struct viewer {
     struct http_call *call;

@@ -32,6 +32,26 @@ static void reply_media(const char *target, const char *bytes)
     reply_entity(target, IMMUTABLE, bytes, tag_of(bytes));
 }
 
+static void fetch_media(const char *target)
+{
+    struct viewer *v = get(target);
+    reply_media(target, "bytes");
+    expect(v, 200, "bytes");
+}
+
+static void media__of_each_quality_has_connections_of_its_own(void **state)
+{
+    (void)state;
+    fill(PLAIN, one);
+    fetch_media("/hls/river/00000000000000b2/source/part-1.0.m4s");
+    assert_int_equal(hop_connections(0), 2);
+    fetch_media("/hls/river/00000000000000b2/audio/part-1.0.m4s");
+    assert_int_equal(hop_connections(0), 3);
+    fetch_media("/hls/brook/00000000000000c3/source/part-1.0.m4s");
+    fill(RELOAD(7, 1), two);
+    assert_int_equal(hop_connections(0), 3);
+}
+
 static void reload__is_combined_whatever_its_query_looks_like(void **state)
 {
     (void)state;
@@ -221,6 +241,7 @@ static void reload__distant_ones_leave_room_for_players(void **state)
 int run_live_tests(void)
 {
     const struct CMUnitTest tests[] = {
+        HOPS_TEST(media__of_each_quality_has_connections_of_its_own),
         HOPS_TEST(reload__is_combined_whatever_its_query_looks_like),
         HOPS_TEST(reload__of_an_earlier_broadcast_is_not_served),
         HOPS_TEST(reload__distant_ones_leave_room_for_players),
