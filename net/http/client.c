@@ -227,8 +227,7 @@ static void call_connect(struct http_call *call)
  * call, their handshakes would make all later calls time out. */
 static bool peer_may_open(const struct peer *p)
 {
-    const struct http_client_limits *limits = &p->client->limits;
-    return p->n_conns < limits->conns && p->n_opening < limits->opening;
+    return p->n_conns < p->client->limits.conns && p->n_opening < p->client->limits.opening;
 }
 
 static bool peer_has_room(const struct peer *p)
@@ -237,25 +236,21 @@ static bool peer_has_room(const struct peer *p)
 }
 
 /* NULL: the call gets a new connection. With many idle ones, that would only replace another. */
-static struct conn *choose_idle(const struct http_call *call)
+static struct conn *choose_idle(const struct peer *p, uint32_t kind)
 {
-    const struct peer *p = call->peer;
     LIST_FOREACH(it, &p->idle)
     {
-        struct conn *c = list_entry(it, struct conn, idle);
-        if (c->kind == call->kind) {
-            return c;
+        if (list_entry(it, struct conn, idle)->kind == kind) {
+            return list_entry(it, struct conn, idle);
         }
     }
-    if (p->n_idle == 0 || (peer_may_open(p) && p->n_idle < p->client->limits.idle / 2)) {
-        return NULL;
-    }
-    return list_entry(p->idle.next, struct conn, idle);
+    bool opens = p->n_idle == 0 || (peer_may_open(p) && p->n_idle < p->client->limits.idle / 2);
+    return opens ? NULL : list_entry(p->idle.next, struct conn, idle);
 }
 
 static void call_assign(struct http_call *call)
 {
-    struct conn *c = choose_idle(call);
+    struct conn *c = choose_idle(call->peer, call->kind);
     if (c == NULL) {
         call_connect(call);
         return;
