@@ -211,7 +211,7 @@ static enum cli_exit collect(struct lines *l, const Weir__BrokerGroupDescription
     return CLI_OK;
 }
 
-/* Waits in vain for one leader at most. */
+/* After one partition has failed to answer, it waits for no further election. */
 static void find_ends(struct ask *ask, struct lines *l)
 {
     uint32_t patience_ms = MIN(ask->cluster->timeout_ms, ASK_ELECTION_MS);

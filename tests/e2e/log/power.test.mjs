@@ -17,7 +17,7 @@ import { Producer, audit } from '../lib/producer.mjs';
 const ROUNDS = Number(process.env.WEIR_POWER_ROUNDS ?? 2);
 const FAULTS = process.env.WEIR_FAULTS;
 const MIB = 320;
-const PATIENCE_MS = FAULTS ? 20_000 : 60_000; // with a fault, the wait may be in vain
+const PATIENCE_MS = FAULTS ? 20_000 : 60_000; // with a fault, the condition may never hold
 const KEEPS = [0, 0.5, 0.95]; // fraction of unflushed sectors that survive, in turn
 const TOPIC = 'journal';
 const CONFIG = ['node.roles = log', 'log.own_topics = no', 'log.free_mib_min = 4', `log.topic = ${TOPIC} partitions=6`, 'log.topic = groups partitions=1',
