@@ -16,6 +16,7 @@ enum option_type {
     OPTION_YES,       /* yes or no: 1 or 0 */
     OPTION_LEVEL,     /* error, warn, info, debug */
     OPTION_SIGNUP,    /* closed, invitation, provider, open */
+    OPTION_DIVIDE,    /* config/homes.h */
     OPTION_LADDER,    /* config/ladder.h */
     OPTION_ENCODER,   /* auto, or the name of an H.264 encoder in FFmpeg */
     OPTION_PROCESSES, /* auto, none or a number: config/relay.h */

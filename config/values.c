@@ -7,6 +7,7 @@
 #include <strings.h>
 
 #include "base/address.h"
+#include "config/homes.h"
 #include "config/origin.h"
 #include "config/relay.h"
 #include "config/shard.h"
@@ -182,6 +183,20 @@ static int set_yes(const char *value, uint32_t *ret_yes, struct error *err)
         return error_set(err, WEIR_ECONFIG, "'%.40s' is neither yes nor no", value);
     }
     *ret_yes = on;
+    return 0;
+}
+
+static int set_divide(const char *value, uint32_t *ret_divide, struct error *err)
+{
+    bool on = false;
+    if (strcasecmp(value, "auto") == 0) {
+        *ret_divide = CONFIG_DIVIDE_AUTO;
+        return 0;
+    }
+    if (!config_flag_parse(value, &on)) {
+        return error_set(err, WEIR_ECONFIG, "'%.40s' is none of them", value);
+    }
+    *ret_divide = on ? CONFIG_DIVIDE_YES : CONFIG_DIVIDE_NO;
     return 0;
 }
 
@@ -471,6 +486,8 @@ int option_set(const struct option_spec *spec, char *value, struct config *confi
         return set_encoder(value, at, err);
     case OPTION_SIGNUP:
         return set_signup(value, at, err);
+    case OPTION_DIVIDE:
+        return set_divide(value, at, err);
     case OPTION_PROCESSES:
         return config_processes_parse(value, at, err);
     case OPTION_URL:
@@ -514,6 +531,9 @@ void option_expects(const struct option_spec *spec, char *out, size_t out_size)
         break;
     case OPTION_SIGNUP:
         (void)snprintf(out, out_size, "closed, invitation, provider or open");
+        break;
+    case OPTION_DIVIDE:
+        (void)snprintf(out, out_size, "auto, yes or no");
         break;
     case OPTION_PROCESSES:
         (void)snprintf(out, out_size, "auto, none, or %u to %u", spec->min, spec->max);

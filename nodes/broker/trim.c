@@ -41,7 +41,7 @@ void trim_set_options(const struct replica *r, struct group_options *options)
 static bool has_retention(const struct replica *r)
 {
     return is_snapshots(r->topic) || r->topic->retain_ms != 0 ||
-           r->broker->cluster_view.cluster.trims;
+           r->broker->cluster_view.cluster.has_new_defaults;
 }
 
 int broker_handle_trim(struct conn *c, const struct frame *frame, const ProtobufCMessage *head,

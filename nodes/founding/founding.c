@@ -306,7 +306,7 @@ static int write_meta(struct founding *f, const struct founding_cluster *former,
     int rc = add_topic(f, CONFIG_TOPIC_META, 1, err);
     rc = rc == 0 ? cluster_bootstrap(&m->cluster, &f->config, err) : rc;
     m->cluster.refounded = true;
-    m->cluster.trims = former->trims;
+    m->cluster.has_new_defaults = former->has_new_defaults;
     m->cluster.former_id = former->id;
     m->cluster.replicas = former->replicas != 0 ? former->replicas : m->cluster.replicas;
     rc = rc == 0 ? founding_partition(f, CONFIG_TOPIC_META, 0, former->meta_offset, &m->log, err)

@@ -60,9 +60,9 @@ const char *founding_dir(const struct founding *f);
 
 /* What the new cluster takes over from the former one. */
 struct founding_cluster {
-    bool trims;        /* the cluster trims by default */
-    uint64_t id;       /* its nodes stop when they meet the new cluster; 0: leave them alone */
-    uint32_t replicas; /* 0: log.replicas */
+    bool has_new_defaults; /* see MetaCluster */
+    uint64_t id;           /* its nodes stop when they meet the new cluster; 0: leave them alone */
+    uint32_t replicas;     /* 0: log.replicas */
     struct log_offset meta_offset; /* of the first record in `meta` */
     /* Borrowed. NULL: the new cluster is not divided at first. */
     const struct home_table *homes;

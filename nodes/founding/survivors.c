@@ -108,7 +108,7 @@ static int take_cluster(struct survivors *s, struct cluster *c, struct error *er
     s->homes = c->homes;
     c->homes = NULL;
     s->cluster = (struct founding_cluster){.id = c->id,
-                                           .trims = c->trims,
+                                           .has_new_defaults = c->has_new_defaults,
                                            .replicas = c->replicas,
                                            .meta_offset = LOG_OFFSET(c->next),
                                            .homes = s->homes};

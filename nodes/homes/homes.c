@@ -208,7 +208,9 @@ const char *homes_refusal(const struct homes *h)
     if (own != NULL && own->state == FRONT_REMOVED) {
         return "the cluster has removed this node: stop it, or give it a new id";
     }
-    return h != NULL && h->refusal[0] != '\0' ? h->refusal : NULL;
+    /* A cluster that is not divided needs no reports. */
+    bool needs_reports = homes_are_divided(h) || !homes_are_known(h);
+    return needs_reports && h->refusal[0] != '\0' ? h->refusal : NULL;
 }
 
 /* --- This node --- */

@@ -128,7 +128,6 @@ write_configs() {
             echo "log.segment_mib = 8"
             # One to try things on: build/weir log produce bench
             echo "log.topic = bench partitions=16"
-            echo "homes.divide = yes"
             echo "accounts.signup = open"
             echo "listen.irc = 127.0.0.1:$(port IRC "$n")"
             echo "media.ladder = 360p30 160p30 audio"

@@ -72,9 +72,6 @@ front_remove() {
 # fronts_up COUNT: of all nodes. Front nodes beyond it are drained and removed.
 fronts_up() {
     local n
-    if [ "$1" -gt 3 ] && ! grep -q '^homes.divide = yes' "$UP/n1/weir.conf"; then
-        die "up: the running nodes take no front nodes; run ./dev down first"
-    fi
     for n in $({ front_names && seq -f n%g 4 "$1"; } | sort -u); do
         runs "$n" || front_write_config "$n"
         node_start "$n"

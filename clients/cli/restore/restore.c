@@ -220,7 +220,7 @@ struct inheritance {
     struct error *err;
 };
 
-static int note_trims(void *data, const struct batch_record *records, unsigned n)
+static int note_defaults(void *data, const struct batch_record *records, unsigned n)
 {
     struct inheritance *i = data;
     int rc = 0;
@@ -231,7 +231,7 @@ static int note_trims(void *data, const struct batch_record *records, unsigned n
             rc = history_unpack(r, &weir__meta_cluster__descriptor, &m, i->err);
         }
         if (m != NULL) {
-            i->cluster.trims = m->trims;
+            i->cluster.has_new_defaults = m->has_new_defaults;
         }
         weir__meta_cluster__free_unpacked(m, NULL);
     }
@@ -246,7 +246,7 @@ static int inherit(struct restore *r, struct inheritance *i)
         return 0;
     }
     i->cluster.meta_offset = LOG_OFFSET(meta->end + FOUNDING_OFFSET_GAP);
-    return backup_records(r->backup, meta, meta->start, note_trims, i, i->err);
+    return backup_records(r->backup, meta, meta->start, note_defaults, i, i->err);
 }
 
 static int restore_all(struct restore *r, struct error *err)

@@ -15,6 +15,7 @@
 #include "clients/cli/setup/files.h"
 #include "clients/cli/setup/local_host.h"
 #include "clients/cli/setup/service.h"
+#include "config/homes.h"
 
 #define NODES_TO_LOSE_ONE 3
 #define FRONT_ROLES       "ingest transcode edge chat api"
@@ -179,7 +180,7 @@ static enum cli_exit write_files(struct join *j)
     if (compose(j, &err) != 0) {
         return cli_fail(CLI_FAILED, "%s", err.text);
     }
-    if (j->is_front && j->draft.config.homes_divide == 0) {
+    if (j->is_front && j->draft.config.homes_divide == CONFIG_DIVIDE_NO) {
         return cli_fail(CLI_FAILED, "--front: the site has homes.divide = no; set it to yes on its "
                                     "nodes, restart them, and invite again");
     }

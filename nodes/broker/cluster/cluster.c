@@ -280,7 +280,7 @@ static bool fold_cluster(struct cluster *c, const uint8_t *value, size_t len)
         c->former_id = m->former_id;
         c->refounded = m->refounded != 0;
         c->replicas = m->replicas;
-        c->trims = m->trims != 0;
+        c->has_new_defaults = m->has_new_defaults != 0;
         c->shards = m->shards != 0 ? m->shards : 1;
     }
     weir__meta_cluster__free_unpacked(m, NULL);
@@ -475,7 +475,8 @@ void cluster_put_cluster(struct cluster_record *r, const struct cluster *c, uint
     m.refounded = c->refounded;
     m.replicas = c->replicas;
     bool is_new = c->id == 0 && !c->refounded;
-    m.trims = !is_new ? c->trims : config_topic_named(c->config, CONFIG_TOPIC_SNAPSHOTS) != NULL;
+    m.has_new_defaults = is_new ? config_topic_named(c->config, CONFIG_TOPIC_SNAPSHOTS) != NULL
+                                : c->has_new_defaults;
     m.shards = c->shards > 1 ? c->shards : 0;
     m.topics = topics.list;
     m.n_topics = topics.n;

@@ -56,7 +56,7 @@ struct cluster {
     bool refounded;              /* from the data of one node (nodes/founding/founding.h) */
     uint64_t former_id;          /* of the cluster that it replaces; 0: none */
     uint32_t replicas;
-    bool trims;                                   /* see MetaCluster */
+    bool has_new_defaults;                        /* see MetaCluster */
     uint32_t shards;                              /* of a node (config/shard.h) */
     struct cluster_node nodes[CLUSTER_NODES_MAX]; /* by id */
     unsigned n_nodes;

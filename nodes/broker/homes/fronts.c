@@ -5,6 +5,7 @@
 #include <sys/param.h>
 
 #include "base/logging.h"
+#include "config/homes.h"
 #include "nodes/broker/homes/priv.h"
 #include "nodes/homes/wire.h"
 
@@ -91,8 +92,12 @@ static uint32_t count_partitions(const struct cluster *cluster)
 
 const char *fronts_obstacle(const struct fronts *f)
 {
-    if (f->config->homes_divide == 0) {
+    if (f->config->homes_divide == CONFIG_DIVIDE_NO) {
         return "the controller has homes.divide = no";
+    }
+    if (f->config->homes_divide == CONFIG_DIVIDE_AUTO && !f->cluster->has_new_defaults) {
+        return "it was founded by a version without homes; to allow a division, which can't be "
+               "undone, set homes.divide = yes on all nodes with the log";
     }
     if (count_partitions(f->cluster) == 0) {
         return "the partition counts of chat, lifecycle and ledger do not divide the largest one";

@@ -303,6 +303,15 @@ static void put_changes(struct fronts *f, uint64_t since, struct bytes *out)
     bytes_put(out, packed->data, packed->len);
 }
 
+/* Before the division, the log alone decides about its members. A wrong report of one only delays
+ * the division. */
+static bool may_refuse(const struct fronts *f, const Weir__HomesFront *sender)
+{
+    const struct cluster_node *member = cluster_node(f->cluster, sender->id);
+    bool is_member = member != NULL && strcmp(member->node.name, sender->name) == 0;
+    return fronts_are_divided(f) || (!is_member && (sender->roles & CONFIG_ROLE_LOG) == 0);
+}
+
 static void answer(struct fronts *f, struct conn *c, uint64_t correlation,
                    const Weir__HomesRequest *m)
 {
@@ -313,8 +322,11 @@ static void answer(struct fronts *f, struct conn *c, uint64_t correlation,
     if (m->front == NULL) {
         describe(f, &reply, keeping);
     } else if (take_report(f, m, &reply, &why) != 0) {
-        broker_conn_reply_error(c, correlation, why.code, why.text, NULL);
-        return;
+        if (may_refuse(f, m->front)) {
+            broker_conn_reply_error(c, correlation, why.code, why.text, NULL);
+            return;
+        }
+        reply.report_ms = FRONTS_RARE_MS;
     }
     uint64_t since = m->cluster_id == f->cluster->id ? m->version : 0;
     if (f->knows_health && !reply.is_pending &&

@@ -245,7 +245,6 @@ export class Cluster {
     }
     if (this.tls) lines.push(...TLS_FILES.map((what) => `tls.${what} = ${this.pem(what, node.name)}`));
     if (this.proxy) lines.push(`http.trusted_proxies = ${PROXY_ADDRESS}`);
-    if (this.divided && !extra.includes('homes.divide')) lines.push('homes.divide = yes');
     if (this.away && this.nodes.includes(node)) lines.push('node.home = no');
     if (this.linesOf) lines.push(this.linesOf(node.name) ?? '');
     return [...lines, extra, ''].join('\n');
