@@ -2,8 +2,9 @@
 # ./dev test. Sourced by ./dev after common.sh and lint.sh.
 
 STEPS=(lint unit jepsen e2e fuzz quick build tsan homes)
-# clang-tidy is part of the step `lint`. Here it comes last, so that idle time can do its work.
-ALL_STEPS=(lint-fast unit jepsen e2e fuzz clang-tidy)
+# `jepsen` and `e2e` mostly wait. They come first, so that their idle time can build the unit tests
+# and the fuzzers, and run clang-tidy, which is a part of the step `lint`.
+ALL_STEPS=(lint-fast jepsen e2e unit fuzz clang-tidy)
 
 # The CTest tests that `quick` omits: campaigns, real clusters, and sweeps over every failure.
 LONG_TESTS='sim.*|raft_fuzz.*|group|group_.*|transport|vote_log|commands|topics|broker|recording'
@@ -14,6 +15,8 @@ LONG_TESTS+='|partition_(damage|faults|random|repair)'
 
 # run_ctest DIR ARG...
 run_ctest() {
+    # With the default of 256 MB, the simulations spend half their time in page faults.
+    local -x ASAN_OPTIONS=quarantine_size_mb=64:${ASAN_OPTIONS:-}
     UBSAN_OPTIONS=print_stacktrace=1 ctest --output-on-failure --no-tests=error --test-dir "$@"
 }
 
@@ -191,11 +194,11 @@ run_step() {
 # Does the work of later steps in the CPU time that earlier ones leave. Each step still runs its own
 # commands: it waits for the folder's lock, finds the work done, and reports errors itself.
 work_ahead() {
-    build_unit_tests
     cmd_build
     build_faults
     build_released
     npm_ready tests/e2e
+    build_unit_tests
     build_fuzzers
     lint_clang_tidy
 }
@@ -210,7 +213,7 @@ in_idle_time() {
 # The compiler is a small part of the packages. It already works while the others are installed.
 prepare_all_steps() {
     packages_need compiler
-    in_idle_time build_unit_tests
+    in_idle_time build_c build -DWEIR_ASAN=OFF -DWEIR_TESTS=OFF
     packages_need build lint fuzz e2e package image container jepsen
     in_idle_time work_ahead
 }
