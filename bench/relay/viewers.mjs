@@ -11,7 +11,6 @@ export const CHANNEL = 'r0'; // the room that bench/crowd/clients.c uses
 export const PICTURES_PER_S = 30;
 /** Seconds in the buffer. The page's instant mode has between the two values. */
 export const MARGINS = { instant: 0.15, instantMax: 0.5, hls: 0.85, holdBack: 1.5 };
-const FOLDER = `/hls/${CHANNEL}/`;
 const PARTS_MAX = 1000; // of a segment
 const RETRY_MS = 20;
 const JOIN_AT_ONCE = 25;
@@ -21,6 +20,7 @@ const JOIN_EVERY_MS = 50;
 class Viewer {
   constructor(sites) {
     this.sites = sites;
+    this.channel = CHANNEL;
     this.failures = 0;
     this.hasBegun = false;
     this.isOver = false;
@@ -80,7 +80,7 @@ function expectOk(answer) {
 
 /** The number of the newest part at a node. */
 export async function newestPart(node) {
-  const answer = await node.get(`${FOLDER}source.m3u8`);
+  const answer = await node.get(`/hls/${CHANNEL}/source.m3u8`);
   const headers = { etag: answer.headers.get('etag') };
   return parsePlaylist({ headers, body: await answer.text() }).parts.at(-1).number;
 }
@@ -102,7 +102,7 @@ export class HlsViewer extends Viewer {
     const connection = connect(site.http, this.address);
     const get = (uri) => {
       this.requests++;
-      return connection.get(FOLDER + uri);
+      return connection.get(`/hls/${this.channel}/${uri}`);
     };
     const hinted = new Map();
     this.close = connection.close;
@@ -140,7 +140,7 @@ export class InstantViewer extends Viewer {
   }
 
   async watch(site) {
-    const { socket, chunks, closed } = watchInstant(instantUrl(site, CHANNEL, 'source'));
+    const { socket, chunks, closed } = watchInstant(instantUrl(site, this.channel, 'source'));
     this.close = () => socket.terminate();
     socket.on('message', () => {
       const { time } = chunks.pop();
@@ -181,23 +181,26 @@ export class ChatViewer extends Viewer {
     this.close = () => chat.socket.terminate();
     chat.socket.on('message', () => this.take(chat.received.pop()));
     const from = this.after === undefined ? { history: 0 } : { after: this.after };
-    chat.say({ type: 'join', room: CHANNEL, ...from });
+    chat.say({ type: 'join', room: this.channel, ...from });
     if (!this.isOver) await chat.closed;
   }
 }
 
 /** Starts `each` viewers at every site, and resolves when all have begun. They move to the `spare`
  * sites when theirs fails. */
-export async function watch(Kind, sites, each, { margin, spare = [] } = {}) {
-  const viewers = [];
+export function watch(Kind, sites, each, { margin, spare = [] } = {}) {
+  const viewerAt = (i) => new Kind([sites[i % sites.length], ...spare], margin);
+  return startViewers(range(each * sites.length).map(viewerAt));
+}
+
+/** Resolves when all have begun. */
+export async function startViewers(viewers) {
   stops.push(() => viewers.forEach((viewer) => viewer.stop()));
-  for (const i of range(each * sites.length)) {
-    const viewer = new Kind([sites[i % sites.length], ...spare], margin);
+  for (const [i, viewer] of viewers.entries()) {
     void viewer.run();
-    viewers.push(viewer);
-    if (viewers.length % JOIN_AT_ONCE === 0) await sleep(JOIN_EVERY_MS);
+    if ((i + 1) % JOIN_AT_ONCE === 0) await sleep(JOIN_EVERY_MS);
   }
-  await until(`every ${Kind.name}`, () => {
+  await until('every viewer', () => {
     const waiting = viewers.find((viewer) => !viewer.hasBegun);
     if (waiting?.error) throw waiting.error;
     return waiting === undefined;
