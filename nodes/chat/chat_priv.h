@@ -144,8 +144,9 @@ struct chat {
     struct map users;    /* connections, by the user of their last log-in */
     struct map readings; /* requests that wait for the source, by connection */
     struct list submissions;
-    struct map policies;   /* policy.h */
-    struct list contested; /* policies that need tallies */
+    struct combiner *combiner; /* NULL on a relay */
+    struct map policies;       /* policy.h */
+    struct list contested;     /* policies that need tallies */
     struct list trials, ircs;
     struct forwarder *forwarder; /* on a relay (link/forward.h); else NULL */
     struct forwarder *home_links[CONFIG_PARTITIONS_MAX]; /* on a node, once they are needed */

@@ -23,6 +23,15 @@ static void tell_moderation(struct room *room, const Weir__ChatRecord *r, const 
     }
 }
 
+static void note_votes(struct chat *chat, const Weir__ChatCombined *m)
+{
+    for (size_t i = 0; i < m->n_entries; i++) {
+        if (m->entries[i]->vote != NULL && name_valid(m->entries[i]->room)) {
+            policy_contested(chat, m->entries[i]->room);
+        }
+    }
+}
+
 static void react(struct chat *chat, const Weir__ChatRecord *r, int64_t offset)
 {
     switch (r->body_case) {
@@ -42,6 +51,9 @@ static void react(struct chat *chat, const Weir__ChatRecord *r, int64_t offset)
     case CHAT_BODY(CONTEST):
     case CHAT_BODY(VOTE):
         policy_contested(chat, r->room);
+        break;
+    case CHAT_BODY(COMBINED):
+        note_votes(chat, r->combined);
         break;
     default:
         break;

@@ -9,6 +9,7 @@
 #include "nodes/chat/link/remote.h"
 #include "nodes/chat/policy.h"
 #include "nodes/common/relays/relays.h"
+#include "views/chat/combiner.h"
 
 /* --- Events --- */
 
@@ -305,7 +306,9 @@ static void on_tick(struct env_timer *timer)
 
 static int start(struct chat *chat, struct error *err)
 {
-    if (env_timer_init(chat->env, &chat->tick) != 0) {
+    if (env_timer_init(chat->env, &chat->tick) != 0 ||
+        combiner_open(chat->env, chat->views, &chat->combiner) != 0) {
+        env_timer_close(&chat->tick);
         return error_set(err, WEIR_ENOMEM, "chat: out of memory");
     }
     chat->tick.data = chat;
@@ -323,6 +326,8 @@ static void stop(struct chat *chat)
 {
     views_unlisten(&chat->listener);
     views_unlisten(&chat->accounts);
+    combiner_close(chat->combiner);
+    chat->combiner = NULL;
     env_timer_close(&chat->tick);
 }
 

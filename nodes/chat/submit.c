@@ -6,6 +6,7 @@
 #include "nodes/chat/link/forward.h"
 #include "nodes/chat/link/remote.h"
 #include "views/accounts/private.h"
+#include "views/chat/combiner.h"
 
 struct submission {
     struct view_submit submit;
@@ -15,6 +16,7 @@ struct submission {
     const struct command *command; /* NULL: the gateway's own */
     uint32_t number;
     enum view_topic topic;
+    bool is_combined;
     char key[PRIVATE_KEY_MAX];
     char nonce[CHAT_NONCE_MAX + 1];
     size_t len;
@@ -119,6 +121,12 @@ static int produce(struct submission *s)
                         on_submitted);
 }
 
+static bool is_combined(const struct chat *chat, const ProtobufCMessage *record)
+{
+    return chat->combiner != NULL && record->descriptor == &weir__chat_record__descriptor &&
+           combiner_takes(chat->combiner, (const Weir__ChatRecord *)record);
+}
+
 static int start(struct chat *chat, enum view_topic topic, const char *key,
                  const ProtobufCMessage *record, struct submission **ret_submission)
 {
@@ -126,10 +134,13 @@ static int start(struct chat *chat, enum view_topic topic, const char *key,
     if (s == NULL) {
         return WEIR_ENOMEM;
     }
-    *s = (struct submission){.chat = chat, .topic = topic};
+    *s = (struct submission){.submit.data = s, .chat = chat, .topic = topic};
     s->len = protobuf_c_message_pack(record, s->record);
     memcpy(s->key, key, strnlen(key, sizeof(s->key) - 1));
-    int rv = produce(s);
+    s->is_combined = is_combined(chat, record);
+    int rv = s->is_combined ? combiner_submit(chat->combiner, (const Weir__ChatRecord *)record,
+                                              &s->submit, on_submitted)
+                            : produce(s);
     if (rv < 0) {
         free(s);
         return rv;
@@ -146,6 +157,19 @@ void chat_submit(struct chat *chat, enum view_topic topic, const char *key,
     (void)start(chat, topic, key, record, &s);
 }
 
+/* The records of a connection reach a room in the order of its requests. */
+static void send_waiting_entries(struct conn *c, const char *room)
+{
+    LIST_FOREACH(it, &c->sends)
+    {
+        const struct submission *s = list_entry(it, struct submission, by_conn);
+        if (s->is_combined && c->chat->combiner != NULL && strcmp(s->key, room) == 0) {
+            combiner_flush(c->chat->combiner, room);
+            return;
+        }
+    }
+}
+
 bool request_submit_to(struct conn *c, const struct request *r, enum view_topic topic,
                        const char *key, const ProtobufCMessage *record)
 {
@@ -154,6 +178,9 @@ bool request_submit_to(struct conn *c, const struct request *r, enum view_topic 
         conn_error(c, "busy", r->nonce, "too many messages in flight (limit %d); wait for an ack",
                    CHAT_SENDS_PER_CONN_MAX);
         return false;
+    }
+    if (!is_combined(c->chat, record)) {
+        send_waiting_entries(c, key);
     }
     int rv = start(c->chat, topic, key, record, &s);
     if (rv < 0) {

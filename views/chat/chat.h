@@ -63,6 +63,14 @@ enum {
     CHAT_PINNED = 128,  /* kept, because a pin refers to it */
 };
 
+/* A ChatCombined record is accepted even if entries are refused. Bit i of its event's detail is set
+ * if entry i is refused. */
+#define CHAT_COMBINED_MAX 64
+struct chat_entry_result {
+    enum verdict verdict;
+    int64_t detail;
+};
+
 /* Extra data for listeners of VIEW_CHAT. */
 struct chat_outcome {
     const char *room;
@@ -71,6 +79,7 @@ struct chat_outcome {
     const void *shown;    /* the Weir__ChatRecord that the room sees and keeps; NULL: none */
     bool for_moderators;  /* the moderation log or the held messages have changed */
     const char *reviewed; /* of a review: the message's author */
+    const struct chat_entry_result *entries; /* of an accepted ChatCombined: one for each entry */
 };
 
 /* A kept record. */

@@ -49,7 +49,8 @@ static inline int chat_refuse(struct chat_fold *f, enum verdict verdict, int64_t
     X(ERASE, erase, Weir__ChatErase, VIEW_RULES_8)                                                 \
     X(ERASE_USER, erase_user, Weir__ChatEraseUser, VIEW_RULES_9)                                   \
     X(EXPIRE, expire, Weir__ChatExpire, VIEW_RULES_9)                                              \
-    X(DROP_REPLAY, drop_replay, Weir__ChatDropReplay, VIEW_RULES_9)
+    X(DROP_REPLAY, drop_replay, Weir__ChatDropReplay, VIEW_RULES_9)                                \
+    X(COMBINED, combined, Weir__ChatCombined, VIEW_RULES_9)
 
 #define X(body, name, message, level) int chat_fold_##name(struct chat_fold *f, const message *m);
 CHAT_RECORD_MAP(X)

@@ -33,6 +33,7 @@ struct chat_draft {
         Weir__ChatWatch watch;
         Weir__ChatRaid raid;
         Weir__ChatCopy copy;
+        Weir__ChatCombined combined;
     };
 };
 /* The body gets default values. Texts are borrowed. */

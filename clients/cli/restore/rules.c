@@ -511,6 +511,7 @@ static const struct {
     {VIEW_CHAT, "decide", undo},
     {VIEW_CHAT, "tally", undo},
     {VIEW_CHAT, "watch", undo},
+    {VIEW_CHAT, "combined", undo},
     {VIEW_CHAT, "raid", undo},
     {VIEW_CHAT, "copy", undo}, /* the bridge copies the events that remain */
     {VIEW_CHAT, "erase", room_erase},

@@ -277,7 +277,9 @@ const struct owned_kind owned_by_user[] = {
      .exception = "they are the staff's records"},
     {"account", "accounts/user_create accounts/user_delete", .erase = delete_user,
      .exception = IN_PROFILE},
-    {"messages", "chat/message chat/notice chat/copy chat/vote chat/watch chat/erase_user",
+    {"messages",
+     "chat/message chat/notice chat/copy chat/vote chat/watch chat/combined "
+     "chat/erase_user",
      .erase = owned_erase_messages, .exception = "they are not exported"},
     {"late_subscriptions", "", .erase = end_late_plans,
      .exception = "they were paid during the deletion"},

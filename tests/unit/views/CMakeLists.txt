@@ -22,6 +22,9 @@ weir_test(views_consume
 weir_test(views_division SOURCES test_division.c feed.c fake_log.c DEPS ${views_deps} PKGS libuv
   LIBS -Wl,--wrap=weir_topic,--wrap=weir_produce,--wrap=weir_offsets,--wrap=weir_consume
     -Wl,--wrap=weir_consumer_close,--wrap=weir_consumer_pause)
+weir_test(views_combined SOURCES chat/test_combined.c feed.c fake_log.c DEPS ${views_deps} PKGS libuv
+  LIBS -Wl,--wrap=weir_topic,--wrap=weir_produce,--wrap=weir_offsets,--wrap=weir_consume
+    -Wl,--wrap=weir_consumer_close,--wrap=weir_consumer_pause)
 weir_test(views_stuck_store SOURCES test_stuck_store.c feed.c fake_log.c DEPS ${views_deps} PKGS libuv
   LIBS -Wl,--wrap=weir_topic,--wrap=weir_produce,--wrap=weir_offsets,--wrap=weir_consume
     -Wl,--wrap=weir_consumer_close,--wrap=weir_consumer_pause)
