@@ -23,6 +23,13 @@ struct holding {
     bool is_handed_over[CONFIG_PARTITIONS_MAX];
 };
 
+static bool has_to_hand_over(const struct holding *h, uint32_t partition, uint32_t view)
+{
+    bool names_media = views_offset(h->node->views, VIEW_LIFECYCLE, view) > 0;
+    return copies_may_have(h->copies, partition) ||
+           (names_media && !copies_has_handed_over(h->copies, partition));
+}
+
 static enum view_hold hold_of(void *data, enum view_topic topic, uint32_t partition)
 {
     const struct holding *h = data;
@@ -34,11 +41,9 @@ static enum view_hold hold_of(void *data, enum view_topic topic, uint32_t partit
     if (node_serves(h->node, topic, partition)) {
         return VIEW_HELD;
     }
-    bool names_media =
-        topic == VIEW_LIFECYCLE && views_offset(h->node->views, topic, partition) > 0;
     for (uint32_t p = partition; p < homes_partitions(homes); p += step) {
         if (homes_state(homes, p) == HOME_JOINING || h->grace[p] > 0 ||
-            (names_media && !copies_has_handed_over(h->copies, p))) {
+            (topic == VIEW_LIFECYCLE && has_to_hand_over(h, p, partition))) {
             return VIEW_HELD_ASIDE;
         }
     }
@@ -147,6 +152,9 @@ int holding_start(struct node *node, struct holding **ret_holding, struct error 
 void holding_follow_copies(struct holding *holding, const struct copies *copies)
 {
     holding->copies = copies;
+    if (copies != NULL) {
+        views_divide(holding->node->views, &holding->division);
+    }
 }
 
 void holding_stop(struct holding *holding)

@@ -153,7 +153,8 @@ int copies_start(struct node *node, struct copies **ret_copies, struct error *er
     add_metrics(c);
     const struct http_route route = {
         .method = "GET", .path = "/internal/copies", .handler = get_copies, .data = c};
-    int rc = members_start(c, err);
+    int rc = marks_load(c, err);
+    rc = rc == 0 ? members_start(c, err) : rc;
     rc = rc == 0 ? round_open(c, &c->scan, ROUND_SCAN, err) : rc;
     rc = rc == 0 ? round_open(c, &c->scrub, ROUND_SCRUB, err) : rc;
     rc = rc == 0 ? round_open(c, &c->handover, ROUND_HANDOVER, err) : rc;
@@ -173,6 +174,7 @@ static void stopped(struct env_defer *defer)
     struct copies *c = defer->data;
     void (*cb)(void *data) = c->stop_cb;
     void *data = c->stop_data;
+    free(c->late.broadcasts);
     free(c->sweep.broadcasts);
     free(c);
     cb(data);
@@ -180,7 +182,8 @@ static void stopped(struct env_defer *defer)
 
 void copies_stop_when_done(struct copies *c)
 {
-    if (c->stop_cb != NULL && c->scan.n_running + c->scrub.n_running + c->handover.n_running == 0) {
+    unsigned n_running = c->scan.n_running + c->scrub.n_running + c->handover.n_running;
+    if (c->stop_cb != NULL && n_running == 0 && c->marks.changing == NULL) {
         c->stop_defer.data = c;
         env_defer(c->node->env, &c->stop_defer, stopped);
     }

@@ -28,5 +28,7 @@ int copies_start(struct node *node, struct copies **ret_copies, struct error *er
 void copies_stop(struct copies *copies, void (*cb)(void *data), void *data);
 /* True once this node, which is no home of the partition, has none of its media. NULL: false. */
 bool copies_has_handed_over(const struct copies *copies, uint32_t partition);
+/* True when the store may have media of the partition, whatever the views have. NULL: false. */
+bool copies_may_have(const struct copies *copies, uint32_t partition);
 
 #endif

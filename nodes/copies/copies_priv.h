@@ -1,10 +1,11 @@
 /* Internals of nodes/copies: copies.c (start, stop, status), members.c (counted members), round.c
  * (a walk over all objects), job.c (one object). For a divided cluster: shares.c
- * (partitions), offer.c (one object of a former home), sweep.c (its remaining files). */
+ * (partitions), offer.c (one object of a former home), late.c and sweep.c (its remaining files), marks.c (partitions with media). */
 #ifndef NODES_COPIES_PRIV_H
 #define NODES_COPIES_PRIV_H
 
 #include "base/bandwidth.h"
+#include "base/env_call.h"
 #include "base/metrics.h"
 #include "base/scheduler.h"
 #include "nodes/copies/copies.h"
@@ -65,6 +66,7 @@ struct share {
     uint64_t since_ns;       /* last change of `hash` */
     uint64_t due_ns[ROUND_KINDS];
     bool is_handed_over;
+    bool is_marked; /* on disk (marks.c) */
     /* Result of the last scan. */
     uint32_t scanned_hash;
     int64_t scanned_offset;
@@ -81,6 +83,20 @@ struct share *shares_next(struct copies *c, enum round_kind kind);
 uint32_t share_view(const struct copies *c, const struct share *s);
 /* Notes the result of a share's round, and plans its next one. */
 void share_round_ended(struct round *r);
+
+/* --- marks.c --- */
+
+struct marks {
+    struct share *changing; /* NULL: nothing is in flight */
+    struct env_call call;
+    struct env_io removal;
+    bool has_complained;
+    char store[CONFIG_PATH_MAX + 8], folder[CONFIG_PATH_MAX + 24], path[CONFIG_PATH_MAX + 40];
+};
+/* Waits for the disk: only at the start. */
+int marks_load(struct copies *c, struct error *err);
+/* Makes and removes marks as the shares say. */
+void marks_follow(struct copies *c);
 
 /* --- job.c: repairs one object --- */
 
@@ -140,6 +156,22 @@ bool piece_good(const struct piece *p, const struct http_body *body);
 /* Continues a scanned job of a handover. It fails unless the object can be removed. */
 void offer_next(struct job *j);
 
+/* --- late.c --- */
+
+struct late {
+    struct late_broadcast {
+        uint64_t id;
+        char channel[NAME_LEN_MAX + 1];
+    } * broadcasts;
+    size_t n, cap;
+    struct bytes names;
+    struct store_erase list;
+};
+/* Before the walk of a handover: notes the share's live broadcasts. WEIR_ENOMEM. */
+int late_note_live(struct round *r);
+/* After the walk: calls sweep_start, or round_end if their folders have video that is needed. */
+void late_check(struct round *r);
+
 /* --- sweep.c --- */
 
 struct sweep {
@@ -198,7 +230,9 @@ struct copies {
     uint32_t self; /* place of this node in the configuration's list */
     struct members members;
     struct round scan, scrub, handover;
+    struct late late;
     struct sweep sweep;
+    struct marks marks;
     struct homes_listener homes_listener;
     struct share shares[CONFIG_PARTITIONS_MAX];
     unsigned n_own;

@@ -252,7 +252,7 @@ static void on_scanned(struct store_scan *scan, int status)
         job_end_later(j, true);
         return;
     }
-    if (j->round->kind == ROUND_HANDOVER && scan->size > 0) {
+    if (j->round->kind == ROUND_HANDOVER && status == 0) {
         offer_next(j);
         return;
     }

@@ -57,6 +57,9 @@ static void round_begin(struct round *r)
     r->no_space = false;
     r->started_ns = env_now_ns(c->node->env);
     r->n_objects = r->n_missing = r->n_pending = r->n_made = r->n_bad = 0;
+    if (r->kind == ROUND_HANDOVER && r->share != NULL && late_note_live(r) != 0) {
+        r->n_missing++;
+    }
 }
 
 /* A scrub takes too long to start again. */
@@ -70,7 +73,9 @@ bool round_is_stale(const struct round *r)
     if (r->kind == ROUND_SCRUB) {
         return r->share->duty != SHARE_OWN;
     }
-    return r->share->hash != r->members_hash ||
+    bool is_rebuilding =
+        views_offset(c->node->views, VIEW_LIFECYCLE, share_view(c, r->share)) < r->offset;
+    return r->share->hash != r->members_hash || is_rebuilding ||
            homes_epoch(c->node->homes, r->share->partition) != r->share->epoch;
 }
 
@@ -251,7 +256,7 @@ static void advance(struct round *r)
         uint64_t us = rests ? PAGE_REST * since_us(r, r->page_ns) : 0;
         work_start(&r->work, us, on_slice);
     } else if (r->kind == ROUND_HANDOVER && !r->more && r->n_missing == 0) {
-        sweep_start(r);
+        late_check(r);
     } else {
         r->n_missing += r->more;
         r->n_pending += r->more;

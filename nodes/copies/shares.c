@@ -10,7 +10,7 @@
 #include "nodes/copies/copies_priv.h"
 
 #define SECOND_US UINT64_C(1000000)
-/* Parts that were stored here just before this node left reach the log meanwhile. */
+/* Puts that began just before this node left end meanwhile. */
 #define HANDOVER_FIRST_US (5 * SECOND_US)
 #define SCRUB_FIRST_US    (60 * SECOND_US)
 #define REST_MIN_US       (2 * SECOND_US)
@@ -28,8 +28,13 @@ bool copies_has_handed_over(const struct copies *c, uint32_t partition)
     return c != NULL && c->shares[partition].is_handed_over;
 }
 
-/* A former home keeps the partition's view until it has handed over (nodes/holding.c). So the view
- * tells that there may be media, also after a restart. */
+bool copies_may_have(const struct copies *c, uint32_t partition)
+{
+    return c != NULL && c->shares[partition].is_marked && !c->shares[partition].is_handed_over;
+}
+
+/* A former home keeps the partition's view until it has handed over. If that view is lost, it folds
+ * it again (nodes/holding.c). */
 static enum share_duty duty_of(const struct copies *c, const struct share *s, enum home_state state)
 {
     if (state == HOME_JOINING || state == HOME_SERVING) {
@@ -97,7 +102,8 @@ static void sum_up(struct copies *c)
     c->scanned_offset = 0;
     for (uint32_t p = 0; p < homes_partitions(c->node->homes); p++) {
         const struct share *s = &c->shares[p];
-        n_kept += s->duty == SHARE_KEPT;
+        bool awaits_view = homes_state(c->node->homes, p) == HOME_NONE && copies_may_have(c, p);
+        n_kept += s->duty == SHARE_KEPT || awaits_view;
         if (s->duty == SHARE_OWN) {
             c->n_own++;
             c->n_missing += s->n_missing;
@@ -120,6 +126,7 @@ void shares_follow(struct copies *c)
         has_changed = follow(c, &c->shares[p], now_ns) || has_changed;
     }
     sum_up(c);
+    marks_follow(c);
     if (has_changed) {
         round_hurry(&c->scan);
         round_hurry(&c->handover);
