@@ -8,13 +8,15 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { Cluster, until } from '../lib/cluster.mjs';
 import { masterPlaylist, mediaPlaylist } from '../lib/hls.mjs';
+import { addFront, drain, homesSettled } from '../lib/homes.mjs';
 import { publish } from '../lib/stream.mjs';
 
 const CONFIG = ['chat', 'lifecycle', 'ledger', 'accounts', 'meta', 'groups'].map((t) => `log.topic = ${t} partitions=1`)
   .concat('media.part_ms = 400', 'media.segment_ms = 1000', 'log.free_mib_min = 1').join('\n');
 
 let cluster, broadcast, expected;
-const others = (node) => cluster.nodes.filter((n) => n !== node);
+const holders = () => (cluster.away ? cluster.fronts : cluster.nodes);
+const others = (node) => holders().filter((n) => n !== node);
 const copies = async (node) => (await node.fetch('/internal/copies', { headers: { 'X-Weir-Secret': cluster.secret }, signal: AbortSignal.timeout(2000) })).json();
 
 /** All media that one node serves to viewers. */
@@ -37,7 +39,7 @@ async function whole(node, members) {
   const far = Math.max(...await Promise.all(others(node).map(async (n) => (await copies(n)).offset_now)));
   await until(`${node.name} has its copies`, async () => {
     const c = await copies(node);
-    return c.whole && c.offset >= far && c.members.length === members;
+    return c.whole && c.offset >= far && c.members.length === (cluster.away ? 0 : members);
   });
 }
 
@@ -57,18 +59,32 @@ before(async () => {
 after(() => cluster?.stop());
 
 test('every disk is emptied, one after the other, and nothing is lost', async () => {
-  for (const node of cluster.nodes) {
+  for (const node of holders()) {
     await node.kill('SIGKILL');
     rmSync(join(node.dir, 'data'), { recursive: true });
     node.start();
     await until(`${node.name} healthy`, () => node.healthy());
-    await cluster.run(others(node)[0], 'cluster', 'balance', '--wait');
+    await cluster.run(cluster.nodes.find((n) => n !== node), 'cluster', 'balance', '--wait');
     await whole(node, 3);
   }
   for (const node of cluster.nodes) assert.deepEqual(await content(node), expected, node.name);
 });
 
-test('a node is removed once others have its media', async () => {
+async function removeHome() {
+  const [, leaving, killed] = cluster.fronts;
+  await addFront(cluster);
+  await drain(cluster, leaving);
+  await cluster.cli('cluster', 'remove', leaving.name);
+  await leaving.kill('SIGKILL');
+  rmSync(join(leaving.dir, 'data'), { recursive: true });
+  await homesSettled(cluster);
+  await killed.kill('SIGKILL'); // each part has two replicas
+  for (const node of [cluster.fronts[0], ...cluster.nodes]) {
+    assert.deepEqual(await until('the recording', () => content(node)), expected, node.name);
+  }
+}
+
+async function removeMember() {
   const [n1, n2, n3] = cluster.nodes;
   // It serves no viewers, but stores media like the others.
   const n4 = await cluster.newNode('n4', `${CONFIG}\nnode.roles = log ingest transcode chat api`);
@@ -86,4 +102,6 @@ test('a node is removed once others have its media', async () => {
   await n2.kill('SIGKILL');
   rmSync(join(n2.dir, 'data'), { recursive: true });
   for (const node of [n1, n3]) assert.deepEqual(await content(node), expected, node.name);
-});
+}
+
+test('a node is removed once others have its media', () => (cluster.away ? removeHome() : removeMember()));

@@ -11,10 +11,13 @@ import { bytesOf, segments, SMALL, studio } from '../lib/recording.mjs';
 
 test('a node answers while files are made and removed on a frozen disk', async (t) => {
   let disk;
-  const cluster = await Cluster.start(`${SMALL}media.ladder = none`, undefined, 1, {
+  const isAway = Boolean(process.env.WEIR_E2E_AWAY); // then f1 is a home, with a copy of each part
+  const config = `${SMALL}media.ladder = none\n${isAway ? 'media.replicas = 3' : ''}`;
+  const cluster = await Cluster.start(config, undefined, 1, {
     plain: 'one node',
     direct: 'it tests no address',
     prepare(node) {
+      if (node.name !== (isAway ? 'f1' : 'n1')) return;
       disk = Disk.make(join(node.dir, 'disk'), join(node.dir, 'data/store'), 64);
     },
   });
@@ -23,6 +26,7 @@ test('a node answers while files are made and removed on a frozen disk', async (
     return cluster.stop(() => disk.close());
   });
   const [node] = cluster.nodes;
+  const home = cluster.fronts[0] ?? node;
   const mara = await studio(cluster, 'mara');
   const one = await mara.record(6);
   const [first] = await segments(node, one.playlist);
@@ -31,7 +35,7 @@ test('a node answers while files are made and removed on a frozen disk', async (
 
   disk.freeze();
   let stored = false;
-  const put = node
+  const put = home
     .fetch('/internal/store/00000000000000ab/new.m4s?position=3', {
       method: 'PUT',
       headers: { 'X-Weir-Secret': cluster.secret },
@@ -39,15 +43,15 @@ test('a node answers while files are made and removed on a frozen disk', async (
     })
     .finally(() => (stored = true));
   await mara.must('POST', '/cut', { broadcast: one.broadcast, from_ms: 2500, to_ms: 3500 });
-  await until('the erasure has begun', () => node.metric('weir_erasure_pending'));
+  await until('the erasure has begun', () => home.metric('weir_erasure_pending'));
   const chat = await Chat.open(node.ws, { token, room: 'mara' });
   t.after(() => chat.close());
   assert.equal((await chat.send('Still here')).type, 'ack');
   assert.deepEqual(await bytesOf(node, first.path), video);
-  assert.deepEqual([stored, await node.metric('weir_erasure_pending')], [false, 1]);
+  assert.deepEqual([stored, await home.metric('weir_erasure_pending')], [false, 1]);
 
   disk.thaw();
   assert.ok((await put).ok);
   assert.ok(existsSync(join(disk.at, '00/00000000000000ab/new.m4s~')));
-  await until('the erasure', async () => (await node.metric('weir_erasure_pending')) === 0);
+  await until('the erasure', async () => (await home.metric('weir_erasure_pending')) === 0);
 });
