@@ -9,6 +9,7 @@
 #include "base/address.h"
 #include "base/system/resources.h"
 #include "config/environment.h"
+#include "config/homes.h"
 #include "config/memory.h"
 #include "config/path.h"
 #include "config/redact.h"
@@ -535,6 +536,15 @@ static void set_listen(struct config *config)
     *listen = own;
 }
 
+/* A divided cluster stores media on three homes, which need no `cluster.node` line here. */
+static uint32_t count_stores(const struct config *config)
+{
+    const uint32_t n_homes = 3;
+    bool expects_homes = config->homes_divide == CONFIG_DIVIDE_YES || !config->node_home ||
+                         (config->roles & CONFIG_ROLE_LOG) == 0;
+    return expects_homes && config->n_nodes < n_homes ? n_homes : config->n_nodes;
+}
+
 static int parse_all(struct parse *p, const char *text, struct config *ret_config,
                      struct error *err)
 {
@@ -569,11 +579,12 @@ static int parse_all(struct parse *p, const char *text, struct config *ret_confi
     }
     if (rc == 0) {
         /* The default stays above the number of lines: nodes that join later get their copies. */
+        uint32_t n_stores = count_stores(config);
         if (p->given[option_find("media.replicas") - option_table] != 0 &&
-            config->media_replicas > config->n_nodes) {
+            config->media_replicas > n_stores) {
             rc = error_set(err, WEIR_ECONFIG,
                            "%s: media.replicas: %u is more than there are nodes; expected 1 to %u",
-                           name, config->media_replicas, config->n_nodes);
+                           name, config->media_replicas, n_stores);
         }
     }
     if (rc == 0) {

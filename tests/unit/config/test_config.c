@@ -189,6 +189,8 @@ static void parse__wrong_input_names_line_option_and_what_was_expected(void **st
          "800"},
         {BASE NODE1 "media.replicas = 2\n",
          "f: media.replicas: 2 is more than there are nodes; expected 1 to 1"},
+        {BASE NODE1 "media.replicas = 4\nhomes.divide = yes\n",
+         "f: media.replicas: 4 is more than there are nodes; expected 1 to 3"},
     };
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         assert_int_equal(config_parse("f", cases[i].text, &config, &err), WEIR_ECONFIG);
