@@ -210,6 +210,11 @@ void upstream_failed(struct upstream *u, const struct upstream_hop *hop)
     }
 }
 
+bool upstream_hop_follows_homes(const struct upstream *u, const struct upstream_hop *hop)
+{
+    return hop->is_home || (hop->kind == UPSTREAM_NODE && u->homes.n_rows > 0);
+}
+
 bool upstream_relay_has_failed(const struct upstream *u, const struct relay_entry *relay)
 {
     return u->outages != NULL && parents_has_failed(u->parents, relay);

@@ -20,12 +20,16 @@ METRIC_STATIC(gauge, relays_gauge, "weir_edge_instant_relays",
 #define WRITES_PER_MS 8 /* of a process, until the pause reaches its limit */
 #define PAUSE_MS_MAX  125
 #define WRITE_BYTES   (128u << 10)
-#define UNKNOWN_MAX   256 /* each costs a connection upstream, and anybody can invent names */
+/* Of a source and its successor. A former home keeps its view for longer. */
+#define OVERLAP_MS  4000
+#define UNKNOWN_MAX 256 /* each costs a connection upstream, and anybody can invent names */
 
 struct audience {
     struct map_link link;
     struct audiences *all;
     struct instant_source *source;
+    struct instant_source *successor; /* NULL: the source stays */
+    int64_t successor_ms;             /* when it was opened */
     struct list viewers, relays, waiting;
     struct env_timer poll, write;
     int64_t written_ms, counted_ms, used_ms, notified_ms;
@@ -240,6 +244,9 @@ static void audience_free(struct audience *a)
     env_timer_close(&a->poll);
     env_timer_close(&a->write);
     a->source->ops->destroy(a->source);
+    if (a->successor != NULL) {
+        a->successor->ops->destroy(a->successor);
+    }
     free(a);
 }
 
@@ -264,20 +271,44 @@ static void count_viewers(struct audience *a, int64_t now_ms)
     }
 }
 
-/* This node has become a home of the channel, or is none any more. */
-static void replace_source(struct audience *a)
+static void on_successor_changed(struct instant_source *s)
 {
-    struct instant_source *old = a->source;
+    (void)s; /* the next poll looks at it */
+}
+
+/* When this node has become a home of the channel, is none any more, or prefers another home. */
+static void open_successor(struct audience *a, int64_t now_ms)
+{
+    const struct instant_source *old = a->source;
+    bool is_home = instant_is_home(old->node, old->channel);
+    if (old->is_from_worker == is_home && !old->has_moved) {
+        return;
+    }
     struct edge_path path = {.target = EDGE_INSTANT};
     memcpy(path.channel, old->channel, sizeof(path.channel));
     memcpy(path.rendition, old->rendition, sizeof(path.rendition));
-    struct instant_source *s = old->is_from_worker ? instant_from_upstream(old->node, &path)
-                                                   : instant_from_worker(old->node, &path);
-    if (s != NULL) {
-        instant_source_succeed(s, old);
-        old->ops->destroy(old);
-        a->source = s;
+    a->successor =
+        is_home ? instant_from_worker(old->node, &path) : instant_from_upstream(old->node, &path);
+    a->successor_ms = now_ms;
+    if (a->successor != NULL) {
+        a->successor->changed = on_successor_changed;
     }
+}
+
+/* Viewers get the old source's pictures until the successor has the same ones. */
+static void poll_successor(struct audience *a, int64_t now_ms)
+{
+    struct instant_source *old = a->source, *s = a->successor;
+    s->ops->poll(s);
+    if (state_of(a) == INSTANT_LIVE && !instant_source_has_reached(s, old) &&
+        now_ms - a->successor_ms < OVERLAP_MS) {
+        return;
+    }
+    instant_source_succeed(s, old);
+    old->ops->destroy(old);
+    a->source = s;
+    a->successor = NULL;
+    on_changed(s);
 }
 
 static void on_poll(struct env_timer *timer)
@@ -287,8 +318,11 @@ static void on_poll(struct env_timer *timer)
     if (!list_empty(&a->viewers) || !list_empty(&a->relays) || !list_empty(&a->waiting)) {
         a->used_ms = now_ms;
     }
-    if (a->source->is_from_worker != instant_is_home(a->all->node, a->source->channel)) {
-        replace_source(a);
+    if (a->successor == NULL) {
+        open_successor(a, now_ms);
+    }
+    if (a->successor != NULL) {
+        poll_successor(a, now_ms);
     }
     a->source->ops->poll(a->source);
     enum instant_state state = state_of(a);

@@ -53,6 +53,7 @@ static void hang_up(struct from_upstream *u)
     }
     u->link = NULL;
     u->is_open = false;
+    u->source.has_moved = false;
 }
 
 static void enter(struct from_upstream *u, enum instant_state state)
@@ -156,6 +157,16 @@ static bool has_moved(struct from_upstream *u)
            hop.id != u->hop.id;
 }
 
+/* A home keeps sending during a move, so its link stays until the owner has another source. */
+static void leave_hop(struct from_upstream *u)
+{
+    if (u->is_open && upstream_hop_follows_homes(u->upstream, &u->hop)) {
+        u->source.has_moved = true;
+    } else {
+        hang_up(u);
+    }
+}
+
 static bool is_silent(struct from_upstream *u)
 {
     uint64_t received = ws_client_received_bytes(u->link);
@@ -171,7 +182,7 @@ static void poll_link(struct instant_source *s)
         return;
     }
     if (has_moved(u)) {
-        hang_up(u);
+        leave_hop(u);
     }
     if (u->is_open && is_silent(u)) {
         fail_over(u);

@@ -6,6 +6,9 @@
 
 #define RING_FRAMES 4096
 #define LATE_MS     1000
+/* Lengths in a frame's second byte that announce a longer field (RFC 6455, section 5.2). */
+#define WS_LENGTH_16 126
+#define WS_LENGTH_64 127
 
 void instant_source_init(struct instant_source *s, const struct edge_path *path)
 {
@@ -24,17 +27,6 @@ void instant_source_close(struct instant_source *s)
 bool instant_is_home(const struct node *node, const char *channel)
 {
     return node->upstream == NULL && node_serves_channel(node, channel);
-}
-
-void instant_source_succeed(struct instant_source *s, struct instant_source *old)
-{
-    const struct ring empty = s->ring;
-    s->ring = old->ring;
-    old->ring = empty;
-    s->key = old->key;
-    s->is_withdrawn = old->is_withdrawn || old->ops->is_cut(old);
-    s->changed = old->changed;
-    s->data = old->data;
 }
 
 int64_t instant_source_now_ms(const struct instant_source *s)
@@ -104,6 +96,70 @@ int instant_source_take(struct instant_source *s, const struct wire_frame *frame
     }
     return ring_append(&s->ring, now_ms, header, ws_frame_header(header, frame->size, false), bytes,
                        frame->size);
+}
+
+/* The message of a stored frame, without its WebSocket header. */
+static const uint8_t *message_at(const struct ring *ring, uint64_t number, size_t *ret_size)
+{
+    size_t n = 0, n_header = 2;
+    uint64_t next = 0;
+    const uint8_t *frame = ring_span(ring, number, 0, &n, &next);
+    if (frame[1] == WS_LENGTH_16) {
+        n_header += sizeof(uint16_t);
+    } else if (frame[1] == WS_LENGTH_64) {
+        n_header += sizeof(uint64_t);
+    }
+    *ret_size = n - n_header;
+    return frame + n_header;
+}
+
+static bool has_picture_of(const struct instant_source *s, const struct ring *other,
+                           uint64_t number)
+{
+    size_t size = 0;
+    if (number < other->tail || number >= other->head) {
+        return false;
+    }
+    const uint8_t *bytes = message_at(other, number, &size);
+    return find(s, bytes, size) < s->ring.head;
+}
+
+bool instant_source_has_reached(const struct instant_source *s, const struct instant_source *old)
+{
+    return !s->is_withdrawn && has_picture_of(s, &old->ring, old->ring.head - 1);
+}
+
+/* As if a new link sent them. */
+static void take_from(struct instant_source *s, const struct ring *received, uint64_t first)
+{
+    for (uint64_t number = first; number < received->head; number++) {
+        struct wire_frame frame;
+        size_t size = 0;
+        const uint8_t *bytes = message_at(received, number, &size);
+        if (wire_next(bytes, size, &frame, NULL) <= 0 ||
+            instant_source_take(s, &frame, bytes, ring_offset(received, number)) < 0) {
+            instant_source_relink(s);
+        }
+    }
+}
+
+void instant_source_succeed(struct instant_source *s, struct instant_source *old)
+{
+    const struct instant_source before = *s;
+    s->ring = old->ring;
+    old->ring = before.ring;
+    s->key = old->key;
+    s->is_withdrawn = before.is_withdrawn || old->is_withdrawn || old->ops->is_cut(old);
+    s->changed = old->changed;
+    s->data = old->data;
+    instant_source_relink(s);
+    if (!before.is_withdrawn) {
+        bool has_key = has_picture_of(s, &before.ring, before.key);
+        take_from(s, &before.ring, has_key ? before.key : before.ring.tail);
+    }
+    if (before.expected != before.ring.head) {
+        instant_source_relink(s); /* the link's next picture does not follow those */
+    }
 }
 
 uint64_t instant_source_next(const struct instant_source *s, uint64_t cursor, int64_t now_ms)

@@ -45,6 +45,7 @@ struct instant_source {
     uint64_t expected; /* number of the link's next picture; INSTANT_NO_KEY: it owes a key frame */
     bool is_from_worker;
     bool is_withdrawn; /* nobody may get what the ring holds */
+    bool has_moved;    /* its link works, but a new source would dial another home */
     /* The owner's. Pictures have arrived, or the state has changed. It must not destroy the source. */
     void (*changed)(struct instant_source *s);
     void *data;
@@ -57,7 +58,10 @@ struct instant_source *instant_from_worker(struct node *node, const struct edge_
 /* NULL: no memory. */
 struct instant_source *instant_from_upstream(struct node *node, const struct edge_path *path);
 
-/* A new source takes the pictures and the owner of an old one, so viewers keep their cursors. */
+/* True when `s` has received the newest picture of `old`, so that it can succeed without a gap. */
+bool instant_source_has_reached(const struct instant_source *s, const struct instant_source *old);
+/* A new source takes the pictures and the owner of an old one, so viewers keep their cursors. What
+ * it has received beyond them follows. */
 void instant_source_succeed(struct instant_source *s, struct instant_source *old);
 
 int64_t instant_source_now_ms(const struct instant_source *s);

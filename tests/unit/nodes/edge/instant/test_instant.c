@@ -134,6 +134,69 @@ static void purge__of_older_video_costs_viewers_no_picture(void **state)
     assert_gets(s, 3, 10, 16);
 }
 
+static bool is_never_cut(const struct instant_source *s)
+{
+    (void)s;
+    return false;
+}
+
+static struct instant_source successor_with(int first, int last)
+{
+    struct instant_source s = {0};
+    instant_source_init(&s, &(struct edge_path){0});
+    receive(&s, 'a', first, last);
+    return s;
+}
+
+static void succeed(struct instant_source *s, struct instant_source *old)
+{
+    static const struct instant_source_ops ops = {.is_cut = is_never_cut};
+    old->ops = &ops;
+    instant_source_succeed(s, old);
+}
+
+static void successor__is_ready_when_it_has_the_newest_picture(void **state)
+{
+    struct instant_source s = successor_with(10, 13), later = successor_with(20, 22);
+    assert_false(instant_source_has_reached(&s, *state));
+    receive(&s, 'a', 14, 14);
+    assert_true(instant_source_has_reached(&s, *state));
+    assert_false(instant_source_has_reached(&later, *state));
+    instant_source_close(&s);
+    instant_source_close(&later);
+}
+
+static void successor__that_is_ahead_adds_its_pictures_without_a_gap(void **state)
+{
+    struct instant_source s = successor_with(10, 22);
+    succeed(&s, *state);
+    receive(&s, 'a', 23, 24);
+    assert_gets(&s, 15, 15, 24);
+    assert_gets(&s, INSTANT_NO_KEY, 20, 24);
+    instant_source_close(&s);
+}
+
+static void successor__that_is_behind_repeats_nothing(void **state)
+{
+    struct instant_source s = successor_with(0, 11);
+    receive(*state, 'a', 10, 21);
+    succeed(&s, *state);
+    receive(&s, 'a', 12, 23);
+    assert_gets(&s, 22, 22, 23);
+    instant_source_close(&s);
+}
+
+static void successor__after_a_purge_shows_only_what_its_next_link_sends(void **state)
+{
+    struct instant_source s = successor_with(10, 16);
+    instant_source_withdraw(&s);
+    succeed(&s, *state);
+    assert_true(s.is_withdrawn);
+    receive(&s, 'a', 17, 21);
+    assert_gets(&s, 15, 20, 21);
+    instant_source_close(&s);
+}
+
 #define WITH_PICTURES(test) cmocka_unit_test_setup_teardown(test, with_pictures, close_source)
 
 int main(void)
@@ -146,6 +209,10 @@ int main(void)
         WITH_PICTURES(link__that_differs_after_a_known_key_frame_waits_for_the_next),
         WITH_PICTURES(purge__drops_the_pictures_that_the_next_link_does_not_send),
         WITH_PICTURES(purge__of_older_video_costs_viewers_no_picture),
+        WITH_PICTURES(successor__is_ready_when_it_has_the_newest_picture),
+        WITH_PICTURES(successor__that_is_ahead_adds_its_pictures_without_a_gap),
+        WITH_PICTURES(successor__that_is_behind_repeats_nothing),
+        WITH_PICTURES(successor__after_a_purge_shows_only_what_its_next_link_sends),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
