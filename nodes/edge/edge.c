@@ -1,4 +1,5 @@
 #include "nodes/edge/edge.h"
+#include "net/http/relayed.h"
 #include "nodes/common/directory/directory.h"
 #include "nodes/common/homes/forward.h"
 #include "nodes/common/pass.h"
@@ -124,7 +125,7 @@ static bool has_caught_up(const struct node *node, const char *channel)
             !node_serves_channel(node, channel));
 }
 
-static void serve_hls(void *data, struct http_exchange *ex)
+static void answer(struct edge *e, struct http_exchange *ex, const struct edge_path *path)
 {
     static void (*const handlers[EDGE_TARGETS])(struct edge *, struct http_exchange *,
                                                 const struct edge_path *) = {
@@ -137,6 +138,36 @@ static void serve_hls(void *data, struct http_exchange *ex)
         [EDGE_CLIP_MASTER] = edge_clip_playlist, [EDGE_CLIP_PLAYLIST] = edge_clip_playlist,
         [EDGE_CLIP_THUMB] = edge_movie,          [EDGE_CLIP_VIDEO] = edge_movie,
     };
+    handlers[path->target](e, ex, path);
+}
+
+static void on_caught_up(void *data, struct http_exchange *ex, bool is_current)
+{
+    struct edge *e = data;
+    struct edge_path path;
+    (void)edge_path_parse(http_path(ex), &path);
+    if (!edge_live_is_ahead(e, ex, &path)) {
+        http_continue(ex);
+    } else if (!is_current && home_is_forwarded(e->node, ex)) {
+        home_refuse_misdirected(ex);
+    } else {
+        answer(e, ex, &path);
+    }
+}
+
+/* The viewer may have its playlist from another home, which was a moment ahead of this one. */
+static void answer_when_current(struct edge *e, struct http_exchange *ex,
+                                const struct edge_path *path)
+{
+    if (homes_are_divided(e->node->homes) && edge_live_is_ahead(e, ex, path)) {
+        home_catch_up(e->node, ex, on_caught_up, e);
+    } else {
+        answer(e, ex, path);
+    }
+}
+
+static void serve_hls(void *data, struct http_exchange *ex)
+{
     struct edge *e = data;
     struct edge_path path;
     if (!edge_path_parse(http_path(ex), &path)) {
@@ -152,7 +183,7 @@ static void serve_hls(void *data, struct http_exchange *ex)
             viewers_see_recording(e->node, path.channel, path.broadcast, ex);
         }
         if (stays_here(e, ex, &path)) {
-            handlers[path.target](e, ex, &path);
+            answer_when_current(e, ex, &path);
         }
     }
 }

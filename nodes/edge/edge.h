@@ -155,6 +155,8 @@ void edge_live_master(struct edge *e, struct http_exchange *ex, const struct edg
 void edge_live_playlist(struct edge *e, struct http_exchange *ex, const struct edge_path *path);
 /* A part that may not exist yet: answers when it does. */
 void edge_live_part(struct edge *e, struct http_exchange *ex, const struct edge_path *path);
+/* True for a part, a segment or a reload that would be refused as too far in the future. */
+bool edge_live_is_ahead(struct edge *e, struct http_exchange *ex, const struct edge_path *path);
 void edge_live_event(struct edge *e, const struct lifecycle_outcome *outcome);
 /* Any channel may have changed. */
 void edge_live_skipped(struct edge *e);

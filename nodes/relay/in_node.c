@@ -222,7 +222,8 @@ int in_node_start(struct node *node, struct error *err)
         free(in);
         return rc;
     }
-    in->forwarding = (struct node_forwarding){.pass = pass, .gained_us = CONFIRMATION_NEVER};
+    in->forwarding =
+        (struct node_forwarding){.node = node, .pass = pass, .gained_us = CONFIRMATION_NEVER};
     in->node = node;
     in->listener = (struct homes_listener){.data = in, .changed = on_homes_changed};
     list_init(&in->changes);

@@ -1,6 +1,7 @@
 #include "nodes/common/homes/forward.h"
 
 #include <fnmatch.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "base/metrics.h"
@@ -73,35 +74,6 @@ void home_refuse_misdirected(struct http_exchange *ex)
                  http_body_copy(text, strlen(text)));
 }
 
-static void run_again(void *data, struct http_exchange *ex, bool is_confirmed)
-{
-    (void)data;
-    (void)is_confirmed;
-    http_continue(ex);
-}
-
-/* A new home may be a moment behind the one whose answers it has just passed on. Its playlists
- * would go back, so these wait longer than other requests. */
-static bool waits_for_views(const struct node *node, struct http_exchange *ex)
-{
-    if (!homes_are_divided(node->homes)) {
-        return false;
-    }
-    struct confirmation *confirmation = relays_confirmation(node->relays);
-    int64_t gained_us = node->forwarding->gained_us;
-    int64_t age_us = confirmation_now_us(confirmation) - gained_us;
-    if (confirmation->at_us >= gained_us || age_us >= CONFIRMATION_LEASE_US) {
-        return false;
-    }
-    if (fnmatch("/hls/*.m3u8", http_path(ex), 0) == 0) {
-        return !confirmation_admit(confirmation, ex, gained_us);
-    }
-    if (age_us < CONFIRMATION_WAIT_US) {
-        confirmation_await(confirmation, ex, gained_us, run_again, NULL);
-    }
-    return age_us < CONFIRMATION_WAIT_US;
-}
-
 static void pass(const struct node *node, struct http_exchange *ex, const char *key)
 {
     http_on_abort(ex, NULL, NULL);
@@ -115,9 +87,63 @@ static void pass(const struct node *node, struct http_exchange *ex, const char *
     }
 }
 
+static void run_again(void *data, struct http_exchange *ex, bool is_confirmed)
+{
+    (void)data;
+    (void)is_confirmed;
+    http_continue(ex);
+}
+
+static void run_again_or_pass(void *data, struct http_exchange *ex, bool is_confirmed)
+{
+    const struct node_forwarding *forwarding = data;
+    char channel[NAME_LEN_MAX + 1];
+    const char *name = http_path(ex) + strlen("/hls/");
+    (void)snprintf(channel, sizeof(channel), "%.*s", (int)strcspn(name, "/"), name);
+    if (is_confirmed) {
+        http_continue(ex);
+    } else {
+        pass(forwarding->node, ex, channel);
+    }
+}
+
+/* A new home may be a moment behind the one whose answers it has just passed on. Its playlists
+ * would go back, so without a confirmation another home answers for them. */
+static bool waits_for_views(const struct node *node, struct http_exchange *ex)
+{
+    if (!homes_are_divided(node->homes)) {
+        return false;
+    }
+    struct confirmation *confirmation = relays_confirmation(node->relays);
+    int64_t gained_us = node->forwarding->gained_us;
+    int64_t age_us = confirmation_now_us(confirmation) - gained_us;
+    if (confirmation->at_us >= gained_us || age_us >= CONFIRMATION_LEASE_US) {
+        return false;
+    }
+    if (fnmatch("/hls/*.m3u8", http_path(ex), 0) == 0) {
+        confirmation_await(confirmation, ex, gained_us, run_again_or_pass, node->forwarding);
+        return true;
+    }
+    if (age_us < CONFIRMATION_WAIT_US) {
+        confirmation_await(confirmation, ex, gained_us, run_again, NULL);
+    }
+    return age_us < CONFIRMATION_WAIT_US;
+}
+
+/* The cache needs a confirmation. Without one, each viewer of a former home would be forwarded
+ * singly, and a crowd would exceed the limit of such requests. */
+static void prepare_to_leave(const struct node *node, const char *channel)
+{
+    if (homes_are_divided(node->homes) &&
+        homes_state(node->homes, homes_partition(node->homes, channel)) == HOME_LEAVING) {
+        (void)relays_node_is_current(node->relays);
+    }
+}
+
 bool home_forward_channel(const struct node *node, struct http_exchange *ex, const char *channel)
 {
     if (node_serves_channel(node, channel)) {
+        prepare_to_leave(node, channel);
         return waits_for_views(node, ex);
     }
     if (!name_valid(channel)) {
@@ -141,4 +167,11 @@ bool home_forward(const struct node *node, struct http_exchange *ex, uint32_t pa
     }
     home_forward_to_other(node, ex, partition);
     return true;
+}
+
+void home_catch_up(const struct node *node, struct http_exchange *ex,
+                   void (*cb)(void *data, struct http_exchange *ex, bool has_caught_up), void *data)
+{
+    struct confirmation *confirmation = relays_confirmation(node->relays);
+    confirmation_await(confirmation, ex, confirmation_now_us(confirmation), cb, data);
 }

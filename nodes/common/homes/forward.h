@@ -18,6 +18,12 @@ bool home_forward(const struct node *node, struct http_exchange *ex, uint32_t pa
 /* Forwards it even if this node serves the partition. */
 void home_forward_to_other(const struct node *node, struct http_exchange *ex, uint32_t partition);
 
+/* Holds the request until this home has all video that any home has listed so far, or for
+ * CONFIRMATION_WAIT_US. `cb` does not run if the client leaves. */
+void home_catch_up(const struct node *node, struct http_exchange *ex,
+                   void (*cb)(void *data, struct http_exchange *ex, bool has_caught_up),
+                   void *data);
+
 /* This node serves the partition, or one that reports to the controller does. */
 bool home_is_running(const struct node *node, uint32_t partition);
 
@@ -33,6 +39,7 @@ void home_refuse_misdirected(struct http_exchange *ex);
 
 /* The relay's cache and forwarder in a node. The program sets it up (nodes/relay/in_node.h). */
 struct node_forwarding {
+    const struct node *node;
     /* Answers `ex`, now or later, from the homes of its http_destination. */
     void (*pass)(struct node_forwarding *forwarding, struct http_exchange *ex);
     /* When this node last began to serve a partition, or passed on a playlist of a served one. */

@@ -515,6 +515,27 @@ void edge_live_part(struct edge *e, struct http_exchange *ex, const struct edge_
     wait_for(ch, ex, c->renditions[place], &w);
 }
 
+bool edge_live_is_ahead(struct edge *e, struct http_exchange *ex, const struct edge_path *path)
+{
+    const struct lifecycle_channel *c = lifecycle_live(e->node->views, path->channel);
+    int place = c != NULL ? rendition_index(c, path->rendition) : -1;
+    if (place < 0) {
+        return false;
+    }
+    const struct lifecycle_rendition *r = c->renditions[place];
+    if (path->target == EDGE_PLAYLIST) {
+        struct edge_reload want;
+        return edge_reload_parse(http_query(ex, "_HLS_msn"), http_query(ex, "_HLS_part"), NULL,
+                                 &want) == NULL &&
+               want.has_msn && too_far(r, &want) != NULL;
+    }
+    if (path->broadcast != c->broadcast.id || path->msn < r->next_msn) {
+        return false;
+    }
+    return path->target == EDGE_SEGMENT ||
+           (path->target == EDGE_PART && (path->msn > r->next_msn || path->part > r->next_part));
+}
+
 /* --- Releasing waiters --- */
 
 static void channel_wake_rendition(struct edge_channel *ch, const struct lifecycle_channel *c,
