@@ -151,6 +151,14 @@ static struct http_body *take_body(struct cache_fetch *f)
     return http_body_new(taken.data, taken.len);
 }
 
+/* As at a node: a recording's delta playlist is small, but requested every two seconds. */
+static void compress_if_delta(const struct cache_object *object, struct cache_response *r)
+{
+    if (r->is_text && cache_object_is(object, EDGE_VOD_PLAYLIST) && object->reload.skip) {
+        (void)http_body_gzip(r->body, true);
+    }
+}
+
 static void on_done(void *data, int status)
 {
     struct cache_fetch *f = data;
@@ -173,6 +181,7 @@ static void on_done(void *data, int status)
         env_call_start(f->cache->options.env, COMPRESSION_KEY, &f->compression, compress,
                        on_compressed);
     } else {
+        compress_if_delta(&f->entry->object, r);
         finish(f, 0);
     }
 }
