@@ -10,14 +10,12 @@
 #include "nodes/relay/forward/headers.h"
 #include "nodes/relay/forward/outbound.h"
 
-/* Age has whole seconds, and a live playlist is fresh for one. Each level would add up to that. */
-#define EXACT_AGE_HEADER "X-Weir-Age-Ms"
-#define AGE_BYTES        80
-#define AGE_UNWRITTEN    UINT64_MAX
-#define NUMBER_MAX       UINT32_MAX
-#define NS_PER_MS        1000000u
-#define NS_PER_S         1000000000u
-#define TAG_DIGITS       16
+#define AGE_BYTES     112 /* with the other lines for relays */
+#define AGE_UNWRITTEN UINT64_MAX
+#define NUMBER_MAX    UINT32_MAX
+#define NS_PER_MS     1000000u
+#define NS_PER_S      1000000000u
+#define TAG_DIGITS    16
 
 /* What Cache-Control, Vary and some other fields say. */
 struct rules {
@@ -139,7 +137,7 @@ static uint64_t lifetime_ns_of(const struct rules *rules)
 
 static uint64_t age_ns_of(const struct http_head *head)
 {
-    const char *exact = http_head_field(head, EXACT_AGE_HEADER);
+    const char *exact = http_head_field(head, OUTBOUND_AGE_HEADER);
     const char *age = http_head_field(head, "age");
     if (exact != NULL) {
         return number_of(exact) * NS_PER_MS;
@@ -175,16 +173,14 @@ static struct cache_response *allocate(const void *headers, size_t n, const char
 static struct cache_response *allocate_for(const struct http_head *head, const struct rules *rules,
                                            const char *content_type)
 {
-    static const char *const rewritten[] = {
-        "etag", "accept-ranges", "vary", "age", EXACT_AGE_HEADER, OUTBOUND_PASSED_ON_HEADER, NULL};
+    static const char *const rewritten[] = {"etag", "accept-ranges",     "vary",
+                                            "age",  OUTBOUND_AGE_HEADER, OUTBOUND_PASSED_ON_HEADER,
+                                            NULL};
     struct bytes lines;
     bytes_init(&lines, 2 * HTTP_HEAD_MAX);
     headers_put_answer(head, rewritten, &lines);
     if (rules->varies_by_login) {
         bytes_printf(&lines, "Vary: Authorization, Cookie\r\n");
-    }
-    if (head->status == 503) {
-        bytes_printf(&lines, OUTBOUND_PASSED_ON_HEADER ": 1\r\n");
     }
     struct cache_response *r = NULL;
     if (bytes_error(&lines) == 0) {
@@ -308,8 +304,9 @@ static void write_age(struct cache_response *r, bool to_relay, uint64_t now_ns)
     char *line = r->headers + r->n_header_bytes;
     uint64_t age_ns = now_ns - r->born_ns, age_s = age_ns / NS_PER_S;
     if (to_relay) {
-        (void)snprintf(line, AGE_BYTES, "Age: %" PRIu64 "\r\n" EXACT_AGE_HEADER ": %" PRIu64 "\r\n",
-                       age_s, age_ns / NS_PER_MS);
+        (void)snprintf(
+            line, AGE_BYTES, "Age: %" PRIu64 "\r\n" OUTBOUND_AGE_HEADER ": %" PRIu64 "\r\n%s",
+            age_s, age_ns / NS_PER_MS, r->status == 503 ? OUTBOUND_PASSED_ON_HEADER ": 1\r\n" : "");
         r->written_age_s = AGE_UNWRITTEN;
     } else if (age_s == 0) {
         line[0] = '\0';

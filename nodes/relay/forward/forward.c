@@ -249,9 +249,18 @@ static bool proves_token(const struct request *r, int status)
     return r->has_token && status < 400 && strcmp(http_method(r->ex), "OPTIONS") != 0;
 }
 
+/* The node checks a token itself, and writes its answer for that sender. */
+static bool is_from_relay(const struct request *r)
+{
+    const struct forwarder *f = r->forwarder;
+    return r->has_token ||
+           (f->scope != FORWARD_TO_HOMES && upstream_is_downstream(f->upstream, r->ex));
+}
+
 static void on_head(void *data, const struct http_head *head)
 {
     static const char *const none[] = {NULL};
+    static const char *const for_relays[] = {OUTBOUND_AGE_HEADER, OUTBOUND_PASSED_ON_HEADER, NULL};
     struct request *r = data;
     const char *type = http_head_field(head, "content-type");
     const char *protocol = http_head_field(head, "upgrade");
@@ -260,7 +269,7 @@ static void on_head(void *data, const struct http_head *head)
     }
     bytes_reset(&r->headers);
     bytes_reset(&r->body);
-    headers_put_answer(head, none, &r->headers);
+    headers_put_answer(head, is_from_relay(r) ? none : for_relays, &r->headers);
     if (head->status == 101 && protocol != NULL) {
         bytes_printf(&r->headers, "Connection: Upgrade\r\nUpgrade: %s\r\n", protocol);
     }

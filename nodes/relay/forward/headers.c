@@ -7,6 +7,7 @@
 #include "nodes/upstream/upstream.h"
 
 #define CLUSTER_PREFIX "X-Weir-"
+#define SECRET_HEADER  "X-Weir-Secret"
 
 static bool is_listed(const char *name, const char *const *list)
 {
@@ -81,16 +82,16 @@ void headers_put_viewer(const struct http_exchange *ex, struct bytes *out)
     }
 }
 
-void headers_put_request(const struct http_exchange *ex, bool with_cluster_fields,
-                         struct bytes *out)
+void headers_put_request(const struct http_exchange *ex, bool with_secret, struct bytes *out)
 {
     static const char *const replaced[] = {"host", "expect", "forwarded", "x-real-ip", NULL};
     const struct http_head *head = http_request_head(ex);
-    const char *forbidden = with_cluster_fields ? UPSTREAM_TOKEN_HEADER : CLUSTER_PREFIX;
     for (unsigned i = 0; i < head->n_fields; i++) {
         const char *name = head->text + head->fields[i].name;
-        if (!is_hop_by_hop(head, name) && !is_listed(name, replaced) &&
-            !has_prefix(name, "X-Forwarded-") && !has_prefix(name, forbidden)) {
+        bool is_allowed = !has_prefix(name, CLUSTER_PREFIX) ||
+                          (with_secret && strcasecmp(name, SECRET_HEADER) == 0);
+        if (is_allowed && !is_hop_by_hop(head, name) && !is_listed(name, replaced) &&
+            !has_prefix(name, "X-Forwarded-")) {
             put_field(head, i, out);
         }
     }

@@ -11,6 +11,8 @@
 
 /* On a 503 that a relay only passes on. That relay has not failed, and has tried its other hops. */
 #define OUTBOUND_PASSED_ON_HEADER "X-Weir-Passed-On"
+/* Age has whole seconds, and a live playlist is fresh for one. Each level would add up to that. */
+#define OUTBOUND_AGE_HEADER "X-Weir-Age-Ms"
 
 struct outbounds;
 struct outbound;

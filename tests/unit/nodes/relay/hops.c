@@ -103,6 +103,13 @@ bool upstream_is_confirmed(const struct upstream *u)
     return is_confirmed;
 }
 
+bool upstream_is_downstream(struct upstream *u, const struct http_exchange *ex)
+{
+    (void)u;
+    (void)ex;
+    return is_from_relay;
+}
+
 void upstream_listen(struct upstream *u, struct upstream_listener *l)
 {
     (void)u;

@@ -311,15 +311,18 @@ static void failure__a_silent_hop_is_left(void **state)
 static void failure__only_a_hops_own_early_503_counts(void **state)
 {
     (void)state;
+    is_from_relay = true;
     struct viewer *v = get(PART);
     (void)await_asked(PART);
     clock_ms += 6000;
     reply(PART, 503, "", "no new part");
     expect(v, 503, "no new part");
     assert_true(has_line(v, OUTBOUND_PASSED_ON_HEADER ": 1"));
+    is_from_relay = false;
     v = get(PART);
     reply(PART, 503, OUTBOUND_PASSED_ON_HEADER ": 1\r\n", "no new part");
     expect(v, 503, "no new part");
+    assert_null(strcasestr(v->head, "x-weir-"));
     assert_int_equal(n_hop_failures, 0);
     v = get(PART);
     reply(PART, 503, "", "not caught up");

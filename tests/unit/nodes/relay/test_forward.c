@@ -320,6 +320,34 @@ static void front__forwards_everything_without_a_lease(void **state)
     }
 }
 
+/* A node forwards to its homes with the same fields. */
+static void front__passes_no_internal_field_of_a_viewer_but_the_secret(void **state)
+{
+    (void)state;
+    struct viewer *v = request(
+        "GET", "/api/me", "X-Weir-Changed: 0\r\nx-weir-purged: 0\r\nX-Weir-Ticket: none\r\n", NULL);
+    const struct http_exchange *ex = await_asked("/api/me")->ex;
+    assert_null(http_header(ex, "x-weir-changed"));
+    assert_null(http_header(ex, "x-weir-purged"));
+    assert_null(http_header(ex, "x-weir-ticket"));
+    reply("/api/me", 200, "", "");
+    expect(v, 200, NULL);
+}
+
+static void front__shows_internal_fields_only_to_relays(void **state)
+{
+    static const char fields[] = "X-Weir-Age-Ms: 7\r\nX-Weir-Passed-On: 1\r\n";
+    (void)state;
+    struct viewer *v = get("/api/me");
+    reply("/api/me", 503, fields, "");
+    expect(v, 503, NULL);
+    assert_null(strcasestr(v->head, "x-weir-"));
+    v = request("GET", "/api/me", "X-Weir-Relay: right\r\n", NULL);
+    reply("/api/me", 503, fields, "");
+    expect(v, 503, NULL);
+    assert_true(has_line(v, "X-Weir-Age-Ms: 7") && has_line(v, "X-Weir-Passed-On: 1"));
+}
+
 static struct end {
     struct env_stream *stream;
     size_t n_read;
@@ -400,6 +428,10 @@ int run_forward_tests(void)
         cmocka_unit_test_setup_teardown(front__lets_the_node_check_every_token, hops_setup_front,
                                         hops_teardown),
         cmocka_unit_test_setup_teardown(front__forwards_everything_without_a_lease,
+                                        hops_setup_front, hops_teardown),
+        cmocka_unit_test_setup_teardown(front__passes_no_internal_field_of_a_viewer_but_the_secret,
+                                        hops_setup_front, hops_teardown),
+        cmocka_unit_test_setup_teardown(front__shows_internal_fields_only_to_relays,
                                         hops_setup_front, hops_teardown),
         cmocka_unit_test_setup_teardown(front__tunnels_an_upgrade, hops_setup_front, hops_teardown),
     };
