@@ -1,27 +1,30 @@
 // Viewers and API requests at nodes that are no homes of their channel, also while homes move.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { Cluster, sleep, until } from '../lib/cluster.mjs';
+import { Cluster, until } from '../lib/cluster.mjs';
+import { PartViewer, PictureViewer, watchOn } from '../lib/continuity.mjs';
 import * as homes from '../lib/homes.mjs';
-import { instantUrl, watchInstant } from '../lib/instant.mjs';
-import { filesIn, segments, statusOf, stream, studio } from '../lib/recording.mjs';
+import { workerOf } from '../lib/media.mjs';
+import { filesIn, FPS, segments, statusOf, stream, studio } from '../lib/recording.mjs';
 import { Relay } from '../lib/relay.mjs';
 import { Backup } from '../lib/restore.mjs';
 
 let cluster, name, channel, encoder, broadcast, home, leaver, away;
 before(async () => {
-  const options = { fronts: 2, direct: 'front nodes have no public name' };
+  // The encoder and its worker stay on the node that leaves, so that any other home may be killed.
+  const configOf = (node) => (node.startsWith('n') ? 'node.roles = log ingest edge chat api' : '');
+  const options = { fronts: 2, configOf, direct: 'front nodes have no public name' };
   cluster = await Cluster.start('media.rung_height = 0', undefined, 3, options);
   [leaver] = cluster.fronts;
   let serving = [];
-  for (let i = 0; !serving.includes(leaver); i++) {
+  for (let i = 0; !serving.includes(leaver) || serving.includes(cluster.fronts[1]); i++) {
     name = `river${i}`;
     serving = await homes.homesOf(cluster, name);
   }
   home = serving.find((node) => node !== leaver);
   away = await homes.nonHomeOf(cluster, name);
   channel = await studio(cluster, name);
-  encoder = stream(home, channel.key, 240, { burst: 12, size: '96x54' });
+  encoder = stream(leaver, channel.key, 400, { burst: 12, size: '96x54' });
   ({ broadcast } = await channel.live(12));
 });
 after(async () => {
@@ -72,61 +75,48 @@ test('a cut at a home reaches the caches of other nodes and of their relays', as
   await relay.kill('SIGTERM');
 });
 
-/** Reloads the live playlist, blocking and plain by turns. `positions` has each one's next part. */
-function followPlaylist(node) {
-  const player = { positions: [], isStopped: false };
-  const run = async () => {
-    for (let query = ''; !player.isStopped; await sleep(100)) {
-      const answer = await node.fetch(`/hls/${name}/source.m3u8${query}`);
-      const text = await answer.text();
-      // On a busy machine, a home may be unconfirmed, or far behind the requested part.
-      if (answer.status >= 500 || answer.status === 400) continue;
-      assert.equal(answer.status, 200, `${node.name}: ${text}`);
-      const [, msn, part] = /PRELOAD-HINT.*part-(\d+)\.(\d+)/.exec(text);
-      player.positions.push(1000 * Number(msn) + Number(part));
-      query = query === '' ? `?_HLS_msn=${msn}&_HLS_part=${part}` : '';
-    }
-  };
-  player.done = run();
-  return player;
-}
-
-/** A node refuses the connection if its source takes long to open. */
-function connectViewer(node) {
-  let viewer;
-  return until(`a first picture from ${node.name}`, () => {
-    if (!viewer || viewer.socket.readyState === viewer.socket.CLOSED) {
-      viewer = watchInstant(instantUrl(node, name, 'source'));
-    }
-    return viewer.chunks.length > 0 && viewer;
+test('no internal header passes between a viewer and a home', async () => {
+  const headers = { 'X-Weir-Relay-Host': 'forged.test', 'X-Weir-Relay-Link': 'forged' };
+  const page = await until('the page', async () => {
+    const answer = await away.fetch(`/${name}/feed.atom`, { headers });
+    return answer.ok && answer.text();
   });
+  assert.ok(page.includes(away.http) && !page.includes('forged'));
+  for (const path of [`/hls/${name}/source.m3u8`, `/${name}`, `/hls/${name}/none.m3u8`]) {
+    const answer = await away.fetch(path);
+    await answer.text();
+    assert.deepEqual(
+      [...answer.headers.keys()].filter((key) => key.startsWith('x-weir-')),
+      [],
+    );
+  }
+});
+
+/** Viewers of both modes at each node. They end with the test. */
+async function viewersAt(t, nodes) {
+  const connect = (node) => PictureViewer.connect(node, name, FPS);
+  const viewers = await Promise.all(nodes.map(connect));
+  viewers.push(...nodes.map((node) => new PartViewer(node, name)));
+  t.after(() => Promise.all(viewers.map((viewer) => viewer.stop())));
+  return viewers;
 }
 
-test('viewers of a former, a new and no home go on during a move, and are counted', async () => {
-  const others = homes.allNodes(cluster).filter((node) => node !== home);
-  const viewers = await Promise.all(others.map(connectViewer));
-  const players = others.map(followPlaylist);
-  const allGoOn = async () => {
-    const lengths = viewers.map(({ chunks }) => chunks.length);
-    const newest = players.map(({ positions }) => positions.at(-1) ?? 0);
-    await until('pictures', () => viewers.every(({ chunks }, i) => chunks.length > lengths[i] + 5));
-    await until('parts', () => players.every(({ positions }, i) => positions.at(-1) > newest[i]));
-  };
-  await allGoOn();
+function reportGaps(t, when, viewers) {
+  const gaps = viewers.map((viewer) => `${viewer.name} ${viewer.takeLongestGapMs()}`);
+  t.diagnostic(`longest gaps in ms ${when}: ${gaps.join(', ')}`);
+}
+
+test('viewers of former, new and no homes miss nothing in a move, and are counted', async (t) => {
+  const viewers = await viewersAt(t, homes.allNodes(cluster));
+  await watchOn(viewers, 3);
+  reportGaps(t, 'before the move', viewers);
   const forwarded = await leaver.metric('weir_homes_forwarded_total');
   await homes.drain(cluster, leaver);
   const forwards = async () => (await leaver.metric('weir_homes_forwarded_total')) > forwarded;
   await until('the former home to forward', forwards);
-  await allGoOn();
-  for (const player of players) player.isStopped = true;
-  for (const { done, positions } of players) {
-    await done;
-    assert.ok(positions.every((position, i) => i === 0 || position >= positions[i - 1]));
-  }
-  for (const { socket, chunks } of viewers) {
-    assert.ok(chunks.every(({ time }, i) => i === 0 || time > chunks[i - 1].time));
-    socket.close();
-  }
+  await homes.viewsDropped(leaver);
+  await watchOn(viewers, 2);
+  reportGaps(t, `while ${leaver.name} leaves`, viewers);
   const isCounted = async () => {
     for (const viewer of ['ann', 'bob', 'cleo']) {
       await leaver.get(`/hls/${name}/source.m3u8?viewer=${viewer}`);
@@ -164,4 +154,19 @@ test('a backup finds the recordings of all homes, and their media', async () => 
   const backup = await Backup.make(cluster, cluster.dir);
   await backup.pass();
   assert.ok(filesIn(backup.target).some((file) => file.includes(broadcast)));
+});
+
+test('viewers at other nodes stay connected when a home is killed, and get no error', async (t) => {
+  const worker = workerOf(cluster, name).node;
+  const candidates = (await homes.homesOf(cluster, name)).filter((node) => node !== worker);
+  const others = homes.allNodes(cluster).filter((node) => !candidates.includes(node));
+  const viewers = await viewersAt(t, others);
+  await watchOn(viewers, 2);
+  reportGaps(t, 'before the kill', viewers);
+  const links = await Promise.all(candidates.map((n) => n.metric('weir_edge_instant_relays')));
+  const victim = candidates[links.indexOf(Math.max(...links))];
+  for (const viewer of viewers) viewer.maySkip = true;
+  await victim.kill();
+  await watchOn(viewers, 6);
+  reportGaps(t, `after the kill of ${victim.name}, with ${Math.max(...links)} links`, viewers);
 });
