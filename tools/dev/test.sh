@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # ./dev test. Sourced by ./dev after common.sh and lint.sh.
 
-STEPS=(lint unit jepsen e2e fuzz quick build tsan homes)
+STEPS=(lint unit jepsen e2e fuzz quick build tsan homes away)
 # `jepsen` and `e2e` mostly wait. They come first, so that their idle time can build the unit tests
 # and the fuzzers, and run clang-tidy, which is a part of the step `lint`.
 ALL_STEPS=(lint-fast jepsen e2e unit fuzz clang-tidy)
@@ -79,6 +79,25 @@ step_homes() {
     local files=(tests/e2e/homes/*.test.mjs)
     files=("${files[@]##*/}")
     run_e2e "${files[@]%.test.mjs}"
+}
+
+# Every request goes to a node that is no home. Each cluster has three more nodes, so one runs at a
+# time.
+step_away() {
+    local file pattern reason names=()
+    for file in tests/e2e/*/*.test.mjs; do
+        file=${file#tests/e2e/}
+        file=${file%.test.mjs}
+        while read -r pattern reason; do
+            # shellcheck disable=SC2053 # it is a pattern
+            if [[ $file == $pattern ]]; then
+                printf 'left out: %-28s %s\n' "$file" "$reason"
+                continue 2
+            fi
+        done <tests/e2e/not_away.txt
+        names+=("${file#*/}")
+    done
+    WEIR_E2E_AWAY=1 WEIR_E2E_LANES=${WEIR_E2E_LANES:-1} run_e2e "${names[@]}"
 }
 
 step_unit() {

@@ -56,6 +56,12 @@ const caches = {
 const bytesOf = async (server, path) => Buffer.from(await (await server.get(path)).arrayBuffer());
 const byAll = (ask) => Promise.all(Array.from({ length: VIEWERS }, ask));
 
+/** A node that is no home of the channel forwards the request. */
+async function servedByNode() {
+  const own = await node.metric('weir_edge_media_total');
+  return own + (await node.metric('weir_homes_forwarded_total'));
+}
+
 /** The path of the newest complete segment. */
 async function newestSegment(playlist) {
   const { uris } = await mediaPlaylist(node, playlist);
@@ -91,12 +97,12 @@ describe('a CDN', { timeout: 240_000 }, () => {
 
       // Viewers with different cookies share one request.
       const segment = await newestSegment(playlist);
-      const served = await node.metric('weir_edge_media_total');
+      const served = await servedByNode();
       const copies = await byAll(async (_, i) => {
         const answer = await cdn.fetch(segment, { headers: { Cookie: `weir_session=${i}` } });
         return Buffer.from(await answer.arrayBuffer());
       });
-      assert.equal(await node.metric('weir_edge_media_total'), served + 1);
+      assert.equal(await servedByNode(), served + 1);
       const original = await bytesOf(node, segment);
       assert.ok(copies.every((copy) => copy.equals(original)));
 
