@@ -6,6 +6,7 @@
 #include "nodes/api/list.h"
 #include "nodes/common/directory/directory.h"
 #include "nodes/common/homes/call.h"
+#include "nodes/common/homes/forward.h"
 #include "nodes/homes/homes.h"
 #include "views/text.h"
 
@@ -179,6 +180,7 @@ struct api_survey {
     char path[TARGET_MAX];
     uint32_t next, end; /* partitions that are left */
     unsigned n_open;
+    bool may_have_run; /* at a home that has not answered */
     struct question questions[AT_ONCE];
     json_t *answers;
     /* Of the first failure, or else of the last answer */
@@ -281,6 +283,14 @@ static void ask_next(struct question *q)
     }
 }
 
+/* `unavailable` tells a client that nothing was stored. */
+static const char *failure_code(const struct api_survey *s)
+{
+    const struct http_exchange *ex = s->req->ex;
+    bool is_read = ex != NULL && strcmp(http_method(ex), "GET") == 0;
+    return s->may_have_run && !is_read ? "unknown_outcome" : "unavailable";
+}
+
 static void conclude(struct api_survey *s)
 {
     struct api_request *req = s->req;
@@ -289,7 +299,7 @@ static void conclude(struct api_survey *s)
     if (req->api->stopping) {
         (void)api_check(req, WEIR_ECLOSED, "request");
     } else if (s->status < 0) {
-        api_error(req, 503, "unavailable",
+        api_error(req, 503, failure_code(s),
                   "no home of partition %u answers (%s); `weir cluster` shows its nodes",
                   s->partition, error_name(s->status));
     } else if (!is_success(s->status) || s->use == USE_AS_ANSWER) {
@@ -304,6 +314,7 @@ static void on_answer(void *data, int status, struct http_body *body)
     struct api_survey *s = q->survey;
     json_t *json = NULL;
     q->call = NULL;
+    s->may_have_run = s->may_have_run || status == WEIR_EUNKNOWN;
     if (status < 0 && next_home(q, q->home) != q->first_home) {
         q->home = next_home(q, q->home);
         if (send_question(q) == 0) {
@@ -394,6 +405,7 @@ static void hand_over(struct api_request *req, const struct api_home_step *step,
         api_error(req, HOME_MISDIRECTED, "misdirected", "this node is no home of partition %u",
                   partition);
     } else {
+        home_count_forwarded();
         start_survey(req, step, USE_AS_ANSWER, name, partition, partition + 1);
     }
 }

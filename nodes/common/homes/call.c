@@ -18,7 +18,8 @@ struct home_call {
     uint64_t deadline_ns;
     uint32_t tried[HOMES_LIST_MAX + 1]; /* ids, in this round */
     unsigned n_tried;
-    int status; /* of the last try */
+    int status;       /* of the last try */
+    bool has_arrived; /* a try may have reached a home */
     char path[];
 };
 
@@ -35,10 +36,19 @@ void home_call_cancel(struct home_call *call)
     free(call);
 }
 
+/* That includes WEIR_ECLOSED, which is how the connections of a killed node end. */
+static bool has_failed(int status)
+{
+    return status < 0 && status != WEIR_ETOOBIG;
+}
+
 static void finish(struct home_call *call, int status, struct http_body *body)
 {
     http_call_cb cb = call->cb;
     void *data = call->data;
+    if (has_failed(status) && call->has_arrived && strcmp(call->request.method, "GET") != 0) {
+        status = WEIR_EUNKNOWN;
+    }
     home_call_cancel(call);
     cb(data, status, body);
 }
@@ -78,8 +88,7 @@ static bool may_go_on(const struct home_call *call, int status)
     if (status == -ECONNREFUSED || status == HOME_MISDIRECTED) {
         return true;
     }
-    bool has_failed = status < 0 && status != WEIR_ECLOSED && status != WEIR_ETOOBIG;
-    return call->request.is_repeatable && (has_failed || status == 503);
+    return call->request.is_repeatable && (has_failed(status) || status == 503);
 }
 
 static void try_next(struct env_timer *timer);
@@ -88,6 +97,7 @@ static void on_answer(void *data, int status, struct http_body *body)
 {
     struct home_call *call = data;
     call->http = NULL;
+    call->has_arrived = call->has_arrived || status != -ECONNREFUSED;
     if (!may_go_on(call, status)) {
         finish(call, status, body);
         return;

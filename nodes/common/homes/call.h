@@ -20,8 +20,9 @@ struct home_request {
 
 /* Asks this node if it serves the partition, and else the homes in their order. It goes on to the
  * next one after a refused connection or HOME_MISDIRECTED. A repeatable request also does so after
- * other failures and 503. When none is left, cb gets a negative status and no body. It runs
- * in a later turn of the loop, and the call is freed before. WEIR_ENOMEM. */
+ * other failures and 503. When none is left, cb gets a negative status and no body. That is
+ * WEIR_EUNKNOWN for a request other than GET that may have reached a home. cb runs in a later turn
+ * of the loop, and the call is freed before. WEIR_ENOMEM. */
 struct home_call;
 int home_call(const struct node *node, const struct home_request *request, http_call_cb cb,
               void *data, struct home_call **ret_call);

@@ -29,6 +29,11 @@ bool home_is_running(const struct node *node, uint32_t partition)
     return homes_serves(node->homes, partition);
 }
 
+void home_count_forwarded(void)
+{
+    metric_add(passed, 1);
+}
+
 void home_note_change(const struct node *node, enum view_topic topic)
 {
     if (node->to_homes != NULL && !views_topic_is_divided(topic)) {

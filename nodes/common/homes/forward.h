@@ -27,6 +27,9 @@ void home_catch_up(const struct node *node, struct http_exchange *ex,
 /* This node serves the partition, or one that reports to the controller does. */
 bool home_is_running(const struct node *node, uint32_t partition);
 
+/* Counts a request that a home answers by other means than these. */
+void home_count_forwarded(void);
+
 /* This node has written a record to `topic`. The requests that it forwards from now on see it. */
 void home_note_change(const struct node *node, enum view_topic topic);
 
