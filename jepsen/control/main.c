@@ -24,7 +24,7 @@ static const struct workload *const workloads[] = {
 static int usage(void)
 {
     (void)fputs(
-        "usage: ./dev jepsen [--workload W] [--nemesis N] [--time S] [--seed N] [--nodes 3|5] "
+        "usage: ./dev jepsen [--workload W] [--nemesis N] [--time S] [--seed N] [--nodes 3|5|7] "
         "[--runs N]\n"
         "       ./dev jepsen --all [--time S] [--seed N] [--for SECONDS]\n"
         "       ./dev jepsen --report DIR...\n"
@@ -35,7 +35,7 @@ static int usage(void)
         "(mix)\n"
         "  --time S       duration of a run in seconds (60)\n"
         "  --seed N       of the schedule and the operations (from the clock)\n"
-        "  --nodes N      in the cluster (5)\n"
+        "  --nodes N      in the cluster (5); 7 is a divided cluster whose homes move\n"
         "  --relays N     between the clients and the cluster, at most 5; for chat and broadcast\n"
         "  --processes N  clients\n"
         "  --pause MS     mean pause of a client between two operations\n"
@@ -229,7 +229,8 @@ static int take_figure(struct matrix_options *o, int c)
     o->run.pause_ms = c == OPT_PAUSE ? (uint32_t)n : o->run.pause_ms;
     o->runs = c == OPT_RUNS ? (unsigned)n : o->runs;
     o->seconds = c == OPT_FOR ? (uint32_t)n : o->seconds;
-    return (o->run.nodes == 3 || o->run.nodes == 5) && o->run.relays <= RELAYS_MAX ? 0 : -1;
+    bool is_size = o->run.nodes == 3 || o->run.nodes == 5 || o->run.nodes == HOSTS_DIVIDED;
+    return is_size && o->run.relays <= RELAYS_MAX ? 0 : -1;
 }
 
 static int take_option(struct asked *asked, int c)

@@ -64,6 +64,11 @@ static void tell(struct table *t, const struct run_options *o, const struct run_
                    verdict != NULL ? greatest(verdict, ":recovery-ms ") : 0, outcomes[r->outcome],
                    r->reason);
     emit(t, line);
+    if (o->nodes == HOSTS_DIVIDED) {
+        (void)snprintf(line, sizeof(line), "%-10s %u moves of homes, %llu forwarded requests\n", "",
+                       r->moves, (unsigned long long)r->forwarded);
+        emit(t, line);
+    }
     if (t->o->slice && r->outcome != RUN_VALID && verdict != NULL) {
         emit(t, verdict); /* CI keeps only its output */
     }

@@ -53,6 +53,8 @@ static const struct line lines[] = {
      false},
     {"erasure_skipped", &workload_broadcast, "none", 12, 0, 0, 3, 0, "not-erased", false},
     {"relay_ignores_cuts", &workload_broadcast, "none", 8, 0, 0, 3, 0, "cut-served-late", false},
+    {"former_home_answers", &workload_chat, "homes-leave", 1, 500, 500, HOSTS_DIVIDED, 0,
+     "recv-skip", false},
     {"snapshot_wrong", &workload_session, "none", 10, 0, 0, 3, 0, "views-differ", false},
     {"trim_early", &workload_session, "none", 10, 0, 0, 3, 0, "views-differ", false},
     {"ledger_repeats", &workload_ledger, "none", 5, 0, 0, 3, 0, "double-booking wrong-balance",

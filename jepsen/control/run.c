@@ -11,12 +11,14 @@
 #include <unistd.h>
 
 #include "base/env_loop.h"
+#include "jepsen/control/division.h"
 #include "jepsen/hosts/backup.h"
 #include "jepsen/hosts/relays.h"
 #include "net/http.h"
 
 #define TICK_US         2000u
 #define PROCESSES_MAX   256
+#define NODES_PLANNED   5 /* workloads have processes for so many nodes */
 #define DISK_MIB        1024
 #define READY_S         60  /* until all nodes serve; a slower cluster is a finding */
 #define DRAIN_S         400 /* until open operations have ended and all faults are undone */
@@ -61,6 +63,7 @@ struct run {
     struct history *history;
     struct nemesis_world world;
     struct nemesis *nemesis;
+    struct division *division; /* NULL: the cluster is not divided */
     struct process processes[PROCESSES_MAX];
     unsigned n_processes;
     void *state; /* the workload's */
@@ -366,6 +369,9 @@ static void begin_work(struct run *run)
         abort_run(run);
         return;
     }
+    if (run->hosts.divided) {
+        run->division = division_watch(run, run->options->workload->channel_prefix == NULL);
+    }
     enter(run, PHASE_WORK);
 }
 
@@ -419,6 +425,18 @@ static void await_hosts(struct run *run, uint64_t now)
     }
 }
 
+/* The clients of a divided cluster work until the last move has ended. */
+static bool work_is_over(const struct run *run, uint64_t now)
+{
+    if (run_interrupted() || run->result->reason[0] != '\0') {
+        return true;
+    }
+    if (now - run->since_ns <= (uint64_t)run->options->seconds * SECOND_NS) {
+        return false;
+    }
+    return run->division == NULL || nemesis_done(run->nemesis);
+}
+
 static void step(struct run *run, uint64_t now)
 {
     switch (run->phase) {
@@ -434,11 +452,11 @@ static void step(struct run *run, uint64_t now)
         }
         return;
     case PHASE_WORK:
-        if (now - run->since_ns > (uint64_t)run->options->seconds * SECOND_NS ||
-            run_interrupted() || run->result->reason[0] != '\0') {
+        if (work_is_over(run, now)) {
             enter(run, PHASE_DRAIN);
         } else {
             ask_processes(run, now);
+            division_tick(run->division, now);
         }
         return;
     case PHASE_DRAIN:
@@ -505,7 +523,10 @@ static int raise_cluster(struct run *run, struct error *err)
         .network = o->network,
         .disks = o->disks,
         .lose_names = nemesis_loses_names(o->nemesis),
-        .config = o->workload->config};
+        .loses_homes = nemesis_loses_homes(o->nemesis),
+        .upgrades = nemesis_upgrades(o->nemesis) && o->other != NULL,
+        .config = o->workload->config,
+        .roles = o->workload->roles};
     int rv = hosts_open(&run->hosts, &hosts, err);
     for (unsigned i = 0; rv == 0 && i < o->nodes; i++) {
         rv = host_start(&run->hosts, &run->hosts.at[i], err);
@@ -520,7 +541,13 @@ static int raise_cluster(struct run *run, struct error *err)
                                         .program = o->program,
                                         .other_program = o->other,
                                         .media = o->workload->media,
+                                        .channel_prefix = o->workload->channel_prefix,
+                                        .n_channels = o->workload->n_channels,
                                         .random = o->seed};
+    if (o->workload->channel_prefix == NULL) { /* a channel has homes before it exists */
+        run->world.channel_prefix = "unused";
+        run->world.n_channels = 1;
+    }
     return rv;
 }
 
@@ -542,6 +569,7 @@ static int open_loop(struct run *run, struct error *err)
 static void close_loop(struct run *run)
 {
     env_timer_close(&run->tick);
+    division_free(run->division);
     if (run->http != NULL) {
         http_client_free(run->http);
     }
@@ -580,6 +608,18 @@ static int compare(struct run *run, const char *command)
     return status;
 }
 
+static int compare_views(struct run *run)
+{
+    for (unsigned i = 0; i < COMPARE_TRIES; i++) {
+        hosts_pause_ms(i == 0 ? 0 : COMPARE_PAUSE_MS);
+        int status = compare(run, "replay --verify");
+        if (status != 0 || !run->hosts.divided || division_has_compared_homes(&run->hosts)) {
+            return status;
+        }
+    }
+    return ANSWERS_LATE;
+}
+
 /* All replicas must be equal, and all views equal to the fold of their log. */
 static void compare_replicas(struct run *run)
 {
@@ -591,10 +631,25 @@ static void compare_replicas(struct run *run)
         find(run, status == ANSWERS_LATE ? "unavailable" : "replicas-differ");
         conclude(run, RUN_INVALID, "weir log verify finds differences (see commands)");
     }
-    status = run->options->workload->views ? compare(run, "replay --verify") : 0;
+    status = run->options->workload->views ? compare_views(run) : 0;
     if (status != 0) {
         find(run, status == ANSWERS_LATE ? "unavailable" : "views-differ");
         conclude(run, RUN_INVALID, "weir replay --verify finds differences (see commands)");
+    }
+}
+
+/* A divided run must have tested what it is for. */
+static void check_division(struct run *run)
+{
+    if (run->division == NULL) {
+        return;
+    }
+    run->result->moves = run->world.moves;
+    run->result->forwarded = division_forwarded(run->division);
+    if (run->result->moves == 0) {
+        conclude(run, RUN_UNCHECKED, "no home has moved");
+    } else if (run->result->forwarded == 0) {
+        conclude(run, RUN_UNCHECKED, "no request was forwarded to a home");
     }
 }
 
@@ -670,17 +725,20 @@ static void write_outcome(const struct run *run)
     (void)fprintf(
         f,
         "{:outcome :%s, :workload :%s, :nemesis \"%s\", :seed %llu, :seconds %.1f, :nodes %u,\n"
-        " :relays %u, :operations %llu, :faults %u, :reason \"%s\"}\n",
+        " :relays %u, :operations %llu, :faults %u, :moves %u, :forwarded %llu,"
+        " :reason \"%s\"}\n",
         outcomes[run->result->outcome], o->workload->name, o->nemesis, (unsigned long long)o->seed,
         run->result->seconds, o->nodes, o->relays, (unsigned long long)run->result->operations,
-        run->result->faults, run->result->reason);
+        run->result->faults, run->result->moves, (unsigned long long)run->result->forwarded,
+        run->result->reason);
     (void)fclose(f);
 }
 
 static void make_processes(struct run *run)
 {
     const struct run_options *o = run->options;
-    unsigned n = o->processes != 0 ? o->processes : o->workload->processes;
+    unsigned further = o->nodes > NODES_PLANNED ? o->nodes - NODES_PLANNED : 0;
+    unsigned n = o->processes != 0 ? o->processes : o->workload->processes + further;
     run->n_processes = n > PROCESSES_MAX ? PROCESSES_MAX : n;
     for (unsigned i = 0; i < run->n_processes; i++) {
         run->processes[i] = (struct process){.run = run, .slot = i, .number = i};
@@ -715,6 +773,7 @@ void run_once(const struct run_options *options, struct run_result *ret_result)
         ret_result->faults = run->world.faults;
         find_crashes(run);
         compare_replicas(run);
+        check_division(run);
         check_backup(run);
         find_two_leaders(run);
     }

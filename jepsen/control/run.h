@@ -18,7 +18,7 @@ struct run_options {
     uint32_t seconds;
     uint32_t quiet_ms, fault_ms; /* means, between faults and of one; 0: 4000 */
     uint32_t patience_s;         /* for healthy nodes and the last reads afterwards; 0: no limit */
-    unsigned nodes;              /* of the cluster: 3 or 5 */
+    unsigned nodes;              /* of the cluster: 3, 5 or HOSTS_DIVIDED */
     unsigned relays;             /* between the clients and the cluster; may be 0 */
     unsigned processes;          /* 0: the workload's */
     uint32_t pause_ms;           /* of a process between two operations, mean; 0: the workload's */
@@ -38,11 +38,13 @@ struct run_result {
     char reason[512]; /* why it is unchecked or invalid */
     /* Findings outside of the history, separated by blanks: unavailable (the cluster does not
      * recover after healing), crashed, replicas-differ, views-differ, unreadable (a reader received
-     * damaged data), two-leaders (in one term), backup-failed. */
+     * damaged data), two-leaders (in one term), backup-failed, copies-missing. */
     char findings[96];
     double seconds;
     uint64_t operations;
     unsigned faults;
+    unsigned moves;     /* of homes, that the nemesis has caused and seen completed */
+    uint64_t forwarded; /* requests that nodes passed to homes while the clients worked */
 };
 
 /* Blocks. */

@@ -225,7 +225,7 @@ static int compare_faults(const void *a, const void *b)
 
 static void print_cells(const struct summary *s, FILE *out)
 {
-    (void)fprintf(out, "| workload | nemesis | runs: 3 nodes | 5 nodes | operations | faults "
+    (void)fprintf(out, "| workload | nemesis | runs: 3 nodes | 5 or 7 nodes | operations | faults "
                        "| verdict | longest without progress, s | recovered after, s |\n"
                        "|---|---|---|---|---|---|---|---|---|\n");
     for (unsigned i = 0; i < s->n_cells; i++) {

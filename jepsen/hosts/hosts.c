@@ -25,6 +25,8 @@
 #define OUTPUT_MAX      256
 #define ENVIRONMENT_MAX 12
 #define RELAY_NUMBERS   100
+#define ZONES           3
+#define HOME_LOST_MS    5000
 
 /* --- Programs --- */
 
@@ -388,11 +390,43 @@ static void drop_network(struct hosts *h)
 
 /* --- Configuration --- */
 
-static void put_node(FILE *f, const struct host *n)
+bool host_has_log(const struct hosts *h, const struct host *host)
 {
-    (void)fprintf(f, "cluster.node = %s id=%u peer=%s:%d broker=%s:%d http=%s:%d rtmp=%s:%d\n",
-                  n->name, n->number, n->address, HOST_PORT_PEER, n->address, HOST_PORT_LOG,
-                  n->address, HOST_PORT_HTTP, n->address, HOST_PORT_RTMP);
+    return host->number <= h->n_log || host->number > h->founders;
+}
+
+void host_describe(const struct hosts *h, const struct host *host, char *out, size_t size)
+{
+    const char *at = host->address;
+    (void)snprintf(out, size, "%s id=%u peer=%s:%d broker=%s:%d http=%s:%d rtmp=%s:%d%s",
+                   host->name, host->number, at, HOST_PORT_PEER, at, HOST_PORT_LOG, at,
+                   HOST_PORT_HTTP, at, HOST_PORT_RTMP, host_has_log(h, host) ? "" : " log=no");
+}
+
+static void put_node(FILE *f, const struct hosts *h, const struct host *host)
+{
+    char line[OUTPUT_MAX];
+    host_describe(h, host, line, sizeof(line));
+    (void)fprintf(f, "cluster.node = %s\n", line);
+}
+
+static void put_roles(FILE *f, const struct hosts *h, const struct host *host)
+{
+    if (!h->divided) {
+        if (h->roles != NULL) {
+            (void)fprintf(f, "node.roles = %s\n", h->roles);
+        }
+        (void)fputs(h->upgrades ? "" : "homes.divide = no\n", f);
+        return;
+    }
+    (void)fprintf(f, "homes.divide = yes\nnode.zone = z%u\nnode.home = %s\n", host->number % ZONES,
+                  host->number == 1 ? "no" : "yes");
+    if (h->loses_homes) {
+        (void)fprintf(f, "homes.lost_ms = %d\n", HOME_LOST_MS);
+    }
+    if (!host_has_log(h, host)) {
+        (void)fputs("node.roles = ingest transcode edge chat api\n", f);
+    }
 }
 
 /* The configuration of a node, or, `host` NULL, of commands: these are called client and share n1's
@@ -409,12 +443,13 @@ static int write_config(const struct hosts *h, const char *path, const struct ho
     (void)fprintf(f, "node.name = %s\nnode.data = %s/data\ncluster.secret = %s\n%s",
                   host != NULL ? host->name : h->at[0].name, host != NULL ? host->disk : h->work,
                   h->secret, joins ? "cluster.join = yes\n" : "");
-    for (unsigned i = 0; i < h->founders; i++) {
-        put_node(f, &h->at[i]);
+    for (unsigned i = 0; i < h->n_log; i++) {
+        put_node(f, h, &h->at[i]);
     }
-    if (joins) {
-        put_node(f, host);
+    if (host != NULL && host->number > h->n_log) {
+        put_node(f, h, host);
     }
+    put_roles(f, h, host != NULL ? host : &h->at[0]);
     (void)fprintf(f, "%s\n", h->config);
     if (h->n_relays > 0) {
         (void)fputs("relay.children = 1\n", f); /* a chain has the most levels */
@@ -547,6 +582,11 @@ int hosts_open(struct hosts *h, const struct hosts_options *o, struct error *err
     memset(h, 0, sizeof(*h));
     h->lock_fd = -1;
     h->founders = o->founders;
+    h->divided = o->founders == HOSTS_DIVIDED;
+    h->n_log = h->divided ? HOSTS_DIVIDED_LOG : o->founders;
+    h->upgrades = o->upgrades;
+    h->loses_homes = o->loses_homes;
+    h->roles = o->roles;
     h->fake_clock = o->fake_clock;
     h->tls = o->tls;
     h->network = o->network;
@@ -600,6 +640,7 @@ void hosts_close(struct hosts *h)
     }
     if (h->lock_fd >= 0) {
         drop_network(h);
+        (void)!ftruncate(h->lock_fd, 0); /* nothing is left to sweep */
         (void)close(h->lock_fd);
         h->lock_fd = -1;
     }
@@ -641,7 +682,8 @@ void hosts_probe(struct hosts_means *means)
                        "umount $d/m; rm -rf $d", means->disks_why, sizeof(means->disks_why));
 }
 
-/* A free lock belongs to a dead run. */
+/* A free lock that names a folder belongs to a dead run. The file stays: another run may have opened
+ * it already, and would then share its number with the owner of a new file. */
 void hosts_sweep(void)
 {
     for (unsigned r = 0; r < RUNS_MAX; r++) {
@@ -649,7 +691,7 @@ void hosts_sweep(void)
         char path[64], line[1024];
         (void)snprintf(path, sizeof(path), "/run/weir-jepsen.%u", r);
         int fd = open(path, O_RDWR | O_CLOEXEC);
-        if (fd < 0 || flock(fd, LOCK_EX | LOCK_NB) != 0) {
+        if (fd < 0 || flock(fd, LOCK_EX | LOCK_NB) != 0 || lseek(fd, 0, SEEK_END) == 0) {
             if (fd >= 0) {
                 (void)close(fd);
             }
@@ -666,7 +708,7 @@ void hosts_sweep(void)
             " ip link del wj%u",
             path, r, path, r);
         (void)run(&h, NULL, (const char *const[]){"sh", "-c", line, NULL});
-        (void)unlink(path);
+        (void)!ftruncate(fd, 0);
         (void)close(fd);
     }
 }

@@ -8,6 +8,9 @@
  *   disk        an ext4 image on a loop device, mounted at <work>/n<i>/disk
  *   clock       the file <work>/n<i>/clock, read by libfaketime; the monotonic clock stays true
  *
+ * A divided cluster has seven nodes. Only the first three have the log. The first is never a home,
+ * and the others are in three zones, so each zone has two possible homes.
+ *
  * Relay i has the host number 100 + i, the folder <work>/r<i> and no disk.
  *
  * A node's program, configuration and output are outside of its disk. hosts_close removes
@@ -22,17 +25,20 @@
 #define JEPSEN_HOSTS_HOSTS_H
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>
 
 #include "base/error.h"
 
-#define HOSTS_MAX      8
-#define RELAYS_MAX     5
-#define HOST_PORT_PEER 7401
-#define HOST_PORT_LOG  7402
-#define HOST_PORT_HTTP 7480
-#define HOST_PORT_RTMP 1935
+#define HOSTS_MAX         8
+#define HOSTS_DIVIDED     7 /* nodes of a divided cluster */
+#define HOSTS_DIVIDED_LOG 3 /* of those, with the log */
+#define RELAYS_MAX        5
+#define HOST_PORT_PEER    7401
+#define HOST_PORT_LOG     7402
+#define HOST_PORT_HTTP    7480
+#define HOST_PORT_RTMP    1935
 
 struct host {
     unsigned number; /* from 1: n1, n2, ...; the node's id */
@@ -61,9 +67,12 @@ struct hosts {
     char secret[40];
     char tools[200];
     char config[2048]; /* common to all nodes; without names and addresses */
+    const char *roles; /* of the nodes of a cluster that is not divided; NULL: all */
+    bool divided, upgrades, loses_homes;
     struct host at[HOSTS_MAX];
     unsigned n;
     unsigned founders; /* the first ones; the others join when the nemesis adds them */
+    unsigned n_log;    /* the first founders, which have the log */
     struct host relays[RELAYS_MAX];
     unsigned n_relays;
 };
@@ -79,7 +88,10 @@ struct hosts_options {
     bool fake_clock, tls;
     bool network, disks; /* hosts_means */
     bool lose_names;
+    bool loses_homes;   /* a silent home is replaced within seconds */
+    bool upgrades;      /* `program` is an older build, which may not know homes */
     const char *config; /* lines of configuration for all nodes */
+    const char *roles;  /* struct hosts */
 };
 /* Capabilities of this machine, with the reason for each missing one. Found by trying. */
 struct hosts_means {
@@ -110,6 +122,9 @@ void host_signal(struct host *host, int signal);
 bool host_clock_is_fake(const struct host *host);
 /* Detects (and counts) unexpected exits. */
 bool host_runs(struct host *host);
+/* Its words in `cluster.node` and `weir cluster add`. */
+void host_describe(const struct hosts *h, const struct host *host, char *out, size_t size);
+bool host_has_log(const struct hosts *h, const struct host *host);
 /* Rewrites its configuration for its present number and name. */
 int host_configure(struct hosts *h, struct host *host, struct error *err);
 int host_mount(struct hosts *h, struct host *host, struct error *err);

@@ -85,6 +85,17 @@ FAULT(relay_cut_from_nodes);
 FAULT(relay_cut_all);
 FAULT(relay_heal_late);
 
+/* faults_homes.c */
+FAULT(homes_drain);
+FAULT(homes_undrain);
+FAULT(homes_undrain_late);
+FAULT(homes_kill);
+FAULT(homes_pause);
+FAULT(homes_return);
+FAULT(homes_cut_from_log);
+FAULT(homes_cut_from_controller);
+FAULT(homes_reconnect);
+
 /* faults_member.c */
 FAULT(member_come);
 FAULT(member_go);

@@ -34,7 +34,7 @@ int clone_start(struct nemesis_world *w, char what[NEMESIS_WHAT_MAX], struct err
         return rv;
     }
     unsigned i = 0;
-    nemesis_choose(w, 1, what);
+    nemesis_choose_with_log(w, 1, what);
     while (!w->hit[i]) {
         i++;
     }

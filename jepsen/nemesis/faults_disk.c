@@ -18,7 +18,7 @@
 
 static struct host *choose_one(struct nemesis_world *w, char what[NEMESIS_WHAT_MAX])
 {
-    nemesis_choose(w, 1, what);
+    nemesis_choose_with_log(w, 1, what);
     for (unsigned i = 0; i < w->hosts->n; i++) {
         if (w->hit[i]) {
             return &w->hosts->at[i];

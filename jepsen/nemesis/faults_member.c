@@ -19,9 +19,7 @@ static int cluster(struct nemesis_world *w, struct error *err, const char *verb,
 static int add(struct nemesis_world *w, const struct host *host, struct error *err)
 {
     char line[256];
-    (void)snprintf(line, sizeof(line), "%s id=%u peer=%s:%d broker=%s:%d http=%s:%d rtmp=%s:%d",
-                   host->name, host->number, host->address, HOST_PORT_PEER, host->address,
-                   HOST_PORT_LOG, host->address, HOST_PORT_HTTP, host->address, HOST_PORT_RTMP);
+    host_describe(w->hosts, host, line, sizeof(line));
     return cluster(w, err, "add", line);
 }
 

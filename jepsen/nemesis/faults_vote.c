@@ -24,9 +24,14 @@ struct roles {
     unsigned old, late; /* indexes */
 };
 
+static bool has_log(const struct nemesis_world *w, unsigned i)
+{
+    return w->hosts->at[i].member && host_has_log(w->hosts, &w->hosts->at[i]);
+}
+
 static bool votes(const struct nemesis_world *w, const struct roles *r, unsigned i)
 {
-    return i != r->old && i != r->late && w->hosts->at[i].member;
+    return i != r->old && i != r->late && has_log(w, i);
 }
 
 static struct roles draw_roles(struct nemesis_world *w)
@@ -37,7 +42,7 @@ static struct roles draw_roles(struct nemesis_world *w)
     }
     do {
         r.old = (unsigned)nemesis_random(w, w->hosts->n);
-    } while (r.old == r.late || !w->hosts->at[r.old].member);
+    } while (r.old == r.late || !has_log(w, r.old));
     return r;
 }
 

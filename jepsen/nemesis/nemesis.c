@@ -19,6 +19,8 @@ struct nemesis {
     struct nemesis_options options;
     const struct fault *chosen[CHOSEN_MAX];
     unsigned n_chosen;
+    const struct fault *movers[CHOSEN_MAX]; /* with FAULT_HOMES; they are not in `chosen` */
+    unsigned n_movers;
     const struct fault *active[ACTIVE_MAX];
     bool hit[ACTIVE_MAX][HOSTS_MAX];
     char missed[ACTIVE_MAX][sizeof(((struct nemesis_world *)0)->missed)];
@@ -65,16 +67,17 @@ unsigned nemesis_minority(const struct nemesis_world *w)
     return (nemesis_members(w) - 1) / 2;
 }
 
-void nemesis_choose(struct nemesis_world *w, unsigned n, char what[NEMESIS_WHAT_MAX])
+static void choose(struct nemesis_world *w, unsigned n, bool with_log, char what[NEMESIS_WHAT_MAX])
 {
-    unsigned left = nemesis_members(w);
+    unsigned left = nemesis_members(w) - (with_log ? w->hosts->founders - w->hosts->n_log : 0);
     size_t at = 1;
     n = n > left ? left : n;
     (void)snprintf(what, NEMESIS_WHAT_MAX, "[");
     for (unsigned i = 0; i < w->hosts->n; i++) {
         const struct host *host = &w->hosts->at[i];
-        w->hit[i] = host->member && nemesis_random(w, left) < n;
-        left -= host->member;
+        bool fits = host->member && (!with_log || host_has_log(w->hosts, host));
+        w->hit[i] = fits && nemesis_random(w, left) < n;
+        left -= fits;
         if (w->hit[i]) {
             n--;
             at += (size_t)snprintf(what + at, NEMESIS_WHAT_MAX - at, "%s\"%s\"", at > 1 ? " " : "",
@@ -82,6 +85,16 @@ void nemesis_choose(struct nemesis_world *w, unsigned n, char what[NEMESIS_WHAT_
         }
     }
     (void)snprintf(what + at, NEMESIS_WHAT_MAX - at, "]");
+}
+
+void nemesis_choose(struct nemesis_world *w, unsigned n, char what[NEMESIS_WHAT_MAX])
+{
+    choose(w, n, false, what);
+}
+
+void nemesis_choose_with_log(struct nemesis_world *w, unsigned n, char what[NEMESIS_WHAT_MAX])
+{
+    choose(w, n, w->hosts->divided, what);
 }
 
 int nemesis_start_all(struct nemesis_world *w, struct error *err)
@@ -167,19 +180,45 @@ bool nemesis_loses_names(const char *names)
     CHOSEN_HAS(names, loses_names);
 }
 
+bool nemesis_loses_homes(const char *names)
+{
+    bool names_drain = false;
+    for (const struct fault *f = nemesis_faults; f < nemesis_faults + nemesis_n_faults; f++) {
+        if ((f->kinds & FAULT_HOMES) != 0 && is_chosen(names, f)) {
+            if (f->kinds != FAULT_HOMES) {
+                return true;
+            }
+            names_drain = true;
+        }
+    }
+    return !names_drain;
+}
+
 bool nemesis_upgrades(const char *names)
 {
     CHOSEN_HAS(names, needs_other);
 }
 
-const char *nemesis_lacks(const struct fault *f, unsigned members, bool other, bool network,
+const char *nemesis_lacks(const struct fault *f, unsigned nodes, bool other, bool network,
                           bool disks)
 {
-    return f->needs_other && !other                 ? "another build of weir (--other)"
-           : f->members_min > members               ? "more nodes"
-           : (f->kinds & FAULT_NETWORK) && !network ? "hosts with separate networks"
-           : f->needs_disk && !disks                ? "hosts with separate disks"
-                                                    : NULL;
+    bool divided = nodes == HOSTS_DIVIDED;
+    if (f->needs_other && !other) {
+        return "another build of weir (--other)";
+    }
+    if (f->needs_other && divided) {
+        return "a cluster that is not divided";
+    }
+    if ((f->kinds & FAULT_HOMES) != 0 && !divided) {
+        return "a divided cluster (--nodes 7)";
+    }
+    if (f->members_min > (divided ? HOSTS_DIVIDED_LOG : nodes)) {
+        return "more nodes with the log";
+    }
+    if ((f->kinds & FAULT_NETWORK) != 0 && !network) {
+        return "hosts with separate networks";
+    }
+    return f->needs_disk && !disks ? "hosts with separate disks" : NULL;
 }
 
 static unsigned count_names(const char *names)
@@ -212,12 +251,29 @@ static int choose_faults(struct nemesis *n, struct error *err)
         if (lacks != NULL) {
             return error_set(err, WEIR_EINVAL, "%s needs %s", f->name, lacks);
         }
-        n->chosen[n->n_chosen++] = f;
+        if ((f->kinds & FAULT_HOMES) != 0) {
+            n->movers[n->n_movers++] = f;
+        } else {
+            n->chosen[n->n_chosen++] = f;
+        }
     }
-    if (strcmp(names, MIX) != 0 && n->n_chosen != count_names(names)) {
+    if (strcmp(names, MIX) != 0 && n->n_chosen + n->n_movers != count_names(names)) {
         return error_set(err, WEIR_EINVAL, "no such nemesis: %s (./dev jepsen --list)", names);
     }
     return 0;
+}
+
+/* A divided cluster gets all moves that are possible, unless some were named. */
+static void choose_movers(struct nemesis *n)
+{
+    const struct hosts *h = n->w->hosts;
+    bool are_named = n->n_movers > 0;
+    for (const struct fault *f = nemesis_faults; f < nemesis_faults + nemesis_n_faults; f++) {
+        if (!are_named && h->divided && (f->kinds & FAULT_HOMES) != 0 && !f->by_name_only &&
+            nemesis_lacks(f, h->founders, false, h->network, h->disks) == NULL) {
+            n->movers[n->n_movers++] = f;
+        }
+    }
 }
 
 /* --- The schedule --- */
@@ -316,16 +372,60 @@ static bool mixes(const struct nemesis *n, const struct fault *f)
     return true;
 }
 
+static void begin_round(struct nemesis *n)
+{
+    bool two = n->n_chosen > 1 && nemesis_random(n->w, 3) == 0;
+    begin_fault(n, draw(n));
+    const struct fault *second = draw(n);
+    if (two && n->status == 0 && mixes(n, second)) {
+        begin_fault(n, second);
+    }
+}
+
+/* A fault that waits for all nodes can only accompany a drain. */
+static bool can_accompany(const struct fault *other, const struct fault *mover)
+{
+    if (other == NULL || mover->kinds == FAULT_HOMES) {
+        return true;
+    }
+    return (other->kinds & (mover->kinds | FAULT_DISK | FAULT_MEMBERS)) == 0 && !other->settles;
+}
+
+static void begin_round_with_move(struct nemesis *n)
+{
+    const struct fault *other = n->n_chosen > 0 ? draw(n) : NULL;
+    unsigned first = (unsigned)nemesis_random(n->w, n->n_movers);
+    const struct fault *mover = n->movers[first];
+    for (unsigned i = 1; i < n->n_movers && !can_accompany(other, mover); i++) {
+        mover = n->movers[(first + i) % n->n_movers];
+    }
+    begin_fault(n, mover);
+    if (other != NULL && !can_accompany(other, mover)) {
+        end_faults(n); /* the homes then move back during the other fault */
+    }
+    if (other != NULL && n->status == 0) {
+        begin_fault(n, other);
+    }
+}
+
+static bool has_round(struct nemesis *n, bool is_first)
+{
+    bool in_time = wait_for(n, n->options.quiet_ms);
+    if (n->n_movers > 0) {
+        return in_time || (is_first && !atomic_load(&n->stopping));
+    }
+    return in_time && n->n_chosen > 0;
+}
+
 static void *work(void *arg)
 {
     struct nemesis *n = arg;
     struct error err = {0};
-    while (n->status == 0 && wait_for(n, n->options.quiet_ms) && n->n_chosen > 0) {
-        bool two = n->n_chosen > 1 && nemesis_random(n->w, 3) == 0;
-        begin_fault(n, draw(n));
-        const struct fault *second = draw(n);
-        if (two && n->status == 0 && mixes(n, second)) {
-            begin_fault(n, second);
+    for (unsigned round = 0; n->status == 0 && has_round(n, round == 0); round++) {
+        if (n->n_movers > 0) {
+            begin_round_with_move(n);
+        } else {
+            begin_round(n);
         }
         if (n->status == 0) {
             (void)wait_for(n, n->options.fault_ms);
@@ -335,6 +435,9 @@ static void *work(void *arg)
     if (nemesis_start_all(n->w, &err) != 0 && n->status == 0) {
         n->status = WEIR_EIO;
         n->error = err;
+    }
+    if (n->status == 0 && n->w->hosts->divided) { /* the final checks are about the last homes */
+        n->status = nemesis_settle(n->w, &n->error);
     }
     atomic_store(&n->done, true);
     return NULL;
@@ -351,6 +454,7 @@ int nemesis_start(struct nemesis_world *world, const struct nemesis_options *opt
     n->options = *options;
     n->end_ns = now_ns() + (uint64_t)options->seconds * 1000000000u;
     int rv = choose_faults(n, err);
+    choose_movers(n);
     if (rv == 0 && pthread_create(&n->thread, NULL, work, n) != 0) {
         rv = error_set(err, WEIR_EIO, "can't start the nemesis's thread");
     }

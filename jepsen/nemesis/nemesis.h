@@ -6,7 +6,10 @@
  * effect is unchecked.
  *
  * The schedule depends on the seed alone: quiet, a fault (of a mix sometimes two), quiet, ...; at
- * the end everything is healed. The same seed gives the same schedule (not the same run). */
+ * the end everything is healed. The same seed gives the same schedule (not the same run).
+ *
+ * In a divided cluster, each round begins with a fault that moves homes, and the other fault is
+ * injected during that move. The first round always takes place. */
 #ifndef JEPSEN_NEMESIS_NEMESIS_H
 #define JEPSEN_NEMESIS_NEMESIS_H
 
@@ -21,15 +24,19 @@ struct nemesis;
 struct nemesis_world {
     struct hosts *hosts;
     struct history *history;
-    const char *program;       /* weir */
-    const char *other_program; /* another build of it, for upgrades; NULL: none */
-    bool media;                /* nodes transcode */
-    unsigned faults;           /* that took effect so far */
-    char missed[160];          /* nemesis_missed; "": the present fault takes effect */
-    bool alone;                /* no other fault is active */
-    uint64_t random;           /* state of nemesis_random */
-    unsigned relay_turn;       /* of faults that hit one relay */
-    bool hit[HOSTS_MAX];       /* targets of the present fault, which others may share */
+    const char *program;        /* weir */
+    const char *other_program;  /* another build of it, for upgrades; NULL: none */
+    bool media;                 /* nodes transcode */
+    unsigned faults;            /* that took effect so far */
+    const char *channel_prefix; /* struct workload; not NULL */
+    unsigned n_channels;
+    char moved[16];      /* the channel whose home the present fault moves */
+    unsigned moves;      /* completed ones, so far */
+    char missed[160];    /* nemesis_missed; "": the present fault takes effect */
+    bool alone;          /* no other fault is active */
+    uint64_t random;     /* state of nemesis_random */
+    unsigned relay_turn; /* of faults that hit one relay */
+    bool hit[HOSTS_MAX]; /* targets of the present fault, which others may share */
 };
 
 /* Faults with a common kind exclude each other. */
@@ -39,7 +46,8 @@ enum {
     FAULT_DISK = 4, /* full, read-only, stalled, failing; damage to be repaired from other nodes */
     FAULT_CLOCK = 8,
     FAULT_MEMBERS = 16,
-    FAULT_RELAY = 32 /* relays stop and start */
+    FAULT_RELAY = 32, /* relays stop and start */
+    FAULT_HOMES = 64  /* homes move; needs a divided cluster */
 };
 
 struct fault {
@@ -50,7 +58,7 @@ struct fault {
     unsigned relays_min;
     bool loses_names;     /* unsynced ones: hosts/names.h */
     bool needs_disk;      /* the host's own; FAULT_NETWORK needs the host's own network */
-    unsigned members_min; /* of the cluster */
+    unsigned members_min; /* nodes with the log */
     bool by_name_only;    /* not in a mix: it needs healthy nodes, and lasts long */
     bool settles;         /* replicas must be in step again before the next fault */
     /* `what` is EDN: the targets. Negative: the fault could not be injected, and the run is
@@ -65,6 +73,8 @@ extern const unsigned nemesis_n_faults;
 uint64_t nemesis_random(struct nemesis_world *w, uint64_t below);
 /* Chooses n of the members (in world.hit), and writes their names as an EDN vector. */
 void nemesis_choose(struct nemesis_world *w, unsigned n, char what[NEMESIS_WHAT_MAX]);
+/* The same among the members with the log. */
+void nemesis_choose_with_log(struct nemesis_world *w, unsigned n, char what[NEMESIS_WHAT_MAX]);
 unsigned nemesis_members(const struct nemesis_world *w);
 /* The largest number of nodes that may fail while a majority is left. */
 unsigned nemesis_minority(const struct nemesis_world *w);
@@ -93,8 +103,8 @@ int nemesis_start(struct nemesis_world *world, const struct nemesis_options *opt
 bool nemesis_done(const struct nemesis *n);
 /* Stops the schedule, heals, waits, frees. Negative: a fault could not be injected or undone. */
 int nemesis_stop(struct nemesis *n, struct error *err);
-/* Why this cluster can't have a fault; NULL: it can. */
-const char *nemesis_lacks(const struct fault *f, unsigned members, bool other, bool network,
+/* Why a cluster that began with so many `nodes` can't have a fault; NULL: it can. */
+const char *nemesis_lacks(const struct fault *f, unsigned nodes, bool other, bool network,
                           bool disks);
 /* True when one of these faults needs a host that is not a member yet, or clocks that can be
  * changed. */
@@ -103,6 +113,9 @@ bool nemesis_needs_clock(const char *names);
 /* True when nodes must log the names they change. Not in a mix: the kept copies of removed files
  * would take disk space from the disk-full fault. */
 bool nemesis_loses_names(const char *names);
+/* True unless the only moves among these faults are drains. On a busy machine, a short
+ * homes.lost_ms also moves homes that no fault has hit. */
+bool nemesis_loses_homes(const char *names);
 /* True when the nodes must start with the other build. */
 bool nemesis_upgrades(const char *names);
 

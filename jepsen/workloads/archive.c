@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/crc32c.h"
+#include "jepsen/workloads/copies.h"
 #include "jepsen/workloads/editor.h"
 #include "jepsen/workloads/publisher.h"
 #include "jepsen/workloads/reader.h"
@@ -14,6 +15,7 @@
 #define LAST_MS    4000  /* how long the last publisher of a channel stays */
 #define SETTLE_MS  30000 /* until every edge has folded every end */
 #define ERASE_MS   10000
+#define COPY_MS    60000 /* until the homes have all segments */
 #define PAUSE_MS   300
 #define TRIES      10
 #define ASK_MS     5000
@@ -28,6 +30,7 @@ enum phase {
     LAST,     /* each channel is published once more */
     SETTLING, /* until no edge reports a live channel */
     READING,
+    COUNTING,  /* until the homes of a divided cluster have what was read */
     SEARCHING, /* until no disk has removed video */
     DONE
 };
@@ -59,6 +62,8 @@ struct archive {
     uint64_t since_ns;
     bool last_begun[STAGE_CHANNELS], last_done[STAGE_CHANNELS];
     struct chain chains[HOSTS_MAX];
+    struct copies copies;
+    uint64_t count_ns; /* time of the next count */
 };
 
 int archive_new(struct stage *s, struct archive **ret_archive, struct error *err)
@@ -85,6 +90,7 @@ void archive_free(struct archive *a)
         for (unsigned i = 0; i < HOSTS_MAX; i++) {
             free(a->chains[i].text);
         }
+        copies_close(&a->copies);
         free(a);
     }
 }
@@ -172,6 +178,17 @@ static void put_segment(struct chain *c, bool gone, const struct http_body *body
     c->len += (size_t)k;
 }
 
+static void expect_copies(const struct chain *c, const struct http_body *body)
+{
+    struct copies_segment s = {.channel = channel_name(c),
+                               .rendition = stage_renditions[c->rendition],
+                               .msn = c->playlist.segments[c->segment].msn,
+                               .size = body->len,
+                               .crc = crc32c(0, body->data, body->len)};
+    memcpy(s.broadcast, c->ids[c->broadcast], sizeof(s.broadcast));
+    copies_expect(&c->archive->copies, &s);
+}
+
 static void on_segment(void *data, int status, struct http_body *body)
 {
     struct chain *c = data;
@@ -180,6 +197,9 @@ static void on_segment(void *data, int status, struct http_body *body)
         return;
     }
     c->tries = 0;
+    if (good && c->edge == 0 && run_hosts(c->archive->stage->run)->divided) {
+        expect_copies(c, body);
+    }
     put_segment(c, status == 410, good ? body : NULL);
     c->segment++;
     next_segment(c);
@@ -340,7 +360,7 @@ static void next_channel(struct chain *c)
         all = all && a->chains[i].over;
     }
     if (all) {
-        enter(a, SEARCHING);
+        enter(a, COUNTING);
     }
 }
 
@@ -439,6 +459,26 @@ static void sweep_reading(struct archive *a)
     }
 }
 
+static void sweep_counting(struct archive *a)
+{
+    struct run *run = a->stage->run;
+    char why[160];
+    if (stage_now_ns(a->stage) < a->count_ns) {
+        return;
+    }
+    const struct copies_segment *s = copies_find_lacking(&a->copies, run_hosts(run));
+    if (s != NULL && stage_now_ns(a->stage) - a->since_ns < COPY_MS * MS_NS) {
+        a->count_ns = stage_now_ns(a->stage) + 3 * PAUSE_MS * MS_NS;
+        return;
+    }
+    if (s != NULL) {
+        (void)snprintf(why, sizeof(why), "fewer than %d homes of %s have segment %s/%s/%" PRIu64,
+                       COPIES_WANTED, s->channel, s->broadcast, s->rendition, s->msn);
+        run_found(run, "copies-missing", why);
+    }
+    enter(a, SEARCHING);
+}
+
 void archive_sweep(struct archive *a)
 {
     switch (a != NULL ? a->phase : IDLE) {
@@ -453,6 +493,9 @@ void archive_sweep(struct archive *a)
         return;
     case READING:
         sweep_reading(a);
+        return;
+    case COUNTING:
+        sweep_counting(a);
         return;
     case SEARCHING:
         if (editor_search(a->stage->editor, a->chains[0].p,

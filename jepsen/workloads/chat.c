@@ -745,6 +745,8 @@ const struct workload workload_chat = {
     .checker = "chat",
     /* Gateways allow a higher rate than the fold: the log decides. */
     .config = WORKLOAD_TRIMMING("4") "log.segment_mib = 4\nlog.free_mib_min = 32\nchat.rate_ms = 0",
+    .channel_prefix = "room",
+    .n_channels = ROOMS,
     .views = true,
     .relays = true,
     .processes = 24,

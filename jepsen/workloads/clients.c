@@ -54,7 +54,7 @@ static struct weir_client *make(struct clients *c, unsigned slot, unsigned first
     const char *seeds[HOSTS_MAX];
     struct error err = {0};
     for (unsigned i = 0; i < n_seeds; i++) {
-        const struct host *host = &h->at[(first + i) % h->founders];
+        const struct host *host = &h->at[(first + i) % h->n_log];
         (void)snprintf(addresses[i], sizeof(addresses[i]), "%s:%d", host->address, HOST_PORT_LOG);
         seeds[i] = addresses[i];
     }
@@ -78,12 +78,12 @@ static struct weir_client *make(struct clients *c, unsigned slot, unsigned first
 struct weir_client *clients_of(struct clients *c, unsigned slot)
 {
     return c->at[slot] != NULL ? c->at[slot]
-                               : make(c, slot, slot, run_hosts(c->run)->founders, sockets_of(c));
+                               : make(c, slot, slot, run_hosts(c->run)->n_log, sockets_of(c));
 }
 
 struct weir_client *clients_near(struct clients *c, unsigned slot, unsigned node)
 {
-    node %= run_hosts(c->run)->founders;
+    node %= run_hosts(c->run)->n_log;
     if (c->at[slot] == NULL && c->near[node] == NULL) {
         c->near[node] = near_new(sockets_of(c), run_hosts(c->run)->at[node].address);
         if (c->near[node] == NULL) {

@@ -15,7 +15,7 @@ int clients_open(struct run *run, struct clients **ret_clients, struct error *er
 void clients_close(struct clients *c, void (*cb)(void *data), void *data);
 /* The process's client; created on first use. NULL: no memory. */
 struct weir_client *clients_of(struct clients *c, unsigned slot);
-/* Like clients_of, for a process that reaches only one node (an index, modulo the founders):
+/* Like clients_of, for a process that reaches only one node (an index, modulo those with the log):
  * near.h. */
 struct weir_client *clients_near(struct clients *c, unsigned slot, unsigned node);
 /* Frees the process's client abruptly, without leaving groups, then cb. */

@@ -443,6 +443,8 @@ const struct workload workload_ledger = {
         "4") "log.segment_mib = 4\nlog.free_mib_min = 32\npayments.provider = stripe\n"
              "payments.prices = usd 499 999 2499\npayments.url = https://127.0.0.1:9\n"
              "payments.key = " SECRET_FILE "\npayments.signing = " SECRET_FILE,
+    .channel_prefix = "c",
+    .n_channels = CHANNELS,
     .views = true,
     .processes = 8,
     .pause_us = 20000,

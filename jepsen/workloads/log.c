@@ -608,6 +608,7 @@ const struct workload workload_log = {
         WORKLOAD_SMALL_VIEWS "log.segment_mib = 4\nlog.free_mib_min = 32\n"
                              "log.topic = " TOPIC " partitions=6\nlog.topic = groups partitions=2\n"
                              "log.topic = meta partitions=1",
+    .roles = "log, api",
     .views = true,
     .processes = 12,
     .pause_us = 10000,

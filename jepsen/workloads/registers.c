@@ -481,6 +481,7 @@ const struct workload workload_register = {
         WORKLOAD_SMALL_VIEWS "log.segment_mib = 4\nlog.free_mib_min = 32\n"
                              "log.topic = " TOPIC " partitions=3\nlog.topic = groups partitions=1\n"
                              "log.topic = meta partitions=1",
+    .roles = "log, api",
     .views = true,
     .processes = 10,
     .pause_us = 8000,

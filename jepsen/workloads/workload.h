@@ -32,17 +32,20 @@ struct process {
     "log.topic = lifecycle partitions=" partitions " retain_ms=5s\n"                               \
     "log.topic = accounts partitions=1 retain_ms=5s\n"
 /* For the workloads of the log itself: few small views, which work beside the log's clients. */
-#define WORKLOAD_SMALL_VIEWS                                                                       \
-    "node.roles = log, api\nlog.topic = ledger partitions=1\n" WORKLOAD_TRIMMING("1")
+#define WORKLOAD_SMALL_VIEWS "log.topic = ledger partitions=1\n" WORKLOAD_TRIMMING("1")
 
 struct workload {
     const char *name, *about;
     const char *checker; /* its name in weir-check */
     const char *config;  /* configuration lines for every node */
+    const char *roles;   /* of the nodes, unless the cluster is divided; NULL: all */
+    /* Its channels are named by this prefix and a number from 0. NULL: it has none. */
+    const char *channel_prefix;
+    unsigned n_channels; /* of those, the ones that are always in use */
     bool views;          /* nodes have the roles that fold the log */
     bool media;          /* the workload broadcasts: nodes transcode */
     bool relays;         /* its viewers can use relays: hosts_edge */
-    unsigned processes;  /* default */
+    unsigned processes;  /* default, for up to five nodes; each further node adds one */
     uint32_t pause_us;   /* of a process between two operations, mean */
     /* Called when the cluster serves. Creates clients, accounts, channels. `started` may come
      * later. */

@@ -6,6 +6,7 @@
 #include <sys/param.h>
 
 #include "base/crc32c.h"
+#include "base/fault.h"
 #include "base/logging.h"
 #include "base/metrics.h"
 #include "nodes/homes/priv.h"
@@ -116,6 +117,9 @@ void homes_changed(struct homes *h)
         h->left_ns = env_now_ns(h->env);
     }
     h->n_places = n_places;
+    for (uint32_t p = 0; fault_on("former_home_answers") && p < h->table->n_partitions; p++) {
+        h->has_served[p] = h->has_served[p] || homes_serves(h, p);
+    }
     if (homes_are_divided(h) && h->self.front.node.no_log) {
         client_be_one_of_many(h->client);
     }
@@ -236,7 +240,11 @@ bool homes_serves_channel(const struct homes *h, const char *channel)
     if (!homes_are_divided(h)) {
         return homes_are_known(h);
     }
-    return homes_serves(h, homes_partition(h, channel));
+    uint32_t partition = homes_partition(h, channel);
+    if (fault_on("former_home_answers") && h->has_served[partition]) {
+        return true;
+    }
+    return homes_serves(h, partition);
 }
 
 uint32_t homes_rank(const struct homes *h, uint32_t partition, uint64_t turn)

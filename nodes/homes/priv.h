@@ -32,6 +32,7 @@ struct homes {
 
     /* What the next report says */
     uint64_t ready_epochs[HOME_INDEXES_MAX][HOME_DUTIES];
+    bool has_served[HOME_INDEXES_MAX]; /* since the start; for a fault (base/fault.h) */
     bool may_divide;
     uint32_t kept;
     unsigned n_places; /* of this node in the table */

@@ -1,0 +1,193 @@
+/* Moves of homes in a divided cluster. Each of these faults takes a node that serves one of the
+ * workload's channels. It ends only after the controller has dropped that node as the channel's
+ * home, so each one that counts is a completed move. The homes then move back by themselves. */
+#include <signal.h>
+#include <stdio.h>
+#include <time.h>
+
+#include "jepsen/hosts/homes.h"
+#include "jepsen/nemesis/faults.h"
+
+#define PATIENCE_S 90
+#define POLL_MS    300
+#define LINE_SIZE  256
+#define FORMER_MS  13000 /* a former home keeps its views for 10 s (nodes/holding.c) */
+
+static struct host *target(const struct nemesis_world *w)
+{
+    unsigned i = 0;
+    while (i < w->hosts->n && !w->hit[i]) {
+        i++;
+    }
+    return i < w->hosts->n ? &w->hosts->at[i] : NULL;
+}
+
+/* Returns NULL if `set` is empty. */
+static struct host *draw_host(struct nemesis_world *w, unsigned set)
+{
+    unsigned first = (unsigned)nemesis_random(w, w->hosts->n);
+    for (unsigned k = 0; k < w->hosts->n; k++) {
+        unsigned i = (first + k) % w->hosts->n;
+        if ((set >> i & 1U) != 0) {
+            w->hit[i] = true;
+            return &w->hosts->at[i];
+        }
+    }
+    return NULL;
+}
+
+/* Only a node without the log can be drained, because the three others must keep their replicas. */
+static unsigned without_log(const struct nemesis_world *w)
+{
+    return (1U << w->hosts->founders) - (1U << w->hosts->n_log);
+}
+
+static int choose_home(struct nemesis_world *w, unsigned among, char what[NEMESIS_WHAT_MAX],
+                       struct error *err)
+{
+    struct hosts_homes homes = {0};
+    (void)snprintf(w->moved, sizeof(w->moved), "%s%u", w->channel_prefix,
+                   (unsigned)nemesis_random(w, w->n_channels));
+    for (time_t end = time(NULL) + PATIENCE_S; time(NULL) < end; hosts_pause_ms(POLL_MS)) {
+        if (hosts_homes_of(w->hosts, w->program, w->moved, &homes) &&
+            (homes.serving & among) != 0) {
+            const struct host *host = draw_host(w, homes.serving & among);
+            (void)snprintf(what, NEMESIS_WHAT_MAX, "[\"%s\" :channel \"%s\"]", host->name,
+                           w->moved);
+            return 0;
+        }
+    }
+    return error_set(err, WEIR_ETIMEOUT, "%s has had no suitable home for %d s (see commands)",
+                     w->moved, PATIENCE_S);
+}
+
+static int cut_from_controller(struct nemesis_world *w, struct error *err)
+{
+    const struct host *controller = hosts_controller(w->hosts, w->program);
+    return controller != NULL ? net_cut_hosts(w, target(w), controller, err) : 0;
+}
+
+/* `renew` (may be NULL) keeps the fault in effect. */
+static int await_move(struct nemesis_world *w,
+                      int (*renew)(struct nemesis_world *w, struct error *err), struct error *err)
+{
+    const struct host *host = target(w);
+    struct hosts_homes homes = {0};
+    if (host == NULL) {
+        return 0; /* the fault has not begun */
+    }
+    unsigned own = 1U << (host - w->hosts->at);
+    for (time_t end = time(NULL) + PATIENCE_S; time(NULL) < end; hosts_pause_ms(POLL_MS)) {
+        if (hosts_homes_of(w->hosts, w->program, w->moved, &homes) &&
+            ((homes.serving | homes.leaving) & own) == 0) {
+            w->moves++;
+            return 0;
+        }
+        int rv = renew != NULL ? renew(w, err) : 0;
+        if (rv != 0) {
+            return rv;
+        }
+    }
+    (void)hosts_runf(w->hosts, "%s cluster status --config %s/client.conf", w->program,
+                     w->hosts->work);
+    return error_set(err, WEIR_ETIMEOUT, "%s is still a home of %s after %d s (see commands)",
+                     host->name, w->moved, PATIENCE_S);
+}
+
+/* --- Drains --- */
+
+/* Another fault may just have ended, so the cluster may have no controller yet. */
+static int change(struct nemesis_world *w, const char *verb, const char *rest, struct error *err)
+{
+    for (time_t end = time(NULL) + PATIENCE_S; time(NULL) < end; hosts_pause_ms(POLL_MS)) {
+        if (hosts_runf(w->hosts, "%s cluster %s %s --config %s/client.conf", w->program, verb, rest,
+                       w->hosts->work) == 0) {
+            return 0;
+        }
+    }
+    return error_set(err, WEIR_EUNAVAILABLE, "weir cluster %s %s failed (see commands)", verb,
+                     rest);
+}
+
+int homes_drain(struct nemesis_world *w, char what[NEMESIS_WHAT_MAX], struct error *err)
+{
+    int rv = choose_home(w, without_log(w), what, err);
+    return rv == 0 ? change(w, "drain", target(w)->name, err) : rv;
+}
+
+static int undrain_after(struct nemesis_world *w, unsigned pause_ms, struct error *err)
+{
+    char line[LINE_SIZE];
+    int rv = await_move(w, NULL, err);
+    if (rv != 0 || target(w) == NULL) {
+        return rv;
+    }
+    hosts_pause_ms(pause_ms);
+    host_describe(w->hosts, target(w), line, sizeof(line));
+    return change(w, "add", line, err);
+}
+
+int homes_undrain(struct nemesis_world *w, char what[NEMESIS_WHAT_MAX], struct error *err)
+{
+    (void)what;
+    return undrain_after(w, 0, err);
+}
+
+int homes_undrain_late(struct nemesis_world *w, char what[NEMESIS_WHAT_MAX], struct error *err)
+{
+    (void)what;
+    return undrain_after(w, FORMER_MS, err);
+}
+
+/* --- Lost homes --- */
+
+static int signal_home(struct nemesis_world *w, int signal, char what[NEMESIS_WHAT_MAX],
+                       struct error *err)
+{
+    int rv = choose_home(w, ~0U, what, err);
+    node_signal_hit(w, signal);
+    return rv;
+}
+
+int homes_kill(struct nemesis_world *w, char what[NEMESIS_WHAT_MAX], struct error *err)
+{
+    return signal_home(w, SIGKILL, what, err);
+}
+
+int homes_pause(struct nemesis_world *w, char what[NEMESIS_WHAT_MAX], struct error *err)
+{
+    return signal_home(w, SIGSTOP, what, err);
+}
+
+int homes_return(struct nemesis_world *w, char what[NEMESIS_WHAT_MAX], struct error *err)
+{
+    (void)what;
+    int rv = await_move(w, NULL, err);
+    node_signal_hit(w, SIGCONT);
+    return rv == 0 ? nemesis_start_all(w, err) : rv;
+}
+
+int homes_cut_from_log(struct nemesis_world *w, char what[NEMESIS_WHAT_MAX], struct error *err)
+{
+    int rv = choose_home(w, without_log(w), what, err);
+    for (unsigned i = 0; rv == 0 && i < w->hosts->n_log; i++) {
+        rv = net_cut_hosts(w, target(w), &w->hosts->at[i], err);
+    }
+    return rv;
+}
+
+int homes_cut_from_controller(struct nemesis_world *w, char what[NEMESIS_WHAT_MAX],
+                              struct error *err)
+{
+    int rv = choose_home(w, without_log(w), what, err);
+    return rv == 0 ? cut_from_controller(w, err) : rv;
+}
+
+/* Another node may have become the controller. */
+int homes_reconnect(struct nemesis_world *w, char what[NEMESIS_WHAT_MAX], struct error *err)
+{
+    struct error why = {0};
+    int rv = await_move(w, cut_from_controller, err);
+    int healed = net_heal(w, what, rv == 0 ? err : &why);
+    return rv != 0 ? rv : healed;
+}

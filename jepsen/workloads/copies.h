@@ -1,0 +1,31 @@
+/* In a divided cluster, an edge may deliver a segment that only a former home still has. So the
+ * segments of the final reads are also looked up on the disks of their channel's present homes. */
+#ifndef JEPSEN_WORKLOADS_COPIES_H
+#define JEPSEN_WORKLOADS_COPIES_H
+
+#include <stddef.h>
+
+#include "jepsen/hosts/hosts.h"
+
+#define COPIES_WANTED 2 /* media.replicas by default */
+
+struct copies_segment {
+    const char *channel, *rendition; /* borrowed */
+    char broadcast[20];
+    uint64_t msn;
+    size_t size;
+    uint32_t crc;
+};
+
+/* All zero when empty. */
+struct copies {
+    struct copies_segment *at;
+    size_t n, cap;
+};
+
+void copies_expect(struct copies *c, const struct copies_segment *segment);
+/* The first segment that fewer than COPIES_WANTED of its homes have; NULL: none. Blocks. */
+const struct copies_segment *copies_find_lacking(const struct copies *c, const struct hosts *h);
+void copies_close(struct copies *c);
+
+#endif
