@@ -9,6 +9,7 @@
 
 #define PATH_SIZE   512
 #define PATIENCE_S  30
+#define SILENCE_S   12       /* where the proof is a message that does not arrive */
 #define RELAY_FAULT "relay_" /* faults with this prefix run through relays */
 #define RELAYS      2
 
@@ -54,7 +55,7 @@ static const struct line lines[] = {
     {"erasure_skipped", &workload_broadcast, "none", 12, 0, 0, 3, 0, "not-erased", false},
     {"relay_ignores_cuts", &workload_broadcast, "none", 8, 0, 0, 3, 0, "cut-served-late", false},
     {"former_home_answers", &workload_chat, "homes-leave", 1, 500, 500, HOSTS_DIVIDED, 0,
-     "recv-skip", false},
+     "gateway-silent", false},
     {"snapshot_wrong", &workload_session, "none", 10, 0, 0, 3, 0, "views-differ", false},
     {"trim_early", &workload_session, "none", 10, 0, 0, 3, 0, "views-differ", false},
     {"ledger_repeats", &workload_ledger, "none", 5, 0, 0, 3, 0, "double-booking wrong-balance",
@@ -157,7 +158,7 @@ static void run_seed(struct proof *p, const struct line *l, uint64_t seed, struc
     o.seconds = l->seconds;
     o.quiet_ms = o.quiet_ms != 0 ? o.quiet_ms : l->quiet_ms;
     o.fault_ms = o.fault_ms != 0 ? o.fault_ms : l->fault_ms;
-    o.patience_s = PATIENCE_S;
+    o.patience_s = has_word(l->seen, "gateway-silent") ? SILENCE_S : PATIENCE_S;
     o.processes = o.processes != 0 ? o.processes : l->processes;
     o.nodes = l->nodes;
     o.relays = strncmp(l->fault, RELAY_FAULT, strlen(RELAY_FAULT)) == 0 ? RELAYS : 0;

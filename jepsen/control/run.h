@@ -38,7 +38,7 @@ struct run_result {
     char reason[512]; /* why it is unchecked or invalid */
     /* Findings outside of the history, separated by blanks: unavailable (the cluster does not
      * recover after healing), crashed, replicas-differ, views-differ, unreadable (a reader received
-     * damaged data), two-leaders (in one term), backup-failed, copies-missing. */
+     * damaged data), two-leaders (in one term), backup-failed, copies-missing, gateway-silent. */
     char findings[96];
     double seconds;
     uint64_t operations;

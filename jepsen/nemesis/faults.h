@@ -88,7 +88,8 @@ FAULT(relay_heal_late);
 /* faults_homes.c */
 FAULT(homes_drain);
 FAULT(homes_undrain);
-FAULT(homes_undrain_late);
+FAULT(homes_leave);
+FAULT(homes_stay_away);
 FAULT(homes_kill);
 FAULT(homes_pause);
 FAULT(homes_return);

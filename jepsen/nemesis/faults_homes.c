@@ -1,6 +1,6 @@
 /* Moves of homes in a divided cluster. Each of these faults takes a node that serves one of the
  * workload's channels. It ends only after the controller has dropped that node as the channel's
- * home, so each one that counts is a completed move. The homes then move back by themselves. */
+ * home, so each one that counts is a completed move. */
 #include <signal.h>
 #include <stdio.h>
 #include <time.h>
@@ -11,7 +11,7 @@
 #define PATIENCE_S 90
 #define POLL_MS    300
 #define LINE_SIZE  256
-#define FORMER_MS  13000 /* a former home keeps its views for 10 s (nodes/holding.c) */
+#define FORMER_MS  12000 /* a former home keeps its views for 10 s (nodes/holding.c) */
 
 static struct host *target(const struct nemesis_world *w)
 {
@@ -115,28 +115,37 @@ int homes_drain(struct nemesis_world *w, char what[NEMESIS_WHAT_MAX], struct err
     return rv == 0 ? change(w, "drain", target(w)->name, err) : rv;
 }
 
-static int undrain_after(struct nemesis_world *w, unsigned pause_ms, struct error *err)
+static int undrain(struct nemesis_world *w, const struct host *host, struct error *err)
 {
     char line[LINE_SIZE];
-    int rv = await_move(w, NULL, err);
-    if (rv != 0 || target(w) == NULL) {
-        return rv;
+    if (host == NULL) {
+        return 0;
     }
-    hosts_pause_ms(pause_ms);
-    host_describe(w->hosts, target(w), line, sizeof(line));
+    host_describe(w->hosts, host, line, sizeof(line));
     return change(w, "add", line, err);
 }
 
 int homes_undrain(struct nemesis_world *w, char what[NEMESIS_WHAT_MAX], struct error *err)
 {
     (void)what;
-    return undrain_after(w, 0, err);
+    int rv = await_move(w, NULL, err);
+    return rv == 0 ? undrain(w, target(w), err) : rv;
 }
 
-int homes_undrain_late(struct nemesis_world *w, char what[NEMESIS_WHAT_MAX], struct error *err)
+int homes_leave(struct nemesis_world *w, char what[NEMESIS_WHAT_MAX], struct error *err)
+{
+    int rv = undrain(w, w->drained, err);
+    rv = rv == 0 ? homes_drain(w, what, err) : rv;
+    w->drained = target(w);
+    return rv;
+}
+
+int homes_stay_away(struct nemesis_world *w, char what[NEMESIS_WHAT_MAX], struct error *err)
 {
     (void)what;
-    return undrain_after(w, FORMER_MS, err);
+    int rv = await_move(w, NULL, err);
+    hosts_pause_ms(rv == 0 ? FORMER_MS : 0);
+    return rv;
 }
 
 /* --- Lost homes --- */

@@ -30,13 +30,14 @@ struct nemesis_world {
     unsigned faults;            /* that took effect so far */
     const char *channel_prefix; /* struct workload; not NULL */
     unsigned n_channels;
-    char moved[16];      /* the channel whose home the present fault moves */
-    unsigned moves;      /* completed ones, so far */
-    char missed[160];    /* nemesis_missed; "": the present fault takes effect */
-    bool alone;          /* no other fault is active */
-    uint64_t random;     /* state of nemesis_random */
-    unsigned relay_turn; /* of faults that hit one relay */
-    bool hit[HOSTS_MAX]; /* targets of the present fault, which others may share */
+    char moved[16];             /* the channel whose home the present fault moves */
+    unsigned moves;             /* completed ones, so far */
+    const struct host *drained; /* by homes-leave; may be NULL */
+    char missed[160];           /* nemesis_missed; "": the present fault takes effect */
+    bool alone;                 /* no other fault is active */
+    uint64_t random;            /* state of nemesis_random */
+    unsigned relay_turn;        /* of faults that hit one relay */
+    bool hit[HOSTS_MAX];        /* targets of the present fault, which others may share */
 };
 
 /* Faults with a common kind exclude each other. */

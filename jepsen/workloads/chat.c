@@ -721,10 +721,31 @@ static int start(struct run *run, void **ret_state, struct error *err)
     return 0;
 }
 
+/* When the last messages have not arrived: a gateway that answers pings, but withholds events that
+ * another one has shown. */
+static void find_silent_gateway(struct chat *chat)
+{
+    for (unsigned r = 0; r < ROOMS; r++) {
+        int64_t newest = -1;
+        for (const struct worker *w = chat->workers; w < chat->owner; w++) {
+            newest = w->seen[r] > newest ? w->seen[r] : newest;
+        }
+        for (const struct worker *w = chat->workers; w < chat->owner; w++) {
+            if (w->role == LISTENER && w->opened && w->seen[r] < newest) {
+                run_found(chat->run, "gateway-silent", "a gateway has stopped showing a room");
+                return;
+            }
+        }
+    }
+}
+
 static void stop(void *state)
 {
     struct chat *chat = state;
     struct run *run = chat->run;
+    if (chat->final && !chat->done) {
+        find_silent_gateway(chat);
+    }
     env_timer_close(&chat->timer);
     for (unsigned i = 0; i < chat->n; i++) {
         struct worker *w = &chat->workers[i];
