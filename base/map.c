@@ -13,7 +13,15 @@ uint32_t map_hash(const void *key, size_t len)
 {
     const uint8_t *bytes = key;
     uint64_t hash = (uintptr_t)&map_hash; /* an address that differs between processes */
-    for (size_t i = 0; i < len; i++) {
+    size_t i = 0;
+    for (uint64_t word = 0; i + sizeof(word) <= len; i += sizeof(word)) {
+        memcpy(&word, bytes + i, sizeof(word));
+        /* The whole product: in its low half, a difference in the top bit would not depend on the
+         * key of the process. */
+        __uint128_t product = (__uint128_t)(hash ^ word) * FIBONACCI;
+        hash = (uint64_t)product ^ (uint64_t)(product >> 64);
+    }
+    for (; i < len; i++) {
         hash = (hash ^ bytes[i]) * FNV_PRIME;
         hash ^= hash >> 29;
     }

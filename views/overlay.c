@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "base/map.h"
 
 void overlay_init(struct overlay *o)
 {
@@ -14,14 +15,16 @@ void overlay_init(struct overlay *o)
 
 void overlay_close(struct overlay *o)
 {
+    key_table_close(&o->entries);
     arena_close(&o->arena);
 }
 
 void overlay_reset(struct overlay *o)
 {
+    key_table_reset(&o->entries);
     arena_reset(&o->arena);
     memset(o->head, 0, sizeof(o->head));
-    o->count = 0;
+    o->oldest = o->newest = o->unordered = NULL;
 }
 
 int key_compare(const uint8_t *a, size_t a_len, const uint8_t *b, size_t b_len)
@@ -49,9 +52,28 @@ static void overlay_search(struct overlay *o, const uint8_t *key, size_t key_len
     }
 }
 
-const struct overlay_entry *overlay_at_least(const struct overlay *o, const uint8_t *key,
-                                             size_t key_len)
+static void overlay_order(struct overlay *o)
 {
+    for (struct overlay_entry *e = o->unordered; e != NULL; e = e->newer) {
+        struct overlay_entry **links[OVERLAY_LEVELS];
+        overlay_search(o, overlay_key(e), e->key_len, links);
+        for (unsigned i = 0; i < e->levels; i++) {
+            e->next[i] = *links[i];
+            *links[i] = e;
+        }
+    }
+    o->unordered = NULL;
+}
+
+const struct overlay_entry *overlay_next(struct overlay *o, const struct overlay_entry *e)
+{
+    overlay_order(o);
+    return e->next[0];
+}
+
+const struct overlay_entry *overlay_at_least(struct overlay *o, const uint8_t *key, size_t key_len)
+{
+    overlay_order(o);
     struct overlay_entry *const *next = o->head;
     for (int level = OVERLAY_LEVELS - 1; level >= 0; level--) {
         while (next[level] != NULL && entry_compare(next[level], key, key_len) < 0) {
@@ -61,16 +83,23 @@ const struct overlay_entry *overlay_at_least(const struct overlay *o, const uint
     return next[0];
 }
 
+static struct overlay_entry *entry_find(const struct overlay *o, const uint8_t *key, size_t key_len,
+                                        uint32_t hash)
+{
+    uint8_t *found = key_table_find(&o->entries, key, key_len, hash);
+    return found != NULL ? container_of(found, struct overlay_entry, key) : NULL;
+}
+
 const struct overlay_entry *overlay_find(const struct overlay *o, const uint8_t *key,
                                          size_t key_len)
 {
-    const struct overlay_entry *e = overlay_at_least(o, key, key_len);
-    return e != NULL && entry_compare(e, key, key_len) == 0 ? e : NULL;
+    return entry_find(o, key, key_len, map_hash(key, key_len));
 }
 
-const struct overlay_entry *overlay_below(const struct overlay *o, const uint8_t *key,
-                                          size_t key_len, bool or_equal)
+const struct overlay_entry *overlay_below(struct overlay *o, const uint8_t *key, size_t key_len,
+                                          bool or_equal)
 {
+    overlay_order(o);
     const struct overlay_entry *last = NULL;
     struct overlay_entry *const *next = o->head;
     for (int level = OVERLAY_LEVELS - 1; level >= 0; level--) {
@@ -99,25 +128,40 @@ static struct overlay_entry *entry_new(struct overlay *o, const uint8_t *key, si
 {
     uint8_t levels = overlay_levels(o);
     size_t links = levels * sizeof(struct overlay_entry *);
-    struct overlay_entry *e = arena_alloc(&o->arena, sizeof(*e) + links + key_len);
-    if (e == NULL) {
+    uint8_t *memory = arena_alloc(&o->arena, links + sizeof(struct overlay_entry) + key_len);
+    if (memory == NULL || key_table_reserve(&o->entries, 1) != 0) {
         return NULL;
     }
+    struct overlay_entry *e = (void *)(memory + links);
     memset(e, 0, sizeof(*e));
+    e->next = (void *)memory;
     e->levels = levels;
     e->key_len = (uint16_t)key_len;
-    memcpy(e->next + levels, key, key_len);
+    memcpy(e->key, key, key_len);
     return e;
+}
+
+static void entry_add(struct overlay *o, struct overlay_entry *e, uint32_t hash)
+{
+    (void)key_table_put(&o->entries, e->key, e->key_len, hash);
+    if (o->newest != NULL) {
+        o->newest->newer = e;
+    } else {
+        o->oldest = e;
+    }
+    o->newest = e;
+    if (o->unordered == NULL) {
+        o->unordered = e;
+    }
 }
 
 int overlay_set(struct overlay *o, const uint8_t *key, size_t key_len, const void *value,
                 size_t value_len)
 {
     assert(key_len > 0 && key_len <= UINT16_MAX && value_len <= UINT32_MAX);
-    struct overlay_entry **links[OVERLAY_LEVELS];
-    overlay_search(o, key, key_len, links);
-    struct overlay_entry *e = *links[0];
-    bool found = e != NULL && entry_compare(e, key, key_len) == 0;
+    uint32_t hash = map_hash(key, key_len);
+    struct overlay_entry *e = entry_find(o, key, key_len, hash);
+    bool found = e != NULL;
     uint8_t *memory = found && e->value_cap >= value_len ? e->value : NULL;
     if (value != NULL && memory == NULL &&
         (memory = arena_alloc(&o->arena, value_len + 1)) == NULL) {
@@ -127,11 +171,7 @@ int overlay_set(struct overlay *o, const uint8_t *key, size_t key_len, const voi
         if ((e = entry_new(o, key, key_len)) == NULL) {
             return WEIR_ENOMEM;
         }
-        for (unsigned i = 0; i < e->levels; i++) {
-            e->next[i] = *links[i];
-            *links[i] = e;
-        }
-        o->count++;
+        entry_add(o, e, hash);
     }
     e->deleted = value == NULL;
     if (value != NULL) {

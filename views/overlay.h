@@ -1,6 +1,6 @@
-/* The changes of one batch, over the stored state: a skip list in key order (Pugh 1990), so that
- * folds see the writes of earlier records in the batch. Nothing is freed before overlay_reset. Loop
- * thread only. */
+/* The changes of one batch, over the stored state, so that folds see the writes of earlier records
+ * in the batch. Keys are found in a hash table. They enter a skip list (Pugh 1990) only when their
+ * order is needed. Nothing is freed before overlay_reset. Loop thread only. */
 #ifndef VIEWS_OVERLAY_H
 #define VIEWS_OVERLAY_H
 
@@ -8,23 +8,27 @@
 #include <stdint.h>
 
 #include "views/arena.h"
+#include "views/key_table.h"
 
 #define OVERLAY_LEVELS 12
 
 struct overlay_entry {
+    struct overlay_entry **next; /* one for each level */
+    struct overlay_entry *newer; /* in the order of their first change */
     uint8_t *value;
     uint32_t value_len, value_cap;
     uint16_t key_len;
     uint8_t levels;
     bool deleted;
-    /* next[levels], then the key */
-    struct overlay_entry *next[];
+    uint8_t key[];
 };
 
 struct overlay {
     struct arena arena;
+    struct key_table entries;
+    struct overlay_entry *oldest, *newest;
+    struct overlay_entry *unordered; /* it and all newer ones are not in the skip list */
     struct overlay_entry *head[OVERLAY_LEVELS];
-    uint32_t count;
     uint32_t seed;
 };
 
@@ -37,18 +41,15 @@ int overlay_set(struct overlay *o, const uint8_t *key, size_t key_len, const voi
 const struct overlay_entry *overlay_find(const struct overlay *o, const uint8_t *key,
                                          size_t key_len);
 /* First entry >= key; NULL: none. */
-const struct overlay_entry *overlay_at_least(const struct overlay *o, const uint8_t *key,
-                                             size_t key_len);
+const struct overlay_entry *overlay_at_least(struct overlay *o, const uint8_t *key, size_t key_len);
 /* Last entry < key (or <= key); NULL: none. */
-const struct overlay_entry *overlay_below(const struct overlay *o, const uint8_t *key,
-                                          size_t key_len, bool or_equal);
-static inline const struct overlay_entry *overlay_next(const struct overlay_entry *e)
-{
-    return e->next[0];
-}
+const struct overlay_entry *overlay_below(struct overlay *o, const uint8_t *key, size_t key_len,
+                                          bool or_equal);
+/* In the order of keys; NULL: none. */
+const struct overlay_entry *overlay_next(struct overlay *o, const struct overlay_entry *e);
 static inline const uint8_t *overlay_key(const struct overlay_entry *e)
 {
-    return (const uint8_t *)(e->next + e->levels);
+    return e->key;
 }
 /* As memcmp, the shorter one first. */
 int key_compare(const uint8_t *a, size_t a_len, const uint8_t *b, size_t b_len);

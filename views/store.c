@@ -1,23 +1,21 @@
 #include "views/store.h"
 
 #include <assert.h>
-#include <pthread.h>
-#include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/statvfs.h>
 
-#include <rocksdb/c.h>
-
 #include "base/logging.h"
 #include "base/system/resources.h"
-#include "views/cache.h"
+#include "views/store/priv.h"
+#include "views/views.h"
 
 /* Inserts are fastest in a small memtable, and compactions are cheapest with large files. So
  * several small ones are flushed into one file. */
 #define WRITE_BUFFER_BYTES     (4u << 20)
 #define WRITE_BUFFER_BYTES_MIN (1u << 20)
 #define WRITE_BUFFERS_MERGED   8
+#define FILTERS_PER_BUFFER     4 /* in bytes */
 /* Limits of view_store_congested. */
 #define CONGESTED_BUFFERS       11
 #define CONGESTED_LEVEL_0_FILES 20
@@ -32,7 +30,6 @@
 #define BLOCK_CACHE_BYTES       (16u << 20)
 #define BLOOM_BITS_PER_KEY      10
 #define MEMTABLE_BLOOM_RATIO    0.02
-#define BULK_READAHEAD          (256u << 10)
 #define INFO_LOG_BYTES          (1u << 20)
 #define INFO_LOGS               2
 #define INFO_LOG_HEADER_ONLY    5
@@ -42,32 +39,6 @@
 #define REWRITE_LAST_LEVEL      2
 /* RocksDB 9 would write a format that RocksDB 7 can't read. Data folders move between systems. */
 #define TABLE_FORMAT 5
-
-struct view_store {
-    rocksdb_t *db;
-    rocksdb_options_t *options;
-    rocksdb_readoptions_t *read;
-    rocksdb_writeoptions_t *write;
-    rocksdb_flushoptions_t *flush_later, *flush_now;
-    rocksdb_writebatch_t *batch;
-    size_t unchecked_bytes; /* written since the store was last found not congested */
-    struct {
-        pthread_t thread;
-        bool started;
-        atomic_bool running;
-        size_t n, n_end;
-        uint8_t prefix[VIEW_KEY_MAX], end[VIEW_KEY_MAX];
-    } erase;
-    struct view_cache cache; /* includes the changes of `batch` */
-};
-
-struct view_cursor {
-    rocksdb_iterator_t *it;
-    rocksdb_readoptions_t *read;
-    size_t prefix_len;
-    uint8_t prefix[VIEW_KEY_MAX];
-    uint8_t end[VIEW_KEY_MAX]; /* first key after the prefix */
-};
 
 static size_t block_cache_bytes = BLOCK_CACHE_BYTES;
 
@@ -97,8 +68,7 @@ static int store_code(const char *text)
     return WEIR_EIO;
 }
 
-/* Frees the text. */
-static int store_error(struct error *err, const char *what, char *text)
+int store_error(struct error *err, const char *what, char *text)
 {
     int rc = error_set(err, store_code(text), "views: %s: %s", what, text);
     rocksdb_free(text);
@@ -131,12 +101,12 @@ static size_t write_buffer_bytes(void)
     return share > WRITE_BUFFER_BYTES_MIN ? (size_t)share : WRITE_BUFFER_BYTES_MIN;
 }
 
-static rocksdb_options_t *store_options(void)
+static rocksdb_options_t *store_options(size_t buffer_bytes)
 {
     rocksdb_options_t *o = rocksdb_options_create();
     rocksdb_options_set_create_if_missing(o, 1);
     rocksdb_options_set_paranoid_checks(o, 1);
-    rocksdb_options_set_write_buffer_size(o, write_buffer_bytes());
+    rocksdb_options_set_write_buffer_size(o, buffer_bytes);
     rocksdb_options_set_max_write_buffer_number(o, NEVER_STALL);
     rocksdb_options_set_level0_slowdown_writes_trigger(o, NEVER_STALL);
     rocksdb_options_set_level0_stop_writes_trigger(o, NEVER_STALL);
@@ -198,6 +168,10 @@ static void store_free(struct view_store *s)
         rocksdb_disable_manual_compaction(s->db);
     }
     erase_wait(s);
+    (void)writer_wait(&s->writer);
+    buffer_unref(s->writer.buffer);
+    buffer_unref(s->buffer);
+    filters_clear(&s->filters);
     if (s->db != NULL) {
         rocksdb_close(s->db);
     }
@@ -217,7 +191,9 @@ static struct view_store *store_new(void)
         return NULL;
     }
     rocksdb_set_perf_level(rocksdb_disable); /* of this thread: it would count every comparison */
-    s->options = store_options();
+    s->buffer_bytes_max = write_buffer_bytes();
+    s->filters.bytes_max = FILTERS_PER_BUFFER * s->buffer_bytes_max;
+    s->options = store_options(s->buffer_bytes_max);
     s->read = rocksdb_readoptions_create();
     s->write = rocksdb_writeoptions_create();
     rocksdb_writeoptions_disable_WAL(s->write, 1);
@@ -344,12 +320,36 @@ int view_store_open(const char *dir, struct view_store **ret_store, bool *ret_re
     return 0;
 }
 
+/* Gives the buffer to the writer, as soon as that has written the one before. */
+static int buffer_hand_over(struct view_store *s, bool then_flush)
+{
+    assert(s->staged_bytes == 0);
+    int rc = writer_wait(&s->writer);
+    if (rc == 0 && s->buffer != NULL) {
+        writer_start(&s->writer, s, s->buffer, then_flush);
+        s->buffer = NULL;
+    } else if (then_flush) {
+        store_flush_later(s);
+    }
+    return rc;
+}
+
+static int buffers_write(struct view_store *s)
+{
+    (void)buffer_hand_over(s, false);
+    return writer_wait(&s->writer);
+}
+
 void view_store_close(struct view_store *s)
 {
     if (s == NULL) {
         return;
     }
     char *text = NULL;
+    s->staged_bytes = 0; /* changes without a write are dropped */
+    if (buffers_write(s) != 0) {
+        log_warn("view_store_flush_failed", "error=\"%s\"", s->writer.error.text);
+    }
     rocksdb_flush(s->db, s->flush_now, &text);
     if (text != NULL) {
         log_warn("view_store_flush_failed", "error=\"%s\"", text);
@@ -358,84 +358,160 @@ void view_store_close(struct view_store *s)
     store_free(s);
 }
 
-/* Pinned in the store's memory until destroyed; WEIR_ENOTFOUND. */
-static int store_pin(struct view_store *s, const void *key, size_t key_len,
-                     rocksdb_pinnableslice_t **ret_slice, struct error *err)
+/* Only chat has the rate that needs a buffer. Other views open many cursors, which it slows. */
+bool view_store_is_buffered(const void *prefix, size_t len)
+{
+    return len == 0 || *(const uint8_t *)prefix == VIEW_CHAT;
+}
+
+static bool is_buffered_key(const void *key, size_t len)
+{
+    return len >= VIEW_PREFIX_SIZE && view_store_is_buffered(key, len);
+}
+
+static bool has_unwritten_changes(const struct view_store *s)
+{
+    return s->staged_bytes > 0 || rocksdb_writebatch_count(s->batch) > 0;
+}
+
+/* It is valid until the next change, and until the slice is destroyed. */
+struct found_value {
+    const void *data;
+    size_t len;
+    rocksdb_pinnableslice_t *slice; /* may be NULL */
+};
+
+static int find_stored(struct view_store *s, const void *key, size_t key_len,
+                       struct found_value *ret_value, struct error *err)
 {
     char *text = NULL;
-    *ret_slice = rocksdb_get_pinned(s->db, s->read, key, key_len, &text);
+    rocksdb_pinnableslice_t *slice = rocksdb_get_pinned(s->db, s->read, key, key_len, &text);
     if (text != NULL) {
         return store_error(err, "get", text);
     }
-    return *ret_slice == NULL ? WEIR_ENOTFOUND : 0;
+    if (slice == NULL) {
+        return WEIR_ENOTFOUND;
+    }
+    const char *data = rocksdb_pinnableslice_value(slice, &ret_value->len);
+    ret_value->data = ret_value->len > 0 ? data : "";
+    ret_value->slice = slice;
+    return 0;
+}
+
+static int find_value(struct view_store *s, const void *key, size_t key_len,
+                      struct found_value *ret_value, struct error *err)
+{
+    if (!is_buffered_key(key, key_len)) {
+        return find_stored(s, key, key_len, ret_value, err);
+    }
+    const struct grouped_key k = grouped_key_of(key, key_len);
+    if (filters_exclude(&s->filters, &k)) {
+        return WEIR_ENOTFOUND;
+    }
+    const struct buffer_entry *e = s->buffer != NULL ? buffer_find(s->buffer, &k) : NULL;
+    if (e == NULL && s->writer.buffer != NULL) {
+        e = buffer_find(s->writer.buffer, &k);
+    }
+    if (e != NULL && e->is_deletion) {
+        return WEIR_ENOTFOUND;
+    }
+    if (e != NULL) {
+        *ret_value = (struct found_value){.data = e->bytes + e->key_len, .len = e->value_len};
+        return 0;
+    }
+    int rc = find_stored(s, key, key_len, ret_value, err);
+    if (rc == WEIR_ENOTFOUND && !has_unwritten_changes(s)) {
+        filters_note_miss(&s->filters, s, &k);
+    }
+    return rc;
 }
 
 int view_store_get(struct view_store *s, const void *key, size_t key_len, struct bytes *out,
                    struct error *err)
 {
-    rocksdb_pinnableslice_t *slice = NULL;
-    size_t n = 0;
-    int rc = store_pin(s, key, key_len, &slice, err);
+    struct found_value value = {0};
+    int rc = find_value(s, key, key_len, &value, err);
     if (rc != 0) {
         return rc;
     }
-    const char *data = rocksdb_pinnableslice_value(slice, &n);
     bytes_reset(out);
-    bytes_put(out, data, n);
-    rocksdb_pinnableslice_destroy(slice);
+    bytes_put(out, value.data, value.len);
+    rocksdb_pinnableslice_destroy(value.slice);
     rc = bytes_error(out);
-    return rc == 0 ? 0 : error_set(err, rc, "views: value of %zu bytes", n);
+    return rc == 0 ? 0 : error_set(err, rc, "views: value of %zu bytes", value.len);
 }
 
 int view_store_copy(struct view_store *s, const void *key, size_t key_len, struct arena *arena,
                     const uint8_t **ret_value, size_t *ret_len, struct error *err)
 {
-    bool settled = rocksdb_writebatch_count(s->batch) == 0;
+    bool settled = !has_unwritten_changes(s);
     const struct view_cached *known = settled ? view_cache_find(&s->cache, key, key_len) : NULL;
-    rocksdb_pinnableslice_t *slice = NULL;
-    const void *data = known != NULL && !known->absent ? known->bytes + key_len : NULL;
-    size_t n = known != NULL ? known->value_len : 0;
+    struct found_value value = {0};
     if (known == NULL) {
-        int rc = store_pin(s, key, key_len, &slice, err);
+        int rc = find_value(s, key, key_len, &value, err);
         if (rc != 0 && rc != WEIR_ENOTFOUND) {
             return rc;
         }
-        data = rc == 0 ? rocksdb_pinnableslice_value(slice, &n) : NULL;
-        data = rc == 0 && n == 0 ? "" : data;
         if (settled) {
-            view_cache_add(&s->cache, key, key_len, data, n);
+            view_cache_add(&s->cache, key, key_len, value.data, value.len);
         }
+    } else if (!known->absent) {
+        value = (struct found_value){.data = known->bytes + key_len, .len = known->value_len};
     }
-    if (data == NULL) {
+    if (value.data == NULL) {
         return WEIR_ENOTFOUND;
     }
-    uint8_t *copy = arena_copy(arena, data, n);
-    rocksdb_pinnableslice_destroy(slice);
+    uint8_t *copy = arena_copy(arena, value.data, value.len);
+    rocksdb_pinnableslice_destroy(value.slice);
     if (copy == NULL) {
-        return error_set(err, WEIR_ENOMEM, "views: value of %zu bytes", n);
+        return error_set(err, WEIR_ENOMEM, "views: value of %zu bytes", value.len);
     }
     *ret_value = copy;
-    *ret_len = n;
+    *ret_len = value.len;
     return 0;
+}
+
+/* A NULL value deletes the key. */
+static void stage(struct view_store *s, const void *key, size_t key_len, const void *value,
+                  size_t value_len)
+{
+    const struct grouped_key k = grouped_key_of(key, key_len);
+    s->staged_bytes += key_len + value_len;
+    if (s->buffer == NULL) {
+        s->buffer = buffer_new();
+    }
+    if (s->buffer == NULL || buffer_stage(s->buffer, &k, value, value_len) != 0) {
+        s->staging_status = WEIR_ENOMEM;
+    } else if (value != NULL) {
+        filters_add(&s->filters, &k);
+    }
 }
 
 void view_store_put(struct view_store *s, const void *key, size_t key_len, const void *value,
                     size_t value_len)
 {
-    view_cache_update(&s->cache, key, key_len, value_len > 0 ? value : "", value_len);
     assert(key_len <= VIEW_KEY_MAX && value_len <= VIEW_VALUE_MAX);
-    rocksdb_writebatch_put(s->batch, key, key_len, value_len == 0 ? "" : value, value_len);
+    value = value_len > 0 ? value : "";
+    view_cache_update(&s->cache, key, key_len, value, value_len);
+    if (is_buffered_key(key, key_len)) {
+        stage(s, key, key_len, value, value_len);
+    } else {
+        rocksdb_writebatch_put(s->batch, key, key_len, value, value_len);
+    }
 }
 
 void view_store_delete(struct view_store *s, const void *key, size_t key_len)
 {
-    view_cache_update(&s->cache, key, key_len, NULL, 0);
     assert(key_len <= VIEW_KEY_MAX);
-    rocksdb_writebatch_delete(s->batch, key, key_len);
+    view_cache_update(&s->cache, key, key_len, NULL, 0);
+    if (is_buffered_key(key, key_len)) {
+        stage(s, key, key_len, NULL, 0);
+    } else {
+        rocksdb_writebatch_delete(s->batch, key, key_len);
+    }
 }
 
-/* The smallest key above all keys with the prefix; false: there is none (all 0xff). */
-static bool prefix_end(const uint8_t *prefix, size_t n, uint8_t end[VIEW_KEY_MAX], size_t *ret_len)
+bool store_prefix_end(const uint8_t *prefix, size_t n, uint8_t end[VIEW_KEY_MAX], size_t *ret_len)
 {
     while (n > 0 && prefix[n - 1] == 0xff) {
         n--;
@@ -455,23 +531,55 @@ void view_store_delete_prefix(struct view_store *s, const void *prefix, size_t p
     uint8_t end[VIEW_KEY_MAX];
     size_t n = 0;
     assert(prefix_len <= VIEW_KEY_MAX);
-    bool bounded = prefix_end(prefix, prefix_len, end, &n);
+    bool bounded = store_prefix_end(prefix, prefix_len, end, &n);
     assert(bounded);
+    if (view_store_is_buffered(prefix, prefix_len)) {
+        (void)buffers_write(s); /* the write reports a failure */
+    }
     rocksdb_writebatch_delete_range(s->batch, prefix, prefix_len, (const char *)end, n);
+}
+
+static int write_batch(struct view_store *s, struct error *err)
+{
+    char *text = NULL;
+    size_t n = 0;
+    if (writer_poll(&s->writer) != 0) {
+        return error_set(err, s->writer.status, "%s", s->writer.error.text);
+    }
+    if (s->staging_status != 0) {
+        return error_set(err, s->staging_status, "views: changes of %zu bytes", s->staged_bytes);
+    }
+    if (rocksdb_writebatch_count(s->batch) == 0) {
+        return 0;
+    }
+    (void)rocksdb_writebatch_data(s->batch, &n);
+    s->unchecked_bytes += n;
+    rocksdb_write(s->db, s->write, s->batch, &text);
+    return text == NULL ? 0 : store_error(err, "write", text);
 }
 
 int view_store_write(struct view_store *s, struct error *err)
 {
-    char *text = NULL;
-    size_t n = 0;
-    (void)rocksdb_writebatch_data(s->batch, &n);
-    s->unchecked_bytes += n;
-    rocksdb_write(s->db, s->write, s->batch, &text);
+    int rc = write_batch(s, err);
     rocksdb_writebatch_clear(s->batch);
-    if (text != NULL) {
+    s->unchecked_bytes += s->staged_bytes;
+    s->staged_bytes = 0;
+    s->staging_status = 0;
+    if (rc != 0) {
         view_cache_clear(&s->cache);
     }
-    return text == NULL ? 0 : store_error(err, "write", text);
+    if (s->buffer == NULL) {
+        return rc;
+    }
+    if (rc != 0) {
+        buffer_discard(s->buffer);
+        return rc;
+    }
+    buffer_commit(s->buffer);
+    if (buffer_bytes(s->buffer) >= s->buffer_bytes_max) {
+        (void)buffer_hand_over(s, false); /* the next write reports a failure */
+    }
+    return 0;
 }
 
 static uint64_t property(const struct view_store *s, const char *name)
@@ -508,7 +616,7 @@ bool view_store_congested(struct view_store *s)
     return false;
 }
 
-void view_store_flush(struct view_store *s)
+void store_flush_later(const struct view_store *s)
 {
     char *text = NULL;
     rocksdb_flush(s->db, s->flush_later, &text);
@@ -518,8 +626,32 @@ void view_store_flush(struct view_store *s)
     }
 }
 
+void view_store_flush(struct view_store *s)
+{
+    (void)buffer_hand_over(s, true);
+}
+
+static void erase_start(struct view_store *s)
+{
+    s->erase.awaited_buffers = 0;
+    atomic_store(&s->erase.running, true);
+    s->erase.started = pthread_create(&s->erase.thread, NULL, erase, s) == 0;
+    if (!s->erase.started) {
+        atomic_store(&s->erase.running, false);
+    }
+}
+
 enum view_erasure view_store_erasure(struct view_store *s)
 {
+    if (writer_poll(&s->writer) != 0) {
+        s->erase.awaited_buffers = 0;
+    }
+    if (s->erase.awaited_buffers > s->writer.n_written) {
+        return VIEW_ERASURE_RUNNING;
+    }
+    if (s->erase.awaited_buffers > 0) {
+        erase_start(s);
+    }
     if (!s->erase.started) {
         return VIEW_ERASURE_NONE;
     }
@@ -532,114 +664,21 @@ enum view_erasure view_store_erasure(struct view_store *s)
 
 void view_store_erase(struct view_store *s, const void *prefix, size_t prefix_len)
 {
-    if (atomic_load(&s->erase.running)) {
+    if (atomic_load(&s->erase.running) || s->erase.awaited_buffers > 0) {
         return;
     }
     erase_wait(s);
     memcpy(s->erase.prefix, prefix, prefix_len);
     s->erase.n = prefix_len;
-    if (!prefix_end(prefix, prefix_len, s->erase.end, &s->erase.n_end)) {
+    if (!store_prefix_end(prefix, prefix_len, s->erase.end, &s->erase.n_end)) {
         return;
     }
-    atomic_store(&s->erase.running, true);
-    s->erase.started = pthread_create(&s->erase.thread, NULL, erase, s) == 0;
-    if (!s->erase.started) {
-        atomic_store(&s->erase.running, false);
-    }
-}
-
-static struct view_cursor *cursor_new(struct view_store *s, const void *prefix, size_t prefix_len,
-                                      bool bulk)
-{
-    assert(prefix_len <= VIEW_KEY_MAX);
-    struct view_cursor *c = malloc(sizeof(*c));
-    if (c == NULL) {
-        return NULL;
-    }
-    c->prefix_len = prefix_len;
-    if (prefix_len > 0) {
-        memcpy(c->prefix, prefix, prefix_len);
-    }
-    c->read = rocksdb_readoptions_create();
-    size_t n = 0;
-    if (prefix_end(c->prefix, prefix_len, c->end, &n)) {
-        rocksdb_readoptions_set_iterate_upper_bound(c->read, (const char *)c->end, n);
-    }
-    if (bulk) {
-        rocksdb_readoptions_set_fill_cache(c->read, 0);
-        rocksdb_readoptions_set_readahead_size(c->read, BULK_READAHEAD);
-    }
-    c->it = rocksdb_create_iterator(s->db, c->read);
-    return c;
-}
-
-struct view_cursor *view_cursor_new(struct view_store *s, const void *prefix, size_t prefix_len)
-{
-    return cursor_new(s, prefix, prefix_len, false);
-}
-
-struct view_cursor *view_cursor_new_bulk(struct view_store *s, const void *prefix,
-                                         size_t prefix_len)
-{
-    return cursor_new(s, prefix, prefix_len, true);
-}
-
-void view_cursor_free(struct view_cursor *c)
-{
-    if (c == NULL) {
+    if (view_store_is_buffered(prefix, prefix_len) && buffer_hand_over(s, false) != 0) {
         return;
     }
-    rocksdb_iter_destroy(c->it);
-    rocksdb_readoptions_destroy(c->read);
-    free(c);
-}
-
-void view_cursor_seek(struct view_cursor *c, const void *key, size_t key_len, bool reverse)
-{
-    if (reverse) {
-        rocksdb_iter_seek_for_prev(c->it, key, key_len);
+    if (s->writer.buffer != NULL) { /* RocksDB needs its deletions first */
+        s->erase.awaited_buffers = s->writer.n_written + 1;
     } else {
-        rocksdb_iter_seek(c->it, key, key_len);
+        erase_start(s);
     }
-}
-
-void view_cursor_last(struct view_cursor *c)
-{
-    rocksdb_iter_seek_to_last(c->it); /* of the keys below the upper bound */
-}
-
-void view_cursor_step(struct view_cursor *c, bool reverse)
-{
-    if (reverse) {
-        rocksdb_iter_prev(c->it);
-    } else {
-        rocksdb_iter_next(c->it);
-    }
-}
-
-bool view_cursor_valid(const struct view_cursor *c)
-{
-    size_t n = 0;
-    if (!rocksdb_iter_valid(c->it)) {
-        return false;
-    }
-    const char *key = rocksdb_iter_key(c->it, &n);
-    return n >= c->prefix_len && memcmp(key, c->prefix, c->prefix_len) == 0;
-}
-
-const uint8_t *view_cursor_key(const struct view_cursor *c, size_t *ret_len)
-{
-    return (const uint8_t *)rocksdb_iter_key(c->it, ret_len);
-}
-
-const uint8_t *view_cursor_value(const struct view_cursor *c, size_t *ret_len)
-{
-    return (const uint8_t *)rocksdb_iter_value(c->it, ret_len);
-}
-
-int view_cursor_error(const struct view_cursor *c, struct error *err)
-{
-    char *text = NULL;
-    rocksdb_iter_get_error(c->it, &text);
-    return text == NULL ? 0 : store_error(err, "walk", text);
 }

@@ -1,7 +1,9 @@
-/* The views' RocksDB; no other file uses it. One per node, one column family, no write-ahead log.
+/* The views' RocksDB; only views/store/ uses it too. One per node, one column family, no
+ * write-ahead log.
  * The cluster's log is the source of truth, and records lost from the memtable in a crash are
  * folded again. That is sound because a memtable is flushed whole and in order: a crash leaves the
- * state after some write batch, and each batch contains its offset.
+ * state of each partition after some write, and each write contains its offset. Changes of the chat
+ * view wait in a buffer first (views/store/buffer.h); readers can't tell.
  *
  *   topic u8 | partition be32 | view key   a view's state
  *   topic u8 | partition be32              le64, the offset to fold next
@@ -42,11 +44,15 @@ int view_store_get(struct view_store *s, const void *key, size_t key_len, struct
 int view_store_copy(struct view_store *s, const void *key, size_t key_len, struct arena *arena,
                     const uint8_t **ret_value, size_t *ret_len, struct error *err);
 
-/* Changes collected for one atomic write; empty after it, also on failure. */
+/* True if changes of keys with this prefix may wait in a buffer. */
+bool view_store_is_buffered(const void *prefix, size_t len);
+
+/* Changes collected for one write, which is atomic for each partition; empty after it, also on
+ * failure. A write may report the failure of an earlier one: the store must be opened again then. */
 void view_store_put(struct view_store *s, const void *key, size_t key_len, const void *value,
                     size_t value_len);
 void view_store_delete(struct view_store *s, const void *key, size_t key_len);
-/* Every key that starts with the prefix. */
+/* Every key that starts with the prefix. It must be the first change of its write. */
 void view_store_delete_prefix(struct view_store *s, const void *prefix, size_t prefix_len);
 int view_store_write(struct view_store *s, struct error *err);
 /* True while the disk is too far behind the writes. A write never waits for the disk, so whoever
@@ -71,6 +77,7 @@ void view_cursor_free(struct view_cursor *c);
 /* To the first key >= key (reverse: the last key <= key). */
 void view_cursor_seek(struct view_cursor *c, const void *key, size_t key_len, bool reverse);
 void view_cursor_last(struct view_cursor *c); /* last key with the prefix */
+/* In the direction of the last seek. */
 void view_cursor_step(struct view_cursor *c, bool reverse);
 bool view_cursor_valid(const struct view_cursor *c);
 const uint8_t *view_cursor_key(const struct view_cursor *c, size_t *ret_len);

@@ -168,7 +168,7 @@ static const struct overlay_entry *changed_step(const struct scan *s)
 {
     const struct overlay_entry *e = s->changed;
     return s->reverse ? overlay_below(s->txn->overlay, overlay_key(e), e->key_len, false)
-                      : overlay_next(e);
+                      : overlay_next(s->txn->overlay, e);
 }
 
 /* Start of a reverse walk of the whole prefix in the overlay: the entry before the first key after
@@ -186,7 +186,7 @@ static const struct overlay_entry *changed_last(const struct scan *s)
 
 static void scan_seek(struct scan *s, const struct full_key *from)
 {
-    const struct overlay *o = s->txn->overlay;
+    struct overlay *o = s->txn->overlay;
     if (from == NULL && s->reverse) {
         view_cursor_last(s->stored);
         s->changed = o == NULL ? NULL : changed_last(s);
@@ -271,14 +271,28 @@ int fold_scan_from(struct fold_txn *txn, const void *prefix, size_t prefix_len, 
     return scan(txn, prefix, prefix_len, &k, reverse, cb, data);
 }
 
+static void entry_write(struct view_store *store, const struct overlay_entry *e)
+{
+    if (e->deleted) {
+        view_store_delete(store, overlay_key(e), e->key_len);
+    } else {
+        view_store_put(store, overlay_key(e), e->key_len, e->value, e->value_len);
+    }
+}
+
+/* RocksDB inserts sorted keys faster. */
 void txn_write(struct fold_txn *txn)
 {
     struct view_store *store = txn->views->store;
-    for (const struct overlay_entry *e = txn->overlay->head[0]; e != NULL; e = overlay_next(e)) {
-        if (e->deleted) {
-            view_store_delete(store, overlay_key(e), e->key_len);
-        } else {
-            view_store_put(store, overlay_key(e), e->key_len, e->value, e->value_len);
+    struct overlay *o = txn->overlay;
+    if (view_store_is_buffered(txn->prefix, VIEW_PREFIX_SIZE)) { /* sorted later */
+        for (const struct overlay_entry *e = o->oldest; e != NULL; e = e->newer) {
+            entry_write(store, e);
         }
+        return;
+    }
+    for (const struct overlay_entry *e = overlay_at_least(o, txn->prefix, VIEW_PREFIX_SIZE);
+         e != NULL; e = overlay_next(o, e)) {
+        entry_write(store, e);
     }
 }

@@ -4,6 +4,8 @@ weir_test(views_golden SOURCES test_golden.c feed.c DEPS ${views_deps})
 weir_test(views_records SOURCES test_records.c feed.c DEPS ${views_deps})
 weir_test(views_rules SOURCES test_rules.c feed.c DEPS ${views_deps})
 weir_test(views_store SOURCES test_store.c feed.c DEPS ${views_deps})
+weir_test(views_buffer SOURCES test_buffer.c DEPS ${views_deps} PKGS rocksdb
+  LIBS -Wl,--wrap=arena_alloc,--wrap=rocksdb_write)
 weir_test(views_accounts SOURCES accounts/test_accounts.c feed.c DEPS ${views_deps})
 weir_test(views_relays SOURCES accounts/test_relays.c feed.c DEPS ${views_deps})
 weir_test(views_restored SOURCES accounts/test_restored.c feed.c DEPS ${views_deps})

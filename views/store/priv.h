@@ -1,0 +1,43 @@
+/* Internals of the store: views/store.c and this folder. */
+#ifndef VIEWS_STORE_PRIV_H
+#define VIEWS_STORE_PRIV_H
+
+#include "views/cache.h"
+#include "views/store.h"
+#include "views/store/filter.h"
+#include "views/store/writer.h"
+
+struct view_store {
+    rocksdb_t *db;
+    rocksdb_options_t *options;
+    rocksdb_readoptions_t *read;
+    rocksdb_writeoptions_t *write;
+    rocksdb_flushoptions_t *flush_later, *flush_now;
+    /* The changes of the next write are in `batch`, or are staged in `buffer`. */
+    rocksdb_writebatch_t *batch;
+    size_t staged_bytes;
+    int staging_status;
+    struct buffer *buffer; /* newer than the writer's; NULL: no changes */
+    size_t buffer_bytes_max;
+    struct writer writer;
+    struct filters filters;
+    size_t unchecked_bytes; /* written since the store was last found not congested */
+    struct {
+        pthread_t thread;
+        bool started;
+        atomic_bool running;
+        uint64_t awaited_buffers; /* it starts when the writer has written so many; 0: none */
+        size_t n, n_end;
+        uint8_t prefix[VIEW_KEY_MAX], end[VIEW_KEY_MAX];
+    } erase;
+    struct view_cache cache; /* includes the changes of the next write */
+};
+
+/* Frees the text. */
+int store_error(struct error *err, const char *what, char *text);
+/* Starts to write RocksDB's memory to disk. Any thread. */
+void store_flush_later(const struct view_store *s);
+/* The smallest key above all keys with the prefix; false: there is none (all 0xff). */
+bool store_prefix_end(const uint8_t *prefix, size_t n, uint8_t end[VIEW_KEY_MAX], size_t *ret_len);
+
+#endif
