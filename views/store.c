@@ -89,12 +89,13 @@ static void store_set_table(rocksdb_options_t *o)
     rocksdb_cache_destroy(cache);
 }
 
-/* Under a memory limit, the buffers of a congested store take about a twentieth of it. */
+/* Under a memory limit, the memtables of a congested store, both buffers and the filters take
+ * about a twentieth of it. */
 static size_t write_buffer_bytes(void)
 {
     struct resources resources;
     resources_read(&resources);
-    uint64_t share = resources.memory_bytes / 20 / (CONGESTED_BUFFERS + 1);
+    uint64_t share = resources.memory_bytes / 20 / (CONGESTED_BUFFERS + 1 + 2 + FILTERS_PER_BUFFER);
     if (resources.memory_bytes == 0 || share > WRITE_BUFFER_BYTES) {
         return WRITE_BUFFER_BYTES;
     }

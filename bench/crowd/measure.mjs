@@ -3,6 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { sleep } from '../../tests/e2e/lib/cluster.mjs';
+import { chatRate } from '../lib/chat_rate.mjs';
 import { CONNECTIONS_PER_PROCESS, crowd, printReaders, writers } from '../lib/crowd.mjs';
 import { cpuSeconds, print, range, residentMb, sum, withCluster } from '../lib/run.mjs';
 
@@ -78,8 +79,12 @@ const modes = {
 };
 
 const [mode = 'room', ...numbers] = process.argv.slice(2);
-if (!(mode in modes)) throw new Error('expected room, rate or failover');
-await withCluster(CONFIG, async (cluster) => {
-  await cluster.channel('r0');
-  await modes[mode](cluster, ...numbers.map(Number));
-});
+if (mode === 'sustained') {
+  await chatRate({ seconds: numbers.map(Number)[0] });
+} else {
+  if (!(mode in modes)) throw new Error('expected room, rate, sustained or failover');
+  await withCluster(CONFIG, async (cluster) => {
+    await cluster.channel('r0');
+    await modes[mode](cluster, ...numbers.map(Number));
+  });
+}
