@@ -15,6 +15,8 @@
 #include "base/logging.h"
 #include "base/metrics.h"
 #include "base/system/resources.h"
+#include "clients/cli/cli.h"
+#include "config/instance.h"
 #include "net/tls.h"
 #include "nodes/acme.h"
 #include "nodes/broker/broker_thread.h"
@@ -65,11 +67,12 @@ struct process {
 
 /* --- Arguments --- */
 
-enum { KEY_HELP_CONFIG = 0x1000, KEY_HELP_API, KEY_CHECK };
+enum { KEY_HELP_CONFIG = 0x1000, KEY_HELP_API, KEY_CHECK, KEY_INSTANCE, KEY_PORT_BASE };
 
 struct arguments {
     const char *config_path;
     bool help_config, help_api, check;
+    struct config_instance instance; /* number 0: none */
 };
 
 static const struct argp_option options[] = {
@@ -77,10 +80,24 @@ static const struct argp_option options[] = {
      "Configuration of this node (default: $WEIR_CONFIG, then " CONFIG_PATH_DEFAULT ")", 0},
     {"check", KEY_CHECK, 0, 0, "Check the configuration, open the files that it names, and exit",
      0},
+    {"instance", KEY_INSTANCE, "K", 0,
+     "Run a further front node beside the configured one; K is 1 to 127", 0},
+    {"port-base", KEY_PORT_BASE, "PORT", 0,
+     "An instance has ten ports from PORT + 10 K on (default: 20000)", 0},
     {"help-config", KEY_HELP_CONFIG, 0, 0, "Print every option of the configuration", 0},
     {"help-api", KEY_HELP_API, 0, 0, "Print every endpoint of the HTTP API", 0},
     {0},
 };
+
+static uint32_t parse_number(struct argp_state *state, const char *flag, const char *arg,
+                             uint32_t max)
+{
+    uint64_t number = 0;
+    if (!cli_parse_u64(arg, 1, max, &number)) {
+        argp_error(state, "%s: expected a number from 1 to %u, not '%s'", flag, max, arg);
+    }
+    return (uint32_t)number;
+}
 
 static error_t parse(int key, char *arg, struct argp_state *state)
 {
@@ -97,6 +114,12 @@ static error_t parse(int key, char *arg, struct argp_state *state)
         return 0;
     case KEY_CHECK:
         a->check = true;
+        return 0;
+    case KEY_INSTANCE:
+        a->instance.number = parse_number(state, "--instance", arg, CONFIG_INSTANCES_MAX);
+        return 0;
+    case KEY_PORT_BASE:
+        a->instance.port_base = parse_number(state, "--port-base", arg, UINT16_MAX);
         return 0;
     case ARGP_KEY_ARG:
         argp_error(state, "unexpected argument '%s'", arg);
@@ -470,7 +493,7 @@ int node_main(int argc, char **argv)
         .doc = "Run one node of the cluster until SIGINT or SIGTERM.\v"
                "Exit status: 0 stopped by a signal, 1 failed, 2 wrong usage or configuration.",
     };
-    struct arguments a = {0};
+    struct arguments a = {.instance.port_base = CONFIG_INSTANCE_PORT_BASE};
     struct error err = {0};
     argp_err_exit_status = EXIT_USAGE;
     if (argp_parse(&argp, argc, argv, 0, NULL, &a) != 0) {
@@ -493,7 +516,8 @@ int node_main(int argc, char **argv)
         return EXIT_FAILURE;
     }
     int rv = EXIT_SUCCESS;
-    if (config_load(a.config_path, &p->config, &err) != 0) {
+    if (config_load(a.config_path, &p->config, &err) != 0 ||
+        (a.instance.number != 0 && config_make_instance(&p->config, &a.instance, &err) != 0)) {
         fprintf(stderr, "weir node: %s\n", err.text);
         rv = EXIT_USAGE;
     } else if (a.check) {

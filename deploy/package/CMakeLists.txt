@@ -11,12 +11,17 @@ file(READ ${PROJECT_SOURCE_DIR}/deploy/weir.service unit)
 string(REPLACE /usr/local/bin ${CMAKE_INSTALL_FULL_BINDIR} unit "${unit}")
 string(REPLACE /usr/local/share/doc ${CMAKE_INSTALL_FULL_DATADIR}/doc unit "${unit}")
 file(GENERATE OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/weir.service CONTENT "${unit}")
+# weir@K runs a further front node with the same configuration.
+string(REPLACE "weir.conf\n" "weir.conf --instance %i\n" unit "${unit}")
+string(REPLACE "live streams and chat" "front node %i" unit "${unit}")
+file(GENERATE OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/weir@.service CONTENT "${unit}")
 install(FILES ${CMAKE_CURRENT_SOURCE_DIR}/weir-https@.service ${CMAKE_CURRENT_SOURCE_DIR}/weir-https@.timer
   ${CMAKE_CURRENT_SOURCE_DIR}/weir-backup.service ${CMAKE_CURRENT_SOURCE_DIR}/weir-relay.service
   DESTINATION lib/systemd/system COMPONENT weir)
 install(FILES ${CMAKE_CURRENT_SOURCE_DIR}/modules.conf RENAME weir.conf DESTINATION lib/modules-load.d
   COMPONENT weir)
-install(FILES ${CMAKE_CURRENT_BINARY_DIR}/weir.service DESTINATION lib/systemd/system COMPONENT weir)
+install(FILES ${CMAKE_CURRENT_BINARY_DIR}/weir.service ${CMAKE_CURRENT_BINARY_DIR}/weir@.service
+  DESTINATION lib/systemd/system COMPONENT weir)
 install(FILES ${PROJECT_SOURCE_DIR}/deploy/weir.conf ${PROJECT_SOURCE_DIR}/deploy/nginx.conf
   ${PROJECT_SOURCE_DIR}/deploy/Caddyfile ${PROJECT_SOURCE_DIR}/deploy/alerts.yml
   ${PROJECT_SOURCE_DIR}/deploy/prometheus.yml ${PROJECT_SOURCE_DIR}/deploy/grafana.json

@@ -6,6 +6,7 @@
 #include <sys/param.h>
 
 #include "base/env_loop.h"
+#include "config/instance.h"
 #include "nodes/broker/cluster/file.h"
 #include "nodes/founding/folder.h"
 #include "nodes/homes/table.h"
@@ -39,8 +40,9 @@ static uint32_t highest_id(const struct cluster *cluster)
     const struct home_table *homes = cluster->homes;
     uint32_t id = cluster->nodes[cluster->n_nodes - 1].node.id;
     for (uint32_t slot = 0; homes != NULL && slot < homes->n_slots; slot++) {
-        if (homes->fronts[slot] != NULL) {
-            id = MAX(id, homes->fronts[slot]->front.node.id);
+        const struct home_front *front = homes->fronts[slot];
+        if (front != NULL && front->front.node.id < CONFIG_INSTANCE_ID_STEP) {
+            id = MAX(id, front->front.node.id);
         }
     }
     return id;

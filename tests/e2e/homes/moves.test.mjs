@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { after, before, test } from 'node:test';
-import { Cluster, until } from '../lib/cluster.mjs';
+import { Child } from '../lib/child.mjs';
+import { Cluster, freePorts, until, weir } from '../lib/cluster.mjs';
 import * as homes from '../lib/homes.mjs';
 import { Machine } from '../lib/setup.mjs';
 
@@ -83,6 +84,27 @@ test('weir join --front sets up a node that becomes a home', async (t) => {
   await machine.stop();
   const remove = () => cluster.cli('cluster', 'remove', 'n103', '--dead');
   await until('its removal', remove, 60_000, 1000);
+});
+
+test('weir node --instance runs further front nodes with one configuration', async (t) => {
+  const base = (await freePorts(30))[0];
+  const instances = [1, 2].map((number) => {
+    const flags = ['--instance', String(number), '--port-base', String(base)];
+    return new Child(weir, ['node', '--config', cluster.nodes[0].config, ...flags]);
+  });
+  t.after(() => instances.forEach((instance) => instance.kill('SIGKILL')));
+  await cluster.channel('lake');
+  for (const [i, name] of ['n1-1', 'n1-2'].entries()) {
+    const isHome = async () => partitionsOf(await homes.homes(cluster), { name }).length > 0;
+    await until(`the homes of ${name}`, isHome, 60_000, 500);
+    const url = `http://127.0.0.1:${base + 10 * (i + 1) + 2}/api/channels/lake`;
+    await until(`an answer of ${name}`, async () => (await fetch(url)).ok);
+  }
+  for (const name of ['n1-1', 'n1-2']) await cluster.cli('cluster', 'drain', name);
+  for (const name of ['n1-1', 'n1-2']) {
+    await homes.drain(cluster, { name });
+    assert.match(await removal({ name }), /^removed /);
+  }
 });
 
 test('a dead home is replaced, and a node knows its homes without a controller', async () => {
