@@ -108,8 +108,9 @@ static void on_tick(struct env_timer *timer)
     struct holding *h = timer->data;
     struct homes *homes = h->node->homes;
     env_timer_start_aligned(timer, TICK_US, on_tick);
-    homes_report_rules(homes, VIEW_RULES_NEWEST,
-                       rules_in_force(h->node->views) >= VIEW_RULES_DIVIDED);
+    bool may_divide =
+        homes_are_divided(homes) || rules_in_force(h->node->views) >= VIEW_RULES_DIVIDED;
+    homes_report_rules(homes, VIEW_RULES_NEWEST, may_divide);
     if (homes_are_divided(homes)) {
         if (tend_partitions(h)) {
             views_divide(h->node->views, &h->division);

@@ -75,11 +75,12 @@ struct replica {
     unsigned n_deleted;          /* files so far */
     char failed[ERROR_TEXT_MAX]; /* "": healthy */
     int failed_code;
-    uint64_t reopen_ns;  /* next try to open it after it ran out of space */
-    bool closing;        /* opens again if wanted */
-    bool uses_reserve;   /* accepts records below log.free_mib_min */
-    bool news;           /* its leader changed; clients are not notified yet */
-    struct list fetches; /* struct fetch.replica_link: waiting for records */
+    uint64_t reopen_ns;        /* next try to open it after it ran out of space */
+    bool closing;              /* opens again if wanted */
+    bool uses_reserve;         /* accepts records below log.free_mib_min */
+    bool news;                 /* its leader changed; clients are not notified yet */
+    struct cluster_ids pushed; /* its replicas in the last pushed metadata */
+    struct list fetches;       /* struct fetch.replica_link: waiting for records */
     struct env_defer serve;
     struct metric *lag, *high_watermark;
 };
@@ -111,6 +112,7 @@ struct broker {
     uint64_t sweeps;
     struct env_timer sweep;
     struct env_defer notify_leaders, send_metadata;
+    unsigned pushed_topics; /* their number in the last pushed metadata */
     struct cluster_view cluster_view;
     struct controller controller;
     struct space space;

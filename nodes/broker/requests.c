@@ -8,6 +8,8 @@
 #include "nodes/broker/scrub.h"
 
 #define LEADERS_PER_NEWS 256 /* in one BROKER_LEADERS */
+/* With more connections, pushed metadata has only the partitions whose replicas have changed. */
+#define WHOLE_PUSH_CONNS_MAX 32
 
 /* protobuf-c's structs want char *; what is packed is only read. */
 static char *text(const char *s)
@@ -83,10 +85,38 @@ static bool is_yet_to_come(const struct broker *b, const struct config_topic *to
            cluster_topic(cluster, topic->name) == NULL;
 }
 
-static void send_metadata(struct conn *c, uint64_t correlation, Weir__BrokerLeader *leaders,
-                          Weir__BrokerLeader **list)
+static bool is_placement_pushed(const struct replica *r)
 {
-    const struct broker *b = c->broker;
+    const struct cluster *cluster = &r->broker->cluster_view.cluster;
+    return cluster_ids_equal(&r->pushed, &cluster->placements[r->index].replicas);
+}
+
+/* `leaders` and `list` have room for all replicas. */
+struct metadata_request {
+    struct conn *to; /* NULL: all that watch */
+    uint64_t correlation;
+    bool only_changes;
+    Weir__BrokerLeader *leaders, **list;
+};
+
+static void deliver_metadata(struct broker *b, const struct metadata_request *request,
+                             const Weir__BrokerMetadata *m)
+{
+    if (request->to != NULL) {
+        broker_conn_reply(request->to, BROKER_METADATA, request->correlation, &m->base);
+        return;
+    }
+    LIST_FOREACH_SAFE(it, nx, &b->conns)
+    {
+        struct conn *c = list_entry(it, struct conn, link);
+        if (c->watching) {
+            broker_conn_reply(c, BROKER_METADATA, 0, &m->base);
+        }
+    }
+}
+
+static void send_metadata(struct broker *b, const struct metadata_request *request)
+{
     Weir__BrokerMetadata m = WEIR__BROKER_METADATA__INIT;
     const struct cluster *cluster = &b->cluster_view.cluster;
     struct node_memory nodes[CLUSTER_NODES_MAX];
@@ -111,40 +141,31 @@ static void send_metadata(struct conn *c, uint64_t correlation, Weir__BrokerLead
         }
     }
     for (uint32_t i = 0; i < b->n_replicas; i++) {
-        if (!b->replicas[i].foreign) {
-            fill_leader(&leaders[i], &b->replicas[i]);
-            fill_replicas(&leaders[i], &b->replicas[i]);
-            list[m.n_leaders++] = &leaders[i];
+        const struct replica *r = &b->replicas[i];
+        if (!r->foreign && !(request->only_changes && is_placement_pushed(r))) {
+            fill_leader(&request->leaders[i], r);
+            fill_replicas(&request->leaders[i], r);
+            request->list[m.n_leaders++] = &request->leaders[i];
         }
     }
     m.nodes = node_list;
     m.meta_offset = cluster->next;
     m.topics = topic_list;
-    m.leaders = list;
+    m.leaders = request->list;
     m.shards = b->n_shards;
-    broker_conn_reply(c, BROKER_METADATA, correlation, &m.base);
+    deliver_metadata(b, request, &m);
 }
 
-/* To one connection, as a reply, or NULL: to all that watch. */
-static int metadata(struct broker *b, struct conn *to, uint64_t correlation)
+static int metadata(struct broker *b, struct metadata_request request)
 {
-    uint32_t n = b->n_replicas;
-    Weir__BrokerLeader *leaders = calloc(n, sizeof(*leaders));
-    Weir__BrokerLeader **list = calloc(n, sizeof(Weir__BrokerLeader *));
-    int rv = leaders != NULL && list != NULL ? 0 : WEIR_ENOMEM;
-    if (rv == 0 && to != NULL) {
-        send_metadata(to, correlation, leaders, list);
-    } else if (rv == 0) {
-        LIST_FOREACH_SAFE(it, nx, &b->conns)
-        {
-            struct conn *c = list_entry(it, struct conn, link);
-            if (c->watching) {
-                send_metadata(c, 0, leaders, list);
-            }
-        }
+    request.leaders = calloc(b->n_replicas, sizeof(*request.leaders));
+    request.list = calloc(b->n_replicas, sizeof(Weir__BrokerLeader *));
+    int rv = request.leaders != NULL && request.list != NULL ? 0 : WEIR_ENOMEM;
+    if (rv == 0) {
+        send_metadata(b, &request);
     }
-    free(leaders);
-    free(list);
+    free(request.leaders);
+    free(request.list);
     return rv;
 }
 
@@ -153,15 +174,24 @@ static int handle_metadata(struct conn *c, const struct frame *frame, const Prot
 {
     const Weir__BrokerMetadataRequest *m = (const Weir__BrokerMetadataRequest *)head;
     c->watching |= m->watch;
-    int rv = metadata(c->broker, c, frame->correlation);
+    int rv =
+        metadata(c->broker, (struct metadata_request){.to = c, .correlation = frame->correlation});
     return rv == 0 ? 0 : error_set(err, rv, "out of memory");
 }
 
+/* Clients keep the partitions that a push omits. With a new topic, they need all of its leaders. */
 static void on_send_metadata(struct env_defer *defer)
 {
     struct broker *b = defer->data;
-    if (metadata(b, NULL, 0) != 0) {
+    const struct cluster *cluster = &b->cluster_view.cluster;
+    bool only_changes = b->n_conns > WHOLE_PUSH_CONNS_MAX && cluster->n_topics == b->pushed_topics;
+    if (metadata(b, (struct metadata_request){.only_changes = only_changes}) != 0) {
         env_defer(b->env, &b->send_metadata, on_send_metadata);
+        return;
+    }
+    b->pushed_topics = cluster->n_topics;
+    for (uint32_t i = 0; i < b->n_replicas; i++) {
+        b->replicas[i].pushed = cluster->placements[i].replicas;
     }
 }
 

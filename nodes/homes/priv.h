@@ -64,6 +64,8 @@ void homes_report_stop(struct homes *h);
 
 /* stored.c. False: there is no usable file. */
 bool homes_load(struct homes *h);
+/* The node has run in this data folder before. */
+bool homes_has_views(const struct homes *h);
 /* Starts a write if one is due. */
 void homes_save(struct homes *h, uint64_t now_ns);
 /* A running write goes on without `h`. */

@@ -20,9 +20,11 @@
 
 /* --- Replies --- */
 
-static bool is_founding_member(const struct homes *h)
+/* A founder, or a member that has not stored a table because its last version had none. It serves
+ * all channels until the controller says otherwise. */
+static bool presumes_undivided(const struct homes *h)
 {
-    return h->config->cluster_join == 0 && !h->self.front.node.no_log;
+    return !h->self.front.node.no_log && (h->config->cluster_join == 0 || homes_has_views(h));
 }
 
 static void take_undivided(struct homes *h)
@@ -205,7 +207,7 @@ static void on_tick(struct env_timer *timer)
 
 int homes_report_start(struct homes *h)
 {
-    h->is_known = homes_load(h) || is_founding_member(h);
+    h->is_known = homes_load(h) || presumes_undivided(h);
     h->left_ns = env_now_ns(h->env);
     int rc = env_timer_init(h->env, &h->timer);
     if (rc == 0) {

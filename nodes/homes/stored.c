@@ -1,5 +1,6 @@
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/env_call.h"
 #include "base/logging.h"
@@ -50,6 +51,20 @@ bool homes_load(struct homes *h)
         log_warn("homes_file_ignored", "path=%s reason=\"%s\"", path, err.text);
     }
     return rc == 0;
+}
+
+static int on_entry(void *data, const char *name)
+{
+    bool *has_views = data;
+    *has_views = *has_views || strcmp(name, "views") == 0;
+    return 0;
+}
+
+bool homes_has_views(const struct homes *h)
+{
+    bool has_views = false;
+    (void)env_dir_list(h->env, h->config->data_dir, on_entry, &has_views, NULL);
+    return has_views;
 }
 
 static int write_file(struct env_call *call)

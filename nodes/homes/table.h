@@ -19,6 +19,7 @@ struct home_front {
     enum front_state state;
     bool may_be_home;
     uint32_t rules;
+    int64_t down_ms; /* see HomesFront */
     uint32_t slot;
     uint64_t version;
     struct map_link by_id, by_name;

@@ -25,6 +25,7 @@ void home_front_to_message(const struct home_front *front, struct home_front_mes
     m->roles = front->front.roles;
     m->may_be_home = front->may_be_home;
     m->rules = front->rules;
+    m->down_ms = front->down_ms;
     m->public_url = message_text(node->public_url);
     for (unsigned i = 0; i < NODE_ADDRESSES; i++) {
         const struct config_address *at = node_address(node, i);
@@ -65,6 +66,7 @@ int home_front_from_message(const Weir__HomesFront *m, struct home_front *ret_fr
                                .state = (enum front_state)m->state,
                                .may_be_home = m->may_be_home != 0,
                                .rules = m->rules,
+                               .down_ms = m->down_ms,
                                .slot = m->slot,
                                .version = m->version};
     struct config_node *node = &front.front.node;

@@ -8,6 +8,8 @@
 #include "clients/cli/ask.h"
 #include "clients/cli/cluster/homes.h"
 #include "clients/cli/json.h"
+#include "clients/cli/web.h"
+#include "views/views.h"
 
 #define POLL_MS 300
 #define WAIT_S  3600
@@ -29,6 +31,7 @@ struct change_args {
     struct cluster_media media;
     uint64_t progress_ns; /* least time between two lines of progress */
     char homes_line[256]; /* the last one of progress */
+    bool awaits_front;    /* one that is down */
     unsigned n_members;   /* when the wait has ended */
 };
 
@@ -198,6 +201,38 @@ static enum cli_exit check_new_node(struct ask *a, const Weir__ClusterChange *m)
     return CLI_OK;
 }
 
+static bool is_divided(struct ask *a)
+{
+    struct cluster_homes homes = {0};
+    bool divided = cluster_homes_ask(a, &homes) == 0 && cluster_homes_are_divided(&homes);
+    cluster_homes_close(&homes);
+    return divided;
+}
+
+/* A node without the log need not run yet. Its version is unknown then. */
+static enum cli_exit check_version(struct ask *a, const Weir__ClusterChange *m)
+{
+    struct config_node node = {0};
+    struct ask_node *controller = NULL;
+    json_t *answer = NULL;
+    enum cli_exit rv = find_controller(a, &controller);
+    if (rv != CLI_OK || !is_divided(a)) {
+        return rv;
+    }
+    (void)config_address_parse(m->broker, &node.broker, NULL); /* the controller checks them */
+    (void)config_address_parse(m->http, &node.http, NULL);
+    (void)config_address_parse(m->internal, &node.internal, NULL);
+    config_default_internal(&node);
+    const struct config_address *at = a->cluster->tls_ca[0] != '\0' ? &node.internal : &node.http;
+    int status = at->port != 0 ? web_get(a->cluster, at, "/internal/version", &answer) : 0;
+    json_int_t rules = json_integer_value(json_object_get(answer, "rules"));
+    json_decref(answer);
+    if ((status == 200 || status == 404) && rules < VIEW_RULES_DIVIDED) {
+        return cli_fail(CLI_FAILED, "node %s: %s", m->name, HOME_TOO_OLD);
+    }
+    return CLI_OK;
+}
+
 /* --- Waiting --- */
 
 static const Weir__ClusterNode *node_named(const Weir__ClusterDescription *d, const char *name)
@@ -319,14 +354,20 @@ static bool media_is_done(struct change_args *a, char *last, size_t size)
 }
 
 /* What is left to do for the homes of a divided cluster; "": nothing. */
-static void describe_homes_left(const struct change_args *a, const struct cluster_homes *homes,
+static void describe_homes_left(struct change_args *a, const struct cluster_homes *homes,
                                 char *text, size_t size)
 {
     const char *name = a->change.name;
     const struct home_front *front = home_table_named(homes->table, name);
     text[0] = '\0';
+    if (a->change.action == WEIR__CLUSTER_CHANGE__ACTION__BALANCE && homes->reply->n_too_old > 0) {
+        (void)snprintf(text, size, "%s: %s", homes->reply->too_old[0], HOME_TOO_OLD);
+        a->awaits_front = true;
+        return;
+    }
     if (a->change.action == WEIR__CLUSTER_CHANGE__ACTION__BALANCE && homes->reply->n_down > 0) {
         (void)snprintf(text, size, "%zu front nodes are down", homes->reply->n_down);
+        a->awaits_front = true;
         return;
     }
     if (a->change.action != WEIR__CLUSTER_CHANGE__ACTION__DRAIN) {
@@ -340,8 +381,13 @@ static void describe_homes_left(const struct change_args *a, const struct cluste
     if (n > 0 || front->state != FRONT_DRAINING) {
         (void)snprintf(text, size, "%s: %s, home of %u partitions", name,
                        front->front.is_live ? "up" : "unreachable", n);
-    } else if (front->front.is_live && cluster_homes_keeps_media(homes, front->front.node.id)) {
+    } else if (!cluster_homes_keeps_media(homes, front->front.node.id)) {
+        return;
+    } else if (front->front.is_live) {
         (void)snprintf(text, size, "%s: home of nothing, but keeps media for its successors", name);
+    } else {
+        (void)snprintf(text, size, "%s: unreachable, and may keep media for its successors", name);
+        a->awaits_front = true;
     }
 }
 
@@ -352,6 +398,7 @@ static bool all_is_done(struct change_args *a, struct ask *ask, const Weir__Clus
     char line[256];
     struct cluster_homes homes = {0};
     bool is_member = !a->by_name || node_named(d, a->change.name) != NULL;
+    a->awaits_front = false;
     if ((is_member && !is_done(a, d)) || cluster_homes_ask(ask, &homes) != 0) {
         return false;
     }
@@ -368,20 +415,31 @@ static bool all_is_done(struct change_args *a, struct ask *ask, const Weir__Clus
     return line[0] == '\0';
 }
 
-/* A rolling restart must stop while a member is down. */
+/* A rolling restart must stop while a node is down. A drain cannot end without its node. */
 static enum cli_exit check_members(const struct change_args *a, const Weir__ClusterDescription *d,
                                    uint64_t now_ns, uint64_t *down_ns)
 {
     bool matters =
         a->change.action == WEIR__CLUSTER_CHANGE__ACTION__BALANCE && (d->settled || !d->complete);
     const Weir__ClusterNode *down = matters ? first_failing(d, is_up) : NULL;
-    *down_ns = down == NULL ? 0 : *down_ns == 0 ? now_ns : *down_ns;
-    return down == NULL || now_ns - *down_ns < DOWN_S * UINT64_C(1000000000)
-               ? CLI_OK
-               : cli_fail(CLI_UNAVAILABLE,
-                          "node %s has been down for %d s: start it before any other node is "
-                          "stopped (or, if it is gone for good: weir cluster remove %s --dead)",
-                          down->name, DOWN_S, down->name);
+    if (down == NULL && !a->awaits_front) {
+        *down_ns = 0;
+        return CLI_OK;
+    }
+    *down_ns = *down_ns == 0 ? now_ns : *down_ns;
+    if (now_ns - *down_ns < DOWN_S * UINT64_C(1000000000)) {
+        return CLI_OK;
+    }
+    if (down == NULL) {
+        return cli_fail(CLI_UNAVAILABLE,
+                        "no change for %d s: %s (see weir cluster homes; for a node that is gone "
+                        "for good: weir cluster remove NAME --dead)",
+                        DOWN_S, a->homes_line);
+    }
+    return cli_fail(CLI_UNAVAILABLE,
+                    "node %s has been down for %d s: start it before any other node is "
+                    "stopped (or, if it is gone for good: weir cluster remove %s --dead)",
+                    down->name, DOWN_S, down->name);
 }
 
 static enum cli_exit wait_until_done(struct change_args *a, struct ask *ask)
@@ -448,10 +506,7 @@ static enum cli_exit check_media(struct change_args *a, struct ask *ask)
     if (n == NULL || n->state != CLI_NODE_DRAINING) {
         return CLI_OK;
     }
-    struct cluster_homes homes = {0};
-    bool is_divided = cluster_homes_ask(ask, &homes) == 0 && cluster_homes_are_divided(&homes);
-    cluster_homes_close(&homes);
-    if (is_divided) {
+    if (is_divided(ask)) {
         return CLI_OK; /* the controller knows what media the node keeps */
     }
     /* A running broadcast always has new objects that no scan has seen yet. */
@@ -476,6 +531,7 @@ static enum cli_exit request(struct change_args *a, struct ask *ask)
     int status = WEIR_EBUSY;
     if (a->change.action == WEIR__CLUSTER_CHANGE__ACTION__ADD) {
         rv = check_new_node(ask, &a->change);
+        rv = rv == CLI_OK ? check_version(ask, &a->change) : rv;
     }
     if (a->change.action == WEIR__CLUSTER_CHANGE__ACTION__REMOVE && !a->change.dead) {
         rv = check_media(a, ask);

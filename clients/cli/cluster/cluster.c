@@ -135,6 +135,17 @@ static const Weir__BrokerReplicaStatus *leader_of(const struct replicas *r, size
     return leader;
 }
 
+static bool all_are_led(const struct replicas *r)
+{
+    for (size_t i = 0; i < r->n_partitions; i++) {
+        const struct ask_node *node = NULL;
+        if (leader_of(r, i, &node) == NULL) {
+            return false;
+        }
+    }
+    return true;
+}
+
 static void print_partition(const struct replicas *r, size_t i)
 {
     const struct ask_node *node = NULL;
@@ -159,7 +170,6 @@ static void print_partition(const struct replicas *r, size_t i)
 
 static void print_text(const struct replicas *r, const json_t *restore)
 {
-    bool all_led = true;
     if (restore_state_warning(restore) != NULL) {
         printf("%s\n\n", restore_state_warning(restore));
     }
@@ -173,11 +183,9 @@ static void print_text(const struct replicas *r, const json_t *restore)
     }
     printf("\n");
     for (size_t i = 0; i < r->n_partitions; i++) {
-        const struct ask_node *node = NULL;
         print_partition(r, i);
-        all_led = all_led && leader_of(r, i, &node) != NULL;
     }
-    if (!all_led) {
+    if (!all_are_led(r)) {
         printf("\nA partition needs most of its replicas. If their disks are lost for good, see "
                "`weir cluster recover --help`.\n");
     }
@@ -261,18 +269,19 @@ static enum cli_exit print_json(const struct replicas *r, json_t *restore,
         "homes", cluster_homes_are_divided(homes) ? cluster_homes_json(homes) : NULL));
 }
 
-static bool all_is_well(const struct replicas *r)
+static bool all_nodes_work(const struct replicas *r)
 {
     for (unsigned k = 0; k < r->ask->n_nodes; k++) {
         if (failure_of(r, k) != NULL) {
             return false;
         }
     }
+    return true;
+}
+
+static bool all_is_well(const struct replicas *r)
+{
     for (size_t i = 0; i < r->n_partitions; i++) {
-        const struct ask_node *node = NULL;
-        if (leader_of(r, i, &node) == NULL) {
-            return false;
-        }
         for (unsigned k = 0; k < r->ask->n_nodes; k++) {
             const Weir__BrokerReplicaStatus *s = replica_of(r, k, i);
             if (s != NULL && s->failed[0] != '\0') {
@@ -280,24 +289,12 @@ static bool all_is_well(const struct replicas *r)
             }
         }
     }
-    return r->ask->strangers.n == 0;
+    return all_nodes_work(r) && all_are_led(r) && r->ask->strangers.n == 0;
 }
 
-/* All nodes work, but a partition has no leader. */
 static bool is_electing(const struct replicas *r)
 {
-    for (unsigned k = 0; k < r->ask->n_nodes; k++) {
-        if (failure_of(r, k) != NULL) {
-            return false;
-        }
-    }
-    for (size_t i = 0; i < r->n_partitions; i++) {
-        const struct ask_node *node = NULL;
-        if (leader_of(r, i, &node) == NULL) {
-            return true;
-        }
-    }
-    return false;
+    return all_nodes_work(r) && !all_are_led(r);
 }
 
 static int await_leaders(struct replicas *r)
@@ -321,8 +318,7 @@ static int run_status(int argc, char **argv)
             "homes.\v"
             "Fails when a node is down, rejected by the others or cut off from them, a partition "
             "has no leader or no home, or a replica failed. While all nodes are up, it waits up to "
-            "5 s for "
-            "an election. " CLI_EXIT_HELP,
+            "5 s for an election. " CLI_EXIT_HELP,
     };
     struct cli_cluster cluster = {0};
     struct ask a;

@@ -46,7 +46,7 @@ bool cluster_homes_are_well(const struct cluster_homes *homes)
             return false;
         }
     }
-    return homes->reply->n_down == 0;
+    return homes->reply->n_down == 0 && homes->reply->n_too_old == 0;
 }
 
 /* --- As JSON --- */
@@ -97,9 +97,13 @@ json_t *cluster_homes_json(const struct cluster_homes *homes)
     for (uint32_t i = 0; i < table->n_partitions; i++) {
         json_array_append_new(partitions, partition_json(table, i));
     }
-    return json_pack("{s:b, s:b, s:o, s:o, s:o}", "divided", true, "settled",
-                     homes->reply->is_settled, "nodes", nodes, "partitions", partitions,
-                     "directory", partition_json(table, table->n_partitions));
+    json_t *too_old = json_array();
+    for (size_t i = 0; i < homes->reply->n_too_old; i++) {
+        json_array_append_new(too_old, json_string(homes->reply->too_old[i]));
+    }
+    return json_pack("{s:b, s:b, s:o, s:o, s:o, s:o}", "divided", true, "settled",
+                     homes->reply->is_settled, "too_old", too_old, "nodes", nodes, "partitions",
+                     partitions, "directory", partition_json(table, table->n_partitions));
 }
 
 /* --- As text --- */
@@ -202,6 +206,9 @@ void cluster_homes_print(const struct cluster_homes *homes, bool in_full)
         n_fronts += front_at(table, slot) != NULL;
     }
     print_fronts(homes, in_full || n_fronts <= LINES_MAX);
+    for (size_t i = 0; i < homes->reply->n_too_old; i++) {
+        printf("%-8s TOO OLD: %s\n", homes->reply->too_old[i], HOME_TOO_OLD);
+    }
     printf("\n");
     for (uint32_t i = 0; i < home_table_size(table); i++) {
         const struct home_partition *p = &table->partitions[i];

@@ -157,10 +157,13 @@ unsigned controller_behind(const struct controller *k, uint32_t node_id)
     return own > others ? own : others;
 }
 
-/* Live, and its disk allows more replicas and leaders. */
+/* Live, and its disk and version allow more replicas and leaders. */
 static bool controller_usable(const void *data, uint32_t node_id)
 {
     const struct controller *k = data;
+    if (k->fronts != NULL && fronts_is_too_old(k->fronts, node_id)) {
+        return false;
+    }
     for (unsigned i = 0; i < k->n_nodes; i++) {
         if (k->nodes[i].id == node_id) {
             return is_live(k, &k->nodes[i]) && k->nodes[i].disk_bad == 0 &&

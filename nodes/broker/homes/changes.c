@@ -5,10 +5,11 @@
 
 bool fronts_may_keep_media(const struct fronts *f, const struct home_front *front)
 {
-    const struct front_seen *seen = fronts_seen(f, front);
-    if (seen != NULL && seen->is_drained) {
-        return seen->kept > 0;
+    const struct front_seen *last = &f->seen[front->slot];
+    if (last->id == front->front.node.id && last->is_drained) {
+        return last->kept > 0;
     }
+    const struct front_seen *seen = fronts_seen(f, front);
     /* It has not seen the record that ended its last move. */
     for (uint32_t i = 0; seen != NULL && i < home_table_size(f->cluster->homes); i++) {
         if (f->cluster->homes->partitions[i].version > seen->version) {

@@ -9,8 +9,9 @@
 #include "nodes/broker/homes/priv.h"
 #include "nodes/homes/wire.h"
 
-#define NS_PER_MS UINT64_C(1000000)
-#define DOWN_NS   (15000 * NS_PER_MS) /* silence of a joining home until another one joins */
+#define NS_PER_MS      UINT64_C(1000000)
+#define DOWN_NS        (15000 * NS_PER_MS) /* silence of a joining home until another one joins */
+#define TOO_OLD_LOG_NS (60000 * NS_PER_MS)
 
 struct homes_batch {
     struct home_front fronts[FRONTS_PENDING_MAX + CLUSTER_NODES_MAX];
@@ -31,14 +32,18 @@ struct fronts *fronts_new(struct controller *controller)
     f->cluster = &controller->broker->cluster_view.cluster;
     f->config = controller->broker->config;
     f->pending = pending;
-    bytes_init(&f->cached.packed, HOME_TABLE_BYTES_MAX);
+    for (unsigned i = 0; i < FRONTS_CACHED; i++) {
+        bytes_init(&f->cached[i].packed, HOME_TABLE_BYTES_MAX);
+    }
     return f;
 }
 
 void fronts_free(struct fronts *f)
 {
     if (f != NULL) {
-        bytes_close(&f->cached.packed);
+        for (unsigned i = 0; i < FRONTS_CACHED; i++) {
+            bytes_close(&f->cached[i].packed);
+        }
         free(f->pending);
         free(f);
     }
@@ -53,6 +58,13 @@ const struct cluster_node *fronts_member(const struct fronts *f, uint32_t id)
 {
     const struct cluster_node *member = cluster_node(f->cluster, id);
     return member != NULL && member->state != CLUSTER_REMOVED ? member : NULL;
+}
+
+bool fronts_is_too_old(const struct fronts *f, uint32_t id)
+{
+    const struct node_seen *broker =
+        fronts_are_divided(f) ? controller_node(f->controller, id) : NULL;
+    return broker != NULL && !broker->knows_homes && fronts_member(f, id) != NULL;
 }
 
 const struct front_seen *fronts_seen(const struct fronts *f, const struct home_front *front)
@@ -226,6 +238,23 @@ static enum front_health health_after(const struct fronts *f, uint64_t silent_ns
     return silent_ns < DOWN_NS ? FRONT_SILENT : FRONT_DOWN;
 }
 
+/* An earlier controller's count goes on. It applies only when this one has waited too, because all
+ * nodes may just be starting, and clocks may be wrong. */
+static uint64_t silence_of(const struct fronts *f, const struct home_front *front, uint64_t now_ns)
+{
+    const struct front_seen *seen = &f->seen[front->slot];
+    if (seen->id == front->front.node.id) {
+        return now_ns - seen->received_ns;
+    }
+    uint64_t silent_ns = now_ns - f->since_ns;
+    int64_t now_ms = env_wall_ms(f->controller->broker->env);
+    if (silent_ns < DOWN_NS || front->down_ms <= 0 || front->down_ms >= now_ms) {
+        return silent_ns;
+    }
+    uint64_t recorded_ms = MIN((uint64_t)(now_ms - front->down_ms), f->config->homes_lost_ms);
+    return MAX(silent_ns, recorded_ms * NS_PER_MS);
+}
+
 /* A node that this controller has not met yet gets no partition, but is not called down. */
 static void judge_health(struct fronts *f, uint64_t now_ns)
 {
@@ -237,8 +266,7 @@ static void judge_health(struct fronts *f, uint64_t now_ns)
             continue;
         }
         bool was_met = f->seen[slot].id == front->front.node.id;
-        enum front_health health =
-            health_after(f, now_ns - (was_met ? f->seen[slot].received_ns : f->since_ns));
+        enum front_health health = health_after(f, silence_of(f, front, now_ns));
         if (health != FRONT_UP) {
             f->down[f->n_down++] = front->front.node.id;
         } else if (!was_met) {
@@ -318,6 +346,35 @@ static void follow_members(const struct fronts *f, struct homes_batch *batch)
     }
 }
 
+/* For the next controller. A node's next report clears the time. */
+static void record_down_times(const struct fronts *f, struct homes_batch *batch, uint64_t now_ns)
+{
+    const struct home_table *table = f->cluster->homes;
+    int64_t now_ms = env_wall_ms(f->controller->broker->env);
+    for (uint32_t slot = 0; slot < table->n_slots && batch->n_fronts < FRONTS_PENDING_MAX; slot++) {
+        const struct home_front *front = table->fronts[slot];
+        if (front != NULL && f->health[slot] == FRONT_DOWN && front->down_ms == 0 &&
+            front->state != FRONT_REMOVED &&
+            home_table_places_of(table, front->front.node.id) > 0) {
+            struct home_front *next = &batch->fronts[batch->n_fronts++];
+            *next = *front;
+            next->down_ms = now_ms - (int64_t)(silence_of(f, front, now_ns) / NS_PER_MS);
+            next->version = table->version + 1;
+        }
+    }
+}
+
+static void log_too_old(struct fronts *f, uint64_t now_ns)
+{
+    for (unsigned i = 0; i < f->cluster->n_nodes && now_ns >= f->too_old_log_ns; i++) {
+        const struct config_node *member = &f->cluster->nodes[i].node;
+        if (fronts_is_too_old(f, member->id)) {
+            f->too_old_log_ns = now_ns + TOO_OLD_LOG_NS;
+            log_error("node_too_old", "node=%s what=\"%s\"", member->name, HOME_TOO_OLD);
+        }
+    }
+}
+
 /* --- Homes --- */
 
 static void log_moves(const struct home_table *table, const struct assignment *assignment)
@@ -356,6 +413,7 @@ bool fronts_tick(struct fronts *f, uint64_t now_ns)
         f->since_ns = now_ns;
     }
     judge_health(f, now_ns);
+    log_too_old(f, now_ns);
     if (f->planned_version == f->cluster->homes->version && f->n_pending == 0 &&
         f->planned_changes == f->cluster->changes) {
         return false;
@@ -366,6 +424,9 @@ bool fronts_tick(struct fronts *f, uint64_t now_ns)
     }
     add_pending(f, batch);
     follow_members(f, batch);
+    if (batch->n_fronts == 0) {
+        record_down_times(f, batch, now_ns);
+    }
     if (batch->n_fronts == 0) {
         f->planned_changes = f->cluster->changes;
         move_homes(f, batch);

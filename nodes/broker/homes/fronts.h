@@ -34,6 +34,9 @@ bool fronts_tick(struct fronts *f, uint64_t now_ns);
 int fronts_handle_request(struct fronts *f, struct conn *c, const struct frame *frame,
                           struct error *err);
 
+/* The cluster is divided, and this member runs a version without homes. */
+bool fronts_is_too_old(const struct fronts *f, uint32_t id);
+
 /* The change is about a front node that is no member of the log. */
 bool fronts_is_own_change(const struct fronts *f, const Weir__ClusterChange *m);
 /* The node's next record. */

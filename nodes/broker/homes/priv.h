@@ -8,6 +8,7 @@
 #define FRONTS_PENDING_MAX 256 /* records that wait for one batch */
 #define FRONTS_REPORT_MS   1000
 #define FRONTS_RARE_MS     20000 /* between reports, while the cluster is not divided */
+#define FRONTS_CACHED      8
 #define FRONTS_UP_NS       UINT64_C(4000000000)
 
 /* The last report of a node in the table. */
@@ -42,11 +43,12 @@ struct fronts {
     bool knows_health;        /* every node has had the time to report */
     uint64_t planned_version; /* the table needs no change; 0: something has happened since */
     uint64_t planned_changes; /* of the members */
-    /* A packed HomesChanges, which most nodes ask for after a change. */
-    struct {
-        struct bytes packed;
+    uint64_t too_old_log_ns;  /* no such event before this time */
+    /* Nodes ask for the whole table, or for the changes since one of the last few versions. */
+    struct packed_changes {
+        struct bytes packed; /* a HomesChanges */
         uint64_t since, version;
-    } cached;
+    } cached[FRONTS_CACHED];
 };
 
 /* fronts.c */

@@ -25,7 +25,8 @@ static bool is_same_record(const struct home_front *a, const struct home_front *
         }
     }
     return a->front.roles == b->front.roles && a->may_be_home == b->may_be_home &&
-           a->rules == b->rules && strcmp(a->front.zone, b->front.zone) == 0 &&
+           a->rules == b->rules && a->down_ms == b->down_ms &&
+           strcmp(a->front.zone, b->front.zone) == 0 &&
            strcmp(a->front.node.public_url, b->front.node.public_url) == 0;
 }
 
@@ -133,6 +134,7 @@ static void complete(const struct fronts *f, struct home_front *front)
             *node_address_at(node, i) = *node_address(&member->node, i);
         }
     }
+    front->down_ms = 0;
     if (front->front.zone[0] == '\0') {
         (void)snprintf(front->front.zone, sizeof(front->front.zone), "%.63s", node->http.host);
     }
@@ -252,7 +254,13 @@ static int take_report(struct fronts *f, const Weir__HomesRequest *m, Weir__Home
 
 /* --- Replies --- */
 
-static void describe(const struct fronts *f, Weir__HomesReply *reply, uint32_t *keeping)
+struct description_memory {
+    uint32_t keeping[HOMES_NODES_MAX];
+    char *too_old[CLUSTER_NODES_MAX];
+};
+
+static void describe(const struct fronts *f, Weir__HomesReply *reply,
+                     struct description_memory *memory)
 {
     const struct home_table *table = f->cluster->homes;
     if (!fronts_are_divided(f)) {
@@ -260,11 +268,18 @@ static void describe(const struct fronts *f, Weir__HomesReply *reply, uint32_t *
         reply->undivided = message_text(why != NULL ? why : "the division is beginning");
         return;
     }
-    reply->keeping = keeping;
+    reply->too_old = memory->too_old;
+    for (unsigned i = 0; i < f->cluster->n_nodes; i++) {
+        const struct config_node *member = &f->cluster->nodes[i].node;
+        if (fronts_is_too_old(f, member->id)) {
+            reply->too_old[reply->n_too_old++] = message_text(member->name);
+        }
+    }
+    reply->keeping = memory->keeping;
     for (uint32_t slot = 0; slot < table->n_slots; slot++) {
         const struct home_front *front = table->fronts[slot];
         if (front != NULL && front->state == FRONT_DRAINING && fronts_may_keep_media(f, front)) {
-            keeping[reply->n_keeping++] = front->front.node.id;
+            reply->keeping[reply->n_keeping++] = front->front.node.id;
         }
     }
     reply->is_settled = f->planned_version == table->version && f->n_pending == 0 &&
@@ -279,17 +294,23 @@ static void describe(const struct fronts *f, Weir__HomesReply *reply, uint32_t *
     }
 }
 
-static void put_changes(struct fronts *f, uint64_t since, struct bytes *out)
+static const struct bytes *pack_changes(struct fronts *f, uint64_t since)
 {
     uint64_t version = home_table_version(f->cluster->homes);
-    struct bytes *packed = &f->cached.packed;
-    if (packed->len == 0 || bytes_error(packed) != 0 || f->cached.since != since ||
-        f->cached.version != version) {
-        bytes_reset(packed);
-        home_changes_put(f->cluster->homes, f->cluster->id, since, packed);
-        f->cached.since = since;
-        f->cached.version = version;
+    struct packed_changes *at = &f->cached[since == 0 ? 0 : 1 + since % (FRONTS_CACHED - 1)];
+    if (at->packed.len == 0 || bytes_error(&at->packed) != 0 || at->since != since ||
+        at->version != version) {
+        bytes_reset(&at->packed);
+        home_changes_put(f->cluster->homes, f->cluster->id, since, &at->packed);
+        at->since = since;
+        at->version = version;
     }
+    return &at->packed;
+}
+
+static void put_changes(struct fronts *f, uint64_t since, struct bytes *out)
+{
+    const struct bytes *packed = pack_changes(f, since);
     if (bytes_error(packed) != 0) {
         out->error = bytes_error(packed);
         return;
@@ -317,10 +338,10 @@ static void answer(struct fronts *f, struct conn *c, uint64_t correlation,
 {
     Weir__ClusterDescription head = WEIR__CLUSTER_DESCRIPTION__INIT;
     Weir__HomesReply reply = WEIR__HOMES_REPLY__INIT;
-    uint32_t keeping[HOMES_NODES_MAX];
+    struct description_memory memory;
     struct error why = {0};
     if (m->front == NULL) {
-        describe(f, &reply, keeping);
+        describe(f, &reply, &memory);
     } else if (take_report(f, m, &reply, &why) != 0) {
         if (may_refuse(f, m->front)) {
             broker_conn_reply_error(c, correlation, why.code, why.text, NULL);

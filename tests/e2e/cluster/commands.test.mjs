@@ -24,6 +24,7 @@ const TARGET = `rtmp://127.0.0.1:${targetPort}/app`;
 const CONFIG = `${SMALL}log.topic = notes partitions=1
 accounts.signup = invitation
 media.rung_height = 0
+homes.divide = no
 restream.hosts = 127.0.0.1:${targetPort}`;
 
 let cluster, n1, n4;

@@ -1,0 +1,417 @@
+/* The controller's answers to front nodes. Its records are folded at once, and time is simulated. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "config/homes.h"
+#include "fault_env.h"
+#include "nodes/broker/broker_priv.h"
+#include "nodes/broker/homes/fronts.h"
+#include "nodes/homes/wire.h"
+
+#define MEMBERS      3
+#define NODES        5 /* the others are front nodes without the log */
+#define LOST_S       120
+#define ALL          ((1U << NODES) - 1)
+#define FOUNDERS     ((1U << MEMBERS) - 1)
+#define NODE(id)     (1U << ((id)-1))
+#define REPLICAS_MAX 64
+
+static struct config config;
+static struct broker broker;
+static struct replica replicas[REPLICAS_MAX];
+static struct conn conn;
+static struct cluster *const cluster = &broker.cluster_view.cluster;
+static unsigned too_old; /* a bit for each member */
+
+int __wrap_controller_write_homes(struct controller *k, const struct home_records *records);
+int __wrap_controller_write_homes(struct controller *k, const struct home_records *records)
+{
+    (void)k;
+    if (cluster->homes == NULL) {
+        cluster->homes = home_table_new();
+    }
+    for (unsigned i = 0; i < records->n_fronts; i++) {
+        struct home_front_message m;
+        home_front_to_message(&records->fronts[i], &m);
+        assert_int_equal(home_fold_front(cluster->homes, &m.front), 0);
+    }
+    for (unsigned i = 0; i < records->n_partitions; i++) {
+        home_table_set_partition(cluster->homes, &records->partitions[i]);
+    }
+    return 0;
+}
+
+static void elect(void)
+{
+    fronts_free(broker.controller.fronts);
+    broker.controller.fronts = fronts_new(&broker.controller);
+    assert_non_null(broker.controller.fronts);
+}
+
+static void add_topics(void)
+{
+    for (uint32_t i = 0; i < config.n_topics; i++) {
+        const struct config_topic *topic = &config.topics[i];
+        struct cluster_topic *written = &cluster->topics[cluster->n_topics++];
+        memcpy(written->name, topic->name, sizeof(written->name));
+        written->partitions = topic->partitions;
+        for (uint32_t k = 0; k < topic->partitions; k++, broker.n_replicas++) {
+            assert_true(broker.n_replicas < REPLICAS_MAX);
+            replicas[broker.n_replicas] = (struct replica){
+                .broker = &broker, .topic = topic, .partition = k, .index = broker.n_replicas};
+        }
+    }
+}
+
+static int setup(void **state)
+{
+    (void)state;
+    static const char text[] =
+        "node.name = n1\nnode.data = /d\ncluster.secret = 0123456789abcdef\ntls.plain = yes\n"
+        "cluster.node = n1 id=1 peer=h1:1 broker=h1:2 http=h1:80 rtmp=h1:4\n"
+        "cluster.node = n2 id=2 peer=h2:1 broker=h2:2 http=h2:80 rtmp=h2:4\n"
+        "cluster.node = n3 id=3 peer=h3:1 broker=h3:2 http=h3:80 rtmp=h3:4\n";
+    assert_int_equal(config_parse("test", text, &config, NULL), 0);
+    config.homes_lost_ms = LOST_S * 1000;
+    broker = (struct broker){
+        .config = &config, .self = &config.nodes[0], .replicas = replicas, .n_shards = 1};
+    broker.env = fault_env_new(1);
+    assert_int_equal(cluster_bootstrap(cluster, &config, NULL), 0);
+    cluster->id = 77;
+    cluster->has_new_defaults = true;
+    add_topics();
+    controller_open(&broker.controller, &broker);
+    broker.controller.parts = calloc(broker.n_replicas, sizeof(*broker.controller.parts));
+    elect();
+    conn = (struct conn){.broker = &broker, .state = CONN_OPEN, .stream_gone = true};
+    bytes_init(&conn.out[0], HOME_TABLE_BYTES_MAX);
+    list_init(&broker.conns);
+    list_push_back(&broker.conns, &conn.link);
+    too_old = 0;
+    fault_env_advance(broker.env, 100000000);
+    return 0;
+}
+
+static int teardown(void **state)
+{
+    (void)state;
+    bytes_close(&conn.out[0]);
+    controller_close(&broker.controller);
+    cluster_close(cluster);
+    fault_env_free(broker.env);
+    return 0;
+}
+
+/* --- Requests --- */
+
+struct answer {
+    char refusal[ERROR_TEXT_MAX]; /* "": none */
+    char undivided[ERROR_TEXT_MAX];
+    size_t n_too_old, n_keeping, n_leaders;
+};
+
+static struct answer take_answer(void)
+{
+    struct answer answer = {0};
+    struct frame_parser parser;
+    struct frame frame;
+    ProtobufCMessage *head = NULL;
+    fault_env_run(broker.env);
+    frame_parser_init(&parser, FRAME_SIZE_MAX);
+    assert_int_equal(frame_parser_feed(&parser, conn.out[0].data, conn.out[0].len), 0);
+    assert_int_equal(frame_parser_next(&parser, &frame, NULL), 1);
+    assert_int_equal(message_unpack(&frame, &head, NULL), 0);
+    if (frame.type == BROKER_ERROR) {
+        const Weir__BrokerError *m = (const Weir__BrokerError *)head;
+        (void)snprintf(answer.refusal, sizeof(answer.refusal), "%s", m->text);
+    } else if (frame.type == BROKER_METADATA) {
+        answer.n_leaders = ((const Weir__BrokerMetadata *)head)->n_leaders;
+    } else {
+        Weir__HomesReply *m =
+            weir__homes_reply__unpack(NULL, frame.attachment_len, frame.attachment);
+        (void)snprintf(answer.undivided, sizeof(answer.undivided), "%s", m->undivided);
+        answer.n_too_old = m->n_too_old;
+        answer.n_keeping = m->n_keeping;
+        weir__homes_reply__free_unpacked(m, NULL);
+    }
+    message_free(head);
+    frame_parser_close(&parser);
+    bytes_reset(&conn.out[0]);
+    return answer;
+}
+
+/* `sender` NULL: a command. A node has the newest table, and is ready for all its partitions. */
+static struct answer ask(const struct home_front *sender)
+{
+    Weir__HomesRequest m = WEIR__HOMES_REQUEST__INIT;
+    struct home_front_message self;
+    struct bytes body;
+    m.cluster_id = cluster->id;
+    m.version = home_table_version(cluster->homes);
+    m.may_divide = true;
+    if (sender != NULL) {
+        home_front_to_message(sender, &self);
+        m.front = &self.front;
+    }
+    bytes_init(&body, 1U << 16);
+    message_pack(&body, &m.base);
+    for (uint32_t i = 0; sender != NULL && i < home_table_size(cluster->homes); i++) {
+        if (home_partition_place(&cluster->homes->partitions[i], sender->front.node.id) != NULL) {
+            home_ready_put(&cluster->homes->partitions[i], (1U << HOME_DUTIES) - 1, &body);
+        }
+    }
+    const struct frame frame = {.attachment = body.data, .attachment_len = (uint32_t)body.len};
+    assert_int_equal(fronts_handle_request(broker.controller.fronts, &conn, &frame, NULL), 0);
+    bytes_close(&body);
+    return take_answer();
+}
+
+static struct home_front node(uint32_t id)
+{
+    struct home_front front = {.front = {.node = {.id = id, .http.port = 80}, .roles = HOME_ROLES},
+                               .may_be_home = true};
+    front.front.roles |= id <= MEMBERS ? CONFIG_ROLE_LOG : 0;
+    (void)snprintf(front.front.node.name, CONFIG_NAME_MAX, "n%u", id);
+    (void)snprintf(front.front.node.http.host, sizeof(front.front.node.http.host), "h%u", id);
+    return front;
+}
+
+/* The front loops of `reporting` and all brokers report once a second. */
+static void run(unsigned seconds, unsigned reporting)
+{
+    for (unsigned second = 0; second < seconds; second++) {
+        for (uint32_t id = 1; id <= NODES; id++) {
+            const struct home_front front = node(id);
+            Weir__Report report = WEIR__REPORT__INIT;
+            report.knows_homes = (too_old & NODE(id)) == 0;
+            report.has_front = true;
+            if (id <= MEMBERS) {
+                controller_take(&broker.controller, id, 0, &report);
+            }
+            if ((reporting & NODE(id)) != 0) {
+                assert_string_equal(ask(&front).refusal, "");
+            }
+        }
+        (void)fronts_tick(broker.controller.fronts, env_now_ns(broker.env));
+        fault_env_advance(broker.env, 1000000);
+    }
+}
+
+static bool is_divided(void)
+{
+    return home_table_size(cluster->homes) > 0;
+}
+
+static bool is_home(uint32_t id)
+{
+    return home_table_places_of(cluster->homes, id) > 0;
+}
+
+static void assert_refused(struct home_front front, const char *reason)
+{
+    const struct answer answer = ask(&front);
+    if (strstr(answer.refusal, reason) == NULL) {
+        fail_msg("expected '%s', got '%s'", reason, answer.refusal);
+    }
+}
+
+/* --- The division --- */
+
+static void division__comes_with_the_fourth_node(void **state)
+{
+    (void)state;
+    run(30, FOUNDERS);
+    assert_false(is_divided());
+    run(20, FOUNDERS | NODE(4));
+    assert_true(is_home(4));
+}
+
+static void division__of_an_upgraded_cluster_needs_consent(void **state)
+{
+    (void)state;
+    cluster->has_new_defaults = false;
+    run(30, ALL);
+    assert_false(is_divided());
+    assert_non_null(strstr(ask(NULL).undivided, "set homes.divide = yes"));
+    config.homes_divide = CONFIG_DIVIDE_YES;
+    run(1, ALL);
+    assert_true(is_divided());
+}
+
+static void division__can_be_forbidden(void **state)
+{
+    (void)state;
+    config.homes_divide = CONFIG_DIVIDE_NO;
+    run(30, ALL);
+    assert_false(is_divided());
+}
+
+static void older_member__delays_the_division_and_is_named_after_it(void **state)
+{
+    (void)state;
+    too_old = NODE(2);
+    run(30, ALL);
+    assert_false(is_divided());
+    too_old = 0;
+    run(5, ALL);
+    assert_int_equal(ask(NULL).n_too_old, 0);
+    too_old = NODE(2);
+    run(1, ALL);
+    assert_int_equal(ask(NULL).n_too_old, 1);
+}
+
+/* --- Refusals --- */
+
+static struct home_front with_id(uint32_t number, uint32_t id)
+{
+    struct home_front front = node(number);
+    front.front.node.id = id;
+    return front;
+}
+
+static struct home_front at_host(uint32_t id, const char *host)
+{
+    struct home_front front = node(id);
+    (void)snprintf(front.front.node.http.host, sizeof(front.front.node.http.host), "%s", host);
+    return front;
+}
+
+static void report__is_refused_with_its_cause(void **state)
+{
+    (void)state;
+    run(20, ALL);
+    uint64_t version = cluster->homes->version;
+    assert_refused(with_id(9, 2), "id 2 is already that of node n2");
+    assert_refused(with_id(9, 4), "id 4 is already that of node n4");
+    assert_refused(with_id(4, 9), "node n4 exists already, with the id 4");
+    assert_refused(with_id(9, 0), "invalid");
+    assert_refused(at_host(4, "elsewhere"), "node n4 is already running at h4:80");
+    assert_refused(at_host(9, "0.0.0.0"), "other nodes can't reach 0.0.0.0");
+    run(2, ALL);
+    assert_int_equal(cluster->homes->version, version);
+}
+
+static void report__of_a_member_is_not_refused_before_the_division(void **state)
+{
+    (void)state;
+    struct home_front renamed = node(2);
+    renamed.front.node.name[0] = 'x';
+    assert_string_equal(ask(&renamed).refusal, "");
+    cluster->nodes[2].state = CLUSTER_REMOVED;
+    struct home_front removed = node(3);
+    removed.front.roles = HOME_ROLES;
+    assert_string_equal(ask(&removed).refusal, "");
+    assert_refused(with_id(9, 2), "id 2 is already that of node n2");
+    run(30, NODE(1));
+    assert_false(is_divided());
+}
+
+/* --- Silence --- */
+
+static void lost_home__is_replaced_despite_elections(void **state)
+{
+    (void)state;
+    run(20, ALL);
+    for (unsigned seconds = 0; seconds < LOST_S + 20; seconds += 20) {
+        assert_true(is_home(4));
+        elect();
+        run(20, ALL & ~NODE(4));
+    }
+    assert_false(is_home(4));
+}
+
+static void silence__counts_anew_after_a_report(void **state)
+{
+    (void)state;
+    run(20, ALL);
+    run(LOST_S - 10, ALL & ~NODE(4));
+    run(2, ALL);
+    elect();
+    run(LOST_S - 10, ALL & ~NODE(4));
+    assert_true(is_home(4));
+}
+
+static void down_home__may_start_with_a_cluster_that_was_off(void **state)
+{
+    (void)state;
+    run(20, ALL);
+    run(20, ALL & ~NODE(4));
+    fault_env_advance(broker.env, UINT64_C(3600000000));
+    elect();
+    run(10, ALL & ~NODE(4));
+    assert_true(is_home(4));
+}
+
+static void drain(uint32_t id)
+{
+    Weir__ClusterChange m = WEIR__CLUSTER_CHANGE__INIT;
+    struct home_front front = node(id);
+    struct home_front next;
+    m.action = WEIR__CLUSTER_CHANGE__ACTION__DRAIN;
+    m.name = front.front.node.name;
+    assert_int_equal(fronts_plan_change(broker.controller.fronts, &m, &next, NULL), 0);
+    assert_int_equal(home_table_set_front(cluster->homes, &next), 0);
+}
+
+static void silent_node__may_keep_media_unless_it_has_denied_that(void **state)
+{
+    (void)state;
+    run(20, ALL);
+    drain(4);
+    run(10, ALL & ~NODE(4));
+    assert_false(is_home(4));
+    assert_int_equal(ask(NULL).n_keeping, 1);
+    run(1, ALL);
+    run(10, ALL & ~NODE(4));
+    assert_int_equal(ask(NULL).n_keeping, 0);
+}
+
+/* --- Metadata --- */
+
+static size_t push_partitions(void)
+{
+    broker_send_metadata(&broker);
+    return take_answer().n_leaders;
+}
+
+static void push__to_many_clients_has_only_the_changed_partitions(void **state)
+{
+    (void)state;
+    conn.watching = true;
+    broker.n_conns = 3;
+    assert_int_equal(push_partitions(), broker.n_replicas);
+    assert_int_equal(push_partitions(), broker.n_replicas);
+    broker.n_conns = 2000;
+    cluster_ids_remove(&cluster->placements[1].replicas, 2);
+    assert_int_equal(push_partitions(), 1);
+    assert_int_equal(push_partitions(), 0);
+    cluster->n_topics++;
+    assert_int_equal(push_partitions(), broker.n_replicas);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(division__comes_with_the_fourth_node),
+        TEST(division__of_an_upgraded_cluster_needs_consent),
+        TEST(division__can_be_forbidden),
+        TEST(older_member__delays_the_division_and_is_named_after_it),
+        TEST(report__is_refused_with_its_cause),
+        TEST(report__of_a_member_is_not_refused_before_the_division),
+        TEST(lost_home__is_replaced_despite_elections),
+        TEST(silence__counts_anew_after_a_report),
+        TEST(down_home__may_start_with_a_cluster_that_was_off),
+        TEST(silent_node__may_keep_media_unless_it_has_denied_that),
+        TEST(push__to_many_clients_has_only_the_changed_partitions),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
