@@ -1,6 +1,6 @@
 # The real broker and the real client on simulated machines (docs/internals/testing.md).
 set(sim_sources main.c world.c env.c disk.c disk_ops.c net.c cluster.c workload.c nemesis.c check.c
-  operator.c compaction.c members.c check_groups.c clone.c trim.c homes.c)
+  operator.c compaction.c members.c check_groups.c clone.c trim.c homes.c light_front.c)
 add_executable(sim ${sim_sources})
 target_link_libraries(sim PRIVATE weir_flags weir_nodes_broker weir_nodes_homes weir_clients_log weir_consensus
   weir_log weir_proto weir_config weir_base PkgConfig::raft)

@@ -2,34 +2,27 @@
  * with it.
  *
  * A zone is one simulated machine. Each of its front nodes sends its own reports, but they share a
- * connection and a copy of the table. A new home takes COPY_NS to be ready. */
+ * connection and a copy of the table. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 
-#include "clients/log/controller.h"
+#include "light_front.h"
 #include "nodes/broker/broker_priv.h"
-#include "nodes/homes/wire.h"
 #include "sim.h"
 
 #define NODES       3
-#define ZONES       4
-#define FIRST_ID    100
+#define ZONES       LIGHT_ZONES
 #define TICK_US     10000
 #define REPORT_NS   SIM_S
-#define COPY_NS     (5 * SIM_S)
 #define LOST_MS     10000
 #define PATIENCE_NS (300 * SIM_S)
 #define FOREVER_NS  (100000 * SIM_S)
 #define SECRET      "the secret of the simulation"
 
-struct zone;
-
 struct front {
-    struct zone *zone;
-    struct home_front self;
-    struct broker_request request;
+    struct light_front light;
     uint64_t due_ns;
 };
 
@@ -37,85 +30,16 @@ struct zone {
     struct process *process;
     struct weir_client *client;
     struct env_timer timer;
-    struct home_table *table;
-    uint64_t cluster_id;
-    uint32_t down_checksum;
+    struct light_table shared;
+    struct light_received received;
     struct front *fronts;
     unsigned n_fronts;
-    uint64_t epoch_ns[HOME_INDEXES_MAX];
-    uint64_t epochs[HOME_INDEXES_MAX];
 };
 
 static struct zone zones[ZONES];
 static uint32_t n_partitions;
 
 /* --- Front nodes --- */
-
-static void take_reply(struct zone *z, const Weir__HomesReply *m)
-{
-    if (m->changes != NULL && m->changes->version > z->table->version) {
-        z->cluster_id = m->changes->cluster_id;
-        if (home_changes_apply(z->table, m->changes) != 0) {
-            sim_violate(SIM_DIVERGED, "the changes of the homes are invalid");
-        }
-        for (uint32_t i = 0; i < home_table_size(z->table); i++) {
-            if (z->epochs[i] != z->table->partitions[i].epoch) {
-                z->epochs[i] = z->table->partitions[i].epoch;
-                z->epoch_ns[i] = sim.now_ns;
-            }
-        }
-    }
-    if (m->has_down) {
-        z->down_checksum = home_down_checksum(m->down, m->n_down);
-    }
-}
-
-static void on_reply(struct broker_request *request, int status, const struct frame *reply,
-                     const ProtobufCMessage *head)
-{
-    const struct front *front = request->data;
-    (void)head;
-    if (status == 0) {
-        Weir__HomesReply *m =
-            weir__homes_reply__unpack(NULL, reply->attachment_len, reply->attachment);
-        take_reply(front->zone, m);
-        weir__homes_reply__free_unpacked(m, NULL);
-    }
-}
-
-static void put_readiness(const struct front *front, struct bytes *out)
-{
-    const struct zone *z = front->zone;
-    for (uint32_t i = 0; i < home_table_size(z->table); i++) {
-        const struct home_partition *p = &z->table->partitions[i];
-        const struct home_place *place = home_partition_place(p, front->self.front.node.id);
-        if (place != NULL && home_partition_moves(p)) {
-            bool is_ready = place->state != HOME_JOINING || sim.now_ns > z->epoch_ns[i] + COPY_NS;
-            home_ready_put(p, is_ready ? (1U << HOME_DUTIES) - 1 : 0, out);
-        }
-    }
-}
-
-static void report(struct front *front, struct broker_link *link)
-{
-    Weir__ClusterDescribe head = WEIR__CLUSTER_DESCRIBE__INIT;
-    Weir__HomesRequest m = WEIR__HOMES_REQUEST__INIT;
-    struct home_front_message self;
-    struct bytes body;
-    home_front_to_message(&front->self, &self);
-    m.cluster_id = front->zone->cluster_id;
-    m.version = front->zone->table->version;
-    m.down_checksum = front->zone->down_checksum;
-    m.front = &self.front;
-    m.may_divide = true;
-    bytes_init(&body, 1U << 16);
-    message_pack(&body, &m.base);
-    put_readiness(front, &body);
-    front->request.data = front;
-    (void)broker_link_request(link, BROKER_CLUSTER_DESCRIBE, &head.base, body.data, body.len,
-                              BROKER_CLUSTER, &front->request, on_reply);
-    bytes_close(&body);
-}
 
 static void on_tick(struct env_timer *timer)
 {
@@ -128,21 +52,10 @@ static void on_tick(struct env_timer *timer)
             continue;
         }
         front->due_ns += REPORT_NS;
-        if (has_controller && !front->request.active) {
-            report(front, controller.link);
+        if (has_controller) {
+            light_front_report(&front->light, controller.link);
         }
     }
-}
-
-static void describe_front(struct front *front, unsigned zone, unsigned number)
-{
-    struct front_node *self = &front->self.front;
-    self->node.id = FIRST_ID + number;
-    self->roles = HOME_ROLES;
-    front->self.may_be_home = true;
-    (void)snprintf(self->node.name, sizeof(self->node.name), "f%u", number);
-    (void)snprintf(self->zone, sizeof(self->zone), "zone%u", zone);
-    self->node.http = (struct config_address){.host = "10.1.0.1", .port = (uint16_t)(number + 1)};
 }
 
 static void on_zone_boot(struct event *event)
@@ -151,15 +64,17 @@ static void on_zone_boot(struct event *event)
     const struct weir_client_options options = {.seeds = seeds, .n_seeds = NODES, .secret = SECRET};
     struct zone *z = event->data;
     unsigned index = (unsigned)(z - zones);
-    z->table = home_table_new();
+    z->shared.env = &z->process->env;
+    z->shared.table = home_table_new();
     z->fronts = sim_alloc((sim.options.fronts / ZONES + 1) * sizeof(*z->fronts));
     for (unsigned number = index; number < sim.options.fronts; number += ZONES) {
         struct front *front = &z->fronts[z->n_fronts++];
-        front->zone = z;
+        front->light = (struct light_front){.shared = &z->shared, .received = &z->received};
         front->due_ns = sim.now_ns + sim_below(REPORT_NS);
-        describe_front(front, index, number);
+        light_front_describe(&front->light, number);
     }
-    if (z->table == NULL || weir_client_new(&z->process->env, &options, &z->client, NULL) != 0 ||
+    if (z->shared.table == NULL ||
+        weir_client_new(&z->process->env, &options, &z->client, NULL) != 0 ||
         env_timer_init(&z->process->env, &z->timer) != 0) {
         abort();
     }
@@ -229,7 +144,7 @@ static struct machine *find_controller(void)
 
 static unsigned zone_of(uint32_t id)
 {
-    return (id - FIRST_ID) % ZONES;
+    return (id - LIGHT_FIRST_ID) % ZONES;
 }
 
 static bool is_up(uint32_t id)
@@ -251,7 +166,7 @@ static void take_census(const struct home_table *table, struct census *c)
         const struct home_partition *p = &table->partitions[i];
         unsigned served_in = 0; /* a bit for each zone */
         for (const struct home_place *at = p->places; at < p->places + p->n_places; at++) {
-            c->loads[at->id - FIRST_ID] += i < n_partitions;
+            c->loads[at->id - LIGHT_FIRST_ID] += i < n_partitions;
             served_in |= (unsigned)(at->state != HOME_JOINING && is_up(at->id)) << zone_of(at->id);
         }
         if (served_in == 0) {
@@ -261,7 +176,7 @@ static void take_census(const struct home_table *table, struct census *c)
         c->n_short -= __builtin_popcount(served_in) >= HOMES_EACH;
     }
     for (unsigned number = 0; number < sim.options.fronts; number++) {
-        if (is_up(FIRST_ID + number)) {
+        if (is_up(LIGHT_FIRST_ID + number)) {
             c->least = MIN(c->least, c->loads[number]);
             c->most = MAX(c->most, c->loads[number]);
         }
@@ -276,7 +191,7 @@ static double settle(struct census *c, unsigned *ret_most_moving)
     while (sim.violation == 0) {
         uint64_t end_ns = sim.now_ns + 100 * SIM_MS;
         while (sim.now_ns < end_ns && sim_step()) {}
-        const struct home_table *table = zones[ZONES - 1].table;
+        const struct home_table *table = zones[ZONES - 1].shared.table;
         take_census(table, c);
         *ret_most_moving = MAX(*ret_most_moving, c->n_moving);
         if (table->n_slots == sim.options.fronts && c->n_moving + c->n_short == 0 &&
@@ -295,7 +210,7 @@ static double settle(struct census *c, unsigned *ret_most_moving)
 static void count_moves(const struct home_partition *before, unsigned *ret_lost,
                         unsigned *ret_others)
 {
-    const struct home_table *table = zones[ZONES - 1].table;
+    const struct home_table *table = zones[ZONES - 1].shared.table;
     *ret_lost = *ret_others = 0;
     for (uint32_t i = 0; i <= n_partitions; i++) {
         for (unsigned k = 0; k < before[i].n_places; k++) {
@@ -325,7 +240,7 @@ void homes_run(void)
         sim_violate(SIM_STUCK, "there is no controller");
         return;
     }
-    memcpy(before, zones[ZONES - 1].table->partitions, sizeof(before));
+    memcpy(before, zones[ZONES - 1].shared.table->partitions, sizeof(before));
     machine_crash(controller, CRASH_POWER, FOREVER_NS);
     machine_crash(zones[0].process->machine, CRASH_POWER, FOREVER_NS);
     seconds = settle(&census, &most_moving);
@@ -334,7 +249,7 @@ void homes_run(void)
            "others have moved after %.1f s, at most %u at a time (homes.lost_ms is %d s, a copy "
            "takes %d s); nodes have %u to %u partitions\n",
            zones[0].n_fronts, lost, others, seconds, most_moving, LOST_MS / 1000,
-           (int)(COPY_NS / SIM_S), census.least, census.most);
+           (int)(LIGHT_COPY_NS / SIM_S), census.least, census.most);
     if (others > lost / 10) {
         sim_violate(SIM_ORDER, "%u homes have moved without need", others);
     }

@@ -15,7 +15,7 @@ LONG=(page/site restore/restore restore/drill cluster/recover recordings/trash m
     log/stuck_disk log/compaction release/install recordings/bucket cluster/commands log/power)
 
 # These wait for moves of homes, and run only by name: ./dev test homes
-BY_NAME='^homes/(across|directory|forwarding|ingest|media|moves)\.'
+BY_NAME='^homes/(across|directory|forwarding|ingest|media|moves|upgraded)\.'
 
 place=()
 lanes=${WEIR_E2E_LANES:-3}

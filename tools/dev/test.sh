@@ -78,6 +78,8 @@ run_e2e() {
 step_homes() {
     local files=(tests/e2e/homes/*.test.mjs)
     files=("${files[@]##*/}")
+    packages_need build
+    build_released
     run_e2e "${files[@]%.test.mjs}"
 }
 

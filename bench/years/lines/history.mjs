@@ -31,7 +31,7 @@ async function joinOnce(cluster, node) {
 
 /** The median of some new nodes, after `records` that leave the state as it was. */
 async function joinMs(records, program) {
-  const config = program ? '' : trimming(4000);
+  const config = program ? '' : `${trimming(4000)}\nhomes.divide = no`;
   const prepare = (node) => Object.assign(node, { program });
   const cluster = await Cluster.startPlain(config, undefined, 3, { prepare });
   try {
