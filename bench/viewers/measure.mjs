@@ -1,5 +1,6 @@
 // Users on three nodes watch five live channels. In each, they claim channel points and vote, at
-// 2,000 requests a second in all. Figures are scaled to 10,000 requests, less the idle CPU time.
+// 2,000 requests a second in all. Sums are scaled to 10,000 requests. CPU time is that of the three
+// nodes, and includes the five small streams.
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { Chat } from '../../tests/e2e/lib/chat.mjs';
@@ -14,10 +15,12 @@ const CONFIG = 'chat.rate_ms = 0\nmedia.ladder = none\nlimits.request_ms_per_add
 
 async function connect(cluster, i) {
   const { token } = await cluster.user(`user${i}`);
-  const chat = await until('the log-in', () => Chat.open(cluster.nodes[i % 3].ws, { token }));
+  return until('the log-in', () => Chat.open(cluster.nodes[i % 3].ws, { token }));
+}
+
+async function joinRooms(chat) {
   for (const room of ROOMS) chat.say({ type: 'join', room });
   await chat.answer((m) => m.type === 'joined' && m.room === ROOMS.at(-1));
-  return chat;
 }
 
 async function records(cluster) {
@@ -36,9 +39,6 @@ async function request(chat, members) {
 
 async function measure(cluster, chats, type, membersOf) {
   const cpu = () => sum(cluster.nodes, (node) => cpuMs(node.process.pid));
-  const idleFrom = cpu();
-  await sleep(3000);
-  const idlePerMs = (cpu() - idleFrom) / 3000;
   const before = { records: await records(cluster), cpu: cpu(), ms: performance.now() };
   const answers = [];
   for (const chat of chats) {
@@ -48,10 +48,12 @@ async function measure(cluster, chats, type, membersOf) {
     }
   }
   const times = await Promise.all(answers);
-  const usedMs = cpu() - before.cpu - idlePerMs * (performance.now() - before.ms);
+  const usedMs = cpu() - before.cpu;
+  const tookMs = performance.now() - before.ms;
   const scale = 10_000 / answers.length;
   print(`viewers.${type}_records`, ((await records(cluster)) - before.records) * scale, 'records');
   print(`viewers.${type}_cpu_ms`, usedMs * scale, 'ms');
+  print(`viewers.${type}_duration_ms`, tookMs * scale, 'ms');
   print(`viewers.${type}_p50_ms`, percentile(times, 50), 'ms', 1);
 }
 
@@ -71,7 +73,9 @@ await withCluster(CONFIG, async (cluster) => {
     const next = range(Math.min(AT_ONCE, USERS - chats.length));
     chats.push(...(await Promise.all(next.map((i) => connect(cluster, chats.length + i)))));
   }
-  await measure(cluster, chats, 'watch', () => ({}));
+  // Votes come first, so that their figure does not include sending the tallies to all members.
   await measure(cluster, chats, 'vote', (room) => ({ id: polls[room], option: 0 }));
+  await Promise.all(chats.map(joinRooms));
+  await measure(cluster, chats, 'watch', () => ({}));
   await Promise.all(chats.map((chat) => chat.close()));
 });

@@ -162,7 +162,7 @@ struct late {
     struct late_broadcast {
         uint64_t id;
         char channel[NAME_LEN_MAX + 1];
-    } * broadcasts;
+    } *broadcasts;
     size_t n, cap;
     struct bytes names;
     struct store_erase list;
