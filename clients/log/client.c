@@ -683,6 +683,7 @@ void weir_client_free(struct weir_client *c, void (*cb)(void *data), void *data)
     c->free_cb = cb;
     c->free_data = data;
     env_defer_cancel(&c->flush);
+    env_defer_cancel(&c->flush_dirty);
     c->teardown.data = c;
     env_defer(c->env, &c->teardown, teardown);
 }

@@ -155,7 +155,8 @@ struct weir_client {
     uint64_t created_ns;
     uint64_t tick_due_ns; /* 0: not running */
     struct env_defer flush;
-    bool is_one_of_many; /* see client_be_one_of_many */
+    struct env_defer flush_dirty; /* only sends new records: consumers are not visited for them */
+    bool is_one_of_many;          /* see client_be_one_of_many */
     bool closing;
     struct env_defer teardown;
     unsigned links_open; /* while closing */

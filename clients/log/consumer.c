@@ -2,7 +2,9 @@
  * the leader, else from any node.
  *
  * The leader reports the end of the log: a replica that has just started does not know its commit
- * index yet. */
+ * index yet.
+ *
+ * At the end of the log a fetch follows: the broker answers it again after each commit. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,6 +15,7 @@
 
 #define FETCH_BYTES    (1u << 20)
 #define FETCH_WAIT_MS  2000u
+#define FOLLOW_BYTES   (64u << 10)
 #define SHUN_NS        1000000000u /* pause after a broker refused */
 #define SHUN_LEADER_NS 100000000u  /* shorter for the leader: it, or a new one, can soon answer */
 #define SHUNNED_MAX    8
@@ -29,6 +32,8 @@ struct weir_consumer {
     int64_t asked;  /* `next` when the bounds were requested; fetches continue */
     int64_t target; /* the leader's high watermark at the start; -1: unknown */
     bool caught_up;
+    bool at_end;             /* the last answer was small, and reached the high watermark */
+    uint64_t follow_from_ns; /* no fetch follows before this time */
     bool paused, closed, in_callback;
     struct broker_request fetch, bounds;
     struct client_broker *fetching_from, *asking;
@@ -262,6 +267,21 @@ static bool is_shunned(const struct weir_consumer *c, const struct client_broker
     return false;
 }
 
+/* A paused consumer drops records, so further answers to its fetch would leave a gap. The broker
+ * still sends them. No other fetch follows meanwhile, or frequent pauses would multiply them. */
+static void stop_following(struct weir_consumer *c)
+{
+    if (c->fetch.active) {
+        broker_link_cancel(c->fetching_from->link, &c->fetch);
+        c->follow_from_ns = env_now_ns(c->client->env) + FETCH_WAIT_MS * 1000000ULL;
+    }
+}
+
+static bool wants_to_follow(const struct weir_consumer *c)
+{
+    return c->caught_up && c->at_end && env_now_ns(c->client->env) >= c->follow_from_ns;
+}
+
 static void on_fetched(struct broker_request *req, int status, const struct frame *reply,
                        const ProtobufCMessage *head)
 {
@@ -290,13 +310,20 @@ static void on_fetched(struct broker_request *req, int status, const struct fram
         return;
     }
     if (c->paused) {
+        stop_following(c);
         return; /* fetched again when it resumes */
     }
     const Weir__BrokerFetched *m = (const Weir__BrokerFetched *)head;
-    if (!deliver(c, reply, m->high_watermark) || !check_caught_up(c)) {
+    if (!deliver(c, reply, m->high_watermark)) {
         return;
     }
-    consumer_step(c);
+    if (c->paused) {
+        stop_following(c);
+    }
+    c->at_end = c->next >= m->high_watermark && reply->attachment_len < FOLLOW_BYTES;
+    if (check_caught_up(c)) {
+        consumer_step(c);
+    }
 }
 
 static bool holds(const struct client_partition *p, uint32_t node_id)
@@ -342,6 +369,9 @@ static void consumer_step(struct weir_consumer *c)
     if (c->paused || c->closed || c->in_callback || client->closing) {
         return;
     }
+    if (c->fetch.active && c->target >= 0) {
+        return;
+    }
     struct client_topic *t = client_topic_get(client, c->topic);
     if (t == NULL || (t->n_partitions == 0 && client->informed) ||
         (t->n_partitions != 0 && c->partition >= t->n_partitions)) {
@@ -365,6 +395,7 @@ static void consumer_step(struct weir_consumer *c)
     m.offset = c->next;
     m.bytes_max = FETCH_BYTES;
     m.wait_ms_max = FETCH_WAIT_MS;
+    m.follow_bytes = wants_to_follow(c) ? FOLLOW_BYTES : 0;
     c->fetch.data = c;
     c->fetching_from = broker;
     if (broker == NULL || broker_link_request(broker->link, BROKER_FETCH, &m.base, NULL, 0,

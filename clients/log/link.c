@@ -143,11 +143,17 @@ int broker_link_request(struct broker_link *l, enum message_type type, const Pro
     return 0;
 }
 
+static struct broker_request *find_request(const struct broker_link *l, uint64_t correlation)
+{
+    struct broker_request *req = l->requests[correlation % REQUESTS_MAX];
+    return req != NULL && req->correlation == correlation ? req : NULL;
+}
+
 static struct broker_request *take_request(struct broker_link *l, uint64_t correlation)
 {
     uint16_t slot = (uint16_t)(correlation % REQUESTS_MAX);
-    struct broker_request *req = l->requests[slot];
-    if (req == NULL || req->correlation != correlation) {
+    struct broker_request *req = find_request(l, correlation);
+    if (req == NULL) {
         return NULL;
     }
     l->requests[slot] = NULL;
@@ -265,12 +271,22 @@ static int take_welcome(struct broker_link *l, const Weir__BrokerWelcome *m, str
 
 /* --- Input --- */
 
+static bool announces_more(const struct broker_request *req, const struct frame *frame,
+                           const ProtobufCMessage *head)
+{
+    return req->expected == BROKER_FETCHED && frame->type == BROKER_FETCHED &&
+           ((const Weir__BrokerFetched *)head)->continues;
+}
+
 static int take_reply(struct broker_link *l, const struct frame *frame, ProtobufCMessage *head,
                       struct error *err)
 {
-    struct broker_request *req = take_request(l, frame->correlation);
+    struct broker_request *req = find_request(l, frame->correlation);
     if (req == NULL) {
         return 0; /* cancelled */
+    }
+    if (!announces_more(req, frame, head)) {
+        (void)take_request(l, frame->correlation);
     }
     if (frame->type == BROKER_ERROR) {
         const Weir__BrokerError *e = (const Weir__BrokerError *)head;

@@ -29,7 +29,8 @@ struct broker_link_events {
 struct broker_request;
 /* Status 0: a reply as expected; `reply` and `head` (of the expected type) are borrowed. An error
  * reply: its code and head (BrokerError), with a text. No reply: WEIR_ECLOSED (never sent) or
- * WEIR_EUNKNOWN (sent), both NULL. */
+ * WEIR_EUNKNOWN (sent), both NULL. It runs once, except for a fetch whose answer `continues`: that
+ * request stays active. */
 typedef void (*broker_reply_cb)(struct broker_request *req, int status, const struct frame *reply,
                                 const ProtobufCMessage *head);
 struct broker_request {

@@ -94,13 +94,21 @@ static void partition_settle(struct client_partition *p)
     }
 }
 
+static void on_dirty(struct env_defer *defer)
+{
+    producer_flush(defer->data);
+}
+
 static void mark_dirty(struct client_partition *p)
 {
     struct weir_client *c = client_of(p);
     if (list_empty(&p->dirty_link)) {
         list_push_back(&c->dirty, &p->dirty_link);
     }
-    client_flush_soon(c);
+    c->flush_dirty.data = c;
+    if (!c->closing) {
+        env_defer(c->env, &c->flush_dirty, on_dirty);
+    }
 }
 
 /* Requests are scattered in the caller's memory, so this many are prefetched. */

@@ -166,6 +166,7 @@ struct conn {
     uint64_t produce_bytes;
     struct list fetches; /* struct fetch.conn_link */
     unsigned n_fetches;
+    bool fetches_held; /* some have records, and wait for the output to drain */
     bool stream_gone;
     struct list members; /* struct membership.conn_link: of consumer groups */
 };
@@ -178,6 +179,7 @@ struct fetch {
     uint64_t correlation;
     int64_t offset;
     uint32_t bytes_max;
+    uint32_t follow_bytes; /* left of the request's */
     uint64_t deadline_ns;
 };
 

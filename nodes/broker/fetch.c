@@ -1,6 +1,7 @@
 /* Fetches read from this node's replica, up to its high watermark. Beyond it a fetch waits: for a
  * commit, for its deadline, or for its connection to drain earlier output. */
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "nodes/broker/broker_priv.h"
 
@@ -20,59 +21,82 @@ static void put_marks(const struct replica *r, Weir__BrokerFetched *m)
     m->start_offset = partition_start_offset(group_partition(r->group)).v;
 }
 
-/* The records go from the partition's memory straight into the connection's output. */
-static void answer(struct conn *c, struct replica *r, uint64_t correlation, int64_t offset,
-                   uint32_t bytes_max)
+static bool has_records(const struct fetch *f)
+{
+    struct group *g = f->replica->group;
+    return g != NULL && f->offset < partition_high_watermark(group_partition(g)).v;
+}
+
+static bool ready(const struct fetch *f)
+{
+    return has_records(f) && broker_conn_queued(f->conn) <= BROKER_OUT_HIGH;
+}
+
+static void fetch_fail(struct fetch *f, int code, const char *text, const struct replica *leader_of)
+{
+    struct conn *c = f->conn;
+    uint64_t correlation = f->correlation;
+    fetch_release(f);
+    broker_conn_reply_error(c, correlation, code, text, leader_of);
+}
+
+/* A reader at the end of the log would ask again after each answer, and wake this thread for it. */
+static bool may_continue(const struct fetch *f)
+{
+    const struct replica *r = f->replica;
+    return f->follow_bytes > 0 && has_records(f) && r->failed[0] == '\0' &&
+           !group_behind(r->group) && env_now_ns(r->broker->env) < f->deadline_ns;
+}
+
+static void wait_again(struct fetch *f, struct log_offset next, size_t sent_bytes)
+{
+    f->offset = next.v;
+    f->follow_bytes -= (uint32_t)MIN(sent_bytes, f->follow_bytes);
+    list_remove(&f->replica_link);
+    list_push_back(&f->replica->fetches, &f->replica_link);
+    if (has_records(f)) { /* they did not fit: the reader sets the pace from here on */
+        f->follow_bytes = 0;
+        replica_serve_soon(f->replica);
+    }
+}
+
+/* Frees the fetch unless it continues. May close the connection, which drops its other fetches.
+ * The records go from the partition's memory straight into the connection's output. */
+static void fetch_answer(struct fetch *f)
 {
     Weir__BrokerFetched m = WEIR__BROKER_FETCHED__INIT;
+    struct conn *c = f->conn;
+    struct replica *r = f->replica;
     struct bytes *out = broker_conn_out(c);
     struct error err = {0};
-    struct log_offset next;
+    struct log_offset next = LOG_OFFSET(f->offset);
     if (r->group == NULL) {
-        broker_conn_reply_error(c, correlation, WEIR_EUNAVAILABLE, replica_trouble(r), NULL);
+        fetch_fail(f, WEIR_EUNAVAILABLE, replica_trouble(r), NULL);
         return;
     }
     put_marks(r, &m);
+    m.continues = may_continue(f);
     size_t start = message_begin(out, &m.base);
     size_t head_len = bytes_error(out) == 0 ? out->len - start - FRAME_HEADER_SIZE : 0;
     size_t before = out->len;
-    int rv = offset < m.high_watermark
-                 ? partition_fetch(group_partition(r->group), LOG_OFFSET(offset), bytes_max, out,
-                                   &next, &err)
-                 : 0;
+    int rv = 0;
+    if (has_records(f)) {
+        rv = partition_fetch(group_partition(r->group), next, f->bytes_max, out, &next, &err);
+    }
     if (rv != 0 && bytes_error(out) == 0) {
         out->len = start;
         /* Damaged here: the client asks another replica. */
-        broker_conn_reply_error(c, correlation, rv == WEIR_ECORRUPT ? WEIR_EUNAVAILABLE : rv,
-                                err.text, r);
+        fetch_fail(f, rv == WEIR_ECORRUPT ? WEIR_EUNAVAILABLE : rv, err.text, r);
         return;
     }
     metric_add(c->broker->metrics.fetched_bytes, (int64_t)(out->len - before));
-    message_end(out, start, BROKER_FETCHED, correlation, head_len);
+    message_end(out, start, BROKER_FETCHED, f->correlation, head_len);
+    if (m.continues) {
+        wait_again(f, next, out->len - before);
+    } else {
+        fetch_release(f);
+    }
     broker_conn_wrote(c);
-}
-
-static bool ready(const struct conn *c, const struct replica *r, int64_t offset)
-{
-    return r->group != NULL && offset < partition_high_watermark(group_partition(r->group)).v &&
-           broker_conn_queued(c) <= BROKER_OUT_HIGH;
-}
-
-static void fetch_answer(struct fetch *f)
-{
-    struct conn *c = f->conn;
-    struct fetch copy = *f;
-    fetch_release(f);
-    answer(c, copy.replica, copy.correlation, copy.offset, copy.bytes_max);
-}
-
-/* Its high watermark may be stuck, so the client must ask another replica. */
-static void fetch_refuse(struct fetch *f)
-{
-    struct fetch copy = *f;
-    fetch_release(f);
-    broker_conn_reply_error(copy.conn, copy.correlation, WEIR_EUNAVAILABLE, behind_text,
-                            copy.replica);
 }
 
 /* --- Waiting fetches --- */
@@ -85,9 +109,10 @@ static void serve(struct env_defer *defer)
     list_move_all(&todo, &r->fetches);
     for (struct list *el = list_pop(&todo); el != NULL; el = list_pop(&todo)) {
         struct fetch *f = list_entry(el, struct fetch, replica_link);
-        if (ready(f->conn, r, f->offset)) {
-            fetch_answer(f); /* may close the connection and drop its other fetches */
+        if (ready(f)) {
+            fetch_answer(f);
         } else {
+            f->conn->fetches_held |= has_records(f);
             list_push_back(&r->fetches, el);
         }
     }
@@ -113,9 +138,10 @@ void replica_drop_fetches(struct replica *r)
 
 void broker_conn_serve_fetches(struct conn *c)
 {
-    if (broker_conn_queued(c) > BROKER_OUT_HIGH / 2) {
+    if (!c->fetches_held || broker_conn_queued(c) > BROKER_OUT_HIGH / 2) {
         return;
     }
+    c->fetches_held = false;
     LIST_FOREACH(it, &c->fetches)
     {
         replica_serve_soon(list_entry(it, struct fetch, conn_link)->replica);
@@ -140,9 +166,9 @@ void broker_fetches_sweep(struct conn *c, uint64_t now_ns)
         if (broker_conn_queued(c) <= BROKER_OUT_HIGH) {
             if (now_ns >= f->deadline_ns) {
                 fetch_answer(f);
-            } else if (f->replica->group != NULL && group_behind(f->replica->group) &&
-                       !ready(c, f->replica, f->offset)) {
-                fetch_refuse(f);
+            } else if (f->replica->group != NULL && group_behind(f->replica->group) && !ready(f)) {
+                /* Its high watermark may be stuck, so the client must ask another replica. */
+                fetch_fail(f, WEIR_EUNAVAILABLE, behind_text, f->replica);
             }
         }
         if (c->state == CONN_CLOSED) {
@@ -193,15 +219,19 @@ int broker_handle_fetch(struct conn *c, const struct frame *frame, const Protobu
         broker_conn_reply_error(c, frame->correlation, rv, why.text, r);
         return 0;
     }
-    uint32_t bytes_max =
-        m->bytes_max < BROKER_FETCH_BYTES_MAX ? m->bytes_max : BROKER_FETCH_BYTES_MAX;
-    uint32_t wait_ms =
-        m->wait_ms_max < BROKER_FETCH_WAIT_MS_MAX ? m->wait_ms_max : BROKER_FETCH_WAIT_MS_MAX;
-    if (ready(c, r, m->offset) || wait_ms == 0) {
-        answer(c, r, frame->correlation, m->offset, bytes_max);
-        return 0;
-    }
-    if (c->n_fetches == BROKER_FETCHES_MAX) {
+    uint64_t wait_ms = MIN(m->wait_ms_max, BROKER_FETCH_WAIT_MS_MAX);
+    bool has_room = c->n_fetches < BROKER_FETCHES_MAX;
+    const struct fetch asked = {
+        .conn = c,
+        .replica = r,
+        .correlation = frame->correlation,
+        .offset = m->offset,
+        .bytes_max = MIN(m->bytes_max, BROKER_FETCH_BYTES_MAX),
+        .follow_bytes = has_room ? MIN(m->follow_bytes, BROKER_FETCH_BYTES_MAX) : 0,
+        .deadline_ns = env_now_ns(c->broker->env) + wait_ms * 1000000,
+    };
+    bool waits = !ready(&asked) && wait_ms > 0;
+    if (waits && !has_room) {
         return error_set(err, WEIR_EBUSY, "more than %u fetches wait on one connection",
                          BROKER_FETCHES_MAX);
     }
@@ -209,14 +239,14 @@ int broker_handle_fetch(struct conn *c, const struct frame *frame, const Protobu
     if (f == NULL) {
         return error_set(err, WEIR_ENOMEM, "out of memory");
     }
-    *f = (struct fetch){.conn = c,
-                        .replica = r,
-                        .correlation = frame->correlation,
-                        .offset = m->offset,
-                        .bytes_max = bytes_max,
-                        .deadline_ns = env_now_ns(c->broker->env) + (uint64_t)wait_ms * 1000000u};
+    *f = asked;
     list_push_back(&c->fetches, &f->conn_link);
     list_push_back(&r->fetches, &f->replica_link);
     c->n_fetches++;
+    if (waits) {
+        c->fetches_held |= has_records(f);
+    } else {
+        fetch_answer(f);
+    }
     return 0;
 }

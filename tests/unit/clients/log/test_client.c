@@ -556,6 +556,48 @@ static void weir_consumer_pause__holds_and_resume_misses_nothing(void **state)
     harness_close(&h);
 }
 
+static void produce_and_read(struct harness *h, struct weir_client *client, struct reading *r)
+{
+    r->until++;
+    r->reached = false;
+    produce_all(h, client, 1);
+    harness_run_until(h, &r->reached);
+}
+
+/* on_records checks that no offset is left out. */
+static void weir_consumer_pause__at_the_end_of_the_log_misses_nothing(void **state)
+{
+    struct harness h;
+    (void)state;
+    harness_open(&h, "");
+    struct weir_client *client = harness_client(&h, &(struct weir_client_options){0});
+    for (unsigned inside_callback = 0; inside_callback < 2; inside_callback++) {
+        struct reading r = {0};
+        read_from(client, &r, 0);
+        harness_run_until(&h, &r.caught_up);
+        r.until = r.next;
+        for (unsigned i = 0; i < 3; i++) {
+            produce_and_read(&h, client, &r);
+        }
+        if (inside_callback) {
+            /* One batch that takes several callbacks. */
+            r.pause_after_first = true;
+        } else {
+            weir_consumer_pause(r.consumer);
+        }
+        r.reached = !inside_callback;
+        r.until += 1000;
+        produce_all(&h, client, 1000);
+        harness_run_until(&h, &r.reached);
+        assert_int_equal(ask_topic(&h, client, "many").status, 0);
+        weir_consumer_resume(r.consumer);
+        produce_and_read(&h, client, &r);
+        weir_consumer_close(r.consumer);
+    }
+    harness_free_client(&h, client);
+    harness_close(&h);
+}
+
 /* --- Leader changes --- */
 
 struct load {
@@ -739,6 +781,7 @@ int main(void)
         cmocka_unit_test(weir_consume__starts_inside_a_batch_or_at_the_end),
         cmocka_unit_test(weir_consume__fails_for_an_unknown_offset_or_topic),
         cmocka_unit_test(weir_consumer_pause__holds_and_resume_misses_nothing),
+        cmocka_unit_test(weir_consumer_pause__at_the_end_of_the_log_misses_nothing),
         cmocka_unit_test(leader_restart__every_record_is_stored_once_and_in_order),
         cmocka_unit_test(
             weir_offsets__linearizable_covers_acknowledged_records_after_a_leader_change),

@@ -354,6 +354,45 @@ static void fetch__at_the_end_waits_for_the_next_commit(void **state)
     harness_close(&h);
 }
 
+static void fetch__that_follows_is_answered_again_until_its_bytes_are_used(void **state)
+{
+    struct harness h;
+    struct answer a = {0};
+    struct bytes batch;
+    struct waiting w = {.req.data = &w};
+    Weir__BrokerFetch m = WEIR__BROKER_FETCH__INIT;
+    (void)state;
+    harness_open(&h, "");
+    bytes_init(&batch, 1u << 20);
+    harness_batch(&batch, 1, 10);
+    m.topic = topic_one;
+    m.bytes_max = 1000;
+    m.wait_ms_max = 30000;
+    m.follow_bytes = 2 * (uint32_t)batch.len;
+    /* A node may end a fetch early, for example in an election. The next one then starts anew. */
+    for (unsigned answers = 0, fetches = 0; answers != 3; fetches++) {
+        assert_true(fetches < 100);
+        struct broker_link *reader = harness_link(&h, harness_leader(&h));
+        produce_to_leader(&h, &batch, (uint32_t)m.offset++, &a);
+        assert_int_equal(broker_link_request(reader, BROKER_FETCH, &m.base, NULL, 0, BROKER_FETCHED,
+                                             &w.req, on_waited),
+                         0);
+        for (answers = 0; w.req.active;) {
+            w.done = false;
+            produce_to_leader(&h, &batch, (uint32_t)m.offset++, &a);
+            assert_int_equal(a.status, 0);
+            harness_run_until(&h, &w.done);
+            assert_true(w.bytes == batch.len || (w.bytes == 0 && !w.req.active));
+            answers += w.bytes > 0;
+            assert_true(answers < 3 || !w.req.active);
+        }
+        harness_close_link(&h, reader);
+    }
+    bytes_close(&batch);
+    bytes_close(&a.attachment);
+    harness_close(&h);
+}
+
 static void fetch__at_the_high_watermark_fails_while_the_replica_is_cut_off(void **state)
 {
     struct harness h;
@@ -722,6 +761,7 @@ int main(void)
         cmocka_unit_test(produce__rejects_batches_after_a_refused_one_until_it_is_repeated),
         cmocka_unit_test(produce__repeated_is_stored_once_over_links_leaders_and_restarts),
         cmocka_unit_test(fetch__at_the_end_waits_for_the_next_commit),
+        cmocka_unit_test(fetch__that_follows_is_answered_again_until_its_bytes_are_used),
         cmocka_unit_test(fetch__at_the_high_watermark_fails_while_the_replica_is_cut_off),
         cmocka_unit_test(offsets__linearizable_come_from_the_leader_only),
         cmocka_unit_test(listener__answers_invalid_input_with_an_error),
