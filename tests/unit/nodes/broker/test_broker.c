@@ -435,11 +435,13 @@ static void fetch__at_the_high_watermark_fails_while_the_replica_is_cut_off(void
     assert_int_equal(a.status, WEIR_EUNAVAILABLE);
     fetch(&h, reader, 0, 0, &a); /* it still serves its records */
     assert_int_equal(a.status, 0);
+    harness_close_link(&h, reader); /* it could time out while the starts block this loop */
     for (unsigned i = 0; i < HARNESS_NODES; i++) {
         if (i != alone) {
             harness_start_broker(&h, i);
         }
     }
+    reader = harness_link(&h, alone);
     fetch_settled(&h, reader, 1, 0, &a);
     assert_int_equal(a.status, 0);
     harness_close_link(&h, reader);
