@@ -1,6 +1,7 @@
 // The lines of ./dev bench scale. One that fails does not stop the others.
 import { parseArgs } from 'node:util';
 import { print } from '../lib/run.mjs';
+import { lowRate } from './low_rate.mjs';
 import { measureSize } from './sizes.mjs';
 
 const LARGEST = 64; // only its idle CPU time is measured
@@ -32,6 +33,9 @@ function clusterOf(nodes) {
 }
 
 const LINES = {
+  async message_cpu() {
+    await lowRate({ seconds: values.quick ? 5 : 15, other: process.env.WEIR_OTHER });
+  },
   async fold_share() {
     print('scale.fold_share', (await clusterOf(24)).foldShare, 'of the records', 3);
   },
