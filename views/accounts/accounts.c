@@ -29,6 +29,9 @@
  *   'R' relay 00                  RelayAdd
  *   'N'                           be64: number of relays
  *   'X' hash[32]                  (empty) the token of a relay that was revoked
+ *   'b' user 00 channel 00        (empty) the user may have a subscription there
+ *   'B'                           one bit for each partition of the homes, lowest first: 'b' has
+ *                                 its older subscriptions
  *
  * Users and channels are in the partition of their name, a token in its user's. The producer of a
  * channel's record checks that the owner exists: the owner may be in another partition, in another
@@ -204,6 +207,8 @@ RECORD_ROW(account_fold_restore_state)
 RECORD_ROW(account_fold_relay_add)
 RECORD_ROW(account_fold_relay_revoke)
 RECORD_ROW(account_fold_cache_purge)
+RECORD_ROW(account_fold_subscription_indexed)
+RECORD_ROW(account_fold_partition_indexed)
 
 static const struct record_type types[] = {
     {WEIR__ACCOUNTS_RECORD__BODY_USER_CREATE, VIEW_RULES_1, fold_user_create_row},
@@ -229,6 +234,10 @@ static const struct record_type types[] = {
     {WEIR__ACCOUNTS_RECORD__BODY_RELAY_ADD, VIEW_RULES_9, account_fold_relay_add_row},
     {WEIR__ACCOUNTS_RECORD__BODY_RELAY_REVOKE, VIEW_RULES_9, account_fold_relay_revoke_row},
     {WEIR__ACCOUNTS_RECORD__BODY_CACHE_PURGE, VIEW_RULES_9, account_fold_cache_purge_row},
+    {WEIR__ACCOUNTS_RECORD__BODY_SUBSCRIPTION_INDEXED, VIEW_RULES_9,
+     account_fold_subscription_indexed_row},
+    {WEIR__ACCOUNTS_RECORD__BODY_PARTITION_INDEXED, VIEW_RULES_9,
+     account_fold_partition_indexed_row},
 };
 
 static const struct view_migration *const migrations[] = {

@@ -70,6 +70,11 @@ int account_fold_relay_add(struct account_fold *f, const Weir__RelayAdd *m);
 int account_fold_cache_purge(struct account_fold *f, const Weir__CachePurge *m);
 int account_fold_relay_revoke(struct account_fold *f, const Weir__RelayRevoke *m);
 
+/* --- subscriptions.c --- */
+int account_fold_subscription_indexed(struct account_fold *f, const Weir__SubscriptionIndexed *m);
+int account_fold_partition_indexed(struct account_fold *f, const Weir__PartitionIndexed *m);
+int account_forget_indexed_partitions(struct fold_txn *txn);
+
 /* --- tokens.c --- */
 int account_fold_token_issue(struct account_fold *f, const Weir__TokenIssue *m);
 int account_fold_token_revoke(struct account_fold *f, const Weir__TokenRevoke *m);

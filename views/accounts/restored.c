@@ -27,7 +27,9 @@ int account_fold_restore_state(struct account_fold *f, const Weir__RestoreState 
         return rc;
     }
     if (m->stage == RESTORE_HELD) {
-        return value_put(f->txn, &k, &m->base);
+        /* The restored cluster books subscriptions without the index until it is divided anew. */
+        rc = account_forget_indexed_partitions(f->txn);
+        return rc == 0 ? value_put(f->txn, &k, &m->base) : rc;
     }
     if (m->stage <= stored->stage) {
         return account_refuse(f, VERDICT_DUPLICATE);

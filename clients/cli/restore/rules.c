@@ -474,6 +474,8 @@ static const struct {
     {VIEW_ACCOUNTS, "relay_add", undo},
     {VIEW_ACCOUNTS, "relay_revoke", keep},
     {VIEW_ACCOUNTS, "cache_purge", undo},
+    {VIEW_ACCOUNTS, "subscription_indexed", keep}, /* as the ledger */
+    {VIEW_ACCOUNTS, "partition_indexed", undo},
 
     {VIEW_LIFECYCLE, "session_claim", session},
     {VIEW_LIFECYCLE, "transcode_assign", undo},

@@ -2,6 +2,7 @@
 #include "../feed.h"
 
 #include "views/accounts/restored.h"
+#include "views/accounts/subscriptions.h"
 #include "views/outbox.h"
 #include "views/record.h"
 
@@ -48,6 +49,55 @@ static void hold__ends_in_order_and_returns_with_the_next_restore(void **state)
     feed_close(&f);
 }
 
+static enum verdict index_partition(struct feed *f, uint32_t partition)
+{
+    Weir__PartitionIndexed m = WEIR__PARTITION_INDEXED__INIT;
+    m.partition = partition;
+    return feed_body(f, &m.base);
+}
+
+static enum verdict index_subscription(struct feed *f, const char *user, const char *channel)
+{
+    Weir__SubscriptionIndexed m = WEIR__SUBSCRIPTION_INDEXED__INIT;
+    m.user = message_text(user);
+    m.channel = message_text(channel);
+    return feed_body(f, &m.base);
+}
+
+static int count_name(void *n, const char *name)
+{
+    assert_string_equal(name, "river");
+    ++*(unsigned *)n;
+    return 0;
+}
+
+static void subscription_index__keeps_its_entries_but_is_incomplete_after_a_restore(void **state)
+{
+    struct feed f;
+    unsigned n = 0;
+    (void)state;
+    feed_open(&f);
+    feed_rules(&f, VIEW_ACCOUNTS, RESTORE_RULES);
+    assert_int_equal(index_subscription(&f, "vera", "river"), VERDICT_OK);
+    assert_int_equal(index_subscription(&f, "vera", "river"), VERDICT_OK);
+    assert_int_equal(index_subscription(&f, "vera2", "lake"), VERDICT_OK);
+    assert_int_equal(index_subscription(&f, "vera", "No name"), VERDICT_MALFORMED);
+    assert_int_equal(index_partition(&f, 1024), VERDICT_MALFORMED);
+    for (uint32_t p = 9; p-- > 0;) {
+        assert_int_equal(accounts_partitions_indexed(f.views, 0, 9), WEIR_ENOTFOUND);
+        assert_int_equal(index_partition(&f, p), VERDICT_OK);
+    }
+    assert_int_equal(accounts_partitions_indexed(f.views, 0, 9), 0);
+    assert_int_equal(accounts_partitions_indexed(f.views, 0, 10), WEIR_ENOTFOUND);
+
+    assert_int_equal(feed_stage(&f, RESTORE_HELD, 1000), VERDICT_OK);
+    assert_int_equal(accounts_partitions_indexed(f.views, 0, 1), WEIR_ENOTFOUND);
+    assert_int_equal(accounts_subscribed_channels(f.views, "vera", count_name, &n), 0);
+    assert_int_equal(n, 1);
+    assert_int_equal(accounts_subscription_indexed(f.views, "vera", "lake"), WEIR_ENOTFOUND);
+    feed_close(&f);
+}
+
 static void change_title(struct feed *f, const char *title)
 {
     Weir__ChannelUpdate m = WEIR__CHANNEL_UPDATE__INIT;
@@ -91,6 +141,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(hold__ends_in_order_and_returns_with_the_next_restore),
+        cmocka_unit_test(subscription_index__keeps_its_entries_but_is_incomplete_after_a_restore),
         cmocka_unit_test(outbox__skips_a_gap_of_offsets_and_keeps_earlier_events),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
