@@ -367,6 +367,7 @@ static int edge_start(struct node *node, void **ret_state, struct error *err)
     e->listener.skipped = on_skipped;
     views_listen(node->views, VIEW_LIFECYCLE, &e->listener);
     directory_set_lister(node->live_channels, edge_publish_live, e);
+    directory_set_ticker(node->live_channels, edge_streams_tick, e->directory_streams);
     e->timer.data = e;
     env_timer_start(&e->timer, EDGE_TICK_US, on_tick);
     *ret_state = e;
@@ -377,6 +378,7 @@ static void edge_stop(void *state, void (*cb)(void *data), void *data)
 {
     struct edge *e = state;
     directory_set_lister(e->node->live_channels, NULL, NULL);
+    directory_set_ticker(e->node->live_channels, NULL, NULL);
     views_unlisten(&e->listener);
     edge_live_close(e);
     close_parts(e);

@@ -1,11 +1,44 @@
-/* A front node's copy of the homes, and the messages in it. */
+/* A front node's copy of the homes, and the messages in it. The same bytes as a home's answer to
+ * the directory, and to a tracker. */
 #include <stdint.h>
 #include <stdlib.h>
 
 #include "base/crc32c.h"
+#include "nodes/common/directory/priv.h"
 #include "nodes/homes/wire.h"
+#include "nodes/ingest/homes/channel_copy.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+static void read_as_directory_changes(const uint8_t *data, size_t size)
+{
+    static struct node_directory directory;
+    struct directory_part part;
+    size_t n_live = 0;
+    directory_copy_init(&directory.copy);
+    directory_part_init(&part);
+    (void)directory_part_update(&directory.copy, &part, data, size);
+    (void)directory_part_update(&directory.copy, &part, data, size);
+    directory_walk_begin(&directory);
+    while (directory_walk_next(&directory) != NULL) {
+        n_live++;
+    }
+    if (n_live != directory_live_count(&directory)) {
+        abort();
+    }
+    directory_part_clear(&directory.copy, &part);
+    if (directory.copy.live.n != 0 || directory.copy.past.n != 0) {
+        abort();
+    }
+}
+
+static void read_as_channel_copy(const uint8_t *data, size_t size)
+{
+    struct channel_copy copy;
+    if (channel_copy_parse(data, size, &copy) == 0) {
+        channel_copy_close(&copy);
+    }
+}
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
@@ -28,5 +61,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         }
     }
     bytes_close(&file);
+    read_as_directory_changes(data, size);
+    read_as_channel_copy(data, size);
     return 0;
 }

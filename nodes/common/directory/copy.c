@@ -8,6 +8,7 @@ struct item {
     struct map_link link;
     struct list in_part;
     struct list in_reader;
+    struct list in_walk;
     char key[DIRECTORY_KEY_SIZE];
     Weir__DirectoryEntry *entry;
 };
@@ -16,6 +17,8 @@ void directory_copy_init(struct directory_copy *copy)
 {
     list_init(&copy->read);
     list_init(&copy->unread);
+    list_init(&copy->walked);
+    list_init(&copy->unwalked);
 }
 
 void directory_part_init(struct directory_part *part)
@@ -53,6 +56,7 @@ static void item_remove(struct directory_copy *copy, struct item *item)
 {
     map_remove(map_of(copy, item->entry), &item->link);
     list_remove(&item->in_part);
+    list_remove(&item->in_walk);
     copy->live_version += item->entry->is_past ? 0 : 1;
     item->entry->is_gone = true;
     if (copy->reader != NULL) {
@@ -84,6 +88,7 @@ static struct item *item_new(struct map *map, const char key[DIRECTORY_KEY_SIZE]
         memcpy(item->key, key, sizeof(item->key));
         list_init(&item->in_part);
         list_init(&item->in_reader);
+        list_init(&item->in_walk);
         map_add(map, &item->link, map_hash_text(item->key));
     }
     return item;
@@ -103,18 +108,22 @@ static int take(struct directory_copy *copy, struct directory_part *part,
         }
         return 0;
     }
-    bool is_news = item == NULL || (entry->is_past && !is_same_past(entry, item->entry));
+    bool is_new = item == NULL;
+    bool is_unread = is_new || (entry->is_past && !is_same_past(entry, item->entry));
     if (item != NULL) {
         weir__directory_entry__free_unpacked(item->entry, NULL);
     } else if ((item = item_new(map_of(copy, entry), key)) == NULL) {
         weir__directory_entry__free_unpacked(entry, NULL);
         return WEIR_ENOMEM;
     }
+    if (is_new && !entry->is_past) {
+        list_push_back(&copy->walked, &item->in_walk);
+    }
     item->entry = entry;
     copy->live_version += entry->is_past ? 0 : 1;
     list_remove(&item->in_part);
     list_push_back(&part->items, &item->in_part);
-    if (is_news) {
+    if (is_unread) {
         mark_unread(copy, item);
     }
     return 0;
@@ -143,7 +152,7 @@ int directory_part_update(struct directory_copy *copy, struct directory_part *pa
     if (changes == NULL) {
         return WEIR_EPROTO;
     }
-    int rc = changes->source != 0 ? 0 : WEIR_EPROTO;
+    int rc = changes->version == DIRECTORY_VERSION && changes->source != 0 ? 0 : WEIR_EPROTO;
     if (rc == 0 && changes->source != part->source) {
         list_move_all(&part->doubtful, &part->items);
         part->source = changes->source;
@@ -179,17 +188,24 @@ const Weir__DirectoryEntry *directory_live(const struct node_directory *d, const
     return item != NULL ? item->entry : NULL;
 }
 
-int directory_live_each(const struct node_directory *d,
-                        int (*cb)(void *data, const Weir__DirectoryEntry *entry), void *data)
+size_t directory_live_count(const struct node_directory *d)
 {
-    MAP_FOREACH(it, &d->copy.live)
-    {
-        int rc = cb(data, container_of(it, struct item, link)->entry);
-        if (rc != 0) {
-            return rc;
-        }
+    return d->copy.live.n;
+}
+
+void directory_walk_begin(struct node_directory *d)
+{
+    list_move_all(&d->copy.unwalked, &d->copy.walked);
+}
+
+const Weir__DirectoryEntry *directory_walk_next(struct node_directory *d)
+{
+    struct list *link = list_pop(&d->copy.unwalked);
+    if (link == NULL) {
+        return NULL;
     }
-    return 0;
+    list_push_back(&d->copy.walked, link);
+    return list_entry(link, struct item, in_walk)->entry;
 }
 
 uint64_t directory_live_version(const struct node_directory *d)

@@ -87,6 +87,17 @@ static void on_tick(struct env_timer *timer)
     follow_partitions(d);
     follow_directory(d);
     report(d);
+    if (directory_is_kept(d) && d->ticker != NULL) {
+        d->ticker(d->ticker_data);
+    }
+}
+
+void directory_set_ticker(struct node_directory *d, void (*cb)(void *data), void *data)
+{
+    if (d != NULL) {
+        d->ticker = cb;
+        d->ticker_data = data;
+    }
 }
 
 /* The next tick reads them again. */

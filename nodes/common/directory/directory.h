@@ -32,9 +32,13 @@ bool directory_is_kept(const struct node_directory *d);
 bool directory_is_filled(const struct node_directory *d);
 /* NULL: the channel is not live. */
 const Weir__DirectoryEntry *directory_live(const struct node_directory *d, const char *channel);
-/* A result of cb other than 0 ends the walk, and is returned. */
-int directory_live_each(const struct node_directory *d,
-                        int (*cb)(void *data, const Weir__DirectoryEntry *entry), void *data);
+size_t directory_live_count(const struct node_directory *d);
+/* The only walk over the live channels; it may take many turns of the loop. It gives each channel
+ * once that is live from its beginning to its end, and none that comes later. NULL: the end. */
+void directory_walk_begin(struct node_directory *d);
+const Weir__DirectoryEntry *directory_walk_next(struct node_directory *d);
+/* cb runs twice a second while this node keeps the copy. It and `d` may be NULL. */
+void directory_set_ticker(struct node_directory *d, void (*cb)(void *data), void *data);
 /* Grows with each change of the live channels. */
 uint64_t directory_live_version(const struct node_directory *d);
 

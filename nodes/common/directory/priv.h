@@ -7,7 +7,8 @@
  *   copy.c       the entries of all partitions
  *
  * GET DIRECTORY_PATH?partition=P&source=S&position=N answers with Weir__DirectoryChanges. S and N
- * are those of the last answer, or 0. A home that lags answers 503, unless `lagging` is given. */
+ * are those of the last answer, or 0. A home that lags answers 503, unless `lagging` is given.
+ * proto/directory.proto has the layout. Fields may be added within DIRECTORY_VERSION. */
 #ifndef NODES_COMMON_DIRECTORY_PRIV_H
 #define NODES_COMMON_DIRECTORY_PRIV_H
 
@@ -18,6 +19,7 @@
 #include "views/lifecycle/lifecycle.h"
 
 #define DIRECTORY_PATH       "/internal/directory"
+#define DIRECTORY_VERSION    1
 #define DIRECTORY_KEY_SIZE   (NAME_LEN_MAX + 18)
 #define DIRECTORY_ANSWER_MAX (4u << 20)
 
@@ -47,6 +49,7 @@ struct directory_part {
 struct directory_copy {
     struct map live, past;
     struct list read, unread;
+    struct list walked, unwalked; /* live items */
     uint64_t live_version;
     const struct directory_reader *reader;
 };
@@ -62,6 +65,8 @@ struct node_directory {
     int (*list)(void *data);
     void *list_data;
     uint64_t listed_ns;
+    void (*ticker)(void *data);
+    void *ticker_data;
     struct directory_fetch *fetches; /* by partition; NULL: this node keeps no copy */
     uint32_t n_fetches;
     bool is_filled;

@@ -218,6 +218,7 @@ static void answer(struct directory_source *s, struct http_exchange *ex, uint64_
     while (it->prev != head && list_entry(it->prev, struct item, in_order)->position > position) {
         it = it->prev;
     }
+    changes.version = DIRECTORY_VERSION;
     changes.source = s->id;
     changes.position = position;
     changes.entries = entries;

@@ -26,11 +26,13 @@ static void add_to(json_t *category, const char *name, uint64_t n)
     (void)json_integer_set(sum, json_integer_value(sum) + (json_int_t)n);
 }
 
-/* Streams come with the most watched first: a category has the spelling of its first stream, and
- * the first picture. */
-static void category_add(json_t *by_name, const struct edge_stream *s)
+/* A category has the spelling of its first stream, and the first picture. */
+void edge_categories_add(json_t *by_name, const struct edge_stream *s)
 {
     char key[sizeof("0123456789abcdef")];
+    if (s->category[0] == '\0') {
+        return;
+    }
     (void)snprintf(key, sizeof(key), "%" PRIx64, s->category_key);
     json_t *category = json_object_get(by_name, key);
     if (category == NULL) {
@@ -48,16 +50,9 @@ static void category_add(json_t *by_name, const struct edge_stream *s)
 /* NULL: out of memory. */
 static json_t *categories_json(const struct edge_streams *streams)
 {
-    json_t *by_name = json_object(), *list = json_array(), *category;
+    json_t *by_name = edge_streams_categories(streams), *list = json_array(), *category;
     const char *name;
-    size_t n = 0, n_streams = 0;
-    const struct edge_stream *const *all_streams =
-        edge_streams_by(streams, EDGE_VIEWERS, &n_streams);
-    for (size_t i = 0; i < n_streams; i++) {
-        if (all_streams[i]->category[0] != '\0') {
-            category_add(by_name, all_streams[i]);
-        }
-    }
+    size_t n = 0;
     json_t **all = malloc((json_object_size(by_name) + 1) * sizeof(json_t *));
     json_object_foreach(by_name, name, category)
     {

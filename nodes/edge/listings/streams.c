@@ -6,15 +6,18 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/scheduler.h"
 #include "nodes/common/directory/directory.h"
 #include "nodes/common/homes/forward.h"
 #include "nodes/common/viewers/viewers.h"
+#include "nodes/edge/listings/directory_list.h"
 #include "nodes/edge/listings/json.h"
 #include "nodes/edge/listings/kept.h"
 #include "nodes/edge/listings/profiles.h"
 
 #define TEXT_MAX      (64u << 20)
 #define LIMIT_DEFAULT 100
+#define AT_ONCE_MAX   2000 /* channels of the directory that are sorted in one turn of the loop */
 /* Kept answers name the version of their list, so the two lists must not share one. */
 #define DIRECTORY_VERSIONS (1ull << 63)
 
@@ -27,16 +30,24 @@ struct edge_streams {
     struct bytes text;
     struct http_body *whole; /* of /api/streams without parameters; NULL: not rendered yet */
     uint64_t version, until_ns;
-    uint64_t directory_version; /* that the list was made from */
+
+    /* EDGE_DIRECTORY */
+    json_t *categories;
+    uint64_t directory_version; /* that the newest list has begun with */
+    struct directory_list next; /* under way if it has a directory */
+    uint64_t next_ns;           /* the time that it has cost */
+    struct work slices;
 };
 
 int edge_streams_new(struct edge *e, enum edge_streams_source source,
                      struct edge_streams **ret_streams)
 {
     struct edge_streams *s = calloc(1, sizeof(*s));
-    if (s == NULL) {
+    if (s == NULL || work_init(e->node->env, &s->slices) != 0) {
+        free(s);
         return WEIR_ENOMEM;
     }
+    s->slices.data = s;
     s->edge = e;
     s->source = source;
     s->version = source == EDGE_DIRECTORY ? DIRECTORY_VERSIONS : 0;
@@ -50,6 +61,9 @@ void edge_streams_free(struct edge_streams *s)
     if (s == NULL) {
         return;
     }
+    work_close(&s->slices);
+    directory_list_close(&s->next);
+    json_decref(s->categories);
     http_body_unref(s->whole);
     bytes_close(&s->text);
     free(s->by[EDGE_NEWEST]);
@@ -76,30 +90,6 @@ static int make_room(struct edge_streams *s)
         s->all = all;
         s->cap = cap;
     }
-    return 0;
-}
-
-/* The target is zeroed. */
-static void copy_text(char *to, size_t size, const char *from)
-{
-    memcpy(to, from, strnlen(from, size - 1));
-}
-
-static int add_entry(void *data, const Weir__DirectoryEntry *entry)
-{
-    struct edge_streams *s = data;
-    if (make_room(s) != 0) {
-        return WEIR_ENOMEM;
-    }
-    struct edge_stream *stream = &s->all[s->n++];
-    *stream = (struct edge_stream){.broadcast = entry->broadcast,
-                                   .viewers = entry->viewers,
-                                   .category_key = entry->category_key,
-                                   .started_ms = entry->started_ms,
-                                   .has_thumbnail = entry->has_thumbnail != 0};
-    copy_text(stream->channel, sizeof(stream->channel), entry->channel);
-    copy_text(stream->category, sizeof(stream->category), entry->category);
-    copy_text(stream->language, sizeof(stream->language), entry->language);
     return 0;
 }
 
@@ -139,11 +129,16 @@ static uint64_t value_in(enum edge_order order, const struct edge_stream *s)
     return order == EDGE_NEWEST ? (uint64_t)s->started_ms : s->viewers;
 }
 
+int edge_stream_compare(enum edge_order order, const struct edge_stream *a,
+                        const struct edge_stream *b)
+{
+    return place_compare(order, value_in(order, a), a->channel, value_in(order, b), b->channel);
+}
+
 static int compare(enum edge_order order, const void *a, const void *b)
 {
-    const struct edge_stream *x = *(const struct edge_stream *const *)a;
-    const struct edge_stream *y = *(const struct edge_stream *const *)b;
-    return place_compare(order, value_in(order, x), x->channel, value_in(order, y), y->channel);
+    return edge_stream_compare(order, *(const struct edge_stream *const *)a,
+                               *(const struct edge_stream *const *)b);
 }
 
 static int by_start(const void *a, const void *b)
@@ -173,50 +168,110 @@ static int sort(struct edge_streams *s)
     return 0;
 }
 
-static int collect(struct edge_streams *s)
+/* Many channels take a while: making lists uses at most a twentieth of the time. */
+static void publish(struct edge_streams *s, uint64_t began_ns, uint64_t cost_ns)
 {
-    const struct node *node = s->edge->node;
-    if (s->source == EDGE_DIRECTORY) {
-        s->directory_version = directory_live_version(node->live_channels);
-        return directory_live_each(node->live_channels, add_entry, s);
-    }
-    int rc = lifecycle_live_each(node->views, add_stream, s);
-    edge_profiles_trim(s->edge->profiles, s->n);
-    return rc;
+    http_body_unref(s->whole);
+    s->whole = NULL;
+    s->version++;
+    s->until_ns = began_ns + EDGE_STREAMS_NS + 20 * cost_ns;
 }
 
-static bool is_outdated(const struct edge_streams *s, uint64_t now_ns)
+static int refresh_from_view(struct edge_streams *s)
 {
-    if (s->until_ns == 0) {
-        return true;
+    const struct node *node = s->edge->node;
+    uint64_t now_ns = env_now_ns(node->env);
+    if (now_ns < s->until_ns) {
+        return 0;
     }
-    return now_ns >= s->until_ns &&
-           (s->source == EDGE_OWN_VIEW ||
-            s->directory_version != directory_live_version(s->edge->node->live_channels));
+    s->n = 0;
+    bytes_reset(&s->text);
+    int rc = lifecycle_live_each(node->views, add_stream, s);
+    edge_profiles_trim(s->edge->profiles, s->n);
+    rc = rc == 0 ? sort(s) : rc;
+    if (rc != 0) {
+        s->n = 0;
+        return rc;
+    }
+    publish(s, now_ns, env_now_ns(node->env) - now_ns);
+    return 0;
 }
+
+/* --- The directory's list --- */
+
+static void take_next(struct edge_streams *s)
+{
+    struct directory_list old = {.all = s->all,
+                                 .by = {s->by[EDGE_NEWEST], s->by[EDGE_VIEWERS]},
+                                 .categories = s->categories,
+                                 .merged = s->next.merged};
+    s->all = s->next.all;
+    s->n = s->next.n;
+    s->by[EDGE_NEWEST] = s->next.by[EDGE_NEWEST];
+    s->by[EDGE_VIEWERS] = s->next.by[EDGE_VIEWERS];
+    s->categories = s->next.categories;
+    s->next = (struct directory_list){0};
+    directory_list_close(&old);
+    publish(s, env_now_ns(s->edge->node->env), s->next_ns);
+}
+
+static void on_slice(struct work *work)
+{
+    struct edge_streams *s = work->data;
+    struct env *env = s->edge->node->env;
+    uint64_t began_ns = env_now_ns(env);
+    bool goes_on = directory_list_step(&s->next);
+    while (goes_on && work_has_time(work)) {
+        goes_on = directory_list_step(&s->next);
+    }
+    s->next_ns += env_now_ns(env) - began_ns;
+    if (goes_on) {
+        work_start(work, 0, on_slice);
+    } else {
+        take_next(s);
+    }
+}
+
+static int refresh_from_directory(struct edge_streams *s)
+{
+    const struct node *node = s->edge->node;
+    uint64_t version = directory_live_version(node->live_channels);
+    bool is_current = s->until_ns != 0 && s->directory_version == version;
+    if (s->next.directory != NULL || is_current || env_now_ns(node->env) < s->until_ns) {
+        return 0;
+    }
+    int rc = directory_list_begin(&s->next, node->live_channels);
+    if (rc != 0) {
+        return rc;
+    }
+    s->directory_version = version;
+    s->next_ns = 0;
+    if (directory_live_count(node->live_channels) > AT_ONCE_MAX) {
+        work_start(&s->slices, 0, on_slice);
+        return 0;
+    }
+    while (directory_list_step(&s->next)) {}
+    take_next(s);
+    return 0;
+}
+
+void edge_streams_tick(void *streams)
+{
+    struct edge_streams *s = streams;
+    if (directory_live_count(s->edge->node->live_channels) > AT_ONCE_MAX) {
+        (void)refresh_from_directory(s); /* the next tick tries again */
+    }
+}
+
+/* --- Both lists --- */
 
 int edge_streams_refresh(struct edge_streams *s, uint64_t *ret_version)
 {
-    struct env *env = s->edge->node->env;
-    uint64_t now_ns = env_now_ns(env);
-    if (is_outdated(s, now_ns)) {
-        s->n = 0;
-        bytes_reset(&s->text);
-        http_body_unref(s->whole);
-        s->whole = NULL;
-        int rc = collect(s);
-        rc = rc == 0 ? sort(s) : rc;
-        if (rc != 0) {
-            s->n = 0;
-            s->until_ns = 0;
-            return rc;
-        }
-        s->version++;
-        /* Many channels take a while: rendering uses at most a twentieth of the time. */
-        s->until_ns = now_ns + EDGE_STREAMS_NS + 20 * (env_now_ns(env) - now_ns);
+    int rc = s->source == EDGE_DIRECTORY ? refresh_from_directory(s) : refresh_from_view(s);
+    if (rc == 0) {
+        *ret_version = s->version;
     }
-    *ret_version = s->version;
-    return 0;
+    return rc;
 }
 
 const struct edge_stream *const *edge_streams_by(const struct edge_streams *s,
@@ -224,6 +279,18 @@ const struct edge_stream *const *edge_streams_by(const struct edge_streams *s,
 {
     *ret_n = s->n;
     return s->by[order];
+}
+
+json_t *edge_streams_categories(const struct edge_streams *s)
+{
+    if (s->categories != NULL) {
+        return json_incref(s->categories);
+    }
+    json_t *categories = json_object();
+    for (size_t i = 0; i < s->n; i++) {
+        edge_categories_add(categories, s->by[EDGE_VIEWERS][i]);
+    }
+    return categories;
 }
 
 /* --- Pages --- */
@@ -296,6 +363,10 @@ static int render(const struct edge_streams *s, const struct edge_streams_query 
         }
         total++;
         more = more || n == q->limit;
+        if (more && q->channel == NULL && q->category == NULL && q->language == NULL) {
+            total = (unsigned)s->n;
+            break;
+        }
         if (n < q->limit && (q->after == NULL || place_compare(q->order, value_in(q->order, one),
                                                                one->channel, value, name) > 0)) {
             n += put_stream(s, out, one, n == 0) ? 1 : 0;

@@ -3,6 +3,8 @@
 #ifndef NODES_EDGE_LISTINGS_STREAMS_H
 #define NODES_EDGE_LISTINGS_STREAMS_H
 
+#include <jansson.h>
+
 #include "nodes/edge/edge.h"
 #include "views/accounts/accounts.h"
 
@@ -35,8 +37,11 @@ int edge_streams_new(struct edge *e, enum edge_streams_source source,
 /* The list of all channels. In a divided cluster, only the homes of the directory have any. */
 struct edge_streams *edge_streams_of_site(const struct edge *e);
 void edge_streams_free(struct edge_streams *streams); /* may be NULL */
-/* Renders the list if it is too old; *ret_version changes with it. */
+/* Renders the list if it is too old; *ret_version changes with it. A long list of the directory is
+ * made in slices, and the old one stays until then. */
 int edge_streams_refresh(struct edge_streams *streams, uint64_t *ret_version);
+/* For directory_set_ticker: keeps a long list recent without requests. */
+void edge_streams_tick(void *streams);
 /* The present list. EDGE_NEWEST or EDGE_VIEWERS. Valid until the next refresh. */
 const struct edge_stream *const *edge_streams_by(const struct edge_streams *streams,
                                                  enum edge_order order, size_t *ret_n);
@@ -44,5 +49,13 @@ const struct edge_stream *const *edge_streams_by(const struct edge_streams *stre
  * is malformed. */
 int edge_streams_page(struct edge_streams *streams, const struct edge_streams_query *query,
                       struct http_body **ret_body);
+
+/* Negative: `a` comes first. EDGE_NEWEST or EDGE_VIEWERS. */
+int edge_stream_compare(enum edge_order order, const struct edge_stream *a,
+                        const struct edge_stream *b);
+/* The categories of the present list, by their keys; a new reference. NULL: out of memory. */
+json_t *edge_streams_categories(const struct edge_streams *streams);
+/* Counts a stream in such an object. Streams must come with the most watched first. */
+void edge_categories_add(json_t *categories, const struct edge_stream *stream);
 
 #endif

@@ -1,7 +1,16 @@
 /* What ingest reads of one channel in the view `lifecycle`, as a home sends it to another node.
  *
- * It is JSON. Of `live`, only the members that channel_copy.c names are set. Renditions have the
- * segments of their last minute, and those only their first part. Pure but for reading the view. */
+ * It is JSON. Members may be added within a version; a reader refuses any other version.
+ *
+ *   the copy     version (1), offset, ended (a broadcast, or 0), ended_ms, reason, live (or null)
+ *   live         name, broadcast, session (its epoch), session_ms, node, encoder, worker (its
+ *                epoch), part_ms, end_us, renditions
+ *   a rendition  id, name, target_ms, session, msn and part (the next ones), end_us, segments
+ *   a segment    [msn, start in microseconds, whether it begins with a key frame]
+ *
+ * Ids of 64 bits are written as signed numbers. Other members of `live` are not set. Renditions
+ * have the segments of their last minute, and those only their first part. Pure but for reading the
+ * view. */
 #ifndef NODES_INGEST_HOMES_CHANNEL_COPY_H
 #define NODES_INGEST_HOMES_CHANNEL_COPY_H
 

@@ -25,7 +25,9 @@ weir_test(reconcile SOURCES test_reconcile.c DEPS nodes/broker consensus proto l
 weir_fuzz(cluster_file SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/cluster_file.c DEPS nodes/broker log config base)
 weir_test(homes_assign SOURCES test_homes_assign.c DEPS nodes/broker nodes/homes config base)
 weir_test(homes_table SOURCES test_homes_table.c DEPS nodes/broker nodes/homes proto log config base)
-weir_fuzz(homes_file SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/homes_file.c DEPS nodes/homes proto config base)
+weir_fuzz(homes_file SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/homes_file.c
+  ${CMAKE_SOURCE_DIR}/nodes/ingest/homes/channel_copy.c
+  DEPS nodes/common nodes/homes views proto config base)
 weir_test(homes_controller SOURCES test_homes_controller.c
   LIBS log_harness -Wl,--wrap=controller_write_homes
   DEPS nodes/broker nodes/homes consensus proto log config base)

@@ -182,11 +182,35 @@ static void new_home__asks_until_its_view_is_as_new_as_the_copy(void **state)
     assert_null(w.answer);
 }
 
+static void copy__reads_and_writes_the_golden_file(void **state)
+{
+    char golden[1024] = "";
+    struct channel_copy copy;
+    (void)state;
+    FILE *file = fopen("tests/golden/homes/channel_copy.json", "re");
+    assert_non_null(file);
+    size_t len = fread(golden, 1, sizeof(golden) - 1, file);
+    assert_int_equal(fclose(file), 0);
+    assert_int_equal(channel_copy_parse((uint8_t *)golden, len, &copy), 0);
+    assert_int_equal(copy.live->worker_epoch, 101);
+    assert_int_equal(copy.live->renditions[0]->segments[1]->start_us, 2000000);
+    json_t *json = channel_copy_json(&copy);
+    char *written = json_dumps(json, JSON_COMPACT);
+    assert_string_equal(written, golden);
+    free(written);
+    json_decref(json);
+    channel_copy_close(&copy);
+
+    golden[strlen("{\"version\":")] = '2';
+    assert_int_equal(channel_copy_parse((uint8_t *)golden, len, &copy), WEIR_EPROTO);
+}
+
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(copy__reads_and_writes_the_golden_file),
         TEST(tracker__waits_for_a_state_with_the_required_record),
         TEST(former_home__does_not_go_back_to_an_older_copy),
         TEST(new_home__asks_until_its_view_is_as_new_as_the_copy),

@@ -10,6 +10,7 @@
 
 #include "../edge_node.h"
 #include "nodes/common/directory/priv.h"
+#include "nodes/edge/listings/directory_list.h"
 #include "nodes/edge/listings/streams.h"
 #include "proto/messages.h"
 
@@ -32,11 +33,14 @@ static int receive(uint64_t source, unsigned first, unsigned n, bool has_more)
         (void)snprintf(name, sizeof(name), "c%u", first + i);
         entry.channel = name;
         entry.viewers = first + i;
+        entry.started_ms = (first + i) * 7919 % 1000;
+        entry.category = message_text("Chess");
         entry.json.data = (uint8_t *)json;
         entry.json.len = (size_t)snprintf(json, sizeof(json), "\"%s\"", name);
         entries[i].data = packed[i];
         entries[i].len = weir__directory_entry__pack(&entry, packed[i]);
     }
+    changes.version = DIRECTORY_VERSION;
     changes.source = source;
     changes.has_more = has_more;
     changes.entries = entries;
@@ -84,7 +88,63 @@ static void directory__lists_100000_channels(void **state)
     for (unsigned first = 0; first < 100000; first += PAGE) {
         assert_int_equal(receive(1, first, PAGE, false), 0);
     }
+    struct edge_streams *streams = ((struct edge *)edge)->directory_streams;
+    size_t n = 0;
+    edge_streams_tick(streams);
+    (void)edge_streams_by(streams, EDGE_VIEWERS, &n);
+    assert_int_equal(n, 0); /* not in this turn of the loop */
+    while (n == 0) {
+        settle();
+        (void)edge_streams_by(streams, EDGE_VIEWERS, &n);
+    }
     assert_top("{\"streams\":[\"c99999\",\"c99998\"],\"total\":100000,\"next\":\"99998.c99998\"}");
+}
+
+static void list__is_sorted_while_channels_come_and_go(void **state)
+{
+    struct directory_list list;
+    (void)state;
+    assert_int_equal(receive(1, 0, PAGE, false), 0);
+    assert_int_equal(receive(1, PAGE, PAGE, false), 0);
+    assert_int_equal(directory_list_begin(&list, &directory), 0);
+    assert_true(directory_list_step(&list));
+    size_t n_early = list.n;
+    assert_in_range(n_early, 1, PAGE);
+    /* Of the others, only eleven stay. The new ones wait for the next list. */
+    assert_int_equal(receive(2, 2 * PAGE - 11, PAGE, false), 0);
+    while (directory_list_step(&list)) {}
+    assert_int_equal(list.n, n_early + 11);
+    for (enum edge_order order = EDGE_NEWEST; order <= EDGE_VIEWERS; order++) {
+        for (size_t i = 1; i < list.n; i++) {
+            assert_true(edge_stream_compare(order, list.by[order][i - 1], list.by[order][i]) < 0);
+        }
+    }
+    const json_t *chess = json_object_get(list.categories, "0");
+    assert_int_equal(json_integer_value(json_object_get(chess, "channels")), list.n);
+    directory_list_close(&list);
+}
+
+static void directory__reads_the_golden_file_and_no_other_version(void **state)
+{
+    uint8_t golden[256];
+    (void)state;
+    FILE *file = fopen("tests/golden/homes/directory_changes.bin", "re");
+    assert_non_null(file);
+    size_t len = fread(golden, 1, sizeof(golden), file);
+    assert_int_equal(fclose(file), 0);
+    assert_int_equal(directory_part_update(&directory.copy, &part, golden, len), 1);
+    assert_true(part.source == 9 && part.position == 3);
+    assert_true(directory.copy.live.n == 1 && directory.copy.past.n == 1);
+    const Weir__DirectoryEntry *alice = directory_live(&directory, "alice");
+    assert_true(alice->broadcast == 0xabc && alice->started_ms == 1700000000000);
+    assert_true(alice->viewers == 42 && alice->category_key == 77);
+    assert_true(alice->has_thumbnail && alice->has_video);
+    assert_string_equal(alice->category, "Chess");
+    assert_string_equal(alice->language, "en");
+    assert_top("{\"streams\":[{\"channel\":\"alice\"}],\"total\":1,\"next\":null}");
+
+    golden[len - 1] = DIRECTORY_VERSION + 1;
+    assert_int_equal(directory_part_update(&directory.copy, &part, golden, len), WEIR_EPROTO);
 }
 
 static void directory__keeps_old_entries_until_a_new_source_is_read(void **state)
@@ -113,6 +173,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(directory__lists_100000_channels),
+        TEST(list__is_sorted_while_channels_come_and_go),
+        TEST(directory__reads_the_golden_file_and_no_other_version),
         TEST(directory__keeps_old_entries_until_a_new_source_is_read),
         TEST(directory__refuses_a_damaged_answer),
     };
