@@ -171,6 +171,18 @@ static void auth__with_an_unknown_token_is_refused_once_the_node_has_caught_up(v
     client_free(a);
 }
 
+static void join__of_an_unknown_room_waits_for_no_other_node(void **state)
+{
+    (void)state;
+    struct client *c = client_open();
+    hold_catch_up = true;
+    say(c, "{\"type\":\"join\",\"room\":\"nowhere\"}");
+    RUN_UNTIL(catching_up != NULL || c->n > c->taken);
+    assert_null(catching_up);
+    expect_error(c, "room_not_found");
+    client_free(c);
+}
+
 static void auth__without_the_leader_condemns_no_new_token(void **state)
 {
     uint8_t random[ACCOUNT_RANDOM_SIZE] = {9}, hash[ACCOUNT_HASH_SIZE];
@@ -573,6 +585,7 @@ int main(void)
         GATEWAY_TEST(revocation__visits_no_room_or_connection_of_others),
         GATEWAY_TEST(send__is_refused_once_its_token_is_revoked),
         GATEWAY_TEST(auth__waits_for_a_token_that_another_node_created),
+        GATEWAY_TEST(join__of_an_unknown_room_waits_for_no_other_node),
         GATEWAY_TEST(auth__with_an_unknown_token_is_refused_once_the_node_has_caught_up),
         GATEWAY_TEST(auth__without_the_leader_condemns_no_new_token),
         GATEWAY_TEST(send__stored_twice_counts_once),

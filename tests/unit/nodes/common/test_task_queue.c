@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "nodes/common/task_queue.h"
+#include "nodes/homes/priv.h"
 
 #define KIND TASK_BRIDGE /* it has the shortest lease */
 #define IDS  4
@@ -203,12 +204,30 @@ static void task__runs_without_a_claim_beside_older_nodes(void **state)
     assert_int_equal(fake_log.n_produced, 0);
 }
 
+static void task__offered_before_the_node_knows_the_homes_runs(void **state)
+{
+    static struct homes unknown;
+    (void)state;
+    unknown.table = home_table_new();
+    list_init(&unknown.listeners);
+    nodes[0].homes = &unknown;
+    start_queue(0);
+    offer(0, 1);
+    unknown.is_known = true; /* and not divided, so the queue loads nothing again */
+    RUN_UNTIL(items[1].running != NULL);
+    finish(1);
+    stop_queue(0);
+    nodes[0].homes = NULL;
+    home_table_free(unknown.table);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(task__claimed_by_two_nodes_runs_on_one),
+        TEST(task__offered_before_the_node_knows_the_homes_runs),
         TEST(task__keeps_its_lease_by_renewals),
         TEST(task__that_fails_delays_no_other),
         TEST(task__that_fails_is_tried_again),
