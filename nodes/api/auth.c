@@ -104,7 +104,7 @@ bool api_require_own_origin(struct api_request *req)
 static struct gate_request gate_of(const struct api_request *req)
 {
     return (struct gate_request){req->node->env, req->views, req->name, req->who.user,
-                                 req->shared_ban};
+                                 shared_bans_list_of(req, req->who.user)};
 }
 
 bool api_gate(struct api_request *req, enum gate_kind kind, const char *text)

@@ -179,6 +179,7 @@ struct api_survey {
     char name[NAME_LEN_MAX + 1];
     char path[TARGET_MAX];
     uint32_t next, end; /* partitions that are left */
+    const bool *wanted; /* by partition; NULL: all of them */
     unsigned n_open;
     bool may_have_run; /* at a home that has not answered */
     struct question questions[AT_ONCE];
@@ -273,6 +274,9 @@ static void ask_next(struct question *q)
     struct api_survey *s = q->survey;
     while (s->next < s->end && !s->req->answered) {
         q->partition = s->next++;
+        if (s->wanted != NULL && !s->wanted[q->partition]) {
+            continue;
+        }
         q->home = q->first_home = nearest_home(q);
         int rc = send_question(q);
         if (rc == 0) {
@@ -353,14 +357,24 @@ static void make_path(struct api_survey *s)
                    target + strcspn(target, "?"));
 }
 
+struct partitions {
+    uint32_t first, end;
+    const bool *wanted; /* as in the survey */
+};
+
+static struct partitions only(uint32_t partition)
+{
+    return (struct partitions){.first = partition, .end = partition + 1};
+}
+
 static void start_survey(struct api_request *req, const struct api_home_step *step, enum use use,
-                         const char *name, uint32_t first, uint32_t end)
+                         const char *name, struct partitions asked)
 {
     struct api_survey *s = api_alloc(req, sizeof(*s));
     json_t *answers = api_own_json(req, json_array());
     bool is_known = homes_are_divided(req->node->homes) && count_partitions(req, step) > 0;
     int rc = is_known ? 0 : WEIR_EUNAVAILABLE;
-    for (uint32_t i = 0; rc == 0 && use >= USE_ALL && i < end; i++) {
+    for (uint32_t i = 0; rc == 0 && use >= USE_ALL && i < asked.end; i++) {
         rc = json_array_append_new(answers, json_null()) == 0 ? 0 : WEIR_ENOMEM;
     }
     if (!api_check(req, rc, "homes") || !api_wait(req)) {
@@ -369,8 +383,9 @@ static void start_survey(struct api_request *req, const struct api_home_step *st
     *s = (struct api_survey){.req = req,
                              .step = step,
                              .use = use,
-                             .next = first,
-                             .end = end,
+                             .next = asked.first,
+                             .end = asked.end,
+                             .wanted = asked.wanted,
                              .answers = answers,
                              .status = 200};
     req->survey = s;
@@ -387,14 +402,12 @@ static void start_survey(struct api_request *req, const struct api_home_step *st
 
 void api_ask_home(struct api_request *req, const struct api_home_step *step, const char *channel)
 {
-    uint32_t partition = partition_of(req, step, channel);
-    start_survey(req, step, USE_ONE, channel, partition, partition + 1);
+    start_survey(req, step, USE_ONE, channel, only(partition_of(req, step, channel)));
 }
 
 void api_try_home(struct api_request *req, const struct api_home_step *step, const char *channel)
 {
-    uint32_t partition = partition_of(req, step, channel);
-    start_survey(req, step, USE_ONE_IF_REACHED, channel, partition, partition + 1);
+    start_survey(req, step, USE_ONE_IF_REACHED, channel, only(partition_of(req, step, channel)));
 }
 
 /* A home's request is never handed on: the caller has the next home. */
@@ -406,7 +419,7 @@ static void hand_over(struct api_request *req, const struct api_home_step *step,
                   partition);
     } else {
         home_count_forwarded();
-        start_survey(req, step, USE_AS_ANSWER, name, partition, partition + 1);
+        start_survey(req, step, USE_AS_ANSWER, name, only(partition));
     }
 }
 
@@ -450,7 +463,8 @@ static bool ask_each(struct api_request *req, const struct api_home_step *step, 
     if (!api_is_divided(req) || req->home_step != NULL) {
         return false;
     }
-    start_survey(req, step, use, req->name, 0, count_partitions(req, step));
+    start_survey(req, step, use, req->name,
+                 (struct partitions){.end = count_partitions(req, step)});
     return true;
 }
 
@@ -462,6 +476,21 @@ bool api_ask_partitions(struct api_request *req, const struct api_home_step *ste
 bool api_ask_reachable(struct api_request *req, const struct api_home_step *step)
 {
     return ask_each(req, step, USE_REACHABLE);
+}
+
+void api_ask_homes_of(struct api_request *req, const struct api_home_step *step,
+                      const json_t *channels)
+{
+    uint32_t n = count_partitions(req, step);
+    bool *wanted = api_alloc(req, n * sizeof(*wanted));
+    if (wanted == NULL) {
+        return;
+    }
+    for (size_t i = 0; n > 0 && i < json_array_size(channels); i++) {
+        wanted[partition_of(req, step, json_string_value(json_array_get(channels, i)))] = true;
+    }
+    start_survey(req, step, USE_REACHABLE, req->name,
+                 (struct partitions){.end = n, .wanted = wanted});
 }
 
 json_t *api_joined(const struct api_request *req, const char *member)

@@ -66,7 +66,10 @@ bool api_hand_to_directory(struct api_request *req);
 bool api_ask_partitions(struct api_request *req, const struct api_home_step *step);
 /* A partition without a home that answers is null, and sets req->is_incomplete. */
 bool api_ask_reachable(struct api_request *req, const struct api_home_step *step);
-/* The same for a paged list whose cursor is the member `channel` of an item, and then "/" and the
+/* The same for only the partitions of these channels, in a divided cluster. */
+void api_ask_homes_of(struct api_request *req, const struct api_home_step *step,
+                      const json_t *channels);
+/* For a paged list whose cursor is the member `channel` of an item, and then "/" and the
  * member `second`, unless that is NULL. The first call is for the next step. The step at the homes
  * makes its list as usual, calls the second, and leaves out what it does not cover. */
 struct api_list;

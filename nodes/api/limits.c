@@ -34,6 +34,7 @@ static const struct {
                                "changes of channels in ten minutes"},
     [LIMIT_FOLLOWS] = {"follows", 240, HOUR_S / 6, NULL, "new follows in ten minutes"},
     [LIMIT_RIGHTS] = {"rights", 240, HOUR_S / 6, NULL, "new tokens and roles in ten minutes"},
+    [LIMIT_EXPORTS] = {"exports", 20, HOUR_S, NULL, "exports an hour"},
     [LIMIT_CHANNELS] = {"channels", 0, 0, "limit", "channels; an operator can create more"},
     [LIMIT_DEVICES] = {"devices", 0, 0, "limit", "devices; remove one first"},
     [LIMIT_TARGETS] = {"targets", 0, 0, "targets_max", "targets"},

@@ -24,7 +24,8 @@ enum api_limit {
     LIMIT_PICTURES,
     LIMIT_CHANNEL_CHANGES,
     LIMIT_FOLLOWS,
-    LIMIT_RIGHTS, /* tokens and roles */
+    LIMIT_EXPORTS, /* only in a divided cluster */
+    LIMIT_RIGHTS,  /* tokens and roles */
     LIMIT_CHANNELS,
     LIMIT_DEVICES,
     LIMIT_TARGETS,

@@ -66,7 +66,7 @@ struct api_request {
 
     struct metric *const *counters; /* by outcome; not NULL: the answer is counted there */
 
-    const char *shared_ban;                /* moderation/shared_bans.h */
+    struct shared_bans *shared_bans;       /* moderation/shared_bans.h */
     bool over_limit;                       /* of a tolerant request (limits.h) */
     struct owned_walk *owned;              /* accounts/owned.c */
     struct task *task;                     /* jobs.h; NULL: it has a client */

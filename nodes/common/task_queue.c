@@ -560,13 +560,17 @@ static void on_queue_timer(struct env_timer *timer)
     }
 }
 
-static void on_skipped(void *data, enum view_topic topic, uint32_t partition)
+void task_queue_reload(struct task_queue *q)
 {
-    struct task_queue *q = data;
-    (void)topic;
-    (void)partition;
     q->loaded = false;
     env_timer_start(&q->timer, 0, on_queue_timer);
+}
+
+static void on_skipped(void *queue, enum view_topic topic, uint32_t partition)
+{
+    (void)topic;
+    (void)partition;
+    task_queue_reload(queue);
 }
 
 /* The tasks of a partition that this node has gained are loaded. Those of a lost one end. */
@@ -590,8 +594,7 @@ static void on_homes_changed(void *data)
             abort_run(t);
         }
     }
-    q->loaded = false;
-    env_timer_start(&q->timer, 0, on_queue_timer);
+    task_queue_reload(q);
 }
 
 static void on_record(void *data, const struct view_event *event)

@@ -93,6 +93,8 @@ int task_queue_new(const struct node *node, const struct task_work *work, void *
                    struct task_queue **ret_queue, struct error *err);
 /* Aborts its tasks; their leases end by themselves. cb runs now or later. May be NULL. */
 void task_queue_free(struct task_queue *queue, void (*cb)(void *data), void *data);
+/* `load` runs again soon. */
+void task_queue_reload(struct task_queue *queue);
 /* The task may be wanted, or has changed. After WEIR_ENOMEM, the queue loads its tasks again. */
 int task_offer(struct task_queue *queue, const char *channel, uint64_t id);
 /* The same for a sign that an older node works on it: `unclaimed_ms` begin again. */

@@ -3,13 +3,15 @@
 
 #include "nodes/api/channels/channels.h"
 #include "nodes/api/homes.h"
+#include "nodes/api/limits.h"
 #include "views/chat/erasure.h"
 #include "views/migrate.h"
 
 const char owned_by_nobody[] =
     "accounts/invite_create accounts/reservation accounts/site_limits lifecycle/task_step "
     "accounts/restore_state lifecycle/recording_restore private/backup private/keys "
-    "chat/expire chat/drop_replay accounts/relay_add accounts/relay_revoke accounts/cache_purge";
+    "chat/expire chat/drop_replay accounts/relay_add accounts/relay_revoke accounts/cache_purge "
+    "accounts/partition_indexed";
 
 struct owned_walk {
     const struct owned_kind *row; /* the next one; NULL: no table has begun */
@@ -84,13 +86,19 @@ static void ask_next_channel(struct api_request *req)
     }
 }
 
+static void ask_all_partitions(struct api_request *req)
+{
+    (void)api_ask_partitions(req, &home_export_user);
+}
+
+/* Bans and clips have no index across partitions, so each export costs all homes some work. */
 static void export_from_homes(struct api_request *req, json_t *channels, json_t *answer)
 {
     req->owned = api_alloc(req, sizeof(*req->owned));
     if (req->owned != NULL) {
         *req->owned = (struct owned_walk){.channels = channels, .answer = answer};
-        API_STEPS(req, join_partitions, ask_next_channel);
-        (void)api_ask_partitions(req, &home_export_user);
+        API_STEPS(req, ask_all_partitions, join_partitions, ask_next_channel);
+        api_limit_rate(req, LIMIT_EXPORTS, req->user.name, NULL);
     }
 }
 

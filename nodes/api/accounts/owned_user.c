@@ -248,7 +248,9 @@ static void end_late_plans(struct api_request *req)
 #define IN_PROFILE   "the export begins with the profile"
 
 const struct owned_kind owned_by_user[] = {
-    {"subscriptions", "ledger/grant ledger/payment ledger/plan ledger/subscription_reset",
+    {"subscriptions",
+     "ledger/grant ledger/payment ledger/plan ledger/subscription_reset "
+     "accounts/subscription_indexed",
      subscriptions_json, plans_end_of_user, plans_stop_of_user,
      "they end, but the ledger is permanent", true},
     {"payments", "ledger/tip ledger/refund ledger/partial_refund ledger/reversal", payments_of_user,

@@ -7,15 +7,17 @@
  *
  * In a divided cluster, a node copies only into the rooms that it serves: it has a lane for each
  * source and each of its partitions of the homes. Their sources are all here, except raids
- * (raids.h). */
+ * (raids.h). A second lane of the ledger fills the index of subscriptions in `accounts`. */
 #include "nodes/api/bridge/bridge.h"
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "base/logging.h"
 #include "base/scheduler.h"
 #include "nodes/api/bridge/raids.h"
+#include "nodes/api/bridge/screening.h"
 #include "nodes/api/bridge/source.h"
 #include "nodes/common/homes/call.h"
 #include "nodes/common/task_queue.h"
@@ -26,14 +28,16 @@
 #define POLL_US      250000
 #define SLICE_EVENTS 32
 #define UNCLAIMED_MS 250
+#define INDEX_LANE   (1U << 31) /* in the id of a task */
 
 /* One partition. */
 struct lane {
     uint64_t id; /* of its task: the number of the source + 1, and above it `home` + 1 if divided */
     enum view_topic topic;
     uint32_t partition;
-    uint32_t home; /* the partition of the homes that has its rooms */
-    int64_t next;  /* events below are bridged */
+    uint32_t home;          /* the partition of the homes that has its rooms */
+    int64_t next;           /* events below are bridged */
+    enum view_topic target; /* VIEW_CHAT, or VIEW_ACCOUNTS for the index */
     enum { LANE_UNCHECKED, LANE_IDLE, LANE_OFFERED } state;
 };
 
@@ -56,16 +60,19 @@ enum finding { FOUND_NOTHING, FOUND_MISSING, FOUND_NOT_YET };
  * elsewhere. */
 static int find_missing(const struct bridge *b, struct lane *lane, struct bridge_event *event)
 {
+    const struct node *node = b->api->node;
+    *event = (struct bridge_event){.home = lane->home};
     bytes_init(&event->record, RECORD_BYTES_MAX);
-    event->home = lane->home;
     for (unsigned i = 0; i < SLICE_EVENTS; i++) {
         event->number = lane->next;
-        int rc = bridge_source_next(b->api->node, lane->topic, lane->partition, event);
+        int rc = lane->target == VIEW_CHAT
+                     ? bridge_source_next(node, lane->topic, lane->partition, event)
+                     : bridge_source_next_for_index(node, lane->partition, event);
         if (rc != 0) {
             return rc == WEIR_ENOTFOUND ? FOUND_NOTHING : rc;
         }
         if (event->record.len > 0) {
-            lane->next = event->number;
+            lane->next = MAX(lane->next, event->number);
             return FOUND_MISSING;
         }
         lane->next = event->number + 1;
@@ -147,7 +154,15 @@ static void on_record(void *data, const struct view_event *event)
     }
 }
 
-/* Counts the lanes of a source, and fills them in unless `lanes` is NULL. */
+/* Counts the lane, and fills it in unless `lanes` is NULL. */
+static void add_lane(struct bridge *b, const struct lane *lane)
+{
+    if (b->lanes != NULL) {
+        b->lanes[b->n_lanes] = *lane;
+    }
+    b->n_lanes++;
+}
+
 static void add_lanes(struct bridge *b, enum view_topic topic, uint32_t partition)
 {
     const struct homes *homes = b->api->node->homes;
@@ -160,12 +175,17 @@ static void add_lanes(struct bridge *b, enum view_topic topic, uint32_t partitio
         if (is_divided && (topic == VIEW_CHAT || !homes_serves(homes, p))) {
             continue;
         }
-        if (b->lanes != NULL) {
-            uint64_t id = source + 1 + (is_divided ? ((uint64_t)p + 1) << 32 : 0);
-            b->lanes[b->n_lanes] =
-                (struct lane){.id = id, .topic = topic, .partition = partition, .home = p};
+        struct lane lane = {.id = source + 1 + (is_divided ? ((uint64_t)p + 1) << 32 : 0),
+                            .topic = topic,
+                            .partition = partition,
+                            .home = p,
+                            .target = VIEW_CHAT};
+        add_lane(b, &lane);
+        if (is_divided && topic == VIEW_LEDGER) {
+            lane.id |= INDEX_LANE;
+            lane.target = VIEW_ACCOUNTS;
+            add_lane(b, &lane);
         }
-        b->n_lanes++;
     }
     b->first_lane[source + 1] = b->n_lanes;
 }
@@ -228,7 +248,7 @@ static int load(void *owner)
 static struct lane *lane_of(const struct task *t)
 {
     const struct bridge *b = t->owner;
-    uint32_t source = (uint32_t)t->id - 1;
+    uint32_t source = ((uint32_t)t->id & ~INDEX_LANE) - 1;
     if (b->lanes == NULL || source >= b->n_sources) {
         return NULL;
     }
@@ -249,12 +269,19 @@ static bool is_wanted(const struct task *t)
     return t->stored.exists || (lane != NULL && lane->state == LANE_OFFERED);
 }
 
+/* The state of a task. */
+struct copying {
+    struct bridge_event event;
+    enum view_topic target;
+    struct screening *screening; /* NULL: the event waits for no shared bans */
+};
+
 static void copy_next(struct task *t);
 
 static void on_copied(struct task *t)
 {
     struct lane *lane = lane_of(t);
-    const int64_t *number = t->state;
+    const struct copying *c = t->state;
     if (lane == NULL) {
         task_end(t, 0);
         return;
@@ -262,40 +289,65 @@ static void on_copied(struct task *t)
     if (t->write_verdict != VERDICT_OK && t->write_verdict != VERDICT_DUPLICATE) {
         /* It stays rejected: an entry stays booked, without a notice. */
         log_warn("bridge_rejected", "topic=%s partition=%u number=%lld verdict=%s",
-                 view_topic_names[lane->topic], lane->partition, (long long)*number,
+                 view_topic_names[lane->topic], lane->partition, (long long)c->event.number,
                  verdict_name(t->write_verdict));
     }
-    lane->next = *number + 1;
+    lane->next = c->event.number + 1;
     copy_next(t);
+}
+
+static void write_event(void *task, bool is_banned)
+{
+    struct task *t = task;
+    struct copying *c = t->state;
+    int rc = is_banned ? bridge_source_hide(&c->event) : 0;
+    c->screening = NULL;
+    if (rc != 0) {
+        task_end(t, rc);
+        return;
+    }
+    task_write_packed(t, c->target, c->event.room, &c->event.record, on_copied);
 }
 
 /* If another holder has copied many events, the task ends, and this node's walk continues in
  * slices. */
 static void copy_next(struct task *t)
 {
-    struct bridge_event event;
+    const struct bridge *b = t->owner;
+    struct copying *c = t->state;
     struct lane *lane = lane_of(t);
     if (lane == NULL) {
         task_end(t, 0);
         return;
     }
-    int found = find_missing(t->owner, lane, &event);
-    if (found == FOUND_MISSING) {
-        *(int64_t *)t->state = event.number;
-        task_write_packed(t, VIEW_CHAT, event.room, &event.record, on_copied);
-    } else {
+    int found = find_missing(b, lane, &c->event);
+    if (found != FOUND_MISSING) {
         task_end(t, found < 0 ? found : 0);
+        return;
     }
-    bytes_close(&event.record);
+    c->target = lane->target;
+    if (!screening_is_needed(b->api->node, &c->event)) {
+        write_event(t, false);
+    } else if (screening_start(b->api, &c->event, write_event, t, &c->screening) != 0) {
+        task_end(t, WEIR_ENOMEM);
+    }
+}
+
+static void cleanup(struct task *t)
+{
+    struct copying *c = t->state;
+    screening_cancel(c->screening);
+    bytes_close(&c->event.record);
 }
 
 static const struct task_work copy_work = {.kind = TASK_BRIDGE,
                                            .running_max = AT_ONCE,
                                            .unclaimed_ms = UNCLAIMED_MS,
-                                           .state_size = sizeof(int64_t),
+                                           .state_size = sizeof(struct copying),
                                            .load = load,
                                            .wanted = is_wanted,
-                                           .start = copy_next};
+                                           .start = copy_next,
+                                           .cleanup = cleanup};
 
 int bridge_new(struct api *api, struct bridge **ret_bridge, struct error *err)
 {

@@ -8,6 +8,7 @@
 
 #include "nodes/api/bridge/source.h"
 #include "nodes/api/homes.h"
+#include "nodes/api/moderation/shared_bans.h"
 #include "nodes/homes/homes.h"
 #include "views/outbox.h"
 
@@ -58,13 +59,21 @@ static Weir__ChatRecord *parse_event(struct api_request *req)
     return req->answered ? NULL : r;
 }
 
+static void write_event(struct api_request *req, void *record)
+{
+    Weir__ChatRecord *r = record;
+    r->copy->hidden = r->copy->hidden || shared_bans_refuse(req, r->room, bridge_source_actor(r));
+    api_submit(req, "event", VIEW_CHAT, r->room, &r->base, ACCEPT_ANY);
+}
+
 static void copy_event(struct api_request *req)
 {
     Weir__ChatRecord *r = parse_event(req);
     bool is_missing = false;
     if (r != NULL && api_check(req, bridge_source_prepare(req->node, r, &is_missing), "room") &&
         is_missing) {
-        api_submit(req, "event", VIEW_CHAT, r->room, &r->base, ACCEPT_ANY);
+        shared_bans_ask_about(req, r->room, json_pack("[s]", bridge_source_actor(r)), write_event,
+                              r);
     }
 }
 

@@ -7,10 +7,12 @@
 #include "nodes/common/gate/gate.h"
 #include "nodes/homes/homes.h"
 #include "proto/lifecycle.pb-c.h"
+#include "views/accounts/subscriptions.h"
 #include "views/chat/room.h"
 #include "views/ledger/ledger.h"
 #include "views/outbox.h"
 #include "views/record.h"
+#include "views/text.h"
 
 #define NOTICE_KIND_SUB     "sub"
 #define NOTICE_KIND_SUB_END "sub_end" /* the badge changes or ends, without text in the room */
@@ -113,7 +115,8 @@ static bool is_hidden(const struct node *node, const char *room, const char *use
     return !may_announce(node, room, user) || !may_announce(node, room, m->by);
 }
 
-static int notice_pack(const struct node *node, const struct ledger_entry *e, struct bytes *out)
+static int notice_pack(const struct node *node, const struct ledger_entry *e,
+                       struct bridge_event *event)
 {
     char key[RECORD_KEY_MAX];
     const char *room = e->after.channel;
@@ -143,8 +146,12 @@ static int notice_pack(const struct node *node, const struct ledger_entry *e, st
         rc = add_tiers(node->views, e, &n);
     }
     n.m.hidden = is_hidden(node, room, e->after.user, &n.m);
+    if (!n.m.hidden && n.text[0] != '\0') {
+        text_copy(event->actors[0], sizeof(event->actors[0]), e->after.user);
+        text_copy(event->actors[1], sizeof(event->actors[1]), n.m.by);
+    }
     if (rc == 0) {
-        record_pack(VIEW_CHAT, room, &n.m.base, out, key);
+        record_pack(VIEW_CHAT, room, &n.m.base, &event->record, key);
     }
     weir__ledger_record__free_unpacked(booked, NULL);
     return rc;
@@ -174,7 +181,12 @@ static int next_entry(const struct node *node, uint32_t partition, struct bridge
         return 0;
     }
     rc = chat_notice_seen(node->views, event->room, "ledger", partition, e.offset, &seen);
-    return rc == 0 && !seen ? notice_pack(node, &e, &event->record) : rc;
+    return rc == 0 && !seen ? notice_pack(node, &e, event) : rc;
+}
+
+const char *bridge_source_actor(const Weir__ChatRecord *r)
+{
+    return r->copy->user[0] != '\0' ? r->copy->user : r->copy->channel;
 }
 
 int bridge_source_prepare(const struct node *node, Weir__ChatRecord *r, bool *ret_is_missing)
@@ -185,8 +197,7 @@ int bridge_source_prepare(const struct node *node, Weir__ChatRecord *r, bool *re
             ? chat_copy_seen(node->views, r, &seen)
             : WEIR_EUNAVAILABLE;
     if (rc == 0 && !seen) {
-        const char *actor = r->copy->user[0] != '\0' ? r->copy->user : r->copy->channel;
-        r->copy->hidden = !may_announce(node, r->room, actor) ||
+        r->copy->hidden = !may_announce(node, r->room, bridge_source_actor(r)) ||
                           accounts_channel_state_of(node->views, r->room) == ACCOUNT_CLOSED;
     }
     *ret_is_missing = rc == 0 && !seen;
@@ -207,6 +218,9 @@ static int next_copy(const struct node *node, enum view_topic topic, uint32_t pa
     if (is_for_home(node, event)) {
         rc = bridge_source_prepare(node, r, &is_missing);
     }
+    if (is_missing && !r->copy->hidden) {
+        text_copy(event->actors[0], sizeof(event->actors[0]), bridge_source_actor(r));
+    }
     if (is_missing) {
         message_pack(&event->record, &r->base);
     }
@@ -220,6 +234,66 @@ int bridge_source_next(const struct node *node, enum view_topic topic, uint32_t 
     int rc = topic == VIEW_LEDGER ? next_entry(node, partition, event)
                                   : next_copy(node, topic, partition, event);
     return rc != 0 ? rc : bytes_error(&event->record);
+}
+
+int bridge_source_hide(struct bridge_event *event)
+{
+    Weir__ChatRecord *r = weir__chat_record__unpack(NULL, event->record.len, event->record.data);
+    if (r == NULL) {
+        return WEIR_ENOMEM;
+    }
+    if (r->body_case == CHAT_BODY(NOTICE)) {
+        r->notice->hidden = true;
+    } else {
+        r->copy->hidden = true;
+    }
+    bytes_reset(&event->record);
+    message_pack(&event->record, &r->base);
+    weir__chat_record__free_unpacked(r, NULL);
+    return bytes_error(&event->record);
+}
+
+/* --- The index of subscriptions --- */
+
+static int pack_for_index(const char *name, const ProtobufCMessage *message,
+                          struct bridge_event *event)
+{
+    char key[RECORD_KEY_MAX];
+    text_copy(event->room, sizeof(event->room), name);
+    record_pack(VIEW_ACCOUNTS, name, message, &event->record, key);
+    return bytes_error(&event->record);
+}
+
+static int end_index(const struct node *node, struct bridge_event *event)
+{
+    Weir__PartitionIndexed m = WEIR__PARTITION_INDEXED__INIT;
+    int rc = accounts_partitions_indexed(node->views, event->home, event->home + 1);
+    if (rc != WEIR_ENOTFOUND) {
+        return rc == 0 ? WEIR_ENOTFOUND : rc;
+    }
+    m.partition = event->home;
+    event->number--; /* it takes the place of no entry */
+    return pack_for_index(INDEXED_PARTITIONS_KEY, &m.base, event);
+}
+
+int bridge_source_next_for_index(const struct node *node, uint32_t partition,
+                                 struct bridge_event *event)
+{
+    Weir__SubscriptionIndexed m = WEIR__SUBSCRIPTION_INDEXED__INIT;
+    struct ledger_entry e;
+    int rc = ledger_entry_from(node->views, partition, event->number, &e);
+    if (rc != 0) {
+        return rc == WEIR_ENOTFOUND ? end_index(node, event) : rc;
+    }
+    event->number = e.offset;
+    if ((e.kind != LEDGER_GRANT && e.kind != LEDGER_PAYMENT && e.kind != LEDGER_PLAN) ||
+        homes_partition(node->homes, e.after.channel) != event->home) {
+        return 0;
+    }
+    m.user = e.after.user;
+    m.channel = e.after.channel;
+    rc = accounts_subscription_indexed(node->views, m.user, m.channel);
+    return rc == WEIR_ENOTFOUND ? pack_for_index(m.user, &m.base, event) : rc;
 }
 
 bool bridge_source_changed(const struct view_event *event)

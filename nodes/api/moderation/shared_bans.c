@@ -1,48 +1,53 @@
-/* In a divided cluster, a room may apply the bans of channels that have other homes. They are asked
- * before a request passes the gate. A list whose homes are down does not apply. */
 #include "nodes/api/moderation/shared_bans.h"
 
 #include <string.h>
 
 #include "nodes/api/homes.h"
 #include "nodes/common/gate/gate.h"
+#include "nodes/common/homes/forward.h"
 #include "views/chat/record.h"
 #include "views/chat/room.h"
-#include "views/text.h"
 
-struct search {
+struct shared_bans {
+    json_t *lists; /* by the names of banned users */
+    /* The present search */
     Weir__ChatPolicy *policy;
-    size_t next;      /* entry */
+    size_t entry;     /* the next one */
     const char *list; /* that is being asked */
+    json_t *own_body; /* of the request, which carries the question meanwhile */
+    void (*next)(struct api_request *req, void *data);
+    void *data;
 };
 
-static void answer_ban(struct api_request *req)
+/* --- At the list's home --- */
+
+static void answer_bans(struct api_request *req)
 {
-    const struct gate_request request = {
-        .env = req->node->env, .views = req->views, .user = req->who.user};
-    api_reply(req, 200, json_pack("{s:b}", "banned", gate_is_on_ban_list(&request, req->name)));
+    const json_t *users = json_object_get(req->body, "users");
+    json_t *banned = json_array();
+    for (size_t i = 0; i < json_array_size(users); i++) {
+        json_t *user = json_array_get(users, i);
+        const struct gate_request request = {
+            .env = req->node->env, .views = req->views, .user = json_string_value(user)};
+        if (request.user != NULL && name_valid(request.user) &&
+            gate_is_on_ban_list(&request, req->name)) {
+            (void)json_array_append(banned, user);
+        }
+    }
+    api_reply(req, 200, json_pack("{s:o}", "banned", banned));
 }
 
 const struct api_home_step home_shared_ban = {
-    .name = "shared_ban", .run = answer_ban, .freshness = FRESH_PARTITION};
+    .name = "shared_ban", .run = answer_bans, .freshness = FRESH_PARTITION};
 
-static void ask_next_list(struct api_request *req)
+/* --- Asking --- */
+
+/* Homes that are known to be down would only delay the request. */
+static bool is_list_to_ask(const struct node *node, const Weir__ChatRecord *entry)
 {
-    struct search *s = req->state;
-    if (s->list != NULL && json_is_true(json_object_get(req->remote, "banned"))) {
-        req->shared_ban = s->list;
-    }
-    while (req->shared_ban == NULL && s->next < s->policy->n_entries) {
-        const Weir__ChatRecord *e = s->policy->entries[s->next++];
-        if (e->body_case == CHAT_BODY(BAN_LIST) &&
-            !node_serves_channel(req->node, e->ban_list->channel)) {
-            s->list = e->ban_list->channel;
-            API_STEPS(req, ask_next_list);
-            api_try_home(req, &home_shared_ban, s->list);
-            return;
-        }
-    }
-    req->state = NULL;
+    return entry->body_case == CHAT_BODY(BAN_LIST) &&
+           !node_serves_channel(node, entry->ban_list->channel) &&
+           home_is_running(node, homes_partition(node->homes, entry->ban_list->channel));
 }
 
 static void release_policy(void *policy)
@@ -50,18 +55,108 @@ static void release_policy(void *policy)
     weir__chat_policy__free_unpacked(policy, NULL);
 }
 
+/* NULL: the room has no list to ask. The gate reports an error of the view. */
+static Weir__ChatPolicy *policy_with_lists(const struct node *node, const char *room)
+{
+    Weir__ChatPolicy *policy = NULL;
+    if (!homes_are_divided(node->homes) || !name_valid(room) ||
+        chat_policy(node->views, room, &policy) != 0) {
+        return NULL;
+    }
+    for (size_t i = 0; i < policy->n_entries; i++) {
+        if (is_list_to_ask(node, policy->entries[i])) {
+            return policy;
+        }
+    }
+    release_policy(policy);
+    return NULL;
+}
+
+bool shared_bans_are_away(const struct node *node, const char *room)
+{
+    Weir__ChatPolicy *policy = policy_with_lists(node, room);
+    bool are_away = policy != NULL;
+    release_policy(policy);
+    return are_away;
+}
+
+static void note_answer(struct api_request *req)
+{
+    const struct shared_bans *s = req->shared_bans;
+    const json_t *banned = json_object_get(req->remote, "banned");
+    for (size_t i = 0; i < json_array_size(banned); i++) {
+        const char *user = json_string_value(json_array_get(banned, i));
+        if (json_object_set_new(s->lists, user, json_string(s->list)) != 0) {
+            (void)api_check(req, WEIR_ENOMEM, "shared bans");
+        }
+    }
+}
+
+static void ask_next_list(struct api_request *req)
+{
+    struct shared_bans *s = req->shared_bans;
+    while (s->entry < s->policy->n_entries) {
+        const Weir__ChatRecord *e = s->policy->entries[s->entry++];
+        if (is_list_to_ask(req->node, e)) {
+            s->list = e->ban_list->channel;
+            API_STEPS(req, note_answer, ask_next_list);
+            api_try_home(req, &home_shared_ban, s->list);
+            return;
+        }
+    }
+    req->body = s->own_body;
+    if (s->next != NULL) {
+        s->next(req, s->data);
+    }
+}
+
+void shared_bans_ask_about(struct api_request *req, const char *room, json_t *users,
+                           void (*next)(struct api_request *req, void *data), void *data)
+{
+    Weir__ChatPolicy *policy = api_own(req, policy_with_lists(req->node, room), release_policy);
+    if (policy == NULL) {
+        json_decref(users);
+        if (next != NULL && !req->answered) {
+            next(req, data);
+        }
+        return;
+    }
+    json_t *question = api_own_json(req, json_pack("{s:o}", "users", users));
+    json_t *lists =
+        req->shared_bans != NULL ? req->shared_bans->lists : api_own_json(req, json_object());
+    struct shared_bans *s = api_alloc(req, sizeof(*s));
+    if (s == NULL || !api_check(req, question != NULL ? 0 : WEIR_ENOMEM, "shared bans")) {
+        return;
+    }
+    *s = (struct shared_bans){
+        .lists = lists, .policy = policy, .own_body = req->body, .next = next, .data = data};
+    req->shared_bans = s;
+    req->body = question;
+    ask_next_list(req);
+}
+
 void shared_bans_ask(struct api_request *req)
 {
     const struct endpoint *e = req->endpoint;
     bool adds = strcmp(e->method, "POST") == 0 || strcmp(e->method, "PUT") == 0;
-    Weir__ChatPolicy *policy = NULL;
-    if (!api_is_divided(req) || e->right != API_USER || !adds || !name_valid(req->name) ||
-        chat_policy(req->views, req->name, &policy) != 0) {
-        return; /* the gate reports an error of the view */
+    if (api_is_divided(req) && e->right == API_USER && adds) {
+        shared_bans_ask_about(req, req->name, json_pack("[s]", req->who.user), NULL, NULL);
     }
-    struct search *s = api_state(req, sizeof(*s));
-    if (api_own(req, policy, release_policy) != NULL && s != NULL) {
-        s->policy = policy;
-        ask_next_list(req);
-    }
+}
+
+/* --- The answers --- */
+
+const char *shared_bans_list_of(const struct api_request *req, const char *user)
+{
+    const struct shared_bans *s = req->shared_bans;
+    return s != NULL ? json_string_value(json_object_get(s->lists, user)) : NULL;
+}
+
+bool shared_bans_refuse(const struct api_request *req, const char *room, const char *user)
+{
+    const struct gate_request request = {req->node->env, req->views, room, user,
+                                         shared_bans_list_of(req, user)};
+    struct gate_answer answer;
+    return request.shared_ban != NULL && gate_check(&request, GATE_PURCHASE, "", &answer) == 0 &&
+           answer.verdict != VERDICT_OK;
 }

@@ -3,12 +3,16 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/logging.h"
 #include "base/metrics.h"
 #include "nodes/api/notify/delivery.h"
 #include "nodes/api/notify/mail_server.h"
+#include "nodes/common/homes/call.h"
+#include "nodes/common/homes/forward.h"
 #include "nodes/common/task_queue.h"
+#include "views/text.h"
 
 enum mail_result { MAIL_SENT, MAIL_REFUSED, MAIL_DEFERRED, MAIL_DROPPED };
 METRIC_STATIC_ARRAY(counter, mails, "weir_mails_total",
@@ -16,7 +20,7 @@ METRIC_STATIC_ARRAY(counter, mails, "weir_mails_total",
                     [MAIL_SENT] = "result=\"sent\"", [MAIL_REFUSED] = "result=\"refused\"",
                     [MAIL_DEFERRED] = "result=\"deferred\"", [MAIL_DROPPED] = "result=\"dropped\"");
 
-#define CHANNEL     "mail" /* of the tasks */
+#define CHANNEL     "mail" /* of the tasks, while one of its homes runs */
 #define AT_ONCE     4      /* mail servers limit the connections of a client */
 #define GIVE_UP_MS  (3 * 86400000ll)
 #define CONTENT_MAX 8192
@@ -29,6 +33,9 @@ struct mailer {
     struct task_queue *queue;
     struct transfer_lane *lane;
     struct view_listener listener;
+    struct homes_listener homes_listener;
+    uint32_t skipped;               /* partitions from that of CHANNEL on whose homes are down */
+    char channel[NAME_LEN_MAX + 1]; /* of the tasks */
 };
 
 struct sending {
@@ -145,10 +152,21 @@ static void send_mail(struct task *t)
     weir__private_record__free_unpacked(r, NULL);
 }
 
+/* False: the homes of another partition send the mails now. */
+static bool is_ours(const struct task *t)
+{
+    const struct mailer *m = t->owner;
+    return strcmp(t->channel, m->channel) == 0;
+}
+
 static void start(struct task *t)
 {
     struct sending *s = t->state;
     char key[PRIVATE_KEY_MAX];
+    if (!is_ours(t)) {
+        task_end(t, 0);
+        return;
+    }
     id_text(t->id, s->id);
     private_key(PRIVATE_BODY(MAIL), s->id, key);
     task_catch_up(t, VIEW_PRIVATE, key, send_mail);
@@ -167,7 +185,7 @@ static bool is_wanted(const struct task *t)
     id_text(t->id, id);
     int rc = private_get(t->node->views, PRIVATE_BODY(MAIL), id, &r);
     weir__private_record__free_unpacked(r, NULL);
-    return rc != WEIR_ENOTFOUND || t->stored.exists;
+    return (rc != WEIR_ENOTFOUND && is_ours(t)) || t->stored.exists;
 }
 
 /* --- The queue --- */
@@ -176,7 +194,7 @@ static int offer(void *data, const Weir__PrivateRecord *record)
 {
     const struct mailer *m = data;
     uint64_t id = node_id_parse(record->name);
-    return id != 0 ? task_offer_later(m->queue, CHANNEL, id) : 0;
+    return id != 0 ? task_offer_later(m->queue, m->channel, id) : 0;
 }
 
 static int load(void *owner)
@@ -191,6 +209,30 @@ static void on_private(void *data, const struct view_event *event)
     if (event->verdict == VERDICT_OK && r->body_case == PRIVATE_BODY(MAIL)) {
         (void)offer(data, r);
     }
+}
+
+/* One set of homes sends all mails, so that the mail server gets few connections. While it is down,
+ * the next partition with a running home takes its place. */
+static void follow_homes(void *data)
+{
+    struct mailer *m = data;
+    const struct node *node = m->api->node;
+    uint32_t n = homes_partitions(node->homes);
+    uint32_t first = homes_partition(node->homes, CHANNEL);
+    uint32_t skipped = 0;
+    while (skipped < n && !home_is_running(node, (first + skipped) % n)) {
+        skipped++;
+    }
+    if (skipped % n == m->skipped) {
+        return;
+    }
+    m->skipped = skipped % n;
+    if (m->skipped == 0) {
+        text_copy(m->channel, sizeof(m->channel), CHANNEL);
+    } else {
+        home_name_in(node, CHANNEL, (first + skipped) % n, m->channel);
+    }
+    task_queue_reload(m->queue);
 }
 
 static const struct task_work work = {.kind = TASK_MAIL,
@@ -224,10 +266,19 @@ int mailer_new(struct api *api, struct mailer **ret_mailer, struct error *err)
     if (m == NULL) {
         return error_set(err, WEIR_ENOMEM, "mails: out of memory");
     }
-    *m = (struct mailer){.api = api, .lane = lane, .listener = {.data = m, .event = on_private}};
+    *m = (struct mailer){.api = api,
+                         .lane = lane,
+                         .listener = {.data = m, .event = on_private},
+                         .homes_listener = {.data = m, .changed = follow_homes},
+                         .channel = CHANNEL};
+    homes_listen(api->node->homes, &m->homes_listener);
     views_listen(api->node->views, VIEW_PRIVATE, &m->listener);
     *ret_mailer = m;
-    return task_queue_new(api->node, &work, m, &m->queue, err);
+    rc = task_queue_new(api->node, &work, m, &m->queue, err);
+    if (rc == 0) {
+        follow_homes(m);
+    }
+    return rc;
 }
 
 static void on_queue_freed(void *data)
@@ -241,6 +292,7 @@ void mailer_free(struct mailer *m)
 {
     if (m != NULL) {
         views_unlisten(&m->listener);
+        homes_unlisten(&m->homes_listener);
         api_hold(m->api);
         task_queue_free(m->queue, on_queue_freed, m);
     }

@@ -5,6 +5,8 @@
 
 #include "base/metrics.h"
 #include "nodes/api/payments/payments.h"
+#include "nodes/homes/homes.h"
+#include "views/accounts/subscriptions.h"
 #include "views/record.h"
 
 enum booking { BOOKING_SUBSCRIPTION, BOOKING_TIP, BOOKING_REFUND };
@@ -68,6 +70,34 @@ static struct metric *counter_of(const ProtobufCMessage *body)
     return NULL;
 }
 
+/* NULL: the record creates no subscription. */
+static char *subscriber_of(const Weir__LedgerRecord *r)
+{
+    switch (r->body_case) {
+    case WEIR__LEDGER_RECORD__BODY_GRANT:
+        return r->grant->user;
+    case WEIR__LEDGER_RECORD__BODY_PAYMENT:
+        return r->payment->user;
+    case WEIR__LEDGER_RECORD__BODY_PLAN:
+        return r->plan->user;
+    default:
+        return NULL;
+    }
+}
+
+/* So the user's list has it when the payment is answered. After a failure, the bridge adds it. */
+static void index_subscription(struct api_request *req, const char *channel,
+                               const Weir__LedgerRecord *r)
+{
+    Weir__SubscriptionIndexed m = WEIR__SUBSCRIPTION_INDEXED__INIT;
+    m.user = subscriber_of(r);
+    m.channel = message_text(channel);
+    if (m.user != NULL && homes_are_divided(req->node->homes) &&
+        accounts_subscription_indexed(req->views, m.user, channel) == WEIR_ENOTFOUND) {
+        api_submit_beside(req, "subscription", VIEW_ACCOUNTS, m.user, &m.base);
+    }
+}
+
 void payments_submit(struct api_request *req, const char *channel, const char *key,
                      const ProtobufCMessage *body, struct postings *postings, uint64_t accepted)
 {
@@ -81,6 +111,7 @@ void payments_submit(struct api_request *req, const char *channel, const char *k
         r.n_postings = postings->n;
     }
     (void)api_require_rules(req, VIEW_LEDGER, channel, level_of(body));
+    index_subscription(req, channel, &r);
     api_submit_counted(req, "payment", VIEW_LEDGER, channel, &r.base, accepted, counter_of(body));
 }
 

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "nodes/api/moderation/shared_bans.h"
 #include "nodes/api/payments/payments.h"
 #include "proto/chat.pb-c.h"
 #include "views/accounts/accounts.h"
@@ -51,7 +52,7 @@ bool order_take(const json_t *json, struct payment_order *o)
 /* --- Gifts to the room --- */
 
 struct room {
-    const struct node *node;
+    const struct api_request *req;
     const char *channel, *giver;
     char owner[NAME_LEN_MAX + 1]; /* gets none */
     char writers[WRITERS_MAX][NAME_LEN_MAX + 1];
@@ -81,13 +82,14 @@ static int add_writer(void *data, const struct chat_item *item)
 static bool subscribes(const struct room *r, const char *user)
 {
     struct ledger_sub sub;
-    return ledger_sub_of(r->node->views, r->channel, user, &sub) == 0 &&
-           sub.expires_ms > env_wall_ms(r->node->env);
+    return ledger_sub_of(r->req->views, r->channel, user, &sub) == 0 &&
+           sub.expires_ms > api_now_ms(r->req);
 }
 
 static bool can_receive(const struct room *r, const char *user)
 {
-    const struct gate_request request = {r->node->env, r->node->views, r->channel, user, NULL};
+    const struct gate_request request = {r->req->node->env, r->req->views, r->channel, user,
+                                         shared_bans_list_of(r->req, user)};
     struct gate_answer answer;
     return gate_check(&request, GATE_PURCHASE, "", &answer) == 0 && answer.verdict == VERDICT_OK;
 }
@@ -101,23 +103,42 @@ static void choose_among(struct room *r, bool subscribers, uint32_t wanted)
     }
 }
 
+static void find_writers(struct room *r)
+{
+    struct account_channel channel;
+    if (accounts_channel(r->req->views, r->channel, &channel) == 0) {
+        memcpy(r->owner, channel.owner, sizeof(r->owner));
+    }
+    (void)chat_before(r->req->views, r->channel, INT64_MAX, SEARCHED, add_writer, r);
+}
+
 /* Those who wrote last and have no subscription; then those who have one, and get a month more. */
 static void choose_people(struct room *r, uint32_t wanted)
 {
-    struct account_channel channel;
-    if (accounts_channel(r->node->views, r->channel, &channel) == 0) {
-        memcpy(r->owner, channel.owner, sizeof(r->owner));
-    }
-    (void)chat_before(r->node->views, r->channel, INT64_MAX, SEARCHED, add_writer, r);
+    find_writers(r);
     choose_among(r, false, wanted);
     choose_among(r, true, wanted);
 }
 
-uint32_t payments_room(const struct node *node, const char *channel, const char *user)
+uint32_t payments_room(const struct api_request *req, const char *channel, const char *user)
 {
-    struct room room = {.node = node, .channel = channel, .giver = user};
+    struct room room = {.req = req, .channel = channel, .giver = user};
     choose_people(&room, PAYMENTS_GIFTS_MAX);
     return room.n_chosen;
+}
+
+json_t *payments_room_writers(const struct api_request *req, const char *channel, const char *user)
+{
+    struct room room = {.req = req, .channel = channel, .giver = user};
+    json_t *names = json_array();
+    find_writers(&room);
+    for (uint32_t i = 0; i < room.n_writers; i++) {
+        if (json_array_append_new(names, json_string(room.writers[i])) != 0) {
+            json_decref(names);
+            return NULL;
+        }
+    }
+    return names;
 }
 
 /* --- Records --- */
@@ -162,16 +183,37 @@ static void book_gift(struct api_request *req, const struct payment_order *o, co
 }
 
 /* Months that nobody can get since the order are the giver's. */
+static void book_for_room(struct api_request *req, void *order)
+{
+    const struct payment_order *o = order;
+    struct room room = {.req = req, .channel = o->channel, .giver = o->user};
+    choose_people(&room, o->count);
+    for (uint32_t i = 0; i < o->count; i++) {
+        book_gift(req, o, i < room.n_chosen ? room.chosen[i] : o->user, i);
+    }
+}
+
+static void give_to_room(struct api_request *req, const struct payment_order *order)
+{
+    struct payment_order *o = api_alloc(req, sizeof(*o));
+    if (o == NULL) {
+        return;
+    }
+    *o = *order;
+    if (shared_bans_are_away(req->node, o->channel)) {
+        json_t *writers = payments_room_writers(req, o->channel, o->user);
+        shared_bans_ask_about(req, o->channel, writers, book_for_room, o);
+    } else {
+        book_for_room(req, o);
+    }
+}
+
 void payments_once(struct api_request *req, const struct payment_order *o)
 {
     if (o->kind == PAYMENT_TIP) {
         payments_tip(req, o);
     } else if (is_for_room(o)) {
-        struct room room = {.node = req->node, .channel = o->channel, .giver = o->user};
-        choose_people(&room, o->count);
-        for (uint32_t i = 0; i < o->count; i++) {
-            book_gift(req, o, i < room.n_chosen ? room.chosen[i] : o->user, i);
-        }
+        give_to_room(req, o);
     } else {
         bool is_deleted = accounts_user_state(req->views, o->to) == ACCOUNT_CLOSED;
         book_gift(req, o, is_deleted ? o->user : o->to, 0);

@@ -3,7 +3,10 @@
 #include <sys/param.h>
 
 #include "nodes/api/homes.h"
+#include "nodes/api/moderation/shared_bans.h"
 #include "nodes/api/payments/payments.h"
+#include "nodes/homes/homes.h"
+#include "views/accounts/subscriptions.h"
 
 #define TIP_MIN 100
 
@@ -65,7 +68,8 @@ static bool is_subscribed(struct api_request *req)
 /* False: it was answered. */
 static bool can_receive(struct api_request *req, const char *user)
 {
-    const struct gate_request request = {req->node->env, req->views, req->name, user, NULL};
+    const struct gate_request request = {req->node->env, req->views, req->name, user,
+                                         shared_bans_list_of(req, user)};
     struct gate_answer answer;
     if (api_check(req, gate_check(&request, GATE_PURCHASE, "", &answer), "to") &&
         answer.verdict != VERDICT_OK) {
@@ -74,15 +78,16 @@ static bool can_receive(struct api_request *req, const char *user)
     return !req->answered;
 }
 
-static void post_subscribe(struct api_request *req)
+static void subscribe(struct api_request *req, void *unused)
 {
     struct payment_order o = {0};
+    (void)unused;
     if (!parse_order(req, &o)) {
         return;
     }
     const char *to = api_text(req, "to", "");
     uint32_t room = api_number(req, "count", 0);
-    uint32_t people = room > 0 ? payments_room(req->node, o.channel, o.user) : 0;
+    uint32_t people = room > 0 ? payments_room(req, o.channel, o.user) : 0;
     api_name_parse(to, o.to);
     o.tier = api_number(req, "tier", 1);
     o.minor = payments_price(req->api->payments, o.tier, o.currency);
@@ -103,6 +108,20 @@ static void post_subscribe(struct api_request *req)
     if (api_gate(req, GATE_PURCHASE, "") && (o.to[0] == '\0' || can_receive(req, o.to))) {
         req->api->payments->provider->buy(req, &o);
     }
+}
+
+static void post_subscribe(struct api_request *req)
+{
+    char to[NAME_LEN_MAX + 1];
+    if (!shared_bans_are_away(req->node, req->name)) {
+        subscribe(req, NULL);
+        return;
+    }
+    api_name_parse(api_text(req, "to", ""), to);
+    json_t *recipients = api_number(req, "count", 0) > 0
+                             ? payments_room_writers(req, req->name, req->who.user)
+                             : json_pack("[s]", to);
+    shared_bans_ask_about(req, req->name, recipients, subscribe, NULL);
 }
 
 static void post_tip(struct api_request *req)
@@ -208,10 +227,35 @@ static int add_subs(struct own_subs *own, const char *channel)
     return add_sub(own, &sub);
 }
 
-/* A channel's page names the channel, so that its cost does not follow the number of partitions. */
+static int add_name(void *list, const char *name)
+{
+    return json_array_append_new(list, json_string(name)) == 0 ? 0 : WEIR_ENOMEM;
+}
+
+static void ask_subscribed_homes(struct api_request *req)
+{
+    json_t *channels = api_own_json(req, json_array());
+    int rc = accounts_subscribed_channels(req->views, req->who.user, add_name, channels);
+    if (api_check(req, rc, "subscriptions")) {
+        api_ask_homes_of(req, &home_own_subs, channels);
+    }
+}
+
+static bool has_complete_index(const struct api_request *req)
+{
+    const struct homes *homes = req->node->homes;
+    return homes_are_divided(homes) && req->home_step == NULL &&
+           accounts_partitions_indexed(req->views, 0, homes_partitions(homes)) == 0;
+}
+
 static void get_subs(struct api_request *req)
 {
     const char *channel = api_query(req, "channel");
+    if (channel == NULL && has_complete_index(req)) {
+        API_STEPS(req, ask_subscribed_homes, join_subs);
+        api_catch_up(req, VIEW_ACCOUNTS, req->who.user);
+        return;
+    }
     if (channel != NULL && api_hand_to_home(req, &home_own_subs, channel)) {
         return;
     }

@@ -133,7 +133,9 @@ struct refund {
 /* Gifts and tips, once they are paid. `order->key` books once. */
 void payments_once(struct api_request *req, const struct payment_order *order);
 /* How many people in the room can get a gift from `user`; at most PAYMENTS_GIFTS_MAX. */
-uint32_t payments_room(const struct node *node, const char *channel, const char *user);
+uint32_t payments_room(const struct api_request *req, const char *channel, const char *user);
+/* The names among which they are chosen, for shared_bans_ask_about. NULL: out of memory. */
+json_t *payments_room_writers(const struct api_request *req, const char *channel, const char *user);
 
 /* These four are about what was booked under `order->key`, and book under `key` (refunds.c). This
  * one takes all of it back. */

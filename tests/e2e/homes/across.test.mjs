@@ -9,11 +9,12 @@ import { after, before, test } from 'node:test';
 import { Cluster, freePorts, until } from '../lib/cluster.mjs';
 import { allNodes, homesOf, homesSettled, kill, viewsDropped } from '../lib/homes.mjs';
 import { Member, PASSWORD } from '../lib/members.mjs';
+import { Mailbox } from '../lib/people.mjs';
 import { FakeStripe } from '../lib/stripe.mjs';
 
 const folder = mkdtempSync(join(tmpdir(), 'weir-homes-'));
-let cluster, stripe, survivor, vera, otto;
-// Channels with their owners. Only `kept` has the survivor among its homes.
+let cluster, stripe, mailbox, survivor, vera, otto, ann;
+// Channels with their owners. Only `kept` has the survivor among its homes. It sends no mail.
 let kept, lost;
 
 async function streamerAt(isAtSurvivor) {
@@ -33,7 +34,13 @@ before(async () => {
   await stripe.open((await freePorts(1))[0]);
   writeFileSync(join(folder, 'key'), stripe.key);
   writeFileSync(join(folder, 'signing'), stripe.signing);
+  const [mailPort] = await freePorts(1);
+  mailbox = await Mailbox.open(mailPort);
   const config = `accounts.signup = open
+site.url = https://live.example.org
+mail.server = smtp://127.0.0.1:${mailPort}
+mail.from = weir@example.org
+chat.rate_ms = 0
 limits.request_ms_per_address = 0
 log.topic = ledger partitions=8
 homes.lost_ms = 1h
@@ -45,13 +52,15 @@ payments.signing = ${join(folder, 'signing')}`;
   const configOf = (name) => (name === 'n1' ? 'node.home = no' : '');
   cluster = await Cluster.start(config, undefined, 1, { fronts: 4, configOf });
   await viewsDropped(cluster.nodes[0]);
-  [survivor] = cluster.fronts;
+  const mailHomes = await homesOf(cluster, 'mail');
+  survivor = cluster.fronts.find((front) => !mailHomes.includes(front));
   [kept, lost] = [await streamerAt(true), await streamerAt(false)];
   [vera, otto] = [await Member.join(cluster, 'vera'), await Member.join(cluster, 'otto')];
 });
 after(async () => {
   await cluster?.stop();
   await stripe?.close();
+  await mailbox?.close();
   rmSync(folder, { recursive: true });
 });
 
@@ -141,6 +150,33 @@ test('a raid and a shared ban reach a room of other homes', async (t) => {
   });
 });
 
+test('a shared ban of other homes keeps gifts and notices from a user', async (t) => {
+  ann = await Member.join(cluster, 'ann');
+  const ben = await Member.join(cluster, 'ben');
+  const path = `/api/channels/${kept.name}`;
+  const give = async (order) => {
+    const headers = { authorization: `Bearer ${kept.token}` };
+    const body = JSON.stringify({ key: randomUUID(), ...order });
+    const answer = await fetch(`${survivor.inner}${path}/subscribe`, { method: 'POST', headers, body });
+    return answer.json();
+  };
+  const room = await kept.chat(t, kept.name, survivor);
+  for (const member of [ann, ben]) {
+    await (await member.chat(t, kept.name, survivor)).must('send', { text: 'hello' });
+  }
+  assert.ok((await give({ count: 2 })).location);
+  await lost.must('PUT', `/api/channels/${lost.name}/bans/ben`, {});
+  assert.equal((await give({ to: 'ben' })).error, 'to');
+  assert.equal((await give({ count: 2 })).error, 'room');
+
+  // The bridge keeps their order, so the first one would have arrived.
+  for (const user of ['ben', 'ann']) {
+    await cluster.admin('POST', '/api/admin/subs', { channel: kept.name, user, key: user });
+  }
+  await room.sees('notice', { user: 'ann' });
+  assert.ok(!room.received.some(({ type, user }) => type === 'notice' && user === 'ben'));
+});
+
 test('without the homes of a partition, the rest works, and nothing is lost', async (t) => {
   await pay(otto, lost, { minor: 1100 });
   const [tipEvent] = stripe.events;
@@ -154,6 +190,11 @@ test('without the homes of a partition, the rest works, and nothing is lost', as
     return list.subscriptions.length > 0 && list;
   });
   assert.deepEqual([channelsOf(subscriptions), incomplete], [[kept.name], true]);
+  // Only the homes of a user's own channels are asked.
+  const list = await ann.must('GET', '/api/me/subscriptions');
+  assert.deepEqual([channelsOf(list.subscriptions), list.incomplete], [[kept.name], undefined]);
+  await ann.must('POST', '/api/me/email', { email: 'ann@example.org', password: PASSWORD });
+  await until('the mail', () => mailbox.mails.some(({ to }) => to.includes('ann@example.org')));
   const unreached = /no home of partition \d+ answers/;
   await assert.rejects(received(), unreached);
   await assert.rejects(cluster.admin('DELETE', '/api/admin/users/vera'), unreached);
