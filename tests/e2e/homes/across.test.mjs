@@ -177,6 +177,30 @@ test('a shared ban of other homes keeps gifts and notices from a user', async (t
   assert.ok(!room.received.some(({ type, user }) => type === 'notice' && user === 'ben'));
 });
 
+test('a home sees a revocation or a suspension at once', async () => {
+  const [away] = cluster.nodes;
+  const path = `/api/me/subscriptions/${kept.name}`;
+  const status = (token) =>
+    until('an answer', async () => {
+      const headers = { authorization: `Bearer ${token}` };
+      const answer = await fetch(away.inner + path, { method: 'PUT', headers, body: '{}' });
+      return answer.status < 500 && answer.status;
+    });
+  const [cleo, dan] = [await Member.join(cluster, 'cleo'), await Member.join(cluster, 'dan')];
+  assert.deepEqual([await status(cleo.token), await status(dan.token)], [400, 400]);
+  await cleo.must('POST', '/api/logout');
+  await cluster.admin('PUT', '/api/admin/users/dan/suspension', {});
+  assert.deepEqual([await status(cleo.token), await status(dan.token)], [401, 401]);
+});
+
+test('a user can export 20 times an hour', async () => {
+  const eve = await Member.join(cluster, 'eve');
+  const isRefused = async () => (await eve.ask('GET', '/api/me/export')).error === 'rate_limited';
+  let n = 0;
+  while (n <= 20 && !(await isRefused())) n++;
+  assert.ok(n > 0 && n <= 20, `${n} exports`);
+});
+
 test('without the homes of a partition, the rest works, and nothing is lost', async (t) => {
   await pay(otto, lost, { minor: 1100 });
   const [tipEvent] = stripe.events;
@@ -197,6 +221,7 @@ test('without the homes of a partition, the rest works, and nothing is lost', as
   await until('the mail', () => mailbox.mails.some(({ to }) => to.includes('ann@example.org')));
   const unreached = /no home of partition \d+ answers/;
   await assert.rejects(received(), unreached);
+  await assert.rejects(ann.must('GET', '/api/me/export'), unreached);
   await assert.rejects(cluster.admin('DELETE', '/api/admin/users/vera'), unreached);
   const room = await kept.chat(t, kept.name, survivor);
   await otto.must('PUT', `/api/channels/${kept.name}/follow`);
