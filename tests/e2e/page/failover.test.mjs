@@ -55,7 +55,7 @@ for (const [name, options] of Object.entries(SETUPS)) {
     await say(lou, 'before');
     await mara.locator('html[data-prepared]').waitFor();
     await victim.kill();
-    await lou.getByText(/via n[23]/).waitFor();
+    await lou.getByText(/via (n[23]|f\d)/).waitFor(); // front nodes are listed too
     await say(lou, 'after');
     await lou.use('Follow');
     await until('the follower', async () => (await other.json('/api/channels/mara')).followers);
