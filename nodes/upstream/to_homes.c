@@ -7,6 +7,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "base/address.h"
 #include "base/map.h"
 #include "nodes/homes/homes.h"
 #include "nodes/upstream/confirmation.h"
@@ -136,6 +137,20 @@ static bool was_tried(uint64_t id, const struct upstream_hop *tried, unsigned n)
     return false;
 }
 
+static void add_own_name(const struct config *config, struct upstream_hop *hop)
+{
+    const struct config_node *self = config_self(config);
+    if (self == NULL) {
+        return; /* it was removed */
+    }
+    if (self->public_url[0] != '\0') {
+        upstream_hop_add_header(hop, UPSTREAM_PUBLIC_HEADER, self->public_url);
+    } else {
+        upstream_hop_add_header(hop, UPSTREAM_ADDRESS_HEADER,
+                                ADDRESS_TEXT(self->http.host, self->http.port));
+    }
+}
+
 /* The order is this node's own. So the nodes spread over the homes, and each reads from the home
  * that has made its changes. */
 bool to_homes_choose(struct upstream *u, const char *key, const struct upstream_hop *tried,
@@ -164,6 +179,7 @@ bool to_homes_choose(struct upstream *u, const char *key, const struct upstream_
     ret_hop->is_home = true;
     to_homes_add_token(u, ret_hop, UPSTREAM_TOKEN_HEADER);
     add_stamp(t, key, ret_hop);
+    add_own_name(u->config, ret_hop);
     return true;
 }
 

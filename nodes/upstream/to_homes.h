@@ -5,7 +5,10 @@
 
 #include "nodes/upstream/upstream.h"
 
-#define UPSTREAM_CHANGE_HEADER      "X-Weir-Changed"
+#define UPSTREAM_CHANGE_HEADER "X-Weir-Changed"
+/* For the links in pages: the forwarding node's public URL, or else its own address. */
+#define UPSTREAM_PUBLIC_HEADER      "X-Weir-Public"
+#define UPSTREAM_ADDRESS_HEADER     "X-Weir-Address"
 #define UPSTREAM_NODE_TOKEN_SIZE    68
 #define UPSTREAM_PARTITION_KEY_SIZE 12
 

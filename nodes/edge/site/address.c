@@ -7,8 +7,10 @@
 #include <strings.h>
 
 #include "base/address.h"
+#include "nodes/common/homes/forward.h"
 #include "nodes/edge/hls/path.h"
 #include "nodes/homes/homes.h"
+#include "nodes/upstream/to_homes.h"
 
 #define CATEGORY "/category/"
 
@@ -122,13 +124,19 @@ void edge_site_url(const struct node *node, const struct http_exchange *ex,
                    char ret_url[CONFIG_URL_MAX])
 {
     const struct config_node *self = node->self;
+    const char *public_url = self->public_url[0] != '\0' ? self->public_url : NULL;
+    const char *address = NULL;
+    if (home_is_forwarded(node, ex)) { /* the links lead to the node that the client has reached */
+        public_url = http_header(ex, UPSTREAM_PUBLIC_HEADER);
+        address = http_header(ex, UPSTREAM_ADDRESS_HEADER);
+    }
     if (node->config->site_url[0] != '\0') {
         (void)snprintf(ret_url, CONFIG_URL_MAX, "%s", node->config->site_url);
-    } else if (self->public_url[0] != '\0') {
-        (void)snprintf(ret_url, CONFIG_URL_MAX, "%s", self->public_url);
+    } else if (public_url != NULL) {
+        (void)snprintf(ret_url, CONFIG_URL_MAX, "%s", public_url);
     } else if (!http_origin(ex, ret_url, CONFIG_URL_MAX)) {
         (void)snprintf(ret_url, CONFIG_URL_MAX, "%s://%s", http_is_secure(ex) ? "https" : "http",
-                       ADDRESS_TEXT(self->http.host, self->http.port));
+                       address != NULL ? address : ADDRESS_TEXT(self->http.host, self->http.port));
     }
 }
 
