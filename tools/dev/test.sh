@@ -122,15 +122,37 @@ step_tsan() {
     done
 }
 
-# The shipped program under every workload; then one deliberate fault, which must be found.
-step_jepsen() {
-    WEIR_JEPSEN_BUILD=build jepsen/run --slice --nodes 3 --time 15 --seed 1
-    WEIR_JEPSEN_BUILD=build jepsen/run --faults --fault report_repeats
-    WEIR_JEPSEN_BUILD=build jepsen/run --faults --fault snapshot_wrong
-    WEIR_JEPSEN_BUILD=build jepsen/run --faults --fault trim_early
-    WEIR_JEPSEN_BUILD=build jepsen/run --workload chat --relays 2 --nodes 3 --time 7 --seed 1 \
+# The shipped program through relays and while homes move; then deliberate faults, which must be
+# found. The costly runs come early, while the slice has no video yet.
+jepsen_beside_slice() {
+    jepsen/run --workload chat --nodes 7 --time 8 --seed 1 \
+        --nemesis homes-drain,kill-one --quiet-ms 1000 --fault-ms 1500
+    jepsen/run --workload chat --relays 2 --nodes 3 --time 7 --seed 1 \
         --nemesis kill-relay,partition-relay --quiet-ms 1000 --fault-ms 1500
-    WEIR_JEPSEN_BUILD=build jepsen/run --faults --fault relay_ignores_cuts
+    (renice -n 19 -p $BASHPID >/dev/null && build_faults)
+    jepsen/run --faults --fault former_home_answers
+    jepsen/run --faults --fault relay_ignores_cuts
+    jepsen/run --faults --fault report_repeats
+    jepsen/run --faults --fault snapshot_wrong
+    jepsen/run --faults --fault trim_early
+}
+
+# A run mostly waits, and has its own hosts. So two run at a time.
+step_jepsen() {
+    local -x WEIR_JEPSEN_BUILD=build
+    local output beside status=0
+    packages_need build jepsen
+    build_c build -DWEIR_ASAN=OFF -DWEIR_TESTS=OFF
+    output=$(mktemp)
+    set -m # a process group of its own, which end_test can end as a whole
+    jepsen_beside_slice </dev/null >"$output" 2>&1 &
+    beside=$!
+    set +m
+    jepsen/run --slice --nodes 3 --time 15 --seed 1 || status=$?
+    wait "$beside" || status=$?
+    cat "$output"
+    rm "$output"
+    return "$status"
 }
 
 # --- Single tests ---
