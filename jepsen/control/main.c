@@ -379,6 +379,10 @@ int main(int argc, char **argv)
     if (o->run.relays > 0 && !can_use_relays(o)) {
         return 2;
     }
+    if (o->run.other != NULL && o->run.nodes == HOSTS_DIVIDED) {
+        (void)fputs("jepsen: upgrades start with 3 or 5 nodes; omit --other\n", stderr);
+        return 2;
+    }
     set_signals();
     log_set_level(LOG_ERROR); /* of our own clients: they report every broken connection */
     hosts_sweep();

@@ -241,7 +241,7 @@ static int choose_faults(struct nemesis *n, struct error *err)
         if (!is_chosen(names, f)) {
             continue;
         }
-        const char *lacks = nemesis_lacks(f, nemesis_members(n->w), n->w->other_program != NULL,
+        const char *lacks = nemesis_lacks(f, n->w->hosts->founders, n->w->other_program != NULL,
                                           n->w->hosts->network, n->w->hosts->disks);
         lacks = f->needs_media && !n->w->media ? "a workload that broadcasts" : lacks;
         lacks = f->relays_min > n->w->hosts->n_relays ? "more relays (--relays)" : lacks;
@@ -285,12 +285,22 @@ static void record(struct nemesis *n, const char *prefix, const struct fault *f,
     history_put(n->w->history, HISTORY_INFO, HISTORY_NEMESIS, name, what, NULL);
 }
 
+/* A drain silences no node, so it can't keep another fault from taking effect. */
+static unsigned count_disturbing(const struct nemesis *n)
+{
+    unsigned count = 0;
+    for (unsigned i = 0; i < n->n_active; i++) {
+        count += n->active[i]->kinds != FAULT_HOMES;
+    }
+    return count;
+}
+
 static void begin_fault(struct nemesis *n, const struct fault *f)
 {
     char what[NEMESIS_WHAT_MAX] = "nil";
     memset(n->w->hit, 0, sizeof(n->w->hit));
     n->w->missed[0] = '\0';
-    n->w->alone = n->n_active == 0;
+    n->w->alone = count_disturbing(n) == 0;
     n->tried[f - nemesis_faults] = true;
     record(n, "begin", f, "nil"); /* logged first: a rolling restart takes a while */
     n->status = f->begin(n->w, what, &n->error);
@@ -318,7 +328,7 @@ static void end_faults(struct nemesis *n)
 {
     bool settles = false;
     struct error why = {0};
-    n->w->alone = n->n_active == 1;
+    n->w->alone = count_disturbing(n) <= 1;
     /* The newest ends first, except for a change of members: a drain waits for all nodes. */
     bool oldest_first = n->n_active > 0 && (n->active[n->n_active - 1]->kinds & FAULT_MEMBERS) != 0;
     for (unsigned ended = 0; n->n_active > 0; ended++, n->n_active--) {

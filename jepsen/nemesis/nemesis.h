@@ -34,7 +34,7 @@ struct nemesis_world {
     unsigned moves;             /* completed ones, so far */
     const struct host *drained; /* by homes-leave; may be NULL */
     char missed[160];           /* nemesis_missed; "": the present fault takes effect */
-    bool alone;                 /* no other fault is active */
+    bool alone;                 /* no other fault is active, except a drain */
     uint64_t random;            /* state of nemesis_random */
     unsigned relay_turn;        /* of faults that hit one relay */
     bool hit[HOSTS_MAX];        /* targets of the present fault, which others may share */

@@ -35,7 +35,23 @@ static int fails(struct nemesis_world *w, char what[NEMESIS_WHAT_MAX], struct er
     return error_set(err, WEIR_EUNAVAILABLE, "the tool is missing");
 }
 
+static char events[64];
+
+#define NOTING(name, letter)                                                                       \
+    static int name(struct nemesis_world *w, char what[NEMESIS_WHAT_MAX], struct error *err)       \
+    {                                                                                              \
+        strncat(events, letter, sizeof(events) - strlen(events) - 1);                              \
+        return works(w, what, err);                                                                \
+    }
+NOTING(move_begins, "M")
+NOTING(move_ends, "m")
+NOTING(other_begins, "O")
+NOTING(other_ends, "o")
+
 const struct fault nemesis_faults[] = {
+    {.name = "drain", .kinds = FAULT_HOMES, .begin = move_begins, .end = move_ends},
+    {.name = "lose", .kinds = FAULT_HOMES | FAULT_PROCESS, .begin = move_begins, .end = move_ends},
+    {.name = "kill", .kinds = FAULT_PROCESS, .begin = other_begins, .end = other_ends},
     {.name = "good", .kinds = FAULT_PROCESS, .begin = works, .end = works},
     {.name = "idle", .kinds = FAULT_CLOCK, .begin = has_no_effect, .end = works},
     {.name = "late", .kinds = FAULT_NETWORK, .begin = works, .end = has_no_effect},
@@ -64,6 +80,42 @@ static int run(const char *names, uint32_t seconds, unsigned *ret_faults, struct
     *ret_faults = w.faults;
     assert_int_equal(history_close(w.history), 0);
     return rv;
+}
+
+/* The schedule of a divided cluster whose time is over at once. */
+static const char *first_round(const char *names)
+{
+    static struct hosts hosts;
+    struct nemesis *n = NULL;
+    struct error err = {0};
+    char commands[sizeof(hosts.work) + 16];
+    const struct nemesis_options options = {.names = names, .quiet_ms = 1000, .fault_ms = 1000};
+    hosts = (struct hosts){
+        .work = "/tmp/weir-divided-XXXXXX", .founders = HOSTS_DIVIDED, .divided = true};
+    assert_non_null(mkdtemp(hosts.work));
+    (void)unlink(path);
+    struct nemesis_world w = {.hosts = &hosts, .history = history_open(path), .program = "true"};
+    events[0] = '\0';
+    assert_int_equal(nemesis_start(&w, &options, &n, &err), 0);
+    while (!nemesis_done(n)) {
+        hosts_pause_ms(10);
+    }
+    assert_int_equal(nemesis_stop(n, &err), 0);
+    assert_int_equal(history_close(w.history), 0);
+    (void)snprintf(commands, sizeof(commands), "%s/commands", hosts.work);
+    assert_int_equal(unlink(commands), 0);
+    assert_int_equal(rmdir(hosts.work), 0);
+    return events;
+}
+
+static void divided_run__always_moves_a_home_around_the_other_fault(void **state)
+{
+    (void)state;
+    assert_string_equal(first_round("none"), "Mm");
+    assert_string_equal(first_round("kill"), "MOom");
+    assert_string_equal(first_round("lose,kill"), "MmOo");
+    assert_false(nemesis_loses_homes("drain,kill"));
+    assert_true(nemesis_loses_homes("kill"));
 }
 
 static void faults__count_when_they_took_effect(void **state)
@@ -105,6 +157,7 @@ static void run__is_unchecked_without_any_fault_or_with_a_broken_one(void **stat
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(divided_run__always_moves_a_home_around_the_other_fault),
         cmocka_unit_test(faults__count_when_they_took_effect),
         cmocka_unit_test(run__is_unchecked_when_a_fault_never_took_effect),
         cmocka_unit_test(run__is_unchecked_without_any_fault_or_with_a_broken_one),
