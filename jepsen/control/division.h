@@ -16,8 +16,8 @@ void division_free(struct division *d);
 /* Requests that the nodes have forwarded between two readings of their metrics. */
 uint64_t division_forwarded(const struct division *d);
 
-/* `weir replay --verify` passes over a node that does not answer. True when the last such command in
- * the run's file `commands` has compared each of its partitions with at least three nodes. */
+/* `weir replay --verify` passes over a node that does not answer. True when the last one in the
+ * run's file `commands` has compared each of its partitions with at least three nodes. */
 bool division_has_compared_homes(const struct hosts *h);
 
 #endif

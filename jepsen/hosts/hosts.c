@@ -682,8 +682,8 @@ void hosts_probe(struct hosts_means *means)
                        "umount $d/m; rm -rf $d", means->disks_why, sizeof(means->disks_why));
 }
 
-/* A free lock that names a folder belongs to a dead run. The file stays: another run may have opened
- * it already, and would then share its number with the owner of a new file. */
+/* A free lock that names a folder belongs to a dead run. The file stays: another run may have
+ * opened it already, and would then share its number with the owner of a new file. */
 void hosts_sweep(void)
 {
     for (unsigned r = 0; r < RUNS_MAX; r++) {
