@@ -54,7 +54,8 @@ await withCluster(CONFIG, async (cluster) => {
   print('fronts.join', await secondsOf(() => allSettled(cluster)), 's', 1);
   print('fronts.join.controller.cpu', (cpuMs(controller.process.pid) - before) / 1000, 's', 1);
   await printAtRest('fronts.rest', { controller, other });
-  if ((await cluster.leaderOf('meta')) !== controller) throw new Error('the controller has changed');
+  if ((await cluster.leaderOf('meta')) !== controller)
+    throw new Error('the controller has changed');
   print('fronts.table', statSync(join(controller.dir, 'data/cluster')).size / 1000, 'kB');
   print('fronts.status', await secondsOf(() => cluster.cli('cluster', 'status')), 's', 2);
 

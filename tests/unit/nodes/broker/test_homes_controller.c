@@ -1,4 +1,4 @@
-/* The controller's answers to front nodes. Its records are folded at once, and time is simulated. */
+/* The controller, with simulated time. Its records are folded at once. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -20,7 +20,7 @@
 #define LOST_S       120
 #define ALL          ((1U << NODES) - 1)
 #define FOUNDERS     ((1U << MEMBERS) - 1)
-#define NODE(id)     (1U << ((id)-1))
+#define NODE(id)     (1U << ((id) - 1))
 #define REPLICAS_MAX 64
 
 static struct config config;
