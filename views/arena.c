@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* Most queries read one small value, and malloc is much faster below 1 KiB. */
+#define FIRST_CHUNK_SIZE 960
 #define CHUNK_SIZE ((size_t)256 << 10)
 
 struct arena_chunk {
@@ -61,6 +63,9 @@ void *arena_alloc(struct arena *a, size_t n)
     struct arena_chunk *c = a->chunks;
     if (c == NULL || c->size - c->pos < n) {
         size_t size = n > CHUNK_SIZE ? n : CHUNK_SIZE;
+        if (c == NULL && n <= FIRST_CHUNK_SIZE) {
+            size = FIRST_CHUNK_SIZE;
+        }
         c = malloc(sizeof(*c) + size);
         if (c == NULL) {
             a->failed = true;

@@ -2,20 +2,20 @@
 
 #include <string.h>
 
-#include "base/murmur2.h"
+#include "base/map.h"
 
-#define WAYS 8
-#define USED 0x80
+#define WAYS 16
+#define USED 0x8000
 
 struct place {
     unsigned first; /* of WAYS entries */
-    uint8_t tag;
+    uint16_t tag;
 };
 
 static struct place place_of(const void *key, size_t key_len)
 {
-    uint32_t hash = murmur2(key, key_len);
-    return (struct place){hash * WAYS % VIEW_CACHE_ENTRIES, (uint8_t)((hash >> 16) % 127 + 1)};
+    uint32_t hash = map_hash(key, key_len);
+    return (struct place){hash * WAYS % VIEW_CACHE_ENTRIES, (uint16_t)((hash >> 16) % (USED - 1) + 1)};
 }
 
 static void set_value(struct view_cached *e, const void *value, size_t len)
@@ -46,8 +46,14 @@ void view_cache_add(struct view_cache *c, const void *key, size_t key_len, const
                     size_t len)
 {
     const struct place p = place_of(key, key_len);
-    uint8_t *tags = c->tags + p.first, *empty = memchr(tags, 0, WAYS);
-    unsigned way = empty != NULL ? (unsigned)(empty - tags) : p.tag % WAYS;
+    uint16_t *tags = c->tags + p.first;
+    unsigned way = p.tag % WAYS;
+    for (unsigned i = 0; i < WAYS; i++) {
+        if (tags[i] == 0) {
+            way = i;
+            break;
+        }
+    }
     if (key_len + len > sizeof(c->entries[0].bytes)) {
         return;
     }

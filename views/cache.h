@@ -16,8 +16,8 @@ struct view_cached {
 };
 /* Zeroed at first. */
 struct view_cache {
-    /* 7 bits of the hash, and a mark for entries that were found; 0: empty. Most misses end here. */
-    uint8_t tags[VIEW_CACHE_ENTRIES];
+    /* 15 bits of the hash, and a mark for entries that were found; 0: empty. Most misses end here. */
+    uint16_t tags[VIEW_CACHE_ENTRIES];
     struct view_cached entries[VIEW_CACHE_ENTRIES];
 };
 

@@ -346,12 +346,12 @@ int view_read_begin(struct view_partition *p, struct fold_txn **ret_txn)
     if (p->loading || p->views->store == NULL) {
         return WEIR_EUNAVAILABLE;
     }
-    struct fold_txn *txn = calloc(1, sizeof(*txn));
+    struct fold_txn *txn = malloc(sizeof(*txn)); /* calloc has no fast path */
     if (txn == NULL) {
         return WEIR_ENOMEM;
     }
+    *txn = (struct fold_txn){.rules = p->rules};
     txn_init(txn, p->views, p->topic, p->partition);
-    txn->rules = p->rules;
     arena_init(&txn->own);
     txn->arena = &txn->own;
     *ret_txn = txn;

@@ -14,8 +14,9 @@ const GROWTH_MAX_S = 0.1; // of the median backlog, in seconds of the offered me
 const REFUSED_MAX = 0.001; // gateways refuse messages instead of queueing them without a limit
 
 async function connect(cluster) {
+  const hasRules = sleep(RULES_MS);
   for (const i of range(ROOMS)) await cluster.channel(`r${i}`);
-  await sleep(RULES_MS);
+  await hasRules;
   const each = Math.ceil(ROOMS / cluster.nodes.length);
   const read = (node, i) => crowd(each, ROOMS, node, { firstRoom: i * each });
   const write = (node) => writers(cluster, node, WRITERS_PER_NODE, ROOMS);
@@ -26,7 +27,7 @@ async function connect(cluster) {
 }
 
 async function acceptedBy(node) {
-  const metrics = await (await fetch(`http://127.0.0.1:${node.ports.http}/metrics`)).text();
+  const metrics = await (await node.get('/metrics')).text();
   const ofChat = (name) =>
     Number(new RegExp(`^${name}\\{topic="chat"\\} (\\d+)`, 'm').exec(metrics)[1]);
   return ofChat('weir_views_records_total') - ofChat('weir_views_void_total');

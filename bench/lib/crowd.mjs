@@ -7,6 +7,8 @@ import { percentile, print, range, start, sum } from './run.mjs';
 /** Of one process with 20,000 descriptors. */
 export const CONNECTIONS_PER_PROCESS = 18_000;
 
+const USERS_AT_ONCE = 8;
+
 /** Resolves when all have connected. `ask` sets their messages per second, and returns a report. */
 export async function crowd(connections, rooms, node, options = {}) {
   const { spare = node, tokens = [], firstRoom = 0 } = options;
@@ -21,7 +23,11 @@ export async function crowd(connections, rooms, node, options = {}) {
 
 export async function writers(cluster, node, users, rooms) {
   const tokens = [];
-  for (const i of range(users)) tokens.push((await cluster.user(`${node.name}_${i}`)).token);
+  const create = async (i) => (await cluster.user(`${node.name}_${i}`)).token;
+  while (tokens.length < users) {
+    const next = range(users).slice(tokens.length, tokens.length + USERS_AT_ONCE);
+    tokens.push(...(await Promise.all(next.map(create))));
+  }
   return crowd(users, rooms, node, { tokens });
 }
 

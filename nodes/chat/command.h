@@ -83,6 +83,8 @@ bool request_filter(struct conn *c, const struct request *r, struct filter **ret
 /* --- submit.c. The answer follows when this node's view has folded the record. */
 bool request_submit_to(struct conn *c, const struct request *r, enum view_topic topic,
                        const char *key, const ProtobufCMessage *record);
+/* False: too many requests of the connection are in flight, and the client got an error. */
+bool request_may_submit(struct conn *c, const struct request *r);
 void request_submit(struct conn *c, struct request *r);
 /* Answers as if the fold had rejected the request. */
 void request_refuse(struct conn *c, const struct request *r, enum verdict verdict, int64_t detail);

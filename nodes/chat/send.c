@@ -213,7 +213,7 @@ static void do_send(struct conn *c, struct request *r)
         conn_error_wait(c, "rate_limited", r->nonce,
                         (int64_t)(slot->next_ns - now_ns) / 1000000 + 1, "one message every %u ms",
                         rate_ms);
-    } else {
+    } else if (request_may_submit(c, r)) { /* first, so that overload causes little work */
         s.m->text = message_text(text);
         s.normal = words_normal(text);
         if (send_message(&s)) {

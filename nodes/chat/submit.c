@@ -170,13 +170,21 @@ static void send_waiting_entries(struct conn *c, const char *room)
     }
 }
 
+bool request_may_submit(struct conn *c, const struct request *r)
+{
+    if (c->n_sends >= CHAT_SENDS_PER_CONN_MAX) {
+        conn_error(c, "busy", r->nonce, "too many messages in flight (limit %d); wait for an ack",
+                   CHAT_SENDS_PER_CONN_MAX);
+        return false;
+    }
+    return true;
+}
+
 bool request_submit_to(struct conn *c, const struct request *r, enum view_topic topic,
                        const char *key, const ProtobufCMessage *record)
 {
     struct submission *s = NULL;
-    if (c->n_sends >= CHAT_SENDS_PER_CONN_MAX) {
-        conn_error(c, "busy", r->nonce, "too many messages in flight (limit %d); wait for an ack",
-                   CHAT_SENDS_PER_CONN_MAX);
+    if (!request_may_submit(c, r)) {
         return false;
     }
     if (!is_combined(c->chat, record)) {
