@@ -7,7 +7,7 @@
 
 /* Most queries read one small value, and malloc is much faster below 1 KiB. */
 #define FIRST_CHUNK_SIZE 960
-#define CHUNK_SIZE ((size_t)256 << 10)
+#define CHUNK_SIZE       ((size_t)256 << 10)
 
 struct arena_chunk {
     struct arena_chunk *next;

@@ -15,7 +15,8 @@ struct place {
 static struct place place_of(const void *key, size_t key_len)
 {
     uint32_t hash = map_hash(key, key_len);
-    return (struct place){hash * WAYS % VIEW_CACHE_ENTRIES, (uint16_t)((hash >> 16) % (USED - 1) + 1)};
+    return (struct place){hash * WAYS % VIEW_CACHE_ENTRIES,
+                          (uint16_t)((hash >> 16) % (USED - 1) + 1)};
 }
 
 static void set_value(struct view_cached *e, const void *value, size_t len)

@@ -18,12 +18,12 @@
 #define FILTERS_PER_BUFFER     4 /* in bytes */
 /* Limits of view_store_congested. */
 #define CONGESTED_BUFFERS       11
-#define CONGESTED_LEVEL_0_FILES 20
+#define CONGESTED_LEVEL_0_FILES 30
 #define CONGESTED_BACKLOG_BYTES (64ull << 30) /* of compactions */
 #define CONGESTION_CHECK_BYTES  (256u << 10)
 #define NEVER_STALL             1000000 /* for the limits at which RocksDB would block a write or a flush */
-#define LEVEL_0_FILES           6
-#define LEVEL_1_BYTES           (64u << 20)
+#define LEVEL_0_FILES           12
+#define LEVEL_1_BYTES           (192u << 20)
 #define LEVEL_GROWTH            6
 #define FILE_BYTES              (8u << 20)
 #define BLOCK_BYTES             8192
