@@ -1,5 +1,6 @@
 // The lines of ./dev bench scale. One that fails does not stop the others.
 import { parseArgs } from 'node:util';
+import { chatRate } from '../lib/chat_rate.mjs';
 import { print } from '../lib/run.mjs';
 import { lowRate } from './low_rate.mjs';
 import { measureSize } from './sizes.mjs';
@@ -46,6 +47,9 @@ const LINES = {
   async idle_ratio() {
     const [few, many] = [await clusterOf(6), await clusterOf(LARGEST)];
     print('scale.idle_ratio', many.idleFront / few.idleFront, 'x', 2);
+  },
+  async chat_rate() {
+    if ((await chatRate({ quick: values.quick })) === 0) throw new Error('the nodes fell behind');
   },
 };
 

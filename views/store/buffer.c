@@ -1,5 +1,6 @@
 #include "views/store/buffer.h"
 
+#include <assert.h>
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdlib.h>
@@ -219,10 +220,10 @@ static int group_sort(struct buffer_group *g)
 {
     struct buffer_entries newer = {0};
     size_t first = g->n_unsorted;
-    if (g->unsorted == NULL) {
+    if (first == 0) {
         return 0;
     }
-    if (entries_reserve(&newer, g->n_unsorted) != 0) {
+    if (entries_reserve(&newer, first) != 0) {
         return WEIR_ENOMEM;
     }
     for (const struct buffer_entry *e = g->unsorted; e != NULL; e = e->next) {
@@ -230,6 +231,7 @@ static int group_sort(struct buffer_group *g)
             newer.at[--first] = e;
         }
     }
+    assert(first < g->n_unsorted); /* nothing has replaced the newest one */
     entries_sort(newer.at + first, g->n_unsorted - first);
     int rc = entries_merge(&g->sorted, newer.at + first, g->n_unsorted - first);
     if (rc == 0) {
