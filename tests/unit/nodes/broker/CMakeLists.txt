@@ -27,7 +27,10 @@ weir_test(homes_assign SOURCES test_homes_assign.c DEPS nodes/broker nodes/homes
 weir_test(homes_table SOURCES test_homes_table.c DEPS nodes/broker nodes/homes proto log config base)
 weir_fuzz(homes_file SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/homes_file.c
   ${CMAKE_SOURCE_DIR}/nodes/ingest/homes/channel_copy.c
-  DEPS nodes/common nodes/homes views proto config base)
+  DEPS nodes/common nodes/homes views store net clients/log log proto config base)
+if(WEIR_FUZZ) # one file of that layer is enough
+  target_include_directories(fuzz_homes_file PRIVATE ${CMAKE_BINARY_DIR}/include/nodes_ingest)
+endif()
 weir_test(homes_controller SOURCES test_homes_controller.c
   LIBS log_harness -Wl,--wrap=controller_write_homes
   DEPS nodes/broker nodes/homes consensus proto log config base)
