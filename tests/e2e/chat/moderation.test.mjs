@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { Cluster, until } from '../lib/cluster.mjs';
+import { allNodes } from '../lib/homes.mjs';
 import { PROXY_ADDRESS } from '../lib/nginx.mjs';
 import { account, openRoom, picture } from '../lib/room.mjs';
 import { publish } from '../lib/stream.mjs';
@@ -227,5 +228,6 @@ test('the expired hash of an address is erased', async () => {
 });
 
 test('a replay of the log agrees with the views', async () => {
-  assert.match(await cluster.cli('replay', '--verify'), /3 nodes compared, 0 different/);
+  const verdict = new RegExp(`${allNodes(cluster).length} nodes compared, 0 different`);
+  assert.match(await cluster.cli('replay', '--verify'), verdict);
 });

@@ -157,7 +157,11 @@ test('a shared ban of other homes keeps gifts and notices from a user', async (t
   const give = async (order) => {
     const headers = { authorization: `Bearer ${kept.token}` };
     const body = JSON.stringify({ key: randomUUID(), ...order });
-    const answer = await fetch(`${survivor.inner}${path}/subscribe`, { method: 'POST', headers, body });
+    const answer = await fetch(`${survivor.inner}${path}/subscribe`, {
+      method: 'POST',
+      headers,
+      body,
+    });
     return answer.json();
   };
   const room = await kept.chat(t, kept.name, survivor);
