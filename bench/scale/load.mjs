@@ -48,7 +48,7 @@ export class Chatters {
     const chatters = new Chatters();
     const join = async ({ channel, node }, i) => {
       const { token } = await cluster.user(`${prefix}${i}`);
-      const open = () => Chat.open(node.ws, { token, room: channel.name, history: 0 });
+      const open = () => Chat.open(node.ws, { token, room: channel?.name, history: 0 });
       const chat = await until('a chatter', open);
       chat.socket.on('message', () => chatters.take(chat.received.pop()));
       return chat;
@@ -63,8 +63,9 @@ export class Chatters {
     if (event.type === 'error') this.error = event;
   }
 
-  /** They take turns. The pauses vary, but their mean is exact. */
-  async write(perSecond) {
+  /** They take turns. The pauses vary, but their mean is exact. A room takes one message a second
+   * from a user, so a high rate needs several `rooms`. */
+  async write(perSecond, rooms = []) {
     const random = randomNumbers();
     const began = performance.now();
     this.isWriting = true;
@@ -74,17 +75,14 @@ export class Chatters {
       if (!this.isWriting) break;
       const chat = this.chats[i % this.chats.length];
       const id = nonce();
-      chat.say({ type: 'send', room: chat.room, text: `what a great play, ${id}`, nonce: id });
+      const room = chat.room ?? rooms[Math.floor(i / this.chats.length) % rooms.length];
+      chat.say({ type: 'send', room, text: `what a great play, ${id}`, nonce: id });
       this.sent++;
     }
   }
 
-  pause() {
-    this.isWriting = false;
-  }
-
   leave() {
-    this.pause();
+    this.isWriting = false;
     this.chats.forEach((chat) => chat.socket.terminate());
   }
 }

@@ -1,9 +1,11 @@
 // The lines of ./dev bench scale. One that fails does not stop the others.
+import { execFileSync } from 'node:child_process';
 import { parseArgs } from 'node:util';
+import { weir } from '../../tests/e2e/lib/cluster.mjs';
 import { chatRate } from '../lib/chat_rate.mjs';
 import { print } from '../lib/run.mjs';
 import { lowRate } from './low_rate.mjs';
-import { measureSize } from './sizes.mjs';
+import { LOAD, measureSize } from './sizes.mjs';
 
 const LARGEST = 64; // only its idle CPU time is measured
 
@@ -33,6 +35,28 @@ function clusterOf(nodes) {
   return measured.get(nodes);
 }
 
+function plan(options) {
+  const costs = values.costs === undefined ? [] : ['--costs', values.costs];
+  const args = ['plan', '--json', ...options, ...costs];
+  return JSON.parse(execFileSync(weir, args, { stdio: ['ignore', 'pipe', 'inherit'] }));
+}
+
+/** In ms/s. Of the run, it knows only the bit rate. */
+function predictCpu(nodes, kbit) {
+  const site = {
+    nodes,
+    partitions: LOAD.streams,
+    streams: LOAD.streams,
+    viewers: LOAD.streams * LOAD.viewersEach,
+    chat: 60 * LOAD.messagesPerS,
+    'logged-in': (100 * LOAD.chattersEach) / LOAD.viewersEach,
+    mbit: kbit / 1000,
+    ladder: 0,
+  };
+  const options = Object.entries(site).map(([name, value]) => `--${name}=${value}`);
+  return 1000 * plan([...options, '--even', '--plain']).busy_cores.total;
+}
+
 const LINES = {
   async message_cpu() {
     await lowRate({ seconds: values.quick ? 5 : 15, other: process.env.WEIR_OTHER });
@@ -47,6 +71,17 @@ const LINES = {
   async idle_ratio() {
     const [few, many] = [await clusterOf(6), await clusterOf(LARGEST)];
     print('scale.idle_ratio', many.idleFront / few.idleFront, 'x', 2);
+  },
+  async plan_error() {
+    plan(['--show-costs']); // a wrong file fails before the clusters start
+    const errors = [];
+    for (const nodes of [3, 12, 24]) {
+      const { busy, kbit } = await clusterOf(nodes);
+      const predicted = predictCpu(nodes, kbit);
+      print(`scale.nodes_${nodes}.predicted`, predicted, 'ms/s');
+      errors.push(Math.abs(predicted - busy) / busy);
+    }
+    print('scale.plan_error', 100 * Math.max(...errors), '%', 1);
   },
   async chat_rate() {
     if ((await chatRate({ quick: values.quick })) === 0) throw new Error('the nodes fell behind');

@@ -54,10 +54,15 @@ function partitionOf(name, partitions) {
   return ((hash ^ (hash >>> 15)) & 0x7fffffff) % partitions;
 }
 
+/** Names of channels in one partition. `prefix` has four letters. */
+export function namesIn(partition, partitions, prefix) {
+  const names = range(1000).map((i) => `${prefix}${1000 + i}`);
+  return names.filter((name) => partitionOf(name, partitions) === partition);
+}
+
 /** One channel in each partition, so that the load is even. */
 export function evenChannels(cluster, partitions, prefix = 'room') {
-  const names = range(1000).map((i) => `${prefix}${1000 + i}`);
-  const nameIn = (partition) => names.find((name) => partitionOf(name, partitions) === partition);
+  const nameIn = (partition) => namesIn(partition, partitions, prefix)[0];
   return Promise.all(range(partitions).map((partition) => cluster.channel(nameIn(partition))));
 }
 
@@ -67,14 +72,19 @@ function withDescendants(pid) {
   return [pid, ...children.flatMap(withDescendants)];
 }
 
-function usageOf(node) {
-  const [pid, ...workers] = withDescendants(node.process.pid);
-  const loop = parseInt(readFileSync(`/proc/${pid}/task/${pid}/schedstat`, 'utf8')) / 1e6;
-  return { loop, node: cpuMs(pid), workers: sum(workers, cpuMs) };
+function ioThreadsMs(pid) {
+  const read = (thread, file) => readFileSync(`/proc/${pid}/task/${thread}/${file}`, 'utf8');
+  const threads = readdirSync(`/proc/${pid}/task`).filter((t) => read(t, 'comm') === 'weir-io\n');
+  return sum(threads, (thread) => parseInt(read(thread, 'schedstat'))) / 1e6;
 }
 
-/** For each node, in ms per second: its front `loop`, the whole `node`, its `workers`, and `all`
- * of that. */
+function usageOf(node) {
+  const [pid, ...workers] = withDescendants(node.process.pid);
+  return { io: ioThreadsMs(pid), node: cpuMs(pid), workers: sum(workers, cpuMs) };
+}
+
+/** For each node, in ms per second: its `io` threads, the whole `node`, its `workers`, and `all`,
+ * which is the sum of the last two. */
 export async function cpuOfNodes(cluster, seconds) {
   const sample = (node) => ({ ...usageOf(node), at: performance.now() });
   const before = new Map(allNodes(cluster).map((node) => [node, sample(node)]));
@@ -82,8 +92,8 @@ export async function cpuOfNodes(cluster, seconds) {
   const since = ([node, first]) => {
     const last = sample(node);
     const rate = (part) => (1000 * (last[part] - first[part])) / (last.at - first.at);
-    const [loop, whole, workers] = ['loop', 'node', 'workers'].map(rate);
-    return [node, { loop, node: whole, workers, all: whole + workers }];
+    const [io, whole, workers] = ['io', 'node', 'workers'].map(rate);
+    return [node, { io, node: whole, workers, all: whole + workers }];
   };
   return new Map([...before].map(since));
 }

@@ -92,6 +92,39 @@ command('completion', async (run) => {
   assert.match(await run({ config: [] }), /^complete -F _weir weir$/m);
 });
 
+command('plan', async (run) => {
+  const plan = (...args) => run(...args, { config: [] });
+  const small = ['--streams', '5', '--viewers', '1,000'];
+  const { machines, configuration, busy_cores: busy } = JSON.parse(await plan(...small, '--json'));
+  assert.deepEqual(
+    machines.map(({ count }) => count),
+    [1],
+  );
+  assert.match(await plan(...small), /^all roles +1 .*^First limit: /ms);
+
+  const [costs, config] = [join(cluster.dir, 'costs.txt'), join(cluster.dir, 'planned.conf')];
+  const changed = (await plan('--show-costs')).replace(/(ladder_cores +)\S+/, '$1 4');
+  writeFileSync(costs, `\ufeff${changed.replaceAll('\n', '\r\n')}`);
+  const slower = JSON.parse(await plan(...small, '--costs', costs, '--json')).busy_cores;
+  assert.deepEqual([slower.encoding, slower.log], [4, busy.log]);
+
+  writeFileSync(config, cluster.configOf(n1, configuration.join('\n')));
+  assert.match((await cluster.run({ config }, 'node', '--check')).stdout, /: good, /);
+  const refusals = [
+    [['--streams', '5'], 2, /give --streams and --viewers/],
+    [[...small, '--users', '100.000'], 2, /--users: '100.000' is not a whole number/],
+    [[...small, '--ladder', '101%'], 2, /--ladder must be from 0 to 100 %/],
+    [[...small, '--costs', config], 2, /planned.conf:1: no cost 'node.name'/],
+    [['--streams', '10M', '--viewers', '1000M'], 1, /does not fit into one cluster/],
+    [['--streams', '5k', '--viewers', '1M', '--nodes', '3'], 1, /cluster is too small/],
+  ];
+  for (const [args, code, message] of refusals) {
+    const child = new Child(weir, ['plan', ...args], { stdio: 'pipe' });
+    assert.equal((await child.ended).code, code, child.err);
+    assert.match(child.err, message);
+  }
+});
+
 command('init', async (run, t) => {
   const machine = await Machine.create(t);
   await run('--no-start', { config: machine.options });

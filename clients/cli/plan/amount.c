@@ -1,0 +1,109 @@
+#include "clients/cli/plan/amount.h"
+
+#include <ctype.h>
+#include <math.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#define DIGITS       "0123456789"
+#define GROUP_DIGITS 3
+#define NUMBER_MAX   32
+
+static const char *skip_spaces(const char *text)
+{
+    return text + strspn(text, " \t");
+}
+
+static bool is_separator(const char *text)
+{
+    return *text != '\0' && strchr(", _'", *text) != NULL &&
+           strspn(text + 1, DIGITS) == GROUP_DIGITS;
+}
+
+/* Returns what follows the number, or NULL. */
+static const char *read_number(const char *text, double *ret_value)
+{
+    char plain[NUMBER_MAX];
+    size_t n = 0;
+    size_t first_group = strspn(text, DIGITS);
+    bool may_have_groups = first_group > 0 && first_group <= GROUP_DIGITS && text[0] != '0';
+    for (; n < sizeof(plain) - 1; text++) {
+        bool is_exponent = tolower((unsigned char)*text) == 'e' && isdigit((unsigned char)text[1]);
+        if (isdigit((unsigned char)*text)) {
+            plain[n++] = *text;
+        } else if (*text == '.' || is_exponent) {
+            plain[n++] = *text;
+            may_have_groups = false;
+        } else if (!may_have_groups || !is_separator(text)) {
+            break;
+        }
+    }
+    plain[n] = '\0';
+    char *end = NULL;
+    *ret_value = strtod(plain, &end);
+    return n > 0 && *end == '\0' ? text : NULL;
+}
+
+static bool is_only(const char *text, const char *word)
+{
+    return strncasecmp(text, word, strlen(word)) == 0 && *skip_spaces(text + strlen(word)) == '\0';
+}
+
+bool amount_parse(const char *text, const char *unit, double *ret_value)
+{
+    static const struct {
+        const char *word;
+        double factor;
+    } multiples[] = {{"", 1}, {"k", 1e3}, {"thousand", 1e3}, {"m", 1e6}, {"million", 1e6}};
+    double number = 0;
+    const char *rest = read_number(skip_spaces(text), &number);
+    if (rest == NULL || !isfinite(number)) {
+        return false;
+    }
+    rest = skip_spaces(rest);
+    if (unit[0] != '\0') {
+        *ret_value = number;
+        return *rest == '\0' || is_only(rest, unit);
+    }
+    for (size_t i = 0; i < sizeof(multiples) / sizeof(multiples[0]); i++) {
+        if (is_only(rest, multiples[i].word)) {
+            *ret_value = number * multiples[i].factor;
+            return true;
+        }
+    }
+    return false;
+}
+
+struct amount_text amount_count(double value)
+{
+    struct amount_text out = {""};
+    char digits[NUMBER_MAX];
+    if (value < 100) {
+        (void)snprintf(out.text, sizeof(out.text), "%.3g", round(value * 1e3) / 1e3);
+        return out;
+    }
+    (void)snprintf(digits, sizeof(digits), "%.0f", value);
+    size_t n = strlen(digits);
+    size_t at = 0;
+    for (size_t i = 0; i < n; i++) {
+        if (i > 0 && (n - i) % GROUP_DIGITS == 0) {
+            out.text[at++] = ',';
+        }
+        out.text[at++] = digits[i];
+    }
+    return out;
+}
+
+struct amount_text amount_scaled(double value, const char *unit)
+{
+    static const char *const prefixes[] = {"", "k", "M", "G", "T", "P", "E"};
+    struct amount_text out;
+    size_t i = 0;
+    for (; value >= 999.5 && i + 1 < sizeof(prefixes) / sizeof(prefixes[0]); i++) {
+        value /= 1000;
+    }
+    (void)snprintf(out.text, sizeof(out.text), "%.3g %s%s", value, prefixes[i], unit);
+    return out;
+}

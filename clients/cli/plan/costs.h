@@ -1,0 +1,82 @@
+/* The unit costs from which a plan is calculated. Costs in "us" and "us/s" are CPU time. */
+#ifndef CLIENTS_CLI_PLAN_COSTS_H
+#define CLIENTS_CLI_PLAN_COSTS_H
+
+#include <stdbool.h>
+
+#include "base/error.h"
+
+enum plan_cost {
+    COST_FRONT_IDLE,
+    COST_HOME_PARTITION,
+    COST_LOG_IDLE,
+    COST_LOG_REPLICA,
+    COST_LOG_LINK,
+    COST_LOG_RECORD,
+    COST_LOG_RECORD_BUSY,
+    COST_LOG_IO_SHARE,
+    COST_LOG_SYNCS,
+    COST_MESSAGE,
+    COST_MESSAGE_BUSY,
+    COST_COMMAND,
+    COST_COMMAND_LINK,
+    COST_DELIVERY,
+    COST_FEED_OPEN,
+    COST_FEED_SEND,
+    COST_FEED_RECEIVE,
+    COST_ACCOUNT_FOLD,
+    COST_ACCOUNT_SEND,
+    COST_RENDITION_RECORDS,
+    COST_STREAM,
+    COST_STREAM_MBIT,
+    COST_STREAM_FORWARDED,
+    COST_WORKER,
+    COST_WORKER_MBIT,
+    COST_WATCHED,
+    COST_FETCH_SEND,
+    COST_FETCH_RECEIVE,
+    COST_VIEWER,
+    COST_VIEWER_MBIT,
+    COST_HTTPS_MBIT,
+    COST_LADDER_CORES,
+    COST_LADDER_MEMORY,
+    COST_WORKER_MEMORY,
+    COST_PROCESS_MEMORY,
+    COST_FRONT_CACHES,
+    COST_RELAY_CACHE,
+    COST_LOG_BUFFERS,
+    COST_VIEWER_MEMORY,
+    COST_RECORD_BYTES,
+    COST_MESSAGE_BYTES,
+    COST_USER_BYTES,
+    COST_COMMIT,
+    COST_DIRECTORY_ENTRY,
+    COST_DIRECTORY_PARTITION,
+    COST_CONTROLLER_FRONT,
+    COST_LADDER_QUALITIES,
+    COST_LADDER_BYTES,
+    COST_ACCOUNT_CHANGES,
+    COST_COUNT,
+};
+
+struct plan_cost_row {
+    const char *name;
+    double value;
+    const char *unit;
+    const char *benchmark; /* that measures it; NULL: it is derived or assumed */
+    const char *meaning;
+};
+extern const struct plan_cost_row plan_cost_table[COST_COUNT];
+
+struct plan_costs {
+    double of[COST_COUNT];
+    bool is_from_file[COST_COUNT];
+};
+
+void plan_costs_init(struct plan_costs *ret_costs);
+/* Takes the lines "costs.NAME VALUE UNIT" of `text`, which is cut. Other costs keep their values.
+ * `file` names the text in errors. */
+int plan_costs_parse(struct plan_costs *costs, const char *file, char *text, struct error *err);
+int plan_costs_read(struct plan_costs *costs, const char *path, struct error *err);
+
+#endif

@@ -1,0 +1,303 @@
+/* Sums the unit costs over all channels. Viewers, chatters and encoders reach a random node or
+ * relay. docs/operating/sizing.md states the assumptions. */
+#include "clients/cli/plan/demand.h"
+
+#include <math.h>
+
+#define US               1e-6
+#define FIXED_PARTITIONS 9    /* of the topics that are not keyed by channel */
+#define SAMPLE_PER_S     20   /* the default of chat.sample_per_s */
+#define VIEWERS_EACH     2000 /* the default of relay.viewers_each */
+#define WATCH_EVERY_S    300  /* a logged-in viewer reports its watch time */
+#define WATCH_COMBINED_S 1    /* a room's reports of this time form one record */
+#define RANK_STEP        1.03 /* channels whose ranks differ less count as equal */
+
+struct model {
+    const struct plan_site *site;
+    const double *cost;
+    const struct plan_layout *layout;
+    double homes;      /* of a channel */
+    double away;       /* the share of the front nodes that are no home of it */
+    double background; /* records a second in an average partition, roughly */
+};
+
+struct channel {
+    double viewers, logged_in, messages, qualities;
+    bool has_ladder;
+};
+
+/* Of one channel, per second. CPU time is in microseconds. */
+struct work {
+    double log, homes, other_fronts, worker, relays;
+    double records, syncs;
+    double home_fetches, relay_fetches; /* qualities that leave its homes, and that leave relays */
+};
+
+double plan_ledger_partitions(double partitions)
+{
+    return fmod(partitions, 2) == 0 ? partitions / 2 : partitions;
+}
+
+double plan_replicas(const struct plan_layout *layout)
+{
+    double partitions = 2 * layout->partitions + plan_ledger_partitions(layout->partitions);
+    return (partitions + FIXED_PARTITIONS) * fmin(layout->log_nodes, PLAN_REPLICAS);
+}
+
+/* How many of `places` get at least one of `people`, who choose at random. */
+static double occupied(double places, double people)
+{
+    if (people <= 0) {
+        return 0;
+    }
+    return fmin(people, places * (1 - pow(1 - 1 / places, people)));
+}
+
+/* The share of a partition's records that start a batch. The others join one. */
+static double alone(const struct model *m, double records)
+{
+    return 1 / (1 + (records + m->background) * m->cost[COST_COMMIT] * US);
+}
+
+static double blend(double share_alone, double cost_alone, double cost_busy)
+{
+    return share_alone * cost_alone + (1 - share_alone) * cost_busy;
+}
+
+static void add_records(const struct model *m, double records, struct work *w)
+{
+    double share = alone(m, records);
+    w->records += records;
+    w->syncs += records * share * m->cost[COST_LOG_SYNCS];
+    w->log += records * blend(share, m->cost[COST_LOG_RECORD], m->cost[COST_LOG_RECORD_BUSY]);
+}
+
+static double stored_mbit(const struct model *m, const struct channel *c)
+{
+    return m->site->mbit * (c->has_ladder ? 1 + m->cost[COST_LADDER_BYTES] : 1);
+}
+
+static void add_stream(const struct model *m, const struct channel *c, struct work *w)
+{
+    const double *cost = m->cost;
+    add_records(m, c->qualities * cost[COST_RENDITION_RECORDS], w);
+    w->homes += c->qualities * cost[COST_STREAM] + stored_mbit(m, c) * cost[COST_STREAM_MBIT];
+    w->other_fronts += m->away * cost[COST_STREAM_FORWARDED];
+    w->worker += cost[COST_WORKER] + m->site->mbit * cost[COST_WORKER_MBIT];
+}
+
+/* A report of watch time costs its homes at most as much as a message. */
+static void add_commands(const struct model *m, const struct channel *c, struct work *w)
+{
+    const double *cost = m->cost;
+    double watches = c->logged_in / WATCH_EVERY_S;
+    double commands = c->messages + watches;
+    double forwarded = m->layout->relays > 0 ? 1 : m->away;
+    double cost_alone = cost[COST_MESSAGE] + forwarded * cost[COST_COMMAND];
+    add_records(m, c->messages + watches / (1 + watches * WATCH_COMBINED_S), w);
+    w->homes += commands * blend(alone(m, commands), cost_alone, cost[COST_MESSAGE_BUSY]);
+}
+
+/* `watched` counts each quality once for every home that serves it. */
+static void add_home_output(const struct model *m, const struct channel *c, double watched,
+                            double feeds, struct work *w)
+{
+    const double *cost = m->cost;
+    double fetch = cost[COST_FETCH_SEND] + m->site->mbit * cost[COST_VIEWER_MBIT];
+    w->homes += watched * cost[COST_WATCHED] + w->home_fetches * fetch;
+    w->homes += feeds * c->messages * cost[COST_FEED_SEND];
+}
+
+static double cost_of_receiving(const struct model *m, const struct channel *c, double fetches,
+                                double feeds)
+{
+    const double *cost = m->cost;
+    double fetch = cost[COST_FETCH_RECEIVE] + m->site->mbit * cost[COST_VIEWER_MBIT];
+    double shown = fmin(c->messages, SAMPLE_PER_S);
+    return fetches * fetch + feeds * (cost[COST_FEED_OPEN] + shown * cost[COST_FEED_RECEIVE]);
+}
+
+static double cost_per_mbit(const struct model *m)
+{
+    return m->cost[COST_VIEWER_MBIT] + (m->site->is_plain ? 0 : m->cost[COST_HTTPS_MBIT]);
+}
+
+static double cost_of_viewers(const struct model *m, const struct channel *c)
+{
+    double video = m->cost[COST_VIEWER] + m->site->mbit * cost_per_mbit(m);
+    return c->viewers * (video + fmin(c->messages, SAMPLE_PER_S) * m->cost[COST_DELIVERY]);
+}
+
+static void add_viewers_at_nodes(const struct model *m, const struct channel *c, struct work *w)
+{
+    double nodes_each = occupied(m->layout->fronts, c->viewers / c->qualities);
+    double feeds = m->away * occupied(m->layout->fronts, c->viewers);
+    w->home_fetches = m->away * c->qualities * nodes_each;
+    add_home_output(m, c, c->qualities * fmin(m->homes, nodes_each), feeds, w);
+    w->other_fronts += cost_of_viewers(m, c) + cost_of_receiving(m, c, w->home_fetches, feeds);
+}
+
+/* Steering keeps a channel's video on few relays. Its readers are on any of them. Only the root
+ * of each tree fetches from a home, and one process of a relay from another relay. */
+static void add_viewers_at_relays(const struct model *m, const struct channel *c, struct work *w)
+{
+    const struct plan_layout *layout = m->layout;
+    double relays = fmax(1, fmin(layout->relays, ceil(c->viewers / VIEWERS_EACH)));
+    double each = c->viewers / c->qualities;
+    double fetches = c->qualities * occupied(relays * layout->processes, each);
+    double feeds = occupied(layout->relays * layout->processes, c->viewers);
+    w->home_fetches = c->qualities * fmin(1, each);
+    w->relay_fetches = c->qualities * occupied(relays, each) - w->home_fetches;
+    add_home_output(m, c, w->home_fetches, fmin(1, c->viewers), w);
+    w->relays += cost_of_viewers(m, c) + cost_of_receiving(m, c, fetches, feeds);
+    w->relays += fetches * (m->cost[COST_FETCH_SEND] + m->site->mbit * m->cost[COST_VIEWER_MBIT]);
+    w->relays += feeds * fmin(c->messages, SAMPLE_PER_S) * m->cost[COST_FEED_SEND];
+}
+
+static struct work work_of(const struct model *m, const struct channel *c)
+{
+    struct work w = {0};
+    add_stream(m, c, &w);
+    add_commands(m, c, &w);
+    if (m->layout->relays > 0) {
+        add_viewers_at_relays(m, c, &w);
+    } else {
+        add_viewers_at_nodes(m, c, &w);
+    }
+    return w;
+}
+
+/* 1 + 1/2 + ... + 1/n */
+static double harmonic(double n)
+{
+    const double euler = 0.5772156649;
+    return n < 2 ? n : log(n) + euler + 1 / (2 * n) - 1 / (12 * n * n);
+}
+
+/* An average one of the `n` channels that follow the first `before`. */
+static struct channel channel_at(const struct model *m, double before, double n, bool has_ladder)
+{
+    const struct plan_site *site = m->site;
+    double share = 1 / site->streams;
+    if (!site->is_even) {
+        share = (harmonic(before + n) - harmonic(before)) / n / harmonic(site->streams);
+    }
+    return (struct channel){
+        .viewers = share * site->viewers,
+        .logged_in = share * site->viewers * site->logged_in_percent / 100,
+        .messages = share * site->chat_per_minute / 60,
+        .qualities = has_ladder ? fmax(1, m->cost[COST_LADDER_QUALITIES]) : 1,
+        .has_ladder = has_ladder,
+    };
+}
+
+static void add_channels(const struct model *m, struct plan_demand *d)
+{
+    const double bits = 1e6 * m->site->mbit;
+    double before = 0;
+    while (before < m->site->streams) {
+        bool has_ladder = before < d->ladders;
+        double end =
+            fmin(floor(before * RANK_STEP) + 1, has_ladder ? d->ladders : m->site->streams);
+        double n = end - before;
+        struct channel c = channel_at(m, before, n, has_ladder);
+        struct work w = work_of(m, &c);
+        d->log_cores += n * w.log * US;
+        d->front_cores += n * (w.homes + w.other_fronts) * US;
+        d->worker_cores += n * w.worker * US;
+        d->relay_cores += n * w.relays * US;
+        d->records += n * w.records;
+        d->syncs += n * w.syncs;
+        d->stored_bits += n * 1e6 * stored_mbit(m, &c);
+        d->front_bits += n * w.home_fetches * bits;
+        d->relay_bits += n * w.relay_fetches * bits;
+        if (before == 0) {
+            d->hottest_viewers = c.viewers;
+            d->hottest_home_cores = w.homes * US;
+        }
+        before = end;
+    }
+}
+
+/* Every front node reads `accounts` from one of its replicas. Changes that come during one round of
+ * answers share the next one. */
+static void add_accounts(const struct model *m, struct plan_demand *d)
+{
+    double fronts = m->layout->fronts;
+    double changes = m->site->viewers * m->cost[COST_ACCOUNT_CHANGES] / 3600;
+    double sending = fronts * m->cost[COST_ACCOUNT_SEND] * US;
+    struct work w = {0};
+    add_records(m, changes, &w);
+    d->account_round_s = sending / fmin(m->layout->log_nodes, PLAN_REPLICAS);
+    d->account_fold_cores = changes * m->cost[COST_ACCOUNT_FOLD] * US;
+    d->records += w.records;
+    d->syncs += w.syncs;
+    d->log_cores += w.log * US + sending * changes / (1 + changes * d->account_round_s);
+    d->front_cores += fronts * d->account_fold_cores;
+    d->log_bits += 8 * m->cost[COST_RECORD_BYTES] * changes * fronts;
+}
+
+/* The cost of an idle front node includes its links to three shards. */
+static void add_idle(const struct model *m, struct plan_demand *d)
+{
+    const struct plan_layout *layout = m->layout;
+    const double *cost = m->cost;
+    double shards = layout->log_nodes * layout->shards;
+    double front = cost[COST_FRONT_IDLE] + fmax(0, shards - PLAN_REPLICAS) * cost[COST_LOG_LINK];
+    double shard = cost[COST_LOG_IDLE] + layout->fronts * cost[COST_LOG_LINK];
+    d->front_cores += layout->fronts * front * US;
+    d->front_cores += m->homes * layout->partitions * cost[COST_HOME_PARTITION] * US;
+    d->log_cores += layout->fronts * cost[COST_CONTROLLER_FRONT] * US;
+    d->log_cores += (shards * shard + plan_replicas(layout) * cost[COST_LOG_REPLICA]) * US;
+}
+
+/* A node has one for each partition of other homes in which it has logged-in chatters. */
+static void add_command_links(const struct model *m, struct plan_demand *d)
+{
+    const struct plan_layout *layout = m->layout;
+    double logged_in = m->site->viewers * m->site->logged_in_percent / 100;
+    double pairs = layout->fronts * fmin(layout->partitions, m->site->streams);
+    double links = m->away * occupied(pairs, logged_in);
+    if (layout->relays > 0) {
+        links = fmin(layout->relays * layout->processes, logged_in);
+    }
+    d->front_cores += links * m->cost[COST_COMMAND_LINK] * US;
+}
+
+static void add_traffic(const struct model *m, struct plan_demand *d)
+{
+    const struct plan_site *site = m->site;
+    double copies = fmin(m->homes, PLAN_MEDIA_COPIES);
+    double readers = fmin(m->layout->log_nodes, PLAN_REPLICAS) - 1 + m->homes;
+    d->encoder_bits = site->streams * site->mbit * 1e6;
+    d->viewer_bits = site->viewers * site->mbit * 1e6;
+    d->front_bits += m->away * d->encoder_bits + (copies - 1) * d->stored_bits;
+    d->log_bits += 8 * m->cost[COST_RECORD_BYTES] * d->records * readers;
+    if (m->layout->relays > 0) {
+        d->relay_bits += d->viewer_bits;
+    } else {
+        d->front_bits += d->viewer_bits;
+    }
+}
+
+void plan_demand_of(const struct plan_site *site, const struct plan_costs *costs,
+                    const struct plan_layout *layout, struct plan_demand *ret_demand)
+{
+    struct model m = {.site = site, .cost = costs->of, .layout = layout};
+    m.homes = fmin(layout->fronts, PLAN_HOMES);
+    m.away = 1 - m.homes / layout->fronts;
+    m.background = site->streams * costs->of[COST_RENDITION_RECORDS] / layout->partitions;
+
+    struct plan_demand d = {.ladders = ceil(site->streams * site->ladder_percent / 100)};
+    d.encoding_cores = d.ladders * costs->of[COST_LADDER_CORES];
+    add_channels(&m, &d);
+    double io_cores = d.log_cores * fmin(costs->of[COST_LOG_IO_SHARE], 1);
+    add_accounts(&m, &d);
+    add_idle(&m, &d);
+    d.shard_cores = d.log_cores - io_cores;
+    add_command_links(&m, &d);
+    add_traffic(&m, &d);
+    double rest = (d.front_cores - d.hottest_home_cores) / layout->fronts;
+    d.hottest_home_cores = rest + d.hottest_home_cores / fmax(1, m.homes - 1);
+    *ret_demand = d;
+}

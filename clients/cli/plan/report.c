@@ -1,0 +1,236 @@
+#include "clients/cli/plan/report.h"
+
+#include <math.h>
+#include <stdio.h>
+
+#include "clients/cli/plan/amount.h"
+
+#define LINE_MAX_BYTES 96
+#define LINES_MAX      8
+#define MACHINE_ROW    "%-10s %8s %11s %10s %12s %10s\n"
+
+#define COUNT(value) (amount_count(value).text)
+#define BYTES(value) (amount_scaled(value, "B").text)
+#define BITS(value)  (amount_scaled(value, "bit/s").text)
+
+static const char *const kind_names[] = {
+    [PLAN_ALL] = "all roles", [PLAN_LOG] = "log", [PLAN_FRONT] = "front", [PLAN_RELAY] = "relay"};
+
+struct configuration {
+    char lines[LINES_MAX][LINE_MAX_BYTES];
+    size_t n;
+};
+
+static void add_line(struct configuration *c, const char *before, double value, const char *after)
+{
+    (void)snprintf(c->lines[c->n++], LINE_MAX_BYTES, "%s%.0f%s", before, value, after);
+}
+
+static struct configuration configuration_of(const struct site_plan *p)
+{
+    const struct plan_layout *layout = &p->layout;
+    struct configuration c = {0};
+    add_line(&c, "log.topic = chat partitions=", layout->partitions, " retain_ms=7d");
+    add_line(&c, "log.topic = lifecycle partitions=", layout->partitions, " retain_ms=7d");
+    add_line(&c, "log.topic = ledger partitions=", plan_ledger_partitions(layout->partitions), "");
+    add_line(&c, "log.shards = ", layout->shards, "");
+    if (layout->relays > 0) {
+        add_line(&c, "relay.processes = ", layout->processes, "");
+    }
+    return c;
+}
+
+static double total_cores(const struct plan_demand *d)
+{
+    return d->log_cores + d->front_cores + d->worker_cores + d->encoding_cores + d->relay_cores;
+}
+
+/* --- As text --- */
+
+static void print_site(const struct plan_site *site)
+{
+    printf("Streams:    %s of %s Mbit/s; %s %% with a ladder\n", COUNT(site->streams),
+           COUNT(site->mbit), COUNT(site->ladder_percent));
+    printf("Viewers:    %s of %s users; %s chat messages a minute\n", COUNT(site->viewers),
+           COUNT(site->users), COUNT(site->chat_per_minute));
+}
+
+static void print_machines(const struct site_plan *p)
+{
+    printf("\n" MACHINE_ROW, "machine", "count", "cores each", "memory", "network", "disk");
+    for (size_t i = 0; i < p->n_groups; i++) {
+        const struct plan_group *g = &p->groups[i];
+        printf(MACHINE_ROW, kind_names[g->kind], COUNT(g->count), COUNT(g->cores),
+               BYTES(g->memory_bytes), BITS(g->bits),
+               g->disk_bytes > 0 ? BYTES(g->disk_bytes) : "-");
+    }
+    if (p->groups[0].count == 1) {
+        printf("One machine has no copies. With --redundant, the site survives its failure.\n");
+    }
+}
+
+static void print_totals(const struct plan_report *r)
+{
+    const struct plan_layout *layout = &r->plan.layout;
+    const struct plan_demand *d = &r->plan.demand;
+    const struct plan_disks *disks = &r->plan.disks;
+    printf("\nNodes:      %s front, each %.0f %% busy; %s with the log\n", COUNT(layout->fronts),
+           100 * d->front_cores / layout->fronts, COUNT(layout->log_nodes));
+    printf("Busy cores: %s; log %s, front nodes %s, workers %s, encoding %s, relays %s\n",
+           COUNT(total_cores(d)), COUNT(d->log_cores), COUNT(d->front_cores),
+           COUNT(d->worker_cores), COUNT(d->encoding_cores), COUNT(d->relay_cores));
+    printf("Log:        %s records and %s syncs a second; it sends %s\n", COUNT(d->records),
+           COUNT(d->syncs), BITS(d->log_bits));
+    printf("Bandwidth:  %s from encoders, %s from front nodes, %s to viewers\n",
+           BITS(d->encoder_bits), BITS(d->front_bits), BITS(d->viewer_bits));
+    printf("Disks:      %s for %s days of recordings, %s of log, %s of views\n",
+           BYTES(disks->recordings), COUNT(r->site.days), BYTES(disks->log), BYTES(disks->views));
+    printf("Accounts:   %s on every front node\n", BYTES(disks->accounts));
+    printf("Top stream: %s viewers\n", COUNT(round(d->hottest_viewers)));
+}
+
+static void print_configuration(const struct site_plan *p)
+{
+    struct configuration c = configuration_of(p);
+    printf("\nConfiguration, before the cluster is founded:\n");
+    for (size_t i = 0; i < c.n; i++) {
+        printf("    %s\n", c.lines[i]);
+    }
+    if (p->groups[0].kind == PLAN_LOG) {
+        printf("    node.home = no    # on the log machines only\n");
+    }
+}
+
+/* Two significant digits: the costs allow no more. */
+static double roughly(double value)
+{
+    double step = pow(10, floor(log10(fmax(value, 10))) - 1);
+    return round(value / step) * step;
+}
+
+static void print_limits(const struct plan_report *r)
+{
+    const struct plan_limits *limits = &r->limits;
+    printf("\nUse of the limits of one cluster:\n");
+    for (size_t i = 0; i < LIMIT_COUNT; i++) {
+        printf("%5.0f %%  %s\n", 100 * limits->use[i], plan_limit_table[i].meaning);
+    }
+    printf("\nFirst limit: %s.\n", plan_limit_table[limits->first].meaning);
+    printf("It is reached at about %s streams and %s viewers.\n",
+           COUNT(roughly(ceil(limits->growth * r->site.streams))),
+           COUNT(roughly(limits->growth * r->site.viewers)));
+}
+
+void plan_report_print(const struct plan_report *report)
+{
+    print_site(&report->site);
+    print_machines(&report->plan);
+    print_totals(report);
+    print_configuration(&report->plan);
+    print_limits(report);
+}
+
+/* --- As JSON --- */
+
+static json_int_t whole(double value)
+{
+    return (json_int_t)llround(fmin(value, 9e18));
+}
+
+static json_t *machines_json(const struct site_plan *p)
+{
+    json_t *all = json_array();
+    for (size_t i = 0; i < p->n_groups; i++) {
+        const struct plan_group *g = &p->groups[i];
+        (void)json_array_append_new(
+            all, json_pack("{s:s, s:I, s:I, s:f, s:f, s:f}", "kind", kind_names[g->kind], "count",
+                           whole(g->count), "cores", whole(g->cores), "memory_bytes",
+                           g->memory_bytes, "bits_per_s", g->bits, "disk_bytes", g->disk_bytes));
+    }
+    return all;
+}
+
+static json_t *configuration_json(const struct site_plan *p)
+{
+    struct configuration c = configuration_of(p);
+    json_t *lines = json_array();
+    for (size_t i = 0; i < c.n; i++) {
+        (void)json_array_append_new(lines, json_string(c.lines[i]));
+    }
+    return lines;
+}
+
+static json_t *limits_json(const struct plan_limits *limits)
+{
+    json_t *use = json_object();
+    for (size_t i = 0; i < LIMIT_COUNT; i++) {
+        (void)json_object_set_new(use, plan_limit_table[i].name, json_real(limits->use[i]));
+    }
+    return json_pack("{s:s, s:f, s:o}", "first", plan_limit_table[limits->first].name, "growth",
+                     limits->growth, "use", use);
+}
+
+json_t *plan_report_json(const struct plan_report *report)
+{
+    const struct site_plan *p = &report->plan;
+    const struct plan_layout *l = &p->layout;
+    const struct plan_demand *d = &p->demand;
+    json_t *layout = json_pack("{s:I, s:I, s:I, s:I, s:I}", "front_nodes", whole(l->fronts),
+                               "log_nodes", whole(l->log_nodes), "shards", whole(l->shards),
+                               "partitions", whole(l->partitions), "relays", whole(l->relays));
+    json_t *cores =
+        json_pack("{s:f, s:f, s:f, s:f, s:f, s:f}", "total", total_cores(d), "log", d->log_cores,
+                  "front_nodes", d->front_cores, "workers", d->worker_cores, "encoding",
+                  d->encoding_cores, "relays", d->relay_cores);
+    json_t *rates = json_pack("{s:f, s:f}", "records_per_s", d->records, "syncs_per_s", d->syncs);
+    json_t *bits =
+        json_pack("{s:f, s:f, s:f, s:f}", "from_encoders", d->encoder_bits, "from_log", d->log_bits,
+                  "from_front_nodes", d->front_bits, "to_viewers", d->viewer_bits);
+    json_t *disks =
+        json_pack("{s:f, s:f, s:f, s:f}", "recordings", p->disks.recordings, "log", p->disks.log,
+                  "views", p->disks.views, "accounts_each", p->disks.accounts);
+    return json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "machines", machines_json(p),
+                     "layout", layout, "busy_cores", cores, "log", rates, "bits_per_s", bits,
+                     "disk_bytes", disks, "configuration", configuration_json(p), "limits",
+                     limits_json(&report->limits));
+}
+
+/* --- Costs --- */
+
+struct origin {
+    char text[LINE_MAX_BYTES];
+};
+
+static struct origin origin_of(const struct plan_costs *costs, size_t i)
+{
+    struct origin origin = {"derived"};
+    if (costs->is_from_file[i]) {
+        (void)snprintf(origin.text, sizeof(origin.text), "from the file");
+    } else if (plan_cost_table[i].benchmark != NULL) {
+        (void)snprintf(origin.text, sizeof(origin.text), "measured by bench %s",
+                       plan_cost_table[i].benchmark);
+    }
+    return origin;
+}
+
+void plan_costs_print(const struct plan_costs *costs)
+{
+    for (size_t i = 0; i < COST_COUNT; i++) {
+        const struct plan_cost_row *row = &plan_cost_table[i];
+        printf("costs.%-19s %7.10g %-9s # %s: %s\n", row->name, costs->of[i], row->unit,
+               origin_of(costs, i).text, row->meaning);
+    }
+}
+
+json_t *plan_costs_json(const struct plan_costs *costs)
+{
+    json_t *all = json_array();
+    for (size_t i = 0; i < COST_COUNT; i++) {
+        const struct plan_cost_row *row = &plan_cost_table[i];
+        (void)json_array_append_new(all,
+                                    json_pack("{s:s, s:f, s:s, s:s, s:s}", "name", row->name,
+                                              "value", costs->of[i], "unit", row->unit, "origin",
+                                              origin_of(costs, i).text, "meaning", row->meaning));
+    }
+    return json_pack("{s:o}", "costs", all);
+}

@@ -1,0 +1,255 @@
+#include <math.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "clients/cli/plan/amount.h"
+#include "clients/cli/plan/limit.h"
+
+#define assert_near(value, expected) assert_true(fabs((value) - (expected)) <= 1e-3 * (expected))
+
+static struct plan_site site_of(double streams, double viewers)
+{
+    return (struct plan_site){.streams = streams,
+                              .viewers = viewers,
+                              .users = 5 * viewers,
+                              .chat_per_minute = viewers / 10,
+                              .mbit = 3,
+                              .ladder_percent = 10,
+                              .logged_in_percent = 50,
+                              .days = 7,
+                              .cores = 32,
+                              .gbit = 100,
+                              .disk_tb = 200,
+                              .syncs = 100000};
+}
+
+static struct site_plan plan_of(struct plan_site site)
+{
+    struct plan_costs costs;
+    struct site_plan plan;
+    plan_costs_init(&costs);
+    site_plan_make(&site, &costs, &plan);
+    return plan;
+}
+
+/* All other costs are 0, so that the expected figure can be calculated by hand. */
+static struct plan_costs only(enum plan_cost cost, double value)
+{
+    struct plan_costs costs = {0};
+    costs.of[cost] = value;
+    return costs;
+}
+
+static struct plan_demand demand_of(struct plan_site site, struct plan_costs costs, double nodes)
+{
+    struct site_plan plan;
+    site.nodes = nodes;
+    site_plan_make(&site, &costs, &plan);
+    return plan.demand;
+}
+
+static void amount__is_read_as_people_type_it(void **state)
+{
+    static const char *const hundred_thousand[] = {"100000",  "100,000", "100 000",      "100_000",
+                                                   "100'000", "100k",    "100 K",        "0.1M",
+                                                   ".1m",     "1e5",     " 0.1 million "};
+    static const char *const wrong[] = {"",      "k",    "-5",    "1,5",      "1,00,000",
+                                        "0,500", "1..2", "10 kM", "1000,000", "nan",
+                                        "inf",   "0x10", "1e999", "5 cats",   "1.5,000"};
+    double value = 0;
+    (void)state;
+    for (size_t i = 0; i < sizeof(hundred_thousand) / sizeof(hundred_thousand[0]); i++) {
+        assert_true(amount_parse(hundred_thousand[i], "", &value));
+        assert_near(value, 100000);
+    }
+    for (size_t i = 0; i < sizeof(wrong) / sizeof(wrong[0]); i++) {
+        assert_false(amount_parse(wrong[i], "", &value));
+    }
+    assert_true(amount_parse("2.5 mbit/s", "Mbit/s", &value));
+    assert_near(value, 2.5);
+    assert_false(amount_parse("2500k", "Mbit/s", &value));
+}
+
+static void amount__is_printed_with_groups_or_a_prefix(void **state)
+{
+    (void)state;
+    assert_string_equal(amount_count(1234567).text, "1,234,567");
+    assert_string_equal(amount_count(100).text, "100");
+    assert_string_equal(amount_count(0.01234).text, "0.012");
+    assert_string_equal(amount_scaled(999.9e6, "B").text, "1 GB");
+    assert_string_equal(amount_scaled(3e13, "bit/s").text, "30 Tbit/s");
+}
+
+static void costs__of_a_file_replace_only_those_that_it_names(void **state)
+{
+    char text[] = "# measured\n\ncosts.viewer 12.5 us/s\r\n  MESSAGE\t7  # without a unit\n";
+    struct plan_costs costs;
+    (void)state;
+    plan_costs_init(&costs);
+    assert_int_equal(plan_costs_parse(&costs, "f", text, NULL), 0);
+    assert_near(costs.of[COST_VIEWER], 12.5);
+    assert_near(costs.of[COST_MESSAGE], 7);
+    assert_true(costs.is_from_file[COST_VIEWER]);
+    assert_false(costs.is_from_file[COST_STREAM]);
+    assert_near(costs.of[COST_STREAM], plan_cost_table[COST_STREAM].value);
+}
+
+static void costs__of_a_wrong_file_are_refused_with_the_line(void **state)
+{
+    static const struct {
+        const char *text, *error;
+    } cases[] = {
+        {"viewer 1\nvewer 2", "f:2: no cost 'vewer'"},
+        {"viewer 1 ms/s", "f:1: expected a line such as 'costs.viewer "},
+        {"viewer", "f:1: expected"},
+        {"viewer NaN us/s", "f:1: expected"},
+        {"# nothing\n", "f has no costs"},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        struct plan_costs costs = {0};
+        struct error err = {0};
+        char text[64];
+        (void)snprintf(text, sizeof(text), "%s", cases[i].text);
+        assert_int_equal(plan_costs_parse(&costs, "f", text, &err), WEIR_ECONFIG);
+        assert_non_null(strstr(err.text, cases[i].error));
+        assert_false(costs.is_from_file[COST_VIEWER]);
+    }
+}
+
+static void demand__counts_every_viewer_and_stream_once(void **state)
+{
+    struct plan_site site = site_of(100000, 10000000);
+    (void)state;
+    assert_near(demand_of(site, only(COST_VIEWER, 100), 50).front_cores, 1000);
+    assert_near(demand_of(site, only(COST_WORKER, 1000), 50).worker_cores, 100);
+    assert_near(demand_of(site, only(COST_LADDER_CORES, 2), 50).encoding_cores, 20000);
+    assert_near(demand_of(site, only(COST_HTTPS_MBIT, 10), 50).front_cores, 300);
+    assert_near(demand_of(site, only(COST_VIEWER, 1), 50).hottest_viewers, 827120);
+    site.is_plain = true;
+    assert_true(demand_of(site, only(COST_HTTPS_MBIT, 10), 50).front_cores == 0);
+}
+
+static void demand__has_forwarding_only_with_more_nodes_than_homes(void **state)
+{
+    struct plan_site site = site_of(10, 100000);
+    const struct plan_costs fetch = only(COST_FETCH_RECEIVE, 1000);
+    const struct plan_costs encoder = only(COST_STREAM_FORWARDED, 1000);
+    (void)state;
+    site.is_even = true;
+    assert_true(demand_of(site, fetch, 3).front_cores == 0);
+    assert_near(demand_of(site, fetch, 24).front_cores, 10 * 21 * 0.001);
+    assert_near(demand_of(site, encoder, 6).front_cores, 5 * 0.001);
+    site.viewers = 10; /* one for each stream, who misses the homes seven times of eight */
+    assert_near(demand_of(site, fetch, 24).front_cores, 10 * 0.875 * 0.001);
+}
+
+static void demand__shares_syncs_among_the_records_of_a_busy_partition(void **state)
+{
+    struct plan_site site = site_of(1, 0);
+    struct plan_costs costs = only(COST_LOG_SYNCS, 3);
+    (void)state;
+    costs.of[COST_COMMIT] = 1000;
+    site.chat_per_minute = 6;
+    assert_near(demand_of(site, costs, 3).syncs, 0.3);
+    site.chat_per_minute = 9000 * 60;
+    assert_near(demand_of(site, costs, 3).syncs, 3 * 900);
+}
+
+static void plan__of_a_small_site_has_one_or_three_machines(void **state)
+{
+    struct plan_site site = site_of(5, 200);
+    struct site_plan plan = plan_of(site);
+    (void)state;
+    assert_int_equal(plan.n_groups, 1);
+    assert_true(plan.groups[0].count == 1 && plan.groups[0].cores == 2);
+    assert_true(plan.layout.partitions == 8 && plan.layout.shards == 1 && plan.layout.relays == 0);
+    assert_near(plan.disks.recordings, 6 * 3e6 / 8 * 7 * 86400); /* a ladder counts twice */
+
+    site.is_redundant = true;
+    assert_true(plan_of(site).groups[0].count == 3);
+
+    site.is_redundant = false;
+    site.gbit = 1; /* half of it does not carry 600 Mbit/s */
+    plan = plan_of(site);
+    assert_true(plan.n_groups == 1 && plan.groups[0].count == 3);
+    assert_near(plan.disks.recordings, 2 * 6 * 3e6 / 8 * 7 * 86400);
+}
+
+static void plan__carries_its_demand_on_the_given_machines_at_every_size(void **state)
+{
+    (void)state;
+    for (unsigned streams = 1; streams <= 30000; streams = streams * 3 / 2 + 1) {
+        struct plan_site site = site_of(streams, 100.0 * streams);
+        site.cores = 16;
+        site.gbit = 25;
+        struct site_plan p = plan_of(site);
+        double cores = 0;
+        for (size_t i = 0; i < p.n_groups; i++) {
+            assert_true(p.groups[i].cores <= site.cores);
+            assert_true(p.groups[i].bits <= site.gbit * 1e9);
+            assert_true(p.groups[i].disk_bytes <= site.disk_tb * 1e12);
+            cores += p.groups[i].count * p.groups[i].cores;
+        }
+        const struct plan_demand *d = &p.demand;
+        assert_true(cores >= 2 * (d->log_cores + d->front_cores + d->relay_cores));
+        assert_true(p.layout.fronts >= 2 * d->front_cores);
+        assert_true(p.layout.log_nodes * p.layout.shards >= 2 * d->shard_cores);
+        assert_true(p.layout.fronts <= PLAN_HOMES * p.layout.partitions);
+    }
+}
+
+static void limits__are_met_in_the_order_of_their_use(void **state)
+{
+    struct plan_site site = site_of(100000, 0);
+    struct plan_costs costs = only(COST_DIRECTORY_ENTRY, 1.9);
+    struct plan_limits limits;
+    (void)state;
+    site.days = 0;
+    plan_limits_of(&site, &costs, &limits);
+    assert_int_equal(limits.first, LIMIT_DIRECTORY);
+    assert_near(limits.use[LIMIT_DIRECTORY], 0.19 + 0.05); /* the sort takes 5 % */
+    assert_near(limits.growth, 5);
+
+    costs.of[COST_RENDITION_RECORDS] = 16;
+    costs.of[COST_LOG_SYNCS] = 2;
+    plan_limits_of(&site, &costs, &limits);
+    assert_int_equal(limits.first, LIMIT_LOG_SYNCS);
+    assert_near(limits.growth, 0.5);
+}
+
+static void limits__leave_room_for_the_site_that_weir_is_designed_for(void **state)
+{
+    struct plan_site site = site_of(100000, 10000000);
+    struct plan_costs costs;
+    struct plan_limits limits;
+    (void)state;
+    plan_costs_init(&costs);
+    plan_limits_of(&site, &costs, &limits);
+    assert_true(limits.growth > 1);
+    assert_true(plan_of(site).layout.log_nodes <= CONFIG_NODES_MAX);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(amount__is_read_as_people_type_it),
+        cmocka_unit_test(amount__is_printed_with_groups_or_a_prefix),
+        cmocka_unit_test(costs__of_a_file_replace_only_those_that_it_names),
+        cmocka_unit_test(costs__of_a_wrong_file_are_refused_with_the_line),
+        cmocka_unit_test(demand__counts_every_viewer_and_stream_once),
+        cmocka_unit_test(demand__has_forwarding_only_with_more_nodes_than_homes),
+        cmocka_unit_test(demand__shares_syncs_among_the_records_of_a_busy_partition),
+        cmocka_unit_test(plan__of_a_small_site_has_one_or_three_machines),
+        cmocka_unit_test(plan__carries_its_demand_on_the_given_machines_at_every_size),
+        cmocka_unit_test(limits__are_met_in_the_order_of_their_use),
+        cmocka_unit_test(limits__leave_room_for_the_site_that_weir_is_designed_for),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
