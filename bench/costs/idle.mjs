@@ -15,7 +15,7 @@ const replicasOf = (partitions) => 2.5 * partitions + FIXED_PARTITIONS;
 
 /** Resolves when the cluster has `count` front nodes without the log, and is idle again. */
 export async function addOthers(cluster, count) {
-  while (cluster.fronts.length < count) (await newFront(cluster, NO_HOME)).start();
+  while (cluster.fronts.length < count) (await newFront(cluster)).start();
   for (const front of cluster.fronts) await until(front.name, () => front.get('/readyz'));
   await sleep(CALM_DOWN_MS);
 }

@@ -9,7 +9,8 @@ import { HOMES, meter, OTHERS, PARTITIONS } from './meter.mjs';
 import { measureVideo } from './video.mjs';
 
 const links = await measureLinks();
-const linesOf = (name) => (name.startsWith('n') ? NO_HOME : '');
+const isHome = (name) => name.startsWith('f') && Number(name.slice(1)) <= HOMES;
+const linesOf = (name) => (isHome(name) ? '' : NO_HOME);
 await withSite({ fronts: HOMES, partitions: PARTITIONS, linesOf, https: true }, async (cluster) => {
   const films = {
     small: film(join(cluster.dir, 'small.mp4'), '256x144', 30, '100k'),

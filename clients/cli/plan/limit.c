@@ -51,7 +51,8 @@ static void measure_use(const struct plan_site *site, const struct plan_costs *c
     double directory = site->streams * cost[COST_DIRECTORY_ENTRY] +
                        p.layout.partitions * cost[COST_DIRECTORY_PARTITION];
     double fronts = fmax(p.layout.fronts, front_machines(&p));
-    use[LIMIT_LOG_THREADS] = fmax(d->log_cores / site->cores, d->shard_cores / SHARDS_MAX) / CONFIG_NODES_MAX;
+    use[LIMIT_LOG_THREADS] =
+        fmax(d->log_cores / site->cores, d->shard_cores / SHARDS_MAX) / CONFIG_NODES_MAX;
     use[LIMIT_LOG_SYNCS] = d->syncs / site->syncs / CONFIG_NODES_MAX;
     use[LIMIT_LOG_NETWORK] = d->log_bits / bits / CONFIG_NODES_MAX;
     use[LIMIT_LOG_DISKS] = p.disks.log / (site->disk_tb * 1e12) / CONFIG_NODES_MAX;

@@ -194,9 +194,11 @@ static bool fit_shared(const struct plan_site *site, const struct plan_costs *co
     return fmax(machines_for(site, needs), log_nodes_for(site, costs->of, p)) <= machines;
 }
 
-static bool fit_few(const struct plan_site *site, const struct plan_costs *costs, double machines, struct site_plan *p)
+static bool fit_few(const struct plan_site *site, const struct plan_costs *costs, double machines,
+                    struct site_plan *p)
 {
-    return fit_shared(site, costs, machines, false, p) || fit_shared(site, costs, machines, true, p);
+    return fit_shared(site, costs, machines, false, p) ||
+           fit_shared(site, costs, machines, true, p);
 }
 
 static void fit_separate(const struct plan_site *site, const struct plan_costs *costs,

@@ -8,7 +8,7 @@ import { after, before, test } from 'node:test';
 import { certificateAt, startAuthority } from '../lib/acme.mjs';
 import { Chat } from '../lib/chat.mjs';
 import { Child } from '../lib/child.mjs';
-import { Cluster, freePorts, until, weir } from '../lib/cluster.mjs';
+import { Cluster, freePorts, top, until, weir } from '../lib/cluster.mjs';
 import { commands } from '../lib/help.mjs';
 import { liveReady } from '../lib/hls.mjs';
 import { recording } from '../lib/media.mjs';
@@ -110,6 +110,11 @@ command('plan', async (run) => {
 
   writeFileSync(config, cluster.configOf(n1, configuration.join('\n')));
   assert.match((await cluster.run({ config }, 'node', '--check')).stdout, /: good, /);
+  const docs = new Child(process.execPath, [join(top, 'tools/docs'), '--check'], { stdio: 'pipe' });
+  await docs.ended;
+  assert.equal(docs.err, '');
+  assert.doesNotMatch(docs.out, /sizing|costs/, 'the docs show the figures of this program');
+
   const refusals = [
     [['--streams', '5'], 2, /give --streams and --viewers/],
     [[...small, '--users', '100.000'], 2, /--users: '100.000' is not a whole number/],
