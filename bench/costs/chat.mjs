@@ -1,5 +1,6 @@
 // Costs of chat messages, and of changes to accounts.
 import { sleep } from '../../tests/e2e/lib/cluster.mjs';
+import { range } from '../lib/run.mjs';
 import { Chatters, startReading } from '../scale/load.mjs';
 import { evenChannels, LOG_NODES, namesIn } from '../scale/site.mjs';
 import {
@@ -14,10 +15,11 @@ import {
   seats,
 } from './meter.mjs';
 
+// clients/cli/plan/demand.c interpolates between these two rates.
 const SLOW_PER_S = 32;
 const FAST_PER_S = 2000;
 const FAST_CHATTERS = 30; // at each node
-const FAST_ROOMS = 24;
+const FAST_ROOMS = 3; // in each partition
 const CHATTERS = 2; // of a room at each home
 const READERS = 10; // of a room at each home
 const ACCOUNT_CHANGES_PER_S = 25;
@@ -65,25 +67,27 @@ async function atOthers(cluster, idle, rooms, { chatters, writing, message, deli
   far.leave();
 }
 
-/** In a busy partition, messages share their wake-ups, writes and syncs. */
-async function inBusyPartition(cluster, idle) {
-  const rooms = namesIn(0, PARTITIONS, 'busy').slice(0, FAST_ROOMS);
+/** On busy nodes, messages share their wake-ups, writes and syncs. */
+async function atHighRate(cluster, idle) {
+  const roomsIn = (partition) => namesIn(partition, PARTITIONS, 'busy').slice(0, FAST_ROOMS);
+  const rooms = range(PARTITIONS).flatMap(roomsIn);
   await Promise.all(rooms.map((name) => cluster.channel(name)));
   const places = othersOf(cluster).flatMap((node) => Array(FAST_CHATTERS).fill({ node }));
   const chatters = await Chatters.join(cluster, places, 'fast');
   void chatters.write(FAST_PER_S, rooms);
   const message = growth(idle, await meter(cluster, { chatters }), FAST_PER_S);
   printCost('log_record_busy', message.log, 'us');
+  printCost('log_syncs_busy', message.syncs, 'syncs', 2);
   printCost('message_busy', message.homes, 'us');
   chatters.leave();
 }
 
 /** Every front node reads and folds them. So do the nodes with the log in this cluster. */
-async function ofAccounts(cluster, idle, user, logRecord) {
+async function ofAccounts(cluster, idle, rooms, logRecord) {
   let isOver = false;
   const createTokens = async () => {
-    while (!isOver) {
-      const path = `/api/admin/users/${user.name}/tokens`;
+    for (let i = 0; !isOver; i++) {
+      const path = `/api/admin/users/${rooms[i % rooms.length].owner.name}/tokens`;
       const created = cluster.admin('POST', path, {}, homesOf(cluster)[0]);
       await Promise.all([created, sleep(1000 / ACCOUNT_CHANGES_PER_S)]);
     }
@@ -102,6 +106,6 @@ export async function measureChat(cluster, idle) {
   const rooms = await evenChannels(cluster, PARTITIONS, 'chat');
   const near = await atHomes(cluster, idle, rooms);
   await atOthers(cluster, idle, rooms, near);
-  await ofAccounts(cluster, idle, rooms[0].owner, near.logRecord);
-  await inBusyPartition(cluster, idle);
+  await ofAccounts(cluster, idle, rooms, near.logRecord);
+  await atHighRate(cluster, idle);
 }

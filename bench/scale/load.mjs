@@ -75,7 +75,8 @@ export class Chatters {
       if (!this.isWriting) break;
       const chat = this.chats[i % this.chats.length];
       const id = nonce();
-      const room = chat.room ?? rooms[Math.floor(i / this.chats.length) % rooms.length];
+      const turn = Math.floor(i / this.chats.length);
+      const room = chat.room ?? rooms[(turn + (i % this.chats.length)) % rooms.length];
       chat.say({ type: 'send', room, text: `what a great play, ${id}`, nonce: id });
       this.sent++;
     }

@@ -15,7 +15,7 @@ import {
 import { cpuOfNodes, evenChannels, LOG_NODES, movesEnded, totalCpu, withSite } from './site.mjs';
 
 /** One stream in each partition. Every viewer reads the chat, and some of them write. */
-export const LOAD = { streams: 16, viewersEach: 50, chattersEach: 5, messagesPerS: 16 };
+export const LOAD = { streams: 8, viewersEach: 100, chattersEach: 10, messagesPerS: 16 };
 const FILM = ['320x180', 30, '300k'];
 const WARM_UP_MS = 2000;
 const CHANNEL_TOPIC = /topic="(chat|lifecycle|ledger)"/;

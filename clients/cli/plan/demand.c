@@ -9,16 +9,26 @@
 #define SAMPLE_PER_S     20   /* the default of chat.sample_per_s */
 #define VIEWERS_EACH     2000 /* the default of relay.viewers_each */
 #define WATCH_EVERY_S    300  /* a logged-in viewer reports its watch time */
-#define WATCH_COMBINED_S 1    /* a room's reports of this time form one record */
+#define WATCH_COMBINED_S 1    /* a home combines a partition's reports of this time */
+#define COMBINED_MAX     64
 #define RANK_STEP        1.03 /* channels whose ranks differ less count as equal */
+
+/* The loads of ./dev bench costs. */
+#define SLOW_PER_S          32.0
+#define FAST_PER_S          2000.0
+#define MEASURED_PARTITIONS 8
 
 struct model {
     const struct plan_site *site;
     const double *cost;
     const struct plan_layout *layout;
-    double homes;      /* of a channel */
-    double away;       /* the share of the front nodes that are no home of it */
-    double background; /* records a second in an average partition, roughly */
+    double homes; /* of a channel */
+    double away;  /* the share of the front nodes that are no home of it */
+    /* Roughly, per second. */
+    double partition_records; /* in an average partition */
+    double shard_records;     /* that one shard stores */
+    double home_commands;     /* that an average home folds */
+    double watches;           /* reports of watch time a second in an average partition */
 };
 
 struct channel {
@@ -53,23 +63,23 @@ static double occupied(double places, double people)
     return fmin(people, places * (1 - pow(1 - 1 / places, people)));
 }
 
-/* The share of a partition's records that start a batch. The others join one. */
-static double alone(const struct model *m, double records)
+/* Events share their wake-ups, writes and syncs, so each costs less at a higher rate. The cost
+ * follows a power of the rate between the two measured rates, and is constant outside. */
+static double at_rate(double rate, double cost_slow, double cost_fast)
 {
-    return 1 / (1 + (records + m->background) * m->cost[COST_COMMIT] * US);
-}
-
-static double blend(double share_alone, double cost_alone, double cost_busy)
-{
-    return share_alone * cost_alone + (1 - share_alone) * cost_busy;
+    double position = log(fmax(rate, SLOW_PER_S) / SLOW_PER_S) / log(FAST_PER_S / SLOW_PER_S);
+    position = fmin(position, 1);
+    return pow(cost_slow, 1 - position) * pow(cost_fast, position);
 }
 
 static void add_records(const struct model *m, double records, struct work *w)
 {
-    double share = alone(m, records);
+    const double *cost = m->cost;
+    double in_partition = fmax(records, m->partition_records) * MEASURED_PARTITIONS;
+    double in_shard = fmax(records, m->shard_records);
     w->records += records;
-    w->syncs += records * share * m->cost[COST_LOG_SYNCS];
-    w->log += records * blend(share, m->cost[COST_LOG_RECORD], m->cost[COST_LOG_RECORD_BUSY]);
+    w->syncs += records * at_rate(in_partition, cost[COST_LOG_SYNCS], cost[COST_LOG_SYNCS_BUSY]);
+    w->log += records * at_rate(in_shard, cost[COST_LOG_RECORD], cost[COST_LOG_RECORD_BUSY]);
 }
 
 static double stored_mbit(const struct model *m, const struct channel *c)
@@ -94,8 +104,11 @@ static void add_commands(const struct model *m, const struct channel *c, struct 
     double commands = c->messages + watches;
     double forwarded = m->layout->relays > 0 ? 1 : m->away;
     double cost_alone = cost[COST_MESSAGE] + forwarded * cost[COST_COMMAND];
-    add_records(m, c->messages + watches / (1 + watches * WATCH_COMBINED_S), w);
-    w->homes += commands * blend(alone(m, commands), cost_alone, cost[COST_MESSAGE_BUSY]);
+    double at_home = fmax(watches, m->watches) / m->homes;
+    double combined = fmin(1 + at_home * WATCH_COMBINED_S, COMBINED_MAX);
+    add_records(m, c->messages + watches / combined, w);
+    w->homes +=
+        commands * at_rate(fmax(commands, m->home_commands), cost_alone, cost[COST_MESSAGE_BUSY]);
 }
 
 /* `watched` counts each quality once for every home that serves it. */
@@ -280,14 +293,28 @@ static void add_traffic(const struct model *m, struct plan_demand *d)
     }
 }
 
+static struct model model_of(const struct plan_site *site, const double *cost,
+                             const struct plan_layout *layout)
+{
+    struct model m = {.site = site, .cost = cost, .layout = layout};
+    double lower_qualities = site->ladder_percent / 100 * fmax(0, cost[COST_LADDER_QUALITIES] - 1);
+    double parts = site->streams * (1 + lower_qualities) * cost[COST_RENDITION_RECORDS];
+    double messages = site->chat_per_minute / 60;
+    double watches = site->viewers * site->logged_in_percent / 100 / WATCH_EVERY_S;
+    double replicas = fmin(layout->log_nodes, PLAN_REPLICAS);
+    m.homes = fmin(layout->fronts, PLAN_HOMES);
+    m.away = 1 - m.homes / layout->fronts;
+    m.partition_records = parts / layout->partitions;
+    m.shard_records = (parts + messages) * replicas / (layout->log_nodes * layout->shards);
+    m.home_commands = (messages + watches) * m.homes / layout->fronts;
+    m.watches = watches / layout->partitions;
+    return m;
+}
+
 void plan_demand_of(const struct plan_site *site, const struct plan_costs *costs,
                     const struct plan_layout *layout, struct plan_demand *ret_demand)
 {
-    struct model m = {.site = site, .cost = costs->of, .layout = layout};
-    m.homes = fmin(layout->fronts, PLAN_HOMES);
-    m.away = 1 - m.homes / layout->fronts;
-    m.background = site->streams * costs->of[COST_RENDITION_RECORDS] / layout->partitions;
-
+    const struct model m = model_of(site, costs->of, layout);
     struct plan_demand d = {.ladders = ceil(site->streams * site->ladder_percent / 100)};
     d.encoding_cores = d.ladders * costs->of[COST_LADDER_CORES];
     add_channels(&m, &d);

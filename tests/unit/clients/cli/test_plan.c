@@ -155,11 +155,13 @@ static void demand__shares_syncs_among_the_records_of_a_busy_partition(void **st
     struct plan_site site = site_of(1, 0);
     struct plan_costs costs = only(COST_LOG_SYNCS, 3);
     (void)state;
-    costs.of[COST_COMMIT] = 1000;
+    costs.of[COST_LOG_SYNCS_BUSY] = 0.75;
     site.chat_per_minute = 6;
     assert_near(demand_of(site, costs, 3).syncs, 0.3);
+    site.chat_per_minute = sqrt(4 * 250) * 60; /* midway between the measured rates */
+    assert_near(demand_of(site, costs, 3).syncs, 1.5 * sqrt(4 * 250));
     site.chat_per_minute = 9000 * 60;
-    assert_near(demand_of(site, costs, 3).syncs, 3 * 900);
+    assert_near(demand_of(site, costs, 3).syncs, 0.75 * 9000);
 }
 
 static void plan__of_a_small_site_has_one_or_three_machines(void **state)
@@ -218,7 +220,7 @@ static void limits__are_met_in_the_order_of_their_use(void **state)
     assert_near(limits.growth, 5);
 
     costs.of[COST_RENDITION_RECORDS] = 16;
-    costs.of[COST_LOG_SYNCS] = 2;
+    costs.of[COST_LOG_SYNCS] = costs.of[COST_LOG_SYNCS_BUSY] = 2;
     plan_limits_of(&site, &costs, &limits);
     assert_int_equal(limits.first, LIMIT_LOG_SYNCS);
     assert_near(limits.growth, 0.5);
