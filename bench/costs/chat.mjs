@@ -2,7 +2,7 @@
 import { sleep } from '../../tests/e2e/lib/cluster.mjs';
 import { range } from '../lib/run.mjs';
 import { Chatters, startReading } from '../scale/load.mjs';
-import { evenChannels, LOG_NODES, namesIn } from '../scale/site.mjs';
+import { evenChannels, namesIn } from '../scale/site.mjs';
 import {
   growth,
   HOMES,
@@ -26,13 +26,13 @@ const ACCOUNT_CHANGES_PER_S = 25;
 
 const leave = (viewers) => viewers.forEach((viewer) => viewer.stop());
 
-/** A record of the log costs the same in each topic. Returns that cost. */
+/** A record of the log costs the same in each topic. */
 async function atHomes(cluster, idle, rooms) {
   const chatters = await Chatters.join(cluster, seats(rooms, homesOf(cluster), CHATTERS), 'near');
   void chatters.write(SLOW_PER_S);
   const writing = await meter(cluster, { chatters });
   const message = growth(idle, writing, SLOW_PER_S);
-  const logRecord = printCost('log_record', message.log, 'us');
+  printCost('log_record', message.log, 'us');
   printCost('log_io_share', message.logIo / message.log, 'x', 2);
   printCost('log_syncs', message.syncs, 'syncs', 2);
 
@@ -42,10 +42,10 @@ async function atHomes(cluster, idle, rooms) {
   printCost('delivery', delivery, 'us');
   printCost('message', message.homes - HOMES * CHATTERS * delivery, 'us');
   leave(readers);
-  return { chatters, writing, message, delivery, logRecord };
+  return { chatters, writing, delivery };
 }
 
-async function atOthers(cluster, idle, rooms, { chatters, writing, message, delivery }) {
+async function atOthers(cluster, idle, rooms, { chatters, writing, delivery }) {
   const places = seats(rooms, othersOf(cluster));
   const readers = await startReading(places);
   const fed = growth(writing, await meter(cluster, { chatters, readers }), places.length);
@@ -60,10 +60,10 @@ async function atOthers(cluster, idle, rooms, { chatters, writing, message, deli
   const far = await Chatters.join(cluster, places, 'far');
   const linked = await meter(cluster, { chatters: far });
   printCost('command_link', growth(idle, linked, places.length).all - open.all, 'us/s');
-  void far.write(SLOW_PER_S);
+  const unread = (await evenChannels(cluster, PARTITIONS, 'dark')).map(({ name }) => name);
+  void far.write(SLOW_PER_S, unread);
   const forwarded = growth(linked, await meter(cluster, { chatters: far }), SLOW_PER_S);
-  const local = message.all - HOMES * CHATTERS * delivery + OTHERS * feed.all;
-  printCost('command', forwarded.all - local, 'us');
+  printCost('command', 2 * forwarded.others, 'us'); // the home's end is hidden by its other work
   far.leave();
 }
 
@@ -82,8 +82,8 @@ async function atHighRate(cluster, idle) {
   chatters.leave();
 }
 
-/** Every front node reads and folds them. So do the nodes with the log in this cluster. */
-async function ofAccounts(cluster, idle, rooms, logRecord) {
+/** Every front node reads and folds them. */
+async function ofAccounts(cluster, idle, rooms) {
   let isOver = false;
   const createTokens = async () => {
     for (let i = 0; !isOver; i++) {
@@ -97,15 +97,13 @@ async function ofAccounts(cluster, idle, rooms, logRecord) {
   isOver = true;
   await changes;
   const record = growth(idle, changing, changing.records - idle.records);
-  const fold = printCost('account_fold', record.others / OTHERS, 'us');
-  const readers = LOG_NODES + HOMES + OTHERS;
-  printCost('account_send', (record.log - logRecord - LOG_NODES * fold) / readers, 'us');
+  printCost('account_fold', record.others / OTHERS, 'us');
 }
 
 export async function measureChat(cluster, idle) {
   const rooms = await evenChannels(cluster, PARTITIONS, 'chat');
   const near = await atHomes(cluster, idle, rooms);
   await atOthers(cluster, idle, rooms, near);
-  await ofAccounts(cluster, idle, rooms, near.logRecord);
+  await ofAccounts(cluster, idle, rooms);
   await atHighRate(cluster, idle);
 }

@@ -9,6 +9,7 @@ export const NO_HOME = 'node.home = no';
 const MANY_PARTITIONS = 48;
 const MANY_FRONTS = 30;
 const FIXED_PARTITIONS = 9; // of the topics that are not keyed by channel
+const PINGS_PER_S = 2;
 const CALM_DOWN_MS = 3000; // after a start
 
 const replicasOf = (partitions) => 2.5 * partitions + FIXED_PARTITIONS;
@@ -31,6 +32,7 @@ export function measureLinks() {
     const perFront = (node) => (1000 * (many.get(node).node - few.get(node).node)) / MANY_FRONTS;
     const growths = cluster.nodes.map(perFront);
     const link = printCost('log_link', percentile(growths, 50), 'us/s');
+    printCost('account_send', link / PINGS_PER_S, 'us'); // an answer costs as much as a ping
     const reports = printCost('controller_front', sum(growths, (us) => us - link), 'us/s');
     const front = (1000 * totalCpu(many, cluster.fronts)) / cluster.fronts.length;
     const logNode = (1000 * totalCpu(few, cluster.nodes)) / LOG_NODES;

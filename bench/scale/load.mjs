@@ -63,9 +63,9 @@ export class Chatters {
     if (event.type === 'error') this.error = event;
   }
 
-  /** They take turns. The pauses vary, but their mean is exact. A room takes one message a second
-   * from a user, so a high rate needs several `rooms`. */
-  async write(perSecond, rooms = []) {
+  /** They take turns. The pauses vary, but their mean is exact. They write in their own room, or in
+   * all `rooms`: each room takes one message a second from a user. */
+  async write(perSecond, rooms) {
     const random = randomNumbers();
     const began = performance.now();
     this.isWriting = true;
@@ -76,7 +76,7 @@ export class Chatters {
       const chat = this.chats[i % this.chats.length];
       const id = nonce();
       const turn = Math.floor(i / this.chats.length);
-      const room = chat.room ?? rooms[(turn + (i % this.chats.length)) % rooms.length];
+      const room = rooms?.[(turn + (i % this.chats.length)) % rooms.length] ?? chat.room;
       chat.say({ type: 'send', room, text: `what a great play, ${id}`, nonce: id });
       this.sent++;
     }

@@ -37,7 +37,7 @@ const struct plan_cost_row plan_cost_table[COST_COUNT] = {
     [COST_ACCOUNT_FOLD] = {"account_fold", 80, "us", "costs",
                            "a change of an account, on each front node"},
     [COST_ACCOUNT_SEND] = {"account_send", 20, "us", "costs",
-                           "sending it from the log to one front node"},
+                           "sending it to one front node; taken from a ping"},
     [COST_RENDITION_RECORDS] = {"rendition_records", 2.5, "1/s", "costs",
                                 "records of one quality of a stream"},
     [COST_STREAM] = {"stream", 4000, "us/s", "costs", "one quality of a stream, at three homes"},
