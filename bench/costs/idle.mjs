@@ -33,7 +33,11 @@ export function measureLinks() {
     const growths = cluster.nodes.map(perFront);
     const link = printCost('log_link', percentile(growths, 50), 'us/s');
     printCost('account_send', link / PINGS_PER_S, 'us'); // an answer costs as much as a ping
-    const reports = printCost('controller_front', sum(growths, (us) => us - link), 'us/s');
+    const reports = printCost(
+      'controller_front',
+      sum(growths, (us) => us - link),
+      'us/s',
+    );
     const front = (1000 * totalCpu(many, cluster.fronts)) / cluster.fronts.length;
     const logNode = (1000 * totalCpu(few, cluster.nodes)) / LOG_NODES;
     printCost('front_idle', front, 'us/s');

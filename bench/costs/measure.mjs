@@ -1,5 +1,5 @@
-// Measures one kind of work at a time. Its cost is the CPU time that it adds. No cluster and no load
-// here is one with which ./dev bench scale checks a plan.
+// Measures one kind of work at a time. Its cost is the CPU time that it adds. The loads
+// differ from those with which ./dev bench scale checks a plan.
 import { join } from 'node:path';
 import { film } from '../lib/run.mjs';
 import { movesEnded, withSite } from '../scale/site.mjs';

@@ -62,7 +62,10 @@ async function ofLargeStreams(cluster, { last, perHome }, film) {
   const viewerAt = async (nodes) => {
     const places = seats(channels, nodes, VIEWERS);
     const figures = await watchedFrom(cluster, places);
-    return { cpu: growth(live, figures, places.length).all - perHome / VIEWERS, mbit: figures.mbit };
+    return {
+      cpu: growth(live, figures, places.length).all - perHome / VIEWERS,
+      mbit: figures.mbit,
+    };
   };
   const plain = await viewerAt(homes);
   const secure = await viewerAt(homes.map((node) => ({ http: node.innerHttps })));
