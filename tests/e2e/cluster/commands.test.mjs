@@ -108,7 +108,8 @@ command('plan', async (run) => {
   const slower = JSON.parse(await plan(...small, '--costs', costs, '--json')).busy_cores;
   assert.deepEqual([slower.encoding, slower.log], [4, busy.log]);
 
-  writeFileSync(config, cluster.configOf(n1, configuration.join('\n')));
+  const unfounded = { name: n1.name, dir: join(cluster.dir, 'planned') };
+  writeFileSync(config, cluster.configOf(unfounded, configuration.join('\n')));
   assert.match((await cluster.run({ config }, 'node', '--check')).stdout, /: good, /);
   const docs = new Child(process.execPath, [join(top, 'tools/docs'), '--check'], { stdio: 'pipe' });
   await docs.ended;
