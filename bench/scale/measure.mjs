@@ -25,8 +25,8 @@ function readArguments() {
 
 const { values, positionals } = readArguments();
 const effort = values.quick
-  ? { idleSeconds: 3, loadSeconds: 6 }
-  : { idleSeconds: 6, loadSeconds: 20 };
+  ? { idleSeconds: 3, loadSeconds: 6, checked: [3, 6, 24] }
+  : { idleSeconds: 6, loadSeconds: 20, checked: [3, 12, 24] };
 const measured = new Map();
 
 function clusterOf(nodes) {
@@ -75,7 +75,7 @@ const LINES = {
   async plan_error() {
     plan(['--show-costs']); // a wrong file fails before the clusters start
     const errors = [];
-    for (const nodes of [3, 12, 24]) {
+    for (const nodes of effort.checked) {
       const { busy, kbit } = await clusterOf(nodes);
       const predicted = predictCpu(nodes, kbit);
       print(`scale.nodes_${nodes}.predicted`, predicted, 'ms/s');
