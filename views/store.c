@@ -15,7 +15,8 @@
 #define WRITE_BUFFER_BYTES     (4u << 20)
 #define WRITE_BUFFER_BYTES_MIN (1u << 20)
 #define WRITE_BUFFERS_MERGED   8
-#define FILTERS_PER_BUFFER     4 /* in bytes */
+#define FILTERS_PER_BUFFER     4     /* in bytes */
+#define FILTER_DELETED_MAX     65536 /* passing over so many keys takes about 20 ms */
 /* Limits of view_store_congested. */
 #define CONGESTED_BUFFERS       11
 #define CONGESTED_LEVEL_0_FILES 30
@@ -194,6 +195,7 @@ static struct view_store *store_new(void)
     rocksdb_set_perf_level(rocksdb_disable); /* of this thread: it would count every comparison */
     s->buffer_bytes_max = write_buffer_bytes();
     s->filters.bytes_max = FILTERS_PER_BUFFER * s->buffer_bytes_max;
+    s->filters.deleted_max = FILTER_DELETED_MAX;
     s->options = store_options(s->buffer_bytes_max);
     s->read = rocksdb_readoptions_create();
     s->write = rocksdb_writeoptions_create();

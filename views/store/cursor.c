@@ -29,6 +29,11 @@ struct view_cursor {
     uint8_t end[VIEW_KEY_MAX]; /* first key after the prefix */
 };
 
+struct cursor_options {
+    bool is_bulk;
+    uint64_t skipped_max; /* 0: no limit */
+};
+
 static int layer_open(struct layer *l, struct buffer *b, const struct view_cursor *c)
 {
     if (b == NULL || !view_store_is_buffered(c->prefix, c->prefix_len)) {
@@ -40,7 +45,7 @@ static int layer_open(struct layer *l, struct buffer *b, const struct view_curso
 }
 
 static struct view_cursor *cursor_new(struct view_store *s, const void *prefix, size_t prefix_len,
-                                      bool bulk)
+                                      struct cursor_options options)
 {
     assert(prefix_len <= VIEW_KEY_MAX);
     struct view_cursor *c = calloc(1, sizeof(*c));
@@ -56,7 +61,8 @@ static struct view_cursor *cursor_new(struct view_store *s, const void *prefix, 
     if (store_prefix_end(c->prefix, prefix_len, c->end, &n)) {
         rocksdb_readoptions_set_iterate_upper_bound(c->read, (const char *)c->end, n);
     }
-    if (bulk) {
+    rocksdb_readoptions_set_max_skippable_internal_keys(c->read, options.skipped_max);
+    if (options.is_bulk) {
         rocksdb_readoptions_set_fill_cache(c->read, 0);
         rocksdb_readoptions_set_readahead_size(c->read, BULK_READAHEAD);
     }
@@ -72,13 +78,19 @@ static struct view_cursor *cursor_new(struct view_store *s, const void *prefix, 
 
 struct view_cursor *view_cursor_new(struct view_store *s, const void *prefix, size_t prefix_len)
 {
-    return cursor_new(s, prefix, prefix_len, false);
+    return cursor_new(s, prefix, prefix_len, (struct cursor_options){0});
 }
 
 struct view_cursor *view_cursor_new_bulk(struct view_store *s, const void *prefix,
                                          size_t prefix_len)
 {
-    return cursor_new(s, prefix, prefix_len, true);
+    return cursor_new(s, prefix, prefix_len, (struct cursor_options){.is_bulk = true});
+}
+
+struct view_cursor *store_cursor_new_bounded(struct view_store *s, const void *prefix,
+                                             size_t prefix_len, uint64_t skipped_max)
+{
+    return cursor_new(s, prefix, prefix_len, (struct cursor_options){.skipped_max = skipped_max});
 }
 
 void view_cursor_free(struct view_cursor *c)

@@ -5,6 +5,7 @@
 #include <sys/param.h>
 
 #include "base/list.h"
+#include "views/store/priv.h"
 
 #define FIRST_MISSES    8
 #define KEYS_PER_MISS   8     /* a cursor reads so many keys in the time of one miss */
@@ -95,20 +96,29 @@ void filters_add(struct filters *all, const struct grouped_key *key)
     }
 }
 
-/* The number of keys; -1: there are more than `max`, or the store failed. */
+/* The number of keys; -1: more than `max`, too many deleted ones, or the store failed. */
 static int read_hashes(struct view_store *store, const struct filter *f, uint32_t *hashes, int max)
 {
-    struct view_cursor *c = view_cursor_new(store, f->group, f->len);
+    uint64_t deleted_max = store->filters.deleted_max;
+    struct view_cursor *c = store_cursor_new_bounded(store, f->group, f->len, deleted_max);
     int n = 0;
     if (c == NULL) {
         return -1;
     }
+    rocksdb_set_perf_level(rocksdb_enable_count);
+    rocksdb_perfcontext_t *counts = rocksdb_perfcontext_create();
+    rocksdb_perfcontext_reset(counts);
     view_cursor_seek(c, f->group, f->len, false);
-    for (; n < max && view_cursor_valid(c); view_cursor_step(c, false)) {
+    while (n < max && view_cursor_valid(c) &&
+           rocksdb_perfcontext_metric(counts, rocksdb_internal_delete_skipped_count) <=
+               deleted_max) {
         size_t len = 0;
         const uint8_t *key = view_cursor_key(c, &len);
         hashes[n++] = grouped_key_of(key, len).hash;
+        view_cursor_step(c, false);
     }
+    rocksdb_perfcontext_destroy(counts);
+    rocksdb_set_perf_level(rocksdb_disable);
     bool is_complete = !view_cursor_valid(c) && view_cursor_error(c, NULL) == 0;
     view_cursor_free(c);
     return is_complete ? n : -1;

@@ -2,7 +2,8 @@
  * asks a filter in each memtable and in about ten files for such a key; here one word is enough.
  *
  * A group gets a filter when its misses have cost more than reading all its keys would. Deleted keys
- * stay in a filter, so it fills up, and is then built again. Loop thread only. */
+ * stay in a filter, so it fills up, and is then built again. RocksDB passes over deleted keys until
+ * it has compacted them, so a group with too many of those gets no filter. Loop thread only. */
 #ifndef VIEWS_STORE_FILTER_H
 #define VIEWS_STORE_FILTER_H
 
@@ -10,9 +11,10 @@
 #include "views/store.h"
 #include "views/store/group.h"
 
-/* Zeroed at first, except for the limit. All filters are dropped when they would exceed it. */
+/* Zeroed at first, except for the limits. All filters are dropped beyond `bytes_max`. */
 struct filters {
     size_t bytes_max, bytes;
+    uint64_t deleted_max; /* keys of a group, in RocksDB */
     struct key_table groups;
 };
 

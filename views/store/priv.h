@@ -37,6 +37,9 @@ struct view_store {
 int store_error(struct error *err, const char *what, char *text);
 /* Starts to write RocksDB's memory to disk. Any thread. */
 void store_flush_later(const struct view_store *s);
+/* As view_cursor_new. It fails when one move would pass over more deleted or older values. */
+struct view_cursor *store_cursor_new_bounded(struct view_store *s, const void *prefix,
+                                             size_t prefix_len, uint64_t skipped_max);
 /* The smallest key above all keys with the prefix; false: there is none (all 0xff). */
 bool store_prefix_end(const uint8_t *prefix, size_t n, uint8_t end[VIEW_KEY_MAX], size_t *ret_len);
 

@@ -325,6 +325,32 @@ static void filter__is_not_built_during_a_write(void **state)
     check_key(0);
 }
 
+/* Deletes the first group, except every nth key, and reads all of it. */
+static bool has_filter_with_every_nth_key(unsigned n, uint64_t deleted_max)
+{
+    filters_clear(&store->filters);
+    store->filters.deleted_max = deleted_max;
+    for (unsigned i = 0; i < GROUP_KEYS; i++) {
+        change(i, i % n == 0);
+    }
+    commit();
+    wipe_partition(1); /* RocksDB gets the buffer */
+    commit();
+    for (unsigned i = 0; i < GROUP_KEYS; i++) {
+        check_key(i);
+    }
+    return count_excluded() > 0;
+}
+
+/* Reading them would pause the loop. */
+static void filter__is_not_built_from_many_deleted_keys(void **state)
+{
+    (void)state;
+    assert_false(has_filter_with_every_nth_key(10, GROUP_KEYS / 2));
+    assert_false(has_filter_with_every_nth_key(GROUP_KEYS, GROUP_KEYS / 2));
+    assert_true(has_filter_with_every_nth_key(10, GROUP_KEYS));
+}
+
 static void filters__stay_within_their_limit(void **state)
 {
     (void)state;
@@ -347,6 +373,7 @@ int main(void)
         TEST(erase__waits_for_the_buffered_deletions),
         TEST(filter__never_hides_a_key),
         TEST(filter__is_not_built_during_a_write),
+        TEST(filter__is_not_built_from_many_deleted_keys),
         TEST(filters__stay_within_their_limit),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
