@@ -9,7 +9,7 @@
 
 #define FIRST_MISSES    8
 #define KEYS_PER_MISS   8     /* a cursor reads so many keys in the time of one miss */
-#define KEYS_MAX        12288 /* above a room's nonces; reading more would pause the loop too long */
+#define KEYS_MAX        12288 /* above a room's nonces; more would pause the loop too long */
 #define WORDS_MIN       32
 #define KEYS_PER_WORD   8 /* of a full filter, which lets 3 % of the missing keys pass */
 #define BITS_PER_KEY    4

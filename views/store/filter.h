@@ -1,7 +1,7 @@
 /* Bloom filters for groups in which keys are often missing, such as the nonces of a room. RocksDB
  * asks a filter in each memtable and in about ten files for such a key; here one word is enough.
  *
- * A group gets a filter when its misses have cost more than reading all its keys would. Deleted keys
+ * A group gets a filter when its misses have cost more than reading all its keys. Deleted keys
  * stay in a filter, so it fills up, and is then built again. RocksDB passes over deleted keys until
  * it has compacted them, so a group with too many of those gets no filter. Loop thread only. */
 #ifndef VIEWS_STORE_FILTER_H

@@ -105,7 +105,7 @@ static void check_key(unsigned number)
     bytes_close(&out);
 }
 
-/* Walks from a key to the end of the cursor's prefix, which is that key's start. Frees the cursor. */
+/* Walks from a key to the end of the cursor's prefix, that key's start. Frees the cursor. */
 static void check_walk(struct view_cursor *c, const struct model *m, unsigned from,
                        size_t prefix_len, bool reverse)
 {
