@@ -6,6 +6,8 @@
 #include "nodes/api/accounts/setup.h"
 #include "nodes/api/encoder_urls.h"
 #include "nodes/api/payments/payments.h"
+#include "nodes/common/homes/forward.h"
+#include "nodes/upstream/to_homes.h"
 
 /* NULL: the operator has named none. */
 static const char *configured_url(const struct node *node)
@@ -31,10 +33,23 @@ void site_url(const struct node *node, char ret_url[CONFIG_URL_MAX])
     }
 }
 
+/* The same at the node that the client has reached, which has the client's cookie. */
+static const char *configured_url_for(const struct api_request *req)
+{
+    const struct node *node = req->node;
+    if (node->config->site_url[0] == '\0' && req->ex != NULL && home_is_forwarded(node, req->ex)) {
+        return http_header(req->ex, UPSTREAM_PUBLIC_HEADER);
+    }
+    return configured_url(node);
+}
+
 void site_return_url(const struct api_request *req, char ret_url[CONFIG_URL_MAX])
 {
-    if (configured_url(req->node) != NULL || req->ex == NULL || !http_is_proxied(req->ex) ||
-        !http_origin(req->ex, ret_url, CONFIG_URL_MAX)) {
+    const char *configured = configured_url_for(req);
+    if (configured != NULL) {
+        (void)snprintf(ret_url, CONFIG_URL_MAX, "%s", configured);
+    } else if (req->ex == NULL || !http_is_proxied(req->ex) ||
+               !http_origin(req->ex, ret_url, CONFIG_URL_MAX)) {
         site_url(req->node, ret_url);
     }
 }

@@ -12,6 +12,7 @@ import { Member, PASSWORD } from '../lib/members.mjs';
 import { Mailbox } from '../lib/people.mjs';
 import { FakeStripe } from '../lib/stripe.mjs';
 
+const PUBLIC_URL = 'https://n1.example.org';
 const folder = mkdtempSync(join(tmpdir(), 'weir-homes-'));
 let cluster, stripe, mailbox, survivor, vera, otto, ann;
 // Channels with their owners. Only `kept` has the survivor among its homes. It sends no mail.
@@ -37,7 +38,6 @@ before(async () => {
   const [mailPort] = await freePorts(1);
   mailbox = await Mailbox.open(mailPort);
   const config = `accounts.signup = open
-site.url = https://live.example.org
 mail.server = smtp://127.0.0.1:${mailPort}
 mail.from = weir@example.org
 chat.rate_ms = 0
@@ -50,7 +50,12 @@ payments.url = ${stripe.url}
 payments.key = ${join(folder, 'key')}
 payments.signing = ${join(folder, 'signing')}`;
   const configOf = (name) => (name === 'n1' ? 'node.home = no' : '');
-  cluster = await Cluster.start(config, undefined, 1, { fronts: 4, configOf });
+  const prepare = (node) => {
+    if (node.name !== 'n1') return;
+    node.public = PUBLIC_URL;
+    node.cluster.rewrite(node, node.cluster.extraConfig);
+  };
+  cluster = await Cluster.start(config, undefined, 1, { fronts: 4, configOf, prepare });
   await viewsDropped(cluster.nodes[0]);
   const mailHomes = await homesOf(cluster, 'mail');
   survivor = cluster.fronts.find((front) => !mailHomes.includes(front));
@@ -127,6 +132,12 @@ test('payments at any node count once, and are found by user and in the totals',
   assert.deepEqual(channelsOf(exported.bans), [lost.name]);
   const { channel_data: data } = await lost.must('GET', '/api/me/export');
   assert.equal(data[lost.name].goal.title, 'A boat');
+});
+
+test('a buyer returns to the node that has forwarded the order', async () => {
+  const { location } = await otto.order(kept.name, 'tip', { minor: 100 });
+  const session = stripe.sessions[location.split('/').at(-1)];
+  assert.equal(new URL(session.success_url).origin, PUBLIC_URL);
 });
 
 test('a raid and a shared ban reach a room of other homes', async (t) => {
