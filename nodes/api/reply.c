@@ -39,6 +39,11 @@ static enum api_outcome outcome_of(int status)
 static void reply(struct api_request *req, int status, json_t *json, const char *access,
                   const char *headers)
 {
+    api_step before_error = req->before_error;
+    req->before_error = NULL;
+    if (before_error != NULL && status >= 400) {
+        before_error(req);
+    }
     api_count(req, outcome_of(status));
     struct http_exchange *ex = api_take_exchange(req);
     char *text = ex != NULL ? json_dumps(json, JSON_COMPACT) : NULL;

@@ -63,6 +63,7 @@ struct api_request {
     bool answered;
     const char *error_page; /* not NULL: a browser is sent there instead of getting status 5xx */
     bool tolerant;          /* the main change is made: errors of further records are only logged */
+    api_step before_error;  /* may be NULL; it runs once, and may give another answer */
 
     struct metric *const *counters; /* by outcome; not NULL: the answer is counted there */
 

@@ -5,6 +5,7 @@
 #include "nodes/api/channels/channels.h"
 #include <string.h>
 
+#include "base/logging.h"
 #include "nodes/api/jobs.h"
 #include "nodes/api/moderation/staff.h"
 #include "views/accounts/standing.h"
@@ -31,12 +32,33 @@ static void check_deletion(struct api_request *req)
 
 static void reply_deleted(struct api_request *req)
 {
-    session_reply_ended(req, json_pack("{s:s}", "deleted", req->user.name));
+    json_t *answer = json_pack("{s:s}", "deleted", req->user.name);
+    if (strcmp(req->user.name, req->who.user) == 0) {
+        session_reply_ended(req, answer);
+    } else {
+        api_reply(req, 200, answer);
+    }
+}
+
+/* Nobody can repeat a deletion once the account is gone. The eraser finds the remaining messages. */
+static void reply_if_deleted(struct api_request *req)
+{
+    struct account_user user;
+    if (accounts_user(req->views, req->user.name, &user) == WEIR_ENOTFOUND) {
+        log_warn("deletion_cut_short", "user=%s", req->user.name);
+        reply_deleted(req);
+    }
+}
+
+static void erase_and_reply(struct api_request *req)
+{
+    req->before_error = reply_if_deleted;
+    API_STEPS(req, owned_erase_user, reply_deleted);
 }
 
 static void delete_me(struct api_request *req)
 {
-    API_STEPS(req, check_deletion, owned_erase_user, reply_deleted);
+    API_STEPS(req, check_deletion, erase_and_reply);
     proof_require(req, PROOF_PASSWORD);
 }
 
@@ -49,8 +71,7 @@ static void delete_user(struct api_request *req)
         api_error(req, 403, "forbidden", "your own account is deleted with DELETE /api/me");
     }
     check_deletion(req);
-    api_prepare(req, 200, json_pack("{s:s}", "deleted", req->name));
-    API_STEPS(req, owned_erase_user);
+    API_STEPS(req, erase_and_reply);
     staff_record(req, "delete_user", req->name, "", "");
 }
 

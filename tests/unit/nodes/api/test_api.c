@@ -207,6 +207,40 @@ static void token__with_an_expiry_is_rejected_until_all_nodes_support_it(void **
     assert_int_equal(ask("POST", "/api/admin/users/alice/tokens", "{\"days\":1}"), 503);
 }
 
+static void cut_off_without_alice(void *data, const struct view_event *event)
+{
+    struct account_user user;
+    (void)data;
+    (void)event;
+    if (accounts_user(node.views, "alice", &user) == WEIR_ENOTFOUND) {
+        fake_log.offsets_status = WEIR_EUNAVAILABLE;
+    }
+}
+
+static void deletion__succeeds_if_the_account_is_gone_before_a_failure(void **state)
+{
+    struct view_listener listener = {.event = cut_off_without_alice};
+    (void)state;
+    for (enum view_topic topic = 0; topic < VIEW_PRIVATE; topic++) {
+        fake_log_rules(view_topic_names[topic], VIEW_RULES_8);
+        RUN_UNTIL(views_rules(node.views, topic, 0) == VIEW_RULES_8);
+    }
+    assert_int_equal(ask("POST", "/api/admin/users", "{\"name\":\"alice\"}"), 201);
+    fake_log.offsets_status = WEIR_EUNAVAILABLE;
+    assert_int_equal(ask("DELETE", "/api/admin/users/alice", NULL), 503);
+
+    fake_log.offsets_status = 0;
+    views_listen(node.views, VIEW_ACCOUNTS, &listener);
+    /* On a busy machine, a wait for the log may run out before anything is deleted. */
+    while (fake_log.offsets_status == 0) {
+        int status = ask("DELETE", "/api/admin/users/alice", NULL);
+        assert_true(status == 200 || status == 503);
+    }
+    views_unlisten(&listener);
+    assert_int_equal(answer.status, 200);
+    assert_string_equal(text("deleted"), "alice");
+}
+
 static void broadcast__that_is_not_live_cannot_be_ended(void **state)
 {
     (void)state;
@@ -601,6 +635,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(token__is_listed_and_revoked, setup, teardown),
         cmocka_unit_test_setup_teardown(
             token__with_an_expiry_is_rejected_until_all_nodes_support_it, setup, teardown),
+        cmocka_unit_test_setup_teardown(deletion__succeeds_if_the_account_is_gone_before_a_failure,
+                                        setup, teardown),
         cmocka_unit_test_setup_teardown(broadcast__that_is_not_live_cannot_be_ended, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(record_stored_twice__is_answered_once, setup, teardown),
