@@ -83,9 +83,14 @@ static const struct config_node *next_home(const struct home_call *call)
     return NULL;
 }
 
+static bool has_done_nothing(int status)
+{
+    return status == -ECONNREFUSED || status == HOME_MISDIRECTED;
+}
+
 static bool may_go_on(const struct home_call *call, int status)
 {
-    if (status == -ECONNREFUSED || status == HOME_MISDIRECTED) {
+    if (has_done_nothing(status)) {
         return true;
     }
     return call->request.is_repeatable && (has_failed(status) || status == 503);
@@ -97,7 +102,7 @@ static void on_answer(void *data, int status, struct http_body *body)
 {
     struct home_call *call = data;
     call->http = NULL;
-    call->has_arrived = call->has_arrived || status != -ECONNREFUSED;
+    call->has_arrived = call->has_arrived || !has_done_nothing(status);
     if (!may_go_on(call, status)) {
         finish(call, status, body);
         return;

@@ -132,6 +132,13 @@ static void change__has_failed_when_it_has_reached_no_home(void **state)
     assert_int_equal(call("POST", false, answers), -ECONNREFUSED);
 }
 
+static void change__has_failed_when_the_nodes_are_no_homes(void **state)
+{
+    (void)state;
+    const int answers[] = {HOME_MISDIRECTED, -ECONNREFUSED, HOME_MISDIRECTED};
+    assert_int_equal(call("POST", false, answers), WEIR_EUNAVAILABLE);
+}
+
 static void read__keeps_the_cause_of_its_failure(void **state)
 {
     (void)state;
@@ -153,6 +160,7 @@ int main(void)
         cmocka_unit_test(change__stays_unknown_when_the_other_homes_refuse),
         cmocka_unit_test(change__gets_the_answer_of_a_later_home),
         cmocka_unit_test(change__has_failed_when_it_has_reached_no_home),
+        cmocka_unit_test(change__has_failed_when_the_nodes_are_no_homes),
         cmocka_unit_test(read__keeps_the_cause_of_its_failure),
         cmocka_unit_test(read__goes_on_when_a_home_closes_the_connection),
     };
