@@ -2,7 +2,9 @@
 #include <ctype.h>
 #include <string.h>
 
+#include "config/homes.h"
 #include "nodes/doctor/request.h"
+#include "nodes/homes/homes.h"
 
 #define SEE_LOG "See its log, and `weir cluster status`."
 
@@ -75,6 +77,21 @@ void doctor_check_node(struct doctor *d)
     }
 }
 
+static void check_division(const struct doctor *d, size_t n_members)
+{
+    if (n_members <= HOMES_EACH || d->config->homes_divide != CONFIG_DIVIDE_AUTO) {
+        return;
+    }
+    json_t *views = doctor_get_from_any(d, "/internal/views");
+    if (json_is_false(json_object_get(views, "divided"))) {
+        doctor_report(d, FINDING_UNUSED,
+                      "`weir cluster homes` names the cause. An upgraded cluster needs "
+                      "homes.divide = yes on all nodes with the log, which can't be undone.",
+                      "the cluster has %zu nodes, but does not divide its channels among them",
+                      n_members);
+    }
+}
+
 /* Nodes that have joined later are not in the configuration. The cluster reports on them. If no
  * node answers, doctor_check_node says so. */
 void doctor_check_other_members(struct doctor *d)
@@ -98,4 +115,5 @@ void doctor_check_other_members(struct doctor *d)
             doctor_good(d, "%s answers the other nodes", name);
         }
     }
+    check_division(d, json_array_size(members));
 }

@@ -20,10 +20,15 @@ chat.rate_ms = 0
 media.rung_height = 0
 media.grace_ms = 120000`;
 
+const SUBSCRIBED = ['brook', 'lake', 'pond', 'sea'];
+
 let cluster, encoder, broadcast, viewer, talkers;
 
 const listed = (node) => until(`the stream at ${node.name}`, () => liveReady(node, 'river'));
 const allAdvance = () => Promise.all([viewer, ...talkers].map((each) => each.advances(2)));
+
+// Findings about this machine may make it fail.
+const doctor = () => cluster.cli('doctor', 'cluster').catch(({ stdout }) => stdout);
 
 async function restart(node, program, config) {
   await node.kill('SIGTERM');
@@ -47,6 +52,11 @@ before(async () => {
   const prepare = (node) => Object.assign(node, { program: RELEASED });
   cluster = await Cluster.start(CONFIG, undefined, 5, { prepare });
   const { key } = await cluster.channel('river');
+  await cluster.user('fan');
+  for (const channel of SUBSCRIBED) {
+    await cluster.channel(channel);
+    await cluster.admin('POST', '/api/admin/subs', { channel, user: 'fan', key: channel });
+  }
   const urls = cluster.nodes.map((node) => `${node.rtmp}/${key}`);
   encoder = publishAnywhere(urls, 'testsrc2=size=256x144:rate=15');
   ({ broadcast } = await listed(cluster.nodes[0]));
@@ -71,6 +81,8 @@ test('an upgraded cluster is not divided, and says what would allow it', async (
   await cluster.settled();
   await allAdvance();
   assert.match(await cluster.cli('cluster', 'homes'), /not divided: .* set homes.divide = yes/);
+  const advice = /^unused +cluster .* 5 nodes.*homes\.divide\s+=\s+yes/ms;
+  await until('the advice', async () => advice.test(await doctor()));
 });
 
 test('homes.divide = yes divides it, and all nodes still serve the channel', async () => {
@@ -79,7 +91,28 @@ test('homes.divide = yes divides it, and all nodes still serve the channel', asy
   assert.equal((await homes.homesOf(cluster, 'river')).length, 3);
   await homes.viewsDropped(await homes.nonHomeOf(cluster, 'river'));
   for (const node of cluster.nodes) await listed(node);
+  assert.doesNotMatch(await doctor(), /homes\.divide/);
   await allAdvance();
+});
+
+test('subscriptions from before the division enter the index', async () => {
+  const isIndexed = async () => {
+    const records = await cluster.cli('log', 'consume', 'accounts');
+    return [0, 1].every((p) => records.includes(`"partition_indexed":{"partition":${p}}`));
+  };
+  await until('both partitions', isIndexed);
+  const scopes = ['account'];
+  const { token } = await cluster.admin('POST', '/api/admin/users/fan/tokens', { scopes });
+  const headers = { authorization: `Bearer ${token}` };
+  for (const node of cluster.nodes) {
+    const { subscriptions } = await until(`the list at ${node.name}`, async () => {
+      const answer = await node.fetch('/api/me/subscriptions', { headers });
+      const list = await answer.json();
+      assert.ok(answer.ok, list.message);
+      return !list.incomplete && list;
+    });
+    assert.deepEqual(subscriptions.map(({ channel }) => channel).sort(), SUBSCRIBED);
+  }
 });
 
 test('the one recording has all that the viewer got', async () => {
