@@ -51,6 +51,41 @@ static bool is_only(const char *text, const char *word)
     return strncasecmp(text, word, strlen(word)) == 0 && *skip_spaces(text + strlen(word)) == '\0';
 }
 
+/* 0: `letter` is no prefix. */
+static double factor_of_prefix(char letter)
+{
+    static const char prefixes[] = "kmgt";
+    const char *at = strchr(prefixes, tolower((unsigned char)letter));
+    return at == NULL || letter == '\0' ? 0 : pow(1000, (double)(at - prefixes + 1));
+}
+
+static bool is_spelling_of(const char *text, const char *unit)
+{
+    static const struct {
+        const char *unit, *other;
+    } spellings[] = {{"bit/s", "bit"}, {"bit/s", "bps"}, {"d", "day"}, {"d", "days"}};
+    for (size_t i = 0; i < sizeof(spellings) / sizeof(spellings[0]); i++) {
+        if (strcmp(unit, spellings[i].unit) == 0 && is_only(text, spellings[i].other)) {
+            return true;
+        }
+    }
+    return is_only(text, unit);
+}
+
+/* How many of `unit` the unit in `text` is. 0: it is no such unit. */
+static double factor_of_unit(const char *text, const char *unit)
+{
+    if (text[0] == '\0' || is_spelling_of(text, unit)) {
+        return 1;
+    }
+    const char *base = unit + 1;
+    bool has_prefix = strcmp(base, "bit/s") == 0 || strcmp(base, "B") == 0;
+    if (has_prefix && (is_only(text + 1, "") || is_spelling_of(text + 1, base))) {
+        return factor_of_prefix(text[0]) / factor_of_prefix(unit[0]);
+    }
+    return 0;
+}
+
 bool amount_parse(const char *text, const char *unit, double *ret_value)
 {
     static const struct {
@@ -64,8 +99,9 @@ bool amount_parse(const char *text, const char *unit, double *ret_value)
     }
     rest = skip_spaces(rest);
     if (unit[0] != '\0') {
-        *ret_value = number;
-        return *rest == '\0' || is_only(rest, unit);
+        double factor = factor_of_unit(rest, unit);
+        *ret_value = number * factor;
+        return factor > 0;
     }
     for (size_t i = 0; i < sizeof(multiples) / sizeof(multiples[0]); i++) {
         if (is_only(rest, multiples[i].word)) {

@@ -5,7 +5,8 @@
 #include <stdbool.h>
 
 /* Reads 100000, 100,000, 100 000, 100_000, 100k, 2.5M, 1e6 or "10 million". `unit` (may be "") can
- * follow, in any letter case. A comma must be followed by three digits. */
+ * follow, in any letter case. A unit of bits or bytes may have another prefix, or only the prefix:
+ * 2500k is 2.5 Mbit/s. A comma must be followed by three digits. */
 bool amount_parse(const char *text, const char *unit, double *ret_value);
 
 struct amount_text {

@@ -142,6 +142,10 @@ static error_t finish_arguments(struct argp_state *state, struct arguments *a)
         argp_error(state, "give --streams and --viewers, such as --streams 50 --viewers 10k");
         return EINVAL;
     }
+    if (site->is_redundant && site->nodes > 0 && site->nodes < PLAN_REPLICAS) {
+        argp_error(state, "--redundant needs at least three --nodes");
+        return EINVAL;
+    }
     if (site->users == NOT_GIVEN) {
         site->users = USERS_PER_VIEWER * site->viewers;
     }

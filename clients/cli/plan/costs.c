@@ -7,9 +7,9 @@
 #include "clients/cli/plan/amount.h"
 #include "config/text.h"
 
-#define PREFIX    "costs."
-#define SPACES    " \t"
-#define VALUE_MAX 1e9
+#define PREFIX     "costs."
+#define SEPARATORS " \t="
+#define VALUE_MAX  1e9
 
 void plan_costs_init(struct plan_costs *ret_costs)
 {
@@ -34,7 +34,7 @@ static size_t cost_named(const char *name)
 
 static int parse_line(struct plan_costs *costs, char *line, struct error *err)
 {
-    const char *name = strsep(&line, SPACES);
+    const char *name = strsep(&line, SEPARATORS);
     size_t i = cost_named(name);
     if (i == COST_COUNT) {
         return error_set(err, WEIR_ECONFIG, "no cost '%.40s'; `weir plan --show-costs` lists them",
@@ -42,9 +42,13 @@ static int parse_line(struct plan_costs *costs, char *line, struct error *err)
     }
     const struct plan_cost_row *row = &plan_cost_table[i];
     double value = 0;
-    if (line == NULL || !amount_parse(line, row->unit, &value) || value > VALUE_MAX) {
+    if (line == NULL || !amount_parse(line + strspn(line, SEPARATORS), row->unit, &value) ||
+        value > VALUE_MAX) {
         return error_set(err, WEIR_ECONFIG, "expected a line such as '" PREFIX "%s %g %s'",
                          row->name, row->value, row->unit);
+    }
+    if (i == COST_LOG_IO_SHARE && value > 1) {
+        return error_set(err, WEIR_ECONFIG, "%s must be from 0 to 1", row->name);
     }
     costs->of[i] = value;
     costs->is_from_file[i] = true;

@@ -86,19 +86,21 @@ static struct plan_group needs_of_relays(const struct plan_site *site, const dou
     return needs;
 }
 
+static struct plan_group sum_of(enum plan_kind kind, struct plan_group a, struct plan_group b)
+{
+    return (struct plan_group){.kind = kind,
+                               .cores = a.cores + b.cores,
+                               .memory_bytes = a.memory_bytes + b.memory_bytes,
+                               .bits = a.bits + b.bits,
+                               .disk_bytes = a.disk_bytes + b.disk_bytes};
+}
+
 static struct plan_group needs_of_all(const struct plan_site *site, const double *cost,
                                       const struct site_plan *p)
 {
-    const struct plan_group parts[] = {needs_of_log(cost, p), needs_of_fronts(site, cost, p),
-                                       needs_of_relays(site, cost, p)};
-    struct plan_group all = {.kind = PLAN_ALL};
-    for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]); i++) {
-        all.cores += parts[i].cores;
-        all.memory_bytes += parts[i].memory_bytes;
-        all.bits += parts[i].bits;
-        all.disk_bytes += parts[i].disk_bytes;
-    }
-    return all;
+    struct plan_group nodes =
+        sum_of(PLAN_ALL, needs_of_log(cost, p), needs_of_fronts(site, cost, p));
+    return sum_of(PLAN_ALL, nodes, needs_of_relays(site, cost, p));
 }
 
 static double machines_for(const struct plan_site *site, struct plan_group needs)
@@ -208,9 +210,15 @@ static void fit_separate(const struct plan_site *site, const struct plan_costs *
     grow_layout(site, costs, 0, p);
     struct plan_group fronts = needs_of_fronts(site, costs->of, p);
     struct plan_group log = needs_of_log(costs->of, p);
-    log.cores = fmin(log.cores, site->cores * p->layout.log_nodes); /* at the cost of the reserve */
-    add_group(site, log, p->layout.log_nodes, p);
-    add_group(site, fronts, fmax(machines_for(site, fronts), PLAN_HOMES), p);
+    struct plan_group both = sum_of(PLAN_LOG_AND_FRONT, log, fronts);
+    if (fmax(machines_for(site, both), p->layout.log_nodes) <= PLAN_HOMES) {
+        add_group(site, both, PLAN_HOMES, p);
+    } else {
+        /* at the cost of the reserve */
+        log.cores = fmin(log.cores, site->cores * p->layout.log_nodes);
+        add_group(site, log, p->layout.log_nodes, p);
+        add_group(site, fronts, fmax(machines_for(site, fronts), PLAN_HOMES), p);
+    }
     add_group(site, needs_of_relays(site, costs->of, p), p->layout.relays, p);
 }
 

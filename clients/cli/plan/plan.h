@@ -10,7 +10,7 @@
 #define PLAN_HOMES_MAX  (PLAN_HOMES * CONFIG_PARTITIONS_MAX)
 #define PLAN_GROUPS_MAX 3
 
-enum plan_kind { PLAN_ALL, PLAN_LOG, PLAN_FRONT, PLAN_RELAY };
+enum plan_kind { PLAN_ALL, PLAN_LOG_AND_FRONT, PLAN_LOG, PLAN_FRONT, PLAN_RELAY };
 
 /* Equal machines, and what each one needs. That includes the reserve. */
 struct plan_group {

@@ -13,8 +13,11 @@
 #define BYTES(value) (amount_scaled(value, "B").text)
 #define BITS(value)  (amount_scaled(value, "bit/s").text)
 
-static const char *const kind_names[] = {
-    [PLAN_ALL] = "all roles", [PLAN_LOG] = "log", [PLAN_FRONT] = "front", [PLAN_RELAY] = "relay"};
+static const char *const kind_names[] = {[PLAN_ALL] = "all roles",
+                                         [PLAN_LOG_AND_FRONT] = "log, front",
+                                         [PLAN_LOG] = "log",
+                                         [PLAN_FRONT] = "front",
+                                         [PLAN_RELAY] = "relay"};
 
 struct configuration {
     char lines[LINES_MAX][LINE_MAX_BYTES];
@@ -34,10 +37,31 @@ static struct configuration configuration_of(const struct site_plan *p)
     add_line(&c, "log.topic = lifecycle partitions=", layout->partitions, " retain_ms=7d");
     add_line(&c, "log.topic = ledger partitions=", plan_ledger_partitions(layout->partitions), "");
     add_line(&c, "log.shards = ", layout->shards, "");
-    if (layout->relays > 0) {
+    if (layout->relays > 0 && p->groups[0].kind == PLAN_ALL) {
         add_line(&c, "relay.processes = ", layout->processes, "");
     }
     return c;
+}
+
+/* The lines that only the machines of one kind have. */
+static struct configuration configuration_of_kind(const struct site_plan *p, enum plan_kind kind)
+{
+    struct configuration c = {0};
+    if (kind == PLAN_LOG) {
+        (void)snprintf(c.lines[c.n++], LINE_MAX_BYTES, "node.home = no");
+    } else if (kind == PLAN_RELAY) {
+        add_line(&c, "relay.processes = ", p->layout.processes, "");
+    }
+    return c;
+}
+
+/* Those that each machine runs beside its first node. */
+static double instances_of(const struct site_plan *p, const struct plan_group *g)
+{
+    if (g->kind == PLAN_LOG || g->kind == PLAN_RELAY) {
+        return 0;
+    }
+    return ceil(p->layout.fronts / g->count) - 1;
 }
 
 static double total_cores(const struct plan_demand *d)
@@ -89,15 +113,31 @@ static void print_totals(const struct plan_report *r)
     printf("Top stream: %s viewers\n", COUNT(round(d->hottest_viewers)));
 }
 
+static void print_lines(const struct configuration *c)
+{
+    for (size_t i = 0; i < c->n; i++) {
+        printf("    %s\n", c->lines[i]);
+    }
+}
+
 static void print_configuration(const struct site_plan *p)
 {
     struct configuration c = configuration_of(p);
-    printf("\nConfiguration, before the cluster is founded:\n");
-    for (size_t i = 0; i < c.n; i++) {
-        printf("    %s\n", c.lines[i]);
-    }
-    if (p->groups[0].kind == PLAN_LOG) {
-        printf("    node.home = no    # on the log machines only\n");
+    printf("\nConfiguration of all nodes, before the cluster is founded:\n");
+    print_lines(&c);
+    for (size_t i = 0; i < p->n_groups; i++) {
+        const struct plan_group *g = &p->groups[i];
+        double instances = instances_of(p, g);
+        c = configuration_of_kind(p, g->kind);
+        if (c.n > 0) {
+            printf("Configuration of the %s machines only:\n", kind_names[g->kind]);
+            print_lines(&c);
+        }
+        if (instances > 0) {
+            printf("Further front nodes, on each machine that has one:\n"
+                   "    systemctl enable --now weir@{1..%.0f}\n",
+                   instances);
+        }
     }
 }
 
@@ -137,27 +177,28 @@ static json_int_t whole(double value)
     return (json_int_t)llround(fmin(value, 9e18));
 }
 
+static json_t *configuration_json(struct configuration c)
+{
+    json_t *lines = json_array();
+    for (size_t i = 0; i < c.n; i++) {
+        (void)json_array_append_new(lines, json_string(c.lines[i]));
+    }
+    return lines;
+}
+
 static json_t *machines_json(const struct site_plan *p)
 {
     json_t *all = json_array();
     for (size_t i = 0; i < p->n_groups; i++) {
         const struct plan_group *g = &p->groups[i];
         (void)json_array_append_new(
-            all, json_pack("{s:s, s:I, s:I, s:f, s:f, s:f}", "kind", kind_names[g->kind], "count",
-                           whole(g->count), "cores", whole(g->cores), "memory_bytes",
-                           g->memory_bytes, "bits_per_s", g->bits, "disk_bytes", g->disk_bytes));
+            all, json_pack("{s:s, s:I, s:I, s:f, s:f, s:f, s:I, s:o}", "kind", kind_names[g->kind],
+                           "count", whole(g->count), "cores", whole(g->cores), "memory_bytes",
+                           g->memory_bytes, "bits_per_s", g->bits, "disk_bytes", g->disk_bytes,
+                           "instances", whole(instances_of(p, g)), "configuration",
+                           configuration_json(configuration_of_kind(p, g->kind))));
     }
     return all;
-}
-
-static json_t *configuration_json(const struct site_plan *p)
-{
-    struct configuration c = configuration_of(p);
-    json_t *lines = json_array();
-    for (size_t i = 0; i < c.n; i++) {
-        (void)json_array_append_new(lines, json_string(c.lines[i]));
-    }
-    return lines;
 }
 
 static json_t *limits_json(const struct plan_limits *limits)
@@ -191,8 +232,8 @@ json_t *plan_report_json(const struct plan_report *report)
                   "views", p->disks.views, "accounts_each", p->disks.accounts);
     return json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "machines", machines_json(p),
                      "layout", layout, "busy_cores", cores, "log", rates, "bits_per_s", bits,
-                     "disk_bytes", disks, "configuration", configuration_json(p), "limits",
-                     limits_json(&report->limits));
+                     "disk_bytes", disks, "configuration", configuration_json(configuration_of(p)),
+                     "limits", limits_json(&report->limits));
 }
 
 /* --- Costs --- */

@@ -102,6 +102,13 @@ command('plan', async (run) => {
   );
   assert.match(await plan(...small), /^all roles +1 .*^First limit: /ms);
 
+  const large = JSON.parse(await plan('--streams', '2k', '--viewers', '200k', '--json'));
+  const [log, front, relay] = large.machines;
+  assert.deepEqual([log.configuration, front.configuration], [['node.home = no'], []]);
+  assert.match(relay.configuration.join(), /^relay.processes = \d+$/);
+  assert.doesNotMatch(large.configuration.join(), /relay.processes|node.home/);
+  assert.equal(front.instances + 1, Math.ceil(large.layout.front_nodes / front.count));
+
   const [costs, config] = [join(cluster.dir, 'costs.txt'), join(cluster.dir, 'planned.conf')];
   const changed = (await plan('--show-costs')).replace(/(ladder_cores +)\S+/, '$1 4');
   writeFileSync(costs, `\ufeff${changed.replaceAll('\n', '\r\n')}`);
@@ -120,6 +127,7 @@ command('plan', async (run) => {
     [['--streams', '5'], 2, /give --streams and --viewers/],
     [[...small, '--users', '100.000'], 2, /--users: '100.000' is not a whole number/],
     [[...small, '--ladder', '101%'], 2, /--ladder must be from 0 to 100 %/],
+    [[...small, '--nodes', '2', '--redundant'], 2, /--redundant needs at least three/],
     [[...small, '--costs', config], 2, /planned.conf:1: no cost 'node.name'/],
     [['--streams', '10M', '--viewers', '1000M'], 1, /does not fit into one cluster/],
     [['--streams', '5k', '--viewers', '1M', '--nodes', '3'], 1, /cluster is too small/],

@@ -73,7 +73,27 @@ static void amount__is_read_as_people_type_it(void **state)
     }
     assert_true(amount_parse("2.5 mbit/s", "Mbit/s", &value));
     assert_near(value, 2.5);
-    assert_false(amount_parse("2500k", "Mbit/s", &value));
+}
+
+static void amount__is_converted_to_the_unit_of_its_option(void **state)
+{
+    static const struct {
+        const char *text, *unit;
+        double value; /* 0: refused */
+    } cases[] = {
+        {"6M", "Mbit/s", 6},        {"6 Mbps", "Mbit/s", 6},
+        {"2500k", "Mbit/s", 2.5},   {"2500 kbit/s", "Mbit/s", 2.5},
+        {"100mbit", "Gbit/s", 0.1}, {"500GB", "TB", 0.5},
+        {"30 days", "d", 30},       {"6 MB/s", "Mbit/s", 0},
+        {"6 xbit", "Mbit/s", 0},    {"6 bps", "Mbit/s", 0},
+        {"2 Tbit", "TB", 0},        {"1k", "d", 0},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        double value = 0;
+        assert_int_equal(amount_parse(cases[i].text, cases[i].unit, &value), cases[i].value > 0);
+        assert_near(value, cases[i].value);
+    }
 }
 
 static void amount__is_printed_with_groups_or_a_prefix(void **state)
@@ -88,13 +108,16 @@ static void amount__is_printed_with_groups_or_a_prefix(void **state)
 
 static void costs__of_a_file_replace_only_those_that_it_names(void **state)
 {
-    char text[] = "# measured\n\ncosts.viewer 12.5 us/s\r\n  MESSAGE\t7  # without a unit\n";
+    char text[] = "# measured\n\ncosts.viewer 12.5 us/s\r\n  MESSAGE\t7  # without a unit\n"
+                  "worker = 3\ndelivery=4";
     struct plan_costs costs;
     (void)state;
     plan_costs_init(&costs);
     assert_int_equal(plan_costs_parse(&costs, "f", text, NULL), 0);
     assert_near(costs.of[COST_VIEWER], 12.5);
     assert_near(costs.of[COST_MESSAGE], 7);
+    assert_near(costs.of[COST_WORKER], 3);
+    assert_near(costs.of[COST_DELIVERY], 4);
     assert_true(costs.is_from_file[COST_VIEWER]);
     assert_false(costs.is_from_file[COST_STREAM]);
     assert_near(costs.of[COST_STREAM], plan_cost_table[COST_STREAM].value);
@@ -109,6 +132,7 @@ static void costs__of_a_wrong_file_are_refused_with_the_line(void **state)
         {"viewer 1 ms/s", "f:1: expected a line such as 'costs.viewer "},
         {"viewer", "f:1: expected"},
         {"viewer NaN us/s", "f:1: expected"},
+        {"log_io_share 38", "f:1: log_io_share must be from 0 to 1"},
         {"# nothing\n", "f has no costs"},
     };
     (void)state;
@@ -184,6 +208,17 @@ static void plan__of_a_small_site_has_one_or_three_machines(void **state)
     assert_near(plan.disks.recordings, 2 * 6 * 3e6 / 8 * 7 * 86400);
 }
 
+static void plan__adds_only_relays_when_the_viewers_exceed_three_machines(void **state)
+{
+    struct plan_site site = site_of(5, 800);
+    (void)state;
+    site.gbit = 1;
+    struct site_plan plan = plan_of(site);
+    assert_int_equal(plan.n_groups, 2);
+    assert_true(plan.groups[0].kind == PLAN_LOG_AND_FRONT && plan.groups[0].count == 3);
+    assert_true(plan.groups[1].kind == PLAN_RELAY && plan.groups[1].count == 5);
+}
+
 static void plan__carries_its_demand_on_the_given_machines_at_every_size(void **state)
 {
     (void)state;
@@ -242,6 +277,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(amount__is_read_as_people_type_it),
+        cmocka_unit_test(amount__is_converted_to_the_unit_of_its_option),
         cmocka_unit_test(amount__is_printed_with_groups_or_a_prefix),
         cmocka_unit_test(costs__of_a_file_replace_only_those_that_it_names),
         cmocka_unit_test(costs__of_a_wrong_file_are_refused_with_the_line),
@@ -249,6 +285,7 @@ int main(void)
         cmocka_unit_test(demand__has_forwarding_only_with_more_nodes_than_homes),
         cmocka_unit_test(demand__shares_syncs_among_the_records_of_a_busy_partition),
         cmocka_unit_test(plan__of_a_small_site_has_one_or_three_machines),
+        cmocka_unit_test(plan__adds_only_relays_when_the_viewers_exceed_three_machines),
         cmocka_unit_test(plan__carries_its_demand_on_the_given_machines_at_every_size),
         cmocka_unit_test(limits__are_met_in_the_order_of_their_use),
         cmocka_unit_test(limits__leave_room_for_the_site_that_weir_is_designed_for),
