@@ -107,7 +107,7 @@ void doctor_check_other_members(struct doctor *d)
         if (!json_is_true(json_object_get(member, "up"))) {
             doctor_report(d, FINDING_PROBLEM,
                           "Start it, or open its ports. If it is gone for good, run `weir cluster "
-                          "remove`.",
+                          "remove NAME --dead`.",
                           "%s does not answer the other nodes", name);
         } else if (problem != NULL) {
             report_own_words(d, FINDING_WARNING, name, problem);

@@ -227,7 +227,7 @@ print_addresses() {
         echo "  page on $n    http://127.0.0.1:$(port HTTP "$n")/   (watch: /$DEMO_CHANNEL)"
     done
     for n in $(front_names); do
-        echo "  page on $n    $(front_url "$n")/   (a front node)"
+        echo "  page on $n    $(front_url "$n")/   (a front node; OBS server $(front_rtmp "$n"))"
     done
     for n in $(relay_names); do
         echo "  relay $n      $(relay_url "$n")/   (IRC: $(relay_option "$n" listen.irc))"

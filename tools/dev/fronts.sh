@@ -20,6 +20,10 @@ nodes_in_words() {
 
 front_url() { echo "http://$(sed -n 's/.* http=\([^ ]*\).* log=no$/\1/p' "$UP/$1/weir.conf")"; }
 
+front_rtmp() {
+    echo "rtmp://$(sed -n 's/.* rtmp=\([^ ]*\).* log=no$/\1/p' "$UP/$1/weir.conf")/live"
+}
+
 front_free_port() {
     local first=${WEIR_UP_FRONT:-9004} i port
     for i in $(seq 0 9); do
@@ -33,12 +37,12 @@ front_free_port() {
 }
 
 # The first node's configuration, with another name and a line of its own. A removed node's id is
-# never used again, so a new data folder gets a new one.
+# never used again, so a new data folder gets a new one. --instance needs an id below 2^24.
 front_write_config() {
     local port at=127.0.0.1
     port=$(front_free_port "$1")
     mkdir -p "$UP/$1"
-    [ -f "$UP/$1/id" ] || echo $(($(date +%s) % 10000000 * 100 + ${1#n})) >"$UP/$1/id"
+    [ -f "$UP/$1/id" ] || echo $(($(date +%s) % 160000 * 100 + ${1#n})) >"$UP/$1/id"
     (
         umask 077
         {

@@ -666,7 +666,7 @@ int cluster_run_drain(int argc, char **argv)
             "Move everything off a node: leaders first, then replicas, homes and media. --wait "
             "waits "
             "for the media too. The node stays a member until it is removed. Refused when too few "
-            "nodes would be left.\v" CLI_EXIT_HELP,
+            "nodes would be left. `weir cluster add` cancels it.\v" CLI_EXIT_HELP,
     };
     struct change_args a = {.change = WEIR__CLUSTER_CHANGE__INIT, .by_name = true};
     a.change.action = WEIR__CLUSTER_CHANGE__ACTION__DRAIN;
