@@ -14,6 +14,9 @@ METRIC_STATIC(counter, failures_total, "weir_relay_chat_feed_failures_total",
 #define DIAL_MS_MAX        8000
 #define ANSWER_MAX         4096
 #define SILENT_TICKS       8
+#define HOME_SILENT_TICKS  10 /* a home beats less often */
+#define BEAT_TICKS         10
+#define HOME_BEAT_TICKS    20
 #define UNUSED_TICKS       300
 #define DISTRUST_S         3
 #define DISTRUST_UNKNOWN_S 60 /* the hop has no feeds: it is older, or lacks the role `chat` */
@@ -170,9 +173,11 @@ struct parent *parent_get(struct parents *parents, const struct upstream_hop *ho
  * this process is not taken for the hop's. */
 static void parent_tick(struct parent *p)
 {
+    unsigned silent_max = p->hop.is_home ? HOME_SILENT_TICKS : SILENT_TICKS;
+    unsigned beat_ticks = p->hop.is_home ? HOME_BEAT_TICKS : BEAT_TICKS;
     p->unused_ticks = list_empty(&p->users) ? p->unused_ticks + 1 : 0;
     p->silent_ticks = frame_stream_has_read(p->stream) ? 0 : p->silent_ticks + 1;
-    if (p->silent_ticks >= SILENT_TICKS || p->late_beats >= LATE_BEATS) {
+    if (p->silent_ticks >= silent_max || p->late_beats >= LATE_BEATS) {
         parent_fail(p, WEIR_ETIMEOUT);
         return;
     }
@@ -184,7 +189,7 @@ static void parent_tick(struct parent *p)
         parent_report(p);
         p->parents->behind(p->parents->data, p);
     }
-    if (p->parents->ticks % (1000 / PARENT_TICK_MS) == 0) {
+    if (p->parents->ticks % beat_ticks == 0) {
         feed_send_beat(p->stream, p->parents->env, 0);
     }
 }

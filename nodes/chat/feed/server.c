@@ -7,6 +7,8 @@
 #include "base/logging.h"
 #include "nodes/chat/feed/stream.h"
 #include "nodes/common/relays/relays.h"
+#include "nodes/upstream/link.h"
+#include "nodes/upstream/to_homes.h"
 #include "nodes/upstream/upstream.h"
 #include "views/text.h"
 
@@ -26,7 +28,8 @@ METRIC_STATIC(counter, answers_sent, "weir_relay_chat_answers_total",
 #define CONGESTED_BYTES (256u << 10)
 #define ALL_UNSENT_MAX  (128u << 20) /* above it, congested feeds are closed */
 #define BEAT_US         200000
-#define BEHIND_BEATS    4 /* in a row, before children are told */
+#define NODE_BEAT_NS    400000000u /* a node has feeds from many homes, a relay from few hops */
+#define BEHIND_BEATS    4          /* in a row, before children are told */
 #define SILENCE_BEATS   50
 /* A relay that can't find a room's events in this time lets its child try another hop. */
 #define FOLLOW_PATIENCE_NS 2000000000u
@@ -38,6 +41,7 @@ struct feeds {
     struct env_timer beat;
     unsigned behind_beats;
     struct relay_handle arriving; /* of the connection that is handed over */
+    bool is_node_arriving;
 };
 
 struct feed {
@@ -48,6 +52,8 @@ struct feed {
     struct list congested; /* waits for the stream to drain */
     unsigned silent_beats;
     struct relay_handle relay; /* on a node */
+    bool is_to_node;
+    uint64_t beat_ns; /* of the last one sent */
 };
 
 struct follower {
@@ -430,8 +436,17 @@ static void on_drained(void *data)
 static void send_beat(struct feed *feed)
 {
     const struct feeds *feeds = feed->feeds;
+    feed->beat_ns = env_now_ns(feeds->chat->env);
     feed_send_beat(feed->stream, feeds->chat->env,
                    feeds->behind_beats >= BEHIND_BEATS ? FEED_IS_BEHIND : 0);
+}
+
+/* By the clock, so that the beats of all feeds share one wake-up. */
+static bool is_beat_due(const struct feed *feed)
+{
+    const struct feeds *feeds = feed->feeds;
+    return !feed->is_to_node || feeds->behind_beats >= BEHIND_BEATS ||
+           env_now_ns(feeds->chat->env) / NODE_BEAT_NS != feed->beat_ns / NODE_BEAT_NS;
 }
 
 /* A relay does not ask: it has only public events, and a revoked child loses its lease. */
@@ -460,7 +475,9 @@ static void on_beat(struct env_timer *timer)
         } else if (all_unsent > ALL_UNSENT_MAX && unsent > CONGESTED_BYTES) {
             feed_close(feed, WEIR_ETOOBIG);
         } else {
-            send_beat(feed);
+            if (is_beat_due(feed)) {
+                send_beat(feed);
+            }
             on_drained(feed); /* a busy stream may never be empty */
         }
     }
@@ -490,6 +507,7 @@ static void on_upgraded(void *data, struct env_stream *socket, const uint8_t *ea
     }
     feed->feeds = feeds;
     feed->relay = feeds->arriving;
+    feed->is_to_node = feeds->is_node_arriving;
     list_init(&feed->congested);
     list_push_back(&feeds->all, &feed->link);
     if (feeds->n++ == 0) {
@@ -524,6 +542,8 @@ static void on_request(void *data, struct http_exchange *ex)
         http_respond_text(ex, 503, "rooms cannot be followed here now");
     } else {
         chat->feeds->arriving = relay;
+        chat->feeds->is_node_arriving =
+            upstream_token_names_node(http_header(ex, LINK_TOKEN_HEADER));
         http_upgrade(ex, "Upgrade: " FEED_PROTOCOL "\r\n", on_upgraded, chat->feeds);
     }
 }

@@ -115,7 +115,7 @@ static struct forward *forward_new(struct conn *c, struct forwarder *fw)
     metric_add(viewers_open, 1);
     if (!fw->is_ticking) {
         fw->is_ticking = true;
-        env_timer_start(&fw->tick, (uint64_t)UPLINK_TICK_MS * 1000, on_tick);
+        env_timer_start_aligned(&fw->tick, (uint64_t)UPLINK_TICK_MS * 1000, on_tick);
     }
     return f;
 }
@@ -480,7 +480,7 @@ static void on_tick(struct env_timer *timer)
         fw->is_ticking = false;
         return;
     }
-    uplink_tick(&fw->uplink);
+    uplink_tick(&fw->uplink, fw->pending_bytes > 0);
     forwarded_expire(fw, env_now_ns(timer->env));
     if (++fw->ticks % RETRY_TICKS == 0) {
         list_move_all(&fw->to_restore, &fw->to_retry);
@@ -489,7 +489,7 @@ static void on_tick(struct env_timer *timer)
         sweep(fw);
     }
     restore_more(fw);
-    env_timer_start(timer, (uint64_t)UPLINK_TICK_MS * 1000, on_tick);
+    env_timer_start_aligned(timer, (uint64_t)UPLINK_TICK_MS * 1000, on_tick);
 }
 
 static struct forwarder *forwarder_new(struct chat *chat, uint32_t partition)

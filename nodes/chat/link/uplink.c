@@ -7,8 +7,11 @@
 #include "base/metrics.h"
 #include "nodes/upstream/to_homes.h"
 
+#define PING_MS 200
+/* A node has a link for each partition, and most of them are idle. Below a second, so that the
+ * confirmation that one ping starts at the home is still fresh at the next. */
+#define IDLE_PING_MS 800
 /* Silence is counted in ticks, so that a pause of this process is not taken for the node's. */
-#define PING_TICKS        2
 #define SUSPECT_TICKS     6
 #define UNREACHABLE_TICKS 30
 #define GIVE_UP_TICKS     100
@@ -50,6 +53,7 @@ static void on_message(void *data, const struct chat_link_message *m)
         u->events.message(u->events.data, m);
         return;
     }
+    u->is_proven = true;
     u->is_unfit = (m->number & CHAT_LINK_IS_UNFIT) != 0;
     if (!u->is_unfit) {
         u->failures = 0;
@@ -82,6 +86,7 @@ static void adopt(struct uplink *u, struct env_stream *socket, const uint8_t *ea
     u->stream = chat_link_new(u->env, socket, CHAT_LINK_FRAME_DOWN_MAX, &events);
     if (u->stream != NULL) {
         u->hop = u->dialled;
+        u->is_proven = false;
         u->quiet_ticks = 0;
         metric_add(links_total, 1);
         u->events.connected(u->events.data);
@@ -165,8 +170,24 @@ void uplink_connect(struct uplink *u)
     }
 }
 
-void uplink_tick(struct uplink *u)
+/* By the clock, so that the pings of all links share one wake-up. */
+static bool is_ping_due(const struct uplink *u, uint64_t now_ms, unsigned period_ms)
 {
+    return now_ms / period_ms != u->pinged_ms / period_ms;
+}
+
+static bool is_healthy_home(const struct uplink *u)
+{
+    return u->stream != NULL && u->hop.is_home && u->is_proven && !u->is_unfit;
+}
+
+void uplink_tick(struct uplink *u, bool has_requests)
+{
+    uint64_t now_ms = env_now_ns(u->env) / 1000000;
+    if (!has_requests && is_healthy_home(u) && !is_ping_due(u, now_ms, IDLE_PING_MS)) {
+        u->quiet_ticks = 0; /* the home owes no answer */
+        return;
+    }
     u->quiet_ticks++;
     if (u->pause_ticks > 0) {
         u->pause_ticks--;
@@ -175,7 +196,9 @@ void uplink_tick(struct uplink *u)
         upstream_failed(u->upstream, &u->hop);
         drop(u, "the node is silent");
     }
-    if (u->stream != NULL && ++u->ticks % PING_TICKS == 0) {
+    if (u->stream != NULL && is_ping_due(u, now_ms, PING_MS)) {
+        u->pinged_ms = now_ms;
+        u->is_proven = false;
         chat_link_put(u->stream, &(struct chat_link_message){.type = CHAT_LINK_PING});
     }
     if (u->stream == NULL || is_suspect(u)) {

@@ -31,8 +31,10 @@ struct uplink {
     struct http_call *call;   /* NULL: not dialling */
     struct upstream_hop dialled;
     bool is_unfit;        /* the node has said so */
+    bool is_proven;       /* its newest ping has been answered */
     unsigned quiet_ticks; /* since the last message, also without a link */
-    unsigned ticks, failures, pause_ticks;
+    uint64_t pinged_ms;
+    unsigned failures, pause_ticks;
 };
 
 void uplink_init(struct uplink *u, struct env *env, struct upstream *upstream, uint32_t partition,
@@ -40,7 +42,7 @@ void uplink_init(struct uplink *u, struct env *env, struct upstream *upstream, u
 /* Dials if there is no link and no attempt has just failed. No event runs inside it. */
 void uplink_connect(struct uplink *u);
 /* Call it every UPLINK_TICK_MS while the link is needed. */
-void uplink_tick(struct uplink *u);
+void uplink_tick(struct uplink *u, bool has_requests);
 /* Without an event. It may connect again. */
 void uplink_close(struct uplink *u);
 

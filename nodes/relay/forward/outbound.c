@@ -7,13 +7,15 @@
 #include "base/metrics.h"
 
 /* Silence is counted in ticks, so a pause of this process is not taken for one of the hop. */
-#define TICK_US      100000
-#define PROBE_TICKS  4
-#define SILENT_TICKS 9
-#define PROBE_PATH   "/healthz"
-#define PROBE_MAX    4096
-#define TRIES_MAX    8
-#define MISDIRECTED  421
+#define TICK_US     100000
+#define PROBE_TICKS 4
+/* A node often gets only one stream from a home. The pause between its parts needs no probe. */
+#define HOME_PROBE_TICKS 6
+#define ANSWER_TICKS     5 /* after the probe */
+#define PROBE_PATH       "/healthz"
+#define PROBE_MAX        4096
+#define TRIES_MAX        8
+#define MISDIRECTED      421
 /* A later 503 ends a blocking request for which the encoder has sent nothing. */
 #define REFUSAL_NS   2000000000u
 #define SUSPECTS_MAX 3
@@ -71,7 +73,7 @@ static void keep_ticking(struct outbounds *all)
 {
     if (!all->is_ticking) {
         all->is_ticking = true;
-        env_timer_start(&all->timer, TICK_US, on_tick);
+        env_timer_start_aligned(&all->timer, TICK_US, on_tick);
     }
 }
 
@@ -337,6 +339,11 @@ static void send_to_next_hop(struct outbound *o)
 
 /* --- Silence --- */
 
+static unsigned ticks_before_probe(const struct watch *w)
+{
+    return w->hop.is_home ? HOME_PROBE_TICKS : PROBE_TICKS;
+}
+
 static void on_probe(void *data, int status, struct http_body *body)
 {
     struct watch *w = data;
@@ -378,7 +385,7 @@ static struct watch *find_silent(const struct outbounds *all)
     MAP_FOREACH(it, &all->watches)
     {
         struct watch *w = container_of(it, struct watch, link);
-        if (w->quiet_ticks >= SILENT_TICKS) {
+        if (w->quiet_ticks >= ticks_before_probe(w) + ANSWER_TICKS) {
             return w;
         }
     }
@@ -395,7 +402,7 @@ static void on_tick(struct env_timer *timer)
         struct watch *w = container_of(it, struct watch, link);
         if (list_empty(&w->requests)) {
             watch_free(all, w);
-        } else if (++w->quiet_ticks == PROBE_TICKS) {
+        } else if (++w->quiet_ticks == ticks_before_probe(w)) {
             probe(w);
         }
     }

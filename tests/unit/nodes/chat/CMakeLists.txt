@@ -18,3 +18,6 @@ list(FILTER wrapped EXCLUDE REGEX upstream_)
 weir_test(chat_link SOURCES test_link.c gateway.c records.c DEPS ${chat_deps} media
   PKGS libuv jansson libprotobuf-c LIBS ${wrapped})
 weir_fuzz(chat_feed SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/chat_feed.c DEPS ${chat_deps})
+weir_test(chat_uplink SOURCES test_uplink.c ${PROJECT_SOURCE_DIR}/nodes/chat/link/uplink.c
+  DEPS net base PKGS libuv jansson LIBS -Wl,--wrap=env_now_ns,--wrap=http_dial_upgrade)
+target_include_directories(test_chat_uplink PRIVATE ${PROJECT_SOURCE_DIR})

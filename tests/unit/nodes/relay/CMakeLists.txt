@@ -6,5 +6,6 @@ weir_test(relay_http
     ${PROJECT_SOURCE_DIR}/nodes/edge/hls/path.c ${PROJECT_SOURCE_DIR}/media/package/rendition.c
     ${PROJECT_SOURCE_DIR}/nodes/upstream/order.c
   DEPS net base PKGS libuv jansson
-  LIBS -Wl,--wrap=env_now_ns -Wl,--wrap=env_timer_start -Wl,--wrap=http_exempt_address)
+  LIBS -Wl,--wrap=env_now_ns -Wl,--wrap=env_timer_start -Wl,--wrap=env_timer_start_aligned
+    -Wl,--wrap=http_exempt_address)
 target_include_directories(test_relay_http PRIVATE ${PROJECT_SOURCE_DIR})

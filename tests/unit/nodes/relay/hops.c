@@ -12,7 +12,7 @@
 uv_loop_t loop;
 uint64_t clock_ms;
 bool is_confirmed, ticks_run, is_from_relay, is_at_sibling;
-unsigned n_hop_failures, n_exemptions, n_asked;
+unsigned n_hop_failures, n_exemptions, n_asked, n_ticks, ticks_at_first_failure;
 struct asked asked[ASKED_MAX];
 bool are_hops_homes;
 
@@ -42,12 +42,15 @@ void __real_env_timer_start(struct env_timer *timer, uint64_t delay_us, env_time
 void __wrap_env_timer_start(struct env_timer *timer, uint64_t delay_us, env_timer_cb cb);
 void __wrap_env_timer_start(struct env_timer *timer, uint64_t delay_us, env_timer_cb cb)
 {
-    if (delay_us == TICK_US && ticks_run) {
-        delay_us = 1000;
-    } else if (delay_us > 0) {
-        delay_us = NEVER_US;
-    }
-    __real_env_timer_start(timer, delay_us, cb);
+    __real_env_timer_start(timer, delay_us > 0 ? NEVER_US : 0, cb);
+}
+
+__typeof__(env_timer_start_aligned) __wrap_env_timer_start_aligned;
+void __wrap_env_timer_start_aligned(struct env_timer *timer, uint64_t period_us, env_timer_cb cb)
+{
+    bool runs = period_us == TICK_US && ticks_run;
+    n_ticks += runs;
+    __real_env_timer_start(timer, runs ? 1000 : NEVER_US, cb);
 }
 
 /* --- nodes/upstream: the first hop until it fails, then the second --- */
@@ -93,7 +96,9 @@ void upstream_failed(struct upstream *u, const struct upstream_hop *hop)
 {
     (void)u;
     (void)hop;
-    n_hop_failures++;
+    if (n_hop_failures++ == 0) {
+        ticks_at_first_failure = n_ticks;
+    }
     chosen_hop = 1;
 }
 
@@ -393,7 +398,7 @@ static int setup(enum forward_scope scope, size_t cache_bytes, const struct forw
     is_confirmed = true;
     ticks_run = is_from_relay = is_at_sibling = false;
     memset(&positions, 0, sizeof(positions));
-    n_hop_failures = n_exemptions = n_asked = chosen_hop = 0;
+    n_ticks = ticks_at_first_failure = n_hop_failures = n_exemptions = n_asked = chosen_hop = 0;
     memset(asked, 0, sizeof(asked));
     are_hops_homes = false;
     metric_set(fetch_counter(), 0);

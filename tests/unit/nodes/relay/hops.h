@@ -21,7 +21,7 @@ extern uint64_t clock_ms;
 extern bool is_confirmed, ticks_run, is_from_relay;
 /* Requests go to a second cache, which shares only the positions with the first. */
 extern bool is_at_sibling;
-extern unsigned n_hop_failures, n_exemptions;
+extern unsigned n_hop_failures, n_exemptions, ticks_at_first_failure;
 
 /* The hops are those of a node's upstream. */
 extern bool are_hops_homes;

@@ -296,9 +296,8 @@ static void failure__a_broken_answer_is_fetched_from_the_next_hop(void **state)
     expect(v, 200, "video");
 }
 
-static void failure__a_silent_hop_is_left(void **state)
+static void leave_silent_hop(void)
 {
-    (void)state;
     ticks_run = true;
     struct viewer *v = get(PART);
     RUN_UNTIL(asked[0].hop == 1 || asked[1].hop == 1);
@@ -306,6 +305,22 @@ static void failure__a_silent_hop_is_left(void **state)
     http_respond(take(&asked[asked[0].hop == 1 ? 0 : 1]), 200, "video/mp4", IMMUTABLE,
                  http_body_copy("video", 5));
     expect(v, 200, "video");
+}
+
+static void failure__a_silent_hop_is_left(void **state)
+{
+    (void)state;
+    leave_silent_hop();
+    assert_int_equal(ticks_at_first_failure, 9);
+}
+
+/* Its probe comes after the usual pause between two parts. */
+static void failure__a_silent_home_is_left_later(void **state)
+{
+    (void)state;
+    are_hops_homes = true;
+    leave_silent_hop();
+    assert_int_equal(ticks_at_first_failure, 11);
 }
 
 static void failure__only_a_hops_own_early_503_counts(void **state)
@@ -375,6 +390,7 @@ int run_cache_tests(void)
                                         hops_setup_large, hops_teardown),
         HOPS_TEST(failure__a_broken_answer_is_fetched_from_the_next_hop),
         HOPS_TEST(failure__a_silent_hop_is_left),
+        HOPS_TEST(failure__a_silent_home_is_left_later),
         HOPS_TEST(failure__only_a_hops_own_early_503_counts),
         HOPS_TEST(failure__an_object_that_no_node_serves_moves_nothing_else),
         HOPS_TEST(failure__without_any_hop_viewers_get_503),
