@@ -175,11 +175,13 @@ export class Cluster {
    * - `https`, `srt`: nodes have their own listeners for HTTPS and RTMPS, or for SRT.
    * - `shards`, as in the configuration: leaves ports for them.
    * - `secret`, `portsOf(name)`: for data folders that exist already.
+   * - `pastClock`: the environment of nodes that run in the past. Certificates must be valid then.
    * - `fronts`, `divided`, `configOf(name)`: see homes.mjs.
    * - `prepare(node)` runs before a node's first start, when its folder exists. */
   static async start(extraConfig = '', folder = process.env.WEIR_E2E_DIR ?? tmpdir(), nodes = 3, options = {}) {
     const { plain, direct, https = false, srt = false, shards = 1, prepare = () => {} } = options;
     const c = Object.assign(new Cluster(), { tls: !plain, https, srt, shards, nodes: [] });
+    c.pastClock = options.pastClock;
     c.dir = mkdtempSync(join(folder, 'weir-e2e-'));
     c.secret = options.secret ?? randomBytes(18).toString('hex');
     const away = Boolean(process.env.WEIR_E2E_AWAY) && !options.fronts && !options.divided;
@@ -270,7 +272,8 @@ export class Cluster {
 
   /** Creates the missing certificates. */
   certificates(node = this.nodes.at(-1)) {
-    return this.run(node, 'cluster', 'certs', join(this.dir, 'tls'));
+    const args = ['cluster', 'certs', join(this.dir, 'tls'), '--config', node.config];
+    return run(weir, args, { env: { ...process.env, ...this.pastClock }, timeout: 120_000 });
   }
 
   /** Creates, but does not start, a node that will join: its configuration lists all present

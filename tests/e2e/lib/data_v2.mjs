@@ -57,6 +57,7 @@ export function startReleased() {
   return Cluster.start(shared.join('\n'), folder, 3, {
     secret: option('cluster.secret'),
     portsOf,
+    pastClock: clock,
     prepare(node) {
       symlinkSync(join(folder, node.name, 'data'), join(node.dir, 'data'));
       appendFileSync(node.config, `listen.irc = 127.0.0.1:${node.ports.irc}\n`);

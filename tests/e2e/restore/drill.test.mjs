@@ -23,6 +23,7 @@ before(async () => {
 
   const ircPorts = await freePorts(3);
   restored = await backup.restore({
+    pastClock: clock,
     prepare(node) {
       node.env = clock;
       node.ports.irc = ircPorts.pop();
