@@ -13,7 +13,7 @@
 
 /* Zeroed at first. */
 struct writer {
-    /* Readers need it until the writer has finished. After a failure it stays for ever: a later
+    /* Readers need it until the writer has finished. After a failure it is kept: a later
      * buffer in RocksDB would hide the missing changes behind its offsets. */
     struct buffer *buffer;
     uint64_t n_written; /* buffers */
