@@ -15,8 +15,6 @@ LONG_TESTS+='|partition_(damage|faults|random|repair)'
 
 # run_ctest DIR ARG...
 run_ctest() {
-    # With the default of 256 MB, the simulations spend half their time in page faults.
-    local -x ASAN_OPTIONS=quarantine_size_mb=64:${ASAN_OPTIONS:-}
     UBSAN_OPTIONS=print_stacktrace=1 ctest --output-on-failure --no-tests=error --test-dir "$@"
 }
 

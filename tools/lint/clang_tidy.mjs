@@ -6,10 +6,6 @@ import { availableParallelism } from 'node:os';
 import { dirname, join, relative, resolve } from 'node:path';
 import { LintError, outputOf, run } from './run.mjs';
 
-// The static analyser follows the paths through a function up to this many steps. Large functions
-// reach any limit, and take most of the time. `./dev lint --full` uses the default of 225,000.
-const ANALYSER_LIMIT = ['-Xclang', '-analyzer-config', '-Xclang', 'max-nodes=75000'];
-
 const sha256 = (data) => createHash('sha256').update(data).digest('hex');
 
 // Maps each compiled file to its preprocessor flags. The other flags are meant for GCC.
@@ -88,7 +84,7 @@ function readDependencies(makefile) {
 async function checkFile(path, flags, version, cache) {
   // Findings in a header are reported when the header itself is checked, so only for new headers.
   const args = ['--quiet', '--warnings-as-errors=*', '--header-filter=^$', path, '--'];
-  args.push('-xc', '-std=gnu11', '-w', '-D_GNU_SOURCE', '-I.', ...ANALYSER_LIMIT, ...flags);
+  args.push('-xc', '-std=gnu11', '-w', '-D_GNU_SOURCE', '-I.', ...flags);
   const key = sha256(JSON.stringify([version, args]));
   if (cache.isClean(key)) return [];
 
