@@ -139,6 +139,7 @@ static bool open_parts(struct in_node *in)
                                           .bytes_max = (size_t)node->config->relay_cache_mib << 20,
                                           .waiting_max = CACHE_WAITING_MAX,
                                           .positions = child_positions(),
+                                          .revalidates_running = true,
                                           .has_login = has_login};
     in->cache = cache_new(&options);
     if (in->outbounds == NULL || in->forwarder == NULL || in->cache == NULL) {

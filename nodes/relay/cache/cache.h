@@ -22,6 +22,8 @@ struct cache_options {
     /* Stored and arriving answers. The latter may take a half, and a single one an eighth. */
     size_t bytes_max;
     size_t waiting_max; /* bytes of the requests that wait */
+    /* Each request for the whole playlist of a running broadcast is checked with the hop. */
+    bool revalidates_running;
     bool (*has_login)(const struct http_exchange *ex);
 };
 /* NULL: out of memory. */

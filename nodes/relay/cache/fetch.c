@@ -62,12 +62,30 @@ void cache_fetch_cancel(struct cache_fetch *f)
     }
 }
 
+/* The whole playlist of a broadcast that has not ended. A client that has just learnt of the end
+ * must not get it: it would take the recording for a live stream, and begin near its end. Delta
+ * updates are left out, because only a player that already follows the playlist asks for them. */
+static bool is_of_running_broadcast(const struct cache_object *object,
+                                    const struct cache_response *r)
+{
+    static const char end[] = "#EXT-X-ENDLIST\n";
+    const size_t n = sizeof(end) - 1;
+    if (!cache_object_is(object, EDGE_VOD_PLAYLIST) || object->reload.skip || r->status != 200) {
+        return false;
+    }
+    return r->body->len < n || memcmp(r->body->data + r->body->len - n, end, n) != 0;
+}
+
 static void finish(struct cache_fetch *f, int code)
 {
     struct cache *cache = f->cache;
     struct cache_entry *entry = f->entry;
     struct cache_response *response = code == 0 ? cache_response_ref(f->response) : NULL;
     uint64_t started = f->started;
+    if (response != NULL && cache->options.revalidates_running &&
+        is_of_running_broadcast(&entry->object, response)) {
+        response->lifetime_ns = 0;
+    }
     cache_fetch_cancel(f);
     cache_complete(cache, entry, response, code, started);
     cache_response_unref(response);

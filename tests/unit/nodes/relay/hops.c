@@ -425,6 +425,7 @@ static int setup(enum forward_scope scope, size_t cache_bytes, const struct forw
                                           .forwarder = forwarder,
                                           .bytes_max = cache_bytes,
                                           .waiting_max = WAITING_BYTES,
+                                          .revalidates_running = scope == FORWARD_TO_HOMES,
                                           .has_login = has_login};
     sibling = cache_new(&options);
     cache = cache_new(&options); /* the last listener gets the purges */
@@ -441,6 +442,12 @@ int hops_setup_front(void **state)
 {
     (void)state;
     return setup(FORWARD_ALL, CACHE_BYTES, &plenty);
+}
+
+int hops_setup_node(void **state)
+{
+    (void)state;
+    return setup(FORWARD_TO_HOMES, CACHE_BYTES, &plenty);
 }
 
 int hops_setup_large(void **state)

@@ -46,6 +46,8 @@ struct viewer {
 
 int hops_setup(void **state);
 int hops_setup_front(void **state);
+/* As in a node that is no home. */
+int hops_setup_node(void **state);
 /* With a cache for objects of LARGE_BYTES, and a server that may hold one of them. */
 int hops_setup_large(void **state);
 /* With PLACES and HELD_BYTES. X-Forwarded-For names the viewer. */

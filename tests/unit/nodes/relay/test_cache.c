@@ -4,6 +4,9 @@
 #define PART    MEDIA "part-7.0.m4s"
 #define OTHER   "/hls/lake/00000000000000b2/source/part-7.0.m4s"
 #define MASTER  "/hls/river/master.m3u8"
+#define WHOLE   "/hls/river/vod/00000000000000a1/source.m3u8"
+#define RUNNING "#EXTM3U\n#EXTINF:1,\nseg-0.m4s\n"
+#define ENDED   RUNNING "#EXT-X-ENDLIST\n"
 #define SECOND  "Cache-Control: public, max-age=1\r\n"
 #define CONFIRM "Cache-Control: no-cache\r\n"
 #define COOKIE  "Cookie: weir_session=secret\r\n"
@@ -93,6 +96,35 @@ static void cache__confirms_lists_after_each_request_has_arrived(void **state)
     reply("/api/streams?limit=5&newer=1", 200, CONFIRM, "own");
     expect(unknown, 200, "own");
     assert_int_equal(n_fetches(), 3);
+}
+
+static void cache__a_node_shows_the_end_of_a_broadcast_at_once(void **state)
+{
+    (void)state;
+    struct viewer *early = get(WHOLE);
+    reply_entity(WHOLE, SECOND, RUNNING, 1);
+    expect(early, 200, RUNNING);
+
+    struct viewer *again = get(WHOLE);
+    assert_int_equal(n_fetches(), 2);
+    assert_non_null(http_header(await_asked(WHOLE)->ex, "if-none-match"));
+    struct viewer *late = get(WHOLE), *later = get(WHOLE);
+    reply_entity(WHOLE, SECOND, RUNNING, 1);
+    expect(again, 200, RUNNING);
+
+    reply_entity(WHOLE, SECOND, ENDED, 2);
+    expect(late, 200, ENDED);
+    expect(later, 200, ENDED);
+    expect(get(WHOLE), 200, ENDED);
+    assert_int_equal(n_fetches(), 3);
+}
+
+static void cache__a_node_keeps_delta_updates(void **state)
+{
+    (void)state;
+    fill(WHOLE "?_HLS_skip=YES", SECOND, RUNNING);
+    expect(get(WHOLE "?_HLS_skip=YES"), 200, RUNNING);
+    assert_int_equal(n_fetches(), 1);
 }
 
 static void cache__takes_no_document_from_a_parent(void **state)
@@ -375,6 +407,10 @@ int run_cache_tests(void)
         HOPS_TEST(cache__fetches_once_for_all_viewers_without_their_logins),
         HOPS_TEST(cache__subtracts_the_upstream_age),
         HOPS_TEST(cache__confirms_lists_after_each_request_has_arrived),
+        cmocka_unit_test_setup_teardown(cache__a_node_shows_the_end_of_a_broadcast_at_once,
+                                        hops_setup_node, hops_teardown),
+        cmocka_unit_test_setup_teardown(cache__a_node_keeps_delta_updates, hops_setup_node,
+                                        hops_teardown),
         HOPS_TEST(cache__takes_no_document_from_a_parent),
         HOPS_TEST(cache__never_shares_what_is_private),
         HOPS_TEST(cache__sends_staff_to_a_node_for_a_suspended_channel),
