@@ -3,6 +3,7 @@
  * each such file is handed over, or its worker has been replaced. */
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/grow.h"
@@ -34,11 +35,19 @@ int late_note_live(struct round *r)
     return lifecycle_live_each(r->copies->node->views, add_live, r);
 }
 
-/* Most thumbnails are never named, so they can't be waited for. */
-static bool is_video(const char *file)
+/* A worker commits its thumbnails in order. So one that is older than the newest has had its turn,
+ * and waiting for it would never end. */
+static bool may_be_late(const struct recording *recording, const char *file)
 {
     const char *type = strrchr(file, '.');
-    return type != NULL && (strcmp(type, ".m4s") == 0 || strcmp(type, ".mp4") == 0);
+    const char *number = strrchr(file, '-');
+    if (type == NULL) {
+        return false;
+    }
+    if (strcmp(type, ".jpg") == 0 && number != NULL) {
+        return strtoull(number + 1, NULL, 10) >= recording->broadcast.thumbnail.msn;
+    }
+    return strcmp(type, ".m4s") == 0 || strcmp(type, ".mp4") == 0;
 }
 
 /* True when a record names one of the listed files, or may still do so. */
@@ -51,7 +60,7 @@ static bool needs_files(struct views *views, const struct late_broadcast *b,
     for (size_t at = 0; rc == 0 && !needs && at < names->len;) {
         const char *file = (const char *)names->data + at;
         at += strlen(file) + 1;
-        needs = is_video(file) &&
+        needs = may_be_late(&recording, file) &&
                 recording_discards(&recording, lifecycle_live(views, b->channel), file, false) != 1;
     }
     recording_close(&recording);

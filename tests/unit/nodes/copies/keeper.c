@@ -107,6 +107,7 @@ static void serve_get(void *data, struct http_exchange *ex)
         return;
     }
     p->n_gets += strstr(object, ".m4s") != NULL;
+    p->n_thumbnail_gets += strstr(object, ".jpg") != NULL;
     if (misbehaves(p, ex)) {
         return;
     }

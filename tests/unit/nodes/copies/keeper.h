@@ -20,7 +20,7 @@ enum peer_mode { PEER_GOOD, PEER_FAILS, PEER_LIES, PEER_SHORT, PEER_SILENT, PEER
 struct peer {
     struct http_server *server;
     enum peer_mode mode;
-    unsigned n_gets, n_held;
+    unsigned n_gets, n_thumbnail_gets, n_held;
 };
 
 extern uv_loop_t loop;

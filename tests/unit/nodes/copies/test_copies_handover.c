@@ -112,12 +112,10 @@ static void on_put(void *data, int status)
     *(bool *)data = true;
 }
 
-/* Stores the first part of the present worker, and starts as a former home. */
-static void start_with_uncommitted_part(void)
+/* Stores `object`, and starts as a former home. */
+static void start_with_object(void)
 {
     bool done = false;
-    (void)snprintf(object, sizeof(object), "%016llx/source-%lld-0.m4s", FEED_BROADCAST,
-                   (long long)feed.worker);
     (void)snprintf(path, sizeof(path), "%s/00/%s", config.data_dir, object);
     struct http_body *bytes = bytes_of(object, 0, PART_BYTES);
     assert_int_equal(store_put(node.store, object, 0, bytes, on_put, &done, NULL), 0);
@@ -126,6 +124,42 @@ static void start_with_uncommitted_part(void)
     own_state = HOME_NONE;
     holds_view = true;
     start();
+}
+
+/* The first part of the present worker. */
+static void start_with_uncommitted_part(void)
+{
+    (void)snprintf(object, sizeof(object), "%016llx/source-%lld-0.m4s", FEED_BROADCAST,
+                   (long long)feed.worker);
+    start_with_object();
+}
+
+static void name_thumbnail(unsigned msn)
+{
+    (void)snprintf(object, sizeof(object), "%016llx/thumb-%lld-%u.jpg", FEED_BROADCAST,
+                   (long long)feed.worker, msn);
+}
+
+static void commit_thumbnail(unsigned msn)
+{
+    char name[] = "n1", channel[] = FEED_CHANNEL;
+    char *nodes[] = {name};
+    Weir__Thumbnail m = WEIR__THUMBNAIL__INIT;
+    Weir__LifecycleRecord record = WEIR__LIFECYCLE_RECORD__INIT;
+    name_thumbnail(msn);
+    struct http_body *bytes = bytes_of(object, 0, PART_BYTES);
+    m.worker_epoch = feed.worker;
+    m.object = object;
+    m.msn = msn;
+    m.size = PART_BYTES;
+    m.crc32c = crc32c(0, bytes->data, bytes->len);
+    m.nodes = nodes;
+    m.n_nodes = 1;
+    http_body_unref(bytes);
+    record.channel = channel;
+    record.body_case = WEIR__LIFECYCLE_RECORD__BODY_THUMBNAIL;
+    record.thumbnail = &m;
+    assert_int_equal(feed_record(&feed, &record), VERDICT_OK);
 }
 
 /* True after at least one whole round, or when none is needed. It skips the rests. */
@@ -178,6 +212,32 @@ static void a_part__goes_when_its_worker_is_replaced(void **state)
     assert_int_not_equal(access(path, F_OK), 0);
 }
 
+static void a_thumbnail__stays_until_its_late_record_commits(void **state)
+{
+    (void)state;
+    commit_thumbnail(0);
+    name_thumbnail(5);
+    start_with_object();
+    assert_false(hands_over());
+    assert_int_equal(access(path, F_OK), 0);
+
+    commit_thumbnail(5);
+    RUN_UNTIL(has_tried(n_rounds));
+    assert_true(peers[1].n_thumbnail_gets > 0 && peers[2].n_thumbnail_gets > 0);
+    assert_int_not_equal(access(path, F_OK), 0);
+}
+
+static void a_thumbnail__goes_when_a_later_one_commits(void **state)
+{
+    (void)state;
+    name_thumbnail(5);
+    start_with_object();
+    assert_false(hands_over());
+    commit_thumbnail(10);
+    RUN_UNTIL(has_tried(n_rounds));
+    assert_int_not_equal(access(path, F_OK), 0);
+}
+
 /* Routes can't be added twice. */
 static void restart(void)
 {
@@ -213,6 +273,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(a_part__stays_until_its_late_record_commits),
         TEST(a_part__goes_when_its_worker_is_replaced),
+        TEST(a_thumbnail__stays_until_its_late_record_commits),
+        TEST(a_thumbnail__goes_when_a_later_one_commits),
         TEST(a_former_home__knows_of_its_media_without_a_view),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
