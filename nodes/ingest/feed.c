@@ -584,6 +584,18 @@ static void restart_beats(struct feed *f)
 
 /* --- The link --- */
 
+/* Replaces the worker if it lacks a rendition that the input needs now. True: it has done so. */
+static bool follow_plan(struct feed *f, const struct lifecycle_channel *c)
+{
+    if (c == NULL || !plan(f, c) || f->state != FEED_RUNNING) {
+        return false;
+    }
+    log_info("renditions_changed", "channel=%s", f->options.channel);
+    detach(f);
+    choose(f);
+    return true;
+}
+
 static void on_dialled(void *data, int status, struct env_stream *stream, const uint8_t *early,
                        size_t n_early)
 {
@@ -599,6 +611,9 @@ static void on_dialled(void *data, int status, struct env_stream *stream, const 
     f->link = stream;
     f->state = FEED_RUNNING;
     env_stream_set_data(stream, f);
+    if (follow_plan(f, own_channel(f))) {
+        return; /* the input has changed while dialling, and no further picture may come */
+    }
     metric_add(assignments_total, 1);
     log_info("transcode_assigned",
              "channel=%s node=%s epoch=%" PRId64 " msn=%" PRIu64 " part=%u rung=%d",
@@ -754,10 +769,8 @@ void feed_track(struct feed *f, const struct wire_track *input)
                      c != NULL ? position_needed_us(c, f->position.renditions) : BACKLOG_NONE);
     }
     /* While dialling, the start is fixed and the check has to wait. */
-    if (c != NULL && f->state != FEED_DIALLING && plan(f, c) && f->state == FEED_RUNNING) {
-        log_info("renditions_changed", "channel=%s", f->options.channel);
-        detach(f);
-        choose(f);
+    if (f->state != FEED_DIALLING) {
+        (void)follow_plan(f, c);
     }
     push(f, backlog_add(&f->backlog, input));
 }

@@ -310,6 +310,22 @@ static void feed__sends_further_tracks_once_all_nodes_know_them(void **state)
     assert_string_equal(start.names[2], "audio1");
 }
 
+static void feed__follows_an_input_that_changes_while_it_dials(void **state)
+{
+    static const uint8_t aac[] = {0x11, 0x90};
+    struct wire_start start = {0};
+    (void)state;
+    feed_track(w.feed, &(struct wire_track){
+                           .track = 1, .type = WIRE_AUDIO_CONFIG, .config = aac, .config_len = 2});
+    feed_video(w.feed, &(struct wire_video){180000, 0, true, aac, 2}); /* the last picture */
+    assert_true(link_opens()->closed);
+    nodes_answer();
+    struct virtual_stream *s = link_opens();
+    assert_false(s->closed);
+    assert_int_equal(read_link(s, &start), 1);
+    assert_string_equal(start.names[2], "audio1");
+}
+
 int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
@@ -321,6 +337,7 @@ int main(void)
         TEST(feed__leaves_a_node_that_does_not_answer_the_dial),
         TEST(feed__keeps_a_stream_without_encoding_on_its_own_node),
         TEST(feed__sends_further_tracks_once_all_nodes_know_them),
+        TEST(feed__follows_an_input_that_changes_while_it_dials),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
