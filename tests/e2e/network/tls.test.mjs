@@ -7,6 +7,7 @@ import { connect } from 'node:tls';
 import { launch, plays } from '../lib/browser.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
 import { liveReady } from '../lib/hls.mjs';
+import { allNodes } from '../lib/homes.mjs';
 import { publish } from '../lib/stream.mjs';
 
 const INTERNAL = ['/internal/views', '/internal/store/0000000000000000/a', '/internal/transcode/load',
@@ -49,7 +50,7 @@ function shown(port) {
 
 /** A counter, summed over all nodes. */
 async function metric(name) {
-  const texts = await Promise.all(cluster.nodes.map(async (n) => (await n.get('/metrics')).text()));
+  const texts = await Promise.all(allNodes(cluster).map(async (n) => (await n.get('/metrics')).text()));
   return texts.reduce((sum, text) => sum + Number(text.match(new RegExp(`^${name} (\\d+)`, 'm'))?.[1] ?? 0), 0);
 }
 
