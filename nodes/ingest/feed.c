@@ -68,11 +68,6 @@ struct load_query {
     uint32_t load;
 };
 
-struct avoided {
-    uint32_t node_id;
-    uint64_t until_ns;
-};
-
 struct feed {
     struct node *node;
     struct feed_options options;
@@ -218,17 +213,6 @@ static void avoid_chosen(struct feed *f)
 {
     f->avoided[f->n_failures++ % CANDIDATES_MAX] =
         (struct avoided){f->chosen.id, env_now_ns(f->node->env) + AVOID_NS};
-}
-
-static bool is_avoided(const struct feed *f, const struct config_node *node)
-{
-    uint64_t now_ns = env_now_ns(f->node->env);
-    for (unsigned i = 0; i < CANDIDATES_MAX; i++) {
-        if (f->avoided[i].node_id == node->id && f->avoided[i].until_ns > now_ns) {
-            return true;
-        }
-    }
-    return false;
 }
 
 static const struct lifecycle_channel *own_channel(const struct feed *f)
@@ -473,7 +457,7 @@ static void choose(struct feed *f)
     for (unsigned i = 0; i < f->candidates.n; i++) {
         struct load_query *q = &f->queries[i];
         *q = (struct load_query){.feed = f, .load = LOAD_UNKNOWN};
-        if (is_avoided(f, f->candidates.at[i])) {
+        if (candidate_is_avoided(f->avoided, f->candidates.at[i], env_now_ns(f->node->env))) {
             continue;
         }
         struct http_call_options options = node_request(

@@ -53,3 +53,14 @@ void candidates_find(const struct node *node, const char *channel, uint32_t roun
         add_front(ret, homes_front_at(homes, (uint32_t)((first + i) % n_fronts)));
     }
 }
+
+bool candidate_is_avoided(const struct avoided avoided[CANDIDATES_MAX],
+                          const struct config_node *node, uint64_t now_ns)
+{
+    for (unsigned i = 0; i < CANDIDATES_MAX; i++) {
+        if (avoided[i].node_id == node->id && avoided[i].until_ns > now_ns) {
+            return true;
+        }
+    }
+    return false;
+}

@@ -19,4 +19,12 @@ struct candidates {
 void candidates_find(const struct node *node, const char *channel, uint32_t round,
                      struct candidates *ret);
 
+/* A node that has failed, and is not chosen for a while. */
+struct avoided {
+    uint32_t node_id;
+    uint64_t until_ns;
+};
+bool candidate_is_avoided(const struct avoided avoided[CANDIDATES_MAX],
+                          const struct config_node *node, uint64_t now_ns);
+
 #endif
