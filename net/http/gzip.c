@@ -7,13 +7,14 @@
 #include <zlib.h>
 
 #include "base/bytes.h"
-#include "net/http.h"
+#include "net/http/streamed.h"
 
 #define HEAD_SIZE   10
 #define TAIL_SIZE   10 /* an empty last block, CRC-32, length */
 #define LEVEL_LARGE 1  /* above SMALL_BYTES, to block the loop less */
 #define LEVEL_SMALL 6
 #define SMALL_BYTES 65536
+#define GZIP_WINDOW (16 + MAX_WBITS) /* zlib then checks the head, the CRC-32 and the length */
 
 /* Memory in proportion to the input: zlib clears it for every stream. */
 static int window_bits(size_t n)
@@ -68,6 +69,30 @@ struct http_body *http_gzip(const void *data, size_t n)
     store_le32(out + HEAD_SIZE + len, (uint32_t)crc32(0, data, (uInt)n));
     store_le32(out + HEAD_SIZE + len + 4, (uint32_t)n);
     return http_body_new(out, HEAD_SIZE + len + 8);
+}
+
+struct http_body *http_gunzip(const uint8_t *data, size_t n, size_t max)
+{
+    if (n < HEAD_SIZE + TAIL_SIZE || n > max || load_le32(data + n - 4) > max) {
+        return NULL;
+    }
+    uint32_t len = load_le32(data + n - 4);
+    uint8_t *out = malloc((size_t)len + 1);
+    z_stream z = {.next_in = (Bytef *)(uintptr_t)data,
+                  .avail_in = (uInt)n,
+                  .next_out = out,
+                  .avail_out = len};
+    if (out == NULL || inflateInit2(&z, GZIP_WINDOW) != Z_OK) {
+        free(out);
+        return NULL;
+    }
+    bool is_whole = inflate(&z, Z_FINISH) == Z_STREAM_END && z.avail_in == 0;
+    (void)inflateEnd(&z);
+    if (!is_whole) {
+        free(out);
+        return NULL;
+    }
+    return http_body_new(out, len);
 }
 
 int http_gzip_piece(const void *data, size_t n, struct http_gzip_piece *ret)

@@ -57,4 +57,7 @@ struct http_streamed_answer {
 bool http_respond_streamed(struct http_exchange *ex, const struct http_streamed_answer *answer,
                            const struct http_flow_events *events);
 
+/* The bytes of one gzip member. NULL: damaged, more than `max` bytes, or out of memory. */
+struct http_body *http_gunzip(const uint8_t *data, size_t n, size_t max);
+
 #endif

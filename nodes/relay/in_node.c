@@ -140,6 +140,7 @@ static bool open_parts(struct in_node *in)
                                           .waiting_max = CACHE_WAITING_MAX,
                                           .positions = child_positions(),
                                           .revalidates_running = true,
+                                          .drops_old_parts = true,
                                           .has_login = has_login};
     in->cache = cache_new(&options);
     if (in->outbounds == NULL || in->forwarder == NULL || in->cache == NULL) {

@@ -24,6 +24,9 @@ struct cache_options {
     size_t waiting_max; /* bytes of the requests that wait */
     /* Each request for the whole playlist of a running broadcast is checked with the hop. */
     bool revalidates_running;
+    /* Live parts and reloads are dropped when playlists no longer list them, so that new ones reuse
+     * their memory. For a cache that can fetch them again cheaply. */
+    bool drops_old_parts;
     bool (*has_login)(const struct http_exchange *ex);
 };
 /* NULL: out of memory. */

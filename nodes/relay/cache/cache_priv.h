@@ -37,6 +37,7 @@ struct cache_channel {
 struct cache_entry {
     struct map_link link;
     struct list in_channel, recent, join, waiters;
+    struct list in_rendition; /* a stored live part or reload, with `drops_old_parts` */
     struct cache_channel *channel;
     struct cache_response *response; /* NULL: none; may be stale */
     size_t size;                     /* its share of stored_bytes */
@@ -87,6 +88,8 @@ void cache_prefetch(struct cache *cache, const char *path);
 /* Records what a live playlist says, and fetches its new parts. Before it is stored. */
 void cache_live_note(struct cache *cache, struct cache_entry *entry,
                      struct cache_response *response);
+/* The entry has just got its response. */
+void cache_live_note_stored(const struct cache *cache, struct cache_entry *entry);
 /* A client has asked for a part or a segment. */
 void cache_live_note_use(const struct cache_entry *entry, uint64_t now_ns);
 /* A part is missing. Fetches those from it to the live edge too, which its viewer needs next. */

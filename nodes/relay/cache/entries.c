@@ -60,6 +60,7 @@ struct cache_entry *cache_entry_get(struct cache *cache, const struct cache_key 
     memcpy(entry->text, key->text, len + 1);
     list_init(&entry->recent);
     list_init(&entry->join);
+    list_init(&entry->in_rendition);
     list_init(&entry->waiters);
     list_push_back(&channel->entries, &entry->in_channel);
     map_add(&cache->entries, &entry->link, map_hash_text(entry->text));
@@ -106,6 +107,7 @@ static void drop_response(struct cache *cache, struct cache_entry *entry)
     cache->stored_bytes -= entry->size;
     entry->size = 0;
     list_remove(&entry->recent);
+    list_remove(&entry->in_rendition);
     cache_response_unref(entry->response);
     entry->response = NULL;
 }
@@ -137,6 +139,7 @@ void cache_entry_store(struct cache *cache, struct cache_entry *entry,
     cache->stored_bytes += entry->size;
     make_room(cache); /* the entry is not in the list, so it stays */
     list_push_back(&cache->recent, &entry->recent);
+    cache_live_note_stored(cache, entry);
 }
 
 void cache_entry_touch(struct cache *cache, struct cache_entry *entry)

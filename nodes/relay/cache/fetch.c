@@ -16,6 +16,7 @@
 /* The server compresses smaller texts itself, on the loop. */
 #define LARGE_TEXT_BYTES (128u << 10)
 #define COMPRESSION_KEY  2
+#define GUNZIP_MAX       (1u << 20) /* bytes; a live playlist has a few thousand */
 
 struct cache_fetch {
     struct cache *cache;
@@ -177,6 +178,20 @@ static void compress_if_delta(const struct cache_object *object, struct cache_re
     }
 }
 
+/* Viewers get the hop's compressed bytes, which saves compressing them again. An answer that can't
+ * be unpacked is not shared. */
+static int unpack(struct cache_response *r)
+{
+    struct http_body *plain = http_gunzip(r->body->data, r->body->len, GUNZIP_MAX);
+    if (plain == NULL) {
+        return WEIR_EINVAL;
+    }
+    http_body_set_gzip(plain, r->body);
+    r->body = plain;
+    r->tag = http_body_tag(plain); /* as a node computes it */
+    return 0;
+}
+
 static void on_done(void *data, int status)
 {
     struct cache_fetch *f = data;
@@ -193,6 +208,8 @@ static void on_done(void *data, int status)
     r->body = take_body(f);
     if (r->body == NULL) {
         finish(f, WEIR_ENOMEM);
+    } else if (r->arrives_as_gzip) {
+        finish(f, unpack(r));
     } else if (r->is_text && r->body->len > LARGE_TEXT_BYTES) {
         f->is_compressing = true;
         f->compression.data = f;
@@ -222,6 +239,8 @@ static void put_headers(const struct cache_fetch *f, const struct http_exchange 
     }
     if (f->earlier != NULL) {
         bytes_printf(out, "If-None-Match: \"%016" PRIx64 "\"\r\n", f->earlier->tag);
+    } else if (f->entry->object.reload.has_msn) {
+        bytes_printf(out, "Accept-Encoding: gzip\r\n");
     }
     bytes_put_u8(out, 0);
 }

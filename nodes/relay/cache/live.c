@@ -14,6 +14,8 @@
 /* A blocking answer also serves other reloads that it satisfies, while it is this young. */
 #define REUSE_NS   500000000u
 #define NEAR_PARTS 4
+/* Complete segments whose parts `drops_old_parts` keeps. Playlists list no more. */
+#define SEGMENTS_KEPT 3
 
 struct rendition {
     struct list link;
@@ -24,6 +26,7 @@ struct rendition {
     /* Keys of the newest blocking answers, without and with _HLS_skip. */
     char newest_keys[2][CACHE_PATH_BYTES];
     uint64_t read_ahead_until_ns;
+    struct list stored; /* entries, by `in_rendition` */
     struct {
         uint64_t broadcast, msn;
         unsigned n_parts;
@@ -59,6 +62,7 @@ static struct rendition *rendition_get(const struct cache_entry *entry)
     r = calloc(1, sizeof(*r));
     if (r != NULL) {
         memcpy(r->name, entry->object.path.rendition, sizeof(r->name));
+        list_init(&r->stored);
         r->is_split = edge_path_is_split(entry->text);
         r->hash = order_hash(order_hash(r->is_split, entry->channel->name), r->name);
         list_push_back(&entry->channel->renditions, &r->link);
@@ -99,6 +103,46 @@ static unsigned count_parts(const struct rendition *r, uint64_t broadcast, uint6
     unsigned i = msn % SEGMENTS_KNOWN;
     bool is_known = r->segments[i].broadcast == broadcast && r->segments[i].msn == msn;
     return is_known ? r->segments[i].n_parts : 0;
+}
+
+/* --- Dropping old parts --- */
+
+void cache_live_note_stored(const struct cache *cache, struct cache_entry *entry)
+{
+    bool is_live = cache_object_is(&entry->object, EDGE_PART) || entry->object.reload.has_msn;
+    struct rendition *r =
+        cache->options.drops_old_parts && is_live ? rendition_of_entry(entry) : NULL;
+    if (r != NULL) {
+        list_push_back(&r->stored, &entry->in_rendition);
+    }
+}
+
+static bool is_old(const struct rendition *r, const struct cache_entry *entry)
+{
+    struct cache_position at = entry->response->position;
+    if (cache_object_is(&entry->object, EDGE_PART)) {
+        at = (struct cache_position){entry->object.path.broadcast, entry->object.path.msn, 0};
+    }
+    return at.broadcast != r->newest.broadcast || at.msn + SEGMENTS_KEPT < r->newest.msn;
+}
+
+/* `current` stays, and with it the channel and its renditions. Older segments are fetched whole. */
+static void drop_old_parts(struct cache *cache, struct rendition *r,
+                           const struct cache_entry *current)
+{
+    LIST_FOREACH_SAFE(it, next, &r->stored)
+    {
+        struct cache_entry *entry = list_entry(it, struct cache_entry, in_rendition);
+        if (entry != current && is_old(r, entry)) {
+            cache_entry_store(cache, entry, NULL);
+            cache_entry_release(cache, entry);
+        }
+    }
+    for (unsigned i = 0; i < SEGMENTS_KNOWN; i++) {
+        if (r->segments[i].msn + SEGMENTS_KEPT < r->newest.msn) {
+            r->segments[i].n_parts = 0;
+        }
+    }
 }
 
 /* --- Reading a playlist --- */
@@ -158,11 +202,12 @@ static void read_line(struct reader *reader, const char *line, size_t len)
     struct edge_path path;
     size_t uri_len = 0;
     const char *uri = uri_of(line, len, &uri_len);
-    if (uri == NULL || uri_len >= sizeof(text)) {
+    if (uri == NULL || (size_t)reader->folder_len + uri_len >= sizeof(text)) {
         return;
     }
-    (void)snprintf(text, sizeof(text), "%.*s%.*s", reader->folder_len, reader->folder, (int)uri_len,
-                   uri);
+    memcpy(text, reader->folder, (size_t)reader->folder_len);
+    memcpy(text + reader->folder_len, uri, uri_len);
+    text[(size_t)reader->folder_len + uri_len] = '\0';
     if (!edge_path_parse(text, &path)) {
         return;
     }
@@ -206,7 +251,11 @@ void cache_live_note(struct cache *cache, struct cache_entry *entry,
     }
     response->position = reader.hint;
     if (is_before(&r->newest, &reader.hint)) {
+        bool begins_segment = reader.hint.msn != r->newest.msn;
         r->newest = reader.hint;
+        if (begins_segment && cache->options.drops_old_parts) {
+            drop_old_parts(cache, r, entry);
+        }
     }
     /* An ended playlist has no hint, and outdates the live ones of other processes too. */
     positions_advance(cache->options.positions, r->hash,

@@ -20,7 +20,7 @@
 /* What Cache-Control, Vary and some other fields say. */
 struct rules {
     bool is_stated, is_private, no_store, no_cache;
-    bool varies_by_coding, varies_by_login;
+    bool varies_by_coding, varies_by_login, is_gzip;
     int64_t max_age_s, shared_max_age_s; /* negative: absent */
 };
 
@@ -76,8 +76,11 @@ static struct rules rules_of(const struct http_head *head)
                 read_varying_field(item, &rules);
             }
         }
-        rules.is_private |=
-            strcasecmp(name, "set-cookie") == 0 || strcasecmp(name, "content-encoding") == 0;
+        if (strcasecmp(name, "content-encoding") == 0) {
+            rules.is_gzip = strcmp(head->text + head->fields[i].value, "gzip") == 0;
+            rules.is_private |= !rules.is_gzip;
+        }
+        rules.is_private |= strcasecmp(name, "set-cookie") == 0;
     }
     return rules;
 }
@@ -86,7 +89,7 @@ static struct rules rules_of(const struct http_head *head)
  * popular object would send all its viewers to the cluster. */
 static bool is_shareable(const struct cache_object *object, int status, const struct rules *rules)
 {
-    if (rules->is_private) {
+    if (rules->is_private || (rules->is_gzip && !object->reload.has_msn)) {
         return false;
     }
     if (status >= 400) {
@@ -173,8 +176,13 @@ static struct cache_response *allocate(const void *headers, size_t n, const char
 static struct cache_response *allocate_for(const struct http_head *head, const struct rules *rules,
                                            const char *content_type)
 {
-    static const char *const rewritten[] = {"etag", "accept-ranges",     "vary",
-                                            "age",  OUTBOUND_AGE_HEADER, OUTBOUND_PASSED_ON_HEADER,
+    static const char *const rewritten[] = {"etag",
+                                            "accept-ranges",
+                                            "vary",
+                                            "content-encoding",
+                                            "age",
+                                            OUTBOUND_AGE_HEADER,
+                                            OUTBOUND_PASSED_ON_HEADER,
                                             NULL};
     struct bytes lines;
     bytes_init(&lines, 2 * HTTP_HEAD_MAX);
@@ -210,6 +218,7 @@ int cache_response_new(const struct cache_object *object, const struct http_head
     r->body = confirms ? http_body_ref(earlier->body) : NULL;
     r->tag = confirms ? earlier->tag : tag_of(head);
     r->is_text = rules.varies_by_coding;
+    r->arrives_as_gzip = rules.is_gzip;
     r->is_for_anonymous = rules.varies_by_login || (is_error && object->kind != CACHE_VIDEO);
     r->born_ns = since_ns - age_ns_of(head);
     r->lifetime_ns = is_error && may_appear_soon(object) ? 0 : lifetime_ns_of(&rules);

@@ -12,6 +12,7 @@ struct cache_response {
     struct http_body *body; /* NULL: not received yet */
     uint64_t tag;           /* as of http_entity */
     bool is_text;           /* may be compressed */
+    bool arrives_as_gzip;   /* only a blocking reload may */
     bool is_storable;       /* else only for the requests that wait for it */
     bool is_for_anonymous;  /* a request with a log-in may get another answer */
     uint64_t born_ns;       /* when it left the node; wraps */

@@ -426,6 +426,7 @@ static int setup(enum forward_scope scope, size_t cache_bytes, const struct forw
                                           .bytes_max = cache_bytes,
                                           .waiting_max = WAITING_BYTES,
                                           .revalidates_running = scope == FORWARD_TO_HOMES,
+                                          .drops_old_parts = scope == FORWARD_TO_HOMES,
                                           .has_login = has_login};
     sibling = cache_new(&options);
     cache = cache_new(&options); /* the last listener gets the purges */

@@ -238,6 +238,60 @@ static void reload__distant_ones_leave_room_for_players(void **state)
     fill(RELOAD(7, 1), two);
 }
 
+static void parts__leave_the_cache_of_a_node_after_three_segments(void **state)
+{
+    (void)state;
+    fill(RELOAD(7, 1), two);
+    fetch_media(MEDIA "part-7.1.m4s");
+    reply_media(MEDIA "part-8.0.m4s", "b");
+    expect(get(MEDIA "part-8.0.m4s"), 200, "b");
+    clock_ms += 10000; /* ends the reading ahead */
+    fill(RELOAD(10, 0), HINT(11.0));
+    int64_t before = n_fetches();
+    expect(get(MEDIA "part-8.0.m4s"), 200, "b");
+    assert_int_equal(n_fetches(), before);
+    fetch_media(MEDIA "seg-7.m4s");
+    assert_int_equal(n_fetches(), before + 1);
+    fetch_media(MEDIA "part-7.1.m4s");
+}
+
+static void reply_gzip(const char *target, struct http_body *gzip)
+{
+    struct http_exchange *ex = take(await_asked(target));
+    assert_string_equal(http_header(ex, "accept-encoding"), "gzip");
+    http_respond(ex, 200, "text/plain",
+                 LONG "\r\nVary: Accept-Encoding\r\nContent-Encoding: gzip\r\n", gzip);
+}
+
+static void reload__keeps_the_compressed_bytes_of_its_hop(void **state)
+{
+    (void)state;
+    struct http_body *gzip = http_gzip(four, strlen(four));
+    gzip->data[4] = 1; /* a time, which the cache would not write */
+    struct viewer *plain = get(RELOAD(8, 1));
+    struct viewer *packed = request("GET", RELOAD(8, 1), "Accept-Encoding: gzip\r\n", NULL);
+    reply_gzip(RELOAD(8, 1), http_body_ref(gzip));
+    expect(plain, 200, four);
+    assert_false(has_line(plain, "Content-Encoding: gzip"));
+    expect(packed, 200, NULL);
+    assert_true(has_line(packed, "Content-Encoding: gzip"));
+    assert_int_equal(packed->body.len, gzip->len);
+    assert_memory_equal(packed->body.data, gzip->data, gzip->len);
+    assert_null(http_gunzip(gzip->data, gzip->len, strlen(four) - 1));
+    http_body_unref(gzip);
+}
+
+static void reload__with_damaged_gzip_is_forwarded(void **state)
+{
+    (void)state;
+    struct http_body *gzip = http_gzip(four, strlen(four));
+    gzip->data[gzip->len - 8] ^= 1;
+    struct viewer *v = get(RELOAD(8, 1));
+    reply_gzip(RELOAD(8, 1), gzip);
+    reply(RELOAD(8, 1), 200, LONG "\r\n", four);
+    expect(v, 200, four);
+}
+
 int run_live_tests(void)
 {
     const struct CMUnitTest tests[] = {
@@ -253,6 +307,10 @@ int run_live_tests(void)
         HOPS_TEST(plain__fails_while_the_hop_stays_behind),
         HOPS_TEST(parts__are_fetched_ahead_while_they_are_watched),
         HOPS_TEST(parts__after_a_missing_one_are_fetched_with_it),
+        cmocka_unit_test_setup_teardown(parts__leave_the_cache_of_a_node_after_three_segments,
+                                        hops_setup_node, hops_teardown),
+        HOPS_TEST(reload__keeps_the_compressed_bytes_of_its_hop),
+        HOPS_TEST(reload__with_damaged_gzip_is_forwarded),
         HOPS_TEST(segment__is_made_of_its_parts),
         HOPS_TEST(segment__is_fetched_when_a_part_is_missing),
         HOPS_TEST(segment__is_not_made_of_parts_from_before_a_purge),
