@@ -5,6 +5,7 @@
 #include "nodes/chat/command.h"
 #include "nodes/chat/link/forward.h"
 #include "nodes/chat/link/remote.h"
+#include "nodes/homes/homes.h"
 #include "views/accounts/private.h"
 #include "views/chat/combiner.h"
 
@@ -106,7 +107,7 @@ static void on_submitted(struct view_submit *req, int status, enum verdict verdi
         conn_error(c, status == WEIR_EUNKNOWN ? "unknown_outcome" : "unavailable", s->nonce,
                    "%s; sending it again with this nonce is safe", error_name(status));
     }
-    if (c != NULL && c->n_sends == 0) {
+    if (c != NULL) {
         forward_continue(c);
     }
     free(s);
@@ -168,6 +169,25 @@ static void send_waiting_entries(struct conn *c, const char *room)
             return;
         }
     }
+}
+
+/* A change of preferences precedes the messages of all rooms. */
+bool conn_submits_to(struct conn *c, uint32_t partition)
+{
+    const struct chat *chat = c->chat;
+    bool is_found = false;
+    LIST_FOREACH(it, &c->sends)
+    {
+        const struct submission *s = list_entry(it, struct submission, by_conn);
+        if (s->topic == VIEW_CHAT && homes_partition(chat->node->homes, s->key) != partition) {
+            continue;
+        }
+        if (s->is_combined && chat->combiner != NULL) {
+            combiner_flush(chat->combiner, s->key);
+        }
+        is_found = true;
+    }
+    return is_found;
 }
 
 bool request_may_submit(struct conn *c, const struct request *r)

@@ -26,8 +26,11 @@ void forward_free(struct chat *chat);
 void forward_presence(struct conn *c, const char *room);
 /* On a node: the notices that the connection wants in the room have changed. */
 void forward_wants(struct conn *c, const char *room);
-/* On a node: requests wait behind the connection's own submissions, which have ended now. */
+/* On a node: requests may wait behind the connection's own submissions. One has ended now. */
 void forward_continue(struct conn *c);
+/* submit.c. True if requests for this partition of the homes could overtake a submission of the
+ * connection. Such a submission no longer waits to be combined with others. */
+bool conn_submits_to(struct conn *c, uint32_t partition);
 
 /* False: this process runs this request itself, now. r->command may be NULL. */
 bool forward_request(struct conn *c, const struct request *r);

@@ -116,8 +116,8 @@ bool forwarded_add(struct forward *f, const struct request *r)
 
 void forwarded_send_all(struct forward *f)
 {
-    if (f->conn->n_sends > 0) {
-        return; /* they would overtake what this node has submitted: see forward_continue */
+    if (conn_submits_to(f->conn, f->forwarder->uplink.partition)) {
+        return; /* see forward_continue */
     }
     LIST_FOREACH(it, &f->pendings)
     {

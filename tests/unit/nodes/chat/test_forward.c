@@ -1,0 +1,181 @@
+/* A node of a divided cluster that serves "room", but not "far". The test is their other homes. */
+#include <string.h>
+
+#include "gateway.h"
+#include "nodes/chat/link/forward_priv.h"
+#include "nodes/homes/homes.h"
+#include "records.h"
+#include "views/lifecycle/lifecycle.h"
+
+static bool is_divided, has_moved;
+static struct uplink *uplink;
+static struct chat_link_message last_request;
+static unsigned n_requests;
+
+__typeof__(homes_are_divided) __wrap_homes_are_divided;
+bool __wrap_homes_are_divided(const struct homes *homes)
+{
+    (void)homes;
+    return is_divided;
+}
+
+__typeof__(homes_partition) __wrap_homes_partition;
+uint32_t __wrap_homes_partition(const struct homes *homes, const char *channel)
+{
+    (void)homes;
+    return strcmp(channel, "far") == 0;
+}
+
+__typeof__(homes_serves) __wrap_homes_serves;
+bool __wrap_homes_serves(const struct homes *homes, uint32_t partition)
+{
+    (void)homes;
+    return partition == 0 && !has_moved;
+}
+
+__typeof__(chat_is_away) __wrap_chat_is_away;
+bool __wrap_chat_is_away(const struct chat *chat, const char *room)
+{
+    (void)chat;
+    return has_moved || strcmp(room, "far") == 0;
+}
+
+__typeof__(lifecycle_live) __wrap_lifecycle_live;
+const struct lifecycle_channel *__wrap_lifecycle_live(struct views *views, const char *name)
+{
+    static const struct lifecycle_channel live;
+    (void)views;
+    (void)name;
+    return is_divided ? &live : NULL;
+}
+
+/* --- The link --- */
+
+__typeof__(uplink_connect) __wrap_uplink_connect;
+void __wrap_uplink_connect(struct uplink *u)
+{
+    uplink = u;
+}
+
+__typeof__(uplink_tick) __wrap_uplink_tick;
+void __wrap_uplink_tick(struct uplink *u, bool has_requests)
+{
+    (void)u;
+    (void)has_requests;
+}
+
+__typeof__(uplink_close) __wrap_uplink_close;
+void __wrap_uplink_close(struct uplink *u)
+{
+    u->stream = NULL;
+}
+
+__typeof__(chat_link_unsent) __wrap_chat_link_unsent;
+size_t __wrap_chat_link_unsent(const struct chat_link *link)
+{
+    (void)link;
+    return 0;
+}
+
+__typeof__(chat_link_put) __wrap_chat_link_put;
+void __wrap_chat_link_put(struct chat_link *link, const struct chat_link_message *m)
+{
+    (void)link;
+    if (m->type == CHAT_LINK_REQUEST) {
+        last_request = *m;
+        n_requests++;
+    }
+}
+
+/* Accepts the link, and the log-in that comes first on it. */
+static void accept_link(void)
+{
+    static uint64_t stream;
+    RUN_UNTIL(uplink != NULL);
+    uplink->stream = (struct chat_link *)&stream;
+    uplink->events.connected(uplink->events.data);
+    assert_int_equal(n_requests, 1);
+    n_requests = 0;
+    const struct chat_link_message authed = {.type = CHAT_LINK_OUTPUT,
+                                             .viewer = last_request.viewer,
+                                             .request = last_request.request,
+                                             .number = CHAT_LINK_IS_LOGGED_IN,
+                                             .json = {(const uint8_t *)"{}", 2}};
+    uplink->events.message(uplink->events.data, &authed);
+}
+
+/* --- Tests --- */
+
+static struct client *alice, *bob;
+
+static struct client *enter(unsigned user)
+{
+    struct client *c = client_auth(user);
+    say(c, "{\"type\":\"join\",\"room\":\"room\"}");
+    (void)expect_message(c, "joined");
+    return c;
+}
+
+static void report_watch_time(struct client *c)
+{
+    say(c, "{\"type\":\"watch\",\"room\":\"room\"}");
+    expect_no_message(c);
+}
+
+/* The first report is submitted at once. That of Alice waits for others. */
+static int setup(void **state)
+{
+    is_divided = has_moved = false;
+    uplink = NULL;
+    n_requests = 0;
+    int rc = gateway_setup(state);
+    feed_rules(VIEW_CHAT, VIEW_RULES_9);
+    alice = enter(1);
+    bob = enter(2);
+    is_divided = hold = true;
+    report_watch_time(bob);
+    pending_fold(&pending[0]);
+    report_watch_time(alice);
+    return rc;
+}
+
+static int teardown(void **state)
+{
+    hold = false;
+    client_free(alice);
+    client_free(bob);
+    return gateway_teardown(state);
+}
+
+static void request__does_not_wait_for_a_submission_to_another_partition(void **state)
+{
+    (void)state;
+    say(alice, "{\"type\":\"send\",\"room\":\"far\",\"text\":\"hello\"}");
+    accept_link();
+    assert_int_equal(n_requests, 1);
+    RUN_UNTIL(n_pending == 2);
+    pending_fold(&pending[1]);
+}
+
+static void request__follows_the_watch_time_of_a_moved_room_which_is_sent_at_once(void **state)
+{
+    (void)state;
+    has_moved = true;
+    say(alice, "{\"type\":\"send\",\"room\":\"room\",\"text\":\"hello\"}");
+    accept_link();
+    assert_int_equal(n_requests, 0);
+    assert_int_equal(n_pending, 2);
+    pending_fold(&pending[1]);
+    assert_int_equal(n_requests, 1);
+}
+
+#define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(request__does_not_wait_for_a_submission_to_another_partition),
+        TEST(request__follows_the_watch_time_of_a_moved_room_which_is_sent_at_once),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
