@@ -7,6 +7,7 @@
 #include "nodes/common/directory/priv.h"
 #include "nodes/homes/wire.h"
 #include "nodes/ingest/homes/channel_copy.h"
+#include "proto/checksummed.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -63,5 +64,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     bytes_close(&file);
     read_as_directory_changes(data, size);
     read_as_channel_copy(data, size);
+    bytes_init(&file, CHECKSUMMED_HEAD + size);
+    checksummed_begin(&file);
+    bytes_put(&file, data, size);
+    checksummed_end(&file);
+    read_as_directory_changes(file.data, file.len);
+    read_as_channel_copy(file.data, file.len);
+    bytes_close(&file);
     return 0;
 }

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "nodes/common/directory/priv.h"
+#include "proto/checksummed.h"
 
 /* One that is gone stays in the list `unread` alone, until the reader has got it. */
 struct item {
@@ -148,7 +149,11 @@ static int take_packed(struct directory_copy *copy, struct directory_part *part,
 int directory_part_update(struct directory_copy *copy, struct directory_part *part,
                           const uint8_t *answer, size_t len)
 {
-    Weir__DirectoryChanges *changes = weir__directory_changes__unpack(NULL, len, answer);
+    if (!checksummed_is_intact(answer, len)) {
+        return WEIR_EPROTO;
+    }
+    Weir__DirectoryChanges *changes =
+        weir__directory_changes__unpack(NULL, len - CHECKSUMMED_HEAD, answer + CHECKSUMMED_HEAD);
     if (changes == NULL) {
         return WEIR_EPROTO;
     }

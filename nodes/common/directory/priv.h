@@ -6,8 +6,9 @@
  *   fetch.c      asks a home of each partition for its changes
  *   copy.c       the entries of all partitions
  *
- * GET DIRECTORY_PATH?partition=P&source=S&position=N answers with Weir__DirectoryChanges. S and N
- * are those of the last answer, or 0. A home that lags answers 503, unless `lagging` is given.
+ * GET DIRECTORY_PATH?partition=P&source=S&position=N answers with Weir__DirectoryChanges, behind a
+ * checksum (proto/checksummed.h). S and N are those of the last answer, or 0. A home that lags
+ * answers 503, unless `lagging` is given.
  * proto/directory.proto has the layout. Fields may be added within DIRECTORY_VERSION. */
 #ifndef NODES_COMMON_DIRECTORY_PRIV_H
 #define NODES_COMMON_DIRECTORY_PRIV_H

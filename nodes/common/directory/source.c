@@ -6,6 +6,7 @@
 
 #include "nodes/common/directory/priv.h"
 #include "nodes/common/homes/call.h"
+#include "proto/checksummed.h"
 #include "proto/messages.h"
 
 #define PAGE_ENTRIES 256
@@ -229,13 +230,15 @@ static void answer(struct directory_source *s, struct http_exchange *ex, uint64_
     }
     changes.has_more = it != head;
     bytes_init(&out, DIRECTORY_ANSWER_MAX);
+    checksummed_begin(&out);
     message_pack(&out, &changes.base);
+    checksummed_end(&out);
     if (bytes_error(&out) != 0) {
         bytes_close(&out);
         http_respond_text(ex, 503, "out of memory\n");
         return;
     }
-    http_respond(ex, 200, "application/x-protobuf", "", http_body_new(out.data, out.len));
+    http_respond(ex, 200, "application/octet-stream", "", http_body_new(out.data, out.len));
 }
 
 void directory_on_request(void *directory, struct http_exchange *ex)

@@ -52,28 +52,30 @@ static bool is_due(const struct question *q)
 }
 
 /* NULL: out of memory. */
-static char *copy_text(const struct question *q)
+static struct http_body *copy_body(const struct question *q)
 {
     struct views *views = q->answers->node->views;
     struct channel_copy copy = {.offset = offset_of(q), .live = lifecycle_live(views, q->channel)};
     if (copy.live == NULL) {
         channel_end_read(views, q->channel, &copy.end);
     }
-    json_t *o = channel_copy_json(&copy);
-    char *text = json_dumps(o, JSON_COMPACT);
-    json_decref(o);
-    return text;
+    struct bytes out;
+    bytes_init(&out, CHANNEL_COPY_BYTES_MAX);
+    if (channel_copy_write(&copy, &out) != 0) {
+        bytes_close(&out);
+        return NULL;
+    }
+    return http_body_new(out.data, out.len);
 }
 
 static void answer(struct question *q)
 {
-    char *text = is_fit(q) && offset_of(q) >= (int64_t)q->from ? copy_text(q) : NULL;
-    if (text != NULL) {
-        http_respond_json(q->ex, 200, text);
+    struct http_body *body = is_fit(q) && offset_of(q) >= (int64_t)q->from ? copy_body(q) : NULL;
+    if (body != NULL) {
+        http_respond(q->ex, 200, "application/octet-stream", "", body);
     } else {
         http_respond_text(q->ex, 503, "this node's view of the channel is behind\n");
     }
-    free(text);
     question_free(q);
 }
 

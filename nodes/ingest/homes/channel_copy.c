@@ -1,8 +1,11 @@
 #include "nodes/ingest/homes/channel_copy.h"
 
+#include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "proto/checksummed.h"
 
 #define VERSION 1
 #define SPAN_US 60000000 /* more than a backlog holds */
@@ -85,11 +88,26 @@ static json_t *live_json(const struct lifecycle_channel *c)
                      "end_us", (json_int_t)c->end_us, "renditions", renditions);
 }
 
-json_t *channel_copy_json(const struct channel_copy *copy)
+static json_t *copy_json(const struct channel_copy *copy)
 {
     return json_pack(COPY_FORMAT, "version", VERSION, "offset", (json_int_t)copy->offset, "ended",
                      (json_int_t)copy->end.broadcast, "ended_ms", (json_int_t)copy->end.at_ms,
                      "reason", copy->end.reason, "live", live_json(copy->live));
+}
+
+int channel_copy_write(const struct channel_copy *copy, struct bytes *out)
+{
+    json_t *o = copy_json(copy);
+    char *text = json_dumps(o, JSON_COMPACT);
+    json_decref(o);
+    if (text == NULL) {
+        return WEIR_ENOMEM;
+    }
+    checksummed_begin(out);
+    bytes_put(out, text, strlen(text));
+    checksummed_end(out);
+    free(text);
+    return bytes_error(out);
 }
 
 /* --- Reading --- */
@@ -213,9 +231,12 @@ static int parse_copy(json_t *o, struct channel_copy *ret_copy)
     return rc;
 }
 
-int channel_copy_parse(const uint8_t *text, size_t len, struct channel_copy *ret_copy)
+int channel_copy_parse(const uint8_t *data, size_t len, struct channel_copy *ret_copy)
 {
-    json_t *o = json_loadb((const char *)text, len, 0, NULL);
+    if (!checksummed_is_intact(data, len)) {
+        return WEIR_EPROTO;
+    }
+    json_t *o = json_loadb((const char *)data + CHECKSUMMED_HEAD, len - CHECKSUMMED_HEAD, 0, NULL);
     int rc = parse_copy(o, ret_copy);
     json_decref(o);
     return rc;

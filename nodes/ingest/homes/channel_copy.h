@@ -1,6 +1,7 @@
 /* What ingest reads of one channel in the view `lifecycle`, as a home sends it to another node.
  *
- * It is JSON. Members may be added within a version; a reader refuses any other version.
+ * It is JSON behind a checksum (proto/checksummed.h). Members may be added within a version; a
+ * reader refuses any other version.
  *
  *   the copy     version (1), offset, ended (a broadcast, or 0), ended_ms, reason, live (or null)
  *   live         name, broadcast, session (its epoch), session_ms, node, encoder, worker (its
@@ -14,8 +15,7 @@
 #ifndef NODES_INGEST_HOMES_CHANNEL_COPY_H
 #define NODES_INGEST_HOMES_CHANNEL_COPY_H
 
-#include <jansson.h>
-
+#include "base/bytes.h"
 #include "views/lifecycle/lifecycle.h"
 
 #define CHANNEL_COPY_BYTES_MAX (256u << 10)
@@ -35,10 +35,10 @@ struct channel_copy {
     struct channel_memory *memory; /* of `live`, after channel_copy_parse */
 };
 
-/* Takes any state of the view. NULL: out of memory. */
-json_t *channel_copy_json(const struct channel_copy *copy);
+/* Takes any state of the view. `out` is empty. WEIR_ENOMEM, WEIR_ETOOBIG. */
+int channel_copy_write(const struct channel_copy *copy, struct bytes *out);
 /* WEIR_EPROTO, WEIR_ENOMEM. */
-int channel_copy_parse(const uint8_t *text, size_t len, struct channel_copy *ret_copy);
+int channel_copy_parse(const uint8_t *data, size_t len, struct channel_copy *ret_copy);
 /* Frees what channel_copy_parse has allocated, and zeroes the copy. */
 void channel_copy_close(struct channel_copy *copy);
 

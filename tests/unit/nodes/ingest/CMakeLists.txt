@@ -33,5 +33,5 @@ foreach(f homes_are_known homes_are_divided node_serves_channel views_caught_up 
   list(APPEND tracker_wraps -Wl,--wrap=${f})
 endforeach()
 weir_test(ingest_tracker SOURCES test_tracker.c LIBS ${tracker_wraps}
-  DEPS nodes/ingest nodes/common nodes/homes views store media net clients/log log config base
+  DEPS nodes/ingest nodes/common nodes/homes views store media net clients/log proto log config base
   PKGS jansson)

@@ -63,11 +63,11 @@ static void find(const struct world *w, uint32_t renditions, struct position *re
 {
     struct channel_copy copy;
     struct position away;
-    json_t *sent = channel_copy_json(&(struct channel_copy){.live = &w->channel});
-    char *text = json_dumps(sent, JSON_COMPACT);
-    assert_non_null(text);
-    assert_int_equal(channel_copy_parse((uint8_t *)text, strlen(text) - 1, &copy), WEIR_EPROTO);
-    assert_int_equal(channel_copy_parse((uint8_t *)text, strlen(text), &copy), 0);
+    struct bytes sent;
+    bytes_init(&sent, CHANNEL_COPY_BYTES_MAX);
+    assert_int_equal(channel_copy_write(&(struct channel_copy){.live = &w->channel}, &sent), 0);
+    assert_int_equal(channel_copy_parse(sent.data, sent.len - 1, &copy), WEIR_EPROTO);
+    assert_int_equal(channel_copy_parse(sent.data, sent.len, &copy), 0);
     position_find(&w->channel, &w->backlog, renditions, ret);
     position_find(copy.live, &w->backlog, renditions, &away);
     assert_int_equal(away.from_us, ret->from_us);
@@ -80,8 +80,7 @@ static void find(const struct world *w, uint32_t renditions, struct position *re
         assert_int_equal(away.next[i].part, ret->next[i].part);
     }
     channel_copy_close(&copy);
-    free(text);
-    json_decref(sent);
+    bytes_close(&sent);
 }
 
 static void new_broadcast__starts_at_the_first_key_frame(void **state)

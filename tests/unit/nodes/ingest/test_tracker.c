@@ -11,6 +11,7 @@
 
 #include "nodes/homes/homes.h"
 #include "nodes/ingest/homes/tracker.h"
+#include "proto/checksummed.h"
 
 #define AGE_MS 1000
 
@@ -106,15 +107,16 @@ static void on_answered(void *data)
 static void home_answers(int64_t offset, int64_t session_epoch)
 {
     const struct lifecycle_channel live = {.session_epoch = session_epoch};
-    json_t *o = channel_copy_json(&(struct channel_copy){.offset = offset, .live = &live});
-    char *text = json_dumps(o, JSON_COMPACT);
-    struct http_body *body = http_body_new((uint8_t *)text, strlen(text));
+    const struct channel_copy copy = {.offset = offset, .live = &live};
+    struct bytes sent;
+    bytes_init(&sent, CHANNEL_COPY_BYTES_MAX);
+    assert_int_equal(channel_copy_write(&copy, &sent), 0);
+    struct http_body *body = http_body_new(sent.data, sent.len);
     http_call_cb answer = w.answer;
     w.answer = NULL;
     assert_non_null(answer);
     answer(&w.tracker, 200, body);
     http_body_unref(body);
-    json_decref(o);
 }
 
 static int setup(void **state)
@@ -184,25 +186,32 @@ static void new_home__asks_until_its_view_is_as_new_as_the_copy(void **state)
 
 static void copy__reads_and_writes_the_golden_file(void **state)
 {
-    char golden[1024] = "";
+    uint8_t golden[1024];
+    struct bytes written;
     struct channel_copy copy;
     (void)state;
-    FILE *file = fopen("tests/golden/homes/channel_copy.json", "re");
+    FILE *file = fopen("tests/golden/homes/channel_copy.bin", "re");
     assert_non_null(file);
-    size_t len = fread(golden, 1, sizeof(golden) - 1, file);
+    size_t len = fread(golden, 1, sizeof(golden), file);
     assert_int_equal(fclose(file), 0);
-    assert_int_equal(channel_copy_parse((uint8_t *)golden, len, &copy), 0);
+    assert_int_equal(channel_copy_parse(golden, len, &copy), 0);
     assert_int_equal(copy.live->worker_epoch, 101);
     assert_int_equal(copy.live->renditions[0]->segments[1]->start_us, 2000000);
-    json_t *json = channel_copy_json(&copy);
-    char *written = json_dumps(json, JSON_COMPACT);
-    assert_string_equal(written, golden);
-    free(written);
-    json_decref(json);
+    bytes_init(&written, CHANNEL_COPY_BYTES_MAX);
+    assert_int_equal(channel_copy_write(&copy, &written), 0);
+    assert_int_equal(written.len, len);
+    assert_memory_equal(written.data, golden, len);
+    bytes_close(&written);
     channel_copy_close(&copy);
 
-    golden[strlen("{\"version\":")] = '2';
-    assert_int_equal(channel_copy_parse((uint8_t *)golden, len, &copy), WEIR_EPROTO);
+    for (size_t i = 0; i < len; i++) {
+        golden[i] ^= 1;
+        assert_int_equal(channel_copy_parse(golden, len, &copy), WEIR_EPROTO);
+        golden[i] ^= 1;
+    }
+    golden[CHECKSUMMED_HEAD + strlen("{\"version\":")] = '2';
+    checksummed_end(&(struct bytes){.data = golden, .len = len});
+    assert_int_equal(channel_copy_parse(golden, len, &copy), WEIR_EPROTO);
 }
 
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)

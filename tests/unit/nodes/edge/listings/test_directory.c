@@ -12,6 +12,7 @@
 #include "nodes/common/directory/priv.h"
 #include "nodes/edge/listings/directory_list.h"
 #include "nodes/edge/listings/streams.h"
+#include "proto/checksummed.h"
 #include "proto/messages.h"
 
 #define PAGE 250
@@ -46,7 +47,9 @@ static int receive(uint64_t source, unsigned first, unsigned n, bool has_more)
     changes.entries = entries;
     changes.n_entries = n;
     bytes_init(&answer, DIRECTORY_ANSWER_MAX);
+    checksummed_begin(&answer);
     message_pack(&answer, &changes.base);
+    checksummed_end(&answer);
     int rc = directory_part_update(&directory.copy, &part, answer.data, answer.len);
     bytes_close(&answer);
     return rc;
@@ -143,7 +146,13 @@ static void directory__reads_the_golden_file_and_no_other_version(void **state)
     assert_string_equal(alice->language, "en");
     assert_top("{\"streams\":[{\"channel\":\"alice\"}],\"total\":1,\"next\":null}");
 
+    for (size_t i = 0; i < len; i++) {
+        golden[i] ^= 1;
+        assert_int_equal(directory_part_update(&directory.copy, &part, golden, len), WEIR_EPROTO);
+        golden[i] ^= 1;
+    }
     golden[len - 1] = DIRECTORY_VERSION + 1;
+    checksummed_end(&(struct bytes){.data = golden, .len = len});
     assert_int_equal(directory_part_update(&directory.copy, &part, golden, len), WEIR_EPROTO);
 }
 
@@ -159,8 +168,9 @@ static void directory__keeps_old_entries_until_a_new_source_is_read(void **state
 
 static void directory__refuses_a_damaged_answer(void **state)
 {
-    static const uint8_t damaged[] = {0x22, 0x7f};
+    uint8_t damaged[] = {0, 0, 0, 0, 0x22, 0x7f};
     (void)state;
+    checksummed_end(&(struct bytes){.data = damaged, .len = sizeof(damaged)});
     assert_int_equal(receive(1, 1, 1, false), 0);
     assert_int_equal(directory_part_update(&directory.copy, &part, damaged, sizeof(damaged)),
                      WEIR_EPROTO);
