@@ -22,12 +22,13 @@
 
 #define JOIN_PROGRESS_NS UINT64_C(5000000000)
 
-enum { KEY_WAIT = 0x1000, KEY_DEAD };
+enum { KEY_WAIT = 0x1000, KEY_DEAD, KEY_CANCEL };
 
 struct change_args {
     struct cli_cluster cluster;
     Weir__ClusterChange change;
     bool wait, by_name;
+    bool cancels_drain; /* with an ADD that has only the name */
     struct cluster_media media;
     uint64_t progress_ns; /* least time between two lines of progress */
     char homes_line[256]; /* the last one of progress */
@@ -39,6 +40,11 @@ struct change_args {
 
 static const struct argp_option wait_options[] = {
     {"wait", KEY_WAIT, 0, 0, "Wait until it is done, with progress on standard error", 0},
+    {0},
+};
+static const struct argp_option drain_options[] = {
+    {"wait", KEY_WAIT, 0, 0, "Wait until it is done, with progress on standard error", 0},
+    {"cancel", KEY_CANCEL, 0, 0, "End the node's drain: it takes its share again", 0},
     {0},
 };
 static const struct argp_option remove_options[] = {
@@ -108,6 +114,9 @@ static error_t parse(int key, char *arg, struct argp_state *state)
     case KEY_DEAD:
         a->change.dead = true;
         return 0;
+    case KEY_CANCEL:
+        a->cancels_drain = true;
+        return 0;
     case ARGP_KEY_ARG:
         if (a->by_name && a->change.name[0] == '\0') {
             a->change.name = arg;
@@ -122,6 +131,10 @@ static error_t parse(int key, char *arg, struct argp_state *state)
         if (a->by_name && a->change.name[0] == '\0') {
             argp_error(state, "which node?");
             return EINVAL;
+        }
+        if (a->cancels_drain) {
+            a->change.action = WEIR__CLUSTER_CHANGE__ACTION__ADD;
+            return 0;
         }
         return a->change.action == WEIR__CLUSTER_CHANGE__ACTION__ADD ? check_fields(a, state) : 0;
     default:
@@ -529,7 +542,7 @@ static enum cli_exit request(struct change_args *a, struct ask *ask)
     const ProtobufCMessage *answer = NULL;
     enum cli_exit rv = CLI_OK;
     int status = WEIR_EBUSY;
-    if (a->change.action == WEIR__CLUSTER_CHANGE__ACTION__ADD) {
+    if (a->change.action == WEIR__CLUSTER_CHANGE__ACTION__ADD && !a->cancels_drain) {
         rv = check_new_node(ask, &a->change);
         rv = rv == CLI_OK ? check_version(ask, &a->change) : rv;
     }
@@ -544,6 +557,10 @@ static enum cli_exit request(struct change_args *a, struct ask *ask)
         }
         status = ask_node(ask, (unsigned)(node - ask->nodes), BROKER_CLUSTER_CHANGE,
                           &a->change.base, BROKER_CLUSTER_CHANGED, &answer);
+        if (status == WEIR_EINVAL && a->cancels_drain) { /* it misses the id */
+            return cli_fail(CLI_FAILED, "the controller runs an older version: use weir cluster "
+                                        "add, with the words of the node's cluster.node line");
+        }
         if (status != 0 && status != WEIR_ENOTLEADER && status != WEIR_EUNKNOWN &&
             strcmp(node->text, error_name(WEIR_EBUSY)) != 0) {
             return cli_fail(cli_exit_of(status), "%s", node->text);
@@ -636,7 +653,10 @@ static int run(struct change_args *a, const struct argp *argp, const char *verb,
         rv = wait_until_done(a, &ask);
     }
     ask_close(&ask);
-    return (int)(rv == CLI_OK ? print_done(a, verb) : rv);
+    if (rv != CLI_OK) {
+        return rv;
+    }
+    return print_done(a, a->cancels_drain ? "reactivated" : verb);
 }
 
 int cluster_run_add(int argc, char **argv)
@@ -658,15 +678,13 @@ int cluster_run_add(int argc, char **argv)
 int cluster_run_drain(int argc, char **argv)
 {
     static const struct argp argp = {
-        .options = wait_options,
+        .options = drain_options,
         .parser = parse,
         .args_doc = "NAME",
         .children = cli_cluster_children,
-        .doc =
-            "Move everything off a node: leaders first, then replicas, homes and media. --wait "
-            "waits "
-            "for the media too. The node stays a member until it is removed. Refused when too few "
-            "nodes would be left. `weir cluster add` cancels it.\v" CLI_EXIT_HELP,
+        .doc = "Move everything off a node: leaders first, then replicas, homes and media. --wait "
+               "waits for the media too. The node stays a member until it is removed. Refused when "
+               "too few nodes would be left.\v" CLI_EXIT_HELP,
     };
     struct change_args a = {.change = WEIR__CLUSTER_CHANGE__INIT, .by_name = true};
     a.change.action = WEIR__CLUSTER_CHANGE__ACTION__DRAIN;

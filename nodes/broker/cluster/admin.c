@@ -200,6 +200,17 @@ static int plan_drain(const struct cluster *c, const Weir__ClusterChange *m,
     return 0;
 }
 
+/* An ADD without an id keeps the node's addresses. */
+static int plan_cancel_drain(const struct cluster *c, const Weir__ClusterChange *m,
+                             struct cluster_node *ret_node, struct error *err)
+{
+    int rv = find_node(c, m->name, ret_node, err);
+    if (rv == 0) {
+        ret_node->state = CLUSTER_ACTIVE;
+    }
+    return rv;
+}
+
 static int plan_remove(const struct controller *k, const struct cluster *c,
                        const Weir__ClusterChange *m, struct cluster_node *ret_node,
                        struct error *err)
@@ -227,7 +238,7 @@ static int plan_remove(const struct controller *k, const struct cluster *c,
     }
     if (!m->dead && !ret_node->node.no_log &&
         (ret_node->state != CLUSTER_DRAINING || !cluster_is_drained(c, id))) {
-        return error_set(err, WEIR_EBUSY,
+        return error_set(err, WEIR_EINVAL,
                          live ? "node %s is not drained yet: weir cluster drain %s --wait"
                               : "node %s does not answer and is not drained: if it is gone for "
                                 "good, weir cluster remove %s --dead",
@@ -243,7 +254,7 @@ static int plan(const struct broker *b, const Weir__ClusterChange *m, struct clu
     const struct cluster *c = &b->cluster_view.cluster;
     switch (m->action) {
     case WEIR__CLUSTER_CHANGE__ACTION__ADD:
-        return plan_add(c, m, ret_node, err);
+        return m->id != 0 ? plan_add(c, m, ret_node, err) : plan_cancel_drain(c, m, ret_node, err);
     case WEIR__CLUSTER_CHANGE__ACTION__DRAIN:
         return plan_drain(c, m, ret_node, err);
     case WEIR__CLUSTER_CHANGE__ACTION__REMOVE:

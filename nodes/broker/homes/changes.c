@@ -58,11 +58,11 @@ static int check_removal(const struct fronts *f, const struct home_front *front,
                    : 0;
     }
     if (is_up && (is_home || fronts_may_keep_media(f, front))) {
-        return error_set(err, WEIR_EBUSY,
+        return error_set(err, WEIR_EINVAL,
                          "node %s is not drained yet: weir cluster drain %s --wait", name, name);
     }
     if (is_home) {
-        return error_set(err, WEIR_EBUSY,
+        return error_set(err, WEIR_EINVAL,
                          "node %s does not answer and is still a home: if it is gone for good, "
                          "weir cluster remove %s --dead",
                          name, name);
@@ -100,7 +100,7 @@ int fronts_plan_change(const struct fronts *f, const Weir__ClusterChange *m,
         state = FRONT_REMOVED;
     } else if (m->action != WEIR__CLUSTER_CHANGE__ACTION__ADD) {
         return error_set(err, WEIR_EINVAL, "unknown cluster change");
-    } else if (m->id != front->front.node.id || !m->no_log) {
+    } else if (m->id != 0 && (m->id != front->front.node.id || !m->no_log)) {
         return error_set(err, WEIR_EEXISTS, "node %s has the id %u and log=no", m->name,
                          front->front.node.id);
     }

@@ -113,7 +113,8 @@ test('harmful membership changes are refused', async () => {
   const [, n2] = cluster.nodes;
   const at = ['peer=127.0.0.1:1', 'broker=127.0.0.1:1', 'http=127.0.0.1:1', 'rtmp=127.0.0.1:1'];
   await refused(/there is no node n9/, 'drain', 'n9');
-  await refused(/not drained/, 'remove', 'n2');
+  await refused(/there is no node n9/, 'drain', 'n9', '--cancel');
+  await assert.rejects(cli('cluster', 'remove', 'n2'), { code: 1, stderr: /not drained/ });
   await refused(/is alive/, 'remove', 'n2', '--dead');
   await refused(/n6 can't be reached/, 'add', 'n6', 'id=6', ...at);
   await refused(/at .* is node n2 with id 2, not n6 with id 6/, 'add', 'n6', 'id=6', at[0], `broker=127.0.0.1:${n2.ports.broker}`,
@@ -121,4 +122,6 @@ test('harmful membership changes are refused', async () => {
   await refused(/id 1 was that of node n1/, 'add', 'n7', 'id=1', 'log=no', ...at);
   await cli('cluster', 'drain', 'n2', '--wait');
   await refused(/2 nodes for 3 replicas/, 'drain', 'n3');
+  assert.match(await cli('cluster', 'drain', 'n2', '--cancel'), /^reactivated n2/);
+  await cli('cluster', 'drain', 'n3');
 });
