@@ -16,7 +16,7 @@
 #include "base/metrics.h"
 #include "base/system/resources.h"
 #include "clients/cli/cli.h"
-#include "config/instance.h"
+#include "clients/cli/instance.h"
 #include "net/tls.h"
 #include "nodes/acme.h"
 #include "nodes/broker/broker_thread.h"
@@ -67,7 +67,7 @@ struct process {
 
 /* --- Arguments --- */
 
-enum { KEY_HELP_CONFIG = 0x1000, KEY_HELP_API, KEY_CHECK, KEY_INSTANCE, KEY_PORT_BASE };
+enum { KEY_HELP_CONFIG = 0x1000, KEY_HELP_API, KEY_CHECK };
 
 struct arguments {
     const char *config_path;
@@ -80,29 +80,20 @@ static const struct argp_option options[] = {
      "Configuration of this node (default: $WEIR_CONFIG, then " CONFIG_PATH_DEFAULT ")", 0},
     {"check", KEY_CHECK, 0, 0, "Check the configuration, open the files that it names, and exit",
      0},
-    {"instance", KEY_INSTANCE, "K", 0,
-     "Run a further front node beside the configured one; K is 1 to 127", 0},
-    {"port-base", KEY_PORT_BASE, "PORT", 0,
-     "An instance has ten ports from PORT + 10 K on (default: 20000)", 0},
     {"help-config", KEY_HELP_CONFIG, 0, 0, "Print every option of the configuration", 0},
     {"help-api", KEY_HELP_API, 0, 0, "Print every endpoint of the HTTP API", 0},
     {0},
 };
 
-static uint32_t parse_number(struct argp_state *state, const char *flag, const char *arg,
-                             uint32_t max)
-{
-    uint64_t number = 0;
-    if (!cli_parse_u64(arg, 1, max, &number)) {
-        argp_error(state, "%s: expected a number from 1 to %u, not '%s'", flag, max, arg);
-    }
-    return (uint32_t)number;
-}
+static const struct argp_child children[] = {{&cli_instance_argp, 0, NULL, 0}, {0}};
 
 static error_t parse(int key, char *arg, struct argp_state *state)
 {
     struct arguments *a = state->input;
     switch (key) {
+    case ARGP_KEY_INIT:
+        state->child_inputs[0] = &a->instance;
+        return 0;
     case 'c':
         a->config_path = arg;
         return 0;
@@ -114,12 +105,6 @@ static error_t parse(int key, char *arg, struct argp_state *state)
         return 0;
     case KEY_CHECK:
         a->check = true;
-        return 0;
-    case KEY_INSTANCE:
-        a->instance.number = parse_number(state, "--instance", arg, CONFIG_INSTANCES_MAX);
-        return 0;
-    case KEY_PORT_BASE:
-        a->instance.port_base = parse_number(state, "--port-base", arg, UINT16_MAX);
         return 0;
     case ARGP_KEY_ARG:
         argp_error(state, "unexpected argument '%s'", arg);
@@ -490,10 +475,11 @@ int node_main(int argc, char **argv)
     static const struct argp argp = {
         .options = options,
         .parser = parse,
+        .children = children,
         .doc = "Run one node of the cluster until SIGINT or SIGTERM.\v"
                "Exit status: 0 stopped by a signal, 1 failed, 2 wrong usage or configuration.",
     };
-    struct arguments a = {.instance.port_base = CONFIG_INSTANCE_PORT_BASE};
+    struct arguments a = {0};
     struct error err = {0};
     argp_err_exit_status = EXIT_USAGE;
     if (argp_parse(&argp, argc, argv, 0, NULL, &a) != 0) {
@@ -516,8 +502,7 @@ int node_main(int argc, char **argv)
         return EXIT_FAILURE;
     }
     int rv = EXIT_SUCCESS;
-    if (config_load(a.config_path, &p->config, &err) != 0 ||
-        (a.instance.number != 0 && config_make_instance(&p->config, &a.instance, &err) != 0)) {
+    if (cli_instance_load(a.config_path, &a.instance, &p->config, &err) != 0) {
         fprintf(stderr, "weir node: %s\n", err.text);
         rv = EXIT_USAGE;
     } else if (a.check) {

@@ -51,12 +51,21 @@ static void check_internal(const struct doctor *d, const struct config_node *nod
     }
 }
 
+static struct doctor_text how_to_start(const struct doctor *d)
+{
+    unsigned k = d->instance.number;
+    if (k == 0) {
+        return doctor_text("Start it: `systemctl start weir`, or `weir node`.");
+    }
+    return doctor_text("Start it: `systemctl start weir@%u`, or `weir node --instance %u`.", k, k);
+}
+
 void doctor_check_node(struct doctor *d)
 {
     const struct config_node *node = &d->config->nodes[d->item];
     if (node == config_self(d->config) &&
         doctor_find_node(d->config).state == DOCTOR_NODE_STOPPED) {
-        doctor_report(d, FINDING_WARNING, "Start it: `systemctl start weir`, or `weir node`.",
+        doctor_report(d, FINDING_WARNING, how_to_start(d).text,
                       "%s, the node of this machine, does not run", node->name);
         return;
     }

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "clients/cli/config_file.h"
+#include "clients/cli/instance.h"
 #include "nodes/doctor/output.h"
 #include "nodes/doctor/run.h"
 
@@ -111,6 +112,7 @@ static error_t parse(int key, char *arg, struct argp_state *state)
     switch (key) {
     case ARGP_KEY_INIT:
         state->child_inputs[0] = &a->given_path;
+        state->child_inputs[1] = &a->doctor.instance;
         return 0;
     case KEY_JSON:
         a->json = true;
@@ -212,9 +214,11 @@ int doctor_main(int argc, char **argv)
         "Exit status: 0 no problem, 1 failed, 2 wrong usage, 3 problems were found, 4 none was "
         "found, but something could not be checked. Warnings don't count.",
         subject_names().text);
+    const struct argp_child children[] = {
+        cli_config_children[0], {&cli_instance_argp, 0, NULL, 0}, {0}};
     const struct argp argp = {.options = options,
                               .parser = parse,
-                              .children = cli_config_children,
+                              .children = children,
                               .args_doc = "[SUBJECT...]",
                               .doc = doc.text};
     struct arguments a = {.doctor.timeout_ms = TIMEOUT_MS_DEFAULT};
@@ -230,9 +234,8 @@ int doctor_main(int argc, char **argv)
     if (a.doctor.config == NULL) {
         return cli_fail(CLI_FAILED, "out of memory");
     }
-    enum cli_exit rv = config_load(a.doctor.config_path, a.doctor.config, &err) == 0
-                           ? check_all(&a)
-                           : report_unusable_config(&a, &err);
+    int rc = cli_instance_load(a.doctor.config_path, &a.doctor.instance, a.doctor.config, &err);
+    enum cli_exit rv = rc == 0 ? check_all(&a) : report_unusable_config(&a, &err);
     free(a.doctor.config);
     return rv;
 }

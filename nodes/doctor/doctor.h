@@ -11,6 +11,7 @@
 #include <sys/types.h>
 
 #include "clients/cli/cli.h"
+#include "config/instance.h"
 #include "nodes/doctor/finding.h"
 
 /* The node's process on this machine. */
@@ -22,9 +23,10 @@ struct doctor_node {
 struct doctor {
     struct config *config;
     const char *config_path;
-    const char *user;    /* --user; may be NULL */
-    const char *mail_to; /* --mail-to; may be NULL */
-    uint32_t timeout_ms; /* of one answer */
+    struct config_instance instance; /* that `config` describes; number 0: none */
+    const char *user;                /* --user; may be NULL */
+    const char *mail_to;             /* --mail-to; may be NULL */
+    uint32_t timeout_ms;             /* of one answer */
     /* In the process of a check */
     unsigned item; /* of a check that has a count */
     struct cli_loop loop;

@@ -124,6 +124,16 @@ describe('without a node', () => {
     assert.deepEqual(fs.readdirSync(dir), before);
   });
 
+  test('an instance is checked with its own name, ports and service', async () => {
+    const [first] = await freePorts(10);
+    const instance = `--instance 2 --port-base ${first - 20}`;
+    const found = await doctor(stopped(), `config cluster ports ${instance}`);
+    assert.match(found, /^good config: node n1-2 accepts/m);
+    assert.match(found, /^warning cluster: n1-2, .* does not run -> .*systemctl start weir@2`/m);
+    assert.match(found, new RegExp(`^good ports: free for n1-2: http ${first + 2}, `, 'm'));
+    await finds(/^problem config: --port-base: /, stopped(), '--instance 2 --port-base 65530');
+  });
+
   test('the text has remedies and a summary; wrong usage is refused', async () => {
     const child = new Child(weir, ['doctor', 'Mail', '--config', stopped()]);
     assert.equal((await child.ended).code, 0);

@@ -57,14 +57,18 @@ test('a node with the id of another one is refused', async () => {
 /** The output or the refusal. A new controller, or one that misses the node, decides nothing. */
 function removal(node) {
   return until(`a decision about ${node.name}`, async () => {
-    const text = await cluster.cli('cluster', 'remove', node.name).catch((e) => e.stderr);
+    const refusal = (e) => `exit ${e.code}: ${e.stderr}`;
+    const text = await cluster.cli('cluster', 'remove', node.name).catch(refusal);
     return !/try again|does not answer|has no leader/.test(text) && text;
   });
 }
 
 test('a drained front node is home of nothing, and can be removed', async () => {
   const [front] = cluster.fronts;
-  assert.match(await removal(front), /not drained yet/);
+  assert.match(await removal(front), /^exit 1: .*not drained yet/);
+  await homes.drain(cluster, front);
+  await cluster.cli('cluster', 'drain', front.name, '--cancel', '--wait');
+  assert.notDeepEqual(partitionsOf(await homes.homes(cluster), front), []);
   await homes.drain(cluster, front);
   assert.deepEqual(partitionsOf(await homes.homes(cluster), front), []);
   assert.match(await removal(front), /^removed f1/);
@@ -100,6 +104,9 @@ test('weir node --instance runs further front nodes with one configuration', asy
     const url = `http://127.0.0.1:${base + 10 * (i + 1) + 2}/api/channels/lake`;
     await until(`an answer of ${name}`, async () => (await fetch(url)).ok);
   }
+  const doctor = ['doctor', 'cluster', 'ports', '--instance', '2', '--port-base', String(base)];
+  const findings = await until('a healthy instance', () => cluster.cli(...doctor));
+  assert.match(findings, /^good +cluster +n1-2 is ready/m);
   for (const name of ['n1-1', 'n1-2']) await cluster.cli('cluster', 'drain', name);
   for (const name of ['n1-1', 'n1-2']) {
     await homes.drain(cluster, { name });
