@@ -44,7 +44,9 @@ static int run(const struct action *action, int argc, char **argv)
     }
     rv = admin_ask(&a, action->method, path, body, false, &answer);
     if (answer != NULL) {
-        printf("%s %s %s\n", action->kind, a.words[0], action->done);
+        bool continues = json_object_get(answer, "deleting") != NULL;
+        printf("%s %s %s\n", action->kind, a.words[0],
+               continues ? "is being deleted; the nodes finish that by themselves" : action->done);
         json_decref(answer);
     }
     return rv;

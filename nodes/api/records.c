@@ -85,7 +85,7 @@ struct submission {
     struct view_submit submit;
     const char *what;
     uint64_t accepted;
-    bool beside;
+    bool beside, is_optional;
     struct metric *counter;
 };
 
@@ -100,11 +100,11 @@ static void on_folded(struct view_submit *submit, int status, enum verdict verdi
     if (accepted && verdict == VERDICT_OK && s->counter != NULL) {
         metric_add(s->counter, 1);
     }
-    if (!accepted || !s->beside) {
+    if (!s->is_optional && (!accepted || !s->beside)) {
         req->verdict = verdict;
         req->detail = submit->detail;
     }
-    if (!accepted && req->tolerant) {
+    if (!accepted && (req->tolerant || s->is_optional)) {
         log_warn("record_lost", "what=\"%s\" reason=\"%s\"", s->what,
                  status != 0 ? error_name(status) : verdict_name(verdict));
     } else if (!accepted && api_check(req, status, "log")) {
@@ -147,6 +147,12 @@ void api_submit_beside(struct api_request *req, const char *what, enum view_topi
                        const char *name, const ProtobufCMessage *message)
 {
     submit(req, &(struct submission){.what = what, .beside = true}, topic, name, message);
+}
+
+void api_submit_optional(struct api_request *req, const char *what, enum view_topic topic,
+                         const char *name, const ProtobufCMessage *message)
+{
+    submit(req, &(struct submission){.what = what, .is_optional = true}, topic, name, message);
 }
 
 /* --- Catching up --- */

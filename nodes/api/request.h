@@ -207,6 +207,9 @@ void api_submit_counted(struct api_request *req, const char *what, enum view_top
 /* The same for a record beside the main one: it leaves req->verdict as it is. */
 void api_submit_beside(struct api_request *req, const char *what, enum view_topic topic,
                        const char *name, const ProtobufCMessage *message);
+/* The same for one that a job repairs: its failure is only logged, as in a tolerant request. */
+void api_submit_optional(struct api_request *req, const char *what, enum view_topic topic,
+                         const char *name, const ProtobufCMessage *message);
 /* Waits until this node has everything that was acknowledged under the key; NULL: in the topic,
  * as far as this node serves it, or the partition of a home's request. */
 void api_catch_up(struct api_request *req, enum view_topic topic, const char *key);

@@ -3,9 +3,12 @@
 
 #include "nodes/api/channels/channels.h"
 #include "nodes/api/homes.h"
+#include "nodes/api/jobs.h"
 #include "nodes/api/limits.h"
 #include "views/chat/erasure.h"
 #include "views/migrate.h"
+
+#define FINISH_AFTER_MS 5000 /* by then, a request without a failure has ended */
 
 const char owned_by_nobody[] =
     "accounts/invite_create accounts/reservation accounts/site_limits lifecycle/task_step "
@@ -18,6 +21,7 @@ struct owned_walk {
     json_t *channels;             /* that are left */
     json_t *answer;               /* of an export */
     bool erases, with_user;
+    bool has_task; /* that finishes the deletion */
 };
 
 static void export_rows(struct api_request *req, const struct owned_kind *row, json_t *answer,
@@ -196,6 +200,26 @@ void owned_erase_user(struct api_request *req)
 {
     walk(req, true, true);
     (void)api_ask_partitions(req, &home_reach);
+}
+
+static void note_task(struct api_request *req)
+{
+    req->owned->has_task = true;
+}
+
+void owned_ensure_end(struct api_request *req)
+{
+    if (req->task == NULL && req->user.created_ms != 0 &&
+        views_support(req->views, VIEW_LIFECYCLE, req->user.name, VIEW_RULES_9)) {
+        API_STEPS(req, note_task);
+        api_job_request(req, &job_delete_user, req->user.name, (uint64_t)req->user.created_ms,
+                        FINISH_AFTER_MS);
+    }
+}
+
+bool owned_end_is_ensured(const struct api_request *req)
+{
+    return req->owned != NULL && req->owned->has_task;
 }
 
 void owned_erase_channel(struct api_request *req)

@@ -30,6 +30,10 @@ void owned_export(struct api_request *req, json_t *answer);
  * channel unreachable comes last, so a failed deletion can be repeated. */
 void owned_erase_user(struct api_request *req);
 void owned_erase_channel(struct api_request *req);
+/* A step of owned_erase_user: requests the task that finishes the deletion after a failure. */
+void owned_ensure_end(struct api_request *req);
+/* True once that task is stored. */
+bool owned_end_is_ensured(const struct api_request *req);
 /* Only the chat messages of req->user. */
 void owned_erase_messages(struct api_request *req);
 /* Answers 503 until the chat view has indexed all messages by user. In a divided cluster,

@@ -8,7 +8,6 @@
 #include "nodes/api/accounts/tokens.h"
 #include "nodes/api/channels/channels.h"
 #include "nodes/api/homes.h"
-#include "nodes/api/jobs.h"
 #include "nodes/api/moderation/report_store.h"
 #include "nodes/api/notify/user.h"
 #include "nodes/api/payments/payments.h"
@@ -17,8 +16,6 @@
 #include "views/chat/record.h"
 #include "views/ledger/ledger.h"
 #include "views/recording/recording.h"
-
-#define FINISH_AFTER_MS 5000 /* by then, a request without a failure has ended */
 
 struct listing {
     struct api_request *req;
@@ -192,16 +189,6 @@ static void end_roles(struct api_request *req)
     (void)end_role(req, "");
 }
 
-/* The next rows erase what the user needs to log in, so nobody could repeat a failed deletion. */
-static void ensure_end(struct api_request *req)
-{
-    if (req->task == NULL && req->user.created_ms != 0 &&
-        views_support(req->views, VIEW_LIFECYCLE, req->user.name, VIEW_RULES_9)) {
-        api_job_request(req, &job_delete_user, req->user.name, (uint64_t)req->user.created_ms,
-                        FINISH_AFTER_MS);
-    }
-}
-
 static void delete_user(struct api_request *req)
 {
     Weir__UserDelete m = WEIR__USER_DELETE__INIT;
@@ -266,7 +253,8 @@ const struct owned_kind owned_by_user[] = {
     {"notifications", "private/notify", notifications_json, .erase = notify_erase},
     {"mails", "private/mail",
      .exception = "they are erased when they are sent, or after three days"},
-    {"deletion", "", .erase = ensure_end, .exception = "it is a task"},
+    /* The next rows erase what the user needs to log in, so nobody could repeat a deletion. */
+    {"deletion", "", .erase = owned_ensure_end, .exception = "it is a task"},
     {"provider", "private/link", .erase = identity_erase, .exception = IN_PROFILE},
     {"email", "private/email private/mailbox", .erase = email_erase, .exception = IN_PROFILE},
     {"roles", "accounts/role_set", owned_roles_json, .erase = end_roles},

@@ -30,29 +30,37 @@ static void check_deletion(struct api_request *req)
     }
 }
 
-static void reply_deleted(struct api_request *req)
+static void reply_ended(struct api_request *req, int status, const char *member)
 {
-    json_t *answer = json_pack("{s:s}", "deleted", req->user.name);
+    json_t *answer = json_pack("{s:s}", member, req->user.name);
     if (strcmp(req->user.name, req->who.user) == 0) {
-        session_reply_ended(req, answer);
+        session_reply_ended(req, status, answer);
     } else {
-        api_reply(req, 200, answer);
+        api_reply(req, status, answer);
     }
 }
 
-/* Nobody can repeat a deletion once the account is gone. The eraser finds the remaining messages. */
-static void reply_if_deleted(struct api_request *req)
+static void reply_deleted(struct api_request *req)
+{
+    reply_ended(req, 200, "deleted");
+}
+
+/* An error would say that the account stays. The eraser finds the messages of one that is gone. */
+static void reply_unless_account_stays(struct api_request *req)
 {
     struct account_user user;
     if (accounts_user(req->views, req->user.name, &user) == WEIR_ENOTFOUND) {
         log_warn("deletion_cut_short", "user=%s", req->user.name);
         reply_deleted(req);
+    } else if (owned_end_is_ensured(req)) {
+        log_warn("deletion_continues", "user=%s", req->user.name);
+        reply_ended(req, 202, "deleting");
     }
 }
 
 static void erase_and_reply(struct api_request *req)
 {
-    req->before_error = reply_if_deleted;
+    req->before_error = reply_unless_account_stays;
     API_STEPS(req, owned_erase_user, reply_deleted);
 }
 

@@ -86,9 +86,9 @@ static void reply_cookies(struct api_request *req, int status, json_t *answer, c
     api_reply_with(req, status, answer, cookies);
 }
 
-void session_reply_ended(struct api_request *req, json_t *answer)
+void session_reply_ended(struct api_request *req, int status, json_t *answer)
 {
-    reply_cookies(req, 200, answer, "", "");
+    reply_cookies(req, status, answer, "", "");
 }
 
 /* "Firefox, Linux": so that users recognise their devices. The first mark that fits counts, because
@@ -255,7 +255,7 @@ void sessions_end(struct api_request *req, const char *user, uint8_t except[ACCO
 
 static void reply_logged_out(struct api_request *req)
 {
-    session_reply_ended(req, json_pack("{s:s}", "user", req->who.user));
+    session_reply_ended(req, 200, json_pack("{s:s}", "user", req->who.user));
 }
 
 static void post_logout(struct api_request *req)

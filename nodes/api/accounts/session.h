@@ -10,8 +10,8 @@
 
 /* Starts a log-in of req->user, and answers with the cookie. Status 303 shows the account. */
 void session_start(struct api_request *req, int status);
-/* Answers 200, and deletes the cookie. */
-void session_reply_ended(struct api_request *req, json_t *answer);
+/* Answers, and deletes the cookie. */
+void session_reply_ended(struct api_request *req, int status, json_t *answer);
 /* Ends all log-ins of the user but one; `except` may be NULL. */
 void sessions_end(struct api_request *req, const char *user, uint8_t except[ACCOUNT_HASH_SIZE],
                   bool tokens_too);

@@ -94,7 +94,7 @@ static void index_subscription(struct api_request *req, const char *channel,
     m.channel = message_text(channel);
     if (m.user != NULL && homes_are_divided(req->node->homes) &&
         accounts_subscription_indexed(req->views, m.user, channel) == WEIR_ENOTFOUND) {
-        api_submit_beside(req, "subscription", VIEW_ACCOUNTS, m.user, &m.base);
+        api_submit_optional(req, "subscription", VIEW_ACCOUNTS, m.user, &m.base);
     }
 }
 

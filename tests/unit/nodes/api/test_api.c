@@ -16,7 +16,10 @@
 #include "../../views/feed.h"
 #include "base/env_uv.h"
 #include "nodes/api/api.h"
+#include "nodes/api/payments/payments.h"
 #include "nodes/common/role.h"
+#include "nodes/homes/homes.h"
+#include "proto/lifecycle.pb-c.h"
 #include "views/accounts/accounts.h"
 #include "views/chat/chat.h"
 
@@ -241,6 +244,40 @@ static void deletion__succeeds_if_the_account_is_gone_before_a_failure(void **st
     assert_string_equal(text("deleted"), "alice");
 }
 
+static void refuse_further_records(void *data, const struct view_event *event)
+{
+    const Weir__LifecycleRecord *record = event->record;
+    (void)data;
+    if (record != NULL && record->body_case == WEIR__LIFECYCLE_RECORD__BODY_TASK_STEP) {
+        fake_log.produce_status = WEIR_EUNAVAILABLE;
+    }
+}
+
+static void deletion__is_accepted_if_it_fails_after_its_task_is_stored(void **state)
+{
+    struct view_listener listener = {.event = refuse_further_records};
+    struct account_user user;
+    (void)state;
+    for (enum view_topic topic = 0; topic < VIEW_PRIVATE; topic++) {
+        fake_log_rules(view_topic_names[topic], VIEW_RULES_9);
+        RUN_UNTIL(views_rules(node.views, topic, 0) == VIEW_RULES_9);
+    }
+    assert_int_equal(ask("POST", "/api/admin/users", "{\"name\":\"alice\"}"), 201);
+    fake_log.ack_first = true;
+    views_listen(node.views, VIEW_LIFECYCLE, &listener);
+    while (fake_log.produce_status == 0) {
+        int status = ask("DELETE", "/api/admin/users/alice", NULL);
+        assert_true(status == 202 || status == 503);
+    }
+    views_unlisten(&listener);
+    assert_int_equal(answer.status, 202);
+    assert_string_equal(text("deleting"), "alice");
+    assert_int_equal(accounts_user(node.views, "alice", &user), 0);
+
+    fake_log.produce_status = 0;
+    RUN_UNTIL(accounts_user(node.views, "alice", &user) == WEIR_ENOTFOUND);
+}
+
 static void broadcast__that_is_not_live_cannot_be_ended(void **state)
 {
     (void)state;
@@ -322,6 +359,50 @@ static void channel__is_created_keyed_described_and_shown(void **state)
 
 static const char grant[] =
     "{\"user\":\"alice\",\"channel\":\"demo\",\"tier\":2,\"key\":\"k1\",\"months\":1}";
+
+static bool is_divided;
+
+__typeof__(homes_are_divided) __wrap_homes_are_divided;
+bool __wrap_homes_are_divided(const struct homes *homes)
+{
+    (void)homes;
+    return is_divided;
+}
+
+static void note_success(struct api_request *req)
+{
+    answer.status = req->verdict == VERDICT_OK ? 201 : 500;
+}
+
+static void grant_as_home(struct api_request *req)
+{
+    Weir__SubscriptionGrant m = WEIR__SUBSCRIPTION_GRANT__INIT;
+    struct postings postings = {.currency = LEDGER_CURRENCY};
+    m.user = message_text("alice");
+    m.tier = m.months = 1;
+    postings_add(&postings, "provider", "manual", 500);
+    postings_add(&postings, "channel", "demo", -500);
+    (void)api_own(req, &done, on_done);
+    API_STEPS(req, note_success);
+    is_divided = true;
+    payments_submit(req, "demo", "k1", &m.base, &postings, 0);
+    is_divided = false;
+}
+
+/* The fold refuses the entry, because `accounts` is below its level of rules. */
+static void grant__succeeds_without_its_entry_in_the_index(void **state)
+{
+    static const struct endpoint no_route = {.method = "", .path = "", .takes = ""};
+    (void)state;
+    make_demo();
+    unsigned n_produced = fake_log.n_produced;
+    answer.status = 0;
+    done = false;
+    api_request_start(api_request_new(role, &no_route), grant_as_home);
+    assert_int_equal(fake_log.n_produced, n_produced + 2);
+    RUN_UNTIL(done);
+    assert_int_equal(answer.status, 201);
+}
 
 static void grant__repeated_returns_the_same_answer(void **state)
 {
@@ -637,6 +718,8 @@ int main(void)
             token__with_an_expiry_is_rejected_until_all_nodes_support_it, setup, teardown),
         cmocka_unit_test_setup_teardown(deletion__succeeds_if_the_account_is_gone_before_a_failure,
                                         setup, teardown),
+        cmocka_unit_test_setup_teardown(deletion__is_accepted_if_it_fails_after_its_task_is_stored,
+                                        setup, teardown),
         cmocka_unit_test_setup_teardown(broadcast__that_is_not_live_cannot_be_ended, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(record_stored_twice__is_answered_once, setup, teardown),
@@ -649,6 +732,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(bad_bodies__are_400_and_produce_nothing, setup, teardown),
         cmocka_unit_test_setup_teardown(channel__does_not_take_the_name_of_a_page, setup, teardown),
         cmocka_unit_test_setup_teardown(channel__is_created_keyed_described_and_shown, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(grant__succeeds_without_its_entry_in_the_index, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(grant__repeated_returns_the_same_answer, setup, teardown),
         cmocka_unit_test_setup_teardown(refund__is_booked_once_and_listed, setup, teardown),
