@@ -22,6 +22,16 @@ static bool is_separator(const char *text)
            strspn(text + 1, DIGITS) == GROUP_DIGITS;
 }
 
+/* As in 1e6, 1e+06 and 1e-05. */
+static bool is_exponent(const char *text)
+{
+    if (tolower((unsigned char)text[0]) != 'e') {
+        return false;
+    }
+    bool has_sign = text[1] == '+' || text[1] == '-';
+    return isdigit((unsigned char)text[has_sign ? 2 : 1]) != 0;
+}
+
 /* Returns what follows the number, or NULL. */
 static const char *read_number(const char *text, double *ret_value)
 {
@@ -30,10 +40,9 @@ static const char *read_number(const char *text, double *ret_value)
     size_t first_group = strspn(text, DIGITS);
     bool may_have_groups = first_group > 0 && first_group <= GROUP_DIGITS && text[0] != '0';
     for (; n < sizeof(plain) - 1; text++) {
-        bool is_exponent = tolower((unsigned char)*text) == 'e' && isdigit((unsigned char)text[1]);
         if (isdigit((unsigned char)*text)) {
             plain[n++] = *text;
-        } else if (*text == '.' || is_exponent) {
+        } else if (*text == '.' || is_exponent(text) || (n > 0 && is_exponent(text - 1))) {
             plain[n++] = *text;
             may_have_groups = false;
         } else if (!may_have_groups || !is_separator(text)) {

@@ -109,7 +109,7 @@ static const char *name_of(int key)
 static bool is_count(const char *text, double value)
 {
     const char *point = strchr(text, '.');
-    bool has_only_digits = point != NULL && point[1 + strspn(point + 1, "0123456789")] == '\0';
+    bool has_only_digits = point != NULL && point[1 + strspn(point + 1, "0123456789 \t")] == '\0';
     return !has_only_digits && fabs(value - round(value)) < 1e-4;
 }
 

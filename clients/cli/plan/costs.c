@@ -19,12 +19,14 @@ void plan_costs_init(struct plan_costs *ret_costs)
     }
 }
 
+static const char *without_prefix(const char *name)
+{
+    return strncasecmp(name, PREFIX, strlen(PREFIX)) == 0 ? name + strlen(PREFIX) : name;
+}
+
 /* COST_COUNT: none. */
 static size_t cost_named(const char *name)
 {
-    if (strncasecmp(name, PREFIX, strlen(PREFIX)) == 0) {
-        name += strlen(PREFIX);
-    }
     size_t i = 0;
     while (i < COST_COUNT && strcasecmp(name, plan_cost_table[i].name) != 0) {
         i++;
@@ -32,18 +34,33 @@ static size_t cost_named(const char *name)
     return i;
 }
 
+static int check_version(const char *text, struct error *err)
+{
+    double version = 0;
+    if (amount_parse(text, "", &version) && version == PLAN_COSTS_VERSION) {
+        return 0;
+    }
+    return error_set(err, WEIR_ECONFIG,
+                     "this program reads costs of version %d, not '%.20s'; measure them again",
+                     PLAN_COSTS_VERSION, text);
+}
+
+/* Returns the number of costs that it has taken, or an error. */
 static int parse_line(struct plan_costs *costs, char *line, struct error *err)
 {
     const char *name = strsep(&line, SEPARATORS);
-    size_t i = cost_named(name);
+    const char *amount = line != NULL ? line + strspn(line, SEPARATORS) : "";
+    if (strcasecmp(without_prefix(name), "version") == 0) {
+        return check_version(amount, err);
+    }
+    size_t i = cost_named(without_prefix(name));
     if (i == COST_COUNT) {
         return error_set(err, WEIR_ECONFIG, "no cost '%.40s'; `weir plan --show-costs` lists them",
                          name);
     }
     const struct plan_cost_row *row = &plan_cost_table[i];
     double value = 0;
-    if (line == NULL || !amount_parse(line + strspn(line, SEPARATORS), row->unit, &value) ||
-        value > VALUE_MAX) {
+    if (!amount_parse(amount, row->unit, &value) || value > VALUE_MAX) {
         return error_set(err, WEIR_ECONFIG, "expected a line such as '" PREFIX "%s %g %s'",
                          row->name, row->value, row->unit);
     }
@@ -52,7 +69,7 @@ static int parse_line(struct plan_costs *costs, char *line, struct error *err)
     }
     costs->of[i] = value;
     costs->is_from_file[i] = true;
-    return 0;
+    return 1;
 }
 
 int plan_costs_parse(struct plan_costs *costs, const char *file, char *text, struct error *err)
@@ -67,10 +84,11 @@ int plan_costs_parse(struct plan_costs *costs, const char *file, char *text, str
         if (line[0] == '\0') {
             continue;
         }
-        if (parse_line(&read, line, &why) != 0) {
+        int n_taken = parse_line(&read, line, &why);
+        if (n_taken < 0) {
             return error_set(err, why.code, "%s:%u: %s", file, number, why.text);
         }
-        has_costs = true;
+        has_costs = has_costs || n_taken > 0;
     }
     if (!has_costs) {
         return error_set(err, WEIR_ECONFIG, "%s has no costs; `./dev bench costs` prints them",

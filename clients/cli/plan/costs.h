@@ -6,6 +6,9 @@
 
 #include "base/error.h"
 
+/* Of a file of costs. It changes when a cost keeps its name and unit, but means something else. */
+#define PLAN_COSTS_VERSION 1
+
 enum plan_cost {
     COST_FRONT_IDLE,
     COST_HOME_PARTITION,
@@ -75,7 +78,7 @@ struct plan_costs {
 
 void plan_costs_init(struct plan_costs *ret_costs);
 /* Takes the lines "costs.NAME VALUE UNIT" of `text`, which is cut. Other costs keep their values.
- * `file` names the text in errors. */
+ * Without the line "costs.version N", the version is 1. `file` names the text in errors. */
 int plan_costs_parse(struct plan_costs *costs, const char *file, char *text, struct error *err);
 int plan_costs_read(struct plan_costs *costs, const char *path, struct error *err);
 

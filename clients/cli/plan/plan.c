@@ -2,6 +2,7 @@
 
 #include <math.h>
 
+#include "config/instance.h"
 #include "config/shard.h"
 
 #define BUSY           0.5 /* the other half is for peaks and failures */
@@ -110,6 +111,13 @@ static double machines_for(const struct plan_site *site, struct plan_group needs
     return ceil(fmax(needs.cores / site->cores, fmax(by_network, by_disk)));
 }
 
+/* A machine runs one node and its instances, however many cores it has. */
+static double machines_for_fronts(const struct plan_site *site, struct plan_group needs,
+                                  const struct site_plan *p)
+{
+    return fmax(machines_for(site, needs), ceil(p->layout.fronts / (1 + CONFIG_INSTANCES_MAX)));
+}
+
 static void add_group(const struct plan_site *site, struct plan_group needs, double count,
                       struct site_plan *p)
 {
@@ -193,7 +201,7 @@ static bool fit_shared(const struct plan_site *site, const struct plan_costs *co
         return false;
     }
     add_group(site, needs, machines, p);
-    return fmax(machines_for(site, needs), log_nodes_for(site, costs->of, p)) <= machines;
+    return fmax(machines_for_fronts(site, needs, p), log_nodes_for(site, costs->of, p)) <= machines;
 }
 
 static bool fit_few(const struct plan_site *site, const struct plan_costs *costs, double machines,
@@ -211,13 +219,13 @@ static void fit_separate(const struct plan_site *site, const struct plan_costs *
     struct plan_group fronts = needs_of_fronts(site, costs->of, p);
     struct plan_group log = needs_of_log(costs->of, p);
     struct plan_group both = sum_of(PLAN_LOG_AND_FRONT, log, fronts);
-    if (fmax(machines_for(site, both), p->layout.log_nodes) <= PLAN_HOMES) {
+    if (fmax(machines_for_fronts(site, both, p), p->layout.log_nodes) <= PLAN_HOMES) {
         add_group(site, both, PLAN_HOMES, p);
     } else {
         /* at the cost of the reserve */
         log.cores = fmin(log.cores, site->cores * p->layout.log_nodes);
         add_group(site, log, p->layout.log_nodes, p);
-        add_group(site, fronts, fmax(machines_for(site, fronts), PLAN_HOMES), p);
+        add_group(site, fronts, fmax(machines_for_fronts(site, fronts, p), PLAN_HOMES), p);
     }
     add_group(site, needs_of_relays(site, costs->of, p), p->layout.relays, p);
 }

@@ -256,6 +256,7 @@ static struct origin origin_of(const struct plan_costs *costs, size_t i)
 
 void plan_costs_print(const struct plan_costs *costs)
 {
+    printf("costs.version %d\n", PLAN_COSTS_VERSION);
     for (size_t i = 0; i < COST_COUNT; i++) {
         const struct plan_cost_row *row = &plan_cost_table[i];
         printf("costs.%-19s %7.10g %-9s # %s: %s\n", row->name, costs->of[i], row->unit,

@@ -126,6 +126,7 @@ command('plan', async (run) => {
   const refusals = [
     [['--streams', '5'], 2, /give --streams and --viewers/],
     [[...small, '--users', '100.000'], 2, /--users: '100.000' is not a whole number/],
+    [[...small, '--users', '100.000 '], 2, /is not a whole number/],
     [[...small, '--ladder', '101%'], 2, /--ladder must be from 0 to 100 %/],
     [[...small, '--nodes', '2', '--redundant'], 2, /--redundant needs at least three/],
     [[...small, '--costs', config], 2, /planned.conf:1: no cost 'node.name'/],

@@ -1,6 +1,13 @@
 weir_test(shard SOURCES test_shard.c DEPS config base)
 weir_test(config SOURCES test_config.c DEPS config base)
 weir_fuzz(config SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/config.c DEPS config base)
+if(WEIR_FUZZ) # three files of that layer are enough
+  set(costs amount.c costs.c cost_table.c)
+  list(TRANSFORM costs PREPEND ${CMAKE_SOURCE_DIR}/clients/cli/plan/)
+  target_sources(fuzz_config PRIVATE ${costs})
+  target_include_directories(fuzz_config PRIVATE ${CMAKE_BINARY_DIR}/include/clients_cli)
+  target_link_libraries(fuzz_config PRIVATE m)
+endif()
 weir_test(config_languages SOURCES test_languages.c DEPS config base)
 weir_test(config_ladder SOURCES test_ladder.c DEPS config base)
 weir_test(config_environment SOURCES test_environment.c DEPS config base)

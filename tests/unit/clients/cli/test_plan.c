@@ -10,6 +10,7 @@
 
 #include "clients/cli/plan/amount.h"
 #include "clients/cli/plan/limit.h"
+#include "config/instance.h"
 
 #define assert_near(value, expected) assert_true(fabs((value) - (expected)) <= 1e-3 * (expected))
 
@@ -73,6 +74,9 @@ static void amount__is_read_as_people_type_it(void **state)
     }
     assert_true(amount_parse("2.5 mbit/s", "Mbit/s", &value));
     assert_near(value, 2.5);
+    assert_true(amount_parse("2.5e-05 us", "us", &value)); /* as --show-costs prints it */
+    assert_near(value, 2.5e-5);
+    assert_false(amount_parse("1-5", "", &value));
 }
 
 static void amount__is_converted_to_the_unit_of_its_option(void **state)
@@ -109,7 +113,7 @@ static void amount__is_printed_with_groups_or_a_prefix(void **state)
 static void costs__of_a_file_replace_only_those_that_it_names(void **state)
 {
     char text[] = "# measured\n\ncosts.viewer 12.5 us/s\r\n  MESSAGE\t7  # without a unit\n"
-                  "worker = 3\ndelivery=4";
+                  "costs.version 1\nworker = 3\ndelivery=4";
     struct plan_costs costs;
     (void)state;
     plan_costs_init(&costs);
@@ -133,6 +137,8 @@ static void costs__of_a_wrong_file_are_refused_with_the_line(void **state)
         {"viewer", "f:1: expected"},
         {"viewer NaN us/s", "f:1: expected"},
         {"log_io_share 38", "f:1: log_io_share must be from 0 to 1"},
+        {"costs.version 2\nviewer 1", "f:1: this program reads costs of version 1, not '2'"},
+        {"version = 1", "f has no costs"},
         {"# nothing\n", "f has no costs"},
     };
     (void)state;
@@ -242,6 +248,21 @@ static void plan__carries_its_demand_on_the_given_machines_at_every_size(void **
     }
 }
 
+static void plan__puts_no_more_nodes_on_a_machine_than_it_can_run(void **state)
+{
+    (void)state;
+    for (unsigned streams = 1000; streams <= 100000; streams *= 2) {
+        struct plan_site site = site_of(streams, streams);
+        site.ladder_percent = site.days = 0;
+        site.cores = 1024;
+        site.gbit = 10000;
+        site.syncs = 1e8;
+        struct site_plan p = plan_of(site);
+        const struct plan_group *fronts = &p.groups[p.groups[0].kind == PLAN_LOG ? 1 : 0];
+        assert_true(p.layout.fronts <= fronts->count * (1 + CONFIG_INSTANCES_MAX));
+    }
+}
+
 static void limits__are_met_in_the_order_of_their_use(void **state)
 {
     struct plan_site site = site_of(100000, 0);
@@ -287,6 +308,7 @@ int main(void)
         cmocka_unit_test(plan__of_a_small_site_has_one_or_three_machines),
         cmocka_unit_test(plan__adds_only_relays_when_the_viewers_exceed_three_machines),
         cmocka_unit_test(plan__carries_its_demand_on_the_given_machines_at_every_size),
+        cmocka_unit_test(plan__puts_no_more_nodes_on_a_machine_than_it_can_run),
         cmocka_unit_test(limits__are_met_in_the_order_of_their_use),
         cmocka_unit_test(limits__leave_room_for_the_site_that_weir_is_designed_for),
     };
