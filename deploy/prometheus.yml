@@ -10,5 +10,6 @@ rule_files:
 scrape_configs:
   - job_name: weir
     static_configs:
-      # The `http` address of every node. A proxy or load balancer would mix their figures.
+      # The `http` address of every node, also of instances and of nodes without the log. A proxy
+      # or load balancer would mix their figures.
       - targets: ["10.0.0.1:8080", "10.0.0.2:8080", "10.0.0.3:8080"]
