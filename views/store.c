@@ -7,24 +7,27 @@
 
 #include "base/logging.h"
 #include "base/system/resources.h"
+#include "views/store/priority.h"
 #include "views/store/priv.h"
 #include "views/views.h"
 
 /* Inserts are fastest in a small memtable, and compactions are cheapest with large files. So
  * several small ones are flushed into one file. */
-#define WRITE_BUFFER_BYTES     (4u << 20)
-#define WRITE_BUFFER_BYTES_MIN (1u << 20)
-#define WRITE_BUFFERS_MERGED   8
-#define FILTERS_PER_BUFFER     4     /* in bytes */
-#define FILTER_DELETED_MAX     65536 /* passing over so many keys takes about 20 ms */
+#define MEMTABLE_BYTES     (8u << 20)
+#define MEMTABLE_BYTES_MIN (1u << 20)
+#define MEMTABLES_MERGED   8
+/* Sizes in memtables. A large buffer replaces more values before RocksDB gets them. */
+#define BUFFER_MEMTABLES   2
+#define FILTERS_MEMTABLES  2
+#define FILTER_DELETED_MAX 65536 /* passing over so many keys takes about 20 ms */
 /* Limits of view_store_congested. */
-#define CONGESTED_BUFFERS       11
+#define CONGESTED_MEMTABLES     11
 #define CONGESTED_LEVEL_0_FILES 30
 #define CONGESTED_BACKLOG_BYTES (64ull << 30) /* of compactions */
 #define CONGESTION_CHECK_BYTES  (256u << 10)
 #define NEVER_STALL             1000000 /* for the limits at which RocksDB would block a write or a flush */
 #define LEVEL_0_FILES           12
-#define LEVEL_1_BYTES           (192u << 20)
+#define LEVEL_1_BYTES           (384u << 20)
 #define LEVEL_GROWTH            6
 #define FILE_BYTES              (8u << 20)
 #define BLOCK_BYTES             8192
@@ -92,23 +95,24 @@ static void store_set_table(rocksdb_options_t *o)
 
 /* Under a memory limit, the memtables of a congested store, both buffers and the filters take
  * about a twentieth of it. */
-static size_t write_buffer_bytes(void)
+static size_t memtable_bytes(void)
 {
     struct resources resources;
     resources_read(&resources);
-    uint64_t share = resources.memory_bytes / 20 / (CONGESTED_BUFFERS + 1 + 2 + FILTERS_PER_BUFFER);
-    if (resources.memory_bytes == 0 || share > WRITE_BUFFER_BYTES) {
-        return WRITE_BUFFER_BYTES;
+    unsigned memtables = CONGESTED_MEMTABLES + 1 + 2 * BUFFER_MEMTABLES + FILTERS_MEMTABLES;
+    uint64_t share = resources.memory_bytes / 20 / memtables;
+    if (resources.memory_bytes == 0 || share > MEMTABLE_BYTES) {
+        return MEMTABLE_BYTES;
     }
-    return share > WRITE_BUFFER_BYTES_MIN ? (size_t)share : WRITE_BUFFER_BYTES_MIN;
+    return share > MEMTABLE_BYTES_MIN ? (size_t)share : MEMTABLE_BYTES_MIN;
 }
 
-static rocksdb_options_t *store_options(size_t buffer_bytes)
+static rocksdb_options_t *store_options(size_t memtable)
 {
     rocksdb_options_t *o = rocksdb_options_create();
     rocksdb_options_set_create_if_missing(o, 1);
     rocksdb_options_set_paranoid_checks(o, 1);
-    rocksdb_options_set_write_buffer_size(o, buffer_bytes);
+    rocksdb_options_set_write_buffer_size(o, memtable);
     rocksdb_options_set_max_write_buffer_number(o, NEVER_STALL);
     rocksdb_options_set_level0_slowdown_writes_trigger(o, NEVER_STALL);
     rocksdb_options_set_level0_stop_writes_trigger(o, NEVER_STALL);
@@ -116,7 +120,7 @@ static rocksdb_options_t *store_options(size_t buffer_bytes)
     rocksdb_options_set_hard_pending_compaction_bytes_limit(o, 0);
     /* Else the last reader of an obsolete file deletes it. */
     rocksdb_options_set_avoid_unnecessary_blocking_io(o, 1);
-    rocksdb_options_set_min_write_buffer_number_to_merge(o, WRITE_BUFFERS_MERGED);
+    rocksdb_options_set_min_write_buffer_number_to_merge(o, MEMTABLES_MERGED);
     rocksdb_options_set_max_background_jobs(o, 2);
     /* Each compaction of level 0 rewrites level 1, so their sizes must match. */
     rocksdb_options_set_level0_file_num_compaction_trigger(o, LEVEL_0_FILES);
@@ -193,10 +197,12 @@ static struct view_store *store_new(void)
         return NULL;
     }
     rocksdb_set_perf_level(rocksdb_disable); /* of this thread: it would count every comparison */
-    s->buffer_bytes_max = write_buffer_bytes();
-    s->filters.bytes_max = FILTERS_PER_BUFFER * s->buffer_bytes_max;
+    compaction_thread_start();
+    size_t memtable = memtable_bytes();
+    s->buffer_bytes_max = BUFFER_MEMTABLES * memtable;
+    s->filters.bytes_max = FILTERS_MEMTABLES * memtable;
     s->filters.deleted_max = FILTER_DELETED_MAX;
-    s->options = store_options(s->buffer_bytes_max);
+    s->options = store_options(memtable);
     s->read = rocksdb_readoptions_create();
     s->write = rocksdb_writeoptions_create();
     rocksdb_writeoptions_disable_WAL(s->write, 1);
@@ -610,7 +616,7 @@ bool view_store_congested(struct view_store *s)
     if (s->unchecked_bytes < CONGESTION_CHECK_BYTES) {
         return false;
     }
-    if (property(s, "rocksdb.num-immutable-mem-table") >= CONGESTED_BUFFERS ||
+    if (property(s, "rocksdb.num-immutable-mem-table") >= CONGESTED_MEMTABLES ||
         property(s, "rocksdb.num-files-at-level0") >= CONGESTED_LEVEL_0_FILES ||
         property(s, "rocksdb.estimate-pending-compaction-bytes") >= CONGESTED_BACKLOG_BYTES) {
         return !has_failed(s); /* else it would never end; the next write reports the error */

@@ -8,11 +8,16 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
 #include <cmocka.h>
 
 #include "views/store.h"
+#include "views/store/priority.h"
+
+#define NICE_MAX 19
 
 static const char secret[] = "alice@example.org, 4711";
 
@@ -105,10 +110,45 @@ static void copy__agrees_with_the_database_after_any_change(void **state)
     assert_int_equal(system(command), 0);
 }
 
+/* 0: the process has none with that name. */
+static id_t thread_named(const char *name)
+{
+    DIR *threads = opendir("/proc/self/task");
+    id_t found = 0;
+    assert_non_null(threads);
+    for (struct dirent *e = readdir(threads); e != NULL; e = readdir(threads)) {
+        char path[512];
+        (void)snprintf(path, sizeof(path), "/proc/self/task/%s/comm", e->d_name);
+        if (e->d_name[0] != '.' && file_has(path, name)) {
+            found = (id_t)strtoul(e->d_name, NULL, 10);
+        }
+    }
+    (void)closedir(threads);
+    return found;
+}
+
+static void open__gives_only_compactions_a_lower_priority(void **state)
+{
+    char dir[] = "/tmp/weir-store-XXXXXX", command[64];
+    struct view_store *s = NULL;
+    (void)state;
+    assert_non_null(mkdtemp(dir));
+    assert_int_equal(view_store_open(dir, &s, NULL, NULL), 0);
+    id_t compacting = thread_named("rocksdb:low"), flushing = thread_named("rocksdb:high");
+    int own = getpriority(PRIO_PROCESS, 0);
+    assert_true(compacting != 0 && flushing != 0);
+    assert_int_equal(getpriority(PRIO_PROCESS, compacting), MIN(own + COMPACTION_NICE, NICE_MAX));
+    assert_int_equal(getpriority(PRIO_PROCESS, flushing), own);
+    view_store_close(s);
+    (void)snprintf(command, sizeof(command), "rm -r %s", dir);
+    assert_int_equal(system(command), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(copy__agrees_with_the_database_after_any_change),
+        cmocka_unit_test(open__gives_only_compactions_a_lower_priority),
         cmocka_unit_test(erase__removes_deleted_values_from_the_disk)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
