@@ -5,7 +5,7 @@ import { cpuSeconds, percentile, print, range, residentMb, sum, withCluster } fr
 
 const NAME = 'scale.chat_rate';
 const CONFIG = 'chat.rate_ms = 0\nlog.segment_mib = 64';
-const OFFERED = Number(process.env.BENCH_CHAT_RATE ?? 18_000);
+const OFFERED = Number(process.env.BENCH_CHAT_RATE ?? 17_100);
 const ROOMS = 200;
 const WRITERS_PER_NODE = 500;
 const RULES_MS = 4000; // a new cluster then has the newest fold rules
