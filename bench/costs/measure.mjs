@@ -1,13 +1,24 @@
 // Measures one kind of work at a time. Its cost is the CPU time that it adds. The loads
 // differ from those with which ./dev bench scale checks a plan.
+import { spawn } from 'node:child_process';
+import { cpus } from 'node:os';
 import { join } from 'node:path';
-import { film } from '../lib/run.mjs';
+import { film, range } from '../lib/run.mjs';
 import { movesEnded, withSite } from '../scale/site.mjs';
 import { measureChat } from './chat.mjs';
 import { addOthers, measureLinks, NO_HOME, printPartitions } from './idle.mjs';
 import { HOMES, meter, OTHERS, PARTITIONS } from './meter.mjs';
 import { measureVideo } from './video.mjs';
 
+/** A plan is for half-busy machines. On an idle one, nearly every event must wake a core, which
+ * costs more. These loops give way to any other work, and end with this process. */
+function occupyHalfOfTheCores() {
+  const loop = `while kill -0 ${process.pid} 2>/dev/null; do i=0; while [ $((i += 1)) -lt 100000 ]; do :; done; done`;
+  const start = () => spawn('chrt', ['--idle', '0', 'sh', '-c', loop], { stdio: 'ignore' });
+  range(Math.floor(cpus().length / 2)).forEach(start);
+}
+
+occupyHalfOfTheCores();
 const links = await measureLinks();
 const isHome = (name) => name.startsWith('f') && Number(name.slice(1)) <= HOMES;
 const linesOf = (name) => (isHome(name) ? '' : NO_HOME);
