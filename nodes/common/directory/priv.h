@@ -23,6 +23,7 @@
 #define DIRECTORY_VERSION    1
 #define DIRECTORY_KEY_SIZE   (NAME_LEN_MAX + 18)
 #define DIRECTORY_ANSWER_MAX (4u << 20)
+#define DIRECTORY_PAGE_ENDS  16
 
 /* A partition that this node serves. */
 struct directory_source {
@@ -33,6 +34,9 @@ struct directory_source {
     struct map items;
     struct list by_position;
     size_t n_gone;
+    /* The last items of recent answers that had more, in `by_position`; NULL: none. */
+    struct list *page_ends[DIRECTORY_PAGE_ENDS];
+    unsigned n_pages;
     /* past.c */
     struct work scan;
     struct lifecycle_place place;

@@ -102,6 +102,7 @@ static void forget_gone(struct directory_source *s)
         }
     }
     s->n_gone = 0;
+    memset((void *)s->page_ends, 0, sizeof(s->page_ends));
     s->id = env_random_u64(s->directory->node->env) | 1;
 }
 
@@ -209,16 +210,38 @@ static int list_live(struct node_directory *d)
 
 /* --- Answers --- */
 
+static uint64_t position_of(struct list *it)
+{
+    return list_entry(it, struct item, in_order)->position;
+}
+
+/* The first item behind the position, or the list's head. A reader of many pages continues at the
+ * end of its last one; all others are near the end of the list. */
+static struct list *first_behind(struct directory_source *s, uint64_t position)
+{
+    struct list *head = &s->by_position;
+    if (position == 0) {
+        return head->next;
+    }
+    for (unsigned i = 0; i < DIRECTORY_PAGE_ENDS; i++) {
+        if (s->page_ends[i] != NULL && position_of(s->page_ends[i]) == position) {
+            return s->page_ends[i]->next;
+        }
+    }
+    struct list *it = head;
+    while (it->prev != head && position_of(it->prev) > position) {
+        it = it->prev;
+    }
+    return it;
+}
+
 static void answer(struct directory_source *s, struct http_exchange *ex, uint64_t position)
 {
     ProtobufCBinaryData entries[PAGE_ENTRIES];
     Weir__DirectoryChanges changes = WEIR__DIRECTORY_CHANGES__INIT;
     struct list *head = &s->by_position;
-    struct list *it = position == 0 ? head->next : head;
+    struct list *it = first_behind(s, position);
     struct bytes out;
-    while (it->prev != head && list_entry(it->prev, struct item, in_order)->position > position) {
-        it = it->prev;
-    }
     changes.version = DIRECTORY_VERSION;
     changes.source = s->id;
     changes.position = position;
@@ -229,6 +252,9 @@ static void answer(struct directory_source *s, struct http_exchange *ex, uint64_
         changes.position = item->position;
     }
     changes.has_more = it != head;
+    if (changes.has_more) {
+        s->page_ends[s->n_pages++ % DIRECTORY_PAGE_ENDS] = it->prev;
+    }
     bytes_init(&out, DIRECTORY_ANSWER_MAX);
     checksummed_begin(&out);
     message_pack(&out, &changes.base);
