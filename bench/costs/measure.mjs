@@ -13,7 +13,8 @@ import { measureVideo } from './video.mjs';
 /** A plan is for half-busy machines. On an idle one, nearly every event must wake a core, which
  * costs more. These loops give way to any other work, and end with this process. */
 function occupyHalfOfTheCores() {
-  const loop = `while kill -0 ${process.pid} 2>/dev/null; do i=0; while [ $((i += 1)) -lt 100000 ]; do :; done; done`;
+  const count = 'i=0; while [ $((i += 1)) -lt 100000 ]; do :; done';
+  const loop = `while kill -0 ${process.pid} 2>/dev/null; do ${count}; done`;
   const start = () => spawn('chrt', ['--idle', '0', 'sh', '-c', loop], { stdio: 'ignore' });
   range(Math.floor(cpus().length / 2)).forEach(start);
 }
