@@ -194,12 +194,16 @@ static int assign_to_members(struct fronts *f, struct home_table *table, struct 
     return rc == 0 ? assign_first(&input, count_partitions(f->cluster), &batch->assignment) : rc;
 }
 
-static void forget_silent(struct fronts *f, uint64_t now_ns)
+/* The last report of a removed member would count as a front node without the log, and divide the
+ * cluster. */
+static void forget_silent_and_removed(struct fronts *f, uint64_t now_ns)
 {
     for (unsigned i = f->n_pending; i-- > 0;) {
-        bool is_member = fronts_member(f, f->pending[i].front.front.node.id) != NULL;
+        uint32_t id = f->pending[i].front.front.node.id;
+        bool is_member = fronts_member(f, id) != NULL;
+        bool is_removed = !is_member && cluster_node(f->cluster, id) != NULL;
         uint64_t limit_ns = FRONTS_UP_NS + (is_member ? FRONTS_RARE_MS * NS_PER_MS : 0);
-        if (now_ns > f->pending[i].received_ns + limit_ns) {
+        if (is_removed || now_ns > f->pending[i].received_ns + limit_ns) {
             f->pending[i] = f->pending[--f->n_pending];
         }
     }
@@ -207,7 +211,7 @@ static void forget_silent(struct fronts *f, uint64_t now_ns)
 
 static bool divide(struct fronts *f, uint64_t now_ns)
 {
-    forget_silent(f, now_ns);
+    forget_silent_and_removed(f, now_ns);
     if (fronts_why_undivided(f) != NULL) {
         return false;
     }

@@ -99,6 +99,7 @@ async function removeMember() {
   await until('n3 healthy', () => n3.healthy());
   await until('n2 removed', () => cluster.cli('cluster', 'remove', 'n2'));
   for (const node of [n1, n4]) await whole(node, 3); // each counts n4
+  assert.match(await cluster.cli('cluster', 'homes'), /not divided/);
   await n2.kill('SIGKILL');
   rmSync(join(n2.dir, 'data'), { recursive: true });
   for (const node of [n1, n3]) assert.deepEqual(await content(node), expected, node.name);
