@@ -99,7 +99,8 @@ test('a deletion that fails near its end is finished by the nodes', async () => 
   );
   const users = async () =>
     (await cluster.admin('GET', '/api/admin/users')).users.map((u) => u.name);
-  assert.match((await vera.ask('DELETE', '/api/me', { password: PASSWORD })).message, /disk full/);
+  const { status, deleting } = await vera.ask('DELETE', '/api/me', { password: PASSWORD });
+  assert.deepEqual({ status, deleting }, { status: 202, deleting: 'vera' });
   assert.ok((await users()).includes('vera'));
   await restart(OPEN_SITE);
   await until('the deletion', async () => !(await users()).includes('vera'));
