@@ -20,7 +20,7 @@
 #define LOST_S       120
 #define ALL          ((1U << NODES) - 1)
 #define FOUNDERS     ((1U << MEMBERS) - 1)
-#define NODE(id)     (1U << ((id) - 1))
+#define NODE(id)     (1U << ((id)-1))
 #define REPLICAS_MAX 64
 
 static struct config config;
@@ -245,6 +245,15 @@ static void division__of_an_upgraded_cluster_needs_consent(void **state)
     assert_true(is_divided());
 }
 
+static void division__does_not_come_with_the_removal_of_a_member(void **state)
+{
+    (void)state;
+    run(30, FOUNDERS);
+    cluster->nodes[1].state = CLUSTER_REMOVED;
+    run(30, NODE(1) | NODE(3));
+    assert_false(is_divided());
+}
+
 static void division__can_be_forbidden(void **state)
 {
     (void)state;
@@ -403,6 +412,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(division__comes_with_the_fourth_node),
         TEST(division__of_an_upgraded_cluster_needs_consent),
+        TEST(division__does_not_come_with_the_removal_of_a_member),
         TEST(division__can_be_forbidden),
         TEST(older_member__delays_the_division_and_is_named_after_it),
         TEST(report__is_refused_with_its_cause),
