@@ -20,7 +20,7 @@
 #define LOST_S       120
 #define ALL          ((1U << NODES) - 1)
 #define FOUNDERS     ((1U << MEMBERS) - 1)
-#define NODE(id)     (1U << ((id)-1))
+#define NODE(id)     (1U << ((id) - 1))
 #define REPLICAS_MAX 64
 
 static struct config config;
