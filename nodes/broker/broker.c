@@ -75,6 +75,7 @@ static void on_leader_changed(void *data, struct group *g, uint32_t leader_id)
     struct replica *r = data;
     struct broker *b = r->broker;
     r->news = true;
+    replica_serve_soon(r);
     b->notify_leaders.data = b;
     env_defer(b->env, &b->notify_leaders, broker_notify_leaders);
     coordinator_wake(b->coordinator, r);

@@ -3,7 +3,8 @@
  *   broker.c              replicas, opening and closing, the periodic sweep
  *   conn.c                connections: handshake, frames in, replies out, back-pressure
  *   requests.c            the table of requests; metadata, status, hash
- *   produce.c             batches from connections to groups
+ *   append.c, waiters.c   batches on their way to groups, and waiting readers; for both protocols
+ *   produce.c             produce requests
  *   fetch.c               fetches, answered at once or when records arrive
  *   offsets.c             start and end of a partition, linearizable on request
  *   shard_mail.c          messages between the shards of a node
@@ -34,6 +35,7 @@
 #include "nodes/broker/cluster/topic_limits.h"
 #include "nodes/broker/cluster/view.h"
 #include "nodes/broker/groups/coordinator.h"
+#include "nodes/broker/waiters.h"
 #include "proto/auth.h"
 #include "proto/messages.h"
 
@@ -80,7 +82,7 @@ struct replica {
     bool uses_reserve;         /* accepts records below log.free_mib_min */
     bool news;                 /* its leader changed; clients are not notified yet */
     struct cluster_ids pushed; /* its replicas in the last pushed metadata */
-    struct list fetches;       /* struct fetch.replica_link: waiting for records */
+    struct list fetches;       /* struct replica_waiter.link: waiting for records */
     struct env_defer serve;
     struct metric *lag, *high_watermark;
 };
@@ -173,7 +175,8 @@ struct conn {
 
 /* A fetch that waits for records. */
 struct fetch {
-    struct list conn_link, replica_link;
+    struct list conn_link;
+    struct replica_waiter waiter;
     struct conn *conn;
     struct replica *replica;
     uint64_t correlation;
@@ -246,9 +249,6 @@ void trim_set_options(const struct replica *r, struct group_options *options);
 /* fetch.c */
 int broker_handle_fetch(struct conn *c, const struct frame *frame, const ProtobufCMessage *head,
                         struct error *err);
-void replica_serve_soon(struct replica *r);
-/* The replica is closing: its fetches fail, and the clients ask another one. */
-void replica_drop_fetches(struct replica *r);
 void broker_conn_serve_fetches(struct conn *c); /* its output has drained */
 void broker_conn_drop_fetches(struct conn *c);
 void broker_fetches_sweep(struct conn *c, uint64_t now_ns);

@@ -10,7 +10,7 @@ static const char behind_text[] = "this replica is behind, or has no leader";
 static void fetch_release(struct fetch *f)
 {
     list_remove(&f->conn_link);
-    list_remove(&f->replica_link);
+    replica_wait_end(&f->waiter);
     f->conn->n_fetches--;
     free(f);
 }
@@ -52,8 +52,7 @@ static void wait_again(struct fetch *f, struct log_offset next, size_t sent_byte
 {
     f->offset = next.v;
     f->follow_bytes -= (uint32_t)MIN(sent_bytes, f->follow_bytes);
-    list_remove(&f->replica_link);
-    list_push_back(&f->replica->fetches, &f->replica_link);
+    replica_wait(f->replica, &f->waiter);
     if (has_records(f)) { /* they did not fit: the reader sets the pace from here on */
         f->follow_bytes = 0;
         replica_serve_soon(f->replica);
@@ -101,38 +100,14 @@ static void fetch_answer(struct fetch *f)
 
 /* --- Waiting fetches --- */
 
-static void serve(struct env_defer *defer)
+static void on_news(struct replica_waiter *waiter)
 {
-    struct replica *r = defer->data;
-    struct list todo;
-    list_init(&todo);
-    list_move_all(&todo, &r->fetches);
-    for (struct list *el = list_pop(&todo); el != NULL; el = list_pop(&todo)) {
-        struct fetch *f = list_entry(el, struct fetch, replica_link);
-        if (ready(f)) {
-            fetch_answer(f);
-        } else {
-            f->conn->fetches_held |= has_records(f);
-            list_push_back(&r->fetches, el);
-        }
-    }
-}
-
-void replica_serve_soon(struct replica *r)
-{
-    if (!list_empty(&r->fetches)) {
-        r->serve.data = r;
-        env_defer(r->broker->env, &r->serve, serve);
-    }
-}
-
-void replica_drop_fetches(struct replica *r)
-{
-    struct list todo;
-    list_init(&todo);
-    list_move_all(&todo, &r->fetches);
-    for (struct list *el = list_pop(&todo); el != NULL; el = list_pop(&todo)) {
-        fetch_answer(list_entry(el, struct fetch, replica_link));
+    struct fetch *f = container_of(waiter, struct fetch, waiter);
+    if (f->replica->group == NULL || ready(f)) {
+        fetch_answer(f);
+    } else {
+        f->conn->fetches_held |= has_records(f);
+        replica_wait(f->replica, waiter);
     }
 }
 
@@ -241,7 +216,8 @@ int broker_handle_fetch(struct conn *c, const struct frame *frame, const Protobu
     }
     *f = asked;
     list_push_back(&c->fetches, &f->conn_link);
-    list_push_back(&r->fetches, &f->replica_link);
+    replica_waiter_init(&f->waiter, on_news);
+    replica_wait(r, &f->waiter);
     c->n_fetches++;
     if (waits) {
         c->fetches_held |= has_records(f);

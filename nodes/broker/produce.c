@@ -1,21 +1,14 @@
-/* Batches from connections to groups. */
+/* Produce requests of Weir's own protocol. */
 #include <stdlib.h>
-#include <string.h>
 
-#include "base/logging.h"
-#include "log/batch.h"
+#include "nodes/broker/append.h"
 #include "nodes/broker/broker_priv.h"
 #include "nodes/broker/groups/view.h"
 
-#define ATTRIBUTE_APPEND_TIME 8
-
 struct produce {
-    struct group_propose req;
+    struct append append;
     struct conn *conn;
-    struct replica *replica;
     uint64_t correlation;
-    uint64_t started_ns;
-    uint32_t bytes, records;
 };
 
 static void refuse(struct conn *c, const struct replica *r, const struct frame *frame, int code,
@@ -25,63 +18,21 @@ static void refuse(struct conn *c, const struct replica *r, const struct frame *
     broker_conn_reply_error(c, frame->correlation, code, text, r);
 }
 
-static void on_committed(struct group_propose *req, int status)
+static void on_appended(struct append *a, int status)
 {
-    struct produce *p = req->data;
+    struct produce *p = a->data;
     struct conn *c = p->conn;
-    struct broker *b = c->broker;
     c->n_produces--;
-    c->produce_bytes -= p->bytes;
-    b->inflight_bytes -= p->bytes;
+    c->produce_bytes -= a->bytes;
     if (status == 0) {
         Weir__BrokerProduced m = WEIR__BROKER_PRODUCED__INIT;
-        m.base_offset = req->base.v;
-        metric_add(b->metrics.repeated, req->repeated);
-        metric_add(b->metrics.records, req->repeated ? 0 : p->records);
-        metric_add(b->metrics.bytes, req->repeated ? 0 : p->bytes);
-        metric_observe_us(b->metrics.produce_us, (env_now_ns(b->env) - p->started_ns) / 1000u);
+        m.base_offset = a->propose.base.v;
         broker_conn_reply(c, BROKER_PRODUCED, p->correlation, &m.base);
     } else {
-        broker_conn_reply_error(c, p->correlation, status, error_name(status), p->replica);
+        broker_conn_reply_error(c, p->correlation, status, error_name(status), a->replica);
     }
     free(p);
     broker_conn_settle(c);
-}
-
-/* Rejects batches that only brokers or later versions may write. */
-static int check(const struct conn *c, const struct frame *frame, struct batch_info *ret_info,
-                 struct error *err)
-{
-    uint32_t max = (c->broker->config->log_batch_kib_max << 10) + BROKER_BATCH_EXTRA;
-    if (frame->attachment_len > max) {
-        return error_set(err, WEIR_ETOOBIG, "batch of %u bytes, limit %u", frame->attachment_len,
-                         max);
-    }
-    int rv = batch_check(frame->attachment, frame->attachment_len, ret_info, err);
-    if (rv != 0) {
-        return rv;
-    }
-    if (ret_info->size != frame->attachment_len) {
-        return error_set(err, WEIR_EINVAL, "%u extra bytes after a batch of %u",
-                         frame->attachment_len - ret_info->size, ret_info->size);
-    }
-    if (ret_info->record_count != batch_offsets(ret_info)) { /* only compaction removes records */
-        return error_set(err, WEIR_EINVAL, "%u records, last offset delta %d",
-                         ret_info->record_count, ret_info->last_offset_delta);
-    }
-    if (ret_info->producer_id >= 0 &&
-        (ret_info->producer_epoch < 0 || ret_info->base_sequence < 0)) {
-        return error_set(err, WEIR_EINVAL, "producer %lld with epoch %d and sequence %d",
-                         (long long)ret_info->producer_id, ret_info->producer_epoch,
-                         ret_info->base_sequence);
-    }
-    if ((ret_info->attributes & ~ATTRIBUTE_APPEND_TIME) != 0) {
-        return error_set(
-            err, WEIR_EINVAL,
-            "batch attributes %#x: compressed, transactional and control batches are not supported",
-            ret_info->attributes);
-    }
-    return 0;
 }
 
 /* According to the records of `groups` that any shard of this node has folded. */
@@ -101,50 +52,6 @@ static bool is_fenced(const struct broker *b, const char *name, const struct bat
            (int32_t)known->epoch > info->producer_epoch;
 }
 
-/* --- Batches without their predecessor --- */
-
-/* A deposed leader lacks the batches that its successor has stored. The error ends the client's
- * sequence, so only the current leader may send it: a majority confirms its leadership first. */
-struct misplaced {
-    struct group_read req;
-    struct conn *conn;
-    struct replica *replica;
-    uint64_t correlation;
-};
-
-static void on_confirmed(struct group_read *req, int status)
-{
-    struct misplaced *m = req->data;
-    struct conn *c = m->conn;
-    c->n_reads--;
-    status = status == 0 ? WEIR_ESEQUENCE : status;
-    metric_add(c->broker->metrics.refused, 1);
-    broker_conn_reply_error(c, m->correlation, status, error_name(status), m->replica);
-    free(m);
-    broker_conn_settle(c);
-}
-
-/* 0: it is answered later. */
-static int confirm_misplaced(struct conn *c, struct replica *r, uint64_t correlation)
-{
-    if (c->n_reads == BROKER_READS_MAX) {
-        return WEIR_EBUSY;
-    }
-    struct misplaced *m = malloc(sizeof(*m));
-    if (m == NULL) {
-        return WEIR_EBUSY;
-    }
-    *m =
-        (struct misplaced){.req = {.data = m}, .conn = c, .replica = r, .correlation = correlation};
-    int rv = group_read_index(r->group, &m->req, on_confirmed);
-    if (rv != 0) {
-        free(m);
-        return rv;
-    }
-    c->n_reads++;
-    return 0;
-}
-
 int broker_handle_produce(struct conn *c, const struct frame *frame, const ProtobufCMessage *head,
                           struct error *err)
 {
@@ -159,24 +66,16 @@ int broker_handle_produce(struct conn *c, const struct frame *frame, const Proto
                                 NULL);
         return 0;
     }
-    if (strcmp(r->topic->name, CONFIG_TOPIC_GROUPS) == 0) {
-        broker_conn_reply_error(c, frame->correlation, WEIR_EINVAL,
-                                "topic groups is written by brokers only", NULL);
+    int rv = append_check_replica(r, &why);
+    if (rv == WEIR_EUNAVAILABLE || rv == WEIR_ENOTLEADER) {
+        refuse(c, r, frame, rv, why.text);
         return 0;
     }
-    if (r->group == NULL || r->failed[0] != '\0') {
-        refuse(c, r, frame, WEIR_EUNAVAILABLE, replica_trouble(r));
-        return 0;
+    if (rv == 0) {
+        rv = append_check(r, frame->attachment, frame->attachment_len, c->peer, c->name, &info,
+                          &why);
     }
-    if (!group_is_leader(r->group)) {
-        refuse(c, r, frame, WEIR_ENOTLEADER, error_name(WEIR_ENOTLEADER));
-        return 0;
-    }
-    int rv = check(c, frame, &info, &why);
     if (rv != 0) {
-        metric_add(b->metrics.invalid, 1);
-        log_warn("batch_invalid", "peer=%s name=\"%s\" topic=%s partition=%u reason=\"%s\"",
-                 c->peer, c->name, r->topic->name, r->partition, why.text);
         broker_conn_reply_error(c, frame->correlation, rv, why.text, NULL);
         return 0;
     }
@@ -184,35 +83,21 @@ int broker_handle_produce(struct conn *c, const struct frame *frame, const Proto
         refuse(c, r, frame, WEIR_EFENCED, "a newer producer has taken this name");
         return 0;
     }
-    if (b->inflight_bytes + info.size > b->inflight_bytes_max) {
-        refuse(c, r, frame, WEIR_EBUSY, "too much uncommitted data on this node; try again");
-        return 0;
-    }
     struct produce *p = malloc(sizeof(*p));
     if (p == NULL) {
         refuse(c, r, frame, WEIR_EBUSY, "out of memory");
         return 0;
     }
-    p->req.data = p;
-    p->req.age_ms = m->age_ms;
-    p->conn = c;
-    p->replica = r;
-    p->correlation = frame->correlation;
-    p->started_ns = env_now_ns(b->env);
-    p->bytes = info.size;
-    p->records = info.record_count;
-    rv = group_propose(r->group, &p->req, frame->attachment, info.size, on_committed);
+    *p = (struct produce){.append = {.data = p, .propose = {.age_ms = m->age_ms}},
+                          .conn = c,
+                          .correlation = frame->correlation};
+    rv = append_start(&p->append, r, frame->attachment, &info, on_appended, &why);
     if (rv != 0) {
         free(p);
-        rv = rv == WEIR_ESEQUENCE ? confirm_misplaced(c, r, frame->correlation) : rv;
-        rv = rv == WEIR_ENOSPC ? space_refusal(r) : rv;
-        if (rv != 0) {
-            refuse(c, r, frame, rv, error_name(rv));
-        }
+        refuse(c, r, frame, rv, why.text);
         return 0;
     }
     c->n_produces++;
-    c->produce_bytes += info.size;
-    b->inflight_bytes += info.size;
+    c->produce_bytes += p->append.bytes;
     return 0;
 }
