@@ -21,7 +21,7 @@
 #include "proto/kafka/errors.h"
 #include "proto/kafka/schema.h"
 
-#define KAFKA_DECODE_FACTOR 16
+#define KAFKA_DECODE_FACTOR 20
 #define KAFKA_STRING_MAX    INT16_MAX
 
 /* Of a request. It also determines the form of the response. */
