@@ -8,6 +8,7 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "proto/access.pb-c.h"
 #include "proto/broker.pb-c.h"
 #include "proto/frame.h"
 
@@ -55,7 +56,13 @@
     X(BROKER_CLUSTER_DESCRIBE, 42, "cluster_describe", cluster_describe)                           \
     X(BROKER_CLUSTER, 43, "cluster", cluster_description)                                          \
     X(BROKER_SCRUB_REQUEST, 70, "scrub_request", broker_scrub_request)                             \
-    X(BROKER_SCRUB, 71, "scrub", broker_scrub)
+    X(BROKER_SCRUB, 71, "scrub", broker_scrub)                                                     \
+    X(BROKER_LOGIN, 80, "login", access_login)                                                     \
+    X(BROKER_LOGIN_CHALLENGE, 81, "login_challenge", access_login)                                 \
+    X(BROKER_ACCESS_CHANGE, 82, "access_change", access_change)                                    \
+    X(BROKER_ACCESS_CHANGED, 83, "access_changed", access_changed)                                 \
+    X(BROKER_ACCESS_DESCRIBE, 84, "access_describe", access_describe)                              \
+    X(BROKER_ACCESS, 85, "access", access_description)
 
 #define X(type, number, name, message) type = number,
 enum message_type { MESSAGE_MAP(X) MESSAGE_TYPES };

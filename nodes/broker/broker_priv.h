@@ -14,6 +14,7 @@
  *   cluster/report.c      reports from brokers to the controller
  *   cluster/view.c        applies the nodes and placements of `meta` on this node
  *   cluster/clocks.c      the other nodes' clocks, and this one's
+ *   access/               users, their rights and quotas
  *   homes/                the controller's front nodes and homes
  *   groups/               consumer groups and named producers */
 #ifndef NODES_BROKER_BROKER_PRIV_H
@@ -23,6 +24,7 @@
 #include "base/auth_guard.h"
 #include "base/metrics.h"
 #include "consensus/group.h"
+#include "nodes/broker/access/access.h"
 #include "nodes/broker/broker.h"
 #include "nodes/broker/bus.h"
 #include "nodes/broker/cluster/clocks.h"
@@ -109,6 +111,7 @@ struct broker {
     unsigned n_conns;
     struct admission admission; /* connections without a hello */
     struct auth_guard auth;
+    struct access access;
     uint64_t inflight_bytes, inflight_bytes_max;
     uint64_t started_ns;
     uint64_t sweeps;
@@ -150,6 +153,7 @@ struct conn {
     char peer[64];
     char name[64];
     uint8_t nonce[AUTH_NONCE_SIZE];
+    struct access_session session;
     struct frame_parser parser;
     uint64_t opened_ns, received_ns;
     uint64_t refuse_ns;                     /* when to refuse its wrong secret; 0: never */

@@ -8,6 +8,7 @@
 
 #include "base/logging.h"
 #include "config/shard.h"
+#include "nodes/broker/access/table.h"
 #include "nodes/broker/groups/view.h"
 
 #define PRODUCER_KEY "producer/"
@@ -177,7 +178,9 @@ static void copy(struct cluster *to, const struct cluster *from)
     struct cluster_placement *placements = to->placements;
     assert(to->n_placements == from->n_placements);
     memcpy(placements, from->placements, from->n_placements * sizeof(*placements));
+    access_table_release(to->access);
     *to = *from;
+    to->access = access_table_share(from->access);
     to->placements = placements;
     to->homes = NULL; /* only the first shard needs them */
 }

@@ -213,6 +213,7 @@ static int take_hello(struct conn *c, const struct frame *frame, struct error *e
         w.batch_bytes_max = (b->config->log_batch_kib_max << 10) + BROKER_BATCH_EXTRA;
         w.shards = b->n_shards;
         w.shard = b->shard;
+        c->session.kind = ACCESS_CLUSTER_SECRET;
         welcome(c);
         broker_conn_reply(c, BROKER_WELCOME, 0, &w.base);
         log_debug("broker_client_connected", "peer=%s name=\"%s\"", c->peer, c->name);

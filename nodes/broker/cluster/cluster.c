@@ -7,6 +7,7 @@
 
 #include "base/address.h"
 #include "config/shard.h"
+#include "nodes/broker/access/table.h"
 #include "nodes/broker/cluster/placement.h"
 #include "nodes/homes/wire.h"
 #include "proto/messages.h"
@@ -219,6 +220,8 @@ void cluster_close(struct cluster *c)
     c->n_placements = 0;
     home_table_free(c->homes);
     c->homes = NULL;
+    access_table_release(c->access);
+    c->access = NULL;
 }
 
 /* --- The fold --- */
@@ -387,6 +390,9 @@ static bool fold_keyed(struct cluster *c, const char *key, const uint8_t *value,
     }
     if (strncmp(key, "placement/", 10) == 0) {
         return fold_placement(c, key + 10, value, len);
+    }
+    if (access_is_key(key, strlen(key))) {
+        return access_table_fold(&c->access, key, value, len);
     }
     return is_of_homes(key) && fold_homes(c, key, value, len);
 }

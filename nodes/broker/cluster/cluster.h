@@ -21,6 +21,7 @@
 #define CLUSTER_KEY_MAX      128
 #define CLUSTER_VALUE_MAX    4096
 
+struct access_table;
 struct home_front;
 struct home_partition;
 struct home_table;
@@ -66,8 +67,9 @@ struct cluster {
     uint32_t n_placements;
     /* nodes/homes/table.h. NULL: no such record. Has its own version instead of `changes`. */
     struct home_table *homes;
-    int64_t next;     /* offset in `meta` of the first record that is not folded */
-    uint64_t changes; /* counts the records that changed something */
+    struct access_table *access; /* nodes/broker/access/table.h; NULL: empty */
+    int64_t next;                /* offset in `meta` of the first record that is not folded */
+    uint64_t changes;            /* counts the records that changed something */
     uint64_t n_rejected;
 };
 

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/crc32c.h"
+#include "nodes/broker/access/table.h"
 
 #define HEADER_SIZE 32
 #define MAGIC       0x554c4357u /* "WCLU" */
@@ -54,6 +55,7 @@ static void put_records(const struct cluster *c, struct bytes *out)
         put_record(out, &r);
     }
     (void)cluster_each_homes_record(c->homes, &r, put_homes_record, out); /* the error sticks */
+    (void)access_table_each_record(c->access, &r, put_homes_record, out);
     cluster_record_close(&r);
 }
 
@@ -145,6 +147,7 @@ int cluster_decode(struct cluster *c, const void *data, size_t len, uint64_t *re
         copy.n_nodes = copy.n_topics = 0; /* the file has all */
     }
     copy.homes = NULL;
+    copy.access = NULL;
     rv = fold_records(&copy, &in, err);
     if (rv != 0 || next < 0) {
         cluster_close(&copy);

@@ -1,0 +1,55 @@
+#include "nodes/broker/access/access.h"
+
+#include <sys/param.h>
+
+#include "nodes/broker/broker_priv.h"
+
+static const struct access_table *table_of(const struct broker *b)
+{
+    return b->cluster_view.cluster.access;
+}
+
+bool access_allows(const struct broker *b, const struct access_session *s,
+                   enum access_operation operation, enum access_resource resource, const char *name)
+{
+    return access_session_allows(table_of(b), s, operation, resource, name);
+}
+
+uint32_t access_operations(const struct broker *b, const struct access_session *s,
+                           enum access_resource resource, const char *name)
+{
+    uint32_t bits = 0;
+    for (enum access_operation op = ACCESS_READ; op <= ACCESS_IDEMPOTENT_WRITE; op++) {
+        if (access_resource_has(resource, op) && access_allows(b, s, op, resource, name)) {
+            bits |= 1u << op;
+        }
+    }
+    return bits;
+}
+
+bool access_is_current(const struct broker *b, const struct access_session *s)
+{
+    return s->kind != ACCESS_USER || access_session_user(table_of(b), s) != NULL;
+}
+
+uint32_t access_charge(struct broker *b, const struct access_session *s, enum access_quota quota,
+                       uint64_t bytes)
+{
+    const struct access_user *user = access_session_user(table_of(b), s);
+    if (user == NULL) {
+        return 0;
+    }
+    uint64_t own = user->bytes_per_s[quota];
+    double per_s = (double)(own != 0 ? own : table_of(b)->default_bytes_per_s[quota]);
+    struct access_meter *meter = &b->access.meters[s->slot][quota];
+    if (per_s == 0) {
+        meter->bytes = 0;
+        return 0;
+    }
+    uint64_t now_ns = env_now_ns(b->env);
+    double covered = per_s * (double)(now_ns - meter->at_ns) / 1e9;
+    meter->bytes = MAX(meter->bytes - covered, 0) + (double)bytes;
+    meter->at_ns = now_ns;
+    double wait_ms = (meter->bytes - per_s) / per_s * 1000;
+    return wait_ms > 0 ? (uint32_t)MIN(wait_ms + 1, INT32_MAX) : 0;
+}

@@ -1,0 +1,37 @@
+/* Rights and quotas on one shard, for both protocols. Loop thread.
+ *
+ *   table.c    users and rules: the fold of `meta`
+ *   session.c  the decision
+ *   access.c   quotas */
+#ifndef NODES_BROKER_ACCESS_ACCESS_H
+#define NODES_BROKER_ACCESS_ACCESS_H
+
+#include "nodes/broker/access/session.h"
+
+struct broker;
+struct metric;
+
+/* Part of each broker; it starts zeroed. */
+struct access {
+    struct access_meter {
+        double bytes; /* counted, and not yet covered by the quota */
+        uint64_t at_ns;
+    } meters[ACCESS_USERS_MAX][ACCESS_QUOTAS];
+};
+
+/* access_session_allows, with the broker's table. */
+bool access_allows(const struct broker *b, const struct access_session *s,
+                   enum access_operation operation, enum access_resource resource,
+                   const char *name);
+/* Bit 1 << operation for each one that it may do with the resource. */
+uint32_t access_operations(const struct broker *b, const struct access_session *s,
+                           enum access_resource resource, const char *name);
+/* False: its user was removed, or has another password. */
+bool access_is_current(const struct broker *b, const struct access_session *s);
+
+/* Counts bytes against the user's quota on this shard; 0 only asks. Returns the milliseconds until
+ * the user is within it again. The bytes of one second may be used at once. */
+uint32_t access_charge(struct broker *b, const struct access_session *s, enum access_quota quota,
+                       uint64_t bytes);
+
+#endif

@@ -1,0 +1,210 @@
+#include "nodes/broker/access/session.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define OWN_PREFIX "weir."
+
+/* --- Weir's own resources --- */
+
+enum ownership { OWN_NOT, OWN_READABLE, OWN_HIDDEN };
+
+static enum ownership ownership_of(enum access_resource resource, const char *name)
+{
+    static const struct {
+        const char *name;
+        enum ownership ownership;
+    } topics[] = {
+        {"chat", OWN_READABLE},
+        {"lifecycle", OWN_READABLE},
+        {"ledger", OWN_READABLE},
+        {"weir.chat", OWN_READABLE},
+        {"weir.lifecycle", OWN_READABLE},
+        {"weir.ledger", OWN_READABLE},
+        {"accounts", OWN_HIDDEN},
+        {CONFIG_TOPIC_META, OWN_HIDDEN},
+        {CONFIG_TOPIC_GROUPS, OWN_HIDDEN},
+        {CONFIG_TOPIC_PRIVATE, OWN_HIDDEN},
+    };
+    for (size_t i = 0; resource == ACCESS_TOPIC && i < sizeof(topics) / sizeof(topics[0]); i++) {
+        if (strcmp(name, topics[i].name) == 0) {
+            return topics[i].ownership;
+        }
+    }
+    bool is_reserved = (resource == ACCESS_TOPIC || resource == ACCESS_PRODUCER) &&
+                       strncmp(name, OWN_PREFIX, strlen(OWN_PREFIX)) == 0;
+    return is_reserved ? OWN_HIDDEN : OWN_NOT;
+}
+
+static bool is_open(enum ownership ownership, enum access_operation operation)
+{
+    bool reads = operation == ACCESS_READ || operation == ACCESS_DESCRIBE ||
+                 operation == ACCESS_DESCRIBE_CONFIGS;
+    return ownership == OWN_NOT || (ownership == OWN_READABLE && reads);
+}
+
+int access_rule_check_own(const struct access_rule *rule, struct error *err)
+{
+    enum ownership ownership = ownership_of(rule->resource, rule->name);
+    if (rule->deny || ownership == OWN_NOT) {
+        return 0;
+    }
+    if (rule->prefixed) {
+        return strncmp(rule->name, OWN_PREFIX, strlen(OWN_PREFIX)) != 0
+                   ? 0
+                   : error_set(err, WEIR_EINVAL,
+                               "names that start with " OWN_PREFIX
+                               " are Weir's own: a right needs the complete name");
+    }
+    if (ownership == OWN_HIDDEN) {
+        return error_set(err, WEIR_EINVAL, "%.100s is Weir's own, and needs the cluster secret",
+                         rule->name);
+    }
+    return is_open(ownership, rule->operation)
+               ? 0
+               : error_set(err, WEIR_EINVAL, "%.100s is Weir's own: users can only read it",
+                           rule->name);
+}
+
+/* --- Rules --- */
+
+struct question {
+    const struct access_table *table;
+    const struct access_session *session;
+    enum access_operation operation;
+    enum access_resource resource;
+    const char *name;
+    bool needs_exact_name;
+    bool allowed, denied;
+};
+
+static bool applies(const struct question *q, const struct access_rule *rule)
+{
+    return access_rule_covers(rule, q->operation) &&
+           (strcmp(rule->host, ACCESS_EVERY) == 0 ||
+            access_hosts_equal(rule->host, q->session->host));
+}
+
+/* The position of the first rule of this user with this pattern. */
+static uint32_t find_first(const struct question *q, const char *user, bool prefixed,
+                           const char *name)
+{
+    struct access_rule first = {.resource = q->resource, .prefixed = prefixed};
+    memcpy(first.user, user, strlen(user));
+    memcpy(first.name, name, strnlen(name, sizeof(first.name) - 1));
+    return access_table_position(q->table, &first);
+}
+
+/* NULL: the rules of this user for the question's type of resource have ended. */
+static const struct access_rule *rule_at(const struct question *q, const char *user, uint32_t at)
+{
+    const struct access_table *t = q->table;
+    const struct access_rule *rule = at < t->n_rules ? &t->rules[t->sorted[at]] : NULL;
+    return rule != NULL && rule->resource == q->resource && strcmp(rule->user, user) == 0 ? rule
+                                                                                          : NULL;
+}
+
+static void weigh(struct question *q, const struct access_rule *rule, bool is_exact)
+{
+    if (applies(q, rule)) {
+        q->denied = q->denied || rule->deny;
+        q->allowed = q->allowed || is_exact || !q->needs_exact_name;
+    }
+}
+
+static void weigh_literal(struct question *q, const char *user, const char *name)
+{
+    for (uint32_t at = find_first(q, user, false, name);; at++) {
+        const struct access_rule *rule = rule_at(q, user, at);
+        if (rule == NULL || rule->prefixed || strcmp(rule->name, name) != 0) {
+            return;
+        }
+        weigh(q, rule, strcmp(name, q->name) == 0);
+    }
+}
+
+static void weigh_prefixed(struct question *q, const char *user)
+{
+    const char initial[] = {q->name[0], '\0'};
+    for (uint32_t at = find_first(q, user, true, initial);; at++) {
+        const struct access_rule *rule = rule_at(q, user, at);
+        if (rule == NULL || strcmp(rule->name, q->name) > 0) {
+            return;
+        }
+        if (access_rule_names(rule, q->name)) {
+            weigh(q, rule, false);
+        }
+    }
+}
+
+const struct access_user *access_session_user(const struct access_table *t,
+                                              const struct access_session *s)
+{
+    if (s->kind != ACCESS_USER || t == NULL || s->slot >= t->n_user_slots) {
+        return NULL;
+    }
+    const struct access_user *user = &t->users[s->slot];
+    const struct scram_keys *keys = &user->keys[s->hash - 1];
+    bool is_same = keys->iterations != 0 && strcmp(user->name, s->user) == 0 &&
+                   memcmp(keys->stored_key, s->stored_key, sizeof(s->stored_key)) == 0;
+    return is_same ? user : NULL;
+}
+
+bool access_session_allows(const struct access_table *t, const struct access_session *s,
+                           enum access_operation operation, enum access_resource resource,
+                           const char *name)
+{
+    if (s->kind == ACCESS_CLUSTER_SECRET) {
+        return true;
+    }
+    name = resource == ACCESS_CLUSTER ? ACCESS_CLUSTER_NAME : name;
+    enum ownership ownership = ownership_of(resource, name);
+    if (!is_open(ownership, operation)) {
+        return false;
+    }
+    if (access_session_user(t, s) == NULL) {
+        return s->kind == ACCESS_ANONYMOUS;
+    }
+    struct question q = {.table = t,
+                         .session = s,
+                         .operation = operation,
+                         .resource = resource,
+                         .name = name,
+                         .needs_exact_name = ownership != OWN_NOT};
+    const char *const users[] = {s->user, ACCESS_EVERY};
+    for (size_t i = 0; i < sizeof(users) / sizeof(users[0]); i++) {
+        weigh_literal(&q, users[i], name);
+        weigh_literal(&q, users[i], ACCESS_EVERY);
+        weigh_prefixed(&q, users[i]);
+    }
+    return q.allowed && !q.denied;
+}
+
+/* Tries a name that the rule covers. */
+static bool has_effect(const struct question *q, const struct access_rule *rule)
+{
+    char name[ACCESS_NAME_SIZE + 1];
+    (void)snprintf(name, sizeof(name), "%s%s", rule->name, rule->prefixed ? ACCESS_EVERY : "");
+    return !rule->deny && applies(q, rule) &&
+           access_session_allows(q->table, q->session, q->operation, q->resource, name);
+}
+
+bool access_session_allows_some(const struct access_table *t, const struct access_session *s,
+                                enum access_operation operation, enum access_resource resource)
+{
+    if (access_session_user(t, s) == NULL) {
+        return s->kind == ACCESS_CLUSTER_SECRET || s->kind == ACCESS_ANONYMOUS;
+    }
+    const struct question q = {
+        .table = t, .session = s, .operation = operation, .resource = resource};
+    const char *const users[] = {s->user, ACCESS_EVERY};
+    for (size_t i = 0; i < sizeof(users) / sizeof(users[0]); i++) {
+        uint32_t at = find_first(&q, users[i], false, "");
+        for (; rule_at(&q, users[i], at) != NULL; at++) {
+            if (has_effect(&q, rule_at(&q, users[i], at))) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
