@@ -394,9 +394,16 @@ int batch_finish(struct batch_builder *b)
     store_be64(p + AT_BASE_TIMESTAMP, (uint64_t)b->base_timestamp_ms);
     store_be64(p + AT_MAX_TIMESTAMP, (uint64_t)b->max_timestamp_ms);
     store_producer(p, &b->producer);
-    store_be32(p + AT_RECORD_COUNT, b->count);
+    store_be32(p + AT_RECORD_COUNT, b->count - b->skipped);
     store_be32(p + AT_CRC, crc32c(0, p + AT_ATTRIBUTES, size - AT_ATTRIBUTES));
     return (int)size;
+}
+
+void batch_skip(struct batch_builder *b, uint32_t offsets)
+{
+    assert(offsets < BATCH_RECORDS_MAX - b->count);
+    b->count += offsets;
+    b->skipped += offsets;
 }
 
 void batch_empty(uint8_t out[BATCH_HEADER_SIZE], uint32_t offsets)

@@ -116,7 +116,7 @@ int batch_thin(const void *batch, size_t n, batch_keep_cb keep, void *data, stru
 struct batch_builder {
     struct bytes *out;
     size_t start;
-    uint32_t count;
+    uint32_t count, skipped; /* offsets, and those of them without a record */
     int64_t base_timestamp_ms, max_timestamp_ms;
     struct batch_producer producer; /* may be set until batch_finish */
 };
@@ -127,6 +127,8 @@ void batch_add(struct batch_builder *b, int64_t timestamp_ms, const void *key, s
 /* Fills in the header and CRC. Returns the batch's size in bytes, or the negative error that stuck;
  * an empty batch is WEIR_EINVAL. */
 int batch_finish(struct batch_builder *b);
+/* Leaves offsets before the next record unused. A batch has at most BATCH_RECORDS_MAX offsets. */
+void batch_skip(struct batch_builder *b, uint32_t offsets);
 /* A batch without records that occupies 1 to BATCH_RECORDS_MAX offsets. Needs batch_stamp. */
 void batch_empty(uint8_t out[BATCH_HEADER_SIZE], uint32_t offsets);
 

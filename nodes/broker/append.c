@@ -4,6 +4,7 @@
 
 #include "base/logging.h"
 #include "nodes/broker/broker_priv.h"
+#include "proto/event_topics.h"
 
 #define ATTRIBUTE_APPEND_TIME 8
 
@@ -19,6 +20,15 @@ int append_check_replica(const struct replica *r, struct error *err)
     }
     if (!group_is_leader(r->group)) {
         return error_set(err, WEIR_ENOTLEADER, "%s", error_name(WEIR_ENOTLEADER));
+    }
+    return 0;
+}
+
+/* Weir stamps its batches of events with their offset, and does not number them. */
+static int check_events(const struct replica *r, const struct batch_info *info, struct error *err)
+{
+    if (info->attributes != ATTRIBUTE_APPEND_TIME || info->producer_id >= 0) {
+        return error_set(err, WEIR_EINVAL, "topic %s is written by Weir only", r->topic->name);
     }
     return 0;
 }
@@ -39,6 +49,9 @@ static int check_batch(const struct replica *r, const void *data, size_t n,
     if (ret_info->size != n) {
         return error_set(err, WEIR_EINVAL, "%zu extra bytes after a batch of %u",
                          n - ret_info->size, ret_info->size);
+    }
+    if (event_topic_source(r->topic->name) != NULL) {
+        return check_events(r, ret_info, err);
     }
     if (ret_info->record_count != batch_offsets(ret_info)) { /* only compaction removes records */
         return error_set(err, WEIR_EINVAL, "%u records, last offset delta %d",
@@ -98,6 +111,10 @@ int append_start(struct append *a, struct replica *r, const void *batch,
                  const struct batch_info *info, append_cb cb, struct error *err)
 {
     struct broker *b = r->broker;
+    if (event_topic_source(r->topic->name) != NULL &&
+        info->base_offset.v != partition_end_offset(group_partition(r->group)).v) {
+        return error_set(err, WEIR_EFENCED, "another node has written these events");
+    }
     if (b->inflight_bytes > 0 && b->inflight_bytes + info->size > b->inflight_bytes_max) {
         return error_set(err, WEIR_EBUSY, "too much uncommitted data on this node; try again");
     }

@@ -542,6 +542,7 @@ static int fold_message(struct lifecycle_fold *f, const Weir__LifecycleRecord *m
         f->outcome->discards |=
             f->channel->cut_us != 0 && (f->outcome->ended || f->channel->worker_epoch != worker);
         f->outcome->broadcast = f->channel->broadcast.id;
+        f->outcome->began = begins;
     }
     if (rc == VERDICT_OK && f->outcome->ended) {
         lifecycle_channel_free(f->state, f->channel);

@@ -153,6 +153,7 @@ struct lifecycle_channel {
 struct lifecycle_outcome {
     const char *channel;
     uint64_t broadcast;
+    bool began;         /* the broadcast began with this record */
     bool ended;         /* the broadcast ended with this record */
     bool deleted;       /* this record deleted it, perhaps not all keys ... */
     bool more;          /* ... then another one must follow */
