@@ -10,6 +10,7 @@
 #include "base/system/resources.h"
 #include "config/environment.h"
 #include "config/homes.h"
+#include "config/kafka.h"
 #include "config/memory.h"
 #include "config/path.h"
 #include "config/redact.h"
@@ -216,6 +217,7 @@ const struct node_address node_addresses[NODE_ADDRESSES] = {
     {"https", AT(https), ADDRESS_OPTIONAL, false, false},
     {"rtmps", AT(rtmps), ADDRESS_OPTIONAL, false, false},
     {"srt", AT(srt), ADDRESS_OPTIONAL, false, true},
+    {"kafka", AT(kafka), ADDRESS_OPTIONAL, true, false},
 };
 #undef AT
 
@@ -269,7 +271,7 @@ struct service {
     uint16_t port; /* 0: there is no such port */
     bool udp;
 };
-#define SERVICES_MAX (NODE_ADDRESSES + 2 * SHARDS_MAX)
+#define SERVICES_MAX (NODE_ADDRESSES + 3 * SHARDS_MAX)
 
 static unsigned node_services(const struct config *c, const struct config_node *node,
                               struct service ret_services[SERVICES_MAX])
@@ -375,7 +377,7 @@ static int check_listen(const char *file, const struct config *c, struct error *
     return 0;
 }
 
-static bool is_loopback(const char *host)
+bool config_is_loopback(const char *host)
 {
     return strncmp(host, "127.", 4) == 0 || strcmp(host, "::1") == 0 ||
            strcmp(host, "localhost") == 0;
@@ -408,7 +410,7 @@ static int check_tls(const struct parse *p, struct error *err)
         if (n != 0 || c->tls_plain != 0) {
             continue;
         }
-        if (!is_loopback(node->peer.host) || !is_loopback(node->broker.host)) {
+        if (!config_is_loopback(node->peer.host) || !config_is_loopback(node->broker.host)) {
             return error_set(err, WEIR_ECONFIG,
                              "%s: cluster.node %s is on another machine; expected tls.ca, tls.cert "
                              "and tls.key (weir cluster certs makes them), or tls.plain = yes",
@@ -573,6 +575,10 @@ static int parse_all(struct parse *p, const char *text, struct config *ret_confi
     if (rc == 0) {
         set_listen(config);
         rc = check_listen(name, config, err);
+    }
+    if (rc == 0) {
+        bool has_events_option = p->given[option_find("kafka.events") - option_table] != 0;
+        rc = config_settle_kafka(config, name, has_events_option, err);
     }
     if (rc == 0) {
         config_set_topics(config);

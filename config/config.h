@@ -45,16 +45,18 @@ struct config_address {
  *
  *   n1 id=1 peer=127.0.0.1:7101 broker=127.0.0.1:7201 http=127.0.0.1:8081 rtmp=127.0.0.1:1935
  *   [https=127.0.0.1:8443] [rtmps=127.0.0.1:1936] [srt=127.0.0.1:1935] [internal=127.0.0.1:7301]
- *   [log=no]
+ *   [kafka=127.0.0.1:9092] [log=no]
  *
  * These are the addresses that others connect to. A node listens on the addresses of its own line
  * unless listen.* differs. `internal` is for HTTP over TLS from nodes and commands; unused without
- * tls.*. `https` and `rtmps` are for viewers and encoders, with https.cert. `srt` is UDP. */
+ * tls.*. `https` and `rtmps` are for viewers and encoders, with https.cert. `srt` is UDP. `kafka` is
+ * for Kafka's clients. */
 #define CONFIG_INTERNAL_ABOVE_BROKER 100
+#define CONFIG_KAFKA_ID_MAX ((1u << 27) - 1) /* of a node with `kafka` */
 struct config_node {
     char name[CONFIG_NAME_MAX];
     uint32_t id; /* 1..2^31; the Raft server id */
-    struct config_address peer, broker, http, rtmp, internal, https, rtmps, srt;
+    struct config_address peer, broker, http, rtmp, internal, https, rtmps, srt, kafka;
     bool no_log; /* log=no: without the log role */
     /* public=https://n1.example.org: URL at which viewers reach this node's `http`, maybe through a
      * proxy. Scheme, host and port only; "": none given. */
@@ -65,7 +67,7 @@ struct config_node {
 
 /* The addresses of a node. Each is a word of its cluster.node line, the option listen.NAME, a word
  * of `weir cluster add`, and a text field of the messages MetaNode and ClusterChange. */
-#define NODE_ADDRESSES 8
+#define NODE_ADDRESSES 9
 struct node_address {
     const char *name;
     size_t at; /* of its config_address in struct config_node */
@@ -171,6 +173,11 @@ struct config {
     uint32_t log_scrub_mib_s;   /* 0: scrubs only on command */
     uint32_t log_group_retain_ms;
     uint32_t log_snapshot_ms, log_snapshot_mib;
+    /* kafka: nodes/broker/kafka/server.h */
+    uint32_t kafka_tls, kafka_login;
+    uint32_t kafka_auto_partitions; /* of a topic that Metadata creates; 0: it creates none */
+    uint32_t kafka_group_delay_ms;
+    uint32_t kafka_events; /* without the option: some cluster.node line has `kafka` */
     /* raft */
     uint32_t raft_heartbeat_ms, raft_election_ms;
     /* media */
@@ -260,6 +267,9 @@ const struct config_node *config_node_by_name(const struct config *config, const
 const struct config_node *config_node_by_id(const struct config *config, uint32_t id);
 /* True when nodes and log clients use TLS. */
 bool config_has_tls(const struct config *config);
+bool config_is_loopback(const char *host);
+/* True when this node serves Kafka's clients with TLS. */
+bool config_has_kafka_tls(const struct config *config);
 /* Sets the default: the broker's host, and its port + 100; port 0 if that is too high. */
 void config_default_internal(struct config_node *node);
 /* Address of a node for HTTP between nodes: `internal` with TLS, else `http`. */

@@ -45,7 +45,8 @@ static void derive_node(struct config_node *node, const struct config_instance *
     node->id += instance->number * CONFIG_INSTANCE_ID_STEP;
     node->no_log = true;
     node->public_url[0] = '\0'; /* it leads to the other node */
-    for (unsigned i = 0; i < NODE_ADDRESSES; i++) {
+    node->kafka = (struct config_address){0};
+    for (unsigned i = 0; i < CONFIG_INSTANCE_ADDRESSES; i++) {
         move_port(node_address_at(node, i), first_port(instance) + i);
     }
 }
@@ -84,8 +85,8 @@ int config_make_instance(struct config *config, const struct config_instance *in
     struct config_node *self = add_own_line(config);
     derive_node(self, instance);
     derive_node(&config->listen, instance);
-    move_port(&config->listen_irc, first_port(instance) + NODE_ADDRESSES);
-    move_port(&config->listen_ircs, first_port(instance) + NODE_ADDRESSES + 1);
+    move_port(&config->listen_irc, first_port(instance) + CONFIG_INSTANCE_ADDRESSES);
+    move_port(&config->listen_ircs, first_port(instance) + CONFIG_INSTANCE_ADDRESSES + 1);
     memcpy(config->node_name, self->name, sizeof(self->name));
     share_certificate(config);
     size_t len = strlen(config->data_dir);

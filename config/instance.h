@@ -8,8 +8,10 @@
 #define CONFIG_INSTANCES_MAX 127
 /* Instance K of the node with the id N has the id K * this + N. */
 #define CONFIG_INSTANCE_ID_STEP (UINT32_C(1) << 24)
-/* Of each instance: those of node_addresses in their order, then IRC without and with TLS. */
-#define CONFIG_INSTANCE_PORTS     (NODE_ADDRESSES + 2)
+/* Of each instance: those of node_addresses in their order, then IRC without and with TLS. An
+ * instance has no `kafka`, which is the last address. */
+#define CONFIG_INSTANCE_ADDRESSES (NODE_ADDRESSES - 1)
+#define CONFIG_INSTANCE_PORTS     (CONFIG_INSTANCE_ADDRESSES + 2)
 #define CONFIG_INSTANCE_PORT_BASE 20000
 
 struct config_instance {

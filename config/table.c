@@ -79,6 +79,8 @@ const struct option_spec option_table[] = {
      "Address to listen on for encoders with rtmps, if it differs from cluster.node."},
     {"listen.srt", OPTION_ADDRESS, AT(listen.srt), 0, 0, "",
      "Address to listen on for encoders with SRT (UDP), if it differs from cluster.node."},
+    {"listen.kafka", OPTION_ADDRESS, AT(listen.kafka), 0, 0, "",
+     "Address to listen on for Kafka's clients, if it differs from cluster.node."},
     {"listen.irc", OPTION_ADDRESS, AT(listen_irc), 0, 0, "",
      "Address to listen on for IRC clients, usually with port 6667."},
     {"listen.ircs", OPTION_ADDRESS, AT(listen_ircs), 0, 0, "",
@@ -115,6 +117,18 @@ const struct option_spec option_table[] = {
     {"log.snapshot_mib", OPTION_U32, AT(log_snapshot_mib), 1, 1048576, "64",
      "New records of a partition that cause an earlier snapshot, MiB; at least the last one's "
      "size."},
+    {"kafka.tls", OPTION_YES, AT(kafka_tls), 0, 0, "yes",
+     "Kafka's clients connect with TLS. The certificate is that of https."},
+    {"kafka.login", OPTION_YES, AT(kafka_login), 0, 0, "yes",
+     "Kafka's clients log in as users of the log. no: whoever reaches the port has all rights "
+     "that a user can have."},
+    {"kafka.auto_partitions", OPTION_U32, AT(kafka_auto_partitions), 0, CONFIG_PARTITIONS_MAX, "0",
+     "Partitions of a topic that is created when a Kafka client first uses it. 0: none is."},
+    {"kafka.group_delay_ms", OPTION_U32, AT(kafka_group_delay_ms), 0, 60000, "3000",
+     "How long a new group of Kafka consumers waits for more members, ms."},
+    {"kafka.events", OPTION_YES, AT(kafka_events), 0, 0, "",
+     "Write accepted events to weir.chat, weir.lifecycle and weir.ledger. Not set: yes, if a "
+     "cluster.node line has kafka=."},
     {"raft.heartbeat_ms", OPTION_U32, AT(raft_heartbeat_ms), 5, 10000, "50",
      "Interval of a leader's heartbeats, ms."},
     {"raft.election_ms", OPTION_U32, AT(raft_election_ms), 20, 60000, "500",

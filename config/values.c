@@ -544,7 +544,8 @@ void option_expects(const struct option_spec *spec, char *out, size_t out_size)
     case OPTION_NODE:
         (void)snprintf(out, out_size,
                        "NAME id=1..2147483648 peer=H:P broker=H:P http=H:P rtmp=H:P [https=H:P] "
-                       "[rtmps=H:P] [srt=H:P] [internal=H:P] [log=no] [public=URL]");
+                       "[rtmps=H:P] [srt=H:P] [internal=H:P] [kafka=H:P] [log=no] "
+                       "[public=URL]");
         break;
     case OPTION_TOPIC:
         (void)snprintf(out, out_size,

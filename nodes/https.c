@@ -19,10 +19,6 @@
 #define HTTPS_PORT    443
 #define LOCATION_SIZE 9000
 
-struct pair {
-    char cert[PATH_SIZE], key[PATH_SIZE];
-};
-
 /* Looks for changed files, on an io thread. It may outlive its `https`. */
 struct look {
     struct env_call call;
@@ -36,7 +32,7 @@ struct https {
     struct node *node;
     struct tls_net *net;
     struct env_timer timer;
-    struct pair in_use;
+    struct https_pair in_use;
     uint64_t version;  /* of the files in use */
     uint64_t rejected; /* of files that could not be read, so that this is said once */
     char hsts[80];
@@ -47,7 +43,7 @@ struct https {
 /* --- The certificate --- */
 
 /* Changes with the files; 0: one is missing. */
-static uint64_t version_of(const struct pair *pair)
+static uint64_t version_of(const struct https_pair *pair)
 {
     struct stat cert, key;
     if (stat(pair->cert, &cert) != 0 || stat(pair->key, &key) != 0) {
@@ -59,14 +55,14 @@ static uint64_t version_of(const struct pair *pair)
     return v != 0 ? v : 1;
 }
 
-static void name_pair(const struct config *config, const char *name, struct pair *ret)
+static void name_pair(const struct config *config, const char *name, struct https_pair *ret)
 {
     (void)snprintf(ret->cert, sizeof(ret->cert), "%s/https/%s.pem", config->data_dir, name);
     (void)snprintf(ret->key, sizeof(ret->key), "%s/https/%s.key", config->data_dir, name);
 }
 
 /* False: the self-signed pair has to be made. */
-static bool find_pair(const struct config *config, struct pair *ret)
+static bool find_pair(const struct config *config, struct https_pair *ret)
 {
     if (config->https_cert[0] != '\0') {
         (void)snprintf(ret->cert, sizeof(ret->cert), "%s", config->https_cert);
@@ -81,19 +77,22 @@ static bool find_pair(const struct config *config, struct pair *ret)
     return version_of(ret) != 0;
 }
 
-static int choose(struct node *node, struct pair *ret, struct error *err)
+int https_choose_pair(struct node *node, struct https_pair *ret_pair, struct error *err)
 {
     const struct config *config = node->config;
     char dir[PATH_SIZE];
-    if (find_pair(config, ret)) {
+    if (find_pair(config, ret_pair)) {
         return 0;
     }
     (void)snprintf(dir, sizeof(dir), "%s/https", config->data_dir);
     const struct config_node *self = node->self;
     const char *host = self->https.port != 0 ? self->https.host : self->http.host;
-    const struct tls_cert_node subject = {.name = "self-signed",
-                                          .hosts = {self->name, "localhost", host},
-                                          .n_hosts = host[0] != '\0' ? 3 : 2};
+    struct tls_cert_node subject = {.name = "self-signed",
+                                    .hosts = {self->name, "localhost", host},
+                                    .n_hosts = host[0] != '\0' ? 3 : 2};
+    if (self->kafka.port != 0 && strcmp(self->kafka.host, host) != 0) {
+        subject.hosts[subject.n_hosts++] = self->kafka.host;
+    }
     struct error why = {0};
     int rv = env_dir_make(node->env, dir, &why);
     if (rv != 0) {
@@ -105,9 +104,9 @@ static int choose(struct node *node, struct pair *ret, struct error *err)
 
 static void use_newest(struct https *h)
 {
-    struct pair pair;
+    struct https_pair pair;
     struct error err = {0};
-    if (choose(h->node, &pair, &err) != 0) {
+    if (https_choose_pair(h->node, &pair, &err) != 0) {
         return;
     }
     uint64_t version = version_of(&pair);
@@ -132,7 +131,7 @@ static void use_newest(struct https *h)
 static int look_run(struct env_call *call)
 {
     struct look *l = call->data;
-    struct pair pair;
+    struct https_pair pair;
     l->version = find_pair(l->config, &pair) ? version_of(&pair) : 0;
     return 0;
 }
@@ -237,7 +236,7 @@ static bool redirect(void *data, struct http_exchange *ex)
 bool https_is_used(const struct config *config)
 {
     return config->listen.https.port != 0 || config->listen.rtmps.port != 0 ||
-           config->listen_ircs.port != 0;
+           config->listen_ircs.port != 0 || config_has_kafka_tls(config);
 }
 
 int https_start(struct node *node, struct https **ret_https, struct error *err)
@@ -256,7 +255,7 @@ int https_start(struct node *node, struct https **ret_https, struct error *err)
     *ret_https = h;
     h->node = node;
     h->timer.data = h;
-    int rv = choose(node, &h->in_use, err);
+    int rv = https_choose_pair(node, &h->in_use, err);
     const struct tls_files files = {NULL, h->in_use.cert, h->in_use.key};
     rv = rv == 0 ? tls_net_new(node->env, &files, &h->net, err) : rv;
     if (rv != 0) {
@@ -290,7 +289,7 @@ const struct tls_net *https_net(const struct https *h)
 int https_open_certificate(struct env *env, const struct config *config, struct tls_net **ret_net,
                            struct error *err)
 {
-    struct pair pair;
+    struct https_pair pair;
     *ret_net = NULL;
     if (!https_is_used(config) || !find_pair(config, &pair)) {
         return 0;

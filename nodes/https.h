@@ -12,6 +12,12 @@
 #define HTTPS_CHECK_US 5000000u
 
 struct https;
+struct https_pair {
+    char cert[CONFIG_PATH_MAX + 32], key[CONFIG_PATH_MAX + 32];
+};
+
+/* The files of the certificate. Makes the self-signed one if there is none. */
+int https_choose_pair(struct node *node, struct https_pair *ret_pair, struct error *err);
 /* Opens the port for viewers and sets node->public_sockets. Without https= and rtmps= in the
  * node's line, *ret_https is NULL. */
 int https_start(struct node *node, struct https **ret_https, struct error *err);
@@ -22,7 +28,7 @@ void https_reload(struct https *https); /* may be NULL */
 bool https_redirect(const struct node *node, struct http_exchange *ex);
 /* After the HTTP server and the roles have closed. May be NULL. */
 void https_free(struct https *https);
-/* The node has a port with TLS for viewers, encoders or IRC clients. */
+/* The node has a port with TLS for viewers, encoders, or IRC or Kafka clients. */
 bool https_is_used(const struct config *config);
 /* NULL for NULL. */
 const struct tls_net *https_net(const struct https *h);

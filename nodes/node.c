@@ -316,9 +316,29 @@ static void render_metrics(void *data, struct bytes *out)
     }
 }
 
+static int find_certificate(struct process *p, struct broker_certificate *ret_certificate,
+                            struct error *err)
+{
+    struct https_pair pair;
+    int rv = https_choose_pair(&p->node, &pair, err);
+    if (rv == 0) {
+        (void)snprintf(ret_certificate->cert, sizeof(ret_certificate->cert), "%s", pair.cert);
+        (void)snprintf(ret_certificate->key, sizeof(ret_certificate->key), "%s", pair.key);
+    }
+    return rv;
+}
+
 static void on_new_certificate(void *data)
 {
-    supervisor_reload(data);
+    struct process *p = data;
+    struct broker_certificate certificate;
+    if (p->processes != NULL) {
+        supervisor_reload(p->processes);
+    }
+    if (p->broker != NULL && config_has_kafka_tls(&p->config) &&
+        find_certificate(p, &certificate, NULL) == 0) {
+        broker_use_certificate(p->broker, &certificate);
+    }
 }
 
 static int processes_open(struct process *p, struct error *err)
@@ -343,13 +363,22 @@ static int processes_start(struct process *p, struct error *err)
                                 false, err);
     if (rv == 0) {
         relays_set_front_token(p->node.relays, supervisor_token(p->processes));
-        https_on_change(p->https, on_new_certificate, p->processes);
         supervisor_start(p->processes);
     }
     return rv;
 }
 
 /* --- Starting --- */
+
+static int log_start(struct process *p, struct error *err)
+{
+    struct broker_certificate certificate;
+    if (!config_has_kafka_tls(&p->config)) {
+        return broker_start(&p->config, &p->broker, err);
+    }
+    int rv = find_certificate(p, &certificate, err);
+    return rv == 0 ? broker_start_with(&p->config, &certificate, &p->broker, err) : rv;
+}
 
 static int start(struct process *p, struct error *err)
 {
@@ -373,7 +402,7 @@ static int start(struct process *p, struct error *err)
         log_warn("configuration", "what=\"%s\"", p->config.warnings[logged]);
     }
     if (rv == 0 && (p->config.roles & CONFIG_ROLE_LOG) != 0) {
-        rv = broker_start(&p->config, &p->broker, err);
+        rv = log_start(p, err);
     }
     if (rv == 0) {
         rv = processes_open(p, err);
@@ -388,6 +417,7 @@ static int start(struct process *p, struct error *err)
         rv = processes_start(p, err);
     }
     if (rv == 0) {
+        https_on_change(p->https, on_new_certificate, p);
         rv = watch_start(&p->watch, &p->node, p->tls, https_net(p->https), err);
         watch_on_fatal(&p->watch, on_fatal, p);
     }

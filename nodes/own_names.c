@@ -24,6 +24,7 @@ static int resolve_all(struct config *c, struct error *err)
     const struct listener all[] = {
         {"listen.peer", &at->peer, has_log},
         {"listen.broker", &at->broker, has_log},
+        {"listen.kafka", &at->kafka, has_log},
         {"listen.http", &at->http, true},
         {"listen.https", &at->https, true},
         {"listen.internal", &at->internal, config_has_tls(c)},

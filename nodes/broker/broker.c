@@ -8,6 +8,7 @@
 #include "base/logging.h"
 #include "config/shard.h"
 #include "nodes/broker/broker_priv.h"
+#include "nodes/broker/kafka/server.h"
 #include "nodes/broker/scrub.h"
 
 #define PEER_QUEUE_BYTES (64u << 20)
@@ -381,6 +382,7 @@ static void on_sweep(struct env_timer *timer)
     {
         broker_conn_sweep(list_entry(it, struct conn, link), now);
     }
+    kafka_server_sweep(b->kafka, now);
     coordinator_sweep(b->coordinator, now);
     if (b->sweeps++ % METRICS_SWEEPS == 0) {
         update_replicas(b);
@@ -400,6 +402,7 @@ static void on_sweep(struct env_timer *timer)
 
 static void broker_free(struct broker *b)
 {
+    kafka_server_free(b->kafka);
     coordinator_free(b->coordinator);
     controller_close(&b->controller);
     cluster_view_close(&b->cluster_view);
@@ -461,6 +464,7 @@ void broker_close(struct broker *b, broker_close_cb cb, void *data)
         b->listener = NULL;
     }
     b->parts_open = 1 + b->n_conns; /* this function's own */
+    kafka_server_stop(b->kafka);
     LIST_FOREACH_SAFE(it, nx, &b->conns)
     {
         broker_conn_close(list_entry(it, struct conn, link));
@@ -583,7 +587,7 @@ static int open_transport(struct broker *b, struct error *err)
     return rv == 0 ? 0 : listen_failed("listen.peer", rv, &why, err);
 }
 
-static int start(struct broker *b, struct error *err)
+static int start(struct broker *b, struct env *kafka_tls, struct error *err)
 {
     controller_open(&b->controller, b);
     int rv = cluster_view_open(&b->cluster_view, b, err);
@@ -618,6 +622,10 @@ static int start(struct broker *b, struct error *err)
                     &b->listener, &why);
     if (rv != 0) {
         return listen_failed("listen.broker", rv, &why, err);
+    }
+    rv = kafka_server_open(b, kafka_tls, &b->kafka, err);
+    if (rv != 0) {
+        return rv;
     }
     for (uint32_t i = 0; i < b->n_replicas; i++) {
         if (b->replicas[i].wanted) {
@@ -671,5 +679,5 @@ int broker_open(struct env *env, struct env *sockets, const struct config *confi
     list_init(&b->conns);
     metrics_init(b);
     *ret_broker = b;
-    return start(b, err);
+    return start(b, o->kafka_tls, err);
 }

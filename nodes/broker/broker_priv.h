@@ -15,6 +15,7 @@
  *   cluster/view.c        applies the nodes and placements of `meta` on this node
  *   cluster/clocks.c      the other nodes' clocks, and this one's
  *   access/               users, their rights and quotas
+ *   kafka/                the port for Kafka's clients
  *   homes/                the controller's front nodes and homes
  *   groups/               consumer groups and named producers */
 #ifndef NODES_BROKER_BROKER_PRIV_H
@@ -104,6 +105,7 @@ struct broker {
     struct bandwidth compact_pace;
     struct vote_log *votes;
     struct env_listener *listener;
+    struct kafka_server *kafka; /* NULL: off */
     struct replica *replicas;
     uint32_t n_replicas;
     struct coordinator *coordinator;

@@ -19,8 +19,9 @@ struct broker_thread {
     uint32_t shard;
     pthread_t thread;
     struct env *env;
-    struct env_post stop, reload;
-    struct tls_net *tls; /* NULL: plain */
+    struct env_post stop, reload, renew;
+    struct tls_net *tls, *kafka_tls; /* NULL: plain */
+    struct broker_certificate certificate; /* under `lock`; "": none */
     struct broker *broker;
     bool closed;
     /* Reports the result to the thread that started this one. */
@@ -83,6 +84,11 @@ static void *run(void *arg)
         const struct tls_files files = {t->config->tls_ca, t->config->tls_cert, t->config->tls_key};
         rv = tls_net_new(t->env, &files, &t->tls, &err);
     }
+    if (rv == 0 && t->certificate.cert[0] != '\0') {
+        const struct tls_files files = {NULL, t->certificate.cert, t->certificate.key};
+        rv = tls_net_new(t->env, &files, &t->kafka_tls, &err);
+        options.kafka_tls = rv == 0 ? tls_net_env(t->kafka_tls) : NULL;
+    }
     if (rv == 0) {
         rv = broker_open(t->env, t->tls != NULL ? tls_net_env(t->tls) : NULL, t->config, &options,
                          &t->broker, &err);
@@ -95,6 +101,7 @@ static void *run(void *arg)
     env_loop_run_until(loop, &t->closed);
     env_loop_free(loop);
     tls_net_free(t->tls);
+    tls_net_free(t->kafka_tls);
     if (rv != 0) {
         gate_open(t, rv, &err);
     }
@@ -158,13 +165,41 @@ void broker_reload(struct broker_threads *all)
     }
 }
 
-static int shard_start(struct broker_threads *all, const struct config *config, struct error *err)
+static void on_renew(struct env_post *post)
+{
+    struct broker_thread *t = post->data;
+    struct error err = {0};
+    pthread_mutex_lock(&t->lock);
+    const struct broker_certificate certificate = t->certificate;
+    pthread_mutex_unlock(&t->lock);
+    const struct tls_files files = {NULL, certificate.cert, certificate.key};
+    if (t->kafka_tls != NULL && tls_net_use(t->kafka_tls, &files, &err) != 0) {
+        log_error("tls_reload_failed", "links=kafka reason=\"%s\"", err.text);
+    }
+}
+
+void broker_use_certificate(struct broker_threads *all, const struct broker_certificate *certificate)
+{
+    for (uint32_t i = 0; i < all->n; i++) {
+        struct broker_thread *t = all->at[i];
+        pthread_mutex_lock(&t->lock);
+        t->certificate = *certificate;
+        pthread_mutex_unlock(&t->lock);
+        env_post(t->env, &t->renew, on_renew);
+    }
+}
+
+static int shard_start(struct broker_threads *all, const struct config *config,
+                       const struct broker_certificate *certificate, struct error *err)
 {
     struct broker_thread *t = calloc(1, sizeof(*t));
     if (t == NULL) {
         return error_set(err, WEIR_ENOMEM, "no memory for the broker");
     }
-    t->stop.data = t->reload.data = t;
+    t->stop.data = t->reload.data = t->renew.data = t;
+    if (certificate != NULL) {
+        t->certificate = *certificate;
+    }
     t->config = config;
     t->bus = all->bus;
     t->shard = all->n;
@@ -182,6 +217,12 @@ static int shard_start(struct broker_threads *all, const struct config *config, 
 int broker_start(const struct config *config, struct broker_threads **ret_threads,
                  struct error *err)
 {
+    return broker_start_with(config, NULL, ret_threads, err);
+}
+
+int broker_start_with(const struct config *config, const struct broker_certificate *certificate,
+                      struct broker_threads **ret_threads, struct error *err)
+{
     uint32_t shards = config->log_shards;
     struct broker_threads *all = calloc(1, sizeof(*all));
     if (all == NULL) {
@@ -190,7 +231,7 @@ int broker_start(const struct config *config, struct broker_threads **ret_thread
     int rv = shards > 1 ? bus_new(shards, &all->bus, err) : 0;
     /* One after the other: the first shard provides the cluster view. */
     do {
-        rv = rv == 0 ? shard_start(all, config, err) : rv;
+        rv = rv == 0 ? shard_start(all, config, certificate, err) : rv;
     } while (rv == 0 && all->n < shards);
     if (rv != 0) {
         broker_stop(all);

@@ -8,7 +8,7 @@
 #include "config/shard.h"
 #include "nodes/doctor/doctor.h"
 
-#define PORTS_MAX (NODE_ADDRESSES + 2 * SHARDS_MAX + 2)
+#define PORTS_MAX (NODE_ADDRESSES + 3 * SHARDS_MAX + 2)
 #define PENDING   1
 
 struct port {

@@ -77,7 +77,7 @@ free_base() {
 # A cluster remembers its members' addresses. It is told new ports for pages and encoders (move_members), but nodes that don't
 # find one another can't be told anything: each set of ports between nodes has a cluster of its own, in folders that end in SET.
 choose_ports() {
-    local HTTP='' HTTPS='' RTMP='' RTMPS='' IRC='' BROKER='' PEER='' SET=''
+    local HTTP='' HTTPS='' RTMP='' RTMPS='' IRC='' KAFKA='' BROKER='' PEER='' SET=''
     [ ! -f "$UP/ports" ] || . "$UP/ports"
     [ -f "$UP/first" ] || [ -z "$PEER" ] || echo "$PEER-$BROKER" >"$UP/first"
     free_base HTTP "${WEIR_UP_HTTP:-${HTTP:-8081}}" 100
@@ -85,6 +85,7 @@ choose_ports() {
     free_base RTMP "${WEIR_UP_RTMP:-${RTMP:-1935}}" 100
     free_base RTMPS "${WEIR_UP_RTMPS:-${RTMPS:-1945}}" 100
     free_base IRC "${WEIR_UP_IRC:-${IRC:-6667}}" 100
+    free_base KAFKA "${WEIR_UP_KAFKA:-${KAFKA:-9092}}" 100
     free_base BROKER "${WEIR_UP_BROKER:-${BROKER:-7201}}" 1000
     free_base PEER "${WEIR_UP_PEER:-${PEER:-7101}}" 1000
     [ -f "$UP/first" ] || echo "$PEER-$BROKER" >"$UP/first"
@@ -93,7 +94,7 @@ choose_ports() {
         SET=-$PEER-$BROKER
         echo "up: a cluster of its own for the ports $PEER and $BROKER; the first one is at ${UP}/n1/data" >&2
     fi
-    printf '%s\n' "HTTP=$HTTP" "HTTPS=$HTTPS" "RTMP=$RTMP" "RTMPS=$RTMPS" "IRC=$IRC" "BROKER=$BROKER" "PEER=$PEER" "SET=$SET" >"$UP/ports"
+    printf '%s\n' "HTTP=$HTTP" "HTTPS=$HTTPS" "RTMP=$RTMP" "RTMPS=$RTMPS" "IRC=$IRC" "KAFKA=$KAFKA" "BROKER=$BROKER" "PEER=$PEER" "SET=$SET" >"$UP/ports"
 }
 
 # Tells the cluster where pages and encoders are served now.
@@ -130,12 +131,16 @@ write_configs() {
             echo "log.topic = bench partitions=16"
             echo "accounts.signup = open"
             echo "listen.irc = 127.0.0.1:$(port IRC "$n")"
+            echo "kafka.tls = no"
+            echo "kafka.login = no"
+            echo "kafka.auto_partitions = 4"
             echo "media.ladder = 360p30 160p30 audio"
             for m in $NODES; do
                 echo "cluster.node = $m id=${m#n} peer=127.0.0.1:$(port PEER "$m")" \
                     "broker=127.0.0.1:$(port BROKER "$m") http=127.0.0.1:$(port HTTP "$m")" \
                     "rtmp=127.0.0.1:$(port RTMP "$m") https=127.0.0.1:$(port HTTPS "$m")" \
-                    "rtmps=127.0.0.1:$(port RTMPS "$m") srt=127.0.0.1:$(port RTMP "$m")"
+                    "rtmps=127.0.0.1:$(port RTMPS "$m") srt=127.0.0.1:$(port RTMP "$m")" \
+                    "kafka=127.0.0.1:$(port KAFKA "$m")"
             done
         } >"$UP/$n/weir.conf"
         chmod 600 "$UP/$n/weir.conf"
@@ -209,8 +214,8 @@ write_up_json() {
     . "$UP/demo$SET"
     local n nodes=()
     for n in $NODES; do
-        nodes+=("$(printf '{"name":"%s","pid":%s,"http":"http://127.0.0.1:%s","https":"https://127.0.0.1:%s","rtmp":"rtmp://127.0.0.1:%s/live","srt":"srt://127.0.0.1:%s","broker":"127.0.0.1:%s"}' \
-            "$n" "$(pid_of "$n")" "$(port HTTP "$n")" "$(port HTTPS "$n")" "$(port RTMP "$n")" "$(port RTMP "$n")" "$(port BROKER "$n")")")
+        nodes+=("$(printf '{"name":"%s","pid":%s,"http":"http://127.0.0.1:%s","https":"https://127.0.0.1:%s","rtmp":"rtmp://127.0.0.1:%s/live","srt":"srt://127.0.0.1:%s","broker":"127.0.0.1:%s","kafka":"127.0.0.1:%s"}' \
+            "$n" "$(pid_of "$n")" "$(port HTTP "$n")" "$(port HTTPS "$n")" "$(port RTMP "$n")" "$(port RTMP "$n")" "$(port BROKER "$n")" "$(port KAFKA "$n")")")
     done
     (umask 077 && printf '{"nodes":[%s],"fronts":[%s],"relays":[%s],"demo":{"channel":"%s","stream_key":"%s","user":"%s","token":"%s","password":"%s"}}\n' \
         "$(IFS=,; echo "${nodes[*]}")" "$(fronts_json)" "$(relays_json)" $DEMO_CHANNEL "$KEY" $DEMO_USER "$TOKEN" "$PASSWORD" >$UP_JSON)
@@ -241,6 +246,7 @@ print_addresses() {
     echo "  HTTPS         https://127.0.0.1:$HTTPS/ and the next two, with a self-signed certificate"
     echo
     echo "  the log       $WEIR log consume lifecycle --follow --config $UP/n1/weir.conf"
+    echo "  with Kafka    kcat -b 127.0.0.1:$KAFKA -C -t weir.lifecycle   (or weir.chat, weir.ledger)"
     echo "  the cluster   $WEIR cluster status --config $UP/n1/weir.conf"
     echo "  to stop       ./dev down"
 }

@@ -1,5 +1,6 @@
 #!/bin/bash
 # e2e.sh [NAME...]: the end-to-end tests, or those of the files tests/e2e/*/NAME.test.mjs.
+# A NAME can include its folder.
 # Several files run at once, as most tests wait for disks and timers; each file has its own loopback
 # and its own mounts. Prints the output of a file when it has ended, and at the end all durations
 # and the errors.
@@ -16,6 +17,8 @@ LONG=(page/site restore/restore restore/drill cluster/recover recordings/trash m
 
 # These wait for moves of homes, and run only by name: ./dev test homes
 BY_NAME='^homes/(across|directory|forwarding|ingest|media|moves|upgraded)\.'
+# The long trials of the Kafka port: ./dev test kafka
+BY_NAME+='|^kafka/long_'
 
 place=()
 lanes=${WEIR_E2E_LANES:-3}
@@ -62,7 +65,9 @@ run_file() {
 export -f run_file error_lines
 
 files=()
-for name in "$@"; do files+=(*/"$name".test.mjs); done
+for name in "$@"; do
+    if [[ $name == */* ]]; then files+=("$name".test.mjs); else files+=(*/"$name".test.mjs); fi
+done
 if [ $# -eq 0 ]; then
     mapfile -t files < <(printf '%s\n' "${LONG[@]/%/.test.mjs}" */*.test.mjs |
         grep -Ev "$BY_NAME" | awk '!seen[$0]++')

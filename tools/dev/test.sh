@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # ./dev test. Sourced by ./dev after common.sh and lint.sh.
 
-STEPS=(lint unit jepsen e2e fuzz quick build tsan homes away)
+STEPS=(lint unit jepsen e2e fuzz quick build tsan homes away kafka)
 # `jepsen` and `e2e` mostly wait. They come first, so that their idle time can build the unit tests
 # and the fuzzers, and run clang-tidy, which is a part of the step `lint`.
 ALL_STEPS=(lint-fast jepsen e2e unit fuzz clang-tidy)
@@ -57,7 +57,7 @@ run_unit_tests() {
 # run_e2e [NAME]
 run_e2e() {
     packages_need build e2e package # the tests have no network
-    if [ $# -eq 0 ] || grep -q WEIR_OTHER tests/e2e/*/"$1".test.mjs; then
+    if [ $# -eq 0 ] || grep -q WEIR_OTHER tests/e2e/*/"${1#*/}".test.mjs; then
         build_released
         local -x WEIR_OTHER=$PWD/build/released/weir
     fi
@@ -76,6 +76,15 @@ run_e2e() {
 step_homes() {
     local files=(tests/e2e/homes/*.test.mjs)
     files=("${files[@]##*/}")
+    packages_need build
+    build_released
+    run_e2e "${files[@]%.test.mjs}"
+}
+
+# With the long trials, which `e2e` leaves out.
+step_kafka() {
+    local files=(tests/e2e/kafka/*.test.mjs)
+    files=("${files[@]#tests/e2e/}")
     packages_need build
     build_released
     run_e2e "${files[@]%.test.mjs}"

@@ -3,7 +3,7 @@
 # runs is kept, what died is started. Everything it makes is in build/up.
 #
 # WEIR_UP_RELAY is the first relay's port for HTTP. WEIR_UP_FRONT is the first port of the front nodes.
-# Ports: WEIR_UP_HTTP, WEIR_UP_HTTPS, WEIR_UP_RTMP, WEIR_UP_RTMPS, WEIR_UP_IRC, WEIR_UP_BROKER, WEIR_UP_PEER are the first node's; the others count up from there.
+# Ports: WEIR_UP_HTTP, WEIR_UP_HTTPS, WEIR_UP_RTMP, WEIR_UP_RTMPS, WEIR_UP_IRC, WEIR_UP_KAFKA, WEIR_UP_BROKER, WEIR_UP_PEER are the first node's; the others count up from there.
 set -euo pipefail
 cd "$(dirname "$(readlink -f "$0")")/../.."
 . tools/dev/common.sh
@@ -41,6 +41,9 @@ chmod 700 "$UP"
 exec 9>"$UP/lock"
 flock -n 9 || die "another ./dev up is at work"
 
+if any_node_runs && ! grep -q ^KAFKA= "$UP/ports"; then
+    die "up: the nodes of an earlier version are running; stop them with ./dev down"
+fi
 if ! any_node_runs; then
     choose_ports
     write_configs

@@ -80,7 +80,8 @@ static error_t take_field(struct change_args *a, char *arg, struct argp_state *s
         }
     }
     argp_error(state,
-               "%s=%s: expected id=, peer=, broker=, http=, rtmp=, https=, rtmps=, srt=, internal= "
+               "%s=%s: expected id=, peer=, broker=, http=, rtmp=, https=, rtmps=, srt=, kafka=, "
+               "internal= "
                "or log=no",
                arg, value);
     return EINVAL;

@@ -33,7 +33,7 @@ static const struct argp_option options[] = {
     {"public", KEY_PUBLIC, "HOST", 0, "Its address for viewers and encoders, if that differs", 0},
     {"name", KEY_NAME, "NAME", 0, "Its name (default: n1, n2, ...)", 0},
     {"port", KEY_PORT, "NAME=PORT", 0,
-     "A port: http, https, rtmp, rtmps, srt, peer, broker or internal; repeatable", 0},
+     "A port: http, https, rtmp, rtmps, srt, kafka, peer, broker or internal; repeatable", 0},
     {"set", KEY_SET, "OPTION=VALUE", 0, "A further line of the configuration; repeatable", 0},
     {"config", KEY_CONFIG, "FILE", 0,
      "The configuration to write (default: $WEIR_CONFIG, then " CONFIG_PATH_DEFAULT ")", 0},

@@ -106,6 +106,18 @@ static uint32_t lines_checksum(const struct broker *b)
     return crc | 1;
 }
 
+static bool is_same(const struct config_address *a, const struct config_address *b)
+{
+    return a->port == b->port && (a->port == 0 || strcmp(a->host, b->host) == 0);
+}
+
+static bool is_kafka_pending(const struct broker *b)
+{
+    const struct cluster_node *self = cluster_view_self(&b->cluster_view);
+    return self != NULL && b->shard == 0 && !b->own_line.displaced &&
+           !is_same(&b->self->kafka, &self->node.kafka);
+}
+
 void own_line_report(const struct broker *b, Weir__Report *m, struct own_line_texts *texts)
 {
     m->lines = lines_checksum(b);
@@ -114,6 +126,10 @@ void own_line_report(const struct broker *b, Weir__Report *m, struct own_line_te
         m->http = text_of(&b->self->http, texts->http);
         m->rtmp = text_of(&b->self->rtmp, texts->rtmp);
         m->internal = text_of(&b->self->internal, texts->internal);
+    }
+    if (is_kafka_pending(b)) {
+        m->kafka_differs = true;
+        m->kafka = text_of(&b->self->kafka, texts->kafka);
     }
 }
 
@@ -131,6 +147,17 @@ static bool adopt_text(struct config_address *record, const char *text)
 {
     struct config_address line;
     return text[0] != '\0' && config_address_parse(text, &line, NULL) == 0 && adopt(record, &line);
+}
+
+static bool adopt_kafka(struct config_address *record, const char *text)
+{
+    struct config_address line = {0};
+    if ((text[0] != '\0' && config_address_parse(text, &line, NULL) != 0) ||
+        is_same(&line, record)) {
+        return false;
+    }
+    *record = line;
+    return true;
 }
 
 /* Most nodes with the log have this node's lines, and one of them is displaced. */
@@ -199,6 +226,7 @@ void own_line_take(struct broker *b, uint32_t node_id, const Weir__Report *m)
     bool changed = adopt_text(&n.node.http, m->http);
     changed |= adopt_text(&n.node.rtmp, m->rtmp);
     changed |= adopt_text(&n.node.internal, m->internal);
+    changed |= m->kafka_differs && adopt_kafka(&n.node.kafka, m->kafka);
     if (node_id == b->self->id && b->own_line.pending) {
         changed |= adopt(&n.node.peer, &b->self->peer);
         changed |= adopt(&n.node.broker, &b->self->broker);

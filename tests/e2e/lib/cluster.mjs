@@ -57,7 +57,7 @@ export async function freePorts(n, shards = 1) {
   return ports;
 }
 
-const PORTS = ['http', 'rtmp', 'broker', 'peer', 'internal', 'https', 'rtmps'];
+const PORTS = ['http', 'rtmp', 'broker', 'peer', 'internal', 'https', 'rtmps', 'kafka'];
 const TLS_FILES = ['ca', 'cert', 'key'];
 const byName = (ports) => Object.fromEntries(PORTS.map((name, i) => [name, ports[i]]));
 
@@ -78,6 +78,7 @@ class Node {
     this.wss = `${this.https.replace('http', 'ws')}/chat`;
     this.rtmp = `rtmp://127.0.0.1:${ports.rtmp}/live`;
     this.rtmps = `rtmps://127.0.0.1:${ports.rtmps}/live`;
+    this.kafka = `127.0.0.1:${ports.kafka}`;
     this.srt = `srt://127.0.0.1:${ports.rtmp}`;
   }
 
@@ -86,6 +87,7 @@ class Node {
     const names = ['peer', 'broker', 'http', 'rtmp'];
     if (this.cluster.tls) names.push('internal');
     if (this.cluster.https) names.push('https', 'rtmps');
+    if (this.cluster.kafka && !this.configure) names.push('kafka');
     const all = names.map((name) => `${name}=127.0.0.1:${this.ports[name]}`);
     if (this.cluster.srt) all.push(`srt=${this.srt}`);
     return all;
@@ -173,14 +175,15 @@ export class Cluster {
    * - `plain`: the reason why this test needs no TLS between nodes.
    * - `direct`: the reason why it needs no proxy and no public names.
    * - `https`, `srt`: nodes have their own listeners for HTTPS and RTMPS, or for SRT.
+   * - `kafka`: nodes have a port for Kafka's clients (kafka.mjs).
    * - `shards`, as in the configuration: leaves ports for them.
    * - `secret`, `portsOf(name)`: for data folders that exist already.
    * - `pastClock`: the environment of nodes that run in the past. Certificates must be valid then.
    * - `fronts`, `divided`, `configOf(name)`: see homes.mjs.
    * - `prepare(node)` runs before a node's first start, when its folder exists. */
   static async start(extraConfig = '', folder = process.env.WEIR_E2E_DIR ?? tmpdir(), nodes = 3, options = {}) {
-    const { plain, direct, https = false, srt = false, shards = 1, prepare = () => {} } = options;
-    const c = Object.assign(new Cluster(), { tls: !plain, https, srt, shards, nodes: [] });
+    const { plain, direct, https = false, srt = false, kafka = false, shards = 1, prepare = () => {} } = options;
+    const c = Object.assign(new Cluster(), { tls: !plain, https, srt, kafka, shards, nodes: [] });
     c.pastClock = options.pastClock;
     c.dir = mkdtempSync(join(folder, 'weir-e2e-'));
     c.secret = options.secret ?? randomBytes(18).toString('hex');

@@ -1,0 +1,355 @@
+/* Starts a connection's requests in their order, and sends their replies in the same order.
+ *
+ * Handlers only change the state of their own request. All else happens in `advance`, at the end of
+ * the loop's turn. So no request and no connection is freed while a handler runs. */
+#include <assert.h>
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "nodes/broker/kafka/priv.h"
+
+/* Small replies are collected, and one large one may follow. */
+#define OUTPUT_MAX (2 * (size_t)KAFKA_RESPONSE_MAX)
+
+static uint64_t now_ns(const struct kafka_conn *c)
+{
+    return env_now_ns(c->server->broker->env);
+}
+
+static struct kafka_request *first_of(const struct list *requests)
+{
+    return list_empty(requests) ? NULL : list_entry(requests->next, struct kafka_request, link);
+}
+
+/* --- Memory --- */
+
+static void count_memory(struct kafka_conn *c, size_t before, size_t after)
+{
+    c->memory_bytes = c->memory_bytes - before + after;
+    c->server->memory_bytes = c->server->memory_bytes - before + after;
+}
+
+static void count_request(struct kafka_request *r)
+{
+    size_t bytes = sizeof(*r) + r->frame.cap + r->arena.size + r->reply.cap;
+    count_memory(r->conn, r->counted_bytes, bytes);
+    r->counted_bytes = bytes;
+}
+
+bool kafka_memory_is_short(const struct kafka_request *r)
+{
+    return r->conn->server->memory_bytes > KAFKA_MEMORY_MAX / 2;
+}
+
+struct kafka_request *kafka_request_new(struct kafka_conn *c, size_t frame_size)
+{
+    struct kafka_request *r = calloc(1, sizeof(*r));
+    if (r == NULL) {
+        return NULL;
+    }
+    r->broker = c->server->broker;
+    r->conn = c;
+    r->session = &c->session;
+    kafka_arena_init(&r->arena, KAFKA_ARENA_MAX);
+    bytes_init(&r->reply, KAFKA_RESPONSE_MAX);
+    bytes_init(&r->frame, MAX(frame_size, 1));
+    bytes_expect(&r->frame, MAX(frame_size, 1));
+    if (r->frame.data == NULL) {
+        free(r);
+        return NULL;
+    }
+    c->n_requests++;
+    count_request(r);
+    return r;
+}
+
+void kafka_request_free(struct kafka_request *r)
+{
+    assert(r->state != KAFKA_RUNNING);
+    r->conn->n_requests--;
+    count_memory(r->conn, r->counted_bytes, 0);
+    kafka_arena_close(&r->arena);
+    bytes_close(&r->frame);
+    bytes_close(&r->reply);
+    free(r);
+}
+
+/* --- What handlers call --- */
+
+void kafka_hold(struct kafka_request *r)
+{
+    r->conn->n_holding += !r->holds;
+    r->holds = true;
+}
+
+void kafka_resume(struct kafka_request *r)
+{
+    r->conn->n_holding -= r->holds;
+    r->holds = false;
+    kafka_conn_wake(r->conn);
+}
+
+void kafka_pause(struct kafka_request *r, uint32_t ms)
+{
+    struct kafka_conn *c = r->conn;
+    c->paused_until_ns = MAX(c->paused_until_ns, now_ns(c) + (uint64_t)ms * 1000000);
+}
+
+bool kafka_client_left(const struct kafka_request *r)
+{
+    return r->conn->state != KAFKA_CONN_OPEN;
+}
+
+void kafka_close_after(struct kafka_request *r)
+{
+    r->closes = true;
+    r->conn->is_ending = true;
+}
+
+void kafka_reply_none(struct kafka_request *r)
+{
+    assert(r->state == KAFKA_RUNNING);
+    r->state = KAFKA_ENDED;
+    count_request(r);
+    kafka_resume(r);
+}
+
+void kafka_fail(struct kafka_request *r, const char *reason)
+{
+    if (!kafka_client_left(r)) {
+        kafka_server_complain(r->conn, reason);
+    }
+    bytes_close(&r->reply);
+    kafka_close_after(r);
+    kafka_reply_none(r);
+}
+
+void kafka_reply(struct kafka_request *r)
+{
+    struct error err = {0};
+    if (r->arena.failed) {
+        kafka_fail(r, "a request needs too much memory");
+    } else if (!kafka_client_left(r) &&
+               kafka_encode_response(&r->header, r->response, &r->reply, &err) != 0) {
+        kafka_fail(r, err.text);
+    } else {
+        kafka_reply_none(r);
+    }
+}
+
+void kafka_reply_token(struct kafka_request *r, const void *token, size_t len)
+{
+    bytes_put_be32(&r->reply, (uint32_t)len);
+    bytes_put(&r->reply, token, len);
+    if (bytes_error(&r->reply) != 0) {
+        kafka_fail(r, "out of memory");
+    } else {
+        kafka_reply_none(r);
+    }
+}
+
+/* --- Closing --- */
+
+static void cancel_started(struct kafka_conn *c, bool also_pipelined)
+{
+    LIST_FOREACH(it, &c->started)
+    {
+        struct kafka_request *r = list_entry(it, struct kafka_request, link);
+        void (*cancel)(struct kafka_request *) = r->cancel;
+        if (r->state == KAFKA_RUNNING && cancel != NULL && (also_pipelined || !r->is_pipelined)) {
+            r->cancel = NULL;
+            cancel(r);
+        }
+    }
+}
+
+static void on_stream_closed(void *data)
+{
+    struct kafka_conn *c = data;
+    c->stream = NULL;
+    kafka_conn_wake(c);
+}
+
+void kafka_conn_close(struct kafka_conn *c, const char *reason)
+{
+    if (c->state == KAFKA_CONN_CLOSED) {
+        return;
+    }
+    if (reason != NULL) {
+        kafka_server_complain(c, reason);
+    }
+    c->state = KAFKA_CONN_CLOSED;
+    admission_leave(&c->server->admission, &c->admission_entry);
+    kafka_input_close(c);
+    for (struct list *el = list_pop(&c->queued); el != NULL; el = list_pop(&c->queued)) {
+        kafka_request_free(list_entry(el, struct kafka_request, link));
+    }
+    cancel_started(c, true);
+    env_stream_close(c->stream, on_stream_closed, c);
+}
+
+/* A producer with acks=0 may leave right behind its last batch. */
+void kafka_conn_leave(struct kafka_conn *c)
+{
+    if (c->state == KAFKA_CONN_OPEN) {
+        c->state = KAFKA_CONN_LEFT;
+        cancel_started(c, false);
+        kafka_conn_wake(c);
+    }
+}
+
+static void attachment_free(const struct kafka_attachment *attachment)
+{
+    if (attachment->free != NULL) {
+        attachment->free(attachment->data);
+    }
+}
+
+static void conn_free(struct kafka_conn *c)
+{
+    env_defer_cancel(&c->advance);
+    attachment_free(&c->session.sasl);
+    attachment_free(&c->session.produce);
+    count_memory(c, c->unsent.len + c->sending.len, 0);
+    assert(c->memory_bytes == 0);
+    bytes_close(&c->unsent);
+    bytes_close(&c->sending);
+    kafka_server_forget(c);
+}
+
+/* --- Output --- */
+
+static void on_sent(struct env_send *send, int status)
+{
+    struct kafka_conn *c = send->data;
+    count_memory(c, c->sending.len, 0);
+    bytes_close(&c->sending);
+    c->sending_since_ns = 0;
+    c->active_ns = now_ns(c);
+    if (status != 0) {
+        kafka_conn_leave(c);
+    }
+    kafka_conn_wake(c);
+}
+
+static void send_output(struct kafka_conn *c)
+{
+    if (c->state != KAFKA_CONN_OPEN || c->sending.len > 0 || c->unsent.len == 0) {
+        return;
+    }
+    c->sending = c->unsent;
+    bytes_init(&c->unsent, OUTPUT_MAX);
+    c->sending_since_ns = now_ns(c);
+    struct iovec iov = {.iov_base = c->sending.data, .iov_len = c->sending.len};
+    env_stream_send(c->stream, &c->send, &iov, 1, on_sent);
+}
+
+static void queue_reply(struct kafka_conn *c, struct kafka_request *r)
+{
+    size_t before = c->unsent.len;
+    if (before == 0) { /* a large reply is not copied */
+        bytes_close(&c->unsent);
+        c->unsent = r->reply;
+        c->unsent.max = OUTPUT_MAX;
+        bytes_init(&r->reply, 0);
+    } else {
+        bytes_put(&c->unsent, r->reply.data, r->reply.len);
+    }
+    count_memory(c, before, c->unsent.len);
+}
+
+static void collect_replies(struct kafka_conn *c)
+{
+    struct kafka_request *r = NULL;
+    while ((r = first_of(&c->started)) != NULL && r->state == KAFKA_ENDED) {
+        if (r->reply.len > 0 && c->state == KAFKA_CONN_OPEN && !c->closes_when_sent) {
+            queue_reply(c, r);
+        }
+        c->closes_when_sent |= r->closes;
+        list_remove(&r->link);
+        kafka_request_free(r);
+    }
+    if (bytes_error(&c->unsent) != 0) {
+        kafka_conn_close(c, "out of memory");
+    }
+}
+
+/* --- Starting requests --- */
+
+static bool may_start(const struct kafka_conn *c, const struct kafka_request *r)
+{
+    const struct kafka_request *running = first_of(&c->started);
+    if (c->is_ending || c->n_holding > 0 || now_ns(c) < c->paused_until_ns) {
+        return false;
+    }
+    if (c->state == KAFKA_CONN_OPEN && c->unsent.len + c->sending.len > KAFKA_UNSENT_MAX) {
+        return false;
+    }
+    return running == NULL || (running->is_pipelined && kafka_is_pipelined(r));
+}
+
+static void start(struct kafka_conn *c, struct kafka_request *r)
+{
+    list_remove(&r->link);
+    r->is_pipelined = kafka_is_pipelined(r);
+    if (c->state == KAFKA_CONN_LEFT && !r->is_pipelined) {
+        kafka_request_free(r);
+        return;
+    }
+    list_push_back(&c->started, &r->link);
+    r->state = KAFKA_RUNNING;
+    metric_add(c->server->metrics.requests, 1);
+    kafka_dispatch(r);
+    count_request(r);
+}
+
+static bool is_finished(const struct kafka_conn *c)
+{
+    if (c->state == KAFKA_CONN_LEFT) {
+        return list_empty(&c->started) && (c->is_ending || list_empty(&c->queued));
+    }
+    return c->closes_when_sent && c->unsent.len + c->sending.len == 0;
+}
+
+static void advance(struct env_defer *defer)
+{
+    struct kafka_conn *c = defer->data;
+    struct kafka_request *r = NULL;
+    collect_replies(c);
+    while ((r = first_of(&c->queued)) != NULL && may_start(c, r)) {
+        start(c, r);
+        collect_replies(c);
+    }
+    if (c->session.access.kind != ACCESS_NOBODY) {
+        admission_leave(&c->server->admission, &c->admission_entry);
+    }
+    send_output(c);
+    if (is_finished(c)) {
+        kafka_conn_close(c, NULL);
+    }
+    kafka_input_resume(c);
+    if (c->stream == NULL && list_empty(&c->started)) {
+        conn_free(c);
+    }
+}
+
+void kafka_conn_wake(struct kafka_conn *c)
+{
+    env_defer(c->server->broker->env, &c->advance, advance);
+}
+
+void kafka_conn_enqueue(struct kafka_conn *c, struct kafka_request *r)
+{
+    list_push_back(&c->queued, &r->link);
+    kafka_conn_wake(c);
+}
+
+void kafka_conn_open(struct kafka_conn *c)
+{
+    c->opened_ns = c->active_ns = now_ns(c);
+    c->advance.data = c->send.data = c;
+    list_init(&c->started);
+    list_init(&c->queued);
+    bytes_init(&c->unsent, OUTPUT_MAX);
+    kafka_input_start(c);
+}

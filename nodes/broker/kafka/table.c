@@ -1,0 +1,112 @@
+/* The requests that the port serves. ApiVersions lists them. */
+#include "nodes/broker/kafka/handlers.h"
+#include "nodes/broker/kafka/priv.h"
+
+struct row {
+    kafka_handler handle; /* NULL: not served */
+    bool before_login;
+};
+
+static void handle_api_versions(struct kafka_request *r);
+
+static const struct row rows[KAFKA_API_KEY_MAX + 1] = {
+    [KAFKA_API_API_VERSIONS] = {handle_api_versions, .before_login = true},
+
+    /* records/ */
+
+    /* groups/ */
+
+    /* admin/ */
+
+    /* access/ */
+};
+
+static void handle_api_versions(struct kafka_request *r)
+{
+    struct kafka_api_versions_response *response = r->response;
+    size_t n = 0;
+    if (KAFKA_ALLOC(&r->arena, response, api_keys, KAFKA_API_KEY_MAX + 1)) {
+        for (int key = 0; key <= KAFKA_API_KEY_MAX; key++) {
+            if (rows[key].handle != NULL) {
+                const struct kafka_api *api = kafka_api(key);
+                response->api_keys[n].api_key = api->key;
+                response->api_keys[n].min_version = api->min_version;
+                response->api_keys[n].max_version = api->max_version;
+                n++;
+            }
+        }
+        response->n_api_keys = n;
+    }
+    kafka_reply(r);
+}
+
+/* A newer client learns the versions from an error in version 0, and asks again. */
+static void refuse_newer_api_versions(struct kafka_request *r)
+{
+    struct kafka_api_versions_response response;
+    kafka_init(KAFKA_TYPE(api_versions_response), &response);
+    response.error_code = KAFKA_UNSUPPORTED_VERSION;
+    r->header.api_version = 0;
+    r->response = &response;
+    handle_api_versions(r);
+}
+
+bool kafka_is_pipelined(const struct kafka_request *r)
+{
+    return !r->session->expects_token && r->frame.len >= sizeof(int16_t) &&
+           load_be16(r->frame.data) == KAFKA_API_PRODUCE;
+}
+
+static int check_allowed(const struct kafka_request *r, const struct kafka_api *api,
+                         struct error *err)
+{
+    const struct access_session *access = &r->session->access;
+    if (rows[api->key].handle == NULL) {
+        return error_set(err, WEIR_EVERSION, "%s is not supported", api->name);
+    }
+    if (access->kind == ACCESS_NOBODY && !rows[api->key].before_login) {
+        return error_set(err, WEIR_EAUTH, "%s before a log-in: the client needs SASL", api->name);
+    }
+    if (access->kind == ACCESS_USER && !access_is_current(r->broker, access)) {
+        return error_set(err, WEIR_EAUTH, "the user was removed, or has another password");
+    }
+    return 0;
+}
+
+static int decode(struct kafka_request *r, struct error *err)
+{
+    struct cursor in;
+    void *body = NULL;
+    cursor_init(&in, r->frame.data, r->frame.len);
+    int rv = kafka_decode_header(&in, &r->arena, &r->header, err);
+    if (rv != 0) {
+        return rv;
+    }
+    const struct kafka_api *api = kafka_api(r->header.api_key);
+    rv = check_allowed(r, api, err);
+    if (rv == 0) {
+        rv = kafka_decode_request(&r->header, &in, &r->arena, &body, err);
+    }
+    if (rv != 0) {
+        return rv;
+    }
+    if (r->header.client_id == NULL) {
+        r->header.client_id = "";
+    }
+    r->body = body;
+    r->response = kafka_new(&r->arena, api->response, 1);
+    return r->response != NULL ? 0 : error_set(err, WEIR_ENOMEM, "out of memory");
+}
+
+void kafka_dispatch(struct kafka_request *r)
+{
+    struct error err = {0};
+    int rv = decode(r, &err);
+    if (rv == 0) {
+        rows[r->header.api_key].handle(r);
+    } else if (rv == WEIR_EVERSION && r->header.api_key == KAFKA_API_API_VERSIONS) {
+        refuse_newer_api_versions(r);
+    } else {
+        kafka_fail(r, err.text);
+    }
+}
