@@ -96,6 +96,7 @@ struct group_propose {
     uint64_t age_ms; /* time since the first attempt of a numbered batch whose outcome is unknown;
                         else 0 */
     struct log_offset base; /* out */
+    int64_t append_ms;      /* out; -1 if repeated: see partition_time_at */
     bool repeated;          /* out: an earlier proposal stored it */
     struct list link;
     uint64_t priv[32];
@@ -110,6 +111,17 @@ struct group_propose {
  * missing, or the producer is unknown or forgotten. */
 int group_propose(struct group *g, struct group_propose *req, const void *batch, size_t len,
                   group_propose_cb cb);
+
+/* All zero: as group_propose. */
+struct propose_options {
+    /* The records keep their timestamps: an entry of version 2 (log/records/entry.h), which older
+     * nodes can't store. A batch with BATCH_ATTRIBUTE_APPEND_TIME gets the append time anyway. */
+    bool keeps_times;
+    int64_t max_timestamp_ms; /* with keeps_times: from batch_validate */
+    bool may_resume;          /* a broker has issued the producer's id: see producers_may_resume */
+};
+int group_propose_with(struct group *g, struct group_propose *req, const void *batch, size_t len,
+                       const struct propose_options *options, group_propose_cb cb);
 
 /* Proposes a control entry (log/control.h). Same results, except that a full disk does not refuse
  * it. */

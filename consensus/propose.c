@@ -5,6 +5,7 @@
 #include "base/fault.h"
 #include "consensus/entry_heap.h"
 #include "consensus/group_impl.h"
+#include "log/records/entry.h"
 
 #define SPACE_CHECK_NS 200000000ull
 
@@ -177,6 +178,7 @@ static int await_commit(struct group *g, struct group_propose *req, struct log_o
     struct proposal *p = proposal_of(req);
     req->cb = cb;
     req->base = base;
+    req->append_ms = -1;
     req->repeated = true;
     *p = (struct proposal){
         .group = g,
@@ -188,8 +190,37 @@ static int await_commit(struct group *g, struct group_propose *req, struct log_o
     return 0;
 }
 
+/* Copies the batch into a new entry. */
+static int make_entry(struct group *g, const struct group_propose *req, const void *batch,
+                      size_t len, const struct propose_options *options,
+                      struct raft_buffer *ret_buf)
+{
+    struct log_term term = LOG_TERM(g->raft.current_term);
+    bool keeps_times = options->keeps_times && !entry_asks_append_time(batch);
+    size_t size = len + (keeps_times ? ENTRY_TRAILER_SIZE : 0);
+    void *entry = entry_heap_alloc(size);
+    if (entry == NULL) {
+        return WEIR_ENOMEM;
+    }
+    memcpy(entry, batch, len);
+    if (keeps_times) {
+        entry_stamp(entry, &(struct entry_stamp){req->base, term, req->append_ms,
+                                                 options->max_timestamp_ms});
+    } else {
+        batch_stamp(entry, req->base, term, req->append_ms);
+    }
+    *ret_buf = (struct raft_buffer){.base = entry, .len = size};
+    return 0;
+}
+
 int group_propose(struct group *g, struct group_propose *req, const void *batch, size_t len,
                   group_propose_cb cb)
+{
+    return group_propose_with(g, req, batch, len, &(struct propose_options){0}, cb);
+}
+
+int group_propose_with(struct group *g, struct group_propose *req, const void *batch, size_t len,
+                       const struct propose_options *options, group_propose_cb cb)
 {
     int rv = leads(g);
     if (rv != 0) {
@@ -204,6 +235,10 @@ int group_propose(struct group *g, struct group_propose *req, const void *batch,
         rv = producers_check(partition_producers(g->partition), &producer, now_ms, req->age_ms,
                              &base);
     }
+    if (rv == WEIR_ESEQUENCE && options->may_resume &&
+        producers_may_resume(partition_producers(g->partition), &producer)) {
+        rv = 0;
+    }
     if (rv == 1) {
         return await_commit(g, req, base, producer.records, cb);
     }
@@ -211,14 +246,11 @@ int group_propose(struct group *g, struct group_propose *req, const void *batch,
     if (rv != 0) {
         return rv;
     }
-    struct raft_buffer buf = {.base = entry_heap_alloc(len), .len = len};
-    if (buf.base == NULL) {
-        return WEIR_ENOMEM;
-    }
-    memcpy(buf.base, batch, len);
+    struct raft_buffer buf;
     req->base = partition_end_offset(g->partition);
-    batch_stamp(buf.base, req->base, LOG_TERM(g->raft.current_term), now_ms);
-    return propose_entry(g, req, &buf, cb);
+    req->append_ms = now_ms;
+    rv = make_entry(g, req, batch, len, options, &buf);
+    return rv == 0 ? propose_entry(g, req, &buf, cb) : rv;
 }
 
 int group_propose_control(struct group *g, struct group_propose *req, const struct control *control,

@@ -1,3 +1,3 @@
 weir_layer(log
   DEPS base
-  PKGS libsodium)
+  PKGS libsodium zlib snappy liblz4 libzstd)

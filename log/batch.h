@@ -20,12 +20,13 @@
  * Compaction removes records but keeps lastOffsetDelta, so recordCount can be smaller than
  * lastOffsetDelta + 1. A batch without records is only a header.
  *
- * A record: length, attributes i8, timestampDelta, offsetDelta, key, value, headers. Lengths and
- * deltas are zigzag varints; length -1 is null.
+ * A record: length, attributes i8, timestampDelta, offsetDelta, key, value, number of headers, and
+ * a key and a value for each. Lengths and deltas are zigzag varints; length -1 is null. A codec
+ * compresses all records together (log/records/compression.h).
  *
- * The leader stamps baseOffset and leader epoch, which the CRC does not cover. It also stamps both
- * timestamps (log-append time) and renews the CRC. So all replicas hold the same bytes. Any thread;
- * no state. */
+ * The leader stamps baseOffset and leader epoch, which the CRC does not cover. In a topic with
+ * append times it also stamps both timestamps and renews the CRC; for other topics see
+ * log/records/entry.h. So all replicas hold the same bytes. Any thread; no state. */
 #ifndef LOG_BATCH_H
 #define LOG_BATCH_H
 
@@ -40,7 +41,23 @@
 /* Upper bound for the varints and attributes of one record, bytes. */
 #define RECORD_OVERHEAD_MAX 36
 #define BATCH_RECORDS_MAX   1000000
-#define BATCH_HEADERS_MAX   64
+/* Most headers of a record that clients from before Kafka's protocol read. Not a limit. */
+#define BATCH_HEADERS_MAX 64
+/* Largest size of a compressed batch after decompression, bytes. */
+#define BATCH_PLAIN_MAX (16U << 20)
+/* The timestamp of a record that has none. */
+#define BATCH_NO_TIME (-1)
+
+#define BATCH_ATTRIBUTE_CODEC       0x7U
+#define BATCH_ATTRIBUTE_APPEND_TIME 0x8U
+
+enum batch_codec {
+    BATCH_CODEC_NONE,
+    BATCH_CODEC_GZIP,
+    BATCH_CODEC_SNAPPY,
+    BATCH_CODEC_LZ4,
+    BATCH_CODEC_ZSTD,
+};
 
 struct batch_info {
     struct log_offset base_offset;
@@ -60,6 +77,11 @@ static inline uint32_t batch_offsets(const struct batch_info *info)
     return (uint32_t)info->last_offset_delta + 1;
 }
 
+static inline enum batch_codec batch_codec_of(const struct batch_info *info)
+{
+    return (enum batch_codec)(info->attributes & BATCH_ATTRIBUTE_CODEC);
+}
+
 struct batch_record {
     struct log_offset offset;
     int64_t timestamp_ms;
@@ -69,11 +91,27 @@ struct batch_record {
     int32_t value_len;
 };
 
+/* A header of a record. Several may have the same key. */
+struct batch_header {
+    const uint8_t *key; /* UTF-8 by convention, not terminated; never NULL; borrowed */
+    int32_t key_len;
+    const uint8_t *value; /* NULL: null */
+    int32_t value_len;    /* -1: null */
+};
+
+/* The headers of one record that were not read yet. */
+struct batch_headers {
+    const uint8_t *data; /* encoded; borrowed like the record */
+    uint32_t len, count;
+};
+/* Takes the next header. False: there is none. */
+bool batch_headers_next(struct batch_headers *headers, struct batch_header *ret_header);
+
 /* Parses the header at `data`. Checks magic, lengths and counts, but not the CRC. Errors:
  * WEIR_ECORRUPT, or WEIR_ETOOBIG when the batch is longer than n. */
 int batch_parse(const void *data, size_t n, struct batch_info *ret_info, struct error *err);
 /* Does batch_parse and checks the CRC. For codec none, also checks every record's bounds, deltas
- * and count. Brokers call it before they accept a batch, and require that no record is missing. */
+ * and count. */
 int batch_check(const void *data, size_t n, struct batch_info *ret_info, struct error *err);
 /* Writes base offset, leader epoch and append time in place and renews the CRC. All records get
  * append_ms as their time. */
@@ -88,6 +126,7 @@ struct batch_producer {
 };
 /* Reads them from a batch that passed batch_parse. */
 struct batch_producer batch_producer_of(const void *data);
+/* maxTimestamp: the append time of a batch that batch_stamp has stamped. */
 int64_t batch_append_ms(const void *data);
 struct log_offset batch_base_offset(const void *data);
 /* Writes them into the batch and renews the CRC. */
@@ -103,10 +142,21 @@ struct batch_iter {
 int batch_iter_init(struct batch_iter *it, const void *data, size_t n, struct error *err);
 /* 1: *ret_record filled; 0: end; negative: WEIR_ECORRUPT. */
 int batch_iter_next(struct batch_iter *it, struct batch_record *ret_record, struct error *err);
+int batch_iter_next_with_headers(struct batch_iter *it, struct batch_record *ret_record,
+                                 struct batch_headers *ret_headers, struct error *err);
 
-/* Appends the batch to `out` without the records that `keep` rejects. In the header only length,
- * record count and CRC change. *ret_removed: number of removed records. Errors also stick in
- * `out`. */
+/* Gives the batch uncompressed: `data` itself, or a copy that replaces the contents of `scratch`.
+ * With a limit of BATCH_PLAIN_MAX, `scratch` holds any batch from a log. Errors: as of batch_parse,
+ * WEIR_ETOOBIG (the limit), WEIR_ENOMEM. */
+int batch_expand(const void *data, size_t n, struct bytes *scratch, const uint8_t **ret_plain,
+                 size_t *ret_len, struct error *err);
+/* batch_iter_init for any codec. The records may point into `scratch`. */
+int batch_iter_expand(struct batch_iter *it, const void *data, size_t n, struct bytes *scratch,
+                      struct error *err);
+
+/* Appends an uncompressed batch to `out` without the records that `keep` rejects. In the header
+ * only length, record count and CRC change. *ret_removed: number of removed records. Errors also
+ * stick in `out`. */
 typedef bool (*batch_keep_cb)(void *data, const struct batch_record *record);
 int batch_thin(const void *batch, size_t n, batch_keep_cb keep, void *data, struct bytes *out,
                uint32_t *ret_removed, struct error *err);
@@ -124,6 +174,9 @@ void batch_begin(struct batch_builder *b, struct bytes *out, int64_t now_ms);
 /* A NULL key or value is null. Errors stick in `out`. */
 void batch_add(struct batch_builder *b, int64_t timestamp_ms, const void *key, size_t key_len,
                const void *value, size_t value_len);
+/* The same with n headers. The record's offset is ignored. */
+void batch_add_with_headers(struct batch_builder *b, const struct batch_record *record,
+                            const struct batch_header *headers, size_t n);
 /* Fills in the header and CRC. Returns the batch's size in bytes, or the negative error that stuck;
  * an empty batch is WEIR_EINVAL. */
 int batch_finish(struct batch_builder *b);

@@ -10,6 +10,9 @@
  * a full map, a crash or an open segment only delay the rest, and replicas with other segments end
  * with the same entries.
  *
+ * A compressed batch that loses records is written uncompressed: versions of a compressor differ in
+ * their output, and replicas must not.
+ *
  * Everything is done in steps from a timer; writes and syncs are off the loop. A log with gaps
  * waits until they are repaired. */
 #include <assert.h>
@@ -177,13 +180,26 @@ static void plan(struct partition *p)
 
 /* --- The map --- */
 
+/* Records without a readable key stay. Only a lack of memory is an error, because it differs
+ * between replicas. 1: `it` is ready; 0: unreadable. */
+static int open_batch(struct compaction *c, const uint8_t *payload, uint32_t len,
+                      struct batch_iter *it)
+{
+    int rc = batch_iter_expand(it, payload, len, &c->plain, NULL);
+    if (rc == 0 && it->info.size > len) {
+        c->step_bytes += it->info.size - len;
+    }
+    return rc == WEIR_ENOMEM ? rc : rc == 0;
+}
+
 /* 0: continue; 1: the map is full or complete; negative: out of memory. */
 static int map_batch(struct compaction *c, const uint8_t *payload, uint32_t len)
 {
     struct batch_iter it;
     struct batch_record r;
-    if (batch_iter_init(&it, payload, len, NULL) != 0) {
-        return 0; /* compressed: its keys can't be read */
+    int opened = open_batch(c, payload, len, &it);
+    if (opened != 1) {
+        return opened;
     }
     while (batch_iter_next(&it, &r, NULL) == 1) {
         if (r.offset.v >= c->clean.upto) {
@@ -208,10 +224,9 @@ static void step_map(struct partition *p)
 {
     struct compaction *c = &p->compact;
     struct walk w;
-    uint64_t bytes = 0;
     int rc = 0;
     walk_init(&w, p, c->next);
-    while (rc == 0 && w.next <= c->last && bytes < STEP_BYTES) {
+    while (rc == 0 && w.next <= c->last && c->step_bytes < STEP_BYTES) {
         struct frame f;
         const uint8_t *payload;
         rc = walk_next(&w, &f, &payload, NULL);
@@ -219,12 +234,12 @@ static void step_map(struct partition *p)
             rc = rc == 0 ? WEIR_ECORRUPT : rc;
             break;
         }
-        bytes += frame_size(f.len);
+        c->step_bytes += frame_size(f.len);
         rc = f.type == LOG_ENTRY_BATCH ? map_batch(c, payload, f.len) : 0;
     }
     c->next = w.next;
     walk_close(&w);
-    count_bytes(p, bytes);
+    count_bytes(p, c->step_bytes);
     if (rc < 0) {
         restart(p, WAIT_US);
         return;
@@ -240,7 +255,7 @@ static void step_map(struct partition *p)
 
 struct choice {
     const struct compaction *c;
-    int64_t time_ms; /* of the batch */
+    int64_t time_ms; /* append time of the batch */
 };
 
 static bool stays(void *data, const struct batch_record *r)
@@ -256,21 +271,25 @@ static bool stays(void *data, const struct batch_record *r)
     return r->value != NULL || choice->time_ms >= c->clean.tombstones_ms;
 }
 
-static bool loses_records(const struct compaction *c, const uint8_t *payload, uint32_t len)
+/* 1: yes; 0: no; negative: out of memory. */
+static int loses_records(struct compaction *c, const struct frame *f, const uint8_t *payload)
 {
-    struct choice choice = {c, batch_append_ms(payload)};
+    if (f->type != LOG_ENTRY_BATCH || f->base_offset.v >= c->clean.upto) {
+        return 0;
+    }
+    struct choice choice = {c, entry_append_ms(payload, f->len)};
     struct batch_iter it;
     struct batch_record r;
-    if (batch_base_offset(payload).v >= c->clean.upto ||
-        batch_iter_init(&it, payload, len, NULL) != 0) {
-        return false;
+    int opened = open_batch(c, payload, f->len, &it);
+    if (opened != 1) {
+        return opened;
     }
     while (batch_iter_next(&it, &r, NULL) == 1) {
         if (!stays(&choice, &r)) {
-            return true;
+            return 1;
         }
     }
-    return false;
+    return 0;
 }
 
 /* --- Checking a segment --- */
@@ -353,23 +372,24 @@ static void step_check(struct partition *p)
         return;
     }
     struct walk w;
-    uint64_t bytes = 0;
     int rc = 1;
     bool found = false;
     walk_init(&w, p, c->next);
     w.disk_only = true;
-    while (rc == 1 && !found && w.next <= seg->s.last_index.v && bytes < STEP_BYTES) {
+    while (rc == 1 && !found && w.next <= seg->s.last_index.v && c->step_bytes < STEP_BYTES) {
         struct frame f;
         const uint8_t *payload;
         rc = walk_next(&w, &f, &payload, NULL);
         if (rc == 1) {
-            bytes += frame_size(f.len);
-            found = f.type == LOG_ENTRY_BATCH && loses_records(c, payload, f.len);
+            c->step_bytes += frame_size(f.len);
+            int loses = loses_records(c, &f, payload);
+            found = loses == 1;
+            rc = loses < 0 ? loses : rc;
         }
     }
     c->next = w.next;
     walk_close(&w);
-    count_bytes(p, bytes);
+    count_bytes(p, c->step_bytes);
     if (rc == 1 && found) {
         c->next = seg->first_index.v;
         rc = begin_copy(p, seg) == 0;
@@ -392,11 +412,16 @@ static int copy_entry(struct partition *p, struct frame *f, const uint8_t *paylo
 {
     struct compaction *c = &p->compact;
     struct bytes *out = &c->op->buf;
-    if (f->type == LOG_ENTRY_BATCH && loses_records(c, payload, f->len)) {
-        struct choice choice = {c, batch_append_ms(payload)};
+    int loses = loses_records(c, f, payload);
+    if (loses < 0) {
+        return loses;
+    }
+    if (loses == 1) {
+        struct choice choice = {c, entry_append_ms(payload, f->len)};
+        struct entry_filter filter = {stays, &choice, &c->plain};
         uint32_t removed;
         thinned->len = 0;
-        int rc = batch_thin(payload, f->len, stays, &choice, thinned, &removed, NULL);
+        int rc = entry_thin(payload, f->len, &filter, thinned, &removed, NULL);
         if (rc != 0) {
             return rc;
         }
@@ -446,7 +471,8 @@ static void write_buffer(struct compact_op *op, uint64_t at)
 static int write_header(struct partition *p)
 {
     struct compaction *c = &p->compact;
-    const struct segment *fresh = &c->fresh;
+    struct segment *fresh = &c->fresh;
+    fresh->s.record_ms = index_record_ms(&fresh->index);
     uint8_t *at = bytes_reserve(&c->op->buf, SEGMENT_HEADER_SIZE);
     if (at == NULL) {
         return WEIR_ENOMEM;
@@ -478,22 +504,22 @@ static void step_copy(struct partition *p)
     }
     struct bytes thinned;
     struct walk w;
-    uint64_t bytes = 0, had = c->op->buf.len;
+    uint64_t had = c->op->buf.len;
     int rc = 0;
     bytes_init(&thinned, BUFFER_MAX);
     walk_init(&w, p, c->next);
     w.disk_only = true;
-    while (rc == 0 && w.next <= seg->s.last_index.v && bytes < STEP_BYTES) {
+    while (rc == 0 && w.next <= seg->s.last_index.v && c->step_bytes < STEP_BYTES) {
         struct frame f;
         const uint8_t *payload;
         rc = walk_next(&w, &f, &payload, NULL);
-        bytes += rc == 1 ? frame_size(f.len) : 0;
+        c->step_bytes += rc == 1 ? frame_size(f.len) : 0;
         rc = rc == 1 ? copy_entry(p, &f, payload, &thinned) : rc == 0 ? WEIR_ECORRUPT : rc;
     }
     c->next = w.next;
     walk_close(&w);
     bytes_close(&thinned);
-    count_bytes(p, bytes + c->op->buf.len - had);
+    count_bytes(p, c->step_bytes + c->op->buf.len - had);
     if (rc != 0) {
         restart(p, WAIT_US);
         return;
@@ -591,6 +617,8 @@ static void on_step(struct env_timer *timer)
     if (!within_limit(p)) {
         return;
     }
+    c->step_bytes = 0;
+    bytes_init(&c->plain, BATCH_PLAIN_MAX);
     switch (c->phase) {
     case COMPACT_IDLE:
         plan(p);
@@ -608,6 +636,7 @@ static void on_step(struct env_timer *timer)
         step_switch(p);
         break;
     }
+    bytes_close(&c->plain);
 }
 
 void partition_compact(struct partition *p, struct log_offset upto, int64_t tombstones_ms)

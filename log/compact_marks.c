@@ -89,9 +89,9 @@ int64_t partition_time_at(struct partition *p, struct log_offset offset)
     struct log_offset next;
     int64_t ms = 0;
     bytes_init(&out, BUFFER_MAX);
-    if (offset.v < p->high_watermark && partition_fetch(p, offset, 1, &out, &next, NULL) == 0 &&
-        out.len > 0) {
-        ms = batch_append_ms(out.data);
+    if (offset.v < p->high_watermark &&
+        partition_fetch_as(p, FETCH_ENTRIES, offset, 1, &out, &next, NULL) == 0 && out.len > 0) {
+        ms = entry_append_ms(out.data, out.len);
     }
     bytes_close(&out);
     return ms;

@@ -6,8 +6,8 @@
 #include "base/bytes.h"
 #include "base/crc32c.h"
 #include "base/fault.h"
-#include "log/batch.h"
 #include "log/control.h"
+#include "log/records/entry.h"
 
 #define FRAME_VERSION 1
 
@@ -104,19 +104,19 @@ int frame_meaning(const struct frame *f, const uint8_t *payload, uint32_t *ret_o
         }
         return rc;
     }
-    struct batch_info info;
+    struct entry_info info;
     struct error why = {0};
-    if (batch_parse(payload, f->len, &info, &why) != 0) {
+    if (entry_parse(payload, f->len, &info, &why) != 0) {
         return error_set(err, WEIR_EPROTO, "entry %llu: %s", (unsigned long long)f->index.v,
                          why.text);
     }
-    if (info.size != f->len || info.base_offset.v != f->base_offset.v) {
+    if (info.size != f->len || info.batch.base_offset.v != f->base_offset.v) {
         return error_set(err, WEIR_EPROTO,
                          "entry %llu: batch of %u bytes at offset %lld, expected %u bytes at %lld",
-                         (unsigned long long)f->index.v, info.size, (long long)info.base_offset.v,
-                         f->len, (long long)f->base_offset.v);
+                         (unsigned long long)f->index.v, info.size,
+                         (long long)info.batch.base_offset.v, f->len, (long long)f->base_offset.v);
     }
-    *ret_offsets = batch_offsets(&info);
-    *ret_time_ms = info.max_timestamp_ms;
+    *ret_offsets = batch_offsets(&info.batch);
+    *ret_time_ms = info.append_ms;
     return 0;
 }

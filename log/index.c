@@ -3,14 +3,18 @@
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/crc32c.h"
+#include "log/records/entry.h"
 
 #define INDEX_MAGIC       "WEIRIDX1"
-#define INDEX_VERSION     1
 #define INDEX_HEADER_SIZE 48
 #define POSITION_SIZE     32
+#define RECORD_TIME_SIZE  8
 #define RUN_SIZE          24
+
+enum { VERSION_APPEND_TIMES = 1, VERSION_CLIENT_TIMES = 2 };
 
 void index_init(struct index *x, uint32_t every_bytes)
 {
@@ -66,6 +70,7 @@ void index_add(struct index *x, const struct frame *f, uint64_t at, int64_t time
             .offset = f->base_offset.v,
             .time_ms = time_ms,
             .at = at,
+            .record_ms = ENTRY_NO_RECORDS,
         };
     }
     const struct index_run *run = x->n_runs > 0 ? &x->runs[x->n_runs - 1] : NULL;
@@ -193,8 +198,35 @@ void index_repair(struct index *x, const struct frame *f, uint64_t at, int64_t t
         .offset = f->base_offset.v,
         .time_ms = before != NULL && before->time_ms > time_ms ? before->time_ms : time_ms,
         .at = at,
+        .record_ms = before != NULL ? before->record_ms : ENTRY_NO_RECORDS,
     };
     x->n_positions++;
+}
+
+void index_note_records(struct index *x, const struct frame *f, const uint8_t *payload)
+{
+    if (f->type != LOG_ENTRY_BATCH) {
+        return;
+    }
+    struct index_position *position = &x->positions[x->n_positions - 1];
+    if (position->index > f->index.v) {
+        position = x->positions + (index_by_index(x, f->index.v) - x->positions);
+    }
+    int64_t record_ms = entry_record_ms(payload);
+    position->record_ms = MAX(position->record_ms, record_ms);
+    x->has_client_times |= entry_has_client_times(payload, f->len);
+}
+
+int64_t index_record_ms(const struct index *x)
+{
+    if (!x->has_client_times) {
+        return 0;
+    }
+    int64_t newest_ms = 1;
+    for (uint32_t i = 0; i < x->n_positions; i++) {
+        newest_ms = MAX(newest_ms, x->positions[i].record_ms);
+    }
+    return newest_ms;
 }
 
 void index_encode(const struct index *x, uint64_t first, uint64_t salt, uint64_t end,
@@ -203,7 +235,7 @@ void index_encode(const struct index *x, uint64_t first, uint64_t salt, uint64_t
     size_t start = out->len;
     bytes_put(out, INDEX_MAGIC, 8);
     bytes_put_le32(out, 0);
-    bytes_put_le32(out, INDEX_VERSION);
+    bytes_put_le32(out, x->has_client_times ? VERSION_CLIENT_TIMES : VERSION_APPEND_TIMES);
     bytes_put_le64(out, first);
     bytes_put_le64(out, salt);
     bytes_put_le64(out, end);
@@ -214,6 +246,9 @@ void index_encode(const struct index *x, uint64_t first, uint64_t salt, uint64_t
         bytes_put_le64(out, (uint64_t)x->positions[i].offset);
         bytes_put_le64(out, (uint64_t)x->positions[i].time_ms);
         bytes_put_le64(out, x->positions[i].at);
+        if (x->has_client_times) {
+            bytes_put_le64(out, (uint64_t)x->positions[i].record_ms);
+        }
     }
     for (uint32_t i = 0; i < x->n_runs; i++) {
         bytes_put_le64(out, x->runs[i].first);
@@ -227,33 +262,50 @@ void index_encode(const struct index *x, uint64_t first, uint64_t salt, uint64_t
     }
 }
 
+static const uint8_t *decode_positions(struct index *x, const uint8_t *p, uint32_t n)
+{
+    for (uint32_t i = 0; i < n; i++) {
+        x->positions[i] = (struct index_position){
+            .index = load_le64(p),
+            .offset = (int64_t)load_le64(p + 8),
+            .time_ms = (int64_t)load_le64(p + 16),
+            .at = load_le64(p + 24),
+            .record_ms = INT64_MAX,
+        };
+        p += POSITION_SIZE;
+        if (x->has_client_times) {
+            x->positions[i].record_ms = (int64_t)load_le64(p);
+            p += RECORD_TIME_SIZE;
+        } else if (i > 0) {
+            x->positions[i - 1].record_ms = x->positions[i].time_ms;
+        }
+    }
+    return p;
+}
+
 int index_decode(struct index *x, const void *data, size_t n, uint64_t first, uint64_t salt,
                  uint64_t end)
 {
     const uint8_t *p = data;
     if (n < INDEX_HEADER_SIZE || memcmp(p, INDEX_MAGIC, 8) != 0 ||
-        load_le32(p + 8) != crc32c(0, p + 12, n - 12) || load_le32(p + 12) != INDEX_VERSION ||
-        load_le64(p + 16) != first || load_le64(p + 24) != salt || load_le64(p + 32) != end) {
+        load_le32(p + 8) != crc32c(0, p + 12, n - 12) || load_le64(p + 16) != first ||
+        load_le64(p + 24) != salt || load_le64(p + 32) != end) {
         return WEIR_ECORRUPT;
     }
+    uint32_t version = load_le32(p + 12);
     uint32_t n_positions = load_le32(p + 40), n_runs = load_le32(p + 44);
-    if (n - INDEX_HEADER_SIZE !=
-        (uint64_t)n_positions * POSITION_SIZE + (uint64_t)n_runs * RUN_SIZE) {
+    uint64_t position_size =
+        POSITION_SIZE + (version == VERSION_CLIENT_TIMES ? RECORD_TIME_SIZE : 0);
+    if ((version != VERSION_APPEND_TIMES && version != VERSION_CLIENT_TIMES) ||
+        n - INDEX_HEADER_SIZE != n_positions * position_size + (uint64_t)n_runs * RUN_SIZE) {
         return WEIR_ECORRUPT;
     }
     int rc = index_reserve(x, n_positions > n_runs ? n_positions : n_runs);
     if (rc != 0) {
         return rc;
     }
-    p += INDEX_HEADER_SIZE;
-    for (uint32_t i = 0; i < n_positions; i++, p += POSITION_SIZE) {
-        x->positions[i] = (struct index_position){
-            .index = load_le64(p),
-            .offset = (int64_t)load_le64(p + 8),
-            .time_ms = (int64_t)load_le64(p + 16),
-            .at = load_le64(p + 24),
-        };
-    }
+    x->has_client_times = version == VERSION_CLIENT_TIMES;
+    p = decode_positions(x, p + INDEX_HEADER_SIZE, n_positions);
     for (uint32_t i = 0; i < n_runs; i++, p += RUN_SIZE) {
         x->runs[i] = (struct index_run){
             .first = load_le64(p),

@@ -5,7 +5,7 @@
  *   at size field
  *    0  8  magic "WEIRIDX1"
  *    8  4  crc32c of bytes 12..end
- *   12  4  version: 1
+ *   12  4  version: 1, or 2 if an entry has client times (log/records/entry.h)
  *   16  8  first index of the segment
  *   24  8  salt of the segment
  *   32  8  end of the segment's frames, bytes
@@ -13,6 +13,9 @@
  *   44  4  number of runs, r
  *   48  32 p   positions: index 8, base offset 8, newest append time up to here 8, byte position 8
  *   .   24 r   runs: first index 8, term 8, type 4, zero 4
+ *
+ * In version 2 a position has 8 more bytes: the newest timestamp of the records from it to the next
+ * position. Unlike a running maximum, this lets a search pass a single time in the far future.
  *
  * First index, salt and end identify the frames that it describes; a file that does not match is
  * rebuilt. Loop thread only. */
@@ -27,6 +30,9 @@ struct index_position {
     int64_t offset;
     int64_t time_ms; /* newest append time up to and including this entry */
     uint64_t at;     /* byte position of the frame */
+    /* No record from here to the next position has a later timestamp. It is not lowered when
+     * entries are removed. */
+    int64_t record_ms;
 };
 
 struct index_run {
@@ -41,6 +47,7 @@ struct index {
     uint32_t n_positions, cap_positions;
     uint32_t n_runs, cap_runs;
     uint32_t every_bytes; /* one position per this many bytes of log */
+    bool has_client_times;
 };
 
 void index_init(struct index *x, uint32_t every_bytes);
@@ -51,6 +58,10 @@ int index_reserve(struct index *x, unsigned n);
 void index_add(struct index *x, const struct frame *f, uint64_t at, int64_t time_ms);
 /* Adds a frame restored in a gap; needs memory reserved for two more frames. */
 void index_repair(struct index *x, const struct frame *f, uint64_t at, int64_t time_ms);
+/* Notes the timestamps of a frame that was added or restored. It has passed frame_meaning. */
+void index_note_records(struct index *x, const struct frame *f, const uint8_t *payload);
+/* The newest record_ms of all positions, at least 1. 0: no entry has client times. */
+int64_t index_record_ms(const struct index *x);
 /* Removes the entries at and above `from`. */
 void index_cut(struct index *x, uint64_t from);
 /* The last position at or before an index or offset, or before a time; the first one when there is

@@ -209,12 +209,34 @@ int partition_keep_import(struct partition *p, const void *data, size_t n, struc
  * changed. */
 int partition_import_state(struct partition *p, const void *data, size_t n, struct error *err);
 
-/* Appends whole batches to `out`, from the one that holds `offset` up to the high watermark or
- * bytes_max (at least one batch, if any). *ret_next is the offset after the last one. At the high
- * watermark: 0 bytes, *ret_next = offset. Above it or below the start: WEIR_ERANGE. Batches in the
- * tail cost no system call. */
+/* Appends whole batches in Kafka's format to `out`, from the one that holds `offset` up to the high
+ * watermark or bytes_max (at least one batch, if any). *ret_next is the offset after the last one.
+ * At the high watermark: 0 bytes, *ret_next = offset. Above it or below the start: WEIR_ERANGE.
+ * Batches in the tail cost no system call. */
 int partition_fetch(struct partition *p, struct log_offset offset, uint32_t bytes_max,
                     struct bytes *out, struct log_offset *ret_next, struct error *err);
+enum fetch_form {
+    FETCH_BATCHES, /* as partition_fetch */
+    FETCH_ENTRIES, /* with their append times (log/records/entry.h) */
+    FETCH_BASIC,   /* converted by batch_make_basic (log/records/validate.h) */
+    /* Begins at the first batch that has records. If there is none, gives only the last batch. */
+    FETCH_FROM_RECORDS,
+};
+int partition_fetch_as(struct partition *p, enum fetch_form form, struct log_offset offset,
+                       uint32_t bytes_max, struct bytes *out, struct log_offset *ret_next,
+                       struct error *err);
+
+struct partition_record {
+    struct log_offset offset;
+    int64_t timestamp_ms;
+    struct log_term term;
+};
+/* Finds the first committed record, not below the start, whose own timestamp is >= ms. 1: found; 0:
+ * there is none. WEIR_ECORRUPT: a damaged range may hold it. */
+int partition_record_for_time(struct partition *p, int64_t ms, struct partition_record *ret_record,
+                              struct error *err);
+/* Some entry has its producer's timestamps, or had until it was removed. */
+bool partition_has_client_times(const struct partition *p);
 /* First offset, not below the start, whose batch's append time is >= ms; the high watermark when
  * there is none. */
 int partition_offset_for_time(struct partition *p, int64_t ms, struct log_offset *ret_offset,

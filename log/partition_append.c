@@ -40,7 +40,7 @@ static bool ends_span(const struct partition *p, const struct segment *seg,
     uint64_t span_ms = p->options.segment_span_ms;
     return span_ms != 0 && seg->first_time_ms > 0 && e->type == LOG_ENTRY_BATCH &&
            e->len >= BATCH_HEADER_SIZE &&
-           batch_append_ms(e->payload) >= seg->first_time_ms + (int64_t)span_ms;
+           entry_append_ms(e->payload, e->len) >= seg->first_time_ms + (int64_t)span_ms;
 }
 
 /* The segment for an entry's frame. */

@@ -171,6 +171,7 @@ int segment_note(struct segment *seg, const struct frame *f, const uint8_t *payl
         seg->first_time_ms = time_ms;
     }
     index_add(&seg->index, f, seg->s.end, seg->s.last_time_ms);
+    index_note_records(&seg->index, f, payload);
     seg->s.last_index = f->index;
     seg->s.next_offset.v += offsets;
     seg->s.end += frame_size(f->len);
@@ -270,6 +271,7 @@ void segment_finish(struct partition *p, struct segment *seg)
     uint8_t record[SEGMENT_CLOSE_SIZE];
     struct error err = {0};
     seg->closed = true;
+    seg->s.record_ms = index_record_ms(&seg->index);
     seg->used = ++p->use_clock;
     if (gap_in_segment(&p->gaps, seg->first_index.v)) {
         return; /* written after the repair */
@@ -328,6 +330,7 @@ static void evict(struct partition *p, const struct segment *keep)
     if (n > OPEN_CLOSED_MAX && oldest != NULL) {
         env_file_close(oldest->file);
         oldest->file = NULL;
+        oldest->s.record_ms = index_record_ms(&oldest->index);
         index_close(&oldest->index);
         oldest->loaded = false;
     }

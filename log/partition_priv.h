@@ -22,6 +22,7 @@
 #include "log/keymap.h"
 #include "log/meta.h"
 #include "log/partition.h"
+#include "log/records/entry.h"
 #include "log/segment.h"
 #include "log/state.h"
 #include "log/tail.h"
@@ -93,6 +94,8 @@ struct compaction {
     uint64_t next, last;         /* entries: the next to read, the last of this round */
     uint64_t segment, salt;      /* the segment being read */
     struct segment fresh;        /* contents of its new file so far */
+    uint64_t step_bytes;         /* read and decompressed in this step */
+    struct bytes plain;          /* the batch being read, decompressed; only during a step */
     struct compact_op *op;       /* NULL: no new file */
     bool unsynced;               /* a new file was renamed, the folder is not synced yet */
     struct segment_clean stored; /* the limits in the file `begin` */
@@ -360,5 +363,11 @@ void walk_close(struct walk *w);
 /* 1: the next entry, its payload valid until the next call. 0: behind the last one. */
 int walk_next(struct walk *w, struct frame *ret_frame, const uint8_t **ret_payload,
               struct error *err);
+
+/* --- partition_search.c --- */
+
+/* partition_record_for_time among the records from offset `from` on. */
+int search_records(struct partition *p, int64_t from, int64_t ms,
+                   struct partition_record *ret_record, struct error *err);
 
 #endif

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "log/partition_priv.h"
+#include "log/records/validate.h"
 
 /* --- Walking --- */
 
@@ -194,75 +195,126 @@ static int seek_offset(struct partition *p, int64_t offset, uint64_t *ret_index,
     return 0;
 }
 
-/* Appends batches to `out` from entry `index` on. */
-static int fetch_from(struct partition *p, uint64_t index, int64_t offset, uint32_t bytes_max,
-                      struct bytes *out, int64_t *next, struct error *err)
+struct fetching {
+    enum fetch_form form;
+    int64_t next; /* first offset that is wanted; moves behind each batch */
+    uint32_t bytes_max;
+    struct bytes *out;
+    size_t start; /* length of `out` before */
+};
+
+/* 1: continue; 0: the limit is reached. */
+static int fetch_entry(struct fetching *fetch, const struct frame *f, const uint8_t *payload,
+                       struct error *err)
 {
+    struct bytes *out = fetch->out;
+    struct batch_info info;
+    int rc = batch_parse(payload, f->len, &info, err);
+    if (rc != 0) {
+        return rc;
+    }
+    int64_t end = f->base_offset.v + batch_offsets(&info);
+    uint32_t len = fetch->form == FETCH_ENTRIES ? f->len : info.size;
+    size_t before = out->len, room = fetch->bytes_max - (before - fetch->start);
+    if (end <= fetch->next) {
+        return 1;
+    }
+    if (before > fetch->start && len > room) {
+        return 0;
+    }
+    if (fetch->form == FETCH_BASIC) {
+        rc = batch_make_basic(payload, f->len, out, err);
+    } else {
+        bytes_put(out, payload, len);
+        rc = bytes_error(out);
+    }
+    if (rc != 0) {
+        return rc;
+    }
+    if (before > fetch->start && out->len - before > room) { /* it grew by decompression */
+        out->len = before;
+        return 0;
+    }
+    fetch->next = end;
+    return out->len - before < room;
+}
+
+/* Appends batches from entry `index` on. */
+static int fetch_from(struct partition *p, uint64_t index, struct fetching *fetch,
+                      struct error *err)
+{
+    struct bytes *out = fetch->out;
     struct walk w;
-    size_t start = out->len;
     int rc;
     walk_init(&w, p, index);
     do {
         struct frame f;
         const uint8_t *payload;
-        struct batch_info info;
         rc = walk_next(&w, &f, &payload, err);
         if (rc != 1 || f.base_offset.v >= p->high_watermark) {
             break;
         }
-        if (f.type != LOG_ENTRY_BATCH) {
-            continue;
-        }
-        rc = batch_parse(payload, f.len, &info, err);
-        if (rc != 0) {
-            break;
-        }
-        int64_t end = f.base_offset.v + batch_offsets(&info);
-        if (end <= offset) {
-            continue;
-        }
-        if (out->len > start && out->len - start + f.len > bytes_max) {
-            break;
-        }
-        bytes_put(out, payload, f.len);
-        rc = bytes_error(out);
-        *next = rc == 0 ? end : *next;
-    } while (rc >= 0 && out->len - start < bytes_max);
+        rc = f.type == LOG_ENTRY_BATCH ? fetch_entry(fetch, &f, payload, err) : 1;
+    } while (rc == 1);
     walk_close(&w);
     if (rc == WEIR_ETOOBIG && bytes_error(out) != 0) { /* the buffer is full: return its contents */
         out->error = 0;
-        rc = out->len > start ? 0 : rc;
+        rc = out->len > fetch->start ? 0 : rc;
     }
-    if (rc == WEIR_ECORRUPT && out->len > start) {
+    if (rc == WEIR_ECORRUPT && out->len > fetch->start) {
         rc = 0; /* the batches before the gap are good */
     }
     return rc < 0 ? rc : 0;
 }
 
-int partition_fetch(struct partition *p, struct log_offset offset, uint32_t bytes_max,
-                    struct bytes *out, struct log_offset *ret_next, struct error *err)
+static int fetch_at(struct partition *p, struct fetching *fetch, struct error *err)
+{
+    uint64_t index;
+    int rc = seek_offset(p, fetch->next, &index, err);
+    return rc == 0 ? fetch_from(p, index, fetch, err) : rc;
+}
+
+/* Repeats a fetch whose first batch has no records, from the next batch that has some. */
+static int fetch_past_empty(struct partition *p, int64_t offset, struct fetching *fetch,
+                            struct error *err)
+{
+    struct partition_record found = {.offset = LOG_OFFSET(p->high_watermark - 1)};
+    int rc = search_records(p, offset, ENTRY_NO_RECORDS + 1, &found, err);
+    if (rc < 0) {
+        return rc;
+    }
+    fetch->out->len = fetch->start;
+    fetch->next = found.offset.v;
+    return fetch_at(p, fetch, err);
+}
+
+int partition_fetch_as(struct partition *p, enum fetch_form form, struct log_offset offset,
+                       uint32_t bytes_max, struct bytes *out, struct log_offset *ret_next,
+                       struct error *err)
 {
     int64_t start = partition_start_offset(p).v;
     if (offset.v < start || offset.v > p->high_watermark) {
         return error_set(err, WEIR_ERANGE, "offset %" PRId64 " is not in %" PRId64 "..%" PRId64,
                          offset.v, start, p->high_watermark);
     }
-    uint64_t index;
-    size_t len = out->len;
-    int64_t next = offset.v;
-    bytes_max = bytes_max > 0 ? bytes_max : 1;
-    if (bytes_error(out) == 0 && offset.v < p->high_watermark) {
-        int rc = seek_offset(p, offset.v, &index, err);
-        if (rc == 0) {
-            rc = fetch_from(p, index, offset.v, bytes_max, out, &next, err);
-        }
-        if (rc != 0) {
-            out->len = len;
-            return rc;
-        }
+    struct fetching fetch = {form, offset.v, bytes_max > 0 ? bytes_max : 1, out, out->len};
+    int rc = bytes_error(out) == 0 && offset.v < p->high_watermark ? fetch_at(p, &fetch, err) : 0;
+    if (rc == 0 && form == FETCH_FROM_RECORDS && out->len > fetch.start &&
+        entry_record_ms(out->data + fetch.start) == ENTRY_NO_RECORDS) {
+        rc = fetch_past_empty(p, offset.v, &fetch, err);
     }
-    *ret_next = LOG_OFFSET(next);
+    if (rc != 0) {
+        out->len = fetch.start;
+        return rc;
+    }
+    *ret_next = LOG_OFFSET(fetch.next);
     return 0;
+}
+
+int partition_fetch(struct partition *p, struct log_offset offset, uint32_t bytes_max,
+                    struct bytes *out, struct log_offset *ret_next, struct error *err)
+{
+    return partition_fetch_as(p, FETCH_BATCHES, offset, bytes_max, out, ret_next, err);
 }
 
 /* The segment in which to search for the first batch with a time >= ms. */
@@ -347,13 +399,13 @@ static int check_range(struct partition *p, uint64_t first, uint64_t last, uint6
     while (rc == 0 && *ret_done < last && (bytes < bytes_max || bytes == 0)) {
         struct frame f;
         const uint8_t *payload;
-        struct batch_info info;
+        struct entry_info info;
         rc = walk_next(&w, &f, &payload, err);
         if (rc != 1) {
             rc = rc == 0 ? WEIR_ECORRUPT : rc;
             break;
         }
-        rc = f.type == LOG_ENTRY_BATCH ? batch_check(payload, f.len, &info, err) : 0;
+        rc = f.type == LOG_ENTRY_BATCH ? entry_check(payload, f.len, &info, err) : 0;
         if (rc == 0) {
             if (hash != NULL) {
                 hash_entry(hash, &f, payload);

@@ -142,6 +142,7 @@ static void note_repaired(struct segment *seg, uint64_t at, const struct made *m
     for (uint64_t done = 0; done < made->bytes;) {
         struct frame f = frame_peek(made->data + done);
         index_repair(&seg->index, &f, at + done, made->end.last_time_ms);
+        index_note_records(&seg->index, &f, made->data + done + FRAME_HEADER_SIZE);
         if (f.type == LOG_ENTRY_CONFIG && f.index.v > seg->s.config_index.v) {
             seg->s.config_index = f.index;
         }

@@ -215,7 +215,7 @@ static int fold_some(struct partition *p, struct log_state *s, uint64_t last, st
         }
         rc = log_state_reserve(s, f.type, payload, &need);
         if (rc == 0) {
-            log_state_fold(s, f.index, f.term, f.type, payload);
+            log_state_fold(s, f.index, f.term, f.type, payload, f.len);
         } else {
             (void)error_set(err, rc, "%s: out of memory", p->dir);
         }
@@ -394,7 +394,7 @@ void state_take(struct partition *p, const struct partition_append *req, uint32_
             p->segments[partition_segment_at(p, index.v)]->first_index.v == index.v) {
             copy_make(&st->now, &st->waiting, &st->waiting_index);
         }
-        log_state_fold(&st->now, index, e->term, e->type, e->payload);
+        log_state_fold(&st->now, index, e->term, e->type, e->payload, e->len);
         st->since_bytes += frame_size(e->len);
     }
     copy_perhaps(p);

@@ -244,6 +244,13 @@ bool producers_unknown(const struct producers *t, const struct batch_producer *b
     return is_numbered(b) && find(t, b->id) == NULL;
 }
 
+bool producers_may_resume(const struct producers *t, const struct batch_producer *b)
+{
+    return producers_unknown(t, b) &&
+           (int64_t)((uint64_t)b->id >> PRODUCER_UNIQUE_BITS) - PRODUCER_SLACK_MS <=
+               t->forgotten_ms;
+}
+
 /* Finds or adds the producer, and makes it the most recent writer. */
 static struct producer *touch(struct producers *t, int64_t id, int64_t append_ms)
 {

@@ -9,6 +9,9 @@
  * producer must start a new numbering. Its first batch is refused too if an earlier copy (age_ms)
  * may have been forgotten.
  *
+ * Kafka's clients can't start anew, so they may continue at any sequence (producers_may_resume).
+ * If one repeats a batch that was forgotten, that batch is stored twice.
+ *
  * Encoded (a section of log/state.h), little endian:
  *
  *   at size field
@@ -65,6 +68,17 @@ int producers_copy(struct producers *to, const struct producers *from);
  * `now_ms`: the append time it would get. */
 int producers_check(const struct producers *t, const struct batch_producer *b, int64_t now_ms,
                     uint64_t age_ms, struct log_offset *ret_base);
+
+/* Ids that brokers issue: the time in ms, and below it PRODUCER_UNIQUE_BITS that distinguish the
+ * ids of one ms. They last until the year 2109. */
+#define PRODUCER_UNIQUE_BITS 21
+static inline int64_t producer_id_make(int64_t issued_ms, uint32_t unique)
+{
+    return (int64_t)(((uint64_t)issued_ms << PRODUCER_UNIQUE_BITS | unique) & INT64_MAX);
+}
+/* True when the batch's producer is unknown, and its id from producer_id_make is so old that the
+ * producer may have been forgotten. A younger one has never written here, and must start at 0. */
+bool producers_may_resume(const struct producers *t, const struct batch_producer *b);
 
 /* Reserves memory for n more producers, so that producers_add can't fail. WEIR_ENOMEM. */
 int producers_reserve(struct producers *t, uint32_t n);

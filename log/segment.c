@@ -79,6 +79,17 @@ bool segment_header_decode(const uint8_t in[SEGMENT_HEADER_SIZE], struct segment
     return first || header_decode(in + SEGMENT_COPY_AT, ret_header);
 }
 
+/* Rounds up. */
+static uint32_t to_seconds(int64_t ms)
+{
+    return ms / 1000 >= UINT32_MAX ? UINT32_MAX : (uint32_t)((ms + 999) / 1000);
+}
+
+static int64_t from_seconds(uint32_t s)
+{
+    return s == UINT32_MAX ? INT64_MAX : (int64_t)s * 1000;
+}
+
 void segment_close_encode(const struct segment_close *c, uint64_t salt,
                           uint8_t out[SEGMENT_CLOSE_SIZE])
 {
@@ -89,6 +100,7 @@ void segment_close_encode(const struct segment_close *c, uint64_t salt,
     store_le64(out + 32, c->end);
     store_le64(out + 40, (uint64_t)c->last_time_ms);
     store_le64(out + 48, c->config_index.v);
+    store_le32(out + 56, to_seconds(c->record_ms));
     store_le32(out + 8, crc32c(frame_seed(salt), out + 12, SEGMENT_CLOSE_SIZE - 12));
 }
 
@@ -105,6 +117,7 @@ bool segment_close_decode(const uint8_t in[SEGMENT_CLOSE_SIZE], uint64_t salt,
         .end = load_le64(in + 32),
         .last_time_ms = (int64_t)load_le64(in + 40),
         .config_index = LOG_INDEX(load_le64(in + 48)),
+        .record_ms = from_seconds(load_le32(in + 56)),
     };
     return true;
 }

@@ -16,7 +16,8 @@
  *    544   8   end of the frames, bytes
  *    552   8   newest append time, ms
  *    560   8   highest index of a configuration entry in the log so far, 0: none
- *    568   4   zero
+ *    568   4   no record here has a timestamp after this second; 2^32 - 1: no limit; 0: all
+ *              timestamps are append times
  *   1024   8   magic "WEIRCMPT": how far it is compacted (log/compact.c); zeros: not at all
  *   1032   4   crc32c of bytes 1036..1055, continuing that of the salt
  *   1036   4   zero
@@ -56,6 +57,7 @@ struct segment_close {
     uint64_t end;
     int64_t last_time_ms;
     struct log_index config_index;
+    int64_t record_ms; /* at least index_record_ms; set when the index leaves the memory */
 };
 
 /* How far a segment is compacted. */

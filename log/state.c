@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/crc32c.h"
+#include "log/records/entry.h"
 
 #define MAGIC   "WEIRSTAT"
 #define VERSION 1
@@ -43,7 +44,7 @@ int log_state_reserve(struct log_state *s, enum log_entry_type type, const void 
 }
 
 void log_state_fold(struct log_state *s, struct log_index index, struct log_term term,
-                    enum log_entry_type type, const void *payload)
+                    enum log_entry_type type, const void *payload, size_t len)
 {
     if (index.v <= s->index.v) {
         return; /* already folded: the state was imported, and is ahead of the log */
@@ -53,7 +54,8 @@ void log_state_fold(struct log_state *s, struct log_index index, struct log_term
     if (type == LOG_ENTRY_BATCH) {
         struct batch_producer b = batch_producer_of(payload);
         if (b.id >= 0) {
-            producers_add(&s->producers, &b, batch_base_offset(payload), batch_append_ms(payload));
+            producers_add(&s->producers, &b, batch_base_offset(payload),
+                          entry_append_ms(payload, len));
         }
     }
 }

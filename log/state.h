@@ -39,7 +39,7 @@ int log_state_reserve(struct log_state *s, enum log_entry_type type, const void 
 /* Folds the next entry, whose payload has passed frame_meaning. Skips entries at or below s->index.
  * Can't fail after log_state_reserve. */
 void log_state_fold(struct log_state *s, struct log_index index, struct log_term term,
-                    enum log_entry_type type, const void *payload);
+                    enum log_entry_type type, const void *payload, size_t len);
 
 /* The file's bytes; errors stick in `out`. */
 void log_state_encode(const struct log_state *s, struct bytes *out);

@@ -4,8 +4,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "log/begin.h"
+#include "log/records/entry.h"
 #include "log/segment.h"
 
 #define DIR_SIZE     1024
@@ -24,6 +26,8 @@ struct log_writer {
     struct meta meta;
     struct env_file *file; /* the open segment */
     uint64_t salt;
+    bool has_client_times;    /* in the open segment */
+    int64_t record_ms;        /* its newest timestamp */
     struct segment_close end; /* of the entries so far */
     struct bytes frames;      /* the last ones, not written yet */
     struct bytes batch;       /* records that follow the entries */
@@ -63,6 +67,8 @@ static int start_segment(struct log_writer *w, struct error *err)
                                           .salt = env_random_u64(w->env) | 1};
     w->salt = header.salt;
     w->end.end = SEGMENT_HEADER_SIZE;
+    w->end.record_ms = w->record_ms = 0;
+    w->has_client_times = false;
     segment_name(header.first_index.v, name);
     segment_header_encode(&header, head);
     int rc = create(w, name, &w->file, err);
@@ -144,9 +150,10 @@ static int put_batch(struct log_writer *w, const void *batch, uint32_t len, uint
 {
     int rc = put_entry(w, LOG_ENTRY_BATCH, batch, len, err);
     w->end.next_offset.v += offsets;
-    if (batch_append_ms(batch) > w->end.last_time_ms) {
-        w->end.last_time_ms = batch_append_ms(batch);
-    }
+    w->end.last_time_ms = MAX(w->end.last_time_ms, entry_append_ms(batch, len));
+    w->record_ms = MAX(w->record_ms, entry_record_ms(batch));
+    w->has_client_times |= entry_has_client_times(batch, len);
+    w->end.record_ms = w->has_client_times ? MAX(w->record_ms, 1) : 0;
     return rc;
 }
 
@@ -195,19 +202,19 @@ struct log_offset log_writer_next(const struct log_writer *w)
 
 int log_writer_batch(struct log_writer *w, const void *batch, size_t len, struct error *err)
 {
-    struct batch_info info;
+    struct entry_info info;
     struct error why = {0};
-    if (batch_check(batch, len, &info, &why) != 0) {
+    if (entry_check(batch, len, &info, &why) != 0) {
         return error_set(err, WEIR_ECORRUPT, "%s: %s", w->dir, why.text);
     }
     if (info.size != len || len > FRAME_PAYLOAD_MAX) {
         return error_set(err, WEIR_ECORRUPT, "%s: %zu bytes are not one batch", w->dir, len);
     }
-    if (info.base_offset.v + batch_offsets(&info) <= w->begin.start_offset.v) {
+    if (info.batch.base_offset.v + batch_offsets(&info.batch) <= w->begin.start_offset.v) {
         return 0;
     }
-    int rc = advance(w, info.base_offset.v, info.max_timestamp_ms, err);
-    return rc == 0 ? put_batch(w, batch, info.size, batch_offsets(&info), err) : rc;
+    int rc = advance(w, info.batch.base_offset.v, info.append_ms, err);
+    return rc == 0 ? put_batch(w, batch, info.size, batch_offsets(&info.batch), err) : rc;
 }
 
 int log_writer_record(struct log_writer *w, const struct batch_record *r, struct error *err)

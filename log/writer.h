@@ -23,8 +23,8 @@ struct log_writer_options {
 /* The folder is empty or absent. */
 int log_writer_open(struct env *env, const char *dir, const struct log_writer_options *options,
                     struct log_writer **ret_writer, struct error *err);
-/* Adds one stored batch unchanged, with its own offsets and time. WEIR_ECORRUPT: it fails
- * batch_check. WEIR_ERANGE: it starts below log_writer_next. */
+/* Adds one entry (log/records/entry.h) unchanged, with its own offsets and times. WEIR_ECORRUPT:
+ * it fails entry_check. WEIR_ERANGE: it starts below log_writer_next. */
 int log_writer_batch(struct log_writer *w, const void *batch, size_t len, struct error *err);
 /* Adds one record. WEIR_ERANGE: its offset is below log_writer_next. */
 int log_writer_record(struct log_writer *w, const struct batch_record *record, struct error *err);

@@ -67,6 +67,7 @@ struct batch {
     uint64_t order;               /* within the partition */
     uint64_t created_ns, sent_ns; /* sent_ns: first attempt */
     bool finished;                /* its bytes are complete */
+    bool has_times;               /* a record has a time from the application */
     bool numbered;                /* has its place in the producer's sequence */
     bool maybe_stored;            /* an attempt had an unknown outcome */
     bool misplaced;               /* the last attempt got WEIR_ESEQUENCE */
@@ -103,9 +104,8 @@ struct early {
     struct weir_produce *req;
     uint64_t created_ns;
     uint32_t partition;
-    bool null_key, null_value;
-    size_t key_len, value_len;
-    uint8_t bytes[];
+    struct weir_record record;
+    struct batch_header headers[]; /* behind them, all keys and values */
 };
 
 struct client_topic {
@@ -126,6 +126,12 @@ struct weir_client {
     char *secret;
     char *name;
     struct named named;
+    /* During a `records` callback: its array, and the headers of each record. */
+    struct delivery {
+        const struct batch_record *records;
+        const struct batch_headers *headers;
+        unsigned n;
+    } delivery;
     struct client_broker *brokers[CLIENT_BROKERS_MAX]; /* seeds first, in their order */
     unsigned n_brokers, n_seeds;
     struct client_topic *topics[CLIENT_TOPICS_MAX];

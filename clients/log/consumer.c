@@ -156,43 +156,58 @@ static void ask_bounds(struct weir_consumer *c, const struct client_partition *p
 
 /* --- Fetching --- */
 
+/* False: the consumer was freed. */
+static bool deliver_chunk(struct weir_consumer *c, const struct delivery *chunk,
+                          int64_t high_watermark)
+{
+    c->next = chunk->records[chunk->n - 1].offset.v + 1;
+    c->client->delivery = *chunk;
+    enter(c);
+    c->events.records(c->events.data, c, chunk->records, chunk->n, high_watermark);
+    c->client->delivery = (struct delivery){0};
+    return leave(c);
+}
+
 /* Delivers the records of one batch from c->next on. 0: all; 1: the consumer paused; 2: it was
  * freed; negative: corrupt. */
-static int deliver_batch(struct weir_consumer *c, const uint8_t *data, size_t n,
-                         int64_t high_watermark, struct error *err)
+static int deliver_records(struct weir_consumer *c, struct batch_iter *it, int64_t high_watermark,
+                           struct error *err)
 {
-    struct batch_record chunk[RECORDS_CHUNK];
-    struct batch_iter it;
-    int rv = batch_iter_init(&it, data, n, err);
-    if (rv != 0) {
-        return rv;
-    }
-    int64_t end = it.info.base_offset.v + it.info.last_offset_delta + 1;
-    for (bool more = true; more;) {
+    struct batch_record records[RECORDS_CHUNK];
+    struct batch_headers headers[RECORDS_CHUNK];
+    int64_t end = it->info.base_offset.v + batch_offsets(&it->info);
+    for (int rv = 1; rv == 1;) {
         unsigned k = 0;
-        while (k < RECORDS_CHUNK && (rv = batch_iter_next(&it, &chunk[k], err)) == 1) {
-            k += chunk[k].offset.v >= c->next;
+        while (k < RECORDS_CHUNK &&
+               (rv = batch_iter_next_with_headers(it, &records[k], &headers[k], err)) == 1) {
+            k += records[k].offset.v >= c->next;
         }
-        more = rv == 1;
         if (rv < 0) {
             return rv;
         }
-        if (k > 0) {
-            c->next = chunk[k - 1].offset.v + 1;
-            enter(c);
-            c->events.records(c->events.data, c, chunk, k, high_watermark);
-            if (!leave(c)) {
-                return 2;
-            }
-            if (c->paused) {
-                return 1;
-            }
+        if (k > 0 && !deliver_chunk(c, &(struct delivery){records, headers, k}, high_watermark)) {
+            return 2;
+        }
+        if (c->paused) {
+            return 1;
         }
     }
     if (c->next < end) {
         c->next = end;
     }
     return 0;
+}
+
+static int deliver_batch(struct weir_consumer *c, const uint8_t *data, size_t n,
+                         int64_t high_watermark, struct error *err)
+{
+    struct batch_iter it;
+    struct bytes plain;
+    bytes_init(&plain, BATCH_PLAIN_MAX);
+    int rv = batch_iter_expand(&it, data, n, &plain, err);
+    rv = rv == 0 ? deliver_records(c, &it, high_watermark, err) : rv;
+    bytes_close(&plain);
+    return rv;
 }
 
 /* The same for a consumer of whole batches. */
@@ -395,6 +410,7 @@ static void consumer_step(struct weir_consumer *c)
     m.offset = c->next;
     m.bytes_max = FETCH_BYTES;
     m.wait_ms_max = FETCH_WAIT_MS;
+    m.form = WEIR__BROKER_FETCH__FORM__BATCHES;
     m.follow_bytes = wants_to_follow(c) ? FOLLOW_BYTES : 0;
     c->fetch.data = c;
     c->fetching_from = broker;
@@ -434,6 +450,14 @@ int weir_consume(struct weir_client *client, const char *topic, uint32_t partiti
 void consumer_pass_batches(struct weir_consumer *c, consumer_batch_cb cb)
 {
     c->batch_cb = cb;
+}
+
+struct batch_headers weir_record_headers(const struct weir_client *client,
+                                         const struct batch_record *record)
+{
+    const struct delivery *d = &client->delivery;
+    size_t i = ((uintptr_t)record - (uintptr_t)d->records) / sizeof(*record);
+    return i < d->n ? d->headers[i] : (struct batch_headers){0};
 }
 
 void weir_consumer_pause(struct weir_consumer *c)

@@ -16,6 +16,8 @@
 #include "clients/log/client_priv.h"
 
 #define IDLE_BATCHES_MAX 64
+/* A header's two lengths, and its share of the number of headers, bytes. */
+#define HEADER_OVERHEAD_MAX 10
 /* No broker accepts a larger batch, bytes. */
 #define BATCH_BYTES_LIMIT (16u << 20)
 /* A batch of this size is sent while others are in flight; smaller ones fill up. */
@@ -60,7 +62,7 @@ static struct batch *batch_new(struct client_partition *p)
     b->partition = p;
     b->n_records = 0;
     b->bytes = 0;
-    b->finished = b->numbered = b->maybe_stored = b->misplaced = false;
+    b->finished = b->has_times = b->numbered = b->maybe_stored = b->misplaced = false;
     b->sent_ns = 0;
     b->order = p->order++;
     b->created_ns = env_now_ns(c->env);
@@ -224,6 +226,7 @@ static int batch_send(struct client_partition *p, struct batch *b, struct client
     m.partition = p->index;
     m.producer = client_of(p)->named.name != NULL ? client_of(p)->named.name : m.producer;
     m.age_ms = b->maybe_stored ? (now - b->sent_ns) / 1000000u + 1 : 0;
+    m.has_times = b->has_times;
     b->request.data = b;
     b->broker = broker;
     b->misplaced = false;
@@ -389,20 +392,52 @@ uint32_t weir_record_bytes_max(const struct weir_client *c)
     return max > extra ? max - extra : 0;
 }
 
-static bool is_too_big(const struct weir_client *c, size_t key_len, size_t value_len)
+static size_t header_value_len(const struct batch_header *h)
 {
-    uint32_t known = weir_record_bytes_max(c), max = known != 0 ? known : BATCH_BYTES_LIMIT;
-    return key_len > max || value_len > max || key_len + value_len > max;
+    return h->value == NULL ? 0 : (size_t)h->value_len;
+}
+
+/* Upper bound for the encoded key, value and headers. SIZE_MAX: more than any batch holds. */
+static size_t contents_size(const struct weir_record *r)
+{
+    if (r->key_len > BATCH_BYTES_LIMIT || r->value_len > BATCH_BYTES_LIMIT ||
+        r->n_headers > BATCH_BYTES_LIMIT) {
+        return SIZE_MAX;
+    }
+    uint64_t size = r->key_len + r->value_len;
+    for (size_t i = 0; i < r->n_headers; i++) {
+        const struct batch_header *h = &r->headers[i];
+        size += HEADER_OVERHEAD_MAX + (uint64_t)h->key_len + header_value_len(h);
+    }
+    return size > BATCH_BYTES_LIMIT ? SIZE_MAX : (size_t)size;
+}
+
+static bool is_too_big(const struct weir_client *c, size_t contents)
+{
+    uint32_t known = weir_record_bytes_max(c);
+    return contents > (known != 0 ? known : BATCH_BYTES_LIMIT);
+}
+
+static void encode_record(struct batch *b, const struct weir_record *r)
+{
+    struct batch_record record = {
+        .timestamp_ms = r->timestamp_ms != 0 ? r->timestamp_ms : b->builder.base_timestamp_ms,
+        .key = r->key,
+        .key_len = (int32_t)r->key_len,
+        .value = r->value,
+        .value_len = (int32_t)r->value_len,
+    };
+    b->has_times |= r->timestamp_ms != 0;
+    batch_add_with_headers(&b->builder, &record, r->headers, r->n_headers);
 }
 
 /* created_ns: time of the produce call; 0: now. */
-static int add_record(struct client_partition *p, const void *key, size_t key_len,
-                      const void *value, size_t value_len, uint64_t created_ns,
+static int add_record(struct client_partition *p, const struct weir_record *r, uint64_t created_ns,
                       struct weir_produce *req)
 {
     struct weir_client *c = client_of(p);
-    size_t room = key_len + value_len + RECORD_OVERHEAD_MAX;
-    if (is_too_big(c, key_len, value_len)) {
+    size_t contents = contents_size(r), room = contents + RECORD_OVERHEAD_MAX;
+    if (is_too_big(c, contents)) {
         return WEIR_ETOOBIG; /* produced before any broker had reported its limit */
     }
     if (p->open != NULL && (p->open->n_records >= BATCH_RECORDS_MAX ||
@@ -432,32 +467,42 @@ static int add_record(struct client_partition *p, const void *key, size_t key_le
         }
         client_tick_within(c, CLIENT_SWEEP_US);
     }
-    batch_add(&b->builder, b->builder.base_timestamp_ms, key, key_len, value, value_len);
+    encode_record(b, r);
     b->records[b->n_records++] = req;
     b->bytes += room;
     mark_dirty(p);
     return 0;
 }
 
-static int add_early(struct client_topic *t, uint32_t partition, const void *key, size_t key_len,
-                     const void *value, size_t value_len, struct weir_produce *req)
+/* Copies n bytes to *at, and moves it. NULL stays NULL. */
+static const uint8_t *copy_to(uint8_t **at, const void *data, size_t n)
 {
-    struct early *e = malloc(sizeof(*e) + key_len + value_len);
+    if (data == NULL) {
+        return NULL;
+    }
+    const uint8_t *copy = memcpy(*at, data, n);
+    *at += n;
+    return copy;
+}
+
+static int add_early(struct client_topic *t, uint32_t partition, const struct weir_record *r,
+                     struct weir_produce *req)
+{
+    struct early *e = malloc(sizeof(*e) + r->n_headers * sizeof(e->headers[0]) + contents_size(r));
     if (e == NULL) {
         return WEIR_ENOMEM;
     }
-    *e = (struct early){.req = req,
-                        .created_ns = env_now_ns(t->client->env),
-                        .partition = partition,
-                        .null_key = key == NULL,
-                        .null_value = value == NULL,
-                        .key_len = key_len,
-                        .value_len = value_len};
-    if (key_len > 0) {
-        memcpy(e->bytes, key, key_len);
-    }
-    if (value_len > 0) {
-        memcpy(e->bytes + key_len, value, value_len);
+    *e = (struct early){
+        .req = req, .created_ns = env_now_ns(t->client->env), .partition = partition, .record = *r};
+    uint8_t *at = (uint8_t *)(e->headers + r->n_headers);
+    e->record.key = copy_to(&at, r->key, r->key_len);
+    e->record.value = copy_to(&at, r->value, r->value_len);
+    e->record.headers = e->headers;
+    for (size_t i = 0; i < r->n_headers; i++) {
+        const struct batch_header *h = &r->headers[i];
+        e->headers[i] = *h;
+        e->headers[i].key = copy_to(&at, h->key, (size_t)h->key_len);
+        e->headers[i].value = copy_to(&at, h->value, header_value_len(h));
     }
     list_push_back(&t->early, &e->link);
     client_flush_soon(t->client);
@@ -465,26 +510,47 @@ static int add_early(struct client_topic *t, uint32_t partition, const void *key
     return 0;
 }
 
+static bool is_well_formed(const struct weir_record *r)
+{
+    for (size_t i = 0; i < r->n_headers; i++) {
+        const struct batch_header *h = &r->headers[i];
+        if (h->key == NULL || h->key_len < 0 || (h->value != NULL && h->value_len < 0)) {
+            return false;
+        }
+    }
+    return r->timestamp_ms >= BATCH_NO_TIME;
+}
+
 int weir_produce(struct weir_client *c, const char *topic, uint32_t partition, const void *key,
                  size_t key_len, const void *value, size_t value_len, struct weir_produce *req,
                  weir_produce_cb cb)
 {
+    struct weir_record record = {
+        .key = key, .key_len = key_len, .value = value, .value_len = value_len};
+    return weir_produce_record(c, topic, partition, &record, req, cb);
+}
+
+int weir_produce_record(struct weir_client *c, const char *topic, uint32_t partition,
+                        const struct weir_record *record, struct weir_produce *req,
+                        weir_produce_cb cb)
+{
     struct client_topic *t = client_topic_get(c, topic);
-    key_len = key == NULL ? 0 : key_len;
-    value_len = value == NULL ? 0 : value_len;
-    size_t room = key_len + value_len + RECORD_OVERHEAD_MAX;
+    struct weir_record r = *record;
+    r.key_len = r.key == NULL ? 0 : r.key_len;
+    r.value_len = r.value == NULL ? 0 : r.value_len;
     if (c->closing) {
         return WEIR_ECLOSED;
     }
     if (c->named.fenced) {
         return WEIR_EFENCED;
     }
-    if (t == NULL || (partition == WEIR_PARTITION_BY_KEY && key == NULL) ||
+    if (t == NULL || !is_well_formed(&r) || (partition == WEIR_PARTITION_BY_KEY && r.key == NULL) ||
         (t->n_partitions != 0 && partition != WEIR_PARTITION_BY_KEY &&
          partition >= t->n_partitions)) {
         return WEIR_EINVAL;
     }
-    if (is_too_big(c, key_len, value_len)) {
+    size_t contents = contents_size(&r), room = contents + RECORD_OVERHEAD_MAX;
+    if (is_too_big(c, contents)) {
         return WEIR_ETOOBIG;
     }
     if (c->inflight_bytes + room > c->options.inflight_bytes_max) {
@@ -495,12 +561,12 @@ int weir_produce(struct weir_client *c, const char *topic, uint32_t partition, c
     req->offset = -1;
     int rv = 0;
     if (t->n_partitions == 0 || !list_empty(&t->early)) {
-        rv = add_early(t, partition, key, key_len, value, value_len, req);
+        rv = add_early(t, partition, &r, req);
     } else {
         if (partition == WEIR_PARTITION_BY_KEY) {
-            partition = weir_partition_for_key(key, key_len, t->n_partitions);
+            partition = weir_partition_for_key(r.key, r.key_len, t->n_partitions);
         }
-        rv = add_record(&t->partitions[partition], key, key_len, value, value_len, 0, req);
+        rv = add_record(&t->partitions[partition], &r, 0, req);
     }
     if (rv == 0) {
         c->inflight_bytes += room;
@@ -512,7 +578,7 @@ int weir_produce(struct weir_client *c, const char *topic, uint32_t partition, c
 
 static size_t early_room(const struct early *e)
 {
-    return e->key_len + e->value_len + RECORD_OVERHEAD_MAX;
+    return contents_size(&e->record) + RECORD_OVERHEAD_MAX;
 }
 
 static void early_fail(struct client_topic *t, struct early *e, int status)
@@ -530,15 +596,13 @@ void producer_topic_known(struct client_topic *t)
     list_move_all(&early, &t->early);
     for (struct list *el = list_pop(&early); el != NULL; el = list_pop(&early)) {
         struct early *e = list_entry(el, struct early, link);
-        const void *key = e->null_key ? NULL : e->bytes;
-        const void *value = e->null_value ? NULL : e->bytes + e->key_len;
-        uint32_t partition = e->partition == WEIR_PARTITION_BY_KEY
-                                 ? weir_partition_for_key(e->bytes, e->key_len, t->n_partitions)
-                                 : e->partition;
+        uint32_t partition =
+            e->partition == WEIR_PARTITION_BY_KEY
+                ? weir_partition_for_key(e->record.key, e->record.key_len, t->n_partitions)
+                : e->partition;
         int rv = partition >= t->n_partitions
                      ? WEIR_EINVAL
-                     : add_record(&t->partitions[partition], key, e->key_len, value, e->value_len,
-                                  e->created_ns, e->req);
+                     : add_record(&t->partitions[partition], &e->record, e->created_ns, e->req);
         if (rv != 0) {
             early_fail(t, e, rv);
         } else {

@@ -103,6 +103,21 @@ int weir_produce(struct weir_client *client, const char *topic, uint32_t partiti
                  size_t key_len, const void *value, size_t value_len, struct weir_produce *req,
                  weir_produce_cb cb);
 
+struct weir_record {
+    const void *key, *value; /* NULL: null */
+    size_t key_len, value_len;
+    /* Since 1970, or BATCH_NO_TIME. 0: the append time, or this machine's clock if another record
+     * of the batch has a time. A topic with append times replaces it. */
+    int64_t timestamp_ms;
+    const struct batch_header *headers;
+    size_t n_headers;
+};
+/* The same for a record with a time or headers, which are copied too. Headers count towards
+ * weir_record_bytes_max, each with 10 bytes besides its key and value. */
+int weir_produce_record(struct weir_client *client, const char *topic, uint32_t partition,
+                        const struct weir_record *record, struct weir_produce *req,
+                        weir_produce_cb cb);
+
 /* Gets the start and end of a partition. cb: 0 with start, high_watermark (first offset not
  * committed) and end set; WEIR_ENOTFOUND, WEIR_ETIMEOUT (timeout_ms of the client), WEIR_ECLOSED.
  *
@@ -142,6 +157,10 @@ struct weir_consumer_events {
 int weir_consume(struct weir_client *client, const char *topic, uint32_t partition, int64_t from,
                  const struct weir_consumer_events *events, struct weir_consumer **ret_consumer,
                  struct error *err);
+/* The headers of a record, for batch_headers_next. Only in a `records` callback of a consumer or a
+ * group. `record` points into that callback's array; a copy of a record has no headers. */
+struct batch_headers weir_record_headers(const struct weir_client *client,
+                                         const struct batch_record *record);
 /* Stops callbacks until weir_consumer_resume; memory stays bounded. */
 void weir_consumer_pause(struct weir_consumer *c);
 void weir_consumer_resume(struct weir_consumer *c);

@@ -65,6 +65,6 @@ set(CPACK_DEBIAN_WEIR_PACKAGE_CONTROL_EXTRA "${CMAKE_CURRENT_SOURCE_DIR}/postins
 set(CPACK_COMPONENT_WEIR_DESCRIPTION "Live streaming platform\n Low-latency video, chat and subscriptions on your own machines.")
 set(CPACK_DEBIAN_DEV_PACKAGE_NAME libweir-dev)
 set(CPACK_DEBIAN_DEV_PACKAGE_SECTION libdevel)
-set(CPACK_DEBIAN_DEV_PACKAGE_DEPENDS "libuv1-dev, libprotobuf-c-dev, libsodium-dev, libssl-dev")
+set(CPACK_DEBIAN_DEV_PACKAGE_DEPENDS "libuv1-dev, libprotobuf-c-dev, libsodium-dev, libssl-dev, zlib1g-dev, libsnappy-dev, liblz4-dev, libzstd-dev")
 set(CPACK_COMPONENT_DEV_DESCRIPTION "Client library of Weir's log\n Headers, shared and static libraries, and an example.")
 include(CPack)

@@ -187,6 +187,7 @@ struct fetch {
     struct replica *replica;
     uint64_t correlation;
     int64_t offset;
+    enum fetch_form form;
     uint32_t bytes_max;
     uint32_t follow_bytes; /* left of the request's */
     uint64_t deadline_ns;

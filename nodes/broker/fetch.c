@@ -80,7 +80,8 @@ static void fetch_answer(struct fetch *f)
     size_t before = out->len;
     int rv = 0;
     if (has_records(f)) {
-        rv = partition_fetch(group_partition(r->group), next, f->bytes_max, out, &next, &err);
+        rv = partition_fetch_as(group_partition(r->group), f->form, next, f->bytes_max, out, &next,
+                                &err);
     }
     if (rv != 0 && bytes_error(out) == 0) {
         out->len = start;
@@ -183,6 +184,15 @@ static int check(const struct replica *r, const Weir__BrokerFetch *m, struct err
     return 0;
 }
 
+/* Older clients name no form, and can't read everything that Kafka's clients write. */
+static enum fetch_form form_of(const Weir__BrokerFetch *m)
+{
+    if (m->form == WEIR__BROKER_FETCH__FORM__ENTRIES) {
+        return FETCH_ENTRIES;
+    }
+    return m->form == WEIR__BROKER_FETCH__FORM__BATCHES ? FETCH_BATCHES : FETCH_BASIC;
+}
+
 int broker_handle_fetch(struct conn *c, const struct frame *frame, const ProtobufCMessage *head,
                         struct error *err)
 {
@@ -200,6 +210,7 @@ int broker_handle_fetch(struct conn *c, const struct frame *frame, const Protobu
         .conn = c,
         .replica = r,
         .correlation = frame->correlation,
+        .form = form_of(m),
         .offset = m->offset,
         .bytes_max = MIN(m->bytes_max, BROKER_FETCH_BYTES_MAX),
         .follow_bytes = has_room ? MIN(m->follow_bytes, BROKER_FETCH_BYTES_MAX) : 0,

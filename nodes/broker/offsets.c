@@ -5,17 +5,39 @@
 
 #include "nodes/broker/broker_priv.h"
 
+struct time_search {
+    bool is_wanted, by_record_time;
+    int64_t ms;
+};
+
 struct offsets_read {
     struct group_read req;
     struct conn *conn;
     struct replica *replica;
     uint64_t correlation;
-    bool by_time;
-    int64_t time_ms;
+    struct time_search search;
 };
 
-static void answer(struct conn *c, struct replica *r, uint64_t correlation, bool by_time,
-                   int64_t time_ms)
+static struct time_search search_of(const Weir__BrokerOffsetsRequest *m)
+{
+    return (struct time_search){m->by_time, m->by_record_time, m->time_ms};
+}
+
+static int find_by_time(struct replica *r, const struct time_search *search,
+                        struct log_offset *ret_offset, struct error *err)
+{
+    struct partition *p = group_partition(r->group);
+    if (!search->by_record_time || !partition_has_client_times(p)) {
+        return group_offset_for_time(r->group, search->ms, ret_offset, err);
+    }
+    struct partition_record found = {.offset = partition_high_watermark(p)};
+    int rv = partition_record_for_time(p, search->ms, &found, err);
+    *ret_offset = found.offset;
+    return rv < 0 ? rv : 0;
+}
+
+static void answer(struct conn *c, struct replica *r, uint64_t correlation,
+                   struct time_search search)
 {
     Weir__BrokerOffsets reply = WEIR__BROKER_OFFSETS__INIT;
     struct partition *p = group_partition(r->group);
@@ -24,9 +46,9 @@ static void answer(struct conn *c, struct replica *r, uint64_t correlation, bool
     reply.high_watermark = partition_high_watermark(p).v;
     reply.end = partition_end_offset(p).v;
     reply.leader = group_is_leader(r->group);
-    if (by_time) {
+    if (search.is_wanted) {
         struct log_offset at;
-        int rv = group_offset_for_time(r->group, time_ms, &at, &why);
+        int rv = find_by_time(r, &search, &at, &why);
         if (rv != 0) {
             broker_conn_reply_error(c, correlation, rv == WEIR_ECORRUPT ? WEIR_EUNAVAILABLE : rv,
                                     why.text, r);
@@ -47,7 +69,7 @@ static void on_read(struct group_read *req, int status)
         status = WEIR_EUNAVAILABLE; /* it is being closed */
     }
     if (status == 0) {
-        answer(c, r, read->correlation, read->by_time, read->time_ms);
+        answer(c, r, read->correlation, read->search);
     } else {
         broker_conn_reply_error(c, read->correlation, status, error_name(status), r);
     }
@@ -69,8 +91,7 @@ static int begin_read(struct conn *c, struct replica *r, uint64_t correlation,
                                   .conn = c,
                                   .replica = r,
                                   .correlation = correlation,
-                                  .by_time = m->by_time,
-                                  .time_ms = m->time_ms};
+                                  .search = search_of(m)};
     int rv = group_read_index(r->group, &read->req, on_read);
     if (rv != 0) {
         free(read);
@@ -93,7 +114,7 @@ int broker_handle_offsets(struct conn *c, const struct frame *frame, const Proto
         return 0;
     }
     if (!m->linearizable) {
-        answer(c, r, frame->correlation, m->by_time, m->time_ms);
+        answer(c, r, frame->correlation, search_of(m));
         return 0;
     }
     int rv = begin_read(c, r, frame->correlation, m);

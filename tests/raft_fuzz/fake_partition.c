@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "log/damage.h"
+#include "log/records/entry.h"
 #include "sim.h"
 
 static struct sim_disk *disk_of(const struct partition *p)
@@ -488,6 +489,17 @@ void batch_stamp(void *data, struct log_offset base, struct log_term term, int64
     (void)append_ms;
     store_le64(data, (uint64_t)base.v);
     store_le64((uint8_t *)data + 8, term.v);
+}
+
+bool entry_asks_append_time(const void *batch)
+{
+    (void)batch;
+    return true;
+}
+
+void entry_stamp(void *data, const struct entry_stamp *stamp)
+{
+    batch_stamp(data, stamp->base, stamp->term, stamp->append_ms);
 }
 
 struct batch_producer batch_producer_of(const void *data)

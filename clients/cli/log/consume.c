@@ -253,7 +253,7 @@ static enum cli_exit find_start(struct ask *a, const struct consume_arguments *a
     (void)snprintf(topic, sizeof(topic), "%s", args->topic);
     m.topic = topic;
     m.partition = partition;
-    m.by_time = true;
+    m.by_time = m.by_record_time = true;
     m.time_ms = args->from_ms;
     const Weir__BrokerOffsets *offsets = ask_offsets(a, &m, args->cluster.timeout_ms);
     if (offsets == NULL) {

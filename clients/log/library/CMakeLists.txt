@@ -29,7 +29,8 @@ target_compile_definitions(weir_client_objects PRIVATE _GNU_SOURCE)
 target_include_directories(weir_client_objects PRIVATE ${root} ${PROJECT_BINARY_DIR}/gen
   ${PROJECT_BINARY_DIR}/include/base ${PROJECT_BINARY_DIR}/include/config ${PROJECT_BINARY_DIR}/include/proto ${PROJECT_BINARY_DIR}/include/log
   ${PROJECT_BINARY_DIR}/include/clients_log)
-set(packages PkgConfig::libuv PkgConfig::libprotobuf-c PkgConfig::libsodium PkgConfig::openssl Threads::Threads)
+set(packages PkgConfig::libuv PkgConfig::libprotobuf-c PkgConfig::libsodium PkgConfig::openssl
+  PkgConfig::zlib PkgConfig::snappy PkgConfig::liblz4 PkgConfig::libzstd Threads::Threads)
 target_link_libraries(weir_client_objects PRIVATE ${packages})
 
 set(map ${CMAKE_CURRENT_SOURCE_DIR}/libweir.map)

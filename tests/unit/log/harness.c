@@ -367,7 +367,7 @@ static void check_state(struct harness *h)
         const struct model_entry *e = &h->model[i];
         uint32_t need = 0;
         assert_int_equal(log_state_reserve(&state, e->type, e->payload, &need), 0);
-        log_state_fold(&state, LOG_INDEX(i), LOG_TERM(e->term), e->type, e->payload);
+        log_state_fold(&state, LOG_INDEX(i), LOG_TERM(e->term), e->type, e->payload, e->len);
     }
     producers_encode(&state.producers, &expected);
     producers_encode(partition_producers(h->p), &found);

@@ -5,30 +5,8 @@
 #include <string.h>
 
 #include "base/crc32c.h"
+#include "log/records/batch_priv.h"
 
-/* Positions of the header's fields: the table in log/batch.h. */
-enum {
-    AT_BASE_OFFSET = 0,
-    AT_LENGTH = 8,
-    AT_LEADER_EPOCH = 12,
-    AT_MAGIC = 16,
-    AT_CRC = 17,
-    AT_ATTRIBUTES = 21, /* the CRC covers from here to the end */
-    AT_LAST_OFFSET_DELTA = 23,
-    AT_BASE_TIMESTAMP = 27,
-    AT_MAX_TIMESTAMP = 35,
-    AT_PRODUCER_ID = 43,
-    AT_PRODUCER_EPOCH = 51,
-    AT_BASE_SEQUENCE = 53,
-    AT_RECORD_COUNT = 57,
-};
-static_assert(AT_RECORD_COUNT + 4 == BATCH_HEADER_SIZE, "see the table in log/batch.h");
-
-#define LENGTH_BASE        (AT_LENGTH + 4) /* batchLength counts from here */
-#define MAGIC              2
-#define ATTRIBUTE_CODEC    0x7
-#define ATTRIBUTE_LOG_TIME 0x8
-#define CODEC_LAST         4
 /* Least bytes of a record: length, attributes, three deltas and lengths of key and value, header
  * count. */
 #define RECORD_SIZE_MIN 7
@@ -42,8 +20,9 @@ int batch_parse(const void *data, size_t n, struct batch_info *ret_info, struct 
     }
     int64_t length = (int32_t)load_be32(p + AT_LENGTH);
     int64_t size = length + LENGTH_BASE;
-    if (p[AT_MAGIC] != MAGIC) {
-        return error_set(err, WEIR_ECORRUPT, "batch: magic %u, expected %d", p[AT_MAGIC], MAGIC);
+    if (p[AT_MAGIC] != BATCH_MAGIC) {
+        return error_set(err, WEIR_ECORRUPT, "batch: magic %u, expected %d", p[AT_MAGIC],
+                         BATCH_MAGIC);
     }
     if (size < BATCH_HEADER_SIZE || size > INT32_MAX) {
         return error_set(err, WEIR_ECORRUPT, "batch: wrong length %lld", (long long)length);
@@ -66,9 +45,9 @@ int batch_parse(const void *data, size_t n, struct batch_info *ret_info, struct 
         return error_set(err, WEIR_ECORRUPT, "batch: %u records, last offset delta %d",
                          info.record_count, info.last_offset_delta);
     }
-    if ((info.attributes & ATTRIBUTE_CODEC) > CODEC_LAST) {
-        return error_set(err, WEIR_ECORRUPT, "batch: unknown codec %d",
-                         info.attributes & ATTRIBUTE_CODEC);
+    if ((info.attributes & BATCH_ATTRIBUTE_CODEC) > BATCH_CODEC_ZSTD) {
+        return error_set(err, WEIR_ECORRUPT, "batch: unknown codec %u",
+                         info.attributes & BATCH_ATTRIBUTE_CODEC);
     }
     if (info.base_offset.v < 0 || info.base_offset.v > INT64_MAX - BATCH_RECORDS_MAX) {
         return error_set(err, WEIR_ECORRUPT, "batch: base offset %lld",
@@ -82,20 +61,32 @@ int batch_parse(const void *data, size_t n, struct batch_info *ret_info, struct 
     return 0;
 }
 
-int batch_check(const void *data, size_t n, struct batch_info *ret_info, struct error *err)
+void batch_seal(uint8_t *data, size_t size)
 {
-    struct batch_info info;
-    int rc = batch_parse(data, n, &info, err);
-    if (rc != 0) {
-        return rc;
-    }
+    store_be32(data + AT_LENGTH, (uint32_t)(size - LENGTH_BASE));
+    store_be32(data + AT_CRC, crc32c(0, data + AT_ATTRIBUTES, size - AT_ATTRIBUTES));
+}
+
+int batch_check_crc(const void *data, const struct batch_info *info, struct error *err)
+{
     const uint8_t *p = data;
-    uint32_t crc = crc32c(0, p + AT_ATTRIBUTES, info.size - AT_ATTRIBUTES);
+    uint32_t crc = crc32c(0, p + AT_ATTRIBUTES, info->size - AT_ATTRIBUTES);
     if (crc != load_be32(p + AT_CRC)) {
         return error_set(err, WEIR_ECORRUPT, "batch: checksum %08x, expected %08x",
                          load_be32(p + AT_CRC), crc);
     }
-    if ((info.attributes & ATTRIBUTE_CODEC) == 0) {
+    return 0;
+}
+
+int batch_check(const void *data, size_t n, struct batch_info *ret_info, struct error *err)
+{
+    struct batch_info info;
+    int rc = batch_parse(data, n, &info, err);
+    rc = rc == 0 ? batch_check_crc(data, &info, err) : rc;
+    if (rc != 0) {
+        return rc;
+    }
+    if ((info.attributes & BATCH_ATTRIBUTE_CODEC) == 0) {
         struct batch_iter it;
         struct batch_record record;
         rc = batch_iter_init(&it, data, n, err);
@@ -113,13 +104,13 @@ int batch_check(const void *data, size_t n, struct batch_info *ret_info, struct 
 void batch_stamp(void *data, struct log_offset base, struct log_term term, int64_t append_ms)
 {
     uint8_t *p = data;
-    size_t size = (size_t)load_be32(p + AT_LENGTH) + LENGTH_BASE;
+    size_t size = batch_size_of(p);
     store_be64(p + AT_BASE_OFFSET, (uint64_t)base.v);
     store_be32(p + AT_LEADER_EPOCH, (uint32_t)term.v);
-    store_be16(p + AT_ATTRIBUTES, load_be16(p + AT_ATTRIBUTES) | ATTRIBUTE_LOG_TIME);
+    store_be16(p + AT_ATTRIBUTES, load_be16(p + AT_ATTRIBUTES) | BATCH_ATTRIBUTE_APPEND_TIME);
     store_be64(p + AT_BASE_TIMESTAMP, (uint64_t)append_ms);
     store_be64(p + AT_MAX_TIMESTAMP, (uint64_t)append_ms);
-    store_be32(p + AT_CRC, crc32c(0, p + AT_ATTRIBUTES, size - AT_ATTRIBUTES));
+    batch_seal(p, size);
 }
 
 /* --- Producers --- */
@@ -155,9 +146,9 @@ static void store_producer(uint8_t *p, const struct batch_producer *producer)
 void batch_set_producer(void *data, const struct batch_producer *producer)
 {
     uint8_t *p = data;
-    size_t size = (size_t)load_be32(p + AT_LENGTH) + LENGTH_BASE;
+    size_t size = batch_size_of(p);
     store_producer(p, producer);
-    store_be32(p + AT_CRC, crc32c(0, p + AT_ATTRIBUTES, size - AT_ATTRIBUTES));
+    batch_seal(p, size);
 }
 
 /* --- Records --- */
@@ -169,9 +160,9 @@ int batch_iter_init(struct batch_iter *it, const void *data, size_t n, struct er
     if (rc != 0) {
         return rc;
     }
-    if ((info.attributes & ATTRIBUTE_CODEC) != 0) {
-        return error_set(err, WEIR_EINVAL, "batch: the records are compressed (codec %d)",
-                         info.attributes & ATTRIBUTE_CODEC);
+    if ((info.attributes & BATCH_ATTRIBUTE_CODEC) != 0) {
+        return error_set(err, WEIR_EINVAL, "batch: the records are compressed (codec %u)",
+                         info.attributes & BATCH_ATTRIBUTE_CODEC);
     }
     *it = (struct batch_iter){.info = info};
     cursor_init(&it->c, (const uint8_t *)data + BATCH_HEADER_SIZE, info.size - BATCH_HEADER_SIZE);
@@ -189,10 +180,12 @@ static const uint8_t *take_blob(struct cursor *c, int32_t *ret_len)
     return *ret_len < 0 ? NULL : cursor_take(c, (size_t)*ret_len);
 }
 
-static void skip_headers(struct cursor *c)
+/* The headers fill the rest of the record. */
+static struct batch_headers take_headers(struct cursor *c)
 {
     int64_t count = cursor_varint(c);
-    if (count < 0 || count > BATCH_HEADERS_MAX) {
+    size_t from = c->pos;
+    if (count < 0) {
         c->failed = true;
     }
     for (int64_t i = 0; i < count && cursor_ok(c); i++) {
@@ -203,9 +196,32 @@ static void skip_headers(struct cursor *c)
             c->failed = true;
         }
     }
+    return (struct batch_headers){c->data + from, (uint32_t)(c->pos - from), (uint32_t)count};
+}
+
+bool batch_headers_next(struct batch_headers *headers, struct batch_header *ret_header)
+{
+    struct cursor c;
+    if (headers->count == 0) {
+        return false;
+    }
+    cursor_init(&c, headers->data, headers->len);
+    ret_header->key = take_blob(&c, &ret_header->key_len);
+    ret_header->value = take_blob(&c, &ret_header->value_len);
+    headers->data += c.pos;
+    headers->len -= (uint32_t)c.pos;
+    headers->count--;
+    return true;
 }
 
 int batch_iter_next(struct batch_iter *it, struct batch_record *ret_record, struct error *err)
+{
+    struct batch_headers headers;
+    return batch_iter_next_with_headers(it, ret_record, &headers, err);
+}
+
+int batch_iter_next_with_headers(struct batch_iter *it, struct batch_record *ret_record,
+                                 struct batch_headers *ret_headers, struct error *err)
 {
     if (it->i == it->info.record_count) {
         if (cursor_left(&it->c) != 0) {
@@ -229,7 +245,7 @@ int batch_iter_next(struct batch_iter *it, struct batch_record *ret_record, stru
     int64_t offset_delta = cursor_varint(&c);
     r.key = take_blob(&c, &r.key_len);
     r.value = take_blob(&c, &r.value_len);
-    skip_headers(&c);
+    struct batch_headers headers = take_headers(&c);
     if (!cursor_ok(&c) || cursor_left(&c) != 0) {
         return error_set(err, WEIR_ECORRUPT, "batch: record %u: fields past its end", it->i);
     }
@@ -240,13 +256,14 @@ int batch_iter_next(struct batch_iter *it, struct batch_record *ret_record, stru
     it->next_delta = offset_delta + 1;
     r.offset = LOG_OFFSET(it->info.base_offset.v + offset_delta);
     r.timestamp_ms = it->info.max_timestamp_ms;
-    if ((it->info.attributes & ATTRIBUTE_LOG_TIME) == 0 &&
+    if ((it->info.attributes & BATCH_ATTRIBUTE_APPEND_TIME) == 0 &&
         __builtin_add_overflow(it->info.base_timestamp_ms, timestamp_delta, &r.timestamp_ms)) {
         return error_set(err, WEIR_ECORRUPT, "batch: record %u: timestamp delta %lld", it->i,
                          (long long)timestamp_delta);
     }
     it->i++;
     *ret_record = r;
+    *ret_headers = headers;
     return 1;
 }
 
@@ -281,9 +298,8 @@ int batch_thin(const void *batch, size_t n, batch_keep_cb keep, void *data, stru
     }
     uint8_t *p = out->data + start;
     size_t size = out->len - start;
-    store_be32(p + AT_LENGTH, (uint32_t)(size - LENGTH_BASE));
     store_be32(p + AT_RECORD_COUNT, kept);
-    store_be32(p + AT_CRC, crc32c(0, p + AT_ATTRIBUTES, size - AT_ATTRIBUTES));
+    batch_seal(p, size);
     *ret_removed = it.info.record_count - kept;
     return 0;
 }
@@ -344,17 +360,49 @@ static uint8_t *write_blob(uint8_t *p, const void *data, size_t len)
     return p + len;
 }
 
-void batch_add(struct batch_builder *b, int64_t timestamp_ms, const void *key, size_t key_len,
-               const void *value, size_t value_len)
+static size_t length_of(const void *data, int32_t len)
+{
+    return data == NULL ? 0 : (size_t)len;
+}
+
+static size_t headers_size(const struct batch_header *headers, size_t n)
+{
+    size_t size = varint_size((int64_t)n);
+    for (const struct batch_header *h = headers; n > 0; h++, n--) {
+        size += blob_size(h->key, (size_t)h->key_len) + blob_size(h->value, (size_t)h->value_len);
+    }
+    return size;
+}
+
+static uint8_t *write_headers(uint8_t *p, const struct batch_header *headers, size_t n)
+{
+    p = write_varint(p, (int64_t)n);
+    for (const struct batch_header *h = headers; n > 0; h++, n--) {
+        p = write_blob(p, h->key, (size_t)h->key_len);
+        p = write_blob(p, h->value, (size_t)h->value_len);
+    }
+    return p;
+}
+
+static void refuse_record(struct bytes *out)
+{
+    out->error = out->error != 0 ? out->error : WEIR_ETOOBIG;
+}
+
+void batch_add_with_headers(struct batch_builder *b, const struct batch_record *record,
+                            const struct batch_header *headers, size_t n)
 {
     struct bytes *out = b->out;
-    if (key_len > INT32_MAX || value_len > INT32_MAX || b->count == BATCH_RECORDS_MAX) {
-        out->error = out->error != 0 ? out->error : WEIR_ETOOBIG;
+    size_t key_len = length_of(record->key, record->key_len);
+    size_t value_len = length_of(record->value, record->value_len);
+    int64_t delta;
+    if (b->count == BATCH_RECORDS_MAX ||
+        __builtin_sub_overflow(record->timestamp_ms, b->base_timestamp_ms, &delta)) {
+        refuse_record(out);
         return;
     }
-    int64_t delta = timestamp_ms - b->base_timestamp_ms;
-    size_t size = 1 + varint_size(delta) + varint_size(b->count) + blob_size(key, key_len) +
-                  blob_size(value, value_len) + 1;
+    size_t size = 1 + varint_size(delta) + varint_size(b->count) + blob_size(record->key, key_len) +
+                  blob_size(record->value, value_len) + headers_size(headers, n);
     size_t total = varint_size((int64_t)size) + size;
     uint8_t *start = bytes_reserve(out, total);
     if (start != NULL) {
@@ -362,16 +410,33 @@ void batch_add(struct batch_builder *b, int64_t timestamp_ms, const void *key, s
         *p++ = 0; /* attributes */
         p = write_varint(p, delta);
         p = write_varint(p, b->count);
-        p = write_blob(p, key, key_len);
-        p = write_blob(p, value, value_len);
-        p = write_varint(p, 0); /* no headers */
+        p = write_blob(p, record->key, key_len);
+        p = write_blob(p, record->value, value_len);
+        p = write_headers(p, headers, n);
         assert(p == start + total);
         out->len += total;
     }
     b->count++;
-    if (timestamp_ms > b->max_timestamp_ms) {
-        b->max_timestamp_ms = timestamp_ms;
+    if (record->timestamp_ms > b->max_timestamp_ms) {
+        b->max_timestamp_ms = record->timestamp_ms;
     }
+}
+
+void batch_add(struct batch_builder *b, int64_t timestamp_ms, const void *key, size_t key_len,
+               const void *value, size_t value_len)
+{
+    if (key_len > INT32_MAX || value_len > INT32_MAX) {
+        refuse_record(b->out);
+        return;
+    }
+    struct batch_record record = {
+        .timestamp_ms = timestamp_ms,
+        .key = key,
+        .key_len = (int32_t)key_len,
+        .value = value,
+        .value_len = (int32_t)value_len,
+    };
+    batch_add_with_headers(b, &record, NULL, 0);
 }
 
 int batch_finish(struct batch_builder *b)
@@ -388,14 +453,13 @@ int batch_finish(struct batch_builder *b)
         return WEIR_ETOOBIG;
     }
     uint8_t *p = out->data + b->start;
-    store_be32(p + AT_LENGTH, (uint32_t)(size - LENGTH_BASE));
-    p[AT_MAGIC] = MAGIC;
+    p[AT_MAGIC] = BATCH_MAGIC;
     store_be32(p + AT_LAST_OFFSET_DELTA, b->count - 1);
     store_be64(p + AT_BASE_TIMESTAMP, (uint64_t)b->base_timestamp_ms);
     store_be64(p + AT_MAX_TIMESTAMP, (uint64_t)b->max_timestamp_ms);
     store_producer(p, &b->producer);
     store_be32(p + AT_RECORD_COUNT, b->count - b->skipped);
-    store_be32(p + AT_CRC, crc32c(0, p + AT_ATTRIBUTES, size - AT_ATTRIBUTES));
+    batch_seal(p, size);
     return (int)size;
 }
 
@@ -411,7 +475,7 @@ void batch_empty(uint8_t out[BATCH_HEADER_SIZE], uint32_t offsets)
     assert(offsets >= 1 && offsets <= BATCH_RECORDS_MAX);
     memset(out, 0, BATCH_HEADER_SIZE);
     store_be32(out + AT_LENGTH, BATCH_HEADER_SIZE - LENGTH_BASE);
-    out[AT_MAGIC] = MAGIC;
+    out[AT_MAGIC] = BATCH_MAGIC;
     store_be32(out + AT_LAST_OFFSET_DELTA, offsets - 1);
     store_producer(out, &(struct batch_producer){.id = -1, .epoch = -1, .sequence = -1});
 }

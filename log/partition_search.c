@@ -1,0 +1,130 @@
+/* Searching by the records' own timestamps, which are in no order. The close records tell which
+ * segments may hold a late enough record, and their indexes which entries. */
+#include <sys/param.h>
+
+#include "log/partition_priv.h"
+
+struct search {
+    struct partition *p;
+    int64_t from, ms;
+    struct bytes plain;
+    struct partition_record found;
+};
+
+/* All steps return 1: found; 0: not there; or an error. */
+static int search_batch(struct search *s, const struct frame *f, const uint8_t *payload,
+                        struct error *err)
+{
+    struct batch_iter it;
+    struct batch_record r;
+    if (f->type != LOG_ENTRY_BATCH || entry_record_ms(payload) < s->ms ||
+        f->base_offset.v + batch_producer_of(payload).records <= s->from) {
+        return 0;
+    }
+    int rc = batch_iter_expand(&it, payload, f->len, &s->plain, err);
+    if (rc != 0) {
+        return rc;
+    }
+    while ((rc = batch_iter_next(&it, &r, err)) == 1) {
+        if (r.offset.v >= s->from && r.timestamp_ms >= s->ms) {
+            s->found = (struct partition_record){r.offset, r.timestamp_ms, f->term};
+            break;
+        }
+    }
+    return rc;
+}
+
+static int search_entries(struct search *s, uint64_t first, uint64_t last, struct error *err)
+{
+    struct walk w;
+    int rc = 0;
+    walk_init(&w, s->p, first);
+    while (rc == 0 && w.next <= last) {
+        struct frame f;
+        const uint8_t *payload;
+        rc = walk_next(&w, &f, &payload, err);
+        if (rc != 1 || f.base_offset.v >= s->p->high_watermark) {
+            rc = MIN(rc, 0);
+            break;
+        }
+        rc = search_batch(s, &f, payload, err);
+    }
+    walk_close(&w);
+    return rc;
+}
+
+static bool may_hold(const struct search *s, const struct segment *seg)
+{
+    if (seg->lost || seg->s.next_offset.v <= s->from ||
+        seg->first_offset.v >= s->p->high_watermark) {
+        return false;
+    }
+    if (seg->loaded || !seg->closed) {
+        return true;
+    }
+    return (seg->s.record_ms != 0 ? seg->s.record_ms : seg->s.last_time_ms) >= s->ms;
+}
+
+static int search_segment(struct search *s, struct segment *seg, struct error *err)
+{
+    const struct index *x = &seg->index;
+    int rc = segment_use(s->p, seg, err);
+    for (uint32_t i = 0; rc == 0 && i < x->n_positions; i++) {
+        const struct index_position *position = &x->positions[i];
+        bool is_last = i + 1 == x->n_positions;
+        if (position->record_ms >= s->ms && (is_last || position[1].offset > s->from)) {
+            rc = search_entries(s, position->index,
+                                is_last ? seg->s.last_index.v : position[1].index - 1, err);
+        }
+    }
+    return rc;
+}
+
+/* The times in a gap are unknown, so nothing behind one is certain to be the first. */
+static int check_gaps(struct partition *p, int64_t from, int64_t upto, struct error *err)
+{
+    for (uint32_t i = 0; i < p->gaps.n; i++) {
+        const struct gap *gap = &p->gaps.all[i];
+        if (gap->end_offset > from && gap->first_offset < upto) {
+            (void)gap_error(p, gap, err);
+            return WEIR_ECORRUPT;
+        }
+    }
+    return 0;
+}
+
+int search_records(struct partition *p, int64_t from, int64_t ms,
+                   struct partition_record *ret_record, struct error *err)
+{
+    struct search s = {.p = p, .from = from, .ms = ms};
+    int rc = 0;
+    bytes_init(&s.plain, BATCH_PLAIN_MAX);
+    for (uint32_t i = 0; rc == 0 && i < p->n_segments; i++) {
+        rc = may_hold(&s, p->segments[i]) ? search_segment(&s, p->segments[i], err) : 0;
+    }
+    bytes_close(&s.plain);
+    if (rc >= 0 && check_gaps(p, from, rc == 1 ? s.found.offset.v : p->high_watermark, err) != 0) {
+        return WEIR_ECORRUPT;
+    }
+    if (rc == 1) {
+        *ret_record = s.found;
+    }
+    return rc;
+}
+
+int partition_record_for_time(struct partition *p, int64_t ms, struct partition_record *ret_record,
+                              struct error *err)
+{
+    return search_records(p, partition_start_offset(p).v, ms, ret_record, err);
+}
+
+bool partition_has_client_times(const struct partition *p)
+{
+    for (uint32_t i = 0; i < p->n_segments; i++) {
+        const struct segment *seg = p->segments[i];
+        if (seg->index.has_client_times || seg->s.record_ms != 0) {
+            return true;
+        }
+    }
+    return false;
+}
