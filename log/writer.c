@@ -210,7 +210,7 @@ int log_writer_batch(struct log_writer *w, const void *batch, size_t len, struct
     if (info.size != len || len > FRAME_PAYLOAD_MAX) {
         return error_set(err, WEIR_ECORRUPT, "%s: %zu bytes are not one batch", w->dir, len);
     }
-    if (info.batch.base_offset.v + batch_offsets(&info.batch) <= w->begin.start_offset.v) {
+    if (entry_end(&info) <= w->begin.start_offset.v) {
         return 0;
     }
     int rc = advance(w, info.batch.base_offset.v, info.append_ms, err);

@@ -5,12 +5,13 @@
 #include <string.h>
 
 #define MAGIC       "WBLK"
-#define VERSION     1
 #define HEADER_SIZE 44
 #define KEY_SIZE    crypto_aead_chacha20poly1305_ietf_KEYBYTES
 #define TAG_SIZE    crypto_aead_chacha20poly1305_ietf_ABYTES
 #define SEALED_SIZE (KEY_SIZE + crypto_box_SEALBYTES)
 static_assert(HEADER_SIZE + SEALED_SIZE + TAG_SIZE == BLOCK_OVERHEAD, "the layout");
+
+enum { VERSION_APPEND_TIMES = 1, VERSION_CLIENT_TIMES = 2 };
 
 /* Each key is used once. */
 static const uint8_t nonce[crypto_aead_chacha20poly1305_ietf_NPUBBYTES] = {0};
@@ -32,7 +33,7 @@ void block_seal(struct env *env, const uint8_t public_key[BACKUP_KEY_BYTES],
     }
     assert(len <= UINT32_MAX);
     store_le32(at, load_le32(MAGIC));
-    store_le16(at + 4, VERSION);
+    store_le16(at + 4, block->has_client_times ? VERSION_CLIENT_TIMES : VERSION_APPEND_TIMES);
     store_le16(at + 6, (uint16_t)block->kind);
     store_le64(at + 8, block->backup_id);
     store_le64(at + 16, block->subject);
@@ -56,7 +57,8 @@ int block_next(struct cursor *c, struct block *ret_block)
     if (at == NULL || load_le32(at) != load_le32(MAGIC)) {
         return WEIR_ECORRUPT;
     }
-    if (load_le16(at + 4) != VERSION) {
+    uint16_t version = load_le16(at + 4);
+    if (version != VERSION_APPEND_TIMES && version != VERSION_CLIENT_TIMES) {
         return WEIR_EVERSION;
     }
     size_t size = (size_t)load_le32(at + 40) + BLOCK_OVERHEAD;
@@ -68,6 +70,7 @@ int block_next(struct cursor *c, struct block *ret_block)
                                 .subject = load_le64(at + 16),
                                 .from = (int64_t)load_le64(at + 24),
                                 .to = (int64_t)load_le64(at + 32),
+                                .has_client_times = version == VERSION_CLIENT_TIMES,
                                 .bytes = at,
                                 .size = size};
     return 0;

@@ -3,7 +3,7 @@
  *
  *   at size field
  *    0  4   "WBLK"
- *    4  2   version, 1
+ *    4  2   version: 1, or 2 if an entry has client times (log/records/entry.h)
  *    6  2   kind
  *    8  8   id of the backup
  *   16  8   subject: a hash of the partition's or the object's name
@@ -23,7 +23,7 @@
 #define BLOCK_OVERHEAD 140
 
 enum block_kind {
-    BLOCK_BATCHES = 1, /* whole batches of a partition (log/batch.h) */
+    BLOCK_BATCHES = 1, /* whole entries of a partition (log/records/entry.h) */
     BLOCK_FILES = 2,   /* the configuration and its key files (settings.h) */
     BLOCK_MEDIA = 3,   /* one object of the store */
 };
@@ -32,6 +32,7 @@ struct block {
     enum block_kind kind;
     uint64_t backup_id, subject;
     int64_t from, to;
+    bool has_client_times;
     /* Set by block_next. */
     const uint8_t *bytes;
     size_t size;

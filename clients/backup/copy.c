@@ -22,11 +22,6 @@ unsigned stream_view(const struct stream *s)
     return topic;
 }
 
-static int64_t end_of(const struct batch_info *info)
-{
-    return info->base_offset.v + batch_offsets(info);
-}
-
 int copy_each_batch(struct writer *w, const struct stream *s, int64_t from, int64_t to,
                     backup_batch_cb cb, void *data, struct error *err)
 {
@@ -37,15 +32,15 @@ int copy_each_batch(struct writer *w, const struct stream *s, int64_t from, int6
     while (rc == 0 && range.start < to) {
         rc = w->o.source->ops->read(w->o.source, &range, &batches, err);
         for (size_t at = 0; rc == 0 && at < batches.len;) {
-            struct batch_info info;
-            if (batch_check(batches.data + at, batches.len - at, &info, NULL) != 0) {
+            struct entry_info info;
+            if (entry_check(batches.data + at, batches.len - at, &info, NULL) != 0) {
                 rc = error_set(err, WEIR_EPROTO, "%s-%u: a broker sent a damaged batch at %" PRId64,
                                s->p.topic, s->p.partition, range.start);
                 break;
             }
             rc = cb(data, batches.data + at, &info);
             at += info.size;
-            range.start = end_of(&info);
+            range.start = entry_end(&info);
         }
         writer_show_progress(w);
     }
@@ -62,12 +57,13 @@ struct sealer {
     struct bytes plain, blocks;
     int64_t extent_from, block_from, next;
     int64_t first_ms, last_ms; /* of the open block */
+    bool has_client_times;     /* in the open block */
     bool has_view, has_channels;
     /* Stores `blocks`; NULL: the caller does, at the end. */
     int (*store)(struct sealer *z, struct extent *e);
     struct extents *out;
     struct keymap newest; /* of a fresh copy */
-    struct bytes thinned;
+    struct bytes thinned, expanded;
 };
 
 static struct sealer sealer_begin(struct writer *w, struct stream *s, int64_t from,
@@ -83,6 +79,7 @@ static struct sealer sealer_begin(struct writer *w, struct stream *s, int64_t fr
     bytes_init(&z.plain, FILE_BYTES_MAX);
     bytes_init(&z.blocks, FILE_BYTES_MAX);
     bytes_init(&z.thinned, FILE_BYTES_MAX);
+    bytes_init(&z.expanded, BATCH_PLAIN_MAX);
     keymap_init(&z.newest, KEYMAP_BYTES_MAX, env_random_u64(w->o.env), env_random_u64(w->o.env));
     return z;
 }
@@ -92,6 +89,7 @@ static void sealer_close(struct sealer *z)
     bytes_close(&z->plain);
     bytes_close(&z->blocks);
     bytes_close(&z->thinned);
+    bytes_close(&z->expanded);
     keymap_close(&z->newest);
 }
 
@@ -101,7 +99,8 @@ static int end_block(struct sealer *z, bool ends_extent)
                                 .backup_id = z->w->m.id,
                                 .subject = block_subject(z->s->p.topic, z->s->p.partition),
                                 .from = z->block_from,
-                                .to = z->next};
+                                .to = z->next,
+                                .has_client_times = z->has_client_times};
     if (z->plain.len > 0) {
         block_seal(z->w->o.env, z->w->m.public_key, &block, z->plain.data, z->plain.len,
                    &z->blocks);
@@ -111,6 +110,7 @@ static int end_block(struct sealer *z, bool ends_extent)
         return writer_no_memory(z->err);
     }
     bytes_reset(&z->plain);
+    z->has_client_times = false;
     if (z->store == NULL || z->blocks.len == 0 ||
         (!ends_extent && z->blocks.len < WRITER_FILE_BYTES)) {
         return 0;
@@ -124,7 +124,7 @@ static int end_block(struct sealer *z, bool ends_extent)
 }
 
 /* True if the batch has a rules record, which may be a snapshot's mark. */
-static bool inspect_keys(struct sealer *z, const uint8_t *batch, const struct batch_info *info)
+static bool inspect_keys(struct sealer *z, const uint8_t *batch, const struct entry_info *info)
 {
     const size_t rules_len = strlen(VIEW_RULES_KEY);
     struct batch_iter it;
@@ -143,10 +143,10 @@ static bool inspect_keys(struct sealer *z, const uint8_t *batch, const struct ba
     return has_rules;
 }
 
-static int add_batch(void *data, const uint8_t *batch, const struct batch_info *info)
+static int add_batch(void *data, const uint8_t *batch, const struct entry_info *info)
 {
     struct sealer *z = data;
-    int64_t ms = info->max_timestamp_ms;
+    int64_t ms = info->append_ms;
     bool has_rules = inspect_keys(z, batch, info);
     if (z->plain.len >= BLOCK_BYTES ||
         (z->plain.len > 0 && (has_rules || ms - BLOCK_SPAN_MS > z->first_ms))) {
@@ -159,8 +159,9 @@ static int add_batch(void *data, const uint8_t *batch, const struct batch_info *
         z->first_ms = ms;
     }
     bytes_put(&z->plain, batch, info->size);
+    z->has_client_times |= entry_has_client_times(batch, info->size);
     z->last_ms = ms;
-    z->next = end_of(info);
+    z->next = entry_end(info);
     return 0;
 }
 
@@ -201,13 +202,14 @@ int copy_new(struct writer *w, struct stream *s, struct error *err)
 /* --- A fresh copy of a compacted partition --- */
 
 /* A full map keeps more records, but loses none. */
-static int note_keys(void *data, const uint8_t *batch, const struct batch_info *info)
+static int note_keys(void *data, const uint8_t *batch, const struct entry_info *info)
 {
     struct sealer *z = data;
     struct batch_iter it;
     struct batch_record r;
-    if (batch_iter_init(&it, batch, info->size, NULL) != 0) {
-        return 0;
+    int rc = batch_iter_expand(&it, batch, info->size, &z->expanded, z->err);
+    if (rc != 0) {
+        return rc;
     }
     while (batch_iter_next(&it, &r, NULL) == 1) {
         if (r.key_len >= 0 &&
@@ -224,21 +226,22 @@ static bool is_newest(void *data, const struct batch_record *r)
     return r->key_len < 0 || keymap_get(&z->newest, r->key, (size_t)r->key_len) <= r->offset.v;
 }
 
-static int add_thinned(void *data, const uint8_t *batch, const struct batch_info *info)
+static int add_thinned(void *data, const uint8_t *batch, const struct entry_info *info)
 {
     struct sealer *z = data;
-    struct batch_info left;
+    const struct entry_filter filter = {is_newest, z, &z->expanded};
+    struct entry_info left;
     uint32_t removed = 0;
     bytes_reset(&z->thinned);
-    int rc = batch_thin(batch, info->size, is_newest, z, &z->thinned, &removed, NULL);
-    if (rc == WEIR_EINVAL) { /* it is compressed */
-        return add_batch(z, batch, info);
-    }
-    if (rc != 0 || batch_parse(z->thinned.data, z->thinned.len, &left, NULL) != 0) {
+    int rc = entry_thin(batch, info->size, &filter, &z->thinned, &removed, NULL);
+    if (rc != 0 || entry_parse(z->thinned.data, z->thinned.len, &left, NULL) != 0) {
         return writer_no_memory(z->err);
     }
+    if (left.size >= info->size && left.batch.record_count > 0) { /* maybe it was compressed */
+        return add_batch(z, batch, info);
+    }
     /* The last batch stays, because it shows where the partition ends. */
-    if (left.record_count == 0 && end_of(info) < z->s->p.end) {
+    if (left.batch.record_count == 0 && entry_end(info) < z->s->p.end) {
         return 0;
     }
     return add_batch(z, z->thinned.data, &left);
@@ -298,11 +301,11 @@ int copy_again(struct writer *w, struct stream *s, struct extent *e, struct erro
     return rc;
 }
 
-static int is_another_batch(void *data, const uint8_t *batch, const struct batch_info *info)
+static int is_another_batch(void *data, const uint8_t *batch, const struct entry_info *info)
 {
     const struct stream *s = data;
     (void)batch;
-    return end_of(info) != s->copied || info->max_timestamp_ms != s->last_ms;
+    return entry_end(info) != s->copied || info->append_ms != s->last_ms;
 }
 
 /* A cluster that was started from old copies of its folders uses offsets again. */

@@ -98,14 +98,14 @@ static int pass_block(struct walk *w, const char *name, const struct block *bloc
     int64_t end = block->from;
     for (size_t at = 0; at < w->contents.len;) {
         const uint8_t *batch = w->contents.data + at;
-        struct batch_info info;
-        if (batch_check(batch, w->contents.len - at, &info, NULL) != 0 ||
-            info.base_offset.v >= block->to || (at > 0 && info.base_offset.v < end)) {
+        struct entry_info info;
+        if (entry_check(batch, w->contents.len - at, &info, NULL) != 0 ||
+            info.batch.base_offset.v >= block->to || (at > 0 && info.batch.base_offset.v < end)) {
             return files_refuse(w->b->target, name, WEIR_ECORRUPT, err);
         }
-        end = info.base_offset.v + batch_offsets(&info);
+        end = entry_end(&info);
         at += info.size;
-        if (w->cb != NULL && end > w->next && info.base_offset.v < w->p->end) {
+        if (w->cb != NULL && end > w->next && info.batch.base_offset.v < w->p->end) {
             int rc = w->cb(w->data, batch, &info);
             if (rc != 0) {
                 return rc;
@@ -249,14 +249,15 @@ struct record_walk {
     backup_records_cb cb;
     void *data;
     struct error *err;
+    struct bytes expanded;
 };
 
-static int pass_records(void *data, const uint8_t *batch, const struct batch_info *info)
+static int pass_records(void *data, const uint8_t *batch, const struct entry_info *info)
 {
-    const struct record_walk *w = data;
+    struct record_walk *w = data;
     struct batch_record chunk[RECORDS_CHUNK];
     struct batch_iter it;
-    int rc = batch_iter_init(&it, batch, info->size, w->err);
+    int rc = batch_iter_expand(&it, batch, info->size, &w->expanded, w->err);
     for (bool more = true; rc == 0 && more;) {
         unsigned n = 0;
         while (n < RECORDS_CHUNK && (rc = batch_iter_next(&it, &chunk[n], w->err)) == 1) {
@@ -273,8 +274,11 @@ static int pass_records(void *data, const uint8_t *batch, const struct batch_inf
 int backup_records(struct backup *b, const struct backup_partition *p, int64_t from,
                    backup_records_cb cb, void *data, struct error *err)
 {
-    struct record_walk w = {MAX(from, p->start), cb, data, err};
-    return backup_batches(b, p, from, pass_records, &w, err);
+    struct record_walk w = {.from = MAX(from, p->start), .cb = cb, .data = data, .err = err};
+    bytes_init(&w.expanded, BATCH_PLAIN_MAX);
+    int rc = backup_batches(b, p, from, pass_records, &w, err);
+    bytes_close(&w.expanded);
+    return rc;
 }
 
 /* --- The configuration --- */

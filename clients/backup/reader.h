@@ -13,7 +13,7 @@
 
 #include "clients/backup/keys.h"
 #include "clients/backup/target.h"
-#include "log/batch.h"
+#include "log/records/entry.h"
 
 #define BACKUP_NEWEST INT64_MAX /* as a time */
 
@@ -58,9 +58,9 @@ uint64_t backup_bytes_read(const struct backup *b);
  * to the backup's end. The default is BACKUP_NEWEST. */
 void backup_choose_time(struct backup *b, int64_t time_ms);
 
-/* The batches that have offsets from `from` on, in order, as the log had them. Compaction and gaps
+/* The entries that have offsets from `from` on, in order, as the log had them. Compaction and gaps
  * leave offsets out; a batch may have no record. The first batch may begin below `from`. */
-typedef int (*backup_batch_cb)(void *data, const uint8_t *batch, const struct batch_info *info);
+typedef int (*backup_batch_cb)(void *data, const uint8_t *batch, const struct entry_info *info);
 int backup_batches(struct backup *b, const struct backup_partition *p, int64_t from,
                    backup_batch_cb cb, void *data, struct error *err);
 /* The same as records, exactly from `from` on. `n` is never 0. */

@@ -17,7 +17,7 @@ struct checkpoint {
     struct error *err;
 };
 
-static int fold_notes(void *data, const uint8_t *batch, const struct batch_info *info)
+static int fold_notes(void *data, const uint8_t *batch, const struct entry_info *info)
 {
     struct checkpoint *c = data;
     struct batch_iter it;

@@ -245,12 +245,12 @@ static int bounds(struct source *s, struct source_range *ranges, size_t n, struc
 }
 
 static void on_batch(void *data, struct weir_consumer *consumer, const uint8_t *batch,
-                     const struct batch_info *info)
+                     const struct entry_info *info)
 {
     struct cluster_source *c = data;
     bytes_put(c->out, batch, info->size);
     if (bytes_error(c->out) != 0 || c->out->len >= SOURCE_READ_BYTES ||
-        info->base_offset.v + batch_offsets(info) >= c->read_end) {
+        entry_end(info) >= c->read_end) {
         weir_consumer_pause(consumer);
         finish(c, bytes_error(c->out), NULL);
     }

@@ -33,7 +33,7 @@ struct source_ops {
     int (*describe)(struct source *s, struct source_cluster *ret_cluster, struct error *err);
     /* Sets the offsets of each range. They cover all records acknowledged before the call. */
     int (*bounds)(struct source *s, struct source_range *ranges, size_t n, struct error *err);
-    /* Replaces the contents of `out` with the range's first batches, at least one. WEIR_ERANGE: the
+    /* Replaces the contents of `out` with the range's first entries, at least one. WEIR_ERANGE: the
      * log no longer has its start. */
     int (*read)(struct source *s, const struct source_range *range, struct bytes *out,
                 struct error *err);

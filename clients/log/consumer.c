@@ -212,9 +212,9 @@ static int deliver_batch(struct weir_consumer *c, const uint8_t *data, size_t n,
 
 /* The same for a consumer of whole batches. */
 static int deliver_whole(struct weir_consumer *c, const uint8_t *data,
-                         const struct batch_info *info)
+                         const struct entry_info *info)
 {
-    int64_t end = info->base_offset.v + batch_offsets(info);
+    int64_t end = entry_end(info);
     if (end <= c->next) {
         return 0;
     }
@@ -234,8 +234,8 @@ static bool deliver(struct weir_consumer *c, const struct frame *reply, int64_t 
     size_t left = reply->attachment_len;
     struct error err = {0};
     while (left > 0) {
-        struct batch_info info;
-        int rv = batch_parse(at, left, &info, &err);
+        struct entry_info info;
+        int rv = entry_parse(at, left, &info, &err);
         if (rv == 0 && c->batch_cb != NULL) {
             rv = deliver_whole(c, at, &info);
         } else if (rv == 0) {
@@ -410,7 +410,8 @@ static void consumer_step(struct weir_consumer *c)
     m.offset = c->next;
     m.bytes_max = FETCH_BYTES;
     m.wait_ms_max = FETCH_WAIT_MS;
-    m.form = WEIR__BROKER_FETCH__FORM__BATCHES;
+    m.form =
+        c->batch_cb != NULL ? WEIR__BROKER_FETCH__FORM__ENTRIES : WEIR__BROKER_FETCH__FORM__BATCHES;
     m.follow_bytes = wants_to_follow(c) ? FOLLOW_BYTES : 0;
     c->fetch.data = c;
     c->fetching_from = broker;

@@ -4,11 +4,12 @@
 
 #include "clients/log/link.h"
 #include "clients/log/weir_log.h"
+#include "log/records/entry.h"
 
-/* The consumer passes whole batches to `cb` instead of calling `records`, also those without a
+/* The consumer passes whole entries to `cb` instead of calling `records`, also those without a
  * record. The first one may begin below its offset. Call it before the loop runs again. */
 typedef void (*consumer_batch_cb)(void *data, struct weir_consumer *c, const uint8_t *batch,
-                                  const struct batch_info *info);
+                                  const struct entry_info *info);
 void consumer_pass_batches(struct weir_consumer *c, consumer_batch_cb cb);
 
 /* The connected broker that has sent something last, for requests of one's own; NULL: none. Valid

@@ -29,6 +29,12 @@ struct entry_info {
     int64_t append_ms;
 };
 
+/* The offset behind the entry. */
+static inline int64_t entry_end(const struct entry_info *info)
+{
+    return info->batch.base_offset.v + batch_offsets(&info->batch);
+}
+
 /* Parses the entry at `data`; more may follow it. Errors as of batch_parse. */
 int entry_parse(const void *data, size_t n, struct entry_info *ret_info, struct error *err);
 /* The same with batch_check. */

@@ -7,6 +7,7 @@
 #include "log/begin.h"
 #include "log/control.h"
 #include "log/dump.h"
+#include "log/records/entry.h"
 #include "nodes/broker/cluster/file.h"
 #include "nodes/founding/folder.h"
 #include "nodes/homes/table.h"
@@ -45,10 +46,10 @@ static int each_entry(struct env *env, const char *dir,
     return read_replica(env, dir, &events, err);
 }
 
-static bool is_good_batch(const struct dump_entry *e, struct batch_info *ret_info)
+static bool is_good_batch(const struct dump_entry *e, struct entry_info *ret_info)
 {
     return e->frame.type == LOG_ENTRY_BATCH &&
-           batch_check(e->payload, e->frame.len, ret_info, NULL) == 0;
+           entry_check(e->payload, e->frame.len, ret_info, NULL) == 0;
 }
 
 /* --- Nodes and topics --- */
@@ -56,7 +57,7 @@ static bool is_good_batch(const struct dump_entry *e, struct batch_info *ret_inf
 static void fold_entry(void *data, const struct dump_entry *e)
 {
     struct cluster *c = data;
-    struct batch_info info;
+    struct entry_info info;
     struct batch_iter it;
     struct batch_record record;
     if (!is_good_batch(e, &info) || batch_iter_init(&it, e->payload, e->frame.len, NULL) != 0) {
@@ -181,7 +182,7 @@ static void summarise_damage(void *data, const char *file, uint64_t at, uint64_t
 static void summarise_entry(void *data, const struct dump_entry *e)
 {
     struct replica_summary *r = data;
-    struct batch_info info;
+    struct entry_info info;
     struct control control;
     int64_t base = e->frame.base_offset.v;
     bool is_good = is_good_batch(e, &info);
@@ -192,9 +193,9 @@ static void summarise_entry(void *data, const struct dump_entry *e)
         r->missing += base - r->end;
         r->end = base;
     }
-    if (is_good && base + batch_offsets(&info) > r->end) {
-        r->end = base + batch_offsets(&info);
-        r->newest_ms = info.record_count > 0 ? info.max_timestamp_ms : r->newest_ms;
+    if (is_good && entry_end(&info) > r->end) {
+        r->end = entry_end(&info);
+        r->newest_ms = info.batch.record_count > 0 ? info.append_ms : r->newest_ms;
     }
     if (e->frame.type == LOG_ENTRY_CONTROL &&
         control_decode(e->payload, e->frame.len, &control, NULL) == 0 &&
@@ -248,11 +249,11 @@ static void skip_to(struct count *c, int64_t offset)
 static int count_missing(void *data, const uint8_t *batch, size_t len, struct error *err)
 {
     struct count *c = data;
-    struct batch_info info;
-    int rc = batch_parse(batch, len, &info, err);
+    struct entry_info info;
+    int rc = entry_parse(batch, len, &info, err);
     if (rc == 0) {
-        skip_to(c, info.base_offset.v);
-        c->next = info.base_offset.v + batch_offsets(&info);
+        skip_to(c, info.batch.base_offset.v);
+        c->next = entry_end(&info);
     }
     return rc;
 }
@@ -333,18 +334,18 @@ struct reading {
     struct error *err;
 };
 
-static void deliver(struct reading *r, const struct dump_entry *e, const struct batch_info *info)
+static void deliver(struct reading *r, const struct dump_entry *e, const struct entry_info *info)
 {
     r->status = r->cb(r->data, e->payload, e->frame.len, r->err);
-    r->next = info->base_offset.v + batch_offsets(info);
+    r->next = entry_end(info);
 }
 
 static void fill_entry(void *data, const struct dump_entry *e)
 {
     struct reading *r = data;
-    struct batch_info info;
+    struct entry_info info;
     if (r->status == 0 && e->frame.term.v <= r->term.v && e->frame.base_offset.v >= r->next &&
-        is_good_batch(e, &info) && info.base_offset.v + batch_offsets(&info) <= r->upto) {
+        is_good_batch(e, &info) && entry_end(&info) <= r->upto) {
         deliver(r, e, &info);
     }
 }
@@ -389,10 +390,9 @@ static void fill(struct reading *r, const struct dump_entry *behind)
 static void read_entry(void *data, const struct dump_entry *e)
 {
     struct reading *r = data;
-    struct batch_info info;
+    struct entry_info info;
     fill(r, e);
-    if (r->status == 0 && is_good_batch(e, &info) &&
-        info.base_offset.v + batch_offsets(&info) > r->next) {
+    if (r->status == 0 && is_good_batch(e, &info) && entry_end(&info) > r->next) {
         deliver(r, e, &info);
     }
 }

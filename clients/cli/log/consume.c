@@ -28,7 +28,8 @@ static const struct argp_option options[] = {
     {"count", KEY_COUNT, "N", 0, "Stop after N records", 1},
     {"format", KEY_FORMAT, "F", 0,
      "value: values as lines; record: 'partition-offset {...}', the default for Weir's own topics; "
-     "json: one object a line, also with --json alone; crc: 'partition offset crc32c'; count: only "
+     "json: one object a line, with time and headers, also with --json alone; crc: 'partition "
+     "offset crc32c'; count: only "
      "their number (value)",
      1},
     {"group", KEY_GROUP, "NAME", 0,
@@ -186,7 +187,8 @@ static void on_records(void *data, struct weir_consumer *c, const struct batch_r
     (void)high_watermark;
     r->progressed = true;
     for (unsigned i = 0; i < n && !r->stopping; i++) {
-        log_print_record(a->format, a->topic, s->partition, &records[i]);
+        log_print_record(a->format, a->topic, s->partition, &records[i],
+                         weir_record_headers(r->client, &records[i]));
         r->n_bytes += log_record_bytes(&records[i]);
         if (++r->n_printed == a->count) {
             stop(r, CLI_OK);

@@ -8,6 +8,8 @@
 #include "clients/cli/log/print.h"
 #include "log/control.h"
 #include "log/dump.h"
+#include "log/records/compression.h"
+#include "log/records/entry.h"
 
 struct arguments {
     const char *dir;
@@ -76,26 +78,56 @@ static void print_records(const struct dump_state *s, const struct dump_entry *e
     struct batch_iter it;
     struct batch_record r;
     struct error err = {0};
-    int rc = batch_iter_init(&it, e->payload, e->frame.len, &err);
-    while (rc == 0 && (rc = batch_iter_next(&it, &r, &err)) == 1) {
+    struct batch_headers headers;
+    struct bytes expanded;
+    bytes_init(&expanded, BATCH_PLAIN_MAX);
+    int rc = batch_iter_expand(&it, e->payload, e->frame.len, &expanded, &err);
+    while (rc == 0 && (rc = batch_iter_next_with_headers(&it, &r, &headers, &err)) == 1) {
         enum log_format format = s->args->json ? LOG_FORMAT_JSON : LOG_FORMAT_AUTO;
-        log_print_record(format, s->topic, s->partition, &r);
+        log_print_record(format, s->topic, s->partition, &r, headers);
         rc = 0;
     }
+    bytes_close(&expanded);
     if (rc != 0) {
         printf("  records: %s\n", err.text);
+    }
+}
+
+static void describe_batch_json(json_t *o, const struct dump_entry *e,
+                                const struct entry_info *info)
+{
+    enum batch_codec codec = batch_codec_of(&info->batch);
+    json_object_set_new(o, "records", json_integer(info->batch.record_count));
+    json_object_set_new(o, "time_ms", json_integer(info->append_ms));
+    if (entry_has_client_times(e->payload, e->frame.len)) {
+        json_object_set_new(o, "producer_time_ms", json_integer(info->batch.max_timestamp_ms));
+    }
+    if (codec != BATCH_CODEC_NONE) {
+        json_object_set_new(o, "compression", json_string(compression_name(codec)));
+    }
+}
+
+static void describe_batch(const struct dump_entry *e, const struct entry_info *info)
+{
+    enum batch_codec codec = batch_codec_of(&info->batch);
+    printf(" records=%u time_ms=%" PRId64, info->batch.record_count, info->append_ms);
+    if (entry_has_client_times(e->payload, e->frame.len)) {
+        printf(" producer_time_ms=%" PRId64, info->batch.max_timestamp_ms);
+    }
+    if (codec != BATCH_CODEC_NONE) {
+        printf(" compression=%s", compression_name(codec));
     }
 }
 
 static void on_entry(void *data, const struct dump_entry *e)
 {
     struct dump_state *s = data;
-    struct batch_info info = {0};
+    struct entry_info info = {0};
     struct control control = {0};
     struct error err = {0};
     const struct frame *f = &e->frame;
     s->entries++;
-    bool batch = f->type == LOG_ENTRY_BATCH && batch_check(e->payload, f->len, &info, &err) == 0;
+    bool batch = f->type == LOG_ENTRY_BATCH && entry_check(e->payload, f->len, &info, &err) == 0;
     bool bad = f->type == LOG_ENTRY_BATCH && !batch;
     if (f->type == LOG_ENTRY_CONTROL) {
         bad = control_decode(e->payload, f->len, &control, &err) != 0;
@@ -111,8 +143,7 @@ static void on_entry(void *data, const struct dump_entry *e)
                               (json_int_t)f->base_offset.v, "at", (json_int_t)e->at, "bytes",
                               (int)f->len, "file", e->file, "checksum", crc);
         if (batch) {
-            json_object_set_new(o, "records", json_integer(info.record_count));
-            json_object_set_new(o, "time_ms", json_integer(info.max_timestamp_ms));
+            describe_batch_json(o, e, &info);
         }
         if (kind != NULL) {
             json_object_set_new(o, "control", json_string(kind));
@@ -124,7 +155,7 @@ static void on_entry(void *data, const struct dump_entry *e)
                f->index.v, f->term.v, type_names[f->type], f->base_offset.v, f->len, e->file,
                e->at);
         if (batch) {
-            printf(" records=%u time_ms=%" PRId64, info.record_count, info.max_timestamp_ms);
+            describe_batch(e, &info);
         }
         if (kind != NULL) {
             printf(" %s=%" PRId64, kind, control.offset.v);

@@ -52,7 +52,23 @@ static void put_bytes(json_t *o, const char *name, const char *hex_name, const u
     free(hex);
 }
 
-static void print_json(uint32_t partition, const struct batch_record *r)
+/* One at a time: a record may have millions. */
+static void print_headers(struct batch_headers headers)
+{
+    struct batch_header h;
+    (void)fputs(",\"headers\":[", stdout);
+    while (batch_headers_next(&headers, &h)) {
+        json_t *o = json_object();
+        put_bytes(o, "key", "key_hex", h.key, h.key_len);
+        put_bytes(o, "value", "value_hex", h.value, h.value_len);
+        (void)json_dumpf(o, stdout, JSON_COMPACT | JSON_PRESERVE_ORDER);
+        putchar(headers.count > 0 ? ',' : ']');
+        json_decref(o);
+    }
+}
+
+static void print_json(uint32_t partition, const struct batch_record *r,
+                       struct batch_headers headers)
 {
     json_t *o = json_object();
     json_object_set_new(o, "partition", json_integer(partition));
@@ -60,8 +76,12 @@ static void print_json(uint32_t partition, const struct batch_record *r)
     json_object_set_new(o, "time_ms", json_integer(r->timestamp_ms));
     put_bytes(o, "key", "key_hex", r->key, r->key_len);
     put_bytes(o, "value", "value_hex", r->value, r->value_len);
-    (void)json_dumpf(o, stdout, JSON_COMPACT | JSON_PRESERVE_ORDER);
-    putchar('\n');
+    putchar('{');
+    (void)json_dumpf(o, stdout, JSON_COMPACT | JSON_PRESERVE_ORDER | JSON_EMBED);
+    if (headers.count > 0) {
+        print_headers(headers);
+    }
+    (void)fputs("}\n", stdout);
     json_decref(o);
 }
 
@@ -86,7 +106,7 @@ static void print_decoded(const char *topic, uint32_t partition, const struct ba
 }
 
 void log_print_record(enum log_format format, const char *topic, uint32_t partition,
-                      const struct batch_record *r)
+                      const struct batch_record *r, struct batch_headers headers)
 {
     size_t len = r->value_len > 0 ? (size_t)r->value_len : 0;
     switch (format) {
@@ -99,7 +119,7 @@ void log_print_record(enum log_format format, const char *topic, uint32_t partit
         putchar('\n');
         return;
     case LOG_FORMAT_JSON:
-        print_json(partition, r);
+        print_json(partition, r, headers);
         return;
     case LOG_FORMAT_COUNT:
         return;

@@ -15,8 +15,9 @@ enum log_format {
 
 /* LOG_FORMAT_AUTO: unknown format. */
 enum log_format log_format_of(const char *name);
+/* Only LOG_FORMAT_JSON shows the headers. */
 void log_print_record(enum log_format format, const char *topic, uint32_t partition,
-                      const struct batch_record *r);
+                      const struct batch_record *r, struct batch_headers headers);
 static inline uint64_t log_record_bytes(const struct batch_record *r)
 {
     return (uint64_t)(r->key_len > 0 ? r->key_len : 0) +

@@ -20,6 +20,7 @@
 #define VALUE_MIN      16          /* a generated value starts with its number, 16 hex digits */
 #define REPORT_US      1000000u
 #define PACE_US        1000u
+#define HEADERS_MAX    256
 #define CACHE_LINE     64
 #define SLOTS_AHEAD    8  /* prefetched: they lie far apart in memory */
 #define CLOCK_USES     16 /* acknowledgements of one loop iteration that share a clock reading */
@@ -40,6 +41,8 @@ enum {
     KEY_PRODUCER,
     KEY_INFLIGHT,
     KEY_NULL_EMPTY,
+    KEY_HEADER,
+    KEY_TIME,
 };
 
 static const struct argp_option options[] = {
@@ -47,6 +50,10 @@ static const struct argp_option options[] = {
     {"key-separator", KEY_SEPARATOR, "S", 0, "Lines are KEY S VALUE", 1},
     {"null-empty", KEY_NULL_EMPTY, 0, 0,
      "An empty value is null: in a compacted topic it deletes the key", 1},
+    {"header", KEY_HEADER, "K=V", 0,
+     "A header of all records; may be repeated. K alone: a null value", 1},
+    {"time", KEY_TIME, "TIME", 0,
+     "Timestamp of all records: RFC 3339 or ms since 1970 (the time of the append)", 1},
     {"partition", KEY_PARTITION, "P", 0,
      "Write to this partition (without key and partition: to all in turn)", 1},
     {"window", KEY_WINDOW, "W", 0, "Records in flight (1024)", 2},
@@ -73,6 +80,9 @@ struct arguments {
     const char *topic, *key, *separator, *ack_path, *producer;
     uint64_t partition, records, seconds, first, size, window, rate, inflight;
     bool has_partition, report, all, null_empty;
+    int64_t time_ms; /* 0: none */
+    struct batch_header headers[HEADERS_MAX];
+    size_t n_headers;
 };
 
 struct slot {
@@ -120,6 +130,32 @@ struct producer {
     size_t skipped;              /* bytes of an overlong line so far; 0: not in one */
 };
 
+static void add_header(struct arguments *a, const char *arg, struct argp_state *state)
+{
+    const char *equals = strchrnul(arg, '=');
+    if (a->n_headers == HEADERS_MAX) {
+        argp_error(state, "--header: at most %d", HEADERS_MAX);
+        return;
+    }
+    struct batch_header *h = &a->headers[a->n_headers++];
+    *h = (struct batch_header){(const uint8_t *)arg, (int32_t)(equals - arg), NULL, -1};
+    if (*equals == '=') {
+        h->value = (const uint8_t *)equals + 1;
+        h->value_len = (int32_t)strlen(equals + 1);
+    }
+}
+
+static void check_arguments(const struct arguments *a, struct argp_state *state)
+{
+    if (a->topic == NULL) {
+        argp_error(state, "TOPIC is missing");
+    } else if (a->separator != NULL && a->separator[0] == '\0') {
+        argp_error(state, "--key-separator is empty");
+    } else if (a->has_partition && a->all) {
+        argp_error(state, "--partition and --partitions-all exclude each other");
+    }
+}
+
 static error_t parse(int key, char *arg, struct argp_state *state)
 {
     struct arguments *a = state->input;
@@ -159,6 +195,14 @@ static error_t parse(int key, char *arg, struct argp_state *state)
     case KEY_NULL_EMPTY:
         a->null_empty = true;
         return 0;
+    case KEY_HEADER:
+        add_header(a, arg, state);
+        return 0;
+    case KEY_TIME:
+        if (!cli_parse_time(arg, &a->time_ms) || a->time_ms <= 0) {
+            argp_error(state, "--time: '%s' is neither RFC 3339 nor milliseconds after 1970", arg);
+        }
+        return 0;
     case KEY_PRODUCER:
         a->producer = arg;
         return 0;
@@ -174,13 +218,7 @@ static error_t parse(int key, char *arg, struct argp_state *state)
     case ARGP_KEY_ARG:
         return cli_take_word(state, "topic", &a->topic, arg);
     case ARGP_KEY_END:
-        if (a->topic == NULL) {
-            argp_error(state, "TOPIC is missing");
-        } else if (a->separator != NULL && a->separator[0] == '\0') {
-            argp_error(state, "--key-separator is empty");
-        } else if (a->has_partition && a->all) {
-            argp_error(state, "--partition and --partitions-all exclude each other");
-        }
+        check_arguments(a, state);
         return 0;
     default:
         return ARGP_ERR_UNKNOWN;
@@ -282,8 +320,16 @@ static int send_record(struct producer *p, const void *key, size_t key_len, cons
     if (p->n_out == 1) {
         p->last_ack_ns = env_now_ns(p->loop.env); /* nothing was due before */
     }
-    int rv = weir_produce(p->client, a->topic, partition, key, key_len, value, value_len, &s->req,
-                          on_produced);
+    const struct weir_record record = {
+        .key = key,
+        .key_len = key_len,
+        .value = value,
+        .value_len = value_len,
+        .timestamp_ms = a->time_ms,
+        .headers = a->headers,
+        .n_headers = a->n_headers,
+    };
+    int rv = weir_produce_record(p->client, a->topic, partition, &record, &s->req, on_produced);
     if (rv != WEIR_EBUSY) {
         p->n_sent++;
         p->turn = (p->turn + 1) % p->n_partitions;
@@ -532,6 +578,10 @@ static enum cli_exit print_summary(const struct producer *p)
     }
     if (c->failed > 0 || p->first_error != 0) {
         cli_fail(CLI_FAILED, "first error: %s", error_name(p->first_error));
+    }
+    if (p->first_error == WEIR_ERANGE) {
+        cli_fail(CLI_FAILED, "--time is outside the topic's message.timestamp.before.max.ms and "
+                             "message.timestamp.after.max.ms");
     }
     if (p->fenced) {
         return cli_fail(CLI_FAILED, "another producer took the name '%s'; this one can't continue",

@@ -46,10 +46,10 @@ static int fail(const struct pass *p, int rc, int64_t offset)
 
 /* --- The start --- */
 
-static int take_time(void *ms, const uint8_t *batch, const struct batch_info *info)
+static int take_time(void *ms, const uint8_t *batch, const struct entry_info *info)
 {
     (void)batch;
-    *(int64_t *)ms = info->max_timestamp_ms;
+    *(int64_t *)ms = info->append_ms;
     return STOP;
 }
 
@@ -351,18 +351,18 @@ static int copy_private(void *data, const struct batch_record *records, unsigned
     return rc;
 }
 
-static int copy_batch(void *data, const uint8_t *batch, const struct batch_info *info)
+static int copy_batch(void *data, const uint8_t *batch, const struct entry_info *info)
 {
     struct pass *p = data;
     struct history *h = p->h;
-    if (info->base_offset.v >= h->later_from) {
+    if (info->batch.base_offset.v >= h->later_from) {
         return STOP;
     }
-    if (info->base_offset.v > p->next) {
-        return refuse_incomplete(h, info->base_offset.v, p->err);
+    if (info->batch.base_offset.v > p->next) {
+        return refuse_incomplete(h, info->batch.base_offset.v, p->err);
     }
-    p->next = info->base_offset.v + batch_offsets(info);
-    h->last_ms = MAX(h->last_ms, info->max_timestamp_ms);
+    p->next = entry_end(info);
+    h->last_ms = MAX(h->last_ms, info->append_ms);
     restore_progress(h->restore, h->source);
     return h->writer != NULL ? log_writer_batch(h->writer, batch, info->size, p->err) : 0;
 }

@@ -19,11 +19,11 @@ struct reading {
 
 /* --- Choosing --- */
 
-static int note_base_offset(void *data, const uint8_t *batch, const struct batch_info *info)
+static int note_base_offset(void *data, const uint8_t *batch, const struct entry_info *info)
 {
     int64_t *base_offset = data;
     (void)batch;
-    *base_offset = info->base_offset.v;
+    *base_offset = info->batch.base_offset.v;
     return STOP;
 }
 

@@ -28,7 +28,7 @@ int topic_end(struct log_writer *writer, int rc, struct error *err)
     return log_writer_finish(writer, err);
 }
 
-static int copy_batch(void *data, const uint8_t *batch, const struct batch_info *info)
+static int copy_batch(void *data, const uint8_t *batch, const struct entry_info *info)
 {
     const struct copy *c = data;
     restore_progress(c->restore, c->source);
