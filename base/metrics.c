@@ -6,6 +6,7 @@
 
 #include "base/list.h"
 #include "base/logging.h"
+#include "base/map.h"
 
 enum kind { COUNTER, TIME_COUNTER, GAUGE, HISTOGRAM };
 
@@ -15,10 +16,14 @@ struct family {
     enum kind kind;
     char *name, *help;
     struct list members;
+    struct map by_labels;
 };
 
 struct member {
     struct list link;
+    struct map_link labels_link;
+    struct family *family;
+    uint64_t n_users;
     char *labels;
     union {
         struct metric metric;
@@ -62,16 +67,20 @@ static struct member *member_get(enum kind kind, const char *name, const char *l
     pthread_mutex_lock(&lock);
     struct family *f = family_get(kind, name, help);
     struct member *found = NULL;
-    LIST_FOREACH(it, &f->members)
+    uint32_t hash = map_hash_text(labels);
+    MAP_FIND(it, &f->by_labels, hash)
     {
-        struct member *m = list_entry(it, struct member, link);
+        struct member *m = container_of(it, struct member, labels_link);
         found = strcmp(m->labels, labels) == 0 ? m : found;
     }
     if (found == NULL) {
         found = must(calloc(1, sizeof(*found)));
         found->labels = must(strdup(labels));
         list_push_back(&f->members, &found->link);
+        map_add(&f->by_labels, &found->labels_link, hash);
+        found->family = f;
     }
+    found->n_users++;
     pthread_mutex_unlock(&lock);
     return found;
 }
@@ -94,6 +103,22 @@ struct metric *metric_gauge(const char *name, const char *labels, const char *he
 struct metric_histogram *metric_histogram(const char *name, const char *labels, const char *help)
 {
     return &member_get(HISTOGRAM, name, labels, help)->histogram;
+}
+
+void metric_release(struct metric *gauge)
+{
+    if (gauge == NULL) {
+        return;
+    }
+    struct member *m = container_of(gauge, struct member, metric);
+    pthread_mutex_lock(&lock);
+    if (--m->n_users == 0) {
+        list_remove(&m->link);
+        map_remove(&m->family->by_labels, &m->labels_link);
+        free(m->labels);
+        free(m);
+    }
+    pthread_mutex_unlock(&lock);
 }
 
 void metric_observe_us(struct metric_histogram *h, uint64_t us)

@@ -1,6 +1,6 @@
 /* Metrics, rendered in the Prometheus text format (version 0.0.4). Names:
  * weir_<area>_<what>_<unit|total>. Registration takes a lock and may be done on any thread;
- * updating is a relaxed atomic operation. Metrics are never freed. */
+ * updating is a relaxed atomic operation. Only released gauges are freed. */
 #ifndef BASE_METRICS_H
 #define BASE_METRICS_H
 
@@ -26,6 +26,8 @@ struct metric_histogram {
 struct metric *metric_counter(const char *name, const char *labels, const char *help);
 struct metric *metric_gauge(const char *name, const char *labels, const char *help);
 struct metric_histogram *metric_histogram(const char *name, const char *labels, const char *help);
+/* Undoes one metric_gauge. The series ends when all are undone. NULL is allowed. */
+void metric_release(struct metric *gauge);
 /* A counter to which milliseconds are added. It is rendered in seconds. */
 struct metric *metric_time_counter(const char *name, const char *labels, const char *help);
 

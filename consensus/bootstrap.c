@@ -425,6 +425,12 @@ void bootstrap_asked(struct group *g, struct group_peer *from,
         restore_role(g, from, question->voter);
         return;
     }
+    if (g->options.first_leader != 0 && g->phase == GROUP_BOOTSTRAP && !from->asked_back) {
+        /* It has just opened the group. Without its answer this founder would miss the election. */
+        from->asked_back = true;
+        g->bootstrap.asked_ns = 0;
+        ask(g);
+    }
     from->lost = true;
     struct peer_state answer = {
         .nonce = question->nonce,

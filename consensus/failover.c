@@ -60,6 +60,13 @@ static void leader_lost(struct group *g, uint32_t id)
     group_later(g);
 }
 
+void failover_founded(struct group *g)
+{
+    if (g->options.first_leader == g->self_id && g->phase == GROUP_UP && g->term <= 1) {
+        env_timer_start(&g->failover_timer, FIRST_US, campaign);
+    }
+}
+
 void failover_leader_silent(struct group *g)
 {
     leader_lost(g, (uint32_t)g->raft.follower_state.current_leader.id);

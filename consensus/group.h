@@ -31,6 +31,7 @@ struct group_options {
      * group and waits to be added. Once the log has a configuration, that one counts. */
     const uint32_t *voters;
     unsigned n_voters;
+    uint32_t first_leader; /* this founder campaigns as soon as the group is founded; 0: none */
     uint32_t heartbeat_ms, election_ms;
     uint64_t inflight_bytes_max; /* proposed and not yet committed */
     uint64_t free_bytes_min;     /* proposals are refused below this much free disk; 0: no limit */
@@ -178,6 +179,8 @@ void group_set_unfit(struct group *g, uint32_t id, bool unfit);
 /* Too many voters are out of disk space: refuses proposals with WEIR_ENOSPC, as if this node's own
  * disk were full. */
 void group_set_scarce(struct group *g, bool scarce);
+/* Takes these options anew: those of retention and compaction, and partition.segment_span_ms. */
+void group_set_limits(struct group *g, const struct group_options *options);
 /* While set, this server decides no retention and no compaction as a leader. */
 void group_set_keeps_all(struct group *g, bool keeps_all);
 /* On the leader of a group with trims_on_request: proposes to delete the expired records below

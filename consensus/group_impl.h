@@ -131,6 +131,7 @@ struct group_peer {
     /* Bootstrap: it had not founded the group either. `life` is the nonce of its last request,
      * `fence` the entry that must commit before it is welcome, in term `fence_term`. */
     bool unfounded;
+    bool asked_back; /* its first question was followed by ours */
     /* It sent a request as an amnesiac replica, or its link closed and it may return as one; and it
      * has acknowledged nothing since. */
     bool lost;
@@ -536,6 +537,8 @@ void failover_link(struct group *g, struct group_peer *peer, bool up);
 void failover_leader_silent(struct group *g); /* a follower's, for an election timeout */
 void failover_leader_gone(struct group *g, struct group_peer *peer);
 void failover_notify_peers(struct group *g);
+/* The first entry is written: options.first_leader campaigns. */
+void failover_founded(struct group *g);
 void failover_refused(struct group *g, const struct raft_request_vote *v);
 
 #endif

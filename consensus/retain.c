@@ -333,6 +333,18 @@ static void decide_compact(struct group *g)
     propose(g, &control);
 }
 
+void group_set_limits(struct group *g, const struct group_options *options)
+{
+    g->options.retain_ms = options->retain_ms;
+    g->options.retain_bytes = options->retain_bytes;
+    g->options.compact = options->compact;
+    g->options.tombstone_ms = options->tombstone_ms;
+    g->options.compact_within_ms = options->compact_within_ms;
+    g->options.decide_ms = options->decide_ms;
+    g->options.partition.segment_span_ms = options->partition.segment_span_ms;
+    partition_set_span(g->partition, options->partition.segment_span_ms);
+}
+
 void group_set_keeps_all(struct group *g, bool keeps_all)
 {
     g->keeps_all = keeps_all;

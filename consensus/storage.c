@@ -190,6 +190,10 @@ static int open_votes(struct group *g, const struct partition_meta *meta, struct
     if (gate_attach(g, &state) != 0) {
         return error_set(err, WEIR_ENOMEM, "%s: the vote log is full or out of memory", g->dir);
     }
+    if (state == VOTES_LOST && g->options.first_leader != 0 && storage_last(g) == 0 &&
+        g->term == 0 && g->votes.term == 0) {
+        state = VOTES_NONE; /* like an empty disk, which may still found a new group */
+    }
     bool newer = g->votes.term > g->term || (g->votes.term == g->term && g->votes.vote != 0);
     if (state == VOTES_KNOWN && (newer || (meta->votes_shared && g->votes.term == g->term))) {
         g->term = g->votes.term;
@@ -718,6 +722,7 @@ static void bootstrapped(struct partition_append *req, int status)
         return;
     }
     int rv = g->recovering ? bootstrap_start(g, &err) : group_start_raft(g, &err);
+    failover_founded(g);
     if (rv != 0) {
         group_fail(g, &err);
     }

@@ -118,6 +118,22 @@ static struct entry *entry_get(struct vote_log *log, uint32_t group)
     return e;
 }
 
+void vote_log_forget(struct vote_log *log, bool (*is_deleted)(const void *data, uint32_t group_id),
+                     const void *data)
+{
+    uint32_t n = 0;
+    for (uint32_t i = 0; i < log->n_entries; i++) {
+        struct entry *e = log->entries[i];
+        if (e->slot == NULL && is_deleted(data, e->group)) {
+            list_remove(&e->dirty);
+            free(e);
+        } else {
+            log->entries[n++] = e;
+        }
+    }
+    log->n_entries = n;
+}
+
 /* --- Writing --- */
 
 static int reserve(struct vote_log *log, uint32_t n)

@@ -52,6 +52,11 @@ void vote_log_detach(struct vote_slot *slot);
 void vote_log_put(struct vote_slot *slot, uint64_t term, uint64_t vote);
 bool vote_log_settled(const struct vote_slot *slot); /* no change waits for the disk */
 
+/* Drops the groups that are not attached and that `is_deleted` names. They leave the files with the
+ * next generation, so the caller repeats this after each opening. */
+void vote_log_forget(struct vote_log *log, bool (*is_deleted)(const void *data, uint32_t group_id),
+                     const void *data);
+
 /* Guard 14: how long the disk has not completed a request, nanoseconds; 0: none is pending.
  * vote_log_probe finds an idle disk that is stuck: it overwrites an unused block at the end of the
  * file when there was no request for a while. */

@@ -107,6 +107,8 @@ int partition_reset(struct partition *p, const struct partition_begin *begin, co
 void partition_set_start(struct partition *p, struct log_offset start);
 /* Entries above `index`, the newest snapshot on disk, must stay. 0 at first. */
 void partition_set_keep(struct partition *p, struct log_index index);
+/* Changes the option segment_span_ms. */
+void partition_set_span(struct partition *p, uint64_t span_ms);
 /* Last entry that could be deleted if partition_set_keep allowed it; 0: none. */
 struct log_index partition_removable(const struct partition *p);
 /* Bytes of all frames, headers of segments included. */

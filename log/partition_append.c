@@ -34,6 +34,11 @@ static int status_of(const struct partition_append *req)
 
 /* --- Accepting entries --- */
 
+void partition_set_span(struct partition *p, uint64_t span_ms)
+{
+    p->options.segment_span_ms = span_ms;
+}
+
 static bool ends_span(const struct partition *p, const struct segment *seg,
                       const struct log_entry *e)
 {

@@ -11,6 +11,7 @@
 #include "proto/access.pb-c.h"
 #include "proto/broker.pb-c.h"
 #include "proto/frame.h"
+#include "proto/topics.pb-c.h"
 
 #define BROKER_PROTOCOL_VERSION 1
 /* Larger heads are refused before they are unpacked. This limits the memory that a peer can use. */
@@ -57,6 +58,12 @@
     X(BROKER_CLUSTER, 43, "cluster", cluster_description)                                          \
     X(BROKER_SCRUB_REQUEST, 70, "scrub_request", broker_scrub_request)                             \
     X(BROKER_SCRUB, 71, "scrub", broker_scrub)                                                     \
+    X(BROKER_TOPIC_CHANGE, 72, "topic_change", broker_topic_change)                                \
+    X(BROKER_TOPIC_CHANGED, 73, "topic_changed", broker_topic_changed)                             \
+    X(BROKER_TOPIC_DESCRIBE, 74, "topic_describe", broker_topic_describe)                          \
+    X(BROKER_TOPICS, 75, "topics", broker_topics)                                                  \
+    X(BROKER_DELETE_RECORDS, 76, "delete_records", broker_delete_records)                          \
+    X(BROKER_RECORDS_DELETED, 77, "records_deleted", broker_trimmed) \
     X(BROKER_LOGIN, 80, "login", access_login)                                                     \
     X(BROKER_LOGIN_CHALLENGE, 81, "login_challenge", access_login)                                 \
     X(BROKER_ACCESS_CHANGE, 82, "access_change", access_change)                                    \

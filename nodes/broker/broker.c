@@ -3,7 +3,6 @@
 #include <string.h>
 
 #include "base/address.h"
-#include "base/crc32c.h"
 #include "base/descriptors.h"
 #include "base/logging.h"
 #include "config/shard.h"
@@ -14,40 +13,15 @@
 #define PEER_QUEUE_BYTES (64u << 20)
 #define TAIL_BYTES       (2u << 20)
 #define INDEX_BYTES      (64u << 10)
-#define ERASED_WITHIN_MS (7 * 86400000ull)
-#define PARTITION_BITS   10 /* of a group's id; the rest names the topic */
 #define METRICS_SWEEPS   10 /* sweeps between two updates of the gauges */
 #define REOPEN_NS        5000000000u
+/* Opening and closing wait for the disk. A turn of the loop does so much of it. */
+#define SETTLE_REPLICAS  8
+#define SETTLE_NS        20000000u
+#define SETTLE_PAUSE_US  1000u
 #define LEADERLESS_NS    3000000000u /* longer than an election */
 
 /* --- Replicas --- */
-
-struct replica *broker_replica(struct broker *b, const char *topic, uint32_t partition)
-{
-    uint32_t first = 0;
-    for (uint32_t i = 0; i < b->config->n_topics; i++) {
-        const struct config_topic *t = &b->config->topics[i];
-        if (strcmp(t->name, topic) == 0) {
-            return partition < t->partitions ? &b->replicas[first + partition] : NULL;
-        }
-        first += t->partitions;
-    }
-    return NULL;
-}
-
-struct replica *broker_replica_of_group(struct broker *b, uint32_t group_id)
-{
-    uint32_t first = 0;
-    for (uint32_t i = 0; i < b->config->n_topics; i++) {
-        const struct config_topic *t = &b->config->topics[i];
-        uint32_t partition = group_id & ((1u << PARTITION_BITS) - 1);
-        if (partition < t->partitions && b->replicas[first + partition].group_id == group_id) {
-            return &b->replicas[first + partition];
-        }
-        first += t->partitions;
-    }
-    return NULL;
-}
 
 uint32_t replica_leader(const struct replica *r)
 {
@@ -60,10 +34,17 @@ uint64_t replica_term(const struct replica *r)
     return r->group != NULL ? group_term(r->group).v : 0;
 }
 
+bool replica_is_behind(const struct replica *r)
+{
+    return r->wanted && (r->group == NULL || r->failed[0] != '\0' || group_recovering(r->group) ||
+                         group_leader(r->group) == 0 || group_behind(r->group));
+}
+
 static void on_committed(void *data, struct group *g)
 {
     struct replica *r = data;
     (void)g;
+    replica_stir(r);
     replica_serve_soon(r);
     coordinator_wake(r->broker->coordinator, r);
     if (r == r->broker->cluster_view.meta) {
@@ -75,7 +56,14 @@ static void on_leader_changed(void *data, struct group *g, uint32_t leader_id)
 {
     struct replica *r = data;
     struct broker *b = r->broker;
-    r->news = true;
+    if (r->gone) {
+        return;
+    }
+    if (list_empty(&r->news_link)) {
+        list_push_back(&b->news, &r->news_link);
+    }
+    replica_stir(r);
+    leaders_changed(r);
     replica_serve_soon(r);
     b->notify_leaders.data = b;
     env_defer(b->env, &b->notify_leaders, broker_notify_leaders);
@@ -93,7 +81,7 @@ static void count_failed(struct broker *b)
 {
     int64_t n = 0;
     for (uint32_t i = 0; i < b->n_replicas; i++) {
-        n += b->replicas[i].failed[0] != '\0';
+        n += b->replicas[i]->failed[0] != '\0';
     }
     metric_set(b->metrics.failed_replicas, n);
 }
@@ -106,32 +94,73 @@ static void replica_fail(struct replica *r, const struct error *error)
     log_error("replica_failed", "topic=%s partition=%u reason=\"%s\"", r->topic->name, r->partition,
               error->text);
     count_failed(r->broker);
+    replica_stir(r);
 }
 
 static void on_failed(void *data, struct group *g, const struct error *error)
 {
+    struct replica *r = data;
     (void)g;
-    replica_fail(data, error);
+    if (!r->gone) {
+        replica_fail(r, error);
+    }
 }
 
 static bool may_found(void *data)
 {
     const struct replica *r = data;
-    return cluster_view_may_found(&r->broker->cluster_view, r);
+    return !r->gone && cluster_view_may_found(&r->broker->cluster_view, r);
 }
 
 void replica_dir(const struct replica *r, char *ret_dir, size_t size)
 {
-    (void)snprintf(ret_dir, size, "%s/log/%s-%u", r->broker->config->data_dir, r->topic->name,
-                   r->partition);
+    const char *data_dir = r->broker->config->data_dir;
+    const struct topic *t = r->topic;
+    char folder[CREATED_FOLDER_MAX];
+    if (t->line != NULL) {
+        (void)snprintf(ret_dir, size, "%s/log/%s-%u", data_dir, t->line->name, r->partition);
+    } else {
+        (void)snprintf(ret_dir, size, "%s/log/%s", data_dir,
+                       created_folder(t->name, t->number, r->partition, folder));
+    }
 }
 
 const char *replica_trouble(const struct replica *r)
 {
-    return r->failed[0] != '\0' ? r->failed
-           : r->foreign         ? "another shard of this node has the partition"
-           : r->wanted          ? "this replica is being opened"
-                                : "this node holds no replica of the partition";
+    if (r->gone) {
+        return "the topic is deleted";
+    }
+    if (r->failed[0] != '\0') {
+        return r->failed;
+    }
+    if (r->foreign) {
+        return "another shard of this node has the partition";
+    }
+    return r->wanted ? "this replica is being opened"
+                     : "this node holds no replica of the partition";
+}
+
+void replica_set_limits(struct replica *r)
+{
+    struct group_options options = {0};
+    if (r->group != NULL) {
+        trim_set_options(r, &options);
+        group_set_limits(r->group, &options);
+    }
+}
+
+static void add_metrics(struct replica *r)
+{
+    char labels[TOPIC_NAME_MAX + 64];
+    if (r->lag != NULL) {
+        return;
+    }
+    (void)snprintf(labels, sizeof(labels), "topic=\"%s\",partition=\"%u\"", r->topic->name,
+                   r->partition);
+    r->lag = metric_gauge("weir_broker_lag_entries", labels,
+                          "Entries missing on the slowest follower; 0 on followers.");
+    r->high_watermark = metric_gauge("weir_broker_high_watermark", labels,
+                                     "First offset that is not committed on this replica.");
 }
 
 static void replica_open(struct replica *r)
@@ -139,7 +168,7 @@ static void replica_open(struct replica *r)
     struct broker *b = r->broker;
     const struct config *config = b->config;
     struct error err = {0};
-    char dir[CONFIG_PATH_MAX + CONFIG_NAME_MAX + 32];
+    char dir[BROKER_DIR_MAX];
     uint32_t voters[CLUSTER_NODES_MAX];
     unsigned n_voters = cluster_view_voters(&b->cluster_view, r, voters);
     replica_dir(r, dir, sizeof(dir));
@@ -154,18 +183,12 @@ static void replica_open(struct replica *r)
                       .compact_pace = &b->compact_pace},
         .voters = voters,
         .n_voters = n_voters,
+        .first_leader = r->topic->line == NULL && n_voters > 0 ? voters[0] : 0,
         .heartbeat_ms = config->raft_heartbeat_ms,
         .election_ms = config->raft_election_ms,
         .inflight_bytes_max = (uint64_t)config->log_inflight_mib << 20,
         .vote_log = b->votes,
         .free_bytes_min = r->uses_reserve ? 0 : (uint64_t)config->log_free_mib_min << 20,
-        .retain_ms = r->topic->retain_ms,
-        .retain_bytes = r->topic->retain_mib << 20,
-        .compact = r->topic->compact != 0,
-        .tombstone_ms = b->sizes.tombstone_ms > 0 ? b->sizes.tombstone_ms : r->topic->tombstone_ms,
-        .compact_within_ms =
-            strcmp(r->topic->name, CONFIG_TOPIC_PRIVATE) == 0 ? ERASED_WITHIN_MS : 0,
-        .decide_ms = b->sizes.decide_ms,
     };
     struct group_events events = {.data = r,
                                   .committed = on_committed,
@@ -181,44 +204,138 @@ static void replica_open(struct replica *r)
         r->group = NULL;
         replica_fail(r, &err);
     }
+    add_metrics(r);
+    replica_stir(r);
     history_replica_opened(r);
-    topic_limits_apply(b);
+    if (r->topic->line != NULL) {
+        topic_limits_apply(b);
+    }
+}
+
+/* Opens a closed replica again if it is wanted, and frees it if it is gone. */
+static void replica_continue(struct replica *r)
+{
+    struct broker *b = r->broker;
+    bool had_failed = r->failed[0] != '\0';
+    r->failed[0] = '\0';
+    r->failed_code = 0;
+    if (r->gone) {
+        topics_replica_closed(r);
+    } else if (r->wanted && !b->stopping) {
+        replica_open(r);
+    } else if (r->topic->line == NULL) {
+        folders_check_soon(b);
+    }
+    if (had_failed) {
+        count_failed(b);
+    }
 }
 
 static void on_replica_closed(void *data)
 {
     struct replica *r = data;
     struct broker *b = r->broker;
+    r->closing = false;
+    b->n_closing--;
+    replica_continue(r);
     if (b->stopping) {
         broker_part_closed(b);
-        return;
     }
-    r->closing = false;
-    r->failed[0] = '\0';
-    r->failed_code = 0;
-    if (r->wanted) {
-        replica_open(r);
+}
+
+static void close_group(struct replica *r, struct group *g)
+{
+    r->closing = true;
+    r->broker->n_closing++;
+    group_close(g, on_replica_closed, r);
+}
+
+static void close_if_open(struct replica *r)
+{
+    struct group *g = r->gone ? r->leaving : r->group;
+    r->group = r->leaving = NULL;
+    if (g != NULL) {
+        close_group(r, g);
     }
-    count_failed(b);
+}
+
+static bool is_settled(const struct replica *r)
+{
+    if (r->closing || r->broker->stopping) {
+        return true;
+    }
+    return r->wanted ? r->group != NULL || r->failed[0] != '\0' || folders_is_erasing(r)
+                     : r->group == NULL;
+}
+
+static void settle_now(struct replica *r)
+{
+    struct group *g = r->group;
+    log_event(r->topic->line != NULL ? LOG_INFO : LOG_DEBUG,
+              r->wanted ? "replica_opened" : "replica_closed", "topic=%s partition=%u",
+              r->topic->name, r->partition);
+    r->group = NULL;
+    replica_drop_fetches(r);
+    leaders_changed(r);
+    if (g == NULL) {
+        replica_continue(r);
+    } else {
+        close_group(r, g);
+    }
+}
+
+static void on_settle(struct env_timer *timer)
+{
+    struct broker *b = timer->data;
+    uint64_t end_ns = env_now_ns(b->env) + SETTLE_NS;
+    for (unsigned n = 0; n < SETTLE_REPLICAS && env_now_ns(b->env) < end_ns; n++) {
+        struct list *el = list_pop(&b->unsettled);
+        if (el == NULL) {
+            return;
+        }
+        struct replica *r = list_entry(el, struct replica, settle_link);
+        if (r->gone) {
+            close_if_open(r);
+        } else if (!is_settled(r)) {
+            settle_now(r);
+        }
+    }
+    env_timer_start(&b->settle, SETTLE_PAUSE_US, on_settle);
+}
+
+static void settle_later(struct replica *r)
+{
+    struct broker *b = r->broker;
+    if (list_empty(&b->unsettled)) {
+        env_timer_start(&b->settle, 0, on_settle);
+    }
+    if (list_empty(&r->settle_link)) {
+        list_push_back(&b->unsettled, &r->settle_link);
+    }
 }
 
 void replica_settle(struct replica *r)
 {
-    struct broker *b = r->broker;
-    struct group *g = r->group;
-    if (r->closing || b->stopping || (r->wanted == (g != NULL)) ||
-        (r->wanted && r->failed[0] != '\0')) {
+    if (is_settled(r)) {
         return;
     }
-    log_info(r->wanted ? "replica_opened" : "replica_closed", "topic=%s partition=%u",
-             r->topic->name, r->partition);
-    r->closing = true;
+    if (r->topic->line != NULL) {
+        settle_now(r);
+    } else {
+        settle_later(r);
+    }
+}
+
+void replica_close_deleted(struct replica *r)
+{
+    r->leaving = r->group;
     r->group = NULL;
     replica_drop_fetches(r);
-    if (g == NULL) {
-        on_replica_closed(r);
-    } else {
-        group_close(g, on_replica_closed, r);
+    if (r->leaving != NULL) {
+        settle_later(r);
+    }
+    if (r->failed[0] != '\0') {
+        count_failed(r->broker);
     }
 }
 
@@ -247,84 +364,16 @@ static void replica_try_again(struct replica *r, uint64_t now_ns)
     struct group *g = r->group;
     r->group = NULL;
     if (g == NULL) {
-        on_replica_closed(r);
+        replica_continue(r);
     } else {
-        r->closing = true;
-        group_close(g, on_replica_closed, r);
+        close_group(r, g);
     }
-}
-
-/* A group's id follows from its topic's name, not from the order of lines in the configuration. */
-static uint32_t group_id_of(const struct config_topic *t, uint32_t partition)
-{
-    return crc32c(0, t->name, strlen(t->name)) << PARTITION_BITS | partition;
-}
-
-static int check_group_ids(const struct config *config, struct error *err)
-{
-    for (uint32_t i = 0; i < config->n_topics; i++) {
-        for (uint32_t k = 0; k < i; k++) {
-            if (group_id_of(&config->topics[i], 0) == group_id_of(&config->topics[k], 0)) {
-                return error_set(err, WEIR_ECONFIG,
-                                 "topics %s and %s hash to the same group id: rename one",
-                                 config->topics[i].name, config->topics[k].name);
-            }
-        }
-        if (group_id_of(&config->topics[i], 0) >> PARTITION_BITS ==
-            REPORT_GROUP_ID >> PARTITION_BITS) {
-            return error_set(err, WEIR_ECONFIG, "topic %s hashes to a reserved id: rename it",
-                             config->topics[i].name);
-        }
-    }
-    return 0;
 }
 
 int broker_check(struct env *env, const struct config *config, struct error *err)
 {
     int rv = cluster_view_check(env, config, err);
-    return rv == 0 ? check_group_ids(config, err) : rv;
-}
-
-static int replicas_init(struct broker *b, struct error *err)
-{
-    const struct config *config = b->config;
-    int rv = check_group_ids(config, err);
-    if (rv != 0) {
-        return rv;
-    }
-    for (uint32_t i = 0; i < config->n_topics; i++) {
-        b->n_replicas += config->topics[i].partitions;
-    }
-    b->replicas = calloc(b->n_replicas > 0 ? b->n_replicas : 1, sizeof(*b->replicas));
-    if (b->replicas == NULL) {
-        b->n_replicas = 0;
-        return error_set(err, WEIR_ENOMEM, "no memory for the replicas");
-    }
-    uint32_t n = 0;
-    for (uint32_t i = 0; i < config->n_topics; i++) {
-        for (uint32_t k = 0; k < config->topics[i].partitions; k++, n++) {
-            struct replica *r = &b->replicas[n];
-            char labels[CONFIG_NAME_MAX + 64];
-            r->broker = b;
-            r->topic = &config->topics[i];
-            r->partition = k;
-            r->index = n;
-            r->group_id = group_id_of(r->topic, k);
-            r->uses_reserve = space_reserve_is_for(r->topic->name);
-            r->foreign = shard_of(r->topic->name, k, b->n_shards) != b->shard;
-            list_init(&r->fetches);
-            if (r->foreign) {
-                continue;
-            }
-            (void)snprintf(labels, sizeof(labels), "topic=\"%s\",partition=\"%u\"", r->topic->name,
-                           k);
-            r->lag = metric_gauge("weir_broker_lag_entries", labels,
-                                  "Entries missing on the slowest follower; 0 on followers.");
-            r->high_watermark = metric_gauge("weir_broker_high_watermark", labels,
-                                             "First offset that is not committed on this replica.");
-        }
-    }
-    return 0;
+    return rv == 0 ? topics_check(config, err) : rv;
 }
 
 /* --- The sweep --- */
@@ -334,16 +383,17 @@ static void update_replicas(struct broker *b)
 {
     int64_t leading = 0, damaged = 0;
     for (uint32_t i = 0; i < b->n_replicas; i++) {
-        struct replica *r = &b->replicas[i];
+        struct replica *r = b->replicas[i];
         char text[ERROR_TEXT_MAX];
         uint64_t lag = 0;
         replica_try_again(r, env_now_ns(b->env));
+        activity_check(r);
         if (r->group == NULL) {
             continue;
         }
         const struct partition *p = group_partition(r->group);
         uint64_t last = partition_last_index(p).v;
-        const struct cluster_ids *ids = &b->cluster_view.cluster.placements[i].replicas;
+        const struct cluster_ids *ids = &r->placement->replicas;
         for (uint32_t k = 0; k < ids->n && group_is_leader(r->group); k++) {
             uint32_t id = ids->at[k];
             uint64_t match = id == b->self->id ? last : group_match_index(r->group, id).v;
@@ -390,11 +440,15 @@ static void on_sweep(struct env_timer *timer)
     }
     update_membership(b, now);
     cluster_view_tick(&b->cluster_view, now);
+    activity_tick(b, now);
+    folders_tick(b);
     clocks_tick(b, now);
     space_tick(b, now);
     reconcile_tick(b, now);
     report_tick(b, now);
     controller_tick(&b->controller, now);
+    meta_requests_tick(b, now);
+    leaders_tick(b, now);
     env_timer_start(&b->sweep, BROKER_SWEEP_US, on_sweep);
 }
 
@@ -405,8 +459,8 @@ static void broker_free(struct broker *b)
     kafka_server_free(b->kafka);
     coordinator_free(b->coordinator);
     controller_close(&b->controller);
+    topics_close(b);
     cluster_view_close(&b->cluster_view);
-    free(b->replicas);
     free(b);
 }
 
@@ -429,11 +483,12 @@ static void on_nothing_open(struct env_defer *defer)
 static void close_transport(struct broker *b)
 {
     env_timer_close(&b->sweep);
+    env_timer_close(&b->settle);
     env_defer_cancel(&b->notify_leaders);
     env_defer_cancel(&b->send_metadata);
     env_defer_cancel(&b->cluster_view.fold);
     for (uint32_t i = 0; i < b->n_replicas; i++) {
-        env_defer_cancel(&b->replicas[i].serve);
+        env_defer_cancel(&b->replicas[i]->serve);
     }
     if (b->transport != NULL) {
         transport_close(b->transport, on_transport_closed, b);
@@ -451,6 +506,18 @@ void broker_part_closed(void *data)
     }
 }
 
+static void close_replicas(struct broker *b)
+{
+    /* Only this list has the replicas of deleted topics. */
+    for (struct list *el = list_pop(&b->unsettled); el != NULL; el = list_pop(&b->unsettled)) {
+        close_if_open(list_entry(el, struct replica, settle_link));
+    }
+    for (uint32_t i = 0; i < b->n_replicas; i++) {
+        close_if_open(b->replicas[i]);
+    }
+    b->parts_open += b->n_closing;
+}
+
 void broker_close(struct broker *b, broker_close_cb cb, void *data)
 {
     b->stopping = true;
@@ -465,19 +532,14 @@ void broker_close(struct broker *b, broker_close_cb cb, void *data)
     }
     b->parts_open = 1 + b->n_conns; /* this function's own */
     kafka_server_stop(b->kafka);
+    meta_requests_close(b);
+    topic_requests_close(b);
     LIST_FOREACH_SAFE(it, nx, &b->conns)
     {
         broker_conn_close(list_entry(it, struct conn, link));
     }
-    for (uint32_t i = 0; i < b->n_replicas; i++) {
-        struct group *g = b->replicas[i].group;
-        b->parts_open += b->replicas[i].closing;
-        if (g != NULL) {
-            b->parts_open++;
-            b->replicas[i].group = NULL;
-            group_close(g, broker_part_closed, b);
-        }
-    }
+    close_replicas(b);
+    folders_close(b);
     broker_detach(b);
     broker_part_closed(b);
 }
@@ -587,12 +649,27 @@ static int open_transport(struct broker *b, struct error *err)
     return rv == 0 ? 0 : listen_failed("listen.peer", rv, &why, err);
 }
 
+/* All at once: the check for an old copy of the data folder needs them open (cluster/history.h). */
+static void open_replicas(struct broker *b)
+{
+    for (uint32_t i = 0; i < b->n_replicas; i++) {
+        struct replica *r = b->replicas[i];
+        if (r->topic->line != NULL && !r->foreign) {
+            add_metrics(r);
+        }
+        if (r->wanted) {
+            replica_open(r);
+        }
+    }
+    folders_check_soon(b);
+}
+
 static int start(struct broker *b, struct env *kafka_tls, struct error *err)
 {
     controller_open(&b->controller, b);
     int rv = cluster_view_open(&b->cluster_view, b, err);
     if (rv == 0) {
-        rv = replicas_init(b, err);
+        rv = topics_open(b, err);
     }
     if (rv == 0) {
         cluster_view_place(&b->cluster_view);
@@ -612,6 +689,10 @@ static int start(struct broker *b, struct env *kafka_tls, struct error *err)
         rv = env_timer_init(b->env, &b->sweep);
         b->sweep.data = b;
     }
+    if (rv == 0) {
+        rv = env_timer_init(b->env, &b->settle);
+        b->settle.data = b;
+    }
     if (rv != 0) {
         return rv;
     }
@@ -627,11 +708,7 @@ static int start(struct broker *b, struct env *kafka_tls, struct error *err)
     if (rv != 0) {
         return rv;
     }
-    for (uint32_t i = 0; i < b->n_replicas; i++) {
-        if (b->replicas[i].wanted) {
-            replica_open(&b->replicas[i]);
-        }
-    }
+    open_replicas(b);
     b->scrub = scrub_new(b);
     if (b->scrub == NULL) {
         return error_set(err, WEIR_ENOMEM, "no memory for scrubbing");
@@ -677,6 +754,10 @@ int broker_open(struct env *env, struct env *sockets, const struct config *confi
     admission_init(&b->admission, env, &rules);
     auth_guard_init(&b->auth, env);
     list_init(&b->conns);
+    list_init(&b->unsettled);
+    list_init(&b->topic_requests);
+    meta_requests_init(b);
+    b->activity.now_ns = b->started_ns;
     metrics_init(b);
     *ret_broker = b;
     return start(b, o->kafka_tls, err);

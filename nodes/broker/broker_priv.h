@@ -14,6 +14,8 @@
  *   cluster/report.c      reports from brokers to the controller
  *   cluster/view.c        applies the nodes and placements of `meta` on this node
  *   cluster/clocks.c      the other nodes' clocks, and this one's
+ *   cluster/meta_*.c      requests of any shard to the controller
+ *   topics/               the table of topics and replicas; topics that are created at run time
  *   access/               users, their rights and quotas
  *   kafka/                the port for Kafka's clients
  *   homes/                the controller's front nodes and homes
@@ -31,6 +33,7 @@
 #include "nodes/broker/cluster/clocks.h"
 #include "nodes/broker/cluster/controller.h"
 #include "nodes/broker/cluster/history.h"
+#include "nodes/broker/cluster/meta_queue.h"
 #include "nodes/broker/cluster/own_line.h"
 #include "nodes/broker/cluster/reconcile.h"
 #include "nodes/broker/cluster/report.h"
@@ -38,6 +41,11 @@
 #include "nodes/broker/cluster/topic_limits.h"
 #include "nodes/broker/cluster/view.h"
 #include "nodes/broker/groups/coordinator.h"
+#include "nodes/broker/topics/activity.h"
+#include "nodes/broker/topics/change.h"
+#include "nodes/broker/topics/folders.h"
+#include "nodes/broker/topics/leaders.h"
+#include "nodes/broker/topics/topics.h"
 #include "nodes/broker/waiters.h"
 #include "proto/auth.h"
 #include "proto/messages.h"
@@ -59,17 +67,21 @@
 #define BROKER_REQUEST_HEAD_MAX  (64u << 10)
 /* Beyond log.batch_kib_max, so that one record's key and value may use all of it. */
 #define BROKER_BATCH_EXTRA (BATCH_HEADER_SIZE + RECORD_OVERHEAD_MAX)
+#define BROKER_DIR_MAX (CONFIG_PATH_MAX + CREATED_FOLDER_MAX + 8) /* of a replica */
 #define BROKER_HELLO_MAX   (16u << 10) /* bytes of a frame before the hello is accepted */
 
 struct replica {
     struct broker *broker;
-    const struct config_topic *topic;
+    const struct topic *topic;
     uint32_t partition;
-    uint32_t index; /* in broker.replicas */
+    uint32_t index; /* in broker.replicas and the view's placements; changes with deletions */
+    const struct cluster_placement *placement; /* in the view */
+    uint32_t shard;
     uint32_t group_id;
     struct group *group;         /* NULL: not placed here, or could not be opened */
     bool foreign;                /* another shard's: never opened here */
     bool wanted;                 /* placed here */
+    bool gone;                   /* its topic is deleted: freed when all its replicas are closed */
     bool changing, transferring; /* reconcile.c */
     bool feeding;                /* a new member of its group is catching up */
     uint64_t step_ns;            /* no reconcile step before this time */
@@ -81,9 +93,16 @@ struct replica {
     char failed[ERROR_TEXT_MAX]; /* "": healthy */
     int failed_code;
     uint64_t reopen_ns;        /* next try to open it after it ran out of space */
+    struct group *leaving;     /* of a deleted topic, until its turn to close */
     bool closing;              /* opens again if wanted */
     bool uses_reserve;         /* accepts records below log.free_mib_min */
-    bool news;                 /* its leader changed; clients are not notified yet */
+    struct list news_link;     /* its leader changed; clients are not notified yet */
+    struct list settle_link;   /* waits to be opened or closed */
+    struct list active_link;   /* topics/activity.h */
+    uint64_t active_until_ns;
+    bool reported_leading;     /* in the last report that had it */
+    struct replica_leaders leaders;
+    struct part_seen seen;     /* on the controller */
     struct cluster_ids pushed; /* its replicas in the last pushed metadata */
     struct list fetches;       /* struct replica_waiter.link: waiting for records */
     struct env_defer serve;
@@ -106,8 +125,16 @@ struct broker {
     struct vote_log *votes;
     struct env_listener *listener;
     struct kafka_server *kafka; /* NULL: off */
-    struct replica *replicas;
+    struct topics topics;
+    struct replica **replicas; /* of all partitions, in the order of the view's placements */
     uint32_t n_replicas;
+    unsigned n_closing;          /* replicas */
+    struct list news, unsettled; /* struct replica.news_link, .settle_link */
+    struct env_timer settle;
+    struct activity activity;
+    struct folders folders;
+    struct meta_requests meta_requests;
+    struct list topic_requests; /* those that wait for leaders (topics/change.c) */
     struct coordinator *coordinator;
     struct list conns;
     unsigned n_conns;
@@ -119,7 +146,7 @@ struct broker {
     uint64_t sweeps;
     struct env_timer sweep;
     struct env_defer notify_leaders, send_metadata;
-    unsigned pushed_topics; /* their number in the last pushed metadata */
+    unsigned pushed_topics; /* the number of configured ones in the last pushed metadata */
     struct cluster_view cluster_view;
     struct controller controller;
     struct space space;
@@ -129,7 +156,7 @@ struct broker {
     uint64_t led_ns; /* when `meta` last had a leader; 0: never */
     struct clocks clocks;
     uint64_t reported_ns;
-    uint32_t reports;
+    uint32_t reports, reported_to;
     bool reporting;
     struct broker_sizes sizes;
     bool stopping;
@@ -193,14 +220,22 @@ struct fetch {
     uint64_t deadline_ns;
 };
 
-/* broker.c */
+/* topics/topics.c. NULL: none. */
 struct replica *broker_replica(struct broker *b, const char *topic, uint32_t partition);
-struct replica *broker_replica_of_group(struct broker *b, uint32_t group_id); /* NULL: none */
+struct replica *broker_replica_of_group(struct broker *b, uint32_t group_id);
+
+/* broker.c */
 /* 0 unless the leader accepts proposals now. */
 uint32_t replica_leader(const struct replica *r);
 uint64_t replica_term(const struct replica *r);
-/* Opens or closes it to match `wanted`. */
+/* Opens or closes it to match `wanted`. Replicas of created topics wait for their turn. */
 void replica_settle(struct replica *r);
+/* Its topic is deleted: it serves nothing from now on, and closes in its turn. */
+void replica_close_deleted(struct replica *r);
+/* The settings of its topic have changed. */
+void replica_set_limits(struct replica *r);
+/* Wanted here, but could not take over from its leader now. */
+bool replica_is_behind(const struct replica *r);
 void replica_dir(const struct replica *r, char *ret_dir, size_t size);
 /* Why it can't serve requests now. */
 const char *replica_trouble(const struct replica *r);
@@ -247,10 +282,18 @@ int broker_handle_produce(struct conn *c, const struct frame *frame, const Proto
 int broker_handle_offsets(struct conn *c, const struct frame *frame, const ProtobufCMessage *head,
                           struct error *err);
 
+/* topics/requests.c */
+int broker_handle_topic_change(struct conn *c, const struct frame *frame,
+                               const ProtobufCMessage *head, struct error *err);
+int broker_handle_topic_describe(struct conn *c, const struct frame *frame,
+                                 const ProtobufCMessage *head, struct error *err);
+int broker_handle_delete_records(struct conn *c, const struct frame *frame,
+                                 const ProtobufCMessage *head, struct error *err);
+
 /* trim.c */
 int broker_handle_trim(struct conn *c, const struct frame *frame, const ProtobufCMessage *head,
                        struct error *err);
-/* Sets the retention of a topic that is only trimmed on request. */
+/* Sets the options of retention and compaction. */
 void trim_set_options(const struct replica *r, struct group_options *options);
 
 /* fetch.c */

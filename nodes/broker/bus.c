@@ -33,6 +33,13 @@ struct bus {
     bool published;
     uint64_t cluster_id;
     struct group_view producers; /* no groups in it */
+    struct map leaders;          /* struct known_leader.link */
+};
+
+struct known_leader {
+    struct map_link link;
+    uint32_t group_id;
+    struct partition_leader leader;
 };
 
 /* A call in the queue of a loop. */
@@ -66,6 +73,11 @@ void bus_free(struct bus *bus)
     }
     for (uint32_t i = 0; i < bus->n_shards; i++) {
         assert(bus->places[i].env == NULL && bus->places[i].n_posted == 0);
+    }
+    MAP_FOREACH(it, &bus->leaders)
+    {
+        map_remove(&bus->leaders, it);
+        free(container_of(it, struct known_leader, link));
     }
     group_view_close(&bus->producers);
     cluster_close(&bus->cluster);
@@ -173,30 +185,11 @@ bool bus_send(struct bus *bus, uint32_t to, const struct bus_mail *mail)
 
 /* --- Cluster view --- */
 
-static void copy(struct cluster *to, const struct cluster *from)
-{
-    struct cluster_placement *placements = to->placements;
-    assert(to->n_placements == from->n_placements);
-    memcpy(placements, from->placements, from->n_placements * sizeof(*placements));
-    access_table_release(to->access);
-    *to = *from;
-    to->access = access_table_share(from->access);
-    to->placements = placements;
-    to->homes = NULL; /* only the first shard needs them */
-}
-
 int bus_publish(struct bus *bus, const struct cluster *c, uint64_t cluster_id)
 {
-    int rv = 0;
     pthread_mutex_lock(&bus->lock);
-    if (bus->cluster.placements == NULL) {
-        bus->cluster.placements = calloc(c->n_placements + 1, sizeof(*c->placements));
-        bus->cluster.n_placements = c->n_placements;
-    }
-    if (bus->cluster.placements == NULL) {
-        rv = WEIR_ENOMEM;
-    } else {
-        copy(&bus->cluster, c);
+    int rv = cluster_copy(&bus->cluster, c);
+    if (rv == 0) {
         bus->cluster_id = cluster_id;
         bus->published = true;
     }
@@ -222,9 +215,8 @@ int bus_publish(struct bus *bus, const struct cluster *c, uint64_t cluster_id)
 bool bus_take(struct bus *bus, struct cluster *c, uint64_t *ret_cluster_id)
 {
     pthread_mutex_lock(&bus->lock);
-    bool published = bus->published;
+    bool published = bus->published && cluster_copy(c, &bus->cluster) == 0;
     if (published) {
-        copy(c, &bus->cluster);
         *ret_cluster_id = bus->cluster_id;
     }
     pthread_mutex_unlock(&bus->lock);
@@ -239,6 +231,49 @@ void bus_set_leader(struct bus *bus, uint32_t node_id)
 uint32_t bus_leader(const struct bus *bus)
 {
     return atomic_load_explicit(&bus->leader, memory_order_relaxed);
+}
+
+/* --- Leaders of partitions --- */
+
+/* Call it under the lock. */
+static struct known_leader *find_leader(struct bus *bus, uint32_t group_id)
+{
+    MAP_FIND(it, &bus->leaders, map_hash(&group_id, sizeof(group_id)))
+    {
+        struct known_leader *known = container_of(it, struct known_leader, link);
+        if (known->group_id == group_id) {
+            return known;
+        }
+    }
+    return NULL;
+}
+
+int bus_set_partition_leader(struct bus *bus, uint32_t group_id, struct partition_leader leader)
+{
+    pthread_mutex_lock(&bus->lock);
+    struct known_leader *known = find_leader(bus, group_id);
+    if (known == NULL && leader.node_id != 0 && (known = calloc(1, sizeof(*known))) != NULL) {
+        known->group_id = group_id;
+        map_add(&bus->leaders, &known->link, map_hash(&group_id, sizeof(group_id)));
+    }
+    int rv = known == NULL && leader.node_id != 0 ? WEIR_ENOMEM : 0;
+    if (known != NULL && leader.node_id != 0) {
+        known->leader = leader;
+    } else if (known != NULL) {
+        map_remove(&bus->leaders, &known->link);
+        free(known);
+    }
+    pthread_mutex_unlock(&bus->lock);
+    return rv;
+}
+
+struct partition_leader bus_partition_leader(struct bus *bus, uint32_t group_id)
+{
+    pthread_mutex_lock(&bus->lock);
+    const struct known_leader *known = find_leader(bus, group_id);
+    struct partition_leader leader = known != NULL ? known->leader : (struct partition_leader){0};
+    pthread_mutex_unlock(&bus->lock);
+    return leader;
 }
 
 /* --- Named producers --- */

@@ -1,7 +1,7 @@
 /* State that the shards of a node share (config/shard.h). Shard 0 alone folds `meta` and runs the
  * controller; the others use copies of its cluster view. Reports and hand-overs travel between
- * shards as mail. All shards know which named producers are fenced. Nothing else is shared: no
- * shard touches anything on another one's loop.
+ * shards as mail. All shards know the leaders of all partitions, and which named producers are
+ * fenced. Nothing else is shared: no shard touches anything on another one's loop.
  *
  * Functions: any thread, unless noted. None waits for another loop. Only
  * bus_producer_known is called for produced batches. */
@@ -10,6 +10,7 @@
 
 #include "base/env.h"
 #include "nodes/broker/cluster/cluster.h"
+#include "nodes/broker/topics/leaders.h"
 
 struct bus;
 
@@ -19,6 +20,8 @@ enum bus_mail_type {
     BUS_CLUSTER_ID, /* to shard 0: a peer reported the cluster's id a */
     BUS_REPORT,     /* to shard 0: body is a packed report of node a's shard b */
     BUS_HAND_OVER,  /* from shard 0: the leader, node a, must hand group b over to node c */
+    BUS_META_ASK,    /* to shard 0: body is a packed MetaAsk */
+    BUS_META_ANSWER, /* from shard 0: body is a packed MetaAnswer */
 };
 struct bus_mail {
     enum bus_mail_type type;
@@ -54,11 +57,18 @@ bool bus_send(struct bus *bus, uint32_t to, const struct bus_mail *mail);
 /* Called by shard 0, once the view is on disk; notifies the others. After an error, call it
  * again. */
 int bus_publish(struct bus *bus, const struct cluster *c, uint64_t cluster_id);
-/* Copies the newest view to `c`, which has the same configuration. False: none was published. */
+/* Copies the newest view to `c`, which has the same configuration. False: none was published, or
+ * no memory. */
 bool bus_take(struct bus *bus, struct cluster *c, uint64_t *ret_cluster_id);
 /* Leader of `meta`; 0: unknown. */
 void bus_set_leader(struct bus *bus, uint32_t node_id);
 uint32_t bus_leader(const struct bus *bus);
+
+/* --- Leaders of partitions --- */
+
+/* Called by the partition's shard. A node_id of 0 forgets it. WEIR_ENOMEM. */
+int bus_set_partition_leader(struct bus *bus, uint32_t group_id, struct partition_leader leader);
+struct partition_leader bus_partition_leader(struct bus *bus, uint32_t group_id);
 
 /* --- Named producers --- */
 

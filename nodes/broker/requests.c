@@ -41,10 +41,8 @@ static void fill_leader(Weir__BrokerLeader *m, const struct replica *r)
 /* Empty for `meta`: every log node has a replica. */
 static void fill_replicas(Weir__BrokerLeader *m, const struct replica *r)
 {
-    struct cluster_view *members = &r->broker->cluster_view;
-    struct cluster_ids *ids = &members->cluster.placements[r->index].replicas;
-    m->replicas = ids->at;
-    m->n_replicas = r == members->meta ? 0 : ids->n;
+    m->replicas = (uint32_t *)(uintptr_t)r->placement->replicas.at;
+    m->n_replicas = r == r->broker->cluster_view.meta ? 0 : r->placement->replicas.n;
 }
 
 struct node_memory {
@@ -78,7 +76,7 @@ static bool fill_node(struct node_memory *m, const struct cluster_node *n,
 }
 
 /* The cluster gets such a topic when its last node is upgraded. */
-static bool is_yet_to_come(const struct broker *b, const struct config_topic *topic)
+static bool is_yet_to_come(const struct broker *b, const struct topic *topic)
 {
     const struct cluster *cluster = &b->cluster_view.cluster;
     return config_is_late_topic(topic->name) && cluster->id != 0 &&
@@ -87,8 +85,7 @@ static bool is_yet_to_come(const struct broker *b, const struct config_topic *to
 
 static bool is_placement_pushed(const struct replica *r)
 {
-    const struct cluster *cluster = &r->broker->cluster_view.cluster;
-    return cluster_ids_equal(&r->pushed, &cluster->placements[r->index].replicas);
+    return cluster_ids_equal(&r->pushed, &r->placement->replicas);
 }
 
 /* `leaders` and `list` have room for all replicas. */
@@ -130,9 +127,8 @@ static void send_metadata(struct broker *b, const struct metadata_request *reque
         }
     }
     for (uint32_t i = 0; i < b->config->n_topics; i++) {
-        const struct config_topic *t = &b->config->topics[i];
-        bool absent = t->implicit && cluster->id != 0 && cluster_topic(cluster, t->name) == NULL;
-        if (!absent && !is_yet_to_come(b, t) && !cluster_topic_differs(cluster, t)) {
+        const struct topic *t = b->topics.configured[i];
+        if (t->served) {
             weir__broker_topic__init(&topics[m.n_topics]);
             topics[m.n_topics].name = text(t->name);
             topics[m.n_topics].partitions = t->partitions;
@@ -140,8 +136,8 @@ static void send_metadata(struct broker *b, const struct metadata_request *reque
             m.n_topics++;
         }
     }
-    for (uint32_t i = 0; i < b->n_replicas; i++) {
-        const struct replica *r = &b->replicas[i];
+    for (uint32_t i = 0; i < cluster->n_configured; i++) {
+        const struct replica *r = b->replicas[i];
         if (!r->foreign && !(request->only_changes && is_placement_pushed(r))) {
             fill_leader(&request->leaders[i], r);
             fill_replicas(&request->leaders[i], r);
@@ -191,7 +187,7 @@ static void on_send_metadata(struct env_defer *defer)
     }
     b->pushed_topics = cluster->n_topics;
     for (uint32_t i = 0; i < b->n_replicas; i++) {
-        b->replicas[i].pushed = cluster->placements[i].replicas;
+        b->replicas[i]->pushed = b->replicas[i]->placement->replicas;
     }
 }
 
@@ -220,14 +216,11 @@ void broker_notify_leaders(struct env_defer *defer)
     struct broker *b = defer->data;
     Weir__BrokerLeader leaders[LEADERS_PER_NEWS], *list[LEADERS_PER_NEWS];
     size_t n = 0;
-    for (uint32_t i = 0; i < b->n_replicas; i++) {
-        if (b->replicas[i].news) {
-            b->replicas[i].news = false;
-            fill_leader(&leaders[n], &b->replicas[i]);
-            list[n] = &leaders[n];
-            n++;
-        }
-        if (n == LEADERS_PER_NEWS || (n > 0 && i + 1 == b->n_replicas)) {
+    leaders_announce(b);
+    for (struct list *el = list_pop(&b->news); el != NULL; el = list_pop(&b->news)) {
+        fill_leader(&leaders[n], list_entry(el, struct replica, news_link));
+        list[n] = &leaders[n];
+        if (++n == LEADERS_PER_NEWS || list_empty(&b->news)) {
             send_leaders(b, list, n);
             n = 0;
         }
@@ -246,7 +239,7 @@ static size_t fill_peers(const struct broker *b, const struct replica *r, bool o
         uint32_t id = node->node.id;
         if (id == b->self->id || node->node.no_log || node->state == CLUSTER_REMOVED ||
             (of_leader && r != b->cluster_view.meta &&
-             !cluster_ids_have(&cluster->placements[r->index].replicas, id))) {
+             !cluster_ids_have(&r->placement->replicas, id))) {
             continue;
         }
         weir__broker_peer_status__init(&peers[n]);
@@ -305,17 +298,17 @@ static void send_status(struct conn *c, uint64_t correlation, struct status_memo
     (void)env_dir_free_bytes(b->env, b->config->data_dir, &free_bytes, NULL);
     for (uint32_t i = 0; i < b->n_replicas; i++) {
         struct status_memory *s = &memory[i];
-        if (b->replicas[i].foreign || is_yet_to_come(b, b->replicas[i].topic)) {
+        if (b->replicas[i]->foreign || is_yet_to_come(b, b->replicas[i]->topic)) {
             continue;
         }
-        fill_replica(&s->replica, &b->replicas[i]);
-        if (b->replicas[i].group != NULL &&
-            group_damage(b->replicas[i].group, s->damage, sizeof(s->damage)) > 0) {
+        fill_replica(&s->replica, b->replicas[i]);
+        if (b->replicas[i]->group != NULL &&
+            group_damage(b->replicas[i]->group, s->damage, sizeof(s->damage)) > 0) {
             s->replica.damage = s->damage;
         }
         if (s->replica.leading) {
             s->replica.peers = s->peer_list;
-            s->replica.n_peers = fill_peers(b, &b->replicas[i], true, s->peers, s->peer_list);
+            s->replica.n_peers = fill_peers(b, b->replicas[i], true, s->peers, s->peer_list);
         }
         list[m.n_replicas++] = &s->replica;
     }
@@ -416,6 +409,9 @@ static const struct {
     [BROKER_CLUSTER_CHANGE] = {broker_handle_cluster_change},
     [BROKER_SCRUB_REQUEST] = {broker_handle_scrub},
     [BROKER_CLUSTER_DESCRIBE] = {broker_handle_cluster_describe},
+    [BROKER_TOPIC_CHANGE] = {broker_handle_topic_change},
+    [BROKER_TOPIC_DESCRIBE] = {broker_handle_topic_describe},
+    [BROKER_DELETE_RECORDS] = {broker_handle_delete_records},
 };
 
 int broker_dispatch(struct conn *c, const struct frame *frame, struct error *err)

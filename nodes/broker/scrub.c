@@ -27,8 +27,9 @@ struct scrub {
     struct env_file *file; /* being read */
     bool reading;
     bool running, requested;     /* a round; started by a command, without a rate limit */
-    char topic[CONFIG_NAME_MAX]; /* only this one; "": all */
+    char topic[TOPIC_NAME_MAX]; /* only this one; "": all */
     uint32_t replica;            /* index of the one being read */
+    uint32_t group_id;           /* its group; a deletion of topics changes the indexes */
     uint64_t next;               /* entry; 0: its first */
     /* The last round, or the running one. */
     uint64_t rounds, entries, bytes, found;
@@ -68,8 +69,8 @@ static unsigned count_damage(const struct broker *b)
     unsigned n = 0;
     for (uint32_t i = 0; i < b->n_replicas; i++) {
         char text[ERROR_TEXT_MAX];
-        if (b->replicas[i].group != NULL) {
-            n += group_damage(b->replicas[i].group, text, sizeof(text));
+        if (b->replicas[i]->group != NULL) {
+            n += group_damage(b->replicas[i]->group, text, sizeof(text));
         }
     }
     return n;
@@ -91,9 +92,11 @@ static struct replica *current(struct scrub *s)
 {
     struct broker *b = s->broker;
     while (s->replica < b->n_replicas) {
-        struct replica *r = &b->replicas[s->replica];
+        struct replica *r = b->replicas[s->replica];
         bool selected = s->topic[0] == '\0' || strcmp(r->topic->name, s->topic) == 0;
         if (selected && r->group != NULL) {
+            s->next = r->group_id == s->group_id ? s->next : 0;
+            s->group_id = r->group_id;
             return r;
         }
         s->replica++;
@@ -157,7 +160,7 @@ static void on_read(struct env_io *io, int status)
 static void read_some(struct scrub *s, struct replica *r)
 {
     struct partition *p = group_partition(r->group);
-    char path[CONFIG_PATH_MAX + CONFIG_NAME_MAX + 128];
+    char path[BROKER_DIR_MAX + 128];
     uint64_t at;
     struct error err = {0};
     if (s->next == 0 || s->next < partition_first_index(p).v) {

@@ -37,6 +37,12 @@ static void on_mail(void *data, const struct bus_mail *mail)
     case BUS_HAND_OVER:
         report_hand_over(b, (uint32_t)mail->a, (uint32_t)mail->b, (uint32_t)mail->c);
         break;
+    case BUS_META_ASK:
+        meta_request_forward(b, mail->body, mail->len);
+        break;
+    case BUS_META_ANSWER:
+        (void)meta_request_answered(b, mail->body, mail->len);
+        break;
     }
 }
 

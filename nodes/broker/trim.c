@@ -1,14 +1,16 @@
-/* Retention of the topics that views fold, and of their snapshots. Only the views know which
- * records a snapshot covers, so these topics are trimmed on their request
- * (views/snapshot/trim.c). */
+/* Retention of the replicas. Only the views know which records a snapshot covers, so the topics
+ * that they fold, and their snapshots, are trimmed on their request (views/snapshot/trim.c). */
 #include <string.h>
 #include <sys/param.h>
 
 #include "nodes/broker/broker_priv.h"
 
 #define SPAN_MS_SHORT 3600000ull
+#define SPAN_MS_MIN   1000ull /* each segment is a file */
+#define DECIDE_MS_MIN 250ull
+#define DECIDE_MS_MAX 10000ull
 
-static bool is_snapshots(const struct config_topic *topic)
+static bool is_snapshots(const struct topic *topic)
 {
     return strcmp(topic->name, CONFIG_TOPIC_SNAPSHOTS) == 0;
 }
@@ -21,8 +23,36 @@ static uint64_t span_ms_for(uint64_t retain_ms)
     return MAX(retain_ms / 7 * 2, short_ms);
 }
 
+static void set_options_of_created(const struct topic *t, struct group_options *options)
+{
+    uint64_t span_ms = t->retain_ms != 0 ? span_ms_for(t->retain_ms) : UINT64_MAX;
+    uint64_t soonest_ms = t->retain_ms != 0 ? t->retain_ms : UINT64_MAX;
+    if (topic_setting_is_given(&t->settings, TOPIC_SEGMENT_MS)) {
+        span_ms = MIN(span_ms, (uint64_t)t->settings.values[TOPIC_SEGMENT_MS]);
+    }
+    if (t->compact_within_ms != 0) {
+        soonest_ms = MIN(soonest_ms, t->compact_within_ms);
+    }
+    options->partition.segment_span_ms = span_ms <= TOPIC_MS_MAX ? MAX(span_ms, SPAN_MS_MIN) : 0;
+    if (options->decide_ms == 0) {
+        uint64_t decide_ms = MAX(soonest_ms / 4, DECIDE_MS_MIN);
+        options->decide_ms = MIN(decide_ms, DECIDE_MS_MAX);
+    }
+}
+
 void trim_set_options(const struct replica *r, struct group_options *options)
 {
+    const struct broker_sizes *sizes = &r->broker->sizes;
+    options->retain_ms = r->topic->retain_ms;
+    options->retain_bytes = r->topic->retain_bytes;
+    options->compact = r->topic->compact;
+    options->compact_within_ms = r->topic->compact_within_ms;
+    options->tombstone_ms = sizes->tombstone_ms > 0 ? sizes->tombstone_ms : r->topic->tombstone_ms;
+    options->decide_ms = sizes->decide_ms;
+    if (r->topic->line == NULL) {
+        set_options_of_created(r->topic, options);
+        return;
+    }
     if (is_snapshots(r->topic)) {
         uint64_t shortest_ms = config_retain_ms_min(r->broker->config);
         options->partition.segment_span_ms = span_ms_for(shortest_ms);

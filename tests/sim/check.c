@@ -291,7 +291,7 @@ static void check_replica(struct process *p, unsigned group, const struct replic
 static const struct replica *replica_of(const struct process *p, unsigned group)
 {
     const struct broker *b = process_shard(p, group);
-    return b != NULL ? &b->replicas[group] : NULL;
+    return b != NULL ? b->replicas[group] : NULL;
 }
 
 void check_process(struct process *p)

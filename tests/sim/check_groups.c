@@ -217,7 +217,7 @@ bool check_fold_is_current(const struct process *p, unsigned group)
     }
     return group < first_of_groups ||
            b->coordinator->parts[group - first_of_groups].next >=
-               partition_high_watermark(group_partition(b->replicas[group].group)).v;
+               partition_high_watermark(group_partition(b->replicas[group]->group)).v;
 }
 
 void check_fold(unsigned node, const struct process *p, unsigned group)

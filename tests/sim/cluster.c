@@ -156,7 +156,7 @@ void cluster_init(void)
 struct broker *process_shard(const struct process *p, unsigned group)
 {
     for (unsigned k = 0; k < p->n_shards; k++) {
-        if (group < p->shards[k]->n_replicas && !p->shards[k]->replicas[group].foreign) {
+        if (group < p->shards[k]->n_replicas && !p->shards[k]->replicas[group]->foreign) {
             return p->shards[k];
         }
     }

@@ -182,7 +182,7 @@ static void on_transfer(struct event *event)
     free(event);
     for (unsigned i = 0; p->broker != NULL && i < sim.n_groups; i++) {
         unsigned group = (first + i) % sim.n_groups;
-        struct group *g = process_shard(p, group)->replicas[group].group;
+        struct group *g = process_shard(p, group)->replicas[group]->group;
         if (g != NULL && group_leader(g) == node) {
             struct group_transfer *req = sim_alloc(sizeof(*req));
             int rv = group_transfer(g, req, target, on_transferred);

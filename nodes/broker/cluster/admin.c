@@ -327,8 +327,8 @@ int broker_handle_cluster_change(struct conn *c, const struct frame *frame,
 static void fill_counts(const struct broker *b, Weir__ClusterNode *m)
 {
     const struct cluster *c = &b->cluster_view.cluster;
-    for (uint32_t i = 0; i < c->n_placements; i++) {
-        bool meta = (int64_t)i == cluster_meta_index(c->config);
+    for (uint32_t i = 0; i < b->n_replicas; i++) {
+        bool meta = b->replicas[i] == b->cluster_view.meta;
         const struct part_seen *p = controller_part(&b->controller, i);
         m->leading += p->leader == m->id;
         m->placed += !meta && cluster_ids_have(&c->placements[i].replicas, m->id);
@@ -364,11 +364,11 @@ static void describe(struct conn *c, uint64_t correlation, struct description_me
         fill_counts(b, out);
         memory->list[i] = out;
     }
-    for (uint32_t i = 0; i < cluster->n_placements; i++) {
-        bool meta = (int64_t)i == cluster_meta_index(cluster->config);
+    for (uint32_t i = 0; i < b->n_replicas; i++) {
+        bool meta = b->replicas[i] == b->cluster_view.meta;
         /* This topic begins when the last node is upgraded; the upgrade must not wait for it. */
         if (controller_part(&b->controller, i)->term == 0 &&
-            config_is_late_topic(b->replicas[i].topic->name)) {
+            config_is_late_topic(b->replicas[i]->topic->name)) {
             continue;
         }
         m.misplaced += !meta && !controller_part_is_placed(&b->controller, i);

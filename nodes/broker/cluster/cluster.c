@@ -144,14 +144,19 @@ int64_t cluster_meta_index(const struct config *config)
 
 bool cluster_is_drained(const struct cluster *c, uint32_t id)
 {
+    int64_t meta = cluster_meta_index(c->config);
     for (uint32_t i = 0; i < c->n_placements; i++) {
-        if ((int64_t)i != cluster_meta_index(c->config) &&
-            (cluster_ids_have(&c->placements[i].replicas, id) ||
-             cluster_ids_have(&c->placements[i].leaving, id))) {
+        if ((int64_t)i != meta && (cluster_ids_have(&c->placements[i].replicas, id) ||
+                                   cluster_ids_have(&c->placements[i].leaving, id))) {
             return false;
         }
     }
     return true;
+}
+
+bool cluster_has_open_log(const struct cluster *c)
+{
+    return c->level >= 1 || cluster_meta_index(c->config) < 0;
 }
 
 /* --- Bootstrap --- */
@@ -200,6 +205,7 @@ int cluster_bootstrap(struct cluster *c, const struct config *config, struct err
     for (uint32_t i = 0; i < config->n_topics; i++) {
         c->n_placements += config->topics[i].partitions;
     }
+    c->n_configured = c->cap_placements = c->n_placements;
     c->placements = calloc(c->n_placements + 1, sizeof(*c->placements));
     if (c->placements == NULL) {
         return error_set(err, WEIR_ENOMEM, "no memory for %u placements", c->n_placements);
@@ -217,11 +223,78 @@ void cluster_close(struct cluster *c)
 {
     free(c->placements);
     c->placements = NULL;
-    c->n_placements = 0;
+    c->n_placements = c->cap_placements = 0;
+    created_close(&c->created);
     home_table_free(c->homes);
     c->homes = NULL;
     access_table_release(c->access);
     c->access = NULL;
+}
+
+int cluster_reserve(struct cluster *c, uint32_t n_placements)
+{
+    if (n_placements <= c->cap_placements && c->placements != NULL) {
+        return 0;
+    }
+    uint32_t cap = n_placements + n_placements / 2 + 1;
+    struct cluster_placement *more = realloc(c->placements, cap * sizeof(*more));
+    if (more == NULL) {
+        return WEIR_ENOMEM;
+    }
+    c->placements = more;
+    c->cap_placements = cap;
+    return 0;
+}
+
+/* Created topics, and the placements from `first` on. */
+static int copy_topics(struct cluster *to, const struct cluster *from, uint32_t first)
+{
+    if (cluster_reserve(to, from->n_placements) != 0 ||
+        created_copy(&to->created, &from->created) != 0) {
+        return WEIR_ENOMEM;
+    }
+    memcpy(to->placements + first, from->placements + first,
+           (from->n_placements - first) * sizeof(*to->placements));
+    to->n_placements = from->n_placements;
+    return 0;
+}
+
+static void take_access(struct cluster *to, const struct cluster *from)
+{
+    struct access_table *shared = access_table_share(from->access);
+    access_table_release(to->access);
+    to->access = shared;
+}
+
+int cluster_copy(struct cluster *to, const struct cluster *from)
+{
+    int rv = copy_topics(to, from, 0);
+    if (rv != 0) {
+        return rv;
+    }
+    struct cluster_placement *placements = to->placements;
+    uint32_t cap = to->cap_placements;
+    struct created created = to->created;
+    take_access(to, from);
+    *to = *from;
+    to->placements = placements;
+    to->cap_placements = cap;
+    to->created = created;
+    to->homes = NULL;
+    return 0;
+}
+
+int cluster_take_level(struct cluster *c, const struct cluster *from)
+{
+    uint64_t created_changes = c->created.changes;
+    int rv = copy_topics(c, from, c->n_configured);
+    if (rv == 0) {
+        take_access(c, from);
+        c->level = from->level;
+        c->created.changes = created_changes + 1;
+        c->changes++;
+    }
+    return rv;
 }
 
 /* --- The fold --- */
@@ -264,7 +337,7 @@ static void take_topics(struct cluster *c, const Weir__MetaCluster *m)
         (void)snprintf(c->topics[i].name, sizeof(c->topics[i].name), "%s", m->topics[i]->name);
         c->topics[i].partitions = m->topics[i]->partitions;
     }
-    for (uint32_t i = 0; i < c->n_placements; i++) {
+    for (uint32_t i = 0; i < c->n_configured; i++) {
         if (!c->placements[i].written && (int64_t)i != cluster_meta_index(c->config)) {
             c->placements[i] = (struct cluster_placement){0};
         }
@@ -321,10 +394,38 @@ static bool fold_node(struct cluster *c, uint32_t id, const uint8_t *value, size
     return good;
 }
 
+static bool fold_level(struct cluster *c, const uint8_t *value, size_t len)
+{
+    Weir__MetaLevel *m = weir__meta_level__unpack(NULL, len, value);
+    bool good = m != NULL && m->level > 0 && m->level >= c->level;
+    if (good) {
+        c->level = m->level;
+    }
+    weir__meta_level__free_unpacked(m, NULL);
+    return good;
+}
+
+bool cluster_placement_take(struct cluster_placement *ret_placement, const Weir__MetaPlacement *m)
+{
+    struct cluster_placement p = {.written = true};
+    bool good = m->n_replicas > 0 && ids_take(&p.replicas, m->replicas, m->n_replicas) &&
+                ids_take(&p.leaving, m->leaving, m->n_leaving) &&
+                ids_take(&p.founders, m->founders, m->n_founders);
+    for (unsigned i = 0; good && i < p.leaving.n; i++) {
+        good = !cluster_ids_have(&p.replicas, p.leaving.at[i]);
+    }
+    for (unsigned i = 0; good && i < p.founders.n; i++) {
+        good = cluster_ids_have(&p.replicas, p.founders.at[i]);
+    }
+    if (good) {
+        *ret_placement = p;
+    }
+    return good;
+}
+
 /* `where` is TOPIC/PARTITION. */
 static bool fold_placement(struct cluster *c, const char *where, const uint8_t *value, size_t len)
 {
-    struct cluster_placement p = {.written = true};
     const char *slash = strrchr(where, '/');
     if (slash == NULL || slash[1] < '0' || slash[1] > '9') {
         return false;
@@ -335,19 +436,8 @@ static bool fold_placement(struct cluster *c, const char *where, const uint8_t *
                      ? cluster_index(c->config, where, (size_t)(slash - where), (uint32_t)partition)
                      : -1;
     Weir__MetaPlacement *m = weir__meta_placement__unpack(NULL, len, value);
-    bool good = at >= 0 && at != cluster_meta_index(c->config) && m != NULL && m->n_replicas > 0 &&
-                ids_take(&p.replicas, m->replicas, m->n_replicas) &&
-                ids_take(&p.leaving, m->leaving, m->n_leaving) &&
-                ids_take(&p.founders, m->founders, m->n_founders);
-    for (unsigned i = 0; good && i < p.leaving.n; i++) {
-        good = !cluster_ids_have(&p.replicas, p.leaving.at[i]);
-    }
-    for (unsigned i = 0; good && i < p.founders.n; i++) {
-        good = cluster_ids_have(&p.replicas, p.founders.at[i]);
-    }
-    if (good) {
-        c->placements[at] = p;
-    }
+    bool good = at >= 0 && at != cluster_meta_index(c->config) && m != NULL &&
+                cluster_placement_take(&c->placements[at], m);
     weir__meta_placement__free_unpacked(m, NULL);
     return good;
 }
@@ -388,6 +478,12 @@ static bool fold_keyed(struct cluster *c, const char *key, const uint8_t *value,
         unsigned long id = strtoul(key + 5, &end, 10);
         return *end == '\0' && id <= UINT32_MAX && fold_node(c, (uint32_t)id, value, len);
     }
+    if (strcmp(key, "level") == 0) {
+        return fold_level(c, value, len);
+    }
+    if (strncmp(key, CREATED_KEY, strlen(CREATED_KEY)) == 0) {
+        return created_fold(c, key + strlen(CREATED_KEY), value, len);
+    }
     if (strncmp(key, "placement/", 10) == 0) {
         return fold_placement(c, key + 10, value, len);
     }
@@ -401,17 +497,24 @@ bool cluster_fold(struct cluster *c, const struct batch_record *r)
 {
     char key[CLUSTER_KEY_MAX];
     bool good = r->key_len > 0 && (size_t)r->key_len < sizeof(key) && r->value_len >= 0 &&
-                r->value_len <= CLUSTER_VALUE_MAX * 4;
+                (uint32_t)r->value_len <= CREATED_VALUE_MAX;
+    c->lacked_memory = false;
     if (good) {
         memcpy(key, r->key, (size_t)r->key_len);
         key[r->key_len] = '\0';
         good =
             strlen(key) == (size_t)r->key_len && fold_keyed(c, key, r->value, (size_t)r->value_len);
     }
+    if (c->lacked_memory) {
+        return false;
+    }
     if (r->offset.v >= c->next) {
         c->next = r->offset.v + 1;
     }
-    c->changes += good && !is_of_homes(key);
+    if (good && !is_of_homes(key)) {
+        c->changes++;
+        c->changed_next = c->next;
+    }
     c->n_rejected += !good;
     return good;
 }
@@ -421,7 +524,7 @@ bool cluster_fold(struct cluster *c, const struct batch_record *r)
 void cluster_record_init(struct cluster_record *r)
 {
     bytes_init(&r->key, CLUSTER_KEY_MAX);
-    bytes_init(&r->value, CLUSTER_VALUE_MAX);
+    bytes_init(&r->value, CREATED_VALUE_MAX);
 }
 
 void cluster_record_close(struct cluster_record *r)
@@ -490,6 +593,14 @@ void cluster_put_cluster(struct cluster_record *r, const struct cluster *c, uint
     message_pack(&r->value, &m.base);
 }
 
+void cluster_put_level(struct cluster_record *r)
+{
+    Weir__MetaLevel m = WEIR__META_LEVEL__INIT;
+    m.level = CLUSTER_LEVEL;
+    put_key(r, "level");
+    message_pack(&r->value, &m.base);
+}
+
 void cluster_put_node(struct cluster_record *r, const struct cluster_node *n)
 {
     char key[CLUSTER_KEY_MAX], addresses[NODE_ADDRESSES][ADDRESS_TEXT_MAX];
@@ -510,18 +621,28 @@ void cluster_put_node(struct cluster_record *r, const struct cluster_node *n)
     message_pack(&r->value, &m.base);
 }
 
+static uint32_t *borrow(const struct cluster_ids *ids)
+{
+    return (uint32_t *)(uintptr_t)ids->at;
+}
+
+void cluster_placement_to_message(const struct cluster_placement *p, Weir__MetaPlacement *ret_m)
+{
+    weir__meta_placement__init(ret_m);
+    ret_m->replicas = borrow(&p->replicas);
+    ret_m->n_replicas = p->replicas.n;
+    ret_m->leaving = borrow(&p->leaving);
+    ret_m->n_leaving = p->leaving.n;
+    ret_m->founders = borrow(&p->founders);
+    ret_m->n_founders = p->founders.n;
+}
+
 void cluster_put_placement(struct cluster_record *r, const char *topic, uint32_t partition,
                            const struct cluster_placement *p)
 {
     char key[CLUSTER_KEY_MAX];
-    Weir__MetaPlacement m = WEIR__META_PLACEMENT__INIT;
-    struct cluster_placement copy = *p;
-    m.replicas = copy.replicas.at;
-    m.n_replicas = copy.replicas.n;
-    m.leaving = copy.leaving.at;
-    m.n_leaving = copy.leaving.n;
-    m.founders = copy.founders.at;
-    m.n_founders = copy.founders.n;
+    Weir__MetaPlacement m;
+    cluster_placement_to_message(p, &m);
     (void)snprintf(key, sizeof(key), "placement/%s/%u", topic, partition);
     put_key(r, key);
     message_pack(&r->value, &m.base);

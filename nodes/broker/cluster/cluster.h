@@ -3,19 +3,21 @@
  * (cluster bootstrap). That step is pure, so founding nodes agree without messages.
  *
  * Invalid records are rejected: counted, without effect. Bounded: CLUSTER_NODES_MAX nodes, removed
- * ones included; one placement per partition of the configured topics. No env, no thread of its
- * own; one thread at a time. */
+ * ones included; one placement per partition of the configured and the created topics. No env, no
+ * thread of its own; one thread at a time. */
 #ifndef NODES_BROKER_CLUSTER_CLUSTER_H
 #define NODES_BROKER_CLUSTER_CLUSTER_H
 
 #include "base/bytes.h"
 #include "config/config.h"
 #include "log/batch.h"
+#include "nodes/broker/cluster/created.h"
 
 #define CLUSTER_NODES_MAX    64
 #define CLUSTER_REPLICAS_MAX 7
-#define CLUSTER_TOPICS_MAX   48 /* over the cluster's lifetime */
+#define CLUSTER_TOPICS_MAX   48 /* configured ones, over the cluster's lifetime */
 #define CLUSTER_VERSION      1
+#define CLUSTER_LEVEL 1 /* see MetaLevel */
 #define CLUSTER_META_TOPIC   CONFIG_TOPIC_META
 #define CLUSTER_META_VOTERS  5 /* of `meta`; all other log nodes are learners */
 #define CLUSTER_KEY_MAX      128
@@ -63,20 +65,39 @@ struct cluster {
     unsigned n_nodes;
     struct cluster_topic topics[CLUSTER_TOPICS_MAX]; /* from `meta`, configured here or not */
     unsigned n_topics;
-    struct cluster_placement *placements; /* in the order of the configuration's topics */
-    uint32_t n_placements;
+    /* In the order of the configuration's topics; then those of the created topics. */
+    struct cluster_placement *placements;
+    uint32_t n_placements, cap_placements;
+    uint32_t n_configured; /* of the placements */
+    uint32_t level;        /* see MetaLevel; 0: no such record */
+    struct created created;
     /* nodes/homes/table.h. NULL: no such record. Has its own version instead of `changes`. */
     struct home_table *homes;
     struct access_table *access; /* nodes/broker/access/table.h; NULL: empty */
-    int64_t next;                /* offset in `meta` of the first record that is not folded */
-    uint64_t changes;            /* counts the records that changed something */
+    int64_t next;     /* offset in `meta` of the first record that is not folded */
+    uint64_t changes; /* counts the records that changed something */
+    int64_t changed_next; /* offset behind the last of those */
     uint64_t n_rejected;
+    bool lacked_memory; /* the last record is neither folded nor rejected: fold it again */
 };
 
 /* Starts from the configuration: its nodes are active. Partitions are placed by placement_initial,
  * unless this node joins a running cluster. WEIR_ENOMEM. */
 int cluster_bootstrap(struct cluster *c, const struct config *config, struct error *err);
 void cluster_close(struct cluster *c);
+/* Copies all but the homes. `to` is zeroed or has the same configuration. WEIR_ENOMEM: its contents
+ * are unchanged. */
+int cluster_copy(struct cluster *to, const struct cluster *from);
+/* Takes from another fold, which is at the same offset, what programs before level 1 ignore.
+ * WEIR_ENOMEM: unchanged. */
+int cluster_take_level(struct cluster *c, const struct cluster *from);
+/* Makes room for so many placements, which may move them. WEIR_ENOMEM. */
+int cluster_reserve(struct cluster *c, uint32_t n_placements);
+
+/* Every member with the log knows created topics, users, and the batches and groups of Kafka's
+ * clients. Nothing of these is written before. Also true without the topic `meta`: such a cluster
+ * has no record of its members' versions. */
+bool cluster_has_open_log(const struct cluster *c);
 
 /* Adds an active node, as configured. False: too many. */
 bool cluster_add_node(struct cluster *c, const struct config_node *node);
@@ -107,6 +128,11 @@ void cluster_ids_remove(struct cluster_ids *ids, uint32_t id);
 /* No partition is on it, or still leaving it. */
 bool cluster_is_drained(const struct cluster *c, uint32_t id);
 
+/* False: it is not valid. */
+bool cluster_placement_take(struct cluster_placement *ret_placement, const Weir__MetaPlacement *m);
+/* The message borrows from `p`. */
+void cluster_placement_to_message(const struct cluster_placement *p, Weir__MetaPlacement *ret_m);
+
 /* Key and value of a record, appended; errors stick. */
 struct cluster_record {
     struct bytes key, value;
@@ -117,6 +143,7 @@ void cluster_record_close(struct cluster_record *r);
  * configuration. */
 void cluster_put_cluster(struct cluster_record *r, const struct cluster *c, uint64_t id,
                          const struct config_topic *more);
+void cluster_put_level(struct cluster_record *r);
 void cluster_put_node(struct cluster_record *r, const struct cluster_node *n);
 void cluster_put_placement(struct cluster_record *r, const char *topic, uint32_t partition,
                            const struct cluster_placement *p);

@@ -4,16 +4,13 @@
 #include <string.h>
 
 #include "base/logging.h"
-#include "config/shard.h"
 #include "nodes/broker/broker_priv.h"
 #include "nodes/broker/homes/fronts.h"
 
 #define TICK_NS         200000000u
 #define LIVE_NS         3000000000u  /* a node without a report for this long is dead */
 #define SETTLE_NS       3000000000u  /* after becoming the controller: until all have reported */
-#define BALANCE_NS      1000000000u  /* between two transfers */
 #define BOOTSTRAP_BYTES (128u << 10) /* of a batch of its records */
-#define ENDED_MAX       64           /* moves whose end is written in one batch */
 
 void controller_open(struct controller *k, struct broker *b)
 {
@@ -23,8 +20,6 @@ void controller_open(struct controller *k, struct broker *b)
 
 void controller_close(struct controller *k)
 {
-    free(k->parts);
-    k->parts = NULL;
     fronts_free(k->fronts);
     k->fronts = NULL;
     bytes_close(&k->batch);
@@ -49,12 +44,16 @@ static struct node_seen *node_seen(struct controller *k, uint32_t id, bool make)
 static void take_part(struct controller *k, uint32_t node_id, uint32_t sequence, uint64_t now_ns,
                       const Weir__ReportPartition *m)
 {
-    const struct replica *r = broker_replica_of_group(k->broker, m->group);
+    struct replica *r = broker_replica_of_group(k->broker, m->group);
     if (r == NULL) {
         return;
     }
-    struct part_seen *p = &k->parts[r->index];
-    if (m->term < p->term) {
+    struct part_seen *p = &r->seen;
+    if (m->resigned && p->leader == node_id) {
+        p->leader = 0;
+        p->settled = false;
+    }
+    if (m->resigned || m->term < p->term) {
         return;
     }
     *p = (struct part_seen){.leader = node_id,
@@ -74,22 +73,21 @@ static void take_part(struct controller *k, uint32_t node_id, uint32_t sequence,
     }
 }
 
-/* The node no longer leads partitions that its report omits. */
+/* The node no longer leads the configured partitions that its report omits. */
 static void forget_leads(struct controller *k, uint32_t node_id, uint32_t shard, uint32_t sequence)
 {
-    for (uint32_t i = 0; i < k->broker->n_replicas; i++) {
-        const struct replica *r = &k->broker->replicas[i];
-        if (k->parts[i].leader == node_id && k->parts[i].sequence != sequence &&
-            shard_of(r->topic->name, r->partition, k->broker->n_shards) == shard) {
-            k->parts[i].leader = 0;
-            k->parts[i].settled = false;
+    for (uint32_t i = 0; i < k->broker->cluster_view.cluster.n_configured; i++) {
+        struct replica *r = k->broker->replicas[i];
+        if (r->seen.leader == node_id && r->seen.sequence != sequence && r->shard == shard) {
+            r->seen.leader = 0;
+            r->seen.settled = false;
         }
     }
 }
 
 void controller_take(struct controller *k, uint32_t node_id, uint32_t shard, const Weir__Report *m)
 {
-    struct node_seen *n = k->parts != NULL ? node_seen(k, node_id, true) : NULL;
+    struct node_seen *n = k->leading ? node_seen(k, node_id, true) : NULL;
     uint64_t now_ns = env_now_ns(k->broker->env);
     if (n == NULL) {
         return;
@@ -98,6 +96,7 @@ void controller_take(struct controller *k, uint32_t node_id, uint32_t shard, con
     n->disk_free_bytes = m->disk_free_bytes;
     uint32_t bit = 1u << shard;
     n->n_behind[shard] = m->n_behind;
+    n->level = m->level;
     n->knows_private = m->knows_private != 0;
     n->knows_snapshots = m->knows_snapshots != 0;
     n->knows_homes = m->knows_homes != 0;
@@ -148,7 +147,7 @@ unsigned controller_behind(const struct controller *k, uint32_t node_id)
         }
     }
     for (uint32_t i = 0; i < k->broker->n_replicas; i++) {
-        const struct part_seen *p = &k->parts[i];
+        const struct part_seen *p = controller_part(k, i);
         for (unsigned m = 0; m < p->n_members; m++) {
             others += p->members[m].id == node_id && p->leader != node_id &&
                       (!p->members[m].connected || p->members[m].lag > RECONCILE_CAUGHT_UP);
@@ -157,8 +156,7 @@ unsigned controller_behind(const struct controller *k, uint32_t node_id)
     return own > others ? own : others;
 }
 
-/* Live, and its disk and version allow more replicas and leaders. */
-static bool controller_usable(const void *data, uint32_t node_id)
+bool controller_usable(const void *data, uint32_t node_id)
 {
     const struct controller *k = data;
     if (k->fronts != NULL && fronts_is_too_old(k->fronts, node_id)) {
@@ -173,6 +171,30 @@ static bool controller_usable(const void *data, uint32_t node_id)
     return false;
 }
 
+bool controller_can_found(const struct controller *k, uint32_t node_id)
+{
+    const struct broker *b = k->broker;
+    const struct node_seen *seen = controller_node(k, node_id);
+    if (node_id != b->self->id && !transport_connected(b->transport, node_id)) {
+        return false;
+    }
+    return seen == NULL || (seen->disk_bad == 0 && seen->disk_full == 0);
+}
+
+const struct cluster_node *controller_older_node(const struct controller *k)
+{
+    const struct cluster *c = &k->broker->cluster_view.cluster;
+    for (unsigned i = 0; i < c->n_nodes; i++) {
+        const struct cluster_node *n = &c->nodes[i];
+        const struct node_seen *seen = controller_node(k, n->node.id);
+        uint32_t level = seen != NULL ? seen->level : c->level;
+        if (!n->node.no_log && n->state != CLUSTER_REMOVED && level < CLUSTER_LEVEL) {
+            return n;
+        }
+    }
+    return NULL;
+}
+
 bool controller_settled(const struct controller *k)
 {
     return k->leading && env_now_ns(k->broker->env) > k->since_ns + SETTLE_NS;
@@ -180,19 +202,26 @@ bool controller_settled(const struct controller *k)
 
 const struct part_seen *controller_part(const struct controller *k, uint32_t index)
 {
-    return &k->parts[index];
+    return &k->broker->replicas[index]->seen;
 }
 
-static bool fresh(const struct controller *k, const struct part_seen *p)
+/* A quiet partition of a created topic is reported once in a round. A moving one is never quiet. */
+bool controller_part_is_led(const struct controller *k, uint32_t index)
 {
-    return p->leader != 0 && env_now_ns(k->broker->env) < p->received_ns + LIVE_NS;
+    const struct replica *r = k->broker->replicas[index];
+    uint64_t age_ns = env_now_ns(k->broker->env) - r->seen.received_ns;
+    if (r->seen.leader == 0 || age_ns < LIVE_NS) {
+        return r->seen.leader != 0;
+    }
+    return r->topic->line == NULL && r->placement->leaving.n == 0 &&
+           age_ns < 3 * ACTIVITY_ROUND_NS && controller_live(k, r->seen.leader);
 }
 
 bool controller_part_is_placed(const struct controller *k, uint32_t index)
 {
-    const struct cluster_placement *want = &k->broker->cluster_view.cluster.placements[index];
-    const struct part_seen *p = &k->parts[index];
-    if (!fresh(k, p) || !p->settled || p->n_members != want->replicas.n) {
+    const struct cluster_placement *want = k->broker->replicas[index]->placement;
+    const struct part_seen *p = controller_part(k, index);
+    if (!controller_part_is_led(k, index) || !p->settled || p->n_members != want->replicas.n) {
         return false;
     }
     for (unsigned i = 0; i < p->n_members; i++) {
@@ -206,7 +235,7 @@ bool controller_part_is_placed(const struct controller *k, uint32_t index)
 bool controller_ready(const struct controller *k)
 {
     const struct cluster_view *cluster_view = &k->broker->cluster_view;
-    return k->leading && k->parts != NULL && k->fronts != NULL &&
+    return k->leading && k->fronts != NULL &&
            cluster_view->meta->group != NULL && group_is_leader(cluster_view->meta->group) &&
            cluster_view_current(cluster_view);
 }
@@ -223,6 +252,7 @@ static void on_written(struct group_propose *req, int status)
     if (status != 0) {
         log_warn("meta_not_written", "reason=\"%s\"", error_name(status));
     }
+    meta_queue_written(k->broker, status, req->base.v + k->n_proposed);
     if (c == NULL) {
         return;
     }
@@ -238,13 +268,14 @@ static void on_written(struct group_propose *req, int status)
     broker_conn_settle(c);
 }
 
-static void begin(struct controller *k, struct batch_builder *builder)
+void controller_batch_begin(struct controller *k, struct batch_builder *builder)
 {
     bytes_reset(&k->batch);
+    k->n_proposed = 0;
     batch_begin(builder, &k->batch, env_wall_ms(k->broker->env));
 }
 
-static void put(struct controller *k, struct batch_builder *builder, const struct cluster_record *r)
+void controller_batch_put(struct controller *k, struct batch_builder *builder, const struct cluster_record *r)
 {
     int rv = bytes_error(&r->key) != 0 ? bytes_error(&r->key) : bytes_error(&r->value);
     if (rv != 0) {
@@ -253,9 +284,10 @@ static void put(struct controller *k, struct batch_builder *builder, const struc
     }
     batch_add(builder, env_wall_ms(k->broker->env), r->key.data, r->key.len, r->value.data,
               r->value.len);
+    k->n_proposed++;
 }
 
-static int propose(struct controller *k, struct batch_builder *builder)
+int controller_batch_propose(struct controller *k, struct batch_builder *builder)
 {
     int size = batch_finish(builder);
     if (size < 0) {
@@ -279,9 +311,9 @@ int controller_write(struct controller *k, const struct cluster_record *record,
     if (k->proposing) {
         return WEIR_EBUSY;
     }
-    begin(k, &builder);
-    put(k, &builder, record);
-    int rv = propose(k, &builder);
+    controller_batch_begin(k, &builder);
+    controller_batch_put(k, &builder, record);
+    int rv = controller_batch_propose(k, &builder);
     if (rv == 0 && reply != NULL) {
         k->reply = *reply;
         k->reply.conn->n_reads++;
@@ -300,13 +332,13 @@ int controller_write_nodes(struct controller *k, const struct cluster_node *node
         return WEIR_EBUSY;
     }
     cluster_record_init(&r);
-    begin(k, &builder);
+    controller_batch_begin(k, &builder);
     for (unsigned i = 0; i < n; i++) {
         cluster_put_node(&r, &nodes[i]);
-        put(k, &builder, &r);
+        controller_batch_put(k, &builder, &r);
     }
     cluster_record_close(&r);
-    return propose(k, &builder);
+    return controller_batch_propose(k, &builder);
 }
 
 int controller_write_homes(struct controller *k, const struct home_records *records)
@@ -320,24 +352,24 @@ int controller_write_homes(struct controller *k, const struct home_records *reco
         return WEIR_EBUSY;
     }
     cluster_record_init(&r);
-    begin(k, &builder);
+    controller_batch_begin(k, &builder);
     for (unsigned i = 0; i < records->n_fronts; i++) {
         cluster_put_front(&r, &records->fronts[i]);
-        put(k, &builder, &r);
+        controller_batch_put(k, &builder, &r);
     }
     for (unsigned i = 0; i < records->n_partitions; i++) {
         cluster_put_homes(&r, &records->partitions[i]);
-        put(k, &builder, &r);
+        controller_batch_put(k, &builder, &r);
     }
     cluster_record_close(&r);
-    return propose(k, &builder);
+    return controller_batch_propose(k, &builder);
 }
 
 /* --- Bootstrap --- */
 
 static const struct replica *replica_at(const struct controller *k, uint32_t index)
 {
-    return &k->broker->replicas[index];
+    return k->broker->replicas[index];
 }
 
 static void put_nodes(struct controller *k, struct batch_builder *builder, struct cluster_record *r)
@@ -345,7 +377,7 @@ static void put_nodes(struct controller *k, struct batch_builder *builder, struc
     const struct cluster *c = &k->broker->cluster_view.cluster;
     for (unsigned i = 0; i < c->n_nodes; i++) {
         cluster_put_node(r, &c->nodes[i]);
-        put(k, builder, r);
+        controller_batch_put(k, builder, r);
     }
 }
 
@@ -360,7 +392,7 @@ static void bootstrap_more(struct controller *k)
         k->bootstrap_id = env_random_u64(k->broker->env);
     }
     cluster_record_init(&r);
-    begin(k, &builder);
+    controller_batch_begin(k, &builder);
     if (at == 0) {
         put_nodes(k, &builder, &r);
     }
@@ -368,14 +400,16 @@ static void bootstrap_more(struct controller *k)
         if ((int64_t)at != cluster_meta_index(c->config) && c->placements[at].replicas.n > 0) {
             cluster_put_placement(&r, replica_at(k, at)->topic->name, replica_at(k, at)->partition,
                                   &c->placements[at]);
-            put(k, &builder, &r);
+            controller_batch_put(k, &builder, &r);
         }
     }
     if (at == c->n_placements) {
+        cluster_put_level(&r);
+        controller_batch_put(k, &builder, &r);
         cluster_put_cluster(&r, c, k->bootstrap_id, NULL);
-        put(k, &builder, &r);
+        controller_batch_put(k, &builder, &r);
     }
-    if (propose(k, &builder) == 0) {
+    if (controller_batch_propose(k, &builder) == 0) {
         k->bootstrap_next = at < c->n_placements ? at : 0;
         log_info("cluster_founded", "nodes=%u partitions=%u of=%u", c->n_nodes, at,
                  c->n_placements);
@@ -400,7 +434,22 @@ static bool all_know(const struct controller *k, const char *topic)
     return known == n;
 }
 
-static const struct config_topic *next_topic(const struct controller *k)
+/* The line waits until the created topic is deleted. That is logged once. */
+static bool is_taken(struct controller *k, const char *name)
+{
+    const struct topic *t = broker_topic(k->broker, name);
+    bool taken = (t != NULL && t->line == NULL) ||
+                 created_has_groups_of(&k->broker->cluster_view.cluster.created, name);
+    if (taken && !k->line_ignored) {
+        k->line_ignored = true;
+        log_warn("topic_line_ignored",
+                 "topic=%s reason=\"a topic created at run time has this name or its group ids\"",
+                 name);
+    }
+    return taken;
+}
+
+static const struct config_topic *next_topic(struct controller *k)
 {
     const struct cluster *c = &k->broker->cluster_view.cluster;
     for (uint32_t i = 0; i < c->config->n_topics; i++) {
@@ -410,7 +459,7 @@ static const struct config_topic *next_topic(const struct controller *k)
         bool wanted = config_is_late_topic(t->name)
                           ? all_know(k, t->name)
                           : !t->implicit || strcmp(t->name, CONFIG_TOPIC_GROUPS) == 0;
-        if (wanted && cluster_topic(c, t->name) == NULL) {
+        if (wanted && cluster_topic(c, t->name) == NULL && !is_taken(k, t->name)) {
             return t;
         }
     }
@@ -453,7 +502,7 @@ static void put_new_placements(struct controller *k, struct batch_builder *build
             placement_initial(ids, n, i, c->replicas, &p.replicas);
             p.founders = p.replicas;
             cluster_put_placement(r, t->name, i, &p);
-            put(k, builder, r);
+            controller_batch_put(k, builder, r);
         }
     }
 }
@@ -470,11 +519,11 @@ static bool add_topic(struct controller *k)
         return false;
     }
     cluster_record_init(&r);
-    begin(k, &builder);
+    controller_batch_begin(k, &builder);
     put_new_placements(k, &builder, &r, t, ids, n);
     cluster_put_cluster(&r, c, c->id, t);
-    put(k, &builder, &r);
-    bool proposed = propose(k, &builder) == 0;
+    controller_batch_put(k, &builder, &r);
+    bool proposed = controller_batch_propose(k, &builder) == 0;
     cluster_record_close(&r);
     if (proposed) {
         k->topic_waits = false;
@@ -483,145 +532,31 @@ static bool add_topic(struct controller *k)
     return proposed;
 }
 
-/* --- Moves --- */
-
-/* A finished move, or a new group that has a leader. */
-static bool end_of(const struct controller *k, uint32_t index, struct cluster_placement *ret)
+static bool raise_level(struct controller *k)
 {
-    const struct part_seen *seen = &k->parts[index];
-    *ret = k->broker->cluster_view.cluster.placements[index];
-    if (ret->leaving.n > 0 && controller_part_is_placed(k, index)) {
-        ret->leaving.n = 0;
-        return true;
-    }
-    if (ret->founders.n > 0 && fresh(k, seen) && seen->settled) {
-        ret->founders.n = 0;
-        return true;
-    }
-    return false;
-}
-
-static bool end_moves(struct controller *k)
-{
-    const struct cluster *c = &k->broker->cluster_view.cluster;
-    struct batch_builder builder;
-    struct cluster_record r;
-    unsigned n = 0;
-    cluster_record_init(&r);
-    begin(k, &builder);
-    for (uint32_t i = 0; i < c->n_placements && n < ENDED_MAX; i++) {
-        struct cluster_placement p;
-        if (end_of(k, i, &p)) {
-            cluster_put_placement(&r, replica_at(k, i)->topic->name, replica_at(k, i)->partition,
-                                  &p);
-            put(k, &builder, &r);
-            log_info(c->placements[i].founders.n > 0 ? "partition_begun" : "move_ended",
-                     "topic=%s partition=%u", replica_at(k, i)->topic->name,
-                     replica_at(k, i)->partition);
-            n++;
-        }
-    }
-    cluster_record_close(&r);
-    return n > 0 && propose(k, &builder) == 0;
-}
-
-bool controller_replicas_uneven(const struct controller *k)
-{
-    struct cluster_placement p;
-    return placement_next(&k->broker->cluster_view.cluster, controller_usable, k, &p) >= 0;
-}
-
-static bool begin_move(struct controller *k)
-{
-    const struct cluster *c = &k->broker->cluster_view.cluster;
-    struct cluster_placement p;
-    if (placement_moving(c) >= CONTROLLER_MOVES_MAX) {
-        return false;
-    }
-    int64_t at = placement_next(c, controller_usable, k, &p);
-    if (at < 0) {
-        return false;
-    }
-    const struct replica *r = replica_at(k, (uint32_t)at);
     struct cluster_record record;
+    if (k->broker->cluster_view.cluster.level >= CLUSTER_LEVEL || controller_older_node(k) != NULL) {
+        return false;
+    }
     cluster_record_init(&record);
-    cluster_put_placement(&record, r->topic->name, r->partition, &p);
+    cluster_put_level(&record);
     int rv = controller_write(k, &record, NULL);
     cluster_record_close(&record);
     if (rv == 0) {
-        log_info("move_begun", "topic=%s partition=%u leaving=%u", r->topic->name, r->partition,
-                 p.leaving.n > 0 ? p.leaving.at[p.leaving.n - 1] : 0);
+        log_info("log_level_raised", "level=%d", CLUSTER_LEVEL);
     }
     return rv == 0;
-}
-
-/* --- Leaders --- */
-
-static void fill_lead(const struct controller *k, uint32_t index, struct placement_lead *lead)
-{
-    const struct cluster *c = &k->broker->cluster_view.cluster;
-    const struct part_seen *p = &k->parts[index];
-    *lead = (struct placement_lead){.leader = fresh(k, p) ? p->leader : 0, .movable = p->settled};
-    for (unsigned i = 0; i < p->n_members; i++) {
-        const struct part_member *m = &p->members[i];
-        const struct cluster_node *node = cluster_node(c, m->id);
-        if (m->id != p->leader && m->voter && m->connected && m->lag < 1024 && node != NULL &&
-            node->state == CLUSTER_ACTIVE && controller_usable(k, m->id)) {
-            cluster_ids_add(&lead->candidates, m->id);
-        }
-    }
-}
-
-bool controller_next_lead(const struct controller *k, uint32_t *ret_index, uint32_t *ret_target)
-{
-    const struct cluster *c = &k->broker->cluster_view.cluster;
-    struct placement_lead *leads = calloc(c->n_placements + 1, sizeof(*leads));
-    uint32_t ids[CLUSTER_NODES_MAX], usable[CLUSTER_NODES_MAX];
-    unsigned n = cluster_log_nodes(c, ids), n_usable = 0;
-    if (leads == NULL) {
-        return false;
-    }
-    for (unsigned i = 0; i < n; i++) {
-        if (controller_usable(k, ids[i])) {
-            usable[n_usable++] = ids[i];
-        }
-    }
-    for (uint32_t i = 0; i < c->n_placements; i++) {
-        fill_lead(k, i, &leads[i]);
-    }
-    bool found =
-        placement_lead_next(leads, c->n_placements, usable, n_usable, 1, ret_index, ret_target);
-    free(leads);
-    return found;
-}
-
-static void balance(struct controller *k, uint64_t now_ns)
-{
-    uint32_t index = 0, target = 0;
-    if (now_ns < k->balance_ns || !controller_next_lead(k, &index, &target)) {
-        return;
-    }
-    const struct replica *r = replica_at(k, index);
-    k->balance_ns = now_ns + BALANCE_NS;
-    log_info("lead_moves", "topic=%s partition=%u from=%u to=%u", r->topic->name, r->partition,
-             k->parts[index].leader, target);
-    report_hand_over(k->broker, k->parts[index].leader, r->group_id, target);
-    k->parts[index].settled = false; /* until the next report */
-}
-
-void controller_balance_now(struct controller *k)
-{
-    k->balance_ns = 0;
 }
 
 /* --- The loop --- */
 
 static void change_leading(struct controller *k, bool leading, uint64_t now_ns)
 {
-    free(k->parts);
-    k->parts = NULL;
     fronts_free(k->fronts);
     k->fronts = NULL;
+    for (uint32_t i = 0; i < k->broker->n_replicas; i++) {
+        k->broker->replicas[i]->seen = (struct part_seen){0};
+    }
     k->n_nodes = 0;
     k->bootstrap_id = 0;
     k->bootstrap_next = 0;
@@ -635,26 +570,11 @@ static void change_leading(struct controller *k, bool leading, uint64_t now_ns)
     }
 }
 
-void controller_tick(struct controller *k, uint64_t now_ns)
+static void decide(struct controller *k, uint64_t now_ns)
 {
-    struct broker *b = k->broker;
-    const struct cluster_view *cluster_view = &b->cluster_view;
-    bool leading = cluster_view->meta != NULL && cluster_view->meta->group != NULL &&
-                   group_is_leader(cluster_view->meta->group);
-    if (leading != k->leading) {
-        change_leading(k, leading, now_ns);
-    }
-    if (!leading || now_ns < k->next_ns) {
-        return;
-    }
-    k->next_ns = now_ns + TICK_NS;
-    if (k->parts == NULL) {
-        k->parts = calloc(b->n_replicas, sizeof(*k->parts));
-    }
-    if (k->fronts == NULL) {
-        k->fronts = fronts_new(k);
-    }
-    if (!controller_ready(k) || k->proposing) {
+    const struct cluster_view *cluster_view = &k->broker->cluster_view;
+    k->is_turn_owed = !controller_ready(k) || k->proposing;
+    if (k->is_turn_owed) {
         return;
     }
     /* Takes at most every second turn from the moves of replicas. */
@@ -664,8 +584,34 @@ void controller_tick(struct controller *k, uint64_t now_ns)
     }
     if (!cluster_view->known) {
         bootstrap_more(k);
-    } else if (controller_settled(k) && !end_moves(k) && !add_topic(k) && !begin_move(k) &&
+    } else if (!raise_level(k) && controller_settled(k) && !controller_end_moves(k) &&
+               !add_topic(k) && !controller_begin_moves(k) &&
                placement_moving(&cluster_view->cluster) == 0) {
-        balance(k, now_ns);
+        controller_balance(k, now_ns);
     }
+}
+
+void controller_catch_up(struct controller *k)
+{
+    if (k->is_turn_owed) {
+        decide(k, env_now_ns(k->broker->env));
+    }
+}
+
+void controller_tick(struct controller *k, uint64_t now_ns)
+{
+    const struct cluster_view *cluster_view = &k->broker->cluster_view;
+    bool leading = cluster_view->meta != NULL && cluster_view->meta->group != NULL &&
+                   group_is_leader(cluster_view->meta->group);
+    if (leading != k->leading) {
+        change_leading(k, leading, now_ns);
+    }
+    if (!leading || now_ns < k->next_ns) {
+        return;
+    }
+    k->next_ns = now_ns + TICK_NS;
+    if (k->fronts == NULL) {
+        k->fronts = fronts_new(k);
+    }
+    decide(k, now_ns);
 }

@@ -7,10 +7,13 @@
  *   bootstrap       nodes, placements, and last the cluster record with its id
  *   new topic       in this node's configuration, but not in the cluster: placements with founders
  *                   on live nodes, and the cluster record with the topic
+ *   level           once every member with the log reports that it knows it (proto/topics.proto)
+ *   requests        of any shard: created topics, users (meta_request.h)
  *   first leader    is reported: the placement loses its founders
  *   move            placement with the new replica in and the old one leaving, a few at a time
  *   end of a move   the leader reports exactly the wanted members: no replica is leaving
- *   balance         nodes differ by one replica and one leader at most; one step at a time
+ *   balance         nodes differ by one replica and one leader at most; one step at a time, and
+ *                   more with many created topics
  *   homes           see nodes/broker/homes/fronts.h */
 #ifndef NODES_BROKER_CLUSTER_CONTROLLER_H
 #define NODES_BROKER_CLUSTER_CONTROLLER_H
@@ -21,7 +24,7 @@
 #include "nodes/broker/cluster/placement.h"
 #include "proto/meta.pb-c.h"
 
-#define CONTROLLER_MOVES_MAX 4 /* partitions that move at the same time */
+#define CONTROLLER_MOVES_MAX 4 /* partitions that move at once; more with created topics */
 
 struct broker;
 struct conn;
@@ -36,6 +39,7 @@ struct node_seen {
     uint32_t disk_bad, disk_full; /* a bit for each shard */
     uint32_t n_behind[SHARDS_MAX];
     bool knows_private, knows_snapshots, knows_homes, has_front;
+    uint32_t level; /* that it knows */
     uint32_t lines; /* own_line.h */
     bool displaced;
 };
@@ -66,13 +70,14 @@ struct controller {
     uint64_t since_ns; /* leading */
     struct node_seen nodes[CLUSTER_NODES_MAX];
     unsigned n_nodes;
-    struct part_seen *parts; /* same order as the broker's replicas; NULL: not leading */
     uint64_t bootstrap_id;
     uint32_t bootstrap_next; /* placement to be written next */
-    bool topic_waits;        /* logged */
+    bool topic_waits, line_ignored;       /* logged */
     struct group_propose propose;
     struct bytes batch;
     bool proposing;
+    uint32_t n_proposed; /* records */
+    bool is_turn_owed;   /* a tick found it writing for a request */
     struct controller_reply reply;
     uint64_t next_ns, balance_ns;
     struct fronts *fronts; /* NULL: not leading */
@@ -86,6 +91,8 @@ void controller_tick(struct controller *k, uint64_t now_ns);
 /* Accepts the report of a node's shard. */
 void controller_take(struct controller *k, uint32_t node_id, uint32_t shard,
                      const Weir__Report *report);
+/* Live, and its disk and version allow more replicas and leaders. `data` is the controller. */
+bool controller_usable(const void *data, uint32_t node_id);
 /* This node leads `meta`, has folded all of it, and can write. */
 bool controller_ready(const struct controller *k);
 bool controller_live(const struct controller *k, uint32_t node_id);
@@ -96,10 +103,8 @@ bool controller_settled(const struct controller *k);
 const struct part_seen *controller_part(const struct controller *k, uint32_t index);
 /* The partition's members match its placement. */
 bool controller_part_is_placed(const struct controller *k, uint32_t index);
-/* The next transfer that evens out leaders; false: none. */
-bool controller_next_lead(const struct controller *k, uint32_t *ret_index, uint32_t *ret_target);
-/* Some replica should move to another node. */
-bool controller_replicas_uneven(const struct controller *k);
+/* Its leader is known. */
+bool controller_part_is_led(const struct controller *k, uint32_t index);
 /* Writes one record; `reply` (may be NULL) is answered when it is committed. WEIR_EBUSY. */
 int controller_write(struct controller *k, const struct cluster_record *record,
                      const struct controller_reply *reply);
@@ -109,6 +114,30 @@ int controller_write_nodes(struct controller *k, const struct cluster_node *node
 int controller_write_homes(struct controller *k, const struct home_records *records);
 /* The last report of a live node; NULL: none. */
 const struct node_seen *controller_node(const struct controller *k, uint32_t node_id);
+/* A member with the log that is not known to support CLUSTER_LEVEL. Once the cluster has that level,
+ * only one that reports an older version. NULL: none. */
+const struct cluster_node *controller_older_node(const struct controller *k);
+/* The node is linked, and is not known to have a bad or full disk. */
+bool controller_can_found(const struct controller *k, uint32_t node_id);
+/* Takes the decisions of a tick that a write had prevented. */
+void controller_catch_up(struct controller *k);
+/* One batch, while the controller is ready and is not proposing. Errors stick until the last. */
+void controller_batch_begin(struct controller *k, struct batch_builder *builder);
+void controller_batch_put(struct controller *k, struct batch_builder *builder,
+                          const struct cluster_record *r);
+int controller_batch_propose(struct controller *k, struct batch_builder *builder);
+
+/* --- moves.c --- */
+
+/* Each writes one batch at most, and returns whether it did. */
+bool controller_end_moves(struct controller *k);
+bool controller_begin_moves(struct controller *k);
+/* Some replica should move to another node. */
+bool controller_replicas_uneven(const struct controller *k);
+/* The next transfer that evens out leaders; false: none. */
+bool controller_next_lead(const struct controller *k, uint32_t *ret_index, uint32_t *ret_target);
+/* Requests the next transfers, when they are due. */
+void controller_balance(struct controller *k, uint64_t now_ns);
 /* Starts the next transfer of a leader without waiting. */
 void controller_balance_now(struct controller *k);
 

@@ -26,7 +26,7 @@ static void put_record(struct bytes *out, const struct cluster_record *r)
     bytes_put(out, r->value.data, r->value.len);
 }
 
-static int put_homes_record(void *out, const struct cluster_record *r)
+static int put_each(void *out, const struct cluster_record *r)
 {
     put_record(out, r);
     return bytes_error(out);
@@ -54,8 +54,13 @@ static void put_records(const struct cluster *c, struct bytes *out)
         cluster_put_cluster(&r, c, c->id, NULL);
         put_record(out, &r);
     }
-    (void)cluster_each_homes_record(c->homes, &r, put_homes_record, out); /* the error sticks */
-    (void)access_table_each_record(c->access, &r, put_homes_record, out);
+    if (c->level != 0) {
+        cluster_put_level(&r);
+        put_record(out, &r);
+    }
+    (void)created_each_record(c, &r, put_each, out);
+    (void)cluster_each_homes_record(c->homes, &r, put_each, out); /* the error sticks */
+    (void)access_table_each_record(c->access, &r, put_each, out);
     cluster_record_close(&r);
 }
 
@@ -64,7 +69,7 @@ void cluster_encode(const struct cluster *c, uint64_t cluster_id, struct bytes *
     size_t start = out->len;
     bytes_put_le32(out, 0);
     bytes_put_le32(out, MAGIC);
-    bytes_put_le32(out, CLUSTER_FILE_VERSION);
+    bytes_put_le32(out, c->created.n_topics > 0 ? CLUSTER_FILE_VERSION : 1);
     bytes_put_le32(out, 0);
     bytes_put_le64(out, cluster_id);
     bytes_put_le64(out, (uint64_t)c->next);
@@ -89,7 +94,7 @@ static int check_header(struct cursor *c, size_t len, const void *data, struct e
     if (crc != crc32c(0, (const uint8_t *)data + 4, len - 4)) {
         return error_set(err, WEIR_ECORRUPT, "cluster file: bad checksum");
     }
-    if (version != CLUSTER_FILE_VERSION) {
+    if (version == 0 || version > CLUSTER_FILE_VERSION) {
         return error_set(err, WEIR_EVERSION, "cluster file: version %u, this program supports %d",
                          version, CLUSTER_FILE_VERSION);
     }
@@ -118,6 +123,9 @@ static int fold_records(struct cluster *c, struct cursor *in, struct error *err)
                                                      .key_len = (int32_t)key_len,
                                                      .value = value,
                                                      .value_len = (int32_t)value_len});
+        if (c->lacked_memory) {
+            return error_set(err, WEIR_ENOMEM, "cluster file: no memory for a record");
+        }
     }
     return 0;
 }
@@ -127,7 +135,7 @@ int cluster_decode(struct cluster *c, const void *data, size_t len, uint64_t *re
 {
     struct cursor in;
     struct cluster copy = *c;
-    size_t bytes = (c->n_placements + 1) * sizeof(*c->placements);
+    size_t bytes = (c->n_configured + 1) * sizeof(*c->placements);
     cursor_init(&in, data, len);
     if (len < HEADER_SIZE) {
         return error_set(err, WEIR_ECORRUPT, "cluster file: truncated to %zu bytes", len);
@@ -148,6 +156,9 @@ int cluster_decode(struct cluster *c, const void *data, size_t len, uint64_t *re
     }
     copy.homes = NULL;
     copy.access = NULL;
+    copy.n_placements = copy.cap_placements = c->n_configured;
+    copy.created = (struct created){0};
+    copy.level = 0;
     rv = fold_records(&copy, &in, err);
     if (rv != 0 || next < 0) {
         cluster_close(&copy);
@@ -155,7 +166,7 @@ int cluster_decode(struct cluster *c, const void *data, size_t len, uint64_t *re
     }
     cluster_close(c);
     *c = copy;
-    c->next = next;
+    c->next = c->changed_next = next;
     *ret_cluster_id = id;
     return 0;
 }

@@ -4,11 +4,14 @@
  *   at size field
  *    0  4   crc32c of bytes 4..end
  *    4  4   "WCLU"
- *    8  4   version, 1
+ *    8  4   version: 2 while a created topic exists, else 1
  *   12  4   length of the records, bytes
  *   16  8   id of the cluster; 0: not known
  *   24  8   offset in `meta` of the first record that is not folded
  *   32      records: key length u32, value length u32, key, value (nodes/broker/cluster/cluster.h)
+ *
+ * The versions have the same layout. Older programs refuse version 2: they would drain and remove
+ * nodes without regard to created topics.
  *
  * Losing it only costs reading `meta`. Replaced as a whole: a new file is written, synced,
  * renamed. */
@@ -18,7 +21,7 @@
 #include "base/env.h"
 #include "nodes/broker/cluster/cluster.h"
 
-#define CLUSTER_FILE_VERSION   1
+#define CLUSTER_FILE_VERSION   2
 #define CLUSTER_FILE_BYTES_MAX (16u << 20)
 
 /* Appends; errors stick. */

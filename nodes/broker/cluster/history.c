@@ -115,7 +115,7 @@ static void remember(struct history_peer *p, uint32_t id, uint32_t lineage, uint
 static bool has_rejoined(const struct broker *b)
 {
     for (uint32_t i = 0; i < b->n_replicas; i++) {
-        const struct group *g = b->replicas[i].group;
+        const struct group *g = b->replicas[i]->group;
         struct group_member member;
         if (g != NULL && (group_recovering(g) || group_members(g, &member, 1) == 0)) {
             return false;
@@ -168,7 +168,7 @@ static bool forget_promises(const struct broker *b)
 {
     bool complete = true;
     for (uint32_t i = 0; i < b->n_replicas; i++) {
-        complete = forget_promises_of(&b->replicas[i]) && complete;
+        complete = forget_promises_of(b->replicas[i]) && complete;
     }
     return complete;
 }

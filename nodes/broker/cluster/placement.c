@@ -30,13 +30,8 @@ struct loads {
     uint32_t count[CLUSTER_NODES_MAX];
     bool usable[CLUSTER_NODES_MAX];
     unsigned n;
+    int64_t meta; /* its placement does not count */
 };
-
-static bool is_meta(const struct cluster *c, uint32_t index)
-{
-    return (int64_t)index ==
-           cluster_index(c->config, CLUSTER_META_TOPIC, strlen(CLUSTER_META_TOPIC), 0);
-}
 
 static int load_of(const struct loads *l, uint32_t id)
 {
@@ -52,13 +47,14 @@ static void count_loads(const struct cluster *c, placement_usable_cb usable, con
                         struct loads *l)
 {
     memset(l, 0, sizeof(*l));
+    l->meta = cluster_meta_index(c->config);
     l->n = cluster_log_nodes(c, l->ids);
     for (unsigned i = 0; i < l->n; i++) {
         l->usable[i] = usable(data, l->ids[i]);
     }
     for (uint32_t i = 0; i < c->n_placements; i++) {
         const struct cluster_ids *r = &c->placements[i].replicas;
-        for (unsigned k = 0; k < r->n && !is_meta(c, i); k++) {
+        for (unsigned k = 0; k < r->n && i != l->meta; k++) {
             int at = load_of(l, r->at[k]);
             if (at >= 0) {
                 l->count[at]++;
@@ -148,38 +144,48 @@ static bool even_out(const struct cluster *c, const struct loads *l, uint32_t in
 }
 
 /* A group's leader changes its members. A new group has no leader yet. */
-static bool movable(const struct cluster *c, uint32_t index)
+static bool movable(const struct cluster *c, const struct loads *l, uint32_t index)
 {
     const struct cluster_placement *p = &c->placements[index];
-    return p->replicas.n > 0 && p->founders.n == 0;
+    return p->replicas.n > 0 && p->founders.n == 0 && p->leaving.n == 0 && index != l->meta;
 }
 
-int64_t placement_next(const struct cluster *c, placement_usable_cb usable, const void *data,
-                       struct cluster_placement *ret_placement)
+static int64_t next_move(const struct cluster *c, const struct loads *l, bool evens_out,
+                         struct cluster_placement *ret_placement)
 {
-    struct loads l;
     int64_t best = -1;
     uint32_t best_gain = 0;
-    count_loads(c, usable, data, &l);
     for (uint32_t i = 0; i < c->n_placements; i++) {
-        if (movable(c, i) && c->placements[i].leaving.n == 0 && !is_meta(c, i) &&
-            repair(c, &l, i, ret_placement)) {
+        if (movable(c, l, i) && repair(c, l, i, ret_placement)) {
             return i;
         }
     }
-    if (placement_moving(c) > 0) {
-        return -1;
-    }
-    for (uint32_t i = 0; i < c->n_placements; i++) {
+    for (uint32_t i = 0; evens_out && i < c->n_placements; i++) {
         struct cluster_placement p;
         uint32_t gain = 0;
-        if (movable(c, i) && !is_meta(c, i) && even_out(c, &l, i, &p, &gain) && gain > best_gain) {
+        if (movable(c, l, i) && even_out(c, l, i, &p, &gain) && gain > best_gain) {
             best = i;
             best_gain = gain;
             *ret_placement = p;
         }
     }
     return best;
+}
+
+int64_t placement_next(const struct cluster *c, placement_usable_cb usable, const void *data,
+                       struct cluster_placement *ret_placement)
+{
+    struct loads l;
+    count_loads(c, usable, data, &l);
+    return next_move(c, &l, placement_moving(c) == 0, ret_placement);
+}
+
+int64_t placement_another(const struct cluster *c, placement_usable_cb usable, const void *data,
+                          struct cluster_placement *ret_placement)
+{
+    struct loads l;
+    count_loads(c, usable, data, &l);
+    return next_move(c, &l, true, ret_placement);
 }
 
 /* --- Leaders --- */

@@ -21,6 +21,9 @@ unsigned placement_moving(const struct cluster *c);
  * `meta`. -1: nothing to do, or no node for it. */
 int64_t placement_next(const struct cluster *c, placement_usable_cb usable, const void *data,
                        struct cluster_placement *ret_placement);
+/* The same, but also evens out while other partitions are moving. */
+int64_t placement_another(const struct cluster *c, placement_usable_cb usable, const void *data,
+                          struct cluster_placement *ret_placement);
 
 /* A partition, for the balance of leaders. */
 struct placement_lead {

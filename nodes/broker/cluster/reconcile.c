@@ -178,6 +178,7 @@ static void on_transferred(struct group_transfer *req, int status)
 
 static void transfer(struct replica *r, uint32_t target)
 {
+    replica_stir(r);
     r->transfer.data = r;
     r->transferring = true;
     int rv = group_transfer(r->group, &r->transfer, target, on_transferred);
@@ -210,7 +211,7 @@ static void want_of(const struct replica *r, const struct group_member *members,
                     struct reconcile_want *w)
 {
     const struct cluster_view *cluster_view = &r->broker->cluster_view;
-    const struct cluster_placement *p = &cluster_view->cluster.placements[r->index];
+    const struct cluster_placement *p = r->placement;
     *w = (struct reconcile_want){0};
     if (r == cluster_view->meta) {
         reconcile_meta_want(&cluster_view->cluster, members, n, w);
@@ -295,8 +296,9 @@ uint32_t reconcile_heir_with_space(const struct replica *r)
 static unsigned catching_up(const struct broker *b)
 {
     unsigned count = 0;
-    for (uint32_t i = 0; i < b->n_replicas; i++) {
-        count += b->replicas[i].feeding;
+    LIST_FOREACH(it, &b->activity.replicas)
+    {
+        count += list_entry(it, struct replica, active_link)->feeding;
     }
     return count;
 }
@@ -328,12 +330,16 @@ static void check_one(struct replica *r, uint64_t now_ns)
     uint64_t last = partition_last_index(group_partition(r->group)).v;
     r->feeding = feeds(members, n, last);
     if (r->changing || r->transferring || now_ns < r->step_ns) {
+        replica_stir(r);
         return;
     }
     want_of(r, members, n, &want);
     drop_unreachable(b, members, n, &want);
     struct reconcile_step s = reconcile_next(&want, members, n, b->self->id, last);
     uint32_t heir = heir_of(r, members, n, last);
+    if (r->feeding || s.kind != RECONCILE_NOTHING) {
+        replica_stir(r);
+    }
     if (heir != 0) {
         transfer(r, heir);
     } else if (s.kind != RECONCILE_NOTHING &&
@@ -348,8 +354,9 @@ void reconcile_tick(struct broker *b, uint64_t now_ns)
     if (!b->cluster_view.known) {
         return;
     }
-    for (uint32_t i = 0; i < b->n_replicas; i++) {
-        check_one(&b->replicas[i], now_ns);
+    LIST_FOREACH(it, &b->activity.replicas)
+    {
+        check_one(list_entry(it, struct replica, active_link), now_ns);
     }
 }
 

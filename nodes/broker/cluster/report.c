@@ -2,7 +2,6 @@
 
 #include <stdlib.h>
 
-#include "config/shard.h"
 #include "nodes/broker/broker_priv.h"
 #include "proto/meta.pb-c.h"
 
@@ -41,18 +40,25 @@ static void fill_part(struct part_memory *m, const struct replica *r)
     m->part.n_members = n;
 }
 
-static void send_message(struct broker *b, uint32_t to, enum report_message type,
-                         const ProtobufCMessage *message)
+void report_send_packed(struct broker *b, uint32_t to, enum report_message type, const void *body,
+                        size_t len)
+{
+    struct transport_message m = {.peer_id = to,
+                                  .group_id = REPORT_GROUP_ID,
+                                  .type = (uint16_t)type,
+                                  .body = body,
+                                  .len = len};
+    (void)transport_send(b->transport, &m);
+}
+
+void report_send(struct broker *b, uint32_t to, enum report_message type,
+                 const ProtobufCMessage *message)
 {
     struct bytes body;
     bytes_init(&body, REPORT_BYTES_MAX);
     message_pack(&body, message);
     if (bytes_error(&body) == 0) {
-        (void)transport_send(b->transport, &(struct transport_message){.peer_id = to,
-                                                                       .group_id = REPORT_GROUP_ID,
-                                                                       .type = (uint16_t)type,
-                                                                       .body = body.data,
-                                                                       .len = body.len});
+        report_send_packed(b, to, type, body.data, body.len);
     }
     bytes_close(&body);
 }
@@ -68,7 +74,7 @@ static void post_report(struct broker *b, uint32_t node_id, const void *body, si
 static void deliver(struct broker *b, uint32_t to, const Weir__Report *m)
 {
     if (to != b->self->id) {
-        send_message(b, to, REPORT_STATE, &m->base);
+        report_send(b, to, REPORT_STATE, &m->base);
     } else if (b->shard == 0) {
         controller_take(&b->controller, to, 0, m);
     } else {
@@ -82,12 +88,20 @@ static void deliver(struct broker *b, uint32_t to, const Weir__Report *m)
     }
 }
 
-/* Wanted here, but could not take over from its leader now. */
-static bool is_behind(const struct replica *r)
+/* False: the controller needs no news of it. */
+static bool fill_news(struct part_memory *m, struct replica *r)
 {
-    return r->wanted && !r->foreign &&
-           (r->group == NULL || r->failed[0] != '\0' || group_recovering(r->group) ||
-            group_leader(r->group) == 0 || group_behind(r->group));
+    bool leads = r->group != NULL && group_is_leader(r->group);
+    bool resigned = r->reported_leading && !leads && r->topic->line == NULL;
+    r->reported_leading = leads;
+    if (leads) {
+        fill_part(m, r);
+    } else if (resigned) {
+        weir__report_partition__init(&m->part);
+        m->part.group = r->group_id;
+        m->part.resigned = true;
+    }
+    return leads || resigned;
 }
 
 static void report(struct broker *b, uint32_t to, struct part_memory *memory,
@@ -104,19 +118,20 @@ static void report(struct broker *b, uint32_t to, struct part_memory *memory,
     m.has_front = b->config->roles != CONFIG_ROLE_LOG;
     m.partitions = list;
     (void)env_dir_free_bytes(b->env, b->config->data_dir, &m.disk_free_bytes, NULL);
-    for (uint32_t i = 0; i < b->n_replicas; i++) {
-        const struct group *g = b->replicas[i].group;
-        m.n_replicas += g != NULL;
-        m.n_behind += is_behind(&b->replicas[i]);
-        m.disk_bad = m.disk_bad || b->replicas[i].failed_code == WEIR_EIO ||
-                     (g != NULL && group_disk_stalls(g));
+    m.level = CLUSTER_LEVEL;
+    LIST_FOREACH(it, &b->activity.replicas)
+    {
+        const struct replica *r = list_entry(it, struct replica, active_link);
+        m.n_replicas += r->group != NULL && r->topic->line != NULL;
+        m.n_behind += replica_is_behind(r);
+        m.disk_bad = m.disk_bad || r->failed_code == WEIR_EIO ||
+                     (r->group != NULL && group_disk_stalls(r->group));
     }
-    for (uint32_t i = 0; i < b->n_replicas; i++) {
-        const struct replica *r = &b->replicas[i];
-        if (r->group == NULL || !group_is_leader(r->group)) {
+    LIST_FOREACH(it, &b->activity.replicas)
+    {
+        if (!fill_news(&memory[m.n_partitions], list_entry(it, struct replica, active_link))) {
             continue;
         }
-        fill_part(&memory[m.n_partitions], r);
         list[m.n_partitions] = &memory[m.n_partitions].part;
         if (++m.n_partitions == REPORT_PARTITIONS) {
             deliver(b, to, &m);
@@ -127,8 +142,7 @@ static void report(struct broker *b, uint32_t to, struct part_memory *memory,
     deliver(b, to, &m);
 }
 
-/* The leader of `meta`, according to this node's replica. */
-static uint32_t controller_id(const struct broker *b)
+uint32_t report_controller(const struct broker *b)
 {
     if (b->shard > 0) {
         return bus_leader(b->bus);
@@ -142,7 +156,11 @@ static uint32_t controller_id(const struct broker *b)
 
 void report_tick(struct broker *b, uint64_t now_ns)
 {
-    uint32_t to = controller_id(b);
+    uint32_t to = report_controller(b);
+    if (to != b->reported_to) {
+        b->reported_to = to;
+        activity_stir_all(b); /* a new controller knows nothing */
+    }
     if (to == 0 || now_ns < b->reported_ns + REPORT_NS) {
         return;
     }
@@ -166,7 +184,7 @@ static void send_space(struct broker *b, uint32_t id)
     m.below = b->space.below;
     m.wall_ms = env_wall_ms(b->env);
     history_tell(b, id, &m);
-    send_message(b, id, REPORT_SPACE, &m.base);
+    report_send(b, id, REPORT_SPACE, &m.base);
 }
 
 void report_space(struct broker *b)
@@ -188,14 +206,13 @@ void report_hand_over(struct broker *b, uint32_t leader, uint32_t group_id, uint
     m.target = target;
     if (r != NULL && r->foreign) {
         struct bus_mail mail = {.type = BUS_HAND_OVER, .a = leader, .b = group_id, .c = target};
-        uint32_t shard = shard_of(r->topic->name, r->partition, b->n_shards);
         if (b->shard == 0) {
-            (void)bus_send(b->bus, shard, &mail);
+            (void)bus_send(b->bus, r->shard, &mail);
         }
         return;
     }
     if (leader != b->self->id) {
-        send_message(b, leader, REPORT_HAND_OVER, &m.base);
+        report_send(b, leader, REPORT_HAND_OVER, &m.base);
     } else if (r != NULL) {
         reconcile_hand_over(r, target);
     }
@@ -238,6 +255,10 @@ static int on_receive(void *data, uint32_t peer_id, uint16_t type, const void *b
         topic_limits_take(b, peer_id, m);
         clocks_take(b, peer_id, m->wall_ms);
         weir__room__free_unpacked(m, NULL);
+    } else if ((type == REPORT_META_ASK && !meta_queue_take(b, peer_id, body, len)) ||
+               (type == REPORT_META_ANSWER && !meta_request_answered(b, body, len)) ||
+               (type == REPORT_LEADERS && !leaders_take(b, peer_id, body, len))) {
+        return error_set(err, WEIR_EPROTO, "malformed message of type %u", type);
     }
     return 0; /* types of later versions are ignored */
 }
@@ -249,6 +270,8 @@ static void on_link(void *data, uint32_t peer_id, bool up)
         space_check(data);
         send_space(data, peer_id);
     }
+    activity_stir_all(data);
+    leaders_link(data, peer_id, up);
 }
 
 static void on_tick(void *data)

@@ -3,22 +3,38 @@
  * every other whether its disk has space. A lost message does no harm: the next one replaces it.
  * Loop thread.
  *
- * The messages are those of proto/meta.proto, in a frame of the reserved group. */
+ * The messages are those of proto/meta.proto and proto/topics.proto, in a frame of the reserved
+ * group. */
 #ifndef NODES_BROKER_CLUSTER_REPORT_H
 #define NODES_BROKER_CLUSTER_REPORT_H
 
+#include <protobuf-c/protobuf-c.h>
 #include <stdint.h>
 
 #include "base/error.h"
 
 struct broker;
 
-#define REPORT_GROUP_ID UINT32_MAX /* no partition has this id: broker.c checks */
+#define REPORT_GROUP_ID UINT32_MAX /* no partition has this id: topics.c checks */
 
-enum report_message { REPORT_STATE = 64, REPORT_HAND_OVER = 65, REPORT_SPACE = 66 };
+enum report_message {
+    REPORT_STATE = 64,
+    REPORT_HAND_OVER = 65,
+    REPORT_SPACE = 66,
+    REPORT_META_ASK = 67,
+    REPORT_META_ANSWER = 68,
+    REPORT_LEADERS = 69,
+};
 
 int report_open(struct broker *b, struct error *err);
 void report_close(struct broker *b);
+/* To the same shard of another node. It may be lost. */
+void report_send(struct broker *b, uint32_t to, enum report_message type,
+                 const ProtobufCMessage *message);
+void report_send_packed(struct broker *b, uint32_t to, enum report_message type, const void *body,
+                        size_t len);
+/* The leader of `meta`, according to this node's replica; 0: none. */
+uint32_t report_controller(const struct broker *b);
 /* Sends a report when it is due. */
 void report_tick(struct broker *b, uint64_t now_ns);
 /* Reports to all peers whether there is space (space.h). */

@@ -134,12 +134,32 @@ static bool any_below(const struct broker *b)
     return any;
 }
 
+/* A checksum of the nodes that lack space. */
+static uint64_t state_of(const struct broker *b)
+{
+    uint64_t state = 2U * b->space.full + b->space.below;
+    for (unsigned i = 0; i < b->space.n_peers; i++) {
+        const struct space_peer *p = &b->space.peers[i];
+        if (is_recent(b, p) && (p->full || p->below)) {
+            state = state * 1000003U + 4ULL * p->id + 2ULL * p->full + p->below;
+        }
+    }
+    return state;
+}
+
 static void notify_groups(struct broker *b)
 {
     struct group_member members[CONFIG_NODES_MAX];
     bool maybe_scarce = any_below(b);
-    for (uint32_t i = 0; i < b->n_replicas; i++) {
-        struct group *g = b->replicas[i].group;
+    uint64_t state = state_of(b);
+    if (state != b->space.notified) {
+        b->space.notified = state;
+        activity_stir_all(b);
+    }
+    LIST_FOREACH(it, &b->activity.replicas)
+    {
+        const struct replica *r = list_entry(it, struct replica, active_link);
+        struct group *g = r->group;
         if (g == NULL) {
             continue;
         }
@@ -149,7 +169,7 @@ static void notify_groups(struct broker *b)
             group_set_unfit(g, p->id, is_recent(b, p) && p->full);
         }
         unsigned n = maybe_scarce ? group_members(g, members, CONFIG_NODES_MAX) : 0;
-        group_set_scarce(g, !b->replicas[i].uses_reserve && space_is_scarce(b, members, n));
+        group_set_scarce(g, !r->uses_reserve && space_is_scarce(b, members, n));
     }
 }
 

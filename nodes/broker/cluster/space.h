@@ -27,6 +27,7 @@ struct replica;
 struct space {
     bool full, below; /* this node's disk */
     uint64_t reported_ns;
+    uint64_t notified; /* checksum of what the groups were told */
     struct space_peer {
         uint32_t id;
         bool full, below;

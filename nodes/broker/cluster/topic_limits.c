@@ -85,10 +85,10 @@ void topic_limits_apply(struct broker *b)
             differing |= l->peers[i].differing;
         }
     }
-    for (uint32_t i = 0; i < b->n_replicas; i++) {
-        const struct replica *r = &b->replicas[i];
+    for (uint32_t i = 0; i < b->cluster_view.cluster.n_configured; i++) {
+        const struct replica *r = b->replicas[i];
         if (r->group != NULL) {
-            group_set_keeps_all(r->group, (differing >> (r->topic - b->config->topics) & 1) != 0);
+            group_set_keeps_all(r->group, (differing >> (r->topic->line - b->config->topics) & 1) != 0);
         }
     }
     metric_set(b->metrics.topics_differing, __builtin_popcountll(differing));

@@ -43,7 +43,7 @@ static bool copy_published(struct cluster_view *m)
 
 static bool lacks_placements(const struct cluster *c)
 {
-    for (uint32_t i = 0; i < c->n_placements; i++) {
+    for (uint32_t i = 0; i < c->n_configured; i++) {
         if (c->placements[i].replicas.n == 0 && (int64_t)i != cluster_meta_index(c->config)) {
             return true;
         }
@@ -119,6 +119,7 @@ int cluster_view_open(struct cluster_view *m, struct broker *b, struct error *er
     if (b->shard > 0) {
         copy_published(m);
         m->done_changes = m->cluster.changes;
+        m->done_next = m->cluster.changed_next;
         return 0;
     }
     if (cluster_meta_index(b->config) < 0) {
@@ -138,8 +139,9 @@ int cluster_view_open(struct cluster_view *m, struct broker *b, struct error *er
     }
     m->known = m->cluster.id != 0;
     m->done_changes = m->cluster.changes;
+    m->done_next = m->cluster.changed_next;
     rv = check_permanent(&m->cluster, b->n_shards, err);
-    if (rv == 0 && m->known && lacks_placements(&m->cluster)) {
+    if (rv == 0 && m->known && (lacks_placements(&m->cluster) || m->cluster.level == 0)) {
         rv = reread_start(m, err);
     }
     return rv == 0 ? publish(m, err) : rv;
@@ -160,10 +162,15 @@ const struct cluster_node *cluster_view_self(const struct cluster_view *m)
     return cluster_node(&m->cluster, m->broker->self->id);
 }
 
+static bool differs(const struct cluster_view *m, const struct topic *t)
+{
+    return t->line != NULL && cluster_topic_differs(&m->cluster, t->line);
+}
+
 static bool is_wanted(const struct cluster_view *m, const struct replica *r)
 {
     const struct cluster_node *self = cluster_view_self(m);
-    const struct cluster_placement *p = &m->cluster.placements[r->index];
+    const struct cluster_placement *p = r->placement;
     if (r->foreign) {
         return false;
     }
@@ -171,7 +178,7 @@ static bool is_wanted(const struct cluster_view *m, const struct replica *r)
         return self == NULL || self->state != CLUSTER_REMOVED;
     }
     return self != NULL && self->state != CLUSTER_REMOVED &&
-           !cluster_topic_differs(&m->cluster, r->topic) &&
+           !differs(m, r->topic) &&
            (cluster_ids_have(&p->replicas, self->node.id) ||
             cluster_ids_have(&p->leaving, self->node.id));
 }
@@ -180,9 +187,9 @@ void cluster_view_place(struct cluster_view *m)
 {
     struct broker *b = m->broker;
     int64_t meta = cluster_meta_index(b->config);
-    m->meta = meta >= 0 && b->shard == 0 ? &b->replicas[meta] : NULL;
+    m->meta = meta >= 0 && b->shard == 0 ? b->replicas[meta] : NULL;
     for (uint32_t i = 0; i < b->n_replicas; i++) {
-        b->replicas[i].wanted = is_wanted(m, &b->replicas[i]);
+        b->replicas[i]->wanted = is_wanted(m, b->replicas[i]);
     }
 }
 
@@ -207,9 +214,9 @@ static void founders(const struct cluster_view *m, const struct replica *r,
 unsigned cluster_view_voters(const struct cluster_view *m, const struct replica *r,
                              uint32_t ret_ids[CLUSTER_NODES_MAX])
 {
-    const struct cluster_placement *p = &m->cluster.placements[r->index];
+    const struct cluster_placement *p = r->placement;
     struct cluster_ids ids = p->founders;
-    if (ids.n == 0) {
+    if (ids.n == 0 && r->topic->line != NULL) {
         founders(m, r, &ids);
         if (m->broker->config->cluster_join != 0 ||
             (m->known && r != m->meta &&
@@ -231,8 +238,8 @@ bool cluster_view_may_found(const struct cluster_view *m, const struct replica *
     struct cluster_ids ids;
     bool all_met = m->cluster_id == 0;
     bool all_found = true;
-    if (m->known) {
-        return !m->cluster.refounded || m->cluster.placements[r->index].founders.n > 0;
+    if (m->known || r->topic->line == NULL) {
+        return !m->cluster.refounded || r->placement->founders.n > 0;
     }
     founders(m, r, &ids);
     for (uint32_t i = 0; i < b->config->n_nodes; i++) {
@@ -256,7 +263,7 @@ struct sweep_files {
 static int delete_one(void *data, const char *name)
 {
     struct sweep_files *s = data;
-    char path[CONFIG_PATH_MAX + CONFIG_NAME_MAX + 32 + FILE_NAME_MAX * 4];
+    char path[BROKER_DIR_MAX + FILE_NAME_MAX * 4];
     struct error err = {0};
     (void)snprintf(path, sizeof(path), "%s/%s", s->dir, name);
     int rv = env_unlink(s->env, path, &err);
@@ -271,7 +278,7 @@ static int delete_one(void *data, const char *name)
 static void delete_files(struct cluster_view *m, struct replica *r)
 {
     struct broker *b = m->broker;
-    char dir[CONFIG_PATH_MAX + CONFIG_NAME_MAX + 32];
+    char dir[BROKER_DIR_MAX];
     struct error err = {0};
     replica_dir(r, dir, sizeof(dir));
     struct sweep_files s = {.env = b->env, .dir = dir};
@@ -286,14 +293,13 @@ static void delete_files(struct cluster_view *m, struct replica *r)
     }
 }
 
-/* Only if the cluster has placed the partition elsewhere, and only once that is on disk here. */
-static bool may_delete(const struct cluster_view *m, const struct replica *r)
+bool cluster_view_may_delete(const struct cluster_view *m, const struct replica *r)
 {
     const struct cluster_node *self = cluster_view_self(m);
     return m->known && !m->unsaved && !r->foreign && r != m->meta && !r->wanted && !r->deleted &&
            !r->closing && r->group == NULL && self != NULL && self->state != CLUSTER_REMOVED &&
-           !cluster_topic_differs(&m->cluster, r->topic) &&
-           m->cluster.placements[r->index].replicas.n > 0;
+           !differs(m, r->topic) &&
+           r->placement->replicas.n > 0;
 }
 
 /* --- Applying --- */
@@ -334,8 +340,12 @@ static void update_replicas(struct cluster_view *m)
 {
     struct broker *b = m->broker;
     for (uint32_t i = 0; i < b->n_replicas; i++) {
-        struct replica *r = &b->replicas[i];
-        r->wanted = is_wanted(m, r);
+        struct replica *r = b->replicas[i];
+        bool wanted = is_wanted(m, r);
+        if (wanted != r->wanted) {
+            replica_stir(r);
+        }
+        r->wanted = wanted;
         if (r->wanted) {
             r->deleted = false;
         }
@@ -405,6 +415,7 @@ static void act(struct cluster_view *m)
     m->cluster_id = id != 0 ? id : m->cluster_id;
     m->known = id != 0;
     m->done_changes = m->cluster.changes;
+    m->done_next = m->cluster.changed_next;
     m->done_ns = env_now_ns(b->env);
     save(m);
     notify_removed(m);
@@ -414,13 +425,17 @@ static void act(struct cluster_view *m)
         update_replicas(m);
     }
     broker_send_metadata(b);
+    meta_requests_wake(b);
 }
 
 void cluster_view_follow(struct cluster_view *m)
 {
     struct broker *b = m->broker;
     uint64_t before = m->cluster_id;
-    if (!copy_published(m)) {
+    bool copied = copy_published(m);
+    topics_follow(b);
+    m->unread = !copied || b->topics.incomplete;
+    if (!copied) {
         return;
     }
     if (m->cluster_id != 0 && transport_set_cluster(b->transport, m->cluster_id) != 0) {
@@ -432,10 +447,12 @@ void cluster_view_follow(struct cluster_view *m)
         return;
     }
     m->done_changes = m->cluster.changes;
+    m->done_next = m->cluster.changed_next;
     m->done_ns = env_now_ns(b->env);
     add_peers(m);
     update_replicas(m);
     broker_send_metadata(b);
+    meta_requests_wake(b);
 }
 
 void cluster_view_learned(void *data, uint64_t cluster_id)
@@ -470,9 +487,14 @@ void cluster_view_tick(struct cluster_view *m, uint64_t now_ns)
     if (m->known && now_ns > m->done_ns + FORGET_NS) {
         remove_peers(m);
     }
-    for (uint32_t i = 0; i < b->n_replicas; i++) {
-        if (may_delete(m, &b->replicas[i])) {
-            delete_files(m, &b->replicas[i]);
+    if (m->unread && b->shard > 0) {
+        cluster_view_follow(m);
+    } else if (m->unread) {
+        cluster_view_news(m);
+    }
+    for (uint32_t i = 0; i < m->cluster.n_configured; i++) {
+        if (cluster_view_may_delete(m, b->replicas[i])) {
+            delete_files(m, b->replicas[i]);
             return; /* one at a time: each takes the disk's time */
         }
     }
@@ -484,7 +506,7 @@ bool cluster_view_current(const struct cluster_view *m)
 {
     return m->meta != NULL && m->meta->group != NULL && !m->fold.scheduled && m->reread == NULL &&
            m->cluster.next >= partition_high_watermark(group_partition(m->meta->group)).v &&
-           m->done_changes == m->cluster.changes;
+           m->done_changes == m->cluster.changes && !m->broker->topics.incomplete;
 }
 
 static int fold_batch(struct cluster_view *m, struct cluster *c, const uint8_t *data, size_t n,
@@ -497,7 +519,11 @@ static int fold_batch(struct cluster_view *m, struct cluster *c, const uint8_t *
         return rv;
     }
     while ((rv = batch_iter_next(&it, &record, err)) == 1) {
-        if (record.offset.v >= c->next && !cluster_fold(c, &record) && c != m->reread) {
+        bool rejected = record.offset.v >= c->next && !cluster_fold(c, &record);
+        if (rejected && c->lacked_memory) {
+            return error_set(err, WEIR_ENOMEM, "no memory for a record");
+        }
+        if (rejected && c != m->reread) {
             log_warn("meta_record_void", "offset=%lld", (long long)record.offset.v);
         }
     }
@@ -529,16 +555,20 @@ static int fold_some(struct cluster_view *m, struct cluster *c, struct partition
     return rv == 0 ? c->next < end : rv;
 }
 
-/* Both folds are at the same offset. Copies the placements that the file lacked. */
-static void reread_merge(struct cluster_view *m)
+/* Both folds are at the same offset. Copies what the file lacked. */
+static int reread_merge(struct cluster_view *m, struct error *err)
 {
-    for (uint32_t i = 0; i < m->cluster.n_placements; i++) {
+    if (m->reread->level > m->cluster.level && cluster_take_level(&m->cluster, m->reread) != 0) {
+        return error_set(err, WEIR_ENOMEM, "no memory for the topics");
+    }
+    for (uint32_t i = 0; i < m->cluster.n_configured; i++) {
         if (!m->cluster.placements[i].written && m->reread->placements[i].written) {
             m->cluster.placements[i] = m->reread->placements[i];
             m->cluster.changes++;
         }
     }
     reread_stop(m);
+    return 0;
 }
 
 static void on_fold(struct env_defer *defer)
@@ -553,6 +583,12 @@ static void on_fold(struct env_defer *defer)
     if (rv == 0 && m->reread != NULL) {
         rv = fold_some(m, m->reread, p, &err);
     }
+    if (rv == 0 && m->reread != NULL && m->reread->next >= m->cluster.next) {
+        rv = reread_merge(m, &err);
+    }
+    bool was_incomplete = m->broker->topics.incomplete;
+    topics_follow(m->broker);
+    m->unread = rv == WEIR_ENOMEM || m->broker->topics.incomplete;
     if (rv < 0) {
         log_error("meta_not_read", "offset=%lld reason=\"%s\"", (long long)m->cluster.next,
                   err.text);
@@ -562,14 +598,12 @@ static void on_fold(struct env_defer *defer)
         env_defer(m->broker->env, &m->fold, on_fold);
         return;
     }
-    if (m->reread != NULL && m->reread->next >= m->cluster.next) {
-        reread_merge(m);
-    }
     /* New metadata tells front nodes of the division: until then they report rarely. */
     bool is_newly_divided = m->saved_homes == 0 && home_table_version(m->cluster.homes) != 0;
-    if (m->cluster.changes != m->done_changes || is_newly_divided) {
+    if (m->cluster.changes != m->done_changes || is_newly_divided || was_incomplete) {
         act(m);
     }
+    meta_queue_wake(m->broker);
 }
 
 void cluster_view_news(struct cluster_view *m)

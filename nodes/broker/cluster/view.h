@@ -28,11 +28,13 @@ struct cluster_view {
     struct env_defer fold;
     uint64_t done_changes; /* value of cluster.changes that was last applied */
     uint64_t done_ns;
+    int64_t done_next; /* value of cluster.changed_next that was last applied */
     bool unsaved;
+    bool unread; /* folding, or copying the first shard's view, has failed: tried again */
     uint64_t saved_homes, saved_ns; /* version of the homes in the file, and when it was written */
     bool unpublished;               /* the other shards lack the newest view */
-    /* Not NULL: a second fold, from the start of `meta`. This node's configuration has new topics,
-     * and their records are older than the file. */
+    /* Not NULL: a second fold, from the start of `meta`. The file may lack older records: of
+     * topics that are new in the configuration, or those that an older program has ignored. */
     struct cluster *reread;
     bool notified_removed;
     uint64_t reported_differs; /* topics, as bits */
@@ -57,6 +59,8 @@ void cluster_view_news(struct cluster_view *m);
 void cluster_view_tick(struct cluster_view *m, uint64_t now_ns);
 /* All records of `meta` that this node knows to be committed are folded and applied. */
 bool cluster_view_current(const struct cluster_view *m);
+/* The view is on disk, and has placed this closed replica elsewhere. */
+bool cluster_view_may_delete(const struct cluster_view *m, const struct replica *r);
 /* This node's own entry; NULL: not a member (yet). */
 const struct cluster_node *cluster_view_self(const struct cluster_view *m);
 /* Whether the founders of this replica's group may start it with an empty log. */

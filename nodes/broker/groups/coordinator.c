@@ -26,14 +26,8 @@ struct groups_part *part_of(struct coordinator *co, const char *name)
 
 uint32_t coordinator_topic_partitions(const struct coordinator *co, const char *topic)
 {
-    const struct config *config = co->broker->config;
-    for (uint32_t i = 0; i < config->n_topics; i++) {
-        if (strcmp(config->topics[i].name, topic) == 0 &&
-            !cluster_topic_differs(&co->broker->cluster_view.cluster, &config->topics[i])) {
-            return config->topics[i].partitions;
-        }
-    }
-    return 0;
+    const struct topic *t = broker_topic(co->broker, topic);
+    return t != NULL ? t->partitions : 0;
 }
 
 /* --- Folding --- */

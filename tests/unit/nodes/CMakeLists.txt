@@ -11,7 +11,7 @@ target_include_directories(test_directory PRIVATE ${CMAKE_BINARY_DIR}/include/no
 weir_test(ready SOURCES test_ready.c ${CMAKE_SOURCE_DIR}/nodes/ready.c
   DEPS nodes/common nodes/homes store media views net clients/log log config base)
 target_include_directories(test_ready PRIVATE ${CMAKE_BINARY_DIR}/include/nodes_main)
-weir_test(own_topics SOURCES test_topics.c ${CMAKE_SOURCE_DIR}/nodes/topics.c DEPS nodes/broker log config base PKGS libuv)
+weir_test(own_topics SOURCES test_topics.c ${CMAKE_SOURCE_DIR}/nodes/topics.c DEPS nodes/broker log proto config base PKGS libuv)
 target_include_directories(test_own_topics PRIVATE ${CMAKE_BINARY_DIR}/include/nodes_main)
 weir_two_nodes_test(task_queue common/test_task_queue.c)
 weir_test(data_access SOURCES test_data_access.c ${CMAKE_SOURCE_DIR}/nodes/data_access.c DEPS base)

@@ -16,14 +16,14 @@ weir_fuzz(groups_record SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/groups_record.c
   DEPS nodes/broker log proto config base)
 weir_test(messages SOURCES test_messages.c DEPS proto base)
 weir_fuzz(broker_message SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/broker_message.c DEPS proto base)
-weir_test(cluster SOURCES test_cluster.c DEPS nodes/broker log config base)
+weir_test(cluster SOURCES test_cluster.c DEPS nodes/broker log proto config base)
 weir_test(controller SOURCES test_controller.c LIBS log_harness DEPS nodes/broker consensus proto log config base)
 weir_test(space SOURCES test_space.c LIBS log_harness DEPS nodes/broker consensus proto log config base)
 weir_test(compacted_folds SOURCES test_compacted_folds.c LIBS log_harness
   DEPS nodes/broker log proto config base)
 weir_test(reconcile SOURCES test_reconcile.c DEPS nodes/broker consensus proto log config base)
-weir_fuzz(cluster_file SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/cluster_file.c DEPS nodes/broker log config base)
-weir_test(homes_assign SOURCES test_homes_assign.c DEPS nodes/broker nodes/homes config base)
+weir_fuzz(cluster_file SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/cluster_file.c DEPS nodes/broker log proto config base)
+weir_test(homes_assign SOURCES test_homes_assign.c DEPS nodes/broker nodes/homes proto config base)
 weir_test(homes_table SOURCES test_homes_table.c DEPS nodes/broker nodes/homes proto log config base)
 weir_fuzz(homes_file SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/homes_file.c
   ${CMAKE_SOURCE_DIR}/nodes/ingest/homes/channel_copy.c

@@ -16,7 +16,6 @@
 
 static struct config config;
 static struct broker broker;
-static struct replica replicas[PARTITIONS + 2];
 
 /* Three nodes, six partitions, `groups` and `meta`; this one is the controller. */
 static int setup(void **state)
@@ -31,20 +30,13 @@ static int setup(void **state)
         "log.topic = a partitions=6\nlog.topic = groups partitions=1\nlog.topic = meta "
         "partitions=1\n";
     assert_int_equal(config_parse("test", text, &config, &err), 0);
-    broker = (struct broker){
-        .config = &config, .replicas = replicas, .n_replicas = PARTITIONS + 2, .n_shards = 1};
+    broker = (struct broker){.config = &config, .n_shards = 1};
     broker.env = fault_env_new(1);
     assert_int_equal(cluster_bootstrap(&broker.cluster_view.cluster, &config, &err), 0);
-    assert_int_equal(broker.cluster_view.cluster.n_placements, broker.n_replicas);
-    for (uint32_t i = 0; i < PARTITIONS + 2; i++) {
-        replicas[i] = (struct replica){.broker = &broker,
-                                       .topic = &config.topics[0],
-                                       .index = i,
-                                       .group_id = i < PARTITIONS ? 1024 + i : 2048 * i};
-    }
+    assert_int_equal(topics_open(&broker, &err), 0);
+    assert_int_equal(broker.n_replicas, PARTITIONS + 2);
     controller_open(&broker.controller, &broker);
-    broker.controller.parts = calloc(broker.n_replicas, sizeof(*broker.controller.parts));
-    assert_non_null(broker.controller.parts);
+    broker.controller.leading = true;
     return 0;
 }
 
@@ -52,6 +44,7 @@ static int teardown(void **state)
 {
     (void)state;
     controller_close(&broker.controller);
+    topics_close(&broker);
     cluster_close(&broker.cluster_view.cluster);
     fault_env_free(broker.env);
     return 0;
@@ -72,7 +65,7 @@ static void report_of_shard(uint32_t id, uint32_t shard, uint32_t first, uint32_
     }
     for (uint32_t i = 0; i < n; i++) {
         weir__report_partition__init(&parts[i]);
-        parts[i].group = 1024 + first + i;
+        parts[i].group = broker.replicas[first + i]->group_id;
         parts[i].term = 7;
         parts[i].settled = true;
         parts[i].members = list;

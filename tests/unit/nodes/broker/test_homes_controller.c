@@ -21,11 +21,9 @@
 #define ALL          ((1U << NODES) - 1)
 #define FOUNDERS     ((1U << MEMBERS) - 1)
 #define NODE(id)     (1U << ((id) - 1))
-#define REPLICAS_MAX 64
 
 static struct config config;
 static struct broker broker;
-static struct replica replicas[REPLICAS_MAX];
 static struct conn conn;
 static struct cluster *const cluster = &broker.cluster_view.cluster;
 static unsigned too_old; /* a bit for each member */
@@ -62,12 +60,8 @@ static void add_topics(void)
         struct cluster_topic *written = &cluster->topics[cluster->n_topics++];
         memcpy(written->name, topic->name, sizeof(written->name));
         written->partitions = topic->partitions;
-        for (uint32_t k = 0; k < topic->partitions; k++, broker.n_replicas++) {
-            assert_true(broker.n_replicas < REPLICAS_MAX);
-            replicas[broker.n_replicas] = (struct replica){
-                .broker = &broker, .topic = topic, .partition = k, .index = broker.n_replicas};
-        }
     }
+    assert_int_equal(topics_open(&broker, NULL), 0);
 }
 
 static int setup(void **state)
@@ -81,14 +75,14 @@ static int setup(void **state)
     assert_int_equal(config_parse("test", text, &config, NULL), 0);
     config.homes_lost_ms = LOST_S * 1000;
     broker = (struct broker){
-        .config = &config, .self = &config.nodes[0], .replicas = replicas, .n_shards = 1};
+        .config = &config, .self = &config.nodes[0], .n_shards = 1};
     broker.env = fault_env_new(1);
     assert_int_equal(cluster_bootstrap(cluster, &config, NULL), 0);
     cluster->id = 77;
     cluster->has_new_defaults = true;
     add_topics();
     controller_open(&broker.controller, &broker);
-    broker.controller.parts = calloc(broker.n_replicas, sizeof(*broker.controller.parts));
+    broker.controller.leading = true;
     elect();
     conn = (struct conn){.broker = &broker, .state = CONN_OPEN, .stream_gone = true};
     bytes_init(&conn.out[0], HOME_TABLE_BYTES_MAX);
@@ -104,6 +98,7 @@ static int teardown(void **state)
     (void)state;
     bytes_close(&conn.out[0]);
     controller_close(&broker.controller);
+    topics_close(&broker);
     cluster_close(cluster);
     fault_env_free(broker.env);
     return 0;

@@ -1,0 +1,238 @@
+#include "nodes/broker/cluster/meta_queue.h"
+
+#include <stdlib.h>
+
+#include "nodes/broker/broker_priv.h"
+#include "nodes/broker/topics/plan.h"
+
+#define JOBS_MAX      4096U
+#define JOB_BYTES_MAX (32U << 20U)
+
+static int plan_nothing(struct meta_plan *plan, struct error *err)
+{
+    (void)plan;
+    (void)err;
+    return 0;
+}
+
+static const meta_planner planners[] = {
+    [META_CATCH_UP] = plan_nothing,
+    [META_TOPICS] = topics_plan,
+};
+
+struct meta_job {
+    struct list link;
+    uint32_t node_id;
+    Weir__MetaAsk *ask;
+    struct bytes reply;
+};
+
+/* --- Answers --- */
+
+static void answer(struct broker *b, const struct meta_job *job, const struct error *err,
+                   int64_t offset)
+{
+    Weir__MetaAnswer m = WEIR__META_ANSWER__INIT;
+    struct bytes packed;
+    m.token = job->ask->token;
+    m.shard = job->ask->shard;
+    m.code = err->code;
+    m.text = message_text(err->text);
+    m.offset = offset;
+    if (err->code == 0) {
+        m.body = (ProtobufCBinaryData){.len = job->reply.len, .data = job->reply.data};
+    }
+    bytes_init(&packed, META_REQUEST_BYTES_MAX + 2 * ERROR_TEXT_MAX);
+    message_pack(&packed, &m.base);
+    if (bytes_error(&packed) == 0 && job->node_id == b->self->id) {
+        (void)meta_request_answered(b, packed.data, packed.len);
+    } else if (bytes_error(&packed) == 0) {
+        report_send_packed(b, job->node_id, REPORT_META_ANSWER, packed.data, packed.len);
+    }
+    bytes_close(&packed);
+}
+
+static void ask_again(struct broker *b, const struct meta_job *job)
+{
+    answer(b, job, &(struct error){.code = WEIR_ENOTLEADER}, 0);
+}
+
+static void job_free(struct meta_requests *all, struct meta_job *job)
+{
+    list_remove(&job->link);
+    all->n_jobs--;
+    all->job_bytes -= job->ask->body.len;
+    weir__meta_ask__free_unpacked(job->ask, NULL);
+    bytes_close(&job->reply);
+    free(job);
+}
+
+/* --- Planning --- */
+
+void meta_plan_put(struct meta_plan *plan, const struct cluster_record *record)
+{
+    controller_batch_put(&plan->broker->controller, plan->builder, record);
+    plan->n_records++;
+}
+
+size_t meta_plan_room(const struct meta_plan *plan)
+{
+    size_t used = plan->broker->controller.batch.len;
+    return used < META_PLAN_BYTES_MAX ? META_PLAN_BYTES_MAX - used : 0;
+}
+
+static int make_plan(struct meta_plan *plan, uint32_t kind, struct error *err)
+{
+    const struct controller *k = &plan->broker->controller;
+    const struct cluster_node *older = controller_older_node(k);
+    if (older != NULL) {
+        return error_set(err, WEIR_EVERSION,
+                         "This needs every node with the log upgraded: %s runs an older version, "
+                         "or is down",
+                         older->node.name);
+    }
+    if (kind >= sizeof(planners) / sizeof(planners[0]) || planners[kind] == NULL) {
+        return error_set(err, WEIR_EVERSION, "The controller runs an older version");
+    }
+    int rv = planners[kind](plan, err);
+    if (rv != 0) {
+        return rv;
+    }
+    rv = bytes_error(&k->batch) != 0 ? bytes_error(&k->batch) : bytes_error(plan->reply);
+    if (rv == WEIR_ENOMEM) {
+        return error_set(err, rv, "The controller is out of memory");
+    }
+    return rv == 0 ? 0 : error_set(err, WEIR_ETOOBIG, "Too many changes in one request");
+}
+
+static void run_job(struct broker *b, struct meta_job *job)
+{
+    struct controller *k = &b->controller;
+    struct batch_builder builder;
+    struct error err = {0};
+    struct meta_plan plan = {.broker = b,
+                             .request = job->ask->body.data,
+                             .len = job->ask->body.len,
+                             .token = job->ask->token,
+                             .repeated = job->ask->repeated_ask != 0,
+                             .reply = &job->reply,
+                             .builder = &builder};
+    controller_batch_begin(k, &builder);
+    int rv = make_plan(&plan, job->ask->kind, &err);
+    if (rv == 0 && plan.n_records > 0) {
+        rv = controller_batch_propose(k, &builder);
+        if (rv == 0) {
+            b->meta_requests.writing = job;
+            return;
+        }
+        (void)error_set(&err, rv == WEIR_EBUSY ? WEIR_ENOTLEADER : rv,
+                        "The controller can't write: %s", error_name(rv));
+    }
+    err.code = err.code != 0 ? err.code : rv;
+    answer(b, job, &err, b->cluster_view.cluster.changed_next);
+    job_free(&b->meta_requests, job);
+}
+
+static bool leads_meta(const struct broker *b)
+{
+    const struct replica *meta = b->cluster_view.meta;
+    return meta != NULL && meta->group != NULL && group_is_leader(meta->group);
+}
+
+/* Without the level, waits until it is written, or until every live node has reported. */
+static bool can_plan(const struct broker *b)
+{
+    const struct controller *k = &b->controller;
+    return controller_ready(k) && !k->proposing && b->cluster_view.known &&
+           (cluster_has_open_log(&b->cluster_view.cluster) ||
+            (controller_settled(k) && controller_older_node(k) != NULL));
+}
+
+static void on_run(struct env_defer *defer)
+{
+    struct broker *b = defer->data;
+    struct meta_requests *all = &b->meta_requests;
+    controller_catch_up(&b->controller);
+    if (all->writing != NULL || list_empty(&all->jobs)) {
+        return;
+    }
+    struct meta_job *job = list_entry(all->jobs.next, struct meta_job, link);
+    if (!leads_meta(b)) {
+        ask_again(b, job);
+        job_free(all, job);
+    } else if (can_plan(b)) {
+        run_job(b, job);
+    } else {
+        return;
+    }
+    meta_queue_wake(b);
+}
+
+void meta_queue_wake(struct broker *b)
+{
+    if (!b->stopping && b->meta_requests.n_jobs > 0) {
+        env_defer(b->env, &b->meta_requests.run, on_run);
+    }
+}
+
+void meta_queue_written(struct broker *b, int status, int64_t next)
+{
+    struct meta_job *job = b->meta_requests.writing;
+    b->meta_requests.writing = NULL;
+    if (job != NULL && status == 0) {
+        answer(b, job, &(struct error){0}, next);
+    } else if (job != NULL) {
+        ask_again(b, job);
+    }
+    if (job != NULL) {
+        job_free(&b->meta_requests, job);
+    }
+    meta_queue_wake(b);
+}
+
+/* --- The queue --- */
+
+static bool is_queued(const struct meta_requests *all, uint64_t token)
+{
+    LIST_FOREACH(it, &all->jobs)
+    {
+        if (list_entry(it, struct meta_job, link)->ask->token == token) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A request that is dropped here is sent again. */
+bool meta_queue_take(struct broker *b, uint32_t node_id, const void *body, size_t len)
+{
+    struct meta_requests *all = &b->meta_requests;
+    Weir__MetaAsk *ask = weir__meta_ask__unpack(NULL, len, body);
+    if (ask == NULL) {
+        return false;
+    }
+    bool fits = !b->stopping && all->n_jobs < JOBS_MAX && all->job_bytes + len <= JOB_BYTES_MAX;
+    struct meta_job *job = fits && !is_queued(all, ask->token) ? calloc(1, sizeof(*job)) : NULL;
+    if (job == NULL) {
+        weir__meta_ask__free_unpacked(ask, NULL);
+        return true;
+    }
+    job->node_id = node_id;
+    job->ask = ask;
+    bytes_init(&job->reply, META_REQUEST_BYTES_MAX);
+    list_push_back(&all->jobs, &job->link);
+    all->n_jobs++;
+    all->job_bytes += ask->body.len;
+    meta_queue_wake(b);
+    return true;
+}
+
+void meta_queue_close(struct broker *b)
+{
+    struct meta_requests *all = &b->meta_requests;
+    env_defer_cancel(&all->run);
+    all->writing = NULL;
+    for (struct list *el = list_pop(&all->jobs); el != NULL; el = list_pop(&all->jobs)) {
+        job_free(all, list_entry(el, struct meta_job, link));
+    }
+}

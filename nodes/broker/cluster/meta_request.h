@@ -1,0 +1,77 @@
+/* Requests to change `meta`, from any shard of any node.
+ *
+ * A request travels to the controller: by mail to this node's first shard, then over its link. The
+ * controller takes one at a time, when it has folded everything. The planner of its kind turns it
+ * into one batch and a reply. The caller gets the reply once its own shard has applied that batch.
+ * A request is sent again when the controller changes or stays silent. Loop thread. */
+#ifndef NODES_BROKER_CLUSTER_META_REQUEST_H
+#define NODES_BROKER_CLUSTER_META_REQUEST_H
+
+#include "base/env.h"
+#include "nodes/broker/cluster/cluster.h"
+
+#define META_REQUEST_BYTES_MAX (768u << 10) /* of a request, and of its reply */
+#define META_PLAN_BYTES_MAX    (900u << 10) /* of its records */
+
+struct broker;
+
+/* On the wire: never renumber. Each has a row in the table of planners (meta_queue.c). */
+enum meta_kind {
+    META_TOPICS = 1,
+    META_ACCESS = 2,
+    META_CATCH_UP = 3, /* writes nothing: the caller's view then has every earlier change */
+};
+
+/* --- The caller --- */
+
+struct meta_request;
+/* 0: the records are committed and applied here; `reply` is the planner's, borrowed. Else `err` has
+ * the planner's error, or WEIR_EVERSION (a member is not upgraded), WEIR_ETIMEOUT or WEIR_ECLOSED.
+ * After the last two the outcome is unknown. */
+typedef void (*meta_request_cb)(struct meta_request *req, const struct error *err,
+                                const uint8_t *reply, size_t len);
+struct meta_request {
+    void *data;
+    /* meta_request.c */
+    meta_request_cb cb;
+    struct broker *broker;
+    struct list link;
+    enum meta_kind kind;
+    uint64_t token;
+    struct bytes body; /* the request, then the reply */
+    uint64_t deadline_ns, resend_ns;
+    uint32_t sent_to; /* 0: not sent yet */
+    size_t counted_bytes;
+    bool answered;
+    bool refused; /* sent again with the next tick */
+    struct error error;
+    int64_t offset; /* of the answer: the view must reach it */
+};
+
+/* Copies the body. cb is called once, later, with err->code as the status. timeout_ms 0: 30 s.
+ * Errors, without cb: WEIR_ETOOBIG, WEIR_EBUSY (too many wait), WEIR_ENOMEM, WEIR_ECLOSED. */
+int meta_request_start(struct broker *b, struct meta_request *req, enum meta_kind kind,
+                       const void *body, size_t len, uint32_t timeout_ms, meta_request_cb cb);
+/* Before its callback, which is then not called. */
+void meta_request_cancel(struct meta_request *req);
+
+/* --- The planner, on the controller --- */
+
+struct meta_plan {
+    struct broker *broker; /* its view has all of `meta` */
+    const uint8_t *request;
+    size_t len;
+    uint64_t token; /* random; the same each time this request is sent */
+    bool repeated;  /* an earlier attempt may have been committed */
+    struct bytes *reply;
+    struct batch_builder *builder;
+    unsigned n_records;
+};
+/* Negative: nothing is written, and the caller gets the error. */
+typedef int (*meta_planner)(struct meta_plan *plan, struct error *err);
+/* Adds a record to the batch. Errors stick, and fail the whole request. */
+void meta_plan_put(struct meta_plan *plan, const struct cluster_record *record);
+/* Bytes of records that still fit. */
+size_t meta_plan_room(const struct meta_plan *plan);
+
+#endif

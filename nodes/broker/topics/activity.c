@@ -1,0 +1,87 @@
+#include "nodes/broker/topics/activity.h"
+
+#include "nodes/broker/broker_priv.h"
+
+#define STIRRED_NS  4000000000ULL /* a new controller takes reports by then */
+#define VISITED_NS  700000000ULL  /* longer than from one report to the next */
+#define ROUND_TICKS (ACTIVITY_ROUND_NS / (BROKER_SWEEP_US * 1000ULL))
+
+static void activate(struct replica *r, uint64_t for_ns)
+{
+    struct activity *a = &r->broker->activity;
+    if (r->foreign || r->gone) {
+        return;
+    }
+    if (a->now_ns + for_ns > r->active_until_ns) {
+        r->active_until_ns = a->now_ns + for_ns;
+    }
+    if (list_empty(&r->active_link)) {
+        list_push_back(&a->replicas, &r->active_link);
+    }
+}
+
+void replica_stir(struct replica *r)
+{
+    activate(r, STIRRED_NS);
+}
+
+void activity_stir_all(struct broker *b)
+{
+    b->activity.stirs_all = true;
+}
+
+static bool has_work_as_leader(const struct replica *r)
+{
+    const struct cluster_node *self = cluster_view_self(&r->broker->cluster_view);
+    const struct cluster_placement *p = r->placement;
+    struct group_member members[CLUSTER_REPLICAS_MAX + 1];
+    unsigned n = group_members(r->group, members, CLUSTER_REPLICAS_MAX + 1);
+    uint64_t last = partition_last_index(group_partition(r->group)).v;
+    bool has_work = p->leaving.n > 0 || p->founders.n > 0 || n != p->replicas.n ||
+                    r->broker->space.full || (self != NULL && self->state != CLUSTER_ACTIVE);
+    for (unsigned i = 0; i < n && !has_work; i++) {
+        has_work =
+            members[i].role != GROUP_VOTER || (members[i].connected && members[i].match.v < last);
+    }
+    return has_work;
+}
+
+void activity_check(struct replica *r)
+{
+    if (r->topic->line != NULL || !r->wanted) {
+        return;
+    }
+    if (replica_is_behind(r) || group_disk_stalls(r->group) ||
+        (group_is_leader(r->group) && has_work_as_leader(r))) {
+        replica_stir(r);
+    }
+}
+
+static void continue_round(struct broker *b)
+{
+    struct activity *a = &b->activity;
+    for (a->round_credit += b->n_replicas; a->round_credit >= ROUND_TICKS;
+         a->round_credit -= ROUND_TICKS) {
+        a->round_at = (a->round_at + 1) % b->n_replicas;
+        activate(b->replicas[a->round_at], VISITED_NS);
+    }
+}
+
+void activity_tick(struct broker *b, uint64_t now_ns)
+{
+    struct activity *a = &b->activity;
+    /* By the time of the last tick: after a stalled loop, the work has not seen them yet. */
+    LIST_FOREACH_SAFE(it, nx, &a->replicas)
+    {
+        const struct replica *r = list_entry(it, struct replica, active_link);
+        if (r->topic->line == NULL && a->now_ns >= r->active_until_ns) {
+            list_remove(it);
+        }
+    }
+    a->now_ns = now_ns;
+    for (uint32_t i = 0; a->stirs_all && i < b->n_replicas; i++) {
+        replica_stir(b->replicas[i]);
+    }
+    a->stirs_all = false;
+    continue_round(b);
+}

@@ -1,0 +1,384 @@
+#include "nodes/broker/topics/plan.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "base/logging.h"
+#include "nodes/broker/broker_priv.h"
+
+#define RECORD_EXTRA 64 /* bytes of a record beside its value */
+
+/* The state of one request. A struct error has an enum topic_outcome as its code here. */
+struct planning {
+    struct meta_plan *plan;
+    struct broker *broker;
+    const struct cluster *cluster;
+    const Weir__BrokerTopicChange *request;
+    bool was_committed; /* an earlier attempt */
+    /* The cluster with the changes so far. */
+    uint32_t last_number, n_topics, n_partitions;
+    /* Active nodes with the log; the first n_usable can found groups now. */
+    uint32_t ids[CLUSTER_NODES_MAX];
+    unsigned n_ids, n_usable;
+    const char **names; /* of the changes' topics, sorted */
+    /* The topic of the current change, as it will be. */
+    struct created_topic topic;
+    struct cluster_placement placements[TOPIC_PARTITIONS_MAX];
+    struct cluster_record record;
+};
+
+/* --- Placing --- */
+
+static void find_nodes(struct planning *p)
+{
+    uint32_t all[CLUSTER_NODES_MAX];
+    unsigned n = cluster_log_nodes(p->cluster, all), behind = n;
+    for (unsigned i = 0; i < n; i++) {
+        if (controller_can_found(&p->broker->controller, all[i])) {
+            p->ids[p->n_usable++] = all[i];
+        } else {
+            p->ids[--behind] = all[i];
+        }
+    }
+    p->n_ids = n;
+}
+
+static unsigned replicas_of(const struct planning *p)
+{
+    return MIN(p->cluster->replicas, p->n_ids);
+}
+
+/* Continues the rotation of all created topics, so that small topics spread too. A node that is
+ * down gets a replica only if there is no other, and joins the group when it returns. */
+static void place(const struct planning *p, uint32_t position, struct cluster_placement *ret)
+{
+    *ret = (struct cluster_placement){0};
+    placement_initial(p->ids, p->n_usable, position, replicas_of(p), &ret->founders);
+    ret->replicas = ret->founders;
+    for (unsigned i = p->n_usable; ret->replicas.n < replicas_of(p); i++) {
+        cluster_ids_add(&ret->replicas, p->ids[i]);
+    }
+}
+
+static int add_partitions(struct planning *p, int32_t total, struct error *why)
+{
+    struct created_topic *t = &p->topic;
+    if (total <= 0 || total > TOPIC_PARTITIONS_MAX) {
+        return error_set(why, TOPIC_BAD_PARTITIONS, "A topic has 1 to %d partitions, not %d",
+                         TOPIC_PARTITIONS_MAX, total);
+    }
+    if ((uint32_t)total <= t->partitions) {
+        return error_set(why, TOPIC_BAD_PARTITIONS,
+                         "The topic already has %u partitions, and their number can only grow",
+                         t->partitions);
+    }
+    uint32_t more = (uint32_t)total - t->partitions;
+    if (p->n_partitions + more > CREATED_PARTITIONS_MAX) {
+        return error_set(why, TOPIC_FORBIDDEN,
+                         "The created topics have %u partitions; the limit is %u", p->n_partitions,
+                         CREATED_PARTITIONS_MAX);
+    }
+    if (p->n_usable <= replicas_of(p) / 2) {
+        return error_set(why, TOPIC_BAD_REPLICAS,
+                         "Only %u nodes can take a new partition now; %u are needed", p->n_usable,
+                         replicas_of(p) / 2 + 1);
+    }
+    for (uint32_t i = 0; i < more; i++) {
+        place(p, p->n_partitions + i, &p->placements[t->partitions++]);
+    }
+    return 0;
+}
+
+/* --- One change --- */
+
+static int change_settings(struct topic_settings *s, const Weir__TopicChange *m, struct error *why)
+{
+    for (size_t i = 0; i < m->n_settings; i++) {
+        const Weir__TopicSetting *item = m->settings[i];
+        struct topic_setting_change change = {
+            .name = item->name,
+            .value = item->value,
+            .operation = (enum topic_setting_operation)item->operation};
+        for (size_t k = 0; k < i; k++) {
+            if (strcmp(m->settings[k]->name, item->name) == 0) {
+                return error_set(why, TOPIC_BAD_REQUEST, "%.80s is given twice", item->name);
+            }
+        }
+        if (topic_settings_change(s, &change, why) != 0) {
+            why->code = TOPIC_BAD_SETTING;
+            return why->code;
+        }
+    }
+    return 0;
+}
+
+/* Kafka's tools can't take an id whose base64 form starts with a dash, or one of the lowest. */
+static void make_id(struct env *env, uint8_t ret_id[TOPIC_ID_SIZE])
+{
+    env_random(env, ret_id, TOPIC_ID_SIZE);
+    ret_id[0] &= 0x7fU;
+    ret_id[6] = (uint8_t)((ret_id[6] & 0x0fU) | 0x40U);
+    ret_id[8] = (uint8_t)((ret_id[8] & 0x3fU) | 0x80U);
+}
+
+static int check_free_name(const struct planning *p, const char *name, struct error *why)
+{
+    if (broker_topic(p->broker, name) != NULL) {
+        return error_set(why, TOPIC_EXISTS, "Topic '%.100s' already exists", name);
+    }
+    if (cluster_topic(p->cluster, name) != NULL ||
+        config_topic_named(p->broker->config, name) != NULL) {
+        return error_set(why, TOPIC_EXISTS, "The name '%.100s' belongs to a log.topic line", name);
+    }
+    return 0;
+}
+
+static int plan_create(struct planning *p, const Weir__TopicChange *m, struct error *why)
+{
+    struct created_topic *t = &p->topic;
+    if (topic_name_check(m->name, why) != 0) {
+        why->code = TOPIC_BAD_NAME;
+        return why->code;
+    }
+    int rv = check_free_name(p, m->name, why);
+    if (rv != 0) {
+        return rv;
+    }
+    if (m->replicas < -1 || m->replicas > (int32_t)replicas_of(p)) {
+        return error_set(why, TOPIC_BAD_REPLICAS,
+                         "Replication factor %d is not possible: this cluster keeps %u replicas",
+                         m->replicas, replicas_of(p));
+    }
+    t->number = created_next_number(p->cluster, p->last_number);
+    if (p->n_topics >= CREATED_TOPICS_MAX || t->number == 0) {
+        return error_set(why, TOPIC_FORBIDDEN, "The cluster has %u created topics, which is the limit",
+                         p->n_topics);
+    }
+    t->partitions = 0;
+    (void)snprintf(t->name, sizeof(t->name), "%s", m->name);
+    make_id(p->broker->env, t->id);
+    topic_settings_init(&t->settings);
+    rv = change_settings(&t->settings, m, why);
+    return rv != 0 ? rv : add_partitions(p, m->partitions == -1 ? 1 : m->partitions, why);
+}
+
+static const struct topic *topic_of(const struct broker *b, const Weir__TopicChange *m)
+{
+    if (m->name[0] == '\0' && m->id.len == TOPIC_ID_SIZE) {
+        return broker_topic_with_id(b, m->id.data);
+    }
+    return broker_topic(b, m->name);
+}
+
+static const char *name_of(const struct broker *b, const Weir__TopicChange *m)
+{
+    const struct topic *t = topic_of(b, m);
+    return t != NULL ? t->name : m->name;
+}
+
+static void load(struct planning *p, const struct created_slot *slot)
+{
+    const struct created_topic *from = slot->topic;
+    p->topic.number = from->number;
+    p->topic.partitions = from->partitions;
+    p->topic.settings = from->settings;
+    memcpy(p->topic.name, from->name, sizeof(from->name));
+    memcpy(p->topic.id, from->id, sizeof(from->id));
+    memcpy(p->placements, &p->cluster->placements[slot->first],
+           from->partitions * sizeof(p->placements[0]));
+}
+
+static int plan_existing(struct planning *p, const Weir__TopicChange *m, struct error *why)
+{
+    const struct topic *t = topic_of(p->broker, m);
+    if (t == NULL && m->name[0] == '\0' && m->id.len == TOPIC_ID_SIZE) {
+        return error_set(why, TOPIC_UNKNOWN_ID, "No topic has this id");
+    }
+    if (t == NULL) {
+        return error_set(why, TOPIC_UNKNOWN, "Topic '%.100s' does not exist", m->name);
+    }
+    if (t->line != NULL) {
+        return error_set(why, TOPIC_FORBIDDEN,
+                         "Topic '%.100s' comes from a log.topic line, and only that line changes it",
+                         t->name);
+    }
+    load(p, created_numbered(&p->cluster->created, t->number));
+    switch (m->action) {
+    case TOPIC_REPLACE_SETTINGS:
+        topic_settings_init(&p->topic.settings);
+        return change_settings(&p->topic.settings, m, why);
+    case TOPIC_CONFIGURE:
+        return change_settings(&p->topic.settings, m, why);
+    case TOPIC_ENLARGE:
+        return add_partitions(p, m->partitions, why);
+    case TOPIC_DELETE:
+        return 0;
+    default:
+        return error_set(why, TOPIC_BAD_REQUEST, "Unknown action %u", m->action);
+    }
+}
+
+static int by_text(const void *a, const void *b)
+{
+    return strcmp(*(const char *const *)a, *(const char *const *)b);
+}
+
+static bool is_named_twice(const struct planning *p, const char *name)
+{
+    size_t n = p->request->n_changes;
+    const char **found =
+        (const char **)bsearch((const void *)&name, (void *)p->names, n, sizeof(char *), by_text);
+    return name[0] != '\0' && found != NULL &&
+           ((found > p->names && strcmp(found[-1], name) == 0) ||
+            (found + 1 < p->names + n && strcmp(found[1], name) == 0));
+}
+
+static bool may_change(const struct planning *p, const char *name)
+{
+    bool has_prefix = strncmp(name, TOPIC_OWN_PREFIX, strlen(TOPIC_OWN_PREFIX)) == 0;
+    return !topic_name_is_own(name) ||
+           (p->request->as_weir && has_prefix && !topic_name_is_hidden(name));
+}
+
+static int write_change(struct planning *p, const Weir__TopicChange *m, struct error *why)
+{
+    static const char *const events[] = {[TOPIC_CREATE] = "topic_created",
+                                         [TOPIC_CONFIGURE] = "topic_configured",
+                                         [TOPIC_REPLACE_SETTINGS] = "topic_configured",
+                                         [TOPIC_ENLARGE] = "topic_enlarged",
+                                         [TOPIC_DELETE] = "topic_deleted"};
+    const struct created_topic *t = &p->topic;
+    const struct created_slot *was = created_numbered(&p->cluster->created, t->number);
+    if (m->action == TOPIC_DELETE) {
+        created_put_deleted(&p->record, t->number, p->plan->token);
+    } else {
+        created_put(&p->record, t, p->plan->token, p->placements);
+    }
+    if (p->record.value.len + RECORD_EXTRA > meta_plan_room(p->plan)) {
+        return error_set(why, TOPIC_FORBIDDEN, "Too many topics in one request: repeat it");
+    }
+    if (!p->request->validate_only && !p->was_committed) {
+        meta_plan_put(p->plan, &p->record);
+        log_info(events[m->action], "topic=%s number=%u partitions=%u", t->name, t->number,
+                 t->partitions);
+    }
+    if (m->action != TOPIC_DELETE) {
+        p->n_topics += was == NULL;
+        p->n_partitions += t->partitions - (was != NULL ? was->topic->partitions : 0);
+        p->last_number = MAX(p->last_number, t->number);
+    }
+    return 0;
+}
+
+/* An earlier attempt was committed: reports its result as far as the view still shows it. */
+static bool recall(struct planning *p, const Weir__TopicChange *m)
+{
+    const struct topic *t = topic_of(p->broker, m);
+    const struct created_slot *slot =
+        t != NULL ? created_numbered(&p->cluster->created, t->number) : NULL;
+    if (slot != NULL && slot->token == p->plan->token) {
+        load(p, slot);
+        return true;
+    }
+    if (t != NULL || m->action != TOPIC_DELETE) {
+        return false;
+    }
+    p->topic.partitions = 0;
+    (void)snprintf(p->topic.name, sizeof(p->topic.name), "%s", m->name);
+    memset(p->topic.id, 0, sizeof(p->topic.id));
+    topic_settings_init(&p->topic.settings);
+    return true;
+}
+
+static int plan_change(struct planning *p, const Weir__TopicChange *m, struct error *why)
+{
+    const char *name = name_of(p->broker, m);
+    if (is_named_twice(p, name)) {
+        return error_set(why, TOPIC_BAD_REQUEST, "The request names this topic twice");
+    }
+    if (!may_change(p, name)) {
+        return error_set(why, TOPIC_IS_OWN, "The name '%.100s' belongs to Weir's own topics", name);
+    }
+    if (p->was_committed && recall(p, m)) {
+        return 0;
+    }
+    int rv = m->action == TOPIC_CREATE ? plan_create(p, m, why) : plan_existing(p, m, why);
+    return rv != 0 ? rv : write_change(p, m, why);
+}
+
+/* --- The request --- */
+
+/* Packed messages that follow each other read as one, with all their results. */
+static void put_result(struct planning *p, const struct error *why)
+{
+    Weir__BrokerTopicChanged reply = WEIR__BROKER_TOPIC_CHANGED__INIT;
+    Weir__TopicResult m = WEIR__TOPIC_RESULT__INIT, *list[] = {&m};
+    struct settings_message settings;
+    m.outcome = (uint32_t)why->code;
+    m.text = message_text(why->text);
+    if (why->code == TOPIC_DONE) {
+        m.name = p->topic.name;
+        m.id = (ProtobufCBinaryData){.len = TOPIC_ID_SIZE, .data = p->topic.id};
+        m.partitions = p->topic.partitions;
+        m.replicas = replicas_of(p);
+        m.n_settings = settings_to_message(&p->topic.settings, true, &settings);
+        m.settings = settings.list;
+    }
+    reply.results = list;
+    reply.n_results = 1;
+    message_pack(p->plan->reply, &reply.base);
+}
+
+static bool has_token(const struct created *created, uint64_t token)
+{
+    for (uint32_t i = 0; i < created->n_slots; i++) {
+        if (created->slots[i].token == token) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void plan_all(struct planning *p)
+{
+    const struct created *created = &p->cluster->created;
+    const Weir__BrokerTopicChange *m = p->request;
+    p->was_committed = p->plan->repeated && has_token(created, p->plan->token);
+    p->last_number = created->last_number;
+    p->n_topics = created->n_topics;
+    p->n_partitions = created->n_partitions;
+    find_nodes(p);
+    for (size_t i = 0; i < m->n_changes; i++) {
+        p->names[i] = name_of(p->broker, m->changes[i]);
+    }
+    qsort((void *)p->names, m->n_changes, sizeof(char *), by_text);
+    cluster_record_init(&p->record);
+    for (size_t i = 0; i < m->n_changes; i++) {
+        struct error why = {0};
+        (void)plan_change(p, m->changes[i], &why);
+        put_result(p, &why);
+    }
+    cluster_record_close(&p->record);
+}
+
+int topics_plan(struct meta_plan *plan, struct error *err)
+{
+    Weir__BrokerTopicChange *m = weir__broker_topic_change__unpack(NULL, plan->len, plan->request);
+    struct planning *p = m != NULL ? calloc(1, sizeof(*p)) : NULL;
+    const char **names = p != NULL ? (const char **)calloc(m->n_changes + 1, sizeof(char *)) : NULL;
+    int rv = names != NULL ? 0 : error_set(err, WEIR_ENOMEM, "The controller is out of memory");
+    if (rv == 0) {
+        p->plan = plan;
+        p->broker = plan->broker;
+        p->cluster = &plan->broker->cluster_view.cluster;
+        p->request = m;
+        p->names = names;
+        plan_all(p);
+    }
+    free((void *)names);
+    free(p);
+    weir__broker_topic_change__free_unpacked(m, NULL);
+    return rv;
+}

@@ -1,0 +1,254 @@
+/* Requests of Weir's own protocol for topics. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "nodes/broker/broker_priv.h"
+
+#define PAGE_BYTES (512U << 10U) /* of a description, before its last topic */
+
+/* A request whose reply comes later. It keeps the connection's memory. */
+struct waiting {
+    struct conn *conn;
+    uint64_t correlation;
+    struct replica *replica;
+    struct group_propose propose;
+};
+
+static struct waiting *waiting_new(struct conn *c, const struct frame *frame)
+{
+    struct waiting *w = c->n_reads < BROKER_READS_MAX ? calloc(1, sizeof(*w)) : NULL;
+    if (w == NULL) {
+        broker_conn_reply_error(c, frame->correlation, WEIR_EBUSY, error_name(WEIR_EBUSY), NULL);
+        return NULL;
+    }
+    w->conn = c;
+    w->correlation = frame->correlation;
+    w->propose.data = w;
+    return w;
+}
+
+static void waiting_end(struct waiting *w)
+{
+    struct conn *c = w->conn;
+    free(w);
+    c->n_reads--;
+    broker_conn_settle(c);
+}
+
+/* A reply whose head is several packed messages, which read as one. */
+static void reply_packed(struct conn *c, enum message_type type, uint64_t correlation,
+                         const struct bytes *head)
+{
+    Weir__BrokerPing empty = WEIR__BROKER_PING__INIT;
+    if (bytes_error(head) != 0) {
+        broker_conn_reply_error(c, correlation, bytes_error(head), "the reply does not fit", NULL);
+        return;
+    }
+    if (c->state == CONN_CLOSED) {
+        return;
+    }
+    struct bytes *out = broker_conn_out(c);
+    size_t start = message_begin(out, &empty.base);
+    if (head->len > 0) {
+        bytes_put(out, head->data, head->len);
+    }
+    message_end(out, start, type, correlation, head->len);
+    broker_conn_wrote(c);
+}
+
+static ProtobufCBinaryData binary_id(const uint8_t *id)
+{
+    return (ProtobufCBinaryData){.len = TOPIC_ID_SIZE, .data = (uint8_t *)(uintptr_t)id};
+}
+
+/* --- Changes --- */
+
+static void pack_result(struct bytes *out, const struct topic_result *result)
+{
+    Weir__BrokerTopicChanged outer = WEIR__BROKER_TOPIC_CHANGED__INIT;
+    Weir__TopicResult m = WEIR__TOPIC_RESULT__INIT, *list[] = {&m};
+    struct settings_message settings;
+    m.outcome = result->outcome;
+    m.text = message_text(result->text);
+    if (result->outcome == TOPIC_DONE) {
+        m.name = message_text(result->name);
+        m.id = binary_id(result->id);
+        m.partitions = result->partitions;
+        m.replicas = result->replicas;
+        m.n_settings = settings_to_message(&result->settings, true, &settings);
+        m.settings = settings.list;
+    }
+    outer.results = list;
+    outer.n_results = 1;
+    message_pack(out, &outer.base);
+}
+
+static void on_changed(void *data, const struct topic_result *results, unsigned n)
+{
+    struct waiting *w = data;
+    struct bytes head;
+    bytes_init(&head, MESSAGE_HEAD_MAX);
+    for (unsigned i = 0; i < n; i++) {
+        pack_result(&head, &results[i]);
+    }
+    reply_packed(w->conn, BROKER_TOPIC_CHANGED, w->correlation, &head);
+    bytes_close(&head);
+    waiting_end(w);
+}
+
+int broker_handle_topic_change(struct conn *c, const struct frame *frame,
+                               const ProtobufCMessage *head, struct error *err)
+{
+    struct waiting *w = waiting_new(c, frame);
+    (void)err;
+    if (w == NULL) {
+        return 0;
+    }
+    int rv =
+        topic_request_send(c->broker, (const Weir__BrokerTopicChange *)head, NULL, on_changed, w);
+    if (rv != 0) {
+        free(w);
+        broker_conn_reply_error(c, frame->correlation, rv, error_name(rv), NULL);
+        return 0;
+    }
+    c->n_reads++;
+    return 0;
+}
+
+/* --- Descriptions --- */
+
+struct description {
+    Weir__TopicPartition items[TOPIC_PARTITIONS_MAX], *list[TOPIC_PARTITIONS_MAX];
+    struct partition_route routes[TOPIC_PARTITIONS_MAX];
+    struct settings_message settings, defaults;
+    struct bytes head;
+    const struct topic *topics[]; /* to describe */
+};
+
+static void pack_topic(struct description *d, const struct topic *t, bool with_defaults)
+{
+    Weir__BrokerTopics outer = WEIR__BROKER_TOPICS__INIT;
+    Weir__TopicDescription m = WEIR__TOPIC_DESCRIPTION__INIT, *list[] = {&m};
+    for (uint32_t i = 0; i < t->partitions; i++) {
+        struct partition_route *route = &d->routes[i];
+        replica_route(t->replicas[i], route);
+        weir__topic_partition__init(&d->items[i]);
+        d->items[i].leader_id = route->leader.node_id;
+        d->items[i].term = route->leader.term;
+        d->items[i].replicas = route->replicas.at;
+        d->items[i].n_replicas = route->replicas.n;
+        d->list[i] = &d->items[i];
+    }
+    m.name = message_text(t->name);
+    m.id = binary_id(t->id);
+    m.number = t->number;
+    m.own = t->own;
+    m.partitions = d->list;
+    m.n_partitions = t->partitions;
+    m.n_settings = settings_to_message(&t->settings, true, &d->settings);
+    m.settings = d->settings.list;
+    m.n_defaults = with_defaults ? settings_to_message(&t->settings, false, &d->defaults) : 0;
+    m.defaults = d->defaults.list;
+    outer.topics = list;
+    outer.n_topics = 1;
+    message_pack(&d->head, &outer.base);
+}
+
+static int by_name(const void *a, const void *b)
+{
+    return strcmp((*(const struct topic *const *)a)->name, (*(const struct topic *const *)b)->name);
+}
+
+static size_t select_topics(const struct conn *c, const Weir__BrokerTopicDescribe *m,
+                            const struct topic **ret_topics)
+{
+    uint32_t cursor = 0;
+    size_t n = 0;
+    if (m->name[0] != '\0') {
+        ret_topics[0] = broker_topic(c->broker, m->name);
+        return ret_topics[0] != NULL;
+    }
+    for (const struct topic *t = broker_next_topic(c->broker, &cursor); t != NULL;
+         t = broker_next_topic(c->broker, &cursor)) {
+        if (strcmp(t->name, m->after) > 0) {
+            ret_topics[n++] = t;
+        }
+    }
+    qsort((void *)ret_topics, n, sizeof(struct topic *), by_name);
+    return n;
+}
+
+int broker_handle_topic_describe(struct conn *c, const struct frame *frame,
+                                 const ProtobufCMessage *head, struct error *err)
+{
+    const Weir__BrokerTopicDescribe *m = (const Weir__BrokerTopicDescribe *)head;
+    const struct created *created = &c->broker->cluster_view.cluster.created;
+    Weir__BrokerTopics end = WEIR__BROKER_TOPICS__INIT;
+    bool is_named = m->name[0] != '\0';
+    struct description *d =
+        malloc(sizeof(*d) + (CONFIG_TOPICS_MAX + created->n_topics) * sizeof(struct topic *));
+    if (d == NULL) {
+        return error_set(err, WEIR_ENOMEM, "out of memory");
+    }
+    size_t n = select_topics(c, m, d->topics), at = 0;
+    bytes_init(&d->head, MESSAGE_HEAD_MAX);
+    for (; at < n && d->head.len < PAGE_BYTES; at++) {
+        pack_topic(d, d->topics[at], is_named);
+    }
+    end.more = at < n;
+    end.last_number = created->last_number;
+    message_pack(&d->head, &end.base);
+    if (is_named && n == 0) {
+        broker_conn_reply_error(c, frame->correlation, WEIR_ENOTFOUND, "no such topic", NULL);
+    } else {
+        reply_packed(c, BROKER_TOPICS, frame->correlation, &d->head);
+    }
+    bytes_close(&d->head);
+    free(d);
+    return 0;
+}
+
+/* --- Deleting records --- */
+
+static void on_records_deleted(struct group_propose *req, int status)
+{
+    struct waiting *w = req->data;
+    Weir__BrokerTrimmed reply = WEIR__BROKER_TRIMMED__INIT;
+    if (status == 0 && w->replica->group == NULL) {
+        status = WEIR_EUNKNOWN; /* it is being closed */
+    }
+    if (status == 0) {
+        reply.start = partition_start_offset(group_partition(w->replica->group)).v;
+        broker_conn_reply(w->conn, BROKER_RECORDS_DELETED, w->correlation, &reply.base);
+    } else {
+        broker_conn_reply_error(w->conn, w->correlation, status, error_name(status), w->replica);
+    }
+    waiting_end(w);
+}
+
+int broker_handle_delete_records(struct conn *c, const struct frame *frame,
+                                 const ProtobufCMessage *head, struct error *err)
+{
+    const Weir__BrokerDeleteRecords *m = (const Weir__BrokerDeleteRecords *)head;
+    struct replica *r = broker_replica(c->broker, m->topic, m->partition);
+    struct error why = {0};
+    (void)err;
+    if (r == NULL) {
+        broker_conn_reply_error(c, frame->correlation, WEIR_ENOTFOUND, "no such topic or partition",
+                                NULL);
+        return 0;
+    }
+    struct waiting *w = waiting_new(c, frame);
+    if (w == NULL) {
+        return 0;
+    }
+    w->replica = r;
+    int rv = replica_delete_records(r, m->offset, &w->propose, on_records_deleted, &why);
+    if (rv != 0) {
+        free(w);
+        broker_conn_reply_error(c, frame->correlation, rv, why.text, r);
+        return 0;
+    }
+    c->n_reads++;
+    return 0;
+}
