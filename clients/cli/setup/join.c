@@ -151,6 +151,9 @@ static int compose(struct join *j, struct error *err)
         local_host_choose(j->inviter.host, &m->host);
     }
     bundle_ports(j->bundle, &node);
+    if (j->is_front) {
+        node.kafka.port = 0; /* only nodes with the log serve it */
+    }
     choose_identity(j, &node);
     draft_begin(d, m, &node, json_object_get(j->bundle, "authority") != NULL);
     if (m->public_host.host[0] == '\0') {
