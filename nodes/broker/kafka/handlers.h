@@ -5,6 +5,8 @@
 #include "nodes/broker/kafka/request.h"
 
 /* metadata.c */
+void kafka_handle_metadata(struct kafka_request *r);
+void kafka_handle_describe_cluster(struct kafka_request *r);
 
 /* records/ */
 

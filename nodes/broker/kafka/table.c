@@ -11,6 +11,8 @@ static void handle_api_versions(struct kafka_request *r);
 
 static const struct row rows[KAFKA_API_KEY_MAX + 1] = {
     [KAFKA_API_API_VERSIONS] = {handle_api_versions, .before_login = true},
+    [KAFKA_API_METADATA] = {kafka_handle_metadata},
+    [KAFKA_API_DESCRIBE_CLUSTER] = {kafka_handle_describe_cluster},
 
     /* records/ */
 

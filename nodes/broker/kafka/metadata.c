@@ -1,0 +1,395 @@
+/* Metadata and DescribeCluster: the brokers, and who leads which partition. */
+#include <inttypes.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "nodes/broker/broker_priv.h"
+#include "nodes/broker/kafka/brokers.h"
+#include "nodes/broker/kafka/handlers.h"
+#include "nodes/broker/topics/change.h"
+
+#define CREATIONS_MAX       64 /* of one request; the client asks again for the others */
+#define CREATION_TIMEOUT_MS 5000
+
+/* --- Brokers --- */
+
+static bool is_linked(const struct broker *b, uint32_t node_id)
+{
+    return node_id == b->self->id || transport_connected(b->transport, node_id);
+}
+
+/* The nodes that a client should use: those linked to this one. Clients forget the others. So a
+ * node that is cut off names all, or its clients could never leave it. */
+struct live_nodes {
+    uint32_t ids[CLUSTER_NODES_MAX];
+    unsigned n;
+};
+
+static void find_live_nodes(const struct broker *b, struct live_nodes *ret_live)
+{
+    const struct cluster *c = &b->cluster_view.cluster;
+    struct live_nodes all = {0};
+    ret_live->n = 0;
+    for (unsigned i = 0; i < c->n_nodes; i++) {
+        const struct cluster_node *member = &c->nodes[i];
+        if (member->state == CLUSTER_REMOVED || member->node.no_log) {
+            continue;
+        }
+        all.ids[all.n++] = member->node.id;
+        if (is_linked(b, member->node.id)) {
+            ret_live->ids[ret_live->n++] = member->node.id;
+        }
+    }
+    if (ret_live->n <= all.n / 2) {
+        *ret_live = all;
+    }
+}
+
+/* KAFKA_NO_BROKER: the reply does not list it. */
+static int32_t listed_id(const struct broker *b, const struct live_nodes *live, uint32_t node_id,
+                         uint32_t shard)
+{
+    struct kafka_broker broker;
+    for (unsigned i = 0; i < live->n; i++) {
+        if (live->ids[i] == node_id && kafka_broker_of(b, node_id, shard, &broker)) {
+            return broker.id;
+        }
+    }
+    return KAFKA_NO_BROKER;
+}
+
+/* NULL: the arena is full. */
+static struct kafka_broker *list_brokers(struct kafka_request *r, const struct live_nodes *live,
+                                         size_t *ret_n)
+{
+    const struct broker *b = r->broker;
+    struct kafka_broker *brokers =
+        kafka_arena_alloc(&r->arena, (size_t)live->n * b->n_shards, sizeof(*brokers));
+    *ret_n = 0;
+    for (unsigned i = 0; brokers != NULL && i < live->n; i++) {
+        for (uint32_t shard = 0; shard < b->n_shards; shard++) {
+            *ret_n += kafka_broker_of(b, live->ids[i], shard, &brokers[*ret_n]);
+        }
+    }
+    return brokers;
+}
+
+/* Every broker forwards to the controller, so any will do while none is known. */
+static int32_t controller_id(struct broker *b, const struct live_nodes *live)
+{
+    const struct replica *meta = broker_replica(b, CLUSTER_META_TOPIC, 0);
+    int32_t id = KAFKA_NO_BROKER;
+    if (meta != NULL) {
+        struct partition_route route;
+        replica_route(meta, &route);
+        id = listed_id(b, live, route.leader.node_id, route.shard);
+    }
+    return id != KAFKA_NO_BROKER ? id : kafka_broker_id(b->self->id, b->shard);
+}
+
+/* NULL: the cluster is not founded yet. */
+static const char *cluster_id(struct kafka_request *r)
+{
+    uint64_t id = r->broker->cluster_view.cluster.id;
+    return id != 0 ? kafka_arena_printf(&r->arena, "%016" PRIx64, id) : NULL;
+}
+
+static int32_t cluster_operations(const struct kafka_request *r)
+{
+    if (!kafka_allows(r, ACCESS_DESCRIBE, ACCESS_CLUSTER, "")) {
+        return 0;
+    }
+    return (int32_t)access_operations(r->broker, &r->session->access, ACCESS_CLUSTER, "");
+}
+
+void kafka_handle_describe_cluster(struct kafka_request *r)
+{
+    const struct kafka_describe_cluster_request *request = r->body;
+    struct kafka_describe_cluster_response *response = r->response;
+    struct live_nodes live;
+    size_t n = 0;
+    find_live_nodes(r->broker, &live);
+    const struct kafka_broker *brokers = list_brokers(r, &live, &n);
+    (void)KAFKA_ALLOC(&r->arena, response, brokers, n);
+    for (size_t i = 0; i < response->n_brokers; i++) {
+        response->brokers[i].broker_id = brokers[i].id;
+        response->brokers[i].host = brokers[i].host;
+        response->brokers[i].port = brokers[i].port;
+        response->brokers[i].rack = brokers[i].rack;
+    }
+    response->cluster_id = cluster_id(r);
+    response->controller_id = controller_id(r->broker, &live);
+    if (request->include_cluster_authorized_operations) {
+        response->cluster_authorized_operations = cluster_operations(r);
+    }
+    kafka_reply(r);
+}
+
+/* --- Topics --- */
+
+static void describe_partition(struct kafka_request *r, const struct live_nodes *live,
+                               const struct replica *replica,
+                               struct kafka_metadata_response_partition *out)
+{
+    struct partition_route route;
+    replica_route(replica, &route);
+    out->partition_index = (int32_t)replica->partition;
+    out->leader_id = listed_id(r->broker, live, route.leader.node_id, route.shard);
+    out->leader_epoch = (int32_t)MIN(route.leader.term, INT32_MAX);
+    if (out->leader_id == KAFKA_NO_BROKER) {
+        out->error_code = KAFKA_LEADER_NOT_AVAILABLE;
+    }
+    size_t n = route.replicas.n;
+    int32_t *ids = kafka_arena_alloc(&r->arena, 3 * n, sizeof(*ids));
+    if (ids == NULL) {
+        return;
+    }
+    out->replica_nodes = ids;
+    out->isr_nodes = ids + n;
+    out->offline_replicas = ids + 2 * n;
+    for (size_t i = 0; i < n; i++) {
+        uint32_t node_id = route.replicas.at[i];
+        int32_t id = kafka_broker_id(node_id, route.shard);
+        out->replica_nodes[out->n_replica_nodes++] = id;
+        if (cluster_ids_have(&route.reachable, node_id)) {
+            out->isr_nodes[out->n_isr_nodes++] = id;
+        } else {
+            out->offline_replicas[out->n_offline_replicas++] = id;
+        }
+    }
+}
+
+static void describe_topic(struct kafka_request *r, const struct live_nodes *live,
+                           const struct topic *topic, struct kafka_metadata_response_topic *out)
+{
+    const struct kafka_metadata_request *request = r->body;
+    out->error_code = KAFKA_NONE;
+    out->name = topic->name;
+    memcpy(out->topic_id.bytes, topic->id, TOPIC_ID_SIZE);
+    if (request->include_topic_authorized_operations) {
+        out->topic_authorized_operations =
+            (int32_t)access_operations(r->broker, &r->session->access, ACCESS_TOPIC, topic->name);
+    }
+    (void)KAFKA_ALLOC(&r->arena, out, partitions, topic->partitions);
+    for (uint32_t i = 0; i < out->n_partitions; i++) {
+        describe_partition(r, live, topic_replica(topic, i), &out->partitions[i]);
+    }
+}
+
+static void describe_all_topics(struct kafka_request *r, const struct live_nodes *live)
+{
+    struct kafka_metadata_response *response = r->response;
+    const struct topic *topic = NULL;
+    size_t n = 0;
+    uint32_t cursor = 0;
+    while (broker_next_topic(r->broker, &cursor) != NULL) {
+        n++;
+    }
+    if (!KAFKA_ALLOC(&r->arena, response, topics, n)) {
+        return;
+    }
+    response->n_topics = 0;
+    cursor = 0;
+    while ((topic = broker_next_topic(r->broker, &cursor)) != NULL) {
+        if (kafka_allows(r, ACCESS_DESCRIBE, ACCESS_TOPIC, topic->name)) {
+            describe_topic(r, live, topic, &response->topics[response->n_topics++]);
+        }
+    }
+}
+
+static bool is_asked_by_id(const struct kafka_metadata_request_topic *asked)
+{
+    static const struct kafka_uuid none;
+    return asked->name == NULL || memcmp(&asked->topic_id, &none, sizeof(none)) != 0;
+}
+
+static void describe_topic_with_id(struct kafka_request *r, const struct live_nodes *live,
+                                   const struct kafka_uuid *id,
+                                   struct kafka_metadata_response_topic *out)
+{
+    const struct topic *topic = broker_topic_with_id(r->broker, id->bytes);
+    out->topic_id = *id;
+    if (topic == NULL) {
+        out->error_code = KAFKA_UNKNOWN_TOPIC_ID;
+    } else if (!kafka_allows(r, ACCESS_DESCRIBE, ACCESS_TOPIC, topic->name)) {
+        out->error_code = KAFKA_TOPIC_AUTHORIZATION_FAILED;
+    } else {
+        describe_topic(r, live, topic, out);
+    }
+}
+
+/* --- Topics that are created by asking for them --- */
+
+struct creations {
+    struct topic_change changes[CREATIONS_MAX];
+    enum topic_outcome outcomes[CREATIONS_MAX];
+    unsigned n;
+    struct topic_request *running;
+};
+
+/* -1: none. `c` may be NULL. */
+static int creation_index(const struct creations *c, const char *name)
+{
+    for (unsigned i = 0; c != NULL && i < c->n; i++) {
+        if (strcmp(c->changes[i].name, name) == 0) {
+            return (int)i;
+        }
+    }
+    return -1;
+}
+
+/* Why a topic that does not exist is not created. KAFKA_NONE: it is. */
+static enum kafka_error creation_refusal(const struct kafka_request *r, const char *name)
+{
+    const struct kafka_metadata_request *request = r->body;
+    if (topic_name_check(name, NULL) != 0) {
+        return KAFKA_INVALID_TOPIC_EXCEPTION;
+    }
+    if (!request->allow_auto_topic_creation || r->broker->config->kafka_auto_partitions == 0 ||
+        topic_name_is_own(name)) {
+        return KAFKA_UNKNOWN_TOPIC_OR_PARTITION;
+    }
+    if (!kafka_allows(r, ACCESS_CREATE, ACCESS_CLUSTER, "") &&
+        !kafka_allows(r, ACCESS_CREATE, ACCESS_TOPIC, name)) {
+        return KAFKA_TOPIC_AUTHORIZATION_FAILED;
+    }
+    return KAFKA_NONE;
+}
+
+static enum kafka_error missing_topic_error(const struct kafka_request *r, const char *name)
+{
+    const struct creations *c = r->data;
+    enum kafka_error refusal = creation_refusal(r, name);
+    if (refusal != KAFKA_NONE) {
+        return refusal;
+    }
+    int i = creation_index(c, name);
+    if (i >= 0 && c->outcomes[i] == TOPIC_FORBIDDEN) {
+        return KAFKA_POLICY_VIOLATION;
+    }
+    if (i >= 0 && c->outcomes[i] == TOPIC_BAD_NAME) {
+        return KAFKA_INVALID_TOPIC_EXCEPTION;
+    }
+    return KAFKA_LEADER_NOT_AVAILABLE; /* clients ask again */
+}
+
+/* NULL: the request creates nothing. */
+static struct creations *plan_creations(struct kafka_request *r)
+{
+    const struct kafka_metadata_request *request = r->body;
+    struct creations *c = NULL;
+    for (size_t i = 0; i < request->n_topics && (c == NULL || c->n < CREATIONS_MAX); i++) {
+        const char *name = request->topics[i].name;
+        if (is_asked_by_id(&request->topics[i]) || broker_topic(r->broker, name) != NULL ||
+            !kafka_allows(r, ACCESS_DESCRIBE, ACCESS_TOPIC, name) ||
+            creation_refusal(r, name) != KAFKA_NONE || creation_index(c, name) >= 0) {
+            continue;
+        }
+        if (c == NULL) {
+            c = kafka_arena_alloc(&r->arena, 1, sizeof(*c));
+        }
+        if (c == NULL) {
+            return NULL;
+        }
+        c->changes[c->n++] = (struct topic_change){
+            .action = TOPIC_CREATE,
+            .name = name,
+            .partitions = (int32_t)r->broker->config->kafka_auto_partitions,
+        };
+    }
+    return c;
+}
+
+/* --- Metadata --- */
+
+static void describe_named_topic(struct kafka_request *r, const struct live_nodes *live,
+                                 const char *name, struct kafka_metadata_response_topic *out)
+{
+    const struct topic *topic = broker_topic(r->broker, name);
+    out->name = name;
+    if (!kafka_allows(r, ACCESS_DESCRIBE, ACCESS_TOPIC, name)) {
+        out->error_code = KAFKA_TOPIC_AUTHORIZATION_FAILED;
+    } else if (topic == NULL) {
+        out->error_code = (int16_t)missing_topic_error(r, name);
+    } else {
+        describe_topic(r, live, topic, out);
+    }
+}
+
+static void describe_asked_topics(struct kafka_request *r, const struct live_nodes *live)
+{
+    const struct kafka_metadata_request *request = r->body;
+    struct kafka_metadata_response *response = r->response;
+    (void)KAFKA_ALLOC(&r->arena, response, topics, request->n_topics);
+    for (size_t i = 0; i < response->n_topics && !r->arena.failed; i++) {
+        const struct kafka_metadata_request_topic *asked = &request->topics[i];
+        if (is_asked_by_id(asked)) {
+            describe_topic_with_id(r, live, &asked->topic_id, &response->topics[i]);
+        } else {
+            describe_named_topic(r, live, asked->name, &response->topics[i]);
+        }
+    }
+}
+
+static void answer(struct kafka_request *r)
+{
+    const struct kafka_metadata_request *request = r->body;
+    struct kafka_metadata_response *response = r->response;
+    struct live_nodes live;
+    size_t n = 0;
+    find_live_nodes(r->broker, &live);
+    const struct kafka_broker *brokers = list_brokers(r, &live, &n);
+    (void)KAFKA_ALLOC(&r->arena, response, brokers, n);
+    for (size_t i = 0; i < response->n_brokers; i++) {
+        response->brokers[i].node_id = brokers[i].id;
+        response->brokers[i].host = brokers[i].host;
+        response->brokers[i].port = brokers[i].port;
+        response->brokers[i].rack = brokers[i].rack;
+    }
+    response->cluster_id = cluster_id(r);
+    response->controller_id = controller_id(r->broker, &live);
+    if (request->include_cluster_authorized_operations) {
+        response->cluster_authorized_operations = cluster_operations(r);
+    }
+    /* Version 0 has no null, and asks for all topics with an empty list. */
+    if (request->topics == NULL || (r->header.api_version == 0 && request->n_topics == 0)) {
+        describe_all_topics(r, &live);
+    } else {
+        describe_asked_topics(r, &live);
+    }
+    kafka_reply(r);
+}
+
+static void on_created(void *data, const struct topic_result *results, unsigned n)
+{
+    struct kafka_request *r = data;
+    struct creations *c = r->data;
+    for (unsigned i = 0; i < n; i++) {
+        c->outcomes[i] = results[i].outcome;
+    }
+    if (kafka_client_left(r)) {
+        kafka_reply_none(r);
+    } else {
+        answer(r);
+    }
+}
+
+static void cancel_creations(struct kafka_request *r)
+{
+    struct creations *c = r->data;
+    topic_request_cancel(c->running);
+    kafka_reply_none(r);
+}
+
+void kafka_handle_metadata(struct kafka_request *r)
+{
+    const struct topic_request_options options = {.timeout_ms = CREATION_TIMEOUT_MS};
+    struct creations *c = plan_creations(r);
+    r->data = c;
+    if (c != NULL && topic_request_start(r->broker, c->changes, c->n, &options, &c->running,
+                                         on_created, r) == 0) {
+        r->cancel = cancel_creations;
+    } else {
+        answer(r);
+    }
+}
