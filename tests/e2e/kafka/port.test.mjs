@@ -18,6 +18,8 @@ const CONFIG = ['node.roles = log', `log.shards = ${SHARDS}`, 'log.topic = meta 
   'log.topic = deeds partitions=4', 'kafka.auto_partitions = 3'];
 let cluster;
 
+const portOf = (node, shard) => node.ports.kafka + shard * 1000;
+
 /** What one node answers. */
 async function metadata(node, ...args) {
   return JSON.parse(await kcat({ nodes: [node] }, ['-L', '-J', '-m', '60', ...args]));
@@ -54,7 +56,7 @@ test('the port is off, until the nodes get an address one by one', async () => {
   cluster.kafka = true;
   for (const node of cluster.nodes) await restart(node, cluster.extraConfig);
   const expected = cluster.nodes.flatMap((node) => [0, 1].map((shard) => (
-    { id: node.id * 16 + shard, name: `127.0.0.1:${node.ports.kafka + shard}` })));
+    { id: node.id * 16 + shard, name: `127.0.0.1:${portOf(node, shard)}` })));
   for (const node of cluster.nodes) {
     await until('six brokers', async () => (await brokerIds(node)).length === expected.length);
   }
@@ -65,12 +67,12 @@ test('the port is off, until the nodes get an address one by one', async () => {
   assert.deepEqual(brokers.sort((a, b) => a.id - b.id), expected);
 });
 
-test('Metadata has the partitions of all shards, and hides the topic meta', async () => {
+test('Metadata has the partitions of all shards, and hides most of Weir\'s topics', async () => {
   const { topics } = await until('all leaders', async () => {
     const answer = await metadata(cluster.nodes[1]);
     return answer.topics[0].partitions.every((p) => p.leader > 0 && p.isrs.length === 3) && answer;
   });
-  assert.deepEqual(topics.map((t) => t.topic), ['deeds']);
+  assert.deepEqual(topics.map((t) => t.topic), ['deeds', 'chat', 'lifecycle', 'ledger']);
   assert.deepEqual([...new Set(topics[0].partitions.map((p) => p.leader % 16))].sort(), [0, 1]);
   for (const { leader, replicas } of topics[0].partitions) {
     assert.deepEqual(replicas.map((r) => r.id).sort(), [16, 32, 48].map((id) => id + (leader % 16)));
@@ -82,7 +84,7 @@ test('asking for a topic creates it, unless its name is invalid or belongs to We
   const asked = async (name) => (await metadata(cluster.nodes[2], '-t', name)).topics[0];
   await until('the new topic', async () => (await asked('fresh')).partitions.length === 3);
   assert.match((await asked('two words')).error, /Invalid topic/);
-  assert.match((await asked('weir.mine')).error, /Unknown topic/);
+  assert.match((await asked('weir.mine')).error, /authorization/);
 });
 
 test('a newer client learns the versions, and replies keep their order', async () => {
@@ -148,7 +150,7 @@ test('with TLS, every shard uses the certificate of HTTPS and follows its renewa
   await restart(node, cluster.extraConfig.replace('kafka.tls = no', ''));
   const at = (name) => join(node.dir, 'data/https', name);
   const nameAt = async (shard) => {
-    const socket = connectTls({ host: '127.0.0.1', port: node.ports.kafka + shard, rejectUnauthorized: false });
+    const socket = connectTls({ host: '127.0.0.1', port: portOf(node, shard), rejectUnauthorized: false });
     await once(socket, 'secureConnect');
     const name = socket.getPeerCertificate().subject.CN;
     socket.destroy();
