@@ -88,6 +88,7 @@ static int check_ports(const struct config *config, struct error *err)
     const struct port ports[] = {
         {"peer", &own->peer, CONFIG_ROLE_LOG},
         {"broker", &own->broker, CONFIG_ROLE_LOG},
+        {"kafka", &own->kafka, CONFIG_ROLE_LOG},
         {"http", &own->http, CONFIG_ROLE_ALL},
         {"https", &own->https, CONFIG_ROLE_ALL},
         {"internal", &own->internal, config_has_tls(config) ? CONFIG_ROLE_ALL : 0},
