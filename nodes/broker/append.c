@@ -3,10 +3,9 @@
 #include <string.h>
 
 #include "base/logging.h"
+#include "log/records/entry.h"
 #include "nodes/broker/broker_priv.h"
 #include "proto/event_topics.h"
-
-#define ATTRIBUTE_APPEND_TIME 8
 
 /* --- Checks --- */
 
@@ -24,62 +23,84 @@ int append_check_replica(const struct replica *r, struct error *err)
     return 0;
 }
 
-/* Weir stamps its batches of events with their offset, and does not number them. */
-static int check_events(const struct replica *r, const struct batch_info *info, struct error *err)
+/* Weir stamps its batches of events with their offset, and does not number them. They have gaps. */
+static int check_events(struct append *a, const struct replica *r, const void *data, size_t n,
+                        struct error *err)
 {
-    if (info->attributes != ATTRIBUTE_APPEND_TIME || info->producer_id >= 0) {
+    struct batch_info *info = &a->summary.info;
+    int rv = batch_check(data, n, info, err);
+    if (rv == 0 && (info->size != n || info->attributes != BATCH_ATTRIBUTE_APPEND_TIME ||
+                    info->producer_id >= 0)) {
         return error_set(err, WEIR_EINVAL, "topic %s is written by Weir only", r->topic->name);
     }
+    return rv;
+}
+
+static int check_times(const struct batch_summary *s, const struct replica *r, struct error *err)
+{
+    const int64_t *settings = r->topic->settings.values;
+    int64_t now_ms = clocks_now_ms(r->broker);
+    if (s->max_timestamp_ms == BATCH_NO_TIME && s->min_timestamp_ms == BATCH_NO_TIME) {
+        return 0;
+    }
+    if (s->max_timestamp_ms > now_ms &&
+        s->max_timestamp_ms - now_ms > settings[TOPIC_TIMESTAMP_AFTER_MAX_MS]) {
+        return error_set(err, WEIR_ERANGE, "timestamp %lld exceeds message.timestamp.after.max.ms",
+                         (long long)s->max_timestamp_ms);
+    }
+    if (s->min_timestamp_ms < now_ms - settings[TOPIC_TIMESTAMP_BEFORE_MAX_MS]) {
+        return error_set(err, WEIR_ERANGE, "timestamp %lld exceeds message.timestamp.before.max.ms",
+                         (long long)s->min_timestamp_ms);
+    }
     return 0;
 }
 
-/* Rejects batches that only brokers or later versions may write. */
-static int check_batch(const struct replica *r, const void *data, size_t n,
-                       struct batch_info *ret_info, struct error *err)
+static int check_batch(struct append *a, const struct replica *r, const void *data, size_t n,
+                       const struct append_client *client, struct error *err)
 {
-    uint32_t max = (r->broker->config->log_batch_kib_max << 10) + BROKER_BATCH_EXTRA;
-    if (n > max) {
+    const struct topic *topic = r->topic;
+    const struct batch_summary *s = &a->summary;
+    if (n > topic->batch_bytes_max) {
         return error_set(err, WEIR_ETOOBIG, "batch of %zu bytes, limit %u", n,
-                         max);
+                         topic->batch_bytes_max);
     }
-    int rv = batch_check(data, n, ret_info, err);
+    if (event_topic_source(topic->name) != NULL) {
+        return check_events(a, r, data, n, err);
+    }
+    int rv = batch_validate(data, n, BATCH_PLAIN_MAX, &a->summary, err);
     if (rv != 0) {
+        a->expanded_bytes = BATCH_PLAIN_MAX;
         return rv;
     }
-    if (ret_info->size != n) {
-        return error_set(err, WEIR_EINVAL, "%zu extra bytes after a batch of %u",
-                         n - ret_info->size, ret_info->size);
+    a->expanded_bytes = batch_codec_of(&s->info) == BATCH_CODEC_NONE ? 0 : s->plain_size;
+    a->options = (struct propose_options){
+        .keeps_times = client->has_times && !topic->append_time && !entry_asks_append_time(data),
+        .max_timestamp_ms = s->max_timestamp_ms,
+        .may_resume = client->is_kafka,
+    };
+    if (topic->own && !batch_is_basic(s)) {
+        return error_set(err, WEIR_EINVAL, "topic %s takes no compressed batches", topic->name);
     }
-    if (event_topic_source(r->topic->name) != NULL) {
-        return check_events(r, ret_info, err);
+    if ((a->options.keeps_times || !batch_is_basic(s)) &&
+        !cluster_has_open_log(&r->broker->cluster_view.cluster)) {
+        return error_set(err, WEIR_EVERSION,
+                         "timestamps and compression need this version on all nodes");
     }
-    if (ret_info->record_count != batch_offsets(ret_info)) { /* only compaction removes records */
-        return error_set(err, WEIR_EINVAL, "%u records, last offset delta %d",
-                         ret_info->record_count, ret_info->last_offset_delta);
+    if (client->is_kafka && topic->compact && s->has_keyless) {
+        return error_set(err, WEIR_EINVAL, "a record without a key in the compacted topic %s",
+                         topic->name);
     }
-    if (ret_info->producer_id >= 0 &&
-        (ret_info->producer_epoch < 0 || ret_info->base_sequence < 0)) {
-        return error_set(err, WEIR_EINVAL, "producer %lld with epoch %d and sequence %d",
-                         (long long)ret_info->producer_id, ret_info->producer_epoch,
-                         ret_info->base_sequence);
-    }
-    if ((ret_info->attributes & ~ATTRIBUTE_APPEND_TIME) != 0) {
-        return error_set(
-            err, WEIR_EINVAL,
-            "batch attributes %#x: compressed, transactional and control batches are not supported",
-            ret_info->attributes);
-    }
-    return 0;
+    return a->options.keeps_times ? check_times(s, r, err) : 0;
 }
 
-int append_check(const struct replica *r, const void *data, size_t n, const char *peer,
-                 const char *name, struct batch_info *ret_info, struct error *err)
+int append_check(struct append *a, const struct replica *r, const void *data, size_t n,
+                 const struct append_client *client, struct error *err)
 {
-    int rv = check_batch(r, data, n, ret_info, err);
+    int rv = check_batch(a, r, data, n, client, err);
     if (rv != 0) {
         metric_add(r->broker->metrics.invalid, 1);
-        log_warn("batch_invalid", "peer=%s name=\"%s\" topic=%s partition=%u reason=\"%s\"", peer,
-                 name, r->topic->name, r->partition, err->text);
+        log_warn("batch_invalid", "peer=%s name=\"%s\" topic=%s partition=%u reason=\"%s\"",
+                 client->peer, client->name, r->topic->name, r->partition, err->text);
     }
     return rv;
 }
@@ -93,7 +114,7 @@ static void on_committed(struct group_propose *req, int status)
     b->inflight_bytes -= a->bytes;
     if (status == 0) {
         metric_add(b->metrics.repeated, req->repeated);
-        metric_add(b->metrics.records, req->repeated ? 0 : a->records);
+        metric_add(b->metrics.records, req->repeated ? 0 : a->summary.info.record_count);
         metric_add(b->metrics.bytes, req->repeated ? 0 : a->bytes);
         metric_observe_us(b->metrics.produce_us, (env_now_ns(b->env) - a->started_ns) / 1000u);
     }
@@ -107,9 +128,10 @@ static void on_confirmed(struct group_read *req, int status)
     a->cb(a, status == 0 ? WEIR_ESEQUENCE : status);
 }
 
-int append_start(struct append *a, struct replica *r, const void *batch,
-                 const struct batch_info *info, append_cb cb, struct error *err)
+int append_start(struct append *a, struct replica *r, const void *batch, append_cb cb,
+                 struct error *err)
 {
+    const struct batch_info *info = &a->summary.info;
     struct broker *b = r->broker;
     if (event_topic_source(r->topic->name) != NULL &&
         info->base_offset.v != partition_end_offset(group_partition(r->group)).v) {
@@ -124,8 +146,8 @@ int append_start(struct append *a, struct replica *r, const void *batch,
     a->cb = cb;
     a->started_ns = env_now_ns(b->env);
     a->bytes = 0;
-    a->records = info->record_count;
-    int rv = group_propose(r->group, &a->propose, batch, info->size, on_committed);
+    int rv =
+        group_propose_with(r->group, &a->propose, batch, info->size, &a->options, on_committed);
     if (rv == 0) {
         a->bytes = info->size;
         b->inflight_bytes += info->size;
@@ -137,4 +159,16 @@ int append_start(struct append *a, struct replica *r, const void *batch,
         rv = space_refusal(r);
     }
     return rv == 0 ? 0 : error_set(err, rv, "%s", error_name(rv));
+}
+
+int64_t append_record_time_ms(const struct append *a)
+{
+    if (a->options.keeps_times) {
+        return -1;
+    }
+    if (!a->propose.repeated || a->replica->group == NULL) {
+        return a->propose.append_ms;
+    }
+    int64_t ms = partition_time_at(group_partition(a->replica->group), a->propose.base);
+    return ms > 0 ? ms : -1;
 }

@@ -3,34 +3,49 @@
 #define NODES_BROKER_APPEND_H
 
 #include "consensus/group.h"
-#include "log/batch.h"
+#include "log/records/validate.h"
 
 struct replica;
 
 /* Whether this node accepts batches for the partition now. WEIR_EINVAL: clients never write there.
  * WEIR_EUNAVAILABLE, WEIR_ENOTLEADER: another node may accept them. */
 int append_check_replica(const struct replica *r, struct error *err);
-/* Checks that `data` is exactly one batch that a client may write. Counts and logs a refusal with
- * the client's address and name. WEIR_ETOOBIG, WEIR_ECORRUPT, WEIR_EINVAL. */
-int append_check(const struct replica *r, const void *data, size_t n, const char *peer,
-                 const char *name, struct batch_info *ret_info, struct error *err);
 
 struct append;
 /* 0: committed at propose.base. WEIR_EUNKNOWN: perhaps stored. Any other error: not stored. */
 typedef void (*append_cb)(struct append *a, int status);
+/* Zero-initialise it. */
 struct append {
     void *data;                   /* the caller's */
     struct group_propose propose; /* the caller sets its inputs, and reads its outputs */
+    /* append_check */
+    struct batch_summary summary;
+    struct propose_options options;
+    uint32_t expanded_bytes; /* what it has decompressed, at most; also after an error */
+    /* append_start */
     struct group_read confirm;
     struct replica *replica;
     append_cb cb;
     uint64_t started_ns;
-    uint32_t bytes, records; /* in flight */
+    uint32_t bytes; /* in flight */
 };
+
+struct append_client {
+    const char *peer, *name;
+    bool is_kafka;  /* Kafka's rules for keys and producer ids apply */
+    bool has_times; /* it has chosen the records' timestamps, and expects to read them again */
+};
+/* Checks that `data` is exactly one batch that the client may write there. Counts and logs a
+ * refusal. Errors: those of batch_validate; WEIR_ERANGE for a timestamp beyond the topic's
+ * limits. */
+int append_check(struct append *a, const struct replica *r, const void *data, size_t n,
+                 const struct append_client *client, struct error *err);
 /* Proposes a batch that has passed both checks; it is copied. An error is returned without calling
  * cb, and the batch is not stored. WEIR_EBUSY: the same call may succeed soon. For the others see
  * group_propose; WEIR_ESEQUENCE comes only through cb. */
-int append_start(struct append *a, struct replica *r, const void *batch,
-                 const struct batch_info *info, append_cb cb, struct error *err);
+int append_start(struct append *a, struct replica *r, const void *batch, append_cb cb,
+                 struct error *err);
+/* In the callback of a committed batch: the time that has replaced its records' own; -1: none. */
+int64_t append_record_time_ms(const struct append *a);
 
 #endif

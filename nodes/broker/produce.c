@@ -58,7 +58,6 @@ int broker_handle_produce(struct conn *c, const struct frame *frame, const Proto
     const Weir__BrokerProduce *m = (const Weir__BrokerProduce *)head;
     struct broker *b = c->broker;
     struct replica *r = broker_replica(b, m->topic, m->partition);
-    struct batch_info info;
     struct error why = {0};
     (void)err;
     if (r == NULL) {
@@ -71,15 +70,16 @@ int broker_handle_produce(struct conn *c, const struct frame *frame, const Proto
         refuse(c, r, frame, rv, why.text);
         return 0;
     }
+    struct append a = {.propose = {.age_ms = m->age_ms}};
     if (rv == 0) {
-        rv = append_check(r, frame->attachment, frame->attachment_len, c->peer, c->name, &info,
-                          &why);
+        struct append_client client = {.peer = c->peer, .name = c->name, .has_times = m->has_times};
+        rv = append_check(&a, r, frame->attachment, frame->attachment_len, &client, &why);
     }
     if (rv != 0) {
         broker_conn_reply_error(c, frame->correlation, rv, why.text, NULL);
         return 0;
     }
-    if (m->producer[0] != '\0' && is_fenced(b, m->producer, &info)) {
+    if (m->producer[0] != '\0' && is_fenced(b, m->producer, &a.summary.info)) {
         refuse(c, r, frame, WEIR_EFENCED, "a newer producer has taken this name");
         return 0;
     }
@@ -88,10 +88,9 @@ int broker_handle_produce(struct conn *c, const struct frame *frame, const Proto
         refuse(c, r, frame, WEIR_EBUSY, "out of memory");
         return 0;
     }
-    *p = (struct produce){.append = {.data = p, .propose = {.age_ms = m->age_ms}},
-                          .conn = c,
-                          .correlation = frame->correlation};
-    rv = append_start(&p->append, r, frame->attachment, &info, on_appended, &why);
+    *p = (struct produce){.append = a, .conn = c, .correlation = frame->correlation};
+    p->append.data = p;
+    rv = append_start(&p->append, r, frame->attachment, on_appended, &why);
     if (rv != 0) {
         free(p);
         refuse(c, r, frame, rv, why.text);

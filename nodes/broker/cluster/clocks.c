@@ -88,6 +88,11 @@ void clocks_tick(struct broker *b, uint64_t now_ns)
     }
 }
 
+int64_t clocks_now_ms(const struct broker *b)
+{
+    return cluster_clock_ms(&b->clocks.cluster, env_wall_ms(b->env), env_now_ns(b->env), 0);
+}
+
 bool clocks_passed(const struct broker *b, uint64_t age_ms, int64_t *ret_ms)
 {
     return cluster_clock_passed(&b->clocks.cluster, env_wall_ms(b->env), env_now_ns(b->env), age_ms,

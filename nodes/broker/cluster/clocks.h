@@ -27,6 +27,8 @@ struct clocks {
 void clocks_tick(struct broker *b, uint64_t now_ns);
 /* A peer's report; 0: without a time. */
 void clocks_take(struct broker *b, uint32_t peer_id, int64_t wall_ms);
+/* The cluster's time. */
+int64_t clocks_now_ms(const struct broker *b);
 /* A time that has safely passed: data older by it than `age_ms` may be deleted. False: unknown. */
 bool clocks_passed(const struct broker *b, uint64_t age_ms, int64_t *ret_ms);
 

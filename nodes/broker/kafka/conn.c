@@ -340,6 +340,7 @@ void kafka_conn_wake(struct kafka_conn *c)
 
 void kafka_conn_enqueue(struct kafka_conn *c, struct kafka_request *r)
 {
+    r->received_ns = now_ns(c);
     list_push_back(&c->queued, &r->link);
     kafka_conn_wake(c);
 }

@@ -9,6 +9,11 @@ void kafka_handle_metadata(struct kafka_request *r);
 void kafka_handle_describe_cluster(struct kafka_request *r);
 
 /* records/ */
+void kafka_handle_produce(struct kafka_request *request);
+void kafka_handle_fetch(struct kafka_request *request);
+void kafka_handle_list_offsets(struct kafka_request *request);
+void kafka_handle_init_producer_id(struct kafka_request *request);
+void kafka_handle_offset_for_leader_epoch(struct kafka_request *request);
 
 /* groups/ */
 

@@ -26,6 +26,7 @@ struct kafka_server {
     struct list conns; /* struct kafka_conn.link */
     unsigned n_conns;
     size_t memory_bytes;
+    uint64_t producer_stamp;    /* time and counter of the last id: records/producer_id.c */
     struct admission admission; /* connections that have not logged in */
     struct log_throttle complaints;
     struct {

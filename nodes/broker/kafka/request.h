@@ -43,7 +43,8 @@ struct kafka_request {
     const void *body;   /* struct kafka_<api>_request; NULL for a token */
     void *response;     /* struct kafka_<api>_response, with its defaults */
     struct bytes frame; /* without its size */
-    void *data;         /* the handler's */
+    uint64_t received_ns;
+    void *data; /* the handler's */
     /* Set by a handler that waits: the client has left, or the broker closes. It is called once,
      * and must make the request end soon. NULL: the request ends by itself. */
     void (*cancel)(struct kafka_request *request);

@@ -15,6 +15,11 @@ static const struct row rows[KAFKA_API_KEY_MAX + 1] = {
     [KAFKA_API_DESCRIBE_CLUSTER] = {kafka_handle_describe_cluster},
 
     /* records/ */
+    [KAFKA_API_PRODUCE] = {kafka_handle_produce},
+    [KAFKA_API_FETCH] = {kafka_handle_fetch},
+    [KAFKA_API_LIST_OFFSETS] = {kafka_handle_list_offsets},
+    [KAFKA_API_INIT_PRODUCER_ID] = {kafka_handle_init_producer_id},
+    [KAFKA_API_OFFSET_FOR_LEADER_EPOCH] = {kafka_handle_offset_for_leader_epoch},
 
     /* groups/ */
 

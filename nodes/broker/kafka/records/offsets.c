@@ -1,0 +1,246 @@
+/* ListOffsets and OffsetForLeaderEpoch. Each partition is answered after a majority has confirmed
+ * that this node leads it, so the answer covers all that was acknowledged before the request. */
+#include "nodes/broker/kafka/handlers.h"
+#include "nodes/broker/kafka/records/partitions.h"
+
+#define TIME_LATEST   (-1)
+#define TIME_EARLIEST (-2)
+/* Searches by time read from the disk. After this many, the loop does other work. */
+#define ANSWERS_A_TURN 64
+#define PAUSE_US       1000u
+
+struct question;
+typedef enum kafka_error (*answer_fn)(const struct question *q, const struct replica *r);
+
+struct question {
+    struct inquiry *inquiry;
+    struct group_read confirm;
+    const char *topic;
+    int32_t partition, epoch;
+    const void *asked; /* the partition in the request */
+    void *result;      /* the partition in the response */
+    int16_t *error_code;
+    struct replica *replica;
+};
+
+struct inquiry {
+    struct kafka_request *request;
+    answer_fn answer;
+    struct question *questions;
+    size_t n, n_started, n_open;
+    struct env_timer pause;
+};
+
+/* --- Confirming --- */
+
+static void ask_more(struct inquiry *in);
+
+static void on_pause_end(struct env_timer *timer)
+{
+    ask_more(timer->data);
+}
+
+static void continue_if_answered(struct inquiry *in)
+{
+    if (in->n_open > 0) {
+        return;
+    }
+    if (in->n_started < in->n && !kafka_client_left(in->request)) {
+        env_timer_start(&in->pause, PAUSE_US, on_pause_end);
+        return;
+    }
+    env_timer_close(&in->pause);
+    kafka_reply(in->request);
+}
+
+static void on_confirmed(struct group_read *read, int status)
+{
+    struct question *q = read->data;
+    enum kafka_error error = KAFKA_NOT_LEADER_OR_FOLLOWER;
+    if (status == 0 && q->replica->group != NULL) {
+        error = q->inquiry->answer(q, q->replica);
+    }
+    *q->error_code = (int16_t)error;
+    q->inquiry->n_open--;
+    continue_if_answered(q->inquiry);
+}
+
+static enum kafka_error ask(struct question *q)
+{
+    const struct topic *topic = NULL;
+    enum kafka_error error =
+        records_find_topic(q->inquiry->request, q->topic, ACCESS_DESCRIBE, &topic);
+    if (error == KAFKA_NONE) {
+        error = records_find_leader(topic, q->partition, q->epoch, &q->replica);
+    }
+    if (error != KAFKA_NONE) {
+        return error;
+    }
+    q->confirm.data = q;
+    if (group_read_index(q->replica->group, &q->confirm, on_confirmed) != 0) {
+        return KAFKA_NOT_LEADER_OR_FOLLOWER;
+    }
+    q->inquiry->n_open++;
+    return KAFKA_NONE;
+}
+
+static void ask_more(struct inquiry *in)
+{
+    while (in->n_started < in->n && in->n_open < ANSWERS_A_TURN) {
+        struct question *q = &in->questions[in->n_started++];
+        q->inquiry = in;
+        *q->error_code = (int16_t)ask(q);
+    }
+    continue_if_answered(in);
+}
+
+static void on_cancel(struct kafka_request *request)
+{
+    continue_if_answered(request->data);
+}
+
+/* With room for n questions. NULL: the arena is full. */
+static struct inquiry *inquiry_new(struct kafka_request *request, size_t n, answer_fn answer)
+{
+    struct inquiry *in = kafka_arena_alloc(&request->arena, 1, sizeof(*in));
+    struct question *questions = kafka_arena_alloc(&request->arena, n, sizeof(*questions));
+    if (in == NULL || questions == NULL) {
+        return NULL;
+    }
+    *in = (struct inquiry){.request = request, .answer = answer, .questions = questions};
+    return in;
+}
+
+static void inquiry_start(struct kafka_request *request, struct inquiry *in)
+{
+    if (in == NULL || request->arena.failed ||
+        env_timer_init(request->broker->env, &in->pause) != 0) {
+        kafka_fail(request, "a request needs too much memory");
+        return;
+    }
+    in->pause.data = in;
+    request->data = in;
+    request->cancel = on_cancel;
+    ask_more(in);
+}
+
+/* --- ListOffsets --- */
+
+/* Version 0 has a list of offsets, of which clients use the first. */
+static void set_old_style(const struct question *q, const struct partition *p)
+{
+    const struct kafka_list_offsets_request_partition *asked = q->asked;
+    struct kafka_list_offsets_response_partition *result = q->result;
+    if (asked->max_num_offsets > 0 &&
+        KAFKA_ALLOC(&q->inquiry->request->arena, result, old_style_offsets, 1)) {
+        result->old_style_offsets[0] =
+            result->offset >= 0 ? result->offset : partition_high_watermark(p).v;
+    }
+}
+
+static enum kafka_error answer_offset(const struct question *q, const struct replica *r)
+{
+    const struct kafka_list_offsets_request_partition *asked = q->asked;
+    struct kafka_list_offsets_response_partition *result = q->result;
+    struct partition *p = group_partition(r->group);
+    if (asked->timestamp == TIME_LATEST) {
+        result->offset = partition_high_watermark(p).v;
+    } else if (asked->timestamp == TIME_EARLIEST) {
+        result->offset = partition_start_offset(p).v;
+    } else if (asked->timestamp < 0) { /* the queries of later versions */
+        return KAFKA_UNSUPPORTED_VERSION;
+    } else {
+        struct partition_record record;
+        struct error err = {0};
+        int rv = partition_record_for_time(p, asked->timestamp, &record, &err);
+        if (rv < 0) {
+            return RECORDS_READ_ERROR;
+        }
+        if (rv == 1) {
+            result->offset = record.offset.v;
+            result->timestamp = record.timestamp_ms;
+        }
+    }
+    if (result->offset >= 0) {
+        result->leader_epoch = records_epoch(r);
+    }
+    if (q->inquiry->request->header.api_version == 0) {
+        set_old_style(q, p);
+    }
+    return KAFKA_NONE;
+}
+
+void kafka_handle_list_offsets(struct kafka_request *request)
+{
+    const struct kafka_list_offsets_request *body = request->body;
+    struct kafka_list_offsets_response *response = request->response;
+    size_t n = 0;
+    for (size_t t = 0; t < body->n_topics; t++) {
+        n += body->topics[t].n_partitions;
+    }
+    struct inquiry *in = inquiry_new(request, n, answer_offset);
+    (void)KAFKA_ALLOC(&request->arena, response, topics, body->n_topics);
+    for (size_t t = 0; in != NULL && t < response->n_topics; t++) {
+        struct kafka_list_offsets_response_topic *topic = &response->topics[t];
+        topic->name = body->topics[t].name;
+        (void)KAFKA_ALLOC(&request->arena, topic, partitions, body->topics[t].n_partitions);
+        for (size_t i = 0; i < topic->n_partitions; i++) {
+            const struct kafka_list_offsets_request_partition *asked =
+                &body->topics[t].partitions[i];
+            struct kafka_list_offsets_response_partition *result = &topic->partitions[i];
+            result->partition_index = asked->partition_index;
+            in->questions[in->n++] = (struct question){.topic = topic->name,
+                                                       .partition = asked->partition_index,
+                                                       .epoch = asked->current_leader_epoch,
+                                                       .asked = asked,
+                                                       .result = result,
+                                                       .error_code = &result->error_code};
+        }
+    }
+    inquiry_start(request, in);
+}
+
+/* --- OffsetForLeaderEpoch --- */
+
+/* A consumer asks whether a new leader has truncated what it has read. Committed records never are,
+ * so every epoch reaches to the high watermark. */
+static enum kafka_error answer_epoch(const struct question *q, const struct replica *r)
+{
+    const struct kafka_offset_for_leader_epoch_request_partition *asked = q->asked;
+    struct kafka_offset_for_leader_epoch_response_partition *result = q->result;
+    if (asked->leader_epoch >= 0) {
+        result->leader_epoch = asked->leader_epoch;
+        result->end_offset = partition_high_watermark(group_partition(r->group)).v;
+    }
+    return KAFKA_NONE;
+}
+
+void kafka_handle_offset_for_leader_epoch(struct kafka_request *request)
+{
+    const struct kafka_offset_for_leader_epoch_request *body = request->body;
+    struct kafka_offset_for_leader_epoch_response *response = request->response;
+    size_t n = 0;
+    for (size_t t = 0; t < body->n_topics; t++) {
+        n += body->topics[t].n_partitions;
+    }
+    struct inquiry *in = inquiry_new(request, n, answer_epoch);
+    (void)KAFKA_ALLOC(&request->arena, response, topics, body->n_topics);
+    for (size_t t = 0; in != NULL && t < response->n_topics; t++) {
+        struct kafka_offset_for_leader_epoch_response_topic *topic = &response->topics[t];
+        topic->topic = body->topics[t].topic;
+        (void)KAFKA_ALLOC(&request->arena, topic, partitions, body->topics[t].n_partitions);
+        for (size_t i = 0; i < topic->n_partitions; i++) {
+            const struct kafka_offset_for_leader_epoch_request_partition *asked =
+                &body->topics[t].partitions[i];
+            struct kafka_offset_for_leader_epoch_response_partition *result = &topic->partitions[i];
+            result->partition = asked->partition;
+            in->questions[in->n++] = (struct question){.topic = topic->topic,
+                                                       .partition = asked->partition,
+                                                       .epoch = asked->current_leader_epoch,
+                                                       .asked = asked,
+                                                       .result = result,
+                                                       .error_code = &result->error_code};
+        }
+    }
+    inquiry_start(request, in);
+}
