@@ -201,13 +201,24 @@ struct fetching {
     uint32_t bytes_max;
     struct bytes *out;
     size_t start; /* length of `out` before */
+    size_t used;  /* of bytes_max; a converted batch counts with all that was decompressed */
 };
+
+/* Returns the bytes that it counts as, or an error. */
+static int put_batch(struct fetching *fetch, const struct frame *f, const uint8_t *payload,
+                     uint32_t len, struct error *err)
+{
+    if (fetch->form == FETCH_BASIC) {
+        return batch_make_basic(payload, f->len, fetch->out, err);
+    }
+    bytes_put(fetch->out, payload, len);
+    return bytes_error(fetch->out) != 0 ? bytes_error(fetch->out) : (int)len;
+}
 
 /* 1: continue; 0: the limit is reached. */
 static int fetch_entry(struct fetching *fetch, const struct frame *f, const uint8_t *payload,
                        struct error *err)
 {
-    struct bytes *out = fetch->out;
     struct batch_info info;
     int rc = batch_parse(payload, f->len, &info, err);
     if (rc != 0) {
@@ -215,28 +226,24 @@ static int fetch_entry(struct fetching *fetch, const struct frame *f, const uint
     }
     int64_t end = f->base_offset.v + batch_offsets(&info);
     uint32_t len = fetch->form == FETCH_ENTRIES ? f->len : info.size;
-    size_t before = out->len, room = fetch->bytes_max - (before - fetch->start);
+    size_t before = fetch->out->len, room = fetch->bytes_max - fetch->used;
     if (end <= fetch->next) {
         return 1;
     }
-    if (before > fetch->start && len > room) {
+    if (fetch->used > 0 && len > room) {
         return 0;
     }
-    if (fetch->form == FETCH_BASIC) {
-        rc = batch_make_basic(payload, f->len, out, err);
-    } else {
-        bytes_put(out, payload, len);
-        rc = bytes_error(out);
+    int size = put_batch(fetch, f, payload, len, err);
+    if (size < 0) {
+        return size;
     }
-    if (rc != 0) {
-        return rc;
-    }
-    if (before > fetch->start && out->len - before > room) { /* it grew by decompression */
-        out->len = before;
+    if (fetch->used > 0 && (size_t)size > room) { /* it grew by decompression */
+        fetch->out->len = before;
         return 0;
     }
     fetch->next = end;
-    return out->len - before < room;
+    fetch->used += (size_t)size;
+    return fetch->used < fetch->bytes_max;
 }
 
 /* Appends batches from entry `index` on. */
@@ -284,6 +291,7 @@ static int fetch_past_empty(struct partition *p, int64_t offset, struct fetching
         return rc;
     }
     fetch->out->len = fetch->start;
+    fetch->used = 0;
     fetch->next = found.offset.v;
     return fetch_at(p, fetch, err);
 }
@@ -297,7 +305,7 @@ int partition_fetch_as(struct partition *p, enum fetch_form form, struct log_off
         return error_set(err, WEIR_ERANGE, "offset %" PRId64 " is not in %" PRId64 "..%" PRId64,
                          offset.v, start, p->high_watermark);
     }
-    struct fetching fetch = {form, offset.v, bytes_max > 0 ? bytes_max : 1, out, out->len};
+    struct fetching fetch = {form, offset.v, bytes_max > 0 ? bytes_max : 1, out, out->len, 0};
     int rc = bytes_error(out) == 0 && offset.v < p->high_watermark ? fetch_at(p, &fetch, err) : 0;
     if (rc == 0 && form == FETCH_FROM_RECORDS && out->len > fetch.start &&
         entry_record_ms(out->data + fetch.start) == ENTRY_NO_RECORDS) {

@@ -142,7 +142,8 @@ int batch_make_basic(const void *entry, size_t n, struct bytes *out, struct erro
 {
     struct bytes scratch;
     const uint8_t *plain;
-    size_t len, start = out->len;
+    size_t len = 0;
+    size_t start = out->len;
     bytes_init(&scratch, BATCH_PLAIN_MAX);
     int rc = batch_expand(entry, n, &scratch, &plain, &len, err);
     rc = rc == 0 ? put_basic(plain, len, out, err) : rc;
@@ -152,5 +153,5 @@ int batch_make_basic(const void *entry, size_t n, struct bytes *out, struct erro
         batch_stamp(batch, batch_base_offset(batch), LOG_TERM(load_be32(batch + AT_LEADER_EPOCH)),
                     entry_append_ms(entry, n));
     }
-    return rc;
+    return rc == 0 ? (int)len : rc;
 }

@@ -31,7 +31,8 @@ int batch_validate(const void *data, size_t n, size_t plain_max, struct batch_su
 bool batch_is_basic(const struct batch_summary *summary);
 /* Appends a single entry (log/records/entry.h) to `out` as the batch that they expect:
  * uncompressed, with the append time, and without the headers of records that have more than
- * BATCH_HEADERS_MAX. Errors of `out` also stick there. */
+ * BATCH_HEADERS_MAX. Returns its size after decompression, with all headers, or an error. Errors of
+ * `out` also stick there. */
 int batch_make_basic(const void *entry, size_t n, struct bytes *out, struct error *err);
 
 #endif

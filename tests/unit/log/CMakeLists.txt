@@ -1,6 +1,7 @@
-add_library(log_harness STATIC damage.c fault_disk.c fault_env.c harness.c)
+add_library(log_harness STATIC compress.c damage.c fault_disk.c fault_env.c harness.c)
 target_include_directories(log_harness PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
-target_link_libraries(log_harness PRIVATE weir_flags weir_log weir_base PkgConfig::cmocka)
+target_link_libraries(log_harness PRIVATE weir_flags weir_log weir_base PkgConfig::cmocka
+  PkgConfig::zlib PkgConfig::snappy PkgConfig::liblz4 PkgConfig::libzstd)
 
 weir_test(batch SOURCES test_batch.c DEPS log base)
 weir_test(control SOURCES test_control.c LIBS log_harness DEPS log base)
@@ -30,3 +31,6 @@ weir_fuzz(log_recovery SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/log_recovery.c
 weir_test(partition_random SOURCES test_partition_random.c LIBS log_harness DEPS log base)
 weir_test(log_writer SOURCES test_writer.c
   LIBS log_harness -Wl,--wrap=malloc -Wl,--wrap=calloc -Wl,--wrap=realloc DEPS log base)
+weir_test(records SOURCES test_records.c LIBS log_harness DEPS log base)
+weir_test(client_times SOURCES test_client_times.c LIBS log_harness DEPS log base)
+weir_fuzz(entry SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/entry.c DEPS log base)

@@ -4,6 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "compress.h"
+
 #define VALUE_MAX  (1u << 20)
 #define FILE_BYTES 100
 
@@ -68,6 +70,22 @@ static int bounds(struct source *s, struct source_range *ranges, size_t n, struc
     return 0;
 }
 
+static void put_client_entry(int64_t offset, const struct model_record *r, struct bytes *out)
+{
+    struct batch_builder builder;
+    struct bytes batch;
+    bytes_init(&batch, SIZE_MAX);
+    batch_begin(&builder, &batch, model.client_ms);
+    batch_add(&builder, model.client_ms, r->key, strlen(r->key), value, r->size);
+    assert_true(batch_finish(&builder) > 0);
+    compress_batch((enum encoder)(1 + offset % (ENCODERS - 1)), &batch);
+    assert_non_null(bytes_reserve(&batch, ENTRY_TRAILER_SIZE));
+    entry_stamp(batch.data,
+                &(struct entry_stamp){LOG_OFFSET(offset), LOG_TERM(1), r->ms, model.client_ms});
+    bytes_put(out, batch.data, batch.len + ENTRY_TRAILER_SIZE);
+    bytes_close(&batch);
+}
+
 static int read_batches(struct source *s, const struct source_range *range, struct bytes *out,
                         struct error *err)
 {
@@ -83,6 +101,10 @@ static int read_batches(struct source *s, const struct source_range *range, stru
         struct batch_builder builder;
         size_t at = out->len;
         memset(value, (uint8_t)i, r->size);
+        if (model.client_ms != 0) {
+            put_client_entry(i, r, out);
+            continue;
+        }
         batch_begin(&builder, out, r->ms);
         batch_add(&builder, r->ms, r->key, strlen(r->key), value, r->size);
         if (batch_finish(&builder) < 0) {
@@ -274,7 +296,7 @@ static int compare(void *data, const struct batch_record *records, unsigned n)
     for (const struct batch_record *r = records; r < records + n; r++) {
         assert_in_range(r->offset.v, c->next, c->log->end - 1);
         const struct model_record *expected = &c->log->records[r->offset.v];
-        assert_int_equal(r->timestamp_ms, expected->ms);
+        assert_int_equal(r->timestamp_ms, model.client_ms != 0 ? model.client_ms : expected->ms);
         assert_int_equal(r->key_len, strlen(expected->key));
         assert_memory_equal(r->key, expected->key, strlen(expected->key));
         assert_int_equal(r->value_len, expected->size);

@@ -53,6 +53,7 @@ struct model {
     const char *hidden_topic;
     bool trims; /* `chat`, after each request for bounds, unless the report has a new start */
     bool media, repair;
+    int64_t client_ms; /* not 0: batches are compressed, and all records have this timestamp */
     struct backup_key key;
     struct target *target;
     struct writer *writer;

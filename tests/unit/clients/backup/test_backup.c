@@ -99,6 +99,36 @@ static void erased_data__leaves_within_the_retention(void **state)
     model_check_all();
 }
 
+static int check_entry(void *data, const uint8_t *entry, const struct entry_info *info)
+{
+    const struct model_log *log = data;
+    assert_true(entry_has_client_times(entry, info->size));
+    assert_int_equal(info->append_ms, log->records[info->batch.base_offset.v].ms);
+    assert_int_not_equal(batch_codec_of(&info->batch), BATCH_CODEC_NONE);
+    return 0;
+}
+
+static void compressed_entries__keep_both_times_and_are_compacted(void **state)
+{
+    (void)state;
+    model.client_ms = MODEL_START_MS + 3650 * DAY_MS;
+    append_everywhere();
+    model_append(PRIVATE, "email/other", 500);
+    model_pass(0);
+    for (unsigned day = 0; day < 16; day++) {
+        model_append(PRIVATE, "email/mara", 500);
+        model_pass(DAY_MS);
+        model_stop();
+    }
+    model_check_all();
+    struct backup *b = model_open();
+    assert_int_equal(model_check(b, PRIVATE), 2);
+    assert_int_equal(backup_batches(b, backup_partition(b, "private", 0), 0, check_entry,
+                                    &model.logs[PRIVATE], &model.err),
+                     0);
+    backup_close(b);
+}
+
 static void topic_that_is_not_listed__keeps_its_records(void **state)
 {
     (void)state;
@@ -327,6 +357,8 @@ int main(void)
                                         model_setup, model_teardown),
         cmocka_unit_test_setup_teardown(erased_data__leaves_within_the_retention, model_setup,
                                         model_teardown),
+        cmocka_unit_test_setup_teardown(compressed_entries__keep_both_times_and_are_compacted,
+                                        model_setup, model_teardown),
         cmocka_unit_test_setup_teardown(topic_that_is_not_listed__keeps_its_records, model_setup,
                                         model_teardown),
         cmocka_unit_test_setup_teardown(log_trimmed_past_the_backup__is_a_gap_until_it_expires,

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "clients/backup/block.h"
 #include "clients/backup/bucket_address.h"
 #include "clients/backup/files.h"
 #include "model.h"
@@ -159,6 +160,26 @@ static void key_text__survives_copying_and_shows_mistakes(void **state)
                      WEIR_EINVAL);
 }
 
+/* An older program then reports a newer backup, not a damaged one. */
+static void block__has_version_2_only_with_client_times(void **state)
+{
+    (void)state;
+    for (unsigned version = 1; version <= 2; version++) {
+        struct block block = {.kind = BLOCK_BATCHES, .has_client_times = version == 2};
+        struct bytes sealed;
+        struct cursor c;
+        bytes_init(&sealed, 4096);
+        block_seal(model.env, model.key.public_key, &block, "x", 1, &sealed);
+        assert_int_equal(load_le16(sealed.data + 4), version);
+        cursor_init(&c, sealed.data, sealed.len);
+        assert_int_equal(block_next(&c, &block), 0);
+        store_le16(sealed.data + 4, 3);
+        cursor_init(&c, sealed.data, sealed.len);
+        assert_int_equal(block_next(&c, &block), WEIR_EVERSION);
+        bytes_close(&sealed);
+    }
+}
+
 static void bucket_address__takes_both_forms_and_names_mistakes(void **state)
 {
     static const char *const wrong[][2] = {
@@ -234,6 +255,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(golden_backup__is_read_and_encoded_alike, model_setup,
                                         model_teardown),
         cmocka_unit_test_setup_teardown(key_text__survives_copying_and_shows_mistakes, model_setup,
+                                        model_teardown),
+        cmocka_unit_test_setup_teardown(block__has_version_2_only_with_client_times, model_setup,
                                         model_teardown),
         cmocka_unit_test_setup_teardown(bucket_address__takes_both_forms_and_names_mistakes,
                                         model_setup, model_teardown),
