@@ -385,20 +385,52 @@ struct ask_node *ask_find(struct ask *a, uint32_t id)
 /* --- Requests --- */
 
 static void on_reply(struct broker_request *req, int status, const struct frame *reply,
+                     const ProtobufCMessage *head);
+
+/* The head is borrowed. Unpacks it again, for an answer that outlives the callback. */
+static int keep_answer(struct ask_link *l, const struct frame *reply, struct error *err)
+{
+    ProtobufCMessage *page = NULL;
+    if (l->answer == NULL) {
+        return message_unpack(reply, &l->answer, err);
+    }
+    int rv = message_unpack(reply, &page, err);
+    return rv == 0 ? ask_add_page(l->answer, page) : rv;
+}
+
+/* False: the answer is complete, or has failed. */
+static bool ask_next_page(struct ask_link *l)
+{
+    Weir__BrokerStatusRequest m = WEIR__BROKER_STATUS_REQUEST__INIT;
+    if (l->status != 0 || l->answer->descriptor != &weir__broker_status__descriptor) {
+        return false;
+    }
+    m.all = true;
+    m.from = ((const Weir__BrokerStatus *)l->answer)->next;
+    if (m.from == 0) {
+        return false;
+    }
+    l->status = broker_link_request(l->link, BROKER_STATUS_REQUEST, &m.base, NULL, 0, BROKER_STATUS,
+                                    &l->request, on_reply);
+    return l->status == 0;
+}
+
+static void on_reply(struct broker_request *req, int status, const struct frame *reply,
                      const ProtobufCMessage *head)
 {
     struct ask_link *l = req->data;
     struct error err = {0};
     l->status = status;
     if (status == 0) {
-        /* The head is borrowed. Unpack it again for an answer that outlives this callback. */
-        l->status = message_unpack(reply, &l->answer, &err);
+        l->status = keep_answer(l, reply, &err);
         (void)snprintf(l->text, sizeof(l->text), "%s", err.text);
     } else {
         (void)snprintf(l->text, sizeof(l->text), "%s",
                        head != NULL ? ((const Weir__BrokerError *)head)->text : error_name(status));
     }
-    settled(l);
+    if (!ask_next_page(l)) {
+        settled(l);
+    }
 }
 
 static void send_to(struct ask_link *l, enum message_type type, const ProtobufCMessage *question,

@@ -56,7 +56,7 @@ bool ask_is_for_all(enum message_type type, const ProtobufCMessage *question, ui
     }
 }
 
-static int merge_status(Weir__BrokerStatus *m, Weir__BrokerStatus *other)
+static int move_replicas(Weir__BrokerStatus *m, Weir__BrokerStatus *other)
 {
     size_t n = m->n_replicas + other->n_replicas;
     Weir__BrokerReplicaStatus **all =
@@ -70,7 +70,21 @@ static int merge_status(Weir__BrokerStatus *m, Weir__BrokerStatus *other)
     }
     m->replicas = all;
     m->n_replicas = n;
-    other->n_replicas = 0; /* moved to `first` */
+    other->n_replicas = 0;
+    return 0;
+}
+
+int ask_add_page(ProtobufCMessage *first, ProtobufCMessage *page)
+{
+    Weir__BrokerStatus *m = (Weir__BrokerStatus *)first;
+    m->next = ((const Weir__BrokerStatus *)page)->next;
+    int rv = move_replicas(m, (Weir__BrokerStatus *)page);
+    message_free(page);
+    return rv;
+}
+
+static int merge_status(Weir__BrokerStatus *m, Weir__BrokerStatus *other)
+{
     m->produced_bytes += other->produced_bytes;
     m->fetched_bytes += other->fetched_bytes;
     m->connections += other->connections;
@@ -81,7 +95,7 @@ static int merge_status(Weir__BrokerStatus *m, Weir__BrokerStatus *other)
                 (m->peers[i]->id != other->peers[k]->id || other->peers[k]->connected);
         }
     }
-    return 0;
+    return move_replicas(m, other);
 }
 
 static void merge_scrub(Weir__BrokerScrub *m, const Weir__BrokerScrub *other)
@@ -106,41 +120,51 @@ int ask_merge(ProtobufCMessage *first, ProtobufCMessage *other)
     return rv;
 }
 
-/* Orders topics as the first shard lists them; it has a partition of each. */
-static size_t topic_rank(const char *const *topics, size_t n, const char *topic)
+struct ranked {
+    Weir__BrokerReplicaStatus *replica;
+    size_t rank;
+};
+
+static int by_topic(const void *a, const void *b)
 {
-    size_t i = 0;
-    while (i < n && strcmp(topics[i], topic) != 0) {
-        i++;
-    }
-    return i;
+    const struct ranked *x = a, *y = b;
+    int order = strcmp(x->replica->topic, y->replica->topic);
+    return order != 0 ? order : (x->rank > y->rank) - (x->rank < y->rank);
 }
 
+static int by_rank(const void *a, const void *b)
+{
+    const struct ranked *x = a, *y = b;
+    if (x->rank != y->rank) {
+        return x->rank < y->rank ? -1 : 1;
+    }
+    return (int)x->replica->partition - (int)y->replica->partition;
+}
+
+/* Orders topics as the first shard lists them; it has a partition of each. Without memory they
+ * stay in the order of the shards. */
 void ask_merged(ProtobufCMessage *first, uint32_t n_shards)
 {
-    const char *topics[CONFIG_TOPICS_MAX];
-    size_t n = 0;
     if (first->descriptor != &weir__broker_status__descriptor || n_shards <= 1) {
         return;
     }
     const Weir__BrokerStatus *m = (const Weir__BrokerStatus *)first;
-    for (size_t i = 0; i < m->n_replicas && n < CONFIG_TOPICS_MAX; i++) {
-        if (topic_rank(topics, n, m->replicas[i]->topic) == n) {
-            topics[n++] = m->replicas[i]->topic;
-        }
+    struct ranked *all = calloc(m->n_replicas + 1, sizeof(*all));
+    if (all == NULL) {
+        return;
     }
-    /* Insertion sort: the runs of each shard are already in order. */
+    for (size_t i = 0; i < m->n_replicas; i++) {
+        all[i] = (struct ranked){.replica = m->replicas[i], .rank = i};
+    }
+    qsort(all, m->n_replicas, sizeof(*all), by_topic);
     for (size_t i = 1; i < m->n_replicas; i++) {
-        Weir__BrokerReplicaStatus *r = m->replicas[i];
-        size_t rank = topic_rank(topics, n, r->topic), at = i;
-        for (; at > 0; at--) {
-            const Weir__BrokerReplicaStatus *o = m->replicas[at - 1];
-            size_t other = topic_rank(topics, n, o->topic);
-            if (other < rank || (other == rank && o->partition < r->partition)) {
-                break;
-            }
-            m->replicas[at] = m->replicas[at - 1];
+        if (strcmp(all[i].replica->topic, all[i - 1].replica->topic) == 0) {
+            all[i].rank = all[i - 1].rank;
         }
-        m->replicas[at] = r;
     }
+    qsort(all, m->n_replicas, sizeof(*all), by_rank);
+    for (size_t i = 0; i < m->n_replicas; i++) {
+        m->replicas[i] = all[i].replica;
+    }
+    free(all);
 }

@@ -14,5 +14,7 @@ bool ask_is_for_all(enum message_type type, const ProtobufCMessage *question, ui
 int ask_merge(ProtobufCMessage *first, ProtobufCMessage *other);
 /* After the last merge: sorts the replicas as a single shard would list them. */
 void ask_merged(ProtobufCMessage *first, uint32_t n_shards);
+/* Appends the next page of a status, and frees it. WEIR_ENOMEM. */
+int ask_add_page(ProtobufCMessage *first, ProtobufCMessage *page);
 
 #endif

@@ -179,6 +179,7 @@ int replicas_check_again(struct replicas *r)
 {
     Weir__BrokerStatusRequest m = WEIR__BROKER_STATUS_REQUEST__INIT;
     unsigned n = 0;
+    m.all = true;
     ask_all(r->ask, BROKER_STATUS_REQUEST, &m.base, BROKER_STATUS);
     for (unsigned k = 0; k < r->ask->n_nodes; k++) {
         struct ask_node *node = &r->ask->nodes[k];

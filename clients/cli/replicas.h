@@ -7,9 +7,10 @@
 #define CLIENTS_CLI_REPLICAS_H
 
 #include "clients/cli/ask.h"
+#include "clients/log/topic_name.h"
 
 struct replicas_partition {
-    char topic[CONFIG_NAME_MAX];
+    char topic[WEIR_TOPIC_NAME_SIZE];
     uint32_t partition;
     uint64_t target; /* highest commit index in the first poll */
 };

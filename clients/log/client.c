@@ -1,4 +1,4 @@
-/* Brokers, metadata, topics, and the start and end of a client. */
+/* Brokers, metadata, and the start and end of a client. */
 #include "clients/log/client_priv.h"
 
 #include <assert.h>
@@ -10,7 +10,6 @@
 #include "base/address.h"
 #include "base/backoff.h"
 #include "base/logging.h"
-#include "base/murmur2.h"
 #include "clients/log/copying.h"
 #include "log/producers.h"
 
@@ -22,6 +21,13 @@
 #define NODE_DRAINING            2 /* MetaNodeState */
 
 static void dial(struct client_broker *b);
+
+void client_kick(struct weir_client *c)
+{
+    consumers_kick(c);
+    offsets_kick(c);
+    groups_kick(c);
+}
 
 /* --- Brokers --- */
 
@@ -39,7 +45,11 @@ static struct client_broker *broker_of(struct weir_client *c, uint32_t node_id, 
 struct client_broker *client_leader_of(struct weir_client *c, const struct client_partition *p)
 {
     client_use(c, p);
-    return broker_of(c, p->leader_id, p->shard);
+    struct client_broker *leader = broker_of(c, p->leader_id, p->shard);
+    if (leader == NULL || !leader->ready) {
+        (void)client_topic_doubt(p->topic);
+    }
+    return leader;
 }
 
 /* A new slot, or that of a retired broker; NULL: none. */
@@ -125,9 +135,7 @@ static void on_link_closed(void *data, struct broker_link *link, const struct er
     if (!b->client->is_one_of_many) {
         client_refresh(b->client);
     }
-    consumers_kick(b->client);
-    offsets_kick(b->client);
-    groups_kick(b->client);
+    client_kick(b->client);
 }
 
 static void ask_metadata(struct client_broker *b);
@@ -148,13 +156,12 @@ static void on_link_ready(void *data, struct broker_link *link, const Weir__Brok
     b->trouble[0] = '\0';
     b->trouble_code = 0;
     ask_metadata(b);
+    client_topics_doubt(c); /* their news may have been missed */
     LIST_FOREACH_SAFE(it, nx, &b->client->busy)
     {
         producer_pump(list_entry(it, struct client_partition, busy_link));
     }
-    consumers_kick(b->client);
-    offsets_kick(b->client);
-    groups_kick(b->client);
+    client_kick(b->client);
 }
 
 static void on_pushed(void *data, struct broker_link *link, const struct frame *frame,
@@ -170,8 +177,7 @@ static void on_pushed(void *data, struct broker_link *link, const struct frame *
     }
     const Weir__BrokerLeaders *m = (const Weir__BrokerLeaders *)head;
     for (size_t i = 0; i < m->n_leaders; i++) {
-        const Weir__BrokerLeader *l = m->leaders[i];
-        client_leader_changed(b->client, l->topic, l->partition, l->leader_id, l->term);
+        client_topics_learn_leader(b->client, m->leaders[i]);
     }
 }
 
@@ -247,100 +253,6 @@ int weir_client_trouble(const struct weir_client *c, const char **ret_text)
 
 /* --- Metadata --- */
 
-static struct client_topic *topic_find(struct weir_client *c, const char *name)
-{
-    for (unsigned i = 0; i < c->n_topics; i++) {
-        if (strcmp(c->topics[i]->name, name) == 0) {
-            return c->topics[i];
-        }
-    }
-    return NULL;
-}
-
-struct client_topic *client_topic_get(struct weir_client *c, const char *name)
-{
-    struct client_topic *t = topic_find(c, name);
-    if (t != NULL || c->n_topics == CLIENT_TOPICS_MAX || strlen(name) >= sizeof(t->name)) {
-        return t;
-    }
-    t = calloc(1, sizeof(*t));
-    if (t != NULL) {
-        t->client = c;
-        (void)snprintf(t->name, sizeof(t->name), "%s", name);
-        list_init(&t->early);
-        list_init(&t->reqs);
-        c->topics[c->n_topics++] = t;
-    }
-    return t;
-}
-
-static void complete_topic_reqs(struct list *from, int status, uint32_t n_partitions)
-{
-    struct list reqs;
-    list_init(&reqs);
-    list_move_all(&reqs, from);
-    for (struct list *el = list_pop(&reqs); el != NULL; el = list_pop(&reqs)) {
-        struct weir_topic_req *req = list_entry(el, struct weir_topic_req, link);
-        req->cb(req, status, n_partitions);
-    }
-}
-
-static void topic_learn(struct weir_client *c, const Weir__BrokerTopic *m)
-{
-    struct client_topic *t = client_topic_get(c, m->name);
-    if (t == NULL || t->n_partitions != 0 || m->partitions == 0 ||
-        m->partitions > CLIENT_PARTITIONS_MAX) {
-        return;
-    }
-    t->partitions = calloc(m->partitions, sizeof(*t->partitions));
-    if (t->partitions == NULL) {
-        return; /* tried again with the next metadata */
-    }
-    for (uint32_t i = 0; i < m->partitions; i++) {
-        producer_partition_init(&t->partitions[i], t, i);
-        t->partitions[i].shard = shard_of(t->name, i, c->n_shards);
-    }
-    t->n_partitions = m->partitions;
-}
-
-void client_leader_changed(struct weir_client *c, const char *topic, uint32_t partition,
-                           uint32_t leader_id, uint64_t term)
-{
-    struct client_topic *t = topic_find(c, topic);
-    if (t == NULL || partition >= t->n_partitions) {
-        return;
-    }
-    struct client_partition *p = &t->partitions[partition];
-    /* A term has one leader. Reports without a leader are ignored even with a higher term: a
-     * candidate that is cut off from the others would hide their leader. */
-    if (leader_id == 0 || term < p->term || (term == p->term && leader_id == p->leader_id)) {
-        return;
-    }
-    bool moved = leader_id != p->leader_id;
-    p->term = term;
-    p->leader_id = leader_id;
-    p->retry_at_ns = 0;
-    p->failures = 0;
-    if (moved) {
-        producer_leader_moved(p);
-    }
-    producer_pump(p);
-}
-
-static void settle_topics(struct weir_client *c)
-{
-    for (unsigned i = 0; i < c->n_topics; i++) {
-        struct client_topic *t = c->topics[i];
-        if (t->n_partitions != 0) {
-            producer_topic_known(t);
-            complete_topic_reqs(&t->reqs, 0, t->n_partitions);
-        } else if (c->informed) {
-            producer_topic_failed(t, WEIR_ENOTFOUND);
-            complete_topic_reqs(&t->reqs, WEIR_ENOTFOUND, 0);
-        }
-    }
-}
-
 /* Dials a node that moved at its new address, once the old connection is closed. */
 static void dial_node(struct weir_client *c, const struct client_node *n, uint32_t shard)
 {
@@ -411,19 +323,6 @@ static void retire_brokers(struct weir_client *c, const Weir__BrokerMetadata *m)
     }
 }
 
-static void replicas_learn(struct weir_client *c, const Weir__BrokerLeader *l)
-{
-    struct client_topic *t = topic_find(c, l->topic);
-    if (t == NULL || l->partition >= t->n_partitions) {
-        return;
-    }
-    struct client_partition *p = &t->partitions[l->partition];
-    p->n_replicas = 0;
-    for (size_t i = 0; i < l->n_replicas && i < CLIENT_REPLICAS_MAX; i++) {
-        p->replicas[p->n_replicas++] = l->replicas[i];
-    }
-}
-
 static void notify_nodes(struct weir_client *c, const Weir__BrokerMetadata *m)
 {
     struct weir_node nodes[CONFIG_NODES_MAX];
@@ -458,22 +357,11 @@ static void metadata_learn(struct weir_client *c, uint32_t shard, const Weir__Br
         retire_brokers(c, m);
         notify_nodes(c, m);
     }
-    for (size_t i = 0; i < m->n_topics; i++) {
-        topic_learn(c, m->topics[i]);
-    }
-    for (size_t i = 0; i < m->n_leaders; i++) {
-        const Weir__BrokerLeader *l = m->leaders[i];
-        if (placed) {
-            replicas_learn(c, l);
-        }
-        client_leader_changed(c, l->topic, l->partition, l->leader_id, l->term);
-    }
+    client_topics_learn(c, m, placed);
     c->informed = true;
-    settle_topics(c);
+    client_topics_settle(c);
     named_ask(c);
-    consumers_kick(c);
-    offsets_kick(c);
-    groups_kick(c);
+    client_kick(c);
 }
 
 static void on_metadata(struct broker_request *req, int status, const struct frame *reply,
@@ -520,59 +408,20 @@ struct broker_link *client_any_link(const struct weir_client *client)
     return best;
 }
 
-/* --- Topics --- */
-
-void weir_topic(struct weir_client *c, const char *topic, struct weir_topic_req *req,
-                weir_topic_cb cb)
-{
-    struct client_topic *t = client_topic_get(c, topic);
-    req->cb = cb;
-    req->priv[0] = env_now_ns(c->env) + (uint64_t)c->options.timeout_ms * 1000000u;
-    list_push_back(t != NULL ? &t->reqs : &c->impossible, &req->link);
-    client_flush_soon(c);
-    client_tick_within(c, CLIENT_SWEEP_US);
-}
-
-static void sweep_topics(struct weir_client *c, uint64_t now_ns)
-{
-    for (unsigned i = 0; i < c->n_topics; i++) {
-        LIST_FOREACH_SAFE(it, nx, &c->topics[i]->reqs)
-        {
-            struct weir_topic_req *req = list_entry(it, struct weir_topic_req, link);
-            if (now_ns >= req->priv[0]) {
-                list_remove(&req->link);
-                req->cb(req, WEIR_ETIMEOUT, 0);
-                break; /* the callback may have changed the list; the rest at the next sweep */
-            }
-        }
-    }
-}
-
-uint32_t weir_partition_for_key(const void *key, size_t len, uint32_t n_partitions)
-{
-    return murmur2_partition(key, len, n_partitions);
-}
-
 /* --- Timer --- */
 
 static void on_tick(struct env_timer *timer)
 {
     struct weir_client *c = timer->data;
     uint64_t now = env_now_ns(c->env);
-    bool waiting = false;
     c->tick_due_ns = 0;
     if (!c->informed) {
         client_refresh(c);
     }
     named_ask(c);
     producer_sweep(c, now);
-    sweep_topics(c, now);
-    consumers_kick(c);
-    offsets_kick(c);
-    groups_kick(c);
-    for (unsigned i = 0; i < c->n_topics; i++) {
-        waiting |= !list_empty(&c->topics[i]->reqs) || !list_empty(&c->topics[i]->early);
-    }
+    bool waiting = client_topics_sweep(c, now);
+    client_kick(c);
     if (waiting || !list_empty(&c->busy) || !list_empty(&c->consumers) ||
         !list_empty(&c->offsets_reqs)) {
         /* Shares the wake-ups of env_timer_start_aligned. */
@@ -592,12 +441,9 @@ void client_tick_within(struct weir_client *c, uint64_t delay_us)
 static void on_flush(struct env_defer *defer)
 {
     struct weir_client *c = defer->data;
-    complete_topic_reqs(&c->impossible, WEIR_ENOTFOUND, 0);
-    settle_topics(c);
+    client_topics_settle(c);
     producer_flush(c);
-    consumers_kick(c);
-    offsets_kick(c);
-    groups_kick(c);
+    client_kick(c);
 }
 
 void client_flush_soon(struct weir_client *c)
@@ -630,10 +476,7 @@ static void client_release(struct weir_client *c)
     for (unsigned i = 0; i < c->n_brokers; i++) {
         free(c->brokers[i]);
     }
-    for (unsigned i = 0; i < c->n_topics; i++) {
-        free(c->topics[i]->partitions);
-        free(c->topics[i]);
-    }
+    client_topics_free(c);
     free(c->secret);
     free(c->name);
     free(c->named.name);
@@ -659,10 +502,7 @@ static void teardown(struct env_defer *defer)
     consumers_close(c);
     offsets_close(c);
     producer_close(c);
-    for (unsigned i = 0; i < c->n_topics; i++) {
-        complete_topic_reqs(&c->topics[i]->reqs, WEIR_ECLOSED, 0);
-    }
-    complete_topic_reqs(&c->impossible, WEIR_ECLOSED, 0);
+    client_topics_close(c);
     c->links_open = 1; /* this function's own */
     for (unsigned i = 0; i < c->n_brokers; i++) {
         struct client_broker *b = c->brokers[i];
@@ -729,6 +569,8 @@ int weir_client_new(struct env *env, const struct weir_client_options *options,
     list_init(&c->groups);
     list_init(&c->offsets_reqs);
     list_init(&c->impossible);
+    list_init(&c->lookup.due);
+    list_init(&c->lookup.asked);
     c->secret = strdup(options->secret);
     c->name = strdup(options->name != NULL ? options->name : "client");
     c->named = (struct named){.id = -1, .wanted = true};

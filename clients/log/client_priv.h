@@ -1,16 +1,18 @@
-/* Private to the client: client.c (brokers, metadata, topics), producer.c (partitions, batches),
+/* Private to the client: client.c (brokers, metadata), topics.c, producer.c (partitions, batches),
  * consumer.c and offsets.c. */
 #ifndef CLIENTS_LOG_CLIENT_PRIV_H
 #define CLIENTS_LOG_CLIENT_PRIV_H
 
+#include "base/map.h"
 #include "clients/log/link.h"
+#include "clients/log/topic_name.h"
 #include "clients/log/weir_log.h"
 #include "config/config.h"
 #include "config/shard.h"
 
 #define CLIENT_REPLICAS_MAX   7
 #define CLIENT_BROKERS_MAX    (2 * CONFIG_NODES_MAX * SHARDS_MAX)
-#define CLIENT_TOPICS_MAX     64
+#define CLIENT_TOPICS_MAX     16384 /* names that one client uses in its life */
 #define CLIENT_PARTITIONS_MAX 65536
 #define CLIENT_BACKOFF_MIN_US 2000u
 #define CLIENT_BACKOFF_MAX_US 100000u
@@ -110,11 +112,28 @@ struct early {
 
 struct client_topic {
     struct weir_client *client;
-    char name[CONFIG_NAME_MAX];
+    char name[WEIR_TOPIC_NAME_SIZE];
+    struct map_link link;
     uint32_t n_partitions; /* 0: unknown */
-    struct client_partition *partitions;
+    struct client_partition **partitions;
+    uint32_t n_allocated; /* partitions; those of a deleted topic are used again */
+    /* Of a topic that was created at run time: */
+    uint32_t number;      /* 0: configured, or unknown */
+    int64_t meta_offset;  /* of the view that last described it */
+    bool is_missing;      /* only while its requests are being failed */
+    struct list due_link; /* in lookup.due or lookup.asked */
+    bool is_due_again;    /* it may have changed since it was asked for */
     struct list early;
     struct list reqs; /* struct weir_topic_req.link */
+};
+
+/* Requests for the topics that were created at run time, one at a time. */
+struct lookup {
+    struct list due, asked; /* struct client_topic.due_link */
+    struct client_broker *broker;
+    struct broker_request request;
+    unsigned turn;      /* index of the broker that is tried first */
+    uint64_t next_ns;   /* pending: it is given up then; else: no request before */
 };
 
 struct weir_client {
@@ -134,8 +153,11 @@ struct weir_client {
     } delivery;
     struct client_broker *brokers[CLIENT_BROKERS_MAX]; /* seeds first, in their order */
     unsigned n_brokers, n_seeds;
-    struct client_topic *topics[CLIENT_TOPICS_MAX];
+    struct client_topic **topics;
     unsigned n_topics;
+    size_t cap_topics;
+    struct map topics_by_name;
+    struct lookup lookup;
     /* Shards of each node; 0: unknown. Brokers of a shard are dialled once one of its partitions is
      * used. */
     uint32_t n_shards;
@@ -146,7 +168,7 @@ struct weir_client {
         uint16_t port; /* of the first shard */
     } nodes[CONFIG_NODES_MAX];
     unsigned n_nodes;
-    bool informed;                     /* metadata has arrived: an absent topic does not exist */
+    bool informed;                     /* metadata has arrived: the configured topics are known */
     int64_t meta_offset;               /* of the newest list of nodes */
     int64_t placed_offset[SHARDS_MAX]; /* and of the placements of a shard's partitions */
     struct list busy, dirty;
@@ -175,13 +197,33 @@ struct weir_client {
 struct client_broker *client_leader_of(struct weir_client *c, const struct client_partition *p);
 /* Marks the partition as used, and dials the brokers that may serve it. */
 void client_use(struct weir_client *c, const struct client_partition *p);
-/* NULL: too many topics, or no memory. */
-struct client_topic *client_topic_get(struct weir_client *c, const char *name);
 /* Requests metadata from a connected broker. */
 void client_refresh(struct weir_client *c);
 /* Makes sure the tick runs within delay_us. */
 void client_tick_within(struct weir_client *c, uint64_t delay_us);
 void client_flush_soon(struct weir_client *c);
+/* Lets the consumers, groups and requests for offsets continue. */
+void client_kick(struct weir_client *c);
+
+/* topics.c */
+/* NULL: too many topics, too long a name, or no memory. */
+struct client_topic *client_topic_get(struct weir_client *c, const char *name);
+/* For a topic without partitions. False: it may exist, and is looked up. */
+bool client_topic_is_missing(struct client_topic *t);
+/* A broker lacks the topic, or its leader is unknown. True: it is a created topic, and is looked up
+ * again; the broker may be behind. */
+bool client_topic_doubt(struct client_topic *t);
+/* All created topics are looked up again. */
+void client_topics_doubt(struct weir_client *c);
+/* Takes the configured topics and their leaders; also their replicas if `is_newest`. */
+void client_topics_learn(struct weir_client *c, const Weir__BrokerMetadata *m, bool is_newest);
+void client_topics_learn_leader(struct weir_client *c, const Weir__BrokerLeader *l);
+/* Completes what waits for topics. */
+void client_topics_settle(struct weir_client *c);
+/* Timeouts, and lookups that are due. True: something still waits. */
+bool client_topics_sweep(struct weir_client *c, uint64_t now_ns);
+void client_topics_close(struct weir_client *c);
+void client_topics_free(struct weir_client *c);
 /* Reports a leader; older terms are ignored. */
 void client_leader_changed(struct weir_client *c, const char *topic, uint32_t partition,
                            uint32_t leader_id, uint64_t term);
@@ -189,6 +231,8 @@ void client_leader_changed(struct weir_client *c, const char *topic, uint32_t pa
 /* producer.c */
 void producer_topic_known(struct client_topic *t); /* moves early records to their partitions */
 void producer_topic_failed(struct client_topic *t, int status);
+/* Fails the batches of a partition that is deleted or closed. */
+void producer_partition_end(struct client_partition *p, int status);
 void producer_pump(struct client_partition *p);
 void producer_partition_init(struct client_partition *p, struct client_topic *t, uint32_t index);
 void producer_sweep(struct weir_client *c, uint64_t now_ns); /* timeouts, due retries */

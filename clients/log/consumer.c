@@ -26,7 +26,8 @@ struct weir_consumer {
     struct weir_consumer_events events;
     consumer_batch_cb batch_cb; /* NULL: events.records */
     struct list link;
-    char topic[CONFIG_NAME_MAX];
+    char topic[WEIR_TOPIC_NAME_SIZE];
+    uint32_t number; /* of a created topic, once it is known */
     uint32_t partition;
     int64_t next;   /* next offset to deliver; negative: WEIR_OFFSET_x, not resolved yet */
     int64_t asked;  /* `next` when the bounds were requested; fetches continue */
@@ -261,7 +262,7 @@ static void shun(struct weir_consumer *c, const struct client_broker *broker)
 {
     const struct client_topic *t = client_topic_get(c->client, c->topic);
     bool leader = t != NULL && c->partition < t->n_partitions &&
-                  t->partitions[c->partition].leader_id == broker->node_id;
+                  t->partitions[c->partition]->leader_id == broker->node_id;
     struct shunned *place = &c->shunned[0]; /* its own, or the one that ends first */
     for (unsigned i = 1; i < SHUNNED_MAX && place->broker != broker; i++) {
         bool better = c->shunned[i].broker == broker || c->shunned[i].until_ns < place->until_ns;
@@ -297,6 +298,13 @@ static bool wants_to_follow(const struct weir_consumer *c)
     return c->caught_up && c->at_end && env_now_ns(c->client->env) >= c->follow_from_ns;
 }
 
+/* The broker may not know a new topic yet. */
+static bool is_in_doubt(const struct weir_consumer *c)
+{
+    struct client_topic *t = client_topic_get(c->client, c->topic);
+    return t != NULL && client_topic_doubt(t);
+}
+
 static void on_fetched(struct broker_request *req, int status, const struct frame *reply,
                        const ProtobufCMessage *head)
 {
@@ -311,6 +319,9 @@ static void on_fetched(struct broker_request *req, int status, const struct fram
         client_tick_within(c->client, CLIENT_SWEEP_US);
         client_flush_soon(c->client);
         return;
+    }
+    if (status == WEIR_ENOTFOUND && is_in_doubt(c)) {
+        status = WEIR_EUNAVAILABLE;
     }
     if (status == WEIR_ENOTFOUND) {
         consumer_fail(c, status, ((const Weir__BrokerError *)head)->text);
@@ -384,11 +395,15 @@ static void consumer_step(struct weir_consumer *c)
     if (c->paused || c->closed || c->in_callback || client->closing) {
         return;
     }
-    if (c->fetch.active && c->target >= 0) {
+    if (c->number == 0 && c->fetch.active && c->target >= 0) {
         return;
     }
     struct client_topic *t = client_topic_get(client, c->topic);
-    if (t == NULL || (t->n_partitions == 0 && client->informed) ||
+    if (c->number != 0 && t->number != c->number) {
+        consumer_fail(c, WEIR_ENOTFOUND, "the topic was deleted");
+        return;
+    }
+    if (t == NULL || (t->n_partitions == 0 && client_topic_is_missing(t)) ||
         (t->n_partitions != 0 && c->partition >= t->n_partitions)) {
         consumer_fail(c, WEIR_ENOTFOUND, "no such topic or partition");
         return;
@@ -396,7 +411,8 @@ static void consumer_step(struct weir_consumer *c)
     if (t->n_partitions == 0) {
         return; /* kicked when the metadata arrives */
     }
-    const struct client_partition *p = &t->partitions[c->partition];
+    const struct client_partition *p = t->partitions[c->partition];
+    c->number = t->number;
     if (c->target < 0 && !c->bounds.active) {
         ask_bounds(c, p);
     }

@@ -11,12 +11,12 @@ int client_find_controller(struct weir_client *client, struct client_controller 
     if (meta->n_partitions == 0) {
         return WEIR_ENOTFOUND;
     }
-    const struct client_broker *leader = client_leader_of(client, &meta->partitions[0]);
+    const struct client_broker *leader = client_leader_of(client, meta->partitions[0]);
     if (leader == NULL || !leader->ready) {
         return WEIR_EUNAVAILABLE;
     }
     *ret_controller = (struct client_controller){
-        .link = leader->link, .term = meta->partitions[0].term, .meta_offset = client->meta_offset};
+        .link = leader->link, .term = meta->partitions[0]->term, .meta_offset = client->meta_offset};
     return 0;
 }
 

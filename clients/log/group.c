@@ -36,7 +36,7 @@ static struct client_partition *home(struct weir_group *g)
     if (t == NULL || t->n_partitions == 0) {
         return NULL;
     }
-    return &t->partitions[murmur2_partition(g->name, strlen(g->name), t->n_partitions)];
+    return t->partitions[murmur2_partition(g->name, strlen(g->name), t->n_partitions)];
 }
 
 struct client_broker *group_coordinator(struct weir_group *g)

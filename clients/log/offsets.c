@@ -46,7 +46,7 @@ static void on_offsets(struct broker_request *request, int status, const struct 
         req->high_watermark = m->high_watermark;
         req->end = m->end;
         complete(req, 0);
-    } else if (status == WEIR_ENOTFOUND) {
+    } else if (status == WEIR_ENOTFOUND && !client_topic_doubt(q->topic)) {
         complete(req, status);
     } else {
         q->retry_ns = env_now_ns(q->client->env) + RETRY_NS;
@@ -58,7 +58,7 @@ static void on_offsets(struct broker_request *request, int status, const struct 
 static struct client_broker *choose(const struct query *q)
 {
     struct weir_client *c = q->client;
-    const struct client_partition *p = &q->topic->partitions[q->partition];
+    const struct client_partition *p = q->topic->partitions[q->partition];
     struct client_broker *leader = client_leader_of(c, p);
     if (leader != NULL && leader->ready) {
         return leader;
@@ -91,8 +91,8 @@ static void query_step(struct weir_offsets_req *req)
 {
     struct query *q = query_of(req);
     uint64_t now_ns = env_now_ns(q->client->env);
-    const struct client_topic *t = q->topic;
-    if ((t->n_partitions == 0 && q->client->informed) ||
+    struct client_topic *t = q->topic;
+    if ((t->n_partitions == 0 && client_topic_is_missing(t)) ||
         (t->n_partitions != 0 && q->partition >= t->n_partitions)) {
         complete(req, WEIR_ENOTFOUND);
     } else if (now_ns >= q->deadline_ns) {
@@ -108,7 +108,7 @@ int weir_offsets(struct weir_client *client, const char *topic, uint32_t partiti
                  bool linearizable, struct weir_offsets_req *req, weir_offsets_cb cb)
 {
     struct query *q = query_of(req);
-    if (strlen(topic) >= CONFIG_NAME_MAX) {
+    if (strlen(topic) >= WEIR_TOPIC_NAME_SIZE) {
         return WEIR_EINVAL;
     }
     struct client_topic *t = client_topic_get(client, topic);

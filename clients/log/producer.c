@@ -196,6 +196,9 @@ static void on_produced(struct broker_request *req, int status, const struct fra
             status = WEIR_ESEQUENCE; /* our own next epoch overtook it */
         }
     }
+    if (status == WEIR_ENOTFOUND && client_topic_doubt(p->topic)) {
+        status = WEIR_EUNAVAILABLE;
+    }
     if (status != WEIR_EUNKNOWN && !is_refusal(status)) {
         give_up(b, status);
         return;
@@ -566,7 +569,7 @@ int weir_produce_record(struct weir_client *c, const char *topic, uint32_t parti
         if (partition == WEIR_PARTITION_BY_KEY) {
             partition = weir_partition_for_key(r.key, r.key_len, t->n_partitions);
         }
-        rv = add_record(&t->partitions[partition], &r, 0, req);
+        rv = add_record(t->partitions[partition], &r, 0, req);
     }
     if (rv == 0) {
         c->inflight_bytes += room;
@@ -602,7 +605,7 @@ void producer_topic_known(struct client_topic *t)
                 : e->partition;
         int rv = partition >= t->n_partitions
                      ? WEIR_EINVAL
-                     : add_record(&t->partitions[partition], &e->record, e->created_ns, e->req);
+                     : add_record(t->partitions[partition], &e->record, e->created_ns, e->req);
         if (rv != 0) {
             early_fail(t, e, rv);
         } else {
@@ -692,8 +695,8 @@ void producer_sweep(struct weir_client *c, uint64_t now_ns)
         struct client_topic *t = c->topics[i];
         early_sweep(t, now_ns);
         for (uint32_t k = 0; k < t->n_partitions && !list_empty(&c->busy); k++) {
-            if (!list_empty(&t->partitions[k].busy_link)) {
-                partition_sweep(&t->partitions[k], now_ns);
+            if (!list_empty(&t->partitions[k]->busy_link)) {
+                partition_sweep(t->partitions[k], now_ns);
             }
         }
     }
@@ -701,7 +704,7 @@ void producer_sweep(struct weir_client *c, uint64_t now_ns)
 
 /* --- Closing --- */
 
-static void partition_close_batches(struct client_partition *p)
+void producer_partition_end(struct client_partition *p, int status)
 {
     struct list all;
     list_init(&all);
@@ -722,7 +725,7 @@ static void partition_close_batches(struct client_partition *p)
     p->n_inflight = 0;
     for (struct list *el = list_pop(&all); el != NULL; el = list_pop(&all)) {
         struct batch *b = list_entry(el, struct batch, link);
-        give_up(b, WEIR_ECLOSED);
+        give_up(b, status);
     }
 }
 
@@ -732,7 +735,7 @@ void producer_close(struct weir_client *c)
         struct client_topic *t = c->topics[i];
         producer_topic_failed(t, WEIR_ECLOSED);
         for (uint32_t k = 0; k < t->n_partitions; k++) {
-            partition_close_batches(&t->partitions[k]);
+            producer_partition_end(t->partitions[k], WEIR_ECLOSED);
         }
     }
     for (struct list *el = list_pop(&c->idle); el != NULL; el = list_pop(&c->idle)) {

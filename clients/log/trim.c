@@ -17,7 +17,7 @@ void client_trim(struct weir_client *client, const char *topic, uint32_t partiti
     if (client->closing || t == NULL || partition >= t->n_partitions) {
         return;
     }
-    struct client_partition *p = &t->partitions[partition];
+    struct client_partition *p = t->partitions[partition];
     const struct client_broker *leader = client_leader_of(client, p);
     Weir__BrokerTrim m = WEIR__BROKER_TRIM__INIT;
     m.topic = t->name;

@@ -2,7 +2,8 @@
  *
  *   broker.c              replicas, opening and closing, the periodic sweep
  *   conn.c                connections: handshake, frames in, replies out, back-pressure
- *   requests.c            the table of requests; metadata, status, hash
+ *   requests.c            the table of requests; status, hash
+ *   metadata.c            nodes, topics and leaders for clients
  *   append.c, waiters.c   batches on their way to groups, and waiting readers; for both protocols
  *   produce.c             produce requests
  *   fetch.c               fetches, answered at once or when records arrive
@@ -147,6 +148,7 @@ struct broker {
     struct env_timer sweep;
     struct env_defer notify_leaders, send_metadata;
     unsigned pushed_topics; /* the number of configured ones in the last pushed metadata */
+    uint64_t pushed_created; /* value of created.changes at that time */
     struct cluster_view cluster_view;
     struct controller controller;
     struct space space;
@@ -264,9 +266,7 @@ void broker_conn_sweep(struct conn *c, uint64_t now_ns);
 
 /* requests.c. Negative: the caller closes the connection with that error. */
 int broker_dispatch(struct conn *c, const struct frame *frame, struct error *err);
-void broker_notify_leaders(struct env_defer *defer);
-/* Nodes or placements changed: notifies watching clients at the end of this turn. */
-void broker_send_metadata(struct broker *b);
+
 
 /* admin.c */
 int broker_handle_cluster_change(struct conn *c, const struct frame *frame,
@@ -281,6 +281,13 @@ int broker_handle_produce(struct conn *c, const struct frame *frame, const Proto
 /* offsets.c */
 int broker_handle_offsets(struct conn *c, const struct frame *frame, const ProtobufCMessage *head,
                           struct error *err);
+
+/* metadata.c */
+void broker_notify_leaders(struct env_defer *defer);
+/* Nodes or placements changed: notifies watching clients at the end of this turn. */
+void broker_send_metadata(struct broker *b);
+int broker_handle_metadata(struct conn *c, const struct frame *frame, const ProtobufCMessage *head,
+                           struct error *err);
 
 /* topics/requests.c */
 int broker_handle_topic_change(struct conn *c, const struct frame *frame,

@@ -2,14 +2,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
-#include "base/address.h"
 #include "nodes/broker/broker_priv.h"
 #include "nodes/broker/scrub.h"
 
-#define LEADERS_PER_NEWS 256 /* in one BROKER_LEADERS */
-/* With more connections, pushed metadata has only the partitions whose replicas have changed. */
-#define WHOLE_PUSH_CONNS_MAX 32
+#define STATUS_CREATED_MAX 512 /* replicas of created topics in one reply */
 
 /* protobuf-c's structs want char *; what is packed is only read. */
 static char *text(const char *s)
@@ -27,53 +25,7 @@ static int handle_ping(struct conn *c, const struct frame *frame, const Protobuf
     return 0;
 }
 
-/* --- Metadata --- */
-
-static void fill_leader(Weir__BrokerLeader *m, const struct replica *r)
-{
-    weir__broker_leader__init(m);
-    m->topic = text(r->topic->name);
-    m->partition = r->partition;
-    m->leader_id = replica_leader(r);
-    m->term = replica_term(r);
-}
-
-/* Empty for `meta`: every log node has a replica. */
-static void fill_replicas(Weir__BrokerLeader *m, const struct replica *r)
-{
-    m->replicas = (uint32_t *)(uintptr_t)r->placement->replicas.at;
-    m->n_replicas = r == r->broker->cluster_view.meta ? 0 : r->placement->replicas.n;
-}
-
-struct node_memory {
-    Weir__BrokerNode node;
-    char http[ADDRESS_TEXT_MAX], rtmp[ADDRESS_TEXT_MAX], internal[ADDRESS_TEXT_MAX];
-};
-
-/* False: the node was removed, or has no address. */
-static bool fill_node(struct node_memory *m, const struct cluster_node *n,
-                      const struct config_node *at)
-{
-    if (at == NULL) {
-        return false;
-    }
-    weir__broker_node__init(&m->node);
-    (void)address_write(m->http, at->http.host, at->http.port);
-    (void)address_write(m->rtmp, at->rtmp.host, at->rtmp.port);
-    m->node.id = n->node.id;
-    m->node.name = text(n->node.name);
-    m->node.host = text(at->broker.host);
-    m->node.port = at->broker.port;
-    m->node.http = m->http;
-    m->node.rtmp = m->rtmp;
-    if (at->internal.port != 0) {
-        (void)address_write(m->internal, at->internal.host, at->internal.port);
-        m->node.internal = m->internal;
-    }
-    m->node.no_log = n->node.no_log;
-    m->node.state = n->state;
-    return n->state != CLUSTER_REMOVED;
-}
+/* --- Status --- */
 
 /* The cluster gets such a topic when its last node is upgraded. */
 static bool is_yet_to_come(const struct broker *b, const struct topic *topic)
@@ -82,152 +34,6 @@ static bool is_yet_to_come(const struct broker *b, const struct topic *topic)
     return config_is_late_topic(topic->name) && cluster->id != 0 &&
            cluster_topic(cluster, topic->name) == NULL;
 }
-
-static bool is_placement_pushed(const struct replica *r)
-{
-    return cluster_ids_equal(&r->pushed, &r->placement->replicas);
-}
-
-/* `leaders` and `list` have room for all replicas. */
-struct metadata_request {
-    struct conn *to; /* NULL: all that watch */
-    uint64_t correlation;
-    bool only_changes;
-    Weir__BrokerLeader *leaders, **list;
-};
-
-static void deliver_metadata(struct broker *b, const struct metadata_request *request,
-                             const Weir__BrokerMetadata *m)
-{
-    if (request->to != NULL) {
-        broker_conn_reply(request->to, BROKER_METADATA, request->correlation, &m->base);
-        return;
-    }
-    LIST_FOREACH_SAFE(it, nx, &b->conns)
-    {
-        struct conn *c = list_entry(it, struct conn, link);
-        if (c->watching) {
-            broker_conn_reply(c, BROKER_METADATA, 0, &m->base);
-        }
-    }
-}
-
-static void send_metadata(struct broker *b, const struct metadata_request *request)
-{
-    Weir__BrokerMetadata m = WEIR__BROKER_METADATA__INIT;
-    const struct cluster *cluster = &b->cluster_view.cluster;
-    struct node_memory nodes[CLUSTER_NODES_MAX];
-    Weir__BrokerNode *node_list[CLUSTER_NODES_MAX];
-    Weir__BrokerTopic topics[CONFIG_TOPICS_MAX], *topic_list[CONFIG_TOPICS_MAX];
-    for (unsigned i = 0; i < cluster->n_nodes; i++) {
-        const struct cluster_node *n = &cluster->nodes[i];
-        if (fill_node(&nodes[m.n_nodes], n, own_line_addresses(b, n))) {
-            node_list[m.n_nodes] = &nodes[m.n_nodes].node;
-            m.n_nodes++;
-        }
-    }
-    for (uint32_t i = 0; i < b->config->n_topics; i++) {
-        const struct topic *t = b->topics.configured[i];
-        if (t->served) {
-            weir__broker_topic__init(&topics[m.n_topics]);
-            topics[m.n_topics].name = text(t->name);
-            topics[m.n_topics].partitions = t->partitions;
-            topic_list[m.n_topics] = &topics[m.n_topics];
-            m.n_topics++;
-        }
-    }
-    for (uint32_t i = 0; i < cluster->n_configured; i++) {
-        const struct replica *r = b->replicas[i];
-        if (!r->foreign && !(request->only_changes && is_placement_pushed(r))) {
-            fill_leader(&request->leaders[i], r);
-            fill_replicas(&request->leaders[i], r);
-            request->list[m.n_leaders++] = &request->leaders[i];
-        }
-    }
-    m.nodes = node_list;
-    m.meta_offset = cluster->next;
-    m.topics = topic_list;
-    m.leaders = request->list;
-    m.shards = b->n_shards;
-    deliver_metadata(b, request, &m);
-}
-
-static int metadata(struct broker *b, struct metadata_request request)
-{
-    request.leaders = calloc(b->n_replicas, sizeof(*request.leaders));
-    request.list = calloc(b->n_replicas, sizeof(Weir__BrokerLeader *));
-    int rv = request.leaders != NULL && request.list != NULL ? 0 : WEIR_ENOMEM;
-    if (rv == 0) {
-        send_metadata(b, &request);
-    }
-    free(request.leaders);
-    free(request.list);
-    return rv;
-}
-
-static int handle_metadata(struct conn *c, const struct frame *frame, const ProtobufCMessage *head,
-                           struct error *err)
-{
-    const Weir__BrokerMetadataRequest *m = (const Weir__BrokerMetadataRequest *)head;
-    c->watching |= m->watch;
-    int rv =
-        metadata(c->broker, (struct metadata_request){.to = c, .correlation = frame->correlation});
-    return rv == 0 ? 0 : error_set(err, rv, "out of memory");
-}
-
-/* Clients keep the partitions that a push omits. With a new topic, they need all of its leaders. */
-static void on_send_metadata(struct env_defer *defer)
-{
-    struct broker *b = defer->data;
-    const struct cluster *cluster = &b->cluster_view.cluster;
-    bool only_changes = b->n_conns > WHOLE_PUSH_CONNS_MAX && cluster->n_topics == b->pushed_topics;
-    if (metadata(b, (struct metadata_request){.only_changes = only_changes}) != 0) {
-        env_defer(b->env, &b->send_metadata, on_send_metadata);
-        return;
-    }
-    b->pushed_topics = cluster->n_topics;
-    for (uint32_t i = 0; i < b->n_replicas; i++) {
-        b->replicas[i]->pushed = b->replicas[i]->placement->replicas;
-    }
-}
-
-void broker_send_metadata(struct broker *b)
-{
-    b->send_metadata.data = b;
-    env_defer(b->env, &b->send_metadata, on_send_metadata);
-}
-
-static void send_leaders(struct broker *b, Weir__BrokerLeader **list, size_t n)
-{
-    Weir__BrokerLeaders m = WEIR__BROKER_LEADERS__INIT;
-    m.leaders = list;
-    m.n_leaders = n;
-    LIST_FOREACH(it, &b->conns)
-    {
-        struct conn *c = list_entry(it, struct conn, link);
-        if (c->watching) {
-            broker_conn_reply(c, BROKER_LEADERS, 0, &m.base);
-        }
-    }
-}
-
-void broker_notify_leaders(struct env_defer *defer)
-{
-    struct broker *b = defer->data;
-    Weir__BrokerLeader leaders[LEADERS_PER_NEWS], *list[LEADERS_PER_NEWS];
-    size_t n = 0;
-    leaders_announce(b);
-    for (struct list *el = list_pop(&b->news); el != NULL; el = list_pop(&b->news)) {
-        fill_leader(&leaders[n], list_entry(el, struct replica, news_link));
-        list[n] = &leaders[n];
-        if (++n == LEADERS_PER_NEWS || list_empty(&b->news)) {
-            send_leaders(b, list, n);
-            n = 0;
-        }
-    }
-}
-
-/* --- Status --- */
 
 static size_t fill_peers(const struct broker *b, const struct replica *r, bool of_leader,
                          Weir__BrokerPeerStatus *peers, Weir__BrokerPeerStatus **list)
@@ -288,30 +94,69 @@ struct status_memory {
     Weir__BrokerPeerStatus peers[CONFIG_NODES_MAX], *peer_list[CONFIG_NODES_MAX];
 };
 
-static void send_status(struct conn *c, uint64_t correlation, struct status_memory *memory,
-                        Weir__BrokerReplicaStatus **list)
+struct status_page {
+    struct status_memory *memory;
+    Weir__BrokerReplicaStatus **list;
+    size_t n;
+};
+
+static void add_replica(struct status_page *page, const struct replica *r)
+{
+    struct status_memory *s = &page->memory[page->n];
+    fill_replica(&s->replica, r);
+    if (r->group != NULL && group_damage(r->group, s->damage, sizeof(s->damage)) > 0) {
+        s->replica.damage = s->damage;
+    }
+    if (s->replica.leading) {
+        s->replica.peers = s->peer_list;
+        s->replica.n_peers = fill_peers(r->broker, r, true, s->peers, s->peer_list);
+    }
+    page->list[page->n++] = &s->replica;
+}
+
+static bool has_trouble(const struct replica *r)
+{
+    char text[ERROR_TEXT_MAX];
+    return r->failed[0] != '\0' ||
+           (r->group != NULL && group_damage(r->group, text, sizeof(text)) > 0);
+}
+
+/* Pages follow the slots, which a deletion does not shift. Returns where the next one starts. */
+static uint64_t add_created(struct status_page *page, const struct broker *b,
+                            const Weir__BrokerStatusRequest *request)
+{
+    size_t n_max = page->n + STATUS_CREATED_MAX;
+    for (uint32_t slot = 0; b->topics.created != NULL && slot < CREATED_SLOTS; slot++) {
+        const struct topic *t = b->topics.created[slot];
+        for (uint32_t i = 0; t != NULL && i < t->partitions; i++) {
+            const struct replica *r = t->replicas[i];
+            uint64_t position = (uint64_t)slot * TOPIC_PARTITIONS_MAX + i;
+            if (r->foreign || position < request->from || !(request->all || has_trouble(r))) {
+                continue;
+            }
+            if (page->n == n_max) {
+                return request->all ? position : 0;
+            }
+            add_replica(page, r);
+        }
+    }
+    return 0;
+}
+
+static void send_status(struct conn *c, uint64_t correlation,
+                        const Weir__BrokerStatusRequest *request, struct status_page *page)
 {
     struct broker *b = c->broker;
     Weir__BrokerStatus m = WEIR__BROKER_STATUS__INIT;
     Weir__BrokerPeerStatus peers[CONFIG_NODES_MAX], *peer_list[CONFIG_NODES_MAX];
     uint64_t free_bytes = 0;
     (void)env_dir_free_bytes(b->env, b->config->data_dir, &free_bytes, NULL);
-    for (uint32_t i = 0; i < b->n_replicas; i++) {
-        struct status_memory *s = &memory[i];
-        if (b->replicas[i]->foreign || is_yet_to_come(b, b->replicas[i]->topic)) {
-            continue;
+    for (uint32_t i = 0; request->from == 0 && i < b->cluster_view.cluster.n_configured; i++) {
+        if (!b->replicas[i]->foreign && !is_yet_to_come(b, b->replicas[i]->topic)) {
+            add_replica(page, b->replicas[i]);
         }
-        fill_replica(&s->replica, b->replicas[i]);
-        if (b->replicas[i]->group != NULL &&
-            group_damage(b->replicas[i]->group, s->damage, sizeof(s->damage)) > 0) {
-            s->replica.damage = s->damage;
-        }
-        if (s->replica.leading) {
-            s->replica.peers = s->peer_list;
-            s->replica.n_peers = fill_peers(b, b->replicas[i], true, s->peers, s->peer_list);
-        }
-        list[m.n_replicas++] = &s->replica;
     }
+    m.next = add_created(page, b, request);
     m.node_id = b->self->id;
     m.node_name = text(b->self->name);
     m.roles = b->config->roles;
@@ -324,7 +169,8 @@ static void send_status(struct conn *c, uint64_t correlation, struct status_memo
     m.time_ms = env_wall_ms(b->env);
     m.clock_known =
         cluster_clock_skew(&b->clocks.cluster, 0, m.time_ms, env_now_ns(b->env), &m.clock_skew_ms);
-    m.replicas = list;
+    m.replicas = page->list;
+    m.n_replicas = page->n;
     m.peers = peer_list;
     m.n_peers = fill_peers(b, NULL, false, peers, peer_list);
     broker_conn_reply(c, BROKER_STATUS, correlation, &m.base);
@@ -333,18 +179,18 @@ static void send_status(struct conn *c, uint64_t correlation, struct status_memo
 static int handle_status(struct conn *c, const struct frame *frame, const ProtobufCMessage *head,
                          struct error *err)
 {
-    uint32_t n = c->broker->n_replicas;
-    struct status_memory *memory = calloc(n, sizeof(*memory));
-    Weir__BrokerReplicaStatus **list = calloc(n, sizeof(Weir__BrokerReplicaStatus *));
+    const struct broker *b = c->broker;
+    uint32_t n = MIN(b->n_replicas, b->cluster_view.cluster.n_configured + STATUS_CREATED_MAX);
+    struct status_page page = {.memory = calloc(n, sizeof(*page.memory)),
+                               .list = calloc(n, sizeof(Weir__BrokerReplicaStatus *))};
     int rv = 0;
-    (void)head;
-    if (memory != NULL && list != NULL) {
-        send_status(c, frame->correlation, memory, list);
+    if (page.memory != NULL && page.list != NULL) {
+        send_status(c, frame->correlation, (const Weir__BrokerStatusRequest *)head, &page);
     } else {
         rv = error_set(err, WEIR_ENOMEM, "out of memory");
     }
-    free(memory);
-    free(list);
+    free(page.memory);
+    free(page.list);
     return rv;
 }
 
@@ -392,7 +238,7 @@ static const struct {
     int (*handle)(struct conn *c, const struct frame *frame, const ProtobufCMessage *head,
                   struct error *err);
 } requests[MESSAGE_TYPES] = {
-    [BROKER_METADATA_REQUEST] = {handle_metadata},
+    [BROKER_METADATA_REQUEST] = {broker_handle_metadata},
     [BROKER_PRODUCE] = {broker_handle_produce},
     [BROKER_FETCH] = {broker_handle_fetch},
     [BROKER_OFFSETS_REQUEST] = {broker_handle_offsets},

@@ -150,7 +150,7 @@ static void print_partition(const struct replicas *r, size_t i)
 {
     const struct ask_node *node = NULL;
     const Weir__BrokerReplicaStatus *leader = leader_of(r, i, &node);
-    char name[CONFIG_NAME_MAX + 16];
+    char name[WEIR_TOPIC_NAME_SIZE + 16];
     (void)snprintf(name, sizeof(name), "%s-%u", r->partitions[i].topic, r->partitions[i].partition);
     if (leader == NULL) {
         printf("%-20s NO LEADER", name);

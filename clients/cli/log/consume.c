@@ -251,9 +251,7 @@ static enum cli_exit find_start(struct ask *a, const struct consume_arguments *a
                                 uint32_t partition, int64_t *ret_offset)
 {
     Weir__BrokerOffsetsRequest m = WEIR__BROKER_OFFSETS_REQUEST__INIT;
-    char topic[CONFIG_NAME_MAX];
-    (void)snprintf(topic, sizeof(topic), "%s", args->topic);
-    m.topic = topic;
+    m.topic = message_text(args->topic);
     m.partition = partition;
     m.by_time = m.by_record_time = true;
     m.time_ms = args->from_ms;

@@ -86,6 +86,7 @@ int log_describe(int argc, char **argv)
         return (int)rv;
     }
     Weir__BrokerStatusRequest m = WEIR__BROKER_STATUS_REQUEST__INIT;
+    m.all = true;
     ask_all(&ask, BROKER_STATUS_REQUEST, &m.base, BROKER_STATUS);
     json_t *out = a.cluster.json ? json_array() : NULL;
     size_t found = describe_all(&ask, &a, out);
@@ -126,7 +127,7 @@ int log_topics(int argc, char **argv)
     static const struct argp argp = {
         .parser = log_topic_parse,
         .children = cli_cluster_children,
-        .doc = "The topics of the cluster.\v" CLI_EXIT_HELP,
+        .doc = "The topics of the configuration. `weir topic list` also has those that were created at run time.\v" CLI_EXIT_HELP,
     };
     struct log_topic_args a = {0};
     struct ask ask;

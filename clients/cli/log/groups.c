@@ -70,6 +70,9 @@ static error_t parse(int key, char *arg, struct argp_state *state)
 uint32_t group_topic_partitions(struct ask *ask, const char *topic)
 {
     Weir__BrokerMetadataRequest m = WEIR__BROKER_METADATA_REQUEST__INIT;
+    char *names[] = {message_text(topic)};
+    m.topics = names;
+    m.n_topics = 1;
     for (unsigned i = 0; i < ask->n_nodes; i++) {
         const ProtobufCMessage *answer = NULL;
         if (!ask->nodes[i].ready ||

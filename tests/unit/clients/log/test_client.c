@@ -207,7 +207,7 @@ static void weir_produce__follows_a_new_leader_and_is_stored_once_in_order(void 
     connect_all(&h, client);
     struct client_partition *p = NULL;
     for (unsigned i = 0; i < client->n_topics; i++) {
-        p = strcmp(client->topics[i]->name, "one") == 0 ? &client->topics[i]->partitions[0] : p;
+        p = strcmp(client->topics[i]->name, "one") == 0 ? client->topics[i]->partitions[0] : p;
     }
     assert_non_null(p);
     assert_int_equal(send_number(client, &rest, 0, "one", 0, NULL), 0);

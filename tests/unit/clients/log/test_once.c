@@ -102,7 +102,7 @@ static struct proxy *leaders_proxy(struct once *o)
             continue;
         }
         for (unsigned k = 0; k < HARNESS_NODES; k++) {
-            if (o->client->brokers[k]->node_id == t->partitions[0].leader_id) {
+            if (o->client->brokers[k]->node_id == t->partitions[0]->leader_id) {
                 return &o->proxies[k];
             }
         }
@@ -316,7 +316,7 @@ static void fenced_producer__does_not_take_its_name_back(void **state)
     struct weir_client_options options = {.producer_name = "payments"};
     struct weir_client *old = harness_client(&h, &options);
     assert_int_equal(produce_named(&h, old, 0), 0);
-    struct client_partition *p = &client_topic_get(old, "many")->partitions[0];
+    struct client_partition *p = client_topic_get(old, "many")->partitions[0];
     p->numbering.over = true; /* takes the next epoch itself: no other producer has the name */
     assert_int_equal(produce_named(&h, old, 0), 0);
     assert_int_equal(old->named.epoch, 1);
@@ -344,7 +344,7 @@ static void rejected_sequence__starts_one_new_epoch(void **state)
     struct weir_client *clients[] = {harness_client(&h, &anonymous), harness_client(&h, &named)};
     for (unsigned i = 0; i < 2; i++) {
         assert_int_equal(produce_named(&h, clients[i], 0), 0);
-        struct client_partition *p = &client_topic_get(clients[i], "many")->partitions[0];
+        struct client_partition *p = client_topic_get(clients[i], "many")->partitions[0];
         p->numbering.next += 7;
         assert_int_equal(produce_named(&h, clients[i], 0), 0);
         assert_int_equal(p->numbering.epoch, 1);

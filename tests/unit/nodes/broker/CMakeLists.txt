@@ -11,6 +11,8 @@ weir_test(admin SOURCES test_admin.c LIBS broker_harness
   DEPS nodes/broker clients/log log proto config base PKGS libuv)
 weir_test(topics SOURCES test_topics.c LIBS broker_harness
   DEPS nodes/broker clients/log log proto config base PKGS libuv)
+weir_test(created_topics SOURCES test_created_topics.c LIBS broker_harness
+  DEPS nodes/broker clients/log log proto config base PKGS libuv)
 weir_test(groups SOURCES test_groups.c DEPS nodes/broker log proto config base)
 weir_fuzz(groups_record SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/groups_record.c
   DEPS nodes/broker log proto config base)
