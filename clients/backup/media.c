@@ -334,7 +334,7 @@ static int finish_all(struct writer *w, struct error *err)
             return rc;
         }
     } while (work->changed || work->cleaning_left);
-    report_send(w);
+    writer_report(w);
     if (work->failure[0] != '\0') {
         return error_set(err, WEIR_EIO, "media is incomplete: %s", work->failure);
     }

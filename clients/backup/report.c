@@ -45,7 +45,7 @@ static char *report_text(struct writer *w)
     return text;
 }
 
-void report_send(struct writer *w)
+void writer_report(struct writer *w)
 {
     char path[64];
     struct bytes answer;

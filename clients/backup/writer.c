@@ -231,7 +231,7 @@ static int copy_all(struct writer *w, int64_t time_ms, struct error *err)
     if (rc == 0) {
         w->progress.newest_ms = time_ms;
         w->overtaken_ms = 0;
-        report_send(w);
+        writer_report(w);
     }
     return rc;
 }
@@ -243,7 +243,7 @@ static int prepare(struct writer *w, const struct source_cluster *cluster, struc
         rc = add_topic(&w->m, &cluster->topics[i], err);
     }
     if (rc == 0 && !w->checked && (w->m.newest_ms == 0 || w->overtaken_ms != 0)) {
-        report_send(w); /* trimming waits for the first pass, and for one that it has overtaken */
+        writer_report(w); /* trimming waits for the first pass, and for one that it has overtaken */
     }
     if (rc == 0) {
         rc = find_bounds(w, cluster, err);

@@ -88,7 +88,7 @@ int retain_expire(struct writer *w, struct error *err);
 
 /* --- report.c --- */
 /* Tells the cluster the state of the last commit. A failure is only a warning. */
-void report_send(struct writer *w);
+void writer_report(struct writer *w);
 
 /* --- media.c --- */
 /* A record of this channel was copied from `lifecycle`. */
