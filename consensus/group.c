@@ -255,6 +255,7 @@ static void turn(struct env_defer *defer)
         }
         return;
     }
+    sleep_turn(g);
     if (g->phase == GROUP_UP && !gate_is_open(g)) {
         return; /* guard 12: called again when the votes are durable */
     }
@@ -302,6 +303,9 @@ static int on_receive(void *data, uint32_t peer_id, uint16_t type, const void *b
     }
     if (rv != 0) {
         return rv;
+    }
+    if (sleep_received(g, peer, &m)) {
+        return 0;
     }
     if (m.type == PEER_APPEND || m.type == PEER_FETCHED) {
         reads_received(g, &m);
@@ -356,6 +360,7 @@ static void on_link(void *data, uint32_t peer_id, bool up)
     struct group *g = data;
     struct group_peer *peer = group_peer(g, peer_id);
     if (peer != NULL) {
+        sleep_wake(g);
         failover_link(g, peer, up);
     }
 }
@@ -375,7 +380,11 @@ static bool needs_only_beats(const struct group *g)
 static void on_tick(void *data)
 {
     struct group *g = data;
-    if (!transport_tick_is_beat(g->transport) && needs_only_beats(g)) {
+    if (!group_sleeps(g) && !transport_tick_is_beat(g->transport) && needs_only_beats(g)) {
+        return;
+    }
+    sleep_tick(g);
+    if (group_sleeps(g)) {
         return;
     }
     repair_tick(g);
@@ -526,6 +535,7 @@ void group_close(struct group *g, void (*cb)(void *data), void *data)
     g->close_cb = cb;
     g->close_data = data;
     g->leaving = true;
+    sleep_wake(g);
     memset(&g->events, 0, sizeof(g->events));
     g->leave.data = g;
     if (members_leave(g, &g->leave, handed_over) != 0) {

@@ -33,6 +33,7 @@ struct group_options {
     unsigned n_voters;
     uint32_t first_leader; /* this founder campaigns as soon as the group is founded; 0: none */
     uint32_t heartbeat_ms, election_ms;
+    bool may_sleep; /* an idle group stops its heartbeats (consensus/sleep.c) */
     uint64_t inflight_bytes_max; /* proposed and not yet committed */
     uint64_t free_bytes_min;     /* proposals are refused below this much free disk; 0: no limit */
     /* Retention, decided by the leader. 0: unlimited. */
@@ -224,6 +225,8 @@ bool group_disk_stalls(const struct group *g);
  * new. Errors: partition_offset_for_time. */
 int group_offset_for_time(struct group *g, int64_t ms, struct log_offset *ret_offset,
                           struct error *err);
+/* The group is idle, and every connected member has the whole log. Any request wakes it. */
+bool group_sleeps(const struct group *g);
 uint32_t group_id(const struct group *g);
 bool group_is_leader(const struct group *g);  /* and may propose */
 uint32_t group_leader(const struct group *g); /* 0: none known */

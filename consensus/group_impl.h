@@ -7,6 +7,7 @@
  *   flow.c     every send, with the guards that concern sends; AppendEntries in pieces
  *   storage.c  libraft's raft_io on log/partition.h
  *   catchup.c  followers behind libraft's memory: entries from the leader's segments
+ *   sleep.c    idle groups without heartbeats
  *   failover.c elections after a closed link or a leader that steps down */
 #ifndef CONSENSUS_GROUP_IMPL_H
 #define CONSENSUS_GROUP_IMPL_H
@@ -128,6 +129,9 @@ struct group_peer {
     bool no_repair;                  /* lacks the entries requested in this round; repair.c */
     struct peer_compacted compacted; /* its last report; retain.c */
     uint64_t read_echo;              /* 13: newest round it confirmed in this term of ours */
+    /* sleep.c */
+    bool answered;     /* it acknowledged a heartbeat since the leader became idle */
+    bool shares_sleep; /* it relies on this replica's sleep, and is told when that ends */
     /* Bootstrap: it had not founded the group either. `life` is the nonce of its last request,
      * `fence` the entry that must commit before it is welcome, in term `fence_term`. */
     bool unfounded;
@@ -225,6 +229,14 @@ struct repair {
     bool transferring;
     unsigned transfers; /* failed ones */
     struct group_transfer transfer;
+};
+
+/* sleep.c; times are those of group_now_ms. */
+struct group_sleep {
+    uint32_t leader_id;      /* under which this replica sleeps, maybe itself; 0: awake */
+    raft_time idle_since_ms; /* of a leader that is awake; 0: not idle */
+    raft_time agreed_ms;     /* last PEER_SLEEP, sent or accepted */
+    raft_time rested_ms;     /* last partition_rest */
 };
 
 struct group {
@@ -339,6 +351,7 @@ struct group {
     } retain;
     struct group_reads reads; /* 13 */
     struct repair repair;
+    struct group_sleep sleep;
     struct env_timer failover_timer;
     unsigned failover_tries;
     uint64_t failover_ns; /* when the last leader was lost; 0: never */
@@ -531,6 +544,13 @@ bool retain_awaits_snapshot(const struct group *g);
  * it accepts entries that have already lost records. */
 void retain_report(struct group *g, uint32_t peer_id);
 void retain_reported(struct group *g, struct group_peer *from, const struct peer_compacted *m);
+
+/* sleep.c */
+/* Before every message. True: it needs no further handling. */
+bool sleep_received(struct group *g, struct group_peer *from, const struct message *m);
+void sleep_tick(struct group *g); /* before every tick; a sleeping group needs no other */
+void sleep_turn(struct group *g); /* end of a turn: wakes a group that has work */
+void sleep_wake(struct group *g); /* also restarts the wait before the next sleep */
 
 /* failover.c */
 void failover_link(struct group *g, struct group_peer *peer, bool up);

@@ -161,6 +161,12 @@ void message_encode_compacted(struct bytes *out, const struct peer_compacted *co
     bytes_put_u8(out, compacted->waits);
 }
 
+void message_encode_sleep(struct bytes *out, const struct peer_sleep *sleep)
+{
+    bytes_put_le64(out, sleep->term);
+    bytes_put_le64(out, sleep->last);
+}
+
 void message_encode_term(struct bytes *out, raft_term term)
 {
     bytes_put_le64(out, term);
@@ -496,6 +502,12 @@ static void decode_read(struct peer_read *read, struct cursor *c)
     read->stamp = cursor_le64(c);
 }
 
+static void decode_sleep(struct peer_sleep *sleep, struct cursor *c)
+{
+    sleep->term = cursor_le64(c);
+    sleep->last = cursor_le64(c);
+}
+
 static void decode_refused(struct peer_refused *refused, struct cursor *c)
 {
     refused->term = cursor_le64(c);
@@ -550,68 +562,79 @@ static raft_term term_of(const struct message *m)
     }
 }
 
+static int decode_body(struct message *m, struct cursor *c, const void *attachment,
+                       size_t attachment_len, struct error *err)
+{
+    int rv = 0;
+    switch (m->type) {
+    case PEER_APPEND:
+    case PEER_FETCHED:
+        rv = decode_append(m, c, attachment, attachment_len, err);
+        break;
+    case PEER_INSTALL:
+        m->raft.type = RAFT_IO_INSTALL_SNAPSHOT;
+        rv = decode_install(&m->raft.install_snapshot, c, err);
+        break;
+    case PEER_APPEND_RESULT:
+        decode_result(m, c);
+        break;
+    case PEER_VOTE:
+        decode_vote(m, c);
+        break;
+    case PEER_VOTE_RESULT:
+        decode_vote_result(m, c);
+        break;
+    case PEER_TIMEOUT_NOW:
+        decode_timeout_now(m, c);
+        break;
+    case PEER_FETCH:
+        decode_fetch(&m->fetch, c);
+        break;
+    case PEER_FETCH_REFUSED:
+        decode_refused(&m->refused, c);
+        break;
+    case PEER_READ_ASK:
+    case PEER_READ:
+        decode_read(&m->read, c);
+        break;
+    case PEER_RESET:
+        rv = decode_reset(&m->reset, c, err);
+        break;
+    case PEER_REPAIR_ASK:
+        decode_repair_ask(&m->repair_ask, c);
+        break;
+    case PEER_REPAIR:
+        rv = decode_repair(m, c, attachment, attachment_len, err);
+        break;
+    case PEER_COMPACTED:
+        rv = decode_compacted(&m->compacted, c, err);
+        break;
+    case PEER_SLEEP:
+    case PEER_WAKE:
+        decode_sleep(&m->sleep, c);
+        break;
+    case PEER_LEADER_GONE:
+        m->term = cursor_le64(c);
+        break;
+    case PEER_STATE_ASK:
+        decode_state_ask(&m->ask, c);
+        break;
+    case PEER_STATE:
+        rv = decode_state(&m->state, c, err);
+        break;
+    default:
+        return error_set(err, WEIR_EPROTO, "unknown message type %u", (unsigned)m->type);
+    }
+    return rv;
+}
+
 int message_decode(uint16_t type, const void *body, size_t len, const void *attachment,
                    size_t attachment_len, struct message *ret_message, struct error *err)
 {
     struct message m = {.type = (enum peer_message)type};
     struct cursor c;
-    int rv = 0;
     cursor_init(&c, body, len);
-    switch (type) {
-    case PEER_APPEND:
-    case PEER_FETCHED:
-        rv = decode_append(&m, &c, attachment, attachment_len, err);
-        break;
-    case PEER_INSTALL:
-        m.raft.type = RAFT_IO_INSTALL_SNAPSHOT;
-        rv = decode_install(&m.raft.install_snapshot, &c, err);
-        break;
-    case PEER_APPEND_RESULT:
-        decode_result(&m, &c);
-        break;
-    case PEER_VOTE:
-        decode_vote(&m, &c);
-        break;
-    case PEER_VOTE_RESULT:
-        decode_vote_result(&m, &c);
-        break;
-    case PEER_TIMEOUT_NOW:
-        decode_timeout_now(&m, &c);
-        break;
-    case PEER_FETCH:
-        decode_fetch(&m.fetch, &c);
-        break;
-    case PEER_FETCH_REFUSED:
-        decode_refused(&m.refused, &c);
-        break;
-    case PEER_READ_ASK:
-    case PEER_READ:
-        decode_read(&m.read, &c);
-        break;
-    case PEER_RESET:
-        rv = decode_reset(&m.reset, &c, err);
-        break;
-    case PEER_REPAIR_ASK:
-        decode_repair_ask(&m.repair_ask, &c);
-        break;
-    case PEER_REPAIR:
-        rv = decode_repair(&m, &c, attachment, attachment_len, err);
-        break;
-    case PEER_COMPACTED:
-        rv = decode_compacted(&m.compacted, &c, err);
-        break;
-    case PEER_LEADER_GONE:
-        m.term = cursor_le64(&c);
-        break;
-    case PEER_STATE_ASK:
-        decode_state_ask(&m.ask, &c);
-        break;
-    case PEER_STATE:
-        rv = decode_state(&m.state, &c, err);
-        break;
-    default:
-        return error_set(err, WEIR_EPROTO, "unknown message type %u", type);
-    }
+    int rv = decode_body(&m, &c, attachment, attachment_len, err);
     if (rv == 0 && (!cursor_ok(&c) || cursor_left(&c) != 0 || term_of(&m) > TERM_MAX)) {
         message_release(&m);
         rv = error_set(err, WEIR_EPROTO, "message type %u of %zu bytes", type, len);

@@ -36,6 +36,8 @@
  *   PEER_COMPACTED       term, commit, compacted offset, tombstones time, clean offset, waits u8
  *                        (consensus/retain.c). Sent to the leader, and before entries for another
  *                        replica; only by nodes that have received a compaction decision
+ *   PEER_SLEEP           term, last_index: the leader stops its heartbeats (consensus/sleep.c)
+ *   PEER_WAKE            term, last_index: the sender is awake. Both only after PEER_FEATURES
  *
  * Configurations are in libraft's encoding.
  *
@@ -57,6 +59,7 @@ enum peer_message {
     PEER_PING = 4,
     PEER_DUPLICATE = 5,
     PEER_REPLACED = 6,
+    PEER_FEATURES = 7,
     PEER_APPEND = 16,
     PEER_APPEND_RESULT = 17,
     PEER_VOTE = 18,
@@ -75,6 +78,8 @@ enum peer_message {
     PEER_REPAIR = 31,
     PEER_RESET = 34,
     PEER_COMPACTED = 35,
+    PEER_SLEEP = 36,
+    PEER_WAKE = 37,
 };
 
 #define MESSAGE_PREFIX_SIZE 12
@@ -99,6 +104,11 @@ struct peer_refused {
 struct peer_read {
     raft_term term;
     uint64_t stamp;
+};
+
+struct peer_sleep {
+    raft_term term;
+    raft_index last;
 };
 
 struct peer_reset {
@@ -177,6 +187,7 @@ struct message {
     struct peer_repair_ask repair_ask; /* PEER_REPAIR_ASK */
     struct peer_repair repair;         /* PEER_REPAIR */
     struct peer_compacted compacted;   /* PEER_COMPACTED */
+    struct peer_sleep sleep;           /* PEER_SLEEP, PEER_WAKE */
 };
 
 /* Appends the body (behind the prefix), except for PEER_APPEND's entries. Errors stick in `out`. */
@@ -191,6 +202,7 @@ void message_encode_repair_ask(struct bytes *out, const struct peer_repair_ask *
 /* The payloads are the attachment. */
 void message_encode_repair(struct bytes *out, const struct peer_repair *repair);
 void message_encode_compacted(struct bytes *out, const struct peer_compacted *compacted);
+void message_encode_sleep(struct bytes *out, const struct peer_sleep *sleep);
 void message_encode_term(struct bytes *out, raft_term term);
 void message_encode_state_ask(struct bytes *out, const struct peer_state_ask *ask);
 void message_encode_state(struct bytes *out, const struct peer_state *state);

@@ -7,6 +7,9 @@
  *   PEER_PROOF      proof 32
  *   PEER_DUPLICATE  (empty) after the proofs: the sender is linked to another process with that id
  *   PEER_REPLACED   proof 32, instead of the challenge: the sender's cluster replaces the dialler's
+ *   PEER_FEATURES   bits u32, after the proofs. Bit 0: the sender understands PEER_SLEEP
+ *
+ * After the proofs, all versions ignore unknown messages of the link.
  *
  * `protocol` is version u16, shards u8, shard u8: the number of a node's shards less one, which
  * must be the same on both sides, and the index of this shard. Shard k connects to shard k
@@ -157,6 +160,20 @@ static void link_send(struct peer_link *link, uint16_t type, const struct bytes 
     }
     list_push_back(&queue, &f->link);
     write_some(link, NULL, &queue);
+}
+
+void link_send_features(struct peer_link *link)
+{
+    uint8_t bits[4];
+    store_le32(bits, LINK_FEATURE_SLEEP);
+    struct transport_message m = {
+        .peer_id = link->peer->id,
+        .type = PEER_FEATURES,
+        .body = bits,
+        .len = sizeof(bits),
+        .patient = true,
+    };
+    (void)transport_send(link->transport, &m); /* without it, groups only stay awake */
 }
 
 /* --- Closing --- */
@@ -526,6 +543,9 @@ static const char *on_frame(struct peer_link *link, const struct frame *f, struc
         }
         if (group_id == 0 && f->type == PEER_DUPLICATE) {
             transport_withdraw(link->transport, link->peer);
+        }
+        if (group_id == 0 && f->type == PEER_FEATURES) {
+            link->features = cursor_le32(&c);
         }
         return group_id == 0 ? NULL : on_group_frame(link, f, group_id, err);
     }

@@ -60,7 +60,7 @@ bool group_behind(const struct group *g)
 {
     const struct group_reads *r = &g->reads;
     uint64_t now_ns = transport_clock_ns(g->transport);
-    if (group_is_leader(g)) {
+    if (group_is_leader(g) || group_sleeps(g)) {
         return false;
     }
     return now_ns - r->received_ns > patience_ns(g) ||

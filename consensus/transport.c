@@ -144,6 +144,7 @@ void transport_link_up(struct peer_link *link)
     }
     log_info("peer_link_up", "peer=%s id=%u address=%s", peer->name, peer->id,
              env_stream_peer(link->stream));
+    link_send_features(link);
     notify_groups(link->transport, peer->id, true);
 }
 
@@ -252,6 +253,60 @@ int transport_send(struct transport *t, const struct transport_message *m)
     return 0;
 }
 
+/* --- Sleeping groups --- */
+
+void transport_set_sleeping(struct transport *t, uint32_t group_id, bool sleeping)
+{
+    struct transport_group *group = transport_group(t, group_id);
+    if (group != NULL) {
+        group->sleeping = sleeping;
+        group->due_ns = env_now_ns(t->env) + TRANSPORT_SLEEP_TICK_NS;
+    }
+}
+
+void transport_tick_sleeping(struct transport *t)
+{
+    t->ticks_sleeping = true;
+}
+
+void transport_watch(struct transport *t, uint32_t peer_id, uint32_t silence_ms)
+{
+    struct peer *peer = transport_peer(t, peer_id);
+    if (peer != NULL) {
+        peer->watched_until_ns = t->clock_at_ns + TRANSPORT_WATCH_NS;
+        peer->watch_silence_ns = (uint64_t)silence_ms * 1000000;
+    }
+}
+
+uint64_t transport_silent_ns(struct transport *t, uint32_t peer_id)
+{
+    const struct peer *peer = transport_peer(t, peer_id);
+    if (peer == NULL || peer->link == NULL) {
+        return 0;
+    }
+    return transport_clock_ns(t) - peer->link->received_ns;
+}
+
+bool transport_peer_knows_sleep(struct transport *t, uint32_t peer_id)
+{
+    const struct peer *peer = transport_peer(t, peer_id);
+    return peer != NULL && peer->link != NULL && (peer->link->features & LINK_FEATURE_SLEEP) != 0;
+}
+
+static void watch(struct transport *t, struct peer *peer, uint64_t now_ns)
+{
+    if (peer->link == NULL || now_ns >= peer->watched_until_ns) {
+        return;
+    }
+    if (t->beat) {
+        struct transport_message ping = {.peer_id = peer->id, .type = PEER_PING};
+        (void)transport_send(t, &ping); /* a full queue has other bytes for the peer */
+    }
+    if (transport_silent_ns(t, peer->id) >= peer->watch_silence_ns) {
+        t->ticks_sleeping = true;
+    }
+}
+
 /* --- Time --- */
 
 static void dial_if_due(struct transport *t, struct peer *peer, uint64_t now_ns)
@@ -275,6 +330,23 @@ bool transport_tick_is_beat(const struct transport *t)
     return t->beat;
 }
 
+static void tick_groups(struct transport *t, uint64_t now_ns)
+{
+    bool one_sleeping = t->beat;
+    for (unsigned i = 0; i < t->n_groups; i++) {
+        struct transport_group *group = &t->groups[i];
+        if (group->sleeping) {
+            if (!t->ticks_sleeping && !one_sleeping && !(t->beat && now_ns >= group->due_ns)) {
+                continue;
+            }
+            one_sleeping = false;
+            group->due_ns = now_ns + TRANSPORT_SLEEP_TICK_NS;
+        }
+        group->handler.tick(group->handler.data);
+    }
+    t->ticks_sleeping = false;
+}
+
 static void tick(struct env_timer *timer)
 {
     struct transport *t = timer->data;
@@ -296,6 +368,7 @@ static void tick(struct env_timer *timer)
     for (unsigned i = 0; i < t->n_peers; i++) {
         struct peer *peer = &t->peers[i];
         dial_if_due(t, peer, now_ns);
+        watch(t, peer, now_ns);
         if (t->beat && peer->link != NULL && !list_empty(&peer->queue)) {
             env_defer(t->env, &peer->flush, flush);
         }
@@ -304,9 +377,7 @@ static void tick(struct env_timer *timer)
     {
         link_tick(list_entry(el, struct peer_link, link));
     }
-    for (unsigned i = 0; i < t->n_groups; i++) {
-        t->groups[i].handler.tick(t->groups[i].handler.data);
-    }
+    tick_groups(t, now_ns);
 }
 
 /* --- Opening and closing --- */

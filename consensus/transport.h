@@ -106,6 +106,20 @@ int transport_attach(struct transport *t, uint32_t group_id, uint32_t tick_ms,
 /* True in every second tick, and in late ones. Groups send their heartbeats then, so that one write
  * to a peer carries all of them. */
 bool transport_tick_is_beat(const struct transport *transport);
+
+/* Sleeping groups (consensus/sleep.c) get a tick about once a second. In every beat, one of them
+ * gets a tick. */
+void transport_set_sleeping(struct transport *t, uint32_t group_id, bool sleeping);
+/* From a tick: all later sleeping groups get this tick too. */
+void transport_tick_sleeping(struct transport *t);
+/* For the next seconds, the peer gets a ping in every beat. While it has been silent for
+ * silence_ms, all sleeping groups get every tick. */
+void transport_watch(struct transport *t, uint32_t peer_id, uint32_t silence_ms);
+/* Time since the peer's last bytes, by transport_clock_ns; 0 without a link. */
+uint64_t transport_silent_ns(struct transport *t, uint32_t peer_id);
+/* The peer is connected and understands PEER_SLEEP. An older version would close the link. */
+bool transport_peer_knows_sleep(struct transport *t, uint32_t peer_id);
+
 /* No handler call after this. */
 void transport_detach(struct transport *t, uint32_t group_id);
 

@@ -28,10 +28,14 @@
 /* A second process with a peer's id is a duplicate when the first one's link has outlived its first
  * attempt by this much. The link of a process that has ended is silent, and closed much earlier. */
 #define TRANSPORT_DUPLICATE_NS (2 * TRANSPORT_SILENCE_NS)
+/* Between two ticks of a sleeping group, and how long its transport_watch lasts. */
+#define TRANSPORT_SLEEP_TICK_NS 1000000000ull
+#define TRANSPORT_WATCH_NS      (3 * TRANSPORT_SLEEP_TICK_NS)
 /* Minimum interval between log lines about a failing dial. */
 #define TRANSPORT_COMPLAIN_NS 10000000000ull
 
-#define LINK_HASH_SIZE 32
+#define LINK_HASH_SIZE     32
+#define LINK_FEATURE_SLEEP 1u
 
 /* One message being sent; followed in memory by its iovecs and its header and head. */
 struct out_frame {
@@ -63,6 +67,7 @@ struct peer {
     struct list queue; /* of struct out_frame, this turn's */
     uint64_t queued_bytes;
     struct env_defer flush;
+    uint64_t watched_until_ns, watch_silence_ns; /* transport_watch */
 };
 
 enum link_state {
@@ -86,6 +91,7 @@ struct peer_link {
     struct frame_parser parser;
     uint64_t peer_incarnation;
     uint64_t peer_cluster; /* 0: it knows none */
+    uint32_t features;     /* the peer's LINK_FEATURE bits */
     uint64_t opened_ns, received_ns, sent_ns;
     uint64_t refuse_ns;                     /* LINK_REFUSED: when to close it */
     struct admission_entry admission_entry; /* accepted and not yet proven */
@@ -95,6 +101,8 @@ struct peer_link {
 
 struct transport_group {
     uint32_t id;
+    bool sleeping;
+    uint64_t due_ns; /* next tick while it sleeps */
     struct transport_handler handler;
 };
 
@@ -127,6 +135,7 @@ struct transport {
     uint64_t clock_ns, clock_at_ns; /* transport_clock_ns as of a tick at this time */
     uint64_t beat_ns;               /* time of the last tick that was a beat */
     bool tick_delayed, beat;
+    bool ticks_sleeping; /* in this tick, all of them */
     bool duplicate; /* transport_is_duplicate */
     bool replaced;  /* transport_is_replaced */
     bool closing;
@@ -159,6 +168,7 @@ void link_accept(struct transport *t, struct env_stream *stream);
 int link_dial(struct transport *t, struct peer *peer, struct error *err);
 /* Logs the reason unless why is NULL. The link is freed later; transport_link_freed follows. */
 void link_close(struct peer_link *link, const char *why);
+void link_send_features(struct peer_link *link);
 void link_tick(struct peer_link *link);
 /* Writes what is queued for the link's peer. */
 void link_flush(struct peer_link *link);

@@ -109,6 +109,8 @@ int partition_open(struct env *env, const char *dir, const struct partition_opti
     tail_init(&p->tail, p->durable + 1);
     state_load(p);
     compact_start(p);
+    p->recovered = p->in_use = true;
+    small_files_release(p);
     *ret_partition = p;
     return 0;
 }
@@ -128,7 +130,7 @@ void partition_close(struct partition *p)
         (void)env_unlink(p->env, partition_path(p, NEXT_NAME), NULL); /* opening removes it too */
     }
     meta_overtake(p);
-    env_file_wait(p->mark_file);
+    small_file_wait(p->mark_file);
     state_close(p);
     if (!p->failed) {
         struct error err = {0};
@@ -205,13 +207,19 @@ struct log_index partition_durable_index(const struct partition *p)
     return LOG_INDEX(p->durable);
 }
 
+/* A resting file stays closed. */
+static int use_index(struct partition *p, struct segment *seg)
+{
+    return seg->loaded && !seg->closed ? 0 : segment_use(p, seg, NULL);
+}
+
 static int run_at(struct partition *p, struct log_index index, const struct index_run **ret_run)
 {
     if (index.v < p->segments[0]->first_index.v || index.v > last_index_of(p)) {
         return WEIR_ENOTFOUND;
     }
     struct segment *seg = p->segments[partition_segment_at(p, index.v)];
-    int rc = segment_use(p, seg, NULL);
+    int rc = use_index(p, seg);
     const struct gap *gap = gap_at(&p->gaps, index.v);
     if (rc == 0 && gap != NULL && !gap->terms_known) {
         return WEIR_ECORRUPT;
@@ -259,7 +267,7 @@ struct log_index partition_config_index(struct partition *p, struct log_index up
         if (seg->first_index.v > limit) {
             continue;
         }
-        if (segment_use(p, seg, NULL) == 0) {
+        if (use_index(p, seg) == 0) {
             uint64_t found = index_last_config(&seg->index, limit, seg->s.last_index.v);
             if (found != 0) {
                 return LOG_INDEX(found);

@@ -27,6 +27,9 @@ struct partition_options {
     uint32_t index_bytes; /* one sparse index entry per this many bytes of log */
     /* For the background reads and writes of all partitions of a loop. Outlives them. */
     struct bandwidth *compact_pace;
+    /* For nodes with thousands of partitions. The last segment's space is reserved as it fills, and
+     * files are closed when unused (partition_rest). The folder is not locked after opening. */
+    bool on_demand;
 };
 
 /* Opens or creates the partition in `dir` and recovers it. The longest valid prefix of the unsynced
@@ -40,6 +43,9 @@ int partition_open(struct env *env, const char *dir, const struct partition_opti
 /* No append or read may be in flight. Writes the clean-shutdown marks. */
 void partition_close(struct partition *p);
 bool partition_failed(const struct partition *p);
+/* With on_demand, call this every few seconds. A partition whose files were not used since the last
+ * call closes them, and frees its tail and its unused space. They are opened again by name. */
+void partition_rest(struct partition *p);
 
 /* --- Raft's side: entries by index --- */
 
@@ -180,7 +186,7 @@ void partition_meta(const struct partition *p, struct partition_meta *ret_meta);
 int partition_set_meta(struct partition *p, const struct partition_meta *meta, struct error *err);
 
 /* Writes it in the background, without a callback; several calls may share one write. A failed
- * write fails the partition. Returns WEIR_EIO, WEIR_ETOOBIG or WEIR_ENOMEM. */
+ * write fails the partition. Returns WEIR_EIO, WEIR_ETOOBIG, WEIR_ENOMEM or an error of open. */
 int partition_save_meta(struct partition *p, const struct partition_meta *meta, struct error *err);
 
 /* --- Consumers' side: records by offset --- */

@@ -226,6 +226,20 @@ static void next_drop(struct partition *p)
     (void)env_unlink(p->env, partition_path(p, NEXT_NAME), NULL);
 }
 
+void append_drop_next(struct partition *p)
+{
+    const struct segment *seg = partition_active(p);
+    next_drop(p);
+    p->next_after.segment = seg->first_index.v;
+    p->next_after.end = seg->s.end + (seg->size - seg->s.end) / 2;
+}
+
+static bool next_is_due(const struct partition *p, const struct segment *seg)
+{
+    bool dropped = p->next_after.segment == seg->first_index.v;
+    return seg->s.end > (dropped ? p->next_after.end : seg->size / 2);
+}
+
 static bool waits_for_next(const struct partition *p)
 {
     return !p->writing && p->submitted < last_index_of(p) &&
@@ -288,7 +302,7 @@ static void group_done(struct partition *p)
     append_write(p);
     struct segment *seg = partition_active(p);
     /* Not while rolling: the file in use still has the name of the next one. */
-    if (p->next_state == NEXT_NONE && !p->rolling && !p->failed && seg->s.end > seg->size / 2) {
+    if (p->next_state == NEXT_NONE && !p->rolling && !p->failed && next_is_due(p, seg)) {
         next_prepare(p, segment_size_after(p, seg->size));
     }
     append_release(p);
@@ -402,6 +416,20 @@ static unsigned gather(struct partition *p, struct segment *seg)
     return n;
 }
 
+static void on_reserved(struct env_io *io, int status)
+{
+    struct partition *p = io->data;
+    p->writing = false;
+    if (p->failed) {
+        kick(p);
+    } else if (status != 0) {
+        reject_waiting(p, status);
+    } else {
+        segment_reserved(p->segments[partition_segment_at(p, p->submitted + 1)], io->offset);
+        append_write(p);
+    }
+}
+
 void append_write(struct partition *p)
 {
     if (p->writing || p->failed || p->submitted == last_index_of(p)) {
@@ -409,19 +437,22 @@ void append_write(struct partition *p)
     }
     uint32_t i = partition_segment_at(p, p->submitted + 1);
     struct segment *seg = p->segments[i];
+    int rc = segment_reopen(p, seg->planned ? p->segments[i - 1] : seg, NULL);
+    if (rc != 0) {
+        partition_fail(p, rc, "open");
+        return;
+    }
     if (seg->planned && !roll(p, i)) {
         return;
     }
-    if (!seg->allocated) {
-        struct error err = {0};
-        int rc = env_file_allocate(seg->file, seg->size, &err);
-        if (rc != 0) {
-            reject_waiting(p, rc);
-            return;
-        }
-        seg->allocated = true;
-    }
     p->writing = true;
+    uint64_t needed = segment_size_needed(p, seg, seg->s.end);
+    if (needed != 0) {
+        /* Not on the loop, which must keep running when the disk hangs. */
+        p->io = (struct env_io){.data = p, .offset = needed};
+        env_file_allocate_start(seg->file, &p->io, on_reserved);
+        return;
+    }
     p->write_began_ns = env_now_ns(p->env);
     uint64_t at = p->write_at;
     if (p->rolling) {

@@ -254,7 +254,7 @@ static int detach_background(struct partition *p)
         (void)env_unlink(p->env, partition_path(p, NEXT_NAME), NULL);
     }
     p->next_state = NEXT_NONE;
-    env_file_wait(p->mark_file);
+    small_file_wait(p->mark_file);
     env_timer_stop(&p->mark_timer);
     p->mark_timer_on = false;
     background_release(p->next_op);

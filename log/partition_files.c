@@ -263,6 +263,7 @@ static void release_reserve(struct segment *seg)
     uint64_t used = (seg->s.end / RELEASE_UNIT + 1) * RELEASE_UNIT;
     if (used < seg->size / 2 && env_file_truncate(seg->file, used, NULL) == 0) {
         seg->allocated = false; /* a truncation of the log may open it again */
+        seg->reserved = 0;
     }
 }
 
@@ -276,7 +277,7 @@ void segment_finish(struct partition *p, struct segment *seg)
     if (gap_in_segment(&p->gaps, seg->first_index.v)) {
         return; /* written after the repair */
     }
-    if (p->options.segment_span_ms != 0) {
+    if (p->options.segment_span_ms != 0 || p->options.on_demand) {
         release_reserve(seg);
     }
     index_save(p, seg);
@@ -313,6 +314,15 @@ static int index_rebuild(struct partition *p, struct segment *seg, struct error 
     return 0;
 }
 
+void segment_unload(struct segment *seg)
+{
+    env_file_close(seg->file);
+    seg->file = NULL;
+    seg->s.record_ms = index_record_ms(&seg->index);
+    index_close(&seg->index);
+    seg->loaded = false;
+}
+
 /* Closes the least recently used closed segment when too many are open. */
 static void evict(struct partition *p, const struct segment *keep)
 {
@@ -328,19 +338,16 @@ static void evict(struct partition *p, const struct segment *keep)
         }
     }
     if (n > OPEN_CLOSED_MAX && oldest != NULL) {
-        env_file_close(oldest->file);
-        oldest->file = NULL;
-        oldest->s.record_ms = index_record_ms(&oldest->index);
-        index_close(&oldest->index);
-        oldest->loaded = false;
+        segment_unload(oldest);
     }
 }
 
 int segment_use(struct partition *p, struct segment *seg, struct error *err)
 {
     seg->used = ++p->use_clock;
+    p->in_use = true;
     if (seg->loaded) {
-        return 0;
+        return segment_reopen(p, seg, err);
     }
     int rc = 0;
     if (seg->file == NULL) {
@@ -455,12 +462,12 @@ int mark_write_now(struct partition *p, const struct mark *mark, struct error *e
 {
     uint8_t buf[MARK_SIZE];
     struct error why;
-    env_file_wait(p->mark_file); /* an older write must not overwrite this one */
+    small_file_wait(p->mark_file); /* an older write must not overwrite this one */
     mark_encode(mark, buf);
-    int rc = env_file_pwrite(p->mark_file, buf, sizeof(buf), 0, &why);
-    if (rc == 0) {
-        rc = env_file_sync(p->mark_file, &why);
-    }
+    int rc = small_file_open(p, "mark", &p->mark_file, &why);
+    rc = rc == 0 ? env_file_pwrite(p->mark_file, buf, sizeof(buf), 0, &why) : rc;
+    rc = rc == 0 ? env_file_sync(p->mark_file, &why) : rc;
+    small_files_release(p);
     if (rc != 0) {
         return error_set(err, rc, "%s: %s", partition_path(p, "mark"), why.text);
     }
@@ -479,6 +486,7 @@ static void on_mark_written(struct env_io *io, int status)
         free(op);
         return;
     }
+    small_files_release(p);
     if (status != 0) {
         log_warn("log_mark_not_written", "dir=" LOG_Q " error=" LOG_Q, p->dir, error_name(status));
     } else if (p->durable > p->mark.synced.v || p->meta.counter > p->mark.meta_counter) {
@@ -494,11 +502,16 @@ static void on_mark_timer(struct env_timer *timer)
     if (op->busy || p->failed) {
         return; /* its callback retries */
     }
+    p->mark_next_us = env_now_ns(p->env) / 1000 + MARK_INTERVAL_US;
+    int rc = small_file_open(p, "mark", &p->mark_file, NULL);
+    if (rc != 0) {
+        log_warn("log_mark_not_written", "dir=" LOG_Q " error=" LOG_Q, p->dir, error_name(rc));
+        return;
+    }
     p->mark = (struct mark){
         .synced = LOG_INDEX(p->durable),
         .meta_counter = p->meta.counter,
     };
-    p->mark_next_us = env_now_ns(p->env) / 1000 + MARK_INTERVAL_US;
     mark_encode(&p->mark, op->buf);
     op->iov = (struct iovec){op->buf, MARK_SIZE};
     /* Under load, later frames carry the same synced index. At rest none follow, so the mark itself
@@ -525,9 +538,11 @@ int meta_write(struct partition *p, const struct meta *meta, struct error *err)
     struct error why;
     meta_overtake(p);
     meta_encode(meta, slot);
-    int rc = env_file_pwrite(p->meta_file, slot, sizeof(slot), meta_position(meta->counter), &why);
+    int rc = small_file_open(p, "meta", &p->meta_file, &why);
     if (rc == 0) {
-        rc = env_file_sync(p->meta_file, &why);
+        rc = env_file_pwrite(p->meta_file, slot, sizeof(slot), meta_position(meta->counter), &why);
     }
+    rc = rc == 0 ? env_file_sync(p->meta_file, &why) : rc;
+    small_files_release(p);
     return rc == 0 ? 0 : error_set(err, rc, "%s: %s", partition_path(p, "meta"), why.text);
 }

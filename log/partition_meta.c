@@ -43,6 +43,7 @@ static void on_written(struct env_io *io, int status)
     }
     p->meta_op = NULL;
     free(op);
+    small_files_release(p);
 }
 
 static void write_slot(struct meta_op *op)
@@ -99,6 +100,10 @@ int partition_save_meta(struct partition *p, const struct partition_meta *meta, 
         p->meta_op->again = true;
         return 0;
     }
+    rc = small_file_open(p, "meta", &p->meta_file, err);
+    if (rc != 0) {
+        return rc;
+    }
     struct meta_op *op = calloc(1, sizeof(*op));
     if (op == NULL) {
         return error_set(err, WEIR_ENOMEM, "%s: out of memory", p->dir);
@@ -112,7 +117,7 @@ int partition_save_meta(struct partition *p, const struct partition_meta *meta, 
 
 void meta_overtake(struct partition *p)
 {
-    env_file_wait(p->meta_file);
+    small_file_wait(p->meta_file);
     if (p->meta_op != NULL) {
         p->meta_op->p = NULL; /* its callback frees it */
         p->meta_op = NULL;

@@ -32,6 +32,7 @@
 #define GROUP_BYTES_MAX (4U << 20)
 #define GROUP_IOV_MAX   64
 #define OPEN_CLOSED_MAX 8 /* closed segments whose file and index are kept open */
+#define SEGMENT_RESERVE_MIN (2ULL * SEGMENT_HEADER_SIZE)
 #define MARK_DELAY_US   50000
 /* Between two marks. Else each append of a slow producer would cost a second sync. The mark must
  * lag by less than a second (docs/internals/storage.md). */
@@ -46,6 +47,7 @@ struct segment {
     struct log_offset first_offset;
     uint64_t salt;
     uint64_t size;          /* bytes reserved or to be reserved */
+    uint64_t reserved;      /* unless `allocated`: the part of them that is known to be */
     struct segment_close s; /* contents so far; last_index = first_index - 1 when empty */
     int64_t first_time_ms;  /* of the first batch that this process saw in it; 0: none */
     bool planned;           /* has no name on disk yet */
@@ -57,7 +59,7 @@ struct segment {
     struct segment_close close;
     struct segment_clean clean;
     unsigned pins; /* walks that read from its file */
-    bool loaded;   /* file and index are open; only closed segments may be unloaded */
+    bool loaded;   /* index and file are open; the last segment's file may rest (segment_use) */
     uint64_t used; /* last use, by p->use_clock */
     struct env_file *file;
     struct index index;
@@ -130,7 +132,10 @@ struct partition {
     char dir[PARTITION_PATH_MAX];
     char path[PARTITION_PATH_MAX + SEGMENT_NAME_SIZE + 16];
     bool failed;
-    int failure; /* error code for appends */
+    int failure;    /* error code for appends */
+    bool recovered; /* opening is complete */
+    bool in_use;    /* a segment's file was needed since the last partition_rest */
+    bool rests;     /* that call has closed the files */
 
     struct segment **segments; /* oldest first; at least one once open */
     uint32_t n_segments, cap_segments;
@@ -160,10 +165,16 @@ struct partition {
     enum next_state next_state;
     struct env_file *next_file;
     uint64_t next_size;
+    struct {
+        uint64_t segment, end; /* it is not reserved ahead before that segment ends here */
+    } next_after;
     struct background *next_op;
 
     struct begin begin;             /* start of the log */
     struct log_offset start_stored; /* start offset in the file */
+    struct {
+        int64_t offset, time_ms; /* of the batch at the start offset; time 0: unknown */
+    } oldest;
     uint64_t keep;                  /* entries above it must stay */
     struct begin_op *begin_op;      /* retention.c */
     struct env_timer remove_timer;
@@ -222,6 +233,8 @@ int segment_note(struct segment *seg, const struct frame *f, const uint8_t *payl
                  struct error *err);
 /* Opens a closed segment's file and index if needed; may close those of another one. */
 int segment_use(struct partition *p, struct segment *seg, struct error *err);
+/* Closes the file and the index of a closed segment. */
+void segment_unload(struct segment *seg);
 /* Reads frames from seg->s.end up to index `last` into the descriptor. WEIR_ECORRUPT: stopped at
  * seg->s.end. *ret_max_synced (may be NULL): highest synced index read. */
 int segment_scan(struct segment *seg, uint64_t last, uint64_t *ret_max_synced, struct error *err);
@@ -242,6 +255,24 @@ void mark_touch(struct partition *p);
 int meta_write(struct partition *p, const struct meta *meta, struct error *err);
 /* Frees it now, or in its callback. */
 void background_release(struct background *op);
+
+/* --- partition_rest.c --- */
+
+/* The size to which the segment's file must grow, so that its frames can end at `end`; 0: it has
+ * the space. segment_reserved follows when it has grown. */
+uint64_t segment_size_needed(const struct partition *p, const struct segment *seg, uint64_t end);
+void segment_reserved(struct segment *seg, uint64_t bytes);
+/* Both steps, synchronously. */
+int segment_reserve(struct partition *p, struct segment *seg, uint64_t end, struct error *err);
+/* A size that segment_reserve gives to a file that is not reserved in full. */
+bool segment_is_reserve_size(uint64_t bytes);
+/* Opens the file of a segment that takes frames, if it rests. */
+int segment_reopen(struct partition *p, struct segment *seg, struct error *err);
+/* For p->meta_file and p->mark_file, which may be NULL between writes. */
+int small_file_open(struct partition *p, const char *name, struct env_file **file,
+                    struct error *err);
+void small_file_wait(struct env_file *file);
+void small_files_release(struct partition *p);
 
 /* --- partition_state.c --- */
 
@@ -333,6 +364,8 @@ void meta_overtake(struct partition *p);
 /* --- partition_append.c --- */
 
 void append_release(struct partition *p);
+/* Deletes the next segment's file, until half of the remaining room is used. */
+void append_drop_next(struct partition *p);
 /* Completes all waiting appends with p->failure, from the loop. */
 void append_fail_all(struct partition *p);
 /* Starts the next write when there is something to write and nothing being written. */
@@ -345,7 +378,7 @@ int truncate_to(struct partition *p, uint64_t from, struct error *err);
 /* In memory only: the entries were never written. */
 int truncate_memory(struct partition *p, uint64_t from, struct error *err);
 /* On disk: frames end at `end`, zeros follow. */
-int segment_cut_file(struct segment *seg, uint64_t end, struct error *err);
+int segment_cut_file(struct partition *p, struct segment *seg, uint64_t end, struct error *err);
 
 /* --- partition_read.c --- */
 

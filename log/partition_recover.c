@@ -307,8 +307,9 @@ static int tail_is_clean(struct partition *p, struct segment *seg, bool *ret_cle
     uint8_t buf[4096];
     int rc = 0;
     /* A smaller file that is exactly full may be a larger one that was cut between two frames. */
-    *ret_clean = seg->size >= p->options.segment_bytes ||
-                 (seg->size == segment_size_for(p, seg->size) && seg->s.end < seg->size);
+    bool usual = seg->size == segment_size_for(p, seg->size) ||
+                 (p->options.on_demand && segment_is_reserve_size(seg->size));
+    *ret_clean = seg->size >= p->options.segment_bytes || (usual && seg->s.end < seg->size);
     for (uint64_t at = seg->s.end; rc == 0 && *ret_clean && at < seg->size;) {
         size_t n = 0;
         rc = env_file_pread(seg->file, buf, sizeof(buf), at, &n, err);
@@ -416,9 +417,9 @@ static int settle_last(struct partition *p, const struct recovery *rec, struct e
     }
     seg->size = segment_size_for(p, seg->size);
     if (rc == 0 && (!rec->clean || rec->has_close)) {
-        rc = segment_cut_file(seg, seg->s.end, err);
+        rc = segment_cut_file(p, seg, seg->s.end, err);
     } else if (rc == 0) {
-        seg->allocated = env_file_allocate(seg->file, seg->size, NULL) == 0;
+        (void)segment_reserve(p, seg, seg->s.end, NULL); /* the next append tries again */
     }
     if (rc == 0 && !rec->clean && seg->s.last_index.v > rec->known) {
         log_info("log_recovered", "dir=" LOG_Q " last=%" PRIu64 " known_synced=%" PRIu64, p->dir,
@@ -440,7 +441,7 @@ int partition_create_first(struct partition *p, struct error *err)
     rc = env_file_open(p->env, from, ENV_OPEN_WRITE | ENV_OPEN_CREATE | ENV_OPEN_APPEND, &seg->file,
                        err);
     if (rc == 0) {
-        rc = env_file_allocate(seg->file, seg->size, err);
+        rc = segment_reserve(p, seg, SEGMENT_HEADER_SIZE, err);
     }
     if (rc == 0) {
         segment_header_encode(
@@ -458,13 +459,12 @@ int partition_create_first(struct partition *p, struct error *err)
     }
     if (rc == 0) {
         seg->planned = false;
-        seg->allocated = true;
     }
     return rc;
 }
 
 /* Opens the small files for writing; a new partition gets its first meta slot. The lock on `meta`
- * is held as long as the partition is open. */
+ * is held as long as the partition is open, unless it has on_demand. */
 static int settle_small(struct partition *p, const struct recovery *rec, struct error *err)
 {
     const int flags = ENV_OPEN_WRITE | ENV_OPEN_CREATE;

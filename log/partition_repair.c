@@ -323,6 +323,7 @@ static int repairing_commit(struct partition *p, struct segment *seg, struct err
     seg->clean = (struct segment_clean){0};
     seg->size = active ? segment_size_for(p, seg->s.end) : seg->s.end;
     seg->allocated = !active;
+    seg->reserved = 0;
     seg->lost = seg->header_bad = false;
     seg->loaded = true;
     if (active) {

@@ -98,15 +98,16 @@ static int reopen_last_segment(struct partition *p, struct error *err)
 
 /* Ends the file at `end`, and fills it with zeros up to its size. Without space for them the next
  * append tries again. */
-int segment_cut_file(struct segment *seg, uint64_t end, struct error *err)
+int segment_cut_file(struct partition *p, struct segment *seg, uint64_t end, struct error *err)
 {
     int rc = env_file_truncate(seg->file, end, err);
     if (rc == 0) {
         rc = env_file_sync(seg->file, err);
     }
     if (rc == 0) {
-        rc = env_file_allocate(seg->file, seg->size, NULL);
-        seg->allocated = rc == 0;
+        seg->allocated = false;
+        seg->reserved = 0;
+        rc = segment_reserve(p, seg, end, NULL);
         rc = rc == 0 ? env_file_sync(seg->file, err) : 0;
     }
     return rc;
@@ -131,7 +132,7 @@ int truncate_to(struct partition *p, uint64_t from, struct error *err)
         rc = segment_state_before(p, p->n_segments - 1, from, &state, err);
     }
     if (rc == 0) {
-        rc = segment_cut_file(seg, state.end, err);
+        rc = segment_cut_file(p, seg, state.end, err);
     }
     if (rc == 0) {
         apply_state(p, &state);

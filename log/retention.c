@@ -253,11 +253,26 @@ uint64_t partition_size_bytes(const struct partition *p)
     return bytes;
 }
 
+/* Remembers the time of the oldest record, so that an idle partition does not read its files for
+ * every decision. */
+static bool has_older(struct partition *p, int64_t ms)
+{
+    int64_t start = p->begin.start_offset.v;
+    if (start >= p->high_watermark) {
+        return false;
+    }
+    if (p->oldest.time_ms == 0 || p->oldest.offset != start) {
+        p->oldest.offset = start;
+        p->oldest.time_ms = partition_time_at(p, LOG_OFFSET(start));
+    }
+    return p->oldest.time_ms < ms;
+}
+
 int partition_retained_from(struct partition *p, int64_t oldest_ms, uint64_t bytes_max,
                             struct log_offset *ret_start, struct error *err)
 {
     struct log_offset start = p->begin.start_offset;
-    if (oldest_ms > 0) {
+    if (oldest_ms > 0 && has_older(p, oldest_ms)) {
         struct log_offset found;
         int rc = partition_offset_for_time(p, oldest_ms, &found, err);
         if (rc != 0) {

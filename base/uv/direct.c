@@ -22,6 +22,7 @@ struct direct {
     uint64_t size;       /* of the file; 0: unknown */
     uint64_t written_to; /* every block below it has been written by us; grows only */
     uint64_t block_at;   /* position of `block`; NOWHERE: unknown */
+    uint64_t n_writes;   /* since the file was opened */
     uint8_t *block;      /* the last one written, with which the next write starts */
 };
 
@@ -163,7 +164,8 @@ static int put(struct direct *d, const uint8_t *data, size_t n, size_t n_zeros, 
     return 0;
 }
 
-/* Number of zeros to add behind a write whose last block ends at `end`. */
+/* Number of zeros to add behind a write whose last block ends at `end`. It grows with the use of
+ * the file, which may be opened for a single record. */
 static size_t zeros_behind(struct direct *d, uint64_t end, size_t n)
 {
     if (end <= d->written_to) {
@@ -171,6 +173,7 @@ static size_t zeros_behind(struct direct *d, uint64_t end, size_t n)
     }
     uint64_t room = d->size > end ? (d->size - end) / BLOCK * BLOCK : 0;
     size_t want = n < ZERO_BYTES / 4 ? ZERO_BYTES : 0;
+    want = want < d->n_writes * BLOCK ? want : (size_t)d->n_writes * BLOCK;
     want = want < room ? want : (size_t)room;
     d->written_to = end + want;
     return want;
@@ -207,6 +210,7 @@ bool direct_write(struct direct *d, const struct env_io *io, int *ret_status)
     if (rc != 0) {
         direct_forget(d);
     }
+    d->n_writes++;
     *ret_status = rc;
     return true;
 }

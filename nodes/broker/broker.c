@@ -195,6 +195,9 @@ static void replica_open(struct replica *r)
                                   .leader_changed = on_leader_changed,
                                   .failed = on_failed,
                                   .may_found = may_found};
+    /* Weir's configured topics are few, and should not need new descriptors or space to work. */
+    options.may_sleep = !r->topic->own || r->topic->line == NULL;
+    options.partition.on_demand = options.may_sleep;
     trim_set_options(r, &options);
     int rv = env_dir_make(b->env, dir, &err);
     if (rv == 0) {

@@ -3,7 +3,7 @@ set(consensus ${CMAKE_SOURCE_DIR}/consensus)
 add_executable(raft_fuzz main.c checks.c members.c producers.c stream.c leaver.c transfers.c fake_env.c fake_partition.c fake_transport.c fake_vote_log.c
   ${consensus}/group.c ${consensus}/append_clock.c ${consensus}/cluster_clock.c ${consensus}/ages.c ${consensus}/log_time.c ${consensus}/propose.c ${consensus}/guard.c ${consensus}/flow.c ${consensus}/storage.c
   ${consensus}/catchup.c ${consensus}/failover.c ${consensus}/retain.c ${consensus}/bootstrap.c ${consensus}/gate.c ${consensus}/reads.c ${consensus}/repair.c ${consensus}/members.c ${consensus}/peers.c
-  ${consensus}/contradiction.c ${consensus}/message.c ${consensus}/entry_heap.c
+  ${consensus}/sleep.c ${consensus}/contradiction.c ${consensus}/message.c ${consensus}/entry_heap.c
   ${CMAKE_SOURCE_DIR}/log/control.c ${CMAKE_SOURCE_DIR}/log/producers.c)
 target_compile_definitions(raft_fuzz PRIVATE WEIR_RAFT_FAULTS)
 target_include_directories(raft_fuzz PRIVATE ${CMAKE_BINARY_DIR}/include/log ${CMAKE_BINARY_DIR}/include/consensus)
@@ -16,6 +16,7 @@ add_test(NAME raft_fuzz_members COMMAND raft_fuzz --runs 120 --seed 1 --members 
 add_test(NAME raft_fuzz_members_five_nodes
   COMMAND raft_fuzz --runs 40 --seed 1 --members --losses --nodes 5)
 add_test(NAME raft_fuzz_unfit COMMAND raft_fuzz --runs 80 --seed 1 --members --losses --unfit)
+add_test(NAME raft_fuzz_idle COMMAND raft_fuzz --runs 40 --seed 1 --members --losses --idle)
 add_test(NAME raft_fuzz_without_guard_18
   COMMAND raft_fuzz --runs 400 --seed 1 --losses --without-guard 18 --expect-violation)
 foreach(guard 7 9 10)

@@ -514,6 +514,19 @@ struct batch_producer batch_producer_of(const void *data)
     };
 }
 
+/* --- Segments and their files: not modelled here --- */
+
+void partition_rest(struct partition *p)
+{
+    (void)p;
+}
+
+void partition_set_span(struct partition *p, uint64_t span_ms)
+{
+    (void)p;
+    (void)span_ms;
+}
+
 /* --- Damage: not modelled here --- */
 
 bool partition_damaged(const struct partition *p)

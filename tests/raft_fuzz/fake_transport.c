@@ -34,6 +34,38 @@ bool transport_connected(const struct transport *t, uint32_t peer_id)
     return sim.nodes[peer_id].up && sim.link[t->node->id][peer_id] != 0;
 }
 
+/* Sleeping groups get every tick here, and a peer is never silent while it is connected. */
+void transport_set_sleeping(struct transport *t, uint32_t group_id, bool sleeping)
+{
+    (void)t;
+    (void)group_id;
+    (void)sleeping;
+}
+
+void transport_tick_sleeping(struct transport *t)
+{
+    (void)t;
+}
+
+void transport_watch(struct transport *t, uint32_t peer_id, uint32_t silence_ms)
+{
+    (void)t;
+    (void)peer_id;
+    (void)silence_ms;
+}
+
+uint64_t transport_silent_ns(struct transport *t, uint32_t peer_id)
+{
+    (void)t;
+    (void)peer_id;
+    return 0;
+}
+
+bool transport_peer_knows_sleep(struct transport *t, uint32_t peer_id)
+{
+    return transport_connected(t, peer_id);
+}
+
 int transport_attach(struct transport *t, uint32_t group_id, uint32_t tick_ms,
                      const struct transport_handler *handler, struct error *err)
 {

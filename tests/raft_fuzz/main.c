@@ -35,7 +35,7 @@ struct options {
     unsigned runs, steps, nodes, seconds;
     uint64_t seed;
     uint32_t faults;
-    bool expect, verbose, stream, members, losses, transfers, leaver, unfit;
+    bool expect, verbose, stream, members, losses, transfers, leaver, unfit, idle;
 };
 
 uint64_t sim_random(void)
@@ -82,6 +82,7 @@ void sim_boot(struct sim_node *n)
         .n_voters = n->id <= sim.n_voters ? sim.n_voters : 0,
         .heartbeat_ms = 40,
         .election_ms = 160,
+        .may_sleep = sim.idle,
         .inflight_bytes_max = sim.inflight_bytes_max,
         .decide_ms = 300,
     };
@@ -334,7 +335,8 @@ static void step(void)
     if (sim.unfit && sim_chance(1, 40)) {
         step_unfit();
     }
-    unsigned x = (unsigned)(sim_random() % 1000);
+    bool is_quiet = sim.idle && sim.now_ns / 1000000000 % 2 == 1; /* no requests, no new faults */
+    unsigned x = (unsigned)(sim_random() % (is_quiet ? 850 : 1000));
     if (x < 580) {
         sim_step_network();
     } else if (x < 730) {
@@ -514,6 +516,7 @@ static unsigned run(uint64_t seed, const struct options *o)
     sim.members = o->members;
     sim.losses = o->losses;
     sim.unfit = o->unfit;
+    sim.idle = o->idle;
     sim.transfers = o->members && sim_chance(1, 3); /* nothing else: changes take their time */
     sim.n_voters =
         o->members && !sim.transfers ? 1 + (unsigned)(sim_random() % sim.n_nodes) : sim.n_nodes;
@@ -629,7 +632,7 @@ static void usage(void)
     fprintf(stderr,
             "usage: raft_fuzz [--runs N] [--seed S] [--steps N] [--nodes N] [--for SECONDS]\n"
             "                 [--without-guard G]... [--without-fault BITS] "
-            "[--stream] [--leaver] [--transfers] [--members] [--losses] [--unfit]\n"
+            "[--stream] [--leaver] [--transfers] [--members] [--losses] [--unfit] [--idle]\n"
             "                 [--expect-violation] [--verbose]\n");
     exit(2);
 }
@@ -659,6 +662,7 @@ static const struct option names[] = {
     {"transfers", no_argument, NULL, 'T'},
     {"leaver", no_argument, NULL, 'L'},
     {"unfit", no_argument, NULL, 'u'},
+    {"idle", no_argument, NULL, 'I'},
     {"verbose", no_argument, NULL, 'v'},
     {NULL, 0, NULL, 0},
 };
@@ -710,6 +714,9 @@ static void parse(int argc, char **argv, struct options *o)
             break;
         case 'u':
             o->unfit = true;
+            break;
+        case 'I':
+            o->idle = true;
             break;
         case 'v':
             o->verbose = true;

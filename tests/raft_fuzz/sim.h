@@ -121,6 +121,7 @@ struct sim {
     unsigned n_nodes, n_voters;      /* nodes 1..n_voters found the group */
     bool members, losses, transfers; /* --members, --losses; transfers alone */
     bool unfit;                      /* --unfit: group_set_unfit, at random */
+    bool idle;                       /* --idle: the group may sleep, and has time for it */
     uint64_t n_changes, n_transfers, n_wipes;
     uint64_t inflight_bytes_max;
     uint32_t faults;

@@ -1,6 +1,6 @@
 # The real broker and the real client on simulated machines (docs/internals/testing.md).
 set(sim_sources main.c world.c env.c disk.c disk_ops.c net.c cluster.c workload.c nemesis.c check.c
-  operator.c compaction.c members.c check_groups.c clone.c trim.c homes.c light_front.c)
+  operator.c compaction.c members.c check_groups.c clone.c trim.c sleep.c homes.c light_front.c)
 add_executable(sim ${sim_sources})
 target_link_libraries(sim PRIVATE weir_flags weir_nodes_broker weir_nodes_homes weir_clients_log weir_consensus
   weir_log weir_proto weir_config weir_base PkgConfig::raft)
@@ -29,6 +29,7 @@ add_test(NAME sim COMMAND sim --seeds 1..12)
 add_test(NAME sim_small_limits COMMAND sim_faults --seeds 1..10)
 add_test(NAME sim_clone COMMAND sim --seeds 1..3 --clone)
 add_test(NAME sim_trim COMMAND sim --seeds 1..4 --trim)
+add_test(NAME sim_idle COMMAND sim --seeds 1..4 --idle)
 add_test(NAME sim_homes COMMAND sim --seed 1 --fronts 100)
 add_test(NAME sim_same_seed_same_trace COMMAND sim --seeds 41..42 --twice)
 
@@ -40,6 +41,8 @@ foreach(fault no_fsync no_dir_sync ack_early no_checksum no_dedup stale_read)
 endforeach()
 add_test(NAME sim_finds_trim_early
   COMMAND sim_faults --seeds 1..200 --trim --fault trim_early --expect-violation)
+add_test(NAME sim_finds_sleep_unwatched
+  COMMAND sim_faults --seeds 1..200 --idle --without 0x3ff6f --fault sleep_unwatched --expect-violation)
 add_test(NAME sim_finds_tombstone_early
   COMMAND sim_faults --seeds 8..200 --fault tombstone_early --expect-violation)
 # Two candidates must request a vote from the same node in the same term, with a crash of that node in

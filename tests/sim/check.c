@@ -257,6 +257,7 @@ static void check_replica(struct process *p, unsigned group, const struct replic
         return;
     }
     check_leader(p, group, g);
+    check_sleep(group, g);
     uint64_t commit = partition_commit_index(g->partition).v;
     uint64_t term = group_term(g).v;
     if (commit < w->commit[group]) {
@@ -288,7 +289,7 @@ static void check_replica(struct process *p, unsigned group, const struct replic
     }
 }
 
-static const struct replica *replica_of(const struct process *p, unsigned group)
+const struct replica *replica_of(const struct process *p, unsigned group)
 {
     const struct broker *b = process_shard(p, group);
     return b != NULL ? b->replicas[group] : NULL;

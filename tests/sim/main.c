@@ -27,7 +27,7 @@ struct report {
     uint64_t trace, simulated_ns;
     unsigned violation;
     struct {
-        uint64_t events, acked, unknown, committed, consumed, crashes, elections;
+        uint64_t events, acked, unknown, committed, consumed, crashes, elections, sleeps;
     } count;
 };
 
@@ -107,7 +107,7 @@ static void run(const struct sim_options *options, struct report *ret_report)
         .simulated_ns = sim.now_ns,
         .violation = sim.violation,
         .count = {sim.count.events, sim.count.acked, sim.count.unknown, sim.count.committed,
-                  sim.count.consumed, sim.count.crashes, sim.count.elections},
+                  sim.count.consumed, sim.count.crashes, sim.count.elections, sim.count.sleeps},
     };
 }
 
@@ -144,6 +144,7 @@ static void start(struct job *job, const struct options *o, uint64_t seed)
         struct sim_options options = o->run;
         struct report report;
         options.seed = seed;
+        options.idle = options.idle || seed % 8 == 5;
         limit_time();
         run(&options, &report);
         (void)fflush(stdout);
@@ -165,6 +166,7 @@ static void add(struct totals *t, const struct report *r)
     t->sum.count.consumed += r->count.consumed;
     t->sum.count.crashes += r->count.crashes;
     t->sum.count.elections += r->count.elections;
+    t->sum.count.sleeps += r->count.sleeps;
 }
 
 /* Prints the other options that reproduce the run. */
@@ -181,6 +183,9 @@ static void say_options(const struct sim_options *o)
     }
     if (o->trim) {
         printf(" --trim");
+    }
+    if (o->idle) {
+        printf(" --idle");
     }
     if (o->clone) {
         printf(" --clone");
@@ -271,6 +276,7 @@ static void usage(void)
                     "  --shards N       shards of a node, 1 to 3; default: by seed\n"
                     "  --named          all clients share one producer name\n"
                     "  --trim           one topic is trimmed on request, like those of the views\n"
+                    "  --idle           partitions are often idle, as in every eighth seed\n"
                     "  --clone          a second process starts from a copy of a node's disk\n"
                     "  --fronts N       N front nodes, 8 to 4096, lose one of four zones\n"
                     "  --trouble S      simulated seconds with faults; default: by seed\n"
@@ -376,6 +382,9 @@ static void take_option(struct options *o, int c)
     case 'T':
         o->run.trim = true;
         break;
+    case 'I':
+        o->run.idle = true;
+        break;
     case 'c':
         o->run.clone = true;
         break;
@@ -420,6 +429,7 @@ static void parse(int argc, char **argv, struct options *o)
         {"shards", required_argument, NULL, 'h'},
         {"named", no_argument, NULL, 'N'},
         {"trim", no_argument, NULL, 'T'},
+        {"idle", no_argument, NULL, 'I'},
         {"clone", no_argument, NULL, 'c'},
         {"fronts", required_argument, NULL, 'H'},
         {"trouble", required_argument, NULL, 't'},
@@ -483,7 +493,8 @@ int main(int argc, char **argv)
     }
     unsigned per = t.done > 0 ? t.done : 1;
     printf("sim: %u seeds in %lld s, %llu simulated s; a run: %llu events, %llu entries committed, "
-           "%llu records acknowledged, %llu unknown, %llu consumed, %llu crashes, %llu elections\n",
+           "%llu records acknowledged, %llu unknown, %llu consumed, %llu crashes, %llu elections, "
+           "%llu sleeps\n",
            t.done, (long long)(time(NULL) - began), (unsigned long long)(t.simulated_ns / SIM_S),
            (unsigned long long)(t.sum.count.events / per),
            (unsigned long long)(t.sum.count.committed / per),
@@ -491,7 +502,8 @@ int main(int argc, char **argv)
            (unsigned long long)(t.sum.count.unknown / per),
            (unsigned long long)(t.sum.count.consumed / per),
            (unsigned long long)(t.sum.count.crashes / per),
-           (unsigned long long)(t.sum.count.elections / per));
+           (unsigned long long)(t.sum.count.elections / per),
+           (unsigned long long)(t.sum.count.sleeps / per));
     if (o.expect) {
         printf("%s: first violation at seed %llu\n", t.bad > 0 ? "found" : "NOT FOUND",
                (unsigned long long)t.first_bad);

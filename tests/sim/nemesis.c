@@ -298,6 +298,9 @@ void nemesis_init(void)
     uint32_t some = (uint32_t)sim_random() & SIM_FAULTS_ALL;
     sim.faults = (sim_one_in(4) ? SIM_FAULTS_ALL : some) & ~sim.options.faults_off;
     pause_ns = sim_between(10, 400) * SIM_MS;
+    if (sim.options.idle) {
+        pause_ns *= 3; /* time to fall asleep */
+    }
     if ((sim.faults & SIM_CLOCK) != 0) {
         for (unsigned i = 1; i <= sim.n_nodes + sim.n_clients; i++) {
             sim.machines[i].drift_ppm = (int64_t)sim_below(20001) - 10000;

@@ -30,6 +30,7 @@
 #define SIM_S            1000000000ull
 
 struct process;
+struct replica;
 
 /* --- Events (world.c) --- */
 
@@ -157,6 +158,7 @@ struct sim_options {
     bool named;       /* all clients share one producer name; else, in half of the seeds, some do */
     bool clone;
     bool trim;
+    bool idle;       /* partitions are often left alone; also in every eighth seed */
     unsigned fronts; /* not 0: the run of homes.c, with so many front nodes */
     bool verbose;
 };
@@ -191,7 +193,7 @@ struct sim {
     unsigned violation; /* enum sim_violation + 1; 0: none so far */
     struct {
         uint64_t events, acked, unknown, refused, committed, consumed, crashes, elections, rolls,
-            resets;
+            resets, sleeps;
     } count;
 };
 extern struct sim sim;
@@ -296,6 +298,11 @@ void trim_check_start(unsigned group, int64_t start);
 /* NULL: nothing. */
 const char *trim_missing(void);
 
+/* sleep.c */
+struct group;
+bool group_is_left_alone(unsigned group); /* clients send it no requests now */
+void check_sleep(unsigned group, const struct group *g);
+
 /* clone.c. A clone takes a node's place when that node's links break, and then forgets promises. So
  * its runs have three nodes, and only the faults that leave links alone. */
 #define SIM_CLONE_NODES   3
@@ -308,7 +315,6 @@ void clone_check_end(void);
 void homes_run(void);
 
 /* compaction.c */
-struct group;
 struct partition;
 struct partition_entry;
 struct batch_record;
@@ -328,6 +334,8 @@ void compaction_check_end(unsigned node, unsigned group, struct partition *p);
 /* check.c */
 void check_init(void);
 void check_process(struct process *p); /* after each event */
+/* NULL: the process has no shard for the group. */
+const struct replica *replica_of(const struct process *p, unsigned group);
 void check_acked(unsigned group, int64_t offset, uint64_t id);
 /* A client got an error that means the record is not stored. */
 void check_refused(unsigned group, uint64_t id);

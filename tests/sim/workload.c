@@ -130,7 +130,7 @@ static void produce(struct sim_client *c, unsigned group)
     const struct config_topic *topic = topic_of(group, &partition);
     size_t n = (size_t)(sim_one_in(20) ? sim_between(SIM_VALUE_MIN, SIM_VALUE_MAX)
                                        : sim_between(SIM_VALUE_MIN, 300));
-    if (c->outstanding >= OUTSTANDING_MAX) {
+    if (c->outstanding >= OUTSTANDING_MAX || group_is_left_alone(group)) {
         return;
     }
     struct request *r = sim_alloc(sizeof(*r));
@@ -174,6 +174,9 @@ static void ask_offsets(struct sim_client *c, unsigned group)
 {
     uint32_t partition;
     const struct config_topic *topic = topic_of(group, &partition);
+    if (group_is_left_alone(group)) {
+        return;
+    }
     struct question *q = sim_alloc(sizeof(*q));
     q->group = group;
     q->acked_end = work.acked_end[group];

@@ -8,6 +8,7 @@ weir_test(group_retain SOURCES test_retain.c cluster.c DEPS consensus log proto 
 weir_test(group_retain_age SOURCES test_retain_age.c cluster.c DEPS consensus log proto base PKGS libuv)
 weir_test(group SOURCES test_group.c cluster.c DEPS consensus log proto base PKGS libuv)
 weir_test(group_stuck_disk SOURCES test_stuck_disk.c cluster.c DEPS consensus log proto base PKGS libuv)
+weir_test(group_sleep SOURCES test_sleep.c cluster.c DEPS consensus log proto base PKGS libuv)
 weir_test(group_unfit SOURCES test_unfit.c cluster.c DEPS consensus log proto base PKGS libuv)
 weir_test(group_repeats SOURCES test_repeats.c cluster.c DEPS consensus log proto base PKGS libuv)
 weir_test(group_repair SOURCES test_repair.c cluster.c DEPS consensus log proto base PKGS libuv)

@@ -212,6 +212,7 @@ static int open_group(struct cluster *c, struct cluster_node *n, struct error *e
         .free_bytes_min = c->free_bytes_min,
         .retain_ms = c->retain_ms,
         .retain_bytes = c->retain_bytes,
+        .may_sleep = c->may_sleep,
         .compact = c->compact,
         .compact_within_ms = c->compact_within_ms,
         .tombstone_ms = 1,

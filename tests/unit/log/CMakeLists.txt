@@ -12,6 +12,7 @@ weir_test(compact SOURCES test_compact.c LIBS log_harness DEPS log base)
 weir_test(retention SOURCES test_retention.c LIBS log_harness DEPS log base)
 weir_test(log_dump SOURCES test_dump.c LIBS log_harness DEPS log base)
 weir_test(partition SOURCES test_partition.c LIBS log_harness DEPS log base)
+weir_test(partition_rest SOURCES test_partition_rest.c LIBS log_harness DEPS log base)
 weir_test(partition_faults SOURCES test_partition_faults.c LIBS log_harness DEPS log base)
 weir_test(partition_damage SOURCES test_partition_damage.c LIBS log_harness DEPS log base)
 weir_test(partition_repair SOURCES test_partition_repair.c

@@ -519,6 +519,16 @@ void fault_env_advance(struct env *env, uint64_t us)
     e->now_ns = end;
 }
 
+unsigned fault_env_open_files(const struct env *env)
+{
+    unsigned n = 0;
+    LIST_FOREACH(it, &of(env)->inodes)
+    {
+        n += list_entry(it, struct inode, link)->opens;
+    }
+    return n;
+}
+
 unsigned fault_env_steps(const struct env *env)
 {
     return of(env)->step;

@@ -18,6 +18,7 @@ void fault_env_run(struct env *env);
 /* Advances the clock, firing timers on the way, and runs. */
 void fault_env_advance(struct env *env, uint64_t us);
 
+unsigned fault_env_open_files(const struct env *env);
 unsigned fault_env_steps(const struct env *env);
 /* Power loss at step n: that step may be done in part, later ones have no effect; all return
  * WEIR_EIO. 0: never. */

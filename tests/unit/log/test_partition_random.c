@@ -1,6 +1,6 @@
-/* Random operations on a partition: appends in flight, new segments, truncation, reopening, kills,
- * power loss, disk errors and a full disk in any order. WEIR_SEEDS=n tries n seeds, WEIR_SEED=s
- * only that one. */
+/* Random operations on a partition: appends in flight, new segments, truncation, rests, reopening,
+ * kills, power loss, disk errors and a full disk in any order. WEIR_SEEDS=n tries n seeds,
+ * WEIR_SEED=s only that one. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -108,8 +108,17 @@ static void act_full_disk(void)
     h.last = partition_last_index(h.p).v;
 }
 
+static void act_rest(void)
+{
+    partition_rest(h.p);
+    partition_rest(h.p);
+}
+
 static void act(void)
 {
+    if (h.options.on_demand && draw(2) == 0) {
+        act_rest();
+    }
     switch (draw(10)) {
     case 0:
         act_truncate();
@@ -148,6 +157,10 @@ static void live(void)
     if (seed % 2 == 0) {
         h.options.first_segment_bytes = 8192;
         h.options.segment_bytes *= 4;
+    }
+    if (seed % 3 == 0) {
+        h.options.on_demand = true;
+        h.options.segment_bytes *= 2;
     }
     h.options.tail_bytes = draw(2) ? 1 : 1 << 20;
     h.options.index_bytes = 1 + draw(4000);

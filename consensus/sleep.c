@@ -1,0 +1,307 @@
+/* Idle groups sleep: they send no heartbeats, and the transport ticks them about once a second.
+ *
+ * A leader whose connected members have had the whole committed log for an election timeout sends
+ * them PEER_SLEEP. From then on the links' pings stand in for heartbeats and their replies
+ * (transport_watch), so a silent node is noticed after the same election timeout. Any other
+ * message, a link event, or work on this replica wakes it, and it sends PEER_WAKE to those that
+ * rely on its sleep. A follower that can't sleep replies with PEER_WAKE.
+ *
+ * Sleep only delays timers, and Raft is safe with any timers: commits and linearizable reads still
+ * need a majority's replies. A lost message can only delay an election. To bound that, the leader
+ * repeats PEER_SLEEP, and a follower that misses it wakes. */
+#include "base/metrics.h"
+#include "consensus/bootstrap.h"
+#include "log/damage.h"
+
+METRIC_STATIC(gauge, sleeping, "weir_raft_groups_sleeping",
+              "Idle replicas on this node that send and expect no heartbeats.");
+
+#define REPEAT_MS 10000 /* between two PEER_SLEEP */
+#define EXPIRE_MS 30000 /* a follower wakes after this long without one */
+#define REST_MS   3000  /* files are closed after one to two such periods without use */
+
+/* --- Conditions --- */
+
+static bool is_silent(const struct group *g, uint32_t peer_id)
+{
+    uint64_t silent_ms = transport_silent_ns(g->transport, peer_id) / 1000000;
+    return silent_ms >= g->options.election_ms && !fault_on("sleep_unwatched");
+}
+
+/* Everything is committed and applied, and nothing waits for a tick. */
+static bool is_idle(struct group *g)
+{
+    if (g->phase != GROUP_UP || !g->raft_started || g->leaving || !list_empty(&g->appends) ||
+        !list_empty(&g->proposals) || g->reads.n_waiting > 0) {
+        return false;
+    }
+    const struct raft *r = &g->raft;
+    raft_index last = storage_last(g);
+    bool applied = r->commit_index == last && r->last_applied == last;
+    bool changing = g->members.req != NULL || g->transfer.req != NULL;
+    bool held = g->n_held > 0 || g->n_gated > 0 || !gate_is_open(g);
+    bool repairing = g->repair.since_ns != 0 || partition_damaged(g->partition);
+    return applied && !changing && !held && !repairing && !group_recovering(g);
+}
+
+static bool follows(const struct group *g, uint32_t leader_id)
+{
+    const struct raft *r = &g->raft;
+    return r->state == RAFT_FOLLOWER && r->follower_state.current_leader.id == leader_id;
+}
+
+/* Members without a link don't count: the group wakes when their link is back. */
+static bool members_can_sleep(struct group *g)
+{
+    raft_index last = storage_last(g);
+    unsigned voters = configuration_role(&g->raft.configuration, g->self_id) == GROUP_VOTER;
+    for (unsigned i = 0; i < g->n_peers; i++) {
+        const struct group_peer *peer = g->peers[i];
+        if (peer->role == GROUP_NONE || !transport_connected(g->transport, peer->id)) {
+            continue;
+        }
+        if (!peer->answered || peer->match != last || peer->flow.commit_sent != last ||
+            is_silent(g, peer->id) || !transport_peer_knows_sleep(g->transport, peer->id)) {
+            return false;
+        }
+        voters += peer->role == GROUP_VOTER;
+    }
+    return voters > configuration_voters(&g->raft.configuration) / 2;
+}
+
+/* --- Messages --- */
+
+/* Past the gate of guard 12: PEER_WAKE promises nothing, and must leave a node whose disk hangs. */
+static int send_to(struct group *g, const struct group_peer *peer, enum peer_message type)
+{
+    struct peer_sleep position = {.term = g->raft.current_term, .last = storage_last(g)};
+    struct bytes body;
+    bytes_init(&body, 64);
+    message_encode_sleep(&body, &position);
+    struct transport_message m = {
+        .peer_id = peer->id,
+        .group_id = g->options.id,
+        .type = (uint16_t)type,
+        .body = body.data,
+        .len = body.len,
+        .patient = group_is_leader(g),
+    };
+    int rv = bytes_error(&body) != 0 ? bytes_error(&body) : transport_send(g->transport, &m);
+    bytes_close(&body);
+    return rv;
+}
+
+/* A message that could not be queued is sent again at the next tick. */
+static void send_wakes(struct group *g)
+{
+    for (unsigned i = 0; i < g->n_peers; i++) {
+        struct group_peer *peer = g->peers[i];
+        if (peer->shares_sleep) {
+            int rv = send_to(g, peer, PEER_WAKE);
+            peer->shares_sleep = rv != 0 && rv != WEIR_ECLOSED;
+        }
+    }
+}
+
+static void send_sleeps(struct group *g)
+{
+    g->sleep.agreed_ms = group_now_ms(g);
+    for (unsigned i = 0; i < g->n_peers; i++) {
+        if (g->peers[i]->shares_sleep && send_to(g, g->peers[i], PEER_SLEEP) != 0) {
+            sleep_wake(g);
+            return;
+        }
+    }
+}
+
+/* --- Falling asleep and waking --- */
+
+static void watch_peers(struct group *g)
+{
+    for (unsigned i = 0; i < g->n_peers; i++) {
+        if (g->peers[i]->shares_sleep) {
+            transport_watch(g->transport, g->peers[i]->id, g->options.election_ms);
+        }
+    }
+}
+
+static void fall_asleep(struct group *g, uint32_t leader_id)
+{
+    g->sleep.leader_id = leader_id;
+    g->sleep.agreed_ms = group_now_ms(g);
+    metric_add(sleeping, 1);
+    transport_set_sleeping(g->transport, g->options.id, true);
+    watch_peers(g);
+}
+
+/* Sets the timers as if heartbeats had continued. A leader gets one election timeout to hear from a
+ * majority. */
+static void restart_timers(struct group *g, uint32_t leader_id)
+{
+    struct raft *r = &g->raft;
+    uint64_t silent_ns = transport_silent_ns(g->transport, leader_id);
+    g->reads.received_ns = transport_clock_ns(g->transport) - silent_ns;
+    if (!g->raft_started) {
+        return;
+    }
+    r->election_timer_start = g->reads.received_ns / 1000000;
+    for (unsigned i = 0; r->state == RAFT_LEADER && i < r->configuration.n; i++) {
+        r->leader_state.progress[i].recent_recv = false;
+    }
+}
+
+void sleep_wake(struct group *g)
+{
+    uint32_t leader_id = g->sleep.leader_id;
+    g->sleep.idle_since_ms = 0;
+    if (leader_id == 0) {
+        return;
+    }
+    g->sleep.leader_id = 0;
+    metric_add(sleeping, -1);
+    transport_set_sleeping(g->transport, g->options.id, false);
+    restart_timers(g, leader_id);
+    send_wakes(g);
+}
+
+bool group_sleeps(const struct group *g)
+{
+    return g->sleep.leader_id != 0;
+}
+
+static bool has_same_role(const struct group *g)
+{
+    return g->sleep.leader_id == g->self_id ? group_is_leader(g) : follows(g, g->sleep.leader_id);
+}
+
+void sleep_turn(struct group *g)
+{
+    bool matters = group_sleeps(g) || g->sleep.idle_since_ms != 0;
+    if (matters && (!is_idle(g) || (group_sleeps(g) && !has_same_role(g)))) {
+        sleep_wake(g);
+    }
+}
+
+/* --- Receiving --- */
+
+static void asked_to_sleep(struct group *g, struct group_peer *from, const struct peer_sleep *m)
+{
+    bool agrees = g->options.may_sleep && is_idle(g) && follows(g, from->id) &&
+                  m->term == g->raft.current_term && m->last == storage_last(g);
+    if (agrees && group_sleeps(g)) {
+        g->sleep.agreed_ms = group_now_ms(g);
+        return;
+    }
+    sleep_wake(g);
+    from->shares_sleep = true;
+    if (agrees) {
+        fall_asleep(g, from->id);
+    } else {
+        send_wakes(g);
+    }
+}
+
+static bool is_acknowledgement(const struct group *g, const struct message *m)
+{
+    const struct raft_append_entries_result *result = &m->raft.append_entries_result;
+    return m->type == PEER_APPEND_RESULT && result->rejected == 0 &&
+           result->term == g->raft.current_term;
+}
+
+bool sleep_received(struct group *g, struct group_peer *from, const struct message *m)
+{
+    if (m->type == PEER_SLEEP) {
+        asked_to_sleep(g, from, &m->sleep);
+        return true;
+    }
+    if (is_acknowledgement(g, m)) {
+        from->answered = true;
+        return group_sleeps(g); /* a reply to the last heartbeat */
+    }
+    if (m->type == PEER_COMPACTED) {
+        return false; /* sleeping replicas keep reporting */
+    }
+    if (from->id == g->sleep.leader_id && (m->type == PEER_WAKE || m->type == PEER_APPEND)) {
+        from->shares_sleep = false; /* it is awake */
+    }
+    sleep_wake(g);
+    return m->type == PEER_WAKE;
+}
+
+/* --- Time --- */
+
+static bool a_peer_is_missing(const struct group *g)
+{
+    for (unsigned i = 0; i < g->n_peers; i++) {
+        uint32_t id = g->peers[i]->id;
+        bool missing = !transport_connected(g->transport, id) || is_silent(g, id);
+        if (g->peers[i]->shares_sleep && missing) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void tick_sleeping(struct group *g)
+{
+    bool leads = g->sleep.leader_id == g->self_id;
+    raft_time agreed_ms = group_now_ms(g) - g->sleep.agreed_ms;
+    /* Guard 14. All groups share the disk, so one that notices alerts the others. */
+    vote_log_probe(g->options.vote_log);
+    bool stalls = group_disk_stalls(g);
+    if (stalls) {
+        transport_tick_sleeping(g->transport);
+    }
+    if ((leads && stalls) || (!leads && agreed_ms >= EXPIRE_MS) || a_peer_is_missing(g) ||
+        !is_idle(g)) {
+        sleep_wake(g);
+        return;
+    }
+    watch_peers(g);
+    if (leads && agreed_ms >= REPEAT_MS) {
+        send_sleeps(g);
+    }
+    log_time_tick(g);
+    retain_tick(g);
+}
+
+static void tick_leader(struct group *g)
+{
+    raft_time now_ms = group_now_ms(g);
+    if (g->sleep.idle_since_ms == 0) {
+        g->sleep.idle_since_ms = now_ms;
+        for (unsigned i = 0; i < g->n_peers; i++) {
+            g->peers[i]->answered = false;
+        }
+    }
+    if (now_ms - g->sleep.idle_since_ms < g->options.election_ms || group_disk_stalls(g) ||
+        !members_can_sleep(g)) {
+        return;
+    }
+    for (unsigned i = 0; i < g->n_peers; i++) {
+        struct group_peer *peer = g->peers[i];
+        peer->shares_sleep =
+            peer->role != GROUP_NONE && transport_connected(g->transport, peer->id);
+    }
+    fall_asleep(g, g->self_id);
+    send_sleeps(g);
+}
+
+void sleep_tick(struct group *g)
+{
+    raft_time now_ms = group_now_ms(g);
+    if (now_ms - g->sleep.rested_ms >= REST_MS && !group_disk_stalls(g)) {
+        g->sleep.rested_ms = now_ms;
+        partition_rest(g->partition);
+    }
+    if (group_sleeps(g)) {
+        tick_sleeping(g);
+        return;
+    }
+    send_wakes(g);
+    if (g->options.may_sleep && group_is_leader(g) && is_idle(g)) {
+        tick_leader(g);
+    } else {
+        g->sleep.idle_since_ms = 0;
+    }
+}

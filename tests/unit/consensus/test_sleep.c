@@ -1,0 +1,226 @@
+/* Idle groups on three real nodes. The simulator checks how soon they notice a missing leader. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "cluster.h"
+#include "consensus/group_impl.h"
+#include "consensus/transport_impl.h"
+
+static struct cluster c;
+static uint32_t leader;
+static uint64_t until_ns;
+
+static struct group *group_of(uint32_t id)
+{
+    return c.nodes[id].group;
+}
+
+static uint32_t follower(void)
+{
+    return leader % CLUSTER_NODES + 1;
+}
+
+static unsigned count_sleeping(void)
+{
+    unsigned n = 0;
+    for (uint32_t id = 1; id <= CLUSTER_NODES; id++) {
+        n += group_of(id) != NULL && group_sleeps(group_of(id));
+    }
+    return n;
+}
+
+static bool all_sleep(struct cluster *cl)
+{
+    for (uint32_t id = 1; id <= CLUSTER_NODES; id++) {
+        if (cl->nodes[id].group != NULL && !group_sleeps(cl->nodes[id].group)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static void await_sleep(void)
+{
+    assert_true(cluster_run_until(&c, all_sleep));
+    leader = cluster_leader(&c);
+    assert_int_not_equal(leader, 0);
+}
+
+static bool another_leads(struct cluster *cl)
+{
+    return cluster_leader(cl) != 0 && cluster_leader(cl) != leader;
+}
+
+static bool time_is_up(struct cluster *cl)
+{
+    return cl->clock_ns >= until_ns;
+}
+
+static bool one_sleeps_or_time_is_up(struct cluster *cl)
+{
+    return count_sleeping() > 0 || time_is_up(cl);
+}
+
+static void set_timeouts(unsigned elections)
+{
+    until_ns = c.clock_ns + (uint64_t)elections * group_of(leader)->options.election_ms * 1000000;
+}
+
+static void start(void)
+{
+    c.may_sleep = true;
+    cluster_start_all(&c);
+    cluster_await_leader(&c);
+    cluster_propose_many(&c, 20, 10, 100);
+    await_sleep();
+}
+
+static int setup(void **state)
+{
+    (void)state;
+    cluster_init(&c);
+    return 0;
+}
+
+static int teardown(void **state)
+{
+    (void)state;
+    cluster_close(&c);
+    return 0;
+}
+
+static int read_status;
+
+static void on_read(struct group_read *req, int status)
+{
+    (void)req;
+    read_status = status;
+}
+
+static bool read_has_ended(struct cluster *cl)
+{
+    (void)cl;
+    return read_status != 1;
+}
+
+static int read_index(void)
+{
+    struct group_read req = {0};
+    read_status = 1;
+    assert_int_equal(group_read_index(group_of(leader), &req, on_read), 0);
+    assert_true(cluster_run_until(&c, read_has_ended));
+    return read_status;
+}
+
+static void idle_group__keeps_its_leader_and_serves_every_request(void **state)
+{
+    (void)state;
+    start();
+    uint64_t term = group_term(group_of(leader)).v;
+    set_timeouts(4);
+    assert_true(cluster_run_until(&c, time_is_up));
+    assert_false(group_behind(group_of(follower())));
+    assert_int_equal(read_index(), 0);
+    await_sleep();
+    cluster_propose_many(&c, 5, 1, 100);
+    cluster_await_equal(&c);
+    await_sleep();
+    assert_int_equal(group_term(group_of(leader)).v, term);
+    assert_int_equal(cluster_transfer(&c, follower()), 0);
+    await_sleep();
+    assert_int_equal(cluster_change(&c, follower(), GROUP_LEARNER), 0);
+    await_sleep();
+}
+
+static void idle_group__sleeps_without_a_member_and_wakes_for_its_return(void **state)
+{
+    struct error err = {0};
+    (void)state;
+    start();
+    uint32_t absent = follower();
+    cluster_stop(&c, absent);
+    cluster_propose_many(&c, 5, 1, 100);
+    await_sleep();
+    assert_int_equal(cluster_start(&c, absent, &err), 0);
+    cluster_await_equal(&c);
+    await_sleep();
+}
+
+static bool nobody_leads(struct cluster *cl)
+{
+    return cluster_leader(cl) == 0;
+}
+
+static void sleeping_leader__steps_down_without_a_majority(void **state)
+{
+    (void)state;
+    start();
+    cluster_stop(&c, follower());
+    await_sleep();
+    uint32_t last = group_of(follower()) != NULL ? follower() : follower() % CLUSTER_NODES + 1;
+    cluster_stop(&c, last);
+    assert_true(cluster_run_until(&c, nobody_leads));
+    assert_int_equal(count_sleeping(), 0);
+}
+
+static void sleeping_leader_with_a_stuck_disk__is_replaced(void **state)
+{
+    (void)state;
+    start();
+    cluster_freeze_disk(&c, leader);
+    assert_true(cluster_run_until(&c, another_leads));
+    cluster_thaw_disk(&c, leader);
+    cluster_await_equal(&c);
+}
+
+static void group_with_an_older_member__stays_awake(void **state)
+{
+    (void)state;
+    start();
+    transport_peer(c.nodes[leader].transport, follower())->link->features = 0;
+    cluster_propose_many(&c, 1, 1, 100);
+    cluster_await_equal(&c);
+    set_timeouts(4);
+    assert_true(cluster_run_until(&c, one_sleeps_or_time_is_up));
+    assert_int_equal(count_sleeping(), 0);
+}
+
+static bool all_records_are_deleted(struct cluster *cl)
+{
+    for (uint32_t id = 1; id <= CLUSTER_NODES; id++) {
+        if (partition_start_offset(group_partition(cl->nodes[id].group)).v < cl->acked_end) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static void sleeping_group__deletes_expired_records(void **state)
+{
+    (void)state;
+    c.retain_ms = 2000;
+    start();
+    assert_true(cluster_run_until(&c, all_records_are_deleted));
+    await_sleep();
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(idle_group__keeps_its_leader_and_serves_every_request,
+                                        setup, teardown),
+        cmocka_unit_test_setup_teardown(
+            idle_group__sleeps_without_a_member_and_wakes_for_its_return, setup, teardown),
+        cmocka_unit_test_setup_teardown(sleeping_leader__steps_down_without_a_majority, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(sleeping_leader_with_a_stuck_disk__is_replaced, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(group_with_an_older_member__stays_awake, setup, teardown),
+        cmocka_unit_test_setup_teardown(sleeping_group__deletes_expired_records, setup, teardown),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
