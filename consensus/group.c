@@ -30,6 +30,40 @@ static uint32_t tick_ms(const struct group *g)
 
 /* --- The state machine: the log is the state, so applying only counts --- */
 
+static unsigned entries_in(const struct group *g, uint64_t bytes, unsigned least)
+{
+    uint64_t n = bytes / (g->entry_bytes_avg + 1);
+    n = n < least ? least : n;
+    return n < GROUP_MEMORY_ENTRIES ? (unsigned)n : GROUP_MEMORY_ENTRIES;
+}
+
+/* How many applied entries the slowest connected member has not acknowledged; 0 on a follower. */
+static raft_index largest_lag(const struct group *g)
+{
+    raft_index applied = g->raft.last_applied + 1;
+    raft_index least = applied;
+    for (unsigned i = 0; g->raft.state == RAFT_LEADER && i < g->n_peers; i++) {
+        const struct group_peer *peer = g->peers[i];
+        if (peer->role != GROUP_NONE && peer->match < least &&
+            transport_connected(g->transport, peer->id)) {
+            least = peer->match;
+        }
+    }
+    return applied - least;
+}
+
+/* libraft limits its memory by a number of entries; here it is limited by bytes. It is freed in
+ * small steps, so that the next entries reuse it instead of new pages. */
+static void limit_memory(struct group *g)
+{
+    unsigned most = entries_in(g, GROUP_MEMORY_BYTES, GROUP_MEMORY_ENTRIES_MIN);
+    unsigned usual = entries_in(g, GROUP_MEMORY_USUAL_BYTES, GROUP_MEMORY_ENTRIES_MIN);
+    unsigned step = entries_in(g, GROUP_MEMORY_STEP_BYTES, GROUP_MEMORY_STEP_MIN);
+    raft_index wanted = usual + largest_lag(g);
+    g->raft.snapshot.threshold = retain_awaits_snapshot(g) ? 1 : step;
+    g->raft.snapshot.trailing = wanted < most ? (unsigned)wanted : most;
+}
+
 static int fsm_apply(struct raft_fsm *fsm, const struct raft_buffer *buf, void **result)
 {
     struct group *g = fsm->data;
@@ -39,12 +73,7 @@ static int fsm_apply(struct raft_fsm *fsm, const struct raft_buffer *buf, void *
     g->snapshot_bytes_pending += buf->len;
     g->entry_bytes_avg += buf->len / (1u << ENTRY_BYTES_AVG_SHIFT);
     g->entry_bytes_avg -= g->entry_bytes_avg / (1u << ENTRY_BYTES_AVG_SHIFT);
-    /* libraft limits its memory by a number of entries; here it is limited by bytes. */
-    uint64_t n = GROUP_MEMORY_BYTES / (g->entry_bytes_avg + 1);
-    n = n < GROUP_MEMORY_ENTRIES_MIN ? GROUP_MEMORY_ENTRIES_MIN : n;
-    n = n < GROUP_MEMORY_ENTRIES ? n : GROUP_MEMORY_ENTRIES;
-    g->raft.snapshot.threshold = retain_awaits_snapshot(g) ? 1 : (unsigned)n;
-    g->raft.snapshot.trailing = (unsigned)n;
+    limit_memory(g);
     return 0;
 }
 

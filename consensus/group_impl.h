@@ -31,8 +31,12 @@
 #define GROUP_RELOADS_MAX 16
 /* Unacknowledged pieces per peer; see flow.c. */
 #define FLOW_PIECES_MAX 1024
-/* Limits of the applied entries that libraft keeps in memory, by bytes and by number. */
-#define GROUP_MEMORY_BYTES (4u << 20)
+/* Limits of the applied entries that libraft keeps in memory, by bytes and by number. It keeps more
+ * than the usual bytes only for a follower that lags. */
+#define GROUP_MEMORY_BYTES       (4u << 20)
+#define GROUP_MEMORY_USUAL_BYTES (1u << 20)
+#define GROUP_MEMORY_STEP_BYTES  (256u << 10)
+#define GROUP_MEMORY_STEP_MIN    4u
 #ifndef WEIR_RAFT_FAULTS
 #define GROUP_MEMORY_ENTRIES_MIN 16u
 #define GROUP_MEMORY_ENTRIES     256u
