@@ -1,35 +1,36 @@
 # shellcheck shell=bash disable=SC2154
-# The cost of idle partitions: three nodes with BENCH_IDLE topics (3) of 1,024 partitions each, all with
-# three replicas. Figures per partition are the difference to the same cluster without these topics.
-idle_topics=${BENCH_IDLE:-3}
-idle_partitions=$((idle_topics * 1024))
+# The cost of idle partitions: three nodes with BENCH_TOPICS created topics (1000) of BENCH_PARTITIONS (1)
+# partitions each. Figures per partition are the difference to the same cluster without these topics.
+idle_topics=${BENCH_TOPICS:-1000}
+idle_each=${BENCH_PARTITIONS:-1}
+idle_partitions=$((idle_topics * idle_each))
 declare -A idle_base
 
-idle_config() { # topics
-    local i k
+idle_config() {
+    local i
     weir_config
     for i in 1 2 3; do
         sed -i '/^log\.topic\|^log\.segment_mib/d' "$work/n$i.conf"
         echo "log.topic = meta partitions=1" >>"$work/n$i.conf"
-        for k in $(seq "$1"); do
-            echo "log.topic = idle$k partitions=1024 retain_ms=604800000" >>"$work/n$i.conf"
-        done
     done
 }
 idle_now_ms() { date +%s%3N; }
-# Writes one record to every partition.
-idle_touch() {
-    local k writers=()
-    for k in $(seq "$idle_topics"); do
-        "$bin/weir" log produce "idle$k" --records 1024 --size 100 --window 1024 >/dev/null &
-        writers+=($!)
-    done
-    for k in "${writers[@]}"; do wait "$k"; done
+# Runs weir once for each topic, whose name replaces {}.
+idle_for_topics() { # arguments
+    seq -f 'idle%g' "$idle_topics" | xargs -P 8 -I {} "$bin/weir" "$@" >/dev/null
 }
+idle_create() { idle_for_topics topic create {} --partitions "$idle_each"; }
+# Writes one record to every partition.
+idle_touch() { idle_for_topics log produce {} --records "$idle_each" --size 100; }
 idle_start() {
     local i
     for i in 1 2 3; do weir_node "$i"; done
     weir_ready || weir_ready || weir_ready
+}
+idle_metric() { # name, node...: the sum
+    local i
+    for i in "${@:2}"; do curl -sf "http://$(weir_host "$i"):$((port + 20 + i))/metrics"; done |
+        awk -v name="$1" '$1 == name { sum += $2 } END { print sum + 0 }'
 }
 # Totals of the three nodes: CPU time in ns, times scheduled, bytes sent to peers.
 idle_counters() {
@@ -60,37 +61,35 @@ idle_timed() { # figure, command
     "${@:2}"
     echo "log.idle$idle_partitions.$1 $(($(idle_now_ms) - began)) ms"
 }
-idle_found() {
-    idle_start
-    idle_touch
-}
-idle_restart() {
-    stop_all
-    idle_found
-}
-# Until every partition has acknowledged a record without n2.
-idle_fail_over() {
+# Harms n2, and waits until the others have won so many elections in all.
+idle_fail_over() { # elections
+    local deadline=$((SECONDS + 60))
     weir_harm 2
-    idle_touch
+    until [ "$(idle_metric weir_raft_elections_won_total 1 3)" -ge "$1" ]; do
+        [ "$SECONDS" -lt "$deadline" ] || return 1
+        sleep 0.02
+    done
 }
 idle_all() {
-    local name=log.idle$idle_partitions figure value unit
-    idle_config 0
+    local name=log.idle$idle_partitions figure value unit led won
+    idle_config
     idle_start
     while read -r figure value unit; do idle_base[$figure]=$value; done < <(idle_figures 3)
-    stop_all
-    rm -rf "$work/weir"
-    idle_config "$idle_topics"
-    idle_timed found idle_found
+    idle_timed create idle_create
+    idle_touch
     while read -r figure value unit; do
         echo "$name.$figure.node $value $unit"
         awk -v n="$name.$figure" -v d="$((value - ${idle_base[$figure]}))" -v p="$idle_partitions" -v u="$unit" \
             'BEGIN { printf "%s.partition %.2f %s\n", n, d / p, u }'
     done < <(idle_figures 10)
-    idle_timed wake idle_touch
-    sleep 2
-    idle_timed "failover.$fault" idle_fail_over
+    echo "$name.sleeping $(idle_metric weir_raft_groups_sleeping 1 2 3) replicas"
+    led=$(idle_metric weir_broker_leaders 2)
+    won=$(idle_metric weir_raft_elections_won_total 1 3)
+    echo "$name.failover.$fault.moved $led leaders"
+    idle_timed "failover.$fault" idle_fail_over $((won + led))
+    idle_touch
     weir_mend 2
     weir_ready
-    idle_timed restart idle_restart
+    idle_timed stop stop_all
+    idle_timed start idle_start
 }

@@ -35,7 +35,7 @@ declare -A PACKAGES=(
     [jepsen]="iptables e2fsprogs iproute2 mount util-linux ffmpeg strace faketime libnetfilter-queue-dev"
     [obs]="obs-studio obs-plugins xvfb libgl1-mesa-dri"
     [players]="mpv vlc-bin vlc-plugin-base streamlink"
-    [bench]="iptables e2fsprogs iproute2 nginx libnginx-mod-rtmp libnginx-mod-nchan nats-server nghttp2-client wrk chromium"
+    [bench]="curl iptables e2fsprogs iproute2 nginx libnginx-mod-rtmp libnginx-mod-nchan nats-server nghttp2-client wrk chromium"
 )
 # Other systems have a libraft that Weir can't use; consensus/libraft.cmake downloads this one there.
 [ "$(system_release)" != debian-12 ] || PACKAGES[compiler]+=" libraft-dev"
