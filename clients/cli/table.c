@@ -2,12 +2,14 @@
 #include "clients/cli/cli.h"
 #include "clients/cli/health.h"
 #include "clients/cli/plan/command.h"
+#include "clients/cli/topic/topic.h"
 
 const struct cli_group cli_groups[] = {
     {"init", "create a site on this machine, and start it", cli_init_commands},
     {"join", "make this machine a node of a site", cli_join_commands},
     {"plan", "the machines that a site of a given size needs", cli_plan_commands},
     {"log", "write to, read from and check the log", cli_log_commands},
+    {"topic", "create, change and delete topics of the log", cli_topic_commands},
     {"cluster", "nodes, leaders and replicas", cli_cluster_commands},
     {"relays", "machines that serve viewers, and their tokens", cli_relays_commands},
     {"chat", "read and write a chat room", cli_chat_commands},

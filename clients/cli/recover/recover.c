@@ -1,16 +1,15 @@
 /* weir cluster recover: founds a new cluster from what is left of one. */
 #include "clients/cli/recover/recover.h"
 
-#include <ctype.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 #include <sys/stat.h>
 
 #include "clients/cli/cluster/cluster.h"
 #include "clients/cli/config_file.h"
+#include "clients/cli/confirm.h"
 #include "nodes/founding/folder.h"
 #include "nodes/founding/start.h"
 
@@ -100,28 +99,10 @@ static enum cli_exit take_folders(const struct arguments *a, struct survivors *s
 
 static enum cli_exit confirm(const struct arguments *a, const char *question)
 {
-    char line[64] = "";
-    if (!a->yes) {
-        printf("%s Type yes to continue: ", question);
-    }
-    if (!cli_output_flush()) {
-        return CLI_FAILED;
-    }
     if (a->yes) {
-        return CLI_OK;
+        return cli_output_flush() ? CLI_OK : CLI_FAILED;
     }
-    if (fgets(line, sizeof(line), stdin) == NULL) {
-        printf("\n");
-    }
-    char *word = line + strspn(line, " \t");
-    for (size_t n = strlen(word); n > 0 && isspace((unsigned char)word[n - 1]); n--) {
-        word[n - 1] = '\0';
-    }
-    if (strcasecmp(word, "yes") != 0 && strcasecmp(word, "y") != 0) {
-        return cli_fail(CLI_FAILED,
-                        "not confirmed; nothing was changed. Scripts confirm with --yes");
-    }
-    return CLI_OK;
+    return cli_confirm(stdout, question);
 }
 
 /* --- On the other survivors --- */

@@ -479,6 +479,39 @@ command('log scrub', async (run) => {
   assert.deepEqual(damage, [0, 0, 0]);
 });
 
+// --- Topics ---
+
+const PATIENT = ['--timeout', '120000'];
+
+command('topic create', async (run) => {
+  const output = await run('orders', '--set', 'retention.ms=60000', ...PATIENT);
+  assert.equal(output, 'orders is created: partitions=1 replicas=3 retention.ms=60000\n');
+});
+
+command('topic configure', async (run) => {
+  const changes = ['--partitions', '2', '--reset', 'retention.ms', '--set', 'segment.ms=9000'];
+  const output = await run('orders', ...changes, ...PATIENT);
+  assert.equal(output, 'orders is configured: partitions=2 replicas=3 segment.ms=9000\n');
+});
+
+command('topic list', async (run) => {
+  const output = await run();
+  assert.match(output, /^orders +2 +created +segment.ms=9000$/m);
+  assert.match(output, /^notes +1 +configuration\b/m);
+  assert.match(output, /^chat +\d+ +weir\b/m);
+});
+
+command('topic describe', async (run) => {
+  const output = await run('orders');
+  assert.match(output, /^1 +\S+ +\S+ \S+ \S+$/m);
+  assert.match(output, /^segment.ms +9000\n[^]*^retention.ms +604800000 \(default\)$/m);
+});
+
+command('topic delete', async (run) => {
+  assert.match(await run('orders', ...PATIENT, { input: 'yes\n' }), /^orders is deleted/);
+  assert.doesNotMatch(await cluster.cli('topic', 'list'), /^orders /m);
+});
+
 // --- Broadcasts ---
 
 command('broadcast list', async (run) => {

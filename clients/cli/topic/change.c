@@ -1,0 +1,309 @@
+/* weir topic create, configure and delete. The controller validates names and settings. */
+#include <errno.h>
+#include <string.h>
+
+#include "clients/cli/confirm.h"
+#include "clients/cli/topic/topic.h"
+
+#define SETTINGS_MAX  64
+#define ID_SIZE       16
+#define QUESTION_SIZE 512
+
+/* Numbers of proto/topics.proto. */
+enum { ACTION_CREATE = 1, ACTION_CONFIGURE = 2, ACTION_ENLARGE = 4, ACTION_DELETE = 5 };
+enum { OPERATION_SET = 0, OPERATION_RESET = 1 };
+enum { OUTCOME_DONE = 0, OUTCOME_TIMED_OUT = 7 };
+
+enum { KEY_PARTITIONS = 0x3000, KEY_SET, KEY_RESET, KEY_CHECK, KEY_YES };
+
+struct arguments {
+    struct cli_cluster cluster;
+    uint32_t action;
+    char *name;
+    int32_t partitions; /* -1: not given */
+    Weir__TopicSetting settings[SETTINGS_MAX], *setting_list[SETTINGS_MAX];
+    size_t n_settings;
+    bool only_check, is_confirmed;
+};
+
+/* --- Arguments --- */
+
+static error_t add_setting(struct argp_state *state, char *text, uint32_t operation)
+{
+    struct arguments *a = state->input;
+    char *equals = strchr(text, '=');
+    if (operation == OPERATION_SET && equals == NULL) {
+        argp_error(state, "--set takes NAME=VALUE, such as retention.ms=86400000, not '%s'", text);
+        return EINVAL;
+    }
+    if (a->n_settings == SETTINGS_MAX) {
+        argp_error(state, "at most %d settings", SETTINGS_MAX);
+        return EINVAL;
+    }
+    Weir__TopicSetting *setting = &a->settings[a->n_settings];
+    weir__topic_setting__init(setting);
+    setting->name = text;
+    setting->operation = operation;
+    if (operation == OPERATION_SET) {
+        *equals = '\0';
+        setting->value = equals + 1;
+    }
+    a->setting_list[a->n_settings++] = setting;
+    return 0;
+}
+
+static error_t check_arguments(struct argp_state *state)
+{
+    const struct arguments *a = state->input;
+    if (a->name == NULL || a->name[0] == '\0') {
+        argp_error(state, "name the topic");
+        return EINVAL;
+    }
+    if (a->action == ACTION_CONFIGURE && a->n_settings == 0 && a->partitions < 0) {
+        argp_error(state, "nothing to change: give --set, --reset or --partitions");
+        return EINVAL;
+    }
+    return 0;
+}
+
+static error_t parse(int key, char *arg, struct argp_state *state)
+{
+    struct arguments *a = state->input;
+    uint64_t number = 0;
+    switch (key) {
+    case ARGP_KEY_INIT:
+        state->child_inputs[0] = &a->cluster;
+        return 0;
+    case KEY_PARTITIONS:
+        if (!cli_parse_u64(arg, 1, INT32_MAX, &number)) {
+            argp_error(state, "--partitions takes a number from 1 on, not '%s'", arg);
+            return EINVAL;
+        }
+        a->partitions = (int32_t)number;
+        return 0;
+    case KEY_SET:
+        return add_setting(state, arg, OPERATION_SET);
+    case KEY_RESET:
+        return add_setting(state, arg, OPERATION_RESET);
+    case KEY_CHECK:
+        a->only_check = true;
+        return 0;
+    case KEY_YES:
+        a->is_confirmed = true;
+        return 0;
+    case ARGP_KEY_ARG:
+        if (a->name != NULL) {
+            argp_error(state, "name one topic, not '%s' and '%s'", a->name, arg);
+            return EINVAL;
+        }
+        a->name = arg;
+        return 0;
+    case ARGP_KEY_END:
+        return check_arguments(state);
+    default:
+        return ARGP_ERR_UNKNOWN;
+    }
+}
+
+/* --- Requests --- */
+
+static Weir__TopicChange change_of(struct arguments *a, uint32_t action)
+{
+    Weir__TopicChange change = WEIR__TOPIC_CHANGE__INIT;
+    change.action = action;
+    change.name = a->name;
+    change.partitions = a->partitions;
+    if (action != ACTION_ENLARGE) {
+        change.settings = a->setting_list;
+        change.n_settings = a->n_settings;
+    }
+    return change;
+}
+
+/* The result is borrowed until the next request. */
+static enum cli_exit send_change(struct ask *ask, Weir__TopicChange *change, bool only_check,
+                                 const Weir__TopicResult **ret_result)
+{
+    Weir__BrokerTopicChange request = WEIR__BROKER_TOPIC_CHANGE__INIT;
+    request.changes = &change;
+    request.n_changes = 1;
+    request.validate_only = only_check;
+    /* The broker gives up first, because it knows the reason. */
+    request.timeout_ms = ask->cluster->timeout_ms - ask->cluster->timeout_ms / 10;
+    const ProtobufCMessage *answer = NULL;
+    enum cli_exit rv =
+        topic_ask(ask, BROKER_TOPIC_CHANGE, &request.base, BROKER_TOPIC_CHANGED, &answer);
+    if (rv != CLI_OK) {
+        return rv;
+    }
+    const Weir__BrokerTopicChanged *changed = (const Weir__BrokerTopicChanged *)answer;
+    if (changed->n_results != 1) {
+        return cli_fail(CLI_FAILED, "the broker's answer has %zu results", changed->n_results);
+    }
+    const Weir__TopicResult *result = changed->results[0];
+    if (result->outcome != OUTCOME_DONE) {
+        return cli_fail(result->outcome == OUTCOME_TIMED_OUT ? CLI_UNAVAILABLE : CLI_FAILED, "%s",
+                        result->text);
+    }
+    *ret_result = result;
+    return CLI_OK;
+}
+
+static enum cli_exit print_result(const struct arguments *a, const char *verb,
+                                  const Weir__TopicResult *r)
+{
+    if (a->cluster.json) {
+        return cli_print_json(
+            json_pack("{s:s, s:o, s:I, s:I, s:o, s:b}", "topic", r->name, "id",
+                      topic_id_json(r->id), "partitions", (json_int_t)r->partitions, "replicas",
+                      (json_int_t)r->replicas, "settings",
+                      topic_settings_json(r->settings, r->n_settings), "changed", !a->only_check));
+    }
+    printf("%s %s%s: partitions=%u replicas=%u", r->name, a->only_check ? "can be " : "is ", verb,
+           r->partitions, r->replicas);
+    topic_settings_print(r->settings, r->n_settings);
+    printf("\n");
+    return CLI_OK;
+}
+
+static enum cli_exit create(struct ask *ask, struct arguments *a)
+{
+    Weir__TopicChange change = change_of(a, ACTION_CREATE);
+    const Weir__TopicResult *result = NULL;
+    enum cli_exit rv = send_change(ask, &change, a->only_check, &result);
+    return rv == CLI_OK ? print_result(a, "created", result) : rv;
+}
+
+/* Settings and partitions are two changes. Both are validated before the first one is made. */
+static enum cli_exit configure(struct ask *ask, struct arguments *a)
+{
+    Weir__TopicChange settings = change_of(a, ACTION_CONFIGURE);
+    Weir__TopicChange partitions = change_of(a, ACTION_ENLARGE);
+    const Weir__TopicResult *result = NULL;
+    enum cli_exit rv = send_change(ask, &settings, true, &result);
+    if (rv != CLI_OK) {
+        return rv;
+    }
+    bool enlarges = a->partitions > 0 && (uint32_t)a->partitions != result->partitions;
+    if (enlarges) {
+        rv = send_change(ask, &partitions, a->only_check, &result);
+    }
+    if (rv == CLI_OK && a->n_settings > 0) {
+        rv = send_change(ask, &settings, a->only_check, &result);
+    }
+    if (rv != CLI_OK) {
+        return rv;
+    }
+    Weir__TopicResult both = *result;
+    if (enlarges) {
+        both.partitions = (uint32_t)a->partitions;
+    }
+    return print_result(a, "configured", &both);
+}
+
+/* Deletes by id: while the question is open, somebody may create another topic of this name. */
+static enum cli_exit erase(struct ask *ask, struct arguments *a)
+{
+    Weir__TopicChange change = change_of(a, ACTION_DELETE);
+    const Weir__TopicResult *result = NULL;
+    uint8_t id[ID_SIZE] = {0};
+    enum cli_exit rv = send_change(ask, &change, true, &result);
+    if (rv != CLI_OK) {
+        return rv;
+    }
+    if (result->id.len == sizeof(id)) {
+        memcpy(id, result->id.data, sizeof(id));
+    }
+    if (!a->is_confirmed) {
+        char question[QUESTION_SIZE];
+        (void)snprintf(question, sizeof(question),
+                       "This deletes the topic %s and all its records, for good.", a->name);
+        ask_close(ask); /* brokers close connections that stay silent */
+        rv = cli_confirm(stderr, question);
+        enum cli_exit opened = ask_open(ask, &a->cluster);
+        rv = rv == CLI_OK ? opened : rv;
+    }
+    if (rv != CLI_OK) {
+        return rv;
+    }
+    weir__topic_change__init(&change);
+    change.action = ACTION_DELETE;
+    change.id = (ProtobufCBinaryData){sizeof(id), id};
+    rv = send_change(ask, &change, false, &result);
+    return rv == CLI_OK ? print_result(a, "deleted", result) : rv;
+}
+
+/* --- The commands --- */
+
+static int run(const struct argp *argp, uint32_t action, int argc, char **argv,
+               enum cli_exit (*command)(struct ask *ask, struct arguments *a))
+{
+    struct arguments a = {.action = action, .partitions = -1};
+    struct ask ask;
+    enum cli_exit rv = ask_start(&ask, argp, argc, argv, &a, &a.cluster);
+    if (rv == CLI_OK) {
+        rv = command(&ask, &a);
+        ask_close(&ask);
+    }
+    return (int)rv;
+}
+
+#define SETTINGS_HELP                                                                              \
+    "Settings have Kafka's names and units, such as retention.ms=86400000, retention.bytes=-1 "    \
+    "and cleanup.policy=compact. `weir topic describe` lists all of them.\n\n"
+
+int topic_create(int argc, char **argv)
+{
+    static const struct argp_option options[] = {
+        {"partitions", KEY_PARTITIONS, "N", 0, "The number of partitions (default 1)", 0},
+        {"set", KEY_SET, "NAME=VALUE", 0, "A setting; may be repeated", 0},
+        {"check", KEY_CHECK, 0, 0, "Validate the topic, but don't create it", 0},
+        {0},
+    };
+    static const struct argp argp = {
+        .options = options,
+        .parser = parse,
+        .args_doc = "TOPIC",
+        .children = cli_cluster_children,
+        .doc =
+            "Creates TOPIC, with as many replicas as log.replicas.\v" SETTINGS_HELP CLI_EXIT_HELP,
+    };
+    return run(&argp, ACTION_CREATE, argc, argv, create);
+}
+
+int topic_configure(int argc, char **argv)
+{
+    static const struct argp_option options[] = {
+        {"partitions", KEY_PARTITIONS, "N", 0, "Add partitions until there are N", 0},
+        {"set", KEY_SET, "NAME=VALUE", 0, "Change a setting; may be repeated", 0},
+        {"reset", KEY_RESET, "NAME", 0, "Give a setting its default; may be repeated", 0},
+        {"check", KEY_CHECK, 0, 0, "Validate the changes, but don't make them", 0},
+        {0},
+    };
+    static const struct argp argp = {
+        .options = options,
+        .parser = parse,
+        .args_doc = "TOPIC",
+        .children = cli_cluster_children,
+        .doc = "Changes the settings of TOPIC, or adds partitions.\v"
+               "Partitions can't be removed. With more of them, a key's new records may go to "
+               "another partition than its old ones. " SETTINGS_HELP CLI_EXIT_HELP,
+    };
+    return run(&argp, ACTION_CONFIGURE, argc, argv, configure);
+}
+
+int topic_delete(int argc, char **argv)
+{
+    static const struct argp_option options[] = {
+        {"yes", KEY_YES, 0, 0, "Delete without a question", 0},
+        {0},
+    };
+    static const struct argp argp = {
+        .options = options,
+        .parser = parse,
+        .args_doc = "TOPIC",
+        .children = cli_cluster_children,
+        .doc = "Deletes TOPIC and its records on all nodes. This can't be undone.\v" CLI_EXIT_HELP,
+    };
+    return run(&argp, ACTION_DELETE, argc, argv, erase);
+}
