@@ -18,6 +18,15 @@ void kafka_handle_offset_for_leader_epoch(struct kafka_request *request);
 /* groups/ */
 
 /* admin/ */
+void kafka_handle_create_topics(struct kafka_request *r);
+void kafka_handle_delete_topics(struct kafka_request *r);
+void kafka_handle_create_partitions(struct kafka_request *r);
+void kafka_handle_describe_configs(struct kafka_request *r);
+void kafka_handle_alter_configs(struct kafka_request *r);
+void kafka_handle_incremental_alter_configs(struct kafka_request *r);
+void kafka_handle_delete_records(struct kafka_request *r);
+void kafka_handle_describe_log_dirs(struct kafka_request *r);
+void kafka_handle_list_reassignments(struct kafka_request *r);
 
 /* access/ */
 

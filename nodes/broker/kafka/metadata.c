@@ -5,6 +5,7 @@
 
 #include "nodes/broker/broker_priv.h"
 #include "nodes/broker/kafka/brokers.h"
+#include "nodes/broker/kafka/catch_up.h"
 #include "nodes/broker/kafka/handlers.h"
 #include "nodes/broker/topics/change.h"
 
@@ -381,7 +382,7 @@ static void cancel_creations(struct kafka_request *r)
     kafka_reply_none(r);
 }
 
-void kafka_handle_metadata(struct kafka_request *r)
+static void create_and_answer(struct kafka_request *r)
 {
     const struct topic_request_options options = {.timeout_ms = CREATION_TIMEOUT_MS};
     struct creations *c = plan_creations(r);
@@ -391,5 +392,29 @@ void kafka_handle_metadata(struct kafka_request *r)
         r->cancel = cancel_creations;
     } else {
         answer(r);
+    }
+}
+
+static bool names_unknown_topic(const struct kafka_request *r)
+{
+    const struct kafka_metadata_request *request = r->body;
+    for (size_t i = 0; i < request->n_topics; i++) {
+        const struct kafka_metadata_request_topic *asked = &request->topics[i];
+        const struct topic *topic = is_asked_by_id(asked)
+                                        ? broker_topic_with_id(r->broker, asked->topic_id.bytes)
+                                        : broker_topic(r->broker, asked->name);
+        if (topic == NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void kafka_handle_metadata(struct kafka_request *r)
+{
+    if (names_unknown_topic(r)) {
+        kafka_catch_up(r, create_and_answer);
+    } else {
+        create_and_answer(r);
     }
 }

@@ -24,6 +24,15 @@ static const struct row rows[KAFKA_API_KEY_MAX + 1] = {
     /* groups/ */
 
     /* admin/ */
+    [KAFKA_API_CREATE_TOPICS] = {.handle = kafka_handle_create_topics},
+    [KAFKA_API_DELETE_TOPICS] = {.handle = kafka_handle_delete_topics},
+    [KAFKA_API_CREATE_PARTITIONS] = {.handle = kafka_handle_create_partitions},
+    [KAFKA_API_DESCRIBE_CONFIGS] = {.handle = kafka_handle_describe_configs},
+    [KAFKA_API_ALTER_CONFIGS] = {.handle = kafka_handle_alter_configs},
+    [KAFKA_API_INCREMENTAL_ALTER_CONFIGS] = {.handle = kafka_handle_incremental_alter_configs},
+    [KAFKA_API_DELETE_RECORDS] = {.handle = kafka_handle_delete_records},
+    [KAFKA_API_DESCRIBE_LOG_DIRS] = {.handle = kafka_handle_describe_log_dirs},
+    [KAFKA_API_LIST_PARTITION_REASSIGNMENTS] = {.handle = kafka_handle_list_reassignments},
 
     /* access/ */
 };

@@ -1,0 +1,123 @@
+/* DeleteRecords: the leader proposes each new start. The reply waits for all commits. */
+#include "nodes/broker/broker_priv.h"
+#include "nodes/broker/kafka/handlers.h"
+#include "nodes/broker/topics/change.h"
+
+#define PROPOSALS_MAX  16384 /* of one request */
+#define NO_OFFSET      (-1)
+#define HIGH_WATERMARK (-1) /* as an offset of the request */
+
+struct deletions {
+    struct kafka_request *request;
+    unsigned n_waiting;
+};
+
+struct deletion {
+    struct deletions *all;
+    struct replica *replica;
+    struct group_propose propose;
+    struct kafka_delete_records_response_partition *out;
+};
+
+static enum kafka_error error_of(int status)
+{
+    switch (status) {
+    case 0:
+        return KAFKA_NONE;
+    case WEIR_EAUTH:
+        return KAFKA_TOPIC_AUTHORIZATION_FAILED;
+    case WEIR_EINVAL:
+    case WEIR_EVERSION:
+        return KAFKA_POLICY_VIOLATION;
+    case WEIR_ERANGE:
+        return KAFKA_OFFSET_OUT_OF_RANGE;
+    case WEIR_ENOTLEADER:
+    case WEIR_EUNAVAILABLE:
+    case WEIR_ECLOSED:
+        return KAFKA_NOT_LEADER_OR_FOLLOWER;
+    case WEIR_EUNKNOWN:
+    case WEIR_EBUSY:
+        return KAFKA_REQUEST_TIMED_OUT;
+    default:
+        return KAFKA_STORAGE_ERROR;
+    }
+}
+
+static void on_committed(struct group_propose *propose, int status)
+{
+    struct deletion *d = propose->data;
+    if (status == 0 && d->replica->group == NULL) {
+        status = WEIR_EUNKNOWN; /* it has closed, so its start can't be read */
+    }
+    d->out->error_code = (int16_t)error_of(status);
+    if (status == 0) {
+        d->out->low_watermark = partition_start_offset(group_partition(d->replica->group)).v;
+    }
+    if (--d->all->n_waiting == 0) {
+        kafka_reply(d->all->request);
+    }
+}
+
+static enum kafka_error propose(struct deletions *all, const struct topic *topic,
+                                const struct kafka_delete_records_request_partition *in,
+                                struct kafka_delete_records_response_partition *out)
+{
+    struct replica *replica = topic_replica(topic, (uint32_t)in->partition_index);
+    if (replica == NULL) {
+        return KAFKA_UNKNOWN_TOPIC_OR_PARTITION;
+    }
+    if (replica->group == NULL || !group_is_leader(replica->group)) {
+        return KAFKA_NOT_LEADER_OR_FOLLOWER;
+    }
+    if (in->offset < HIGH_WATERMARK) {
+        return KAFKA_OFFSET_OUT_OF_RANGE;
+    }
+    if (all->n_waiting == PROPOSALS_MAX) {
+        return KAFKA_INVALID_REQUEST;
+    }
+    struct deletion *d = kafka_arena_alloc(&all->request->arena, 1, sizeof(*d));
+    if (d == NULL) {
+        return KAFKA_UNKNOWN_SERVER_ERROR;
+    }
+    *d = (struct deletion){.all = all, .replica = replica, .propose.data = d, .out = out};
+    int rv = replica_delete_records(replica, in->offset, &d->propose, on_committed, NULL);
+    if (rv == 0) {
+        all->n_waiting++;
+    }
+    return error_of(rv);
+}
+
+static void start_topic(struct deletions *all, const struct kafka_delete_records_request_topic *in,
+                        struct kafka_delete_records_response_topic *out)
+{
+    struct kafka_request *r = all->request;
+    const struct topic *topic = broker_topic(r->broker, in->name);
+    bool is_allowed = kafka_allows(r, ACCESS_DELETE, ACCESS_TOPIC, in->name);
+    out->name = in->name;
+    KAFKA_ALLOC(&r->arena, out, partitions, in->n_partitions);
+    for (size_t i = 0; i < out->n_partitions; i++) {
+        struct kafka_delete_records_response_partition *partition = &out->partitions[i];
+        partition->partition_index = in->partitions[i].partition_index;
+        partition->low_watermark = NO_OFFSET;
+        partition->error_code = KAFKA_TOPIC_AUTHORIZATION_FAILED;
+        if (is_allowed) {
+            partition->error_code = (int16_t)propose(all, topic, &in->partitions[i], partition);
+        }
+    }
+}
+
+void kafka_handle_delete_records(struct kafka_request *r)
+{
+    const struct kafka_delete_records_request *request = r->body;
+    struct kafka_delete_records_response *response = r->response;
+    struct deletions *all = kafka_arena_alloc(&r->arena, 1, sizeof(*all));
+    if (all != NULL && KAFKA_ALLOC(&r->arena, response, topics, request->n_topics)) {
+        all->request = r;
+        for (size_t i = 0; i < request->n_topics; i++) {
+            start_topic(all, &request->topics[i], &response->topics[i]);
+        }
+    }
+    if (all == NULL || all->n_waiting == 0) {
+        kafka_reply(r);
+    }
+}

@@ -1,0 +1,239 @@
+/* DescribeConfigs: a topic's settings with their defaults, and a broker's under Kafka's names. */
+#include <stdio.h>
+#include <string.h>
+
+#include "nodes/broker/broker_priv.h"
+#include "nodes/broker/kafka/admin/changes.h"
+#include "nodes/broker/kafka/brokers.h"
+#include "nodes/broker/kafka/catch_up.h"
+#include "nodes/broker/kafka/handlers.h"
+
+#define KEYS_MAX            65536 /* named in one request; each is compared with every setting */
+#define BROKER_SETTINGS_MAX 24
+#define NUMBER_SIZE         24
+#define MS_PER_MINUTE       60000
+/* Tools choose their requests by this release of Kafka, whose versions the port covers. */
+#define KAFKA_RELEASE "2.8"
+
+struct setting {
+    const char *name, *value, *help;
+    enum topic_setting_type type;
+    enum admin_source source;
+    const char *default_value; /* NULL: `value` is the default, or there is none */
+    bool is_read_only;
+};
+
+/* One resource of the request, and its result. */
+struct listing {
+    struct kafka_request *request;
+    const struct kafka_describe_configs_request_resource *in;
+    struct kafka_describe_configs_response_result *out;
+    size_t room; /* in out->configs */
+};
+
+static void listing_open(struct listing *l, size_t room)
+{
+    KAFKA_ALLOC(&l->request->arena, l->out, configs, room);
+    l->room = l->out->n_configs;
+    l->out->n_configs = 0;
+}
+
+static bool is_wanted(const struct listing *l, const char *name)
+{
+    for (size_t i = 0; i < l->in->n_configuration_keys; i++) {
+        if (strcmp(l->in->configuration_keys[i], name) == 0) {
+            return true;
+        }
+    }
+    return l->in->n_configuration_keys == 0;
+}
+
+/* Copies the values. The synonyms are the value in force, and then the default that it hides. */
+static void add(struct listing *l, const struct setting *s)
+{
+    const struct kafka_describe_configs_request *request = l->request->body;
+    struct kafka_arena *arena = &l->request->arena;
+    if (l->out->n_configs == l->room || !is_wanted(l, s->name)) {
+        return;
+    }
+    struct kafka_describe_configs_response_config *config = &l->out->configs[l->out->n_configs++];
+    config->name = s->name;
+    config->value = kafka_arena_strdup(arena, s->value);
+    config->read_only = s->is_read_only;
+    config->is_default = s->source == ADMIN_SOURCE_DEFAULT;
+    config->config_source = (int8_t)s->source;
+    config->config_type = (int8_t)s->type;
+    config->documentation = request->include_documentation ? s->help : NULL;
+    if (!request->include_synonyms ||
+        !KAFKA_ALLOC(arena, config, synonyms, s->default_value == NULL ? 1 : 2)) {
+        return;
+    }
+    config->synonyms[0] = (struct kafka_describe_configs_response_synonym){s->name, config->value,
+                                                                           config->config_source};
+    if (s->default_value != NULL) {
+        config->synonyms[1] = (struct kafka_describe_configs_response_synonym){
+            s->name, kafka_arena_strdup(arena, s->default_value), ADMIN_SOURCE_DEFAULT};
+    }
+}
+
+/* --- Topics --- */
+
+static void add_topic_setting(struct listing *l, const struct topic *topic, unsigned id)
+{
+    const struct topic_setting *row = &topic_setting_table[id];
+    char value[TOPIC_SETTING_TEXT_MAX], initial[TOPIC_SETTING_TEXT_MAX];
+    struct setting s = {
+        .name = row->name,
+        .value = topic_setting_text(id, topic->settings.values[id], value),
+        .help = row->help != NULL ? row->help : "Weir stores this setting, but it has no effect.",
+        .type = row->type,
+        .source = ADMIN_SOURCE_DEFAULT,
+        .is_read_only = topic->own || topic->line != NULL,
+    };
+    if (topic_setting_is_given(&topic->settings, id)) {
+        s.source = ADMIN_SOURCE_TOPIC;
+        s.default_value = topic_setting_text(id, row->initial, initial);
+    }
+    add(l, &s);
+}
+
+static void describe_topic(struct listing *l)
+{
+    struct admin_entry entry = ADMIN_ENTRY(l->request, l->out);
+    const char *name = l->in->resource_name;
+    struct error err;
+    if (!admin_may(entry, ACCESS_DESCRIBE_CONFIGS, name)) {
+        return;
+    }
+    if (topic_name_check(name, &err) != 0) {
+        admin_refuse(entry, KAFKA_INVALID_TOPIC_EXCEPTION, "%s", err.text);
+        return;
+    }
+    const struct topic *topic = broker_topic(l->request->broker, name);
+    if (topic == NULL) {
+        admin_refuse(entry, KAFKA_UNKNOWN_TOPIC_OR_PARTITION, "no topic '%s'", name);
+        return;
+    }
+    listing_open(l, TOPIC_SETTINGS);
+    for (unsigned id = 0; id < TOPIC_SETTINGS; id++) {
+        add_topic_setting(l, topic, id);
+    }
+}
+
+/* --- Brokers --- */
+
+static void add_text(struct listing *l, const char *name, enum topic_setting_type type,
+                     const char *value, const char *help)
+{
+    add(l, &(struct setting){name, value, help, type, ADMIN_SOURCE_STATIC_BROKER, NULL, true});
+}
+
+static void add_number(struct listing *l, const char *name, int64_t value, const char *help)
+{
+    char text[NUMBER_SIZE];
+    (void)snprintf(text, sizeof(text), "%lld", (long long)value);
+    add_text(l, name, TOPIC_TYPE_INT, text, help);
+}
+
+/* The broker's names for the defaults of topics. */
+static void add_topic_defaults(struct listing *l)
+{
+    static const char *const names[TOPIC_SETTINGS_IN_EFFECT] = {
+        [TOPIC_CLEANUP_POLICY] = "log.cleanup.policy",
+        [TOPIC_RETENTION_MS] = "log.retention.ms",
+        [TOPIC_RETENTION_BYTES] = "log.retention.bytes",
+        [TOPIC_DELETE_RETENTION_MS] = "log.cleaner.delete.retention.ms",
+        [TOPIC_MAX_COMPACTION_LAG_MS] = "log.cleaner.max.compaction.lag.ms",
+        [TOPIC_SEGMENT_MS] = "log.roll.ms",
+        [TOPIC_TIMESTAMP_TYPE] = "log.message.timestamp.type",
+        [TOPIC_TIMESTAMP_BEFORE_MAX_MS] = "log.message.timestamp.before.max.ms",
+        [TOPIC_TIMESTAMP_AFTER_MAX_MS] = "log.message.timestamp.after.max.ms",
+        [TOPIC_MAX_MESSAGE_BYTES] = "message.max.bytes",
+    };
+    for (unsigned id = 0; id < TOPIC_SETTINGS_IN_EFFECT; id++) {
+        const struct topic_setting *row = &topic_setting_table[id];
+        char text[TOPIC_SETTING_TEXT_MAX];
+        if (names[id] != NULL) {
+            add(l, &(struct setting){names[id], topic_setting_text(id, row->initial, text),
+                                     row->help, row->type, ADMIN_SOURCE_DEFAULT, NULL, true});
+        }
+    }
+}
+
+static void add_broker_settings(struct listing *l, int32_t id)
+{
+    const struct broker *b = l->request->broker;
+    const struct config *config = b->config;
+    uint32_t auto_partitions = config->kafka_auto_partitions;
+    listing_open(l, BROKER_SETTINGS_MAX);
+    add_number(l, "broker.id", id, "The node's id times 16, plus the shard.");
+    add_number(l, "node.id", id, "The same as broker.id.");
+    add_text(l, "broker.rack", TOPIC_TYPE_STRING, b->self->name, "The node's name.");
+    add_text(l, "inter.broker.protocol.version", TOPIC_TYPE_STRING, KAFKA_RELEASE,
+             "The release of Kafka whose requests Weir serves.");
+    add_text(l, "auto.create.topics.enable", TOPIC_TYPE_BOOLEAN,
+             auto_partitions > 0 ? "true" : "false", "Follows kafka.auto_partitions.");
+    add_text(l, "delete.topic.enable", TOPIC_TYPE_BOOLEAN, "true", "Clients can delete topics.");
+    add_number(l, "num.partitions", auto_partitions > 0 ? auto_partitions : 1,
+               "Follows kafka.auto_partitions.");
+    add_number(l, "default.replication.factor", b->cluster_view.cluster.replicas,
+               "Follows log.replicas.");
+    add_number(l, "group.initial.rebalance.delay.ms", config->kafka_group_delay_ms,
+               "Follows kafka.group_delay_ms.");
+    add_number(l, "offsets.retention.minutes", config->log_group_retain_ms / MS_PER_MINUTE,
+               "Follows log.group_retain_ms.");
+    add_number(l, "socket.request.max.bytes", KAFKA_FRAME_MAX, "The largest request.");
+    add_topic_defaults(l);
+}
+
+static void describe_broker(struct listing *l)
+{
+    struct admin_entry entry = ADMIN_ENTRY(l->request, l->out);
+    const struct broker *b = l->request->broker;
+    const char *name = l->in->resource_name;
+    int32_t id = kafka_broker_id(b->self->id, b->shard);
+    char id_text[NUMBER_SIZE];
+    (void)snprintf(id_text, sizeof(id_text), "%d", id);
+    /* The empty name stands for settings that were changed at run time for all brokers. There are
+     * none, and no loggers. */
+    if (!kafka_allows(l->request, ACCESS_DESCRIBE_CONFIGS, ACCESS_CLUSTER, "")) {
+        admin_refuse(entry, KAFKA_CLUSTER_AUTHORIZATION_FAILED,
+                     "the right DescribeConfigs is missing for the cluster");
+    } else if (name[0] != '\0' && strcmp(name, id_text) != 0) {
+        admin_refuse(entry, KAFKA_INVALID_REQUEST, "this is broker %d, not '%s'", id, name);
+    } else if (name[0] != '\0' && l->in->resource_type == ADMIN_RESOURCE_BROKER) {
+        add_broker_settings(l, id);
+    }
+}
+
+static void describe_all(struct kafka_request *r)
+{
+    const struct kafka_describe_configs_request *request = r->body;
+    struct kafka_describe_configs_response *response = r->response;
+    size_t keys = 0;
+    KAFKA_ALLOC(&r->arena, response, results, request->n_resources);
+    for (size_t i = 0; i < response->n_results && !r->arena.failed; i++) {
+        struct listing l = {r, &request->resources[i], &response->results[i], 0};
+        int8_t type = l.in->resource_type;
+        l.out->resource_type = type;
+        l.out->resource_name = l.in->resource_name;
+        keys += l.in->n_configuration_keys;
+        if (keys > KEYS_MAX) {
+            admin_refuse(ADMIN_ENTRY(r, l.out), KAFKA_INVALID_REQUEST,
+                         "a request names at most %d settings", KEYS_MAX);
+        } else if (type == ADMIN_RESOURCE_TOPIC) {
+            describe_topic(&l);
+        } else if (type == ADMIN_RESOURCE_BROKER || type == ADMIN_RESOURCE_BROKER_LOGGER) {
+            describe_broker(&l);
+        } else {
+            admin_refuse(ADMIN_ENTRY(r, l.out), KAFKA_INVALID_REQUEST,
+                         "resources of type %d have no settings", type);
+        }
+    }
+    kafka_reply(r);
+}
+
+void kafka_handle_describe_configs(struct kafka_request *r)
+{
+    kafka_catch_up(r, describe_all);
+}

@@ -1,0 +1,232 @@
+/* CreateTopics, DeleteTopics and CreatePartitions.
+ *
+ * Weir places all partitions itself. Of a client's assignment, only the numbers of partitions and
+ * of replicas count. */
+#include <string.h>
+
+#include "nodes/broker/broker_priv.h"
+#include "nodes/broker/kafka/admin/changes.h"
+#include "nodes/broker/kafka/catch_up.h"
+#include "nodes/broker/kafka/handlers.h"
+
+#define UNSPECIFIED (-1)
+
+/* --- CreateTopics --- */
+
+static void on_created(struct admin_entry entry, const struct topic_result *result)
+{
+    struct kafka_request *r = entry.request;
+    const struct kafka_create_topics_request *request = r->body;
+    struct kafka_create_topics_response_topic *out = entry.item;
+    if (!request->validate_only) {
+        memcpy(out->topic_id.bytes, result->id, TOPIC_ID_SIZE);
+    }
+    if (!kafka_allows(r, ACCESS_DESCRIBE_CONFIGS, ACCESS_TOPIC, out->name)) {
+        out->topic_config_error_code = KAFKA_TOPIC_AUTHORIZATION_FAILED;
+        return;
+    }
+    out->num_partitions = (int32_t)result->partitions;
+    out->replication_factor = (int16_t)result->replicas;
+    KAFKA_ALLOC(&r->arena, out, configs, TOPIC_SETTINGS);
+    for (unsigned i = 0; i < out->n_configs; i++) {
+        char text[TOPIC_SETTING_TEXT_MAX];
+        struct kafka_create_topics_response_config *config = &out->configs[i];
+        config->name = topic_setting_table[i].name;
+        config->value =
+            kafka_arena_strdup(&r->arena, topic_setting_text(i, result->settings.values[i], text));
+        config->config_source = topic_setting_is_given(&result->settings, i) ? ADMIN_SOURCE_TOPIC
+                                                                             : ADMIN_SOURCE_DEFAULT;
+    }
+}
+
+static bool count_assignments(struct admin_entry entry,
+                              const struct kafka_create_topics_request_topic *in,
+                              struct topic_change *change)
+{
+    if (in->num_partitions != UNSPECIFIED || in->replication_factor != UNSPECIFIED) {
+        admin_refuse(entry, KAFKA_INVALID_REQUEST,
+                     "with an assignment, the partitions and the replication factor must be -1");
+        return false;
+    }
+    if (in->n_assignments > TOPIC_PARTITIONS_MAX) {
+        admin_refuse(entry, KAFKA_INVALID_PARTITIONS, "a topic has at most %d partitions",
+                     TOPIC_PARTITIONS_MAX);
+        return false;
+    }
+    bool is_assigned[TOPIC_PARTITIONS_MAX] = {false};
+    size_t replicas = in->assignments[0].n_broker_ids;
+    for (size_t i = 0; i < in->n_assignments; i++) {
+        size_t partition = (size_t)in->assignments[i].partition_index;
+        if (partition >= in->n_assignments || is_assigned[partition] || replicas == 0 ||
+            in->assignments[i].n_broker_ids != replicas) {
+            admin_refuse(
+                entry, KAFKA_INVALID_REPLICA_ASSIGNMENT,
+                "an assignment lists each partition from 0 on once, with equally many brokers");
+            return false;
+        }
+        is_assigned[partition] = true;
+    }
+    change->partitions = (int32_t)in->n_assignments;
+    change->replicas = (int32_t)replicas;
+    return true;
+}
+
+static void add_creation(struct admin_changes *c, struct admin_entry entry,
+                         const struct kafka_create_topics_request_topic *in)
+{
+    struct topic_change change = {
+        .action = TOPIC_CREATE,
+        .name = in->name,
+        .partitions = in->num_partitions,
+        .replicas = in->replication_factor,
+    };
+    if (!admin_may(entry, ACCESS_CREATE, in->name) ||
+        (in->n_assignments > 0 && !count_assignments(entry, in, &change))) {
+        return;
+    }
+    if (change.replicas == 0) {
+        admin_refuse(entry, KAFKA_INVALID_REPLICATION_FACTOR,
+                     "the replication factor must be positive, or -1 for the cluster's");
+        return;
+    }
+    struct topic_setting_change *settings =
+        kafka_arena_alloc(&c->request->arena, in->n_configs, sizeof(*settings));
+    for (size_t i = 0; settings != NULL && i < in->n_configs; i++) {
+        if (in->configs[i].value == NULL) {
+            admin_refuse(entry, KAFKA_INVALID_CONFIG, "the setting '%s' has no value",
+                         in->configs[i].name);
+            return;
+        }
+        settings[change.n_settings++] = (struct topic_setting_change){
+            in->configs[i].name, in->configs[i].value, TOPIC_SETTING_SET};
+    }
+    change.settings = settings;
+    admin_changes_add(c, entry, &change);
+}
+
+void kafka_handle_create_topics(struct kafka_request *r)
+{
+    const struct kafka_create_topics_request *request = r->body;
+    struct kafka_create_topics_response *response = r->response;
+    KAFKA_ALLOC(&r->arena, response, topics, request->n_topics);
+    struct admin_changes *c = admin_changes_new(r, request->n_topics, on_created);
+    if (c == NULL) {
+        return;
+    }
+    for (size_t i = 0; i < request->n_topics && !r->arena.failed; i++) {
+        response->topics[i].name = request->topics[i].name;
+        add_creation(c, ADMIN_ENTRY(r, &response->topics[i]), &request->topics[i]);
+    }
+    admin_changes_run(c, request->validate_only, request->timeout_ms);
+}
+
+/* --- DeleteTopics --- */
+
+static void on_deleted(struct admin_entry entry, const struct topic_result *result)
+{
+    struct kafka_delete_topics_response_topic *out = entry.item;
+    memcpy(out->topic_id.bytes, result->id, TOPIC_ID_SIZE);
+}
+
+static void add_deletion_by_id(struct admin_changes *c,
+                               struct kafka_delete_topics_response_topic *out)
+{
+    struct kafka_request *r = c->request;
+    struct admin_entry entry = ADMIN_ENTRY(r, out);
+    const struct topic *topic = broker_topic_with_id(r->broker, out->topic_id.bytes);
+    if (topic == NULL || topic->hidden) {
+        admin_refuse(entry, KAFKA_UNKNOWN_TOPIC_ID, "no topic has this id");
+        return;
+    }
+    if (admin_may(entry, ACCESS_DELETE, topic->name)) {
+        struct topic_change change = {.action = TOPIC_DELETE};
+        memcpy(change.id, topic->id, TOPIC_ID_SIZE);
+        admin_changes_add(c, entry, &change);
+    } else if (!kafka_allows(r, ACCESS_DESCRIBE, ACCESS_TOPIC, topic->name)) {
+        out->error_message = "the right Delete is missing"; /* without the topic's name */
+        return;
+    }
+    out->name = kafka_arena_strdup(&r->arena, topic->name);
+}
+
+/* `out` has the name and the id of the request. */
+static void add_deletion(struct admin_changes *c, struct kafka_delete_topics_response_topic *out)
+{
+    static const struct kafka_uuid no_id;
+    struct admin_entry entry = ADMIN_ENTRY(c->request, out);
+    bool has_id = memcmp(&out->topic_id, &no_id, sizeof(no_id)) != 0;
+    if (has_id == (out->name != NULL)) {
+        admin_refuse(entry, KAFKA_INVALID_REQUEST, "give either the topic's name or its id");
+    } else if (has_id) {
+        add_deletion_by_id(c, out);
+    } else if (admin_may(entry, ACCESS_DELETE, out->name)) {
+        admin_changes_add(c, entry,
+                          &(struct topic_change){.action = TOPIC_DELETE, .name = out->name});
+    }
+}
+
+static void delete_all(struct kafka_request *r)
+{
+    const struct kafka_delete_topics_request *request = r->body;
+    struct kafka_delete_topics_response *response = r->response;
+    size_t count = request->n_topics + request->n_topic_names; /* a version has one of them */
+    KAFKA_ALLOC(&r->arena, response, responses, count);
+    struct admin_changes *c = admin_changes_new(r, count, on_deleted);
+    if (c == NULL) {
+        return;
+    }
+    for (size_t i = 0; i < count && !r->arena.failed; i++) {
+        struct kafka_delete_topics_response_topic *out = &response->responses[i];
+        if (request->n_topics > 0) {
+            out->name = request->topics[i].name;
+            out->topic_id = request->topics[i].topic_id;
+        } else {
+            out->name = request->topic_names[i];
+        }
+        add_deletion(c, out);
+    }
+    admin_changes_run(c, false, request->timeout_ms);
+}
+
+/* The right for an id depends on its topic's name, which this broker must know. */
+void kafka_handle_delete_topics(struct kafka_request *r)
+{
+    kafka_catch_up(r, delete_all);
+}
+
+/* --- CreatePartitions --- */
+
+static void add_enlargement(struct admin_changes *c, struct admin_entry entry,
+                            const struct kafka_create_partitions_request_topic *in)
+{
+    if (!admin_may(entry, ACCESS_ALTER, in->name)) {
+        return;
+    }
+    const struct topic *topic = broker_topic(c->request->broker, in->name);
+    int64_t added = topic == NULL ? 0 : (int64_t)in->count - topic->partitions;
+    if (in->n_assignments > 0 && added > 0 && in->n_assignments != (size_t)added) {
+        admin_refuse(entry, KAFKA_INVALID_REPLICA_ASSIGNMENT,
+                     "the assignment has %zu partitions, but %lld are added", in->n_assignments,
+                     (long long)added);
+        return;
+    }
+    struct topic_change change = {
+        .action = TOPIC_ENLARGE, .name = in->name, .partitions = in->count};
+    admin_changes_add(c, entry, &change);
+}
+
+void kafka_handle_create_partitions(struct kafka_request *r)
+{
+    const struct kafka_create_partitions_request *request = r->body;
+    struct kafka_create_partitions_response *response = r->response;
+    KAFKA_ALLOC(&r->arena, response, results, request->n_topics);
+    struct admin_changes *c = admin_changes_new(r, request->n_topics, NULL);
+    if (c == NULL) {
+        return;
+    }
+    for (size_t i = 0; i < request->n_topics && !r->arena.failed; i++) {
+        response->results[i].name = request->topics[i].name;
+        add_enlargement(c, ADMIN_ENTRY(r, &response->results[i]), &request->topics[i]);
+    }
+    admin_changes_run(c, request->validate_only, request->timeout_ms);
+}
