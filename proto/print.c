@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "base/text/utf8.h"
 #include "proto/accounts.pb-c.h"
 #include "proto/chat.pb-c.h"
 #include "proto/groups.pb-c.h"
@@ -37,29 +38,6 @@ bool record_known(const char *topic)
 
 static void put_message(struct bytes *out, const ProtobufCMessage *message);
 
-/* Length of the UTF-8 sequence at s (RFC 3629), 0: none. */
-static size_t utf8_length(const uint8_t *s, size_t left)
-{
-    static const struct {
-        uint8_t first, last, second_min, second_max, length;
-    } rows[] = {
-        {0xc2, 0xdf, 0x80, 0xbf, 2}, {0xe0, 0xe0, 0xa0, 0xbf, 3}, {0xe1, 0xec, 0x80, 0xbf, 3},
-        {0xed, 0xed, 0x80, 0x9f, 3}, {0xee, 0xef, 0x80, 0xbf, 3}, {0xf0, 0xf0, 0x90, 0xbf, 4},
-        {0xf1, 0xf3, 0x80, 0xbf, 4}, {0xf4, 0xf4, 0x80, 0x8f, 4},
-    };
-    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
-        if (s[0] < rows[i].first || s[0] > rows[i].last || left < rows[i].length) {
-            continue;
-        }
-        bool good = s[1] >= rows[i].second_min && s[1] <= rows[i].second_max;
-        for (size_t k = 2; k < rows[i].length; k++) {
-            good &= (s[k] & 0xc0) == 0x80;
-        }
-        return good ? rows[i].length : 0;
-    }
-    return 0;
-}
-
 /* Bytes that are not UTF-8 are shown one by one, so the output is always valid JSON. */
 static void put_string(struct bytes *out, const char *text)
 {
@@ -67,7 +45,7 @@ static void put_string(struct bytes *out, const char *text)
     size_t left = strlen(text);
     bytes_put_u8(out, '"');
     while (left > 0) {
-        size_t n = s[0] < 0x80 ? 1 : utf8_length(s, left);
+        size_t n = utf8_length((const char *)s, left);
         if (n == 0 || s[0] < 0x20 || s[0] == 0x7f) {
             n = 1;
             bytes_printf(out, "\\u%04x", s[0]);

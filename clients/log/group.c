@@ -17,6 +17,7 @@
 
 #define SESSION_MS_DEFAULT 10000
 #define COMMIT_MS_DEFAULT  1000
+#define NEW_TOPIC_TRIES    12 /* about four seconds */
 
 static void fail(struct weir_group *g, int status, const char *text);
 
@@ -214,8 +215,8 @@ static void on_failed(void *data, struct weir_consumer *c, int status, const cha
         fail(g, status, text);
         return;
     }
-    log_warn("group_offset_out_of_range", "group=%s topic=%s partition=%u reason=\"%s\"", g->name,
-             held_topic(h), h->partition, text);
+    log_warn("group_offset_out_of_range", "group=" LOG_Q " topic=%s partition=%u reason=\"%s\"",
+             g->name, held_topic(h), h->partition, text);
     stop_consumer(h);
     h->state = HELD_RESOLVING;
     ask_bounds(h);
@@ -393,13 +394,27 @@ static void set_paused(struct weir_group *g)
     }
 }
 
+/* The coordinator may learn of a new topic after this client. */
+static bool may_be_new_topic(struct weir_group *g)
+{
+    for (unsigned i = 0; i < g->options.n_topics; i++) {
+        struct client_topic *t = client_topic_get(g->client, g->topics[i]);
+        if (t == NULL || (t->n_partitions == 0 && client_topic_is_missing(t))) {
+            return false;
+        }
+        (void)client_topic_doubt(t);
+    }
+    return g->failures < NEW_TOPIC_TRIES;
+}
+
 static void on_polled(struct broker_request *req, int status, const struct frame *reply,
                       const ProtobufCMessage *head)
 {
     struct weir_group *g = req->data;
     (void)reply;
     group_step_soon(g);
-    if (status == WEIR_ENOTFOUND || status == WEIR_EINVAL || status == WEIR_ETOOBIG) {
+    if ((status == WEIR_ENOTFOUND && !may_be_new_topic(g)) || status == WEIR_EINVAL ||
+        status == WEIR_ETOOBIG) {
         fail(g, status, head != NULL ? ((const Weir__BrokerError *)head)->text : "");
         return;
     }
@@ -507,7 +522,7 @@ static void revoked_gone(struct weir_group *g, uint64_t now_ns)
         }
     }
     if (g->n_revoked > 0 && now_ns >= g->revoke_deadline_ns) {
-        log_warn("group_revoked_uncommitted", "group=%s member=%s partitions=%u", g->name,
+        log_warn("group_revoked_uncommitted", "group=" LOG_Q " member=%s partitions=%u", g->name,
                  g->member, g->n_revoked);
         group_drop_revoked(g);
     }
@@ -584,7 +599,7 @@ static void fail(struct weir_group *g, int status, const char *text)
     g->failed = true;
     g->stale = true;
     set_paused(g);
-    log_error("group_failed", "group=%s reason=\"%s\"", g->name, text);
+    log_error("group_failed", "group=" LOG_Q " reason=\"%s\"", g->name, text);
     if (g->events.failed != NULL) {
         g->events.failed(g->events.data, g, status, text);
     }
@@ -615,7 +630,7 @@ static void step(struct env_defer *defer)
     }
     if (!g->failed && !g->stale && g->joined &&
         now - g->received_ns > (uint64_t)g->options.session_ms * 1000000u) {
-        log_warn("group_coordinator_lost", "group=%s member=%s", g->name, g->member);
+        log_warn("group_coordinator_lost", "group=" LOG_Q " member=%s", g->name, g->member);
         g->stale = true;
         set_paused(g);
     }
@@ -669,7 +684,7 @@ static int check_options(const struct weir_group_options *o, struct error *err)
                          GROUP_TOPICS_MAX);
     }
     for (unsigned i = 0; i < o->n_topics; i++) {
-        if (strlen(o->topics[i]) >= CONFIG_NAME_MAX) {
+        if (strlen(o->topics[i]) >= WEIR_TOPIC_NAME_SIZE) {
             return error_set(err, WEIR_EINVAL, "invalid topic name '%.80s'", o->topics[i]);
         }
     }

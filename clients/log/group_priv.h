@@ -5,7 +5,7 @@
 #include "clients/log/client_priv.h"
 
 #define GROUP_TOPICS_MAX     64
-#define GROUP_NAME_MAX       63
+#define GROUP_NAME_MAX       255
 #define GROUP_TICK_US        50000u
 #define GROUP_BACKOFF_MIN_NS 20000000u
 #define GROUP_BACKOFF_MAX_NS 500000000u
@@ -45,7 +45,7 @@ struct weir_group {
     struct weir_group_options options; /* with defaults; its strings are those below */
     char name[GROUP_NAME_MAX + 1];
     char member[33];
-    char topics[GROUP_TOPICS_MAX][CONFIG_NAME_MAX];
+    char topics[GROUP_TOPICS_MAX][WEIR_TOPIC_NAME_SIZE];
     struct list held; /* struct held.link */
     unsigned n_held, n_revoked;
     uint64_t generation, sequence;

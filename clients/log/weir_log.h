@@ -178,7 +178,7 @@ void weir_consumer_close(struct weir_consumer *c);
  * weir_group_close. */
 struct weir_group;
 struct weir_group_options {
-    const char *group;         /* 1 to 63 letters, digits, '.', '_' and '-'; copied */
+    const char *group;         /* 1 to 255 bytes of UTF-8; copied */
     const char *const *topics; /* copied */
     unsigned n_topics;         /* 1 to 64 */
     /* Start when the group has no offset in a partition, or one behind the log's end:

@@ -5,6 +5,7 @@
 #include <sys/param.h>
 
 #include "base/murmur2.h"
+#include "base/text/utf8.h"
 #include "clients/cli/json.h"
 #include "clients/cli/log/groups.h"
 #include "clients/cli/log/log.h"
@@ -67,6 +68,12 @@ static error_t parse(int key, char *arg, struct argp_state *state)
     }
 }
 
+const char *group_shown(const char *name)
+{
+    static char shown[GROUP_TEXT_SIZE];
+    return utf8_printable(shown, sizeof(shown), name, strlen(name));
+}
+
 uint32_t group_topic_partitions(struct ask *ask, const char *topic)
 {
     Weir__BrokerMetadataRequest m = WEIR__BROKER_METADATA_REQUEST__INIT;
@@ -104,24 +111,44 @@ static enum cli_exit describe(struct ask *ask, char *group, uint32_t partition,
         return CLI_OK;
     }
     if (status == WEIR_ENOTFOUND || status == WEIR_EINVAL) {
-        return cli_fail(CLI_FAILED, "group '%s': %s", group, node->text);
+        return cli_fail(CLI_FAILED, "group '%s': %s", group_shown(group), node->text);
     }
     return cli_fail(CLI_UNAVAILABLE, "partition %u of topic groups has no coordinator now",
                     partition);
+}
+
+/* --- Groups of Kafka's clients: they have a protocol type --- */
+
+static void add_kafka(json_t *group, const char *type, const char *state)
+{
+    if (type[0] != '\0') {
+        json_object_set_new(group, "kafka",
+                            json_pack("{s:s, s:s}", "protocol_type", type, "state", state));
+    }
+}
+
+static void end_line(const char *type, const char *state)
+{
+    if (type[0] != '\0') {
+        printf(", Kafka %s, %s", group_shown(type), state);
+    }
+    printf("\n");
 }
 
 /* --- All --- */
 
 static void print_brief(const Weir__BrokerGroupDescription *d, json_t *out)
 {
-    if (out != NULL) {
-        json_array_append_new(out, json_pack("{s:s, s:I, s:I, s:I}", "group", d->group, "members",
-                                             (json_int_t)d->member_count, "generation",
-                                             (json_int_t)d->generation, "committed_ms",
-                                             (json_int_t)d->committed_ms));
-    } else {
-        printf("%-32s %u members\n", d->group, d->member_count);
+    if (out == NULL) {
+        printf("%-32s %u members", group_shown(d->group), d->member_count);
+        end_line(d->kafka_type, d->kafka_state);
+        return;
     }
+    json_t *group = json_pack("{s:s, s:I, s:I, s:I}", "group", d->group, "members",
+                              (json_int_t)d->member_count, "generation", (json_int_t)d->generation,
+                              "committed_ms", (json_int_t)d->committed_ms);
+    add_kafka(group, d->kafka_type, d->kafka_state);
+    json_array_append_new(out, group);
 }
 
 static enum cli_exit print_all(struct ask *ask, json_t *out)
@@ -148,10 +175,10 @@ static enum cli_exit print_all(struct ask *ask, json_t *out)
 
 /* A partition of the group. Copied, because requests for its end overwrite the answer. */
 struct line {
-    char topic[CONFIG_NAME_MAX];
+    char topic[GROUP_TEXT_SIZE];
     uint32_t partition;
     int64_t committed, end; /* -1: none, or unknown */
-    char member[64], client[64], peer[64];
+    char member[GROUP_TEXT_SIZE], instance[GROUP_TEXT_SIZE], client[GROUP_TEXT_SIZE], peer[64];
 };
 
 struct lines {
@@ -160,6 +187,7 @@ struct lines {
     char *group;
     uint32_t n_members;
     uint64_t generation;
+    char kafka_type[GROUP_TEXT_SIZE], kafka_state[GROUP_TEXT_SIZE];
 };
 
 static struct line *line_of(struct lines *l, const char *topic, uint32_t partition)
@@ -189,6 +217,8 @@ static enum cli_exit collect(struct lines *l, const Weir__BrokerGroupDescription
     }
     l->n_members = d->member_count;
     l->generation = d->generation;
+    (void)snprintf(l->kafka_type, sizeof(l->kafka_type), "%s", group_shown(d->kafka_type));
+    (void)snprintf(l->kafka_state, sizeof(l->kafka_state), "%s", d->kafka_state);
     l->lines = calloc(max, sizeof(*l->lines));
     if (l->lines == NULL) {
         return cli_fail(CLI_FAILED, "out of memory");
@@ -205,8 +235,10 @@ static enum cli_exit collect(struct lines *l, const Weir__BrokerGroupDescription
             for (size_t j = 0; j < m->assigned[k]->n_partitions; j++) {
                 struct line *line =
                     line_of(l, m->assigned[k]->topic, m->assigned[k]->partitions[j]);
-                (void)snprintf(line->member, sizeof(line->member), "%s", m->member);
-                (void)snprintf(line->client, sizeof(line->client), "%s", m->client);
+                (void)snprintf(line->member, sizeof(line->member), "%s", group_shown(m->member));
+                (void)snprintf(line->instance, sizeof(line->instance), "%s",
+                               group_shown(m->instance));
+                (void)snprintf(line->client, sizeof(line->client), "%s", group_shown(m->client));
                 (void)snprintf(line->peer, sizeof(line->peer), "%s", m->peer);
             }
         }
@@ -257,11 +289,12 @@ static void print_lines(const struct lines *l, json_t *out)
         int64_t lag = lag_of(p);
         total += lag > 0 ? lag : 0;
         json_array_append_new(partitions,
-                              json_pack("{s:s, s:I, s:o, s:o, s:o, s:s, s:s, s:s}", "topic",
+                              json_pack("{s:s, s:I, s:o, s:o, s:o, s:s, s:s, s:s, s:s*}", "topic",
                                         p->topic, "partition", (json_int_t)p->partition,
                                         "committed", number_or_null(p->committed), "end",
                                         number_or_null(p->end), "lag", number_or_null(lag),
-                                        "member", p->member, "client", p->client, "peer", p->peer));
+                                        "member", p->member, "client", p->client, "peer", p->peer,
+                                        "instance", p->instance[0] != '\0' ? p->instance : NULL));
         if (out == NULL) {
             char committed[24] = "-", end[24] = "-", behind[24] = "-";
             if (p->committed >= 0) {
@@ -278,14 +311,16 @@ static void print_lines(const struct lines *l, json_t *out)
         }
     }
     if (out == NULL) {
-        printf("%u members, lag %lld, generation %llu\n", l->n_members, (long long)total,
+        printf("%u members, lag %lld, generation %llu", l->n_members, (long long)total,
                (unsigned long long)l->generation);
+        end_line(l->kafka_type, l->kafka_state);
         json_decref(partitions);
         return;
     }
     json_object_set_new(out, "group", json_string(l->group));
     json_object_set_new(out, "members", json_integer(l->n_members));
     json_object_set_new(out, "generation", json_integer((json_int_t)l->generation));
+    add_kafka(out, l->kafka_type, l->kafka_state);
     json_object_set_new(out, "lag", json_integer(total));
     json_object_set_new(out, "partitions", partitions);
 }

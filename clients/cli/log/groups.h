@@ -8,12 +8,13 @@
 #include "clients/cli/ask.h"
 
 #define GROUP_SETTINGS_MAX 64
+#define GROUP_TEXT_SIZE    256 /* holds the name of a group, topic or member */
 
 enum group_where { GROUP_AT_OFFSET, GROUP_AT_BEGIN, GROUP_AT_END, GROUP_AT_TIME };
 
 /* One --set. */
 struct group_setting {
-    char topic[CONFIG_NAME_MAX];
+    char topic[GROUP_TEXT_SIZE];
     bool has_partition; /* else all partitions */
     uint32_t partition;
     enum group_where where;
@@ -23,6 +24,9 @@ struct group_setting {
 /* TOPIC[/PARTITION]=OFFSET|begin|end|time:TIME */
 bool group_setting_parse(const char *text, struct group_setting *ret_setting);
 
+/* A name that others chose, without control characters. Valid until the next call. */
+const char *group_shown(const char *name);
+
 /* Partitions of a topic, from any node's metadata; 0: unknown. */
 uint32_t group_topic_partitions(struct ask *ask, const char *topic);
 
@@ -31,7 +35,7 @@ uint32_t group_topic_partitions(struct ask *ask, const char *topic);
 #define GROUP_CHANGE_MAX 1024
 enum cli_exit group_set(struct ask *ask, char *group, const struct group_setting *settings,
                         unsigned n_settings, json_t *out);
-/* Deletes all committed offsets of the group. */
+/* Deletes the group with all its committed offsets. */
 enum cli_exit group_delete(struct ask *ask, char *group, json_t *out);
 /* Sends a request to the coordinator, which answers 0 or refuses; both are final. Retries transient
  * errors (no leader now, a new one that waits for members), then returns WEIR_EUNAVAILABLE.

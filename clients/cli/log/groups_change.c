@@ -6,8 +6,11 @@
 #include "base/grow.h"
 #include "clients/cli/log/groups.h"
 
+#define CHANGE_BYTES_MAX (60u << 10)
+#define CHANGE_OVERHEAD  24 /* bytes of a packed change beside its topic */
+
 struct change {
-    char topic[CONFIG_NAME_MAX];
+    char topic[GROUP_TEXT_SIZE];
     uint32_t partition;
     int64_t before, after; /* -1: none */
 };
@@ -92,7 +95,7 @@ static enum cli_exit ask_bounds(struct ask *ask, const struct group_setting *s, 
                                 Weir__BrokerOffsets *ret_bounds)
 {
     Weir__BrokerOffsetsRequest m = WEIR__BROKER_OFFSETS_REQUEST__INIT;
-    char topic[CONFIG_NAME_MAX];
+    char topic[GROUP_TEXT_SIZE];
     (void)snprintf(topic, sizeof(topic), "%s", s->topic);
     m.topic = topic;
     m.partition = partition;
@@ -177,7 +180,7 @@ int group_ask_coordinator(struct ask *ask, enum message_type type, const Protobu
 static enum cli_exit refused(const char *group, int status, const struct ask_node *node)
 {
     return cli_fail(status == WEIR_EUNAVAILABLE ? CLI_UNAVAILABLE : CLI_FAILED, "group '%s': %s",
-                    group, node != NULL ? node->text : "it has no coordinator now");
+                    group_shown(group), node != NULL ? node->text : "it has no coordinator now");
 }
 
 /* Records the committed offsets; for partitions that are not listed yet only with `all`. */
@@ -199,13 +202,14 @@ static enum cli_exit take_committed(struct changes *c, const Weir__BrokerGroupDe
     return CLI_OK;
 }
 
-static enum cli_exit commit_some(struct ask *ask, char *group, struct change *changes, size_t n)
+static enum cli_exit commit_some(struct ask *ask, char *group, struct change *changes, size_t n,
+                                 bool forget)
 {
     Weir__BrokerGroupCommit m = WEIR__BROKER_GROUP_COMMIT__INIT;
     const struct ask_node *node = NULL;
     static char nobody[] = "";
-    Weir__BrokerGroupTopic *topics = calloc(n, sizeof(*topics));
-    Weir__BrokerGroupTopic **list = calloc(n, sizeof(Weir__BrokerGroupTopic *));
+    Weir__BrokerGroupTopic *topics = calloc(n + 1, sizeof(*topics));
+    Weir__BrokerGroupTopic **list = calloc(n + 1, sizeof(Weir__BrokerGroupTopic *));
     enum cli_exit rv = CLI_FAILED;
     if (topics == NULL || list == NULL) {
         (void)cli_fail(CLI_FAILED, "out of memory");
@@ -222,6 +226,7 @@ static enum cli_exit commit_some(struct ask *ask, char *group, struct change *ch
         m.member = nobody;
         m.offsets = list;
         m.n_offsets = n;
+        m.forget = forget;
         int status =
             group_ask_coordinator(ask, BROKER_GROUP_COMMIT, &m.base, BROKER_GROUP_COMMITTED, &node);
         rv = status == 0 ? CLI_OK : refused(group, status, node);
@@ -231,12 +236,28 @@ static enum cli_exit commit_some(struct ask *ask, char *group, struct change *ch
     return rv;
 }
 
-static enum cli_exit commit(struct ask *ask, char *group, struct changes *c)
+/* Keeps a request below the broker's limit, also with long topic names. */
+static size_t count_fitting(const struct change *changes, size_t left)
+{
+    size_t n = 0;
+    size_t bytes = 0;
+    while (n < left && n < GROUP_CHANGE_MAX && bytes < CHANGE_BYTES_MAX) {
+        bytes += strlen(changes[n++].topic) + CHANGE_OVERHEAD;
+    }
+    return n;
+}
+
+static enum cli_exit commit(struct ask *ask, char *group, struct changes *c, bool forget)
 {
     enum cli_exit rv = CLI_OK;
-    for (size_t i = 0; i < c->n && rv == CLI_OK; i += GROUP_CHANGE_MAX) {
-        size_t n = c->n - i < GROUP_CHANGE_MAX ? c->n - i : GROUP_CHANGE_MAX;
-        rv = commit_some(ask, group, &c->all[i], n);
+    size_t done = 0;
+    if (c->n == 0) {
+        return commit_some(ask, group, NULL, 0, forget);
+    }
+    while (done < c->n && rv == CLI_OK) {
+        size_t n = count_fitting(&c->all[done], c->n - done);
+        rv = commit_some(ask, group, &c->all[done], n, forget && done + n == c->n);
+        done += n;
     }
     return rv;
 }
@@ -267,7 +288,9 @@ static int compare(const void *a, const void *b)
 static void tell(const char *group, struct changes *c, json_t *out)
 {
     json_t *partitions = json_array();
-    qsort(c->all, c->n, sizeof(*c->all), compare);
+    if (c->n > 0) {
+        qsort(c->all, c->n, sizeof(*c->all), compare);
+    }
     for (size_t i = 0; i < c->n; i++) {
         const struct change *change = &c->all[i];
         json_array_append_new(partitions, json_pack("{s:s, s:I, s:o, s:o}", "topic", change->topic,
@@ -315,7 +338,7 @@ enum cli_exit group_set(struct ask *ask, char *group, const struct group_setting
         rv = plan(ask, &settings[i], &c);
     }
     rv = rv == CLI_OK ? ask_committed(ask, group, &c, false) : rv;
-    rv = rv == CLI_OK ? commit(ask, group, &c) : rv;
+    rv = rv == CLI_OK ? commit(ask, group, &c, false) : rv;
     if (rv == CLI_OK) {
         tell(group, &c, out);
     }
@@ -327,10 +350,7 @@ enum cli_exit group_delete(struct ask *ask, char *group, json_t *out)
 {
     struct changes c = {0};
     enum cli_exit rv = ask_committed(ask, group, &c, true);
-    if (rv == CLI_OK && c.n == 0) {
-        rv = cli_fail(CLI_FAILED, "group '%s' has members, and nothing is committed", group);
-    }
-    rv = rv == CLI_OK ? commit(ask, group, &c) : rv;
+    rv = rv == CLI_OK ? commit(ask, group, &c, true) : rv;
     if (rv == CLI_OK) {
         tell(group, &c, out);
     }

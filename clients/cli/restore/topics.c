@@ -8,7 +8,7 @@
 #include "proto/groups.pb-c.h"
 #include "proto/messages.h"
 
-#define GROUP_RECORD_MAX 4096
+#define GROUP_RECORD_MAX 8192
 /* More starts of a named producer than the original can have seen after the backup. */
 #define EPOCH_GAP 1024
 
@@ -35,12 +35,31 @@ static int copy_batch(void *data, const uint8_t *batch, const struct entry_info 
     return log_writer_batch(c->writer, batch, info->size, c->err);
 }
 
+/* Members of the original must join again: their positions may lie behind the backup's end. */
+static void drop_members(Weir__GroupMembers *group)
+{
+    while (group->n_members > 0) {
+        protobuf_c_message_free_unpacked(&group->members[--group->n_members]->base, NULL);
+    }
+}
+
+/* Its topic was created or deleted while the backup ran. Another one may get that number. */
+static bool lacks_topic(const struct copy *c, const Weir__GroupsRecord *m)
+{
+    return m->body_case == WEIR__GROUPS_RECORD__BODY_OFFSET && m->offset->topic_number != 0 &&
+           backup_partition(c->restore->backup, m->offset->topic, m->offset->partition) == NULL;
+}
+
 /* Partitions are copied one after the other, so a group may have committed an offset that the
  * backup lacks. It would then skip new records, or fail. False: it is unchanged. */
 static bool adjust(const struct copy *c, Weir__GroupsRecord *m)
 {
     if (m->body_case == WEIR__GROUPS_RECORD__BODY_PRODUCER) {
         m->producer->epoch = MIN(m->producer->epoch + EPOCH_GAP, (uint32_t)INT16_MAX);
+        return true;
+    }
+    if (m->body_case == WEIR__GROUPS_RECORD__BODY_MEMBERS) {
+        drop_members(m->members);
         return true;
     }
     if (m->body_case != WEIR__GROUPS_RECORD__BODY_OFFSET) {
@@ -62,7 +81,10 @@ static int copy_group_record(const struct copy *c, const struct batch_record *re
     struct bytes value;
     bytes_init(&value, GROUP_RECORD_MAX);
     int rc = history_unpack(record, &weir__groups_record__descriptor, &m, c->err);
-    if (m != NULL && adjust(c, m)) {
+    if (m != NULL && lacks_topic(c, m)) {
+        written.value = NULL;
+        written.value_len = -1;
+    } else if (m != NULL && adjust(c, m)) {
         message_pack(&value, &m->base);
         written.value = value.data;
         written.value_len = (int32_t)value.len;

@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/logging.h"
 #include "base/murmur2.h"
@@ -10,6 +11,7 @@
 #define FOLD_BYTES       (256u << 10) /* at a time */
 #define FOLD_PAUSE_US    1u
 #define FAILOVER_NEWS_NS 5000000000u /* after an election: members of known groups have claims */
+#define CLEAN_UP_NS      1000000000u /* after a change of topics: delete stale offsets */
 #define GENERATION_BITS  20
 
 /* --- Partitions of `groups` --- */
@@ -121,6 +123,46 @@ static void on_fold(struct env_timer *timer)
     fold(part);
 }
 
+bool part_is_led(const struct groups_part *part)
+{
+    const struct replica *r = part_replica(part);
+    return r != NULL && r->group != NULL && r->failed[0] == '\0' && group_is_leader(r->group);
+}
+
+static void follow_topic(const struct broker *b, struct group_state *g, uint32_t bit)
+{
+    struct group_topic *own = &g->topics[bit];
+    const struct topic *t = broker_topic(b, own->name);
+    if (t == NULL) {
+        if (own->n_partitions > 0) {
+            group_state_replace_topic(g, bit, 0);
+        }
+    } else if (t->number != own->number) {
+        own->number = t->number;
+        group_state_replace_topic(g, bit, t->partitions);
+    } else {
+        (void)group_state_topic(g, own->name, t->partitions, &bit); /* or the next poll fails */
+    }
+}
+
+/* Topics are enlarged, deleted and created again while groups read them. */
+static void follow_topics(struct groups_part *part)
+{
+    const struct broker *b = part->coordinator->broker;
+    if (part->topics_version == b->topics.version) {
+        return;
+    }
+    part->topics_version = b->topics.version;
+    part->expire_at_ns = MIN(part->expire_at_ns, env_now_ns(b->env) + CLEAN_UP_NS);
+    LIST_FOREACH(it, &part->states)
+    {
+        struct group_state *g = list_entry(it, struct group_state, link);
+        for (uint32_t bit = 0; bit < g->n_topics; bit++) {
+            follow_topic(b, g, bit);
+        }
+    }
+}
+
 int part_ready(struct groups_part *part)
 {
     struct replica *r = part_replica(part);
@@ -134,8 +176,12 @@ int part_ready(struct groups_part *part)
     if (part->next < partition_high_watermark(group_partition(r->group)).v) {
         fold(part);
     }
-    return part->next < partition_high_watermark(group_partition(r->group)).v ? WEIR_EUNAVAILABLE
-                                                                              : 0;
+    if (part->next < partition_high_watermark(group_partition(r->group)).v ||
+        part_classics_load(part) != 0) {
+        return WEIR_EUNAVAILABLE;
+    }
+    follow_topics(part);
+    return 0;
 }
 
 /* --- Groups and members --- */
@@ -209,11 +255,11 @@ void part_member_leave(struct groups_part *part, struct membership *m)
     membership_leave(m, env_now_ns(part->coordinator->broker->env));
 }
 
-static size_t fill_topic(const struct groups_part *part, const struct membership *m, uint32_t t,
+static size_t fill_topic(struct groups_part *part, const struct membership *m, uint32_t t,
                          Weir__BrokerGroupTopic *out, uint32_t *partitions, int64_t *offsets)
 {
     struct group_state *g = m->group;
-    struct coordinator *co = part->coordinator;
+    const struct view_group *known = group_view_find(&part->view, g->name);
     weir__broker_group_topic__init(out);
     out->topic = g->topics[t].name;
     out->partitions = partitions;
@@ -221,8 +267,8 @@ static size_t fill_topic(const struct groups_part *part, const struct membership
     for (uint32_t i = 0; i < g->topics[t].n_partitions; i++) {
         if (membership_may_have(m, &g->slots[g->topics[t].first_slot + i])) {
             partitions[out->n_partitions++] = i;
-            offsets[out->n_offsets++] =
-                group_view_offset(&co->parts[part->index].view, g->name, g->topics[t].name, i);
+            const struct view_offset *o = part_offset(part, known, g->topics[t].name, i);
+            offsets[out->n_offsets++] = o != NULL ? o->offset : -1;
         }
     }
     return out->n_partitions;
@@ -263,14 +309,14 @@ static void member_answer(struct groups_part *part, struct membership *m)
 void part_state_run(struct groups_part *part, struct group_state *g, uint64_t now_ns)
 {
     if (g->n_members == 0) {
-        log_info("group_empty", "group=%s generation=%llu", g->name,
+        log_info("group_empty", "group=" LOG_Q " generation=%llu", g->name,
                  (unsigned long long)g->generation);
         state_forget(part, g);
         return;
     }
     if (group_state_assign(g, now_ns)) {
-        log_info("group_assigned", "group=%s members=%u partitions=%u generation=%llu", g->name,
-                 g->n_members, g->n_slots, (unsigned long long)g->generation);
+        log_info("group_assigned", "group=" LOG_Q " members=%u partitions=%u generation=%llu",
+                 g->name, g->n_members, g->n_slots, (unsigned long long)g->generation);
     }
     LIST_FOREACH(it, &g->members)
     {
@@ -287,8 +333,8 @@ static void expire_members(struct groups_part *part, struct group_state *g, uint
     {
         struct membership *m = list_entry(it, struct membership, link);
         if (now_ns >= m->deadline_ns) {
-            log_warn("group_member_lost", "group=%s member=%s client=\"%s\" peer=%s", g->name,
-                     m->id, m->client, m->peer);
+            log_warn("group_member_lost", "group=" LOG_Q " member=%s client=\"%s\" peer=%s",
+                     g->name, m->id, m->client, m->peer);
             part_member_leave(part, m);
         }
     }
@@ -320,12 +366,13 @@ static void resign(struct groups_part *part)
         }
         state_forget(part, g);
     }
+    part_classics_drop(part);
     part->term = 0;
 }
 
 static void check_leadership(struct groups_part *part, const struct replica *r)
 {
-    bool leads = r->group != NULL && r->failed[0] == '\0' && group_is_leader(r->group);
+    bool leads = part_is_led(part);
     uint64_t term = leads ? replica_term(r) : 0;
     if (part->term == term) {
         return;
@@ -390,6 +437,7 @@ void coordinator_sweep(struct coordinator *co, uint64_t now_ns)
             }
         }
         if (ready) {
+            part_classics_sweep(part, now_ns);
             part_expire(part, now_ns);
         }
     }
@@ -412,6 +460,7 @@ int coordinator_new(struct broker *b, struct coordinator **ret_coordinator, stru
         part->index = i;
         group_view_init(&part->view);
         list_init(&part->states);
+        list_init(&part->reads);
         part->fold.data = part;
         if (env_timer_init(b->env, &part->fold) != 0) {
             break;
@@ -434,6 +483,7 @@ void coordinator_free(struct coordinator *co)
         while (!list_empty(&part->states)) {
             state_forget(part, list_entry(part->states.next, struct group_state, link));
         }
+        part_classics_drop(part);
         group_view_close(&part->view);
     }
     if (co != NULL) {

@@ -2,14 +2,14 @@
  * members. */
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
-#include "nodes/broker/groups/coordinator_priv.h"
+#include "base/text/utf8.h"
+#include "nodes/broker/groups/classic/consumer.h"
+#include "nodes/broker/groups/summary.h"
+#include "proto/kafka/arena.h"
 
-/* protobuf-c's structs want char *; what is packed is only read. */
-static char *text(const char *s)
-{
-    return (char *)(uintptr_t)s;
-}
+#define DESCRIPTION_BYTES_MAX (16u << 20)
 
 /* --- Offsets --- */
 
@@ -29,7 +29,8 @@ static void offsets_close(struct offsets_memory *o)
     free(o->offsets);
 }
 
-static int offsets_fill(struct offsets_memory *o, struct view_group *g)
+static int offsets_fill(struct offsets_memory *o, const struct groups_part *part,
+                        const struct view_group *g)
 {
     size_t n_topics = 0, used = 0;
     LIST_FOREACH(it, &g->topics)
@@ -53,7 +54,7 @@ static int offsets_fill(struct offsets_memory *o, struct view_group *g)
         out->partitions = o->partitions + used;
         out->offsets = o->offsets + used;
         for (uint32_t i = 0; i < t->n_partitions; i++) {
-            if (t->offsets[i].offset >= 0) {
+            if (part_offset(part, g, t->name, i) != NULL) {
                 out->partitions[out->n_partitions++] = i;
                 out->offsets[out->n_offsets++] = t->offsets[i].offset;
             }
@@ -77,7 +78,7 @@ int broker_handle_group_offsets(struct conn *c, const struct frame *frame,
     }
     struct view_group *g = group_view_find(&part->view, m->group);
     if (g != NULL) {
-        rv = offsets_fill(&o, g);
+        rv = offsets_fill(&o, part, g);
     }
     reply.offsets = o.list;
     reply.n_offsets = o.n_topics;
@@ -90,39 +91,30 @@ int broker_handle_group_offsets(struct conn *c, const struct frame *frame,
 
 /* --- All groups of a partition --- */
 
-static void fill_brief(Weir__BrokerGroupDescription *d, const char *name,
-                       const struct group_state *g, const struct view_group *known)
+static void fill_brief(Weir__BrokerGroupDescription *d, const struct group_summary *s)
 {
     weir__broker_group_description__init(d);
-    d->group = text(name);
-    d->generation = g != NULL ? g->generation : known != NULL ? known->generation_max : 0;
-    d->member_count = g != NULL ? g->n_members : 0;
-    d->committed_ms = known != NULL ? known->committed_ms : 0;
+    d->group = unconst(s->name);
+    d->generation = s->generation;
+    d->member_count = s->n_members;
+    d->committed_ms = s->known != NULL ? s->known->committed_ms : 0;
+    if (s->protocol_type[0] != '\0') {
+        d->kafka_type = unconst(s->protocol_type);
+        d->kafka_state = unconst(classic_state_name(s->state));
+    }
 }
 
-static void describe_all(struct conn *c, uint64_t correlation, struct groups_part *part,
-                         Weir__BrokerGroupDescription *memory, Weir__BrokerGroupDescription **list)
+struct listing {
+    Weir__BrokerGroups reply;
+    Weir__BrokerGroupDescription *memory;
+};
+
+static void list_group(void *data, const struct group_summary *s)
 {
-    Weir__BrokerGroups reply = WEIR__BROKER_GROUPS__INIT;
-    size_t n = 0;
-    MAP_FOREACH(it, &part->view.groups)
-    {
-        struct view_group *known = container_of(it, struct view_group, link);
-        fill_brief(&memory[n++], known->name, part_state(part, known->name), known);
-    }
-    LIST_FOREACH(it, &part->states)
-    {
-        struct group_state *g = list_entry(it, struct group_state, link);
-        if (group_view_find(&part->view, g->name) == NULL) {
-            fill_brief(&memory[n++], g->name, g, NULL);
-        }
-    }
-    for (size_t i = 0; i < n; i++) {
-        list[i] = &memory[i];
-    }
-    reply.groups = list;
-    reply.n_groups = n;
-    broker_conn_reply(c, BROKER_GROUPS, correlation, &reply.base);
+    struct listing *l = data;
+    Weir__BrokerGroupDescription *d = &l->memory[l->reply.n_groups];
+    fill_brief(d, s);
+    l->reply.groups[l->reply.n_groups++] = d;
 }
 
 static int handle_all(struct conn *c, const struct frame *frame, uint32_t partition,
@@ -136,16 +128,18 @@ static int handle_all(struct conn *c, const struct frame *frame, uint32_t partit
                                 part != NULL ? part_replica(part) : NULL);
         return 0;
     }
-    size_t n = part->view.groups.n + part->n_states;
-    Weir__BrokerGroupDescription *memory = calloc(n + 1, sizeof(*memory));
-    Weir__BrokerGroupDescription **list = calloc(n + 1, sizeof(Weir__BrokerGroupDescription *));
-    if (memory != NULL && list != NULL) {
-        describe_all(c, frame->correlation, part, memory, list);
+    size_t n = part_groups_max(part);
+    struct listing l = {.reply = WEIR__BROKER_GROUPS__INIT};
+    l.memory = calloc(n + 1, sizeof(*l.memory));
+    l.reply.groups = calloc(n + 1, sizeof(Weir__BrokerGroupDescription *));
+    if (l.memory != NULL && l.reply.groups != NULL) {
+        part_each_group(part, list_group, &l);
+        broker_conn_reply(c, BROKER_GROUPS, frame->correlation, &l.reply.base);
     } else {
         rv = error_set(err, WEIR_ENOMEM, "out of memory");
     }
-    free(memory);
-    free(list);
+    free(l.memory);
+    free(l.reply.groups);
     return rv;
 }
 
@@ -172,14 +166,14 @@ static void fill_member(struct members_memory *o, const struct group_state *g,
 {
     Weir__BrokerGroupMember *out = &o->members[o->n];
     weir__broker_group_member__init(out);
-    out->member = text(m->id);
-    out->client = text(m->client);
-    out->peer = text(m->conn != NULL ? m->peer : "");
+    out->member = unconst(m->id);
+    out->client = unconst(m->client);
+    out->peer = unconst(m->conn != NULL ? m->peer : "");
     out->assigned = o->topic_list + o->n * g->n_topics;
     for (uint32_t t = 0; t < g->n_topics; t++) {
         Weir__BrokerGroupTopic *topic = &o->topics[o->n * g->n_topics + t];
         weir__broker_group_topic__init(topic);
-        topic->topic = text(g->topics[t].name);
+        topic->topic = unconst(g->topics[t].name);
         topic->partitions = o->partitions + o->used;
         for (uint32_t i = 0; i < g->topics[t].n_partitions; i++) {
             if (g->slots[g->topics[t].first_slot + i].holder == m) {
@@ -201,7 +195,7 @@ static int members_fill(struct members_memory *o, const struct group_state *g)
     o->list = calloc(g->n_members, sizeof(Weir__BrokerGroupMember *));
     o->topics = calloc(topics, sizeof(*o->topics));
     o->topic_list = calloc(topics, sizeof(Weir__BrokerGroupTopic *));
-    o->partitions = calloc(g->n_slots, sizeof(*o->partitions));
+    o->partitions = calloc(g->n_slots + 1, sizeof(*o->partitions));
     if (o->members == NULL || o->list == NULL || o->topics == NULL || o->topic_list == NULL ||
         o->partitions == NULL) {
         return WEIR_ENOMEM;
@@ -209,6 +203,69 @@ static int members_fill(struct members_memory *o, const struct group_state *g)
     LIST_FOREACH(it, &g->members)
     {
         fill_member(o, g, list_entry(it, struct membership, link));
+    }
+    return 0;
+}
+
+static Weir__BrokerGroupTopic *copy_assigned(struct kafka_arena *arena,
+                                             const struct consumer_topic *t)
+{
+    size_t size = MIN(t->name_len + 1, TOPIC_NAME_MAX);
+    Weir__BrokerGroupTopic *out = kafka_arena_alloc(arena, 1, sizeof(*out));
+    char *name = kafka_arena_alloc(arena, size, 1);
+    uint32_t *partitions = kafka_arena_alloc(arena, t->n_partitions, sizeof(*partitions));
+    if (out == NULL || name == NULL || partitions == NULL) {
+        return NULL;
+    }
+    weir__broker_group_topic__init(out);
+    out->topic = utf8_printable(name, size, t->name, t->name_len);
+    out->partitions = partitions;
+    out->n_partitions = t->n_partitions;
+    for (size_t i = 0; i < t->n_partitions; i++) {
+        partitions[i] = load_be32(t->partitions + i * sizeof(uint32_t));
+    }
+    return out;
+}
+
+/* Shows as much as is well-formed, and as the arena holds. */
+static void fill_assigned(struct kafka_arena *arena, const struct classic_member *m,
+                          Weir__BrokerGroupMember *out)
+{
+    struct consumer_reader r;
+    struct consumer_topic t;
+    consumer_read_assignment(&r, (struct classic_data){m->assignment, m->assignment_len});
+    size_t n = MIN(r.left, m->assignment_len);
+    out->assigned = kafka_arena_alloc(arena, n, sizeof(Weir__BrokerGroupTopic *));
+    while (out->assigned != NULL && consumer_next_topic(&r, &t)) {
+        Weir__BrokerGroupTopic *topic = copy_assigned(arena, &t);
+        if (topic == NULL) {
+            return;
+        }
+        out->assigned[out->n_assigned++] = topic;
+    }
+}
+
+static int fill_classic_members(struct kafka_arena *arena, const struct classic_group *g,
+                                Weir__BrokerGroupDescription *d)
+{
+    Weir__BrokerGroupMember *members = kafka_arena_alloc(arena, g->n_members, sizeof(*members));
+    d->members = kafka_arena_alloc(arena, g->n_members, sizeof(Weir__BrokerGroupMember *));
+    if (members == NULL || d->members == NULL) {
+        return WEIR_ENOMEM;
+    }
+    LIST_FOREACH(it, &g->members)
+    {
+        struct classic_member *m = list_entry(it, struct classic_member, order);
+        Weir__BrokerGroupMember *out = &members[d->n_members];
+        weir__broker_group_member__init(out);
+        out->member = m->id;
+        out->instance = m->instance_id;
+        out->client = m->client_id;
+        out->peer = m->host;
+        if (strcmp(g->protocol_type, CONSUMER_PROTOCOL_TYPE) == 0) {
+            fill_assigned(arena, m, out);
+        }
+        d->members[d->n_members++] = out;
     }
     return 0;
 }
@@ -221,6 +278,8 @@ int broker_handle_group_describe(struct conn *c, const struct frame *frame,
     Weir__BrokerGroupDescription one, *list[1] = {&one};
     struct offsets_memory offsets = {0};
     struct members_memory members = {0};
+    struct kafka_arena arena;
+    struct group_summary s;
     int rv = 0;
     if (m->group[0] == '\0') {
         return handle_all(c, frame, m->partition, err);
@@ -229,25 +288,31 @@ int broker_handle_group_describe(struct conn *c, const struct frame *frame,
     if (part == NULL) {
         return 0;
     }
-    struct group_state *g = part_state(part, m->group);
-    struct view_group *known = group_view_find(&part->view, m->group);
-    if (g == NULL && known == NULL) {
+    if (!part_summary(part, m->group, &s)) {
         broker_conn_reply_error(c, frame->correlation, WEIR_ENOTFOUND, "no such group", NULL);
         return 0;
     }
-    fill_brief(&one, m->group, g, known);
-    rv = known != NULL ? offsets_fill(&offsets, known) : 0;
-    rv = rv == 0 && g != NULL ? members_fill(&members, g) : rv;
+    fill_brief(&one, &s);
+    kafka_arena_init(&arena, DESCRIPTION_BYTES_MAX);
+    if (s.known != NULL) {
+        rv = offsets_fill(&offsets, part, s.known);
+    }
+    if (rv == 0 && s.native != NULL) {
+        rv = members_fill(&members, s.native);
+        one.members = members.list;
+        one.n_members = members.n;
+    } else if (rv == 0 && s.classic != NULL) {
+        rv = fill_classic_members(&arena, s.classic, &one);
+    }
     if (rv == 0) {
         one.offsets = offsets.list;
         one.n_offsets = offsets.n_topics;
-        one.members = members.list;
-        one.n_members = members.n;
         reply.groups = list;
         reply.n_groups = 1;
         broker_conn_reply(c, BROKER_GROUPS, frame->correlation, &reply.base);
     }
     offsets_close(&offsets);
     members_close(&members);
+    kafka_arena_close(&arena);
     return rv == 0 ? 0 : error_set(err, rv, "out of memory");
 }

@@ -79,7 +79,7 @@ static int begin(struct conn *c, uint64_t correlation, const Weir__BrokerInitPro
     struct coordinator *co = c->broker->coordinator;
     const struct view_producer *known = NULL;
     *ret_replica = NULL;
-    if (!group_name_valid(name)) {
+    if (!group_name_is_plain(name)) {
         return WEIR_EINVAL;
     }
     int rv = coordinator_producer(co, name, ret_replica, &known);

@@ -6,12 +6,27 @@
 #include "base/logging.h"
 #include "nodes/broker/groups/coordinator_priv.h"
 
+static int check_name(const struct broker *b, const char *group, struct error *why)
+{
+    const struct cluster *cluster = &b->cluster_view.cluster;
+    if (!group_name_valid(group)) {
+        return error_set(why, WEIR_EINVAL, "a group's name has 1 to %d bytes of UTF-8",
+                         GROUP_NAME_MAX);
+    }
+    if (group_name_is_plain(group) || cluster_has_open_log(cluster)) {
+        return 0;
+    }
+    return error_set(why, cluster->id != 0 ? WEIR_EINVAL : WEIR_EUNAVAILABLE,
+                     "until all nodes are upgraded, a group's name has 1 to %d letters, digits, "
+                     "'.', '_' and '-'",
+                     GROUP_PLAIN_NAME_MAX);
+}
+
 struct groups_part *groups_part_for(struct conn *c, const struct frame *frame, const char *group)
 {
-    if (!group_name_valid(group)) {
-        broker_conn_reply_error(c, frame->correlation, WEIR_EINVAL,
-                                "a group's name has 1 to 63 letters, digits, '.', '_' and '-'",
-                                NULL);
+    struct error why = {0};
+    if (check_name(c->broker, group, &why) != 0) {
+        broker_conn_reply_error(c, frame->correlation, why.code, why.text, NULL);
         return NULL;
     }
     struct groups_part *part = part_of(c->broker->coordinator, group);
@@ -28,7 +43,7 @@ struct groups_part *groups_part_for(struct conn *c, const struct frame *frame, c
 
 /* --- Poll --- */
 
-static int check_poll(const struct conn *c, const Weir__BrokerGroupPoll *m, struct error *why)
+static int check_poll(struct groups_part *part, const Weir__BrokerGroupPoll *m, struct error *why)
 {
     size_t id = strlen(m->member);
     if (id == 0 || id > GROUP_MEMBER_ID_MAX) {
@@ -44,9 +59,16 @@ static int check_poll(const struct conn *c, const Weir__BrokerGroupPoll *m, stru
                          GROUP_TOPICS_MAX);
     }
     for (size_t i = 0; i < m->n_topics; i++) {
-        if (coordinator_topic_partitions(c->broker->coordinator, m->topics[i]) == 0) {
+        if (part_lags(part, group_view_find(&part->view, m->group), m->topics[i])) {
+            return error_set(why, WEIR_EUNAVAILABLE, "the coordinator's list of topics is behind");
+        }
+        if (coordinator_topic_partitions(part->coordinator, m->topics[i]) == 0) {
             return error_set(why, WEIR_ENOTFOUND, "no topic '%.64s'", m->topics[i]);
         }
+    }
+    if (part_has_classic_members(part, m->group)) {
+        return error_set(why, WEIR_EINVAL,
+                         "Kafka clients are members of the group; stop them, or use another group");
     }
     return 0;
 }
@@ -56,12 +78,14 @@ static int take_topics(struct groups_part *part, struct group_state *g,
 {
     uint64_t topics = 0;
     for (size_t i = 0; i < m->n_topics; i++) {
-        uint32_t n = coordinator_topic_partitions(part->coordinator, m->topics[i]);
+        const struct topic *t = broker_topic(part->coordinator->broker, m->topics[i]);
+        uint32_t n = t->partitions;
         uint32_t bit = 0, known = g->n_topics;
         int rv = group_state_topic(g, m->topics[i], n, &bit);
         if (rv != 0) {
             return rv;
         }
+        g->topics[bit].number = t->number;
         for (uint32_t k = 0; k < n && bit >= known; k++) {
             group_state_committed(g, bit, k,
                                   group_view_generation(&part->view, m->group, m->topics[i], k));
@@ -132,7 +156,7 @@ int broker_handle_group_poll(struct conn *c, const struct frame *frame,
     if (part == NULL) {
         return 0;
     }
-    int rv = check_poll(c, m, &why);
+    int rv = check_poll(part, m, &why);
     if (rv == 0) {
         rv = poll(c, frame, part, m);
         (void)error_set(&why, rv, "%s",
@@ -169,48 +193,69 @@ int broker_handle_group_leave(struct conn *c, const struct frame *frame,
 /* --- Commit --- */
 
 struct commit {
-    struct group_propose req;
+    struct groups_write write;
     struct conn *conn;
-    struct groups_part *part;
     uint64_t correlation;
 };
 
-static void on_committed(struct group_propose *req, int status)
+static void on_committed(struct groups_write *write, int status)
 {
-    struct commit *commit = req->data;
+    struct commit *commit = container_of(write, struct commit, write);
     struct conn *c = commit->conn;
     c->n_produces--;
-    commit->part->commits.ended++;
     if (status == 0) {
         Weir__BrokerGroupCommitted m = WEIR__BROKER_GROUP_COMMITTED__INIT;
         broker_conn_reply(c, BROKER_GROUP_COMMITTED, commit->correlation, &m.base);
     } else {
         broker_conn_reply_error(c, commit->correlation, status, error_name(status),
-                                part_replica(commit->part));
+                                part_replica(write->part));
     }
     free(commit);
     broker_conn_settle(c);
 }
 
-static int propose(struct conn *c, const struct frame *frame, struct groups_part *part,
-                   const struct bytes *batch)
+static void put_offsets(struct groups_batch *batch, struct groups_part *part,
+                        const Weir__BrokerGroupCommit *m)
 {
+    struct view_offset o = {.generation = m->generation};
+    const struct view_group *known = group_view_find(&part->view, m->group);
+    if (m->member[0] == '\0' && known != NULL) { /* an operator's: it never decreases */
+        o.generation = known->generation_max;
+    }
+    for (size_t i = 0; i < m->n_offsets; i++) {
+        const Weir__BrokerGroupTopic *t = m->offsets[i];
+        const struct topic *topic = broker_topic(part->coordinator->broker, t->topic);
+        o.topic_number = topic != NULL ? topic->number : 0;
+        for (size_t k = 0; k < t->n_partitions; k++) {
+            o.offset = t->offsets[k];
+            group_put_commit(&batch->builder, batch->now_ms, m->group, t->topic, t->partitions[k],
+                             &o);
+        }
+    }
+}
+
+static int propose(struct conn *c, const struct frame *frame, struct groups_part *part,
+                   const Weir__BrokerGroupCommit *m)
+{
+    struct groups_batch batch;
     struct commit *commit = malloc(sizeof(*commit));
     if (commit == NULL) {
         return WEIR_EBUSY;
     }
-    commit->req.data = commit;
     commit->conn = c;
-    commit->part = part;
     commit->correlation = frame->correlation;
-    int rv = group_propose(part_replica(part)->group, &commit->req, batch->data, batch->len,
-                           on_committed);
+    groups_batch_begin(&batch, part);
+    if (m->forget) {
+        groups_batch_forget(&batch, part, m->group);
+    } else {
+        put_offsets(&batch, part, m);
+    }
+    int rv = part_write(part, &commit->write, &batch, on_committed);
     if (rv != 0) {
         free(commit);
         return rv;
     }
     c->n_produces++;
-    part->commits.proposed++;
     return 0;
 }
 
@@ -248,13 +293,16 @@ static int check_commit(struct groups_part *part, const Weir__BrokerGroupCommit 
         return error_set(why, WEIR_EFENCED, "group %s does not know member %.63s", m->group,
                          m->member);
     }
-    if (m->member[0] == '\0' && g != NULL) {
+    if ((g != NULL && (member == NULL || m->forget)) || part_has_classic_members(part, m->group)) {
         return error_set(why, WEIR_EBUSY, "group %s has members", m->group);
     }
     if (m->member[0] == '\0' && part_is_new(part)) {
         return error_set(
             why, WEIR_EUNAVAILABLE,
             "the coordinator has just started and may not know all members; try again");
+    }
+    if (m->forget) {
+        return 0;
     }
     for (size_t i = 0; i < m->n_offsets; i++) {
         const Weir__BrokerGroupTopic *t = m->offsets[i];
@@ -288,36 +336,17 @@ int broker_handle_group_commit(struct conn *c, const struct frame *frame,
                                const ProtobufCMessage *head, struct error *err)
 {
     const Weir__BrokerGroupCommit *m = (const Weir__BrokerGroupCommit *)head;
-    int64_t now_ms = env_wall_ms(c->broker->env);
-    struct batch_builder builder;
-    struct bytes batch;
     struct error why = {0};
     (void)err;
     struct groups_part *part = groups_part_for(c, frame, m->group);
     if (part == NULL) {
         return 0;
     }
-    bytes_init(&batch, GROUP_BATCH_BYTES_MAX);
     int rv = check_commit(part, m, &why);
     if (rv == 0) {
-        uint64_t generation = m->generation;
-        const struct view_group *known = group_view_find(&part->view, m->group);
-        if (m->member[0] == '\0' && known != NULL) { /* an operator's: it never decreases */
-            generation = known->generation_max;
-        }
-        batch_begin(&builder, &batch, now_ms);
-        for (size_t i = 0; i < m->n_offsets; i++) {
-            const Weir__BrokerGroupTopic *t = m->offsets[i];
-            for (size_t k = 0; k < t->n_partitions; k++) {
-                group_put_offset(&builder, now_ms, m->group, t->topic, t->partitions[k],
-                                 t->offsets[k], generation);
-            }
-        }
-        int size = batch_finish(&builder);
-        rv = size < 0 ? size : propose(c, frame, part, &batch);
+        rv = propose(c, frame, part, m);
         (void)error_set(&why, rv, "%s", error_name(rv));
     }
-    bytes_close(&batch);
     if (rv != 0) {
         broker_conn_reply_error(c, frame->correlation, rv, why.text, part_replica(part));
     }

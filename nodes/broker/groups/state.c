@@ -32,7 +32,64 @@ void group_state_free(struct group_state *g)
     free(g);
 }
 
+static void changed(struct group_state *g)
+{
+    g->generation++;
+    g->dirty = true;
+}
+
+static void release(const struct group_state *g, struct group_slot *s)
+{
+    s->holder->n_held--;
+    s->holder = NULL;
+    s->after = g->commits->proposed;
+}
+
 /* --- Topics --- */
+
+/* Slots that it removes must have no holder. */
+static int resize(struct group_state *g, uint32_t topic, uint32_t n_partitions)
+{
+    struct group_topic *t = &g->topics[topic];
+    uint32_t n_others = g->n_slots - t->n_partitions;
+    if (n_partitions > GROUP_SLOTS_MAX - n_others) {
+        return WEIR_ETOOBIG;
+    }
+    if (n_partitions == t->n_partitions) {
+        return 0;
+    }
+    if (n_partitions > t->n_partitions) {
+        struct group_slot *slots = realloc(g->slots, (n_others + n_partitions) * sizeof(*slots));
+        if (slots == NULL) {
+            return WEIR_ENOMEM;
+        }
+        g->slots = slots;
+    }
+    struct group_slot *own = g->slots + t->first_slot;
+    memmove(own + n_partitions, own + t->n_partitions, (n_others - t->first_slot) * sizeof(*own));
+    for (uint32_t i = t->n_partitions; i < n_partitions; i++) {
+        own[i] = (struct group_slot){
+            .topic = topic, .partition = i, .assigned = t->since, .after = g->commits->proposed};
+    }
+    for (uint32_t i = topic + 1; i < g->n_topics; i++) {
+        g->topics[i].first_slot = g->topics[i].first_slot + n_partitions - t->n_partitions;
+    }
+    t->n_partitions = n_partitions;
+    g->n_slots = n_others + n_partitions;
+    return 0;
+}
+
+static int enlarge(struct group_state *g, uint32_t topic, uint32_t n_partitions)
+{
+    if (n_partitions <= g->topics[topic].n_partitions) {
+        return 0;
+    }
+    int rv = resize(g, topic, n_partitions);
+    if (rv == 0) {
+        changed(g);
+    }
+    return rv;
+}
 
 int group_state_topic(struct group_state *g, const char *topic, uint32_t n_partitions,
                       uint32_t *ret_topic)
@@ -40,29 +97,38 @@ int group_state_topic(struct group_state *g, const char *topic, uint32_t n_parti
     for (uint32_t i = 0; i < g->n_topics; i++) {
         if (strcmp(g->topics[i].name, topic) == 0) {
             *ret_topic = i;
-            return 0;
+            return enlarge(g, i, n_partitions);
         }
     }
-    if (g->n_topics == GROUP_TOPICS_MAX || n_partitions > GROUP_SLOTS_MAX - g->n_slots) {
+    if (g->n_topics == GROUP_TOPICS_MAX) {
         return WEIR_ETOOBIG;
     }
-    uint32_t n = g->n_slots + n_partitions;
-    struct group_slot *slots = realloc(g->slots, n * sizeof(*slots));
-    if (slots == NULL) {
-        return WEIR_ENOMEM;
-    }
-    for (uint32_t i = 0; i < n_partitions; i++) {
-        slots[g->n_slots + i] = (struct group_slot){
-            .topic = g->n_topics, .partition = i, .after = g->commits->proposed};
-    }
     struct group_topic *t = &g->topics[g->n_topics];
+    *t = (struct group_topic){.first_slot = g->n_slots};
     (void)snprintf(t->name, sizeof(t->name), "%s", topic);
-    t->n_partitions = n_partitions;
-    t->first_slot = g->n_slots;
-    g->slots = slots;
-    g->n_slots = n;
-    *ret_topic = g->n_topics++;
-    return 0;
+    int rv = resize(g, g->n_topics, n_partitions);
+    if (rv == 0) {
+        *ret_topic = g->n_topics++;
+    }
+    return rv;
+}
+
+void group_state_replace_topic(struct group_state *g, uint32_t topic, uint32_t n_partitions)
+{
+    struct group_topic *t = &g->topics[topic];
+    changed(g);
+    t->since = g->generation;
+    for (uint32_t i = 0; i < t->n_partitions; i++) {
+        struct group_slot *s = &g->slots[t->first_slot + i];
+        s->target = NULL;
+        s->assigned = t->since;
+        if (s->holder != NULL) {
+            s->holder->refused = true;
+            s->refused = s->holder;
+            release(g, s);
+        }
+    }
+    (void)resize(g, topic, n_partitions); /* if it can't grow, the next poll gets the error */
 }
 
 void group_state_committed(struct group_state *g, uint32_t topic, uint32_t partition,
@@ -97,12 +163,6 @@ struct membership *group_state_member(struct group_state *g, const char *id)
     return NULL;
 }
 
-static void changed(struct group_state *g)
-{
-    g->generation++;
-    g->dirty = true;
-}
-
 static int join(struct group_state *g, const char *id, struct membership **ret_member)
 {
     if (g->n_members == GROUP_MEMBERS_MAX) {
@@ -120,13 +180,6 @@ static int join(struct group_state *g, const char *id, struct membership **ret_m
     changed(g);
     *ret_member = m;
     return 0;
-}
-
-static void release(const struct group_state *g, struct group_slot *s)
-{
-    s->holder->n_held--;
-    s->holder = NULL;
-    s->after = g->commits->proposed;
 }
 
 static bool is_free_for(const struct group_state *g, const struct group_slot *s,

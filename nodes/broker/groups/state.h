@@ -67,8 +67,10 @@ struct group_slot {
 };
 
 struct group_topic {
-    char name[CONFIG_NAME_MAX];
+    char name[TOPIC_NAME_MAX];
     uint32_t n_partitions, first_slot;
+    uint32_t number; /* the coordinator's: topic.number */
+    uint64_t since;  /* older generations had another topic of this name */
 };
 
 struct group_state {
@@ -99,10 +101,13 @@ int group_state_new(const char *name, const struct group_commits *commits, uint6
                     uint64_t now_ns, uint64_t settle_ns, struct group_state **ret_group);
 void group_state_free(struct group_state *g);
 
-/* Finds or adds a topic and returns its bit. WEIR_ETOOBIG (too many topics or partitions),
+/* Finds, adds or enlarges a topic, and returns its bit. WEIR_ETOOBIG (too many topics or partitions),
  * WEIR_ENOMEM. */
 int group_state_topic(struct group_state *g, const char *topic, uint32_t n_partitions,
                       uint32_t *ret_topic);
+/* The topic was deleted. Its holders lose their partitions, and their claims and commits are
+ * rejected. `n_partitions`: of a new topic with its name, or 0. */
+void group_state_replace_topic(struct group_state *g, uint32_t topic, uint32_t n_partitions);
 /* The log has a commit of this generation, from before this coordinator. Older claims, of members
  * that had timed out, are rejected. */
 void group_state_committed(struct group_state *g, uint32_t topic, uint32_t partition,

@@ -1,19 +1,34 @@
 #include "nodes/broker/groups/view.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/crc32c.h"
+#include "base/text/utf8.h"
 #include "proto/groups.pb-c.h"
 #include "proto/messages.h"
 
-#define KEY_MAX 192
+#define KEY_MAX (GROUP_NAME_MAX + TOPIC_NAME_MAX + 32)
+
+#define OFFSET_KEY "offset/"
+/* For a group with '/'. An earlier version would read its tombstones as those of another group. */
+#define COMMIT_KEY   "commit/"
+#define MEMBERS_KEY  "members/"
+#define PRODUCER_KEY "producer/"
 
 bool group_name_valid(const char *name)
 {
     size_t n = strlen(name);
-    return n > 0 && n <= GROUP_NAME_MAX &&
+    return n > 0 && n <= GROUP_NAME_MAX && utf8_valid(name, n);
+}
+
+bool group_name_is_plain(const char *name)
+{
+    size_t n = strlen(name);
+    return n > 0 && n <= GROUP_PLAIN_NAME_MAX &&
            strspn(name, "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._-") == n;
 }
 
@@ -28,13 +43,41 @@ void group_view_init(struct group_view *v)
     memset(v, 0, sizeof(*v));
 }
 
+static void offset_clear(struct group_view *v, struct view_offset *o)
+{
+    v->bytes -= o->metadata_len;
+    free(unconst(o->metadata));
+    *o = (struct view_offset){.offset = -1};
+}
+
+static void topic_free(struct group_view *v, struct view_group *g, struct view_topic *t)
+{
+    for (uint32_t i = 0; i < t->n_partitions; i++) {
+        offset_clear(v, &t->offsets[i]);
+    }
+    v->bytes -= sizeof(*t) + t->n_partitions * sizeof(*t->offsets);
+    list_remove(&t->link);
+    map_remove(&g->topics_by_name, &t->name_link);
+    free(t->offsets);
+    free(t);
+}
+
+static void members_free(struct group_view *v, struct view_group *g)
+{
+    if (g->members != NULL) {
+        v->bytes -= sizeof(*g->members) + g->members->record_len;
+        free(g->members);
+        g->members = NULL;
+    }
+}
+
 static void group_free(struct group_view *v, struct view_group *g)
 {
-    for (struct list *el = list_pop(&g->topics); el != NULL; el = list_pop(&g->topics)) {
-        struct view_topic *t = list_entry(el, struct view_topic, link);
-        free(t->offsets);
-        free(t);
+    LIST_FOREACH_SAFE(it, nx, &g->topics)
+    {
+        topic_free(v, g, list_entry(it, struct view_topic, link));
     }
+    members_free(v, g);
     map_remove(&v->groups, &g->link);
     free(g);
 }
@@ -67,38 +110,34 @@ struct view_group *group_view_find(struct group_view *v, const char *group)
     return NULL;
 }
 
-static struct view_topic *topic_find(struct view_group *g, const char *name)
+struct view_topic *view_group_topic(const struct view_group *g, const char *topic)
 {
-    LIST_FOREACH(it, &g->topics)
-    {
-        struct view_topic *t = list_entry(it, struct view_topic, link);
-        if (strcmp(t->name, name) == 0) {
-            return t;
-        }
-    }
-    return NULL;
+    return map_get(&g->topics_by_name, topic, offsetof(struct view_topic, name_link),
+                   offsetof(struct view_topic, name));
 }
 
-static struct view_offset offset_find(struct group_view *v, const char *group, const char *topic,
-                                      uint32_t partition)
+const struct view_offset *view_group_offset(const struct view_group *g, const char *topic,
+                                            uint32_t partition)
 {
-    struct view_group *g = group_view_find(v, group);
-    struct view_topic *t = g != NULL ? topic_find(g, topic) : NULL;
-    return t != NULL && partition < t->n_partitions ? t->offsets[partition]
-                                                    : (struct view_offset){.offset = -1};
+    const struct view_topic *t = g != NULL ? view_group_topic(g, topic) : NULL;
+    if (t == NULL || partition >= t->n_partitions || t->offsets[partition].offset < 0) {
+        return NULL;
+    }
+    return &t->offsets[partition];
 }
 
 int64_t group_view_offset(struct group_view *v, const char *group, const char *topic,
                           uint32_t partition)
 {
-    return offset_find(v, group, topic, partition).offset;
+    const struct view_offset *o = view_group_offset(group_view_find(v, group), topic, partition);
+    return o != NULL ? o->offset : -1;
 }
 
 uint64_t group_view_generation(struct group_view *v, const char *group, const char *topic,
                                uint32_t partition)
 {
-    struct view_offset o = offset_find(v, group, topic, partition);
-    return o.offset >= 0 ? o.generation : 0;
+    const struct view_offset *o = view_group_offset(group_view_find(v, group), topic, partition);
+    return o != NULL ? o->generation : 0;
 }
 
 static struct view_producer *producer_find(struct group_view *v, const char *name)
@@ -129,10 +168,17 @@ int group_view_check_limits(struct group_view *v, const Weir__BrokerGroupCommit 
                  group_view_offset(v, m->group, t->topic, t->partitions[k]) < 0;
         }
     }
-    if (n > 0 && v->n_offsets + n > GROUP_VIEW_OFFSETS_MAX) {
+    return group_view_check_room(v, m->group, n, 0, why);
+}
+
+int group_view_check_room(struct group_view *v, const char *group, size_t n_new, size_t bytes,
+                          struct error *why)
+{
+    if ((n_new > 0 && v->n_offsets + n_new > GROUP_VIEW_OFFSETS_MAX) ||
+        (n_new + bytes > 0 && v->bytes + bytes > GROUP_VIEW_BYTES_MAX)) {
         return error_set(why, WEIR_EBUSY, "too many offsets are committed");
     }
-    if (n > 0 && v->groups.n >= GROUP_VIEW_GROUPS_MAX && group_view_find(v, m->group) == NULL) {
+    if (n_new > 0 && v->groups.n >= GROUP_VIEW_GROUPS_MAX && group_view_find(v, group) == NULL) {
         return error_set(why, WEIR_EBUSY, "too many groups have offsets");
     }
     return 0;
@@ -155,19 +201,27 @@ static struct view_group *group_make(struct group_view *v, const char *name)
     return g;
 }
 
-static struct view_topic *topic_make(struct view_group *g, const char *name, uint32_t partition)
+static struct view_topic *topic_make(struct group_view *v, struct view_group *g, const char *name)
 {
-    struct view_topic *t = topic_find(g, name);
-    if (t == NULL) {
-        t = calloc(1, sizeof(*t));
-        if (t == NULL) {
-            return NULL;
-        }
+    struct view_topic *t = view_group_topic(g, name);
+    if (t != NULL) {
+        return t;
+    }
+    t = calloc(1, sizeof(*t));
+    if (t != NULL) {
         (void)snprintf(t->name, sizeof(t->name), "%s", name);
         list_push_back(&g->topics, &t->link);
+        map_add(&g->topics_by_name, &t->name_link, map_hash_text(name));
+        v->bytes += sizeof(*t);
     }
+    return t;
+}
+
+static struct view_offset *offset_make(struct group_view *v, struct view_topic *t,
+                                       uint32_t partition)
+{
     if (partition >= t->n_partitions) {
-        uint32_t n = partition + 1 > 2 * t->n_partitions ? partition + 1 : 2 * t->n_partitions;
+        uint32_t n = MAX(partition + 1, 2 * t->n_partitions);
         struct view_offset *offsets = realloc(t->offsets, n * sizeof(*offsets));
         if (offsets == NULL) {
             return NULL;
@@ -175,15 +229,20 @@ static struct view_topic *topic_make(struct view_group *g, const char *name, uin
         for (uint32_t i = t->n_partitions; i < n; i++) {
             offsets[i] = (struct view_offset){.offset = -1};
         }
+        v->bytes += (n - t->n_partitions) * sizeof(*offsets);
         t->offsets = offsets;
         t->n_partitions = n;
     }
-    return t;
+    return &t->offsets[partition];
 }
 
-static void drop_if_empty(struct group_view *v, struct view_group *g)
+/* Both may be NULL. */
+static void drop_if_empty(struct group_view *v, struct view_group *g, struct view_topic *t)
 {
-    if (g->n_offsets == 0) {
+    if (t != NULL && t->n_offsets == 0) {
+        topic_free(v, g, t);
+    }
+    if (g != NULL && g->n_offsets == 0 && g->members == NULL) {
         group_free(v, g);
     }
 }
@@ -191,20 +250,21 @@ static void drop_if_empty(struct group_view *v, struct view_group *g)
 /* An offset that may have been the newest is gone. */
 static void recount(struct view_group *g)
 {
-    g->committed_ms = 0;
-    g->generation_max = 0;
+    int64_t committed_ms = 0;
+    uint64_t generation = 0;
     LIST_FOREACH(it, &g->topics)
     {
         const struct view_topic *t = list_entry(it, struct view_topic, link);
         for (uint32_t i = 0; i < t->n_partitions; i++) {
-            const struct view_offset *o = &t->offsets[i];
-            if (o->offset >= 0) {
-                g->committed_ms = o->time_ms > g->committed_ms ? o->time_ms : g->committed_ms;
-                g->generation_max =
-                    o->generation > g->generation_max ? o->generation : g->generation_max;
-            }
+            committed_ms = MAX(committed_ms, t->offsets[i].time_ms);
+            generation = MAX(generation, t->offsets[i].generation);
+        }
+        if (committed_ms == g->committed_ms && generation == g->generation_max) {
+            return;
         }
     }
+    g->committed_ms = committed_ms;
+    g->generation_max = generation;
 }
 
 static bool was_newest(const struct view_group *g, const struct view_offset *o)
@@ -215,51 +275,105 @@ static bool was_newest(const struct view_group *g, const struct view_offset *o)
 static int put_offset(struct group_view *v, const Weir__GroupOffset *m, int64_t time_ms)
 {
     struct view_group *g = group_make(v, m->group);
-    struct view_topic *t = g != NULL ? topic_make(g, m->topic, m->partition) : NULL;
-    if (t == NULL) {
-        if (g != NULL) {
-            drop_if_empty(v, g);
-        }
+    struct view_topic *t = g != NULL ? topic_make(v, g, m->topic) : NULL;
+    struct view_offset *o = t != NULL ? offset_make(v, t, m->partition) : NULL;
+    uint8_t *metadata = m->metadata.len > 0 ? malloc(m->metadata.len) : NULL;
+    if (o == NULL || (m->metadata.len > 0 && metadata == NULL)) {
+        free(metadata);
+        drop_if_empty(v, g, t);
         return WEIR_ENOMEM;
     }
-    struct view_offset *o = &t->offsets[m->partition];
+    if (metadata != NULL) {
+        memcpy(metadata, m->metadata.data, m->metadata.len);
+    }
     struct view_offset was = *o;
+    t->n_offsets += o->offset < 0;
     g->n_offsets += o->offset < 0;
     v->n_offsets += o->offset < 0;
-    *o = (struct view_offset){.offset = m->offset, .generation = m->generation, .time_ms = time_ms};
-    g->committed_ms = time_ms > g->committed_ms ? time_ms : g->committed_ms;
-    g->generation_max = m->generation > g->generation_max ? m->generation : g->generation_max;
+    offset_clear(v, o);
+    *o = (struct view_offset){.offset = m->offset,
+                              .generation = m->generation,
+                              .time_ms = time_ms,
+                              .topic_number = m->topic_number,
+                              .by_kafka = m->by_kafka,
+                              .leader_epoch = m->leader_epoch,
+                              .cluster_id = m->cluster_id,
+                              .metadata_len = (uint32_t)m->metadata.len,
+                              .metadata = metadata};
+    v->bytes += o->metadata_len;
+    g->committed_ms = MAX(g->committed_ms, time_ms);
+    g->generation_max = MAX(g->generation_max, m->generation);
     if (was_newest(g, &was) && (time_ms < was.time_ms || m->generation < was.generation)) {
         recount(g);
     }
     return 0;
 }
 
-/* offset/GROUP/TOPIC/PARTITION; splits `key` in place. */
+/* Cuts off what follows the last '/'. NULL: there is none. */
+static char *cut_last(char *key)
+{
+    char *slash = strrchr(key, '/');
+    if (slash == NULL) {
+        return NULL;
+    }
+    *slash = '\0';
+    return slash + 1;
+}
+
+/* GROUP/TOPIC/PARTITION; splits `key` in place. */
 static void remove_offset(struct group_view *v, char *key)
 {
-    char *topic = strchr(key, '/');
-    char *partition = topic != NULL ? strchr(topic + 1, '/') : NULL;
-    if (partition == NULL) {
+    const char *partition = cut_last(key);
+    const char *topic = cut_last(key);
+    if (partition == NULL || topic == NULL) {
         v->n_ignored++;
         return;
     }
-    *topic++ = '\0';
-    *partition++ = '\0';
     unsigned long k = strtoul(partition, NULL, 10);
     struct view_group *g = group_view_find(v, key);
-    struct view_topic *t = g != NULL ? topic_find(g, topic) : NULL;
+    struct view_topic *t = g != NULL ? view_group_topic(g, topic) : NULL;
     if (t == NULL || k >= t->n_partitions || t->offsets[k].offset < 0) {
         return;
     }
-    struct view_offset was = t->offsets[k];
-    t->offsets[k].offset = -1;
+    bool recounts = was_newest(g, &t->offsets[k]);
+    offset_clear(v, &t->offsets[k]);
+    t->n_offsets--;
     g->n_offsets--;
     v->n_offsets--;
-    if (g->n_offsets > 0 && was_newest(g, &was)) {
+    if (recounts) {
         recount(g);
     }
-    drop_if_empty(v, g);
+    drop_if_empty(v, g, t);
+}
+
+static int put_members(struct group_view *v, const Weir__GroupMembers *m,
+                       const struct batch_record *r)
+{
+    struct view_members *members = malloc(sizeof(*members) + (size_t)r->value_len);
+    struct view_group *g = members != NULL ? group_make(v, m->group) : NULL;
+    if (g == NULL) {
+        free(members);
+        return WEIR_ENOMEM;
+    }
+    members->time_ms = r->timestamp_ms;
+    members->n_members = (uint32_t)m->n_members;
+    members->generation = m->generation;
+    (void)snprintf(members->protocol_type, sizeof(members->protocol_type), "%s", m->protocol_type);
+    members->record_len = (size_t)r->value_len;
+    memcpy(members->record, r->value, members->record_len);
+    members_free(v, g);
+    g->members = members;
+    v->bytes += sizeof(*members) + members->record_len;
+    return 0;
+}
+
+static void remove_members(struct group_view *v, const char *name)
+{
+    struct view_group *g = group_view_find(v, name);
+    if (g != NULL) {
+        members_free(v, g);
+        drop_if_empty(v, g, NULL);
+    }
 }
 
 static int put_producer(struct group_view *v, const Weir__NamedProducer *m)
@@ -288,9 +402,13 @@ static void remove_producer(struct group_view *v, const char *name)
     }
 }
 
+static bool has_prefix(const char *key, const char *prefix)
+{
+    return strncmp(key, prefix, strlen(prefix)) == 0;
+}
+
 static void apply_tombstone(struct group_view *v, const struct batch_record *r)
 {
-    static const char offset[] = "offset/", producer[] = "producer/";
     char key[KEY_MAX];
     if (r->key == NULL || r->key_len <= 0 || (size_t)r->key_len >= sizeof(key)) {
         v->n_ignored++;
@@ -298,10 +416,12 @@ static void apply_tombstone(struct group_view *v, const struct batch_record *r)
     }
     memcpy(key, r->key, (size_t)r->key_len);
     key[r->key_len] = '\0';
-    if (strncmp(key, offset, sizeof(offset) - 1) == 0) {
-        remove_offset(v, key + sizeof(offset) - 1);
-    } else if (strncmp(key, producer, sizeof(producer) - 1) == 0) {
-        remove_producer(v, key + sizeof(producer) - 1);
+    if (has_prefix(key, OFFSET_KEY) || has_prefix(key, COMMIT_KEY)) {
+        remove_offset(v, strchr(key, '/') + 1);
+    } else if (has_prefix(key, MEMBERS_KEY)) {
+        remove_members(v, key + strlen(MEMBERS_KEY));
+    } else if (has_prefix(key, PRODUCER_KEY)) {
+        remove_producer(v, key + strlen(PRODUCER_KEY));
     } else {
         v->n_ignored++;
     }
@@ -309,9 +429,9 @@ static void apply_tombstone(struct group_view *v, const struct batch_record *r)
 
 static bool offset_good(const Weir__GroupOffset *m)
 {
-    return group_name_valid(m->group) && m->topic[0] != '\0' &&
-           strlen(m->topic) < CONFIG_NAME_MAX && m->partition < GROUP_PARTITIONS_MAX &&
-           m->offset >= 0;
+    return group_name_valid(m->group) && m->topic[0] != '\0' && strlen(m->topic) < TOPIC_NAME_MAX &&
+           m->partition < GROUP_PARTITIONS_MAX && m->offset >= 0 &&
+           m->metadata.len <= GROUP_METADATA_MAX;
 }
 
 int group_view_apply(struct group_view *v, const struct batch_record *r)
@@ -325,8 +445,11 @@ int group_view_apply(struct group_view *v, const struct batch_record *r)
     if (m != NULL && m->body_case == WEIR__GROUPS_RECORD__BODY_OFFSET && offset_good(m->offset)) {
         rv = put_offset(v, m->offset, r->timestamp_ms);
     } else if (m != NULL && m->body_case == WEIR__GROUPS_RECORD__BODY_PRODUCER &&
-               group_name_valid(m->producer->name)) {
+               group_name_is_plain(m->producer->name)) {
         rv = put_producer(v, m->producer);
+    } else if (m != NULL && m->body_case == WEIR__GROUPS_RECORD__BODY_MEMBERS &&
+               group_name_valid(m->members->group)) {
+        rv = put_members(v, m->members, r);
     } else {
         v->n_ignored++;
     }
@@ -338,32 +461,53 @@ int group_view_apply(struct group_view *v, const struct batch_record *r)
 
 /* --- Writing --- */
 
-/* protobuf-c's structs want char *; what is packed is only read. */
-static char *text(const char *s)
+void group_put_commit(struct batch_builder *b, int64_t now_ms, const char *group, const char *topic,
+                      uint32_t partition, const struct view_offset *o)
 {
-    return (char *)(uintptr_t)s;
+    char key[KEY_MAX];
+    uint8_t value[2 * KEY_MAX + GROUP_METADATA_MAX];
+    Weir__GroupOffset body = WEIR__GROUP_OFFSET__INIT;
+    Weir__GroupsRecord m = WEIR__GROUPS_RECORD__INIT;
+    const char *prefix = strchr(group, '/') != NULL ? COMMIT_KEY : OFFSET_KEY;
+    int n = snprintf(key, sizeof(key), "%s%s/%s/%u", prefix, group, topic, partition);
+    assert((size_t)n < sizeof(key) && o->metadata_len <= GROUP_METADATA_MAX);
+    if (o->offset < 0) {
+        batch_add(b, now_ms, key, (size_t)n, NULL, 0);
+        return;
+    }
+    body.group = unconst(group);
+    body.topic = unconst(topic);
+    body.partition = partition;
+    body.offset = o->offset;
+    body.generation = o->generation;
+    body.topic_number = o->topic_number;
+    body.by_kafka = o->by_kafka;
+    body.leader_epoch = o->leader_epoch;
+    body.cluster_id = o->cluster_id;
+    body.metadata.data = unconst(o->metadata);
+    body.metadata.len = o->metadata_len;
+    m.body_case = WEIR__GROUPS_RECORD__BODY_OFFSET;
+    m.offset = &body;
+    batch_add(b, now_ms, key, (size_t)n, value, weir__groups_record__pack(&m, value));
 }
 
 void group_put_offset(struct batch_builder *b, int64_t now_ms, const char *group, const char *topic,
                       uint32_t partition, int64_t offset, uint64_t generation)
 {
+    struct view_offset o = {.offset = offset, .generation = generation};
+    group_put_commit(b, now_ms, group, topic, partition, &o);
+}
+
+void group_put_members(struct batch_builder *b, int64_t now_ms, const char *group,
+                       const struct bytes *record)
+{
     char key[KEY_MAX];
-    uint8_t value[2 * KEY_MAX];
-    Weir__GroupOffset o = WEIR__GROUP_OFFSET__INIT;
-    Weir__GroupsRecord m = WEIR__GROUPS_RECORD__INIT;
-    int n = snprintf(key, sizeof(key), "offset/%s/%s/%u", group, topic, partition);
-    if (offset < 0) {
+    int n = snprintf(key, sizeof(key), MEMBERS_KEY "%s", group);
+    if (record == NULL) {
         batch_add(b, now_ms, key, (size_t)n, NULL, 0);
-        return;
+    } else {
+        batch_add(b, now_ms, key, (size_t)n, record->data, record->len);
     }
-    o.group = text(group);
-    o.topic = text(topic);
-    o.partition = partition;
-    o.offset = offset;
-    o.generation = generation;
-    m.body_case = WEIR__GROUPS_RECORD__BODY_OFFSET;
-    m.offset = &o;
-    batch_add(b, now_ms, key, (size_t)n, value, weir__groups_record__pack(&m, value));
 }
 
 void group_put_producer(struct batch_builder *b, int64_t now_ms,
@@ -373,8 +517,8 @@ void group_put_producer(struct batch_builder *b, int64_t now_ms,
     uint8_t value[2 * KEY_MAX];
     Weir__NamedProducer p = WEIR__NAMED_PRODUCER__INIT;
     Weir__GroupsRecord m = WEIR__GROUPS_RECORD__INIT;
-    int n = snprintf(key, sizeof(key), "producer/%s", producer->name);
-    p.name = text(producer->name);
+    int n = snprintf(key, sizeof(key), PRODUCER_KEY "%s", producer->name);
+    p.name = unconst(producer->name);
     p.id = producer->id;
     p.epoch = producer->epoch;
     p.owner = producer->owner;

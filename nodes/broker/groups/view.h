@@ -1,5 +1,5 @@
 /* The fold of one partition of topic `groups` (proto/groups.proto): the committed offsets of
- * consumer groups and the named producers. The newest record of a key counts.
+ * consumer groups, Kafka's members, and the named producers. The newest record of a key counts.
  *
  * The coordinator limits what enters the log (see below); the fold itself accepts all of it. Loop
  * thread only. */
@@ -11,31 +11,56 @@
 #include "base/map.h"
 #include "config/config.h"
 #include "log/batch.h"
+#include "nodes/broker/topics/settings.h"
 #include "proto/broker.pb-c.h"
 
-#define GROUP_NAME_MAX         63     /* bytes of [A-Za-z0-9._-] */
-#define GROUP_VIEW_GROUPS_MAX  4096   /* of one partition of `groups` */
-#define GROUP_VIEW_OFFSETS_MAX 262144 /* of one partition of `groups` */
-#define GROUP_PARTITIONS_MAX   65536  /* limit for the partition in a record */
+#define GROUP_NAME_MAX         255          /* bytes of UTF-8 */
+#define GROUP_PLAIN_NAME_MAX   63           /* bytes of [A-Za-z0-9._-] */
+#define GROUP_METADATA_MAX     4096         /* bytes beside an offset */
+#define GROUP_VIEW_BYTES_MAX   (256u << 20) /* of one partition of `groups` */
+#define GROUP_VIEW_GROUPS_MAX  4096         /* of one partition of `groups` */
+#define GROUP_VIEW_OFFSETS_MAX 262144       /* of one partition of `groups` */
+#define GROUP_PARTITIONS_MAX   65536        /* limit for the partition in a record */
 
 struct view_offset {
     int64_t offset; /* -1: none */
     uint64_t generation;
-    int64_t time_ms; /* append time */
+    int64_t time_ms;       /* append time */
+    uint32_t topic_number; /* topic.number at the commit */
+    bool by_kafka;         /* committed through Kafka's protocol, with: */
+    int32_t leader_epoch;
+    uint64_t cluster_id; /* whose epoch that is */
+    uint32_t metadata_len;
+    const uint8_t *metadata;
 };
 
 struct view_topic {
     struct list link;
-    char name[CONFIG_NAME_MAX];
+    struct map_link name_link;
+    char name[TOPIC_NAME_MAX];
     uint32_t n_partitions; /* length of offsets[] */
+    uint32_t n_offsets;    /* committed ones */
     struct view_offset *offsets;
 };
 
+/* The stored generation of Kafka's members. */
+struct view_members {
+    int64_t time_ms; /* append time */
+    uint32_t n_members;
+    int32_t generation;
+    char protocol_type[GROUP_NAME_MAX + 1];
+    size_t record_len;
+    uint8_t record[]; /* for classic_decode */
+};
+
+/* Exists while it has offsets or stored members. */
 struct view_group {
     struct map_link link;
     char name[GROUP_NAME_MAX + 1];
     struct list topics; /* struct view_topic.link, in order of appearance */
-    uint32_t n_offsets; /* committed ones */
+    struct map topics_by_name;
+    struct view_members *members; /* NULL: none */
+    uint32_t n_offsets;           /* committed ones */
     /* The newest of those. Deleted and overwritten offsets don't count: compaction drops them. */
     int64_t committed_ms;
     uint64_t generation_max;
@@ -43,7 +68,7 @@ struct view_group {
 
 struct view_producer {
     struct map_link link;
-    char name[GROUP_NAME_MAX + 1];
+    char name[GROUP_PLAIN_NAME_MAX + 1];
     int64_t id;
     uint32_t epoch;
     uint64_t owner; /* instance that has the epoch; 0: unknown */
@@ -52,8 +77,15 @@ struct view_producer {
 struct group_view {
     struct map groups, producers; /* struct view_group, struct view_producer */
     uint32_t n_offsets;
+    size_t bytes;       /* of topics, offsets, metadata and members */
     uint64_t n_ignored; /* records of other kinds */
 };
+
+/* protobuf-c's structs have no const; what is packed is only read. */
+static inline void *unconst(const void *p)
+{
+    return (void *)(uintptr_t)p;
+}
 
 void group_view_init(struct group_view *v);
 void group_view_close(struct group_view *v);
@@ -61,7 +93,11 @@ void group_view_close(struct group_view *v);
  * changed. */
 int group_view_apply(struct group_view *v, const struct batch_record *r);
 
-struct view_group *group_view_find(struct group_view *v, const char *group); /* or NULL */
+struct view_group *group_view_find(struct group_view *v, const char *group);        /* or NULL */
+struct view_topic *view_group_topic(const struct view_group *g, const char *topic); /* or NULL */
+/* NULL: none is committed, or `g` is NULL. */
+const struct view_offset *view_group_offset(const struct view_group *g, const char *topic,
+                                            uint32_t partition);
 /* -1: none is committed. */
 int64_t group_view_offset(struct group_view *v, const char *group, const char *topic,
                           uint32_t partition);
@@ -72,14 +108,26 @@ uint64_t group_view_generation(struct group_view *v, const char *group, const ch
  * have as many offsets as partitions. WEIR_EBUSY. */
 int group_view_check_limits(struct group_view *v, const Weir__BrokerGroupCommit *m,
                             struct error *why);
+/* The same for `n_new` offsets, and `bytes` more of metadata. */
+int group_view_check_room(struct group_view *v, const char *group, size_t n_new, size_t bytes,
+                          struct error *why);
 const struct view_producer *group_view_producer(struct group_view *v, const char *name);
 
-/* 1..GROUP_NAME_MAX bytes of letters, digits, '.', '_' and '-'. */
+/* 1..GROUP_NAME_MAX bytes of UTF-8. */
 bool group_name_valid(const char *name);
+/* 1..GROUP_PLAIN_NAME_MAX bytes of letters, digits, '.', '_' and '-': the name of a producer, or of
+ * a group that earlier versions accept. */
+bool group_name_is_plain(const char *name);
 /* Adds the record of a commit to a batch; offset -1 makes it a tombstone. Errors stick in the
  * builder's buffer. */
 void group_put_offset(struct batch_builder *b, int64_t now_ms, const char *group, const char *topic,
                       uint32_t partition, int64_t offset, uint64_t generation);
+/* Same, with all fields but time_ms. */
+void group_put_commit(struct batch_builder *b, int64_t now_ms, const char *group, const char *topic,
+                      uint32_t partition, const struct view_offset *o);
+/* Same for the result of classic_encode; NULL makes it a tombstone. */
+void group_put_members(struct batch_builder *b, int64_t now_ms, const char *group,
+                       const struct bytes *record);
 /* Same for a named producer. */
 void group_put_producer(struct batch_builder *b, int64_t now_ms,
                         const struct view_producer *producer);

@@ -16,6 +16,17 @@ void kafka_handle_init_producer_id(struct kafka_request *request);
 void kafka_handle_offset_for_leader_epoch(struct kafka_request *request);
 
 /* groups/ */
+void kafka_handle_find_coordinator(struct kafka_request *r);
+void kafka_handle_join_group(struct kafka_request *r);
+void kafka_handle_sync_group(struct kafka_request *r);
+void kafka_handle_heartbeat(struct kafka_request *r);
+void kafka_handle_leave_group(struct kafka_request *r);
+void kafka_handle_offset_commit(struct kafka_request *r);
+void kafka_handle_offset_fetch(struct kafka_request *r);
+void kafka_handle_offset_delete(struct kafka_request *r);
+void kafka_handle_describe_groups(struct kafka_request *r);
+void kafka_handle_list_groups(struct kafka_request *r);
+void kafka_handle_delete_groups(struct kafka_request *r);
 
 /* admin/ */
 void kafka_handle_create_topics(struct kafka_request *r);

@@ -22,6 +22,17 @@ static const struct row rows[KAFKA_API_KEY_MAX + 1] = {
     [KAFKA_API_OFFSET_FOR_LEADER_EPOCH] = {kafka_handle_offset_for_leader_epoch},
 
     /* groups/ */
+    [KAFKA_API_FIND_COORDINATOR] = {kafka_handle_find_coordinator},
+    [KAFKA_API_JOIN_GROUP] = {kafka_handle_join_group},
+    [KAFKA_API_SYNC_GROUP] = {kafka_handle_sync_group},
+    [KAFKA_API_HEARTBEAT] = {kafka_handle_heartbeat},
+    [KAFKA_API_LEAVE_GROUP] = {kafka_handle_leave_group},
+    [KAFKA_API_OFFSET_COMMIT] = {kafka_handle_offset_commit},
+    [KAFKA_API_OFFSET_FETCH] = {kafka_handle_offset_fetch},
+    [KAFKA_API_OFFSET_DELETE] = {kafka_handle_offset_delete},
+    [KAFKA_API_DESCRIBE_GROUPS] = {kafka_handle_describe_groups},
+    [KAFKA_API_LIST_GROUPS] = {kafka_handle_list_groups},
+    [KAFKA_API_DELETE_GROUPS] = {kafka_handle_delete_groups},
 
     /* admin/ */
     [KAFKA_API_CREATE_TOPICS] = {.handle = kafka_handle_create_topics},

@@ -89,7 +89,7 @@ test('invalid requests are refused, and nothing is changed', async () => {
   await refused(1, /holds offsets 0 to 100: 101 is out of range/, 'new', '--set', 'one/0=101');
   await refused(1, /no topic 'nowhere'/, 'new', '--set', 'one=begin', '--set', 'nowhere=begin');
   await refused(1, /partitions 0 to 2/, 'new', '--set', 'events/3=begin');
-  await refused(1, /a group's name/, 'not/a/name', '--set', 'one=begin');
+  await refused(1, /a group's name/, 'x'.repeat(256), '--set', 'one=begin');
   await refused(2, /--set/, 'new', '--set', 'one=soon');
   await refused(2, /--set/, 'new', '--set', 'one');
   await refused(2, /GROUP is missing/, '--delete');

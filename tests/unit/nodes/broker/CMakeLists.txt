@@ -16,6 +16,9 @@ weir_test(created_topics SOURCES test_created_topics.c LIBS broker_harness
 weir_test(groups SOURCES test_groups.c DEPS nodes/broker log proto config base)
 weir_fuzz(groups_record SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/groups_record.c
   DEPS nodes/broker log proto config base)
+weir_test(classic SOURCES test_classic.c DEPS nodes/broker log proto config base)
+weir_fuzz(classic_group SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/classic_group.c
+  DEPS nodes/broker log proto config base)
 weir_test(messages SOURCES test_messages.c DEPS proto base)
 weir_fuzz(broker_message SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/broker_message.c DEPS proto base)
 weir_test(cluster SOURCES test_cluster.c DEPS nodes/broker log proto config base)

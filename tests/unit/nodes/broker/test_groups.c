@@ -177,6 +177,42 @@ static void group_state__reassigns_a_partition_once_its_holder_released_it(void 
     group_state_free(g);
 }
 
+static void group_state__assigns_added_partitions_and_moves_no_others(void **state)
+{
+    (void)state;
+    struct group_state *g = new_group();
+    uint32_t bit = 0;
+    struct membership *a = poll(g, "a", SECOND_NS, 0, NULL, 0);
+    assert_int_equal(assigned(g, a), 15);
+    assert_int_equal(group_state_topic(g, "u", 2, &bit), 0);
+    assert_int_equal(group_state_topic(g, "t", 6, &bit), 0);
+    assert_int_equal(a->n_held, 4);
+    assert_true(group_state_assign(g, SECOND_NS));
+    assert_int_equal(assigned(g, a), 63);
+    assert_ptr_equal(group_state_slot(g, "u", 1), &g->slots[7]);
+    assert_true(g->slots[7].topic == 1 && g->slots[7].partition == 1);
+    assert_int_equal(group_state_topic(g, "t", GROUP_SLOTS_MAX, &bit), WEIR_ETOOBIG);
+    group_state_free(g);
+}
+
+/* Its position in the old topic means nothing in the new one. */
+static void group_state__revokes_the_partitions_of_a_recreated_topic_first(void **state)
+{
+    (void)state;
+    const uint32_t all[] = {0, 1, 2, 3};
+    struct group_state *g = new_group();
+    struct membership *a = poll(g, "a", SECOND_NS, 0, NULL, 0);
+    assert_int_equal(assigned(g, a), 15);
+    uint64_t before = g->generation;
+    group_state_replace_topic(g, 0, 4);
+    assert_false(membership_holds(a, &g->slots[0], before));
+    assert_true(group_state_assign(g, SECOND_NS) && membership_news(a));
+    assert_int_equal(assigned(g, a), 0);
+    assert_int_equal(assigned(g, poll(g, "a", SECOND_NS, before, all, 4)), 0);
+    assert_int_equal(assigned(g, poll(g, "a", SECOND_NS, g->generation, NULL, 0)), 15);
+    group_state_free(g);
+}
+
 /* A holder releases the partition without waiting for the answer to its last commit. If the next
  * holder got it before that commit counts, it would start, and commit, at an older offset. */
 static void group_state__reassigns_a_partition_after_its_last_holders_commits(void **state)
@@ -487,14 +523,17 @@ static void group_view__reads_and_writes_the_golden_file(void **state)
     bytes_close(&out);
 }
 
-static void group_name_valid__accepts_names_that_fit_into_a_key(void **state)
+static void group_name_valid__accepts_utf8_that_fits_into_a_key(void **state)
 {
     char name[GROUP_NAME_MAX + 2];
     (void)state;
     assert_true(group_name_valid("billing-2.eu_west"));
     assert_false(group_name_valid(""));
-    assert_false(group_name_valid("a/b"));
-    assert_false(group_name_valid("a b"));
+    assert_true(group_name_valid("a/b \xc3\xa9"));
+    assert_false(group_name_valid("a\xc3"));
+    assert_true(group_name_is_plain("billing-2.eu_west"));
+    assert_false(group_name_is_plain("a/b"));
+    assert_false(group_name_is_plain("a b"));
     memset(name, 'x', sizeof(name));
     name[GROUP_NAME_MAX + 1] = '\0';
     assert_false(group_name_valid(name));
@@ -510,6 +549,8 @@ int main(void)
         cmocka_unit_test(group_state__waits_for_members_and_assigns_evenly),
         cmocka_unit_test(group_state__reassigns_a_partition_once_its_holder_released_it),
         cmocka_unit_test(group_state__reassigns_a_partition_after_its_last_holders_commits),
+        cmocka_unit_test(group_state__assigns_added_partitions_and_moves_no_others),
+        cmocka_unit_test(group_state__revokes_the_partitions_of_a_recreated_topic_first),
         cmocka_unit_test(group_state__omits_rejected_claims_from_the_answer),
         cmocka_unit_test(group_state__accepts_each_claim_once_after_a_failover),
         cmocka_unit_test(group_state__rejects_a_claim_older_than_the_newest_commit),
@@ -519,7 +560,7 @@ int main(void)
         cmocka_unit_test(group_view__holds_the_newest_offset_of_each_partition_until_it_is_removed),
         cmocka_unit_test(group_view__when_full_accepts_only_known_partitions),
         cmocka_unit_test(group_view__reads_and_writes_the_golden_file),
-        cmocka_unit_test(group_name_valid__accepts_names_that_fit_into_a_key),
+        cmocka_unit_test(group_name_valid__accepts_utf8_that_fits_into_a_key),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,205 @@
+#include "nodes/broker/kafka/groups/lookup.h"
+
+#include "nodes/broker/kafka/brokers.h"
+#include "nodes/broker/kafka/handlers.h"
+#include "nodes/broker/topics/leaders.h"
+
+enum { KEY_GROUP, KEY_TRANSACTION };
+
+/* --- The partition of a request --- */
+
+static bool is_upgraded(const struct kafka_request *r)
+{
+    return cluster_has_open_log(&r->broker->cluster_view.cluster);
+}
+
+int16_t kafka_group_part(const struct kafka_request *r, const char *group,
+                         enum access_operation operation, struct groups_part **ret_part)
+{
+    if (!kafka_allows(r, operation, ACCESS_GROUP, group)) {
+        return KAFKA_GROUP_AUTHORIZATION_FAILED;
+    }
+    if (!group_name_valid(group)) {
+        return KAFKA_INVALID_GROUP_ID;
+    }
+    if (!is_upgraded(r)) {
+        return KAFKA_COORDINATOR_NOT_AVAILABLE;
+    }
+    struct groups_part *part = part_of(r->broker->coordinator, group);
+    if (part_ready(part) != 0) {
+        return part_is_led(part) ? KAFKA_COORDINATOR_LOAD_IN_PROGRESS : KAFKA_NOT_COORDINATOR;
+    }
+    *ret_part = part;
+    return KAFKA_NONE;
+}
+
+int16_t kafka_group_error(int status)
+{
+    if (status == WEIR_ENOTLEADER || status == WEIR_EUNKNOWN) {
+        return KAFKA_NOT_COORDINATOR;
+    }
+    return status == 0 ? KAFKA_NONE : KAFKA_COORDINATOR_NOT_AVAILABLE;
+}
+
+bool kafka_groups_fit(struct kafka_request *r, size_t n_groups)
+{
+    if (n_groups > KAFKA_GROUPS_PER_REQUEST) {
+        kafka_fail(r, "too many groups in one request");
+        return false;
+    }
+    return true;
+}
+
+struct classic_sender kafka_group_sender(const char *member_id, const char *instance_id,
+                                         int32_t generation)
+{
+    return (struct classic_sender){.member_id = member_id,
+                                   .instance_id = instance_id != NULL ? instance_id : "",
+                                   .generation = generation};
+}
+
+/* --- Linearizable requests --- */
+
+struct confirmation {
+    struct groups_read read;
+    struct kafka_confirmed *all; /* NULL: not started */
+    int16_t error;
+};
+
+struct kafka_confirmed {
+    struct kafka_request *request;
+    enum access_operation operation;
+    kafka_confirmed_cb next;
+    size_t n_waiting;
+    struct confirmation *parts; /* by partition of `groups` */
+};
+
+static void stop_waiting(struct kafka_confirmed *all)
+{
+    if (--all->n_waiting == 0) {
+        all->next(all->request, all);
+    }
+}
+
+static void on_read(struct groups_read *read, int status)
+{
+    struct confirmation *one = container_of(read, struct confirmation, read);
+    one->error = kafka_group_error(status);
+    stop_waiting(one->all);
+}
+
+void kafka_groups_confirm(struct kafka_request *r, const char *const *groups, size_t n_groups,
+                          enum access_operation operation, kafka_confirmed_cb next)
+{
+    struct kafka_confirmed *all = kafka_arena_alloc(&r->arena, 1, sizeof(*all));
+    struct confirmation *parts =
+        kafka_arena_alloc(&r->arena, r->broker->coordinator->n_parts, sizeof(*parts));
+    if (all == NULL || parts == NULL) {
+        kafka_reply(r);
+        return;
+    }
+    *all = (struct kafka_confirmed){
+        .request = r, .operation = operation, .next = next, .n_waiting = 1, .parts = parts};
+    for (size_t i = 0; i < n_groups; i++) {
+        struct groups_part *part = NULL;
+        if (kafka_group_part(r, groups[i], operation, &part) != KAFKA_NONE ||
+            parts[part->index].all != NULL) {
+            continue;
+        }
+        struct confirmation *one = &parts[part->index];
+        one->all = all;
+        one->error = kafka_group_error(part_read(part, &one->read, on_read));
+        all->n_waiting += one->error == KAFKA_NONE;
+    }
+    stop_waiting(all);
+}
+
+int16_t kafka_confirmed_part(const struct kafka_confirmed *confirmed, const char *group,
+                             struct groups_part **ret_part)
+{
+    int16_t error = kafka_group_part(confirmed->request, group, confirmed->operation, ret_part);
+    if (error != KAFKA_NONE) {
+        return error;
+    }
+    const struct confirmation *one = &confirmed->parts[(*ret_part)->index];
+    if (one->all == NULL) {
+        return KAFKA_COORDINATOR_LOAD_IN_PROGRESS; /* it became ready in between */
+    }
+    return one->error;
+}
+
+/* --- FindCoordinator --- */
+
+static void refuse(struct kafka_find_coordinator_response_coordinator *out, int16_t error,
+                   const char *message)
+{
+    out->error_code = error;
+    out->error_message = message;
+}
+
+static void find_leader(const struct kafka_request *r,
+                        struct kafka_find_coordinator_response_coordinator *out)
+{
+    const struct replica *replica = part_replica(part_of(r->broker->coordinator, out->key));
+    struct partition_route route = {0};
+    struct kafka_broker leader;
+    if (replica != NULL) {
+        replica_route(replica, &route);
+    }
+    if (route.leader.node_id == 0) {
+        refuse(out, KAFKA_COORDINATOR_NOT_AVAILABLE, "The group has no coordinator now.");
+    } else if (!kafka_broker_of(r->broker, route.leader.node_id, route.shard, &leader)) {
+        refuse(out, KAFKA_COORDINATOR_NOT_AVAILABLE,
+               "The group's coordinator is a node without a kafka= address.");
+    } else {
+        out->node_id = leader.id;
+        out->host = leader.host;
+        out->port = leader.port;
+    }
+}
+
+static void find(const struct kafka_request *r, int8_t key_type, const char *key,
+                 struct kafka_find_coordinator_response_coordinator *out)
+{
+    *out = (struct kafka_find_coordinator_response_coordinator){
+        .key = key, .node_id = KAFKA_NO_BROKER, .host = "", .port = -1};
+    if (key_type == KEY_TRANSACTION) {
+        /* Clients retry most other errors until a timeout. */
+        refuse(out, KAFKA_TRANSACTIONAL_ID_AUTHORIZATION_FAILED,
+               "Weir does not support transactions. Remove transactional.id.");
+    } else if (key_type != KEY_GROUP) {
+        refuse(out, KAFKA_INVALID_REQUEST, "Weir coordinates only consumer groups.");
+    } else if (!kafka_allows(r, ACCESS_DESCRIBE, ACCESS_GROUP, key)) {
+        refuse(out, KAFKA_GROUP_AUTHORIZATION_FAILED, "The user has no right to this group.");
+    } else if (key[0] != '\0' && !group_name_valid(key)) {
+        refuse(out, KAFKA_INVALID_GROUP_ID, "A group's name has 1 to 255 bytes of UTF-8.");
+    } else if (!is_upgraded(r)) {
+        refuse(out, KAFKA_COORDINATOR_NOT_AVAILABLE,
+               "Groups are available once all nodes of the log are upgraded.");
+    } else {
+        find_leader(r, out);
+    }
+}
+
+void kafka_handle_find_coordinator(struct kafka_request *r)
+{
+    const struct kafka_find_coordinator_request *in = r->body;
+    struct kafka_find_coordinator_response *out = r->response;
+    if (!kafka_groups_fit(r, in->n_coordinator_keys)) {
+        return;
+    }
+    if (r->header.api_version < 4) {
+        struct kafka_find_coordinator_response_coordinator one;
+        find(r, in->key_type, in->key, &one);
+        out->error_code = one.error_code;
+        out->error_message = one.error_message;
+        out->node_id = one.node_id;
+        out->host = one.host;
+        out->port = one.port;
+    } else if (KAFKA_ALLOC(&r->arena, out, coordinators, in->n_coordinator_keys)) {
+        for (size_t i = 0; i < in->n_coordinator_keys; i++) {
+            find(r, in->key_type, in->coordinator_keys[i], &out->coordinators[i]);
+        }
+    }
+    kafka_reply(r);
+}

@@ -1,0 +1,41 @@
+/* What Kafka's requests about groups share. The coordinator itself is in nodes/broker/groups.
+ *
+ *   lookup.c    FindCoordinator; the partition of `groups` for a request
+ *   members.c   JoinGroup, SyncGroup, Heartbeat, LeaveGroup
+ *   commit.c    OffsetCommit
+ *   fetch.c     OffsetFetch
+ *   delete.c    OffsetDelete, DeleteGroups
+ *   describe.c  DescribeGroups, ListGroups */
+#ifndef NODES_BROKER_KAFKA_GROUPS_LOOKUP_H
+#define NODES_BROKER_KAFKA_GROUPS_LOOKUP_H
+
+#include "nodes/broker/groups/coordinator_priv.h"
+#include "nodes/broker/kafka/request.h"
+#include "proto/kafka/errors.h"
+
+#define KAFKA_GROUPS_PER_REQUEST 16384u
+
+/* The partition that coordinates the group, if it is ready here and the client has the right.
+ * Otherwise Kafka's error. */
+int16_t kafka_group_part(const struct kafka_request *r, const char *group,
+                         enum access_operation operation, struct groups_part **ret_part);
+/* Kafka's error for the status of part_write or part_read. */
+int16_t kafka_group_error(int status);
+/* False: there are more than KAFKA_GROUPS_PER_REQUEST, and the request has ended. */
+bool kafka_groups_fit(struct kafka_request *r, size_t n_groups);
+struct classic_sender kafka_group_sender(const char *member_id, const char *instance_id,
+                                         int32_t generation);
+
+/* Runs part_read for the partitions of these groups, and then `next`. If
+ * the arena is full, it ends the request instead. */
+struct kafka_confirmed;
+typedef void (*kafka_confirmed_cb)(struct kafka_request *r,
+                                   const struct kafka_confirmed *confirmed);
+void kafka_groups_confirm(struct kafka_request *r, const char *const *groups, size_t n_groups,
+                          enum access_operation operation, kafka_confirmed_cb next);
+/* kafka_group_part for one of those groups. The view has every commit that was acknowledged before
+ * the request. */
+int16_t kafka_confirmed_part(const struct kafka_confirmed *confirmed, const char *group,
+                             struct groups_part **ret_part);
+
+#endif

@@ -1,0 +1,300 @@
+/* Requests of members: they drive the state machine of nodes/broker/groups/classic. */
+#include <string.h>
+
+#include "base/text/utf8.h"
+#include "nodes/broker/kafka/groups/lookup.h"
+#include "nodes/broker/kafka/handlers.h"
+
+#define JOIN_REQUIRES_ID_SINCE 4
+#define LEAVE_HAS_LIST_SINCE   3
+
+/* --- Waiting --- */
+
+/* In the request's arena. Its group exists while it waits. */
+struct waiting {
+    struct classic_waiter waiter;
+    struct kafka_request *request;
+    struct classic_group *group;
+};
+
+static uint64_t now_of(const struct kafka_request *r)
+{
+    return env_now_ns(r->broker->env);
+}
+
+static struct kafka_request *request_of(struct classic_waiter *waiter)
+{
+    return container_of(waiter, struct waiting, waiter)->request;
+}
+
+/* The sweep stores what this changes: the broker may be closing. */
+static void on_cancel(struct kafka_request *r)
+{
+    struct waiting *w = r->data;
+    classic_abandon(w->group, &w->waiter, now_of(r));
+    kafka_reply_none(r);
+}
+
+/* NULL: the request has ended. */
+static struct waiting *begin_waiting(struct kafka_request *r, struct classic_group *g)
+{
+    struct waiting *w = kafka_arena_alloc(&r->arena, 1, sizeof(*w));
+    if (w == NULL) {
+        kafka_fail(r, "out of memory");
+        return NULL;
+    }
+    if (kafka_client_left(r)) {
+        kafka_reply_none(r);
+        return NULL;
+    }
+    w->request = r;
+    w->group = g;
+    r->data = w;
+    r->cancel = on_cancel;
+    return w;
+}
+
+/* The group of a client that claims to be a member. */
+static int16_t find_group(const struct kafka_request *r, const char *name,
+                          struct groups_part **ret_part, struct classic_group **ret_group)
+{
+    int16_t error = kafka_group_part(r, name, ACCESS_READ, ret_part);
+    if (error != KAFKA_NONE) {
+        return error;
+    }
+    *ret_group = part_classic(*ret_part, name);
+    return *ret_group != NULL ? KAFKA_NONE : KAFKA_UNKNOWN_MEMBER_ID;
+}
+
+/* --- JoinGroup --- */
+
+static void list_members(struct kafka_request *r, const struct classic_group *g)
+{
+    struct kafka_join_group_response *out = r->response;
+    if (!KAFKA_ALLOC(&r->arena, out, members, g->n_members)) {
+        return;
+    }
+    struct kafka_join_group_response_member *next = out->members;
+    LIST_FOREACH(it, &g->members)
+    {
+        const struct classic_member *m = list_entry(it, struct classic_member, order);
+        struct classic_data metadata = classic_member_protocol(m, g->protocol)->metadata;
+        next->member_id = m->id;
+        next->group_instance_id = m->instance_id[0] != '\0' ? m->instance_id : NULL;
+        next->metadata = (struct kafka_bytes){metadata.data, metadata.len};
+        next++;
+    }
+}
+
+static void on_joined(struct classic_waiter *waiter, const struct classic_joined *answer)
+{
+    struct kafka_request *r = request_of(waiter);
+    struct kafka_join_group_response *out = r->response;
+    out->error_code = (int16_t)answer->result;
+    out->member_id = answer->member_id;
+    if (answer->result == CLASSIC_OK) {
+        out->generation_id = answer->group->generation;
+        out->protocol_type = answer->group->protocol_type;
+        out->protocol_name = answer->group->protocol;
+        out->leader = answer->leader;
+        if (answer->assigns) {
+            list_members(r, answer->group);
+        }
+    }
+    kafka_reply(r);
+}
+
+static bool name_fits(const char *name)
+{
+    size_t len = strlen(name);
+    return len <= CLASSIC_NAME_MAX && utf8_valid(name, len);
+}
+
+static int16_t check_names(const struct kafka_join_group_request *in)
+{
+    if (in->group_instance_id != NULL && !name_fits(in->group_instance_id)) {
+        return KAFKA_INVALID_REQUEST;
+    }
+    bool fit = in->n_protocols <= CLASSIC_PROTOCOLS_MAX && name_fits(in->protocol_type);
+    for (size_t i = 0; fit && i < in->n_protocols; i++) {
+        fit = name_fits(in->protocols[i].name);
+    }
+    return fit ? KAFKA_NONE : KAFKA_INCONSISTENT_GROUP_PROTOCOL;
+}
+
+static int16_t open_group(const struct kafka_request *r, struct groups_part **ret_part,
+                          struct classic_group **ret_group)
+{
+    const struct kafka_join_group_request *in = r->body;
+    int16_t error = kafka_group_part(r, in->group_id, ACCESS_READ, ret_part);
+    if (error == KAFKA_NONE) {
+        error = check_names(in);
+    }
+    if (error != KAFKA_NONE) {
+        return error;
+    }
+    if (part_state(*ret_part, in->group_id) != NULL) {
+        return KAFKA_INCONSISTENT_GROUP_PROTOCOL; /* Weir's own clients are its members */
+    }
+    if (part_awaits_members(*ret_part, in->group_id)) {
+        return KAFKA_COORDINATOR_LOAD_IN_PROGRESS;
+    }
+    int rv = part_classic_make(*ret_part, in->group_id, ret_group);
+    if (rv == WEIR_EBUSY) {
+        return KAFKA_GROUP_MAX_SIZE_REACHED;
+    }
+    return kafka_group_error(rv);
+}
+
+static void join(struct kafka_request *r, struct classic_group *g)
+{
+    const struct kafka_join_group_request *in = r->body;
+    struct classic_protocol protocols[CLASSIC_PROTOCOLS_MAX];
+    struct waiting *w = begin_waiting(r, g);
+    if (w == NULL) {
+        return;
+    }
+    for (size_t i = 0; i < in->n_protocols; i++) {
+        const struct kafka_join_group_request_protocol *p = &in->protocols[i];
+        protocols[i] = (struct classic_protocol){p->name, {p->metadata.data, p->metadata.len}};
+    }
+    struct classic_join request = {
+        .sender = kafka_group_sender(in->member_id, in->group_instance_id, -1),
+        .client_id = r->header.client_id,
+        .host = r->session->peer,
+        .session_ms = in->session_timeout_ms,
+        .rebalance_ms = in->rebalance_timeout_ms,
+        .protocol_type = in->protocol_type,
+        .protocols = protocols,
+        .n_protocols = in->n_protocols,
+        .requires_id = r->header.api_version >= JOIN_REQUIRES_ID_SINCE,
+        .random = env_random_u64(r->broker->env),
+    };
+    w->waiter.joined = on_joined;
+    classic_join(g, &request, &w->waiter, now_of(r));
+}
+
+void kafka_handle_join_group(struct kafka_request *r)
+{
+    const struct kafka_join_group_request *in = r->body;
+    struct kafka_join_group_response *out = r->response;
+    struct groups_part *part = NULL;
+    struct classic_group *g = NULL;
+    out->error_code = open_group(r, &part, &g);
+    if (out->error_code != KAFKA_NONE) {
+        out->member_id = in->member_id;
+        kafka_reply(r);
+        return;
+    }
+    join(r, g);
+    part_classic_run(part, g);
+}
+
+/* --- SyncGroup --- */
+
+static void on_synced(struct classic_waiter *waiter, enum classic_result result,
+                      const struct classic_group *g, const struct classic_member *m)
+{
+    struct kafka_request *r = request_of(waiter);
+    struct kafka_sync_group_response *out = r->response;
+    out->error_code = (int16_t)result;
+    if (result == CLASSIC_OK) {
+        out->protocol_type = g->protocol_type;
+        out->protocol_name = g->protocol;
+        out->assignment = (struct kafka_bytes){m->assignment, m->assignment_len};
+    }
+    kafka_reply(r);
+}
+
+void kafka_handle_sync_group(struct kafka_request *r)
+{
+    const struct kafka_sync_group_request *in = r->body;
+    struct kafka_sync_group_response *out = r->response;
+    struct groups_part *part = NULL;
+    struct classic_group *g = NULL;
+    struct classic_assignment *assignments =
+        kafka_arena_alloc(&r->arena, in->n_assignments, sizeof(*assignments));
+    out->error_code = find_group(r, in->group_id, &part, &g);
+    if (out->error_code != KAFKA_NONE || assignments == NULL) {
+        kafka_reply(r);
+        return;
+    }
+    struct waiting *w = begin_waiting(r, g);
+    if (w == NULL) {
+        return;
+    }
+    for (size_t i = 0; i < in->n_assignments; i++) {
+        const struct kafka_sync_group_request_assignment *a = &in->assignments[i];
+        assignments[i] =
+            (struct classic_assignment){a->member_id, {a->assignment.data, a->assignment.len}};
+    }
+    struct classic_sync request = {
+        .sender = kafka_group_sender(in->member_id, in->group_instance_id, in->generation_id),
+        .protocol_type = in->protocol_type,
+        .protocol = in->protocol_name,
+        .assignments = assignments,
+        .n_assignments = in->n_assignments,
+    };
+    w->waiter.synced = on_synced;
+    classic_sync(g, &request, &w->waiter, now_of(r));
+    part_classic_run(part, g);
+}
+
+/* --- Heartbeat --- */
+
+void kafka_handle_heartbeat(struct kafka_request *r)
+{
+    const struct kafka_heartbeat_request *in = r->body;
+    struct kafka_heartbeat_response *out = r->response;
+    struct groups_part *part = NULL;
+    struct classic_group *g = NULL;
+    out->error_code = find_group(r, in->group_id, &part, &g);
+    if (out->error_code == KAFKA_NONE) {
+        struct classic_sender sender =
+            kafka_group_sender(in->member_id, in->group_instance_id, in->generation_id);
+        out->error_code = (int16_t)classic_heartbeat(g, &sender, now_of(r));
+    }
+    kafka_reply(r);
+}
+
+/* --- LeaveGroup --- */
+
+static int16_t leave(const struct kafka_request *r, struct classic_group *g, const char *member_id,
+                     const char *instance_id)
+{
+    struct classic_sender sender = kafka_group_sender(member_id, instance_id, -1);
+    if (g == NULL) {
+        return KAFKA_UNKNOWN_MEMBER_ID;
+    }
+    return (int16_t)classic_leave(g, &sender, now_of(r));
+}
+
+void kafka_handle_leave_group(struct kafka_request *r)
+{
+    const struct kafka_leave_group_request *in = r->body;
+    struct kafka_leave_group_response *out = r->response;
+    struct groups_part *part = NULL;
+    out->error_code = kafka_group_part(r, in->group_id, ACCESS_READ, &part);
+    if (out->error_code == KAFKA_NONE && in->n_members > CLASSIC_MEMBERS_MAX) {
+        out->error_code = KAFKA_INVALID_REQUEST;
+    }
+    if (out->error_code != KAFKA_NONE) {
+        kafka_reply(r);
+        return;
+    }
+    struct classic_group *g = part_classic(part, in->group_id);
+    if (r->header.api_version < LEAVE_HAS_LIST_SINCE) {
+        out->error_code = leave(r, g, in->member_id, NULL);
+    } else if (KAFKA_ALLOC(&r->arena, out, members, in->n_members)) {
+        for (size_t i = 0; i < in->n_members; i++) {
+            struct kafka_leave_group_response_member *m = &out->members[i];
+            m->member_id = in->members[i].member_id;
+            m->group_instance_id = in->members[i].group_instance_id;
+            m->error_code = leave(r, g, m->member_id, m->group_instance_id);
+        }
+    }
+    if (g != NULL) {
+        part_classic_run(part, g);
+    }
+    kafka_reply(r);
+}

@@ -1,0 +1,342 @@
+// Consumer groups of Kafka's clients on three nodes. `groups` has one partition, so one node
+// coordinates them all.
+import assert from 'node:assert/strict';
+import { after, before, test } from 'node:test';
+import { AssignerProtocol } from 'kafkajs';
+import { Child } from '../lib/child.mjs';
+import { until, weir } from '../lib/cluster.mjs';
+import { kafkajs, kcat, python, rawConnection, startKafka } from '../lib/kafka.mjs';
+import * as groups from './group_clients.mjs';
+
+const PARTITIONS = [0, 1, 2, 3];
+const TOPICS = ['orders', 'shared'];
+const LIMIT_MS = 200_000;
+const ERROR = {
+  unknownPartition: 3,
+  metadataTooLarge: 12,
+  loading: 14,
+  unavailable: 15,
+  notCoordinator: 16,
+  inconsistentProtocol: 23,
+  invalidGroup: 24,
+  unknownMember: 25,
+  transactions: 53,
+  notEmpty: 68,
+  noSuchGroup: 69,
+  subscribed: 86,
+};
+const TRANSIENT = [ERROR.loading, ERROR.unavailable, ERROR.notCoordinator];
+
+let cluster;
+let admin;
+
+before(async () => {
+  cluster = await startKafka([
+    'node.roles = log',
+    'log.own_topics = no',
+    'log.free_mib_min = 64',
+    'log.topic = meta partitions=1',
+    'log.topic = groups partitions=1',
+    ...TOPICS.map((topic) => `log.topic = ${topic} partitions=${PARTITIONS.length}`),
+  ]);
+  admin = kafkajs(cluster, groups.PATIENT).admin();
+  await admin.connect();
+});
+
+after(async () => {
+  await admin?.disconnect();
+  await cluster?.stop();
+});
+
+const eventually = (what, ask) => until(what, ask, LIMIT_MS);
+const running = () => cluster.nodes.filter((node) => !node.ended);
+const numbered = (prefix, n) => Array.from({ length: n }, (_, i) => `${prefix}${100 + i}`);
+const cliJson = async (...args) => JSON.parse(await cluster.cli(...args, '--json'));
+const shownByWeir = (group) => eventually(group, () => cliJson('log', 'groups', group));
+
+function produce(topic, values) {
+  const lines = values.map((value) => `${value}:${value}\n`).join('');
+  return kcat(cluster, ['-P', '-t', topic, '-K:', '-X', 'enable.idempotence=true'], lines);
+}
+
+async function onNode(node, request) {
+  const socket = await rawConnection(node);
+  try {
+    return await request(socket);
+  } finally {
+    socket.destroy();
+  }
+}
+
+/** The first answer of a node that is the coordinator. */
+async function atCoordinator(request, ...args) {
+  const found = await eventually('a coordinator', async () => {
+    for (const node of running()) {
+      const answer = await onNode(node, (socket) => request(socket, ...args));
+      const error = answer.error ?? [answer].flat()[0];
+      if (!TRANSIENT.includes(error)) return { answer };
+    }
+    return undefined;
+  });
+  return found.answer;
+}
+
+const commit = (...args) => atCoordinator(groups.commitOffsets, ...args);
+const committed = async (group) => (await atCoordinator(groups.fetchOffsets, group)).offsets;
+
+function untilCommitted(group, total) {
+  const sum = (offsets) => offsets.reduce((n, { offset }) => n + offset, 0);
+  return eventually(`${group} commits`, async () => sum(await committed(group)) === total);
+}
+
+async function describe(group) {
+  const { state, members } = (await admin.describeGroups([group])).groups[0];
+  const partitionsOf = (assignment) =>
+    Object.values(AssignerProtocol.MemberAssignment.decode(assignment)?.assignment ?? {}).flat();
+  const shown = members.map(({ memberId, memberAssignment }) => ({
+    id: memberId,
+    partitions: partitionsOf(memberAssignment),
+  }));
+  return { state, members: shown };
+}
+
+function isBalanced({ state, members }, n) {
+  const hasItsShare = ({ partitions }) => partitions.length === PARTITIONS.length / n;
+  return state === 'Stable' && members.length === n && members.every(hasItsShare);
+}
+
+function untilBalanced(group, n) {
+  return eventually(`${group} has ${n} members`, async () => {
+    const described = await describe(group);
+    return isBalanced(described, n) && described.members;
+  });
+}
+
+async function restart(node) {
+  node.start();
+  await eventually(`${node.name} is back`, () => node.healthy());
+}
+
+test('four clients consume in groups, and a killed coordinator moves no partition', async (t) => {
+  const clients = {
+    kcat: groups.kcatMember,
+    confluent: groups.confluentMember,
+    python: groups.kafkaPythonMember,
+    kafkajs: groups.kafkajsMember,
+  };
+  const pairs = Object.entries(clients).map(([name, start]) => ({
+    name,
+    members: [start(cluster, name, 'orders'), start(cluster, name, 'orders')],
+  }));
+  const stopAll = () => Promise.all(pairs.flatMap(({ members }) => members.map((m) => m.stop())));
+  const valuesOf = ({ members }) => members.flatMap((member) => member.values()).sort();
+  const untilRead = async (pair, values, total) => {
+    const hasAll = () => values.every((value) => valuesOf(pair).includes(value));
+    await eventually(`${pair.name} reads`, hasAll);
+    await untilCommitted(pair.name, total);
+  };
+  const [early, late] = [numbered('early', 40), numbered('late', 40)];
+  try {
+    for (const { name } of pairs) await untilBalanced(name, 2);
+    await produce('orders', early);
+    for (const pair of pairs) {
+      await untilRead(pair, early, early.length);
+      pair.assigned = await untilBalanced(pair.name, 2);
+      pair.generation = (await shownByWeir(pair.name)).generation;
+      pair.read = valuesOf(pair);
+    }
+
+    const coordinator = await cluster.leaderOf('groups');
+    await coordinator.kill();
+    t.after(() => restart(coordinator));
+    await produce('orders', late);
+    for (const pair of pairs) await untilRead(pair, late, early.length + late.length);
+
+    for (const pair of pairs) {
+      const values = valuesOf(pair);
+      if (pair.name === 'kafkajs') {
+        // It joins again after a broken connection, and repeats what it could not commit.
+        assert.deepEqual(
+          values.filter((value) => early.includes(value)),
+          pair.read,
+        );
+        continue;
+      }
+      assert.deepEqual(values, [...pair.read, ...late], pair.name);
+      assert.deepEqual(await untilBalanced(pair.name, 2), pair.assigned, pair.name);
+      assert.equal((await shownByWeir(pair.name)).generation, pair.generation, pair.name);
+    }
+  } finally {
+    await stopAll();
+  }
+});
+
+test('concurrent rebalances forget no member, and a static one returns without any', async () => {
+  const start = (instance) =>
+    groups.kcatMember(cluster, 'team', 'orders', {
+      'partition.assignment.strategy': 'cooperative-sticky',
+      ...(instance && { 'group.instance.id': instance }),
+    });
+  const members = [start('one')];
+  await untilBalanced('team', 1);
+  members.push(start('two'), start(), start());
+  const seen = new Set();
+  const formed = await eventually('four members', async () => {
+    const described = await describe('team');
+    described.members.forEach(({ id }) => seen.add(id));
+    return isBalanced(described, 4) && described.members;
+  });
+  assert.deepEqual(new Set(formed.map(({ id }) => id)), seen);
+  const { generation, partitions, kafka } = await shownByWeir('team');
+  assert.deepEqual(kafka, { protocol_type: 'consumer', state: 'Stable' });
+  const held = partitions.find(({ instance }) => instance === 'two').partition;
+
+  // A second process of the instance fences the first, and gets its partition.
+  members.push(start('two'));
+  const assigned = new RegExp(`incremental assignment of 1 .*orders \\[${held}\\]`);
+  await eventually('its partition', () => assigned.test(members[4].child.err));
+  await eventually('the fence', () => /fenced/i.test(members[1].child.err));
+  assert.equal((await shownByWeir('team')).generation, generation);
+  members.forEach(({ child }) => child.kill());
+});
+
+test('OffsetFetch returns every acknowledged commit with its metadata, or an error', async (t) => {
+  const metadataOf = (offset) => `é${offset}`.padEnd(4000, '.');
+  const entries = (offset, n) =>
+    Array.from({ length: n }, () => ({ partition: 0, offset, metadata: metadataOf(offset) }));
+  let acknowledged = 0;
+  const advance = async (n) => {
+    assert.equal((await commit('ledger', 'orders', entries(acknowledged + 1, n)))[0], 0);
+    acknowledged++;
+  };
+  // These megabytes take a coordinator several turns to load.
+  for (let i = 0; i < 4; i++) await advance(200);
+
+  const answers = [];
+  let isDone = false;
+  const watch = async (socket) => {
+    while (!isDone) {
+      const least = acknowledged;
+      answers.push({ least, ...(await groups.fetchOffsets(socket, 'ledger', 'orders', [0])) });
+      await new Promise((done) => setTimeout(done, 3));
+    }
+    return true;
+  };
+  const watchers = cluster.nodes.map((node) =>
+    eventually('the end', () => isDone || onNode(node, watch)),
+  );
+  try {
+    const coordinator = await cluster.leaderOf('groups');
+    await Promise.all([advance(1), coordinator.kill()]);
+    await advance(1);
+    await Promise.all(cluster.nodes.map((node) => node.kill()));
+    const count = answers.length;
+    await Promise.all(cluster.nodes.map(restart));
+    await eventually('an offset', () => answers.slice(count).some(({ error }) => error === 0));
+  } finally {
+    isDone = true;
+    await Promise.all(watchers);
+  }
+
+  for (const { least, error, offsets } of answers) {
+    if (error !== 0) {
+      assert.ok(TRANSIENT.includes(error), `error ${error}`);
+      assert.deepEqual(offsets, []);
+      continue;
+    }
+    assert.ok(offsets[0].offset >= least, `offset ${offsets[0].offset} after ${least}`);
+    assert.equal(offsets[0].metadata, metadataOf(offsets[0].offset));
+  }
+  const loading = answers.filter(({ error }) => error === ERROR.loading).length;
+  t.diagnostic(`${answers.length} answers, ${loading} from a loading coordinator`);
+});
+
+test("Weir's clients and Kafka's share offsets, but are never members at once", async () => {
+  const group = 'équipe/a b';
+  const consume = ['log', 'consume', 'shared', '--group', group];
+  const [first, second, third] = ['first', 'second', 'third'].map((name) => numbered(name, 20));
+  await produce('shared', first);
+  const native = new Child(weir, [...consume, '--follow', '--config', cluster.nodes[0].config]);
+  await untilCommitted(group, 20);
+  await untilBalanced(group, 1);
+  assert.equal(await atCoordinator(groups.refusedJoin, group), ERROR.inconsistentProtocol);
+  assert.deepEqual(await commit(group, 'shared', [{ partition: 0, offset: 0 }]), [
+    ERROR.unknownMember,
+  ]);
+  assert.equal(await atCoordinator(groups.deleteGroup, group), ERROR.notEmpty);
+  native.kill('SIGTERM');
+  await native.ended;
+  await eventually('no member', async () => (await describe(group)).state === 'Empty');
+
+  await produce('shared', second);
+  const member = groups.kcatMember(cluster, group, 'shared');
+  await untilCommitted(group, 40);
+  await assert.rejects(cluster.cli(...consume), /Kafka clients are members/);
+  await assert.rejects(cluster.cli('log', 'groups', group, '--delete'), /has members/);
+  assert.deepEqual(await atCoordinator(groups.deleteOffset, group, 'shared', 0), [
+    0,
+    ERROR.subscribed,
+  ]);
+  await member.stop();
+  assert.deepEqual(member.values().sort(), second);
+
+  await eventually('no member', async () => (await describe(group)).state === 'Empty');
+  await produce('shared', third);
+  assert.deepEqual((await cluster.cli(...consume)).trim().split('\n').sort(), third);
+});
+
+test('groups are listed, described and deleted, and so are single offsets', async () => {
+  const kept = { partition: 1, offset: 7, epoch: 3, metadata: 'note' };
+  const refused = [
+    { partition: 2, offset: 1, metadata: 'x'.repeat(4097) },
+    { partition: 4, offset: 1 },
+  ];
+  assert.deepEqual(
+    await commit('plain', 'orders', [{ partition: 0, offset: 5 }, kept, ...refused]),
+    [0, 0, ERROR.metadataTooLarge, ERROR.unknownPartition],
+  );
+  assert.deepEqual(await atCoordinator(groups.deleteOffset, 'plain', 'orders', 0), [0, 0]);
+  assert.deepEqual(await committed('plain'), [kept]);
+
+  const script = `
+import json
+from kafka import KafkaAdminClient
+admin = KafkaAdminClient(bootstrap_servers=BOOTSTRAP.split(','))
+team = admin.describe_consumer_groups(['team'])[0]
+print(json.dumps({
+    'listed': sorted(g for g in admin.list_consumer_groups() if g[0] in ['plain', 'team']),
+    'team': [team.state, team.protocol, len(team.members)],
+    'offsets': list(admin.list_consumer_group_offsets('plain').values())}))`;
+  const expected = {
+    listed: [
+      ['plain', ''],
+      ['team', 'consumer'],
+    ],
+    team: ['Stable', 'cooperative-sticky', 4],
+    offsets: [[7, 'note']],
+  };
+  // This client retries nothing, and a busy machine may elect another coordinator.
+  const shown = await eventually('the answers', () => python(cluster, script));
+  assert.deepEqual(JSON.parse(shown), expected);
+
+  assert.equal(await atCoordinator(groups.deleteGroup, 'team'), ERROR.notEmpty);
+  assert.equal(await atCoordinator(groups.deleteGroup, 'never'), ERROR.noSuchGroup);
+  await atCoordinator(groups.deleteGroup, 'plain');
+  assert.equal((await describe('plain')).state, 'Dead');
+  assert.deepEqual(await committed('plain'), []);
+});
+
+test('transactions, long names and the groups of KIP-848 are refused', async () => {
+  await onNode(cluster.nodes[0], async (socket) => {
+    const [error, message] = await groups.findCoordinator(socket, 'payments', 1);
+    assert.equal(error, ERROR.transactions);
+    assert.match(message, /does not support transactions/);
+    assert.equal((await groups.findCoordinator(socket, 'x'.repeat(256), 0))[0], ERROR.invalidGroup);
+
+    // Clients that miss ConsumerGroupHeartbeat tell the user to choose the classic protocol.
+    const reply = await groups.ask(socket, 18, 0);
+    assert.equal(reply.int16(), 0);
+    const keys = reply.array(() => reply.take(6).readInt16BE());
+    assert.ok(keys.includes(11) && !keys.includes(68));
+  });
+});
