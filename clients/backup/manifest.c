@@ -130,15 +130,19 @@ int manifest_each_extent(const struct manifest *m, extent_cb cb, void *data)
     return rc;
 }
 
+void stream_close(struct stream *s)
+{
+    for (size_t k = 0; k < s->n_points; k++) {
+        extents_close(&s->points[k].copy);
+    }
+    free(s->points);
+    extents_close(&s->extents);
+}
+
 void manifest_close(struct manifest *m)
 {
     for (size_t i = 0; i < m->n_streams; i++) {
-        struct stream *s = &m->streams[i];
-        for (size_t k = 0; k < s->n_points; k++) {
-            extents_close(&s->points[k].copy);
-        }
-        free(s->points);
-        extents_close(&s->extents);
+        stream_close(&m->streams[i]);
     }
     free(m->streams);
     extents_close(&m->settings);

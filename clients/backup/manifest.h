@@ -9,7 +9,7 @@
  * The index holds what seldom changes, so a manifest stays small. Integers are little endian, and
  * texts end with NUL. A list is le32 n and n items.
  *
- *   manifest   "WEIRBKUP", le32 version 1, le64 id, cluster, sequence, 32 public key, le64
+ *   manifest   "WEIRBKUP", le32 version, le64 id, cluster, sequence, 32 public key, le64
  *              started_ms, oldest_ms, newest_ms, gap_ms, media_ms, checkpoint_ms, extent of the
  *              index, list of streams, list of open recordings, 16 hash of all this
  *   stream     topic, le32 partition, partitions, u8 compacted, le64 start, end, whole_from,
@@ -19,6 +19,9 @@
  *   point      le64 time_ms, start, list of extents
  *   recording  le64 id, channel, le64 stamp, removed_ms, bytes, le32 files, extent of its list
  *   extent     le64 file, le32 position, size, le64 from, to, u8 flags (1 shared, 2 lost), 16 hash
+ *
+ * The version is 2 while a stream is of a created topic (topic_name.h), else 1. Both have the same
+ * layout.
  *
  * Hashes are BLAKE2b. Any thread; no state. */
 #ifndef CLIENTS_BACKUP_MANIFEST_H
@@ -65,6 +68,7 @@ struct stream {
     size_t n_points, points_cap;
     /* The writer's, in this pass; not stored. */
     bool served; /* else the cluster does not list its topic now */
+    bool deleted; /* its topic */
     int64_t log_start, log_end;
 };
 
@@ -123,6 +127,7 @@ void extents_close(struct extents *list);
 /* Zeroed. Earlier streams and points may move. */
 struct stream *manifest_add_stream(struct manifest *m);
 struct point *stream_add_point(struct stream *s);
+void stream_close(struct stream *s);
 struct manifest_recording *manifest_add_recording(struct manifest *m, uint64_t id);
 /* Frees recordings[i]; the last one takes its place. */
 void manifest_drop_recording(struct manifest *m, size_t i);

@@ -6,10 +6,10 @@
 
 #define MAGIC          "WEIRBKUP"
 #define MAGIC_SIZE     8
-#define VERSION        1
 #define PARTITIONS_MAX 1024
 #define NAME_LETTERS   "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-"
 
+enum { VERSION_CONFIGURED = 1, VERSION_CREATED = 2 };
 enum { FLAG_SHARED = 1, FLAG_LOST = 2 };
 
 void manifest_hash(const void *data, size_t len, uint8_t ret_hash[MANIFEST_HASH_SIZE])
@@ -74,12 +74,22 @@ static void put_recordings(struct bytes *out, const struct manifest *m, bool ope
     }
 }
 
+static uint32_t version_of(const struct manifest *m)
+{
+    for (size_t i = 0; i < m->n_streams; i++) {
+        if (backup_topic_split(m->streams[i].p.topic, NULL) != 0) {
+            return VERSION_CREATED;
+        }
+    }
+    return VERSION_CONFIGURED;
+}
+
 void manifest_encode(const struct manifest *m, struct bytes *out)
 {
     uint8_t hash[MANIFEST_HASH_SIZE];
     size_t start = out->len;
     bytes_put(out, MAGIC, MAGIC_SIZE);
-    bytes_put_le32(out, VERSION);
+    bytes_put_le32(out, version_of(m));
     bytes_put_le64(out, m->id);
     bytes_put_le64(out, m->cluster_id);
     bytes_put_le64(out, m->sequence);
@@ -144,10 +154,24 @@ void manifest_take_text(struct cursor *c, char *ret_text, size_t size)
 }
 
 /* Names become parts of paths. */
+static bool is_name(const char *name)
+{
+    return name[0] != '\0' && name[strspn(name, NAME_LETTERS)] == '\0';
+}
+
 static void take_name(struct cursor *c, char *ret_name, size_t size)
 {
     manifest_take_text(c, ret_name, size);
-    require(c, ret_name[0] != '\0' && ret_name[strspn(ret_name, NAME_LETTERS)] == '\0');
+    require(c, is_name(ret_name));
+}
+
+static void take_topic(struct cursor *c, char ret_topic[BACKUP_TOPIC_SIZE])
+{
+    char name[WEIR_TOPIC_NAME_SIZE];
+    char again[BACKUP_TOPIC_SIZE];
+    manifest_take_text(c, ret_topic, BACKUP_TOPIC_SIZE);
+    uint32_t number = backup_topic_split(ret_topic, name);
+    require(c, is_name(name) && strcmp(backup_topic_join(name, number, again), ret_topic) == 0);
 }
 
 /* An offset or a time. */
@@ -236,7 +260,7 @@ static int take_stream(struct cursor *c, struct manifest *m, bool last)
     if (s == NULL) {
         return WEIR_ENOMEM;
     }
-    take_name(c, s->p.topic, sizeof(s->p.topic));
+    take_topic(c, s->p.topic);
     s->p.partition = cursor_le32(c);
     s->p.n_partitions = cursor_le32(c);
     s->p.compacted = cursor_u8(c) != 0;
@@ -266,7 +290,8 @@ int manifest_decode(struct manifest *m, const void *data, size_t len)
     }
     cursor_init(&c, data, len);
     (void)cursor_take(&c, MAGIC_SIZE);
-    if (cursor_le32(&c) != VERSION) {
+    uint32_t version = cursor_le32(&c);
+    if (version != VERSION_CONFIGURED && version != VERSION_CREATED) {
         return WEIR_EVERSION;
     }
     m->id = cursor_le64(&c);
@@ -286,6 +311,7 @@ int manifest_decode(struct manifest *m, const void *data, size_t len)
     if (rc == 0) {
         rc = take_recordings(&c, m, true);
     }
+    require(&c, version == version_of(m));
     require(&c, cursor_left(&c) == 0 && (m->index.file != 0 || m->n_streams == 0));
     return rc != 0 ? rc : verdict(&c);
 }

@@ -13,12 +13,13 @@
 
 #include "clients/backup/keys.h"
 #include "clients/backup/target.h"
+#include "clients/backup/topic_name.h"
 #include "log/records/entry.h"
 
 #define BACKUP_NEWEST INT64_MAX /* as a time */
 
 struct backup_partition {
-    char topic[CONFIG_NAME_MAX];
+    char topic[BACKUP_TOPIC_SIZE]; /* topic_name.h */
     uint32_t partition, n_partitions; /* the latter: of its topic */
     bool compacted;
     int64_t start, end; /* the backup has offsets [start, end) */

@@ -93,7 +93,7 @@ static int add_point(const struct checkpoint *c, struct stream *s)
         return writer_no_memory(c->err);
     }
     point->time_ms = w->m.newest_ms;
-    point->start = s->p.start;
+    point->start = s->deleted ? s->p.end : s->p.start;
     /* The first pass has just copied the log, with the history that earlier times need. */
     if (w->m.checkpoint_ms == 0 || !s->served) {
         return 0;

@@ -5,8 +5,10 @@
 #include <jansson.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/address.h"
+#include "base/grow.h"
 #include "clients/log/copying.h"
 #include "net/http.h"
 #include "store/store.h"
@@ -31,7 +33,9 @@ struct cluster_source {
     int status;
     char text[ERROR_TEXT_MAX];
     struct bytes *out;
-    struct source_cluster *cluster;
+    ProtobufCMessage *answer; /* of a broker */
+    struct source_topic *created;
+    size_t created_cap;
     int64_t read_end;
     unsigned n_waiting;
     /* They can't be cancelled, so they live as long as the client. */
@@ -129,9 +133,10 @@ static bool is_compacted(const struct config *config, const char *topic)
            strcmp(topic, CONFIG_TOPIC_PRIVATE) == 0;
 }
 
-static void take_topics(struct cluster_source *c, const Weir__BrokerMetadata *m)
+static void take_topics(struct cluster_source *c, struct source_cluster *cluster,
+                        const Weir__BrokerMetadata *m)
 {
-    struct source_cluster *cluster = c->cluster;
+    cluster->last_number = m->last_number;
     for (size_t i = 0; i < m->n_topics && cluster->n_topics < CONFIG_TOPICS_MAX; i++) {
         struct source_topic *topic = &cluster->topics[cluster->n_topics++];
         (void)snprintf(topic->name, sizeof(topic->name), "%s", m->topics[i]->name);
@@ -153,21 +158,22 @@ static void on_reply(struct broker_request *req, int status, const struct frame 
                      const ProtobufCMessage *head)
 {
     struct cluster_source *c = req->data;
-    (void)reply;
-    if (status == 0 && head->descriptor == &weir__broker_status__descriptor) {
-        take_status(c->cluster, (const Weir__BrokerStatus *)head);
-    } else if (status == 0) {
-        take_topics(c, (const Weir__BrokerMetadata *)head);
+    (void)head;
+    if (status == 0) {
+        status = message_unpack(reply, &c->answer, NULL);
     }
     finish(c, status == WEIR_ECLOSED ? WEIR_EUNAVAILABLE : status, NULL);
 }
 
+/* Sets c->answer. */
 static int ask_broker(struct cluster_source *c, enum message_type type,
                       const ProtobufCMessage *question, enum message_type expected,
                       struct error *err)
 {
     struct broker_request req = {.data = c};
     struct broker_link *link = NULL;
+    message_free(c->answer);
+    c->answer = NULL;
     int rc = wait_for_link(c, &link, err);
     if (rc != 0) {
         return rc;
@@ -182,16 +188,71 @@ static int ask_broker(struct cluster_source *c, enum message_type type,
     return rc == 0 ? 0 : error_set(err, rc, "the cluster's topics: %s", error_name(rc));
 }
 
+static bool has_compaction(const Weir__TopicDescription *m)
+{
+    for (size_t i = 0; i < m->n_settings; i++) {
+        if (strcmp(m->settings[i]->name, "cleanup.policy") == 0) {
+            return strstr(m->settings[i]->value, "compact") != NULL;
+        }
+    }
+    return false;
+}
+
+static int add_created(struct cluster_source *c, struct source_cluster *cluster,
+                       const Weir__TopicDescription *m, struct error *err)
+{
+    struct source_topic *all = grow(c->created, cluster->n_created, &c->created_cap, sizeof(*all));
+    if (all == NULL) {
+        return error_set(err, WEIR_ENOMEM, "no memory for the topics");
+    }
+    cluster->created = c->created = all;
+    struct source_topic *topic = &all[cluster->n_created++];
+    (void)backup_topic_join(m->name, m->number, topic->name);
+    topic->partitions = (uint32_t)m->n_partitions;
+    topic->compacted = has_compaction(m);
+    return 0;
+}
+
+/* Pages may come from different brokers. A topic is known to be deleted only if each has seen it. */
+static int list_created(struct cluster_source *c, struct source_cluster *cluster, struct error *err)
+{
+    char after[WEIR_TOPIC_NAME_SIZE] = "";
+    Weir__BrokerTopicDescribe question = WEIR__BROKER_TOPIC_DESCRIBE__INIT;
+    question.after = after;
+    int rc = 0;
+    for (bool more = true; rc == 0 && more;) {
+        rc = ask_broker(c, BROKER_TOPIC_DESCRIBE, &question.base, BROKER_TOPICS, err);
+        if (rc != 0) {
+            return rc;
+        }
+        const Weir__BrokerTopics *page = (const Weir__BrokerTopics *)c->answer;
+        for (size_t i = 0; rc == 0 && i < page->n_topics; i++) {
+            (void)snprintf(after, sizeof(after), "%s", page->topics[i]->name);
+            rc = page->topics[i]->number != 0 ? add_created(c, cluster, page->topics[i], err) : 0;
+        }
+        cluster->last_number = MIN(cluster->last_number, page->last_number);
+        more = page->more && page->n_topics > 0;
+    }
+    return rc;
+}
+
 static int describe(struct source *s, struct source_cluster *ret_cluster, struct error *err)
 {
     struct cluster_source *c = cluster_of(s);
     Weir__BrokerStatusRequest status = WEIR__BROKER_STATUS_REQUEST__INIT;
     Weir__BrokerMetadataRequest metadata = WEIR__BROKER_METADATA_REQUEST__INIT;
     *ret_cluster = (struct source_cluster){0};
-    c->cluster = ret_cluster;
+    char *names[] = {CONFIG_TOPIC_META}; /* any name makes the broker catch up */
+    metadata.topics = names;
+    metadata.n_topics = 1;
     int rc = ask_broker(c, BROKER_STATUS_REQUEST, &status.base, BROKER_STATUS, err);
     if (rc == 0) {
+        take_status(ret_cluster, (const Weir__BrokerStatus *)c->answer);
         rc = ask_broker(c, BROKER_METADATA_REQUEST, &metadata.base, BROKER_METADATA, err);
+    }
+    if (rc == 0) {
+        take_topics(c, ret_cluster, (const Weir__BrokerMetadata *)c->answer);
+        rc = ret_cluster->last_number != 0 ? list_created(c, ret_cluster, err) : 0;
     }
     if (rc == 0 && (ret_cluster->id == 0 || ret_cluster->n_topics == 0)) {
         return error_set(err, WEIR_EUNAVAILABLE, "the cluster has no id yet; it is still starting");
@@ -200,6 +261,42 @@ static int describe(struct source *s, struct source_cluster *ret_cluster, struct
 }
 
 /* --- The log --- */
+
+static bool has_number(const Weir__BrokerMetadata *m, uint32_t number)
+{
+    for (size_t i = 0; i < m->n_topics; i++) {
+        if (m->topics[i]->number == number) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Requests name a topic without its number. They have meant these ranges, if their topics still
+ * exist afterwards. At most BOUNDS_AT_ONCE. */
+static int confirm_topics(struct cluster_source *c, const struct source_range *ranges, size_t n,
+                          struct error *err)
+{
+    Weir__BrokerMetadataRequest question = WEIR__BROKER_METADATA_REQUEST__INIT;
+    char names[BOUNDS_AT_ONCE][WEIR_TOPIC_NAME_SIZE];
+    char *list[BOUNDS_AT_ONCE];
+    uint32_t numbers[BOUNDS_AT_ONCE];
+    size_t k = 0;
+    for (size_t i = 0; i < n; i++) {
+        numbers[k] = backup_topic_split(ranges[i].topic, names[k]);
+        list[k] = names[k];
+        k += numbers[k] != 0;
+    }
+    question.topics = list;
+    question.n_topics = k;
+    int rc = k > 0 ? ask_broker(c, BROKER_METADATA_REQUEST, &question.base, BROKER_METADATA, err) : 0;
+    for (size_t i = 0; rc == 0 && i < k; i++) {
+        if (!has_number((const Weir__BrokerMetadata *)c->answer, numbers[i])) {
+            rc = error_set(err, WEIR_ERANGE, "topic %.100s was deleted during the pass", names[i]);
+        }
+    }
+    return rc;
+}
 
 static void on_offsets(struct weir_offsets_req *req, int status)
 {
@@ -214,13 +311,19 @@ static int some_bounds(struct cluster_source *c, struct source_range *ranges, si
                        struct error *err)
 {
     for (size_t i = 0; i < n && !c->interrupted; i++) {
+        char name[WEIR_TOPIC_NAME_SIZE];
+        (void)backup_topic_split(ranges[i].topic, name);
         c->offsets[i].data = c;
-        c->offsets_status[i] = weir_offsets(c->client, ranges[i].topic, ranges[i].partition, true,
+        c->offsets_status[i] = weir_offsets(c->client, name, ranges[i].partition, true,
                                             &c->offsets[i], on_offsets);
         c->n_waiting += c->offsets_status[i] == 0;
     }
     if (c->interrupted || (c->n_waiting > 0 && wait_ms(c, 0) != 0)) {
         return error_set(err, WEIR_ECLOSED, "interrupted");
+    }
+    int rc = confirm_topics(c, ranges, n, err);
+    if (rc != 0) {
+        return rc;
     }
     for (size_t i = 0; i < n; i++) {
         if (c->offsets_status[i] != 0) {
@@ -269,10 +372,12 @@ static int read_batches(struct source *s, const struct source_range *range, stru
     struct cluster_source *c = cluster_of(s);
     const struct weir_consumer_events events = {.data = c, .failed = on_consumer_failed};
     struct weir_consumer *consumer = NULL;
+    char name[WEIR_TOPIC_NAME_SIZE];
+    (void)backup_topic_split(range->topic, name);
     bytes_reset(out);
     c->out = out;
     c->read_end = range->end;
-    int rc = weir_consume(c->client, range->topic, range->partition, range->start, &events,
+    int rc = weir_consume(c->client, name, range->partition, range->start, &events,
                           &consumer, err);
     if (rc != 0) {
         return rc;
@@ -281,9 +386,11 @@ static int read_batches(struct source *s, const struct source_range *range, stru
     rc = wait_ms(c, c->options.timeout_ms);
     weir_consumer_close(consumer);
     if (rc == 0 || (rc == WEIR_ETIMEOUT && out->len > 0)) {
-        return 0;
+        return confirm_topics(c, range, 1, err);
     }
-    return error_set(err, rc, "%s-%u: %s", range->topic, range->partition, c->text);
+    bool is_deleted = rc == WEIR_ENOTFOUND && backup_topic_split(range->topic, NULL) != 0;
+    return error_set(err, is_deleted ? WEIR_ERANGE : rc, "%s-%u: %s", range->topic,
+                     range->partition, c->text);
 }
 
 /* --- The API --- */
@@ -458,5 +565,7 @@ void source_close(struct source *s)
         env_loop_run_until(c->options.loop, &freed);
     }
     env_timer_close(&c->timer);
+    message_free(c->answer);
+    free(c->created);
     free(c);
 }

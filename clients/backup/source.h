@@ -4,12 +4,13 @@
 
 #include "base/bytes.h"
 #include "base/env_loop.h"
+#include "clients/backup/topic_name.h"
 #include "config/config.h"
 
 #define SOURCE_READ_BYTES (4u << 20) /* a read ends with the batch that reaches this */
 
 struct source_topic {
-    char name[CONFIG_NAME_MAX];
+    char name[BACKUP_TOPIC_SIZE]; /* topic_name.h */
     uint32_t partitions;
     bool compacted;
 };
@@ -18,6 +19,9 @@ struct source_cluster {
     int64_t time_ms; /* 0: unknown */
     struct source_topic topics[CONFIG_TOPICS_MAX];
     unsigned n_topics;
+    const struct source_topic *created; /* at run time; valid until the next description */
+    size_t n_created;
+    uint32_t last_number; /* of all topics that were ever created */
 };
 
 /* Offsets [start, end) of a partition. */
@@ -31,10 +35,11 @@ struct source;
 struct source_ops {
     int64_t (*now_ms)(struct source *s);
     int (*describe)(struct source *s, struct source_cluster *ret_cluster, struct error *err);
-    /* Sets the offsets of each range. They cover all records acknowledged before the call. */
+    /* Sets the offsets of each range. They cover all records acknowledged before the call.
+     * WEIR_ERANGE: a topic is deleted. */
     int (*bounds)(struct source *s, struct source_range *ranges, size_t n, struct error *err);
     /* Replaces the contents of `out` with the range's first entries, at least one. WEIR_ERANGE: the
-     * log no longer has its start. */
+     * log no longer has its start, or its topic. */
     int (*read)(struct source *s, const struct source_range *range, struct bytes *out,
                 struct error *err);
     /* A request to the API of any node. `json` may be NULL. `out` gets the answer's body. */

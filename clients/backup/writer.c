@@ -40,35 +40,6 @@ int writer_no_memory(struct error *err)
 
 /* --- The log's partitions --- */
 
-static const struct source_topic *topic_of(const struct source_cluster *cluster, const char *name)
-{
-    for (unsigned i = 0; i < cluster->n_topics; i++) {
-        if (strcmp(cluster->topics[i].name, name) == 0) {
-            return &cluster->topics[i];
-        }
-    }
-    return NULL;
-}
-
-static int add_topic(struct manifest *m, const struct source_topic *topic, struct error *err)
-{
-    struct stream *first = manifest_stream(m, topic->name, 0);
-    for (uint32_t i = 0; first != NULL && i < first->p.n_partitions; i++) {
-        first[i].p.compacted = topic->compacted;
-    }
-    for (uint32_t i = 0; first == NULL && i < topic->partitions; i++) {
-        struct stream *s = manifest_add_stream(m);
-        if (s == NULL) {
-            return writer_no_memory(err);
-        }
-        memcpy(s->p.topic, topic->name, sizeof(s->p.topic));
-        s->p.partition = i;
-        s->p.n_partitions = topic->partitions;
-        s->p.compacted = topic->compacted;
-    }
-    return 0;
-}
-
 /* Records refer to earlier ones in other partitions. The ends are taken in this order, so that the
  * backup has the chunks and the mark of each snapshot, and the user of each message. */
 enum turn { TURN_CATALOG, TURN_OTHERS, TURN_ACCOUNTS, TURNS };
@@ -81,14 +52,13 @@ static enum turn turn_of(const struct stream *s)
     return stream_view(s) == VIEW_ACCOUNTS || s->p.compacted ? TURN_ACCOUNTS : TURN_OTHERS;
 }
 
-static int find_bounds(struct writer *w, const struct source_cluster *cluster, struct error *err)
+static int find_bounds(struct writer *w, struct error *err)
 {
     struct manifest *m = &w->m;
     struct source_range *ranges = calloc(m->n_streams + 1, sizeof(*ranges));
     int rc = ranges != NULL ? 0 : writer_no_memory(err);
     for (size_t i = 0; i < m->n_streams; i++) {
         struct stream *s = &m->streams[i];
-        s->served = topic_of(cluster, s->p.topic) != NULL;
         s->log_start = s->log_end = s->copied;
     }
     for (enum turn turn = 0; rc == 0 && turn < TURNS; turn++) {
@@ -238,15 +208,12 @@ static int copy_all(struct writer *w, int64_t time_ms, struct error *err)
 
 static int prepare(struct writer *w, const struct source_cluster *cluster, struct error *err)
 {
-    int rc = 0;
-    for (unsigned i = 0; rc == 0 && i < cluster->n_topics; i++) {
-        rc = add_topic(&w->m, &cluster->topics[i], err);
-    }
+    int rc = streams_follow(&w->m, cluster, err);
     if (rc == 0 && !w->checked && (w->m.newest_ms == 0 || w->overtaken_ms != 0)) {
         writer_report(w); /* trimming waits for the first pass, and for one that it has overtaken */
     }
     if (rc == 0) {
-        rc = find_bounds(w, cluster, err);
+        rc = find_bounds(w, err);
     }
     if (rc == 0) {
         rc = check_streams(w, err);

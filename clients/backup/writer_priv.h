@@ -40,6 +40,10 @@ void writer_warn(struct writer *w, const char *fmt, ...) __attribute__((format(p
 void writer_show_progress(struct writer *w);
 int writer_no_memory(struct error *err);
 
+/* --- streams.c --- */
+/* Adds the streams of new partitions, and marks those that are served or deleted. */
+int streams_follow(struct manifest *m, const struct source_cluster *cluster, struct error *err);
+
 /* --- commit.c --- */
 /* Locks the target, and loads its manifest or starts one. */
 int writer_load(struct writer *w, uint64_t cluster_id, struct error *err);

@@ -6,6 +6,8 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "nodes/broker/cluster/created.h"
+
 #define OPEN_FOLDERS_MAX 16
 
 const char *folder_path(char path[FOLDER_PATH_SIZE], const char *dir, const char *name)
@@ -14,6 +16,19 @@ const char *folder_path(char path[FOLDER_PATH_SIZE], const char *dir, const char
         path[0] = '\0'; /* never another file's path */
     }
     return path;
+}
+
+const char *folder_of_replica(char path[FOLDER_PATH_SIZE], const char *dir, const char *topic,
+                              uint32_t number, uint32_t partition)
+{
+    char created[CREATED_FOLDER_MAX];
+    char name[CREATED_FOLDER_MAX + 8];
+    if (number == 0) {
+        (void)snprintf(name, sizeof(name), "log/%s-%u", topic, partition);
+    } else {
+        (void)snprintf(name, sizeof(name), "log/%s", created_folder(topic, number, partition, created));
+    }
+    return folder_path(path, dir, name);
 }
 
 bool folder_has(const char *dir, const char *name)

@@ -9,10 +9,13 @@
 #define FOLDER_STAGED    "founding"
 #define FOLDER_COMMITTED "founded"
 #define FOLDER_REPLACED  "replaced"
-#define FOLDER_PATH_SIZE (CONFIG_PATH_MAX + CONFIG_NAME_MAX + 64)
+#define FOLDER_PATH_SIZE (CONFIG_PATH_MAX + 320)
 
 /* Writes DIR/NAME, and returns it. */
 const char *folder_path(char path[FOLDER_PATH_SIZE], const char *dir, const char *name);
+/* The same for a replica in the data folder `dir`. Number 0: of a configured topic. */
+const char *folder_of_replica(char path[FOLDER_PATH_SIZE], const char *dir, const char *topic,
+                              uint32_t number, uint32_t partition);
 bool folder_has(const char *dir, const char *name);
 /* Removes a file, or a folder with its contents. An absent one is fine. */
 int folder_remove(const char *path, struct error *err);

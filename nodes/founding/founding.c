@@ -3,11 +3,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "consensus/group.h"
 #include "log/meta.h"
+#include "nodes/broker/access/table.h"
 #include "nodes/broker/cluster/file.h"
 #include "nodes/broker/cluster/placement.h"
 #include "nodes/founding/folder.h"
@@ -20,6 +22,8 @@ struct founding {
     struct env *env;
     const struct config *given;
     struct config config; /* a copy whose topics are those of the new cluster */
+    const struct former *former;
+    uint16_t enlarged[CREATED_SLOTS]; /* partitions of its topics; 0: as before */
     struct env_file *lock;
     struct log_term term;
     struct bytes voters;
@@ -150,9 +154,35 @@ static int add_topic(struct founding *f, const char *name, uint32_t partitions, 
     return 0;
 }
 
+void founding_inherit(struct founding *f, const struct former *former)
+{
+    f->former = former;
+}
+
+static uint32_t partitions_of_created(const struct founding *f, uint32_t number, uint32_t before)
+{
+    return MAX(before, f->enlarged[number % CREATED_SLOTS]);
+}
+
+/* 0: the new cluster has no such topic. */
+static uint32_t partitions_of(const struct founding *f, const char *name)
+{
+    const struct config_topic *t = topic_of(&f->config, name);
+    struct former_topic created;
+    if (former_topic(f->former, name, &created)) {
+        return partitions_of_created(f, created.number, created.partitions);
+    }
+    return t != NULL ? t->partitions : 0;
+}
+
 int founding_topic(struct founding *f, const char *name, uint32_t partitions, struct error *err)
 {
     const struct config_topic *line = topic_of(f->given, name);
+    struct former_topic created;
+    if (former_topic(f->former, name, &created) && partitions <= FOUNDING_PARTITIONS_MAX) {
+        f->enlarged[created.number % CREATED_SLOTS] = (uint16_t)partitions;
+        return 0;
+    }
     if (name[0] == '\0' || strlen(name) >= CONFIG_NAME_MAX || strchr(name, '/') != NULL ||
         partitions == 0 || partitions > FOUNDING_PARTITIONS_MAX) {
         return error_set(err, WEIR_EINVAL, "topic '%.80s' with %u partitions is invalid", name,
@@ -169,9 +199,9 @@ int founding_topic(struct founding *f, const char *name, uint32_t partitions, st
 static const char *partition_path(const struct founding *f, const char *topic, uint32_t partition,
                                   char path[FOLDER_PATH_SIZE])
 {
-    char name[CONFIG_NAME_MAX + 32];
-    (void)snprintf(name, sizeof(name), "log/%s-%u", topic, partition);
-    return folder_path(path, f->dir, name);
+    struct former_topic created = {0};
+    (void)former_topic(f->former, topic, &created);
+    return folder_of_replica(path, f->dir, topic, created.number, partition);
 }
 
 int founding_partition(struct founding *f, const char *topic, uint32_t partition,
@@ -179,7 +209,6 @@ int founding_partition(struct founding *f, const char *topic, uint32_t partition
 {
     char path[FOLDER_PATH_SIZE];
     char mark[FOLDER_PATH_SIZE];
-    const struct config_topic *t = topic_of(&f->config, topic);
     const struct log_writer_options options = {
         .start = start,
         .term = f->term,
@@ -187,7 +216,7 @@ int founding_partition(struct founding *f, const char *topic, uint32_t partition
         .config_len = (uint32_t)f->voters.len,
         .segment_bytes = (uint64_t)f->config.log_segment_mib << 20,
     };
-    if (t == NULL || partition >= t->partitions) {
+    if (partition >= partitions_of(f, topic)) {
         return error_set(err, WEIR_ENOTFOUND, "the new cluster has no partition %s-%u", topic,
                          partition);
     }
@@ -204,23 +233,40 @@ bool founding_has(struct founding *f, const char *topic, uint32_t partition)
     return log_writer_has_finished(f->env, partition_path(f, topic, partition, path));
 }
 
+static int write_empty(struct founding *f, const char *topic, struct error *err)
+{
+    int rc = 0;
+    for (uint32_t k = 0, n = partitions_of(f, topic); rc == 0 && k < n; k++) {
+        struct log_writer *w = NULL;
+        if (!founding_has(f, topic, k)) {
+            rc = founding_partition(f, topic, k, LOG_OFFSET(0), &w, err);
+            rc = rc == 0 ? log_writer_finish(w, err) : rc;
+        }
+    }
+    return rc;
+}
+
+/* A created topic takes precedence over a line, as in a running cluster. */
+static bool is_line_new(const struct founding *f, const char *name)
+{
+    const struct cluster *former = former_cluster(f->former);
+    return partitions_of(f, name) == 0 &&
+           (former == NULL || !created_has_groups_of(&former->created, name));
+}
+
 static int write_missing(struct founding *f, struct error *err)
 {
+    struct former_topic created;
     int rc = 0;
     for (uint32_t i = 0; rc == 0 && i < f->given->n_topics; i++) {
         const struct config_topic *t = &f->given->topics[i];
-        rc = topic_of(&f->config, t->name) == NULL ? founding_topic(f, t->name, t->partitions, err)
-                                                   : 0;
+        rc = is_line_new(f, t->name) ? founding_topic(f, t->name, t->partitions, err) : 0;
     }
-    for (uint32_t i = 0; i < f->config.n_topics; i++) {
-        const struct config_topic *t = &f->config.topics[i];
-        for (uint32_t k = 0; rc == 0 && k < t->partitions; k++) {
-            struct log_writer *w = NULL;
-            if (!founding_has(f, t->name, k)) {
-                rc = founding_partition(f, t->name, k, LOG_OFFSET(0), &w, err);
-                rc = rc == 0 ? log_writer_finish(w, err) : rc;
-            }
-        }
+    for (uint32_t i = 0; rc == 0 && i < f->config.n_topics; i++) {
+        rc = write_empty(f, f->config.topics[i].name, err);
+    }
+    for (uint32_t at = 0; rc == 0 && former_next_topic(f->former, &at, &created);) {
+        rc = write_empty(f, created.name, err);
     }
     return rc;
 }
@@ -250,29 +296,82 @@ static int put_record(struct meta_writer *m, struct error *err)
     return log_writer_record(m->log, &r, err);
 }
 
-/* The usual placements of a new cluster. The founder leaves those that don't include it. */
+/* The usual placement in a new cluster. The founder leaves it, unless it is a part of it. */
+static struct cluster_placement place(const struct cluster *c, uint32_t position, uint32_t founder)
+{
+    uint32_t ids[CLUSTER_NODES_MAX];
+    unsigned n = cluster_log_nodes(c, ids);
+    struct cluster_placement p = {0};
+    placement_initial(ids, n, position, c->replicas, &p.replicas);
+    if (!cluster_ids_have(&p.replicas, founder)) {
+        cluster_ids_add(&p.leaving, founder);
+    }
+    return p;
+}
+
 static int put_placements(struct meta_writer *m, const struct config_topic *t, uint32_t founder,
                           struct error *err)
 {
-    uint32_t ids[CLUSTER_NODES_MAX];
-    unsigned n = cluster_log_nodes(&m->cluster, ids);
     int rc = 0;
     for (uint32_t k = 0; rc == 0 && k < t->partitions; k++) {
-        struct cluster_placement p = {0};
-        placement_initial(ids, n, k, m->cluster.replicas, &p.replicas);
-        if (!cluster_ids_have(&p.replicas, founder)) {
-            cluster_ids_add(&p.leaving, founder);
-        }
+        struct cluster_placement p = place(&m->cluster, k, founder);
         cluster_put_placement(&m->record, t->name, k, &p);
         rc = put_record(m, err);
     }
     return rc;
 }
 
-static int put_homes_record(void *data, const struct cluster_record *record)
+static int put_created_topic(struct meta_writer *m, const struct founding *f,
+                             const struct created_topic *from, struct error *err)
+{
+    uint32_t founder = config_self(&f->config)->id;
+    struct created_topic t = {
+        .number = from->number,
+        .partitions = partitions_of_created(f, from->number, from->partitions),
+        .settings = from->settings};
+    struct cluster_placement *placements = calloc(t.partitions, sizeof(*placements));
+    if (placements == NULL) {
+        return error_set(err, WEIR_ENOMEM, "no memory for the partitions of a topic");
+    }
+    memcpy(t.name, from->name, sizeof(t.name));
+    memcpy(t.id, from->id, sizeof(t.id));
+    for (uint32_t k = 0; k < t.partitions; k++) {
+        placements[k] = place(&m->cluster, m->cluster.created.n_partitions + k, founder);
+    }
+    created_put(&m->record, &t, 0, placements);
+    free(placements);
+    return put_record(m, err);
+}
+
+static int put_own_record(void *data, const struct cluster_record *record)
 {
     (void)record; /* the writer's own */
     return put_record(data, NULL);
+}
+
+/* Deleted topics keep their records, so their numbers stay used. */
+static int put_former(struct meta_writer *m, const struct founding *f, struct error *err)
+{
+    const struct cluster *former = former_cluster(f->former);
+    if (former == NULL || former->level == 0) {
+        return 0;
+    }
+    cluster_put_level(&m->record);
+    int rc = put_record(m, err);
+    for (uint32_t i = 0; rc == 0 && i < former->created.n_slots; i++) {
+        const struct created_slot *slot = &former->created.slots[i];
+        if (slot->topic != NULL) {
+            rc = put_created_topic(m, f, slot->topic, err);
+        } else if (slot->number != 0) {
+            created_put_deleted(&m->record, slot->number, 0);
+            rc = put_record(m, err);
+        }
+    }
+    if (rc == 0) {
+        rc = access_table_each_record(former->access, &m->record, put_own_record, m);
+        rc = rc == 0 ? 0 : error_set(err, rc, "the users can't be written: %s", error_name(rc));
+    }
+    return rc;
 }
 
 static int put_cluster(struct meta_writer *m, const struct config *config, uint64_t id,
@@ -312,8 +411,9 @@ static int write_meta(struct founding *f, const struct founding_cluster *former,
     rc = rc == 0 ? founding_partition(f, CONFIG_TOPIC_META, 0, former->meta_offset, &m->log, err)
                  : rc;
     rc = rc == 0 ? put_cluster(m, &f->config, id, err) : rc;
+    rc = rc == 0 ? put_former(m, f, err) : rc;
     if (rc == 0) {
-        rc = cluster_each_homes_record(former->homes, &m->record, put_homes_record, m);
+        rc = cluster_each_homes_record(former->homes, &m->record, put_own_record, m);
         rc = rc == 0 ? 0 : error_set(err, rc, "the homes can't be written: %s", error_name(rc));
     }
     if (rc == 0) {

@@ -17,6 +17,7 @@
 #include "base/env.h"
 #include "config/config.h"
 #include "log/writer.h"
+#include "nodes/founding/former.h"
 
 /* More offsets than a partition can have used without the founder knowing. */
 #define FOUNDING_OFFSET_GAP (INT64_C(1) << 32)
@@ -46,10 +47,14 @@ void founding_close(struct founding *f);
 /* Removes what was written. Only before the commit. */
 void founding_discard(struct founding *f);
 
-/* Adds a topic. `meta` is ignored: the commit writes it. WEIR_ECONFIG: a log.topic line has another
+/* Before the first topic: the new cluster gets these created topics and users. Borrowed until the
+ * commit. NULL is allowed. */
+void founding_inherit(struct founding *f, const struct former *former);
+/* Adds a topic, or gives an inherited one more partitions. `meta` is ignored: the commit writes it.
+ * WEIR_ECONFIG: a log.topic line has another
  * number of partitions, or there are too many topics. */
 int founding_topic(struct founding *f, const char *name, uint32_t partitions, struct error *err);
-/* Starts a partition of an added topic, or starts it again. Its first readable offset is `start`.
+/* Starts a partition of an added or inherited topic, or starts it again. Its first readable offset is `start`.
  * The caller ends the writer with log_writer_finish or log_writer_abandon. Several may be open. */
 int founding_partition(struct founding *f, const char *topic, uint32_t partition,
                        struct log_offset start, struct log_writer **ret_writer, struct error *err);

@@ -12,12 +12,10 @@
 #include "nodes/founding/folder.h"
 #include "nodes/homes/table.h"
 
-static const char *replica_path(const char *folder, const char *topic, uint32_t partition,
+static const char *replica_path(const char *folder, const struct survivor_partition *p,
                                 char path[FOLDER_PATH_SIZE])
 {
-    char name[CONFIG_NAME_MAX + 32];
-    (void)snprintf(name, sizeof(name), "log/%s-%u", topic, partition);
-    return folder_path(path, folder, name);
+    return folder_of_replica(path, folder, p->topic, p->number, p->partition);
 }
 
 /* Damage before a readable entry shows as missing offsets. */
@@ -83,7 +81,7 @@ static int read_cluster(const struct survivors *s, const char *folder, struct cl
     if (rc != 0 && rc != WEIR_ENOTFOUND && rc != WEIR_ECORRUPT) {
         return rc;
     }
-    rc = each_entry(s->env, replica_path(folder, CONFIG_TOPIC_META, 0, path), fold_entry, c, err);
+    rc = each_entry(s->env, folder_of_replica(path, folder, CONFIG_TOPIC_META, 0, 0), fold_entry, c, err);
     return rc == WEIR_ENOTFOUND ? 0 : rc;
 }
 
@@ -105,6 +103,11 @@ static int add_topic(struct survivors *s, const char *name, uint32_t partitions,
 static int take_cluster(struct survivors *s, struct cluster *c, struct error *err)
 {
     int rc = 0;
+    former_free(s->former);
+    s->former = former_of(c);
+    if (s->former == NULL) {
+        return error_set(err, WEIR_ENOMEM, "no memory for the topics");
+    }
     home_table_free(s->homes);
     s->homes = c->homes;
     c->homes = NULL;
@@ -264,7 +267,7 @@ static int scan_partition(struct survivors *s, struct survivor_partition *p, str
     for (unsigned i = 0; i < s->n_folders; i++) {
         char dir[FOLDER_PATH_SIZE];
         struct replica_summary r;
-        int rc = summarise(s, replica_path(s->folders[i], p->topic, p->partition, dir), &r, err);
+        int rc = summarise(s, replica_path(s->folders[i], p, dir), &r, err);
         if (rc != 0) {
             return rc;
         }
@@ -287,9 +290,22 @@ static int scan_partition(struct survivors *s, struct survivor_partition *p, str
     return rc;
 }
 
+static int scan_topic(struct survivors *s, const struct former_topic *t, struct error *err)
+{
+    int rc = 0;
+    for (uint32_t k = 0; rc == 0 && k < t->partitions; k++) {
+        struct survivor_partition *p = &s->partitions[s->n_partitions++];
+        *p = (struct survivor_partition){
+            .topic = t->name, .number = t->number, .partition = k, .partitions = t->partitions};
+        rc = scan_partition(s, p, err);
+    }
+    return rc;
+}
+
 int survivors_scan(struct survivors *s, struct error *err)
 {
-    size_t n = 0;
+    struct former_topic t;
+    size_t n = s->former != NULL ? former_cluster(s->former)->created.n_partitions : 0;
     int rc = 0;
     for (unsigned i = 0; i < s->n_topics; i++) {
         n += s->topics[i].partitions;
@@ -298,14 +314,12 @@ int survivors_scan(struct survivors *s, struct error *err)
     if (s->partitions == NULL) {
         return error_set(err, WEIR_ENOMEM, "no memory for %zu partitions", n);
     }
-    for (unsigned i = 0; i < s->n_topics; i++) {
-        const struct config_topic *t = &s->topics[i];
-        for (uint32_t k = 0; rc == 0 && k < t->partitions; k++) {
-            struct survivor_partition *p = &s->partitions[s->n_partitions++];
-            *p = (struct survivor_partition){
-                .topic = t->name, .partition = k, .partitions = t->partitions};
-            rc = scan_partition(s, p, err);
-        }
+    for (unsigned i = 0; rc == 0 && i < s->n_topics; i++) {
+        t = (struct former_topic){.name = s->topics[i].name, .partitions = s->topics[i].partitions};
+        rc = scan_topic(s, &t, err);
+    }
+    for (uint32_t at = 0; rc == 0 && former_next_topic(s->former, &at, &t);) {
+        rc = scan_topic(s, &t, err);
     }
     return rc;
 }
@@ -314,6 +328,8 @@ void survivors_close(struct survivors *s)
 {
     home_table_free(s->homes);
     s->cluster.homes = s->homes = NULL;
+    former_free(s->former);
+    s->former = NULL;
     free(s->partitions);
     s->partitions = NULL;
     s->n_partitions = 0;
@@ -381,7 +397,7 @@ static void fill(struct reading *r, const struct dump_entry *behind)
         if (s->folders[i] == p->folder) {
             continue;
         }
-        replica_path(s->folders[i], p->topic, p->partition, dir);
+        replica_path(s->folders[i], p, dir);
         int rc = fill_from(r, dir);
         r->status = r->status == 0 && rc != WEIR_ENOTFOUND ? rc : r->status;
     }
@@ -406,7 +422,7 @@ int survivors_read(const struct survivors *s, const struct survivor_partition *p
     if (p->folder == NULL) {
         return 0;
     }
-    replica_path(p->folder, p->topic, p->partition, dir);
+    replica_path(p->folder, p, dir);
     int rc = each_entry(s->env, dir, read_entry, &r, err);
     return r.status != 0 ? r.status : rc;
 }

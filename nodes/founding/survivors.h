@@ -14,6 +14,7 @@
 
 struct survivor_partition {
     const char *topic;
+    uint32_t number; /* of a topic that was created at run time; else 0 */
     uint32_t partition, partitions;
     const char *folder; /* the data folder with its newest replica; NULL: none has one */
     int64_t start, end; /* offsets */
@@ -38,6 +39,7 @@ struct survivors {
     unsigned n_members;
     struct config_topic topics[CONFIG_TOPICS_MAX]; /* without `meta` */
     unsigned n_topics;
+    struct former *former; /* NULL: no folder has `meta` */
 
     /* From survivors_scan: */
     struct survivor_partition *partitions;

@@ -145,6 +145,7 @@ static bool has_replica(const struct survivors *s)
 static int prepare(struct survivors *s, struct founding *f, struct error *err)
 {
     int rc = founding_check(s->config, err);
+    founding_inherit(f, s->former);
     for (unsigned i = 0; rc == 0 && i < s->n_topics; i++) {
         rc = founding_topic(f, s->topics[i].name, s->topics[i].partitions, err);
     }

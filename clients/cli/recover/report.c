@@ -3,6 +3,7 @@
 #include <time.h>
 
 #include "clients/cli/recover/recover.h"
+#include "clients/log/topic_name.h"
 
 #define TIME_SIZE 32
 
@@ -19,7 +20,7 @@ static const char *time_text(int64_t ms, char text[TIME_SIZE])
 
 static void print_partition(const struct survivor_partition *p)
 {
-    char name[CONFIG_NAME_MAX + 16];
+    char name[WEIR_TOPIC_NAME_SIZE + 16];
     char newest[TIME_SIZE];
     (void)snprintf(name, sizeof(name), "%s-%u", p->topic, p->partition);
     if (p->has_snapshot_only) {

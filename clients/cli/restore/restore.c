@@ -206,7 +206,7 @@ static int restore_others(struct restore *r, struct error *err)
     for (unsigned i = 0; rc == 0 && i < r->info->n_partitions; i++) {
         const struct backup_partition *p = &r->info->partitions[i];
         if (view_of(p->topic) != VIEW_TOPICS || strcmp(p->topic, CONFIG_TOPIC_META) == 0 ||
-            founding_has(r->founding, p->topic, p->partition)) {
+            !topic_is_due(r, p)) {
             continue;
         }
         bool has_snapshots = strcmp(p->topic, SNAPSHOT_TOPIC) == 0;
@@ -216,11 +216,12 @@ static int restore_others(struct restore *r, struct error *err)
 }
 
 struct inheritance {
+    struct restore *restore;
     struct founding_cluster cluster;
     struct error *err;
 };
 
-static int note_defaults(void *data, const struct batch_record *records, unsigned n)
+static int note_meta(void *data, const struct batch_record *records, unsigned n)
 {
     struct inheritance *i = data;
     int rc = 0;
@@ -234,6 +235,10 @@ static int note_defaults(void *data, const struct batch_record *records, unsigne
             i->cluster.has_new_defaults = m->has_new_defaults;
         }
         weir__meta_cluster__free_unpacked(m, NULL);
+        if (rc == 0 &&
+            former_fold(i->restore->former, r, r->timestamp_ms > i->restore->facts.time_ms) != 0) {
+            rc = error_set(i->err, WEIR_ENOMEM, "no memory for the topics");
+        }
     }
     return rc;
 }
@@ -245,19 +250,26 @@ static int inherit(struct restore *r, struct inheritance *i)
     if (meta == NULL) {
         return 0;
     }
+    r->former = former_new(r->config);
+    if (r->former == NULL) {
+        return error_set(i->err, WEIR_ENOMEM, "no memory for the topics");
+    }
+    founding_inherit(r->founding, r->former);
     i->cluster.meta_offset = LOG_OFFSET(meta->end + FOUNDING_OFFSET_GAP);
-    return backup_records(r->backup, meta, meta->start, note_defaults, i, i->err);
+    return backup_records(r->backup, meta, meta->start, note_meta, i, i->err);
 }
 
 static int restore_all(struct restore *r, struct error *err)
 {
-    struct inheritance inherited = {.err = err};
+    struct inheritance inherited = {.restore = r, .err = err};
     backup_choose_time(r->backup, r->facts.time_ms);
     int rc = inherit(r, &inherited);
     for (unsigned i = 0; rc == 0 && i < r->info->n_partitions; i++) {
         const struct backup_partition *p = &r->info->partitions[i];
         uint32_t n = partitions_splits(r, view_of(p->topic)) ? r->partitions : p->n_partitions;
-        rc = founding_topic(r->founding, p->topic, n, err);
+        if (backup_topic_split(p->topic, NULL) == 0) {
+            rc = founding_topic(r->founding, p->topic, n, err);
+        }
     }
     rc = rc == 0 ? snapshots_choose(r, err) : rc;
     rc = rc == 0 ? restore_views(r, err) : rc;
@@ -282,6 +294,8 @@ int restore_run(struct restore *r, struct error *err)
     }
     founding_close(r->founding);
     r->founding = NULL;
+    former_free(r->former);
+    r->former = NULL;
     snapshot_catalog_close(&r->snapshots);
     names_close(&r->payers);
     names_close(&r->paid_channels);

@@ -34,6 +34,7 @@ struct restore {
 
     /* Internals */
     struct founding *founding;
+    struct former *former; /* the created topics and the users of the log */
     struct snapshot_catalog snapshots;  /* those before T */
     struct views *views;                /* at T; `lifecycle` and `private` then get the rest */
     struct views *original;             /* gets all records, for their verdicts; NULL without T */
@@ -128,6 +129,11 @@ int snapshots_restore(struct restore *r, const struct backup_partition *source, 
 int media_restore(struct history *h, struct error *err);
 
 /* --- topics.c: a partition without a view --- */
+/* The backup's partition of a topic of the new cluster. NULL: there is none. */
+const struct backup_partition *topic_source(const struct restore *r, const char *name,
+                                            uint32_t partition);
+/* False: it is of a deleted topic, or is written already. */
+bool topic_is_due(const struct restore *r, const struct backup_partition *source);
 int topic_restore(struct restore *r, const struct backup_partition *source, struct error *err);
 /* Finishes the writer if `rc` is 0, else abandons it. Returns the result. */
 int topic_end(struct log_writer *writer, int rc, struct error *err);

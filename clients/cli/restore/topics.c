@@ -28,6 +28,27 @@ int topic_end(struct log_writer *writer, int rc, struct error *err)
     return log_writer_finish(writer, err);
 }
 
+const struct backup_partition *topic_source(const struct restore *r, const char *name,
+                                            uint32_t partition)
+{
+    char topic[BACKUP_TOPIC_SIZE];
+    struct former_topic created = {0};
+    (void)former_topic(r->former, name, &created);
+    return backup_partition(r->backup, backup_topic_join(name, created.number, topic), partition);
+}
+
+bool topic_is_due(const struct restore *r, const struct backup_partition *source)
+{
+    char name[WEIR_TOPIC_NAME_SIZE];
+    struct former_topic created = {0};
+    uint32_t number = backup_topic_split(source->topic, name);
+    (void)former_topic(r->former, name, &created);
+    if (number != created.number || (number != 0 && source->partition >= created.partitions)) {
+        return false;
+    }
+    return !founding_has(r->founding, name, source->partition);
+}
+
 static int copy_batch(void *data, const uint8_t *batch, const struct entry_info *info)
 {
     const struct copy *c = data;
@@ -66,7 +87,7 @@ static bool adjust(const struct copy *c, Weir__GroupsRecord *m)
         return false;
     }
     const struct backup_partition *read =
-        backup_partition(c->restore->backup, m->offset->topic, m->offset->partition);
+        topic_source(c->restore, m->offset->topic, m->offset->partition);
     if (read == NULL || m->offset->offset <= read->end) {
         return false;
     }
@@ -110,7 +131,9 @@ static int copy_group_records(void *data, const struct batch_record *records, un
 int topic_restore(struct restore *r, const struct backup_partition *source, struct error *err)
 {
     struct copy c = {.restore = r, .source = source, .err = err};
-    int rc = founding_partition(r->founding, source->topic, source->partition,
+    char name[WEIR_TOPIC_NAME_SIZE];
+    (void)backup_topic_split(source->topic, name);
+    int rc = founding_partition(r->founding, name, source->partition,
                                 LOG_OFFSET(source->start), &c.writer, err);
     if (rc != 0) {
         return rc;

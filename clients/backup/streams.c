@@ -1,0 +1,87 @@
+/* Makes the manifest's streams follow the cluster's topics. */
+#include <string.h>
+
+#include "clients/backup/writer_priv.h"
+
+/* Moves the last stream to `at`. */
+static void move_last(struct manifest *m, size_t at)
+{
+    struct stream last = m->streams[m->n_streams - 1];
+    memmove(&m->streams[at + 1], &m->streams[at], (m->n_streams - 1 - at) * sizeof(last));
+    m->streams[at] = last;
+}
+
+/* A topic's streams follow each other, also those that are added later. */
+static int follow_topic(struct manifest *m, const struct source_topic *topic, struct error *err)
+{
+    const struct stream *known = manifest_stream(m, topic->name, 0);
+    size_t first = known != NULL ? (size_t)(known - m->streams) : m->n_streams;
+    uint32_t n = known != NULL ? known->p.n_partitions : 0;
+    for (; n < topic->partitions; n++) {
+        struct stream *s = manifest_add_stream(m);
+        if (s == NULL) {
+            return writer_no_memory(err);
+        }
+        memcpy(s->p.topic, topic->name, sizeof(s->p.topic));
+        s->p.partition = n;
+        move_last(m, first + n);
+    }
+    for (struct stream *s = &m->streams[first]; s < &m->streams[first + n]; s++) {
+        s->p.n_partitions = n;
+        s->p.compacted = topic->compacted;
+        s->served = true;
+        s->deleted = false;
+    }
+    return 0;
+}
+
+static bool is_expired(const struct stream *s)
+{
+    bool has_copy = false;
+    for (size_t i = 0; i < s->n_points; i++) {
+        has_copy |= s->points[i].copy.n > 0;
+    }
+    return s->deleted && s->extents.n == 0 && !has_copy;
+}
+
+/* A deleted topic leaves with its last record. */
+static void drop_expired(struct manifest *m)
+{
+    size_t kept = 0;
+    for (size_t first = 0, n = 0; first < m->n_streams; first += n) {
+        bool are_expired = true;
+        n = m->streams[first].p.n_partitions;
+        for (size_t i = first; i < first + n; i++) {
+            are_expired = are_expired && is_expired(&m->streams[i]);
+        }
+        for (size_t i = first; i < first + n; i++) {
+            if (are_expired) {
+                stream_close(&m->streams[i]);
+            } else {
+                m->streams[kept++] = m->streams[i];
+            }
+        }
+    }
+    m->n_streams = kept;
+}
+
+int streams_follow(struct manifest *m, const struct source_cluster *cluster, struct error *err)
+{
+    int rc = 0;
+    for (size_t i = 0; i < m->n_streams; i++) {
+        struct stream *s = &m->streams[i];
+        uint32_t number = backup_topic_split(s->p.topic, NULL);
+        s->served = false;
+        s->deleted = number != 0 && number <= cluster->last_number;
+    }
+    for (unsigned i = 0; rc == 0 && i < cluster->n_topics; i++) {
+        rc = follow_topic(m, &cluster->topics[i], err);
+    }
+    for (size_t i = 0; rc == 0 && i < cluster->n_created; i++) {
+        rc = follow_topic(m, &cluster->created[i], err);
+    }
+    if (rc == 0) {
+        drop_expired(m);
+    }
+    return rc;
+}
