@@ -8,6 +8,26 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
+/* The placements of the created topics fill the table behind the configured ones. */
+static void check_created(const struct cluster *c)
+{
+    uint32_t n = c->n_configured;
+    for (uint32_t i = 0; i < c->created.n_slots; i++) {
+        const struct created_slot *slot = &c->created.slots[i];
+        if (slot->topic == NULL) {
+            continue;
+        }
+        n += slot->topic->partitions;
+        if (slot->first < c->n_configured || slot->first + slot->topic->partitions > c->n_placements ||
+            created_named(&c->created, slot->topic->name) != slot) {
+            abort();
+        }
+    }
+    if (n != c->n_placements) {
+        abort();
+    }
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     static struct config config;
@@ -34,6 +54,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         (void)cluster_decode(&c, good, size, &id, NULL);
         free(good);
     }
+    check_created(&c);
     cluster_close(&c);
     return 0;
 }

@@ -6,6 +6,7 @@
 
 #define TIMEOUT_MS        30000U
 #define SILENCE_NS        2000000000ULL /* until a request is sent again */
+#define OLDER_NS          8000000000ULL /* the longest wait in a cluster that is not upgraded */
 #define WAITING_MAX       2048U
 #define WAITING_BYTES_MAX (32U << 20U)
 
@@ -82,6 +83,14 @@ static bool is_complete(struct meta_request *req, uint64_t now_ns)
 {
     const struct cluster_view *view = &req->broker->cluster_view;
     if (req->answered && (req->error.code != 0 || view->done_next >= req->offset)) {
+        return true;
+    }
+    /* An older program ignores the request. */
+    if (!req->answered && req->sent_to != 0 && view->known && view->cluster.level == 0 &&
+        now_ns >= req->deadline_ns) {
+        (void)error_set(&req->error, WEIR_EVERSION,
+                        "This needs every node with the log upgraded: the controller runs an older "
+                        "version, or is down");
         return true;
     }
     if (now_ns < req->deadline_ns) {
@@ -186,6 +195,9 @@ int meta_request_start(struct broker *b, struct meta_request *req, enum meta_kin
     uint64_t timeout_ns = (uint64_t)(timeout_ms != 0 ? timeout_ms : TIMEOUT_MS) * 1000000U;
     if (b->stopping) {
         return WEIR_ECLOSED;
+    }
+    if (b->cluster_view.known && b->cluster_view.cluster.level == 0 && timeout_ns > OLDER_NS) {
+        timeout_ns = OLDER_NS;
     }
     if (len > META_REQUEST_BYTES_MAX) {
         return WEIR_ETOOBIG;

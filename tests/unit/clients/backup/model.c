@@ -28,6 +28,9 @@ void model_append(enum model_topic topic, const char *key, uint32_t size)
 static struct model_log *log_of(const char *topic)
 {
     unsigned i = 0;
+    if (backup_topic_split(topic, NULL) != 0) {
+        return &model.logs[CHAT];
+    }
     while (i + 1 < MODEL_TOPICS && strcmp(model_topics[i], topic) != 0) {
         i++;
     }
@@ -45,7 +48,7 @@ static int describe(struct source *s, struct source_cluster *ret_cluster, struct
 {
     (void)s;
     (void)err;
-    *ret_cluster = (struct source_cluster){.id = model.cluster_id};
+    *ret_cluster = (struct source_cluster){.id = model.cluster_id, .created = model.created, .n_created = model.n_created, .last_number = model.last_number};
     for (unsigned i = 0; i < MODEL_TOPICS; i++) {
         if (model.hidden_topic != model_topics[i]) {
             struct source_topic *topic = &ret_cluster->topics[ret_cluster->n_topics++];

@@ -51,6 +51,9 @@ struct model {
     int64_t fetch_ms;                     /* the time that a media file takes */
     unsigned fetches;
     const char *hidden_topic;
+    struct source_topic created[2]; /* each partition has the records of `chat` */
+    size_t n_created;
+    uint32_t last_number;
     bool trims; /* `chat`, after each request for bounds, unless the report has a new start */
     bool media, repair;
     int64_t client_ms; /* not 0: batches are compressed, and all records have this timestamp */

@@ -63,6 +63,42 @@ static void many_passes__leave_few_files_and_a_small_manifest(void **state)
     assert_in_range(first_stored(CHAT), 1480, 1495);
 }
 
+static int64_t end_of(const char *topic, uint32_t partition)
+{
+    struct backup *b = model_open();
+    const struct backup_partition *p = backup_partition(b, topic, partition);
+    int64_t end = p != NULL ? p->end : -1;
+    backup_close(b);
+    return end;
+}
+
+static void created_topics__grow_and_leave_within_the_retention(void **state)
+{
+    (void)state;
+    model.created[0] = (struct source_topic){.name = "a@1", .partitions = 1, .compacted = true};
+    model.created[1] = (struct source_topic){.name = "b@2", .partitions = 1};
+    model.n_created = model.last_number = 2;
+    append_everywhere();
+    model_pass(0);
+    model.created[0].partitions = 2;
+    append_everywhere();
+    model_pass(DAY_MS);
+    assert_int_equal(end_of("a@1", 1), 2);
+    assert_int_equal(end_of("b@2", 0), 2);
+
+    model.created[0] = (struct source_topic){.name = "a@3", .partitions = 1};
+    model.last_number = 3;
+    for (unsigned day = 1; day <= 16; day++) {
+        append_everywhere();
+        model_pass(DAY_MS);
+        assert_true(day > 12 || end_of("a@1", 1) == 2);
+    }
+    assert_int_equal(end_of("a@1", 0), -1);
+    assert_int_equal(end_of("a@3", 0), 18);
+    assert_int_equal(end_of("b@2", 0), 18);
+    model_check_all();
+}
+
 static void erased_data__leaves_within_the_retention(void **state)
 {
     (void)state;
@@ -356,6 +392,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(many_passes__leave_few_files_and_a_small_manifest,
                                         model_setup, model_teardown),
         cmocka_unit_test_setup_teardown(erased_data__leaves_within_the_retention, model_setup,
+                                        model_teardown),
+        cmocka_unit_test_setup_teardown(created_topics__grow_and_leave_within_the_retention, model_setup,
                                         model_teardown),
         cmocka_unit_test_setup_teardown(compressed_entries__keep_both_times_and_are_compacted,
                                         model_setup, model_teardown),

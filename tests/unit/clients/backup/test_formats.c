@@ -1,4 +1,5 @@
 /* Damage, keys, addresses of buckets, and a backup that version 1 of the format has written. */
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -130,7 +131,7 @@ static void golden_backup__is_read_and_encoded_alike(void **state)
     assert_true(files_extent_matches(&m.index, encoded.data, encoded.len));
 
     manifest_close(&m);
-    stored.data[8] = 2; /* the version */
+    stored.data[8] = 3; /* the version */
     stored.len -= MANIFEST_HASH_SIZE;
     manifest_hash(stored.data, stored.len, stored.data + stored.len);
     assert_int_equal(manifest_decode(&m, stored.data, stored.len + MANIFEST_HASH_SIZE),
@@ -140,6 +141,27 @@ static void golden_backup__is_read_and_encoded_alike(void **state)
     model_stop();
     env_loop_free(loop);
     model.env = memory;
+}
+
+static void golden_manifest__with_a_created_topic__is_encoded_alike(void **state)
+{
+    uint8_t stored[4096];
+    struct manifest m = {0};
+    struct bytes encoded;
+    (void)state;
+    FILE *f = fopen(GOLDEN "manifest_v2.bin", "re");
+    assert_non_null(f);
+    size_t n = fread(stored, 1, sizeof(stored), f);
+    (void)fclose(f);
+    assert_int_equal(load_le32(stored + 8), 2);
+    assert_int_equal(manifest_decode(&m, stored, n), 0);
+    assert_non_null(manifest_stream(&m, "orders@1", 1));
+    bytes_init(&encoded, sizeof(stored));
+    manifest_encode(&m, &encoded);
+    assert_int_equal(encoded.len, n);
+    assert_memory_equal(encoded.data, stored, n);
+    bytes_close(&encoded);
+    manifest_close(&m);
 }
 
 static void key_text__survives_copying_and_shows_mistakes(void **state)
@@ -253,6 +275,8 @@ int main(void)
                                         model_teardown),
         cmocka_unit_test_setup_teardown(other_key__is_refused, model_setup, model_teardown),
         cmocka_unit_test_setup_teardown(golden_backup__is_read_and_encoded_alike, model_setup,
+                                        model_teardown),
+        cmocka_unit_test_setup_teardown(golden_manifest__with_a_created_topic__is_encoded_alike, model_setup,
                                         model_teardown),
         cmocka_unit_test_setup_teardown(key_text__survives_copying_and_shows_mistakes, model_setup,
                                         model_teardown),

@@ -11,6 +11,7 @@ weir_test(admin SOURCES test_admin.c LIBS broker_harness
   DEPS nodes/broker clients/log log proto config base PKGS libuv)
 weir_test(topics SOURCES test_topics.c LIBS broker_harness
   DEPS nodes/broker clients/log log proto config base PKGS libuv)
+weir_test(created SOURCES test_created.c DEPS nodes/founding nodes/broker log proto config base)
 weir_test(created_topics SOURCES test_created_topics.c LIBS broker_harness
   DEPS nodes/broker clients/log log proto config base PKGS libuv)
 weir_test(groups SOURCES test_groups.c DEPS nodes/broker log proto config base)

@@ -1,0 +1,101 @@
+// Created topics through crashes, a restore and a recovery.
+import assert from 'node:assert/strict';
+import { rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, before, test } from 'node:test';
+import { sleep, until } from '../lib/cluster.mjs';
+import { startKafka } from '../lib/kafka.mjs';
+import { Backup } from '../lib/restore.mjs';
+import { consume, foldersOf, healthyPartitions, LOG_ONLY, produce } from '../lib/topics.mjs';
+
+const PARTITIONS = 24;
+const LONG_NAME = 'x'.repeat(249);
+let cluster;
+
+const topic = (on, ...args) => on.cli('topic', ...args, '--timeout', '100000');
+const described = async (on, name) => JSON.parse(await topic(on, 'describe', name, '--json'));
+const killAll = () => Promise.all(cluster.nodes.map((node) => node.kill()));
+
+async function createdNames(on) {
+  const names = JSON.parse(await topic(on, 'list', '--json')).map((one) => one.topic);
+  return names.filter((name) => name !== 'meta' && name !== 'groups');
+}
+
+/** Kills all nodes as soon as the condition holds on one, and starts them again. */
+async function crashDuring(args, hasBegun) {
+  const running = cluster.run(cluster.nodes[0], 'topic', ...args, '--timeout', '100000');
+  const ended = running.catch(() => {});
+  await until('the change has begun', () => cluster.nodes.some(hasBegun), 120_000, 1);
+  await killAll();
+  running.child.kill();
+  await ended;
+  for (const node of cluster.nodes) node.start();
+  await cluster.ready();
+}
+
+before(async () => {
+  cluster = await startKafka([...LOG_ONLY, 'log.shards = 2'], { shards: 2 });
+});
+after(() => cluster?.stop());
+
+test('a creation that all nodes were killed in is completed', async () => {
+  await crashDuring(['create', 'wide', '--partitions', `${PARTITIONS}`], (node) => foldersOf(node).length > 0);
+  await until('all replicas', () => cluster.nodes.every((node) => foldersOf(node).length === PARTITIONS), 120_000);
+  assert.equal((await healthyPartitions(cluster)).length, PARTITIONS);
+  await produce(cluster, 'wide', PARTITIONS - 1, ['old']);
+  assert.deepEqual(await consume(cluster, 'wide', PARTITIONS - 1), ['old']);
+});
+
+test('a deletion that all nodes were killed in is completed, and the name is free', async () => {
+  await crashDuring(['delete', 'wide', '--yes'], (node) => foldersOf(node).length < PARTITIONS);
+  await until('no replica is left', () => cluster.nodes.every((node) => foldersOf(node).length === 0), 120_000);
+  await healthyPartitions(cluster);
+  await topic(cluster, 'create', 'wide', '--partitions', '2');
+  await produce(cluster, 'wide', 1, ['first']);
+  assert.deepEqual(await consume(cluster, 'wide', 1), ['first']);
+});
+
+test('a restore has the topics of its time, with their settings, ids and records', async () => {
+  const backup = await Backup.make(cluster, cluster.dir);
+  await topic(cluster, 'create', LONG_NAME, '--set', 'cleanup.policy=delete', '--set', 'retention.ms=987654321');
+  await produce(cluster, LONG_NAME, 0, ['long']);
+  await backup.pass();
+  await topic(cluster, 'configure', LONG_NAME, '--partitions', '2');
+  await produce(cluster, LONG_NAME, 1, ['added']);
+  const time = new Date(Date.now() + 1).toISOString();
+  await sleep(3); // the next records are later than that time
+  await topic(cluster, 'delete', 'wide', '--yes');
+  await topic(cluster, 'create', 'wide', '--partitions', '2');
+  await produce(cluster, 'wide', 1, ['second']);
+  await backup.pass();
+  const { id, settings } = await described(cluster, LONG_NAME);
+
+  for (const [args, records] of [[[], ['second']], [['--time', time], ['first']]]) {
+    const restored = await backup.restore({ nodes: 1, args, direct: 'only the log', shards: 2 });
+    try {
+      assert.deepEqual(await createdNames(restored), ['wide', LONG_NAME]);
+      assert.deepEqual(await consume(restored, 'wide', 1), records);
+      assert.deepEqual(await consume(restored, LONG_NAME, 1), ['added']);
+      const found = await described(restored, LONG_NAME);
+      assert.deepEqual([found.id, found.settings], [id, settings]);
+    } finally {
+      await restored.stop();
+    }
+  }
+});
+
+test('one survivor recovers the topics, and the others fetch them', async () => {
+  const [survivor, ...lost] = cluster.nodes;
+  await until('equal replicas', () => cluster.cli('log', 'verify'), 120_000, 500);
+  await killAll();
+  for (const node of lost) rmSync(join(node.dir, 'data'), { recursive: true });
+  await cluster.run(survivor, 'cluster', 'recover', '--yes');
+  for (const node of cluster.nodes) node.start();
+  await cluster.ready();
+  await until('all replicas', () => lost.every((node) => foldersOf(node).length === 4), 120_000);
+  assert.deepEqual(await consume(cluster, 'wide', 1), ['second']);
+  assert.deepEqual(await consume(cluster, LONG_NAME, 0), ['long']);
+  await until('a new topic', () => topic(cluster, 'create', 'afterwards'), 120_000);
+  await produce(cluster, 'afterwards', 0, ['new']);
+  assert.deepEqual(await createdNames(cluster), ['afterwards', 'wide', LONG_NAME]);
+});
