@@ -123,7 +123,7 @@ static void on_bounds(struct broker_request *req, int status, const struct frame
     } else if (c->next == WEIR_OFFSET_END) {
         c->next = m->high_watermark;
     } else if (c->asked > m->end || c->next < m->start) {
-        char text[160];
+        char text[WEIR_TOPIC_NAME_SIZE + 128];
         (void)snprintf(
             text, sizeof(text), "offset %lld of %s-%u is not in the log, which holds %lld to %lld",
             (long long)c->next, c->topic, c->partition, (long long)m->start, (long long)m->end);
