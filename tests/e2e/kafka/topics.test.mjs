@@ -71,7 +71,7 @@ test('a restore has the topics of its time, with their settings, ids and records
   const { id, settings } = await described(cluster, LONG_NAME);
 
   for (const [args, records] of [[[], ['second']], [['--time', time], ['first']]]) {
-    const restored = await backup.restore({ nodes: 1, args, direct: 'only the log', shards: 2 });
+    const restored = await backup.restore({ nodes: 1, args, direct: 'only the log', shards: 2, prepare: () => 'node.roles = log\n' });
     try {
       assert.deepEqual(await createdNames(restored), ['wide', LONG_NAME]);
       assert.deepEqual(await consume(restored, 'wide', 1), records);
