@@ -165,7 +165,8 @@ bool controller_usable(const void *data, uint32_t node_id)
     for (unsigned i = 0; i < k->n_nodes; i++) {
         if (k->nodes[i].id == node_id) {
             return is_live(k, &k->nodes[i]) && k->nodes[i].disk_bad == 0 &&
-                   k->nodes[i].disk_full == 0;
+                   k->nodes[i].disk_full == 0 &&
+                   (k->nodes[i].level > 0 || k->broker->cluster_view.cluster.created.n_topics == 0);
         }
     }
     return false;

@@ -166,7 +166,8 @@ int cluster_decode(struct cluster *c, const void *data, size_t len, uint64_t *re
     }
     cluster_close(c);
     *c = copy;
-    c->next = c->changed_next = next;
+    c->next = next;
+    c->changed_next = 0; /* not in the file */
     *ret_cluster_id = id;
     return 0;
 }

@@ -119,7 +119,7 @@ int cluster_view_open(struct cluster_view *m, struct broker *b, struct error *er
     if (b->shard > 0) {
         copy_published(m);
         m->done_changes = m->cluster.changes;
-        m->done_next = m->cluster.changed_next;
+        m->done_next = m->cluster.next;
         return 0;
     }
     if (cluster_meta_index(b->config) < 0) {
@@ -139,7 +139,7 @@ int cluster_view_open(struct cluster_view *m, struct broker *b, struct error *er
     }
     m->known = m->cluster.id != 0;
     m->done_changes = m->cluster.changes;
-    m->done_next = m->cluster.changed_next;
+    m->done_next = m->cluster.next;
     rv = check_permanent(&m->cluster, b->n_shards, err);
     if (rv == 0 && m->known && (lacks_placements(&m->cluster) || m->cluster.level == 0)) {
         rv = reread_start(m, err);
@@ -415,7 +415,7 @@ static void act(struct cluster_view *m)
     m->cluster_id = id != 0 ? id : m->cluster_id;
     m->known = id != 0;
     m->done_changes = m->cluster.changes;
-    m->done_next = m->cluster.changed_next;
+    m->done_next = m->cluster.next;
     m->done_ns = env_now_ns(b->env);
     save(m);
     notify_removed(m);
@@ -447,7 +447,7 @@ void cluster_view_follow(struct cluster_view *m)
         return;
     }
     m->done_changes = m->cluster.changes;
-    m->done_next = m->cluster.changed_next;
+    m->done_next = m->cluster.next;
     m->done_ns = env_now_ns(b->env);
     add_peers(m);
     update_replicas(m);

@@ -28,7 +28,7 @@ struct cluster_view {
     struct env_defer fold;
     uint64_t done_changes; /* value of cluster.changes that was last applied */
     uint64_t done_ns;
-    int64_t done_next; /* value of cluster.changed_next that was last applied */
+    int64_t done_next; /* value of cluster.next at that time */
     bool unsaved;
     bool unread; /* folding, or copying the first shard's view, has failed: tried again */
     uint64_t saved_homes, saved_ns; /* version of the homes in the file, and when it was written */

@@ -43,8 +43,8 @@ test('they outlast a crash of all nodes', async () => {
 
 test('a new node takes over the replicas of one that is drained and removed', async () => {
   const added = await cluster.newNode('n4', cluster.extraConfig);
-  await cluster.cli('cluster', 'add', 'n4', `id=${added.id}`, ...added.addresses());
   added.start();
+  await succeeds('cluster', 'add', 'n4', `id=${added.id}`, ...added.addresses());
   await succeeds('cluster', 'drain', 'n3', '--wait');
   const [removed] = cluster.nodes.splice(2, 1);
   try {

@@ -180,6 +180,7 @@ test('with two new nodes, mails and notifications arrive', LIMIT, async () => {
   const verified = await cluster.cli('log', 'verify').catch((failure) => failure.stdout);
   assert.match(verified, /^chat-0: /m);
   assert.doesNotMatch(verified, /weir\.snapshots/, 'the topic begins after the last node');
+  await assert.rejects(cluster.cli('topic', 'create', 'early', '--timeout', '60000'), { stderr: /upgraded/ });
 });
 
 test('the newest rules apply after the last node, and mails of the old rules arrive', LIMIT, async (t) => {
@@ -189,6 +190,7 @@ test('the newest rules apply after the last node, and mails of the old rules arr
   await upgrade(cluster.nodes[2]);
   await cluster.settled();
   t.diagnostic(`fold rules: from level ${oldRules} to ${await cluster.nodes[2].rulesInUse()}`);
+  await until('a created topic', () => cluster.cli('topic', 'create', 'early', '--timeout', '60000'));
   waiting.push(await newcomer('afterwards'));
   await startMailServer();
   await Promise.all([...waiting.map(confirm), anotherBroadcast('sea', cluster.nodes[1]), everythingAdvances()]);
