@@ -200,8 +200,9 @@ static void read_source(struct source *s, struct answer *a)
 {
     int64_t offset = s->asked->fetch_offset;
     size_t limit = MIN(partition_bytes_max(s), a->left_bytes);
-    size_t share = MIN(limit, a->left_bytes / a->n_left--);
+    size_t share = MIN(limit, a->left_bytes / a->n_left);
     size_t at = a->buffer.len;
+    a->n_left--;
     if (a->has_records && limit < BATCH_HEADER_SIZE) {
         return;
     }
