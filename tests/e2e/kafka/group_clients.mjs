@@ -2,10 +2,11 @@
 // offsets. A member has `values()`, the records that it has read, and `stop()`, which leaves.
 import assert from 'node:assert/strict';
 import { Child } from '../lib/child.mjs';
+import { until } from '../lib/cluster.mjs';
 import { bootstrap, int16, int32, kafkajs, PYTHON, requestFrame, string } from '../lib/kafka.mjs';
 
 // No session ends because the machine is busy.
-const SESSION_MS = 240_000;
+const SESSION_MS = 120_000;
 const BEAT_MS = 300;
 
 const LIBRDKAFKA = {
@@ -65,31 +66,42 @@ def poll():
     return [m.value for batch in consumer.poll(200).values() for m in batch]`);
 }
 
-/** Options of kafkajs for a busy machine, on which nodes are killed. */
-export const PATIENT = {
-  connectionTimeout: 60_000,
-  requestTimeout: SESSION_MS,
-  retry: { retries: 1000, initialRetryTime: 100, maxRetryTime: 500 },
-};
+/** kafkajs looks for another coordinator only when it has used up its retries and starts again. */
+export function patientKafkajs(cluster, retries) {
+  const retry = { retries, initialRetryTime: 100, maxRetryTime: 500 };
+  return kafkajs(cluster, { connectionTimeout: SESSION_MS, requestTimeout: SESSION_MS, retry });
+}
 
 export function kafkajsMember(cluster, groupId, topic) {
   const values = [];
-  const consumer = kafkajs(cluster, PATIENT).consumer({
+  let isStopped = false;
+  const consumer = patientKafkajs(cluster, 2).consumer({
     groupId,
     heartbeatInterval: BEAT_MS,
     sessionTimeout: SESSION_MS,
+    rebalanceTimeout: 3000, // after a restart, the rebalance waits for its former member
     maxWaitTimeInMs: BEAT_MS,
-    // It looks for another coordinator only when it has used up its retries and starts again. Its
-    // former member then delays the rebalance until the timeout.
-    retry: { ...PATIENT.retry, retries: 2 },
-    rebalanceTimeout: 3000,
+    retry: { retries: 2, restartOnFailure: async () => !isStopped },
   });
-  const eachMessage = ({ message }) => values.push(String(message.value));
-  const started = consumer
-    .connect()
-    .then(() => consumer.subscribe({ topic, fromBeginning: true }))
-    .then(() => consumer.run({ eachMessage }));
-  return { values: () => values, stop: () => started.then(() => consumer.disconnect()) };
+  // It would not repeat a failed automatic commit before the next record.
+  const eachMessage = ({ partition, message }) => {
+    values.push(String(message.value));
+    return consumer.commitOffsets([{ topic, partition, offset: `${Number(message.offset) + 1}` }]);
+  };
+  const subscribe = async () => {
+    await consumer.connect();
+    await consumer.subscribe({ topic, fromBeginning: true });
+    return true;
+  };
+  const started = until('a subscription', subscribe, SESSION_MS).then(() =>
+    consumer.run({ autoCommit: false, eachMessage }),
+  );
+  const stop = async () => {
+    isStopped = true;
+    await started;
+    await consumer.disconnect();
+  };
+  return { values: () => values, stop };
 }
 
 // --- Hand-made requests, on a rawConnection ---
