@@ -64,11 +64,17 @@ static void drop_members(Weir__GroupMembers *group)
     }
 }
 
-/* Its topic was created or deleted while the backup ran. Another one may get that number. */
+/* The new cluster lacks its created topic or partition, and may give that number to another one. */
 static bool lacks_topic(const struct copy *c, const Weir__GroupsRecord *m)
 {
-    return m->body_case == WEIR__GROUPS_RECORD__BODY_OFFSET && m->offset->topic_number != 0 &&
-           backup_partition(c->restore->backup, m->offset->topic, m->offset->partition) == NULL;
+    struct former_topic created = {0};
+    if (m->body_case != WEIR__GROUPS_RECORD__BODY_OFFSET || m->offset->topic_number == 0) {
+        return false;
+    }
+    (void)former_topic(c->restore->former, m->offset->topic, &created);
+    return created.number != m->offset->topic_number ||
+           m->offset->partition >= created.partitions ||
+           topic_source(c->restore, m->offset->topic, m->offset->partition) == NULL;
 }
 
 /* Partitions are copied one after the other, so a group may have committed an offset that the
@@ -133,8 +139,8 @@ int topic_restore(struct restore *r, const struct backup_partition *source, stru
     struct copy c = {.restore = r, .source = source, .err = err};
     char name[WEIR_TOPIC_NAME_SIZE];
     (void)backup_topic_split(source->topic, name);
-    int rc = founding_partition(r->founding, name, source->partition,
-                                LOG_OFFSET(source->start), &c.writer, err);
+    int rc = founding_partition(r->founding, name, source->partition, LOG_OFFSET(source->start),
+                                &c.writer, err);
     if (rc != 0) {
         return rc;
     }

@@ -7,6 +7,7 @@ import { sleep, until } from '../lib/cluster.mjs';
 import { startKafka } from '../lib/kafka.mjs';
 import { Backup } from '../lib/restore.mjs';
 import { consume, foldersOf, healthyPartitions, LOG_ONLY, produce } from '../lib/topics.mjs';
+import { kcatMember } from './group_clients.mjs';
 
 const PARTITIONS = 24;
 const LONG_NAME = 'x'.repeat(249);
@@ -15,6 +16,12 @@ let cluster;
 const topic = (on, ...args) => on.cli('topic', ...args, '--timeout', '100000');
 const described = async (on, name) => JSON.parse(await topic(on, 'describe', name, '--json'));
 const killAll = () => Promise.all(cluster.nodes.map((node) => node.kill()));
+
+/** The number of members of the group `readers`, and its offsets. */
+async function readers(on) {
+  const { members, partitions } = JSON.parse(await on.cli('log', 'groups', 'readers', '--json'));
+  return [members, partitions.map(({ committed }) => committed).filter(Boolean)];
+}
 
 async function createdNames(on) {
   const names = JSON.parse(await topic(on, 'list', '--json')).map((one) => one.topic);
@@ -67,7 +74,10 @@ test('a restore has the topics of its time, with their settings, ids and records
   await topic(cluster, 'delete', 'wide', '--yes');
   await topic(cluster, 'create', 'wide', '--partitions', '2');
   await produce(cluster, 'wide', 1, ['second']);
+  const member = kcatMember(cluster, 'readers', 'wide');
+  await until('a commit', async () => (await readers(cluster))[1].length > 0, 120_000, 500);
   await backup.pass();
+  await member.stop();
   const { id, settings } = await described(cluster, LONG_NAME);
 
   for (const [args, records] of [[[], ['second']], [['--time', time], ['first']]]) {
@@ -76,6 +86,9 @@ test('a restore has the topics of its time, with their settings, ids and records
       assert.deepEqual(await createdNames(restored), ['wide', LONG_NAME]);
       assert.deepEqual(await consume(restored, 'wide', 1), records);
       assert.deepEqual(await consume(restored, LONG_NAME, 1), ['added']);
+      // Members join again. An offset belongs to the topic that it was committed for.
+      const group = await until('the group', () => readers(restored), 120_000);
+      assert.deepEqual(group, [0, records.includes('second') ? [1] : []]);
       const found = await described(restored, LONG_NAME);
       assert.deepEqual([found.id, found.settings], [id, settings]);
     } finally {

@@ -32,6 +32,7 @@ const waiting = []; // people who signed up while no mail server ran
 
 const activities = () => [...viewers, ...talkers, ...tippers];
 const mailsTo = (name, pattern) => mails.filter((m) => m.to.includes(`${name}@example.org`) && pattern.test(m.text));
+const setGroup = () => cluster.cli('log', 'groups', 'team/a', '--set', 'new=begin');
 const logs = () => cluster.nodes.map((node) => readFileSync(node.log, 'utf8')).join('');
 
 async function startMailServer() {
@@ -181,6 +182,7 @@ test('with two new nodes, mails and notifications arrive', LIMIT, async () => {
   assert.match(verified, /^chat-0: /m);
   assert.doesNotMatch(verified, /weir\.snapshots/, 'the topic begins after the last node');
   await assert.rejects(cluster.cli('topic', 'create', 'early', '--timeout', '60000'), { stderr: /upgraded/ });
+  await until('a refused name', () => setGroup().then(() => false, (e) => /group's name/.test(e.stderr)));
 });
 
 test('the newest rules apply after the last node, and mails of the old rules arrive', LIMIT, async (t) => {
@@ -191,6 +193,7 @@ test('the newest rules apply after the last node, and mails of the old rules arr
   await cluster.settled();
   t.diagnostic(`fold rules: from level ${oldRules} to ${await cluster.nodes[2].rulesInUse()}`);
   await until('a created topic', () => cluster.cli('topic', 'create', 'early', '--timeout', '60000'));
+  await until('a group with any name', setGroup);
   waiting.push(await newcomer('afterwards'));
   await startMailServer();
   await Promise.all([...waiting.map(confirm), anotherBroadcast('sea', cluster.nodes[1]), everythingAdvances()]);
