@@ -52,7 +52,7 @@ struct config_address {
  * tls.*. `https` and `rtmps` are for viewers and encoders, with https.cert. `srt` is UDP. `kafka` is
  * for Kafka's clients. */
 #define CONFIG_INTERNAL_ABOVE_BROKER 100
-#define CONFIG_KAFKA_ID_MAX ((1u << 27) - 1) /* of a node with `kafka` */
+#define CONFIG_KAFKA_ID_MAX          ((1u << 27) - 1) /* of a node with `kafka` */
 struct config_node {
     char name[CONFIG_NAME_MAX];
     uint32_t id; /* 1..2^31; the Raft server id */

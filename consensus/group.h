@@ -33,7 +33,7 @@ struct group_options {
     unsigned n_voters;
     uint32_t first_leader; /* this founder campaigns as soon as the group is founded; 0: none */
     uint32_t heartbeat_ms, election_ms;
-    bool may_sleep; /* an idle group stops its heartbeats (consensus/sleep.c) */
+    bool may_sleep;              /* an idle group stops its heartbeats (consensus/sleep.c) */
     uint64_t inflight_bytes_max; /* proposed and not yet committed */
     uint64_t free_bytes_min;     /* proposals are refused below this much free disk; 0: no limit */
     /* Retention, decided by the leader. 0: unlimited. */

@@ -136,8 +136,8 @@ struct transport {
     uint64_t beat_ns;               /* time of the last tick that was a beat */
     bool tick_delayed, beat;
     bool ticks_sleeping; /* in this tick, all of them */
-    bool duplicate; /* transport_is_duplicate */
-    bool replaced;  /* transport_is_replaced */
+    bool duplicate;      /* transport_is_duplicate */
+    bool replaced;       /* transport_is_replaced */
     bool closing;
     struct env_defer closed;
     void (*close_cb)(void *data);

@@ -29,11 +29,11 @@
 
 #define PARTITION_PATH_MAX 1024
 /* Most bytes per write: enough to be limited by the disk's bandwidth, not its latency. */
-#define GROUP_BYTES_MAX (4U << 20)
-#define GROUP_IOV_MAX   64
-#define OPEN_CLOSED_MAX 8 /* closed segments whose file and index are kept open */
+#define GROUP_BYTES_MAX     (4U << 20)
+#define GROUP_IOV_MAX       64
+#define OPEN_CLOSED_MAX     8 /* closed segments whose file and index are kept open */
 #define SEGMENT_RESERVE_MIN (2ULL * SEGMENT_HEADER_SIZE)
-#define MARK_DELAY_US   50000
+#define MARK_DELAY_US       50000
 /* Between two marks. Else each append of a slow producer would cost a second sync. The mark must
  * lag by less than a second (docs/internals/storage.md). */
 #define MARK_INTERVAL_US 750000
@@ -175,8 +175,8 @@ struct partition {
     struct {
         int64_t offset, time_ms; /* of the batch at the start offset; time 0: unknown */
     } oldest;
-    uint64_t keep;                  /* entries above it must stay */
-    struct begin_op *begin_op;      /* retention.c */
+    uint64_t keep;             /* entries above it must stay */
+    struct begin_op *begin_op; /* retention.c */
     struct env_timer remove_timer;
     uint64_t *leftovers; /* first indexes of segment files to delete, the last one first */
     uint32_t n_leftovers;

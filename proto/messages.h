@@ -63,7 +63,7 @@
     X(BROKER_TOPIC_DESCRIBE, 74, "topic_describe", broker_topic_describe)                          \
     X(BROKER_TOPICS, 75, "topics", broker_topics)                                                  \
     X(BROKER_DELETE_RECORDS, 76, "delete_records", broker_delete_records)                          \
-    X(BROKER_RECORDS_DELETED, 77, "records_deleted", broker_trimmed) \
+    X(BROKER_RECORDS_DELETED, 77, "records_deleted", broker_trimmed)                               \
     X(BROKER_LOGIN, 80, "login", access_login)                                                     \
     X(BROKER_LOGIN_CHALLENGE, 81, "login_challenge", access_login)                                 \
     X(BROKER_ACCESS_CHANGE, 82, "access_change", access_change)                                    \

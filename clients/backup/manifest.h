@@ -67,7 +67,7 @@ struct stream {
     struct point *points;   /* oldest first */
     size_t n_points, points_cap;
     /* The writer's, in this pass; not stored. */
-    bool served; /* else the cluster does not list its topic now */
+    bool served;  /* else the cluster does not list its topic now */
     bool deleted; /* its topic */
     int64_t log_start, log_end;
 };

@@ -19,7 +19,7 @@
 #define BACKUP_NEWEST INT64_MAX /* as a time */
 
 struct backup_partition {
-    char topic[BACKUP_TOPIC_SIZE]; /* topic_name.h */
+    char topic[BACKUP_TOPIC_SIZE];    /* topic_name.h */
     uint32_t partition, n_partitions; /* the latter: of its topic */
     bool compacted;
     int64_t start, end; /* the backup has offsets [start, end) */

@@ -213,7 +213,7 @@ static int add_created(struct cluster_source *c, struct source_cluster *cluster,
     return 0;
 }
 
-/* Pages may come from different brokers. A topic is known to be deleted only if each has seen it. */
+/* Pages may come from different brokers. A topic counts as deleted only if each has seen it. */
 static int list_created(struct cluster_source *c, struct source_cluster *cluster, struct error *err)
 {
     char after[WEIR_TOPIC_NAME_SIZE] = "";
@@ -289,7 +289,8 @@ static int confirm_topics(struct cluster_source *c, const struct source_range *r
     }
     question.topics = list;
     question.n_topics = k;
-    int rc = k > 0 ? ask_broker(c, BROKER_METADATA_REQUEST, &question.base, BROKER_METADATA, err) : 0;
+    int rc =
+        k > 0 ? ask_broker(c, BROKER_METADATA_REQUEST, &question.base, BROKER_METADATA, err) : 0;
     for (size_t i = 0; rc == 0 && i < k; i++) {
         if (!has_number((const Weir__BrokerMetadata *)c->answer, numbers[i])) {
             rc = error_set(err, WEIR_ERANGE, "topic %.100s was deleted during the pass", names[i]);
@@ -314,8 +315,8 @@ static int some_bounds(struct cluster_source *c, struct source_range *ranges, si
         char name[WEIR_TOPIC_NAME_SIZE];
         (void)backup_topic_split(ranges[i].topic, name);
         c->offsets[i].data = c;
-        c->offsets_status[i] = weir_offsets(c->client, name, ranges[i].partition, true,
-                                            &c->offsets[i], on_offsets);
+        c->offsets_status[i] =
+            weir_offsets(c->client, name, ranges[i].partition, true, &c->offsets[i], on_offsets);
         c->n_waiting += c->offsets_status[i] == 0;
     }
     if (c->interrupted || (c->n_waiting > 0 && wait_ms(c, 0) != 0)) {
@@ -377,8 +378,7 @@ static int read_batches(struct source *s, const struct source_range *range, stru
     bytes_reset(out);
     c->out = out;
     c->read_end = range->end;
-    int rc = weir_consume(c->client, name, range->partition, range->start, &events,
-                          &consumer, err);
+    int rc = weir_consume(c->client, name, range->partition, range->start, &events, &consumer, err);
     if (rc != 0) {
         return rc;
     }

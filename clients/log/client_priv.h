@@ -132,8 +132,8 @@ struct lookup {
     struct list due, asked; /* struct client_topic.due_link */
     struct client_broker *broker;
     struct broker_request request;
-    unsigned turn;      /* index of the broker that is tried first */
-    uint64_t next_ns;   /* pending: it is given up then; else: no request before */
+    unsigned turn;    /* index of the broker that is tried first */
+    uint64_t next_ns; /* pending: it is given up then; else: no request before */
 };
 
 struct weir_client {

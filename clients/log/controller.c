@@ -15,8 +15,9 @@ int client_find_controller(struct weir_client *client, struct client_controller 
     if (leader == NULL || !leader->ready) {
         return WEIR_EUNAVAILABLE;
     }
-    *ret_controller = (struct client_controller){
-        .link = leader->link, .term = meta->partitions[0]->term, .meta_offset = client->meta_offset};
+    *ret_controller = (struct client_controller){.link = leader->link,
+                                                 .term = meta->partitions[0]->term,
+                                                 .meta_offset = client->meta_offset};
     return 0;
 }
 

@@ -16,10 +16,10 @@
 #define METRICS_SWEEPS   10 /* sweeps between two updates of the gauges */
 #define REOPEN_NS        5000000000u
 /* Opening and closing wait for the disk. A turn of the loop does so much of it. */
-#define SETTLE_REPLICAS  8
-#define SETTLE_NS        20000000u
-#define SETTLE_PAUSE_US  1000u
-#define LEADERLESS_NS    3000000000u /* longer than an election */
+#define SETTLE_REPLICAS 8
+#define SETTLE_NS       20000000u
+#define SETTLE_PAUSE_US 1000u
+#define LEADERLESS_NS   3000000000u /* longer than an election */
 
 /* --- Replicas --- */
 

@@ -68,7 +68,7 @@
 #define BROKER_REQUEST_HEAD_MAX  (64u << 10)
 /* Beyond log.batch_kib_max, so that one record's key and value may use all of it. */
 #define BROKER_BATCH_EXTRA (BATCH_HEADER_SIZE + RECORD_OVERHEAD_MAX)
-#define BROKER_DIR_MAX (CONFIG_PATH_MAX + CREATED_FOLDER_MAX + 8) /* of a replica */
+#define BROKER_DIR_MAX     (CONFIG_PATH_MAX + CREATED_FOLDER_MAX + 8) /* of a replica */
 #define BROKER_HELLO_MAX   (16u << 10) /* bytes of a frame before the hello is accepted */
 
 struct replica {
@@ -93,15 +93,15 @@ struct replica {
     unsigned n_deleted;          /* files so far */
     char failed[ERROR_TEXT_MAX]; /* "": healthy */
     int failed_code;
-    uint64_t reopen_ns;        /* next try to open it after it ran out of space */
-    struct group *leaving;     /* of a deleted topic, until its turn to close */
-    bool closing;              /* opens again if wanted */
-    bool uses_reserve;         /* accepts records below log.free_mib_min */
-    struct list news_link;     /* its leader changed; clients are not notified yet */
-    struct list settle_link;   /* waits to be opened or closed */
-    struct list active_link;   /* topics/activity.h */
+    uint64_t reopen_ns;      /* next try to open it after it ran out of space */
+    struct group *leaving;   /* of a deleted topic, until its turn to close */
+    bool closing;            /* opens again if wanted */
+    bool uses_reserve;       /* accepts records below log.free_mib_min */
+    struct list news_link;   /* its leader changed; clients are not notified yet */
+    struct list settle_link; /* waits to be opened or closed */
+    struct list active_link; /* topics/activity.h */
     uint64_t active_until_ns;
-    bool reported_leading;     /* in the last report that had it */
+    bool reported_leading; /* in the last report that had it */
     struct replica_leaders leaders;
     struct part_seen seen;     /* on the controller */
     struct cluster_ids pushed; /* its replicas in the last pushed metadata */
@@ -147,7 +147,7 @@ struct broker {
     uint64_t sweeps;
     struct env_timer sweep;
     struct env_defer notify_leaders, send_metadata;
-    unsigned pushed_topics; /* the number of configured ones in the last pushed metadata */
+    unsigned pushed_topics;  /* the number of configured ones in the last pushed metadata */
     uint64_t pushed_created; /* value of created.changes at that time */
     struct cluster_view cluster_view;
     struct controller controller;
@@ -266,7 +266,6 @@ void broker_conn_sweep(struct conn *c, uint64_t now_ns);
 
 /* requests.c. Negative: the caller closes the connection with that error. */
 int broker_dispatch(struct conn *c, const struct frame *frame, struct error *err);
-
 
 /* admin.c */
 int broker_handle_cluster_change(struct conn *c, const struct frame *frame,

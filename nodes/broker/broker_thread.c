@@ -20,7 +20,7 @@ struct broker_thread {
     pthread_t thread;
     struct env *env;
     struct env_post stop, reload, renew;
-    struct tls_net *tls, *kafka_tls; /* NULL: plain */
+    struct tls_net *tls, *kafka_tls;       /* NULL: plain */
     struct broker_certificate certificate; /* under `lock`; "": none */
     struct broker *broker;
     bool closed;
@@ -178,7 +178,8 @@ static void on_renew(struct env_post *post)
     }
 }
 
-void broker_use_certificate(struct broker_threads *all, const struct broker_certificate *certificate)
+void broker_use_certificate(struct broker_threads *all,
+                            const struct broker_certificate *certificate)
 {
     for (uint32_t i = 0; i < all->n; i++) {
         struct broker_thread *t = all->at[i];

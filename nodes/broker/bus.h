@@ -17,9 +17,9 @@ struct bus;
 #define BUS_MAIL_MAX 4096 /* in the queue of one shard; further mail is dropped */
 
 enum bus_mail_type {
-    BUS_CLUSTER_ID, /* to shard 0: a peer reported the cluster's id a */
-    BUS_REPORT,     /* to shard 0: body is a packed report of node a's shard b */
-    BUS_HAND_OVER,  /* from shard 0: the leader, node a, must hand group b over to node c */
+    BUS_CLUSTER_ID,  /* to shard 0: a peer reported the cluster's id a */
+    BUS_REPORT,      /* to shard 0: body is a packed report of node a's shard b */
+    BUS_HAND_OVER,   /* from shard 0: the leader, node a, must hand group b over to node c */
     BUS_META_ASK,    /* to shard 0: body is a packed MetaAsk */
     BUS_META_ANSWER, /* from shard 0: body is a packed MetaAnswer */
 };

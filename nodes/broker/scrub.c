@@ -26,11 +26,11 @@ struct scrub {
     struct chunk *chunk;
     struct env_file *file; /* being read */
     bool reading;
-    bool running, requested;     /* a round; started by a command, without a rate limit */
+    bool running, requested;    /* a round; started by a command, without a rate limit */
     char topic[TOPIC_NAME_MAX]; /* only this one; "": all */
-    uint32_t replica;            /* index of the one being read */
-    uint32_t group_id;           /* its group; a deletion of topics changes the indexes */
-    uint64_t next;               /* entry; 0: its first */
+    uint32_t replica;           /* index of the one being read */
+    uint32_t group_id;          /* its group; a deletion of topics changes the indexes */
+    uint64_t next;              /* entry; 0: its first */
     /* The last round, or the running one. */
     uint64_t rounds, entries, bytes, found;
     struct metric *bytes_total, *found_total, *rounds_total, *damaged;

@@ -26,7 +26,8 @@ const char *folder_of_replica(char path[FOLDER_PATH_SIZE], const char *dir, cons
     if (number == 0) {
         (void)snprintf(name, sizeof(name), "log/%s-%u", topic, partition);
     } else {
-        (void)snprintf(name, sizeof(name), "log/%s", created_folder(topic, number, partition, created));
+        (void)snprintf(name, sizeof(name), "log/%s",
+                       created_folder(topic, number, partition, created));
     }
     return folder_path(path, dir, name);
 }

@@ -116,7 +116,8 @@ static bool describe(const struct created_slot *slot, struct former_topic *ret_t
     return true;
 }
 
-bool former_next_topic(const struct former *former, uint32_t *cursor, struct former_topic *ret_topic)
+bool former_next_topic(const struct former *former, uint32_t *cursor,
+                       struct former_topic *ret_topic)
 {
     while (former != NULL && *cursor < former->cluster.created.n_slots) {
         if (describe(&former->cluster.created.slots[(*cursor)++], ret_topic)) {

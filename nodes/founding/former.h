@@ -24,8 +24,9 @@ void former_free(struct former *former); /* NULL is allowed */
  * outlast later deletions, and displace later topics of their names. WEIR_ENOMEM. */
 int former_fold(struct former *former, const struct batch_record *record, bool is_later);
 
-/* `former` may be NULL in the following. False: there is none. The first one starts at *cursor 0. */
-bool former_next_topic(const struct former *former, uint32_t *cursor, struct former_topic *ret_topic);
+/* `former` may be NULL in the following. False: there is none. A cursor starts at 0. */
+bool former_next_topic(const struct former *former, uint32_t *cursor,
+                       struct former_topic *ret_topic);
 bool former_topic(const struct former *former, const char *name, struct former_topic *ret_topic);
 /* Its nodes and placements mean nothing. */
 const struct cluster *former_cluster(const struct former *former);

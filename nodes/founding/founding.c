@@ -325,10 +325,10 @@ static int put_created_topic(struct meta_writer *m, const struct founding *f,
                              const struct created_topic *from, struct error *err)
 {
     uint32_t founder = config_self(&f->config)->id;
-    struct created_topic t = {
-        .number = from->number,
-        .partitions = partitions_of_created(f, from->number, from->partitions),
-        .settings = from->settings};
+    struct created_topic t = {.number = from->number,
+                              .partitions =
+                                  partitions_of_created(f, from->number, from->partitions),
+                              .settings = from->settings};
     struct cluster_placement *placements = calloc(t.partitions, sizeof(*placements));
     if (placements == NULL) {
         return error_set(err, WEIR_ENOMEM, "no memory for the partitions of a topic");

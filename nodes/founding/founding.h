@@ -51,11 +51,11 @@ void founding_discard(struct founding *f);
  * commit. NULL is allowed. */
 void founding_inherit(struct founding *f, const struct former *former);
 /* Adds a topic, or gives an inherited one more partitions. `meta` is ignored: the commit writes it.
- * WEIR_ECONFIG: a log.topic line has another
- * number of partitions, or there are too many topics. */
+ * WEIR_ECONFIG: a log.topic line has another number of partitions, or there are too many topics. */
 int founding_topic(struct founding *f, const char *name, uint32_t partitions, struct error *err);
-/* Starts a partition of an added or inherited topic, or starts it again. Its first readable offset is `start`.
- * The caller ends the writer with log_writer_finish or log_writer_abandon. Several may be open. */
+/* Starts a partition of an added or inherited topic, or starts it again. Its first readable offset
+ * is `start`. The caller ends the writer with log_writer_finish or log_writer_abandon. Several may
+ * be open. */
 int founding_partition(struct founding *f, const char *topic, uint32_t partition,
                        struct log_offset start, struct log_writer **ret_writer, struct error *err);
 /* log_writer_finish has succeeded for it, in this run or in a resumed one. */

@@ -81,7 +81,8 @@ static int read_cluster(const struct survivors *s, const char *folder, struct cl
     if (rc != 0 && rc != WEIR_ENOTFOUND && rc != WEIR_ECORRUPT) {
         return rc;
     }
-    rc = each_entry(s->env, folder_of_replica(path, folder, CONFIG_TOPIC_META, 0, 0), fold_entry, c, err);
+    rc = each_entry(s->env, folder_of_replica(path, folder, CONFIG_TOPIC_META, 0, 0), fold_entry, c,
+                    err);
     return rc == WEIR_ENOTFOUND ? 0 : rc;
 }
 

@@ -18,7 +18,8 @@ static void check_created(const struct cluster *c)
             continue;
         }
         n += slot->topic->partitions;
-        if (slot->first < c->n_configured || slot->first + slot->topic->partitions > c->n_placements ||
+        if (slot->first < c->n_configured ||
+            slot->first + slot->topic->partitions > c->n_placements ||
             created_named(&c->created, slot->topic->name) != slot) {
             abort();
         }

@@ -127,7 +127,8 @@ int log_topics(int argc, char **argv)
     static const struct argp argp = {
         .parser = log_topic_parse,
         .children = cli_cluster_children,
-        .doc = "The topics of the configuration. `weir topic list` also has those that were created at run time.\v" CLI_EXIT_HELP,
+        .doc = "The topics of the configuration. `weir topic list` also has those that were "
+               "created at run time.\v" CLI_EXIT_HELP,
     };
     struct log_topic_args a = {0};
     struct ask ask;

@@ -34,7 +34,7 @@ struct restore {
 
     /* Internals */
     struct founding *founding;
-    struct former *former; /* the created topics and the users of the log */
+    struct former *former;              /* the created topics and the users of the log */
     struct snapshot_catalog snapshots;  /* those before T */
     struct views *views;                /* at T; `lifecycle` and `private` then get the rest */
     struct views *original;             /* gets all records, for their verdicts; NULL without T */

@@ -17,7 +17,7 @@
 #define CLUSTER_REPLICAS_MAX 7
 #define CLUSTER_TOPICS_MAX   48 /* configured ones, over the cluster's lifetime */
 #define CLUSTER_VERSION      1
-#define CLUSTER_LEVEL 1 /* see MetaLevel */
+#define CLUSTER_LEVEL        1 /* see MetaLevel */
 #define CLUSTER_META_TOPIC   CONFIG_TOPIC_META
 #define CLUSTER_META_VOTERS  5 /* of `meta`; all other log nodes are learners */
 #define CLUSTER_KEY_MAX      128
@@ -74,9 +74,9 @@ struct cluster {
     /* nodes/homes/table.h. NULL: no such record. Has its own version instead of `changes`. */
     struct home_table *homes;
     struct access_table *access; /* nodes/broker/access/table.h; NULL: empty */
-    int64_t next;     /* offset in `meta` of the first record that is not folded */
-    uint64_t changes; /* counts the records that changed something */
-    int64_t changed_next; /* offset behind the last of those */
+    int64_t next;                /* offset in `meta` of the first record that is not folded */
+    uint64_t changes;            /* counts the records that changed something */
+    int64_t changed_next;        /* offset behind the last of those */
     uint64_t n_rejected;
     bool lacked_memory; /* the last record is neither folded nor rejected: fold it again */
 };

@@ -236,9 +236,8 @@ bool controller_part_is_placed(const struct controller *k, uint32_t index)
 bool controller_ready(const struct controller *k)
 {
     const struct cluster_view *cluster_view = &k->broker->cluster_view;
-    return k->leading && k->fronts != NULL &&
-           cluster_view->meta->group != NULL && group_is_leader(cluster_view->meta->group) &&
-           cluster_view_current(cluster_view);
+    return k->leading && k->fronts != NULL && cluster_view->meta->group != NULL &&
+           group_is_leader(cluster_view->meta->group) && cluster_view_current(cluster_view);
 }
 
 /* --- Writing --- */
@@ -276,7 +275,8 @@ void controller_batch_begin(struct controller *k, struct batch_builder *builder)
     batch_begin(builder, &k->batch, env_wall_ms(k->broker->env));
 }
 
-void controller_batch_put(struct controller *k, struct batch_builder *builder, const struct cluster_record *r)
+void controller_batch_put(struct controller *k, struct batch_builder *builder,
+                          const struct cluster_record *r)
 {
     int rv = bytes_error(&r->key) != 0 ? bytes_error(&r->key) : bytes_error(&r->value);
     if (rv != 0) {
@@ -536,7 +536,8 @@ static bool add_topic(struct controller *k)
 static bool raise_level(struct controller *k)
 {
     struct cluster_record record;
-    if (k->broker->cluster_view.cluster.level >= CLUSTER_LEVEL || controller_older_node(k) != NULL) {
+    if (k->broker->cluster_view.cluster.level >= CLUSTER_LEVEL ||
+        controller_older_node(k) != NULL) {
         return false;
     }
     cluster_record_init(&record);

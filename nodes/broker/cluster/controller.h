@@ -71,8 +71,8 @@ struct controller {
     struct node_seen nodes[CLUSTER_NODES_MAX];
     unsigned n_nodes;
     uint64_t bootstrap_id;
-    uint32_t bootstrap_next; /* placement to be written next */
-    bool topic_waits, line_ignored;       /* logged */
+    uint32_t bootstrap_next;        /* placement to be written next */
+    bool topic_waits, line_ignored; /* logged */
     struct group_propose propose;
     struct bytes batch;
     bool proposing;

@@ -1,4 +1,4 @@
-/* The broker's side of meta_request.h: the callers that wait on a shard, and the controller's queue.
+/* The broker's side of meta_request.h: a shard's waiting callers, and the controller's queue.
  * Loop thread. */
 #ifndef NODES_BROKER_CLUSTER_META_QUEUE_H
 #define NODES_BROKER_CLUSTER_META_QUEUE_H

@@ -97,8 +97,9 @@ static bool is_complete(struct meta_request *req, uint64_t now_ns)
         return false;
     }
     (void)error_set(&req->error, WEIR_ETIMEOUT, "%s",
-                    req->sent_to == 0 ? "The cluster has no controller: most nodes are unreachable"
-                                      : "The change was not confirmed in time; it may still happen");
+                    req->sent_to == 0
+                        ? "The cluster has no controller: most nodes are unreachable"
+                        : "The change was not confirmed in time; it may still happen");
     return true;
 }
 

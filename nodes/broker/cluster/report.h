@@ -8,10 +8,10 @@
 #ifndef NODES_BROKER_CLUSTER_REPORT_H
 #define NODES_BROKER_CLUSTER_REPORT_H
 
-#include <protobuf-c/protobuf-c.h>
 #include <stdint.h>
 
 #include "base/error.h"
+#include "proto/meta.pb-c.h"
 
 struct broker;
 

@@ -88,7 +88,8 @@ void topic_limits_apply(struct broker *b)
     for (uint32_t i = 0; i < b->cluster_view.cluster.n_configured; i++) {
         const struct replica *r = b->replicas[i];
         if (r->group != NULL) {
-            group_set_keeps_all(r->group, (differing >> (r->topic->line - b->config->topics) & 1) != 0);
+            group_set_keeps_all(r->group,
+                                (differing >> (r->topic->line - b->config->topics) & 1) != 0);
         }
     }
     metric_set(b->metrics.topics_differing, __builtin_popcountll(differing));

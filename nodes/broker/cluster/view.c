@@ -177,8 +177,7 @@ static bool is_wanted(const struct cluster_view *m, const struct replica *r)
     if (r == m->meta) {
         return self == NULL || self->state != CLUSTER_REMOVED;
     }
-    return self != NULL && self->state != CLUSTER_REMOVED &&
-           !differs(m, r->topic) &&
+    return self != NULL && self->state != CLUSTER_REMOVED && !differs(m, r->topic) &&
            (cluster_ids_have(&p->replicas, self->node.id) ||
             cluster_ids_have(&p->leaving, self->node.id));
 }
@@ -298,8 +297,7 @@ bool cluster_view_may_delete(const struct cluster_view *m, const struct replica 
     const struct cluster_node *self = cluster_view_self(m);
     return m->known && !m->unsaved && !r->foreign && r != m->meta && !r->wanted && !r->deleted &&
            !r->closing && r->group == NULL && self != NULL && self->state != CLUSTER_REMOVED &&
-           !differs(m, r->topic) &&
-           r->placement->replicas.n > 0;
+           !differs(m, r->topic) && r->placement->replicas.n > 0;
 }
 
 /* --- Applying --- */

@@ -19,7 +19,7 @@ struct topic_request {
     void *data;
     bool needs_leaders;
     uint64_t deadline_ns, progress_ns;
-    unsigned n, n_led; /* changes; those whose topics have all leaders */
+    unsigned n, n_led;  /* changes; those whose topics have all leaders */
     uint32_t partition; /* of the next topic: the first without a leader */
     struct error error;
     Weir__BrokerTopicChanged *reply;
@@ -266,7 +266,8 @@ int replica_delete_records(struct replica *r, int64_t offset, struct group_propo
     }
     int64_t end = partition_high_watermark(group_partition(r->group)).v;
     if (offset < -1 || offset > end) {
-        return error_set(err, WEIR_ERANGE, "Offset %lld is outside the partition, which ends at %lld",
+        return error_set(err, WEIR_ERANGE,
+                         "Offset %lld is outside the partition, which ends at %lld",
                          (long long)offset, (long long)end);
     }
     struct control control = {.kind = CONTROL_START,

@@ -97,10 +97,10 @@ static int change_settings(struct topic_settings *s, const Weir__TopicChange *m,
 {
     for (size_t i = 0; i < m->n_settings; i++) {
         const Weir__TopicSetting *item = m->settings[i];
-        struct topic_setting_change change = {
-            .name = item->name,
-            .value = item->value,
-            .operation = (enum topic_setting_operation)item->operation};
+        struct topic_setting_change change = {.name = item->name,
+                                              .value = item->value,
+                                              .operation =
+                                                  (enum topic_setting_operation)item->operation};
         for (size_t k = 0; k < i; k++) {
             if (strcmp(m->settings[k]->name, item->name) == 0) {
                 return error_set(why, TOPIC_BAD_REQUEST, "%.80s is given twice", item->name);
@@ -153,15 +153,18 @@ static int plan_create(struct planning *p, const Weir__TopicChange *m, struct er
     }
     t->number = created_next_number(p->cluster, p->last_number);
     if (p->n_topics >= CREATED_TOPICS_MAX || t->number == 0) {
-        return error_set(why, TOPIC_FORBIDDEN, "The cluster has %u created topics, which is the limit",
-                         p->n_topics);
+        return error_set(why, TOPIC_FORBIDDEN,
+                         "The cluster has %u created topics, which is the limit", p->n_topics);
     }
     t->partitions = 0;
     (void)snprintf(t->name, sizeof(t->name), "%s", m->name);
     make_id(p->broker->env, t->id);
     topic_settings_init(&t->settings);
     rv = change_settings(&t->settings, m, why);
-    return rv != 0 ? rv : add_partitions(p, m->partitions == -1 ? 1 : m->partitions, why);
+    if (rv != 0) {
+        return rv;
+    }
+    return add_partitions(p, m->partitions == -1 ? 1 : m->partitions, why);
 }
 
 static const struct topic *topic_of(const struct broker *b, const Weir__TopicChange *m)
@@ -200,9 +203,9 @@ static int plan_existing(struct planning *p, const Weir__TopicChange *m, struct 
         return error_set(why, TOPIC_UNKNOWN, "Topic '%.100s' does not exist", m->name);
     }
     if (t->line != NULL) {
-        return error_set(why, TOPIC_FORBIDDEN,
-                         "Topic '%.100s' comes from a log.topic line, and only that line changes it",
-                         t->name);
+        return error_set(
+            why, TOPIC_FORBIDDEN,
+            "Topic '%.100s' comes from a log.topic line, and only that line changes it", t->name);
     }
     load(p, created_numbered(&p->cluster->created, t->number));
     switch (m->action) {

@@ -55,9 +55,9 @@ struct topics {
     uint32_t cap_replicas;                      /* of broker.replicas */
     const struct cluster_placement *placements; /* those that the replicas point into */
     uint64_t states_of_nodes;                   /* a checksum */
-    uint64_t followed; /* value of cluster.changes */
-    bool incomplete;   /* memory ran out; tried again */
-    uint64_t version;  /* grows when a topic comes, goes or is enlarged */
+    uint64_t followed;                          /* value of cluster.changes */
+    bool incomplete;                            /* memory ran out; tried again */
+    uint64_t version;                           /* grows when a topic comes, goes or is enlarged */
 };
 
 /* Served topics only; NULL: none. */

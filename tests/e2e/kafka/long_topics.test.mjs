@@ -3,19 +3,23 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { until } from '../lib/cluster.mjs';
 import { kafkajs, startKafka } from '../lib/kafka.mjs';
-import { consume, foldersOf, healthyPartitions, LOG_ONLY, withAdmin } from '../lib/topics.mjs';
+import { consume, foldersOf, healthyPartitions, LOG_ONLY, withAdmin } from './created_topics.mjs';
 
 const TOPICS = Array.from({ length: 1000 }, (_, i) => `topic-${i}`);
 const LIMIT_MS = 900_000;
 let cluster;
 
 const replicas = () => cluster.nodes.reduce((sum, node) => sum + foldersOf(node).length, 0);
-const succeeds = (...args) => until(args.join(' '), () => cluster.cli(...args).then(() => true), LIMIT_MS, 1000);
+const succeeds = (...args) =>
+  until(args.join(' '), () => cluster.cli(...args).then(() => true), LIMIT_MS, 1000);
 
 async function assertOneRecordEach() {
   const partitions = await healthyPartitions(cluster, LIMIT_MS);
   assert.deepEqual(partitions.map(({ topic }) => topic).sort(), [...TOPICS].sort());
-  assert.deepEqual(partitions.filter((p) => p.high_watermark !== 1), []);
+  assert.deepEqual(
+    partitions.filter((p) => p.high_watermark !== 1),
+    [],
+  );
   assert.deepEqual(await consume(cluster, 'topic-999', 0), ['topic-999']);
 }
 
@@ -26,7 +30,9 @@ after(() => cluster?.stop());
 
 test('one request creates a thousand topics, and each takes a record', async () => {
   const topics = TOPICS.map((topic) => ({ topic, numPartitions: 1, replicationFactor: 3 }));
-  await withAdmin(cluster, (admin) => admin.createTopics({ topics, waitForLeaders: false, timeout: 100_000 }));
+  await withAdmin(cluster, (admin) =>
+    admin.createTopics({ topics, waitForLeaders: false, timeout: 100_000 }),
+  );
   await healthyPartitions(cluster, LIMIT_MS);
   const producer = kafkajs(cluster, { requestTimeout: 120_000 }).producer({ idempotent: true });
   await producer.connect();
@@ -62,5 +68,6 @@ test('one request deletes them, with their files and metrics', async () => {
   await withAdmin(cluster, (admin) => admin.deleteTopics({ topics: TOPICS, timeout: 100_000 }));
   await until('no replica is left', () => replicas() === 0, LIMIT_MS, 500);
   assert.deepEqual(await healthyPartitions(cluster), []);
-  for (const node of cluster.nodes) assert.doesNotMatch(await (await node.get('/metrics')).text(), /topic-\d/);
+  for (const node of cluster.nodes)
+    assert.doesNotMatch(await (await node.get('/metrics')).text(), /topic-\d/);
 });

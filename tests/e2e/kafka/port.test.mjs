@@ -14,8 +14,13 @@ const METADATA = 3;
 const API_VERSIONS = 18;
 const UNSUPPORTED_VERSION = 35;
 const SHARDS = 2;
-const CONFIG = ['node.roles = log', `log.shards = ${SHARDS}`, 'log.topic = meta partitions=1',
-  'log.topic = deeds partitions=4', 'kafka.auto_partitions = 3'];
+const CONFIG = [
+  'node.roles = log',
+  `log.shards = ${SHARDS}`,
+  'log.topic = meta partitions=1',
+  'log.topic = deeds partitions=4',
+  'kafka.auto_partitions = 3',
+];
 let cluster;
 
 const portOf = (node, shard) => node.ports.kafka + shard * 1000;
@@ -52,11 +57,14 @@ before(async () => {
 after(() => cluster?.stop());
 
 test('the port is off, until the nodes get an address one by one', async () => {
-  await assert.rejects(once(connect(cluster.nodes[0].ports.kafka, '127.0.0.1'), 'connect'), { code: 'ECONNREFUSED' });
+  await assert.rejects(once(connect(cluster.nodes[0].ports.kafka, '127.0.0.1'), 'connect'), {
+    code: 'ECONNREFUSED',
+  });
   cluster.kafka = true;
   for (const node of cluster.nodes) await restart(node, cluster.extraConfig);
-  const expected = cluster.nodes.flatMap((node) => [0, 1].map((shard) => (
-    { id: node.id * 16 + shard, name: `127.0.0.1:${portOf(node, shard)}` })));
+  const expected = cluster.nodes.flatMap((node) =>
+    [0, 1].map((shard) => ({ id: node.id * 16 + shard, name: `127.0.0.1:${portOf(node, shard)}` })),
+  );
   for (const node of cluster.nodes) {
     await until('six brokers', async () => (await brokerIds(node)).length === expected.length);
   }
@@ -64,18 +72,27 @@ test('the port is off, until the nodes get an address one by one', async () => {
     const answer = await metadata(cluster.nodes[0]);
     return answer.brokers.length === expected.length && answer;
   });
-  assert.deepEqual(brokers.sort((a, b) => a.id - b.id), expected);
+  assert.deepEqual(
+    brokers.sort((a, b) => a.id - b.id),
+    expected,
+  );
 });
 
-test('Metadata has the partitions of all shards, and hides most of Weir\'s topics', async () => {
+test("Metadata has the partitions of all shards, and hides most of Weir's topics", async () => {
   const { topics } = await until('all leaders', async () => {
     const answer = await metadata(cluster.nodes[1]);
     return answer.topics[0].partitions.every((p) => p.leader > 0 && p.isrs.length === 3) && answer;
   });
-  assert.deepEqual(topics.map((t) => t.topic), ['deeds', 'chat', 'lifecycle', 'ledger']);
+  assert.deepEqual(
+    topics.map((t) => t.topic),
+    ['deeds', 'chat', 'lifecycle', 'ledger'],
+  );
   assert.deepEqual([...new Set(topics[0].partitions.map((p) => p.leader % 16))].sort(), [0, 1]);
   for (const { leader, replicas } of topics[0].partitions) {
-    assert.deepEqual(replicas.map((r) => r.id).sort(), [16, 32, 48].map((id) => id + (leader % 16)));
+    assert.deepEqual(
+      replicas.map((r) => r.id).sort(),
+      [16, 32, 48].map((id) => id + (leader % 16)),
+    );
   }
   assert.match((await metadata(cluster.nodes[1], '-t', 'meta')).topics[0].error, /authorization/i);
 });
@@ -90,9 +107,14 @@ test('asking for a topic creates it, unless its name is invalid or belongs to We
 test('a newer client learns the versions, and replies keep their order', async () => {
   const socket = await rawConnection(cluster.nodes[0]);
   const creation = requestFrame(METADATA, 1, 1, int32(1), string('slow'));
-  socket.write(Buffer.concat([creation, requestFrame(API_VERSIONS, 99, 2), requestFrame(API_VERSIONS, 0, 3)]));
+  socket.write(
+    Buffer.concat([creation, requestFrame(API_VERSIONS, 99, 2), requestFrame(API_VERSIONS, 0, 3)]),
+  );
   const replies = [await socket.next(), await socket.next(), await socket.next()];
-  assert.deepEqual(replies.map((reply) => reply.readInt32BE()), [1, 2, 3]);
+  assert.deepEqual(
+    replies.map((reply) => reply.readInt32BE()),
+    [1, 2, 3],
+  );
   assert.equal(replies[1].readInt16BE(4), UNSUPPORTED_VERSION);
   assert.deepEqual(replies[1].subarray(6), replies[2].subarray(6));
   socket.destroy();
@@ -150,21 +172,49 @@ test('with TLS, every shard uses the certificate of HTTPS and follows its renewa
   await restart(node, cluster.extraConfig.replace('kafka.tls = no', ''));
   const at = (name) => join(node.dir, 'data/https', name);
   const nameAt = async (shard) => {
-    const socket = connectTls({ host: '127.0.0.1', port: portOf(node, shard), rejectUnauthorized: false });
+    const socket = connectTls({
+      host: '127.0.0.1',
+      port: portOf(node, shard),
+      rejectUnauthorized: false,
+    });
     await once(socket, 'secureConnect');
     const name = socket.getPeerCertificate().subject.CN;
     socket.destroy();
     return name;
   };
-  const trusting = ['-X', 'security.protocol=ssl', '-X', `ssl.ca.location=${at('self-signed.pem')}`];
+  const trusting = [
+    '-X',
+    'security.protocol=ssl',
+    '-X',
+    `ssl.ca.location=${at('self-signed.pem')}`,
+  ];
   assert.ok((await metadata(node, ...trusting)).topics.some((t) => t.topic === 'deeds'));
 
   const plain = await rawConnection(node);
   plain.write(requestFrame(API_VERSIONS, 0, 1));
   assert.equal(await plain.next(), null);
 
-  execFileSync('openssl', ['req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes', '-days', '2',
-    '-subj', '/CN=renewed', '-keyout', at('cert.key'), '-out', at('cert.pem')], { stdio: 'ignore' });
+  execFileSync(
+    'openssl',
+    [
+      'req',
+      '-x509',
+      '-newkey',
+      'ec',
+      '-pkeyopt',
+      'ec_paramgen_curve:P-256',
+      '-nodes',
+      '-days',
+      '2',
+      '-subj',
+      '/CN=renewed',
+      '-keyout',
+      at('cert.key'),
+      '-out',
+      at('cert.pem'),
+    ],
+    { stdio: 'ignore' },
+  );
   node.process.kill('SIGHUP');
   for (let shard = 0; shard < SHARDS; shard++) {
     await until('the new certificate', async () => (await nameAt(shard)) === 'renewed');

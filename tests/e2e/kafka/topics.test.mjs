@@ -6,7 +6,7 @@ import { after, before, test } from 'node:test';
 import { sleep, until } from '../lib/cluster.mjs';
 import { startKafka } from '../lib/kafka.mjs';
 import { Backup } from '../lib/restore.mjs';
-import { consume, foldersOf, healthyPartitions, LOG_ONLY, produce } from '../lib/topics.mjs';
+import { consume, foldersOf, healthyPartitions, LOG_ONLY, produce } from './created_topics.mjs';
 import { kcatMember } from './group_clients.mjs';
 
 const PARTITIONS = 24;
@@ -46,8 +46,15 @@ before(async () => {
 after(() => cluster?.stop());
 
 test('a creation that all nodes were killed in is completed', async () => {
-  await crashDuring(['create', 'wide', '--partitions', `${PARTITIONS}`], (node) => foldersOf(node).length > 0);
-  await until('all replicas', () => cluster.nodes.every((node) => foldersOf(node).length === PARTITIONS), 120_000);
+  await crashDuring(
+    ['create', 'wide', '--partitions', `${PARTITIONS}`],
+    (node) => foldersOf(node).length > 0,
+  );
+  await until(
+    'all replicas',
+    () => cluster.nodes.every((node) => foldersOf(node).length === PARTITIONS),
+    120_000,
+  );
   assert.equal((await healthyPartitions(cluster)).length, PARTITIONS);
   await produce(cluster, 'wide', PARTITIONS - 1, ['old']);
   assert.deepEqual(await consume(cluster, 'wide', PARTITIONS - 1), ['old']);
@@ -55,7 +62,11 @@ test('a creation that all nodes were killed in is completed', async () => {
 
 test('a deletion that all nodes were killed in is completed, and the name is free', async () => {
   await crashDuring(['delete', 'wide', '--yes'], (node) => foldersOf(node).length < PARTITIONS);
-  await until('no replica is left', () => cluster.nodes.every((node) => foldersOf(node).length === 0), 120_000);
+  await until(
+    'no replica is left',
+    () => cluster.nodes.every((node) => foldersOf(node).length === 0),
+    120_000,
+  );
   await healthyPartitions(cluster);
   await topic(cluster, 'create', 'wide', '--partitions', '2');
   await produce(cluster, 'wide', 1, ['first']);
@@ -64,7 +75,15 @@ test('a deletion that all nodes were killed in is completed, and the name is fre
 
 test('a restore has the topics of its time, with their settings, ids and records', async () => {
   const backup = await Backup.make(cluster, cluster.dir);
-  await topic(cluster, 'create', LONG_NAME, '--set', 'cleanup.policy=delete', '--set', 'retention.ms=987654321');
+  await topic(
+    cluster,
+    'create',
+    LONG_NAME,
+    '--set',
+    'cleanup.policy=delete',
+    '--set',
+    'retention.ms=987654321',
+  );
   await produce(cluster, LONG_NAME, 0, ['long']);
   await backup.pass();
   await topic(cluster, 'configure', LONG_NAME, '--partitions', '2');
@@ -80,8 +99,17 @@ test('a restore has the topics of its time, with their settings, ids and records
   await member.stop();
   const { id, settings } = await described(cluster, LONG_NAME);
 
-  for (const [args, records] of [[[], ['second']], [['--time', time], ['first']]]) {
-    const restored = await backup.restore({ nodes: 1, args, direct: 'only the log', shards: 2, prepare: () => 'node.roles = log\n' });
+  for (const [args, records] of [
+    [[], ['second']],
+    [['--time', time], ['first']],
+  ]) {
+    const restored = await backup.restore({
+      nodes: 1,
+      args,
+      direct: 'only the log',
+      shards: 2,
+      prepare: () => 'node.roles = log\n',
+    });
     try {
       assert.deepEqual(await createdNames(restored), ['wide', LONG_NAME]);
       assert.deepEqual(await consume(restored, 'wide', 1), records);

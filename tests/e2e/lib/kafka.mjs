@@ -14,7 +14,9 @@ export const OPEN_PORT = ['kafka.tls = no', 'kafka.login = no'];
  * set these options. The other options are those of Cluster.start. */
 export function startKafka(lines = [], { nodes = 3, ...options } = {}) {
   const isSet = (line) => lines.some((given) => given.startsWith(line.split('=')[0]));
-  const defaults = [...OPEN_PORT, 'kafka.group_delay_ms = 0', 'kafka.events = no'].filter((line) => !isSet(line));
+  const defaults = [...OPEN_PORT, 'kafka.group_delay_ms = 0', 'kafka.events = no'].filter(
+    (line) => !isSet(line),
+  );
   const direct = 'Kafka clients use no proxy';
   const config = [...defaults, ...lines].join('\n');
   return Cluster.start(config, undefined, nodes, { direct, kafka: true, ...options });
@@ -64,7 +66,13 @@ export const string = (text) => Buffer.concat([int16(Buffer.byteLength(text)), B
 
 /** A hand-made request, with a header of version 1. */
 export function requestFrame(key, version, correlation, ...body) {
-  const content = Buffer.concat([int16(key), int16(version), int32(correlation), string('test'), ...body]);
+  const content = Buffer.concat([
+    int16(key),
+    int16(version),
+    int32(correlation),
+    string('test'),
+    ...body,
+  ]);
   return Buffer.concat([int32(content.length), content]);
 }
 
@@ -88,7 +96,9 @@ export async function rawConnection(node) {
   socket.next = async () => {
     while (!isComplete()) {
       if (isClosed) return null;
-      await new Promise((done) => { wake = done; });
+      await new Promise((done) => {
+        wake = done;
+      });
     }
     const frame = received.subarray(4, 4 + received.readInt32BE());
     received = received.subarray(4 + frame.length);

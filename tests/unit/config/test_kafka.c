@@ -9,7 +9,8 @@
 
 #include "config/instance.h"
 
-#define COMMON    "node.name = n1\nnode.data = /d\ncluster.secret = 0123456789abcdef\ntls.plain = yes\n"
+#define COMMON                                                                                     \
+    "node.name = n1\nnode.data = /d\ncluster.secret = 0123456789abcdef\ntls.plain = yes\n"
 #define N1(words) "cluster.node = n1 id=1 peer=a:1 broker=a:2 http=a:80 rtmp=a:4 " words "\n"
 #define N2(words) "cluster.node = n2 id=2 peer=b:1 broker=b:2 http=b:80 rtmp=b:4 " words "\n"
 

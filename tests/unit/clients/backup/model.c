@@ -48,7 +48,10 @@ static int describe(struct source *s, struct source_cluster *ret_cluster, struct
 {
     (void)s;
     (void)err;
-    *ret_cluster = (struct source_cluster){.id = model.cluster_id, .created = model.created, .n_created = model.n_created, .last_number = model.last_number};
+    *ret_cluster = (struct source_cluster){.id = model.cluster_id,
+                                           .created = model.created,
+                                           .n_created = model.n_created,
+                                           .last_number = model.last_number};
     for (unsigned i = 0; i < MODEL_TOPICS; i++) {
         if (model.hidden_topic != model_topics[i]) {
             struct source_topic *topic = &ret_cluster->topics[ret_cluster->n_topics++];

@@ -1,4 +1,4 @@
-/* The records of created topics: their fold, the file `cluster`, and what a restore makes of them. */
+/* Records of created topics: their fold, the file `cluster`, and what a restore makes of them. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

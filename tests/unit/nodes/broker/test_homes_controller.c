@@ -15,12 +15,12 @@
 #include "nodes/broker/homes/fronts.h"
 #include "nodes/homes/wire.h"
 
-#define MEMBERS      3
-#define NODES        5 /* the others are front nodes without the log */
-#define LOST_S       120
-#define ALL          ((1U << NODES) - 1)
-#define FOUNDERS     ((1U << MEMBERS) - 1)
-#define NODE(id)     (1U << ((id) - 1))
+#define MEMBERS  3
+#define NODES    5 /* the others are front nodes without the log */
+#define LOST_S   120
+#define ALL      ((1U << NODES) - 1)
+#define FOUNDERS ((1U << MEMBERS) - 1)
+#define NODE(id) (1U << ((id) - 1))
 
 static struct config config;
 static struct broker broker;
@@ -74,8 +74,7 @@ static int setup(void **state)
         "cluster.node = n3 id=3 peer=h3:1 broker=h3:2 http=h3:80 rtmp=h3:4\n";
     assert_int_equal(config_parse("test", text, &config, NULL), 0);
     config.homes_lost_ms = LOST_S * 1000;
-    broker = (struct broker){
-        .config = &config, .self = &config.nodes[0], .n_shards = 1};
+    broker = (struct broker){.config = &config, .self = &config.nodes[0], .n_shards = 1};
     broker.env = fault_env_new(1);
     assert_int_equal(cluster_bootstrap(cluster, &config, NULL), 0);
     cluster->id = 77;

@@ -2,10 +2,14 @@
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { until } from './cluster.mjs';
-import { kafkajs } from './kafka.mjs';
+import { until } from '../lib/cluster.mjs';
+import { kafkajs } from '../lib/kafka.mjs';
 
-export const LOG_ONLY = ['node.roles = log', 'log.own_topics = no', 'log.topic = meta partitions=1'];
+export const LOG_ONLY = [
+  'node.roles = log',
+  'log.own_topics = no',
+  'log.topic = meta partitions=1',
+];
 
 /** The names of a node's folders of created topics that begin with `prefix`. */
 export function foldersOf(node, prefix = '') {
@@ -15,19 +19,40 @@ export function foldersOf(node, prefix = '') {
 
 /** Calls `use` with KafkaJS's admin client, which does not repeat a request. */
 export async function withAdmin(cluster, use) {
-  const admin = kafkajs(cluster, { requestTimeout: 120_000, connectionTimeout: 60_000, retry: { retries: 0 } }).admin();
+  const admin = kafkajs(cluster, {
+    requestTimeout: 120_000,
+    connectionTimeout: 60_000,
+    retry: { retries: 0 },
+  }).admin();
   await admin.connect();
   return use(admin).finally(() => admin.disconnect());
 }
 
 export async function produce(cluster, topic, partition, lines) {
-  const running = cluster.run(cluster.nodes[0], 'log', 'produce', topic, '--partition', `${partition}`, '--timeout', '100000');
+  const running = cluster.run(
+    cluster.nodes[0],
+    'log',
+    'produce',
+    topic,
+    '--partition',
+    `${partition}`,
+    '--timeout',
+    '100000',
+  );
   running.child.stdin.on('error', () => {}).end(lines.map((line) => `${line}\n`).join(''));
   await running;
 }
 
 export async function consume(cluster, topic, partition) {
-  const text = await cluster.cli('log', 'consume', topic, '--partition', `${partition}`, '--timeout', '100000');
+  const text = await cluster.cli(
+    'log',
+    'consume',
+    topic,
+    '--partition',
+    `${partition}`,
+    '--timeout',
+    '100000',
+  );
   return text.split('\n').filter(Boolean);
 }
 
