@@ -9,7 +9,7 @@
 /* With more connections, pushed metadata has only the partitions whose replicas have changed. */
 #define WHOLE_PUSH_CONNS_MAX 32
 #define NAMED_MAX            256 /* topics in one request */
-#define CATCH_UP_MS          1000
+#define CATCH_UP_MS          2500 /* a client asks another broker after 3 s */
 
 /* --- Nodes and configured topics --- */
 
@@ -261,7 +261,7 @@ static int start_lookup(struct conn *c, uint64_t correlation, const Weir__Broker
             memcpy(lookup->names[lookup->n_names++], m->topics[i], strlen(m->topics[i]) + 1);
         }
     }
-    if (b->cluster_view.cluster.level > 0 &&
+    if (b->cluster_view.cluster.level > 0 && report_controller(b) != 0 &&
         meta_request_start(b, &lookup->catch_up, META_CATCH_UP, NULL, 0, CATCH_UP_MS,
                            on_caught_up) == 0) {
         c->n_reads++;
