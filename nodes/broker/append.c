@@ -67,6 +67,12 @@ static int check_batch(struct append *a, const struct replica *r, const void *da
     if (event_topic_source(topic->name) != NULL) {
         return check_events(a, r, data, n, err);
     }
+    /* Only Kafka's port limits how much one connection has decompressed in a turn of the loop. */
+    struct batch_info header;
+    if (!client->is_kafka && batch_parse(data, n, &header, NULL) == 0 &&
+        batch_codec_of(&header) != BATCH_CODEC_NONE) {
+        return error_set(err, WEIR_EINVAL, "compressed batches need Kafka's protocol");
+    }
     int rv = batch_validate(data, n, BATCH_PLAIN_MAX, &a->summary, err);
     if (rv != 0) {
         a->expanded_bytes = BATCH_PLAIN_MAX;

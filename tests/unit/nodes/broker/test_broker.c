@@ -159,12 +159,14 @@ static void produce__of_a_compressed_batch_is_refused(void **state)
     harness_open(&h, "");
     bytes_init(&batch, 1u << 20);
     harness_batch(&batch, 1, 10);
-    /* Transactional, which needs no codec to be well-formed; the stamp renews the checksum. */
-    store_be16(batch.data + 21, 16);
-    batch_stamp(batch.data, LOG_OFFSET(0), LOG_TERM(1), 1000);
     struct broker_link *link = harness_link(&h, harness_leader(&h));
-    produce(&h, link, batch.data, batch.len, &a);
-    assert_int_equal(a.status, WEIR_EINVAL);
+    /* Transactional, and zstd, which is refused unread. The stamp renews the checksum. */
+    for (uint16_t attributes = 16; attributes >= 4; attributes /= 4) {
+        store_be16(batch.data + 21, attributes);
+        batch_stamp(batch.data, LOG_OFFSET(0), LOG_TERM(1), 1000);
+        produce(&h, link, batch.data, batch.len, &a);
+        assert_int_equal(a.status, WEIR_EINVAL);
+    }
     harness_close_link(&h, link);
     bytes_close(&batch);
     bytes_close(&a.attachment);
