@@ -4,10 +4,10 @@
 #include <string.h>
 
 #include "nodes/chat/irc/irc.h"
-#include "nodes/chat/json_out.h"
 #include "nodes/chat/link/forward.h"
 #include "nodes/chat/link/remote.h"
 #include "nodes/chat/other_room.h"
+#include "nodes/common/json/out.h"
 
 #define REST_US 1000000
 

@@ -1,7 +1,7 @@
 /* Passes what the source reports about a room to all its formats. */
 #include "nodes/chat/feed/server.h"
-#include "nodes/chat/json_out.h"
 #include "nodes/chat/link/remote.h"
+#include "nodes/common/json/out.h"
 
 #define CLOSE_RESTART 1012
 

@@ -3,8 +3,8 @@
 #include <string.h>
 
 #include "nodes/chat/evasion.h"
-#include "nodes/chat/json_out.h"
 #include "nodes/chat/link/forward.h"
+#include "nodes/common/json/out.h"
 
 bool conn_check_token(struct conn *c, const char *token, const char *nonce,
                       struct account_identity *ret_id)

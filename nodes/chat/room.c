@@ -4,9 +4,9 @@
 
 #include "base/logging.h"
 #include "nodes/chat/irc/events.h"
-#include "nodes/chat/json_out.h"
 #include "nodes/chat/link/forward.h"
 #include "nodes/chat/link/remote.h"
+#include "nodes/common/json/out.h"
 #include "views/text.h"
 
 #define PUSH_CAP     (256u << 10) /* bytes for one connection in one pass */

@@ -6,7 +6,7 @@
 #include "nodes/chat/feed/server.h"
 #include "nodes/chat/irc/irc.h"
 #include "nodes/chat/link/forward.h"
-#include "nodes/chat/members.h"
+#include "nodes/common/json/members.h"
 #include "views/text.h"
 
 METRIC_STATIC(gauge, mirrors_open, "weir_relay_chat_rooms", "Rooms that this relay follows.");

@@ -3,7 +3,7 @@
 #include <strings.h>
 
 #include "nodes/chat/irc/irc.h"
-#include "nodes/chat/members.h"
+#include "nodes/common/json/members.h"
 
 #define CAPABILITIES "twitch.tv/tags twitch.tv/commands twitch.tv/membership"
 #define ANONYMOUS    "justinfan"

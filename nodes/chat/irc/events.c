@@ -4,8 +4,8 @@
 #include <string.h>
 #include <strings.h>
 
-#include "nodes/chat/members.h"
 #include "nodes/common/gate/words.h"
+#include "nodes/common/json/members.h"
 
 struct writer {
     struct bytes *out;

@@ -1,4 +1,4 @@
-weir_test(chat_ring SOURCES test_ring.c DEPS nodes/chat config net base)
+weir_test(chat_ring SOURCES test_ring.c DEPS nodes/common config net base)
 foreach(name chat chat_rules)
   weir_test(${name} SOURCES test_${name}.c gateway.c records.c
     DEPS nodes/chat nodes/common nodes/homes nodes/upstream views net store media clients/log proto log config base

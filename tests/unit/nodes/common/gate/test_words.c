@@ -9,10 +9,10 @@
 #include <cmocka.h>
 
 #include "nodes/chat/irc/slash.h"
-#include "nodes/chat/members.h"
 #include "nodes/chat/sample.h"
 #include "nodes/common/gate/filter.h"
 #include "nodes/common/gate/words.h"
+#include "nodes/common/json/members.h"
 
 #define EACH(i, rows) for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++)
 

@@ -1,7 +1,7 @@
 /* Copies fields of a protobuf message to and from JSON members of the same names. `names` has spaces
  * between them. Pure. */
-#ifndef NODES_CHAT_MEMBERS_H
-#define NODES_CHAT_MEMBERS_H
+#ifndef NODES_COMMON_JSON_MEMBERS_H
+#define NODES_COMMON_JSON_MEMBERS_H
 
 #include <jansson.h>
 

@@ -1,9 +1,9 @@
-#include "nodes/chat/members.h"
+#include "nodes/common/json/members.h"
 
 #include <assert.h>
 #include <string.h>
 
-#include "nodes/chat/json_out.h"
+#include "nodes/common/json/out.h"
 
 const char *member_text(const json_t *json, const char *name)
 {

@@ -1,4 +1,4 @@
-#include "nodes/chat/json_out.h"
+#include "nodes/common/json/out.h"
 
 #include <string.h>
 

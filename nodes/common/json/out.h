@@ -1,6 +1,6 @@
 /* Writing JSON text into a buffer. Errors stick in the buffer. */
-#ifndef NODES_CHAT_JSON_OUT_H
-#define NODES_CHAT_JSON_OUT_H
+#ifndef NODES_COMMON_JSON_OUT_H
+#define NODES_COMMON_JSON_OUT_H
 
 #include "base/bytes.h"
 
