@@ -346,6 +346,7 @@ struct group {
         struct group_propose req;
         bool pending;
         raft_index compact_index; /* commit index at the last compaction decision; 0: long ago */
+        raft_index start_index;   /* of the last applied entry that has moved the start */
         unsigned rounds;          /* decisions in this term */
         /* Tombstones: every member has compacted up to `settling` since settling_ns, and up to
          * `settled` for long enough. 0: none. */

@@ -22,6 +22,7 @@ void retain_applied(struct group *g, const void *payload, size_t len)
     }
     if (control.kind == CONTROL_START) {
         partition_set_start(g->partition, control.offset);
+        g->retain.start_index = g->raft.last_applied + 1;
     } else if (control.kind == CONTROL_COMPACT) {
         partition_compact(g->partition, control.offset, control.time_ms);
         g->retain.compact_index = g->raft.commit_index;
@@ -113,7 +114,11 @@ static void propose(struct group *g, const struct control *control)
 
 bool retain_awaits_snapshot(const struct group *g)
 {
-    return g->options.trims_on_request && partition_removable(g->partition).v > g->snapshot.index;
+    if (g->options.trims_on_request) {
+        return partition_removable(g->partition).v > g->snapshot.index;
+    }
+    /* No further entry may follow the one that has made a segment removable. */
+    return g->options.partition.segment_span_ms != 0 && g->retain.start_index > g->snapshot.index;
 }
 
 /* Keeps entries that libraft would load after a crash. A newer snapshot is written asynchronously;

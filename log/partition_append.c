@@ -9,6 +9,7 @@
 
 #include "base/logging.h"
 #include "log/batch.h"
+#include "log/control.h"
 #include "log/partition_priv.h"
 
 /* priv[] of struct partition_append */
@@ -39,10 +40,21 @@ void partition_set_span(struct partition *p, uint64_t span_ms)
     p->options.segment_span_ms = span_ms;
 }
 
+static bool deletes_all_records(const struct segment *seg, const struct log_entry *e)
+{
+    struct control control;
+    return seg->first_offset.v < seg->s.next_offset.v &&
+           control_decode(e->payload, e->len, &control, NULL) == 0 &&
+           control.kind == CONTROL_START && control.offset.v >= seg->s.next_offset.v;
+}
+
 static bool ends_span(const struct partition *p, const struct segment *seg,
                       const struct log_entry *e)
 {
     uint64_t span_ms = p->options.segment_span_ms;
+    if (span_ms != 0 && e->type == LOG_ENTRY_CONTROL) {
+        return deletes_all_records(seg, e);
+    }
     return span_ms != 0 && seg->first_time_ms > 0 && e->type == LOG_ENTRY_BATCH &&
            e->len >= BATCH_HEADER_SIZE &&
            entry_append_ms(e->payload, e->len) >= seg->first_time_ms + (int64_t)span_ms;
