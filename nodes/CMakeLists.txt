@@ -28,7 +28,7 @@ target_link_libraries(weir PRIVATE weir_flags weir_nodes_homes weir_nodes_common
   Threads::Threads)
 add_subdirectory(doctor)
 add_subdirectory(relay)
-foreach(service copies recordings)
+foreach(service copies recordings events)
   add_subdirectory(${service})
   target_link_libraries(weir PRIVATE weir_nodes_${service})
 endforeach()

@@ -14,6 +14,7 @@
 #include "nodes/copies/copies.h"
 #include "nodes/directory.h"
 #include "nodes/eraser.h"
+#include "nodes/events/events.h"
 #include "nodes/holding.h"
 #include "nodes/homes/homes.h"
 #include "nodes/migrator.h"
@@ -38,6 +39,7 @@ struct services {
     struct node_snapshots *snapshots;
     struct migrator *migrator;
     struct eraser *eraser;
+    struct events *events;
     struct settings *settings;
     struct config_node line; /* this node's, from the file */
     bool line_agreed;        /* with the cluster, since the start */
@@ -379,6 +381,21 @@ static void eraser_step_stop(struct services *s, const struct step *step)
     stop_next(s);
 }
 
+/* --- Topics of events --- */
+
+static int events_step_start(struct services *s, const struct step *step, struct error *err)
+{
+    (void)step;
+    return events_start(s->node, &s->events, err);
+}
+
+static void events_step_stop(struct services *s, const struct step *step)
+{
+    (void)step;
+    events_stop(s->events);
+    stop_next(s);
+}
+
 /* --- Site-wide options --- */
 
 static int settings_step_start(struct services *s, const struct step *step, struct error *err)
@@ -456,6 +473,7 @@ static const struct step steps[] = {
     {"migrator", FRONT, migrator_step_start, migrator_step_stop, NULL, 0},
     {"snapshots", FRONT, snapshots_step_start, snapshots_step_stop, NULL, 0},
     {"eraser", FRONT, eraser_step_start, eraser_step_stop, NULL, 0},
+    {"events", FRONT, events_step_start, events_step_stop, NULL, 0},
     {"settings", FRONT, settings_step_start, settings_step_stop, NULL, 0},
     {"copies", FRONT, copies_step_start, copies_step_stop, NULL, 0},
     {"recordings", FRONT, recordings_step_start, recordings_step_stop, NULL, 0},

@@ -61,6 +61,7 @@ static json_t *own_json(const struct config *c)
                   "payments.share", (json_int_t)c->payments_share, "site.url", c->site_url);
     (void)json_object_set_new(own, CHAT_RETENTION,
                               json_integer(site_limits_configured(c).chat_retain_ms));
+    (void)json_object_set_new(own, "kafka.events", json_integer(c->kafka_events));
     return own;
 }
 

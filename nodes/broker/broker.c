@@ -450,6 +450,7 @@ static void on_sweep(struct env_timer *timer)
     reconcile_tick(b, now);
     report_tick(b, now);
     controller_tick(&b->controller, now);
+    topics_events_tick(b, now);
     meta_requests_tick(b, now);
     leaders_tick(b, now);
     env_timer_start(&b->sweep, BROKER_SWEEP_US, on_sweep);

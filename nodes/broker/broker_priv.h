@@ -301,6 +301,8 @@ int broker_handle_trim(struct conn *c, const struct frame *frame, const Protobuf
                        struct error *err);
 /* Sets the options of retention and compaction. */
 void trim_set_options(const struct replica *r, struct group_options *options);
+/* The age at which the records of a topic are deleted; 0: never. */
+uint64_t trim_retain_ms(const struct broker *b, const struct topic *t);
 
 /* fetch.c */
 int broker_handle_fetch(struct conn *c, const struct frame *frame, const ProtobufCMessage *head,

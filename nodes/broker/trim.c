@@ -68,10 +68,15 @@ void trim_set_options(const struct replica *r, struct group_options *options)
 }
 
 /* A cluster from an older version keeps everything until the operator sets retain_ms. */
+uint64_t trim_retain_ms(const struct broker *b, const struct topic *t)
+{
+    bool has_default = config_is_trimmed(t->name) && b->cluster_view.cluster.has_new_defaults;
+    return t->retain_ms == 0 && has_default ? CONFIG_RETAIN_MS : t->retain_ms;
+}
+
 static bool has_retention(const struct replica *r)
 {
-    return is_snapshots(r->topic) || r->topic->retain_ms != 0 ||
-           r->broker->cluster_view.cluster.has_new_defaults;
+    return is_snapshots(r->topic) || trim_retain_ms(r->broker, r->topic) != 0;
 }
 
 int broker_handle_trim(struct conn *c, const struct frame *frame, const ProtobufCMessage *head,

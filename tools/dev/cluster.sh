@@ -201,6 +201,17 @@ demo_password() {
     die "no password for $DEMO_USER"
 }
 
+# The nodes create the topics of events themselves, within a second of their start.
+events_wait() {
+    local i
+    for i in $(seq 150); do
+        if cli log consume weir.lifecycle --from end >/dev/null 2>"$UP/events.log"; then return; fi
+        sleep 0.2
+    done
+    cat "$UP/events.log" >&2
+    die "the topics of events are missing"
+}
+
 demo_stream_start() {
     . "$UP/ports"
     . "$UP/demo$SET"

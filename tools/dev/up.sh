@@ -53,6 +53,7 @@ for n in $NODES; do node_wait "$n"; done
 move_members
 fronts_up "$nodes"
 demo_accounts
+events_wait
 relays_up "$relays"
 write_up_json
 if [ $stream = 1 ]; then demo_stream_start; fi

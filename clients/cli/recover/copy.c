@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "clients/cli/recover/recover.h"
+#include "proto/event_topics.h"
 #include "proto/groups.pb-c.h"
 #include "proto/messages.h"
 #include "proto/rules.pb-c.h"
@@ -163,7 +164,8 @@ static int write_partition(struct copy *c, const struct survivor_partition *p, s
         copy = copy_notes;
     }
     int rc = survivors_read(s, p, copy, c, err);
-    if (rc == 0) {
+    /* The end of a topic of events says that all earlier events are stored. */
+    if (rc == 0 && event_topic_source(p->topic) == NULL) {
         rc = log_writer_skip_to(c->writer, LOG_OFFSET(known_end(s, p) + FOUNDING_OFFSET_GAP), err);
     }
     if (rc == 0 && folded) {

@@ -96,7 +96,7 @@ int partitions_split(struct restore *r, enum view_topic topic, struct error *err
     for (uint32_t i = 0; rc == 0 && i < r->partitions; i++) {
         rc = write_log(r, topic, i, mark, err);
     }
-    return rc;
+    return rc == 0 ? events_split(r, topic, mark, err) : rc;
 }
 
 /* --- Their snapshots --- */

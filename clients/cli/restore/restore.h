@@ -110,6 +110,12 @@ int partitions_split(struct restore *r, enum view_topic topic, struct error *err
 int partitions_write_snapshots(struct restore *r, const struct backup_partition *chunks,
                                struct log_writer *writer, struct error *err);
 
+/* --- events.c: `weir.chat`, `weir.lifecycle` and `weir.ledger` --- */
+int events_restore(struct restore *r, const char *name, const struct backup_partition *events,
+                   struct error *err);
+/* Gives the events of a split topic its partitions. Each has only a gap, at the offset `mark`. */
+int events_split(struct restore *r, enum view_topic source, int64_t mark, struct error *err);
+
 /* --- exempt.c --- */
 /* Finds the deleted users and channels, before any partition is restored. */
 int exempt_find_deletions(struct restore *r, struct error *err);

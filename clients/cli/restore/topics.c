@@ -5,6 +5,7 @@
 #include <sys/param.h>
 
 #include "clients/cli/restore/restore.h"
+#include "proto/event_topics.h"
 #include "proto/groups.pb-c.h"
 #include "proto/messages.h"
 
@@ -139,6 +140,9 @@ int topic_restore(struct restore *r, const struct backup_partition *source, stru
     struct copy c = {.restore = r, .source = source, .err = err};
     char name[WEIR_TOPIC_NAME_SIZE];
     (void)backup_topic_split(source->topic, name);
+    if (event_topic_source(name) != NULL) {
+        return events_restore(r, name, source, err);
+    }
     int rc = founding_partition(r->founding, name, source->partition, LOG_OFFSET(source->start),
                                 &c.writer, err);
     if (rc != 0) {

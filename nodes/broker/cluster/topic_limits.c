@@ -72,25 +72,35 @@ void topic_limits_take(struct broker *b, uint32_t peer_id, const Weir__Room *m)
     topic_limits_apply(b);
 }
 
-void topic_limits_apply(struct broker *b)
+/* A bit for each line. */
+static uint64_t differing_lines(const struct broker *b)
 {
     const struct topic_limits *l = &b->topic_limits;
     uint64_t differing = 0;
-    if (l->n_peers == 0) {
-        return; /* no line has ever differed */
-    }
     for (unsigned i = 0; i < l->n_peers; i++) {
         const struct cluster_node *n = cluster_node(&b->cluster_view.cluster, l->peers[i].id);
         if (n == NULL || n->state != CLUSTER_REMOVED) {
             differing |= l->peers[i].differing;
         }
     }
+    return differing;
+}
+
+bool topic_limits_differ(const struct broker *b, const struct config_topic *line)
+{
+    return (differing_lines(b) >> (line - b->config->topics) & 1) != 0;
+}
+
+void topic_limits_apply(struct broker *b)
+{
+    if (b->topic_limits.n_peers == 0) {
+        return; /* no line has ever differed */
+    }
     for (uint32_t i = 0; i < b->cluster_view.cluster.n_configured; i++) {
         const struct replica *r = b->replicas[i];
         if (r->group != NULL) {
-            group_set_keeps_all(r->group,
-                                (differing >> (r->topic->line - b->config->topics) & 1) != 0);
+            group_set_keeps_all(r->group, topic_limits_differ(b, r->topic->line));
         }
     }
-    metric_set(b->metrics.topics_differing, __builtin_popcountll(differing));
+    metric_set(b->metrics.topics_differing, __builtin_popcountll(differing_lines(b)));
 }

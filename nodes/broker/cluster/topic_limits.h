@@ -24,6 +24,7 @@ struct topic_limits {
 /* Returns their number. */
 unsigned topic_limits_checksums(const struct config *config, uint64_t ret_sums[CONFIG_TOPICS_MAX]);
 void topic_limits_take(struct broker *b, uint32_t peer_id, const Weir__Room *m);
+bool topic_limits_differ(const struct broker *b, const struct config_topic *line);
 /* Informs the groups, and sets the metric. */
 void topic_limits_apply(struct broker *b);
 

@@ -168,6 +168,16 @@ static void take_line(const struct broker *b, struct topic *t)
     t->compact_within_ms = strcmp(t->name, CONFIG_TOPIC_PRIVATE) == 0 ? ERASED_WITHIN_MS : 0;
 }
 
+void topics_set_retention(struct broker *b, const char *name, uint64_t retain_ms)
+{
+    struct topic *t = find(&b->topics, name);
+    t->retain_ms = retain_ms;
+    topic_setting_give(&t->settings, TOPIC_RETENTION_MS, retain_ms != 0 ? (int64_t)retain_ms : -1);
+    for (uint32_t i = 0; i < t->partitions; i++) {
+        replica_set_limits(t->replicas[i]);
+    }
+}
+
 /* --- Making and freeing --- */
 
 static void replica_free(struct replica *r)

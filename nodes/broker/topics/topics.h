@@ -11,6 +11,7 @@
 
 #include "base/map.h"
 #include "nodes/broker/cluster/cluster.h"
+#include "nodes/broker/topics/events.h"
 #include "nodes/broker/topics/settings.h"
 
 struct broker;
@@ -58,6 +59,7 @@ struct topics {
     uint64_t followed;                          /* value of cluster.changes */
     bool incomplete;                            /* memory ran out; tried again */
     uint64_t version;                           /* grows when a topic comes, goes or is enlarged */
+    struct topics_events events;
 };
 
 /* Served topics only; NULL: none. */
@@ -72,6 +74,9 @@ struct replica *topic_replica(const struct topic *t, uint32_t partition);
 /* The caller sets `data` and `deleted`. It lasts until list_remove(&watch->link), or the end of the
  * broker. */
 void topics_watch(struct broker *b, struct topic_watch *watch);
+
+/* Replaces the retention of a created topic on this shard, until its record changes. 0: none. */
+void topics_set_retention(struct broker *b, const char *name, uint64_t retain_ms);
 
 /* After the view is opened. WEIR_ENOMEM, WEIR_ECONFIG. */
 int topics_open(struct broker *b, struct error *err);

@@ -1,4 +1,5 @@
-// Deleted messages leave every file of every running node: logs, snapshots, views and the output.
+// Deleted messages leave every file of every running node: logs, snapshots, views, events and the
+// output.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
@@ -7,12 +8,14 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { Cluster, until } from '../lib/cluster.mjs';
 import { allNodes } from '../lib/homes.mjs';
+import { counted } from '../lib/metrics.mjs';
 import { openRoom } from '../lib/room.mjs';
 
 const CONFIG = [
   'log.topic = chat partitions=2 retain_ms=3000',
   ...['accounts', 'lifecycle', 'ledger'].map((topic) => `log.topic = ${topic} partitions=1`),
   'chat.rate_ms = 0',
+  'kafka.events = yes',
 ].join('\n');
 const ZSTD_FRAME = Buffer.from('28b52ffd', 'hex');
 
@@ -119,6 +122,7 @@ test('text that was deleted in any way leaves all files; other text stays', asyn
     60_000,
     500,
   );
+  await counted(cluster, 'weir_events_written_total{topic="weir.chat"}');
 
   await ann.must('delete', { offset: withdrawn });
   await ann.must('delete', { offset: allowed });

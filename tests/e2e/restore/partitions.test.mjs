@@ -10,6 +10,7 @@ import { Cluster, until } from '../lib/cluster.mjs';
 import { kept, samples, stream, studio } from '../lib/recording.mjs';
 import { Backup } from '../lib/restore.mjs';
 import { account } from '../lib/room.mjs';
+import { consumeEvents, readUntil } from '../kafka/event_topics.mjs';
 
 const CHANNELS = ['mara', 'teo', 'ines', 'otto'];
 const SMALL_VIDEO = { size: '160x90' };
@@ -19,6 +20,7 @@ log.topic = ledger partitions=2
 log.free_mib_min = 1
 limits.request_ms_per_address = 0
 chat.rate_ms = 0
+kafka.events = yes
 media.ladder = none`;
 const folder = mkdtempSync(join(process.env.WEIR_E2E_DIR ?? tmpdir(), 'weir-partitions-'));
 const studios = {};
@@ -90,6 +92,7 @@ before(async () => {
     await until('the raid', () => count(name, 'raided'));
     await until('the notice', () => count(name, 'notice'));
   }
+  await readUntil(() => consumeEvents(site, 'weir.chat'), { type: 'stream_end' });
   backup = await Backup.make(site, folder);
   let earlier;
   do {
@@ -153,6 +156,18 @@ test('rooms resume, broadcasts go on, and no event or payment counts twice', asy
   assert.deepEqual(await site.admin('GET', '/api/admin/ledger/balances'), shown.balances);
   await site.cli('ledger', 'verify');
   await site.cli('replay', '--verify');
+});
+
+test('events of chat continue behind a gap, and those of the ledger are all there', async () => {
+  const eventsOf = (topic, members) => readUntil(() => consumeEvents(site, topic), members);
+  for (const room of CHANNELS) {
+    const events = await eventsOf('weir.chat', { room, text: 'again' });
+    const texts = events.filter((e) => e.room === room && e.type === 'message').map((e) => e.text);
+    assert.deepEqual(texts, ['again']);
+    assert.equal(events.filter((e) => e.type === 'gap').length, 6);
+    const ledger = await eventsOf('weir.ledger', { channel: room });
+    assert.equal(ledger.filter((e) => e.channel === room).length, 1);
+  }
 });
 
 test('the new site can be backed up', async () => {
