@@ -721,7 +721,7 @@ static void weir_group_join__fails_for_an_unknown_topic_or_invalid_name(void **s
     harness_run_until(&h, &a.failed);
     assert_int_equal(a.status, WEIR_ENOTFOUND);
     leave(&h, &a);
-    join(&b, client, seen, &(struct weir_group_options){.group = "not/a/name"});
+    join(&b, client, seen, &(struct weir_group_options){.group = "not UTF-8: \xff"});
     harness_run_until(&h, &b.failed);
     assert_int_equal(b.status, WEIR_EINVAL);
     harness_free_client(&h, client); /* frees the open group, too */
