@@ -62,7 +62,7 @@ static void continue_round(struct broker *b)
     struct activity *a = &b->activity;
     for (a->round_credit += b->n_replicas; a->round_credit >= ROUND_TICKS;
          a->round_credit -= ROUND_TICKS) {
-        a->round_at = (a->round_at + 1) % b->n_replicas;
+        a->round_at = a->round_at + 1 < b->n_replicas ? a->round_at + 1 : 0;
         activate(b->replicas[a->round_at], VISITED_NS);
     }
 }
