@@ -33,6 +33,7 @@ static const struct row rows[KAFKA_API_KEY_MAX + 1] = {
     [KAFKA_API_DESCRIBE_GROUPS] = {kafka_handle_describe_groups},
     [KAFKA_API_LIST_GROUPS] = {kafka_handle_list_groups},
     [KAFKA_API_DELETE_GROUPS] = {kafka_handle_delete_groups},
+    [KAFKA_API_CONSUMER_GROUP_HEARTBEAT] = {kafka_handle_consumer_group_heartbeat},
 
     /* admin/ */
     [KAFKA_API_CREATE_TOPICS] = {.handle = kafka_handle_create_topics},

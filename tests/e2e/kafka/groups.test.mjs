@@ -20,6 +20,7 @@ const ERROR = {
   inconsistentProtocol: 23,
   invalidGroup: 24,
   unknownMember: 25,
+  unsupportedVersion: 35,
   transactions: 53,
   notEmpty: 68,
   noSuchGroup: 69,
@@ -259,11 +260,12 @@ test('transactions, long names and the groups of KIP-848 are refused', async () 
     assert.match(message, /does not support transactions/);
     assert.equal((await groups.findCoordinator(socket, 'x'.repeat(256), 0))[0], ERROR.invalidGroup);
 
-    // Clients that miss ConsumerGroupHeartbeat tell the user to choose the classic protocol.
-    const reply = await groups.ask(socket, 18, 0);
-    assert.equal(reply.int16(), 0);
-    const keys = reply.array(() => reply.take(6).readInt16BE());
-    assert.ok(keys.includes(11) && !keys.includes(68));
+    // ConsumerGroupHeartbeat is flexible: a 0 is null, or ends a list of tagged fields.
+    const names = Buffer.from('\0\x02g\x02m');
+    const reply = await groups.ask(socket, 68, 1, names, Buffer.alloc(15));
+    reply.take(5);
+    assert.equal(reply.int16(), ERROR.unsupportedVersion);
+    assert.match(String(reply.take(100)), /group\.protocol=classic/);
   });
 });
 

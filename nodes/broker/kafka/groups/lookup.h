@@ -1,7 +1,7 @@
 /* What Kafka's requests about groups share. The coordinator itself is in nodes/broker/groups.
  *
  *   lookup.c    FindCoordinator; the partition of `groups` for a request
- *   members.c   JoinGroup, SyncGroup, Heartbeat, LeaveGroup
+ *   members.c   JoinGroup, SyncGroup, Heartbeat, LeaveGroup, ConsumerGroupHeartbeat
  *   commit.c    OffsetCommit
  *   fetch.c     OffsetFetch
  *   delete.c    OffsetDelete, DeleteGroups

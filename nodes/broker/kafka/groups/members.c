@@ -298,3 +298,15 @@ void kafka_handle_leave_group(struct kafka_request *r)
     }
     kafka_reply(r);
 }
+
+/* --- KIP-848 --- */
+
+/* If this request were not listed, librdkafka would wait without a message. On this error, clients
+ * name the cause or use the classic protocol. */
+void kafka_handle_consumer_group_heartbeat(struct kafka_request *r)
+{
+    struct kafka_consumer_group_heartbeat_response *out = r->response;
+    out->error_code = KAFKA_UNSUPPORTED_VERSION;
+    out->error_message = "Weir supports only classic groups. Set group.protocol=classic.";
+    kafka_reply(r);
+}
