@@ -49,9 +49,12 @@ after(async () => {
 
 test('the topics exist once they are switched on, and have the earlier events', async () => {
   const owner = await enter(mara);
+  const viewers = await Promise.all(cluster.nodes.map((node) => enter(undefined, node)));
   const early = await say(owner, 'before the topics');
   const regretted = await say(owner, 'deleted before the topics');
   const { offset } = await owner.must('delete', { offset: regretted });
+  // A node that folds the message only after its restart would not know of the deletion yet.
+  await Promise.all(viewers.map((viewer) => viewer.sees('deleted', { offset })));
   assert.doesNotMatch(await kcat(cluster, ['-L']), /weir\.chat/);
 
   await restartAll(cluster, { config: [...SITE, ...OPEN_PORT].join('\n') });
@@ -115,9 +118,9 @@ test('events continue once and in order when their writer hangs or is killed', a
   const read = () => readEvents({ nodes: [other] }, 'weir.chat');
   async function talk(word, interrupt) {
     let last;
-    for (let i = 0; i < 6; i++) {
+    for (let i = 0; i < 3; i++) {
       const sent = say(owner, `${word} ${i}`);
-      if (i === 3) await interrupt();
+      if (i === 1) await interrupt();
       last = await sent;
     }
     return last;

@@ -12,6 +12,7 @@ import { Backup } from '../lib/restore.mjs';
 import { account, knownEverywhere } from '../lib/room.mjs';
 import { assertSeen, readEvents, readUntil } from './event_topics.mjs';
 
+const CHATTERS = 30; // each may send one message a second
 const EVENTS = 'kafka.events = yes';
 const site = (chat = '') => [
   `log.topic = chat partitions=2 ${chat}`,
@@ -45,25 +46,27 @@ async function roomUntil(cluster, members) {
 }
 
 /** Sends messages until `interrupt` has ended. Returns the offset of the last one. */
-async function talkDuring(chat, interrupt) {
+async function talkDuring(chats, interrupt) {
   let hasEnded = false;
-  const talk = async () => {
+  const talk = async (chat) => {
     while (!hasEnded) await say(chat, 'and so on');
   };
-  await Promise.all([talk(), interrupt().finally(() => (hasEnded = true))]);
-  return say(chat, 'the end');
+  await Promise.all([...chats.map(talk), interrupt().finally(() => (hasEnded = true))]);
+  return say(chats[0], 'the end');
 }
 
 test('no event is lost or repeated while homes are killed, replaced and drained', async (t) => {
   const lines = [...site(), EVENTS, 'homes.lost_ms = 10000', 'log.snapshot_ms = 5000'];
   const configOf = (name) => (name.startsWith('n') ? 'node.home = no' : '');
   const { cluster, token } = await start(t, lines, { fronts: 4, configOf });
-  const [viewer, owner] = [
-    await enter(t, cluster.nodes[0]),
-    await enter(t, cluster.nodes[0], token),
-  ];
+  const [node] = cluster.nodes;
+  const viewer = await enter(t, node);
+  const chats = [await enter(t, node, token)];
+  while (chats.length < CHATTERS) {
+    chats.push(await enter(t, node, (await account(cluster, `guest${chats.length}`)).token));
+  }
   const read = () => readEvents(cluster, 'weir.chat');
-  const check = async (interrupt) => assertSeen(read, viewer, await talkDuring(owner, interrupt));
+  const check = async (interrupt) => assertSeen(read, viewer, await talkDuring(chats, interrupt));
 
   await check(async () => {
     for (const home of await homes.homesOf(cluster, 'mara')) {
