@@ -111,10 +111,12 @@ static bool is_same(const struct config_address *a, const struct config_address 
     return a->port == b->port && (a->port == 0 || strcmp(a->host, b->host) == 0);
 }
 
+/* An older node would fold the record without this address, and lack it after its upgrade. */
 static bool is_kafka_pending(const struct broker *b)
 {
     const struct cluster_node *self = cluster_view_self(&b->cluster_view);
     return self != NULL && b->shard == 0 && !b->own_line.displaced &&
+           cluster_has_open_log(&b->cluster_view.cluster) &&
            !is_same(&b->self->kafka, &self->node.kafka);
 }
 
