@@ -17,7 +17,7 @@ import {
   sendRtmp,
   sendSrt,
   VIDEO_PID,
-} from '../lib/flawed.mjs';
+} from './flawed.mjs';
 import { masterPlaylist } from '../lib/hls.mjs';
 import { pitch, probe, recording } from '../lib/media.mjs';
 

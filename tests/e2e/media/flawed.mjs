@@ -1,8 +1,8 @@
 // Streams with flaws that an encoder program would repair, and what FFmpeg sees of the result.
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
-import { Child } from './child.mjs';
-import { ffmpegInput } from './names.mjs';
+import { Child } from '../lib/child.mjs';
+import { ffmpegInput } from '../lib/names.mjs';
 
 const QUIET = ['-v', 'error', '-nostdin'];
 const PACKET = 188;
