@@ -1,6 +1,7 @@
 # shellcheck shell=bash disable=SC2154
-# The cost of idle partitions: three nodes with BENCH_TOPICS created topics (1000) of BENCH_PARTITIONS (1)
-# partitions each. Figures per partition are the difference to the same cluster without these topics.
+# The cost of idle partitions: three nodes with BENCH_TOPICS created topics (1000) of
+# BENCH_PARTITIONS (1) partitions each. Figures per partition are the difference to the same cluster
+# without these topics.
 idle_topics=${BENCH_TOPICS:-1000}
 idle_each=${BENCH_PARTITIONS:-1}
 idle_partitions=$((idle_topics * idle_each))
@@ -50,7 +51,9 @@ idle_figures() {
         printf "cpu %.0f us/s\n", ($4 - $1) / 3000 / s
         printf "wakeups %.0f 1/s\n", ($5 - $2) / 3 / s
         printf "link %.0f B/s\n", ($6 - $3) / 3 / s }'
-    for p in "${pids[@]}"; do descriptors=$((descriptors + $(find "/proc/$p/fd" -mindepth 1 | wc -l))); done
+    for p in "${pids[@]}"; do
+        descriptors=$((descriptors + $(find "/proc/$p/fd" -mindepth 1 | wc -l)))
+    done
     echo "descriptors $((descriptors / 3)) files"
     echo "memory $(groups_rss) KiB"
     echo "disk $(du -sk "$work/weir/n1" | cut -f1) KiB"
@@ -79,7 +82,8 @@ idle_all() {
     idle_touch
     while read -r figure value unit; do
         echo "$name.$figure.node $value $unit"
-        awk -v n="$name.$figure" -v d="$((value - ${idle_base[$figure]}))" -v p="$idle_partitions" -v u="$unit" \
+        awk -v n="$name.$figure" -v d="$((value - ${idle_base[$figure]}))" \
+            -v p="$idle_partitions" -v u="$unit" \
             'BEGIN { printf "%s.partition %.2f %s\n", n, d / p, u }'
     done < <(idle_figures 10)
     echo "$name.sleeping $(idle_metric weir_raft_groups_sleeping 1 2 3) replicas"

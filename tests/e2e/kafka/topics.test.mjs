@@ -1,6 +1,6 @@
 // Created topics through crashes, a restore and a recovery.
 import assert from 'node:assert/strict';
-import { rmSync } from 'node:fs';
+import { readdirSync, readlinkSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { sleep, until } from '../lib/cluster.mjs';
@@ -70,6 +70,29 @@ test('a deletion that all nodes were killed in is completed, and the name is fre
   await healthyPartitions(cluster);
   await topic(cluster, 'create', 'wide', '--partitions', '2');
   await produce(cluster, 'wide', 1, ['first']);
+  assert.deepEqual(await consume(cluster, 'wide', 1), ['first']);
+});
+
+/** The folders of the replicas that have an open file. */
+function openReplicas(node) {
+  const descriptors = `/proc/${node.process.pid}/fd`;
+  const paths = readdirSync(descriptors).map((name) => readlinkSync(join(descriptors, name)));
+  return paths.flatMap((path) => /\/data\/log\/([^/]+)\//.exec(path)?.[1] ?? []);
+}
+
+test('an idle topic sleeps without open files, and is served again', async () => {
+  for (const node of cluster.nodes) {
+    await until(
+      'its replicas are idle',
+      async () => {
+        const open = openReplicas(node);
+        const isClosed = foldersOf(node).every((folder) => !open.includes(folder));
+        const sleeping = await node.metric('weir_raft_groups_sleeping');
+        return open.includes('meta-0') && isClosed && sleeping === 2;
+      },
+      120_000,
+    );
+  }
   assert.deepEqual(await consume(cluster, 'wide', 1), ['first']);
 });
 
