@@ -9,6 +9,7 @@ ALL_STEPS=(lint-fast jepsen e2e unit fuzz clang-tidy)
 # The CTest tests that `quick` omits: campaigns, real clusters, and sweeps over every failure.
 LONG_TESTS='sim.*|raft_fuzz.*|group|group_.*|transport|vote_log|commands|topics|broker|recording'
 LONG_TESTS+='|client(_group|_once)?|ws(_tls)?|http(_tls)?|compact|lifecycle_nomem'
+LONG_TESTS+='|kafka_(produce|fetch)'
 LONG_TESTS+='|partition_(damage|faults|random|repair)'
 
 # --- Runners ---

@@ -14,6 +14,15 @@ weir_test(topics SOURCES test_topics.c LIBS broker_harness
 weir_test(created SOURCES test_created.c DEPS nodes/founding nodes/broker log proto config base)
 weir_test(created_topics SOURCES test_created_topics.c LIBS broker_harness
   DEPS nodes/broker clients/log log proto config base PKGS libuv)
+add_library(kafka_client STATIC kafka_client.c kafka_records.c)
+target_link_libraries(kafka_client PUBLIC broker_harness PRIVATE log_harness weir_flags
+  weir_nodes_broker weir_clients_log weir_log weir_proto_kafka weir_proto weir_config weir_base
+  PkgConfig::cmocka PkgConfig::libuv)
+foreach(name kafka_produce kafka_fetch)
+  weir_test(${name} SOURCES test_${name}.c LIBS kafka_client
+    DEPS nodes/broker clients/log log proto proto/kafka config base PKGS libuv)
+endforeach()
+weir_test(kafka_order SOURCES test_kafka_order.c DEPS nodes/broker base)
 weir_test(groups SOURCES test_groups.c DEPS nodes/broker log proto config base)
 weir_fuzz(groups_record SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/groups_record.c
   DEPS nodes/broker log proto config base)

@@ -19,6 +19,7 @@
 #define DEADLINE_US 600000000u
 #define LINK_TRIES  100 /* a broker with a slow disk may not answer for seconds */
 #define PORTS_FIRST 10000u
+#define NODE_PORTS  3u
 #define PORTS_BLOCK 16u /* more than a harness needs per shard */
 
 /* --- Brokers --- */
@@ -54,8 +55,8 @@ static bool lock_ports(struct harness *h, unsigned block)
 /* Finds ports that are free in all shards. */
 static void find_ports(struct harness *h)
 {
-    struct env_listener *listeners[2 * HARNESS_NODES * SHARDS_MAX];
-    unsigned n = 0, wanted = 2 * HARNESS_NODES * h->n_shards;
+    struct env_listener *listeners[NODE_PORTS * HARNESS_NODES * SHARDS_MAX];
+    unsigned n = 0, wanted = NODE_PORTS * HARNESS_NODES * h->n_shards;
     uint16_t base = 0;
     for (unsigned tries = 0; n < wanted; tries++) {
         unsigned block = (unsigned)(env_random_u64(h->env) % (SHARD_PORT_STEP / PORTS_BLOCK));
@@ -67,8 +68,8 @@ static void find_ports(struct harness *h)
         }
         bool good = true;
         for (n = 0; good && n < wanted; n += good) {
-            uint32_t port = base + n % (2 * HARNESS_NODES);
-            good = listens(h, shard_port(port, n / (2 * HARNESS_NODES)), &listeners[n]);
+            uint32_t port = base + n % (NODE_PORTS * HARNESS_NODES);
+            good = listens(h, shard_port(port, n / (NODE_PORTS * HARNESS_NODES)), &listeners[n]);
         }
         for (unsigned i = 0; i < n; i++) {
             env_listener_close(listeners[i]);
@@ -81,6 +82,7 @@ static void find_ports(struct harness *h)
     for (unsigned i = 0; i < HARNESS_NODES; i++) {
         h->peer_port[i] = (uint16_t)(base + i);
         h->broker_port[i] = (uint16_t)(base + HARNESS_NODES + i);
+        h->kafka_port[i] = (uint16_t)(base + 2 * HARNESS_NODES + i);
     }
 }
 
@@ -96,8 +98,12 @@ void harness_configure(struct harness *h, unsigned i, const char *extra)
         uint16_t peer = h->peer_via[i][k] != 0 ? h->peer_via[i][k] : h->peer_port[k];
         bytes_printf(&text,
                      "cluster.node = n%u id=%u peer=127.0.0.1:%u broker=127.0.0.1:%u "
-                     "http=127.0.0.1:%u rtmp=127.0.0.1:%u\n",
+                     "http=127.0.0.1:%u rtmp=127.0.0.1:%u",
                      k + 1, k + 1, peer, h->broker_port[k], k + 1, k + 11);
+        if (strstr(extra, "kafka.") != NULL) {
+            bytes_printf(&text, " kafka=127.0.0.1:%u", h->kafka_port[k]);
+        }
+        bytes_put_u8(&text, '\n');
     }
     bytes_printf(&text,
                  "log.topic = one partitions=1\nlog.topic = many partitions=4\n"

@@ -18,6 +18,7 @@ struct harness {
     char dir[64];
     unsigned n_shards;
     uint16_t peer_port[HARNESS_NODES], broker_port[HARNESS_NODES];
+    uint16_t kafka_port[HARNESS_NODES]; /* served if the configuration has a kafka. option */
     int ports_fd; /* locks these ports against other harnesses on this machine */
     /* Port where broker i connects to peer k, from its next configuration on; 0: peer_port[k]. */
     uint16_t peer_via[HARNESS_NODES][HARNESS_NODES];

@@ -1,0 +1,340 @@
+/* Fetch, ListOffsets and OffsetForLeaderEpoch, with hand-made requests. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "kafka_records.h"
+
+#define PLENTY       (1 << 20)
+#define LONG_WAIT_MS 300000
+
+static struct harness h;
+static struct kafka_client c;
+
+static struct target new_topic(const char *name, const char *const *settings)
+{
+    (void)kafka_client_create(&c, name, 1, settings);
+    return (struct target){name, 0};
+}
+
+static struct batch_info first_batch(struct kafka_bytes records)
+{
+    struct batch_info info;
+    assert_int_equal(batch_check(records.data, records.len, &info, NULL), 0);
+    return info;
+}
+
+static void new_partition__ends_at_0(void **state)
+{
+    (void)state;
+    struct target of = new_topic("new", NULL);
+    assert_int_equal(list_offset(&c, of, EARLIEST).offset, 0);
+    assert_int_equal(list_offset(&c, of, LATEST).offset, 0);
+    assert_int_equal(list_offset(&c, of, 0).offset, -1);
+    struct kafka_fetch_response_partition result = fetch(&c, of, 0, PLENTY);
+    assert_int_equal(result.error_code, KAFKA_NONE);
+    assert_int_equal(result.high_watermark, 0);
+    assert_int_equal(result.last_stable_offset, 0);
+    assert_int_equal(result.records.len, 0);
+}
+
+static void fetch_inside_a_batch__returns_that_batch(void **state)
+{
+    (void)state;
+    struct target from = new_topic("inside", NULL);
+    for (unsigned i = 0; i < 3; i++) {
+        (void)store(&c, from, (struct batch_spec){.records = 4, .gzip = i == 1});
+    }
+    for (int64_t offset = 0; offset < 12; offset++) {
+        int64_t first = -1, next = -1;
+        (void)check_batches(fetch(&c, from, offset, PLENTY).records, &first, &next);
+        assert_int_equal(first, offset / 4 * 4);
+        assert_int_equal(next, 12);
+    }
+}
+
+static void size_limit__skips_nothing_and_lets_the_first_batch_pass(void **state)
+{
+    (void)state;
+    static const size_t sizes[] = {10, 5000, 10, 10, 3000, 10};
+    static const int32_t limits[] = {0, 1, 100, 200, 3200, 5100};
+    const int64_t n = sizeof(sizes) / sizeof(sizes[0]);
+    struct target from = new_topic("limits", NULL);
+    for (int64_t i = 0; i < n; i++) {
+        (void)store(&c, from, (struct batch_spec){.value_size = sizes[i]});
+    }
+    for (size_t i = 0; i < sizeof(limits) / sizeof(limits[0]); i++) {
+        for (int64_t offset = 0, first = -1, next = -1; offset < n; offset = next) {
+            struct kafka_bytes records = fetch(&c, from, offset, limits[i]).records;
+            unsigned batches = check_batches(records, &first, &next);
+            assert_true(batches == 1 || (batches > 1 && records.len <= (size_t)limits[i]));
+            assert_int_equal(first, offset);
+        }
+    }
+}
+
+static void size_limit__is_exceeded_for_one_partition_only(void **state)
+{
+    (void)state;
+    struct target from = new_topic("shared", NULL);
+    (void)store(&c, from, (struct batch_spec){.value_size = 5000});
+    struct kafka_fetch_request *request = fetch_request(&c, from, 0, 6000);
+    struct kafka_fetch_request_partition twice[] = {*request->topics->partitions,
+                                                    *request->topics->partitions};
+    request->topics->partitions = twice;
+    request->topics->n_partitions = 2;
+    const struct kafka_fetch_response_partition *results = fetch_with(&c, from, 12, request);
+    assert_true(results[0].records.len > 5000);
+    assert_int_equal(results[1].records.len, 0);
+    assert_int_equal(results[1].high_watermark, 1);
+}
+
+static void records__are_not_null_with_an_error(void **state)
+{
+    (void)state;
+    struct target from = new_topic("nulls", NULL);
+    for (int version = 4; version <= 12; version++) {
+        const struct kafka_fetch_response_partition *beyond =
+            fetch_with(&c, from, version, fetch_request(&c, from, 1, PLENTY));
+        assert_int_equal(beyond->error_code, KAFKA_OFFSET_OUT_OF_RANGE);
+        assert_non_null(beyond->records.data);
+
+        struct target hidden = {"meta", 0};
+        const struct kafka_fetch_response *unknown =
+            kafka_client_ask(&c, 0, KAFKA_API_FETCH, version, fetch_request(&c, hidden, 0, PLENTY));
+        assert_int_equal(unknown->responses->partitions->error_code,
+                         KAFKA_UNKNOWN_TOPIC_OR_PARTITION);
+        assert_non_null(unknown->responses->partitions->records.data);
+    }
+}
+
+static void fetch__finds_a_topic_by_its_id(void **state)
+{
+    (void)state;
+    struct target from = {"by-id", 0};
+    struct kafka_fetch_request *request = fetch_request(&c, from, 0, PLENTY);
+    request->topics->topic_id = kafka_client_create(&c, from.topic, 1, NULL);
+    (void)store(&c, from, (struct batch_spec){.records = 2});
+    assert_int_equal(first_batch(fetch_with(&c, from, 13, request)->records).record_count, 2);
+    request->topics->topic_id.bytes[3] ^= 1;
+    assert_int_equal(fetch_with(&c, from, 13, request)->error_code, KAFKA_UNKNOWN_TOPIC_ID);
+}
+
+static void fetch__waits_for_min_bytes(void **state)
+{
+    (void)state;
+    struct target from = new_topic("waiting", NULL);
+    struct kafka_client reader;
+    const struct kafka_fetch_response *response = NULL;
+    int64_t first = -1, next = -1;
+    kafka_client_open(&reader, &h);
+    do {
+        struct kafka_fetch_request *request =
+            fetch_request(&c, from, list_offset(&c, from, LATEST).offset, PLENTY);
+        request->max_wait_ms = LONG_WAIT_MS;
+        request->min_bytes = 2500;
+        unsigned node = kafka_client_leader(&c, from.topic, 0, NULL);
+        struct kafka_header sent = kafka_client_send(&reader, node, KAFKA_API_FETCH, 12, request);
+        for (unsigned i = 0; i < 3; i++) {
+            (void)store(&c, from, (struct batch_spec){.value_size = 1000});
+        }
+        response = kafka_client_receive(&reader, node, sent);
+    } while (is_leader_error(response->responses->partitions->error_code));
+    assert_int_equal(check_batches(response->responses->partitions->records, &first, &next), 3);
+    kafka_client_close(&reader);
+}
+
+static void waiting_fetch__ends_with_its_topic(void **state)
+{
+    (void)state;
+    struct target from = new_topic("deleted", NULL);
+    struct kafka_client reader;
+    struct kafka_fetch_request *request = fetch_request(&c, from, 0, PLENTY);
+    request->max_wait_ms = LONG_WAIT_MS;
+    request->min_bytes = 1;
+    kafka_client_open(&reader, &h);
+    unsigned node = kafka_client_leader(&c, from.topic, 0, NULL);
+    struct kafka_header sent = kafka_client_send(&reader, node, KAFKA_API_FETCH, 12, request);
+    kafka_client_delete(&c, from.topic);
+    const struct kafka_fetch_response *response = kafka_client_receive(&reader, node, sent);
+    int16_t error = response->responses->partitions->error_code;
+    assert_true(error == KAFKA_UNKNOWN_TOPIC_OR_PARTITION || error == KAFKA_NOT_LEADER_OR_FOLLOWER);
+    kafka_client_close(&reader);
+}
+
+static void acknowledged_record__is_within_the_end_that_any_broker_reports(void **state)
+{
+    (void)state;
+    struct target of = new_topic("ends", NULL);
+    for (unsigned i = 0; i < 10; i++) {
+        int64_t end = store(&c, of, (struct batch_spec){0}) + 1;
+        for (unsigned node = 0; node < HARNESS_NODES; node++) {
+            struct kafka_list_offsets_response_partition listed =
+                list_offset_at(&c, node, of, LATEST);
+            assert_int_equal(listed.offset, listed.error_code == KAFKA_NONE ? end : -1);
+        }
+        struct kafka_fetch_response_partition fetched = fetch(&c, of, end - 1, PLENTY);
+        assert_true(fetched.error_code == KAFKA_NONE);
+        assert_int_equal(fetched.high_watermark, end);
+        assert_int_equal(fetched.last_stable_offset, end);
+    }
+}
+
+static void missing_max_timestamp__is_filled_in(void **state)
+{
+    (void)state;
+    static const int64_t times[] = {1000, 3000, 2000};
+    struct target of = new_topic("sarama", NULL);
+    (void)store(&c, of,
+                (struct batch_spec){.records = 3, .times = times, .without_max_time = true});
+    assert_int_equal(first_batch(fetch(&c, of, 0, PLENTY).records).max_timestamp_ms, 3000);
+    assert_int_equal(list_offset(&c, of, 2500).offset, 1);
+}
+
+static void search_by_time__returns_the_exact_record_also_in_compressed_batches(void **state)
+{
+    (void)state;
+    static const int64_t times[] = {100, 200, 300, 400, 600, 500, 50, 700, 800};
+    static const struct {
+        int64_t asked, offset, time;
+    } cases[] = {{0, 0, 100},   {101, 1, 200}, {300, 2, 300}, {301, 3, 400},
+                 {450, 4, 600}, {601, 7, 700}, {800, 8, 800}, {801, -1, -1}};
+    struct target of = new_topic("times", NULL);
+    for (size_t i = 0; i < 3; i++) {
+        (void)store(&c, of,
+                    (struct batch_spec){.records = 3, .times = times + 3 * i, .gzip = i > 0});
+    }
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        struct kafka_list_offsets_response_partition found = list_offset(&c, of, cases[i].asked);
+        assert_int_equal(found.offset, cases[i].offset);
+        assert_int_equal(found.timestamp, cases[i].time);
+    }
+}
+
+static void future_and_missing_timestamps__do_not_delay_retention(void **state)
+{
+    (void)state;
+    const int64_t times[] = {-1, env_wall_ms(h.env) * 2};
+    struct target of =
+        new_topic("future", (const char *[]){"retention.ms", "1", "message.timestamp.after.max.ms",
+                                             "9223372036854775807", NULL});
+    (void)store(&c, of, (struct batch_spec){.times = &times[0]});
+    (void)store(&c, of, (struct batch_spec){.times = &times[1]});
+    for (unsigned pauses = 0; list_offset(&c, of, EARLIEST).offset < 2;) {
+        kafka_client_pause(&pauses);
+    }
+    assert_int_equal(fetch(&c, of, 1, PLENTY).error_code, KAFKA_OFFSET_OUT_OF_RANGE);
+    assert_int_equal(fetch(&c, of, 2, PLENTY).log_start_offset, 2);
+}
+
+/* Reads one batch at a time up to the end, and returns the number of records. */
+static unsigned read_to_end(struct target from, int version, int64_t end)
+{
+    unsigned n_records = 0;
+    for (int64_t offset = 0, first = -1; offset < end;) {
+        struct kafka_fetch_request *request = fetch_request(&c, from, offset, 1);
+        struct kafka_bytes records = fetch_with(&c, from, version, request)->records;
+        assert_int_equal(check_batches(records, &first, &offset), 1);
+        assert_int_equal(first_batch(records).record_count, 1);
+        n_records++;
+    }
+    return n_records;
+}
+
+/* kafka-python 2.0 uses version 4, and stops at an answer with only empty batches. */
+static void compacted_partition__is_read_to_its_end_without_empty_answers(void **state)
+{
+    (void)state;
+    struct target from =
+        new_topic("compacted", (const char *[]){"cleanup.policy", "compact",
+                                                "max.compaction.lag.ms", "1", NULL});
+    for (unsigned i = 0; i < 8; i++) {
+        (void)store(&c, from, (struct batch_spec){.key = i < 5 ? "a" : "b"});
+    }
+    for (unsigned pauses = 0; read_to_end(from, 4, 8) > 2 || read_to_end(from, 12, 8) > 2;) {
+        kafka_client_pause(&pauses);
+    }
+    assert_int_equal(list_offset(&c, from, LATEST).offset, 8);
+}
+
+static const struct kafka_offset_for_leader_epoch_response_partition *end_of_epoch(struct target of,
+                                                                                   int32_t epoch)
+{
+    struct kafka_offset_for_leader_epoch_request_partition asked = {of.partition, -1, epoch};
+    struct kafka_offset_for_leader_epoch_request_topic topic = {
+        .topic = of.topic, .partitions = &asked, .n_partitions = 1};
+    struct kafka_offset_for_leader_epoch_request request = {.topics = &topic, .n_topics = 1};
+    for (unsigned pauses = 0;; kafka_client_pause(&pauses)) {
+        unsigned node =
+            kafka_client_leader(&c, of.topic, of.partition, &asked.current_leader_epoch);
+        const struct kafka_offset_for_leader_epoch_response *response =
+            kafka_client_ask(&c, node, KAFKA_API_OFFSET_FOR_LEADER_EPOCH, 4, &request);
+        int16_t error = response->topics->partitions->error_code;
+        if (!is_leader_error(error) && error != KAFKA_FENCED_LEADER_EPOCH) {
+            return response->topics->partitions;
+        }
+    }
+}
+
+static void new_leader__has_truncated_nothing_and_fences_the_old_epoch(void **state)
+{
+    (void)state;
+    struct target of = new_topic("epochs", NULL);
+    struct kafka_fetch_request *request = fetch_request(&c, of, 0, PLENTY);
+    int32_t epoch = -1;
+    (void)store(&c, of, (struct batch_spec){.records = 5});
+    unsigned leader = kafka_client_leader(&c, of.topic, 0, &epoch);
+    kafka_client_stop_broker(&c, leader);
+
+    const struct kafka_offset_for_leader_epoch_response_partition *end = end_of_epoch(of, epoch);
+    assert_int_equal(end->error_code, KAFKA_NONE);
+    assert_int_equal(end->leader_epoch, epoch);
+    assert_int_equal(end->end_offset, 5);
+    request->topics->partitions->current_leader_epoch = epoch - 1;
+    assert_int_equal(fetch_with(&c, of, 12, request)->error_code, KAFKA_FENCED_LEADER_EPOCH);
+    request->topics->partitions->current_leader_epoch = INT32_MAX;
+    assert_int_equal(fetch_with(&c, of, 12, request)->error_code, KAFKA_UNKNOWN_LEADER_EPOCH);
+    harness_start_broker(&h, leader);
+}
+
+static int start(void **state)
+{
+    (void)state;
+    harness_open_shards(&h, 1, KAFKA_CLIENT_CONFIG);
+    harness_until_bootstrapped(&h);
+    kafka_client_open(&c, &h);
+    return 0;
+}
+
+static int stop(void **state)
+{
+    (void)state;
+    kafka_client_close(&c);
+    harness_close(&h);
+    return 0;
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(new_partition__ends_at_0),
+        cmocka_unit_test(fetch_inside_a_batch__returns_that_batch),
+        cmocka_unit_test(size_limit__skips_nothing_and_lets_the_first_batch_pass),
+        cmocka_unit_test(size_limit__is_exceeded_for_one_partition_only),
+        cmocka_unit_test(records__are_not_null_with_an_error),
+        cmocka_unit_test(fetch__finds_a_topic_by_its_id),
+        cmocka_unit_test(fetch__waits_for_min_bytes),
+        cmocka_unit_test(waiting_fetch__ends_with_its_topic),
+        cmocka_unit_test(acknowledged_record__is_within_the_end_that_any_broker_reports),
+        cmocka_unit_test(missing_max_timestamp__is_filled_in),
+        cmocka_unit_test(search_by_time__returns_the_exact_record_also_in_compressed_batches),
+        cmocka_unit_test(future_and_missing_timestamps__do_not_delay_retention),
+        cmocka_unit_test(compacted_partition__is_read_to_its_end_without_empty_answers),
+        cmocka_unit_test(new_leader__has_truncated_nothing_and_fences_the_old_epoch),
+    };
+    return cmocka_run_group_tests(tests, start, stop);
+}
